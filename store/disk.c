@@ -57,6 +57,8 @@ static bool is_replaced(const struct store *s)
 
 int disk_check_file(struct store *s)
 {
+	/* Read before the file, because other threads can commit in between. */
+	const size_t noted = atomic_load(&s->last_commit);
 	struct err e = { 0 };
 	int now = STORE_OWN;
 
@@ -64,7 +66,7 @@ int disk_check_file(struct store *s)
 		return 0;
 	if (is_replaced(s))
 		now = STORE_REPLACED;
-	else if (last_commit(s) < atomic_load(&s->last_commit))
+	else if (last_commit(s) < noted)
 		now = STORE_OVERWRITTEN;
 	if (atomic_exchange(&s->foreign, now) != now && now != STORE_OWN) {
 		store_explain_refusal(s, &e);

@@ -77,6 +77,33 @@ STORE_TEST(changes_fail_after_an_older_copy_was_written_into_the_open_file)
 	buf_deinit(&now);
 }
 
+/* Commits a change directly after LMDB has answered this thread, as another thread can. */
+static _Thread_local struct store *overtaking;
+
+int __real_mdb_env_info(MDB_env *env, MDB_envinfo *ret);
+int __wrap_mdb_env_info(MDB_env *env, MDB_envinfo *ret);
+
+int __wrap_mdb_env_info(MDB_env *env, MDB_envinfo *ret)
+{
+	struct store *s = overtaking;
+	int r = __real_mdb_env_info(env, ret);
+
+	overtaking = NULL;
+	if (s)
+		assert_int_equal(0, change(s));
+	return r;
+}
+
+STORE_TEST(a_commit_during_the_check_is_not_taken_for_an_older_copy)
+{
+	struct store_fix *f = *state;
+
+	overtaking = f->store;
+	assert_int_equal(0, change(f->store));
+	assert_null(overtaking);
+	assert_false(store_is_replaced(f->store));
+}
+
 STORE_TEST(a_temporary_store_has_no_files_and_accepts_changes)
 {
 	struct store_fix *f = *state;
