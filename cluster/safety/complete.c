@@ -52,13 +52,22 @@ static void write_file(const struct cluster *c, const char *id, const char *more
 
 /* ---- the state ---- */
 
+static bool is_removed(const struct complete *x)
+{
+	return access(x->path, F_OK) < 0;
+}
+
 void complete_confirm(struct cluster *c)
 {
 	struct complete *x = c->complete;
+	const int before = atomic_load(&x->state);
 
+	if (is_removed(x)) /* lists work already, and the new file must not interrupt that */
+		atomic_store(&x->state, COMPLETE);
 	write_file(c, x->id, "");
 	x->named = true;
-	if (atomic_exchange(&x->state, COMPLETE) != COMPLETE)
+	atomic_store(&x->state, COMPLETE);
+	if (before != COMPLETE)
 		log_info("this peer has its pinset");
 }
 
@@ -199,9 +208,8 @@ static bool is_due(const struct cluster *c)
 		return has_pins(c);
 	if (cluster_has_peerset(c))
 		return cluster_caught_up(c);
-	return access(x->path, F_OK) < 0 ||
-	       (state != COMPLETE_MISSING && cluster_known_others(c) == 0 &&
-		uv_now(c->opt.loop) - x->new_ms >= ALONE_MS);
+	return is_removed(x) || (state != COMPLETE_MISSING && cluster_known_others(c) == 0 &&
+				 uv_now(c->opt.loop) - x->new_ms >= ALONE_MS);
 }
 
 void cluster_compare_pins(struct cluster *c)
@@ -265,7 +273,8 @@ int cluster_complete(const struct cluster *c, struct err *why)
 	bool raft = cluster_has_peerset(c); /* only the members know whether they lack pins */
 	char word[PATH_MAX];
 
-	if (state == COMPLETE || access(x->path, F_OK) < 0)
+	/* The file may have been written again since the state was read. */
+	if (state == COMPLETE || is_removed(x) || atomic_load(&x->state) == COMPLETE)
 		return 0;
 	quote_shell(x->path, word, sizeof(word));
 	if (state != COMPLETE_MISSING) {

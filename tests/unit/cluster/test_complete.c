@@ -126,3 +126,42 @@ TEST(a_new_crdt_peer_does_not_wait_for_a_block_that_is_lost)
 	complete_free(&c);
 	store_fix_teardown(&store);
 }
+
+/* Another thread lists the pins when the file has its name, but is not on disk yet. */
+static const struct cluster *listing;
+
+int __real_path_write_atomic(const char *path, const void *p, size_t n, mode_t mode, struct err *e);
+int __wrap_path_write_atomic(const char *path, const void *p, size_t n, mode_t mode, struct err *e);
+
+int __wrap_path_write_atomic(const char *path, const void *p, size_t n, mode_t mode, struct err *e)
+{
+	int r = __real_path_write_atomic(path, p, n, mode, e);
+
+	if (listing)
+		assert_int_equal(0, cluster_complete(listing, NULL));
+	listing = NULL;
+	return r;
+}
+
+TEST(lists_work_without_a_gap_after_the_user_has_removed_the_file)
+{
+	struct store_fix store;
+	struct cluster c;
+
+	store_fix_setup(&store);
+	c = (struct cluster){ .opt.store = store.store,
+			      .opt.loop = &store.loop,
+			      .opt.config_folder = store.folder,
+			      .opt.data_folder = store.folder };
+	assert_int_equal(0, complete_new(&c));
+	cluster_expect_pins(&c, true);
+	assert_int_equal(-ENODATA, cluster_complete(&c, NULL));
+	assert_int_equal(0, unlink(c.complete->path));
+	assert_int_equal(0, cluster_complete(&c, NULL));
+	listing = &c;
+	complete_tick(&c);
+	assert_null(listing);
+	assert_int_equal(0, cluster_complete(&c, NULL));
+	complete_free(&c);
+	store_fix_teardown(&store);
+}
