@@ -50,6 +50,7 @@ row_large() {
 	add large
 	rm "$work/large"
 	compare "copy a file of 1 GB: \`ipfs get\`, \`cp\`" 1.5 kubo_gets ours_copies_large
+	compare "read a file of 1 GB: Kubo's gateway, \`cat\`" 1 gateway_reads ours_reads
 }
 
 # make_files NAME FILES FOLDERS: small files with new content in folders.
@@ -108,6 +109,14 @@ kubo_gets() {
 
 ours_copies_large() {
 	cp "$M/files/large" "$work/out"
+}
+
+gateway_reads() {
+	curl -sf -o /dev/null "http://127.0.0.1:$((kubo_port + 1))/ipfs/$cid"
+}
+
+ours_reads() {
+	cat "$M/files/large" >/dev/null
 }
 
 ours_copies() {
