@@ -359,6 +359,7 @@ fsync_as_writer() {
 	fsync_as_writer "$F/objects/new"
 	ln "$F/objects/new" "$F/objects/pack"
 	rm "$F/objects/new"
+	echo 2 >&5                       # otherwise the log may be on disk already, and its fsync does nothing
 	fsync_as_writer "$F/objects/log" # which writes the names to disk, but no content
 	power_failure 1
 	exec 5>&-
