@@ -36,6 +36,7 @@ setup_file() {
 
 setup() {
 	skip_without_kubo
+	disks_sync # a power failure would empty the blocks that Kubo has fetched for readers of the last test
 }
 
 teardown() {
