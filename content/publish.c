@@ -156,7 +156,7 @@ static void keep_replaced(struct content *c)
 {
 	const int64_t since = safe_until(c);
 
-	if (pthread_mutex_trylock(&c->pinning) != 0)
+	if (c->stopping || pthread_mutex_trylock(&c->pinning) != 0)
 		return;
 	pthread_mutex_unlock(&c->lock);
 	c->cluster.keep(c->cluster.arg, since);
@@ -263,12 +263,14 @@ static void publisher_run(void *arg)
 
 	pthread_setname_np(pthread_self(), "publisher");
 	pthread_mutex_lock(&c->lock);
-	while (!c->stopping) {
+	for (;;) {
 		int64_t now, due = INT64_MAX;
 		struct err e = { 0 };
 		struct change *x;
 
 		keep_replaced(c);
+		if (c->stopping) /* the lock is held from here to the wait */
+			break;
 		now = clock_mono_ms();
 		x = next_change(c, now, &due);
 		c->publish_at_ms = due;
