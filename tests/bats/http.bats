@@ -309,7 +309,7 @@ allowed() {
 @test "a peer without a mount allows removals, replaces copies and makes backups over HTTP" {
 	local cid
 	pinfs_stop "$M"
-	as_peer "$PINFS" -f -o "config=$C" --no-mount >>"$M.log" 2>&1 3>&- &
+	"$PINFS" -f -o "config=$C" --no-mount >>"$M.log" 2>&1 3>&- &
 	echo $! >"$M.pid"
 	wait_for 20 api GET /id
 	fails mounted "$M"
@@ -330,6 +330,6 @@ allowed() {
 	api GET /web/backup | grep -q "$cid"
 	try 5 --no-mount "$M"
 	[ "$status" = 2 ]
-	stop_pid "$(pid_of "$M")"
-	rm "$M.pid"
+	pinfs_stop "$M"
+	fails api GET /id
 }

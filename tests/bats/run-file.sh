@@ -74,7 +74,10 @@ if [ "${1:-}" != --inside ]; then
 	accounts=$(mktemp -d "${TMPDIR:-/tmp}/journey.XXXXXX")
 	chmod 755 "$accounts"
 	export PINFS JOURNEY_ACCOUNTS
-	trap 'rm -rf --one-file-system "$accounts"' EXIT
+	# The files of the tests are removed when the namespaces have ended, so that no process writes there.
+	as_root=()
+	[ "$(id -u)" -eq 0 ] || as_root=(unshare --user --map-root-user)
+	trap '"${as_root[@]}" rm -rf --one-file-system "$accounts"' EXIT
 	run_parts "$(realpath "$1")" "${@:2}"
 	exit "$status"
 fi
@@ -90,7 +93,8 @@ if accounts_make; then
 	[ "$as" = root ] || becoming user
 fi
 status=0
-timeout --kill-after=10 "$deadline" "${becoming[@]}" bats --tap "$@" "$file" || status=$?
+TMPDIR=$JOURNEY_ACCOUNTS timeout --kill-after=10 "$deadline" "${becoming[@]}" \
+	bats --tap --no-tempdir-cleanup "$@" "$file" || status=$?
 if [ "$status" -eq 124 ] || [ "$status" -eq 137 ]; then
 	echo "not ok $(basename "$file") was not finished within $deadline s"
 fi
