@@ -82,7 +82,6 @@ int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret
 
 struct kubo_repo {
 	uint64_t repo_size, storage_max, num_objects; /* bytes, bytes, blocks */
-	char path[1024];                              /* on Kubo's machine; "": unknown */
 };
 typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *r,
 			       const struct err *e);

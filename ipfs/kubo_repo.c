@@ -30,15 +30,12 @@ static int stat_number(json_t *v, const char *key, uint64_t *ret, struct err *e)
 static int stat_value(struct kubo_call *c, json_t *v, struct err *e)
 {
 	struct stat_call *x = container_of(c, struct stat_call, call);
-	const char *path = json_string_value(json_object_get(v, "RepoPath"));
 	int r = stat_number(v, "RepoSize", &x->repo.repo_size, e);
 
 	if (r == 0)
 		r = stat_number(v, "StorageMax", &x->repo.storage_max, e);
 	if (r == 0)
 		r = stat_number(v, "NumObjects", &x->repo.num_objects, e);
-	if (path && strlen(path) < sizeof(x->repo.path))
-		strcpy(x->repo.path, path);
 	c->answered = r == 0;
 	return r;
 }

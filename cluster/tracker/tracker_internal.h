@@ -154,8 +154,7 @@ struct tracker {
 	struct list unanswered;      /* failed, perhaps because Kubo is unavailable */
 	unsigned n_waiting;          /* operations from there until their commit */
 	struct saver pinned, others; /* results: pinned, which waits for a sync; all others */
-	uv_work_t sync;              /* of Kubo's repository */
-	int sync_status;
+	uv_work_t sync;              /* of Kubo's content */
 	/* pinned_batch: waiting for the next sync, for this one, and for the writer */
 	struct list unsynced, syncing, synced;
 	unsigned n_storing;             /* of them, with the writer */

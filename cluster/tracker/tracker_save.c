@@ -6,11 +6,9 @@
 #include "cluster/tracker/tracker_internal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "types/reach.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -170,23 +168,11 @@ static int save(struct store_txn *t, struct store_batch *b)
 #define STORING_MAX 64 /* batches; further ones wait, so that changes by users can go first */
 
 /* Kubo does not sync its blocks: without this, a power failure could take content that is pinned.
- * If this user may not open the repository of a Kubo on this machine, all file systems are synced.
- */
+ * Kubo names its repository only after it has counted all blocks, and its address does not tell
+ * whether it is on this machine, as in a container. So all file systems are synced. */
 static void sync_kubo(uv_work_t *w)
 {
-	struct tracker *t = container_of(w, struct tracker, sync);
-	char path[sizeof(t->known.repo.path)];
-	int fd;
-
-	pthread_mutex_lock(&t->lock);
-	strcpy(path, t->known.repo.path);
-	pthread_mutex_unlock(&t->lock);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	t->sync_status = fd >= 0 && syncfs(fd) < 0 ? -errno : 0;
-	if (fd >= 0)
-		close(fd);
-	else if (reach_of(&t->opt.kubo_config->node_multiaddress) == REACH_MACHINE)
-		sync();
+	sync();
 }
 
 static struct pinned_batch *take_first(struct list *batches)
@@ -218,11 +204,6 @@ static void on_synced(uv_work_t *w, int cancelled)
 {
 	struct tracker *t = container_of(w, struct tracker, sync);
 
-	while (t->sync_status < 0 && !list_empty(&t->syncing)) {
-		struct pinned_batch *b = take_first(&t->syncing);
-
-		b->done(&b->batch, t->sync_status);
-	}
 	list_move_all(&t->syncing, &t->synced);
 	store_synced(t);
 	start_sync(t);

@@ -208,8 +208,8 @@ peer of another user, they wait until there is a mount.
 
 A change is on disk when its call returns 0: the *write*(2) that completes a pin, the *utimensat*(2) or *close*(2) of
 *touch*, *unlink*(2), and the *close*(2) or *fsync*(2) of a dump or batch. SIGKILL and a power failure lose no such
-change. The content of a pin is on disk when its status is _pinned_, if *pinfs* may open the repository of
-Kubo or reaches Kubo at a loopback address.
+change. The content of a pin is on disk when its status is _pinned_, if Kubo runs on the same machine, also in a
+container: *pinfs* syncs all file systems before it sets this status.
 
 Exceptions are the last lines of _audit_ and _events_ at a crash of the machine, and the last second of _events_ at a
 crash of *pinfs*.

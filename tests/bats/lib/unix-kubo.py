@@ -6,7 +6,7 @@ import sys
 ANSWERS = {
     "id": b'{"ID":"12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN",'
           b'"AgentVersion":"kubo/over-a-socket","Addresses":null}',
-    "repo/stat": b'{"RepoSize":1000,"StorageMax":10000000000,"NumObjects":0,"RepoPath":"/",'
+    "repo/stat": b'{"RepoSize":1000,"StorageMax":10000000000,"NumObjects":0,"RepoPath":"",'
                  b'"Version":"fs-repo@15"}',
     "files/stat": b'{"Size":1,"CumulativeSize":1,"Type":"file"}',
 }

@@ -5,6 +5,8 @@
 
 #include <cmocka.h>
 
+#include <unistd.h>
+
 #include "cluster/cluster.h"
 #include "consensus/crdt/crdt.h"
 #include "tests/unit/cluster/rpc_fixture.h"
@@ -12,6 +14,11 @@
 #define GUARD_MS 60000
 
 static char ping[] = "ping", peername[] = "unit", freespace[] = "freespace";
+
+/* In place of the system call: the fake of Kubo writes nothing. */
+void sync(void)
+{
+}
 
 /* Fires each millisecond, so that no turn of the loop blocks for long. */
 static void on_guard(uv_timer_t *t)
