@@ -1,12 +1,14 @@
 /*
- * A cache of blocks. One that is missing is asked for in two steps: Kubo answers the first at once,
- * and asks other nodes in the second, unless no task wants that.
+ * A cache of blocks. One that is missing is looked for in Kubo's files. Then Kubo is asked in two
+ * steps: it answers the first at once, and asks other nodes in the second, unless no task wants
+ * that.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "content/internal.h"
+#include "ipfs/kubo_disk.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -39,6 +41,7 @@ struct block {
 void blocks_init(struct blocks *b)
 {
 	list_init(&b->used);
+	list_init(&b->wanted);
 	list_init(&b->queue[0]);
 	list_init(&b->queue[1]);
 }
@@ -92,20 +95,25 @@ static struct block *block_of(struct content *c, const struct cid *cid)
 	return x;
 }
 
-/* Ends a request: with the bytes of the block, or the reason of the failure. */
-static void set_data(struct block *x, int status, const void *p, size_t n)
+/* Ends a request: with the bytes of the block, or the reason of the failure. Takes @data. */
+static void take_data(struct block *x, int status, uint8_t *data, size_t n)
 {
-	uint8_t *data = malloc(n + 1);
-
 	n = data ? n : 0;
 	x->content->blocks.bytes += n - x->n;
 	free(x->data);
 	x->data = data;
 	x->n = n;
-	if (data)
-		memcpy(data, p, n);
 	x->status = data ? status : -ENOMEM;
 	x->state = x->status == 0 ? BLOCK_HERE : BLOCK_FAILED;
+}
+
+static void set_data(struct block *x, int status, const void *p, size_t n)
+{
+	uint8_t *data = malloc(n + 1);
+
+	if (data)
+		memcpy(data, p, n);
+	take_data(x, status, data, n);
 }
 
 /* ---- requests ---- */
@@ -208,11 +216,51 @@ static void ask(struct content *c, struct block *x)
 	}
 }
 
+/* Reads some wanted blocks from Kubo's files, while other threads use the cache. Kubo is asked for
+ * those that are not there. */
+static void read_from_disk(struct content *c)
+{
+	struct {
+		struct block *block;
+		uint8_t *data;
+		size_t n;
+	} all[CONTENT_LOCAL] = { 0 }, *end = all, *r;
+	struct blocks *b = &c->blocks;
+	struct path repository;
+	struct cid cid;
+	bool found;
+
+	for (; end < all + CONTENT_LOCAL && !list_empty(&b->wanted); end++) {
+		end->block = container_of(b->wanted.next, struct block, turn);
+		list_del(&end->block->turn);
+	}
+	pthread_mutex_unlock(&c->lock);
+	found = !c->stopping && kubo_disk_find(c->config, &repository);
+	for (r = all; found && r < end; r++)
+		if (cid_from_bytes(r->block->cid, r->block->cid_len, &cid, NULL) == 0)
+			r->data = kubo_disk_read(&repository, &cid, &r->n);
+	pthread_mutex_lock(&c->lock);
+	b->on_disk = found;
+	for (r = all; r < end; r++) {
+		if (r->data)
+			take_data(r->block, 0, r->data, r->n);
+		else
+			list_add_tail(&b->queue[false], &r->block->turn);
+	}
+	if (!found)
+		list_move_all(&b->wanted, &b->queue[false]);
+	c->arrived |= found;
+	if (!list_empty(&b->wanted))
+		content_wake(c);
+}
+
 void blocks_ask(struct content *c)
 {
 	static const unsigned max[] = { CONTENT_LOCAL, CONTENT_REMOTE };
 	struct blocks *b = &c->blocks;
 
+	if (!list_empty(&b->wanted))
+		read_from_disk(c);
 	for (int i = 0; i < 2; i++)
 		while (b->running[i] < max[i] && !list_empty(&b->queue[i]))
 			ask(c, container_of(b->queue[i].next, struct block, turn));
@@ -271,7 +319,7 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 		x->state = BLOCK_ASKED;
 		x->remote = false;
 		x->until_ms = until_ms;
-		list_add_tail(&c->blocks.queue[false], &x->turn);
+		list_add_tail(&c->blocks.wanted, &x->turn);
 	}
 	return task_wait(t, &c->waiting);
 }

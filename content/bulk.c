@@ -110,7 +110,8 @@ void bulk_ask(struct content_task *t, struct node *folder)
 		return;
 	if (folder->bulk_after == 1) {
 		folder->bulk_after = 0;
-		if (!folder->bulk && c->kubo && c->blocks.n_bulk < BULK_REQUESTS)
+		if (!folder->bulk && c->kubo && !c->blocks.on_disk &&
+		    c->blocks.n_bulk < BULK_REQUESTS)
 			folder->bulk = bulk_start(c, folder);
 	}
 	t->bulk = folder->bulk;

@@ -8,7 +8,6 @@
 #include "content/internal.h"
 
 #define AHEAD_MAX ((uint64_t)8 << 20)
-#define BLOCK_MAX ((uint64_t)4 << 20)
 #define DEPTH_MAX 16 /* a file with blocks of 256 KiB and 2 TiB has 4 */
 /* The kernel can send two reads in the wrong order. */
 #define NEAR ((uint64_t)1 << 20)
@@ -63,7 +62,7 @@ static void ask_ahead(struct content_task *t, struct reader *r, uint64_t off)
 		return;
 	while (r->asked < off + ahead && r->asked < r->size) {
 		/* The rest of a part that is too large for a block is known when that has come. */
-		if (find_part(t, r, r->asked, &part) < 0 || part.end - part.from > BLOCK_MAX)
+		if (find_part(t, r, r->asked, &part) < 0 || part.end - part.from > KUBO_BLOCK_MAX)
 			break;
 		r->asked = part.end;
 	}

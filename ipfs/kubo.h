@@ -195,6 +195,8 @@ unsigned kubo_port(const struct kubo *k);
 
 /* ---- content ---- */
 
+#define KUBO_BLOCK_MAX (4 << 20) /* bytes; nodes exchange blocks of at most 2 MiB */
+
 /* @data is valid during the callback, which may take its memory. -ENOENT: Kubo does not have it. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 /* block/get. @local: does not ask other nodes. */

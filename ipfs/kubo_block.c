@@ -4,8 +4,6 @@
 #include "ipfs/kubo_call.h"
 #include "util/container.h"
 
-#define BLOCK_MAX (4 << 20) /* bytes; nodes exchange blocks of at most 2 MiB */
-
 struct block_call {
 	struct kubo_call call;
 	kubo_part part; /* NULL: @done gets all @data at the end */
@@ -41,7 +39,7 @@ int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t ti
 	if (!x)
 		return -ENOMEM;
 	x->done = done;
-	buf_init(&x->data, BLOCK_MAX);
+	buf_init(&x->data, KUBO_BLOCK_MAX);
 	kubo_call_path_cid(&x->call, cid);
 	if (local)
 		kubo_call_path_raw(&x->call, "&offline=true");

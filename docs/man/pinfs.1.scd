@@ -234,8 +234,12 @@ exits with status 1, and names the file. Copy the folder to an intact disk, and 
 	If it is set, as by _./run_, *pinfs* creates a missing _service.json_ in any folder, also without a terminal. With
 	*--bootstrap*, it does so only if *CLUSTER_SECRET* is set.
 
+*IPFS_PATH*
+	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the
+	blocks there, which is faster than asking Kubo. Kubo's denylists do not apply to these blocks.
+
 *HOME*
-	The location of the defaults _~/.ipfs-cluster_ and _~/pinfs_.
+	The location of the defaults _~/.ipfs-cluster_, _~/.ipfs_ and _~/pinfs_.
 
 *SSL_CERT_FILE*, *SSL_CERT_DIR*
 	Certificates of authorities, for a Kubo behind TLS whose certificate the system does not trust.

@@ -6,6 +6,7 @@ setup_file() {
 	journey_begin
 	have_kubo || return 0
 	kubo_start
+	unset IPFS_PATH # pinfs gets all blocks by Kubo's RPC, except in one test
 	pinfs_init "$C"
 	pinfs_start "$M" "$C"
 	export SITE=$BATS_FILE_TMPDIR/site
@@ -144,6 +145,22 @@ make_site() {
 	cid=$(echo '{"a":1}' | ipfs dag put --store-codec dag-cbor)
 	pin_as cbor "$cid"
 	ipfs block get "$cid" | cmp - "$F/cbor"
+}
+
+@test "blocks are read from the repository of a Kubo on this machine, unless they are damaged" {
+	local text='a text that only one block has' kubo file
+	pin_as intact "$(kubo_add "$text")"
+	pinfs_stop "$M"
+	IPFS_PATH=$BATS_FILE_TMPDIR/kubo pinfs_start "$M" "$C"
+	kubo=$(cat "$BATS_FILE_TMPDIR/kubo.pid")
+	kill -STOP "$kubo"
+	run diff -r --no-dereference "$SITE" "$F/site"
+	kill -CONT "$kubo"
+	[ "$status" = 0 ]
+	file=$(grep -rlx "$text" "$BATS_FILE_TMPDIR/kubo/blocks")
+	: >"$file"
+	run ! cat "$F/intact"
+	grep -F 'ipfs repo verify --heal' "$M/why"
 }
 
 # bats test_tags=root

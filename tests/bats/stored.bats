@@ -298,7 +298,7 @@ stays_longer() {
 
 @test "a signal that a program handles does not end its wait for content" {
 	local pid
-	jq -nc '{name: "awaited"}' >"$M/pins/$(seq 1001 | ipfs add -Q).json"
+	jq -nc '{name: "awaited"}' >"$M/pins/$(seq 1001 | ipfs add -Q --hash sha2-512).json" # only Kubo reads that
 	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
 	perl -e '$SIG{ALRM} = sub {}; alarm 1; stat shift or die $!' "$F/awaited" 3>&- &
 	pid=$!

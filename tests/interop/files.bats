@@ -7,6 +7,7 @@ load lib/hosts
 setup_file() {
 	journey_begin
 	have_kubo || return 0
+	export IPFS_PATH=$BATS_FILE_TMPDIR/kubo2 # host 2 also reads the files of its Kubo, as with ./run
 	two_hosts
 	content
 }

@@ -1,0 +1,98 @@
+#include "tests/lib/unit.h"
+
+#include "ipfs/kubo_disk.h"
+#include "tests/lib/folder.h"
+
+/* As Kubo 0.40.1 has stored "block one". */
+#define SHARD "blocks/RA"
+#define BLOCK SHARD "/CIQLOJM5YORGWZG4FECH5XBNAFXJOUOFBLRWLDRIOAHJUQK2FFXCRAA.data"
+#define CID_V0 "QmafaaxP3mDvjCyntePkP9DacACCTMRk4NLVikXU9yZJpw"
+#define CID_V1 "bafkreifxewo4hitlmtocsbd63qwqc3uxkhcqvy3fryuhadu2ifncs3riqa"
+#define CID_BLAKE2 "bafk2bzacebh4bhwtmdqo2whyk4h3eytuxhycnd3qnqn6s75awguepmllaun3w"
+#define API "/ip4/127.0.0.1/tcp/5001"
+
+static bool is_found(struct path *ret)
+{
+	struct kubo_config cfg = { 0 };
+
+	assert_int_equal(0, multiaddr_parse(API, strlen(API), &cfg.node_multiaddress, NULL));
+	return kubo_disk_find(&cfg, ret);
+}
+
+static bool has_block(const char *folder, const char *text)
+{
+	const struct path repository = path_in(folder, ".");
+	struct cid cid;
+	uint8_t *data;
+	size_t n;
+
+	assert_int_equal(0, cid_parse(text, strlen(text), &cid, NULL));
+	data = kubo_disk_read(&repository, &cid, &n);
+	if (!data)
+		return false;
+	assert_int_equal(strlen("block one"), n);
+	assert_memory_equal("block one", data, n);
+	free(data);
+	return true;
+}
+
+static void put_block(const char *folder, const char *text)
+{
+	assert_int_equal(0, path_mkdirs(path_in(folder, SHARD).s, 0700, NULL));
+	folder_put(folder, BLOCK, text);
+}
+
+TEST_WITH(a_repository_counts_while_its_kubo_runs_at_the_configured_address, folder_make,
+	  folder_remove)
+{
+	struct path found;
+
+	setenv("IPFS_PATH", *state, 1);
+	assert_false(is_found(&found));
+	folder_put(*state, "api", "");
+	assert_false(is_found(&found));
+	folder_put(*state, "api", "/ip4/127.0.0.1/tcp/5002");
+	assert_false(is_found(&found));
+	folder_put(*state, "api", API);
+	assert_true(is_found(&found));
+	assert_true(folder_has(found.s, "api"));
+}
+
+TEST_WITH(without_ipfs_path_the_repository_is_in_the_home_folder, folder_make, folder_remove)
+{
+	const struct path repository = path_in(*state, ".ipfs");
+	struct path found;
+
+	assert_int_equal(0, mkdir(repository.s, 0700));
+	folder_put(repository.s, "api", API);
+	unsetenv("IPFS_PATH");
+	unsetenv("HOME");
+	assert_false(is_found(&found));
+	setenv("HOME", *state, 1);
+	assert_true(is_found(&found));
+	assert_string_equal(repository.s, found.s);
+	setenv("IPFS_PATH", *state, 1);
+	assert_false(is_found(&found));
+}
+
+TEST_WITH(a_block_is_found_by_its_hash, folder_make, folder_remove)
+{
+	assert_false(has_block(*state, CID_V1));
+	put_block(*state, "block one");
+	assert_true(has_block(*state, CID_V0));
+	assert_true(has_block(*state, CID_V1));
+	assert_false(has_block(*state, CID_BLAKE2));
+}
+
+TEST_WITH(a_file_with_other_bytes_is_no_block, folder_make, folder_remove)
+{
+	const struct path file = path_in(*state, BLOCK);
+
+	put_block(*state, "block two");
+	assert_false(has_block(*state, CID_V1));
+	put_block(*state, "");
+	assert_false(has_block(*state, CID_V1));
+	assert_int_equal(0, unlink(file.s));
+	assert_int_equal(0, mkfifo(file.s, 0600));
+	assert_false(has_block(*state, CID_V1));
+}
