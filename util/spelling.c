@@ -191,6 +191,15 @@ struct moment {
 	bool contradicts;
 };
 
+/* strptime also takes "26" for a year, which then is not 2026. */
+static bool has_whole_year(const char *from, const char *end, const struct tm *tm)
+{
+	char year[16];
+	int n = snprintf(year, sizeof(year), "%04d", tm->tm_year + 1900);
+
+	return memmem(from, (size_t)(end - from), year, (size_t)n);
+}
+
 /* Moves @p behind the longest text there that is in one of the formats. */
 static bool take(const char **p, const struct part *part, struct moment *m)
 {
@@ -204,7 +213,7 @@ static bool take(const char **p, const struct part *part, struct moment *m)
 
 		if (!end || end < longest || isdigit((unsigned char)*end) ||
 		    labs(tm.tm_gmtoff) >= 24L * 3600 ||
-		    ((part->gives & YEAR) && tm.tm_year < 1000 - 1900))
+		    ((part->gives & YEAR) && !has_whole_year(*p, end, &tm)))
 			continue;
 		m->ambiguous |= end == longest && tm.tm_mday != m->tm.tm_mday;
 		m->tm = tm;
@@ -246,7 +255,7 @@ int spelled_time(const char *s, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX
 	if (m.has & ZONE)
 		p += strspn(p, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"); /* "+0100 CET" */
 	if (*p || m.contradicts || !(m.has & DAY) || !(m.has & YEAR) ||
-	    strftime(utc, sizeof(utc), "%FT%TZ", &m.tm) != RFC3339_LEN ||
+	    strftime(utc, sizeof(utc), "%04Y-%m-%dT%TZ", &m.tm) != RFC3339_LEN ||
 	    rfc3339_parse(utc, RFC3339_LEN, ret) < 0)
 		snprintf(fix, SPELLED_FIX_MAX, "write a time like 2006-01-02T15:04:05Z");
 	else if (m.ambiguous)
@@ -254,9 +263,9 @@ int spelled_time(const char *s, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX
 			 "it may have the day or the month first: write the year first: %s", utc);
 	else if (!(m.has & CLOCK) || !(m.has & ZONE))
 		snprintf(fix, SPELLED_FIX_MAX, "its time zone is missing: write %s for UTC", utc);
-	else if ((*ret -= m.offset) <= RFC3339_MAX)
+	else if ((*ret -= m.offset) >= RFC3339_UNSET && *ret <= RFC3339_MAX)
 		return 0;
 	else
-		snprintf(fix, SPELLED_FIX_MAX, "write a time before the year 10000");
+		snprintf(fix, SPELLED_FIX_MAX, "write a time in the years from 1 to 9999");
 	return -EINVAL;
 }

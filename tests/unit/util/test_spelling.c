@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "util/rfc3339.h"
 #include "util/spelling.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -112,6 +113,19 @@ TEST(one_moment_is_read_in_every_certain_spelling)
 	}
 }
 
+TEST(the_time_that_means_never_has_the_same_spellings)
+{
+	static const char *const cases[] = { "0001-01-01 00:00:00Z", "0001-01-01T00:00:00+0000",
+					     "0001-01-01 00:00:00 +0000 UTC" };
+	char fix[SPELLED_FIX_MAX];
+	int64_t t;
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		assert_int_equal(0, spelled_time(cases[i], strlen(cases[i]), &t, fix));
+		assert_int_equal(RFC3339_UNSET, t);
+	}
+}
+
 TEST(uncertain_moments_are_refused_with_what_to_write)
 {
 	static const struct {
@@ -132,6 +146,9 @@ TEST(uncertain_moments_are_refused_with_what_to_write)
 		{ "2026-12-31 23:59 +0100 +02", "like 2006-01-02T15:04:05Z" },
 		{ "2026-12-31 23:59 UTC 2027", "like 2006-01-02T15:04:05Z" },
 		{ "13:00 PM 31 Dec 2026 UTC", "like 2006-01-02T15:04:05Z" },
+		{ "31.12.26 23:59 UTC", "like 2006-01-02T15:04:05Z" },
+		{ "01-01-01 00:00 UTC", "like 2006-01-02T15:04:05Z" },
+		{ "0001-01-01 00:00 +0100", "from 1 to 9999" },
 		{ "46387", "like 2006-01-02T15:04:05Z" },
 		{ "never", "like 2006-01-02T15:04:05Z" },
 		{ "", "like 2006-01-02T15:04:05Z" },
