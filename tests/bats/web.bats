@@ -329,13 +329,21 @@ undo_latest() {
 	diff "$BATS_TEST_TMPDIR/before" "$M/state/export"
 }
 
+# failed_often CID: whether the pin has failed so often that the peer waits for ten minutes before it tries again.
+# If not, begins the next attempt.
+failed_often() {
+	api GET "/pins/$1" | jq -e '.peer_map[] | .status == "pin_error" and .attempt_count >= 7' && return
+	api POST "/pins/$1/recover"
+	return 1
+}
+
 @test "all failed pins are retried at once" {
 	local i
 	for i in 1 2 3; do
 		echo "{\"name\":\"lost $i\"}" >"$M/pins/$(cid_of "lost $i").json"
 	done
-	wait_for 20 test -e "$M/status/by/error/$(cid_of "lost 3").json"
 	for i in 1 2 3; do
+		wait_for 30 failed_often "$(cid_of "lost $i")"
 		kubo_add "lost $i"
 	done
 	browse <<-EOF
@@ -556,7 +564,7 @@ undo_latest() {
 	wait_for 20 test -e "$M/status/by/error/$(cid_of "away 3").json"
 	# shellcheck disable=SC2094 # it waits for the output
 	{
-		printf '%s\n' "open pins?status=error" "wait link away 3" "click checkbox Select all" "wait 3 selected" address
+		printf '%s\n' "open pins?status=error" "wait link away "{1,2,3} "click checkbox Select all" "wait 3 selected" address
 		wait_for 20 test -s "$shown"
 		kubo_add "away 1" >&2
 		api POST "/pins/$(cid_of "away 1")/recover" >&2
