@@ -216,8 +216,8 @@ static void ask(struct content *c, struct block *x)
 	}
 }
 
-/* Reads some wanted blocks from Kubo's files, while other threads use the cache. Kubo is asked for
- * those that are not there. */
+/* Reads some wanted blocks from Kubo's files, and releases the lock meanwhile. A block that cannot
+ * be read is queued for a request to Kubo. */
 static void read_from_disk(struct content *c)
 {
 	struct {

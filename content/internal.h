@@ -28,8 +28,8 @@ struct blocks {
 	struct block *table[BLOCKS_TABLE];
 	size_t bytes;
 	struct list used;
-	struct list wanted; /* to be looked for in Kubo's files */
-	bool on_disk;       /* these could be read the last time */
+	struct list wanted; /* blocks to look for in Kubo's files */
+	bool on_disk;       /* the last search found Kubo's repository */
 	/* Of requests to Kubo alone, and to other nodes. */
 	struct list queue[2];
 	unsigned running[2];

@@ -191,7 +191,7 @@ struct moment {
 	bool contradicts;
 };
 
-/* strptime also takes "26" for a year, which then is not 2026. */
+/* Whether the year is written with four digits. strptime reads "26" as the year 26. */
 static bool has_whole_year(const char *from, const char *end, const struct tm *tm)
 {
 	char year[16];

@@ -175,18 +175,14 @@ static void sync_kubo(uv_work_t *w)
 	sync();
 }
 
-static struct pinned_batch *take_first(struct list *batches)
-{
-	struct pinned_batch *b = container_of(batches->next, struct pinned_batch, link);
-
-	list_del(&b->link);
-	return b;
-}
-
 static void store_synced(struct tracker *t)
 {
-	for (; !list_empty(&t->synced) && t->n_storing < STORING_MAX; t->n_storing++)
-		store_submit(t->opt.store, &take_first(&t->synced)->batch);
+	for (; !list_empty(&t->synced) && t->n_storing < STORING_MAX; t->n_storing++) {
+		struct pinned_batch *b = container_of(t->synced.next, struct pinned_batch, link);
+
+		list_del(&b->link);
+		store_submit(t->opt.store, &b->batch);
+	}
 }
 
 static void on_stored(struct store_batch *batch, int status)
