@@ -304,7 +304,7 @@ void node_show(const struct node *n, struct content_node *ret)
 	*ret = (struct content_node){
 		.st = { .st_ino = n->number,
 			.st_mode = a->mode,
-			.st_nlink = S_ISDIR(a->mode) ? 2 : 1,
+			.st_nlink = 1,
 			.st_size = (off_t)a->size,
 			.st_blksize = 1 << 17,
 			.st_blocks = (blkcnt_t)((a->size + 511) / 512) },

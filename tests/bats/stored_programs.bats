@@ -215,3 +215,14 @@ make_tree() {
 	exec 5<&- 6>&- 7<&- 8>&-
 	[ "$(ls -A)" = "" ]
 }
+
+@test "programs that count the subfolders of a folder by its links find all files" {
+	# As fts(3) does. Only a count of 1 says that the number is not known.
+	# shellcheck disable=SC2016 # variables of Perl
+	local list='$File::Find::dont_use_nlink = 0; find(sub { print "$File::Find::name\n" }, @ARGV)'
+	make_tree tree
+	perl -MFile::Find -e "$list" . | sort | diff - <(find . | sort)
+	sync .
+	perl -MFile::Find -e "$list" . | sort | diff - <(find . | sort)
+	perl -MFile::Find -e "$list" "$M/by-name" | grep "/by-name/$BATS_TEST_NUMBER/.*json$"
+}
