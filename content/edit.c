@@ -322,7 +322,7 @@ int content_set_attr(struct content_task *t)
 		return content_attr(t);
 	if (set & CONTENT_TIME)
 		times[1] = t->st.st_mtim;
-	open = set & CONTENT_SIZE || edit_has_file(n);
+	open = set & CONTENT_SIZE || edit_has_file(n) || (n->gone && n->opens > 0);
 	if (S_ISDIR(n->attr.mode))
 		r = place_of(t, t->node, true, &p);
 	else

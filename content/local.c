@@ -107,7 +107,10 @@ int local_find(int folder, const char *path, struct local_entry *ret)
 	ret->unchanged = n > 1 && target[0] == MARK && target[1] != MARK;
 	if (ret->unchanged)
 		return parse(target + 1, ret) < 0 ? -EIO : 0;
-	return fstatat(folder, path, &ret->st, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
+	if (fstatat(folder, path, &ret->st, AT_SYMLINK_NOFOLLOW) < 0)
+		return -errno;
+	ret->st.st_size -= n > 0 && target[0] == MARK;
+	return 0;
 }
 
 int local_put_unchanged(int folder, const char *path, const struct cid *cid, uint64_t size,

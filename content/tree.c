@@ -127,16 +127,16 @@ int content_readlink(struct content_task *t)
 	struct unixfs u;
 	struct place p;
 	struct cid cid;
-	int r;
+	int r = !n ? -ESTALE : n->local ? tree_find(t, n, false, &p) : 0;
 
-	if (!n)
-		return -ESTALE;
-	node_cid(n, &cid);
-	r = n->local ? tree_find(t, n, false, &p) : block_get(t, &cid, 0, &u);
-	if (r == 0 && n->local)
+	if (r == 0 && n->local) { /* tree_find can find that it has been stored */
 		r = local_read_link(t->content->local.names, p.path, &t->buf);
-	else if (r == 0)
-		r = u.type == UNIXFS_LINK ? buf_append(&t->buf, u.data, u.n) : -EINVAL;
+	} else if (r == 0) {
+		node_cid(n, &cid);
+		r = block_get(t, &cid, 0, &u);
+		if (r == 0)
+			r = u.type == UNIXFS_LINK ? buf_append(&t->buf, u.data, u.n) : -EINVAL;
+	}
 	return r == 0 ? buf_terminate(&t->buf) : r;
 }
 

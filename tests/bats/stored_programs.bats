@@ -226,3 +226,31 @@ make_tree() {
 	perl -MFile::Find -e "$list" . | sort | diff - <(find . | sort)
 	perl -MFile::Find -e "$list" "$M/by-name" | grep "/by-name/$BATS_TEST_NUMBER/.*json$"
 }
+
+@test "a symbolic link can be read while further versions are stored" {
+	local i
+	ln -s =target link
+	[ "$(stat -c %s link)" = 7 ]
+	for i in 1 2 3; do
+		touch "$i"
+		sync .
+	done
+	[ "$(readlink link)" = =target ]
+}
+
+@test "a removed file can get another mode as long as it is open" {
+	echo text >file
+	sync .
+	wait_for 20 test ! -s "$M/status/files"
+	python3 - <<-'PY'
+		import os
+		fd = os.open("file", os.O_RDONLY)
+		os.unlink("file")
+		os.fchmod(fd, 0o600)
+		assert os.fstat(fd).st_mode == 0o100600 and os.read(fd, 9) == b"text\n"
+	PY
+}
+
+@test "random system calls have the same results as in a local folder" {
+	timeout $((120 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/same-calls.py" "$D" 800 "$M"
+}

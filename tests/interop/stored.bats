@@ -55,6 +55,10 @@ make_site() {
 	wait_for 20 fails test -e "$F2/site"
 }
 
+@test "random system calls on members that take turns have the same results as in a local folder" {
+	timeout $((120 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/same-calls.py" "$D" 800 "$(mnt 1)" "$(mnt 2)"
+}
+
 @test "a change on a member that does not hold the folder does not fetch the other files" {
 	local cid before after
 	mkdir "$D/films"
