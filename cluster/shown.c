@@ -291,7 +291,7 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 	*ret = (struct cluster_copies){ 0 };
 	if (r < 0 && r != -ENOENT)
 		return r;
-	if (pin->type != PIN_TYPE_DATA || (!replies && c->members))
+	if (pin->type != PIN_TYPE_DATA)
 		return 0; /* sharded content has copies of its parts */
 	if (replies)
 		replies_of_holders(replies, pin, &others);

@@ -70,10 +70,11 @@ int cluster_holders(const struct cluster *c, const struct store_txn *t, const st
 
 struct cluster_copies {
 	unsigned present; /* complete, on members that are up */
-	unsigned wanted;  /* 0: unknown, because no member has replied yet, or not one number */
+	unsigned wanted;  /* 0: not one number */
 	bool too_few;     /* fewer than replication_factor_min */
 };
-/* @replies: those about the unfinished pins of all members. */
+/* @replies: those about this pin, or about the unfinished pins of all members. NULL: this peer
+ * counts alone. */
 int cluster_copies(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 		   const struct pin *pin, struct cluster_replies *replies,
 		   struct cluster_copies *ret);

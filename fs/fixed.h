@@ -60,6 +60,7 @@ enum fixed {
 	FIXED_FILES_LINK,
 	FIXED_FILES,
 	FIXED_FILES_STATUS,
+	FIXED_FILES_COPIES,
 	FIXED_PINS_DELAYED,
 	FIXED_STATE_DELAYED,
 	FIXED_NR
@@ -134,5 +135,6 @@ extern const struct node_ops ops_graph_json, ops_graph_dot, ops_alerts, ops_metr
 extern const struct node_ops ops_prom, ops_ipfs_id, ops_ipfs_repo, ops_gc_result;
 extern const struct node_ops ops_kept;
 extern const struct node_ops ops_backups, ops_backup, ops_journal;
-extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status;
+extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,
+    ops_files_copies;
 extern const struct node_ops ops_by_name, ops_name, ops_batch;

@@ -13,6 +13,7 @@ static const char readme[] =
     "files/site~versions/\n"
     "  rm -r files/site\n"
     "  sync files/site                          waits until the cluster has it; cat status/files\n"
+    "  cat status/copies                        how many members have each folder\n"
     "\n"
     "Pins are files, too; change them with the tools you know.\n"
     "\n"

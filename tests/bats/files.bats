@@ -163,6 +163,19 @@ make_site() {
 	grep -F 'ipfs repo verify --heal' "$M/why"
 }
 
+@test "status/copies has the 100 newest names, with their copies and CIDs" {
+	local i cid
+	cid=$(kubo_add "two lines")
+	pin_as $'two\nlines' "$cid"
+	wait_for 20 grep -Fx "1/1 $cid two\\nlines" "$M/status/copies"
+	for i in $(seq 101); do
+		echo "+$(cid_of "copies $i") {\"name\":\"lost/$i\"}"
+	done >"$BATS_TEST_TMPDIR/batch"
+	cp "$BATS_TEST_TMPDIR/batch" "$M/batch"
+	[ "$(grep -c '^0/1 .* lost%2F' "$M/status/copies")" = 100 ]
+	[ "$(wc -l <"$M/status/copies")" = 100 ]
+}
+
 # bats test_tags=root
 @test "those who may read the mount may read files/" {
 	setpriv --reuid 65534 true 2>/dev/null || skip "there is only one user here"

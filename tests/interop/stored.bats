@@ -55,6 +55,28 @@ make_site() {
 	wait_for 20 fails test -e "$F2/site"
 }
 
+# has_copies NAME COPIES: whether both members show this number for the present pin.
+has_copies() {
+	local n line
+	line="$2 $(pins_of "$1" | jq -r .cid) $1"
+	for n in 1 2; do
+		[ "$(grep " $1\$" "$(mnt "$n")/status/copies")" = "$line" ] || return
+	done
+}
+
+@test "status/copies says how many members have the present version of a folder" {
+	mkdir "$F1/my copies"
+	sync "$F1/my copies"
+	wait_for 30 has_copies "my copies" 2/2
+	kubo_end 2
+	echo new >"$F1/my copies/text"
+	sync "$F1/my copies"
+	grep -x '1/2 .* my copies' "$(mnt 1)/status/copies"
+	wait_for 20 has_copies "my copies" 1/2
+	host_kubo 2
+	wait_for 60 has_copies "my copies" 2/2
+}
+
 @test "random system calls on members that take turns have the same results as in a local folder" {
 	timeout $((120 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/same-calls.py" "$D" 800 "$(mnt 1)" "$(mnt 2)"
 }
