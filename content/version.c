@@ -325,6 +325,8 @@ static int find_root(struct job *j)
 	while (r == 0 && name_use(j->content, j->change->name, &j->item.cid) == NAME_TAKEN) {
 		if (j->last.len == 0) /* unchanged content */
 			r = read_first(j);
+		if (j->item.attr.mtime_ns == INT64_MAX)
+			j->item.attr.mtime_ns -= NS_PER_S;
 		j->item.attr.mtime_ns++;
 		if (r == 0)
 			r = change_attr(j);
@@ -463,6 +465,8 @@ static ssize_t read_request(void *arg, void *to, size_t n)
 		j->out_at += part;
 		done += part;
 	}
+	if (r < 0 && j->error.code == 0) /* it is no failure of Kubo */
+		err_sys(&j->error, r, "cannot read the changes in files/%s", j->change->name);
 	return r < 0 ? r : (ssize_t)done;
 }
 

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include "types/unixfs_internal.h"
-
-#define SECONDS_MAX (INT64_MAX / 1000000000 - 1)
+#include "util/clock.h"
 
 static void decode_time(const struct pb_field *message, struct unixfs *ret)
 {
@@ -21,10 +20,10 @@ static void decode_time(const struct pb_field *message, struct unixfs *ret)
 		if (f.number == TIME_NANOSECONDS && f.wire == PB_FIXED32)
 			memcpy(&ns, r.p - sizeof(ns), sizeof(ns));
 	}
-	if (seconds > SECONDS_MAX || seconds < -SECONDS_MAX || ns >= 1000000000)
+	if (ns >= NS_PER_S)
 		return;
 	ret->has_time = true;
-	ret->mtime_ns = seconds * 1000000000 + ns;
+	ret->mtime_ns = clock_ns_of(seconds, ns);
 }
 
 static int decode_shard(const struct pb_field *f, struct unixfs *ret)

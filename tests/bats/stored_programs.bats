@@ -254,3 +254,26 @@ make_tree() {
 @test "random system calls have the same results as in a local folder" {
 	timeout $((120 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/same-calls.py" "$D" 800 "$M"
 }
+
+@test "a time after the year 2262 becomes the last time that can be stored" {
+	touch -d 2400-01-01 file
+	[ "$(date -u -r file +%Y)" = 2262 ]
+	cp -p file "$M/files/late"
+	cp -p file "$M/files/equally late"
+	sync "$M/files/"
+	wait_for 20 test ! -s "$M/status/files"
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C"
+	[ "$(stat -c %y "$W/file" "$M"/files/*late | grep -c ^2262)" = 3 ]
+}
+
+@test "sync names the folder if mv has made its paths too long" {
+	local deep
+	deep=$(printf '%0200d/' $(seq 12))
+	mkdir -p "a/$deep" "b/$deep"
+	mv b "a/$deep"
+	refused "File name too long" sync .
+	grep -F "cannot read the changes in files/$BATS_TEST_NUMBER: File name too long" "$M/why"
+	mv "a/$deep/b" .
+	sync .
+}
