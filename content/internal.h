@@ -51,7 +51,7 @@ struct nodes {
 struct changes {
 	struct list all;
 	struct change *table[CHANGES_TABLE];
-	uint64_t count, moved; /* number of the last change, and of the last move of a folder */
+	uint64_t count; /* number of the last change */
 };
 
 /* A thread that stores versions, so that a large one does not delay the others. */
@@ -359,6 +359,7 @@ struct change {
 	int64_t since_ms, last_ms; /* of changes that are not stored in the cluster */
 	uint64_t count, stored;    /* number of its last change, and of that in the cluster */
 	uint64_t moved;            /* that of the other name to which it was moved */
+	uint64_t got_folder;       /* that of the last move of a folder to a path in it */
 	bool now;                  /* a program waits for it */
 	bool busy;                 /* a publisher works on it */
 	int64_t pin_ns;            /* for content without a time */

@@ -154,11 +154,11 @@ static struct node *node_new(struct content *c, uint64_t parent, const char *nam
 {
 	struct nodes *s = &c->nodes;
 	struct node *n = calloc(1, sizeof(*n));
+	const struct change *x;
 
 	if (!n)
 		return NULL;
 	*n = (struct node){ .parent = parent, .attr = *attr, .local = !cid, .fd = -1 };
-	n->changed = cid ? 0 : c->changes.count;
 	n->name = strdup(name);
 	if (!n->name || (cid && node_set_cid(n, cid) < 0)) {
 		node_free(n);
@@ -169,6 +169,8 @@ static struct node *node_new(struct content *c, uint64_t parent, const char *nam
 		n->number = (n->number + 1) & NUMBER_MASK;
 	*bucket_of(s, n->number) = n;
 	take_name(s, n);
+	x = cid ? NULL : change_of(c, n);
+	n->changed = x ? x->count : 0;
 	return n;
 }
 
@@ -194,6 +196,7 @@ struct node *node_get(struct content *c, uint64_t parent, const char *name, cons
 int node_move(struct content *c, struct node *n, uint64_t parent, const char *name)
 {
 	char *copy = strdup(name);
+	struct change *x;
 
 	node_remove(c, n);
 	if (!copy)
@@ -204,9 +207,10 @@ int node_move(struct content *c, struct node *n, uint64_t parent, const char *na
 	n->under = 0;
 	n->gone = false;
 	n->changed = c->changes.count;
-	if (S_ISDIR(n->attr.mode))
-		c->changes.moved = c->changes.count;
 	take_name(&c->nodes, n);
+	x = S_ISDIR(n->attr.mode) ? change_of(c, n) : NULL;
+	if (x)
+		x->got_folder = c->changes.count;
 	return 0;
 }
 

@@ -33,7 +33,6 @@ struct job {
 	struct publisher *publisher;
 	struct change *change;
 	uint64_t count;  /* number of the last change that it has */
-	uint64_t begun;  /* of the last change of any name before it was begun */
 	uint64_t before; /* and of the version before, if that is safe; or 0 */
 	int64_t began_ns;
 	struct version new;
@@ -93,16 +92,15 @@ static int add_entry(struct job *j)
 	return e.cid ? buf_append(&j->entries, &e, sizeof(e)) : j->memory.err;
 }
 
-/* Ends a file or link that was changed here. Unless it has changed again since this version was
- * begun, its node notes the CID. */
+/* Ends a file or link that was changed here. Its node notes the CID, unless the path may lead to
+ * other content since this version was begun: then another version follows. */
 static int add_changed(struct job *j)
 {
-	const struct changes *all = &j->content->changes;
 	const struct cid *cid = &j->item.cid;
 	struct node *n;
 
 	pthread_mutex_lock(&j->content->lock);
-	n = all->moved <= j->begun ? node_of_item(j) : NULL;
+	n = j->change->got_folder <= j->count ? node_of_item(j) : NULL;
 	if (n && n->changed && n->changed <= j->count && cid->len == sizeof(n->stored->cid)) {
 		if (!n->stored)
 			n->stored = malloc(sizeof(*n->stored));
@@ -626,12 +624,8 @@ int version_store(struct publisher *p, struct change *x, uint64_t count, struct 
 			 .count = count,
 			 .fd = -1,
 			 .memory.left = MEMORY_MAX };
-	int r;
+	int r = add(&j);
 
-	pthread_mutex_lock(&c->lock);
-	j.begun = c->changes.count;
-	pthread_mutex_unlock(&c->lock);
-	r = add(&j);
 	/* What was read while programs changed it may never have existed. */
 	if (r == -ESTALE || publish_is_outdated(c, x, count))
 		r = -EAGAIN;

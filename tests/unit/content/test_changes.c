@@ -304,6 +304,56 @@ CONTENT_TEST(a_change_is_stored_soon_while_another_name_is_being_sent)
 		sched_yield();
 }
 
+static void move_other(void *f)
+{
+	static atomic_bool moved;
+	struct job move = { .task = { .node = CONTENT_ROOT,
+				      .name = "other",
+				      .other = CONTENT_ROOT,
+				      .changes = true } };
+
+	if (atomic_exchange(&moved, true))
+		return;
+	buf_append(&move.task.buf, "moved", sizeof("moved"));
+	begin(f, &move, content_rename);
+	finish(&move);
+	buf_deinit(&move.task.buf);
+}
+
+/* Otherwise the file would count as replaced when its local copy ends, and writes would fail. */
+static int work_knows_its_cid(struct content_task *t)
+{
+	return node_find(t->content, t->node)->stored ? 0 : -ESTALE;
+}
+
+static void store_and_expect_cid(struct fix *f)
+{
+	struct job sync = { .task.node = look_up(f, CONTENT_ROOT, "site") };
+	struct job file = { .task.node = look_up(f, sync.task.node, "a") };
+
+	begin(f, &sync, content_store);
+	assert_int_equal(0, finish(&sync));
+	begin(f, &file, work_knows_its_cid);
+	assert_int_equal(0, finish(&file));
+}
+
+CONTENT_TEST(a_file_stays_the_same_if_another_name_is_moved_while_it_is_stored)
+{
+	assert_int_equal(0, make_name(f, "other"));
+	assert_int_equal(0, make_name(f, "site"));
+	each_large(f, make_large);
+	blocks_fake_during_add(move_other, f);
+	store_and_expect_cid(f);
+}
+
+CONTENT_TEST(a_file_stays_the_same_if_it_is_first_looked_up_after_a_change_of_another_name)
+{
+	assert_int_equal(0, make_name(f, "site"));
+	assert_int_equal(0, make_name(f, "other"));
+	each_large(f, make_large); /* as a former process has left them */
+	store_and_expect_cid(f);
+}
+
 static atomic_uint keeping;
 
 /* Returns when all other publishers have ended. */
