@@ -464,6 +464,16 @@ int content_remove(struct content_task *t)
 	return r;
 }
 
+/* Moves the node of what was at @from. A move counts as a change, so a node that was stored
+ * meanwhile has to take its CID first. */
+static void move(struct content *c, struct node *n, const struct place *from, uint64_t dir,
+		 const char *name)
+{
+	if (from->kind == PLACE_CONTENT)
+		node_is(n, &from->cid, &n->attr);
+	node_move(c, n, dir, name);
+}
+
 int content_rename(struct content_task *t)
 {
 	struct content *c = t->content;
@@ -498,9 +508,9 @@ int content_rename(struct content_task *t)
 	if (to)
 		node_remove(c, to);
 	if (from)
-		node_move(c, from, t->other, new);
+		move(c, from, &a, t->other, new);
 	if (to && t->flags & RENAME_EXCHANGE)
-		node_move(c, to, t->node, t->name);
+		move(c, to, &b, t->node, t->name);
 	x = change_note_path(c, a.path);
 	if (x)
 		x->moved = x->count - 1;

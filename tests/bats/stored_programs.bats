@@ -251,6 +251,18 @@ make_tree() {
 	PY
 }
 
+@test "a file that a program has open stays the same if it is stored and then renamed" {
+	echo 1 >log
+	exec 5<log
+	sync .
+	touch other # with the second version, the local copy of the file ends
+	sync .
+	perl -e 'rename "log", "renamed" or die' # mv would ask for its attributes first
+	echo 2 >>renamed
+	[ "$(cat <&5)" = $'1\n2' ]
+	exec 5<&-
+}
+
 @test "random system calls have the same results as in a local folder" {
 	timeout $((120 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/same-calls.py" "$D" 800 "$M"
 }
