@@ -1,7 +1,6 @@
 /* files: a link to the folder .files, so that most programs that copy or search the whole mount
  * read no content (fixed.c). The folder is the root of the nodes of content.c. status/files and
  * status/copies say how far its names are stored. */
-#include <errno.h>
 #include <string.h>
 
 #include "content/content.h"
@@ -48,7 +47,7 @@ TEXT_OPS(files_status);
 
 #define COPIES_SHOWN 100 /* the members are asked for each pin */
 
-/* Adds the pin to the request, if files/ shows it. */
+/* Adds the pin to the request, if it is the present version of a name, and is not sharded. */
 static int add_present(void *arg, const struct pin_row *row)
 {
 	struct cluster_request *rq = arg;

@@ -99,7 +99,7 @@ static int status_of(struct listing *x, const struct pin_row *row, char reason[C
 static int find_copies(struct listing *x, const struct pin_row *row, struct cluster_copies *ret)
 {
 	*ret = (struct cluster_copies){ 0 };
-	if (!x->view->unfinished && !cluster_options(x->rq->cluster)->offline)
+	if (!x->view->unfinished)
 		return 0; /* no member has replied yet */
 	return cluster_copies(x->rq->cluster, x->t, row, &x->pin, x->view->unfinished, ret);
 }
