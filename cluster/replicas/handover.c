@@ -24,8 +24,8 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
 #include "cluster/members/marks.h"
-#include "cluster/replicas/confirm.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/tracker/tracker.h"

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
 #include "cluster/pins/candidates.h"
-#include "cluster/replicas/confirm.h"
 #include "cluster/replicas/replicas.h"
 #include "store/status.h"
 

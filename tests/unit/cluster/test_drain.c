@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/replicas/confirm.h"
+#include "cluster/members/confirm.h"
 #include "tests/unit/cluster/change_fixture.h"
 
 #define LARGE 3000 /* more than one part scans */

@@ -6,8 +6,8 @@
 
 #include "cluster/cluster.h"
 #include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
 #include "cluster/members/survey.h"
-#include "cluster/replicas/confirm.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/rpc_server.h"
 #include "tests/unit/cluster/tracker_fixture.h"

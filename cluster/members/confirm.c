@@ -1,4 +1,4 @@
-#include "cluster/replicas/confirm.h"
+#include "cluster/members/confirm.h"
 
 #include <assert.h>
 #include <stdlib.h>
