@@ -1,0 +1,80 @@
+/*
+ * What the metadata of a pin says about it as a version of a name in files/.
+ *
+ * The keys begin with "pinfs.". They count only while "pinfs.cid" has the CID of their pin, because
+ * `pin update` and earlier releases copy metadata to other CIDs. An earlier version also has the
+ * key "replaced", which is all that the first release with files/ wrote. Pure functions.
+ * Source: "Versions of files/" in docs/formats.md.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "types/peerid.h"
+#include "types/pin.h"
+
+#define VERSION_REPLACED_KEY "replaced"
+
+/* Why a pin is an earlier version. */
+enum version_end {
+	VERSION_PRESENT, /* it is none */
+	VERSION_REPLACED,
+	VERSION_REMOVED,
+	VERSION_MOVED,     /* mv has taken its content to another place */
+	VERSION_DISPLACED, /* by an import */
+};
+
+/* Times are Unix seconds. */
+struct version_info {
+	bool marked; /* the pin has valid keys */
+	/* The name was removed while this pin was listed as NAME~CID. It keeps that suffix. */
+	bool suffixed;
+	/* Orders the versions of a name. Unlike the timestamp of the pin, it does not change with
+	 * options or allocations. */
+	int64_t stored;
+
+	/* Of a pin that files/ has made: */
+	struct peerid writer; /* empty: another program has made the pin */
+	int64_t since;        /* the time of its first change; 0: unknown */
+	bool own_clock;       /* no other member had confirmed the writer's clock */
+	uint64_t size;        /* of all blocks; 0: unknown */
+	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
+
+	/* Of an earlier version: */
+	enum version_end end;
+	int64_t replaced; /* by the clock of the member that replaced it; 0: unreadable */
+	/* For how many seconds it is to stay once a member knows the cluster's time; 0: its expiry
+	 * is decided. */
+	int64_t pending_s;
+	int64_t dated; /* the cluster's time from which its expiry was counted; 0: it has none */
+};
+
+static inline bool version_is_made(const struct version_info *v)
+{
+	return v->writer.len > 0;
+}
+
+static inline bool version_is_earlier(const struct version_info *v)
+{
+	return v->end != VERSION_PRESENT;
+}
+
+/* Values that cannot be read count as missing. */
+void version_info_read(const struct pin *pin, struct version_info *ret);
+/* The same as version_is_earlier, but quicker. */
+bool version_pin_is_earlier(const struct pin *pin);
+/* False: version_info_read finds nothing in the pin with this protobuf, which need not be decoded.
+ */
+bool version_info_may_be_in(const uint8_t *value, size_t n);
+
+/* Sets the keys for the CID of @pin. Keys of later releases stay, and so does "replaced" unless @v
+ * is an earlier version. -ENOMEM, as for the next two. */
+int version_info_write(struct pin *pin, const struct version_info *v);
+/* Removes "replaced" and all keys that begin with "pinfs.". */
+int version_info_clear(struct pin *pin);
+/* Completes @document, which is to replace @stored. A version keeps its keys. If the document has
+ * no name, the version also keeps its name, and an earlier version remains one. Texts of @stored
+ * are borrowed. */
+int version_info_keep(const struct pin *stored, struct pin *document);
