@@ -13,6 +13,8 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/removal_limit.h"
+#include "cluster/versions/last_copy.h"
+#include "cluster/versions/sweep.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
 
@@ -29,6 +31,9 @@ static void on_pin(struct cluster *c, const struct cid *cid, uint64_t serial, bo
 		tracker_pin_del(c->tracker, cid, serial);
 	else if (c->tracker)
 		tracker_pin_put(c->tracker, serial);
+	sweep_note_pin(c, serial);
+	if (removed)
+		last_copy_tick(c);
 	if (c->events.pin_changed)
 		c->events.pin_changed(c->events.arg, serial);
 }
@@ -130,19 +135,7 @@ static bool on_unpin(void *arg, const struct cid *cid)
 
 static bool is_behind(void *arg, bool started)
 {
-	const struct cluster *c = arg;
-	struct consensus *engine = c->consensus;
-	struct consensus_sync sync = { 0 };
-
-	if (!engine) /* closing */
-		return false;
-	if (cluster_sync(c, &sync) && started && sync.last_heard_s == 0 &&
-	    cluster_known_others(c) > 0)
-		return true;
-	/* Blocks that no peer has provided so far can still arrive, and pin the CID again, unless
-	 * they are lost for good. */
-	return !engine->ops->caught_up(engine) ||
-	       (sync.lost > 0 && clock_mono_ms() - sync.lost_ms < TRACKER_BEHIND_MS);
+	return cluster_is_behind(arg, started);
 }
 
 struct tracker_events events_of_tracker(struct cluster *c)

@@ -107,6 +107,10 @@ static int write_ours(struct cluster *c, struct store_txn *t, bool up, struct bu
 	store_space(cluster_store(c), &free_bytes, &used);
 	const struct row rows[] = {
 		{ "pinfs_unpins_waiting", "CIDs waiting to be unpinned in Kubo", unpins },
+		{ "pinfs_files_unstored", "Names in files/ that could not be stored for a minute",
+		  versions_unstored(c) },
+		{ "pinfs_files_unshared", "Names in files/ whose last version no other member has",
+		  versions_unshared(t) },
 		{ "pinfs_kubo_up", "1 if Kubo answers, else 0", up },
 		{ "pinfs_revision", "Revision of the pinset: the number of committed changes",
 		  info->revision },

@@ -14,6 +14,7 @@
 #include "util/container.h"
 
 #define MISSING_MS 60000
+#define STALLED_MS 10000 /* without an answer of other nodes, see name_stalls */
 
 enum state {
 	BLOCK_FAILED, /* with the status */
@@ -30,7 +31,7 @@ struct block {
 	bool remote;      /* Kubo does not have it, and other nodes are asked */
 	int64_t until_ms; /* as in block_get */
 	int status;
-	int64_t failed_ms;
+	int64_t asked_ms, failed_ms;
 	int64_t missing_ms; /* when other nodes were asked in vain */
 	uint8_t *data;      /* the bytes, or the reason of the failure */
 	size_t n;
@@ -288,6 +289,16 @@ static bool is_answer(const struct content_task *t, const struct block *x, int64
 	       (until_ms || !x->until_ms || (x->status != -ENOENT && x->status != -ETIMEDOUT));
 }
 
+static bool is_stalled(const struct content_task *t, const struct block *x, int64_t until_ms)
+{
+	if (!x->remote)
+		return false;
+	if (x->state == BLOCK_ASKED)
+		return clock_mono_ms() - x->asked_ms >= STALLED_MS;
+	return is_answer(t, x, until_ms) && !x->until_ms &&
+	       (x->status == -ENOENT || x->status == -ETIMEDOUT);
+}
+
 int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, struct unixfs *ret)
 {
 	struct content *c = t->content;
@@ -298,6 +309,10 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 		return err_sys(&t->error, -ENOMEM, "reading a block");
 	if (x->state == BLOCK_HERE)
 		return unixfs_decode(cid, x->data, x->n, ret);
+	/* When the task runs again, its name may stand for a version that is complete here. */
+	if (t->incomplete && is_stalled(t, x, until_ms) && name_stalls(c, t->incomplete) &&
+	    task_may_wait(t) == 0)
+		return task_wait(t, &c->waiting);
 	if (until_ms && is_missing(x))
 		until_ms = 1; /* has passed */
 	if (x->state == BLOCK_FAILED && is_answer(t, x, until_ms))
@@ -317,6 +332,7 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 		return r;
 	if (x->state == BLOCK_FAILED && !t->bulk) {
 		x->state = BLOCK_ASKED;
+		x->asked_ms = clock_mono_ms();
 		x->remote = false;
 		x->until_ms = until_ms;
 		list_add_tail(&c->blocks.wanted, &x->turn);

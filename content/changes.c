@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "content/internal.h"
 #include "types/hash.h"
@@ -25,9 +26,12 @@ static bool is_over(struct content *c, const struct change *x)
 
 	if (!publish_is_safe(x))
 		return false;
-	return local_pin(&c->local, x->name, LOCAL_BASE, &base) == 0
-		   ? name_use(c, x->name, &base) != NAME_SHOWS
-		   : name_find(c, NULL, x->name, &pin) == 0;
+	if (local_pin(&c->local, x->name, LOCAL_BASE, &base) < 0)
+		return name_find(c, NULL, x->name, &pin) == 0;
+	if (name_use(c, x->name, &base) == NAME_SHOWS)
+		return false;
+	/* It can be shown in place of a version that cannot be fetched. */
+	return name_find(c, NULL, x->name, &pin) < 0 || !cid_equal(&pin.cid, &base);
 }
 
 struct change *change_find(struct content *c, const char *name)
@@ -48,6 +52,7 @@ static struct change *change_new(struct content *c, const char *name)
 			return NULL;
 		strcpy(x->name, name);
 		x->version.safe = true; /* there is nothing to store yet */
+		x->caller = (struct content_caller){ getuid(), getpid(), "files" };
 		list_add_tail(&c->changes.all, &x->link);
 		*p = x;
 	}
@@ -64,8 +69,39 @@ void change_end(struct content *c, struct change *x)
 	free(x);
 }
 
+/* Adds the last user to the others, of whom @next is none. */
+static void keep_other_uids(struct content_caller *who, uid_t next)
+{
+	unsigned kept = 0;
+
+	for (unsigned i = 0; i < who->n_other_uids; i++)
+		if (who->other_uids[i] != next)
+			who->other_uids[kept++] = who->other_uids[i];
+	if (kept < CONTENT_OTHER_UIDS_MAX)
+		who->other_uids[kept++] = who->uid;
+	who->n_other_uids = kept;
+}
+
+/* The next version is a change by the user of this task. */
+static void note_caller(struct content_task *t, struct change *x)
+{
+	struct content_caller *who = &x->caller;
+	const bool is_first = x->count == x->stored, is_other_user = who->uid != t->uid;
+
+	if (is_first)
+		who->n_other_uids = 0;
+	else if (is_other_user)
+		keep_other_uids(who, t->uid);
+	if (is_first || is_other_user || who->pid != t->thread)
+		task_caller(t, who);
+	if (is_other_user) /* without this note, the audit names the user of the peer */
+		local_set_user(&t->content->local, x->name, who->uid);
+}
+
 static void note(struct content *c, struct change *x)
 {
+	if (c->running)
+		note_caller(c->running, x);
 	x->last_ms = clock_mono_ms();
 	if (x->count == x->stored)
 		x->since_ms = x->last_ms;
@@ -74,9 +110,14 @@ static void note(struct content *c, struct change *x)
 	publish_soon(c, false);
 }
 
+struct change *change_at(struct content *c, const char *path)
+{
+	return *place_of_name(c, path, strcspn(path, "/"));
+}
+
 struct change *change_note_path(struct content *c, const char *path)
 {
-	struct change *x = *place_of_name(c, path, strcspn(path, "/"));
+	struct change *x = change_at(c, path);
 
 	if (x)
 		note(c, x);
@@ -129,9 +170,8 @@ int change_begin(struct content_task *t, const char *name)
 	r = c->local.names < 0 ? changes_open(c, true, &t->error) : 0;
 	if (r == 0)
 		r = name_find(c, NULL, name, &pin);
-	if (r == -ENOENT && name_has_versions(c, name))
-		return err_set(&t->error, -EROFS,
-			       "earlier versions do not change: use mv or cp to bring one back");
+	if (r == -ENOENT && earlier_is_folder(c, name))
+		return earlier_refuse(t);
 	if (r == -ENOENT && name_check(name) < 0)
 		return err_set(
 		    &t->error, name_check(name),
@@ -164,8 +204,11 @@ static int load(struct content *c)
 		struct change *new = change_new(c, x->d_name);
 
 		r = new ? 0 : -ENOMEM;
-		if (r == 0)
-			note(c, new);
+		if (r < 0)
+			break;
+		note(c, new);
+		new->borrows = true; /* that is not noted on disk */
+		local_user(&c->local, new->name, &new->caller.uid);
 	}
 	if (dir)
 		closedir(dir);

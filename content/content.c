@@ -23,10 +23,17 @@ int task_wait(struct content_task *t, struct list *waiters)
 
 static void task_run(struct content_task *t)
 {
+	struct content *c = t->content;
+	int r;
+
 	list_del(&t->link);
 	t->bulk = false;
-	t->content->used_ms = t->began_ms;
-	if (t->run(t) == CONTENT_WAIT)
+	t->incomplete = 0;
+	c->used_ms = t->began_ms;
+	c->running = t;
+	r = t->run(t);
+	c->running = NULL;
+	if (r == CONTENT_WAIT)
 		return;
 	list_del(&t->link); /* it may have asked for what it did not need */
 	edit_end(t);
@@ -56,6 +63,15 @@ int task_may_wait(struct content_task *t)
 bool task_accepts(const struct content_task *t, int64_t failed_ms)
 {
 	return failed_ms && t->began_ms <= failed_ms + CONTENT_FAILED_MS;
+}
+
+void task_caller(struct content_task *t, struct content_caller *ret)
+{
+	ret->uid = t->uid;
+	ret->pid = t->thread;
+	ret->program[0] = '\0';
+	if (t->caller_program)
+		t->caller_program(t, ret->program, sizeof(ret->program));
 }
 
 static void on_post(struct mbox_msg *m)
@@ -242,6 +258,8 @@ void content_free(struct content *c)
 	mbox_post(&c->mbox, &c->end);
 	uv_thread_join(&c->thread);
 	mbox_drain(&c->mbox);
-	if (threads_stop(c))
-		free_parts(c);
+	if (!threads_stop(c))
+		return;
+	unstored_end(c);
+	free_parts(c);
 }

@@ -18,12 +18,12 @@
 
 #include "ipfs/kubo.h"
 #include "store/store.h"
+#include "types/peerid.h"
 #include "util/list.h"
 #include "util/mbox.h"
 
 #define CONTENT_WAIT 1
-#define CONTENT_REPLACED "replaced" /* metadata of an earlier version: the time of the next one */
-#define CONTENT_ROOT 1              /* the folder of all pins that have a name */
+#define CONTENT_ROOT 1       /* the folder of all pins that have a name */
 #define CONTENT_NODE_BITS 56 /* the numbers of nodes are smaller than 2 to the power of this */
 
 struct content;
@@ -37,6 +37,22 @@ struct content_open; /* an open file or folder */
 struct content_node {
 	struct stat st; /* without owner; st_ino is the number of the node */
 	double name_timeout, attr_timeout;
+	bool versions; /* it is a folder NAME~versions */
+	bool written;  /* a program has it open for writing */
+	/* The last user who has created it or set its mode while the kernel knows it, with
+	 * content_task.is_guest; 0: there is none. */
+	uid_t guest;
+};
+
+#define CONTENT_OTHER_UIDS_MAX 7
+
+/* Who has made changes. */
+struct content_caller {
+	uid_t uid; /* of the last one, as the next two */
+	pid_t pid;
+	char program[32];
+	uid_t other_uids[CONTENT_OTHER_UIDS_MAX];
+	unsigned n_other_uids;
 };
 
 struct content_task {
@@ -46,6 +62,10 @@ struct content_task {
 	 * has ended; then @end frees the task. */
 	int (*run)(struct content_task *t);
 	void (*end)(struct content_task *t);
+	/* Facts about the program that cost a system call, so they are asked for when they are
+	 * needed. Both may be NULL. */
+	void (*caller_program)(struct content_task *t, char *out, size_t cap);
+	bool (*caller_is_rm)(struct content_task *t);
 	/* Set by the caller if the task writes to the disk, or must run after tasks that do: it
 	 * then never runs at once. */
 	bool changes;
@@ -64,6 +84,8 @@ struct content_task {
 	struct stat st;
 	unsigned set;
 	pid_t thread; /* of the program; 0: unknown */
+	uid_t uid;
+	bool is_guest; /* that user is neither root nor the one of this process */
 	struct buf buf;
 	/* What they find. */
 	struct content_node found;
@@ -72,29 +94,56 @@ struct content_task {
 	/* private */
 	struct list link;
 	int64_t began_ms;
-	bool bulk;         /* of this run: the blocks of the folder are on their way */
-	struct edit *edit; /* what it has done so far */
-	bool synced;       /* the disk has @sync_fd, or all changes */
+	bool bulk;           /* of this run: the blocks of the folder are on their way */
+	struct edit *edit;   /* what it has done so far */
+	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
+	/* What a thread of its own does for it, such as to sync @sync_fd, and whether that is done.
+	 */
+	int (*aside)(struct content_task *t);
+	bool synced;
 	int sync_fd, sync_status;
 };
 
 /* ---- any thread ---- */
 
-/* How versions become pins. Functions for other threads than content's; they wait for the cluster.
- */
+/* A name has new content, or is gone. */
+struct content_version {
+	const char *name;       /* of the pin */
+	const struct cid *cid;  /* undefined: the name is gone */
+	const struct cid *base; /* the pin that was changed; undefined: the name is new */
+	bool replaces;          /* @base is still the present version */
+	bool moved;             /* the name is gone because of mv, not rm */
+	uint64_t size;          /* of all blocks; 0: unknown */
+	int64_t age_s;          /* since the first of its changes */
+	struct content_caller caller;
+};
+
+/* How versions become pins. */
 struct content_cluster {
-	/* Pins @cid with the name and the options of @old, which becomes an earlier version if
-	 * @replaces. Either may be undefined. 0: the pinset has it. */
-	int (*pin)(void *arg, const char *name, const struct cid *cid, const struct cid *old,
-		   bool replaces, struct err *e);
-	/* Members have all changes before the second @since, and copy later ones also from versions
-	 * that were replaced since. So these have to stay. Called often, and never during @pin. */
-	void (*keep)(void *arg, int64_t since);
+	/* These wait for the cluster, so they are for other threads than content's. */
+
+	/* Pins the version with the options of its base. 0: the pinset has it. */
+	int (*pin)(void *arg, const struct content_version *v, struct err *e);
+	/* Removes an earlier version. */
+	int (*unpin)(void *arg, const struct cid *cid, const struct content_caller *caller,
+		     struct err *e);
 	/* Whether a member to which the pin is allocated has its content: 1 or 0. */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
+
+	/* These return at once. */
+
+	/* Members have all changes before the second @since, and copy later ones also from versions
+	 * that were replaced since. So these have to stay. INT64_MAX: they have all changes. */
+	void (*keep)(void *arg, int64_t since);
 	/* Kubo pins @cid for this peer until @release; and a next start releases it. */
 	void (*hold)(void *arg, const struct cid *cid);
 	void (*release)(void *arg, const struct cid *cid);
+	/* The name of the pin @cid is about to be removed. 1: that counts for the mass-removal
+	 * limit, until @uncount_removal; 0: it does not; -EPERM. @check_removal counts nothing. */
+	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
+	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
+	void (*uncount_removal)(void *arg);
+	bool (*is_up)(void *arg, const struct peerid *member);
 	void *arg;
 };
 
@@ -114,6 +163,16 @@ void content_free(struct content *c);
 bool content_is_used(struct content *c);
 /* Appends a line for each name that was changed here and is not safe in the cluster yet. */
 int content_progress(struct content *c, struct buf *out);
+/* Appends lines about the names that could not be stored for a minute, and returns their number.
+ * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no local copies to store. */
+int content_problems(struct content *c, struct buf *out);
+/* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
+ * to be called until it returns true: each name is safe in the cluster, or has failed. */
+bool content_flush(struct content *c, int64_t began_ms);
+/* These read the local copies in a data folder, whether its peer runs or not. The first one appends
+ * their names, each terminated; the second one the pins that they were made of, as struct cid. */
+int content_unstored_names(const char *data_folder, struct buf *ret);
+int content_unstored_bases(const char *data_folder, struct buf *ret);
 /* @t is zero but for the two functions and what they need. */
 void content_post(struct content *c, struct content_task *t);
 

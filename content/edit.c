@@ -242,11 +242,22 @@ static int open_copy(struct content_task *t, struct node *n, bool empty)
 	return r;
 }
 
+int edit_check_format(struct content_task *t, const struct node *n)
+{
+	if (!n->attr.opaque)
+		return 0;
+	return err_set(&t->error, -EPERM,
+		       "this content is no UnixFS file but another format, such as dag-cbor, and a "
+		       "change would drop its links: change a copy that cp has made");
+}
+
 int edit_file(struct content_task *t, struct node *n, bool empty)
 {
 	const struct node *top = n->gone ? NULL : node_top(t->content, n);
-	int r = n->stale ? -ESTALE : top ? change_begin(t, top->name) : 0;
+	int r = n->stale ? -ESTALE : edit_check_format(t, n);
 
+	if (r == 0 && top)
+		r = change_begin(t, top->name);
 	if (r == 0 && !edit_has_file(n))
 		r = open_copy(t, n, empty);
 	if (r == 0 && empty)
@@ -320,6 +331,9 @@ int content_set_attr(struct content_task *t)
 
 	if (!n || !set)
 		return content_attr(t);
+	r = edit_check_format(t, n);
+	if (r < 0)
+		return r;
 	if (set & CONTENT_TIME)
 		times[1] = t->st.st_mtim;
 	open = set & CONTENT_SIZE || edit_has_file(n) || (n->gone && n->opens > 0);
@@ -348,20 +362,41 @@ int content_set_attr(struct content_task *t)
 		    utimensat(l->names, p.path, times, AT_SYMLINK_NOFOLLOW) < 0)
 			r = -errno;
 	}
-	if (r == 0)
-		change_note(t->content, n);
-	return r == 0 ? content_attr(t) : r;
+	if (r < 0)
+		return r;
+	if (t->is_guest && set & CONTENT_MODE)
+		n->guest = t->uid;
+	change_note(t->content, n);
+	return content_attr(t);
 }
 
 /* ---- names ---- */
 
-/* After a system call in the folder @dir. */
+static void uncount_removal(struct content *c, struct change *x)
+{
+	if (x && x->counted) {
+		c->cluster.uncount_removal(c->cluster.arg);
+		x->counted = false;
+	}
+}
+
+/* After a system call on @p. A name that was removed and is made again has been edited. */
 static int made(struct content_task *t, const struct place *p, int result)
 {
 	if (result < 0)
 		return -errno;
-	change_note_path(t->content, p->path);
+	uncount_removal(t->content, change_note_path(t->content, p->path));
 	return 0;
+}
+
+/* Looks up the entry that the task has made. */
+static int look_up_new(struct content_task *t)
+{
+	int r = content_lookup(t);
+
+	if (r == 0 && t->is_guest)
+		t->found.guest = node_find(t->content, t->found.st.st_ino)->guest = t->uid;
+	return r;
 }
 
 static int new_entry(struct content_task *t, uint64_t dir, const char *name, struct place *p)
@@ -389,7 +424,7 @@ int content_make(struct content_task *t)
 	r = made(t, &p, r);
 	if (r == 0 && !S_ISLNK(mode) && fchmodat(names, p.path, local_mode(mode), 0) < 0)
 		r = -errno;
-	return r == 0 ? content_lookup(t) : r;
+	return r == 0 ? look_up_new(t) : r;
 }
 
 int content_create(struct content_task *t)
@@ -436,8 +471,11 @@ static int link_to(struct content_task *t, struct node *n, uint64_t dir, const c
 		r = S_ISLNK(from.st.st_mode) ? copy_link(l->names, &from, to.path)
 					     : fill(t, &from, &n->attr, false, to.path, n->synced);
 	x = r == 0 ? change_note_path(t->content, to.path) : NULL;
-	if (x && from.kind != PLACE_LOCAL) /* it can be that of any earlier version */
+	uncount_removal(t->content, x);
+	if (x && from.kind != PLACE_LOCAL) { /* it can be that of any earlier version */
 		x->safe_until = x->version.until = 0;
+		x->borrows = true;
+	}
 	return r;
 }
 
@@ -445,23 +483,87 @@ int content_link(struct content_task *t)
 {
 	int r = link_to(t, node_find(t->content, t->other), t->node, t->name);
 
-	return r == 0 ? content_lookup(t) : r;
+	return r == 0 ? look_up_new(t) : r;
+}
+
+/* Before rm of a name of the root. 1: it counts for the mass-removal limit. */
+static int begin_removal(struct content_task *t)
+{
+	static const struct cid none = { .len = 0 };
+	struct content *c = t->content;
+	struct named_pin shown, present;
+	struct cid base;
+	int r = local_set_pin(&c->local, t->name, LOCAL_MOVED, &none);
+
+	if (r < 0 || local_pin(&c->local, t->name, LOCAL_BASE, &base) < 0)
+		return r;
+	/* If the name shows its last complete version, the present one is removed all the same. */
+	if (name_find(c, NULL, t->name, &shown) == 0 && cid_equal(&shown.cid, &base) &&
+	    name_present(c, t->name, &present) == 0 && name_use(c, t->name, &base) != NAME_SHOWS) {
+		cid_copy(&base, &present.cid);
+		r = local_set_pin(&c->local, t->name, LOCAL_BASE, &base);
+	}
+	return r < 0 ? r : c->cluster.count_removal(c->cluster.arg, &base, &t->error);
+}
+
+/* Before rm of stored content in a folder: rm -r must not empty a folder that it cannot remove. */
+static int check_removal(struct content_task *t)
+{
+	struct content *c = t->content;
+	const struct node *top = node_top(c, node_find(c, t->node));
+	struct cid base;
+
+	if (!top || local_pin(&c->local, top->name, LOCAL_BASE, &base) < 0)
+		return 0;
+	return c->cluster.check_removal(c->cluster.arg, &base, &t->error);
+}
+
+static int remove_entry(struct content_task *t)
+{
+	struct content *c = t->content;
+	struct place p;
+	int counts = 0, r = place_entry(t, t->node, t->name, true, &p);
+
+	if (r == 0 && t->node != CONTENT_ROOT && p.kind == PLACE_CONTENT)
+		r = check_removal(t);
+	if (r == 0 && t->flags & AT_REMOVEDIR && p.kind == PLACE_CONTENT)
+		r = edit_expand(t, &p);
+	if (r == 0 && t->node == CONTENT_ROOT)
+		counts = begin_removal(t);
+	if (r != 0 || counts < 0)
+		return r != 0 ? r : counts;
+	r = made(t, &p, unlinkat(c->local.names, p.path, t->flags));
+	if (counts && r < 0)
+		c->cluster.uncount_removal(c->cluster.arg);
+	else if (counts)
+		change_at(c, p.path)->counted = true;
+	return r;
 }
 
 int content_remove(struct content_task *t)
 {
-	struct node *n;
-	struct place p;
-	int r = place_entry(t, t->node, t->name, true, &p);
+	struct node *folder = node_find(t->content, t->node);
+	struct node *n = node_named(t->content, t->node, t->name);
+	int r;
 
-	if (r == 0 && t->flags & AT_REMOVEDIR && p.kind == PLACE_CONTENT)
-		r = edit_expand(t, &p);
-	if (r == 0)
-		r = made(t, &p, unlinkat(t->content->local.names, p.path, t->flags));
-	n = r == 0 ? node_named(t->content, t->node, t->name) : NULL;
-	if (n)
+	if (folder && folder->attr.versions)
+		return earlier_remove(t, folder);
+	if (n && n->attr.versions)
+		return earlier_remove_folder(t, n);
+	r = remove_entry(t);
+	if (r == 0 && n)
 		node_remove(t->content, n);
 	return r;
+}
+
+/* Before a name of the root is moved: its pin must not count as removed. */
+static int note_moved(struct content *c, const char *name)
+{
+	struct cid base;
+
+	return local_pin(&c->local, name, LOCAL_BASE, &base) == 0
+		   ? local_set_pin(&c->local, name, LOCAL_MOVED, &base)
+		   : 0;
 }
 
 /* Moves the node of what was at @from. A move counts as a change, so a node that was stored
@@ -499,6 +601,8 @@ int content_rename(struct content_task *t)
 		r = edit_expand(t, &a);
 	if (r == 0 && s == 0 && to && S_ISDIR(to->attr.mode) && b.kind == PLACE_CONTENT)
 		r = edit_expand(t, &b);
+	if (r == 0 && t->node == CONTENT_ROOT)
+		r = note_moved(c, t->name);
 	if (r == 0)
 		r = made(
 		    t, &b,
@@ -511,8 +615,13 @@ int content_rename(struct content_task *t)
 		move(c, from, &a, t->other, new);
 	if (to && t->flags & RENAME_EXCHANGE)
 		move(c, to, &b, t->node, t->name);
+	x = change_at(c, b.path);
+	if (x && x != change_at(c, a.path))
+		x->borrows = true;
 	x = change_note_path(c, a.path);
-	if (x)
+	if (x) {
 		x->moved = x->count - 1;
+		x->borrows |= t->flags & RENAME_EXCHANGE;
+	}
 	return 0;
 }

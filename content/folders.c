@@ -240,6 +240,14 @@ static int load_root(struct content_task *t, struct listing *l)
 	return r;
 }
 
+/* The folder stays for a moment after its last version was removed. */
+static int load_versions(struct content *c, struct listing *l, const char *folder)
+{
+	int r = name_versions(c, folder, add_pin, l);
+
+	return r == -ENOENT ? 0 : r;
+}
+
 static int load_local(struct content *c, struct listing *l, const char *path)
 {
 	DIR *dir = local_open_folder(&c->local, path);
@@ -274,7 +282,7 @@ int listing_load(struct content_task *t, struct listing *l, const struct place *
 	case PLACE_ROOT:
 		return load_root(t, l);
 	case PLACE_VERSIONS:
-		return name_versions(t->content, p->path, add_pin, l);
+		return load_versions(t->content, l, p->path);
 	case PLACE_LOCAL:
 		return load_local(t->content, l, p->path);
 	default:

@@ -61,6 +61,35 @@ struct publisher {
 	struct ask ask, upload; /* for blocks, and while a request is being sent */
 };
 
+/* What a name in files/ stands for. */
+struct named_pin {
+	struct cid cid;
+	int64_t time_ns;
+	int64_t replaced; /* of an earlier version: the second since which it is one */
+	/* Of a present version that files/ has made, and that Kubo does not have completely: a hash
+	 * of its CID. Otherwise 0. */
+	uint64_t incomplete;
+};
+
+#define NAMES_CACHED 16
+#define NAMES_STALLED 16
+struct names {
+	/* Each request looks up a name of the root, which can have thousands of versions. */
+	struct cached_name {
+		char name[NAME_MAX + 1];
+		uint64_t revision; /* of the pinset; 0: the entry is empty */
+		uint64_t serial;
+		struct peerid writer;
+		struct named_pin pin;
+	} cached[NAMES_CACHED];
+	/* Versions of which a block could not be fetched lately, in a ring. */
+	struct {
+		uint64_t version; /* as named_pin.incomplete */
+		int64_t until_ms;
+	} stalled[NAMES_STALLED];
+	unsigned next_stalled;
+};
+
 struct content {
 	struct store *store;
 	const struct kubo_config *config;
@@ -80,6 +109,8 @@ struct content {
 	atomic_bool stopping;
 	struct blocks blocks;
 	struct nodes nodes;
+	struct names names;
+	struct content_task *running; /* or NULL */
 	struct list open;
 	const char *folder; /* the data folder, for local copies; NULL: there can be none */
 	struct local local; /* opened by changes_open */
@@ -113,6 +144,8 @@ int task_again(struct content_task *t);
 int task_may_wait(struct content_task *t);
 /* Whether a failure at this time is an answer to the task. */
 bool task_accepts(const struct content_task *t, int64_t failed_ms);
+/* Sets user, process and program. */
+void task_caller(struct content_task *t, struct content_caller *ret);
 
 /* ---- blocks.c ---- */
 
@@ -142,6 +175,8 @@ uint32_t bulk_after(const struct listing *l);
 struct attr {
 	mode_t mode;
 	bool provisional; /* a pin whose first block is missing: perhaps it is no folder */
+	bool opaque;      /* it is no UnixFS, and only looks like a file */
+	bool versions;    /* the folder NAME~versions */
 	uint64_t size;
 	int64_t mtime_ns;
 };
@@ -176,9 +211,11 @@ struct node {
 	uint64_t under; /* of a folder: the folder in which it has this CID, hash_short of that */
 	char *name;
 
-	uint64_t cut_at;       /* the first byte that @cut is about; UINT64_MAX: not known */
-	uint64_t changed;      /* the number of its last change here; 0: none */
-	struct stored *stored; /* or NULL */
+	uint64_t cut_at;        /* the first byte that @cut is about; UINT64_MAX: not known */
+	uint64_t changed;       /* the number of its last change here; 0: none */
+	struct stored *stored;  /* or NULL */
+	uid_t guest;            /* see struct content_node */
+	int64_t stays_until_ms; /* of NAME~versions, also if it is empty */
 
 	/* A program has listed this folder of small files, and now probably reads it: all of its
 	 * blocks are asked for with the lookup that has this number from now. 0: no program has. */
@@ -218,12 +255,17 @@ void attr_of_file(const struct stat *st, struct attr *ret);
 
 /* ---- names.c ---- */
 
-struct named_pin {
-	struct cid cid;
-	int64_t time_ns;
-};
-/* Finds an entry of the root, or of a folder of earlier versions. -ENOENT. */
+/* Finds an entry of the root, or of a folder of earlier versions. While the present version of a
+ * name cannot be fetched, the name stands for the last one that is complete here. -ENOENT. */
 int name_find(struct content *c, const char *versions, const char *name, struct named_pin *ret);
+/* The same for the root, but always the present version. */
+int name_present(struct content *c, const char *name, struct named_pin *ret);
+/* A block of the @incomplete version cannot be fetched. False: that is known already. */
+bool name_stalls(struct content *c, uint64_t incomplete);
+/* Finds the NAME of "NAME~k3q7xyza", which ends like @cid. False: @shown has another form. */
+bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
+/* Finds the NAME of "NAME~versions". False: @folder has another form. */
+bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);
 /* Calls @each for the names after *@at, and moves it: 1; 0: there are no more. Returns after some
  * thousand names. */
 typedef int (*name_each)(void *arg, const char *name, const struct named_pin *pin);
@@ -240,6 +282,18 @@ enum name_use {
 	NAME_TAKEN,   /* another name has it, and keeps it */
 };
 enum name_use name_use(struct content *c, const char *name, const struct cid *cid); /* any thread */
+
+/* ---- earlier.c ---- */
+
+/* Whether this entry of the root is a folder of earlier versions, unless a pin has its name. */
+bool earlier_is_folder(struct content *c, const char *name);
+/* Whether the entries of the node @folder are versions, and the program is about to remove them. */
+bool earlier_is_removed(struct content_task *t, uint64_t folder);
+int earlier_refuse(struct content_task *t); /* -EROFS, with the reason */
+/* Before "NAME~versions" is looked up: if NAME was just removed, waits until it is a version. */
+int earlier_await_removal(struct content_task *t, const char *folder);
+int earlier_remove(struct content_task *t, struct node *folder); /* the version t->name in it */
+int earlier_remove_folder(struct content_task *t, struct node *folder);
 
 /* ---- place.c ---- */
 
@@ -340,6 +394,8 @@ bool edit_has_file(const struct node *n);
 /* Opens a file in a local copy. */
 int edit_open(struct content *c, struct node *n, const struct place *p);
 void edit_end(struct content_task *t);
+/* -EPERM: the node has another format than UnixFS, whose links a change would drop. */
+int edit_check_format(struct content_task *t, const struct node *n);
 
 /* ---- changes.c ---- */
 
@@ -356,16 +412,21 @@ struct version {
 struct change {
 	struct change *next; /* in the table */
 	struct list link;
-	int64_t since_ms, last_ms; /* of changes that are not stored in the cluster */
-	uint64_t count, stored;    /* number of its last change, and of that in the cluster */
-	uint64_t moved;            /* that of the other name to which it was moved */
-	uint64_t got_folder;       /* that of the last move of a folder to a path in it */
-	bool now;                  /* a program waits for it */
-	bool busy;                 /* a publisher works on it */
-	int64_t pin_ns;            /* for content without a time */
-	int64_t tried_ms;          /* when the last attempt ended */
-	int status;                /* its result */
-	struct err error;
+	int64_t since_ms, last_ms;   /* of changes that are not stored in the cluster */
+	uint64_t count, stored;      /* number of its last change, and of that in the cluster */
+	uint64_t moved;              /* that of the other name to which it was moved */
+	uint64_t got_folder;         /* that of the last move of a folder to a path in it */
+	bool now;                    /* a program waits for it */
+	bool busy;                   /* a publisher works on it */
+	int64_t pin_ns;              /* for content without a time */
+	int64_t tried_ms;            /* when the last attempt ended */
+	int status;                  /* its result */
+	struct err error;            /* of the last attempt that failed */
+	int64_t failing_ms;          /* since when attempts fail; 0: they do not */
+	_Atomic int64_t progress_ms; /* when the running attempt last got on */
+	struct content_caller caller;
+	bool borrows;       /* it can have content of other names */
+	bool counted;       /* its removal counts for the mass-removal limit */
 	int64_t stored_ms;  /* when the last version was stored */
 	int64_t safe_until; /* members have all changes before this second */
 	struct version version;
@@ -382,7 +443,9 @@ struct change *change_of(struct content *c, const struct node *n);
 /* To be called before an entry of the root is changed. */
 int change_begin(struct content_task *t, const char *name);
 void change_note(struct content *c, struct node *n);
-struct change *change_note_path(struct content *c, const char *path); /* NULL: there is none */
+/* The change that a path in the local copies belongs to; NULL: there is none. */
+struct change *change_at(struct content *c, const char *path);
+struct change *change_note_path(struct content *c, const char *path); /* returns that */
 /* The name is as the pinset says. */
 void change_end(struct content *c, struct change *x);
 
@@ -397,6 +460,9 @@ bool threads_stop(struct content *c);
 int disk_sync(struct content *c, int fd);
 /* The same for a task. */
 int wait_for_disk(struct content_task *t, int fd);
+/* Runs @work on a thread of its own, without the lock. Then the task runs again, with the result in
+ * sync_status. */
+int wait_for_thread(struct content_task *t, int (*work)(struct content_task *t));
 
 /* ---- version.c: thread of a publisher, without the lock ---- */
 
@@ -420,3 +486,10 @@ bool publish_is_outdated(struct content *c, const struct change *x, uint64_t cou
 bool publish_is_written(struct content *c, const struct change *x);
 /* Something has changed. @now: a program waits. */
 void publish_soon(struct content *c, bool now);
+/* Stores the name now. The task runs again after the attempt, unless it must not wait. */
+int publish_wait(struct content_task *t, struct change *x);
+
+/* ---- unstored.c ---- */
+
+/* After the threads: deletes the local copies that are safe, and logs the others. */
+void unstored_end(struct content *c);

@@ -14,7 +14,8 @@
 #include "util/varint.h"
 
 #define OLD "old" /* folder in tmp/ */
-#define MARK '='  /* before a CID; links of users that begin with it get a second one */
+#define USER "/user"
+#define MARK '=' /* before a CID; links of users that begin with it get a second one */
 
 static int open_folder(int parent, const char *name)
 {
@@ -339,6 +340,28 @@ int local_set_pin(struct local *l, const char *name, const char *which, const st
 	if (!cid_defined(cid))
 		return unlinkat(l->names, path, 0) < 0 && errno != ENOENT ? -errno : 0;
 	return local_set_unchanged(l, path, cid, 0, NULL);
+}
+
+int local_user(const struct local *l, const char *name, uid_t *ret)
+{
+	char path[PATH_MAX], text[PATH_MAX];
+	ssize_t n;
+
+	snprintf(path, sizeof(path), "%s" USER, name);
+	n = read_target(l->names, path, text);
+	if (n > 0)
+		*ret = (uid_t)strtoul(text, NULL, 10);
+	return n < 0 ? (int)n : 0;
+}
+
+int local_set_user(struct local *l, const char *name, uid_t uid)
+{
+	char path[PATH_MAX], text[16];
+
+	snprintf(path, sizeof(path), "%s" USER, name);
+	snprintf(text, sizeof(text), "%u", uid);
+	unlinkat(l->names, path, 0);
+	return symlinkat(text, l->names, path) < 0 ? -errno : 0;
 }
 
 int local_sync(const struct local *l)

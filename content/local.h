@@ -5,6 +5,9 @@
  *   names/NAME/base  a symbolic link to the CID of the pin that this replaces; missing: the name is
  *                    new;
  *   names/NAME/next  the same, of a new pin: if the pinset has it, it is the base;
+ *   names/NAME/moved a link like base: if the name is gone, mv has taken it away, not rm;
+ *   names/NAME/user  a symbolic link to the ID of the last user who changed it; missing: it was the
+ *                    user of the peer;
  *   tmp/             what is not complete yet, or not needed any more.
  *
  * An entry of a copy whose content is unchanged takes no space: it is a symbolic link to its CID,
@@ -79,9 +82,12 @@ void local_take_discarded(struct local *l, char ret[LOCAL_TMP_MAX]);
 int local_now(const struct local *l, const char *name, struct local_entry *ret); /* -ENOENT */
 #define LOCAL_BASE "/base"
 #define LOCAL_NEXT "/next"
+#define LOCAL_MOVED "/moved"
 int local_pin(const struct local *l, const char *name, const char *which,
 	      struct cid *ret); /* -ENOENT */
 int local_set_pin(struct local *l, const char *name, const char *which,
-		  const struct cid *cid); /* undefined: none */
+		  const struct cid *cid);                            /* undefined: none */
+int local_user(const struct local *l, const char *name, uid_t *ret); /* -ENOENT */
+int local_set_user(struct local *l, const char *name, uid_t uid);
 /* Writes all changes to disk. */
 int local_sync(const struct local *l);

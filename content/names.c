@@ -2,6 +2,9 @@
  * The names of the root. The newest pin with a name has it alone, others with the end of their CID:
  * "site~k3q7xyza". All members of a cluster show the same. Earlier versions are in a folder that is
  * not listed, "site~versions", by the time when they were stored.
+ *
+ * There is one exception: a member shows the last version that it has completely while the present
+ * one cannot be fetched. That is the case if its writer is down, or if a block has stalled.
  */
 #include <errno.h>
 #include <limits.h>
@@ -10,19 +13,25 @@
 #include <string.h>
 
 #include "content/internal.h"
+#include "store/history.h"
 #include "store/pinset.h"
+#include "types/hash.h"
 #include "types/name.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/order.h"
 
 #define MARK_LEN 8
 #define PAGE_NAMES 4096
-#define SAME_NAME_MAX 10000 /* pins; further ones with the same name are left out */
+#define SAME_NAME_MAX 10000        /* pins; further ones with the same name are left out */
+#define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
 
 #define VERSIONS "~versions"
 
 struct dated_pin {
 	int64_t timestamp;
+	int64_t replaced;
+	bool suffixed;
 	const uint8_t *cid; /* in the transaction */
 	size_t cid_len;
 };
@@ -36,10 +45,12 @@ static int compare_pins(const void *a, const void *b)
 		   : bytes_compare(x->cid, x->cid_len, y->cid, y->cid_len);
 }
 
-static bool is_replaced(const struct pin_row *row, struct pin *p)
+/* Decodes the pin into @p. False: it is unreadable, or a part of sharded content. */
+static bool is_name(const struct pin_row *row, struct pin *p)
 {
 	pin_reset(p);
-	return pinset_decode(row, p, NULL) == 0 && pin_find_metadata(p, CONTENT_REPLACED);
+	return pinset_decode(row, p, NULL) == 0 && p->type != PIN_TYPE_CLUSTERDAG &&
+	       p->type != PIN_TYPE_SHARD;
 }
 
 /* Lists the pins with this name, the newest first: with @replaced only earlier versions, otherwise
@@ -55,10 +66,21 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 	pin_init(&pin);
 	for (uint64_t serial = 0;
 	     r == 0 && n < SAME_NAME_MAX && names_next_pin(t, name, serial, &serial) == 0;) {
-		if (pinset_row(t, serial, &row) < 0 || is_replaced(&row, &pin) != replaced)
+		struct dated_pin found;
+		struct version_info v;
+
+		if (pinset_row(t, serial, &row) < 0 || !is_name(&row, &pin) ||
+		    version_pin_is_earlier(&pin) != replaced)
 			continue;
-		r = buf_append(out, &(struct dated_pin){ row.timestamp, row.cid, row.cid_len },
-			       sizeof(struct dated_pin));
+		version_info_read(&pin, &v);
+		found = (struct dated_pin){
+			.timestamp = replaced ? v.stored : row.timestamp,
+			.replaced = v.dated > v.replaced ? v.dated : v.replaced,
+			.suffixed = v.suffixed,
+			.cid = row.cid,
+			.cid_len = row.cid_len,
+		};
+		r = buf_append(out, &found, sizeof(found));
 		n++;
 	}
 	pin_deinit(&pin);
@@ -84,7 +106,7 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 	char name[NAME_MAX + MARK_LEN + 2];
 	int r = pins_of(t, number, replaced, &all);
 	int64_t last = INT64_MAX;
-	struct named_pin pin;
+	struct named_pin pin = { .incomplete = 0 };
 	struct tm tm;
 
 	for (size_t i = 0; r == 0 && i < all.len / sizeof(struct dated_pin); i++) {
@@ -94,11 +116,12 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 		    !gmtime_r(&p->timestamp, &tm))
 			continue;
 		pin.time_ns = clock_ns_of(p->timestamp, 0);
+		pin.replaced = p->replaced;
 		if (replaced)
 			strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
 		else
 			snprintf(name, sizeof(name), "%s", shown);
-		if (replaced ? p->timestamp == last : i > 0)
+		if (replaced ? p->timestamp == last : i > 0 || p->suffixed)
 			add_mark(name, &pin.cid);
 		last = p->timestamp;
 		r = each(arg, name, &pin);
@@ -108,22 +131,15 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 }
 
 /* The same for the name of the pin that @shown stands for. -ENOENT. */
-static int each_shown(struct content *c, const char *shown, bool replaced, name_each each,
+static int each_shown(const struct store_txn *t, const char *shown, bool replaced, name_each each,
 		      void *arg)
 {
 	char name[256], folder[NAME_FOLDER_MAX + 1];
 	size_t n = name_of_shown(shown, name);
-	struct store_txn *t;
 	uint64_t number;
-	int r = store_read(c->store, &t);
+	int r = names_find(t, folder, name_folder(name, n, folder), &number);
 
-	if (r < 0)
-		return r;
-	r = names_find(t, folder, name_folder(name, n, folder), &number);
-	if (r == 0)
-		r = each_pin(t, number, replaced, shown, each, arg);
-	store_read_end(t);
-	return r;
+	return r < 0 ? r : each_pin(t, number, replaced, shown, each, arg);
 }
 
 int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
@@ -150,15 +166,40 @@ int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
 	return r < 0 ? r : more == 0;
 }
 
+/* Removes the end @suffix. False: @name has another one, or nothing else. */
+static bool without_suffix(const char *name, const char *suffix, char ret[NAME_MAX + 1])
+{
+	const size_t n = strlen(name), cut = strlen(suffix);
+
+	if (n <= cut || strcmp(name + n - cut, suffix) != 0)
+		return false;
+	snprintf(ret, NAME_MAX + 1, "%.*s", (int)(n - cut), name);
+	return true;
+}
+
+bool name_of_versions(const char *folder, char ret[NAME_MAX + 1])
+{
+	return without_suffix(folder, VERSIONS, ret);
+}
+
+bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1])
+{
+	char mark[MARK_LEN + 2] = "";
+
+	return without_suffix(shown, add_mark(mark, cid), ret);
+}
+
 int name_versions(struct content *c, const char *folder, name_each each, void *arg)
 {
-	size_t n = strlen(folder), suffix = strlen(VERSIONS);
 	char name[NAME_MAX + 1];
+	struct store_txn *t;
+	int r = name_of_versions(folder, name) ? store_read(c->store, &t) : -ENOENT;
 
-	if (n <= suffix || strcmp(folder + n - suffix, VERSIONS) != 0)
-		return -ENOENT;
-	snprintf(name, sizeof(name), "%.*s", (int)(n - suffix), folder);
-	return each_shown(c, name, true, each, arg);
+	if (r < 0)
+		return r;
+	r = each_shown(t, name, true, each, arg);
+	store_read_end(t);
+	return r;
 }
 
 static int find_any(void *arg, const char *name, const struct named_pin *pin)
@@ -185,23 +226,143 @@ static int find_same(void *arg, const char *name, const struct named_pin *pin)
 	if (strcmp(name, s->name) != 0 &&
 	    strcmp(add_mark(strcpy(marked, name), &pin->cid), s->name) != 0)
 		return 0;
-	cid_copy(&s->ret->cid, &pin->cid);
-	s->ret->time_ns = pin->time_ns;
+	*s->ret = *pin;
 	return 1;
+}
+
+static int search_present(const struct store_txn *t, const char *name, struct cached_name *ret)
+{
+	struct search s = { name, &ret->pin };
+	const size_t n = strlen(name);
+	char other[NAME_MAX + 1];
+	struct version_info v;
+	struct pin_row row;
+	struct pin pin;
+	int r = each_shown(t, name, false, find_same, &s);
+	const bool has_name_alone = r == 1;
+
+	if (r == -ENOENT && n > MARK_LEN + 1) {
+		snprintf(other, sizeof(other), "%.*s", (int)(n - MARK_LEN - 1), name);
+		r = each_shown(t, other, false, find_same, &s);
+	}
+	if (r != 1)
+		return r == 0 ? -ENOENT : r;
+	ret->writer.len = 0;
+	pin_init(&pin);
+	if (has_name_alone && pinset_find(t, &ret->pin.cid, &row) == 0 && is_name(&row, &pin)) {
+		version_info_read(&pin, &v);
+		ret->writer = v.writer;
+		ret->serial = row.serial;
+	}
+	pin_deinit(&pin);
+	return 0;
+}
+
+/* *ret is valid until the next call. */
+static int find_present(struct content *c, const struct store_txn *t, const char *name,
+			const struct cached_name **ret)
+{
+	struct cached_name *x = &c->names.cached[hash_short(name, strlen(name)) % NAMES_CACHED];
+	const struct store_info *info = store_info(t);
+	int r;
+
+	*ret = x;
+	if (x->revision != 0 && x->revision == info->revision && strcmp(x->name, name) == 0)
+		return 0;
+	x->revision = 0;
+	r = search_present(t, name, x);
+	/* Names that are indexed later appear without a new revision. */
+	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(x->name)) {
+		strcpy(x->name, name);
+		x->revision = info->revision;
+	}
+	return r;
+}
+
+static bool has_stalled(const struct content *c, uint64_t incomplete)
+{
+	for (size_t i = 0; i < NAMES_STALLED; i++)
+		if (c->names.stalled[i].version == incomplete &&
+		    clock_mono_ms() < c->names.stalled[i].until_ms)
+			return true;
+	return false;
+}
+
+bool name_stalls(struct content *c, uint64_t incomplete)
+{
+	const unsigned at = c->names.next_stalled % NAMES_STALLED;
+
+	if (has_stalled(c, incomplete))
+		return false;
+	c->names.stalled[at].version = incomplete;
+	c->names.stalled[at].until_ms = clock_mono_ms() + STALLED_MS;
+	c->names.next_stalled++;
+	return true;
+}
+
+/* Replaces the present version @ret by the last complete one, if there is one. */
+static void fall_back(const struct store_txn *t, const char *shown, struct named_pin *ret)
+{
+	char name[256], folder[NAME_FOLDER_MAX + 1];
+	const struct history_entry *last;
+	struct history history = { 0 };
+
+	name_folder(name, name_of_shown(shown, name), folder);
+	last = history_read(t, folder, &history) == 0 ? history_fallback(&history) : NULL;
+	if (last) {
+		history_cid(&history, last, &ret->cid);
+		ret->time_ns = clock_ns_of(last->stored, 0);
+		ret->incomplete = 0;
+	}
+	history_deinit(&history);
+}
+
+/* A member that is not to hold the version gets it from the holders, whether its writer is up or
+ * not. */
+static void choose_version(struct content *c, const struct store_txn *t, const char *name,
+			   const struct cached_name *present, struct named_pin *ret)
+{
+	struct status_row status;
+
+	if (present->writer.len == 0 || status_get(t, present->serial, &status) < 0 ||
+	    status.status == STATUS_PINNED)
+		return;
+	ret->incomplete = hash_short(ret->cid.bytes, ret->cid.len) | 1;
+	if (has_stalled(c, ret->incomplete) ||
+	    (status.status != STATUS_REMOTE && !c->cluster.is_up(c->cluster.arg, &present->writer)))
+		fall_back(t, name, ret);
+}
+
+static int find_in_root(struct content *c, const char *name, bool falls_back, struct named_pin *ret)
+{
+	const struct cached_name *present;
+	struct store_txn *t;
+	int r = store_read(c->store, &t);
+
+	if (r < 0)
+		return r;
+	r = find_present(c, t, name, &present);
+	if (r == 0)
+		*ret = present->pin;
+	if (r == 0 && falls_back)
+		choose_version(c, t, name, present, ret);
+	store_read_end(t);
+	return r;
+}
+
+int name_present(struct content *c, const char *name, struct named_pin *ret)
+{
+	return find_in_root(c, name, false, ret);
 }
 
 int name_find(struct content *c, const char *versions, const char *name, struct named_pin *ret)
 {
 	struct search s = { name, ret };
-	size_t n = strlen(name);
-	char other[NAME_MAX + 1];
-	int r = versions ? name_versions(c, versions, find_same, &s)
-			 : each_shown(c, name, false, find_same, &s);
+	int r;
 
-	if (!versions && r == -ENOENT && n > MARK_LEN + 1) {
-		snprintf(other, sizeof(other), "%.*s", (int)(n - MARK_LEN - 1), name);
-		r = each_shown(c, other, false, find_same, &s);
-	}
+	if (!versions)
+		return find_in_root(c, name, true, ret);
+	r = name_versions(c, versions, find_same, &s);
 	return r == 1 ? 0 : r == 0 ? -ENOENT : r;
 }
 
@@ -231,13 +392,14 @@ enum name_use name_use(struct content *c, const char *name, const struct cid *ci
 	pin_init(&pin);
 	if (pinset_find(txn, cid, &row) == 0 &&
 	    names_get(txn, row.name, &folder, &n, &count) == 0) {
+		const bool is_earlier = is_name(&row, &pin) && version_pin_is_earlier(&pin);
+
 		name_shown(folder, n, its);
 		add_mark(strcpy(marked, its), cid);
 		if (strcmp(its, name) == 0 || strcmp(marked, name) == 0)
-			ret = is_replaced(&row, &pin) ? NAME_HAD : NAME_SHOWS;
+			ret = is_earlier ? NAME_HAD : NAME_SHOWS;
 		else
-			ret = is_replaced(&row, &pin) || is_removed(c, its, cid) ||
-				      is_removed(c, marked, cid)
+			ret = is_earlier || is_removed(c, its, cid) || is_removed(c, marked, cid)
 				  ? NAME_CAN_GET
 				  : NAME_TAKEN;
 	}

@@ -289,6 +289,7 @@ void attr_of_block(const struct unixfs *u, int64_t pin_ns, struct attr *ret)
 	if (u->mode && u->type != UNIXFS_LINK)
 		mode = (mode & S_IFMT) | (u->mode & 0777) | (S_ISDIR(mode) ? 0500 : 0400);
 	*ret = (struct attr){ .mode = mode,
+			      .opaque = u->opaque,
 			      .size = u->size,
 			      .mtime_ns = u->has_time ? u->mtime_ns : pin_ns };
 }
@@ -315,6 +316,9 @@ void node_show(const struct node *n, struct content_node *ret)
 		.name_timeout =
 		    n->parent == CONTENT_ROOT && !a->provisional ? CONTENT_BURST : CONTENT_SHORT,
 		.attr_timeout = fixed ? CONTENT_FOR_EVER : CONTENT_SHORT,
+		.versions = a->versions,
+		.written = n->writers > 0,
+		.guest = n->guest,
 	};
 	ret->st.st_atim = ret->st.st_ctim = ret->st.st_mtim = clock_timespec(a->mtime_ns);
 }

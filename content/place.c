@@ -35,22 +35,24 @@ int place_local(struct content *c, struct place *p)
 }
 
 /* @versions: the folder that the pin is in, or NULL for the root. */
-static int find_pin(struct content *c, struct place *p, const char *versions, const char *name)
+static int find_pin(struct content_task *t, struct place *p, const char *versions, const char *name)
 {
 	struct named_pin pin;
-	int r = name_find(c, versions, name, &pin);
+	int r = name_find(t->content, versions, name, &pin);
 
 	if (r < 0)
 		return r;
 	p->kind = PLACE_CONTENT;
+	t->incomplete = pin.incomplete;
 	p->pin_ns = pin.time_ns;
 	p->size = 0;
 	cid_copy(&p->cid, &pin.cid);
 	return 0;
 }
 
-static int find_name(struct content *c, struct place *p, const char *name)
+static int find_name(struct content_task *t, struct place *p, const char *name)
 {
+	struct content *c = t->content;
 	const struct change *x = change_find(c, name);
 	int r;
 
@@ -59,8 +61,8 @@ static int find_name(struct content *c, struct place *p, const char *name)
 		strcat(p->path, LOCAL_NOW);
 		return place_local(c, p);
 	}
-	r = find_pin(c, p, NULL, name);
-	if (r == -ENOENT && name_has_versions(c, name)) {
+	r = find_pin(t, p, NULL, name);
+	if (r == -ENOENT && earlier_is_folder(c, name)) {
 		p->kind = PLACE_VERSIONS;
 		return 0;
 	}
@@ -80,9 +82,9 @@ int place_child(struct content_task *t, struct place *p, struct node *folder, co
 	if (r < 0)
 		return r;
 	if (in == PLACE_VERSIONS)
-		return find_pin(t->content, p, versions, name);
+		return find_pin(t, p, versions, name);
 	if (in == PLACE_ROOT)
-		return find_name(t->content, p, name);
+		return find_name(t, p, name);
 	if (in == PLACE_LOCAL)
 		return S_ISDIR(p->st.st_mode) ? place_local(t->content, p) : -ENOTDIR;
 	r = folder_find(t, &p->cid, folder, name, &cid, &p->size);

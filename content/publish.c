@@ -4,23 +4,20 @@
  * writes there.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "content/internal.h"
 #include "util/clock.h"
-#include "util/quote.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
 
 #define QUIET_MS 2000
 #define BUSY_MS (5 * 60 * 1000) /* a copy that is never quiet is stored this often */
-#define KEEP_MS (5 * 60 * 1000) /* earlier versions are looked at this often, or more often */
+#define REST_MS (5 * 60 * 1000) /* of a publisher that has nothing to do */
 #define RETRY_MS 10000
 #define CHECK_MIN_MS 20
 #define CHECK_MS 1000
-#define SHOW_MS 100       /* for which status/files waits */
 #define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
 #define TRUST_MS 10000    /* a member that had all content may have lost it since */
 
@@ -71,40 +68,6 @@ static int64_t due_at(struct content *c, const struct change *x)
 	return quiet < busy ? quiet : busy;
 }
 
-/* ---- status/files ---- */
-
-static const char *state_of(struct content *c, const struct change *x)
-{
-	if (x->status < 0)
-		return "not stored yet: ";
-	if (is_dirty(x))
-		return "not stored yet";
-	if (!x->version.safe)
-		return "stored, but no member has all of its content yet";
-	return publish_is_written(c, x) ? "stored, but a program has a file open for writing"
-					: "stored; the local copy is deleted in a moment";
-}
-
-int content_progress(struct content *c, struct buf *out)
-{
-	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
-	char line[NAME_MAX + sizeof(struct err) + 64];
-	int r = 0;
-
-	if (pthread_mutex_timedlock(&c->lock, &until) != 0)
-		return buf_str(out, "not known at the moment: the disk of this peer is busy\n");
-	list_each_entry (const struct change, x, &c->changes.all, link) {
-		snprintf(line, sizeof(line), "%s: %s%s", x->name, state_of(c, x),
-			 x->status < 0 ? x->error.msg : "");
-		if (r == 0)
-			r = quote_append(out, line);
-		if (r == 0)
-			r = buf_byte(out, '\n');
-	}
-	pthread_mutex_unlock(&c->lock);
-	return r;
-}
-
 /* ---- the next change ---- */
 
 /* Whether the name to which @x was moved is being stored: it takes the pin along. */
@@ -141,27 +104,15 @@ static struct change *next_change(struct content *c, int64_t now, int64_t *ret_d
 
 /* ---- earlier versions ---- */
 
-/* The second before which members have all changes. */
+/* The second before which members have all changes; INT64_MAX: they have all. */
 static int64_t safe_until(const struct content *c)
 {
-	int64_t ret = clock_now_s() + 1;
+	int64_t ret = INT64_MAX;
 
 	list_each_entry (const struct change, x, &c->changes.all, link)
 		if (!publish_is_safe(x) && x->safe_until < ret)
 			ret = x->safe_until;
 	return ret;
-}
-
-static void keep_replaced(struct content *c)
-{
-	const int64_t since = safe_until(c);
-
-	if (c->stopping || pthread_mutex_trylock(&c->pinning) != 0)
-		return;
-	pthread_mutex_unlock(&c->lock);
-	c->cluster.keep(c->cluster.arg, since);
-	pthread_mutex_unlock(&c->pinning);
-	pthread_mutex_lock(&c->lock);
 }
 
 /* ---- versions ---- */
@@ -226,6 +177,27 @@ static int check(struct publisher *p, struct change *x, struct err *e)
 	return r < 0 ? r : 0;
 }
 
+/* Stores the name, or finds out whether it is safe. */
+static void attempt(struct publisher *p, struct change *x)
+{
+	const int64_t safe_before = x->safe_until;
+	const bool stores = is_dirty(x);
+	struct err e = { 0 };
+
+	atomic_store(&x->progress_ms, clock_mono_ms());
+	x->status = stores ? store(p, x, &e) : check(p, x, &e);
+	x->tried_ms = clock_mono_ms();
+	if (x->status < 0) {
+		x->error = e;
+		x->failing_ms = x->failing_ms ? x->failing_ms : x->tried_ms;
+		return;
+	}
+	/* A new version alone proves nothing: the members may fail to copy it as before. */
+	if (publish_is_safe(x) || x->safe_until > safe_before ||
+	    (!stores && x->tried_ms >= x->stored_ms + PATIENCE_MS))
+		x->failing_ms = 0;
+}
+
 /* Discards the local copy if nothing needs it any more. */
 static void finish(struct content *c, struct change *x)
 {
@@ -265,10 +237,9 @@ static void publisher_run(void *arg)
 	pthread_mutex_lock(&c->lock);
 	for (;;) {
 		int64_t now, due = INT64_MAX;
-		struct err e = { 0 };
 		struct change *x;
 
-		keep_replaced(c);
+		c->cluster.keep(c->cluster.arg, safe_until(c));
 		if (c->stopping) /* the lock is held from here to the wait */
 			break;
 		now = clock_mono_ms();
@@ -280,16 +251,14 @@ static void publisher_run(void *arg)
 			else
 				uv_cond_timedwait(
 				    &c->changed, &c->lock,
-				    (uint64_t)(due - now < KEEP_MS ? due - now : KEEP_MS) *
+				    (uint64_t)(due - now < REST_MS ? due - now : REST_MS) *
 					NS_PER_MS);
 			continue;
 		}
 		x->busy = true;
 		uv_cond_broadcast(&c->changed); /* another publisher waits for what is due next */
-		x->status = is_dirty(x) ? store(p, x, &e) : check(p, x, &e);
+		attempt(p, x);
 		x->busy = false;
-		x->error = e;
-		x->tried_ms = clock_mono_ms();
 		x->now = false;
 		finish(c, x);
 		tasks_continue(c, &c->syncs);
@@ -328,4 +297,15 @@ void publish_soon(struct content *c, bool now)
 {
 	if (now || c->publish_at_ms > clock_mono_ms() + QUIET_MS)
 		uv_cond_broadcast(&c->changed);
+}
+
+int publish_wait(struct content_task *t, struct change *x)
+{
+	int r = task_may_wait(t);
+
+	if (r < 0)
+		return r;
+	x->now = true;
+	publish_soon(t->content, true);
+	return task_wait(t, &t->content->syncs);
 }

@@ -71,15 +71,13 @@ int disk_sync(struct content *c, int fd)
 	return r;
 }
 
-static void sync_run(void *arg)
+static void aside_run(void *arg)
 {
 	struct content_task *t = arg;
 	struct content *c = t->content;
-	int r = disk_sync(c, t->sync_fd);
+	int r = t->aside(t);
 	struct list one;
 
-	if (t->sync_fd >= 0)
-		close(t->sync_fd);
 	pthread_mutex_lock(&c->lock);
 	t->synced = true;
 	t->sync_status = r;
@@ -89,19 +87,38 @@ static void sync_run(void *arg)
 	thread_end(c);
 }
 
-int wait_for_disk(struct content_task *t, int fd)
+int wait_for_thread(struct content_task *t, int (*work)(struct content_task *t))
 {
 	int r = task_may_wait(t);
 
-	if (t->synced || r < 0)
-		return t->synced ? t->sync_status : r;
+	t->aside = work;
+	if (r == 0)
+		r = thread_start(t->content, aside_run, t);
+	return r < 0 ? r : CONTENT_WAIT;
+}
+
+static int sync_aside(struct content_task *t)
+{
+	int r = disk_sync(t->content, t->sync_fd);
+
+	if (t->sync_fd >= 0)
+		close(t->sync_fd);
+	return r;
+}
+
+int wait_for_disk(struct content_task *t, int fd)
+{
+	int r;
+
+	if (t->synced)
+		return t->sync_status;
 	t->sync_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
 	if (fd >= 0 && t->sync_fd < 0)
 		return -errno;
-	r = thread_start(t->content, sync_run, t);
+	r = wait_for_thread(t, sync_aside);
 	if (r < 0 && fd >= 0)
 		close(t->sync_fd);
-	return r < 0 ? r : CONTENT_WAIT;
+	return r;
 }
 
 int content_fsync(struct content_task *t)
@@ -132,13 +149,7 @@ static int wait_for(struct content_task *t, struct change *x, bool *disk)
 		*disk = true; /* databases do this while they have files open */
 		return 0;
 	}
-	if (publish_is_safe(x))
-		return 0;
-	if (task_may_wait(t) < 0)
-		return t->error.code;
-	x->now = true;
-	publish_soon(t->content, true);
-	return task_wait(t, &t->content->syncs);
+	return publish_is_safe(x) ? 0 : publish_wait(t, x);
 }
 
 /* Whether the program itself has a file in the root open for writing: it is a database, and not

@@ -36,7 +36,9 @@ static int attr_at(struct content_task *t, const struct place *p, uint64_t folde
 	int r = 0;
 
 	if (p->kind == PLACE_VERSIONS) {
-		*ret = (struct attr){ .mode = S_IFDIR | 0755, .mtime_ns = clock_now_ns() };
+		*ret = (struct attr){ .mode = S_IFDIR | 0755,
+				      .versions = true,
+				      .mtime_ns = clock_now_ns() };
 		return 0;
 	}
 	if (p->kind == PLACE_LOCAL) {
@@ -51,6 +53,8 @@ static int attr_at(struct content_task *t, const struct place *p, uint64_t folde
 		    (struct attr){ .mode = S_IFREG | 0644, .size = p->size, .mtime_ns = p->pin_ns };
 	} else if (folder == CONTENT_ROOT) {
 		r = pin_attr(t, &p->cid, p->pin_ns, t->began_ms + CONTENT_TIMEOUT_MS, ret);
+	} else if (earlier_is_removed(t, folder)) { /* no other node is asked for it */
+		r = pin_attr(t, &p->cid, p->pin_ns, 1, ret);
 	} else {
 		r = block_get(t, &p->cid, 0, &u);
 		if (r == 0)
@@ -68,8 +72,10 @@ int content_lookup(struct content_task *t)
 	struct node *n, *folder = node_find(t->content, t->node);
 	struct place p;
 	struct attr a;
-	int r = place_of(t, t->node, false, &p);
+	int r = t->node == CONTENT_ROOT ? earlier_await_removal(t, t->name) : 0;
 
+	if (r == 0)
+		r = place_of(t, t->node, false, &p);
 	if (r == 0 && p.kind == PLACE_CONTENT)
 		bulk_ask(t, folder);
 	if (r == 0)
@@ -193,7 +199,7 @@ int content_open_file(struct content_task *t)
 	struct node *n = node_find(t->content, t->node);
 	bool writes = (t->flags & O_ACCMODE) != O_RDONLY;
 	struct place p;
-	int r = n ? 0 : -ESTALE;
+	int r = !n ? -ESTALE : writes ? edit_check_format(t, n) : 0;
 
 	if (r == 0 && t->flags & O_TRUNC) {
 		r = edit_file(t, n, true);
@@ -237,16 +243,15 @@ void tree_close_all(struct content *c)
 int content_open_folder(struct content_task *t)
 {
 	struct content_open *o = t->open ? t->open : open_new(t->content, t->node);
-	struct node *folder;
+	struct node *folder = node_find(t->content, t->node);
 	struct place p;
 	int r = o ? place_of(t, t->node, false, &p) : -ENOMEM;
 
 	t->open = o;
-	if (r == 0)
+	if (r == 0 && !(folder && earlier_is_removed(t, folder->parent)))
 		r = listing_load(t, &o->listing, &p);
 	if (r < 0 && o)
 		open_free(t->content, o);
-	folder = node_find(t->content, t->node);
 	if (r == 0 && folder && p.kind == PLACE_CONTENT)
 		folder->bulk_after = bulk_after(&o->listing);
 	return r == -ENOTDIR ? -ESTALE : r; /* a pin whose type was not known */

@@ -36,6 +36,7 @@ struct job {
 	uint64_t before; /* and of the version before, if that is safe; or 0 */
 	int64_t began_ns;
 	struct version new;
+	uint64_t size; /* of all its blocks; 0: unknown */
 	struct err error;
 	struct bump memory; /* for CIDs and names */
 
@@ -330,6 +331,7 @@ static int find_root(struct job *j)
 			r = change_attr(j);
 	}
 	cid_copy(&j->new.cid, &j->item.cid);
+	j->size = j->item.entry.size;
 	return r;
 }
 
@@ -451,6 +453,7 @@ static ssize_t read_request(void *arg, void *to, size_t n)
 	size_t done = 0, part;
 	int r = 0;
 
+	atomic_store(&j->change->progress_ms, clock_mono_ms());
 	while (r == 0 && done < n && !(j->ended && j->out_at == j->out.len)) {
 		if (j->out_at == j->out.len) {
 			buf_reset(&j->out);
@@ -499,6 +502,7 @@ static int add(struct job *j)
 	if (r == 0 && root.unchanged && !root.st.st_mode &&
 	    name_use(c, j->change->name, &root.cid) != NAME_TAKEN) {
 		cid_copy(&j->new.cid, &root.cid);
+		j->size = root.size;
 		return 0;
 	}
 	if (r == 0)
@@ -554,6 +558,31 @@ static int note_base(struct job *j)
 	return r;
 }
 
+/* Adds what the programs have left in the change. */
+static void describe(struct job *j, struct content_version *v)
+{
+	const struct change *x = j->change;
+	struct content *c = j->content;
+	struct named_pin present;
+	char present_name[NAME_MAX + 1];
+	struct cid moved;
+
+	v->size = j->size;
+	v->moved = local_pin(&c->local, x->name, LOCAL_MOVED, &moved) == 0;
+	v->replaces = name_use(c, x->name, v->base) == NAME_SHOWS;
+	pthread_mutex_lock(&c->lock);
+	v->caller = x->caller;
+	/* No change is older than the version before, or than the local copy. */
+	v->age_s = x->version.until > 0 ? clock_now_s() - x->version.until
+					: (clock_mono_ms() - x->since_ms) / 1000;
+	v->age_s = v->age_s > 0 ? v->age_s : 0;
+	/* After "mv site~k3q7xyza site", the former name still leads to the pin, which stays. */
+	if (v->replaces && v->moved && name_without_mark(x->name, v->base, present_name) &&
+	    name_present(c, present_name, &present) == 0 && cid_equal(&present.cid, v->base))
+		v->replaces = false;
+	pthread_mutex_unlock(&c->lock);
+}
+
 /* Pins the version, unless the name is as the pinset says. If another member has changed it
  * meanwhile, both versions stay. */
 static int pin(struct job *j)
@@ -563,6 +592,7 @@ static int pin(struct job *j)
 	const char *shown = j->change->name;
 	struct cid base = { .len = 0 };
 	char name[256];
+	struct content_version v = { .name = name, .cid = cid, .base = &base };
 	int r;
 
 	if (local_pin(&c->local, shown, LOCAL_BASE, &base) == 0 && cid_equal(&base, cid) &&
@@ -570,10 +600,9 @@ static int pin(struct job *j)
 		return 0;
 	name_of_shown(shown, name);
 	pthread_mutex_lock(&c->pinning);
-	r = name_use(c, shown, cid) == NAME_TAKEN
-		? -EAGAIN
-		: c->cluster.pin(c->cluster.arg, name, cid, &base,
-				 name_use(c, shown, &base) == NAME_SHOWS, &j->error);
+	describe(j, &v);
+	r = name_use(c, shown, cid) == NAME_TAKEN ? -EAGAIN
+						  : c->cluster.pin(c->cluster.arg, &v, &j->error);
 	pthread_mutex_unlock(&c->pinning);
 	return r == 0 ? note_base(j) : r;
 }

@@ -16,6 +16,7 @@
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/probe.h"
+#include "daemon/unstored.h"
 #include "daemon/warnings.h"
 #include "fs/fs.h"
 #include "store/store.h"
@@ -68,6 +69,11 @@ static int warn(void *arg, const char *what, const char *text)
 {
 	line("warn", what, text);
 	return 0;
+}
+
+static void warn_of_files(void *arg, const char *sentence)
+{
+	line("warn", "files", sentence);
 }
 
 /* ---- folders ---- */
@@ -195,6 +201,7 @@ static int check_store(const struct options *o, const struct config *c, const ch
 		*ret_old = check_go_store(o, c, store, e);
 		r = 0;
 	}
+	unstored_each(data, store, warn_of_files, NULL);
 	store_close(store);
 	return r;
 }

@@ -17,6 +17,7 @@
 #include "consensus/crdt/crdt.h"
 #include "consensus/crdt/crdt_net.h"
 #include "consensus/raft/raft_node.h"
+#include "content/content.h"
 #include "daemon/first_start.h"
 #include "daemon/folders.h"
 #include "daemon/go_raft.h"
@@ -26,6 +27,7 @@
 #include "daemon/network.h"
 #include "daemon/process.h"
 #include "daemon/spare.h"
+#include "daemon/unstored.h"
 #include "daemon/warnings.h"
 #include "fs/fs.h"
 #include "http/front.h"
@@ -39,6 +41,7 @@
 
 #define STOP_WITHIN_MS 9000 /* after this time the process exits without waiting any longer */
 #define STOP_CHECK_US 10000
+#define FLUSH_CHECK_MS 20
 #define TICK_MS 1000
 #define TICKS_OF_REST 5 /* between two runs of what is less urgent */
 #define READERS_MAX 512
@@ -79,6 +82,12 @@ struct daemon {
 	bool loop_open, stopping, watched;
 	bool failed; /* the store failed: exit with an error */
 };
+
+/* Whether this run leaves the changes of files/ alone that an earlier one has not stored. */
+static bool has_idle_changes(const struct daemon *d)
+{
+	return d->opt->offline || d->opt->read_only || d->opt->no_mount;
+}
 
 /* ---- stopping ---- */
 
@@ -138,6 +147,20 @@ static void *watchdog(void *arg)
 	_exit(EXIT_RUNTIME);
 }
 
+/* The peer goes on until files/ is stored. */
+static void on_flush_check(uv_timer_t *t)
+{
+	struct daemon *d = container_of(t, struct daemon, tick);
+
+	if (d->fs && !fs_flush(d->fs)) {
+		uv_timer_start(&d->tick, on_flush_check, FLUSH_CHECK_MS, 0);
+		return;
+	}
+	if (d->fs)
+		unstored_log(has_idle_changes(d) ? d->data_folder : NULL, d->store);
+	close_next(d);
+}
+
 static void stop(struct daemon *d)
 {
 	int r;
@@ -155,7 +178,7 @@ static void stop(struct daemon *d)
 	if (r != 0)
 		log_warn("could not start the watchdog, so the shutdown has no time limit: %s",
 			 strerror(r));
-	close_next(d);
+	on_flush_check(&d->tick);
 }
 
 static void on_signal(uv_signal_t *s, int number)
@@ -459,6 +482,8 @@ static int build_cluster(struct daemon *d, struct err *e)
 		.max_unpins = c->fs.max_unpins,
 		.backups_rotate = (unsigned)c->fs.backups_rotate,
 		.audit_days = (unsigned)c->fs.audit_days,
+		.versions_days = c->fs.versions_days,
+		.unstored_bases = content_unstored_bases,
 		.config_folder = c->folder,
 		.data_folder = d->data_folder,
 		.self = c->identity.id,
@@ -632,6 +657,8 @@ static int build(struct daemon *d, struct err *e)
 		catch_signals(d);
 		r = build_mount(d, e);
 	}
+	if (r == 0 && has_idle_changes(d))
+		unstored_report(d->data_folder, d->cluster);
 	if (r == 0)
 		r = build_http(d, e);
 	if (r == 0)

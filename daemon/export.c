@@ -14,6 +14,7 @@
 #include "daemon/go_take.h"
 #include "daemon/lockfile.h"
 #include "daemon/spare.h"
+#include "daemon/unstored.h"
 #include "store/copy.h"
 #include "store/export.h"
 #include "util/path.h"
@@ -142,6 +143,10 @@ static int open_own(const struct config *c, bool known, struct store **ret, stru
 			*ret = NULL;
 		}
 	}
+	if (found)
+		unstored_log(found, *ret);
+	else if (configured)
+		unstored_log(configured, NULL);
 	if (found && found == places[n - 1])
 		log_warn("the pinset is missing; printing its copy in %s, which may lack the "
 			 "changes of the last minutes",

@@ -9,7 +9,12 @@
 
 #include "content/content.h"
 #include "fs/caller.h"
+#include "fs/content_rights.h"
 #include "fs/dispatch.h"
+#include "util/clock.h"
+
+/* For a stop to store what is pending. The rest of it needs some of its ten seconds, too. */
+#define FLUSH_MS 4000
 
 /* ---- start and stop ---- */
 
@@ -22,9 +27,28 @@ int files_start(struct fs *fs, struct err *e)
 		content.kubo = opt->kubo_config;
 	if (opt->kubo && !fs->opt.read_only)
 		content.data_folder = opt->data_folder;
-	fs->version_days = fs->opt.config->versions_days;
 	files_cluster(fs, &content.cluster);
 	return content_new(&content, &fs->content, e);
+}
+
+/* The peer has the last answer, so that health/problems and the metrics never wait for content/. */
+void files_tick(struct fs *fs)
+{
+	struct buf problems = BUF_INIT(0);
+	int names = content_problems(fs->content, &problems);
+
+	if (names >= 0)
+		versions_set_unstored(fs->cluster, (uint64_t)names, &problems);
+	buf_deinit(&problems);
+}
+
+bool fs_flush(struct fs *fs)
+{
+	if (fs->running && !store_broken(fs->store) && clock_mono_ms() < fs->frozen_ms + FLUSH_MS &&
+	    (!content_flush(fs->content, fs->frozen_ms) || versions_are_being_shared(fs->cluster)))
+		return false;
+	atomic_store(&fs->flushed, true);
+	return true;
 }
 
 void files_end_waits(struct fs *fs)
@@ -78,8 +102,13 @@ static void explain(struct ask *a, int r)
 	struct cluster_who who;
 
 	call_who(a->req, &who);
-	if (buf_str(&path, "files") == 0 && content_path(&a->task, &path) == 0)
-		why_add(a->fs->why, who.uid, who.program, (const char *)path.data, r, reason);
+	if (buf_str(&path, "files") == 0 && content_path(&a->task, &path) == 0) {
+		if (r == -EPERM) /* a refused change is in the audit, as for pins/ */
+			fs_record(a->fs, &who, (const char *)path.data, r, reason);
+		else
+			why_add(a->fs->why, who.uid, who.program, (const char *)path.data, r,
+				reason);
+	}
 	buf_deinit(&path);
 }
 
@@ -109,6 +138,19 @@ static void end(struct content_task *t)
 	free(a);
 }
 
+static void program_of(struct content_task *t, char *out, size_t cap)
+{
+	caller_program(t->thread, out, cap);
+}
+
+static bool is_rm(struct content_task *t)
+{
+	char program[32];
+
+	program_of(t, program, sizeof(program));
+	return strcmp(program, "rm") == 0;
+}
+
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
 {
 	CALL(req, ino);
@@ -116,6 +158,8 @@ static int may_change(fuse_req_t req, uint64_t ino, const char *name)
 
 	call_set_path(&c, fixed_id(FIXED_FILES_LINK), name);
 	r = call_may_change(&c);
+	if (r == 0)
+		r = content_rights_check(&c);
 	call_end(&c);
 	return r;
 }
@@ -146,6 +190,10 @@ static struct ask *ask_new(fuse_req_t req, uint64_t ino, const char *name, enum 
 	a->task.thread = fuse_req_ctx(req)->pid;
 	a->task.name = memcpy(a->name, name, n);
 	a->fs = fuse_req_userdata(req);
+	a->task.uid = fuse_req_ctx(req)->uid;
+	a->task.is_guest = content_rights_is_guest(a->fs, req);
+	a->task.caller_program = program_of;
+	a->task.caller_is_rm = is_rm;
 	a->req = req;
 	a->work = work;
 	a->reply = reply;
@@ -164,7 +212,6 @@ static void reply_ok(struct ask *a)
 	fuse_reply_err(a->req, 0);
 }
 
-/* The kernel checks the permissions: the files belong to the user of the peer, like all others. */
 static struct fuse_entry_param entry_of(const struct ask *a)
 {
 	const struct content_node *n = &a->task.found;
@@ -177,8 +224,7 @@ static struct fuse_entry_param entry_of(const struct ask *a)
 	};
 
 	e.attr.st_ino = e.ino;
-	e.attr.st_uid = a->fs->uid;
-	e.attr.st_gid = a->fs->gid;
+	content_rights_show(a->fs, a->req, n, &e);
 	return e;
 }
 
@@ -282,6 +328,7 @@ static int work_listing(struct content_task *t)
 		if (!t)                                                                            \
 			return;                                                                    \
 		__VA_ARGS__;                                                                       \
+		t->st.st_mode = content_rights_mode(a->fs, req, t->st.st_mode);                    \
 		content_post(a->fs->content, t);                                                   \
 	} while (0)
 

@@ -48,8 +48,11 @@ int fs_start(struct fs *fs, struct err *e);
 int fs_health(struct fs *fs, bool *ret_ready, struct buf *problems);
 /* To be called each second, until fs_freeze. */
 void fs_tick(struct fs *fs);
-/* Refuses all further changes with EROFS. Any thread. */
+/* Refuses all further changes with EROFS. */
 void fs_freeze(struct fs *fs);
+/* After fs_freeze: stores what is pending in files/. To be called again and again, until it returns
+ * true: all is stored, or has failed, or the time for it is over. */
+bool fs_flush(struct fs *fs);
 /* Unmounts and joins the threads. All pending requests must have been answered. */
 void fs_stop(struct fs *fs);
 void fs_free(struct fs *fs);

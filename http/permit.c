@@ -4,6 +4,7 @@
  * they say so, has no user.
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "http/internal.h"
 #include "http/socket_user.h"
@@ -48,6 +49,20 @@ bool http_may(const struct http_request *rq, enum right what)
 
 	buf_deinit(&why);
 	return ret;
+}
+
+bool http_mode_allows(const struct http_request *rq, mode_t mode, unsigned wanted)
+{
+	struct rights_user user = { .uid = rq->uid };
+
+	user.n_groups = http_groups_of(rq, &user.groups);
+	return !http_uses_rights(rq->server) ||
+	       rights_mode_allows(rq->front->opt.rights, &user, mode, wanted);
+}
+
+bool http_has_modes(const struct http_request *rq)
+{
+	return !http_mode_allows(rq, 0, R_OK);
 }
 
 bool http_identify(struct http_request *rq)

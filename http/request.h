@@ -162,6 +162,10 @@ const char *http_request_header(const struct http_request *rq, const char *name)
 bool http_permit(struct http_request *rq, enum right what);
 /* The same without a reply. */
 bool http_may(const struct http_request *rq, enum right what);
+/* Whether modes can keep the client from reading content, as they would in files/. */
+bool http_has_modes(const struct http_request *rq);
+/* Whether content with @mode gives it all of @wanted (R_OK, X_OK). */
+bool http_mode_allows(const struct http_request *rq, mode_t mode, unsigned wanted);
 
 /* Calls @fn after other clients were served; not if the request ends before. For work on many pins:
  * examine at most PINSET_TURN_ROWS of them, end the store_read, and continue in the next turn. */

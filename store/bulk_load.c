@@ -14,6 +14,7 @@
 
 #include "store/blocks.h"
 #include "store/bulk_internal.h"
+#include "store/notes.h"
 #include "store/sortkey.h"
 #include "types/cid.h"
 
@@ -343,6 +344,18 @@ static int fill_all(struct filler *f)
 
 /* ---- the switch ---- */
 
+static int put_kept(struct store_txn *t, const struct spool *kept)
+{
+	struct note note;
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at < kept->len; at += sizeof(note)) {
+		memcpy(&note, kept->data + at, sizeof(note));
+		r = notes_put(t, &note);
+	}
+	return r;
+}
+
 static int make_current(struct filler *f, struct bulk_counts *ret)
 {
 	struct bulk_plan *p = f->plan;
@@ -369,6 +382,8 @@ static int make_current(struct filler *f, struct bulk_counts *ret)
 	store_touch(t);
 	p->counts.revision_after = info->revision;
 	r = bulk_mark_clear(t);
+	if (r == 0)
+		r = put_kept(t, &p->kept);
 	t->gen = f->gen;
 	if (r == 0 && f->check->with)
 		r = f->check->with(t, f->check->arg);

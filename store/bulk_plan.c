@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "store/bulk_internal.h"
+#include "store/notes.h"
 #include "store/status.h"
 #include "types/pin_pb.h"
 #include "util/clock.h"
@@ -101,7 +102,16 @@ static int plan_row(struct planner *pl, const struct bulk_step *st)
 
 static int plan_step(void *arg, const struct bulk_step *st)
 {
-	return st->is_new ? plan_row(arg, st) : plan_gone(arg, st);
+	struct planner *pl = arg;
+	struct note kept;
+	int r;
+
+	if (st->is_new)
+		return plan_row(pl, st);
+	r = st->is_old ? notes_keeps(pl->p->t, &st->old, &kept) : 0;
+	if (r == 1)
+		return spool_append(&pl->p->kept, &kept, sizeof(kept));
+	return r < 0 ? r : plan_gone(pl, st);
 }
 
 int bulk_plan(struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
@@ -116,7 +126,7 @@ int bulk_plan(struct bulk *b, const struct store_txn *t, const atomic_bool *abor
 	p->base = store_info(t)->next_serial;
 	pin_init(&pl.a);
 	pin_init(&pl.b);
-	p->rows.folder = p->gone.folder = p->name_of.folder = folder;
+	p->rows.folder = p->gone.folder = p->kept.folder = p->name_of.folder = folder;
 	sorter_init(&p->names, folder, BULK_NAMES_BYTES);
 	sorter_init(&p->due, folder, BULK_DUE_BYTES);
 	r = bulk_walk(b, t, abort, plan_step, &pl, &p->counts);
@@ -134,6 +144,7 @@ void bulk_plan_clear(struct bulk_plan *p)
 {
 	spool_deinit(&p->rows);
 	spool_deinit(&p->gone);
+	spool_deinit(&p->kept);
 	spool_deinit(&p->name_of);
 	sorter_deinit(&p->names);
 	sorter_deinit(&p->due);

@@ -2,6 +2,7 @@
 
 #include "store/bulk.h"
 #include "store/internal.h"
+#include "store/notes.h"
 
 static int make_current(struct store *s, const struct generation *fresh)
 {
@@ -14,6 +15,8 @@ static int make_current(struct store *s, const struct generation *fresh)
 		return r;
 	old = t->gen;
 	r = unpins_clear(t);
+	if (r == 0)
+		r = notes_clear(t);
 	if (r == 0)
 		r = bulk_mark_clear(t); /* cancels an unfinished import, too */
 	if (r == 0)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/notes.h"
 #include "store/rows.h"
 #include "store/status.h"
 #include "types/name.h"
@@ -12,9 +13,6 @@
 #include "types/pin_pb.h"
 #include "util/clock.h"
 
-/* Delay of an unpin, so that a file which is deleted and created again is not unpinned in
- * between, on any peer. ipfs-cluster-ctl expects the result after one second. */
-#define UNPIN_DELAY_NS (NS_PER_S / 2)
 /* JSON size of the largest pin: an escaped byte takes six characters, a byte of an address more. */
 #define TEXT_BYTES_MAX (16 * PIN_BYTES_MAX)
 #define RECORD_BYTES_MAX (4u << 20)
@@ -595,10 +593,25 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 	return r;
 }
 
+/* Queues the CID of a row that is about to be deleted to be unpinned, unless it is a version that
+ * Kubo keeps. */
+static int end_copy(struct store_txn *t, const struct pin_row *row)
+{
+	uint8_t cid[CID_BYTES_MAX];
+	struct note kept;
+	int r = notes_keeps(t, row, &kept);
+
+	if (r < 0)
+		return r;
+	memcpy(cid, row->cid, row->cid_len); /* valid until the next change only */
+	changed_note(t, cid, row->cid_len);
+	return r == 1 ? notes_put(t, &kept)
+		      : unpin_add(t, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
+}
+
 int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row)
 {
 	uint64_t serial = key_row->serial;
-	uint8_t cid[CID_BYTES_MAX];
 	struct pin_row row;
 	int r;
 
@@ -607,13 +620,10 @@ int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row 
 	r = note_change(t, serial, NULL);
 	if (r == 0)
 		r = pinset_raw(t, serial, &row);
-	if (r == 0 && row.cid_len > sizeof(cid))
+	if (r == 0 && row.cid_len > CID_BYTES_MAX)
 		r = -EBADMSG;
-	if (r == 0 && row.cid_len > 0) {
-		memcpy(cid, row.cid, row.cid_len); /* valid until the next change only */
-		changed_note(t, cid, row.cid_len);
-		r = unpin_add(t, cid, row.cid_len, clock_now_ns() + UNPIN_DELAY_NS);
-	}
+	if (r == 0 && row.cid_len > 0)
+		r = end_copy(t, &row);
 	if (r == 0)
 		r = row_unindex(t, serial, &row);
 	if (r == 0)

@@ -130,7 +130,7 @@ int pinset_raw(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
 int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank);
-/* Deletes the value, if there is one, and queues the CID to be unpinned. */
+/* Deletes the value, if there is one, and queues the CID to be unpinned; but see NOTE_KEPT. */
 int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row);
 /* Names of rows that this transaction adds are indexed later, when the writer is idle. For merges
  * of many pins, each of which would dirty another page. */

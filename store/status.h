@@ -46,6 +46,9 @@ int status_before(const struct store_txn *t, enum status status, struct status_p
 int status_put(struct store_txn *t, uint64_t serial, const struct status_row *row);
 int status_del(struct store_txn *t, uint64_t serial);
 
+/* Delay of an unpin, so that a file which is deleted and created again is not unpinned in
+ * between, on any peer. ipfs-cluster-ctl expects the result after one second. */
+#define UNPIN_DELAY_NS 500000000LL
 /* Due when the operation that added the entry has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 

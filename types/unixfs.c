@@ -73,9 +73,10 @@ static int decode_data(const struct pb_field *node, struct unixfs *ret)
 }
 
 /* A file with the bytes of the block. */
-static int take_bytes(const uint8_t *p, size_t n, struct unixfs *ret)
+static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret)
 {
 	*ret = (struct unixfs){ .type = UNIXFS_FILE, .size = n, .data = p, .n = n };
+	ret->opaque = cid_codec(cid) != CODEC_RAW;
 	return 0;
 }
 
@@ -84,11 +85,11 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	struct pb_field node[NODE_LINKS + 1] = { 0 };
 
 	if (cid_codec(cid) != CODEC_DAG_PB)
-		return take_bytes(p, n, ret);
+		return take_bytes(cid, p, n, ret);
 	if (pb_last(p, n, node, NODE_LINKS + 1) < 0)
 		return -EBADMSG;
 	*ret = (struct unixfs){ .entries = pb_reader_of(p, n) };
-	return decode_data(node, ret) < 0 ? take_bytes(p, n, ret) : 0;
+	return decode_data(node, ret) < 0 ? take_bytes(cid, p, n, ret) : 0;
 }
 
 int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret)

@@ -20,6 +20,7 @@ enum unixfs_type {
 
 struct unixfs {
 	enum unixfs_type type;
+	bool opaque;         /* it has another format, and only looks like a file */
 	uint64_t size;       /* of a file or of the target of a link, in bytes */
 	const uint8_t *data; /* of a file: the bytes that this block has; target of a link */
 	size_t n;

@@ -52,6 +52,7 @@ struct cluster {
 
 	struct request_queue requests;
 	atomic_int large_changes; /* running imports and large batches: other changes wait */
+	uint64_t invalidations;   /* how often any pin may have changed, see pinset_invalidate */
 	bool closing;
 	bool ended;           /* nothing can start any more */
 	pthread_mutex_t lock; /* for what other threads than the loop's read of the features */
@@ -63,12 +64,16 @@ struct cluster {
 	struct go_peers *go_peers;
 	struct handover *handover;
 	struct imports *imports;
+	struct last_copy *last_copy;
 	struct latest *latest;
 	struct peer_adds *peer_adds;
 	struct removed_parts *removed_parts; /* change.c */
 	struct repins *repins;
+	struct seen *seen;
 	struct space *space;
+	struct sweep *sweep;
 	struct trust *trust;
+	struct unshared *unshared;
 	struct uploads *uploads;
 };
 

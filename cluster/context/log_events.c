@@ -54,6 +54,9 @@ static int add_user(struct buf *b, const struct cluster_who *who)
 		r = json_print(b, ",\"user\":%s", who->user);
 	if (r == 0 && !(is_remote && who->uid == CLUSTER_NO_UID))
 		r = buf_printf(b, ",\"uid\":%u", who->uid);
+	for (unsigned i = 0; r == 0 && i < who->n_other_uids; i++)
+		r = buf_printf(b, "%s%u%s", i == 0 ? ",\"other_uids\":[" : ",", who->other_uids[i],
+			       i + 1 == who->n_other_uids ? "]" : "");
 	if (r == 0 && !is_remote)
 		r = buf_printf(b, ",\"pid\":%d", who->pid);
 	return r < 0 ? r : json_print(b, ",\"program\":%s", who->program);

@@ -13,6 +13,7 @@
 
 struct allocator_config;
 struct backups;
+struct buf;
 struct cluster;
 struct crdt_config;
 struct informer_config;
@@ -43,6 +44,10 @@ struct cluster_options {
 	int64_t max_unpins; /* largest burst of removals; 0: the default rule of pinfs-tree(7), -1:
 			       no limit */
 	unsigned backups_rotate, audit_days;
+	int32_t versions_days;
+	/* Appends the CIDs that the unstored changes of files/ in this folder were made to, each as
+	 * a struct cid. Any thread. May be NULL. */
+	int (*unstored_bases)(const char *data_folder, struct buf *ret);
 	const char *config_folder; /* has the file CLUSTER_STORE_ID */
 	const char *data_folder;   /* holds backups, audit, events and spool files */
 	struct peerid self;

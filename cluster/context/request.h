@@ -23,6 +23,7 @@ struct cluster;
 struct cluster_request;
 
 #define CLUSTER_NO_UID ((uid_t)-1)
+#define CLUSTER_OTHER_UIDS_MAX 7
 
 struct cluster_who {
 	uid_t uid; /* CLUSTER_NO_UID: unknown, which only HTTP clients can be */
@@ -31,6 +32,9 @@ struct cluster_who {
 	char address[64];   /* of an HTTP client, which has no pid; otherwise "" */
 	char user[64];      /* the name that the HTTP client authenticated with, or "" */
 	struct peerid peer; /* set if another peer made the request, not a user */
+	/* A version of files/ can also have changes of other users. */
+	uid_t other_uids[CLUSTER_OTHER_UIDS_MAX];
+	unsigned n_other_uids;
 };
 
 /* One pin or unpin. */
@@ -39,6 +43,7 @@ struct cluster_item {
 	bool if_pinned; /* unpin, or with @replaces: skipped if the CID is not pinned */
 	bool is_part;   /* unpin only: a part of sharded content, removed with its meta-pin
 			   (sharded.h) */
+	bool unlimited; /* unpin only: it does not count for the mass-removal limit */
 	bool replaces;  /* pin only: -ESTALE if the CID is no longer pinned */
 	bool touch;     /* pin with defaults; of a stored pin only retry what failed */
 	bool returns;   /* pin only: second half of an edit, whose first half removed the pin */

@@ -54,6 +54,33 @@ static json_t *time_json(int64_t ns)
 	return ret;
 }
 
+static json_t *names_json(const struct import_names *list)
+{
+	json_t *ret = json_array();
+
+	for (const char *p = list->names, *end; ret && (end = strchr(p, '/')); p = end + 1)
+		json_array_append_new(ret, json_stringn(p, (size_t)(end - p)));
+	return ret;
+}
+
+static void warn_of_expired(const struct import_names *list, struct buf *out)
+{
+	const char *separator = ": ";
+	uint64_t named = 0;
+
+	buf_printf(
+	    out,
+	    "%sthe dump has versions of folders in files/ that have expired, so their content "
+	    "may be gone",
+	    out->len > 0 ? "; " : "");
+	for (const char *p = list->names, *end; (end = strchr(p, '/')); p = end + 1, named++) {
+		buf_printf(out, "%s%.*s", separator, (int)(end - p), p);
+		separator = ", ";
+	}
+	if (named < list->n)
+		buf_printf(out, " and %llu more", (unsigned long long)(list->n - named));
+}
+
 /* Options that a listing lacks are lost when it is imported. */
 static json_t *warning_json(const struct import_result *r)
 {
@@ -75,6 +102,8 @@ static json_t *warning_json(const struct import_result *r)
 		buf_printf(&b,
 			   "%sthe file may be incomplete: the pins behind its last one are missing",
 			   b.len > 0 ? "; " : "");
+	if (r->expired.n > 0)
+		warn_of_expired(&r->expired, &b);
 	ret = b.len > 0 ? json_stringn((const char *)b.data, b.len) : NULL;
 	buf_deinit(&b);
 	return ret;
@@ -100,6 +129,17 @@ static json_t *result_json(const struct import_result *r)
 	    r->backup[0] ? r->backup : NULL, "revision_before", (json_int_t)n->revision_before,
 	    "revision_after", (json_int_t)n->revision_after, "head", head[0] ? head : NULL,
 	    "height", (json_int_t)r->height);
+}
+
+/* A pinset without folders of files/ has none of these keys. */
+static void add_folders(const struct import_result *r, json_t *root)
+{
+	if (r->displaced > 0)
+		json_object_set_new(root, "displaced", json_integer((json_int_t)r->displaced));
+	if (r->set_back.n > 0)
+		json_object_set_new(root, "folders_set_back", names_json(&r->set_back));
+	if (r->expired.n > 0)
+		json_object_set_new(root, "folders_expired", names_json(&r->expired));
 }
 
 /* ---- the histories of other peers ---- */
@@ -191,6 +231,8 @@ int import_write_result(struct cluster *c, const struct import_result *r, struct
 	char *text;
 	int ret;
 
+	if (root)
+		add_folders(r, root);
 	if (root && !r->check && r->state[0])
 		add_histories(c, root);
 	text = root ? json_dumps(root, JSON_INDENT(4)) : NULL;

@@ -69,6 +69,22 @@ int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms
 	return behind[n / 2] > CLOCKS_TOLERANCE_NS ? behind[n / 2] : 0;
 }
 
+int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms,
+			      int64_t ping_ms)
+{
+	int64_t ahead[CLOCKS_MAX + 1] = { 0 }; /* how far clocks are ahead of ours, the first one */
+	size_t n = 1;
+
+	for (size_t i = 0; i < c->n; i++) {
+		const struct clocks_peer *p = &c->v[i];
+
+		ahead[n] = p->offset_ns + (boot_ms - ping_ms) * NS_PER_MS - wall_ns;
+		n += llabs(ahead[n]) <= CLOCKS_TOLERANCE_NS || boot_ms - p->heard_ms < STALE_MS;
+	}
+	qsort(ahead, n, sizeof(*ahead), by_time);
+	return llabs(ahead[n / 2]) > CLOCKS_TOLERANCE_NS ? ahead[n / 2] : 0;
+}
+
 int64_t clocks_silent_ms(const struct clocks *c, int64_t boot_ms)
 {
 	int64_t silent = INT64_MAX;

@@ -36,5 +36,10 @@ void clocks_heard(struct clocks *c, const struct peerid *peer, int64_t expire_ns
 /* How far our wall clock, now at @wall_ns, is ahead of cluster time, or 0. Cluster time is the
  * median clock, and of two clocks the one that is behind. */
 int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms);
+/* How far the median clock, and of two clocks the one that is ahead, is ahead of our wall clock;
+ * negative: it is behind. This errs on the late side, so it is the time from which to count how
+ * long something stays. @ping_ms: the lifetime of a ping. */
+int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms,
+			      int64_t ping_ms);
 /* The time since the last ping of any member; INT64_MAX: there was none. */
 int64_t clocks_silent_ms(const struct clocks *c, int64_t boot_ms);

@@ -21,6 +21,19 @@ struct cluster_source {
 	void *arg;
 };
 
+/* For a request whose items follow from the pinset. It begins a larger structure from malloc, which
+ * the request frees. Only @fill is required. */
+struct change_plan {
+	size_t items_max;
+	/* Loop's thread, when the request starts. */
+	void (*start)(struct change_plan *plan, struct cluster_request *rq);
+	/* Adds the items to @rq, which has none. It runs like consensus_op.decide. */
+	int (*fill)(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
+		    struct err *e);
+	/* Loop's thread, before a request ends that has changed pins. */
+	void (*committed)(struct change_plan *plan, struct cluster_request *rq);
+};
+
 enum change_kind {
 	CHANGE_ASKED,
 	CHANGE_EXPIRY, /* by this peer: expired pins */
@@ -47,6 +60,8 @@ struct cluster_change {
 
 	/* Private to cluster/. */
 	enum change_kind kind;
+	struct change_plan *plan;    /* or NULL */
+	uint64_t unlimited;          /* of the unpinned ones, see cluster_item */
 	const struct copies *copies; /* CHANGE_REPIN only: where the content is, or NULL */
 	uint64_t too_few;            /* pins that stay because there are too few peers */
 	struct consensus_op op;
@@ -62,6 +77,8 @@ struct cluster_change {
 
 /* A request to apply all items or none. */
 struct cluster_request *cluster_change_new(size_t n_items);
+/* The same with the items that @plan adds. Takes ownership of @plan, also if it fails. */
+struct cluster_request *cluster_change_planned(struct change_plan *plan);
 static inline struct cluster_change *cluster_change_of(struct cluster_request *rq)
 {
 	return (struct cluster_change *)(void *)rq;

@@ -158,6 +158,7 @@ int change_decide_item(const struct store_txn *t, struct cluster_change *x,
 	if (!item->is_part) {
 		x->pinned += r == 1 && !item->unpin;
 		x->unpinned += r == 1 && item->unpin;
+		x->unlimited += r == 1 && item->unpin && item->unlimited;
 		x->unchanged += r == 0;
 	}
 	return r;

@@ -34,6 +34,7 @@
 #define UNHEARD_SAVE_MS (10 * 60 * 1000)  /* interval between two writes of it */
 #define UNHEARD_START_MS (10 * 60 * 1000) /* time for the members to be heard after a start */
 #define SILENT_MS (10 * 60 * 1000)        /* after this time, all members count as unheard */
+#define CORRECTED_NS (5 * 60 * NS_PER_S)  /* see expiry_confirms_clock */
 
 /* ---- the cluster's time ---- */
 
@@ -169,6 +170,27 @@ static int64_t cluster_time_s(struct cluster *c)
 	}
 	c->expiry->unheard_ms = 0;
 	return now_s;
+}
+
+/* Pings show a clock that is far ahead only as "more than a day". So a large difference is not
+ * corrected: this peer then leaves the counting to the others. */
+bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s)
+{
+	const int64_t now_ns = clock_now_ns(), boot_ms = clock_boot_ms();
+	const int64_t ping_ns = informer_ping_end_ns(c->opt.config) - now_ns;
+	const int64_t ping_ms =
+	    (ping_ns < MONITOR_TTL_MAX_NS ? ping_ns : MONITOR_TTL_MAX_NS) / NS_PER_MS;
+	int64_t difference_ns;
+
+	update_clocks(c);
+	*ret_now_s = now_ns / NS_PER_S;
+	if (clocks_silent_ms(&c->expiry->clocks, boot_ms) > ping_ms)
+		return !knows_others(c);
+	difference_ns = clocks_late_median_ns(&c->expiry->clocks, now_ns, boot_ms, ping_ms);
+	if (llabs(difference_ns) > CORRECTED_NS)
+		return false;
+	*ret_now_s = (now_ns + difference_ns) / NS_PER_S;
+	return true;
 }
 
 int64_t expiry_now_s(const struct cluster *c)

@@ -31,6 +31,11 @@ int expiry_new(struct cluster *c);
 void expiry_free(struct cluster *c);
 void expiry_tick(struct cluster *c); /* each second */
 
+/* Whether this peer knows the cluster's time, from which to count how long a pin stays: it is
+ * alone, or it hears members whose clocks agree with its own. *ret_now_s gets that time, or else
+ * that of its own clock. */
+bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s);
+
 /* The time by which pins expire, in Unix seconds. Any thread. */
 int64_t expiry_now_s(const struct cluster *c);
 /* How many seconds this peer's clock is ahead of the other members'; 0: it is not. Any thread. */

@@ -21,3 +21,6 @@ struct cluster;
  * @only_pinfs, Go peers do not count. Any thread. */
 bool responsible_is_self(struct cluster *c, const struct candidates_view *v, bool only_pinfs,
 			 const struct cid *cid, int64_t due_s, int64_t now_s);
+/* The number of members that are responsible before this peer. Any thread. */
+unsigned responsible_rank(struct cluster *c, const struct candidates_view *v, bool only_pinfs,
+			  const struct cid *cid);

@@ -29,6 +29,7 @@
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/tracker/tracker.h"
+#include "store/notes.h"
 #include "store/pinset.h"
 #include "types/cid_text.h"
 #include "util/clock.h"
@@ -284,6 +285,8 @@ static int release_one(struct store_txn *t, struct tracker_batch *b)
 		r = tracker_next_kept(t, row.serial - 1, &kept);
 	if (r == 0 && kept != row.serial)
 		r = -ENOENT;
+	if (r == -ENOENT)
+		return notes_release(t, &x->cid);
 	return r < 0 ? r : tracker_release(t, row.serial, &x->cid, true);
 }
 

@@ -9,6 +9,8 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/others.h"
+#include "cluster/tracker/tracker.h"
+#include "util/clock.h"
 #include "util/path.h"
 #include "util/quote.h"
 
@@ -301,4 +303,20 @@ bool cluster_caught_up(const struct cluster *c)
 	return !atomic_load(&c->complete->comparing) &&
 	       (cluster_has_peerset(c) || atomic_load(&c->complete->state) == COMPLETE) &&
 	       (!c->consensus || c->consensus->ops->caught_up(c->consensus));
+}
+
+bool cluster_is_behind(const struct cluster *c, bool started)
+{
+	struct consensus *engine = c->consensus;
+	struct consensus_sync sync = { 0 };
+
+	if (!engine) /* closing */
+		return false;
+	if (cluster_sync(c, &sync) && started && sync.last_heard_s == 0 &&
+	    cluster_known_others(c) > 0)
+		return true;
+	/* Blocks that no peer has provided so far can still arrive, and pin the CID again, unless
+	 * they are lost for good. */
+	return !engine->ops->caught_up(engine) ||
+	       (sync.lost > 0 && clock_mono_ms() - sync.lost_ms < TRACKER_BEHIND_MS);
 }

@@ -47,6 +47,9 @@ bool cluster_caught_up(const struct cluster *c);
 
 #define CLUSTER_STORE_ID "store-id" /* the file */
 
+/* See tracker_events.is_behind. */
+bool cluster_is_behind(const struct cluster *c, bool started);
+
 enum complete_state {
 	COMPLETE,
 	COMPLETE_NEW,     /* the other peers have the pinset */

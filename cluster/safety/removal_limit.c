@@ -213,6 +213,17 @@ int removal_limit_count(struct removal_limit *b, const struct store_txn *t,
 	return r;
 }
 
+bool removal_limit_is_reached(struct removal_limit *b)
+{
+	const int64_t now = clock_mono_ms();
+	bool reached;
+
+	pthread_mutex_lock(&b->lock);
+	reached = !burst_over(b, now) && b->burst >= limit_of(b) && allowance_now(b, now) == 0;
+	pthread_mutex_unlock(&b->lock);
+	return reached;
+}
+
 void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent)
 {
 	pthread_mutex_lock(&b->lock);

@@ -4,7 +4,8 @@
  * when more than a tenth of it has been removed, or a removal was refused. Without a limit, a burst
  * lasts an hour at most, so that later removals are preceded by another dump.
  *
- * Removals are counted where they are decided: on the writer's thread, or in a run of the engine.
+ * Removals are counted where they are decided: on the writer's thread, in a run of the engine, or
+ * for names in files/ on the thread that removes them.
  * The tree reads the state of the limit on its own thread; all other functions are for the loop.
  * Source: "MASS-REMOVAL LIMIT" in pinfs-tree(7).
  */
@@ -47,6 +48,8 @@ void removal_limit_free(struct removal_limit *b);
 int removal_limit_count(struct removal_limit *b, const struct store_txn *t,
 			const struct removal_limit_removals *rm, uint64_t *ret_spent,
 			struct err *e);
+/* Whether the next removal would be refused. */
+bool removal_limit_is_reached(struct removal_limit *b);
 /* Undoes a removal_limit_count whose change failed. @spent: from that call. */
 void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent);
 

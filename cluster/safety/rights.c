@@ -39,7 +39,8 @@ int rights_init(const char *const names[RIGHT_NR], bool is_shared, struct rights
 {
 	int r = 0;
 
-	*ret = (struct rights){ .owner = getuid(), .is_shared = is_shared };
+	*ret =
+	    (struct rights){ .owner = getuid(), .owner_group = getgid(), .is_shared = is_shared };
 	for (int i = 0; r == 0 && i < RIGHT_NR; i++)
 		r = find_group(names[i], &ret->groups[i], e);
 	return r;
@@ -59,6 +60,14 @@ bool rights_need_groups(const struct rights *r, uid_t uid)
 	return any && r->is_shared && !has_all(r, uid);
 }
 
+static bool is_in(const struct rights_user *user, gid_t group)
+{
+	for (size_t i = 0; i < user->n_groups; i++)
+		if (user->groups[i] == group)
+			return true;
+	return false;
+}
+
 static bool holds(const struct rights *r, enum right what, const struct rights_user *user)
 {
 	if (has_all(r, user->uid))
@@ -67,10 +76,25 @@ static bool holds(const struct rights *r, enum right what, const struct rights_u
 		return false;
 	if (r->groups[what] == RIGHTS_NO_GROUP)
 		return what == RIGHT_READ;
-	for (size_t i = 0; i < user->n_groups; i++)
-		if (user->groups[i] == r->groups[what])
-			return true;
-	return false;
+	return is_in(user, r->groups[what]);
+}
+
+bool rights_hold(const struct rights *r, enum right what, const struct rights_user *user)
+{
+	return holds(r, RIGHT_READ, user) && holds(r, what, user);
+}
+
+gid_t rights_content_group(const struct rights *r)
+{
+	return r->groups[RIGHT_WRITE] != RIGHTS_NO_GROUP ? r->groups[RIGHT_WRITE] : r->owner_group;
+}
+
+bool rights_mode_allows(const struct rights *r, const struct rights_user *user, mode_t mode,
+			unsigned wanted)
+{
+	const mode_t granted = is_in(user, rights_content_group(r)) ? mode >> 3 : mode;
+
+	return has_all(r, user->uid) || (granted & wanted) == wanted;
 }
 
 int rights_explain(const struct rights *r, enum right what, const struct rights_user *user,

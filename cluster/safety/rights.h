@@ -24,6 +24,7 @@ enum right {
 
 struct rights {
 	uid_t owner;
+	gid_t owner_group;
 	gid_t groups[RIGHT_NR]; /* RIGHTS_NO_GROUP: none is named */
 	bool is_shared;         /* others than the owner and root have rights: option allow_other */
 };
@@ -40,6 +41,13 @@ int rights_init(const char *const names[RIGHT_NR], bool is_shared, struct rights
 		struct err *e);
 /* Whether the user's rights depend on groups. */
 bool rights_need_groups(const struct rights *r, uid_t uid);
+bool rights_hold(const struct rights *r, enum right what, const struct rights_user *user);
+/* The group of everything in files/: that for RIGHT_WRITE, or else that of the owner. */
+gid_t rights_content_group(const struct rights *r);
+/* Whether content with @mode gives the user all of @wanted (R_OK, X_OK), as the kernel decides it
+ * in files/. The owner can read everything there. */
+bool rights_mode_allows(const struct rights *r, const struct rights_user *user, mode_t mode,
+			unsigned wanted);
 /* Appends why the user lacks the right, and which mount option gives it; nothing: the user has it.
  */
 int rights_explain(const struct rights *r, enum right what, const struct rights_user *user,

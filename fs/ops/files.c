@@ -25,6 +25,27 @@ static int readlink_files_link(struct call *c, uint64_t ino, struct buf *out)
 
 const struct node_ops ops_files_link = { .attr = attr_files_link, .readlink = readlink_files_link };
 
+static bool has_named_pins(const struct store_txn *t)
+{
+	uint64_t number = 0, pins;
+	const char *name;
+	size_t n;
+
+	while (names_next(t, number, &number, &name, &n, &pins) == 0)
+		if (n != strlen(NAME_UNNAMED) || memcmp(name, NAME_UNNAMED, n) != 0)
+			return true;
+	return store_info(t)->names_after > 0; /* some are not indexed yet */
+}
+
+/* Some programs follow links. On a peer that only has pins of other programs, such as a pinning
+ * service, a backup of the mount by one of them would fetch the content of all. */
+bool files_is_listed(struct call *c)
+{
+	return content_is_used(c->fs->content) ||
+	       (call_view(c) == 0 &&
+		(!has_named_pins(c->txn) || versions_are_in(c->fs->cluster, c->txn)));
+}
+
 static int attr_files(struct call *c, uint64_t ino, struct stat *st)
 {
 	int r = fixed_attr(c, fixed_id(FIXED_FILES), st);
@@ -37,9 +58,56 @@ const struct node_ops ops_files = { .attr = attr_files };
 
 /* ---- status/files ---- */
 
+struct unshared_lines {
+	struct buf *out;
+	size_t changes_len; /* of the lines about local copies, with which @out begins */
+};
+
+/* Whether one of the lines @text begins with @start. */
+static bool has_line(const uint8_t *text, size_t n, const struct buf *start)
+{
+	for (const uint8_t *line = text, *end; n >= start->len; line = end + 1) {
+		if (memcmp(line, start->data, start->len) == 0)
+			return true;
+		end = memchr(line, '\n', n);
+		n -= (size_t)(end + 1 - line);
+	}
+	return false;
+}
+
+static int add_unshared(void *arg, const char *folder)
+{
+	const struct unshared_lines *x = arg;
+	char name[NAME_FOLDER_MAX + 1];
+	struct buf start = BUF_INIT(0);
+	int r;
+
+	name_shown(folder, strlen(folder), name);
+	r = quote_append(&start, name);
+	if (r == 0)
+		r = buf_str(&start, ": ");
+	if (r == 0 && !has_line(x->out->data, x->changes_len, &start))
+		r = buf_printf(x->out, "%.*sstored on this peer, but no other member has it yet\n",
+			       (int)start.len, (const char *)start.data);
+	buf_deinit(&start);
+	return r;
+}
+
+/* A version has its note before its local copy ends, so the store is read afterwards. */
 static int render_files_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	return content_progress(c->fs->content, out);
+	struct unshared_lines x = { .out = out };
+	struct store_txn *t;
+	int r = content_progress(c->fs->content, out);
+
+	if (r == 0)
+		r = store_read(c->fs->store, &t);
+	if (r < 0)
+		return r;
+	x.changes_len = out->len;
+	r = versions_each_unshared(t, add_unshared, &x);
+	store_read_end(t);
+	return r;
 }
 TEXT_OPS(files_status);
 
@@ -55,7 +123,7 @@ static int add_present(void *arg, const struct pin_row *row)
 
 	pin_init(&pin);
 	if (pinset_decode(row, &pin, NULL) == 0 && pin.name.n > 0 && pin.type == PIN_TYPE_DATA &&
-	    !pin_find_metadata(&pin, CONTENT_REPLACED))
+	    !version_pin_is_earlier(&pin))
 		cid_copy(&rq->items[rq->n_items++].pin.cid, &pin.cid);
 	pin_deinit(&pin);
 	return rq->n_items == COPIES_SHOWN;
@@ -77,6 +145,19 @@ static struct cluster_request *ask_copies(struct call *c, struct handle *h)
 	return NULL;
 }
 
+/* Adds the members that are down. A pin that was made without them wants them all the same. */
+static unsigned copies_wanted(const struct pin *pin, unsigned wanted, const struct buf *down)
+{
+	const struct peerid *peers = (const void *)down->data;
+	const size_t n = down->len / sizeof(*peers);
+
+	if (pin->replication_max < 0)
+		return wanted + (unsigned)n;
+	for (size_t i = 0; i < n && wanted < (unsigned)pin->replication_max; i++)
+		wanted += !pin_is_for(pin, &peers[i]);
+	return wanted;
+}
+
 static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster_request *rq,
 			struct buf *out)
 {
@@ -85,8 +166,10 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 	struct cluster_copies copies;
 	struct pin_row row;
 	struct pin pin;
+	struct buf down = BUF_INIT(0);
 	int r = 0;
 
+	seen_members(fs->cluster, NULL, &down);
 	pin_init(&pin);
 	for (size_t i = 0; r == 0 && i < rq->n_items; i++) {
 		pin_reset(&pin);
@@ -96,7 +179,8 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 		name_shown(folder, name_folder(pin.name.p, pin.name.n, folder), name);
 		r = cluster_copies(fs->cluster, t, &row, &pin, replies, &copies);
 		if (r == 0)
-			r = buf_printf(out, "%u/%u %s ", copies.present, copies.wanted,
+			r = buf_printf(out, "%u/%u %s ", copies.present,
+				       copies_wanted(&pin, copies.wanted, &down),
 				       cid_text(&pin.cid).s);
 		if (r == 0)
 			r = quote_append(out, name);
@@ -104,6 +188,7 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 			r = buf_byte(out, '\n');
 	}
 	pin_deinit(&pin);
+	buf_deinit(&down);
 	cluster_replies_free(replies);
 	return r;
 }

@@ -227,6 +227,11 @@ static int kept_problems(struct fs *fs, const struct store_info *info, struct bu
 	return r;
 }
 
+static int files_problems(struct fs *fs, const struct store_info *info, struct buf *out)
+{
+	return versions_problems(fs->cluster, out);
+}
+
 static int peer_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	struct err e = { 0 };
@@ -507,9 +512,10 @@ static int render_problems(struct call *c, uint64_t ino, struct buf *out, int64_
 {
 	static int (*const checks[])(struct fs * fs, const struct store_info *info,
 				     struct buf *out) = {
-		process_problems, peer_problems,  import_problems, replica_problems, kept_problems,
-		network_problems, reach_problems, name_problems,   clock_problems,   node_problems,
-		sync_problems,    kubo_problems,  disk_problems,   pin_problems,     space_problems,
+		process_problems, peer_problems,    import_problems, replica_problems,
+		kept_problems,    network_problems, reach_problems,  name_problems,
+		clock_problems,   node_problems,    sync_problems,   kubo_problems,
+		disk_problems,    pin_problems,     space_problems,  files_problems,
 	};
 	const struct store_info *info = call_info(c);
 	struct buf text = BUF_INIT(0);

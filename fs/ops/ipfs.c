@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "fs/ops/views.h"
+#include "store/notes.h"
 
 static int render_ipfs_id(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
@@ -41,15 +42,21 @@ TEXT_OPS(gc_result);
 
 #define KEPT_MAX 100000 /* lines of ipfs/kept */
 
-/* Pins that Kubo keeps until the peers they are allocated to have pinned them. */
+/* Pins that Kubo keeps until the peers they are allocated to have pinned them, and versions of
+ * files/ that it keeps until it has a later one. */
 static int render_kept(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
+	struct note_place place = { 0 };
 	uint64_t serial = 0;
 	struct pin_row row;
+	struct note note;
 	struct cid cid;
-	int r = call_info(c) ? 0 : -EMFILE;
+	int i = 0, r = call_info(c) ? 0 : -EMFILE;
 
-	for (int i = 0; r == 0 && i < KEPT_MAX; i++) {
+	for (; r == 0 && i < KEPT_MAX && notes_next(c->txn, NOTE_KEPT, NULL, &place, &note) == 0;
+	     i++)
+		r = buf_printf(out, "%s\n", cid_text(&note.cid).s);
+	for (; r == 0 && i < KEPT_MAX; i++) {
 		if (tracker_next_kept(c->txn, serial, &serial) < 0)
 			break;
 		if (pinset_row(c->txn, serial, &row) < 0 ||

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fs/ops/views.h"
+#include "store/notes.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 
@@ -129,12 +130,16 @@ static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t
 	const struct store_info *info = call_info(c);
 	char self[PEERID_TEXT_MAX];
 	uint64_t unpins = 0, serial = 0;
+	struct note_place place = { 0 };
+	struct note note;
 	json_int_t kept = 0;
 	int r = info ? unpin_count(c->txn, &unpins) : -EMFILE;
 
 	if (r < 0)
 		return r;
 	while (kept < KEPT_MAX && tracker_next_kept(c->txn, serial, &serial) == 0)
+		kept++;
+	while (kept < KEPT_MAX && notes_next(c->txn, NOTE_KEPT, NULL, &place, &note) == 0)
 		kept++;
 	peerid_format(&cluster_options(c->fs->cluster)->self, self);
 	return text_json_new(out, json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o}", "peer", self,

@@ -4,16 +4,15 @@
 #include "fs/caller.h"
 #include "fs/text.h"
 
-#define GROUPS_MAX 256 /* groups of a reader that are checked */
-
 /* The kernel checks file modes itself, so that such a refusal never gets a line of its own. Adds a
  * missing permission in the format of a refusal at the start of the peer. */
 static int add_missing(struct call *c, const char *path, enum right right, struct buf *out)
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(c->req);
-	gid_t groups[GROUPS_MAX] = { ctx->gid };
-	const struct rights_user user = { ctx->uid, groups,
-					  1 + caller_groups(ctx->pid, groups + 1, GROUPS_MAX - 1) };
+	gid_t groups[CALLER_GROUPS_MAX] = { ctx->gid };
+	const struct rights_user user = {
+		ctx->uid, groups, 1 + caller_groups(ctx->pid, groups + 1, CALLER_GROUPS_MAX - 1)
+	};
 	struct buf reason = BUF_INIT(0);
 	int r = rights_explain(c->fs->opt.rights, right, &user, &reason);
 

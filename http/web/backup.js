@@ -26,6 +26,8 @@ export function show(main, query, signal) {
 			say('The backup was made. It is kept until you delete its file.');
 		})),
 	element('p', { class: 'muted' }, 'A backup has all pins of the cluster, but not their content. The peer makes one before every large change.'),
+	element('p', { class: 'muted' }, 'To back up the files themselves, copy them on a member, with the slash: ',
+		element('code', {}, 'rsync -a ~/pinfs/files/ /backup/files/')),
 	backups,
 	element('div', { class: 'row' }, filePicker('Restore a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
 		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));
@@ -49,9 +51,10 @@ function namesOf(kind, n, pins) {
 /** Shows what restoring would change, and restores if the user agrees. */
 export async function checkBackup(name, source, options) {
 	const query = new URLSearchParams(source);
-	const { pins, added, changed, removed, named, since, warning } = await json('POST', `web/check?${query}`, options);
+	const { pins, added, changed, removed, named, since, warning, displaced = 0, folders_set_back: setBack } =
+		await json('POST', `web/check?${query}`, options);
 	const restore = button('Restore', removed > 0 ? 'danger' : 'primary', async () => {
-		query.set('allow', removed);
+		query.set('allow', removed + displaced);
 		query.set('since', since); // pins that others have made meanwhile stay
 		const done = await json('POST', `web/restore?${query}`, options);
 
@@ -64,6 +67,7 @@ export async function checkBackup(name, source, options) {
 		element('p', {}, same ? `The backup has the same pins as the cluster now (${count(pins, 'pin')}). Restoring would change nothing.`
 			: `This replaces all pins of the cluster by ${count(pins, 'pin')}. Compared with now:`),
 		namesOf('removed', removed, named.removed), namesOf('added', added, named.added), namesOf('changed', changed, named.changed),
+		setBack ? element('p', {}, `These folders of files/ go back in time: ${setBack.join(', ')}. What they have now stays as an earlier version.`) : null,
 		same ? null : element('p', { class: 'muted' }, 'A backup of the present pins is made before.'),
 		warning ? element('p', { class: 'warning' }, warning) : null,
 		same ? null : element('div', { class: 'row' }, restore),

@@ -12,6 +12,7 @@
 
 #include "http/headers.h"
 #include "http/internal.h"
+#include "http/web/modes.h"
 #include "http/web/web.h"
 #include "ipfs/kubo_add.h"
 #include "store/pinset.h"
@@ -29,6 +30,7 @@ struct content {
 	struct http_request *rq; /* NULL: it has ended */
 	struct kubo *kubo;       /* a client for this request only */
 	struct http_req *call;
+	struct modes *modes; /* NULL: they do not restrict the user */
 	struct cid cid;
 	uint64_t first;   /* byte of the file that is sent */
 	struct buf bytes; /* received, but not sent yet */
@@ -41,6 +43,7 @@ static void content_free(void *arg)
 {
 	struct content *x = arg;
 
+	modes_free(x->modes);
 	buf_deinit(&x->bytes);
 	free(x);
 }
@@ -50,6 +53,7 @@ static void detach(void *arg)
 	struct content *x = arg;
 
 	x->rq = NULL;
+	modes_cancel(x->modes);
 	kubo_close(x->kubo, content_free, x); /* cancels the running call */
 }
 
@@ -74,7 +78,12 @@ static bool exists(struct content *x, int status, const struct err *e)
 {
 	if (!x->rq || status == 0)
 		return x->rq;
-	if (status == -ENOENT)
+	if (status == -EACCES && x->modes)
+		http_fail(
+		    x->rq, 403,
+		    "The permissions of this content, or of a file in it, do not let you read "
+		    "it. Its owner can change them with chmod in files/.");
+	else if (status == -ENOENT)
 		http_fail(x->rq, 404, "This peer does not have the content (yet).");
 	else if (status == -EREMOTEIO && strstr(e->msg, "deadline"))
 		http_fail(x->rq, 404, "No peer has sent the content in time.");
@@ -102,7 +111,16 @@ static void on_resolved(void *arg, int status, const struct cid *cid, const stru
 		http_fail_with(x->rq, r, NULL);
 }
 
-/* Finds a file in the folder. Kubo would follow ".." to content that the user may not see. */
+/* Kubo would follow ".." to content that the user may not see. */
+static bool leads_up(const char *path)
+{
+	for (const char *p = path; (p = strstr(p, "..")); p++)
+		if ((p == path || p[-1] == '/') && (p[2] == '/' || p[2] == '\0'))
+			return true;
+	return false;
+}
+
+/* Finds a file in the folder. */
 static int resolve(struct content *x, const char *path)
 {
 	struct buf full = BUF_INIT(0);
@@ -110,15 +128,25 @@ static int resolve(struct content *x, const char *path)
 
 	if (r == 0)
 		r = buf_terminate(&full);
-	if (r == 0 && strstr((const char *)full.data, "/../"))
-		r = -EINVAL;
 	if (r == 0)
 		r = kubo_resolve(x->kubo, (const char *)full.data, on_resolved, x, NULL);
 	buf_deinit(&full);
 	return r;
 }
 
-static void begin(struct http_request *rq, kubo_size_done done)
+/* Finds the content, if the user may read it. */
+static int find(struct content *x, const char *path, enum modes_need need)
+{
+	if (leads_up(path))
+		return -EINVAL;
+	if (http_has_modes(x->rq)) {
+		x->modes = modes_check(x->rq, x->kubo, &x->cid, path, need, on_resolved, x);
+		return x->modes ? 0 : -ENOMEM;
+	}
+	return *path ? resolve(x, path) : kubo_size(x->kubo, &x->cid, x->found, x, NULL);
+}
+
+static void begin(struct http_request *rq, enum modes_need need, kubo_size_done done)
 {
 	const struct cluster_options *opt = cluster_options(rq->cluster);
 	const char *dest = http_request_header(rq, "Sec-Fetch-Dest");
@@ -152,7 +180,7 @@ static void begin(struct http_request *rq, kubo_size_done done)
 	if (!may_see(rq, &x->cid))
 		return;
 	x->found = done;
-	r = *path ? resolve(x, path) : kubo_size(x->kubo, &x->cid, done, x, NULL);
+	r = find(x, path, need);
 	if (r < 0)
 		http_fail_with(rq, r, NULL);
 }
@@ -170,7 +198,7 @@ static void on_info(void *arg, int status, uint64_t size, bool folder, const str
 
 void web_get_content_info(struct http_request *rq)
 {
-	begin(rq, on_info);
+	begin(rq, MODES_SIZE, on_info);
 }
 
 /* ---- the content itself ---- */
@@ -385,5 +413,5 @@ static void on_found(void *arg, int status, uint64_t size, bool folder, const st
 
 void web_get_content(struct http_request *rq)
 {
-	begin(rq, on_found);
+	begin(rq, http_query_get(&rq->query, "list") ? MODES_READ : MODES_TREE, on_found);
 }

@@ -207,6 +207,7 @@ static int add_pin(struct latest *x, const char *text, size_t n, const struct ci
 	struct scan s = { .text = text, .n = n };
 	struct pin_json_keys keys;
 	enum pin_mode mode;
+	struct version_info version = { 0 };
 	const struct pin *p;
 	int was, is, r;
 
@@ -218,7 +219,9 @@ static int add_pin(struct latest *x, const char *text, size_t n, const struct ci
 	is = was < 0 || s.at >= n ? -EINVAL : read_pin(&s, &x->after, &keys, &mode);
 	if (is < 0)
 		return 0;
-	x->whole |= is && pin_find_metadata(&x->after, "replaced");
+	if (is)
+		version_info_read(&x->after, &version);
+	x->whole |= version.marked || version_is_earlier(&version);
 	if (x->undo)
 		return add_undo(x, cid, was ? &x->before : NULL, is ? &x->after : NULL);
 	r = is_present(x, cid, is ? &x->after : NULL);

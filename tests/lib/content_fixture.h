@@ -212,10 +212,19 @@ static inline void pin(struct fix *f, const struct cid *cid, const char *name, i
 
 /* ---- the cluster ---- */
 
-static inline int cluster_pin(void *arg, const char *name, const struct cid *cid,
-			      const struct cid *old, bool replaces, struct err *e)
+static inline int cluster_pin(void *arg, const struct content_version *v, struct err *e)
 {
 	return 0;
+}
+
+static inline int cluster_allow_removal(void *arg, const struct cid *cid, struct err *e)
+{
+	return 0;
+}
+
+static inline bool cluster_is_up(void *arg, const struct peerid *member)
+{
+	return true;
 }
 
 static inline int cluster_is_safe(void *arg, const struct cid *cid, struct err *e)
@@ -235,8 +244,14 @@ static inline int setup(void **state)
 {
 	static struct fix f;
 	struct content_options opt = { .kubo = &f.config,
-				       .cluster = { cluster_pin, cluster_keep, cluster_is_safe,
-						    cluster_note, cluster_note, NULL } };
+				       .cluster = { .pin = cluster_pin,
+						    .is_safe = cluster_is_safe,
+						    .keep = cluster_keep,
+						    .hold = cluster_note,
+						    .release = cluster_note,
+						    .count_removal = cluster_allow_removal,
+						    .check_removal = cluster_allow_removal,
+						    .is_up = cluster_is_up } };
 	struct err e = { 0 };
 
 	f = (struct fix){ 0 };

@@ -33,12 +33,13 @@ cluster/journal:
 cluster/context: cluster/journal
 cluster/tracker: cluster/context
 cluster/members: cluster/context cluster/tracker
-cluster/safety: cluster/context cluster/journal cluster/members
+cluster/safety: cluster/context cluster/journal cluster/members cluster/tracker
 cluster/pins: cluster/context cluster/members cluster/safety cluster/tracker
-cluster/import: cluster/context cluster/members cluster/pins cluster/safety
+cluster/versions: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
+cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety cluster/versions
 cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
-cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/tracker
-cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker
+cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/tracker cluster/versions
+cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker cluster/versions
 consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:

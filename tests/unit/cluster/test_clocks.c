@@ -139,3 +139,23 @@ TEST_WITH(the_room_is_for_those_heard_last, setup, teardown)
 	assert_int_equal(CLOCKS_MAX, clocks.n);
 	assert_int_equal(0, time_is(0));
 }
+
+/* By how many seconds a peer whose own clock is @own seconds ahead has to correct it. */
+static int64_t correction(int64_t own)
+{
+	const int64_t wall = NOW + boot_ms * NS_PER_MS + own * NS_PER_S;
+
+	return clocks_late_median_ns(&clocks, wall, boot_ms, 0) / NS_PER_S;
+}
+
+TEST_WITH(versions_are_dated_by_the_later_of_two_clocks_and_by_the_median_of_more, setup, teardown)
+{
+	hear(1, 0);
+	assert_int_equal(0, correction(0));
+	assert_int_equal(0, correction(HOUR));
+	assert_int_equal(HOUR, correction(-HOUR));
+	hear(2, 0);
+	assert_int_equal(-HOUR, correction(HOUR));
+	hear(3, 5 * HOUR);
+	assert_int_equal(0, correction(0));
+}

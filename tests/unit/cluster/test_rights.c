@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <unistd.h>
 
 #include "cluster/safety/rights.h"
 
@@ -11,10 +12,10 @@
 #define BACKUP 5003
 #define NONE RIGHTS_NO_GROUP
 
-static const struct rights alone = { OWNER, { NONE, NONE, NONE }, false };
-static const struct rights shared = { OWNER, { NONE, NONE, NONE }, true };
-static const struct rights grouped = { OWNER, { NONE, WRITERS, BACKUP }, true };
-static const struct rights closed = { OWNER, { READERS, WRITERS, BACKUP }, true };
+static const struct rights alone = { OWNER, OWNERS, { NONE, NONE, NONE }, false };
+static const struct rights shared = { OWNER, OWNERS, { NONE, NONE, NONE }, true };
+static const struct rights grouped = { OWNER, OWNERS, { NONE, WRITERS, BACKUP }, true };
+static const struct rights closed = { OWNER, OWNERS, { READERS, WRITERS, BACKUP }, true };
 
 static void assert_explained(const struct rights *r, enum right what, uid_t uid, gid_t group,
 			     const char *expected)
@@ -57,7 +58,7 @@ TEST(without_allow_other_others_may_not_even_read)
 
 TEST(without_allow_other_groups_have_no_rights)
 {
-	static const struct rights r = { OWNER, { READERS, READERS, READERS }, false };
+	static const struct rights r = { OWNER, OWNERS, { READERS, READERS, READERS }, false };
 
 	for (int i = 0; i < RIGHT_NR; i++)
 		assert_explained(&r, (enum right)i, 7, READERS,
@@ -67,7 +68,9 @@ TEST(without_allow_other_groups_have_no_rights)
 
 TEST(groups_matter_only_if_one_is_named_and_may_enter)
 {
-	static const struct rights unshared = { OWNER, { READERS, WRITERS, BACKUP }, false };
+	static const struct rights unshared = {
+		OWNER, OWNERS, { READERS, WRITERS, BACKUP }, false
+	};
 
 	assert_true(rights_need_groups(&grouped, 7));
 	assert_false(rights_need_groups(&grouped, 0));
@@ -98,7 +101,7 @@ TEST(members_of_other_groups_must_be_in_the_group_of_access_too)
 
 TEST(the_owners_own_group_is_one_like_others_where_it_is_named)
 {
-	static const struct rights own = { OWNER, { NONE, OWNERS, OWNERS }, true };
+	static const struct rights own = { OWNER, OWNERS, { NONE, OWNERS, OWNERS }, true };
 
 	assert_explained(&own, RIGHT_WRITE, 7, OWNERS, "");
 	assert_explained(&own, RIGHT_BACKUP, 7, OWNERS, "");
@@ -120,4 +123,20 @@ TEST(groups_are_names_or_numbers)
 	assert_int_equal(70001, r.groups[RIGHT_BACKUP]);
 	assert_int_equal(-EINVAL, rights_init(bad, true, &r, &e));
 	assert_string_equal("unknown group \"no such group\"", e.msg);
+}
+
+TEST(the_mode_of_content_is_read_as_that_of_a_file_of_the_group_for_write)
+{
+	const gid_t writers[] = { READERS, WRITERS }, readers[] = { READERS };
+	const struct rights_user owner = { OWNER, NULL, 0 }, writer = { 2000, writers, 2 },
+				 reader = { 2001, readers, 1 };
+
+	assert_int_equal(WRITERS, rights_content_group(&closed));
+	assert_int_equal(OWNERS, rights_content_group(&shared));
+	assert_true(rights_mode_allows(&closed, &owner, 0000, R_OK));
+	assert_false(rights_mode_allows(&closed, &writer, 0600, R_OK));
+	assert_true(rights_mode_allows(&closed, &writer, 0640, R_OK));
+	assert_false(rights_mode_allows(&closed, &reader, 0640, R_OK));
+	assert_true(rights_mode_allows(&closed, &reader, 0644, R_OK));
+	assert_false(rights_mode_allows(&closed, &reader, 0754, R_OK | X_OK));
 }

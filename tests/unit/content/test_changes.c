@@ -354,33 +354,6 @@ CONTENT_TEST(a_file_stays_the_same_if_it_is_first_looked_up_after_a_change_of_an
 	store_and_expect_cid(f);
 }
 
-static atomic_uint keeping;
-
-/* Returns when all other publishers have ended. */
-static void keep_until_alone(void *arg, int64_t since)
-{
-	struct content *c = arg;
-
-	atomic_fetch_add(&keeping, 1);
-	for (unsigned threads = PUBLISHERS; threads > 1; sched_yield()) {
-		pthread_mutex_lock(&c->lock);
-		threads = c->threads;
-		pthread_mutex_unlock(&c->lock);
-	}
-}
-
-CONTENT_TEST(a_stop_ends_a_publisher_that_looks_at_earlier_versions)
-{
-	f->content->cluster.keep = keep_until_alone;
-	f->content->cluster.arg = f->content;
-	assert_int_equal(-EILSEQ, make_name(f, "latin-1 \xe4")); /* it starts the publishers */
-	while (atomic_load(&keeping) == 0 || atomic_load(&publishers_at_rest) < PUBLISHERS - 1)
-		sched_yield();
-	content_free(f->content);
-	f->content = NULL;
-	assert_int_equal(1, atomic_load(&keeping));
-}
-
 static int work_forget(struct content_task *t)
 {
 	content_forget(t->content, t->node, 1);

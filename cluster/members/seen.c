@@ -1,0 +1,108 @@
+#include "cluster/members/seen.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/context/context.h"
+#include "cluster/context/peer_list.h"
+#include "cluster/members/marks.h"
+#include "cluster/members/monitor.h"
+#include "util/clock.h"
+
+#define SEEN_FILE "seen"
+#define SEEN_PEERS_MAX 1024 /* a further one replaces the one that was heard least recently */
+#define SEEN_S (SEEN_DAYS * 24 * 3600LL)
+#define NOTE_S 3600 /* the time of a member is noted again after so long */
+
+struct seen {
+	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
+	uint64_t version; /* of the monitor at the last tick */
+};
+
+int seen_new(struct cluster *c)
+{
+	c->seen = calloc(1, sizeof(*c->seen));
+	if (!c->seen)
+		return -ENOMEM;
+	buf_init(&c->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	peer_list_load(c, SEEN_FILE, &c->seen->list);
+	return 0;
+}
+
+void seen_free(struct cluster *c)
+{
+	if (c->seen)
+		buf_deinit(&c->seen->list);
+	free(c->seen);
+}
+
+struct noting {
+	struct cluster *c;
+	struct buf news; /* struct peer_entry */
+};
+
+static bool note_ping(void *arg, const struct metric *ping)
+{
+	struct noting *x = arg;
+	const struct peer_entry heard = { .peer = ping->peer,
+					  .time_s = ping->received_ns / NS_PER_S };
+	const struct peer_entry *known = peer_list_find(&x->c->seen->list, &ping->peer);
+
+	if (ping->stranger || ping->noted || peerid_equal(&ping->peer, &x->c->opt.self) ||
+	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
+		return true;
+	return buf_append(&x->news, &heard, sizeof(heard)) == 0;
+}
+
+void seen_tick(struct cluster *c)
+{
+	struct noting x = { .c = c, .news = BUF_INIT(0) };
+	const struct peer_entry *news;
+	size_t n;
+
+	if (!c->monitor || monitor_version(c->monitor) == c->seen->version)
+		return;
+	c->seen->version = monitor_version(c->monitor);
+	monitor_each(c->monitor, MONITOR_PING, 0, note_ping, &x);
+	news = peer_list(&x.news, &n);
+	pthread_mutex_lock(&c->lock);
+	for (size_t i = 0; i < n; i++)
+		peer_list_put(&c->seen->list, &news[i]);
+	pthread_mutex_unlock(&c->lock);
+	if (n > 0)
+		peer_list_save(c, SEEN_FILE, &c->seen->list);
+	buf_deinit(&x.news);
+}
+
+bool seen_is_up(const struct cluster *c, const struct peerid *peer)
+{
+	return peerid_equal(peer, &c->opt.self) ||
+	       (c->monitor && monitor_is_alive(c->monitor, peer, clock_now_ns()));
+}
+
+size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
+{
+	const int64_t now_s = clock_now_s();
+	struct buf copy = BUF_INIT(0);
+	const struct peer_entry *all;
+	size_t n, members = 0;
+
+	pthread_mutex_lock(&c->lock);
+	buf_append(&copy, c->seen->list.data, c->seen->list.len);
+	pthread_mutex_unlock(&c->lock);
+	all = peer_list(&copy, &n);
+	for (size_t i = 0; i < n; i++) {
+		const struct peerid *peer = &all[i].peer;
+		struct buf *to;
+
+		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(c, peer) ||
+		    marks_has(c->monitor, MARK_RETIRED, peer))
+			continue;
+		members++;
+		to = seen_is_up(c, peer) ? up : down;
+		if (to)
+			buf_append(to, peer, sizeof(*peer));
+	}
+	buf_deinit(&copy);
+	return members;
+}

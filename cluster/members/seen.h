@@ -1,0 +1,27 @@
+/*
+ * The other members, also those that are down: trusted peers that were heard within SEEN_DAYS, and
+ * have not been removed. In crdt mode, nothing else tells a laptop that is offline from a peer that
+ * is alone. The file `seen` of the data folder lists them. Part of cluster/cluster.h. Any thread
+ * unless stated otherwise.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "types/peerid.h"
+#include "util/buf.h"
+
+struct cluster;
+
+#define SEEN_DAYS 30
+
+/* Returns their number. Appends each as a struct peerid to @up or to @down; both may be NULL. */
+size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
+/* Whether @peer is this one, or has a valid ping. */
+bool seen_is_up(const struct cluster *c, const struct peerid *peer);
+
+/* Loop's thread. */
+int seen_new(struct cluster *c);
+void seen_tick(struct cluster *c); /* each second */
+void seen_free(struct cluster *c);

@@ -1,0 +1,103 @@
+/*
+ * For how long the versions of files/ stay. Pure functions of pins and the time.
+ *
+ * A version that is replaced stays for versions_days if it was in the folder at a full hour, if it
+ * is the last state of a removed name, or if it is the first one of its hour before a change that
+ * shrinks the folder by more than a tenth. Others stay for an hour. Whatever is in a folder for an
+ * hour is there at a full hour, and so is in a version that stays for versions_days.
+ *
+ * Invariants:
+ *   - An edit gives no expiry to a pin that files/ did not make.
+ *   - Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
+ *     clock is wrong, notes how long the version is to stay (version_info.pending_s), and that time
+ *     begins when a member with a confirmed clock learns of it.
+ *   - No expiry that a user has set is made later, unless unstored changes need the version.
+ * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "types/pin.h"
+#include "types/version_info.h"
+
+#define RETENTION_HOUR_S ((int64_t)3600)
+#define RETENTION_DAY_S (24 * RETENTION_HOUR_S)
+/* An evicted version stays so long, for members that still copy its blocks to a later one. */
+#define RETENTION_EVICTED_S ((int64_t)600)
+
+/* This peer at one moment. */
+struct retention_clock {
+	int64_t now;    /* Unix seconds */
+	bool confirmed; /* @now is the cluster's time */
+	int32_t days;   /* fuse.versions_days */
+	struct peerid self;
+};
+
+/* ---- a new version ---- */
+
+/* What is known of the version that takes the place of another one. */
+struct retention_edit {
+	uint64_t size; /* of all blocks; 0: unknown */
+	int64_t age_s; /* since the first of its changes */
+	/* Its CID was a version before. That may have been promised versions_days. */
+	bool returns;
+};
+
+/* Makes the present @pin an earlier version. @edit: with VERSION_REPLACED only, otherwise NULL.
+ * -ENOMEM, as for all functions that change a pin. */
+int retention_retire(struct pin *pin, enum version_end end, const struct retention_edit *edit,
+		     const struct retention_clock *clock);
+/* Marks @pin, which has its CID and timestamp, as made by files/. @before: the version that it
+ * follows, as it was before retention_retire; NULL: there is none. */
+int retention_mark(struct pin *pin, const struct version_info *before,
+		   const struct retention_edit *edit, const struct retention_clock *clock);
+
+/* ---- earlier versions, as time passes ---- */
+
+enum retention_action {
+	RETENTION_NOTHING,
+	RETENTION_DATE,   /* gives it its pending expiry */
+	RETENTION_EXTEND, /* it would expire while unstored changes need it */
+	RETENTION_EVICT,  /* makes room in Kubo */
+};
+
+/* An earlier version in the pinset. */
+struct retention_entry {
+	struct version_info info;
+	int64_t expire_at;
+	bool is_here;                 /* it takes space in this peer's Kubo */
+	enum retention_action action; /* the result */
+
+	/* for the caller */
+	uint64_t serial;
+	int64_t changed_ns;
+};
+
+struct retention_demand {
+	/* Unstored changes can refer to the versions that were replaced since this time, and
+	 * members copy their blocks from there. INT64_MAX: all changes are safe. */
+	int64_t needed_since;
+	size_t evict; /* versions that are to go, because Kubo is short of space */
+};
+
+/* Sorts the entries, the oldest first, and sets their actions. */
+void retention_plan(struct retention_entry *entries, size_t n,
+		    const struct retention_demand *demand, const struct retention_clock *clock);
+int retention_apply(struct pin *pin, enum retention_action action,
+		    const struct retention_clock *clock);
+
+/* ---- imports ---- */
+
+enum retention_import {
+	RETENTION_AS_DUMPED, /* the dump decides */
+	RETENTION_AS_STORED, /* the present pin stays as it is */
+	RETENTION_DISPLACED, /* it stays as an earlier version */
+};
+
+/* What an import does with @stored, which is a folder of files/ or an earlier version. @dumped: its
+ * pin in the dump; NULL: there is none. @merges: the import removes nothing. */
+enum retention_import retention_import(const struct pin *stored, const struct pin *dumped,
+				       bool merges, int64_t now);

@@ -1,0 +1,17 @@
+/* Applies the rules of retention.h to the earlier versions as time passes. Private to cluster/.
+ * Loop's thread. */
+#pragma once
+
+#include <stdint.h>
+
+struct cluster;
+
+int sweep_new(struct cluster *c);
+void sweep_free(struct cluster *c);
+void sweep_tick(struct cluster *c);  /* each second */
+void sweep_abort(struct cluster *c); /* the peer is closing */
+
+/* The pin with this serial has changed, or was removed. */
+void sweep_note_pin(struct cluster *c, uint64_t serial);
+/* This peer has stored a new version, which takes space. */
+void sweep_note_new_version(struct cluster *c);

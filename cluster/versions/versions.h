@@ -1,0 +1,74 @@
+/*
+ * The life cycle of the versions of files/, as front ends use it. Part of cluster/cluster.h. Any
+ * thread.
+ *
+ * The other files of this folder:
+ *   retention.c: the rules for how long a version stays, as pure functions
+ *   sweep.c: applies them as time passes, and finds what health/problems has to say
+ *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
+ *   unshared.c: versions that no other member has yet
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cluster/context/request.h"
+#include "cluster/versions/retention.h"
+
+/* A name has new content, or was removed. */
+struct version_change {
+	const char *name; /* of the pin */
+	struct cid cid;   /* undefined: the name is gone */
+	struct cid base;  /* the version that was changed; undefined: the name is new */
+	/* @base becomes an earlier version. Otherwise another member has changed the name
+	 * meanwhile, and its version stays beside the new one. */
+	bool replaces;
+	bool moved;        /* the name is gone because of mv, not rm */
+	bool base_is_safe; /* a member has all of its content */
+	uint64_t size;     /* as in struct retention_edit, like the next one */
+	int64_t age_s;
+};
+
+/* A request that pins the new version, with the options of the one before, and retires that. It
+ * copies @change. NULL: out of memory. */
+struct cluster_request *versions_change_new(const struct version_change *change);
+/* A request that unpins @cid if it is an earlier version. It ends with -EBUSY if it is a present
+ * one. */
+struct cluster_request *versions_removal_new(const struct cid *cid);
+
+/* A user removes the name of the pin @cid. Unless files/ has made the pin, that counts for the
+ * mass-removal limit: 1; otherwise 0. -EPERM: the limit refuses it. */
+int versions_count_removal(struct cluster *c, const struct cid *cid, struct err *e);
+/* Takes back a removal that was counted: it has failed, or the name has new content. */
+void versions_uncount_removal(struct cluster *c);
+/* -EPERM if versions_count_removal would refuse it, so that rm -r does not empty the folder first.
+ */
+int versions_check_removal(struct cluster *c, const struct cid *cid, struct err *e);
+
+/* See retention_demand.needed_since. */
+void versions_set_needed(struct cluster *c, int64_t since);
+/* The names whose changes cannot be stored, and their lines for health/problems. */
+void versions_set_unstored(struct cluster *c, uint64_t names, const struct buf *problems);
+uint64_t versions_unstored(struct cluster *c);
+/* Appends a line for each problem of files/. */
+int versions_problems(struct cluster *c, struct buf *out);
+/* Whether the pinset @t has a pin that files/ has made or replaced. */
+bool versions_are_in(struct cluster *c, const struct store_txn *t);
+
+/* Calls @each for the present versions that this peer has stored for several members, and that no
+ * other member has yet, with their names as in by-name/. Ends if @each does not return 0. Reads
+ * only the store, so it also works for a peer that does not run. */
+int versions_each_unshared(const struct store_txn *t, int (*each)(void *arg, const char *folder),
+			   void *arg);
+uint64_t versions_unshared(const struct store_txn *t); /* their number */
+/* Whether there are such versions, and a member is up that can copy them. Loop's thread. */
+bool versions_are_being_shared(struct cluster *c);
+
+/* ---- private to cluster/ ---- */
+
+/* Loop's thread. */
+struct retention_clock versions_clock(struct cluster *c);
+/* The versions that changes on this disk were made to. Appends each as a struct cid. Reads the
+ * disk. */
+int versions_unstored_bases(const struct cluster *c, struct buf *ret);

@@ -1,0 +1,128 @@
+/*
+ * Removing earlier versions: rm -r in NAME~versions.
+ *
+ * A version is removed as a whole, or not at all. rm would first remove each file, for which it
+ * needs the blocks of all of them, and a version cannot be changed. But rm opens a folder only to
+ * remove it. So it finds a version empty, and its rmdir unpins that. Other programs cannot be told
+ * from one that removes a single file, and are refused.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "content/internal.h"
+#include "util/clock.h"
+
+#define EMPTY_MS 10000 /* for which a folder stays after its last version, until rm removes it */
+
+bool earlier_is_folder(struct content *c, const char *name)
+{
+	const struct node *n = node_named(c, CONTENT_ROOT, name);
+
+	return (n && n->attr.versions && clock_mono_ms() < n->stays_until_ms) ||
+	       name_has_versions(c, name);
+}
+
+bool earlier_is_removed(struct content_task *t, uint64_t folder)
+{
+	const struct node *n = node_find(t->content, folder);
+
+	return n && n->attr.versions && t->caller_is_rm && t->caller_is_rm(t);
+}
+
+int earlier_refuse(struct content_task *t)
+{
+	return err_set(
+	    &t->error, -EROFS,
+	    "earlier versions do not change: use mv or cp to bring one back. To remove a "
+	    "whole version, use rm -r, or remove the file of its pin in pins/");
+}
+
+int earlier_await_removal(struct content_task *t, const char *folder)
+{
+	char name[NAME_MAX + 1];
+	struct local_entry now;
+	struct change *x = name_of_versions(folder, name) ? change_find(t->content, name) : NULL;
+
+	if (!x || x->count == x->stored || x->status < 0 ||
+	    local_now(&t->content->local, name, &now) != -ENOENT)
+		return 0;
+	return publish_wait(t, x);
+}
+
+/* Changes take their unchanged files from the version that they were made to, and members copy them
+ * from there. Waits until the changes that can refer to this version are safe. */
+static int await_changes(struct content_task *t, const char *name, const struct named_pin *version)
+{
+	list_each_entry (struct change, x, &t->content->changes.all, link) {
+		if (publish_is_safe(x) || x->safe_until > version->replaced ||
+		    !(x->borrows || strcmp(x->name, name) == 0))
+			continue;
+		if (x->tried_ms < t->began_ms || x->status >= 0)
+			return publish_wait(t, x);
+		return err_set(&t->error, -EBUSY,
+			       "the changes in files/%s can need this version, and are not stored "
+			       "yet: see status/files, and repeat the command when they are",
+			       x->name);
+	}
+	return 0;
+}
+
+/* In the buffer of its task. */
+struct unpin {
+	struct cid cid;
+	struct content_caller caller;
+};
+
+static int unpin_aside(struct content_task *t)
+{
+	const struct content_cluster *cluster = &t->content->cluster;
+	const struct unpin *u = (const void *)t->buf.data;
+
+	return cluster->unpin(cluster->arg, &u->cid, &u->caller, &t->error);
+}
+
+static int begin_unpin(struct content_task *t, const struct node *folder)
+{
+	struct named_pin version;
+	char name[NAME_MAX + 1];
+	struct unpin u = { 0 };
+	int r = name_find(t->content, folder->name, t->name, &version);
+
+	if (r < 0)
+		return r;
+	if (t->flags & AT_REMOVEDIR && !earlier_is_removed(t, folder->number))
+		return earlier_refuse(t);
+	if (!t->content->folder)
+		return err_set(&t->error, -EROFS, "files/ is read-only here");
+	name_of_versions(folder->name, name);
+	r = await_changes(t, name, &version);
+	if (r != 0)
+		return r;
+	cid_copy(&u.cid, &version.cid);
+	task_caller(t, &u.caller);
+	r = buf_append(&t->buf, &u, sizeof(u));
+	return r < 0 ? r : wait_for_thread(t, unpin_aside);
+}
+
+int earlier_remove(struct content_task *t, struct node *folder)
+{
+	struct node *version;
+	int r;
+
+	folder->stays_until_ms = clock_mono_ms() + EMPTY_MS;
+	r = t->synced ? t->sync_status : begin_unpin(t, folder);
+	version = r == 0 ? node_named(t->content, folder->number, t->name) : NULL;
+	if (version)
+		node_remove(t->content, version);
+	return r;
+}
+
+int earlier_remove_folder(struct content_task *t, struct node *folder)
+{
+	if (name_has_versions(t->content, folder->name))
+		return -ENOTEMPTY;
+	node_remove(t->content, folder);
+	return 0;
+}

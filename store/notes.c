@@ -1,0 +1,184 @@
+/* The notes are rows of the table meta, which all releases have, and which a full disk therefore
+ * never lacks. The layout is in docs/formats.md, "Store". */
+#include "store/notes.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "store/history.h"
+#include "store/internal.h"
+#include "types/hash.h"
+#include "types/version_info.h"
+#include "util/clock.h"
+
+/* A key has "note/", the kind, and hashes of the name and of the CID. */
+#define KEY_PREFIX "note/"
+#define KIND_END sizeof(KEY_PREFIX)
+#define HASH_BYTES 16
+#define NAME_END (KIND_END + HASH_BYTES)
+
+_Static_assert(NAME_END + HASH_BYTES == NOTE_KEY_BYTES, "the parts fill the key");
+
+/* Precedes the name and the CID. */
+struct note_head {
+	int64_t stored;
+	uint16_t folder_len, cid_len;
+	uint8_t verified, removed;
+	uint8_t unused[2];
+};
+
+/* Writes the start that the keys of all notes with this kind and name have. Returns its length. */
+static size_t key_start(enum note_kind kind, const char *folder, uint8_t key[NOTE_KEY_BYTES])
+{
+	memset(key, 0, NOTE_KEY_BYTES);
+	memcpy(key, KEY_PREFIX, KIND_END);
+	key[KIND_END - 1] = kind == NOTE_KEPT ? 'k' : 'u';
+	if (!folder)
+		return KIND_END;
+	hash_blake2b(key + KIND_END, HASH_BYTES, folder, strlen(folder));
+	return NAME_END;
+}
+
+static MDB_val key_of(const struct note *note, uint8_t key[NOTE_KEY_BYTES])
+{
+	key_start(note->kind, note->folder, key);
+	hash_blake2b(key + NAME_END, HASH_BYTES, note->cid.bytes, note->cid.len);
+	return val_of(key, NOTE_KEY_BYTES);
+}
+
+static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
+{
+	const uint8_t *p = val->mv_data;
+	struct note_head h;
+
+	if (val->mv_size < sizeof(h))
+		return -EBADMSG;
+	memcpy(&h, p, sizeof(h));
+	if (h.folder_len > NAME_FOLDER_MAX || val->mv_size != sizeof(h) + h.folder_len + h.cid_len)
+		return -EBADMSG;
+	ret->kind = kind;
+	ret->stored = h.stored;
+	ret->verified = h.verified;
+	ret->removed = h.removed;
+	memcpy(ret->folder, p + sizeof(h), h.folder_len);
+	ret->folder[h.folder_len] = '\0';
+	return cid_from_bytes(p + sizeof(h) + h.folder_len, h.cid_len, &ret->cid, NULL);
+}
+
+int notes_next(const struct store_txn *t, enum note_kind kind, const char *folder,
+	       struct note_place *place, struct note *ret)
+{
+	uint8_t start[NOTE_KEY_BYTES], after[NOTE_KEY_BYTES + 1] = { 0 };
+	const size_t start_len = key_start(kind, folder, start);
+	MDB_val key = val_of(start, start_len), val;
+	MDB_cursor *cursor;
+	int r = lmdb_errno(mdb_cursor_open(t->txn, t->store->meta, &cursor));
+
+	if (r < 0)
+		return r;
+	if (place->key[0]) {
+		memcpy(after, place->key, NOTE_KEY_BYTES);
+		key = val_of(after, sizeof(after));
+	}
+	r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_SET_RANGE));
+	mdb_cursor_close(cursor);
+	if (r < 0)
+		return r;
+	if (key.mv_size != NOTE_KEY_BYTES || memcmp(key.mv_data, start, start_len) != 0)
+		return -ENOENT;
+	memcpy(place->key, key.mv_data, NOTE_KEY_BYTES);
+	return parse(kind, &val, ret);
+}
+
+int notes_put(struct store_txn *t, const struct note *note)
+{
+	const struct note_head h = { .stored = note->stored,
+				     .folder_len = (uint16_t)strlen(note->folder),
+				     .cid_len = note->cid.len,
+				     .verified = note->verified,
+				     .removed = note->removed };
+	uint8_t bytes[NOTE_KEY_BYTES], *p;
+	MDB_val key = key_of(note, bytes), val = { sizeof(h) + h.folder_len + h.cid_len, NULL };
+	int r = lmdb_errno(mdb_put(t->txn, t->store->meta, &key, &val, MDB_RESERVE));
+
+	if (r < 0)
+		return r;
+	p = val.mv_data;
+	memcpy(p, &h, sizeof(h));
+	memcpy(p + sizeof(h), note->folder, h.folder_len);
+	memcpy(p + sizeof(h) + h.folder_len, note->cid.bytes, h.cid_len);
+	return 0;
+}
+
+int notes_del(struct store_txn *t, const struct note *note)
+{
+	uint8_t bytes[NOTE_KEY_BYTES];
+	MDB_val key = key_of(note, bytes);
+
+	return lmdb_errno(mdb_del(t->txn, t->store->meta, &key, NULL));
+}
+
+int notes_unpin(struct store_txn *t, const struct note *note)
+{
+	const int64_t due_ns = clock_now_ns() + UNPIN_DELAY_NS;
+	int r = notes_del(t, note);
+
+	return r < 0 ? r : unpin_add(t, note->cid.bytes, note->cid.len, due_ns);
+}
+
+int notes_release(struct store_txn *t, const struct cid *cid)
+{
+	struct note_place place = { 0 };
+	struct note note;
+	int r;
+
+	while ((r = notes_next(t, NOTE_KEPT, NULL, &place, &note)) == 0)
+		if (cid_equal(&note.cid, cid))
+			return notes_unpin(t, &note);
+	return r;
+}
+
+int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct note *ret)
+{
+	enum history_copy copy;
+	struct version_info v;
+	struct status_row status;
+	struct pin pin;
+	int r;
+
+	if (row->flags & PIN_ROW_UNREADABLE || !version_info_may_be_in(row->value, row->value_len))
+		return 0;
+	pin_init(&pin);
+	r = status_get(t, row->serial, &status);
+	if (r == 0)
+		r = pinset_decode(row, &pin, NULL);
+	if (r == 0) {
+		version_info_read(&pin, &v);
+		copy = history_copy_of(&pin, &status);
+		ret->kind = NOTE_KEPT;
+		ret->stored = v.stored;
+		ret->verified = copy == HISTORY_COMPLETE;
+		ret->removed = v.end == VERSION_REMOVED;
+		name_folder(pin.name.p, pin.name.n, ret->folder);
+		cid_copy(&ret->cid, &pin.cid);
+		r = pin.name.n > 0 && copy != HISTORY_NO_COPY &&
+		    (version_is_made(&v) || version_is_earlier(&v));
+	}
+	pin_deinit(&pin);
+	return r == -ENOENT ? 0 : r;
+}
+
+int notes_clear(struct store_txn *t)
+{
+	struct note note;
+	int r = 0;
+
+	for (enum note_kind kind = NOTE_KEPT; r == 0 && kind <= NOTE_UNSHARED; kind++) {
+		struct note_place place = { 0 };
+
+		while (r == 0 && (r = notes_next(t, kind, NULL, &place, &note)) == 0)
+			r = notes_del(t, &note);
+		r = r == -ENOENT ? 0 : r;
+	}
+	return r;
+}

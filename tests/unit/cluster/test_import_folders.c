@@ -1,0 +1,163 @@
+/* An import never destroys a folder of files/. */
+#include "tests/lib/unit.h"
+
+#include <jansson.h>
+
+#include "store/export.h"
+#include "tests/unit/cluster/versions_fixture.h"
+
+static struct buf dump_of(struct fix *f)
+{
+	struct store_txn *t = store_fix_read(&f->store);
+	struct buf dump = BUF_INIT(0);
+	struct export *x;
+	char piece[4096];
+	ssize_t n;
+
+	assert_int_equal(0, export_new(t, &x));
+	while ((n = export_read(x, dump.len, piece, sizeof(piece))) > 0)
+		assert_int_equal(0, buf_append(&dump, piece, (size_t)n));
+	export_free(x);
+	store_read_end(t);
+	return dump;
+}
+
+/* Imports or checks @dump, and frees it. */
+static int import_dump(struct fix *f, struct buf dump, bool check)
+{
+	struct err e = { 0 };
+	struct import *im;
+
+	assert_int_equal(0, cluster_import_begin(f->cluster, check, &im));
+	assert_int_equal(0, import_feed(im, dump.data, dump.len, &e));
+	assert_int_equal(0, import_finish(im, &e));
+	buf_deinit(&dump);
+	return run(f, cluster_import_new(im, false));
+}
+
+/* @expected: compact JSON; NULL: the result lacks the key. */
+static void expect_result(struct fix *f, bool check, const char *key, const char *expected)
+{
+	struct buf text = BUF_INIT(0);
+	json_t *root;
+	char *value;
+
+	assert_int_equal(0, cluster_import_result(f->cluster, check, &text));
+	root = json_loadb((const char *)text.data, text.len, 0, NULL);
+	assert_non_null(root);
+	value = json_dumps(json_object_get(root, key), JSON_COMPACT | JSON_ENCODE_ANY);
+	assert_string_equal(expected ? expected : "missing", value ? value : "missing");
+	free(value);
+	json_decref(root);
+	buf_deinit(&text);
+}
+
+VERSIONS_TEST(what_an_import_displaces_becomes_an_earlier_version_and_earlier_ones_stay)
+{
+	struct buf dump;
+	int64_t second_end;
+
+	open_cluster(f);
+	edit(f, "site", NONE, 1);
+	dump = dump_of(f);
+	edit(f, "site", 1, 2);
+	edit(f, "site", 2, 3);
+	second_end = now_s + HOUR;
+	edit(f, "photos", NONE, 4);
+	assert_int_equal(0, run(f, foreign_pin("other", 5)));
+	now_s += 60;
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_present(f, 1, "site");
+	expect_earlier(f, 2, VERSION_REPLACED, second_end);
+	expect_earlier(f, 3, VERSION_DISPLACED, now_s + WEEK);
+	expect_earlier(f, 4, VERSION_DISPLACED, now_s + WEEK);
+	assert_false(version(f, 5).exists);
+	expect_result(f, false, "displaced", "2");
+	expect_result(f, false, "removed", "1");
+	expect_result(f, false, "folders_expired", NULL);
+}
+
+VERSIONS_TEST(a_check_names_the_folders_that_go_back_in_time_and_changes_nothing)
+{
+	struct buf dump;
+
+	open_cluster(f);
+	edit(f, "site", NONE, 1);
+	edit(f, "unchanged", NONE, 3);
+	dump = dump_of(f);
+	edit(f, "site", 1, 2);
+	assert_int_equal(0, import_dump(f, dump, true));
+	expect_result(f, true, "folders_set_back", "[\"site\"]");
+	expect_result(f, true, "warning", NULL);
+	expect_present(f, 2, "site");
+}
+
+VERSIONS_TEST(an_import_warns_if_the_version_in_the_dump_has_expired)
+{
+	const struct cid first = version_cid(1);
+	struct buf dump;
+
+	open_cluster(f);
+	edit(f, "site", NONE, 1);
+	dump = dump_of(f);
+	edit(f, "site", 1, 2);
+	assert_int_equal(0, run(f, versions_removal_new(&first)));
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_result(f, false, "folders_expired", "[\"site\"]");
+	expect_result(f, false, "warning",
+		      "\"the dump has versions of folders in files/ that have expired, so their "
+		      "content may be gone: site\"");
+	expect_earlier(f, 2, VERSION_DISPLACED, now_s + WEEK);
+}
+
+VERSIONS_TEST(the_expiry_in_an_old_dump_does_not_end_a_version_that_was_brought_back)
+{
+	struct buf dump;
+
+	open_cluster(f);
+	edit(f, "site", NONE, 1);
+	edit(f, "site", 1, 2);
+	dump = dump_of(f);
+	edit(f, "site", 2, 1);
+	now_s += 3 * HOUR;
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_present(f, 2, "site");
+	expect_earlier(f, 1, VERSION_DISPLACED, now_s + WEEK);
+}
+
+VERSIONS_TEST(an_unmarked_folder_is_recognised_by_its_earlier_versions)
+{
+	static struct pin_meta replaced = { { "replaced", 8 }, { "2025-12-18T12:00:00Z", 20 } };
+	struct cluster_request *rq = foreign_pin("site", 1);
+	struct buf dump;
+
+	open_cluster(f);
+	assert_int_equal(0, run(f, foreign_pin("other", 9)));
+	dump = dump_of(f);
+	assert_int_equal(0, pin_set_metadata(&rq->items[0].pin, &replaced, 1));
+	rq->items[0].pin.expire_at = now_s + HOUR;
+	rq->items[0].keys.given |= PIN_KEY_METADATA | PIN_KEY_EXPIRE_AT;
+	assert_int_equal(0, run(f, rq));
+	assert_int_equal(0, run(f, foreign_pin("site", 2)));
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_earlier(f, 1, VERSION_REPLACED, now_s + HOUR);
+	expect_earlier(f, 2, VERSION_DISPLACED, now_s + WEEK);
+}
+
+VERSIONS_TEST(a_pinset_without_folders_is_restored_byte_for_byte)
+{
+	struct buf before, after;
+
+	open_cluster(f);
+	assert_int_equal(0, run(f, foreign_pin("site", 1)));
+	before = dump_of(f);
+	after = dump_of(f);
+	assert_int_equal(0, run(f, foreign_pin("site", 2)));
+	assert_int_equal(0, import_dump(f, after, false));
+	after = dump_of(f);
+	assert_int_equal(before.len, after.len);
+	assert_memory_equal(before.data, after.data, before.len);
+	expect_result(f, false, "folders_set_back", NULL);
+	buf_deinit(&before);
+	buf_deinit(&after);
+}
