@@ -1,0 +1,501 @@
+/* Tests that a peer keeps its last complete version of a name: the notes and the rules. */
+#include "tests/lib/unit.h"
+
+#include <errno.h>
+
+#include "store/bulk.h"
+#include "store/history.h"
+#include "store/notes.h"
+#include "tests/lib/store_check.h"
+#include "tests/lib/store_fixture.h"
+
+#define STORED 1600000000 /* plus its number, for each version */
+#define NUMBERS 10        /* pins are numbered by one digit */
+
+enum kind {
+	ORDINARY,
+	FOLDER,
+	REPLACED,
+	REMOVED,
+	FOREIGN_REPLACED,
+	FIRST_RELEASE, /* an earlier version without a mark */
+};
+
+static void make_pin(struct pin *p, unsigned i, const char *name, enum kind kind)
+{
+	static struct pin_meta replaced = { { "replaced", 8 }, { "2026-01-01T10:00:00Z", 20 } };
+	static const uint8_t key[32] = { 7 };
+	struct version_info v = { .stored = STORED + i, .replaced = STORED + 100 };
+
+	pin_init(p);
+	store_fix_pin(p, i, name);
+	if (kind == FIRST_RELEASE) {
+		p->expire_at = 1900000000;
+		assert_int_equal(0, pin_set_metadata(p, &replaced, 1));
+	}
+	if (kind == ORDINARY || kind == FIRST_RELEASE)
+		return;
+	if (kind != FOREIGN_REPLACED)
+		peerid_from_ed25519(key, &v.writer);
+	if (kind != FOLDER)
+		v.end = kind == REMOVED ? VERSION_REMOVED : VERSION_REPLACED;
+	assert_int_equal(0, version_info_write(p, &v));
+}
+
+/* Stores and releases @p. STATUS_PIN_QUEUED leaves the status to the store. */
+static void put_pin(struct store_fix *f, struct pin *p, enum status status)
+{
+	struct store_txn *t = store_fix_write(f);
+	const uint64_t serial = store_fix_set(t, p, RANK_LATE);
+
+	if (status != STATUS_PIN_QUEUED)
+		assert_int_equal(0,
+				 status_put(t, serial, &(struct status_row){ .status = status }));
+	assert_int_equal(0, store_commit(t));
+	pin_deinit(p);
+}
+
+static void put(struct store_fix *f, unsigned i, const char *name, enum kind kind,
+		enum status status)
+{
+	struct pin p;
+
+	make_pin(&p, i, name, kind);
+	put_pin(f, &p, status);
+}
+
+/* Unpins the pins 1 to @last. */
+static void unpin_up_to(struct store_fix *f, unsigned last)
+{
+	struct store_txn *t = store_fix_write(f);
+	struct cid cid;
+
+	for (unsigned i = 1; i <= last; i++) {
+		store_fix_cid(i, &cid);
+		store_fix_unset(t, &cid);
+	}
+	store_check(t);
+	assert_int_equal(0, store_commit(t));
+}
+
+/* Replaces the pinset by the folder with the number 9. */
+static int import(struct store_fix *f, const struct bulk_check *check)
+{
+	struct buf value = BUF_INIT(0);
+	struct bulk_counts counts;
+	struct bulk *b;
+	struct pin p;
+	int r;
+
+	make_pin(&p, 9, "photos", FOLDER);
+	assert_int_equal(0, pin_pb_encode(&p, &value));
+	assert_int_equal(0, bulk_new(f->folder, &b));
+	assert_int_equal(0, bulk_add_value(b, &p.cid, value.data, value.len, 1));
+	assert_int_equal(0, bulk_seal(b));
+	r = bulk_load(f->store, b, check, &counts, NULL);
+	bulk_free(b);
+	buf_deinit(&value);
+	pin_deinit(&p);
+	return r;
+}
+
+static const struct bulk_check no_check;
+
+static unsigned number_of(const struct cid *cid)
+{
+	struct cid other;
+
+	for (unsigned i = 0; i < NUMBERS; i++) {
+		store_fix_cid(i, &other);
+		if (cid_equal(cid, &other))
+			return i;
+	}
+	fail_msg("%s is no CID of the test", cid_text(cid).s);
+	return 0;
+}
+
+/* @want has the numbers in ascending order. */
+static void assert_numbers(const char *want, const unsigned count[NUMBERS])
+{
+	char got[NUMBERS + 1] = "";
+
+	for (unsigned i = 0, n = 0; i < NUMBERS; i++) {
+		assert_true(count[i] <= 1);
+		if (count[i] > 0)
+			got[n++] = (char)('0' + i);
+	}
+	assert_string_equal(want, got);
+}
+
+static void assert_notes(struct store_fix *f, enum note_kind kind, const char *folder,
+			 const char *want)
+{
+	struct store_txn *t = store_fix_read(f);
+	struct note_place place = { 0 };
+	unsigned count[NUMBERS] = { 0 };
+	struct note note;
+	int r;
+
+	while ((r = notes_next(t, kind, folder, &place, &note)) == 0) {
+		assert_int_equal(kind, note.kind);
+		count[number_of(&note.cid)]++;
+	}
+	store_read_end(t);
+	assert_int_equal(-ENOENT, r);
+	assert_numbers(want, count);
+}
+
+static void assert_left(struct store_fix *f, const char *kept, const char *unpinned)
+{
+	struct store_txn *t = store_fix_read(f);
+	unsigned count[NUMBERS] = { 0 };
+	struct unpin_row row = { 0 };
+
+	while (unpin_next(t, row.sequence, &row) == 0)
+		count[number_of(&row.cid)]++;
+	store_read_end(t);
+	assert_numbers(unpinned, count);
+	assert_notes(f, NOTE_KEPT, NULL, kept);
+}
+
+static struct note kept_of(struct store_fix *f, const char *folder)
+{
+	struct store_txn *t = store_fix_read(f);
+	struct note_place place = { 0 };
+	struct note note;
+
+	assert_int_equal(0, notes_next(t, NOTE_KEPT, folder, &place, &note));
+	store_read_end(t);
+	assert_string_equal(folder, note.folder);
+	return note;
+}
+
+static int change_note(struct store_fix *f, int (*change)(struct store_txn *, const struct note *),
+		       enum note_kind kind, const char *folder, unsigned i)
+{
+	struct store_txn *t = store_fix_write(f);
+	struct note note = { .kind = kind };
+	int r;
+
+	snprintf(note.folder, sizeof(note.folder), "%s", folder);
+	store_fix_cid(i, &note.cid);
+	r = change(t, &note);
+	assert_int_equal(0, store_commit(t));
+	return r;
+}
+
+/* ---- versions that leave the pinset ---- */
+
+/* Kubo is to keep the first four. */
+static void put_all_kinds(struct store_fix *f)
+{
+	put(f, 1, "photos", FOLDER, STATUS_PINNED);
+	put(f, 2, "photos", REPLACED, STATUS_PINNED);
+	put(f, 3, "site", FOREIGN_REPLACED, STATUS_PINNED);
+	put(f, 4, "old", FIRST_RELEASE, STATUS_PINNED);
+	put(f, 5, "photos", ORDINARY, STATUS_PINNED);
+	put(f, 6, "photos", REPLACED, STATUS_PIN_QUEUED);
+	put(f, 7, "photos", FOLDER, STATUS_PIN_ERROR);
+	put(f, 8, "photos", REPLACED, STATUS_REMOTE);
+}
+
+STORE_TEST(an_unpin_keeps_complete_versions_and_no_other_pins)
+{
+	put_all_kinds(*state);
+	assert_left(*state, "", "");
+	unpin_up_to(*state, 8);
+	assert_left(*state, "1234", "5678");
+	assert_notes(*state, NOTE_KEPT, "photos", "12");
+}
+
+STORE_TEST(an_import_keeps_complete_versions_and_no_other_pins)
+{
+	put_all_kinds(*state);
+	put(*state, 9, "photos", FOLDER, STATUS_PINNED);
+	assert_int_equal(0, import(*state, &no_check));
+	assert_left(*state, "1234", "5678");
+	assert_int_equal(STORED + 3, kept_of(*state, "site").stored);
+	assert_true(kept_of(*state, "site").verified);
+}
+
+static int refuse(struct store_txn *t, void *arg)
+{
+	return -EIO;
+}
+
+STORE_TEST(an_import_that_fails_leaves_no_note)
+{
+	put_all_kinds(*state);
+	assert_int_equal(-EIO, import(*state, &(struct bulk_check){ .with = refuse }));
+	assert_left(*state, "", "");
+}
+
+STORE_TEST(direct_and_unnamed_pins_and_copies_of_metadata_are_unpinned)
+{
+	struct pin p;
+
+	put(*state, 1, "", FOLDER, STATUS_PINNED);
+	make_pin(&p, 2, "photos", REPLACED);
+	p.max_depth = PIN_DEPTH_DIRECT;
+	put_pin(*state, &p, STATUS_PINNED);
+	make_pin(&p, 9, "photos", FOLDER);
+	store_fix_cid(3, &p.cid);
+	put_pin(*state, &p, STATUS_PINNED);
+	unpin_up_to(*state, 3);
+	assert_left(*state, "", "123");
+}
+
+STORE_TEST(a_note_says_what_is_known_of_its_version)
+{
+	struct note note;
+
+	put(*state, 1, "a/b", REMOVED, STATUS_PINNED);
+	/* The change queues the pin again, and the tracker has not checked it since. */
+	put(*state, 2, "photos", FOLDER, STATUS_PINNED);
+	put(*state, 2, "photos", REPLACED, STATUS_PIN_QUEUED);
+	unpin_up_to(*state, 2);
+	assert_left(*state, "12", "");
+	note = kept_of(*state, "a%2Fb");
+	assert_int_equal(STORED + 1, note.stored);
+	assert_true(note.verified && note.removed);
+	note = kept_of(*state, "photos");
+	assert_false(note.verified || note.removed);
+}
+
+/* ---- notes ---- */
+
+STORE_TEST(a_note_is_identified_by_kind_name_and_cid)
+{
+	struct store_fix *f = *state;
+	char longest[NAME_FOLDER_MAX + 1] = "";
+
+	memset(longest, 'a', NAME_FOLDER_MAX);
+	for (unsigned i = 0; i < 2; i++) {
+		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, "a", 1));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, "a", 2));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, longest, 1));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_UNSHARED, "a", 1));
+	}
+	assert_notes(f, NOTE_KEPT, "a", "12");
+	assert_notes(f, NOTE_KEPT, "aa", "");
+	assert_int_equal(0, change_note(f, notes_del, NOTE_KEPT, "a", 1));
+	assert_int_equal(-ENOENT, change_note(f, notes_del, NOTE_KEPT, "a", 1));
+	assert_notes(f, NOTE_KEPT, "a", "2");
+	assert_notes(f, NOTE_KEPT, kept_of(f, longest).folder, "1");
+	assert_notes(f, NOTE_UNSHARED, NULL, "1");
+}
+
+STORE_TEST(notes_survive_an_import_and_a_restart_but_not_a_cleanup)
+{
+	struct store_fix *f = *state;
+
+	put_all_kinds(f);
+	unpin_up_to(f, 8);
+	assert_int_equal(0, change_note(f, notes_put, NOTE_UNSHARED, "photos", 9));
+	assert_int_equal(0, import(f, &no_check));
+	store_close(f->store);
+	store_fix_open(f);
+	assert_left(f, "1234", "5678");
+	assert_notes(f, NOTE_UNSHARED, NULL, "9");
+	assert_int_equal(0, store_clean(f->store));
+	assert_left(f, "", "");
+	assert_notes(f, NOTE_UNSHARED, NULL, "");
+}
+
+/* ---- the history of a name ---- */
+
+/* 0: there is no entry. */
+static unsigned number_in(const struct history *h, const struct history_entry *x)
+{
+	struct cid cid;
+
+	if (!x)
+		return 0;
+	history_cid(h, x, &cid);
+	return number_of(&cid);
+}
+
+static void read_photos(struct store_fix *f, struct history *h)
+{
+	struct store_txn *t = store_fix_read(f);
+
+	assert_int_equal(0, history_read(t, "photos", h));
+	store_read_end(t);
+}
+
+STORE_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
+{
+	struct history h = { 0 };
+
+	read_photos(*state, &h);
+	assert_int_equal(0, h.n);
+	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
+	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
+	put(*state, 3, "other", REPLACED, STATUS_PINNED);
+	read_photos(*state, &h);
+	assert_int_equal(2, number_in(&h, history_newest(&h, NULL)));
+	assert_int_equal(1, number_in(&h, history_fallback(&h)));
+	assert_int_equal(HISTORY_EARLIER, history_fallback(&h)->state);
+	unpin_up_to(*state, 1);
+	read_photos(*state, &h);
+	assert_int_equal(2, h.n);
+	assert_int_equal(1, number_in(&h, history_fallback(&h)));
+	assert_int_equal(HISTORY_KEEP, history_fate(&h, history_fallback(&h)));
+	put(*state, 2, "photos", FOLDER, STATUS_PINNED);
+	read_photos(*state, &h);
+	assert_null(history_fallback(&h));
+	assert_int_equal(HISTORY_UNPIN,
+			 history_fate(&h, &h.entries[h.entries[1].state == HISTORY_KEPT]));
+	history_deinit(&h);
+}
+
+#define HISTORY_TEST(name)                                                                         \
+	TEST_ON(name, struct history, h, *h = (struct history){ 0 }, history_deinit(h))
+
+TEST(the_parts_of_a_sharded_pin_are_not_names)
+{
+	const struct status_row pinned = { .status = STATUS_PINNED };
+	struct history h = { 0 };
+	struct pin p;
+
+	make_pin(&p, 1, "large", ORDINARY);
+	for (p.type = PIN_TYPE_META; p.type <= PIN_TYPE_SHARD; p.type++) {
+		assert_int_equal(0, history_add_pin(&h, &p, &pinned));
+		assert_int_equal(1, h.n);
+	}
+	history_deinit(&h);
+	pin_deinit(&p);
+}
+
+/* Adds a version of files/ whose number is also its time. */
+static void add(struct history *h, unsigned i, enum history_state state, enum history_copy copy)
+{
+	const struct history_entry entry = {
+		.state = state, .copy = copy, .timestamp = i, .stored = i, .made = true
+	};
+	struct cid cid;
+
+	store_fix_cid(i, &cid);
+	assert_int_equal(0, history_add(h, &entry, &cid));
+}
+
+HISTORY_TEST(the_newest_present_pin_comes_first)
+{
+	add(h, 9, HISTORY_EARLIER, HISTORY_COMPLETE);
+	add(h, 8, HISTORY_KEPT, HISTORY_COMPLETE);
+	assert_null(history_newest(h, NULL));
+	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
+	add(h, 1, HISTORY_PRESENT, HISTORY_COMPLETE);
+	assert_int_equal(3, number_in(h, history_newest(h, NULL)));
+	assert_int_equal(2, number_in(h, history_newest(h, history_newest(h, NULL))));
+}
+
+HISTORY_TEST(pins_of_the_same_second_have_the_same_order_on_all_peers)
+{
+	unsigned first[2];
+
+	for (unsigned i = 0; i < 2; i++) {
+		history_deinit(h);
+		add(h, 1 + i, HISTORY_PRESENT, HISTORY_COMPLETE);
+		add(h, 2 - i, HISTORY_PRESENT, HISTORY_COMPLETE);
+		h->entries[0].timestamp = h->entries[1].timestamp;
+		first[i] = number_in(h, history_newest(h, NULL));
+	}
+	assert_int_equal(first[0], first[1]);
+}
+
+HISTORY_TEST(the_fallback_is_the_last_version_that_is_here)
+{
+	add(h, 5, HISTORY_PRESENT, HISTORY_NO_COPY);
+	add(h, 4, HISTORY_EARLIER, HISTORY_NO_COPY);
+	assert_null(history_fallback(h));
+	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_EARLIER, HISTORY_COMPLETE);
+	h->entries[3].timestamp = 9; /* its options were changed later */
+	assert_int_equal(2, number_in(h, history_fallback(h)));
+	add(h, 3, HISTORY_EARLIER, HISTORY_HELD);
+	assert_int_equal(3, number_in(h, history_fallback(h)));
+	h->entries[0].copy = HISTORY_HELD;
+	assert_null(history_fallback(h));
+}
+
+HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
+{
+	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_EARLIER, HISTORY_NO_COPY);
+	h->entries[1].removed = true;
+	assert_null(history_fallback(h));
+	add(h, 4, HISTORY_PRESENT, HISTORY_NO_COPY);
+	assert_null(history_fallback(h));
+	h->entries[1].copy = HISTORY_COMPLETE;
+	assert_null(history_fallback(h));
+	add(h, 3, HISTORY_EARLIER, HISTORY_COMPLETE);
+	assert_int_equal(3, number_in(h, history_fallback(h)));
+}
+
+HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
+{
+	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
+	h->entries[1].made = false;
+	assert_int_equal(1, number_in(h, history_fallback(h)));
+	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
+}
+
+HISTORY_TEST(a_kept_version_goes_only_for_a_later_one_that_is_known_to_be_complete)
+{
+	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_EARLIER, HISTORY_HELD);
+	add(h, 4, HISTORY_PRESENT, HISTORY_HELD);
+	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[1]));
+	h->entries[2].copy = HISTORY_COMPLETE;
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
+}
+
+HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
+{
+	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
+	h->entries[0].stored = h->entries[1].stored;
+	assert_int_not_equal(history_fate(h, &h->entries[0]), history_fate(h, &h->entries[1]));
+	assert_int_equal(HISTORY_KEEP, history_fate(h, history_fallback(h)));
+}
+
+HISTORY_TEST(a_kept_version_ends_with_its_name)
+{
+	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_EARLIER, HISTORY_NO_COPY);
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
+	/* A pin that keeps its suffix does not have the name. */
+	add(h, 1, HISTORY_PRESENT, HISTORY_NO_COPY);
+	h->entries[2].suffixed = true;
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
+	assert_null(history_fallback(h));
+}
+
+HISTORY_TEST(a_note_ends_when_its_version_is_complete_in_the_pinset_again)
+{
+	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_EARLIER, HISTORY_NO_COPY);
+	add(h, 2, HISTORY_PRESENT, HISTORY_NO_COPY);
+	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
+	h->entries[1].copy = HISTORY_COMPLETE;
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
+}
+
+STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
+{
+	struct history h = { 0 };
+
+	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
+	put(*state, 2, "photos", FOLDER, STATUS_REMOTE);
+	unpin_up_to(*state, 1);
+	read_photos(*state, &h);
+	assert_int_equal(HISTORY_HAND_OVER, history_fate(&h, history_fallback(&h)));
+	history_deinit(&h);
+}
