@@ -9,7 +9,6 @@
 #include "store/internal.h"
 #include "types/hash.h"
 #include "types/version_info.h"
-#include "util/clock.h"
 
 /* A key has "note/", the kind, and hashes of the name and of the CID. */
 #define KEY_PREFIX "note/"
@@ -118,9 +117,8 @@ int notes_del(struct store_txn *t, const struct note *note)
 	return lmdb_errno(mdb_del(t->txn, t->store->meta, &key, NULL));
 }
 
-int notes_unpin(struct store_txn *t, const struct note *note)
+int notes_unpin(struct store_txn *t, const struct note *note, int64_t due_ns)
 {
-	const int64_t due_ns = clock_now_ns() + UNPIN_DELAY_NS;
 	int r = notes_del(t, note);
 
 	return r < 0 ? r : unpin_add(t, note->cid.bytes, note->cid.len, due_ns);
@@ -134,7 +132,7 @@ int notes_release(struct store_txn *t, const struct cid *cid)
 
 	while ((r = notes_next(t, NOTE_KEPT, NULL, &place, &note)) == 0)
 		if (cid_equal(&note.cid, cid))
-			return notes_unpin(t, &note);
+			return notes_unpin(t, &note, UNPIN_RELEASED_NS);
 	return r;
 }
 

@@ -44,8 +44,8 @@ int notes_put(struct store_txn *t, const struct note *note);
 /* -ENOENT: there is no such note. */
 int notes_del(struct store_txn *t, const struct note *note);
 /* Moves a kept version to the list of unpins. -ENOENT: there is no such note. */
-int notes_unpin(struct store_txn *t, const struct note *note);
-/* The same for the kept version with this CID. */
+int notes_unpin(struct store_txn *t, const struct note *note, int64_t due_ns);
+/* The same for the kept version @cid, which a user wants to be unpinned at once. */
 int notes_release(struct store_txn *t, const struct cid *cid);
 
 /* ---- private to store/ ---- */

@@ -51,10 +51,13 @@ int status_del(struct store_txn *t, uint64_t serial);
 #define UNPIN_DELAY_NS 500000000LL
 /* Due when the operation that added the entry has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
+/* Due at once, even if a pin that is being fetched could use the blocks: a user has asked for it.
+ */
+#define UNPIN_RELEASED_NS 1
 
 struct unpin_row {
 	uint64_t sequence;
-	int64_t due_ns; /* earliest Unix time of the unpin, or UNPIN_UPLOAD_NS */
+	int64_t due_ns; /* earliest Unix time of the unpin, or one of the last two values */
 	uint32_t attempts;
 	int64_t since_ns;
 	struct cid cid;

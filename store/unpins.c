@@ -151,7 +151,9 @@ static int take_place(struct store_txn *t, const uint8_t *cid, size_t n, uint64_
 int unpin_add(struct store_txn *t, const uint8_t *cid, size_t n, int64_t due_ns)
 {
 	struct unpin_head h = { .due_ns = due_ns,
-				.since_ns = due_ns == UNPIN_UPLOAD_NS ? clock_now_ns() : due_ns,
+				.since_ns = due_ns == UNPIN_UPLOAD_NS || due_ns == UNPIN_RELEASED_NS
+						? clock_now_ns()
+						: due_ns,
 				.cid_len = (uint16_t)n };
 	uint64_t sequence = store_info_edit(t)->next_serial++;
 	int r = take_place(t, cid, n, sequence);

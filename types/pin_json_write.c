@@ -247,6 +247,9 @@ int pin_json_check(const struct pin *p, struct err *e)
 	size_t n;
 	int r = 0;
 
+	if (p->n_metadata > PIN_LIST_MAX)
+		r = err_set(e, -EFBIG, "the pin has more than %d entries of metadata",
+			    PIN_LIST_MAX);
 	for (const struct pin_field *f = pin_fields; r == 0 && f < pin_fields_end; f++)
 		if (f->value.kind == MP_TEXT)
 			r = check_text(pin_list(p, f), pin_number(p, f), e);

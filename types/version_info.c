@@ -87,7 +87,7 @@ static void read_writer(const struct pin *pin, struct version_info *ret)
 		return;
 	}
 	ret->since = read_time(pin, KEY_SINCE);
-	ret->own_clock = pin_find_metadata(pin, KEY_OWN_CLOCK) != NULL;
+	ret->own_clock = (uint64_t)read_number(pin, KEY_OWN_CLOCK);
 	ret->size = (uint64_t)read_number(pin, KEY_SIZE);
 	ret->shrunk = pin_find_metadata(pin, KEY_SHRUNK) != NULL;
 }
@@ -134,8 +134,9 @@ void version_info_read(const struct pin *pin, struct version_info *ret)
 
 bool version_info_may_be_in(const uint8_t *value, size_t n)
 {
-	return n > 0 && (memmem(value, n, KEY_CID, strlen(KEY_CID)) ||
-			 memmem(value, n, VERSION_REPLACED_KEY, strlen(VERSION_REPLACED_KEY)));
+	return value && n > 0 &&
+	       (memmem(value, n, KEY_CID, strlen(KEY_CID)) ||
+		memmem(value, n, VERSION_REPLACED_KEY, strlen(VERSION_REPLACED_KEY)));
 }
 
 /* ---- writing ---- */
@@ -226,7 +227,7 @@ int version_info_write(struct pin *pin, const struct version_info *v)
 	set_text(&ed, KEY_WRITER, made ? peerid_text(&v->writer).s : NULL);
 	/* These decide for how long the version stays when it is replaced. */
 	set_time(&ed, KEY_SINCE, earlier ? 0 : v->since);
-	set_flag(&ed, KEY_OWN_CLOCK, !earlier && v->own_clock);
+	set_number(&ed, KEY_OWN_CLOCK, earlier ? 0 : v->own_clock);
 	set_flag(&ed, KEY_SHRUNK, !earlier && v->shrunk);
 	set_number(&ed, KEY_SIZE, v->size);
 	set_text(&ed, KEY_END, end_names[v->end]);
@@ -259,7 +260,7 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	stays_earlier = version_is_earlier(&v) &&
 			(keeps_name || pin_find_metadata(document, VERSION_REPLACED_KEY));
 	stays_suffixed = v.suffixed && (keeps_name || pin_find_metadata(document, KEY_SUFFIX));
-	ed = edit_begin(document, stored->n_metadata);
+	ed = edit_begin(document, stored->n_metadata + 1);
 	if (ed.status < 0)
 		return ed.status;
 	drop(&ed, NULL);
@@ -275,6 +276,10 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	}
 	if (keeps_name)
 		document->name = stored->name;
+	/* The first release does not write this key, without which the expiry must stay. */
+	if (stays_earlier && !pin_find_metadata(stored, KEY_END) &&
+	    document->expire_at == PIN_TIME_UNSET)
+		set_text(&ed, KEY_END, end_names[v.end]);
 	if (!stays_suffixed)
 		drop(&ed, KEY_SUFFIX);
 	if (!stays_earlier) {

@@ -38,7 +38,7 @@ struct version_info {
 	/* Of a pin that files/ has made: */
 	struct peerid writer; /* empty: another program has made the pin */
 	int64_t since;        /* the time of its first change; 0: unknown */
-	bool own_clock;       /* no other member had confirmed the writer's clock */
+	uint64_t own_clock;   /* 0: the cluster confirmed that time; else retention_clock.run */
 	uint64_t size;        /* of all blocks; 0: unknown */
 	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
 
@@ -74,7 +74,7 @@ bool version_info_may_be_in(const uint8_t *value, size_t n);
 int version_info_write(struct pin *pin, const struct version_info *v);
 /* Removes "replaced" and all keys that begin with "pinfs.". */
 int version_info_clear(struct pin *pin);
-/* Completes @document, which is to replace @stored. A version keeps its keys. If the document has
- * no name, the version also keeps its name, and an earlier version remains one. Texts of @stored
- * are borrowed. */
+/* Completes @document, which is to replace @stored. A marked pin keeps its keys. If the document
+ * has no name, the version also keeps its name, and an earlier version remains one. Texts of
+ * @stored are borrowed. */
 int version_info_keep(const struct pin *stored, struct pin *document);

@@ -89,15 +89,20 @@ static int note_row(void *arg, const struct pin_row *row)
 	return r < 0 ? r : 0;
 }
 
+/* Returns the place of @text in the line, or NULL. */
+static const char *find_in_line(const char *line, size_t n, const char *text)
+{
+	return line ? memmem(line, n, text, strlen(text)) : NULL;
+}
+
 /* A change by the program "files" names a folder, and one of another member that makes an earlier
  * version has the name of a folder. */
 static int note_audit_line(struct folder_scan *s, const char *line, size_t n)
 {
-	static const char by_files[] = "\"program\":\"files\",\"cid\":", after[] = ",\"after\":{",
-			  replaced[] = "\"" VERSION_REPLACED_KEY "\":";
-	const bool is_own = memmem(line, n, by_files, strlen(by_files));
-	const char *pin = is_own || memmem(line, n, replaced, strlen(replaced))
-			      ? memmem(line, n, after, strlen(after))
+	static const char after[] = ",\"after\":{";
+	const bool is_own = find_in_line(line, n, "\"program\":\"files\",\"cid\":");
+	const char *pin = is_own || find_in_line(line, n, "\"" VERSION_REPLACED_KEY "\":")
+			      ? find_in_line(line, n, after)
 			      : NULL;
 	struct version_info v;
 	int r = 0;
@@ -271,6 +276,23 @@ static int note_difference(void *arg, const struct bulk_change *ch)
 	return ch->is_new ? note_new(s) : note_stored(s, ch->gone);
 }
 
+/* Reads a pin that is to stay into s->stored. One without room for more metadata stays as it is. */
+static int read_staying(struct folder_scan *s, const struct store_txn *t, const struct cid *cid,
+			enum retention_import how)
+{
+	int r;
+
+	pin_reset(&s->stored);
+	r = pinset_read(t, cid, &s->stored, NULL);
+	if (r < 0 || how != RETENTION_DISPLACED)
+		return r;
+	r = retention_retire(&s->stored, VERSION_DISPLACED, NULL, &s->im->folders.clock);
+	if (r < 0 || pin_json_check(&s->stored, NULL) == 0)
+		return r;
+	pin_reset(&s->stored);
+	return pinset_read(t, cid, &s->stored, NULL);
+}
+
 /* The loader cannot take pins while it is being compared, so they are added afterwards. */
 static int add_versions(struct folder_scan *s)
 {
@@ -286,11 +308,7 @@ static int add_versions(struct folder_scan *s)
 		memcpy(&a, s->additions.data + at, sizeof(a));
 		cid.len = a.cid_len;
 		memcpy(cid.bytes, s->additions.data + at + sizeof(a), cid.len);
-		pin_reset(&s->stored);
-		r = pinset_read(t, &cid, &s->stored, NULL);
-		if (r == 0 && a.how == RETENTION_DISPLACED)
-			r = retention_retire(&s->stored, VERSION_DISPLACED, NULL,
-					     &im->folders.clock);
+		r = read_staying(s, t, &cid, a.how);
 		if (r == 0)
 			r = import_load_pin(im, &s->stored, 0);
 		im->kept += r == 0;

@@ -19,6 +19,7 @@
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
 #include "store/pinset.h"
+#include "types/hash.h"
 #include "util/clock.h"
 #include "util/path.h"
 
@@ -34,6 +35,7 @@
 #define UNHEARD_SAVE_MS (10 * 60 * 1000)  /* interval between two writes of it */
 #define UNHEARD_START_MS (10 * 60 * 1000) /* time for the members to be heard after a start */
 #define SILENT_MS (10 * 60 * 1000)        /* after this time, all members count as unheard */
+#define JUMP_MS 60000                     /* a clock that moves by more has been set */
 #define CORRECTED_NS (5 * 60 * NS_PER_S)  /* see expiry_confirms_clock */
 
 /* ---- the cluster's time ---- */
@@ -172,25 +174,53 @@ static int64_t cluster_time_s(struct cluster *c)
 	return now_s;
 }
 
+static int64_t ping_lifetime_ms(const struct cluster *c)
+{
+	const int64_t ping_ns = informer_ping_end_ns(c->opt.config) - clock_now_ns();
+
+	return (ping_ns < MONITOR_TTL_MAX_NS ? ping_ns : MONITOR_TTL_MAX_NS) / NS_PER_MS;
+}
+
+static bool has_valid_ping(struct cluster *c)
+{
+	update_clocks(c);
+	return clocks_silent_ms(&c->expiry->clocks, clock_boot_ms()) <= ping_lifetime_ms(c);
+}
+
+bool expiry_is_cut_off(struct cluster *c)
+{
+	return !has_valid_ping(c) && knows_others(c);
+}
+
 /* Pings show a clock that is far ahead only as "more than a day". So a large difference is not
  * corrected: this peer then leaves the counting to the others. */
 bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s)
 {
-	const int64_t now_ns = clock_now_ns(), boot_ms = clock_boot_ms();
-	const int64_t ping_ns = informer_ping_end_ns(c->opt.config) - now_ns;
-	const int64_t ping_ms =
-	    (ping_ns < MONITOR_TTL_MAX_NS ? ping_ns : MONITOR_TTL_MAX_NS) / NS_PER_MS;
+	const int64_t now_ns = clock_now_ns();
 	int64_t difference_ns;
 
-	update_clocks(c);
 	*ret_now_s = now_ns / NS_PER_S;
-	if (clocks_silent_ms(&c->expiry->clocks, boot_ms) > ping_ms)
+	if (!has_valid_ping(c))
 		return !knows_others(c);
-	difference_ns = clocks_late_median_ns(&c->expiry->clocks, now_ns, boot_ms, ping_ms);
+	difference_ns =
+	    clocks_late_median_ns(&c->expiry->clocks, now_ns, clock_boot_ms(), ping_lifetime_ms(c));
 	if (llabs(difference_ns) > CORRECTED_NS)
 		return false;
 	*ret_now_s = (now_ns + difference_ns) / NS_PER_S;
 	return true;
+}
+
+uint64_t expiry_clock_run(struct cluster *c)
+{
+	const int64_t offset_ms = clock_now_ns() / NS_PER_MS - clock_boot_ms();
+	struct expiry *x = c->expiry;
+
+	if (x->run == 0 || llabs(offset_ms - x->run_offset_ms) > JUMP_MS) {
+		x->run = 1 + (uint32_t)hash_short(&offset_ms,
+						  sizeof(offset_ms)); /* it has a random key */
+		x->run_offset_ms = offset_ms;
+	}
+	return x->run;
 }
 
 int64_t expiry_now_s(const struct cluster *c)
@@ -231,6 +261,24 @@ static int64_t expiry_due(const struct expiry *x, int64_t second, int64_t change
 	return is_old && second < due ? due : second;
 }
 
+void expiry_set_guard(struct cluster *c, bool (*is_overdue)(const struct pin *pin, int64_t now))
+{
+	c->expiry->is_overdue = is_overdue;
+}
+
+static bool is_spared(const struct expiry *x, const struct pin_row *row, int64_t now)
+{
+	struct pin pin;
+	bool spared;
+
+	if (x->unheard_ms == 0 || !x->is_overdue)
+		return false;
+	pin_init(&pin);
+	spared = pinset_decode(row, &pin, NULL) == 0 && !x->is_overdue(&pin, now);
+	pin_deinit(&pin);
+	return spared;
+}
+
 /* Continues where the last call stopped. Returns the number of items, at most one operation's. */
 static size_t expiry_collect(struct cluster *c, const struct store_txn *t,
 			     const struct candidates_view *v, struct cluster_item *items)
@@ -252,7 +300,8 @@ static size_t expiry_collect(struct cluster *c, const struct store_txn *t,
 		    cid_from_bytes(row.cid, row.cid_len, cid, NULL) < 0)
 			continue;
 		due = expiry_due(x, second, row.timestamp);
-		if (due > now || !responsible_is_self(c, v, false, cid, due, now))
+		if (due > now || !responsible_is_self(c, v, false, cid, due, now) ||
+		    is_spared(x, &row, now))
 			continue;
 		items[n].unpin = items[n].if_pinned = true; /* another member may be faster */
 		n++;

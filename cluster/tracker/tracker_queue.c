@@ -198,7 +198,8 @@ static void start_unpin(struct tracker *t, const struct store_txn *txn, const st
 	if (pinset_find(txn, &row->cid, &pin) == 0)
 		want = tracker_want(&pin, &t->opt.self, &t->pin);
 	if (!tracker_may_unpin(t, txn, want, &row->cid) ||
-	    (want == WANT_NOTHING && tracker_awaits_update(t, txn, row)))
+	    (want == WANT_NOTHING && row->due_ns != UNPIN_RELEASED_NS &&
+	     tracker_awaits_update(t, txn, row)))
 		return;
 	op = op_new(t, OP_UNPIN, row->sequence, row->cid.bytes, row->cid.len);
 	if (!op)

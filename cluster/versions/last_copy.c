@@ -106,7 +106,7 @@ static int end_notes(struct store_txn *t, struct tracker_batch *b)
 		r = read_fate(t, &ending->note, &reading, &fate);
 		if (r == 0 && (fate == HISTORY_UNPIN || (fate == HISTORY_HAND_OVER &&
 							 is_handed_over(ending, &reading.history))))
-			r = notes_unpin(t, &ending->note);
+			r = notes_unpin(t, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
 		r = r == -ENOENT ? 0 : r; /* a user has released it */
 	}
 	history_deinit(&reading.history);

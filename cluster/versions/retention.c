@@ -16,16 +16,18 @@
 
 /* ---- a new version ---- */
 
+static uint64_t own_clock(const struct retention_clock *clock)
+{
+	assert(clock->run > 0);
+	return clock->confirmed ? 0 : clock->run;
+}
+
 /* Whether a version that files/ has made began and ends within one hour of the clock. Times of
  * different clocks prove nothing. Nor do they for a member that is cut off, if the others have the
  * version: for them it remains the present one. */
 static bool is_within_hour(const struct version_info *v, const struct retention_clock *clock)
 {
-	const bool same_clock = clock->confirmed
-				    ? !v->own_clock
-				    : v->own_clock && peerid_equal(&v->writer, &clock->self);
-
-	return same_clock && v->since > 0 &&
+	return v->own_clock == own_clock(clock) && v->since > 0 &&
 	       v->since / RETENTION_HOUR_S == clock->now / RETENTION_HOUR_S;
 }
 
@@ -89,7 +91,7 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 	struct version_info v = { .stored = pin->timestamp,
 				  .writer = clock->self,
 				  .since = edit->returns ? 0 : clock->now - edit->age_s,
-				  .own_clock = !clock->confirmed,
+				  .own_clock = own_clock(clock),
 				  .size = edit->size };
 
 	v.shrunk =
@@ -129,36 +131,53 @@ static bool may_date(const struct version_info *v, const struct retention_clock 
 	return clock->confirmed || clock->now - v->replaced >= wait_s;
 }
 
-/* The newest version is spared for an hour: it can be a folder that was removed by mistake, and a
- * cluster that is full must not make that final. */
-static bool may_evict(const struct retention_entry *x, bool is_newest,
-		      const struct retention_clock *clock)
+/* Whether the version takes space here that it is to give back some day, but not within minutes. */
+static bool is_evictable(const struct retention_entry *x, const struct retention_clock *clock)
 {
-	return clock->confirmed && x->is_here && x->info.dated > 0 &&
-	       x->expire_at > clock->now + RETENTION_EVICTED_S &&
-	       !(is_newest && clock->now - x->info.dated < RETENTION_HOUR_S);
+	return x->is_here &&
+	       (x->info.pending_s > 0 ||
+		(x->info.dated > 0 &&
+		 (!clock->confirmed || x->expire_at > clock->now + RETENTION_EVICTED_S)));
+}
+
+/* The number of entries, from the oldest one, that can be evicted. The newest version is spared for
+ * an hour: it can be a folder that was removed by mistake, and a cluster that is full must not make
+ * that final. */
+static size_t evictable_end(const struct retention_entry *entries, size_t n,
+			    const struct retention_clock *clock)
+{
+	const struct version_info *newest;
+
+	while (n > 0 && !is_evictable(&entries[n - 1], clock))
+		n--;
+	if (n == 0)
+		return 0;
+	newest = &entries[n - 1].info;
+	return n - (clock->now - (newest->dated > 0 ? newest->dated : newest->replaced) <
+		    RETENTION_HOUR_S);
 }
 
 void retention_plan(struct retention_entry *entries, size_t n,
 		    const struct retention_demand *demand, const struct retention_clock *clock)
 {
-	size_t evicted = 0;
+	size_t evicted = 0, end;
 
 	if (n > 1)
 		qsort(entries, n, sizeof(*entries), oldest_first);
+	end = evictable_end(entries, n, clock);
 	for (size_t i = 0; i < n; i++) {
 		struct retention_entry *x = &entries[i];
 
 		x->action = RETENTION_NOTHING;
-		if (x->info.pending_s > 0) {
-			if (may_date(&x->info, clock))
-				x->action = RETENTION_DATE;
+		if (x->info.pending_s > 0 && may_date(&x->info, clock)) {
+			x->action = RETENTION_DATE;
 		} else if (is_needed(x, demand)) {
-			if (x->expire_at != PIN_TIME_UNSET &&
+			if (!clock->cut_off && x->info.pending_s == 0 &&
+			    x->expire_at != PIN_TIME_UNSET &&
 			    x->expire_at < clock->now + NEEDED_MARGIN_S)
 				x->action = RETENTION_EXTEND;
-		} else if (evicted < demand->evict && may_evict(x, i == n - 1, clock)) {
-			x->action = RETENTION_EVICT;
+		} else if (evicted < demand->evict && i < end && is_evictable(x, clock)) {
+			x->action = clock->confirmed ? RETENTION_EVICT : RETENTION_REMOVE;
 			evicted++;
 		}
 	}
@@ -170,7 +189,7 @@ int retention_apply(struct pin *pin, enum retention_action action,
 	struct version_info v;
 
 	version_info_read(pin, &v);
-	assert(version_is_earlier(&v));
+	assert(version_is_earlier(&v) && action != RETENTION_REMOVE);
 	if (action == RETENTION_EXTEND)
 		pin->expire_at = clock->now + NEEDED_MARGIN_S + RETENTION_HOUR_S;
 	if (action == RETENTION_EVICT)
@@ -179,6 +198,17 @@ int retention_apply(struct pin *pin, enum retention_action action,
 		return 0;
 	begin_pending(pin, &v, clock->now);
 	return version_info_write(pin, &v);
+}
+
+/* A version that was to stay for an hour has had that: pins expire on such a member only after it
+ * has been cut off for a day. */
+bool retention_is_overdue(const struct pin *pin, int64_t now)
+{
+	struct version_info v;
+
+	version_info_read(pin, &v);
+	return v.replaced == 0 || pin->expire_at - v.dated <= RETENTION_HOUR_S ||
+	       now - pin->expire_at >= UNCONFIRMED_LONG_S;
 }
 
 /* ---- imports ---- */

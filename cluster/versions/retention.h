@@ -11,6 +11,9 @@
  *   - Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
  *     clock is wrong, notes how long the version is to stay (version_info.pending_s), and that time
  *     begins when a member with a confirmed clock learns of it.
+ *   - A member that is cut off neither lets a version expire by its own clock nor changes its
+ * expiry: the first would end it for all, and the second could undo that a user has brought it
+ * back. Both rules end after a month, so that versions also end if the others have left for good.
  *   - No expiry that a user has set is made later, unless unstored changes need the version.
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
  */
@@ -32,7 +35,10 @@
 struct retention_clock {
 	int64_t now;    /* Unix seconds */
 	bool confirmed; /* @now is the cluster's time */
-	int32_t days;   /* fuse.versions_days */
+	bool cut_off;   /* the peer knows other members, and hears none */
+	/* Differs between peers, and changes when the peer starts or its clock is set. Not 0. */
+	uint64_t run;
+	int32_t days; /* fuse.versions_days */
 	struct peerid self;
 };
 
@@ -61,7 +67,8 @@ enum retention_action {
 	RETENTION_NOTHING,
 	RETENTION_DATE,   /* gives it its pending expiry */
 	RETENTION_EXTEND, /* it would expire while unstored changes need it */
-	RETENTION_EVICT,  /* makes room in Kubo */
+	RETENTION_EVICT,  /* makes room in Kubo, by an early expiry */
+	RETENTION_REMOVE, /* the same without a confirmed clock: the caller unpins it */
 };
 
 /* An earlier version in the pinset. */
@@ -88,6 +95,9 @@ void retention_plan(struct retention_entry *entries, size_t n,
 		    const struct retention_demand *demand, const struct retention_clock *clock);
 int retention_apply(struct pin *pin, enum retention_action action,
 		    const struct retention_clock *clock);
+
+/* Whether a member that is cut off may remove @pin, which has expired by its clock, @now. */
+bool retention_is_overdue(const struct pin *pin, int64_t now);
 
 /* ---- imports ---- */
 

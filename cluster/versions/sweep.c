@@ -14,6 +14,7 @@
 #include "cluster/context/context.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
+#include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
 #include "cluster/tracker/tracker.h"
 #include "cluster/versions/removed_names.h"
@@ -37,6 +38,9 @@
  * evicted in steps: one for each new version, and this part of them each hour. */
 #define EVICT_PART 10
 #define EVICT_MS (RETENTION_HOUR_S * 1000)
+/* A peer without a confirmed clock removes versions at once. It waits so long for the others first,
+ * as after a start. */
+#define UNCONFIRMED_MS 60000
 
 /* What the pool works on. The loop leaves it alone meanwhile. */
 struct pass {
@@ -58,6 +62,7 @@ struct sweep {
 	bool running; /* a pass, or its request */
 	bool is_due, search_due;
 	uint64_t invalidations; /* of the peer at the last tick */
+	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
 	bool was_confirmed;     /* the clock, at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	int64_t rest_until_ms, again_ms;
@@ -81,8 +86,10 @@ int sweep_new(struct cluster *c)
 		return -ENOMEM;
 	s->c = c;
 	s->search_due = true;
+	s->confirmed_ms = clock_mono_ms();
 	atomic_store(&s->needed_since, INT64_MAX);
 	c->sweep = s;
+	expiry_set_guard(c, retention_is_overdue);
 	return 0;
 }
 
@@ -242,9 +249,11 @@ static int fill_changes(struct change_plan *plan, struct cluster_request *rq,
 		version_info_read(&item->pin, &now);
 		if (now.end != entry->info.end || now.pending_s != entry->info.pending_s)
 			continue; /* within the resolution of that time */
-		item->as_it_was = true;
 		rq->n_items++;
-		r = retention_apply(&item->pin, entry->action, &x->clock);
+		item->unpin = item->unlimited = entry->action == RETENTION_REMOVE;
+		item->as_it_was = !item->unpin;
+		if (!item->unpin)
+			r = retention_apply(&item->pin, entry->action, &x->clock);
 	}
 	return r;
 }
@@ -329,18 +338,25 @@ static bool is_short_of_space(struct cluster *c)
 	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
 }
 
+static bool must_evict(struct sweep *s)
+{
+	return (s->was_confirmed || clock_mono_ms() - s->confirmed_ms >= UNCONFIRMED_MS) &&
+	       is_short_of_space(s->c);
+}
+
 static bool is_hourly_eviction_due(struct sweep *s)
 {
 	return clock_mono_ms() >= s->next_evict_ms && atomic_load(&s->has_evictable) &&
-	       is_short_of_space(s->c);
+	       must_evict(s);
 }
 
 static size_t versions_to_evict(struct sweep *s, const struct pass *p)
 {
-	size_t evictable = 0, n = is_short_of_space(s->c) ? s->new_versions : 0;
+	size_t evictable = 0, n = must_evict(s) ? s->new_versions : 0;
 
 	for (size_t i = 0; i < p->n; i++)
-		evictable += p->entries[i].is_here && p->entries[i].info.dated > 0;
+		evictable += p->entries[i].is_here &&
+			     (p->entries[i].info.dated > 0 || p->entries[i].info.pending_s > 0);
 	atomic_store(&s->has_evictable, evictable > 0);
 	if (is_hourly_eviction_due(s)) {
 		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
@@ -398,6 +414,8 @@ static bool is_pass_due(struct sweep *s, const struct retention_clock *clock)
 	s->is_due |= clock->confirmed != s->was_confirmed;
 	s->is_due |= atomic_exchange(&s->needs_more, false);
 	s->was_confirmed = clock->confirmed;
+	if (clock->confirmed)
+		s->confirmed_ms = clock_mono_ms();
 	if (s->running || cluster_importing(s->c) || clock_mono_ms() < s->rest_until_ms)
 		return false;
 	if (s->search_due || s->changed.len > 0)

@@ -26,6 +26,8 @@ struct retention_clock versions_clock(struct cluster *c)
 	struct retention_clock clock = { .days = c->opt.versions_days, .self = c->opt.self };
 
 	clock.confirmed = expiry_confirms_clock(c, &clock.now);
+	clock.cut_off = expiry_is_cut_off(c);
+	clock.run = expiry_clock_run(c);
 	return clock;
 }
 

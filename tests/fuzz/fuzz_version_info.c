@@ -149,7 +149,7 @@ static void check_sweep(struct pin *pin, const struct retention_clock *clock)
 		struct version_info v;
 
 		retention_plan(&x, 1, &demands[i], clock);
-		check(retention_apply(pin, x.action, clock) == 0);
+		check(x.action == RETENTION_REMOVE || retention_apply(pin, x.action, clock) == 0);
 		v = info_of(pin);
 		check(v.end == x.info.end);
 		check(x.action != RETENTION_DATE || v.pending_s == 0);
@@ -198,6 +198,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	clock = (struct retention_clock){
 		.now = 1 + (int64_t)number(head.now, sizeof(head.now)),
 		.confirmed = head.flags & CONFIRMED,
+		.run = 1,
 		.days = (int32_t)(1 + number(head.days, sizeof(head.days)) % INT32_MAX),
 	};
 	peerid_from_ed25519(key, &clock.self);

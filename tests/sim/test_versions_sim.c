@@ -3,7 +3,7 @@
  * offline, some clocks are wrong, Kubo collects garbage and runs short of space, and users edit,
  * move and remove folders and import old dumps. A name has one writer at a time. vsim_oracle.c
  * checks what the manual promises about versions. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the
- * seeds, and PINFS_SIM_TRACE prints the events. vsim.h explains PINFS_SIM_GAPS.
+ * seeds, and PINFS_SIM_TRACE prints the events.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,7 +33,7 @@ static struct plan {
 	unsigned actions, writer, name;
 	struct vsim_content *recent[VSIM_NAMES][RECENT];
 	struct vsim_dump dumps[DUMPS];
-	unsigned n_dumps;
+	unsigned n_dumps, runs;
 } plan;
 
 /* ---- chance ---- */
@@ -90,6 +90,7 @@ static void change_clock(struct vsim_member *member)
 		member->offset = 0;
 	else
 		member->offset = (is_ahead ? 1 : -1) * any_time(2 * HOUR, VSIM_OFFSET_MAX);
+	member->run = ++plan.runs;
 	member->next_clock = vsim.now + (member->offset != 0 ? any_time(HOUR, 20 * DAY)
 							     : any_time(2 * DAY, 30 * DAY));
 	vsim_say("the clock of member %u is off by %lld s", member->index,
@@ -153,9 +154,6 @@ static void edit(struct vsim_member *member, unsigned name, const struct vsim_va
 	const bool can_return =
 	    old && !old->present && (!old->winner || old->winner->truth.name == name);
 
-	if (base && base->truth.stored_by != member->offset && !(vsim.gaps & VSIM_GAP_SAME_HOUR) &&
-	    base->info.since / HOUR == (vsim.now + member->offset) / HOUR)
-		return;
 	if (can_return && sim_chance(15) && !vsim_avoids_change(member, old))
 		vsim_store(member, name, old, age_s);
 	else
@@ -174,8 +172,7 @@ static void import(struct vsim_member *member)
 		if (vsim_avoids_change(member, vsim.contents[id]))
 			return;
 	dump = &plan.dumps[sim_roll(n)];
-	if (vsim.now - dump->time >= HOUR || vsim.gaps & VSIM_GAP_FRESH_DUMP)
-		vsim_import(member, dump, sim_chance(20));
+	vsim_import(member, dump, sim_chance(20));
 }
 
 static void act(struct vsim_member *member, unsigned name)
@@ -272,12 +269,9 @@ static void step(bool is_calm)
 
 static void begin(uint64_t seed)
 {
-	const char *gaps = getenv("PINFS_SIM_GAPS");
-
 	memset(&vsim, 0, sizeof(vsim));
 	memset(&plan, 0, sizeof(plan));
 	sim_clock_start(seed);
-	vsim.gaps = gaps ? (unsigned)strtoul(gaps, NULL, 10) : 0;
 	vsim.now = START;
 	vsim.days = sim_chance(70) ? 7 : 1 + (int32_t)sim_roll(14);
 	vsim.n_members = 3 + sim_roll(3);
@@ -289,6 +283,7 @@ static void begin(uint64_t seed)
 		const bool goes_wrong = i == 0 || (i == 1 && vsim.n_members == 5);
 
 		member->index = i;
+		member->run = ++plan.runs;
 		member->id = (struct peerid){ .len = 34, .bytes = { 0x12, 32, (uint8_t)i } };
 		member->next_clock = goes_wrong ? START + any_time(DAY, 30 * DAY) : NEVER;
 		set_presence(member, VSIM_CONNECTED);

@@ -33,15 +33,14 @@
 /* What the oracle knows about a pin. It comes from what users did, and not from the metadata. */
 struct vsim_truth {
 	unsigned name;
-	unsigned order;    /* counts the changes by users */
-	unsigned life;     /* changes when the name is removed, or taken by another program */
-	int64_t stored_by; /* the error of its writer's clock */
-	bool foreign;      /* another program has made the pin */
-	bool earlier;      /* it has left its folder */
-	bool removed;      /* it was the last state of a removed name */
-	bool endless;      /* it is foreign, and an edit has replaced or moved it */
-	int64_t dated;     /* when it got an expiry; 0: it has none */
-	int64_t dated_by;  /* the error of the clock that set the expiry */
+	unsigned order;   /* counts the changes by users */
+	unsigned life;    /* changes when the name is removed, or taken by another program */
+	bool foreign;     /* another program has made the pin */
+	bool earlier;     /* it has left its folder */
+	bool removed;     /* it was the last state of a removed name */
+	bool endless;     /* it is foreign, and an edit has replaced or moved it */
+	int64_t dated;    /* when it got an expiry; 0: it has none */
+	int64_t dated_by; /* the error of the clock that set the expiry */
 };
 
 /* One value of a pin. It does not change once it is in a replica, and lives until the seed ends. */
@@ -101,6 +100,7 @@ struct vsim_member {
 	enum vsim_presence presence;
 	int64_t next_presence, next_clock, next_gc, next_eviction;
 	int64_t offset; /* of its clock */
+	uint64_t run;   /* as in struct retention_clock */
 	struct clocks clocks;
 	int64_t unheard_s;         /* for how long it has run without hearing a member */
 	uint64_t height;           /* of the last change that it knows */
@@ -125,23 +125,6 @@ struct vsim_dump {
 	int64_t time; /* 0: the dump was not made yet */
 };
 
-/* Situations in which the product is known to break a promise. The simulation avoids them, unless
- * PINFS_SIM_GAPS has their bits. */
-enum vsim_gap {
-	/* A member that is cut off for a day removes pins by its own clock, less a day. If that
-	 * clock is further ahead, versions end early on all members. */
-	VSIM_GAP_UNHEARD_CLOCK = 1,
-	/* One member dates, extends or evicts a version, while another one that is cut off from it
-	 * brings that version back. If the first change wins, the folder loses its present pin. */
-	VSIM_GAP_CONCURRENT_RETURN = 2,
-	/* An import brings a version back with the time at which it first began. An edit in that
-	 * same hour then keeps it for an hour, although it was promised versions_days meanwhile. */
-	VSIM_GAP_FRESH_DUMP = 4,
-	/* A version begins by one clock and ends, much later, by another one that shows the same
-	 * hour, as after a clock was set back. It then stays only for an hour. */
-	VSIM_GAP_SAME_HOUR = 8,
-};
-
 struct vsim {
 	int64_t now;
 	int32_t days;
@@ -150,7 +133,6 @@ struct vsim {
 	struct vsim_name names[VSIM_NAMES];
 	unsigned changes, lives;
 	struct vsim_value *values;
-	unsigned gaps; /* the known gaps that this run tries as well */
 	bool must_sync;
 	bool busy;         /* something is to happen within minutes */
 	int64_t disturbed; /* the last time at which a version had a reason to stay longer */
@@ -177,6 +159,7 @@ struct vsim {
 	X(gone_after_an_hour)                                                                      \
 	X(dated_later)                                                                             \
 	X(extended)                                                                                \
+	X(removed_for_space)                                                                       \
 	X(evicted)                                                                                 \
 	X(displaced)                                                                               \
 	X(set_back)                                                                                \
@@ -202,13 +185,13 @@ static inline bool vsim_holds(const struct vsim_member *member, const struct vsi
 	return content->holders & 1u << member->index;
 }
 
-/* Whether a change of the pin by this member would meet one that it does not know yet, and this run
- * avoids that. A removal does no harm, since it loses against any new value. */
+/* A pin has one writer at a time, as the manual asks of folders: of two concurrent values, one is
+ * lost. So a member leaves a pin alone while it lacks a newer value. A removal is no such value,
+ * since it loses against any other. */
 static inline bool vsim_avoids_change(const struct vsim_member *member,
 				      const struct vsim_content *content)
 {
-	return !(vsim.gaps & VSIM_GAP_CONCURRENT_RETURN) &&
-	       (content->rows[member->index].stamp | 1) != (content->winner_stamp | 1);
+	return (content->rows[member->index].stamp | 1) != (content->winner_stamp | 1);
 }
 
 /* Notes that versions have a reason to stay longer until @time. */

@@ -53,6 +53,8 @@ void vsim_ping(int64_t elapsed_s)
 struct retention_clock vsim_clock(const struct vsim_member *member)
 {
 	struct retention_clock clock = { .now = vsim.now + member->offset,
+					 .cut_off = !hears_others(member),
+					 .run = member->run,
 					 .days = vsim.days,
 					 .self = member->id };
 	int64_t difference_ns;
@@ -75,8 +77,6 @@ static int64_t cluster_time(const struct vsim_member *member)
 	if (hears_others(member))
 		return (now_ns - clocks_ahead_ns(&member->clocks, now_ns, boot_ms())) / NS_PER_S;
 	if (member->unheard_s < CLOCKS_UNHEARD_NS / NS_PER_S)
-		return INT64_MIN;
-	if (member->offset > DAY && !(vsim.gaps & VSIM_GAP_UNHEARD_CLOCK))
 		return INT64_MIN;
 	return (now_ns - CLOCKS_UNHEARD_NS) / NS_PER_S;
 }
@@ -147,7 +147,8 @@ static size_t versions_to_evict(struct vsim_member *member, const struct retenti
 	if (!member->is_short)
 		return 0;
 	for (size_t i = 0; i < n_entries; i++)
-		evictable += entries[i].is_here && entries[i].info.dated > 0;
+		evictable += entries[i].is_here &&
+			     (entries[i].info.dated > 0 || entries[i].info.pending_s > 0);
 	if (evictable > 0 && vsim.now >= member->next_eviction) {
 		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
 
@@ -179,13 +180,18 @@ static void sweep(struct vsim_member *member, int64_t needed_since)
 	demand.evict = versions_to_evict(member, entries, n);
 	retention_plan(entries, n, &demand, &clock);
 	for (size_t i = 0; i < n; i++)
-		if (entries[i].action == RETENTION_EVICT)
+		if (entries[i].action == RETENTION_EVICT || entries[i].action == RETENTION_REMOVE)
 			evicted[n_evicted++] = vsim.contents[entries[i].serial];
 	vsim_oracle_evicted(member, evicted, n_evicted);
 	for (size_t i = 0; i < n; i++) {
 		struct vsim_content *content = vsim.contents[entries[i].serial];
 		struct vsim_value *value;
 
+		if (entries[i].action == RETENTION_REMOVE) {
+			vsim_unpin(member, content);
+			vsim_counts.removed_for_space++;
+			continue;
+		}
 		if (entries[i].action == RETENTION_NOTHING || vsim_avoids_change(member, content))
 			continue;
 		value = vsim_value_new(content, content->rows[member->index].value);
@@ -204,7 +210,9 @@ static void expire(struct vsim_member *member)
 	for (unsigned i = 0; now != INT64_MIN && i < vsim.n_live; i++) {
 		const struct vsim_value *value = vsim.live[i]->rows[member->index].value;
 
-		if (value && value->pin.expire_at != PIN_TIME_UNSET && value->pin.expire_at <= now)
+		if (value && value->pin.expire_at != PIN_TIME_UNSET &&
+		    value->pin.expire_at <= now &&
+		    (hears_others(member) || retention_is_overdue(&value->pin, now)))
 			vsim_unpin(member, vsim.live[i]);
 	}
 }

@@ -111,6 +111,9 @@ void vsim_oracle_imported(const struct vsim_value *stored, const struct vsim_val
 		content->present = false;
 		content->promised = 0;
 	} else if (!result->truth.earlier) {
+		/* A version that was only kept for rm or a shrink has now been brought back. */
+		if (!content->present && vsim.now - content->since < HOUR)
+			content->promised = 0;
 		vsim_oracle_entered(content, 0);
 	} else if (stored && !stored->truth.earlier) {
 		promise(content, vsim.days * DAY);
@@ -125,8 +128,8 @@ void vsim_oracle_imported(const struct vsim_value *stored, const struct vsim_val
  * count by the clock that is ahead, so the age of a version can be off by the error of a clock. */
 static bool is_older(const struct vsim_truth *older, const struct vsim_truth *newer)
 {
-	return older->dated + (older->dated_by > 0 ? older->dated_by : 0) <
-	       newer->dated + (newer->dated_by < 0 ? newer->dated_by : 0);
+	return newer->dated == 0 || older->dated + (older->dated_by > 0 ? older->dated_by : 0) <
+					newer->dated + (newer->dated_by < 0 ? newer->dated_by : 0);
 }
 
 void vsim_oracle_evicted(const struct vsim_member *member, struct vsim_content *const *contents,

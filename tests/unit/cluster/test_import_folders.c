@@ -161,3 +161,32 @@ VERSIONS_TEST(a_pinset_without_folders_is_restored_byte_for_byte)
 	buf_deinit(&before);
 	buf_deinit(&after);
 }
+
+VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
+{
+	static struct pin_meta entries[PIN_LIST_MAX];
+	static char keys[PIN_LIST_MAX][8];
+	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct version_change removal = { .name = "site",
+						.base = version_cid(1),
+						.replaces = true };
+	const size_t marks = 3; /* pinfs.cid, pinfs.stored and pinfs.writer */
+	struct buf dump;
+	struct pin full;
+
+	open_cluster(f);
+	assert_int_equal(0, run(f, foreign_pin("other", 9)));
+	dump = dump_of(f);
+	pin_init(&full);
+	store_fix_pin(&full, 1, "site");
+	full.cid = version_cid(1);
+	for (size_t i = 0; i < PIN_LIST_MAX - marks; i++)
+		entries[i].key = (struct pin_text){ keys[i], (size_t)sprintf(keys[i], "%zu", i) };
+	assert_int_equal(0, pin_set_metadata(&full, entries, PIN_LIST_MAX - marks));
+	assert_int_equal(0, version_info_write(&full, &made));
+	put_directly(f, &full);
+	pin_deinit(&full);
+	assert_int_equal(-EFBIG, run(f, versions_change_new(&removal)));
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_present(f, 1, "site");
+}

@@ -25,6 +25,7 @@ static void become(struct folder *f, uint8_t peer)
 	const uint8_t key[32] = { peer };
 
 	peerid_from_ed25519(key, &f->clock.self);
+	f->clock.run = peer;
 }
 
 static void start(struct folder *f)
@@ -248,7 +249,8 @@ static enum retention_action sweep_at(struct folder *f, int64_t time,
 
 	f->clock.now = time;
 	retention_plan(&x, 1, &demand, &f->clock);
-	assert_int_equal(0, retention_apply(&f->earlier, x.action, &f->clock));
+	if (x.action != RETENTION_REMOVE)
+		assert_int_equal(0, retention_apply(&f->earlier, x.action, &f->clock));
 	assert_int_equal(x.info.end, info_of(&f->earlier).end);
 	return x.action;
 }
@@ -372,7 +374,8 @@ static void make_entries(struct retention_entry x[ENTRIES])
 		};
 }
 
-/* @want has an 'x' for each version that is evicted, the oldest first. */
+/* @want has an 'x' for each version that is evicted and an 'r' for each one that is removed, the
+ * oldest first. */
 static void assert_evicted(struct folder *f, struct retention_entry x[ENTRIES],
 			   struct retention_demand demand, const char *want)
 {
@@ -381,7 +384,9 @@ static void assert_evicted(struct folder *f, struct retention_entry x[ENTRIES],
 	retention_plan(x, ENTRIES, &demand, &f->clock);
 	for (size_t i = 0; i < ENTRIES; i++) {
 		assert_int_equal(i, x[i].serial);
-		got[i] = x[i].action == RETENTION_EVICT ? 'x' : '-';
+		got[i] = x[i].action == RETENTION_EVICT    ? 'x'
+			 : x[i].action == RETENTION_REMOVE ? 'r'
+							   : '-';
 	}
 	assert_string_equal(want, got);
 }
@@ -402,7 +407,7 @@ FOLDER_TEST(when_kubo_is_short_of_space_the_oldest_versions_go_first)
 	retention_plan(NULL, 0, &demand, &f->clock);
 }
 
-FOLDER_TEST(needed_versions_are_not_evicted_and_an_unconfirmed_clock_evicts_nothing)
+FOLDER_TEST(needed_versions_are_not_evicted_and_an_unconfirmed_clock_sets_no_early_expiry)
 {
 	const struct retention_demand demand = { .needed_since = TEN - DAY + HOUR, .evict = 9 };
 	struct retention_entry x[ENTRIES];
@@ -410,7 +415,56 @@ FOLDER_TEST(needed_versions_are_not_evicted_and_an_unconfirmed_clock_evicts_noth
 	make_entries(x);
 	assert_evicted(f, x, demand, "xx---");
 	f->clock.confirmed = false;
-	assert_evicted(f, x, demand, "-----");
+	assert_evicted(f, x, demand, "rr---");
+}
+
+FOLDER_TEST(a_member_that_is_cut_off_makes_room_with_versions_whose_expiry_is_pending)
+{
+	const struct retention_demand full = { .needed_since = INT64_MAX, .evict = 1 };
+
+	create_at(f, TEN);
+	f->clock.confirmed = false;
+	retire(f, VERSION_REMOVED, NULL);
+	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + HOUR - 1, full));
+	assert_int_equal(RETENTION_REMOVE, sweep_at(f, TEN + HOUR, full));
+}
+
+FOLDER_TEST(a_later_version_without_an_end_does_not_expose_the_newest_one)
+{
+	const struct retention_demand demand = { .needed_since = INT64_MAX, .evict = 9 };
+	struct retention_entry x[ENTRIES];
+
+	make_entries(x);
+	assert_evicted(f, x, no_demand, "-----"); /* it sorts them */
+	x[3].info.dated = f->clock.now - 10;
+	x[4].info = (struct version_info){ .end = VERSION_REPLACED, .replaced = f->clock.now };
+	assert_evicted(f, x, demand, "xxx--");
+}
+
+FOLDER_TEST(a_member_that_is_cut_off_extends_nothing_and_lets_versions_expire_a_month_late)
+{
+	const struct retention_demand needs = { .needed_since = TEN };
+
+	create_at(f, TEN + 1);
+	edit_at(f, TEN + 2, 1000);
+	assert_true(retention_is_overdue(&f->earlier, TEN + 2 + HOUR));
+	edit_at(f, TEN + HOUR, 1000);
+	assert_false(retention_is_overdue(&f->earlier, TEN + HOUR + WEEK + 30 * DAY - 1));
+	assert_true(retention_is_overdue(&f->earlier, TEN + HOUR + WEEK + 30 * DAY));
+	f->clock.confirmed = false;
+	f->clock.cut_off = true;
+	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + HOUR + WEEK - 1, needs));
+	f->present.expire_at = TEN + DAY;
+	assert_true(retention_is_overdue(&f->present, TEN + DAY));
+}
+
+FOLDER_TEST(a_clock_that_shows_the_same_hour_after_a_restart_proves_nothing)
+{
+	f->clock.confirmed = false;
+	create_at(f, TEN + 1);
+	f->clock.run++;
+	edit_at(f, TEN + 2, 1000);
+	assert_int_equal(WEEK, info_of(&f->earlier).pending_s);
 }
 
 /* ---- imports ---- */

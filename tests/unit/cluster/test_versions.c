@@ -4,6 +4,7 @@
 #include "cluster/members/informer.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/seen.h"
+#include "cluster/pins/expiry.h"
 #include "tests/unit/cluster/versions_fixture.h"
 
 /* ---- new versions ---- */
@@ -222,6 +223,52 @@ VERSIONS_TEST(a_clock_that_is_behind_sets_no_expiry_until_it_is_right)
 	hear_clock(f, 3, 0);
 	SWEEP_UNTIL(f, version(f, 1).pin.expire_at != PIN_TIME_UNSET);
 	expect_earlier(f, 1, VERSION_REMOVED, now_s + WEEK);
+}
+
+static size_t two_members(struct consensus *c, struct peerid *ret, size_t max)
+{
+	ret[0] = peer(1);
+	ret[1] = peer(3);
+	return 2;
+}
+
+static void remove_none(struct consensus *c, struct consensus_peer *p)
+{
+}
+
+/* A pass over the expired pins, after a day without a ping. */
+static void expire_cut_off(struct fix *f)
+{
+	expiry_tick(f->cluster);
+	f->cluster->expiry->unheard_ms -= 25 * HOUR_MS;
+	f->cluster->expiry->again_ms = 0;
+	expiry_tick(f->cluster);
+	while (f->cluster->expiry->removing)
+		uv_run(&f->store.loop, UV_RUN_ONCE);
+}
+
+VERSIONS_TEST(a_laptop_that_is_cut_off_and_whose_clock_is_ahead_ends_no_version_early)
+{
+	struct cluster_request *ordinary = foreign_pin("other", 2);
+	static struct consensus_ops ops;
+
+	open_cluster(f);
+	edit(f, "site", NONE, 1);
+	edit(f, "site", 1, NONE);
+	ordinary->items[0].pin.expire_at = now_s + WEEK;
+	ordinary->items[0].keys.given |= PIN_KEY_EXPIRE_AT;
+	assert_int_equal(0, run(f, ordinary));
+	ops = rehearsing_ops;
+	ops.members = two_members;
+	ops.remove = remove_none;
+	f->engine.base.ops = &ops;
+	now_s += 2 * WEEK;
+	expire_cut_off(f);
+	assert_true(version(f, 1).exists);
+	assert_false(version(f, 2).exists);
+	now_s += 4 * WEEK;
+	expire_cut_off(f);
+	assert_false(version(f, 1).exists);
 }
 
 static bool problems_have(struct fix *f, const char *text)

@@ -99,7 +99,7 @@ static struct version_info present(void)
 	struct version_info v = { .marked = true,
 				  .stored = TEN - 900,
 				  .since = TEN - 930,
-				  .own_clock = true,
+				  .own_clock = 4711,
 				  .size = 5000000000,
 				  .shrunk = true };
 
@@ -485,4 +485,16 @@ PINS_TEST(the_expiry_of_a_document_takes_the_place_of_a_pending_one)
 	keep(p);
 	v.pending_s = 0;
 	assert_info(&v, &p->document);
+}
+
+PINS_TEST(a_marked_pin_that_the_first_release_has_replaced_remains_an_earlier_version)
+{
+	struct pin_meta entries[16] = { { { "replaced", 8 }, { "2026-01-01T00:00:00Z", 20 } } };
+
+	mark(&p->stored, present());
+	memcpy(entries + 1, p->stored.metadata, p->stored.n_metadata * sizeof(*entries));
+	assert_int_equal(0, pin_set_metadata(&p->stored, entries, p->stored.n_metadata + 1));
+	p->stored.expire_at = EXPIRY;
+	keep(p);
+	assert_true(version_pin_is_earlier(&p->document));
 }
