@@ -69,6 +69,8 @@ int fs_check_options(const struct fs_options *opt, struct err *e);
 int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err *e);
 /* -EPERM: groups are named, but cannot enter the mount. */
 int fs_check_groups(const struct fs_options *opt, struct err *e);
+/* Whether the options let other users than the owner enter the mount, if only root. */
+bool fs_admits_others(const struct fs_options *opt);
 /* -EPERM: the options include allow_other, which this user may not use. */
 int fs_check_allow_other(const struct fs_options *opt, struct err *e);
 /* The descriptor N if the mount point is /dev/fd/N; otherwise -1. */

@@ -120,6 +120,13 @@ static int find_allowed(const struct fs_options *opt, struct allowed *ret, struc
 	return r < 0 ? err_sys(e, r, "cannot build the mount options") : 0;
 }
 
+bool fs_admits_others(const struct fs_options *opt)
+{
+	struct allowed allowed;
+
+	return find_allowed(opt, &allowed, NULL) == 0 && (allowed.other || allowed.root);
+}
+
 /* Without a mount, no kernel refuses the group of the option access. */
 int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err *e)
 {

@@ -12,9 +12,12 @@
 
 #define TARGET ".files"
 
+/* rsync follows a link only if it belongs to its own user or to root. */
 static int attr_files_link(struct call *c, uint64_t ino, struct stat *st)
 {
 	node_stat(c->fs, ino, CLASS_LINK, strlen(TARGET), c->fs->started_ns, st);
+	if (c->fs->admits_others)
+		st->st_uid = 0;
 	return 0;
 }
 

@@ -252,3 +252,79 @@ http() { verdict "$(request "$who" "$@")"; }
 	run as user "$PINFS" --check -o "config=$C"
 	[[ $output != *http-rights* ]]
 }
+
+# ---- files/ ----
+
+# files_start: starts the peer with Kubo.
+files_start() {
+	skip_without_kubo
+	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
+	F=$M/files
+	pinfs_start "$M" "$C" -o "$options"
+}
+
+# present NAME: prints the CID of the present pin with this name.
+present() {
+	person owner jq -r --arg name "$1" 'select(.name == $name and .metadata.replaced == null).cid' "$M/state/export"
+}
+
+# bats test_tags=root
+@test "a change in files/ needs the right to change pins, whatever the modes allow" {
+	local wrong=0
+	files_start
+	person owner sh -c 'umask 0; mkdir "$1" && echo 1 >"$1/text"' _ "$F/open"
+	row 'yes yes no yes no no' 'writing a file' file sh -c "echo 2 >>'$F/open/text'"
+	row 'yes yes no yes no no' 'creating a file' file mktemp "$F/open/XXXXXX"
+	row 'yes yes no yes no no' 'removing a file' file sh -c "touch '$F/open/new' && rm '$F/open/new'"
+	row 'yes yes no yes no no' 'creating a name' file mktemp -d "$F/XXXXXX"
+	[ "$wrong" = 0 ]
+	person reader grep 'files.*: Permission denied: .*writers' "$M/why"
+}
+
+# bats test_tags=root
+@test "the modes in files/ restrict reading over HTTP, too" {
+	local wrong=0 folder
+	files_start
+	person owner sh -c 'umask 022; mkdir -p "$1/closed" && cd "$1" && echo 1 | tee public private group >closed/text &&
+		chmod 600 private && chmod 640 group && chmod 700 closed && sync .' _ "$F/modes"
+	folder=/web/content/$(present modes)
+	for rule in 'public:yes yes yes yes yes no' 'private:yes yes no no no no' 'group:yes yes no yes no no' \
+		'closed/text:yes yes no no no no'; do
+		row "${rule#*:}" "${rule%:*} in the mount" file cat "$F/modes/${rule%:*}"
+		row "${rule#*:}" "${rule%:*} by HTTP" http GET restapi "$folder?path=${rule%:*}"
+	done
+	row 'yes yes yes yes yes no' 'a listing by HTTP' http GET restapi "$folder?list=1"
+	row 'yes yes no no no no' 'the listing of a closed folder' http GET restapi "$folder?path=closed&list=1"
+	row 'yes yes no no no no' 'an archive with private files' http GET restapi "$folder"
+	[ "$wrong" = 0 ]
+}
+
+# bats test_tags=root
+@test "the group of write= can use what it creates in files/, and audit names the user" {
+	local source=$BATS_FILE_TMPDIR/source
+	files_start
+	mkdir -p "$source/sub"
+	echo 1 | tee "$source/text" >"$source/sub/script"
+	chmod -R u=rwX,go=rX "$source"
+	chmod 755 "$source/sub/script"
+	touch -d '2020-01-02 03:04:05 UTC' "$source/text"
+	chown -R writer:writers "$source"
+	person writer cp -r "$source" "$F/copied"
+	person writer cp -a "$source" "$F/archived"
+	person writer rsync -a "$source/" "$F/synced/"
+	person writer sync "$F/"
+	wait_for 20 person owner test ! -s "$M/status/files"
+	[ "$(person owner jq -r 'select(.after.name == "copied").uid' "$M/audit" | sort -u)" = "$(id -u writer)" ]
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C" -o "$options"
+	for name in copied archived synced; do
+		person reader diff -r "$source" "$F/$name"
+	done
+	[ "$(person reader stat -c %Y "$F/archived/text" "$F/synced/text")" = $'1577934245\n1577934245' ]
+	echo 2 >>"$source/sub/script"
+	person writer rsync -a "$source/" "$F/synced/"
+	person writer diff -r "$source" "$F/synced"
+	person writer rm -r "$F/copied"
+	person writer sync "$F/"
+	person writer rm -r "$F/copied~versions"
+}
