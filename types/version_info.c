@@ -14,7 +14,7 @@
 #define KEY_STORED PREFIX "stored"
 #define KEY_WRITER PREFIX "writer"
 #define KEY_SINCE PREFIX "since"
-#define KEY_OWN_CLOCK PREFIX "own_clock"
+#define KEY_CLOCK PREFIX "clock"
 #define KEY_SIZE PREFIX "size"
 #define KEY_SHRUNK PREFIX "shrunk"
 #define KEY_END PREFIX "end"
@@ -87,7 +87,7 @@ static void read_writer(const struct pin *pin, struct version_info *ret)
 		return;
 	}
 	ret->since = read_time(pin, KEY_SINCE);
-	ret->own_clock = (uint64_t)read_number(pin, KEY_OWN_CLOCK);
+	ret->clock = (uint64_t)read_number(pin, KEY_CLOCK);
 	ret->size = (uint64_t)read_number(pin, KEY_SIZE);
 	ret->shrunk = pin_find_metadata(pin, KEY_SHRUNK) != NULL;
 }
@@ -227,7 +227,7 @@ int version_info_write(struct pin *pin, const struct version_info *v)
 	set_text(&ed, KEY_WRITER, made ? peerid_text(&v->writer).s : NULL);
 	/* These decide for how long the version stays when it is replaced. */
 	set_time(&ed, KEY_SINCE, earlier ? 0 : v->since);
-	set_number(&ed, KEY_OWN_CLOCK, earlier ? 0 : v->own_clock);
+	set_number(&ed, KEY_CLOCK, earlier ? 0 : v->clock);
 	set_flag(&ed, KEY_SHRUNK, !earlier && v->shrunk);
 	set_number(&ed, KEY_SIZE, v->size);
 	set_text(&ed, KEY_END, end_names[v->end]);

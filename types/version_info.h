@@ -38,7 +38,7 @@ struct version_info {
 	/* Of a pin that files/ has made: */
 	struct peerid writer; /* empty: another program has made the pin */
 	int64_t since;        /* the time of its first change; 0: unknown */
-	uint64_t own_clock;   /* 0: the cluster confirmed that time; else retention_clock.run */
+	uint64_t clock;       /* identifies the clock by which @since was taken */
 	uint64_t size;        /* of all blocks; 0: unknown */
 	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
 

@@ -16,18 +16,20 @@
 
 /* ---- a new version ---- */
 
-static uint64_t own_clock(const struct retention_clock *clock)
+/* A clock counts as another one while the cluster does not confirm it. Thus a member that is cut
+ * off takes no version for brief that the others have: for them, it remains the present one. */
+static uint64_t clock_id(const struct retention_clock *clock)
 {
 	assert(clock->run > 0);
-	return clock->confirmed ? 0 : clock->run;
+	return 2 * clock->run + clock->confirmed;
 }
 
-/* Whether a version that files/ has made began and ends within one hour of the clock. Times of
- * different clocks prove nothing. Nor do they for a member that is cut off, if the others have the
- * version: for them it remains the present one. */
+/* Whether a version that files/ has made began and ends within one hour of the same clock. Times of
+ * different clocks prove nothing, even if both were confirmed: of two members, the one whose clock
+ * is ahead counts as right. */
 static bool is_within_hour(const struct version_info *v, const struct retention_clock *clock)
 {
-	return v->own_clock == own_clock(clock) && v->since > 0 &&
+	return v->clock == clock_id(clock) && v->since > 0 &&
 	       v->since / RETENTION_HOUR_S == clock->now / RETENTION_HOUR_S;
 }
 
@@ -91,7 +93,7 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 	struct version_info v = { .stored = pin->timestamp,
 				  .writer = clock->self,
 				  .since = edit->returns ? 0 : clock->now - edit->age_s,
-				  .own_clock = own_clock(clock),
+				  .clock = clock_id(clock),
 				  .size = edit->size };
 
 	v.shrunk =

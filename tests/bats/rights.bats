@@ -278,7 +278,7 @@ present() {
 	row 'yes yes no yes no no' 'removing a file' file sh -c "touch '$F/open/new' && rm '$F/open/new'"
 	row 'yes yes no yes no no' 'creating a name' file mktemp -d "$F/XXXXXX"
 	[ "$wrong" = 0 ]
-	person reader grep 'files.*: Permission denied: .*writers' "$M/why"
+	person reader grep 'files.*: Permission denied: .*may not change pins' "$M/why"
 }
 
 # bats test_tags=root

@@ -106,8 +106,8 @@ static void check_write(const struct pin *pin, const struct version_info *v, str
 	check(again.pending_s == v->pending_s && again.dated == v->dated);
 	check(v->replaced == 0 || again.replaced == v->replaced);
 	check(!(version_is_made(v) || version_is_earlier(v)) || again.stored == v->stored);
-	check(version_is_earlier(v) || (again.since == v->since && again.shrunk == v->shrunk &&
-					again.own_clock == v->own_clock));
+	check(version_is_earlier(v) ||
+	      (again.since == v->since && again.shrunk == v->shrunk && again.clock == v->clock));
 	check(pin_copy(b, a) == 0 && version_info_write(b, &again) == 0);
 	check(pin_equal_but_time(a, b));
 }

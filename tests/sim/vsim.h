@@ -76,6 +76,7 @@ struct vsim_content {
 	uint64_t winner_stamp;
 	bool present, fresh, evicted;
 	int64_t since;    /* when it came into its folder */
+	uint64_t run;     /* of the clock of the member that has stored it */
 	int64_t promised; /* it can be brought back until then */
 	int64_t deadline; /* it is gone by then if nothing disturbs the cluster; 0: there is none */
 

@@ -130,6 +130,7 @@ static void upload(struct vsim_member *member, struct vsim_content *content)
 {
 	struct vsim_row *row = &content->rows[member->index];
 
+	content->run = member->run;
 	row->has_blocks = true;
 	row->unsafe = vsim.now + member->offset;
 	member->new_versions++;

@@ -67,7 +67,8 @@ void vsim_oracle_replaced(const struct vsim_member *writer, const struct vsim_va
 	struct vsim_name *name = &vsim.names[base->truth.name];
 	const int64_t hour = (vsim.now + writer->offset) / HOUR;
 	const bool shrinks = next->size * 10 < content->size * 9;
-	const bool is_brief = content->fresh && content->since / HOUR == vsim.now / HOUR;
+	const bool is_brief = content->fresh && content->run == writer->run &&
+			      content->since / HOUR == vsim.now / HOUR;
 
 	promise(content, HOUR);
 	if (base->truth.foreign) {

@@ -171,7 +171,6 @@ FOLDER_TEST(a_shrink_keeps_a_version_once_per_hour)
 		assert_int_equal(WEEK, edit_at(f, hour + 2, 500));
 		assert_int_equal(HOUR, edit_at(f, hour + 3, 100));
 		assert_int_equal(HOUR, edit_at(f, hour + 4, 1000));
-		become(f, 2);
 		assert_int_equal(HOUR, edit_at(f, hour + HOUR - 1, 100));
 		assert_int_equal(WEEK, edit_at(f, hour + HOUR, 1000));
 	}
@@ -458,13 +457,11 @@ FOLDER_TEST(a_member_that_is_cut_off_extends_nothing_and_lets_versions_expire_a_
 	assert_true(retention_is_overdue(&f->present, TEN + DAY));
 }
 
-FOLDER_TEST(a_clock_that_shows_the_same_hour_after_a_restart_proves_nothing)
+FOLDER_TEST(a_clock_that_shows_the_same_hour_after_it_was_set_proves_nothing)
 {
-	f->clock.confirmed = false;
 	create_at(f, TEN + 1);
 	f->clock.run++;
-	edit_at(f, TEN + 2, 1000);
-	assert_int_equal(WEEK, info_of(&f->earlier).pending_s);
+	assert_int_equal(WEEK, edit_at(f, TEN + 2, 1000));
 }
 
 /* ---- imports ---- */

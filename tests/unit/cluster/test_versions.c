@@ -13,7 +13,7 @@ VERSIONS_TEST(a_version_that_was_present_at_a_full_hour_stays_for_versions_days)
 {
 	open_cluster(f);
 	edit(f, "site", NONE, 1);
-	now_s += 600;
+	now_s += 30;
 	edit(f, "site", 1, 2);
 	expect_earlier(f, 1, VERSION_REPLACED, now_s + HOUR);
 	now_s += HOUR;

@@ -82,7 +82,7 @@ static void assert_info(const struct version_info *want, const struct pin *pin)
 	assert_int_equal(want->stored, got.stored);
 	assert_true(peerid_equal(&want->writer, &got.writer));
 	assert_int_equal(want->since, got.since);
-	assert_int_equal(want->own_clock, got.own_clock);
+	assert_int_equal(want->clock, got.clock);
 	assert_int_equal(want->size, got.size);
 	assert_int_equal(want->shrunk, got.shrunk);
 	assert_int_equal(want->end, got.end);
@@ -99,7 +99,7 @@ static struct version_info present(void)
 	struct version_info v = { .marked = true,
 				  .stored = TEN - 900,
 				  .since = TEN - 930,
-				  .own_clock = 4711,
+				  .clock = 4711,
 				  .size = 5000000000,
 				  .shrunk = true };
 
