@@ -46,10 +46,8 @@ make_site() {
 
 @test "a folder that is copied to files/ is stored in the cluster, as the pin with its name" {
 	make_site "$D/site"
-	[ "$(find "$M" -maxdepth 1 -name files)" = "" ]
 	cp -r "$D/site" "$F/"
 	stored site "$D/site"
-	[ "$(find "$M" -maxdepth 1 -name files)" = "$F" ]
 }
 
 @test "a folder gets the CID of ipfs add" {

@@ -77,3 +77,44 @@ exports_the_same() {
 @test "root can open a folder of an earlier version too" {
 	each_store exports_the_same
 }
+
+# listing PATH...: prints the paths in files/, their modes, and the times and hashes of files.
+listing() {
+	local path
+	cd "$M/files"
+	find "$@" | LC_ALL=C sort | while IFS= read -r path; do
+		if [ -L "$path" ]; then
+			echo "$path -> $(readlink "$path")"
+		elif [ -d "$path" ]; then
+			stat -c '%n %a' "$path"
+		else
+			echo "$(stat -c '%n %a %Y' "$path") $(sha256sum <"$path")"
+		fi
+	done
+}
+
+# shows_files FILE: whether files/ and the first version of "site" are as that listing says.
+shows_files() {
+	diff "$1" <(cd "$M/files" && listing -- * site~versions/2026-12-26T05-59-03Z/)
+}
+
+@test "files/ of an earlier version opens with its versions and its unstored changes, which are then stored" {
+	skip_without_kubo
+	local store=$stores/schema3-8444df97 at=$BATS_FILE_TMPDIR
+	zstd -dcq "$store/files.tzst" | tar -C "$at" -xf -
+	IPFS_PATH=$at/kubo "$peers_bin/ipfs" config Addresses.API "/ip4/127.0.0.1/tcp/$kubo_port"
+	config_local "$at/peer"
+	# A peer that has not heard a known member lets nothing expire, whatever the date is.
+	config_set "$at/peer" '.consensus.crdt.trusted_peers = ["12D3KooWGr4zVmGwkmBDSKBzKH5SB3NEsDYzAMtg6Lv36YWnkMk4"]'
+	kubo_start
+	pinfs_start "$M" "$at/peer"
+	shows_files "$store/files.listing"
+	sync "$M/files/"
+	wait_for 20 test ! -s "$M/status/files"
+	[ -z "$(ls "$at/peer/lmdb/files/names")" ]
+	pinfs_stop "$M"
+	kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
+	pinfs_start "$M" "$at/peer"
+	shows_files "$store/files.listing"
+	[ -d "$M/files/gone~versions" ]
+}
