@@ -17,8 +17,8 @@ pinfs - an IPFS Cluster peer whose interface is a mounted folder
 # DESCRIPTION
 
 *pinfs* runs a peer of an IPFS Cluster and shows it as a folder. Pins are files: create them with *touch*(1) or *echo*,
-delete them with *rm*(1). Copying _state/export_ backs up the pinset; copying a dump to _state/import_ restores it.
-*pinfs-tree*(7) describes every file.
+delete them with *rm*(1). Copying _state/export_ backs up the pinset, without the content; copying a dump to
+_state/import_ restores it. *pinfs-tree*(7) describes every file.
 
 The configuration folder is the same that *ipfs-cluster-service* uses: _$IPFS_CLUSTER_PATH_, or _~/.ipfs-cluster_. See
 *pinfs.json*(5). _FOLDER_ selects another one; without a slash it is only a name, as *fstab*(5) allows, unless a folder
@@ -76,12 +76,13 @@ the stop, except in a data folder of root.
 
 *--check*
 	Check everything that a start needs, with the same options, and print a line for each part. *BAD* means that a start
-	would fail, or Kubo does not answer (exit status 1, or 78 for the configuration), *warn* that something is unsafe.
+	would fail, or Kubo does not answer (exit status 1, or 78 for the configuration), *warn* that something is unsafe,
+	such as changes in _files/_ that only this peer has.
 
 *--export*
 	Print the pinset of a stopped peer, also of *ipfs-cluster-service*. _FOLDER_ is its configuration folder, also a
 	damaged one, or a data folder or store. Status 1 with output: changes of *ipfs-cluster-service* are missing. Temporary
-	files are in _$TMPDIR_ or _/var/tmp_.
+	files are in _$TMPDIR_ or _/var/tmp_. Warnings name the changes in _files/_ that only this peer has.
 
 *--version*, *-V*
 	Print the version, with *without raft* if *pinfs* was built without libraft and supports only crdt.
@@ -150,7 +151,7 @@ Replaced files are kept with the time in their name, such as _service.json.2026-
 	Only this group and the owner can enter the mount. Members of the groups below must be in it too.
 
 *-o write=*_GROUP_
-	This group may change pins and members: _pins/_, _status/_, _batch_, _ipfs/gc_, _ipfs/release_, _peers/add_,
+	This group may change pins and members: _pins/_, _files/_, _status/_, _batch_, _ipfs/gc_, _ipfs/release_, _peers/add_,
 	_peers/remove_, _peers/repin_ and _peers/maintenance_.
 
 *-o backup=*_GROUP_
@@ -200,7 +201,8 @@ way back.
 
 SIGTERM, SIGINT, SIGHUP (unless it is ignored, as by *nohup*(1)) and *fusermount3 -u MOUNTPOINT* stop the peer, also
 if a container or a program still holds the mount. New changes are rejected with EROFS, a running import is aborted
-without effect, accepted changes are finished, and the mount is detached. After 10 s at most, the process exits. Before
+without effect, accepted changes are finished, and the mount is detached. For up to 4 s, the peer first stores the changes
+in _files/_ and lets another member copy them; the log names those that are left. After 10 s at most, the process exits. Before
 there is a mount, these signals end a start at once, and the next one repeats or completes its work. If root starts the
 peer of another user, they wait until there is a mount.
 

@@ -238,7 +238,8 @@ Prefix *CLUSTER\_FUSE*. The mount.
 	Age at which lines of _audit_ are deleted, in whole files of at most 16 MiB, by a peer that has run for a day.
 
 *versions_days* = 7; above 0
-	Time for which a folder that was replaced or removed in _files/_ can be brought back.
+	Days for which the earlier versions of _files/_ stay; "Earlier versions" in *pinfs-tree*(7) says which ones. The value of
+	the member that replaces a version counts.
 
 *max_unpins* = 0; from 1 up, 0 or -1
 	The mass-removal limit of *pinfs-tree*(7) for one burst. 0: max(100, 10 % of the pins). -1: no limit, also for imports.
