@@ -81,7 +81,7 @@ exports_the_same() {
 # listing PATH...: prints the paths in files/, their modes, and the times and hashes of files.
 listing() {
 	local path
-	cd "$M/files"
+	cd "$M/files" || return
 	find "$@" | LC_ALL=C sort | while IFS= read -r path; do
 		if [ -L "$path" ]; then
 			echo "$path -> $(readlink "$path")"

@@ -212,7 +212,7 @@ within_an_hour() {
 	for name in a b c d; do
 		save "$name" "$name"
 	done
-	rm -r "$F/"*
+	rm -r "${F:?}/"*
 	sync "$F/"
 	wait_for 20 grep '^4 names were removed in files/' "$M/health/problems"
 	(cd "$M" && eval "$(sed -n 's/^4 names were removed.* All: //p' health/problems)")
