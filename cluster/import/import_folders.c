@@ -15,6 +15,7 @@
 #include "cluster/import/import_internal.h"
 #include "cluster/journal/journal.h"
 #include "cluster/versions/versions.h"
+#include "store/history.h"
 #include "store/pinset.h"
 #include "types/name.h"
 #include "types/pin_pb.h"
@@ -232,8 +233,23 @@ static int note_new(struct folder_scan *s)
 	return report(&im->folders.expired, &im->result.expired, &s->dumped.name);
 }
 
+/* 1: the name of the pin has a present version. */
+static int is_in_use(const struct store_txn *t, const struct pin *pin)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	struct history history = { 0 };
+	int r;
+
+	name_folder(pin->name.p, pin->name.n, folder);
+	r = history_read(t, folder, &history);
+	if (r == 0)
+		r = history_newest(&history, NULL) != NULL;
+	history_deinit(&history);
+	return r;
+}
+
 /* The dump lacks a pin of the pinset (@gone), or has another value for it. */
-static int note_stored(struct folder_scan *s, bool gone)
+static int note_stored(struct folder_scan *s, const struct store_txn *t, bool gone)
 {
 	struct import *im = s->im;
 	struct addition a = { .overrides = !gone, .cid_len = s->stored.cid.len };
@@ -245,9 +261,20 @@ static int note_stored(struct folder_scan *s, bool gone)
 		return 0;
 	a.how = retention_import(&s->stored, gone ? NULL : &s->dumped, s->merges,
 				 im->folders.clock.now);
-	if (a.how == RETENTION_AS_DUMPED)
-		return version_is_earlier(&v) && !s->merges ? report_set_back(im, &s->dumped.name)
-							    : 0;
+	/* A merge sets no folder back. It would only put an old version beside the present one. */
+	if (a.how == RETENTION_AS_DUMPED && s->merges && version_is_earlier(&v) &&
+	    version_is_made(&v)) {
+		r = is_in_use(t, &s->stored);
+		if (r < 0)
+			return r;
+		a.how = r == 1 ? RETENTION_AS_STORED : a.how;
+	}
+	if (a.how == RETENTION_AS_DUMPED && version_is_earlier(&v))
+		return s->merges ? 0 : report_set_back(im, &s->dumped.name);
+	if (a.how == RETENTION_AS_DUMPED) /* it can undo mv */
+		return pin_text_compare(&s->stored.name, &s->dumped.name) == 0
+			   ? 0
+			   : report_set_back(im, &s->stored.name);
 	r = cid_set_add(&im->folders.staying, &s->stored.cid);
 	if (r != 0) /* an earlier call has added it */
 		return r < 0 ? r : 0;
@@ -273,7 +300,7 @@ static int note_difference(void *arg, const struct bulk_change *ch)
 		r = pinset_read(ch->t, &ch->cid, &s->stored, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	return ch->is_new ? note_new(s) : note_stored(s, ch->gone);
+	return ch->is_new ? note_new(s) : note_stored(s, ch->t, ch->gone);
 }
 
 /* Reads a pin that is to stay into s->stored. One without room for more metadata stays as it is. */

@@ -190,3 +190,35 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_present(f, 1, "site");
 }
+
+VERSIONS_TEST(a_merge_brings_removed_folders_back_and_leaves_the_others_as_they_are)
+{
+	struct buf dump = BUF_INIT(0), pins;
+
+	open_cluster(f);
+	edit(f, "changed", NONE, 1);
+	edit(f, "removed", NONE, 3);
+	pins = dump_of(f);
+	assert_int_equal(0, buf_str(&dump, "{\"import\":{\"method\":\"merge\"}}\n"));
+	assert_int_equal(0, buf_append(&dump, pins.data, pins.len));
+	buf_deinit(&pins);
+	edit(f, "changed", 1, 2);
+	edit(f, "removed", 3, NONE);
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_earlier(f, 1, VERSION_REPLACED, now_s + HOUR);
+	expect_present(f, 2, "changed");
+	expect_present(f, 3, "removed");
+}
+
+VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
+{
+	struct buf dump;
+
+	open_cluster(f);
+	edit(f, "before", NONE, 1);
+	dump = dump_of(f);
+	edit(f, "after", NONE, 1);
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_present(f, 1, "before");
+	expect_result(f, false, "folders_set_back", "[\"after\"]");
+}
