@@ -113,6 +113,8 @@ struct content_version {
 	const struct cid *base; /* the pin that was changed; undefined: the name is new */
 	bool replaces;          /* @base is still the present version */
 	bool moved;             /* the name is gone because of mv, not rm */
+	bool anew;              /* the name was removed since @base, and made again */
+	bool borrows;           /* it can have content that was under other names */
 	uint64_t size;          /* of all blocks; 0: unknown */
 	int64_t age_s;          /* since the first of its changes */
 	struct content_caller caller;
@@ -144,6 +146,7 @@ struct content_cluster {
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
 	void (*uncount_removal)(void *arg);
 	bool (*is_up)(void *arg, const struct peerid *member);
+	struct peerid self;
 	void *arg;
 };
 

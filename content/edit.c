@@ -503,6 +503,8 @@ static int begin_removal(struct content_task *t)
 		cid_copy(&base, &present.cid);
 		r = local_set_pin(&c->local, t->name, LOCAL_BASE, &base);
 	}
+	if (r == 0)
+		r = local_set_pin(&c->local, t->name, LOCAL_ENDED, &base);
 	return r < 0 ? r : c->cluster.count_removal(c->cluster.arg, &base, &t->error);
 }
 
@@ -556,14 +558,19 @@ int content_remove(struct content_task *t)
 	return r;
 }
 
-/* Before a name of the root is moved: its pin must not count as removed. */
-static int note_moved(struct content *c, const char *name)
+/* Before a name of the root is moved: its pin must not count as removed. A file is moved aside each
+ * time an editor saves it, so only a folder ends that way. */
+static int note_moved(struct content *c, const char *name, const struct node *n)
 {
 	struct cid base;
+	int r;
 
-	return local_pin(&c->local, name, LOCAL_BASE, &base) == 0
-		   ? local_set_pin(&c->local, name, LOCAL_MOVED, &base)
-		   : 0;
+	if (local_pin(&c->local, name, LOCAL_BASE, &base) < 0)
+		return 0;
+	r = local_set_pin(&c->local, name, LOCAL_MOVED, &base);
+	return r == 0 && n && S_ISDIR(n->attr.mode)
+		   ? local_set_pin(&c->local, name, LOCAL_ENDED, &base)
+		   : r;
 }
 
 /* Moves the node of what was at @from. A move counts as a change, so a node that was stored
@@ -602,7 +609,7 @@ int content_rename(struct content_task *t)
 	if (r == 0 && s == 0 && to && S_ISDIR(to->attr.mode) && b.kind == PLACE_CONTENT)
 		r = edit_expand(t, &b);
 	if (r == 0 && t->node == CONTENT_ROOT)
-		r = note_moved(c, t->name);
+		r = note_moved(c, t->name, from);
 	if (r == 0)
 		r = made(
 		    t, &b,

@@ -260,6 +260,8 @@ void attr_of_file(const struct stat *st, struct attr *ret);
 int name_find(struct content *c, const char *versions, const char *name, struct named_pin *ret);
 /* The same for the root, but always the present version. */
 int name_present(struct content *c, const char *name, struct named_pin *ret);
+/* Whether files/ of this peer has made the pin @cid, whatever its name is now. */
+bool name_is_own_pin(struct content *c, const struct cid *cid);
 /* A block of the @incomplete version cannot be fetched. False: that is known already. */
 bool name_stalls(struct content *c, uint64_t incomplete);
 /* Finds the NAME of "NAME~k3q7xyza", which ends like @cid. False: @shown has another form. */

@@ -6,6 +6,8 @@
  *                    new;
  *   names/NAME/next  the same, of a new pin: if the pinset has it, it is the base;
  *   names/NAME/moved a link like base: if the name is gone, mv has taken it away, not rm;
+ *   names/NAME/ended a link like base: since that version, the name was removed, or its folder was
+ *                    moved away;
  *   names/NAME/user  a symbolic link to the ID of the last user who changed it; missing: it was the
  *                    user of the peer;
  *   tmp/             what is not complete yet, or not needed any more.
@@ -83,6 +85,7 @@ int local_now(const struct local *l, const char *name, struct local_entry *ret);
 #define LOCAL_BASE "/base"
 #define LOCAL_NEXT "/next"
 #define LOCAL_MOVED "/moved"
+#define LOCAL_ENDED "/ended"
 int local_pin(const struct local *l, const char *name, const char *which,
 	      struct cid *ret); /* -ENOENT */
 int local_set_pin(struct local *l, const char *name, const char *which,

@@ -350,6 +350,22 @@ static int find_in_root(struct content *c, const char *name, bool falls_back, st
 	return r;
 }
 
+bool name_is_own_pin(struct content *c, const struct cid *cid)
+{
+	struct version_info v = { 0 };
+	struct store_txn *t;
+	struct pin pin;
+
+	if (store_read(c->store, &t) < 0)
+		return false;
+	pin_init(&pin);
+	if (pinset_read(t, cid, &pin, NULL) == 0)
+		version_info_read(&pin, &v);
+	pin_deinit(&pin);
+	store_read_end(t);
+	return version_is_made(&v) && peerid_equal(&v.writer, &c->cluster.self);
+}
+
 int name_present(struct content *c, const char *name, struct named_pin *ret)
 {
 	return find_in_root(c, name, false, ret);

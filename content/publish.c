@@ -169,8 +169,10 @@ static int check(struct publisher *p, struct change *x, struct err *e)
 	int r = trusted ? 1 : find_safe(p, x, e);
 
 	/* Kubo has lost what the others were to copy from here, or another member has given the
-	 * same content another name at the same time. */
-	if (r == -ENOENT || (is_new && name_use(c, x->name, cid) == NAME_TAKEN))
+	 * same content another name at the same time. If it is still the pin of this peer, a user
+	 * has renamed it. */
+	if (r == -ENOENT ||
+	    (is_new && name_use(c, x->name, cid) == NAME_TAKEN && !name_is_own_pin(c, cid)))
 		x->count = ++c->changes.count;
 	if (r == -ENOENT || (r == -EIO && is_new))
 		return 0;

@@ -565,13 +565,16 @@ static void describe(struct job *j, struct content_version *v)
 	struct content *c = j->content;
 	struct named_pin present;
 	char present_name[NAME_MAX + 1];
-	struct cid moved;
+	struct cid moved, ended;
 
 	v->size = j->size;
 	v->moved = local_pin(&c->local, x->name, LOCAL_MOVED, &moved) == 0;
+	v->anew =
+	    local_pin(&c->local, x->name, LOCAL_ENDED, &ended) == 0 && cid_equal(&ended, v->base);
 	v->replaces = name_use(c, x->name, v->base) == NAME_SHOWS;
 	pthread_mutex_lock(&c->lock);
 	v->caller = x->caller;
+	v->borrows = x->borrows;
 	/* No change is older than the version before, or than the local copy. */
 	v->age_s = x->version.until > 0 ? clock_now_s() - x->version.until
 					: (clock_mono_ms() - x->since_ms) / 1000;

@@ -141,7 +141,9 @@ static int pin(void *arg, const struct content_version *v, struct err *e)
 					 .replaces = v->replaces,
 					 .moved = v->moved,
 					 .size = v->size,
-					 .age_s = v->age_s };
+					 .age_s = v->age_s,
+					 .borrows = v->borrows,
+					 .anew = v->anew };
 	struct err unsafe;
 
 	if (!cid_defined(v->cid) && !v->replaces)
@@ -216,5 +218,6 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,
 					 .is_up = is_up,
+					 .self = cluster_options(fs->cluster)->self,
 					 .arg = fs };
 }

@@ -173,12 +173,28 @@ const struct history_entry *history_fallback(const struct history *h)
 	return last && !last->removed ? last : NULL;
 }
 
+/* Whether @kept, whose name is gone, may be the last copy of what mv has taken to another name. */
+static bool is_moving(const struct history *h, const struct history_entry *kept)
+{
+	if (kept->removed || h->awaited_move == 0 || kept->stored > h->awaited_move)
+		return false;
+	for (size_t i = 0; i < h->n; i++) {
+		const struct history_entry *x = &h->entries[i];
+
+		if ((x->removed || x->copy == HISTORY_COMPLETE) && is_stored_later(h, x, kept))
+			return false;
+	}
+	return true;
+}
+
 enum history_fate history_fate(const struct history *h, const struct history_entry *kept)
 {
 	const struct history_entry *present = history_newest(h, NULL);
 
 	assert(kept->state == HISTORY_KEPT);
-	if (!present || present->suffixed || present->copy == HISTORY_COMPLETE)
+	if (!present || present->suffixed)
+		return is_moving(h, kept) ? HISTORY_KEEP : HISTORY_UNPIN;
+	if (present->copy == HISTORY_COMPLETE)
 		return HISTORY_UNPIN;
 	for (size_t i = 0; i < h->n; i++) {
 		const struct history_entry *x = &h->entries[i];

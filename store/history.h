@@ -50,6 +50,9 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids;
+	/* Set by the caller for history_fate: the last time at which a name got content of other
+	 * names that this peer is to hold, but does not have yet; 0: there is no such name. */
+	int64_t awaited_move;
 };
 
 void history_deinit(struct history *h);

@@ -39,7 +39,8 @@ struct version_info {
 	struct peerid writer; /* empty: another program has made the pin */
 	int64_t since;        /* the time of its first change; 0: unknown */
 	uint64_t clock;       /* identifies the clock by which @since was taken */
-	uint64_t size;        /* of all blocks; 0: unknown */
+	int64_t borrowed; /* when the name last got content of other names, as by mv; 0: never */
+	uint64_t size;    /* of all blocks; 0: unknown */
 	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
 
 	/* Of an earlier version: */

@@ -13,6 +13,7 @@
 #include "cluster/members/confirm.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
+#include "cluster/versions/sweep.h"
 #include "cluster/versions/versions.h"
 #include "store/history.h"
 #include "store/notes.h"
@@ -35,6 +36,7 @@ struct last_copy {
 	struct cluster *c;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
+	int64_t awaited_move; /* at the start of the step */
 	bool running, again;
 	struct ending *endings; /* NOTES_AT_ONCE during a step */
 	size_t n;
@@ -47,6 +49,7 @@ struct reading {
 	struct history history;
 	char folder[NAME_FOLDER_MAX + 1];
 	size_t rows;
+	int64_t awaited_move;
 };
 
 static int read_fate(const struct store_txn *t, const struct note *note, struct reading *x,
@@ -61,6 +64,7 @@ static int read_fate(const struct store_txn *t, const struct note *note, struct 
 			return r;
 		strcpy(x->folder, note->folder);
 		x->rows += x->history.n;
+		x->history.awaited_move = x->awaited_move;
 	}
 	for (size_t i = x->history.n; i-- > 0 && x->history.entries[i].state == HISTORY_KEPT;) {
 		history_cid(&x->history, &x->history.entries[i], &cid);
@@ -96,7 +100,7 @@ static bool is_handed_over(const struct ending *ending, const struct history *hi
 static int end_notes(struct store_txn *t, struct tracker_batch *b)
 {
 	const struct last_copy *x = container_of(b, struct last_copy, batch);
-	struct reading reading = { 0 };
+	struct reading reading = { .awaited_move = x->awaited_move };
 	enum history_fate fate;
 	int r = 0;
 
@@ -200,7 +204,7 @@ static void spare_bases(struct last_copy *x)
 
 static void collect(struct last_copy *x, const struct store_txn *t)
 {
-	struct reading reading = { 0 };
+	struct reading reading = { .awaited_move = x->awaited_move };
 	enum history_fate fate;
 	struct note note;
 	int r = 0;
@@ -234,6 +238,7 @@ void last_copy_tick(struct cluster *c)
 	if (x->running || !c->tracker || c->closing || cluster_importing(c) ||
 	    store_read(c->opt.store, &t) < 0)
 		return;
+	x->awaited_move = sweep_awaited_move(c);
 	if (has_all_names(t))
 		collect(x, t);
 	store_read_end(t);

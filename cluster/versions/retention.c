@@ -47,7 +47,7 @@ static int64_t time_to_stay(const struct version_info *v, enum version_end end,
 
 	if (!version_is_made(v))
 		return end == VERSION_REMOVED || end == VERSION_DISPLACED ? days_s : 0;
-	if (end != VERSION_REPLACED || !is_within_hour(v, clock))
+	if (end != VERSION_REPLACED || edit->anew || !is_within_hour(v, clock))
 		return days_s;
 	return shrinks(v, edit) && !v->shrunk ? days_s : RETENTION_HOUR_S;
 }
@@ -96,6 +96,7 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 				  .clock = clock_id(clock),
 				  .size = edit->size };
 
+	v.borrowed = edit->borrows ? clock->now : before ? before->borrowed : 0;
 	v.shrunk =
 	    before && version_is_made(before) && is_within_hour(before, clock) &&
 	    (before->shrunk || (edit->size > 0 && before->size > 0 && shrinks(before, edit)));

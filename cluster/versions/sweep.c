@@ -49,7 +49,8 @@ struct pass {
 	struct buf serials; /* uint64_t: in and out, the pins that may be versions */
 	struct retention_entry *entries;
 	size_t n;
-	bool found_any; /* a pin that files/ has made or replaced */
+	int64_t awaited_move; /* see struct history */
+	bool found_any;       /* a pin that files/ has made or replaced */
 	struct removed_names removed;
 	struct retention_clock clock;
 	int64_t began_ms;
@@ -66,6 +67,7 @@ struct sweep {
 	bool was_confirmed;     /* the clock, at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	int64_t rest_until_ms, again_ms;
+	int64_t awaited_move;  /* of the last pass */
 	size_t new_versions;   /* since the last pass */
 	int64_t next_evict_ms; /* 0: Kubo was not short of space so far */
 	int failure;           /* of the last request, so that it is logged once */
@@ -153,6 +155,9 @@ static int read_version(struct pass *p, const struct store_txn *t, uint64_t seri
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
 	version_info_read(pin, &entry.info);
+	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
+	    entry.info.borrowed > p->awaited_move)
+		p->awaited_move = entry.info.borrowed;
 	/* A pin whose "replaced" is no time has metadata and an expiry of its user. */
 	if (entry.info.replaced == 0)
 		return version_is_made(&entry.info);
@@ -395,7 +400,10 @@ static void pass_done(uv_work_t *work, int cancelled)
 
 	s->running = false;
 	s->rest_until_ms = now_ms + REST_SHARE * (p->searches_all ? 0 : now_ms - p->began_ms);
-	s->again_ms = p->n > 0 ? now_ms + AGAIN_MS : INT64_MAX;
+	s->again_ms = p->awaited_move > 0 ? now_ms + RETRY_MS
+		      : p->n > 0          ? now_ms + AGAIN_MS
+					  : INT64_MAX;
+	s->awaited_move = p->awaited_move;
 	if (cancelled || p->status < 0) {
 		s->search_due = true;
 		s->rest_until_ms = now_ms + RETRY_MS;
@@ -462,6 +470,13 @@ void sweep_note_pin(struct cluster *c, uint64_t serial)
 		store_read_end(t);
 	}
 	s->search_due |= r < 0;
+}
+
+int64_t sweep_awaited_move(const struct cluster *c)
+{
+	const struct sweep *s = c->sweep;
+
+	return s->running || s->search_due || s->changed.len > 0 ? INT64_MAX : s->awaited_move;
 }
 
 void sweep_note_new_version(struct cluster *c)

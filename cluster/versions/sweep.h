@@ -15,3 +15,5 @@ void sweep_abort(struct cluster *c); /* the peer is closing */
 void sweep_note_pin(struct cluster *c, uint64_t serial);
 /* This peer has stored a new version, which takes space. */
 void sweep_note_new_version(struct cluster *c);
+/* For history.awaited_move. INT64_MAX: it is not known at the moment. */
+int64_t sweep_awaited_move(const struct cluster *c);

@@ -215,6 +215,8 @@ static int add_items(struct cluster_request *rq, const struct store_txn *t,
 		.size = change->size > 0 ? change->size : same->info.size,
 		.age_s = change->age_s,
 		.returns = is_found(same),
+		.borrows = change->borrows || (is_found(same) && !has_name(&same->pin, x->name)),
+		.anew = change->anew,
 	};
 	int r = pins ? add_present(rq, t, x, base, same, &edit) : 0;
 

@@ -26,8 +26,9 @@ struct version_change {
 	bool replaces;
 	bool moved;        /* the name is gone because of mv, not rm */
 	bool base_is_safe; /* a member has all of its content */
-	uint64_t size;     /* as in struct retention_edit, like the next one */
+	uint64_t size;     /* as in struct retention_edit, like the next three */
 	int64_t age_s;
+	bool borrows, anew;
 };
 
 /* A request that pins the new version, with the options of the one before, and retires that. It

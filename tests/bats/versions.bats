@@ -76,6 +76,19 @@ within_an_hour() {
 	[ "$(hours_left "$cid") $(cat "$F/photos/text")" = "ever one" ]
 }
 
+@test "a removed folder stays for versions_days, also if its name is used again at once" {
+	removed=$(save removed one)
+	swapped=$(save swapped two)
+	wait_for 20 is_stored
+	rm -r "$F/removed"
+	mv "$F/swapped" "$F/old"
+	mkdir "$F/removed" "$F/swapped"
+	seq 100 | tee "$F/removed/new" >"$F/swapped/new"
+	rm -r "$F/old"
+	sync "$F/"
+	[ "$(hours_left "$removed") $(hours_left "$swapped")" = "168 168" ]
+}
+
 @test "the state before the first large shrink of an hour stays for a week, and other versions for an hour" {
 	shrink_twice() {
 		small=$(save "$name" "$name")
@@ -152,6 +165,8 @@ within_an_hour() {
 	[ "$(jq -c '[.name, .replication_factor_max, .metadata["pinfs.cid"]]' "$M/pins/$cid.json")" = "[\"photos\",1,\"$cid\"]" ]
 	echo '{"name":"pictures","metadata":{"owner":"ann"}}' >"$M/pins/$cid.json"
 	[ "$(jq -c '[.name, .metadata.owner, .metadata["pinfs.cid"]]' "$M/pins/$cid.json")" = "[\"pictures\",\"ann\",\"$cid\"]" ]
+	wait_for 20 is_stored
+	[ "$(ls "$F/")" = pictures ]
 }
 
 @test "files is listed from the first start, unless all named pins are those of other programs" {
@@ -240,7 +255,7 @@ within_an_hour() {
 	wait_for 30 fails kubo_pinned "$first"
 	echo 1 >"$M/ipfs/gc"
 	wait_for 20 fails kubo_has "${part#/ipfs/}"
-	[ "$(cat "$F/film/text")" = third ]
+	wait_for 5 grep -x third "$F/film/text"
 }
 
 @test "the command that brings removed pins back also brings back earlier versions" {

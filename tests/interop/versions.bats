@@ -101,6 +101,37 @@ change_unseen() {
 	[ "$(cat "$SERVER/files/removed~versions/"*/text | tail -n 1)" = "second removed" ]
 }
 
+@test "a holder keeps its last complete version of a folder that was moved, until it has the new place" {
+	local -A cids
+	for name in renamed packed; do
+		share "$name"
+		cids[$name]=$first
+	done
+	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo1.pid")"
+	for name in renamed packed; do
+		echo "second $name" >"$LAPTOP/files/$name/text"
+		sync "$LAPTOP/files/$name"
+		echo "third $name" >"$LAPTOP/files/$name/text"
+		sync "$LAPTOP/files/$name"
+	done
+	mkdir "$LAPTOP/files/box"
+	mv "$LAPTOP/files/renamed" "$LAPTOP/files/new name"
+	mv "$LAPTOP/files/packed" "$LAPTOP/files/box/"
+	sync "$LAPTOP/files/"
+	wait_for 20 cmp "$LAPTOP/state/export" "$SERVER/state/export"
+	stop_pid "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
+	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo1.pid")"
+	for cid in "${cids[@]}"; do
+		expire "$cid"
+	done
+	for cid in "${cids[@]}"; do
+		stays 2 grep -x "$cid" "$SERVER/ipfs/kept"
+	done
+	host_kubo 2
+	wait_for 90 shows "$SERVER/files/box/packed/text" "third packed"
+	wait_for 90 test ! -s "$SERVER/ipfs/kept"
+}
+
 server_is_down() {
 	! grep -q "$(peer_id 1)" "$LAPTOP/health/metrics/ping.json"
 }
