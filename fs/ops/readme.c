@@ -15,7 +15,7 @@ static const char readme[] =
     "  sync files/site                          waits until one member has it; others: cat "
     "status/files\n"
     "  cat status/copies                        how many members have each folder\n"
-    "  rsync -a files/ /backup/files/           a backup of the content; files is a link, so keep "
+    "  rsync -a files/ ~/files-backup/          a backup of the content; files is a link, so keep "
     "the slash\n"
     "\n"
     "Pins are files, too; change them with the tools you know.\n"

@@ -27,7 +27,7 @@ export function show(main, query, signal) {
 		})),
 	element('p', { class: 'muted' }, 'A backup has all pins of the cluster, but not their content. The peer makes one before every large change.'),
 	element('p', { class: 'muted' }, 'To back up the files themselves, copy them on a member, with the slash: ',
-		element('code', {}, 'rsync -a ~/pinfs/files/ /backup/files/')),
+		element('code', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/')),
 	backups,
 	element('div', { class: 'row' }, filePicker('Restore a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
 		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));
