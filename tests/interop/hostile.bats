@@ -34,7 +34,7 @@ setup_file() {
 	ours_start 2 -d
 	ours_start 3
 	wait_for 20 pin_travels 3 2 "the first"
-	wait_for 30 ls "$(mnt 2)/pins" # a new peer lists no pins before it has those of the others
+	wait_for 30 grep -x 1 "$(mnt 2)/health/ready" # a new peer lists no pins before it has those of the others
 	attacked_begin
 }
 
