@@ -31,7 +31,7 @@ static void on_pin(struct cluster *c, const struct cid *cid, uint64_t serial, bo
 		tracker_pin_del(c->tracker, cid, serial);
 	else if (c->tracker)
 		tracker_pin_put(c->tracker, serial);
-	sweep_note_pin(c, serial);
+	sweep_note_pin(c, serial, removed);
 	if (removed)
 		last_copy_tick(c);
 	if (c->events.pin_changed)

@@ -75,7 +75,7 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 		version_info_read(&pin, &v);
 		found = (struct dated_pin){
 			.timestamp = replaced ? v.stored : row.timestamp,
-			.replaced = v.dated > v.replaced ? v.dated : v.replaced,
+			.replaced = version_earlier_since(&v),
 			.suffixed = v.suffixed,
 			.cid = row.cid,
 			.cid_len = row.cid_len,
@@ -303,12 +303,12 @@ bool name_stalls(struct content *c, uint64_t incomplete)
 /* Replaces the present version @ret by the last complete one, if there is one. */
 static void fall_back(const struct store_txn *t, const char *shown, struct named_pin *ret)
 {
-	char name[256], folder[NAME_FOLDER_MAX + 1];
+	char name[256];
+	const size_t n = name_of_shown(shown, name);
 	const struct history_entry *last;
 	struct history history = { 0 };
 
-	name_folder(name, name_of_shown(shown, name), folder);
-	last = history_read(t, folder, &history) == 0 ? history_fallback(&history) : NULL;
+	last = history_read_name(t, name, n, &history) == 0 ? history_fallback(&history) : NULL;
 	if (last) {
 		history_cid(&history, last, &ret->cid);
 		ret->time_ns = clock_ns_of(last->stored, 0);

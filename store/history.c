@@ -118,6 +118,14 @@ int history_read(const struct store_txn *t, const char *folder, struct history *
 	return r < 0 ? r : read_kept(t, folder, ret);
 }
 
+int history_read_name(const struct store_txn *t, const char *name, size_t n, struct history *ret)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+
+	name_folder(name, n, folder);
+	return history_read(t, folder, ret);
+}
+
 /* ---- rules ---- */
 
 static int compare_cids(const struct history *h, const struct history_entry *a,

@@ -6,7 +6,7 @@
  * earlier ones expire. So the store keeps each complete version that leaves the pinset (NOTE_KEPT),
  * until history_fate lets it go.
  *
- * history_read is for any thread; the other functions are pure.
+ * Any thread can read a history from the store; the other functions are pure.
  */
 #pragma once
 
@@ -58,6 +58,8 @@ struct history {
 void history_deinit(struct history *h);
 /* Replaces the entries by the pins and kept versions with this name, as by-name/ has it. */
 int history_read(const struct store_txn *t, const char *folder, struct history *ret);
+/* The same for the name as a pin has it. */
+int history_read_name(const struct store_txn *t, const char *name, size_t n, struct history *ret);
 /* Adds an entry for a pin with this status here. -ENOMEM, as for the next. */
 int history_add_pin(struct history *h, const struct pin *pin, const struct status_row *status);
 /* Adds @entry, whose CID is @cid. */

@@ -62,6 +62,19 @@ static inline bool version_is_earlier(const struct version_info *v)
 	return v->end != VERSION_PRESENT;
 }
 
+/* Whether files/ has made or replaced the pin. If "replaced" is no time, the key and the expiry are
+ * those of a user. */
+static inline bool version_is_of_files(const struct version_info *v)
+{
+	return version_is_made(v) || v->replaced > 0;
+}
+
+/* The later one of the two times that say since when the pin is an earlier version. */
+static inline int64_t version_earlier_since(const struct version_info *v)
+{
+	return v->dated > v->replaced ? v->dated : v->replaced;
+}
+
 /* Values that cannot be read count as missing. */
 void version_info_read(const struct pin *pin, struct version_info *ret);
 /* The same as version_is_earlier, but quicker. */

@@ -65,12 +65,6 @@ static bool has_name(const struct cid_set *names, const struct pin_text *name)
 	return cid_set_has(names, &key);
 }
 
-/* A pin whose "replaced" is no time has metadata and an expiry of its user. */
-static bool is_marked_version(const struct version_info *v)
-{
-	return version_is_made(v) || v->replaced > 0;
-}
-
 /* ---- which pins are folders ---- */
 
 static int note_row(void *arg, const struct pin_row *row)
@@ -86,7 +80,7 @@ static int note_row(void *arg, const struct pin_row *row)
 	if (r < 0)
 		return r;
 	version_info_read(&s->stored, &v);
-	r = is_marked_version(&v) ? add_name(&s->names, &s->stored.name) : 0;
+	r = version_is_of_files(&v) ? add_name(&s->names, &s->stored.name) : 0;
 	return r < 0 ? r : 0;
 }
 
@@ -192,7 +186,7 @@ static int find_folders(struct folder_scan *s)
 static bool is_folder(const struct folder_scan *s, const struct pin *pin,
 		      const struct version_info *v)
 {
-	if (is_marked_version(v) || cid_set_has(&s->wanted, &pin->cid))
+	if (version_is_of_files(v) || cid_set_has(&s->wanted, &pin->cid))
 		return true;
 	return pin->type == PIN_TYPE_DATA && cid_version(&pin->cid) == 1 &&
 	       cid_codec(&pin->cid) == CODEC_DAG_PB && has_name(&s->names, &pin->name);
@@ -236,12 +230,9 @@ static int note_new(struct folder_scan *s)
 /* 1: the name of the pin has a present version. */
 static int is_in_use(const struct store_txn *t, const struct pin *pin)
 {
-	char folder[NAME_FOLDER_MAX + 1];
 	struct history history = { 0 };
-	int r;
+	int r = history_read_name(t, pin->name.p, pin->name.n, &history);
 
-	name_folder(pin->name.p, pin->name.n, folder);
-	r = history_read(t, folder, &history);
 	if (r == 0)
 		r = history_newest(&history, NULL) != NULL;
 	history_deinit(&history);

@@ -4,6 +4,7 @@
 
 #include "util/array.h"
 #include "util/clock.h"
+#include "util/order.h"
 
 /* After this time without a ping, a member whose clock is behind no longer delays expiry. */
 #define STALE_MS 86400000
@@ -47,13 +48,6 @@ void clocks_heard(struct clocks *c, const struct peerid *peer, int64_t expire_ns
 	p->heard_ms = boot_ms;
 }
 
-static int by_time(const void *a, const void *b)
-{
-	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms)
 {
 	int64_t behind[CLOCKS_MAX + 1] = { 0 }; /* how far clocks are behind ours, the first one */
@@ -65,7 +59,7 @@ int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms
 		behind[n] = wall_ns - boot_ms * NS_PER_MS - p->offset_ns;
 		n += behind[n] <= CLOCKS_TOLERANCE_NS || boot_ms - p->heard_ms < STALE_MS;
 	}
-	qsort(behind, n, sizeof(*behind), by_time);
+	qsort(behind, n, sizeof(*behind), int64_compare);
 	return behind[n / 2] > CLOCKS_TOLERANCE_NS ? behind[n / 2] : 0;
 }
 
@@ -81,7 +75,7 @@ int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t b
 		ahead[n] = p->offset_ns + (boot_ms - ping_ms) * NS_PER_MS - wall_ns;
 		n += llabs(ahead[n]) <= CLOCKS_TOLERANCE_NS || boot_ms - p->heard_ms < STALE_MS;
 	}
-	qsort(ahead, n, sizeof(*ahead), by_time);
+	qsort(ahead, n, sizeof(*ahead), int64_compare);
 	return llabs(ahead[n / 2]) > CLOCKS_TOLERANCE_NS ? ahead[n / 2] : 0;
 }
 

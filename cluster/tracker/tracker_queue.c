@@ -22,6 +22,7 @@
 
 #include "types/hash.h"
 #include "util/clock.h"
+#include "util/order.h"
 
 #define UNPINS_AT_ONCE 256 /* entries per call, so that other work can run in between */
 #define WALK_PINS 5000     /* per step of a walk over the unfinished pins */
@@ -120,13 +121,6 @@ static bool start_list(struct tracker *t, const struct store_txn *txn, enum stat
 
 /* ---- CIDs that unfinished pins have in pin_update ---- */
 
-static int compare_hashes(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return *x < *y ? -1 : *x > *y;
-}
-
 static void add_update(struct tracker *t, const struct store_txn *txn, uint64_t serial)
 {
 	const struct cid *from = &t->pin.pin_update;
@@ -163,7 +157,7 @@ static void find_updates(struct tracker *t, const struct store_txn *txn)
 		buf_reset(&x->found);
 		if (x->known.len > 0)
 			qsort(x->known.data, x->known.len / sizeof(uint64_t), sizeof(uint64_t),
-			      compare_hashes);
+			      uint64_compare);
 		x->before = x->begun;
 		x->begun = x->list = 0;
 		return;
@@ -184,7 +178,7 @@ bool tracker_awaits_update(struct tracker *t, const struct store_txn *txn,
 	}
 	return unpin->sequence >= x->before ||
 	       (x->known.len > 0 && bsearch(&hash, x->known.data, x->known.len / sizeof(hash),
-					    sizeof(hash), compare_hashes));
+					    sizeof(hash), uint64_compare));
 }
 
 /* ---- unpins ---- */

@@ -9,6 +9,7 @@
 #include "store/pinset.h"
 #include "types/name.h"
 #include "util/array.h"
+#include "util/order.h"
 #include "util/rfc3339.h"
 
 /* Removals that are less than BURST_GAP_S apart form a burst. It has many if it has more than
@@ -42,10 +43,10 @@ static bool is_temporary(const struct pin_text *name)
 int removed_names_add(struct removed_names *x, const struct store_txn *t, const struct pin *pin,
 		      const struct version_info *v, int64_t now)
 {
-	const int64_t known = v->dated > v->replaced ? v->dated : v->replaced;
 	char folder[NAME_FOLDER_MAX + 1];
 
-	if (v->end != VERSION_REMOVED || now - known >= RETENTION_DAY_S || is_temporary(&pin->name))
+	if (v->end != VERSION_REMOVED || now - version_earlier_since(v) >= RETENTION_DAY_S ||
+	    is_temporary(&pin->name))
 		return 0;
 	name_folder(pin->name.p, pin->name.n, folder);
 	if (strcmp(folder, x->folder) != 0) {
@@ -64,13 +65,6 @@ int removed_names_add(struct removed_names *x, const struct store_txn *t, const 
 	return 0;
 }
 
-static int compare_times(const void *a, const void *b)
-{
-	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 int removed_names_count(struct removed_names *x, struct store *store)
 {
 	char folder[NAME_FOLDER_MAX + 1];
@@ -82,7 +76,7 @@ int removed_names_count(struct removed_names *x, struct store *store)
 
 	if (x->n <= FEW)
 		return 0;
-	qsort(x->times, x->n, sizeof(*x->times), compare_times);
+	qsort(x->times, x->n, sizeof(*x->times), int64_compare);
 	r = store_read(store, &t);
 	if (r < 0)
 		return r;

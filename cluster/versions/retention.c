@@ -96,7 +96,10 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 				  .clock = clock_id(clock),
 				  .size = edit->size };
 
-	v.borrowed = edit->borrows ? clock->now : before ? before->borrowed : 0;
+	if (edit->borrows)
+		v.borrowed = clock->now;
+	else if (before)
+		v.borrowed = before->borrowed;
 	v.shrunk =
 	    before && version_is_made(before) && is_within_hour(before, clock) &&
 	    (before->shrunk || (edit->size > 0 && before->size > 0 && shrinks(before, edit)));
@@ -105,10 +108,17 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 
 /* ---- earlier versions, as time passes ---- */
 
+/* The time from which the expiry was counted, or else the time at which the version was replaced.
+ */
+static int64_t counted_from(const struct version_info *v)
+{
+	return v->dated > 0 ? v->dated : v->replaced;
+}
+
 /* When the cluster learned that the version was replaced; INT64_MAX: it is only learning that. */
 static int64_t known_since(const struct version_info *v)
 {
-	return v->pending_s > 0 ? INT64_MAX : v->dated > 0 ? v->dated : v->replaced;
+	return v->pending_s > 0 ? INT64_MAX : counted_from(v);
 }
 
 static int oldest_first(const void *a, const void *b)
@@ -134,13 +144,13 @@ static bool may_date(const struct version_info *v, const struct retention_clock 
 	return clock->confirmed || clock->now - v->replaced >= wait_s;
 }
 
-/* Whether the version takes space here that it is to give back some day, but not within minutes. */
+/* A version that expires within minutes anyway is not evicted again. */
 static bool is_evictable(const struct retention_entry *x, const struct retention_clock *clock)
 {
-	return x->is_here &&
-	       (x->info.pending_s > 0 ||
-		(x->info.dated > 0 &&
-		 (!clock->confirmed || x->expire_at > clock->now + RETENTION_EVICTED_S)));
+	const bool expires_soon = clock->confirmed && x->info.pending_s == 0 &&
+				  x->expire_at <= clock->now + RETENTION_EVICTED_S;
+
+	return retention_will_free_space(x) && !expires_soon;
 }
 
 /* The number of entries, from the oldest one, that can be evicted. The newest version is spared for
@@ -149,15 +159,11 @@ static bool is_evictable(const struct retention_entry *x, const struct retention
 static size_t evictable_end(const struct retention_entry *entries, size_t n,
 			    const struct retention_clock *clock)
 {
-	const struct version_info *newest;
-
 	while (n > 0 && !is_evictable(&entries[n - 1], clock))
 		n--;
-	if (n == 0)
-		return 0;
-	newest = &entries[n - 1].info;
-	return n - (clock->now - (newest->dated > 0 ? newest->dated : newest->replaced) <
-		    RETENTION_HOUR_S);
+	if (n > 0 && clock->now - counted_from(&entries[n - 1].info) < RETENTION_HOUR_S)
+		n--;
+	return n;
 }
 
 void retention_plan(struct retention_entry *entries, size_t n,

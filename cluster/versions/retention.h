@@ -85,6 +85,12 @@ struct retention_entry {
 	int64_t changed_ns;
 };
 
+/* Whether the version takes space in this peer's Kubo, and has an expiry or is to get one. */
+static inline bool retention_will_free_space(const struct retention_entry *x)
+{
+	return x->is_here && (x->info.dated > 0 || x->info.pending_s > 0);
+}
+
 struct retention_demand {
 	/* Unstored changes can refer to the versions that were replaced since this time, and
 	 * members copy their blocks from there. INT64_MAX: all changes are safe. */

@@ -7,7 +7,6 @@
 #include "cluster/versions/sweep.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +23,7 @@
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/order.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -50,7 +50,6 @@ struct pass {
 	struct retention_entry *entries;
 	size_t n;
 	int64_t awaited_move; /* see struct history */
-	bool found_any;       /* a pin that files/ has made or replaced */
 	struct removed_names removed;
 	struct retention_clock clock;
 	int64_t began_ms;
@@ -68,6 +67,7 @@ struct sweep {
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	int64_t rest_until_ms, again_ms;
 	int64_t awaited_move;  /* of the last pass */
+	bool has_evictable;    /* the last pass has found a version that frees space */
 	size_t new_versions;   /* since the last pass */
 	int64_t next_evict_ms; /* 0: Kubo was not short of space so far */
 	int failure;           /* of the last request, so that it is logged once */
@@ -75,7 +75,7 @@ struct sweep {
 	/* Other threads set or read these. */
 	_Atomic int64_t needed_since;
 	atomic_bool needs_more; /* @needed_since has moved back */
-	atomic_bool has_versions, has_evictable, stopping;
+	atomic_bool has_versions, stopping;
 	_Atomic uint64_t unstored;
 	struct buf unstored_problems, removal_problems; /* under cluster.lock */
 };
@@ -171,13 +171,6 @@ static int read_version(struct pass *p, const struct store_txn *t, uint64_t seri
 	return r < 0 ? r : 1;
 }
 
-static int compare_serials(const void *a, const void *b)
-{
-	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* Drops the serials that are no versions any more. */
 static int read_versions(struct sweep *s)
 {
@@ -190,7 +183,7 @@ static int read_versions(struct sweep *s)
 	int r = 0;
 
 	if (n > 1)
-		qsort(serials, n, sizeof(*serials), compare_serials);
+		qsort(serials, n, sizeof(*serials), uint64_compare);
 	pin_init(&pin);
 	for (size_t i = 0; r >= 0 && i < n;) {
 		const size_t end = i + PINSET_TURN_ROWS;
@@ -208,7 +201,6 @@ static int read_versions(struct sweep *s)
 	}
 	pin_deinit(&pin);
 	p->serials.len = kept * sizeof(*serials);
-	p->found_any = kept > 0;
 	return r < 0 ? r : 0;
 }
 
@@ -298,13 +290,15 @@ static void post_changes(struct sweep *s, struct pass *p)
 	struct sweep_changes *x;
 	struct cluster_request *rq;
 	unsigned rank;
-	size_t n = 0;
+	size_t first = 0, n = 0;
 
-	if (cluster_candidates(s->c, &members) < 0)
+	while (first < p->n && p->entries[first].action == RETENTION_NOTHING)
+		first++;
+	if (first == p->n || cluster_candidates(s->c, &members) < 0)
 		return;
 	rank = responsible_rank(s->c, members, true, &any);
 	candidates_view_free(members);
-	for (size_t i = 0; i < p->n && n < CHANGES_AT_ONCE; i++)
+	for (size_t i = first; i < p->n && n < CHANGES_AT_ONCE; i++)
 		if (p->entries[i].action != RETENTION_NOTHING &&
 		    is_own_turn(s, &p->entries[i], rank))
 			p->entries[n++] = p->entries[i];
@@ -351,8 +345,7 @@ static bool must_evict(struct sweep *s)
 
 static bool is_hourly_eviction_due(struct sweep *s)
 {
-	return clock_mono_ms() >= s->next_evict_ms && atomic_load(&s->has_evictable) &&
-	       must_evict(s);
+	return clock_mono_ms() >= s->next_evict_ms && s->has_evictable && must_evict(s);
 }
 
 static size_t versions_to_evict(struct sweep *s, const struct pass *p)
@@ -360,9 +353,8 @@ static size_t versions_to_evict(struct sweep *s, const struct pass *p)
 	size_t evictable = 0, n = must_evict(s) ? s->new_versions : 0;
 
 	for (size_t i = 0; i < p->n; i++)
-		evictable += p->entries[i].is_here &&
-			     (p->entries[i].info.dated > 0 || p->entries[i].info.pending_s > 0);
-	atomic_store(&s->has_evictable, evictable > 0);
+		evictable += retention_will_free_space(&p->entries[i]);
+	s->has_evictable = evictable > 0;
 	if (is_hourly_eviction_due(s)) {
 		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
 
@@ -381,7 +373,7 @@ static void use_pass(struct sweep *s, struct pass *p)
 	const struct retention_demand demand = { .needed_since = atomic_load(&s->needed_since),
 						 .evict = versions_to_evict(s, p) };
 
-	atomic_store(&s->has_versions, p->found_any);
+	atomic_store(&s->has_versions, p->serials.len > 0);
 	pthread_mutex_lock(&c->lock);
 	buf_reset(&s->removal_problems);
 	removed_names_explain(&p->removed, &s->removal_problems);
@@ -400,9 +392,10 @@ static void pass_done(uv_work_t *work, int cancelled)
 
 	s->running = false;
 	s->rest_until_ms = now_ms + REST_SHARE * (p->searches_all ? 0 : now_ms - p->began_ms);
-	s->again_ms = p->awaited_move > 0 ? now_ms + RETRY_MS
-		      : p->n > 0          ? now_ms + AGAIN_MS
-					  : INT64_MAX;
+	if (p->awaited_move > 0)
+		s->again_ms = now_ms + RETRY_MS;
+	else
+		s->again_ms = p->n > 0 ? now_ms + AGAIN_MS : INT64_MAX;
 	s->awaited_move = p->awaited_move;
 	if (cancelled || p->status < 0) {
 		s->search_due = true;
@@ -453,7 +446,7 @@ void sweep_tick(struct cluster *c)
 	work_begin(c);
 }
 
-void sweep_note_pin(struct cluster *c, uint64_t serial)
+void sweep_note_pin(struct cluster *c, uint64_t serial, bool removed)
 {
 	struct sweep *s = c->sweep;
 	struct store_txn *t;
@@ -461,7 +454,7 @@ void sweep_note_pin(struct cluster *c, uint64_t serial)
 	int r;
 
 	s->is_due = true;
-	if (s->search_due)
+	if (removed || s->search_due)
 		return;
 	r = store_read(c->opt.store, &t);
 	if (r == 0) {
@@ -538,7 +531,7 @@ static int find_version(void *arg, const struct pin_row *row)
 	if (pinset_decode(row, &pin, NULL) == 0)
 		version_info_read(&pin, &v);
 	pin_deinit(&pin);
-	*found = version_is_made(&v) || v.replaced > 0;
+	*found = version_is_of_files(&v);
 	return *found;
 }
 

@@ -41,19 +41,16 @@ struct unshared {
 static int read_pin(const struct store_txn *t, const struct note *note, struct pin *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
-	struct version_info v;
 	int r;
 
 	pin_reset(ret);
 	r = pinset_read(t, &note->cid, ret, NULL);
 	if (r < 0)
 		return r;
-	version_info_read(ret, &v);
 	name_folder(ret->name.p, ret->name.n, folder);
-	return version_is_earlier(&v) || ret->replication_max == 1 ||
-		       strcmp(folder, note->folder) != 0
-		   ? -ENOENT
-		   : 0;
+	if (version_pin_is_earlier(ret) || ret->replication_max == 1)
+		return -ENOENT;
+	return strcmp(folder, note->folder) == 0 ? 0 : -ENOENT;
 }
 
 /* ---- any thread ---- */
@@ -172,12 +169,12 @@ static int delete_notes(struct store_txn *t, struct tracker_batch *b)
 static void end_step(struct tracker_batch *b, int status)
 {
 	struct unshared *x = container_of(b, struct unshared, batch);
-	const bool goes_on = status == 0 && x->again && x->ended.len > 0;
+	const bool continues = status == 0 && x->again && x->ended.len > 0;
 	struct cluster *c = x->c;
 
 	buf_deinit(&x->ended);
 	x->running = false;
-	if (goes_on)
+	if (continues)
 		unshared_tick(c);
 	work_end(c);
 }

@@ -14,7 +14,6 @@
 #include "cluster/versions/unshared.h"
 #include "store/history.h"
 #include "store/pinset.h"
-#include "types/name.h"
 #include "util/container.h"
 #include "util/rfc3339.h"
 
@@ -26,7 +25,7 @@ struct retention_clock versions_clock(struct cluster *c)
 	struct retention_clock clock = { .days = c->opt.versions_days, .self = c->opt.self };
 
 	clock.confirmed = expiry_confirms_clock(c, &clock.now);
-	clock.cut_off = expiry_is_cut_off(c);
+	clock.cut_off = !clock.confirmed && expiry_is_cut_off(c);
 	clock.run = expiry_clock_run(c);
 	return clock;
 }
@@ -70,14 +69,6 @@ static bool has_name(const struct pin *pin, const char *name)
 	return pin_text_compare(&pin->name, &(struct pin_text){ name, strlen(name) }) == 0;
 }
 
-static int read_history(const struct store_txn *t, const char *name, size_t n, struct history *ret)
-{
-	char folder[NAME_FOLDER_MAX + 1];
-
-	name_folder(name, n, folder);
-	return history_read(t, folder, ret);
-}
-
 /* The timestamp of a new version. It is later than those of the other versions of its name,
  * whatever the clocks are, so that all members agree on their order. */
 static int next_timestamp(const struct store_txn *t, const struct new_version *x,
@@ -85,7 +76,7 @@ static int next_timestamp(const struct store_txn *t, const struct new_version *x
 {
 	int64_t last = is_found(base) ? base->pin.timestamp : 0;
 	struct history history = { 0 };
-	int r = read_history(t, x->name, strlen(x->name), &history);
+	int r = history_read_name(t, x->name, strlen(x->name), &history);
 
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
 		const struct history_entry *other = &history.entries[i];
@@ -95,7 +86,10 @@ static int next_timestamp(const struct store_txn *t, const struct new_version *x
 		last = time > last ? time : last;
 	}
 	history_deinit(&history);
-	*ret = last < x->clock.now ? x->clock.now : last < RFC3339_MAX ? last + 1 : RFC3339_MAX;
+	if (last < x->clock.now)
+		*ret = x->clock.now;
+	else
+		*ret = last < RFC3339_MAX ? last + 1 : RFC3339_MAX;
 	return r;
 }
 
@@ -152,9 +146,8 @@ static int add_earlier(struct cluster_request *rq, const struct new_version *x,
 {
 	struct cluster_item *item = &rq->items[rq->n_items++];
 	const bool is_edit = cid_defined(&x->change.cid);
-	const enum version_end end = is_edit           ? VERSION_REPLACED
-				     : x->change.moved ? VERSION_MOVED
-						       : VERSION_REMOVED;
+	const enum version_end removal = x->change.moved ? VERSION_MOVED : VERSION_REMOVED;
+	const enum version_end end = is_edit ? VERSION_REPLACED : removal;
 	int r = pin_copy(&item->pin, &base->pin);
 
 	item->as_it_was = true;
@@ -179,7 +172,7 @@ static int add_suffixed(struct cluster_request *rq, const struct store_txn *t,
 	struct history history = { 0 };
 	struct found other = { 0 };
 	struct cid cid = { .len = 0 };
-	int r = read_history(t, leaving->name.p, leaving->name.n, &history);
+	int r = history_read_name(t, leaving->name.p, leaving->name.n, &history);
 
 	pin_init(&other.pin);
 	newest = r == 0 ? history_newest(&history, NULL) : NULL;

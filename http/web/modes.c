@@ -56,7 +56,8 @@ static int enter(struct modes *m, struct unixfs *u)
 		do
 			r = unixfs_next(&u->entries, &entry);
 		while (r == 1 && (entry.name_len != n || memcmp(entry.name, m->rest, n) != 0));
-		r = r == 1 ? 0 : r == 0 ? -ENOENT : r;
+		if (r >= 0)
+			r = r == 1 ? 0 : -ENOENT;
 	}
 	if (r < 0)
 		return r;

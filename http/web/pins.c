@@ -227,7 +227,6 @@ static int write_row(struct listing *x, const struct pin_row *row)
 	const char *comma = x->out.data[x->out.len - 1] == '[' ? "" : ",";
 	char reason[CLUSTER_REASON_MAX];
 	const struct pin_meta *replaced;
-	struct version_info version;
 	struct cluster_copies copies;
 	const struct pin *p = &x->pin;
 	const char *status;
@@ -251,8 +250,7 @@ static int write_row(struct listing *x, const struct pin_row *row)
 		rfc3339_format(p->expire_at, time);
 		r = json_print(&x->out, "\"expire_at\":%t,", time, sizeof(time));
 	}
-	version_info_read(p, &version);
-	replaced = version_is_earlier(&version) ? pin_find_metadata(p, VERSION_REPLACED_KEY) : NULL;
+	replaced = version_pin_is_earlier(p) ? pin_find_metadata(p, VERSION_REPLACED_KEY) : NULL;
 	if (r == 0 && replaced)
 		r = json_print(&x->out, "\"replaced\":%t,", replaced->value.p, replaced->value.n);
 	return r < 0 ? r

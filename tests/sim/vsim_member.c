@@ -147,8 +147,7 @@ static size_t versions_to_evict(struct vsim_member *member, const struct retenti
 	if (!member->is_short)
 		return 0;
 	for (size_t i = 0; i < n_entries; i++)
-		evictable += entries[i].is_here &&
-			     (entries[i].info.dated > 0 || entries[i].info.pending_s > 0);
+		evictable += retention_will_free_space(&entries[i]);
 	if (evictable > 0 && vsim.now >= member->next_eviction) {
 		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
 
