@@ -88,7 +88,7 @@ int content_problems(struct content *c, struct buf *out)
 		snprintf(
 		    line, sizeof(line),
 		    "files/%s cannot be stored in the cluster, so its changes are only on this "
-		    "peer, which goes on trying: %s",
+		    "peer, which retries: %s",
 		    x->name, why);
 		r = add_line(out, line);
 	}

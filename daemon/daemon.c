@@ -147,7 +147,7 @@ static void *watchdog(void *arg)
 	_exit(EXIT_RUNTIME);
 }
 
-/* The peer goes on until files/ is stored. */
+/* The peer keeps running until files/ is stored. */
 static void on_flush_check(uv_timer_t *t)
 {
 	struct daemon *d = container_of(t, struct daemon, tick);

@@ -331,7 +331,7 @@ static int add_versions(struct folder_scan *s)
 			r = import_load_pin(im, &s->stored, 0);
 		im->kept += r == 0;
 		im->folders.overridden += r == 0 && a.overrides;
-		r = r == -ENOENT ? 0 : r; /* a check lets other changes go on */
+		r = r == -ENOENT ? 0 : r; /* during a check, a user can remove the pin */
 	}
 	store_read_end(t);
 	return r < 0 ? r : im->loader->ops->seal(im->loader);

@@ -66,7 +66,8 @@ int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms
 int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms)
 {
-	int64_t ahead[CLOCKS_MAX + 1] = { 0 }; /* how far clocks are ahead of ours, the first one */
+	/* How far each clock is ahead of ours. The first entry is our own clock. */
+	int64_t ahead[CLOCKS_MAX + 1] = { 0 };
 	size_t n = 1;
 
 	for (size_t i = 0; i < c->n; i++) {

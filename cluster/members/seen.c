@@ -16,7 +16,7 @@
 
 struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
-	uint64_t version; /* of the monitor at the last tick */
+	uint64_t version; /* monitor_version at the last tick */
 };
 
 int seen_new(struct cluster *c)

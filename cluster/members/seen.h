@@ -1,8 +1,8 @@
 /*
- * The other members, also those that are down: trusted peers that were heard within SEEN_DAYS, and
- * have not been removed. In crdt mode, nothing else tells a laptop that is offline from a peer that
- * is alone. The file `seen` of the data folder lists them. Part of cluster/cluster.h. Any thread
- * unless stated otherwise.
+ * Knows the other members, including those that are down. A member is a trusted peer that was heard
+ * within SEEN_DAYS, and has not been removed. In crdt mode, nothing else tells a laptop that is
+ * offline from a peer that is alone. The file `seen` of the data folder lists them. Part of
+ * cluster/cluster.h. Any thread unless stated otherwise.
  */
 #pragma once
 

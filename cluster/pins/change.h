@@ -61,7 +61,7 @@ struct cluster_change {
 	/* Private to cluster/. */
 	enum change_kind kind;
 	struct change_plan *plan;    /* or NULL */
-	uint64_t unlimited;          /* of the unpinned ones, see cluster_item */
+	uint64_t unlimited;          /* the number of unpins with cluster_item.unlimited */
 	const struct copies *copies; /* CHANGE_REPIN only: where the content is, or NULL */
 	uint64_t too_few;            /* pins that stay because there are too few peers */
 	struct consensus_op op;

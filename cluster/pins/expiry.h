@@ -25,7 +25,7 @@ struct expiry {
 	bool unheard_ended;        /* a member was heard, and the data folder has no total */
 	int64_t heard_s;           /* when members were last heard again, in the cluster's time */
 	uint64_t run;              /* see expiry_clock_run; 0: it was not asked for yet */
-	int64_t run_offset_ms;     /* of this peer's clock from the boot clock, in that run */
+	int64_t run_offset_ms;     /* the wall clock minus the boot clock in that run */
 	/* If a pin has expired by the clock of a peer that is cut off, at @now: whether it is
 	 * removed. NULL: all are. */
 	bool (*is_overdue)(const struct pin *pin, int64_t now);

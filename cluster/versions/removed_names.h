@@ -14,7 +14,7 @@
 
 /* Zeros are the state before the first call. */
 struct removed_names {
-	int64_t *times; /* of the removals */
+	int64_t *times; /* when each name was removed */
 	size_t n;
 	size_t present;   /* names that are left; no more are counted than decide the result */
 	char folder[256]; /* the last name that was looked up, and whether it is present again */

@@ -2,18 +2,21 @@
  * For how long the versions of files/ stay. Pure functions of pins and the time.
  *
  * A version that is replaced stays for versions_days if it was in the folder at a full hour, if it
- * is the last state of a removed name, or if it is the first one of its hour before a change that
- * shrinks the folder by more than a tenth. Others stay for an hour. Whatever is in a folder for an
- * hour is there at a full hour, and so is in a version that stays for versions_days.
+ * is the last state of a removed name, if it is the first one of its hour before a change that
+ * shrinks the folder by more than a tenth, or if its age is uncertain. Other versions stay for an
+ * hour. A file that is in a folder for an hour is there at a full hour, and therefore in a version
+ * that stays for versions_days.
  *
  * Invariants:
  *   - An edit gives no expiry to a pin that files/ did not make.
  *   - Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
  *     clock is wrong, notes how long the version is to stay (version_info.pending_s), and that time
  *     begins when a member with a confirmed clock learns of it.
- *   - A member that is cut off neither lets a version expire by its own clock nor changes its
- * expiry: the first would end it for all, and the second could undo that a user has brought it
- * back. Both rules end after a month, so that versions also end if the others have left for good.
+ *   - A member that is cut off lets no version expire by its own clock, because that would end
+ *     the version for all members. This rule and the one before end after 30 days, or after a day
+ *     for a version that stays for an hour, since the other members may have left for good.
+ *   - A member that is cut off extends no expiry. Its change could overwrite that of a user who
+ *     has brought the version back.
  *   - No expiry that a user has set is made later, unless unstored changes need the version.
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
  */

@@ -33,7 +33,7 @@
 #define REST_SHARE 20       /* a pass is followed by a pause of this many times its duration */
 #define CHANGES_AT_ONCE 256 /* pins per request */
 #define TURN_S 3            /* for each member before this one, see is_own_turn */
-#define SPACE_PART 20       /* of the space that Kubo may use has to be free */
+#define SPACE_PART 20       /* Kubo is short of space if less than 1/20 of it is free */
 /* Space returns only when Kubo collects garbage, which it does once an hour. So versions are
  * evicted in steps: one for each new version, and this part of them each hour. */
 #define EVICT_PART 10
@@ -61,16 +61,16 @@ struct sweep {
 	struct pass pass;
 	bool running; /* a pass, or its request */
 	bool is_due, search_due;
-	uint64_t invalidations; /* of the peer at the last tick */
+	uint64_t invalidations; /* cluster.invalidations at the last tick */
 	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
-	bool was_confirmed;     /* the clock, at the last tick */
+	bool was_confirmed;     /* the clock was confirmed at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	int64_t rest_until_ms, again_ms;
-	int64_t awaited_move;  /* of the last pass */
+	int64_t awaited_move;  /* the result of the last pass */
 	bool has_evictable;    /* the last pass has found a version that frees space */
 	size_t new_versions;   /* since the last pass */
 	int64_t next_evict_ms; /* 0: Kubo was not short of space so far */
-	int failure;           /* of the last request, so that it is logged once */
+	int failure;           /* the error of the last request, which is logged once */
 
 	/* Other threads set or read these. */
 	_Atomic int64_t needed_since;
