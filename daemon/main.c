@@ -24,6 +24,7 @@
 #include "util/log.h"
 #include "util/path.h"
 #include "util/quote.h"
+#include "util/timer.h"
 
 static int code_of_init(int r)
 {
@@ -228,6 +229,10 @@ int main(int argc, char **argv)
 
 	open_standard_streams();
 	env_clean();
+	if (timer_init(getenv("PINFS_TEST_TIMERS"), &e) < 0) {
+		quote_print(stderr, "pinfs: %s", e.msg);
+		return EXIT_USAGE;
+	}
 	if (options_parse(argc, argv, &o, &e) < 0) {
 		quote_print(stderr, "pinfs: %s", e.msg);
 		fputs("Try 'pinfs --help' for the options.\n", stderr);
