@@ -88,6 +88,11 @@ typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *r,
 /* repo/stat with size-only, which is fast on large repositories too. */
 int kubo_repo_stat(struct kubo *k, kubo_repo_done done, void *arg, struct kubo_call **ret_call);
 
+/* diag/sys: the variable IPFS_PATH in Kubo's environment, or "" if it is not set. repo/stat names
+ * the repository too, but only after it has counted all blocks. */
+typedef void (*kubo_path_done)(void *arg, int status, const char *path, const struct err *e);
+int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call);
+
 /* pin/add with progress. @progress (may be NULL) gets the number of fetched nodes; each increase
  * restarts the timeout pin_timeout. @depth: -1 recursive, 0 direct. @local: -ENOENT if Kubo does
  * not have the first block. */

@@ -6,6 +6,7 @@
 #include "ipfs/kubo.h"
 #include "ipfs/kubo_call.h"
 #include "util/container.h"
+#include "util/path.h"
 #include "util/varint.h"
 
 /* --- repo/stat --- */
@@ -58,6 +59,47 @@ int kubo_repo_stat(struct kubo *k, kubo_repo_done done, void *arg, struct kubo_c
 		return -ENOMEM;
 	x->done = done;
 	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
+/* --- diag/sys --- */
+
+#define PATH_TIMEOUT_MS 5000 /* the status pinned waits for the answer */
+
+struct path_call {
+	struct kubo_call call;
+	struct path path;
+	kubo_path_done done;
+};
+
+/* {"environment":{"GOPATH":"","IPFS_PATH":"/srv/ipfs"},...} */
+static int path_value(struct kubo_call *c, json_t *v, struct err *e)
+{
+	struct path_call *x = container_of(c, struct path_call, call);
+	const char *path =
+	    json_string_value(json_object_get(json_object_get(v, "environment"), "IPFS_PATH"));
+
+	snprintf(x->path.s, sizeof(x->path.s), "%s", path ? path : "");
+	c->answered = true;
+	return 0;
+}
+
+static void path_done(struct kubo_call *c, int status, const struct err *e)
+{
+	struct path_call *x = container_of(c, struct path_call, call);
+
+	x->done(x->call.arg, status, status < 0 ? NULL : x->path.s, e);
+}
+
+static const struct kubo_call_ops path_ops = { .value = path_value, .done = path_done };
+
+int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call)
+{
+	struct path_call *x = kubo_call_new(k, sizeof(*x), &path_ops, "diag/sys", arg);
+
+	if (!x)
+		return -ENOMEM;
+	x->done = done;
+	return kubo_call_start(&x->call, PATH_TIMEOUT_MS, 0, ret_call);
 }
 
 /* --- repo/gc --- */

@@ -7,14 +7,16 @@
 #include <pthread.h>
 
 #include "cluster/tracker/tracker.h"
+#include "ipfs/kubo_sync.h"
 #include "store/pinset.h"
 #include "util/list.h"
+#include "util/timer.h"
 
 #define TRACKER_TICK_MS 1000
 #define TRACKER_PAGE 500       /* pins changed by one batch of a round */
 #define TRACKER_SAVING_MAX 500 /* results waiting for their commit; beyond it no new pins start */
 #define TRACKER_ORIGINS_MAX 10 /* nodes per pin */
-#define TRACKER_RETRY_MIN_S 10
+#define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
 #define TRACKER_MISSING "the item should be pinned but it is not"
 
 /* ---- what a pin requires of Kubo ---- */
@@ -151,10 +153,11 @@ struct tracker {
 	pthread_mutex_t lock; /* for the list ops, known, gc_keys and gc_error */
 	struct list ops;      /* all; only the loop's thread changes the list */
 	struct list calling, finished;
-	struct list unanswered;      /* failed, perhaps because Kubo is unavailable */
-	unsigned n_waiting;          /* operations from there until their commit */
-	struct saver pinned, others; /* results: pinned, which waits for a sync; all others */
-	uv_work_t sync;              /* of Kubo's content */
+	struct list unanswered;       /* failed, perhaps because Kubo is unavailable */
+	unsigned n_waiting;           /* operations from there until their commit */
+	struct saver pinned, others;  /* results: pinned, which waits for a sync; all others */
+	uv_work_t sync;               /* of Kubo's content */
+	struct kubo_sync sync_target; /* it belongs to the thread of a sync while that lasts */
 	/* pinned_batch: waiting for the next sync, for this one, and for the writer */
 	struct list unsynced, syncing, synced;
 	unsigned n_storing;             /* of them, with the writer */
@@ -176,7 +179,9 @@ struct tracker {
 	struct tracker_kubo known;
 	uv_timer_t probe;
 	int64_t backoff_ms;
-	struct kubo_call *id_call, *stat_call, *folders_call;
+	struct kubo_call *id_call, *stat_call, *folders_call, *path_call;
+	struct path ipfs_path; /* the answer to path_call */
+	bool is_new_run;       /* Kubo has become available since sync_target was set */
 	bool checking_kubo; /* a call failed as if Kubo was unavailable, and the request for its ID
 			  is running */
 	struct kubo_call *empty_call;
@@ -266,9 +271,10 @@ void tracker_end_unanswered(struct tracker *t, bool available);
 
 /* tracker_save.c */
 void tracker_save(struct tracker *t);
-/* Submits the batch to the store when all that Kubo has written so far is on disk. If that fails,
- * the batch ends with the error. */
+/* Submits the batch to the store when all that Kubo has written so far is on disk. */
 void tracker_submit_pinned(struct tracker *t, struct pinned_batch *b);
+/* Begins the sync that such batches wait for, if there are any and it can begin. */
+void tracker_start_sync(struct tracker *t);
 
 /* tracker_lanes.c */
 /* Adapt the number of places to the result of a call, and to the duration of a pin/ls. */

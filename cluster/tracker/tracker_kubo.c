@@ -164,6 +164,27 @@ static void ask_folders(struct tracker *t)
 		tracker_unref(t);
 }
 
+static void on_path(void *arg, int status, const char *path, const struct err *e)
+{
+	struct tracker *t = arg;
+
+	t->path_call = NULL;
+	snprintf(t->ipfs_path.s, sizeof(t->ipfs_path.s), "%s", status == 0 ? path : "");
+	tracker_start_sync(t);
+	tracker_unref(t);
+}
+
+/* Asks where the repository is. No sync begins until Kubo has answered. */
+static void ask_path(struct tracker *t)
+{
+	t->is_new_run = true;
+	if (t->path_call)
+		return;
+	tracker_ref(t);
+	if (kubo_ipfs_path(t->opt.kubo, on_path, t, &t->path_call) < 0)
+		tracker_unref(t);
+}
+
 static void end_check(struct tracker *t, int status, const struct err *e)
 {
 	t->checking_kubo = false;
@@ -186,6 +207,7 @@ static void end_check(struct tracker *t, int status, const struct err *e)
 		t->watch.known = t->watch.refused = false;
 		set_up(t, true, "");
 		ask_folders(t);
+		ask_path(t);
 		tracker_round(t);
 		tracker_schedule(t);
 	}
@@ -290,8 +312,9 @@ void tracker_kubo_start(struct tracker *t)
 
 void tracker_kubo_stop(struct tracker *t)
 {
-	struct kubo_call **const calls[] = { &t->id_call,    &t->stat_call, &t->folders_call,
-					     &t->watch.call, &t->lock_call, &t->empty_call };
+	struct kubo_call **const calls[] = { &t->id_call,   &t->stat_call,  &t->folders_call,
+					     &t->path_call, &t->watch.call, &t->lock_call,
+					     &t->empty_call };
 
 	for (size_t i = 0; i < ARRAY_LEN(calls); i++)
 		if (*calls[i])

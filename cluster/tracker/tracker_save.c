@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/clock.h"
 
@@ -167,12 +166,9 @@ static int save(struct store_txn *t, struct store_batch *b)
 
 #define STORING_MAX 64 /* batches; further ones wait, so that changes by users can go first */
 
-/* Kubo does not sync its blocks: without this, a power failure could take content that is pinned.
- * Kubo names its repository only after it has counted all blocks, and its address does not tell
- * whether it is on this machine, as in a container. So all file systems are synced. */
 static void sync_kubo(uv_work_t *w)
 {
-	sync();
+	kubo_sync(&container_of(w, struct tracker, sync)->sync_target);
 }
 
 static void store_synced(struct tracker *t)
@@ -194,22 +190,27 @@ static void on_stored(struct store_batch *batch, int status)
 	b->done(batch, status);
 }
 
-static void start_sync(struct tracker *t);
-
 static void on_synced(uv_work_t *w, int cancelled)
 {
 	struct tracker *t = container_of(w, struct tracker, sync);
 
 	list_move_all(&t->syncing, &t->synced);
 	store_synced(t);
-	start_sync(t);
+	tracker_start_sync(t);
 	tracker_unref(t);
 }
 
-static void start_sync(struct tracker *t)
+void tracker_start_sync(struct tracker *t)
 {
-	if (list_empty(&t->unsynced) || !list_empty(&t->syncing))
+	if (list_empty(&t->unsynced) || !list_empty(&t->syncing) || t->path_call)
 		return;
+	if (t->is_new_run) {
+		t->is_new_run = false;
+		t->sync_target =
+		    (struct kubo_sync){ .address = t->opt.kubo_config->node_multiaddress,
+					.ipfs_path = t->ipfs_path };
+		memcpy(t->sync_target.id, t->known.id, sizeof(t->sync_target.id));
+	}
 	list_move_all(&t->unsynced, &t->syncing);
 	tracker_ref(t);
 	uv_queue_work(t->opt.loop, &t->sync, sync_kubo, on_synced);
@@ -221,7 +222,7 @@ void tracker_submit_pinned(struct tracker *t, struct pinned_batch *b)
 	b->done = b->batch.done;
 	b->batch.done = on_stored;
 	list_add_tail(&t->unsynced, &b->link);
-	start_sync(t);
+	tracker_start_sync(t);
 }
 
 /* ---- the batch ---- */

@@ -211,7 +211,10 @@ peer of another user, they wait until there is a mount.
 A change is on disk when its call returns 0: the *write*(2) that completes a pin, the *utimensat*(2) or *close*(2) of
 *touch*, *unlink*(2), and the *close*(2) or *fsync*(2) of a dump or batch. SIGKILL and a power failure lose no such
 change. The content of a pin is on disk when its status is _pinned_, if Kubo runs on the same machine, also in a
-container: *pinfs* syncs all file systems before it sets this status.
+container. Kubo does not sync its blocks, so *pinfs* syncs the file systems of Kubo's repository before it sets this
+status. It looks for the repository at *IPFS_PATH* of Kubo, at its own *IPFS_PATH*, and at _~/.ipfs_. If it cannot read the
+repository, or that is on a FUSE file system, it syncs all file systems, so that any slow disk of the machine delays the
+status. It syncs nothing for a Kubo that it reaches through a network card or a tunnel.
 
 Exceptions are the last lines of _audit_ and _events_ at a crash of the machine, and the last second of _events_ at a
 crash of *pinfs*.
@@ -238,7 +241,7 @@ exits with status 1, and names the file. Copy the folder to an intact disk, and 
 
 *IPFS_PATH*
 	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the
-	blocks there, which is faster than asking Kubo. Kubo's denylists do not apply to these blocks.
+	blocks there, which is faster than asking Kubo. Kubo's denylists do not apply to these blocks. See also DURABILITY.
 
 *HOME*
 	The location of the defaults _~/.ipfs-cluster_, _~/.ipfs_ and _~/pinfs_.

@@ -98,21 +98,6 @@ TEST_WITH(an_unpin_is_saved_while_a_sync_lasts, fix_setup, fix_teardown)
 	assert_int_equal(STATUS_PINNED, fix_status(f, a).status);
 }
 
-TEST_WITH(content_is_synced_also_if_kubo_has_no_loopback_address, fix_setup, fix_teardown)
-{
-	static const char *const addresses[] = { "/unix/run/kubo.sock", "/dns4/localhost/tcp/5001",
-						 "/ip4/172.17.0.2/tcp/5001" };
-	struct fix *f = *state;
-
-	fix_run(f);
-	for (unsigned i = 0; i < ARRAY_LEN(addresses); i++) {
-		assert_int_equal(0, multiaddr_parse(addresses[i], strlen(addresses[i]),
-						    &f->kubo_config.node_multiaddress, NULL));
-		assert_int_equal(STATUS_PINNED, fix_status(f, fix_pinned(f, i)).status);
-		assert_int_equal(i + 1, fix_syncs);
-	}
-}
-
 TEST_WITH(a_pin_that_kubo_has_unpinned_since_its_listing_is_pinned_again, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;

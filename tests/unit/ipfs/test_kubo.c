@@ -291,6 +291,28 @@ TEST_WITH(settings_for_folders_have_the_defaults_of_kubo, fix_setup, fix_teardow
 	wants_request(f, "config?arg=Import");
 }
 
+/* Source: Kubo 0.40.1. */
+TEST_WITH(kubo_names_its_ipfs_path_if_it_has_one, fix_setup, fix_teardown)
+{
+	static const char *const cases[][2] = {
+		{ "{\"environment\":{\"GOPATH\":\"\",\"IPFS_PATH\":\"/srv/ipfs\"}}\n",
+		  "/srv/ipfs" },
+		{ "{\"environment\":{\"GOPATH\":\"\",\"IPFS_PATH\":\"\"}}\n", "" },
+		{ "{\"environment\":7}\n", "" },
+	};
+	struct fix *f = *state;
+
+	fix_serve_text(f, "/api/v0/diag/sys", "");
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct got g = { .f = f };
+
+		f->text_steps[1].text = cases[i][0];
+		assert_int_equal(kubo_ipfs_path(f->kubo, got_folders, &g, NULL), 0);
+		wants_ok(&g);
+		assert_string_equal(g.text, cases[i][1]);
+	}
+}
+
 TEST_WITH(gc_reports_keys_and_errors, fix_setup, fix_teardown)
 {
 	static const struct http_fake_step steps[] = {

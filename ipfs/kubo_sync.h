@@ -1,0 +1,33 @@
+/*
+ * Writes Kubo's content to disk. Kubo does not sync its blocks, so a power failure could otherwise
+ * take content that is pinned. A sync of all file systems waits for every disk of the machine, also
+ * for a network file system that hangs, so it is the last resort:
+ *
+ *   the repository is found: the file systems of its datastores are synced (syncfs)
+ *   otherwise, if Kubo can be on this machine: all file systems are synced (sync)
+ *   otherwise: nothing is done, since this machine does not have the content
+ *
+ * One thread at a time, which is not the loop's: kubo_sync waits for the disk and for DNS.
+ */
+#pragma once
+
+#include "ipfs/kubo.h"
+#include "util/path.h"
+
+enum kubo_place {
+	KUBO_PLACE_UNKNOWN,
+	KUBO_PLACE_HERE, /* it can be on this machine, for example in a container */
+	KUBO_PLACE_ELSEWHERE,
+};
+
+/* What is known about one run of Kubo. The caller zeroes it for each run, and sets the first three
+ * fields. */
+struct kubo_sync {
+	struct multiaddr address; /* of its RPC */
+	char id[PEERID_TEXT_MAX]; /* its peer ID */
+	struct path ipfs_path;    /* see kubo_ipfs_path; "": unknown */
+
+	enum kubo_place place; /* determined when it is first needed */
+};
+
+void kubo_sync(struct kubo_sync *kubo);
