@@ -92,10 +92,18 @@ if accounts_make; then
 	show_project
 	[ "$as" = root ] || becoming user
 fi
+# shellcheck source=tests/bats/lib/stacks.bash
+. "$here/lib/stacks.bash"
+stacks_serve >/dev/null 2>&1 &
 status=0
-TMPDIR=$JOURNEY_ACCOUNTS timeout --kill-after=10 "$deadline" "${becoming[@]}" \
+# At the deadline only bats itself is killed, so that the daemons can still be inspected.
+TMPDIR=$JOURNEY_ACCOUNTS timeout --foreground --signal=KILL "$deadline" "${becoming[@]}" \
 	bats --tap --no-tempdir-cleanup "$@" "$file" || status=$?
 if [ "$status" -eq 124 ] || [ "$status" -eq 137 ]; then
 	echo "not ok $(basename "$file") was not finished within $deadline s"
+	{
+		stacks_print
+		grep -Hsv 'False leaks are possible' "$JOURNEY_ACCOUNTS"/{,home/user/tmp/}bats-run-*/file/*/reports/* || true
+	} | sed 's/^/# /'
 fi
 exit "$status"

@@ -32,7 +32,7 @@ has_go() {
 }
 
 go_raft_init() {
-	go_service "$(cfg "$1")" init --consensus raft >>"$BATS_FILE_TMPDIR/init.log" 2>&1
+	seeded go_service "$(cfg "$1")" init --consensus raft >>"$BATS_FILE_TMPDIR/init.log" 2>&1
 	raft_config "$1" '.consensus.raft.wait_for_leader_timeout = "30s"'
 }
 

@@ -6,7 +6,6 @@
 set -euo pipefail
 
 pinfs=$1 kubo=${2:-}
-here=${BASH_SOURCE[0]%/*}
 
 # soon CMD...: repeats CMD until it succeeds, for at most two minutes.
 soon() {
@@ -32,11 +31,11 @@ trap finish EXIT
 
 cid=bafkreifzjut3te7nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e
 if [ -n "$kubo" ]; then
-	# shellcheck disable=SC2034 # for kubo.bash
-	peers_bin=${kubo%/*}
-	# shellcheck source=tests/lib/kubo.bash
-	. "$here/kubo.bash"
-	kubo_repo "$HOME/.ipfs" 127.0.0.1 5001 >/dev/null
+	export IPFS_TELEMETRY=off
+	if [ ! -d "$HOME/.ipfs" ]; then
+		"$kubo" init --empty-repo --profile=server,test >/dev/null
+		"$kubo" config Addresses.API /ip4/127.0.0.1/tcp/5001
+	fi
 	rm -f "$HOME/kubo.log"
 	"$kubo" daemon --offline >"$HOME/kubo.log" 2>&1 &
 	daemon=$!

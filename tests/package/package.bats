@@ -27,7 +27,7 @@ setup_file() {
 	}
 	cp build-deb/pinfs_*.deb "$R/tmp/pinfs.deb"
 	mkdir -p "$R/opt/test/bin"
-	cp tests/package/journey.sh tests/lib/kubo.bash "$R/opt/test"
+	cp tests/package/journey.sh "$R/opt/test"
 	if [ -x tests/peers/bin/ipfs ]; then
 		kubo=/opt/test/bin/ipfs
 		ln tests/peers/bin/ipfs "$R$kubo" 2>/dev/null || cp -L tests/peers/bin/ipfs "$R$kubo"

@@ -3,6 +3,9 @@
 # must begin with journey_begin; if it defines teardown, that must call journey_log. teardown_file, which
 # stops all daemons and detaches all mounts, need not be replaced.
 #
+# Each test passes alone: it builds the state that it needs, or setup or setup_file does. Steps that build on
+# each other are one test, in which `stage` names each of them.
+#
 # All files are below $BATS_FILE_TMPDIR. run-file.sh gives each bats file its own loopback and process
 # table, so ports are simply counted up, and a remaining process cannot disturb other files.
 #
@@ -34,6 +37,8 @@ esac
 . "$project/tests/lib/kubo.bash"
 # shellcheck source=tests/bats/lib/accounts.bash
 . "$project/tests/bats/lib/accounts.bash"
+# shellcheck source=tests/bats/lib/stacks.bash
+. "$project/tests/bats/lib/stacks.bash"
 
 # --- a journey ---------------------------------------------------------------------------
 
@@ -60,13 +65,32 @@ journey_begin() {
 		chmod a+x "$BATS_RUN_TMPDIR" "${BATS_FILE_TMPDIR%/*}" "$BATS_FILE_TMPDIR"
 	fi
 	mkdir -m 1777 "$BATS_FILE_TMPDIR/reports"
-	# Reports of sanitizers go to files: the daemon closes its standard error when it detaches.
-	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
+	# Reports of sanitizers go to files: the daemon closes its standard error when it detaches. A failed
+	# assertion is reported there, too.
+	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_abort=1:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
 	export UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
-	export TSAN_OPTIONS=${TSAN_OPTIONS:-}:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
+	export TSAN_OPTIONS=${TSAN_OPTIONS:-}:handle_abort=1:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
 	export M C
 	M=$(mnt)
 	C=$(cfg)
+}
+
+# stage SENTENCE: names the next step of a long test, in the output that a failure shows.
+stage() {
+	echo "stage: $1"
+}
+
+# timers NAME=DURATION...: sets timers of the daemons that start from now on; see util/timer.h. A test shortens a
+# timer that it would wait for, and lengthens one that must not end while it runs.
+timers() {
+	local setting
+	for setting in "$@"; do
+		grep -rqF "timer_ms(\"${setting%%=*}\"" "$project"/{cluster,consensus,content,daemon,fs,http,ipfs,net,store} || {
+			echo "there is no timer ${setting%%=*}" >&2
+			return 1
+		}
+		export PINFS_TEST_TIMERS=${PINFS_TEST_TIMERS:+$PINFS_TEST_TIMERS,}$setting
+	done
 }
 
 # journey_log: after a failed test, prints reports of sanitizers, the last log lines of the daemons, and
@@ -74,6 +98,7 @@ journey_begin() {
 journey_log() {
 	[ -z "${BATS_TEST_COMPLETED:-}" ] || return 0
 	local log
+	[ "${BATS_ERROR_STATUS:-}" != 124 ] || deadline_missed "a command has reached its timeout"
 	sanitizer_reports || true
 	for log in "$BATS_FILE_TMPDIR"/*.log; do
 		[ -s "$log" ] || continue
@@ -128,21 +153,34 @@ detach_all() {
 
 # --- waiting -----------------------------------------------------------------------------
 
-# wait_for SECONDS CMD...: repeats CMD until it succeeds; fails at the deadline, and prints CMD. The
-# interval grows to 0.4 s, since most conditions start processes, and other journeys run at the same
-# time.
+# wait_for SECONDS CMD...: repeats CMD until it succeeds. At the deadline, it fails and prints CMD.
 wait_for() {
-	local seconds=$(($1 * PINFS_SLOW)) end interval=5
+	! poll "$@" || return 0
+	deadline_missed "not within $(($1 * PINFS_SLOW)) s: ${*:2}" >&2
+	return 1
+}
+
+# poll SECONDS CMD...: the same without a report, for a condition that need not come true. The interval grows to
+# 0.4 s, since most conditions start processes, and other journeys run at the same time.
+poll() {
+	local end=$((SECONDS + $1 * PINFS_SLOW)) interval=5
 	shift
-	end=$((SECONDS + seconds))
 	until "$@" >/dev/null 2>&1; do
-		if [ "$SECONDS" -ge "$end" ]; then
-			echo "not within $seconds s: $*" >&2
-			return 1
-		fi
+		[ "$SECONDS" -lt "$end" ] || return 1
 		sleep "0.$((interval / 10))$((interval % 10))"
 		interval=$((interval * 3 / 2 < 40 ? interval * 3 / 2 : 40))
 	done
+}
+
+# deadline_missed TEXT: prints the text, the daemons that have ended, and the stacks of the others.
+# tests/lib/flaky.sh reads these lines.
+deadline_missed() {
+	local pidfile
+	echo "deadline missed: $1"
+	for pidfile in "$BATS_FILE_TMPDIR"/m*.pid; do
+		[ ! -e "$pidfile" ] || alive "$(cat "$pidfile")" || echo "daemon ended: ${pidfile##*/}"
+	done
+	stacks_ask || true
 }
 
 # stays SECONDS CMD...: succeeds if CMD succeeds repeatedly during that time.
@@ -189,7 +227,7 @@ stop_pid() {
 	kill -TERM "$1"
 	wait_for 12 gone "$1" && return 0
 	kill -KILL "$1" || true
-	wait_for 5 gone "$1" || true
+	poll 5 gone "$1" || true
 	return 1
 }
 
@@ -260,11 +298,21 @@ config_local() {
 		--arg kubo "$kubo_port"
 }
 
+# seeded CMD...: runs CMD, which creates a peer, with the next identity of this test. Peer IDs decide allocations
+# and turns, so they depend only on PINFS_SEED and the name of the test.
+seeded() {
+	local made=${BATS_TEST_TMPDIR:-$BATS_FILE_TMPDIR}/.identities number=0 id key
+	[ ! -e "$made" ] || read -r number <"$made"
+	echo $((number + 1)) >"$made"
+	read -r id key < <(perl "$project/tests/bats/lib/identity.pl" "${PINFS_SEED:-1} ${BATS_TEST_NAME:-} $number")
+	CLUSTER_ID=${CLUSTER_ID:-$id} CLUSTER_PRIVATEKEY=${CLUSTER_PRIVATEKEY:-$key} "$@"
+}
+
 # pinfs_init DIR [args]: creates a configuration folder by pinfs --init, with free loopback ports.
 pinfs_init() {
 	local dir=$1
 	shift
-	IPFS_CLUSTER_PATH=$dir as_peer "$PINFS" --init "$@" >>"$BATS_FILE_TMPDIR/init.log" 2>&1
+	IPFS_CLUSTER_PATH=$dir seeded as_peer "$PINFS" --init "$@" >>"$BATS_FILE_TMPDIR/init.log" 2>&1
 	config_local "$dir"
 }
 
@@ -304,7 +352,7 @@ try() {
 	local seconds=$(($1 * PINFS_SLOW))
 	shift
 	run timeout "$seconds" "$PINFS" "$@" 3>&-
-	[ "$status" -ne 124 ]
+	[ "$status" -ne 124 ] || return 124
 }
 
 # pinfs_start MNT DIR [options]: starts the daemon in the foreground, and waits for the mount.
@@ -478,6 +526,11 @@ have_kubo() {
 # have_peers: whether Kubo and the Go peers are installed.
 have_peers() {
 	have_kubo && [ -x "$peers_bin/ipfs-cluster-service" ]
+}
+
+# has_sanitizer: whether pinfs was built with one.
+has_sanitizer() {
+	grep -qaE '__(asan|tsan)_init' "$PINFS"
 }
 
 # has_raft: whether pinfs was built with libraft.

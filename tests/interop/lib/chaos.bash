@@ -280,13 +280,13 @@ step_clean() {
 	pick 1 10
 	seconds=$picked
 	reached
-	if [ -n "${away[$1]:-}" ] || [ ${#among[@]} -eq 1 ] || ! wait_for 5 agree "${among[@]}"; then
+	if [ -n "${away[$1]:-}" ] || [ ${#among[@]} -eq 1 ] || ! poll 5 agree "${among[@]}"; then
 		say "no cleanup of $1: it may be alone with something"
 		return 0
 	fi
 	say "clean $1"
 	rm -r "$(mnt "$1")/state"
-	if wait_for "$seconds" agree "${among[@]}"; then
+	if poll "$seconds" agree "${among[@]}"; then
 		say "$1 has everything again"
 	else
 		blank[$1]=1
@@ -298,7 +298,7 @@ step_rest() {
 	reached
 	[ ${#among[@]} -gt 1 ] || return 0
 	say "rest, with ${among[*]}"
-	wait_for 2 agree "${among[@]}" || say "which is not enough"
+	poll 2 agree "${among[@]}" || say "which is not enough"
 }
 
 # Waits longer than the timeout of connections.

@@ -56,12 +56,12 @@ peers_know() {
 
 # ours_init N [FILTER], go_init N [FILTER]: create the configuration of a pinfs or Go peer.
 ours_init() {
-	IPFS_CLUSTER_PATH=$(cfg "$1") "$PINFS" --init >>"$BATS_FILE_TMPDIR/init.log" 2>&1
+	IPFS_CLUSTER_PATH=$(cfg "$1") seeded "$PINFS" --init >>"$BATS_FILE_TMPDIR/init.log" 2>&1
 	cluster_config "$(cfg "$1")" "$1" "${2:-.}"
 }
 
 go_init() {
-	go_service "$(cfg "$1")" init >>"$BATS_FILE_TMPDIR/init.log" 2>&1
+	seeded go_service "$(cfg "$1")" init >>"$BATS_FILE_TMPDIR/init.log" 2>&1
 	cluster_config "$(cfg "$1")" "$1" "${2:-.}"
 }
 
@@ -167,10 +167,8 @@ ours_has() {
 # kubo_in_reach N: makes the Kubo of host N reachable from the other hosts. Call it before its first start.
 kubo_in_reach() (
 	kubo_init_at "$BATS_FILE_TMPDIR/kubo$1" 5001
-	for key in Addresses.NoAnnounce:[] Swarm.AddrFilters:[] \
-		Addresses.Swarm:"[\"/ip4/$(host_ip "$1")/tcp/4001\"]"; do
-		"$peers_bin/ipfs" config --json "${key%%:*}" "${key#*:}"
-	done
+	kubo_config ".Addresses.NoAnnounce = [] | .Swarm.AddrFilters = []
+		| .Addresses.Swarm = [\"/ip4/$(host_ip "$1")/tcp/4001\"]"
 )
 
 # host_kubo N: starts a real Kubo on host N, on the default port of the configuration.

@@ -3,7 +3,7 @@
 
 # raft_init N [FILTER]: creates the configuration of a raft peer.
 raft_init() {
-	IPFS_CLUSTER_PATH=$(cfg "$1") "$PINFS" --init --consensus raft >>"$BATS_FILE_TMPDIR/init.log" 2>&1
+	IPFS_CLUSTER_PATH=$(cfg "$1") seeded "$PINFS" --init --consensus raft >>"$BATS_FILE_TMPDIR/init.log" 2>&1
 	raft_config "$@"
 }
 
