@@ -31,7 +31,8 @@ packages_install() {
 		fi
 		as_root=(sudo)
 	fi
-	local -a apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300)
+	local -a apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300
+		-o Acquire::Retries=5)
 	"${apt[@]}" update >&2
 	"${apt[@]}" install --no-install-recommends "${missing[@]}" >&2
 }

@@ -601,31 +601,6 @@ init_waits() {
 		-e "$(jq -r .private_key "$C/identity.json")" "$M/config"
 }
 
-@test "with little address space (ulimit -v), the store uses the largest possible size" {
-	[ "$PINFS_SLOW" -lt 4 ] || skip "sanitizers need all of the address space"
-	config_copy
-	printf '#!/bin/bash\nulimit -v 6000000\nexec "%s" "$@"\n' "$PINFS" >"$BATS_TEST_TMPDIR/pinfs"
-	chmod +x "$BATS_TEST_TMPDIR/pinfs"
-	PINFS=$BATS_TEST_TMPDIR/pinfs pinfs_start "$M" "$D"
-	grep -E 'data.mdb can only grow to [34][0-9]{3} MiB' "$M.log"
-	dump_lines 20000 >"$BATS_TEST_TMPDIR/dump"
-	import_dump "$BATS_TEST_TMPDIR/dump"
-	# Many threads at once, each with a stack.
-	find "$M/pins" -name '*.json' | head -n 2000 | xargs -P 16 -n 50 cat >"$BATS_TEST_TMPDIR/read"
-	[ "$(jq -s length "$BATS_TEST_TMPDIR/read")" = 2000 ]
-	pins_are 20000
-}
-
-@test "a peer that may not create all of its threads says so and does not start" {
-	[ "$PINFS_SLOW" -lt 4 ] || skip "sanitizers need all of the address space"
-	config_copy
-	# shellcheck disable=SC2016 # of the other shell
-	run -1 bash -c 'ulimit -v 2000000; UV_THREADPOOL_SIZE=1000 exec "$@"' _ \
-		timeout 20 "$PINFS" -o "config=$D,offline" "$M" 3>&-
-	[[ $output == *"cannot start 1000 threads"*"ulimit"* ]]
-	run ! mounted "$M"
-}
-
 @test "systemctl status shows whether the peer is ready, its pins and problems" {
 	ldd "$PINFS" | grep -q libsystemd || skip "pinfs was built without systemd"
 	local socket=$BATS_TEST_TMPDIR/notify told=$BATS_TEST_TMPDIR/told

@@ -32,7 +32,13 @@ setup_file() {
 		kubo=/opt/test/bin/ipfs
 		ln tests/peers/bin/ipfs "$R$kubo" 2>/dev/null || cp -L tests/peers/bin/ipfs "$R$kubo"
 	fi
-	root_run "$R" sh -c 'apt-get -qq update && useradd --create-home alice && useradd --create-home bob'
+	root_run "$R" sh -c 'useradd --create-home alice && useradd --create-home bob'
+	download || download || download
+}
+
+# download: fetches the packages that the tests install, so that no test depends on a download.
+download() {
+	root_run "$R" sh -c 'apt-get -qq update && apt-get -qq install --download-only /tmp/pinfs.deb curl'
 }
 
 teardown_file() {

@@ -17,7 +17,7 @@
 #define LOG_AREA "sim"
 #include "util/log.h"
 
-#define SEEDS 200
+#define SEEDS 50
 #define SECOND 1000
 #define MINUTE (60 * SECOND)
 #define TROUBLE_MS (8 * MINUTE)

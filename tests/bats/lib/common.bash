@@ -304,7 +304,7 @@ seeded() {
 	local made=${BATS_TEST_TMPDIR:-$BATS_FILE_TMPDIR}/.identities number=0 id key
 	[ ! -e "$made" ] || read -r number <"$made"
 	echo $((number + 1)) >"$made"
-	read -r id key < <(perl "$project/tests/bats/lib/identity.pl" "${PINFS_SEED:-1} ${BATS_TEST_NAME:-} $number")
+	read -r id key < <(command -p python3 -S "$project/tests/bats/lib/identity.py" "${PINFS_SEED:-1} ${BATS_TEST_NAME:-} $number")
 	CLUSTER_ID=${CLUSTER_ID:-$id} CLUSTER_PRIVATEKEY=${CLUSTER_PRIVATEKEY:-$key} "$@"
 }
 

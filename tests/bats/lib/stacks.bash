@@ -18,6 +18,7 @@ stacks_serve() {
 	local pipe=$JOURNEY_ACCOUNTS/stacks
 	mkfifo -m 644 "$pipe"
 	while :; do
+		# shellcheck disable=SC2094 # it replaces the name, and writes to the pipe that had it
 		(
 			mkfifo -m 644 "$pipe.next" # otherwise the reader could miss the end
 			mv "$pipe.next" "$pipe"

@@ -61,7 +61,7 @@ lines() {
 memory_within() {
 	local now begun bound=$1
 	now=$(ours_memory) begun=$(cat "$BATS_FILE_TMPDIR/memory")
-	[ "$PINFS_SLOW" = 1 ] || bound=$((bound + sanitizer_kib))
+	! has_sanitizer || bound=$((bound + sanitizer_kib))
 	echo "anonymous memory: $begun KiB at first, $now KiB now"
 	[ $((now - begun)) -le "$bound" ]
 }

@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# deadline.sh SECONDS FOLDER PROGRAM [ARGUMENTS]: runs a test of meson. If it is not finished in time, writes the stacks
+# of its threads to FOLDER/PROGRAM.stacks, and kills it.
+set -euo pipefail
+seconds=$1 stacks=$2/${3##*/}.stacks
+shift 2
+
+watch() {
+	! timeout "$seconds" tail --pid=$$ -f /dev/null || return 0
+	timeout -s KILL 20 eu-stack --inlines --source -p $$ >"$stacks" 2>&1 || true
+	kill -KILL $$
+}
+
+(watch </dev/null >/dev/null 2>&1 &) # not a child of the test, which may wait for all of its children
+exec "$@"
