@@ -20,6 +20,9 @@ TEXT_OPS(graph_json);
 
 /* ---- the graph for Graphviz ---- */
 
+/* Graphviz refuses a text of more than 16384 bytes, and entities are up to ten times as long. */
+#define LABEL_BYTES 1024
+
 static const char *text_in(const json_t *object, const char *key)
 {
 	const char *s = json_string_value(json_object_get(object, key));
@@ -55,26 +58,28 @@ static const char *entity_of(char c)
 		return "&amp;";
 	case '"':
 		return "&quot;";
-	case '\\': /* would escape a quote that follows it */
-		return "&#92;";
+	case '\\':
+		/* A plain backslash would escape a quote. Graphviz replaces escapes such as \N
+		 * after it has decoded the entities, so the backslash is doubled, too. */
+		return "&#92;&#92;";
 	default:
 		return NULL;
 	}
 }
 
 /* Appends text that is safe within a label's tags and within quotes. XML has no control
- * characters, so they are quoted first. */
+ * characters, so they are quoted first. A long text is cut. */
 static int add_label(struct buf *out, const char *s)
 {
-	struct buf line = BUF_INIT(0);
-	int r = quote_append(&line, s);
+	char line[LABEL_BYTES];
+	size_t n = quote_line(s, strlen(s), line, sizeof(line));
+	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < line.len; i++) {
-		const char *entity = entity_of((char)line.data[i]);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *entity = entity_of(line[i]);
 
-		r = entity ? buf_str(out, entity) : buf_byte(out, line.data[i]);
+		r = entity ? buf_str(out, entity) : buf_byte(out, (uint8_t)line[i]);
 	}
-	buf_deinit(&line);
 	return r;
 }
 

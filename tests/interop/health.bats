@@ -233,3 +233,15 @@ twin_problem() {
 	disturb 9 0 0 200 # both peers run on for 200 s by its clock
 	wait_for 60 problem 9 "two running peers have the same identity $(peer_id 7)"
 }
+
+@test "graph.dot shows backslashes in a peer name, and cuts a very long name" {
+	command -v dot >/dev/null || skip "there is no dot here"
+	host_add 10
+	ours_init 10
+	# shellcheck disable=SC2016 # $name is a variable of jq
+	config_set "$(cfg 10)" '.cluster.peername = $name + "x" * 20000' --arg name 'rack\North\\G'
+	ours_start 10
+	dot -Tsvg "$(mnt 10)/health/graph.dot" >"$BATS_TEST_TMPDIR/svg"
+	pinfs_stop "$(mnt 10)"
+	grep -F 'rack\North\\Gxxx' "$BATS_TEST_TMPDIR/svg"
+}
