@@ -47,6 +47,10 @@ void proxy_ask_kubo(struct http_request *rq, const char *method, const char *tar
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
 /* Calls @next unless Kubo has passwords, and the client gives none that allows this command. */
 void site_check_password(struct http_request *rq, void (*next)(struct http_request *rq));
+/* Whether Kubo, or a reverse proxy in front of it, has refused the client. */
+bool site_is_denial(const struct proxy_answer *a);
+/* Replies 403, and asks for a password of Kubo. */
+void site_refuse_password(struct http_request *rq);
 #define HEADERS_BYTES_MAX (64u << 10)
 /* Sets @ret to the client's headers for Kubo, as in struct http_forward, with their texts in
  * @lines; the caller frees both. @plain: the response must not be compressed. */

@@ -49,29 +49,25 @@ static void on_stat(struct http_request *rq, int status, const struct proxy_answ
 {
 	json_t *mine =
 	    json_loadb((const char *)a->body.data, a->body.len, JSON_DECODE_INT_AS_REAL, NULL);
+	const char *message = json_string_value(json_object_get(mine, "Message"));
 
-	if (status < 0 || a->code != 200 || !json_is_object(mine)) {
-		http_fail(rq, status < 0 ? 502 : 500, "%s",
-			  status < 0 ? e->msg
-			  : json_is_object(mine)
-			      ? json_string_value(json_object_get(mine, "Message"))
-			      : "Kubo's response to repo/stat is not valid");
-		json_decref(mine);
-		return;
-	}
 	rq->arg = mine;
 	rq->free_arg = free_json;
-	http_ask(rq, cluster_request_new(CLUSTER_REPO_STAT, 0), on_others);
+	if (status < 0)
+		http_fail(rq, 502, "%s", e->msg);
+	else if (site_is_denial(a))
+		site_refuse_password(rq);
+	else if (a->code == 200 && json_is_object(mine))
+		http_ask(rq, cluster_request_new(CLUSTER_REPO_STAT, 0), on_others);
+	else
+		http_fail(rq, 500, "%s",
+			  message ? message : "Kubo's response to repo/stat is not valid");
 }
 
-static void ask_stat(struct http_request *rq)
-{
-	proxy_ask_kubo(rq, "POST", rq->text, on_stat, NULL);
-}
-
+/* Kubo gets the command with the client's headers, and so checks the password itself. */
 void proxy_repo_stat(struct http_request *rq)
 {
-	site_check_password(rq, ask_stat);
+	proxy_ask_kubo(rq, "POST", rq->text, on_stat, NULL);
 }
 
 /* ---- repo/gc ---- */

@@ -16,6 +16,8 @@
 #include "ipfs/kubo.h"
 
 #define HARMLESS "/api/v0/version"
+/* Kubo refuses a page and a password with the same status, but only a password with this text. */
+#define NO_PASSWORD "Access Denied"
 
 /* Whether the host is loopback, such as "127.0.0.1:9095", which nobody can point elsewhere. */
 static bool is_loopback(const char *host)
@@ -136,6 +138,11 @@ static void on_permission(struct http_request *rq, int status, const struct prox
 			  e->msg);
 		return;
 	}
+	if (site_is_denial(a) && a->body.len > 0 &&
+	    memmem(a->body.data, a->body.len, NO_PASSWORD, strlen(NO_PASSWORD))) {
+		site_refuse_password(rq);
+		return;
+	}
 	if (a->code != 200) {
 		http_fail(rq, 403,
 			  "Kubo does not allow this web page: see API.HTTPHeaders in its "
@@ -158,16 +165,32 @@ void site_admit(struct http_request *rq, void (*next)(struct http_request *rq))
 
 /* ---- Kubo's passwords ---- */
 
+bool site_is_denial(const struct proxy_answer *a)
+{
+	return a->code == 401 || a->code == 403;
+}
+
+void site_refuse_password(struct http_request *rq)
+{
+	http_fail(rq, 403,
+		  "Kubo Access Denied: give a password that API.Authorizations in Kubo's "
+		  "configuration allows for this command (ipfs --api-auth)");
+}
+
 static void on_password(struct http_request *rq, int status, const struct proxy_answer *a,
 			const struct err *e)
 {
 	if (status < 0)
 		http_fail(rq, 502, "could not ask Kubo whether this client may use the command: %s",
 			  e->msg);
+	else if (site_is_denial(a))
+		site_refuse_password(rq);
 	else if (a->code != 405)
-		http_fail(rq, 403,
-			  "Kubo Access Denied: give a password that API.Authorizations in Kubo's "
-			  "configuration allows for this command (ipfs --api-auth)");
+		http_fail(
+		    rq, 502,
+		    "could not ask Kubo whether this client may use the command: a GET request "
+		    "got status %d instead of 405; check that node_multiaddress leads to Kubo",
+		    a->code);
 	else
 		a->next(rq);
 }

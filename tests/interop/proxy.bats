@@ -249,6 +249,8 @@ code() {
 	[ "$(code "pin/add?arg=$inner") $(code "$own" "pin/add?arg=$inner")" = '403 200' ]
 	[ "$(code "$own" repo/stat) $(code "$own" id)" = '200 200' ]
 	[ "$(code "$sizes" repo/stat) $(code "$sizes" repo/gc)" = '200 403' ]
+	[ "$(code "$own" "Origin: $(proxy_url)" pin/ls)" = 200 ]
+	curl -s -X POST -H "Origin: $(proxy_url)" "$(proxy_url)/api/v0/pin/ls" | grep -F API.Authorizations
 	collections=$(grep -c '"op":"gc","address":"127.0.0.1"' "$M/audit" || true)
 	[ "$(code "$own" repo/gc)" = 200 ]
 	[ "$(grep -c '"op":"gc","address":"127.0.0.1"' "$M/audit")" = $((collections + 1)) ]
