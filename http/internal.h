@@ -9,17 +9,14 @@
 #include "http/request.h"
 #include "util/mbox.h"
 
-/* Programs in browsers add it with changing values, to get no stored reply. */
-#define HTTP_UNIQUE "_"
-
 /* One interface: its routes, and the format of its errors. */
 struct http_interface {
 	const char *section; /* "api.restapi" */
 	const struct http_route *routes;
-	/* Parameters that have no effect on any route, as in a pattern. */
-	const char *idle_parameters;
 	/* Appends an error object and a LF. */
 	int (*write_error)(struct buf *out, unsigned status, const char *text);
+	/* Parameters that all routes know, as in a pattern; may be NULL. */
+	const char *common_parameters;
 	const char *error_type; /* Content-Type of errors; NULL: application/json */
 	/* Needs no password, changes nothing, and accepts any host name. */
 	bool is_public;
@@ -187,9 +184,11 @@ struct http_asked *http_ask_for(struct http_front *front, struct cluster_request
 				void *arg);
 void http_ask_forget(struct http_asked *a); /* @done is not called any more; @a may be NULL */
 
-/* parameters.c. False: one is unknown, or contradicts another one, and an error was replied. */
+/* parameters.c: removes the parameters that the route ignores from rq->query. False: one cannot be
+ * ignored, and an error was replied. */
 bool http_check_parameters(struct http_request *rq);
-/* Adds the parameters in rq->body to those of the address. */
+/* Adds the parameters in rq->body to those of the address, and checks them in the same way. They
+ * must not contradict the address. */
 bool http_read_body(struct http_request *rq);
 /* Appends the @n bytes of a body at @p as in an address: "&NAME=VALUE...". -EINVAL: it is neither a
  * JSON object nor a form. */

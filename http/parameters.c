@@ -1,15 +1,19 @@
 /*
  * The parameters of a request: in its address, and in a body that is a JSON object or a form.
- * Clients expect that each has an effect, so a request with one that its route does not know is
- * refused.
+ * A parameter that the route does not know is refused, unless it is harmless: see harmless.h.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "http/harmless.h"
 #include "http/internal.h"
 #include "types/pin_option.h"
 #include "util/base_enc.h"
+#include "util/spelling.h"
+
+#define NAME_BYTES 32 /* of a parameter in a pattern, with the terminating zero */
 
 /* Returns the keys of the option of a pin with this name, or 0. */
 static unsigned parameters_option(const char *name)
@@ -33,35 +37,115 @@ static bool parameters_include(const char *list, const char *name)
 	return false;
 }
 
-static bool parameters_know(const struct http_request *rq, const char *known, const char *name)
+static const char *route_parameters(const struct http_route *route)
+{
+	const char *mark = strchr(route->pattern, '?');
+
+	return mark ? mark + 1 : "";
+}
+
+static enum http_kind route_kind(const struct http_route *route)
+{
+	if (route->flags & HTTP_CREATES)
+		return HTTP_KIND_PIN;
+	if (route->flags & HTTP_REMOVES)
+		return HTTP_KIND_UNPIN;
+	if (route->flags & (HTTP_LISTS | HTTP_SELECTS))
+		return HTTP_KIND_SELECTION;
+	if (route->flags & HTTP_SERIES)
+		return HTTP_KIND_SERIES;
+	return strcmp(route->method, "GET") == 0 ? HTTP_KIND_VALUE : HTTP_KIND_COMMAND;
+}
+
+static bool parameters_know(const struct http_request *rq, const char *name)
 {
 	const struct pin_option *option =
 	    rq->route->flags & HTTP_PIN ? pin_option_find(name, strlen(name)) : NULL;
 
-	return parameters_include(known, name) ||
-	       parameters_include(rq->server->interface->idle_parameters, name) ||
+	return parameters_include(route_parameters(rq->route), name) ||
+	       parameters_include(rq->server->interface->common_parameters, name) ||
 	       (option && !(option->key & (PIN_KEY_CID | PIN_KEY_STATE)));
 }
 
-bool http_check_parameters(struct http_request *rq)
+/* Copies the name in @list of which @name is a misspelling to @ret. False: there is none. */
+static bool find_similar(const char *list, const char *name, char ret[NAME_BYTES])
 {
-	const char *mark = strchr(rq->route->pattern, '?'), *known = mark ? mark + 1 : "";
-	struct pin_json_keys keys = { 0 };
-	size_t i = 0;
+	for (size_t n; *list; list += n + (list[n] == '|')) {
+		n = strcspn(list, "|");
+		snprintf(ret, NAME_BYTES, "%.*s", (int)n, list);
+		if (!strchr(ret, '*') && spelled_distance(name, strlen(name), ret) < SIZE_MAX)
+			return true;
+	}
+	return false;
+}
 
-	while (i < rq->query.n && parameters_know(rq, known, rq->query.v[i].name))
-		i++;
-	if (i == rq->query.n)
-		return true;
-	pin_option_note_unknown(&keys, rq->query.v[i].name, strlen(rq->query.v[i].name));
-	if (keys.nearest[0] && parameters_know(rq, known, keys.nearest))
+static void refuse_name(struct http_request *rq, const char *name)
+{
+	const char *known = route_parameters(rq->route);
+	struct pin_json_keys keys = { 0 };
+
+	pin_option_note_unknown(&keys, name, strlen(name));
+	if (keys.nearest[0] && parameters_know(rq, keys.nearest))
 		http_fail(rq, 400, "unknown parameter \"%s\": did you mean \"%s\"?",
 			  keys.first_unknown, keys.nearest);
 	else
 		http_fail(rq, 400, "unknown parameter \"%s\": this request has %s%s",
 			  keys.first_unknown, *known ? known : "none",
 			  rq->route->flags & HTTP_PIN ? ", and options of pins such as name" : "");
+}
+
+static void refuse_value(struct http_request *rq, const struct http_param *param,
+			 const struct http_param *instead)
+{
+	char advice[100] = "omit it if that is acceptable";
+
+	if (instead->name && parameters_know(rq, instead->name))
+		snprintf(advice, sizeof(advice), "omit it: this request has %s=%s instead",
+			 instead->name, instead->value);
+	http_fail(rq, 400,
+		  "unsupported parameter \"%.60s%s%.60s\": this request would not do what it asks "
+		  "for; %s",
+		  param->name, *param->value ? "=" : "", param->value, advice);
+}
+
+/* Whether a parameter that the route does not know may be ignored. False: 400 was replied. */
+static bool check_unknown(struct http_request *rq, const struct http_param *param)
+{
+	struct http_param instead = { 0 };
+	enum harmless_verdict verdict;
+	char similar[NAME_BYTES];
+
+	/* A pin's document repeats the CID that is in the path. */
+	if (strcmp(param->name, "cid") == 0 && rq->vars[0] &&
+	    strcmp(param->value, strrchr(rq->path, '/') + 1) == 0)
+		return true;
+	verdict = harmless_judge(route_kind(rq->route), &rq->query, param, &instead);
+	if (verdict == HARMLESS_NOT_VALUE)
+		refuse_value(rq, param, &instead);
+	else if (find_similar(route_parameters(rq->route), param->name, similar))
+		http_fail(rq, 400, "unknown parameter \"%.60s\": did you mean \"%s\"?", param->name,
+			  similar);
+	else if (verdict == HARMLESS_NOT_NAME)
+		refuse_name(rq, param->name);
+	else
+		return true;
 	return false;
+}
+
+bool http_check_parameters(struct http_request *rq)
+{
+	struct http_query *q = &rq->query;
+	size_t n = 0;
+
+	for (size_t i = 0; i < q->n; i++)
+		if (!parameters_know(rq, q->v[i].name) && !check_unknown(rq, &q->v[i]))
+			return false;
+	/* The route must not take an ignored parameter, such as "timestamp", for a pin's key. */
+	for (size_t i = 0; i < q->n; i++)
+		if (parameters_know(rq, q->v[i].name))
+			q->v[n++] = q->v[i];
+	q->n = n;
+	return true;
 }
 
 /* ---- the body ---- */
@@ -174,7 +258,7 @@ static bool check_contradictions(struct http_request *rq, size_t n)
 bool http_read_body(struct http_request *rq)
 {
 	struct buf text = BUF_INIT(0);
-	size_t n = rq->query.n;
+	size_t n = rq->query.n; /* the known parameters of the address, which come first */
 	struct http_query all;
 	int r = buf_str(&text, http_uri_query(rq->text));
 

@@ -28,9 +28,11 @@
  * Nothing here may block: no long locks, no files on slow disks, no sleep. Work on many pins is
  *done in steps, between which other clients are served: see http_reply_stream and http_next_turn.
  *
- * The names behind the question mark, with | between them, are the parameters that the route knows;
- * one place refuses all others. HTTP_PIN adds the options of a pin. A body that is a JSON object or
- * a form has parameters, too, unless the route takes bodies itself.
+ * The names behind the question mark, with | between them, are the parameters that the route knows.
+ * HTTP_PIN adds the options of a pin. All others are refused, or removed from rq->query if they are
+ * harmless (harmless.h); that depends on the method and on the flags that tell the kind of the
+ * route. A body that is a JSON object or a form has parameters, too, unless the route takes bodies
+ * itself.
  *
  * Routes that change the pinset or the cluster have the flag HTTP_CHANGES, for read-only peers and
  * for users who may only read. HTTP_BACKUP is for what state/, backups/ and audit show.
@@ -70,6 +72,11 @@ enum {
 	HTTP_BACKUP = 1 << 2,  /* for those who may use state/, backups/ and audit of the mount */
 	HTTP_WRITERS = 1 << 3, /* for those who may change pins, although it changes none here */
 	HTTP_PIN = 1 << 4,     /* the options of a pin are parameters */
+	/* The kind of the route. HTTP_LISTS implies HTTP_SELECTS. */
+	HTTP_SELECTS = 1 << 5, /* its parameters select what it returns */
+	HTTP_SERIES = 1 << 6,  /* returns all values of a type, and has no filters */
+	HTTP_CREATES = 1 << 7, /* creates or changes the pins that it names */
+	HTTP_REMOVES = 1 << 8, /* removes the pins that it names */
 };
 
 struct http_route {

@@ -188,10 +188,10 @@ static void delete_pin(struct http_request *rq)
 static const struct http_route routes[] = {
 	{ "GET", "/pins?cid|name|match|status|before|after|limit|meta|meta-*", pinsvc_get_pins,
 	  HTTP_LISTS },
-	{ "POST", "/pins", post_pin, HTTP_CHANGES, PIN_BYTES_MAX },
+	{ "POST", "/pins", post_pin, HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
 	{ "GET", "/pins/{id}", pinsvc_get_pin },
-	{ "POST", "/pins/{id}", replace_pin, HTTP_CHANGES, PIN_BYTES_MAX },
-	{ "DELETE", "/pins/{id}", delete_pin, HTTP_CHANGES },
+	{ "POST", "/pins/{id}", replace_pin, HTTP_CHANGES | HTTP_CREATES, PIN_BYTES_MAX },
+	{ "DELETE", "/pins/{id}", delete_pin, HTTP_CHANGES | HTTP_REMOVES },
 	{ "POST", "/token", http_post_token },
 	{ "GET", "/health?*", http_get_health },
 	{ NULL },
@@ -202,5 +202,5 @@ static int write_error(struct buf *out, unsigned status, const char *text)
 	return json_print(out, "{\"error\":{\"reason\":%s}}\n", text);
 }
 
-const struct http_interface http_pinsvc = { "api.pinsvcapi", routes, HTTP_UNIQUE, write_error,
+const struct http_interface http_pinsvc = { "api.pinsvcapi", routes, write_error,
 					    .is_for_kubo = true };

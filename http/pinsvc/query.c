@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "http/harmless.h"
 #include "types/cid_text.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -317,12 +318,42 @@ int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, ui
 
 /* ---- the Pin object that a client sends: {"cid", "name", "origins", "meta"} ---- */
 
+/* Notes the unknown keys of the object again, without those that may be ignored. */
+static void forget_harmless_keys(const void *p, size_t n, struct cluster_item *item)
+{
+	struct http_param option = { "mode", pin_mode_name(item->mode) };
+	const struct http_query options = { &option, 1 };
+	json_t *object = json_loadb(p, n, 0, NULL), *value;
+	const char *key;
+
+	if (!object)
+		return;
+	item->keys.unknown = 0;
+	item->keys.mistyped = false;
+	json_object_foreach (object, key, value) {
+		struct http_param param = { key, json_string_value(value) };
+		char *other = NULL;
+
+		if (json_is_null(value) || pin_option_find(key, strlen(key)))
+			continue;
+		if (!param.value)
+			param.value = other = json_dumps(value, JSON_ENCODE_ANY);
+		if (!param.value ||
+		    harmless_judge(HTTP_KIND_PIN, &options, &param, NULL) != HARMLESS_YES)
+			pin_option_note_unknown(&item->keys, key, strlen(key));
+		free(other);
+	}
+	json_decref(object);
+}
+
 int pinsvc_pin_read(const void *p, size_t n, struct cluster_item *item, struct err *e)
 {
 	struct pin *pin = &item->pin;
 	size_t characters = 0;
 	int r = pin_json_decode(p, n, pin, &item->mode, &item->keys, e);
 
+	if (r == 0 && item->keys.unknown > 0)
+		forget_harmless_keys(p, n, item);
 	if (r == 0)
 		r = pin_option_check_request(&item->keys, true, e);
 	if (r < 0)

@@ -18,14 +18,16 @@
 
 /* Kubo accepts only POST. Everything else is forwarded, including other methods of these paths. */
 static const struct http_route routes[] = {
-	{ "POST", "/api/v0/pin/add" PIN_ADD, COMMAND(proxy_pin_add, HTTP_CHANGES) },
-	{ "POST", "/api/v0/pin/add/{arg}" PIN_ADD, COMMAND(proxy_pin_add, HTTP_CHANGES) },
-	{ "POST", "/api/v0/pin/rm" PIN_RM, COMMAND(proxy_pin_rm, HTTP_CHANGES) },
-	{ "POST", "/api/v0/pin/rm/{arg}" PIN_RM, COMMAND(proxy_pin_rm, HTTP_CHANGES) },
+	{ "POST", "/api/v0/pin/add" PIN_ADD, COMMAND(proxy_pin_add, HTTP_CHANGES | HTTP_CREATES) },
+	{ "POST", "/api/v0/pin/add/{arg}" PIN_ADD,
+	  COMMAND(proxy_pin_add, HTTP_CHANGES | HTTP_CREATES) },
+	{ "POST", "/api/v0/pin/rm" PIN_RM, COMMAND(proxy_pin_rm, HTTP_CHANGES | HTTP_REMOVES) },
+	{ "POST", "/api/v0/pin/rm/{arg}" PIN_RM,
+	  COMMAND(proxy_pin_rm, HTTP_CHANGES | HTTP_REMOVES) },
 	{ "POST", "/api/v0/pin/ls" PIN_LS, COMMAND(proxy_pin_ls, HTTP_LISTS) },
 	{ "POST", "/api/v0/pin/ls/{arg}" PIN_LS, COMMAND(proxy_pin_ls, HTTP_LISTS) },
 	{ "POST", "/api/v0/pin/update?arg|unpin|fast-provide-*",
-	  COMMAND(proxy_pin_update, HTTP_CHANGES) },
+	  COMMAND(proxy_pin_update, HTTP_CHANGES | HTTP_CREATES) },
 	{ "POST", "/api/v0/repo/stat?*", COMMAND(proxy_repo_stat, 0) },
 	{ "POST", "/api/v0/repo/gc?stream-errors|quiet|q|silent",
 	  COMMAND(proxy_repo_gc, HTTP_CHANGES) },
@@ -90,9 +92,9 @@ static void proxy_stop(struct http_server *s)
 const struct http_interface http_proxy = {
 	.section = "api.ipfsproxy",
 	.routes = routes,
-	.idle_parameters = "encoding|enc|stream-channels|timeout|offline|local|L|cid-base"
-			   "|upgrade-cidv0-in-output|api|api-auth|config|config-file|c|repo-dir"
-			   "|debug|D|help|h|headers",
+	.common_parameters = "encoding|enc|stream-channels|timeout|offline|local|L|cid-base"
+			     "|upgrade-cidv0-in-output|api|api-auth|config|config-file|c|repo-dir"
+			     "|debug|D|help|h|headers",
 	.write_error = proxy_write_error,
 	.otherwise = &otherwise,
 	.is_proxy = true,

@@ -21,49 +21,49 @@
 #define ADD                                                                                        \
 	"?format|layout|chunker|hash|cid-version|raw-leaves|nocopy|progress|hidden|recursive"      \
 	"|wrap-with-directory|local|no-pin|shard|stream-channels|wrap|no-copy|" PIN
+#define PINS (HTTP_CHANGES | HTTP_CREATES | HTTP_PIN)
 
 static const struct http_route routes[] = {
 	{ "GET", "/id", rest_get_id },
 	{ "GET", "/version", rest_get_version },
-	{ "GET", "/peers", rest_get_peers },
+	{ "GET", "/peers", rest_get_peers, HTTP_SERIES },
 	{ "POST", "/peers?peer_id", rest_post_peer, HTTP_CHANGES },
 	{ "DELETE", "/peers/{peer}", rest_delete_peer, HTTP_CHANGES },
 	{ "POST", "/peers/{maintenance|remove|balance}/{text}", rest_post_order, HTTP_CHANGES },
 	{ "POST", "/peers/repin", rest_post_repin, HTTP_CHANGES },
 	{ "GET", "/peers/balance", rest_get_balance },
 	{ "POST", "/state/allow/{number}", rest_post_allowance, HTTP_CHANGES | HTTP_BACKUP },
-	{ "POST", "/add" ADD, rest_post_add, HTTP_CHANGES | HTTP_PIN, 0, rest_begin_add,
-	  rest_take_add },
+	{ "POST", "/add" ADD, rest_post_add, PINS, 0, rest_begin_add, rest_take_add },
 	{ "GET", "/allocations?filter", rest_get_allocations, HTTP_LISTS },
 	{ "GET", "/allocations/{cid}", rest_get_allocation },
 	{ "GET", "/pins?local|filter|cids", rest_get_pins, HTTP_LISTS },
 	{ "POST", "/pins/{cid}/recover?local", rest_recover_pin, HTTP_CHANGES },
 	{ "POST", "/pins/recover?local", rest_recover_pins, HTTP_CHANGES },
 	{ "GET", "/pins/{cid}?local", rest_get_pin },
-	{ "POST", "/pins/{cid}" DOCUMENT, rest_post_pin, HTTP_CHANGES | HTTP_PIN },
-	{ "POST", "/pins/{ipfs|ipns|ipld}/{*}" DOCUMENT, rest_post_pin, HTTP_CHANGES | HTTP_PIN },
-	{ "DELETE", "/pins/{cid}", rest_delete_pin, HTTP_CHANGES },
-	{ "DELETE", "/pins/{ipfs|ipns|ipld}/{*}", rest_delete_pin, HTTP_CHANGES },
+	{ "POST", "/pins/{cid}" DOCUMENT, rest_post_pin, PINS },
+	{ "POST", "/pins/{ipfs|ipns|ipld}/{*}" DOCUMENT, rest_post_pin, PINS },
+	{ "DELETE", "/pins/{cid}", rest_delete_pin, HTTP_CHANGES | HTTP_REMOVES },
+	{ "DELETE", "/pins/{ipfs|ipns|ipld}/{*}", rest_delete_pin, HTTP_CHANGES | HTTP_REMOVES },
 	{ "POST", "/ipfs/gc?local", rest_post_gc, HTTP_CHANGES },
 	{ "GET", "/health/graph", rest_get_graph },
-	{ "GET", "/health/alerts", rest_get_alerts },
+	{ "GET", "/health/alerts", rest_get_alerts, HTTP_SERIES },
 	{ "GET", "/health/bandwidth", rest_get_bandwidth },
-	{ "GET", "/monitor/metrics/{name}", rest_get_metric },
+	{ "GET", "/monitor/metrics/{name}", rest_get_metric, HTTP_SERIES },
 	{ "GET", "/monitor/metrics", rest_get_metric_names },
 	{ "POST", "/token", http_post_token },
 	{ "GET", "/health?*", http_get_health },
 	{ "GET", "/?*", web_get_file },
 	{ "GET", "/web/state", web_get_state },
-	{ "GET", "/web/events?after", web_get_events },
+	{ "GET", "/web/events?after", web_get_events, HTTP_SELECTS },
 	{ "GET", "/web/pins?search|status|sort|limit|cids", web_get_pins, HTTP_LISTS },
 	{ "GET", "/web/peers", web_get_peers },
-	{ "GET", "/web/content/{cid}?name|path|list", web_get_content },
+	{ "GET", "/web/content/{cid}?name|path|list", web_get_content, HTTP_SELECTS },
 	{ "GET", "/web/content/{cid}/info", web_get_content_info },
 	{ "GET", "/web/backups", web_get_backups, HTTP_BACKUP },
 	{ "POST", "/web/backups", web_post_backup, HTTP_BACKUP },
 	{ "GET", "/web/changes?limit|before", web_get_changes, HTTP_LISTS | HTTP_BACKUP },
 	{ "POST", "/web/undo?change|allow", web_post_undo, HTTP_CHANGES },
-	{ "GET", "/web/backup?name", web_get_backup, HTTP_BACKUP },
+	{ "GET", "/web/backup?name", web_get_backup, HTTP_BACKUP | HTTP_SELECTS },
 	{ "GET", "/web/{file}?*", web_get_file },
 	{ "POST", "/web/batch?add|edit|allow|" PIN, web_post_batch, HTTP_CHANGES | HTTP_PIN,
 	  .begin = web_begin_batch, .take = web_take_batch },
@@ -79,9 +79,7 @@ static int write_error(struct buf *out, unsigned status, const char *text)
 	return json_print(out, "{\"code\":%u,\"message\":%s}\n", status, text);
 }
 
-/* The older one of the reference's JavaScript clients sends stream-channels to all routes. */
-const struct http_interface http_rest = { "api.restapi", routes, HTTP_UNIQUE "|stream-channels",
-					  write_error, .stop = web_stop };
+const struct http_interface http_rest = { "api.restapi", routes, write_error, .stop = web_stop };
 
 /* ---- shared functions ---- */
 

@@ -294,3 +294,13 @@ uploads_until_end() {
 	failed_with "no space left on device"
 	[ -z "$(ls "$M/pins")" ]
 }
+
+@test "an upload may have options of Kubo that ask for nothing else than what it does" {
+	echo "$BATS_TEST_NAME" >file
+	cid=$(cid_of "$BATS_TEST_NAME"$'\n')
+	api POST '/add?cid-version=1&pin=false&no-pin=true' -F file=@file | jq -e --arg cid "$cid" '.cid == $cid'
+	[ ! -e "$M/pins/$cid.json" ]
+	api POST '/add?cid-version=1&pin=true&quiet&only-hash=false&timestamp=1' -F file=@file |
+		jq -e --arg cid "$cid" '.cid == $cid'
+	rm "$M/pins/$cid.json"
+}

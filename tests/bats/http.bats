@@ -76,7 +76,7 @@ setup_file() {
 	[ "$(code)" = 204 ]
 }
 
-@test "a request with an unknown parameter is refused and changes nothing" {
+@test "a parameter that could change the meaning of a request is refused, and nothing changes" {
 	cid=$(cid_of kept)
 	echo '{"name":"site"}' >"$M/pins/$cid.json"
 	while read -r method path text; do
@@ -86,7 +86,18 @@ setup_file() {
 		POST /pins/$cid?type=direct&copies=3 unknown parameter "copies": this request has add
 		POST /pins/$cid?copies=3 and options of pins such as name
 		POST /pins/$cid?reference=x reference: "x" is not a CID
-		DELETE /pins/$cid?local=true this request has none
+		DELETE /pins/$cid?local=true unsupported parameter "local=true"
+		DELETE /pins/$cid?dry-run unsupported parameter "dry-run"
+		DELETE /pins/$cid?from=peer this request has none
+		DELETE /pins/$cid?cid=$(cid_of other) unknown parameter "cid"
+		POST /pins/$cid?recursive=false has mode=direct instead
+		POST /pins/$cid?recursive=true&mode=direct has mode=direct instead
+		POST /add?pin=false has no-pin=true instead
+		POST /add?only-hash=true unsupported parameter "only-hash=true"
+		GET /pins/$cid?locl=true did you mean "local"
+		GET /pins?Local=true did you mean "local"
+		GET /pins?offset=5 unsupported parameter "offset=5"
+		GET /peers?peername=x this request has none
 		GET /pins?status=error this request has local|filter|cids
 		GET /allocations?name=x this request has filter
 		POST /ipfs/gc?peer=x this request has local
@@ -102,6 +113,26 @@ setup_file() {
 	api GET '/pins?_=1798761599' | jq -e .cid
 	api GET '/id?stream-channels=true' | jq -e .id # from ipfs-cluster/js-cluster-client
 	rm "$M/pins/$cid.json"
+}
+
+@test "a parameter that asks for nothing else than what a request does is ignored" {
+	cid=$(cid_of harmless)
+	for query in recursive=true wait=true local=true 'pin=true&quiet' 'cid-version=1&hash=sha2-256' t=1 1798761599; do
+		api POST "/pins/$cid?name=site&$query" | jq -e '.name == "site" and .mode == "recursive"'
+		api DELETE "/pins/$cid?name=site&replication-min=1&recursive=true&local=false" | jq -e .cid
+		[ ! -e "$M/pins/$cid.json" ]
+	done
+	api POST "/pins/$cid?recursive=false&mode=direct" | jq -e '.mode == "direct"'
+	for path in '/id?t=1' '/version?any=thing' '/peers?local' "/pins/$cid?filter=all" "/allocations/$cid?local=true" \
+		'/allocations?local=true&offset=0&name=&t=1' '/health/alerts?any=thing'; do
+		api GET "$path"
+		[ "$(code)" = 200 ]
+	done
+	# Ignored parameters neither hide nor cause a contradiction with the body.
+	api POST "/pins/$cid?t=1&wait&name=x" -d '{"name":"y"}' | jq -e '.code == 400'
+	api POST "/pins/$cid?t=1&wait&name=x" -d '{"t":2,"name":"x"}' | jq -e '.name == "x"'
+	api GET "/allocations/$cid" | api DELETE "/pins/$cid" --data-binary @- | jq -e .cid
+	[ ! -e "$M/pins/$cid.json" ]
 }
 
 @test "options in the body and in the address form one document" {

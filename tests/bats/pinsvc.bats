@@ -146,6 +146,20 @@ all_pages() {
 	[ -z "$(ls "$M/pins")" ]
 }
 
+@test "the pinning service ignores parameters and keys that ask for nothing else than what it does" {
+	cid=$(kubo_add harmless)
+	pins POST '/pins?wait=true' -d "{\"cid\":\"$cid\",\"wait\":true,\"recursive\":false}" |
+		error 'error decoding request body: unknown key "recursive"'
+	pins POST '/pins?name=lost' -d "{\"cid\":\"$cid\"}" | error 'unknown parameter "name"'
+	[ ! -e "$M/pins/$cid.json" ]
+	pins POST '/pins?wait=true' -d "{\"cid\":\"$cid\",\"recursive\":true}" | jq -e .requestid
+	pins GET "/pins?cid=$cid&status=queued,pinning,pinned&offset=0&t=1" | jq -e '.count == 1'
+	pins GET '/pins?offset=5' | error 'unsupported parameter "offset=5"'
+	pins GET "/pins/$cid?limit=1" | jq -e .requestid
+	pins DELETE "/pins/$cid?name=x"
+	[ "$(code)" = 202 ]
+}
+
 @test "a pin can be replaced by another one, or by the same CID with other options" {
 	old=$(kubo_add old) new=$(kubo_add new)
 	pins POST /pins -d "{\"cid\":\"$old\",\"name\":\"first\",\"meta\":{\"a\":\"1\"}}"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "http/guard.h"
+#include "http/harmless.h"
 #include "http/internal.h"
 #include "http/pin_options.h"
 #include "http/rest/rest.h"
@@ -36,6 +37,9 @@ static void check_target(const char *target)
 	}
 	if (http_query_parse(http_uri_query(target), &q) < 0)
 		return;
+	for (unsigned kind = HTTP_KIND_VALUE; kind <= HTTP_KIND_COMMAND; kind <<= 1)
+		for (size_t i = 0; i < q.n; i++)
+			harmless_judge(kind, &q, &q.v[i], NULL);
 	pin_init(&item.pin);
 	if (rest_pin_options(&q, &item, &e) < 0)
 		assert(e.code < 0);

@@ -197,6 +197,17 @@ code() {
 	in_cluster "$cid"
 }
 
+@test "a command ignores options that ask for nothing else than what it does" {
+	cid=$(cid_of "$BATS_TEST_NAME")
+	[ "$(code "pin/add?arg=$cid&pin=false") $(code 'pin/ls?offset=5')" = '400 400' ]
+	run ! in_cluster "$cid"
+	[ "$(code "pin/add?arg=$cid&pin=true&quiet=true&_=1") $(code 'pin/ls?offset=0&verbose')" = '200 200' ]
+	[ "$(code "pin/rm?arg=$cid&dry-run")" = 400 ]
+	in_cluster "$cid"
+	[ "$(code "pin/rm?arg=$cid&name=x&progress=false")" = 200 ]
+	run ! in_cluster "$cid"
+}
+
 @test "web pages may use the proxy only as far as Kubo allows it" {
 	cid=$(cid_of foreign)
 	own=$(proxy_url) port=${own##*:}

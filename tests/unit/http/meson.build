@@ -6,6 +6,8 @@ test('http/add_form', executable('test_add_form', 'test_add_form.c',
   dependencies: [http_dep, unit]), suite: one_thread, protocol: 'tap', env: test_env)
 test('http/connection', executable('test_connection', 'test_connection.c',
   dependencies: [http_dep, unit]), suite: one_thread, protocol: 'tap', env: test_env)
+test('http/harmless', executable('test_harmless', 'test_harmless.c',
+  dependencies: [http_dep, unit]), suite: one_thread, protocol: 'tap', env: test_env)
 test('http/listener', executable('test_listener', 'test_listener.c',
   dependencies: [http_dep, unit], link_args: '-Wl,--wrap=getaddrinfo,--wrap=freeaddrinfo'),
   suite: one_thread, protocol: 'tap', env: test_env)
