@@ -60,14 +60,28 @@ connected_by() {
 	on "$1" ss -Htn state established | grep -qE "$2"
 }
 
-@test "a peer with an IPv6 address is dialled at that address" {
+# go_sees N ADDRESS...: whether the Go peer lists exactly these addresses for the pinfs on host N.
+go_sees() {
+	local n=$1 id
+	shift
+	id=$(peer_id "$n")
+	printf '%s\n' "$@" | sed "s|\$|/p2p/$id|" | sort >"$BATS_TEST_TMPDIR/expected"
+	ctl 1 peers ls | jq -r --arg id "$id" 'select(.id == $id) | .addresses[]' | sort |
+		diff "$BATS_TEST_TMPDIR/expected" -
+}
+
+went() {
+	! jq -e .connected "$(mnt "$1")/peers/$(peer_id "$2").json"
+}
+
+@test "peers connect by IPv6 addresses and by names, announce the configured addresses, and reconnect" {
+	stage "a peer with an IPv6 address is dialled at that address"
 	knows 2 "/ip6/fd77::1/tcp/9096/p2p/$(peer_id 1)"
 	ours_start 2
 	wait_for 20 jq -e .connected "$(mnt 2)/peers/$(peer_id 1).json"
 	connected_by 2 'fd77::1\]:9096'
-}
 
-@test "a peer is found by its DNS name" {
+	stage "a peer is found by its DNS name"
 	for kind in dns4 dns6 dns; do
 		knows 3 "/$kind/host1.test/tcp/9096/p2p/$(peer_id 1)"
 		ours_start 3
@@ -84,28 +98,12 @@ connected_by() {
 	cid=$(cid_of "by name")
 	touch "$(mnt 3)/pins/$cid.json"
 	wait_for 20 everybody_has "$cid"
-}
 
-# go_sees N ADDRESS...: whether the Go peer lists exactly these addresses for the pinfs on host N.
-go_sees() {
-	local n=$1 id
-	shift
-	id=$(peer_id "$n")
-	printf '%s\n' "$@" | sed "s|\$|/p2p/$id|" | sort >"$BATS_TEST_TMPDIR/expected"
-	ctl 1 peers ls | jq -r --arg id "$id" 'select(.id == $id) | .addresses[]' | sort |
-		diff "$BATS_TEST_TMPDIR/expected" -
-}
-
-@test "a peer announces the configured addresses, without the excluded ones" {
+	stage "a peer announces the configured addresses, without the excluded ones"
 	wait_for 30 go_sees 2 /dns6/host2.test/tcp/9096 /ip6/fd77::2/tcp/9096
 	wait_for 30 go_sees 3 /ip4/127.0.0.1/tcp/9096 /ip6/fd77::3/tcp/9096
-}
 
-went() {
-	! jq -e .connected "$(mnt "$1")/peers/$(peer_id "$2").json"
-}
-
-@test "a peer that returns is reconnected automatically" {
+	stage "a peer that returns is reconnected automatically"
 	go_stop 1
 	wait_for 30 went 2 1
 	go_start 1
@@ -114,9 +112,8 @@ went() {
 	cid=$(cid_of "again")
 	go_pin 1 "$cid"
 	wait_for 20 everybody_has "$cid"
-}
 
-@test "peers that know only one common peer find each other" {
+	stage "peers that know only one common peer find each other"
 	wait_for 60 jq -e .connected "$(mnt 2)/peers/$(peer_id 3).json"
 	wait_for 20 jq -e .connected "$(mnt 3)/peers/$(peer_id 2).json"
 }

@@ -46,23 +46,6 @@ all_pinned() {
 	[ "$(jq '.status.pinned' "$(mnt "$1")/status/summary")" = "$2" ]
 }
 
-@test "pins are allocated to hosts by name" {
-	local i cid n names
-	for i in $(seq 30); do
-		n=$((i % 2 + 1))
-		names='"host'$n'"'
-		[ "$i" -gt 10 ] || names='"host1","host2"'
-		cid=$(head -c 1000000 /dev/urandom | kubo_on "$n" 'add?cid-version=1&raw-leaves=true&pin=false' -F file=@- | jq -r .Hash)
-		echo '{"replication_factor_min":1,"replication_factor_max":'$((i > 10 ? 1 : 2))',"user_allocations":['"$names"']}' \
-			>"$(mnt 1)/pins/$cid.json"
-	done
-	[ "$(held_by 1) $(held_by 2)" = "20 20" ]
-	wait_for 40 all_pinned 1 20
-	wait_for 40 all_pinned 2 20
-	refused "Invalid argument" touch_named nobody
-	why_says '"nobody" is neither a peer ID nor the name of a member' "$(mnt 1)"
-}
-
 touch_named() {
 	echo '{"replication_factor_min":1,"replication_factor_max":1,"user_allocations":["'"$1"'"]}' >"$BATS_TEST_TMPDIR/pin"
 	cp "$BATS_TEST_TMPDIR/pin" "$(mnt 1)/pins/$(cid_of "by name").json"
@@ -77,7 +60,24 @@ is_balanced() {
 	jq -e '.running | not' "$(mnt 1)/peers/balance" && [ "$(held_by 3)" -ge 9 ]
 }
 
-@test "moving content to a new host is stopped with 0" {
+@test "content that was allocated by name moves to a new host on command, and the host can be removed and added again" {
+	local i cid n names
+	stage "pins are allocated to hosts by name"
+	for i in $(seq 30); do
+		n=$((i % 2 + 1))
+		names='"host'$n'"'
+		[ "$i" -gt 10 ] || names='"host1","host2"'
+		cid=$(head -c 1000000 /dev/urandom | kubo_on "$n" 'add?cid-version=1&raw-leaves=true&pin=false' -F file=@- | jq -r .Hash)
+		echo '{"replication_factor_min":1,"replication_factor_max":'$((i > 10 ? 1 : 2))',"user_allocations":['"$names"']}' \
+			>"$(mnt 1)/pins/$cid.json"
+	done
+	[ "$(held_by 1) $(held_by 2)" = "20 20" ]
+	wait_for 40 all_pinned 1 20
+	wait_for 40 all_pinned 2 20
+	refused "Invalid argument" touch_named nobody
+	why_says '"nobody" is neither a peer ID nor the name of a member' "$(mnt 1)"
+
+	stage "moving content to a new host is stopped with 0"
 	host_kubo 3
 	ours_start 3
 	wait_for 40 have_space 3
@@ -90,9 +90,8 @@ is_balanced() {
 	jq -e '.running | not' "$(mnt 2)/peers/balance"
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo1.pid")" "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
 	stays 5 holds_at_most 2 # what was being moved
-}
 
-@test "a third of the content moves to a new host, which was announced, and continues after a restart" {
+	stage "a third of the content moves to a new host, which was announced, and continues after a restart"
 	if command -v chromium >/dev/null; then # the same by the web page
 		on 2 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
 			open peers
@@ -115,10 +114,8 @@ is_balanced() {
 	[ $(($(held_by 1) + $(held_by 2) + held)) = 40 ]
 	wait_for 30 all_pinned 1 "$(held_by 1)"
 	stays 10 holds_at_most "$held"
-}
 
-@test "a host that was removed gets pins again after peers/add" {
-	local i
+	stage "a host that was removed gets pins again after peers/add"
 	peer_id 3 >"$(mnt 1)/peers/remove"
 	[ "$(held_by 3)" = 0 ]
 	for i in $(seq 10); do

@@ -18,24 +18,6 @@ is_ready() {
 	grep -qx 1 "$(mnt "$1")/health/ready"
 }
 
-@test "it lists and backs up its pins at once, and is not ready" {
-	ours_start 1
-	refused "No data available" ls "$(mnt 1)/pins" # the other one may have pins
-	touch "$(mnt 1)/pins/$(cid_of first).json"
-	pins_are 1 "$(mnt 1)"
-	cp "$(mnt 1)/state/export" "$BATS_FILE_TMPDIR/backup"
-	fails is_ready 1
-	grep "does not have the pins of the other peers yet" "$(mnt 1)/health/problems"
-	wait_for 20 grep -q "not compared" "$(cfg 1)/store-id"
-}
-
-@test "so it does after a restart" {
-	pinfs_stop "$(mnt 1)"
-	ours_start 1
-	cmp "$BATS_FILE_TMPDIR/backup" "$(mnt 1)/state/export"
-	fails is_ready 1
-}
-
 # list_on: lists the pins until the file "joined" exists, and fails if one of the lists does.
 list_on() {
 	until [ -e "$BATS_TEST_TMPDIR/joined" ]; do
@@ -43,8 +25,25 @@ list_on() {
 	done
 }
 
-@test "its lists work while the other one joins, also if that one has pins" {
+@test "the first machine lists its pins before the other one runs, and while that one joins" {
 	local pid
+	stage "it lists and backs up its pins at once, and is not ready"
+	ours_start 1
+	refused "No data available" ls "$(mnt 1)/pins" # the other one may have pins
+	touch "$(mnt 1)/pins/$(cid_of first).json"
+	pins_are 1 "$(mnt 1)"
+	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/backup"
+	fails is_ready 1
+	grep "does not have the pins of the other peers yet" "$(mnt 1)/health/problems"
+	wait_for 20 grep -q "not compared" "$(cfg 1)/store-id"
+
+	stage "so it does after a restart"
+	pinfs_stop "$(mnt 1)"
+	ours_start 1
+	cmp "$BATS_TEST_TMPDIR/backup" "$(mnt 1)/state/export"
+	fails is_ready 1
+
+	stage "its lists work while the other one joins, also if that one has pins"
 	ours_start 2 -o offline
 	touch "$(mnt 2)/pins/$(cid_of second).json"
 	pinfs_stop "$(mnt 2)"

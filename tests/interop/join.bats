@@ -26,7 +26,9 @@ is_ready() {
 	grep -qx 1 "$(mnt "$1")/health/ready"
 }
 
-@test "a peer that joins after the last announcement of a Go peer requests it" {
+@test "a peer that joins gets the pins without waiting for an announcement, and is not ready before it has them" {
+	local code
+	stage "a peer that joins after the last announcement of a Go peer requests it"
 	go_pin 1 "$(cid_of first)"
 	go_pin 1 "$(cid_of second)"
 	ours_init 2 "$silent"
@@ -35,9 +37,8 @@ is_ready() {
 	wait_for 20 ours_has 2 "$(cid_of second)"
 	wait_for 5 ours_has 2 "$(cid_of first)"
 	wait_for 10 is_ready 2
-}
 
-@test "a Go peer that connects receives our heads at once" {
+	stage "a Go peer that connects receives our heads at once"
 	go_stop 1
 	host_add 3
 	go_init 3 "$silent"
@@ -45,10 +46,8 @@ is_ready() {
 	go_start 3
 	wait_for 5 go_has 3 "$(cid_of first)"
 	wait_for 5 go_has 3 "$(cid_of second)"
-}
 
-@test "a new peer is not ready, and lists no pins, before it has those of the others" {
-	local code
+	stage "a new peer is not ready, and lists no pins, before it has those of the others"
 	pinfs_stop "$(mnt 2)"
 	host_add 4
 	ours_init 4 "$silent"

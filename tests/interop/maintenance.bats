@@ -47,8 +47,9 @@ is_away() {
 	jq -r 'select(.peer == "'"$(peer_id "$1")"'") | .error' "$(mnt 1)/status/missing" | grep "$2"
 }
 
-@test "the pins of a host in maintenance stay, also for a peer that starts meanwhile" {
-	echo 5m >"$(mnt 3)/peers/maintenance"
+@test "a host in maintenance keeps its pins until it is back or its time has ended" {
+	stage "the pins of a host in maintenance stay, also for a peer that starts meanwhile"
+	echo 1h >"$(mnt 3)/peers/maintenance"
 	grep -x "20..-.*Z" "$(mnt 3)/peers/maintenance"
 	pinfs_stop "$(mnt 3)"
 	wait_for 20 is_away 3 "in maintenance until 20..-.*Z; pins allocated to it: 8"
@@ -62,28 +63,27 @@ is_away() {
 		fails grep -F "fewer live copies" "$(mnt "$n")/health/problems"
 		[ "$(jq -c . "$(mnt "$n")/health/alerts.json")" = "[]" ]
 	done
-}
 
-@test "when another host is lost, only its pins move" {
+	stage "when another host is lost, only its pins move"
 	lost=$(held_by 2)
 	pinfs_kill9 "$(mnt 2)"
 	wait_for 60 holds 2 0
 	[ "$lost" -gt 0 ]
 	holds 3 8
-}
 
-@test "a host that is back ends its maintenance" {
+	stage "a host that is back ends its maintenance"
 	ours_start 3
 	wait_for 20 knows_of 1 3
 	holds 3 8
 	fails grep -x 0 "$(mnt 3)/peers/maintenance"
 	wait_for 40 grep -x 0 "$(mnt 3)/peers/maintenance"
 	wait_for 10 grep -F '"maintenance": ""' "$(mnt 1)/peers/$(peer_id 3).json"
-}
 
-@test "a host that does not return in time loses its pins" {
+	stage "a host that does not return in time loses its pins"
 	echo 15s >"$(mnt 3)/peers/maintenance"
+	end=$(date -d "$(cat "$(mnt 3)/peers/maintenance")" +%s)
 	pinfs_stop "$(mnt 3)"
-	stays 10 holds 3 8
+	wait_for 70 fails holds 3 8
+	[ "$(date +%s)" -ge "$end" ]
 	wait_for 60 holds 3 0
 }

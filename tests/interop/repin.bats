@@ -69,8 +69,9 @@ moved_away() {
 	[ "$(allocations 2 two | grep -c .)" -eq 12 ] && ! allocations 2 two | grep -F "$(peer_id 4)"
 }
 
-@test "the pins of a killed peer are reallocated, by pinfs and by Go peers" {
+@test "the pins of a killed or removed member are reallocated, each by one peer" {
 	local factors
+	stage "the pins of a killed peer are reallocated, by pinfs and by Go peers"
 	factors="replication-min=2&replication-max=2&user-allocations=$(peer_id 4)"
 	for i in $(seq 12); do
 		go_pin 1 "$(cid_of "two$i")" "name=two$i&$factors"
@@ -85,18 +86,16 @@ moved_away() {
 	[ "$(allocations 2 two | jq -c '.[0] == .[1]' | sort -u)" = false ]
 	wait_for 20 same_on 2 3
 	allocations 2 enough | grep -F "$(peer_id 4)"
-}
 
-@test "each pin is reallocated by one peer only, whose audit has it" {
+	stage "each pin is reallocated by one peer only, whose audit has it"
 	for n in 2 3; do
 		jq -r 'select(.op == "repin") | .cid' "$(mnt "$n")/audit"
 	done | sort >"$BATS_TEST_TMPDIR/moved"
 	[ -s "$BATS_TEST_TMPDIR/moved" ]
 	[ -z "$(uniq -d "$BATS_TEST_TMPDIR/moved")" ]
 	grep -E "reallocated [0-9]+ pins with too few live copies" "$(mnt 2).log" "$(mnt 3).log"
-}
 
-@test "the pins of a running member are reallocated when its ID is written to peers/remove" {
+	stage "the pins of a running member are reallocated when its ID is written to peers/remove"
 	allocations 2 two | grep -F "$(peer_id 3)"
 	peer_id 3 >"$(mnt 2)/peers/remove"
 	[ "$(allocations 2 two | grep -c .)" -eq 12 ]
@@ -104,6 +103,11 @@ moved_away() {
 	allocations 2 two | fails grep -F "$(peer_id 3)"
 	wait_for 20 same_on 2 3
 	grep -F "$(peer_id 3) (" "$(mnt 2)/health/problems" | grep -F 'was removed, but can still change all pins'
+
+	stage "the killed peer catches up after its restart"
+	ours_start 4
+	wait_for 30 same_on 2 3 4
+	wait_for 30 knows_of 1 4
 }
 
 no_expired() {
@@ -111,10 +115,10 @@ no_expired() {
 }
 
 @test "an expired pin is removed by the member responsible for it" {
-	ours_start 4
-	wait_for 30 same_on 2 3 4
-	wait_for 30 knows_of 1 4
 	local files=() file
+	for n in 2 3 4; do
+		wait_for 30 grep -x 1 "$(mnt "$n")/health/ready" # a new peer refuses lists at first
+	done
 	for i in $(seq 24); do
 		files+=("$(mnt 2)/pins/$(cid_of "short$i").json")
 	done

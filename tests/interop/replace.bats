@@ -73,7 +73,8 @@ pin_often() {
 	done
 }
 
-@test "a stopped Go peer continues as pinfs, with its ID and its pins, and fetches what changed meanwhile" {
+@test "a Go peer is replaced by pinfs on the same folder, and pinfs by the Go peer again" {
+	stage "a stopped Go peer continues as pinfs, with its ID and its pins, and fetches what changed meanwhile"
 	for i in $(seq 8); do
 		go_pin 1 "$(cid_of "before$i")" "name=before$i"
 	done
@@ -92,17 +93,15 @@ pin_often() {
 	ours_has 1 "$(cid_of meanwhile)"
 	wait_for 90 same_pins 1
 	wait_for 20 fails kubo_pins 1 "$left"
-}
 
-@test "pins then travel in both directions" {
+	stage "pins then travel in both directions"
 	touch "$(mnt 1)/pins/$(cid_of "from the replacement").json"
 	go_pin 2 "$(cid_of "to the replacement")"
 	wait_for 20 all_have ours_has "$(cid_of "from the replacement")"
 	wait_for 20 all_have ours_has "$(cid_of "to the replacement")"
 	wait_for 20 same_pins 1
-}
 
-@test "the Go program started again on the same folder catches up" {
+	stage "the Go program started again on the same folder catches up"
 	pinfs_stop "$(mnt 1)"
 	go_pin 2 "$(cid_of "while nobody was there")"
 	go_start 1
@@ -113,6 +112,8 @@ pin_often() {
 }
 
 @test "all three are replaced while pins are made: none is missing, and no content moves" {
+	go_pin 3 "$(cid_of "before all are replaced")"
+	wait_for 20 all_have go_has "$(cid_of "before all are replaced")"
 	rest 3 allocations | jq -c '[.cid, .allocations]' | sort >"$BATS_FILE_TMPDIR/allocated"
 	pin_often 1 2 3 3>&- &
 	load=$!

@@ -54,24 +54,23 @@ pinned_from() {
 	wait_for 30 kubo_pins "$1" "$cid"
 }
 
-@test "content in the Kubo of one member is found by the Kubo of another" {
+@test "the Kubo nodes of members are connected, also a new one and a restarted one" {
+	stage "content in the Kubo of one member is found by the Kubo of another"
 	kubo_is_alone 1
 	kubo_is_alone 2
 	ours_start 1
 	ours_start 2
 	wait_for 30 kubo_knows 2 1
 	pinned_from 2 1 "of the first"
-}
 
-@test "the Kubo of a new member is connected to the others" {
+	stage "the Kubo of a new member is connected to the others"
 	host_kubo 3
 	kubo_is_alone 3
 	ours_start 3
 	wait_for 40 kubo_knows 1 3
 	wait_for 40 kubo_knows 2 3
-}
 
-@test "a restarted Kubo is reconnected to the others" {
+	stage "a restarted Kubo is reconnected to the others"
 	stop_pid "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
 	wait_for 30 grep -F '"kubo_down"' "$(mnt 2)/events"
 	host_kubo 2

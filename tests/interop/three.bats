@@ -83,8 +83,19 @@ on_hosts() {
 		user_allocations: .}'
 }
 
-@test "a pin made on any of the three is seen on all, and its content is in all Kubos" {
-	local one two three copied cid
+# no_error_of_ours N: whether host N lists the pinfs peer and its pins without an error.
+no_error_of_ours() {
+	local peers pins
+	peers=$(ctl_all "$1" peers ls)
+	jq -e --arg id "$(peer_id 3)" 'length == 3 and any(.[]; .id == $id)' <<<"$peers"
+	pins=$(ctl_all "$1" status)
+	jq -e --arg id "$(peer_id 3)" 'length == 7
+		and all(.[]; .peer_map[$id].status | IN("pinned", "remote"))' <<<"$pins"
+}
+
+@test "a pin is made, changed, reallocated and removed on any of the three, and all peers and Kubos follow" {
+	local one two three copied cid both ours theirs
+	stage "a pin made on any of the three is seen on all, and its content is in all Kubos"
 	one=$(kubo_add 2 one) two=$(kubo_add 3 two) three=$(kubo_add 1 three) copied=$(kubo_add 2 copied)
 	ctl_all 1 pin add --name one "$one"
 	ctl_all 2 pin add --name two "$two"
@@ -98,9 +109,8 @@ on_hosts() {
 	for cid in "$one" "$two" "$three" "$copied"; do
 		wait_for 20 pinned_by 123 "$cid"
 	done
-}
 
-@test "a pin changed on any of the three is changed on all" {
+	stage "a pin changed on any of the three is changed on all"
 	ctl_all 2 pin add --name "by two" "$(cid_of one)"
 	sed '/"name"/s/: ".*"/: "by ours"/' "$(pin_file "$(cid_of two)")" >"$BATS_TEST_TMPDIR/pin"
 	cp "$BATS_TEST_TMPDIR/pin" "$(pin_file "$(cid_of two)")"
@@ -108,10 +118,8 @@ on_hosts() {
 	wait_for 20 all_say "$(cid_of one)" '.name == "by two"'
 	wait_for 20 all_say "$(cid_of two)" '.name == "by ours"'
 	wait_for 20 all_say "$(cid_of three)" '.name == "by one"'
-}
 
-@test "content is in the Kubos of the allocated peers, and in no others" {
-	local both ours theirs
+	stage "content is in the Kubos of the allocated peers, and in no others"
 	both=$(kubo_add 1 "on two") ours=$(kubo_add 2 "on ours") theirs=$(kubo_add 3 "on one")
 	ctl_all 1 pin add --replication 2 --allocations "$(peer_id 2),$(peer_id 3)" "$both"
 	ctl_all 2 pin add --replication 1 --allocations "$(peer_id 3)" "$ours"
@@ -120,32 +128,18 @@ on_hosts() {
 	wait_for 20 pinned_by 3 "$ours"
 	wait_for 20 pinned_by 1 "$theirs"
 	wait_for 20 all_say "$theirs" ".allocations == [\"$(peer_id 1)\"]"
-}
 
-@test "a reallocated pin leaves the Kubos of its former holders" {
+	stage "a reallocated pin leaves the Kubos of its former holders"
 	ctl_all 1 pin add --replication 1 --allocations "$(peer_id 2)" "$(cid_of one)"
 	on_hosts 1 3 >"$(pin_file "$(cid_of two)")"
 	wait_for 20 pinned_by 2 "$(cid_of one)"
 	wait_for 20 pinned_by 13 "$(cid_of two)"
-}
 
-# no_error_of_ours N: whether host N lists the pinfs peer and its pins without an error.
-no_error_of_ours() {
-	local peers pins
-	peers=$(ctl_all "$1" peers ls)
-	jq -e --arg id "$(peer_id 3)" 'length == 3 and any(.[]; .id == $id)' <<<"$peers"
-	pins=$(ctl_all "$1" status)
-	jq -e --arg id "$(peer_id 3)" 'length == 7
-		and all(.[]; .peer_map[$id].status | IN("pinned", "remote"))' <<<"$pins"
-}
-
-@test "peers ls and status of both Go peers have our peer without an error" {
+	stage "peers ls and status of both Go peers have our peer without an error"
 	no_error_of_ours 1
 	no_error_of_ours 2
-}
 
-@test "a pin removed on any of the three is gone from all, and from all Kubos" {
-	local cid
+	stage "a pin removed on any of the three is gone from all, and from all Kubos"
 	ctl 1 pin rm --no-status "$(cid_of two)"
 	ctl 2 pin rm --no-status "$(cid_of three)"
 	rm "$(pin_file "$(cid_of copied)")" "$(pin_file "$(cid_of "on one")")"
