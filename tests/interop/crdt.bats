@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# One cluster of a real ipfs-cluster-service (host 1) and two pinfs peers (hosts 2 and 3).
+# One cluster of a real ipfs-cluster-service (host 1) and two pinfs peers (hosts 2 and 3). It has
+# eleven pins at the start.
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts
@@ -19,6 +20,13 @@ setup_file() {
 	go_start 1
 	ours_start 2
 	ours_start 3
+	for n in $(seq 11); do
+		go_pin 1 "$(cid_of "at the start $n")"
+	done
+	for n in 2 3; do
+		wait_for 30 pins_are 11 "$(mnt "$n")"
+		wait_for 30 grep -x 1 "$(mnt "$n")/health/ready"
+	done
 }
 
 setup() {
@@ -157,6 +165,11 @@ apart_are() {
 }
 
 @test "an import that replaces the history names the peers that still have the old history" {
+	touch "$(mnt 3)/pins/$(cid_of "announced by host 3").json"
+	wait_for 20 everybody_has "$(cid_of "announced by host 3")"
+	wait_for 20 same_everywhere
+	cp "$(mnt 2)/state/export" "$BATS_TEST_TMPDIR/dump"
+	import_dump "$BATS_TEST_TMPDIR/dump" "$(mnt 2)"
 	wait_for 20 apart_are 2
 	host_unplug 2
 	{

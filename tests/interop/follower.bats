@@ -29,6 +29,8 @@ setup_file() {
 	ours_start 2
 	ours_start 3
 	wait_for 30 follower_can_pin
+	go_pin 1 "$(trusted_pin)"
+	wait_for 30 follows
 }
 
 setup() {
@@ -38,6 +40,11 @@ setup() {
 # The CID that host 2 pinned before it became a follower.
 own_pin() {
 	cid_of "before it was a follower"
+}
+
+# The CID that the Go peer pinned at the start.
+trusted_pin() {
+	cid_of "at the start"
 }
 
 follower_can_pin() {
@@ -126,7 +133,7 @@ more_refusals() {
 @test "a follower allows retries, checks of dumps and backups" {
 	local at
 	at=$(mnt 2)
-	touch "$at/pins/$(cid_of "from go").json"
+	touch "$at/pins/$(trusted_pin).json"
 	cp "$at/state/export" "$at/state/check"
 	[ "$(jq -c '[.state, .added, .changed, .removed]' "$at/state/check.result")" = \
 		'["done",0,0,0]' ]
@@ -137,7 +144,7 @@ more_refusals() {
 @test "pins of an untrusted peer appear on no peer that does not trust it" {
 	local cid refused
 	cid=$(cid_of "from the stranger")
-	wait_for 20 ours_has 3 "$(cid_of "from go")"
+	wait_for 20 ours_has 3 "$(trusted_pin)"
 	refused=$(refusals 2)
 	touch "$(mnt 3)/pins/$cid.json"
 	wait_for 30 more_refusals 2 $((refused + 2)) # the first announcement, and its repetition

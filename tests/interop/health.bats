@@ -76,6 +76,7 @@ has_all() {
 	later=$(date -u -d "+10 days" +%FT%TZ)
 	dump_lines 20 later | cids >"$cids"
 	sed "s/.*/+& {\"expire_at\":\"$later\"}/" "$cids" >"$(mnt 1)/batch"
+	wait_for 20 has_all 1 "$cids"
 	wait_for 20 has_all 2 "$cids"
 	pinfs_stop "$(mnt 2)"
 	disturb 2 $((30 * 86400)) 0
@@ -121,14 +122,26 @@ unconnected() {
 	fails problem 1 "peer $(peer_id 4)"
 }
 
+# kubos_run N...: starts the Kubos of these hosts unless they run. Other hosts can use that of host 1, and that
+# of host 2 gives large folders other CIDs.
+kubos_run() {
+	local n
+	for n in "$@"; do
+		[ ! -e "$BATS_FILE_TMPDIR/kubo$n.pid" ] || continue
+		(
+			kubo_init_at "$BATS_FILE_TMPDIR/kubo$n" 5001
+			case $n in
+			1) "${peers_bin:?}/ipfs" config Addresses.API /ip4/0.0.0.0/tcp/5001 ;;
+			2) "$peers_bin/ipfs" config Import.UnixFSHAMTDirectorySizeEstimation block ;;
+			esac
+		)
+		host_kubo "$n"
+	done
+}
+
 @test "members that share a Kubo node report it" {
 	skip_without_kubo
-	(
-		kubo_init_at "$BATS_FILE_TMPDIR/kubo1" 5001
-		# shellcheck disable=SC2154 # common sets it
-		"$peers_bin/ipfs" config Addresses.API /ip4/0.0.0.0/tcp/5001
-	)
-	host_kubo 1
+	kubos_run 1
 	pinfs_stop "$(mnt 2)"
 	config_set "$(cfg 2)" ".ipfs_connector.ipfshttp.node_multiaddress = \"/ip4/$(host_ip 1)/tcp/5001\""
 	ours_start 2
@@ -138,11 +151,7 @@ unconnected() {
 
 @test "members whose Kubo nodes give a folder different CIDs report it" {
 	skip_without_kubo
-	(
-		kubo_init_at "$BATS_FILE_TMPDIR/kubo2" 5001
-		"$peers_bin/ipfs" config Import.UnixFSHAMTDirectorySizeEstimation block
-	)
-	host_kubo 2
+	kubos_run 1 2
 	pinfs_stop "$(mnt 2)"
 	config_set "$(cfg 2)" '.ipfs_connector.ipfshttp.node_multiaddress = "/ip4/127.0.0.1/tcp/5001"'
 	ours_start 2
@@ -153,6 +162,8 @@ unconnected() {
 @test "a copy whose new holder cannot confirm it is kept until it is released by hand" {
 	skip_without_kubo
 	local cid pin
+	kubos_run 1 2
+	wait_for 20 grep -x 1 "$(mnt 1)/health/ready" # host 2 will not answer whether it has pins
 	pinfs_stop "$(mnt 2)"
 	config_set "$(cfg 2)" ".ipfs_connector.ipfshttp.node_multiaddress = \"/ip4/127.0.0.1/tcp/5001\"
 		| .consensus.crdt.trusted_peers = [\"$(peer_id 2)\"]"
