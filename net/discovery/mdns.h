@@ -14,12 +14,14 @@
 #include "net/discovery/mdns_link.h"
 #include "net/host/host.h"
 #include "util/err.h"
+#include "util/timer.h"
 
 #define MDNS_PORT 5353
 #define MDNS_GROUP4 "224.0.0.251"
 #define MDNS_GROUP6 "ff02::fb"
-#define MDNS_LINKS_MAX 32   /* further links are ignored */
-#define MDNS_CHECK_MS 10000 /* interval for checking the interfaces and our addresses */
+#define MDNS_LINKS_MAX 32 /* further links are ignored */
+/* The interval for checking the interfaces and our addresses. */
+#define MDNS_CHECK_MS timer_ms("mdns_check", 10000)
 
 struct mdns;
 

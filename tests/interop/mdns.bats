@@ -89,13 +89,13 @@ print("000084000000000100000000c00c0010000100000078ffff")
 ' "$vectors/mdns.json"
 }
 
-@test "pinfs finds a Go peer that started earlier" {
+@test "peers on one network find the members of their own cluster, and no others" {
+	stage "pinfs finds a Go peer that started earlier"
 	go_start 1
 	ours_start 2
 	wait_for 20 knows 2 1
-}
 
-@test "a Go peer finds pinfs, whichever starts first" {
+	stage "a Go peer finds pinfs, whichever starts first"
 	ours_start 4
 	go_start 3
 	wait_for 20 go_knows 3 4
@@ -103,19 +103,18 @@ print("000084000000000100000000c00c0010000100000078ffff")
 	rest 3 peers # which dials in vain, so that the Go peer ignores the first announcements of the new start
 	ours_start 4
 	wait_for 100 knows 4 3
-}
 
-@test "peers on one machine share the port and find each other on loopback" {
+	stage "peers on one machine share the port and find each other on loopback"
 	ours_start 7
 	wait_for 20 knows 7 1
-}
 
-@test "invalid mDNS messages do no harm, and network interfaces can appear and disappear" {
+	stage "invalid mDNS messages do no harm, and network interfaces can appear and disappear"
 	ours_start 5
 	wait_for 5 listens 5
 	garbage | shout 2
 	wait_for 10 grep 'secrets differ' "$(mnt 5)/health/problems" # all others belong to other clusters
 	on 6 ip link set eth0 down
+	timers mdns_check=1s
 	ours_start 6
 	fails listens 6
 	on 6 ip link set eth0 up
@@ -126,6 +125,15 @@ print("000084000000000100000000c00c0010000100000078ffff")
 	wait_for 20 fails listens 6
 	on 6 ip link set eth0 up
 	wait_for 20 listens 6
+
+	stage "peers of other clusters on the same network do not connect"
+	fails knows 5 1
+	fails knows 4 5
+	fails go_knows 1 4
+	wait_for 20 fails grep 'secrets differ' "$(mnt 5)/health/problems"
+	pinfs_stop "$(mnt 5)"
+	pinfs_stop "$(mnt 6)"
+	wait_for 5 fails listens 6
 }
 
 @test "mDNS works on networks with IPv6 only" {
@@ -138,15 +146,7 @@ print("000084000000000100000000c00c0010000100000078ffff")
 	wait_for 30 knows 9 8
 }
 
-@test "peers of other clusters on the same network do not connect" {
-	fails knows 5 1
-	fails knows 4 5
-	fails go_knows 1 4
-	wait_for 10 fails grep 'secrets differ' "$(mnt 5)/health/problems"
-}
-
 @test "a port that another program uses exclusively causes a warning" {
-	pinfs_stop "$(mnt 5)"
 	become 5 python3 -c '
 import signal, socket, sys
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -161,8 +161,6 @@ signal.pause()
 }
 
 @test "an interval of 0 turns mDNS off" {
-	pinfs_stop "$(mnt 6)"
-	wait_for 5 fails listens 6
 	config_set "$(cfg 6)" '.cluster.mdns_interval = "0s"'
 	ours_start 6
 	stays 2 fails listens 6
