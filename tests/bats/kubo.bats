@@ -200,10 +200,7 @@ counts_failures() {
 
 @test "content that Kubo has is pinned soon among thousands of pins without content" {
 	kubo_add "$text"
-	for i in {1..6000}; do
-		[ "$i" != 3000 ] || echo "$cid"
-		echo "$BATS_TEST_NAME $i" | sha256sum
-	done | sed 's/^\([0-9a-f]\{64\}\) .*/f01551220\1/' >"$BATS_TEST_TMPDIR/cids"
+	dump_lines 5999 "$BATS_TEST_NAME" | cids | sed "3000i $cid" >"$BATS_TEST_TMPDIR/cids"
 	import_dump "$BATS_TEST_TMPDIR/cids"
 	wait_for 25 kubo_pinned "$cid"
 	rm -rf "${M:?}/state"

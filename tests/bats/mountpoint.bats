@@ -4,7 +4,8 @@ load lib/common
 
 setup_file() {
 	journey_begin
-	pinfs_init "$C"
+	daemon_fresh # so that the folder has a store
+	pinfs_stop "$M"
 }
 
 setup() {

@@ -1,25 +1,21 @@
 #!/usr/bin/env bats
 # Reading, restoring and resetting the pinset of a stopped peer.
+# shellcheck disable=SC2154 # what pins_fill sets
 load lib/common
 
-setup_file() {
-	journey_begin
-	dump_lines 25 >"$BATS_FILE_TMPDIR/dump"
-	pinfs_init "$C"
-	pinfs_start "$M" "$C"
-	import_dump "$BATS_FILE_TMPDIR/dump"
-	cp "$M/state/export" "$BATS_FILE_TMPDIR/export"
+setup() {
+	daemon_fresh
+	pins_fill 25
 	pinfs_stop "$M"
 }
 
 offline() {
-	[ ! -e "$M.pid" ] || pinfs_stop "$M"
 	pinfs_start "$M" "$C" -o offline
 }
 
 @test "the dump of a stopped peer can be read offline" {
 	offline
-	pins_same "$BATS_FILE_TMPDIR/export"
+	pins_same "$exported"
 	[ "$(find "$M/pins" -name '*.json' | wc -l)" = 25 ]
 }
 
@@ -34,16 +30,17 @@ offline() {
 	offline
 	rm -rf "${M:?}/state"
 	pins_are 0
-	cmp "$BATS_FILE_TMPDIR/export" "$M/backups/$(backups | tail -n 1)"
+	cmp "$exported" "$M/backups/$(backups | tail -n 1)"
 }
 
 @test "a dump can be restored offline, and the peer starts with it" {
 	offline
-	import_dump "$BATS_FILE_TMPDIR/dump"
-	pins_same "$BATS_FILE_TMPDIR/export"
+	rm -rf "${M:?}/state"
+	import_dump "$dump"
+	pins_same "$exported"
 	pinfs_stop "$M"
 	pinfs_start "$M" "$C"
-	pins_same "$BATS_FILE_TMPDIR/export"
+	pins_same "$exported"
 }
 
 @test "a pinset can be recreated by cp, rm -r, cp and a start" {
@@ -53,15 +50,14 @@ offline() {
 	cp "$BATS_TEST_TMPDIR/salvaged" "$M/state/import"
 	pinfs_stop "$M"
 	pinfs_start "$M" "$C"
-	pins_same "$BATS_FILE_TMPDIR/export"
+	pins_same "$exported"
 }
 
 @test "-o offline,ro shows everything and changes nothing" {
-	pinfs_stop "$M"
 	pinfs_start "$M" "$C" -o offline,ro
-	pins_same "$BATS_FILE_TMPDIR/export"
+	pins_same "$exported"
 	refused "Read-only file system" touch "$M/pins/$(cid_of ro).json"
 	refused "Read-only file system" rm "$(find "$M/pins" -name "*.json" | head -n 1)"
-	refused "Read-only file system" import_dump "$BATS_FILE_TMPDIR/dump"
+	refused "Read-only file system" import_dump "$dump"
 	refused "Read-only file system" rm -rf "${M:?}/state"
 }
