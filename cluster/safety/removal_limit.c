@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -14,6 +15,14 @@
 #define BRAKE_UNLIMITED_MS (60 * 60 * 1000)
 #define BRAKE_ALLOW_MS (10 * 60 * 1000)
 #define BRAKE_FLOOR 100 /* removals that are always allowed */
+
+/* A removal that was counted and committed. */
+struct recent_removal {
+	uint64_t cid_hash;
+	int64_t at_ms;
+	bool spent;     /* it used the allowance */
+	bool uncounted; /* the pin has been written again */
+};
 
 struct removal_limit {
 	struct store *store;
@@ -28,6 +37,8 @@ struct removal_limit {
 	struct burst_snapshot *before; /* NULL: nothing to retain, or dumped already */
 	uint64_t allowance;
 	int64_t allowance_until_ms;
+	struct recent_removal recent[REMOVAL_LIMIT_RECENT]; /* a ring with the latest removals */
+	uint64_t n_recent;                                  /* added to the ring in this burst */
 
 	struct store_keeper keeper;
 };
@@ -121,6 +132,7 @@ static void burst_end(struct removal_limit *b)
 	burst_snapshot_free(b->before);
 	b->before = NULL;
 	b->burst = 0;
+	b->n_recent = 0;
 	b->refusal.code = 0;
 }
 
@@ -232,6 +244,49 @@ void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent)
 	pthread_mutex_unlock(&b->lock);
 }
 
+void removal_limit_note_unpin(struct removal_limit *b, const struct cid *cid, bool spent)
+{
+	const struct recent_removal removal = { .cid_hash = hash_short(cid->bytes, cid->len),
+						.at_ms = clock_mono_ms(),
+						.spent = spent };
+
+	pthread_mutex_lock(&b->lock);
+	b->recent[b->n_recent++ % REMOVAL_LIMIT_RECENT] = removal;
+	pthread_mutex_unlock(&b->lock);
+}
+
+/* Returns the latest removal of @cid since that time, or NULL. */
+static struct recent_removal *find_recent(struct removal_limit *b, const struct cid *cid,
+					  int64_t since_ms)
+{
+	const uint64_t hash = hash_short(cid->bytes, cid->len);
+
+	for (uint64_t back = 1; back <= b->n_recent && back <= REMOVAL_LIMIT_RECENT; back++) {
+		struct recent_removal *x = &b->recent[(b->n_recent - back) % REMOVAL_LIMIT_RECENT];
+
+		if (x->at_ms < since_ms)
+			break;
+		if (x->cid_hash == hash)
+			return x;
+	}
+	return NULL;
+}
+
+void removal_limit_note_pin(struct removal_limit *b, const struct cid *cid, bool is_edit)
+{
+	const int64_t since_ms = is_edit ? INT64_MIN : clock_mono_ms() - REMOVAL_LIMIT_REWRITE_MS;
+	struct recent_removal *x;
+
+	pthread_mutex_lock(&b->lock);
+	x = find_recent(b, cid, since_ms);
+	if (x && !x->uncounted) {
+		x->uncounted = true;
+		b->allowance += x->spent;
+		b->burst -= b->burst > 0;
+	}
+	pthread_mutex_unlock(&b->lock);
+}
+
 int removal_limit_check_import(struct removal_limit *b, uint64_t pins, uint64_t removed,
 			       struct err *e)
 {
@@ -312,6 +367,8 @@ void removal_limit_allow(struct removal_limit *b, uint64_t n)
 {
 	pthread_mutex_lock(&b->lock);
 	b->allowance = n;
+	for (size_t i = 0; i < REMOVAL_LIMIT_RECENT; i++) /* these used an earlier allowance */
+		b->recent[i].spent = false;
 	b->allowance_until_ms = clock_mono_ms() + BRAKE_ALLOW_MS;
 	b->refusal.code = 0;
 	pthread_mutex_unlock(&b->lock);

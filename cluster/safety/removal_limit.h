@@ -4,6 +4,8 @@
  * when more than a tenth of it has been removed, or a removal was refused. Without a limit, a burst
  * lasts an hour at most, so that later removals are preceded by another dump.
  *
+ * A pin that is written again soon after its removal was edited, so that removal stops counting.
+ *
  * Removals are counted where they are decided: on the writer's thread, in a run of the engine, or
  * for names in files/ on the thread that removes them.
  * The tree reads the state of the limit on its own thread; all other functions are for the loop.
@@ -18,6 +20,9 @@
 #include "store/removed.h"
 #include "store/store.h"
 #include "util/err.h"
+
+#define REMOVAL_LIMIT_REWRITE_MS 10000 /* longest time from a removal to the new pin of an edit */
+#define REMOVAL_LIMIT_RECENT 4096      /* latest removals that can turn out to be edits */
 
 struct removal_limit;
 
@@ -52,6 +57,11 @@ int removal_limit_count(struct removal_limit *b, const struct store_txn *t,
 bool removal_limit_is_reached(struct removal_limit *b);
 /* Undoes a removal_limit_count whose change failed. @spent: from that call. */
 void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent);
+/* Notes that a counted removal of @cid was committed. @spent: it used the allowance. */
+void removal_limit_note_unpin(struct removal_limit *b, const struct cid *cid, bool spent);
+/* Notes that a pin of @cid was committed. If its removal was noted recently, that removal no longer
+ * counts. @is_edit: the caller knows that both belong together, however long the writing took. */
+void removal_limit_note_pin(struct removal_limit *b, const struct cid *cid, bool is_edit);
 
 /* -EPERM: an import would remove more than half of the pins, and there are more than 100. */
 int removal_limit_check_import(struct removal_limit *b, uint64_t pins, uint64_t removed,

@@ -175,3 +175,40 @@ if os.fork() == 0:
 	[ -e "${pins[120]}" ]
 	[ "$(cat "${pins[120]}.bak")" = mine ]
 }
+
+@test "a loop that renames each pin to .bak and writes it again edits all pins" {
+	local p
+	for p in "$M"/pins/*.json; do
+		mv "$p" "$p.bak"
+		sed 's/"name": *"[^"]*"/"name":"checked"/' "$p.bak" >"$p"
+		rm "$p.bak"
+	done
+	[ "$(grep -c '"name":"checked"' "$M/state/export")" = 150 ]
+	run ! rm "$M"/pins/*.json
+	pins_are 50
+}
+
+@test "a loop that only renames pins away stops at 100 pins" {
+	local p
+	for p in "$M"/pins/*.json; do
+		mv "$p" "$p.bak" || break
+	done
+	pins_are 50
+	braked
+}
+
+@test "pins that a batch or the REST API removes and writes again do not count" {
+	local cid
+	pinfs_stop "$M"
+	config_set "$C" '.fuse.max_unpins = 2'
+	pinfs_start "$M" "$C"
+	for cid in $(head -n 3 "$exported" | cids); do
+		api DELETE "/pins/$cid" >/dev/null
+		[ "$(code)" = 200 ]
+		api POST "/pins/$cid" >/dev/null
+		echo "-$cid" | cat >"$M/batch"
+		echo "+$cid" | cat >"$M/batch"
+	done
+	run ! rm "$M"/pins/*.json
+	pins_are 148
+}

@@ -170,6 +170,103 @@ TEST_WITH(what_did_not_become_durable_may_go_again, setup, teardown)
 	assert_int_equal(-EPERM, remove_pins(f, 1, &e));
 }
 
+/* ---- pins that are written again ---- */
+
+/* Counts and commits the removal of the pin with this number. */
+static int unpin(struct fix *f, unsigned number)
+{
+	struct cid cid;
+	uint64_t spent;
+	int r = count(f, 1, &spent, NULL);
+
+	store_fix_cid(number, &cid);
+	if (r == 0)
+		removal_limit_note_unpin(f->limit, &cid, spent > 0);
+	return r;
+}
+
+static void write_pin(struct fix *f, unsigned number, bool is_edit)
+{
+	struct cid cid;
+
+	store_fix_cid(number, &cid);
+	removal_limit_note_pin(f->limit, &cid, is_edit);
+}
+
+TEST_WITH(a_pin_that_is_written_again_within_seconds_does_not_count, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_pins(f, 500);
+	for (unsigned i = 0; i < 2 * REMOVAL_LIMIT_RECENT; i++) {
+		assert_int_equal(0, unpin(f, i));
+		now_ms += REMOVAL_LIMIT_REWRITE_MS;
+		write_pin(f, i, false);
+	}
+	assert_false(removal_limit_wants_dump(f->limit));
+	assert_int_equal(0, remove_pins(f, 100, NULL));
+	assert_int_equal(-EPERM, remove_pins(f, 1, NULL));
+}
+
+TEST_WITH(a_pin_that_is_written_later_counts_unless_it_is_a_known_edit, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_brake(f, 1);
+	assert_int_equal(0, unpin(f, 1));
+	now_ms += REMOVAL_LIMIT_REWRITE_MS + 1;
+	write_pin(f, 1, false);
+	assert_true(removal_limit_is_reached(f->limit));
+	write_pin(f, 1, true);
+	assert_false(removal_limit_is_reached(f->limit));
+}
+
+TEST_WITH(writing_a_pin_takes_back_only_its_own_removal_and_only_once, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_brake(f, 2);
+	assert_int_equal(0, unpin(f, 1));
+	assert_int_equal(0, unpin(f, 2));
+	write_pin(f, 3, true);
+	assert_true(removal_limit_is_reached(f->limit));
+	write_pin(f, 1, false);
+	write_pin(f, 1, true);
+	assert_int_equal(0, unpin(f, 4));
+	assert_int_equal(-EPERM, unpin(f, 5));
+}
+
+TEST_WITH(writing_a_pin_of_an_earlier_burst_takes_back_nothing, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_brake(f, 1);
+	assert_int_equal(0, unpin(f, 1));
+	now_ms += 60 * 1000;
+	assert_int_equal(0, unpin(f, 2));
+	write_pin(f, 1, true);
+	assert_true(removal_limit_is_reached(f->limit));
+}
+
+TEST_WITH(a_pin_that_is_written_again_returns_the_allowance_that_it_used, setup, teardown)
+{
+	struct fix *f = *state;
+
+	have_brake(f, 1);
+	assert_int_equal(0, unpin(f, 1));
+	removal_limit_allow(f->limit, 1);
+	assert_int_equal(0, unpin(f, 2));
+	assert_int_equal(0, removal_limit_allowance(f->limit));
+	write_pin(f, 2, false);
+	write_pin(f, 1, false);
+	assert_int_equal(1, removal_limit_allowance(f->limit));
+	assert_int_equal(0, unpin(f, 1));
+	assert_int_equal(0, unpin(f, 2));
+	removal_limit_allow(f->limit, 0);
+	write_pin(f, 2, false);
+	assert_int_equal(0, removal_limit_allowance(f->limit));
+}
+
 /* ---- the view of the state before a burst ---- */
 
 /* Takes the view and returns its number of pins; 0: there is none. */
