@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "types/pin.h"
+#include "types/pin_heading.h"
 #include "types/pin_json.h"
 #include "util/buf.h"
 #include "util/err.h"
@@ -85,9 +86,12 @@ struct pin_reader {
 	/* of a table */
 	char separator;                                  /* once it has begun */
 	char columns[PIN_COLUMNS_MAX][PIN_COLUMN_BYTES]; /* the headings */
+	/* The options that they mean without being their names, or NULL. */
+	const struct pin_heading *meanings[PIN_COLUMNS_MAX];
 	size_t n_columns;
 	bool has_cid;          /* one of them is "cid" */
 	struct text_pos title; /* of a line above the first entry that was skipped */
+	bool title_is_cid;     /* it is the heading "cid" alone */
 	bool unclear;          /* it has a separator: a title only if headings follow */
 	char folder[256]; /* output of `ipfs add`: its files came, and its own line has to follow */
 };

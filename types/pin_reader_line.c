@@ -11,6 +11,7 @@
 #include "types/cid_text.h"
 #include "types/pin_reader_internal.h"
 #include "util/container.h"
+#include "util/spelling.h"
 
 #define CID_LIKE 40 /* bytes of a word that may be a CID with an error */
 #define NOT_PINNED "a comment or a removed CID: remove this line, or write -CID to unpin"
@@ -176,10 +177,39 @@ static bool is_heading(const struct pin_reader *r, const struct cell *cells, int
 	return names;
 }
 
+/* Finds the options that headings such as "Expires" mean. @named: the options whose names are
+ * headings; another column for one of these is skipped. Returns the number of such headings. */
+static int find_meanings(struct pin_reader *r, const struct cell *cells, int n, unsigned named,
+			 struct err *e)
+{
+	unsigned taken = named;
+	int found = 0;
+
+	for (int i = 0; i < n; i++) {
+		const struct pin_text *name = &cells[i].text;
+		const struct pin_heading *h =
+		    pin_option_find(name->p, name->n) ? NULL : pin_heading_find(*name);
+
+		found += h != NULL;
+		r->meanings[i] = h && (h->key & ~named) ? h : NULL;
+		if (!r->meanings[i])
+			continue;
+		if (h->key & taken) {
+			r->wrong = cells[i].at;
+			return err_set(e, -EINVAL,
+				       "the column \"%s\" means \"%s\", which another column sets "
+				       "too: call one of them \"note\" to skip it",
+				       r->columns[i], h->option);
+		}
+		taken |= h->key;
+	}
+	return found;
+}
+
 static int read_heading(struct pin_reader *r, const struct cell *cells, int n, struct err *e)
 {
 	struct pin_json_keys keys = { 0 };
-	int others = 0;
+	int others = 0, meant;
 
 	r->has_cid = false;
 	for (int i = 0; i < n; i++) {
@@ -200,8 +230,11 @@ static int read_heading(struct pin_reader *r, const struct cell *cells, int n, s
 	}
 	r->n_columns = (size_t)n;
 	r->wrong = NULL;
+	meant = find_meanings(r, cells, n, keys.given, e);
+	if (meant < 0)
+		return meant;
 	/* Without a column "cid", one of the others has the CIDs. */
-	if ((keys.given & PIN_KEY_NAME) || others <= !(keys.given & PIN_KEY_CID))
+	if ((keys.given & PIN_KEY_NAME) || others - meant <= !(keys.given & PIN_KEY_CID))
 		return pin_option_check_unknown(&keys, false, e);
 	return err_set(e, -EINVAL,
 		       "which column has the names? Call it \"name\" in this line; if there is "
@@ -235,6 +268,47 @@ static int read_other(struct pin_reader *r, struct pin_options *o, const struct 
 	return pin_option_set_text(o, "name", text->p, text->n, e);
 }
 
+static bool is_number(const struct pin_text *t)
+{
+	bool negative;
+	uint64_t value;
+
+	return spelled_integer(t->p, t->n, &negative, &value) == 0;
+}
+
+/* Whether cell @i is a row number below an empty heading that precedes all others, as pandas and R
+ * write it. */
+static bool is_row_number(const struct pin_reader *r, const struct cell *cells, int i)
+{
+	if (r->n_columns == 0)
+		return r->title_is_cid && i == 0 && is_number(&cells[i].text);
+	for (int k = 0; k <= i; k++)
+		if ((size_t)k == r->n_columns || r->columns[k][0])
+			return false;
+	return is_number(&cells[i].text);
+}
+
+/* Whether the row begins with a row number for which the headings have no cell: write.table of R
+ * omits it, and a tab at the start of the headings is taken for indentation. The number must not be
+ * the start of a name with a comma, as in 1,000 photos. */
+static bool has_extra_number(const struct pin_reader *r, const struct cell *cells, int n)
+{
+	struct cid cid;
+
+	if ((size_t)n != r->n_columns + 1 || !is_number(&cells[0].text))
+		return false;
+	for (size_t i = 0; i < r->n_columns; i++) {
+		const struct pin_option *option =
+		    pin_option_find(r->columns[i], strlen(r->columns[i]));
+		bool has_cids = option ? option->key == PIN_KEY_CID : !r->has_cid;
+
+		if (has_cids && is_cid(cells[i + 1].text, &cid))
+			return !is_cid(cells[i].text, &cid) &&
+			       (i == 0 || r->separator == '\t' || *cells[0].at == '"');
+	}
+	return false;
+}
+
 /* The headings say what the cells mean. */
 static int read_cells(struct pin_reader *r, struct pin_options *o, const struct cell *cells, int n,
 		      struct err *e)
@@ -246,7 +320,7 @@ static int read_cells(struct pin_reader *r, struct pin_options *o, const struct 
 		int ret;
 
 		r->wrong = cells[i].at;
-		if (text->n == 0 ||
+		if (text->n == 0 || is_row_number(r, cells, i) ||
 		    (r->n_columns == 0 && r->separator == '\t' && i == 1 && is_status(text)))
 			continue;
 		if (!*column && r->n_columns > 0)
@@ -254,8 +328,12 @@ static int read_cells(struct pin_reader *r, struct pin_options *o, const struct 
 				       "this cell has no heading: name its column in the first "
 				       "line, or write a text with a \"%c\" in quotation marks",
 				       r->separator);
-		ret = option ? pin_option_set_text(o, column, text->p, text->n, e)
-			     : read_other(r, o, text, e);
+		if (option)
+			ret = pin_option_set_text(o, column, text->p, text->n, e);
+		else if (r->meanings[i])
+			ret = pin_heading_set(o, r->meanings[i], column, *text, e);
+		else
+			ret = read_other(r, o, text, e);
 		if (ret < 0 && !(option && (option->flags & PIN_OPTION_LOOSE)))
 			return ret;
 	}
@@ -271,8 +349,10 @@ static int read_row(struct pin_reader *r, struct pin_options *o, const struct pi
 
 	if (n < 0 || (n == 1 && begins(&cells[0].text, "#"))) /* a comment, not a row */
 		return n < 0 ? n : 0;
-	return is_heading(r, cells, n) ? read_heading(r, cells, n, e)
-				       : read_cells(r, o, cells, n, e);
+	if (is_heading(r, cells, n))
+		return read_heading(r, cells, n, e);
+	return has_extra_number(r, cells, n) ? read_cells(r, o, cells + 1, n - 1, e)
+					     : read_cells(r, o, cells, n, e);
 }
 
 /* Whether a table begins with this line: one of its cells is a CID or a heading. */
@@ -343,6 +423,7 @@ static int skip_title(struct pin_reader *r, struct pin_text t, const char *why, 
 		return err_set(e, -EINVAL, "%s. " PIN_WAY_OUT, why);
 	if (!r->unclear)
 		r->title = r->start;
+	r->title_is_cid = equals(&t, "cid") || equals(&t, "\"cid\"");
 	for (size_t i = 0; i < t.n && !begins(&t, "sep="); i++)
 		r->unclear |= strchr(PIN_SEPARATORS, t.p[i]) != NULL;
 	return 0;

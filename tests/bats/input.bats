@@ -201,6 +201,31 @@ taken_as() {
 	done
 }
 
+@test "a first column of row numbers needs no heading" {
+	local text
+	for text in ',cid,name\n0,%s,x\n1,%s,y\n' '\tname\tcid\n0\tx\t%s\n1\ty\t%s\n' \
+		'"","cid","name"\n"1","%s","x"\n"2","%s","y"\n' '"name","cid"\n"1","x","%s"\n"2","y","%s"\n'; do
+		# shellcheck disable=SC2059 # the text is the format
+		printf "$text" "$a" "$b" >"$file"
+		taken_as "x recursive;y recursive;"
+	done
+}
+
+@test "a heading that plainly means an option is used, or refused with the name of the option" {
+	local target
+	for target in batch state/import; do
+		printf 'cid,name,Expires,Replicas\n%s,x,2090-01-01T00:00:00Z,1\n' "$a" >"$file"
+		cp "$file" "$M/$target"
+		jq -e '.expire_at == "2090-01-01T00:00:00Z" and .replication_factor_max == 1' "$pin"
+		printf 'cid,Expiry date\n%s,never\n' "$a" >"$M/batch"
+		jq -e '.expire_at == "0001-01-01T00:00:00Z" and .name == "x"' "$pin"
+		printf 'cid,name,TTL\n%s,x,5m\n' "$a" >"$file"
+		refused "Invalid argument" cp "$file" "$M/$target"
+		[[ $(why) == *'the column "TTL" may mean "expire_in"'* ]]
+		rm "$pin"
+	done
+}
+
 @test "lists without names are taken in every form" {
 	local text
 	for text in '["%s","%s"]\n' 'CID\n%s\n%s\n' '* %s\n* %s\n' '1. "%s"\n2. <https://%s.ipfs.dweb.link/>\n' \

@@ -15,16 +15,26 @@
 #define B "QmUfPxYhQT9QTBSqLBEQVNtzWeinZxRM53bADZBrWwrnqY"
 #define LINK "https://ipfs.io/ipfs/"
 
-/* Appends "CID=name;" with A and B as short names of their CIDs. */
+/* Appends "CID=name;" with A and B as short names of their CIDs. An expiry, replication factors and
+ * the mode "direct" follow the name. */
 static int describe(void *arg, const struct pin *p, struct err *e)
 {
 	const char *cid = cid_text(&p->cid).s;
+	char options[80] = "";
 
-	return buf_printf(arg, "%s=%.*s;",
+	if (p->expire_at != PIN_TIME_UNSET)
+		snprintf(options, sizeof(options), " %s",
+			 p->expire_at == 3786912000 ? "until 2090" : "expires");
+	else if (p->replication_min != 0 || p->replication_max != 0)
+		snprintf(options, sizeof(options), " %d..%d", p->replication_min,
+			 p->replication_max);
+	else if (pin_mode(p) == PIN_MODE_DIRECT)
+		snprintf(options, sizeof(options), " (direct)");
+	return buf_printf(arg, "%s=%.*s%s;",
 			  strcmp(cid, A) == 0   ? "A"
 			  : strcmp(cid, B) == 0 ? "B"
 						: cid,
-			  (int)p->name.n, p->name.n ? p->name.p : "");
+			  (int)p->name.n, p->name.n ? p->name.p : "", options);
 }
 
 /* Returns the pins, or the reason of the refusal. */
@@ -77,7 +87,8 @@ TEST(the_headings_decide_what_a_cell_means)
 	static const struct table tables[] = {
 		{ "cid,name,thumbnail\n" A ",site," LINK B "\n", "A=site;" },
 		{ "thumbnail,name,CID\n" LINK B ",site," A "\n", "A=site;" },
-		{ "name,expire_at,link\nsite,2040-01-01T00:00:00Z," LINK A "\n", "A=site;" },
+		{ "name,expire_at,link\nsite,2040-01-01T00:00:00Z," LINK A "\n",
+		  "A=site expires;" },
 		{ "Name;IPFS CID;Type\nsite;" A ";image/png\n", "A=site;" },
 		{ "Name,Hash,Link\nsite,9f86d081," LINK A "\n", "A=site;" },
 		{ "Name,Link,Hash\nsite," LINK A ",9f86d081\n", "A=site;" },
@@ -94,6 +105,94 @@ TEST(the_headings_decide_what_a_cell_means)
 		{ "cid,size\n" A ",12\n", "which column has the names" },
 		{ "cid,name,Expires At\n" A ",x,2040-01-01\n", "did you mean \"expire_at\"" },
 		{ "link,size\n" LINK A ",12345\n", "line 1, column 1: headings, a row or a title" },
+	};
+
+	check(tables, ARRAY_LEN(tables));
+}
+
+TEST(a_first_column_of_row_numbers_needs_no_heading)
+{
+	static const struct table tables[] = {
+		{ ",cid,name\n0," A ",x\n17," B ",y\n", "A=x;B=y;" },
+		{ "\"\",\"cid\",\"name\"\n\"1\",\"" A "\",\"x\"\n", "A=x;" },
+		{ "\"\";\"name\";\"cid\"\n\"1\";\"2026\";\"" A "\"\n", "A=2026;" },
+		{ ",cid\n0," A "\n", "A=;" },
+		{ ",cid\n0.0," A "\n1e+05," B "\n", "A=;B=;" },
+		{ ",name,link\n0,x," LINK A "\n", "A=x;" },
+		{ "\tname\tcid\n0\tx\t" A "\n1\t\t" B "\n", "A=x;B=;" },
+		{ "\tcid\tname\n0\t" A "\t\n", "A=;" },
+		{ "\tcid\n0\t" A "\n", "A=;" },
+		{ "|    | cid | name |\n|---:|:----|:-----|\n|  0 | " A " | x |\n", "A=x;" },
+		{ "\"name\",\"cid\"\n\"1\",\"x\",\"" A "\"\n", "A=x;" },
+		{ "cid,name\n1," A ",x\n", "A=x;" },
+		{ "name\tcid\n2026\t" A "\t\n", "A=2026;" },
+		{ "2026," A "\n", "A=2026;" },
+		{ "name,cid\n1,000 photos," A "\n", "line 2, column 3: cid: " },
+		{ ",cid,name\nfirst," A ",x\n", "line 2, column 1: this cell has no heading" },
+		{ "cid,,name\n" A ",1,x\n", "line 2, column 61: this cell has no heading" },
+	};
+
+	check(tables, ARRAY_LEN(tables));
+}
+
+/* A table with one more column. */
+#define WITH(heading, value) "cid,name," heading "\n" A ",x," value "\n"
+#define IN_2090 "2090-01-01T00:00:00Z"
+
+TEST(a_heading_that_plainly_means_an_option_is_used)
+{
+	static const struct table tables[] = {
+		{ WITH("Expires", IN_2090), "A=x until 2090;" },
+		{ WITH("EXPIRY DATE (UTC)", IN_2090), "A=x until 2090;" },
+		{ WITH("expirationTime", "3786912000"), "A=x until 2090;" },
+		{ WITH("Date of expiry", IN_2090), "A=x until 2090;" },
+		{ WITH("Expries", IN_2090), "A=x until 2090;" },
+		{ WITH("Keep until", IN_2090), "A=x until 2090;" },
+		{ WITH("expires_in", "90d"), "A=x expires;" },
+		{ WITH("Expires", "Never"), "A=x;" },
+		{ WITH("Expires", "NA"), "A=x;" },
+		{ WITH("Replicas", "2"), "A=x 2..2;" },
+		{ WITH("No. of copies", "3.0"), "A=x 3..3;" },
+		{ WITH("Copies", "all"), "A=x -1..-1;" },
+		{ WITH("Min. replicas,maxReplicationFactor", "1,3"), "A=x 1..3;" },
+		{ WITH("rmin", "2"), "A=x 2..0;" },
+		{ WITH("Pin mode", "Direct"), "A=x (direct);" },
+		{ WITH("Recursive", "FALSE"), "A=x (direct);" },
+		{ "cid,Replicas\n" A ",2\n", "A= 2..2;" },
+		{ WITH("Expires,expire_at", "next winter," IN_2090), "A=x until 2090;" },
+		{ WITH("Replicas", "2") "cid,name,size\n" B ",y,5\n", "A=x 2..2;B=y;" },
+	};
+
+	check(tables, ARRAY_LEN(tables));
+}
+
+TEST(an_unclear_heading_or_value_is_refused_with_the_name_of_the_option)
+{
+	static const struct table tables[] = {
+		{ WITH("Expires", "2090-01-01"),
+		  "line 2, column 63: the column \"Expires\" means \"expire_at\": \"2090-01-01\"" },
+		{ WITH("Expires (days)", "30"), "means \"expire_at\"" },
+		{ WITH("Replicas", "two"), "means \"replication\"" },
+		{ WITH("Recursive", "perhaps"), "means \"mode\"" },
+		{ WITH("TTL", "5m"), "may mean \"expire_in\"" },
+		{ WITH("Valid until", IN_2090), "may mean \"expire_at\"" },
+		{ WITH("Replicas,Min copies", "2,1"),
+		  "line 1, column 19: the column \"Min copies\"" },
+	};
+
+	check(tables, ARRAY_LEN(tables));
+}
+
+TEST(a_heading_that_only_resembles_an_option_is_skipped)
+{
+	static const struct table tables[] = {
+		{ WITH("Expired", "no"), "A=x;" },
+		{ WITH("Domain expires", IN_2090), "A=x;" },
+		{ WITH("Copies sold", "500"), "A=x;" },
+		{ WITH("Replies", "5"), "A=x;" },
+		{ WITH("Date,Count,Min,R", IN_2090 ",1,2,3"), "A=x;" },
+		{ WITH("TTL", ""), "A=x;" },
+		{ WITH("note", IN_2090), "A=x;" },
 	};
 
 	check(tables, ARRAY_LEN(tables));
@@ -155,7 +254,7 @@ TEST(a_line_outside_of_tables_has_a_cid_and_a_name)
 		{ "[" A "](" LINK A ")\n- [" LINK B "](" LINK B ")\n", "A=;B=;" },
 		{ A " Direct debit forms\n" B " indirect light\n",
 		  "A=Direct debit forms;B=indirect light;" },
-		{ A " indirect through " B "\n" B " direct my site\n", "B=my site;" },
+		{ A " indirect through " B "\n" B " direct my site\n", "B=my site (direct);" },
 		{ "unpinned " A "\n", "a comment or a removed CID" },
 		{ "removed " A "\n", "a comment or a removed CID" },
 		{ "// " A "\n", "a comment or a removed CID" },
