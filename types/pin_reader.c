@@ -26,6 +26,7 @@ void pin_reader_deinit(struct pin_reader *r)
 	plain_text_deinit(&r->text);
 	pin_deinit(&r->pin);
 	buf_deinit(&r->partial);
+	buf_deinit(&r->held);
 }
 
 int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct err *e)
@@ -212,6 +213,8 @@ static int feed(struct pin_reader *r, const void *data, size_t n, pin_reader_fn 
 	ret = !data && r->is_line ? end_part(r, fn, arg, e) : 0;
 	if (ret == 0 && !data)
 		ret = check_end(r, e);
+	if (ret == 0 && !data)
+		ret = reader_take_held(r, fn, arg, e);
 	r->failed = ret < 0;
 	return ret;
 }
@@ -236,6 +239,8 @@ int pin_reader_peek(struct pin_reader *r, pin_reader_fn fn, void *arg, struct er
 
 	if (ret == 0)
 		ret = check_end(r, e);
+	if (ret == 0 && fn)
+		ret = reader_take_held(r, fn, arg, e);
 	before.pin = r->pin; /* its memory may have grown */
 	*r = before;
 	return ret;

@@ -2,7 +2,8 @@
  * Reads pins from a file that somebody brings: a dump, a listing, the output of a program, a table
  * or a list of CIDs, in any encoding of util/plain_text.h. Everything that takes such files uses
  * it, so all take the same ones with the same result. Accepts the bytes in pieces of any size, and
- * calls a function for each pin. Its memory is limited to one pin, line or part of a list.
+ * calls a function for each pin. Its memory is limited to one pin, line or part of a list, and
+ * PIN_HELD_BYTES.
  *
  * The forms are in docs/input.md. One thread at a time.
  */
@@ -44,8 +45,10 @@ enum pin_entry {
 	PIN_ENTRY_REMOVE, /* to unpin the CID: "-CID" */
 };
 
-#define PIN_COLUMNS_MAX 64  /* of a table */
-#define PIN_COLUMN_BYTES 48 /* of a heading */
+#define PIN_COLUMNS_MAX 64        /* of a table */
+#define PIN_COLUMN_BYTES 48       /* of a heading */
+#define PIN_HELD_BYTES (4u << 20) /* of entries that wait for the entry of their folder */
+#define PIN_FOLDER_BYTES 256      /* of the name of a folder that are compared */
 
 struct pin_reader {
 	/* read-only for callers */
@@ -93,13 +96,18 @@ struct pin_reader {
 	struct text_pos title; /* of a line above the first entry that was skipped */
 	bool title_is_cid;     /* it is the heading "cid" alone */
 	bool unclear;          /* it has a separator: a title only if headings follow */
-	char folder[256]; /* output of `ipfs add`: its files came, and its own line has to follow */
+	/* Output of `ipfs add`: the files of this folder came, and its own line has to follow. */
+	char folder[PIN_FOLDER_BYTES];
+	/* JSON entries that are files of held_folder if its entry follows, and pins otherwise. */
+	struct buf held;
+	uint64_t n_held;
+	char held_folder[PIN_FOLDER_BYTES];
 };
 
 /* The entries so far, also the skipped ones. */
 static inline uint64_t pin_reader_entries(const struct pin_reader *r)
 {
-	return r->objects + r->indirect + r->unpinned;
+	return r->objects + r->indirect + r->unpinned + r->n_held;
 }
 
 /* Called for each entry. @pin is r->pin, whose texts are valid until it returns. A negative return

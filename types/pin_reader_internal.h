@@ -31,6 +31,9 @@ int reader_take_arrived(struct pin_reader *r, pin_reader_fn fn, void *arg, struc
 /* A pin in canonical form, which is already decoded in r->pin. */
 int reader_take_canonical(struct pin_reader *r, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
+/* The entries in r->held, whose folder has not followed. Their bytes stay in its memory, so that a
+ * copy of the reader still has them. */
+int reader_take_held(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
 /* A line that is not JSON, without its newline. */
 int reader_take_line(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
 		     struct err *e);
@@ -40,3 +43,5 @@ int reader_take_line(struct pin_reader *r, const char *text, size_t n, pin_reade
 int reader_line(struct pin_reader *r, const char *text, size_t n, struct err *e);
 /* The same for an entry of `ipfs add` that was read, whose name is a path. */
 int reader_note_added(struct pin_reader *r, struct err *e);
+/* Writes the first part of the path that is the name of the entry. Returns whether more follow. */
+bool reader_top_folder(const struct pin_reader *r, char ret[PIN_FOLDER_BYTES]);

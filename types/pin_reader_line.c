@@ -386,18 +386,26 @@ static void drop_cid_as_name(struct pin_reader *r)
 	r->keys.given &= ~PIN_KEY_NAME;
 }
 
-/* `ipfs add` lists the files of a folder, too, but pins only the folder, whose line is the last. */
-int reader_note_added(struct pin_reader *r, struct err *e)
+bool reader_top_folder(const struct pin_reader *r, char ret[PIN_FOLDER_BYTES])
 {
 	const struct pin_text *name = &r->pin.name;
 	const char *slash = name->n > 1 ? memchr(name->p + 1, '/', name->n - 1) : NULL;
 	size_t n = slash ? (size_t)(slash - name->p) : name->n;
 
-	n = n < sizeof(r->folder) ? n : sizeof(r->folder) - 1;
-	if (r->folder[0] && (strlen(r->folder) != n || memcmp(r->folder, name->p, n) != 0))
+	snprintf(ret, PIN_FOLDER_BYTES, "%.*s", (int)n, n > 0 ? name->p : "");
+	return slash;
+}
+
+/* `ipfs add` lists the files of a folder, too, but pins only the folder, whose line is the last. */
+int reader_note_added(struct pin_reader *r, struct err *e)
+{
+	char top[PIN_FOLDER_BYTES];
+	bool is_within = reader_top_folder(r, top);
+
+	if (r->folder[0] && strcmp(r->folder, top) != 0)
 		return err_set(e, -EINVAL, PIN_FOLDER_MISSING, r->folder);
-	snprintf(r->folder, sizeof(r->folder), "%.*s", slash ? (int)n : 0, name->p);
-	r->keys.indirect = slash;
+	snprintf(r->folder, sizeof(r->folder), "%s", is_within ? top : "");
+	r->keys.indirect = is_within;
 	drop_cid_as_name(r);
 	return 0;
 }

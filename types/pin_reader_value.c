@@ -132,6 +132,22 @@ int reader_take_canonical(struct pin_reader *r, size_t line_len, pin_reader_fn f
 	return hand_out(r, fn, arg, e);
 }
 
+static int hand_out_decoded(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+{
+	const struct pin_json_keys *keys = &r->keys;
+
+	r->is_listed = keys->is_listed;
+	r->entry = r->is_listed ? PIN_ENTRY_PART : PIN_ENTRY_WHOLE;
+	r->line_len = 0;
+	if (!keys->indirect && (keys->peers_gone == 0 || keys->peers_pinned > 0))
+		return hand_out(r, fn, arg, e);
+	r->indirect += keys->indirect;
+	r->unpinned += !keys->indirect;
+	return 0;
+}
+
+/* ---- output of "add" ---- */
+
 /* An entry of `ipfs add`, {"Name":"site/a.txt","Hash":CID,"Size":"3"}, or `ipfs-cluster-ctl add`,
  * which has allocations. */
 static bool is_added(const struct pin_json_keys *keys, const char *text, size_t n)
@@ -143,10 +159,114 @@ static bool is_added(const struct pin_json_keys *keys, const char *text, size_t 
 	       ((keys->present & PIN_KEY_ALLOCATIONS) || memmem(text, n, "\"Hash\"", 6));
 }
 
-/* Takes an entry. @of: its CID, if it is the value in a map of CIDs; @listed: within a list.
- * Entries of listings that are not pins of the cluster are skipped. */
+/* Whether the entry has the keys that `ipfs-cluster-ctl add` and POST /add write, in their order. A
+ * list of pins can have the same ones, so only the entry of a folder proves what it is. */
+static bool may_be_added(const char *text, size_t n)
+{
+	static const char *const order[] = { "name", "cid",         "bytes",
+					     "size", "allocations", "warning" };
+	/* The entry of an empty file in a raw block has no size. */
+	static const char empty[] = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
+	struct scan s = { .text = text, .n = n };
+	struct scan_token key;
+	bool first = true, has_size = false;
+
+	for (size_t i = 0; scan_member(&s, &first, &key) > 0; i++) {
+		while (i < ARRAY_LEN(order) &&
+		       (key.n != strlen(order[i]) || memcmp(key.p, order[i], key.n) != 0))
+			if (i++ < 2) /* "name" and "cid" are never missing */
+				return false;
+		if (i == ARRAY_LEN(order) || scan_skip(&s) < 0)
+			return false;
+		has_size |= strcmp(order[i], "size") == 0;
+	}
+	return has_size || memmem(text, n, empty, strlen(empty));
+}
+
+/* In r->held, this precedes the text of each entry. */
+struct held_entry {
+	struct text_pos start;
+	size_t n;
+};
+
+int reader_take_held(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+{
+	const struct text_pos start = r->start;
+	struct held_entry head;
+	int ret = 0;
+
+	for (size_t at = 0; ret == 0 && at < r->held.len; at += sizeof(head) + head.n) {
+		const char *text = (const char *)r->held.data + at + sizeof(head);
+
+		memcpy(&head, r->held.data + at, sizeof(head));
+		r->start = head.start;
+		ret = pin_json_decode_entry(text, head.n, head.start.line, head.start.column,
+					    &r->pin, &r->mode, &r->keys, e);
+		if (ret == 0)
+			ret = hand_out_decoded(r, fn, arg, e);
+	}
+	r->start = start;
+	r->held.len = r->n_held = 0;
+	return ret;
+}
+
+/* The held entries are files within a folder, which are not pinned by themselves. */
+static void skip_held(struct pin_reader *r)
+{
+	r->indirect += r->n_held;
+	r->held.len = r->n_held = 0;
+}
+
+/* Keeps the entry of a file in the folder @top until the entry of that folder follows, or not. */
+static int hold(struct pin_reader *r, const char *top, const char *text, size_t n, pin_reader_fn fn,
+		void *arg, struct err *e)
+{
+	const struct held_entry head = { r->start, n };
+	int ret = strcmp(r->held_folder, top) == 0 ? 0 : reader_take_held(r, fn, arg, e);
+
+	if (ret < 0)
+		return ret;
+	if (buf_append(&r->held, &head, sizeof(head)) < 0 || buf_append(&r->held, text, n) < 0)
+		return err_set(e, -ENOMEM, "out of memory");
+	r->n_held++;
+	snprintf(r->held_folder, sizeof(r->held_folder), "%s", top);
+	if (r->held.len > PIN_HELD_BYTES) { /* from now on, the entry of the folder has to follow */
+		skip_held(r);
+		snprintf(r->folder, sizeof(r->folder), "%s", top);
+	}
+	return 0;
+}
+
+/* Takes a decoded entry of "add". @is_certain: no list of pins has its keys. */
+static int take_added(struct pin_reader *r, const char *text, size_t n, bool is_certain,
+		      pin_reader_fn fn, void *arg, struct err *e)
+{
+	char top[PIN_FOLDER_BYTES];
+	bool is_within = reader_top_folder(r, top);
+	struct err why = { 0 };
+	int ret;
+
+	if (is_within && !is_certain && !r->folder[0])
+		return hold(r, top, text, n, fn, arg, e);
+	if (!is_within && strcmp(r->held_folder, top) == 0)
+		skip_held(r);
+	ret = reader_note_added(r, &why);
+	return ret < 0 ? reader_fail_at(&r->start, ret, why.msg, e)
+		       : hand_out_decoded(r, fn, arg, e);
+}
+
+/* ---- values ---- */
+
+enum place {
+	ALONE,
+	IN_ARRAY,  /* an element of an array that is within no other value */
+	IN_OBJECT, /* an entry of a list within an object */
+};
+
+/* Takes an entry. @of: its CID, if it is the value in a map of CIDs. Entries of listings that are
+ * not pins of the cluster are skipped. */
 static int take_entry(struct pin_reader *r, const char *text, size_t n, const struct cid *of,
-		      bool listed, pin_reader_fn fn, void *arg, struct err *e)
+		      enum place place, pin_reader_fn fn, void *arg, struct err *e)
 {
 	struct pin_json_keys *keys = &r->keys;
 	struct scan_token key;
@@ -173,18 +293,13 @@ static int take_entry(struct pin_reader *r, const char *text, size_t n, const st
 		ret = err_set(&why, -EINVAL, "this object has no \"cid\". " PIN_WAY_OUT);
 	if (ret == 0 && of && !cid_equal(&r->pin.cid, of))
 		ret = err_set(&why, -EINVAL, "entry with two CIDs");
-	if (ret == 0 && !listed && is_added(keys, text, n))
-		ret = reader_note_added(r, &why);
 	if (ret < 0)
 		return reader_fail_at(&r->start, ret, why.msg, e);
-	r->is_listed = keys->is_listed;
-	r->entry = r->is_listed ? PIN_ENTRY_PART : PIN_ENTRY_WHOLE;
-	r->line_len = 0;
-	if (!keys->indirect && (keys->peers_gone == 0 || keys->peers_pinned > 0))
-		return hand_out(r, fn, arg, e);
-	r->indirect += keys->indirect;
-	r->unpinned += !keys->indirect;
-	return 0;
+	if (place == ALONE && is_added(keys, text, n))
+		return take_added(r, text, n, true, fn, arg, e);
+	if (place != IN_OBJECT && may_be_added(text, n))
+		return take_added(r, text, n, false, fn, arg, e);
+	return hand_out_decoded(r, fn, arg, e);
 }
 
 static void begin_listed(struct pin_reader *r)
@@ -303,6 +418,7 @@ static int take_list(struct pin_reader *r, struct scan *s, size_t *at, struct pa
 		     pin_reader_fn fn, void *arg, struct err *e)
 {
 	bool is_map = scan_peek(s) == SCAN_OBJECT, first = true;
+	enum place place = *s->text == '[' ? IN_ARRAY : IN_OBJECT;
 	struct scan_token key;
 	int ret;
 
@@ -326,8 +442,8 @@ static int take_list(struct pin_reader *r, struct scan *s, size_t *at, struct pa
 		if (ret == 0)
 			ret = *text == '"' && !is_map
 				  ? take_string(r, text, end - begin, fn, arg, e)
-				  : take_entry(r, text, end - begin, is_map ? &cid : NULL, true, fn,
-					       arg, e);
+				  : take_entry(r, text, end - begin, is_map ? &cid : NULL, place,
+					       fn, arg, e);
 		if (ret < 0)
 			return ret;
 		if (part)
@@ -407,5 +523,5 @@ int reader_take_value(struct pin_reader *r, const char *text, size_t n, pin_read
 				      "an object with a CID and a list is too long for a pin", e);
 	if (ret != 0)
 		return ret < 0 ? ret : 0;
-	return take_entry(r, text, n, NULL, false, fn, arg, e);
+	return take_entry(r, text, n, NULL, ALONE, fn, arg, e);
 }

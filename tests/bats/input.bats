@@ -226,6 +226,21 @@ taken_as() {
 	done
 }
 
+@test "the JSON output of add pins the folder, but not each file in it" {
+	local entry='{"name":"%s","cid":"%s","size":11}\n' target
+	for target in batch state/import; do
+		# shellcheck disable=SC2059 # the entry is the format
+		printf "$entry" site/a.txt "$b" site "$a" >"$file"
+		cp "$file" "$M/$target"
+		[ "$(jq -r .name "$pin")" = site ]
+		[ ! -e "$M/pins/$b.json" ]
+		rm "$pin"
+	done
+	# shellcheck disable=SC2059 # the entry is the format
+	printf "$entry" photos/2025 "$a" photos/2026 "$b" >"$file"
+	taken_as "photos/2025 recursive;photos/2026 recursive;"
+}
+
 @test "lists without names are taken in every form" {
 	local text
 	for text in '["%s","%s"]\n' 'CID\n%s\n%s\n' '* %s\n* %s\n' '1. "%s"\n2. <https://%s.ipfs.dweb.link/>\n' \

@@ -296,3 +296,84 @@ TEST(a_mode_in_a_list_is_given)
 		buf_deinit(&out);
 	}
 }
+
+/* An entry as POST /add writes it for a pin on all peers. */
+#define ADDED(name, cid) "{\"name\":\"" name "\",\"cid\":\"" cid "\",\"size\":3}"
+#define EMPTY "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
+#define PIN(cid, name) cid " " name " 0 0 -1 pin;"
+
+TEST(the_json_of_add_pins_a_folder_but_not_its_files)
+{
+	static const struct {
+		const char *text, *want;
+		unsigned skipped;
+	} cases[] = {
+		{ ADDED("p/1", A) "\n" ADDED("p/q/2", A) "\n" ADDED("p", B) "\n", PIN("B", "p"),
+		  2 },
+		{ "[" ADDED("p/1", A) "," ADDED("p", B) "]\n", PIN("B", "p"), 1 },
+		{ ADDED("p/1", A) ADDED("p", B) ADDED("q/1", B) ADDED("q", A),
+		  PIN("B", "p") PIN("A", "q"), 2 },
+		{ "{\n  \"name\": \"p/0\",\n  \"cid\": \"" EMPTY "\"\n}\n"
+		  "{\"name\":\"p\",\"cid\":\"" B "\",\"size\":9,\"warning\":\"x\"}",
+		  PIN("B", "p"), 1 },
+		/* These are lists of pins. */
+		{ ADDED("p/1", A) ADDED("p/2", B), PIN("A", "p/1") PIN("B", "p/2") },
+		{ "[" ADDED("p/1", A) "," ADDED("q/1", B) "]", PIN("A", "p/1") PIN("B", "q/1") },
+		{ ADDED("p/1", A) ADDED("q", B), PIN("B", "q") PIN("A", "p/1") },
+		{ "{\"name\":\"p/1\",\"cid\":\"" A "\"}{\"name\":\"p\",\"cid\":\"" B "\"}",
+		  PIN("A", "p/1") PIN("B", "p") },
+		{ "{\"files\":[" ADDED("p/1", A) "," ADDED("p", B) "]}",
+		  PIN("A", "p/1") PIN("B", "p") },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		for (size_t most = 1; most <= 256; most *= 4) {
+			const char *text = cases[i].text;
+			struct buf out = BUF_INIT(0);
+			struct pin_reader r;
+
+			assert_int_equal(read_all(text, strlen(text), most, &r, &out, NULL), 0);
+			assert_string_equal((char *)out.data, cases[i].want);
+			assert_int_equal(r.indirect, cases[i].skipped);
+			pin_reader_deinit(&r);
+			buf_deinit(&out);
+		}
+}
+
+TEST(a_peek_reports_held_entries_and_keeps_them)
+{
+	static const char text[] = ADDED("p/1", A) "\n";
+	struct buf out = BUF_INIT(0);
+	struct pin_reader r;
+
+	pin_reader_init(&r, "FILE");
+	assert_int_equal(pin_reader_feed(&r, text, strlen(text), describe, &out, NULL), 0);
+	assert_int_equal(pin_reader_peek(&r, describe, &out, NULL), 0);
+	assert_int_equal(pin_reader_entries(&r), 1);
+	assert_int_equal(pin_reader_finish(&r, describe, &out, NULL), 0);
+	assert_int_equal(buf_terminate(&out), 0);
+	assert_string_equal((char *)out.data, PIN("A", "p/1") PIN("A", "p/1"));
+	pin_reader_deinit(&r);
+	buf_deinit(&out);
+}
+
+TEST(more_files_than_can_be_held_need_the_entry_of_their_folder)
+{
+	struct buf text = BUF_INIT(0), out = BUF_INIT(0);
+	struct pin_reader r;
+	struct err e = { 0 };
+	uint64_t files = 0;
+
+	for (; text.len <= PIN_HELD_BYTES; files++)
+		assert_int_equal(buf_str(&text, ADDED("p/1", A) "\n"), 0);
+	assert_int_equal(read_all((char *)text.data, text.len, 1 << 16, &r, &out, &e), -EINVAL);
+	assert_non_null(strstr(e.msg, "its own line is missing"));
+	pin_reader_deinit(&r);
+	assert_int_equal(buf_str(&text, ADDED("p", B)), 0);
+	assert_int_equal(read_all((char *)text.data, text.len, 1 << 16, &r, &out, NULL), 0);
+	assert_string_equal((char *)out.data, PIN("B", "p"));
+	assert_int_equal(r.indirect, files);
+	pin_reader_deinit(&r);
+	buf_deinit(&text);
+	buf_deinit(&out);
+}
