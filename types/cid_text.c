@@ -4,7 +4,9 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "util/base_enc.h"
 #include "util/container.h"
+#include "util/utf8.h"
 
 #define SHOWN_MAX 100 /* bytes of a text in a message */
 
@@ -109,4 +111,36 @@ int cid_text_parse(const char *s, size_t n, struct cid *ret, struct err *e)
 	if (r < 0)
 		ret->len = 0;
 	return r < 0 ? -EINVAL : 0;
+}
+
+size_t cid_text_file_name(const char *s, size_t n, char *ret)
+{
+	struct pin_text t = { s, n };
+	size_t len = 0;
+
+	cid_text_trim(&t);
+	if (skip_past(&t, "](")) { /* a link in Markdown, whose file name may have parentheses */
+		const char *end = memrchr(t.p, ')', t.n);
+
+		t.n = end ? (size_t)(end - t.p) : t.n;
+	}
+	t.n = span_before(&t, "#");
+	if (!skip_past(&t, "?filename=") && !skip_past(&t, "&filename="))
+		return 0;
+	t.n = span_before(&t, "&");
+	for (size_t i = 0; i < t.n; i++) {
+		uint8_t c = (uint8_t)t.p[i], decoded;
+
+		if (c == '+') {
+			c = ' ';
+		} else if (c == '%' && i + 2 < t.n &&
+			   base16_decode(t.p + i + 1, 2, &decoded, 1) == 1) {
+			c = decoded;
+			i += 2;
+		}
+		if (c < ' ')
+			return 0;
+		ret[len++] = (char)c;
+	}
+	return utf8_valid(ret, len) ? len : 0;
 }

@@ -14,3 +14,6 @@
 void cid_text_trim(struct pin_text *t);
 /* -EINVAL with the reason, also for IPNS names, and for files within a CID. */
 int cid_text_parse(const char *s, size_t n, struct cid *ret, struct err *e);
+/* Writes the file name of a link with "?filename=" to @ret, which has room for @n bytes, and
+ * returns its length. 0: there is none, or it is not one line of UTF-8. */
+size_t cid_text_file_name(const char *s, size_t n, char *ret);

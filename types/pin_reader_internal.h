@@ -45,3 +45,6 @@ int reader_line(struct pin_reader *r, const char *text, size_t n, struct err *e)
 int reader_note_added(struct pin_reader *r, struct err *e);
 /* Writes the first part of the path that is the name of the entry. Returns whether more follow. */
 bool reader_top_folder(const struct pin_reader *r, char ret[PIN_FOLDER_BYTES]);
+/* An entry without a name gets the file name of @link, if that has one. The name does not count as
+ * given, so a pin that exists keeps its own. -ENOMEM. */
+int reader_name_by_link(struct pin_reader *r, struct pin_text link);

@@ -94,6 +94,19 @@ static bool is_cid(struct pin_text t, struct cid *ret)
 	       cid_text_parse(t.p, t.n, ret, NULL) == 0;
 }
 
+int reader_name_by_link(struct pin_reader *r, struct pin_text link)
+{
+	char *name;
+
+	if (r->pin.name.n > 0 || !memchr(link.p, '?', link.n))
+		return 0;
+	name = pin_alloc(&r->pin, link.n + 1);
+	if (!name)
+		return -ENOMEM;
+	r->pin.name = (struct pin_text){ name, cid_text_file_name(link.p, link.n, name) };
+	return 0;
+}
+
 /* ---- lines of a batch: "+CID", "+CID {options}" and "-CID" ---- */
 
 static int read_mark(struct pin_reader *r, struct pin_text t, struct err *e)
@@ -117,7 +130,7 @@ static int read_mark(struct pin_reader *r, struct pin_text t, struct err *e)
 			       "unexpected text after the CID: an unpin line is -CID alone");
 	cid_copy(&r->pin.cid, &cid);
 	r->entry = *line == '-' ? PIN_ENTRY_REMOVE : PIN_ENTRY_PART;
-	return 0;
+	return *line == '-' ? 0 : reader_name_by_link(r, word);
 }
 
 /* ---- tables ---- */
@@ -309,6 +322,19 @@ static bool has_extra_number(const struct pin_reader *r, const struct cell *cell
 	return false;
 }
 
+/* Names a row without a name after a link to its CID. */
+static int name_by_cells(struct pin_reader *r, const struct cell *cells, int n)
+{
+	struct cid cid;
+	int ret = 0;
+
+	for (int i = 0; ret == 0 && r->pin.name.n == 0 && i < n; i++)
+		if (memchr(cells[i].text.p, '?', cells[i].text.n) && is_cid(cells[i].text, &cid) &&
+		    cid_equal(&cid, &r->pin.cid))
+			ret = reader_name_by_link(r, cells[i].text);
+	return ret;
+}
+
 /* The headings say what the cells mean. */
 static int read_cells(struct pin_reader *r, struct pin_options *o, const struct cell *cells, int n,
 		      struct err *e)
@@ -338,7 +364,8 @@ static int read_cells(struct pin_reader *r, struct pin_options *o, const struct 
 			return ret;
 	}
 	r->wrong = cells->at;
-	return cid_defined(&r->pin.cid) ? 0 : err_set(e, -EINVAL, "this row has no CID");
+	return cid_defined(&r->pin.cid) ? name_by_cells(r, cells, n)
+					: err_set(e, -EINVAL, "this row has no CID");
 }
 
 static int read_row(struct pin_reader *r, struct pin_options *o, const struct pin_text *t,
@@ -442,7 +469,7 @@ static int skip_title(struct pin_reader *r, struct pin_text t, const char *why, 
 static int read_listed(struct pin_reader *r, struct pin_options *o, struct pin_text t,
 		       struct err *e)
 {
-	struct pin_text rest = t, before, word;
+	struct pin_text rest = t, before, word, address;
 	struct err why = { 0 };
 	const char *link, *open;
 	struct cid other;
@@ -455,6 +482,7 @@ static int read_listed(struct pin_reader *r, struct pin_options *o, struct pin_t
 	} while (cid_text_parse(word.p, word.n, &r->pin.cid, &why) < 0 && rest.n > 0);
 	if (!cid_defined(&r->pin.cid))
 		return skip_title(r, t, why.msg, e);
+	address = word;
 	link = memmem(word.p, word.n, "](", 2); /* "[name](address)" in Markdown */
 	open = link ? link : word.p;
 	for (int depth = link != NULL; depth > 0 && open > t.p;)
@@ -494,7 +522,7 @@ static int read_listed(struct pin_reader *r, struct pin_options *o, struct pin_t
 		 before.n > 0 && rest.n > 0 ? " " : "", (int)rest.n, rest.p);
 	ret = pin_option_set_text(o, "name", name, strlen(name), e);
 	drop_cid_as_name(r);
-	return ret;
+	return ret < 0 ? ret : reader_name_by_link(r, address);
 }
 
 /* A line above the first row of a table, or of a file without one. */

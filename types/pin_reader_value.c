@@ -344,8 +344,11 @@ static int take_string(struct pin_reader *r, const char *text, size_t n, pin_rea
 	begin_listed(r);
 	if (n > STRING_MAX || scan_string(&s, &t) < 0)
 		return reader_fail_at(&r->start, -EINVAL, "expected a pin or a CID", e);
-	if (cid_text_parse(plain, scan_unquote(&t, plain), &r->pin.cid, &why) < 0)
+	n = scan_unquote(&t, plain);
+	if (cid_text_parse(plain, n, &r->pin.cid, &why) < 0)
 		return reader_fail_at(&r->start, -EINVAL, why.msg, e);
+	if (reader_name_by_link(r, (struct pin_text){ plain, n }) < 0)
+		return err_set(e, -ENOMEM, "out of memory");
 	return hand_out(r, fn, arg, e);
 }
 

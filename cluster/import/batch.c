@@ -100,6 +100,8 @@ static int compare_with_earlier(struct batch *b, const struct pin *pin, struct e
 
 	if (b->reader.keys.expire_in_ns) /* equal durations are equal, whenever they were read */
 		same.expire_at = b->reader.keys.expire_in_ns / NS_PER_S;
+	if (!(b->reader.keys.given & PIN_KEY_NAME)) /* links to a CID may differ in the file name */
+		same.name.n = 0;
 	r = pin_pb_encode(&same, &value);
 
 	note |= (uint32_t)hash_keyed(b->reader.entry, value.data, value.len);

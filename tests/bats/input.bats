@@ -241,10 +241,20 @@ taken_as() {
 	taken_as "photos/2025 recursive;photos/2026 recursive;"
 }
 
+@test "a link with a file name names a new pin, but does not rename an existing one" {
+	printf 'https://ipfs.io/ipfs/%s?filename=M%%C3%%BCnchen%%202026.pdf\nhttps://dweb.link/ipfs/%s/?filename=x.jpg\n' "$a" "$b" >"$file"
+	taken_as "München 2026.pdf recursive;x.jpg recursive;"
+	echo '{"name":"mine"}' >"$pin"
+	echo "$b" >>"$file"
+	cp "$file" "$M/batch"
+	[ "$(jq -r .name "$pin")" = mine ]
+	[ "$(jq -r .name "$M/pins/$b.json")" = x.jpg ]
+}
+
 @test "lists without names are taken in every form" {
 	local text
 	for text in '["%s","%s"]\n' 'CID\n%s\n%s\n' '* %s\n* %s\n' '1. "%s"\n2. <https://%s.ipfs.dweb.link/>\n' \
-		'https://ipfs.io/ipfs/%s\nhttps://dweb.link/ipfs/%s/?filename=x.jpg\n'; do
+		'https://ipfs.io/ipfs/%s\nhttps://dweb.link/ipfs/%s/?download=true\n'; do
 		# shellcheck disable=SC2059 # the text is the format
 		printf "$text" "$a" "$b" >"$file"
 		taken_as " recursive; recursive;"

@@ -271,6 +271,29 @@ TEST(a_line_outside_of_tables_has_a_cid_and_a_name)
 	check(lines, ARRAY_LEN(lines));
 }
 
+#define NAMED(name) LINK A "?filename=" name
+
+TEST(the_file_name_of_a_link_names_a_pin_without_another_name)
+{
+	static const struct table lines[] = {
+		{ NAMED("Satzung%20M%C3%BCnchen.pdf") "\n", "A=Satzung M\u00fcnchen.pdf;" },
+		{ "https://" A ".ipfs.dweb.link/?download=true&filename=a+b%2B&x=1#y\n",
+		  "A=a b+;" },
+		{ "+" NAMED("a") "\n* <" NAMED("b") ">\n", "A=a;A=b;" },
+		{ "[" A "](" NAMED("a%20(1)") ")\n", "A=a (1);" },
+		{ "[\"" NAMED("a") "\"]\n", "A=a;" },
+		{ "name,link\n," NAMED("a") "\nb," NAMED("a") "\n", "A=a;A=b;" },
+		{ "cid,name,thumbnail\n" B ",," NAMED("a") "\n", "B=;" },
+		{ NAMED("a") " mine\n[yours](" NAMED("a") ")\n", "A=mine;A=yours;" },
+		{ NAMED("100%.txt") "\n" NAMED("5%2") "\n" NAMED("5%25") "\n",
+		  "A=100%.txt;A=5%2;A=5%;" },
+		{ NAMED("caf%E9") "\n" NAMED("a%00b") "\n" NAMED("") "\n", "A=;A=;A=;" },
+		{ LINK A "?myfilename=a\n" LINK A "#?filename=a\n", "A=;A=;" },
+	};
+
+	check(lines, ARRAY_LEN(lines));
+}
+
 /* The same sheet, saved by LibreOffice 7.4 with several separators and encodings. */
 TEST(a_saved_sheet_keeps_its_names)
 {
