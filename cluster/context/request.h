@@ -63,7 +63,8 @@ struct cluster_item {
 	/* Pin only: changes just the options that @keys name, and expire_at. With pin_update, these
 	 * options override the ones that are copied from the other pin. */
 	bool partial;
-	bool keeps_expiry; /* with partial: also expire_at changes only if @keys name it */
+	bool keeps_recursive; /* a direct pin leaves a stored recursive one alone, without EBUSY */
+	bool keeps_expiry;    /* with partial: also expire_at changes only if @keys name it */
 	/* Of this peer itself, when it moves pins: another peer gets the place of this one. */
 	const struct peerid *drained;
 	struct pin *removed;       /* with returns: what the first half removed, or NULL; owned */

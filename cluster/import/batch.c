@@ -129,6 +129,17 @@ static void add_defaults(const struct cluster_item *defaults, struct cluster_ite
 	item->keys.given |= added;
 }
 
+/* Whether the entry is a direct pin as `ipfs pin ls` prints it, perhaps with a name, and gets no
+ * other options. It describes another node, and a recursive pin includes it. */
+static bool is_listed_as_direct(const struct batch *b)
+{
+	const struct pin_reader *r = &b->reader;
+	const unsigned listed = PIN_KEY_CID | PIN_KEY_MODE | PIN_KEY_NAME | PIN_KEY_STATE;
+
+	return r->entry == PIN_ENTRY_PART && r->mode == PIN_MODE_DIRECT &&
+	       !(r->keys.given & ~listed) && b->defaults.keys.given == 0;
+}
+
 static int keep_item(struct batch *b, const struct pin *pin)
 {
 	/* On the page, an object is an edit: it changes only the options that it has. */
@@ -139,6 +150,7 @@ static int keep_item(struct batch *b, const struct pin *pin)
 				     .adds = b->defaults.adds,
 				     .replaces = b->defaults.replaces,
 				     .partial = part,
+				     .keeps_recursive = is_listed_as_direct(b),
 				     .keeps_expiry = part,
 				     .keys = b->reader.keys,
 				     .mode = b->reader.mode };

@@ -117,6 +117,19 @@ names() {
 	done
 }
 
+@test "a direct pin of a listing leaves a recursive pin as it is, and the other pins are added" {
+	echo '{"name":"mine"}' >"$pin"
+	printf '%s direct photos\n%s direct film\n' "$a" "$b" >"$file"
+	cp "$file" "$M/batch"
+	jq -e '.name == "mine" and .mode == "recursive"' "$pin"
+	jq -e '.name == "film" and .mode == "direct"' "$M/pins/$b.json"
+	echo "$b direct trailer" >"$file"
+	cp "$file" "$M/batch"
+	jq -e '.name == "trailer"' "$M/pins/$b.json"
+	printf '+%s {"mode":"direct"}\n' "$a" >"$file"
+	refused "Device or resource busy" cp "$file" "$M/batch"
+}
+
 @test "a status listing is imported without its unpinned entries" {
 	jq -nc --arg a "$a" --arg b "$b" '
 		{cid: $a, name: "x", peer_map: {p: {status: "pinned"}, q: {status: "remote"}}},

@@ -441,3 +441,26 @@ TEST(a_listed_pin_has_the_mode_and_name_of_its_line)
 	assert_memory_equal(item.pin.name.p, "my site", 7);
 	pin_deinit(&item.pin);
 }
+
+TEST(only_a_direct_pin_of_a_listing_leaves_a_recursive_pin_alone)
+{
+	static const struct {
+		const char *text;
+		bool keeps;
+	} cases[] = {
+		{ A " direct photos", true },
+		{ "{\"Keys\":{\"" A "\":{\"Type\":\"direct\",\"Name\":\"photos\"}}}", true },
+		{ "{\"Cid\":\"" A "\",\"Name\":\"photos\",\"Type\":\"direct\"}", true },
+		{ A " recursive photos", false },
+		{ "+" A " {\"mode\":\"direct\",\"name\":\"photos\"}", false },
+		{ "cid,mode,expire_in\n" A ",direct,90d", false },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct cluster_item item;
+
+		assert_int_equal(line(cases[i].text, &item, NULL), 1);
+		assert_int_equal(item.keeps_recursive, cases[i].keeps);
+		pin_deinit(&item.pin);
+	}
+}
