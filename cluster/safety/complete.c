@@ -163,6 +163,7 @@ static void complete_expect(struct cluster *c, bool lacks)
 	    (!lacks && (x->named || has_pins(c) || cluster_known_others(c) == 0)))
 		return;
 	write_file(c, no_id, "");
+	x->named = false;
 	x->new_ms = uv_now(c->opt.loop);
 	atomic_store(&x->state, COMPLETE_NEW);
 }

@@ -86,6 +86,36 @@ TEST(lists_stay_refused_when_a_new_raft_peer_joins)
 	store_fix_teardown(&store);
 }
 
+static bool has_caught_up(struct consensus *c)
+{
+	return true;
+}
+
+TEST(a_raft_peer_without_pins_that_lost_its_log_lists_again_when_it_has_caught_up)
+{
+	static const struct consensus_ops ops = { .members = no_members,
+						  .caught_up = has_caught_up,
+						  .remove = remove_peer };
+	struct consensus raft = { &ops };
+	struct store_fix store;
+	struct cluster c;
+
+	store_fix_setup(&store);
+	c = (struct cluster){ .consensus = &raft,
+			      .opt.store = store.store,
+			      .opt.loop = &store.loop,
+			      .opt.config_folder = store.folder,
+			      .opt.data_folder = store.folder };
+	assert_int_equal(0, complete_new(&c));
+	complete_confirm(&c);
+	cluster_expect_pins(&c, false);
+	assert_int_equal(-ENODATA, cluster_complete(&c, NULL));
+	complete_tick(&c);
+	assert_int_equal(0, cluster_complete(&c, NULL));
+	complete_free(&c);
+	store_fix_teardown(&store);
+}
+
 static struct consensus_sync blocks;
 
 static void sync_blocks(struct consensus *c, struct consensus_sync *ret)
