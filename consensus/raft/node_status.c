@@ -8,9 +8,11 @@
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/quote.h"
+#include "util/timer.h"
 
-#define HEARD_MS 5000   /* time for which states of peers are shown */
-#define SILENT_MS 30000 /* silence after which a voter is reported as a problem */
+#define HEARD_MS 5000 /* time for which states of peers are shown */
+/* Silence after which a voter is reported as a problem. */
+#define SILENT_MS timer_ms("voter_silence", 30000)
 
 static const char *role_name(int role)
 {

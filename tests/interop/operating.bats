@@ -99,14 +99,17 @@ knows_groups() {
 }
 
 @test "a script gets each event once, also after a restart of the peer" {
-	local events=$BATS_TEST_TMPDIR/events
+	local events=$BATS_TEST_TMPDIR/events script
 	commands "Commands for scripts" | grep events | type_as alice >"$events" 2>&1 3>&- &
+	script=$!
 	touch "$(mnt 1)/pins/$(cid_of "event 1").json"
 	wait_for 10 grep "$(cid_of "event 1")" "$events"
 	pinfs_stop "$(mnt 1)"
 	ours_start 1
 	touch "$(mnt 1)/pins/$(cid_of "event 2").json"
 	wait_for 10 grep "$(cid_of "event 2")" "$events"
+	pkill -P "$script" # the loop has no end
+	wait "$script" || true
 	[ "$(grep '^{' "$events" | sort | uniq -d)" = "" ]
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A cluster of three pinfs in raft mode.
+# A cluster of three pinfs in raft mode, on hosts 1 to 3. The last test with that cluster takes it apart; the tests
+# after it form clusters on other hosts.
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts
@@ -22,47 +23,6 @@ none_has() {
 	! ours_has 1 "$1" && ! ours_has 2 "$1" && ! ours_has 3 "$1"
 }
 
-@test "the first peer bootstraps a cluster and leads it" {
-	raft_found 1
-	leads 1
-	touch "$(mnt 1)/pins/$(cid_of first).json"
-	[ "$(info 1 consensus)" = raft ]
-	[ "$(ls "$(mnt 1)/pins")" = "$(cid_of first).json" ]
-	jq -e '.term >= 1 and .commit_index >= .snapshot_index and .guard.terms_led >= 1
-		and (.lineage | test("^[0-9a-f]{32}$")) and .why == ""' "$(mnt 1)/state/info.json"
-}
-
-@test "a peer started with --bootstrap gets the pins and becomes a voter" {
-	raft_join 2 1
-	wait_for 10 ours_has 2 "$(cid_of first)"
-	[ "$(info 2 'peerset | length')" = 2 ]
-}
-
-@test "a single peer without pins joins by an address written to peers/add" {
-	raft_found 3
-	peer_address 2 >"$(mnt 3)/peers/add"
-	wait_for 30 is_ready 3
-	has_vote 3
-	ours_has 3 "$(cid_of first)"
-	[ "$(info 1 'peerset | length')" = 3 ]
-}
-
-@test "a change on any mount is visible on all, and committed when the command returns" {
-	local n
-	for n in 1 2 3; do
-		echo "{\"name\":\"from $n\"}" >"$(mnt "$n")/pins/$(cid_of "from $n").json"
-		ours_has "$n" "$(cid_of "from $n")"
-	done
-	for n in 1 2 3; do
-		wait_for 10 all_have "$(cid_of "from $n")"
-	done
-	rm "$(mnt 2)/pins/$(cid_of first).json"
-	wait_for 10 none_has "$(cid_of first)"
-	run rm "$(mnt 3)/pins/$(cid_of first).json"
-	[ "$status" -ne 0 ]
-	wait_for 5 agree 1 2 3
-}
-
 # roles N: prints the roles of all members as host N shows them, sorted.
 roles() {
 	jq -r .raft.role "$(mnt "$1")"/peers/*.json | sort | xargs
@@ -77,8 +37,45 @@ happened() {
 	grep -F "\"event\":\"$2\"" "$(mnt "$1")/events" | grep -F "${3:-}"
 }
 
-@test "every peer shows the role of each member, and how far it is behind" {
+@test "three peers form a cluster, in which each accepts changes and shows the others" {
 	local n
+	stage "the first peer bootstraps a cluster and leads it"
+	raft_found 1
+	leads 1
+	touch "$(mnt 1)/pins/$(cid_of first).json"
+	[ "$(info 1 consensus)" = raft ]
+	[ "$(ls "$(mnt 1)/pins")" = "$(cid_of first).json" ]
+	jq -e '.term >= 1 and .commit_index >= .snapshot_index and .guard.terms_led >= 1
+		and (.lineage | test("^[0-9a-f]{32}$")) and .why == ""' "$(mnt 1)/state/info.json"
+
+	stage "a peer started with --bootstrap gets the pins and becomes a voter"
+	raft_join 2 1
+	wait_for 10 ours_has 2 "$(cid_of first)"
+	[ "$(info 2 'peerset | length')" = 2 ]
+
+	stage "a single peer without pins joins by an address written to peers/add"
+	raft_found 3
+	peer_address 2 >"$(mnt 3)/peers/add"
+	wait_for 30 is_ready 3
+	has_vote 3
+	ours_has 3 "$(cid_of first)"
+	[ "$(info 1 'peerset | length')" = 3 ]
+
+	stage "a change on any mount is visible on all, and committed when the command returns"
+	for n in 1 2 3; do
+		echo "{\"name\":\"from $n\"}" >"$(mnt "$n")/pins/$(cid_of "from $n").json"
+		ours_has "$n" "$(cid_of "from $n")"
+	done
+	for n in 1 2 3; do
+		wait_for 10 all_have "$(cid_of "from $n")"
+	done
+	rm "$(mnt 2)/pins/$(cid_of first).json"
+	wait_for 10 none_has "$(cid_of first)"
+	run rm "$(mnt 3)/pins/$(cid_of first).json"
+	[ "$status" -ne 0 ]
+	wait_for 5 agree 1 2 3
+
+	stage "every peer shows the role of each member, and how far it is behind"
 	for n in 1 2 3; do
 		wait_for 10 roles_are "$n" "follower follower leader"
 		[ "$(jq -s 'all(.raft.lag < 1000 and .raft.member == "voter")' "$(mnt "$n")"/peers/*.json)" = true ]
@@ -89,6 +86,7 @@ happened() {
 
 @test "when the leader is killed another member leads, and no acknowledged change is lost" {
 	local i others
+	raft_cluster 1 2 3
 	wait_for 5 leader 1 2 3
 	for i in $(seq 20); do
 		touch "$(mnt "$leading")/pins/$(cid_of "kill $i").json"
@@ -110,17 +108,19 @@ happened() {
 }
 
 @test "without a quorum reads work, and changes fail with the reason" {
+	raft_cluster 1 2 3
+	touch "$(mnt 1)/pins/$(cid_of "with a majority").json"
 	pinfs_stop "$(mnt 2)"
 	pinfs_stop "$(mnt 3)"
 	wait_for 10 fails leads 1
 	wait_for 10 happened 1 no_leader
 	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/dump"
-	grep "after the kill\|$(cid_of "after the kill")" "$BATS_TEST_TMPDIR/dump" >/dev/null
+	grep "$(cid_of "with a majority")" "$BATS_TEST_TMPDIR/dump" >/dev/null
 	run timeout 20 touch "$(mnt 1)/pins/$(cid_of "no majority").json"
 	[ "$status" -ne 0 ]
 	[[ $output == *"No route to host"* ]]
 	grep "no leader" "$(mnt 1)/why" >/dev/null
-	run timeout 5 rm "$(mnt 1)/pins/$(cid_of "after the kill").json"
+	run timeout 5 rm "$(mnt 1)/pins/$(cid_of "with a majority").json"
 	[[ $output == *"No route to host"* ]]
 	ours_start 2
 	ours_start 3
@@ -129,6 +129,7 @@ happened() {
 
 @test "a peer that waits for the removal of a member can be stopped" {
 	local writer
+	raft_cluster 1 2 3
 	pinfs_stop "$(mnt 2)"
 	pinfs_stop "$(mnt 3)"
 	wait_for 10 fails leads 1
@@ -148,6 +149,7 @@ happened() {
 # The disconnected peer does not have the pin yet, so the program opens a new file there.
 @test "on a peer that is behind, rm of an open file does not report a missing pin" {
 	local cid pin
+	raft_cluster 1 2 3
 	cid=$(cid_of "pinned meanwhile")
 	pin=$(mnt 3)/pins/$cid.json
 	host_unplug 3
@@ -170,7 +172,18 @@ knows_no_leader() {
 	[ "$(info "$1" leader)" = "" ]
 }
 
-@test "a dump in state/import becomes the pinset of all members" {
+# touch_each FILE: pins the CIDs in FILE on host 1 until FILE.end exists, and prints those that were accepted.
+touch_each() {
+	local cid
+	while read -r cid && [ ! -e "$1.end" ]; do
+		touch "$(mnt 1)/pins/$cid.json" && echo "$cid"
+	done <"$1"
+}
+
+@test "imports and large batches change the pinset of all members, and lose no concurrent change" {
+	raft_cluster 1 2 3
+
+	stage "a dump in state/import becomes the pinset of all members"
 	dump_lines 3000 import >"$BATS_TEST_TMPDIR/dump"
 	echo 1000000 >"$(mnt 2)/state/allow"
 	{
@@ -184,9 +197,8 @@ knows_no_leader() {
 	[ "$(info 2 pins)" = 3000 ]
 	wait_for 20 agree 1 2 3
 	[ "$(info 1 'peerset | length')" = 3 ]
-}
 
-@test "what other members change while a dump is written stays so" {
+	stage "what other members change while a dump is written stays so"
 	local dump=$BATS_TEST_TMPDIR/dump gone edited
 	cp "$(mnt 2)/state/export" "$dump"
 	gone=$(sed -n 1p "$dump" | jq -r .cid)
@@ -204,17 +216,8 @@ knows_no_leader() {
 	[ "$(jq -r .name "$(mnt 2)/pins/$edited.json")" = during ]
 	cp "$dump" "$(mnt 2)/state/import"
 	[ "$(info 2 pins)" = 3000 ]
-}
 
-# touch_each FILE: pins the CIDs in FILE on host 1 until FILE.end exists, and prints those that were accepted.
-touch_each() {
-	local cid
-	while read -r cid && [ ! -e "$1.end" ]; do
-		touch "$(mnt 1)/pins/$cid.json" && echo "$cid"
-	done <"$1"
-}
-
-@test "what another member accepts during an import is in the pinset or in the backup" {
+	stage "what another member accepts during an import is in the pinset or in the backup"
 	local cids=$BATS_TEST_TMPDIR/cids accepted=$BATS_TEST_TMPDIR/accepted writer
 	dump_lines 30000 import >"$BATS_TEST_TMPDIR/dump"
 	dump_lines 500 during | cids >"$cids"
@@ -231,9 +234,8 @@ touch_each() {
 	head -3000 "$BATS_TEST_TMPDIR/dump" >"$BATS_TEST_TMPDIR/few"
 	echo 1000000 >"$(mnt 2)/state/allow"
 	cp "$BATS_TEST_TMPDIR/few" "$(mnt 2)/state/import"
-}
 
-@test "a large batch is applied completely or not at all on every member" {
+	stage "a large batch is applied completely or not at all on every member"
 	echo 1000000 >"$(mnt 3)/state/allow"
 	{
 		batch_lines 2000 batch
@@ -244,7 +246,12 @@ touch_each() {
 	wait_for 20 agree 1 2 3
 }
 
-@test "a dead peer is removed by rm, and can rejoin after it was emptied" {
+@test "members are removed or emptied, and can join again" {
+	local n
+	raft_cluster 1 2 3
+	touch "$(mnt 3)/pins/$(cid_of "before the removal").json"
+
+	stage "a dead peer is removed by rm, and can rejoin after it was emptied"
 	pinfs_kill9 "$(mnt 3)"
 	wait_for 20 peer_is_dead 1 3
 	rm "$(mnt 1)/peers/$(peer_id 3).json"
@@ -257,27 +264,24 @@ touch_each() {
 	peer_address 1 >"$(mnt 3)/peers/add"
 	wait_for 30 is_ready 3
 	agree 1 2 3
-}
 
-@test "rm -r state empties a peer, and prints how to continue" {
+	stage "rm -r state empties a peer, and prints how to continue"
 	rm -r "$(mnt 3)/state"
 	wait_for 10 is_blank 3
 	[[ $(info 3 why) == *"peers/add"* ]]
 	[ -e "$(cfg 3)/raft.old.1/pinset.json" ]
 	run touch "$(mnt 3)/pins/$(cid_of blank).json"
 	[[ $output == *"No route to host"* ]]
-}
 
-@test "an emptied peer starts a new cluster without pins when an empty dump is imported" {
+	stage "an emptied peer starts a new cluster without pins when an empty dump is imported"
 	echo '{"import":{"peerset":"single"}}' >"$BATS_TEST_TMPDIR/single"
 	cp "$BATS_TEST_TMPDIR/single" "$(mnt 3)/state/import"
 	touch "$(mnt 3)/pins/$(cid_of single).json"
 	refused "Invalid argument" cp "$BATS_TEST_TMPDIR/single" "$(mnt 3)/state/import"
 	why_says "an empty dump" "$(mnt 3)"
 	rm "$(mnt 3)/pins/$(cid_of single).json" # so that it can join again
-}
 
-@test "an ID in peers/remove removes a running member, even the leader" {
+	stage "an ID in peers/remove removes a running member, even the leader"
 	peer_address 1 >"$(mnt 3)/peers/add"
 	wait_for 30 has_vote 3
 	wait_for 10 leader 1 2 3
@@ -290,10 +294,8 @@ touch_each() {
 	wait_for 5 fails cat "$(mnt "$removed")/state/export" # an empty dump would replace the last one
 	peer_address "$leading" >"$(mnt "$removed")/peers/add"
 	wait_for 30 has_vote "$removed"
-}
 
-@test "with leave_on_shutdown a stopped peer is no longer a member, even if it was the leader" {
-	local n
+	stage "with leave_on_shutdown a stopped peer is no longer a member, even if it was the leader"
 	for n in 1 2 3; do
 		config_set "$(cfg "$n")" ".cluster.leave_on_shutdown = true"
 		pinfs_stop "$(mnt "$n")"

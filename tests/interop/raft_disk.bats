@@ -12,12 +12,17 @@ setup_file() {
 	done
 	mkdir "$(cfg 3)"
 	mount -t tmpfs -o size=24m none "$(cfg 3)"
-	raft_found 1
-	raft_join 2 1
-	raft_join 3 1
+	raft_cluster 1 2 3
+	touch "$(mnt 2)/pins/$(cid_of first).json"
 }
 
-@test "a member with a full disk reports it, and the others continue" {
+setup() {
+	wait_for 30 are_ready 1 2 3
+	wait_for 10 agree 1 2 3
+}
+
+@test "a member with a full disk does not stop the others, and resumes once there is free space" {
+	stage "a member with a full disk reports it, and the others continue"
 	cat /dev/zero >"$(cfg 3)/filler" 2>/dev/null || true
 	for i in $(seq 20); do
 		touch "$(mnt 1)/pins/$(cid_of "full $i").json"
@@ -25,9 +30,8 @@ setup_file() {
 	wait_for 20 grep "cannot be changed: .*No space left" "$(mnt 3)/health/problems"
 	refused "No space left on device" touch "$(mnt 3)/pins/$(cid_of "not here").json"
 	wait_for 10 grep "$(peer_id 3) (host3) cannot write to its disk: No space left" "$(mnt 1)/health/problems"
-}
 
-@test "it resumes automatically once there is free space" {
+	stage "it resumes automatically once there is free space"
 	rm "$(cfg 3)/filler"
 	wait_for 60 ours_has 3 "$(cid_of "full 20")"
 	touch "$(mnt 3)/pins/$(cid_of "here again").json"
@@ -54,14 +58,15 @@ setup_file() {
 # without FOLDER...: starts member 2 again after these folders were moved to the folder "away".
 without() {
 	pinfs_stop "$(mnt 2)"
-	rm -rf "$BATS_FILE_TMPDIR/away"
-	mkdir "$BATS_FILE_TMPDIR/away"
-	(cd "$(cfg 2)" && mv "$@" "$BATS_FILE_TMPDIR/away")
+	rm -rf "$BATS_TEST_TMPDIR/away"
+	mkdir "$BATS_TEST_TMPDIR/away"
+	(cd "$(cfg 2)" && mv "$@" "$BATS_TEST_TMPDIR/away")
 	ours_start 2
 }
 
-@test "a member without its log, its pinset or both is readmitted, and has all pins again" {
+@test "a member that has lost folders gets all pins again" {
 	local lost
+	stage "a member without its log, its pinset or both is readmitted, and has all pins again"
 	for lost in raft lmdb "raft lmdb"; do
 		# shellcheck disable=SC2086 # one or two folders
 		without $lost
@@ -70,21 +75,19 @@ without() {
 		agree 1 2 3
 		[ "$(info 1 'peerset | length')" = 3 ]
 	done
-}
 
-@test "a member of which only identity.json and service.json were restored has all pins again" {
+	stage "a member of which only identity.json and service.json were restored has all pins again"
 	pinfs_stop "$(mnt 2)"
 	find "$(cfg 2)" -mindepth 1 -maxdepth 1 ! -name service.json ! -name identity.json -exec rm -r {} +
 	ours_start 2
 	refused "No data available" cat "$(mnt 2)/state/export"
 	wait_for 30 is_ready 2
 	agree 1 2 3
-}
 
-@test "it has all pins also when the missing disk is mounted again" {
+	stage "it has all pins also when the missing disk is mounted again"
 	pinfs_stop "$(mnt 2)"
 	rm -r "$(cfg 2)/raft" "$(cfg 2)/lmdb"
-	mv "$BATS_FILE_TMPDIR"/away/* "$(cfg 2)"
+	mv "$BATS_TEST_TMPDIR"/away/* "$(cfg 2)"
 	ours_start 2
 	wait_for 20 is_ready 2
 	agree 1 2 3
@@ -110,7 +113,7 @@ damage() {
 starts_without() {
 	ours_start 2
 	[ -e "$(cfg 2)/raft.old.0/engine/$(basename "$1")" ]
-	ours_has 2 "$(cid_of "here again")"
+	ours_has 2 "$(cid_of first)"
 	wait_for 30 has_vote 2
 	wait_for 10 agree 1 2 3
 }

@@ -9,8 +9,7 @@ setup_file() {
 	journey_begin
 	host_add 1
 	host_add 2
-	raft_found 1
-	raft_join 2 1
+	raft_cluster 1 2
 }
 
 # answers N METHOD PATH [curl options]: prints the status and the body.
@@ -71,29 +70,11 @@ errors_are() {
 	wait_for 20 errors_are 1 "$cid" ""
 }
 
-@test "DELETE /peers removes a member" {
-	[ "$(answers 1 DELETE "/peers/$(peer_id 2)")" = "204 " ]
-	[ "$(info 1 'peerset | length')" = 1 ]
-	wait_for 20 is_blank 2
-	[[ $(answers 1 DELETE "/peers/$(peer_id 1)") == *'"code":500'* ]]
-}
-
 # adds N M: whether host N adds the peer of host M.
 adds() {
 	rest "$1" peers -X POST -d "{\"peer_id\":\"$(peer_id "$2")\"}" |
 		jq -e --arg id "$(peer_id "$2")" --arg other "$(peer_id "$1")" \
 			'.id == $id and (.cluster_peers | contains([$other]))' && has_vote "$2"
-}
-
-@test "POST /peers adds a removed member, and a peer that is alone in a cluster without pins" {
-	adds 1 2
-	host_add 3
-	raft_init 3
-	peer_address 1 >"$(cfg 3)/peerstore"
-	raft_found 3
-	wait_for 20 test -e "$(mnt 1)/peers/$(peer_id 3).json"
-	adds 1 3
-	[ "$(info 1 'peerset | length')" = 3 ]
 }
 
 # counts_peers N M: the members that the entry of host M names in GET /peers of host N.
@@ -105,7 +86,24 @@ counts_peers_as() {
 	[ "$(counts_peers "$1" "$2")" = "$3" ]
 }
 
-@test "all members name the whole peerset while one of them is down" {
+@test "members are removed and added by the REST API, and all of them name the new peerset" {
+	stage "DELETE /peers removes a member"
+	[ "$(answers 1 DELETE "/peers/$(peer_id 2)")" = "204 " ]
+	[ "$(info 1 'peerset | length')" = 1 ]
+	wait_for 20 is_blank 2
+	[[ $(answers 1 DELETE "/peers/$(peer_id 1)") == *'"code":500'* ]]
+
+	stage "POST /peers adds a removed member, and a peer that is alone in a cluster without pins"
+	adds 1 2
+	host_add 3
+	raft_init 3
+	peer_address 1 >"$(cfg 3)/peerstore"
+	raft_found 3
+	wait_for 20 test -e "$(mnt 1)/peers/$(peer_id 3).json"
+	adds 1 3
+	[ "$(info 1 'peerset | length')" = 3 ]
+
+	stage "all members name the whole peerset while one of them is down"
 	wait_for 30 counts_peers_as 1 2 3
 	pinfs_stop "$(mnt 3)"
 	wait_for 20 peer_is_dead 1 3

@@ -22,6 +22,7 @@ setup_file() {
 	raft_found 1
 	PINFS=$other raft_join 2 1
 	raft_join 3 2
+	wait_for 30 are_ready 1 2 3
 }
 
 setup() {
@@ -57,44 +58,6 @@ restart() {
 	touch "$(mnt "$n")/pins/$(cid_of "from $n as $2").json"
 }
 
-@test "peers with both versions of libraft form one cluster" {
-	local n
-	for n in 1 2 3; do
-		touch "$(mnt "$n")/pins/$(cid_of "of $n").json"
-	done
-	wait_for 10 agree 1 2 3
-	pins_are 3 "$(mnt 2)"
-}
-
-@test "machines are upgraded one after the other while the cluster works" {
-	local n
-	for n in 1 3; do
-		restart "$n" "$other"
-	done
-	wait_for 10 agree 1 2 3
-	pins_are 7 "$(mnt 2)"
-}
-
-@test "machines can be downgraded again" {
-	local n
-	for n in 1 2; do
-		restart "$n" "$PINFS"
-	done
-	wait_for 10 agree 1 2 3
-	pins_are 11 "$(mnt 3)"
-}
-
-@test "a new peer gets the pinset from a leader with the other version" {
-	host_add 4
-	wait_for 10 leader 1 2 3
-	dump_lines 500 import >"$BATS_TEST_TMPDIR/dump"
-	echo 1000 >"$(mnt 1)/state/allow"
-	cp "$BATS_TEST_TMPDIR/dump" "$(mnt 1)/state/import"
-	PINFS=$other raft_join 4 "$leading"
-	wait_for 20 is_ready 4
-	agree "$leading" 4
-}
-
 @test "two new peers with different versions told to join each other form one cluster" {
 	local n writers=()
 	for n in 5 6; do
@@ -112,8 +75,40 @@ restart() {
 	[ "$(info 5 'peerset | length')" = 2 ]
 }
 
-@test "imports and large batches of either build are the same on all members" {
+@test "a cluster works while its machines change between two builds" {
 	local n
+	stage "peers with both versions of libraft form one cluster"
+	for n in 1 2 3; do
+		touch "$(mnt "$n")/pins/$(cid_of "of $n").json"
+	done
+	wait_for 10 agree 1 2 3
+	pins_are 3 "$(mnt 2)"
+
+	stage "machines are upgraded one after the other while the cluster works"
+	for n in 1 3; do
+		restart "$n" "$other"
+	done
+	wait_for 10 agree 1 2 3
+	pins_are 7 "$(mnt 2)"
+
+	stage "machines can be downgraded again"
+	for n in 1 2; do
+		restart "$n" "$PINFS"
+	done
+	wait_for 10 agree 1 2 3
+	pins_are 11 "$(mnt 3)"
+
+	stage "a new peer gets the pinset from a leader with the other version"
+	host_add 4
+	wait_for 10 leader 1 2 3
+	dump_lines 500 import >"$BATS_TEST_TMPDIR/dump"
+	echo 1000 >"$(mnt 1)/state/allow"
+	cp "$BATS_TEST_TMPDIR/dump" "$(mnt 1)/state/import"
+	PINFS=$other raft_join 4 "$leading"
+	wait_for 20 is_ready 4
+	agree "$leading" 4
+
+	stage "imports and large batches of either build are the same on all members"
 	for n in 1 3; do
 		dump_lines 2000 "import of $n" >"$BATS_TEST_TMPDIR/dump"
 		batch_lines 1500 "batch of $n" >"$BATS_TEST_TMPDIR/batch"

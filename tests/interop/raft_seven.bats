@@ -18,6 +18,7 @@ setup_file() {
 	for n in "${members[@]:1}"; do
 		raft_join "$n" $((n - 1)) # through the newest member, which is not the leader
 	done
+	wait_for 30 are_ready "${members[@]}"
 }
 
 # pin_on N TEXT
@@ -39,26 +40,26 @@ votes_are() {
 	[ "$(jq '[.peerset[] | select(.member == "voter")] | length' "$(mnt "$1")/state/info.json")" = "$2" ]
 }
 
-@test "three members are killed, the leader among them, and the others continue" {
+@test "the cluster works without three of its members, which catch up when they return" {
+	local n others killed before
+	stage "three members are killed, the leader among them, and the others continue"
 	wait_for 10 leader "${members[@]}"
-	local n others=("${members[@]:leading}" "${members[@]:0:leading-1}")
-	echo "$leading ${others[*]:0:2}" >"$BATS_FILE_TMPDIR/killed"
-	for n in "$leading" "${others[@]:0:2}"; do
+	before=$(pins_count "$(mnt "$leading")")
+	others=("${members[@]:leading}" "${members[@]:0:leading-1}")
+	killed=("$leading" "${others[@]:0:2}")
+	for n in "${killed[@]}"; do
 		pinfs_kill9 "$(mnt "$n")"
 	done
 	wait_for 15 leader "${others[@]:2}"
 	pin_on "${others[4]}" "without three"
 	wait_for 10 agree "${others[@]:2}"
-}
 
-@test "the killed members catch up after their restart" {
-	local n killed
-	read -r -a killed <"$BATS_FILE_TMPDIR/killed"
+	stage "the killed members catch up after their restart"
 	for n in "${killed[@]}"; do
 		ours_start "$n"
 	done
 	wait_for 20 agree "${members[@]}"
-	pins_are 8 "$(mnt 2)"
+	pins_are $((before + 1)) "$(mnt 2)"
 }
 
 @test "after a removal six members are left, with a quorum of four" {

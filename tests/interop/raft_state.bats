@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The data of raft peers: restored after a loss, read and replaced while the peer is offline, and moved
-# to crdt mode and back.
+# to crdt mode and back. The tests with a single peer come first, and the last test takes the cluster apart.
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts
@@ -21,7 +21,7 @@ restart() {
 }
 
 @test "a lost pinset is restored from the snapshot and the log" {
-	raft_found 1
+	raft_cluster 1
 	import_dump "$BATS_FILE_TMPDIR/dump" "$(mnt 1)"
 	touch "$(mnt 1)/pins/$(cid_of later).json"
 	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/before"
@@ -34,6 +34,11 @@ restart() {
 
 # Otherwise, the entries with the import would stay in memory, and be sent to each new member.
 @test "an imported pinset is soon compacted into a snapshot" {
+	local i
+	raft_cluster 1
+	for i in 1 2 3; do
+		touch "$(mnt 1)/pins/$(cid_of "in the log $i").json"
+	done
 	dump_lines 60 state >"$BATS_TEST_TMPDIR/dump"
 	import_dump "$BATS_TEST_TMPDIR/dump" "$(mnt 1)"
 	wait_for 10 log_is_short 1
@@ -43,10 +48,30 @@ log_is_short() {
 	[ "$(info "$1" 'commit_index - .snapshot_index')" -lt 3 ]
 }
 
-@test "an offline member shows its pins, and refuses changes of single pins" {
-	raft_join 2 1
-	raft_join 3 1
+@test "ipfs-cluster-service in raft mode takes our dump, and exports it as we do" {
+	skip_without_go
+	raft_cluster 1
+	allow_all "$(mnt 1)"
+	import_dump "$BATS_FILE_TMPDIR/dump" "$(mnt 1)"
+	touch "$(mnt 1)/pins/$(cid_of "for Go").json"
+	go_service "$BATS_TEST_TMPDIR/go" init --consensus raft
+	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/ours"
+	go_import "$BATS_TEST_TMPDIR/go" "$BATS_TEST_TMPDIR/ours"
+	go_dump "$BATS_TEST_TMPDIR/go" "$BATS_TEST_TMPDIR/theirs"
+	diff <(sort "$BATS_TEST_TMPDIR/ours") <(sort "$BATS_TEST_TMPDIR/theirs")
+	cp "$BATS_TEST_TMPDIR/theirs" "$(mnt 1)/state/import"
+	cmp "$BATS_TEST_TMPDIR/ours" "$(mnt 1)/state/export"
+}
+
+# three_with_a_pin: makes hosts 1 to 3 a cluster whose pinset is not empty.
+three_with_a_pin() {
+	raft_cluster 1 2 3
+	touch "$(mnt 1)/pins/$(cid_of "$BATS_TEST_NAME").json"
 	wait_for 10 agree 1 2 3
+}
+
+@test "an offline member shows its pins, and refuses changes of single pins" {
+	three_with_a_pin
 	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/before"
 	restart 2 -o offline
 	cmp "$BATS_TEST_TMPDIR/before" "$(mnt 2)/state/export"
@@ -75,6 +100,7 @@ displaced() {
 }
 
 @test "a dump imported offline with its peerset is adopted by the other members" {
+	three_with_a_pin
 	pinfs_stop "$(mnt 2)"
 	pinfs_stop "$(mnt 3)"
 	import_kept 1 7
@@ -91,6 +117,7 @@ displaced() {
 }
 
 @test "a member that joined while the importing peer was offline learns that it is no member" {
+	three_with_a_pin
 	restart 1 -o offline
 	host_add 4
 	raft_join 4 2
@@ -106,15 +133,17 @@ displaced() {
 }
 
 @test "a member that was offline during such an import learns that it is no member" {
+	three_with_a_pin
 	restart 1 -o offline
-	raft_join 4 2
-	pinfs_stop "$(mnt 4)"
+	host_add 5
+	raft_join 5 2
+	pinfs_stop "$(mnt 5)"
 	import_kept 1 10
 	restart 1
 	wait_for 30 agree 1 2 3
-	ours_start 4
-	wait_for 20 is_blank 4
-	pinfs_stop "$(mnt 4)"
+	ours_start 5
+	wait_for 20 is_blank 5
+	pinfs_stop "$(mnt 5)"
 	[ "$(info 1 'peerset | length')" = 3 ]
 }
 
@@ -140,6 +169,7 @@ nobody_leads_without() {
 # Otherwise they would elect one of themselves, whose log would then be newer than the import.
 @test "members that learned of such an import wait for it, even if its peer goes offline at once" {
 	local pid before
+	three_with_a_pin
 	import_kept 1 9
 	wait_for 20 leader 2 3
 	before=$(info 2 term)
@@ -156,6 +186,7 @@ nobody_leads_without() {
 
 @test "when the peer of such an import is lost, the dump can be given to another one" {
 	local before
+	three_with_a_pin
 	import_kept 1 11
 	wait_for 20 leader 2 3
 	before=$(info 2 term)
@@ -172,6 +203,7 @@ nobody_leads_without() {
 }
 
 @test "of two such imports the cluster adopts one, and keeps the other as a dump" {
+	three_with_a_pin
 	import_kept 1 5
 	import_kept 2 6
 	restart 1
@@ -184,10 +216,14 @@ nobody_leads_without() {
 	esac
 	touch "$(mnt 3)/pins/$(cid_of "after two").json"
 	wait_for 10 agree 1 2 3
-	info 3 pins >"$BATS_FILE_TMPDIR/pins"
 }
 
-@test "a dump imported offline for one peer starts a new cluster" {
+@test "a peer leaves its cluster with a dump, and starts new ones in either mode" {
+	local before kind
+	three_with_a_pin
+
+	stage "a dump imported offline for one peer starts a new cluster"
+	before=$(info 2 pins)
 	restart 1 -o offline
 	cp "$BATS_FILE_TMPDIR/dump" "$(mnt 1)/state/import"
 	restart 1
@@ -195,10 +231,9 @@ nobody_leads_without() {
 	[ "$(info 1 'peerset | length')" = 1 ]
 	[ "$(info 1 pins)" = 40 ]
 	touch "$(mnt 1)/pins/$(cid_of "alone").json"
-	[ "$(info 2 pins)" = "$(cat "$BATS_FILE_TMPDIR/pins")" ]
-}
+	[ "$(info 2 pins)" = "$before" ]
 
-@test "a dump cannot be imported for members that the peer no longer knows" {
+	stage "a dump cannot be imported for members that the peer no longer knows"
 	pinfs_stop "$(mnt 1)"
 	mv "$(cfg 1)/raft/engine" "$BATS_TEST_TMPDIR/engine"
 	ours_start 1 -o offline
@@ -209,9 +244,8 @@ nobody_leads_without() {
 	rm -rf "$(cfg 1)/raft/engine"
 	mv "$BATS_TEST_TMPDIR/engine" "$(cfg 1)/raft/engine"
 	ours_start 1
-}
 
-@test "a peer emptied offline starts from a dump" {
+	stage "a peer emptied offline starts from a dump"
 	restart 1 -o offline
 	rm -r "$(mnt 1)/state"
 	[ "$(info 1 pins)" = 0 ]
@@ -220,10 +254,8 @@ nobody_leads_without() {
 	wait_for 10 leads 1
 	[ "$(info 1 pins)" = 40 ]
 	touch "$(mnt 1)/pins/$(cid_of "anew").json"
-}
 
-@test "a dump carries the pins from raft to crdt and back" {
-	local kind
+	stage "a dump carries the pins from raft to crdt and back"
 	for kind in crdt raft; do
 		cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/$kind"
 		pinfs_stop "$(mnt 1)"
@@ -238,15 +270,4 @@ nobody_leads_without() {
 		cp "$BATS_TEST_TMPDIR/$kind" "$(mnt 1)/state/import"
 		cmp "$BATS_TEST_TMPDIR/$kind" "$(mnt 1)/state/export"
 	done
-}
-
-@test "ipfs-cluster-service in raft mode takes our dump, and exports it as we do" {
-	skip_without_go
-	go_service "$BATS_TEST_TMPDIR/go" init --consensus raft
-	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/ours"
-	go_import "$BATS_TEST_TMPDIR/go" "$BATS_TEST_TMPDIR/ours"
-	go_dump "$BATS_TEST_TMPDIR/go" "$BATS_TEST_TMPDIR/theirs"
-	diff <(sort "$BATS_TEST_TMPDIR/ours") <(sort "$BATS_TEST_TMPDIR/theirs")
-	cp "$BATS_TEST_TMPDIR/theirs" "$(mnt 1)/state/import"
-	cmp "$BATS_TEST_TMPDIR/ours" "$(mnt 1)/state/export"
 }

@@ -16,9 +16,8 @@ setup_file() {
 	for n in 1 2 3; do
 		host_add "$n"
 	done
-	raft_found 1
-	raft_join 2 1
-	raft_join 3 1
+	timers voter_silence=10s
+	raft_cluster 1 2 3
 	for i in $(seq 30); do
 		touch "$(mnt $((i % 3 + 1)))/pins/$(cid_of "pin $i").json"
 	done
@@ -35,22 +34,23 @@ setup_file() {
 	cmp "$(home_of 1)/pins.json" <(grep -vF "$removed" "$(mnt 2)/state/export")
 }
 
-@test "with two of three members lost reads work, changes fail with the reason, and nothing hangs" {
-	pinfs_kill9 "$(mnt 2)"
-	pinfs_kill9 "$(mnt 3)"
-	wait_for 10 fails leads 1
-	[ "$(info 1 pins)" = 30 ]
-	wait_for 10 grep -i leader "$(mnt 1)/health/problems"
-	cp "$(mnt 1)/state/export" "$BATS_FILE_TMPDIR/before"
-}
-
 # answered SECONDS ERROR CMD...: succeeds if CMD fails with this error within that time.
 answered() {
 	refused "$2" timeout $(($1 * PINFS_SLOW)) "${@:3}"
 }
 
-# wait_for_leader_timeout is 5 s here.
-@test "changes without a quorum fail with the documented error and within the documented time" {
+@test "when two of three members are lost, the remaining one saves the pins and the others join it" {
+	local text
+	stage "with two of three members lost reads work, changes fail with the reason, and nothing hangs"
+	pinfs_kill9 "$(mnt 2)"
+	pinfs_kill9 "$(mnt 3)"
+	wait_for 10 fails leads 1
+	[ "$(info 1 pins)" = 30 ]
+	wait_for 10 grep -i leader "$(mnt 1)/health/problems"
+	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/before"
+
+	# wait_for_leader_timeout is 5 s here.
+	stage "changes without a quorum fail with the documented error and within the documented time"
 	local at dump=$BATS_TEST_TMPDIR/dump batch=$BATS_TEST_TMPDIR/batch
 	at=$(mnt 1)
 	dump_lines 5 lost >"$dump"
@@ -66,27 +66,23 @@ answered() {
 	wait_for 20 peer_is_dead 1 3
 	answered 3 "Connection timed out" rm "$at/peers/$(peer_id 3).json"
 	why_says "no leader" "$at"
-	cmp "$BATS_FILE_TMPDIR/before" "$at/state/export"
+	cmp "$BATS_TEST_TMPDIR/before" "$at/state/export"
 	raft_init 4
 	ours_start 4 --bootstrap "$(peer_address 1)"
 	is_blank 4
-}
 
-@test "health/problems has the commands that save the pins" {
-	local text
+	stage "health/problems has the commands that save the pins"
 	text=$(commands "Two of three are lost" | sed -n 's,~/pinfs/,,; s/^alice\$ //p' | paste -sd ';')
 	wait_for 40 grep -F "${text//;/; }" "$(mnt 1)/health/problems"
-}
 
-@test "the remaining member starts a new cluster with its pins" {
+	stage "the remaining member starts a new cluster with its pins"
 	commands "Two of three are lost" | type_as alice
 	wait_for 10 leads 1
-	cmp "$BATS_FILE_TMPDIR/before" "$(mnt 1)/state/export"
+	cmp "$BATS_TEST_TMPDIR/before" "$(mnt 1)/state/export"
 	[ -e "$(cfg 1)/raft.old.0/pinset.json" ]
 	touch "$(mnt 1)/pins/$(cid_of anew).json"
-}
 
-@test "the other members are emptied and join it" {
+	stage "the other members are emptied and join it"
 	commands "Two of three are lost" | type_as bob
 	wait_for 30 has_vote 2
 	host_of[bob]=3
@@ -94,14 +90,12 @@ answered() {
 	wait_for 30 has_vote 3
 	wait_for 10 agree 1 2 3
 	ours_has 3 "$(cid_of anew)"
-}
 
-@test "a new peer that was told to join meanwhile has joined" {
+	stage "a new peer that was told to join meanwhile has joined"
 	wait_for 30 has_vote 4
 	wait_for 10 agree 1 4
-}
 
-@test "a peer without a quorum can be stopped" {
+	stage "a peer without a quorum can be stopped"
 	pinfs_kill9 "$(mnt 2)"
 	pinfs_kill9 "$(mnt 3)"
 	pinfs_kill9 "$(mnt 4)"

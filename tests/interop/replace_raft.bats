@@ -21,6 +21,7 @@ setup_file() {
 	go_raft_start 1
 	go_raft_start 2 --bootstrap "$(peer_address 1)"
 	go_raft_start 3 --bootstrap "$(peer_address 1)"
+	kill_under_load
 }
 
 setup() {
@@ -75,16 +76,21 @@ go_files() {
 	done
 }
 
-@test "killed under load, the Go peers leave logs that end at different entries" {
+acked_at_least() {
+	[ "$(wc -l <"$BATS_FILE_TMPDIR/acked$1")" -ge "$2" ]
+}
+
+# kill_under_load: kills the Go peers while they pin, so that their logs end at different entries, and keeps a copy
+# of their folders.
+kill_under_load() {
 	local n pids=()
 	for n in 1 2 3; do
 		write_pins "$n" 2>/dev/null 3>&- &
 		pids+=($!)
 	done
 	for n in 1 2 3; do
-		wait_for 60 grep -c . "$BATS_FILE_TMPDIR/acked$n"
+		wait_for 60 acked_at_least "$n" 50
 	done
-	sleep 5 # more load
 	for n in 1 2 3; do
 		kill -KILL "$(cat "$BATS_FILE_TMPDIR/go$n.pid")"
 	done
@@ -96,16 +102,16 @@ go_files() {
 	done
 }
 
-@test "a peer waits for the others, and says so" {
+@test "pinfs takes over the folders of killed Go peers with every acknowledged pin" {
+	stage "a peer waits for the others, and says so"
 	"$PINFS" --check -o "config=$(cfg 3)" | grep "takes over"
 	ours_start 3
 	stays 5 is_blank 3
 	[ "$(cat "$(mnt 3)/health/ready")" = 0 ]
 	refused "No data available" ls "$(mnt 3)/pins"
 	grep "$(peer_id 1)" "$(mnt 3)/health/problems" | grep "$(peer_id 2)"
-}
 
-@test "with the last one, all three are one cluster with every acknowledged pin" {
+	stage "with the last one, all three are one cluster with every acknowledged pin"
 	ours_start 1
 	ours_start 2
 	for n in 1 2 3; do
@@ -116,17 +122,15 @@ go_files() {
 	[ "$(info 1 'peerset | length')" = 3 ]
 	[ "$(for n in 1 2 3; do info "$n" lineage; done | sort -u | wc -l)" = 1 ]
 	[ "$(cat "$(mnt)".log "$(mnt 2).log" "$(mnt 3).log" | grep -c "took over .* pins")" = 1 ]
-}
 
-@test "pins have the options that were requested" {
+	stage "pins have the options that were requested"
 	jq -r '"\(.cid) \(.name)\(if .expire_at[:4] == "2091" then "20910203040506" else "" end)"' \
 		"$(mnt 1)/state/export" | sort >"$BATS_TEST_TMPDIR/ours"
 	sort "$BATS_FILE_TMPDIR"/acked? | comm -23 - "$BATS_TEST_TMPDIR/ours" >"$BATS_TEST_TMPDIR/wrong"
 	head "$BATS_TEST_TMPDIR/wrong"
 	[ ! -s "$BATS_TEST_TMPDIR/wrong" ]
-}
 
-@test "the cluster works as any other, also after a restart" {
+	stage "the cluster works as any other, also after a restart"
 	touch "$(mnt 2)/pins/$(cid_of new).json"
 	wait_for 10 ours_has 1 "$(cid_of new)"
 	for n in 1 2 3; do
@@ -138,9 +142,8 @@ go_files() {
 	wait_for 30 is_ready 3
 	ours_has 3 "$(cid_of new)"
 	has_acked 3
-}
 
-@test "the Go stores are unchanged" {
+	stage "the Go stores are unchanged"
 	for n in 1 2 3; do
 		pinfs_stop "$(mnt "$n")"
 	done
@@ -184,8 +187,9 @@ one_cluster() {
 	done
 }
 
-@test "if a machine is lost, the commands in health/problems start the cluster without it" {
-	local n at
+@test "pinfs takes over without a lost machine, and the Go peers can return afterwards" {
+	local n at cid starts
+	stage "if a machine is lost, the commands in health/problems start the cluster without it"
 	restore
 	for n in 1 2 3; do
 		: >"$(cfg "$n")/peerstore"
@@ -209,23 +213,23 @@ one_cluster() {
 	peer_address 2 >"$(mnt 3)/peers/add"
 	wait_for 60 one_cluster
 	has_acked 3
+	touch "$(mnt 2)/pins/$(cid_of new).json"
 	for n in 1 2 3; do
 		pinfs_stop "$(mnt "$n")"
 	done
-}
 
-@test "the Go peers run again on their folders, with their pins of that time" {
-	local cid
+	stage "the Go peers run again on their folders, with their pins of that time"
+	starts=()
 	for n in 1 2 3; do
 		go_raft_start "$n" &
+		starts+=($!)
 	done
-	wait
+	wait "${starts[@]}"
 	cid=$(head -n 1 "$BATS_FILE_TMPDIR/acked1" | cut -d ' ' -f 1)
 	wait_for 60 go_has 2 "$cid"
 	fails go_has 2 "$(cid_of new)"
-}
 
-@test "pinfs does not continue beside a Go store that has changed since, unless it is told to" {
+	stage "pinfs does not continue beside a Go store that has changed since, unless it is told to"
 	go_pin 1 "$(cid_of "in the Go cluster")"
 	for n in 1 2 3; do
 		go_stop "$n"

@@ -33,6 +33,16 @@ raft_join() {
 	wait_for 30 has_vote "$1"
 }
 
+# raft_cluster N...: makes these hosts one cluster, unless they already run, and waits until all are ready.
+raft_cluster() {
+	local n
+	[ -e "$(mnt "$1").pid" ] || raft_found "$1"
+	for n in "${@:2}"; do
+		[ -e "$(mnt "$n").pid" ] || raft_join "$n" "$1"
+	done
+	wait_for 30 are_ready "$@"
+}
+
 # info N KEY: prints a value of state/info.json. KEY can be an expression of jq.
 info() {
 	case $2 in
@@ -79,6 +89,14 @@ peer_is_dead() {
 # is_ready N: whether it accepts changes, and has all pins that the members had when it joined.
 is_ready() {
 	grep -qx 1 "$(mnt "$1")/health/ready"
+}
+
+# are_ready N...: a new member has its vote before it is ready, and until then its dump cannot be read.
+are_ready() {
+	local n
+	for n in "$@"; do
+		is_ready "$n" || return 1
+	done
 }
 
 is_blank() {
