@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # What users install: the Debian package, a release tarball and a clone, each in a system without sources or a
 # compiler. Needs root and Debian's packages. ./test package runs it.
+#
+# The tests share one system. Each installs what it needs, unless that is already there.
 
 bats_require_minimum_version 1.5.0
 
@@ -59,6 +61,23 @@ install_deb() {
 	root_run "$R" apt-get install -q -y "$1"
 }
 
+need_package() {
+	[ -e "$R/usr/bin/pinfs" ] || install_deb /tmp/pinfs.deb
+}
+
+# need_peer: installs the package, and gives alice a configuration with a pin.
+need_peer() {
+	need_package
+	[ -e "$R/home/alice/.ipfs-cluster" ] || journey pinfs
+}
+
+# need_dependencies: installs the packages that pinfs depends on, without pinfs.
+need_dependencies() {
+	[ ! -e "$R/usr/bin/fusermount3" ] || return 0
+	install_deb /tmp/pinfs.deb
+	root_run "$R" apt-get purge -q -y pinfs
+}
+
 # runs USER: prints a word that changes with each start of the service.
 runs() {
 	root_booted systemctl show -P InvocationID "pinfs@$1"
@@ -97,6 +116,7 @@ install_from() {
 
 @test "an upgrade keeps configuration and pins, and restarts the peers that run as services" {
 	local next=$BATS_TEST_TMPDIR/next before failed
+	need_peer
 	cp "$R/home/alice/.ipfs-cluster/identity.json" "$BATS_TEST_TMPDIR"
 	dpkg-deb -R "$R/tmp/pinfs.deb" "$next"
 	sed -i 's/^Version: .*/&+next/' "$next/DEBIAN/control"
@@ -159,12 +179,15 @@ alice_pins_content() {
 		timeout 60 sh -c "until [ -e ~/pinfs/status/by/pinned/$1.json ]; do sleep 0.1; done"' "$cid"
 }
 
-@test "a user without Kubo gets it by one command, and the service starts it before the peer, at a free port" {
-	local at=$BATS_TEST_TMPDIR/site
+@test "the service for Kubo runs the Kubo that a user has installed by one command, unless another one is used" {
+	local at=$BATS_TEST_TMPDIR/site unit=pinfs-kubo@alice
 	[ -n "$kubo" ] || skip "Kubo is not installed in tests/peers/bin"
+	need_package
+
+	stage "a user without Kubo gets it by one command, and the service starts it before the peer, at a free port"
 	cd "$project"
 	site "$at" >"$R/usr/lib/pinfs/kubo.sha512"
-	rm -r "$R"/home/alice/{.ipfs,.ipfs-cluster,kept.json}
+	rm -rf "$R"/home/alice/{.ipfs,.ipfs-cluster,kept.json}
 	root_run "$R" apt-get install -q -y curl
 	python3 -m http.server --bind 127.0.0.1 --directory "$at" 21599 >"$at.log" 2>&1 3>&- 9>&- &
 	server=$!
@@ -178,11 +201,10 @@ alice_pins_content() {
 	alice_pins_content /home/alice/.local/share/pinfs/ipfs
 	root_booted systemctl disable --now pinfs-kubo@alice pinfs@alice
 	root_halt
-}
+	kill "$server"
+	server=
 
-@test "the service for Kubo does not fail if another Kubo is used, and otherwise tries again until it can start" {
-	local unit=pinfs-kubo@alice
-	[ -n "$kubo" ] || skip "Kubo is not installed in tests/peers/bin"
+	stage "the service for Kubo does not fail if another Kubo is used, and otherwise tries again until it can start"
 	root_boot "$R"
 	# shellcheck disable=SC2016 # for the shell inside
 	root_booted sh -ec '"$1" init --empty-repo --profile=server,test && "$1" config Addresses.API /ip4/127.0.0.1/tcp/5001' _ "$kubo"
@@ -207,6 +229,7 @@ alice_pins_content() {
 }
 
 @test "removal keeps configuration and pins, and purge says what remains" {
+	need_peer
 	echo IPFS_CLUSTER_PATH=/srv/pinfs >"$R/etc/default/pinfs-alice"
 	mkdir -p "$R/srv/pinfs/lmdb"
 	root_run "$R" apt-get remove -q -y pinfs
@@ -219,6 +242,7 @@ alice_pins_content() {
 
 @test "a release tarball installed in /usr/local mounts, pins, backs up and restores" {
 	local at=$BATS_TEST_TMPDIR/dist
+	need_dependencies
 	git clone -q "file://$project" "$at"
 	meson setup -Dtests=disabled "$at/build" "$at"
 	meson dist -C "$at/build" --no-tests --formats gztar
@@ -230,6 +254,7 @@ alice_pins_content() {
 
 @test "a clone without libraft, installed in a prefix of its own, works the same and writes nothing elsewhere" {
 	local at=$BATS_TEST_TMPDIR/clone
+	need_dependencies
 	git clone -q "file://$project" "$at"
 	touch "$BATS_TEST_TMPDIR/before"
 	install_from "$at" /opt/pinfs -Draft=disabled
