@@ -70,11 +70,14 @@ pin_missing() {
 @test "a program that waits for missing content ends when it is told to, and delays nobody" {
 	local readers=() i
 	pin_missing waits
+	# The kernel does not know this name yet, so it needs a lookup in the folder in which the readers wait.
+	echo '{"name":"not read yet"}' >"$(mnt 2)/pins/$(kubo_add 2 text).json"
 	for i in $(seq 30); do
 		cat "$F/waits" 2>/dev/null 3>&- &
 		readers+=($!)
 	done
-	timeout $((2 * PINFS_SLOW)) cat "$(mnt 2)/README" "$F/site/index.html"
+	wait_for 5 runs "${readers[-1]}" cat
+	timeout $((2 * PINFS_SLOW)) cat "$(mnt 2)/README" "$F/site/index.html" "$F/not read yet"
 	for i in "${readers[@]}"; do
 		alive "$i"
 		kill -INT "$i" || true
