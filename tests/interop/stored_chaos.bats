@@ -4,6 +4,9 @@
 # plain copy, unless they failed. After each round, the mounts of both hosts and the content that
 # Kubo has are equal to this copy. There is one copy of each pin in the cluster.
 #
+# Kubo and pinfs have a disk each. On a common disk, the sync of Kubo's repository would also write the files of
+# pinfs, and so hide a missing fsync.
+#
 #   PINFS_SEED=N            the first seed; each round has the next one (default: 1)
 #   PINFS_STORED_ROUNDS=N   rounds, one after the other on the same cluster (default: 3)
 # bats file_tags=root
@@ -16,9 +19,8 @@ STEPS=8 # per round
 setup_file() {
 	journey_begin
 	have_kubo || return 0
-	local n
+	local n name
 	for n in 1 2; do
-		disk_make "$n"
 		host_add "$n"
 		kubo_in_reach "$n"
 		ours_init "$n" '.ipfs_connector.ipfshttp.connect_swarms_delay = "1s" | .fuse.max_unpins = -1
@@ -26,16 +28,17 @@ setup_file() {
 	done
 	peers_know 1 2
 	peers_know 2 1
-	for n in 1 2; do
-		mv "$BATS_FILE_TMPDIR/kubo$n" "$BATS_FILE_TMPDIR/c$n" "$(disk "$n")/"
-		ln -s "disk$n/kubo$n" "disk$n/c$n" "$BATS_FILE_TMPDIR/"
+	for name in {kubo,c}{1,2}; do
+		disk_make "$name"
+		mv "$BATS_FILE_TMPDIR/$name" "$(disk "$name")/"
+		ln -s "disk-$name/$name" "$BATS_FILE_TMPDIR/"
 	done
 	disks_sync
-	start
 }
 
 setup() {
 	skip_without_kubo
+	start
 	disks_sync # a power failure would empty the blocks that Kubo has fetched for readers of the last test
 }
 
@@ -53,12 +56,13 @@ say() {
 
 # --- the hosts ---------------------------------------------------------------------------
 
+# disk NAME: prints the mount point of the disk for a folder: kuboN of Kubo, or cN of pinfs, on host N.
 disk() {
-	echo "$BATS_FILE_TMPDIR/disk$1"
+	echo "$BATS_FILE_TMPDIR/disk-$1"
 }
 
-# disk_make N: creates a file system of its own for the data of host N, which can lose its power. Containers
-# often cannot mount one: then no host loses its power.
+# disk_make NAME: creates a file system that can lose its power. Containers often cannot mount one: then no host
+# loses its power.
 disk_make() {
 	mkdir "$(disk "$1")"
 	truncate -s 2G "$(disk "$1").image"
@@ -70,9 +74,14 @@ disk_mount() {
 	mount -o loop,barrier=0 "$(disk "$1").image" "$(disk "$1")"
 }
 
+# has_disks N: whether host N can lose its power.
+has_disks() {
+	mountpoint -q "$(disk "kubo$1")" && mountpoint -q "$(disk "c$1")"
+}
+
 # disks_sync: the kernel does this within half a minute.
 disks_sync() {
-	sync -f "$(disk 1)" "$(disk 2)"
+	sync -f "$BATS_FILE_TMPDIR"/disk-*/
 }
 
 alive_file() {
@@ -101,15 +110,20 @@ end() {
 	wait_for 15 gone "$pid"
 }
 
-# power_failure N: only what was written to disk stays, since EXT4_IOC_SHUTDOWN does not write the journal.
+# power_failure N: only what was written to disk stays, since EXT4_IOC_SHUTDOWN does not write the journal. The
+# programs are stopped first, so that neither of them runs while only one disk has failed.
 power_failure() {
-	perl -e 'open my $disk, "<", shift or die; my $how = pack "L", 2; ioctl $disk, 0x8004587d, $how or die $!' \
-		"$(disk "$1")"
+	local name
+	kill -STOP "$(cat "$(mnt "$1").pid")" "$(cat "$BATS_FILE_TMPDIR/kubo$1.pid")"
+	perl -e 'for (@ARGV) { open my $disk, "<", $_ or die; my $how = pack "L", 2; ioctl $disk, 0x8004587d, $how or die $! }' \
+		"$(disk "c$1")" "$(disk "kubo$1")"
 	end KILL "$(mnt "$1").pid"
 	end KILL "$BATS_FILE_TMPDIR/kubo$1.pid"
 	fusermount3 -uz "$(mnt "$1")"
-	wait_for 10 umount "$(disk "$1")"
-	disk_mount "$1"
+	for name in "kubo$1" "c$1"; do
+		wait_for 10 umount "$(disk "$name")"
+		disk_mount "$name"
+	done
 }
 
 # disturb TENTHS KIND: does this after some time, in the background.
@@ -270,7 +284,7 @@ a_round() {
 	pick 1 2
 	at=$picked F=$(mnt "$at")/files other=$((3 - at))
 	pick "pinfs KILL" "pinfs KILL" "pinfs TERM" "kubo KILL" "kubo KILL" "kubo TERM" garbage garbage power power
-	[ "$picked" != power ] || mountpoint -q "$(disk "$at")" || picked=garbage
+	[ "$picked" != power ] || has_disks "$at" || picked=garbage
 	trouble=$picked
 	roll 30
 	say "--- seed $seed: $trouble on host $at after $rolled/10 s"
@@ -312,7 +326,7 @@ a_round() {
 }
 
 @test "what sync acknowledged stays after a power failure while a file is open" {
-	mountpoint -q "$(disk 1)" || skip "no image can be mounted here"
+	has_disks 1 || skip "no image can be mounted here"
 	F=$(mnt 1)/files
 	mkdir "$F/open"
 	exec 5>"$F/open/log"
@@ -326,15 +340,17 @@ a_round() {
 }
 
 @test "a version that was replaced while its host had no power does not come back" {
-	mountpoint -q "$(disk 1)" || skip "no image can be mounted here"
+	has_disks 1 || skip "no image can be mounted here"
 	local cid f2
 	F=$(mnt 1)/files f2=$(mnt 2)/files
 	mkdir "$F/doc"
 	echo first >"$F/doc/text"
 	sync "$F/doc"
+	cid=$(jq -r 'select(.name == "doc") | .cid' "$(mnt 1)"/pins/*.json)
+	wait_for 20 ours_has 2 "$cid"
 	power_failure 1
 	host_kubo 1
-	cid=$(jq -r 'select(.name == "doc") | .cid' "$(mnt 2)"/pins/*.json)
+	kubo_on 1 "swarm/connect?arg=/ip4/$(host_ip 2)/tcp/4001/p2p/$(kubo_on 2 id | jq -r .ID)" # pinfs would do this
 	wait_for 60 cat "$f2/doc/text"
 	echo second >"$f2/doc/text"
 	wait_for 20 jq -e .metadata.replaced "$(mnt 2)/pins/$cid.json"
@@ -351,7 +367,7 @@ fsync_as_writer() {
 }
 
 @test "a hard link to a file that was synced has its content after a power failure" {
-	mountpoint -q "$(disk 1)" || skip "no image can be mounted here"
+	has_disks 1 || skip "no image can be mounted here"
 	F=$(mnt 1)/files
 	mkdir "$F/objects"
 	exec 5>"$F/objects/log" # the folder keeps its local copy
@@ -374,7 +390,7 @@ has_pinned() {
 }
 
 @test "content that is pinned stays after a power failure" {
-	mountpoint -q "$(disk 2)" || skip "no image can be mounted here"
+	has_disks 2 || skip "no image can be mounted here"
 	local cid i
 	mkdir "$BATS_TEST_TMPDIR/many"
 	for i in {1..300}; do
