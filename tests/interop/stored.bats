@@ -284,6 +284,9 @@ lose_held() {
 @test "what the Kubo of a host has lost before other members have copied it is sent to Kubo again" {
 	change_uncopied lost
 	lose_held >"$D/collected"
+	grep -F '"Key"' "$D/collected"
+	# If Kubo 2 asked before the content is back, it would ask again only after 30 seconds.
+	wait_for 20 kubo_on 1 "block/stat?arg=$(pins_of lost | jq -r .cid)&offline=true"
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo2.pid")"
 	timeout $((20 * PINFS_SLOW)) sync "$F1/lost"
 	wait_for 20 shows "$F2/lost/text" $'one\ntwo'
