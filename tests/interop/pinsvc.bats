@@ -111,7 +111,9 @@ knows_peers() {
 }
 
 @test "if a member is down, pins that other peers hold have not failed" {
-	both=$(kubo_add 1 "held by all") alone=$(cid_of "held by 1")
+	both=$(kubo_add 1 "held by all") alone=$(kubo_add 1 "held by 1 alone")
+	pin_on 1 "$alone"
+	wait_for 20 is 2 "$alone" pinned
 	remote add --service=host2 "$both"
 	wait_for 20 pinned_everywhere "$both"
 	go_stop 1

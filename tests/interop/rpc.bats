@@ -12,6 +12,7 @@ setup_file() {
 	go_init 1
 	ours_init 2 '.ipfs_connector.ipfshttp.pin_timeout = "5s"
 		| .cluster.pin_recover_interval = "10m"'
+	timers pin_retry=1h # only recover starts another attempt
 	peers_know 2 1
 	host_kubo 1
 	host_kubo 2
@@ -19,6 +20,7 @@ setup_file() {
 	ours_start 2
 	wait_for 30 sees_ours 1
 	wait_for 30 can_allocate_ours
+	wait_for 30 both_are_members
 }
 
 setup() {
@@ -33,6 +35,11 @@ sees_ours() {
 # A peer gets no pins before the others have its freespace metric.
 can_allocate_ours() {
 	rest 1 monitor/metrics/freespace | jq -e --arg id "$(peer_id 2)" 'any(.[]; .peer == $id)'
+}
+
+# both_are_members: whether each peer has the pings of both.
+both_are_members() {
+	ctl_all 1 peers ls | jq -e 'map(.cluster_peers | length) == [2, 2]'
 }
 
 peers_are() {
@@ -57,6 +64,12 @@ known() {
 	cid_of "$1"
 }
 
+# pin_known TEXT: pins TEXT on both peers, and waits until our peer has pinned it.
+pin_known() {
+	go_pin 1 "$(known "$1")"
+	wait_for 20 state_is 1 "$(cid_of "$1")" 2 pinned
+}
+
 kubo_holds() {
 	kubo_on "$1" "block/stat?arg=$2&offline=true" >/dev/null
 }
@@ -72,7 +85,8 @@ kubo_holds() {
 		<<<"$output"
 }
 
-@test "status of a pin shows it pinned by our peer" {
+@test "status shows one pin and all pins with their state on our peer, as JSON and as text" {
+	stage "status of a pin shows it pinned by our peer"
 	local cid
 	cid=$(known one)
 	ctl_all 1 pin add --name "the first" --metadata k=v "$cid"
@@ -82,9 +96,8 @@ kubo_holds() {
 		.[0] | .name == "the first" and .metadata == {k: "v"}
 		and (.peer_map[$id] | .peername == "host2" and .ipfs_peer_id == $ipfs
 			and .attempt_count == 0)' <<<"$output"
-}
 
-@test "the status of all pins lists each pin once, with the state on our peer" {
+	stage "the status of all pins lists each pin once, with the state on our peer"
 	local i
 	for i in 1 2 3 4 5 6 7 8 9 10; do
 		ctl 1 pin add --no-status "$(known "many $i")" >/dev/null
@@ -100,9 +113,8 @@ kubo_holds() {
 		[ "$(ctl_all 1 status --filter error,queued,pinning | jq length)" = 0 ]
 	}
 	wait_for 20 none_open
-}
 
-@test "the text output of ctl has our peer, and no error" {
+	stage "the text output of ctl has our peer, and no error"
 	run -0 ctl_text 1 peers ls
 	grep -Fx "$(peer_id 2) | host2 | Sees 1 other peers" <<<"$output"
 	grep -Fx "  > IPFS: $(kubo_on 2 id | jq -r .ID)" <<<"$output"
@@ -147,7 +159,8 @@ kubo_holds() {
 
 @test "recover pins again what Kubo has lost" {
 	local cid
-	cid=$(cid_of one)
+	cid=$(cid_of "lost by our Kubo")
+	pin_known "lost by our Kubo"
 	kubo_on 2 "pin/rm?arg=$cid" >/dev/null
 	ctl 1 recover "$cid" >/dev/null
 	wait_for 20 kubo_on 2 "pin/ls?arg=$cid"
@@ -209,6 +222,7 @@ kubo_holds() {
 }
 
 @test "a peer that knows only our peer joins the cluster through it" {
+	pin_known "for the new peer"
 	host_add 3
 	go_init 3
 	host_kubo 3
@@ -224,6 +238,7 @@ kubo_holds() {
 }
 
 @test "an untrusted peer sees our peer, but not its pins" {
+	pin_known "not for untrusted peers"
 	pinfs_stop "$(mnt 2)"
 	config_set "$(cfg 2)" '.consensus.crdt.trusted_peers = []'
 	ours_start 2

@@ -27,6 +27,26 @@ setup_file() {
 	go_start 1
 	ours_start 2
 	ours_start 3
+	go_pin 1 QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn # the empty folder, which each Kubo has
+	for n in 2 3; do
+		wait_for 30 answered "$n" 1
+		wait_for 30 jq -e 'length == 3' "$(mnt "$n")/health/metrics/ping.json"
+		wait_for 30 has_pinset "$n"
+	done
+	wait_for 30 jq -e 'length == 2' "$(mnt 2)/health/metrics/reposize.json"
+	wait_for 30 jq -e 'length == 2' "$(mnt 3)/health/metrics/numpin.json"
+	wait_for 30 go_has_metrics ping 3
+	wait_for 30 go_has_metrics reposize 2
+}
+
+# has_pinset N: whether host N has the pins of the others. Before that, it refuses to list status/.
+has_pinset() {
+	ls "$(mnt "$1")/status"
+}
+
+# go_has_metrics NAME COUNT: whether the Go peer has this metric of so many peers.
+go_has_metrics() {
+	rest 1 "monitor/metrics/$1" | jq -e "length == $2"
 }
 
 setup() {
@@ -200,7 +220,8 @@ same_graph() {
 	info=$(mnt 2)/state/info.json
 	jq -e '(.dirty | not) and .wanted == 0 and .merged > 0 and .failed == 0' "$info"
 	age=$(($(date +%s) - $(date -d "$(jq -r .last_heard "$info")" +%s)))
-	[ "$age" -ge 0 ] && [ "$age" -lt 60 ]
+	[ "$age" -ge 0 ]
+	[ "$age" -lt 60 ]
 	[ ! -s "$(mnt 2)/health/problems" ]
 	grep -F "Kubo does not answer" "$(mnt 3)/health/problems"
 }
@@ -290,6 +311,7 @@ told_error() {
 }
 
 @test "listing or copying the status files does not wait for other members" {
+	touch "$(mnt 3)/pins/$(cid_of "a second status file").json"
 	from=$SECONDS
 	find "$(mnt 3)/status" -type f -printf '%s\n' >/dev/null
 	[ $((SECONDS - from)) -le 2 ]

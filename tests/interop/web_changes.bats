@@ -44,14 +44,20 @@ revert() {
 	[ "$(rest 1 "allocations/$cid" | jq -r .name)" = second ]
 }
 
-@test "a Go peer has no maintenance, and the answer says so" {
-	skip_without_go
-	on 2 curl -s -X POST "http://127.0.0.1:9094/peers/maintenance/$(peer_id 1)%201h" |
-		jq -e '.message | test("another program, which has no maintenance")'
+# shows_other_program: whether host 2 shows that host 1 runs another program than pinfs.
+shows_other_program() {
 	rest 2 web/peers | jq -e 'map(select(.name == "host1" and .other_program)) | length == 1'
 }
 
-@test "in raft, each member lists the changes of the others, and its own ones once" {
+@test "a Go peer has no maintenance, and the answer says so" {
+	skip_without_go
+	wait_for 20 shows_other_program
+	on 2 curl -s -X POST "http://127.0.0.1:9094/peers/maintenance/$(peer_id 1)%201h" |
+		jq -e '.message | test("another program, which has no maintenance")'
+}
+
+@test "in raft, each member lists each change once, and a change of many pins as one entry" {
+	stage "in raft, each member lists the changes of the others, and its own ones once"
 	local cid
 	cid=$(cid_of "in raft")
 	raft_found 3
@@ -64,9 +70,8 @@ revert() {
 	revert 3 | jq -e '.pinned == 1'
 	wait_for 10 ours_has 4 "$cid"
 	grep -c '"op":"merge"' "$(mnt 3)/audit" | grep -Fx 1
-}
 
-@test "many pins that another member changes at once are one entry" {
+	stage "many pins that another member changes at once are one entry"
 	{
 		echo '{"import":{"method":"merge"}}'
 		dump_lines 5000 many

@@ -19,6 +19,11 @@ setup_file() {
 	for n in 1 2 3; do
 		ours_start "$n"
 	done
+	for n in 1 2 3; do
+		wait_for 20 peers "$n" 'map(.name) == ["host1", "host2", "host3"] and all(.up)'
+	done
+	wait_for 20 jq -e 'length == 3' "$(mnt 1)/health/metrics/tag:group.json"
+	wait_for 20 rest 1 'web/pins?cids=true' # it has the pins of the others
 }
 
 # peers N FILTER: whether the filter is true for the peers that host N shows, which are ordered by their names.
@@ -41,7 +46,6 @@ known() {
 
 @test "the page shows what is known while a member does not answer, and the rest later" {
 	local pid status=0
-	wait_for 20 rest 1 'web/pins?cids=true' # it has the pins of the others
 	pid=$(pid_of "$(mnt 3)")
 	kill -STOP "$pid"
 	rest 1 'web/pins?sort=status' | jq -e '.known == false and .of == 0' || status=1
@@ -51,47 +55,15 @@ known() {
 	wait_for 20 known '.of == 0'
 }
 
-@test "the list of pins has their status in the whole cluster" {
-	local empty=QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn waiting n
-	waiting=$(cid_of waiting)
-	for n in 2 3; do # host 3 has no Kubo
-		jq -nc --arg id "$(rest "$n" id | jq -r .id)" '{replication_factor_min: 1, replication_factor_max: 1, user_allocations: [$id]}' \
-			>"$(mnt 1)/pins/$([ "$n" = 2 ] && echo "$empty" || echo "$waiting").json"
-	done
-	listed() {
-		rest 1 "web/pins?$1" | jq -e "$2"
-	}
-	wait_for 20 listed status=pinned ".pins | map(.cid) == [\"$empty\"]"
-	wait_for 20 listed status=queued ".pins | length == 1 and (.[0] | .cid == \"$waiting\" and (.error | startswith(\"host3: \")))"
-	listed sort=status '.matches == 2 and .pinned == 1 and .pin_queued == 1 and .pin_error == 0'
-}
-
-# is_lost CID: whether the filters for failed pins and for too few copies find the pin.
-is_lost() {
-	rest 1 "web/pins?status=error" | jq -e --arg cid "$1" '.pins | map(select(.cid == $cid)) | .[0].status == "cluster_error"' &&
-		rest 1 "web/pins?status=too_few" | jq -e --arg cid "$1" '.pins | map(select(.cid == $cid)) | .[0].copies == [0, 1]'
-}
-
-@test "a member that is down is shown since when, also after a restart of this peer" {
-	pinfs_stop "$(mnt 3)"
-	wait_for 40 is_lost "$(cid_of waiting)" # its only holder is down
-	wait_for 20 peers 1 'length == 3 and (.[2] | .up == false and .connected == [] and (.since | .[:19] + "Z" | fromdate > now - 60))'
-	pinfs_stop "$(mnt 1)"
-	ours_start 1
-	peers 1 '.[2] | .name == "host3" and .up == false and .since != ""'
-	ours_start 3
-	wait_for 20 peers 1 'length == 3 and all(.up and .since == "")'
-}
-
-@test "a host is put into maintenance from another one, and all hosts know" {
+@test "any host begins and ends the maintenance of another one, and all hosts know" {
+	stage "a host is put into maintenance from another one, and all hosts know"
 	rest 1 "peers/maintenance/$(peer_id 2)%201h" -X POST
 	for n in 1 2 3; do
 		wait_for 20 peers "$n" '.[1].maintenance | fromdate > now'
 	done
 	fails grep -x 0 "$(mnt 2)/peers/maintenance"
-}
 
-@test "any host ends the maintenance of another one early, and a later one can be shorter" {
+	stage "any host ends the maintenance of another one early, and a later one can be shorter"
 	echo "$(peer_id 2) 0" >"$(mnt 3)/peers/maintenance"
 	for n in 1 2 3; do
 		wait_for 20 peers "$n" '.[1] | has("maintenance") | not'
@@ -106,7 +78,38 @@ is_lost() {
 	done
 }
 
-@test "a removed member is not shown while it is down, and its pins are on other peers" {
+# is_lost CID: whether the filters for failed pins and for too few copies find the pin.
+is_lost() {
+	rest 1 "web/pins?status=error" | jq -e --arg cid "$1" '.pins | map(select(.cid == $cid)) | .[0].status == "cluster_error"' &&
+		rest 1 "web/pins?status=too_few" | jq -e --arg cid "$1" '.pins | map(select(.cid == $cid)) | .[0].copies == [0, 1]'
+}
+
+@test "the lists of pins and members follow a member that is up, down, and then removed" {
+	stage "the list of pins has their status in the whole cluster"
+	local empty=QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn waiting n
+	waiting=$(cid_of waiting)
+	for n in 2 3; do # host 3 has no Kubo
+		jq -nc --arg id "$(rest "$n" id | jq -r .id)" '{replication_factor_min: 1, replication_factor_max: 1, user_allocations: [$id]}' \
+			>"$(mnt 1)/pins/$([ "$n" = 2 ] && echo "$empty" || echo "$waiting").json"
+	done
+	listed() {
+		rest 1 "web/pins?$1" | jq -e "$2"
+	}
+	wait_for 20 listed status=pinned ".pins | map(.cid) == [\"$empty\"]"
+	wait_for 20 listed status=queued ".pins | length == 1 and (.[0] | .cid == \"$waiting\" and (.error | startswith(\"host3: \")))"
+	listed sort=status '.matches == 2 and .pinned == 1 and .pin_queued == 1 and .pin_error == 0'
+
+	stage "a member that is down is shown since when, also after a restart of this peer"
+	pinfs_stop "$(mnt 3)"
+	wait_for 40 is_lost "$(cid_of waiting)" # its only holder is down
+	wait_for 20 peers 1 'length == 3 and (.[2] | .up == false and .connected == [] and (.since | .[:19] + "Z" | fromdate > now - 60))'
+	pinfs_stop "$(mnt 1)"
+	ours_start 1
+	peers 1 '.[2] | .name == "host3" and .up == false and .since != ""'
+	ours_start 3
+	wait_for 20 peers 1 'length == 3 and all(.up and .since == "")'
+
+	stage "a removed member is not shown while it is down, and its pins are on other peers"
 	pinfs_stop "$(mnt 3)"
 	wait_for 20 peers 1 '.[2].up == false'
 	rest 1 "peers/remove/$(peer_id 3)" -X POST
