@@ -9,13 +9,15 @@
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/quote.h"
+#include "util/timer.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define SHOW_MS 100    /* for which status/files waits */
-#define STUCK_MS 60000 /* after which a name that cannot be stored is a problem */
-#define NAMED_MAX 10   /* names in health/problems */
+#define SHOW_MS 100 /* for which status/files waits */
+/* A name that cannot be stored for this time is a problem. */
+#define STUCK_MS timer_ms("files_stuck", 60000)
+#define NAMED_MAX 10 /* names in health/problems */
 
 static int add_line(struct buf *out, const char *line)
 {

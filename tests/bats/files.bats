@@ -28,6 +28,11 @@ pin_as() {
 	jq -nc --arg name "$1" '{$name}' >"$M/pins/$2.json"
 }
 
+# is_past SECOND: whether a new pin gets a later timestamp, which has whole seconds.
+is_past() {
+	[ "$EPOCHSECONDS" -gt "$1" ]
+}
+
 make_site() {
 	mkdir -p "$1/a folder/empty"
 	echo '<html>' >"$1/index.html"
@@ -103,7 +108,7 @@ make_site() {
 	for i in 1 2; do
 		cids[i]=$(kubo_add "same name $i")
 		pin_as same "${cids[i]}"
-		[ "$i" = 2 ] || sleep 1.1 # timestamps are whole seconds
+		[ "$i" = 2 ] || wait_for 2 is_past "$EPOCHSECONDS"
 	done
 	[ "$(cat "$F/same")" = "same name 2" ]
 	[ "$(cat "$F/same~${cids[1]: -8}")" = "same name 1" ]
@@ -168,6 +173,7 @@ make_site() {
 	cid=$(kubo_add "two lines")
 	pin_as $'two\nlines' "$cid"
 	wait_for 20 grep -Fx "1/1 $cid two\\nlines" "$M/status/copies"
+	wait_for 2 is_past "$EPOCHSECONDS"
 	for i in $(seq 101); do
 		echo "+$(cid_of "copies $i") {\"name\":\"lost/$i\"}"
 	done >"$BATS_TEST_TMPDIR/batch"

@@ -80,10 +80,10 @@ make_site() {
 }
 
 @test "rsync -a and touch work with files/ itself" {
-	mkdir -p "$D/all/single"
-	echo 1 >"$D/all/single/file"
+	mkdir -p "$D/all/entry"
+	echo 1 >"$D/all/entry/file"
 	rsync -a "$D/all/" "$F/"
-	[ "$(cat "$F/single/file")" = 1 ]
+	[ "$(cat "$F/entry/file")" = 1 ]
 	touch "$F/"
 }
 
@@ -332,8 +332,19 @@ stays_longer() {
 	done
 }
 
+# read_until_stored: compares the folder "read" without a pause until its local copy is deleted, and twice more.
+read_until_stored() {
+	local end=$((SECONDS + 20 * PINFS_SLOW))
+	while [ -e "$C/lmdb/files/names/read" ] && [ "$SECONDS" -lt "$end" ]; do
+		diff -r "$D/read" "$F/read"
+	done
+	diff -r "$D/read" "$F/read"
+	wait_for 1 test ! -e "$C/lmdb/files/names/read"
+	diff -r "$D/read" "$F/read"
+}
+
 @test "a program can read a folder while it is being stored" {
-	local i until
+	local i
 	mkdir "$D/read"
 	for i in {1..300}; do
 		echo "$i" >"$D/read/$i"
@@ -341,10 +352,7 @@ stays_longer() {
 	cp -r "$D/read" "$F/"
 	for i in {1..5}; do
 		echo changed | tee "$D/read/$i" >"$F/read/$i"
-		until=$((SECONDS + 5)) # the local copy is deleted in this time
-		while [ "$SECONDS" -lt "$until" ]; do
-			diff -r "$D/read" "$F/read"
-		done
+		read_until_stored
 	done
 }
 

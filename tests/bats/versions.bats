@@ -312,6 +312,8 @@ within_an_hour() {
 }
 
 @test "health/problems, the metrics, the log, --check and --export name what cannot be stored" {
+	timers "files_stuck=$((3 * PINFS_SLOW))s"
+	daemon_fresh
 	kubo_stop
 	mkdir "$F/report"
 	echo one >"$F/report/text"
