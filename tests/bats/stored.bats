@@ -175,10 +175,13 @@ make_site() {
 	cp "$D/letter" "$F/"
 	sync "$F/letter"
 	ipfs cat "$(cid_of letter)" | cmp - "$D/letter"
+	exec 5>>"$F/letter" # its local copy stays, so that it can be changed without Kubo
+	echo more >&5
+	kubo_stop
 	mkdir "$F/letters"
 	echo 1 >"$F/letters/1"
-	kubo_stop
 	echo end >>"$F/letter"
+	exec 5>&-
 	refused "Connection refused" sync "$F/letter"
 	refused "Connection refused" sync "$F/letters/1"
 	kubo_start
