@@ -1,20 +1,23 @@
 #!/usr/bin/env bats
 # The first minutes: mount, list, pin, unmount, start again.
+# bats file_tags=brief
 load lib/common
 
-setup_file() {
-	journey_begin
+setup() {
+	C=$BATS_TEST_TMPDIR/config
 	pinfs_init "$C"
 }
 
-@test "pinfs returns 0 when the mount is ready" {
+teardown() {
+	journey_log
+	[ ! -e "$M.pid" ] || pinfs_stop "$M"
+}
+
+@test "pinfs returns 0 when the mount is ready, and fusermount3 -u ends the mount and the daemon" {
 	mkdir -p "$M"
 	run -0 timeout $((20 * PINFS_SLOW)) "$PINFS" -o "config=$C" "$M" 3>&-
 	mounted "$M"
 	[ -s "$M/README" ]
-}
-
-@test "fusermount3 -u ends the mount and the daemon" {
 	pid=$(pgrep -xf "$PINFS -o config=$C $M")
 	fusermount3 -u "$M"
 	wait_for 10 gone "$pid"
@@ -33,6 +36,7 @@ setup_file() {
 }
 
 @test "touching a CID's name pins it, cat shows the pin, rm unpins it" {
+	pinfs_start "$M" "$C"
 	cid=$(cid_of smoke)
 	touch "$M/pins/$cid.json"
 	run -0 cat "$M/pins/$cid.json"
@@ -45,6 +49,7 @@ setup_file() {
 }
 
 @test "SIGTERM unmounts" {
+	pinfs_start "$M" "$C"
 	pinfs_stop "$M"
 	run ! mounted "$M"
 	[ -z "$(ls "$M")" ]

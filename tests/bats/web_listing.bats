@@ -74,6 +74,8 @@ names() {
 @test "pins are sorted by name, status and time" {
 	local sorted
 	echo '{}' >"$M/pins/$(cid_of unnamed).json"
+	pin Bild
+	pin Яблоко
 	pin "ähre 10"
 	pin "Ahre 9"
 	pin "zebra"
@@ -86,6 +88,7 @@ names() {
 }
 
 @test "a row has what the page shows, and the number of matches is known beyond the limit" {
+	pin earlier
 	pin expiring '{expire_at: "2030-01-02T03:04:05Z", replication_factor_min: 1, replication_factor_max: 2}'
 	api GET '/web/pins?limit=1' | jq -e --arg cid "$(cid_of expiring)" '
 		.matches == .of and .of > 1 and (.pins | length) == 1 and (.pins[0] | .cid == $cid and .name == "expiring"
@@ -97,6 +100,7 @@ names() {
 
 @test "a repeated request shows each change of the pinset" {
 	local i
+	pin older
 	for i in {1..3}; do
 		pin "change $i"
 		[[ $(names '') == "change $i,"* ]]

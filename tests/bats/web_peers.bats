@@ -48,6 +48,7 @@ setup_file() {
 
 @test "pins that were made after the check of a backup stay when it is restored" {
 	local name since
+	echo '{"name":"first"}' >"$M/pins/$(cid_of first).json"
 	name=$(api POST /web/backups | jq -r .name)
 	echo '{"name":"before"}' >"$M/pins/$(cid_of "before the check").json"
 	since=$(api POST "/web/check?backup=$name" | jq -e 'select(.removed == 1).since')
@@ -60,6 +61,7 @@ setup_file() {
 
 @test "a backup that does not exist is named, and changes nothing" {
 	local path
+	echo '{"name":"first"}' >"$M/pins/$(cid_of first).json"
 	for path in "GET /web/backup?name=no.json" "POST /web/check?backup=../x" "POST /web/restore?backup="; do
 		# shellcheck disable=SC2086 # method and path
 		api $path | jq -e '.code == 404 and (.message | test("does not exist"))'
