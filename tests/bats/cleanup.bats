@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Resetting a peer, and undoing a reset.
+# bats file_tags=tsan-release
 load lib/common
 
 setup() {

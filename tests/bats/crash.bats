@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The peer is killed at random moments, PINFS_CRASH_ROUNDS times for each kind of work: acknowledged
 # changes survive, others are made completely or not at all.
+# bats file_tags=tsan-release
 load lib/common
 
 setup_file() {

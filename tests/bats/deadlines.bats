@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Nothing hangs: the answers to requests while the disk does not respond, and during shutdown.
+# bats file_tags=tsan-release
 load lib/common
 
 setup() {

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Backups: one file, many programs, while the peer runs.
+# bats file_tags=brief,tsan-release
 load lib/common
 
 setup_file() {

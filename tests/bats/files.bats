@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # files/: the content of pins with a real Kubo, as ordinary programs read it.
+# bats file_tags=brief,tsan
 load lib/common
 
 setup_file() {

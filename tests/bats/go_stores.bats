@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # pinfs on the folders that ipfs-cluster-service left (tests/stores/go). docs/go-stores.md lists them.
+# bats file_tags=long
 load lib/common
 
 archives=$project/tests/stores/go

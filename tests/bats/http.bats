@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The HTTP interfaces, with curl as the client.
+# bats file_tags=brief
 load lib/common
 load lib/http
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Restoring dumps: all or nothing, with a clear error if nothing.
+# bats file_tags=brief,tsan
 load lib/common
 
 setup_file() {

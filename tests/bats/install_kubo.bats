@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # pinfs-kubo, by which ./run and the service bring Kubo: from where it is installed, which repository and node are
 # used, and that only what it has started ends with pinfs.
+# bats file_tags=long
 load lib/common
 
 setup() {

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Starting and stopping: exit codes, locks, dead mounts.
+# bats file_tags=brief
 load lib/common
 
 setup_file() {

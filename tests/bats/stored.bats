@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # files/: what ordinary programs write there is stored in the cluster, with a real Kubo.
+# bats file_tags=long
 load lib/common
 
 setup_file() {

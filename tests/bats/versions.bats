@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The life cycle of the versions of files/ on one peer, with a real Kubo: what stays, and for how long.
+# bats file_tags=long
 load lib/common
 
 setup_file() {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Daily work with nothing but a browser: the web page in Chromium, with a real Kubo. Screenshots are in the
 # folder $PINFS_SHOTS, if that is set.
+# bats file_tags=long
 load lib/common
 load lib/http
 

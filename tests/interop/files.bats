@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/ on a member that does not hold the content: host 1 has pinned it, host 2 reads it.
-# bats file_tags=root
+# bats file_tags=root,brief
 load ../bats/lib/common
 load lib/hosts
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Hosts that are stopped for a while: their pins stay, and nobody reports missing copies.
-# bats file_tags=root
+# bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
 

@@ -2,7 +2,7 @@
 # Runs the commands in docs/operating.md, which are read from the page. Hosts 1 to 3 are a cluster, hosts
 # 4 and 5 a new one.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
-# bats file_tags=root
+# bats file_tags=root,brief
 load ../bats/lib/common
 load lib/hosts
 load lib/typed

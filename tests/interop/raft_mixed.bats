@@ -4,7 +4,7 @@
 # the other.
 #
 #   PINFS_OTHER=PROGRAM   the other build, or the system in which ./test --on RELEASE has built it
-# bats file_tags=root
+# bats file_tags=root,release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

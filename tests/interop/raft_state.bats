@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The data of raft peers: restored after a loss, read and replaced while the peer is offline, and moved
 # to crdt mode and back. The tests with a single peer come first, and the last test takes the cluster apart.
-# bats file_tags=root
+# bats file_tags=root,tsan-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Runs the commands in docs/recovery.md, which are read from the page.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
-# bats file_tags=root
+# bats file_tags=root,long,tsan-release
 load ../bats/lib/common
 load lib/hosts
 load lib/raft

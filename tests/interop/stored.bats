@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # files/ on two hosts with a real Kubo each: what is written on one of them is stored in the cluster, also
 # while the other host, Kubo or pinfs is away.
-# bats file_tags=root
+# bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The files about a cluster, compared with the REST API of a Go peer (host 1). Host 2 is a pinfs with a
 # Kubo, host 3 a pinfs without one.
-# bats file_tags=root
+# bats file_tags=root,tsan-release
 load ../bats/lib/common
 load lib/hosts
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The versions of files/ on two hosts with a real Kubo each: a laptop (host 2) that leaves, and a server (host 1).
-# bats file_tags=root
+# bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
 
