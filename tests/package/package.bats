@@ -184,7 +184,7 @@ alice_pins_content() {
 	[ -n "$kubo" ] || skip "Kubo is not installed in tests/peers/bin"
 	need_package
 
-	stage "a user without Kubo gets it by one command, and the service starts it before the peer, at a free port"
+	# A user without Kubo gets it by one command, and the service starts it before the peer, at a free port.
 	cd "$project"
 	site "$at" >"$R/usr/lib/pinfs/kubo.sha512"
 	rm -rf "$R"/home/alice/{.ipfs,.ipfs-cluster,kept.json}
@@ -204,7 +204,7 @@ alice_pins_content() {
 	kill "$server"
 	server=
 
-	stage "the service for Kubo does not fail if another Kubo is used, and otherwise tries again until it can start"
+	# The service does not fail if another Kubo is used, and otherwise tries again until it can start.
 	root_boot "$R"
 	# shellcheck disable=SC2016 # for the shell inside
 	root_booted sh -ec '"$1" init --empty-repo --profile=server,test && "$1" config Addresses.API /ip4/127.0.0.1/tcp/5001' _ "$kubo"
