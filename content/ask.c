@@ -1,6 +1,8 @@
 #include "content/ask.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "util/container.h"
 
@@ -19,7 +21,7 @@ int ask_begin(struct ask *a, const struct kubo_config *kubo, const atomic_bool *
 {
 	int r;
 
-	*a = (struct ask){ .stop = stop };
+	*a = (struct ask){ .stop = stop, .sync_target.address = kubo->node_multiaddress };
 	r = uv_loop_init(&a->loop);
 	if (r < 0)
 		return err_sys(&a->error, r, "cannot ask Kubo");
@@ -103,4 +105,34 @@ int ask_import(struct ask *a, const char *type, ssize_t (*read)(void *arg, void 
 	a->read = read;
 	a->arg = arg;
 	return wait_for(a, kubo_add(a->kubo, &opt, &ops, a, &a->call));
+}
+
+static void on_id(void *arg, int status, const struct kubo_id *id, const struct err *e)
+{
+	struct kubo_sync *target = &((struct ask *)arg)->sync_target;
+
+	if (status == 0 && strcmp(target->id, id->id) != 0) {
+		snprintf(target->id, sizeof(target->id), "%s", id->id);
+		target->place = KUBO_PLACE_UNKNOWN;
+	}
+	on_done(arg, status, e);
+}
+
+static void on_path(void *arg, int status, const char *path, const struct err *e)
+{
+	struct path *ipfs_path = &((struct ask *)arg)->sync_target.ipfs_path;
+
+	snprintf(ipfs_path->s, sizeof(ipfs_path->s), "%s", status == 0 ? path : "");
+	on_done(arg, 0, e); /* there are other ways to find the repository */
+}
+
+int ask_sync(struct ask *a)
+{
+	int r = wait_for(a, kubo_id(a->kubo, on_id, a, &a->call));
+
+	if (r == 0)
+		r = wait_for(a, kubo_ipfs_path(a->kubo, on_path, a, &a->call));
+	if (r == 0)
+		kubo_sync(&a->sync_target);
+	return r;
 }

@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 
 #include "ipfs/kubo_add.h"
+#include "ipfs/kubo_sync.h"
 
 struct ask {
 	const atomic_bool *stop; /* ends all calls with -ECANCELED */
@@ -17,6 +18,7 @@ struct ask {
 	struct buf *block; /* for the result of ask_block */
 	ssize_t (*read)(void *arg, void *to, size_t n);
 	void *arg;
+	struct kubo_sync sync_target;
 };
 
 int ask_begin(struct ask *a, const struct kubo_config *kubo, const atomic_bool *stop);
@@ -30,3 +32,5 @@ int ask_block(struct ask *a, const struct cid *cid, struct buf *ret);
  * type, 0 at its end, or -errno. */
 int ask_import(struct ask *a, const char *type, ssize_t (*read)(void *arg, void *to, size_t n),
 	       void *arg);
+/* Writes the content of Kubo to disk. */
+int ask_sync(struct ask *a);

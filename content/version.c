@@ -517,6 +517,9 @@ static int add(struct job *j)
 	if (r < 0)
 		return r;
 	r = ask_import(&j->publisher->upload, j->type, read_request, j);
+	/* Also if other members get the pin: they copy these blocks, and this peer reads them. */
+	if (r == 0)
+		r = ask_sync(&j->publisher->upload);
 	if (r < 0 && j->error.code == 0)
 		j->error = j->publisher->upload.error;
 	return r;

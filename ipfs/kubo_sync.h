@@ -20,8 +20,7 @@ enum kubo_place {
 	KUBO_PLACE_ELSEWHERE,
 };
 
-/* What is known about one run of Kubo. The caller zeroes it for each run, and sets the first three
- * fields. */
+/* What is known about one Kubo. The caller zeroes it, and sets the first three fields. */
 struct kubo_sync {
 	struct multiaddr address; /* of its RPC */
 	char id[PEERID_TEXT_MAX]; /* its peer ID */

@@ -212,7 +212,7 @@ A change is on disk when its call returns 0: the *write*(2) that completes a pin
 *touch*, *unlink*(2), and the *close*(2) or *fsync*(2) of a dump or batch. SIGKILL and a power failure lose no such
 change. The content of a pin is on disk when its status is _pinned_, if Kubo runs on the same machine, also in a
 container. Kubo does not sync its blocks, so *pinfs* syncs the file systems of Kubo's repository before it sets this
-status. It looks for the repository at *IPFS_PATH* of Kubo, at its own *IPFS_PATH*, and at _~/.ipfs_. If it cannot read the
+status, and before it pins a version of _files/_ that it has written. It looks for the repository at *IPFS_PATH* of Kubo, at its own *IPFS_PATH*, and at _~/.ipfs_. If it cannot read the
 repository, or that is on a FUSE file system, it syncs all file systems, so that any slow disk of the machine delays the
 status. It syncs nothing for a Kubo that it reaches through a network card or a tunnel.
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ipfs/kubo_add.h"
+#include "ipfs/kubo_sync.h"
 #include "util/container.h"
 #include "util/list.h"
 #include "util/varint.h"
@@ -312,4 +313,20 @@ int kubo_add(struct kubo *k, const struct kubo_add_options *opt, const struct ku
 			during_add(during_arg);
 	ops->done(arg, n < 0 ? err_set(&e, (int)n, "cannot read the request") : 0, &e);
 	return 0;
+}
+
+int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret_call)
+{
+	done(arg, 0, &(const struct kubo_id){ .id = "fake" }, NULL);
+	return 0;
+}
+
+int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call)
+{
+	done(arg, 0, "", NULL);
+	return 0;
+}
+
+void kubo_sync(struct kubo_sync *target)
+{
 }

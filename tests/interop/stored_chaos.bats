@@ -384,6 +384,29 @@ fsync_as_writer() {
 	seq 100000 | cmp - "$F/objects/pack"
 }
 
+@test "a version that only another member has pinned can be read after a power failure of the host that wrote it" {
+	has_disks 1 || skip "no image can be mounted here"
+	local cid
+	F=$(mnt 1)/files
+	mkdir "$F/away"
+	echo first >"$F/away/text"
+	sync "$F/away"
+	cid=$(jq -r 'select(.name == "away") | .cid' "$(mnt 1)"/pins/*.json)
+	jq --arg peer "$(peer_id 2)" '.user_allocations = [$peer] | .allocations = [$peer]' "$(mnt 1)/pins/$cid.json" \
+		>"$BATS_TEST_TMPDIR/$cid.json"
+	cp "$BATS_TEST_TMPDIR/$cid.json" "$(mnt 1)/pins/"
+	wait_for 20 has_pinned 2 "$cid"
+	seq 1000 >"$F/away/text"
+	sync "$F/away"
+	echo 1 | dd of="$(disk kubo1)/other" conv=fsync # which writes the names of the blocks to disk, but no content
+	power_failure 1
+	start
+	seq 1000 | cmp - "$F/away/text"
+	# The mount may have used its local copy.
+	cid=$(jq -r 'select(.name == "away" and .metadata.replaced == null) | .cid' "$(mnt 1)"/pins/*.json)
+	kubo_on 1 "cat?arg=$cid/text&offline=true" | cmp - <(seq 1000)
+}
+
 # has_pinned N CID: whether host N says so.
 has_pinned() {
 	[ "$(ls "$(mnt "$1")/status/by/pinned/$2.json")" ]
