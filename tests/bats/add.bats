@@ -282,6 +282,9 @@ uploads_until_end() {
 	head -c 100M /dev/zero |
 		curl -ks --limit-rate 10M -m 5 -F file=@- "https${url#http}/add?replication-min=5&replication-max=5" >answer
 	failed_with "not enough peers"
+	pinfs_stop "$M"
+	config_set "$C" '.api.restapi |= del(.ssl_key_file, .ssl_cert_file)'
+	pinfs_start "$M" "$C"
 }
 
 # bats test_tags=root
