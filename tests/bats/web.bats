@@ -10,6 +10,7 @@ setup_file() {
 	! have_kubo || kubo_start
 	pinfs_init "$C"
 	config_set "$C" '.ipfs_connector.ipfshttp.pin_timeout = "2s" | .cluster.pin_recover_interval = "1h"'
+	timers pin_retry=1h # only a button of the page starts another attempt
 	pinfs_start "$M" "$C"
 }
 
@@ -330,21 +331,13 @@ undo_latest() {
 	diff "$BATS_TEST_TMPDIR/before" "$M/state/export"
 }
 
-# failed_often CID: whether the pin has failed so often that the peer waits for ten minutes before it tries again.
-# If not, begins the next attempt.
-failed_often() {
-	api GET "/pins/$1" | jq -e '.peer_map[] | .status == "pin_error" and .attempt_count >= 7' && return
-	api POST "/pins/$1/recover"
-	return 1
-}
-
 @test "all failed pins are retried at once" {
 	local i
 	for i in 1 2 3; do
 		echo "{\"name\":\"lost $i\"}" >"$M/pins/$(cid_of "lost $i").json"
 	done
 	for i in 1 2 3; do
-		wait_for 30 failed_often "$(cid_of "lost $i")"
+		wait_for 30 test -e "$M/status/by/error/$(cid_of "lost $i").json"
 		kubo_add "lost $i"
 	done
 	browse <<-EOF
