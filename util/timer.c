@@ -29,7 +29,7 @@ int timer_init(const char *settings, struct err *e)
 		    duration_parse(duration, &ns) < 0 || ns <= 0)
 			return err_set(e, -EINVAL,
 				       "PINFS_TEST_TIMERS is invalid at \"%s\": write at most %d "
-				       "settings such as quiet=100ms, with commas between them",
+				       "settings such as pin_retry=1h, with commas between them",
 				       rest, TIMERS_MAX);
 		setting.ms = duration_ms(ns);
 		settings_read[n_settings] = setting;

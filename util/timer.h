@@ -1,6 +1,7 @@
 /*
  * Durations that journeys can change, so that they neither wait for a timer nor race with it:
- * PINFS_TEST_TIMERS="pin_retry=1h,quiet=100ms". The variable is not for users. Any thread, after
+ * PINFS_TEST_TIMERS="pin_retry=1h,mdns_check=1s". The variable is not for users. A timer gets its
+ * name where its constant is defined: #define CHECK_MS timer_ms("check", 10000). Any thread, after
  * timer_init.
  */
 #pragma once

@@ -211,13 +211,16 @@ peer of another user, they wait until there is a mount.
 A change is on disk when its call returns 0: the *write*(2) that completes a pin, the *utimensat*(2) or *close*(2) of
 *touch*, *unlink*(2), and the *close*(2) or *fsync*(2) of a dump or batch. SIGKILL and a power failure lose no such
 change. The content of a pin is on disk when its status is _pinned_, if Kubo runs on the same machine, also in a
-container. Kubo does not sync its blocks, so *pinfs* syncs the file systems of Kubo's repository before it sets this
-status, and before it pins a version of _files/_ that it has written. It looks for the repository at *IPFS_PATH* of Kubo, at its own *IPFS_PATH*, and at _~/.ipfs_. If it cannot read the
-repository, or that is on a FUSE file system, it syncs all file systems, so that any slow disk of the machine delays the
-status. It syncs nothing for a Kubo that it reaches through a network card or a tunnel.
+container.
 
-Exceptions are the last lines of _audit_ and _events_ at a crash of the machine, and the last second of _events_ at a
-crash of *pinfs*.
+Kubo does not sync its blocks. So *pinfs* syncs the file systems of Kubo's repository before it sets this status, and
+before it pins a version of _files/_ that it has written. It looks for the repository at *IPFS_PATH* of Kubo, at its own
+*IPFS_PATH*, and at _~/.ipfs_. If it cannot read the repository, or that is on a FUSE file system, it syncs all file
+systems, so that any slow disk of the machine causes a delay. It syncs nothing for a Kubo that it reaches through a
+network card or a tunnel.
+
+The last lines of _audit_ and _events_ can be lost at a crash of the machine, and the last second of _events_ at a crash
+of *pinfs*.
 
 *Full disk.* Changes fail with ENOSPC until there is space again. Reading works, and so does a new start, except the
 first one of a peer.
