@@ -75,9 +75,9 @@ site() {
 	cluster crdt . 1 2
 	placeholder["12D3KooW..."]=$(peer_id 2)
 	wait_for 30 typed '$ cd ~/pinfs' '$ cat peers/balance' '{"running":false,"bytes":...}'
-	# Nothing moves between these equal disks.
+	# There are no pins that could move. Even empty repositories can differ in size, so the bytes need not be 0.
 	typed '$ echo 1 > peers/balance' 'alice$ echo 1 > ~/pinfs/peers/balance' '$ echo 0 > peers/balance'
-	wait_for 30 typed 'alice$ cat ~/pinfs/peers/balance' '{"running":false,"bytes":0}'
+	wait_for 30 typed 'alice$ cat ~/pinfs/peers/balance' '{"running":false,"bytes":...}'
 	typed '$ echo 12D3KooW... 1h > peers/maintenance'
 	wait_for 30 grep -vx 0 "$(mnt 2)/peers/maintenance"
 	[ "$(date -f "$(mnt 2)/peers/maintenance" +%s)" -gt $((EPOCHSECONDS + 3000)) ]
