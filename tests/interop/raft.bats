@@ -312,18 +312,12 @@ touch_each() {
 }
 
 @test "two new peers told to join each other form one cluster" {
-	local n writers=()
+	local n
 	for n in 4 5; do
 		host_add "$n"
 		raft_found "$n"
 	done
-	for n in 4 5; do
-		peer_address $((9 - n)) >"$(mnt "$n")/peers/add" 3>&- &
-		writers+=($!)
-	done
-	wait "${writers[@]}"
-	wait_for 30 has_vote 4
-	wait_for 30 has_vote 5
+	join_each_other 4 5
 	[ "$(info 4 'peerset | length')" = 2 ]
 }
 

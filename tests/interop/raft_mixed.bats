@@ -59,19 +59,13 @@ restart() {
 }
 
 @test "two new peers with different versions told to join each other form one cluster" {
-	local n writers=()
+	local n
 	for n in 5 6; do
 		host_add "$n"
 	done
 	raft_found 5
 	PINFS=$other raft_found 6
-	for n in 5 6; do
-		peer_address $((11 - n)) >"$(mnt "$n")/peers/add" 3>&- &
-		writers+=($!)
-	done
-	wait "${writers[@]}"
-	wait_for 30 has_vote 5
-	wait_for 30 has_vote 6
+	join_each_other 5 6
 	[ "$(info 5 'peerset | length')" = 2 ]
 }
 

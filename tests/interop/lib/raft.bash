@@ -102,3 +102,15 @@ are_ready() {
 is_blank() {
 	[ "$(info "$1" raft)" = blank ]
 }
+
+# join_each_other N M: tells both peers at the same time to join the other one, and waits until both are voters.
+join_each_other() {
+	local -a writers=()
+	peer_address "$2" >"$(mnt "$1")/peers/add" 3>&- &
+	writers+=($!)
+	peer_address "$1" >"$(mnt "$2")/peers/add" 3>&- &
+	writers+=($!)
+	wait "${writers[@]}"
+	wait_for 30 has_vote "$1"
+	wait_for 30 has_vote "$2"
+}

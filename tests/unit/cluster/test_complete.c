@@ -55,6 +55,15 @@ static void remove_peer(struct consensus *c, struct consensus_peer *p)
 {
 }
 
+static struct cluster cluster_with(struct consensus *consensus, struct store_fix *store)
+{
+	return (struct cluster){ .consensus = consensus,
+				 .opt.store = store->store,
+				 .opt.loop = &store->loop,
+				 .opt.config_folder = store->folder,
+				 .opt.data_folder = store->folder };
+}
+
 /* The file is what refuses lists: a gap would let an empty list replace a backup. */
 TEST(lists_stay_refused_when_a_new_raft_peer_joins)
 {
@@ -68,11 +77,7 @@ TEST(lists_stay_refused_when_a_new_raft_peer_joins)
 	struct stat st;
 
 	store_fix_setup(&store);
-	c = (struct cluster){ .consensus = &raft,
-			      .opt.store = store.store,
-			      .opt.loop = &store.loop,
-			      .opt.config_folder = store.folder,
-			      .opt.data_folder = store.folder };
+	c = cluster_with(&raft, &store);
 	second = path_in(store.folder, "second-name");
 	assert_int_equal(0, complete_new(&c));
 	cluster_expect_pins(&c, false);
@@ -101,11 +106,7 @@ TEST(a_raft_peer_without_pins_that_lost_its_log_lists_again_when_it_has_caught_u
 	struct cluster c;
 
 	store_fix_setup(&store);
-	c = (struct cluster){ .consensus = &raft,
-			      .opt.store = store.store,
-			      .opt.loop = &store.loop,
-			      .opt.config_folder = store.folder,
-			      .opt.data_folder = store.folder };
+	c = cluster_with(&raft, &store);
 	assert_int_equal(0, complete_new(&c));
 	complete_confirm(&c);
 	cluster_expect_pins(&c, false);
