@@ -41,11 +41,10 @@ static const struct rule {
 
 	/* These concern what a client prints, or how long it waits. */
 	{ "q", CHANGES, ANY }, /* in a listing, it could be a search */
-	{ "quiet|quieter|silent|verbose|debug|progress|pretty|human|stream|stream-channels|no-"
-	  "status"
-	  "|wait|wait-timeout|wait-limit|timeout|force",
+	{ "quiet|quieter|silent|verbose|debug|progress|pretty|human|stream|stream-channels"
+	  "|no-status|wait|wait-timeout|wait-limit|timeout|force",
 	  ALL, ANY },
-	{ "format", PINS, ANY }, /* of the upload, as in POST /add */
+	{ "format", PINS, ANY }, /* in POST /add, it names the format of the upload */
 	{ "encoding|enc|format", HTTP_KIND_SELECTION | CHANGES, TEXT, "json" },
 
 	/* A peer reads and pins in the same way with these. Other changes affect all members. */
@@ -55,9 +54,8 @@ static const struct rule {
 	/* Filters and pages that exclude nothing. */
 	{ "offset|skip|start", LISTS | CHANGES, TEXT, "0" },
 	{ "page", LISTS | CHANGES, TEXT, "1" },
-	{ "filter|status|search|match|cid|cids|id|name|peer|peers|peer-id|peername|type|before|"
-	  "after|since"
-	  "|limit|cursor|sort|order",
+	{ "filter|status|search|match|cid|cids|id|name|peer|peers|peer-id|peername|type|before"
+	  "|after|since|limit|cursor|sort|order",
 	  LISTS | CHANGES, EMPTY },
 
 	/* Switches that are in the position in which the route works. */

@@ -13,7 +13,8 @@
 #include "util/base_enc.h"
 #include "util/spelling.h"
 
-#define NAME_BYTES 32 /* of a parameter in a pattern, with the terminating zero */
+/* The name of a parameter in a pattern fits into this size, with its terminating zero. */
+#define NAME_BYTES 32
 
 /* Returns the keys of the option of a pin with this name, or 0. */
 static unsigned parameters_option(const char *name)

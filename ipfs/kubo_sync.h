@@ -22,7 +22,7 @@ enum kubo_place {
 
 /* What is known about one Kubo. The caller zeroes it, and sets the first three fields. */
 struct kubo_sync {
-	struct multiaddr address; /* of its RPC */
+	struct multiaddr address; /* the address of its RPC */
 	char id[PEERID_TEXT_MAX]; /* its peer ID */
 	struct path ipfs_path;    /* see kubo_ipfs_path; "": unknown */
 

@@ -45,10 +45,12 @@ enum pin_entry {
 	PIN_ENTRY_REMOVE, /* to unpin the CID: "-CID" */
 };
 
-#define PIN_COLUMNS_MAX 64        /* of a table */
-#define PIN_COLUMN_BYTES 48       /* of a heading */
-#define PIN_HELD_BYTES (4u << 20) /* of entries that wait for the entry of their folder */
-#define PIN_FOLDER_BYTES 256      /* of the name of a folder that are compared */
+#define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
+#define PIN_COLUMN_BYTES 48 /* the reader keeps each heading in an array of this size */
+/* Entries that wait for the entry of their folder are kept up to this size. */
+#define PIN_HELD_BYTES (4u << 20)
+/* Names of folders are cut to fit into this size before they are compared. */
+#define PIN_FOLDER_BYTES 256
 
 struct pin_reader {
 	/* read-only for callers */

@@ -318,7 +318,7 @@ int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, ui
 
 /* ---- the Pin object that a client sends: {"cid", "name", "origins", "meta"} ---- */
 
-/* Notes the unknown keys of the object again, without those that may be ignored. */
+/* Counts the unknown keys of the object again, and leaves out the harmless keys. */
 static void forget_harmless_keys(const void *p, size_t n, struct cluster_item *item)
 {
 	struct http_param option = { "mode", pin_mode_name(item->mode) };

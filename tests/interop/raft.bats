@@ -172,7 +172,7 @@ knows_no_leader() {
 	[ "$(info "$1" leader)" = "" ]
 }
 
-# touch_each FILE: pins the CIDs in FILE on host 1 until FILE.end exists, and prints those that were accepted.
+# touch_each FILE: pins the CIDs in FILE on host 1 until FILE.end exists, and prints each CID that was accepted.
 touch_each() {
 	local cid
 	while read -r cid && [ ! -e "$1.end" ]; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The examples in the README and the manual of release 1b611aad work with this build, as they were printed.
-# Those that earlier releases had printed already, such as the whole session of the README, are in 5374e95.bats,
+# Examples that an earlier release had printed already, such as the session of the README, are in 5374e95.bats,
 # which also says what is replaced, and in abaefe0d.bats. The last tests follow the advice of "When you upgrade" in
 # NEWS.md for three changes that scripts of this release can notice.
 #

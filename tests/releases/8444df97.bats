@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The examples in the README and the manual of release 8444df97 work with this build, as they were printed.
-# Those that earlier releases had printed already, such as the session with pins in the README, are in
+# Examples that an earlier release had printed already, such as the session with pins in the README, are in
 # 5374e95.bats, which also says what is replaced, in abaefe0d.bats and in 1b611aad.bats.
 #
 # Not typed:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The examples in the README and the manual of release abaefe0d work with this build, as they were printed.
-# Those that 5374e95 had printed already are in 5374e95.bats, which also says what is replaced.
+# Examples that 5374e95 had printed already are in 5374e95.bats, which also says what is replaced.
 #
 # Not typed:
 # - ./run, ./test, packages/build-deb, meson, package managers and systemctl: tests/package runs them.
