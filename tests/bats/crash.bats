@@ -78,6 +78,7 @@ on_small_disk() {
 
 @test "every acknowledged pin and unpin survives SIGKILL" {
 	for round in $(seq "$rounds"); do
+		rm -f "$BATS_TEST_TMPDIR"/[ab]
 		writer "a$round" >"$BATS_TEST_TMPDIR/a" 3>&- &
 		a=$!
 		writer "b$round" >"$BATS_TEST_TMPDIR/b" 3>&- &

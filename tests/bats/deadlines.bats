@@ -16,6 +16,7 @@ teardown() {
 
 # hold: blocks all commits until release.
 hold() {
+	rm -f "$BATS_TEST_TMPDIR/held"
 	python3 "$BATS_TEST_DIRNAME/lib/hold-writer.py" "$C/lmdb" >"$BATS_TEST_TMPDIR/held" 3>&- &
 	holder=$!
 	wait_for 5 grep -q held "$BATS_TEST_TMPDIR/held"

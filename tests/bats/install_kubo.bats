@@ -144,6 +144,7 @@ own_kubo() {
 
 # start_kubo: starts Kubo as its user does.
 start_kubo() {
+	rm -f "$log.kubo"
 	ipfs daemon --offline >"$log.kubo" 2>&1 3>&- &
 	echo $! >"$log.other"
 	wait_for 30 grep "Daemon is ready" "$log.kubo"
@@ -360,6 +361,7 @@ other_kubo() {
 	as other "$peers_bin/ipfs" init --empty-repo --profile=server,test >/dev/null
 	as other "$peers_bin/ipfs" config Addresses.API /ip4/127.0.0.1/tcp/5001
 	becoming other
+	rm -f "$log.kubo"
 	"${becoming[@]}" "$peers_bin/ipfs" daemon --offline >"$log.kubo" 2>&1 3>&- & # $! is Kubo itself
 	echo $! >"$log.other"
 	unset IPFS_PATH

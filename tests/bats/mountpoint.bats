@@ -22,6 +22,7 @@ teardown() {
 
 # start [options] [MOUNTPOINT]: starts the peer with the home folder $H; its process is $PID.
 start() {
+	rm -f "$M.log"
 	HOME=$H "$PINFS" -f -o "config=$C" "$@" >"$M.log" 2>&1 3>&- &
 	PID=$!
 	wait_for 20 is_running

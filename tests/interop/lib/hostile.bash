@@ -86,7 +86,7 @@ no_secret_in() {
 
 # hold NAME: starts a test that holds its connections until let_go.
 hold() {
-	rm -f "$BATS_TEST_TMPDIR/hold"
+	rm -f "$BATS_TEST_TMPDIR/hold" "$BATS_TEST_TMPDIR/held"
 	mkfifo "$BATS_TEST_TMPDIR/hold"
 	attack "$1" <"$BATS_TEST_TMPDIR/hold" >"$BATS_TEST_TMPDIR/held" 2>&1 3>&- &
 	holder=$!
