@@ -113,14 +113,20 @@ expired() {
 	jq -e '(.expire_at | fromdate) < now' "$1"
 }
 
-@test "a copy of the tree does not end a pin that was extended since" {
-	local copy=$BATS_TEST_TMPDIR/copy pin file
-	pin=pins/$(cid_of "${BATS_TEST_NAME}1").json
-	import_dump "$new"
-	echo '{"expire_in":"2s"}' >"$M/$pin"
+# copy_and_extend: copies the tree to $copy while $pin is about to expire, and then removes its expiry.
+copy_and_extend() {
+	copy=$(mktemp -d -p "$BATS_TEST_TMPDIR")/copy
+	expires_soon "$M/$pin" || return
 	cp -a "$M" "$copy" 2>/dev/null || true
 	echo '{"name":"extended"}' >"$M/$pin"
-	wait_for 10 expired "$copy/$pin"
+}
+
+@test "a copy of the tree does not end a pin that was extended since" {
+	local copy pin file
+	pin=pins/$(cid_of "${BATS_TEST_NAME}1").json
+	import_dump "$new"
+	before_soon 4 copy_and_extend
+	wait_for 70 expired "$copy/$pin"
 	for file in state/import "$pin"; do
 		cp "$copy/$file" "$M/$file"
 		[ "$(jq -r .name "$M/$pin")" = extended ]

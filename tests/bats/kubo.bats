@@ -143,11 +143,14 @@ pinned() {
 	[ -e "$pin" ]
 }
 
+pinned_until_soon() {
+	expires_soon "$pin" && poll 10 kubo_pinned "$cid"
+}
+
 @test "an expired pin is removed from the pinset and from Kubo" {
 	kubo_add "$text"
-	echo "{\"expire_at\":\"$(date -u -d '+6 seconds' +%FT%TZ)\"}" >"$pin"
-	wait_for 10 kubo_pinned "$cid"
-	wait_for 15 fails test -e "$pin"
+	before_soon 6 pinned_until_soon
+	wait_for 30 fails test -e "$pin"
 	wait_for 15 fails kubo_pinned "$cid"
 }
 

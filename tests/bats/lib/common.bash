@@ -196,6 +196,28 @@ stays() {
 	done
 }
 
+# before_soon SECONDS CMD...: sets $soon to the time after that many seconds, and runs CMD, which must end before
+# that time, such as the steps before the expiry of a pin. If CMD ends later, its result does not count, and it is
+# repeated with twice the seconds. CMD must join its steps with &&.
+before_soon() {
+	local lead=$1 end result
+	shift
+	while [ "$lead" -le 120 ]; do
+		end=$((EPOCHSECONDS + lead)) result=0
+		soon=$(date -u -d "@$end" +%FT%TZ)
+		"$@" || result=$?
+		[ "$EPOCHSECONDS" -ge "$end" ] || return "$result"
+		lead=$((lead * 2))
+	done
+	echo "never ended in time: $*" >&2
+	return 1
+}
+
+# expires_soon FILE: writes a pin that expires at $soon; for before_soon.
+expires_soon() {
+	echo "{\"expire_at\":\"$soon\"}" >"$1"
+}
+
 # runs PID PROGRAM: whether the background shell has executed PROGRAM.
 runs() {
 	grep -x "$2" "/proc/$1/comm"
