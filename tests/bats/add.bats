@@ -8,7 +8,6 @@ setup_file() {
 	have_kubo || return 0
 	kubo_start
 	pinfs_init "$C"
-	config_set "$C" '.api.restapi.idle_timeout = "1s"'
 	pinfs_start "$M" "$C"
 }
 
@@ -120,12 +119,17 @@ uploads_are() {
 }
 
 @test "a client may pause for longer than idle_timeout" {
+	pinfs_stop "$M"
+	CLUSTER_RESTAPI_IDLETIMEOUT=${PINFS_SLOW}s pinfs_start "$M" "$C"
+	jq -e --arg idle "${PINFS_SLOW}s" '.api.restapi.idle_timeout == $idle' "$M/config/service.json"
 	upload_begin
-	stays 3 alive "$client"
+	stays $((PINFS_SLOW + 2)) alive "$client"
 	exec 4>&-
 	wait "$client"
 	jq -se 'map(.name) == ["first", "rest"]' answer
 	rm "$M"/pins/*
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C"
 }
 
 progress_shown() {
@@ -280,7 +284,8 @@ uploads_until_end() {
 	url=$(api_url)
 	reports_progress "https${url#http}"
 	head -c 100M /dev/zero |
-		curl -ks --limit-rate 10M -m 5 -F file=@- "https${url#http}/add?replication-min=5&replication-max=5" >answer
+		curl -ks --limit-rate $((10240 / PINFS_SLOW))K -m $((5 * PINFS_SLOW)) -F file=@- \
+			"https${url#http}/add?replication-min=5&replication-max=5" >answer
 	failed_with "not enough peers"
 	pinfs_stop "$M"
 	config_set "$C" '.api.restapi |= del(.ssl_key_file, .ssl_cert_file)'

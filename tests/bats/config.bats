@@ -249,7 +249,7 @@ pasted() {
 	run "$PINFS" --check -o "config=$D"
 	[[ $output == *"BAD "*Kubo*"dial unix $socket"*"o such file"* ]]
 	python3 "${BATS_TEST_FILENAME%/*}/lib/unix-kubo.py" "$socket" 2>/dev/null 3>&- &
-	wait_for 10 test -S "$socket"
+	wait_for 10 curl -sf -X POST --unix-socket "$socket" http://localhost/api/v0/id
 	run "$PINFS" --check -o "config=$D"
 	kill "$!"
 	[[ $output == *"ok "*"Kubo: kubo/over-a-socket"* ]]

@@ -94,6 +94,7 @@ short_deadline() {
 	touch "$M/pins/$(cid_of "in time").json" 3>&- &
 	waits=$!
 	wait_for 5 touching 1
+	wait_for 5 grep -q '^State:.*sleeping' "/proc/$waits/status" # it waits for the peer
 	daemon=$(pid_of "$M")
 	kill -TERM "$daemon"
 	wait_for 5 grep -q "signal 15" "$M.log"

@@ -292,7 +292,7 @@ go_pins() {
 @test "a folder in which pinfs has had pins is not taken over again, even if its data folder is lost" {
 	peer badger-stopped
 	pinfs_start "$M" "$C"
-	wait_for 20 test -e "$C/store-id"
+	wait_for 20 test -e "$C/store-id" -a -e "$C/store-copy"
 	pinfs_stop "$M"
 	rm -r "$C/lmdb" "$C/store-copy"
 	pinfs_start "$M" "$C"
@@ -572,7 +572,7 @@ replace_store() {
 @test "--export does not print the pins of a Go store in place of later ones that are missing" {
 	peer leveldb-stopped
 	pinfs_start "$M" "$C"
-	wait_for 20 test -e "$C/store-id"
+	wait_for 20 test -e "$C/store-id" -a -e "$C/store-copy"
 	pinfs_stop "$M"
 	rm -r "$C/lmdb" "$C/store-copy"
 	for _ in unchanged changed; do

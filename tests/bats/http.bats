@@ -257,9 +257,10 @@ document() {
 
 @test "requests are logged, changes are audited, and incomplete headers time out" {
 	pinfs_stop "$M"
-	config_set "$C" '.api.restapi |= (.http_log_file = "http.log" | .read_header_timeout = "1s"
-		| .basic_auth_credentials = {"ann": "pass:word"})'
+	config_set "$C" '.api.restapi |= (.http_log_file = "http.log" | .read_header_timeout = $limit
+		| .basic_auth_credentials = {"ann": "pass:word"})' --arg limit "${PINFS_SLOW}s"
 	pinfs_start "$M" "$C"
+	config_set "$C" '.api.restapi.read_header_timeout = "5s"' # later tests get the default again
 	cid=$(cid_of audited)
 	api POST "/pins/$cid" -u ann:pass:word -A 'tester/1' >/dev/null
 	wait_for 5 grep -E "^127.0.0.1 - ann \\[.*\\] \"POST /pins/$cid HTTP/1.1\" 200 [0-9]+\$" "$C/http.log"
