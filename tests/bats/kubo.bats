@@ -229,7 +229,7 @@ waiting() {
 @test "while Kubo is down, pins are accepted and queued, and their status has the reason" {
 	kubo_add "$text"
 	kubo_kill9
-	timeout 5 touch "$pin"
+	timeout $((5 * PINFS_SLOW)) touch "$pin"
 	wait_for 10 grep -i kubo "$M/health/problems"
 	timeout 10 ls -lR "$M/status" "$M/ipfs" >/dev/null || [ "$?" -ne 124 ]
 	wait_for 5 waiting

@@ -367,7 +367,7 @@ init_as() {
 	config_local "$D"
 	go_daemon "$D"
 	go=$!
-	wait_for 20 test -e "$D/cluster.lock"
+	wait_for 20 grep -F "listening on:" "$BATS_FILE_TMPDIR/go.log" # cluster.lock exists before it is locked
 	try 10 -f -o "config=$D" "$M"
 	[ "$status" -eq 75 ]
 	[[ $output == *"$go"* ]]

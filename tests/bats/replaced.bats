@@ -66,11 +66,15 @@ restarts() {
 	pins_are 12
 }
 
+# move_back: fails if the peer creates the folder again for its dump between the two steps.
+move_back() {
+	rm -rf "${C:?}/lmdb" && mv -T "$BATS_TEST_TMPDIR/moved" "$C/lmdb"
+}
+
 @test "a data folder that was moved away and returns is used again" {
 	mv "$C/lmdb" "$BATS_TEST_TMPDIR/moved"
 	wait_for 15 grep -qx 0 "$M/health/ready"
-	rm -rf "${C:?}/lmdb"
-	mv "$BATS_TEST_TMPDIR/moved" "$C/lmdb"
+	wait_for 5 move_back
 	wait_for 15 grep -qx 1 "$M/health/ready"
 	touch "$M/pins/$(cid_of newest).json"
 	restarts

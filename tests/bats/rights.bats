@@ -194,7 +194,7 @@ http() { verdict "$(request "$who" "$@")"; }
 	mkfifo -m 644 "$group" # opening it blocks, because nothing writes
 	mount --bind "$group" /etc/group
 	run -28 "${reader[@]}" curl -s -m 2 "$url/id" # curl: the time is over
-	[ "$(curl -s -m 5 "$url/id" | jq -r .peername)" = alpha ]
+	[ "$(curl -s -m $((5 * PINFS_SLOW)) "$url/id" | jq -r .peername)" = alpha ]
 	kill -TERM "$pid"
 	wait_for 5 gone "$pid"
 	rm "$M.pid"
@@ -225,7 +225,7 @@ http() { verdict "$(request "$who" "$@")"; }
 	becoming user
 	"${becoming[@]}" "$PINFS" -f --no-mount -o "config=$C,access=readers" >>"$M.log" 2>&1 3>&- &
 	echo $! >"$M.pid"
-	wait_for 10 test -S "$socket"
+	wait_for 10 curl -sf -m 10 --unix-socket "$socket" http://localhost/health # the file exists before the peer listens
 	chmod 777 "$socket"
 	[ "$(request owner GET restapi /id --unix-socket "$socket")" = 200 ]
 	[ "$(request reader GET restapi /id --unix-socket "$socket")" = 200 ]

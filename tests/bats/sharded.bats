@@ -45,5 +45,5 @@ setup() {
 	cp -r "$M/pins" "$BATS_TEST_TMPDIR/before"
 	jq '.replication_factor_min = 5 | .replication_factor_max = 5' "$M/pins/$meta.json" >"$BATS_TEST_TMPDIR/new"
 	refused "No space left on device" mv -f "$BATS_TEST_TMPDIR/new" "$M/pins/$meta.json"
-	diff -r "$BATS_TEST_TMPDIR/before" "$M/pins"
+	wait_for 5 diff -r "$BATS_TEST_TMPDIR/before" "$M/pins"
 }

@@ -561,7 +561,7 @@ is_unpinned() {
 	wait_for 20 grep -x 'busy: stored, but a program has a file open for writing' "$M/status/files"
 	echo 2 >&5
 	wait_for 20 logged busy $'1\n2'
-	[ "$(copy_size)" -lt 1000 ]
+	wait_for 20 eval '[ "$(copy_size)" -lt 1000 ]' # the peer deletes its copy after it has changed the pin
 	cmp "$D/film" "$F/busy/film"
 	exec 5>&-
 	mkdir "$D/busy"

@@ -437,6 +437,7 @@ undo_latest() {
 		wait rowheader <img src=x onerror=
 		open pins?cid=$(cid_of first)
 		wait dialog first
+		wait cell pinned
 		tree
 		open peers
 		wait rowheader alpha (this peer)

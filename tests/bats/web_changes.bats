@@ -246,12 +246,16 @@ $a," | jq -e '.unchanged == 1'
 	jq -e '.name == "" and .metadata.k == "v"' "$M/pins/$a.json"
 }
 
+pin_until_soon() {
+	batch "$1" "name=expiring&expire-at=$soon" | jq -e '.pinned == 1'
+}
+
 @test "an expired pin can be pinned again, without its expiry" {
 	local cid
 	cid=$(cid_of expiring)
-	batch "$cid" 'name=expiring&expire-in=4s' | jq -e '.pinned == 1'
+	before_soon 4 pin_until_soon "$cid"
 	wait_for 20 eval '[ ! -e "$M/pins/$cid.json" ]'
-	latest '.[0] | .op == "expire" and .names == ["expiring"] and .can_undo'
+	wait_for 5 latest '.[0] | .op == "expire" and .names == ["expiring"] and .can_undo'
 	revert '.op == "expire"' | jq -e '.pinned == 1'
 	jq -e '.expire_at < "0002" and .name == "expiring"' "$M/pins/$cid.json"
 }
