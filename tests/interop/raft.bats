@@ -98,10 +98,11 @@ happened() {
 		[ "$n" = "$killed" ] || others+=("$n")
 	done
 	wait_for 10 leader "${others[@]}"
+	# A new leader may not have applied its whole log yet, but it has when a change returns.
+	touch "$(mnt "$leading")/pins/$(cid_of "after the kill").json"
 	for i in $(seq 20); do
 		ours_has "$leading" "$(cid_of "kill $i")"
 	done
-	touch "$(mnt "$leading")/pins/$(cid_of "after the kill").json"
 	ours_start "$killed"
 	wait_for 20 all_have "$(cid_of "after the kill")"
 	wait_for 5 agree 1 2 3
@@ -130,6 +131,12 @@ happened() {
 @test "a peer that waits for the removal of a member can be stopped" {
 	local writer
 	raft_cluster 1 2 3
+	# The wait must not end by itself, so host 1 runs with a long timeout until its next start.
+	pinfs_stop "$(mnt 1)"
+	config_set "$(cfg 1)" '.consensus.raft.wait_for_leader_timeout = "2m"'
+	ours_start 1
+	raft_config 1
+	wait_for 30 are_ready 1 2 3
 	pinfs_stop "$(mnt 2)"
 	pinfs_stop "$(mnt 3)"
 	wait_for 10 fails leads 1

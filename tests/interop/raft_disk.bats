@@ -68,11 +68,13 @@ without() {
 	local lost
 	stage "a member without its log, its pinset or both is readmitted, and has all pins again"
 	for lost in raft lmdb "raft lmdb"; do
+		sort "$(mnt 1)/state/export" >"$BATS_TEST_TMPDIR/before"
 		# shellcheck disable=SC2086 # one or two folders
 		without $lost
 		touch "$(mnt 1)/pins/$(cid_of "without $lost").json"
 		wait_for 20 is_ready 2
-		agree 1 2 3
+		[ -z "$(sort "$(mnt 2)/state/export" | comm -13 - "$BATS_TEST_TMPDIR/before")" ]
+		wait_for 10 agree 1 2 3 # the other members apply the new pin later than host 1
 		[ "$(info 1 'peerset | length')" = 3 ]
 	done
 

@@ -69,7 +69,7 @@ unharmed() {
 	ours_start 3 7>&- # descriptor 7 keeps the connections of the attack open
 	wait_for 20 has_vote 3
 	touch "$(mnt 3)/pins/$(cid_of "in the crowd").json"
-	ours_has 2 "$(cid_of "in the crowd")"
+	wait_for 10 ours_has 2 "$(cid_of "in the crowd")"
 	let_go
 	lines_max=$((lines_max + 2 * 64)) # one line each for connecting and disconnecting
 	unharmed

@@ -114,18 +114,25 @@ no_expired() {
 	! dump 2 | grep -F '"short-lived' && ! dump 3 | grep -F '"short-lived'
 }
 
+# write_short_lived: writes the pins in $files that expire at $soon. It skips those that an earlier call has written,
+# which would otherwise expire twice.
+write_short_lived() {
+	while [ "$written" -lt ${#files[@]} ]; do
+		# shellcheck disable=SC2154 # set by before_soon
+		echo "{\"name\":\"short-lived\",\"expire_at\":\"$soon\"}" >"${files[written]}" || return
+		written=$((written + 1))
+	done
+}
+
 @test "an expired pin is removed by the member responsible for it" {
-	local files=() file
+	local files=() written=0
 	for n in 2 3 4; do
 		wait_for 30 grep -x 1 "$(mnt "$n")/health/ready" # a new peer refuses lists at first
 	done
 	for i in $(seq 24); do
 		files+=("$(mnt 2)/pins/$(cid_of "short$i").json")
 	done
-	soon=$(date -u -d "+12 seconds" +%Y-%m-%dT%H:%M:%SZ)
-	for file in "${files[@]}"; do
-		echo "{\"name\":\"short-lived\",\"expire_at\":\"$soon\"}" >"$file"
-	done
+	before_soon 12 write_short_lived
 	wait_for 60 no_expired
 	wait_for 20 same_on 2 3 4
 	for n in 2 3 4; do
