@@ -152,7 +152,7 @@ handed_over() {
 		cid=$(ctl_text 2 add --quieter --rmin 1 --rmax 1 --allocs "$(peer_id 1)" "$BATS_TEST_TMPDIR/$name")
 	done
 	wait_for 60 handed_over "$cid"
-	kubo_pins 1 "$users"
+	wait_for 20 kubo_pins 1 "$users"
 	kubo_pins 2 "$users" # also pinned by a user of Kubo
 	[ ! -e "$BATS_TEST_TMPDIR/lost" ]
 	ours_has 2 "$cid"

@@ -118,6 +118,7 @@ is_balanced() {
 	stage "a host that was removed gets pins again after peers/add"
 	peer_id 3 >"$(mnt 1)/peers/remove"
 	[ "$(held_by 3)" = 0 ]
+	wait_for 20 fails grep -F "$(peer_id 3)" "$(mnt 2)/state/export" # host 2 learns of the removal later
 	for i in $(seq 10); do
 		echo '{"replication_factor_min":1,"replication_factor_max":1}' >"$(mnt 2)/pins/$(cid_of "while removed $i").json"
 	done
@@ -128,6 +129,6 @@ is_balanced() {
 	for i in $(seq 30); do
 		echo '{"replication_factor_min":1,"replication_factor_max":1}' >"$(mnt 2)/pins/$(cid_of "used again $i").json"
 	done
-	[ "$(held_by 3)" -ge 1 ]
-	fails grep 'was removed' "$(mnt 1)/health/problems"
+	wait_for 20 grep -F "$(peer_id 3)" "$(mnt 1)/state/export"
+	wait_for 20 fails grep 'was removed' "$(mnt 1)/health/problems"
 }

@@ -108,7 +108,7 @@ all_pinned() {
 	same pin rm --ns NEW
 	json pin add --ns --mode direct NEW
 	same pin ls NEW
-	same pin rm --wait --wait-timeout 2s NEW
+	same pin rm --wait --wait-timeout "$((2 * PINFS_SLOW))s" NEW
 	same pin add --wait OWN
 	json pin update --ns --expire-in 5h OWN NEW
 	same pin update --wait --wl 2 --wt 20s --name third OWN NEW

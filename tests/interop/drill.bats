@@ -133,6 +133,7 @@ power_cut() {
 	down[$1]=1
 	kill -KILL "$(cat "$(mnt "$1").pid")" "$(cat "$BATS_FILE_TMPDIR/kubo$1.pid")"
 	wait_for 5 gone "$(cat "$(mnt "$1").pid")"
+	wait_for 5 gone "$(cat "$BATS_FILE_TMPDIR/kubo$1.pid")" # it locks its repository until then
 }
 
 power_on() {

@@ -172,13 +172,18 @@ none_short_lived() {
 	! grep -F '"short-lived' "$(mnt 2)/state/export"
 }
 
-@test "a follower leaves expired pins to the peer that it trusts" {
-	local i soon
-	soon=$(date -u -d "+15 seconds" +%Y-%m-%dT%H:%M:%SZ)
+# pin_short_lived: makes eight pins that expire at $soon, and waits until the follower has the last one.
+# shellcheck disable=SC2154 # before_soon sets $soon
+pin_short_lived() {
+	local i
 	for i in $(seq 8); do
-		go_pin 1 "$(cid_of "short$i")" "name=short-lived$i&expire-at=$soon"
+		go_pin 1 "$(cid_of "short$i $soon")" "name=short-lived$i&expire-at=$soon" || return 1
 	done
-	wait_for 10 ours_has 2 "$(cid_of short8)"
+	wait_for 10 ours_has 2 "$(cid_of "short8 $soon")"
+}
+
+@test "a follower leaves expired pins to the peer that it trusts" {
+	before_soon 15 pin_short_lived
 	wait_for 60 none_short_lived
 	run ! jq -e -n 'any(inputs; .op == "expire")' "$(mnt 2)/audit"
 	wait_for 20 follows

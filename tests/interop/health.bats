@@ -30,7 +30,7 @@ problem() {
 	ours_start 3
 	wait_for 30 problem 3 "consensus.crdt.cluster_name"
 	for n in 1 2; do
-		jq -e .connected "$(mnt "$n")/peers/$(peer_id 3).json"
+		wait_for 20 jq -e .connected "$(mnt "$n")/peers/$(peer_id 3).json"
 		[ -z "$(jq -r .last_heard "$(mnt "$n")/state/info.json")" ] # no broadcast was received
 		fails problem "$n" "cluster_name"
 	done

@@ -72,10 +72,12 @@ is_away() {
 	holds 3 8
 
 	stage "a host that is back ends its maintenance"
+	started=$SECONDS
 	ours_start 3
 	wait_for 20 knows_of 1 3
 	holds 3 8
-	fails grep -x 0 "$(mnt 3)/peers/maintenance"
+	# The maintenance lasts for 20 pings after the start, and the steps above can take longer.
+	fails grep -x 0 "$(mnt 3)/peers/maintenance" || [ $((SECONDS - started)) -ge 20 ]
 	wait_for 40 grep -x 0 "$(mnt 3)/peers/maintenance"
 	wait_for 10 grep -F '"maintenance": ""' "$(mnt 1)/peers/$(peer_id 3).json"
 

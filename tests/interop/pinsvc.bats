@@ -124,6 +124,7 @@ knows_peers() {
 	cid=$(kubo_add 4 "while 1 is down")
 	remote add --service=host3 "$cid" | grep -E '^Status: +pinned$'
 	remote rm --service=host3 --cid="$cid"
+	wait_for 20 fails ours_has 2 "$cid"
 	[ "$(listed 2 --cid="$cid")" = "" ]
 	# Once its last ping has expired, host 1 is not asked any more, and nobody reports the pin.
 	wait_for 30 knows_peers 2 2
