@@ -400,16 +400,8 @@ stays_longer() {
 	[ ! -e "$F2/open" ]
 }
 
-# set_expiry CID: lets the pin expire at $soon, unless $is_set says that an earlier call has done so.
-set_expiry() {
-	[ -z "$is_set" ] || return 0
-	# shellcheck disable=SC2154 # set by before_soon
-	jq -c --arg soon "$soon" '.expire_at = $soon' "$(mnt 1)/pins/$1.json" >"$D/document" &&
-		cat "$D/document" >"$(mnt 1)/pins/$1.json" && is_set=1
-}
-
 @test "when an earlier version expires, the present one stays complete" {
-	local old is_set=''
+	local old
 	make_site "$D/site"
 	cp -r "$D/site" "$F1/expires"
 	sync "$F1/expires"
@@ -418,7 +410,7 @@ set_expiry() {
 	sync "$F1/expires"
 	wait_for 20 diff -r "$D/site" "$F2/expires"
 	[ -d "$F2/expires~versions" ]
-	before_soon 2 set_expiry "$old"
+	let_expire "$(mnt 1)/pins/$old.json"
 	for n in 1 2; do
 		wait_for 30 fails test -e "$(mnt "$n")/pins/$old.json"
 		wait_for 20 fails kubo_pins "$n" "$old"

@@ -41,18 +41,9 @@ share() {
 	wait_for 20 status_is "$first" pinned "$LAPTOP"
 }
 
-# set_expiry CID: lets the pin expire at $soon, unless $is_set says that an earlier call has done so.
-set_expiry() {
-	[ -z "$is_set" ] || return 0
-	# shellcheck disable=SC2154 # set by before_soon
-	jq -c --arg soon "$soon" '.expire_at = $soon' "$SERVER/pins/$1.json" >"$D/document" &&
-		cat "$D/document" >"$SERVER/pins/$1.json" && is_set=1
-}
-
 # expire CID: ends the pin now.
 expire() {
-	local is_set=''
-	before_soon 2 set_expiry "$1"
+	let_expire "$SERVER/pins/$1.json"
 	wait_for 30 fails ours_has 1 "$1"
 }
 

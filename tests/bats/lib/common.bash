@@ -218,6 +218,19 @@ expires_soon() {
 	echo "{\"expire_at\":\"$soon\"}" >"$1"
 }
 
+# let_expire FILE: makes that pin expire within seconds, and keeps its other options.
+let_expire() {
+	local written=''
+	before_soon 2 write_expiry_once "$1"
+}
+
+# write_expiry_once FILE: for let_expire. A write that was accepted is not repeated, since the pin can be gone by then.
+write_expiry_once() {
+	local document
+	[ -z "$written" ] || return 0
+	document=$(jq -c --arg soon "$soon" '.expire_at = $soon' "$1") && cat <<<"$document" >"$1" && written=1
+}
+
 # runs PID PROGRAM: whether the background shell has executed PROGRAM.
 runs() {
 	grep -x "$2" "/proc/$1/comm"
