@@ -5,9 +5,6 @@
 load ../bats/lib/common
 load lib/hosts
 
-# A measured duration may be this many seconds too long. That is less than another timeout of 5 s.
-margin=$((PINFS_SLOW > 1 ? 4 : 1))
-
 setup_file() {
 	journey_begin
 	have_peers || return 0
@@ -149,7 +146,7 @@ same_heads() {
 	nobody=/ip4/10.77.0.99/tcp/9096/p2p/12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo
 	from=$EPOCHREALTIME
 	refused "No route to host" bash -c "echo $nobody > $(mnt 2)/peers/add"
-	[ $(((${EPOCHREALTIME/./} - ${from/./}) / 1000)) -lt $(((5 + margin) * 1000)) ]
+	[ $(((${EPOCHREALTIME/./} - ${from/./}) / 1000)) -lt 6000 ]
 	why_says "could not connect to the peer" "$(mnt 2)"
 	refused "No route to host" \
 		bash -c "echo /ip4/$(host_ip 3)/tcp/1/p2p/${nobody##*/} > $(mnt 2)/peers/add"
@@ -317,7 +314,7 @@ told_error() {
 	touch "$(mnt 3)/pins/$(cid_of "a second status file").json"
 	from=$SECONDS
 	find "$(mnt 3)/status" -type f -printf '%s\n' >/dev/null
-	[ $((SECONDS - from)) -le $((margin > 2 ? margin : 2)) ]
+	[ $((SECONDS - from)) -le 2 ]
 	rsync -a "$(mnt 3)/status/" "$BATS_TEST_TMPDIR/copy/"
 	[ "$(find "$BATS_TEST_TMPDIR/copy" -name '*.json' -type f | wc -l)" -gt 1 ]
 }
@@ -411,8 +408,8 @@ strangers_counted() {
 	silent=$(test -s "$(mnt 3)/status/errors" && jq -r 'select(.status == "cluster_error") | "\(.peer) \(.peername)"' "$(mnt 3)/status/errors")
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/go1.pid")"
 	[ "$said" = cluster_error ]
-	[ "$took" -le $((5 + margin)) ]
+	[ "$took" -le $((5 + PINFS_SLOW)) ]
 	[ "$said_again" = cluster_error ]
 	[ "$silent" = "$(peer_id 1) host1" ]
-	[ "$took_again" -le "$margin" ] # less than another timeout
+	[ "$took_again" -le "$PINFS_SLOW" ] # less than another timeout
 }
