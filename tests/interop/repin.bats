@@ -114,8 +114,8 @@ no_expired() {
 	! dump 2 | grep -F '"short-lived' && ! dump 3 | grep -F '"short-lived'
 }
 
-# write_short_lived: writes the pins in $files that expire at $soon. It skips those that an earlier call has written,
-# which would otherwise expire twice.
+# write_short_lived: writes each file in $files as a pin that expires at $soon. $written counts the accepted writes.
+# A repeated call continues after them, because a pin that is written again could expire twice.
 write_short_lived() {
 	while [ "$written" -lt ${#files[@]} ]; do
 		# shellcheck disable=SC2154 # set by before_soon

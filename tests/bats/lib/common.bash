@@ -213,7 +213,7 @@ before_soon() {
 	return 1
 }
 
-# expires_soon FILE: writes a pin that expires at $soon; for before_soon.
+# expires_soon FILE: writes a pin that expires at $soon, which before_soon sets.
 expires_soon() {
 	echo "{\"expire_at\":\"$soon\"}" >"$1"
 }
@@ -224,7 +224,8 @@ let_expire() {
 	before_soon 2 write_expiry_once "$1"
 }
 
-# write_expiry_once FILE: for let_expire. A write that was accepted is not repeated, since the pin can be gone by then.
+# write_expiry_once FILE: sets the expiry of that pin to $soon. It does nothing after an accepted write, since the
+# pin can be gone by then.
 write_expiry_once() {
 	local document
 	[ -z "$written" ] || return 0
