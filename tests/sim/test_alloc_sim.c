@@ -31,6 +31,8 @@
 #define PINS_ONCE 10000
 #define PINS_MAX (PINS_FIRST + DAYS * PINS_DAILY + PINS_ONCE)
 #define COPIES_MAX 4
+#define MOVES_LIMIT_LOWEST 24
+#define NEGLIGIBLE_CHANCE 1e-15
 #define GB 1e9
 #define RECEIVED_DAILY (2000 * GB) /* by one host */
 
@@ -174,9 +176,31 @@ static void add_host(void)
 	look();
 }
 
+/* The number of moves that shows that a pin circles among broken hosts. Each move is a new draw by
+ * free space, so bad luck lasts longer when broken hosts have more of that space. */
+static unsigned moves_beyond_chance(void)
+{
+	double free_space = 0, broken_space = 0;
+
+	for (unsigned i = 0; i < s.n_hosts; i++) {
+		const struct host *host = &s.hosts[i];
+
+		if (!host->up || host->retired)
+			continue;
+		free_space += host->total - host->used;
+		if (host->broken)
+			broken_space += host->total - host->used;
+	}
+	assert_true(broken_space < free_space);
+	return (unsigned)fmax(MOVES_LIMIT_LOWEST,
+			      log(NEGLIGIBLE_CHANCE) / log(broken_space / free_space));
+}
+
 /* A host gives the pins that it cannot pin to others, which may be unable, too. */
 static void replace_failed(void)
 {
+	unsigned moves_limit = moves_beyond_chance();
+
 	for (unsigned i = 0; i < s.n_pins; i++) {
 		struct sim_pin *p = &s.pins[i];
 
@@ -185,7 +209,7 @@ static void replace_failed(void)
 
 			if (p->v[k].day < INFINITY || !s.hosts[host].up)
 				continue;
-			assert_true(++moves < 24);
+			assert_true(++moves < moves_limit);
 			s.hosts[host].used -= p->size;
 			allocate(i, host, false);
 			k = UINT_MAX;
@@ -354,6 +378,8 @@ static void a_year_of_changing_hosts_loses_no_pin(void **state)
 	double sum = 0;
 
 	for (unsigned seed = first; seed < first + seeds; seed++) {
+		/* If the test fails, ./test prints the last seed. */
+		print_message("# seed %u\n", seed);
 		begin(seed);
 		while (s.n_hosts < HOSTS)
 			add_host();
@@ -367,7 +393,7 @@ static void a_year_of_changing_hosts_loses_no_pin(void **state)
 		assert_true(s.n_hosts > HOSTS + 10 && s.lost_singles > 0);
 		sim_clock_stop();
 	}
-	printf("# the hosts after a year: %.2f\n", sum / seeds);
+	print_message("# %u seeds, the hosts after a year: %.2f\n", seeds, sum / seeds);
 	assert_true(seeds < SEEDS || sum / seeds < 1.4);
 }
 
