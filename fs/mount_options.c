@@ -83,9 +83,7 @@ static int mount_args(const struct fs_options *opt, struct fuse_args *args)
 	if (r == 0 && opt->peername)
 		r = add_source(args, opt->peername);
 	if (r == 0)
-		r = add_arg(args, "-o",
-			    "subtype=pinfs,default_permissions,nosuid,nodev,noexec,"
-			    "noatime");
+		r = add_arg(args, "-o", "subtype=pinfs,default_permissions,nosuid,nodev,noatime");
 	for (size_t i = 0; r == 0 && opt->config && i < opt->config->mount_options.n; i++)
 		r = add_arg(args, "-o", opt->config->mount_options.v[i]);
 	if (r == 0 && opt->fuse_options && *opt->fuse_options)

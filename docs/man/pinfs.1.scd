@@ -164,8 +164,8 @@ Replaced files are kept with the time in their name, such as _service.json.2026-
 These options also apply to HTTP, see *http_rights* in *pinfs.json*(5). A group is a name or a number. The primary group
 of the user who runs *pinfs* has no permissions unless it is named here. The general options of *mount*(8) and *fstab*(5) (rw, defaults, auto, noauto, user, users, nouser, group, owner,
 nofail, \_netdev, x-..., comment=..., and those for access times, such as relatime) are ignored; all others go to
-libfuse, see *mount.fuse3*(8). The mount always has default_permissions, and by default noexec, noatime, nosuid and
-nodev.
+libfuse, see *mount.fuse3*(8). The mount always has default_permissions, and by default noatime, nosuid and nodev.
+Programs in _files/_ can be run, unless *-o noexec* forbids that.
 
 # FSTAB AND SYSTEMD
 

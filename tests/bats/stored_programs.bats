@@ -58,6 +58,16 @@ make_tree() {
 	rm -r tree
 }
 
+@test "scripts and programs in files/ can be run" {
+	make_tree tree
+	cp /bin/echo .
+	[ "$(tree/script) $(./echo there)" = "hi there" ]
+	sync .
+	[ "$(tree/script) $(./echo there)" = "hi there" ]
+	refused "Permission denied" tree/text
+	findmnt -no OPTIONS "$M" | grep nosuid,nodev
+}
+
 @test "a hard link is a copy" {
 	seq 1000 >"$D/one"
 	ln "$D/one" "$D/two"
