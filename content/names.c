@@ -30,6 +30,7 @@
 
 struct dated_pin {
 	int64_t timestamp;
+	int64_t untimed; /* as in struct version_info, like the next two */
 	int64_t replaced;
 	bool suffixed;
 	const uint8_t *cid; /* in the transaction */
@@ -75,6 +76,7 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 		version_info_read(&pin, &v);
 		found = (struct dated_pin){
 			.timestamp = replaced ? v.stored : row.timestamp,
+			.untimed = v.untimed,
 			.replaced = version_earlier_since(&v),
 			.suffixed = v.suffixed,
 			.cid = row.cid,
@@ -115,7 +117,7 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 		if (cid_from_bytes(p->cid, p->cid_len, &pin.cid, NULL) < 0 ||
 		    !gmtime_r(&p->timestamp, &tm))
 			continue;
-		pin.time_ns = clock_ns_of(p->timestamp, 0);
+		pin.time_ns = clock_ns_of(p->untimed ? p->untimed : p->timestamp, 0);
 		pin.replaced = p->replaced;
 		if (replaced)
 			strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);

@@ -18,6 +18,7 @@
 #define KEY_BORROWED PREFIX "borrowed"
 #define KEY_SIZE PREFIX "size"
 #define KEY_SHRUNK PREFIX "shrunk"
+#define KEY_UNTIMED PREFIX "untimed"
 #define KEY_END PREFIX "end"
 #define KEY_PENDING PREFIX "pending"
 #define KEY_DATED PREFIX "dated"
@@ -91,6 +92,7 @@ static void read_writer(const struct pin *pin, struct version_info *ret)
 	ret->clock = (uint64_t)read_number(pin, KEY_CLOCK);
 	ret->borrowed = read_time(pin, KEY_BORROWED);
 	ret->size = (uint64_t)read_number(pin, KEY_SIZE);
+	ret->untimed = read_time(pin, KEY_UNTIMED);
 	ret->shrunk = pin_find_metadata(pin, KEY_SHRUNK) != NULL;
 }
 
@@ -143,7 +145,7 @@ bool version_info_may_be_in(const uint8_t *value, size_t n)
 
 /* ---- writing ---- */
 
-#define KEYS_MAX 13 /* that version_info_write sets */
+#define KEYS_MAX 14 /* that version_info_write sets */
 
 /* A new list for the metadata of a pin. After an error, further calls do nothing. */
 struct editor {
@@ -233,6 +235,7 @@ int version_info_write(struct pin *pin, const struct version_info *v)
 	set_flag(&ed, KEY_SHRUNK, !earlier && v->shrunk);
 	set_time(&ed, KEY_BORROWED, earlier ? 0 : v->borrowed);
 	set_number(&ed, KEY_SIZE, v->size);
+	set_time(&ed, KEY_UNTIMED, made ? v->untimed : 0);
 	set_text(&ed, KEY_END, end_names[v->end]);
 	set_number(&ed, KEY_PENDING, (uint64_t)v->pending_s);
 	set_time(&ed, KEY_DATED, v->dated);

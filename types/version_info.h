@@ -42,6 +42,8 @@ struct version_info {
 	int64_t borrowed; /* when the name last got content of other names, as by mv; 0: never */
 	uint64_t size;    /* of all blocks; 0: unknown */
 	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
+	/* The time that files/ shows for its content that has none; 0: that of the pin. */
+	int64_t untimed;
 
 	/* Of an earlier version: */
 	enum version_end end;

@@ -94,7 +94,8 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 				  .writer = clock->self,
 				  .since = edit->returns ? 0 : clock->now - edit->age_s,
 				  .clock = clock_id(clock),
-				  .size = edit->size };
+				  .size = edit->size,
+				  .untimed = edit->untimed };
 
 	if (edit->borrows)
 		v.borrowed = clock->now;

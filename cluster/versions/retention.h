@@ -53,8 +53,9 @@ struct retention_edit {
 	int64_t age_s; /* since the first of its changes */
 	/* Its CID was a version before. That may have been promised versions_days. */
 	bool returns;
-	bool borrows; /* it has content that was under another name */
-	bool anew;    /* the name was removed in between, and made again */
+	bool borrows;    /* it has content that was under another name */
+	bool anew;       /* the name was removed in between, and made again */
+	int64_t untimed; /* as in struct version_info */
 };
 
 /* Makes the present @pin an earlier version. @edit: with VERSION_REPLACED only, otherwise NULL.

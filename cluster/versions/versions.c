@@ -195,6 +195,14 @@ static int add_suffixed(struct cluster_request *rq, const struct store_txn *t,
 	return r;
 }
 
+/* Content without a time keeps the one that files/ has shown for it in the pin @from. */
+static int64_t untimed_of(const struct found *from)
+{
+	if (from->info.untimed || !is_found(from))
+		return from->info.untimed;
+	return version_is_earlier(&from->info) ? from->info.stored : from->pin.timestamp;
+}
+
 static int add_items(struct cluster_request *rq, const struct store_txn *t,
 		     const struct new_version *x, const struct found *base,
 		     const struct found *same, struct err *e)
@@ -210,6 +218,7 @@ static int add_items(struct cluster_request *rq, const struct store_txn *t,
 		.returns = is_found(same),
 		.borrows = change->borrows || (is_found(same) && !has_name(&same->pin, x->name)),
 		.anew = change->anew,
+		.untimed = untimed_of(is_found(same) ? same : base),
 	};
 	int r = pins ? add_present(rq, t, x, base, same, &edit) : 0;
 

@@ -517,6 +517,21 @@ is_unpinned() {
 	[ "$(stat -c '%a %Y' "$F/timeless/file")" = "600 $time" ]
 }
 
+@test "an edit does not change the time of other files, also if they have none of their own" {
+	local cid version
+	mkdir -p "$D/album/photos"
+	echo one | tee "$D/album/notes" >"$D/album/photos/1"
+	cid=$(ipfs add -r -Q "$D/album")
+	jq -nc '{name: "album", timestamp: "2020-01-02T03:04:05Z"}' >"$M/pins/$cid.json"
+	for version in 2 3; do
+		echo "$version" >>"$F/album/notes"
+		sync "$F/album"
+	done
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C"
+	[ "$(stat -c %Y "$F"/album{,~versions/*}/photos/1 | sort -u)" = 1577934245 ]
+}
+
 @test "touch and chmod of a stored file do not copy its content" {
 	mkdir "$D/large"
 	head -c 20000000 /dev/urandom >"$D/large/film"
