@@ -195,8 +195,8 @@ static int build_part(struct job *j, uint64_t off)
 {
 	struct item *x = &j->item;
 	const uint64_t left = x->attr.size - off;
-	const size_t n = left < UNIXFS_PART_BYTES ? (size_t)left : UNIXFS_PART_BYTES;
-	uint8_t bytes[UNIXFS_PART_BYTES];
+	const size_t n = left < UNIXFS_LEAF_BYTES ? (size_t)left : UNIXFS_LEAF_BYTES;
+	uint8_t bytes[UNIXFS_LEAF_BYTES];
 	ssize_t found = pread(j->fd, bytes, n, (off_t)off);
 	struct unixfs_part part;
 	int r;
@@ -204,7 +204,7 @@ static int build_part(struct job *j, uint64_t off)
 	if (found != (ssize_t)n)
 		return found < 0 ? -errno : -ESTALE; /* it is shorter now */
 	buf_reset(&j->last);
-	r = unixfs_write_part(bytes, n, x->attr.size == n ? &x->attr : NULL, &j->last);
+	r = unixfs_write_leaf(bytes, n, x->attr.size == n ? &x->attr : NULL, &j->last);
 	if (r == 0)
 		r = put_first(j, j->last.len);
 	if (r < 0)
@@ -221,8 +221,8 @@ static int build_file(struct job *j)
 	struct item *x = &j->item;
 	int r;
 
-	if (n == 0 || n * UNIXFS_PART_BYTES < x->attr.size)
-		return build_part(j, n * UNIXFS_PART_BYTES);
+	if (n == 0 || n * UNIXFS_LEAF_BYTES < x->attr.size)
+		return build_part(j, n * UNIXFS_LEAF_BYTES);
 	close(j->fd);
 	j->fd = -1;
 	r = unixfs_write_file(parts, n, x->attr.size, &x->attr, put_block, j);

@@ -114,24 +114,32 @@ int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret)
 	return 1;
 }
 
+int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *ret_bytes)
+{
+	struct pb_field f;
+
+	while (pb_next(&file->sizes, &f) == 1) {
+		if (f.number != DATA_PARTS || f.wire != PB_VARINT)
+			continue;
+		*ret_bytes = f.value;
+		return unixfs_next(&file->entries, ret) == 1 ? 1 : -EBADMSG;
+	}
+	return 0;
+}
+
 int unixfs_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
 		uint64_t *ret_from)
 {
-	struct pb_reader entries = file->entries, sizes = file->sizes;
-	uint64_t from = file->n;
-	struct pb_field f;
+	struct unixfs rest = *file;
+	uint64_t bytes;
 
-	while (pb_next(&sizes, &f) == 1) {
-		if (f.number != DATA_PARTS || f.wire != PB_VARINT)
-			continue;
-		if (unixfs_next(&entries, ret) != 1 || off < from)
-			break;
-		if (off - from < f.value) {
-			ret->size = f.value;
+	for (uint64_t from = file->n; from <= off && unixfs_next_part(&rest, ret, &bytes) == 1;
+	     from += bytes) {
+		if (off - from < bytes) {
+			ret->size = bytes;
 			*ret_from = from;
 			return 0;
 		}
-		from += f.value;
 	}
 	return -EBADMSG;
 }
@@ -152,27 +160,25 @@ static uint64_t mix(uint64_t x)
 	return x ^ x >> 33;
 }
 
-/* The first half of murmur3-x64-128 with seed 0, by Austin Appleby. */
+/* The algorithm is by Austin Appleby. */
 uint64_t unixfs_hash(const char *p, size_t n)
 {
 	static const uint64_t c1 = 0x87c37b91114253d5, c2 = 0x4cf5ad432745937f;
-	uint64_t h1 = 0, h2 = 0;
+	uint64_t h1 = 0, h2 = 0, k[2];
 	size_t left = n;
 
-	for (; left > 0; p += 16) {
-		uint64_t k[2] = { 0 };
-		size_t part = left < 16 ? left : 16;
-
-		memcpy(k, p, part);
-		left -= part;
+	for (; left >= sizeof(k); p += sizeof(k), left -= sizeof(k)) {
+		memcpy(k, p, sizeof(k));
 		h1 ^= rotate(k[0] * c1, 31) * c2;
-		if (part == 16)
-			h1 = (rotate(h1, 27) + h2) * 5 + 0x52dce729;
+		h1 = (rotate(h1, 27) + h2) * 5 + 0x52dce729;
 		h2 ^= rotate(k[1] * c2, 33) * c1;
-		if (part == 16)
-			h2 = (rotate(h2, 31) + h1) * 5 + 0x38495ab5;
-		else
-			break;
+		h2 = (rotate(h2, 31) + h1) * 5 + 0x38495ab5;
+	}
+	if (left > 0) {
+		k[0] = k[1] = 0;
+		memcpy(k, p, left);
+		h1 ^= rotate(k[0] * c1, 31) * c2;
+		h2 ^= rotate(k[1] * c2, 33) * c1;
 	}
 	h1 ^= n;
 	h2 ^= n;

@@ -47,11 +47,19 @@ struct unixfs_entry {
 /* The next entry of a folder or shard: 1; 0: end; -EBADMSG. */
 int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret);
 
+/* The next block below a file, and the number of bytes of the file that are in it: 1; 0: end;
+ * -EBADMSG. Advances the readers of @file. */
+int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *ret_bytes);
+
 /* Finds the block below a file that has the byte at @off, which is not in @data of @file. @ret_from
  * is the offset of its first byte, and the size of the entry that of its part of the file.
  * -EBADMSG: there is none. */
 int unixfs_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
 		uint64_t *ret_from);
+
+/* Decides in which shard a name is, by its highest bits first. It is the first half of
+ * murmur3-x64-128 with the seed 0. */
+uint64_t unixfs_hash(const char *p, size_t n);
 
 /* Hexadecimal digits in front of the names in a shard. An entry with nothing else is a shard. */
 #define UNIXFS_PREFIX_MAX 8

@@ -36,6 +36,3 @@ enum {
 
 #define MURMUR3 0x22 /* value of DATA_HASH: unixfs_hash */
 #define HASH_BITS 64
-
-/* unixfs.c: decides in which shard a name is, by its highest bits first. */
-uint64_t unixfs_hash(const char *p, size_t n);

@@ -8,11 +8,6 @@
 #include "util/clock.h"
 #include "util/order.h"
 
-#define SHARD_BITS 8 /* of the hash, for each level */
-#define FANOUT (1 << SHARD_BITS)
-#define LEVELS (HASH_BITS / SHARD_BITS)
-#define PARTS_MAX ((size_t)174) /* entries of a block of a file */
-
 static void put_time(struct pb_writer *w, int64_t mtime_ns)
 {
 	const size_t from = w->out->len;
@@ -47,7 +42,7 @@ static int put_data(struct buf *out, unsigned type, const uint8_t *data, size_t 
 		pb_put_uint(&w, DATA_SIZE, n);
 	if (type == TYPE_SHARD) {
 		pb_put_uint(&w, DATA_HASH, MURMUR3);
-		pb_put_uint(&w, DATA_FANOUT, FANOUT);
+		pb_put_uint(&w, DATA_FANOUT, UNIXFS_SHARD_WIDTH);
 	}
 	if (attr)
 		put_attr(&w, type, attr);
@@ -79,47 +74,81 @@ static int compare_items(const void *a, const void *b)
 			     y->entry->name_len);
 }
 
-static unsigned index_at(uint64_t hash, unsigned level)
+unsigned unixfs_shard_index(uint64_t hash, unsigned level)
 {
-	return (unsigned)(hash >> (HASH_BITS - SHARD_BITS * (level + 1))) % FANOUT;
+	return (unsigned)(hash >> (HASH_BITS - UNIXFS_SHARD_BITS * (level + 1))) %
+	       UNIXFS_SHARD_WIDTH;
 }
 
-static int put_entry(struct folder *f, unsigned index, const struct unixfs_entry *e)
+/* @index counts only in a shard. */
+static int put_entry(struct buf *out, bool in_shard, unsigned index, const struct unixfs_entry *e)
 {
-	struct pb_writer w = pb_writer_of(&f->out);
+	struct pb_writer w = pb_writer_of(out);
 	size_t name;
 
 	pb_put_bytes(&w, LINK_HASH, e->cid, e->cid_len);
-	name = f->out.len;
-	if (f->split && w.error == 0)
-		w.error = buf_printf(&f->out, "%02X", index);
+	name = out->len;
+	if (in_shard && w.error == 0)
+		w.error = buf_printf(out, "%02X", index);
 	if (w.error == 0)
-		w.error = buf_append(&f->out, e->name, e->name_len);
+		w.error = buf_append(out, e->name, e->name_len);
 	pb_embed(&w, LINK_NAME, name);
 	pb_put_uint(&w, LINK_SIZE, e->size);
 	pb_embed(&w, NODE_LINKS, w.before);
 	return pb_end(&w);
 }
 
-/* Writes a folder, or the shard for items that have the same indexes at all levels above, of which
- * there are at most LEVELS. An entry is in the first shard in which no other entry has its index.
- */
+/* The indexes that a shard uses, as a number in big-endian order. */
+struct used {
+	uint8_t bits[UNIXFS_SHARD_WIDTH / 8];
+};
+
+static void use_index(struct used *used, unsigned index)
+{
+	used->bits[sizeof(used->bits) - 1 - index / 8] |= (uint8_t)(1 << index % 8);
+}
+
+static int end_shard(struct buf *out, const struct used *used, const struct unixfs *attr)
+{
+	size_t skip = 0;
+
+	while (skip < sizeof(used->bits) && used->bits[skip] == 0)
+		skip++;
+	return put_data(out, TYPE_SHARD, used->bits + skip, sizeof(used->bits) - skip, attr);
+}
+
+int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
+		       const struct unixfs *attr, struct buf *out)
+{
+	struct used used = { 0 };
+	int r = 0;
+
+	for (unsigned i = 0; r == 0 && i < UNIXFS_SHARD_WIDTH; i++) {
+		if (slots[i].cid_len == 0)
+			continue;
+		use_index(&used, i);
+		r = put_entry(out, true, i, &slots[i]);
+	}
+	return r < 0 ? r : end_shard(out, &used, attr);
+}
+
+/* Writes a folder, or the shard for items that have the same indexes at all levels above. */
 static int put_node(struct folder *f, unsigned level, const struct item *items, size_t n,
 		    const struct unixfs *attr, struct cid *ret, uint64_t *ret_size)
 {
-	uint8_t used[FANOUT / 8] = { 0 }; /* indexes of a shard, as a number in big-endian order */
+	struct used used = { 0 };
 	const size_t from = f->out.len;
-	int r = level < LEVELS ? 0 : -EEXIST;
-	size_t end, skip = 0;
+	int r = level < UNIXFS_SHARD_LEVELS ? 0 : -EEXIST;
+	size_t end;
 	uint64_t below = 0;
 	struct cid cid = { .len = 0 };
 
 	for (size_t i = 0; r == 0 && i < n; i = end) {
 		struct unixfs_entry e = *items[i].entry;
-		unsigned index = index_at(items[i].hash, level);
+		unsigned index = unixfs_shard_index(items[i].hash, level);
 
 		end = i + 1;
-		while (f->split && end < n && index_at(items[end].hash, level) == index)
+		while (f->split && end < n && unixfs_shard_index(items[end].hash, level) == index)
 			end++;
 		if (end > i + 1) {
 			r = put_node(f, level + 1, items + i, end - i, NULL, &cid, &e.size);
@@ -128,14 +157,12 @@ static int put_node(struct folder *f, unsigned level, const struct item *items, 
 			e.name_len = 0;
 		}
 		if (r == 0)
-			r = put_entry(f, index, &e);
-		used[sizeof(used) - 1 - index / 8] |= (uint8_t)(1 << index % 8);
+			r = put_entry(&f->out, f->split, index, &e);
+		use_index(&used, index);
 		below += e.size;
 	}
-	while (skip < sizeof(used) && used[skip] == 0)
-		skip++;
 	if (r == 0 && f->split)
-		r = put_data(&f->out, TYPE_SHARD, used + skip, sizeof(used) - skip, attr);
+		r = end_shard(&f->out, &used, attr);
 	else if (r == 0)
 		r = put_data(&f->out, TYPE_FOLDER, NULL, 0, attr);
 	if (r < 0)
@@ -190,35 +217,53 @@ int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const stru
 
 /* ---- files ---- */
 
-/* A block of the tree above the parts: @n entries, of @bytes each but the last. */
-static int put_parts(const struct unixfs_part *parts, size_t n, uint64_t bytes, uint64_t size,
-		     const struct unixfs *attr, struct buf *out)
+int unixfs_write_leaf(const void *p, size_t n, const struct unixfs *attr, struct buf *out)
+{
+	return put_data(out, TYPE_FILE, p, n, attr);
+}
+
+int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out)
 {
 	struct pb_writer w = pb_writer_of(out);
-	size_t data;
 
-	for (size_t i = 0; i < n; i++) {
-		size_t link = out->len;
-
-		pb_put_bytes(&w, LINK_HASH, parts[i].cid, sizeof(parts[i].cid));
-		pb_put_bytes(&w, LINK_NAME, "", 0);
-		pb_put_uint(&w, LINK_SIZE, parts[i].size);
-		pb_embed(&w, NODE_LINKS, link);
-	}
-	data = out->len;
-	pb_put_uint(&w, DATA_TYPE, TYPE_FILE);
-	pb_put_uint(&w, DATA_SIZE, size);
-	for (size_t i = 0; i < n; i++)
-		pb_put_uint(&w, DATA_PARTS, i + 1 < n ? bytes : size - i * bytes);
-	if (attr)
-		put_attr(&w, TYPE_FILE, attr);
-	pb_embed(&w, NODE_DATA, data);
+	pb_put_bytes(&w, LINK_HASH, cid->bytes, cid->len);
+	pb_put_bytes(&w, LINK_NAME, "", 0);
+	pb_put_uint(&w, LINK_SIZE, size);
+	pb_embed(&w, NODE_LINKS, w.before);
 	return pb_end(&w);
 }
 
-int unixfs_write_part(const void *p, size_t n, const struct unixfs *attr, struct buf *out)
+int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr, struct buf *out)
 {
-	return put_data(out, TYPE_FILE, p, n, attr);
+	struct pb_writer w = pb_writer_of(out);
+	uint64_t total = 0;
+
+	for (size_t i = 0; i < n; i++)
+		total += bytes[i];
+	pb_put_uint(&w, DATA_TYPE, TYPE_FILE);
+	pb_put_uint(&w, DATA_SIZE, total);
+	for (size_t i = 0; i < n; i++)
+		pb_put_uint(&w, DATA_PARTS, bytes[i]);
+	if (attr)
+		put_attr(&w, TYPE_FILE, attr);
+	pb_embed(&w, NODE_DATA, w.before);
+	return pb_end(&w);
+}
+
+/* A block of the tree above the leaves: @n children, of @bytes each but the last. */
+static int put_parts(const struct unixfs_part *parts, size_t n, uint64_t bytes, uint64_t size,
+		     const struct unixfs *attr, struct buf *out)
+{
+	uint64_t sizes[UNIXFS_FILE_WIDTH];
+	struct cid cid = { .len = sizeof(parts->cid) };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		sizes[i] = i + 1 < n ? bytes : size - i * bytes;
+		memcpy(cid.bytes, parts[i].cid, cid.len);
+		r = unixfs_write_child(&cid, parts[i].size, out);
+	}
+	return r < 0 ? r : unixfs_write_parent(sizes, n, attr, out);
 }
 
 int unixfs_write_file(struct unixfs_part *parts, size_t n, uint64_t size, const struct unixfs *attr,
@@ -228,18 +273,19 @@ int unixfs_write_file(struct unixfs_part *parts, size_t n, uint64_t size, const 
 	struct cid cid;
 	int r = 0;
 
-	for (uint64_t bytes = UNIXFS_PART_BYTES; r == 0 && n > 1; bytes *= PARTS_MAX) {
-		size_t blocks = (n + PARTS_MAX - 1) / PARTS_MAX;
+	for (uint64_t bytes = UNIXFS_LEAF_BYTES; r == 0 && n > 1; bytes *= UNIXFS_FILE_WIDTH) {
+		size_t blocks = (n + UNIXFS_FILE_WIDTH - 1) / UNIXFS_FILE_WIDTH;
 
 		for (size_t i = 0; r == 0 && i < blocks; i++) {
 			bool last = i + 1 == blocks;
-			const struct unixfs_part *from = &parts[i * PARTS_MAX];
-			size_t count = last ? n - i * PARTS_MAX : PARTS_MAX;
+			const struct unixfs_part *from = &parts[i * UNIXFS_FILE_WIDTH];
+			size_t count = last ? n - i * UNIXFS_FILE_WIDTH : UNIXFS_FILE_WIDTH;
 			struct unixfs_part new = { .size = 0 };
 
 			buf_reset(&block);
 			r = put_parts(from, count, bytes,
-				      last ? size - i * PARTS_MAX * bytes : PARTS_MAX * bytes,
+				      last ? size - i * UNIXFS_FILE_WIDTH * bytes
+					   : UNIXFS_FILE_WIDTH * bytes,
 				      blocks == 1 ? attr : NULL, &block);
 			if (r < 0)
 				break;

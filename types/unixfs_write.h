@@ -23,15 +23,34 @@ typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *p, 
 int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size);
 
-/* A file has parts of this size, and the last one the rest. */
-#define UNIXFS_PART_BYTES ((size_t)256 << 10)
+/* A split folder is a tree of shards. At each level, some bits of the hash of a name select its
+ * index. An entry is in the first shard in which no other entry has its index. */
+#define UNIXFS_SHARD_BITS 8
+#define UNIXFS_SHARD_WIDTH (1 << UNIXFS_SHARD_BITS)
+#define UNIXFS_SHARD_LEVELS (64 / UNIXFS_SHARD_BITS)
+unsigned unixfs_shard_index(uint64_t hash, unsigned level);
+/* Appends the block of a shard. A slot without a CID is empty, and one without a name is a further
+ * shard. @attr: of the folder's first block; otherwise NULL. */
+int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
+		       const struct unixfs *attr, struct buf *out);
+
+/* A file is a balanced tree. Its leaves have this many bytes, and the last one the rest. */
+#define UNIXFS_LEAF_BYTES ((size_t)256 << 10)
+#define UNIXFS_FILE_WIDTH 174 /* children of the other blocks */
+/* Appends the block of a leaf. @attr: of a file that has only this one; otherwise NULL. */
+int unixfs_write_leaf(const void *p, size_t n, const struct unixfs *attr, struct buf *out);
+/* A block above the leaves begins with a link for each child, which has @size bytes of blocks. */
+int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out);
+/* Ends such a block. @bytes: of the file, in each of the @n children. @attr: as for a leaf. */
+int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr,
+			struct buf *out);
+
+/* A child of a block, for unixfs_write_file. */
 struct unixfs_part {
 	uint8_t cid[36]; /* binary form of cid_of_block with CODEC_DAG_PB */
 	uint64_t size;   /* of all blocks */
 };
-/* Appends the block of a part. @attr: of a file that has only this one; otherwise NULL. */
-int unixfs_write_part(const void *p, size_t n, const struct unixfs *attr, struct buf *out);
-/* Writes the blocks above the @n parts of a file with @size bytes, which become parts of a file
+/* Writes the blocks above the @n leaves of a file with @size bytes, which become parts of a file
  * that has fewer, until only the root is left: the first one. */
 int unixfs_write_file(struct unixfs_part *parts, size_t n, uint64_t size, const struct unixfs *attr,
 		      unixfs_block_fn fn, void *arg);

@@ -462,7 +462,7 @@ static int take_block(void *arg, const struct cid *cid, const void *p, size_t n)
 /* The CID of a file with @size zero bytes. */
 static struct cid cid_of_zeros(uint64_t size, const struct unixfs *attr)
 {
-	static const uint8_t zeros[UNIXFS_PART_BYTES];
+	static const uint8_t zeros[UNIXFS_LEAF_BYTES];
 	size_t n = size == 0 ? 1 : (size_t)((size + sizeof(zeros) - 1) / sizeof(zeros));
 	struct unixfs_part *parts = calloc(n, sizeof(*parts));
 	struct buf block = { 0 };
@@ -476,7 +476,7 @@ static struct cid cid_of_zeros(uint64_t size, const struct unixfs *attr)
 		}
 		buf_reset(&block);
 		assert_int_equal(
-		    0, unixfs_write_part(
+		    0, unixfs_write_leaf(
 			   zeros, i + 1 < n ? sizeof(zeros) : (size_t)(size - i * sizeof(zeros)),
 			   n == 1 ? attr : NULL, &block));
 		cid_of_block(CODEC_DAG_PB, block.data, block.len, &cid);
