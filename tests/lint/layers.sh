@@ -44,6 +44,7 @@ consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:
 consensus/raft/libraft: consensus consensus/raft/entries consensus/raft/storage
+content/overlay:
 http/metrics:
 http/pinsvc:
 http/proxy:

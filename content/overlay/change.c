@@ -1,0 +1,248 @@
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/overlay/internal.h"
+#include "types/hash.h"
+#include "util/clock.h"
+
+/* ---- the table ---- */
+
+static size_t bucket_of(const char *name)
+{
+	return hash_short(name, strlen(name)) % CHANGES_TABLE;
+}
+
+struct change *change_find(const struct overlay *o, const char *name)
+{
+	struct change *change = o->changes.n > 0 ? o->changes.table[bucket_of(name)] : NULL;
+
+	while (change && strcmp(change->name, name) != 0)
+		change = change->next;
+	return change;
+}
+
+struct change *change_add(struct overlay *o, const char *name)
+{
+	struct change *change = calloc(1, sizeof(*change) + strlen(name) + 1);
+	struct change **bucket = &o->changes.table[bucket_of(name)];
+
+	if (!change)
+		return NULL;
+	strcpy(change->name, name);
+	change->next = *bucket;
+	*bucket = change;
+	list_add_tail(&o->changes.all, &change->link);
+	o->changes.n++;
+	return change;
+}
+
+static void leave_partner(struct change *change)
+{
+	if (change->partner)
+		change->partner->partner = NULL;
+	change->partner = NULL;
+}
+
+static void change_free(struct overlay *o, struct change *change)
+{
+	struct change **slot = &o->changes.table[bucket_of(change->name)];
+
+	while (*slot != change)
+		slot = &(*slot)->next;
+	*slot = change->next;
+	list_del(&change->link);
+	o->changes.n--;
+	leave_partner(change);
+	buf_deinit(&change->holds);
+	buf_deinit(&change->built);
+	free(change->error);
+	free(change);
+}
+
+void changes_sweep(struct overlay *o)
+{
+	list_each_entry_safe (struct change, change, &o->changes.all, link)
+		if (change_rests(change) &&
+		    !map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, change->name }) &&
+		    !change_is_written(o, change))
+			change_free(o, change);
+}
+
+void changes_deinit(struct overlay *o)
+{
+	list_each_entry_safe (struct change, change, &o->changes.all, link)
+		change_free(o, change);
+}
+
+struct change *change_of(const struct overlay *o, const struct inode *inode)
+{
+	struct inode ancestor;
+
+	while (inode->parent != OVERLAY_ROOT) {
+		if (!inode_find(o->log.map, ITEM_INODE, inode->parent, &ancestor))
+			return NULL;
+		inode = &ancestor;
+	}
+	return change_find(o, inode->name);
+}
+
+/* ---- questions ---- */
+
+bool change_rests(const struct change *change)
+{
+	return change_is_safe(change) && !change->busy;
+}
+
+bool change_is_written(const struct overlay *o, const struct change *change)
+{
+	list_each_entry (const struct overlay_file, file, &o->files, link) {
+		const struct node *top =
+		    overlay_file_writes(file) ? node_top(&o->nodes, file->node) : NULL;
+
+		if (top && strcmp(top->name, change->name) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool change_has_removed(const struct overlay *o, const char *name, const struct cid *cid)
+{
+	const struct item *item = entry_find(o->log.map, OVERLAY_ROOT, name);
+	struct name_state state;
+
+	return item && entry_of(item).child == 0 && name_state_find(o->log.map, name, &state) &&
+	       cid_equal(&state.base, cid);
+}
+
+bool name_state_is_unstored(const struct name_state *state)
+{
+	return state->changed > state->stored || state->has_drafts;
+}
+
+int64_t changes_safe_until(const struct overlay *o)
+{
+	int64_t until = INT64_MAX;
+
+	list_each_entry (const struct change, change, &o->changes.all, link)
+		if (!change_is_safe(change) && change->safe_s < until)
+			until = change->safe_s;
+	return until;
+}
+
+/* ---- the state in the log ---- */
+
+void change_state(const struct overlay *o, const struct change *change, struct name_state *ret)
+{
+	if (!name_state_find(o->log.map, change->name, ret))
+		*ret = (struct name_state){ .changed = 0 };
+}
+
+int change_commit(struct overlay *o, struct change *change, struct name_state *state)
+{
+	int r;
+
+	state->uid = change->caller.uid;
+	redo_begin(&o->log);
+	redo_put_name(&o->log, change->name, state);
+	r = overlay_commit(o, NULL, 0);
+	if (r < 0)
+		return r;
+	change->logged_uid = state->uid;
+	change->safe_s = state->safe_s;
+	change->borrows = state->borrows;
+	return 0;
+}
+
+/* @base: the pin of a name that enters the overlay; otherwise NULL. */
+static int touch(struct overlay *o, struct change *change, const struct cid *base)
+{
+	const bool is_first = change->changed <= change->frozen;
+	struct name_state state;
+
+	o->base->changed(o->arg, change, !change_is_dirty(change));
+	if (base || is_first || change->caller.uid != change->logged_uid) {
+		int r;
+
+		change_state(o, change, &state);
+		if (base) {
+			cid_copy(&state.base, base);
+			cid_copy(&state.origin, base);
+		}
+		if (change_is_safe(change))
+			state.safe_s = state.first_s = o->now_ns / NS_PER_S;
+		state.changed = redo_next(&o->log);
+		r = change_commit(o, change, &state);
+		if (r < 0)
+			return r;
+	}
+	if (change_is_safe(change))
+		change->oldest = o->log.seq;
+	if (is_first)
+		change->first_ms = o->now_ms;
+	change->last_ms = o->now_ms;
+	change->changed = redo_next(&o->log);
+	change->count++;
+	return 0;
+}
+
+int change_touch(struct overlay *o, struct change *change)
+{
+	return change ? touch(o, change, NULL) : 0;
+}
+
+int change_begin(struct overlay *o, const char *name, const struct cid *base, struct change **ret)
+{
+	const bool has_entry = entry_find(o->log.map, OVERLAY_ROOT, name) != NULL;
+	struct change *change = change_find(o, name);
+	int r = has_entry ? 0 : o->base->may_change(o->arg, name, cid_defined(base));
+
+	if (r < 0)
+		return r;
+	if (!change)
+		change = change_add(o, name);
+	if (!change)
+		return -ENOMEM;
+	r = touch(o, change, has_entry ? NULL : base);
+	if (r == 0)
+		*ret = change;
+	return r;
+}
+
+static void set_at_most(int64_t *time, int64_t limit)
+{
+	if (*time > limit)
+		*time = limit;
+}
+
+/* The content can belong to any version that @from still needs, or without it to any version. These
+ * then have to stay until @to is safe. */
+int change_borrow(struct overlay *o, struct change *to, struct change *from)
+{
+	const int64_t since = from ? from->safe_s : 0;
+	struct name_state state;
+
+	if (!to || to == from)
+		return 0;
+	change_state(o, to, &state);
+	state.borrows = true;
+	set_at_most(&state.safe_s, since);
+	set_at_most(&state.version_s, since);
+	set_at_most(&state.frozen_s, since);
+	return change_commit(o, to, &state);
+}
+
+int change_note_move(struct overlay *o, struct change *to, struct change *from)
+{
+	if (to == from)
+		return 0;
+	assert(to && from);
+	leave_partner(to);
+	leave_partner(from);
+	to->partner = from;
+	from->partner = to;
+	to->moved_away = 0;
+	from->moved_away = o->log.seq;
+	return change_borrow(o, to, from);
+}

@@ -1,0 +1,467 @@
+/* Makes, removes and renames the entries of folders. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/overlay/internal.h"
+
+/* A name in a folder that is in the overlay, and what has that name. */
+struct slot {
+	uint64_t folder;
+	const char *name;
+	struct inode parent; /* unless it is the root */
+	struct node *node;   /* with a reference; NULL: the name is free */
+	struct inode inode;  /* of the node, after slot_copy_up */
+	struct change *change;
+};
+
+static void slot_close(struct overlay *o, struct slot *slot)
+{
+	if (slot->node)
+		node_release(&o->nodes, slot->node, 1);
+}
+
+/* The folder is copied up first, so that its base cannot change after the name was looked up. */
+static int slot_open(struct overlay *o, uint64_t folder, const char *name, struct slot *ret)
+{
+	struct node *parent = node_find(&o->nodes, folder);
+	const struct item *item;
+	int r = 0;
+
+	ret->folder = folder;
+	ret->name = name;
+	ret->node = NULL;
+	ret->change = NULL;
+	if (folder != OVERLAY_ROOT)
+		r = parent && !parent->gone ? overlay_copy_up(o, parent, true, &ret->parent)
+					    : -ESTALE;
+	if (r == 0 && folder != OVERLAY_ROOT && !S_ISDIR(ret->parent.attr.mode))
+		r = -ENOTDIR;
+	if (r == 0)
+		r = overlay_lookup(o, folder, name, &ret->node);
+	if (r == 0 && ret->node->role == NODE_STORED) { /* any real file hides it */
+		slot_close(o, ret);
+		ret->node = NULL;
+	}
+	if (r != -ENOENT)
+		return r;
+	item = entry_find(o->log.map, folder, name);
+	return item && entry_of(item).partial ? -EEXIST : 0;
+}
+
+/* Brings what has the name into the overlay, and notes that the next batch changes the slot. */
+static int slot_prepare(struct overlay *o, struct slot *slot)
+{
+	static const struct cid none = { .len = 0 };
+	int r;
+
+	if (slot->node) {
+		r = overlay_copy_up(o, slot->node, false, &slot->inode);
+		if (r != 0)
+			return r;
+		slot->change = change_of(o, &slot->inode);
+		return draft_prepare_end(o, &slot->inode);
+	}
+	if (slot->folder == OVERLAY_ROOT)
+		return change_begin(o, slot->name, &none, &slot->change);
+	slot->change = change_of(o, &slot->parent);
+	return change_touch(o, slot->change);
+}
+
+/* Adds the records that give the name the inode @child, or none. */
+static void slot_set(struct overlay *o, struct slot *slot, uint64_t child)
+{
+	entry_set(o, slot->folder, slot->name, child, false);
+	if (slot->folder == OVERLAY_ROOT)
+		return;
+	inode_set_ctime(o, &slot->parent);
+	slot->parent.attr.mtime_ns = o->now_ns;
+	slot->parent.attr.untimed = false;
+	slot->parent.touched = redo_next(&o->log);
+	redo_put_inode(&o->log, ITEM_INODE, &slot->parent);
+}
+
+static int open_free_slot(struct overlay *o, uint64_t folder, const char *name, uint64_t bytes,
+			  struct slot *ret)
+{
+	int r = slot_open(o, folder, name, ret);
+
+	if (r == 0 && ret->node) {
+		slot_close(o, ret);
+		return -EEXIST;
+	}
+	if (r == 0 && folder == OVERLAY_ROOT) /* a name that no pin can have is refused first */
+		r = o->base->may_change(o->arg, name, false);
+	if (r == 0)
+		r = overlay_check_room(o, bytes);
+	return r != 0 ? r : slot_prepare(o, ret);
+}
+
+/* Commits the batch with a new inode in a free slot. */
+static int commit_new(struct overlay *o, struct slot *slot, struct inode *inode, const void *data,
+		      size_t n)
+{
+	inode->parent = slot->folder;
+	strcpy(inode->name, slot->name);
+	inode->attr.ctime_ns = o->now_ns;
+	redo_put_inode(&o->log, ITEM_INODE, inode);
+	slot_set(o, slot, inode->number);
+	return overlay_commit(o, data, n);
+}
+
+static uint64_t new_number(const struct overlay *o, const struct slot *slot, mode_t mode)
+{
+	static const struct cid none = { .len = 0 };
+
+	return node_choose_number(&o->nodes, o->log.map, slot->folder, slot->name, mode, &none);
+}
+
+/* ---- new entries ---- */
+
+static int make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
+		const char *target, bool as_draft, struct node **ret)
+{
+	const size_t n = target ? strlen(target) : 0;
+	struct inode inode;
+	struct slot slot;
+	int r = open_free_slot(o, folder, name, n, &slot);
+
+	if (r != 0)
+		return r;
+	inode = (struct inode){
+		.number = new_number(o, &slot, mode),
+		.content = redo_next(&o->log),
+		.attr = { .mode = overlay_mode(mode), .size = n, .mtime_ns = o->now_ns },
+		.untimed_ns = folder == OVERLAY_ROOT ? o->now_ns : slot.parent.untimed_ns,
+		.changed = redo_next(&o->log),
+	};
+	redo_begin(&o->log);
+	if (n > 0)
+		redo_put_data(&o->log, inode.content, 0, n);
+	if (as_draft)
+		draft_begin(o, &inode, NULL);
+	r = commit_new(o, &slot, &inode, target, n);
+	return r < 0 ? r : overlay_lookup(o, folder, name, ret);
+}
+
+int overlay_make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
+		 const char *target, struct node **ret)
+{
+	return make(o, folder, name, mode, target, false, ret);
+}
+
+int overlay_create(struct overlay *o, uint64_t folder, const char *name, mode_t mode, int flags,
+		   struct overlay_file *ret)
+{
+	const bool writes = overlay_file_writes(&(struct overlay_file){ .flags = flags });
+	struct node *node;
+	const int r = make(o, folder, name, S_IFREG | (mode & 0777), NULL,
+			   writes && draft_begins_with(flags), &node);
+
+	if (r == 0)
+		file_attach(o, node, flags, ret);
+	return r;
+}
+
+/* ---- copies ---- */
+
+/* The extents of the copy point to the same bytes. A start deletes them if no inode follows. */
+static int copy_extents(struct overlay *o, uint64_t from, uint64_t to)
+{
+	struct map *map = map_snapshot(o->log.map);
+	int r = 0;
+
+	redo_begin(&o->log);
+	map_each (item, map, ITEM_EXTENT, from) {
+		redo_put_extent(&o->log, to, extent_of(item), 0);
+		if (!redo_is_full(&o->log))
+			continue;
+		r = overlay_commit(o, NULL, 0);
+		if (r < 0)
+			break;
+		redo_begin(&o->log);
+	}
+	map_release(map);
+	return r;
+}
+
+/* @number: of the copy; 0: a new one. */
+static int copy(struct overlay *o, struct node *source, uint64_t folder, const char *name,
+		uint64_t number)
+{
+	struct change *from = NULL;
+	struct place place;
+	struct inode inode;
+	struct slot slot;
+	uint64_t content;
+	int r = open_free_slot(o, folder, name, 0, &slot);
+
+	if (r == 0)
+		r = overlay_locate(o, source, &place);
+	if (r == 0 && place.kind == PLACE_VIRTUAL)
+		r = -EPERM;
+	if (r != 0)
+		return r;
+	if (inode_find(o->log.map, ITEM_INODE, source->number, &inode))
+		from = change_of(o, &inode);
+	else
+		inode_of_base(source, &place, &inode);
+	r = change_borrow(o, slot.change, from);
+	content = redo_next(&o->log);
+	if (r == 0)
+		r = copy_extents(o, inode.content, content);
+	if (r == 0) {
+		inode.number = number ? number : new_number(o, &slot, inode.attr.mode);
+		inode.content = content;
+		if (inode.attr.provisional)
+			inode.base.size = source->attr.size;
+		inode.attr = source->attr;
+		inode.changed = inode.changed ? redo_next(&o->log) : 0;
+		inode.draft = (struct draft){ .since_ns = 0 };
+		inode.base.seq = 0;
+		inode.built = (struct base){ .seq = 0 };
+		r = commit_new(o, &slot, &inode, NULL, 0);
+	}
+	if (r < 0 && redo_next(&o->log) > content) {
+		redo_begin(&o->log);
+		redo_drop(&o->log, ITEM_EXTENT, content, UINT64_MAX);
+		redo_commit(&o->log, NULL, 0);
+	}
+	return r;
+}
+
+int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
+		 struct node **ret)
+{
+	int r;
+
+	if (S_ISDIR(source->attr.mode))
+		return -EPERM;
+	if (source->writers > 0)
+		return err_set(
+		    o->error, -EPERM,
+		    "a hard link in files/ is a copy, which would lack what a program still "
+		    "writes to this file: rename the file, or link it when it is closed");
+	r = copy(o, source, folder, name, 0);
+	return r != 0 ? r : overlay_lookup(o, folder, name, ret);
+}
+
+/* ---- removing ---- */
+
+static int has_entry(void *arg, const char *name, mode_t type)
+{
+	return -ENOTEMPTY;
+}
+
+/* Whether what has the name can be removed, or replaced, by a call for a folder or for a file. */
+static int check_removable(struct overlay *o, const struct slot *slot, bool as_folder)
+{
+	struct place place;
+	int r;
+
+	if (S_ISDIR(slot->node->attr.mode) != as_folder)
+		return as_folder ? -ENOTDIR : -EISDIR;
+	if (!as_folder)
+		return 0;
+	r = overlay_resolve(o, slot->node->number, &place);
+	if (r == 0)
+		r = overlay_list(o, &place, has_entry, NULL);
+	return r == 0 && cid_defined(&place.cid) ? o->base->check_empty(o->arg, &place) : r;
+}
+
+/* Adds the records for an inode that loses its name. It stays while programs have it open. */
+static void unlink_inode(struct overlay *o, struct slot *slot)
+{
+	draft_end(o, &slot->inode);
+	slot->inode.parent = 0;
+	inode_set_ctime(o, &slot->inode);
+	if (slot->node->opens > 0)
+		redo_put_inode(&o->log, ITEM_INODE, &slot->inode);
+	else
+		inode_delete(o, &slot->inode);
+}
+
+static void unlink_node(struct overlay *o, struct slot *slot)
+{
+	if (slot->node->opens == 0)
+		inode_leaves(o, &slot->inode, NULL);
+	node_remove(&o->nodes, slot->node);
+}
+
+static int note_removal(struct overlay *o, const struct slot *slot)
+{
+	const bool whole = slot->folder == OVERLAY_ROOT;
+	struct name_state state;
+	int r = 0;
+
+	change_state(o, slot->change, &state);
+	if (cid_defined(&state.base) && (whole || !slot->inode.changed))
+		r = o->base->may_remove(o->arg, slot->change, whole, &state.base);
+	if (r < 0 || !whole)
+		return r;
+	state.moved = false;
+	state.ended = redo_next(&o->log);
+	return change_commit(o, slot->change, &state);
+}
+
+int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is_folder)
+{
+	struct slot slot;
+	int r = slot_open(o, folder, name, &slot);
+
+	if (r == -EEXIST || (r == 0 && !slot.node))
+		r = -ENOENT;
+	if (r == 0)
+		r = slot_prepare(o, &slot);
+	if (r == 0)
+		r = check_removable(o, &slot, is_folder);
+	if (r == 0)
+		r = note_removal(o, &slot);
+	if (r == 0) {
+		redo_begin(&o->log);
+		unlink_inode(o, &slot);
+		slot_set(o, &slot, 0);
+		r = overlay_commit(o, NULL, 0);
+	}
+	if (r == 0)
+		unlink_node(o, &slot);
+	slot_close(o, &slot);
+	return r;
+}
+
+/* ---- renaming ---- */
+
+static bool is_within(const struct overlay *o, uint64_t folder, const struct node *node)
+{
+	for (const struct node *at = node_find(&o->nodes, folder); at;
+	     at = node_find(&o->nodes, at->parent))
+		if (at == node)
+			return true;
+	return false;
+}
+
+/* A file is moved aside each time an editor saves it, so only a folder ends its name that way. */
+static int note_moved(struct overlay *o, const struct slot *from)
+{
+	struct name_state state;
+
+	change_state(o, from->change, &state);
+	state.moved = true;
+	if (S_ISDIR(from->inode.attr.mode))
+		state.ended = redo_next(&o->log);
+	return change_commit(o, from->change, &state);
+}
+
+static int prepare_rename(struct overlay *o, struct slot *from, struct slot *to, unsigned flags)
+{
+	const bool swaps = flags & RENAME_EXCHANGE;
+	int r = 0;
+
+	if (!from->node || (swaps && !to->node))
+		return -ENOENT;
+	if (to->node && flags & RENAME_NOREPLACE)
+		return -EEXIST;
+	if (is_within(o, to->folder, from->node))
+		return -EINVAL;
+	if (to->node && is_within(o, from->folder, to->node))
+		return swaps ? -EINVAL : -ENOTEMPTY;
+	if (!to->node && to->folder == OVERLAY_ROOT)
+		r = o->base->may_change(o->arg, to->name, false);
+	if (r == 0)
+		r = slot_prepare(o, from);
+	if (r == 0)
+		r = slot_prepare(o, to);
+	if (r == 0 && to->node && !swaps)
+		r = check_removable(o, to, S_ISDIR(from->node->attr.mode));
+	if (r == 0 && from->folder == OVERLAY_ROOT)
+		r = note_moved(o, from);
+	if (r == 0 && swaps)
+		r = change_borrow(o, from->change, to->change);
+	return r == 0 ? change_note_move(o, to->change, from->change) : r;
+}
+
+/* Adds the records that move the inode of @from into the slot @to. */
+static void move_inode(struct overlay *o, struct slot *from, struct slot *to)
+{
+	draft_end(o, &from->inode);
+	from->inode.parent = to->folder;
+	strcpy(from->inode.name, to->name);
+	inode_set_ctime(o, &from->inode);
+	redo_put_inode(&o->log, ITEM_INODE, &from->inode);
+	slot_set(o, to, from->inode.number);
+}
+
+static int commit_rename(struct overlay *o, struct slot *from, struct slot *to, bool swaps)
+{
+	char *new_name = strdup(to->name), *old_name = swaps ? strdup(from->name) : NULL;
+	int r = !new_name || (swaps && !old_name) ? -ENOMEM : 0;
+
+	if (r == 0) {
+		redo_begin(&o->log);
+		if (swaps)
+			move_inode(o, to, from);
+		else
+			slot_set(o, from, 0);
+		if (to->node && !swaps)
+			unlink_inode(o, to);
+		move_inode(o, from, to);
+		r = overlay_commit(o, NULL, 0);
+	}
+	if (r < 0) {
+		free(new_name);
+		free(old_name);
+		return r;
+	}
+	if (to->node && !swaps)
+		unlink_node(o, to);
+	node_move(&o->nodes, from->node, to->folder, new_name);
+	if (swaps)
+		node_move(&o->nodes, to->node, from->folder, old_name);
+	return 0;
+}
+
+/* The kernel moves its node, so the copy gets the number of the version. */
+static int bring_back(struct overlay *o, uint64_t versions, const char *name, uint64_t to_folder,
+		      const char *to_name)
+{
+	char *new_name = strdup(to_name);
+	struct node *node = NULL;
+	int r = new_name ? overlay_lookup(o, versions, name, &node) : -ENOMEM;
+
+	if (r == 0)
+		r = copy(o, node, to_folder, to_name, node->number);
+	if (r == 0) {
+		node->is_local = true;
+		node_move(&o->nodes, node, to_folder, new_name);
+	} else {
+		free(new_name);
+	}
+	if (node)
+		node_release(&o->nodes, node, 1);
+	return r;
+}
+
+int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_t to_folder,
+		   const char *to_name, unsigned flags)
+{
+	const struct node *parent = node_find(&o->nodes, folder);
+	struct slot from, to = { .node = NULL };
+	int r;
+
+	if (flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE))
+		return -EINVAL;
+	if (parent && parent->role == NODE_VERSIONS)
+		return bring_back(o, folder, name, to_folder, to_name);
+	r = slot_open(o, folder, name, &from);
+	if (r == 0)
+		r = slot_open(o, to_folder, to_name, &to);
+	if (r == 0 && (!from.node || from.node != to.node)) {
+		r = prepare_rename(o, &from, &to, flags);
+		if (r == 0)
+			r = commit_rename(o, &from, &to, flags & RENAME_EXCHANGE);
+	}
+	slot_close(o, &from);
+	slot_close(o, &to);
+	return r;
+}

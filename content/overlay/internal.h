@@ -1,0 +1,99 @@
+/* What the files of this folder share. */
+#pragma once
+
+#include "content/overlay/overlay.h"
+
+/* ---- overlay.c ---- */
+
+/* 0, or -ENOSPC with the reason. @bytes: of data; items are added in any case. */
+int overlay_check_room(struct overlay *o, uint64_t bytes);
+/* Commits the batch, and explains a failure. */
+int overlay_commit(struct overlay *o, const void *data, size_t n);
+/* Finds an entry of a folder without making a node. */
+int overlay_step(struct overlay *o, struct place *place, struct node *folder, const char *name);
+/* Where the node is now. Brings its attributes up to date. -ESTALE: something else is there. */
+int overlay_locate(struct overlay *o, struct node *node, struct place *ret);
+/* Brings the node and its ancestors into the overlay, without their content. @edits: its content or
+ * its attributes are about to change, not only its name. */
+int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret);
+int overlay_refuse_opaque(struct overlay *o); /* -EPERM, with the reason */
+/* The inode that a node at the PLACE_BASE @place would have. */
+void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
+/* Sets a ctime that differs from the one before. */
+void inode_set_ctime(const struct overlay *o, struct inode *inode);
+/* Passes what only the inode knows to its node. @folder: the base of its parent, or NULL. */
+void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid *folder);
+/* Adds the records that delete an inode without entries, with its extents. */
+void inode_delete(struct overlay *o, const struct inode *inode);
+/* Adds the record that gives @name the inode @child, or none. @in_base: the base has the name. */
+void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base);
+
+/* An entry in a list of a subtree. Parents come before their children. */
+struct visit {
+	const struct item *item;
+	struct entry entry;
+	size_t first, n; /* its children */
+};
+/* Appends a struct visit for the entry of a top-level name, if it has one, and for all below it. */
+int subtree_list(const struct map *map, const char *name, struct buf *ret);
+
+/* ---- change.c ---- */
+
+struct change *change_add(struct overlay *o, const char *name); /* NULL: out of memory */
+void changes_deinit(struct overlay *o);
+/* To be called before a top-level name gets an entry in the overlay. @base: its pin, or undefined.
+ */
+int change_begin(struct overlay *o, const char *name, const struct cid *base, struct change **ret);
+/* To be called before each batch that changes the name. @change may be NULL. */
+int change_touch(struct overlay *o, struct change *change);
+/* To be called before @to gets content of @from, which is NULL for pinned content. */
+int change_borrow(struct overlay *o, struct change *to, struct change *from);
+/* The same if @from loses the content, and is therefore stored after @to. */
+int change_note_move(struct overlay *o, struct change *to, struct change *from);
+void change_state(const struct overlay *o, const struct change *change, struct name_state *ret);
+/* Commits a batch with this state. */
+int change_commit(struct overlay *o, struct change *change, struct name_state *state);
+bool change_rests(const struct change *change);
+
+/* ---- drafts.c ---- */
+
+/* Whether a file that is created or emptied through such a descriptor is a draft. */
+bool draft_begins_with(int flags);
+/* Adds the records that make @inode a draft. @previous: what versions have instead, or NULL. */
+void draft_begin(struct overlay *o, struct inode *inode, const struct inode *previous);
+/* To be called before a batch changes an inode; it calls change_touch if versions have the inode.
+ */
+int inode_touch(struct overlay *o, const struct inode *inode);
+/* Counts bytes that were written to an inode, for the size of the next version. */
+void inode_count_bytes(struct overlay *o, const struct inode *inode, uint64_t n);
+/* Like inode_touch, before a batch that can end its draft. */
+int draft_prepare_end(struct overlay *o, const struct inode *inode);
+/* Adds the records that end the draft, if @inode is one, except for that of the inode. */
+void draft_end(struct overlay *o, struct inode *inode);
+/* Ends the draft in a batch of its own. */
+int draft_finish(struct overlay *o, struct inode *inode);
+/* Gives the draft the name NAME.partial-ID if it is old or large. */
+int draft_expose_if_due(struct overlay *o, struct inode *inode);
+/* @ret may be the name of the inode. */
+void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1]);
+
+/* ---- files.c ---- */
+
+void file_attach(struct overlay *o, struct node *node, int flags, struct overlay_file *ret);
+
+/* ---- rebase.c ---- */
+
+/* Moves a resting name to the version that the pinset shows, if that is another one. */
+int overlay_follow(struct overlay *o, const char *name);
+
+/* ---- retire.c ---- */
+
+struct build;
+struct version_io;
+
+/* Gives the inodes what the build with the sequence number @seq has made of them, and lists them in
+ * @change->built. @has_times: as opposed to a build that has returned 1. May release the lock. */
+int retire_note(struct overlay *o, struct change *change, const struct build *build, uint64_t seq,
+		bool has_times);
+/* Retires the version of the name, which is safe. May release the lock. */
+int retire_version(struct overlay *o, struct change *change, const struct version_io *io);

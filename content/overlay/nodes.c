@@ -1,0 +1,225 @@
+#include "content/overlay/nodes.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "types/hash.h"
+
+#define NUMBER_MASK ((UINT64_C(1) << OVERLAY_NUMBER_BITS) - 1)
+
+int nodes_init(struct nodes *nodes, size_t buckets, size_t kept_max)
+{
+	*nodes = (struct nodes){ .kept_max = kept_max };
+	list_init(&nodes->kept);
+	nodes->by_number = calloc(2 * buckets, sizeof(*nodes->by_number));
+	if (!nodes->by_number)
+		return -ENOMEM;
+	nodes->by_name = nodes->by_number + buckets;
+	nodes->buckets = buckets;
+	return 0;
+}
+
+static void node_free(struct node *node)
+{
+	free(node->cid);
+	free(node->name);
+	free(node);
+}
+
+void nodes_deinit(struct nodes *nodes)
+{
+	for (size_t i = 0; i < nodes->buckets; i++) {
+		while (nodes->by_number[i]) {
+			struct node *node = nodes->by_number[i];
+
+			nodes->by_number[i] = node->next;
+			node_free(node);
+		}
+	}
+	free(nodes->by_number);
+}
+
+/* ---- tables ---- */
+
+static struct node **slot_of_number(const struct nodes *nodes, uint64_t number)
+{
+	struct node **slot = &nodes->by_number[number % nodes->buckets];
+
+	while (*slot && (*slot)->number != number)
+		slot = &(*slot)->next;
+	return slot;
+}
+
+static struct node **slot_of_name(const struct nodes *nodes, uint64_t parent, const char *name)
+{
+	const uint64_t hash = parent ^ hash_short(name, strlen(name));
+	struct node **slot = &nodes->by_name[hash % nodes->buckets];
+
+	while (*slot && ((*slot)->parent != parent || strcmp((*slot)->name, name) != 0))
+		slot = &(*slot)->next_name;
+	return slot;
+}
+
+struct node *node_find(const struct nodes *nodes, uint64_t number)
+{
+	return *slot_of_number(nodes, number);
+}
+
+struct node *node_named(const struct nodes *nodes, uint64_t parent, const char *name)
+{
+	return *slot_of_name(nodes, parent, name);
+}
+
+const struct node *node_top(const struct nodes *nodes, const struct node *node)
+{
+	while (node && !node->gone && node->parent != OVERLAY_ROOT)
+		node = node_find(nodes, node->parent);
+	return node && !node->gone ? node : NULL;
+}
+
+uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
+			    const char *name, mode_t mode, const struct cid *cid)
+{
+	struct {
+		uint64_t parent, type;
+		uint8_t name[16], cid[16];
+	} id = { parent, mode & S_IFMT, { 0 }, { 0 } };
+	uint64_t hash[2], number;
+
+	hash_blake2b(id.name, sizeof(id.name), name, strlen(name));
+	if (!S_ISDIR(mode))
+		hash_blake2b(id.cid, sizeof(id.cid), cid->bytes, cid->len);
+	hash_blake2b(hash, sizeof(hash), &id, sizeof(id));
+	number = hash[0] & NUMBER_MASK;
+	while (number <= OVERLAY_ROOT || node_find(nodes, number) || inode_exists(map, number))
+		number = (number + 1) & NUMBER_MASK;
+	return number;
+}
+
+/* ---- the life of a node ---- */
+
+static void drop_name(struct nodes *nodes, struct node *node)
+{
+	if (!node->gone)
+		*slot_of_name(nodes, node->parent, node->name) = node->next_name;
+	node->gone = true;
+}
+
+static void unkeep(struct nodes *nodes, struct node *node)
+{
+	nodes->n_kept -= !list_empty(&node->kept);
+	list_del(&node->kept);
+}
+
+static void destroy(struct nodes *nodes, struct node *node)
+{
+	unkeep(nodes, node);
+	drop_name(nodes, node);
+	*slot_of_number(nodes, node->number) = node->next;
+	node_free(node);
+}
+
+void node_remove(struct nodes *nodes, struct node *node)
+{
+	if (node->references == 0 && node->opens == 0)
+		destroy(nodes, node);
+	else
+		drop_name(nodes, node);
+}
+
+static void take_name(struct nodes *nodes, struct node *node)
+{
+	struct node *other = node_named(nodes, node->parent, node->name);
+
+	if (other)
+		node_remove(nodes, other);
+	node->next_name = NULL;
+	node->gone = false;
+	*slot_of_name(nodes, node->parent, node->name) = node;
+}
+
+struct node *node_new(struct nodes *nodes, uint64_t number, uint64_t parent, const char *name)
+{
+	struct node *node = malloc(sizeof(*node));
+	char *copy = node ? strdup(name) : NULL;
+
+	assert(!node_find(nodes, number));
+	if (!copy) {
+		free(node);
+		return NULL;
+	}
+	*node = (struct node){ .number = number, .parent = parent, .name = copy, .references = 1 };
+	list_init(&node->kept);
+	*slot_of_number(nodes, number) = node;
+	take_name(nodes, node);
+	return node;
+}
+
+void node_hold(struct nodes *nodes, struct node *node)
+{
+	unkeep(nodes, node);
+	node->references++;
+}
+
+void node_release(struct nodes *nodes, struct node *node, uint64_t count)
+{
+	node->references -= count < node->references ? count : node->references;
+	if (node->references > 0 || node->opens > 0 || !list_empty(&node->kept))
+		return;
+	if (node->gone || !node->is_local) {
+		destroy(nodes, node);
+		return;
+	}
+	list_add_tail(&nodes->kept, &node->kept);
+	if (++nodes->n_kept > nodes->kept_max)
+		destroy(nodes, container_of(nodes->kept.next, struct node, kept));
+}
+
+void node_move(struct nodes *nodes, struct node *node, uint64_t parent, char *name)
+{
+	assert(node->references > 0);
+	drop_name(nodes, node);
+	free(node->name);
+	node->name = name;
+	node->parent = parent;
+	node->under = 0;
+	take_name(nodes, node);
+}
+
+/* ---- CIDs ---- */
+
+void node_cid(const struct node *node, struct cid *ret)
+{
+	ret->len = node->cid_len;
+	if (node->cid_len > 0)
+		memcpy(ret->bytes, node->cid, node->cid_len);
+}
+
+bool node_has_cid(const struct node *node, const struct cid *cid)
+{
+	return node->cid_len == cid->len &&
+	       (cid->len == 0 || memcmp(node->cid, cid->bytes, cid->len) == 0);
+}
+
+int node_set_cid(struct node *node, const struct cid *cid)
+{
+	uint8_t *bytes = cid->len > node->cid_len ? realloc(node->cid, cid->len) : node->cid;
+
+	node->cid_len = 0;
+	node->under = 0;
+	node->has_attr = false;
+	if (cid->len == 0)
+		return 0;
+	if (!bytes)
+		return -ENOMEM;
+	node->cid = memcpy(bytes, cid->bytes, cid->len);
+	node->cid_len = cid->len;
+	return 0;
+}
+
+uint64_t node_hash(const struct cid *cid)
+{
+	return hash_short(cid->bytes, cid->len) | 1;
+}

@@ -1,0 +1,626 @@
+/* Resolves paths through the overlay and the base, and copies inodes up. */
+#include <assert.h>
+#include <errno.h>
+#include <string.h>
+
+#include "content/overlay/internal.h"
+#include "types/unixfs_write.h"
+#include "util/clock.h"
+
+const struct overlay_limits overlay_usual_limits = {
+	.memory = (uint64_t)256 << 20,
+	.version_bytes = (uint64_t)128 << 20,
+	.version_changes = 100000,
+	.quiet_ms = 2000,
+	.busy_ms = 5 * 60 * 1000,
+	.leaf_bytes = UNIXFS_LEAF_BYTES,
+	.file_width = UNIXFS_FILE_WIDTH,
+	.split_bytes = UNIXFS_SPLIT_BYTES,
+	.node_buckets = NODES_TABLE,
+	.nodes_kept = NODES_KEPT_MAX,
+};
+
+int overlay_init(struct overlay *o, const struct overlay_limits *limits,
+		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
+		 void *disk_arg, uint64_t segment_bytes)
+{
+	*o = (struct overlay){
+		.base = base, .arg = arg, .limits = *limits, .drafts_due_ns = INT64_MAX
+	};
+	redo_init(&o->log, disk, disk_arg, segment_bytes);
+	list_init(&o->changes.all);
+	list_init(&o->files);
+	return nodes_init(&o->nodes, limits->node_buckets, limits->nodes_kept);
+}
+
+void overlay_deinit(struct overlay *o)
+{
+	changes_deinit(o);
+	nodes_deinit(&o->nodes);
+	redo_deinit(&o->log);
+	buf_deinit(&o->damaged);
+}
+
+/* ---- batches ---- */
+
+static int check_memory(struct overlay *o)
+{
+	if (o->log.memory + o->changes.n * sizeof(struct change) < o->limits.memory)
+		return 0;
+	return err_set(
+	    o->error, -ENOSPC,
+	    "the changes that are not stored yet have reached their limit of %llu MiB of "
+	    "memory",
+	    (unsigned long long)(o->limits.memory >> 20));
+}
+
+int overlay_check_room(struct overlay *o, uint64_t bytes)
+{
+	if (!redo_has_room(&o->log, bytes))
+		return err_set(o->error, -ENOSPC,
+			       "the disk with the data folder of this peer is full");
+	return check_memory(o);
+}
+
+int overlay_commit(struct overlay *o, const void *data, size_t n)
+{
+	const int r = redo_commit(&o->log, data, n);
+
+	return r < 0 ? err_sys(o->error, r, "cannot write to the data folder of this peer") : 0;
+}
+
+void inode_set_ctime(const struct overlay *o, struct inode *inode)
+{
+	const int64_t before = inode->attr.ctime_ns;
+	const bool clock_stands = before >= o->now_ns && before - NS_PER_S < o->now_ns;
+
+	inode->attr.ctime_ns = clock_stands ? before + 1 : o->now_ns;
+}
+
+void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid *folder)
+{
+	static const struct cid none = { .len = 0 };
+	struct node *node = node_find(&o->nodes, inode->number);
+
+	if (!node)
+		return;
+	if (node_set_cid(node, inode->changed ? &none : &inode->base.cid) == 0 &&
+	    node->cid_len > 0) {
+		node->has_attr = !inode->touched && !inode->attr.provisional;
+		node->under = folder && cid_defined(folder) ? node_hash(folder) : 0;
+	}
+	node->blocks = inode->base.blocks;
+	if (!inode->attr.provisional)
+		node->attr = inode->attr;
+}
+
+void inode_delete(struct overlay *o, const struct inode *inode)
+{
+	if (S_ISDIR(inode->attr.mode))
+		redo_drop(&o->log, ITEM_ENTRY, inode->number, UINT64_MAX);
+	else
+		redo_drop(&o->log, ITEM_EXTENT, inode->content, UINT64_MAX);
+	redo_delete(&o->log, inode_key(ITEM_INODE, inode->number));
+}
+
+/* A removal leaves a whiteout only if a base can have the name, now or when a version is retired.
+ * Otherwise temporary files would fill the overlay. */
+void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base)
+{
+	const struct item *old = entry_find(o->log.map, folder, name);
+	const bool covers = in_base || folder == OVERLAY_ROOT ||
+			    (old && (entry_of(old).covers || old->seq <= o->log.frozen));
+
+	if (child || covers)
+		redo_put_entry(&o->log, folder, name, (struct entry){ child, covers, false });
+	else
+		redo_delete(&o->log, (struct key){ ITEM_ENTRY, folder, 0, name });
+}
+
+/* ---- resolving ---- */
+
+static void enter_inode(const struct inode *inode, struct place *place)
+{
+	place->kind = PLACE_OVERLAY;
+	place->role = NODE_PLAIN;
+	place->number = inode->number;
+	cid_copy(&place->cid, &inode->base.cid);
+	place->blocks = inode->base.blocks;
+	if (S_ISDIR(inode->attr.mode))
+		place->untimed_ns = inode->untimed_ns;
+}
+
+/* A node remembers in which folder it has its CID, so a known path needs no block. */
+static int step_in_base(struct overlay *o, struct place *place, struct node *folder,
+			const char *name, struct node *known)
+{
+	const bool has_cid = place->kind == PLACE_BASE || place->kind == PLACE_OVERLAY;
+	const uint64_t under = has_cid ? node_hash(&place->cid) : 0;
+	int r;
+
+	if (has_cid && !cid_defined(&place->cid))
+		return -ENOENT;
+	if (known && under && known->under == under) {
+		place->kind = PLACE_BASE;
+		node_cid(known, &place->cid);
+		place->blocks = known->blocks;
+		return 0;
+	}
+	r = o->base->find(o->arg, place, folder, name);
+	if (r != 0 || !known)
+		return r;
+	if (S_ISDIR(known->attr.mode) && !node_has_cid(known, &place->cid))
+		node_set_cid(known, &place->cid);
+	if (node_has_cid(known, &place->cid)) {
+		known->under = under;
+		known->blocks = place->blocks;
+	}
+	return 0;
+}
+
+/* @known: the node that has this name, or NULL. */
+static int step(struct overlay *o, struct place *place, struct node *folder, const char *name,
+		struct node *known)
+{
+	const struct item *item = NULL;
+	struct entry entry;
+	struct inode inode;
+	const int r = place->kind == PLACE_ROOT ? overlay_follow(o, name) : 0;
+
+	if (r != 0)
+		return r;
+	if (place->kind == PLACE_ROOT || place->kind == PLACE_OVERLAY)
+		item = entry_find(o->log.map, place->number, name);
+	if (!item)
+		return step_in_base(o, place, folder, name, known);
+	entry = entry_of(item);
+	if (entry.partial || !inode_find(o->log.map, ITEM_INODE, entry.child, &inode))
+		return -ENOENT;
+	enter_inode(&inode, place);
+	return 0;
+}
+
+int overlay_step(struct overlay *o, struct place *place, struct node *folder, const char *name)
+{
+	return step(o, place, folder, name, NULL);
+}
+
+static void enter_root(struct place *ret)
+{
+	ret->kind = PLACE_ROOT;
+	ret->role = NODE_PLAIN;
+	ret->number = OVERLAY_ROOT;
+	ret->cid.len = 0;
+	ret->blocks = 0;
+	ret->untimed_ns = 0;
+}
+
+/* The nodes from one up to an entry of the root. */
+struct chain {
+	struct node *nodes[OVERLAY_DEPTH_MAX];
+	size_t n;
+};
+
+static int find_chain(struct overlay *o, uint64_t number, struct chain *ret)
+{
+	for (ret->n = 0; number != OVERLAY_ROOT; number = ret->nodes[ret->n++]->parent) {
+		if (ret->n == OVERLAY_DEPTH_MAX)
+			return -ENAMETOOLONG;
+		ret->nodes[ret->n] = node_find(&o->nodes, number);
+		if (!ret->nodes[ret->n] || ret->nodes[ret->n]->gone)
+			return -ESTALE;
+	}
+	return 0;
+}
+
+/* Goes to the node with this index in the chain, from its parent. */
+static int step_to_node(struct overlay *o, struct place *place, const struct chain *chain, size_t i)
+{
+	struct node *node = chain->nodes[i];
+	struct node *folder = place->kind == PLACE_VIRTUAL ? chain->nodes[i + 1] : NULL;
+	const int r = step(o, place, folder, node->name, node);
+
+	if (r == -ENOENT || r == -ENOTDIR ||
+	    (r == 0 && place->kind == PLACE_OVERLAY && place->number != node->number))
+		return -ESTALE;
+	return r;
+}
+
+int overlay_resolve(struct overlay *o, uint64_t folder, struct place *ret)
+{
+	struct chain chain;
+	int r = find_chain(o, folder, &chain);
+
+	enter_root(ret);
+	for (size_t i = chain.n; r == 0 && i-- > 0;)
+		r = step_to_node(o, ret, &chain, i);
+	return r;
+}
+
+/* ---- attributes ---- */
+
+mode_t overlay_mode(mode_t mode)
+{
+	if (S_ISLNK(mode))
+		return S_IFLNK | 0777;
+	return (mode & (S_IFMT | 0777)) | (S_ISDIR(mode) ? 0500 : 0400);
+}
+
+void overlay_attr_of_block(const struct unixfs *block, int64_t untimed_ns, struct attr *ret)
+{
+	static const mode_t usual[] = { [UNIXFS_FILE] = S_IFREG | 0644,
+					[UNIXFS_FOLDER] = S_IFDIR | 0755,
+					[UNIXFS_SHARD] = S_IFDIR | 0755,
+					[UNIXFS_LINK] = S_IFLNK };
+	const mode_t mode = usual[block->type];
+
+	*ret =
+	    (struct attr){ .mode = overlay_mode(block->mode ? (mode & S_IFMT) | block->mode : mode),
+			   .size = block->size,
+			   .mtime_ns = block->has_time ? block->mtime_ns : untimed_ns,
+			   .untimed = !block->has_time,
+			   .opaque = block->opaque };
+}
+
+/* UnixFS has no ctime. The nanoseconds come from the CID, so other content has another one. */
+static int64_t ctime_of_base(const struct place *place, int64_t mtime_ns)
+{
+	const uint64_t hash = unixfs_hash((const char *)place->cid.bytes, place->cid.len);
+
+	return clock_ns_of(clock_timespec(mtime_ns).tv_sec, (int64_t)(hash % NS_PER_S));
+}
+
+static int attr_of_base(struct overlay *o, const struct place *place, uint64_t parent, bool strict,
+			struct attr *ret)
+{
+	const int r = o->base->attr(o->arg, place, parent, strict, ret);
+
+	if (r == 0)
+		ret->ctime_ns = ctime_of_base(place, ret->mtime_ns);
+	return r;
+}
+
+/* An inode that was only moved can lack its attributes. One that was converted from a local copy
+ * can have a new mode and time, but lack its size. */
+static int attr_of_inode(struct overlay *o, const struct inode *inode, const struct place *place,
+			 bool strict, struct attr *ret)
+{
+	int r;
+
+	if (!inode->attr.provisional) {
+		*ret = inode->attr;
+		return 0;
+	}
+	r = attr_of_base(o, place, inode->parent, strict, ret);
+	if (r == 0 && inode->changed) {
+		ret->mode = (ret->mode & S_IFMT) | (inode->attr.mode & ~(mode_t)S_IFMT);
+		ret->mtime_ns = inode->attr.mtime_ns;
+		ret->ctime_ns = inode->attr.ctime_ns;
+		ret->untimed = false;
+	}
+	return r;
+}
+
+/* @known: the node that has this name, or NULL. */
+static int attr_at(struct overlay *o, const struct place *place, uint64_t parent,
+		   const struct node *known, bool strict, struct attr *ret)
+{
+	struct inode inode;
+
+	if (place->kind == PLACE_OVERLAY &&
+	    inode_find(o->log.map, ITEM_INODE, place->number, &inode))
+		return attr_of_inode(o, &inode, place, strict, ret);
+	if (place->kind != PLACE_BASE || !known || !known->has_attr ||
+	    !node_has_cid(known, &place->cid))
+		return attr_of_base(o, place, parent, strict, ret);
+	*ret = known->attr;
+	if (ret->untimed)
+		ret->mtime_ns = place->untimed_ns;
+	return 0;
+}
+
+/* Whether the node still stands for what is at its path. */
+static bool node_matches(const struct node *node, const struct place *place,
+			 const struct attr *attr)
+{
+	if (place->kind == PLACE_OVERLAY)
+		return node->number == place->number;
+	return node->role == place->role && (node->attr.mode & S_IFMT) == (attr->mode & S_IFMT) &&
+	       (S_ISDIR(attr->mode) || node_has_cid(node, &place->cid));
+}
+
+/* The ctime of a folder stays if only something below it has changed. */
+static void take_attr(struct overlay *o, struct node *node, const struct place *place,
+		      struct attr attr)
+{
+	const bool is_known = node->attr.mode != 0 && !node->attr.provisional;
+
+	if (place->kind == PLACE_BASE && is_known) {
+		const bool is_same =
+		    node->attr.mode == attr.mode && node->attr.mtime_ns == attr.mtime_ns;
+
+		attr.ctime_ns = is_same ? node->attr.ctime_ns : o->now_ns;
+	}
+	node->attr = attr;
+	node->role = place->role;
+	node->has_attr =
+	    place->kind == PLACE_BASE && !attr.provisional && node_has_cid(node, &place->cid);
+}
+
+static int refresh(struct overlay *o, struct node *node, const struct place *place, bool strict)
+{
+	struct attr attr;
+	const int r = attr_at(o, place, node->parent, node, strict, &attr);
+	const bool has_other_type = r == 0 && (node->attr.mode & S_IFMT) != (attr.mode & S_IFMT);
+
+	if (r != 0)
+		return r;
+	if (!node_matches(node, place, &attr))
+		return -ESTALE;
+	take_attr(o, node, place, attr);
+	return has_other_type ? -ESTALE : 0;
+}
+
+int overlay_locate(struct overlay *o, struct node *node, struct place *ret)
+{
+	const int r = overlay_resolve(o, node->number, ret);
+
+	return r != 0 ? r : refresh(o, node, ret, false);
+}
+
+int overlay_attr(struct overlay *o, struct node *node)
+{
+	struct inode inode;
+	struct place place;
+
+	if (S_ISDIR(node->attr.mode) && !node->gone)
+		return overlay_locate(o, node, &place);
+	if (inode_find(o->log.map, ITEM_INODE, node->number, &inode) && !inode.attr.provisional)
+		node->attr = inode.attr;
+	return 0;
+}
+
+/* ---- looking up ---- */
+
+/* @replaces: the name had another node, so another member has changed it just now. */
+static struct node *new_node(struct overlay *o, uint64_t folder, const char *name,
+			     const struct place *place, struct attr attr, bool replaces)
+{
+	const bool is_inode = place->kind == PLACE_OVERLAY;
+	const uint64_t number = is_inode ? place->number
+					 : node_choose_number(&o->nodes, o->log.map, folder, name,
+							      attr.mode, &place->cid);
+	struct node *node = node_new(&o->nodes, number, folder, name);
+
+	if (node && node_set_cid(node, &place->cid) < 0) {
+		node_release(&o->nodes, node, 1);
+		return NULL;
+	}
+	if (!node)
+		return NULL;
+	if (replaces && !is_inode)
+		attr.ctime_ns = o->now_ns;
+	node->is_local = is_inode || replaces;
+	node->blocks = place->blocks;
+	take_attr(o, node, place, attr);
+	return node;
+}
+
+int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct node **ret)
+{
+	struct node *node = node_named(&o->nodes, folder, name);
+	struct place place;
+	struct attr attr;
+	uint64_t under = 0;
+	int r = strlen(name) > NAME_MAX ? -ENAMETOOLONG : overlay_resolve(o, folder, &place);
+
+	if (r == 0 && cid_defined(&place.cid))
+		under = node_hash(&place.cid);
+	if (r == 0)
+		r = step(o, &place, node_find(&o->nodes, folder), name, node);
+	if (r == 0)
+		r = attr_at(o, &place, folder, node, false, &attr);
+	if (r != 0)
+		return r;
+	if (node && node_matches(node, &place, &attr)) {
+		node_hold(&o->nodes, node);
+		take_attr(o, node, &place, attr);
+		*ret = node;
+		return 0;
+	}
+	node = new_node(o, folder, name, &place, attr, node && !node->attr.provisional);
+	if (!node)
+		return -ENOMEM;
+	node->under = place.kind == PLACE_BASE ? under : 0;
+	*ret = node;
+	return 0;
+}
+
+/* ---- copying up ---- */
+
+void inode_of_base(const struct node *node, const struct place *place, struct inode *ret)
+{
+	*ret = (struct inode){ .number = node->number,
+			       .parent = node->parent,
+			       .attr = node->attr,
+			       .untimed_ns = place->untimed_ns,
+			       .base = { .blocks = place->blocks, .size = node->attr.size } };
+	strcpy(ret->name, node->name);
+	cid_copy(&ret->base.cid, &place->cid);
+}
+
+/* @top: the top-level name that the node is in. */
+static int copy_one(struct overlay *o, struct node *node, const char *top, struct place *place)
+{
+	struct change *change = change_find(o, top);
+	struct inode inode;
+	int r = check_memory(o);
+
+	if (r == 0 && node->parent == OVERLAY_ROOT)
+		r = change_begin(o, top, &place->cid, &change);
+	else if (r == 0)
+		r = change_touch(o, change);
+	if (r < 0)
+		return r;
+	assert(place->kind == PLACE_BASE);
+	inode_of_base(node, place, &inode);
+	inode.content = redo_next(&o->log);
+	redo_begin(&o->log);
+	redo_put_inode(&o->log, ITEM_INODE, &inode);
+	entry_set(o, node->parent, node->name, node->number, true);
+	r = overlay_commit(o, NULL, 0);
+	if (r < 0)
+		return r;
+	node->is_local = true;
+	enter_inode(&inode, place);
+	return 0;
+}
+
+/* Gives a provisional inode the attributes that its node has just got. */
+static int complete(struct overlay *o, const struct node *node)
+{
+	struct inode inode;
+	int r;
+
+	if (!inode_find(o->log.map, ITEM_INODE, node->number, &inode) || !inode.attr.provisional)
+		return 0;
+	r = change_touch(o, change_of(o, &inode));
+	if (r < 0)
+		return r;
+	inode.attr = node->attr;
+	inode.base.size = node->attr.size;
+	inode.content = redo_next(&o->log);
+	inode.built = (struct base){ .seq = 0 };
+	redo_begin(&o->log);
+	redo_put_inode(&o->log, ITEM_INODE, &inode);
+	return overlay_commit(o, NULL, 0);
+}
+
+static int copy_chain(struct overlay *o, const struct node *last, bool edits)
+{
+	struct place place;
+	struct chain chain;
+	int r = find_chain(o, last->number, &chain);
+
+	enter_root(&place);
+	for (size_t i = chain.n; r == 0 && i-- > 0;) {
+		struct node *node = chain.nodes[i];
+		const bool strict = edits || i > 0;
+
+		r = step_to_node(o, &place, &chain, i);
+		if (r == 0 && place.kind == PLACE_VIRTUAL)
+			r = o->base->may_change(o->arg, node->name, false) < 0 ? -EROFS : -EACCES;
+		if (r == 0)
+			r = refresh(o, node, &place, strict);
+		if (r == 0 && place.kind == PLACE_BASE)
+			r = copy_one(o, node, chain.nodes[chain.n - 1]->name, &place);
+		else if (r == 0 && strict)
+			r = complete(o, node);
+	}
+	return r;
+}
+
+int overlay_refuse_opaque(struct overlay *o)
+{
+	return err_set(o->error, -EPERM,
+		       "this content is no UnixFS file but another format, such as dag-cbor, and a "
+		       "change would drop its links: change a copy that cp has made");
+}
+
+int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret)
+{
+	struct place place;
+	int r = node->gone ? 0 : overlay_resolve(o, node->number, &place);
+	const bool exists = r == 0 && inode_find(o->log.map, ITEM_INODE, node->number, ret);
+
+	if (r != 0 || (node->gone && !exists))
+		return r != 0 ? r : -ESTALE;
+	if (!exists) /* nothing is copied for a change that has to be refused */
+		r = refresh(o, node, &place, edits);
+	if (r == 0 && edits && node->attr.opaque)
+		return overlay_refuse_opaque(o);
+	if (r != 0 || (exists && !(edits && ret->attr.provisional)))
+		return r;
+	r = node->gone ? complete(o, node) : copy_chain(o, node, edits);
+	if (r == 0 && !inode_find(o->log.map, ITEM_INODE, node->number, ret))
+		return -ESTALE;
+	return r;
+}
+
+/* ---- listing ---- */
+
+bool overlay_hides(const struct overlay *o, const struct place *place, const char *name)
+{
+	return (place->kind == PLACE_ROOT || place->kind == PLACE_OVERLAY) &&
+	       entry_find(o->log.map, place->number, name);
+}
+
+int overlay_list(const struct overlay *o, const struct place *place,
+		 int (*each)(void *arg, const char *name, mode_t type), void *arg)
+{
+	struct inode inode;
+
+	if (place->kind != PLACE_ROOT && place->kind != PLACE_OVERLAY)
+		return 0;
+	map_each (item, o->log.map, ITEM_ENTRY, place->number) {
+		const struct entry entry = entry_of(item);
+		int r;
+
+		if (entry.partial || !inode_find(o->log.map, ITEM_INODE, entry.child, &inode))
+			continue;
+		r = each(arg, item->name, inode.attr.provisional ? 0 : inode.attr.mode & S_IFMT);
+		if (r != 0)
+			return r;
+	}
+	return 0;
+}
+
+static int add_visit(struct buf *list, const struct item *item)
+{
+	const struct visit visit = { .item = item, .entry = entry_of(item) };
+
+	return buf_append(list, &visit, sizeof(visit));
+}
+
+int subtree_list(const struct map *map, const char *name, struct buf *ret)
+{
+	const struct item *top = entry_find(map, OVERLAY_ROOT, name);
+	int r = top ? add_visit(ret, top) : 0;
+
+	for (size_t i = 0; r == 0 && i < ret->len / sizeof(struct visit); i++) {
+		const uint64_t child = ((struct visit *)(void *)ret->data)[i].entry.child;
+		const size_t first = ret->len / sizeof(struct visit);
+		struct visit *visit;
+
+		map_each (item, map, ITEM_ENTRY, child) {
+			r = add_visit(ret, item);
+			if (r < 0)
+				return r;
+		}
+		visit = (struct visit *)(void *)ret->data + i;
+		visit->first = first;
+		visit->n = ret->len / sizeof(struct visit) - first;
+	}
+	return r;
+}
+
+int overlay_path(const struct overlay *o, const struct inode *inode, struct buf *out)
+{
+	const size_t start = out->len;
+	struct inode at = *inode;
+	int r = buf_str(out, at.name);
+
+	while (r == 0 && out->len - start < PATH_MAX &&
+	       inode_find(o->log.map, ITEM_INODE, at.parent, &at)) {
+		const size_t n = strlen(at.name);
+
+		r = buf_reserve(out, n + 1);
+		if (r < 0)
+			break;
+		memmove(out->data + start + n + 1, out->data + start, out->len - start);
+		memcpy(out->data + start, at.name, n);
+		out->data[start + n] = '/';
+		out->len += n + 1;
+	}
+	return r < 0 ? r : buf_terminate(out);
+}

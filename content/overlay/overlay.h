@@ -1,0 +1,204 @@
+/*
+ * The changes of files/ that the cluster does not have yet, as a sparse overlay on the pinned
+ * trees. docs/writing.md explains the design.
+ *
+ * This folder has no FUSE, threads, clock or system calls. The caller holds one lock during all
+ * functions, sets the time, and supplies the disk (struct redo_disk), the pinned trees (struct
+ * overlay_base) and the cluster (struct version_io).
+ *
+ * Functions return 0, a count or -errno. Those that can read the base also return OVERLAY_WAIT, and
+ * are then called again with the same arguments.
+ *
+ * Invariants:
+ *   1. Programs see the overlay, and where that has nothing, the base of that inode.
+ *   2. An inode with a name has the entry of that name, and its parent is in the overlay too. Each
+ *      entry of the root has an ITEM_NAME.
+ *   3. An operation reads first, and then commits one batch. Batches before that one, such as a
+ *      copy-up, change nothing that programs see.
+ *   4. Items leave the overlay only when a member has all content of a version that includes them.
+ */
+#pragma once
+
+#include "content/overlay/change.h"
+#include "content/overlay/nodes.h"
+#include "content/overlay/redo.h"
+#include "types/unixfs.h"
+
+#define OVERLAY_WAIT 1
+#define OVERLAY_DEPTH_MAX 2048 /* folders in a path */
+
+enum place_kind {
+	PLACE_ROOT,
+	PLACE_BASE,    /* pinned content */
+	PLACE_OVERLAY, /* an inode, whose base is described here */
+	PLACE_VIRTUAL, /* a node with another role than NODE_PLAIN */
+};
+
+/* Where the present content of a path is. */
+struct place {
+	enum place_kind kind;
+	uint64_t number; /* PLACE_ROOT and PLACE_OVERLAY */
+	enum node_role role;
+	struct cid cid;
+	uint64_t blocks;    /* as in struct base */
+	int64_t untimed_ns; /* the time of content that has none */
+};
+
+/* What lies below the overlay. The functions that read can return OVERLAY_WAIT. */
+struct overlay_base {
+	/* Goes from the folder @place to its entry @name, which is the pin of a top-level name for
+	 * PLACE_ROOT. @folder: its node, or NULL. -ENOENT. */
+	int (*find)(void *arg, struct place *place, struct node *folder, const char *name);
+	/* The attributes of an entry of the folder with the number @parent, except for its ctime.
+	 * @strict: provisional ones will not do. */
+	int (*attr)(void *arg, const struct place *place, uint64_t parent, bool strict,
+		    struct attr *ret);
+	/* Whether overlay_hides is true for all entries of the folder @place->cid: 0, or
+	 * -ENOTEMPTY. */
+	int (*check_empty)(void *arg, const struct place *place);
+	/* Called before a top-level name enters the overlay. It can refuse that. */
+	int (*may_change)(void *arg, const char *name, bool exists);
+	/* Called before content that is stored under the name of @change is removed. It can refuse
+	 * that. @whole: the name itself is removed, and the function may choose another @base. */
+	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
+	/* Called before each change of a name, to set @change->caller. @is_first: all earlier
+	 * changes are in a version. */
+	void (*changed)(void *arg, struct change *change, bool is_first);
+};
+
+struct overlay_limits {
+	uint64_t memory; /* of the items and names */
+	/* A name is stored at once after this many bytes or changes. A draft with this size is also
+	 * stored beside its name, and so is one with the age @busy_ms. */
+	uint64_t version_bytes, version_changes;
+	int64_t quiet_ms, busy_ms;
+	/* The shape of the trees, which only simulations change. */
+	size_t leaf_bytes, file_width, split_bytes;
+	size_t node_buckets, nodes_kept;
+};
+extern const struct overlay_limits overlay_usual_limits;
+
+struct overlay {
+	struct redo log;
+	struct nodes nodes;
+	struct changes changes;
+	struct list files; /* struct overlay_file */
+	const struct overlay_base *base;
+	void *arg;
+	struct overlay_limits limits;
+	bool pinning;          /* a version is being pinned, so that no two names get one CID */
+	int64_t drafts_due_ns; /* when overlay_expose_drafts has work; INT64_MAX: never */
+	bool was_damaged;      /* the log of an earlier process */
+	struct buf damaged;    /* the paths that this has affected, each terminated */
+
+	/* The caller sets these whenever it has taken the lock. */
+	int64_t now_ns, now_ms; /* the wall clock, and a monotonic one */
+	struct err *error;      /* gets the reasons; may be NULL */
+};
+
+/* An open file. */
+struct overlay_file {
+	struct list link;
+	struct node *node;
+	int flags; /* of open(2) */
+	/* A write has failed at @failed_at, and was not repeated. */
+	bool failed;
+	uint64_t failed_at;
+};
+
+/* ---- overlay.c ---- */
+
+/* The overlay is empty, and its log has no files yet. */
+int overlay_init(struct overlay *o, const struct overlay_limits *limits,
+		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
+		 void *disk_arg, uint64_t segment_bytes);
+void overlay_deinit(struct overlay *o);
+
+/* The mode that programs see for this one: the owner can always read, as copies need it. */
+mode_t overlay_mode(mode_t mode);
+void overlay_attr_of_block(const struct unixfs *block, int64_t untimed_ns, struct attr *ret);
+
+/* Where a folder is now. -ESTALE: it is not there any more. */
+int overlay_resolve(struct overlay *o, uint64_t folder, struct place *ret);
+/* Returns the node of an entry with one more reference. Its attributes are up to date. */
+int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct node **ret);
+/* Brings @node->attr up to date. */
+int overlay_attr(struct overlay *o, struct node *node);
+/* Whether the overlay has the entry @name of the folder @place, or a whiteout for it. */
+bool overlay_hides(const struct overlay *o, const struct place *place, const char *name);
+/* Calls @each for the entries that the overlay adds to the folder. @type is 0 if it is not known.
+ */
+int overlay_list(const struct overlay *o, const struct place *place,
+		 int (*each)(void *arg, const char *name, mode_t type), void *arg);
+/* Appends the path of an inode below files/, terminated. */
+int overlay_path(const struct overlay *o, const struct inode *inode, struct buf *out);
+
+/* ---- entries.c ---- */
+
+/* These three return the new node with one reference. -ENOSPC: the disk or the memory is full. */
+
+/* @target: of a symbolic link; otherwise NULL. */
+int overlay_make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
+		 const char *target, struct node **ret);
+/* Makes a file, and opens it. */
+int overlay_create(struct overlay *o, uint64_t folder, const char *name, mode_t mode, int flags,
+		   struct overlay_file *ret);
+/* Makes a copy of @source, without copying its bytes. -EPERM: it is open for writing. */
+int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
+		 struct node **ret);
+int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is_folder);
+/* @flags: of renameat2. An earlier version that is moved out of NAME~versions also stays there. */
+int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_t to_folder,
+		   const char *to_name, unsigned flags);
+
+/* ---- files.c ---- */
+
+int overlay_open(struct overlay *o, struct node *node, int flags, struct overlay_file *ret);
+/* For each close(2) of a descriptor. */
+int overlay_flush(struct overlay *o, struct overlay_file *file);
+/* For fsync(2), before the caller syncs the log. */
+int overlay_fsync(struct overlay *o, struct overlay_file *file);
+/* After the last close. @by_program is false if the peer stops while the file is open. */
+void overlay_close(struct overlay *o, struct overlay_file *file, bool by_program);
+bool overlay_file_writes(const struct overlay_file *file);
+
+int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, const void *p,
+		  size_t n);
+/* Replaces a range by zeros, and extends the file to its end if @extends. @zeroes is false to do
+ * only the latter. */
+int overlay_allocate(struct overlay *o, struct overlay_file *file, uint64_t off, uint64_t n,
+		     bool zeroes, bool extends);
+
+/* What overlay_set_attr changes; each pointer can be NULL. */
+struct attr_change {
+	const uint64_t *size;
+	const mode_t *mode;
+	const int64_t *mtime_ns;
+	const struct overlay_file *file; /* through which the size is set */
+};
+int overlay_set_attr(struct overlay *o, struct node *node, const struct attr_change *change);
+
+/* Appends bytes of pinned content, which has all of them. */
+typedef int (*overlay_base_reader)(void *arg, const struct base *base, uint64_t off, size_t n,
+				   struct buf *out);
+/* Appends @n bytes of a file or of a link's target, or fewer at its end. */
+int overlay_read(struct overlay *o, const struct node *node, uint64_t off, size_t n,
+		 overlay_base_reader read_base, void *arg, struct buf *out);
+
+/* ---- drafts.c ---- */
+
+/* Lets versions have the drafts that are old, or with @all each one, as NAME.partial-ID. */
+int overlay_expose_drafts(struct overlay *o, bool all);
+/* Calls @each for the drafts that no program has open. Ends with the first result that is not 0. */
+int overlay_each_unfinished(struct overlay *o,
+			    int (*each)(void *arg, const struct change *change,
+					const struct inode *draft),
+			    void *arg);
+
+/* ---- recover.c ---- */
+
+/* Replays the log of an earlier process into a new overlay, and repairs what damage has broken. */
+int overlay_recover(struct overlay *o, struct err *e);
+/* If @o->log.unchecked is set afterwards, the caller passes each segment to redo_verify, and the
+ * result to this function. No version is built before that. */
+int overlay_end_check(struct overlay *o, const struct redo_range *damaged, size_t n);

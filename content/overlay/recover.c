@@ -1,0 +1,469 @@
+/*
+ * Brings the overlay of an earlier process back. What only open files needed is deleted. If the log
+ * was damaged, the invariants of overlay.h are restored, and the files that may lack changes become
+ * unfinished drafts, so that they replace no good file in the cluster.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/overlay/internal.h"
+#include "util/order.h"
+
+#define DAMAGED_BYTES_MAX ((size_t)1 << 20) /* of the list of paths */
+
+struct recovery {
+	struct overlay *o;
+	struct buf suspects; /* the numbers of inodes */
+	int status;
+};
+
+static void sort_numbers(struct buf *numbers)
+{
+	if (numbers->len > 0)
+		qsort(numbers->data, numbers->len / sizeof(uint64_t), sizeof(uint64_t),
+		      uint64_compare);
+}
+
+static bool has_number(const struct buf *sorted, uint64_t number)
+{
+	return sorted->len > 0 && bsearch(&number, sorted->data, sorted->len / sizeof(number),
+					  sizeof(number), uint64_compare);
+}
+
+/* ---- what damage has affected ---- */
+
+static void suspect(void *arg, uint64_t number)
+{
+	struct recovery *recovery = arg;
+
+	if (recovery->status == 0)
+		recovery->status = buf_append(&recovery->suspects, &number, sizeof(number));
+}
+
+static void name_as_damaged(struct overlay *o, const struct inode *inode)
+{
+	struct buf path = BUF_INIT(0);
+	struct buf *all = &o->damaged;
+	bool is_named = false;
+
+	o->was_damaged = true;
+	if (all->len < DAMAGED_BYTES_MAX && inode->parent && overlay_path(o, inode, &path) == 0) {
+		for (size_t at = 0; at < all->len && !is_named;
+		     at += strlen((char *)all->data + at) + 1)
+			is_named = strcmp((char *)all->data + at, (char *)path.data) == 0;
+		if (!is_named)
+			buf_append(all, path.data, path.len + 1);
+	}
+	buf_deinit(&path);
+}
+
+static void discarded(void *arg, const struct inode *inode)
+{
+	name_as_damaged(((struct recovery *)arg)->o, inode);
+}
+
+/* Names an inode as damaged, and makes a file a draft. */
+static int demote(struct overlay *o, uint64_t number)
+{
+	struct inode inode;
+	int r;
+
+	if (!inode_find(o->log.map, ITEM_INODE, number, &inode) || !inode.parent)
+		return 0;
+	name_as_damaged(o, &inode);
+	if (!S_ISREG(inode.attr.mode) || inode.attr.provisional)
+		return 0;
+	r = change_touch(o, change_of(o, &inode));
+	if (r < 0)
+		return r;
+	redo_begin(&o->log);
+	if (!inode.draft.since_ns)
+		draft_begin(o, &inode, NULL);
+	inode.draft.closed = false;
+	inode.draft.flaw = DRAFT_DAMAGED;
+	redo_put_inode(&o->log, ITEM_INODE, &inode);
+	return overlay_commit(o, NULL, 0);
+}
+
+/* ---- repairs ---- */
+
+static bool is_folder(const struct map *map, uint64_t number)
+{
+	struct inode inode;
+
+	return number == OVERLAY_ROOT ||
+	       (inode_find(map, ITEM_INODE, number, &inode) && S_ISDIR(inode.attr.mode) &&
+		!inode.attr.provisional && inode.parent);
+}
+
+static int repair_entry(struct recovery *recovery, const struct item *item)
+{
+	struct overlay *o = recovery->o;
+	const struct entry entry = entry_of(item);
+	struct inode child;
+	const bool has_child = inode_find(o->log.map, ITEM_INODE, entry.child, &child);
+	const bool has_folder = is_folder(o->log.map, item->id);
+
+	if (has_child && entry.partial)
+		draft_partial_name(&child, child.name);
+	if (has_folder && (!entry.child || (has_child && child.parent == item->id &&
+					    strcmp(child.name, item->name) == 0 &&
+					    (!entry.partial || child.draft.partial))))
+		return 0;
+	suspect(recovery, item->id);
+	o->was_damaged = true;
+	redo_begin(&o->log);
+	if (has_folder && has_child) /* the child has moved away */
+		redo_put_entry(&o->log, item->id, item->name, (struct entry){ .covers = true });
+	else
+		redo_delete(&o->log, item_key(item));
+	return overlay_commit(o, NULL, 0);
+}
+
+static bool is_own_ancestor(const struct map *map, const struct inode *folder)
+{
+	uint64_t fast = folder->parent, slow = folder->number;
+	struct inode inode;
+
+	for (bool slow_moves = false; fast != slow; slow_moves = !slow_moves) {
+		if (!inode_find(map, ITEM_INODE, fast, &inode))
+			return false;
+		fast = inode.parent;
+		if (fast == folder->number)
+			return true;
+		if (slow_moves && inode_find(map, ITEM_INODE, slow, &inode))
+			slow = inode.parent;
+	}
+	return fast == folder->number;
+}
+
+static bool has_partial_entry(const struct map *map, const struct inode *inode)
+{
+	char name[NAME_MAX + 1];
+	const struct item *item;
+
+	draft_partial_name(inode, name);
+	item = entry_find(map, inode->parent, name);
+	return item && entry_of(item).child == inode->number && entry_of(item).partial;
+}
+
+/* An inode whose place is lost or taken gets a top-level name. */
+static int repair_inode(struct recovery *recovery, struct inode *inode)
+{
+	struct overlay *o = recovery->o;
+	const struct key draft = inode_key(ITEM_DRAFT, inode->number);
+	const struct item *item = entry_find(o->log.map, inode->parent, inode->name);
+	const uint64_t there = item ? entry_of(item).child : 0;
+	const bool has_place = is_folder(o->log.map, inode->parent) &&
+			       (there == 0 || there == inode->number) &&
+			       !(S_ISDIR(inode->attr.mode) && is_own_ancestor(o->log.map, inode));
+	const bool lacks_draft = inode->draft.since_ns && !map_get(o->log.map, &draft);
+	const bool has_partial = inode->draft.partial && has_partial_entry(o->log.map, inode);
+
+	if (has_place && there && !lacks_draft && has_partial == !!inode->draft.partial)
+		return 0;
+	suspect(recovery, inode->number);
+	o->was_damaged = true;
+	redo_begin(&o->log);
+	if (lacks_draft)
+		redo_put_empty(&o->log, draft);
+	if (!has_place) {
+		if (there == inode->number)
+			redo_delete(&o->log, item_key(item));
+		if (has_partial) {
+			draft_partial_name(inode, inode->name);
+			entry_set(o, inode->parent, inode->name, 0, true);
+		}
+		inode->parent = OVERLAY_ROOT;
+		snprintf(inode->name, sizeof(inode->name), "recovered-%014llx",
+			 (unsigned long long)(inode->number ^ redo_next(&o->log)));
+	}
+	if (!has_place || !has_partial)
+		inode->draft.partial = 0;
+	redo_put_inode(&o->log, ITEM_INODE, inode);
+	entry_set(o, inode->parent, inode->name, inode->number, true);
+	return overlay_commit(o, NULL, 0);
+}
+
+static int repair_name(struct overlay *o, const struct item *top)
+{
+	struct name_state state = { .safe_s = 0 };
+	struct inode inode;
+
+	if (map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, top->name }))
+		return 0;
+	o->was_damaged = true;
+	if (inode_find(o->log.map, ITEM_INODE, entry_of(top).child, &inode))
+		state.base = state.origin = inode.base.cid;
+	redo_begin(&o->log);
+	redo_put_name(&o->log, top->name, &state);
+	return overlay_commit(o, NULL, 0);
+}
+
+static int repair_draft(struct overlay *o, const struct item *item)
+{
+	struct inode inode;
+
+	if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.draft.since_ns &&
+	    inode.parent)
+		return 0;
+	redo_begin(&o->log);
+	redo_delete(&o->log, item_key(item));
+	return overlay_commit(o, NULL, 0);
+}
+
+/* Calls the function for this kind with each item of a snapshot. */
+static int repair_kind(struct recovery *recovery, enum item_kind kind)
+{
+	struct overlay *o = recovery->o;
+	struct map *map = map_snapshot(o->log.map);
+	struct inode inode;
+	int r = 0;
+
+	map_each_of_kind (item, map, kind == ITEM_NAME ? ITEM_ENTRY : kind) {
+		if (r < 0 || (kind == ITEM_NAME && item->id != OVERLAY_ROOT))
+			break;
+		if (kind == ITEM_ENTRY)
+			r = repair_entry(recovery, item);
+		else if (kind == ITEM_NAME)
+			r = repair_name(o, item);
+		else if (kind == ITEM_DRAFT)
+			r = repair_draft(o, item);
+		else if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.parent)
+			r = repair_inode(recovery, &inode);
+	}
+	map_release(map);
+	return r;
+}
+
+/* ---- what only the earlier process needed ---- */
+
+static int add_contents(const struct map *map, enum item_kind kind, struct buf *ret)
+{
+	struct inode inode;
+	int r = 0;
+
+	map_each_of_kind (item, map, kind)
+		if (r == 0 && inode_find(map, kind, item->id, &inode))
+			r = buf_append(ret, &inode.content, sizeof(inode.content));
+	return r;
+}
+
+/* These batches may fail, since the next start can do the same. */
+static void delete_unused(struct overlay *o)
+{
+	struct map *map = map_snapshot(o->log.map);
+	struct buf contents = BUF_INIT(0);
+	const struct item *extent;
+	struct inode inode;
+
+	map_each_of_kind (item, map, ITEM_INODE) {
+		inode_of(item, &inode);
+		if (inode.parent)
+			continue;
+		redo_begin(&o->log);
+		inode_delete(o, &inode);
+		redo_commit(&o->log, NULL, 0);
+	}
+	if (add_contents(map, ITEM_INODE, &contents) == 0 &&
+	    add_contents(map, ITEM_DRAFT, &contents) == 0) {
+		struct key after = { ITEM_EXTENT, 0, UINT64_MAX, "" };
+
+		sort_numbers(&contents);
+		for (; (extent = map_next_of_kind(map, &after)); after.id = extent->id) {
+			if (has_number(&contents, extent->id))
+				continue;
+			redo_begin(&o->log);
+			redo_drop(&o->log, ITEM_EXTENT, extent->id, UINT64_MAX);
+			redo_commit(&o->log, NULL, 0);
+		}
+	}
+	buf_deinit(&contents);
+	map_release(map);
+}
+
+/* A draft that was closed lacks only the notice of its last close. An empty one may be that of a
+ * shell that has closed a copy of the descriptor. */
+static void finish_closed_drafts(struct overlay *o)
+{
+	struct map *map = map_snapshot(o->log.map);
+	struct inode inode;
+
+	map_each_of_kind (item, map, ITEM_DRAFT) {
+		o->drafts_due_ns = o->now_ns;
+		if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.draft.closed &&
+		    inode.attr.size > 0)
+			draft_finish(o, &inode);
+	}
+	map_release(map);
+}
+
+/* ---- names ---- */
+
+static int list_built(struct overlay *o, struct change *change)
+{
+	struct buf list = BUF_INIT(0);
+	int r = subtree_list(o->log.map, change->name, &list);
+	const struct visit *visits = (const void *)list.data;
+
+	for (size_t i = list.len / sizeof(*visits); r == 0 && i-- > 0;)
+		if (visits[i].entry.child)
+			r = buf_append(&change->built, &visits[i].entry.child, sizeof(uint64_t));
+	buf_deinit(&list);
+	return r;
+}
+
+static int load_name(struct overlay *o, const struct item *item)
+{
+	struct change *change = change_add(o, item->name);
+	struct name_state state;
+
+	if (!change)
+		return -ENOMEM;
+	name_state_of(item, &state);
+	change->has_version = state.version_seq != 0;
+	change->pinned = state.pinned;
+	change->covered = change->has_version ? state.version_seq : state.stored;
+	change->changed = state.changed;
+	change->frozen = o->log.seq;
+	if (state.changed > state.stored || change->has_version)
+		change->oldest = 1;
+	change->first_ms = change->last_ms = change->pinned_ms = o->now_ms;
+	change->safe_s = state.safe_s;
+	change->borrows = state.borrows;
+	change->logged_uid = state.uid;
+	change->caller = (struct change_caller){ .uid = state.uid, .program = "files" };
+	return change->has_version ? list_built(o, change) : 0;
+}
+
+/* After damage, nothing says what the versions of a name have. */
+static int distrust_names(struct overlay *o)
+{
+	int r = 0;
+
+	list_each_entry (struct change, change, &o->changes.all, link)
+		if (r == 0)
+			r = change_touch(o, change);
+	return r;
+}
+
+/* ---- a start ---- */
+
+int overlay_recover(struct overlay *o, struct err *e)
+{
+	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME };
+	struct recovery recovery = { .o = o };
+	struct redo_damage damage = { .suspect = suspect,
+				      .discarded = discarded,
+				      .arg = &recovery };
+	const uint64_t *suspects;
+	int r = redo_replay(&o->log, &damage, e);
+
+	o->error = e;
+	o->was_damaged |= damage.found;
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(order); i++)
+		r = repair_kind(&recovery, order[i]);
+	map_each_of_kind (item, o->log.map, ITEM_NAME)
+		if (r == 0)
+			r = load_name(o, item);
+	if (r == 0)
+		r = recovery.status;
+	sort_numbers(&recovery.suspects);
+	suspects = (const void *)recovery.suspects.data;
+	for (size_t i = 0; r == 0 && i < recovery.suspects.len / sizeof(*suspects); i++)
+		if (i == 0 || suspects[i] != suspects[i - 1])
+			r = demote(o, suspects[i]);
+	if (r == 0 && o->was_damaged)
+		r = distrust_names(o);
+	buf_deinit(&recovery.suspects);
+	if (r < 0)
+		return e && e->code == r ? r : err_sys(e, r, "cannot read the log");
+	delete_unused(o);
+	finish_closed_drafts(o);
+	return 0;
+}
+
+/* ---- the data of the earlier process ---- */
+
+/* Replaces the bytes of an extent that are in a damaged range by zeros. 1: there are some. */
+static int zero_damaged(struct overlay *o, const struct item *item,
+			const struct redo_range *damaged, size_t n)
+{
+	const struct extent extent = extent_of(item);
+	const struct segment *segment = redo_segment(&o->log, extent.segment);
+	const uint64_t end = extent.at + (extent.end - extent.start);
+	/* The batches that describe the rest of the data file can be lost too. */
+	const struct redo_range rest = { extent.segment,
+					 segment ? (uint32_t)segment->size[REDO_DATA] : 0,
+					 UINT32_MAX };
+	int found = 0;
+
+	for (size_t i = 0; extent.segment != 0 && i <= n; i++) {
+		const struct redo_range *range = i < n ? &damaged[i] : &rest;
+		const uint64_t from = range->at > extent.at ? range->at : extent.at;
+		const uint64_t to =
+		    (uint64_t)range->at + range->n < end ? (uint64_t)range->at + range->n : end;
+		int r;
+
+		if (range->segment != extent.segment || from >= to)
+			continue;
+		if (segment)
+			o->log.disk->keep(o->log.arg, extent.segment);
+		redo_begin(&o->log);
+		redo_put_extent(&o->log, item->id,
+				(struct extent){ .start = extent.start + (from - extent.at),
+						 .end = extent.start + (to - extent.at) },
+				0);
+		r = overlay_commit(o, NULL, 0);
+		if (r < 0)
+			return r;
+		found = 1;
+	}
+	return found;
+}
+
+static int demote_owners(struct overlay *o, const struct map *map, enum item_kind kind,
+			 const struct buf *contents)
+{
+	struct inode inode;
+	int r = 0;
+
+	map_each_of_kind (item, map, kind) {
+		if (r < 0 || !inode_find(map, kind, item->id, &inode) ||
+		    !has_number(contents, inode.content))
+			continue;
+		r = demote(o, item->id);
+		if (r < 0 || kind != ITEM_DRAFT)
+			continue;
+		redo_begin(&o->log); /* what the draft has replaced is damaged itself */
+		redo_drop(&o->log, ITEM_EXTENT, inode.content, UINT64_MAX);
+		redo_put_empty(&o->log, inode_key(ITEM_DRAFT, item->id));
+		r = overlay_commit(o, NULL, 0);
+	}
+	return r;
+}
+
+int overlay_end_check(struct overlay *o, const struct redo_range *damaged, size_t n)
+{
+	struct map *map = map_snapshot(o->log.map);
+	struct buf contents = BUF_INIT(0);
+	int r = 0;
+
+	map_each_of_kind (item, map, ITEM_EXTENT) {
+		r = zero_damaged(o, item, damaged, n);
+		if (r == 1)
+			r = buf_append(&contents, &item->id, sizeof(item->id));
+		if (r < 0)
+			break;
+	}
+	if (r == 0 && contents.len > 0)
+		r = demote_owners(o, map, ITEM_INODE, &contents);
+	if (r == 0 && contents.len > 0)
+		r = demote_owners(o, map, ITEM_DRAFT, &contents);
+	buf_deinit(&contents);
+	map_release(map);
+	o->log.unchecked = r < 0;
+	return r;
+}

@@ -1,0 +1,134 @@
+/* When the next attempt for a name is due. An attempt builds, pins, checks or retires its version.
+ */
+#include "content/overlay/internal.h"
+
+#define RETRY_MS 10000
+/* Whether a version is safe is checked at growing intervals. */
+#define CHECK_MIN_MS 20
+#define CHECK_MAX_MS 1000
+/* Only the last version of a name can be retired. So it gets this time to become safe before
+ * another one follows, and twice as long each time that was not enough. */
+#define SUPERSEDE_MS 10000
+#define SUPERSEDE_DOUBLINGS 5
+
+static int64_t earlier(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+static int64_t later(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* After a failure, only a new request or a new change is a reason to try again early. */
+static int64_t retry_at(const struct overlay *o, const struct change *change)
+{
+	if (change->status == 0 || change->asked_ms > change->tried_ms)
+		return 0;
+	if (change->last_ms > change->tried_ms)
+		return earlier(change->last_ms + o->limits.quiet_ms, change->tried_ms + RETRY_MS);
+	return change->tried_ms + RETRY_MS;
+}
+
+/* When to build its next version; INT64_MAX: none is needed. */
+static int64_t build_due(const struct overlay *o, const struct change *change)
+{
+	const struct overlay_limits *limits = &o->limits;
+	const int64_t doublings = earlier(change->superseded, SUPERSEDE_DOUBLINGS);
+	int64_t due;
+
+	if (change->rebuild)
+		return retry_at(o, change);
+	if (!change_is_dirty(change))
+		return INT64_MAX;
+	if (change->wanted > change->covered)
+		return retry_at(o, change);
+	due = earlier(change->last_ms + limits->quiet_ms, change->first_ms + limits->busy_ms);
+	if (change->bytes >= limits->version_bytes || change->count >= limits->version_changes)
+		due = 0;
+	if (change->has_version && change->pinned)
+		due = later(due, change->pinned_ms + (SUPERSEDE_MS << doublings));
+	return later(due, retry_at(o, change));
+}
+
+static int64_t version_due(const struct overlay *o, const struct change *change)
+{
+	const int64_t interval = CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4;
+
+	if (!change->has_version || change->rebuild || (!change->pinned && o->pinning))
+		return INT64_MAX;
+	if (!change->pinned || change->status < 0)
+		return retry_at(o, change);
+	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
+}
+
+/* Content that was moved is stored at its new place first, which takes the pin along. */
+static bool follows_partner(const struct change *change)
+{
+	const struct change *to = change->partner;
+
+	if (!to || change->moved_away <= change->frozen || change_is_safe(to) || to->status < 0)
+		return false;
+	return to->covered < change->moved_away || (to->has_version && !to->pinned);
+}
+
+/* A version of the old place has the moved content, so the new place need not send it again. */
+static bool awaits_partner(const struct overlay *o, const struct change *change)
+{
+	const struct change *from = change->partner;
+
+	return from && from->moved_away > change->frozen && from->has_version && from->pinned &&
+	       from->holds.len > 0 && from->status == 0 && !from->rebuild &&
+	       o->now_ms < from->pinned_ms + SUPERSEDE_MS;
+}
+
+struct change *change_next(struct overlay *o, int64_t *ret_due_ms)
+{
+	struct change *next = NULL;
+
+	*ret_due_ms = INT64_MAX;
+	if (o->log.unchecked)
+		return NULL;
+	list_each_entry (const struct change, change, &o->changes.all, link)
+		if (follows_partner(change) && build_due(o, change) <= o->now_ms &&
+		    change->partner->wanted < change->moved_away)
+			change->partner->wanted = change->moved_away;
+	list_each_entry (struct change, change, &o->changes.all, link) {
+		int64_t due = build_due(o, change);
+
+		if (change->busy || (change->partner && change->partner->busy))
+			continue;
+		if (follows_partner(change) && due <= o->now_ms)
+			due = INT64_MAX;
+		if (awaits_partner(o, change) && due != INT64_MAX)
+			due = later(due, change->partner->pinned_ms + SUPERSEDE_MS);
+		due = earlier(due, version_due(o, change));
+		if (due < *ret_due_ms) {
+			*ret_due_ms = due;
+			next = change;
+		}
+	}
+	return next;
+}
+
+bool change_may_build(const struct overlay *o, const struct change *change)
+{
+	return build_due(o, change) <= o->now_ms && !follows_partner(change) &&
+	       !awaits_partner(o, change);
+}
+
+int change_await(struct overlay *o, struct change *change, uint64_t seq, int64_t began_ms)
+{
+	if (change_is_safe(change) || change->oldest >= seq)
+		return 0;
+	if (change->status < 0 && change->tried_ms >= began_ms) {
+		if (o->error && change->error)
+			*o->error = *change->error;
+		return change->status;
+	}
+	if (change->wanted < seq)
+		change->wanted = seq;
+	change->asked_ms = later(change->asked_ms, began_ms);
+	return OVERLAY_WAIT;
+}

@@ -1,0 +1,395 @@
+#include "content/overlay/version.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/overlay/build.h"
+#include "content/overlay/internal.h"
+#include "util/clock.h"
+
+#define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
+#define HOLDS_MAX 1000    /* of a name; the next version then sends all that is not safe again */
+
+/* ---- holds ---- */
+
+static size_t count_holds(const struct change *change)
+{
+	return change->holds.len / sizeof(struct hold);
+}
+
+static void release_first_holds(struct change *change, size_t n, const struct version_io *io)
+{
+	const struct hold *holds = (const void *)change->holds.data;
+
+	for (size_t i = 0; i < n; i++)
+		io->release_hold(io->arg, &holds[i]);
+	change->holds.len -= n * sizeof(*holds);
+	if (change->holds.len > 0)
+		memmove(change->holds.data, holds + n, change->holds.len);
+}
+
+void version_release_holds(struct change *change, const struct version_io *io)
+{
+	release_first_holds(change, count_holds(change), io);
+}
+
+/* Members copy the new blocks from Kubo here. If that has lost some, they are sent again. */
+static int check_next_hold(struct change *change, const struct version_io *io)
+{
+	struct hold hold;
+	int r;
+
+	change->rebuild |= !change->trusted;
+	if (change->rebuild || count_holds(change) == 0)
+		return 0;
+	hold =
+	    ((struct hold *)(void *)change->holds.data)[change->next_hold++ % count_holds(change)];
+	io->unlock(io->arg);
+	r = io->check_hold(io->arg, &hold);
+	io->lock(io->arg);
+	if (r != -ENOENT)
+		return r;
+	change->trusted = false;
+	change->rebuild = true;
+	return 0;
+}
+
+/* ---- building ---- */
+
+struct job {
+	struct overlay *o;
+	struct change *change;
+	struct redo_snapshot snapshot;
+	struct build build;
+	struct name_state state; /* at the snapshot */
+	struct cid root;
+	uint64_t blocks;
+	bool has_times; /* the version has the times that entries have given to folders */
+	bool has_hold;
+	struct hold hold;
+};
+
+static int freeze(struct job *job)
+{
+	struct change *change = job->change;
+	struct overlay *o = job->o;
+	int r;
+
+	change_state(o, change, &job->state);
+	job->state.frozen_s = o->now_ns / NS_PER_S;
+	/* The inodes will describe this version in place of the one before, even if they are equal.
+	 * So retiring that one is no longer enough. */
+	job->state.changed = redo_next(&o->log);
+	r = change_commit(o, change,
+			  &job->state); /* so each snapshot has its own sequence number */
+	if (r < 0)
+		return r;
+	redo_freeze(&o->log, &job->snapshot);
+	change->changed = change->frozen = job->snapshot.seq;
+	change->bytes = change->count = 0;
+	job->build.map = job->snapshot.map;
+	if (change->trusted && count_holds(change) < HOLDS_MAX)
+		job->build.trusted = change->covered;
+	return 0;
+}
+
+static bool is_taken(struct job *job)
+{
+	const struct version_io *io = job->build.io;
+	bool taken;
+
+	io->lock(io->arg);
+	taken = io->name_use(io->arg, job->change->name, &job->root) == NAME_TAKEN;
+	io->unlock(io->arg);
+	return taken;
+}
+
+/* Equal content with two names gets two CIDs, by its time. */
+static int choose_root(struct job *job)
+{
+	const struct built *root = (const void *)job->build.results.data;
+	struct inode inode;
+	int r = 0;
+
+	if (job->build.results.len == 0 || root->keeps_base) {
+		if (job->state.partial)
+			job->root.len = 0;
+		else
+			cid_copy(&job->root, &job->state.base);
+		return 0;
+	}
+	link_cid(&root->link, &job->root);
+	while (r == 0 && inode_find(job->build.map, ITEM_INODE, root->number, &inode) &&
+	       is_taken(job)) {
+		r = build_other_root(&job->build, inode.attr.mtime_ns);
+		link_cid(&root->link, &job->root);
+	}
+	job->blocks = root->link.blocks;
+	return r;
+}
+
+/* Without the lock. */
+static int upload(struct job *job)
+{
+	const struct version_io *io = job->build.io;
+	int r = build_name(&job->build, job->change->name);
+
+	job->has_times = r == 0;
+	if (r == 1)
+		io->cancel_upload(io->arg);
+	if (r >= 0)
+		r = choose_root(job);
+	if (r < 0) {
+		io->cancel_upload(io->arg);
+		return r;
+	}
+	r = io->end_upload(io->arg, &job->hold);
+	job->has_hold = r == 1;
+	return r < 0 ? r : 0;
+}
+
+/* The pinset needs no change if it has the version, or had it until another member replaced it. */
+static bool needs_pin(const struct job *job, const struct name_state *state)
+{
+	const struct version_io *io = job->build.io;
+
+	if (!cid_equal(&job->root, &state->base))
+		return true;
+	return cid_defined(&job->root) && /* it can have been moved away and back */
+	       io->name_use(io->arg, job->change->name, &job->root) == NAME_CAN_GET;
+}
+
+/* 1: the version is the base, so it is safe already. */
+static int note_version(struct job *job)
+{
+	const struct version_io *io = job->build.io;
+	struct change *change = job->change;
+	const bool had_version = change->has_version;
+	struct name_state state;
+	int r;
+
+	change_state(job->o, change, &state);
+	state.version_seq = job->snapshot.seq;
+	cid_copy(&state.version, &job->root);
+	state.version_blocks = job->blocks;
+	state.version_s = state.frozen_s;
+	state.pinned = !needs_pin(job, &state);
+	state.was_earlier =
+	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
+	r = change_commit(job->o, change, &state);
+	if (r < 0)
+		return r;
+	change->superseded += change->has_version && change->pinned;
+	change->has_version = change->trusted = true;
+	change->rebuild = false;
+	change->pinned = state.pinned;
+	change->pinned_ms = job->o->now_ms;
+	change->covered = state.version_seq;
+	return state.pinned && !had_version && cid_equal(&state.version, &state.origin) &&
+	       !job->has_hold;
+}
+
+static int note(struct job *job)
+{
+	struct change *change = job->change;
+	const struct version_io *io = job->build.io;
+	const size_t n_holds = count_holds(change);
+	int r = job->has_hold ? buf_append(&change->holds, &job->hold, sizeof(job->hold)) : 0;
+
+	if (r < 0) {
+		io->release_hold(io->arg, &job->hold);
+		return r;
+	}
+	/* From here on, the inodes no longer describe the version before. */
+	change->trusted = false;
+	change->rebuild = true;
+	r = retire_note(job->o, change, &job->build, job->snapshot.seq, job->has_times);
+	if (r == 0)
+		r = note_version(job);
+	if (r >= 0 && !job->build.trusted)
+		release_first_holds(change, n_holds, io);
+	return r;
+}
+
+/* 1: the version is safe already. */
+static int build_version(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	struct job job = { .o = o,
+			   .change = change,
+			   .build = { .log = &o->log, .limits = &o->limits, .io = io } };
+	int r = freeze(&job);
+
+	if (r < 0)
+		return r;
+	io->unlock(io->arg);
+	r = upload(&job);
+	io->lock(io->arg);
+	redo_thaw(&job.snapshot);
+	if (r == 0)
+		r = note(&job);
+	build_deinit(&job.build);
+	return r;
+}
+
+/* ---- pinning ---- */
+
+/* This has to be on disk before a program hears of it: the pin can be replaced and expire before
+ * the next start, which would then pin it again. */
+static int note_pinned(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	struct name_state state;
+	int r;
+
+	change_state(o, change, &state);
+	cid_copy(&state.base, &state.version);
+	state.pinned = true;
+	state.ended = state.ended > state.version_seq ? state.ended : 0;
+	if (state.version_s > state.first_s)
+		state.first_s = state.version_s;
+	r = change_commit(o, change, &state);
+	if (r < 0)
+		return r;
+	change->pinned = true;
+	change->pinned_ms = o->now_ms;
+	change->counted &= change_is_dirty(change);
+	return io->sync_log(io->arg);
+}
+
+/* A pin can have succeeded although its request failed, or this peer ended before it noted that. */
+static int settle_pin(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	struct name_state state;
+	enum name_use use;
+
+	change_state(o, change, &state);
+	if (!cid_defined(&state.version))
+		return 0;
+	use = io->name_use(io->arg, change->name, &state.version);
+	if (use == NAME_SHOWS && !cid_equal(&state.version, &state.base) &&
+	    cid_defined(&state.base) &&
+	    io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS && change->trusted)
+		return 0; /* the pin has to replace its base all the same */
+	if (use == NAME_SHOWS || (use == NAME_HAD && !state.was_earlier))
+		return note_pinned(o, change, io);
+	return 0;
+}
+
+static int pin_version(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	struct version_pin pin = { .name = change->name, .caller = change->caller };
+	struct name_state state;
+	int r = io->sync_log(io->arg); /* no version may be ahead of this disk */
+
+	if (r < 0 || o->pinning)
+		return r;
+	change_state(o, change, &state);
+	if (cid_defined(&state.version) &&
+	    io->name_use(io->arg, change->name, &state.version) == NAME_TAKEN) {
+		change->rebuild = true;
+		return 0;
+	}
+	pin.cid = &state.version;
+	pin.base = &state.base;
+	pin.replaces = cid_defined(&state.base) &&
+		       io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS;
+	pin.moved = state.moved;
+	pin.anew = state.ended != 0;
+	pin.borrows = state.borrows;
+	pin.partial = state.partial;
+	pin.size = state.version_blocks;
+	if (o->now_ns / NS_PER_S > state.first_s && state.first_s > 0)
+		pin.age_s = o->now_ns / NS_PER_S - state.first_s;
+	o->pinning = true;
+	io->unlock(io->arg);
+	r = io->pin(io->arg, &pin);
+	io->lock(io->arg);
+	o->pinning = false;
+	return r < 0 ? r : note_pinned(o, change, io);
+}
+
+/* ---- checking ---- */
+
+/* Retires the version if it is safe. */
+static int check_version(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	const bool is_new = o->now_ms < change->pinned_ms + PATIENCE_MS;
+	struct name_state state;
+	enum name_use use;
+	int safe, r;
+
+	change_state(o, change, &state);
+	if (!cid_defined(&state.version))
+		return retire_version(o, change, io);
+	io->unlock(io->arg);
+	safe = io->is_safe(io->arg, &state.version);
+	io->lock(io->arg);
+	use = io->name_use(io->arg, change->name, &state.version);
+	/* Another member has given the same content another name at the same time. If it is still
+	 * the pin of this peer, a user has renamed it. */
+	change->rebuild |= is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version);
+	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
+	change->rebuild |= use == NAME_LACKS && change_is_dirty(change);
+	if (safe == 1 && !change->rebuild)
+		return retire_version(o, change, io);
+	r = check_next_hold(change, io);
+	if (r < 0 || change->rebuild || (safe == -EIO && is_new))
+		return r;
+	return safe < 0 ? safe : 0;
+}
+
+/* ---- an attempt ---- */
+
+static int take_steps(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	int checked = 0, r = 0;
+
+	if (change->has_version && !change->pinned)
+		r = settle_pin(o, change, io);
+	if (r == 0 && change->has_version && !change->rebuild)
+		checked =
+		    change->pinned ? check_version(o, change, io) : check_next_hold(change, io);
+	if (r == 0 && change_may_build(o, change)) {
+		*io->error = (struct err){ 0 };
+		checked = 0;
+		r = build_version(o, change, io);
+		if (r == 1)
+			return retire_version(o, change, io);
+	}
+	if (r == 0 && checked == 0 && change->has_version && !change->pinned && !change->rebuild)
+		r = pin_version(o, change, io);
+	return r < 0 ? r : checked;
+}
+
+static void note_result(struct overlay *o, struct change *change, const struct err *error,
+			bool got_safe)
+{
+	change->tried_ms = o->now_ms;
+	if (change->status == 0) {
+		/* A new version alone proves nothing: the members may fail to copy it as before. */
+		if (got_safe || (change->pinned && o->now_ms >= change->pinned_ms + PATIENCE_MS))
+			change->failing_ms = 0;
+		return;
+	}
+	if (!change->failing_ms)
+		change->failing_ms = o->now_ms;
+	if (!change->error)
+		change->error = malloc(sizeof(*change->error));
+	if (change->error)
+		*change->error = *error;
+}
+
+int version_attempt(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	const uint64_t oldest = change->oldest;
+
+	*io->error = (struct err){ 0 };
+	o->error = io->error;
+	change->busy = true;
+	change->status = take_steps(o, change, io);
+	change->busy = false;
+	if (change->status < 0 && io->error->code != change->status)
+		err_sys(io->error, change->status, "cannot store files/%s", change->name);
+	note_result(o, change, io->error, change->oldest != oldest);
+	return change->status;
+}

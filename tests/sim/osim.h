@@ -1,0 +1,165 @@
+/*
+ * A simulation of the overlay of files/ (content/overlay/), with disk, Kubo and cluster in memory.
+ * Programs change the overlay and a plain model alike. Whenever an attempt to store a version
+ * releases the lock, more can happen: other calls, other attempts, a garbage collection, or a
+ * crash.
+ *
+ *   osim_disk.c      the files of the log, which can fill up and lose what is not synced
+ *   osim_cluster.c   blocks, holds and pins
+ *   osim_model.c     the model, and its comparison with the overlay and with versions
+ *   osim_programs.c  the calls of programs, and of another member
+ */
+#pragma once
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "content/overlay/overlay.h"
+#include "content/overlay/version.h"
+#include "tests/sim/sim_clock.h"
+
+#define OSIM_FILES 48
+#define OSIM_BYTES 700 /* of a file, whose leaves have 32 */
+#define OSIM_NAMES 12
+#define OSIM_NAME_MAX 8
+#define OSIM_SEGMENTS 4096
+#define OSIM_SEGMENT_BYTES 16384
+
+/* What each run has to meet. */
+#define OSIM_SITUATIONS(X)                                                                         \
+	X(versions)                                                                                \
+	X(superseded)                                                                              \
+	X(partials)                                                                                \
+	X(shards)                                                                                  \
+	X(nested_attempts)                                                                         \
+	X(kills)                                                                                   \
+	X(power_failures)                                                                          \
+	X(crashes_in_attempts)                                                                     \
+	X(full_disks)                                                                              \
+	X(lost_holds)                                                                              \
+	X(new_bases)                                                                               \
+	X(new_bases_under_drafts)                                                                  \
+	X(links)                                                                                   \
+	X(cleaned)
+
+struct osim_counts {
+#define X(name) unsigned name;
+	OSIM_SITUATIONS(X)
+#undef X
+};
+extern struct osim_counts osim_counts;
+
+/* ---- the model ---- */
+
+struct osim_content {
+	mode_t mode; /* 0: there is none */
+	uint32_t size;
+	int64_t mtime_ns;
+	uint8_t bytes[OSIM_BYTES];
+};
+
+#define OSIM_UNLINKED (-1)
+struct osim_file {
+	int parent; /* an index; 0 is files/ itself */
+	char name[OSIM_NAME_MAX];
+	struct osim_content now, previous;
+	bool is_draft, closed;
+};
+
+struct osim_model {
+	struct osim_file files[OSIM_FILES];
+	uint64_t seq; /* of the log when the model became this */
+};
+
+/* ---- the world ---- */
+
+struct osim_disk {
+	struct osim_disk_file {
+		struct buf bytes;
+		size_t synced;
+		bool exists, name_synced;
+	} files[OSIM_SEGMENTS][2];
+	uint32_t last; /* no later segment has a file */
+	unsigned kept; /* copies of damaged segments */
+};
+
+struct osim_peer {
+	struct overlay overlay;
+	struct osim_disk disk;
+};
+
+struct osim {
+	struct osim_peer here, there;
+	struct osim_model model;
+	struct node *nodes[OSIM_FILES];        /* that the kernel knows, or NULL */
+	struct overlay_file *open[OSIM_FILES]; /* for writing, or NULL */
+	char names[OSIM_NAMES][OSIM_NAME_MAX];
+	int64_t now_ms;
+
+	bool calm; /* nothing fails, and nothing happens during an attempt */
+	bool disk_is_full, kubo_is_down, holder_is_away;
+	bool is_dead; /* the process has crashed: its further calls have no effect */
+	bool has_model;
+};
+extern struct osim osim;
+
+/* ---- osim_disk.c ---- */
+
+extern const struct redo_disk osim_disk_ops;
+void osim_disk_clear(struct osim_disk *disk);
+void osim_disk_lose_power(struct osim_disk *disk);
+size_t osim_disk_bytes(const struct osim_disk *disk);
+
+/* ---- osim_cluster.c ---- */
+
+extern const struct overlay_base osim_base_ops;
+void osim_cluster_clear(void);
+const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* it has to exist */
+void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);
+/* Calls @each for the entries of a stored folder. */
+void osim_each_entry(const uint8_t *cid, size_t cid_len,
+		     void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
+int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out);
+/* Calls @each for the present pins. */
+void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
+unsigned osim_blocks_put(void);
+unsigned osim_pins_made(void);
+unsigned osim_holds(void);
+/* Runs the attempt that is due first. False: none is due. */
+bool osim_attempt(struct osim_peer *peer);
+void osim_lose_holds(void);
+void osim_collect_garbage(void);
+
+/* ---- osim_model.c ---- */
+
+/* What a version has for a top-level name, as a number. 0: it does not have the name. */
+uint64_t osim_expected(const char *name);
+/* The same for a pin. Also checks that its blocks are those of "ipfs add". */
+uint64_t osim_stored(const char *name, const uint8_t *cid, size_t cid_len);
+/* Whether programs see in the overlay what the model has. */
+bool osim_shows_model(void);
+void osim_check_invariants(struct overlay *o);
+int osim_child(int folder, const char *name); /* @name NULL: any. 0: there is none */
+
+/* ---- osim_programs.c ---- */
+
+/* Makes one random call. It changes the model only if it succeeds. */
+void osim_call(void);
+/* Lets the kernel forget the nodes that no open file needs. */
+void osim_forget(void);
+/* After a crash; or with @by_program, as programs do. */
+void osim_close_all(bool by_program);
+/* Another member changes a name that rests here. False: there is no such name. */
+bool osim_change_there(void);
+
+/* ---- test_overlay_sim.c ---- */
+
+void osim_set_time(struct overlay *o);
+void osim_start(struct osim_peer *peer);
+void osim_remember(void); /* the model, as a state to which a power failure can return */
+/* Called whenever the peer here has released its lock. */
+void osim_interleave(void);

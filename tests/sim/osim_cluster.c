@@ -1,0 +1,581 @@
+/*
+ * The blocks of all Kubos together, and the pinset. A garbage collection keeps only what a hold
+ * has, and what a holder has copied for a pin. An earlier version expires as soon as the overlay
+ * allows it.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/sim/osim.h"
+#include "util/clock.h"
+
+#define CID_BYTES 36
+#define BUCKETS 4096
+#define PINS_MAX 1024
+#define HOLDS_MAX 1024
+#define SNAPSHOTS_KEPT 1024
+
+struct block {
+	struct block *next;
+	uint8_t cid[CID_BYTES];
+	struct buf bytes;
+	bool is_marked;
+};
+
+struct pin {
+	uint8_t cid[CID_BYTES];
+	char name[NAME_MAX + 1];
+	bool is_complete;
+	int64_t replaced_s; /* 0: it is a present pin */
+};
+
+/* One attempt, with its upload. */
+struct attempt {
+	struct osim_peer *peer;
+	struct change *change;
+	struct version_io io;
+	struct err error;
+	uint64_t frozen;
+	struct buf upload; /* CIDs */
+	struct attempt *outer;
+};
+
+static struct block *blocks[BUCKETS];
+static struct pin pins[PINS_MAX];
+static size_t n_pins;
+static struct {
+	uint32_t id; /* 0: the entry is free */
+	struct buf cids;
+} holds[HOLDS_MAX];
+static uint32_t last_hold;
+static struct attempt *running;
+static unsigned n_put, n_pinned;
+/* What the model had at each snapshot. */
+static struct {
+	uint64_t seq, digest;
+} expected[SNAPSHOTS_KEPT];
+static size_t n_expected;
+
+/* ---- blocks ---- */
+
+static struct block **slot_of(const uint8_t *cid)
+{
+	struct block **slot = &blocks[(cid[8] << 8 | cid[9]) % BUCKETS];
+
+	while (*slot && memcmp((*slot)->cid, cid, CID_BYTES) != 0)
+		slot = &(*slot)->next;
+	return slot;
+}
+
+const struct buf *osim_block(const uint8_t *cid, size_t cid_len)
+{
+	const struct block *block = cid_len == CID_BYTES ? *slot_of(cid) : NULL;
+
+	if (!block) {
+		fail_msg("a block is needed that no pin or hold has kept");
+		abort();
+	}
+	return &block->bytes;
+}
+
+void osim_decode(const uint8_t *cid_bytes, size_t cid_len, struct unixfs *ret)
+{
+	const struct buf *bytes = osim_block(cid_bytes, cid_len);
+	struct cid cid;
+
+	assert_int_equal(0, cid_from_bytes(cid_bytes, cid_len, &cid, NULL));
+	assert_int_equal(0, unixfs_decode(&cid, bytes->data, bytes->len, ret));
+}
+
+void osim_each_entry(const uint8_t *cid, size_t cid_len,
+		     void (*each)(void *arg, const struct unixfs_entry *entry), void *arg)
+{
+	struct unixfs_entry entry;
+	struct unixfs block;
+
+	osim_decode(cid, cid_len, &block);
+	while (unixfs_next(&block.entries, &entry) == 1) {
+		const size_t prefix = block.type == UNIXFS_SHARD ? 2 : 0;
+
+		entry.name += prefix;
+		entry.name_len -= prefix;
+		if (entry.name_len > 0)
+			each(arg, &entry);
+		else
+			osim_each_entry(entry.cid, entry.cid_len, each, arg);
+	}
+}
+
+/* Whether all blocks exist. Marks them for the garbage collection. */
+static bool mark(const uint8_t *cid)
+{
+	struct block *block = *slot_of(cid);
+	struct unixfs_entry entry;
+	struct unixfs decoded;
+	bool is_complete = block != NULL;
+
+	if (!block)
+		return false;
+	block->is_marked = true;
+	osim_decode(cid, CID_BYTES, &decoded);
+	while (unixfs_next(&decoded.entries, &entry) == 1)
+		is_complete &= mark(entry.cid);
+	return is_complete;
+}
+
+static void mark_each(const struct buf *cids)
+{
+	for (size_t at = 0; at < cids->len; at += CID_BYTES)
+		(*slot_of(cids->data + at))->is_marked = true;
+}
+
+static void sweep(bool all)
+{
+	for (size_t i = 0; i < BUCKETS; i++) {
+		for (struct block **slot = &blocks[i]; *slot;) {
+			struct block *block = *slot;
+
+			if (block->is_marked && !all) {
+				slot = &block->next;
+				continue;
+			}
+			*slot = block->next;
+			buf_deinit(&block->bytes);
+			free(block);
+		}
+	}
+}
+
+void osim_collect_garbage(void)
+{
+	const int64_t needed_since = changes_safe_until(&osim.here.overlay);
+	size_t kept = 0;
+
+	for (size_t i = 0; i < BUCKETS; i++)
+		for (struct block *block = blocks[i]; block; block = block->next)
+			block->is_marked = false;
+	for (size_t i = 0; i < n_pins; i++) {
+		if (pins[i].replaced_s && pins[i].replaced_s < needed_since)
+			continue;
+		if (pins[i].is_complete)
+			assert_true(mark(pins[i].cid));
+		pins[kept++] = pins[i];
+	}
+	n_pins = kept;
+	for (size_t i = 0; i < HOLDS_MAX; i++)
+		mark_each(&holds[i].cids);
+	for (const struct attempt *attempt = running; attempt; attempt = attempt->outer)
+		mark_each(&attempt->upload);
+	sweep(false);
+}
+
+void osim_lose_holds(void)
+{
+	for (size_t i = 0; i < HOLDS_MAX; i++) {
+		osim_counts.lost_holds += holds[i].id != 0;
+		holds[i].id = 0;
+		buf_deinit(&holds[i].cids);
+	}
+}
+
+void osim_cluster_clear(void)
+{
+	osim_lose_holds();
+	sweep(true);
+	n_pins = n_expected = 0;
+	n_put = n_pinned = 0;
+}
+
+unsigned osim_blocks_put(void)
+{
+	return n_put;
+}
+
+unsigned osim_pins_made(void)
+{
+	return n_pinned;
+}
+
+unsigned osim_holds(void)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < HOLDS_MAX; i++)
+		n += holds[i].id != 0;
+	return n;
+}
+
+/* ---- the base ---- */
+
+static struct pin *pin_of(const struct cid *cid)
+{
+	for (size_t i = 0; cid_defined(cid) && i < n_pins; i++)
+		if (memcmp(pins[i].cid, cid->bytes, CID_BYTES) == 0)
+			return &pins[i];
+	return NULL;
+}
+
+void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg)
+{
+	for (size_t i = 0; i < n_pins; i++)
+		if (!pins[i].replaced_s)
+			each(arg, &(struct unixfs_entry){ pins[i].cid, CID_BYTES, pins[i].name,
+							  strlen(pins[i].name), 0 });
+}
+
+static int ask_kubo(void)
+{
+	if (osim.calm)
+		return 0;
+	if (osim.kubo_is_down)
+		return -ECONNREFUSED;
+	return sim_chance(10) ? OVERLAY_WAIT : 0;
+}
+
+struct search {
+	const char *name;
+	struct unixfs_entry found;
+};
+
+static void match(void *arg, const struct unixfs_entry *entry)
+{
+	struct search *search = arg;
+
+	if (entry->name_len == strlen(search->name) &&
+	    memcmp(entry->name, search->name, entry->name_len) == 0)
+		search->found = *entry;
+}
+
+static int find(void *arg, struct place *place, struct node *folder, const char *name)
+{
+	struct search search = { .name = name };
+	const int r = place->kind == PLACE_ROOT ? 0 : ask_kubo();
+
+	if (r != 0)
+		return r;
+	if (place->kind == PLACE_ROOT)
+		osim_each_pin(match, &search);
+	else
+		osim_each_entry(place->cid.bytes, place->cid.len, match, &search);
+	if (!search.found.cid)
+		return -ENOENT;
+	place->kind = PLACE_BASE;
+	place->blocks = search.found.size;
+	return cid_from_bytes(search.found.cid, search.found.cid_len, &place->cid, NULL);
+}
+
+static int attr(void *arg, const struct place *place, uint64_t parent, bool strict,
+		struct attr *ret)
+{
+	const int r = ask_kubo();
+	struct unixfs block;
+
+	if (r != 0)
+		return r;
+	osim_decode(place->cid.bytes, place->cid.len, &block);
+	overlay_attr_of_block(&block, place->untimed_ns, ret);
+	return 0;
+}
+
+struct emptiness {
+	const struct overlay *overlay;
+	const struct place *place;
+	int result;
+};
+
+static void check_hidden(void *arg, const struct unixfs_entry *entry)
+{
+	struct emptiness *check = arg;
+	char name[NAME_MAX + 1];
+
+	snprintf(name, sizeof(name), "%.*s", (int)entry->name_len, entry->name);
+	if (!overlay_hides(check->overlay, check->place, name))
+		check->result = -ENOTEMPTY;
+}
+
+static int check_empty(void *arg, const struct place *place)
+{
+	struct emptiness check = { &((struct osim_peer *)arg)->overlay, place, ask_kubo() };
+
+	if (check.result == 0)
+		osim_each_entry(place->cid.bytes, place->cid.len, check_hidden, &check);
+	return check.result;
+}
+
+static int may_change(void *arg, const char *name, bool exists)
+{
+	return 0;
+}
+
+static int may_remove(void *arg, struct change *change, bool whole, struct cid *base)
+{
+	return 0;
+}
+
+static void changed(void *arg, struct change *change, bool is_first)
+{
+}
+
+const struct overlay_base osim_base_ops = {
+	find, attr, check_empty, may_change, may_remove, changed
+};
+
+static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
+{
+	struct unixfs_entry entry;
+	struct unixfs block;
+
+	osim_decode(cid, cid_len, &block);
+	assert_int_equal(0, buf_append(out, block.data, block.n));
+	while (unixfs_next(&block.entries, &entry) == 1)
+		append_bytes(entry.cid, entry.cid_len, out);
+}
+
+int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out)
+{
+	struct buf all = BUF_INIT(0);
+
+	append_bytes(base->cid.bytes, base->cid.len, &all);
+	assert_int_equal(base->size, all.len);
+	assert_int_equal(0, buf_append(out, all.data + off, n));
+	buf_deinit(&all);
+	return 0;
+}
+
+/* ---- attempts ---- */
+
+/* A call that leaves the process. Other things happen meanwhile. */
+static int call_out(struct attempt *attempt, bool needs_kubo)
+{
+	if (attempt->peer == &osim.here)
+		osim_interleave();
+	if (osim.is_dead)
+		return -ESHUTDOWN;
+	return needs_kubo && osim.kubo_is_down && !osim.calm ? -ECONNREFUSED : 0;
+}
+
+static void unlock(void *arg)
+{
+	struct attempt *attempt = arg;
+
+	if (attempt->peer == &osim.here && attempt->change->frozen != attempt->frozen) {
+		attempt->frozen = attempt->change->frozen;
+		expected[n_expected % SNAPSHOTS_KEPT].seq = attempt->frozen;
+		expected[n_expected++ % SNAPSHOTS_KEPT].digest =
+		    osim_expected(attempt->change->name);
+	}
+	call_out(attempt, false);
+}
+
+static void lock(void *arg)
+{
+	osim_set_time(&((struct attempt *)arg)->peer->overlay);
+}
+
+static int get_block(void *arg, const struct cid *cid, struct buf *ret)
+{
+	const int r = call_out(arg, true);
+	const struct block *block = *slot_of(cid->bytes);
+
+	if (r < 0 || !block)
+		return r < 0 ? r : -ETIMEDOUT;
+	buf_reset(ret);
+	return buf_append(ret, block->bytes.data, block->bytes.len);
+}
+
+static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
+{
+	struct attempt *attempt = arg;
+	const int r = sim_chance(10) ? call_out(attempt, true) : 0;
+	struct block **slot = slot_of(cid->bytes);
+
+	if (r < 0)
+		return r;
+	if (!*slot) {
+		*slot = calloc(1, sizeof(**slot));
+		if (!*slot || buf_append(&(*slot)->bytes, p, n) < 0)
+			abort();
+		memcpy((*slot)->cid, cid->bytes, CID_BYTES);
+	}
+	n_put++;
+	return buf_append(&attempt->upload, cid->bytes, CID_BYTES);
+}
+
+static void cancel_upload(void *arg)
+{
+	buf_deinit(&((struct attempt *)arg)->upload);
+}
+
+static size_t find_hold(uint32_t id)
+{
+	size_t i = 0;
+
+	while (i < HOLDS_MAX && holds[i].id != id)
+		i++;
+	return i;
+}
+
+static int end_upload(void *arg, struct hold *ret)
+{
+	struct attempt *attempt = arg;
+	const int r = attempt->upload.len > 0 ? call_out(attempt, true) : 0;
+	const size_t i = find_hold(0);
+
+	if (r < 0 || attempt->upload.len == 0) {
+		cancel_upload(attempt);
+		return r;
+	}
+	assert_true(i < HOLDS_MAX);
+	holds[i].id = ++last_hold;
+	holds[i].cids = attempt->upload;
+	attempt->upload = (struct buf){ 0 };
+	memcpy(ret->cid, &last_hold, sizeof(last_hold));
+	return 1;
+}
+
+static size_t index_of(const struct hold *hold)
+{
+	uint32_t id;
+
+	memcpy(&id, hold->cid, sizeof(id));
+	return find_hold(id);
+}
+
+static int check_hold(void *arg, const struct hold *hold)
+{
+	const int r = call_out(arg, true);
+
+	return r == 0 && index_of(hold) == HOLDS_MAX ? -ENOENT : r;
+}
+
+static void release_hold(void *arg, const struct hold *hold)
+{
+	const size_t i = index_of(hold);
+
+	if (i < HOLDS_MAX) {
+		holds[i].id = 0;
+		buf_deinit(&holds[i].cids);
+	}
+}
+
+/* A version is the model at the moment of its snapshot. */
+static void check_version(const struct change *change, const struct version_pin *version)
+{
+	size_t i = n_expected;
+
+	if (!osim.has_model || version->partial)
+		return;
+	while (expected[--i % SNAPSHOTS_KEPT].seq != change->covered)
+		assert_true(i > 0);
+	if (!cid_defined(version->cid))
+		assert_int_equal(0, expected[i % SNAPSHOTS_KEPT].digest);
+	else if (mark(version->cid->bytes))
+		assert_int_equal(expected[i % SNAPSHOTS_KEPT].digest,
+				 osim_stored(version->name, version->cid->bytes, CID_BYTES));
+}
+
+static int pin(void *arg, const struct version_pin *version)
+{
+	struct attempt *attempt = arg;
+	int r = call_out(attempt, false);
+	struct pin *base = pin_of(version->base), *new = pin_of(version->cid);
+
+	if (r < 0 || (!osim.calm && sim_chance(5)))
+		return r < 0 ? r : -EHOSTUNREACH;
+	sim_say("# pin %s, %s\n", version->name, cid_defined(version->cid) ? "new" : "removed");
+	if (attempt->peer == &osim.here)
+		check_version(attempt->change, version);
+	if (base && version->replaces)
+		base->replaced_s = osim.now_ms / 1000;
+	if (cid_defined(version->cid) && !new) {
+		assert_true(n_pins < PINS_MAX);
+		new = &pins[n_pins++];
+		*new = (struct pin){ .is_complete = false };
+		memcpy(new->cid, version->cid->bytes, CID_BYTES);
+	}
+	if (new) {
+		strcpy(new->name, version->name);
+		new->replaced_s = 0;
+	}
+	n_pinned++;
+	osim_counts.versions++;
+	osim_counts.partials += version->partial;
+	osim_counts.superseded += attempt->change->superseded > 0;
+	r = call_out(attempt, false);
+	return r == 0 && !osim.calm && sim_chance(5) ? -ETIMEDOUT : r;
+}
+
+static int is_safe(void *arg, const struct cid *cid)
+{
+	const int r = call_out(arg, false);
+	struct pin *found = pin_of(cid);
+
+	if (r < 0 || !found)
+		return r < 0 ? r : 1;
+	if (osim.calm || (!osim.holder_is_away && sim_chance(70)))
+		found->is_complete = mark(found->cid);
+	return found->is_complete;
+}
+
+static int sync_log(void *arg)
+{
+	return redo_sync(&((struct attempt *)arg)->peer->overlay.log);
+}
+
+static enum name_use name_use(void *arg, const char *name, const struct cid *cid)
+{
+	const struct pin *found = pin_of(cid);
+
+	if (!found)
+		return NAME_LACKS;
+	if (strcmp(found->name, name) == 0)
+		return found->replaced_s ? NAME_HAD : NAME_SHOWS;
+	if (found->replaced_s ||
+	    change_has_removed(&((struct attempt *)arg)->peer->overlay, found->name, cid))
+		return NAME_CAN_GET;
+	return NAME_TAKEN;
+}
+
+static bool is_own_pin(void *arg, const struct cid *cid)
+{
+	return true;
+}
+
+bool osim_attempt(struct osim_peer *peer)
+{
+	struct attempt attempt = { .peer = peer, .outer = running };
+	int64_t due;
+
+	osim_set_time(&peer->overlay);
+	attempt.change = change_next(&peer->overlay, &due);
+	if (!attempt.change || due > osim.now_ms)
+		return false;
+	attempt.frozen = attempt.change->frozen;
+	attempt.io = (struct version_io){ .arg = &attempt,
+					  .error = &attempt.error,
+					  .unlock = unlock,
+					  .lock = lock,
+					  .get_block = get_block,
+					  .put_block = put_block,
+					  .end_upload = end_upload,
+					  .cancel_upload = cancel_upload,
+					  .check_hold = check_hold,
+					  .pin = pin,
+					  .is_safe = is_safe,
+					  .sync_log = sync_log,
+					  .release_hold = release_hold,
+					  .name_use = name_use,
+					  .is_own_pin = is_own_pin };
+	osim_counts.nested_attempts += running != NULL;
+	running = &attempt;
+	sim_say("# attempt %s\n", attempt.change->name);
+	version_attempt(&peer->overlay, attempt.change, &attempt.io);
+	sim_say("# attempt %s: %d %s\n", attempt.change->name, attempt.change->status,
+		attempt.error.msg);
+	running = attempt.outer;
+	assert_int_equal(0, attempt.upload.len);
+	osim_set_time(&peer->overlay);
+	changes_sweep(&peer->overlay);
+	return true;
+}

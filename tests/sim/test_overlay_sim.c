@@ -1,0 +1,537 @@
+/* The runs of the simulation that osim.h describes. PINFS_SIM_TRACE=1 prints each step. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tests/sim/osim.h"
+#include "types/hash.h"
+#include "util/clock.h"
+
+#define SEEDS 30
+#define STEPS 1200
+#define HISTORY_MAX 256
+#define NESTING_MAX 3
+#define START_MS ((int64_t)1800000000 * 1000)
+/* The model has at most 34 KB of bytes, twice with drafts, and the items need about as much again.
+ */
+#define LOG_BYTES_MAX 400000
+
+struct osim osim;
+struct osim_counts osim_counts;
+
+static struct overlay *const here = &osim.here.overlay;
+/* The states of the model that a power failure can bring back. */
+static struct osim_model history[HISTORY_MAX];
+static size_t n_history;
+static unsigned nesting;
+static bool is_cleaning;
+
+static const struct overlay_limits limits = { .memory = 1 << 24,
+					      .version_bytes = 600,
+					      .version_changes = 50,
+					      .quiet_ms = 2000,
+					      .busy_ms = 60000,
+					      .leaf_bytes = 32,
+					      .file_width = 3,
+					      .split_bytes = 160,
+					      .node_buckets = 64,
+					      .nodes_kept = 10 };
+
+void osim_set_time(struct overlay *o)
+{
+	o->now_ms = osim.now_ms;
+	o->now_ns = osim.now_ms * NS_PER_MS;
+	o->error = NULL;
+}
+
+void osim_start(struct osim_peer *peer)
+{
+	struct overlay *o = &peer->overlay;
+	struct buf damaged = BUF_INIT(0);
+	struct err e = { 0 };
+
+	assert_int_equal(0, overlay_init(o, &limits, &osim_base_ops, peer, &osim_disk_ops,
+					 &peer->disk, OSIM_SEGMENT_BYTES));
+	osim_set_time(o);
+	if (overlay_recover(o, &e) < 0)
+		fail_msg("%s", e.msg);
+	osim_set_time(o);
+	for (size_t i = 0; i < o->log.n_segments; i++)
+		assert_int_equal(0, redo_verify(&o->log, o->log.segments[i].number, &damaged));
+	assert_int_equal(0, overlay_end_check(o, (const struct redo_range *)(void *)damaged.data,
+					      damaged.len / sizeof(struct redo_range)));
+	buf_deinit(&damaged);
+}
+
+/* ---- crashes ---- */
+
+static void sync_log(void)
+{
+	const bool was_calm = osim.calm;
+
+	osim.calm = true;
+	assert_int_equal(0, redo_sync(&here->log));
+	osim.calm = was_calm;
+}
+
+void osim_remember(void)
+{
+	size_t old = 0;
+
+	if (n_history == HISTORY_MAX)
+		sync_log();
+	while (old + 1 < n_history && history[old + 1].seq <= here->log.synced)
+		old++;
+	n_history -= old;
+	if (old > 0)
+		memmove(history, history + old, n_history * sizeof(*history));
+	osim.model.seq = here->log.seq;
+	history[n_history++] = osim.model;
+}
+
+static void ignore_number(void *arg, uint64_t number)
+{
+}
+
+static void ignore_inode(void *arg, const struct inode *inode)
+{
+}
+
+static uint64_t last_seq_on_disk(void)
+{
+	struct redo_damage damage = { .suspect = ignore_number, .discarded = ignore_inode };
+	struct redo log;
+	uint64_t seq;
+
+	redo_init(&log, &osim_disk_ops, &osim.here.disk, OSIM_SEGMENT_BYTES);
+	assert_int_equal(0, redo_replay(&log, &damage, NULL));
+	seq = log.changed;
+	redo_deinit(&log);
+	return seq;
+}
+
+static void stop_process(void)
+{
+	osim.is_dead = true;
+	osim_close_all(false);
+	overlay_deinit(here);
+	osim_lose_holds();
+	osim.is_dead = false;
+}
+
+/* A call can commit further batches after the one that programs see. */
+static void choose_model(uint64_t seq)
+{
+	size_t at = n_history - 1;
+
+	while (at > 0 && history[at].seq > seq)
+		at--;
+	for (const size_t last = at + 1 < n_history ? at + 1 : at; at <= last; at++) {
+		osim.model = history[at];
+		for (struct osim_file *file = osim.model.files;
+		     file < osim.model.files + OSIM_FILES; file++) {
+			if (file->parent == OSIM_UNLINKED)
+				file->now.mode = 0;
+			file->is_draft &= !(file->closed && file->now.size > 0);
+		}
+		if (osim_shows_model())
+			return;
+	}
+	fail_msg("after the crash, the files are not as they were after any call");
+}
+
+/* A kill loses nothing. After a power failure, the files are as after some call since the last
+ * sync. */
+static void restart(void)
+{
+	const bool loses_power = sim_chance(50);
+	const uint64_t acknowledged = loses_power ? here->log.synced : here->log.seq;
+	uint64_t seq;
+
+	sim_say("# crash, loses power %d\n", loses_power);
+	stop_process();
+	osim.calm = true;
+	if (loses_power)
+		osim_disk_lose_power(&osim.here.disk);
+	seq = last_seq_on_disk();
+	assert_true(seq >= acknowledged);
+	osim_start(&osim.here);
+	assert_false(here->was_damaged);
+	choose_model(seq);
+	sync_log();
+	n_history = 0;
+	osim_remember();
+	osim.calm = false;
+	osim_counts.power_failures += loses_power;
+	osim_counts.kills += !loses_power;
+}
+
+/* ---- steps ---- */
+
+static void clean(bool idle)
+{
+	int r = 1;
+
+	if (is_cleaning)
+		return;
+	is_cleaning = true;
+	for (unsigned steps = 0; r == 1; steps++) {
+		assert_true(steps < 1000);
+		r = redo_clean(&here->log, idle);
+	}
+	is_cleaning = false;
+	assert_true(r == 0 || !osim.calm);
+}
+
+/* A removed file that is still open belongs to no version, so it stays only as long as those do. */
+static void collect_garbage(void)
+{
+	for (int i = 1; i < OSIM_FILES; i++)
+		if (osim.open[i] && osim.model.files[i].parent == OSIM_UNLINKED)
+			return;
+	sim_say("# collect garbage\n");
+	osim_collect_garbage();
+}
+
+static void ask_for_all(void)
+{
+	osim_set_time(here);
+	list_each_entry (struct change, change, &here->changes.all, link)
+		change_await(here, change, redo_next(&here->log), osim.now_ms);
+}
+
+static void change_weather(void)
+{
+	osim.disk_is_full = sim_chance(3);
+	osim.kubo_is_down = sim_chance(osim.kubo_is_down ? 85 : 1);
+	osim.holder_is_away = sim_chance(osim.holder_is_away ? 97 : 1);
+}
+
+void osim_interleave(void)
+{
+	const unsigned what = sim_roll(400);
+
+	if (osim.calm || osim.is_dead || nesting == NESTING_MAX)
+		return;
+	nesting++;
+	if (what < 40) {
+		osim_call();
+	} else if (what < 44) {
+		osim_attempt(&osim.here);
+	} else if (what < 48) {
+		clean(false);
+	} else if (what < 50) {
+		collect_garbage();
+	} else if (what < 54) {
+		change_weather();
+	} else if (what == 54) {
+		osim.is_dead = true;
+		osim_counts.crashes_in_attempts++;
+	}
+	nesting--;
+}
+
+/* Stores all changes. */
+static void settle(void)
+{
+	osim.calm = true;
+	for (unsigned steps = 0; changes_safe_until(here) != INT64_MAX; steps++) {
+		assert_true(steps < 2000);
+		if (!osim_attempt(&osim.here))
+			osim.now_ms += 500;
+	}
+}
+
+/* Another member changes a name only while no power failure could make this one dirty again. */
+static void let_another_member_write(void)
+{
+	if (sim_chance(50))
+		settle();
+	osim.calm = true;
+	sync_log();
+	if (osim_change_there()) {
+		sync_log();
+		n_history = 0;
+		osim_remember();
+	}
+	osim.calm = false;
+}
+
+static void step(bool has_kubo)
+{
+	const unsigned what = sim_roll(100);
+
+	change_weather();
+	osim.kubo_is_down |= !has_kubo;
+	osim.now_ms += sim_chance(5) ? sim_roll(20000) : sim_roll(100);
+	osim_set_time(here);
+	if (what < 72)
+		osim_call();
+	else if (what < 87)
+		osim_attempt(&osim.here);
+	else if (what < 88)
+		ask_for_all();
+	else if (what < 90)
+		redo_sync(&here->log);
+	else if (what < 92)
+		osim_forget();
+	else if (what < 94)
+		overlay_expose_drafts(here, sim_chance(20));
+	else if (what < 96)
+		collect_garbage();
+	else if (what < 98 && has_kubo)
+		let_another_member_write();
+	else if (what == 98 && sim_chance(20))
+		osim_lose_holds();
+	else if (what == 99)
+		osim.is_dead = true;
+	if (!osim.is_dead)
+		clean(sim_chance(5));
+	if (osim.is_dead)
+		restart();
+	osim_check_invariants(here);
+	if (sim_chance(10))
+		assert_true(osim_shows_model());
+	assert_true(osim_disk_bytes(&osim.here.disk) < LOG_BYTES_MAX);
+}
+
+/* ---- runs ---- */
+
+/* Every second name has the index 0 in the first shard, so that further shards are needed. */
+static void choose_names(void)
+{
+	for (unsigned i = 0, n = 0; n < OSIM_NAMES; i++) {
+		char *name = osim.names[n];
+
+		snprintf(name, OSIM_NAME_MAX, "n%u", i % 100000);
+		n += n % 2 || unixfs_shard_index(unixfs_hash(name, strlen(name)), 0) == 0;
+	}
+}
+
+static void begin(unsigned seed)
+{
+	sim_clock_start(seed);
+	osim.model = (struct osim_model){ .files[0].now.mode = S_IFDIR };
+	osim.now_ms = START_MS;
+	osim.calm = osim.has_model = true;
+	osim.disk_is_full = osim.kubo_is_down = osim.holder_is_away = false;
+	choose_names();
+	osim_start(&osim.here);
+	n_history = 0;
+	osim_remember();
+}
+
+static void end(void)
+{
+	stop_process();
+	osim_disk_clear(&osim.here.disk);
+	osim_disk_clear(&osim.there.disk);
+	osim_cluster_clear();
+	sim_clock_stop();
+}
+
+static void add_pin(void *arg, const struct unixfs_entry *pin)
+{
+	if (!strstr(pin->name, ".partial-"))
+		*(uint64_t *)arg += osim_stored(pin->name, pin->cid, pin->cid_len);
+}
+
+/* The pins alone have all files, each name once. */
+static void check_cluster(void)
+{
+	uint64_t stored = 0, expected = 0;
+
+	osim_close_all(true);
+	settle();
+	assert_int_equal(0, osim_holds());
+	osim_collect_garbage();
+	osim_each_pin(add_pin, &stored);
+	for (size_t i = 0; i < OSIM_NAMES; i++)
+		expected += osim_expected(osim.names[i]);
+	assert_int_equal(expected, stored);
+	assert_true(osim_shows_model());
+}
+
+static void nothing_acknowledged_is_lost_and_each_version_is_one_moment(void **state)
+{
+	unsigned first, n = sim_seeds(SEEDS, &first);
+
+	sim_trace = getenv("PINFS_SIM_TRACE") != NULL;
+	for (unsigned seed = first; seed < first + n; seed++) {
+		/* If the test fails, ./test prints the last seed. */
+		print_message("# seed %u\n", seed);
+		begin(seed);
+		osim.calm = false;
+		for (unsigned i = 0; i < STEPS; i++)
+			step(seed % 5 != 0);
+		osim.calm = true;
+		check_cluster();
+		end();
+	}
+	print_message("# %u seeds\n", n);
+#define X(name)                                                                                    \
+	print_message("# " #name ": %u\n", osim_counts.name);                                      \
+	assert_true(n < SEEDS || osim_counts.name >= 10);
+	OSIM_SITUATIONS(X)
+#undef X
+}
+
+/* ---- damage ---- */
+
+static void damage_a_file(void)
+{
+	struct osim_disk_file *file;
+	size_t at;
+
+	do
+		file = &osim.here.disk.files[sim_roll(osim.here.disk.last)][sim_roll(2)];
+	while (file->bytes.len == 0);
+	at = sim_roll((unsigned)file->bytes.len);
+	if (sim_chance(20))
+		file->bytes.len = file->synced = at;
+	else if (sim_chance(50))
+		file->bytes.data[at] ^= (uint8_t)(1 << sim_roll(8));
+	else
+		memset(file->bytes.data + at, 0,
+		       file->bytes.len - at < 512 ? file->bytes.len - at : 512);
+}
+
+static void a_damaged_log_is_kept_and_reported_and_the_rest_is_stored(void **state)
+{
+	unsigned first, n = sim_seeds(SEEDS, &first), named = 0;
+
+	for (unsigned seed = first; seed < first + n; seed++) {
+		print_message("# seed %u\n", seed);
+		begin(seed);
+		for (unsigned i = 0; i < STEPS / 2; i++) {
+			osim_call();
+			if (i == STEPS / 4 && seed % 2)
+				settle();
+		}
+		osim_close_all(true);
+		assert_int_equal(0, redo_seal(&here->log));
+		stop_process();
+		damage_a_file();
+		osim_start(&osim.here);
+		osim_check_invariants(here);
+		assert_true(osim_shows_model() || (here->was_damaged && osim.here.disk.kept > 0));
+		named += here->damaged.len > 0;
+		osim.has_model = false;
+		settle();
+		clean(true);
+		stop_process();
+		osim_start(&osim.here);
+		assert_false(here->was_damaged);
+		end();
+	}
+	print_message("# %u seeds\n", n);
+	assert_true(n < SEEDS || named >= n / 3);
+}
+
+/* ---- what a change costs ---- */
+
+static struct node *make_folder(const char *name)
+{
+	struct node *node;
+
+	assert_int_equal(0, overlay_make(here, OVERLAY_ROOT, name, S_IFDIR | 0755, NULL, &node));
+	return node;
+}
+
+static void write_to(const struct node *folder, const char *name, uint64_t off)
+{
+	struct overlay_file open;
+	struct node *node;
+
+	osim.now_ms++;
+	osim_set_time(here);
+	if (overlay_lookup(here, folder->number, name, &node) == 0)
+		assert_int_equal(0, overlay_open(here, node, O_RDWR, &open));
+	else
+		assert_int_equal(0,
+				 overlay_create(here, folder->number, name, 0600, O_RDWR, &open));
+	assert_int_equal(0, overlay_write(here, &open, off, "x", 1));
+	overlay_close(here, &open, true);
+}
+
+/* Stores the changes, and returns the number of blocks that this took. */
+static unsigned cost(void)
+{
+	const unsigned before = osim_blocks_put();
+
+	osim.has_model = false;
+	settle();
+	return osim_blocks_put() - before;
+}
+
+static void a_change_costs_the_blocks_on_its_path(void **state)
+{
+	const struct node *folder;
+	char name[16];
+
+	begin(1);
+	folder = make_folder("site");
+	write_to(folder, "sparse", 32 * 6561 - 1); /* a full tree with 9 levels */
+	assert_in_range(cost(), 9, 2 * 9 + 1);
+	write_to(folder, "sparse", 1000);
+	assert_int_equal(9 + 1, cost());
+	for (int i = 0; i < 2000; i++) {
+		snprintf(name, sizeof(name), "%d", i);
+		write_to(folder, name, 0);
+	}
+	cost();
+	write_to(folder, "one more", 0);
+	assert_in_range(cost(), 3, 5);
+	assert_null(here->log.map);
+	end();
+}
+
+static void an_entry_that_came_and_went_makes_no_version(void **state)
+{
+	struct node *folder;
+	int64_t mtime_ns;
+
+	begin(1);
+	folder = make_folder("site");
+	cost();
+	write_to(folder, "swap", 0);
+	assert_int_equal(0, overlay_remove(here, folder->number, "swap", false));
+	mtime_ns = here->now_ns;
+	cost();
+	assert_int_equal(1, osim_pins_made());
+	assert_int_equal(0, overlay_attr(here, folder));
+	assert_int_equal(mtime_ns, folder->attr.mtime_ns);
+	end();
+}
+
+static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
+{
+	struct node *folder, *node;
+	struct err e = { 0 };
+
+	begin(1);
+	folder = make_folder("site");
+	write_to(folder, "file", 0);
+	here->limits.memory = here->log.memory;
+	here->error = &e;
+	assert_int_equal(-ENOSPC, overlay_make(here, folder->number, "more", S_IFDIR, NULL, &node));
+	assert_non_null(strstr(e.msg, "memory"));
+	assert_int_equal(0, overlay_remove(here, folder->number, "file", false));
+	cost();
+	assert_int_equal(0, here->log.memory);
+	end();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_change_costs_the_blocks_on_its_path),
+		cmocka_unit_test(an_entry_that_came_and_went_makes_no_version),
+		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
+		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
+		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
+	};
+
+	return hash_init() < 0 ? 1 : cmocka_run_group_tests_name("overlay_sim", tests, NULL, NULL);
+}
