@@ -38,7 +38,8 @@ void ask_end(struct ask *a)
 	uv_close((uv_handle_t *)&a->tick, NULL);
 	if (a->kubo)
 		kubo_close(a->kubo, NULL, NULL);
-	uv_run(&a->loop, UV_RUN_DEFAULT);
+	while (uv_run(&a->loop, UV_RUN_DEFAULT) != 0) /* on_read may have stopped it */
+		;
 	uv_loop_close(&a->loop);
 }
 
@@ -86,9 +87,18 @@ int ask_block(struct ask *a, const struct cid *cid, struct buf *ret)
 
 static ssize_t on_read(void *arg, void *to, size_t n)
 {
-	const struct ask *a = arg;
+	struct ask *a = arg;
 
-	return a->read(a->arg, to, n);
+	if (a->n_unsent == 0)
+		return a->is_complete ? 0 : -EAGAIN;
+	n = n < a->n_unsent ? n : a->n_unsent;
+	memcpy(to, a->unsent, n);
+	a->unsent += n;
+	a->n_unsent -= n;
+	if (a->n_unsent == 0)
+		uv_stop(
+		    &a->loop); /* the thread has to build the next blocks, not wait for events */
+	return (ssize_t)n;
 }
 
 static int on_root(void *arg, const struct kubo_added *added)
@@ -96,15 +106,42 @@ static int on_root(void *arg, const struct kubo_added *added)
 	return 0;
 }
 
-int ask_import(struct ask *a, const char *type, ssize_t (*read)(void *arg, void *to, size_t n),
-	       void *arg)
+int ask_import_begin(struct ask *a, const char *type)
 {
 	static const struct kubo_add_ops ops = { on_read, on_root, on_done };
 	const struct kubo_add_options opt = { .type = type, .car = true, .pin = true };
+	int r;
 
-	a->read = read;
-	a->arg = arg;
-	return wait_for(a, kubo_add(a->kubo, &opt, &ops, a, &a->call));
+	a->n_unsent = 0;
+	a->is_complete = false;
+	uv_update_time(&a->loop);
+	r = kubo_add(a->kubo, &opt, &ops, a, &a->call);
+	return r < 0 ? err_sys(&a->error, r, "cannot ask Kubo") : 0;
+}
+
+int ask_import_send(struct ask *a, const void *p, size_t n)
+{
+	a->unsent = p;
+	a->n_unsent = n;
+	if (!a->ended)
+		kubo_add_continue(a->call);
+	while (!a->ended && a->n_unsent > 0)
+		uv_run(&a->loop, UV_RUN_ONCE);
+	if (!a->ended)
+		return 0;
+	return a->status < 0 ? a->status
+			     : err_set(&a->error, -EPROTO, "Kubo has ended the import too early");
+}
+
+int ask_import_end(struct ask *a, bool cancels)
+{
+	a->n_unsent = 0;
+	a->is_complete = !cancels;
+	if (!a->ended && cancels)
+		kubo_cancel(a->call);
+	else if (!a->ended)
+		kubo_add_continue(a->call);
+	return wait_for(a, 0);
 }
 
 static void on_id(void *arg, int status, const struct kubo_id *id, const struct err *e)

@@ -15,9 +15,10 @@ struct ask {
 	bool ended;
 	int status;
 	struct err error;
-	struct buf *block; /* for the result of ask_block */
-	ssize_t (*read)(void *arg, void *to, size_t n);
-	void *arg;
+	struct buf *block;     /* for the result of ask_block */
+	const uint8_t *unsent; /* of an import, as the next two */
+	size_t n_unsent;
+	bool is_complete;
 	struct kubo_sync sync_target;
 };
 
@@ -28,9 +29,10 @@ void ask_end(struct ask *a);
 
 /* @ret NULL: whether Kubo has it, or -ENOENT, without asking other nodes. */
 int ask_block(struct ask *a, const struct cid *cid, struct buf *ret);
-/* Adds the blocks of CAR files and pins their roots. @read returns the next bytes of a form of this
- * type, 0 at its end, or -errno. */
-int ask_import(struct ask *a, const char *type, ssize_t (*read)(void *arg, void *to, size_t n),
-	       void *arg);
+/* Adds the blocks of CAR files, which are the parts of a form of this type, and pins their roots.
+ * After ask_import_begin has succeeded, the caller has to call ask_import_end. */
+int ask_import_begin(struct ask *a, const char *type);
+int ask_import_send(struct ask *a, const void *p, size_t n);
+int ask_import_end(struct ask *a, bool cancels);
 /* Writes the content of Kubo to disk. */
 int ask_sync(struct ask *a);

@@ -126,15 +126,22 @@ static bool is_down(int status)
 }
 
 /* After a power failure, a Kubo that does not sync its blocks can have empty ones. */
-static bool was_lost(const struct block *x, size_t n)
+bool block_was_lost(const uint8_t *cid, size_t cid_len, size_t n)
 {
 	struct cid empty;
 
-	if (n > 0 || x->cid_len < HASH_SHA256_BYTES)
+	if (n > 0 || cid_len < HASH_SHA256_BYTES)
 		return false;
 	cid_of_block(CODEC_RAW, "", 0, &empty);
-	return memcmp(x->cid + x->cid_len - HASH_SHA256_BYTES,
+	return memcmp(cid + cid_len - HASH_SHA256_BYTES,
 		      empty.bytes + empty.len - HASH_SHA256_BYTES, HASH_SHA256_BYTES) != 0;
+}
+
+int block_explain_loss(struct err *e)
+{
+	return err_set(e, -EIO,
+		       "Kubo has an empty block in place of the content, as after a power "
+		       "failure: run `ipfs repo verify --heal`");
 }
 
 static bool is_missing(const struct block *x)
@@ -182,15 +189,13 @@ static void block_ended(struct block *x, int status, const struct buf *data, con
 
 static void on_data(void *arg, int status, struct buf *data, const struct err *e)
 {
-	struct content *c = ((struct block *)arg)->content;
+	const struct block *x = arg;
+	struct content *c = x->content;
 	struct err lost;
 
 	pthread_mutex_lock(&c->lock);
-	if (status == 0 && was_lost(arg, data->len)) {
-		status =
-		    err_set(&lost, -EIO,
-			    "Kubo has an empty block in place of the content, as after a power "
-			    "failure: run `ipfs repo verify --heal`");
+	if (status == 0 && block_was_lost(x->cid, x->cid_len, data->len)) {
+		status = block_explain_loss(&lost);
 		e = &lost;
 	}
 	block_ended(arg, status, data, e);
@@ -345,6 +350,20 @@ void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_
 	struct block *x = block_of(c, cid);
 
 	/* It is here, or on its way; or it is to be asked for alone, which explains the loss. */
-	if (x && x->state == BLOCK_FAILED && !was_lost(x, n))
+	if (x && x->state == BLOCK_FAILED && !block_was_lost(x->cid, x->cid_len, n))
 		set_data(x, 0, p, n);
+}
+
+void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p, size_t n)
+{
+	block_put(c, cid, p, n);
+	blocks_shrink(c, CONTENT_CACHE_BYTES);
+	c->used_ms = clock_mono_ms();
+}
+
+bool block_copy(struct content *c, const struct cid *cid, struct buf *out)
+{
+	const struct block *x = *bucket_of(&c->blocks, cid->bytes, cid->len);
+
+	return x && x->state == BLOCK_HERE && buf_append(out, x->data, x->n) == 0;
 }

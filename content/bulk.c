@@ -55,7 +55,7 @@ static void on_end(void *arg, int status, const struct err *e)
 
 	pthread_mutex_lock(&c->lock);
 	c->blocks.n_bulk--;
-	folder = node_find(c, b->folder);
+	folder = node_find(&c->overlay.nodes, b->folder);
 	if (folder)
 		folder->bulk = false;
 	tasks_continue(c, &c->waiting); /* they ask for what is still missing */
@@ -66,7 +66,7 @@ static void on_end(void *arg, int status, const struct err *e)
 
 uint32_t bulk_after(const struct listing *l)
 {
-	const struct entry *e = (const struct entry *)(const void *)l->entries.data;
+	const struct listed *e = (const struct listed *)(const void *)l->entries.data;
 	uint64_t bytes = 0, n = l->entries.len / sizeof(*e);
 
 	for (uint64_t i = 0; i < n && bytes <= BULK_BYTES; i++)

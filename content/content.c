@@ -6,10 +6,23 @@
 #include "content/internal.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/timer.h"
 
 #define TICK_MS 100
 #define IDLE_MS 60000 /* without tasks, after which the cache is dropped */
-#define CACHE_BYTES ((size_t)64 << 20)
+
+void content_enter(struct content *c, struct err *e)
+{
+	c->overlay.now_ns = clock_now_ns();
+	c->overlay.now_ms = clock_mono_ms();
+	c->overlay.error = e;
+}
+
+void content_lock(struct content *c, struct err *e)
+{
+	pthread_mutex_lock(&c->lock);
+	content_enter(c, e);
+}
 
 /* ---- tasks ---- */
 
@@ -31,12 +44,18 @@ static void task_run(struct content_task *t)
 	t->incomplete = 0;
 	c->used_ms = t->began_ms;
 	c->running = t;
+	content_enter(c, &t->error);
 	r = t->run(t);
 	c->running = NULL;
+	c->overlay.error = NULL;
+	durable_note_batches(c);
 	if (r == CONTENT_WAIT)
 		return;
 	list_del(&t->link); /* it may have asked for what it did not need */
-	edit_end(t);
+	if (t->listing)
+		listing_deinit(t->listing);
+	free(t->listing);
+	t->listing = NULL;
 	t->end(t);
 }
 
@@ -48,7 +67,7 @@ void tasks_continue(struct content *c, struct list *waiters)
 	list_move_all(waiters, &now);
 	while (!list_empty(&now))
 		task_run(container_of(now.next, struct content_task, link));
-	blocks_shrink(c, CACHE_BYTES);
+	blocks_shrink(c, CONTENT_CACHE_BYTES);
 }
 
 int task_may_wait(struct content_task *t)
@@ -65,7 +84,7 @@ bool task_accepts(const struct content_task *t, int64_t failed_ms)
 	return failed_ms && t->began_ms <= failed_ms + CONTENT_FAILED_MS;
 }
 
-void task_caller(struct content_task *t, struct content_caller *ret)
+void task_caller(struct content_task *t, struct change_caller *ret)
 {
 	ret->uid = t->uid;
 	ret->pid = t->thread;
@@ -80,6 +99,9 @@ static void on_post(struct mbox_msg *m)
 	struct content *c = t->content;
 
 	pthread_mutex_lock(&c->lock);
+	if (t->closes_writer)
+		atomic_fetch_sub(&c->closing, 1);
+	t->closes_writer = false;
 	task_run(t);
 	pthread_mutex_unlock(&c->lock);
 }
@@ -90,11 +112,16 @@ void content_post(struct content *c, struct content_task *t)
 	t->msg.fn = on_post;
 	t->began_ms = clock_mono_ms();
 	list_init(&t->link);
-	if (t->changes || pthread_mutex_trylock(&c->lock) != 0) {
+	if (t->closes_writer)
+		atomic_fetch_add(&c->closing, 1);
+	if (t->changes || atomic_load(&c->closing) > 0 || pthread_mutex_trylock(&c->lock) != 0) {
 		mbox_post(&c->mbox, &t->msg);
 		return;
 	}
-	task_run(t);
+	if (c->log.is_loaded)
+		task_run(t);
+	else
+		mbox_post(&c->mbox, &t->msg);
 	pthread_mutex_unlock(&c->lock);
 }
 
@@ -172,6 +199,7 @@ static void on_end(struct mbox_msg *m)
 	c->stopping = true;
 	tasks_continue(c, &c->waiting);
 	tasks_continue(c, &c->syncs);
+	tasks_continue(c, &c->log.tasks);
 	tree_close_all(c);
 	pthread_mutex_unlock(&c->lock);
 	if (c->kubo)
@@ -180,27 +208,55 @@ static void on_end(struct mbox_msg *m)
 	mbox_close(&c->mbox);
 }
 
+/* A large log needs seconds, so the peer starts without it. Tasks follow this message. */
+static void on_load(struct mbox_msg *m)
+{
+	struct content *c = container_of(m, struct content, load);
+
+	content_lock(c, NULL);
+	durable_load(c);
+	c->log.is_loaded = true;
+	pthread_mutex_unlock(&c->lock);
+}
+
 static int open_parts(struct content *c, const struct content_options *opt, struct err *e)
 {
-	int r;
+	const int r = opt->kubo ? kubo_new(&c->loop, opt->kubo, &c->kubo, e) : 0;
 
-	pthread_mutex_lock(&c->lock);
-	r = changes_open(c, false, e);
-	pthread_mutex_unlock(&c->lock);
-	if (r == 0 && opt->kubo)
-		r = kubo_new(&c->loop, opt->kubo, &c->kubo, e);
+	c->used = c->folder && path_has(c->folder, "files");
+	c->log.is_loaded = !c->used;
+	if (r == 0 && c->used) {
+		c->cluster.keep(c->cluster.arg, 0); /* the changes can need any version */
+		mbox_post(&c->mbox, &c->load);
+	}
 	return r;
+}
+
+static int init_overlay(struct content *c)
+{
+	struct overlay_limits limits = overlay_usual_limits;
+
+	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);
+	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
+	durable_init(c);
+	return overlay_init(&c->overlay, &limits, &base_ops, c, &segments_disk, &c->segments,
+			    segments_size(&c->segments));
 }
 
 static void free_parts(struct content *c)
 {
-	changes_free(c);
 	publish_end(c);
-	local_close(&c->local);
+	overlay_deinit(&c->overlay);
+	segments_close(&c->segments);
+	buf_deinit(&c->log.damaged);
 	blocks_shrink(c, 0);
-	nodes_deinit(c);
 	uv_loop_close(&c->loop);
 	free(c);
+}
+
+bool content_is_used(struct content *c)
+{
+	return atomic_load(&c->used);
 }
 
 int content_new(const struct content_options *opt, struct content **ret, struct err *e)
@@ -216,20 +272,20 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	c->config = opt->kubo;
 	c->folder = opt->data_folder;
 	c->cluster = opt->cluster;
-	c->local = (struct local){ .names = -1, .tmp = -1 };
+	c->load.fn = on_load;
 	c->wake.fn = on_wake;
 	c->end.fn = on_end;
 	pthread_mutex_init(&c->lock, NULL);
-	pthread_mutex_init(&c->pinning, NULL);
 	list_init(&c->waiting);
 	list_init(&c->open);
 	blocks_init(&c->blocks);
-	list_init(&c->changes.all);
 	list_init(&c->syncs);
 	uv_cond_init(&c->changed);
 	uv_timer_init(&c->loop, &c->timer);
 	r = mbox_init(&c->mbox, &c->loop);
 	c->mbox.closed = r < 0; /* there is nothing to close */
+	if (init_overlay(c) < 0)
+		r = -ENOMEM;
 	if (r == 0)
 		r = open_parts(c, opt, e);
 	if (r == 0)

@@ -1,6 +1,6 @@
 /*
  * The content of the pins that have a name, as a tree of files: names from the pinset, folders and
- * files from Kubo on demand. Nothing is stored but a cache in memory.
+ * files from Kubo on demand, and above them the changes that are not stored yet (overlay/).
  *
  * A thread of its own talks to Kubo, so that content that no reachable node has delays nothing
  * else. Other threads post tasks. The functions for tasks do not block: where one returns
@@ -16,6 +16,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
+#include "content/overlay/version.h"
 #include "ipfs/kubo.h"
 #include "store/store.h"
 #include "types/peerid.h"
@@ -35,24 +36,14 @@ struct content_open; /* an open file or folder */
 #define CONTENT_BURST 0.01 /* a program that uses many paths looks up a pin once for all */
 
 struct content_node {
-	struct stat st; /* without owner; st_ino is the number of the node */
+	struct stat st;        /* without owner; st_ino is the number of the node */
+	uint64_t shown_number; /* the inode number for the calling program */
 	double name_timeout, attr_timeout;
 	bool versions; /* it is a folder NAME~versions */
 	bool written;  /* a program has it open for writing */
 	/* The last user who has created it or set its mode while the kernel knows it, with
 	 * content_task.is_guest; 0: there is none. */
 	uid_t guest;
-};
-
-#define CONTENT_OTHER_UIDS_MAX 7
-
-/* Who has made changes. */
-struct content_caller {
-	uid_t uid; /* of the last one, as the next two */
-	pid_t pid;
-	char program[32];
-	uid_t other_uids[CONTENT_OTHER_UIDS_MAX];
-	unsigned n_other_uids;
 };
 
 struct content_task {
@@ -69,6 +60,9 @@ struct content_task {
 	/* Set by the caller if the task writes to the disk, or must run after tasks that do: it
 	 * then never runs at once. */
 	bool changes;
+	/* Also set for content_close of a file that was open for writing. The program does not wait
+	 * for that task, so no later one may overtake it. */
+	bool closes_writer;
 	/* Set by @run, which is repeated at least every 100 ms: the task ends with -EINTR unless it
 	 * has its result. */
 	bool interrupted;
@@ -89,45 +83,34 @@ struct content_task {
 	struct buf buf;
 	/* What they find. */
 	struct content_node found;
+	bool uncached; /* the kernel must not cache the file that was opened */
 	struct err error;
 
 	/* private */
 	struct list link;
 	int64_t began_ms;
 	bool bulk;           /* of this run: the blocks of the folder are on their way */
-	struct edit *edit;   /* what it has done so far */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
-	/* What a thread of its own does for it, such as to sync @sync_fd, and whether that is done.
+	struct listing *listing; /* of a folder that has to be empty, as far as it was read */
+	bool lists, closes;      /* it has called content_list, or content_close */
+	/* It waits until the changes before @seq are safe, or the log is on disk up to @disk_seq.
 	 */
-	int (*aside)(struct content_task *t);
-	bool synced;
-	int sync_fd, sync_status;
+	uint64_t seq, disk_seq;
+	/* Whether a thread of its own has removed an earlier version for it, and the result. */
+	bool has_unpinned;
+	int unpin_status;
 };
 
 /* ---- any thread ---- */
-
-/* A name has new content, or is gone. */
-struct content_version {
-	const char *name;       /* of the pin */
-	const struct cid *cid;  /* undefined: the name is gone */
-	const struct cid *base; /* the pin that was changed; undefined: the name is new */
-	bool replaces;          /* @base is still the present version */
-	bool moved;             /* the name is gone because of mv, not rm */
-	bool anew;              /* the name was removed since @base, and made again */
-	bool borrows;           /* it can have content that was under other names */
-	uint64_t size;          /* of all blocks; 0: unknown */
-	int64_t age_s;          /* since the first of its changes */
-	struct content_caller caller;
-};
 
 /* How versions become pins. */
 struct content_cluster {
 	/* These wait for the cluster, so they are for other threads than content's. */
 
 	/* Pins the version with the options of its base. 0: the pinset has it. */
-	int (*pin)(void *arg, const struct content_version *v, struct err *e);
+	int (*pin)(void *arg, const struct version_pin *v, struct err *e);
 	/* Removes an earlier version. */
-	int (*unpin)(void *arg, const struct cid *cid, const struct content_caller *caller,
+	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
 	/* Whether a member to which the pin is allocated has its content: 1 or 0. */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
@@ -153,7 +136,7 @@ struct content_cluster {
 struct content_options {
 	struct store *store;
 	const struct kubo_config *kubo; /* NULL: offline, so that only the names can be seen */
-	const char *data_folder;        /* for local copies; NULL: files/ cannot be changed */
+	const char *data_folder;        /* for the log of changes; NULL: files/ cannot be changed */
 	struct content_cluster cluster;
 };
 /* Borrows what @opt points to. */
@@ -167,13 +150,14 @@ bool content_is_used(struct content *c);
 /* Appends a line for each name that was changed here and is not safe in the cluster yet. */
 int content_progress(struct content *c, struct buf *out);
 /* Appends lines about the names that could not be stored for a minute, and returns their number.
- * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no local copies to store. */
+ * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no data folder. */
 int content_problems(struct content *c, struct buf *out);
 /* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
  * to be called until it returns true: each name is safe in the cluster, or has failed. */
 bool content_flush(struct content *c, int64_t began_ms);
-/* These read the local copies in a data folder, whether its peer runs or not. The first one appends
- * their names, each terminated; the second one the pins that they were made of, as struct cid. */
+/* These read the unstored changes in a data folder, whether its peer runs or not. The first one
+ * appends their names, each terminated; the second one the pins that they were made of, as struct
+ * cid. */
 int content_unstored_names(const char *data_folder, struct buf *ret);
 int content_unstored_bases(const char *data_folder, struct buf *ret);
 /* @t is zero but for the two functions and what they need. */
@@ -189,13 +173,15 @@ int content_readlink(struct content_task *t); /* appends the target to @buf, ter
 /* Appends "/name/folder/file" for messages: the node and @name there. Terminated. */
 int content_path(const struct content_task *t, struct buf *out);
 
-/* @flags: of open(2). */
+/* @flags: of open(2). For sync(1), these two wait until the cluster has the name. */
 int content_open_file(struct content_task *t);
 int content_open_folder(struct content_task *t);
 int content_close(struct content_task *t);
 /* Reads @size bytes at @off into @buf, or fewer at the end of the file. */
 int content_read(struct content_task *t);
 
+/* Reads the open folder, unless that was done and @off is not 0. Call it before content_entry. */
+int content_list(struct content_task *t);
 /* The entry with this index, from "." and ".." on, and its type (S_IFMT; 0: unknown). False: there
  * is none. */
 bool content_entry(const struct content_open *o, uint64_t index, char name[NAME_MAX + 1],
@@ -222,8 +208,9 @@ enum {
 	CONTENT_MODE = 1 << 1,
 	CONTENT_TIME = 1 << 2, /* tv_nsec of st_mtim can be UTIME_NOW */
 };
-/* @set: what to take from @st. Then like content_attr. */
+/* @set: what to take from @st. @open: through which, or NULL. Then like content_attr. */
 int content_set_attr(struct content_task *t);
+int content_flush_file(struct content_task *t); /* for each close(2) of @open */
+/* Returns when all changes are on this disk. To sync(1), it reports why its open has failed to
+ * store the name. */
 int content_fsync(struct content_task *t);
-/* Returns when the version of the folder @node is stored in the cluster, or the reason. */
-int content_store(struct content_task *t);

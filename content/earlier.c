@@ -18,17 +18,17 @@
 
 bool earlier_is_folder(struct content *c, const char *name)
 {
-	const struct node *n = node_named(c, CONTENT_ROOT, name);
+	const struct node *n = node_named(&c->overlay.nodes, CONTENT_ROOT, name);
 
-	return (n && n->attr.versions && clock_mono_ms() < n->stays_until_ms) ||
+	return (n && n->role == NODE_VERSIONS && clock_mono_ms() < n->stays_until_ms) ||
 	       name_has_versions(c, name);
 }
 
 bool earlier_is_removed(struct content_task *t, uint64_t folder)
 {
-	const struct node *n = node_find(t->content, folder);
+	const struct node *n = node_find(&t->content->overlay.nodes, folder);
 
-	return n && n->attr.versions && t->caller_is_rm && t->caller_is_rm(t);
+	return n && n->role == NODE_VERSIONS && t->caller_is_rm && t->caller_is_rm(t);
 }
 
 int earlier_refuse(struct content_task *t)
@@ -42,25 +42,30 @@ int earlier_refuse(struct content_task *t)
 int earlier_await_removal(struct content_task *t, const char *folder)
 {
 	char name[NAME_MAX + 1];
-	struct local_entry now;
-	struct change *x = name_of_versions(folder, name) ? change_find(t->content, name) : NULL;
+	struct overlay *o = &t->content->overlay;
+	struct change *change = name_of_versions(folder, name) ? change_find(o, name) : NULL;
+	const struct item *entry = change ? entry_find(o->log.map, OVERLAY_ROOT, name) : NULL;
 
-	if (!x || x->count == x->stored || x->status < 0 ||
-	    local_now(&t->content->local, name, &now) != -ENOENT)
+	if (!entry || entry_of(entry).child || change->status < 0)
 		return 0;
-	return publish_wait(t, x);
+	return sync_await_name(t, change);
 }
 
 /* Changes take their unchanged files from the version that they were made to, and members copy them
  * from there. Waits until the changes that can refer to this version are safe. */
 static int await_changes(struct content_task *t, const char *name, const struct named_pin *version)
 {
-	list_each_entry (struct change, x, &t->content->changes.all, link) {
-		if (publish_is_safe(x) || x->safe_until > version->replaced ||
+	list_each_entry (struct change, x, &t->content->overlay.changes.all, link) {
+		int r;
+
+		if (change_is_safe(x) || x->safe_s > version->replaced ||
 		    !(x->borrows || strcmp(x->name, name) == 0))
 			continue;
-		if (x->tried_ms < t->began_ms || x->status >= 0)
-			return publish_wait(t, x);
+		r = sync_await_name(t, x);
+		if (r == 0)
+			continue;
+		if (r != x->status)
+			return r;
 		return err_set(&t->error, -EBUSY,
 			       "the changes in files/%s can need this version, and are not stored "
 			       "yet: see status/files, and repeat the command when they are",
@@ -72,15 +77,25 @@ static int await_changes(struct content_task *t, const char *name, const struct 
 /* In the buffer of its task. */
 struct unpin {
 	struct cid cid;
-	struct content_caller caller;
+	struct change_caller caller;
 };
 
-static int unpin_aside(struct content_task *t)
+/* The cluster can take long, so a thread of its own waits for it. Then the task runs again. */
+static void unpin_aside(void *arg)
 {
-	const struct content_cluster *cluster = &t->content->cluster;
+	struct content_task *t = arg;
+	struct content *c = t->content;
 	const struct unpin *u = (const void *)t->buf.data;
+	const int r = c->cluster.unpin(c->cluster.arg, &u->cid, &u->caller, &t->error);
+	struct list one;
 
-	return cluster->unpin(cluster->arg, &u->cid, &u->caller, &t->error);
+	pthread_mutex_lock(&c->lock);
+	t->has_unpinned = true;
+	t->unpin_status = r;
+	list_init(&one);
+	list_add(&one, &t->link);
+	tasks_continue(c, &one);
+	thread_end(c);
 }
 
 static int begin_unpin(struct content_task *t, const struct node *folder)
@@ -103,7 +118,11 @@ static int begin_unpin(struct content_task *t, const struct node *folder)
 	cid_copy(&u.cid, &version.cid);
 	task_caller(t, &u.caller);
 	r = buf_append(&t->buf, &u, sizeof(u));
-	return r < 0 ? r : wait_for_thread(t, unpin_aside);
+	if (r == 0)
+		r = task_may_wait(t);
+	if (r == 0)
+		r = thread_start(t->content, unpin_aside, t);
+	return r < 0 ? r : CONTENT_WAIT;
 }
 
 int earlier_remove(struct content_task *t, struct node *folder)
@@ -112,10 +131,10 @@ int earlier_remove(struct content_task *t, struct node *folder)
 	int r;
 
 	folder->stays_until_ms = clock_mono_ms() + EMPTY_MS;
-	r = t->synced ? t->sync_status : begin_unpin(t, folder);
-	version = r == 0 ? node_named(t->content, folder->number, t->name) : NULL;
+	r = t->has_unpinned ? t->unpin_status : begin_unpin(t, folder);
+	version = r == 0 ? node_named(&t->content->overlay.nodes, folder->number, t->name) : NULL;
 	if (version)
-		node_remove(t->content, version);
+		node_remove(&t->content->overlay.nodes, version);
 	return r;
 }
 
@@ -123,6 +142,6 @@ int earlier_remove_folder(struct content_task *t, struct node *folder)
 {
 	if (name_has_versions(t->content, folder->name))
 		return -ENOTEMPTY;
-	node_remove(t->content, folder);
+	node_remove(&t->content->overlay.nodes, folder);
 	return 0;
 }

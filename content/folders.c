@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "content/internal.h"
-#include "util/path.h"
 
 #define ENTRIES_MAX (4 << 20)
 #define BLOCKS_AT_ONCE 128
@@ -89,10 +88,10 @@ int folder_find(struct content_task *t, const struct cid *cid, struct node *fold
 
 static size_t count(const struct buf *entries)
 {
-	return entries->len / sizeof(struct entry);
+	return entries->len / sizeof(struct listed);
 }
 
-static int add(struct listing *l, struct buf *to, struct entry e, const uint8_t *cid,
+static int add(struct listing *l, struct buf *to, struct listed e, const uint8_t *cid,
 	       const char *name)
 {
 	int r;
@@ -117,16 +116,16 @@ static int add_block(struct listing *l, struct unixfs *u, int64_t pin_ns)
 {
 	unsigned prefix = u->type == UNIXFS_SHARD ? unixfs_prefix_len(u) : 0;
 	struct unixfs_entry e;
-	struct entry x;
+	struct listed x;
 	int r;
 
 	while ((r = unixfs_next(&u->entries, &e)) == 1) {
 		if (e.cid_len > CID_BYTES_MAX || e.name_len < prefix)
 			return -EBADMSG;
-		x = (struct entry){ .cid_len = (uint16_t)e.cid_len,
-				    .name_len = (uint16_t)(e.name_len - prefix),
-				    .size = e.size,
-				    .pin_ns = pin_ns };
+		x = (struct listed){ .cid_len = (uint16_t)e.cid_len,
+				     .name_len = (uint16_t)(e.name_len - prefix),
+				     .size = e.size,
+				     .pin_ns = pin_ns };
 		if (prefix && x.name_len == 0)
 			r = add(l, &l->blocks, x, e.cid, "");
 		else if (is_name(e.name + prefix, x.name_len))
@@ -144,15 +143,15 @@ static int load_content(struct content_task *t, struct listing *l, const struct 
 			int64_t pin_ns)
 {
 	const size_t end = l->blocks_read + BLOCKS_AT_ONCE;
-	const struct entry first = { .cid_len = folder->len };
+	const struct listed first = { .cid_len = folder->len };
 	int r = l->blocks.len > 0 ? 0 : add(l, &l->blocks, first, folder->bytes, "");
 	bool waits = false;
-	struct entry *all;
+	struct listed *all;
 	struct unixfs u;
 	struct cid cid;
 
 	for (size_t i = l->blocks_read; r == 0 && i < end && i < count(&l->blocks); i++) {
-		all = (struct entry *)(void *)l->blocks.data;
+		all = (struct listed *)(void *)l->blocks.data;
 		r = cid_from_bytes(l->bytes.data + all[i].at, all[i].cid_len, &cid, &t->error);
 		if (r == 0)
 			r = block_get(t, &cid, 0, &u);
@@ -178,66 +177,20 @@ static int load_content(struct content_task *t, struct listing *l, const struct 
 static int add_pin(void *arg, const char *name, const struct named_pin *pin)
 {
 	struct listing *l = arg;
-	struct entry e = { .cid_len = pin->cid.len,
-			   .name_len = (uint16_t)strlen(name),
-			   .pin_ns = pin->time_ns };
+	struct listed e = { .cid_len = pin->cid.len,
+			    .name_len = (uint16_t)strlen(name),
+			    .pin_ns = pin->time_ns };
 
 	return add(l, &l->entries, e, pin->cid.bytes, name);
 }
 
-/* Removes the pins whose names have a local copy. */
-static void remove_changed(struct content *c, struct listing *l)
-{
-	struct entry *all = (struct entry *)(void *)l->entries.data;
-	const size_t n = count(&l->entries);
-	char name[NAME_MAX + 1];
-	size_t kept = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		memcpy(name, l->bytes.data + all[i].at + all[i].cid_len, all[i].name_len);
-		name[all[i].name_len] = '\0';
-		if (!change_find(c, name))
-			all[kept++] = all[i];
-	}
-	l->entries.len = kept * sizeof(*all);
-}
-
-/* Adds an entry with this path in a local copy. */
-static int add_local(struct content *c, struct listing *l, const char *path, const char *name)
-{
-	struct entry e = { .name_len = (uint16_t)strlen(name) };
-	struct local_entry found;
-	int r = local_find(c->local.names, path, &found);
-
-	if (r < 0)
-		return r == -ENOENT ? 0 : r;
-	if (found.unchanged && !found.st.st_mode) {
-		e.cid_len = found.cid.len;
-		e.size = found.size;
-	} else {
-		e.type = found.st.st_mode & S_IFMT;
-	}
-	return add(l, &l->entries, e, found.cid.bytes, name);
-}
-
 static int load_root(struct content_task *t, struct listing *l)
 {
-	char path[NAME_MAX + sizeof(LOCAL_NOW)];
 	int r = task_may_wait(t);
 
 	if (r == 0)
 		r = names_page(t->content, &l->names_at, add_pin, l);
-	if (r == 1)
-		return task_again(t);
-	/* Copies can begin and end between two pages. */
-	if (!list_empty(&t->content->changes.all))
-		remove_changed(t->content, l);
-	list_each_entry (const struct change, x, &t->content->changes.all, link) {
-		snprintf(path, sizeof(path), "%s" LOCAL_NOW, x->name);
-		if (r == 0 && change_find(t->content, x->name))
-			r = add_local(t->content, l, path, x->name);
-	}
-	return r;
+	return r == 1 ? task_again(t) : r;
 }
 
 /* The folder stays for a moment after its last version was removed. */
@@ -248,46 +201,60 @@ static int load_versions(struct content *c, struct listing *l, const char *folde
 	return r == -ENOENT ? 0 : r;
 }
 
-static int load_local(struct content *c, struct listing *l, const char *path)
+static int add_overlay_entry(void *arg, const char *name, mode_t type)
 {
-	DIR *dir = local_open_folder(&c->local, path);
-	char entry[PATH_MAX + NAME_MAX + 2];
-	const struct dirent *x;
-	int r = dir ? 0 : -errno;
+	struct listing *l = arg;
+	const struct listed e = { .name_len = (uint16_t)strlen(name), .type = type };
 
-	while (r == 0 && (x = path_next_entry(dir))) {
-		snprintf(entry, sizeof(entry), "%s/%s", path, x->d_name);
-		r = add_local(c, l, entry, x->d_name);
-	}
-	if (dir)
-		closedir(dir);
-	return r;
+	return add(l, &l->entries, e, NULL, name);
 }
 
-/* Whether the listing was begun in this folder, and the folder still has the same content. */
+/* Replaces the entries that the overlay covers by its own ones. */
+static int apply_overlay(const struct overlay *o, struct listing *l, const struct place *p)
+{
+	struct listed *all = (struct listed *)(void *)l->entries.data;
+	const size_t n = count(&l->entries);
+	char name[NAME_MAX + 1];
+	size_t kept = 0;
+
+	if ((p->kind != PLACE_ROOT && p->kind != PLACE_OVERLAY) ||
+	    !folder_has_entries(o->log.map, p->number))
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		memcpy(name, l->bytes.data + all[i].at + all[i].cid_len, all[i].name_len);
+		name[all[i].name_len] = '\0';
+		if (!overlay_hides(o, p, name))
+			all[kept++] = all[i];
+	}
+	l->entries.len = kept * sizeof(*all);
+	return overlay_list(o, p, add_overlay_entry, l);
+}
+
+/* Whether the listing was begun in this folder, and the folder still has the same base. */
 static bool continues(const struct listing *l, const struct place *p)
 {
-	const struct entry *first = (const void *)l->blocks.data;
+	const struct listed *first = (const void *)l->blocks.data;
 
-	return p->kind == PLACE_ROOT ||
-	       (p->kind == PLACE_CONTENT && first && first->cid_len == p->cid.len &&
-		memcmp(l->bytes.data + first->at, p->cid.bytes, p->cid.len) == 0);
+	return !l->is_complete &&
+	       (p->kind == PLACE_ROOT ||
+		(first && first->cid_len == p->cid.len &&
+		 memcmp(l->bytes.data + first->at, p->cid.bytes, p->cid.len) == 0));
 }
 
-int listing_load(struct content_task *t, struct listing *l, const struct place *p)
+int listing_load(struct content_task *t, struct listing *l, const struct place *p, const char *name)
 {
+	int r = 0;
+
 	if (!continues(l, p))
 		listing_deinit(l);
-	switch (p->kind) {
-	case PLACE_ROOT:
-		return load_root(t, l);
-	case PLACE_VERSIONS:
-		return load_versions(t->content, l, p->path);
-	case PLACE_LOCAL:
-		return load_local(t->content, l, p->path);
-	default:
-		return load_content(t, l, &p->cid, p->pin_ns);
-	}
+	if (p->kind == PLACE_ROOT)
+		r = load_root(t, l);
+	else if (p->kind == PLACE_VIRTUAL)
+		r = load_versions(t->content, l, name);
+	else if (cid_defined(&p->cid))
+		r = load_content(t, l, &p->cid, p->untimed_ns);
+	l->is_complete = r != CONTENT_WAIT;
+	return r != 0 ? r : apply_overlay(&t->content->overlay, l, p);
 }
 
 void listing_deinit(struct listing *l)

@@ -1,16 +1,21 @@
-/* What the files of this folder share. All functions run on content's thread. */
+/* What the files of this folder share. The caller holds content.lock, unless a function says
+ * otherwise. */
 #pragma once
 
 #include "content/ask.h"
 #include "content/content.h"
-#include "content/local.h"
+#include "content/overlay/overlay.h"
+#include "content/segments.h"
+#include "content/upload.h"
 #include "types/unixfs.h"
 #include "util/buf.h"
 
 struct block;
-struct change;
 struct listing;
-struct node;
+
+_Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
+		   CONTENT_NODE_BITS == OVERLAY_NUMBER_BITS,
+	       "tasks pass on what the overlay returns");
 
 /* Requests to Kubo that run at the same time. Those for what Kubo has are quick, so they do not
  * wait behind those that ask other nodes. */
@@ -21,6 +26,7 @@ struct node;
 /* A failure is the answer to questions that were asked up to this time later: the kernel repeats
  * each read. */
 #define CONTENT_FAILED_MS 1000
+#define CONTENT_CACHE_BYTES ((size_t)64 << 20)
 
 /* Blocks by CID, most recently used first. */
 #define BLOCKS_TABLE (1 << 16)
@@ -38,27 +44,47 @@ struct blocks {
 	struct err down;
 };
 
-/* The kernel can know millions of nodes; memory is used where there are some. */
-#define NODES_TABLE (1 << 18)
-struct nodes {
-	struct node *table[NODES_TABLE]; /* by number */
-	struct node *names[NODES_TABLE]; /* by parent and name */
-	bool kept;                       /* some that the kernel has forgotten, for a version */
-};
-
-/* The names that have a local copy. */
-#define CHANGES_TABLE 1024
-struct changes {
-	struct list all;
-	struct change *table[CHANGES_TABLE];
-	uint64_t count; /* number of the last change */
-};
-
 /* A thread that stores versions, so that a large one does not delay the others. */
 #define PUBLISHERS 4
 struct publisher {
 	struct content *content;
-	struct ask ask, upload; /* for blocks, and while a request is being sent */
+	struct ask ask; /* for blocks, also while the upload runs */
+	struct upload upload;
+	struct err error;
+	const struct change *change; /* of the running attempt, or NULL */
+	_Atomic int64_t progress_ms; /* when that last got on */
+	size_t cached;               /* the bytes of its blocks that went to the cache */
+};
+
+/* The overlay's log, and its thread. */
+struct durable {
+	bool is_loaded; /* the changes of an earlier process are in the overlay, or cannot be */
+	bool is_open, runs, ends;
+	struct err failure;     /* why the log cannot be used */
+	struct err unconverted; /* why a local copy of 8444df97 is left */
+	bool is_damaged;
+	struct buf damaged; /* a line for each file that damage has affected */
+
+	uv_cond_t wake, synced;
+	struct list tasks; /* that wait for a sync */
+	uint64_t wanted;   /* the log is to be synced up to this batch */
+	uint64_t cleaned;  /* after this batch, the cleaner had nothing to do */
+	uint32_t last_segment;
+	bool rests;     /* the thread waits until it is woken */
+	unsigned waits; /* threads that wait for the disk */
+	struct content_task exposure;
+	bool exposes; /* that task is running */
+};
+
+/* A hard link is a copy. But programs such as git check that their link has the inode number of its
+ * source, so the thread that has made it sees that number for a while, unless one of the two
+ * changes. */
+#define RECENT_LINKS 64
+struct recent_link {
+	uint64_t copy, source;
+	int64_t copy_ctime_ns, source_ctime_ns;
+	pid_t thread;
+	int64_t until_ms;
 };
 
 /* What a name in files/ stands for. */
@@ -100,38 +126,42 @@ struct content {
 	 * works; content_post only tries to get it. */
 	pthread_mutex_t lock;
 	struct kubo *kubo;
-	struct mbox_msg wake, end;
+	struct mbox_msg load, wake, end;
 	bool woken;          /* @wake was posted */
 	struct list waiting; /* tasks that lack blocks */
 	bool arrived;        /* some of the blocks, or failures */
 	uv_timer_t timer;    /* runs waiting tasks, and drops the cache when it was not used */
 	int64_t used_ms;     /* when the last task began */
 	atomic_bool stopping;
+	atomic_uint closing; /* the posted tasks with closes_writer */
 	struct blocks blocks;
-	struct nodes nodes;
+	struct overlay overlay;
 	struct names names;
 	struct content_task *running; /* or NULL */
 	struct list open;
-	const char *folder; /* the data folder, for local copies; NULL: there can be none */
-	struct local local; /* opened by changes_open */
+	struct recent_link links[RECENT_LINKS];
+	unsigned next_link;
+	const char *folder; /* the data folder; NULL: files/ cannot be changed */
+	struct segments segments;
+	struct durable log;
 	atomic_bool used;
-	struct changes changes;
 	struct content_cluster cluster;
 
-	/* For threads that store versions or wait for the disk. */
-	uv_cond_t changed;     /* also after a stop, or the end of a thread */
-	unsigned threads;      /* running ones, of both kinds */
-	unsigned syncing;      /* threads that wait for the disk */
+	/* For the threads that store versions, sync the log, or remove an earlier version. */
+	uv_cond_t changed;     /* wakes the publishers; also signals the end of a thread */
+	unsigned threads;      /* running ones */
 	bool left;             /* the stop did not wait for them */
-	int64_t publish_at_ms; /* when the next version is due */
+	int64_t publish_at_ms; /* when the next attempt is due */
 	struct publisher publishers[PUBLISHERS];
-	pthread_mutex_t pinning; /* so that no two names get the same CID */
-	struct list syncs;       /* tasks that wait for versions */
-	bool discarded;          /* some local copies, which are still to be removed */
+	struct list syncs; /* tasks that wait for versions */
 };
 
 /* ---- content.c ---- */
 
+/* Sets the time of the overlay, and where it gives its reasons. The second one takes the lock
+ * first. */
+void content_enter(struct content *c, struct err *e);
+void content_lock(struct content *c, struct err *e);
 /* The task runs again after tasks_continue with this list, and every 100 ms. Returns CONTENT_WAIT.
  */
 int task_wait(struct content_task *t, struct list *waiters);
@@ -145,7 +175,7 @@ int task_may_wait(struct content_task *t);
 /* Whether a failure at this time is an answer to the task. */
 bool task_accepts(const struct content_task *t, int64_t failed_ms);
 /* Sets user, process and program. */
-void task_caller(struct content_task *t, struct content_caller *ret);
+void task_caller(struct content_task *t, struct change_caller *ret);
 
 /* ---- blocks.c ---- */
 
@@ -161,6 +191,13 @@ void blocks_ask(struct content *c);
 int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, struct unixfs *ret);
 /* Adds a block that came with others. */
 void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
+/* The same for a block of a version, outside of any task. */
+void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
+/* Appends the block to @out if the cache has it. */
+bool block_copy(struct content *c, const struct cid *cid, struct buf *out);
+/* Whether Kubo has returned @n bytes because it has lost the block. Any thread, as the next one. */
+bool block_was_lost(const uint8_t *cid, size_t cid_len, size_t n);
+int block_explain_loss(struct err *e); /* -EIO */
 
 /* ---- bulk.c ---- */
 
@@ -170,88 +207,13 @@ void bulk_ask(struct content_task *t, struct node *folder);
 /* The node.bulk_after of a folder with these entries. */
 uint32_t bulk_after(const struct listing *l);
 
-/* ---- nodes.c ---- */
+/* ---- base.c ---- */
 
-struct attr {
-	mode_t mode;
-	bool provisional; /* a pin whose first block is missing: perhaps it is no folder */
-	bool opaque;      /* it is no UnixFS, and only looks like a file */
-	bool versions;    /* the folder NAME~versions */
-	uint64_t size;
-	int64_t mtime_ns;
-};
-
-/* A changed file or link, as the last version that was made has it. */
-struct stored {
-	uint64_t count; /* of changes that the version has */
-	uint64_t size;  /* of its blocks */
-	uint8_t cid[36];
-};
-
-/*
- * A file or folder that the kernel knows. The node of a folder stands for a path, and shows what is
- * there now. The node of a file stands for one version: a new version gets a new node, so what the
- * kernel has cached stays right.
- */
-struct node {
-	struct node *next, *next_name; /* in the tables */
-	uint64_t number, parent;
-	uint64_t references; /* of the kernel */
-	struct attr attr;
-	bool local;       /* a file or link in a local copy (local.h) */
-	bool gone;        /* it has no name any more */
-	bool stale;       /* another member has replaced it, so it cannot be changed any more */
-	bool cut;         /* a write failed, and has not been repeated: LOCAL_CUT */
-	bool synced;      /* after the last write, a program has called fsync */
-	int fd;           /* of a local file that is open; or -1 */
-	unsigned opens;   /* open files */
-	unsigned writers; /* those for writing */
-	uint8_t *cid;     /* binary form; of a folder: when its name was last looked up */
-	uint16_t cid_len;
-	uint64_t under; /* of a folder: the folder in which it has this CID, hash_short of that */
-	char *name;
-
-	uint64_t cut_at;        /* the first byte that @cut is about; UINT64_MAX: not known */
-	uint64_t changed;       /* the number of its last change here; 0: none */
-	struct stored *stored;  /* or NULL */
-	uid_t guest;            /* see struct content_node */
-	int64_t stays_until_ms; /* of NAME~versions, also if it is empty */
-
-	/* A program has listed this folder of small files, and now probably reads it: all of its
-	 * blocks are asked for with the lookup that has this number from now. 0: no program has. */
-	uint32_t bulk_after;
-	bool bulk; /* the request for them is running */
-	/* In the block of a folder: the bytes after the last entry that was looked up. */
-	ptrdiff_t after_last;
-};
-
-void nodes_deinit(struct content *c);
-/* Frees nodes that were kept for local copies which have ended. */
-void nodes_end_kept(struct content *c);
-struct node *node_find(struct content *c, uint64_t number); /* NULL: unknown, or the root */
-void node_cid(const struct node *n, struct cid *ret);
-int node_set_cid(struct node *n, const struct cid *cid);
-/* The node that has this name; NULL: the kernel does not know it. */
-struct node *node_named(struct content *c, uint64_t parent, const char *name);
-/* The entry of the root that @n is, or is in; NULL: that is not there any more. */
-const struct node *node_top(struct content *c, const struct node *n);
-/* Returns the node for the present content of a name, and adds a reference. @cid is NULL for a file
- * in a local copy. NULL: out of memory. */
-struct node *node_get(struct content *c, uint64_t parent, const char *name, const struct cid *cid,
-		      const struct attr *attr);
-/* Whether the node still stands for the present content of its name. @cid as for node_get. */
-bool node_is(struct node *n, const struct cid *cid, const struct attr *attr);
-/* Takes the attributes of a local file that is open: each write changes them. */
-void node_refresh(struct node *n);
-/* The local copy of the file has ended. */
-void node_end_local(struct node *n);
-/* After a rename. 0; -ENOMEM: the kernel has to look up the name again. */
-int node_move(struct content *c, struct node *n, uint64_t parent, const char *name);
-void node_remove(struct content *c, struct node *n); /* its name */
-void node_close(struct node *n);                     /* unless a program has it open */
-void node_show(const struct node *n, struct content_node *ret);
-void attr_of_block(const struct unixfs *u, int64_t pin_ns, struct attr *ret);
-void attr_of_file(const struct stat *st, struct attr *ret);
+extern const struct overlay_base base_ops;
+/* A pin is shown even if its first block is missing, as a folder. Other nodes can answer until
+ * @until_ms. */
+int base_pin_attr(struct content_task *t, const struct cid *cid, int64_t pin_ns, int64_t until_ms,
+		  struct attr *ret);
 
 /* ---- names.c ---- */
 
@@ -275,15 +237,9 @@ int names_page(struct content *c, uint64_t *at, name_each each, void *arg);
 /* The earlier versions that the folder "NAME~versions" has. -ENOENT: there is no such name. */
 int name_versions(struct content *c, const char *folder, name_each each, void *arg);
 bool name_has_versions(struct content *c, const char *folder);
-/* How the pinset has a CID, for one of the names in the root. */
-enum name_use {
-	NAME_SHOWS,   /* the CID is a present pin with this name */
-	NAME_HAD,     /* it is an earlier version of this name */
-	NAME_LACKS,   /* it is not pinned */
-	NAME_CAN_GET, /* an earlier version of another name, or that was removed here, as mv does */
-	NAME_TAKEN,   /* another name has it, and keeps it */
-};
-enum name_use name_use(struct content *c, const char *name, const struct cid *cid); /* any thread */
+/* Finds the NAME of "NAME~stored", which is empty for all names. False: @file has another form. */
+bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);
+enum name_use name_use(struct content *c, const char *name, const struct cid *cid);
 
 /* ---- earlier.c ---- */
 
@@ -297,34 +253,6 @@ int earlier_await_removal(struct content_task *t, const char *folder);
 int earlier_remove(struct content_task *t, struct node *folder); /* the version t->name in it */
 int earlier_remove_folder(struct content_task *t, struct node *folder);
 
-/* ---- place.c ---- */
-
-enum place_kind {
-	PLACE_ROOT,
-	PLACE_VERSIONS, /* the earlier versions of a name */
-	PLACE_CONTENT,
-	PLACE_LOCAL,
-};
-struct place {
-	enum place_kind kind;
-	struct cid cid; /* PLACE_CONTENT */
-	uint64_t size;  /* of all blocks, if known */
-	int64_t pin_ns;
-	struct stat st;      /* PLACE_LOCAL; PLACE_CONTENT: as in struct local_entry */
-	char path[PATH_MAX]; /* in the folder local.names, also if there is no such entry */
-};
-/* Looks at @p->path in the local copy. */
-int place_local(struct content *c, struct place *p);
-/* Where the folder is now. @edits: after a local copy of it has been made. -ESTALE: it is not there
- * any more. */
-int place_of(struct content_task *t, uint64_t folder, bool edits, struct place *ret);
-/* Goes from the folder @p to an entry. @folder: its node, or NULL. */
-int place_child(struct content_task *t, struct place *p, struct node *folder, const char *name);
-/* Where an entry of this folder is. @edits: as above. -ENOENT: there is none, and @ret->path is its
- * path. */
-int place_entry(struct content_task *t, uint64_t folder, const char *name, bool edits,
-		struct place *ret);
-
 /* ---- folders.c ---- */
 
 /* Finds an entry of the folder @cid. @folder: its node, or NULL. */
@@ -333,23 +261,26 @@ int folder_find(struct content_task *t, const struct cid *cid, struct node *fold
 
 /* A listing: what the folder contains, from beginning to end. */
 struct listing {
-	struct buf entries; /* struct entry */
+	struct buf entries; /* struct listed */
 	struct buf bytes;   /* their CIDs and names */
-	struct buf blocks;  /* struct entry: the blocks of the folder */
+	struct buf blocks;  /* struct listed: the blocks of the folder */
 	size_t blocks_read; /* the first ones */
 	uint64_t names_at;  /* of the root */
+	bool is_complete;   /* or it has failed; listing_load begins it anew */
 	bool omits;         /* entries whose names no file can have */
 };
-struct entry {
+struct listed {
 	size_t at;        /* in @bytes: of the CID; the name follows */
-	uint16_t cid_len; /* 0: it is in a local copy */
+	uint16_t cid_len; /* 0: it is in the overlay */
 	uint16_t name_len;
 	mode_t type;    /* S_IFMT; 0: not known */
 	uint64_t size;  /* of all blocks */
 	int64_t pin_ns; /* time of the pin */
 };
-/* Reads the folder @p, by several runs of the task; begins again at another folder. */
-int listing_load(struct content_task *t, struct listing *l, const struct place *p);
+/* Reads the folder @p, by several runs of the task; begins again at another folder. @name: its own
+ * one, for a folder of earlier versions. */
+int listing_load(struct content_task *t, struct listing *l, const struct place *p,
+		 const char *name);
 void listing_deinit(struct listing *l);
 
 /* ---- files.c ---- */
@@ -369,129 +300,82 @@ int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n,
 struct content_open {
 	struct list link;
 	uint64_t node;
-	pid_t thread; /* that opened the file */
-	bool writes;
-	struct reader reader; /* of a file that is not in a local copy */
+	uid_t uid; /* of the program that opened it, as the next one */
+	pid_t thread;
+	struct overlay_file file; /* its node is NULL for a folder, and for NAME~stored */
+	struct reader reader;     /* of the file's base */
+	struct buf text;          /* of NAME~stored */
+	struct err unstored;      /* why the open of sync(1) has failed to store the name */
+
 	struct listing listing;
+	bool is_listed;
+	bool looks_empty;  /* it is an earlier version, which rm removes as a whole */
 	int64_t until_ms;  /* until when a listing of pins asks other nodes */
 	uint64_t expected; /* the pins before this one have been looked up for it */
 	uint64_t asked;    /* the blocks of those before this one have been asked for */
 };
+struct content_open *tree_new_open(struct content_task *t); /* NULL: out of memory */
+void tree_free_open(struct content *c, struct content_open *open, bool by_program);
 void tree_close_all(struct content *c);
-/* Where the node is now. @edits: as for place_of. -ESTALE: something else is there. */
-int tree_find(struct content_task *t, struct node *n, bool edits, struct place *ret);
+void tree_show(struct content_task *t, const struct node *node); /* sets @t->found */
 
-/* ---- edit.c ---- */
-
-#define LOCAL_CUT S_ISVTX /* mode of a file that lacks data, for example after a full disk */
-
-/* Replaces the unchanged folder @p by a folder of its entries. */
-int edit_expand(struct content_task *t, struct place *p);
-/* Before a change of the file: makes a local copy, unless there is one, and opens it. @empty:
- * without its content. */
-int edit_file(struct content_task *t, struct node *n, bool empty);
-/* Whether the file of the node can be changed through @n->fd. If only readers have it open, its CID
- * may have taken its place. */
-bool edit_has_file(const struct node *n);
-/* Opens a file in a local copy. */
-int edit_open(struct content *c, struct node *n, const struct place *p);
-void edit_end(struct content_task *t);
-/* -EPERM: the node has another format than UnixFS, whose links a change would drop. */
-int edit_check_format(struct content_task *t, const struct node *n);
-
-/* ---- changes.c ---- */
-
-/* The last version that the cluster has. */
-struct version {
-	struct cid cid;   /* undefined: there is none, or the name was removed */
-	struct cid held;  /* what was new: pinned in Kubo here, until others have it */
-	int64_t until;    /* it has all changes before this second */
-	bool safe;        /* a member to which the pin is allocated has all of it */
-	bool is_repeated; /* it is equal to the one before */
-};
-
-/* A name in files/ that was changed here, and for which there is a local copy. */
-struct change {
-	struct change *next; /* in the table */
-	struct list link;
-	int64_t since_ms, last_ms;   /* of changes that are not stored in the cluster */
-	uint64_t count, stored;      /* number of its last change, and of that in the cluster */
-	uint64_t moved;              /* that of the other name to which it was moved */
-	uint64_t got_folder;         /* that of the last move of a folder to a path in it */
-	bool now;                    /* a program waits for it */
-	bool busy;                   /* a publisher works on it */
-	int64_t pin_ns;              /* for content without a time */
-	int64_t tried_ms;            /* when the last attempt ended */
-	int status;                  /* its result */
-	struct err error;            /* of the last attempt that failed */
-	int64_t failing_ms;          /* since when attempts fail; 0: they do not */
-	_Atomic int64_t progress_ms; /* when the running attempt last got on */
-	struct content_caller caller;
-	bool borrows;       /* it can have content of other names */
-	bool counted;       /* its removal counts for the mass-removal limit */
-	int64_t stored_ms;  /* when the last version was stored */
-	int64_t safe_until; /* members have all changes before this second */
-	struct version version;
-	char name[];
-};
-
-/* Opens the folder for local copies, and finds what a former process has not stored yet. */
-int changes_open(struct content *c, bool create, struct err *e);
-void changes_free(struct content *c);
-/* NULL: the name is as the pinset says. */
-struct change *change_find(struct content *c, const char *name);
-/* The change that the file or folder @n belongs to; NULL: there is none. */
-struct change *change_of(struct content *c, const struct node *n);
-/* To be called before an entry of the root is changed. */
-int change_begin(struct content_task *t, const char *name);
-void change_note(struct content *c, struct node *n);
-/* The change that a path in the local copies belongs to; NULL: there is none. */
-struct change *change_at(struct content *c, const char *path);
-struct change *change_note_path(struct content *c, const char *path); /* returns that */
-/* The name is as the pinset says. */
-void change_end(struct content *c, struct change *x);
-
-/* ---- sync.c ---- */
+/* ---- durable.c ---- */
 
 /* Threads that end by themselves: with the lock, and by thread_end. */
 int thread_start(struct content *c, uv_thread_cb run, void *arg);
 void thread_end(struct content *c);
-/* Waits for them. False: some wait for the disk, and use @c until the process ends. */
+/* Without the lock: waits for them. False: one waits for the disk, and uses @c until the process
+ * ends. */
 bool threads_stop(struct content *c);
-/* For such a thread, without the lock: waits until the file, or all changes (-1), are on disk. */
-int disk_sync(struct content *c, int fd);
-/* The same for a task. */
-int wait_for_disk(struct content_task *t, int fd);
-/* Runs @work on a thread of its own, without the lock. Then the task runs again, with the result in
- * sync_status. */
-int wait_for_thread(struct content_task *t, int (*work)(struct content_task *t));
 
-/* ---- version.c: thread of a publisher, without the lock ---- */
+void durable_init(struct content *c);
+/* Reads what an earlier process has left, and starts the threads. A failure makes files/ read-only.
+ */
+void durable_load(struct content *c);
+/* To be called before a change: creates the log and starts the threads, unless that was done. */
+int durable_open(struct content *c, struct err *e);
+/* Saves and reports what the overlay has found about damage. */
+void durable_report_damage(struct content *c);
+/* To be called when batches may have been committed. */
+void durable_note_batches(struct content *c);
+void durable_clean_soon(struct content *c);
+/* These write the log to disk. The first one does not wait, and the last one releases the lock. */
+void durable_sync_soon(struct content *c);
+int durable_sync_task(struct content_task *t);
+int durable_sync_thread(struct content *c, struct err *e);
 
-/* Stores what is in the local copy now. @x->version.safe is known. @count: changes that it has. 0:
- * the pinset has it; -EAGAIN: there are newer changes. @ret is set in any case. */
-int version_store(struct publisher *p, struct change *x, uint64_t count, struct version *ret,
-		  struct err *e);
-/* Whether a member has all content of the last version: 1 or 0. */
-int version_check(struct publisher *p, struct change *x, struct err *e);
-void version_clear(struct content *c, struct version *v); /* any thread */
+/* ---- sync.c ---- */
+
+/* Waits until the changes that the name had when the task first asked are safe. */
+int sync_await_name(struct content_task *t, struct change *change);
+/* If the caller is sync(1), waits until the cluster has the task's node. @ret: the result. */
+int sync_await_in_open(struct content_task *t, struct err *ret);
+/* Waits until the cluster has the name of a NAME~stored, and appends its CID. */
+int sync_read_stored(struct content_task *t, const struct node *node, struct buf *ret);
+/* Returns the @result of a change, but waits in place of -ENOSPC while a version can make room. */
+int sync_await_room(struct content_task *t, int result);
+/* Waits for the running version if more data would leave Kubo no room to store it. */
+int sync_pace_writer(struct content_task *t);
 
 /* ---- publish.c ---- */
 
 int publish_start(struct content *c);
 void publish_end(struct content *c); /* after the threads */
-/* Whether the cluster has all changes, and a member has all of their content. */
-bool publish_is_safe(const struct change *x);
-/* Whether there are more changes than @count, unless there always are. Without the lock. */
-bool publish_is_outdated(struct content *c, const struct change *x, uint64_t count);
-/* Whether a file there is open for writing. */
-bool publish_is_written(struct content *c, const struct change *x);
-/* Something has changed. @now: a program waits. */
-void publish_soon(struct content *c, bool now);
-/* Stores the name now. The task runs again after the attempt, unless it must not wait. */
-int publish_wait(struct content_task *t, struct change *x);
+void publish_wake(struct content *c);
+/* When the running attempt for the name last got on; INT64_MAX: there is none. */
+int64_t publish_progress_ms(struct content *c, const struct change *change);
+
+/* ---- convert.c ---- */
+
+/* Moves the local copies of 8444df97 into the overlay. May release the lock. */
+int convert_local_copies(struct content *c, struct err *e);
+/* Calls @each for these copies. Any thread, without the lock. */
+int convert_each_copy(const char *data_folder,
+		      int (*each)(void *arg, const char *name, const struct cid *base), void *arg);
 
 /* ---- unstored.c ---- */
 
-/* After the threads: deletes the local copies that are safe, and logs the others. */
+/* Says why an unfinished draft is not stored, and what to do. Returns its error. */
+int unstored_explain_draft(struct content *c, const struct inode *draft, struct err *e);
+/* After the threads: logs the names that the cluster lacks. */
 void unstored_end(struct content *c);

@@ -27,6 +27,7 @@
 #define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
 
 #define VERSIONS "~versions"
+#define STORED "~stored"
 
 struct dated_pin {
 	int64_t timestamp;
@@ -182,6 +183,12 @@ static bool without_suffix(const char *name, const char *suffix, char ret[NAME_M
 bool name_of_versions(const char *folder, char ret[NAME_MAX + 1])
 {
 	return without_suffix(folder, VERSIONS, ret);
+}
+
+bool name_of_stored(const char *file, char ret[NAME_MAX + 1])
+{
+	ret[0] = '\0';
+	return strcmp(file, STORED) == 0 || without_suffix(file, STORED, ret);
 }
 
 bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1])
@@ -384,16 +391,6 @@ int name_find(struct content *c, const char *versions, const char *name, struct 
 	return r == 1 ? 0 : r == 0 ? -ENOENT : r;
 }
 
-/* Whether the name had this CID, and was removed here. */
-static bool is_removed(struct content *c, const char *name, const struct cid *cid)
-{
-	struct local_entry now;
-	struct cid base;
-
-	return local_pin(&c->local, name, LOCAL_BASE, &base) == 0 && cid_equal(&base, cid) &&
-	       local_now(&c->local, name, &now) == -ENOENT;
-}
-
 enum name_use name_use(struct content *c, const char *name, const struct cid *cid)
 {
 	char its[NAME_MAX + 1], marked[NAME_MAX + MARK_LEN + 2];
@@ -417,7 +414,8 @@ enum name_use name_use(struct content *c, const char *name, const struct cid *ci
 		if (strcmp(its, name) == 0 || strcmp(marked, name) == 0)
 			ret = is_earlier ? NAME_HAD : NAME_SHOWS;
 		else
-			ret = is_earlier || is_removed(c, its, cid) || is_removed(c, marked, cid)
+			ret = is_earlier || change_has_removed(&c->overlay, its, cid) ||
+				      change_has_removed(&c->overlay, marked, cid)
 				  ? NAME_CAN_GET
 				  : NAME_TAKEN;
 	}

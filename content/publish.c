@@ -1,269 +1,289 @@
-/*
- * When local copies become pins. Threads of their own store each copy that was quiet for a moment
- * as a new version (version.c), and delete it when the cluster has the content, and no program
- * writes there.
- */
+/* The threads that store versions, and what connects their attempts to Kubo and to the cluster. */
 #include <errno.h>
+#include <sched.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "content/internal.h"
+#include "ipfs/kubo_disk.h"
+#include "types/name.h"
 #include "util/clock.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define QUIET_MS 2000
-#define BUSY_MS (5 * 60 * 1000) /* a copy that is never quiet is stored this often */
 #define REST_MS (5 * 60 * 1000) /* of a publisher that has nothing to do */
-#define RETRY_MS 10000
-#define CHECK_MIN_MS 20
-#define CHECK_MS 1000
-#define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
-#define TRUST_MS 10000    /* a member that had all content may have lost it since */
+/* So many bytes of a version's blocks go to the cache, so that a restart of Kubo disturbs less. */
+#define CACHED_BYTES ((size_t)8 << 20)
 
-static bool is_dirty(const struct change *x)
+/* ---- Kubo ---- */
+
+static void note_progress(struct publisher *p)
 {
-	return x->count != x->stored;
+	atomic_store(&p->progress_ms, clock_mono_ms());
 }
 
-bool publish_is_safe(const struct change *x)
+/* @r: the result of a call through @ask. */
+static int result_of(struct publisher *p, const struct ask *ask, int r)
 {
-	return !is_dirty(x) && x->version.safe;
-}
-
-bool publish_is_outdated(struct content *c, const struct change *x, uint64_t count)
-{
-	bool outdated;
-
-	pthread_mutex_lock(&c->lock);
-	outdated = x->count != count && clock_mono_ms() < x->since_ms + BUSY_MS;
-	pthread_mutex_unlock(&c->lock);
-	return outdated;
-}
-
-bool publish_is_written(struct content *c, const struct change *x)
-{
-	list_each_entry (const struct content_open, o, &c->open, link)
-		if (o->writes && change_of(c, node_find(c, o->node)) == x)
-			return true;
-	return false;
-}
-
-/* When to do something for @x. Whether a version is safe is checked at growing intervals. */
-static int64_t due_at(struct content *c, const struct change *x)
-{
-	int64_t quiet = x->last_ms + QUIET_MS, busy = x->since_ms + BUSY_MS;
-	int64_t again = x->tried_ms + RETRY_MS;
-	int64_t check = CHECK_MIN_MS + (x->tried_ms - x->stored_ms) / 4;
-
-	if (publish_is_safe(x)) /* it can end */
-		return publish_is_written(c, x) ? INT64_MAX : quiet;
-	if (x->status < 0 && !x->now)
-		return again;
-	if (!is_dirty(x))
-		return x->tried_ms + (check < CHECK_MS ? check : CHECK_MS);
-	if (x->now)
-		return 0;
-	busy = busy > again ? busy : again;
-	return quiet < busy ? quiet : busy;
-}
-
-/* ---- the next change ---- */
-
-/* Whether the name to which @x was moved is being stored: it takes the pin along. */
-static bool is_moving(const struct content *c, const struct change *x)
-{
-	list_each_entry (const struct change, to, &c->changes.all, link)
-		if (to->busy && to->count == x->moved)
-			return true;
-	return false;
-}
-
-static struct change *next_change(struct content *c, int64_t now, int64_t *ret_due)
-{
-	struct change *next = NULL;
-
-	list_each_entry (struct change, x, &c->changes.all, link) {
-		int64_t at;
-
-		if (x->busy || (x->moved && is_moving(c, x)))
-			continue;
-		/* A copy that has to stay is stored once more: then it refers to the version. */
-		if (publish_is_safe(x) && cid_defined(&x->version.cid) && !x->version.is_repeated &&
-		    publish_is_written(c, x))
-			x->count = ++c->changes.count;
-		at = due_at(c, x);
-		/* What was moved is stored first at its new place. */
-		if (at < *ret_due || (next && at == *ret_due && x->count < next->count)) {
-			*ret_due = at;
-			next = x;
-		}
-	}
-	return next;
-}
-
-/* ---- earlier versions ---- */
-
-/* The second before which members have all changes; INT64_MAX: they have all. */
-static int64_t safe_until(const struct content *c)
-{
-	int64_t ret = INT64_MAX;
-
-	list_each_entry (const struct change, x, &c->changes.all, link)
-		if (!publish_is_safe(x) && x->safe_until < ret)
-			ret = x->safe_until;
-	return ret;
-}
-
-/* ---- versions ---- */
-
-/* Finds out whether a member has all content of the last version. */
-static int find_safe(struct publisher *p, struct change *x, struct err *e)
-{
-	struct content *c = p->content;
-	int r;
-
-	pthread_mutex_unlock(&c->lock);
-	r = version_check(p, x, e);
-	pthread_mutex_lock(&c->lock);
-	x->version.safe = r == 1;
-	if (r == 1)
-		x->safe_until = x->version.until;
+	note_progress(p);
+	if (r < 0 && ask->error.code == r)
+		p->error = ask->error;
 	return r;
 }
 
-static int store(struct publisher *p, struct change *x, struct err *e)
+static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
+	struct publisher *p = arg;
 	struct content *c = p->content;
-	const uint64_t count = x->count;
-	const int64_t until = clock_now_s();
-	struct version new = { .safe = false };
-	struct cid old;
+	struct path repository;
+	uint8_t *data = NULL;
+	bool is_cached;
+	size_t n;
 	int r;
 
-	find_safe(p, x, e);
-	pthread_mutex_unlock(&c->lock);
-	r = version_store(p, x, count, &new, e);
+	buf_reset(ret);
 	pthread_mutex_lock(&c->lock);
-	cid_copy(&old, &x->version.cid);
-	version_clear(c, r == 0 ? &x->version : &new);
-	if (r == 0) {
-		new.is_repeated = cid_equal(&new.cid, &old);
-		new.until = until;
-		x->version = new;
-		x->stored = count;
-		x->stored_ms = clock_mono_ms();
-		x->since_ms = x->last_ms;
-	} else if (r != -EAGAIN) {
-		log_warn("files/%s is not stored in the cluster yet: %s", x->name, e->msg);
-	}
-	return r == -EAGAIN ? 0 : r;
-}
-
-static int check(struct publisher *p, struct change *x, struct err *e)
-{
-	struct content *c = p->content;
-	const struct cid *cid = &x->version.cid;
-	bool trusted = publish_is_safe(x) && clock_mono_ms() < x->tried_ms + TRUST_MS;
-	bool is_new = clock_mono_ms() < x->stored_ms + PATIENCE_MS;
-	int r = trusted ? 1 : find_safe(p, x, e);
-
-	/* Kubo has lost what the others were to copy from here, or another member has given the
-	 * same content another name at the same time. If it is still the pin of this peer, a user
-	 * has renamed it. */
-	if (r == -ENOENT ||
-	    (is_new && name_use(c, x->name, cid) == NAME_TAKEN && !name_is_own_pin(c, cid)))
-		x->count = ++c->changes.count;
-	if (r == -ENOENT || (r == -EIO && is_new))
+	is_cached = block_copy(c, cid, ret);
+	pthread_mutex_unlock(&c->lock);
+	if (is_cached)
 		return 0;
-	return r < 0 ? r : 0;
+	if (kubo_disk_find(c->config, &repository))
+		data = kubo_disk_read(&repository, cid, &n);
+	r = data ? buf_append(ret, data, n) : ask_block(&p->ask, cid, ret);
+	free(data);
+	if (r == 0 && block_was_lost(cid->bytes, cid->len, ret->len))
+		return block_explain_loss(&p->error);
+	return result_of(p, &p->ask, r);
 }
 
-/* Stores the name, or finds out whether it is safe. */
-static void attempt(struct publisher *p, struct change *x)
+static int put_block(void *arg, const struct cid *cid, const void *data, size_t n)
 {
-	const int64_t safe_before = x->safe_until;
-	const bool stores = is_dirty(x);
-	struct err e = { 0 };
+	struct publisher *p = arg;
+	struct content *c = p->content;
 
-	atomic_store(&x->progress_ms, clock_mono_ms());
-	x->status = stores ? store(p, x, &e) : check(p, x, &e);
-	x->tried_ms = clock_mono_ms();
-	if (x->status < 0) {
-		x->error = e;
-		x->failing_ms = x->failing_ms ? x->failing_ms : x->tried_ms;
-		return;
+	if (atomic_load(&c->stopping))
+		return err_set(&p->error, -ESHUTDOWN, "the peer is shutting down");
+	if (p->cached < CACHED_BYTES || n < UNIXFS_LEAF_BYTES) {
+		p->cached += n;
+		pthread_mutex_lock(&c->lock);
+		block_put_built(c, cid, data, n);
+		pthread_mutex_unlock(&c->lock);
 	}
-	/* A new version alone proves nothing: the members may fail to copy it as before. */
-	if (publish_is_safe(x) || x->safe_until > safe_before ||
-	    (!stores && x->tried_ms >= x->stored_ms + PATIENCE_MS))
-		x->failing_ms = 0;
+	return result_of(p, &p->upload.ask, upload_block(&p->upload, cid, data, n));
 }
 
-/* Discards the local copy if nothing needs it any more. */
-static void finish(struct content *c, struct change *x)
+static void cancel_upload(void *arg)
 {
-	int r;
+	upload_reset(&((struct publisher *)arg)->upload);
+}
 
-	if (!publish_is_safe(x) || due_at(c, x) > x->tried_ms)
-		return;
-	r = local_discard(&c->local, x->name);
-	if (r < 0) {
-		log_warn("cannot delete the local copy of files/%s: %s", x->name, strerror(-r));
-		x->last_ms = x->tried_ms;
-		return;
+static int end_upload(void *arg, struct hold *ret)
+{
+	struct publisher *p = arg;
+	const struct content_cluster *cluster = &p->content->cluster;
+	struct cid held;
+	int r = upload_close(&p->upload, clock_now_ns(), &held);
+
+	if (r == 1) {
+		int finished;
+
+		cluster->hold(cluster->arg, &held);
+		finished = upload_finish(&p->upload);
+		memcpy(ret->cid, held.bytes, sizeof(ret->cid));
+		if (finished < 0) {
+			cluster->release(cluster->arg, &held);
+			r = finished;
+		}
 	}
-	c->discarded = true;
-	change_end(c, x);
+	result_of(p, &p->upload.ask, r);
+	upload_reset(&p->upload);
+	return r;
 }
 
-/* What remains is removed at the next start. */
-static void remove_discarded(struct content *c)
+static void cid_of_hold(const struct hold *hold, struct cid *ret)
 {
-	char folder[LOCAL_TMP_MAX];
+	ret->len = sizeof(hold->cid);
+	memcpy(ret->bytes, hold->cid, sizeof(hold->cid));
+}
 
-	c->discarded = false;
-	nodes_end_kept(c);
-	local_take_discarded(&c->local, folder);
-	pthread_mutex_unlock(&c->lock);
-	local_remove(c->local.tmp, folder);
+static int check_hold(void *arg, const struct hold *hold)
+{
+	struct publisher *p = arg;
+	struct cid cid;
+
+	cid_of_hold(hold, &cid);
+	return result_of(p, &p->ask, ask_block(&p->ask, &cid, NULL));
+}
+
+static void release_hold(void *arg, const struct hold *hold)
+{
+	const struct content_cluster *cluster = &((struct publisher *)arg)->content->cluster;
+	struct cid cid;
+
+	cid_of_hold(hold, &cid);
+	cluster->release(cluster->arg, &cid);
+}
+
+/* ---- the cluster ---- */
+
+static int pin(void *arg, const struct version_pin *version)
+{
+	struct publisher *p = arg;
+	struct content *c = p->content;
+	struct version_pin request = *version;
+	char name[256], present_name[NAME_MAX + 1];
+	struct named_pin present;
+
+	/* After "mv site~k3q7xyza site", the former name still leads to the pin, which stays. */
 	pthread_mutex_lock(&c->lock);
+	if (version->replaces && version->moved &&
+	    name_without_mark(version->name, version->base, present_name) &&
+	    name_present(c, present_name, &present) == 0 && cid_equal(&present.cid, version->base))
+		request.replaces = false;
+	pthread_mutex_unlock(&c->lock);
+	name_of_shown(version->name, name);
+	request.name = name;
+	return c->cluster.pin(c->cluster.arg, &request, &p->error);
+}
+
+static int is_safe(void *arg, const struct cid *cid)
+{
+	struct publisher *p = arg;
+
+	return p->content->cluster.is_safe(p->content->cluster.arg, cid, &p->error);
+}
+
+static enum name_use use_of_name(void *arg, const char *name, const struct cid *cid)
+{
+	return name_use(((struct publisher *)arg)->content, name, cid);
+}
+
+static bool is_own_pin(void *arg, const struct cid *cid)
+{
+	return name_is_own_pin(((struct publisher *)arg)->content, cid);
+}
+
+/* ---- the lock and the log ---- */
+
+static void unlock(void *arg)
+{
+	pthread_mutex_unlock(&((struct publisher *)arg)->content->lock);
+	sched_yield(); /* a mutex is not fair */
+}
+
+static void lock(void *arg)
+{
+	struct publisher *p = arg;
+
+	content_lock(p->content, &p->error);
+	note_progress(p);
+}
+
+static int sync_log(void *arg)
+{
+	struct publisher *p = arg;
+
+	return durable_sync_thread(p->content, &p->error);
+}
+
+/* Verifies the data that an earlier process has left. No version is built before that. */
+static void verify_log(struct publisher *p)
+{
+	struct overlay *o = &p->content->overlay;
+	const size_t n = o->log.n_segments; /* the cleaner removes none meanwhile */
+	struct buf damaged = BUF_INIT(0);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n && !p->content->stopping; i++) {
+		const uint32_t segment = o->log.segments[i].number;
+
+		if (o->log.segments[i].live == 0)
+			continue;
+		unlock(p);
+		r = redo_verify(&o->log, segment, &damaged);
+		lock(p);
+	}
+	if (r == 0 && !p->content->stopping)
+		r = overlay_end_check(o, (const struct redo_range *)(void *)damaged.data,
+				      damaged.len / sizeof(struct redo_range));
+	if (r < 0)
+		log_warn("cannot verify the changes in files/, and retries: %s", strerror(-r));
+	durable_report_damage(p->content);
+	buf_deinit(&damaged);
+}
+
+/* ---- the threads ---- */
+
+static void attempt(struct publisher *p, struct change *change)
+{
+	struct content *c = p->content;
+	const struct version_io io = { .arg = p,
+				       .error = &p->error,
+				       .unlock = unlock,
+				       .lock = lock,
+				       .get_block = get_block,
+				       .put_block = put_block,
+				       .end_upload = end_upload,
+				       .cancel_upload = cancel_upload,
+				       .check_hold = check_hold,
+				       .pin = pin,
+				       .is_safe = is_safe,
+				       .sync_log = sync_log,
+				       .release_hold = release_hold,
+				       .name_use = use_of_name,
+				       .is_own_pin = is_own_pin };
+
+	p->change = change;
+	p->cached = 0;
+	note_progress(p);
+	publish_wake(c); /* another publisher waits for what is due next */
+	if (version_attempt(&c->overlay, change, &io) < 0 && !change->pinned) {
+		log_warn("files/%s is not stored in the cluster yet: %s", change->name,
+			 p->error.msg);
+		durable_sync_soon(c);
+	}
+	p->change = NULL;
+	if (p->cached > 0 && !c->stopping)
+		content_wake(c); /* its timer drops the cache */
+	tasks_continue(c, &c->syncs);
+	changes_sweep(&c->overlay);
+	if (!c->overlay.log.map || c->overlay.log.n_segments > 1)
+		durable_clean_soon(c);
+	durable_note_batches(c);
 }
 
 static void publisher_run(void *arg)
 {
 	struct publisher *p = arg;
 	struct content *c = p->content;
+	struct overlay *o = &c->overlay;
 
 	pthread_setname_np(pthread_self(), "publisher");
-	pthread_mutex_lock(&c->lock);
+	lock(p);
 	for (;;) {
-		int64_t now, due = INT64_MAX;
-		struct change *x;
+		int64_t due = INT64_MAX;
+		struct change *change;
 
-		c->cluster.keep(c->cluster.arg, safe_until(c));
+		c->cluster.keep(c->cluster.arg, changes_safe_until(o));
 		if (c->stopping) /* the lock is held from here to the wait */
 			break;
-		now = clock_mono_ms();
-		x = next_change(c, now, &due);
-		c->publish_at_ms = due;
-		if (!x || due > now) {
-			if (c->discarded)
-				remove_discarded(c);
-			else
-				uv_cond_timedwait(
-				    &c->changed, &c->lock,
-				    (uint64_t)(due - now < REST_MS ? due - now : REST_MS) *
-					NS_PER_MS);
-			continue;
+		if (o->log.unchecked && p == c->publishers) {
+			verify_log(p);
+			durable_clean_soon(c);
 		}
-		x->busy = true;
-		uv_cond_broadcast(&c->changed); /* another publisher waits for what is due next */
-		attempt(p, x);
-		x->busy = false;
-		x->now = false;
-		finish(c, x);
-		tasks_continue(c, &c->syncs);
+		content_enter(c, &p->error);
+		change = change_next(o, &due);
+		if (o->log.unchecked)
+			due = o->now_ms + CONTENT_TIMEOUT_MS;
+		c->publish_at_ms = due;
+		if (change && due <= o->now_ms)
+			attempt(p, change);
+		else if (!c->stopping)
+			uv_cond_timedwait(
+			    &c->changed, &c->lock,
+			    (uint64_t)(due - o->now_ms < REST_MS ? due - o->now_ms : REST_MS) *
+				NS_PER_MS);
 	}
 	thread_end(c);
 }
@@ -275,8 +295,8 @@ int publish_start(struct content *c)
 	for (struct publisher *p = c->publishers; r == 0 && p < c->publishers + PUBLISHERS; p++) {
 		p->content = c;
 		r = p->ask.kubo ? 0 : ask_begin(&p->ask, c->config, &c->stopping);
-		if (r == 0 && !p->upload.kubo)
-			r = ask_begin(&p->upload, c->config, &c->stopping);
+		if (r == 0 && !p->upload.ask.kubo)
+			r = ask_begin(&p->upload.ask, c->config, &c->stopping);
 	}
 	if (r == 0)
 		r = thread_start(c, publisher_run, &c->publishers[0]);
@@ -288,26 +308,22 @@ int publish_start(struct content *c)
 void publish_end(struct content *c)
 {
 	for (struct publisher *p = c->publishers; p < c->publishers + PUBLISHERS; p++) {
-		if (p->upload.kubo)
-			ask_end(&p->upload);
+		if (p->upload.ask.kubo)
+			ask_end(&p->upload.ask);
 		if (p->ask.kubo)
 			ask_end(&p->ask);
 	}
 }
 
-void publish_soon(struct content *c, bool now)
+void publish_wake(struct content *c)
 {
-	if (now || c->publish_at_ms > clock_mono_ms() + QUIET_MS)
-		uv_cond_broadcast(&c->changed);
+	uv_cond_broadcast(&c->changed);
 }
 
-int publish_wait(struct content_task *t, struct change *x)
+int64_t publish_progress_ms(struct content *c, const struct change *change)
 {
-	int r = task_may_wait(t);
-
-	if (r < 0)
-		return r;
-	x->now = true;
-	publish_soon(t->content, true);
-	return task_wait(t, &t->content->syncs);
+	for (struct publisher *p = c->publishers; p < c->publishers + PUBLISHERS; p++)
+		if (p->change == change)
+			return atomic_load(&p->progress_ms);
+	return INT64_MAX;
 }

@@ -1,187 +1,206 @@
 /*
- * fsync: by a program that writes a file, until it is on this disk; otherwise, until the cluster
- * has the name or, while files there are open for writing, until all changes are on this disk.
- *
- * The disk may need longer than a stop may last. So threads of their own wait for it, and are left
- * behind then: no program was told that this data is safe, and the next start finds the changes.
+ * Tasks that wait for versions. fsync waits only for the disk of this peer. sync(1) and readers of
+ * NAME~stored wait for the cluster, and do so in open, because the kernel locks the file or folder
+ * during fsync. Writers wait for a version if the disk or the memory is full.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <unistd.h>
+#include <string.h>
 
 #include "content/internal.h"
 #include "util/clock.h"
 
-#define LOG_AREA "files"
-#include "util/log.h"
+/* Writers wait so long for members to copy a version, and a second more for each MiB of the log. */
+#define COPY_MS 60000
 
-#define STOP_MS 3000 /* for the disk */
-#define TICK_MS 50
+/* ---- the cluster ---- */
 
-int thread_start(struct content *c, uv_thread_cb run, void *arg)
+int sync_await_name(struct content_task *t, struct change *change)
 {
-	uv_thread_t thread;
-	int r = uv_thread_create(&thread, run, arg); /* some C libraries give a small stack */
-
-	if (r == 0) {
-		pthread_detach(thread);
-		c->threads++;
-	}
-	return r;
-}
-
-void thread_end(struct content *c)
-{
-	c->threads--;
-	uv_cond_broadcast(&c->changed);
-	pthread_mutex_unlock(&c->lock);
-}
-
-bool threads_stop(struct content *c)
-{
-	const int64_t until = clock_mono_ms() + STOP_MS;
-
-	pthread_mutex_lock(&c->lock);
-	uv_cond_broadcast(&c->changed);
-	while (c->threads > 0 && (c->threads > c->syncing || clock_mono_ms() < until))
-		uv_cond_timedwait(&c->changed, &c->lock, TICK_MS * NS_PER_MS);
-	c->left = c->threads > 0;
-	pthread_mutex_unlock(&c->lock);
-	if (c->left)
-		log_warn(
-		    "the disk is still writing changes of files/: the process ends when it has "
-		    "finished, and the next start stores them in the cluster");
-	return !c->left;
-}
-
-int disk_sync(struct content *c, int fd)
-{
-	int r;
-
-	pthread_mutex_lock(&c->lock);
-	c->syncing++;
-	pthread_mutex_unlock(&c->lock);
-	r = fd < 0 ? local_sync(&c->local) : fsync(fd) < 0 ? -errno : 0;
-	pthread_mutex_lock(&c->lock);
-	c->syncing--;
-	while (c->left) /* until the process ends */
-		uv_cond_wait(&c->changed, &c->lock);
-	pthread_mutex_unlock(&c->lock);
-	return r;
-}
-
-static void aside_run(void *arg)
-{
-	struct content_task *t = arg;
 	struct content *c = t->content;
-	int r = t->aside(t);
-	struct list one;
-
-	pthread_mutex_lock(&c->lock);
-	t->synced = true;
-	t->sync_status = r;
-	list_init(&one);
-	list_add(&one, &t->link);
-	tasks_continue(c, &one);
-	thread_end(c);
-}
-
-int wait_for_thread(struct content_task *t, int (*work)(struct content_task *t))
-{
-	int r = task_may_wait(t);
-
-	t->aside = work;
-	if (r == 0)
-		r = thread_start(t->content, aside_run, t);
-	return r < 0 ? r : CONTENT_WAIT;
-}
-
-static int sync_aside(struct content_task *t)
-{
-	int r = disk_sync(t->content, t->sync_fd);
-
-	if (t->sync_fd >= 0)
-		close(t->sync_fd);
-	return r;
-}
-
-int wait_for_disk(struct content_task *t, int fd)
-{
 	int r;
 
-	if (t->synced)
-		return t->sync_status;
-	t->sync_fd = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	if (fd >= 0 && t->sync_fd < 0)
-		return -errno;
-	r = wait_for_thread(t, sync_aside);
-	if (r < 0 && fd >= 0)
-		close(t->sync_fd);
+	if (!t->seq)
+		t->seq = redo_next(&c->overlay.log);
+	r = change_await(&c->overlay, change, t->seq, t->began_ms);
+	if (r != OVERLAY_WAIT)
+		return r;
+	r = task_may_wait(t);
+	if (r < 0)
+		return r;
+	publish_wake(c);
+	return task_wait(t, &c->syncs);
+}
+
+struct unfinished_search {
+	struct content_task *task;
+	const struct change *change; /* NULL: any */
+};
+
+static int refuse_unfinished(void *arg, const struct change *change, const struct inode *draft)
+{
+	const struct unfinished_search *search = arg;
+
+	if (search->change && search->change != change)
+		return 0;
+	return unstored_explain_draft(search->task->content, draft, &search->task->error);
+}
+
+/* Waits until the cluster has the changes of a top-level name, or with NULL of all.
+ * @spares_written: not for a name in which a file is open for writing. */
+static int await_stored(struct content_task *t, const char *name, bool spares_written)
+{
+	struct overlay *o = &t->content->overlay;
+	struct unfinished_search search = { t, name ? change_find(o, name) : NULL };
+	bool waits = false;
+
+	if (name && !search.change)
+		return 0;
+	list_each_entry (struct change, change, &o->changes.all, link) {
+		int r = 0;
+
+		if ((!name || change == search.change) &&
+		    !(spares_written && change_is_written(o, change)))
+			r = sync_await_name(t, change);
+		if (r < 0)
+			return r;
+		waits |= r == CONTENT_WAIT;
+	}
+	return waits ? CONTENT_WAIT : overlay_each_unfinished(o, refuse_unfinished, &search);
+}
+
+/* Finds the top-level name of the task's node; NULL stands for all. False: it has no changes. */
+static bool find_changed_name(const struct content_task *t, const char **ret)
+{
+	const struct overlay *o = &t->content->overlay;
+	const struct node *top = node_top(&o->nodes, node_find(&o->nodes, t->node));
+
+	*ret = top ? top->name : NULL;
+	return top ? change_find(o, top->name) != NULL
+		   : t->node == CONTENT_ROOT && o->changes.n > 0;
+}
+
+static bool caller_is(struct content_task *t, const char *program)
+{
+	struct change_caller caller;
+
+	task_caller(t, &caller);
+	return strcmp(caller.program, program) == 0;
+}
+
+int sync_await_in_open(struct content_task *t, struct err *ret)
+{
+	const char *name;
+	int r =
+	    find_changed_name(t, &name) && caller_is(t, "sync") ? await_stored(t, name, false) : 0;
+
+	if (r == CONTENT_WAIT || r == -EINTR)
+		return r;
+	*ret = r < 0 ? t->error : (struct err){ 0 };
+	ret->code = r;
+	return 0;
+}
+
+int sync_read_stored(struct content_task *t, const struct node *node, struct buf *ret)
+{
+	char name[NAME_MAX + 1];
+	struct named_pin pin;
+	int r;
+
+	name_of_stored(node->name, name);
+	r = await_stored(t, *name ? name : NULL, false);
+	if (r == 0)
+		r = durable_sync_task(t);
+	if (r == 0 && *name && name_present(t->content, name, &pin) == 0)
+		r = buf_printf(ret, "%s\n", cid_text(&pin.cid).s);
 	return r;
+}
+
+/* A program in another container has no name here, and may be sync(1). It may also be a database,
+ * which has files open for writing. */
+static int await_for_unknown_caller(struct content_task *t)
+{
+	const struct node *node = node_find(&t->content->overlay.nodes, t->node);
+	const char *name;
+
+	if ((node && node->parent != CONTENT_ROOT) || !find_changed_name(t, &name) ||
+	    !caller_is(t, ""))
+		return 0;
+	return await_stored(t, name, true);
 }
 
 int content_fsync(struct content_task *t)
 {
-	struct node *n;
+	struct content_open *open = t->open;
+	int r = 0;
 
-	if (t->synced) /* perhaps the file was closed since */
-		return t->sync_status;
-	n = node_find(t->content, t->open->node);
-	if (n)
-		n->synced = true;
-	if (!t->open->writes) /* sync(1) */
-		return content_store(t);
-	if (n && n->local && n->fd >= 0)
-		return wait_for_disk(t, n->fd);
-	/* Its mode, time or name. */
-	return change_of(t->content, n) ? wait_for_disk(t, -1) : 0;
+	if (t->disk_seq) /* the task has already begun to wait for the disk */
+		return durable_sync_task(t);
+	if (open->unstored.code < 0) {
+		t->error = open->unstored;
+		return t->error.code;
+	}
+	if (open->file.node && overlay_file_writes(&open->file))
+		r = overlay_fsync(&t->content->overlay, &open->file);
+	else
+		r = await_for_unknown_caller(t);
+	return r != 0 ? r : durable_sync_task(t);
 }
 
-/* Waits until the cluster has what is in the local copy, or sets @disk. */
-static int wait_for(struct content_task *t, struct change *x, bool *disk)
+/* ---- room ---- */
+
+static bool is_stalled(const struct overlay *o, const struct change *change)
 {
-	if (x->tried_ms >= t->began_ms && x->status < 0) {
-		t->error = x->error;
-		return x->status;
-	}
-	if (publish_is_written(t->content, x)) {
-		*disk = true; /* databases do this while they have files open */
-		return 0;
-	}
-	return publish_is_safe(x) ? 0 : publish_wait(t, x);
+	return change->pinned && !change->busy &&
+	       o->now_ms > change->pinned_ms + COPY_MS + (int64_t)(o->log.live_data >> 20) * 1000;
 }
 
-/* Whether the program itself has a file in the root open for writing: it is a database, and not
- * sync(1). */
-static bool writes_in_root(const struct content_task *t)
-{
-	char path[64];
-
-	list_each_entry (const struct content_open, o, &t->content->open, link) {
-		const struct node *n = o->writes ? node_find(t->content, o->node) : NULL;
-
-		snprintf(path, sizeof(path), "/proc/%d/task/%d", (int)t->thread, (int)o->thread);
-		if (n && n->parent == CONTENT_ROOT && access(path, F_OK) == 0)
-			return true;
-	}
-	return false;
-}
-
-int content_store(struct content_task *t)
+int sync_await_room(struct content_task *t, int result)
 {
 	struct content *c = t->content;
-	const struct change *own = change_of(c, node_find(c, t->node));
-	bool disk = t->node == CONTENT_ROOT && writes_in_root(t);
-	int r = 0, one;
+	struct overlay *o = &c->overlay;
+	const struct err full = t->error;
+	const char *obstacle = NULL;
+	bool has_hope = c->log.runs && c->log.cleaned != o->log.seq;
+	struct err failure;
 
-	if (disk)
-		return wait_for_disk(t, -1);
-	list_each_entry (struct change, x, &c->changes.all, link) {
-		one = t->node == CONTENT_ROOT || x == own ? wait_for(t, x, &disk) : 0;
-		if (one < 0) /* others may wait until it is stored */
-			return one;
-		r |= one;
+	if (result != -ENOSPC && result != -EDQUOT)
+		return result;
+	if (overlay_expose_drafts(o, true) == OVERLAY_WAIT)
+		return CONTENT_WAIT;
+	list_each_entry (struct change, change, &o->changes.all, link) {
+		const int r = change_await(o, change, redo_next(&o->log), t->began_ms);
+
+		if (r < 0) {
+			failure = t->error;
+			obstacle = failure.msg;
+		} else if (r == OVERLAY_WAIT && is_stalled(o, change)) {
+			obstacle = "no member has copied the last version";
+		} else {
+			has_hope |= r == OVERLAY_WAIT;
+		}
 	}
-	return r == 0 && disk ? wait_for_disk(t, -1) : r;
+	if (has_hope && task_may_wait(t) == 0) {
+		publish_wake(c);
+		durable_clean_soon(c);
+		return task_wait(t, &c->syncs);
+	}
+	if (has_hope)
+		return t->error.code;
+	if (!obstacle)
+		return err_set(&t->error, result, "%s: free some space there", full.msg);
+	return err_set(&t->error, result, "%.200s, and no version can be stored: %.260s", full.msg,
+		       obstacle);
+}
+
+int sync_pace_writer(struct content_task *t)
+{
+	struct overlay *o = &t->content->overlay;
+
+	if (!redo_is_tight(&o->log))
+		return 0;
+	list_each_entry (const struct change, change, &o->changes.all, link)
+		if (change->status == 0 && (change->busy || change->has_version) &&
+		    !is_stalled(o, change) && task_may_wait(t) == 0)
+			return task_wait(t, &t->content->syncs);
+	return 0;
 }

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "content/internal.h"
 #include "util/clock.h"
@@ -14,135 +13,113 @@
 
 /* ---- nodes ---- */
 
-/* A pin is shown even if its first block is missing, as a folder. Other nodes can answer until
- * @until_ms. */
-static int pin_attr(struct content_task *t, const struct cid *cid, int64_t pin_ns, int64_t until_ms,
-		    struct attr *ret)
+static struct node *node_of(const struct content_task *t, uint64_t number)
 {
-	struct unixfs u;
-	int r = block_get(t, cid, until_ms, &u);
-
-	if (r == 0)
-		attr_of_block(&u, pin_ns, ret);
-	if (r >= 0 || r == -EINTR || r == -ESHUTDOWN)
-		return r;
-	*ret = (struct attr){ .mode = S_IFDIR | 0755, .provisional = true, .mtime_ns = pin_ns };
-	return 0;
+	return node_find(&t->content->overlay.nodes, number);
 }
 
-static int attr_at(struct content_task *t, const struct place *p, uint64_t folder, struct attr *ret)
+/* NULL: the node is no such link. */
+static const struct recent_link *recent_link_of(const struct content_task *t,
+						const struct node *copy)
 {
-	struct unixfs u;
-	int r = 0;
+	const struct content *c = t->content;
 
-	if (p->kind == PLACE_VERSIONS) {
-		*ret = (struct attr){ .mode = S_IFDIR | 0755,
-				      .versions = true,
-				      .mtime_ns = clock_now_ns() };
-		return 0;
+	for (size_t i = 0; copy->is_local && i < RECENT_LINKS && i < c->next_link; i++) {
+		const struct recent_link *link = &c->links[i];
+		const struct node *source =
+		    link->copy == copy->number ? node_of(t, link->source) : NULL;
+
+		if (source && !source->gone && c->overlay.now_ms < link->until_ms &&
+		    source->attr.ctime_ns == link->source_ctime_ns &&
+		    copy->attr.ctime_ns == link->copy_ctime_ns)
+			return link;
 	}
-	if (p->kind == PLACE_LOCAL) {
-		attr_of_file(&p->st, ret);
-		return 0;
-	}
-	/* A file in one raw block needs no block: its size is that of the block, which some
-	 * programs do not store in folders, and of pins only links have it. So a new link, which
-	 * has been made, does not wait. */
-	if (cid_codec(&p->cid) == CODEC_RAW && p->size > 0) {
-		*ret =
-		    (struct attr){ .mode = S_IFREG | 0644, .size = p->size, .mtime_ns = p->pin_ns };
-	} else if (folder == CONTENT_ROOT) {
-		r = pin_attr(t, &p->cid, p->pin_ns, t->began_ms + CONTENT_TIMEOUT_MS, ret);
-	} else if (earlier_is_removed(t, folder)) { /* no other node is asked for it */
-		r = pin_attr(t, &p->cid, p->pin_ns, 1, ret);
-	} else {
-		r = block_get(t, &p->cid, 0, &u);
-		if (r == 0)
-			attr_of_block(&u, p->pin_ns, ret);
-	}
-	if (r == 0 && p->st.st_mode) {
-		ret->mode = p->st.st_mode;
-		ret->mtime_ns = clock_ns_of(p->st.st_mtim.tv_sec, p->st.st_mtim.tv_nsec);
-	}
-	return r;
+	return NULL;
+}
+
+void tree_show(struct content_task *t, const struct node *node)
+{
+	const struct recent_link *link = recent_link_of(t, node);
+	const struct attr *attr = &node->attr;
+	const bool is_fixed = !node->is_local && !S_ISDIR(attr->mode);
+
+	t->found = (struct content_node){
+		.st = { .st_ino = node->number,
+			.st_mode = attr->mode,
+			.st_nlink = 1,
+			.st_size = (off_t)attr->size,
+			.st_blksize = 1 << 17,
+			.st_blocks = (blkcnt_t)((attr->size + 511) / 512),
+			.st_atim = clock_timespec(attr->mtime_ns),
+			.st_mtim = clock_timespec(attr->mtime_ns),
+			.st_ctim = clock_timespec(attr->ctime_ns) },
+		.shown_number = link && link->thread == t->thread ? link->source : node->number,
+		.name_timeout = node->parent == CONTENT_ROOT && !attr->provisional ? CONTENT_BURST
+										   : CONTENT_SHORT,
+		.attr_timeout = is_fixed ? CONTENT_FOR_EVER : CONTENT_SHORT,
+		.versions = node->role == NODE_VERSIONS,
+		.written = node->writers > 0,
+		.guest = node->guest,
+	};
+	if (link)
+		t->found.attr_timeout = 0;
 }
 
 int content_lookup(struct content_task *t)
 {
-	struct node *n, *folder = node_find(t->content, t->node);
-	struct place p;
-	struct attr a;
+	struct node *node, *folder = node_of(t, t->node);
 	int r = t->node == CONTENT_ROOT ? earlier_await_removal(t, t->name) : 0;
 
 	if (r == 0)
-		r = place_of(t, t->node, false, &p);
-	if (r == 0 && p.kind == PLACE_CONTENT)
-		bulk_ask(t, folder);
-	if (r == 0)
-		r = place_child(t, &p, folder, t->name);
-	if (r == 0)
-		r = attr_at(t, &p, t->node, &a);
+		r = overlay_lookup(&t->content->overlay, t->node, t->name, &node);
 	if (r != 0)
 		return r;
-	if (p.kind == PLACE_VERSIONS)
-		p.cid.len = 0;
-	n = node_get(t->content, t->node, t->name, p.kind == PLACE_LOCAL ? NULL : &p.cid, &a);
-	if (!n)
-		return -ENOMEM;
 	if (folder)
 		folder->bulk_after -= folder->bulk_after > 1;
-	node_show(n, &t->found);
+	tree_show(t, node);
 	return 0;
 }
 
-int tree_find(struct content_task *t, struct node *n, bool edits, struct place *ret)
+void content_forget(struct content *c, uint64_t number, uint64_t count)
 {
-	struct attr a;
-	int r = n->gone ? -ESTALE : place_entry(t, n->parent, n->name, edits, ret);
+	struct node *node = node_find(&c->overlay.nodes, number);
 
-	if (r == 0)
-		r = attr_at(t, ret, n->parent, &a);
-	if (r != 0)
-		return r == -ENOENT ? -ESTALE : r;
-	if (!node_is(n, ret->kind == PLACE_LOCAL ? NULL : &ret->cid, &a))
-		return -ESTALE;
-	n->attr = a;
-	return 0;
+	if (node)
+		node_release(&c->overlay.nodes, node, count);
 }
 
 int content_attr(struct content_task *t)
 {
-	struct node *n = node_find(t->content, t->node);
-	struct place p;
-	int r = 0;
+	struct node *node = node_of(t, t->node);
+	const int r = node ? overlay_attr(&t->content->overlay, node) : -ESTALE;
 
-	if (!n)
-		return -ESTALE;
-	node_refresh(n);
-	/* Content does not change, but folders and local files do. */
-	if (n->fd < 0 && !n->gone && (n->local || S_ISDIR(n->attr.mode)))
-		r = tree_find(t, n, false, &p);
 	if (r == 0)
-		node_show(n, &t->found);
+		tree_show(t, node);
 	return r;
+}
+
+static int read_stored_target(void *arg, const struct base *base, uint64_t off, size_t n,
+			      struct buf *out)
+{
+	struct unixfs block;
+	const int r = block_get(arg, &base->cid, 0, &block);
+
+	if (r != 0)
+		return r;
+	return block.type == UNIXFS_LINK && off + n <= block.n
+		   ? buf_append(out, block.data + off, n)
+		   : -EINVAL;
 }
 
 int content_readlink(struct content_task *t)
 {
-	struct node *n = node_find(t->content, t->node);
-	struct unixfs u;
-	struct place p;
-	struct cid cid;
-	int r = !n ? -ESTALE : n->local ? tree_find(t, n, false, &p) : 0;
+	const struct node *node = node_of(t, t->node);
+	int r;
 
-	if (r == 0 && n->local) { /* tree_find can find that it has been stored */
-		r = local_read_link(t->content->local.names, p.path, &t->buf);
-	} else if (r == 0) {
-		node_cid(n, &cid);
-		r = block_get(t, &cid, 0, &u);
-		if (r == 0)
-			r = u.type == UNIXFS_LINK ? buf_append(&t->buf, u.data, u.n) : -EINVAL;
-	}
+	buf_reset(&t->buf);
+	r = node ? overlay_read(&t->content->overlay, node, 0, PATH_MAX, read_stored_target, t,
+				&t->buf)
+		 : -ESTALE;
 	return r == 0 ? buf_terminate(&t->buf) : r;
 }
 
@@ -155,8 +132,8 @@ int content_path(const struct content_task *t, struct buf *out)
 	size_t n = 0;
 	int r = 0;
 
-	for (const struct node *x = node_find(t->content, t->node); x && n < PATH_PARTS;
-	     x = node_find(t->content, x->parent))
+	for (const struct node *x = node_of(t, t->node); x && n < PATH_PARTS;
+	     x = node_of(t, x->parent))
 		parts[n++] = x;
 	while (n > 0 && r == 0)
 		r = buf_printf(out, "/%s", parts[--n]->name);
@@ -167,119 +144,155 @@ int content_path(const struct content_task *t, struct buf *out)
 
 /* ---- open files ---- */
 
-static struct content_open *open_new(struct content *c, uint64_t node)
+struct content_open *tree_new_open(struct content_task *t)
 {
-	struct content_open *o = calloc(1, sizeof(*o));
+	struct content_open *open = calloc(1, sizeof(*open));
 
-	if (!o)
+	if (!open)
 		return NULL;
-	o->node = node;
-	list_add(&c->open, &o->link);
-	return o;
+	open->node = t->node;
+	open->uid = t->uid;
+	open->thread = t->thread;
+	list_add(&t->content->open, &open->link);
+	return open;
 }
 
-static int tree_open(struct content_task *t, struct node *n, bool writes)
+void tree_free_open(struct content *c, struct content_open *open, bool by_program)
 {
-	struct content_open *o = open_new(t->content, n->number);
+	if (open->file.node)
+		overlay_close(&c->overlay, &open->file, by_program);
+	list_del(&open->link);
+	listing_deinit(&open->listing);
+	buf_deinit(&open->text);
+	free(open);
+}
 
-	if (!o)
-		return -ENOMEM;
-	o->thread = t->thread;
-	o->writes = writes;
-	n->writers += writes;
-	n->opens++;
-	node_cid(n, &o->reader.cid);
-	o->reader.size = n->attr.size;
-	t->open = o;
-	return 0;
+/* Ends a run of a task that opens something. */
+static int end_open(struct content_task *t, struct content_open *open, int r)
+{
+	if (r == 0)
+		t->open = open;
+	else if (open)
+		tree_free_open(t->content, open, false);
+	return r;
 }
 
 int content_open_file(struct content_task *t)
 {
-	struct node *n = node_find(t->content, t->node);
-	bool writes = (t->flags & O_ACCMODE) != O_RDONLY;
-	struct place p;
-	int r = !n ? -ESTALE : writes ? edit_check_format(t, n) : 0;
+	struct content_open *open = tree_new_open(t);
+	struct node *node = node_of(t, t->node);
+	const bool reads = (t->flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY;
+	int r = 0;
 
-	if (r == 0 && t->flags & O_TRUNC) {
-		r = edit_file(t, n, true);
-	} else if (r == 0 && n->local && (writes ? !edit_has_file(n) : n->fd < 0)) {
-		r = tree_find(t, n, false, &p);
-		if (r == 0 && n->local)
-			r = edit_open(t->content, n, &p);
+	if (!open || !node)
+		return end_open(t, open, open ? -ESTALE : -ENOMEM);
+	if (node->role == NODE_STORED) {
+		t->uncached = true;
+		return end_open(t, open, reads ? sync_read_stored(t, node, &open->text) : -EACCES);
 	}
-	return r == 0 ? tree_open(t, n, writes) : r;
+	if (reads)
+		r = sync_await_in_open(t, &open->unstored);
+	if (r == 0)
+		r = sync_await_room(
+		    t, overlay_open(&t->content->overlay, node, t->flags, &open->file));
+	return end_open(t, open, r);
 }
 
-static void open_free(struct content *c, struct content_open *o)
+/* The entries are read by content_list, since a program that only syncs the folder needs none. */
+int content_open_folder(struct content_task *t)
 {
-	struct node *n = node_find(c, o->node);
+	struct content_open *open = tree_new_open(t);
+	const struct node *folder = node_of(t, t->node);
+	struct unixfs block;
+	struct place place;
+	int r = open ? sync_await_in_open(t, &open->unstored) : -ENOMEM;
 
-	if (n && n->opens > 0) {
-		n->opens--;
-		n->writers -= o->writes;
-		node_close(n);
-		if (o->writes)
-			publish_soon(c, false);
+	if (r == 0)
+		r = overlay_resolve(&t->content->overlay, t->node, &place);
+	if (r == 0)
+		open->looks_empty = folder && earlier_is_removed(t, folder->parent);
+	if (r == 0 && !open->looks_empty && cid_defined(&place.cid) &&
+	    (place.kind == PLACE_BASE || (folder && folder->attr.provisional))) {
+		r = block_get(t, &place.cid, 0, &block);
+		if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
+			r = -ESTALE; /* a pin whose type was not known */
 	}
-	list_del(&o->link);
-	listing_deinit(&o->listing);
-	free(o);
+	return end_open(t, open, r);
 }
 
 int content_close(struct content_task *t)
 {
-	open_free(t->content, t->open);
+	/* The kernel does not say who has closed the file. */
+	t->closes = true;
+	t->uid = t->open->uid;
+	t->thread = t->open->thread;
+	tree_free_open(t->content, t->open, true);
 	return 0;
 }
 
 void tree_close_all(struct content *c)
 {
+	content_enter(c, NULL);
 	while (!list_empty(&c->open))
-		open_free(c, container_of(c->open.next, struct content_open, link));
+		tree_free_open(c, container_of(c->open.next, struct content_open, link), false);
 }
 
-/* The listing is loaded by several runs of the task. */
-int content_open_folder(struct content_task *t)
+static int read_stored_bytes(void *arg, const struct base *base, uint64_t off, size_t n,
+			     struct buf *out)
 {
-	struct content_open *o = t->open ? t->open : open_new(t->content, t->node);
-	struct node *folder = node_find(t->content, t->node);
-	struct place p;
-	int r = o ? place_of(t, t->node, false, &p) : -ENOMEM;
+	struct content_task *t = arg;
+	struct reader *reader = &t->open->reader;
 
-	t->open = o;
-	if (r == 0 && !(folder && earlier_is_removed(t, folder->parent)))
-		r = listing_load(t, &o->listing, &p);
-	if (r < 0 && o)
-		open_free(t->content, o);
-	if (r == 0 && folder && p.kind == PLACE_CONTENT)
-		folder->bulk_after = bulk_after(&o->listing);
-	return r == -ENOTDIR ? -ESTALE : r; /* a pin whose type was not known */
+	if (!cid_equal(&reader->cid, &base->cid)) {
+		cid_copy(&reader->cid, &base->cid);
+		reader->asked = 0;
+	}
+	reader->size = base->size;
+	bulk_ask(t, node_of(t, t->open->file.node->parent));
+	return reader_get(t, reader, off, n, out);
 }
 
 int content_read(struct content_task *t)
 {
-	const struct node *file = node_find(t->content, t->open->node);
-	ssize_t got;
-	int r;
+	const struct buf *text = &t->open->text;
+	const size_t left = t->off < text->len ? text->len - (size_t)t->off : 0;
 
 	buf_reset(&t->buf);
-	if (!file || file->fd < 0) {
-		if (file)
-			bulk_ask(t, node_find(t->content, file->parent));
-		return reader_get(t, &t->open->reader, t->off, t->size, &t->buf);
-	}
-	r = buf_reserve(&t->buf, t->size);
-	got = r == 0 ? pread(file->fd, t->buf.data, t->size, (off_t)t->off) : 0;
-	if (got < 0)
-		return -errno;
-	t->buf.len = (size_t)got;
-	return r;
+	if (t->open->file.node)
+		return overlay_read(&t->content->overlay, t->open->file.node, t->off, t->size,
+				    read_stored_bytes, t, &t->buf);
+	return left > 0 ? buf_append(&t->buf, text->data + t->off, left < t->size ? left : t->size)
+			: 0;
 }
 
 /* ---- listings ---- */
 
-static int entry_cid(const struct content_open *o, const struct entry *e, struct cid *ret)
+int content_list(struct content_task *t)
+{
+	struct content_open *open = t->open;
+	struct node *folder = node_of(t, open->node);
+	struct place place;
+	int r;
+
+	if (t->off == 0 && !t->lists && open->is_listed) { /* rewinddir(3) */
+		listing_deinit(&open->listing);
+		open->is_listed = false;
+		open->expected = open->asked = 0;
+		open->until_ms = 0;
+	}
+	t->lists = true;
+	if (open->is_listed || open->looks_empty)
+		return 0;
+	r = overlay_resolve(&t->content->overlay, open->node, &place);
+	if (r == 0)
+		r = listing_load(t, &open->listing, &place, folder ? folder->name : "");
+	open->is_listed = r == 0;
+	if (r == 0 && folder && place.kind == PLACE_BASE)
+		folder->bulk_after = bulk_after(&open->listing);
+	return r == -ENOTDIR ? -ESTALE : r;
+}
+
+static int entry_cid(const struct content_open *o, const struct listed *e, struct cid *ret)
 {
 	return cid_from_bytes(o->listing.bytes.data + e->at, e->cid_len, ret, NULL);
 }
@@ -287,7 +300,7 @@ static int entry_cid(const struct content_open *o, const struct entry *e, struct
 bool content_entry(const struct content_open *o, uint64_t index, char name[NAME_MAX + 1],
 		   mode_t *ret_type)
 {
-	const struct entry *e = (const struct entry *)(const void *)o->listing.entries.data;
+	const struct listed *e = (const struct listed *)(const void *)o->listing.entries.data;
 	struct cid cid;
 
 	if (index < 2) {
@@ -309,7 +322,7 @@ bool content_entry(const struct content_open *o, uint64_t index, char name[NAME_
 int content_expect(struct content_task *t)
 {
 	struct content_open *o = t->open;
-	const struct entry *all = (const struct entry *)(const void *)o->listing.entries.data;
+	const struct listed *all = (const struct listed *)(const void *)o->listing.entries.data;
 	uint64_t n = o->listing.entries.len / sizeof(*all);
 	bool waits = false;
 	struct cid cid;
@@ -322,7 +335,8 @@ int content_expect(struct content_task *t)
 	o->expected = o->expected < t->off ? t->off : o->expected;
 	for (uint64_t i = o->expected; i < t->off + CONTENT_PAGE && i < n; i++) {
 		if (all[i].cid_len > 0 && entry_cid(o, &all[i], &cid) == 0)
-			waits |= pin_attr(t, &cid, all[i].pin_ns, o->until_ms, &a) == CONTENT_WAIT;
+			waits |=
+			    base_pin_attr(t, &cid, all[i].pin_ns, o->until_ms, &a) == CONTENT_WAIT;
 		if (!waits)
 			o->expected = i + 1;
 		else if (o->asked == t->off + CONTENT_PAGE)

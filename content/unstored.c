@@ -1,6 +1,5 @@
 /* Changes that are not stored in the cluster: what is said about them, and what a stop does. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,34 +25,93 @@ static int add_line(struct buf *out, const char *line)
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
+int unstored_explain_draft(struct content *c, const struct inode *draft, struct err *e)
+{
+	static const char *const causes[] = {
+		[DRAFT_SOUND] =
+		    "is unfinished, because a write failed or pinfs ended before it was closed",
+		[DRAFT_CUT] = "has been cut short, because a write to it failed",
+		[DRAFT_DAMAGED] = "may lack changes, because the log of this peer was damaged",
+	};
+	struct buf path = BUF_INIT(0);
+	const bool has_path = overlay_path(&c->overlay, draft, &path) == 0;
+
+	err_set(e, draft->draft.flaw == DRAFT_CUT ? -ENOSPC : -EIO,
+		"%.300s %s: write it again, remove it, or store it as it is with touch",
+		has_path ? (const char *)path.data : draft->name, causes[draft->draft.flaw]);
+	buf_deinit(&path);
+	return e->code;
+}
+
 /* ---- status/files ---- */
 
-static const char *state_of(struct content *c, const struct change *x)
+static const char *error_of(const struct change *change)
 {
-	if (x->status < 0)
+	return change->error ? change->error->msg : strerror(-change->status);
+}
+
+/* NULL: there is nothing to say. */
+static const char *state_of(struct content *c, const struct change *change)
+{
+	if (change_is_safe(change))
+		return change_is_written(&c->overlay, change)
+			   ? "stored, but a program has a file open for writing"
+			   : NULL;
+	if (change->status < 0)
 		return "not stored yet: ";
-	if (x->count != x->stored)
-		return "not stored yet";
-	if (!x->version.safe)
-		return "stored, but no member has all of its content yet";
-	return publish_is_written(c, x) ? "stored, but a program has a file open for writing"
-					: "stored; the local copy is deleted in a moment";
+	return change->pinned && !change_is_dirty(change)
+		   ? "stored, but no member has all of its content yet"
+		   : "not stored yet";
+}
+
+struct report {
+	struct content *content;
+	struct buf *out;
+	int names;
+};
+
+static int add_unfinished(void *arg, const struct change *change, const struct inode *draft)
+{
+	const struct report *report = arg;
+	char line[NAME_MAX + sizeof(struct err) + 64];
+	struct err e;
+
+	unstored_explain_draft(report->content, draft, &e);
+	snprintf(line, sizeof(line), "%s: not stored yet: %s", change->name, e.msg);
+	return add_line(report->out, line);
+}
+
+static int add_progress(struct content *c, struct buf *out)
+{
+	char line[NAME_MAX + sizeof(struct err) + 64];
+	int r = c->log.failure.code < 0 ? add_line(out, c->log.failure.msg) : 0;
+
+	if (r == 0 && c->log.unconverted.code < 0)
+		r = add_line(out, c->log.unconverted.msg);
+	changes_sweep(&c->overlay);
+	list_each_entry (const struct change, change, &c->overlay.changes.all, link) {
+		const char *state = state_of(c, change);
+
+		if (r < 0 || !state)
+			continue;
+		snprintf(line, sizeof(line), "%s: %s%s", change->name, state,
+			 change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
+		r = add_line(out, line);
+	}
+	return r < 0 ? r
+		     : overlay_each_unfinished(&c->overlay, add_unfinished,
+					       &(struct report){ c, out, 0 });
 }
 
 int content_progress(struct content *c, struct buf *out)
 {
+	static const char busy[] = "not known at the moment: the disk of this peer is busy\n";
 	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
-	char line[NAME_MAX + sizeof(struct err) + 64];
-	int r = 0;
+	int r;
 
 	if (pthread_mutex_timedlock(&c->lock, &until) != 0)
-		return buf_str(out, "not known at the moment: the disk of this peer is busy\n");
-	list_each_entry (const struct change, x, &c->changes.all, link) {
-		snprintf(line, sizeof(line), "%s: %s%s", x->name, state_of(c, x),
-			 x->status < 0 ? x->error.msg : "");
-		if (r == 0)
-			r = add_line(out, line);
-	}
+		return buf_str(out, busy);
+	r = c->log.is_loaded ? add_progress(c, out) : buf_str(out, busy);
 	pthread_mutex_unlock(&c->lock);
 	return r;
 }
@@ -61,122 +119,193 @@ int content_progress(struct content *c, struct buf *out)
 /* ---- health/problems ---- */
 
 /* NULL: the name is stored, or is on its way. */
-static const char *why_stuck(const struct change *x, int64_t now_ms)
+static const char *why_stuck(struct content *c, const struct change *change, int64_t now_ms)
 {
-	if (publish_is_safe(x))
+	if (change_is_safe(change))
 		return NULL;
-	if (x->failing_ms && now_ms - x->failing_ms >= STUCK_MS)
-		return x->error.msg;
-	return x->busy && now_ms - atomic_load(&x->progress_ms) >= STUCK_MS
+	if (change->failing_ms && now_ms - change->failing_ms >= STUCK_MS)
+		return error_of(change);
+	return change->busy && now_ms - publish_progress_ms(c, change) >= STUCK_MS
 		   ? "Kubo or the disk does not answer"
 		   : NULL;
 }
 
-int content_problems(struct content *c, struct buf *out)
+static int add_unfinished_problem(void *arg, const struct change *change, const struct inode *draft)
 {
+	struct report *report = arg;
+	char line[sizeof(struct err) + 8];
+	struct err e;
+
+	if (report->names++ >= NAMED_MAX)
+		return 0;
+	unstored_explain_draft(report->content, draft, &e);
+	snprintf(line, sizeof(line), "files/%s", e.msg);
+	return add_line(report->out, line);
+}
+
+static int add_damage(struct content *c, struct buf *out)
+{
+	const struct path folder = path_in(c->folder, SEGMENTS_DAMAGED);
+	const struct buf *files = &c->log.damaged;
+	unsigned named = 0;
+	int r;
+
+	c->log.is_damaged = c->log.is_damaged && access(folder.s, F_OK) == 0;
+	if (!c->log.is_damaged)
+		return 0;
+	r = buf_str(out, "the log of the changes in files/ was damaged, so some of them are lost. "
+			 "Known to be affected: ");
+	for (size_t i = 0; r == 0 && i + 1 < files->len; i++) {
+		if (files->data[i] == '\n' && ++named == NAMED_MAX)
+			break;
+		r = files->data[i] == '\n' ? buf_str(out, ", ") : buf_byte(out, files->data[i]);
+	}
+	if (r == 0)
+		r = buf_printf(out,
+			       "%s. Check your last changes. Then remove the folder with the whole "
+			       "list and the damaged files: ",
+			       files->len == 0 ? "no file" : "");
+	return r < 0 ? r : add_line(out, folder.s);
+}
+
+static int add_problems(struct content *c, struct buf *out)
+{
+	const struct err *const failures[] = { &c->log.failure, &c->log.unconverted };
 	const int64_t now_ms = clock_mono_ms();
 	char line[NAME_MAX + sizeof(struct err) + 128];
-	int r = 0, n = 0;
+	struct report report = { c, out, 0 };
+	int r = add_damage(c, out);
 
-	if (!c->folder)
-		return -EROFS;
-	if (pthread_mutex_trylock(&c->lock) != 0)
-		return -EAGAIN;
-	list_each_entry (const struct change, x, &c->changes.all, link) {
-		const char *why = why_stuck(x, now_ms);
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(failures); i++) {
+		report.names += failures[i]->code < 0;
+		r = failures[i]->code < 0 ? add_line(out, failures[i]->msg) : 0;
+	}
+	list_each_entry (const struct change, change, &c->overlay.changes.all, link) {
+		const char *why = why_stuck(c, change, now_ms);
 
-		if (!why || n++ >= NAMED_MAX || r < 0)
+		if (!why || report.names++ >= NAMED_MAX || r < 0)
 			continue;
 		snprintf(
 		    line, sizeof(line),
 		    "files/%s cannot be stored in the cluster, so its changes are only on this "
 		    "peer, which retries: %s",
-		    x->name, why);
+		    change->name, why);
 		r = add_line(out, line);
 	}
-	pthread_mutex_unlock(&c->lock);
-	if (r == 0 && n > NAMED_MAX)
+	if (r == 0)
+		r = overlay_each_unfinished(&c->overlay, add_unfinished_problem, &report);
+	if (r == 0 && report.names > NAMED_MAX)
 		r = buf_printf(out,
 			       "%d more names in files/ cannot be stored in the cluster; see "
 			       "status/files\n",
-			       n - NAMED_MAX);
-	return r < 0 ? r : n;
+			       report.names - NAMED_MAX);
+	return r < 0 ? r : report.names;
+}
+
+int content_problems(struct content *c, struct buf *out)
+{
+	int r;
+
+	if (!c->folder)
+		return -EROFS;
+	if (pthread_mutex_trylock(&c->lock) != 0)
+		return -EAGAIN;
+	r = c->log.is_loaded ? add_problems(c, out) : -EAGAIN;
+	pthread_mutex_unlock(&c->lock);
+	return r;
 }
 
 /* ---- a stop ---- */
 
 bool content_flush(struct content *c, int64_t began_ms)
 {
-	bool done = true;
+	struct overlay *o = &c->overlay;
+	bool done;
 
 	if (pthread_mutex_trylock(&c->lock) != 0)
 		return false;
-	list_each_entry (struct change, x, &c->changes.all, link) {
-		if (publish_is_safe(x) || (x->status < 0 && x->tried_ms >= began_ms))
-			continue;
-		x->now = true;
-		done = false;
-	}
+	done = c->log.is_loaded;
+	o->error = NULL;
+	list_each_entry (struct change, change, &o->changes.all, link)
+		if (change_await(o, change, redo_next(&o->log), began_ms) == OVERLAY_WAIT)
+			done = false;
 	if (!done)
-		publish_soon(c, true);
+		publish_wake(c);
 	pthread_mutex_unlock(&c->lock);
 	return done;
 }
 
+static int log_unfinished(void *arg, const struct change *change, const struct inode *draft)
+{
+	struct err e;
+
+	if (draft->draft.closed && draft->attr.size > 0 && change_is_safe(change))
+		log_warn("files/%s has a file that was open for writing. The next start stores it",
+			 change->name);
+	else if (unstored_explain_draft(arg, draft, &e) < 0)
+		log_warn("files/%s", e.msg);
+	return 0;
+}
+
 void unstored_end(struct content *c)
 {
-	list_each_entry (const struct change, x, &c->changes.all, link) {
-		if (publish_is_safe(x))
-			local_discard(&c->local, x->name);
-		else
+	list_each_entry (const struct change, change, &c->overlay.changes.all, link)
+		if (!change_is_safe(change))
 			log_warn(
 			    "files/%s is not stored in the cluster%s%s. Its changes are only in "
 			    "%s/files, and the next start stores them",
-			    x->name, x->status < 0 ? ": " : "", x->status < 0 ? x->error.msg : "",
-			    c->folder);
-	}
+			    change->name, change->status < 0 ? ": " : "",
+			    change->status < 0 ? error_of(change) : "", c->folder);
+	overlay_each_unfinished(&c->overlay, log_unfinished, c);
 }
 
 /* ---- a data folder, whether its peer runs or not ---- */
 
-static int each_copy(const char *data_folder,
-		     int (*each)(void *arg, const struct local *l, const char *name), void *arg)
-{
-	const struct local l = { .names = open(path_in(data_folder, "files/names").s,
-					       O_PATH | O_DIRECTORY | O_CLOEXEC),
-				 .tmp = -1 };
-	DIR *dir = l.names < 0 ? NULL : local_open_folder(&l, ".");
-	const struct dirent *entry;
-	int r = dir || errno == ENOENT ? 0 : -errno;
-
-	while (r == 0 && dir && (entry = path_next_entry(dir)))
-		r = each(arg, &l, entry->d_name);
-	if (dir)
-		closedir(dir);
-	if (l.names >= 0)
-		close(l.names);
-	return r;
-}
-
-static int add_name(void *arg, const struct local *l, const char *name)
+static int add_name(void *arg, const char *name, const struct cid *base)
 {
 	return buf_append(arg, name, strlen(name) + 1);
 }
 
-int content_unstored_names(const char *data_folder, struct buf *ret)
+static int add_base(void *arg, const char *name, const struct cid *base)
 {
-	return each_copy(data_folder, add_name, ret);
+	return cid_defined(base) ? buf_append(arg, base, sizeof(*base)) : 0;
 }
 
-static int add_base(void *arg, const struct local *l, const char *name)
+/* Calls @each with each unstored name and its base. With @origins, it is called again with the pin
+ * to which the inodes refer, if that is another one. */
+static int each_unstored(const char *data_folder, bool origins,
+			 int (*each)(void *arg, const char *name, const struct cid *base),
+			 void *arg)
 {
-	struct cid base = { .len = 0 };
+	struct segments segments;
+	struct map *names = NULL;
+	int r;
 
-	return local_pin(l, name, LOCAL_BASE, &base) == 0 ? buf_append(arg, &base, sizeof(base))
-							  : 0;
+	segments_init(&segments, data_folder);
+	r = segments_open(&segments, false, NULL);
+	if (r == 0)
+		r = redo_read_names(&segments_disk, &segments, &names);
+	segments_close(&segments);
+	map_each_of_kind (item, names, ITEM_NAME) {
+		struct name_state state = { .changed = 0 };
+
+		name_state_of(item, &state);
+		if (r == 0 && name_state_is_unstored(&state))
+			r = each(arg, item->name, &state.base);
+		if (r == 0 && name_state_is_unstored(&state) && origins &&
+		    !cid_equal(&state.base, &state.origin))
+			r = each(arg, item->name, &state.origin);
+	}
+	map_release(names);
+	return r < 0 && r != -ENOENT ? r : convert_each_copy(data_folder, each, arg);
+}
+
+int content_unstored_names(const char *data_folder, struct buf *ret)
+{
+	return each_unstored(data_folder, false, add_name, ret);
 }
 
 int content_unstored_bases(const char *data_folder, struct buf *ret)
 {
-	return each_copy(data_folder, add_base, ret);
+	return each_unstored(data_folder, true, add_base, ret);
 }

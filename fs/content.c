@@ -202,17 +202,12 @@ static struct ask *ask_new(fuse_req_t req, uint64_t ino, const char *name, enum 
 
 /* ---- replies ---- */
 
-static int work_none(struct content_task *t)
-{
-	return 0;
-}
-
 static void reply_ok(struct ask *a)
 {
 	fuse_reply_err(a->req, 0);
 }
 
-static struct fuse_entry_param entry_of(const struct ask *a)
+static struct fuse_entry_param entry_param_of(const struct ask *a)
 {
 	const struct content_node *n = &a->task.found;
 	struct fuse_entry_param e = {
@@ -223,14 +218,14 @@ static struct fuse_entry_param entry_of(const struct ask *a)
 		.entry_timeout = n->name_timeout,
 	};
 
-	e.attr.st_ino = e.ino;
+	e.attr.st_ino = node_id(KIND_CONTENT, n->shown_number);
 	content_rights_show(a->fs, a->req, n, &e);
 	return e;
 }
 
 static void reply_entry(struct ask *a)
 {
-	struct fuse_entry_param e = entry_of(a);
+	struct fuse_entry_param e = entry_param_of(a);
 
 	if (fuse_reply_entry(a->req, &e) < 0) /* the program was killed meanwhile */
 		content_forget(a->task.content, a->task.found.st.st_ino, 1);
@@ -238,7 +233,7 @@ static void reply_entry(struct ask *a)
 
 static void reply_attr(struct ask *a)
 {
-	struct fuse_entry_param e = entry_of(a);
+	struct fuse_entry_param e = entry_param_of(a);
 
 	fuse_reply_attr(a->req, &e.attr, e.attr_timeout);
 }
@@ -263,8 +258,9 @@ static struct fuse_file_info info_of(const struct ask *a)
 	/* A node is one version of a file, or a file that only this mount changes, so the kernel
 	 * keeps its pages. */
 	return (struct fuse_file_info){ .fh = (uint64_t)(uintptr_t)a->task.open,
-					.keep_cache = 1,
-					.noflush = 1 };
+					.direct_io = a->task.uncached,
+					.keep_cache = !a->task.uncached,
+					.noflush = !open_writes(a->task.flags) };
 }
 
 static void reply_open(struct ask *a)
@@ -278,7 +274,7 @@ static void reply_open(struct ask *a)
 static void reply_create(struct ask *a)
 {
 	struct fuse_file_info fi = info_of(a);
-	struct fuse_entry_param e = entry_of(a);
+	struct fuse_entry_param e = entry_param_of(a);
 
 	if (fuse_reply_create(a->req, &e, &fi) < 0) {
 		content_close(&a->task);
@@ -291,10 +287,12 @@ static int work_listing(struct content_task *t)
 {
 	const struct ask *a = container_of(t, struct ask, task);
 	struct fuse_entry_param e = { .attr.st_ino = UINT32_MAX };
-	int r = a->plus ? content_expect(t) : 0;
+	int r = content_list(t);
 	char name[NAME_MAX + 1], *to;
 	size_t used = 0, left, n;
 
+	if (r == 0 && a->plus)
+		r = content_expect(t);
 	if (r == 0)
 		r = buf_reserve(&t->buf, t->size);
 	for (uint64_t i = t->off; r == 0 && i < t->off + CONTENT_PAGE &&
@@ -389,7 +387,8 @@ static void route_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int s
 		return;
 	}
 	OTHERS(setattr, (req, ino, st, set, fi))
-	TASK("", CHANGES, content_set_attr, reply_attr, set_attr(t, st, set));
+	TASK("", CHANGES, content_set_attr, reply_attr, set_attr(t, st, set),
+	     t->open = fi && set & FUSE_SET_ATTR_SIZE ? open_of(fi) : NULL);
 }
 ROUTE(readlink, (fuse_req_t req, fuse_ino_t ino), (req, ino), "", READS, content_readlink,
       reply_text, )
@@ -415,10 +414,11 @@ ROUTE(fallocate,
       (fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t n, struct fuse_file_info *fi),
       (req, ino, mode, off, n, fi), "", WRITES, content_allocate, reply_ok, t->open = open_of(fi),
       t->flags = mode, t->off = (uint64_t)off, t->size = (size_t)n)
-ROUTE(flush, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "", READS,
-      work_none, reply_ok, )
+ROUTE(flush, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
+      WRITES, content_flush_file, reply_ok, t->open = open_of(fi))
 ROUTE(release, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
-      READS, content_close, reply_ok, t->open = open_of(fi))
+      open_writes(fi->flags) ? WRITES : READS, content_close, reply_ok, t->open = open_of(fi),
+      t->closes_writer = t->changes)
 ROUTE(fsync, (fuse_req_t req, fuse_ino_t ino, int data, struct fuse_file_info *fi),
       (req, ino, data, fi), "", WRITES, content_fsync, reply_ok, t->open = open_of(fi))
 
@@ -449,7 +449,7 @@ ROUTE(readdirplus, LISTING, (req, ino, n, off, fi), "", READS, work_listing, rep
 ROUTE(releasedir, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
       READS, content_close, reply_ok, t->open = open_of(fi))
 ROUTE(fsyncdir, (fuse_req_t req, fuse_ino_t ino, int data, struct fuse_file_info *fi),
-      (req, ino, data, fi), "", WRITES, content_store, reply_ok, )
+      (req, ino, data, fi), "", WRITES, content_fsync, reply_ok, t->open = open_of(fi))
 
 ROUTE(mkdir, (fuse_req_t req, fuse_ino_t ino, const char *name, mode_t mode),
       (req, ino, name, mode), name, CHANGES, content_make, reply_entry,

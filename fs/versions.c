@@ -68,10 +68,10 @@ static int ask(struct fs *fs, struct cluster_request *rq, struct cluster_replies
 	return r;
 }
 
-_Static_assert(CONTENT_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
+_Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
 /* The same for a change that the audit is to show. */
-static int ask_for(struct fs *fs, struct cluster_request *rq, const struct content_caller *caller,
+static int ask_for(struct fs *fs, struct cluster_request *rq, const struct change_caller *caller,
 		   struct err *e)
 {
 	if (rq) {
@@ -135,11 +135,12 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 
 /* ---- changes ---- */
 
-static int pin(void *arg, const struct content_version *v, struct err *e)
+static int pin(void *arg, const struct version_pin *v, struct err *e)
 {
 	struct version_change change = { .name = v->name,
 					 .replaces = v->replaces,
 					 .moved = v->moved,
+					 .partial = v->partial,
 					 .size = v->size,
 					 .age_s = v->age_s,
 					 .borrows = v->borrows,
@@ -155,7 +156,7 @@ static int pin(void *arg, const struct content_version *v, struct err *e)
 	return ask_for(arg, versions_change_new(&change), &v->caller, e);
 }
 
-static int unpin(void *arg, const struct cid *cid, const struct content_caller *caller,
+static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
 		 struct err *e)
 {
 	return ask_for(arg, versions_removal_new(cid), caller, e);

@@ -250,59 +250,6 @@ int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *at
 	return pb_end(&w);
 }
 
-/* A block of the tree above the leaves: @n children, of @bytes each but the last. */
-static int put_parts(const struct unixfs_part *parts, size_t n, uint64_t bytes, uint64_t size,
-		     const struct unixfs *attr, struct buf *out)
-{
-	uint64_t sizes[UNIXFS_FILE_WIDTH];
-	struct cid cid = { .len = sizeof(parts->cid) };
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		sizes[i] = i + 1 < n ? bytes : size - i * bytes;
-		memcpy(cid.bytes, parts[i].cid, cid.len);
-		r = unixfs_write_child(&cid, parts[i].size, out);
-	}
-	return r < 0 ? r : unixfs_write_parent(sizes, n, attr, out);
-}
-
-int unixfs_write_file(struct unixfs_part *parts, size_t n, uint64_t size, const struct unixfs *attr,
-		      unixfs_block_fn fn, void *arg)
-{
-	struct buf block = BUF_INIT(0);
-	struct cid cid;
-	int r = 0;
-
-	for (uint64_t bytes = UNIXFS_LEAF_BYTES; r == 0 && n > 1; bytes *= UNIXFS_FILE_WIDTH) {
-		size_t blocks = (n + UNIXFS_FILE_WIDTH - 1) / UNIXFS_FILE_WIDTH;
-
-		for (size_t i = 0; r == 0 && i < blocks; i++) {
-			bool last = i + 1 == blocks;
-			const struct unixfs_part *from = &parts[i * UNIXFS_FILE_WIDTH];
-			size_t count = last ? n - i * UNIXFS_FILE_WIDTH : UNIXFS_FILE_WIDTH;
-			struct unixfs_part new = { .size = 0 };
-
-			buf_reset(&block);
-			r = put_parts(from, count, bytes,
-				      last ? size - i * UNIXFS_FILE_WIDTH * bytes
-					   : UNIXFS_FILE_WIDTH * bytes,
-				      blocks == 1 ? attr : NULL, &block);
-			if (r < 0)
-				break;
-			cid_of_block(CODEC_DAG_PB, block.data, block.len, &cid);
-			r = fn(arg, &cid, block.data, block.len);
-			memcpy(new.cid, cid.bytes, sizeof(new.cid));
-			new.size = block.len;
-			for (size_t k = 0; k < count; k++)
-				new.size += from[k].size;
-			parts[i] = new;
-		}
-		n = blocks;
-	}
-	buf_deinit(&block);
-	return r;
-}
-
 /* ---- other blocks ---- */
 
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out)

@@ -45,16 +45,6 @@ int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out);
 int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr,
 			struct buf *out);
 
-/* A child of a block, for unixfs_write_file. */
-struct unixfs_part {
-	uint8_t cid[36]; /* binary form of cid_of_block with CODEC_DAG_PB */
-	uint64_t size;   /* of all blocks */
-};
-/* Writes the blocks above the @n leaves of a file with @size bytes, which become parts of a file
- * that has fewer, until only the root is left: the first one. */
-int unixfs_write_file(struct unixfs_part *parts, size_t n, uint64_t size, const struct unixfs *attr,
-		      unixfs_block_fn fn, void *arg);
-
 /* Appends the block of a symbolic link with the time of @attr, if any. Kubo stores no mode of
  * links. Its CID is cid_of_block with CODEC_DAG_PB. */
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);

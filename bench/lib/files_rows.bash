@@ -101,7 +101,76 @@ row_tree() {
 	compare "list 20 000 files in 200 folders: \`ipfs ls\`, \`ls -lR\`" 1.5 kubo_lists_tree ours_lists_tree
 }
 
+# written: prints the bytes that pinfs and Kubo have written to their disks so far.
+written() {
+	awk '$1 == "write_bytes:" { n += $2 } END { printf "%.0f\n", n }' "/proc/$kubo_pid/io" "/proc/$(pgrep -o -x pinfs)/io"
+}
+
+# grows WORK COMMAND: measures COMMAND NAME for the stored names "tenth" and "whole". The first column has the time for
+# the smaller one. A second row has what the larger one writes.
+grows() {
+	local i before small=() large=() bytes=() ratio most
+	for ((i = 0; i < 5 * rounds; i++)); do
+		small+=("$(timed "$2" tenth)")
+		before=$(written)
+		large+=("$(timed "$2" whole)")
+		bytes+=($(($(written) - before)))
+	done
+	ratio=$(calc "$(median "${large[@]}") / $(median "${small[@]}")")
+	most=$(calc "$(median "${bytes[@]}") / 1000000")
+	table_row "$1, with \`sync\`" "pinfs, a tenth of the size: $(short "$(median "${small[@]}")") s" \
+		"$(short "$(median "${large[@]}")") s" "$(short "$ratio")x" "≤ 1.5x" "$ratio <= 1.5"
+	table_row "... written by pinfs and Kubo" - "$(short "$most") MB" - "< 1 MB" "$most < 1"
+}
+
+remove_both() {
+	rm -rf "$M/files/"{tenth,whole}
+	sync "$M/files/"
+}
+
+row_change_file() {
+	remove_both
+	mkdir "$M/files/"{tenth,whole}
+	head -c 100000000 /dev/urandom >"$M/files/tenth/file"
+	head -c 1000000000 /dev/urandom >"$M/files/whole/file"
+	sync "$M/files/"
+	sync -f "$work"
+	grows "append to a stored file of 1 GB" ours_appends
+	grows "touch it" ours_touches
+	grows "move it" ours_moves
+}
+
+row_change_folder() {
+	remove_both
+	mkdir "$M/files/"{tenth,whole}
+	(cd "$M/files/tenth" && seq 10000 | split -l 1 -a 6 - file-)
+	(cd "$M/files/whole" && seq 100000 | split -l 1 -a 6 - file-)
+	sync "$M/files/"
+	sync -f "$work"
+	grows "add a file to a folder of 100 000" ours_adds_one
+}
+
 # ---- what is measured ----
+
+ours_appends() {
+	echo line >>"$M/files/$1/file"
+	sync "$M/files/$1"
+}
+
+ours_touches() {
+	touch "$M/files/$1/file"
+	sync "$M/files/$1"
+}
+
+ours_moves() {
+	mv "$M/files/$1/file"* "$M/files/$1/file$EPOCHREALTIME"
+	sync "$M/files/$1"
+}
+
+ours_adds_one() {
+	echo new >"$M/files/$1/$EPOCHREALTIME"
+	sync "$M/files/$1"
+}
 
 kubo_gets() {
 	"$peers_bin/ipfs" get -o "$work/out" "$cid"

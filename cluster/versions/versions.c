@@ -145,12 +145,17 @@ static int add_earlier(struct cluster_request *rq, const struct new_version *x,
 		       const struct found *base, const struct retention_edit *edit)
 {
 	struct cluster_item *item = &rq->items[rq->n_items++];
-	const bool is_edit = cid_defined(&x->change.cid);
+	const bool is_edit = cid_defined(&x->change.cid) || x->change.partial;
 	const enum version_end removal = x->change.moved ? VERSION_MOVED : VERSION_REMOVED;
 	const enum version_end end = is_edit ? VERSION_REPLACED : removal;
 	int r = pin_copy(&item->pin, &base->pin);
 
 	item->as_it_was = true;
+	if (r == 0 &&
+	    x->change.partial) /* the end of a draft neither shrinks nor removes anything */
+		return retention_retire(&item->pin, end,
+					&(struct retention_edit){ .size = base->info.size },
+					&x->clock);
 	return r < 0 ? r : retention_retire(&item->pin, end, is_edit ? edit : NULL, &x->clock);
 }
 

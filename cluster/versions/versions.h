@@ -25,6 +25,7 @@ struct version_change {
 	 * meanwhile, and its version stays beside the new one. */
 	bool replaces;
 	bool moved;        /* the name is gone because of mv, not rm */
+	bool partial;      /* the name had a draft, whose own name now has the content */
 	bool base_is_safe; /* a member has all of its content */
 	uint64_t size;     /* as in struct retention_edit, like the next three */
 	int64_t age_s;

@@ -133,7 +133,7 @@ int64_t changes_safe_until(const struct overlay *o)
 
 /* ---- the state in the log ---- */
 
-void change_state(const struct overlay *o, const struct change *change, struct name_state *ret)
+void change_read_state(const struct overlay *o, const struct change *change, struct name_state *ret)
 {
 	if (!name_state_find(o->log.map, change->name, ret))
 		*ret = (struct name_state){ .changed = 0 };
@@ -165,7 +165,7 @@ static int touch(struct overlay *o, struct change *change, const struct cid *bas
 	if (base || is_first || change->caller.uid != change->logged_uid) {
 		int r;
 
-		change_state(o, change, &state);
+		change_read_state(o, change, &state);
 		if (base) {
 			cid_copy(&state.base, base);
 			cid_copy(&state.origin, base);
@@ -225,7 +225,7 @@ int change_borrow(struct overlay *o, struct change *to, struct change *from)
 
 	if (!to || to == from)
 		return 0;
-	change_state(o, to, &state);
+	change_read_state(o, to, &state);
 	state.borrows = true;
 	set_at_most(&state.safe_s, since);
 	set_at_most(&state.version_s, since);

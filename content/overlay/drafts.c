@@ -133,8 +133,8 @@ static int begin_partial_pin(struct overlay *o, const struct inode *inode, const
 
 	if (r < 0)
 		return r;
-	change_state(o, change_of(o, inode), &own);
-	change_state(o, change, &state);
+	change_read_state(o, change_of(o, inode), &own);
+	change_read_state(o, change, &state);
 	cid_copy(&state.base, &own.base);
 	state.partial = true;
 	change->caller = change_of(o, inode)->caller;

@@ -295,7 +295,7 @@ static int note_removal(struct overlay *o, const struct slot *slot)
 	struct name_state state;
 	int r = 0;
 
-	change_state(o, slot->change, &state);
+	change_read_state(o, slot->change, &state);
 	if (cid_defined(&state.base) && (whole || !slot->inode.changed))
 		r = o->base->may_remove(o->arg, slot->change, whole, &state.base);
 	if (r < 0 || !whole)
@@ -346,7 +346,7 @@ static int note_moved(struct overlay *o, const struct slot *from)
 {
 	struct name_state state;
 
-	change_state(o, from->change, &state);
+	change_read_state(o, from->change, &state);
 	state.moved = true;
 	if (S_ISDIR(from->inode.attr.mode))
 		state.ended = redo_next(&o->log);

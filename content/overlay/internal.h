@@ -50,7 +50,8 @@ int change_touch(struct overlay *o, struct change *change);
 int change_borrow(struct overlay *o, struct change *to, struct change *from);
 /* The same if @from loses the content, and is therefore stored after @to. */
 int change_note_move(struct overlay *o, struct change *to, struct change *from);
-void change_state(const struct overlay *o, const struct change *change, struct name_state *ret);
+void change_read_state(const struct overlay *o, const struct change *change,
+		       struct name_state *ret);
 /* Commits a batch with this state. */
 int change_commit(struct overlay *o, struct change *change, struct name_state *state);
 bool change_rests(const struct change *change);

@@ -41,6 +41,15 @@ void overlay_deinit(struct overlay *o)
 	buf_deinit(&o->damaged);
 }
 
+void overlay_forget(struct overlay *o)
+{
+	const struct redo old = o->log;
+
+	changes_deinit(o);
+	redo_deinit(&o->log);
+	redo_init(&o->log, old.disk, old.arg, old.segment_bytes);
+}
+
 /* ---- batches ---- */
 
 static int check_memory(struct overlay *o)

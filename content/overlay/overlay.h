@@ -113,6 +113,8 @@ int overlay_init(struct overlay *o, const struct overlay_limits *limits,
 		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
 		 void *disk_arg, uint64_t segment_bytes);
 void overlay_deinit(struct overlay *o);
+/* Empties the overlay after overlay_recover has failed. The log must not be used any more. */
+void overlay_forget(struct overlay *o);
 
 /* The mode that programs see for this one: the owner can always read, as copies need it. */
 mode_t overlay_mode(mode_t mode);
@@ -202,3 +204,15 @@ int overlay_recover(struct overlay *o, struct err *e);
 /* If @o->log.unchecked is set afterwards, the caller passes each segment to redo_verify, and the
  * result to this function. No version is built before that. */
 int overlay_end_check(struct overlay *o, const struct redo_range *damaged, size_t n);
+
+/* ---- import.c: before any program or attempt uses the overlay ---- */
+
+/* Adds a name that the overlay does not have, as removed. It is marked as name_state.converted. */
+int overlay_import_begin(struct overlay *o, const char *name, const struct name_state *state);
+/* Adds an inode after its parent, and sets its number and its content. With a flaw, it is a draft.
+ */
+int overlay_import_inode(struct overlay *o, struct inode *inode);
+int overlay_import_bytes(struct overlay *o, const struct inode *inode, uint64_t off, const void *p,
+			 size_t n);
+int overlay_import_end(struct overlay *o, const char *name); /* clears the mark */
+int overlay_import_cancel(struct overlay *o, const char *name);

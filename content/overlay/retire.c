@@ -146,7 +146,7 @@ static int retire_name(struct overlay *o, struct change *change, const struct ve
 	struct name_state state;
 	int r;
 
-	change_state(o, change, &state);
+	change_read_state(o, change, &state);
 	state.stored = state.version_seq;
 	state.version_seq = state.version_blocks = 0;
 	state.version.len = 0;

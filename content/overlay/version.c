@@ -76,7 +76,7 @@ static int freeze(struct job *job)
 	struct overlay *o = job->o;
 	int r;
 
-	change_state(o, change, &job->state);
+	change_read_state(o, change, &job->state);
 	job->state.frozen_s = o->now_ns / NS_PER_S;
 	/* The inodes will describe this version in place of the one before, even if they are equal.
 	 * So retiring that one is no longer enough. */
@@ -169,7 +169,7 @@ static int note_version(struct job *job)
 	struct name_state state;
 	int r;
 
-	change_state(job->o, change, &state);
+	change_read_state(job->o, change, &state);
 	state.version_seq = job->snapshot.seq;
 	cid_copy(&state.version, &job->root);
 	state.version_blocks = job->blocks;
@@ -241,7 +241,7 @@ static int note_pinned(struct overlay *o, struct change *change, const struct ve
 	struct name_state state;
 	int r;
 
-	change_state(o, change, &state);
+	change_read_state(o, change, &state);
 	cid_copy(&state.base, &state.version);
 	state.pinned = true;
 	state.ended = state.ended > state.version_seq ? state.ended : 0;
@@ -262,7 +262,7 @@ static int settle_pin(struct overlay *o, struct change *change, const struct ver
 	struct name_state state;
 	enum name_use use;
 
-	change_state(o, change, &state);
+	change_read_state(o, change, &state);
 	if (!cid_defined(&state.version))
 		return 0;
 	use = io->name_use(io->arg, change->name, &state.version);
@@ -283,7 +283,7 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 
 	if (r < 0 || o->pinning)
 		return r;
-	change_state(o, change, &state);
+	change_read_state(o, change, &state);
 	if (cid_defined(&state.version) &&
 	    io->name_use(io->arg, change->name, &state.version) == NAME_TAKEN) {
 		change->rebuild = true;
@@ -318,7 +318,7 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 	enum name_use use;
 	int safe, r;
 
-	change_state(o, change, &state);
+	change_read_state(o, change, &state);
 	if (!cid_defined(&state.version))
 		return retire_version(o, change, io);
 	io->unlock(io->arg);

@@ -278,8 +278,8 @@ In the configuration folder:
 |  _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
 :  the content of _backups/_, _audit_ and _events_; older lines are in _audit.old_ and _events.old_, older changes in
    _audit.kept_
-|  _lmdb/files/names/NAME/now_
-:  what was changed in _files/_ and is not stored in the cluster yet. Unchanged files are links that only pinfs can read
+|  _lmdb/files/log/_
+:  what was changed in _files/_ and is not stored in the cluster yet. Only pinfs can read it
 |  _lmdb/import.json_
 :  the last accepted dump
 |  _raft/_, _raft.old.N/_

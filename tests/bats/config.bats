@@ -380,7 +380,7 @@ environ_of_root() {
 		ln -s target "$M/files/site/folder/link"
 		echo text >"$M/files/site/folder/inner/file" # Kubo is missing, so it stays here
 		pinfs_stop "$M"
-		[ -n "$(find "$D" "$BATS_TEST_TMPDIR" -name inner)" ]
+		[ -n "$(find "$D" "$BATS_TEST_TMPDIR" -path '*/files/log/*.data')" ]
 		[ -z "$(find "$D" ! -uid 65534)" ]
 	done
 	[ -z "$(find "$data" ! -uid 65534)" ]

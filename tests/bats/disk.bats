@@ -230,28 +230,41 @@ pin_named() {
 
 @test "a file in files/ that a full disk has cut short is not stored until it is written again or removed" {
 	skip_without_kubo
-	local cid docs=$M/files/docs new=$BATS_TEST_TMPDIR/new
-	kubo_start
+	local docs=$M/files/docs new=$BATS_TEST_TMPDIR/new
+	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
 	disk 48m
 	mkdir "$docs"
 	echo 1 >"$docs/small"
 	sync "$docs"
-	cid=$(pin_named docs)
 	head -c 60000000 /dev/urandom >"$new"
 	for way in write remove; do
 		echo "$way" >"$docs/small"
+		kubo_stop
 		refused "No space left on device" cp "$new" "$docs/film"
-		refused "No space left on device" sync "$docs"
+		grep "files/docs/film: No space left on device: the disk .* is full, and no version can be stored" "$M/why"
+		kubo_start
+		wait_for 20 refused "No space left on device" sync "$docs"
 		grep -F "files/docs: No space left on device: docs/film has been cut short" "$M/why"
-		[ "$(pin_named docs)" = "$cid" ]
+		[ "$(kubo_rpc "cat?arg=$(pin_named docs)/small")" = "$way" ]
 		case $way in
 		write) head -c 1000000 "$new" | tee "$BATS_TEST_TMPDIR/film" >"$docs/film" ;;
 		remove) rm "$docs/film" ;;
 		esac
 		sync "$docs"
-		cid=$(pin_named docs)
-		[ "$(kubo_rpc "cat?arg=$cid/small")" = "$way" ]
 	done
 	[ "$(ls "$docs")" = small ]
-	cmp "$BATS_TEST_TMPDIR/film" "$docs~versions/"*/film
+	for film in "$docs~versions/"*/film; do
+		cmp "$BATS_TEST_TMPDIR/film" "$film"
+	done
+}
+
+@test "a file that is larger than the disk of the peer is stored while it is written" {
+	skip_without_kubo
+	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
+	disk 48m
+	head -c 60000000 /dev/urandom >"$BATS_TEST_TMPDIR/film"
+	cp "$BATS_TEST_TMPDIR/film" "$M/files/"
+	sync "$M/files/"
+	kubo_rpc "cat?arg=$(pin_named film)" | cmp - "$BATS_TEST_TMPDIR/film"
+	[ "$(ls "$M/files/")" = film ]
 }

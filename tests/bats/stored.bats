@@ -176,7 +176,7 @@ make_site() {
 	cp "$D/letter" "$F/"
 	sync "$F/letter"
 	ipfs cat "$(cid_of letter)" | cmp - "$D/letter"
-	exec 5>>"$F/letter" # its local copy stays, so that it can be changed without Kubo
+	exec 5>>"$F/letter"
 	echo more >&5
 	kubo_stop
 	mkdir "$F/letters"
@@ -336,14 +336,14 @@ stays_longer() {
 	done
 }
 
-# read_until_stored: compares the folder "read" without a pause until its local copy is deleted, and twice more.
+# read_until_stored: compares the folder "read" without a pause until it is stored, and twice more.
 read_until_stored() {
 	local end=$((SECONDS + 20 * PINFS_SLOW))
-	while [ -e "$C/lmdb/files/names/read" ] && [ "$SECONDS" -lt "$end" ]; do
+	while ! is_stored && [ "$SECONDS" -lt "$end" ]; do
 		diff -r "$D/read" "$F/read"
 	done
 	diff -r "$D/read" "$F/read"
-	wait_for 1 test ! -e "$C/lmdb/files/names/read"
+	wait_for 1 is_stored
 	diff -r "$D/read" "$F/read"
 }
 
@@ -407,7 +407,7 @@ collect_garbage() {
 	sync "$F/"
 	wait_for 10 test ! -s "$M/status/files"
 	mkdir "$F/open"
-	exec 5>"$F/open/log"
+	exec 5>>"$F/open/log"
 	echo 1 >&5
 	wait_for 5 grep -x 'open: .*' "$M/status/files"
 	wait_for 20 grep -x 'open: stored, but a program has a file open for writing' "$M/status/files"
@@ -467,9 +467,9 @@ collect_garbage() {
 	[ "$(ipfs ls "$(cid_of collection)")" = "$cid 3893 single" ]
 }
 
-# copy_size: prints how many KiB the peer's copies of what changed in files/ take.
+# copy_size: prints how many KiB the log of the changes in files/ takes.
 copy_size() {
-	du -sk "$C/lmdb/files/names" | cut -f 1
+	du -sk --exclude ballast "$C/lmdb/files/log" | cut -f 1
 }
 
 is_stored() {
@@ -493,7 +493,7 @@ logged() {
 	wait_for 20 is_stored
 	former=$(cid_of modes)
 	chmod 600 "$F/modes/file"
-	exec 5>"$F/modes/log"
+	exec 5>>"$F/modes/log"
 	wait_for 20 grep -x 'modes: stored, but a program has a file open for writing' "$M/status/files"
 	rm "$M/pins/$former.json"
 	wait_for 20 is_unpinned "$former"
@@ -539,7 +539,7 @@ is_unpinned() {
 	echo 1 >"$D/large/text"
 	cp -r "$D/large" "$F/"
 	sync "$F/large"
-	wait_for 20 is_stored
+	wait_for 20 eval '[ "$(copy_size)" -lt 1000 ]'
 	time=$(stat -c %.9Y "$F/large")
 	for folder in "$D/large" "$F/large"; do
 		chmod 600 "$folder/film"
@@ -571,7 +571,7 @@ is_unpinned() {
 	head -c 20000000 /dev/urandom >"$D/film"
 	mkdir "$F/busy"
 	cp "$D/film" "$F/busy/"
-	exec 5>"$F/busy/log"
+	exec 5>>"$F/busy/log"
 	echo 1 >&5
 	wait_for 20 grep -x 'busy: stored, but a program has a file open for writing' "$M/status/files"
 	echo 2 >&5
@@ -585,25 +585,10 @@ is_unpinned() {
 	stored busy "$D/busy"
 }
 
-@test "a file that did not change is handled once, not again with each version" {
-	local inode
-	mkdir "$F/many-versions"
-	echo text >"$F/many-versions/file"
-	exec 5>"$F/many-versions/log"
-	echo 1 >&5
-	wait_for 20 test -L "$C/lmdb/files/names/many-versions/now/file"
-	inode=$(stat -c %i "$C/lmdb/files/names/many-versions/now/file")
-	echo 2 >&5
-	wait_for 20 logged many-versions $'1\n2'
-	wait_for 20 grep -x 'many-versions: stored, but a program has a file open for writing' "$M/status/files"
-	[ "$(stat -c %i "$C/lmdb/files/names/many-versions/now/file")" = "$inode" ]
-	exec 5>&-
-}
-
-# no_copy NAME: whether the peer has deleted its copy of the name. Looks at the file, as programs do all the time.
+# no_copy NAME: whether the name has left the overlay. Looks at the file, as programs do all the time.
 no_copy() {
 	stat "$F/$1"/* >"$D/stat"
-	[ ! -e "$C/lmdb/files/names/$1" ]
+	is_stored
 }
 
 @test "a line is not lost if it is written when the file has just been stored, and a program reads it" {
@@ -664,7 +649,8 @@ no_copy() {
 	rm "$M/pins/$own.json"
 	mkdir "$F/shared/more"
 	sync "$F/shared"
-	[ "$(cat "$F/shared/text") $(readlink "$F/shared/link")" = "new new" ]
+	# The kernel keeps names for a second.
+	wait_for 5 eval '[ "$(cat "$F/shared/text") $(readlink "$F/shared/link")" = "new new" ]'
 	exec 5<&-
 }
 
@@ -729,4 +715,59 @@ no_copy() {
 	pinfs_start "$M" "$C"
 	wait_for 20 is_stored
 	[ "$(cid_of untouched)" = "$cid" ]
+}
+
+@test "a file that is being written replaces the old one when it is closed, and is stored beside it if that takes long" {
+	mkdir "$F/dumps"
+	echo old >"$F/dumps/log"
+	exec 5>"$F/dumps/log"
+	echo new >&5
+	sync "$F/dumps"
+	logged dumps old
+	truncate -s 200M "$F/dumps/log"
+	echo more >&5
+	sync "$F/dumps"
+	logged dumps old
+	ipfs ls "$(cid_of dumps)" | grep ' log.partial-'
+	[ "$(ls "$F/dumps")" = log ]
+	truncate -s 9 "$F/dumps/log"
+	exec 5>&-
+	[ "$(cat "$F/dumps~stored")" = "$(cid_of dumps)" ]
+	logged dumps $'new\nmore'
+	[ "$(ipfs ls "$(cid_of dumps)" | wc -l)" = 1 ]
+}
+
+@test "fsync of a folder does not need Kubo" {
+	mkdir "$F/careful"
+	kubo_stop
+	echo data >"$F/careful/pack"
+	perl -MIO::Handle -e 'open my $folder, "<", shift or die $!; $folder->sync or die $!' "$F/careful"
+	refused "Connection refused" cat "$F/~stored"
+	kubo_start
+	wait_for 20 cat "$F/~stored"
+	[ "$(ipfs cat "$(cid_of careful)/pack")" = data ]
+}
+
+@test "a damaged log does not prevent the start, and health/problems names the affected files" {
+	local data
+	mkdir "$F/damage"
+	echo good >"$F/damage/log"
+	sync "$F/"
+	kubo_stop
+	echo "this is damaged" >"$F/damage/log"
+	echo other >"$F/damage/other"
+	pinfs_stop "$M"
+	data=$(grep -l "this is damaged" "$C"/lmdb/files/log/*.data)
+	sed -i 's/this is damaged/THIS IS DAMAGED/' "$data"
+	kubo_start
+	pinfs_start "$M" "$C"
+	wait_for 20 grep 'was damaged.*affected: files/damage/log\.' "$M/health/problems"
+	grep -q "THIS IS DAMAGED" "$C"/lmdb/files/damaged/*.data
+	wait_for 20 eval '[ "$(ipfs cat "$(cid_of damage)/other")" = other ]'
+	logged damage good
+	refused "Input/output error" sync "$F/damage"
+	echo again >"$F/damage/log"
+	sync "$F/damage"
+	rm -r "$C/lmdb/files/damaged"
+	wait_for 20 fails grep damaged "$M/health/problems"
 }

@@ -289,13 +289,42 @@ make_tree() {
 	[ "$(stat -c %y "$W/file" "$M"/files/*late | grep -c ^2262)" = 3 ]
 }
 
-@test "sync names the folder if mv has made its paths too long" {
+@test "a folder is stored also if mv has made its paths longer than a program can name" {
 	local deep
 	deep=$(printf '%0200d/' $(seq 12))
 	mkdir -p "a/$deep" "b/$deep"
 	mv b "a/$deep"
-	refused "File name too long" sync .
-	grep -F "cannot read the changes in files/$BATS_TEST_NUMBER: File name too long" "$M/why"
-	mv "a/$deep/b" .
 	sync .
+	[ "$(find a -type d | wc -l)" = 26 ]
+}
+
+@test "git clones a repository within files/" {
+	git init -q project
+	echo hello >project/text
+	git -C project add text
+	git -C project -c user.name=a -c user.email=a@example.org commit -qm one
+	git clone -q project before
+	sync .
+	git clone -q project after
+	[ "$(cat {before,after}/text)" = $'hello\nhello' ]
+}
+
+@test "a file that is open for writing gets no hard link, which would lack the later lines" {
+	exec 5>>log
+	refused "Operation not permitted" ln log log.1
+	why_says "a hard link in files/ is a copy"
+	exec 5>&-
+	ln log log.1
+	[ "$(stat -c %i log)" != "$(stat -c %i log.1)" ]
+}
+
+@test "the ctime shows a change that keeps size and mtime" {
+	echo one >file
+	touch -d 2020-01-01 file
+	sync .
+	before=$(stat -c %.9Z file)
+	echo two >file
+	touch -d 2020-01-01 file
+	sync .
+	[[ $(stat -c %.9Z file) > $before ]]
 }

@@ -111,7 +111,7 @@ shows_files() {
 	shows_files "$store/files.listing"
 	sync "$M/files/"
 	wait_for 20 test ! -s "$M/status/files"
-	[ -z "$(ls "$at/peer/lmdb/files/names")" ]
+	[ ! -e "$at/peer/lmdb/files/names" ]
 	pinfs_stop "$M"
 	kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
 	pinfs_start "$M" "$at/peer"

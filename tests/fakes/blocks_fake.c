@@ -238,8 +238,10 @@ int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, 
 
 	if (!k || uv_async_init(loop, &k->wake, on_wake) < 0)
 		abort();
-	if (!kubo) /* the others are not asked for blocks */
+	pthread_mutex_lock(&lock);
+	if (!kubo)
 		kubo = k;
+	pthread_mutex_unlock(&lock);
 	*ret = k;
 	return 0;
 }
@@ -289,7 +291,26 @@ static int begin(const struct cid *cid, struct kubo_call call, struct kubo_call 
 int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret)
 {
-	return begin(cid, (struct kubo_call){ .local = local, .done = done, .arg = arg }, ret);
+	struct kubo_call call = { .local = local, .done = done, .arg = arg };
+	struct buf data = BUF_INIT(0);
+	struct err e = { 0 };
+	bool is_first;
+	int r = 0;
+
+	/* The other clients have threads of their own, and get their answer at once. */
+	pthread_mutex_lock(&lock);
+	is_first = k == kubo;
+	call.block = block_find(cid);
+	if (!is_first && call.block)
+		r = call_result(&call, &data, &e);
+	pthread_mutex_unlock(&lock);
+	if (is_first)
+		return begin(cid, call, ret);
+	if (r == 1 || (!call.block && !local)) /* a hold is always there */
+		r = err_set(&e, -ETIMEDOUT, "timeout");
+	done(arg, r, &data, &e);
+	buf_deinit(&data);
+	return 0;
 }
 
 int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo_part part,
@@ -298,21 +319,34 @@ int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo
 	return begin(cid, (struct kubo_call){ .part = part, .ended = done, .arg = arg }, NULL);
 }
 
+/* Each thread has at most one upload. */
+static _Thread_local struct {
+	struct kubo_call call;
+	struct kubo_add_ops ops;
+} upload;
+
 int kubo_add(struct kubo *k, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call)
 {
-	char part[1 << 16];
-	struct err e = { 0 };
-	ssize_t n;
-
 	pthread_mutex_lock(&lock);
 	n_adds++;
 	pthread_mutex_unlock(&lock);
-	while ((n = ops->read(arg, part, sizeof(part))) > 0)
+	upload.ops = *ops;
+	upload.call.arg = arg;
+	*ret_call = &upload.call;
+	return 0;
+}
+
+void kubo_add_continue(struct kubo_call *c)
+{
+	char part[1 << 16];
+	ssize_t n;
+
+	while ((n = upload.ops.read(c->arg, part, sizeof(part))) > 0)
 		if (during_add)
 			during_add(during_arg);
-	ops->done(arg, n < 0 ? err_set(&e, (int)n, "cannot read the request") : 0, &e);
-	return 0;
+	if (n == 0)
+		upload.ops.done(c->arg, 0, NULL);
 }
 
 int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret_call)

@@ -322,6 +322,7 @@ stays_longer() {
 	sync "$F1/restarted"
 	cat "$F1/restarted/photos/numbers" >/dev/null
 	kubo_end 1
+	touch "$F1/restarted/"{TERM,KILL} # after a restart, a new name in a stored folder needs Kubo
 	for how in TERM KILL; do
 		mkdir "$D/$how"
 		echo "$how" | tee "$D/$how/text" >"$D/restarted/$how"
@@ -345,7 +346,7 @@ stays_longer() {
 @test "a version that was replaced while its member was down does not come back" {
 	mkdir "$F1/doc"
 	echo first >"$F1/doc/text"
-	exec 5>>"$F1/doc/text" # its local copy stays
+	exec 5>>"$F1/doc/text"
 	wait_for 20 shows "$F2/doc/text" first
 	wait_for 20 kubo_pins 2 "$(pins_of doc 2 | jq -r .cid)"
 	kill -KILL "$(cat "$(mnt 1).pid")"
@@ -421,9 +422,9 @@ stays_longer() {
 	diff -r "$D/site" "$F2/expires"
 }
 
-# copies_below KIB: whether host 1's copies of what changed in files/ take less.
+# copies_below KIB: whether host 1's log of the changes in files/ takes less.
 copies_below() {
-	[ "$(du -sk "$(cfg 1)/lmdb/files/names" | cut -f 1)" -lt "$1" ]
+	[ "$(du -sk --exclude ballast "$(cfg 1)/lmdb/files/log" | cut -f 1)" -lt "$1" ]
 }
 
 @test "a file that did not change is stored once, also if the kernel has forgotten it" {

@@ -112,13 +112,15 @@ end() {
 
 # power_failure N: only what was written to disk stays, since EXT4_IOC_SHUTDOWN does not write the journal. The
 # programs are stopped first, so that neither of them runs while only one disk has failed.
+# One process does all of this, since a child that closes a file of the stopped mount would wait for it.
 power_failure() {
-	local name
-	kill -STOP "$(cat "$(mnt "$1").pid")" "$(cat "$BATS_FILE_TMPDIR/kubo$1.pid")"
-	perl -e 'for (@ARGV) { open my $disk, "<", $_ or die; my $how = pack "L", 2; ioctl $disk, 0x8004587d, $how or die $! }' \
-		"$(disk "c$1")" "$(disk "kubo$1")"
-	end KILL "$(mnt "$1").pid"
-	end KILL "$BATS_FILE_TMPDIR/kubo$1.pid"
+	local name pinfs kubo
+	pinfs=$(cat "$(mnt "$1").pid") kubo=$(cat "$BATS_FILE_TMPDIR/kubo$1.pid")
+	perl -e 'my @pids = splice @ARGV, 0, 2; kill STOP => @pids;
+		for (@ARGV) { open my $disk, "<", $_ or die; my $how = pack "L", 2; ioctl $disk, 0x8004587d, $how or die $! }
+		kill KILL => @pids' "$pinfs" "$kubo" "$(disk "c$1")" "$(disk "kubo$1")"
+	wait_for 15 gone "$pinfs"
+	wait_for 15 gone "$kubo"
 	fusermount3 -uz "$(mnt "$1")"
 	for name in "kubo$1" "c$1"; do
 		wait_for 10 umount "$(disk "$name")"
@@ -304,7 +306,8 @@ a_round() {
 	wait "$disturbing"
 	start
 	check "$F/" "${unknown[@]}"
-	[ ${#unknown[@]} = 0 ] || rsync -rc --delete "$copy/" "$F/"
+	# A file that is complete but was not closed has to be written again, too.
+	[ ${#unknown[@]} = 0 ] || rsync -rI --delete "$copy/" "$F/"
 	wait_for 90 sync "$F/" # Kubo sometimes needs a second attempt to get blocks from another one
 	check "$F/"
 	kubo_on 1 repo/gc >/dev/null
@@ -370,7 +373,7 @@ fsync_as_writer() {
 	has_disks 1 || skip "no image can be mounted here"
 	F=$(mnt 1)/files
 	mkdir "$F/objects"
-	exec 5>"$F/objects/log" # the folder keeps its local copy
+	exec 5>"$F/objects/log"
 	echo 1 >&5
 	seq 100000 >"$F/objects/new"
 	fsync_as_writer "$F/objects/new"
@@ -402,7 +405,7 @@ fsync_as_writer() {
 	power_failure 1
 	start
 	seq 1000 | cmp - "$F/away/text"
-	# The mount may have used its local copy.
+	# The mount may have used its log.
 	cid=$(jq -r 'select(.name == "away" and .metadata.replaced == null) | .cid' "$(mnt 1)"/pins/*.json)
 	kubo_on 1 "cat?arg=$cid/text&offline=true" | cmp - <(seq 1000)
 }

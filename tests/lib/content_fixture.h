@@ -157,6 +157,8 @@ static inline int work_list(struct content_task *t)
 	size_t used = 0;
 
 	j->loaded = r == 0;
+	if (r == 0)
+		r = content_list(t);
 	for (; r == 0 && content_entry(t->open, t->off, name, &type);
 	     t->off += r == 0 ? CONTENT_PAGE : 0)
 		r = content_expect(t);
@@ -212,7 +214,7 @@ static inline void pin(struct fix *f, const struct cid *cid, const char *name, i
 
 /* ---- the cluster ---- */
 
-static inline int cluster_pin(void *arg, const struct content_version *v, struct err *e)
+static inline int cluster_pin(void *arg, const struct version_pin *v, struct err *e)
 {
 	return 0;
 }

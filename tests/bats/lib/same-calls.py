@@ -57,6 +57,8 @@ def both(text, call):
 
 def details(st):
     size = 0 if stat.S_ISDIR(st.st_mode) else st.st_size
+    if stat.S_ISDIR(st.st_mode) and len(mounts) > 1:  # others do not get a time that makes no version
+        return oct(st.st_mode), size
     return oct(st.st_mode), size, min(st.st_mtime_ns, OLD_NS) // 1000  # equal pins differ by a nanosecond
 
 
@@ -140,7 +142,11 @@ def rename(old, new, flags):
 
 
 def link(old, new, side):
-    """In files/, a hard link is a copy."""
+    """In files/, a hard link is a copy, and a file that is open for writing gets none."""
+    if side == 0 and not os.path.lexists(new) and os.path.isdir(os.path.dirname(new)):
+        source = os.lstat(old)
+        if any(fds[2] != os.O_RDONLY and os.path.samestat(source, os.fstat(fds[0])) for fds in opened):
+            raise OSError(errno.EPERM, "link")
     os.link(old, new, follow_symlinks=False)
     if side == 0:
         st = os.stat(os.path.dirname(new))

@@ -6,3 +6,6 @@ test('content', executable('test_content', 'test_content.c', content_fake,
 test('changes', executable('test_changes', 'test_changes.c', content_fake,
   link_args: '-Wl,--wrap=uv_cond_timedwait', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)
+
+test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
+  suite: one_thread, protocol: 'tap', env: test_env)

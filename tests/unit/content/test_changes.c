@@ -57,16 +57,6 @@ static bool has_copies(struct fix *f)
 	return found;
 }
 
-/* What is at this path in the local copies, which a restart finds. */
-static mode_t local_type(struct fix *f, const char *path)
-{
-	struct path files = path_in(f->store.folder, "files/names");
-	struct stat st;
-
-	assert_int_equal(0, lstat(path_in(files.s, path).s, &st));
-	return st.st_mode & S_IFMT;
-}
-
 CONTENT_TEST(a_folder_does_not_change_before_a_program_that_opens_a_file_writes_there)
 {
 	struct link file = { "text", add_file("text", BLOCKS_FAKE_HERE), 9 };
@@ -81,7 +71,7 @@ CONTENT_TEST(a_folder_does_not_change_before_a_program_that_opens_a_file_writes_
 	assert_int_equal(0, buf_str(&writer.task.buf, "new"));
 	begin(f, &writer, content_write);
 	assert_int_equal(0, finish(&writer));
-	assert_int_equal(S_IFREG, local_type(f, "site/now/text"));
+	assert_true(has_copies(f));
 	expect_text(f, writer.task.node, "newt");
 	buf_deinit(&writer.task.buf);
 }
@@ -127,43 +117,6 @@ CONTENT_TEST(a_file_that_nobody_has_read_gets_a_second_name_in_the_root)
 	assert_int_equal(4, second.task.found.st.st_size);
 }
 
-/* The name "a" has a local copy only during the first part. */
-static int work_list_in_parts(struct content_task *t)
-{
-	bool first = !t->open;
-	int r = first ? change_begin(t, "a") : 0;
-
-	if (r < 0)
-		return r;
-	r = content_open_folder(t);
-	if (first)
-		change_end(t->content, change_find(t->content, "a"));
-	if (r == 0) {
-		t->size = t->open->listing.entries.len / sizeof(struct entry);
-		content_close(t);
-	}
-	return r;
-}
-
-CONTENT_TEST(a_name_whose_copy_ends_while_a_program_lists_all_names_is_listed)
-{
-	struct job listing = { .task.node = CONTENT_ROOT };
-	struct store_txn *t = store_fix_write(&f->store);
-	char name[16] = "a";
-	struct pin p;
-
-	pin_init(&p);
-	for (unsigned i = 0; i < 5000; i++) {
-		store_fix_pin(&p, i, name);
-		store_fix_set(t, &p, 0);
-		snprintf(name, sizeof(name), "%u", i);
-	}
-	assert_int_equal(0, store_commit(t));
-	begin(f, &listing, work_list_in_parts);
-	assert_int_equal(0, finish(&listing));
-	assert_int_equal(5000, listing.task.size);
-}
-
 static atomic_uint publishers_at_rest;
 
 int __real_uv_cond_timedwait(uv_cond_t *cond, uv_mutex_t *mutex, uint64_t timeout_ns);
@@ -171,7 +124,10 @@ int __wrap_uv_cond_timedwait(uv_cond_t *cond, uv_mutex_t *mutex, uint64_t timeou
 
 int __wrap_uv_cond_timedwait(uv_cond_t *cond, uv_mutex_t *mutex, uint64_t timeout_ns)
 {
-	const bool rests = timeout_ns > 60 * NS_PER_S;
+	char name[16] = "";
+	const bool rests = timeout_ns > 60 * NS_PER_S &&
+			   pthread_getname_np(pthread_self(), name, sizeof(name)) == 0 &&
+			   strcmp(name, "publisher") == 0;
 	int r;
 
 	atomic_fetch_add(&publishers_at_rest, rests);
@@ -202,47 +158,25 @@ CONTENT_TEST(after_a_change_that_failed_the_name_is_soon_as_the_pinset_says)
 		sched_yield();
 }
 
-/* Files in the local copy of "site", each larger than what is sent at once. */
-static void each_large(struct fix *f, void (*each)(const char *path))
+/* Waits as sync(1) does. */
+static void name_sync(struct content_task *t, char *out, size_t cap)
 {
-	struct path now = path_in(path_in(f->store.folder, "files/names").s, "site/now");
-
-	for (const char *const *name = (const char *const[]){ "a", "b", "c", NULL }; *name; name++)
-		each(path_in(now.s, *name).s);
+	snprintf(out, cap, "sync");
 }
 
-static void make_large(const char *path)
+static int work_sync(struct content_task *t)
 {
-	int fd = open(path, O_CREAT | O_WRONLY, 0600);
+	int r;
 
-	assert_true(fd >= 0);
-	assert_int_equal(0, ftruncate(fd, 1 << 20));
-	close(fd);
-}
-
-static void remove_large(const char *path)
-{
-	unlink(path);
-}
-
-static void remove_all_large(void *f)
-{
-	each_large(f, remove_large);
-}
-
-CONTENT_TEST(a_folder_is_stored_at_once_although_files_there_disappear)
-{
-	struct job site, sync = { 0 };
-
-	make_folder(&site, CONTENT_ROOT, "site");
-	begin(f, &site, content_make);
-	assert_int_equal(0, finish(&site));
-	each_large(f, make_large);
-	blocks_fake_during_add(remove_all_large, f);
-	sync.task.node = look_up(f, CONTENT_ROOT, "site");
-	begin(f, &sync, content_store);
-	assert_int_equal(0, finish(&sync));
-	assert_int_equal(1, blocks_fake_adds());
+	t->caller_program = name_sync;
+	r = t->open ? 0 : content_open_folder(t);
+	if (r == 0)
+		r = content_fsync(t);
+	if (r != CONTENT_WAIT && t->open) {
+		content_close(t);
+		t->open = NULL;
+	}
+	return r;
 }
 
 static void wait_for_two(void *arg)
@@ -262,7 +196,7 @@ CONTENT_TEST(a_name_is_stored_while_another_one_is_being_sent)
 		assert_int_equal(0, finish(&made[i]));
 	}
 	blocks_fake_during_add(wait_for_two, NULL);
-	begin(f, &sync, content_store);
+	begin(f, &sync, work_sync);
 	assert_int_equal(0, finish(&sync));
 }
 
@@ -302,56 +236,6 @@ CONTENT_TEST(a_change_is_stored_soon_while_another_name_is_being_sent)
 	assert_int_equal(0, make_name(f, "third"));
 	while (blocks_fake_adds() < 3)
 		sched_yield();
-}
-
-static void move_other(void *f)
-{
-	static atomic_bool moved;
-	struct job move = { .task = { .node = CONTENT_ROOT,
-				      .name = "other",
-				      .other = CONTENT_ROOT,
-				      .changes = true } };
-
-	if (atomic_exchange(&moved, true))
-		return;
-	buf_append(&move.task.buf, "moved", sizeof("moved"));
-	begin(f, &move, content_rename);
-	finish(&move);
-	buf_deinit(&move.task.buf);
-}
-
-/* Otherwise the file would count as replaced when its local copy ends, and writes would fail. */
-static int work_knows_its_cid(struct content_task *t)
-{
-	return node_find(t->content, t->node)->stored ? 0 : -ESTALE;
-}
-
-static void store_and_expect_cid(struct fix *f)
-{
-	struct job sync = { .task.node = look_up(f, CONTENT_ROOT, "site") };
-	struct job file = { .task.node = look_up(f, sync.task.node, "a") };
-
-	begin(f, &sync, content_store);
-	assert_int_equal(0, finish(&sync));
-	begin(f, &file, work_knows_its_cid);
-	assert_int_equal(0, finish(&file));
-}
-
-CONTENT_TEST(a_file_stays_the_same_if_another_name_is_moved_while_it_is_stored)
-{
-	assert_int_equal(0, make_name(f, "other"));
-	assert_int_equal(0, make_name(f, "site"));
-	each_large(f, make_large);
-	blocks_fake_during_add(move_other, f);
-	store_and_expect_cid(f);
-}
-
-CONTENT_TEST(a_file_stays_the_same_if_it_is_first_looked_up_after_a_change_of_another_name)
-{
-	assert_int_equal(0, make_name(f, "site"));
-	assert_int_equal(0, make_name(f, "other"));
-	each_large(f, make_large); /* as a former process has left them */
-	store_and_expect_cid(f);
 }
 
 static int work_forget(struct content_task *t)
@@ -418,8 +302,9 @@ CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 	write_at(f, &writer, 8, 0);
 	begin(f, &writer, content_close);
 	assert_int_equal(0, finish(&writer));
-	begin(f, &sync, content_store);
-	assert_int_equal(-ENOSPC, finish(&sync));
+	begin(f, &sync, work_sync);
+	assert_int_equal(-EIO, finish(&sync)); /* the disk had no room to note the cause */
+	sync = (struct job){ .task.node = CONTENT_ROOT };
 
 	writer.task.node = look_up(f, CONTENT_ROOT, "file");
 	begin(f, &writer, content_open_file);
@@ -427,7 +312,7 @@ CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 	write_at(f, &writer, 4, 0);
 	begin(f, &writer, content_close);
 	assert_int_equal(0, finish(&writer));
-	begin(f, &sync, content_store);
+	begin(f, &sync, work_sync);
 	assert_int_equal(0, finish(&sync));
 	buf_deinit(&writer.task.buf);
 }
@@ -437,19 +322,19 @@ CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 static atomic_bool disk_hangs, disk_was_asked;
 
 /* In place of the system call. */
-int fsync(int fd)
+int fdatasync(int fd)
 {
 	atomic_store(&disk_was_asked, true);
 	while (atomic_load(&disk_hangs))
 		sched_yield();
-	return (int)syscall(SYS_fsync, fd);
+	return (int)syscall(SYS_fdatasync, fd);
 }
 
 static int work_write(struct content_task *t)
 {
 	int r = t->open ? 0 : content_create(t);
 
-	if (r == 0 && !t->synced)
+	if (r == 0 && !t->disk_seq)
 		r = content_write(t);
 	return r == 0 ? content_fsync(t) : r;
 }
@@ -474,26 +359,7 @@ CONTENT_TEST(a_stop_leaves_the_disk_to_finish_what_no_program_was_told)
 	content_free(f->content);
 	left = f->content;
 	f->content = NULL;
-	assert_int_equal(CONTENT_WAIT, j.result); /* it was not acknowledged */
+	assert_int_equal(-ESHUTDOWN, j.result); /* it was not acknowledged */
 	atomic_store(&disk_hangs, false);
 	assert_non_null(left);
-}
-
-CONTENT_TEST(a_local_copy_can_end_while_former_ones_are_being_removed)
-{
-	const struct cid none = { .len = 0 };
-	char former[LOCAL_TMP_MAX];
-	struct err e = { 0 };
-	struct local l;
-
-	assert_int_equal(0, local_open(&l, f->store.folder, true, &e));
-	assert_int_equal(0, local_create(&l, "former", &none));
-	assert_int_equal(0, local_discard(&l, "former"));
-	local_take_discarded(&l, former);
-	assert_int_equal(0, local_create(&l, "present", &none));
-	assert_int_equal(0, local_discard(&l, "present"));
-	assert_int_equal(0, local_remove(l.tmp, former));
-	assert_int_equal(-1, faccessat(l.tmp, former, F_OK, 0));
-	assert_int_equal(0, faccessat(l.tmp, "old", F_OK, 0));
-	local_close(&l);
 }

@@ -1,0 +1,293 @@
+/*
+ * Converts the local copies of 8444df97 into the overlay. The folder "files" of the data folder had
+ *
+ *   names/NAME/now    the present content: a file, folder or symbolic link; missing: it was
+ * removed; names/NAME/base   a link to the CID of the pin that this replaces; missing: the name is
+ * new; names/NAME/next   the same, of a new pin: if the pinset has it, it is the base;
+ *   names/NAME/moved  a link like base: if the name is gone, mv has taken it away, not rm;
+ *   names/NAME/ended  a link like base: since that version, the name was removed or moved away;
+ *   names/NAME/user   a link to the ID of the last user who changed it;
+ *   tmp/              what was not complete yet, or not needed any more.
+ *
+ * Unchanged content was a link to "=" and, in base64, the size of its blocks, its CID, and perhaps
+ * a new mode and time. The sticky bit marked a file that a full disk had cut, or a read-only
+ * folder.
+ *
+ * A copy is deleted when the log has all of it on disk. Until then the name is marked, so that a
+ * start that was interrupted begins it anew.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "content/internal.h"
+#include "util/base_enc.h"
+#include "util/clock.h"
+#include "util/varint.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define MARK '=' /* before a CID; links of users that begin with it have a second one */
+#define STEP_BYTES ((size_t)1 << 20)
+
+/* ---- links to CIDs ---- */
+
+/* Fills the base of @ret, and its mode and time if they are new. */
+static int parse_unchanged(const char *text, struct inode *ret)
+{
+	uint8_t all[CID_BYTES_MAX + 3 * VARINT_MAX];
+	const int n = base64_decode(text, strlen(text), all, sizeof(all));
+	int at = n < 0 ? n : varint_get(all, (size_t)n, 0, &ret->base.blocks);
+	const int len = at < 0 ? at : cid_prefix_len(all + at, (size_t)(n - at), NULL);
+	int r = len < 0 ? len : cid_from_bytes(all + at, (size_t)len, &ret->base.cid, NULL);
+	uint64_t mode, time;
+
+	ret->attr = (struct attr){ .mode = S_IFDIR | 0755, .provisional = true };
+	ret->changed = 0;
+	if (r < 0 || at + len == n)
+		return r;
+	at += len;
+	r = varint_get(all + at, (size_t)(n - at), 0, &mode);
+	if (r > 0)
+		r = varint_get(all + at + r, (size_t)(n - at - r), 0, &time);
+	if (r < 0)
+		return r;
+	ret->attr.mode = S_IFDIR | (mode & 0777);
+	ret->attr.mtime_ns = ret->attr.ctime_ns = (int64_t)time;
+	ret->changed = 1;
+	return 0;
+}
+
+static int read_target(const char *path, char ret[PATH_MAX])
+{
+	const ssize_t n = readlink(path, ret, PATH_MAX - 1);
+
+	ret[n < 0 ? 0 : n] = '\0';
+	return n < 0 ? -errno : 0;
+}
+
+static bool is_unchanged(const char *target)
+{
+	return target[0] == MARK && target[1] != MARK;
+}
+
+/* Reads one of the links beside "now". False: there is none. */
+static bool read_pin(const char *copy, const char *which, struct cid *ret)
+{
+	char target[PATH_MAX];
+	struct inode inode;
+
+	if (read_target(path_in(copy, which).s, target) < 0 || !is_unchanged(target) ||
+	    parse_unchanged(target + 1, &inode) < 0)
+		return false;
+	cid_copy(ret, &inode.base.cid);
+	return true;
+}
+
+int convert_each_copy(const char *data_folder,
+		      int (*each)(void *arg, const char *name, const struct cid *base), void *arg)
+{
+	const struct path names = path_in(data_folder, "files/names");
+	DIR *dir = opendir(names.s);
+	const struct dirent *entry;
+	int r = dir || errno == ENOENT ? 0 : -errno;
+
+	while (r == 0 && dir && (entry = path_next_entry(dir))) {
+		struct cid base = { .len = 0 };
+
+		read_pin(path_in(names.s, entry->d_name).s, "base", &base);
+		r = each(arg, entry->d_name, &base);
+	}
+	if (dir)
+		closedir(dir);
+	return r;
+}
+
+/* ---- one copy ---- */
+
+static int append_file(struct content *c, const struct inode *inode, const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	uint8_t *bytes = malloc(STEP_BYTES);
+	int r = fd < 0 ? -errno : 0;
+	off_t at = 0;
+
+	if (r == 0 && !bytes)
+		r = -ENOMEM;
+	while (r == 0 && (at = lseek(fd, at, SEEK_DATA)) >= 0) { /* holes stay holes */
+		const off_t left = lseek(fd, at, SEEK_HOLE) - at;
+		const size_t n = left > 0 && (size_t)left < STEP_BYTES ? (size_t)left : STEP_BYTES;
+
+		r = c->stopping ? -ESHUTDOWN : path_read_at(fd, bytes, n, (uint64_t)at);
+		if (r == 0)
+			r = overlay_import_bytes(&c->overlay, inode, (uint64_t)at, bytes, n);
+		at += (off_t)n;
+	}
+	if (r == 0 && errno != ENXIO)
+		r = -errno;
+	if (fd >= 0)
+		close(fd);
+	free(bytes);
+	return r;
+}
+
+/* @inode has its parent, its name and its untimed_ns. */
+static int convert_entry(struct content *c, const FTSENT *entry, struct inode *inode)
+{
+	const struct stat *st = entry->fts_statp;
+	const bool is_marked = st->st_mode & S_ISVTX;
+	char target[PATH_MAX] = "";
+	const char *text;
+	int r = S_ISLNK(st->st_mode) ? read_target(entry->fts_accpath, target) : 0;
+
+	text = target + (target[0] == MARK);
+	inode->changed = 1;
+	inode->attr = (struct attr){
+		.mode = overlay_mode(st->st_mode),
+		.size = S_ISREG(st->st_mode) ? (uint64_t)st->st_size : strlen(text),
+		.mtime_ns = clock_ns_of(st->st_mtim.tv_sec, st->st_mtim.tv_nsec),
+		.ctime_ns = clock_ns_of(st->st_ctim.tv_sec, st->st_ctim.tv_nsec),
+	};
+	if (is_marked && S_ISDIR(st->st_mode))
+		inode->attr.mode &= ~(mode_t)S_IWUSR;
+	if (is_marked && S_ISREG(st->st_mode))
+		inode->draft.flaw = DRAFT_CUT;
+	if (r == 0 && is_unchanged(target))
+		r = parse_unchanged(text, inode);
+	if (r == 0)
+		r = overlay_import_inode(&c->overlay, inode);
+	if (r < 0 || inode->attr.size == 0)
+		return r;
+	if (S_ISREG(st->st_mode))
+		return append_file(c, inode, entry->fts_accpath);
+	return overlay_import_bytes(&c->overlay, inode, 0, text, strlen(text));
+}
+
+static int convert_tree(struct content *c, const char *copy, const char *name, int64_t untimed_ns)
+{
+	struct path now = path_in(copy, "now");
+	FTS *tree = fts_open((char *[]){ now.s, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+	FTSENT *entry;
+	int r = tree ? 0 : -errno;
+
+	while (tree && r == 0 && (entry = fts_read(tree))) {
+		const bool is_top = entry->fts_level == 0;
+		struct inode inode = { .untimed_ns = untimed_ns };
+
+		if (entry->fts_info == FTS_DP || (is_top && entry->fts_errno == ENOENT))
+			continue;
+		if (entry->fts_info != FTS_D && entry->fts_info != FTS_F &&
+		    entry->fts_info != FTS_SL) {
+			r = entry->fts_errno ? -entry->fts_errno : -EINVAL;
+			break;
+		}
+		inode.parent = is_top ? OVERLAY_ROOT : (uint64_t)entry->fts_parent->fts_number;
+		snprintf(inode.name, sizeof(inode.name), "%s", is_top ? name : entry->fts_name);
+		r = c->stopping ? -ESHUTDOWN : convert_entry(c, entry, &inode);
+		entry->fts_number = (long)inode.number;
+	}
+	if (tree)
+		fts_close(tree);
+	return r;
+}
+
+static void read_state(struct content *c, const char *copy, const char *name,
+		       struct name_state *ret)
+{
+	char user[PATH_MAX];
+	struct cid cid;
+
+	*ret = (struct name_state){ .borrows = true, .uid = getuid() };
+	read_pin(copy, "base", &ret->base);
+	cid_copy(&ret->origin, &ret->base);
+	if (read_pin(copy, "next", &cid) && name_use(c, name, &cid) <= NAME_HAD)
+		cid_copy(&ret->base, &cid);
+	ret->moved = read_pin(copy, "moved", &cid);
+	ret->ended = read_pin(copy, "ended", &cid) && cid_equal(&cid, &ret->base);
+	if (read_target(path_in(copy, "user").s, user) == 0)
+		ret->uid = (uid_t)strtoul(user, NULL, 10);
+}
+
+/* If an earlier release has run while the log had changes of the name, both stay. */
+static int choose_name(struct content *c, const char *name, char ret[NAME_MAX + 1])
+{
+	struct name_state state;
+
+	strcpy(ret, name);
+	for (unsigned n = 1; name_state_find(c->overlay.log.map, ret, &state); n++) {
+		if (state.converted)
+			return overlay_import_cancel(&c->overlay, ret);
+		snprintf(ret, NAME_MAX + 1, "converted-%u-%s", n,
+			 strlen(name) <= 200 ? name : "copy");
+	}
+	return 0;
+}
+
+static void remove_tree(struct path path)
+{
+	FTS *tree = fts_open((char *[]){ path.s, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+	const FTSENT *entry;
+
+	while (tree && (entry = fts_read(tree)))
+		if (entry->fts_info != FTS_D)
+			remove(entry->fts_accpath);
+	if (tree)
+		fts_close(tree);
+}
+
+/* A copy that cannot be converted stays, and health/problems names it. */
+static int convert_copy(void *arg, const char *name, const struct cid *base)
+{
+	struct content *c = arg;
+	const struct path names = path_in(c->folder, "files/names"), copy = path_in(names.s, name);
+	const struct path tmp = path_in(c->folder, "files/tmp");
+	char new_name[NAME_MAX + 1];
+	struct name_state state;
+	struct named_pin pin;
+	int r = choose_name(c, name, new_name);
+
+	if (r < 0)
+		return r;
+	read_state(c, copy.s, name, &state);
+	if (name_find(c, NULL, name, &pin) < 0)
+		pin.time_ns = c->overlay.now_ns;
+	r = overlay_import_begin(&c->overlay, new_name, &state);
+	if (r == 0)
+		r = convert_tree(c, copy.s, new_name, pin.time_ns);
+	if (r == 0)
+		r = redo_sync(&c->overlay.log);
+	if (r == 0 && rename(copy.s, tmp.s) < 0)
+		r = -errno;
+	if (r < 0) {
+		err_set(&c->log.unconverted, r,
+			"files/%s lacks the changes that an earlier release has left in %s: they "
+			"cannot "
+			"be converted (%s). Remove the cause, and restart pinfs",
+			name, copy.s, strerror(-r));
+		log_warn("%s", c->log.unconverted.msg);
+		return overlay_import_cancel(&c->overlay, new_name);
+	}
+	r = path_fsync_dir(names.s);
+	remove_tree(tmp);
+	return r;
+}
+
+int convert_local_copies(struct content *c, struct err *e)
+{
+	struct name_state state;
+	int r;
+
+	remove_tree(path_in(c->folder, "files/tmp"));
+	r = convert_each_copy(c->folder, convert_copy, c);
+	list_each_entry (const struct change, change, &c->overlay.changes.all, link)
+		if (r == 0 && name_state_find(c->overlay.log.map, change->name, &state) &&
+		    state.converted)
+			r = overlay_import_end(&c->overlay, change->name);
+	rmdir(path_in(c->folder, "files/names").s);
+	return r < 0 ? err_sys(e, r, "cannot convert the changes that an earlier release has left")
+		     : 0;
+}

@@ -1,0 +1,288 @@
+#include "content/segments.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define BALLAST "ballast"
+#define SEGMENTS_PER_DISK 64
+#define SEGMENT_BYTES_MIN ((uint64_t)256 << 10)
+
+static const char *const endings[] = { [REDO_RECORDS] = ".records", [REDO_DATA] = ".data" };
+
+struct file_name {
+	char s[24];
+};
+
+static struct file_name name_of(uint32_t segment, enum redo_file file)
+{
+	struct file_name name;
+
+	snprintf(name.s, sizeof(name.s), "%08u%s", segment, endings[file]);
+	return name;
+}
+
+static int open_file(const struct segments *segments, uint32_t segment, enum redo_file file,
+		     int flags)
+{
+	const int fd = openat(segments->folder, name_of(segment, file).s,
+			      flags | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	return fd < 0 ? -errno : fd;
+}
+
+static void close_current(struct segments *segments)
+{
+	for (int file = 0; file < 2; file++) {
+		if (segments->fds[file] >= 0)
+			close(segments->fds[file]);
+		segments->fds[file] = -1;
+	}
+}
+
+/* ---- the folder ---- */
+
+void segments_init(struct segments *segments, const char *data_folder)
+{
+	*segments =
+	    (struct segments){ .data_folder = data_folder, .folder = -1, .fds = { -1, -1 } };
+}
+
+int segments_open(struct segments *segments, bool create, struct err *e)
+{
+	const struct path path = path_in(segments->data_folder, "files/log");
+	int r = create ? path_mkdirs(path.s, 0700, NULL) : 0;
+
+	if (r == 0 && create)
+		r = path_fsync_parent(path.s);
+	if (r == 0 && create)
+		r = path_fsync_dir(segments->data_folder);
+	if (r == 0) {
+		segments->folder = open(path.s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		r = segments->folder < 0 ? -errno : 0;
+	}
+	if (r < 0)
+		return err_sys(e, r, "cannot use the folder %s", path.s);
+	segments->has_new_names = true; /* an earlier process may not have synced them */
+	segments->has_ballast = faccessat(segments->folder, BALLAST, F_OK, 0) == 0;
+	return 0;
+}
+
+void segments_close(struct segments *segments)
+{
+	close_current(segments);
+	if (segments->folder >= 0)
+		close(segments->folder);
+	segments->folder = -1;
+}
+
+uint64_t segments_size(const struct segments *segments)
+{
+	struct statvfs disk;
+	uint64_t bytes = SEGMENT_BYTES_MAX;
+
+	if (segments->data_folder && statvfs(segments->data_folder, &disk) == 0 &&
+	    disk.f_blocks > 0)
+		bytes = (uint64_t)disk.f_blocks * disk.f_frsize / SEGMENTS_PER_DISK;
+	if (bytes < SEGMENT_BYTES_MIN)
+		return SEGMENT_BYTES_MIN;
+	return bytes < SEGMENT_BYTES_MAX ? bytes : SEGMENT_BYTES_MAX;
+}
+
+static uint64_t free_bytes(void *arg)
+{
+	const struct segments *segments = arg;
+	struct statvfs disk;
+
+	if (!segments->data_folder || statvfs(segments->data_folder, &disk) < 0 ||
+	    disk.f_blocks == 0)
+		return UINT64_MAX / 2; /* only a write can tell */
+	return (uint64_t)disk.f_bavail * disk.f_frsize;
+}
+
+static int list(void *arg, struct buf *ret)
+{
+	const struct segments *segments = arg;
+	const int fd = openat(segments->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *entry;
+	int r = dir ? 0 : -errno;
+
+	if (!dir && fd >= 0)
+		close(fd);
+	while (dir && r == 0 && (entry = path_next_entry(dir))) {
+		const uint32_t number = (uint32_t)strtoul(entry->d_name, NULL, 10);
+
+		if (number > 0 && number < INT32_MAX &&
+		    (strcmp(entry->d_name, name_of(number, REDO_RECORDS).s) == 0 ||
+		     strcmp(entry->d_name, name_of(number, REDO_DATA).s) == 0))
+			r = buf_append(ret, &number, sizeof(number));
+	}
+	if (dir)
+		closedir(dir);
+	return r;
+}
+
+/* ---- segments ---- */
+
+/* A log can have thousands of files, and several threads read them. So each read opens its file. */
+static ssize_t read_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *p,
+			 size_t n)
+{
+	const int fd = open_file(arg, segment, file, O_RDONLY);
+	ssize_t done = 0, part = 1;
+
+	if (fd < 0)
+		return fd;
+	while (part > 0 && (size_t)done < n) {
+		part = pread(fd, (char *)p + done, n - (size_t)done, (off_t)at + done);
+		done = part < 0 ? -errno : done + part;
+	}
+	close(fd);
+	return done;
+}
+
+static int write_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at, const void *p,
+		      size_t n)
+{
+	struct segments *segments = arg;
+
+	if (segment != segments->current)
+		close_current(segments);
+	segments->current = segment;
+	if (segments->fds[file] < 0) {
+		const int fd = open_file(segments, segment, file, O_WRONLY | O_CREAT);
+
+		if (fd < 0)
+			return fd;
+		segments->fds[file] = fd;
+		segments->has_new_names = true;
+	}
+	for (size_t done = 0; done < n;) {
+		const ssize_t part = pwrite(segments->fds[file], (const char *)p + done, n - done,
+					    (off_t)(at + done));
+
+		if (part <= 0)
+			return part < 0 ? -errno : -ENOSPC;
+		done += (size_t)part;
+	}
+	return 0;
+}
+
+static int truncate_file(void *arg, uint32_t segment, enum redo_file file, uint64_t size)
+{
+	const int fd = open_file(arg, segment, file, O_WRONLY);
+	int r;
+
+	if (fd < 0)
+		return fd == -ENOENT ? 0 : fd;
+	r = ftruncate(fd, (off_t)size) < 0 ? -errno : 0;
+	close(fd);
+	return r;
+}
+
+static int sync_segment(void *arg, uint32_t segment)
+{
+	struct segments *segments = arg;
+	const bool has_new_names = segments->has_new_names;
+	int r = 0;
+
+	segments->has_new_names = false;
+	segments->begin_wait(segments->arg);
+	for (int file = REDO_DATA; r == 0 && file >= REDO_RECORDS; file--) {
+		const int fd = open_file(segments, segment, file, O_WRONLY);
+
+		if (fd < 0) {
+			r = fd == -ENOENT ? 0 : fd;
+			continue;
+		}
+		r = fdatasync(fd) < 0 ? -errno : 0;
+		close(fd);
+	}
+	if (r == 0 && has_new_names && fsync(segments->folder) < 0)
+		r = -errno;
+	segments->end_wait(segments->arg);
+	return r;
+}
+
+static int remove_file(void *arg, uint32_t segment, enum redo_file file)
+{
+	struct segments *segments = arg;
+	int r = 0;
+
+	if (segment == segments->current)
+		close_current(segments);
+	segments->begin_wait(segments->arg);
+	if (unlinkat(segments->folder, name_of(segment, file).s, 0) < 0 && errno != ENOENT)
+		r = -errno;
+	if (r == 0 && file == REDO_RECORDS && fsync(segments->folder) < 0)
+		r = -errno;
+	segments->end_wait(segments->arg);
+	return r;
+}
+
+/* The first copy of a file stays. A copy that fails does not prevent the start. */
+static void keep(void *arg, uint32_t segment)
+{
+	const struct segments *segments = arg;
+	const struct path folder = path_in(segments->data_folder, SEGMENTS_DAMAGED);
+
+	path_mkdirs(folder.s, 0700, NULL);
+	for (int file = 0; file < 2; file++) {
+		const int from = open_file(segments, segment, file, O_RDONLY);
+		const int to = from < 0 ? -1
+					: open(path_in(folder.s, name_of(segment, file).s).s,
+					       O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+		while (to >= 0 && copy_file_range(from, NULL, to, NULL, SEGMENT_BYTES_MAX, 0) > 0)
+			;
+		if (to >= 0) {
+			fsync(to);
+			close(to);
+		}
+		if (from >= 0)
+			close(from);
+	}
+}
+
+/* ---- the ballast ---- */
+
+static bool drop_ballast(void *arg)
+{
+	struct segments *segments = arg;
+
+	segments->has_ballast = false;
+	return unlinkat(segments->folder, BALLAST, 0) == 0;
+}
+
+void segments_set_ballast(struct segments *segments, uint64_t bytes)
+{
+	int fd;
+
+	segments->has_ballast = bytes > 0;
+	segments->begin_wait(segments->arg);
+	if (bytes == 0) {
+		unlinkat(segments->folder, BALLAST, 0);
+	} else {
+		fd = openat(segments->folder, BALLAST, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+			    0600);
+		if (fd >= 0) { /* some file systems cannot allocate space without writing it */
+			fallocate(fd, 0, 0, (off_t)bytes);
+			close(fd);
+		}
+	}
+	segments->end_wait(segments->arg);
+}
+
+const struct redo_disk segments_disk = { .list = list,
+					 .read = read_file,
+					 .write = write_file,
+					 .truncate = truncate_file,
+					 .sync = sync_segment,
+					 .remove = remove_file,
+					 .keep = keep,
+					 .free_bytes = free_bytes,
+					 .drop_ballast = drop_ballast };

@@ -1,0 +1,137 @@
+#include "content/upload.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/random.h>
+
+#include "types/car.h"
+#include "types/unixfs_write.h"
+
+#define FORM_TYPE "multipart/form-data; boundary="
+#define FIRST_BYTES ((size_t)1 << 20) /* a version that proves to be needless seldom has more */
+#define PART_BYTES ((size_t)128 << 10)
+#define MEMORY_MAX ((size_t)4 << 30)
+#define NAME_BYTES 24
+
+static const char *boundary(const struct upload *upload)
+{
+	return upload->type + strlen(FORM_TYPE);
+}
+
+/* Begins a CAR file. The first one has no root, which is known only at the end. */
+static int put_car(struct upload *upload, const struct cid *root)
+{
+	const int r =
+	    buf_printf(&upload->out,
+		       "%s--%s\r\nContent-Disposition: form-data; name=\"file\"; "
+		       "filename=\"car\"\r\nContent-Type: application/octet-stream\r\n\r\n",
+		       cid_defined(root) ? "\r\n" : "", boundary(upload));
+
+	return r == 0 ? car_put_head(&upload->out, root) : r;
+}
+
+static int begin(struct upload *upload)
+{
+	static const struct cid none = { .len = 0 };
+	unsigned long long random[2]; /* so that no file contains the boundary */
+
+	if (getrandom(random, sizeof(random), 0) != sizeof(random))
+		return -EIO;
+	snprintf(upload->type, sizeof(upload->type), FORM_TYPE "%016llx%016llx", random[0],
+		 random[1]);
+	upload->memory.left = MEMORY_MAX;
+	return put_car(upload, &none);
+}
+
+static int send_out(struct upload *upload)
+{
+	int r = upload->is_running ? 0 : ask_import_begin(&upload->ask, upload->type);
+
+	upload->is_running = r == 0;
+	if (r == 0)
+		r = ask_import_send(&upload->ask, upload->out.data, upload->out.len);
+	buf_reset(&upload->out);
+	return r;
+}
+
+static int put_in_car(void *arg, const struct cid *cid, const void *p, size_t n)
+{
+	struct upload *upload = arg;
+	const int r = car_put_block(&upload->out, cid, p, n);
+
+	if (r < 0 || upload->out.len < (upload->is_running ? PART_BYTES : FIRST_BYTES))
+		return r;
+	return send_out(upload);
+}
+
+/* In the folder, a block is an entry with raw bytes, so that the pin does not include what the
+ * block refers to. */
+static int add_entry(struct upload *upload, const struct cid *cid, size_t n)
+{
+	size_t hash_len;
+	const uint8_t *hash = cid_multihash(cid, &hash_len);
+	uint8_t *as_raw = bump_alloc(&upload->memory, 2 + hash_len + NAME_BYTES);
+	struct unixfs_entry entry = { .cid = as_raw, .cid_len = 2 + hash_len, .size = n };
+	char *name;
+
+	if (!as_raw)
+		return upload->memory.err;
+	as_raw[0] = 1;
+	as_raw[1] = CODEC_RAW;
+	memcpy(as_raw + 2, hash, hash_len);
+	entry.name = name = (char *)as_raw + entry.cid_len;
+	entry.name_len =
+	    (size_t)snprintf(name, NAME_BYTES, "%zu", upload->entries.len / sizeof(entry));
+	return buf_append(&upload->entries, &entry, sizeof(entry));
+}
+
+int upload_block(struct upload *upload, const struct cid *cid, const void *p, size_t n)
+{
+	int r = upload->entries.len == 0 ? begin(upload) : 0;
+
+	if (r == 0)
+		r = add_entry(upload, cid, n);
+	return r < 0 ? r : put_in_car(upload, cid, p, n);
+}
+
+int upload_close(struct upload *upload, int64_t time_ns, struct cid *ret)
+{
+	const struct unixfs attr = { .has_time = true, .mtime_ns = time_ns };
+	uint64_t size;
+	int r;
+
+	if (upload->entries.len == 0)
+		return 0;
+	r = unixfs_write_folder((const struct unixfs_entry *)(void *)upload->entries.data,
+				upload->entries.len / sizeof(struct unixfs_entry), &attr,
+				put_in_car, upload, ret, &size);
+	if (r == 0)
+		r = put_car(upload, ret);
+	if (r == 0)
+		r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
+	return r < 0 ? r : 1;
+}
+
+int upload_finish(struct upload *upload)
+{
+	int r = send_out(upload);
+
+	if (r < 0)
+		return r;
+	upload->is_running = false;
+	r = ask_import_end(&upload->ask, false);
+	/* Also if other members get the pin: they copy these blocks, and this peer reads them. */
+	return r < 0 ? r : ask_sync(&upload->ask);
+}
+
+void upload_reset(struct upload *upload)
+{
+	if (upload->is_running)
+		ask_import_end(&upload->ask, true);
+	upload->is_running = false;
+	upload->ask.error.code = 0;
+	buf_deinit(&upload->out);
+	buf_deinit(&upload->entries);
+	bump_free_all(upload->memory.chunks);
+	upload->memory = (struct bump){ 0 };
+}
