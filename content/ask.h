@@ -15,8 +15,9 @@ struct ask {
 	bool ended;
 	int status;
 	struct err error;
-	struct buf *block;     /* for the result of ask_block */
-	const uint8_t *unsent; /* of an import, as the next two */
+	struct buf *block; /* for the result of ask_block */
+	/* These three fields describe the request body of a running import. */
+	const uint8_t *unsent;
 	size_t n_unsent;
 	bool is_complete;
 	struct kubo_sync sync_target;

@@ -91,7 +91,7 @@ struct content_task {
 	int64_t began_ms;
 	bool bulk;           /* of this run: the blocks of the folder are on their way */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
-	struct listing *listing; /* of a folder that has to be empty, as far as it was read */
+	struct listing *listing; /* the entries read so far to check that a folder is empty */
 	bool lists, closes;      /* it has called content_list, or content_close */
 	/* It waits until the changes before @seq are safe, or the log is on disk up to @disk_seq.
 	 */

@@ -51,7 +51,7 @@ struct publisher {
 	struct ask ask; /* for blocks, also while the upload runs */
 	struct upload upload;
 	struct err error;
-	const struct change *change; /* of the running attempt, or NULL */
+	const struct change *change; /* the name that is being stored, or NULL */
 	_Atomic int64_t progress_ms; /* when that last got on */
 	size_t cached;               /* the bytes of its blocks that went to the cache */
 };
@@ -300,10 +300,11 @@ int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n,
 struct content_open {
 	struct list link;
 	uint64_t node;
-	uid_t uid; /* of the program that opened it, as the next one */
+	/* This user and this thread have opened it. */
+	uid_t uid;
 	pid_t thread;
 	struct overlay_file file; /* its node is NULL for a folder, and for NAME~stored */
-	struct reader reader;     /* of the file's base */
+	struct reader reader;     /* it reads the file's base */
 	struct buf text;          /* of NAME~stored */
 	struct err unstored;      /* why the open of sync(1) has failed to store the name */
 

@@ -57,7 +57,7 @@ enum record_op {
 struct record {
 	enum record_op op;
 	struct key key;
-	uint64_t seq; /* of a put, 0 stands for that of the batch */
+	uint64_t seq; /* in a put, 0 means the batch's sequence number */
 	const uint8_t *value;
 	size_t size;
 	char name[NAME_MAX + 1]; /* record_next lets the key point to it */

@@ -9,7 +9,7 @@
 #include "content/overlay/version.h"
 #include "util/bump.h"
 
-#define BUILD_DEPTH_MAX 16 /* of the tree of a file */
+#define BUILD_DEPTH_MAX 16 /* a file's tree has at most this many levels */
 
 /* A CID, and the size of all blocks below it. */
 struct link {
@@ -20,13 +20,13 @@ struct link {
 
 /* What a version has for an entry of the snapshot. */
 struct built {
-	uint64_t number, content; /* of the inode; 0: the version has none there */
+	uint64_t number, content; /* these identify the inode; 0: the entry is absent */
 	uint64_t size;
 	struct link link;
 	/* The same if times that only entries have given to folders do not count. */
 	struct link untouched;
 	bool is_folder;
-	bool keeps_base; /* the version has whatever the base of the folder has */
+	bool keeps_base; /* the version keeps this entry of the folder's base */
 };
 
 struct build {

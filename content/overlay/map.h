@@ -20,7 +20,7 @@ enum item_kind {
 	ITEM_NAME,      /* by a top-level name */
 };
 
-/* Items are ordered by these members. Those that a kind does not use are 0 and "". */
+/* Items are ordered by these members. The members that a kind does not use are 0 and "". */
 struct key {
 	enum item_kind kind;
 	uint64_t id, end;

@@ -2,7 +2,7 @@
  * The files and folders that the kernel knows, by number and by name. The caller holds the lock of
  * the overlay.
  *
- * The node of a folder stands for a path, and shows what is there now. The node of a file stands
+ * The node of a folder stands for a path, and shows its present content. The node of a file stands
  * for one file: if another member replaces the file, the name gets a new node, so what the kernel
  * has cached stays right. The number of a node is also that of its inode in the overlay.
  */

@@ -6,8 +6,8 @@
  * functions, sets the time, and supplies the disk (struct redo_disk), the pinned trees (struct
  * overlay_base) and the cluster (struct version_io).
  *
- * Functions return 0, a count or -errno. Those that can read the base also return OVERLAY_WAIT, and
- * are then called again with the same arguments.
+ * Functions return 0, a count or -errno. The functions that can read the base also return
+ * OVERLAY_WAIT, and are then called again with the same arguments.
  *
  * Invariants:
  *   1. Programs see the overlay, and where that has nothing, the base of that inode.

@@ -70,12 +70,12 @@ struct version_io {
 	int (*sync_log)(void *arg); /* may release the lock */
 	void (*release_hold)(void *arg, const struct hold *hold);
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
-	/* Whether this peer has made the pin, whatever its name is now. */
+	/* Whether this peer has made the pin, even if it has been renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);
 };
 
 /* Takes the steps that are due for a name that change_next has returned. The caller holds the lock,
  * which the function releases while it waits. The result is also in @change->status. */
 int version_attempt(struct overlay *o, struct change *change, const struct version_io *io);
-/* For a stop. */
+/* Releases all holds of the name when its version is retired. */
 void version_release_holds(struct change *change, const struct version_io *io);

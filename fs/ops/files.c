@@ -63,7 +63,7 @@ const struct node_ops ops_files = { .attr = attr_files };
 
 struct unshared_lines {
 	struct buf *out;
-	size_t changes_len; /* of the lines about local copies, with which @out begins */
+	size_t changes_len; /* @out begins with this many bytes about unstored changes */
 };
 
 /* Whether one of the lines @text begins with @start. */
@@ -96,7 +96,7 @@ static int add_unshared(void *arg, const char *folder)
 	return r;
 }
 
-/* A version has its note before its local copy ends, so the store is read afterwards. */
+/* A version has its note before its changes are retired, so the store is read afterwards. */
 static int render_files_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	struct unshared_lines x = { .out = out };
