@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "content/internal.h"
-#include "ipfs/kubo_disk.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -233,6 +232,7 @@ static void read_from_disk(struct content *c)
 	} all[CONTENT_LOCAL] = { 0 }, *end = all, *r;
 	struct blocks *b = &c->blocks;
 	struct path repository;
+	enum kubo_disk disk;
 	struct cid cid;
 	bool found;
 
@@ -241,12 +241,13 @@ static void read_from_disk(struct content *c)
 		list_del(&end->block->turn);
 	}
 	pthread_mutex_unlock(&c->lock);
-	found = !c->stopping && kubo_disk_find(c->config, &repository);
+	disk = c->stopping ? KUBO_DISK_NONE : kubo_disk_find(c->config, &repository);
+	found = disk != KUBO_DISK_NONE;
 	for (r = all; found && r < end; r++)
 		if (cid_from_bytes(r->block->cid, r->block->cid_len, &cid, NULL) == 0)
 			r->data = kubo_disk_read(&repository, &cid, &r->n);
 	pthread_mutex_lock(&c->lock);
-	b->on_disk = found;
+	b->disk = disk;
 	for (r = all; r < end; r++) {
 		if (r->data)
 			take_data(r->block, 0, r->data, r->n);
@@ -322,7 +323,8 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 		until_ms = 1; /* has passed */
 	if (x->state == BLOCK_FAILED && is_answer(t, x, until_ms))
 		return explain(t, x, cid);
-	if (x->state == BLOCK_FAILED && task_accepts(t, c->blocks.down_ms)) {
+	if (x->state == BLOCK_FAILED && c->blocks.disk == KUBO_DISK_NONE &&
+	    task_accepts(t, c->blocks.down_ms)) {
 		t->error = c->blocks.down;
 		return t->error.code;
 	}

@@ -110,7 +110,7 @@ void bulk_ask(struct content_task *t, struct node *folder)
 		return;
 	if (folder->bulk_after == 1) {
 		folder->bulk_after = 0;
-		if (!folder->bulk && c->kubo && !c->blocks.on_disk &&
+		if (!folder->bulk && c->kubo && c->blocks.disk != KUBO_DISK_RUNNING &&
 		    c->blocks.n_bulk < BULK_REQUESTS)
 			folder->bulk = bulk_start(c, folder);
 	}

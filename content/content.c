@@ -154,7 +154,9 @@ static void on_timer(uv_timer_t *timer)
 	tasks_continue(c, &c->waiting);
 	tasks_continue(c, &c->syncs);
 	waits = !list_empty(&c->waiting) || !list_empty(&c->syncs);
-	if (waits || clock_mono_ms() < c->used_ms + IDLE_MS)
+	/* Unstored changes can mean that Kubo is down, and then the cache is all there is. */
+	if (waits || clock_mono_ms() < c->used_ms + IDLE_MS ||
+	    changes_safe_until(&c->overlay) != INT64_MAX)
 		set_timer(c, waits ? TICK_MS : IDLE_MS);
 	else
 		blocks_shrink(c, 0);

@@ -7,6 +7,7 @@
 #include "content/overlay/overlay.h"
 #include "content/segments.h"
 #include "content/upload.h"
+#include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
 #include "util/buf.h"
 
@@ -34,8 +35,8 @@ struct blocks {
 	struct block *table[BLOCKS_TABLE];
 	size_t bytes;
 	struct list used;
-	struct list wanted; /* blocks to look for in Kubo's files */
-	bool on_disk;       /* the last search found Kubo's repository */
+	struct list wanted;  /* blocks to look for in Kubo's files */
+	enum kubo_disk disk; /* what the last search has found */
 	/* Of requests to Kubo alone, and to other nodes. */
 	struct list queue[2];
 	unsigned running[2];

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "content/internal.h"
-#include "ipfs/kubo_disk.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -48,7 +47,7 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	pthread_mutex_unlock(&c->lock);
 	if (is_cached)
 		return 0;
-	if (kubo_disk_find(c->config, &repository))
+	if (kubo_disk_find(c->config, &repository) != KUBO_DISK_NONE)
 		data = kubo_disk_read(&repository, cid, &n);
 	r = data ? buf_append(ret, data, n) : ask_block(&p->ask, cid, ret);
 	free(data);

@@ -11,7 +11,8 @@
 #include "types/hash.h"
 #include "util/base_enc.h"
 
-#define API_MAX 1024 /* bytes of the file with Kubo's address */
+#define API_MAX 1024           /* bytes of the file with Kubo's address */
+#define DOCUMENT_MAX (1 << 20) /* bytes of the files config and datastore_spec */
 
 /* NULL: it cannot be read, or is larger than @max. */
 static uint8_t *read_file(const struct path *folder, const char *name, off_t max, size_t *ret_n)
@@ -34,12 +35,46 @@ static uint8_t *read_file(const struct path *folder, const char *name, off_t max
 	return data;
 }
 
-bool kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository)
+json_t *kubo_disk_document(const char *repository, const char *name)
+{
+	struct buf text = BUF_INIT(2 * DOCUMENT_MAX);
+	json_t *document = NULL;
+
+	if (path_read(path_in(repository, name).s, DOCUMENT_MAX, &text, NULL) == 0 && text.len > 0)
+		document = json_loadb((const char *)text.data, text.len, 0, NULL);
+	buf_wipe(&text); /* the file config contains Kubo's private key */
+	return document;
+}
+
+static bool is_configured(const struct kubo_config *cfg, const char *address, size_t n)
+{
+	struct multiaddr parsed;
+
+	return address && multiaddr_parse(address, n, &parsed, NULL) == 0 &&
+	       multiaddr_equal(&parsed, &cfg->node_multiaddress);
+}
+
+/* Addresses.API is one address, or a list. */
+static bool would_listen(const struct kubo_config *cfg, const struct path *repository)
+{
+	json_t *config = kubo_disk_document(repository->s, "config");
+	json_t *api = json_object_get(json_object_get(config, "Addresses"), "API");
+	bool found = is_configured(cfg, json_string_value(api), json_string_length(api));
+
+	for (size_t i = 0; !found && i < json_array_size(api); i++) {
+		const json_t *address = json_array_get(api, i);
+
+		found = is_configured(cfg, json_string_value(address), json_string_length(address));
+	}
+	json_decref(config);
+	return found;
+}
+
+enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository)
 {
 	const char *named = getenv("IPFS_PATH"), *home = getenv("HOME");
-	struct multiaddr api;
-	uint8_t *text;
-	bool found;
+	uint8_t *address;
+	bool matches;
 	size_t n;
 
 	if (named && *named)
@@ -47,12 +82,13 @@ bool kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository)
 	else if (home && *home)
 		*ret_repository = path_in(home, ".ipfs");
 	else
-		return false;
-	text = read_file(ret_repository, "api", API_MAX, &n); /* it exists while Kubo runs */
-	found = text && multiaddr_parse((const char *)text, n, &api, NULL) == 0 &&
-		multiaddr_equal(&api, &cfg->node_multiaddress);
-	free(text);
-	return found;
+		return KUBO_DISK_NONE;
+	address = read_file(ret_repository, "api", API_MAX, &n); /* it exists while Kubo runs */
+	if (!address)
+		return would_listen(cfg, ret_repository) ? KUBO_DISK_STOPPED : KUBO_DISK_NONE;
+	matches = is_configured(cfg, (const char *)address, n);
+	free(address);
+	return matches ? KUBO_DISK_RUNNING : KUBO_DISK_NONE;
 }
 
 /* Source: go-ds-flatfs with Kubo's default, next-to-last/2. The name of a file is the multihash in

@@ -19,26 +19,13 @@
 #include <unistd.h>
 
 #include "ipfs/address.h"
+#include "ipfs/kubo_disk.h"
 #include "util/container.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define DOCUMENT_MAX (1 << 20) /* bytes of the files config and datastore_spec */
-
 /* ---- the repository ---- */
-
-/* Returns the document, which the caller frees, or NULL if it cannot be read. */
-static json_t *read_document(const char *repository, const char *name)
-{
-	struct buf text = BUF_INIT(2 * DOCUMENT_MAX);
-	json_t *document = NULL;
-
-	if (path_read(path_in(repository, name).s, DOCUMENT_MAX, &text, NULL) == 0 && text.len > 0)
-		document = json_loadb((const char *)text.data, text.len, 0, NULL);
-	buf_wipe(&text); /* the file config contains Kubo's private key */
-	return document;
-}
 
 /* A running Kubo holds a POSIX lock on this file of its repository. */
 static bool is_in_use(const char *repository)
@@ -63,7 +50,7 @@ static bool is_repository_of(const char *folder, const char *id)
 
 	if (!folder[0] || !is_in_use(folder))
 		return false;
-	config = read_document(folder, "config");
+	config = kubo_disk_document(folder, "config");
 	its_id = json_string_value(json_object_get(json_object_get(config, "Identity"), "PeerID"));
 	same = its_id && strcmp(its_id, id) == 0;
 	json_decref(config);
@@ -122,7 +109,7 @@ static bool sync_datastore(const char *repository, json_t *spec, dev_t *synced)
  * of them, {"path":"badgerds",...}, or a list, {"mounts":[{"path":"blocks",...},...]}. */
 static bool sync_repository(const char *repository)
 {
-	json_t *spec = read_document(repository, "datastore_spec");
+	json_t *spec = kubo_disk_document(repository, "datastore_spec");
 	json_t *mounts = json_object_get(spec, "mounts");
 	dev_t synced = 0;
 	bool done = true;

@@ -244,7 +244,8 @@ exits with status 1, and names the file. Copy the folder to an intact disk, and 
 
 *IPFS_PATH*
 	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the
-	blocks there, which is faster than asking Kubo. Kubo's denylists do not apply to these blocks. See also DURABILITY.
+	blocks there, which is faster than asking Kubo, and also works while Kubo is stopped. Kubo's denylists do not apply to
+	these blocks. See also DURABILITY.
 
 *HOME*
 	The location of the defaults _~/.ipfs-cluster_, _~/.ipfs_ and _~/pinfs_.

@@ -322,7 +322,6 @@ stays_longer() {
 	sync "$F1/restarted"
 	cat "$F1/restarted/photos/numbers" >/dev/null
 	kubo_end 1
-	touch "$F1/restarted/"{TERM,KILL} # after a restart, a new name in a stored folder needs Kubo
 	for how in TERM KILL; do
 		mkdir "$D/$how"
 		echo "$how" | tee "$D/$how/text" >"$D/restarted/$how"
@@ -331,9 +330,9 @@ stays_longer() {
 		kill "-$how" "$(cat "$(mnt 1).pid")"
 		wait_for 12 gone "$(cat "$(mnt 1).pid")"
 		fusermount3 -uz "$(mnt 1)" || true
-		ours_start 1
+		IPFS_PATH=$BATS_FILE_TMPDIR/kubo1 ours_start 1 # the usual place is ~/.ipfs
 		[ "$(cat "$F1/$how/text")" = "$how" ]
-		[ "$(cat "$F1/restarted/$how")" = "$how" ]
+		diff -r "$D/restarted" "$F1/restarted"
 	done
 	host_kubo 1
 	sync "$F1/"

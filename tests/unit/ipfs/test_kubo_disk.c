@@ -11,7 +11,7 @@
 #define CID_BLAKE2 "bafk2bzacebh4bhwtmdqo2whyk4h3eytuxhycnd3qnqn6s75awguepmllaun3w"
 #define API "/ip4/127.0.0.1/tcp/5001"
 
-static bool is_found(struct path *ret)
+static enum kubo_disk find(struct path *ret)
 {
 	struct kubo_config cfg = { 0 };
 
@@ -48,14 +48,32 @@ TEST_WITH(a_repository_counts_while_its_kubo_runs_at_the_configured_address, fol
 	struct path found;
 
 	setenv("IPFS_PATH", *state, 1);
-	assert_false(is_found(&found));
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 	folder_put(*state, "api", "");
-	assert_false(is_found(&found));
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 	folder_put(*state, "api", "/ip4/127.0.0.1/tcp/5002");
-	assert_false(is_found(&found));
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 	folder_put(*state, "api", API);
-	assert_true(is_found(&found));
+	assert_int_equal(KUBO_DISK_RUNNING, find(&found));
 	assert_true(folder_has(found.s, "api"));
+}
+
+TEST_WITH(a_repository_counts_while_its_kubo_is_stopped_if_that_would_have_the_configured_address,
+	  folder_make, folder_remove)
+{
+	struct path found;
+
+	setenv("IPFS_PATH", *state, 1);
+	folder_put(*state, "config", "{\"Addresses\": {\"API\": \"/ip4/127.0.0.1/tcp/5002\"}}");
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
+	folder_put(*state, "config", "{\"Addresses\": ");
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
+	folder_put(*state, "config", "{\"Addresses\": {\"API\": [7, \"\", \"" API "\"]}}");
+	assert_int_equal(KUBO_DISK_STOPPED, find(&found));
+	folder_put(*state, "config", "{\"Addresses\": {\"API\": \"" API "\"}}");
+	assert_int_equal(KUBO_DISK_STOPPED, find(&found));
+	folder_put(*state, "api", "/ip4/127.0.0.1/tcp/5002");
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 }
 
 TEST_WITH(without_ipfs_path_the_repository_is_in_the_home_folder, folder_make, folder_remove)
@@ -67,12 +85,12 @@ TEST_WITH(without_ipfs_path_the_repository_is_in_the_home_folder, folder_make, f
 	folder_put(repository.s, "api", API);
 	unsetenv("IPFS_PATH");
 	unsetenv("HOME");
-	assert_false(is_found(&found));
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 	setenv("HOME", *state, 1);
-	assert_true(is_found(&found));
+	assert_int_equal(KUBO_DISK_RUNNING, find(&found));
 	assert_string_equal(repository.s, found.s);
 	setenv("IPFS_PATH", *state, 1);
-	assert_false(is_found(&found));
+	assert_int_equal(KUBO_DISK_NONE, find(&found));
 }
 
 TEST_WITH(a_block_is_found_by_its_hash, folder_make, folder_remove)
