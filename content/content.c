@@ -99,9 +99,8 @@ static void on_post(struct mbox_msg *m)
 	struct content *c = t->content;
 
 	pthread_mutex_lock(&c->lock);
-	if (t->closes_writer)
+	if (t->closes && t->changes)
 		atomic_fetch_sub(&c->closing, 1);
-	t->closes_writer = false;
 	task_run(t);
 	pthread_mutex_unlock(&c->lock);
 }
@@ -112,7 +111,7 @@ void content_post(struct content *c, struct content_task *t)
 	t->msg.fn = on_post;
 	t->began_ms = clock_mono_ms();
 	list_init(&t->link);
-	if (t->closes_writer)
+	if (t->closes && t->changes)
 		atomic_fetch_add(&c->closing, 1);
 	if (t->changes || atomic_load(&c->closing) > 0 || pthread_mutex_trylock(&c->lock) != 0) {
 		mbox_post(&c->mbox, &t->msg);

@@ -60,9 +60,9 @@ struct content_task {
 	/* Set by the caller if the task writes to the disk, or must run after tasks that do: it
 	 * then never runs at once. */
 	bool changes;
-	/* Also set for content_close of a file that was open for writing. The program does not wait
-	 * for that task, so no later one may overtake it. */
-	bool closes_writer;
+	/* Set for content_close. The program does not wait for that task, so with @changes no later
+	 * task may overtake it. */
+	bool closes;
 	/* Set by @run, which is repeated at least every 100 ms: the task ends with -EINTR unless it
 	 * has its result. */
 	bool interrupted;
@@ -92,7 +92,7 @@ struct content_task {
 	bool bulk;           /* of this run: the blocks of the folder are on their way */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
 	struct listing *listing; /* the entries read so far to check that a folder is empty */
-	bool lists, closes;      /* it has called content_list, or content_close */
+	bool lists;              /* it has called content_list */
 	/* It waits until the changes before @seq are safe, or the log is on disk up to @disk_seq.
 	 */
 	uint64_t seq, disk_seq;
@@ -177,6 +177,7 @@ int content_path(const struct content_task *t, struct buf *out);
 int content_open_file(struct content_task *t);
 int content_open_folder(struct content_task *t);
 int content_close(struct content_task *t);
+bool content_open_writes(const struct content_open *open); /* also outside of a task */
 /* Reads @size bytes at @off into @buf, or fewer at the end of the file. */
 int content_read(struct content_task *t);
 

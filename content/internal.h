@@ -134,7 +134,7 @@ struct content {
 	uv_timer_t timer;    /* runs waiting tasks, and drops the cache when it was not used */
 	int64_t used_ms;     /* when the last task began */
 	atomic_bool stopping;
-	atomic_uint closing; /* the posted tasks with closes_writer */
+	atomic_uint closing; /* the posted tasks that close a file which was open for writing */
 	struct blocks blocks;
 	struct overlay overlay;
 	struct names names;

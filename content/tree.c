@@ -223,11 +223,15 @@ int content_open_folder(struct content_task *t)
 int content_close(struct content_task *t)
 {
 	/* The kernel does not say who has closed the file. */
-	t->closes = true;
 	t->uid = t->open->uid;
 	t->thread = t->open->thread;
 	tree_free_open(t->content, t->open, true);
 	return 0;
+}
+
+bool content_open_writes(const struct content_open *open)
+{
+	return overlay_file_writes(&open->file);
 }
 
 void tree_close_all(struct content *c)

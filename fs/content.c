@@ -415,10 +415,11 @@ ROUTE(fallocate,
       (req, ino, mode, off, n, fi), "", WRITES, content_allocate, reply_ok, t->open = open_of(fi),
       t->flags = mode, t->off = (uint64_t)off, t->size = (size_t)n)
 ROUTE(flush, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
-      WRITES, content_flush_file, reply_ok, t->open = open_of(fi))
+      content_open_writes(open_of(fi)) ? WRITES : READS, content_flush_file, reply_ok,
+      t->open = open_of(fi))
 ROUTE(release, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
       open_writes(fi->flags) ? WRITES : READS, content_close, reply_ok, t->open = open_of(fi),
-      t->closes_writer = t->changes)
+      t->closes = true)
 ROUTE(fsync, (fuse_req_t req, fuse_ino_t ino, int data, struct fuse_file_info *fi),
       (req, ino, data, fi), "", WRITES, content_fsync, reply_ok, t->open = open_of(fi))
 
@@ -447,7 +448,7 @@ ROUTE(readdir, LISTING, (req, ino, n, off, fi), "", READS, work_listing, reply_b
 ROUTE(readdirplus, LISTING, (req, ino, n, off, fi), "", READS, work_listing, reply_bytes,
       t->open = open_of(fi), t->size = n, t->off = (uint64_t)off, a->plus = true)
 ROUTE(releasedir, (fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi), (req, ino, fi), "",
-      READS, content_close, reply_ok, t->open = open_of(fi))
+      READS, content_close, reply_ok, t->open = open_of(fi), t->closes = true)
 ROUTE(fsyncdir, (fuse_req_t req, fuse_ino_t ino, int data, struct fuse_file_info *fi),
       (req, ino, data, fi), "", WRITES, content_fsync, reply_ok, t->open = open_of(fi))
 

@@ -151,11 +151,6 @@ static int add_earlier(struct cluster_request *rq, const struct new_version *x,
 	int r = pin_copy(&item->pin, &base->pin);
 
 	item->as_it_was = true;
-	if (r == 0 &&
-	    x->change.partial) /* the end of a draft neither shrinks nor removes anything */
-		return retention_retire(&item->pin, end,
-					&(struct retention_edit){ .size = base->info.size },
-					&x->clock);
 	return r < 0 ? r : retention_retire(&item->pin, end, is_edit ? edit : NULL, &x->clock);
 }
 
@@ -225,10 +220,12 @@ static int add_items(struct cluster_request *rq, const struct store_txn *t,
 		.anew = change->anew,
 		.untimed = untimed_of(is_found(same) ? same : base),
 	};
+	/* The end of a draft neither shrinks nor removes anything. */
+	const struct retention_edit draft_end = { .size = base->info.size };
 	int r = pins ? add_present(rq, t, x, base, same, &edit) : 0;
 
 	if (r == 0 && retires)
-		r = add_earlier(rq, x, base, &edit);
+		r = add_earlier(rq, x, base, change->partial ? &draft_end : &edit);
 	if (r == 0 && retires && !(pins && has_name(&base->pin, x->name)))
 		r = add_suffixed(rq, t, &base->pin, e);
 	if (r == 0 && is_found(same) && !version_is_earlier(&same->info) && same->pin.name.n > 0 &&

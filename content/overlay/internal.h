@@ -87,10 +87,16 @@ void file_attach(struct overlay *o, struct node *node, int flags, struct overlay
 /* Moves a resting name to the version that the pinset shows, if that is another one. */
 int overlay_follow(struct overlay *o, const char *name);
 
+/* ---- version.c ---- */
+
+struct version_io;
+
+/* Releases all holds of the name when its version is retired. */
+void version_release_holds(struct change *change, const struct version_io *io);
+
 /* ---- retire.c ---- */
 
 struct build;
-struct version_io;
 
 /* Gives the inodes what the build with the sequence number @seq has made of them, and lists them in
  * @change->built. @has_times: as opposed to a build that has returned 1. May release the lock. */
