@@ -5,7 +5,7 @@
  * crash.
  *
  *   osim_disk.c      the files of the log, which can fill up and lose what is not synced
- *   osim_cluster.c   blocks, holds and pins
+ *   osim_cluster.c   peers, blocks, holds and pins
  *   osim_model.c     the model, and its comparison with the overlay and with versions
  *   osim_programs.c  the calls of programs, and of another member
  */
@@ -118,6 +118,9 @@ size_t osim_disk_bytes(const struct osim_disk *disk);
 
 extern const struct overlay_base osim_base_ops;
 void osim_cluster_clear(void);
+/* These two add content as another program does. */
+void osim_add_block(const struct cid *cid, const void *p, size_t n);
+void osim_add_pin(const char *name, const struct cid *cid);
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* it has to exist */
 void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);
 /* Calls @each for the entries of a stored folder. */
@@ -126,6 +129,7 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out);
 /* Calls @each for the present pins. */
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
+unsigned osim_blocks_got(void); /* by attempts, like the next one */
 unsigned osim_blocks_put(void);
 unsigned osim_pins_made(void);
 unsigned osim_holds(void);
@@ -133,6 +137,9 @@ unsigned osim_holds(void);
 bool osim_attempt(struct osim_peer *peer);
 void osim_lose_holds(void);
 void osim_collect_garbage(void);
+void osim_set_time(struct overlay *o);
+void osim_start(struct osim_peer *peer);
+void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.calm */
 
 /* ---- osim_model.c ---- */
 
@@ -158,8 +165,6 @@ bool osim_change_there(void);
 
 /* ---- test_overlay_sim.c ---- */
 
-void osim_set_time(struct overlay *o);
-void osim_start(struct osim_peer *peer);
 void osim_remember(void); /* the model, as a state to which a power failure can return */
-/* Called whenever the peer here has released its lock. */
+/* Called whenever the peer here has released its lock. A unit test defines its own. */
 void osim_interleave(void);

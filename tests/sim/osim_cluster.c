@@ -1,7 +1,7 @@
 /*
- * The blocks of all Kubos together, and the pinset. A garbage collection keeps only what a hold
- * has, and what a holder has copied for a pin. An earlier version expires as soon as the overlay
- * allows it.
+ * The peers, the blocks of all Kubos together, and the pinset. A garbage collection keeps only what
+ * a hold has, and what a holder has copied for a pin. An earlier version expires as soon as the
+ * overlay allows it.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +10,8 @@
 #include "tests/sim/osim.h"
 #include "util/clock.h"
 
-#define CID_BYTES 36
+#define CID_BYTES 36 /* of version 1, which the overlay writes */
+#define MULTIHASH_BYTES 34
 #define BUCKETS 4096
 #define PINS_MAX 1024
 #define HOLDS_MAX 1024
@@ -18,13 +19,14 @@
 
 struct block {
 	struct block *next;
-	uint8_t cid[CID_BYTES];
+	uint8_t multihash[MULTIHASH_BYTES];
 	struct buf bytes;
 	bool is_marked;
 };
 
 struct pin {
 	uint8_t cid[CID_BYTES];
+	size_t cid_len;
 	char name[NAME_MAX + 1];
 	bool is_complete;
 	int64_t replaced_s; /* 0: it is a present pin */
@@ -41,6 +43,9 @@ struct attempt {
 	struct attempt *outer;
 };
 
+struct osim osim;
+struct osim_counts osim_counts;
+
 static struct block *blocks[BUCKETS];
 static struct pin pins[PINS_MAX];
 static size_t n_pins;
@@ -50,7 +55,7 @@ static struct {
 } holds[HOLDS_MAX];
 static uint32_t last_hold;
 static struct attempt *running;
-static unsigned n_put, n_pinned;
+static unsigned n_got, n_put, n_pinned;
 /* What the model had at each snapshot. */
 static struct {
 	uint64_t seq, digest;
@@ -59,18 +64,32 @@ static size_t n_expected;
 
 /* ---- blocks ---- */
 
-static struct block **slot_of(const uint8_t *cid)
+/* As in Kubo, the key of a block is its multihash, with which a CID of either version ends. */
+static struct block **slot_of(const uint8_t *cid, size_t cid_len)
 {
-	struct block **slot = &blocks[(cid[8] << 8 | cid[9]) % BUCKETS];
+	const uint8_t *multihash = cid + cid_len - MULTIHASH_BYTES;
+	struct block **slot = &blocks[(multihash[6] << 8 | multihash[7]) % BUCKETS];
 
-	while (*slot && memcmp((*slot)->cid, cid, CID_BYTES) != 0)
+	while (*slot && memcmp((*slot)->multihash, multihash, MULTIHASH_BYTES) != 0)
 		slot = &(*slot)->next;
 	return slot;
 }
 
+void osim_add_block(const struct cid *cid, const void *p, size_t n)
+{
+	struct block **slot = slot_of(cid->bytes, cid->len);
+
+	if (*slot)
+		return;
+	*slot = calloc(1, sizeof(**slot));
+	if (!*slot || buf_append(&(*slot)->bytes, p, n) < 0)
+		abort();
+	memcpy((*slot)->multihash, cid->bytes + cid->len - MULTIHASH_BYTES, MULTIHASH_BYTES);
+}
+
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len)
 {
-	const struct block *block = cid_len == CID_BYTES ? *slot_of(cid) : NULL;
+	const struct block *block = cid_len >= MULTIHASH_BYTES ? *slot_of(cid, cid_len) : NULL;
 
 	if (!block) {
 		fail_msg("a block is needed that no pin or hold has kept");
@@ -96,7 +115,7 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 
 	osim_decode(cid, cid_len, &block);
 	while (unixfs_next(&block.entries, &entry) == 1) {
-		const size_t prefix = block.type == UNIXFS_SHARD ? 2 : 0;
+		const size_t prefix = block.type == UNIXFS_SHARD ? unixfs_prefix_len(&block) : 0;
 
 		entry.name += prefix;
 		entry.name_len -= prefix;
@@ -108,9 +127,9 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 }
 
 /* Whether all blocks exist. Marks them for the garbage collection. */
-static bool mark(const uint8_t *cid)
+static bool mark(const uint8_t *cid, size_t cid_len)
 {
-	struct block *block = *slot_of(cid);
+	struct block *block = *slot_of(cid, cid_len);
 	struct unixfs_entry entry;
 	struct unixfs decoded;
 	bool is_complete = block != NULL;
@@ -118,16 +137,16 @@ static bool mark(const uint8_t *cid)
 	if (!block)
 		return false;
 	block->is_marked = true;
-	osim_decode(cid, CID_BYTES, &decoded);
+	osim_decode(cid, cid_len, &decoded);
 	while (unixfs_next(&decoded.entries, &entry) == 1)
-		is_complete &= mark(entry.cid);
+		is_complete &= mark(entry.cid, entry.cid_len);
 	return is_complete;
 }
 
 static void mark_each(const struct buf *cids)
 {
 	for (size_t at = 0; at < cids->len; at += CID_BYTES)
-		(*slot_of(cids->data + at))->is_marked = true;
+		(*slot_of(cids->data + at, CID_BYTES))->is_marked = true;
 }
 
 static void sweep(bool all)
@@ -159,7 +178,7 @@ void osim_collect_garbage(void)
 		if (pins[i].replaced_s && pins[i].replaced_s < needed_since)
 			continue;
 		if (pins[i].is_complete)
-			assert_true(mark(pins[i].cid));
+			assert_true(mark(pins[i].cid, pins[i].cid_len));
 		pins[kept++] = pins[i];
 	}
 	n_pins = kept;
@@ -184,7 +203,12 @@ void osim_cluster_clear(void)
 	osim_lose_holds();
 	sweep(true);
 	n_pins = n_expected = 0;
-	n_put = n_pinned = 0;
+	n_got = n_put = n_pinned = 0;
+}
+
+unsigned osim_blocks_got(void)
+{
+	return n_got;
 }
 
 unsigned osim_blocks_put(void)
@@ -211,17 +235,31 @@ unsigned osim_holds(void)
 static struct pin *pin_of(const struct cid *cid)
 {
 	for (size_t i = 0; cid_defined(cid) && i < n_pins; i++)
-		if (memcmp(pins[i].cid, cid->bytes, CID_BYTES) == 0)
+		if (pins[i].cid_len == cid->len && memcmp(pins[i].cid, cid->bytes, cid->len) == 0)
 			return &pins[i];
 	return NULL;
+}
+
+void osim_add_pin(const char *name, const struct cid *cid)
+{
+	struct pin *pin = pin_of(cid);
+
+	if (!pin) {
+		assert_true(n_pins < PINS_MAX);
+		pin = &pins[n_pins++];
+		*pin = (struct pin){ .cid_len = cid->len };
+		memcpy(pin->cid, cid->bytes, cid->len);
+	}
+	strcpy(pin->name, name);
+	pin->replaced_s = 0;
 }
 
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg)
 {
 	for (size_t i = 0; i < n_pins; i++)
 		if (!pins[i].replaced_s)
-			each(arg, &(struct unixfs_entry){ pins[i].cid, CID_BYTES, pins[i].name,
-							  strlen(pins[i].name), 0 });
+			each(arg, &(struct unixfs_entry){ pins[i].cid, pins[i].cid_len,
+							  pins[i].name, strlen(pins[i].name), 0 });
 }
 
 static int ask_kubo(void)
@@ -376,10 +414,11 @@ static void lock(void *arg)
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
 	const int r = call_out(arg, true);
-	const struct block *block = *slot_of(cid->bytes);
+	const struct block *block = *slot_of(cid->bytes, cid->len);
 
 	if (r < 0 || !block)
 		return r < 0 ? r : -ETIMEDOUT;
+	n_got++;
 	buf_reset(ret);
 	return buf_append(ret, block->bytes.data, block->bytes.len);
 }
@@ -388,16 +427,10 @@ static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
 {
 	struct attempt *attempt = arg;
 	const int r = sim_chance(10) ? call_out(attempt, true) : 0;
-	struct block **slot = slot_of(cid->bytes);
 
 	if (r < 0)
 		return r;
-	if (!*slot) {
-		*slot = calloc(1, sizeof(**slot));
-		if (!*slot || buf_append(&(*slot)->bytes, p, n) < 0)
-			abort();
-		memcpy((*slot)->cid, cid->bytes, CID_BYTES);
-	}
+	osim_add_block(cid, p, n);
 	n_put++;
 	return buf_append(&attempt->upload, cid->bytes, CID_BYTES);
 }
@@ -470,7 +503,7 @@ static void check_version(const struct change *change, const struct version_pin 
 		assert_true(i > 0);
 	if (!cid_defined(version->cid))
 		assert_int_equal(0, expected[i % SNAPSHOTS_KEPT].digest);
-	else if (mark(version->cid->bytes))
+	else if (mark(version->cid->bytes, CID_BYTES))
 		assert_int_equal(expected[i % SNAPSHOTS_KEPT].digest,
 				 osim_stored(version->name, version->cid->bytes, CID_BYTES));
 }
@@ -479,7 +512,7 @@ static int pin(void *arg, const struct version_pin *version)
 {
 	struct attempt *attempt = arg;
 	int r = call_out(attempt, false);
-	struct pin *base = pin_of(version->base), *new = pin_of(version->cid);
+	struct pin *base = pin_of(version->base);
 
 	if (r < 0 || (!osim.calm && sim_chance(5)))
 		return r < 0 ? r : -EHOSTUNREACH;
@@ -488,16 +521,8 @@ static int pin(void *arg, const struct version_pin *version)
 		check_version(attempt->change, version);
 	if (base && version->replaces)
 		base->replaced_s = osim.now_ms / 1000;
-	if (cid_defined(version->cid) && !new) {
-		assert_true(n_pins < PINS_MAX);
-		new = &pins[n_pins++];
-		*new = (struct pin){ .is_complete = false };
-		memcpy(new->cid, version->cid->bytes, CID_BYTES);
-	}
-	if (new) {
-		strcpy(new->name, version->name);
-		new->replaced_s = 0;
-	}
+	if (cid_defined(version->cid))
+		osim_add_pin(version->name, version->cid);
 	n_pinned++;
 	osim_counts.versions++;
 	osim_counts.partials += version->partial;
@@ -514,7 +539,7 @@ static int is_safe(void *arg, const struct cid *cid)
 	if (r < 0 || !found)
 		return r < 0 ? r : 1;
 	if (osim.calm || (!osim.holder_is_away && sim_chance(70)))
-		found->is_complete = mark(found->cid);
+		found->is_complete = mark(found->cid, found->cid_len);
 	return found->is_complete;
 }
 
@@ -578,4 +603,53 @@ bool osim_attempt(struct osim_peer *peer)
 	osim_set_time(&peer->overlay);
 	changes_sweep(&peer->overlay);
 	return true;
+}
+
+/* ---- peers ---- */
+
+static const struct overlay_limits limits = { .memory = 1 << 24,
+					      .version_bytes = 600,
+					      .version_changes = 50,
+					      .quiet_ms = 2000,
+					      .busy_ms = 60000,
+					      .leaf_bytes = 32,
+					      .file_width = 3,
+					      .split_bytes = 160,
+					      .node_buckets = 64,
+					      .nodes_kept = 10 };
+
+void osim_set_time(struct overlay *o)
+{
+	o->now_ms = osim.now_ms;
+	o->now_ns = osim.now_ms * NS_PER_MS;
+	o->error = NULL;
+}
+
+void osim_start(struct osim_peer *peer)
+{
+	struct overlay *o = &peer->overlay;
+	struct buf damaged = BUF_INIT(0);
+	struct err e = { 0 };
+
+	assert_int_equal(0, overlay_init(o, &limits, &osim_base_ops, peer, &osim_disk_ops,
+					 &peer->disk, OSIM_SEGMENT_BYTES));
+	osim_set_time(o);
+	if (overlay_recover(o, &e) < 0)
+		fail_msg("%s", e.msg);
+	osim_set_time(o);
+	for (size_t i = 0; i < o->log.n_segments; i++)
+		assert_int_equal(0, redo_verify(&o->log, o->log.segments[i].number, &damaged));
+	assert_int_equal(0, overlay_end_check(o, (const struct redo_range *)(void *)damaged.data,
+					      damaged.len / sizeof(struct redo_range)));
+	buf_deinit(&damaged);
+}
+
+void osim_settle(struct osim_peer *peer)
+{
+	osim.calm = true;
+	for (unsigned steps = 0; changes_safe_until(&peer->overlay) != INT64_MAX; steps++) {
+		assert_true(steps < 2000);
+		if (!osim_attempt(peer))
+			osim.now_ms += 500;
+	}
 }

@@ -435,9 +435,7 @@ static void store_there(int folder, const struct osim_file *file, bool replaces)
 	assert_int_equal(0, overlay_create(there, parent, file->name, 0600, O_WRONLY, &open));
 	assert_int_equal(0, overlay_write(there, &open, 0, file->now.bytes, file->now.size));
 	overlay_close(there, &open, true);
-	while (there->changes.n > 0)
-		if (!osim_attempt(&osim.there))
-			osim.now_ms += 500;
+	osim_settle(&osim.there);
 	overlay_deinit(there);
 }
 

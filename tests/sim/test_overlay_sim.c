@@ -17,52 +17,12 @@
  */
 #define LOG_BYTES_MAX 400000
 
-struct osim osim;
-struct osim_counts osim_counts;
-
 static struct overlay *const here = &osim.here.overlay;
 /* The states of the model that a power failure can bring back. */
 static struct osim_model history[HISTORY_MAX];
 static size_t n_history;
 static unsigned nesting;
 static bool is_cleaning;
-
-static const struct overlay_limits limits = { .memory = 1 << 24,
-					      .version_bytes = 600,
-					      .version_changes = 50,
-					      .quiet_ms = 2000,
-					      .busy_ms = 60000,
-					      .leaf_bytes = 32,
-					      .file_width = 3,
-					      .split_bytes = 160,
-					      .node_buckets = 64,
-					      .nodes_kept = 10 };
-
-void osim_set_time(struct overlay *o)
-{
-	o->now_ms = osim.now_ms;
-	o->now_ns = osim.now_ms * NS_PER_MS;
-	o->error = NULL;
-}
-
-void osim_start(struct osim_peer *peer)
-{
-	struct overlay *o = &peer->overlay;
-	struct buf damaged = BUF_INIT(0);
-	struct err e = { 0 };
-
-	assert_int_equal(0, overlay_init(o, &limits, &osim_base_ops, peer, &osim_disk_ops,
-					 &peer->disk, OSIM_SEGMENT_BYTES));
-	osim_set_time(o);
-	if (overlay_recover(o, &e) < 0)
-		fail_msg("%s", e.msg);
-	osim_set_time(o);
-	for (size_t i = 0; i < o->log.n_segments; i++)
-		assert_int_equal(0, redo_verify(&o->log, o->log.segments[i].number, &damaged));
-	assert_int_equal(0, overlay_end_check(o, (const struct redo_range *)(void *)damaged.data,
-					      damaged.len / sizeof(struct redo_range)));
-	buf_deinit(&damaged);
-}
 
 /* ---- crashes ---- */
 
@@ -232,22 +192,11 @@ void osim_interleave(void)
 	nesting--;
 }
 
-/* Stores all changes. */
-static void settle(void)
-{
-	osim.calm = true;
-	for (unsigned steps = 0; changes_safe_until(here) != INT64_MAX; steps++) {
-		assert_true(steps < 2000);
-		if (!osim_attempt(&osim.here))
-			osim.now_ms += 500;
-	}
-}
-
 /* Another member changes a name only while no power failure could make this one dirty again. */
 static void let_another_member_write(void)
 {
 	if (sim_chance(50))
-		settle();
+		osim_settle(&osim.here);
 	osim.calm = true;
 	sync_log();
 	if (osim_change_there()) {
@@ -343,7 +292,7 @@ static void check_cluster(void)
 	uint64_t stored = 0, expected = 0;
 
 	osim_close_all(true);
-	settle();
+	osim_settle(&osim.here);
 	assert_int_equal(0, osim_holds());
 	osim_collect_garbage();
 	osim_each_pin(add_pin, &stored);
@@ -407,7 +356,7 @@ static void a_damaged_log_is_kept_and_reported_and_the_rest_is_stored(void **sta
 		for (unsigned i = 0; i < STEPS / 2; i++) {
 			osim_call();
 			if (i == STEPS / 4 && seed % 2)
-				settle();
+				osim_settle(&osim.here);
 		}
 		osim_close_all(true);
 		assert_int_equal(0, redo_seal(&here->log));
@@ -418,7 +367,7 @@ static void a_damaged_log_is_kept_and_reported_and_the_rest_is_stored(void **sta
 		assert_true(osim_shows_model() || (here->was_damaged && osim.here.disk.kept > 0));
 		named += here->damaged.len > 0;
 		osim.has_model = false;
-		settle();
+		osim_settle(&osim.here);
 		clean(true);
 		stop_process();
 		osim_start(&osim.here);
@@ -461,7 +410,7 @@ static unsigned cost(void)
 	const unsigned before = osim_blocks_put();
 
 	osim.has_model = false;
-	settle();
+	osim_settle(&osim.here);
 	return osim_blocks_put() - before;
 }
 
