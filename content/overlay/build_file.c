@@ -98,6 +98,14 @@ static bool is_touched(const struct file *file, uint64_t from, uint64_t end)
 	return i < file->n_extents && file->extents[i].start < end;
 }
 
+static bool is_overwritten(const struct file *file, uint64_t from, uint64_t end)
+{
+	for (size_t i = extent_at(file, from);
+	     from < end && i < file->n_extents && file->extents[i].start <= from; i++)
+		from = file->extents[i].end;
+	return from >= end;
+}
+
 static bool is_hole(const struct file *file, uint64_t from, uint64_t end)
 {
 	for (size_t i = extent_at(file, from); i < file->n_extents && file->extents[i].start < end;
@@ -353,10 +361,10 @@ static int rewrite(struct file *file, const struct old *old, struct part *ret)
 		*ret = old->part;
 		return 0;
 	}
-	/* Off the right edge, the size tells the height, so a block that is overwritten is not
+	/* Off the right edge, the size tells the height, so blocks that are overwritten are not
 	 * read. */
-	if (!old->is_last && old->part.bytes == span(file, height) &&
-	    (height == 0 || is_hole(file, old->from, old->from + bytes)))
+	if (!old->is_last && (old->part.bytes == span(file, 0) ||
+			      is_overwritten(file, old->from, old->from + bytes)))
 		return new_tree(file, height, old->from, bytes, ret);
 	if (old->depth == BUILD_DEPTH_MAX ||
 	    cid_from_bytes(old->part.link.cid, old->part.link.cid_len, &cid, NULL) < 0)
