@@ -1,6 +1,7 @@
 /*
  * Any bytes as the log of files/: the start succeeds unless a later release has written it, and
- * what it has repaired needs no repair at the next start.
+ * what it has repaired needs no repair at the next start. The builder and the cleaner may fail on
+ * the result, but they end, and lose no inode.
  *
  * If the first byte is 0, the rest is a records file. Otherwise the rest is batches, each as a byte
  * with the length of its records and those records, and they get valid heads.
@@ -9,10 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "content/overlay/overlay.h"
+#include "content/overlay/build.h"
 #include "types/hash.h"
 
 #define SEGMENTS_MAX 8
+#define CLEAN_STEPS_MAX 1000
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -73,6 +75,21 @@ static void keep(void *arg, uint32_t segment)
 {
 }
 
+static uint64_t free_bytes(void *arg)
+{
+	return UINT32_MAX;
+}
+
+static int get_block(void *arg, const struct cid *cid, struct buf *ret)
+{
+	return -ETIMEDOUT;
+}
+
+static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
+{
+	return 0;
+}
+
 static void changed(void *arg, struct change *change, bool is_first)
 {
 }
@@ -96,6 +113,27 @@ static void add_batches(struct buf *file, const uint8_t *p, size_t n)
 	}
 }
 
+static void build_and_clean(struct overlay *o)
+{
+	struct err e = { 0 };
+	const struct version_io io = { .error = &e,
+				       .get_block = get_block,
+				       .put_block = put_block };
+
+	list_each_entry (const struct change, change, &o->changes.all, link) {
+		struct build build = {
+			.log = &o->log, .map = o->log.map, .limits = &o->limits, .io = &io
+		};
+
+		build_name(&build, change->name);
+		build_deinit(&build);
+	}
+	if (o->log.n_segments > 0)
+		o->log.evacuate = o->log.segments[o->log.n_segments - 1].number;
+	for (unsigned steps = 0; redo_clean(&o->log, false) == 1; steps++)
+		check(steps < CLEAN_STEPS_MAX);
+}
+
 /* Returns the inodes of the overlay; -1: the log is that of a later release. */
 static long start(void)
 {
@@ -105,7 +143,8 @@ static long start(void)
 					       .truncate = truncate_file,
 					       .sync = sync_segment,
 					       .remove = remove_file,
-					       .keep = keep };
+					       .keep = keep,
+					       .free_bytes = free_bytes };
 	static const struct overlay_base base = { .changed = changed };
 	static struct overlay o;
 	struct overlay_limits limits = overlay_usual_limits;
@@ -114,6 +153,7 @@ static long start(void)
 	int r;
 
 	limits.node_buckets = 1;
+	limits.leaf_bytes = 1024;
 	check(overlay_init(&o, &limits, &base, NULL, &disk, NULL, SEGMENT_BYTES_MAX) == 0);
 	o.now_ns = 1;
 	r = overlay_recover(&o, NULL);
@@ -124,6 +164,8 @@ static long start(void)
 		check(r < 0 || change_of(&o, &inode) != NULL);
 		inodes++;
 	}
+	if (r == 0)
+		build_and_clean(&o);
 	overlay_deinit(&o);
 	return r < 0 ? -1 : inodes;
 }
