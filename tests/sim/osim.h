@@ -43,6 +43,7 @@
 	X(lost_holds)                                                                              \
 	X(new_bases)                                                                               \
 	X(new_bases_under_drafts)                                                                  \
+	X(evacuations)                                                                             \
 	X(links)                                                                                   \
 	X(cleaned)
 
@@ -104,6 +105,7 @@ struct osim {
 	bool disk_is_full, kubo_is_down, holder_is_away;
 	bool is_dead; /* the process has crashed: its further calls have no effect */
 	bool has_model;
+	bool loses_power; /* the crash is a power failure */
 };
 extern struct osim osim;
 

@@ -39,6 +39,7 @@ struct attempt {
 	struct version_io io;
 	struct err error;
 	uint64_t frozen;
+	uint64_t noted;    /* the log has its pin from this batch on; 0: it has pinned nothing */
 	struct buf upload; /* CIDs */
 	struct attempt *outer;
 };
@@ -512,10 +513,12 @@ static int pin(void *arg, const struct version_pin *version)
 {
 	struct attempt *attempt = arg;
 	int r = call_out(attempt, false);
+	const struct redo *log = &attempt->peer->overlay.log;
 	struct pin *base = pin_of(version->base);
 
 	if (r < 0 || (!osim.calm && sim_chance(5)))
 		return r < 0 ? r : -EHOSTUNREACH;
+	assert_true(log->synced >= attempt->change->covered);
 	sim_say("# pin %s, %s\n", version->name, cid_defined(version->cid) ? "new" : "removed");
 	if (attempt->peer == &osim.here)
 		check_version(attempt->change, version);
@@ -528,6 +531,7 @@ static int pin(void *arg, const struct version_pin *version)
 	osim_counts.partials += version->partial;
 	osim_counts.superseded += attempt->change->superseded > 0;
 	r = call_out(attempt, false);
+	attempt->noted = redo_next(log);
 	return r == 0 && !osim.calm && sim_chance(5) ? -ETIMEDOUT : r;
 }
 
@@ -600,6 +604,10 @@ bool osim_attempt(struct osim_peer *peer)
 		attempt.error.msg);
 	running = attempt.outer;
 	assert_int_equal(0, attempt.upload.len);
+	if (attempt.change->status == 0)
+		assert_true(peer->overlay.log.synced >= attempt.noted);
+	/* Only a crash causes this error: the cleaner keeps all bytes of a snapshot. */
+	assert_true(attempt.change->status != -EIO || osim.is_dead);
 	osim_set_time(&peer->overlay);
 	changes_sweep(&peer->overlay);
 	return true;

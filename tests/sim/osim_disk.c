@@ -94,6 +94,8 @@ static int remove_one(void *arg, uint32_t segment, enum redo_file which)
 		return -EIO;
 	remove_file(file_of(arg, segment, which));
 	osim_counts.cleaned++;
+	if (!osim.calm && sim_chance(3)) /* what allows the removal has to be on disk by now */
+		osim.is_dead = osim.loses_power = true;
 	return 0;
 }
 

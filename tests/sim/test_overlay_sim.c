@@ -67,6 +67,7 @@ static uint64_t last_seq_on_disk(void)
 	redo_init(&log, &osim_disk_ops, &osim.here.disk, OSIM_SEGMENT_BYTES);
 	assert_int_equal(0, redo_replay(&log, &damage, NULL));
 	seq = log.changed;
+	assert_true(log.synced >= seq); /* or a tail that was cut off could return */
 	redo_deinit(&log);
 	return seq;
 }
@@ -77,7 +78,7 @@ static void stop_process(void)
 	osim_close_all(false);
 	overlay_deinit(here);
 	osim_lose_holds();
-	osim.is_dead = false;
+	osim.is_dead = osim.loses_power = false;
 }
 
 /* A call can commit further batches after the one that programs see. */
@@ -105,7 +106,7 @@ static void choose_model(uint64_t seq)
  * sync. */
 static void restart(void)
 {
-	const bool loses_power = sim_chance(50);
+	const bool loses_power = osim.loses_power || sim_chance(50);
 	const uint64_t acknowledged = loses_power ? here->log.synced : here->log.seq;
 	uint64_t seq;
 
@@ -142,6 +143,17 @@ static void clean(bool idle)
 	}
 	is_cleaning = false;
 	assert_true(r == 0 || !osim.calm);
+}
+
+/* The cleaner moves all items, as it does after damage, so that no present segment stays. */
+static void evacuate(void)
+{
+	if (is_cleaning || here->log.n_segments == 0)
+		return;
+	sim_say("# evacuate\n");
+	here->log.evacuate = here->log.segments[here->log.n_segments - 1].number;
+	osim_counts.evacuations++;
+	clean(false);
 }
 
 /* A removed file that is still open belongs to no version, so it stays only as long as those do. */
@@ -188,6 +200,8 @@ void osim_interleave(void)
 	} else if (what == 54) {
 		osim.is_dead = true;
 		osim_counts.crashes_in_attempts++;
+	} else if (what < 57) {
+		evacuate();
 	}
 	nesting--;
 }
@@ -454,6 +468,28 @@ static void an_entry_that_came_and_went_makes_no_version(void **state)
 	end();
 }
 
+static void damage_to_a_change_leaves_the_stored_file_in_versions(void **state)
+{
+	const struct node *folder;
+	uint64_t before = 0, after = 0;
+
+	begin(1);
+	folder = make_folder("site");
+	write_to(folder, "file", 0);
+	cost();
+	osim_each_pin(add_pin, &before);
+	write_to(folder, "file", 1);
+	assert_int_equal(0, redo_seal(&here->log));
+	stop_process();
+	osim.here.disk.files[1][REDO_DATA].bytes.data[1] ^= 1;
+	osim_start(&osim.here);
+	assert_string_equal("site/file", (const char *)here->damaged.data);
+	cost();
+	osim_each_pin(add_pin, &after);
+	assert_int_equal(before, after);
+	end();
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -477,6 +513,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_change_costs_the_blocks_on_its_path),
 		cmocka_unit_test(an_entry_that_came_and_went_makes_no_version),
+		cmocka_unit_test(damage_to_a_change_leaves_the_stored_file_in_versions),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
