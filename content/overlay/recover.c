@@ -325,6 +325,9 @@ static int load_name(struct overlay *o, const struct item *item)
 	name_state_of(item, &state);
 	change->has_version = state.version_seq != 0;
 	change->pinned = state.pinned;
+	/* A later version can have been noted in some inodes. Retiring this one would leave them
+	 * with bases that nothing keeps pinned. */
+	change->rebuild = change->has_version && state.changed > state.version_seq;
 	change->covered = change->has_version ? state.version_seq : state.stored;
 	change->changed = state.changed;
 	change->frozen = o->log.seq;

@@ -103,7 +103,8 @@ struct osim {
 
 	bool calm; /* nothing fails, and nothing happens during an attempt */
 	bool disk_is_full, kubo_is_down, holder_is_away;
-	bool is_dead; /* the process has crashed: its further calls have no effect */
+	bool is_dead;         /* the process has crashed: its further calls have no effect */
+	unsigned writes_left; /* until the process crashes; 0: there is no limit */
 	bool has_model;
 	bool loses_power; /* the crash is a power failure */
 };

@@ -60,6 +60,8 @@ static int write_file(void *arg, uint32_t segment, enum redo_file which, uint64_
 	const bool fails = !osim.calm && osim.disk_is_full && sim_chance(50);
 	struct osim_disk *disk = arg;
 
+	if (osim.writes_left > 0 && --osim.writes_left == 0)
+		osim.is_dead = true;
 	if (osim.is_dead)
 		return -EIO;
 	assert_true(at >= file->synced);

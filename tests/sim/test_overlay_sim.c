@@ -490,6 +490,39 @@ static void damage_to_a_change_leaves_the_stored_file_in_versions(void **state)
 	end();
 }
 
+/* The first of three versions has replaced the base, and the crash interrupts the third one. */
+static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **state)
+{
+	for (unsigned writes = 1; writes <= 5; writes++) {
+		struct buf bytes = BUF_INIT(0);
+		struct node *node;
+
+		begin(1);
+		node = make_folder("site");
+		write_to(node, "file", 100);
+		cost();
+		for (int version = 1; version <= 3; version++) {
+			osim.now_ms += 5000;
+			write_to(node, "file", (uint64_t)version);
+			change_find(here, "site")->rebuild = true; /* no holder has a version yet */
+			osim.writes_left = version == 3 ? writes : 0;
+			assert_true(osim_attempt(&osim.here));
+		}
+		osim.writes_left = 0;
+		stop_process();
+		osim_start(&osim.here);
+		osim.now_ms += 500;
+		assert_true(osim_attempt(&osim.here));
+		osim_collect_garbage();
+		assert_int_equal(0, overlay_lookup(here, OVERLAY_ROOT, "site", &node));
+		assert_int_equal(0, overlay_lookup(here, node->number, "file", &node));
+		assert_int_equal(0, overlay_read(here, node, 100, 1, osim_read_base, NULL, &bytes));
+		assert_memory_equal("x", bytes.data, 1);
+		buf_deinit(&bytes);
+		end();
+	}
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -514,6 +547,7 @@ int main(void)
 		cmocka_unit_test(a_change_costs_the_blocks_on_its_path),
 		cmocka_unit_test(an_entry_that_came_and_went_makes_no_version),
 		cmocka_unit_test(damage_to_a_change_leaves_the_stored_file_in_versions),
+		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
