@@ -1,9 +1,9 @@
 /*
  * Converts the local copies of 8444df97 into the overlay. The folder "files" of the data folder had
  *
- *   names/NAME/now    the present content: a file, folder or symbolic link; missing: it was
- * removed; names/NAME/base   a link to the CID of the pin that this replaces; missing: the name is
- * new; names/NAME/next   the same, of a new pin: if the pinset has it, it is the base;
+ *   names/NAME/now    the present file, folder or symbolic link; missing: it was removed;
+ *   names/NAME/base   a link to the CID of the pin that this replaces; missing: the name is new;
+ *   names/NAME/next   the same, of a new pin: if the pinset has it, it is the base;
  *   names/NAME/moved  a link like base: if the name is gone, mv has taken it away, not rm;
  *   names/NAME/ended  a link like base: since that version, the name was removed or moved away;
  *   names/NAME/user   a link to the ID of the last user who changed it;
@@ -212,6 +212,16 @@ static void read_state(struct content *c, const char *copy, const char *name,
 		ret->uid = (uid_t)strtoul(user, NULL, 10);
 }
 
+/* Whether the log has changes of a name that exist nowhere else. It has none after an interrupted
+ * conversion, whose first batch has neither the mark nor an entry, or if the cluster has them. */
+static bool has_own_changes(const struct map *map, const char *name, const struct name_state *state)
+{
+	if (state->converted)
+		return false;
+	return state->version_seq != 0 ||
+	       (name_state_is_unstored(state) && entry_find(map, OVERLAY_ROOT, name));
+}
+
 /* If an earlier release has run while the log had changes of the name, both stay. */
 static int choose_name(struct content *c, const char *name, char ret[NAME_MAX + 1])
 {
@@ -219,7 +229,7 @@ static int choose_name(struct content *c, const char *name, char ret[NAME_MAX + 
 
 	strcpy(ret, name);
 	for (unsigned n = 1; name_state_find(c->overlay.log.map, ret, &state); n++) {
-		if (state.converted)
+		if (!has_own_changes(c->overlay.log.map, ret, &state))
 			return overlay_import_cancel(&c->overlay, ret);
 		snprintf(ret, NAME_MAX + 1, "converted-%u-%s", n,
 			 strlen(name) <= 200 ? name : "copy");
@@ -265,8 +275,7 @@ static int convert_copy(void *arg, const char *name, const struct cid *base)
 	if (r < 0) {
 		err_set(&c->log.unconverted, r,
 			"files/%s lacks the changes that an earlier release has left in %s: they "
-			"cannot "
-			"be converted (%s). Remove the cause, and restart pinfs",
+			"cannot be converted (%s). Remove the cause, and restart pinfs",
 			name, copy.s, strerror(-r));
 		log_warn("%s", c->log.unconverted.msg);
 		return overlay_import_cancel(&c->overlay, new_name);

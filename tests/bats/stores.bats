@@ -98,23 +98,120 @@ shows_files() {
 	diff "$1" <(cd "$M/files" && listing -- * site~versions/2026-12-26T05-59-03Z/)
 }
 
-@test "files/ of an earlier version opens with its versions and its unstored changes, which are then stored" {
+# unpack_files: starts the Kubo of the folder with files/ of 8444df97, and puts its peer at $peer.
+unpack_files() {
 	skip_without_kubo
-	local store=$stores/schema3-8444df97 at=$BATS_FILE_TMPDIR
+	local at=$BATS_FILE_TMPDIR
+	store=$stores/schema3-8444df97 peer=$at/peer
+	kubo_stop
+	rm -rf "$at/kubo" "$peer"
 	zstd -dcq "$store/files.tzst" | tar -C "$at" -xf -
 	IPFS_PATH=$at/kubo "$peers_bin/ipfs" config Addresses.API "/ip4/127.0.0.1/tcp/$kubo_port"
-	config_local "$at/peer"
+	config_local "$peer"
 	# A peer that has not heard a known member lets nothing expire, whatever the date is.
-	config_set "$at/peer" '.consensus.crdt.trusted_peers = ["12D3KooWGr4zVmGwkmBDSKBzKH5SB3NEsDYzAMtg6Lv36YWnkMk4"]'
+	config_set "$peer" '.consensus.crdt.trusted_peers = ["12D3KooWGr4zVmGwkmBDSKBzKH5SB3NEsDYzAMtg6Lv36YWnkMk4"]'
 	kubo_start
-	pinfs_start "$M" "$at/peer"
+}
+
+# stores_converted: checks that files/ has the changes of 8444df97, and stores them.
+stores_converted() {
 	shows_files "$store/files.listing"
 	sync "$M/files/"
 	wait_for 20 test ! -s "$M/status/files"
-	[ ! -e "$at/peer/lmdb/files/names" ]
+	[ ! -e "$peer/lmdb/files/names" ]
+}
+
+@test "files/ of an earlier version opens with its versions and its unstored changes, which are then stored" {
+	unpack_files
+	pinfs_start "$M" "$peer"
+	stores_converted
 	pinfs_stop "$M"
 	kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
-	pinfs_start "$M" "$at/peer"
+	pinfs_start "$M" "$peer"
 	shows_files "$store/files.listing"
 	[ -d "$M/files/gone~versions" ]
+}
+
+# start_killed_at CALL PATH N: starts the peer, and kills it before its Nth such system call on lmdb/files/PATH.
+start_killed_at() {
+	mkdir -p "$M"
+	run -137 timeout $((20 * PINFS_SLOW)) strace -f -o "$BATS_TEST_TMPDIR/calls" -P "$peer/lmdb/files/$2" \
+		-e "trace=/^$1" -e "inject=/^$1:signal=KILL:when=$3" "$PINFS" -f -o "config=$peer" "$M" 3>&-
+	detach_all
+}
+
+# pin_names: prints the CID and the name of each pin, and whether it is an earlier version.
+pin_names() {
+	jq -c '[.cid, .name, .metadata.replaced != null]' "$M/state/export" | sort
+}
+
+# bats test_tags=root
+@test "unstored changes of an earlier version are converted also if the first start is interrupted" {
+	local log=log/00000001 expected point
+	# A traced fusermount3 is not setuid, so this test needs root.
+	unpack_files
+	cp -a "$peer" "$BATS_TEST_TMPDIR/peer"
+	pinfs_start "$M" "$peer"
+	stores_converted
+	expected=$(pin_names)
+	for point in "pwrite $log.records 2" "pwrite $log.data 2" "fdatasync $log.records 3" "rename names/site 1" \
+		"fsync names 1" "fsync names 5" "(unlink|rmdir) tmp/now/index.html 1"; do
+		stage "the peer is killed at $point"
+		pinfs_stop "$M"
+		rm -r "$peer"
+		cp -a "$BATS_TEST_TMPDIR/peer" "$peer"
+		# shellcheck disable=SC2086 # three arguments
+		start_killed_at $point
+		if [ "$point" = "rename names/site 1" ]; then
+			stage "the next start is killed while it discards the first conversion"
+			start_killed_at pwrite "$log.records" 4
+		fi
+		pinfs_start "$M" "$peer"
+		stores_converted
+		[ "$(pin_names)" = "$expected" ]
+	done
+}
+
+@test "unstored changes of an earlier version that cannot be converted stay, and health/problems names them" {
+	[ "$(id -u)" -ne 0 ] || skip "root can read any file"
+	unpack_files
+	local page=$peer/lmdb/files/names/site/now/index.html
+	chmod 0 "$page"
+	pinfs_start "$M" "$peer"
+	wait_for 20 grep 'files/site lacks the changes .* cannot be converted (Permission denied)' "$M/health/problems"
+	[ -e "$M/files/site/removed" ]
+	[ -e "$M/files/new/n" ]
+	pinfs_stop "$M"
+	chmod 644 "$page"
+	pinfs_start "$M" "$peer"
+	stores_converted
+}
+
+# leave_copy NAME CID: writes the changes that 8444df97 leaves after it has made this pin a folder with the file "old".
+leave_copy() {
+	local copy=$C/lmdb/files/names/$1 base
+	mkdir -p "$copy/now"
+	echo "$1" >"$copy/now/old"
+	base=$({ printf '\0' && tr '[:lower:]' '[:upper:]' <<<"${2#b}======" | base32 -d; } | base64 -w 0)
+	ln -s "=$base" "$copy/base"
+}
+
+@test "after a return to an earlier version, its unstored changes get another name only if the log has some too" {
+	unpack_files
+	local stored unstored
+	C=$peer
+	timers files_quiet=1h
+	pinfs_start "$M" "$C"
+	mkdir "$M/files/"{stored,unstored}
+	stored=$(cat "$M/files/stored~stored") unstored=$(cat "$M/files/unstored~stored")
+	touch "$M/files/stored/swap" # the log keeps only the new time of the folder
+	rm "$M/files/stored/swap"
+	sync "$M/files/"
+	echo new >"$M/files/unstored/new"
+	pinfs_kill9 "$M"
+	leave_copy stored "$stored"
+	leave_copy unstored "$unstored"
+	pinfs_start "$M" "$C"
+	sync "$M/files/"
+	[ "$(cd "$M/files" && echo *stored/*)" = "converted-1-unstored/old stored/old unstored/new" ]
 }
