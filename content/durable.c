@@ -244,6 +244,7 @@ static void log_run(void *arg)
 	redo_seal(log);
 	while (!log->map && work(c, true))
 		;
+	adjust_ballast(c);
 	thread_end(c);
 }
 

@@ -1,0 +1,138 @@
+#!/usr/bin/env bats
+# files/: the memory and the disk space of changes that are not stored yet. Each test has a peer of its own, with a
+# real Kubo.
+load lib/common
+
+setup_file() {
+	journey_begin
+}
+
+setup() {
+	skip_without_kubo
+	F=$M/files D=$BATS_TEST_TMPDIR
+	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
+	timers files_quiet=1h files_busy=1h # only a program that waits causes a version
+}
+
+teardown() {
+	journey_log
+	[ ! -e "$M.pid" ] || pinfs_stop "$M"
+	! mountpoint -q "$D/disk" || umount -l "$D/disk"
+}
+
+# write_files FOLDER N: writes N files with long names. Of these, 1 MiB of memory holds about a thousand.
+write_files() {
+	perl -e 'my ($folder, $n) = @ARGV;
+		for (1 .. $n) {
+			open my $file, ">", sprintf("%s/%0250d", $folder, $_) or die "$!\n";
+			syswrite $file, $_ or die "$!\n";
+		}' "$@"
+}
+
+# is_in_kubo NAME FOLDER: stores the name, and compares Kubo's copy with the folder.
+is_in_kubo() {
+	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" get -o "$D/got" "$(cat "$F/$1~stored")" >/dev/null
+	diff -r "$2" "$D/got"
+}
+
+@test "at the limit of memory, writers wait while a version is being stored" {
+	PINFS_TEST_FILES_MIB=1 daemon_fresh
+	mkdir "$F/many" "$D/many"
+	write_files "$F/many" 2500
+	[ "$(pins_count)" -ge 2 ]
+	write_files "$D/many" 2500
+	is_in_kubo many "$D/many"
+}
+
+@test "at the limit of memory, writers get ENOSPC if no version can be stored, and rm makes room" {
+	PINFS_TEST_FILES_MIB=1 daemon_fresh
+	mkdir -p "$F/many/"{kept,removed} "$D/many/kept"
+	kubo_stop
+	write_files "$F/many/kept" 500
+	refused "No space left on device" write_files "$F/many/removed" 3000
+	why_says "have reached their limit of 1 MiB of memory, and no version can be stored: "
+	why_says "connection refused"
+	refused "No space left on device" mkdir "$F/other"
+
+	stage "removals work, and free memory"
+	rm -r "$F/many/removed"
+	echo new | tee "$D/many/new" >"$F/many/new"
+
+	stage "all is stored when Kubo is back"
+	kubo_start
+	wait_for 20 sync "$F/many"
+	write_files "$D/many/kept" 500
+	is_in_kubo many "$D/many"
+	wait_for 20 test ! -s "$M/status/files"
+}
+
+# ballast_is KIB: whether the ballast takes so much of the disk.
+ballast_is() {
+	[ "$(du -k "$C/lmdb/files/log/ballast" | cut -f 1)" = "$1" ]
+}
+
+has_no_ballast() {
+	[ ! -e "$C/lmdb/files/log/ballast" ]
+}
+
+# start_on_disk SIZE: starts a new peer on a file system of that size.
+start_on_disk() {
+	mkdir "$D/disk"
+	mount -t tmpfs -o "size=$1" disk "$D/disk" || skip "no file systems can be mounted here"
+	C=$D/disk/cfg
+	daemon_fresh
+}
+
+# bats test_tags=root
+@test "the ballast has 32 MiB, and exists only while changes are unstored" {
+	start_on_disk 4g
+	ls "$F/"
+	has_no_ballast
+	mkdir "$F/site"
+	wait_for 20 ballast_is 32768
+	sync "$F/site"
+	wait_for 20 has_no_ballast
+
+	stage "it is also removed if the changes are stored after a crash"
+	echo 1 >"$F/site/page"
+	wait_for 20 ballast_is 32768
+	pinfs_kill9 "$M"
+	pinfs_start "$M" "$C"
+	ballast_is 32768
+	sync "$F/site"
+	wait_for 20 has_no_ballast
+
+	stage "it is also removed if a stop stores the changes, and a folder keeps a time that is not stored"
+	echo 2 >"$F/site/page"
+	sync "$F/site"
+	wait_for 20 has_no_ballast
+	touch "$F/site/swap"
+	wait_for 20 ballast_is 32768
+	rm "$F/site/swap"
+	pinfs_stop "$M"
+	has_no_ballast
+}
+
+# bats test_tags=root
+@test "the ballast is a 64th of a small disk, and lets rm work when another program has filled that" {
+	start_on_disk 32m
+	mkdir "$F/site" "$D/site"
+	write_files "$F/site" 200
+	echo kept | tee "$D/site/page" >"$F/site/page"
+	wait_for 20 ballast_is 512
+	kubo_stop
+	refused "No space left on device" cp /dev/zero "$D/disk/other"
+	rm "$F/site/"0*
+	has_no_ballast
+	refused "No space left on device" mkdir "$F/site/more"
+	why_says "the disk with the data folder of this peer is full"
+
+	stage "it returns with the space"
+	rm "$D/disk/other"
+	echo more | tee "$D/site/more" >"$F/site/more"
+	wait_for 20 ballast_is 512
+	kubo_start
+	wait_for 20 sync "$F/site"
+	is_in_kubo site "$D/site"
+	wait_for 20 has_no_ballast
+}
