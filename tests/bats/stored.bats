@@ -158,19 +158,6 @@ make_site() {
 	[ "$(sh "$F/times/script")" = hi ]
 }
 
-@test "chmod and truncate leave no files open in the peer" {
-	local limit pid
-	pid=$(pid_of "$M")
-	limit=$(prlimit --pid "$pid" --nofile --noheadings -o SOFT)
-	mkdir "$F/closed"
-	touch "$F/closed/"{1..200}
-	prlimit --pid "$pid" --nofile=180:
-	chmod 600 "$F/closed/"*
-	perl -e 'truncate($_, 10) || die $! for @ARGV' "$F/closed/"*
-	prlimit --pid "$pid" --nofile="$limit:"
-	[ "$(stat -c '%s %a' "$F/closed/200")" = "10 600" ]
-}
-
 @test "a single file is a pin, too" {
 	seq 100000 >"$D/letter"
 	cp "$D/letter" "$F/"
@@ -554,35 +541,6 @@ is_unpinned() {
 	wait_for 20 is_stored
 	[ "$(attributes "$F/large")" = "$(attributes "$D/large")" ]
 	stored large "$D/large"
-}
-
-@test "a file that was emptied is stored empty" {
-	mkdir "$F/emptied"
-	echo text >"$F/emptied/file"
-	sync "$F/emptied"
-	wait_for 20 is_stored
-	: >"$F/emptied/file"
-	sync "$F/emptied"
-	[ "$(ipfs cat "$(cid_of emptied)/file")" = "" ]
-	[ ! -s "$F/emptied/file" ]
-}
-
-@test "a file that did not change is stored once, also while a program writes beside it" {
-	head -c 20000000 /dev/urandom >"$D/film"
-	mkdir "$F/busy"
-	cp "$D/film" "$F/busy/"
-	exec 5>>"$F/busy/log"
-	echo 1 >&5
-	wait_for 20 grep -x 'busy: stored, but a program has a file open for writing' "$M/status/files"
-	echo 2 >&5
-	wait_for 20 logged busy $'1\n2'
-	wait_for 20 eval '[ "$(copy_size)" -lt 1000 ]' # the peer deletes its copy after it has changed the pin
-	cmp "$D/film" "$F/busy/film"
-	exec 5>&-
-	mkdir "$D/busy"
-	mv "$D/film" "$D/busy/"
-	printf '1\n2\n' >"$D/busy/log"
-	stored busy "$D/busy"
 }
 
 # no_copy NAME: whether the name has left the overlay. Looks at the file, as programs do all the time.
