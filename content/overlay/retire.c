@@ -187,5 +187,9 @@ int retire_version(struct overlay *o, struct change *change, const struct versio
 	}
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = drop_entries(o, io, numbers[i], seq);
+	/* The pins of the former bases may expire from now on, so no power failure may bring those
+	 * bases back. */
+	if (r == 0 && n > 0)
+		r = io->sync_log(io->arg);
 	return r < 0 ? r : retire_name(o, change, io);
 }
