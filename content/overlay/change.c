@@ -217,16 +217,17 @@ static void set_at_most(int64_t *time, int64_t limit)
 }
 
 /* The content can belong to any version that @from still needs, or without it to any version. These
- * then have to stay until @to is safe. */
+ * then have to stay until @to is safe. That also holds within one name: a version that was built
+ * before a hard link gives the copy no new base. */
 int change_borrow(struct overlay *o, struct change *to, struct change *from)
 {
 	const int64_t since = from ? from->safe_s : 0;
 	struct name_state state;
 
-	if (!to || to == from)
+	if (!to)
 		return 0;
 	change_read_state(o, to, &state);
-	state.borrows = true;
+	state.borrows |= to != from;
 	set_at_most(&state.safe_s, since);
 	set_at_most(&state.version_s, since);
 	set_at_most(&state.frozen_s, since);

@@ -490,11 +490,47 @@ static void damage_to_a_change_leaves_the_stored_file_in_versions(void **state)
 	end();
 }
 
+/* Reads the byte that write_to has written at 100, after everything that may expire is gone. */
+static void assert_readable(const char *name)
+{
+	struct buf bytes = BUF_INIT(0);
+	struct node *node;
+
+	osim_collect_garbage();
+	assert_int_equal(0, overlay_lookup(here, OVERLAY_ROOT, "site", &node));
+	assert_int_equal(0, overlay_lookup(here, node->number, name, &node));
+	assert_int_equal(0, overlay_read(here, node, 100, 1, osim_read_base, NULL, &bytes));
+	assert_memory_equal("x", bytes.data, 1);
+	buf_deinit(&bytes);
+}
+
+static void the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link(void **state)
+{
+	struct node *folder, *file, *copy;
+
+	begin(1);
+	folder = make_folder("site");
+	write_to(folder, "file", 100);
+	cost();
+	for (int version = 1; version <= 2; version++) {
+		osim.now_ms += 5000;
+		write_to(folder, "file", (uint64_t)version);
+		change_find(here, "site")->rebuild = true; /* no holder has a version yet */
+		assert_true(osim_attempt(&osim.here));
+	}
+	osim.now_ms += 500;
+	assert_int_equal(0, overlay_lookup(here, folder->number, "file", &file));
+	assert_int_equal(0, overlay_link(here, file, folder->number, "copy", &copy));
+	assert_true(osim_attempt(&osim.here));
+	assert_false(change_find(here, "site")->has_version);
+	assert_readable("copy");
+	end();
+}
+
 /* The first of three versions has replaced the base, and the crash interrupts the third one. */
 static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **state)
 {
 	for (unsigned writes = 1; writes <= 5; writes++) {
-		struct buf bytes = BUF_INIT(0);
 		struct node *node;
 
 		begin(1);
@@ -513,12 +549,7 @@ static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **s
 		osim_start(&osim.here);
 		osim.now_ms += 500;
 		assert_true(osim_attempt(&osim.here));
-		osim_collect_garbage();
-		assert_int_equal(0, overlay_lookup(here, OVERLAY_ROOT, "site", &node));
-		assert_int_equal(0, overlay_lookup(here, node->number, "file", &node));
-		assert_int_equal(0, overlay_read(here, node, 100, 1, osim_read_base, NULL, &bytes));
-		assert_memory_equal("x", bytes.data, 1);
-		buf_deinit(&bytes);
+		assert_readable("file");
 		end();
 	}
 }
@@ -547,6 +578,7 @@ int main(void)
 		cmocka_unit_test(a_change_costs_the_blocks_on_its_path),
 		cmocka_unit_test(an_entry_that_came_and_went_makes_no_version),
 		cmocka_unit_test(damage_to_a_change_leaves_the_stored_file_in_versions),
+		cmocka_unit_test(the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link),
 		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
