@@ -149,6 +149,15 @@ static bool has_partial_entry(const struct map *map, const struct inode *inode)
 	return item && entry_of(item).child == inode->number && entry_of(item).partial;
 }
 
+static void choose_recovered_name(const struct overlay *o, struct inode *inode)
+{
+	unsigned long long id = inode->number ^ redo_next(&o->log);
+
+	do
+		snprintf(inode->name, sizeof(inode->name), "recovered-%014llx", id++);
+	while (entry_find(o->log.map, OVERLAY_ROOT, inode->name));
+}
+
 /* An inode whose place is lost or taken gets a top-level name. */
 static int repair_inode(struct recovery *recovery, struct inode *inode)
 {
@@ -177,8 +186,7 @@ static int repair_inode(struct recovery *recovery, struct inode *inode)
 			entry_set(o, inode->parent, inode->name, 0, true);
 		}
 		inode->parent = OVERLAY_ROOT;
-		snprintf(inode->name, sizeof(inode->name), "recovered-%014llx",
-			 (unsigned long long)(inode->number ^ redo_next(&o->log)));
+		choose_recovered_name(o, inode);
 	}
 	if (!has_place || !has_partial)
 		inode->draft.partial = 0;
