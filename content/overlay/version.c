@@ -149,15 +149,21 @@ static int upload(struct job *job)
 	return r < 0 ? r : 0;
 }
 
-/* The pinset needs no change if it has the version, or had it until another member replaced it. */
-static bool needs_pin(const struct job *job, const struct name_state *state)
+/* The pinset needs no change if it has the version, or had it until another member replaced it. It
+ * may have been this peer that replaced it, if the pin of the version before was never noted. */
+static bool needs_pin(const struct job *job, const struct name_state *before)
 {
 	const struct version_io *io = job->build.io;
+	const bool is_uncertain = before->version_seq != 0 && !before->pinned;
+	enum name_use use;
 
-	if (!cid_equal(&job->root, &state->base))
+	if (!cid_equal(&job->root, &before->base))
 		return true;
-	return cid_defined(&job->root) && /* it can have been moved away and back */
-	       io->name_use(io->arg, job->change->name, &job->root) == NAME_CAN_GET;
+	if (!cid_defined(&job->root))
+		return false;
+	use = io->name_use(io->arg, job->change->name, &job->root);
+	return use == NAME_CAN_GET || /* it was moved away and back */
+	       (is_uncertain && use != NAME_SHOWS);
 }
 
 /* 1: the version is the base, so it is safe already. */
@@ -170,11 +176,11 @@ static int note_version(struct job *job)
 	int r;
 
 	change_read_state(job->o, change, &state);
+	state.pinned = !needs_pin(job, &state);
 	state.version_seq = job->snapshot.seq;
 	cid_copy(&state.version, &job->root);
 	state.version_blocks = job->blocks;
 	state.version_s = state.frozen_s;
-	state.pinned = !needs_pin(job, &state);
 	state.was_earlier =
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
 	r = change_commit(job->o, change, &state);

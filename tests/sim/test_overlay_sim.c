@@ -554,6 +554,33 @@ static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **s
 	}
 }
 
+static void a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal(void **state)
+{
+	for (unsigned writes = 1; writes <= 5; writes++) {
+		struct node *other;
+
+		begin(1);
+		write_to(make_folder("site"), "file", 100);
+		other = make_folder("other");
+		cost();
+		assert_int_equal(
+		    0, overlay_rename(here, OVERLAY_ROOT, "site", other->number, "site", 0));
+		osim.now_ms += 5000;
+		assert_true(osim_attempt(&osim.here)); /* the new place is stored first */
+		osim.writes_left = writes;
+		assert_true(osim_attempt(&osim.here));
+		osim.writes_left = 0;
+		stop_process();
+		osim_start(&osim.here);
+		assert_int_equal(0, overlay_lookup(here, OVERLAY_ROOT, "other", &other));
+		assert_int_equal(
+		    0, overlay_rename(here, other->number, "site", OVERLAY_ROOT, "site", 0));
+		osim_settle(&osim.here);
+		assert_readable("file");
+		end();
+	}
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -580,6 +607,7 @@ int main(void)
 		cmocka_unit_test(damage_to_a_change_leaves_the_stored_file_in_versions),
 		cmocka_unit_test(the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link),
 		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
+		cmocka_unit_test(a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
