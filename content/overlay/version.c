@@ -65,7 +65,8 @@ struct job {
 	struct name_state state; /* at the snapshot */
 	struct cid root;
 	uint64_t blocks;
-	bool has_times; /* the version has the times that entries have given to folders */
+	bool has_times;  /* the version has the times that entries have given to folders */
+	bool keeps_base; /* the overlay has no content of the name for this version */
 	bool has_hold;
 	struct hold hold;
 };
@@ -112,7 +113,8 @@ static int choose_root(struct job *job)
 	struct inode inode;
 	int r = 0;
 
-	if (job->build.results.len == 0 || root->keeps_base) {
+	job->keeps_base = job->build.results.len == 0 || root->keeps_base;
+	if (job->keeps_base) {
 		if (job->state.partial)
 			job->root.len = 0;
 		else
@@ -162,6 +164,8 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 	if (!cid_defined(&job->root))
 		return false;
 	use = io->name_use(io->arg, job->change->name, &job->root);
+	if (use == NAME_TAKEN) /* since choose_root, so pin_version will ask for another root */
+		return !job->keeps_base;
 	return use == NAME_CAN_GET || /* it was moved away and back */
 	       (is_uncertain && use != NAME_SHOWS);
 }
