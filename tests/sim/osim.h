@@ -106,6 +106,7 @@ struct osim {
 	bool is_dead;         /* the process has crashed: its further calls have no effect */
 	unsigned writes_left; /* until the process crashes; 0: there is no limit */
 	bool has_model;
+	bool moves_names; /* most calls move one of a few files between top-level names */
 	bool loses_power; /* the crash is a power failure */
 };
 extern struct osim osim;

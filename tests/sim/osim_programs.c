@@ -7,6 +7,7 @@
 #include "tests/sim/osim.h"
 
 #define WRITE_MAX 100
+#define FEW_FILES 4
 
 /* Repeats a call while it waits for blocks, as a task does. */
 #define AWAIT(result, call)                                                                        \
@@ -86,6 +87,8 @@ static int any_folder(void)
 {
 	const int index = (int)sim_roll(OSIM_FILES);
 
+	if (osim.moves_names && sim_chance(70))
+		return 0;
 	for (int i = 0; i < OSIM_FILES && sim_chance(95); i++)
 		if (S_ISDIR(files[(index + i) % OSIM_FILES].now.mode))
 			return (index + i) % OSIM_FILES;
@@ -383,6 +386,8 @@ static int call_on(int index)
 
 	if (r < 0 || !files[index].now.mode)
 		return r < 0 ? r : make(index);
+	if (osim.moves_names && has_name && sim_chance(70))
+		return rename_file(index);
 	if (what < 2 && has_name)
 		return remove_file(index);
 	if (what < 5 && has_name)
@@ -396,10 +401,11 @@ static int call_on(int index)
 
 void osim_call(void)
 {
-	int index = 1 + (int)sim_roll(OSIM_FILES - 1), r;
+	const unsigned n = osim.moves_names ? FEW_FILES : OSIM_FILES - 1;
+	int index = 1 + (int)sim_roll(n), r;
 
 	for (int i = 0; i < 3 && !osim.open[index]; i++) /* open files get more calls */
-		index = 1 + (int)sim_roll(OSIM_FILES - 1);
+		index = 1 + (int)sim_roll(n);
 	osim.now_ms++;
 	osim_set_time(here);
 	r = call_on(index);

@@ -227,9 +227,9 @@ static void step(bool has_kubo)
 
 	change_weather();
 	osim.kubo_is_down |= !has_kubo;
-	osim.now_ms += sim_chance(5) ? sim_roll(20000) : sim_roll(100);
+	osim.now_ms += sim_chance(osim.moves_names ? 30 : 5) ? sim_roll(20000) : sim_roll(100);
 	osim_set_time(here);
-	if (what < 72)
+	if (what < (osim.moves_names ? 30 : 72))
 		osim_call();
 	else if (what < 87)
 		osim_attempt(&osim.here);
@@ -278,7 +278,7 @@ static void begin(unsigned seed)
 	osim.model = (struct osim_model){ .files[0].now.mode = S_IFDIR };
 	osim.now_ms = START_MS;
 	osim.calm = osim.has_model = true;
-	osim.disk_is_full = osim.kubo_is_down = osim.holder_is_away = false;
+	osim.disk_is_full = osim.kubo_is_down = osim.holder_is_away = osim.moves_names = false;
 	choose_names();
 	osim_start(&osim.here);
 	n_history = 0;
@@ -316,9 +316,10 @@ static void check_cluster(void)
 	assert_true(osim_shows_model());
 }
 
-static void nothing_acknowledged_is_lost_and_each_version_is_one_moment(void **state)
+/* Returns the number of seeds. */
+static unsigned run_seeds(bool moves_names)
 {
-	unsigned first, n = sim_seeds(SEEDS, &first);
+	unsigned first, n = sim_seeds(moves_names ? 3 * SEEDS : SEEDS, &first);
 
 	sim_trace = getenv("PINFS_SIM_TRACE") != NULL;
 	for (unsigned seed = first; seed < first + n; seed++) {
@@ -326,13 +327,26 @@ static void nothing_acknowledged_is_lost_and_each_version_is_one_moment(void **s
 		print_message("# seed %u\n", seed);
 		begin(seed);
 		osim.calm = false;
+		osim.moves_names = moves_names;
 		for (unsigned i = 0; i < STEPS; i++)
-			step(seed % 5 != 0);
+			step(moves_names || seed % 5 != 0);
 		osim.calm = true;
 		check_cluster();
 		end();
 	}
 	print_message("# %u seeds\n", n);
+	return n;
+}
+
+static void content_that_moves_between_names_is_not_lost(void **state)
+{
+	run_seeds(true);
+}
+
+static void nothing_acknowledged_is_lost_and_each_version_is_one_moment(void **state)
+{
+	const unsigned n = run_seeds(false);
+
 #define X(name)                                                                                    \
 	print_message("# " #name ": %u\n", osim_counts.name);                                      \
 	assert_true(n < SEEDS || osim_counts.name >= 10);
@@ -610,6 +624,7 @@ int main(void)
 		cmocka_unit_test(a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
+		cmocka_unit_test(content_that_moves_between_names_is_not_lost),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
 	};
 
