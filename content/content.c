@@ -236,11 +236,12 @@ static int open_parts(struct content *c, const struct content_options *opt, stru
 static int init_overlay(struct content *c)
 {
 	/* The variable is not for users: it lets journeys reach the limit with few files. */
-	const char *test_mib = getenv("PINFS_TEST_FILES_MIB");
+	const char *test_limit = getenv("PINFS_TEST_FILES_MIB");
+	const uint64_t test_mib = test_limit ? strtoul(test_limit, NULL, 10) : 0;
 	struct overlay_limits limits = overlay_usual_limits;
 
-	if (test_mib && strtoul(test_mib, NULL, 10) > 0)
-		limits.memory = (uint64_t)strtoul(test_mib, NULL, 10) << 20;
+	if (test_mib > 0)
+		limits.memory = test_mib << 20;
 	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
 	durable_init(c);

@@ -81,18 +81,38 @@ static int link_base(struct build *build, const struct base *base, bool needs_si
 	return r < 0 ? r : build_link(build, &base->cid, blocks, ret);
 }
 
-/* Gives content other attributes, and keeps all blocks but its first one. If that has more bytes
- * than a leaf, it stays too, below a new root: with the attributes, it could exceed Kubo's limit
- * for a block. @attr NULL: its own ones, with a time that is a nanosecond later. */
+/* Writes the block that replaces the first one of some content. If that has more bytes than a leaf,
+ * it stays below the new one: with the attributes, it could exceed Kubo's limit for a block. */
+static int replace_first_block(struct build *build, const struct cid *cid, const struct buf *old,
+			       const struct unixfs *block, const struct unixfs *attr,
+			       struct link *ret)
+{
+	struct buf new = BUF_INIT(0);
+	uint64_t below = blocks_below(*block);
+	int r;
+
+	if (block->type == UNIXFS_FILE && !block->opaque && block->n > build->limits->leaf_bytes) {
+		below += old->len;
+		r = unixfs_write_child(cid, below, &new);
+		if (r == 0)
+			r = unixfs_write_parent(&block->size, 1, attr, &new);
+	} else {
+		r = unixfs_write_attr(cid, old->data, old->len, attr, &new);
+	}
+	if (r == 0)
+		r = build_put(build, &new, below, ret);
+	buf_deinit(&new);
+	return r;
+}
+
+/* Gives content other attributes, and writes only one block. If @attr is NULL, the content keeps
+ * its own ones, with a time that is a nanosecond later. */
 static int change_attr(struct build *build, const struct cid *cid, const struct unixfs *attr,
 		       int64_t untimed_ns, struct link *ret)
 {
-	struct buf old = BUF_INIT(0), new = BUF_INIT(0);
+	struct buf old = BUF_INIT(0);
 	struct unixfs block;
 	int r = build_get(build, cid, &old, &block);
-	const bool stays = r == 0 && block.type == UNIXFS_FILE && !block.opaque &&
-			   block.n > build->limits->leaf_bytes;
-	uint64_t below = r == 0 ? blocks_below(block) : 0;
 
 	if (r == 0 && !attr) {
 		block.mtime_ns = block.has_time ? block.mtime_ns : untimed_ns;
@@ -100,18 +120,9 @@ static int change_attr(struct build *build, const struct cid *cid, const struct 
 		block.has_time = true;
 		attr = &block;
 	}
-	if (stays) {
-		below += old.len;
-		r = unixfs_write_child(cid, below, &new);
-		if (r == 0)
-			r = unixfs_write_parent(&block.size, 1, attr, &new);
-	} else if (r == 0) {
-		r = unixfs_write_attr(cid, old.data, old.len, attr, &new);
-	}
 	if (r == 0)
-		r = build_put(build, &new, below, ret);
+		r = replace_first_block(build, cid, &old, &block, attr, ret);
 	buf_deinit(&old);
-	buf_deinit(&new);
 	return r;
 }
 

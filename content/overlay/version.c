@@ -164,7 +164,9 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 	if (!cid_defined(&job->root))
 		return false;
 	use = io->name_use(io->arg, job->change->name, &job->root);
-	if (use == NAME_TAKEN) /* since choose_root, so pin_version will ask for another root */
+	/* Another name has taken the CID since choose_root. pin_version then asks for another root.
+	 */
+	if (use == NAME_TAKEN)
 		return !job->keeps_base;
 	return use == NAME_CAN_GET || /* it was moved away and back */
 	       (is_uncertain && use != NAME_SHOWS);
