@@ -2,6 +2,7 @@
 # files/: the content of pins with a real Kubo, as ordinary programs read it.
 # bats file_tags=brief,tsan
 load lib/common
+load lib/ipfs
 
 setup_file() {
 	journey_begin
@@ -18,10 +19,6 @@ setup_file() {
 setup() {
 	skip_without_kubo
 	F=$M/files
-}
-
-ipfs() {
-	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" "$@"
 }
 
 # pin_as NAME CID: pins it with this name.

@@ -2,6 +2,7 @@
 # files/: what ordinary programs write there is stored in the cluster, with a real Kubo.
 # bats file_tags=long
 load lib/common
+load lib/ipfs
 
 setup_file() {
 	journey_begin
@@ -15,10 +16,6 @@ setup() {
 	skip_without_kubo
 	F=$M/files
 	D=$BATS_TEST_TMPDIR
-}
-
-ipfs() {
-	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" "$@"
 }
 
 # cid_of NAME: the CID of the pin with this name.

@@ -2,6 +2,7 @@
 # files/: the memory and the disk space of changes that are not stored yet. Each test has a peer of its own, with a
 # real Kubo.
 load lib/common
+load lib/ipfs
 
 setup_file() {
 	journey_begin
@@ -31,7 +32,7 @@ write_files() {
 
 # is_in_kubo NAME FOLDER: stores the name, and compares Kubo's copy with the folder.
 is_in_kubo() {
-	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" get -o "$D/got" "$(cat "$F/$1~stored")" >/dev/null
+	ipfs get -o "$D/got" "$(cat "$F/$1~stored")" >/dev/null
 	diff -r "$2" "$D/got"
 }
 

@@ -2,6 +2,7 @@
 # files/: the versions that are stored while programs still write, and sync for a program that pinfs cannot see.
 # Each test has a peer of its own, with a real Kubo.
 load lib/common
+load lib/ipfs
 
 setup_file() {
 	journey_begin
@@ -12,10 +13,6 @@ setup_file() {
 setup() {
 	skip_without_kubo
 	F=$M/files D=$BATS_TEST_TMPDIR
-}
-
-ipfs() {
-	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" "$@"
 }
 
 # present PATTERN: prints the CIDs of the present pins whose whole name matches. Unlike sync, it stores nothing.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Data folders written by earlier versions (tests/stores) open with the same pins.
 load lib/common
+load lib/ipfs
 
 stores=$project/tests/stores
 
@@ -106,7 +107,7 @@ unpack_files() {
 	kubo_stop
 	rm -rf "$at/kubo" "$peer"
 	zstd -dcq "$store/files.tzst" | tar -C "$at" -xf -
-	IPFS_PATH=$at/kubo "$peers_bin/ipfs" config Addresses.API "/ip4/127.0.0.1/tcp/$kubo_port"
+	ipfs config Addresses.API "/ip4/127.0.0.1/tcp/$kubo_port"
 	config_local "$peer"
 	# A peer that has not heard a known member lets nothing expire, whatever the date is.
 	config_set "$peer" '.consensus.crdt.trusted_peers = ["12D3KooWGr4zVmGwkmBDSKBzKH5SB3NEsDYzAMtg6Lv36YWnkMk4"]'

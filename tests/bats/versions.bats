@@ -2,6 +2,7 @@
 # The life cycle of the versions of files/ on one peer, with a real Kubo: what stays, and for how long.
 # bats file_tags=long
 load lib/common
+load lib/ipfs
 
 setup_file() {
 	journey_begin
@@ -15,10 +16,6 @@ setup() {
 	D=$BATS_TEST_TMPDIR
 	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
 	daemon_fresh
-}
-
-ipfs() {
-	IPFS_PATH=$BATS_FILE_TMPDIR/kubo "$peers_bin/ipfs" "$@"
 }
 
 # present NAME: prints the CID of the present pin with this name.

@@ -223,13 +223,15 @@ static void let_another_member_write(void)
 
 static void step(bool has_kubo)
 {
+	const unsigned call_percent = osim.moves_names ? 30 : 72;
+	const unsigned pause_percent = osim.moves_names ? 30 : 5;
 	const unsigned what = sim_roll(100);
 
 	change_weather();
 	osim.kubo_is_down |= !has_kubo;
-	osim.now_ms += sim_chance(osim.moves_names ? 30 : 5) ? sim_roll(20000) : sim_roll(100);
+	osim.now_ms += sim_chance(pause_percent) ? sim_roll(20000) : sim_roll(100);
 	osim_set_time(here);
-	if (what < (osim.moves_names ? 30 : 72))
+	if (what < call_percent)
 		osim_call();
 	else if (what < 87)
 		osim_attempt(&osim.here);
@@ -504,7 +506,30 @@ static void damage_to_a_change_leaves_the_stored_file_in_versions(void **state)
 	end();
 }
 
-/* Reads the byte that write_to has written at 100, after everything that may expire is gone. */
+/* Stores site/file with a byte at 100, and returns the folder. */
+static struct node *begin_with_site(void)
+{
+	struct node *folder;
+
+	begin(1);
+	folder = make_folder("site");
+	write_to(folder, "file", 100);
+	cost();
+	return folder;
+}
+
+/* Changes site/file, and builds a version although no holder has the one before. */
+static void attempt_further_version(const struct node *folder, uint64_t off, unsigned writes_left)
+{
+	osim.now_ms += 5000;
+	write_to(folder, "file", off);
+	change_find(here, "site")->rebuild = true;
+	osim.writes_left = writes_left;
+	assert_true(osim_attempt(&osim.here));
+	osim.writes_left = 0;
+}
+
+/* Reads the byte of begin_with_site, after everything that may expire is gone. */
 static void assert_readable(const char *name)
 {
 	struct buf bytes = BUF_INIT(0);
@@ -520,18 +545,11 @@ static void assert_readable(const char *name)
 
 static void the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link(void **state)
 {
-	struct node *folder, *file, *copy;
+	const struct node *folder = begin_with_site();
+	struct node *file, *copy;
 
-	begin(1);
-	folder = make_folder("site");
-	write_to(folder, "file", 100);
-	cost();
-	for (int version = 1; version <= 2; version++) {
-		osim.now_ms += 5000;
-		write_to(folder, "file", (uint64_t)version);
-		change_find(here, "site")->rebuild = true; /* no holder has a version yet */
-		assert_true(osim_attempt(&osim.here));
-	}
+	attempt_further_version(folder, 1, 0);
+	attempt_further_version(folder, 2, 0);
 	osim.now_ms += 500;
 	assert_int_equal(0, overlay_lookup(here, folder->number, "file", &file));
 	assert_int_equal(0, overlay_link(here, file, folder->number, "copy", &copy));
@@ -545,20 +563,11 @@ static void the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link(vo
 static void a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned(void **state)
 {
 	for (unsigned writes = 1; writes <= 5; writes++) {
-		struct node *node;
+		const struct node *folder = begin_with_site();
 
-		begin(1);
-		node = make_folder("site");
-		write_to(node, "file", 100);
-		cost();
-		for (int version = 1; version <= 3; version++) {
-			osim.now_ms += 5000;
-			write_to(node, "file", (uint64_t)version);
-			change_find(here, "site")->rebuild = true; /* no holder has a version yet */
-			osim.writes_left = version == 3 ? writes : 0;
-			assert_true(osim_attempt(&osim.here));
-		}
-		osim.writes_left = 0;
+		attempt_further_version(folder, 1, 0);
+		attempt_further_version(folder, 2, 0);
+		attempt_further_version(folder, 3, writes);
 		stop_process();
 		osim_start(&osim.here);
 		osim.now_ms += 500;

@@ -47,7 +47,7 @@ static struct {
 	uint8_t bytes[BYTES_MAX];
 	size_t size;
 	struct overlay_file open;
-	unsigned levels; /* of the base */
+	unsigned base_levels;
 } file;
 
 /* ---- writing the base ---- */
@@ -142,7 +142,7 @@ static void begin(const struct shape *shape, size_t size, unsigned seed)
 		file.bytes[file.size] = (uint8_t)(1 + sim_roll(255));
 	while (add_tree(shape, height, 0, &root) < size)
 		height++;
-	file.levels = (unsigned)height + 1;
+	file.base_levels = (unsigned)height + 1;
 	osim_add_pin("file", &root.cid);
 	assert_int_equal(
 	    0, overlay_open(here, peer_node(here, OVERLAY_ROOT, "file"), O_RDWR, &file.open));
@@ -225,7 +225,7 @@ static struct cost store(void)
 	assert_int_equal(1, peer_pins("file", &cid));
 	peer_check_links(cid.bytes, cid.len);
 	/* A tree that the overlay builds from BYTES_MAX bytes has 7 levels. */
-	assert_in_range(check_tree(cid.bytes, cid.len, 0, file.size), 1, file.levels + 7);
+	assert_in_range(check_tree(cid.bytes, cid.len, 0, file.size), 1, file.base_levels + 7);
 	osim_decode(cid.bytes, cid.len, &root);
 	assert_int_equal(expected.mode & 0777, root.mode);
 	assert_int_equal(expected.mtime_ns, root.mtime_ns);
@@ -301,10 +301,10 @@ TEST(a_file_can_be_cut_at_any_byte_and_then_grows_with_zeros)
  * A subtree with the size of a usual leaf becomes one. */
 static void check_small(const struct shape *shape, struct cost cost)
 {
-	const size_t divided = shape->leaf_bytes + file.levels * shape->inner_bytes;
+	const size_t divided = shape->leaf_bytes + file.base_levels * shape->inner_bytes;
 
-	assert_in_range(cost.got, 1, 2 * file.levels + PEER_LEAF_BYTES / shape->leaf_bytes);
-	assert_in_range(cost.put, 1, file.levels + 3 + 2 * divided / PEER_LEAF_BYTES);
+	assert_in_range(cost.got, 1, 2 * file.base_levels + PEER_LEAF_BYTES / shape->leaf_bytes);
+	assert_in_range(cost.put, 1, file.base_levels + 3 + 2 * divided / PEER_LEAF_BYTES);
 }
 
 TEST(a_small_change_costs_the_blocks_on_its_path)
@@ -338,8 +338,8 @@ TEST(appending_again_and_again_stays_cheap)
 
 			write_at(file.size, PEER_LEAF_BYTES);
 			cost = store();
-			assert_in_range(cost.got, 1, 2 * (file.levels + 7));
-			assert_in_range(cost.put, 1, 2 * (file.levels + 7));
+			assert_in_range(cost.got, 1, 2 * (file.base_levels + 7));
+			assert_in_range(cost.put, 1, 2 * (file.base_levels + 7));
 		}
 		end();
 	}
@@ -352,7 +352,7 @@ TEST(blocks_that_are_overwritten_are_not_read)
 		begin(shape, BASE_BYTES, 1);
 		write_at(0, BASE_BYTES / 2);
 		punch(BASE_BYTES / 2, BASE_BYTES / 2);
-		assert_in_range(store().got, 0, file.levels);
+		assert_in_range(store().got, 0, file.base_levels);
 		end();
 	}
 }

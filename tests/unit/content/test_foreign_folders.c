@@ -12,7 +12,8 @@
 #define FANOUT_MAX 1024
 
 struct shape {
-	unsigned bits; /* of the fanout; 0: the folder is one block, however large */
+	/* The fanout is 2 to this power. With 0, the folder is one block, however large it is. */
+	unsigned bits;
 	unsigned cid_version;
 };
 
