@@ -244,6 +244,19 @@ int version_info_write(struct pin *pin, const struct version_info *v)
 	return edit_end(&ed);
 }
 
+int version_info_set_lineage(struct pin *pin, const char *text)
+{
+	struct version_info v;
+	struct editor ed;
+
+	version_info_read(pin, &v);
+	if (!v.marked && version_info_write(pin, &v) < 0)
+		return -ENOMEM;
+	ed = edit_begin(pin, 1);
+	set_text(&ed, VERSION_LINEAGE_KEY, text);
+	return edit_end(&ed);
+}
+
 int version_info_clear(struct pin *pin)
 {
 	struct editor ed = edit_begin(pin, 0);
@@ -271,7 +284,8 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 		return ed.status;
 	drop(&ed, NULL);
 	/* A pin of another program loses the keys together with the reason for them. */
-	if (!version_is_made(&v) && !stays_earlier && !stays_suffixed)
+	if (!version_is_made(&v) && !stays_earlier && !stays_suffixed &&
+	    !pin_find_metadata(stored, VERSION_LINEAGE_KEY))
 		return edit_end(&ed);
 	for (size_t i = 0; i < stored->n_metadata; i++) {
 		const struct pin_meta *entry = &stored->metadata[i];

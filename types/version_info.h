@@ -16,6 +16,7 @@
 #include "types/pin.h"
 
 #define VERSION_REPLACED_KEY "replaced"
+#define VERSION_LINEAGE_KEY "pinfs.version" /* see types/lineage.h */
 
 /* Why a pin is an earlier version. */
 enum version_end {
@@ -86,8 +87,10 @@ bool version_pin_is_earlier(const struct pin *pin);
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
 /* Sets the keys for the CID of @pin. Keys of later releases stay, and so does "replaced" unless @v
- * is an earlier version. -ENOMEM, as for the next two. */
+ * is an earlier version. -ENOMEM, as for the next three. */
 int version_info_write(struct pin *pin, const struct version_info *v);
+/* Marks the pin, if that is needed, and sets VERSION_LINEAGE_KEY. */
+int version_info_set_lineage(struct pin *pin, const char *text);
 /* Removes "replaced" and all keys that begin with "pinfs.". */
 int version_info_clear(struct pin *pin);
 /* Completes @document, which is to replace @stored. A marked pin keeps its keys. If the document

@@ -15,6 +15,7 @@
 
 #include "cluster/context/request.h"
 #include "cluster/versions/retention.h"
+#include "types/lineage.h"
 
 /* A name has new content, or was removed. */
 struct version_change {
@@ -30,11 +31,29 @@ struct version_change {
 	uint64_t size;     /* as in struct retention_edit, like the next three */
 	int64_t age_s;
 	bool borrows, anew;
+
+	/* The pin that the content was moved or brought back from; undefined: there is none. It
+	 * gives its options to a name that has no @base. */
+	struct cid source;
+	/* NULL: the version has no stamps. Otherwise it retires the stamped pins that it covers,
+	 * and with @replaces also a @base that is not stamped, or is not related to it. */
+	const struct lineage *lineage;
+	bool abandons; /* @base is retired although it is related, and not covered */
 };
 
 /* A request that pins the new version, with the options of the one before, and retires that. It
  * copies @change. NULL: out of memory. */
 struct cluster_request *versions_change_new(const struct version_change *change);
+/* A request that publishes a merge in one change. @results are the merge and then its conflict
+ * copies that are pins of their own; it copies them. They get the options of the pin @inputs[0].
+ * The pins that the merge covers are retired. It ends with -ECANCELED, and changes nothing, if the
+ * folder has gone or a present version covers the merge. NULL: out of memory. */
+struct merge_result {
+	const struct lineage *lineage;
+	uint64_t size; /* of all blocks; 0: unknown */
+};
+struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
+					   const struct lineage *inputs, size_t n_inputs);
 /* A request that unpins @cid if it is an earlier version. It ends with -EBUSY if it is a present
  * one. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
@@ -47,6 +66,17 @@ void versions_uncount_removal(struct cluster *c);
 /* -EPERM if versions_count_removal would refuse it, so that rm -r does not empty the folder first.
  */
 int versions_check_removal(struct cluster *c, const struct cid *cid, struct err *e);
+
+/* Whether new versions get stamps: fuse.merge is true, and this peer has had another member. */
+bool versions_are_stamped(struct cluster *c);
+/* Takes the heads of a folder that this peer is to merge now: at least two, its own one first.
+ * False: no merge is due. The caller frees each lineage and *ret. It then calls versions_end_merge,
+ * before which the folder is not returned again. */
+bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n);
+/* @own: the first of the heads. @e: why they were not all merged, or NULL. */
+void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e);
+/* Whether a present pin, under any name, is related to @lineage. The answer can be a second old. */
+bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
 
 /* See retention_demand.needed_since. */
 void versions_set_needed(struct cluster *c, int64_t since);

@@ -36,6 +36,8 @@ struct build {
 	const struct version_io *io;
 	uint64_t trusted; /* Kubo has the blocks of each inode.built with this sequence number */
 
+	bool stamps; /* the result is going to be stamped or merged */
+
 	struct bump memory;
 	struct buf results;                     /* struct built, parents before their children */
 	struct link zeros[BUILD_DEPTH_MAX + 1]; /* full trees of zeros, by height */
@@ -49,6 +51,9 @@ struct build {
 int build_name(struct build *build, const char *name);
 /* Gives the root a time that is a nanosecond later, and so another CID. */
 int build_other_root(struct build *build, int64_t untimed_ns);
+/* Blocks of folders stay in the memory of the build, since many are replaced by later steps. This
+ * puts those that @root needs. */
+int build_send(struct build *build, const struct link *root);
 void build_deinit(struct build *build);
 
 void link_cid(const struct link *link, struct cid *ret);

@@ -1,0 +1,267 @@
+#include "types/lineage.h"
+
+#include <assert.h>
+#include <endian.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#include "types/hash.h"
+#include "types/name.h"
+
+void lineage_deinit(struct lineage *lineage)
+{
+	free(lineage->seen);
+	buf_deinit(&lineage->conflicts);
+	*lineage = (struct lineage){ .n_seen = 0 };
+}
+
+int lineage_copy(struct lineage *ret, const struct lineage *from)
+{
+	int r;
+
+	lineage_deinit(ret);
+	ret->root = from->root;
+	cid_copy(&ret->cid, &from->cid);
+	r = lineage_join(ret, from);
+	if (r < 0)
+		lineage_deinit(ret);
+	return r;
+}
+
+int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct lineage *ret)
+{
+	char text[CID_BYTES_MAX + NAME_FOLDER_MAX + 1];
+	uint8_t hash[HASH_SHA256_BYTES];
+	struct stamp stamp = { .number = 1 };
+
+	memcpy(text, cid->bytes, cid->len);
+	hash_sha256(hash, text, cid->len + name_folder(name, n, text + cid->len));
+	memcpy(&stamp.writer, hash, sizeof(stamp.writer));
+	stamp.writer = writer_of(WRITER_ORIGIN, le64toh(stamp.writer));
+	lineage_deinit(ret);
+	ret->root = entry_born_at(stamp);
+	ret->named = stamp;
+	if (n > 0 && n <= LINEAGE_NAME_MAX)
+		memcpy(ret->name, name, n);
+	cid_copy(&ret->cid, cid);
+	return lineage_see(ret, stamp, "");
+}
+
+/* ---- questions ---- */
+
+static size_t count_writers(const struct lineage *lineage, enum writer_kind kind)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		n += writer_kind(lineage->seen[i].last.writer) == kind;
+	return n;
+}
+
+bool lineage_is_stamped(const struct lineage *lineage)
+{
+	return count_writers(lineage, WRITER_EDIT) > 0;
+}
+
+bool lineage_has_origin(const struct lineage *lineage)
+{
+	return count_writers(lineage, WRITER_ORIGIN) > 0;
+}
+
+/* The index of the first writer that is not below @writer. */
+static size_t index_of(const struct lineage *lineage, uint64_t writer)
+{
+	size_t low = 0, high = lineage->n_seen;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (lineage->seen[middle].last.writer < writer)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct seen_writer *lineage_find(const struct lineage *lineage, uint64_t writer)
+{
+	const size_t i = index_of(lineage, writer);
+
+	return i < lineage->n_seen && lineage->seen[i].last.writer == writer ? &lineage->seen[i]
+									     : NULL;
+}
+
+bool lineage_has(const struct lineage *lineage, struct stamp stamp)
+{
+	const struct seen_writer *seen = lineage_find(lineage, stamp.writer);
+
+	return seen && seen->last.number >= stamp.number;
+}
+
+struct stamp lineage_stamp(const struct lineage *lineage)
+{
+	struct stamp latest = { 0 };
+
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		latest = stamp_later(latest, lineage->seen[i].last);
+	return latest;
+}
+
+bool lineage_related(const struct lineage *a, const struct lineage *b)
+{
+	for (size_t i = 0; i < b->n_seen; i++)
+		if (lineage_find(a, b->seen[i].last.writer))
+			return true;
+	return false;
+}
+
+bool lineage_covers(const struct lineage *a, const struct lineage *b)
+{
+	assert(!lineage_is_empty(a) && !lineage_is_empty(b));
+	for (size_t i = 0; i < b->n_seen; i++)
+		if (writer_kind(b->seen[i].last.writer) != WRITER_MERGE &&
+		    !lineage_has(a, b->seen[i].last))
+			return false;
+	return true;
+}
+
+bool lineage_supersedes(const struct lineage *a, const struct lineage *b)
+{
+	return lineage_covers(a, b) &&
+	       (!lineage_covers(b, a) || stamp_compare(lineage_stamp(a), lineage_stamp(b)) > 0);
+}
+
+/* ---- making a version ---- */
+
+static const struct seen_writer *find_own(const struct lineage *lineage, enum writer_kind kind,
+					  const struct own_writers *own)
+{
+	for (size_t i = 0; i < lineage->n_seen; i++) {
+		const struct stamp last = lineage->seen[i].last;
+
+		if (writer_kind(last.writer) == kind &&
+		    own->last(own->arg, last.writer) == last.number)
+			return &lineage->seen[i];
+	}
+	return NULL;
+}
+
+bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own)
+{
+	return find_own(lineage, WRITER_EDIT, own) != NULL;
+}
+
+int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
+		       const struct own_writers *own, struct stamp *ret)
+{
+	const struct seen_writer *mine = find_own(base, kind, own);
+
+	ret->number = lineage_stamp(base).number + 1;
+	if (now_s > (int64_t)ret->number)
+		ret->number = (uint64_t)now_s;
+	ret->writer = mine ? mine->last.writer : writer_of(kind, own->random(own->arg));
+	if (ret->number > STAMP_NUMBER_MAX || (!mine && base->n_seen == STAMP_WRITERS_MAX))
+		return -E2BIG;
+	return 0;
+}
+
+/* A host becomes a part of file names, also on other systems. So only letters, digits, "-", "_" and
+ * whole characters beyond ASCII stay. */
+static void set_host(struct seen_writer *seen, const char *host)
+{
+	size_t n = strnlen(host, LINEAGE_HOST_MAX);
+
+	while (n > 0 && (host[n] & 0xc0) == 0x80)
+		n--;
+	for (size_t i = 0; i < n; i++) {
+		const char c = host[i];
+		const bool stays = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+				   (c >= 'A' && c <= 'Z') || c == '_' || (c & 0x80);
+
+		seen->host[i] = (char)(stays ? c : '-');
+	}
+	seen->host[n] = '\0';
+}
+
+static void forget_oldest_merger(struct lineage *lineage)
+{
+	struct seen_writer *oldest = NULL, *end = lineage->seen + lineage->n_seen;
+
+	for (struct seen_writer *seen = lineage->seen; seen < end; seen++)
+		if (writer_kind(seen->last.writer) == WRITER_MERGE &&
+		    (!oldest || stamp_compare(seen->last, oldest->last) < 0))
+			oldest = seen;
+	assert(oldest);
+	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof(*oldest));
+	lineage->n_seen--;
+}
+
+int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host)
+{
+	const size_t i = index_of(lineage, stamp.writer);
+	struct seen_writer *seen = lineage->seen;
+
+	assert(stamp.number > 0);
+	if (lineage_has(lineage, stamp))
+		return 0;
+	if (!lineage_find(lineage, stamp.writer)) {
+		if (lineage->n_seen == STAMP_WRITERS_MAX)
+			return -E2BIG;
+		seen = reallocarray(seen, lineage->n_seen + 1, sizeof(*seen));
+		if (!seen)
+			return -ENOMEM;
+		memmove(seen + i + 1, seen + i, (lineage->n_seen++ - i) * sizeof(*seen));
+		lineage->seen = seen;
+	}
+	seen[i].last = stamp;
+	set_host(&seen[i], host);
+	if (writer_kind(stamp.writer) == WRITER_MERGE &&
+	    count_writers(lineage, WRITER_MERGE) > LINEAGE_MERGERS_MAX)
+		forget_oldest_merger(lineage);
+	return 0;
+}
+
+int lineage_add_conflict(struct lineage *lineage, const char *path)
+{
+	size_t n = 0;
+
+	lineage_each_conflict (listed, lineage) {
+		if (strcmp(listed, path) == 0)
+			return 0;
+		n++;
+	}
+	if (n < LINEAGE_CONFLICTS_MAX &&
+	    lineage->conflicts.len + strlen(path) < LINEAGE_CONFLICT_BYTES_MAX)
+		return buf_append(&lineage->conflicts, path, strlen(path) + 1);
+	lineage->has_more_conflicts = true;
+	return 0;
+}
+
+int lineage_join(struct lineage *lineage, const struct lineage *other)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < other->n_seen; i++)
+		r = lineage_see(lineage, other->seen[i].last, other->seen[i].host);
+	lineage_each_conflict (path, other)
+		if (r == 0)
+			r = lineage_add_conflict(lineage, path);
+	lineage->has_more_conflicts |= other->has_more_conflicts;
+	if (stamp_compare(other->named, lineage->named) > 0) {
+		lineage->named = other->named;
+		strcpy(lineage->name, other->name);
+	}
+	return r;
+}
+
+int lineage_restore(struct lineage *lineage, const struct cid *cid, const char *name,
+		    struct stamp stamp, const char *host)
+{
+	assert(strlen(name) <= LINEAGE_NAME_MAX);
+	lineage->root = entry_born_at(stamp);
+	lineage->named = stamp;
+	memmove(lineage->name, name, strlen(name) + 1);
+	cid_copy(&lineage->cid, cid);
+	return lineage_see(lineage, stamp, host);
+}

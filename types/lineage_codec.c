@@ -1,0 +1,204 @@
+/* A lineage as a protobuf message, and as the metadata of a pin. */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "types/lineage.h"
+#include "types/pb_wire.h"
+#include "types/version_info.h"
+#include "util/base_enc.h"
+
+enum {
+	FIELD_CID = 1,
+	FIELD_NAME,
+	FIELD_SEEN, /* repeated */
+	FIELD_NAMED,
+	FIELD_BORN,
+	FIELD_CHANGED,
+	FIELD_TOUCHED,
+	FIELD_EDITED,
+	FIELD_CONFLICT, /* repeated */
+	FIELD_MORE_CONFLICTS,
+	FIELDS,
+};
+
+enum {
+	STAMP_NUMBER = 1,
+	STAMP_WRITER,
+	STAMP_HOST,
+	STAMP_FIELDS,
+};
+
+/* ---- writing ---- */
+
+static void put_stamp(struct pb_writer *w, unsigned field, struct stamp stamp, const char *host)
+{
+	const size_t from = w->out->len;
+
+	if (stamp.number == 0)
+		return;
+	pb_put_uint(w, STAMP_NUMBER, stamp.number);
+	pb_put_uint(w, STAMP_WRITER, stamp.writer);
+	if (*host)
+		pb_put_bytes(w, STAMP_HOST, host, strlen(host));
+	pb_embed(w, field, from);
+}
+
+int lineage_encode(const struct lineage *lineage, struct buf *out)
+{
+	const struct entry_stamps *root = &lineage->root;
+	struct pb_writer w = pb_writer_of(out);
+
+	pb_put_bytes(&w, FIELD_CID, lineage->cid.bytes, lineage->cid.len);
+	pb_put_bytes(&w, FIELD_NAME, lineage->name, strlen(lineage->name));
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		put_stamp(&w, FIELD_SEEN, lineage->seen[i].last, lineage->seen[i].host);
+	put_stamp(&w, FIELD_NAMED, lineage->named, "");
+	put_stamp(&w, FIELD_BORN, root->born, "");
+	put_stamp(&w, FIELD_CHANGED, root->changed, "");
+	put_stamp(&w, FIELD_TOUCHED, root->touched, "");
+	if (root->edited)
+		pb_put_uint(&w, FIELD_EDITED, 1);
+	lineage_each_conflict (path, lineage)
+		pb_put_bytes(&w, FIELD_CONFLICT, path, strlen(path));
+	if (lineage->has_more_conflicts)
+		pb_put_uint(&w, FIELD_MORE_CONFLICTS, 1);
+	return pb_end(&w);
+}
+
+int lineage_write(struct pin *pin, const struct lineage *lineage)
+{
+	struct buf bytes = BUF_INIT(0), text = BUF_INIT(0);
+	int r = lineage_encode(lineage, &bytes);
+
+	if (r == 0)
+		r = base64_encode(&text, bytes.data, bytes.len);
+	if (r == 0)
+		r = buf_terminate(&text);
+	if (r == 0)
+		r = version_info_set_lineage(pin, (const char *)text.data);
+	buf_deinit(&bytes);
+	buf_deinit(&text);
+	return r;
+}
+
+/* ---- reading ---- */
+
+/* @ret has room for @max bytes and a terminator. */
+static bool get_text(const struct pb_field *field, size_t max, char *ret)
+{
+	if (field->n > max || (field->n > 0 && memchr(field->p, '\0', field->n)))
+		return false;
+	if (field->n > 0)
+		memcpy(ret, field->p, field->n);
+	ret[field->n] = '\0';
+	return true;
+}
+
+static bool get_writer(const struct pb_field *field, struct seen_writer *ret)
+{
+	struct pb_field f[STAMP_FIELDS] = { 0 };
+
+	if (pb_last(field->p, field->n, f, STAMP_FIELDS) < 0)
+		return false;
+	ret->last = (struct stamp){ f[STAMP_NUMBER].value, f[STAMP_WRITER].value };
+	return ret->last.number > 0 && ret->last.number <= STAMP_NUMBER_MAX &&
+	       writer_kind(ret->last.writer) <= WRITER_ORIGIN &&
+	       get_text(&f[STAMP_HOST], LINEAGE_HOST_MAX, ret->host);
+}
+
+static bool get_stamp(const struct pb_field *field, struct stamp *ret)
+{
+	struct seen_writer writer;
+
+	if (!get_writer(field, &writer))
+		return false;
+	*ret = writer.last;
+	return true;
+}
+
+static int get_repeated(const struct pb_field *field, struct lineage *ret)
+{
+	char path[LINEAGE_CONFLICT_BYTES_MAX + 1];
+	struct seen_writer writer;
+
+	if (field->number == FIELD_SEEN)
+		return get_writer(field, &writer) ? lineage_see(ret, writer.last, writer.host)
+						  : -EBADMSG;
+	if (field->number == FIELD_CONFLICT)
+		return get_text(field, LINEAGE_CONFLICT_BYTES_MAX, path)
+			   ? lineage_add_conflict(ret, path)
+			   : -EBADMSG;
+	return 0;
+}
+
+static int get_fields(const uint8_t *p, size_t n, struct lineage *ret)
+{
+	struct pb_reader reader = pb_reader_of(p, n);
+	struct pb_field f[FIELDS] = { 0 }, field;
+	int r = 0;
+
+	if (n > LINEAGE_BYTES_MAX || pb_last(p, n, f, FIELDS) < 0 || f[FIELD_CID].n == 0 ||
+	    cid_from_bytes(f[FIELD_CID].p, f[FIELD_CID].n, &ret->cid, NULL) < 0 ||
+	    !get_text(&f[FIELD_NAME], LINEAGE_NAME_MAX, ret->name) ||
+	    !get_stamp(&f[FIELD_NAMED], &ret->named) ||
+	    !get_stamp(&f[FIELD_BORN], &ret->root.born) ||
+	    !get_stamp(&f[FIELD_CHANGED], &ret->root.changed) ||
+	    (f[FIELD_TOUCHED].p && !get_stamp(&f[FIELD_TOUCHED], &ret->root.touched)))
+		return -EBADMSG;
+	ret->root.edited = f[FIELD_EDITED].value != 0;
+	ret->has_more_conflicts = f[FIELD_MORE_CONFLICTS].value != 0;
+	while (r == 0 && pb_next(&reader, &field) == 1)
+		if (field.wire == PB_BYTES)
+			r = get_repeated(&field, ret);
+	if (r == -E2BIG || (r == 0 && !lineage_is_stamped(ret) && !lineage_has_origin(ret)))
+		return -EBADMSG;
+	return r;
+}
+
+int lineage_decode(const uint8_t *p, size_t n, struct lineage *ret)
+{
+	int r;
+
+	lineage_deinit(ret);
+	r = get_fields(p, n, ret);
+	if (r < 0)
+		lineage_deinit(ret);
+	return r;
+}
+
+static bool is_of_pin(const struct lineage *lineage, const struct pin *pin)
+{
+	const struct pin_text name = { lineage->name, strlen(lineage->name) };
+
+	return lineage_is_stamped(lineage) && cid_equal(&lineage->cid, &pin->cid) && name.n > 0 &&
+	       pin_text_compare(&name, &pin->name) == 0;
+}
+
+int lineage_read(const struct pin *pin, struct lineage *ret)
+{
+	const struct pin_meta *entry = pin_find_metadata(pin, VERSION_LINEAGE_KEY);
+	uint8_t *bytes;
+	int r;
+
+	lineage_deinit(ret);
+	if (!entry || entry->value.n == 0 || entry->value.n > LINEAGE_BYTES_MAX / 3 * 4)
+		return 0;
+	bytes = malloc(entry->value.n);
+	if (!bytes)
+		return -ENOMEM;
+	r = base64_decode(entry->value.p, entry->value.n, bytes, entry->value.n);
+	if (r >= 0)
+		r = lineage_decode(bytes, (size_t)r, ret);
+	free(bytes);
+	if (r == 0 && is_of_pin(ret, pin))
+		return 1;
+	lineage_deinit(ret);
+	return r == -ENOMEM ? r : 0;
+}
+
+int lineage_of_pin(const struct pin *pin, struct lineage *ret)
+{
+	const int r = lineage_read(pin, ret);
+
+	return r != 0 ? r : lineage_of_origin(&pin->cid, pin->name.p, pin->name.n, ret);
+}
