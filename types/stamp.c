@@ -173,6 +173,16 @@ int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n)
 	return 0;
 }
 
+void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret)
+{
+	const size_t block_len = (size_t)(block->entries.end - block->entries.p);
+	size_t n;
+	const uint8_t *field = unixfs_extra(block->entries.p, block_len, UNIXFS_STAMPS, &n);
+
+	if (stamps_reader_init(ret, field, n) < 0 || !stamp_equal(ret->block.born, born))
+		stamps_reader_init(ret, NULL, 0);
+}
+
 bool stamps_reader_next(struct stamps_reader *reader, struct entry_stamps *ret)
 {
 	if (reader->skip == UINT64_MAX)

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/unixfs.h"
 #include "util/buf.h"
 
 #define STAMP_NUMBER_MAX ((uint64_t)1 << 56)
@@ -95,5 +96,8 @@ struct stamps_reader {
 
 /* @p may be NULL if @n is 0: the block then has no stamps. Checks the whole field. -EBADMSG. */
 int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n);
+/* The same for the block of a folder that was born with the stamp @born. It has no stamps if they
+ * are those of another folder, or cannot be read. @block->entries has not been advanced. */
+void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
 /* Advances by one link. False: it has no stamps. */
 bool stamps_reader_next(struct stamps_reader *reader, struct entry_stamps *ret);

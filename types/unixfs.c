@@ -92,6 +92,24 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	return decode_data(node, ret) < 0 ? take_bytes(cid, p, n, ret) : 0;
 }
 
+const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n)
+{
+	struct pb_field node[NODE_LINKS] = { 0 }, f;
+	struct pb_reader data;
+
+	*ret_n = 0;
+	if (pb_last(p, n, node, NODE_LINKS) < 0)
+		return NULL;
+	data = pb_reader_of(node[NODE_DATA].p, node[NODE_DATA].n);
+	while (pb_next(&data, &f) == 1) {
+		if (f.number == field && f.wire == PB_BYTES) {
+			*ret_n = f.n;
+			return f.p;
+		}
+	}
+	return NULL;
+}
+
 int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret)
 {
 	struct pb_field f, fields[LINK_SIZE + 1] = { 0 };

@@ -36,12 +36,23 @@ struct unixfs {
  * -EBADMSG: damaged. */
 int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret);
 
+/* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
+enum unixfs_extra {
+	UNIXFS_STAMPS = 0x7066, /* of the entries in the block of a folder, see types/stamp.h */
+	UNIXFS_VERSION,         /* the stamp of a version, in its first block */
+};
+
+/* Finds such a field in a block that is dag-pb. *ret_n is 0 if there is none. */
+const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n);
+
+struct entry_stamps;
 struct unixfs_entry {
 	const uint8_t *cid; /* binary form */
 	size_t cid_len;
 	const char *name; /* any bytes, without a terminating zero */
 	size_t name_len;
-	uint64_t size; /* of all blocks below */
+	uint64_t size;                     /* of all blocks below */
+	const struct entry_stamps *stamps; /* for the caller, which stores them by itself */
 };
 
 /* The next entry of a folder or shard: 1; 0: end; -EBADMSG. */

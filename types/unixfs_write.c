@@ -257,15 +257,26 @@ int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, s
 	return put_data(out, TYPE_LINK, (const uint8_t *)target, n, attr);
 }
 
-/* Appends the fields of a message except for those from @first to @last. */
-static void copy_without(struct pb_writer *w, const struct pb_field *message, unsigned first,
-			 unsigned last)
+static bool is_data(uint32_t field)
+{
+	return field == NODE_DATA;
+}
+
+static bool is_attr(uint32_t field)
+{
+	return field == DATA_MODE || field == DATA_TIME || field == UNIXFS_STAMPS ||
+	       field == UNIXFS_VERSION;
+}
+
+/* Appends the fields of a message, except for some. */
+static void copy_without(struct pb_writer *w, const struct pb_field *message,
+			 bool (*is_left_out)(uint32_t field))
 {
 	struct pb_reader r = pb_reader_of(message->p, message->n);
 	struct pb_field f;
 
 	for (const uint8_t *at = r.p; pb_next(&r, &f) == 1; at = r.p)
-		if ((f.number < first || f.number > last) && w->error == 0)
+		if (!is_left_out(f.number) && w->error == 0)
 			w->error = buf_append(w->out, at, (size_t)(r.p - at));
 }
 
@@ -283,10 +294,29 @@ int unixfs_write_attr(const struct cid *cid, const uint8_t *p, size_t n, const s
 	if (u.type == UNIXFS_FILE && u.data == p)
 		return put_data(out, TYPE_FILE, p, n, attr);
 	pb_last(p, n, fields, NODE_LINKS);
-	copy_without(&w, &block, NODE_DATA, NODE_DATA);
+	copy_without(&w, &block, is_data);
 	data = out->len;
-	copy_without(&w, &fields[NODE_DATA], DATA_MODE, DATA_TIME);
+	copy_without(&w, &fields[NODE_DATA], is_attr);
 	put_attr(&w, u.type == UNIXFS_LINK ? TYPE_LINK : TYPE_FILE, attr);
 	pb_embed(&w, NODE_DATA, data);
+	return pb_end(&w);
+}
+
+int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *p, size_t n)
+{
+	struct pb_field whole = { .p = block->data, .n = block->len }, fields[NODE_LINKS] = { 0 };
+	struct buf new = BUF_INIT(0);
+	struct pb_writer w = pb_writer_of(&new);
+	size_t data;
+
+	pb_last(whole.p, whole.n, fields, NODE_LINKS);
+	copy_without(&w, &whole, is_data);
+	data = new.len;
+	if (w.error == 0)
+		w.error = buf_append(&new, fields[NODE_DATA].p, fields[NODE_DATA].n);
+	pb_put_bytes(&w, field, p, n);
+	pb_embed(&w, NODE_DATA, data);
+	buf_deinit(block);
+	*block = new;
 	return pb_end(&w);
 }

@@ -51,6 +51,10 @@ int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, s
 
 /* Appends the block @p, the root of a file, folder or link, with the mode and the time of @attr, so
  * that the same content gets a second CID. Blocks of other formats become files with the same
- * bytes. The new block is always dag-pb. -EBADMSG: damaged. */
+ * bytes. The new block is always dag-pb, and has no field of enum unixfs_extra. -EBADMSG: damaged.
+ */
 int unixfs_write_attr(const struct cid *cid, const uint8_t *p, size_t n, const struct unixfs *attr,
 		      struct buf *out);
+
+/* Adds a field to @block, which one of these functions has written. */
+int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *p, size_t n);

@@ -1,56 +1,14 @@
 /* Walks the entries of a name in a snapshot, and decides what the version has for each. */
 #include "content/overlay/build.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <string.h>
 
 #include "content/overlay/internal.h"
 #include "util/clock.h"
 
-#define MEMORY_MAX ((size_t)4 << 30)
-
-/* ---- links and blocks ---- */
-
-void link_cid(const struct link *link, struct cid *ret)
-{
-	ret->len = (uint16_t)link->cid_len;
-	if (link->cid_len > 0)
-		memcpy(ret->bytes, link->cid, link->cid_len);
-}
-
-bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len)
-{
-	return link->cid_len == cid_len && (cid_len == 0 || memcmp(link->cid, cid, cid_len) == 0);
-}
-
-int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret)
-{
-	uint8_t *bytes = cid_defined(cid) ? bump_alloc(&build->memory, cid->len) : NULL;
-
-	if (cid_defined(cid) && !bytes)
-		return build->memory.err;
-	if (bytes)
-		memcpy(bytes, cid->bytes, cid->len);
-	*ret = (struct link){ bytes, cid->len, blocks };
-	return 0;
-}
-
-int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret)
-{
-	const int r = build->io->get_block(build->io->arg, cid, bytes);
-
-	return r < 0 ? r : unixfs_decode(cid, bytes->data, bytes->len, ret);
-}
-
-int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
-{
-	struct cid cid;
-	int r;
-
-	cid_of_block(CODEC_DAG_PB, block->data, block->len, &cid);
-	r = build->io->put_block(build->io->arg, &cid, block->data, block->len);
-	return r < 0 ? r : build_link(build, &cid, below + block->len, ret);
-}
+/* ---- first blocks ---- */
 
 /* The size of the blocks below this one, as its links state it. */
 static uint64_t blocks_below(struct unixfs block)
@@ -83,26 +41,18 @@ static int link_base(struct build *build, const struct base *base, bool needs_si
 
 /* Writes the block that replaces the first one of some content. If that has more bytes than a leaf,
  * it stays below the new one: with the attributes, it could exceed Kubo's limit for a block. */
-static int replace_first_block(struct build *build, const struct cid *cid, const struct buf *old,
-			       const struct unixfs *block, const struct unixfs *attr,
-			       struct link *ret)
+static int write_first_block(const struct build *build, const struct cid *cid,
+			     const struct buf *old, const struct unixfs *block,
+			     const struct unixfs *attr, struct buf *new, uint64_t *ret_below)
 {
-	struct buf new = BUF_INIT(0);
-	uint64_t below = blocks_below(*block);
 	int r;
 
-	if (block->type == UNIXFS_FILE && !block->opaque && block->n > build->limits->leaf_bytes) {
-		below += old->len;
-		r = unixfs_write_child(cid, below, &new);
-		if (r == 0)
-			r = unixfs_write_parent(&block->size, 1, attr, &new);
-	} else {
-		r = unixfs_write_attr(cid, old->data, old->len, attr, &new);
-	}
-	if (r == 0)
-		r = build_put(build, &new, below, ret);
-	buf_deinit(&new);
-	return r;
+	*ret_below = blocks_below(*block);
+	if (block->type != UNIXFS_FILE || block->opaque || block->n <= build->limits->leaf_bytes)
+		return unixfs_write_attr(cid, old->data, old->len, attr, new);
+	*ret_below += old->len;
+	r = unixfs_write_child(cid, *ret_below, new);
+	return r < 0 ? r : unixfs_write_parent(&block->size, 1, attr, new);
 }
 
 /* Gives content other attributes, and writes only one block. If @attr is NULL, the content keeps
@@ -110,8 +60,9 @@ static int replace_first_block(struct build *build, const struct cid *cid, const
 static int change_attr(struct build *build, const struct cid *cid, const struct unixfs *attr,
 		       int64_t untimed_ns, struct link *ret)
 {
-	struct buf old = BUF_INIT(0);
+	struct buf old = BUF_INIT(0), new = BUF_INIT(0);
 	struct unixfs block;
+	uint64_t below;
 	int r = build_get(build, cid, &old, &block);
 
 	if (r == 0 && !attr) {
@@ -121,8 +72,11 @@ static int change_attr(struct build *build, const struct cid *cid, const struct 
 		attr = &block;
 	}
 	if (r == 0)
-		r = replace_first_block(build, cid, &old, &block, attr, ret);
+		r = write_first_block(build, cid, &old, &block, attr, &new, &below);
+	if (r == 0)
+		r = build_put(build, &new, below, ret);
 	buf_deinit(&old);
+	buf_deinit(&new);
 	return r;
 }
 
@@ -133,6 +87,34 @@ int build_other_root(struct build *build, int64_t untimed_ns)
 
 	link_cid(&root->link, &cid);
 	return change_attr(build, &cid, NULL, untimed_ns, &root->link);
+}
+
+int build_stamp_root(struct build *build, struct stamp stamp, struct link *root)
+{
+	const uint64_t field[] = { htole64(stamp.number), htole64(stamp.writer) };
+	struct buf old = BUF_INIT(0), new = BUF_INIT(0);
+	const uint8_t *stamps = NULL;
+	struct unixfs block;
+	size_t n_stamps = 0;
+	uint64_t below;
+	struct cid cid;
+	int r;
+
+	link_cid(root, &cid);
+	r = build_get(build, &cid, &old, &block);
+	if (r == 0)
+		r = write_first_block(build, &cid, &old, &block, &block, &new, &below);
+	if (r == 0 && (block.type == UNIXFS_FOLDER || block.type == UNIXFS_SHARD))
+		stamps = unixfs_extra(old.data, old.len, UNIXFS_STAMPS, &n_stamps);
+	if (stamps)
+		r = unixfs_add_extra(&new, UNIXFS_STAMPS, stamps, n_stamps);
+	if (r == 0)
+		r = unixfs_add_extra(&new, UNIXFS_VERSION, field, sizeof(field));
+	if (r == 0)
+		r = build_put(build, &new, below, root);
+	buf_deinit(&old);
+	buf_deinit(&new);
+	return r;
 }
 
 /* ---- inodes ---- */
@@ -289,7 +271,8 @@ int build_name(struct build *build, const char *name)
 	const size_t n = list.len / sizeof(*visits);
 	struct built *results;
 
-	build->memory.left = MEMORY_MAX;
+	build->memory.left = BUILD_MEMORY_MAX;
+	build->is_one_file = n == 1;
 	if (r == 0)
 		r = build_leaves(build, visits, n);
 	results = (struct built *)(void *)build->results.data;
@@ -306,6 +289,7 @@ int build_name(struct build *build, const char *name)
 
 void build_deinit(struct build *build)
 {
+	byte_map_deinit(&build->blocks);
 	bump_free_all(build->memory.chunks);
 	buf_deinit(&build->results);
 }

@@ -7,8 +7,11 @@
 
 #include "content/overlay/overlay.h"
 #include "content/overlay/version.h"
+#include "types/byte_map.h"
+#include "types/stamp.h"
 #include "util/bump.h"
 
+#define BUILD_MEMORY_MAX ((size_t)4 << 30)
 #define BUILD_DEPTH_MAX 16 /* a file's tree has at most this many levels */
 
 /* A CID, and the size of all blocks below it. */
@@ -37,8 +40,13 @@ struct build {
 	uint64_t trusted; /* Kubo has the blocks of each inode.built with this sequence number */
 
 	bool stamps; /* the result is going to be stamped or merged */
+	/* Kubo may have lost blocks that are only in the version before, so build_send also puts
+	 * those that build_load has read. */
+	bool resends;
+	bool is_one_file; /* the root is a file, whose first block stays in memory too */
 
 	struct bump memory;
+	struct byte_map blocks;                 /* struct known_block, by CID */
 	struct buf results;                     /* struct built, parents before their children */
 	struct link zeros[BUILD_DEPTH_MAX + 1]; /* full trees of zeros, by height */
 };
@@ -51,18 +59,44 @@ struct build {
 int build_name(struct build *build, const char *name);
 /* Gives the root a time that is a nanosecond later, and so another CID. */
 int build_other_root(struct build *build, int64_t untimed_ns);
-/* Blocks of folders stay in the memory of the build, since many are replaced by later steps. This
- * puts those that @root needs. */
-int build_send(struct build *build, const struct link *root);
+/* Gives the root the stamp of its version, and so a CID of its own. */
+int build_stamp_root(struct build *build, struct stamp stamp, struct link *root);
 void build_deinit(struct build *build);
+
+/* ---- build_blocks.c ---- */
+
+/* What the first block of a file, folder or symbolic link says. */
+struct summary {
+	bool is_folder, opaque;
+	uint32_t mode; /* as in struct unixfs, like the next two */
+	bool has_time;
+	int64_t mtime_ns;
+	uint64_t digest; /* of a file or link: of the block without mode, time and stamps */
+};
+
+/* A block that the build has made or read. */
+struct known_block {
+	struct link link;
+	struct summary summary;
+	const uint8_t *bytes; /* NULL: they are not kept */
+	size_t n;
+	bool is_unsent;
+	struct link replacement; /* the same folder with its new stamps, if it has a CID */
+};
 
 void link_cid(const struct link *link, struct cid *ret);
 bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len);
 int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret);
 /* Reads a block into @bytes, to which @ret points. */
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret);
-/* Puts a block that has @below bytes of blocks below it. */
+/* Reads a block once for the whole build. The bytes of folders and shards are kept. */
+int build_load(struct build *build, const struct link *link, struct known_block **ret);
+struct known_block *build_find(const struct build *build, const struct link *link); /* or NULL */
+/* Puts a block that has @below bytes of blocks below it. Those of folders stay in memory, since
+ * later steps replace many of them. */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
+/* Puts the blocks in memory that @root needs. */
+int build_send(struct build *build, const struct link *root);
 
 /* ---- build_file.c ---- */
 
@@ -78,7 +112,8 @@ struct folder_edit {
 	const char *name;
 	size_t name_len;
 	struct link link, untouched;
-	uint64_t hash; /* build_folder sets it */
+	uint64_t hash;                     /* build_folder sets it */
+	const struct entry_stamps *stamps; /* for build_stamped_folder; NULL: it inherits them */
 };
 
 /* Builds a folder from @base and the @n edits, which it reorders. @attr NULL: it keeps the mode and
@@ -86,3 +121,7 @@ struct folder_edit {
  * base. */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
+/* The same for a folder with stamps. The other entries keep those that count for @stamps->born. */
+int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
+			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
+			 struct link *ret);

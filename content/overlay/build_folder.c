@@ -3,6 +3,7 @@
  * paths of the edited names are; if it has shrunk enough, it becomes one block again, as with "ipfs
  * add".
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,8 @@
 
 struct folder {
 	struct build *build;
-	const struct folder_edit *edits; /* sorted */
+	const struct block_stamps *stamps; /* NULL: the new blocks have none */
+	const struct folder_edit *edits;   /* sorted */
 	size_t n_edits;
 	size_t n_changed; /* the entries that get another link */
 	bool differs;     /* see build_folder */
@@ -36,15 +38,19 @@ static struct unixfs_entry entry_of_edit(const struct folder_edit *edit)
 	if (!edit->link.cid)
 		return (struct unixfs_entry){ .cid_len = 0 };
 	return (struct unixfs_entry){ edit->link.cid, edit->link.cid_len, edit->name,
-				      edit->name_len, edit->link.blocks };
+				      edit->name_len, edit->link.blocks,  edit->stamps };
 }
 
 static struct folder_edit edit_of_entry(const struct unixfs_entry *entry)
 {
 	const struct link link = { entry->cid, entry->cid_len, entry->size };
 
-	return (struct folder_edit){ entry->name, entry->name_len, link, link,
-				     unixfs_hash(entry->name, entry->name_len) };
+	return (struct folder_edit){ entry->name,
+				     entry->name_len,
+				     link,
+				     link,
+				     unixfs_hash(entry->name, entry->name_len),
+				     entry->stamps };
 }
 
 /* Counts an edit. @old: the entry of the base, which has no CID if there is none. */
@@ -53,7 +59,7 @@ static void note_edit(struct folder *folder, const struct folder_edit *edit,
 {
 	const struct unixfs_entry new = entry_of_edit(edit);
 
-	folder->n_changed += !link_equal(&edit->link, old->cid, old->cid_len);
+	folder->n_changed += folder->stamps || !link_equal(&edit->link, old->cid, old->cid_len);
 	folder->differs |= !link_equal(&edit->untouched, old->cid, old->cid_len);
 	folder->growth +=
 	    (int64_t)(new.name_len + new.cid_len) - (int64_t)(old->name_len + old->cid_len);
@@ -84,6 +90,66 @@ static int get_shard(struct build *build, const struct unixfs_entry *link, struc
 	return r == 0 && ret->type != UNIXFS_SHARD ? -EBADMSG : r;
 }
 
+/* ---- links with their stamps ---- */
+
+struct link_reader {
+	struct folder *folder;
+	struct pb_reader links;
+	struct stamps_reader stamps;
+};
+
+static void begin_links(struct folder *folder, const struct unixfs *block, struct link_reader *ret)
+{
+	*ret = (struct link_reader){ .folder = folder, .links = block->entries };
+	if (folder->stamps)
+		stamps_reader_of(block, folder->stamps->born, &ret->stamps);
+}
+
+/* As unixfs_next. */
+static int next_link(struct link_reader *reader, struct unixfs_entry *ret)
+{
+	struct bump *memory = &reader->folder->build->memory;
+	struct entry_stamps stamps, *kept;
+	const int r = unixfs_next(&reader->links, ret);
+
+	if (r != 1 || !reader->folder->stamps || !stamps_reader_next(&reader->stamps, &stamps))
+		return r;
+	kept = bump_alloc(memory, sizeof(*kept));
+	if (!kept)
+		return memory->err;
+	*kept = stamps;
+	ret->stamps = kept;
+	return 1;
+}
+
+/* Puts a block whose links are those of the @n entries that have a CID, in this order. */
+static int put_folder_block(struct folder *folder, struct buf *block,
+			    const struct unixfs_entry *entries, size_t n, struct link *ret)
+{
+	struct buf links = BUF_INIT(0), field = BUF_INIT(0);
+	uint64_t below = 0;
+	size_t n_links = 0;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (entries[i].cid_len == 0)
+			continue;
+		below += entries[i].size;
+		n_links++;
+		if (folder->stamps)
+			r = buf_append(&links, (const void *)&entries[i].stamps, sizeof(void *));
+	}
+	if (r == 0 && folder->stamps)
+		r = block_stamps_encode(folder->stamps,
+					(const struct entry_stamps *const *)(void *)links.data,
+					n_links, &field);
+	if (r == 0 && folder->stamps)
+		r = unixfs_add_extra(block, UNIXFS_STAMPS, field.data, field.len);
+	buf_deinit(&links);
+	buf_deinit(&field);
+	return r < 0 ? r : build_put(folder->build, block, below, ret);
+}
+
 /* ---- shards ---- */
 
 static int hex_digit(char digit)
@@ -93,16 +159,18 @@ static int hex_digit(char digit)
 	return digit >= 'A' && digit <= 'F' ? digit - 'A' + 10 : -1;
 }
 
-static int read_slots(struct build *build, const struct unixfs_entry *link, struct buf *bytes,
+static int read_slots(struct folder *folder, const struct unixfs_entry *link, struct buf *bytes,
 		      struct unixfs_entry slots[UNIXFS_SHARD_WIDTH])
 {
 	struct unixfs_entry entry;
+	struct link_reader reader;
 	struct unixfs shard;
-	int r = get_shard(build, link, bytes, &shard);
+	int r = get_shard(folder->build, link, bytes, &shard);
 
 	if (r < 0 || shard.shard_bits != UNIXFS_SHARD_BITS)
 		return r < 0 ? r : -EBADMSG;
-	while ((r = unixfs_next(&shard.entries, &entry)) == 1) {
+	begin_links(folder, &shard, &reader);
+	while ((r = next_link(&reader, &entry)) == 1) {
 		const int high = entry.name_len >= 2 ? hex_digit(entry.name[0]) : -1;
 		const int low = high >= 0 ? hex_digit(entry.name[1]) : -1;
 
@@ -116,13 +184,12 @@ static int read_slots(struct build *build, const struct unixfs_entry *link, stru
 }
 
 /* Writes the shard into @slot, or what takes its place: nothing, or its only entry. */
-static int write_slots(struct build *build, const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
+static int write_slots(struct folder *folder, const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 		       const struct unixfs *attr, struct unixfs_entry *slot)
 {
 	struct unixfs_entry only = { .cid_len = 0 };
 	struct buf block = BUF_INIT(0);
 	struct link link;
-	uint64_t below = 0;
 	size_t used = 0;
 	int r;
 
@@ -130,16 +197,15 @@ static int write_slots(struct build *build, const struct unixfs_entry slots[UNIX
 		if (slots[i].cid_len == 0)
 			continue;
 		only = slots[i];
-		below += only.size;
 		used++;
 	}
 	if (!attr && (used == 0 || (used == 1 && only.name_len > 0))) {
 		*slot = only;
-		return used == 0 ? 0 : keep_entry(build, slot);
+		return used == 0 ? 0 : keep_entry(folder->build, slot);
 	}
 	r = unixfs_write_shard(slots, attr, &block);
 	if (r == 0)
-		r = build_put(build, &block, below, &link);
+		r = put_folder_block(folder, &block, slots, UNIXFS_SHARD_WIDTH, &link);
 	if (r == 0)
 		*slot = (struct unixfs_entry){ link.cid, link.cid_len, "", 0, link.blocks };
 	buf_deinit(&block);
@@ -173,7 +239,7 @@ static int update_slot(struct folder *folder, struct unixfs_entry *slot, unsigne
 	if (slot->name_len > 0)
 		slots[unixfs_shard_index(unixfs_hash(slot->name, slot->name_len), level)] = *slot;
 	else if (slot->cid_len > 0)
-		r = read_slots(folder->build, slot, &bytes, slots);
+		r = read_slots(folder, slot, &bytes, slots);
 	for (size_t i = 0, end = 0; r == 0 && i < n; i = end) {
 		const unsigned index = unixfs_shard_index(edits[i].hash, level);
 
@@ -182,25 +248,27 @@ static int update_slot(struct folder *folder, struct unixfs_entry *slot, unsigne
 		r = update_slot(folder, &slots[index], level + 1, edits + i, end - i, NULL);
 	}
 	if (r == 0 && (attr || folder->n_changed > changed_before))
-		r = write_slots(folder->build, slots, attr, slot);
+		r = write_slots(folder, slots, attr, slot);
 	buf_deinit(&bytes);
 	return r;
 }
 
 /* Appends the entries of a block to @entries, as edits, and its shards to @shards. */
-static int collect_block(struct build *build, struct unixfs block, struct buf *entries,
+static int collect_block(struct folder *folder, const struct unixfs *block, struct buf *entries,
 			 struct buf *shards, uint64_t *bytes)
 {
-	const size_t prefix = block.type == UNIXFS_SHARD ? unixfs_prefix_len(&block) : 0;
+	const size_t prefix = block->type == UNIXFS_SHARD ? unixfs_prefix_len(block) : 0;
+	struct link_reader reader;
 	struct unixfs_entry entry;
 	int r;
 
-	while ((r = unixfs_next(&block.entries, &entry)) == 1) {
+	begin_links(folder, block, &reader);
+	while ((r = next_link(&reader, &entry)) == 1) {
 		if (entry.name_len < prefix)
 			return -EBADMSG;
 		entry.name += prefix;
 		entry.name_len -= prefix;
-		r = prefix > 0 ? keep_entry(build, &entry) : 0;
+		r = prefix > 0 ? keep_entry(folder->build, &entry) : 0;
 		if (r == 0 && entry.name_len > 0) {
 			const struct folder_edit edit = edit_of_entry(&entry);
 
@@ -217,13 +285,13 @@ static int collect_block(struct build *build, struct unixfs block, struct buf *e
 
 /* Collects all entries of a folder: 1. 0: they have more than @limit bytes, which a few shards
  * show. */
-static int collect(struct build *build, const struct unixfs *root, uint64_t limit,
+static int collect(struct folder *folder, const struct unixfs *root, uint64_t limit,
 		   struct buf *entries)
 {
 	struct buf shards = BUF_INIT(0), data = BUF_INIT(0);
 	uint64_t bytes = 0;
 	size_t done = 0, left;
-	int r = collect_block(build, *root, entries, &shards, &bytes);
+	int r = collect_block(folder, root, entries, &shards, &bytes);
 
 	while ((left = shards.len / sizeof(struct unixfs_entry) - done) > 0 && r == 0 &&
 	       bytes + left * SHARD_BYTES_MIN <= limit) {
@@ -231,9 +299,9 @@ static int collect(struct build *build, const struct unixfs *root, uint64_t limi
 		    ((struct unixfs_entry *)(void *)shards.data)[done++];
 		struct unixfs shard;
 
-		r = get_shard(build, &link, &data, &shard);
+		r = get_shard(folder->build, &link, &data, &shard);
 		if (r == 0)
-			r = collect_block(build, shard, entries, &shards, &bytes);
+			r = collect_block(folder, &shard, entries, &shards, &bytes);
 	}
 	buf_deinit(&shards);
 	buf_deinit(&data);
@@ -279,34 +347,58 @@ static int merge(struct folder *folder, struct buf *entries, struct buf *merged)
 	return r;
 }
 
-static int write_merged(struct build *build, const struct buf *merged, const struct unixfs *attr,
+static int compare_names(const void *a, const void *b)
+{
+	const struct unixfs_entry *x = a, *y = b;
+
+	return bytes_compare(x->name, x->name_len, y->name, y->name_len);
+}
+
+static int take_block(void *arg, const struct cid *cid, const void *p, size_t n)
+{
+	return buf_append(arg, p, n);
+}
+
+static int write_one_block(struct folder *folder, const struct folder_edit *all, size_t n,
+			   const struct unixfs *attr, struct link *ret)
+{
+	struct unixfs_entry *entries = calloc(n + 1, sizeof(*entries));
+	struct buf block = BUF_INIT(0);
+	uint64_t blocks;
+	struct cid cid;
+	int r;
+
+	if (!entries)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		entries[i] = entry_of_edit(&all[i]);
+	qsort(entries, n, sizeof(*entries), compare_names);
+	r = unixfs_write_folder(entries, n, attr, take_block, &block, &cid, &blocks);
+	if (r == 0)
+		r = put_folder_block(folder, &block, entries, n, ret);
+	buf_deinit(&block);
+	free(entries);
+	return r;
+}
+
+static int write_merged(struct folder *folder, const struct buf *merged, const struct unixfs *attr,
 			struct link *ret)
 {
 	const struct folder_edit *all = (const void *)merged->data;
 	const size_t n = merged->len / sizeof(*all);
+	struct folder split = { .build = folder->build, .stamps = folder->stamps };
 	struct unixfs_entry root = { .cid_len = 0 };
-	struct buf entries = BUF_INIT(0);
-	uint64_t bytes = 0, blocks;
-	struct cid cid;
-	int r = 0;
+	uint64_t bytes = 0;
+	int r;
 
+	assert(folder->build->limits->split_bytes <= UNIXFS_SPLIT_BYTES);
 	for (size_t i = 0; i < n; i++)
 		bytes += all[i].name_len + all[i].link.cid_len;
-	if (bytes > build->limits->split_bytes) {
-		r = update_slot(&(struct folder){ .build = build }, &root, 0, all, n, attr);
-		*ret = (struct link){ root.cid, root.cid_len, root.size };
-		return r;
-	}
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		const struct unixfs_entry entry = entry_of_edit(&all[i]);
-
-		r = buf_append(&entries, &entry, sizeof(entry));
-	}
-	if (r == 0)
-		r = unixfs_write_folder((const struct unixfs_entry *)(void *)entries.data, n, attr,
-					build->io->put_block, build->io->arg, &cid, &blocks);
-	buf_deinit(&entries);
-	return r < 0 ? r : build_link(build, &cid, blocks, ret);
+	if (bytes <= folder->build->limits->split_bytes)
+		return write_one_block(folder, all, n, attr, ret);
+	r = update_slot(&split, &root, 0, all, n, attr);
+	*ret = (struct link){ root.cid, root.cid_len, root.size };
+	return r;
 }
 
 /* ---- a folder ---- */
@@ -331,39 +423,59 @@ static int apply_edits(struct folder *folder, const struct base *base, const str
 			return r;
 		limit = build->limits->split_bytes + (uint64_t)-folder->growth;
 	}
-	r = collect(build, root, limit, &entries);
+	r = collect(folder, root, limit, &entries);
 	if (r == 1) {
 		r = merge(folder, &entries, &merged);
 		if (r == 0 && (attr || folder->n_changed > 0))
-			r = write_merged(build, &merged, attr ? attr : root, ret);
+			r = write_merged(folder, &merged, attr ? attr : root, ret);
 	}
 	buf_deinit(&entries);
 	buf_deinit(&merged);
 	return r;
 }
 
-int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
-		 const struct unixfs *attr, struct link *ret, bool *ret_differs)
+static int edit_folder(struct folder *folder, const struct base *base, struct folder_edit *edits,
+		       size_t n, const struct unixfs *attr, struct link *ret)
 {
-	struct folder folder = { .build = build, .edits = edits, .n_edits = n };
 	struct unixfs root = { .type = UNIXFS_FOLDER };
 	struct buf bytes = BUF_INIT(0);
-	int r = build_link(build, &base->cid, base->blocks, ret);
+	int r = build_link(folder->build, &base->cid, base->blocks, ret);
 
-	*ret_differs = false;
 	if (r < 0 || (n == 0 && !attr))
 		return r;
 	for (size_t i = 0; i < n; i++)
 		edits[i].hash = unixfs_hash(edits[i].name, edits[i].name_len);
 	if (n > 1)
 		qsort(edits, n, sizeof(*edits), compare_edits);
+	folder->edits = edits;
+	folder->n_edits = n;
 	if (cid_defined(&base->cid))
-		r = build_get(build, &base->cid, &bytes, &root);
+		r = build_get(folder->build, &base->cid, &bytes, &root);
 	if (r == 0 && root.type != UNIXFS_FOLDER && root.type != UNIXFS_SHARD)
 		r = -ENOTDIR;
 	if (r == 0)
-		r = apply_edits(&folder, base, &root, attr, ret);
-	*ret_differs = folder.differs;
+		r = apply_edits(folder, base, &root, attr, ret);
 	buf_deinit(&bytes);
 	return r;
+}
+
+int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
+		 const struct unixfs *attr, struct link *ret, bool *ret_differs)
+{
+	struct folder folder = { .build = build };
+	const int r = edit_folder(&folder, base, edits, n, attr, ret);
+
+	*ret_differs = folder.differs;
+	return r;
+}
+
+int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
+			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
+			 struct link *ret)
+{
+	struct folder folder = { .build = build, .stamps = stamps };
+	struct base from = { .blocks = base->blocks };
+
+	link_cid(base, &from.cid);
+	return edit_folder(&folder, &from, edits, n, attr, ret);
 }

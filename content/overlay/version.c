@@ -142,6 +142,9 @@ static int upload(struct job *job)
 		io->cancel_upload(io->arg);
 	if (r >= 0)
 		r = choose_root(job);
+	if (r == 0 && !job->keeps_base)
+		r = build_send(&job->build,
+			       &((struct built *)(void *)job->build.results.data)->link);
 	if (r < 0) {
 		io->cancel_upload(io->arg);
 		return r;

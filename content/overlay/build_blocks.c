@@ -1,0 +1,182 @@
+/* The blocks that a build reads and puts, and those that it keeps in memory. */
+#include <errno.h>
+#include <string.h>
+
+#include "content/overlay/build.h"
+#include "types/hash.h"
+
+/* ---- links ---- */
+
+void link_cid(const struct link *link, struct cid *ret)
+{
+	ret->len = (uint16_t)link->cid_len;
+	if (link->cid_len > 0)
+		memcpy(ret->bytes, link->cid, link->cid_len);
+}
+
+bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len)
+{
+	return link->cid_len == cid_len && (cid_len == 0 || memcmp(link->cid, cid, cid_len) == 0);
+}
+
+int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret)
+{
+	uint8_t *bytes = cid_defined(cid) ? bump_alloc(&build->memory, cid->len) : NULL;
+
+	if (cid_defined(cid) && !bytes)
+		return build->memory.err;
+	if (bytes)
+		memcpy(bytes, cid->bytes, cid->len);
+	*ret = (struct link){ bytes, cid->len, blocks };
+	return 0;
+}
+
+/* ---- known blocks ---- */
+
+struct known_block *build_find(const struct build *build, const struct link *link)
+{
+	return byte_map_get(&build->blocks, link->cid, link->cid_len);
+}
+
+static bool is_folder(const struct unixfs *block)
+{
+	return block->type == UNIXFS_FOLDER || block->type == UNIXFS_SHARD;
+}
+
+static int summarize(const struct cid *cid, const struct buf *bytes, const struct unixfs *block,
+		     struct summary *ret)
+{
+	struct buf bare = BUF_INIT(0);
+	int r;
+
+	*ret = (struct summary){ is_folder(block), block->opaque, block->mode, block->has_time,
+				 block->mtime_ns };
+	if (ret->is_folder)
+		return 0;
+	r = unixfs_write_attr(cid, bytes->data, bytes->len, &(struct unixfs){ .mode = 0 }, &bare);
+	ret->digest = hash_short(bare.data, bare.len);
+	buf_deinit(&bare);
+	return r;
+}
+
+static int remember(struct build *build, const struct cid *cid, const struct buf *bytes,
+		    const struct unixfs *block, bool keeps_bytes, struct known_block **ret)
+{
+	struct known_block *known = build_find(build, &(struct link){ cid->bytes, cid->len });
+	int r = 0;
+
+	if (!known) {
+		known = bump_alloc(&build->memory, sizeof(*known));
+		r = known ? build_link(build, cid, 0, &known->link) : build->memory.err;
+		if (!known || r < 0)
+			return r < 0 ? r : -ENOMEM;
+		r = summarize(cid, bytes, block, &known->summary);
+		if (r == 0)
+			r = byte_map_put(&build->blocks, known->link.cid, cid->len, known);
+	}
+	if (r == 0 && keeps_bytes && !known->bytes && bytes->len > 0) {
+		uint8_t *copy = bump_alloc(&build->memory, bytes->len);
+
+		if (!copy)
+			return build->memory.err;
+		known->bytes = memcpy(copy, bytes->data, bytes->len);
+		known->n = bytes->len;
+	}
+	*ret = known;
+	return r;
+}
+
+/* ---- reading ---- */
+
+int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret)
+{
+	const struct known_block *known = build_find(build, &(struct link){ cid->bytes, cid->len });
+	int r;
+
+	buf_reset(bytes);
+	if (known && known->bytes)
+		r = buf_append(bytes, known->bytes, known->n);
+	else
+		r = build->io->get_block(build->io->arg, cid, bytes);
+	return r < 0 ? r : unixfs_decode(cid, bytes->data, bytes->len, ret);
+}
+
+int build_load(struct build *build, const struct link *link, struct known_block **ret)
+{
+	struct buf bytes = BUF_INIT(0);
+	struct unixfs block;
+	struct cid cid;
+	int r;
+
+	*ret = build_find(build, link);
+	if (*ret)
+		return 0;
+	r = cid_from_bytes(link->cid, link->cid_len, &cid, NULL) < 0 ? -EBADMSG : 0;
+	if (r == 0)
+		r = build_get(build, &cid, &bytes, &block);
+	if (r == 0)
+		r = remember(build, &cid, &bytes, &block, is_folder(&block) || build->is_one_file,
+			     ret);
+	if (r == 0 && *ret)
+		(*ret)->is_unsent = build->resends && (*ret)->bytes;
+	buf_deinit(&bytes);
+	return r;
+}
+
+/* ---- putting ---- */
+
+/* Of the blocks of a file that was built here, only the first one has a time. */
+int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
+{
+	struct known_block *known = NULL;
+	struct unixfs decoded;
+	struct cid cid;
+	bool stays;
+	int r;
+
+	cid_of_block(CODEC_DAG_PB, block->data, block->len, &cid);
+	r = unixfs_decode(&cid, block->data, block->len, &decoded);
+	if (r < 0)
+		return r;
+	stays = is_folder(&decoded) || (decoded.has_time && build->is_one_file);
+	if (stays || (decoded.has_time && build->stamps))
+		r = remember(build, &cid, block, &decoded, stays, &known);
+	if (r == 0 && stays && known)
+		known->is_unsent = true;
+	else if (r == 0)
+		r = build->io->put_block(build->io->arg, &cid, block->data, block->len);
+	return r < 0 ? r : build_link(build, &cid, below + block->len, ret);
+}
+
+static int add_if_unsent(struct build *build, const struct link *link, struct buf *queue)
+{
+	struct known_block *known = build_find(build, link);
+
+	if (!known || !known->is_unsent)
+		return 0;
+	known->is_unsent = false;
+	return buf_append(queue, (const void *)&known, sizeof(void *));
+}
+
+int build_send(struct build *build, const struct link *root)
+{
+	struct buf queue = BUF_INIT(0);
+	int r = add_if_unsent(build, root, &queue);
+
+	for (size_t i = 0; r == 0 && i < queue.len / sizeof(void *); i++) {
+		const struct known_block *known = ((struct known_block **)(void *)queue.data)[i];
+		struct unixfs_entry entry;
+		struct unixfs block;
+		struct cid cid;
+
+		link_cid(&known->link, &cid);
+		r = build->io->put_block(build->io->arg, &cid, known->bytes, known->n);
+		if (r == 0)
+			r = unixfs_decode(&cid, known->bytes, known->n, &block);
+		while (r == 0 && unixfs_next(&block.entries, &entry) == 1)
+			r = add_if_unsent(build, &(struct link){ entry.cid, entry.cid_len },
+					  &queue);
+	}
+	buf_deinit(&queue);
+	return r;
+}

@@ -1,0 +1,631 @@
+/*
+ * Merges two versions without their common ancestor: an entry stays unless the other side has seen
+ * it, and no longer has it. docs/merging.md has the rules as a table.
+ *
+ * Invariant: a version that has seen the stamp entry_stamps.changed of an entry has all that is
+ * known about that entry, including what was deleted there. So an entry that a merge has decided on
+ * gets the stamp of the merge, even if it stays as it is.
+ */
+#include "content/overlay/merge.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "types/name.h"
+
+#define SIDES 2
+#define ATTEMPTS_MAX 1000 /* to find a free name for a conflict copy */
+
+struct merge {
+	const struct stamping *stamping;
+	struct build *build;
+	const struct lineage *sides[SIDES];
+	struct lineage *result; /* it has seen both sides */
+	struct buf path;        /* of the folder that is being merged, with a slash at its end */
+	unsigned depth;
+};
+
+/* What becomes of one name. */
+struct outcome {
+	struct stamped_entry agreed; /* the result, if it does not depend on the rest of its unit */
+	struct stamped_entry alive[SIDES]; /* otherwise what is left of each side */
+};
+
+struct loser {
+	struct entry_name stem;
+	struct unit unit;
+};
+
+/* One unit while it is being merged. */
+struct contest {
+	struct entry_name stem, names[UNIT_FILES];
+	struct stamped_entry before[UNIT_FILES][SIDES];
+	struct unit result, alive[SIDES];
+	struct outcome outcome;
+};
+
+/* One folder of the path that is being merged. It is on the heap, since a path can be long. */
+struct level {
+	struct merge *merge;
+	struct stamped_folder sides[SIDES];
+	size_t base;                /* the side whose blocks are edited */
+	struct block_stamps stamps; /* of the result */
+	struct contest contest;
+	struct buf stems, losers;
+	struct buf edits;
+	struct byte_map decided; /* if there are losers: the index of each edit, by its name */
+	bool has_entries;        /* one of the compared names stays */
+};
+
+static const struct stamped_entry absent;
+
+static int merge_folders(struct merge *merge, struct entry_name name,
+			 const struct stamped_entry *const entries[SIDES],
+			 struct stamped_entry *ret);
+
+/* ---- one name ---- */
+
+static bool other_has_seen(const struct merge *merge, size_t side, struct stamp stamp)
+{
+	return lineage_has(merge->sides[1 - side], stamp);
+}
+
+/* The side that has all that the other one knows of an entry with these stamps of change; SIDES:
+ * each knows something else. Both can claim that only if a member has used a number twice, as after
+ * its data folder was restored from a backup. */
+static size_t knowing_side(const struct merge *merge, struct stamp x, struct stamp y)
+{
+	const bool x_is_known = other_has_seen(merge, 0, x) && x.number > 0;
+	const bool y_is_known = other_has_seen(merge, 1, y) && y.number > 0;
+
+	if (x_is_known && y_is_known)
+		return stamp_compare(x, y) < 0;
+	if (x_is_known || y_is_known)
+		return x_is_known;
+	return SIDES;
+}
+
+/* What is left of an entry that the other side does not have. */
+static int merge_one_side(struct merge *merge, struct entry_name name, size_t side,
+			  const struct stamped_entry *entry, struct stamped_entry *ret)
+{
+	const struct stamped_entry *entries[SIDES] = { &absent, &absent };
+
+	*ret = absent;
+	entries[side] = entry;
+	if (!is_present(entry) || other_has_seen(merge, side, entry->stamps.changed))
+		return 0;
+	if (entry->stamps.edited)
+		return merge_folders(merge, name, entries, ret);
+	if (!other_has_seen(merge, side, entry->stamps.born)) {
+		*ret = *entry;
+		ret->stamps.changed = merge->stamping->stamp;
+	}
+	return 0;
+}
+
+/* 1: both are folders that are merged entry by entry. */
+static int are_folders(struct merge *merge, struct entry_name name, const struct stamped_entry *x,
+		       const struct stamped_entry *y)
+{
+	int r;
+
+	/* Unless one has stamps, nothing in either has changed since it was born. */
+	if (!x->stamps.edited && !y->stamps.edited &&
+	    (is_repository(name) || stamp_equal(x->stamps.born, y->stamps.born)))
+		return 0;
+	r = stamped_is_folder(merge->build, x);
+	return r == 1 ? stamped_is_folder(merge->build, y) : r;
+}
+
+/* The rules for an entry. @before: what the sides have. */
+static int merge_name(struct merge *merge, struct entry_name name,
+		      const struct stamped_entry before[SIDES], struct outcome *ret)
+{
+	const struct stamped_entry *x = &before[0], *y = &before[1];
+	const bool has_both = is_present(x) && is_present(y);
+	const bool has_same_birth = has_both && stamp_equal(x->stamps.born, y->stamps.born);
+	const size_t knowing = knowing_side(merge, x->stamps.changed, y->stamps.changed);
+	int r = 0;
+
+	*ret = (struct outcome){ .agreed = absent };
+	if (knowing < SIDES) {
+		*(has_same_birth ? &ret->agreed : &ret->alive[knowing]) = before[knowing];
+		return 0;
+	}
+	if (has_both && !(has_same_birth && has_same_link(x, y)))
+		r = are_folders(merge, name, x, y);
+	if (r == 1)
+		return merge_folders(merge, name, (const struct stamped_entry *[]){ x, y },
+				     &ret->agreed);
+	if (r == 0 && has_same_birth) {
+		ret->agreed = before[stamp_compare(x->stamps.touched, y->stamps.touched) < 0];
+		ret->agreed.stamps.changed = merge->stamping->stamp;
+		return 0;
+	}
+	for (size_t side = 0; r == 0 && side < SIDES; side++)
+		r = merge_one_side(merge, name, side, &before[side], &ret->alive[side]);
+	return r;
+}
+
+/* ---- a unit ---- */
+
+static bool is_empty(const struct unit *unit)
+{
+	return unit_born(unit).number == 0;
+}
+
+/* A folder is no file of a unit, and keeps its name. */
+static int let_folders_win(struct merge *merge, struct contest *contest, struct unit *alive)
+{
+	for (size_t i = 0; i < UNIT_FILES; i++) {
+		struct stamped_entry *entry = &alive->files[i];
+		const bool is_one_file = is_repository(contest->names[i]) && !entry->stamps.edited;
+		const int r =
+		    is_present(entry) && !is_one_file ? stamped_is_folder(merge->build, entry) : 0;
+
+		if (r < 0)
+			return r;
+		if (r == 1 && !is_present(&contest->result.files[i])) {
+			contest->result.files[i] = *entry;
+			*entry = absent;
+		}
+	}
+	return 0;
+}
+
+/* The unit gets its names if they are free and @may_stay, and otherwise becomes a conflict copy. */
+static int place_unit(struct contest *contest, const struct unit *unit, bool may_stay,
+		      struct buf *losers)
+{
+	if (is_empty(unit))
+		return 0;
+	for (size_t i = 0; i < UNIT_FILES; i++)
+		may_stay &= !is_present(&unit->files[i]) || !is_present(&contest->result.files[i]);
+	if (!may_stay)
+		return buf_append(losers, &(struct loser){ contest->stem, *unit },
+				  sizeof(struct loser));
+	for (size_t i = 0; i < UNIT_FILES; i++)
+		if (is_present(&unit->files[i]))
+			contest->result.files[i] = unit->files[i];
+	return 0;
+}
+
+/* Sets @contest->result from @before, for the first @n files, and appends a struct loser for each
+ * side that has lost its names. */
+static int merge_unit(struct merge *merge, struct contest *contest, size_t n, struct buf *losers)
+{
+	struct unit *later = &contest->alive[0], *earlier = &contest->alive[1];
+	int r = 0;
+
+	contest->result = *later = *earlier = (struct unit){ .files = { absent } };
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = merge_name(merge, contest->names[i], contest->before[i], &contest->outcome);
+		contest->result.files[i] = contest->outcome.agreed;
+		for (size_t side = 0; side < SIDES; side++)
+			contest->alive[side].files[i] = contest->outcome.alive[side];
+	}
+	if (r == 0 && !is_empty(later) && !is_empty(earlier)) {
+		r = let_folders_win(merge, contest, later);
+		if (r == 0)
+			r = let_folders_win(merge, contest, earlier);
+	}
+	if (stamp_compare(unit_born(later), unit_born(earlier)) < 0) {
+		later = &contest->alive[1];
+		earlier = &contest->alive[0];
+	}
+	if (r == 0 && !is_empty(earlier))
+		r = units_are_equal(merge->build, earlier, later);
+	if (r == 0)
+		r = place_unit(contest, earlier, false, losers);
+	return r < 0 ? r : place_unit(contest, later, true, losers);
+}
+
+/* ---- the entries of a folder ---- */
+
+/* Adds the edit that gives the result this entry, unless it has that anyway. */
+static int set_entry(struct level *level, struct entry_name name, struct stamped_entry was,
+		     const struct stamped_entry *entry)
+{
+	struct folder_edit edit;
+	int r;
+
+	level->has_entries |= is_present(entry);
+	if (was.inherits)
+		was.stamps.changed = level->stamps.rest;
+	if (has_same_link(&was, entry) &&
+	    (!is_present(entry) || entry_stamps_equal(&was.stamps, &entry->stamps)))
+		return 0;
+	r = stamped_edit_of(level->merge->build, &level->stamps, name, entry, &edit);
+	return r < 0 ? r : buf_append(&level->edits, &edit, sizeof(edit));
+}
+
+static int merge_stem(struct level *level, struct entry_name stem)
+{
+	struct contest *contest = &level->contest;
+	int r = 0;
+
+	contest->stem = stem;
+	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+		const int can_exist =
+		    unit_file_name(level->merge->build, stem, i, &contest->names[i]);
+
+		r = can_exist;
+		for (size_t side = 0; side < SIDES; side++) {
+			contest->before[i][side] = absent;
+			if (r >= 0 && can_exist)
+				r = stamped_find(&level->sides[side], contest->names[i],
+						 &contest->before[i][side]);
+		}
+	}
+	if (r >= 0)
+		r = merge_unit(level->merge, contest, UNIT_FILES, &level->losers);
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
+		r = set_entry(level, contest->names[i], contest->before[i][level->base],
+			      &contest->result.files[i]);
+	return r;
+}
+
+/* ---- conflict copies in a folder ---- */
+
+static struct folder_edit *edit_at(const struct level *level, size_t index)
+{
+	return (struct folder_edit *)(void *)level->edits.data + index;
+}
+
+static int note_decided(struct level *level, size_t index)
+{
+	const struct folder_edit *edit = edit_at(level, index);
+	size_t *value = bump_alloc(&level->merge->build->memory, sizeof(*value));
+
+	if (!value)
+		return level->merge->build->memory.err;
+	*value = index;
+	return byte_map_put(&level->decided, edit->name, edit->name_len, value);
+}
+
+static struct folder_edit *find_edit(const struct level *level, struct entry_name name)
+{
+	const size_t *index = byte_map_get(&level->decided, name.p, name.n);
+
+	return index ? edit_at(level, *index) : NULL;
+}
+
+/* Reads the names of a unit into @level->contest, and what the result has there so far. */
+static int read_result(struct level *level, struct entry_name stem)
+{
+	struct contest *contest = &level->contest;
+	int r = 0;
+
+	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+		const struct folder_edit *edit;
+
+		r = unit_file_name(level->merge->build, stem, i, &contest->names[i]);
+		edit = r < 0 ? NULL : find_edit(level, contest->names[i]);
+		if (edit)
+			contest->result.files[i] = (struct stamped_entry){ .link = edit->link };
+		else if (r >= 0)
+			r = stamped_find(&level->sides[level->base], contest->names[i],
+					 &contest->result.files[i]);
+	}
+	return r < 0 ? r : 0;
+}
+
+static int add_copy(struct level *level, struct entry_name name, const struct link *link)
+{
+	struct merge *merge = level->merge;
+	const struct stamped_entry copy = { *link, entry_born_at(merge->stamping->stamp) };
+	struct folder_edit edit, *removal = find_edit(level, name);
+	int r = stamped_edit_of(merge->build, &level->stamps, name, &copy, &edit);
+
+	level->has_entries = true;
+	if (r == 0 && removal)
+		*removal = edit;
+	if (r < 0 || removal)
+		return r;
+	r = buf_append(&level->edits, &edit, sizeof(edit));
+	return r < 0 ? r : note_decided(level, level->edits.len / sizeof(edit) - 1);
+}
+
+static int list_conflict(struct merge *merge, struct entry_name name)
+{
+	const size_t len = merge->path.len;
+	int r = buf_append(&merge->path, name.p, name.n);
+
+	if (r == 0)
+		r = buf_terminate(&merge->path);
+	if (r == 0)
+		r = lineage_add_conflict(merge->result, (const char *)merge->path.data);
+	merge->path.len = len;
+	return r;
+}
+
+/* Finds names that are free: 0, or that have the same files already: 1. */
+static int find_room(struct level *level, const struct loser *loser)
+{
+	struct merge *merge = level->merge;
+
+	for (unsigned attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+		bool is_free = true;
+		struct entry_name stem;
+		int r = conflict_stem(merge->build, merge->result, &loser->unit, loser->stem,
+				      attempt, NAME_MAX, &stem);
+
+		if (r == 0)
+			r = read_result(level, stem);
+		if (r < 0)
+			return r;
+		for (size_t i = 0; i < UNIT_FILES; i++)
+			is_free &= !is_present(&level->contest.result.files[i]);
+		r = is_free ? 0
+			    : units_are_equal(merge->build, &level->contest.result, &loser->unit);
+		if (is_free || r != 0)
+			return r;
+	}
+	return err_set(merge->build->io->error, -EEXIST,
+		       "%.*s has %d conflict copies with the same host and time: remove some",
+		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
+}
+
+static int copy_loser(struct level *level, const struct loser *loser)
+{
+	const int exists = find_room(level, loser);
+	bool is_listed = false;
+	int r = exists < 0 ? exists : 0;
+
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
+		if (!is_present(&loser->unit.files[i]))
+			continue;
+		if (!exists)
+			r = add_copy(level, level->contest.names[i], &loser->unit.files[i].link);
+		if (r == 0 && !is_listed)
+			r = list_conflict(level->merge, level->contest.names[i]);
+		is_listed = true;
+	}
+	return r;
+}
+
+static int copy_losers(struct level *level)
+{
+	const struct loser *losers = (const void *)level->losers.data;
+	const size_t n = level->losers.len / sizeof(*losers);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && n > 0 && i < level->edits.len / sizeof(struct folder_edit);
+	     i++)
+		r = note_decided(level, i);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = copy_loser(level, &losers[i]);
+	return r;
+}
+
+/* ---- a folder ---- */
+
+/* A folder has the later time. It has the mode that one side has set; otherwise the permissions
+ * that both give. */
+static struct unixfs merge_attr(const struct level *level,
+				const struct stamped_entry *const entries[SIDES],
+				struct stamp *touched)
+{
+	const struct summary *base = &level->sides[level->base].summary;
+	const struct summary *other = &level->sides[1 - level->base].summary;
+	const struct entry_stamps *ours = &entries[level->base]->stamps;
+	const struct entry_stamps *theirs = &entries[1 - level->base]->stamps;
+	struct unixfs attr = { .mode = base->mode,
+			       .has_time = base->has_time,
+			       .mtime_ns = base->mtime_ns };
+
+	*touched = ours->touched;
+	if (!other->is_folder)
+		return attr;
+	if (other->has_time && (!attr.has_time || other->mtime_ns > attr.mtime_ns)) {
+		attr.has_time = true;
+		attr.mtime_ns = other->mtime_ns;
+	}
+	if (stamp_equal(ours->born, theirs->born)) {
+		*touched = stamp_later(ours->touched, theirs->touched);
+		attr.mode = stamp_equal(*touched, ours->touched) ? base->mode : other->mode;
+	} else if (!other_has_seen(level->merge, 1 - level->base, theirs->born) &&
+		   folder_mode(base->mode) != folder_mode(other->mode)) {
+		attr.mode = folder_mode(base->mode) & folder_mode(other->mode);
+	}
+	return attr;
+}
+
+/* Shards that both sides have are not read. The entries there that inherit their stamps are the
+ * same on both sides, so what they inherit follows the rule for such an entry. */
+static void choose_base(struct level *level)
+{
+	const struct block_stamps *x = &level->sides[0].stamps, *y = &level->sides[1].stamps;
+	const size_t knowing = knowing_side(level->merge, x->rest, y->rest);
+
+	level->base = stamp_compare(x->born, y->born) < 0;
+	level->stamps.born = stamp_later(x->born, y->born);
+	level->stamps.rest = level->merge->stamping->stamp;
+	if (stamp_equal(x->born, y->born) && knowing < SIDES)
+		level->stamps.rest = level->sides[knowing].stamps.rest;
+}
+
+static int write_folder(struct level *level, const struct stamped_entry *const entries[SIDES],
+			struct stamped_entry *ret)
+{
+	const struct stamped_entry *base = entries[level->base];
+	struct unixfs attr;
+
+	*ret = absent;
+	if (!level->has_entries && !is_present(entries[1 - level->base]) &&
+	    other_has_seen(level->merge, level->base, base->stamps.born))
+		return 0;
+	ret->stamps = (struct entry_stamps){ .born = level->stamps.born,
+					     .changed = level->merge->stamping->stamp,
+					     .edited = true };
+	attr = merge_attr(level, entries, &ret->stamps.touched);
+	return build_stamped_folder(
+	    level->merge->build, &base->link, (struct folder_edit *)(void *)level->edits.data,
+	    level->edits.len / sizeof(struct folder_edit), &attr, &level->stamps, &ret->link);
+}
+
+static int merge_entries(struct level *level, const struct stamped_entry *const entries[SIDES])
+{
+	int r = 0;
+
+	for (size_t side = 0; r == 0 && side < SIDES; side++)
+		r = stamped_open(level->merge->build, entries[side], &level->sides[side]);
+	if (r < 0)
+		return r;
+	choose_base(level);
+	r = stamped_differences(&level->sides[0], &level->sides[1], true, &level->stems);
+	units_of_names(&level->stems);
+	for (size_t i = 0; r == 0 && i < level->stems.len / sizeof(struct entry_name); i++)
+		r = merge_stem(level, ((struct entry_name *)(void *)level->stems.data)[i]);
+	return r < 0 ? r : copy_losers(level);
+}
+
+/* One of the folders can be absent. */
+static int merge_folders(struct merge *merge, struct entry_name name,
+			 const struct stamped_entry *const entries[SIDES],
+			 struct stamped_entry *ret)
+{
+	const size_t path_len = merge->path.len;
+	struct level *level = calloc(1, sizeof(*level));
+	int r = 0;
+
+	if (!level)
+		return -ENOMEM;
+	level->merge = merge;
+	if (merge->depth > OVERLAY_DEPTH_MAX)
+		r = err_set(merge->build->io->error, -ELOOP,
+			    "a path has more than %d folders: move its end to a higher folder",
+			    OVERLAY_DEPTH_MAX);
+	else if (merge->depth > 0)
+		r = buf_printf(&merge->path, "%.*s/", (int)name.n, name.p);
+	merge->depth++;
+	if (r == 0)
+		r = merge_entries(level, entries);
+	if (r == 0)
+		r = write_folder(level, entries, ret);
+	merge->depth--;
+	merge->path.len = path_len;
+	for (size_t side = 0; side < SIDES; side++)
+		stamped_close(&level->sides[side]);
+	byte_map_deinit(&level->decided);
+	buf_deinit(&level->stems);
+	buf_deinit(&level->losers);
+	buf_deinit(&level->edits);
+	free(level);
+	return r;
+}
+
+/* ---- versions ---- */
+
+/* Merges @other into the version with @lineage and @root. Appends a struct loser if one of the two
+ * roots becomes a conflict copy. */
+static int merge_two(const struct stamping *stamping, struct lineage *lineage,
+		     struct stamped_entry *root, const struct lineage *other, struct buf *losers)
+{
+	struct lineage before = { .n_seen = 0 };
+	struct merge merge = { stamping, stamping->build, { &before, other }, lineage };
+	struct contest contest = { .before[0] = { *root, { .stamps = other->root } } };
+	int r = lineage_copy(&before, lineage);
+
+	if (r == 0)
+		r = lineage_join(lineage, other);
+	if (r == 0)
+		r = build_link(merge.build, &other->cid, 0, &contest.before[0][1].link);
+	contest.stem = contest.names[0] =
+	    (struct entry_name){ lineage->name, strlen(lineage->name) };
+	if (r == 0)
+		r = merge_unit(&merge, &contest, 1, losers);
+	/* Each side can have replaced what the other one has, but a version cannot be empty. */
+	if (r == 0 && !is_present(&contest.result.files[0]))
+		*root = contest.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
+	else if (r == 0)
+		*root = contest.result.files[0];
+	buf_deinit(&merge.path);
+	lineage_deinit(&before);
+	return r;
+}
+
+static int add_version(const struct stamping *stamping, const struct stamped_entry *root,
+		       struct lineage *lineage, struct buf *ret)
+{
+	struct merged merged;
+	int r = stamped_finish(stamping, root, lineage, &merged.root);
+
+	merged.lineage = *lineage;
+	if (r == 0)
+		r = buf_append(ret, &merged, sizeof(merged));
+	if (r == 0)
+		*lineage = (struct lineage){ .n_seen = 0 };
+	return r;
+}
+
+/* The conflict copy of a root is a new folder. If its name is taken, a further merge decides. */
+static int add_root_copy(const struct stamping *stamping, const struct own_writers *own,
+			 const struct loser *loser, struct buf *ret)
+{
+	const struct lineage *merged = &((struct merged *)(void *)ret->data)->lineage;
+	const struct seen_writer *author = lineage_find(merged, unit_born(&loser->unit).writer);
+	const struct stamping first = { stamping->build,
+					{ stamping->stamp.number,
+					  writer_of(WRITER_EDIT, own->random(own->arg)) },
+					author ? author->host : "" };
+	const struct stamped_entry root = { loser->unit.files[0].link, entry_born_at(first.stamp) };
+	struct lineage lineage = { .named = first.stamp };
+	struct entry_name name = { merged->name, strlen(merged->name) };
+	int r = conflict_stem(first.build, merged, &loser->unit, name, 1, NAME_FOLDER_MAX, &name);
+
+	if (r == 0) {
+		memcpy(lineage.name, name.p, name.n);
+		r = lineage_add_conflict(&lineage, "");
+	}
+	if (r == 0)
+		r = add_version(&first, &root, &lineage, ret);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
+		   const struct own_writers *own, struct buf *ret)
+{
+	struct stamped_entry root = { .stamps = heads[0].root };
+	struct lineage lineage = { .n_seen = 0 };
+	struct buf losers = BUF_INIT(0);
+	int r = lineage_copy(&lineage, &heads[0]);
+
+	assert(n >= 2 && ret->len == 0);
+	if (r == 0)
+		r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
+	for (size_t i = 1; r == 0 && i < n; i++)
+		r = merge_two(stamping, &lineage, &root, &heads[i], &losers);
+	if (r == 0)
+		r = add_version(stamping, &root, &lineage, ret);
+	for (size_t i = 0; r == 0 && i < losers.len / sizeof(struct loser); i++)
+		r = add_root_copy(stamping, own, (struct loser *)(void *)losers.data + i, ret);
+	buf_deinit(&losers);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
+		     const struct own_writers *own, struct stamp *ret)
+{
+	struct lineage all = { .n_seen = 0 };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = lineage_join(&all, &heads[i]);
+	if (r == 0)
+		r = lineage_next_stamp(&all, WRITER_MERGE, now_s, own, ret);
+	lineage_deinit(&all);
+	return r;
+}
+
+void merged_free_all(struct buf *merged)
+{
+	for (size_t i = 0; i < merged->len / sizeof(struct merged); i++)
+		lineage_deinit(&((struct merged *)(void *)merged->data)[i].lineage);
+	buf_deinit(merged);
+}

@@ -1,0 +1,257 @@
+/*
+ * Stamps what a user has changed. The new content is compared with the version that the user saw,
+ * and the differences are applied to the blocks of that version. So the stamps in the new content
+ * are never read, and it does not matter where its blocks came from.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/overlay/stamped.h"
+
+#define GIT_INDEX "index" /* "git status" writes it */
+
+enum difference {
+	UNCHANGED,
+	WITHIN,   /* it was a folder and is one, and something in it has changed */
+	TOUCHED,  /* only its mode or time has changed */
+	REPLACED, /* it has other bytes, or has come or gone */
+};
+
+/* One name, before and after the edit. */
+struct pair {
+	struct entry_name name;
+	struct stamped_entry old, new;
+	enum difference difference;
+};
+
+/* One folder of the path that is being compared. It is on the heap, since a path can be long. */
+struct level {
+	const struct stamping *stamping;
+	unsigned depth;
+	struct stamped_folder old, new;
+	struct pair unit[UNIT_FILES];
+	struct buf stems, edits;
+};
+
+static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pair *pair);
+
+static bool has_same_attr(const struct summary *a, const struct summary *b)
+{
+	return a->mode == b->mode && a->has_time == b->has_time && a->mtime_ns == b->mtime_ns;
+}
+
+/* ---- a unit ---- */
+
+static int read_unit(struct level *level, struct entry_name stem)
+{
+	int r = 0;
+
+	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+		struct pair *pair = &level->unit[i];
+
+		*pair = (struct pair){ .difference = UNCHANGED };
+		r = unit_file_name(level->stamping->build, stem, i, &pair->name);
+		if (r != 1)
+			continue;
+		r = stamped_find(&level->old, pair->name, &pair->old);
+		if (r == 0)
+			r = stamped_find(&level->new, pair->name, &pair->new);
+		if (r == 0)
+			r = stamp_pair(level->stamping, level->depth, pair);
+	}
+	return r;
+}
+
+/* 1: the entry is present, and is no folder. */
+static int is_file(struct build *build, const struct stamped_entry *entry)
+{
+	const int r = is_present(entry) ? stamped_is_folder(build, entry) : 1;
+
+	return r < 0 ? r : !r;
+}
+
+/* 1: a file other than @unit[@except] was replaced. */
+static int has_replaced_file(struct level *level, size_t except)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
+		if (i == except || level->unit[i].difference != REPLACED)
+			continue;
+		r = is_file(level->stamping->build, &level->unit[i].new);
+		if (r == 0)
+			r = is_file(level->stamping->build, &level->unit[i].old);
+	}
+	return r;
+}
+
+/* If one file of a unit was replaced, all are born anew. */
+static int stamp_unit(struct level *level, struct entry_name stem)
+{
+	struct build *build = level->stamping->build;
+	int r = read_unit(level, stem);
+
+	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+		struct pair *pair = &level->unit[i];
+		struct folder_edit edit;
+
+		r = is_present(&pair->new) && pair->difference != REPLACED
+			? has_replaced_file(level, i)
+			: 0;
+		if (r == 1)
+			r = is_file(build, &pair->new);
+		if (r == 1)
+			pair->new.stamps = entry_born_at(level->stamping->stamp);
+		if (r < 0 || (r == 0 && pair->difference == UNCHANGED))
+			continue;
+		r = stamped_edit_of(build, &level->old.stamps, pair->name, &pair->new, &edit);
+		if (r == 0)
+			r = buf_append(&level->edits, &edit, sizeof(edit));
+	}
+	return r;
+}
+
+/* ---- a folder ---- */
+
+static int write_folder(struct level *level, struct pair *pair)
+{
+	const struct summary *old = &level->old.summary, *new = &level->new.summary;
+	const struct unixfs attr = { .mode = new->mode,
+				     .has_time = new->has_time,
+				     .mtime_ns = new->mtime_ns };
+
+	if (level->edits.len == 0 && has_same_attr(old, new)) {
+		pair->new = pair->old;
+		return 0;
+	}
+	pair->difference = WITHIN;
+	pair->new.stamps = pair->old.stamps;
+	pair->new.stamps.changed = level->stamping->stamp;
+	pair->new.stamps.edited = true;
+	if (folder_mode(old->mode) != folder_mode(new->mode))
+		pair->new.stamps.touched = level->stamping->stamp;
+	return build_stamped_folder(level->stamping->build, &pair->old.link,
+				    (struct folder_edit *)(void *)level->edits.data,
+				    level->edits.len / sizeof(struct folder_edit), &attr,
+				    &level->old.stamps, &pair->new.link);
+}
+
+static int stamp_folder(const struct stamping *stamping, unsigned depth, struct pair *pair)
+{
+	struct known_block *unstamped = build_find(stamping->build, &pair->new.link);
+	struct level *level = calloc(1, sizeof(*level));
+	int r;
+
+	if (!level)
+		return -ENOMEM;
+	level->stamping = stamping;
+	level->depth = depth + 1;
+	r = stamped_open(stamping->build, &pair->old, &level->old);
+	if (r == 0)
+		r = stamped_open(stamping->build, &pair->new, &level->new);
+	if (r == 0)
+		r = stamped_differences(&level->old, &level->new, false, &level->stems);
+	units_of_names(&level->stems);
+	for (size_t i = 0; r == 0 && i < level->stems.len / sizeof(struct entry_name); i++)
+		r = stamp_unit(level, ((struct entry_name *)(void *)level->stems.data)[i]);
+	if (r == 0)
+		r = write_folder(level, pair);
+	if (r == 0 && unstamped)
+		unstamped->replacement = pair->new.link;
+	stamped_close(&level->old);
+	stamped_close(&level->new);
+	buf_deinit(&level->stems);
+	buf_deinit(&level->edits);
+	free(level);
+	return r;
+}
+
+/* ---- an entry ---- */
+
+/* 1: both are folders whose entries have stamps of their own. */
+static int are_folders(struct build *build, unsigned depth, const struct pair *pair)
+{
+	struct summary new;
+	int r;
+
+	if (is_repository(pair->name) || depth >= OVERLAY_DEPTH_MAX)
+		return 0;
+	r = stamped_summary(build, &pair->new, &new);
+	return r < 0 || !new.is_folder ? r : stamped_is_folder(build, &pair->old);
+}
+
+/* Sets @pair->difference, and makes @pair->new what the version has. */
+static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pair *pair)
+{
+	const bool has_both = is_present(&pair->old) && is_present(&pair->new);
+	int r;
+
+	pair->difference = UNCHANGED;
+	pair->new.stamps = (struct entry_stamps){ .edited = false };
+	if (has_same_link(&pair->old, &pair->new)) {
+		pair->new.stamps = pair->old.stamps;
+		return 0;
+	}
+	r = has_both ? are_folders(stamping->build, depth, pair) : 0;
+	if (r != 0)
+		return r < 0 ? r : stamp_folder(stamping, depth, pair);
+	if (has_both && !pair->old.stamps.edited)
+		r = stamped_same_content(stamping->build, &pair->old, &pair->new,
+					 is_repository(pair->name) ? GIT_INDEX : NULL);
+	pair->difference = r == 1 ? TOUCHED : REPLACED;
+	pair->new.stamps = entry_born_at(stamping->stamp);
+	if (r == 1) {
+		pair->new.stamps.born = pair->old.stamps.born;
+		pair->new.stamps.touched = stamping->stamp;
+	}
+	return r < 0 ? r : 0;
+}
+
+/* ---- a version ---- */
+
+/* The first block of a file that is a root also has the stamp of its version, which is no change.
+ */
+static int ignore_version_stamp(struct build *build, struct pair *root)
+{
+	struct summary old, new;
+	int r = stamped_summary(build, &root->old, &old);
+
+	if (r == 0)
+		r = stamped_summary(build, &root->new, &new);
+	if (r == 0 && !new.is_folder && has_same_attr(&old, &new)) {
+		root->new = root->old;
+		root->difference = UNCHANGED;
+	}
+	return r;
+}
+
+int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
+	       struct lineage *ret)
+{
+	const struct lineage *base = edit->base;
+	struct pair root = { .name = { edit->name, strlen(edit->name) },
+			     .old.stamps = base->root,
+			     .new.link = edit->root };
+	const bool is_renamed = strcmp(base->name, edit->name) != 0;
+	const bool is_base = link_equal(&edit->root, base->cid.bytes, base->cid.len);
+	int r = root.name.n <= LINEAGE_NAME_MAX ? lineage_copy(ret, base) : -ENAMETOOLONG;
+
+	if (r == 0 && (!edit->is_anew || (is_base && !edit->is_forced)))
+		r = build_link(stamping->build, &base->cid, 0, &root.old.link);
+	if (r == 0)
+		r = stamp_pair(stamping, 0, &root);
+	if (r == 0 && root.difference == TOUCHED)
+		r = ignore_version_stamp(stamping->build, &root);
+	if (r < 0)
+		return r;
+	if (root.difference == UNCHANGED && !is_renamed && !edit->is_forced) {
+		*ret_root = root.new.link;
+		return 1;
+	}
+	if (is_renamed) {
+		ret->named = stamping->stamp;
+		strcpy(ret->name, edit->name);
+	}
+	return stamped_finish(stamping, &root.new, ret, ret_root);
+}
