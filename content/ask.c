@@ -21,7 +21,9 @@ int ask_begin(struct ask *a, const struct kubo_config *kubo, const atomic_bool *
 {
 	int r;
 
-	*a = (struct ask){ .stop = stop, .sync_target.address = kubo->node_multiaddress };
+	*a = (struct ask){ .stop = stop,
+			   .block_timeout_ms = TIMEOUT_MS,
+			   .sync_target.address = kubo->node_multiaddress };
 	r = uv_loop_init(&a->loop);
 	if (r < 0)
 		return err_sys(&a->error, r, "cannot ask Kubo");
@@ -82,7 +84,20 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 int ask_block(struct ask *a, const struct cid *cid, struct buf *ret)
 {
 	a->block = ret;
-	return wait_for(a, kubo_block_get(a->kubo, cid, !ret, TIMEOUT_MS, on_block, a, &a->call));
+	return wait_for(
+	    a, kubo_block_get(a->kubo, cid, !ret, a->block_timeout_ms, on_block, a, &a->call));
+}
+
+/* An update reports no progress, so a large one ends by its timeout. */
+int ask_pin(struct ask *a, const struct cid *similar, const struct cid *cid)
+{
+	int r;
+
+	uv_update_time(&a->loop);
+	r = wait_for(a, kubo_pin_update(a->kubo, similar, cid, on_done, a, &a->call));
+	if (r == 0 || r == -ECANCELED)
+		return r;
+	return wait_for(a, kubo_pin_add(a->kubo, cid, -1, false, NULL, NULL, on_done, a, &a->call));
 }
 
 static ssize_t on_read(void *arg, void *to, size_t n)

@@ -7,7 +7,8 @@
 #include "ipfs/kubo_sync.h"
 
 struct ask {
-	const atomic_bool *stop; /* ends all calls with -ECANCELED */
+	const atomic_bool *stop;  /* ends all calls with -ECANCELED */
+	int64_t block_timeout_ms; /* for ask_block; the caller may change it */
 	uv_loop_t loop;
 	uv_timer_t tick;
 	struct kubo *kubo;
@@ -35,5 +36,7 @@ int ask_block(struct ask *a, const struct cid *cid, struct buf *ret);
 int ask_import_begin(struct ask *a, const char *type);
 int ask_import_send(struct ask *a, const void *p, size_t n);
 int ask_import_end(struct ask *a, bool cancels);
+/* Pins all of @cid. If Kubo has pinned @similar, it reads only the blocks that differ. */
+int ask_pin(struct ask *a, const struct cid *similar, const struct cid *cid);
 /* Writes the content of Kubo to disk. */
 int ask_sync(struct ask *a);

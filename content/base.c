@@ -138,6 +138,11 @@ static int check_empty(void *arg, const struct place *place)
 
 /* ---- changes ---- */
 
+static int lineage(void *arg, const char *name, const struct cid *cid, struct lineage *ret)
+{
+	return heads_read_lineage(arg, name, cid, ret);
+}
+
 static int may_change(void *arg, const char *name, bool exists)
 {
 	struct content *c = arg;
@@ -218,6 +223,7 @@ static void changed(void *arg, struct change *change, bool is_first)
 const struct overlay_base base_ops = { .find = find,
 				       .attr = attr,
 				       .check_empty = check_empty,
+				       .lineage = lineage,
 				       .may_change = may_change,
 				       .may_remove = may_remove,
 				       .changed = changed };

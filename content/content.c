@@ -254,6 +254,7 @@ static void free_parts(struct content *c)
 	publish_end(c);
 	overlay_deinit(&c->overlay);
 	segments_close(&c->segments);
+	writers_deinit(&c->writers);
 	buf_deinit(&c->log.damaged);
 	blocks_shrink(c, 0);
 	uv_loop_close(&c->loop);
@@ -278,6 +279,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	c->config = opt->kubo;
 	c->folder = opt->data_folder;
 	c->cluster = opt->cluster;
+	writers_init(&c->writers, c->folder, c->cluster.host);
 	c->load.fn = on_load;
 	c->wake.fn = on_wake;
 	c->end.fn = on_end;

@@ -28,6 +28,7 @@
 #define CONTENT_NODE_BITS 56 /* the numbers of nodes are smaller than 2 to the power of this */
 
 struct content;
+struct merged;
 struct content_open; /* an open file or folder */
 
 /* How long the kernel may use an answer, in seconds. */
@@ -109,6 +110,10 @@ struct content_cluster {
 
 	/* Pins the version with the options of its base. 0: the pinset has it. */
 	int (*pin)(void *arg, const struct version_pin *v, struct err *e);
+	/* Publishes a merge of the @heads, and its conflict copies that are pins. -ECANCELED: it is
+	 * not needed any more. */
+	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
+			 const struct lineage *heads, size_t n_heads, struct err *e);
 	/* Removes an earlier version. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
@@ -129,7 +134,15 @@ struct content_cluster {
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
 	void (*uncount_removal)(void *arg);
 	bool (*is_up)(void *arg, const struct peerid *member);
+	bool (*wants_stamps)(void *arg);
+	/* Whether a present pin, under any name, is of the same folder. */
+	bool (*has_relative)(void *arg, const struct lineage *lineage);
+	/* Takes the heads of a folder that this peer is to merge, its own one first. False: there
+	 * is none. @end_merge follows, with the reason if they were not all merged. */
+	bool (*take_merge)(void *arg, struct lineage **ret, size_t *ret_n);
+	void (*end_merge)(void *arg, const struct lineage *own, const struct err *e);
 	struct peerid self;
+	const char *host; /* the name of this peer */
 	void *arg;
 };
 
@@ -152,6 +165,8 @@ int content_progress(struct content *c, struct buf *out);
 /* Appends lines about the names that could not be stored for a minute, and returns their number.
  * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no data folder. */
 int content_problems(struct content *c, struct buf *out);
+/* Begins the merges that are due. Does not wait, and is to be called each second. */
+void content_start_merges(struct content *c);
 /* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
  * to be called until it returns true: each name is safe in the cluster, or has failed. */
 bool content_flush(struct content *c, int64_t began_ms);

@@ -7,6 +7,7 @@
 #include "content/overlay/overlay.h"
 #include "content/segments.h"
 #include "content/upload.h"
+#include "content/writers.h"
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
 #include "util/buf.h"
@@ -147,6 +148,8 @@ struct content {
 	struct durable log;
 	atomic_bool used;
 	struct content_cluster cluster;
+	struct writers writers; /* has its own lock */
+	atomic_uint mergers;    /* the merges that have begun */
 
 	/* For the threads that store versions, sync the log, or remove an earlier version. */
 	uv_cond_t changed;     /* wakes the publishers; also signals the end of a thread */
@@ -241,6 +244,15 @@ bool name_has_versions(struct content *c, const char *folder);
 /* Finds the NAME of "NAME~stored", which is empty for all names. False: @file has another form. */
 bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);
 enum name_use name_use(struct content *c, const char *name, const struct cid *cid);
+
+/* ---- heads.c: the lock does not matter ---- */
+
+/* As overlay_base.lineage, and version_io.removed_lineage. */
+int heads_read_lineage(struct content *c, const char *shown, const struct cid *cid,
+		       struct lineage *ret);
+int heads_find_removed(struct content *c, const char *shown, struct lineage *ret);
+/* 1: @ret is a present version of the same name that supersedes @version. */
+int heads_find_successor(struct content *c, const struct lineage *version, struct cid *ret);
 
 /* ---- earlier.c ---- */
 
@@ -360,6 +372,11 @@ int sync_await_room(struct content_task *t, int result);
 int sync_pace_writer(struct content_task *t);
 
 /* ---- publish.c ---- */
+
+/* Connects a publisher to Kubo, unless that was done. The caller ends it in any case. */
+int publisher_begin(struct publisher *p, struct content *c, const struct kubo_config *config);
+void publisher_end(struct publisher *p);
+struct version_io publisher_io(struct publisher *p);
 
 int publish_start(struct content *c);
 void publish_end(struct content *c); /* after the threads */

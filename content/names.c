@@ -3,8 +3,10 @@
  * "site~k3q7xyza". All members of a cluster show the same. Earlier versions are in a folder that is
  * not listed, "site~versions", by the time when they were stored.
  *
- * There is one exception: a member shows the last version that it has completely while the present
- * one cannot be fetched. That is the case if its writer is down, or if a block has stalled.
+ * There are two exceptions. Until the stamped versions of a folder are merged, a member shows the
+ * one with its own last edit under the name, and none that another one covers. And a member shows
+ * the last version that it has completely while the present one cannot be fetched. That is the case
+ * if its writer is down, or if a block has stalled.
  */
 #include <errno.h>
 #include <limits.h>
@@ -23,7 +25,9 @@
 
 #define MARK_LEN 8
 #define PAGE_NAMES 4096
-#define SAME_NAME_MAX 10000        /* pins; further ones with the same name are left out */
+#define SAME_NAME_MAX 10000 /* pins; further ones with the same name are left out */
+#define HEADS_COMPARED                                                                             \
+	64 /* the newest pins of a name; older ones are listed even if they are covered */
 #define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
 
 #define VERSIONS "~versions"
@@ -36,6 +40,7 @@ struct dated_pin {
 	bool suffixed;
 	const uint8_t *cid; /* in the transaction */
 	size_t cid_len;
+	uint64_t serial;
 };
 
 static int compare_pins(const void *a, const void *b)
@@ -82,6 +87,7 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 			.suffixed = v.suffixed,
 			.cid = row.cid,
 			.cid_len = row.cid_len,
+			.serial = serial,
 		};
 		r = buf_append(out, &found, sizeof(found));
 		n++;
@@ -89,6 +95,65 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 	pin_deinit(&pin);
 	if (r == 0 && n > 1)
 		qsort(out->data, n, sizeof(struct dated_pin), compare_pins);
+	return r;
+}
+
+static int read_lineages(const struct store_txn *t, const struct dated_pin *pins, size_t n,
+			 struct lineage *ret)
+{
+	struct pin_row row;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	for (size_t i = 0; r >= 0 && i < n; i++)
+		if (pinset_row(t, pins[i].serial, &row) == 0 && is_name(&row, &pin))
+			r = lineage_read(&pin, &ret[i]);
+	pin_deinit(&pin);
+	return r < 0 ? r : 0;
+}
+
+static bool is_covered(const struct lineage *lineages, size_t n, const struct lineage *pin)
+{
+	for (size_t i = 0; !lineage_is_empty(pin) && i < n; i++)
+		if (!lineage_is_empty(&lineages[i]) && lineage_supersedes(&lineages[i], pin))
+			return true;
+	return false;
+}
+
+/* Leaves the heads in a list of present pins. If the first one is stamped, the head with the last
+ * edit of this member takes its place, so that programs see what they have written. */
+static int keep_heads(struct content *c, const struct store_txn *t, struct buf *list)
+{
+	struct dated_pin *pins = (struct dated_pin *)(void *)list->data;
+	const size_t n_all = list->len / sizeof(*pins);
+	const size_t n = n_all < HEADS_COMPARED ? n_all : HEADS_COMPARED;
+	struct lineage *lineages = calloc(n, sizeof(*lineages));
+	bool may_lead = true;
+	size_t kept = 0;
+	int r;
+
+	if (!lineages)
+		return -ENOMEM;
+	r = read_lineages(t, pins, n, lineages);
+	for (size_t i = 0; i < n_all; i++) {
+		const struct dated_pin pin = pins[i];
+
+		if (i < n && is_covered(lineages, n, &lineages[i]))
+			continue;
+		may_lead &= i < n && (kept > 0 || !lineage_is_empty(&lineages[i]));
+		pins[kept++] = pin;
+		if (may_lead && !pin.suffixed &&
+		    lineage_has_own_edit(&lineages[i], &c->writers.own)) {
+			memmove(pins + 1, pins, (kept - 1) * sizeof(*pins));
+			pins[0] = pin;
+			may_lead = false;
+		}
+	}
+	list->len = kept * sizeof(*pins);
+	for (size_t i = 0; i < n; i++)
+		lineage_deinit(&lineages[i]);
+	free(lineages);
 	return r;
 }
 
@@ -102,8 +167,8 @@ static char *add_mark(char *name, const struct cid *cid)
 
 /* Passes on the pins of a name, as files/ shows them: the present ones as @shown, or the earlier
  * versions by their time. Ends if @each does not return 0. */
-static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, const char *shown,
-		    name_each each, void *arg)
+static int each_pin(struct content *c, const struct store_txn *t, uint64_t number, bool replaced,
+		    const char *shown, name_each each, void *arg)
 {
 	struct buf all = BUF_INIT(0);
 	char name[NAME_MAX + MARK_LEN + 2];
@@ -112,6 +177,8 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 	struct named_pin pin = { .incomplete = 0 };
 	struct tm tm;
 
+	if (r == 0 && !replaced && all.len > sizeof(struct dated_pin))
+		r = keep_heads(c, t, &all);
 	for (size_t i = 0; r == 0 && i < all.len / sizeof(struct dated_pin); i++) {
 		const struct dated_pin *p = (const struct dated_pin *)(const void *)all.data + i;
 
@@ -134,15 +201,15 @@ static int each_pin(const struct store_txn *t, uint64_t number, bool replaced, c
 }
 
 /* The same for the name of the pin that @shown stands for. -ENOENT. */
-static int each_shown(const struct store_txn *t, const char *shown, bool replaced, name_each each,
-		      void *arg)
+static int each_shown(struct content *c, const struct store_txn *t, const char *shown,
+		      bool replaced, name_each each, void *arg)
 {
 	char name[256], folder[NAME_FOLDER_MAX + 1];
 	size_t n = name_of_shown(shown, name);
 	uint64_t number;
 	int r = names_find(t, folder, name_folder(name, n, folder), &number);
 
-	return r < 0 ? r : each_pin(t, number, replaced, shown, each, arg);
+	return r < 0 ? r : each_pin(c, t, number, replaced, shown, each, arg);
 }
 
 int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
@@ -163,7 +230,7 @@ int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
 		if (n == strlen(NAME_UNNAMED) && memcmp(name, NAME_UNNAMED, n) == 0)
 			continue;
 		name_shown(name, n, shown);
-		r = each_pin(txn, *at, false, shown, each, arg);
+		r = each_pin(c, txn, *at, false, shown, each, arg);
 	}
 	store_read_end(txn);
 	return r < 0 ? r : more == 0;
@@ -206,7 +273,7 @@ int name_versions(struct content *c, const char *folder, name_each each, void *a
 
 	if (r < 0)
 		return r;
-	r = each_shown(t, name, true, each, arg);
+	r = each_shown(c, t, name, true, each, arg);
 	store_read_end(t);
 	return r;
 }
@@ -239,7 +306,8 @@ static int find_same(void *arg, const char *name, const struct named_pin *pin)
 	return 1;
 }
 
-static int search_present(const struct store_txn *t, const char *name, struct cached_name *ret)
+static int search_present(struct content *c, const struct store_txn *t, const char *name,
+			  struct cached_name *ret)
 {
 	struct search s = { name, &ret->pin };
 	const size_t n = strlen(name);
@@ -247,12 +315,12 @@ static int search_present(const struct store_txn *t, const char *name, struct ca
 	struct version_info v;
 	struct pin_row row;
 	struct pin pin;
-	int r = each_shown(t, name, false, find_same, &s);
+	int r = each_shown(c, t, name, false, find_same, &s);
 	const bool has_name_alone = r == 1;
 
 	if (r == -ENOENT && n > MARK_LEN + 1) {
 		snprintf(other, sizeof(other), "%.*s", (int)(n - MARK_LEN - 1), name);
-		r = each_shown(t, other, false, find_same, &s);
+		r = each_shown(c, t, other, false, find_same, &s);
 	}
 	if (r != 1)
 		return r == 0 ? -ENOENT : r;
@@ -279,7 +347,7 @@ static int find_present(struct content *c, const struct store_txn *t, const char
 	if (x->revision != 0 && x->revision == info->revision && strcmp(x->name, name) == 0)
 		return 0;
 	x->revision = 0;
-	r = search_present(t, name, x);
+	r = search_present(c, t, name, x);
 	/* Names that are indexed later appear without a new revision. */
 	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(x->name)) {
 		strcpy(x->name, name);

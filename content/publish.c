@@ -163,6 +163,37 @@ static bool is_own_pin(void *arg, const struct cid *cid)
 	return name_is_own_pin(((struct publisher *)arg)->content, cid);
 }
 
+/* ---- stamps ---- */
+
+static bool wants_stamps(void *arg)
+{
+	const struct content_cluster *cluster = &((struct publisher *)arg)->content->cluster;
+
+	return cluster->wants_stamps(cluster->arg);
+}
+
+static int removed_lineage(void *arg, const char *name, struct lineage *ret)
+{
+	return heads_find_removed(((struct publisher *)arg)->content, name, ret);
+}
+
+static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
+{
+	struct publisher *p = arg;
+
+	return writers_record(&p->content->writers, stamp, last, &p->error);
+}
+
+static int has_safe_successor(void *arg, const struct lineage *lineage)
+{
+	struct content *c = ((struct publisher *)arg)->content;
+	struct cid successor;
+	struct err unsafe;
+
+	return heads_find_successor(c, lineage, &successor) == 1 &&
+	       c->cluster.is_safe(c->cluster.arg, &successor, &unsafe) == 1;
+}
+
 /* ---- the lock and the log ---- */
 
 static void unlock(void *arg)
@@ -212,26 +243,36 @@ static void verify_log(struct publisher *p)
 	buf_deinit(&damaged);
 }
 
+struct version_io publisher_io(struct publisher *p)
+{
+	return (struct version_io){ .arg = p,
+				    .error = &p->error,
+				    .writers = &p->content->writers.own,
+				    .unlock = unlock,
+				    .lock = lock,
+				    .get_block = get_block,
+				    .put_block = put_block,
+				    .end_upload = end_upload,
+				    .cancel_upload = cancel_upload,
+				    .check_hold = check_hold,
+				    .pin = pin,
+				    .is_safe = is_safe,
+				    .has_safe_successor = has_safe_successor,
+				    .record_stamp = record_stamp,
+				    .sync_log = sync_log,
+				    .release_hold = release_hold,
+				    .name_use = use_of_name,
+				    .is_own_pin = is_own_pin,
+				    .wants_stamps = wants_stamps,
+				    .removed_lineage = removed_lineage };
+}
+
 /* ---- the threads ---- */
 
 static void attempt(struct publisher *p, struct change *change)
 {
 	struct content *c = p->content;
-	const struct version_io io = { .arg = p,
-				       .error = &p->error,
-				       .unlock = unlock,
-				       .lock = lock,
-				       .get_block = get_block,
-				       .put_block = put_block,
-				       .end_upload = end_upload,
-				       .cancel_upload = cancel_upload,
-				       .check_hold = check_hold,
-				       .pin = pin,
-				       .is_safe = is_safe,
-				       .sync_log = sync_log,
-				       .release_hold = release_hold,
-				       .name_use = use_of_name,
-				       .is_own_pin = is_own_pin };
+	const struct version_io io = publisher_io(p);
 
 	p->change = change;
 	p->cached = 0;
@@ -287,16 +328,28 @@ static void publisher_run(void *arg)
 	thread_end(c);
 }
 
+int publisher_begin(struct publisher *p, struct content *c, const struct kubo_config *config)
+{
+	const int r = p->ask.kubo ? 0 : ask_begin(&p->ask, config, &c->stopping);
+
+	p->content = c;
+	return r < 0 || p->upload.ask.kubo ? r : ask_begin(&p->upload.ask, config, &c->stopping);
+}
+
+void publisher_end(struct publisher *p)
+{
+	if (p->upload.ask.kubo)
+		ask_end(&p->upload.ask);
+	if (p->ask.kubo)
+		ask_end(&p->ask);
+}
+
 int publish_start(struct content *c)
 {
 	int r = 0;
 
-	for (struct publisher *p = c->publishers; r == 0 && p < c->publishers + PUBLISHERS; p++) {
-		p->content = c;
-		r = p->ask.kubo ? 0 : ask_begin(&p->ask, c->config, &c->stopping);
-		if (r == 0 && !p->upload.ask.kubo)
-			r = ask_begin(&p->upload.ask, c->config, &c->stopping);
-	}
+	for (struct publisher *p = c->publishers; r == 0 && p < c->publishers + PUBLISHERS; p++)
+		r = publisher_begin(p, c, c->config);
 	if (r == 0)
 		r = thread_start(c, publisher_run, &c->publishers[0]);
 	for (size_t i = 1; r == 0 && i < PUBLISHERS; i++)
@@ -306,12 +359,8 @@ int publish_start(struct content *c)
 
 void publish_end(struct content *c)
 {
-	for (struct publisher *p = c->publishers; p < c->publishers + PUBLISHERS; p++) {
-		if (p->upload.ask.kubo)
-			ask_end(&p->upload.ask);
-		if (p->ask.kubo)
-			ask_end(&p->ask);
-	}
+	for (struct publisher *p = c->publishers; p < c->publishers + PUBLISHERS; p++)
+		publisher_end(p);
 }
 
 void publish_wake(struct content *c)

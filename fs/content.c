@@ -40,6 +40,8 @@ void files_tick(struct fs *fs)
 	if (names >= 0)
 		versions_set_unstored(fs->cluster, (uint64_t)names, &problems);
 	buf_deinit(&problems);
+	if (!atomic_load(&fs->frozen))
+		content_start_merges(fs->content);
 }
 
 bool fs_flush(struct fs *fs)

@@ -4,10 +4,12 @@
  */
 #include <errno.h>
 #include <semaphore.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "content/content.h"
+#include "content/overlay/stamping.h"
 #include "fs/internal.h"
 #include "util/clock.h"
 
@@ -144,16 +146,32 @@ static int pin(void *arg, const struct version_pin *v, struct err *e)
 					 .size = v->size,
 					 .age_s = v->age_s,
 					 .borrows = v->borrows,
-					 .anew = v->anew };
+					 .anew = v->anew,
+					 .lineage = v->lineage,
+					 .abandons = v->abandons };
 	struct err unsafe;
 
 	if (!cid_defined(v->cid) && !v->replaces)
 		return 0; /* the name never was a pin, or another member has changed it */
 	cid_copy(&change.cid, v->cid);
 	cid_copy(&change.base, v->base);
+	cid_copy(&change.source, v->source);
 	change.base_is_safe =
 	    cid_defined(v->cid) && cid_defined(v->base) && is_safe(arg, v->base, &unsafe) == 1;
 	return ask_for(arg, versions_change_new(&change), &v->caller, e);
+}
+
+static int pin_merge(void *arg, const struct merged *results, size_t n_results,
+		     const struct lineage *heads, size_t n_heads, struct err *e)
+{
+	struct merge_result *pins = calloc(n_results, sizeof(*pins));
+	struct cluster_request *rq;
+
+	for (size_t i = 0; pins && i < n_results; i++)
+		pins[i] = (struct merge_result){ &results[i].lineage, results[i].root.blocks };
+	rq = pins ? versions_merge_new(pins, n_results, heads, n_heads) : NULL;
+	free(pins);
+	return ask(arg, rq, NULL, e);
 }
 
 static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
@@ -207,9 +225,33 @@ static bool is_up(void *arg, const struct peerid *member)
 	return seen_is_up(cluster_of(arg), member);
 }
 
+static bool wants_stamps(void *arg)
+{
+	return versions_are_stamped(cluster_of(arg));
+}
+
+static bool has_relative(void *arg, const struct lineage *lineage)
+{
+	return versions_have_relative(cluster_of(arg), lineage);
+}
+
+static bool take_merge(void *arg, struct lineage **ret, size_t *ret_n)
+{
+	return versions_take_merge(cluster_of(arg), ret, ret_n);
+}
+
+static void end_merge(void *arg, const struct lineage *own, const struct err *e)
+{
+	struct fs *fs = arg;
+
+	if (!atomic_load(&fs->flushed))
+		versions_end_merge(fs->cluster, own, e);
+}
+
 void files_cluster(struct fs *fs, struct content_cluster *ret)
 {
 	*ret = (struct content_cluster){ .pin = pin,
+					 .pin_merge = pin_merge,
 					 .unpin = unpin,
 					 .is_safe = is_safe,
 					 .keep = keep,
@@ -219,6 +261,11 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,
 					 .is_up = is_up,
+					 .wants_stamps = wants_stamps,
+					 .has_relative = has_relative,
+					 .take_merge = take_merge,
+					 .end_merge = end_merge,
 					 .self = cluster_options(fs->cluster)->self,
+					 .host = cluster_options(fs->cluster)->config->peername,
 					 .arg = fs };
 }

@@ -139,12 +139,11 @@ void change_read_state(const struct overlay *o, const struct change *change, str
 		*ret = (struct name_state){ .changed = 0 };
 }
 
-int change_commit(struct overlay *o, struct change *change, struct name_state *state)
+int change_end_batch(struct overlay *o, struct change *change, struct name_state *state)
 {
 	int r;
 
 	state->uid = change->caller.uid;
-	redo_begin(&o->log);
 	redo_put_name(&o->log, change->name, state);
 	r = overlay_commit(o, NULL, 0);
 	if (r < 0)
@@ -152,7 +151,14 @@ int change_commit(struct overlay *o, struct change *change, struct name_state *s
 	change->logged_uid = state->uid;
 	change->safe_s = state->safe_s;
 	change->borrows = state->borrows;
+	change->moved_root = state->moved_root;
 	return 0;
+}
+
+int change_commit(struct overlay *o, struct change *change, struct name_state *state)
+{
+	redo_begin(&o->log);
+	return change_end_batch(o, change, state);
 }
 
 /* @base: the pin of a name that enters the overlay; otherwise NULL. */
@@ -172,8 +178,11 @@ static int touch(struct overlay *o, struct change *change, const struct cid *bas
 		}
 		if (change_is_safe(change))
 			state.safe_s = state.first_s = o->now_ns / NS_PER_S;
+		redo_begin(&o->log);
 		state.changed = redo_next(&o->log);
-		r = change_commit(o, change, &state);
+		r = base ? name_put_origin(o, change->name, base) : 0;
+		if (r == 0)
+			r = change_end_batch(o, change, &state);
 		if (r < 0)
 			return r;
 	}

@@ -65,8 +65,9 @@ struct change {
 	struct change *partner;
 	uint64_t moved_away; /* the sequence number of that move, if this name was its source */
 
-	int64_t safe_s; /* as in struct name_state, like the next one */
+	int64_t safe_s; /* as in struct name_state, like the next two */
 	bool borrows;
+	uint64_t moved_root;
 	uid_t logged_uid;
 	struct change_caller caller;
 	bool counted; /* for overlay_base.may_remove: its removal counts for the mass-removal limit

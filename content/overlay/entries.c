@@ -301,6 +301,7 @@ static int note_removal(struct overlay *o, const struct slot *slot)
 	if (r < 0 || !whole)
 		return r;
 	state.moved = false;
+	state.moved_root = 0;
 	state.ended = redo_next(&o->log);
 	return change_commit(o, slot->change, &state);
 }
@@ -348,6 +349,7 @@ static int note_moved(struct overlay *o, const struct slot *from)
 
 	change_read_state(o, from->change, &state);
 	state.moved = true;
+	state.moved_root = from->inode.number;
 	if (S_ISDIR(from->inode.attr.mode))
 		state.ended = redo_next(&o->log);
 	return change_commit(o, from->change, &state);

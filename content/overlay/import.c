@@ -81,7 +81,7 @@ int overlay_import_cancel(struct overlay *o, const char *name)
 	if (r < 0 || !change)
 		return r;
 	redo_begin(&o->log);
-	redo_delete(&o->log, (struct key){ ITEM_NAME, 0, 0, name });
+	name_delete(o, name);
 	r = overlay_commit(o, NULL, 0);
 	if (r == 0) {
 		change->oldest = 0;

@@ -54,6 +54,8 @@ void change_read_state(const struct overlay *o, const struct change *change,
 		       struct name_state *ret);
 /* Commits a batch with this state. */
 int change_commit(struct overlay *o, struct change *change, struct name_state *state);
+/* The same for a batch that has begun. */
+int change_end_batch(struct overlay *o, struct change *change, struct name_state *state);
 bool change_rests(const struct change *change);
 
 /* ---- drafts.c ---- */
@@ -81,6 +83,24 @@ void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1]);
 /* ---- files.c ---- */
 
 void file_attach(struct overlay *o, struct node *node, int flags, struct overlay_file *ret);
+
+/* ---- lineages.c ---- */
+
+bool name_has_lineage(const struct overlay *o, const char *name, enum lineage_of which);
+/* @ret is empty if there is none. */
+int name_read_lineage(const struct overlay *o, const char *name, enum lineage_of which,
+		      struct lineage *ret);
+/* These five add records to the batch. @lineage can be NULL or empty. */
+void name_put_lineage(struct overlay *o, const char *name, enum lineage_of which,
+		      const struct lineage *lineage);
+void name_move_lineage(struct overlay *o, const char *from, enum lineage_of from_which,
+		       const char *to, enum lineage_of to_which);
+void name_drop_lineages(struct overlay *o, const char *name);
+void name_delete(struct overlay *o, const char *name); /* its ITEM_NAME too */
+/* The name now shows @pin, which can be undefined. */
+int name_put_origin(struct overlay *o, const char *name, const struct cid *pin);
+/* Before the snapshot of either name of a rename: gives the lineage to the new name. */
+int change_follow_rename(struct overlay *o, struct change *change);
 
 /* ---- rebase.c ---- */
 

@@ -1,6 +1,7 @@
 /* Values are protobuf messages, in which a field with the value 0 is left out. */
 #include "content/overlay/items.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "types/pb_wire.h"
@@ -53,6 +54,8 @@ enum {
 	NAME_FIRST_TIME,
 	NAME_FLAGS,
 	NAME_UID,
+	NAME_SOURCE,
+	NAME_MOVED_ROOT,
 	NAME_FIELDS,
 };
 
@@ -136,8 +139,10 @@ int extent_encode(const struct extent *extent, struct buf *out)
 
 int name_state_encode(const struct name_state *state, struct buf *out)
 {
-	const bool flags[] = { state->pinned,  state->was_earlier, state->moved,    state->borrows,
-			       state->partial, state->has_drafts,  state->converted };
+	const bool flags[] = {
+		state->pinned,  state->was_earlier, state->moved,     state->borrows,
+		state->partial, state->has_drafts,  state->converted, state->abandons
+	};
 	struct pb_writer w = pb_writer_of(out);
 
 	put_cid(&w, NAME_BASE, &state->base);
@@ -154,6 +159,8 @@ int name_state_encode(const struct name_state *state, struct buf *out)
 	put_number(&w, NAME_FIRST_TIME, (uint64_t)state->first_s);
 	put_flags(&w, NAME_FLAGS, flags, sizeof(flags));
 	put_number(&w, NAME_UID, state->uid);
+	put_cid(&w, NAME_SOURCE, &state->source);
+	put_number(&w, NAME_MOVED_ROOT, state->moved_root);
 	return pb_end(&w);
 }
 
@@ -216,7 +223,16 @@ static bool is_name_state(const uint8_t *value, size_t size)
 	struct pb_field f[NAME_FIELDS] = { 0 };
 
 	return pb_last(value, size, f, NAME_FIELDS) == 0 && is_cid(&f[NAME_BASE]) &&
-	       is_cid(&f[NAME_ORIGIN]) && is_cid(&f[NAME_VERSION]);
+	       is_cid(&f[NAME_ORIGIN]) && is_cid(&f[NAME_VERSION]) && is_cid(&f[NAME_SOURCE]);
+}
+
+static bool is_lineage(const uint8_t *value, size_t size)
+{
+	struct lineage lineage = { .n_seen = 0 };
+	const int r = lineage_decode(value, size, &lineage);
+
+	lineage_deinit(&lineage);
+	return r != -EBADMSG;
 }
 
 bool item_is_valid(const struct key *key, const uint8_t *value, size_t size)
@@ -235,6 +251,9 @@ bool item_is_valid(const struct key *key, const uint8_t *value, size_t size)
 		       (!value || is_extent(key->end, value, size));
 	case ITEM_NAME:
 		return has_name && key->id == 0 && (!value || is_name_state(value, size));
+	case ITEM_LINEAGE:
+		return has_name && key->id <= LINEAGE_OF_VERSION &&
+		       (!value || is_lineage(value, size));
 	}
 	return false;
 }
@@ -315,8 +334,8 @@ struct extent extent_decode(uint64_t end, const uint8_t *value, size_t size)
 
 void name_state_of(const struct item *item, struct name_state *ret)
 {
-	bool *const flags[] = { &ret->pinned,  &ret->was_earlier, &ret->moved,    &ret->borrows,
-				&ret->partial, &ret->has_drafts,  &ret->converted };
+	bool *const flags[] = { &ret->pinned,  &ret->was_earlier, &ret->moved,     &ret->borrows,
+				&ret->partial, &ret->has_drafts,  &ret->converted, &ret->abandons };
 	struct pb_field f[NAME_FIELDS] = { 0 };
 
 	pb_last(item_value(item), item->size, f, NAME_FIELDS);
@@ -334,6 +353,8 @@ void name_state_of(const struct item *item, struct name_state *ret)
 	ret->first_s = (int64_t)f[NAME_FIRST_TIME].value;
 	get_flags(&f[NAME_FLAGS], flags, sizeof(flags) / sizeof(*flags));
 	ret->uid = (uid_t)f[NAME_UID].value;
+	get_cid(&f[NAME_SOURCE], &ret->source);
+	ret->moved_root = f[NAME_MOVED_ROOT].value;
 }
 
 /* ---- finding items in a map ---- */

@@ -9,12 +9,13 @@
 
 #include "content/overlay/map.h"
 #include "types/cid.h"
+#include "types/lineage.h"
 #include "util/buf.h"
 
 #define OVERLAY_ROOT 1 /* the number of files/ itself, which has entries but no inode */
 #define OVERLAY_NUMBER_BITS 56
 #define OVERLAY_FILE_MAX ((uint64_t)1 << 50)
-#define ITEM_VALUE_MAX 4096
+#define ITEM_VALUE_MAX LINEAGE_BYTES_MAX
 
 /* Content in IPFS. */
 struct base {
@@ -98,6 +99,8 @@ struct name_state {
 	uint64_t version_seq; /* 0: there is none */
 	struct cid version;   /* undefined: it removes the name */
 	uint64_t version_blocks;
+	struct cid source; /* as in struct version_pin, like the next one */
+	bool abandons;
 	bool pinned;
 	bool was_earlier; /* its CID was an earlier version of the name when it was built */
 
@@ -106,12 +109,19 @@ struct name_state {
 	int64_t safe_s, version_s, frozen_s;
 	int64_t first_s; /* no change that is in no pin yet is older */
 
-	bool moved;      /* if the name is gone, mv has taken it away, not rm */
-	bool borrows;    /* it can have content that was under other names */
-	bool partial;    /* it is the NAME.partial-ID of a draft */
-	bool has_drafts; /* as of the last retired version */
-	bool converted;  /* from a local copy of 8444df97, which may still exist */
-	uid_t uid;       /* of the last user who changed it */
+	uint64_t moved_root; /* the inode that mv has last taken away from the name; 0: none */
+	bool moved;          /* if the name is gone, mv has taken it away, not rm */
+	bool borrows;        /* it can have content that was under other names */
+	bool partial;        /* it is the NAME.partial-ID of a draft */
+	bool has_drafts;     /* as of the last retired version */
+	bool converted;      /* from a local copy of 8444df97, which may still exist */
+	uid_t uid;           /* of the last user who changed it */
+};
+
+/* The id of an ITEM_LINEAGE, whose value is a struct lineage. */
+enum lineage_of {
+	LINEAGE_OF_ORIGIN,
+	LINEAGE_OF_VERSION, /* the last one that was built, until it is retired */
 };
 
 /* These append the value. -ENOMEM. */

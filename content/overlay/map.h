@@ -18,6 +18,7 @@ enum item_kind {
 	ITEM_EXTENT,    /* by the number of its content, and the offset of its end */
 	ITEM_DRAFT,     /* by the number of its inode */
 	ITEM_NAME,      /* by a top-level name */
+	ITEM_LINEAGE,   /* by an enum lineage_of, and a top-level name */
 };
 
 /* Items are ordered by these members. The members that a kind does not use are 0 and "". */

@@ -56,6 +56,9 @@ struct overlay_base {
 	/* Whether overlay_hides is true for all entries of the folder @place->cid: 0, or
 	 * -ENOTEMPTY. */
 	int (*check_empty)(void *arg, const struct place *place);
+	/* The lineage of the pin @cid, which has the top-level name @name, or of its origin. It is
+	 * empty if the name only stands for the pin, as NAME~abcd1234 does. */
+	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 	/* Called before a top-level name enters the overlay. It can refuse that. */
 	int (*may_change)(void *arg, const char *name, bool exists);
 	/* Called before content that is stored under the name of @change is removed. It can refuse

@@ -2,7 +2,7 @@
  * A resting name has no change that the cluster lacks, so it follows the versions of other members.
  * What is not a draft leaves the overlay. If drafts remain, the folders that lead to them get their
  * bases from the new version, provided that it is equal to the old one at the drafts. Otherwise the
- * name stays on its base, and its next version becomes a pin beside the other one.
+ * name stays on its base, and its next version is merged with the other one, or stays beside it.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,7 +20,7 @@ static void drop_entry(struct overlay *o, const struct visit *visit)
 
 	redo_delete(&o->log, item_key(visit->item));
 	if (visit->item->id == OVERLAY_ROOT)
-		redo_delete(&o->log, (struct key){ ITEM_NAME, 0, 0, visit->item->name });
+		name_delete(o, visit->item->name);
 	if (inode_find(o->log.map, ITEM_INODE, visit->entry.child, &inode)) {
 		inode_delete(o, &inode);
 		inode_leaves(o, &inode, NULL);
@@ -143,8 +143,10 @@ static int rebase(struct overlay *o, const char *name, struct name_state *state,
 		cid_copy(&state->base, &to->cid);
 		cid_copy(&state->origin, &to->cid);
 		redo_put_name(&o->log, name, state);
-		r = overlay_commit(o, NULL, 0);
+		r = name_put_origin(o, name, &to->cid);
 	}
+	if (r == 0)
+		r = overlay_commit(o, NULL, 0);
 	buf_deinit(&steps);
 	return r;
 }

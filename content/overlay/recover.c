@@ -222,6 +222,15 @@ static int repair_draft(struct overlay *o, const struct item *item)
 	return overlay_commit(o, NULL, 0);
 }
 
+static int repair_lineage(struct overlay *o, const struct item *item)
+{
+	if (map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, item->name }))
+		return 0;
+	redo_begin(&o->log);
+	redo_delete(&o->log, item_key(item));
+	return overlay_commit(o, NULL, 0);
+}
+
 /* Calls the function for this kind with each item of a snapshot. */
 static int repair_kind(struct recovery *recovery, enum item_kind kind)
 {
@@ -239,6 +248,8 @@ static int repair_kind(struct recovery *recovery, enum item_kind kind)
 			r = repair_name(o, item);
 		else if (kind == ITEM_DRAFT)
 			r = repair_draft(o, item);
+		else if (kind == ITEM_LINEAGE)
+			r = repair_lineage(o, item);
 		else if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.parent)
 			r = repair_inode(recovery, &inode);
 	}
@@ -344,6 +355,7 @@ static int load_name(struct overlay *o, const struct item *item)
 	change->first_ms = change->last_ms = change->pinned_ms = o->now_ms;
 	change->safe_s = state.safe_s;
 	change->borrows = state.borrows;
+	change->moved_root = state.moved_root;
 	change->logged_uid = state.uid;
 	change->caller = (struct change_caller){ .uid = state.uid, .program = "files" };
 	return change->has_version ? list_built(o, change) : 0;
@@ -364,7 +376,8 @@ static int distrust_names(struct overlay *o)
 
 int overlay_recover(struct overlay *o, struct err *e)
 {
-	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME };
+	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME,
+						ITEM_LINEAGE };
 	struct recovery recovery = { .o = o };
 	struct redo_damage damage = { .suspect = suspect,
 				      .discarded = discarded,

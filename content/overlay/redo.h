@@ -114,6 +114,7 @@ void redo_put_inode(struct redo *log, enum item_kind kind, const struct inode *i
 void redo_put_empty(struct redo *log, struct key key);
 void redo_put_entry(struct redo *log, uint64_t folder, const char *name, struct entry entry);
 void redo_put_name(struct redo *log, const char *name, const struct name_state *state);
+void redo_put_lineage(struct redo *log, struct key key, const struct lineage *lineage);
 /* @seq 0: that of the batch. */
 void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, uint64_t seq);
 /* Puts the extent for the @n bytes that redo_commit will get. */

@@ -149,16 +149,19 @@ static int retire_name(struct overlay *o, struct change *change, const struct ve
 	change_read_state(o, change, &state);
 	state.stored = state.version_seq;
 	state.version_seq = state.version_blocks = 0;
-	state.version.len = 0;
+	state.version.len = state.source.len = 0;
 	state.pinned = state.was_earlier = false;
 	state.safe_s = state.version_s;
 	state.has_drafts = has_drafts(o, change);
 	cid_copy(&state.origin, &state.base);
 	redo_begin(&o->log);
-	if (!change_is_dirty(change) && (!top || drop_entry(o, top, state.stored, NULL)))
-		redo_delete(&o->log, (struct key){ ITEM_NAME, 0, 0, change->name });
-	else
+	if (!change_is_dirty(change) && (!top || drop_entry(o, top, state.stored, NULL))) {
+		name_delete(o, change->name);
+	} else {
+		name_move_lineage(o, change->name, LINEAGE_OF_VERSION, change->name,
+				  LINEAGE_OF_ORIGIN);
 		redo_put_name(&o->log, change->name, &state);
+	}
 	r = commit_step(o, io, true);
 	if (r < 0)
 		return r;

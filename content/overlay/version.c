@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "content/overlay/build.h"
 #include "content/overlay/internal.h"
+#include "content/overlay/job.h"
 #include "util/clock.h"
 
 #define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
@@ -57,27 +57,20 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 
 /* ---- building ---- */
 
-struct job {
-	struct overlay *o;
-	struct change *change;
-	struct redo_snapshot snapshot;
-	struct build build;
-	struct name_state state; /* at the snapshot */
-	struct cid root;
-	uint64_t blocks;
-	bool has_times;  /* the version has the times that entries have given to folders */
-	bool keeps_base; /* the overlay has no content of the name for this version */
-	bool has_hold;
-	struct hold hold;
-};
-
 static int freeze(struct job *job)
 {
 	struct change *change = job->change;
 	struct overlay *o = job->o;
-	int r;
+	int r = change_follow_rename(o, change);
 
+	if (r < 0)
+		return r;
+	if (change->trusted && count_holds(change) < HOLDS_MAX)
+		job->build.trusted = change->covered;
 	change_read_state(o, change, &job->state);
+	r = job_read_lineage(job);
+	if (r < 0)
+		return r;
 	job->state.frozen_s = o->now_ns / NS_PER_S;
 	/* The inodes will describe this version in place of the one before, even if they are equal.
 	 * So retiring that one is no longer enough. */
@@ -90,8 +83,6 @@ static int freeze(struct job *job)
 	change->changed = change->frozen = job->snapshot.seq;
 	change->bytes = change->count = 0;
 	job->build.map = job->snapshot.map;
-	if (change->trusted && count_holds(change) < HOLDS_MAX)
-		job->build.trusted = change->covered;
 	return 0;
 }
 
@@ -107,11 +98,26 @@ static bool is_taken(struct job *job)
 }
 
 /* Equal content with two names gets two CIDs, by its time. */
-static int choose_root(struct job *job)
+static int choose_plain_root(struct job *job)
 {
-	const struct built *root = (const void *)job->build.results.data;
+	const struct built *root = job_root(job);
 	struct inode inode;
 	int r = 0;
+
+	while (r == 0 && inode_find(job->build.map, ITEM_INODE, root->number, &inode) &&
+	       is_taken(job)) {
+		r = build_other_root(&job->build, inode.attr.mtime_ns);
+		link_cid(&root->link, &job->root);
+	}
+	if (r < 0 || job->state.partial)
+		return r;
+	return lineage_of_origin(&job->root, job->pin_name, strlen(job->pin_name), &job->lineage);
+}
+
+static int choose_root(struct job *job)
+{
+	const struct built *root = job_root(job);
+	int r;
 
 	job->keeps_base = job->build.results.len == 0 || root->keeps_base;
 	if (job->keeps_base) {
@@ -122,13 +128,16 @@ static int choose_root(struct job *job)
 		return 0;
 	}
 	link_cid(&root->link, &job->root);
-	while (r == 0 && inode_find(job->build.map, ITEM_INODE, root->number, &inode) &&
-	       is_taken(job)) {
-		r = build_other_root(&job->build, inode.attr.mtime_ns);
-		link_cid(&root->link, &job->root);
-	}
+	if (!cid_defined(&job->root))
+		return 0;
+	r = job_stamp(job);
+	if (r == 0)
+		r = choose_plain_root(job);
+	if (r < 0)
+		return r;
+	link_cid(&root->link, &job->root);
 	job->blocks = root->link.blocks;
-	return r;
+	return build_send(&job->build, &root->link);
 }
 
 /* Without the lock. */
@@ -142,16 +151,31 @@ static int upload(struct job *job)
 		io->cancel_upload(io->arg);
 	if (r >= 0)
 		r = choose_root(job);
-	if (r == 0 && !job->keeps_base)
-		r = build_send(&job->build,
-			       &((struct built *)(void *)job->build.results.data)->link);
 	if (r < 0) {
 		io->cancel_upload(io->arg);
 		return r;
 	}
 	r = io->end_upload(io->arg, &job->hold);
 	job->has_hold = r == 1;
-	return r < 0 ? r : 0;
+	return r < 0 ? r : job_record_stamp(job);
+}
+
+/* A name that is new takes the options of the pin that its content comes from. */
+static void find_source(struct job *job)
+{
+	const struct version_io *io = job->build.io;
+	const struct item *top = entry_find(job->build.map, OVERLAY_ROOT, job->change->name);
+	const struct cid *source;
+	struct inode root;
+	enum name_use use;
+
+	if (cid_defined(&job->state.base) || !top ||
+	    !inode_find(job->build.map, ITEM_INODE, entry_of(top).child, &root))
+		return;
+	source = cid_defined(&root.base.cid) ? &root.base.cid : &root.built.cid;
+	use = cid_defined(source) ? io->name_use(io->arg, job->change->name, source) : NAME_LACKS;
+	if (use == NAME_HAD || use == NAME_CAN_GET)
+		cid_copy(&job->source, source);
 }
 
 /* The pinset needs no change if it has the version, or had it until another member replaced it. It
@@ -192,7 +216,11 @@ static int note_version(struct job *job)
 	state.version_s = state.frozen_s;
 	state.was_earlier =
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
-	r = change_commit(job->o, change, &state);
+	cid_copy(&state.source, &job->source);
+	redo_begin(&job->o->log);
+	if (!lineage_is_empty(&job->lineage))
+		name_put_lineage(job->o, change->name, LINEAGE_OF_VERSION, &job->lineage);
+	r = change_end_batch(job->o, change, &state);
 	if (r < 0)
 		return r;
 	change->superseded += change->has_version && change->pinned;
@@ -235,15 +263,22 @@ static int build_version(struct overlay *o, struct change *change, const struct 
 			   .build = { .log = &o->log, .limits = &o->limits, .io = io } };
 	int r = freeze(&job);
 
-	if (r < 0)
-		return r;
-	io->unlock(io->arg);
-	r = upload(&job);
-	io->lock(io->arg);
-	redo_thaw(&job.snapshot);
+	if (r == 0) {
+		find_source(&job);
+		io->unlock(io->arg);
+		r = upload(&job);
+		io->lock(io->arg);
+		redo_thaw(&job.snapshot);
+	}
 	if (r == 0)
 		r = note(&job);
+	else if (job.has_hold)
+		io->release_hold(io->arg, &job.hold);
+	else if (job.has_lost_before)
+		r = job_abandon_before(&job);
 	build_deinit(&job.build);
+	lineage_deinit(&job.before);
+	lineage_deinit(&job.lineage);
 	return r;
 }
 
@@ -262,7 +297,11 @@ static int note_pinned(struct overlay *o, struct change *change, const struct ve
 	state.ended = state.ended > state.version_seq ? state.ended : 0;
 	if (state.version_s > state.first_s)
 		state.first_s = state.version_s;
-	r = change_commit(o, change, &state);
+	state.abandons = false;
+	redo_begin(&o->log);
+	if (!cid_defined(&state.version)) /* the pinset now says what a new folder follows */
+		name_drop_lineages(o, change->name);
+	r = change_end_batch(o, change, &state);
 	if (r < 0)
 		return r;
 	change->pinned = true;
@@ -290,9 +329,21 @@ static int settle_pin(struct overlay *o, struct change *change, const struct ver
 	return 0;
 }
 
+/* @ret is empty unless the version that was noted has stamps. */
+static int read_stamps(const struct overlay *o, const struct change *change,
+		       const struct name_state *state, struct lineage *ret)
+{
+	const int r = name_read_lineage(o, change->name, LINEAGE_OF_VERSION, ret);
+
+	if (!lineage_is_stamped(ret) || !cid_equal(&ret->cid, &state->version))
+		lineage_deinit(ret);
+	return r;
+}
+
 static int pin_version(struct overlay *o, struct change *change, const struct version_io *io)
 {
 	struct version_pin pin = { .name = change->name, .caller = change->caller };
+	struct lineage lineage = { .n_seen = 0 };
 	struct name_state state;
 	int r = io->sync_log(io->arg); /* no version may be ahead of this disk */
 
@@ -304,6 +355,12 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 		change->rebuild = true;
 		return 0;
 	}
+	r = read_stamps(o, change, &state, &lineage);
+	if (r < 0)
+		return r;
+	pin.lineage = lineage_is_empty(&lineage) ? NULL : &lineage;
+	pin.abandons = state.abandons;
+	pin.source = &state.source;
 	pin.cid = &state.version;
 	pin.base = &state.base;
 	pin.replaces = cid_defined(&state.base) &&
@@ -320,10 +377,28 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 	r = io->pin(io->arg, &pin);
 	io->lock(io->arg);
 	o->pinning = false;
+	lineage_deinit(&lineage);
 	return r < 0 ? r : note_pinned(o, change, io);
 }
 
 /* ---- checking ---- */
+
+/* A version can refer to files that other members have deleted long ago. It then never becomes
+ * safe, but its merge does. No change may be left that would be built on it. */
+static bool is_safely_merged(struct overlay *o, struct change *change, const struct version_io *io,
+			     const struct name_state *state)
+{
+	struct lineage lineage = { .n_seen = 0 };
+	int r = change_is_dirty(change) ? 0 : read_stamps(o, change, state, &lineage);
+
+	if (r == 0 && !lineage_is_empty(&lineage)) {
+		io->unlock(io->arg);
+		r = io->has_safe_successor(io->arg, &lineage);
+		io->lock(io->arg);
+	}
+	lineage_deinit(&lineage);
+	return r == 1 && !change_is_dirty(change);
+}
 
 /* Retires the version if it is safe. */
 static int check_version(struct overlay *o, struct change *change, const struct version_io *io)
@@ -345,6 +420,8 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 	change->rebuild |= is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version);
 	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
 	change->rebuild |= use == NAME_LACKS && change_is_dirty(change);
+	if (safe != 1 && !is_new && use == NAME_HAD && is_safely_merged(o, change, io, &state))
+		safe = 1;
 	if (safe == 1 && !change->rebuild)
 		return retire_version(o, change, io);
 	r = check_next_hold(change, io);

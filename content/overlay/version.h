@@ -4,6 +4,7 @@
  *
  *   freeze   A snapshot of the overlay is taken. Its sequence number identifies the version.
  *   build    The blocks in which the snapshot differs from its bases go to Kubo, which holds them.
+ *   stamp    If the version may have to be merged, what differs gets its stamp first.
  *   note     The inodes get their new CIDs in inode.built, and the log is synced.
  *   pin      The pinset gets the version.
  *   retire   A member has all content: the CIDs become the bases, and the covered items are
@@ -36,6 +37,11 @@ struct version_pin {
 	uint64_t size;          /* of all blocks; 0: unknown */
 	int64_t age_s;          /* since the first of its changes */
 	struct change_caller caller;
+
+	/* The pin that the content was moved or brought back from; undefined: there is none. */
+	const struct cid *source;
+	const struct lineage *lineage; /* NULL: the version has no stamps */
+	bool abandons;                 /* it replaces @base without including it */
 };
 
 /* The root of an upload, which Kubo here pins until the version is safe. */
@@ -48,6 +54,7 @@ struct hold {
 struct version_io {
 	void *arg;
 	struct err *error;
+	const struct own_writers *writers; /* they need no lock */
 	void (*unlock)(void *arg);
 	void (*lock)(void *arg); /* also sets the time of the overlay */
 
@@ -64,6 +71,11 @@ struct version_io {
 	/* Whether a member to which the pin is allocated has all content: 1 or 0. It is 1 if the
 	 * pin does not exist. -EIO: a member reports a failure. */
 	int (*is_safe)(void *arg, const struct cid *cid);
+	/* The same for any present version that covers @lineage: 1 or 0. */
+	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
+	/* Returns when it is on disk that this member has used the stamp. @last: the number that
+	 * its writer had before. -EBUSY: it has another one by now. */
+	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);
 
 	/* These are called with the lock. */
 
@@ -72,6 +84,10 @@ struct version_io {
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
 	/* Whether this peer has made the pin, even if it has been renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);
+	bool (*wants_stamps)(void *arg); /* also for folders that have none yet */
+	/* The last version of the name, if it is stamped, and its folder was removed under all
+	 * names. Otherwise @ret stays empty. */
+	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
 /* Takes the steps that are due for a name that change_next has returned. The caller holds the lock,

@@ -1,0 +1,117 @@
+/* What the pinset says about the stamped versions of a name. These functions need no lock. */
+#include <errno.h>
+#include <string.h>
+
+#include "content/internal.h"
+#include "store/pinset.h"
+#include "types/name.h"
+#include "types/version_info.h"
+
+typedef int (*stamped_each)(void *arg, const struct version_info *info, struct lineage *lineage);
+
+/* Calls @each for the stamped pins with this name. Ends if it does not return 0. */
+static int each_stamped(struct content *c, const char *name, stamped_each each, void *arg)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	struct lineage lineage = { .n_seen = 0 };
+	uint64_t number, serial = 0;
+	struct version_info info;
+	struct store_txn *t;
+	struct pin_row row;
+	struct pin pin;
+	int r = store_read(c->store, &t);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = names_find(t, folder, name_folder(name, strlen(name), folder), &number);
+	while (r == 0 && (r = names_next_pin(t, number, serial, &serial)) == 0) {
+		pin_reset(&pin);
+		if (pinset_row(t, serial, &row) < 0 || pinset_decode(&row, &pin, NULL) < 0)
+			continue;
+		version_info_read(&pin, &info);
+		r = lineage_read(&pin, &lineage);
+		if (r == 1)
+			r = each(arg, &info, &lineage);
+	}
+	lineage_deinit(&lineage);
+	pin_deinit(&pin);
+	store_read_end(t);
+	return r == -ENOENT ? 0 : r;
+}
+
+int heads_read_lineage(struct content *c, const char *shown, const struct cid *cid,
+		       struct lineage *ret)
+{
+	char name[NAME_MAX + 1];
+	struct store_txn *t;
+	struct pin pin;
+	const bool is_marked = name_without_mark(shown, cid, name);
+	int r = store_read(c->store, &t);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = pinset_read(t, cid, &pin, NULL);
+	if (r == 0 && !is_marked)
+		r = lineage_of_pin(&pin, ret);
+	else if (r != -ENOMEM)
+		r = is_marked ? 0 : lineage_of_origin(cid, name, name_of_shown(shown, name), ret);
+	pin_deinit(&pin);
+	store_read_end(t);
+	return r < 0 ? r : 0;
+}
+
+/* ---- a folder that was removed ---- */
+
+struct last_version {
+	struct lineage *lineage;
+	enum version_end end;
+};
+
+static int keep_last(void *arg, const struct version_info *info, struct lineage *lineage)
+{
+	struct last_version *last = arg;
+
+	if (stamp_compare(lineage_stamp(lineage), lineage_stamp(last->lineage)) <= 0)
+		return 0;
+	last->end = info->end;
+	return lineage_copy(last->lineage, lineage);
+}
+
+int heads_find_removed(struct content *c, const char *shown, struct lineage *ret)
+{
+	struct last_version last = { ret, VERSION_PRESENT };
+	char name[NAME_MAX + 1];
+	int r;
+
+	name_of_shown(shown, name);
+	r = each_stamped(c, name, keep_last, &last);
+	if (r < 0 || (last.end != VERSION_REMOVED && last.end != VERSION_DISPLACED) ||
+	    c->cluster.has_relative(c->cluster.arg, ret))
+		lineage_deinit(ret);
+	return r;
+}
+
+/* ---- a version that was merged ---- */
+
+struct successor_search {
+	const struct lineage *version;
+	struct cid *ret;
+};
+
+static int match_successor(void *arg, const struct version_info *info, struct lineage *lineage)
+{
+	const struct successor_search *search = arg;
+
+	if (version_is_earlier(info) || !lineage_supersedes(lineage, search->version))
+		return 0;
+	cid_copy(search->ret, &lineage->cid);
+	return 1;
+}
+
+int heads_find_successor(struct content *c, const struct lineage *version, struct cid *ret)
+{
+	return each_stamped(c, version->name, match_successor,
+			    &(struct successor_search){ version, ret });
+}

@@ -1,0 +1,231 @@
+/*
+ * The threads that merge the heads of a folder. Kubo here pins all of the result before the pinset
+ * hears of it. So a merge that lacks content never retires the versions that it was made of.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/internal.h"
+#include "content/overlay/stamping.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define MERGERS_MAX 4 /* so that folders whose content is missing do not delay the others */
+
+struct merger {
+	struct mbox_msg start;
+	struct publisher publisher;
+	struct kubo_config config; /* with a shorter wait for missing content */
+	struct lineage *heads;
+	size_t n_heads;
+};
+
+/* One attempt, with some of the heads. */
+struct merging {
+	struct publisher *publisher;
+	struct version_io io;
+	struct build build;
+	const struct lineage *heads;
+	size_t n_heads;
+	struct stamp stamp;
+	struct buf results; /* struct merged */
+};
+
+static struct merged *result_at(const struct merging *merging, size_t i)
+{
+	return (struct merged *)(void *)merging->results.data + i;
+}
+
+static size_t count_results(const struct merging *merging)
+{
+	return merging->results.len / sizeof(struct merged);
+}
+
+static int send_blocks(struct merging *merging, struct hold *ret)
+{
+	const struct version_io *io = &merging->io;
+	struct stamping stamping = { &merging->build, .host = io->writers->host };
+	int r = merge_next_stamp(merging->heads, merging->n_heads, clock_now_s(), io->writers,
+				 &stamping.stamp);
+
+	merging->stamp = stamping.stamp;
+	if (r == 0)
+		r = merge_versions(&stamping, merging->heads, merging->n_heads, io->writers,
+				   &merging->results);
+	for (size_t i = 0; r == 0 && i < count_results(merging); i++)
+		r = build_send(&merging->build, &result_at(merging, i)->root);
+	if (r == 0)
+		return io->end_upload(io->arg, ret);
+	io->cancel_upload(io->arg);
+	if (r == -E2BIG)
+		return err_set(io->error, r, "the folder has more than %d writers",
+			       STAMP_WRITERS_MAX);
+	return r;
+}
+
+static int pin_in_kubo(struct merging *merging)
+{
+	struct ask *ask = &merging->publisher->ask;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < count_results(merging); i++)
+		r = ask_pin(ask, &merging->heads[0].cid, &result_at(merging, i)->lineage.cid);
+	if (r == 0)
+		r = ask_sync(ask);
+	if (r < 0)
+		merging->publisher->error = ask->error;
+	return r;
+}
+
+/* The number goes back if the merge was certainly not published, so that its writer can continue.
+ */
+static int publish(struct merging *merging)
+{
+	struct content *c = merging->publisher->content;
+	struct stamp last = { .writer = merging->stamp.writer };
+	struct err *e = merging->io.error;
+	int r;
+
+	for (size_t i = 0; i < merging->n_heads; i++) {
+		const struct seen_writer *seen = lineage_find(&merging->heads[i], last.writer);
+
+		if (seen)
+			last = stamp_later(last, seen->last);
+	}
+	r = writers_record(&c->writers, merging->stamp, last.number, e);
+	if (r < 0)
+		return r;
+	r = c->cluster.pin_merge(c->cluster.arg, result_at(merging, 0), count_results(merging),
+				 merging->heads, merging->n_heads, e);
+	if (r == -ECANCELED)
+		writers_record(&c->writers, last, merging->stamp.number, NULL);
+	return r;
+}
+
+static int pin_results(struct merging *merging)
+{
+	const struct content_cluster *cluster = &merging->publisher->content->cluster;
+	int r;
+
+	for (size_t i = 0; i < count_results(merging); i++)
+		cluster->hold(cluster->arg, &result_at(merging, i)->lineage.cid);
+	r = pin_in_kubo(merging);
+	if (r == 0)
+		r = publish(merging);
+	for (size_t i = 0; i < count_results(merging); i++)
+		cluster->release(cluster->arg, &result_at(merging, i)->lineage.cid);
+	return r;
+}
+
+static int merge(struct publisher *publisher, const struct lineage *heads, size_t n)
+{
+	struct merging merging = { publisher, publisher_io(publisher), .heads = heads,
+				   .n_heads = n };
+	struct hold hold;
+	int r;
+
+	publisher->error = (struct err){ 0 };
+	merging.build = (struct build){ .limits = &publisher->content->overlay.limits,
+					.io = &merging.io,
+					.stamps = true,
+					.memory.left = BUILD_MEMORY_MAX };
+	r = send_blocks(&merging, &hold);
+	if (r == 1) {
+		r = pin_results(&merging);
+		merging.io.release_hold(merging.io.arg, &hold);
+	}
+	merged_free_all(&merging.results);
+	build_deinit(&merging.build);
+	if (r < 0 && publisher->error.code != r)
+		err_sys(&publisher->error, r, "cannot merge");
+	return r;
+}
+
+/* A head whose content is missing must not keep the others apart. */
+static int merge_heads(struct merger *merger)
+{
+	struct publisher *publisher = &merger->publisher;
+	const int r = merge(publisher, merger->heads, merger->n_heads);
+	const struct err reason = publisher->error;
+
+	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
+		return r;
+	for (size_t i = 1; i < merger->n_heads && !publisher->content->stopping; i++)
+		if (merge(publisher, (struct lineage[]){ merger->heads[0], merger->heads[i] }, 2) ==
+		    0)
+			break;
+	publisher->error = reason;
+	return r;
+}
+
+/* ---- the threads ---- */
+
+static void end_merger(struct merger *merger, int result)
+{
+	struct content *c = merger->publisher.content;
+	const struct err *e = result < 0 ? &merger->publisher.error : NULL;
+
+	if (e && result != -ECANCELED && !c->stopping)
+		log_warn("the versions of files/%s are not merged yet: %s", merger->heads[0].name,
+			 e->msg);
+	c->cluster.end_merge(c->cluster.arg, &merger->heads[0], e);
+	for (size_t i = 0; i < merger->n_heads; i++)
+		lineage_deinit(&merger->heads[i]);
+	free(merger->heads);
+	free(merger);
+	atomic_fetch_sub(&c->mergers, 1);
+}
+
+static void merger_run(void *arg)
+{
+	struct merger *merger = arg;
+	struct publisher *publisher = &merger->publisher;
+	struct content *c = publisher->content;
+	int r = publisher_begin(publisher, c, &merger->config);
+
+	pthread_setname_np(pthread_self(), "merger");
+	publisher->ask.block_timeout_ms = CONTENT_TIMEOUT_MS;
+	r = r < 0 ? err_sys(&publisher->error, r, "cannot ask Kubo") : merge_heads(merger);
+	publisher_end(publisher);
+	end_merger(merger, r);
+	pthread_mutex_lock(&c->lock);
+	if (!c->stopping)
+		content_wake(c); /* its timer drops the cache */
+	thread_end(c);
+}
+
+static void on_start(struct mbox_msg *message)
+{
+	struct merger *merger = container_of(message, struct merger, start);
+	struct content *c = merger->publisher.content;
+	int r;
+
+	pthread_mutex_lock(&c->lock);
+	r = c->stopping ? -ECANCELED : thread_start(c, merger_run, merger);
+	pthread_mutex_unlock(&c->lock);
+	if (r < 0)
+		end_merger(merger, err_sys(&merger->publisher.error, r, "cannot start a thread"));
+}
+
+void content_start_merges(struct content *c)
+{
+	while (c->folder && c->config && !c->stopping && atomic_load(&c->mergers) < MERGERS_MAX) {
+		struct merger *merger = calloc(1, sizeof(*merger));
+
+		if (!merger ||
+		    !c->cluster.take_merge(c->cluster.arg, &merger->heads, &merger->n_heads)) {
+			free(merger);
+			return;
+		}
+		merger->start.fn = on_start;
+		merger->publisher.content = c;
+		merger->config = *c->config;
+		merger->config.pin_timeout_ms = CONTENT_TIMEOUT_MS;
+		atomic_fetch_add(&c->mergers, 1);
+		mbox_post(&c->mbox, &merger->start);
+	}
+}

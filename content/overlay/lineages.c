@@ -1,0 +1,126 @@
+/*
+ * The lineages of the top-level names in the overlay. A version is stamped against what its user
+ * saw, and that pin can expire. So the log has its lineage, from the moment the name enters the
+ * overlay.
+ *
+ * Invariant: a lineage belongs to one name. Two names with related lineages would be merged.
+ */
+#include <errno.h>
+
+#include "content/overlay/internal.h"
+
+static struct key key_of(const char *name, enum lineage_of which)
+{
+	return (struct key){ ITEM_LINEAGE, which, 0, name };
+}
+
+bool name_has_lineage(const struct overlay *o, const char *name, enum lineage_of which)
+{
+	const struct key key = key_of(name, which);
+
+	return map_get(o->log.map, &key) != NULL;
+}
+
+int name_read_lineage(const struct overlay *o, const char *name, enum lineage_of which,
+		      struct lineage *ret)
+{
+	const struct key key = key_of(name, which);
+	const struct item *item = map_get(o->log.map, &key);
+
+	lineage_deinit(ret);
+	return item ? lineage_decode(item_value(item), item->size, ret) : 0;
+}
+
+void name_put_lineage(struct overlay *o, const char *name, enum lineage_of which,
+		      const struct lineage *lineage)
+{
+	if (lineage && !lineage_is_empty(lineage))
+		redo_put_lineage(&o->log, key_of(name, which), lineage);
+	else if (name_has_lineage(o, name, which))
+		redo_delete(&o->log, key_of(name, which));
+}
+
+void name_move_lineage(struct overlay *o, const char *from, enum lineage_of from_which,
+		       const char *to, enum lineage_of to_which)
+{
+	const struct key key = key_of(from, from_which);
+	const struct item *item = map_get(o->log.map, &key);
+
+	if (!item)
+		return;
+	redo_add(&o->log, &(struct record){ .op = RECORD_PUT,
+					    .key = key_of(to, to_which),
+					    .value = item_value(item),
+					    .size = item->size });
+	redo_delete(&o->log, key);
+}
+
+void name_drop_lineages(struct overlay *o, const char *name)
+{
+	name_put_lineage(o, name, LINEAGE_OF_ORIGIN, NULL);
+	name_put_lineage(o, name, LINEAGE_OF_VERSION, NULL);
+}
+
+void name_delete(struct overlay *o, const char *name)
+{
+	name_drop_lineages(o, name);
+	redo_delete(&o->log, (struct key){ ITEM_NAME, 0, 0, name });
+}
+
+int name_put_origin(struct overlay *o, const char *name, const struct cid *pin)
+{
+	struct lineage lineage = { .n_seen = 0 };
+	const int r = cid_defined(pin) ? o->base->lineage(o->arg, name, pin, &lineage) : 0;
+
+	name_put_lineage(o, name, LINEAGE_OF_ORIGIN, &lineage);
+	name_put_lineage(o, name, LINEAGE_OF_VERSION, NULL);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+/* ---- renames ---- */
+
+static bool has_any_lineage(const struct overlay *o, const char *name)
+{
+	return name_has_lineage(o, name, LINEAGE_OF_ORIGIN) ||
+	       name_has_lineage(o, name, LINEAGE_OF_VERSION);
+}
+
+/* The name to which mv has taken the root of @from, if it is a rename: @from is still gone, and the
+ * new name is no folder of its own. Otherwise both are ordinary edits, as when an editor saves a
+ * file. */
+static struct change *find_heir(const struct overlay *o, const struct change *from)
+{
+	const struct item *left = entry_find(o->log.map, OVERLAY_ROOT, from->name);
+	struct change *to;
+	struct inode root;
+
+	if (!left || entry_of(left).child != 0 ||
+	    !inode_find(o->log.map, ITEM_INODE, from->moved_root, &root) ||
+	    root.parent != OVERLAY_ROOT)
+		return NULL;
+	to = change_find(o, root.name);
+	return to && !to->has_version && !has_any_lineage(o, to->name) ? to : NULL;
+}
+
+int change_follow_rename(struct overlay *o, struct change *change)
+{
+	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, change->name);
+	const uint64_t root = top ? entry_of(top).child : 0;
+
+	list_each_entry (struct change, from, &o->changes.all, link) {
+		struct change *to;
+
+		if (!from->moved_root || (from != change && from->moved_root != root) ||
+		    !has_any_lineage(o, from->name))
+			continue;
+		to = find_heir(o, from);
+		if (!to || (from == change ? to : from)->busy)
+			continue;
+		redo_begin(&o->log);
+		name_move_lineage(o, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
+		name_move_lineage(o, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
+		return overlay_commit(o, NULL, 0);
+	}
+	return 0;
+}

@@ -1,0 +1,157 @@
+/* Decides whether the next version of a name gets stamps, and what it follows. */
+#include <errno.h>
+
+#include "content/overlay/internal.h"
+#include "content/overlay/job.h"
+#include "types/name.h"
+
+int job_read_lineage(struct job *job)
+{
+	const struct version_io *io = job->build.io;
+	const char *name = job->change->name;
+	int r;
+
+	name_of_shown(name, job->pin_name);
+	if (job->state.partial)
+		return 0;
+	job->follows_unsafe = name_has_lineage(job->o, name, LINEAGE_OF_VERSION);
+	r = name_read_lineage(job->o, name,
+			      job->follows_unsafe ? LINEAGE_OF_VERSION : LINEAGE_OF_ORIGIN,
+			      &job->before);
+	if (r == 0 && lineage_is_empty(&job->before) && !cid_defined(&job->state.base)) {
+		r = io->removed_lineage(io->arg, name, &job->before);
+		job->follows_removed = !lineage_is_empty(&job->before);
+	}
+	job->wants_stamps = io->wants_stamps(io->arg);
+	job->build.stamps = job->wants_stamps || lineage_is_stamped(&job->before);
+	job->build.resends = job->follows_unsafe && !job->build.trusted;
+	return r;
+}
+
+/* 1: the content gets stamps. A pin without stamps keeps its CID if it is only moved or brought
+ * back. */
+static int needs_stamps(struct job *job, struct edit *edit)
+{
+	const struct version_io *io = job->build.io;
+	const char *name = job->change->name;
+	struct lineage own = { .n_seen = 0 };
+	enum name_use use;
+	int r = 0;
+
+	io->lock(io->arg);
+	use = io->name_use(io->arg, name, &job->root);
+	if (use == NAME_HAD || use == NAME_CAN_GET)
+		r = job->o->base->lineage(job->o->arg, "", &job->root, &own);
+	if (!lineage_is_empty(&job->before))
+		edit->is_forced |= io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
+	io->unlock(io->arg);
+	if (r == 0)
+		r = lineage_is_stamped(&job->before) || lineage_is_stamped(&own) ||
+		    use == NAME_LACKS || use == NAME_TAKEN;
+	lineage_deinit(&own);
+	return r;
+}
+
+/* A folder that was moved away and back is not new. */
+static bool is_anew(const struct job *job)
+{
+	struct inode root;
+
+	if (job->follows_removed)
+		return true;
+	return job->state.ended != 0 &&
+	       inode_find(job->build.map, ITEM_INODE, job_root(job)->number, &root) &&
+	       !(cid_defined(&root.base.cid) && cid_equal(&root.base.cid, &job->state.origin));
+}
+
+/* 1: the root can have a stamp. Content in another format, such as dag-cbor, cannot. */
+static int can_be_stamped(struct job *job)
+{
+	struct known_block *first;
+	const int r = build_load(&job->build, &job_root(job)->link, &first);
+
+	return r < 0 ? r : !first->summary.opaque;
+}
+
+/* A folder at its limit of writers continues as a new one. */
+static int choose_stamp(struct job *job, struct stamping *stamping)
+{
+	const struct own_writers *own = job->build.io->writers;
+	const int r = lineage_next_stamp(&job->before, WRITER_EDIT, job->state.frozen_s, own,
+					 &stamping->stamp);
+
+	stamping->host = own->host;
+	if (r != -E2BIG)
+		return r;
+	lineage_deinit(&job->before);
+	return lineage_next_stamp(&job->before, WRITER_EDIT, job->state.frozen_s, own,
+				  &stamping->stamp);
+}
+
+/* The inodes are to get the blocks that the version has as their bases. */
+static void take_stamped_folders(struct job *job, struct link root)
+{
+	struct built *results = job_root(job);
+
+	for (size_t i = 1; i < job->build.results.len / sizeof(*results); i++) {
+		const struct known_block *known =
+		    results[i].is_folder ? build_find(&job->build, &results[i].link) : NULL;
+
+		if (known && known->replacement.cid)
+			results[i].link = known->replacement;
+	}
+	if (root.blocks == 0)
+		root.blocks = results[0].link.blocks;
+	results[0].link = root;
+}
+
+int job_stamp(struct job *job)
+{
+	struct stamping stamping = { .build = &job->build };
+	struct edit edit = { .base = &job->before,
+			     .root = job_root(job)->link,
+			     .name = job->pin_name,
+			     .is_anew = is_anew(job),
+			     .is_forced = job->follows_removed || job->state.abandons };
+	struct link root;
+	int r = job->build.stamps ? needs_stamps(job, &edit) : 0;
+
+	if (r == 1 && !job_root(job)->is_folder)
+		r = can_be_stamped(job);
+	if (r <= 0)
+		return r;
+	r = choose_stamp(job, &stamping);
+	if (r == 0)
+		r = stamp_edit(&stamping, &edit, &root, &job->lineage);
+	job->has_lost_before = job->build.resends && (r == -ETIMEDOUT || r == -ENOENT || r == -EIO);
+	if (r < 0)
+		return r;
+	if (r == 0)
+		job->stamp = stamping.stamp;
+	take_stamped_folders(job, root);
+	return 1;
+}
+
+int job_record_stamp(struct job *job)
+{
+	const struct seen_writer *seen = lineage_find(&job->before, job->stamp.writer);
+	const struct version_io *io = job->build.io;
+
+	if (job->stamp.number == 0)
+		return 0;
+	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
+}
+
+/* The next version then has another writer, and does not claim to include the lost one. So it is
+ * merged rightly with any version that another member has made of that. */
+int job_abandon_before(struct job *job)
+{
+	struct name_state state;
+
+	change_read_state(job->o, job->change, &state);
+	state.abandons = true;
+	redo_begin(&job->o->log);
+	name_put_lineage(job->o, job->change->name, LINEAGE_OF_VERSION, NULL);
+	job->change->rebuild = true;
+	return change_end_batch(job->o, job->change, &state);
+}
