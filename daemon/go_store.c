@@ -18,19 +18,19 @@
 
 /* ---- the stamp ---- */
 
-struct stamp {
+struct go_stamp {
 	int64_t time;
 	char history[HISTORY_MAX + 1]; /* empty: none contains the store */
 };
 
 /* Version 0.1.0 had the file in the data folder. */
-static void read_stamp(const struct config *c, struct stamp *ret)
+static void read_stamp(const struct config *c, struct go_stamp *ret)
 {
 	char *data = config_resolve_folder(c, c->store.folder);
 	const char *folder = path_has(c->folder, GO_STORE_STAMP) || !data ? c->folder : data;
 	struct buf b = BUF_INIT(0);
 
-	*ret = (struct stamp){ 0 };
+	*ret = (struct go_stamp){ 0 };
 	if (path_read(path_in(folder, GO_STORE_STAMP).s, STAMP_MAX, &b, NULL) == 0 &&
 	    buf_terminate(&b) == 0)
 		sscanf((const char *)b.data, "%" SCNd64 " %12s", &ret->time, ret->history);
@@ -57,10 +57,10 @@ static void name_history(struct store *s, char ret[HISTORY_MAX + 1])
 		snprintf(ret + (size_t)2 * i, 3, "%02x", hash[i]);
 }
 
-static int write_stamp(const struct config *c, const struct stamp *s, struct err *e)
+static int write_stamp(const struct config *c, const struct go_stamp *s, struct err *e)
 {
 	char text[STAMP_MAX + 1];
-	struct stamp before;
+	struct go_stamp before;
 
 	read_stamp(c, &before);
 	if (before.time == s->time && strcmp(before.history, s->history) == 0)
@@ -139,7 +139,7 @@ static int choose(const struct config *c, const struct go_found *f, struct err *
 
 /* ---- deciding ---- */
 
-static int explain_change(const struct config *c, const char *folder, const struct stamp *before,
+static int explain_change(const struct config *c, const char *folder, const struct go_stamp *before,
 			  struct err *e)
 {
 	const char *since = before->time ? ", which has changed since the last start of pinfs" : "";
@@ -176,7 +176,7 @@ static int explain_consensus(const struct config *c, const char *folder, struct 
 }
 
 /* Whether the present history of pinfs contains the one of the store, or a part of it. */
-static bool continues(const struct config *c, struct store *s, const struct stamp *before)
+static bool continues(const struct config *c, struct store *s, const struct go_stamp *before)
 {
 	char history[HISTORY_MAX + 1] = "";
 
@@ -192,7 +192,7 @@ static int decide(const struct config *c, const struct options *o, struct store 
 	const bool raft = c->consensus == CONFIG_RAFT, salvage = o->salvage && !raft;
 	struct gostore named = gostore_of(c, f->v[0].folder, false);
 	bool unused = is_new(c, s), same;
-	struct stamp before;
+	struct go_stamp before;
 
 	read_stamp(c, &before);
 	same = continues(c, s, &before);
@@ -254,7 +254,7 @@ int go_store_plan(const struct config *c, const struct options *o, struct store 
 static int merge_history(const struct config *c, const struct gostore *from, bool first,
 			 struct store *s, struct err *e)
 {
-	struct stamp now;
+	struct go_stamp now;
 	int r;
 
 	read_stamp(c, &now);
@@ -300,7 +300,7 @@ static int take(const struct config *c, const struct options *o, struct store *s
 
 int go_store_take_again(const struct config *c, struct store *s, struct err *e)
 {
-	struct stamp of;
+	struct go_stamp of;
 
 	read_stamp(c, &of);
 	if (!continues(c, s, &of))
@@ -314,7 +314,7 @@ int go_start(const struct config *c, const struct options *o, struct store *s, b
 {
 	struct go_plan plan;
 	int what = go_store_plan(c, o, s, &plan, e), r = what;
-	struct stamp now = { .time = plan.time };
+	struct go_stamp now = { .time = plan.time };
 	struct store_info info;
 
 	if (what == GO_STORE_TAKE)
