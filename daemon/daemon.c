@@ -483,6 +483,7 @@ static int build_cluster(struct daemon *d, struct err *e)
 		.backups_rotate = (unsigned)c->fs.backups_rotate,
 		.audit_days = (unsigned)c->fs.audit_days,
 		.versions_days = c->fs.versions_days,
+		.merge = c->fs.merge,
 		.unstored_bases = content_unstored_bases,
 		.config_folder = c->folder,
 		.data_folder = d->data_folder,

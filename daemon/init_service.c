@@ -180,6 +180,10 @@ static int make_section(const struct init_service *sv, const struct conf_section
 
 	if (s == &conf_pebble)
 		in = json_loads(conf_pebble_default, 0, NULL);
+	if (s == &conf_fuse) { /* an input, so that the variable overrides it */
+		in = json_pack("{sb}", "merge", true);
+		r = in ? 0 : err_sys(e, -ENOMEM, "%s", s->path);
+	}
 	if (sv->random_ports && listen_key(s)) {
 		r = conf_normalize(s, NULL, &defaults, &in, NULL, e);
 		if (r == 0)

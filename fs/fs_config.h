@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,6 +18,7 @@ struct fs_config {
 	int64_t max_unpins;         /* per burst; 0: max(100, 10 %), -1: no limit */
 	int32_t backups_rotate;     /* in raft mode taken from consensus.raft.backups_rotate */
 	int32_t versions_days;      /* for which earlier versions of files/ stay */
+	bool merge;                 /* changes of several members in files/ are merged */
 	int64_t commit_deadline_ms; /* a commit that takes longer fails with ETIMEDOUT */
 	struct {                    /* same layout as struct conf_list */
 		char **v;

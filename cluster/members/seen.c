@@ -7,6 +7,7 @@
 #include "cluster/context/peer_list.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/monitor.h"
+#include "cluster/versions/versions.h"
 #include "util/clock.h"
 
 #define SEEN_FILE "seen"
@@ -17,6 +18,7 @@
 struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
+	atomic_bool had_member; /* the list is not empty */
 };
 
 int seen_new(struct cluster *c)
@@ -26,6 +28,7 @@ int seen_new(struct cluster *c)
 		return -ENOMEM;
 	buf_init(&c->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
 	peer_list_load(c, SEEN_FILE, &c->seen->list);
+	atomic_init(&c->seen->had_member, c->seen->list.len > 0);
 	return 0;
 }
 
@@ -54,23 +57,69 @@ static bool note_ping(void *arg, const struct metric *ping)
 	return buf_append(&x->news, &heard, sizeof(heard)) == 0;
 }
 
+struct search {
+	const struct cluster *c;
+	struct peerid found;
+};
+
+static bool check_ping(void *arg, const struct metric *ping)
+{
+	struct search *x = arg;
+
+	if (peerid_equal(&ping->peer, &x->c->opt.self) ||
+	    !consensus_trusts(x->c->consensus, &ping->peer))
+		return true;
+	x->found = ping->peer;
+	return false;
+}
+
+/* Finds another member, also one that has sent no ping yet: a peer of the peerset or, in crdt mode,
+ * a trusted peer that has connected. */
+static bool find_member(const struct cluster *c, struct peerid *ret)
+{
+	struct search x = { .c = c };
+	struct peerid peerset[CONSENSUS_PEERS_MAX];
+	const size_t n = cluster_peerset(c, peerset, CONSENSUS_PEERS_MAX);
+
+	for (size_t i = 0; i < n; i++)
+		if (!peerid_equal(&peerset[i], &c->opt.self))
+			x.found = peerset[i];
+	if (!cluster_has_peerset(c) && c->monitor)
+		monitor_each(c->monitor, MONITOR_PING, 0, check_ping, &x);
+	if (x.found.len > 0)
+		*ret = x.found;
+	return x.found.len > 0;
+}
+
+bool versions_are_stamped(struct cluster *c)
+{
+	struct peerid member;
+
+	return c->opt.merge && (atomic_load(&c->seen->had_member) || find_member(c, &member));
+}
+
 void seen_tick(struct cluster *c)
 {
 	struct noting x = { .c = c, .news = BUF_INIT(0) };
+	struct peer_entry first = { .time_s = 0 }; /* it was not heard yet */
 	const struct peer_entry *news;
 	size_t n;
 
-	if (!c->monitor || monitor_version(c->monitor) == c->seen->version)
-		return;
-	c->seen->version = monitor_version(c->monitor);
-	monitor_each(c->monitor, MONITOR_PING, 0, note_ping, &x);
+	if (c->seen->list.len == 0 && !c->opt.read_only && find_member(c, &first.peer))
+		buf_append(&x.news, &first, sizeof(first));
+	if (c->monitor && monitor_version(c->monitor) != c->seen->version) {
+		c->seen->version = monitor_version(c->monitor);
+		monitor_each(c->monitor, MONITOR_PING, 0, note_ping, &x);
+	}
 	news = peer_list(&x.news, &n);
 	pthread_mutex_lock(&c->lock);
 	for (size_t i = 0; i < n; i++)
 		peer_list_put(&c->seen->list, &news[i]);
 	pthread_mutex_unlock(&c->lock);
-	if (n > 0)
+	if (n > 0) {
+		atomic_store(&c->seen->had_member, true);
 		peer_list_save(c, SEEN_FILE, &c->seen->list);
+	}
 	buf_deinit(&x.news);
 }
 

@@ -1,7 +1,8 @@
 /*
  * Knows the other members, including those that are down. A member is a trusted peer that was heard
  * within SEEN_DAYS, and has not been removed. In crdt mode, nothing else tells a laptop that is
- * offline from a peer that is alone. The file `seen` of the data folder lists them. Part of
+ * offline from a peer that is alone. The file `seen` of the data folder lists them, and also
+ * former members, so that versions_are_stamped knows whether there ever was one. Part of
  * cluster/cluster.h. Any thread unless stated otherwise.
  */
 #pragma once

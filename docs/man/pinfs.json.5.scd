@@ -241,6 +241,11 @@ Prefix *CLUSTER\_FUSE*. The mount.
 	Days for which the earlier versions of _files/_ stay; "Earlier versions" in *pinfs-tree*(7) says which ones. The value of
 	the member that replaces a version counts.
 
+*merge* = false
+	Merge the changes that several members make to one folder of _files/_. *pinfs --init* and a first start write true. Once
+	this peer has had another member, its new versions get stamps, so a top-level name no longer has the CID of *ipfs add -r*.
+	With false, only the successors of stamped versions get stamps, and other versions that diverge stay apart.
+
 *max_unpins* = 0; from 1 up, 0 or -1
 	The mass-removal limit of *pinfs-tree*(7) for one burst. 0: max(100, 10 % of the pins). -1: no limit, also for imports.
 

@@ -324,3 +324,29 @@ VERSIONS_TEST(members_are_the_trusted_peers_that_were_seen_within_30_days)
 	buf_deinit(&up);
 	buf_deinit(&down);
 }
+
+VERSIONS_TEST(versions_are_stamped_from_the_first_connection_of_a_member_on)
+{
+	const struct peerid member = peer(3), stranger = peer(4);
+	const int64_t now_ns = clock_now_ns();
+
+	open_cluster(f);
+	f->cluster->opt.merge = true;
+	hear_clock(f, 1, 0); /* this peer */
+	monitor_note_connected(f->monitor, &stranger, now_ns, now_ns + NS_PER_S);
+	seen_tick(f->cluster);
+	assert_false(versions_are_stamped(f->cluster));
+	monitor_note_connected(f->monitor, &member, now_ns, now_ns + NS_PER_S);
+	assert_true(versions_are_stamped(f->cluster));
+	seen_tick(f->cluster);
+	assert_int_equal(0, seen_members(f->cluster, NULL, NULL)); /* it has sent no ping */
+
+	monitor_forget(f->monitor, &member);
+	now_s += SEEN_DAYS * RETENTION_DAY_S + 1;
+	seen_free(f->cluster); /* as at a restart */
+	assert_int_equal(0, seen_new(f->cluster));
+	seen_tick(f->cluster);
+	assert_true(versions_are_stamped(f->cluster));
+	f->cluster->opt.merge = false;
+	assert_false(versions_are_stamped(f->cluster));
+}

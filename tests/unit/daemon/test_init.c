@@ -73,6 +73,7 @@ static void a_new_folder_has_what_the_reference_writes(void **state)
 	assert_string_equal(id, ret.id);
 	assert_true(c->crdt.trust_all);
 	assert_true(c->cluster.has_secret);
+	assert_true(c->fs.merge);
 	config_free(c);
 	free(folder);
 }
@@ -259,7 +260,9 @@ static void the_environment_goes_into_the_files(void **state)
 	setenv("CLUSTER_PEERNAME", "from-env", 1);
 	setenv("CLUSTER_CRDT_CLUSTERNAME", "other", 1);
 	setenv("CLUSTER_FUSE_AUDITDAYS", "7", 1);
+	setenv("CLUSTER_FUSE_MERGE", "false", 1);
 	folder = init(*state, CONFIG_CRDT, &ret);
+	unsetenv("CLUSTER_FUSE_MERGE");
 	unsetenv("CLUSTER_SECRET");
 	unsetenv("CLUSTER_PEERNAME");
 	unsetenv("CLUSTER_CRDT_CLUSTERNAME");
@@ -269,6 +272,7 @@ static void the_environment_goes_into_the_files(void **state)
 	assert_string_equal(c->cluster.peername, "from-env");
 	assert_string_equal(c->crdt.cluster_name, "other");
 	assert_int_equal(c->fs.audit_days, 7);
+	assert_false(c->fs.merge);
 	config_free(c);
 	free(folder);
 }
