@@ -31,6 +31,8 @@ struct folder_scan {
 	struct cid_set wanted; /* unmarked pins that are folders, or that unstored changes need */
 	struct pin stored, dumped;
 	struct buf additions; /* struct addition, each followed by its CID */
+	bool adds;
+	struct import_marks marks; /* empty unless @adds */
 };
 
 struct addition {
@@ -81,6 +83,8 @@ static int note_row(void *arg, const struct pin_row *row)
 		return r;
 	version_info_read(&s->stored, &v);
 	r = version_is_of_files(&v) ? add_name(&s->names, &s->stored.name) : 0;
+	if (r >= 0 && s->adds)
+		r = import_marks_note_stored(&s->marks, row, &s->stored);
 	return r < 0 ? r : 0;
 }
 
@@ -179,7 +183,10 @@ static int find_folders(struct folder_scan *s)
 	r = read_audit(s);
 	if (r == 0)
 		r = read_bases(s);
-	return r < 0 ? r : s->names.n > 0 || s->wanted.n > 0 || s->im->folders.are_in_dump;
+	if (r < 0)
+		return r;
+	return s->names.n > 0 || s->wanted.n > 0 || s->im->folders.are_in_dump ||
+	       !stamped_set_is_empty(&s->marks.stored);
 }
 
 /* files/ writes CIDs of version 1 and dag-pb. */
@@ -291,7 +298,11 @@ static int note_difference(void *arg, const struct bulk_change *ch)
 		r = pinset_read(ch->t, &ch->cid, &s->stored, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	return ch->is_new ? note_new(s) : note_stored(s, ch->t, ch->gone);
+	r = ch->is_new ? note_new(s) : note_stored(s, ch->t, ch->gone);
+	if (r < 0)
+		return r;
+	return import_marks_note_difference(&s->marks, ch->is_new ? NULL : &s->stored,
+					    ch->gone ? NULL : &s->dumped);
 }
 
 /* Reads a pin that is to stay into s->stored. One without room for more metadata stays as it is. */
@@ -339,7 +350,9 @@ static int add_versions(struct folder_scan *s)
 
 int import_keep_folders(struct import *im, bool adds, struct err *e)
 {
-	struct folder_scan s = { .im = im, .merges = im->load.method == CONSENSUS_MERGE };
+	struct folder_scan s = {
+		.im = im, .merges = im->load.method == CONSENSUS_MERGE, .adds = adds, .marks.im = im
+	};
 	struct consensus_load comparison = { .method = im->load.method,
 					     .differs = note_difference,
 					     .arg = &s,
@@ -355,6 +368,9 @@ int import_keep_folders(struct import *im, bool adds, struct err *e)
 		r = im->loader->ops->compare(im->loader, &comparison, e);
 	if (r == 0 && adds && s.additions.len > 0)
 		r = add_versions(&s);
+	if (r == 0)
+		r = import_marks_add(&s.marks);
+	import_marks_deinit(&s.marks);
 	buf_deinit(&s.additions);
 	cid_set_deinit(&s.names);
 	cid_set_deinit(&s.wanted);
@@ -366,7 +382,7 @@ int import_keep_folders(struct import *im, bool adds, struct err *e)
 void import_forget_folders(struct import *im)
 {
 	struct cid_set *const sets[] = { &im->folders.staying, &im->folders.set_back,
-					 &im->folders.expired };
+					 &im->folders.expired, &im->folders.marked };
 
 	for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
 		cid_set_deinit(sets[i]);

@@ -5,6 +5,7 @@
 
 #include "store/export.h"
 #include "tests/unit/cluster/versions_fixture.h"
+#include "tests/unit/types/lineage_fixture.h"
 
 static struct buf dump_of(struct fix *f)
 {
@@ -221,4 +222,208 @@ VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_present(f, 1, "before");
 	expect_result(f, false, "folders_set_back", "[\"after\"]");
+}
+
+/* ---- the mark of a restore ---- */
+
+/* Writes a stamped version of "site". @origin: the pin without stamps that it descends from. */
+static void put_stamped(struct fix *f, unsigned number, unsigned origin, const char *stamps,
+			enum version_end end)
+{
+	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct retention_clock clock = versions_clock(f->cluster);
+	const struct cid origin_cid = version_cid(origin);
+	struct lineage lineage = { .name = "site" };
+	struct pin pin;
+
+	if (origin != NONE)
+		assert_int_equal(0, lineage_of_origin(&origin_cid, "site", 4, &lineage));
+	see_all(&lineage, stamps);
+	pin_init(&pin);
+	store_fix_pin(&pin, number, "site");
+	pin.cid = lineage.cid = version_cid(number);
+	assert_int_equal(0, version_info_write(&pin, &made));
+	assert_int_equal(0, lineage_write(&pin, &lineage));
+	if (end != VERSION_PRESENT)
+		assert_int_equal(0, retention_retire(&pin, end, NULL, &clock));
+	put_directly(f, &pin);
+	pin_deinit(&pin);
+	lineage_deinit(&lineage);
+}
+
+static void read_lineage(struct fix *f, unsigned number, struct lineage *ret)
+{
+	struct store_txn *t = store_fix_read(&f->store);
+	const struct cid cid = version_cid(number);
+	struct pin pin;
+
+	pin_init(&pin);
+	assert_int_equal(0, pinset_read(t, &cid, &pin, NULL));
+	assert_in_range(lineage_of_pin(&pin, ret), 0, 1);
+	pin_deinit(&pin);
+	store_read_end(t);
+}
+
+static bool supersedes(struct fix *f, unsigned first, unsigned second)
+{
+	struct lineage a = { .n_seen = 0 }, b = { .n_seen = 0 };
+	bool result;
+
+	read_lineage(f, first, &a);
+	read_lineage(f, second, &b);
+	result = lineage_supersedes(&a, &b);
+	lineage_deinit(&a);
+	lineage_deinit(&b);
+	return result;
+}
+
+static struct buf with_method(const char *method, const struct buf *pins)
+{
+	struct buf dump = BUF_INIT(0);
+
+	assert_int_equal(0, buf_printf(&dump, "{\"import\":{\"method\":\"%s\"}}\n", method));
+	assert_int_equal(0, buf_append(&dump, pins->data, pins->len));
+	return dump;
+}
+
+/* Frees @expected. */
+static void expect_pinset(struct fix *f, struct buf expected)
+{
+	struct buf pins = dump_of(f);
+
+	assert_int_equal(expected.len, pins.len);
+	assert_memory_equal(expected.data, pins.data, pins.len);
+	buf_deinit(&pins);
+	buf_deinit(&expected);
+}
+
+static void restore_twice_and_undo(struct fix *f, const char *method)
+{
+	struct buf old, newer, restored;
+
+	open_cluster(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
+	old = dump_of(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
+	put_stamped(f, 2, NONE, "a1 b2", VERSION_MOVED);
+	put_stamped(f, 3, NONE, "a3", VERSION_PRESENT);
+	newer = dump_of(f);
+	for (int check = 1; check >= 0; check--) {
+		assert_int_equal(0, import_dump(f, with_method(method, &old), check));
+		expect_result(f, check, "changed", "2");
+		expect_result(f, check, "folders_set_back", "[\"site\"]");
+		expect_result(f, check, "warning", NULL);
+		assert_int_equal(!check, supersedes(f, 1, 2) && supersedes(f, 1, 3));
+	}
+	expect_present(f, 1, "site");
+	expect_earlier(f, 3, VERSION_DISPLACED, now_s + WEEK);
+
+	restored = dump_of(f);
+	now_s += 60;
+	for (int check = 1; check >= 0; check--) {
+		assert_int_equal(0, import_dump(f, with_method(method, &old), check));
+		expect_result(f, check, "changed", "0");
+		expect_result(f, check, "warning", NULL);
+	}
+	expect_pinset(f, restored);
+
+	assert_int_equal(0, import_dump(f, with_method(method, &newer), false));
+	expect_present(f, 3, "site");
+	assert_true(supersedes(f, 3, 1));
+	buf_deinit(&old);
+	buf_deinit(&newer);
+}
+
+VERSIONS_TEST(a_restored_version_covers_those_that_it_undoes_and_is_marked_once)
+{
+	restore_twice_and_undo(f, "replace");
+}
+
+VERSIONS_TEST(the_method_update_marks_a_restored_version_too)
+{
+	restore_twice_and_undo(f, "update");
+}
+
+VERSIONS_TEST(a_restored_pin_without_stamps_is_marked_and_other_pins_are_not)
+{
+	const struct cid first = version_cid(1);
+	struct buf dump, restored;
+
+	open_cluster(f);
+	assert_int_equal(0, run(f, foreign_pin("site", 1)));
+	assert_int_equal(0, run(f, foreign_pin("site", 9)));
+	dump = dump_of(f);
+	edit(f, "site", 1, NONE);
+	assert_int_equal(0, run(f, versions_removal_new(&first)));
+	put_stamped(f, 2, 1, "a2", VERSION_PRESENT);
+	assert_int_equal(0, import_dump(f, with_method("update", &dump), false));
+	expect_present(f, 1, "site");
+	assert_true(supersedes(f, 1, 2));
+	assert_false(version(f, 9).info.marked);
+	restored = dump_of(f);
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_pinset(f, restored);
+}
+
+VERSIONS_TEST(a_version_that_is_still_present_is_marked_if_the_import_displaces_another_head)
+{
+	struct buf dump;
+
+	open_cluster(f);
+	put_stamped(f, 1, NONE, "a2", VERSION_PRESENT);
+	dump = dump_of(f);
+	put_stamped(f, 2, NONE, "a1 b3", VERSION_PRESENT);
+	assert_int_equal(0, import_dump(f, dump, false));
+	expect_present(f, 1, "site");
+	assert_true(supersedes(f, 1, 2));
+}
+
+VERSIONS_TEST(an_export_with_stamped_pins_is_imported_byte_for_byte)
+{
+	open_cluster(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
+	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
+	put_stamped(f, 3, NONE, "a1 b3", VERSION_PRESENT);
+	put_stamped(f, 4, NONE, "a1 c4", VERSION_MOVED);
+	assert_int_equal(0, import_dump(f, dump_of(f), true));
+	expect_result(f, true, "changed", "0");
+	assert_int_equal(0, import_dump(f, dump_of(f), false));
+	expect_result(f, false, "changed", "0");
+}
+
+VERSIONS_TEST(a_merge_of_pinsets_marks_nothing)
+{
+	struct buf dump;
+
+	open_cluster(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
+	dump = dump_of(f);
+	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
+	assert_int_equal(0, import_dump(f, with_method("merge", &dump), false));
+	expect_result(f, false, "changed", "0");
+	assert_true(supersedes(f, 2, 1));
+	buf_deinit(&dump);
+}
+
+VERSIONS_TEST(a_restore_does_not_cover_a_version_that_was_stored_while_the_dump_was_written)
+{
+	struct import *im;
+	struct buf dump;
+
+	open_cluster(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
+	dump = dump_of(f);
+	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
+	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
+	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
+	assert_int_equal(0, import_feed(im, dump.data, dump.len, NULL));
+	put_stamped(f, 2, NONE, "a2", VERSION_MOVED);
+	put_stamped(f, 3, NONE, "a3", VERSION_PRESENT);
+	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, run(f, cluster_import_new(im, false)));
+	expect_present(f, 1, "site");
+	expect_present(f, 3, "site");
+	assert_true(supersedes(f, 1, 2));
+	assert_false(supersedes(f, 1, 3) || supersedes(f, 3, 1));
+	buf_deinit(&dump);
 }

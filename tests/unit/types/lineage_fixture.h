@@ -1,0 +1,59 @@
+/* Lineages from short texts. Include after cmocka.h. */
+#pragma once
+
+#include <stdlib.h>
+
+#include "types/lineage.h"
+
+/* A small letter is a writer of edits, and a capital one a writer of merges. */
+static inline uint64_t writer_named(char letter)
+{
+	return writer_of(letter >= 'a' ? WRITER_EDIT : WRITER_MERGE, (uint64_t)letter << 8);
+}
+
+static inline struct stamp stamp_of(char letter, uint64_t number)
+{
+	return (struct stamp){ number, writer_named(letter) };
+}
+
+/* Adds stamps such as "a1 b2 M3". The last one is that of the version, which has written its root.
+ * The host of a writer is its letter. */
+static inline void see_all(struct lineage *lineage, const char *stamps)
+{
+	for (char *end; *stamps; stamps = end + (*end == ' ')) {
+		const struct stamp stamp = stamp_of(*stamps, strtoull(stamps + 1, &end, 10));
+		const char host[] = { *stamps, '\0' };
+
+		assert_int_equal(0, lineage_see(lineage, stamp, host));
+		lineage->root = entry_born_at(stamp);
+		if (lineage->named.number == 0)
+			lineage->named = stamp;
+	}
+}
+
+/* A version of the folder "site", whose CID follows from @stamps. */
+static inline struct lineage lineage_from(const char *stamps)
+{
+	struct lineage lineage = { .name = "site" };
+
+	cid_of_block(CODEC_DAG_PB, stamps, strlen(stamps), &lineage.cid);
+	see_all(&lineage, stamps);
+	return lineage;
+}
+
+static inline void assert_same_lineage(const struct lineage *a, const struct lineage *b)
+{
+	assert_int_equal(a->n_seen, b->n_seen);
+	for (size_t i = 0; i < a->n_seen && i < b->n_seen; i++) {
+		assert_true(stamp_equal(a->seen[i].last, b->seen[i].last));
+		assert_string_equal(a->seen[i].host, b->seen[i].host);
+	}
+	assert_true(entry_stamps_equal(&a->root, &b->root));
+	assert_true(stamp_equal(a->named, b->named));
+	assert_string_equal(a->name, b->name);
+	assert_int_equal(a->conflicts.len, b->conflicts.len);
+	if (a->conflicts.len > 0)
+		assert_memory_equal(a->conflicts.data, b->conflicts.data, a->conflicts.len);
+	assert_int_equal(a->has_more_conflicts, b->has_more_conflicts);
+	assert_true(cid_equal(&a->cid, &b->cid));
+}
