@@ -7,7 +7,6 @@
 #include "cluster/context/peer_list.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/monitor.h"
-#include "cluster/versions/versions.h"
 #include "util/clock.h"
 
 #define SEEN_FILE "seen"
@@ -91,11 +90,11 @@ static bool find_member(const struct cluster *c, struct peerid *ret)
 	return x.found.len > 0;
 }
 
-bool versions_are_stamped(struct cluster *c)
+bool seen_had_member(const struct cluster *c)
 {
 	struct peerid member;
 
-	return c->opt.merge && (atomic_load(&c->seen->had_member) || find_member(c, &member));
+	return atomic_load(&c->seen->had_member) || find_member(c, &member);
 }
 
 void seen_tick(struct cluster *c)

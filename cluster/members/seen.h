@@ -2,8 +2,7 @@
  * Knows the other members, including those that are down. A member is a trusted peer that was heard
  * within SEEN_DAYS, and has not been removed. In crdt mode, nothing else tells a laptop that is
  * offline from a peer that is alone. The file `seen` of the data folder lists them, and also
- * former members, so that versions_are_stamped knows whether there ever was one. Part of
- * cluster/cluster.h. Any thread unless stated otherwise.
+ * former members. Part of cluster/cluster.h. Any thread unless stated otherwise.
  */
 #pragma once
 
@@ -19,6 +18,8 @@ struct cluster;
 
 /* Returns their number. Appends each as a struct peerid to @up or to @down; both may be NULL. */
 size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
+/* Whether this peer has ever had another member, even if it has not sent a ping yet. */
+bool seen_had_member(const struct cluster *c);
 /* Whether @peer is this one, or has a valid ping. */
 bool seen_is_up(const struct cluster *c, const struct peerid *peer);
 
