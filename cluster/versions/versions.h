@@ -3,6 +3,7 @@
  * thread.
  *
  * The other files of this folder:
+ *   heads.c: which versions are to be merged or retired, as pure functions
  *   retention.c: the rules for how long a version stays, as pure functions
  *   sweep.c: applies them as time passes, and finds what health/problems has to say
  *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
