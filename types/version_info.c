@@ -7,12 +7,14 @@
 
 #include "util/container.h"
 #include "util/rfc3339.h"
+#include "util/utf8.h"
 
 #define PREFIX "pinfs."
 #define KEY_CID PREFIX "cid"
 #define KEY_SUFFIX PREFIX "suffix"
 #define KEY_STORED PREFIX "stored"
 #define KEY_WRITER PREFIX "writer"
+#define KEY_HOST PREFIX "host"
 #define KEY_SINCE PREFIX "since"
 #define KEY_CLOCK PREFIX "clock"
 #define KEY_BORROWED PREFIX "borrowed"
@@ -254,6 +256,14 @@ int version_info_set_lineage(struct pin *pin, const char *text)
 		return -ENOMEM;
 	ed = edit_begin(pin, 1);
 	set_text(&ed, VERSION_LINEAGE_KEY, text);
+	return edit_end(&ed);
+}
+
+int version_info_set_host(struct pin *pin, const char *host)
+{
+	struct editor ed = edit_begin(pin, 1);
+
+	set_text(&ed, KEY_HOST, host && *host && utf8_valid(host, strlen(host)) ? host : NULL);
 	return edit_end(&ed);
 }
 

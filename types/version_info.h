@@ -87,10 +87,13 @@ bool version_pin_is_earlier(const struct pin *pin);
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
 /* Sets the keys for the CID of @pin. Keys of later releases stay, and so does "replaced" unless @v
- * is an earlier version. -ENOMEM, as for the next three. */
+ * is an earlier version. -ENOMEM, as for the next four. */
 int version_info_write(struct pin *pin, const struct version_info *v);
 /* Marks the pin, if that is needed, and sets VERSION_LINEAGE_KEY. */
 int version_info_set_lineage(struct pin *pin, const char *text);
+/* Notes the peername of the writer in a marked pin. Later calls of version_info_write keep it.
+ * @host may be NULL. */
+int version_info_set_host(struct pin *pin, const char *host);
 /* Removes "replaced" and all keys that begin with "pinfs.". */
 int version_info_clear(struct pin *pin);
 /* Completes @document, which is to replace @stored. A marked pin keeps its keys. If the document

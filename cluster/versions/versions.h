@@ -4,6 +4,8 @@
  *
  * The other files of this folder:
  *   heads.c: which versions are to be merged or retired, as pure functions
+ *   new_version.c: the requests that store an edit, a removal or a merge
+ *   retire.c: the part of such requests that makes present pins earlier versions
  *   retention.c: the rules for how long a version stays, as pure functions
  *   sweep.c: applies them as time passes, and finds what health/problems has to say
  *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
@@ -43,7 +45,8 @@ struct version_change {
 };
 
 /* A request that pins the new version, with the options of the one before, and retires that. It
- * copies @change. NULL: out of memory. */
+ * copies @change. The removal of a name also retires the stamped pins of that name which the base
+ * covers, and ends with -EBUSY if they are too many for one change. NULL: out of memory. */
 struct cluster_request *versions_change_new(const struct version_change *change);
 /* A request that publishes a merge in one change. @results are the merge and then its conflict
  * copies that are pins of their own; it copies them. They get the options of the pin @inputs[0].

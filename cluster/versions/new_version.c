@@ -1,0 +1,584 @@
+/* Requests that change the versions of a name. They are decided on in the transaction that applies
+ * them, so that no import or other change can come between. */
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/change.h"
+#include "cluster/versions/heads.h"
+#include "cluster/versions/retire.h"
+#include "cluster/versions/sweep.h"
+#include "cluster/versions/unshared.h"
+#include "cluster/versions/versions.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "util/container.h"
+#include "util/rfc3339.h"
+
+/* A version that is being added to a request. */
+struct making {
+	struct retiring retiring;
+	const struct version_change *change;
+	const struct lineage *lineage; /* empty: the version has no stamps */
+	struct found base, source;
+	struct found same; /* the pin that has the new CID already, as after mv */
+	/* A present pin of the name that is related. It is read only if the three above are
+	 * missing.
+	 */
+	struct found relative;
+	struct retention_edit edit;
+};
+
+static const struct lineage no_lineage;
+
+static struct pin_text text_of(const char *name)
+{
+	return (struct pin_text){ name, strlen(name) };
+}
+
+/* ---- the pin of the new version ---- */
+
+/* The timestamp of a new version. It is later than those of the other versions of its name,
+ * whatever the clocks are, so that all members agree on their order. */
+static int next_timestamp(const struct making *m, int64_t *ret)
+{
+	const int64_t now = m->retiring.clock->now;
+	int64_t last = found_exists(&m->base) ? m->base.pin.timestamp : 0;
+	struct history history = { 0 };
+	int r =
+	    history_read_name(m->retiring.t, m->change->name, strlen(m->change->name), &history);
+
+	for (size_t i = 0; r == 0 && i < history.n; i++) {
+		const struct history_entry *other = &history.entries[i];
+		const int64_t time =
+		    other->state == HISTORY_PRESENT ? other->timestamp : other->stored;
+
+		last = time > last ? time : last;
+	}
+	history_deinit(&history);
+	if (last < now)
+		*ret = now;
+	else
+		*ret = last < RFC3339_MAX ? last + 1 : RFC3339_MAX;
+	return r;
+}
+
+/* The pin that gives the version its options. It may not exist. */
+static const struct found *options_of(const struct making *m)
+{
+	if (found_exists(&m->same))
+		return &m->same;
+	if (found_exists(&m->base))
+		return &m->base;
+	return found_exists(&m->source) ? &m->source : &m->relative;
+}
+
+/* Gives @item the options of the pin @from, for the CID of the new version. */
+static int take_options(const struct version_change *change, const struct found *from,
+			struct cluster_item *item)
+{
+	struct pin *pin = &item->pin;
+	int r = pin_copy(pin, &from->pin);
+
+	/* An earlier version without an end has the expiry that its user has set. */
+	if (from->info.dated > 0)
+		pin->expire_at = PIN_TIME_UNSET;
+	item->as_it_was = true;
+	if (r < 0 || cid_equal(&pin->cid, &change->cid))
+		return r;
+	/* Members store all of a new version, also after a direct or sharded pin. The latter has no
+	 * allocations, so they are decided on now. */
+	item->as_it_was = pin->type == PIN_TYPE_DATA;
+	pin->max_depth = PIN_DEPTH_RECURSIVE;
+	pin->reference.len = 0;
+	/* Kubo fetches only what differs, and keeps the last complete version for that. */
+	if (change->base_is_safe || !cid_defined(&pin->pin_update))
+		cid_copy(&pin->pin_update, &pin->cid);
+	return 0;
+}
+
+/* A pin that has the new CID already stays what it is: one of files/, or of another program. */
+static int write_keys(const struct making *m, struct pin *pin)
+{
+	const struct found *same = &m->same;
+	const struct cluster *c = m->retiring.rq->cluster;
+	int r = 0;
+
+	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
+		r = version_info_clear(pin);
+	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
+		r = retention_mark(pin, found_exists(&m->base) ? &m->base.info : NULL, &m->edit,
+				   m->retiring.clock);
+		if (r == 0)
+			r = version_info_set_host(pin, c->opt.config->peername);
+	}
+	return r < 0 || lineage_is_empty(m->lineage) ? r : lineage_write(pin, m->lineage);
+}
+
+static int add_present(const struct making *m)
+{
+	struct cluster_request *rq = m->retiring.rq;
+	const struct found *options = options_of(m);
+	struct cluster_item *item = &rq->items[rq->n_items++];
+	struct pin *pin = &item->pin;
+	int r = found_exists(options) ? take_options(m->change, options, item) : 0;
+
+	item->keys.given = PIN_KEY_NAME | PIN_KEY_TIMESTAMP;
+	cid_copy(&pin->cid, &m->change->cid);
+	if (r == 0)
+		r = pin_copy_text(pin, &pin->name, m->change->name, strlen(m->change->name));
+	if (r == 0)
+		r = next_timestamp(m, &pin->timestamp);
+	return r < 0 ? r : write_keys(m, pin);
+}
+
+/* Content without a time keeps the one that files/ has shown for it in the pin @from. */
+static int64_t untimed_of(const struct found *from)
+{
+	if (from->info.untimed || !found_exists(from))
+		return from->info.untimed;
+	return version_is_earlier(&from->info) ? from->info.stored : from->pin.timestamp;
+}
+
+static bool has_other_name(const struct making *m, const struct found *pin)
+{
+	return found_exists(pin) && !found_has_name(pin, m->change->name);
+}
+
+static int take_relative(void *arg, const struct found *pin)
+{
+	struct making *m = arg;
+
+	if (found_exists(&m->relative) || !lineage_related(m->lineage, &pin->lineage))
+		return 0;
+	return found_read(m->retiring.t, &pin->pin.cid, &m->relative, m->retiring.e);
+}
+
+/* Reads the pins that @change refers to. The caller calls making_deinit, also after an error. */
+static int making_init(struct making *m, const struct retiring *retiring,
+		       const struct version_change *change)
+{
+	const struct pin_text name = text_of(change->name);
+	const struct store_txn *t = retiring->t;
+	int r;
+
+	*m = (struct making){ .retiring = *retiring,
+			      .change = change,
+			      .lineage = change->lineage ? change->lineage : &no_lineage };
+	found_init(&m->base);
+	found_init(&m->source);
+	found_init(&m->same);
+	found_init(&m->relative);
+	r = found_read(t, &change->base, &m->base, retiring->e);
+	if (r == 0)
+		r = found_read(t, &change->source, &m->source, retiring->e);
+	if (r == 0)
+		r = found_read(t, &change->cid, &m->same, retiring->e);
+	/* The base expires while a member is away for long, but the folder keeps its options. */
+	if (r == 0 && change->lineage && !found_exists(options_of(m)))
+		r = found_each_present(t, &name, take_relative, m, retiring->e);
+	m->edit = (struct retention_edit){
+		.size = change->size > 0 ? change->size : m->same.info.size,
+		.age_s = change->age_s,
+		.returns = found_exists(&m->same),
+		.borrows = change->borrows || has_other_name(m, options_of(m)) ||
+			   has_other_name(m, &m->source),
+		.anew = change->anew,
+		.untimed = untimed_of(options_of(m)),
+	};
+	return r;
+}
+
+static void making_deinit(struct making *m)
+{
+	found_deinit(&m->base);
+	found_deinit(&m->source);
+	found_deinit(&m->same);
+	found_deinit(&m->relative);
+}
+
+/* ---- the pins that it retires ---- */
+
+static bool is_retired(const struct making *m, const struct found *pin)
+{
+	const struct version_change *change = m->change;
+	enum heads_base base = HEADS_OTHER;
+
+	if (cid_equal(&pin->pin.cid, &change->base)) {
+		if (change->abandons)
+			base = HEADS_ABANDONED;
+		else if (change->replaces)
+			base = HEADS_REPLACED;
+	}
+	if (cid_defined(&change->cid))
+		return heads_version_retires(m->lineage, &pin->lineage, base);
+	return base != HEADS_OTHER ||
+	       (change->replaces && heads_removal_retires(&m->base.lineage, &pin->lineage));
+}
+
+static int retire_if_due(void *arg, const struct found *pin)
+{
+	struct making *m = arg;
+	const struct version_change *change = m->change;
+	/* The end of a draft neither shrinks nor removes anything. */
+	const struct retention_edit draft_end = { .size = pin->info.size };
+
+	if (!found_is_present(pin) || !is_retired(m, pin))
+		return 0;
+	if (change->partial)
+		return retire_pin(&m->retiring, pin, VERSION_REPLACED, &draft_end);
+	if (!cid_defined(&change->cid))
+		return retire_pin(&m->retiring, pin,
+				  change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
+	if (change->lineage && has_other_name(m, pin))
+		return retire_pin(&m->retiring, pin, VERSION_MOVED, NULL);
+	return retire_pin(&m->retiring, pin, VERSION_REPLACED, &m->edit);
+}
+
+static int retire_in_name(struct making *m, const struct pin_text *name)
+{
+	return found_each_present(m->retiring.t, name, retire_if_due, m, m->retiring.e);
+}
+
+/* The items from @first on are retired pins. Calls retire_keep_suffix for the names that they
+ * leave. */
+static int keep_suffixes(struct making *m, size_t first)
+{
+	const struct cluster_request *rq = m->retiring.rq;
+	const struct pin_text own = text_of(m->change->name);
+	const struct pin_text *done = NULL;
+	const size_t end = rq->n_items;
+	int r = 0;
+
+	for (size_t i = first; r == 0 && i < end; i++) {
+		const struct pin_text *name = &rq->items[i].pin.name;
+
+		if ((cid_defined(&m->change->cid) && pin_text_compare(name, &own) == 0) ||
+		    (done && pin_text_compare(name, done) == 0))
+			continue;
+		r = retire_keep_suffix(&m->retiring, name, m->lineage);
+		done = name;
+	}
+	if (r == 0 && found_is_present(&m->same) && m->same.pin.name.n > 0 &&
+	    has_other_name(m, &m->same))
+		r = retire_keep_suffix(&m->retiring, &m->same.pin.name, m->lineage);
+	return r;
+}
+
+/* ---- an edit or a removal ---- */
+
+/* A request frees its plan as one block. So the lineages are encoded, and follow the struct. */
+struct new_version {
+	struct change_plan plan;
+	struct version_change change; /* without its lineage */
+	struct retention_clock clock;
+	size_t lineage_len;
+	uint8_t rest[]; /* the lineage, and then the name */
+};
+
+static int add_removal(struct making *m)
+{
+	int r = retire_if_due(m, &m->base);
+
+	if (r == 0 && !lineage_is_empty(&m->base.lineage))
+		r = retire_in_name(m, &m->base.pin.name);
+	if (r == 0 && m->retiring.has_left_out)
+		return err_set(m->retiring.e, -EBUSY,
+			       "the name has too many outdated versions for one change; it is "
+			       "removed when a holder has retired them");
+	return r < 0 ? r : keep_suffixes(m, 0);
+}
+
+/* Covered pins under further names are left to splits.c, since the store has no index of writers.
+ */
+static int add_edit(struct making *m)
+{
+	const struct pin_text name = text_of(m->change->name);
+	int r = add_present(m);
+
+	if (r == 0)
+		r = retire_if_due(m, &m->base);
+	if (r == 0 && m->change->lineage) {
+		r = retire_if_due(m, &m->source);
+		if (r == 0)
+			r = retire_in_name(m, &name);
+		if (r == 0 && has_other_name(m, &m->base) && m->base.pin.name.n > 0)
+			r = retire_in_name(m, &m->base.pin.name);
+		if (r == 0 && has_other_name(m, &m->source) && m->source.pin.name.n > 0)
+			r = retire_in_name(m, &m->source.pin.name);
+	}
+	return r < 0 ? r : keep_suffixes(m, 1);
+}
+
+static int version_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *t, struct err *e)
+{
+	const struct new_version *x = container_of(plan, struct new_version, plan);
+	const struct retiring retiring = { .rq = rq, .t = t, .clock = &x->clock, .e = e };
+	struct version_change change = x->change;
+	struct lineage lineage = { 0 };
+	struct making m;
+	int r = 0;
+
+	if (x->lineage_len > 0) {
+		r = lineage_decode(x->rest, x->lineage_len, &lineage);
+		change.lineage = &lineage;
+	}
+	if (r < 0)
+		return r;
+	r = making_init(&m, &retiring, &change);
+	if (r == 0)
+		r = cid_defined(&change.cid) ? add_edit(&m) : add_removal(&m);
+	making_deinit(&m);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static void version_start(struct change_plan *plan, struct cluster_request *rq)
+{
+	container_of(plan, struct new_version, plan)->clock = versions_clock(rq->cluster);
+}
+
+static void note_stored(struct cluster *c, const struct cid *cid)
+{
+	sweep_note_new_version(c);
+	unshared_note(c, cid);
+}
+
+static void version_committed(struct change_plan *plan, struct cluster_request *rq)
+{
+	const struct new_version *x = container_of(plan, struct new_version, plan);
+
+	if (cid_defined(&x->change.cid))
+		note_stored(rq->cluster, &x->change.cid);
+}
+
+struct cluster_request *versions_change_new(const struct version_change *change)
+{
+	struct buf rest = BUF_INIT(0);
+	struct new_version *x = NULL;
+	int r = 0;
+	size_t lineage_len;
+
+	if (change->lineage && cid_defined(&change->cid))
+		r = lineage_encode(change->lineage, &rest);
+	lineage_len = rest.len;
+	if (r == 0 && buf_append(&rest, change->name, strlen(change->name) + 1) == 0)
+		x = calloc(1, sizeof(*x) + rest.len);
+	if (x)
+		memcpy(x->rest, rest.data, rest.len);
+	buf_deinit(&rest);
+	if (!x)
+		return NULL;
+	/* The version and the pin that had its CID can each add an item. */
+	x->plan = (struct change_plan){ .items_max = 2 + RETIRE_ITEMS_MAX,
+					.start = version_start,
+					.fill = version_fill,
+					.committed = version_committed };
+	x->change = *change;
+	x->change.name = (const char *)x->rest + lineage_len;
+	x->change.lineage = NULL;
+	x->lineage_len = lineage_len;
+	return cluster_change_planned(&x->plan);
+}
+
+/* ---- a merge ---- */
+
+/* A result or an input. */
+struct merge_part {
+	struct cid cid;
+	char name[LINEAGE_NAME_MAX + 1];
+	/* Of a result: */
+	uint64_t size;
+	size_t lineage_at, lineage_len; /* among the bytes that follow the parts */
+};
+
+struct new_merge {
+	struct change_plan plan;
+	struct retention_clock clock;
+	size_t n_results, n_parts;
+	struct merge_part parts[]; /* the results, and then the inputs */
+};
+
+/* Calls @each for the inputs that are present, and for the present pins with their names or that of
+ * the merge. It can get a pin twice. */
+static int each_concerned(const struct new_merge *x, const struct retiring *in,
+			  int (*each)(void *arg, const struct found *pin), void *arg)
+{
+	struct found input;
+	int r = 0;
+
+	found_init(&input);
+	for (size_t i = x->n_results; r == 0 && i < x->n_parts; i++) {
+		r = found_read(in->t, &x->parts[i].cid, &input, in->e);
+		if (r == 0 && found_is_present(&input))
+			r = each(arg, &input);
+	}
+	found_deinit(&input);
+	for (size_t i = 0; r == 0 && i < x->n_parts; i++) {
+		const struct pin_text name = text_of(x->parts[i].name);
+		size_t first = 0;
+
+		while (strcmp(x->parts[first].name, name.p) != 0)
+			first++;
+		if (first == i)
+			r = found_each_present(in->t, &name, each, arg, in->e);
+	}
+	return r;
+}
+
+struct checking {
+	const struct lineage *merge;
+	struct merge_check check;
+};
+
+static int check_pin(void *arg, const struct found *pin)
+{
+	struct checking *x = arg;
+
+	heads_check_merge(&x->check, x->merge, &pin->lineage);
+	return 0;
+}
+
+static bool is_complete_here(const struct store_txn *t, const struct cid *cid)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	return pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+	       status.status == STATUS_PINNED;
+}
+
+/* Describes the result @i as an edit of the first input. The caller frees @ret_lineage. */
+static int read_result(const struct new_merge *x, size_t i, const struct store_txn *t,
+		       struct version_change *ret, struct lineage *ret_lineage)
+{
+	const struct merge_part *result = &x->parts[i], *own = &x->parts[x->n_results];
+	const uint8_t *lineages = (const uint8_t *)(x->parts + x->n_parts);
+
+	*ret = (struct version_change){ .name = result->name,
+					.base_is_safe = is_complete_here(t, &own->cid),
+					.size = result->size,
+					.lineage = ret_lineage };
+	cid_copy(&ret->cid, &result->cid);
+	cid_copy(i == 0 ? &ret->base : &ret->source, &own->cid);
+	for (size_t k = x->n_results; k < x->n_parts; k++)
+		ret->borrows |= strcmp(x->parts[k].name, result->name) != 0;
+	return lineage_decode(lineages + result->lineage_at, result->lineage_len, ret_lineage);
+}
+
+static int add_conflict_copy(const struct new_merge *x, size_t i, const struct retiring *retiring)
+{
+	struct lineage lineage = { 0 };
+	struct version_change change;
+	struct making m;
+	int r = read_result(x, i, retiring->t, &change, &lineage);
+
+	if (r < 0)
+		return r;
+	r = making_init(&m, retiring, &change);
+	if (r == 0)
+		r = add_present(&m);
+	making_deinit(&m);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static int add_merge(const struct new_merge *x, struct making *m)
+{
+	struct checking checking = { .merge = m->lineage };
+	int r = each_concerned(x, &m->retiring, check_pin, &checking);
+
+	if (r == 0 && !heads_may_publish(&checking.check))
+		return err_set(m->retiring.e, -ECANCELED, "the merge is not needed any more: %s",
+			       checking.check.is_covered ? "another version has all of its changes"
+							 : "the folder was removed or renamed");
+	if (r == 0)
+		r = add_present(m);
+	for (size_t i = 1; r == 0 && i < x->n_results; i++)
+		r = add_conflict_copy(x, i, &m->retiring);
+	if (r == 0)
+		r = each_concerned(x, &m->retiring, retire_if_due, m);
+	return r < 0 ? r : keep_suffixes(m, x->n_results);
+}
+
+static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
+		      const struct store_txn *t, struct err *e)
+{
+	const struct new_merge *x = container_of(plan, struct new_merge, plan);
+	const struct retiring retiring = { .rq = rq, .t = t, .clock = &x->clock, .e = e };
+	struct lineage lineage = { 0 };
+	struct version_change change;
+	struct making m;
+	int r = read_result(x, 0, t, &change, &lineage);
+
+	if (r < 0)
+		return r;
+	r = making_init(&m, &retiring, &change);
+	if (r == 0)
+		r = add_merge(x, &m);
+	making_deinit(&m);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static void merge_start(struct change_plan *plan, struct cluster_request *rq)
+{
+	container_of(plan, struct new_merge, plan)->clock = versions_clock(rq->cluster);
+	rq->who = (struct cluster_who){ .peer = rq->cluster->opt.self };
+}
+
+static void merge_committed(struct change_plan *plan, struct cluster_request *rq)
+{
+	const struct new_merge *x = container_of(plan, struct new_merge, plan);
+
+	for (size_t i = 0; i < x->n_results; i++)
+		note_stored(rq->cluster, &x->parts[i].cid);
+}
+
+static void set_part(struct merge_part *part, const struct lineage *lineage)
+{
+	cid_copy(&part->cid, &lineage->cid);
+	strcpy(part->name, lineage->name);
+}
+
+struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
+					   const struct lineage *inputs, size_t n_inputs)
+{
+	const size_t n_parts = n_results + n_inputs;
+	const size_t size = sizeof(struct new_merge) + n_parts * sizeof(struct merge_part);
+	struct new_merge *parts_only = calloc(1, size), *x = NULL;
+	struct buf lineages = BUF_INIT(0);
+	int r = parts_only ? 0 : -ENOMEM;
+
+	assert(n_results > 0 && n_inputs > 0);
+	for (size_t i = 0; r == 0 && i < n_results; i++) {
+		struct merge_part *part = &parts_only->parts[i];
+
+		set_part(part, results[i].lineage);
+		part->size = results[i].size;
+		part->lineage_at = lineages.len;
+		r = lineage_encode(results[i].lineage, &lineages);
+		part->lineage_len = lineages.len - part->lineage_at;
+	}
+	if (r == 0)
+		x = realloc(parts_only, size + lineages.len);
+	if (x)
+		memcpy(x->parts + n_parts, lineages.data, lineages.len);
+	else
+		free(parts_only);
+	buf_deinit(&lineages);
+	if (!x)
+		return NULL;
+	for (size_t i = 0; i < n_inputs; i++)
+		set_part(&x->parts[n_results + i], &inputs[i]);
+	x->plan = (struct change_plan){ .items_max = n_results + 1 + RETIRE_ITEMS_MAX,
+					.start = merge_start,
+					.fill = merge_fill,
+					.committed = merge_committed };
+	x->n_results = n_results;
+	x->n_parts = n_parts;
+	return cluster_change_planned(&x->plan);
+}
