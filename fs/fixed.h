@@ -61,6 +61,7 @@ enum fixed {
 	FIXED_FILES,
 	FIXED_FILES_STATUS,
 	FIXED_FILES_COPIES,
+	FIXED_FILES_CONFLICTS,
 	FIXED_PINS_DELAYED,
 	FIXED_STATE_DELAYED,
 	FIXED_NR
@@ -136,5 +137,5 @@ extern const struct node_ops ops_prom, ops_ipfs_id, ops_ipfs_repo, ops_gc_result
 extern const struct node_ops ops_kept;
 extern const struct node_ops ops_backups, ops_backup, ops_journal;
 extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,
-    ops_files_copies;
+    ops_files_copies, ops_files_conflicts;
 extern const struct node_ops ops_by_name, ops_name, ops_batch;

@@ -71,6 +71,7 @@ struct cluster {
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;
+	struct splits *splits;
 	struct sweep *sweep;
 	struct trust *trust;
 	struct unshared *unshared;

@@ -16,7 +16,9 @@
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
 #include "cluster/tracker/tracker.h"
+#include "cluster/versions/present.h"
 #include "cluster/versions/removed_names.h"
+#include "cluster/versions/splits.h"
 #include "cluster/versions/versions.h"
 #include "store/history.h"
 #include "store/pinset.h"
@@ -160,7 +162,7 @@ static int read_version(struct pass *p, const struct store_txn *t, uint64_t seri
 		p->awaited_move = entry.info.borrowed;
 	/* A pin whose "replaced" is no time has metadata and an expiry of its user. */
 	if (entry.info.replaced == 0)
-		return version_is_made(&entry.info);
+		return present_is_version(pin, &entry.info);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
 	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
@@ -397,6 +399,8 @@ static void pass_done(uv_work_t *work, int cancelled)
 	else
 		s->again_ms = p->n > 0 ? now_ms + AGAIN_MS : INT64_MAX;
 	s->awaited_move = p->awaited_move;
+	if (!cancelled && p->status == 0 && p->searches_all)
+		p->status = splits_restart(s->c, &p->serials);
 	if (cancelled || p->status < 0) {
 		s->search_due = true;
 		s->rest_until_ms = now_ms + RETRY_MS;
@@ -451,17 +455,19 @@ void sweep_note_pin(struct cluster *c, uint64_t serial, bool removed)
 	struct sweep *s = c->sweep;
 	struct store_txn *t;
 	struct pin_row row;
-	int r;
+	bool may_be_version = false;
+	int r = removed ? 0 : store_read(c->opt.store, &t);
 
 	s->is_due = true;
-	if (removed || s->search_due)
-		return;
-	r = store_read(c->opt.store, &t);
-	if (r == 0) {
-		if (pinset_row(t, serial, &row) == 0)
-			r = note_serial(&s->changed, &row);
+	if (r == 0 && !removed) {
+		may_be_version = pinset_row(t, serial, &row) == 0 &&
+				 version_info_may_be_in(row.value, row.value_len);
 		store_read_end(t);
 	}
+	if (may_be_version && !s->search_due)
+		r = buf_append(&s->changed, &serial, sizeof(serial));
+	if (r == 0)
+		r = splits_note_pin(c, serial, may_be_version);
 	s->search_due |= r < 0;
 }
 
@@ -511,6 +517,8 @@ int versions_problems(struct cluster *c, struct buf *out)
 	if (r == 0)
 		r = buf_append(out, s->removal_problems.data, s->removal_problems.len);
 	pthread_mutex_unlock(&c->lock);
+	if (r == 0)
+		r = splits_problems(c, out);
 	if (r < 0 || !atomic_load(&s->has_versions) || !is_short_of_space(c))
 		return r;
 	return buf_str(out,

@@ -8,6 +8,9 @@
  *   retire.c: the part of such requests that makes present pins earlier versions
  *   retention.c: the rules for how long a version stays, as pure functions
  *   sweep.c: applies them as time passes, and finds what health/problems has to say
+ *   present.c: an index of the present versions, by writer and by name
+ *   census.c, census_text.c: the folders with several pins or conflict copies, and their reports
+ *   splits.c: keeps those up to date, and decides when this peer merges
  *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
  *   unshared.c: versions that no other member has yet
  */
@@ -77,10 +80,14 @@ bool versions_are_stamped(struct cluster *c);
  * False: no merge is due. The caller frees each lineage and *ret. It then calls versions_end_merge,
  * before which the folder is not returned again. */
 bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n);
-/* @own: the first of the heads. @e: why they were not all merged, or NULL. */
+/* @own: the first of the heads. @e: why they were not all merged, or NULL. The code -ECANCELED is
+ * no failure. */
 void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e);
-/* Whether a present pin, under any name, is related to @lineage. The answer can be a second old. */
+/* Whether a present pin, under any name, is related to @lineage. The answer can be a second old.
+ * It is true until the pinset has been searched after the start. */
 bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
+/* Appends the lines of status/conflicts. */
+int versions_conflicts(struct cluster *c, struct buf *out);
 
 /* See retention_demand.needed_since. */
 void versions_set_needed(struct cluster *c, int64_t since);

@@ -1,6 +1,7 @@
 /* files: a link to the folder .files, so that most programs that copy or search the whole mount
  * read no content (fixed.c). The folder is the root of the nodes of content.c. status/files and
- * status/copies say how far its names are stored. */
+ * status/copies say how far its names are stored, and status/conflicts lists its conflict copies.
+ */
 #include <string.h>
 
 #include "content/content.h"
@@ -113,6 +114,15 @@ static int render_files_status(struct call *c, uint64_t ino, struct buf *out, in
 	return r;
 }
 TEXT_OPS(files_status);
+
+/* ---- status/conflicts ---- */
+
+static int render_files_conflicts(struct call *c, uint64_t ino, struct buf *out,
+				  int64_t *ret_mtime_ns)
+{
+	return versions_conflicts(c->fs->cluster, out);
+}
+TEXT_OPS(files_conflicts);
 
 /* ---- status/copies ---- */
 

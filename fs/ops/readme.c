@@ -14,6 +14,7 @@ static const char readme[] =
     "  rm -r files/site\n"
     "  sync files/site                          waits until one member has it; others: cat "
     "status/files\n"
+    "  cat status/conflicts                     copies of files that two members have changed\n"
     "  cat status/copies                        how many members have each folder\n"
     "  rsync -a files/ ~/files-backup/          a backup of the content; files is a link, so keep "
     "the slash\n"

@@ -1,0 +1,492 @@
+/*
+ * A pass updates the index of the present versions on the pool, and takes a census. It follows each
+ * change at once. While there are splits, a pass also runs each second, since members come and go,
+ * and heads become complete. The loop then replaces the census that other threads read.
+ */
+#include "cluster/versions/splits.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/candidates.h"
+#include "cluster/safety/complete.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/census.h"
+#include "cluster/versions/census_text.h"
+#include "cluster/versions/retire.h"
+#include "cluster/versions/versions.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/timer.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define TURN_MS timer_ms("merge_turn", 5000)    /* for each live holder before this peer */
+#define RETRY_MS timer_ms("merge_retry", 10000) /* the first pause after a failure */
+#define UNCHANGED_MS 1000 /* the first pause if an attempt neither fails nor changes the heads */
+#define PAUSE_MAX_MS (5 * 60 * 1000)
+/* Passes take 1/10 of the time at most, but can save up their share of a second. */
+#define REST_SHARE 10
+#define CREDIT_MS 1000
+
+/* What the pool works on. The loop leaves it alone meanwhile. */
+struct pass {
+	uv_work_t work;
+	bool restarts, is_in_step;
+	struct buf changed; /* uint64_t: serials; they remain after a failure */
+	struct candidates_view *members;
+	struct census census;
+	int64_t took_ms;
+	int status;
+};
+
+/* A merge between versions_take_merge and versions_end_merge. */
+struct attempt {
+	uint64_t writer; /* census_writer_of its own head */
+	uint64_t state;  /* as in struct split */
+};
+
+struct splits {
+	struct cluster *c;
+	struct pass pass;
+	bool running, retiring;
+	bool has_searched, restart_due, is_due;
+	struct buf changed; /* uint64_t: serials for the next pass */
+	int64_t rest_until_ms, retire_again_ms;
+	uint64_t first_new_serial; /* pins from this one on have arrived after the start */
+	int failure;               /* of the last request, which is logged once */
+
+	_Atomic int64_t due_ms;  /* no merge is due before this time */
+	_Atomic uint64_t passes; /* the number of the last pass that has begun */
+	pthread_mutex_t lock;    /* for the rest. Only the loop replaces the census */
+	struct census census;
+	uint64_t census_pass; /* the number of its pass; 0: there was none yet */
+	bool is_kubo_up;
+	struct attempt *attempts;
+	size_t n_attempts;
+};
+
+int splits_new(struct cluster *c)
+{
+	struct splits *s = calloc(1, sizeof(*s));
+
+	if (!s)
+		return -ENOMEM;
+	s->c = c;
+	s->first_new_serial = cluster_next_serial(c);
+	atomic_store(&s->due_ms, INT64_MAX);
+	pthread_mutex_init(&s->lock, NULL);
+	c->splits = s;
+	return 0;
+}
+
+void splits_free(struct cluster *c)
+{
+	struct splits *s = c->splits;
+
+	if (!s)
+		return;
+	census_deinit(&s->census);
+	buf_deinit(&s->pass.changed);
+	buf_deinit(&s->changed);
+	pthread_mutex_destroy(&s->lock);
+	free(s->attempts);
+	free(s);
+}
+
+/* ---- whose turn it is: under the lock ---- */
+
+static bool merges(const struct cluster *c)
+{
+	return true;
+}
+
+static bool may_change_pins(const struct cluster *c)
+{
+	return c->opt.kubo && !c->opt.offline && !c->opt.read_only && !c->opt.config->follower_mode;
+}
+
+/* INT64_MAX: this peer holds none of the heads. */
+static int64_t turn_of(const struct split *split)
+{
+	return split->pins[0]->is_allocated ? split->progress.since_ms + split->rank * TURN_MS
+					    : INT64_MAX;
+}
+
+static bool is_being_merged(const struct splits *s, const struct split *split)
+{
+	for (size_t i = 0; i < s->n_attempts; i++)
+		for (size_t k = 0; k < split->n_heads; k++)
+			if (lineage_find(&split->pins[k]->lineage, s->attempts[i].writer))
+				return true;
+	return false;
+}
+
+/* When this peer is to merge the heads. INT64_MAX: not as long as nothing changes. */
+static int64_t merge_time(const struct splits *s, const struct split *split)
+{
+	const int64_t turn_ms = turn_of(split);
+
+	if (split->n_heads < 2 || !s->is_kubo_up || s->census_pass < split->progress.first_pass ||
+	    is_being_merged(s, split))
+		return INT64_MAX;
+	return turn_ms > split->progress.retry_ms ? turn_ms : split->progress.retry_ms;
+}
+
+/* Sets splits.due_ms, and returns the split that is due then, or NULL. */
+static struct split *schedule(struct splits *s)
+{
+	const size_t n = merges(s->c) && may_change_pins(s->c) ? s->census.n_splits : 0;
+	int64_t first_ms = INT64_MAX;
+	struct split *first = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		const int64_t time = merge_time(s, &s->census.splits[i]);
+
+		if (time < first_ms) {
+			first_ms = time;
+			first = &s->census.splits[i];
+		}
+	}
+	atomic_store(&s->due_ms, first_ms);
+	return first;
+}
+
+/* ---- covered pins: loop's thread ---- */
+
+static void on_retired(struct cluster_request *rq, int status)
+{
+	struct splits *s = rq->arg;
+
+	s->retiring = false;
+	s->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
+	if (status < 0 && status != s->failure && !s->c->closing)
+		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
+	s->failure = status < 0 ? status : 0;
+	cluster_request_free(rq);
+}
+
+static size_t list_covered(struct splits *s, struct covered_pin ret[RETIRE_PINS_MAX])
+{
+	const int64_t now_ms = clock_mono_ms();
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->census.n_splits; i++) {
+		const struct split *split = &s->census.splits[i];
+
+		if (turn_of(split) > now_ms)
+			continue;
+		for (size_t k = split->n_heads; k < split->n_pins && n < RETIRE_PINS_MAX; k++) {
+			cid_copy(&ret[n].cid, &split->pins[k]->lineage.cid);
+			cid_copy(&ret[n++].successor, &split->pins[k]->successor->lineage.cid);
+		}
+	}
+	return n;
+}
+
+static void retire_covered(struct splits *s)
+{
+	struct cluster_request *rq = NULL;
+	struct retention_clock clock;
+	struct covered_pin *pins;
+	size_t n;
+
+	if (s->census.n_splits == 0 || s->retiring || clock_mono_ms() < s->retire_again_ms ||
+	    !may_change_pins(s->c) || cluster_importing(s->c))
+		return;
+	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
+	n = pins ? list_covered(s, pins) : 0;
+	if (n > 0) {
+		clock = versions_clock(s->c);
+		rq = retire_covered_new(pins, n, &clock);
+	}
+	free(pins);
+	if (!rq)
+		return; /* the next pass tries again */
+	rq->done = on_retired;
+	rq->arg = s;
+	s->retiring = true;
+	cluster_post(s->c, rq);
+}
+
+/* ---- passes ---- */
+
+static void pass_work(uv_work_t *work)
+{
+	struct splits *s = container_of(work, struct splits, pass.work);
+	const int64_t began_ms = clock_mono_ms();
+	struct pass *p = &s->pass;
+
+	p->status = present_update(&s->census.index, &p->changed, p->restarts, s->c->opt.store,
+				   &p->census.index);
+	if (p->status == 0)
+		p->status = census_take(&p->census, s->c, p->members, p->is_in_step);
+	p->took_ms = clock_mono_ms() - began_ms;
+}
+
+/* Copies the timers and errors of the census @old to @census. */
+static void carry_over(const struct census *old, struct census *census)
+{
+	const int64_t now_ms = clock_mono_ms();
+
+	for (size_t i = 0; i < census->n_splits; i++) {
+		struct split *split = &census->splits[i];
+
+		split->progress.since_ms = now_ms;
+		for (size_t k = 0; split->n_heads > 1 && k < split->n_heads; k++) {
+			const struct census_pin *was = census_find_pin(old, split->pins[k]->serial);
+
+			split->pins[k]->apart_ms = was && was->apart_ms ? was->apart_ms : now_ms;
+		}
+	}
+	for (size_t i = 0; i < old->n_splits; i++) {
+		const struct split *was = &old->splits[i];
+		struct split *split = census_find_split(census, was->writer);
+
+		if (!split || (was->n_heads == 1 && split->n_heads > 1))
+			continue;
+		split->progress = was->progress;
+		if (stamp_compare(split->last_merge, was->last_merge) > 0)
+			split->progress.since_ms = now_ms;
+		if (split->state != was->state)
+			split->progress.retry_ms = split->progress.pause_ms = 0;
+	}
+}
+
+static bool is_kubo_up(struct cluster *c)
+{
+	struct tracker_kubo kubo = { .up = true };
+
+	if (c->tracker)
+		tracker_kubo(c->tracker, &kubo);
+	return kubo.up;
+}
+
+/* Exchanges the census of the pass for the present one. */
+static void use_pass(struct splits *s, struct pass *p)
+{
+	const bool is_up = is_kubo_up(s->c);
+	struct census old;
+
+	census_announce_conflicts(s->c, &s->census, &p->census,
+				  s->census_pass == 0 ? s->first_new_serial : 0);
+	pthread_mutex_lock(&s->lock);
+	carry_over(&s->census, &p->census);
+	old = s->census;
+	s->census = p->census;
+	s->census_pass = atomic_load(&s->passes);
+	s->is_kubo_up = is_up;
+	schedule(s);
+	pthread_mutex_unlock(&s->lock);
+	p->census = old;
+	p->restarts = false;
+	buf_deinit(&p->changed);
+	retire_covered(s);
+}
+
+static void begin_pass(struct splits *s);
+
+static void pass_done(uv_work_t *work, int cancelled)
+{
+	struct splits *s = container_of(work, struct splits, pass.work);
+	const int64_t now_ms = clock_mono_ms();
+	struct pass *p = &s->pass;
+
+	s->running = false;
+	if (s->rest_until_ms < now_ms - CREDIT_MS)
+		s->rest_until_ms = now_ms - CREDIT_MS;
+	s->rest_until_ms += p->restarts ? 0 : REST_SHARE * p->took_ms;
+	if (cancelled || p->status < 0) {
+		s->is_due = true;
+		s->rest_until_ms = now_ms + RETRY_MS;
+	} else if (!s->c->closing) {
+		use_pass(s, p);
+	}
+	census_deinit(&p->census);
+	candidates_view_free(p->members);
+	begin_pass(s);
+	work_end(s->c);
+}
+
+static bool is_in_step(const struct cluster *c)
+{
+	return cluster_caught_up(c) && !cluster_is_behind(c, false);
+}
+
+/* If a pass is due but cannot begin, the next tick tries again. */
+static void begin_pass(struct splits *s)
+{
+	struct cluster *c = s->c;
+	struct pass *p = &s->pass;
+
+	if (!s->is_due || !s->has_searched || s->running || c->closing ||
+	    clock_mono_ms() < s->rest_until_ms ||
+	    buf_append(&p->changed, s->changed.data, s->changed.len) < 0)
+		return;
+	buf_deinit(&s->changed);
+	p->restarts |= s->restart_due;
+	p->is_in_step = is_in_step(c);
+	if (cluster_candidates(c, &p->members) < 0)
+		return;
+	atomic_fetch_add(&s->passes, 1);
+	if (uv_queue_work(c->opt.loop, &p->work, pass_work, pass_done) < 0) {
+		candidates_view_free(p->members);
+		return;
+	}
+	s->is_due = s->restart_due = false;
+	s->running = true;
+	work_begin(c);
+}
+
+void splits_tick(struct cluster *c)
+{
+	struct splits *s = c->splits;
+
+	s->is_due |= s->census.n_splits > 0 || s->census.index.lacks_names ||
+		     (s->census.n_pins > 0 && s->pass.is_in_step != is_in_step(c));
+	begin_pass(s);
+}
+
+int splits_restart(struct cluster *c, const struct buf *serials)
+{
+	struct splits *s = c->splits;
+	const int r = buf_append(&s->changed, serials->data, serials->len);
+
+	if (r < 0)
+		return r;
+	s->has_searched = s->restart_due = s->is_due = true;
+	begin_pass(s);
+	return 0;
+}
+
+int splits_note_pin(struct cluster *c, uint64_t serial, bool may_be_version)
+{
+	struct splits *s = c->splits;
+	int r;
+
+	/* Any pin can have the name of a version, but many clusters have no versions. */
+	if (!may_be_version && s->census.index.n == 0 && !s->running)
+		return 0;
+	r = buf_append(&s->changed, &serial, sizeof(serial));
+	s->is_due = true;
+	begin_pass(s);
+	return r;
+}
+
+/* ---- any thread ---- */
+
+static int copy_heads(const struct split *split, struct lineage **ret)
+{
+	struct lineage *heads = calloc(split->n_heads, sizeof(*heads));
+	int r = heads ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < split->n_heads; i++)
+		r = lineage_copy(&heads[i], &split->pins[i]->lineage);
+	if (r == 0) {
+		*ret = heads;
+		return 0;
+	}
+	for (size_t i = 0; heads && i < split->n_heads; i++)
+		lineage_deinit(&heads[i]);
+	free(heads);
+	return r;
+}
+
+bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n)
+{
+	struct splits *s = c->splits;
+	const int64_t now_ms = clock_mono_ms();
+	const struct split *split;
+	bool is_taken;
+
+	if (now_ms < atomic_load(&s->due_ms) || cluster_importing(c))
+		return false;
+	pthread_mutex_lock(&s->lock);
+	split = schedule(s);
+	is_taken = split && atomic_load(&s->due_ms) <= now_ms &&
+		   array_room(s->attempts, s->n_attempts) == 0 && copy_heads(split, ret) == 0;
+	if (is_taken) {
+		*ret_n = split->n_heads;
+		s->attempts[s->n_attempts++] =
+		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state };
+	}
+	pthread_mutex_unlock(&s->lock);
+	return is_taken;
+}
+
+/* The pause counts only for the same heads: carry_over ends it when they change. */
+static void note_result(struct splits *s, const struct attempt *attempt, const struct err *e)
+{
+	struct split *split = census_find_split(&s->census, attempt->writer);
+	const bool has_failed = e && e->code != -ECANCELED;
+	const int64_t least_ms = has_failed ? RETRY_MS : UNCHANGED_MS;
+	struct split_progress *progress;
+
+	if (!split)
+		return;
+	progress = &split->progress;
+	progress->first_pass = atomic_load(&s->passes) + 1;
+	progress->error = has_failed ? *e : (struct err){ 0 };
+	if (split->state != attempt->state)
+		return;
+	progress->pause_ms =
+	    progress->pause_ms < PAUSE_MAX_MS / 2 ? 2 * progress->pause_ms : PAUSE_MAX_MS;
+	if (progress->pause_ms < least_ms)
+		progress->pause_ms = least_ms;
+	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
+}
+
+void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e)
+{
+	struct splits *s = c->splits;
+
+	pthread_mutex_lock(&s->lock);
+	for (size_t i = 0; i < s->n_attempts; i++) {
+		if (s->attempts[i].writer != census_writer_of(own))
+			continue;
+		note_result(s, &s->attempts[i], e);
+		s->attempts[i] = s->attempts[--s->n_attempts];
+		break;
+	}
+	schedule(s);
+	pthread_mutex_unlock(&s->lock);
+}
+
+bool versions_have_relative(struct cluster *c, const struct lineage *lineage)
+{
+	struct splits *s = c->splits;
+	bool found;
+
+	pthread_mutex_lock(&s->lock);
+	found = s->census_pass == 0;
+	for (size_t i = 0; !found && i < lineage->n_seen; i++)
+		found =
+		    present_find(&s->census.index, PRESENT_WRITER, lineage->seen[i].last.writer);
+	pthread_mutex_unlock(&s->lock);
+	return found;
+}
+
+int versions_conflicts(struct cluster *c, struct buf *out)
+{
+	struct splits *s = c->splits;
+	int r;
+
+	pthread_mutex_lock(&s->lock);
+	r = census_list_conflicts(&s->census, out);
+	pthread_mutex_unlock(&s->lock);
+	return r;
+}
+
+int splits_problems(struct cluster *c, struct buf *out)
+{
+	struct splits *s = c->splits;
+	int r;
+
+	pthread_mutex_lock(&s->lock);
+	r = census_explain(&s->census, merges(c) ? NULL : c->opt.config_folder, out);
+	pthread_mutex_unlock(&s->lock);
+	return r;
+}
