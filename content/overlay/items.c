@@ -56,6 +56,7 @@ enum {
 	NAME_UID,
 	NAME_SOURCE,
 	NAME_MOVED_ROOT,
+	NAME_ABANDONED,
 	NAME_FIELDS,
 };
 
@@ -139,10 +140,8 @@ int extent_encode(const struct extent *extent, struct buf *out)
 
 int name_state_encode(const struct name_state *state, struct buf *out)
 {
-	const bool flags[] = {
-		state->pinned,  state->was_earlier, state->moved,     state->borrows,
-		state->partial, state->has_drafts,  state->converted, state->abandons
-	};
+	const bool flags[] = { state->pinned,  state->was_earlier, state->moved,    state->borrows,
+			       state->partial, state->has_drafts,  state->converted };
 	struct pb_writer w = pb_writer_of(out);
 
 	put_cid(&w, NAME_BASE, &state->base);
@@ -161,6 +160,7 @@ int name_state_encode(const struct name_state *state, struct buf *out)
 	put_number(&w, NAME_UID, state->uid);
 	put_cid(&w, NAME_SOURCE, &state->source);
 	put_number(&w, NAME_MOVED_ROOT, state->moved_root);
+	put_number(&w, NAME_ABANDONED, state->abandoned);
 	return pb_end(&w);
 }
 
@@ -334,8 +334,8 @@ struct extent extent_decode(uint64_t end, const uint8_t *value, size_t size)
 
 void name_state_of(const struct item *item, struct name_state *ret)
 {
-	bool *const flags[] = { &ret->pinned,  &ret->was_earlier, &ret->moved,     &ret->borrows,
-				&ret->partial, &ret->has_drafts,  &ret->converted, &ret->abandons };
+	bool *const flags[] = { &ret->pinned,  &ret->was_earlier, &ret->moved,    &ret->borrows,
+				&ret->partial, &ret->has_drafts,  &ret->converted };
 	struct pb_field f[NAME_FIELDS] = { 0 };
 
 	pb_last(item_value(item), item->size, f, NAME_FIELDS);
@@ -355,6 +355,7 @@ void name_state_of(const struct item *item, struct name_state *ret)
 	ret->uid = (uid_t)f[NAME_UID].value;
 	get_cid(&f[NAME_SOURCE], &ret->source);
 	ret->moved_root = f[NAME_MOVED_ROOT].value;
+	ret->abandoned = f[NAME_ABANDONED].value;
 }
 
 /* ---- finding items in a map ---- */

@@ -94,13 +94,15 @@ struct name_state {
 	uint64_t changed;
 	uint64_t stored; /* of the last version that was retired */
 	uint64_t ended;  /* of the last removal that is in no pin yet; 0: there is none */
+	/* The same for the last time that the name has lost the lineage of its base. Its next
+	 * version replaces that pin without including it. */
+	uint64_t abandoned;
 
 	/* The version that was built and is not retired yet. */
 	uint64_t version_seq; /* 0: there is none */
 	struct cid version;   /* undefined: it removes the name */
 	uint64_t version_blocks;
-	struct cid source; /* as in struct version_pin, like the next one */
-	bool abandons;
+	struct cid source; /* as in struct version_pin */
 	bool pinned;
 	bool was_earlier; /* its CID was an earlier version of the name when it was built */
 

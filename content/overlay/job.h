@@ -20,7 +20,6 @@ struct job {
 
 	struct lineage before;  /* of what the user saw */
 	struct lineage lineage; /* of this version, also if it has no stamps */
-	bool wants_stamps;      /* also for a folder that has none yet */
 	bool follows_removed;   /* @before is the last version of a folder that was removed */
 	bool follows_unsafe;    /* @before is a version that is not retired yet */
 	bool has_lost_before;   /* its blocks cannot be read any more */

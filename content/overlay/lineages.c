@@ -103,6 +103,19 @@ static struct change *find_heir(const struct overlay *o, const struct change *fr
 	return to && !to->has_version && !has_any_lineage(o, to->name) ? to : NULL;
 }
 
+/* The first version of @to can retire the pin of @from. So @from needs a new one if it returns. */
+static int hand_over(struct overlay *o, struct change *from, const struct change *to)
+{
+	struct name_state state;
+
+	change_read_state(o, from, &state);
+	redo_begin(&o->log);
+	name_move_lineage(o, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
+	name_move_lineage(o, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
+	state.abandoned = redo_next(&o->log);
+	return change_end_batch(o, from, &state);
+}
+
 int change_follow_rename(struct overlay *o, struct change *change)
 {
 	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, change->name);
@@ -115,12 +128,8 @@ int change_follow_rename(struct overlay *o, struct change *change)
 		    !has_any_lineage(o, from->name))
 			continue;
 		to = find_heir(o, from);
-		if (!to || (from == change ? to : from)->busy)
-			continue;
-		redo_begin(&o->log);
-		name_move_lineage(o, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
-		name_move_lineage(o, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
-		return overlay_commit(o, NULL, 0);
+		if (to && !(from == change ? to : from)->busy)
+			return hand_over(o, from, to);
 	}
 	return 0;
 }

@@ -130,13 +130,15 @@ static int choose_root(struct job *job)
 	link_cid(&root->link, &job->root);
 	if (!cid_defined(&job->root))
 		return 0;
+	job->blocks = root->link.blocks; /* if the stamped root has no size, this is close */
 	r = job_stamp(job);
 	if (r == 0)
 		r = choose_plain_root(job);
 	if (r < 0)
 		return r;
 	link_cid(&root->link, &job->root);
-	job->blocks = root->link.blocks;
+	if (root->link.blocks > 0)
+		job->blocks = root->link.blocks;
 	return build_send(&job->build, &root->link);
 }
 
@@ -297,7 +299,7 @@ static int note_pinned(struct overlay *o, struct change *change, const struct ve
 	state.ended = state.ended > state.version_seq ? state.ended : 0;
 	if (state.version_s > state.first_s)
 		state.first_s = state.version_s;
-	state.abandons = false;
+	state.abandoned = state.abandoned > state.version_seq ? state.abandoned : 0;
 	redo_begin(&o->log);
 	if (!cid_defined(&state.version)) /* the pinset now says what a new folder follows */
 		name_drop_lineages(o, change->name);
@@ -359,7 +361,7 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 	if (r < 0)
 		return r;
 	pin.lineage = lineage_is_empty(&lineage) ? NULL : &lineage;
-	pin.abandons = state.abandons;
+	pin.abandons = state.abandoned != 0;
 	pin.source = &state.source;
 	pin.cid = &state.version;
 	pin.base = &state.base;

@@ -5,6 +5,18 @@
 #include "content/overlay/job.h"
 #include "types/name.h"
 
+/* 1: the pin has stamps. */
+static int is_stamped(struct job *job, const struct cid *pin)
+{
+	struct lineage lineage = { .n_seen = 0 };
+	int r = cid_defined(pin) ? job->o->base->lineage(job->o->arg, "", pin, &lineage) : 0;
+
+	if (r == 0)
+		r = lineage_is_stamped(&lineage);
+	lineage_deinit(&lineage);
+	return r;
+}
+
 int job_read_lineage(struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -22,10 +34,11 @@ int job_read_lineage(struct job *job)
 		r = io->removed_lineage(io->arg, name, &job->before);
 		job->follows_removed = !lineage_is_empty(&job->before);
 	}
-	job->wants_stamps = io->wants_stamps(io->arg);
-	job->build.stamps = job->wants_stamps || lineage_is_stamped(&job->before);
+	if (r == 0)
+		r = job->state.abandoned ? is_stamped(job, &job->state.base) : 0;
+	job->build.stamps = r == 1 || lineage_is_stamped(&job->before) || io->wants_stamps(io->arg);
 	job->build.resends = job->follows_unsafe && !job->build.trusted;
-	return r;
+	return r < 0 ? r : 0;
 }
 
 /* 1: the content gets stamps. A pin without stamps keeps its CID if it is only moved or brought
@@ -34,22 +47,20 @@ static int needs_stamps(struct job *job, struct edit *edit)
 {
 	const struct version_io *io = job->build.io;
 	const char *name = job->change->name;
-	struct lineage own = { .n_seen = 0 };
 	enum name_use use;
 	int r = 0;
 
 	io->lock(io->arg);
 	use = io->name_use(io->arg, name, &job->root);
 	if (use == NAME_HAD || use == NAME_CAN_GET)
-		r = job->o->base->lineage(job->o->arg, "", &job->root, &own);
+		r = is_stamped(job, &job->root);
 	if (!lineage_is_empty(&job->before))
 		edit->is_forced |= io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
 	io->unlock(io->arg);
-	if (r == 0)
-		r = lineage_is_stamped(&job->before) || lineage_is_stamped(&own) ||
-		    use == NAME_LACKS || use == NAME_TAKEN;
-	lineage_deinit(&own);
-	return r;
+	if (r != 0)
+		return r;
+	return lineage_is_stamped(&job->before) || job->state.abandoned || use == NAME_LACKS ||
+	       use == NAME_TAKEN;
 }
 
 /* A folder that was moved away and back is not new. */
@@ -100,8 +111,6 @@ static void take_stamped_folders(struct job *job, struct link root)
 		if (known && known->replacement.cid)
 			results[i].link = known->replacement;
 	}
-	if (root.blocks == 0)
-		root.blocks = results[0].link.blocks;
 	results[0].link = root;
 }
 
@@ -112,7 +121,7 @@ int job_stamp(struct job *job)
 			     .root = job_root(job)->link,
 			     .name = job->pin_name,
 			     .is_anew = is_anew(job),
-			     .is_forced = job->follows_removed || job->state.abandons };
+			     .is_forced = job->follows_removed || job->state.abandoned };
 	struct link root;
 	int r = job->build.stamps ? needs_stamps(job, &edit) : 0;
 
@@ -149,8 +158,8 @@ int job_abandon_before(struct job *job)
 	struct name_state state;
 
 	change_read_state(job->o, job->change, &state);
-	state.abandons = true;
 	redo_begin(&job->o->log);
+	state.abandoned = redo_next(&job->o->log);
 	name_put_lineage(job->o, job->change->name, LINEAGE_OF_VERSION, NULL);
 	job->change->rebuild = true;
 	return change_end_batch(job->o, job->change, &state);

@@ -242,6 +242,11 @@ static inline void cluster_note(void *arg, const struct cid *cid)
 {
 }
 
+static inline bool cluster_wants_stamps(void *arg)
+{
+	return false;
+}
+
 static inline int setup(void **state)
 {
 	static struct fix f;
@@ -253,7 +258,8 @@ static inline int setup(void **state)
 						    .release = cluster_note,
 						    .count_removal = cluster_allow_removal,
 						    .check_removal = cluster_allow_removal,
-						    .is_up = cluster_is_up } };
+						    .is_up = cluster_is_up,
+						    .wants_stamps = cluster_wants_stamps } };
 	struct err e = { 0 };
 
 	f = (struct fix){ 0 };

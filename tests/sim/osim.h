@@ -6,6 +6,7 @@
  *
  *   osim_disk.c      the files of the log, which can fill up and lose what is not synced
  *   osim_cluster.c   peers, blocks, holds and pins
+ *   osim_stamps.c    the writers of stamped versions
  *   osim_model.c     the model, and its comparison with the overlay and with versions
  *   osim_programs.c  the calls of programs, and of another member
  */
@@ -26,6 +27,7 @@
 #define OSIM_BYTES 700 /* of a file, whose leaves have 32 */
 #define OSIM_NAMES 12
 #define OSIM_NAME_MAX 8
+#define OSIM_WRITERS 2048
 #define OSIM_SEGMENTS 4096
 #define OSIM_SEGMENT_BYTES 16384
 
@@ -44,6 +46,9 @@
 	X(new_bases)                                                                               \
 	X(new_bases_under_drafts)                                                                  \
 	X(evacuations)                                                                             \
+	X(stamped)                                                                                 \
+	X(stamped_renames)                                                                         \
+	X(abandoned)                                                                               \
 	X(links)                                                                                   \
 	X(cleaned)
 
@@ -91,6 +96,8 @@ struct osim_disk {
 struct osim_peer {
 	struct overlay overlay;
 	struct osim_disk disk;
+	struct stamp writers[OSIM_WRITERS];
+	size_t n_writers;
 };
 
 struct osim {
@@ -106,6 +113,7 @@ struct osim {
 	bool is_dead;         /* the process has crashed: its further calls have no effect */
 	unsigned writes_left; /* until the process crashes; 0: there is no limit */
 	bool has_model;
+	bool wants_stamps;
 	bool moves_names; /* most calls move one of a few files between top-level names */
 	bool loses_power; /* the crash is a power failure */
 };
@@ -133,6 +141,8 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out);
 /* Calls @each for the present pins. */
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
+/* Checks that no two present pins would be merged. */
+void osim_check_heads(void);
 unsigned osim_blocks_got(void); /* by attempts, like the next one */
 unsigned osim_blocks_put(void);
 unsigned osim_pins_made(void);
@@ -144,6 +154,11 @@ void osim_collect_garbage(void);
 void osim_set_time(struct overlay *o);
 void osim_start(struct osim_peer *peer);
 void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.calm */
+
+/* ---- osim_stamps.c ---- */
+
+struct own_writers osim_writers(struct osim_peer *peer);
+int osim_record_stamp(struct osim_peer *peer, struct stamp stamp, uint64_t last);
 
 /* ---- osim_model.c ---- */
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cluster/versions/heads.h"
 #include "tests/sim/osim.h"
 #include "util/clock.h"
 
@@ -24,12 +25,14 @@ struct block {
 	bool is_marked;
 };
 
-struct pin {
+struct sim_pin {
 	uint8_t cid[CID_BYTES];
 	size_t cid_len;
 	char name[NAME_MAX + 1];
 	bool is_complete;
 	int64_t replaced_s; /* 0: it is a present pin */
+	bool is_removed;
+	struct lineage lineage; /* it is empty if the pin has no stamps */
 };
 
 /* One attempt, with its upload. */
@@ -37,6 +40,7 @@ struct attempt {
 	struct osim_peer *peer;
 	struct change *change;
 	struct version_io io;
+	struct own_writers writers;
 	struct err error;
 	uint64_t frozen;
 	uint64_t noted;    /* the log has its pin from this batch on; 0: it has pinned nothing */
@@ -48,7 +52,7 @@ struct osim osim;
 struct osim_counts osim_counts;
 
 static struct block *blocks[BUCKETS];
-static struct pin pins[PINS_MAX];
+static struct sim_pin pins[PINS_MAX];
 static size_t n_pins;
 static struct {
 	uint32_t id; /* 0: the entry is free */
@@ -176,8 +180,10 @@ void osim_collect_garbage(void)
 		for (struct block *block = blocks[i]; block; block = block->next)
 			block->is_marked = false;
 	for (size_t i = 0; i < n_pins; i++) {
-		if (pins[i].replaced_s && pins[i].replaced_s < needed_since)
+		if (pins[i].replaced_s && pins[i].replaced_s < needed_since) {
+			lineage_deinit(&pins[i].lineage);
 			continue;
+		}
 		if (pins[i].is_complete)
 			assert_true(mark(pins[i].cid, pins[i].cid_len));
 		pins[kept++] = pins[i];
@@ -203,6 +209,9 @@ void osim_cluster_clear(void)
 {
 	osim_lose_holds();
 	sweep(true);
+	for (size_t i = 0; i < n_pins; i++)
+		lineage_deinit(&pins[i].lineage);
+	osim.here.n_writers = osim.there.n_writers = 0;
 	n_pins = n_expected = 0;
 	n_got = n_put = n_pinned = 0;
 }
@@ -233,7 +242,7 @@ unsigned osim_holds(void)
 
 /* ---- the base ---- */
 
-static struct pin *pin_of(const struct cid *cid)
+static struct sim_pin *pin_of(const struct cid *cid)
 {
 	for (size_t i = 0; cid_defined(cid) && i < n_pins; i++)
 		if (pins[i].cid_len == cid->len && memcmp(pins[i].cid, cid->bytes, cid->len) == 0)
@@ -243,16 +252,18 @@ static struct pin *pin_of(const struct cid *cid)
 
 void osim_add_pin(const char *name, const struct cid *cid)
 {
-	struct pin *pin = pin_of(cid);
+	struct sim_pin *pin = pin_of(cid);
 
 	if (!pin) {
 		assert_true(n_pins < PINS_MAX);
 		pin = &pins[n_pins++];
-		*pin = (struct pin){ .cid_len = cid->len };
+		*pin = (struct sim_pin){ .cid_len = cid->len };
 		memcpy(pin->cid, cid->bytes, cid->len);
 	}
 	strcpy(pin->name, name);
 	pin->replaced_s = 0;
+	pin->is_removed = false;
+	lineage_deinit(&pin->lineage);
 }
 
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg)
@@ -261,6 +272,20 @@ void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), vo
 		if (!pins[i].replaced_s)
 			each(arg, &(struct unixfs_entry){ pins[i].cid, pins[i].cid_len,
 							  pins[i].name, strlen(pins[i].name), 0 });
+}
+
+static bool is_head(const struct sim_pin *pin)
+{
+	return !pin->replaced_s && !lineage_is_empty(&pin->lineage);
+}
+
+void osim_check_heads(void)
+{
+	for (size_t i = 0; i < n_pins; i++)
+		for (size_t k = 0; is_head(&pins[i]) && k < i; k++)
+			if (is_head(&pins[k]) &&
+			    lineage_related(&pins[i].lineage, &pins[k].lineage))
+				fail_msg("%s and %s are one folder", pins[i].name, pins[k].name);
 }
 
 static int ask_kubo(void)
@@ -342,6 +367,15 @@ static int check_empty(void *arg, const struct place *place)
 	return check.result;
 }
 
+static int lineage(void *arg, const char *name, const struct cid *cid, struct lineage *ret)
+{
+	const struct sim_pin *pin = pin_of(cid);
+
+	if (pin && !lineage_is_empty(&pin->lineage))
+		return lineage_copy(ret, &pin->lineage);
+	return lineage_of_origin(cid, name, strlen(name), ret);
+}
+
 static int may_change(void *arg, const char *name, bool exists)
 {
 	return 0;
@@ -356,9 +390,8 @@ static void changed(void *arg, struct change *change, bool is_first)
 {
 }
 
-const struct overlay_base osim_base_ops = {
-	find, attr, check_empty, may_change, may_remove, changed
-};
+const struct overlay_base osim_base_ops = { find,       attr,       check_empty, lineage,
+					    may_change, may_remove, changed };
 
 static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
 {
@@ -509,12 +542,47 @@ static void check_version(const struct change *change, const struct version_pin 
 				 osim_stored(version->name, version->cid->bytes, CID_BYTES));
 }
 
+static enum heads_base role_of(const struct sim_pin *pin, const struct version_pin *version)
+{
+	if (pin != pin_of(version->base) || !version->replaces)
+		return HEADS_OTHER;
+	return version->abandons ? HEADS_ABANDONED : HEADS_REPLACED;
+}
+
+static void change_pins(const struct version_pin *version)
+{
+	static const struct lineage none;
+	const struct lineage *stamps = version->lineage ? version->lineage : &none;
+	const bool removes = !cid_defined(version->cid);
+
+	for (struct sim_pin *pin = pins; pin < pins + n_pins; pin++) {
+		const enum heads_base role = role_of(pin, version);
+
+		if (pin->replaced_s ||
+		    !(removes ? role != HEADS_OTHER
+			      : heads_version_retires(stamps, &pin->lineage, role)))
+			continue;
+		pin->replaced_s = osim.now_ms / 1000;
+		pin->is_removed = removes && !version->moved;
+		osim_counts.stamped_renames += strcmp(pin->name, version->name) != 0;
+	}
+	if (removes)
+		return;
+	osim_add_pin(version->name, version->cid);
+	if (!version->lineage)
+		return;
+	assert_true(cid_equal(&stamps->cid, version->cid));
+	assert_string_equal(stamps->name, version->name);
+	assert_int_equal(0, lineage_copy(&pin_of(version->cid)->lineage, stamps));
+	osim_counts.stamped++;
+	osim_counts.abandoned += version->abandons;
+}
+
 static int pin(void *arg, const struct version_pin *version)
 {
 	struct attempt *attempt = arg;
 	int r = call_out(attempt, false);
 	const struct redo *log = &attempt->peer->overlay.log;
-	struct pin *base = pin_of(version->base);
 
 	if (r < 0 || (!osim.calm && sim_chance(5)))
 		return r < 0 ? r : -EHOSTUNREACH;
@@ -522,10 +590,7 @@ static int pin(void *arg, const struct version_pin *version)
 	sim_say("# pin %s, %s\n", version->name, cid_defined(version->cid) ? "new" : "removed");
 	if (attempt->peer == &osim.here)
 		check_version(attempt->change, version);
-	if (base && version->replaces)
-		base->replaced_s = osim.now_ms / 1000;
-	if (cid_defined(version->cid))
-		osim_add_pin(version->name, version->cid);
+	change_pins(version);
 	n_pinned++;
 	osim_counts.versions++;
 	osim_counts.partials += version->partial;
@@ -538,7 +603,7 @@ static int pin(void *arg, const struct version_pin *version)
 static int is_safe(void *arg, const struct cid *cid)
 {
 	const int r = call_out(arg, false);
-	struct pin *found = pin_of(cid);
+	struct sim_pin *found = pin_of(cid);
 
 	if (r < 0 || !found)
 		return r < 0 ? r : 1;
@@ -554,7 +619,7 @@ static int sync_log(void *arg)
 
 static enum name_use name_use(void *arg, const char *name, const struct cid *cid)
 {
-	const struct pin *found = pin_of(cid);
+	const struct sim_pin *found = pin_of(cid);
 
 	if (!found)
 		return NAME_LACKS;
@@ -571,9 +636,44 @@ static bool is_own_pin(void *arg, const struct cid *cid)
 	return true;
 }
 
+static bool wants_stamps(void *arg)
+{
+	return osim.wants_stamps;
+}
+
+static int removed_lineage(void *arg, const char *name, struct lineage *ret)
+{
+	const struct sim_pin *last = NULL;
+
+	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
+		if (strcmp(pin->name, name) == 0 && !lineage_is_empty(&pin->lineage) &&
+		    (!last || stamp_compare(lineage_stamp(&pin->lineage),
+					    lineage_stamp(&last->lineage)) > 0))
+			last = pin;
+	if (!last || !last->is_removed)
+		return 0;
+	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
+		if (is_head(pin) && lineage_related(&pin->lineage, &last->lineage))
+			return 0;
+	return lineage_copy(ret, &last->lineage);
+}
+
+static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
+{
+	struct attempt *attempt = arg;
+	const int r = call_out(attempt, false);
+
+	return r < 0 ? r : osim_record_stamp(attempt->peer, stamp, last);
+}
+
+static int has_safe_successor(void *arg, const struct lineage *version)
+{
+	return 0; /* nothing is merged here */
+}
+
 bool osim_attempt(struct osim_peer *peer)
 {
-	struct attempt attempt = { .peer = peer, .outer = running };
+	struct attempt attempt = { .peer = peer, .writers = osim_writers(peer), .outer = running };
 	int64_t due;
 
 	osim_set_time(&peer->overlay);
@@ -595,7 +695,12 @@ bool osim_attempt(struct osim_peer *peer)
 					  .sync_log = sync_log,
 					  .release_hold = release_hold,
 					  .name_use = name_use,
-					  .is_own_pin = is_own_pin };
+					  .is_own_pin = is_own_pin,
+					  .writers = &attempt.writers,
+					  .wants_stamps = wants_stamps,
+					  .removed_lineage = removed_lineage,
+					  .record_stamp = record_stamp,
+					  .has_safe_successor = has_safe_successor };
 	osim_counts.nested_attempts += running != NULL;
 	running = &attempt;
 	sim_say("# attempt %s\n", attempt.change->name);

@@ -95,6 +95,19 @@ static uint64_t reference_tree(const uint8_t *bytes, size_t n, size_t span,
 	return size;
 }
 
+/* A file that is or was directly in files/ can have the stamp of a version in its first block. */
+static void without_stamp(struct cid *cid, const struct unixfs *root)
+{
+	const struct buf *block = osim_block(cid->bytes, cid->len);
+	struct buf plain = BUF_INIT(0);
+
+	if (!osim.wants_stamps)
+		return;
+	assert_int_equal(0, unixfs_write_attr(cid, block->data, block->len, root, &plain));
+	cid_of_block(CODEC_DAG_PB, plain.data, plain.len, cid);
+	buf_deinit(&plain);
+}
+
 static uint64_t of_stored_file(const uint8_t *cid, const struct unixfs *root)
 {
 	const struct overlay_limits *limits = &osim.here.overlay.limits;
@@ -111,7 +124,8 @@ static uint64_t of_stored_file(const uint8_t *cid, const struct unixfs *root)
 		span *= limits->file_width;
 	if (root->type == UNIXFS_FILE) {
 		reference_tree(bytes.data, bytes.len, span, root, &reference);
-		assert_memory_equal(reference.bytes, cid, CID_BYTES);
+		without_stamp(&base.cid, root);
+		assert_memory_equal(reference.bytes, base.cid.bytes, CID_BYTES);
 	}
 	result = digest_of_bytes(bytes.data, bytes.len);
 	buf_deinit(&bytes);

@@ -281,6 +281,7 @@ static void begin(unsigned seed)
 	osim.now_ms = START_MS;
 	osim.calm = osim.has_model = true;
 	osim.disk_is_full = osim.kubo_is_down = osim.holder_is_away = osim.moves_names = false;
+	osim.wants_stamps = false;
 	choose_names();
 	osim_start(&osim.here);
 	n_history = 0;
@@ -310,6 +311,7 @@ static void check_cluster(void)
 	osim_close_all(true);
 	osim_settle(&osim.here);
 	assert_int_equal(0, osim_holds());
+	osim_check_heads();
 	osim_collect_garbage();
 	osim_each_pin(add_pin, &stored);
 	for (size_t i = 0; i < OSIM_NAMES; i++)
@@ -330,6 +332,7 @@ static unsigned run_seeds(bool moves_names)
 		begin(seed);
 		osim.calm = false;
 		osim.moves_names = moves_names;
+		osim.wants_stamps = seed % 2 == 0;
 		for (unsigned i = 0; i < STEPS; i++)
 			step(moves_names || seed % 5 != 0);
 		osim.calm = true;
@@ -383,6 +386,7 @@ static void a_damaged_log_is_kept_and_reported_and_the_rest_is_stored(void **sta
 	for (unsigned seed = first; seed < first + n; seed++) {
 		print_message("# seed %u\n", seed);
 		begin(seed);
+		osim.wants_stamps = seed % 4 < 2;
 		for (unsigned i = 0; i < STEPS / 2; i++) {
 			osim_call();
 			if (i == STEPS / 4 && seed % 2)
@@ -632,8 +636,8 @@ int main(void)
 		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
 		cmocka_unit_test(a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
-		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(content_that_moves_between_names_is_not_lost),
+		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
 	};
 

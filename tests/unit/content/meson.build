@@ -11,7 +11,7 @@ test('build_file', executable('test_build_file', 'test_build_file.c', dependenci
   suite: one_thread, protocol: 'tap', env: test_env)
 
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_model.c', '../../sim/sim_clock.c',
-  'overlay_peer.c')
+  '../../sim/osim_stamps.c', '../../../cluster/versions/heads.c', 'overlay_peer.c')
 foreach name : ['foreign_files', 'foreign_folders', 'rebase']
   test(name, executable('test_' + name, 'test_' + name + '.c', overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
     suite: one_thread, protocol: 'tap', env: test_env)
