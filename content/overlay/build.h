@@ -5,6 +5,8 @@
  */
 #pragma once
 
+#include <errno.h>
+
 #include "content/overlay/overlay.h"
 #include "content/overlay/version.h"
 #include "types/byte_map.h"
@@ -87,6 +89,12 @@ struct known_block {
 void link_cid(const struct link *link, struct cid *ret);
 bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len);
 int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret);
+/* Whether this result of reading a block says that no reachable node has it. */
+static inline bool block_is_missing(int result)
+{
+	return result == -ETIMEDOUT || result == -ENOENT || result == -EIO;
+}
+
 /* Reads a block into @bytes, to which @ret points. */
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret);
 /* Reads a block once for the whole build. The bytes of folders and shards are kept. */

@@ -199,6 +199,8 @@ static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pa
 	if (has_both && !pair->old.stamps.edited)
 		r = stamped_same_content(stamping->build, &pair->old, &pair->new,
 					 is_repository(pair->name) ? GIT_INDEX : NULL);
+	if (block_is_missing(r)) /* a file that is lost can still be overwritten */
+		r = 0;
 	pair->difference = r == 1 ? TOUCHED : REPLACED;
 	pair->new.stamps = entry_born_at(stamping->stamp);
 	if (r == 1) {

@@ -220,8 +220,13 @@ static int note_version(struct job *job)
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
 	cid_copy(&state.source, &job->source);
 	redo_begin(&job->o->log);
-	if (!lineage_is_empty(&job->lineage))
+	if (!lineage_is_empty(&job->lineage)) {
 		name_put_lineage(job->o, change->name, LINEAGE_OF_VERSION, &job->lineage);
+	} else if (!cid_defined(&job->root)) {
+		/* From now on, the pinset says what a new folder with this name follows. */
+		name_drop_lineages(job->o, change->name);
+		state.abandoned = state.pinned ? 0 : state.version_seq;
+	}
 	r = change_end_batch(job->o, change, &state);
 	if (r < 0)
 		return r;
@@ -300,10 +305,7 @@ static int note_pinned(struct overlay *o, struct change *change, const struct ve
 	if (state.version_s > state.first_s)
 		state.first_s = state.version_s;
 	state.abandoned = state.abandoned > state.version_seq ? state.abandoned : 0;
-	redo_begin(&o->log);
-	if (!cid_defined(&state.version)) /* the pinset now says what a new folder follows */
-		name_drop_lineages(o, change->name);
-	r = change_end_batch(o, change, &state);
+	r = change_commit(o, change, &state);
 	if (r < 0)
 		return r;
 	change->pinned = true;

@@ -132,7 +132,7 @@ int job_stamp(struct job *job)
 	r = choose_stamp(job, &stamping);
 	if (r == 0)
 		r = stamp_edit(&stamping, &edit, &root, &job->lineage);
-	job->has_lost_before = job->build.resends && (r == -ETIMEDOUT || r == -ENOENT || r == -EIO);
+	job->has_lost_before = job->follows_unsafe && block_is_missing(r);
 	if (r < 0)
 		return r;
 	if (r == 0)
