@@ -99,11 +99,6 @@ void splits_free(struct cluster *c)
 
 /* ---- whose turn it is: under the lock ---- */
 
-static bool merges(const struct cluster *c)
-{
-	return true;
-}
-
 static bool may_change_pins(const struct cluster *c)
 {
 	return c->opt.kubo && !c->opt.offline && !c->opt.read_only && !c->opt.config->follower_mode;
@@ -139,7 +134,7 @@ static int64_t merge_time(const struct splits *s, const struct split *split)
 /* Sets splits.due_ms, and returns the split that is due then, or NULL. */
 static struct split *schedule(struct splits *s)
 {
-	const size_t n = merges(s->c) && may_change_pins(s->c) ? s->census.n_splits : 0;
+	const size_t n = s->c->opt.merge && may_change_pins(s->c) ? s->census.n_splits : 0;
 	int64_t first_ms = INT64_MAX;
 	struct split *first = NULL;
 
@@ -486,7 +481,7 @@ int splits_problems(struct cluster *c, struct buf *out)
 	int r;
 
 	pthread_mutex_lock(&s->lock);
-	r = census_explain(&s->census, merges(c) ? NULL : c->opt.config_folder, out);
+	r = census_explain(&s->census, c->opt.merge ? NULL : c->opt.config_folder, out);
 	pthread_mutex_unlock(&s->lock);
 	return r;
 }
