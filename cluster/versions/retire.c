@@ -91,25 +91,30 @@ int retire_pin(struct retiring *x, const struct found *pin, enum version_end end
 	return r < 0 ? r : retention_retire(&item->pin, end, edit, x->clock);
 }
 
-/* Returns the pin that gets the name because newer ones leave it, or NULL. */
+/* Returns the pin that gets the name because newer ones leave it, or NULL. *ret_leaving is then
+ * what the request makes of the newest one. */
 static const struct history_entry *find_heir(const struct cluster_request *rq,
-					     const struct pin_text *name, struct history *history)
+					     const struct pin_text *name, struct history *history,
+					     const struct pin **ret_leaving)
 {
 	const struct history_entry *newest;
+	const struct pin *leaving = NULL;
 	struct cid cid;
 
-	for (bool has_left = false; (newest = history_newest(history, NULL)); has_left = true) {
+	while ((newest = history_newest(history, NULL))) {
 		const struct pin *changed;
 
 		history_cid(history, newest, &cid);
 		changed = find_item(rq, &cid);
 		if (!changed)
-			return has_left ? newest : NULL;
-		if (!version_pin_is_earlier(changed) && pin_text_compare(&changed->name, name) == 0)
 			break;
+		if (!version_pin_is_earlier(changed) && pin_text_compare(&changed->name, name) == 0)
+			return NULL;
+		leaving = leaving ? leaving : changed;
 		history->entries[newest - history->entries].state = HISTORY_EARLIER;
 	}
-	return NULL;
+	*ret_leaving = leaving;
+	return leaving ? newest : NULL;
 }
 
 int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
@@ -117,16 +122,22 @@ int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
 {
 	struct history history = { 0 };
 	int r = history_read_name(x->t, name->p, name->n, &history);
-	const struct history_entry *heir = r == 0 ? find_heir(x->rq, name, &history) : NULL;
+	const struct pin *leaving = NULL;
+	const struct history_entry *heir =
+	    r == 0 ? find_heir(x->rq, name, &history, &leaving) : NULL;
+	struct lineage left = { 0 };
 	struct found other;
 	struct cid cid;
 
 	found_init(&other);
 	if (heir && !heir->suffixed) {
 		history_cid(&history, heir, &cid);
-		r = found_read(x->t, &cid, &other, x->e);
+		r = lineage_read(leaving, &left);
+		if (r >= 0)
+			r = found_read(x->t, &cid, &other, x->e);
 	}
-	if (r == 0 && found_exists(&other) && !lineage_related(renamed, &other.lineage)) {
+	if (r == 0 && found_exists(&other) && !lineage_related(renamed, &other.lineage) &&
+	    !lineage_related(&left, &other.lineage)) {
 		struct cluster_item *item = &x->rq->items[x->rq->n_items++];
 
 		item->as_it_was = other.info.suffixed = true;
@@ -135,6 +146,7 @@ int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
 			r = version_info_write(&item->pin, &other.info);
 	}
 	found_deinit(&other);
+	lineage_deinit(&left);
 	history_deinit(&history);
 	return r;
 }

@@ -59,7 +59,8 @@ int retire_pin(struct retiring *x, const struct found *pin, enum version_end end
 	       const struct retention_edit *edit);
 /* The items take pins out of @name, and give it none. If its newest pin leaves, the next one would
  * take the name, which would seem to return with older content. So that pin keeps its suffix,
- * unless it is related to @renamed, with which it will be merged. */
+ * unless it is another head of the folder: one that is related to the newest pin, or to the
+ * version @renamed, which may be empty. */
 int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
 		       const struct lineage *renamed);
 
