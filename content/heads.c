@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "content/internal.h"
+#include "store/notes.h"
 #include "store/pinset.h"
 #include "types/name.h"
 #include "types/version_info.h"
@@ -40,23 +41,38 @@ static int each_stamped(struct content *c, const char *name, stamped_each each, 
 	return r == -ENOENT ? 0 : r;
 }
 
+/* A name can show a version that has left the pinset, as its last complete one. */
+static int read_kept(const struct store_txn *t, const char *shown, const struct cid *cid,
+		     struct lineage *ret)
+{
+	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
+	const size_t n = name_of_shown(shown, name);
+	int r;
+
+	name_folder(name, n, folder);
+	r = notes_read_lineage(t, folder, cid, ret);
+	return r == 0 || r == -ENOMEM ? r : lineage_of_origin(cid, name, n, ret);
+}
+
 int heads_read_lineage(struct content *c, const char *shown, const struct cid *cid,
 		       struct lineage *ret)
 {
 	char name[NAME_MAX + 1];
 	struct store_txn *t;
 	struct pin pin;
-	const bool is_marked = name_without_mark(shown, cid, name);
-	int r = store_read(c->store, &t);
+	int r;
 
+	if (name_without_mark(shown, cid, name))
+		return 0;
+	r = store_read(c->store, &t);
 	if (r < 0)
 		return r;
 	pin_init(&pin);
 	r = pinset_read(t, cid, &pin, NULL);
-	if (r == 0 && !is_marked)
+	if (r == 0)
 		r = lineage_of_pin(&pin, ret);
 	else if (r != -ENOMEM)
-		r = is_marked ? 0 : lineage_of_origin(cid, name, name_of_shown(shown, name), ret);
+		r = read_kept(t, shown, cid, ret);
 	pin_deinit(&pin);
 	store_read_end(t);
 	return r < 0 ? r : 0;

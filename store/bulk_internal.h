@@ -80,7 +80,7 @@ struct bulk_plan {
 	uint64_t base;
 	struct spool rows;    /* struct bulk_row in key order */
 	struct spool gone;    /* length and CID of each pin that is to be unpinned */
-	struct spool kept;    /* struct note: removed pins that Kubo keeps instead */
+	struct spool kept;    /* by notes_keeps: removed pins that Kubo keeps instead */
 	struct spool name_of; /* number of the name of row i */
 	struct sorter names, due;
 	struct bulk_counts counts;

@@ -344,18 +344,6 @@ static int fill_all(struct filler *f)
 
 /* ---- the switch ---- */
 
-static int put_kept(struct store_txn *t, const struct spool *kept)
-{
-	struct note note;
-	int r = 0;
-
-	for (size_t at = 0; r == 0 && at < kept->len; at += sizeof(note)) {
-		memcpy(&note, kept->data + at, sizeof(note));
-		r = notes_put(t, &note);
-	}
-	return r;
-}
-
 static int make_current(struct filler *f, struct bulk_counts *ret)
 {
 	struct bulk_plan *p = f->plan;
@@ -383,7 +371,7 @@ static int make_current(struct filler *f, struct bulk_counts *ret)
 	p->counts.revision_after = info->revision;
 	r = bulk_mark_clear(t);
 	if (r == 0)
-		r = put_kept(t, &p->kept);
+		r = notes_put_kept(t, p->kept.data, p->kept.len);
 	t->gen = f->gen;
 	if (r == 0 && f->check->with)
 		r = f->check->with(t, f->check->arg);

@@ -103,14 +103,17 @@ static int plan_row(struct planner *pl, const struct bulk_step *st)
 static int plan_step(void *arg, const struct bulk_step *st)
 {
 	struct planner *pl = arg;
-	struct note kept;
+	struct buf note = BUF_INIT(0);
 	int r;
 
 	if (st->is_new)
 		return plan_row(pl, st);
-	r = st->is_old ? notes_keeps(pl->p->t, &st->old, &kept) : 0;
-	if (r == 1)
-		return spool_append(&pl->p->kept, &kept, sizeof(kept));
+	r = st->is_old ? notes_keeps(pl->p->t, &st->old, &note) : 0;
+	if (r == 1) {
+		r = spool_append(&pl->p->kept, note.data, note.len);
+		buf_deinit(&note);
+		return r;
+	}
 	return r < 0 ? r : plan_gone(pl, st);
 }
 

@@ -3,6 +3,7 @@
 #include "store/notes.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "store/history.h"
@@ -18,13 +19,20 @@
 
 _Static_assert(NAME_END + HASH_BYTES == NOTE_KEY_BYTES, "the parts fill the key");
 
-/* Precedes the name and the CID. */
+/* Precedes the name, the CID and the lineage. */
 struct note_head {
 	int64_t stored;
 	uint16_t folder_len, cid_len;
 	uint8_t verified, removed;
-	uint8_t unused[2];
+	uint16_t lineage_len;
 };
+
+_Static_assert(LINEAGE_BYTES_MAX <= UINT16_MAX, "the length of a lineage fits");
+
+static size_t value_len(const struct note_head *h)
+{
+	return sizeof(*h) + h->folder_len + h->cid_len + h->lineage_len;
+}
 
 /* Writes the start that the keys of all notes with this kind and name have. Returns its length. */
 static size_t key_start(enum note_kind kind, const char *folder, uint8_t key[NOTE_KEY_BYTES])
@@ -53,7 +61,7 @@ static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
 	if (val->mv_size < sizeof(h))
 		return -EBADMSG;
 	memcpy(&h, p, sizeof(h));
-	if (h.folder_len > NAME_FOLDER_MAX || val->mv_size != sizeof(h) + h.folder_len + h.cid_len)
+	if (h.folder_len > NAME_FOLDER_MAX || val->mv_size != value_len(&h))
 		return -EBADMSG;
 	ret->kind = kind;
 	ret->stored = h.stored;
@@ -89,24 +97,84 @@ int notes_next(const struct store_txn *t, enum note_kind kind, const char *folde
 	return parse(kind, &val, ret);
 }
 
-int notes_put(struct store_txn *t, const struct note *note)
+int notes_read_lineage(const struct store_txn *t, const char *folder, const struct cid *cid,
+		       struct lineage *ret)
+{
+	struct note note = { .kind = NOTE_KEPT };
+	uint8_t bytes[NOTE_KEY_BYTES];
+	struct note_head h;
+	MDB_val key, val;
+	int r;
+
+	snprintf(note.folder, sizeof(note.folder), "%s", folder);
+	cid_copy(&note.cid, cid);
+	key = key_of(&note, bytes);
+	r = lmdb_errno(mdb_get(t->txn, t->store->meta, &key, &val));
+	if (r == 0)
+		r = parse(NOTE_KEPT, &val, &note);
+	if (r < 0)
+		return r;
+	memcpy(&h, val.mv_data, sizeof(h));
+	if (h.lineage_len == 0)
+		return -ENOENT;
+	return lineage_decode((const uint8_t *)val.mv_data + val.mv_size - h.lineage_len,
+			      h.lineage_len, ret);
+}
+
+/* Appends the value of a note. */
+static int format(const struct note *note, const struct buf *lineage, struct buf *out)
 {
 	const struct note_head h = { .stored = note->stored,
 				     .folder_len = (uint16_t)strlen(note->folder),
 				     .cid_len = note->cid.len,
 				     .verified = note->verified,
-				     .removed = note->removed };
-	uint8_t bytes[NOTE_KEY_BYTES], *p;
-	MDB_val key = key_of(note, bytes), val = { sizeof(h) + h.folder_len + h.cid_len, NULL };
-	int r = lmdb_errno(mdb_put(t->txn, t->store->meta, &key, &val, MDB_RESERVE));
+				     .removed = note->removed,
+				     .lineage_len = (uint16_t)lineage->len };
+	const int r = buf_reserve(out, value_len(&h));
 
 	if (r < 0)
 		return r;
-	p = val.mv_data;
-	memcpy(p, &h, sizeof(h));
-	memcpy(p + sizeof(h), note->folder, h.folder_len);
-	memcpy(p + sizeof(h) + h.folder_len, note->cid.bytes, h.cid_len);
-	return 0;
+	buf_append(out, &h, sizeof(h));
+	buf_append(out, note->folder, h.folder_len);
+	buf_append(out, note->cid.bytes, h.cid_len);
+	return buf_append(out, lineage->data, lineage->len);
+}
+
+static int put_value(struct store_txn *t, const struct note *note, MDB_val val)
+{
+	uint8_t bytes[NOTE_KEY_BYTES];
+	MDB_val key = key_of(note, bytes);
+
+	return lmdb_errno(mdb_put(t->txn, t->store->meta, &key, &val, 0));
+}
+
+int notes_put(struct store_txn *t, const struct note *note)
+{
+	struct buf value = BUF_INIT(0);
+	int r = format(note, &(struct buf){ 0 }, &value);
+
+	if (r == 0)
+		r = put_value(t, note, val_of(value.data, value.len));
+	buf_deinit(&value);
+	return r;
+}
+
+int notes_put_kept(struct store_txn *t, const uint8_t *p, size_t n)
+{
+	struct note_head h;
+	struct note note;
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at < n; at += value_len(&h)) {
+		MDB_val val;
+
+		memcpy(&h, p + at, sizeof(h));
+		val = val_of(p + at, value_len(&h));
+		r = parse(NOTE_KEPT, &val, &note);
+		if (r == 0)
+			r = put_value(t, &note, val);
+	}
+	return r;
 }
 
 int notes_del(struct store_txn *t, const struct note *note)
@@ -136,7 +204,29 @@ int notes_release(struct store_txn *t, const struct cid *cid)
 	return r;
 }
 
-int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct note *ret)
+static int format_kept(const struct pin *pin, const struct version_info *v, enum history_copy copy,
+		       struct buf *out)
+{
+	struct note note = { .kind = NOTE_KEPT,
+			     .stored = v->stored,
+			     .verified = copy == HISTORY_COMPLETE,
+			     .removed = v->end == VERSION_REMOVED };
+	struct lineage lineage = { .n_seen = 0 };
+	struct buf encoded = BUF_INIT(0);
+	int r = lineage_read(pin, &lineage);
+
+	name_folder(pin->name.p, pin->name.n, note.folder);
+	cid_copy(&note.cid, &pin->cid);
+	if (r == 1)
+		r = lineage_encode(&lineage, &encoded);
+	if (r == 0)
+		r = format(&note, &encoded, out);
+	buf_deinit(&encoded);
+	lineage_deinit(&lineage);
+	return r < 0 ? r : 1;
+}
+
+int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf *ret)
 {
 	enum history_copy copy;
 	struct version_info v;
@@ -153,14 +243,9 @@ int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct not
 	if (r == 0) {
 		version_info_read(&pin, &v);
 		copy = history_copy_of(&pin, &status);
-		ret->kind = NOTE_KEPT;
-		ret->stored = v.stored;
-		ret->verified = copy == HISTORY_COMPLETE;
-		ret->removed = v.end == VERSION_REMOVED;
-		name_folder(pin.name.p, pin.name.n, ret->folder);
-		cid_copy(&ret->cid, &pin.cid);
-		r = pin.name.n > 0 && copy != HISTORY_NO_COPY &&
-		    (version_is_made(&v) || version_is_earlier(&v));
+		if (pin.name.n > 0 && copy != HISTORY_NO_COPY &&
+		    (version_is_made(&v) || version_is_earlier(&v)))
+			r = format_kept(&pin, &v, copy, ret);
 	}
 	pin_deinit(&pin);
 	return r == -ENOENT ? 0 : r;

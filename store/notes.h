@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "store/pinset.h"
+#include "types/lineage.h"
 #include "types/name.h"
 
 enum note_kind {
@@ -39,6 +40,10 @@ struct note_place {
  * @folder: only those with this name; NULL: all. -ENOENT at the end. */
 int notes_next(const struct store_txn *t, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
+/* The lineage that the kept version @cid had as a pin, so that a change of it can be merged.
+ * -ENOENT: there is no such version, or it was not stamped. */
+int notes_read_lineage(const struct store_txn *t, const char *folder, const struct cid *cid,
+		       struct lineage *ret);
 /* Replaces a note with the same kind, name and CID. */
 int notes_put(struct store_txn *t, const struct note *note);
 /* -ENOENT: there is no such note. */
@@ -50,6 +55,9 @@ int notes_release(struct store_txn *t, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
-/* Whether Kubo is to keep the pin @row when it leaves the pinset: 1 and the note, 0, or -errno. */
-int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct note *ret);
+/* Whether Kubo is to keep the pin @row when it leaves the pinset: 1, 0, or -errno. With 1, it
+ * appends the value of its note to @ret. */
+int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf *ret);
+/* Stores the notes that notes_keeps has appended to these bytes. */
+int notes_put_kept(struct store_txn *t, const uint8_t *p, size_t n);
 int notes_clear(struct store_txn *t);

@@ -598,15 +598,19 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 static int end_copy(struct store_txn *t, const struct pin_row *row)
 {
 	uint8_t cid[CID_BYTES_MAX];
-	struct note kept;
-	int r = notes_keeps(t, row, &kept);
+	struct buf note = BUF_INIT(0);
+	int r = notes_keeps(t, row, &note);
 
 	if (r < 0)
 		return r;
 	memcpy(cid, row->cid, row->cid_len); /* valid until the next change only */
 	changed_note(t, cid, row->cid_len);
-	return r == 1 ? notes_put(t, &kept)
-		      : unpin_add(t, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
+	if (r == 1)
+		r = notes_put_kept(t, note.data, note.len);
+	else
+		r = unpin_add(t, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
+	buf_deinit(&note);
+	return r;
 }
 
 int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row)

@@ -92,6 +92,7 @@ static int add_pin(struct census *census, struct reading *x, uint64_t serial)
 	*ret = (struct census_pin){
 		.serial = serial,
 		.timestamp = pin->timestamp,
+		.untimed = info.untimed,
 		.is_version = present_is_version(pin, &info),
 		.suffixed = info.suffixed,
 		.is_allocated = pin_is_for(pin, &x->c->opt.self),

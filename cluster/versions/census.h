@@ -17,6 +17,7 @@ struct census_pin {
 	/* Of a pin without stamps, it is empty but for the CID and the name. */
 	struct lineage lineage;
 	int64_t timestamp;
+	int64_t untimed; /* as in struct version_info: the time of the pin that it descends from */
 	bool is_version; /* see present_is_version */
 	bool suffixed;
 	bool is_allocated, is_complete; /* on this peer */

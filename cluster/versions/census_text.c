@@ -219,6 +219,7 @@ static int add_problem(struct explaining *x, const struct census_pin *odd, size_
 		       const char *why)
 {
 	const struct top_path name = path_of(odd, false), marked = path_of(odd, true);
+	const bool may_lack_blocks = odd->split && odd->split->progress.error.code < 0;
 	char other[sizeof(marked.s)], from[QUOTE_WORD_MAX], to[QUOTE_WORD_MAX];
 	struct buf line = BUF_INIT(0);
 	int r;
@@ -230,8 +231,12 @@ static int add_problem(struct explaining *x, const struct census_pin *odd, size_
 	quote_shell(marked.s, from, sizeof(from));
 	r = buf_printf(&line,
 		       "%s has %zu versions that %s. To keep one of them under another name: "
-		       "mv %s %s; to remove it: rm -r %s",
-		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)), from);
+		       "mv %s %s; to remove it: ",
+		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
+	if (r == 0 && may_lack_blocks) /* rm -r has to read them */
+		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
+	else if (r == 0)
+		r = buf_printf(&line, "rm -r %s", from);
 	if (r == 0 && x->config_folder)
 		r = add_setting(x->config_folder, &line);
 	if (r == 0)
@@ -289,10 +294,27 @@ static bool joins_namesakes(const struct census_pin *pin)
 	return !lineage_is_empty(&pin->lineage) && !lineage_has_origin(&pin->lineage);
 }
 
+/* Pins that were made by hand can share a name, as nightly builds do. If a user has edited the
+ * newest one, the others are no versions of that folder. Returns the time up to which that holds.
+ */
+static int64_t time_of_origin(const struct census *census, const struct present_key *first)
+{
+	int64_t time = 0;
+
+	for (const struct present_key *key = first; key; key = present_next(&census->index, key)) {
+		const struct census_pin *pin = census_find_pin(census, key->serial);
+
+		if (pin && pin->untimed > time)
+			time = pin->untimed;
+	}
+	return time;
+}
+
 /* @first: the first key of the name. */
 static int explain_name(struct explaining *x, const struct census *census,
 			const struct present_key *first)
 {
+	const int64_t origin_s = time_of_origin(census, first);
 	size_t folders = 0, joining = 0, versions = 0, stamped = 0;
 	const struct census_pin *oldest = NULL;
 	const char *why = "cannot be merged, because they began as different folders";
@@ -300,7 +322,8 @@ static int explain_name(struct explaining *x, const struct census *census,
 	for (const struct present_key *key = first; key; key = present_next(&census->index, key)) {
 		const struct census_pin *pin = census_find_pin(census, key->serial);
 
-		if (!pin || !represents_folder(pin))
+		if (!pin || !represents_folder(pin) ||
+		    (!pin->is_version && pin->timestamp <= origin_s))
 			continue;
 		if (pin->split && is_overdue(pin->split))
 			return 0; /* the name has a line already */

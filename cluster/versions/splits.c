@@ -16,6 +16,7 @@
 #include "cluster/versions/census_text.h"
 #include "cluster/versions/retire.h"
 #include "cluster/versions/versions.h"
+#include "store/pinset.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -450,17 +451,42 @@ void versions_end_merge(struct cluster *c, const struct lineage *own, const stru
 	pthread_mutex_unlock(&s->lock);
 }
 
+/* The index can still have a pin that was retired a moment ago, as by "rm -r site; mkdir site". */
+static bool is_still_present(struct store *store, uint64_t serial)
+{
+	bool is_present;
+	struct store_txn *t;
+	struct pin_row row;
+	struct pin pin;
+
+	if (store_read(store, &t) < 0)
+		return true;
+	pin_init(&pin);
+	is_present = pinset_row(t, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
+		     !version_pin_is_earlier(&pin);
+	pin_deinit(&pin);
+	store_read_end(t);
+	return is_present;
+}
+
 bool versions_have_relative(struct cluster *c, const struct lineage *lineage)
 {
 	struct splits *s = c->splits;
+	const struct present_index *index = &s->census.index;
+	struct buf serials = BUF_INIT(0);
 	bool found;
 
 	pthread_mutex_lock(&s->lock);
 	found = s->census_pass == 0;
-	for (size_t i = 0; !found && i < lineage->n_seen; i++)
-		found =
-		    present_find(&s->census.index, PRESENT_WRITER, lineage->seen[i].last.writer);
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		for (const struct present_key *key =
+			 present_find(index, PRESENT_WRITER, lineage->seen[i].last.writer);
+		     !found && key; key = present_next(index, key))
+			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
 	pthread_mutex_unlock(&s->lock);
+	for (size_t i = 0; !found && i < serials.len / sizeof(uint64_t); i++)
+		found = is_still_present(c->opt.store, ((uint64_t *)(void *)serials.data)[i]);
+	buf_deinit(&serials);
 	return found;
 }
 

@@ -83,8 +83,8 @@ bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n)
 /* @own: the first of the heads. @e: why they were not all merged, or NULL. The code -ECANCELED is
  * no failure. */
 void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e);
-/* Whether a present pin, under any name, is related to @lineage. The answer can be a second old.
- * It is true until the pinset has been searched after the start. */
+/* Whether a present pin, under any name, is related to @lineage. A pin that has just arrived can be
+ * missed. It is true until the pinset has been searched after the start. */
 bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
 /* Appends the lines of status/conflicts. */
 int versions_conflicts(struct cluster *c, struct buf *out);

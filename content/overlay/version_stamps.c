@@ -41,24 +41,19 @@ int job_read_lineage(struct job *job)
 	return r < 0 ? r : 0;
 }
 
-/* 1: the content gets stamps. A pin without stamps keeps its CID if it is only moved or brought
- * back. */
-static int needs_stamps(struct job *job, struct edit *edit)
+/* Content that is a pin keeps its CID if it is only moved or brought back, and no stamps are at
+ * stake. */
+static bool needs_stamps(struct job *job, struct edit *edit)
 {
 	const struct version_io *io = job->build.io;
 	const char *name = job->change->name;
 	enum name_use use;
-	int r = 0;
 
 	io->lock(io->arg);
 	use = io->name_use(io->arg, name, &job->root);
-	if (use == NAME_HAD || use == NAME_CAN_GET)
-		r = is_stamped(job, &job->root);
 	if (!lineage_is_empty(&job->before))
 		edit->is_forced |= io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
 	io->unlock(io->arg);
-	if (r != 0)
-		return r;
 	return lineage_is_stamped(&job->before) || job->state.abandoned || use == NAME_LACKS ||
 	       use == NAME_TAKEN;
 }
@@ -123,7 +118,7 @@ int job_stamp(struct job *job)
 			     .is_anew = is_anew(job),
 			     .is_forced = job->follows_removed || job->state.abandoned };
 	struct link root;
-	int r = job->build.stamps ? needs_stamps(job, &edit) : 0;
+	int r = job->build.stamps && needs_stamps(job, &edit);
 
 	if (r == 1 && !job_root(job)->is_folder)
 		r = can_be_stamped(job);
