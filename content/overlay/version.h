@@ -4,7 +4,7 @@
  *
  *   freeze   A snapshot of the overlay is taken. Its sequence number identifies the version.
  *   build    The blocks in which the snapshot differs from its bases go to Kubo, which holds them.
- *   stamp    If the version may have to be merged, what differs gets its stamp first.
+ *   stamp    If the folder can need a merge, what differs from the version before gets its stamp.
  *   note     The inodes get their new CIDs in inode.built, and the log is synced.
  *   pin      The pinset gets the version.
  *   retire   A member has all content: the CIDs become the bases, and the covered items are

@@ -281,6 +281,8 @@ In the configuration folder:
    _audit.kept_
 |  _lmdb/files/log/_
 :  what was changed in _files/_ and is not stored in the cluster yet. Only pinfs can read it
+|  _lmdb/files/writers_
+:  the last stamps that this peer has given to versions of _files/_. To lose it does no harm
 |  _lmdb/import.json_
 :  the last accepted dump
 |  _raft/_, _raft.old.N/_
