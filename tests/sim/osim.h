@@ -133,6 +133,9 @@ void osim_cluster_clear(void);
 /* These two add content as another program does. */
 void osim_add_block(const struct cid *cid, const void *p, size_t n);
 void osim_add_pin(const char *name, const struct cid *cid);
+void osim_lose_block(const struct cid *cid);
+/* Does to the pinset what the request for a version does. */
+void osim_change_pins(const struct version_pin *version);
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* it has to exist */
 void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);
 /* Calls @each for the entries of a stored folder. */

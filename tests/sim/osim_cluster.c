@@ -92,6 +92,17 @@ void osim_add_block(const struct cid *cid, const void *p, size_t n)
 	memcpy((*slot)->multihash, cid->bytes + cid->len - MULTIHASH_BYTES, MULTIHASH_BYTES);
 }
 
+void osim_lose_block(const struct cid *cid)
+{
+	struct block **slot = slot_of(cid->bytes, cid->len), *block = *slot;
+
+	if (!block)
+		abort();
+	*slot = block->next;
+	buf_deinit(&block->bytes);
+	free(block);
+}
+
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len)
 {
 	const struct block *block = cid_len >= MULTIHASH_BYTES ? *slot_of(cid, cid_len) : NULL;
@@ -549,7 +560,7 @@ static enum heads_base role_of(const struct sim_pin *pin, const struct version_p
 	return version->abandons ? HEADS_ABANDONED : HEADS_REPLACED;
 }
 
-static void change_pins(const struct version_pin *version)
+void osim_change_pins(const struct version_pin *version)
 {
 	static const struct lineage none;
 	const struct lineage *stamps = version->lineage ? version->lineage : &none;
@@ -590,7 +601,7 @@ static int pin(void *arg, const struct version_pin *version)
 	sim_say("# pin %s, %s\n", version->name, cid_defined(version->cid) ? "new" : "removed");
 	if (attempt->peer == &osim.here)
 		check_version(attempt->change, version);
-	change_pins(version);
+	osim_change_pins(version);
 	n_pinned++;
 	osim_counts.versions++;
 	osim_counts.partials += version->partial;
@@ -668,7 +679,10 @@ static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
 
 static int has_safe_successor(void *arg, const struct lineage *version)
 {
-	return 0; /* nothing is merged here */
+	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
+		if (is_head(pin) && lineage_supersedes(&pin->lineage, version))
+			return is_safe(arg, &pin->lineage.cid) == 1;
+	return 0;
 }
 
 bool osim_attempt(struct osim_peer *peer)

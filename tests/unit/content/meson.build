@@ -10,9 +10,12 @@ test('changes', executable('test_changes', 'test_changes.c', content_fake,
 test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)
 
+test('writers', executable('test_writers', 'test_writers.c', dependencies: [content_dep, threads, unit]),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_model.c', '../../sim/sim_clock.c',
   '../../sim/osim_stamps.c', '../../../cluster/versions/heads.c', 'overlay_peer.c')
-foreach name : ['foreign_files', 'foreign_folders', 'rebase']
+foreach name : ['foreign_files', 'foreign_folders', 'merging', 'rebase']
   test(name, executable('test_' + name, 'test_' + name + '.c', overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
     suite: one_thread, protocol: 'tap', env: test_env)
 endforeach

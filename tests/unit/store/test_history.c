@@ -499,3 +499,48 @@ STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 	assert_int_equal(HISTORY_HAND_OVER, history_fate(&h, history_fallback(&h)));
 	history_deinit(&h);
 }
+
+static void put_stamped(struct store_fix *f, unsigned i)
+{
+	const struct stamp stamp = { STORED + i, writer_of(WRITER_EDIT, 4) };
+	struct lineage lineage = { 0 };
+	struct pin p;
+
+	make_pin(&p, i, "photos", REPLACED);
+	assert_int_equal(0, lineage_restore(&lineage, &p.cid, "photos", stamp, "laptop"));
+	assert_int_equal(0, lineage_write(&p, &lineage));
+	lineage_deinit(&lineage);
+	put_pin(f, &p, STATUS_PINNED);
+}
+
+/* The number of the stamp that a kept version has, or the error. */
+static int64_t kept_stamp(struct store_fix *f, unsigned i)
+{
+	struct store_txn *t = store_fix_read(f);
+	struct lineage lineage = { 0 };
+	struct cid cid;
+	int64_t r;
+
+	store_fix_cid(i, &cid);
+	r = notes_read_lineage(t, "photos", &cid, &lineage);
+	if (r == 0)
+		r = (int64_t)lineage_stamp(&lineage).number;
+	lineage_deinit(&lineage);
+	store_read_end(t);
+	return r;
+}
+
+STORE_TEST(a_kept_version_keeps_its_lineage)
+{
+	put_stamped(*state, 1);
+	put(*state, 2, "photos", REPLACED, STATUS_PINNED);
+	put_stamped(*state, 3);
+	put_stamped(*state, 4);
+	unpin_up_to(*state, 2);
+	assert_int_equal(0, import(*state, &no_check));
+	assert_left(*state, "1234", "");
+	assert_int_equal(STORED + 1, kept_stamp(*state, 1));
+	assert_int_equal(-ENOENT, kept_stamp(*state, 2));
+	assert_int_equal(STORED + 3, kept_stamp(*state, 3));
+	assert_int_equal(STORED + 4, kept_stamp(*state, 4));
+}

@@ -1,0 +1,368 @@
+/* Two overlays change one folder, and their versions are merged. The rules for an entry are in
+ * tests/sim/test_merge_sim.c; these tests are about names, costs and the steps of a version. */
+#include "tests/lib/unit.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+
+#include "content/overlay/stamping.h"
+#include "tests/unit/content/overlay_peer.h"
+
+#define HEADS_MAX 4
+#define DEPTH 300
+#define TIME "2027-01-15T08-00-00Z" /* at which peer_start sets the clock */
+
+static struct overlay *const there = &osim.there.overlay;
+
+static int begin(void **state)
+{
+	peer_start(1);
+	osim.wants_stamps = true;
+	osim_start(&osim.there);
+	return 0;
+}
+
+static int end(void **state)
+{
+	overlay_deinit(there);
+	osim_disk_clear(&osim.there.disk);
+	peer_stop();
+	return 0;
+}
+
+#define MERGE_TEST(name) TEST_WITH(name, begin, end)
+
+/* ---- programs ---- */
+
+static uint64_t make_folder(struct overlay *o, uint64_t parent, const char *name)
+{
+	struct node *node;
+
+	peer_tick(o);
+	assert_int_equal(0, overlay_make(o, parent, name, S_IFDIR | 0755, NULL, &node));
+	return node->number;
+}
+
+static uint64_t top(struct overlay *o, const char *name)
+{
+	return peer_node(o, OVERLAY_ROOT, name)->number;
+}
+
+static void write_file(struct overlay *o, uint64_t folder, const char *name, const char *text)
+{
+	struct overlay_file file;
+
+	osim_set_time(o);
+	overlay_remove(o, folder, name, false);
+	assert_int_equal(0, overlay_create(o, folder, name, 0644, O_WRONLY, &file));
+	assert_int_equal(0, overlay_write(o, &file, 0, text, strlen(text)));
+	overlay_close(o, &file, true);
+}
+
+static void assert_file(uint64_t folder, const char *name, const char *text)
+{
+	struct buf bytes = BUF_INIT(0);
+
+	assert_int_equal(0, overlay_read(here, peer_node(here, folder, name), 0, OSIM_BYTES,
+					 osim_read_base, NULL, &bytes));
+	assert_int_equal(0, buf_terminate(&bytes));
+	assert_string_equal(text, (const char *)bytes.data);
+	buf_deinit(&bytes);
+}
+
+/* Stores the folder "site" with so many files. */
+static void store_site(unsigned files)
+{
+	const uint64_t site = make_folder(here, OVERLAY_ROOT, "site");
+	char name[16];
+
+	for (unsigned i = 0; i < files; i++) {
+		snprintf(name, sizeof(name), "%u", i);
+		write_file(here, site, name, name);
+	}
+	peer_store();
+}
+
+/* ---- merging ---- */
+
+struct heads {
+	struct lineage v[HEADS_MAX];
+	size_t n;
+	unsigned folders_read, files_read;
+};
+
+static void add_head(void *arg, const struct unixfs_entry *pin)
+{
+	struct heads *heads = arg;
+	struct cid cid;
+
+	assert_true(heads->n < HEADS_MAX);
+	assert_int_equal(0, cid_from_bytes(pin->cid, pin->cid_len, &cid, NULL));
+	assert_int_equal(0, osim_base_ops.lineage(NULL, pin->name, &cid, &heads->v[heads->n++]));
+}
+
+static void free_heads(struct heads *heads)
+{
+	for (size_t i = 0; i < heads->n; i++)
+		lineage_deinit(&heads->v[i]);
+}
+
+static int get_block(void *arg, const struct cid *cid, struct buf *ret)
+{
+	const struct buf *bytes = osim_block(cid->bytes, cid->len);
+	struct heads *heads = arg;
+	struct unixfs block;
+
+	osim_decode(cid->bytes, cid->len, &block);
+	heads->files_read += block.type == UNIXFS_FILE;
+	heads->folders_read += block.type != UNIXFS_FILE;
+	buf_reset(ret);
+	return buf_append(ret, bytes->data, bytes->len);
+}
+
+static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
+{
+	osim_add_block(cid, p, n);
+	return 0;
+}
+
+/* Merges the two present pins. The lineages of the result are freed. */
+static struct heads merge_heads(void)
+{
+	const struct own_writers own = osim_writers(&osim.there);
+	const struct cid none = { .len = 0 };
+	struct heads heads = { .n = 0 };
+	struct err e = { 0 };
+	const struct version_io io = { &heads, &e, .get_block = get_block, .put_block = put_block };
+	struct build build = {
+		.limits = &here->limits, .io = &io, .stamps = true, .memory.left = BUILD_MEMORY_MAX
+	};
+	struct stamping stamping = { &build, .host = own.host };
+	struct buf results = BUF_INIT(0);
+	const struct merged *merged;
+
+	osim_each_pin(add_head, &heads);
+	assert_int_equal(2, heads.n);
+	assert_true(lineage_related(&heads.v[0], &heads.v[1]));
+	assert_int_equal(0, merge_next_stamp(heads.v, 2, 0, &own, &stamping.stamp));
+	assert_int_equal(0, merge_versions(&stamping, heads.v, 2, &own, &results));
+	merged = (const void *)results.data;
+	assert_int_equal(0, build_send(&build, &merged->root));
+	assert_int_equal(merged->root.blocks,
+			 peer_check_links(merged->root.cid, merged->root.cid_len));
+	osim_change_pins(&(struct version_pin){ .name = merged->lineage.name,
+						.cid = &merged->lineage.cid,
+						.base = &none,
+						.lineage = &merged->lineage });
+	merged_free_all(&results);
+	build_deinit(&build);
+	free_heads(&heads);
+	return heads;
+}
+
+/* The changes there are stored later, so they keep the names in a conflict. */
+static struct heads store_both_and_merge(void)
+{
+	peer_store();
+	osim_settle(&osim.there);
+	return merge_heads();
+}
+
+/* ---- costs ---- */
+
+MERGE_TEST(a_merge_reads_only_the_shards_of_the_changes_and_no_file)
+{
+	struct heads cost;
+
+	store_site(5000);
+	write_file(here, top(here, "site"), "7", "here");
+	write_file(there, top(there, "site"), "new", "there");
+	assert_int_equal(0, overlay_remove(there, top(there, "site"), "8", false));
+	cost = store_both_and_merge();
+	assert_int_equal(0, cost.files_read);
+	assert_in_range(cost.folders_read, 2, 40); /* the folder has more than 400 blocks */
+	assert_file(top(here, "site"), "7", "here");
+	assert_file(top(here, "site"), "new", "there");
+	assert_int_equal(-ENOENT, overlay_remove(here, top(here, "site"), "8", false));
+}
+
+MERGE_TEST(a_large_folder_that_is_moved_or_changed_keeps_its_other_blocks)
+{
+	uint64_t other;
+
+	store_site(5000);
+	other = make_folder(here, OVERLAY_ROOT, "other");
+	peer_store();
+	assert_int_equal(0, overlay_rename(here, OVERLAY_ROOT, "site", other, "moved", 0));
+	assert_in_range(peer_store().put, 1, 2);
+	write_file(here, peer_node(here, other, "moved")->number, "7", "changed");
+	assert_in_range(peer_store().put, 3, 6);
+}
+
+MERGE_TEST(changes_at_the_end_of_a_long_path_are_merged)
+{
+	struct overlay *const both[] = { here, there };
+	uint64_t folder = make_folder(here, OVERLAY_ROOT, "a");
+
+	for (unsigned i = 2; i < DEPTH; i++)
+		folder = make_folder(here, folder, "a");
+	peer_store();
+	for (size_t k = 0; k < 2; k++) {
+		uint64_t at = OVERLAY_ROOT;
+
+		for (unsigned i = 1; i < DEPTH; i++)
+			at = peer_node(both[k], at, "a")->number;
+		write_file(both[k], at, k ? "there" : "here", "x");
+	}
+	store_both_and_merge();
+	assert_file(folder, "here", "x");
+	assert_file(folder, "there", "x");
+}
+
+/* ---- conflict copies ---- */
+
+static void write_on_both(const char *name)
+{
+	write_file(here, top(here, "site"), name, "here");
+	write_file(there, top(there, "site"), name, "there");
+}
+
+static void set_clock_back(void)
+{
+	osim.now_ms = (int64_t)1800000000 * 1000;
+}
+
+MERGE_TEST(a_conflict_copy_has_host_and_time_before_its_extension)
+{
+	static const char *const names[][2] = {
+		{ "letter.odt", "letter.conflict-here-" TIME ".odt" },
+		{ ".profile", ".profile.conflict-here-" TIME },
+		{ "Makefile", "Makefile.conflict-here-" TIME },
+		{ "1. a sentence, and no type", "1. a sentence, and no type.conflict-here-" TIME },
+		{ "app.db", "app.conflict-here-" TIME ".db" },
+		{ "app.db-wal", "app.conflict-here-" TIME ".db-wal" },
+	};
+
+	store_site(1);
+	set_clock_back();
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		write_on_both(names[i][0]);
+	store_both_and_merge();
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		assert_file(top(here, "site"), names[i][0], "there");
+		assert_file(top(here, "site"), names[i][1], "here");
+	}
+}
+
+MERGE_TEST(a_long_name_is_cut_between_characters_and_a_taken_one_gets_a_number)
+{
+	char stem[NAME_MAX + 1] = "", name[2 * NAME_MAX];
+
+	for (int i = 0; i < 83; i++)
+		strcpy(stem + strlen(stem), "\u20ac");
+	store_site(1);
+	set_clock_back();
+	for (int i = 1; i <= 2; i++) {
+		snprintf(name, sizeof(name), "%s%d.txt", stem, i);
+		write_file(here, top(here, "site"), name, i == 1 ? "first" : "second");
+		write_file(there, top(there, "site"), name, "there");
+	}
+	store_both_and_merge();
+	snprintf(name, sizeof(name), "%.216s.conflict-here-" TIME ".txt", stem);
+	assert_file(top(here, "site"), name, "first");
+	snprintf(name, sizeof(name), "%.213s.conflict-here-" TIME "-2.txt", stem);
+	assert_file(top(here, "site"), name, "second");
+}
+
+/* ---- names ---- */
+
+MERGE_TEST(a_folder_that_is_renamed_twice_is_merged_with_an_edit_under_its_old_name)
+{
+	struct cid cid;
+
+	store_site(1);
+	write_file(there, top(there, "site"), "new", "there");
+	assert_int_equal(0, overlay_rename(here, OVERLAY_ROOT, "site", OVERLAY_ROOT, "tmp", 0));
+	assert_int_equal(0, overlay_rename(here, OVERLAY_ROOT, "tmp", OVERLAY_ROOT, "www", 0));
+	store_both_and_merge();
+	assert_int_equal(0, peer_pins("site", &cid));
+	assert_file(top(here, "www"), "0", "0");
+	assert_file(top(here, "www"), "new", "there");
+}
+
+MERGE_TEST(the_backup_that_an_editor_moves_aside_is_no_rename)
+{
+	struct heads heads = { .n = 0 };
+
+	write_file(here, OVERLAY_ROOT, "notes", "old");
+	peer_store();
+	assert_int_equal(0, overlay_rename(here, OVERLAY_ROOT, "notes", OVERLAY_ROOT, "notes~", 0));
+	write_file(here, OVERLAY_ROOT, "notes", "new");
+	peer_store();
+	osim_each_pin(add_head, &heads);
+	assert_int_equal(2, heads.n);
+	assert_false(lineage_related(&heads.v[0], &heads.v[1]));
+	free_heads(&heads);
+}
+
+MERGE_TEST(a_folder_that_is_made_again_does_not_get_its_old_files_from_a_merge)
+{
+	store_site(1);
+	write_file(there, top(there, "site"), "new", "there");
+	assert_int_equal(0, overlay_remove(here, top(here, "site"), "0", false));
+	assert_int_equal(0, overlay_remove(here, OVERLAY_ROOT, "site", true));
+	peer_store();
+	write_file(here, make_folder(here, OVERLAY_ROOT, "site"), "fresh", "here");
+	store_both_and_merge();
+	assert_file(top(here, "site"), "fresh", "here");
+	assert_file(top(here, "site"), "new", "there");
+	assert_int_equal(-ENOENT, overlay_remove(here, top(here, "site"), "0", false));
+}
+
+/* ---- versions that do not become safe ---- */
+
+/* Builds and pins a version here, which no holder has yet. */
+static void pin_unsafe_version(void)
+{
+	osim.now_ms += 5000;
+	assert_true(osim_attempt(&osim.here));
+	assert_true(change_find(here, "site")->pinned);
+}
+
+MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_writer)
+{
+	struct heads lost = { .n = 0 }, next = { .n = 0 };
+
+	store_site(1);
+	write_file(here, top(here, "site"), "new", "here");
+	pin_unsafe_version();
+	osim_each_pin(add_head, &lost);
+	osim_lose_holds();
+	osim_collect_garbage();
+	peer_store();
+	osim_each_pin(add_head, &next);
+	assert_int_equal(1, next.n);
+	assert_true(lineage_related(&next.v[0], &lost.v[0]));
+	assert_false(lineage_covers(&next.v[0], &lost.v[0]));
+	osim_collect_garbage();
+	assert_file(top(here, "site"), "new", "here");
+	free_heads(&lost);
+	free_heads(&next);
+}
+
+MERGE_TEST(changes_are_stored_once_their_merge_is_safe_even_if_their_version_is_not)
+{
+	struct cid deleted;
+
+	store_site(2);
+	node_cid(peer_node(here, top(here, "site"), "0"), &deleted);
+	write_file(here, top(here, "site"), "new", "here");
+	assert_int_equal(0, overlay_remove(there, top(there, "site"), "0", false));
+	osim_settle(&osim.there);
+	osim_lose_block(&deleted);
+	pin_unsafe_version();
+	merge_heads();
+	peer_store();
+	assert_null(here->log.map);
+	assert_file(top(here, "site"), "new", "here");
+}
