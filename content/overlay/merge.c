@@ -217,7 +217,7 @@ static int merge_unit(struct merge *merge, struct contest *contest, size_t n, st
 		earlier = &contest->alive[0];
 	}
 	if (r == 0 && !is_empty(earlier))
-		r = units_are_equal(merge->build, earlier, later);
+		r = units_are_equal(merge->build, contest->names, earlier, later);
 	if (r == 0)
 		r = place_unit(contest, earlier, false, losers);
 	return r < 0 ? r : place_unit(contest, later, true, losers);
@@ -360,7 +360,8 @@ static int find_room(struct level *level, const struct loser *loser)
 		for (size_t i = 0; i < UNIT_FILES; i++)
 			is_free &= !is_present(&level->contest.result.files[i]);
 		r = is_free ? 0
-			    : units_are_equal(merge->build, &level->contest.result, &loser->unit);
+			    : units_are_equal(merge->build, level->contest.names,
+					      &level->contest.result, &loser->unit);
 		if (is_free || r != 0)
 			return r;
 	}

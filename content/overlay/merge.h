@@ -10,8 +10,9 @@ struct unit {
 
 /* The stamp with which the files of the unit were born; no stamp: it has no file. */
 struct stamp unit_born(const struct unit *unit);
-/* Whether both have the same files with the same bytes: 1 or 0. */
-int units_are_equal(struct build *build, const struct unit *a, const struct unit *b);
+/* Whether both have the same files with the same bytes: 1 or 0. @names: of the files. */
+int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
+		    const struct unit *a, const struct unit *b);
 
 /* The stem for the conflict copy of @unit, which had @stem. @seen knows the host of its writer.
  * @attempt counts from 1, for names that are taken. The names of the copy have at most @name_max

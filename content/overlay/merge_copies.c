@@ -22,7 +22,8 @@ struct stamp unit_born(const struct unit *unit)
 	return born;
 }
 
-int units_are_equal(struct build *build, const struct unit *a, const struct unit *b)
+int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
+		    const struct unit *a, const struct unit *b)
 {
 	int r = 1;
 
@@ -30,7 +31,7 @@ int units_are_equal(struct build *build, const struct unit *a, const struct unit
 		if (is_present(&a->files[i]) != is_present(&b->files[i]))
 			return 0;
 	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++)
-		r = stamped_same_content(build, &a->files[i], &b->files[i], NULL);
+		r = stamped_same_content(build, names[i], &a->files[i], &b->files[i]);
 	return r;
 }
 

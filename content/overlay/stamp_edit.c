@@ -9,8 +9,6 @@
 
 #include "content/overlay/stamped.h"
 
-#define GIT_INDEX "index" /* "git status" writes it */
-
 enum difference {
 	UNCHANGED,
 	WITHIN,   /* it was a folder and is one, and something in it has changed */
@@ -197,8 +195,7 @@ static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pa
 	if (r != 0)
 		return r < 0 ? r : stamp_folder(stamping, depth, pair);
 	if (has_both && !pair->old.stamps.edited)
-		r = stamped_same_content(stamping->build, &pair->old, &pair->new,
-					 is_repository(pair->name) ? GIT_INDEX : NULL);
+		r = stamped_same_content(stamping->build, pair->name, &pair->old, &pair->new);
 	if (block_is_missing(r)) /* a file that is lost can still be overwritten */
 		r = 0;
 	pair->difference = r == 1 ? TOUCHED : REPLACED;

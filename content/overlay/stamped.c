@@ -9,6 +9,7 @@
 #include "util/order.h"
 
 #define HASH_BITS 64
+#define GIT_INDEX "index" /* "git status" writes it */
 /* Two first blocks with the same bytes differ in size by less than this. */
 #define ATTR_BYTES_MAX 128
 /* A comparison is charged to the memory of the build, as if it took this much. That ends the work
@@ -387,12 +388,12 @@ static int compare_content(struct build *build, const struct stamped_entry pair[
 	return a.is_folder ? pair_entries(build, pair, except, pairs) : a.digest == b.digest;
 }
 
-int stamped_same_content(struct build *build, const struct stamped_entry *a,
-			 const struct stamped_entry *b, const char *except)
+int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
+			 const struct stamped_entry *b)
 {
 	struct stamped_entry pair[2] = { *a, *b };
 	struct buf pairs = BUF_INIT(0);
-	int r = compare_content(build, pair, except, &pairs);
+	int r = compare_content(build, pair, is_repository(name) ? GIT_INDEX : NULL, &pairs);
 
 	while (r == 1 && pairs.len > 0) {
 		pairs.len -= sizeof(pair);

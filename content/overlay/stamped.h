@@ -62,9 +62,9 @@ int stamped_is_folder(struct build *build, const struct stamped_entry *entry);
 int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool by_stamps,
 			struct buf *ret);
 /* Whether two entries that are present have the same bytes, or as folders the same files, apart
- * from modes and times: 1 or 0. @except: a name in the folders that does not count, or NULL. */
-int stamped_same_content(struct build *build, const struct stamped_entry *a,
-			 const struct stamped_entry *b, const char *except);
+ * from modes and times: 1 or 0. If @name is that of a repository, its index does not count. */
+int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
+			 const struct stamped_entry *b);
 
 /* ---- units ---- */
 
