@@ -451,7 +451,10 @@ int unit_file_name(struct build *build, struct entry_name stem, size_t file, str
 
 bool is_repository(struct entry_name name)
 {
-	return ends_with(name, ".git");
+	static const char copy[] = ".git" CONFLICT_MARK;
+
+	return ends_with(name, ".git") ||
+	       (name.n >= strlen(copy) && memcmp(name.p, copy, strlen(copy)) == 0);
 }
 
 /* ---- results ---- */

@@ -76,7 +76,7 @@ void units_of_names(struct buf *names);
 /* The name of a file of the unit. 0: the unit cannot have that file. */
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
-/* A folder with such a name counts as one file. */
+/* A folder with such a name counts as one file. So does each conflict copy of it. */
 bool is_repository(struct entry_name name);
 
 /* ---- results ---- */
