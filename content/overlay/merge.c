@@ -317,13 +317,13 @@ static int add_copy(struct level *level, struct entry_name name, const struct li
 {
 	struct merge *merge = level->merge;
 	const struct stamped_entry copy = { *link, entry_born_at(merge->stamping->stamp) };
-	struct folder_edit edit, *removal = find_edit(level, name);
+	struct folder_edit edit, *earlier = find_edit(level, name);
 	int r = stamped_edit_of(merge->build, &level->stamps, name, &copy, &edit);
 
 	level->has_entries = true;
-	if (r == 0 && removal)
-		*removal = edit;
-	if (r < 0 || removal)
+	if (r == 0 && earlier)
+		*earlier = edit;
+	if (r < 0 || earlier)
 		return r;
 	r = buf_append(&level->edits, &edit, sizeof(edit));
 	return r < 0 ? r : note_decided(level, level->edits.len / sizeof(edit) - 1);
@@ -370,17 +370,19 @@ static int find_room(struct level *level, const struct loser *loser)
 		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
 }
 
+/* A copy that exists already is born anew: a member that deletes it meanwhile has not seen the
+ * write that it now also stands for. */
 static int copy_loser(struct level *level, const struct loser *loser)
 {
 	const int exists = find_room(level, loser);
+	const struct unit *copy = exists == 1 ? &level->contest.result : &loser->unit;
 	bool is_listed = false;
 	int r = exists < 0 ? exists : 0;
 
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
-		if (!is_present(&loser->unit.files[i]))
+		if (!is_present(&copy->files[i]))
 			continue;
-		if (!exists)
-			r = add_copy(level, level->contest.names[i], &loser->unit.files[i].link);
+		r = add_copy(level, level->contest.names[i], &copy->files[i].link);
 		if (r == 0 && !is_listed)
 			r = list_conflict(level->merge, level->contest.names[i]);
 		is_listed = true;
