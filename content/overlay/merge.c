@@ -565,7 +565,20 @@ static int add_version(const struct stamping *stamping, const struct stamped_ent
 	return r;
 }
 
-/* The conflict copy of a root is a new folder. If its name is taken, a further merge decides. */
+static bool has_version_named(const struct buf *versions, struct entry_name name)
+{
+	for (size_t i = 0; i < versions->len / sizeof(struct merged); i++) {
+		const char *other =
+		    ((const struct merged *)(const void *)versions->data)[i].lineage.name;
+
+		if (strlen(other) == name.n && memcmp(other, name.p, name.n) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The conflict copy of a root is a new folder. If another pin has its name, a further merge
+ * decides. */
 static int add_root_copy(const struct stamping *stamping, const struct own_writers *own,
 			 const struct loser *loser, struct buf *ret)
 {
@@ -576,10 +589,14 @@ static int add_root_copy(const struct stamping *stamping, const struct own_write
 					  writer_of(WRITER_EDIT, own->random(own->arg)) },
 					author ? author->host : "" };
 	const struct stamped_entry root = { loser->unit.files[0].link, entry_born_at(first.stamp) };
+	const struct entry_name stem = { merged->name, strlen(merged->name) };
 	struct lineage lineage = { .named = first.stamp };
-	struct entry_name name = { merged->name, strlen(merged->name) };
-	int r = conflict_stem(first.build, merged, &loser->unit, name, 1, NAME_FOLDER_MAX, &name);
+	struct entry_name name = stem;
+	int r = 0;
 
+	for (unsigned attempt = 1; r == 0 && has_version_named(ret, name); attempt++)
+		r = conflict_stem(first.build, merged, &loser->unit, stem, attempt, NAME_FOLDER_MAX,
+				  &name);
 	if (r == 0) {
 		memcpy(lineage.name, name.p, name.n);
 		r = lineage_add_conflict(&lineage, "");
@@ -588,6 +605,39 @@ static int add_root_copy(const struct stamping *stamping, const struct own_write
 		r = add_version(&first, &root, &lineage, ret);
 	lineage_deinit(&lineage);
 	return r;
+}
+
+static int compare_latest_first(const void *a, const void *b)
+{
+	const struct loser *x = a, *y = b;
+
+	return stamp_compare(unit_born(&y->unit), unit_born(&x->unit));
+}
+
+/* Makes one copy for each content that differs from @root. Members that merge the same heads, in
+ * any order, give a content the same name. So their copies are merged without further copies. */
+static int add_root_copies(const struct stamping *stamping, const struct own_writers *own,
+			   const struct stamped_entry *root, struct buf *list, struct buf *ret)
+{
+	struct loser *losers = (struct loser *)(void *)list->data;
+	const size_t n = list->len / sizeof(*losers);
+	int r = 0;
+
+	if (n > 1)
+		qsort(losers, n, sizeof(*losers), compare_latest_first);
+	for (size_t i = 0; r >= 0 && i < n; i++) {
+		const char *text = ((struct merged *)(void *)ret->data)->lineage.name;
+		const struct entry_name name = { text, strlen(text) };
+		const struct stamped_entry *file = &losers[i].unit.files[0];
+
+		r = stamped_same_content(stamping->build, name, root, file);
+		for (size_t k = 0; r == 0 && k < i; k++)
+			r = stamped_same_content(stamping->build, name, &losers[k].unit.files[0],
+						 file);
+		if (r == 0)
+			r = add_root_copy(stamping, own, &losers[i], ret);
+	}
+	return r < 0 ? r : 0;
 }
 
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
@@ -605,8 +655,8 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 		r = merge_two(stamping, &lineage, &root, &heads[i], &losers);
 	if (r == 0)
 		r = add_version(stamping, &root, &lineage, ret);
-	for (size_t i = 0; r == 0 && i < losers.len / sizeof(struct loser); i++)
-		r = add_root_copy(stamping, own, (struct loser *)(void *)losers.data + i, ret);
+	if (r == 0)
+		r = add_root_copies(stamping, own, &root, &losers, ret);
 	buf_deinit(&losers);
 	lineage_deinit(&lineage);
 	return r;
