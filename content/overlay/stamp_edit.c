@@ -209,8 +209,27 @@ static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pa
 
 /* ---- a version ---- */
 
-/* The first block of a file that is a root also has the stamp of its version, which is no change.
- */
+/* 1: the folders link to the same entries. */
+static int have_same_entries(struct build *build, const struct pair *pair)
+{
+	struct stamped_folder old, new = { .first = NULL };
+	struct buf names = BUF_INIT(0);
+	int r = stamped_open(build, &pair->old, &old);
+
+	if (r == 0)
+		r = stamped_open(build, &pair->new, &new);
+	if (r == 0)
+		r = stamped_differences(&old, &new, false, &names);
+	if (r == 0)
+		r = names.len == 0;
+	stamped_close(&old);
+	stamped_close(&new);
+	buf_deinit(&names);
+	return r;
+}
+
+/* The first block of a file or repository that is a root also has the stamp of its version, which
+ * is no change. */
 static int ignore_version_stamp(struct build *build, struct pair *root)
 {
 	struct summary old, new;
@@ -218,11 +237,13 @@ static int ignore_version_stamp(struct build *build, struct pair *root)
 
 	if (r == 0)
 		r = stamped_summary(build, &root->new, &new);
-	if (r == 0 && !new.is_folder && has_same_attr(&old, &new)) {
+	if (r == 0 && has_same_attr(&old, &new))
+		r = new.is_folder ? have_same_entries(build, root) : 1;
+	if (r == 1) {
 		root->new = root->old;
 		root->difference = UNCHANGED;
 	}
-	return r;
+	return r < 0 ? r : 0;
 }
 
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
