@@ -22,8 +22,9 @@ struct merge {
 	const struct stamping *stamping;
 	struct build *build;
 	const struct lineage *sides[SIDES];
-	struct lineage *result; /* it has seen both sides */
-	struct buf path;        /* of the folder that is being merged, with a slash at its end */
+	const struct lineage *result; /* it has seen both sides */
+	struct buf *copies; /* gets the paths of the new conflict copies, each terminated */
+	struct buf path;    /* of the folder that is being merged, with a slash at its end */
 	unsigned depth;
 };
 
@@ -331,15 +332,11 @@ static int add_copy(struct level *level, struct entry_name name, const struct li
 
 static int list_conflict(struct merge *merge, struct entry_name name)
 {
-	const size_t len = merge->path.len;
-	int r = buf_append(&merge->path, name.p, name.n);
+	int r = buf_append(merge->copies, merge->path.data, merge->path.len);
 
 	if (r == 0)
-		r = buf_terminate(&merge->path);
-	if (r == 0)
-		r = lineage_add_conflict(merge->result, (const char *)merge->path.data);
-	merge->path.len = len;
-	return r;
+		r = buf_append(merge->copies, name.p, name.n);
+	return r < 0 ? r : buf_byte(merge->copies, 0);
 }
 
 /* Finds names that are free: 0, or that have the same files already: 1. */
@@ -526,10 +523,11 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 /* Merges @other into the version with @lineage and @root. Appends a struct loser if one of the two
  * roots becomes a conflict copy. */
 static int merge_two(const struct stamping *stamping, struct lineage *lineage,
-		     struct stamped_entry *root, const struct lineage *other, struct buf *losers)
+		     struct stamped_entry *root, const struct lineage *other, struct buf *losers,
+		     struct buf *copies)
 {
 	struct lineage before = { .n_seen = 0 };
-	struct merge merge = { stamping, stamping->build, { &before, other }, lineage };
+	struct merge merge = { stamping, stamping->build, { &before, other }, lineage, copies };
 	struct contest contest = { .before[0] = { *root, { .stamps = other->root } } };
 	int r = lineage_copy(&before, lineage);
 
@@ -548,6 +546,25 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 		*root = contest.result.files[0];
 	buf_deinit(&merge.path);
 	lineage_deinit(&before);
+	return r;
+}
+
+/* Lists the new @copies, which it takes, and then those of the heads. The limit of the list applies
+ * only later, so that copies which the merge has deleted take no place in it. */
+static int list_all_copies(const struct lineage *heads, size_t n, struct buf *copies,
+			   struct lineage *lineage)
+{
+	int r = 0;
+
+	buf_deinit(&lineage->conflicts);
+	lineage->conflicts = *copies;
+	*copies = (struct buf)BUF_INIT(0);
+	lineage->has_more_conflicts = false;
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		lineage->has_more_conflicts |= heads[i].has_more_conflicts;
+		r = buf_append(&lineage->conflicts, heads[i].conflicts.data,
+			       heads[i].conflicts.len);
+	}
 	return r;
 }
 
@@ -645,19 +662,22 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 {
 	struct stamped_entry root = { .stamps = heads[0].root };
 	struct lineage lineage = { .n_seen = 0 };
-	struct buf losers = BUF_INIT(0);
+	struct buf losers = BUF_INIT(0), copies = BUF_INIT(0);
 	int r = lineage_copy(&lineage, &heads[0]);
 
 	assert(n >= 2 && ret->len == 0);
 	if (r == 0)
 		r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
 	for (size_t i = 1; r == 0 && i < n; i++)
-		r = merge_two(stamping, &lineage, &root, &heads[i], &losers);
+		r = merge_two(stamping, &lineage, &root, &heads[i], &losers, &copies);
+	if (r == 0)
+		r = list_all_copies(heads, n, &copies, &lineage);
 	if (r == 0)
 		r = add_version(stamping, &root, &lineage, ret);
 	if (r == 0)
 		r = add_root_copies(stamping, own, &root, &losers, ret);
 	buf_deinit(&losers);
+	buf_deinit(&copies);
 	lineage_deinit(&lineage);
 	return r;
 }

@@ -502,19 +502,22 @@ static int has_path(struct build *build, const struct stamped_entry *root, const
 static int drop_resolved_conflicts(struct build *build, const struct stamped_entry *root,
 				   struct lineage *lineage)
 {
-	struct buf kept = BUF_INIT(0);
+	struct lineage kept = { .n_seen = 0 };
 	int exists = 1, r = 0;
 
 	lineage_each_conflict (path, lineage) {
+		if (r < 0 || kept.has_more_conflicts)
+			break;
 		if (exists >= 0)
 			exists = *path ? has_path(build, root, path)
 				       : strstr(lineage->name, CONFLICT_MARK) != NULL;
-		if (r == 0 && exists != 0)
-			r = buf_append(&kept, path, strlen(path) + 1);
+		if (exists != 0)
+			r = lineage_add_conflict(&kept, path);
 	}
 	buf_deinit(&lineage->conflicts);
-	lineage->conflicts = kept;
-	lineage->has_more_conflicts &= kept.len > 0;
+	lineage->conflicts = kept.conflicts;
+	lineage->has_more_conflicts &= kept.conflicts.len > 0;
+	lineage->has_more_conflicts |= kept.has_more_conflicts;
 	return r;
 }
 

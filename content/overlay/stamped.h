@@ -84,7 +84,8 @@ bool is_repository(struct entry_name name);
 /* The edit that gives the folder with these stamps the entry. */
 int stamped_edit_of(struct build *build, const struct block_stamps *folder, struct entry_name name,
 		    const struct stamped_entry *entry, struct folder_edit *ret);
-/* Makes the version with the content @root. @lineage has its name, and what it has seen before. */
+/* Makes the version with the content @root. @lineage has its name, and what it has seen before.
+ * Its list of conflict copies can have any length: the first ones that exist stay. */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
 		   struct lineage *lineage, struct link *ret_root);
 
