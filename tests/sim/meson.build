@@ -12,6 +12,9 @@ test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 
   'sim_clock.c', '../../cluster/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
+test('merge', executable('test_merge_sim', 'msim_blocks.c', 'msim_judge.c', 'msim_parts.c', 'msim_pinset.c', 'msim_users.c',
+  'msim_versions.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [cluster_dep, overlay_dep, sodium, cmocka]),
+  suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 if raft.found()
   test('raft', executable('test_raft_sim', 'rsim_disk.c', 'rsim_io.c', 'rsim_members.c', 'rsim_net.c', 'rsim_oracle.c',
     'rsim_server.c', 'sim_clock.c', 'test_raft_sim.c', dependencies: [consensus_dep, cmocka]),
