@@ -16,6 +16,7 @@ files_begin() {
 }
 
 files_end() {
+	pair_end
 	peers_end
 	kill "$kubo_pid" || true
 }
