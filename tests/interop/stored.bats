@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # files/ on two hosts with a real Kubo each: what is written on one of them is stored in the cluster, also
-# while the other host, Kubo or pinfs is away.
+# while the other host, Kubo or pinfs is away. Their changes are not merged; merge.bats has that.
 # bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
@@ -8,6 +8,7 @@ load lib/hosts
 setup_file() {
 	journey_begin
 	have_kubo || return 0
+	export CLUSTER_FUSE_MERGE=false
 	two_hosts
 }
 
