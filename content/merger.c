@@ -33,6 +33,7 @@ struct merging {
 	size_t n_heads;
 	struct stamp stamp;
 	struct buf results; /* struct merged */
+	bool is_in_kubo;    /* Kubo has pinned them */
 };
 
 static struct merged *result_at(const struct merging *merging, size_t i)
@@ -114,6 +115,7 @@ static int pin_results(struct merging *merging)
 	for (size_t i = 0; i < count_results(merging); i++)
 		cluster->hold(cluster->arg, &result_at(merging, i)->lineage.cid);
 	r = pin_in_kubo(merging);
+	merging->is_in_kubo = r == 0;
 	if (r == 0)
 		r = publish(merging);
 	for (size_t i = 0; i < count_results(merging); i++)
@@ -140,6 +142,10 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 	}
 	merged_free_all(&merging.results);
 	build_deinit(&merging.build);
+	if (r == -ETIMEDOUT && !merging.is_in_kubo)
+		return err_set(&publisher->error, r,
+			       "no reachable member has all content of one of them, so the member "
+			       "that wrote it has to come back");
 	if (r < 0 && publisher->error.code != r)
 		err_sys(&publisher->error, r, "cannot merge");
 	return r;

@@ -82,13 +82,13 @@ a_failure() {
 accept_drafts() {
 	local n
 	for n in "${members[@]}"; do
-		! grep COMMIT_EDITMSG "$(mnt "$n")/status/files" || touch "$(files "$n")/work/repo/.git/COMMIT_EDITMSG"
+		! grep COMMIT_EDITMSG "$(mnt "$n")/status/files" || touch "$(files "$n")/team/repo/.git/COMMIT_EDITMSG"
 	done
 }
 
 # listing N: prints all that host N shows of the folder, except for the bytes of files.
 listing() {
-	find "$(files "$1")/work" -type d -printf '%P %m\n' -o -printf '%P %m %s %T@\n' | sort
+	find "$(files "$1")/team" -type d -printf '%P %m\n' -o -printf '%P %m %s %T@\n' | sort
 }
 
 # versions: prints the CIDs of all present and earlier versions on any host.
@@ -106,20 +106,20 @@ write_in_chaos() {
 	# shellcheck disable=SC2034 # for lib/random
 	chance=$seed
 	wait_for 60 are_connected "${members[@]}"
-	writers create "$(files 1)/work"
-	sync "$(files 1)/work"
-	wait_for 60 is_settled work "${members[@]}"
+	writers create "$(files 1)/team"
+	sync "$(files 1)/team"
+	wait_for 60 is_settled team "${members[@]}"
 
 	stage "two hosts that are apart change a file, the databases and the repository"
 	host_unplug 3
 	for n in 1 3; do
-		writers once "$(files "$n")/work" "$D/notes$n" "$n"
+		writers once "$(files "$n")/team" "$D/notes$n" "$n"
 	done
 	heal
 
 	stage "all hosts write"
 	for n in "${members[@]}"; do
-		writers write "$(files "$n")/work" "$D/notes$n" "$n" "$seed" "$D/stop" >"$D/errors$n" 2>&1 3>&- &
+		writers write "$(files "$n")/team" "$D/notes$n" "$n" "$seed" "$D/stop" >"$D/errors$n" 2>&1 3>&- &
 		running+=($!)
 	done
 	end=$((SECONDS + ${PINFS_MERGE_SECONDS:-30}))
@@ -136,17 +136,17 @@ write_in_chaos() {
 
 	stage "all hosts get the same folder, and then make no more versions"
 	end=$SECONDS
-	wait_for 120 is_settled work "${members[@]}" || {
-		describe work
+	wait_for 120 is_settled team "${members[@]}" || {
+		describe team
 		return 1
 	}
 	summary="one folder after $((SECONDS - end)) s"
 	versions >"$D/versions"
 	stays "$QUIET_S" has_no_new_version
-	cp -a "$(files 1)/work" "$D/result"
+	cp -a "$(files 1)/team" "$D/result"
 	for n in "${members[@]}"; do
-		[ "$(ls "$(files "$n")/")" = work ]
-		diff -r "$D/result" "$(files "$n")/work"
+		[ "$(ls "$(files "$n")/")" = team ]
+		diff -r "$D/result" "$(files "$n")/team"
 		diff <(listing 1) <(listing "$n")
 	done
 

@@ -22,7 +22,7 @@
 #include "util/container.h"
 
 #define MSIM_MEMBERS_MAX 6
-#define MSIM_SET_MAX 1024 /* of deltas, of events, and of the bytes that files can have */
+#define MSIM_SET_MAX 2048 /* of deltas, of events, and of the bytes that files can have */
 #define MSIM_PATH_MAX 1024
 #define MSIM_CID_BYTES 36
 
