@@ -125,9 +125,13 @@ describe() {
 
 # share NAME PATH:TEXT...: stores a new folder on host 1, and waits until all hosts have it.
 share() {
+	local n
 	put "$(files 1)/$1" "${@:2}"
 	sync "$(files 1)/$1"
 	becomes "$@"
+	for n in "${members[@]}"; do # until then, a new member has no state/export
+		wait_for 30 grep -qx 1 "$(mnt "$n")/health/ready"
+	done
 }
 
 # change N NAME PATH:TEXT...: writes these files into a folder on host N, and stores it.
