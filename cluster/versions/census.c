@@ -94,6 +94,7 @@ static int add_pin(struct census *census, struct reading *x, uint64_t serial)
 		.timestamp = pin->timestamp,
 		.untimed = info.untimed,
 		.is_version = present_is_version(pin, &info),
+		.is_update = cid_defined(&pin->pin_update),
 		.suffixed = info.suffixed,
 		.is_allocated = pin_is_for(pin, &x->c->opt.self),
 		.is_complete =

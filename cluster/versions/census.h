@@ -19,6 +19,7 @@ struct census_pin {
 	int64_t timestamp;
 	int64_t untimed; /* as in struct version_info: the time of the pin that it descends from */
 	bool is_version; /* see present_is_version */
+	bool is_update;  /* of another pin, as Go peers and earlier releases make it */
 	bool suffixed;
 	bool is_allocated, is_complete; /* on this peer */
 

@@ -323,7 +323,7 @@ static int explain_name(struct explaining *x, const struct census *census,
 		const struct census_pin *pin = census_find_pin(census, key->serial);
 
 		if (!pin || !represents_folder(pin) ||
-		    (!pin->is_version && pin->timestamp <= origin_s))
+		    (!pin->is_version && !pin->is_update && pin->timestamp <= origin_s))
 			continue;
 		if (pin->split && is_overdue(pin->split))
 			return 0; /* the name has a line already */

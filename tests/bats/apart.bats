@@ -19,7 +19,7 @@ setup() {
 # two_versions NAME: stores a folder in files/, and pins an older one with its name, as another program does.
 two_versions() {
 	local cid
-	mkdir "$F/$1" "$D/other"
+	mkdir -p "$F/$1" "$D/other"
 	echo ours >"$F/$1/text"
 	sync "$F/$1"
 	echo theirs >"$D/other/text"
@@ -62,4 +62,26 @@ run_advice() {
 	sync "$F/letter"
 	[ "$(jq -r '.metadata["pinfs.host"]' "$M/state/export")" = "$(jq -r .cluster.peername "$M/config/service.json")" ]
 	[ -z "$(cat "$M/status/conflicts")" ]
+}
+
+# pin_older NAME TEXT [FILTER]: pins a folder with this name and text by hand, with a time long ago.
+pin_older() {
+	mkdir -p "$D/other"
+	echo "$2" >"$D/other/text"
+	jq -nc --arg name "$1" "{\$name, timestamp: \"2020-01-01T00:00:00Z\"} | ${3:-.}" \
+		>"$M/pins/$(ipfs add -r -Q --pin=false "$D/other").json"
+}
+
+@test "older pins by hand with the name of an edited one are no problem, but an update of that one is" {
+	local origin
+	pin_older nightly monday
+	pin_older nightly tuesday
+	origin=$(cat "$F/nightly~stored")
+	echo edited >"$F/nightly/text"
+	sync "$F/nightly"
+	two_versions witness
+	fails grep -F files/nightly "$M/health/problems"
+
+	ORIGIN=$origin pin_older nightly updated '.pin_update = env.ORIGIN'
+	wait_for 20 grep -F "files/nightly has 2 versions" "$M/health/problems"
 }
