@@ -26,8 +26,9 @@
 #define MARK_LEN 8
 #define PAGE_NAMES 4096
 #define SAME_NAME_MAX 10000 /* pins; further ones with the same name are left out */
-#define HEADS_COMPARED                                                                             \
-	64 /* the newest pins of a name; older ones are listed even if they are covered */
+/* So many of the newest pins of a name are compared. An older pin is listed even if it is covered.
+ */
+#define HEADS_COMPARED 64
 #define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
 
 #define VERSIONS "~versions"

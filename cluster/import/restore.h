@@ -13,14 +13,14 @@ struct restore_version {
 	bool is_present; /* it is no earlier version */
 };
 
-/* Stamped pins. Those that are not related to the restored pin may be left out. */
+/* A list of stamped pins. It may omit pins that are unrelated to the restored one. */
 struct restore_versions {
 	struct restore_version *v;
 	size_t n;
 };
 
 struct restore {
-	const struct lineage *pin; /* of a present pin of the dump, by lineage_of_pin */
+	const struct lineage *pin; /* the lineage_of_pin of a present pin in the dump */
 	struct restore_versions dumped, stored; /* in the dump, and in the pinset */
 	int64_t now_s;
 	uint64_t random_bits; /* for a new writer */

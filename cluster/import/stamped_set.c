@@ -5,13 +5,13 @@
 #include "util/order.h"
 
 struct record_head {
-	uint32_t len; /* of the lineage that follows */
+	uint32_t len; /* the length of the lineage that follows */
 	bool is_present;
 };
 
 struct writer_key {
 	uint64_t writer; /* comes first, for uint64_compare */
-	uint64_t at;     /* of the record */
+	uint64_t at;     /* the offset of the record */
 };
 
 void stamped_set_deinit(struct stamped_set *set)

@@ -14,7 +14,7 @@ struct cluster;
 /* A present pin that present_notable has listed. */
 struct census_pin {
 	uint64_t serial;
-	/* Of a pin without stamps, it is empty but for the CID and the name. */
+	/* If the pin has no stamps, its lineage has only the CID and the name. */
 	struct lineage lineage;
 	int64_t timestamp;
 	int64_t untimed; /* as in struct version_info: the time of the pin that it descends from */
@@ -30,11 +30,11 @@ struct census_pin {
 
 /* What splits.c knows of a split from earlier passes and merges. Times are of clock_mono_ms. */
 struct split_progress {
-	int64_t since_ms; /* of the split, or of the last merge that has arrived */
+	int64_t since_ms; /* when the split began, or when the last merge arrived */
 	int64_t retry_ms; /* when the pause after an attempt ends */
 	int64_t pause_ms;
 	uint64_t first_pass; /* earlier passes may not have seen the result of the last attempt */
-	struct err error;    /* of the last attempt */
+	struct err error;    /* why the last attempt failed */
 };
 
 /* A folder with several present stamped pins. */

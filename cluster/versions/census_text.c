@@ -30,11 +30,12 @@ static struct top_path path_of(const struct census_pin *pin, bool is_marked)
 {
 	char folder[NAME_FOLDER_MAX + 1], name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1];
 	const size_t n = cid_format(&pin->lineage.cid, cid);
+	const char *mark = cid + (n > MARK_LEN ? n - MARK_LEN : 0);
 	struct top_path path;
 
 	name_shown(folder, name_folder(pin->lineage.name, strlen(pin->lineage.name), folder), name);
 	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, is_marked ? "~" : "",
-		 is_marked ? MARK_LEN : 0, cid + (n > MARK_LEN ? n - MARK_LEN : 0));
+		 is_marked ? MARK_LEN : 0, mark);
 	return path;
 }
 

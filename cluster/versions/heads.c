@@ -72,7 +72,7 @@ static struct stamp last_edit(const struct lineage *lineage)
 	return last;
 }
 
-/* Returns a pin that supersedes @pin, or else @pin. Only those that have its last edit can. */
+/* Returns a pin that supersedes @pin, or else @pin. Such a pin has the last edit of @pin. */
 static size_t find_successor(const struct head *pins, const struct index *index, size_t pin)
 {
 	const struct stamp edit = last_edit(pins[pin].lineage);

@@ -390,7 +390,7 @@ struct cluster_request *versions_change_new(const struct version_change *change)
 struct merge_part {
 	struct cid cid;
 	char name[LINEAGE_NAME_MAX + 1];
-	/* Of a result: */
+	/* Only a result has the following members. */
 	uint64_t size;
 	size_t lineage_at, lineage_len; /* among the bytes that follow the parts */
 };

@@ -3,7 +3,7 @@
 
 #include "content/overlay/stamped.h"
 
-/* The files of one side of a unit. Those that it lacks are not present. */
+/* The files of one side of a unit. An entry is absent if that side lacks the file. */
 struct unit {
 	struct stamped_entry files[UNIT_FILES];
 };

@@ -26,16 +26,16 @@ setup() {
 
 @test "two members that each create 8 files in one folder get one folder with 16 files" {
 	local i n all=(plan:0)
-	share work plan:0
+	share team plan:0
 	for i in {1..8}; do
 		for n in 1 2; do
-			put "$(files "$n")/work" "file$n.$i:$i"
+			put "$(files "$n")/team" "file$n.$i:$i"
 			all+=("file$n.$i:$i")
 		done
-		sync "$F1/work" "$F2/work"
+		sync "$F1/team" "$F2/team"
 	done
-	becomes work "${all[@]}"
-	run ! grep files/work/ "$(mnt 1)/status/conflicts" "$(mnt 2)/status/conflicts"
+	becomes team "${all[@]}"
+	run ! grep files/team/ "$(mnt 1)/status/conflicts" "$(mnt 2)/status/conflicts"
 }
 
 @test "new files, deletions, renamed files and modes of members that were apart are merged" {
