@@ -22,6 +22,7 @@ static const struct conf_key keys[] = {
 	FIELD("versions_days", CONF_INT32, 0, fs_config, versions_days, .range = &conf_positive,
 	      .def = "7"),
 	FIELD("merge", CONF_BOOL, 0, fs_config, merge),
+	FIELD("on_demand", CONF_BOOL, 0, fs_config, on_demand),
 	FIELD("commit_deadline", CONF_DURATION, 0, fs_config, commit_deadline_ms,
 	      .range = &deadline, .def = "\"30s\""),
 	FIELD("mount_options", CONF_STRINGS, CONF_ONE_OR_MANY, fs_config, mount_options),

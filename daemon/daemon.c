@@ -484,6 +484,7 @@ static int build_cluster(struct daemon *d, struct err *e)
 		.audit_days = (unsigned)c->fs.audit_days,
 		.versions_days = c->fs.versions_days,
 		.merge = c->fs.merge,
+		.on_demand = c->fs.on_demand,
 		.unstored_bases = content_unstored_bases,
 		.config_folder = c->folder,
 		.data_folder = d->data_folder,

@@ -46,6 +46,7 @@ struct cluster_options {
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days;
 	bool merge; /* fuse.merge, see versions_are_stamped */
+	bool on_demand; /* This is fuse.on_demand, see members/no_copies.h. */
 	/* Appends the CIDs that the unstored changes of files/ in this folder were made to, each as
 	 * a struct cid. Any thread. May be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);

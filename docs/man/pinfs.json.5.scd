@@ -246,6 +246,10 @@ Prefix *CLUSTER\_FUSE*. The mount.
 	this peer has had another member, its new versions get stamps, so a top-level name no longer has the CID of *ipfs add -r*.
 	With false, only the successors of stamped versions get stamps, and other versions that diverge stay apart.
 
+*on_demand* = false
+	This member holds no copies: it shows everything, fetches what is read, and keeps what it wrote until other members have it.
+	See "Members without copies" in *pinfs-tree*(7).
+
 *max_unpins* = 0; from 1 up, 0 or -1
 	The mass-removal limit of *pinfs-tree*(7) for one burst. 0: max(100, 10 % of the pins). -1: no limit, also for imports.
 
