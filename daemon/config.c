@@ -13,6 +13,7 @@
 #include "util/path.h"
 #define LOG_AREA "config"
 #include "util/log.h"
+#include "util/program.h"
 
 /* Whether @name is a member of service.json that contains several sections, such as "consensus". */
 static bool is_group(const char *name)
@@ -219,8 +220,8 @@ static int load_file(const char *folder, const struct conf_source *src, struct c
 	if (r == -ENOTDIR)
 		r = err_set(e, -EINVAL, "%s is a file: give the folder with service.json", folder);
 	else if (r == -ENOENT)
-		r = err_set(e, -EINVAL, "%s does not exist: create it with pinfs --init%s", path.s,
-			    config_option(folder, option));
+		r = err_set(e, -EINVAL, "%s does not exist: create it with %s --init%s", path.s,
+			    program_command(), config_option(folder, option));
 	else if (r == -EFBIG)
 		r = err_set(e, -EINVAL, "%s: too large: the limit is %d bytes", path.s,
 			    CONFIG_BYTES_MAX);

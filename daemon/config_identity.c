@@ -8,6 +8,7 @@
 #include "util/conf.h"
 #include "util/path.h"
 #include "util/plain_text.h"
+#include "util/program.h"
 
 static const char *variable(const char *name)
 {
@@ -42,7 +43,8 @@ int config_text_load(const char *file, const void *data, size_t len, json_t **re
 	if (r == 0 && scan_value_at(&s) == s.n)
 		r = err_set(e, -EINVAL,
 			    "the file is empty: restore it from a backup, or delete it and create "
-			    "it with pinfs --init");
+			    "it with %s --init",
+			    program_command());
 	if (r == 0)
 		r = scan_skip(&s); /* names the mistakes of people */
 	if (r == 0)
@@ -93,8 +95,8 @@ int config_identity_load(const char *folder, json_t *cluster, struct identity *r
 	if (r == 0 && !doc && !id && !key)
 		r = err_set(e, -EINVAL,
 			    "%s is missing: restore it from a backup to keep the peer's ID, or "
-			    "create a new identity with pinfs --init%s, which keeps " CONFIG_FILE,
-			    path.s, config_option(folder, option));
+			    "create a new identity with %s --init%s, which keeps " CONFIG_FILE,
+			    path.s, program_command(), config_option(folder, option));
 	else if (r == 0 && (!id || !key))
 		r = err_set(e, -EINVAL, "%s: %s: is missing", CONFIG_IDENTITY_FILE,
 			    id ? "private_key" : "id");

@@ -38,6 +38,7 @@
 
 #define LOG_AREA "daemon"
 #include "util/log.h"
+#include "util/program.h"
 
 #define STOP_WITHIN_MS 9000 /* after this time the process exits without waiting any longer */
 #define STOP_CHECK_US 10000
@@ -261,9 +262,9 @@ static int load_config(struct daemon *d, struct err *e)
 	if (access(path_in(folder, CONFIG_FILE).s, F_OK) < 0 && errno == ENOENT)
 		return err_set(e, -EINVAL,
 			       "%s/" CONFIG_FILE
-			       " does not exist: create the configuration with %s%s%s",
+			       " does not exist: create the configuration with %s%s --init%s%s",
 			       folder, secret ? "the secret of the cluster: " : "",
-			       secret ? "pinfs --init --custom-secret" : "pinfs --init",
+			       program_command(), secret ? " --custom-secret" : "",
 			       config_option(folder, option));
 	r = config_load(folder, &d->config, e);
 	if (r < 0)
@@ -306,9 +307,9 @@ static int explain_refusal(const char *config, const char *folder, int r, struct
 		    e, r, "%s belongs to root, who may have run pinfs here: sudo chown -R %u %s",
 		    folder, (unsigned)geteuid(), quote_shell(config, word, sizeof(word)));
 	return err_set(e, r,
-		       "cannot write to %s: %s. To read the existing pins, run: pinfs -o "
+		       "cannot write to %s: %s. To read the existing pins, run: %s -o "
 		       "offline,ro MOUNTPOINT",
-		       folder, strerror(-r));
+		       folder, strerror(-r), program_command());
 }
 
 /* Checks that the folders can be written. On a read-only disk only -o offline,ro can start. */

@@ -22,6 +22,7 @@
 
 #define LOG_AREA "daemon"
 #include "util/log.h"
+#include "util/program.h"
 
 static int print(struct store *s, struct err *e)
 {
@@ -228,13 +229,14 @@ static int explain_nothing(const struct config *c, const struct err *damaged, co
 	if (damaged->code)
 		return err_set(e, -EINVAL,
 			       "no pinset found, and %s. If that file names a data folder, run: "
-			       "pinfs --export FOLDER",
-			       damaged->msg);
+			       "%s --export FOLDER",
+			       damaged->msg, program_command());
 	if (cluster_had_pins(c->folder, NULL))
 		return err_set(e, -ENOENT,
 			       "the pinset of %s is missing: mount the disk with its data folder, "
-			       "or give that folder: pinfs --export FOLDER%s%s",
-			       c->folder, other ? ". Older pins: pinfs --export " : "",
+			       "or give that folder: %s --export FOLDER%s%s%s%s",
+			       c->folder, program_command(), other ? ". Older pins: " : "",
+			       other ? program_command() : "", other ? " --export " : "",
 			       other ? quote_shell(other, word, sizeof(word)) : "");
 	return err_set(e, -ENOENT,
 		       "%s has no pinset: give the folder of a peer of pinfs or "
@@ -248,8 +250,8 @@ static void note_other(struct store *own, const char *other)
 
 	if (other && is_empty(own))
 		log_warn("the pinset is empty, and %s, a store of ipfs-cluster-service, is not "
-			 "part of it. To print its pins, run: pinfs --export %s",
-			 other, quote_shell(other, word, sizeof(word)));
+			 "part of it. To print its pins, run: %s --export %s",
+			 other, program_command(), quote_shell(other, word, sizeof(word)));
 }
 
 /* Prints the pins of @own, which may be NULL, and those of a store of ipfs-cluster-service that a

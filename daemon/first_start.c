@@ -6,6 +6,7 @@
 
 #include "daemon/probe.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 /* Limits for Kubo's answer: short while a person waits for the mount; long before ./run replaces
@@ -114,7 +115,7 @@ void first_start_check_kubo(const struct options *o, const struct config *c)
 	fprintf(stderr,
 		"Pins are stored and stay queued until a node runs. To install and start one: %s\n"
 		"Other ways: https://docs.ipfs.tech/install/command-line/\n",
-		always_creates() ? "packages/pinfs-kubo" : "pinfs-kubo");
+		program_kubo_command());
 	quote_print(stderr,
 		    "For a node at another address, set node_multiaddress in %s/" CONFIG_FILE,
 		    c->folder);

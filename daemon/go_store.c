@@ -11,6 +11,7 @@
 #include "daemon/go_take.h"
 #include "types/hash.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 #define STAMP_MAX 32 /* also the limit of former versions, which read only the time */
@@ -108,8 +109,8 @@ static int name_all(const struct config *c, const struct go_found *f, uint32_t w
 	return err_set(e, -EEXIST,
 		       "%s has several stores of ipfs-cluster-service with pins: %s. Name the one "
 		       "to take over in service.json, such as \"datastore\": {\"%s\": {}}. To "
-		       "print its pins, run pinfs --export %s",
-		       c->folder, names, strrchr(last, '/') + 1,
+		       "print its pins, run %s --export %s",
+		       c->folder, names, strrchr(last, '/') + 1, program_command(),
 		       quote_shell(last, word, sizeof(word)));
 }
 
@@ -150,8 +151,8 @@ static int explain_change(const struct config *c, const char *folder, const stru
 		    e, -EEXIST,
 		    "pinfs has pins of its own beside a store of ipfs-cluster-service%s. "
 		    "To continue with them, start with -o fresh. To replace them by the "
-		    "pins of that store, import the output of: pinfs --export %s",
-		    since, quote_shell(folder, word, sizeof(word)));
+		    "pins of that store, import the output of: %s --export %s",
+		    since, program_command(), quote_shell(folder, word, sizeof(word)));
 	return err_set(e, -EEXIST,
 		       "%s is a store of ipfs-cluster-service%s, and pinfs has pins of its own "
 		       "here. To continue with those, start with -o fresh. To add the pins of "
@@ -170,9 +171,10 @@ static int explain_consensus(const struct config *c, const char *folder, struct 
 	}
 	return err_set(e, -EEXIST,
 		       "%s is a store of ipfs-cluster-service in %s mode, but service.json has "
-		       "consensus.%s. To take over its pins, first run: pinfs --init --force "
+		       "consensus.%s. To take over its pins, first run: %s --init --force "
 		       "--consensus %s%s. To start without them, add -o fresh",
-		       folder, other, mine, other, config_option(c->folder, option));
+		       folder, other, mine, program_command(), other,
+		       config_option(c->folder, option));
 }
 
 /* Whether the present history of pinfs contains the one of the store, or a part of it. */
@@ -274,7 +276,8 @@ static int follow_raft(const struct config *c, const struct options *o, struct g
 	if (o->offline)
 		return err_set(e, -EINVAL,
 			       "the pins of ipfs-cluster-service are taken over by the first "
-			       "start without -o offline; to print them, run pinfs --export");
+			       "start without -o offline; to print them, run %s --export",
+			       program_command());
 	r = go_raft_open(c, o->salvage, &g->raft, e);
 	g->former = &g->raft.former;
 	g->lacks_pins = g->former->n_members > 1;
@@ -293,7 +296,8 @@ static int take(const struct config *c, const struct options *o, struct store *s
 			   : err_set(e, -EROFS,
 				     "the folder has a store of ipfs-cluster-service, which cannot "
 				     "be taken over on a read-only disk: to print its pins, run "
-				     "pinfs --export");
+				     "%s --export",
+				     program_command());
 	return c->consensus == CONFIG_RAFT ? follow_raft(c, o, ret, e)
 					   : merge_history(c, &from, plan->first, s, e);
 }

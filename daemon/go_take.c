@@ -10,6 +10,7 @@
 
 #define LOG_AREA "daemon"
 #include "util/log.h"
+#include "util/program.h"
 
 #define PROGRESS_MS 3000
 
@@ -143,8 +144,9 @@ static void report(const struct taking *x, uint64_t before)
 	if (before > 0 && x->blocks > 0 && x->blocks == x->seen)
 		log_warn("the history in %s is a new one, as after \"ipfs-cluster-service state "
 			 "import\": pins that were removed there remain here. To have exactly its "
-			 "pins, import what this prints: pinfs --export %s",
-			 x->from.folder, quote_shell(x->from.folder, word, sizeof(word)));
+			 "pins, import what this prints: %s --export %s",
+			 x->from.folder, program_command(),
+			 quote_shell(x->from.folder, word, sizeof(word)));
 	if (missing > 0)
 		log_warn("blocks that are missing in its history, and that other peers of the "
 			 "cluster may have: %llu",

@@ -23,6 +23,7 @@
 #define LOG_AREA "config"
 #include "util/log.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 #include "util/timer.h"
 
@@ -235,7 +236,7 @@ int main(int argc, char **argv)
 	}
 	if (options_parse(argc, argv, &o, &e) < 0) {
 		quote_print(stderr, "pinfs: %s", e.msg);
-		fputs("Try 'pinfs --help' for the options.\n", stderr);
+		fprintf(stderr, "Try '%s --help' for the options.\n", program_command());
 		options_clear(&o);
 		return EXIT_USAGE;
 	}

@@ -9,6 +9,7 @@
 #include "daemon/home.h"
 #include "util/log.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 const char options_help[] =
@@ -294,15 +295,16 @@ static int take_source(struct options *o, const char *source, const char *mountp
 	log_quote(source, strlen(source), command, sizeof(command));
 	return err_set(e, -EINVAL,
 		       "%s is neither a command of pinfs nor a configuration folder. To export "
-		       "the pinset of a stopped peer, run pinfs --export > pins.json. To import "
-		       "or remove it, run pinfs -o offline ~/pinfs, and then cp pins.json "
+		       "the pinset of a stopped peer, run %s --export > pins.json. To import "
+		       "or remove it, run %s -o offline ~/pinfs, and then cp pins.json "
 		       "~/pinfs/state/import, or rm -r ~/pinfs/state",
-		       command);
+		       command, program_command(), program_command());
 }
 
 /* A name without a slash, of a folder that does not exist, is a command of ipfs-cluster-service. */
 static int check_word(const char *word, struct err *e)
 {
+	const char *program = program_command();
 	char name[QUOTE_WORD_MAX];
 
 	if (!*word || strchr(word, '/') || strcmp(word, "pinfs") == 0 || access(word, F_OK) == 0 ||
@@ -310,10 +312,10 @@ static int check_word(const char *word, struct err *e)
 		return 0;
 	quote_shell(word, name, sizeof(name));
 	return err_set(e, -EINVAL,
-		       "%s is neither a command of pinfs nor a folder here. pinfs alone starts the "
-		       "peer, pinfs --version prints the version, and pinfs --help lists the "
-		       "options. To mount on a new folder of this name, run pinfs ./%s",
-		       name, name);
+		       "%s is neither a command of pinfs nor a folder here. %s alone starts the "
+		       "peer, %s --version prints the version, and %s --help lists the "
+		       "options. To mount on a new folder of this name, run %s ./%s",
+		       name, program, program, program, program, name);
 }
 
 /* One argument is the mount point; two are a source and the mount point. */

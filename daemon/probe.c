@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "net/host/targets.h"
+#include "util/program.h"
 
 /* ---- ports ---- */
 
@@ -65,9 +66,9 @@ int probe_explain_port(const struct config *c, int r, struct err *e)
 		return r;
 	n = strlen(e->msg);
 	snprintf(e->msg + n, sizeof(e->msg) - n,
-		 "; another peer may run on this machine: pinfs --init --randomports%s chooses "
+		 "; another peer may run on this machine: %s --init --randomports%s chooses "
 		 "free ports and keeps the rest of the configuration",
-		 config_option(c->folder, option));
+		 program_command(), config_option(c->folder, option));
 	return r;
 }
 

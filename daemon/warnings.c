@@ -8,6 +8,7 @@
 #include "fs/fs.h"
 #include "util/container.h"
 #include "util/path.h"
+#include "util/program.h"
 
 #define TEXT_MAX (PATH_MAX + 2 * QUOTE_WORD_MAX)
 
@@ -65,8 +66,8 @@ static int warn_of_http(const struct warnings *w)
 	snprintf(text, sizeof(text),
 		 "all users of this machine can read and change pins over HTTP without a password "
 		 "(%s); to give them only the rights that they have in the mount, stop pinfs, run "
-		 "pinfs --init --http-rights mount%s, and start it again",
-		 names, config_option(c->folder, option));
+		 "%s --init --http-rights mount%s, and start it again",
+		 names, program_command(), config_option(c->folder, option));
 	return w->each(w->arg, "HTTP", text);
 }
 

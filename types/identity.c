@@ -6,6 +6,7 @@
 
 #include "types/pb_wire.h"
 #include "util/base_enc.h"
+#include "util/program.h"
 
 #define KEY_TYPE_ED25519 1
 #define SEED_LEN crypto_sign_SEEDBYTES
@@ -55,9 +56,10 @@ static int private_key_decode(const uint8_t *p, size_t n, const uint8_t **ret, s
 	if (f[FIELD_TYPE].value != KEY_TYPE_ED25519)
 		return err_set(e, -EINVAL,
 			       "private_key: %s; only Ed25519 keys are supported: move "
-			       "identity.json away and create a new identity with pinfs --init",
+			       "identity.json away and create a new identity with %s --init",
 			       f[FIELD_TYPE].value == KEY_TYPE_RSA ? "an RSA key"
-								   : "not an Ed25519 key");
+								   : "not an Ed25519 key",
+			       program_command());
 	if (data->n != SECRET_LEN && data->n != OLD_LEN)
 		return err_set(e, -EINVAL,
 			       "private_key: expected %d bytes for an Ed25519 key, got %zu",

@@ -5,6 +5,7 @@
 #include <unistr.h>
 
 #include "util/container.h"
+#include "util/program.h"
 #include "util/utf8.h"
 
 /* ---- detecting the encoding ---- */
@@ -101,7 +102,8 @@ static void reject_binary(struct plain_text *t)
 {
 	err_set(&t->failed, -EINVAL,
 		"binary data, or UTF-16 after UTF-8 (>> of PowerShell). For the folder of a "
-		"stopped peer, or its unpacked archive: pinfs --export FOLDER");
+		"stopped peer, or its unpacked archive: %s --export FOLDER",
+		program_command());
 }
 
 /* Returns the length of the complete characters at @p. */

@@ -7,6 +7,7 @@
 #include "consensus/raft/raft_node_internal.h"
 #include "util/clock.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/quote.h"
 #include "util/timer.h"
 
@@ -416,10 +417,12 @@ static int takeover_problem(const struct former_cluster *t, struct buf *out)
 				    (int)missing.len, (char *)missing.data);
 	if (status == 0 && !t->error[0] && missing.len > 0)
 		status = latest == &t->self
-			     ? buf_str(out, "If a peer is lost for good, start the cluster here: "
-					    "stop pinfs, run pinfs --export > ~/pins.json, start "
-					    "pinfs, and run cp ~/pins.json state/import; the "
-					    "others then join it\n")
+			     ? buf_printf(out,
+					  "If a peer is lost for good, start the cluster here: "
+					  "stop pinfs, run %s --export > ~/pins.json, start "
+					  "pinfs, and run cp ~/pins.json state/import; the "
+					  "others then join it\n",
+					  program_command())
 			     : buf_printf(out,
 					  "If a peer is lost for good, see health/problems on %s, "
 					  "which has later changes than this peer\n",

@@ -4,6 +4,7 @@
 
 #include "consensus/raft/raft_node.h"
 #include "store/applied.h"
+#include "util/program.h"
 
 bool raft_node_is_new(const char *folder)
 {
@@ -15,7 +16,8 @@ int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, s
 	return err_set(e, -ENOTSUP,
 		       "consensus.raft in service.json is not supported: this pinfs was built "
 		       "without libraft; install libraft and rebuild, or create a crdt peer with "
-		       "pinfs --init in another folder");
+		       "%s --init in another folder",
+		       program_command());
 }
 
 /* Moving the data of a raft peer to a backup needs libraft: refuses to start instead. */

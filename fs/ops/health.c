@@ -6,6 +6,7 @@
 #include "fs/ops/views.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/program.h"
 #include "util/quote.h"
 
 #define OTHER_SECRET_NS (10 * 60 * NS_PER_S) /* how long a wrong secret is reported */
@@ -50,7 +51,7 @@ static int add_line(struct buf *out, const char *before, const char *words)
 static int kubo_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	struct tracker_kubo k = { 0 };
-	char line[STATUS_ERROR_MAX + 192];
+	char line[STATUS_ERROR_MAX + 192 + PROGRAM_COMMAND_MAX];
 
 	if (!view_kubo(fs, &k) || !k.asked)
 		return 0;
@@ -58,8 +59,9 @@ static int kubo_problems(struct fs *fs, const struct store_info *info, struct bu
 		snprintf(
 		    line, sizeof(line),
 		    "%s (since %s). Kubo is the IPFS node that stores the content: to start or "
-		    "install it, run pinfs-kubo, or start pinfs with ./run",
-		    k.error, view_time(k.since_ns).s);
+		    "install it, run %s%s",
+		    k.error, view_time(k.since_ns).s, program_kubo_command(),
+		    program_started_by_run() ? "" : ", or start pinfs with ./run");
 		return add_line(out, "Kubo does not answer, pins stay queued: ", line);
 	}
 	if (k.repo_ns && k.repo.storage_max > 0 && k.repo.repo_size >= k.repo.storage_max)
@@ -317,15 +319,18 @@ static int name_peers(struct buf *out, const struct peerid *v, size_t n, const c
 
 static int reach_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
+	char advice[192 + PROGRAM_COMMAND_MAX];
 	struct cluster_network net;
 	int r;
 
 	if (!cluster_network(fs->cluster, &net))
 		return 0;
+	snprintf(advice, sizeof(advice),
+		 "probably because a machine was cloned: on one of them stop pinfs, remove "
+		 "identity.json, run %s --init, and start it again",
+		 program_command());
 	r = name_peers(out, net.cloned, net.n_cloned, "two running peers have the same identity",
-		       "probably because a machine was cloned: on one of them stop pinfs, remove "
-		       "identity.json, run "
-		       "pinfs --init, and start it again");
+		       advice);
 	if (r == 0)
 		r = name_peers(
 		    out, net.unspoken, net.n_unspoken, "peer",

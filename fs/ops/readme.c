@@ -1,5 +1,6 @@
 /* README: one screen of help. */
 #include "fs/text.h"
+#include "util/program.h"
 
 static const char readme[] =
     "A command failed? The file `why` has the reason: cat why\n"
@@ -46,14 +47,24 @@ static const char readme[] =
     "through this mount)\n"
     "  other peers        ls peers; echo MULTIADDRESS > peers/add\n"
     "  is it healthy      cat health/ready health/problems\n"
-    "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n"
-    "  no Kubo?           pinfs-kubo installs and runs this IPFS node, which stores the content\n"
-    "\n"
-    "Removing many pins within a minute is refused: `why` has the command that allows it.\n"
-    "Manual: pinfs(1), pinfs-tree(7), pinfs.json(5).\n";
+    "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n";
 
 static int render_readme(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	return buf_append(out, readme, sizeof(readme) - 1);
+	int r = buf_printf(
+	    out,
+	    "%s"
+	    "  no Kubo?           %s installs and runs this IPFS node, which stores the content\n"
+	    "\n"
+	    "Removing many pins within a minute is refused: `why` has the command that allows "
+	    "it.\n",
+	    readme, program_kubo_command());
+
+	if (r < 0)
+		return r;
+	if (program_started_by_run())
+		return buf_printf(out, "Manual: %s PAGE, with pinfs, pinfs-tree or pinfs.json.\n",
+				  program_man_command());
+	return buf_str(out, "Manual: pinfs(1), pinfs-tree(7), pinfs.json(5).\n");
 }
 TEXT_OPS(readme);

@@ -20,6 +20,7 @@
 #include "util/base_enc.h"
 #include "util/container.h"
 #include "util/json_write.h"
+#include "util/program.h"
 #include "util/utf8.h"
 
 #define START_BYTES "1024" /* determine the type */
@@ -93,8 +94,9 @@ static bool exists(struct content *x, int status, const struct err *e)
 		http_fail(x->rq, 502, "Kubo has not found the content in time. Try again later.");
 	else
 		http_fail(x->rq, 502,
-			  "Kubo does not answer. This IPFS node stores the content; pinfs-kubo "
-			  "starts or installs it on the computer of the peer.");
+			  "Kubo does not answer. This IPFS node stores the content; %s "
+			  "starts or installs it on the computer of the peer.",
+			  program_kubo_command());
 	return false;
 }
 

@@ -37,12 +37,12 @@ _pinfs() {
 		mapfile -t COMPREPLY < <(compgen -W 'mount all' -- "$cur")
 		return
 		;;
-	--peers | --bootstrap)
+	--peers | --bootstrap | --join)
 		return
 		;;
 	esac
 	if [[ $cur = -* ]]; then
-		mapfile -t COMPREPLY < <(compgen -W '-f -d -o --init --force --consensus --peers --bootstrap
+		mapfile -t COMPREPLY < <(compgen -W '-f -d -o --init --force --consensus --peers --bootstrap --join --on-demand
 			--no-trust --no-mount --custom-secret --randomports --http-rights --check --export --version --help' -- "$cur")
 	else
 		compopt -o filenames

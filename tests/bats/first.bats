@@ -74,8 +74,9 @@ typed() {
 
 # source_folder AT: makes AT look like a clone in which ./run has built this pinfs.
 source_folder() {
-	mkdir -p "$1/build-release/daemon" "$BATS_TEST_TMPDIR/bin"
+	mkdir -p "$1/build-release/daemon" "$1/docs" "$BATS_TEST_TMPDIR/bin"
 	cp -r "$project/run" "$project/packages" "$1"
+	cp -r "$project/docs/man" "$1/docs"
 	(cd "$1" && pwd -P >build-release/source)
 	ln -s "$PINFS" "$1/build-release/daemon/pinfs"
 	ln -s "$(type -P true)" "$BATS_TEST_TMPDIR/bin/ninja"
@@ -117,6 +118,31 @@ source_folder() {
 	[ "$(jq -r .cluster.secret "$HOME/.ipfs-cluster/service.json")" = "$(printf '%064d' 7)" ]
 	PINFS=$source/run pinfs_start "$M" "$HOME/.ipfs-cluster"
 	pinfs_stop "$M"
+}
+
+@test "after ./run, messages name commands that work from any folder" {
+	local source="$BATS_TEST_TMPDIR/my source" command
+	source_folder "$source"
+	cd /
+	run -1 "$source/run" --export
+	[[ $output != *"Ctrl-C"* ]]
+	run -2 "$source/run" --no-such-option
+	command=$(sed -n "s/^Try '\(.*\)' for the options.$/\1/p" <<<"$output")
+	[[ $(eval "$command") == *"./run --setup"*"--custom-secret"* ]]
+	run -78 "$source/run" "$M" --bootstrap /ip4/127.0.0.1/tcp/1/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN
+	printf '%064d' 7 | eval "${output##*the secret of the cluster: }"
+	[ "$(jq -r .cluster.secret "$HOME/.ipfs-cluster/service.json")" = "$(printf '%064d' 7)" ]
+
+	"$source/run" "$M" </dev/null 3>&- &
+	wait_for 20 test -e "$M/pins"
+	touch "$M/pins/QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq.json"
+	cp "$M/state/export" "$HOME/export"
+	wait_for 20 grep -F "run '$source/run' --kubo" "$M/health/problems"
+	grep -F "'$source/run' --kubo installs" "$M/README"
+	command=$(sed -n 's/^Manual: \(.*\) PAGE,.*/\1/p' "$M/README")
+	[[ $(eval "$command pinfs-tree") == *"peers/remove"* ]]
+	stop_pid $!
+	"$source/run" --export | cmp - "$HOME/export"
 }
 
 # completed WORD...: prints the completions of bash for the last word.

@@ -34,5 +34,12 @@ for host in $(hosts); do
 	refuse "a host of a package registry" -F -e "$host"
 done
 
+# Messages get these commands from util/program.h. The usage in daemon/options.c has lines that begin with spaces.
+if project_files '*.c' | grep -vE '^(tests|bench)/|^util/program\.c$' |
+	xargs grep -nHE '^[^"]*"([^ "][^"]*| [^ "][^"]*)?\b(pinfs (--[a-z]|-o )|pinfs-kubo|man pinfs)'; then
+	echo "^ a command that does not exist after ./run: use util/program.h"
+	bad=1
+fi
+
 refuse "work left for later: do it, or put it in an issue" -E '\b([T]ODO|[F]IXME)\b'
 exit "$bad"
