@@ -3,6 +3,7 @@
 #include "cluster/events.h"
 
 #include "cluster/context/context.h"
+#include "cluster/members/links.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/members.h"
 #include "cluster/members/peer_names.h"
@@ -113,6 +114,7 @@ static void on_kubo(void *arg, bool up, const char *error)
 	struct cluster *c = arg;
 
 	event_line(c, up ? "kubo_up" : "kubo_down", "\"error\":%s", error ? error : "");
+	links_note_kubo(c);
 }
 
 static void on_worked(void *arg)
@@ -191,12 +193,6 @@ static void on_alert(void *arg, const struct monitor_alert *a)
 
 /* ---- connections, also between Kubos ---- */
 
-void connect_kubos(struct cluster *c)
-{
-	if (c->kubos_ms > 0 && clock_mono_ms() >= c->kubos_ms)
-		tracker_connect_nodes(c->tracker);
-}
-
 static void on_connected(void *arg, const struct peerid *peer, const char *agent)
 {
 	go_peers_note(arg, peer, agent);
@@ -208,8 +204,17 @@ static void on_id(void *arg, const struct rpc_id *id)
 	struct cluster *c = arg;
 
 	trust_ask(c, &id->peer);
-	if (c->tracker && id->ipfs.error.n == 0)
-		tracker_remember_node(c->tracker, id->ipfs.addresses, id->ipfs.n_addresses);
+	links_note_id(c, id);
+}
+
+static void on_ping(void *arg, const struct metric *ping)
+{
+	links_note_ping(arg, ping);
+}
+
+static int add_to_ping(void *arg, json_t *ping)
+{
+	return links_add_to_ping(arg, ping);
 }
 
 static void on_gone(void *arg, const struct peerid *peer)
@@ -223,6 +228,8 @@ struct members_events events_of_members(struct cluster *c)
 					.alert = on_alert,
 					.connected = on_connected,
 					.id = on_id,
+					.ping = on_ping,
+					.add_to_ping = add_to_ping,
 					.gone = on_gone,
 					.arg = c };
 }

@@ -10,5 +10,3 @@ struct cluster;
 struct consensus_events events_of_consensus(struct cluster *c);
 struct tracker_events events_of_tracker(struct cluster *c);
 struct members_events events_of_members(struct cluster *c);
-/* Each second: connects Kubo to those of the members when it is time. */
-void connect_kubos(struct cluster *c);

@@ -44,6 +44,31 @@ int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo
 	return kubo_call_start(c, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
+/* --- ping --- */
+
+/* Kubo waits for 10 s, and sleeps for a second after the answer. */
+#define PING_TIMEOUT_MS 15000
+
+static int ping_value(struct kubo_call *c, json_t *v, struct err *e)
+{
+	c->answered = true;
+	return 0;
+}
+
+static const struct kubo_call_ops ping_ops = { .value = ping_value };
+
+int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+	      struct kubo_call **ret_call)
+{
+	struct kubo_call *c = kubo_call_new(k, sizeof(*c), &ping_ops, "ping?count=1&arg=", arg);
+
+	if (!c)
+		return -ENOMEM;
+	c->done = done;
+	kubo_call_path_text(c, peerid_text(node).s);
+	return kubo_call_start(c, PING_TIMEOUT_MS, 0, ret_call);
+}
+
 /* --- swarm/peers --- */
 
 struct peers_call {

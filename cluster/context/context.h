@@ -38,7 +38,6 @@ struct cluster {
 	struct rpc_server *rpc;
 	struct members *members;
 	struct monitor *monitor;
-	int64_t kubos_ms; /* when Kubo is to be connected to those of the members; 0: never */
 
 	struct journal *audit, *events_log;
 	struct backups *backups;
@@ -66,6 +65,7 @@ struct cluster {
 	struct imports *imports;
 	struct last_copy *last_copy;
 	struct latest *latest;
+	struct links *links;
 	struct peer_adds *peer_adds;
 	struct removed_parts *removed_parts; /* change.c */
 	struct repins *repins;

@@ -225,6 +225,12 @@ void informer_publish_disk(struct informer *i)
 	publish_topic(&i->schedules[PING]);
 }
 
+void informer_publish_ping(struct informer *i)
+{
+	if (!i->closing)
+		publish_topic(&i->schedules[PING]);
+}
+
 void informer_trigger(struct informer *i, int32_t interval)
 {
 	if (interval <= 0 || i->closing || ++i->triggers < interval)

@@ -43,6 +43,8 @@ int informer_new(uv_loop_t *loop, const struct cluster_config *cfg,
 void informer_start(struct informer *i);
 /* Kubo has new values: publishes its space and the ping, which both contain some. */
 void informer_publish_disk(struct informer *i);
+/* Publishes the ping before its time. */
+void informer_publish_ping(struct informer *i);
 /* Counts events in Kubo: a pin, a garbage collection or a transfer of blocks has started or
  * finished. Every @interval-th event (informer_trigger_interval; 0: never) publishes all metrics
  * but the ping; free space follows when Kubo has answered. Source: ipfshttp.go,

@@ -49,6 +49,10 @@ struct members_events {
 	 * peer is neither alive nor connected any more. */
 	void (*id)(void *arg, const struct rpc_id *id);
 	void (*gone)(void *arg, const struct peerid *peer);
+	/* A peer that is trusted or connected has sent a valid ping. */
+	void (*ping)(void *arg, const struct metric *ping);
+	/* This function adds the last keys to a ping of this peer. */
+	int (*add_to_ping)(void *arg, json_t *ping);
 	void *arg;
 };
 
@@ -80,6 +84,8 @@ struct monitor *members_monitor(struct members *m);
 int members_publish(void *m, const struct metric *metric);
 /* Publishes free space in Kubo now. */
 void members_publish_disk(struct members *m);
+/* Publishes the ping now. */
+void members_publish_ping(struct members *m);
 
 /* See informer_trigger. */
 void members_kubo_worked(struct members *m, int32_t interval);

@@ -87,7 +87,6 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	list_init(&t->synced);
 	list_init(&t->unanswered);
 	list_init(&t->connects);
-	list_init(&t->nodes);
 	list_init(&t->gc_watches);
 	list_init(&t->gc_waiting);
 	for (size_t i = 0; i < ARRAY_LEN(timers); i++) {

@@ -8,7 +8,7 @@
  *   tracker_lanes.c: the number of calls at a time, and content that cannot be found
  *   tracker_retry.c: when failed pins are tried again
  *   tracker_kubo.c: Kubo becomes unavailable and returns
- *   tracker_nodes.c: Kubo is connected to other nodes
+ *   tracker_nodes.c: Kubo is connected to the origins of pins
  *   tracker_round.c: the comparison of the pinset with Kubo
  *   tracker_watch.c: pins that other users of Kubo remove
  *   tracker_kept.c: pins that were reallocated to other peers
@@ -149,12 +149,6 @@ void tracker_kubo(struct tracker *t, struct tracker_kubo *ret);
 void tracker_ask_repo(struct tracker *t);
 
 #define TRACKER_CONNECTS_MAX 64 /* calls that connect Kubo to a node; each can take minutes */
-/* Remembers the node of the first address, which must end with /p2p, for a day. Addresses of other
- * nodes are skipped. */
-void tracker_remember_node(struct tracker *t, const struct multiaddr *v, size_t n);
-/* Connects Kubo to the remembered nodes that have not been connected to for a while, some at a
- * time. To be called each second. */
-void tracker_connect_nodes(struct tracker *t);
 
 /* Why this peer never unpins in Kubo (unpin_disable): each unpin has the state unpin_error with
  * this text. NULL: it does unpin. Any thread. */

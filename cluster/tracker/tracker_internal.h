@@ -189,8 +189,8 @@ struct tracker {
 	bool repo_due;    /* the next disk usage is reported by events.repo */
 
 	/* Connections to other nodes, see tracker_nodes.c. */
-	struct list connects, nodes;
-	unsigned n_connects, n_member_connects, n_nodes;
+	struct list connects;
+	unsigned n_connects;
 
 	struct round *round;
 	struct bloom *present;            /* what Kubo has, as of the last round and since */
@@ -332,7 +332,6 @@ void tracker_put_empty(struct tracker *t); /* each second */
 
 /* tracker_nodes.c */
 void tracker_connect_origins(struct tracker *t, uint64_t serial);
-void tracker_nodes_lost(struct tracker *t); /* Kubo has no connections any more */
 void tracker_nodes_stop(struct tracker *t);
 
 /* tracker_watch.c */

@@ -66,7 +66,6 @@ static void set_up(struct tracker *t, bool up, const char *error)
 	t->repo_due = true;
 	snprintf(t->known.error, sizeof(t->known.error), "%s", error);
 	pthread_mutex_unlock(&t->lock);
-	tracker_nodes_lost(t);
 	if (t->opt.events.kubo)
 		t->opt.events.kubo(t->opt.events.arg, up, error);
 }

@@ -216,8 +216,8 @@ Prefix *CLUSTER\_IPFSHTTP*. Kubo's HTTP RPC.
 	is pinned again. The temporary pins that protect an upload are removed at its end, if pinfs is still running.
 
 *connect_swarms_delay* = "30s"; from 0 up
-	Time after the start at which Kubo is connected to the Kubo nodes of the other members, so that it finds their content;
-	0: never. Nodes of new members follow, and broken connections are restored.
+	Kubo is connected to the Kubo node of each other member as soon as both run, so that it finds their content, and again
+	when the connection is lost. This is the longest pause between two attempts; 0: pinfs never connects Kubo to them.
 
 *informer_trigger_interval* = 0; from 0 up
 	Publish the metrics of the sections *informer* again after so many pins started or finished in Kubo, garbage

@@ -167,6 +167,12 @@ void host_each_known(struct host *h,
 	addrbook_each(h->book, host_now(h), fn, arg);
 }
 
+size_t host_addresses_of(struct host *h, const struct peerid *peer, struct multiaddr *ret,
+			 size_t cap)
+{
+	return addrbook_get(h->book, peer, host_now(h), ret, cap);
+}
+
 int host_connect(struct host *h, const struct peerid *peer, host_connect_done done, void *arg)
 {
 	struct peer *p;
@@ -285,16 +291,23 @@ bool host_is_reached(const struct host *h)
 	return h->reached;
 }
 
-bool host_is_here(const struct host *h, const struct peerid *peer)
+bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret)
 {
 	const struct link *l = peer_link(peer_find(h, peer));
+
+	if (l)
+		announce_address_of(conn_remote(l->conn), ret);
+	return l != NULL;
+}
+
+bool host_is_here(const struct host *h, const struct peerid *peer)
+{
 	uint8_t remote_ip[16], own_ip[16];
 	struct multiaddr remote;
 	size_t n;
 
-	if (!l)
+	if (!host_remote_address(h, peer, &remote))
 		return false;
-	announce_address_of(conn_remote(l->conn), &remote);
 	if (reach_of(&remote) == REACH_MACHINE)
 		return true;
 	n = multiaddr_ip(&remote, remote_ip);

@@ -94,6 +94,9 @@ void host_each_known(struct host *h,
 		     bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
 				size_t n),
 		     void *arg);
+/* Copies at most @cap addresses at which @peer is dialled, and returns their number. */
+size_t host_addresses_of(struct host *h, const struct peerid *peer, struct multiaddr *ret,
+			 size_t cap);
 
 /* ---- connecting ---- */
 
@@ -130,6 +133,8 @@ const char *host_agent(const struct host *h, const struct peerid *peer);
 /* The public IP address from which @peer sees our connection come. Returns its length; 0:
  * unknown. */
 size_t host_seen_from(const struct host *h, const struct peerid *peer, uint8_t ret[16]);
+/* Finds the address at the other end of the connection to @peer. False: there is none. */
+bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret);
 /* True if a peer has connected to us from a public address since the start. */
 bool host_is_reached(const struct host *h);
 /* True if @peer is connected from this machine. */

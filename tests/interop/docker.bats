@@ -48,13 +48,6 @@ ipfs() {
 	IPFS_PATH=$BATS_FILE_TMPDIR/kubo$1 on "$1" timeout $((10 * PINFS_SLOW)) "$peers_bin/ipfs" "${@:2}"
 }
 
-# kubo_knows N M: whether the Kubo of host N is connected to that of host M.
-kubo_knows() {
-	local id
-	id=$(kubo_on "$2" id | jq -r .ID)
-	kubo_on "$1" swarm/peers | jq -e --arg id "$id" 'any(.Peers[]?; .Peer == $id)'
-}
-
 @test "the Kubos of members on hosts with Docker are connected" {
 	[ "$(kubo_on 1 id | jq '.Addresses | length')" -gt 20 ]
 	wait_for 30 kubo_knows 2 1

@@ -34,13 +34,6 @@ setup() {
 # The configuration of a peer that does not connect its Kubo.
 alone='.ipfs_connector.ipfshttp.connect_swarms_delay = "0s"'
 
-# kubo_knows N M: whether the Kubo of host N is connected to that of host M.
-kubo_knows() {
-	local id
-	id=$(kubo_on "$2" id | jq -r .ID)
-	kubo_on "$1" swarm/peers | jq -e --arg id "$id" 'any(.Peers[]?; .Peer == $id)'
-}
-
 # kubo_is_alone N
 kubo_is_alone() {
 	[ "$(kubo_on "$1" swarm/peers | jq '.Peers | length')" = 0 ]

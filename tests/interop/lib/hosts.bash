@@ -191,6 +191,13 @@ kubo_meets() {
 	kubo_on "$1" swarm/peers | jq -e '.Peers | length > 0'
 }
 
+# kubo_knows N M: whether the Kubo of host N is connected to that of host M.
+kubo_knows() {
+	local id
+	id=$(kubo_on "$2" id | jq -r .ID)
+	kubo_on "$1" swarm/peers | jq -e --arg id "$id" 'any(.Peers[]?; .Peer == $id)'
+}
+
 # two_hosts: starts pinfs on hosts 1 and 2, each with a Kubo that is connected to the other.
 two_hosts() {
 	local n

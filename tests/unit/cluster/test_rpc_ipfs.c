@@ -2,7 +2,6 @@
 
 #include <errno.h>
 
-#include "cluster/events.h"
 #include "cluster/members/members_internal.h"
 #include "tests/lib/rpc_caller.h"
 #include "tests/unit/cluster/rpc_fixture.h"
@@ -70,33 +69,4 @@ TEST_WITH(who_does_not_wait_for_swarm_peers_ends_the_question, fix_setup, fix_te
 	fix_close(f);
 	assert_int_equal(GORPC_FAKE_GONE, gorpc_fake_state(c));
 	gorpc_fake_free(c);
-}
-
-/* ---- connections to the Kubo nodes of the members ---- */
-
-static unsigned connects_after_id(struct fix *f, const char *error)
-{
-	struct members_events ev = events_of_members(f->cluster);
-	struct rpc_id id = { .peer = f->friend, .ipfs = { .error = rpc_text(error) } };
-	struct multiaddr at = f->address;
-
-	assert_int_equal(0, multiaddr_add_peerid(&at, &f->stranger));
-	id.ipfs.peer = f->stranger;
-	id.ipfs.addresses = &at;
-	id.ipfs.n_addresses = 1;
-	ev.id(ev.arg, &id);
-	connect_kubos(f->cluster);
-	return kubo_fake_calls(f->kubo, KUBO_FAKE_CONNECT);
-}
-
-TEST_WITH(each_id_of_a_member_connects_kubo_to_its_kubo_after_the_delay, fix_setup, fix_teardown)
-{
-	struct fix *f = *state;
-
-	assert_int_equal(0, connects_after_id(f, ""));
-	f->cluster->kubos_ms = 1;
-	assert_int_equal(1, connects_after_id(f, "its Kubo is unavailable")); /* the one before */
-	assert_int_equal(1, connects_after_id(f, "")); /* that call is running */
-	fix_until(f, kubo_fake_open(f->kubo) == 0);
-	assert_int_equal(2, connects_after_id(f, ""));
 }

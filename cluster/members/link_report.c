@@ -1,0 +1,92 @@
+#include "cluster/members/link_report.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define KEY_UP "ipfs_up"
+#define KEY_GAPS "unreached"
+#define KEY_MORE "unreached_more"
+
+static const char *const kind_keys[LINK_KINDS] = {
+	[LINK_CLUSTER] = "cluster", [LINK_KUBO] = "ipfs"
+};
+
+void link_report_add(struct link_report *report, const struct link_gap *gap)
+{
+	if (report->n == LINK_REPORT_MAX)
+		report->has_more = true;
+	else
+		report->gaps[report->n++] = *gap;
+}
+
+const struct link_gap *link_report_find(const struct link_report *report, const struct peerid *peer)
+{
+	for (size_t i = 0; i < report->n; i++)
+		if (peerid_equal(&report->gaps[i].peer, peer))
+			return &report->gaps[i];
+	return NULL;
+}
+
+/* ---- writing ---- */
+
+static json_t *gap_json(const struct link_gap *gap)
+{
+	const char *places[LINK_KINDS];
+
+	for (size_t kind = 0; kind < LINK_KINDS; kind++)
+		places[kind] = gap->is_missing[kind] ? gap->place[kind] : NULL;
+	return json_pack("{s:s,s:s*,s:s*}", "peer", peerid_text(&gap->peer).s,
+			 kind_keys[LINK_CLUSTER], places[LINK_CLUSTER], kind_keys[LINK_KUBO],
+			 places[LINK_KUBO]);
+}
+
+int link_report_write(const struct link_report *report, size_t bytes_max, json_t *ping)
+{
+	json_t *gaps = report->n > 0 ? json_array() : NULL;
+	int r = json_object_set_new(ping, KEY_UP, json_boolean(report->is_kubo_up));
+
+	if (report->n > 0)
+		r |= json_object_set_new(ping, KEY_GAPS, gaps);
+	for (size_t i = 0; r == 0 && i < report->n; i++)
+		r = json_array_append_new(gaps, gap_json(&report->gaps[i]));
+	if (r == 0 && report->has_more)
+		r = json_object_set_new(ping, KEY_MORE, json_true());
+	for (size_t n = report->n;
+	     r == 0 && n > 0 && json_dumpb(ping, NULL, 0, JSON_COMPACT) > bytes_max; n--) {
+		json_array_remove(gaps, n - 1);
+		r = json_object_set_new(ping, KEY_MORE, json_true());
+	}
+	return r == 0 ? 0 : -ENOMEM;
+}
+
+/* ---- reading ---- */
+
+static bool read_gap(const json_t *entry, struct link_gap *ret)
+{
+	const char *id = json_string_value(json_object_get(entry, "peer"));
+
+	*ret = (struct link_gap){ 0 };
+	for (size_t kind = 0; kind < LINK_KINDS; kind++) {
+		const char *place = json_string_value(json_object_get(entry, kind_keys[kind]));
+
+		ret->is_missing[kind] = place != NULL;
+		if (place && link_is_place(place))
+			snprintf(ret->place[kind], LINK_PLACE_MAX, "%s", place);
+	}
+	return id && peerid_parse(id, strlen(id), &ret->peer, NULL) == 0;
+}
+
+void link_report_read(const json_t *ping, struct link_report *ret)
+{
+	const json_t *up = json_object_get(ping, KEY_UP), *entry;
+	struct link_gap gap;
+	size_t i;
+
+	*ret = (struct link_report){ .is_given = json_is_boolean(up),
+				     .is_kubo_up = json_is_true(up),
+				     .has_more = json_is_true(json_object_get(ping, KEY_MORE)) };
+	json_array_foreach (json_object_get(ping, KEY_GAPS), i, entry)
+		if (read_gap(entry, &gap) && !link_report_find(ret, &gap.peer))
+			link_report_add(ret, &gap);
+}

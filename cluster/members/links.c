@@ -1,0 +1,423 @@
+#include "cluster/members/links.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/members/links_internal.h"
+#include "cluster/members/members.h"
+#include "cluster/tracker/kubo_self.h"
+#include "types/reach.h"
+#include "util/clock.h"
+#include "util/timer.h"
+
+/* The content of a member whose peer has stopped can still be read from its Kubo. */
+#define REMEMBERED_MS (24 * 3600 * 1000)
+/* A member that runs needs at most so long to connect. */
+#define GRACE_MS timer_ms("link_grace", 10000)
+/* Go peers and earlier releases dial only after connect_swarms_delay, 30 s by default. */
+#define SLOW_GRACE_MS (4 * GRACE_MS)
+/* A connection that is missing for a shorter time is not reported. */
+#define MISSING_MS 900
+/* While a new outage is not explained, pings follow at this interval as signs of life. */
+#define SIGN_MS (GRACE_MS / 2)
+#define SIGNS_MS (2 * GRACE_MS)
+/* Each member adds this to the time between two early pings, which all members receive. */
+#define PING_PACE_MS 100
+
+/* ---- the members ---- */
+
+static void forget(struct links *links, struct member_link *link)
+{
+	links_cancel(link);
+	list_del(&link->item);
+	links->n--;
+	buf_deinit(&link->of_ping);
+	buf_deinit(&link->of_id);
+	free(link);
+}
+
+/* Anybody can invent untrusted peers, so they are replaced first. */
+static void make_room(struct links *links)
+{
+	list_each_entry (struct member_link, link, &links->all, item)
+		if (!link->is_trusted) {
+			forget(links, link);
+			return;
+		}
+	forget(links, container_of(links->all.next, struct member_link, item));
+}
+
+static struct member_link *find(const struct links *links, const struct peerid *peer)
+{
+	list_each_entry (struct member_link, link, &links->all, item)
+		if (peerid_equal(&link->peer, peer))
+			return link;
+	return NULL;
+}
+
+/* Returns the link of a peer that was just heard. NULL: there is no memory. */
+static struct member_link *note_heard(struct cluster *c, const struct peerid *peer)
+{
+	struct member_link *link = find(c->links, peer);
+
+	if (link) {
+		list_del(&link->item);
+	} else {
+		link = calloc(1, sizeof(*link));
+		if (!link)
+			return NULL;
+		if (c->links->n == LINKS_MAX)
+			make_room(c->links);
+		link->peer = *peer;
+		c->links->n++;
+	}
+	list_add_tail(&c->links->all, &link->item);
+	link->heard_ms = clock_mono_ms();
+	link->is_trusted = consensus_trusts(c->consensus, peer);
+	return link;
+}
+
+static void note_news(struct member_link *link)
+{
+	link->has_news = !link->is_connected;
+	link->failing_ms = link->again_ms = 0;
+}
+
+static void set_node(struct cluster *c, struct member_link *link, const struct peerid *node)
+{
+	struct multiaddr from;
+
+	if (host_remote_address(c->host, &link->peer, &from)) {
+		uint8_t ip[16], old_ip[16];
+		const size_t n = multiaddr_ip(&from, ip);
+
+		if (multiaddr_ip(&link->from, old_ip) != n || memcmp(ip, old_ip, n) != 0)
+			note_news(link);
+		link->from = from;
+	}
+	if (peerid_equal(&link->node, node))
+		return;
+	links_cancel(link);
+	link->node = *node;
+	link->is_connected = false;
+	buf_reset(&link->of_ping);
+	buf_reset(&link->of_id);
+	outage_set(&link->outages[LINK_KUBO], false, 0);
+	note_news(link);
+}
+
+static bool is_same(const struct buf *a, const void *data, size_t len)
+{
+	return a->len == len && (len == 0 || memcmp(a->data, data, len) == 0);
+}
+
+/* Replaces @list by @found, which it takes over. */
+static void set_addresses(struct member_link *link, struct buf *list, struct buf *found)
+{
+	if (!is_same(list, found->data, found->len))
+		note_news(link);
+	buf_deinit(list);
+	*list = *found;
+}
+
+/* The member says whether its Kubo answers. */
+static void set_up(struct member_link *link, bool is_up)
+{
+	struct outage *outage = &link->outages[LINK_KUBO];
+
+	if (is_up && link->is_down)
+		note_news(link);
+	link->is_down = !is_up;
+	if (is_up)
+		outage_note_sign(outage, link->heard_ms,
+				 link->gives_reports ? GRACE_MS : SLOW_GRACE_MS);
+	else
+		outage_set(outage, false, 0);
+}
+
+/* ---- what members say ---- */
+
+void links_note_id(struct cluster *c, const struct rpc_id *id)
+{
+	struct buf found = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
+	struct member_link *link = note_heard(c, &id->peer);
+	const bool is_up = id->ipfs.error.n == 0 && id->ipfs.peer.len > 0;
+
+	if (!link)
+		return;
+	if (is_up) {
+		set_node(c, link, &id->ipfs.peer);
+		for (size_t i = 0; i < id->ipfs.n_addresses && i < KUBO_ADDRESSES_MAX; i++)
+			link_add_address(&found, &id->ipfs.addresses[i], &link->node);
+		set_addresses(link, &link->of_id, &found);
+	}
+	if (!link->gives_reports) /* An ID can be older than the last ping. */
+		set_up(link, is_up);
+	links_call_kubo(c);
+}
+
+static void read_node(struct cluster *c, struct member_link *link, const json_t *ping)
+{
+	const char *id = json_string_value(json_object_get(ping, "ipfs_id"));
+	struct buf found = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
+	struct multiaddr address;
+	struct peerid node;
+	const json_t *text;
+	size_t i;
+
+	if (!id || peerid_parse(id, strlen(id), &node, NULL) < 0)
+		return;
+	set_node(c, link, &node);
+	json_array_foreach (json_object_get(ping, "ipfs_addresses"), i, text)
+		if (json_is_string(text) &&
+		    multiaddr_parse(json_string_value(text), json_string_length(text), &address,
+				    NULL) == 0)
+			link_add_address(&found, &address, &node);
+	set_addresses(link, &link->of_ping, &found);
+}
+
+void links_note_ping(struct cluster *c, const struct metric *ping)
+{
+	struct member_link *link = note_heard(c, &ping->peer);
+	const struct link_gap *about_us;
+	struct link_report report;
+	json_t *doc;
+
+	if (!link)
+		return;
+	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
+	link_report_read(doc, &report);
+	read_node(c, link, doc);
+	json_decref(doc);
+	link->gives_reports = report.is_given;
+	if (report.is_given)
+		set_up(link, report.is_kubo_up);
+	outage_note_sign(&link->outages[LINK_CLUSTER], link->heard_ms,
+			 report.is_given ? GRACE_MS : SLOW_GRACE_MS);
+	/* The member may be unable to dial, and our Kubo may not know that its Kubo restarted. */
+	about_us = link_report_find(&report, &c->opt.self);
+	link->is_doubted = about_us && about_us->is_missing[LINK_KUBO];
+	if (!link->is_down)
+		link->again_ms = 0;
+	links_call_kubo(c);
+}
+
+void links_note_kubo(struct cluster *c)
+{
+	c->links->poll_ms = 0;
+	list_each_entry (struct member_link, link, &c->links->all, item)
+		outage_set(&link->outages[LINK_KUBO], false, 0);
+}
+
+/* ---- the report of this peer ---- */
+
+/* Returns an address of this machine in a network, or NULL. */
+static const struct multiaddr *own_address(const struct cluster *c)
+{
+	size_t n;
+	const struct multiaddr *own = host_addresses(c->host, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (reach_of(&own[i]) >= REACH_NETWORK)
+			return &own[i];
+	return NULL;
+}
+
+static void find_kubo_place(const struct cluster *c, const struct member_link *link,
+			    char ret[LINK_PLACE_MAX])
+{
+	struct buf all = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
+	size_t n;
+
+	links_candidates(link, &all);
+	n = all.len / sizeof(struct multiaddr);
+	/* The first candidate is at the address of its peer, which is known to lead there. */
+	if (n > 0 && link->from.len > 0)
+		n = 1;
+	link_place((const void *)all.data, n, own_address(c), ret);
+	buf_deinit(&all);
+}
+
+static void find_places(const struct cluster *c, const struct member_link *link,
+			struct link_gap *gap)
+{
+	struct multiaddr known[ADDRBOOK_PER_PEER_MAX];
+
+	if (!link->is_trusted)
+		return;
+	if (link->outages[LINK_CLUSTER].is_blamed)
+		link_place(known, host_addresses_of(c->host, &link->peer, known, ARRAY_LEN(known)),
+			   own_address(c), gap->place[LINK_CLUSTER]);
+	if (link->outages[LINK_KUBO].is_blamed)
+		find_kubo_place(c, link, gap->place[LINK_KUBO]);
+}
+
+/* Members with a lower rank come first in the report. */
+enum gap_rank {
+	RANK_BLAMED,
+	RANK_TRUSTED,
+	RANK_OTHER,
+	RANKS
+};
+
+static enum gap_rank rank_of(const struct member_link *link)
+{
+	if (!link->is_trusted)
+		return RANK_OTHER;
+	return link->outages[LINK_CLUSTER].is_blamed || link->outages[LINK_KUBO].is_blamed
+		   ? RANK_BLAMED
+		   : RANK_TRUSTED;
+}
+
+struct reporting {
+	const struct cluster *c;
+	enum gap_rank rank;
+	struct link_report *report;
+};
+
+static bool report_member(void *arg, const struct member *member)
+{
+	const struct reporting *x = arg;
+	const struct member_link *link = find(x->c->links, &member->peer);
+	struct link_gap gap = { .peer = member->peer };
+
+	if (!member->alive || (link ? rank_of(link) : RANK_OTHER) != x->rank)
+		return true;
+	for (size_t kind = 0; link && kind < LINK_KINDS; kind++)
+		gap.is_missing[kind] = link->outages[kind].is_open &&
+				       clock_mono_ms() - link->outages[kind].from_ms >= MISSING_MS;
+	if (!link)
+		gap.is_missing[LINK_CLUSTER] = !member->connected;
+	if (!gap.is_missing[LINK_CLUSTER] && !gap.is_missing[LINK_KUBO])
+		return true;
+	if (link && x->report->n < LINK_REPORT_MAX)
+		find_places(x->c, link, &gap);
+	link_report_add(x->report, &gap);
+	return !x->report->has_more;
+}
+
+/* The order of the members is that of their IDs, so the report changes only with the facts. */
+static void make_report(const struct cluster *c, struct link_report *ret)
+{
+	struct reporting x = { .c = c, .report = ret };
+
+	*ret = (struct link_report){ .is_given = true };
+	for (x.rank = 0; x.rank < RANKS && !ret->has_more; x.rank++)
+		cluster_each_member(c, report_member, &x);
+}
+
+int links_add_to_ping(struct cluster *c, json_t *ping)
+{
+	struct links *links = c->links;
+	struct tracker_kubo kubo;
+
+	tracker_kubo(c->tracker, &kubo);
+	make_report(c, &links->published);
+	links->published.is_kubo_up = kubo.up;
+	links->published_ms = clock_mono_ms();
+	links->is_ping_due = false;
+	return link_report_write(&links->published, METRIC_VALUE_MAX, ping);
+}
+
+/* ---- each second ---- */
+
+static void watch_own_kubo(struct cluster *c)
+{
+	struct links *links = c->links;
+	struct tracker_kubo kubo;
+	size_t len;
+
+	tracker_kubo(c->tracker, &kubo);
+	kubo_self_peer(&kubo, &links->node);
+	len = strlen(kubo.addresses);
+	if (kubo.up != links->published.is_kubo_up)
+		links->is_ping_due = true;
+	if (is_same(&links->addresses, kubo.addresses, len))
+		return;
+	links->is_ping_due = true;
+	buf_reset(&links->addresses);
+	buf_append(&links->addresses, kubo.addresses, len);
+}
+
+/* Returns whether the member has an outage that is new and not explained. */
+static bool watch_member(struct cluster *c, struct member_link *link, int64_t now)
+{
+	const bool is_alive = monitor_is_alive(c->monitor, &link->peer, clock_now_ns());
+	const bool is_connected = host_is_connected(c->host, &link->peer);
+	bool is_new = false;
+
+	outage_set(&link->outages[LINK_CLUSTER], is_alive && !is_connected, now);
+	outage_set(&link->outages[LINK_KUBO],
+		   is_alive && links_is_dialled(c, link) && !c->links->is_silent &&
+		       !link->is_down && !link->is_connected,
+		   now);
+	if (link->peer_dials > 0 && !is_connected)
+		host_connect(c->host, &link->peer, NULL, NULL);
+	link->peer_dials -= link->peer_dials > 0;
+	for (size_t kind = 0; kind < LINK_KINDS; kind++) {
+		const struct outage *outage = &link->outages[kind];
+
+		is_new = is_new || (outage->is_open && now - outage->from_ms >= MISSING_MS &&
+				    now - outage->from_ms < SIGNS_MS);
+	}
+	return is_new && link->is_trusted;
+}
+
+static bool has_changed(const struct cluster *c)
+{
+	const struct link_report *old = &c->links->published;
+	struct link_report report;
+
+	make_report(c, &report);
+	if (report.n != old->n)
+		return true;
+	for (size_t i = 0; i < report.n; i++)
+		for (size_t kind = 0; kind < LINK_KINDS; kind++)
+			if (!peerid_equal(&report.gaps[i].peer, &old->gaps[i].peer) ||
+			    report.gaps[i].is_missing[kind] != old->gaps[i].is_missing[kind] ||
+			    strcmp(report.gaps[i].place[kind], old->gaps[i].place[kind]) != 0)
+				return true;
+	return false;
+}
+
+void links_tick(struct cluster *c)
+{
+	struct links *links = c->links;
+	const int64_t now = clock_mono_ms(), quiet_ms = now - links->published_ms;
+	bool wants_signs = false;
+
+	if (!c->monitor)
+		return;
+	watch_own_kubo(c);
+	list_each_entry_safe (struct member_link, link, &links->all, item)
+		if (now - link->heard_ms > REMEMBERED_MS)
+			forget(links, link);
+		else if (watch_member(c, link, now))
+			wants_signs = true;
+	links_call_kubo(c);
+	if (links->is_ping_due || (quiet_ms >= (int64_t)links->n * PING_PACE_MS &&
+				   ((wants_signs && quiet_ms >= SIGN_MS) || has_changed(c))))
+		members_publish_ping(c->members);
+}
+
+/* ---- start and end ---- */
+
+int links_new(struct cluster *c)
+{
+	c->links = calloc(1, sizeof(*c->links));
+	if (!c->links)
+		return -ENOMEM;
+	list_init(&c->links->all);
+	return 0;
+}
+
+void links_free(struct cluster *c)
+{
+	if (!c->links)
+		return;
+	list_each_entry_safe (struct member_link, link, &c->links->all, item)
+		forget(c->links, link);
+	buf_deinit(&c->links->addresses);
+	free(c->links);
+}
