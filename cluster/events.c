@@ -7,6 +7,7 @@
 #include "cluster/members/marks.h"
 #include "cluster/members/members.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/members/privacy.h"
 #include "cluster/members/trust.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/go_peers.h"
@@ -140,6 +141,11 @@ static bool is_behind(void *arg, bool started)
 	return cluster_is_behind(arg, started);
 }
 
+static bool is_private(void *arg)
+{
+	return privacy_has_key(arg);
+}
+
 struct tracker_events events_of_tracker(struct cluster *c)
 {
 	return (struct tracker_events){ .changed = on_status,
@@ -148,6 +154,7 @@ struct tracker_events events_of_tracker(struct cluster *c)
 					.worked = on_worked,
 					.is_uploading = on_unpin,
 					.is_behind = is_behind,
+					.is_private = is_private,
 					.arg = c };
 }
 
@@ -214,7 +221,9 @@ static void on_ping(void *arg, const struct metric *ping)
 
 static int add_to_ping(void *arg, json_t *ping)
 {
-	return links_add_to_ping(arg, ping);
+	const int r = privacy_add_to_ping(arg, ping);
+
+	return r < 0 ? r : links_add_to_ping(arg, ping);
 }
 
 static void on_gone(void *arg, const struct peerid *peer)

@@ -495,6 +495,7 @@ static int build_cluster(struct daemon *d, struct err *e)
 		.loop = &d->loop,
 		.offline = d->opt->offline,
 		.read_only = d->no_writing,
+		.took_over = d->go.has_run,
 	};
 	int r = 0;
 

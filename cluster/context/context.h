@@ -67,6 +67,7 @@ struct cluster {
 	struct latest *latest;
 	struct links *links;
 	struct peer_adds *peer_adds;
+	struct privacy *privacy;
 	struct removed_parts *removed_parts; /* change.c */
 	struct repins *repins;
 	struct seen *seen;

@@ -45,7 +45,7 @@ struct cluster_options {
 			       no limit */
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days;
-	bool merge; /* fuse.merge, see versions_are_stamped */
+	bool merge;     /* fuse.merge, see versions_are_stamped */
 	bool on_demand; /* This is fuse.on_demand, see members/no_copies.h. */
 	/* Appends the CIDs that the unstored changes of files/ in this folder were made to, each as
 	 * a struct cid. Any thread. May be NULL. */
@@ -57,6 +57,7 @@ struct cluster_options {
 	struct mbox *mbox;
 	uv_loop_t *loop;
 	struct kubo *kubo; /* NULL: offline */
+	bool took_over;    /* ipfs-cluster-service has used the folder since the last start. */
 	bool offline;
 	bool read_only; /* the folders are not written */
 };

@@ -56,6 +56,13 @@ static struct member_link *find(const struct links *links, const struct peerid *
 	return NULL;
 }
 
+bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer)
+{
+	const struct member_link *link = find(c->links, peer);
+
+	return link && link->is_connected;
+}
+
 /* Returns the link of a peer that was just heard. NULL: there is no memory. */
 static struct member_link *note_heard(struct cluster *c, const struct peerid *peer)
 {

@@ -20,6 +20,8 @@ void links_free(struct cluster *c);
 /* A peer that is trusted or connected has sent this ping, or this ID. */
 void links_note_ping(struct cluster *c, const struct metric *ping);
 void links_note_id(struct cluster *c, const struct rpc_id *id);
+/* Tells whether Kubo is connected to the node of @peer. */
+bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer);
 /* The Kubo of this peer has become available or unavailable. */
 void links_note_kubo(struct cluster *c);
 /* Adds the report of this peer to its ping, which must have all other keys already. -ENOMEM. */

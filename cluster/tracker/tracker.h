@@ -52,6 +52,8 @@ struct tracker_events {
 	 * it is to unpin. @started: also while it has not heard from them since its start. NULL:
 	 * never. */
 	bool (*is_behind)(void *arg, bool started);
+	/* Tells whether Kubo is in a private network. It may be NULL. */
+	bool (*is_private)(void *arg);
 	void *arg;
 };
 
@@ -74,6 +76,13 @@ void tracker_close(struct tracker *t, void (*closed)(void *arg), void *arg);
 void tracker_pin_put(struct tracker *t, uint64_t serial);
 void tracker_pin_del(struct tracker *t, const struct cid *cid, uint64_t serial);
 void tracker_pinset_replaced(struct tracker *t); /* any pin may have changed */
+
+/* Tells whether a pin that files/ has not made has received no content for some seconds. */
+bool tracker_pins_wait(struct tracker *t);
+/* This text ends the messages about such pins. Its argument is program_public_command. */
+#define TRACKER_PRIVATE_HELP                                                                       \
+	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
+	"origins. To open the cluster to the public IPFS network, run on every member: %s"
 
 /* Compares all pins with Kubo, and retries failed pins and unpins. */
 void tracker_round(struct tracker *t);

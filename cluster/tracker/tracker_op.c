@@ -171,6 +171,8 @@ static void explain_timeout(const struct op *op, struct err *e)
 	const char *next = op->cut ? "; retrying later with a longer timeout" : "";
 	long long s = (clock_mono_ms() - op->progress_ms) / 1000;
 
+	if (tracker_explain_private(op, s, e))
+		return;
 	if (op->progressed)
 		err_set(e, -ETIMEDOUT, "context canceled: no progress for %lld s%s", s, next);
 	else

@@ -428,7 +428,7 @@ static int node_problems(struct fs *fs, const struct store_info *info, struct bu
 
 	if (view_kubo(fs, &s.kubo) && s.kubo.up && s.kubo.id[0])
 		cluster_each_metric(fs->cluster, MONITOR_PING, false, report_node, &s);
-	return s.r;
+	return s.r < 0 ? s.r : privacy_problems(fs->cluster, out);
 }
 
 /* ---- clocks ---- */
