@@ -6,6 +6,7 @@
 #include "cluster/members/links.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/members.h"
+#include "cluster/members/newcomer.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/members/privacy.h"
 #include "cluster/members/trust.h"
@@ -89,6 +90,11 @@ static void on_removed(void *arg, const struct peerid *peer)
 	marks_set(arg, MARK_RETIRED, peer, false); /* it may join again */
 }
 
+static bool withholds(void *arg)
+{
+	return newcomer_withholds(arg);
+}
+
 struct consensus_events events_of_consensus(struct cluster *c)
 {
 	return (struct consensus_events){ .pin_put = on_pin_put,
@@ -98,6 +104,7 @@ struct consensus_events events_of_consensus(struct cluster *c)
 					  .removing = on_removing,
 					  .happened = on_happened,
 					  .removed = on_removed,
+					  .withholds = withholds,
 					  .arg = c };
 }
 
@@ -203,6 +210,7 @@ static void on_alert(void *arg, const struct monitor_alert *a)
 static void on_connected(void *arg, const struct peerid *peer, const char *agent)
 {
 	go_peers_note(arg, peer, agent);
+	newcomer_note_connected(arg);
 	trust_forget(arg, peer);
 }
 
@@ -221,8 +229,10 @@ static void on_ping(void *arg, const struct metric *ping)
 
 static int add_to_ping(void *arg, json_t *ping)
 {
-	const int r = privacy_add_to_ping(arg, ping);
+	int r = newcomer_add_to_ping(arg, ping);
 
+	if (r == 0)
+		r = privacy_add_to_ping(arg, ping);
 	return r < 0 ? r : links_add_to_ping(arg, ping);
 }
 

@@ -79,6 +79,9 @@ struct consensus_events {
 	void (*happened)(void *arg, const char *event, const char *more);
 	/* @peer was removed from the peerset. */
 	void (*removed)(void *arg, const struct peerid *peer);
+	/* In crdt mode, no heads are announced while this is true. The operation `announce` follows
+	 * when that ends. May be NULL. */
+	bool (*withholds)(void *arg);
 	void *arg;
 };
 
@@ -119,6 +122,17 @@ struct consensus_heads {
 	uint8_t v[CONSENSUS_HEADS_MAX][CONSENSUS_HEAD_BYTES]; /* CIDs */
 	size_t n;
 };
+
+/* This is one of the values that peers have given to a CID, and that no removal has ended (crdt).
+ */
+struct consensus_value {
+	uint64_t block; /* This is the number of its block in the store. */
+	uint64_t priority;
+	const uint8_t *p; /* The protobuf of the pin is valid as long as the row is. */
+	size_t n;
+};
+
+struct pin_row;
 
 /* How far this peer is behind the others (crdt). */
 struct consensus_sync {
@@ -243,7 +257,7 @@ struct consensus_ops {
 	 * started. */
 	bool (*caught_up)(struct consensus *c);
 
-	/* The next four are NULL in raft. Any thread. */
+	/* The next five are NULL in raft. Any thread. */
 	/* The gossip topic that all peers of this cluster subscribe to. NULL: no network yet. */
 	const char *(*topic)(struct consensus *c);
 	void (*sync)(struct consensus *c, struct consensus_sync *ret);
@@ -252,6 +266,10 @@ struct consensus_ops {
 			 struct consensus_heads *ret);
 	/* Whether the history of this peer has all of @heads: 1, 0, -errno. */
 	int (*has_heads)(struct consensus *c, const struct consensus_heads *heads);
+	/* Calls @each for the values of a pin, also for those that have lost, until it fails. It
+	 * passes none unless a block with the number @from_block or a later one has a value. */
+	int (*each_value)(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+			  int (*each)(void *arg, const struct consensus_value *value), void *arg);
 
 	/* The next four are NULL in crdt, which has no peerset. */
 	/* Any thread: appends a line for each problem of a member. Those in @away may be down. */

@@ -15,6 +15,7 @@ void content_enter(struct content *c, struct err *e)
 {
 	c->overlay.now_ns = clock_now_ns();
 	c->overlay.now_ms = clock_mono_ms();
+	c->overlay.is_paused = c->cluster.is_paused && c->cluster.is_paused(c->cluster.arg);
 	c->overlay.error = e;
 }
 

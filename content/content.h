@@ -135,6 +135,8 @@ struct content_cluster {
 	void (*uncount_removal)(void *arg);
 	bool (*is_up)(void *arg, const struct peerid *member);
 	bool (*wants_stamps)(void *arg);
+	/* Whether no version may be stored at the moment. It may be NULL. */
+	bool (*is_paused)(void *arg);
 	/* Whether a present pin, under any name, is of the same folder. */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
 	/* Takes the heads of a folder that this peer is to merge, its own one first. False: there
@@ -170,6 +172,14 @@ void content_start_merges(struct content *c);
 /* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
  * to be called until it returns true: each name is safe in the cluster, or has failed. */
 bool content_flush(struct content *c, int64_t began_ms);
+/* These two are for a peer that joins a cluster, while content_cluster.is_paused. They do not wait:
+ * after -EAGAIN, they are to be called again. The first one calls @each for the names with unstored
+ * changes; @mode is 0 for a removed one. The second one lets the changes follow pins that were
+ * renamed, and returns 0 when that is on disk. */
+typedef int (*content_unstored_each)(void *arg, const char *name, const struct cid *base,
+				     mode_t mode);
+int content_each_unstored(struct content *c, content_unstored_each each, void *arg);
+int content_rename_unstored(struct content *c, const char *from, const char *to);
 /* These read the unstored changes in a data folder, whether its peer runs or not. The first one
  * appends their names, each terminated; the second one the pins that they were made of, as struct
  * cid. */

@@ -68,9 +68,10 @@ struct durable {
 	struct buf damaged; /* a line for each file that damage has affected */
 
 	uv_cond_t wake, synced;
-	struct list tasks; /* that wait for a sync */
-	uint64_t wanted;   /* the log is to be synced up to this batch */
-	uint64_t cleaned;  /* after this batch, the cleaner had nothing to do */
+	struct list tasks;   /* that wait for a sync */
+	uint64_t wanted;     /* the log is to be synced up to this batch */
+	uint64_t cleaned;    /* after this batch, the cleaner had nothing to do */
+	uint64_t relabelled; /* This is the last batch of content_rename_unstored. */
 	uint32_t last_segment;
 	bool rests;     /* the thread waits until it is woken */
 	unsigned waits; /* threads that wait for the disk */

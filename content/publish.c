@@ -12,6 +12,7 @@
 #include "util/log.h"
 
 #define REST_MS (5 * 60 * 1000) /* of a publisher that has nothing to do */
+#define PAUSE_CHECK_MS 100
 /* So many bytes of a version's blocks go to the cache, so that a restart of Kubo disturbs less. */
 #define CACHED_BYTES ((size_t)8 << 20)
 
@@ -316,6 +317,8 @@ static void publisher_run(void *arg)
 		change = change_next(o, &due);
 		if (o->log.unchecked)
 			due = o->now_ms + CONTENT_TIMEOUT_MS;
+		if (o->is_paused)
+			due = o->now_ms + PAUSE_CHECK_MS;
 		c->publish_at_ms = due;
 		if (change && due <= o->now_ms)
 			attempt(p, change);

@@ -230,6 +230,11 @@ static bool wants_stamps(void *arg)
 	return versions_are_stamped(cluster_of(arg));
 }
 
+static bool is_paused(void *arg)
+{
+	return newcomer_pauses_files(cluster_of(arg));
+}
+
 static bool has_relative(void *arg, const struct lineage *lineage)
 {
 	return versions_have_relative(cluster_of(arg), lineage);
@@ -262,10 +267,32 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .uncount_removal = uncount_removal,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
+					 .is_paused = is_paused,
 					 .has_relative = has_relative,
 					 .take_merge = take_merge,
 					 .end_merge = end_merge,
 					 .self = cluster_options(fs->cluster)->self,
 					 .host = cluster_options(fs->cluster)->config->peername,
 					 .arg = fs };
+}
+
+/* ---- for a peer that joins a cluster ---- */
+
+static int add_unstored(void *arg, const char *name, const struct cid *base, mode_t mode)
+{
+	struct unstored_name entry = { .is_file = S_ISREG(mode), .is_removed = mode == 0 };
+
+	snprintf(entry.name, sizeof(entry.name), "%s", name);
+	cid_copy(&entry.base, base);
+	return buf_append(arg, &entry, sizeof(entry));
+}
+
+int files_list_unstored(void *fs, struct buf *ret)
+{
+	return content_each_unstored(((struct fs *)fs)->content, add_unstored, ret);
+}
+
+int files_rename_unstored(void *fs, const char *from, const char *to)
+{
+	return content_rename_unstored(((struct fs *)fs)->content, from, to);
 }

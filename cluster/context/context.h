@@ -66,6 +66,7 @@ struct cluster {
 	struct last_copy *last_copy;
 	struct latest *latest;
 	struct links *links;
+	struct newcomer *newcomer;
 	struct peer_adds *peer_adds;
 	struct privacy *privacy;
 	struct removed_parts *removed_parts; /* change.c */

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <jansson.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
 #include "cluster/context/cluster_config.h"
+#include "types/cid.h"
 #include "types/peerid.h"
 #include "util/err.h"
 
@@ -26,10 +28,21 @@ struct store;
 struct tracker;
 struct tracker_config;
 
+/* This is a name in files/ that has changes which the cluster lacks. */
+struct unstored_name {
+	char name[NAME_MAX + 1];
+	struct cid base; /* They were made to this pin. It is undefined if the name is new. */
+	bool is_file, is_removed;
+};
+
 struct cluster_events {
 	/* Loop's thread: cached data of pins in the kernel is outdated. */
 	void (*pin_changed)(void *arg, uint64_t serial);
 	void (*all_changed)(void *arg);
+	/* These two are for versions/own_names.h, and may be NULL. -EAGAIN: they are to be called
+	 * again. The first one appends each struct unstored_name. */
+	int (*list_unstored)(void *arg, struct buf *ret);
+	int (*rename_unstored)(void *arg, const char *from, const char *to);
 	void *arg;
 };
 

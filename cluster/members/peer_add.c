@@ -9,6 +9,7 @@
 #include "cluster/members/marks.h"
 #include "cluster/members/members_internal.h"
 #include "cluster/members/members_json.h"
+#include "cluster/members/newcomer.h"
 #include "cluster/members/peer_add.h"
 #include "cluster/members/survey.h"
 #include "net/host/host.h"
@@ -251,6 +252,8 @@ static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
 		r = peer_invite_check(c, &rq->error);
 	if (r < 0)
 		return r;
+	if (rq->verb == CLUSTER_PEER_ADD)
+		newcomer_note_address(c);
 	pa->rq = rq;
 	pa->until_ms = clock_mono_ms() + PEER_ADD_MS;
 	if (pa->address.len > 0) /* not yet the address of a member */

@@ -14,6 +14,7 @@
 #include "cluster/context/context.h"
 #include "cluster/members/informer.h"
 #include "cluster/members/monitor.h"
+#include "cluster/members/newcomer.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
@@ -345,7 +346,8 @@ void expiry_tick(struct cluster *c)
 	if (c->opt.offline || c->opt.config->follower_mode)
 		return;
 	atomic_store(&c->expiry->now_s, cluster_time_s(c));
-	if (c->expiry->removing)
+	/* The expiry of a newcomer's pin must not remove a pin of the cluster with that CID. */
+	if (c->expiry->removing || newcomer_state(c) == NEWCOMER_JOINING)
 		return;
 	if (now >= c->expiry->again_ms) {
 		c->expiry->second = 0;

@@ -210,7 +210,7 @@ static bool is_due(const struct cluster *c)
 	if (state == COMPLETE)
 		return has_pins(c);
 	if (cluster_has_peerset(c))
-		return cluster_caught_up(c);
+		return c->consensus->ops->caught_up(c->consensus);
 	return is_removed(x) || (state != COMPLETE_MISSING && cluster_known_others(c) == 0 &&
 				 uv_now(c->opt.loop) - x->new_ms >= ALONE_MS);
 }
@@ -240,13 +240,39 @@ void complete_tick(struct cluster *c)
 		complete_compare(c);
 	if (x->named || c->opt.read_only)
 		return;
-	complete_expect(c, false);
+	if (atomic_load(&x->role) != COMPLETE_AS_LONE)
+		complete_expect(c, false);
 	if (is_due(c))
 		complete_confirm(c);
 	else if (atomic_load(&x->state) != COMPLETE)
 		complete_ask(c);
 	if (has_own_pins(c) && uv_now(c->opt.loop) - x->new_ms >= OWN_MS)
 		complete_keep_own(c);
+}
+
+void complete_set_role(struct cluster *c, enum complete_role role)
+{
+	atomic_store(&c->complete->role, role);
+}
+
+void complete_found(struct cluster *c)
+{
+	if (!c->complete->named && atomic_load(&c->complete->state) == COMPLETE &&
+	    !cluster_has_peerset(c))
+		complete_confirm(c);
+}
+
+bool complete_has_joined(struct cluster *c)
+{
+	const struct complete *x = c->complete;
+
+	if (!x->has_compared)
+		complete_tick(c);
+	if (cluster_has_peerset(c))
+		return c->consensus->ops->caught_up(c->consensus);
+	if (!x->has_compared)
+		complete_ask(c);
+	return x->has_compared && c->consensus->ops->caught_up(c->consensus);
 }
 
 void complete_free(struct cluster *c)
@@ -302,6 +328,7 @@ int cluster_complete(const struct cluster *c, struct err *why)
 bool cluster_caught_up(const struct cluster *c)
 {
 	return !atomic_load(&c->complete->comparing) &&
+	       atomic_load(&c->complete->role) != COMPLETE_AS_NEWCOMER &&
 	       (cluster_has_peerset(c) || atomic_load(&c->complete->state) == COMPLETE) &&
 	       (!c->consensus || c->consensus->ops->caught_up(c->consensus));
 }

@@ -57,6 +57,13 @@ enum complete_state {
 	COMPLETE_MISSING, /* the file names another store */
 };
 
+/* This is what members/newcomer.h has found out about this peer. */
+enum complete_role {
+	COMPLETE_AS_MEMBER,
+	COMPLETE_AS_LONE, /* It was given no address, so a peer that connects may be joining it. */
+	COMPLETE_AS_NEWCOMER,
+};
+
 struct complete {
 	char *path; /* of the file */
 	char id[2 * STORE_ID_BYTES + 1];
@@ -64,6 +71,8 @@ struct complete {
 	atomic_int state;      /* enum complete_state */
 	bool named;            /* the file names this store */
 	atomic_bool comparing; /* see cluster_compare_pins */
+	atomic_int role;       /* enum complete_role */
+	bool has_compared;     /* The pins and the history of a member have arrived in this run. */
 	bool asking;
 	uint64_t new_ms; /* time of the change to COMPLETE_NEW; 0: before this start */
 	uint64_t ask_ms; /* when to ask the other peers again */
@@ -79,6 +88,13 @@ void complete_tick(struct cluster *c);
 void complete_confirm(struct cluster *c);
 /* The user has emptied this peer: it is new again. */
 void complete_reset(struct cluster *c);
+
+void complete_set_role(struct cluster *c, enum complete_role role);
+/* The first members have connected, and are newcomers. So this peer has the pinset, even if that is
+ * empty. */
+void complete_found(struct cluster *c);
+/* Whether a newcomer has the pins of the cluster. If not, it asks for them when that is due. */
+bool complete_has_joined(struct cluster *c);
 
 /* The pinset was replaced: a raft peer that was removed from its cluster is new again. */
 void complete_check(struct cluster *c);

@@ -86,7 +86,9 @@ static void complete_ask_on_done(void *arg, struct survey_peer *peers, size_t n)
 	struct complete *x = c->complete;
 	size_t known = cluster_known_others(c), empty = 0, new = 0, silent = 0;
 	int state = atomic_load(&x->state);
-	bool has_all = false;
+	const bool joins = atomic_load(&x->role) == COMPLETE_AS_NEWCOMER;
+	struct consensus_sync sync;
+	bool has_all = false, are_new;
 
 	for (size_t i = 0; i < n; i++)
 		if (peers[i].end == SURVEY_ANSWERED && !peers[i].arg)
@@ -98,13 +100,16 @@ static void complete_ask_on_done(void *arg, struct survey_peer *peers, size_t n)
 		else
 			silent += peers[i].end == SURVEY_FAILED;
 	/* If all peers are new, they are a new cluster. */
-	if ((state == COMPLETE_NEW || state == COMPLETE_OWN) && empty + new + silent == n &&
-	    (empty > 0 || new >= (known < ASKED_MAX ? known : ASKED_MAX)))
-		has_all = true;
+	are_new = (state == COMPLETE_NEW || state == COMPLETE_OWN || joins) &&
+		  empty + new + silent == n &&
+		  (empty > 0 || new >= (known < ASKED_MAX ? known : ASKED_MAX));
+	has_all |= are_new;
 	x->asking = false;
 	x->ask_ms = uv_now(c->opt.loop) + AGAIN_MS;
 	if (!has_all || c->closing)
 		return;
+	/* A newcomer can have all CIDs of the others by itself, under other names. */
+	x->has_compared = are_new || (cluster_sync(c, &sync) && sync.last_heard_s > 0);
 	atomic_store(&x->comparing, false);
 	complete_confirm(c);
 }

@@ -17,6 +17,7 @@
 #include "consensus/crdt/load.h"
 #include "consensus/crdt/local.h"
 #include "consensus/crdt/pending.h"
+#include "consensus/crdt/set.h"
 
 #define LOG_AREA "crdt"
 #include "util/log.h"
@@ -436,6 +437,7 @@ static const struct consensus_ops crdt_ops = {
 	.sync = crdt_sync_state,
 	.heads_of = crdt_heads_of,
 	.has_heads = crdt_has_heads,
+	.each_value = set_each_value,
 	.close = crdt_close,
 };
 

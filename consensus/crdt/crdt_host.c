@@ -40,8 +40,11 @@ static int net_publish(void *arg, const void *p, size_t n)
 {
 	struct crdt_host *c = arg;
 	size_t reached = 0;
-	int r = pubsub_publish(c->pubsub, c->topic, p, n, &reached);
+	int r;
 
+	if (crdt_withholds(c->engine))
+		return 0;
+	r = pubsub_publish(c->pubsub, c->topic, p, n, &reached);
 	if (reached > 0)
 		allow_farewell(c);
 	return r;

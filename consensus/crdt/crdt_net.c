@@ -59,6 +59,13 @@ void crdt_receive_block(struct consensus *base, const struct cid *cid, const str
 		dag_receive_block(c->dag, cid, p, n);
 }
 
+bool crdt_withholds(struct consensus *base)
+{
+	const struct consensus_events *events = crdt_of(base)->events;
+
+	return events->withholds && events->withholds(events->arg);
+}
+
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out)
 {
 	struct crdt *c = crdt_of(base);
@@ -68,7 +75,7 @@ void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *o
 		atomic_store(&c->others_known, true);
 	if (!is_attached(c))
 		return;
-	r = announce_greet(c->announce, out);
+	r = crdt_withholds(base) ? 0 : announce_greet(c->announce, out);
 	if (r < 0)
 		log_warn("could not announce the heads to a new peer: %s", strerror(-r));
 	dag_retry(c->dag);

@@ -49,3 +49,5 @@ int crdt_block_get(struct store *s, const struct cid *cid, struct buf *out, size
 bool crdt_heads_of(struct consensus *c, const struct peerid *peer, struct consensus_heads *ret);
 int crdt_has_heads(struct consensus *c, const struct consensus_heads *heads);
 void crdt_sync_state(struct consensus *c, struct consensus_sync *ret);
+/* Whether no heads may be announced now, see consensus_events.withholds. */
+bool crdt_withholds(struct consensus *c);

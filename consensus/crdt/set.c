@@ -218,3 +218,41 @@ int set_order(const struct delta *d, const struct delta_entry ***ret)
 	*ret = order;
 	return 0;
 }
+
+struct value_walk {
+	struct block_row block;
+	int (*each)(void *arg, const struct consensus_value *value);
+	void *arg;
+};
+
+static int pass_value(void *arg, const uint8_t *value, size_t len)
+{
+	const struct value_walk *walk = arg;
+	const struct consensus_value passed = { walk->block.number, walk->block.height, value,
+						len };
+
+	return len > 0 ? walk->each(walk->arg, &passed) : 0;
+}
+
+int set_each_value(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+		   int (*each)(void *arg, const struct consensus_value *value), void *arg)
+{
+	struct value_walk walk = { .each = each, .arg = arg };
+	struct buf key = BUF_INIT(0);
+	uint64_t number = 0, later = from_block > 0 ? from_block - 1 : 0;
+	struct cid cid;
+	int r = living_next(t, row->kid, &later);
+
+	if (r == 0)
+		r = cid_from_bytes(row->cid, row->cid_len, &cid, NULL);
+	if (r == 0)
+		r = delta_pin_key(&cid, &key);
+	while (r == 0 && (r = living_next(t, row->kid, &number)) == 0) {
+		r = blocks_row(t, number, &walk.block);
+		if (r == 0 && walk.block.stored)
+			r = block_values(walk.block.data, walk.block.len, (const char *)key.data,
+					 key.len, pass_value, &walk);
+	}
+	buf_deinit(&key);
+	return r == -ENOENT ? 0 : r;
+}

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "consensus/consensus.h"
 #include "consensus/crdt/delta.h"
 #include "store/blocks.h"
 #include "store/pinset.h"
@@ -42,3 +43,7 @@ int set_key(struct store_txn *t, uint64_t number, uint64_t priority,
 int set_order(const struct delta *d, const struct delta_entry ***ret);
 int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b);
 bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
+
+/* This is consensus_ops.each_value. It only reads. */
+int set_each_value(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

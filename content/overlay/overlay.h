@@ -96,6 +96,7 @@ struct overlay {
 
 	/* The caller sets these whenever it has taken the lock. */
 	int64_t now_ns, now_ms; /* the wall clock, and a monotonic one */
+	bool is_paused;         /* No name is stored, and none follows the pinset. */
 	struct err *error;      /* gets the reasons; may be NULL */
 };
 
@@ -155,6 +156,12 @@ int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is
 /* @flags: of renameat2. An earlier version that is moved out of NAME~versions also stays there. */
 int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags);
+
+/* ---- relabel.c ---- */
+
+/* The pins of the top-level name @from are now called @to. Its changes and its node follow them. No
+ * attempt is running for @from, and the overlay does not have @to. */
+int overlay_relabel(struct overlay *o, const char *from, const char *to);
 
 /* ---- files.c ---- */
 

@@ -158,7 +158,7 @@ int overlay_follow(struct overlay *o, const char *name)
 	struct name_state state;
 	int r;
 
-	if (!change || !change_rests(change) || o->now_ms < change->follow_ms ||
+	if (!change || o->is_paused || !change_rests(change) || o->now_ms < change->follow_ms ||
 	    !name_state_find(o->log.map, name, &state))
 		return 0;
 	r = o->base->find(o->arg, &shown, NULL, name);

@@ -88,7 +88,7 @@ struct change *change_next(struct overlay *o, int64_t *ret_due_ms)
 	struct change *next = NULL;
 
 	*ret_due_ms = INT64_MAX;
-	if (o->log.unchecked)
+	if (o->log.unchecked || o->is_paused)
 		return NULL;
 	list_each_entry (const struct change, change, &o->changes.all, link)
 		if (follows_partner(change) && build_due(o, change) <= o->now_ms &&

@@ -300,6 +300,13 @@ bool host_remote_address(const struct host *h, const struct peerid *peer, struct
 	return l != NULL;
 }
 
+bool host_has_dialled(const struct host *h, const struct peerid *peer)
+{
+	const struct link *l = peer_link(peer_find(h, peer));
+
+	return l && conn_is_dialer(l->conn);
+}
+
 bool host_is_here(const struct host *h, const struct peerid *peer)
 {
 	uint8_t remote_ip[16], own_ip[16];

@@ -137,6 +137,8 @@ size_t host_seen_from(const struct host *h, const struct peerid *peer, uint8_t r
 bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret);
 /* True if a peer has connected to us from a public address since the start. */
 bool host_is_reached(const struct host *h);
+/* True if @peer is connected, and this host has opened the connection. */
+bool host_has_dialled(const struct host *h, const struct peerid *peer);
 /* True if @peer is connected from this machine. */
 bool host_is_here(const struct host *h, const struct peerid *peer);
 /* Bytes received on the peer's open connections. */

@@ -41,8 +41,7 @@ has_cid_of_add() {
 		--preserve-mode --preserve-mtime "$D/copy")" ]
 }
 
-@test "a folder that a machine made while it was alone is not merged with one of the same name, and health/problems says so" {
-	local n
+@test "a folder that a machine made while it was alone is not merged with one of the same name, but renamed" {
 	two_members
 	share site index:cluster
 	ours_init 3 "$connect_soon"
@@ -52,14 +51,11 @@ has_cid_of_add() {
 
 	peer_address 1 >"$(mnt 3)/peers/add"
 	wait_for 60 are_connected 1 2 3
-	wait_for 60 has_versions 2 site 1 2 3
-	merge_another witness
-	has_versions 2 site 1 2 3
-	for n in 1 3; do
-		wait_for 20 one_has "$n" site index:cluster
-		wait_for 20 one_has "$n" site trial:newcomer .hidden:newcomer
-		wait_for 20 reports "$n" site
-	done
+	# shellcheck disable=SC2034 # for lib/merge
+	members=(1 2 3)
+	becomes site.host3 trial:newcomer .hidden:newcomer
+	becomes site index:cluster
+	has_cid_of_add 3 site.host3
 }
 
 # turn_on N: runs the command from health/problems of host N, and restarts the peer as that line says.

@@ -1,0 +1,144 @@
+/* Which of two peers joins the other, and which names a newcomer has to leave. */
+#include "tests/lib/unit.h"
+
+#include <string.h>
+
+#include "cluster/members/newcomer_rule.h"
+#include "cluster/versions/own_pins.h"
+#include "util/container.h"
+
+static struct peerid peer_of(const char *text)
+{
+	struct peerid peer;
+
+	assert_int_equal(0, peerid_parse(text, strlen(text), &peer, NULL));
+	return peer;
+}
+
+#define ALICE peer_of("QmcgpsyWgH8Y8ajJz1Cu72KnS5uo2Aa2LpzU7kinSupNKC")
+#define BOB peer_of("QmNnooDu7bfjPFoTZYxMNLWUQJyrVwtbZg5gBMjTezGAJN")
+#define CAROL peer_of("QmQCU2EcMqAqQPR2i9bChDtGNJchTbq5TbXJJ16u19uLTa")
+
+static struct newcomer_claim alone(struct peerid peer, bool has_address, int64_t since_s)
+{
+	return (struct newcomer_claim){
+		.peer = peer, .stage = CLAIM_ALONE, .has_address = has_address, .since_s = since_s
+	};
+}
+
+/* The other claim takes the way through a ping. */
+static enum newcomer_verdict decide(struct newcomer_claim self, struct newcomer_claim other)
+{
+	json_t *ping = json_object();
+
+	assert_int_equal(0, newcomer_claim_write(&other, ping));
+	other = newcomer_claim_read(ping, &other.peer);
+	json_decref(ping);
+	return newcomer_decide(&self, &other, true);
+}
+
+TEST(of_two_peers_that_were_alone_exactly_one_joins)
+{
+	for (unsigned bits = 0; bits < 16; bits++) {
+		const struct newcomer_claim alice = alone(ALICE, bits & 1, bits & 2);
+		const struct newcomer_claim bob = alone(BOB, bits & 4, (bits & 8) / 4);
+
+		assert_int_equal(1, (decide(alice, bob) == VERDICT_JOINS) +
+					(decide(bob, alice) == VERDICT_JOINS));
+	}
+}
+
+TEST(the_peer_that_was_given_an_address_joins_and_otherwise_the_one_with_the_later_secret)
+{
+	assert_int_equal(VERDICT_JOINS, decide(alone(BOB, true, 1), alone(ALICE, false, 2)));
+	assert_int_equal(VERDICT_JOINS, decide(alone(BOB, false, 2), alone(ALICE, false, 1)));
+	assert_int_equal(VERDICT_JOINS, decide(alone(ALICE, true, 2), alone(BOB, true, 1)));
+}
+
+TEST(a_peer_joins_a_member_unless_that_has_joined_it)
+{
+	struct newcomer_claim bob = { .peer = BOB, .stage = CLAIM_MEMBER, .joined = CAROL };
+
+	assert_int_equal(VERDICT_JOINS, decide(alone(ALICE, false, 0), bob));
+	bob.joined = ALICE;
+	assert_int_equal(VERDICT_IS_JOINED, decide(alone(ALICE, true, 9), bob));
+}
+
+TEST(a_peer_that_has_the_file_joining_is_not_joined)
+{
+	const struct newcomer_claim bob = { .peer = BOB, .stage = CLAIM_JOINING };
+
+	assert_int_equal(VERDICT_STAYS, decide(alone(ALICE, true, 9), bob));
+}
+
+TEST(a_peer_without_a_claim_is_joined_only_if_its_address_was_given_or_it_was_first)
+{
+	const struct newcomer_claim founder = alone(ALICE, false, 9), given = alone(ALICE, true, 9);
+	static const char *const pings[] = {
+		"{}", "[]", "{\"membership\":7}",
+		"{\"membership\":{\"stage\":\"x\",\"joined\":\"y\"}}"
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(pings); i++) {
+		const struct peerid bob = BOB;
+		json_t *ping = json_loads(pings[i], 0, NULL);
+		const struct newcomer_claim silent = newcomer_claim_read(ping, &bob);
+
+		assert_int_equal(VERDICT_STAYS, newcomer_decide(&founder, &silent, false));
+		assert_int_equal(VERDICT_JOINS, newcomer_decide(&founder, &silent, true));
+		assert_int_equal(VERDICT_JOINS, newcomer_decide(&given, &silent, false));
+		json_decref(ping);
+	}
+}
+
+/* ---- names ---- */
+
+static const struct name_side folder = { .has_present = true, .is_of_files = true };
+static const struct name_side removed = { .has_earlier = true, .is_of_files = true };
+static const struct name_side by_hand = { .has_present = true }, unused;
+
+static bool clash(struct name_side own, struct name_side theirs)
+{
+	return own_pins_clash(&(struct name_sides){ .own = own, .theirs = theirs });
+}
+
+TEST(a_newcomer_leaves_a_name_that_the_cluster_uses_unless_all_pins_were_made_by_hand)
+{
+	assert_true(clash(folder, folder) && clash(folder, by_hand) && clash(by_hand, folder));
+	assert_true(clash(removed, folder) && clash(removed, removed));
+	assert_false(clash(by_hand, by_hand));
+	assert_false(clash(folder, removed));
+	assert_false(clash(folder, unused) || clash(unused, folder));
+	assert_false(own_pins_clash(
+	    &(struct name_sides){ .own = folder, .theirs = folder, .are_related = true }));
+}
+
+static void assert_new_name(const char *expected, const char *name, bool is_file, const char *host,
+			    unsigned number)
+{
+	char result[NAME_FOLDER_MAX + 1];
+
+	own_pins_new_name(name, is_file, host, number, result);
+	assert_string_equal(expected, result);
+}
+
+TEST(the_new_name_ends_in_the_host_and_a_file_keeps_its_extension)
+{
+	assert_new_name("site.bob-pc", "site", false, "bob-pc", 1);
+	assert_new_name("example.org.bob-pc-2", "example.org", false, "bob-pc", 2);
+	assert_new_name("notes.bob-pc.txt", "notes.txt", true, "bob-pc", 1);
+	assert_new_name(".profile.bob-pc", ".profile", true, "bob-pc", 1);
+	assert_new_name("my site.a-b-c-", "my site", false, "a/b c\n", 1);
+}
+
+TEST(a_long_name_is_cut_between_characters)
+{
+	char name[NAME_FOLDER_MAX + 1] = "", result[NAME_FOLDER_MAX + 1];
+
+	for (size_t i = 0; i < NAME_FOLDER_MAX; i += 2)
+		memcpy(name + i, "\xc3\xa4", 3);
+	own_pins_new_name(name, false, "bob-pc", 1, result);
+	assert_int_equal(0, name_check(result));
+	assert_int_equal(NAME_FOLDER_MAX - 1, strlen(result));
+	assert_string_equal("\xc3\xa4.bob-pc", result + strlen(result) - 9);
+}
