@@ -13,11 +13,18 @@ static int parse_multiaddr(const char *s, void *ret, struct err *e)
 
 static int parse_peerid(const char *s, void *ret, struct err *e)
 {
+	struct err why = { 0 };
+
 	if (strcmp(s, "*") == 0) {
 		memset(ret, 0, sizeof(struct peerid));
 		return 0;
 	}
-	return peerid_parse(s, strlen(s), ret, e);
+	if (peerid_parse(s, strlen(s), ret, &why) == 0)
+		return 0;
+	return err_set(e, why.code,
+		       "%s. A name does not work here, because any peer can choose it: write the "
+		       "\"id\" in identity.json of that host",
+		       why.msg);
 }
 
 const struct conf_codec conf_multiaddr = { sizeof(struct multiaddr), "a multiaddress",

@@ -27,8 +27,7 @@ int pin_add_text(struct pin *p, const struct pin_field *f, const char *s, size_t
 		return r;
 	if (f->value.kind == MP_ADDRESSES)
 		r = multiaddr_parse(s, n, entry, e);
-	else if (f->option.key != PIN_KEY_USER_ALLOCATIONS ||
-		 peerid_parse(s, n, entry, NULL) == 0 || peerid_from_name(s, n, entry) < 0)
+	else if (peerid_parse(s, n, entry, NULL) == 0 || peerid_from_name(s, n, entry) < 0)
 		r = peerid_parse(s, n, entry, e);
 	if (r < 0)
 		--*(size_t *)pin_member(p, f->value.n);

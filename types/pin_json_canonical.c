@@ -205,6 +205,9 @@ static bool take_list(struct cursor *c, const struct pin_field *f)
 			return false;
 		if (pin_add_text(p, f, t.p, t.n, NULL) < 0)
 			return false;
+		if (f->value.kind == MP_PEERS &&
+		    peerid_name((const struct peerid *)pin_list(p, f) + n, &t.n))
+			return false;
 		if (f->value.kind == MP_ADDRESSES &&
 		    !canonical_address((const struct multiaddr *)pin_list(p, f) + n, &t))
 			return false;

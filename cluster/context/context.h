@@ -68,6 +68,7 @@ struct cluster {
 	struct links *links;
 	struct newcomer *newcomer;
 	struct peer_adds *peer_adds;
+	struct peer_names *peer_names;
 	struct privacy *privacy;
 	struct removed_parts *removed_parts; /* change.c */
 	struct repins *repins;

@@ -86,6 +86,15 @@ static int replace_file(const char *folder, const char *file, const struct buf *
 	return r;
 }
 
+void peer_list_save_text(const struct cluster *c, const char *file, const struct buf *text,
+			 int status)
+{
+	int r = status < 0 ? status : replace_file(c->opt.data_folder, file, text);
+
+	if (r < 0)
+		log_warn("could not write %s/%s: %s", c->opt.data_folder, file, strerror(-r));
+}
+
 void peer_list_save(const struct cluster *c, const char *file, const struct buf *list)
 {
 	struct buf text = BUF_INIT(0);
@@ -96,9 +105,6 @@ void peer_list_save(const struct cluster *c, const char *file, const struct buf 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = buf_printf(&text, "%s %" PRId64 " %" PRId64 "\n", peerid_text(&v[i].peer).s,
 			       v[i].number, v[i].time_s);
-	if (r == 0)
-		r = replace_file(c->opt.data_folder, file, &text);
-	if (r < 0)
-		log_warn("could not write %s/%s: %s", c->opt.data_folder, file, strerror(-r));
+	peer_list_save_text(c, file, &text, r);
 	buf_deinit(&text);
 }

@@ -31,3 +31,7 @@ void peer_list_load(const struct cluster *c, const char *file, struct buf *ret);
 /* Loop's thread, so it does not wait for the disk: after a power failure, the file can be older or
  * empty. */
 void peer_list_save(const struct cluster *c, const char *file, const struct buf *list);
+/* Does the same for a list with lines of another form. If @status, the result of making @text, is
+ * an error, it is only logged. */
+void peer_list_save_text(const struct cluster *c, const char *file, const struct buf *text,
+			 int status);

@@ -88,7 +88,7 @@ enum cluster_verb {
 	/* Raft only: the same, but that peer joins this peer's cluster. Out: answer, its ID as
 	 * JSON. */
 	CLUSTER_PEER_INVITE,
-	CLUSTER_PEER_REMOVE, /* removes the member whose peer ID is in text */
+	CLUSTER_PEER_REMOVE, /* removes the member whose ID or name is in text */
 	/* Announces that this peer may be down for the time in text, such as 1h. 0: it returned. */
 	CLUSTER_MAINTENANCE,
 	CLUSTER_REPIN,   /* reallocates pins with too few live copies */

@@ -268,6 +268,7 @@ void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_
 	if (ping && is_valid(&ping->metric, now_ns)) {
 		seen.value = ping->metric.value;
 		seen.value_len = ping->metric.value_len;
+		seen.stranger = ping->metric.stranger;
 		if (ping->metric.expire_ns > seen.expire_ns)
 			seen.expire_ns = ping->metric.expire_ns;
 	}

@@ -11,6 +11,7 @@
 #include "cluster/members/members_json.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/peer_add.h"
+#include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
 #include "net/host/host.h"
 #include "util/clock.h"
@@ -222,9 +223,36 @@ void peer_adds_abort(struct cluster *c)
 	}
 }
 
-static int peer_add_parse(struct peer_add *pa, const char *text, struct err *e)
+/* Reads an address that may end in the name of a member. A name or an ID alone means /p2p/ID. */
+static int read_address(const struct cluster *c, const char *text, struct multiaddr *ret,
+			struct err *e)
 {
-	int r = multiaddr_parse(text, strlen(text), &pa->address, e);
+	const char *key = "/p2p/", *slash = strrchr(text, '/'), *word = slash ? slash + 1 : text;
+	const size_t before = (size_t)(word - text);
+	struct buf with_id = BUF_INIT(0);
+	struct err as_address = { 0 };
+	struct peerid peer;
+	int r = multiaddr_parse(text, strlen(text), ret, &as_address);
+
+	if (r == 0)
+		return 0;
+	if (slash && (before < strlen(key) || strncmp(word - strlen(key), key, strlen(key)) != 0))
+		return err_set(e, r, "%s", as_address.msg);
+	r = cluster_resolve_peer(c, word, strlen(word), PEER_PREFER_UP, &peer, e);
+	if (r < 0)
+		return slash ? r : err_wrap(e, r, "%s", as_address.msg);
+	r = buf_printf(&with_id, "%.*s%s%s", (int)before, text, slash ? "" : key,
+		       peerid_text(&peer).s);
+	if (r == 0)
+		r = multiaddr_parse((const char *)with_id.data, with_id.len, ret, e);
+	buf_deinit(&with_id);
+	return r;
+}
+
+static int peer_add_parse(const struct cluster *c, struct peer_add *pa, const char *text,
+			  struct err *e)
+{
+	int r = read_address(c, text, &pa->address, e);
 
 	if (r < 0)
 		return r;
@@ -241,7 +269,7 @@ static int peer_add_parse(struct peer_add *pa, const char *text, struct err *e)
 static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
 {
 	struct cluster *c = rq->cluster;
-	int r = peer_add_parse(pa, rq->text, &rq->error);
+	int r = peer_add_parse(c, pa, rq->text, &rq->error);
 
 	if (r == 0 && peerid_equal(&pa->peer, &c->opt.self))
 		r = err_set(&rq->error, -EINVAL, "the address is that of this peer itself");

@@ -1,27 +1,357 @@
 #include "cluster/members/peer_names.h"
 
+#include <errno.h>
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/peer_list.h"
+#include "cluster/members/marks.h"
 #include "cluster/members/others.h"
+#include "cluster/members/seen.h"
 #include "types/rpc_types.h"
-#include "util/clock.h"
+#include "util/path.h"
 #include "util/quote.h"
 
-/* Takes over @v. */
-static void take_name(json_t *v, const char *key, char ret[PEER_NAME_MAX])
+#define NAMES_FILE "peer_names"
+#define NAMES_MAX 1024 /* A further name replaces the one that was learned first. */
+#define FILE_BYTES_MAX (NAMES_MAX * (PEERID_TEXT_MAX + PEER_NAME_MAX))
+#define LISTED_BYTES_MAX 256 /* The candidates in a message fit into a struct err. */
+
+struct named_peer {
+	struct peerid peer;
+	char name[PEER_NAME_MAX]; /* It is quoted by quote_line, so it has no line break. */
+};
+
+struct peer_names {
+	pthread_mutex_t lock; /* No other lock is taken while this one is held. */
+	/* This has one struct named_peer for each trusted peer. Only the loop's thread changes it.
+	 */
+	struct buf list;
+	uint64_t version; /* This is the monitor_version of the last tick. */
+};
+
+/* ---- lists ---- */
+
+static struct named_peer *entries(const struct buf *list, size_t *ret_n)
 {
-	const char *name = json_string_value(json_object_get(v, key));
+	*ret_n = list->len / sizeof(struct named_peer);
+	return (void *)list->data;
+}
+
+static struct named_peer *find(const struct buf *list, const struct peerid *peer)
+{
+	size_t n;
+	struct named_peer *all = entries(list, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (peerid_equal(&all[i].peer, peer))
+			return &all[i];
+	return NULL;
+}
+
+/* Adds or renames a peer. Returns 1 if that has changed the list, or else 0 or -ENOMEM. */
+static int put(struct buf *list, const struct named_peer *named)
+{
+	struct named_peer *old = find(list, &named->peer);
+
+	if (!named->name[0] || (old && strcmp(old->name, named->name) == 0))
+		return 0;
+	if (old) {
+		*old = *named;
+		return 1;
+	}
+	if (list->len == NAMES_MAX * sizeof(*named)) {
+		list->len -= sizeof(*named);
+		memmove(list->data, list->data + sizeof(*named), list->len);
+	}
+	return buf_append(list, named, sizeof(*named)) < 0 ? -ENOMEM : 1;
+}
+
+/* ---- the sources of names ---- */
+
+/* Takes over @object. */
+static void take_name(json_t *object, const char *key, char ret[PEER_NAME_MAX])
+{
+	const char *name = json_string_value(json_object_get(object, key));
 
 	if (name)
 		quote_line(name, strlen(name), ret, PEER_NAME_MAX);
-	json_decref(v);
+	json_decref(object);
 }
+
+static void name_of_ping(const struct metric *ping, struct named_peer *ret)
+{
+	*ret = (struct named_peer){ .peer = ping->peer };
+	take_name(json_loadb(ping->value, ping->value_len, 0, NULL), "peer_name", ret->name);
+}
+
+static struct named_peer own_name(const struct cluster *c)
+{
+	struct named_peer own = { .peer = c->opt.self };
+	const char *name = c->opt.config->peername;
+
+	if (name)
+		quote_line(name, strlen(name), own.name, sizeof(own.name));
+	return own;
+}
+
+struct pings {
+	struct buf *list;
+	int status;
+};
+
+static bool add_ping(void *arg, const struct metric *ping)
+{
+	struct pings *pings = arg;
+	struct named_peer named;
+
+	if (ping->stranger)
+		return true;
+	name_of_ping(ping, &named);
+	pings->status = put(pings->list, &named) < 0 ? -ENOMEM : 0;
+	return pings->status == 0;
+}
+
+/* Puts the names in the last pings of trusted peers into @list, also if the pings have expired. */
+static int add_pings(const struct cluster *c, struct buf *list)
+{
+	struct pings pings = { .list = list };
+
+	if (c->monitor)
+		monitor_each(c->monitor, MONITOR_PING, 0, add_ping, &pings);
+	return pings.status;
+}
+
+static bool is_trusted(const struct cluster *c, const struct peerid *peer)
+{
+	return !c->consensus || consensus_trusts(c->consensus, peer);
+}
+
+/* Lists the names that stand for an ID. A remembered peer may have lost the trust since. */
+static int list_trusted(const struct cluster *c, struct buf *ret)
+{
+	const struct named_peer own = own_name(c);
+	struct named_peer *all;
+	size_t n, kept = 0;
+	int r = 0;
+
+	if (c->peer_names) {
+		pthread_mutex_lock(&c->peer_names->lock);
+		r = buf_append(ret, c->peer_names->list.data, c->peer_names->list.len);
+		pthread_mutex_unlock(&c->peer_names->lock);
+	}
+	all = entries(ret, &n);
+	for (size_t i = 0; i < n; i++)
+		if (is_trusted(c, &all[i].peer))
+			all[kept++] = all[i];
+	ret->len = kept * sizeof(*all);
+	if (r == 0)
+		r = add_pings(c, ret);
+	return r == 0 && put(ret, &own) >= 0 ? 0 : -ENOMEM;
+}
+
+/* ---- the file, which has a line "ID NAME" for each peer ---- */
+
+static void load(const struct cluster *c, struct buf *list)
+{
+	struct buf text = BUF_INIT(0);
+	char *rest = NULL, *line = NULL;
+
+	if (path_read(path_in(c->opt.data_folder, NAMES_FILE).s, FILE_BYTES_MAX, &text, NULL) ==
+		0 &&
+	    buf_terminate(&text) == 0)
+		line = strtok_r((char *)text.data, "\n", &rest);
+	for (; line; line = strtok_r(NULL, "\n", &rest)) {
+		const char *blank = strchr(line, ' ');
+		struct named_peer named = { 0 };
+
+		if (!blank || peerid_parse(line, (size_t)(blank - line), &named.peer, NULL) < 0)
+			continue;
+		quote_line(blank + 1, strlen(blank + 1), named.name, sizeof(named.name));
+		put(list, &named);
+	}
+	buf_deinit(&text);
+}
+
+static void save(const struct cluster *c, const struct buf *list)
+{
+	struct buf text = BUF_INIT(0);
+	size_t n;
+	const struct named_peer *all = entries(list, &n);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = buf_printf(&text, "%s %s\n", peerid_text(&all[i].peer).s, all[i].name);
+	peer_list_save_text(c, NAMES_FILE, &text, r);
+	buf_deinit(&text);
+}
+
+int peer_names_new(struct cluster *c)
+{
+	c->peer_names = calloc(1, sizeof(*c->peer_names));
+	if (!c->peer_names)
+		return -ENOMEM;
+	pthread_mutex_init(&c->peer_names->lock, NULL);
+	load(c, &c->peer_names->list);
+	return 0;
+}
+
+void peer_names_tick(struct cluster *c)
+{
+	struct peer_names *names = c->peer_names;
+	struct buf heard = BUF_INIT(0);
+	const struct named_peer *all;
+	bool changed = false;
+	size_t n;
+
+	if (!c->monitor || monitor_version(c->monitor) == names->version)
+		return;
+	names->version = monitor_version(c->monitor);
+	add_pings(c, &heard); /* Without memory, later pings bring the other names. */
+	all = entries(&heard, &n);
+	pthread_mutex_lock(&names->lock);
+	for (size_t i = 0; i < n; i++)
+		if (!peerid_equal(&all[i].peer, &c->opt.self) && put(&names->list, &all[i]) > 0)
+			changed = true;
+	pthread_mutex_unlock(&names->lock);
+	if (changed && !c->opt.read_only)
+		save(c, &names->list);
+	buf_deinit(&heard);
+}
+
+void peer_names_free(struct cluster *c)
+{
+	if (!c->peer_names)
+		return;
+	pthread_mutex_destroy(&c->peer_names->lock);
+	buf_deinit(&c->peer_names->list);
+	free(c->peer_names);
+}
+
+/* ---- names to IDs ---- */
+
+/* Of the peers with one name, the one with the highest rank is meant. The result is at least 1. */
+static int rank_of(const struct cluster *c, const struct peerid *peer, enum peer_choice choice)
+{
+	const bool has_left = cluster_has_peerset(c) && !cluster_is_participant(c, peer);
+	const bool is_retired = marks_has(c->monitor, MARK_RETIRED, peer);
+	const bool is_preferred = choice == PEER_PREFER_UP && seen_is_up(c, peer);
+
+	return 1 + 4 * !has_left + 2 * !is_retired + is_preferred;
+}
+
+/* Appends an item to a list in a message. The list ends with "..." if it is too long. */
+static void list_item(char list[LISTED_BYTES_MAX], const char *item, const char *remark)
+{
+	const char *more = ", ...";
+	const size_t len = strlen(list);
+
+	if (len >= strlen(more) && strcmp(list + len - strlen(more), more) == 0)
+		return;
+	if (len + strlen(", ") + strlen(item) + strlen(remark) + strlen(more) < LISTED_BYTES_MAX)
+		snprintf(list + len, LISTED_BYTES_MAX - len, "%s%s%s", len ? ", " : "", item,
+			 remark);
+	else
+		snprintf(list + len, LISTED_BYTES_MAX - len, "%s", more);
+}
+
+static int refuse_unknown(const struct buf *list, const char *name, struct err *e)
+{
+	char known[LISTED_BYTES_MAX] = "";
+	size_t n;
+	const struct named_peer *all = entries(list, &n);
+
+	for (size_t i = 0; i < n; i++)
+		list_item(known, all[i].name, "");
+	return err_set(e, -EINVAL, "\"%.*s\" is neither a peer ID nor the name of a member%s%s",
+		       PEERID_TEXT_MAX, name, n > 0 ? "; the known names are: " : "", known);
+}
+
+static int choose(const struct cluster *c, const struct buf *list, const char *name,
+		  enum peer_choice choice, struct peerid *ret, struct err *e)
+{
+	char candidates[LISTED_BYTES_MAX] = "";
+	const struct named_peer *best = NULL;
+	size_t n, n_best = 0;
+	const struct named_peer *all = entries(list, &n);
+	int best_rank = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct peerid *peer = &all[i].peer;
+		int rank;
+
+		if (strcmp(all[i].name, name) != 0)
+			continue;
+		rank = rank_of(c, peer, choice);
+		if (rank < best_rank)
+			continue;
+		if (rank > best_rank) {
+			best = &all[i];
+			best_rank = rank;
+			n_best = 0;
+			candidates[0] = '\0';
+		}
+		n_best++;
+		list_item(candidates, peerid_text(peer).s,
+			  seen_is_up(c, peer) ? " (up)" : " (down)");
+	}
+	if (!best)
+		return refuse_unknown(list, name, e);
+	if (n_best > 1)
+		return err_set(e, -EINVAL, "several members are called \"%s\": write a peer ID: %s",
+			       name, candidates);
+	*ret = best->peer;
+	return 0;
+}
+
+int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
+			 enum peer_choice choice, struct peerid *ret, struct err *e)
+{
+	struct buf list = BUF_INIT(0);
+	char name[PEER_NAME_MAX];
+	int r;
+
+	if (peerid_parse(text, n, ret, NULL) == 0)
+		return 0;
+	quote_line(text, n, name, sizeof(name));
+	r = list_trusted(c, &list);
+	if (r == 0)
+		r = choose(c, &list, name, choice, ret, e);
+	else
+		err_sys(e, r, "looking for a member by its name");
+	buf_deinit(&list);
+	return r;
+}
+
+static int replace_names(const struct cluster *c, struct peerid *peers, size_t n, struct err *e)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct peerid written = peers[i];
+		size_t len;
+		const char *name = peerid_name(&written, &len);
+
+		if (name)
+			r = cluster_resolve_peer(c, name, len, PEER_PREFER_UP, &peers[i], e);
+	}
+	return r;
+}
+
+int cluster_find_named(const struct cluster *c, const struct pin *p, struct err *e)
+{
+	int r = replace_names(c, p->user_allocations, p->n_user_allocations, e);
+
+	return r < 0 ? r : replace_names(c, p->allocations, p->n_allocations, e);
+}
+
+/* ---- IDs to names ---- */
 
 static void read_ping(void *arg, const struct metric *ping)
 {
-	take_name(json_loadb(ping->value, ping->value_len, 0, NULL), "peer_name", arg);
+	name_of_ping(ping, arg);
 }
 
 static void read_id(void *arg, const struct member *m)
@@ -29,82 +359,49 @@ static void read_id(void *arg, const struct member *m)
 	take_name(rpc_id_json_of(m->id, m->id_len), "peername", arg);
 }
 
+static void read_remembered(struct peer_names *names, struct named_peer *named)
+{
+	const struct named_peer *known;
+
+	if (!names)
+		return;
+	pthread_mutex_lock(&names->lock);
+	known = find(&names->list, &named->peer);
+	if (known)
+		*named = *known;
+	pthread_mutex_unlock(&names->lock);
+}
+
+static bool is_taken(const struct cluster *c, const char *name)
+{
+	struct buf list = BUF_INIT(0);
+	bool taken = list_trusted(c, &list) < 0;
+	size_t n;
+	const struct named_peer *all = entries(&list, &n);
+
+	for (size_t i = 0; i < n; i++)
+		taken |= strcmp(all[i].name, name) == 0;
+	buf_deinit(&list);
+	return taken;
+}
+
 void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char ret[PEER_NAME_MAX])
 {
-	const char *own = c->opt.config->peername;
+	struct named_peer named = { .peer = *peer };
 
-	ret[0] = '\0';
 	if (peerid_equal(peer, &c->opt.self)) {
-		if (own)
-			quote_line(own, strlen(own), ret, PEER_NAME_MAX);
-		return;
+		named = own_name(c);
+	} else {
+		cluster_find_metric(c, MONITOR_PING, peer, read_ping, &named);
+		if (!named.name[0]) /* The peer has not sent a ping since the start. */
+			cluster_find_member(c, peer, read_id, named.name);
+		if (!named.name[0])
+			read_remembered(c->peer_names, &named);
+		if (named.name[0] && !is_trusted(c, peer) && is_taken(c, named.name))
+			named.name[0] = '\0';
 	}
-	cluster_find_metric(c, MONITOR_PING, peer, read_ping, ret);
-	if (!ret[0]) /* there was no ping yet */
-		cluster_find_member(c, peer, read_id, ret);
+	memcpy(ret, named.name, PEER_NAME_MAX);
 }
-
-/* ---- names to IDs ---- */
-
-struct wanted {
-	const char *name;
-	size_t len;
-	struct peerid found;
-	unsigned n; /* members with this name */
-};
-
-static bool is_named(const struct wanted *w, const char *name)
-{
-	return name && strlen(name) == w->len && memcmp(name, w->name, w->len) == 0;
-}
-
-static bool match_ping(void *arg, const struct metric *ping)
-{
-	json_t *v = ping->stranger ? NULL : json_loadb(ping->value, ping->value_len, 0, NULL);
-	struct wanted *w = arg;
-
-	if (is_named(w, json_string_value(json_object_get(v, "peer_name")))) {
-		w->found = ping->peer;
-		w->n++;
-	}
-	json_decref(v);
-	return true;
-}
-
-static int find_named(const struct cluster *c, struct peerid *id, struct err *e)
-{
-	struct wanted w = { 0 };
-
-	w.name = peerid_name(id, &w.len);
-	if (!w.name)
-		return 0;
-	if (c->monitor)
-		monitor_each(c->monitor, MONITOR_PING, clock_now_ns(), match_ping, &w);
-	if (c->monitor && w.n == 0) /* it is down */
-		monitor_each(c->monitor, MONITOR_PING, 0, match_ping, &w);
-	if (w.n == 0 && is_named(&w, c->opt.config->peername)) {
-		w.found = c->opt.self;
-		w.n++;
-	}
-	if (w.n != 1)
-		return err_set(e, -EINVAL,
-			       w.n ? "several members are called \"%.*s\": write a peer ID"
-				   : "\"%.*s\" is neither a peer ID nor the name of a member",
-			       (int)w.len, w.name);
-	*id = w.found;
-	return 0;
-}
-
-int cluster_find_named(const struct cluster *c, const struct pin *p, struct err *e)
-{
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < p->n_user_allocations; i++)
-		r = find_named(c, &p->user_allocations[i], e);
-	return r;
-}
-
-/* ---- IDs to names ---- */
 
 static int add_name(const struct cluster *c, const char *word, size_t n, struct buf *out)
 {

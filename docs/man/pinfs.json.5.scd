@@ -45,7 +45,7 @@ differ from their default at each start, with listen addresses that *pinfs* does
 Prefix *CLUSTER*.
 
 *peername* = the host's name
-	Name of the peer in _status/_, _peers/_ and the mount table.
+	Name of the peer in _status/_, _peers/_ and the mount table. Users of the mount can write it in place of the ID.
 
 *secret* = created by --init; 64 hexadecimal digits or ""
 	Key of the private network. With "", any host that can reach the peer can join the cluster; the log and
@@ -126,7 +126,8 @@ Prefix *CLUSTER\_CRDT*.
 	Name of the pubsub topic; the same on all peers of a cluster.
 
 *trusted_peers* = ["\*"] [z]
-	IDs of the peers whose changes are accepted; "\*" for all.
+	IDs of the peers whose changes are accepted; "\*" for all. A peer's ID is *id* in its _identity.json_. Names do not work
+	here, because each peer chooses its own.
 
 *batching*
 	*max_batch_size* = 0; from 0 up. *max_batch_age* = "0s". If both are above 0, changes are sent to other peers together,

@@ -7,6 +7,7 @@
 
 #include "fs/ops/views.h"
 #include "fs/waiting.h"
+#include "fs/why.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
@@ -175,18 +176,38 @@ static int peer_entry(struct call *c, const struct peerid *peer, struct node_ent
 	return text_attr(c, node_id(KIND_PEER, serial), &ret->st);
 }
 
+/* Writes the reason to `why` alone, because a lookup is no change for the audit. */
+static int explain_absence(struct call *c, const struct err *e)
+{
+	struct cluster_who who;
+
+	call_who(c->req, &who);
+	why_add(c->fs->why, who.uid, who.program, call_path(c), -ENOENT, e->msg);
+	return -ENOENT;
+}
+
+/* Finds ID.json, and also NAME.json, which is not listed. Each ID has only one spelling here. */
 static int find_peer(struct call *c, const char *name, struct node_entry *ret)
 {
+	const char *suffix = ".json";
 	size_t n = strlen(name);
 	struct peerid peer, found;
+	struct err e = { 0 };
 	char canonical[256];
 
-	if (n <= 5 || strcmp(name + n - 5, ".json") != 0 ||
-	    peerid_parse(name, n - 5, &peer, NULL) < 0 ||
-	    !find_serial(c->fs, serial_of(&peer), false, &found) || !peerid_equal(&peer, &found))
+	if (n <= strlen(suffix) || strcmp(name + n - strlen(suffix), suffix) != 0)
 		return -ENOENT;
-	file_name(&peer, canonical);
-	return strcmp(name, canonical) == 0 ? peer_entry(c, &peer, ret) : -ENOENT;
+	n -= strlen(suffix);
+	if (peerid_parse(name, n, &peer, NULL) == 0) {
+		file_name(&peer, canonical);
+		if (strcmp(name, canonical) != 0)
+			return -ENOENT;
+	} else if (cluster_resolve_peer(c->fs->cluster, name, n, PEER_PREFER_UP, &peer, &e) < 0) {
+		return e.code == -EINVAL ? explain_absence(c, &e) : e.code;
+	}
+	if (!find_serial(c->fs, serial_of(&peer), false, &found) || !peerid_equal(&peer, &found))
+		return -ENOENT;
+	return peer_entry(c, &peer, ret);
 }
 
 static int lookup_peers(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
@@ -236,7 +257,7 @@ static int unlink_peers(struct call *c, uint64_t dir, const char *name)
 	if (!cluster_has_peerset(c->fs->cluster))
 		return call_refuse(c, -EPERM,
 				   "%s consensus component cannot remove peers; to reallocate the "
-				   "pins of this peer, write its ID to peers/remove",
+				   "pins of this peer, write its name or ID to peers/remove",
 				   cluster_consensus_name(c->fs->cluster));
 	if (node_kind(en.st.st_ino) != KIND_PEER)
 		return -EPERM;
@@ -246,7 +267,7 @@ static int unlink_peers(struct call *c, uint64_t dir, const char *name)
 	if (alive)
 		return call_refuse(
 		    c, -EBUSY,
-		    "this peer is up: to remove it anyway, write its ID to peers/remove");
+		    "this peer is up: to remove it anyway, write its name or ID to peers/remove");
 	return call_post(c, waiting_text_request(CLUSTER_PEER_REMOVE, id, peerid_format(&peer, id)),
 			 &after);
 }

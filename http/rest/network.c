@@ -68,7 +68,8 @@ void rest_delete_peer(struct http_request *rq)
 	struct err e = { 0 };
 	struct peerid peer;
 
-	if (peerid_parse(rq->vars[0], strlen(rq->vars[0]), &peer, &e) < 0) {
+	if (cluster_resolve_peer(rq->cluster, rq->vars[0], strlen(rq->vars[0]), PEER_UNIQUE, &peer,
+				 &e) < 0) {
 		http_fail(rq, 400, "error decoding Peer ID: %s", e.msg);
 		return;
 	}
@@ -76,7 +77,7 @@ void rest_delete_peer(struct http_request *rq)
 		on_removed(rq, NULL, 0);
 		return;
 	}
-	http_ask_text(rq, CLUSTER_PEER_REMOVE, 0, strdup(rq->vars[0]), on_removed);
+	http_ask_text(rq, CLUSTER_PEER_REMOVE, 0, strdup(peerid_text(&peer).s), on_removed);
 }
 
 static void note_presence(void *arg, const struct member *m)
@@ -129,10 +130,11 @@ void rest_post_peer(struct http_request *rq)
 {
 	const char *id = http_query_given(&rq->query, "peer_id", "");
 	struct peerid peer;
+	struct err e = { 0 };
 	bool present;
 
-	if (peerid_parse(id, strlen(id), &peer, NULL) < 0) {
-		http_fail(rq, 400, "error decoding peer_id");
+	if (cluster_resolve_peer(rq->cluster, id, strlen(id), PEER_PREFER_UP, &peer, &e) < 0) {
+		http_fail(rq, 400, "error decoding peer_id: %s", e.msg);
 		return;
 	}
 	present = peerid_equal(&peer, &cluster_options(rq->cluster)->self);

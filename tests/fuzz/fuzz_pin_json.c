@@ -24,6 +24,17 @@ static bool is_line_of(const struct pin *p, const void *text, size_t n)
 	return ret;
 }
 
+/* The cluster replaces names of peers by IDs before a pin is written. */
+static bool has_name(const struct peerid *peers, size_t n)
+{
+	size_t len;
+
+	for (size_t i = 0; i < n; i++)
+		if (peerid_name(&peers[i], &len))
+			return true;
+	return false;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	const char *text = (const char *)data;
@@ -44,7 +55,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	check(!canonical ||
 	      (pin_equal_but_time(&fast, &general) && fast.timestamp == general.timestamp));
 	check(r == 0 || e.code == r);
-	if (r == 0) {
+	if (r == 0 && !has_name(general.allocations, general.n_allocations) &&
+	    !has_name(general.user_allocations, general.n_user_allocations)) {
 		check(pin_json_line(&general, &out) == 0);
 		check(out.len > PIN_BYTES_MAX ||
 		      pin_json_decode_canonical((char *)out.data, out.len, &again));

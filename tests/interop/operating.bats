@@ -143,13 +143,13 @@ knows_groups() {
 		>"$(mnt 1)/pins/$(cid_of "drained").json"
 	wait_for 20 grep "$drained" "$(mnt 3)/state/export"
 	host_of[alice]=1
-	commands "Take a host out of service" | sed "s/12D3KooWCarol/$drained/g" >"$BATS_TEST_TMPDIR/commands"
+	commands "Take a host out of service" | sed "s/12D3KooWCarol/$drained/g; s/echo carol/echo host3/" >"$BATS_TEST_TMPDIR/commands"
 	type_as alice <"$BATS_TEST_TMPDIR/commands"
 	type_as carol <"$BATS_TEST_TMPDIR/commands"
 	fails grep "$drained" "$(mnt 1)/state/export"
 	ours_start 3
 	wait_for 20 see_each_other 1 2 3
-	echo "/p2p/$drained" >"$(mnt 1)/peers/add" # it gets pins again
+	echo host3 >"$(mnt 1)/peers/add" # it gets pins again
 }
 
 @test "the pins of a lost host are reallocated" {

@@ -40,7 +40,8 @@ lists_members() {
 	rest 1 peers -X POST -d "{\"peer_id\":\"$(peer_id 2)\"}" |
 		jq -e --arg id "$(peer_id 2)" '.id == $id and (.cluster_peers | length == 2)'
 	[[ $(answers 1 POST /peers -d "{\"peer_id\":\"$other\"}") == *'"code":500'*'could not connect'* ]]
-	[[ $(answers 1 POST /peers -d "{\"peer_id\":7}") == *'"error decoding peer_id"'* ]]
+	rest 1 peers -X POST -d '{"peer_id":"host2"}' | jq -e --arg id "$(peer_id 2)" '.id == $id'
+	[[ $(answers 1 POST /peers -d "{\"peer_id\":7}") == *'"error decoding peer_id: '* ]]
 	[[ $(answers 1 POST /peers -d "{") == *'"error decoding request body: '* ]]
 }
 

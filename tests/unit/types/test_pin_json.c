@@ -34,6 +34,7 @@ static const struct {
 	int result;
 } deviations[] = {
 	{ "cid-object-slash", 0 },          /* in old dumps */
+	{ "bad-peer", 0 },                  /* It is a name, which the cluster looks up. */
 	{ "cid-with-ipfs-prefix", 0 },      /* as people copy it */
 	{ "float-int", 0 },                 /* -1.0 */
 	{ "type-empty-string", 0 },         /* same as absent */
