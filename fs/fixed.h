@@ -57,6 +57,7 @@ enum fixed {
 	FIXED_MISSING,
 	FIXED_PEER_MAINTENANCE,
 	FIXED_PEER_BALANCE,
+	FIXED_PEER_LIST,
 	FIXED_FILES_LINK,
 	FIXED_FILES,
 	FIXED_FILES_STATUS,
@@ -130,8 +131,8 @@ extern const struct node_ops ops_state, ops_export, ops_import, ops_import_resul
 extern const struct node_ops ops_check, ops_check_result, ops_setting, ops_info;
 extern const struct node_ops ops_status, ops_pin_status, ops_by, ops_by_status, ops_link;
 extern const struct node_ops ops_errors, ops_summary;
-extern const struct node_ops ops_peers, ops_peer, ops_self, ops_command, ops_order, ops_ready,
-    ops_problems;
+extern const struct node_ops ops_peers, ops_peer_list, ops_peer, ops_self, ops_command, ops_order,
+    ops_ready, ops_problems;
 extern const struct node_ops ops_graph_json, ops_graph_dot, ops_alerts, ops_metrics, ops_metric;
 extern const struct node_ops ops_prom, ops_ipfs_id, ops_ipfs_repo, ops_gc_result;
 extern const struct node_ops ops_kept;

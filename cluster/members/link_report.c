@@ -28,6 +28,27 @@ const struct link_gap *link_report_find(const struct link_report *report, const 
 	return NULL;
 }
 
+static bool denies(const struct link_report *report, const struct peerid *peer)
+{
+	const struct link_gap *gap = link_report_find(report, peer);
+
+	return gap && gap->is_missing[LINK_CLUSTER];
+}
+
+bool link_report_is_complete(const struct link_report *report)
+{
+	return report->is_given && !report->has_more;
+}
+
+bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
+			const struct link_report *of_b, const struct peerid *b)
+{
+	if (denies(of_a, b) || denies(of_b, a))
+		return false;
+	return link_report_is_complete(of_a) || link_report_is_complete(of_b) ||
+	       (!of_a->has_more && !of_b->has_more);
+}
+
 /* ---- writing ---- */
 
 static json_t *gap_json(const struct link_gap *gap)

@@ -38,6 +38,12 @@ void link_report_add(struct link_report *report, const struct link_gap *gap);
 /* Returns the entry of @peer, or NULL. */
 const struct link_gap *link_report_find(const struct link_report *report,
 					const struct peerid *peer);
+/* Returns whether the report names all members to which its sender has no connection. */
+bool link_report_is_complete(const struct link_report *report);
+/* Returns whether the members @a and @b, which have sent these reports, count as connected: neither
+ * says otherwise, and a report that leaves members out is backed by a complete one. */
+bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
+			const struct link_report *of_b, const struct peerid *b);
 /* Adds the keys to @ping, with as many members as keep its text within @bytes_max. -ENOMEM. */
 int link_report_write(const struct link_report *report, size_t bytes_max, json_t *ping);
 /* Reads the keys of @ping, which may be NULL. Invalid entries are left out. */

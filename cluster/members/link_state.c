@@ -90,15 +90,25 @@ bool link_guess_address(const struct multiaddr *v, size_t n, const struct multia
 	return true;
 }
 
-/* Public addresses come first, and then those that are close to @own. */
-static unsigned rank_of(const struct multiaddr *a, const struct multiaddr *own)
+/* Public addresses come first, and then those that are close to an own one. An own address, such as
+ * that of Docker's bridge on both machines, leads nowhere. */
+static unsigned rank_of(const struct multiaddr *a, const struct multiaddr *own, size_t n_own)
 {
-	const unsigned closeness = own ? reach_closeness(a, own) : 0;
+	uint8_t ip[16], own_ip[16];
+	const size_t ip_len = multiaddr_ip(a, ip);
+	unsigned closest = 0;
 
-	return reach_of(a) << 16 | closeness;
+	for (size_t i = 0; i < n_own; i++) {
+		if (ip_len > 0 && multiaddr_ip(&own[i], own_ip) == ip_len &&
+		    memcmp(ip, own_ip, ip_len) == 0)
+			return 1;
+		if (reach_closeness(a, &own[i]) > closest)
+			closest = reach_closeness(a, &own[i]);
+	}
+	return reach_of(a) << 16 | closest;
 }
 
-bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own,
+bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own, size_t n_own,
 		char ret[LINK_PLACE_MAX])
 {
 	char host[LINK_PLACE_MAX - sizeof("[]:65535") + 1], place[LINK_PLACE_MAX];
@@ -106,7 +116,7 @@ bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own
 	uint16_t port;
 
 	for (size_t i = 0; i < n; i++) {
-		const unsigned rank = rank_of(&v[i], own);
+		const unsigned rank = rank_of(&v[i], own, n_own);
 
 		if (rank <= best || reach_of(&v[i]) == REACH_NOWHERE ||
 		    !multiaddr_is_plain_tcp(&v[i]) ||

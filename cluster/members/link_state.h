@@ -46,9 +46,9 @@ bool link_guess_address(const struct multiaddr *v, size_t n, const struct multia
 
 #define LINK_PLACE_MAX 80 /* A host and a port have at most so many bytes, with the final zero. */
 /* Writes host and port of the TCP address in @v that other machines are most likely to reach, such
- * as "10.1.0.2:4001" or "[fd00::2]:4001". @own is an address of this machine, or NULL. False: there
- * is no such address. */
-bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own,
+ * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. False: there is
+ * no such address. */
+bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own, size_t n_own,
 		char ret[LINK_PLACE_MAX]);
 /* Returns whether @text has the form that link_place writes. */
 bool link_is_place(const char *text);

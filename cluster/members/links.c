@@ -6,8 +6,8 @@
 
 #include "cluster/members/links_internal.h"
 #include "cluster/members/members.h"
+#include "cluster/members/privacy.h"
 #include "cluster/tracker/kubo_self.h"
-#include "types/reach.h"
 #include "util/clock.h"
 #include "util/timer.h"
 
@@ -219,16 +219,13 @@ void links_note_kubo(struct cluster *c)
 
 /* ---- the report of this peer ---- */
 
-/* Returns an address of this machine in a network, or NULL. */
-static const struct multiaddr *own_address(const struct cluster *c)
+static void find_place(const struct cluster *c, const struct multiaddr *v, size_t n,
+		       char ret[LINK_PLACE_MAX])
 {
-	size_t n;
-	const struct multiaddr *own = host_addresses(c->host, &n);
+	size_t n_own;
+	const struct multiaddr *own = host_addresses(c->host, &n_own);
 
-	for (size_t i = 0; i < n; i++)
-		if (reach_of(&own[i]) >= REACH_NETWORK)
-			return &own[i];
-	return NULL;
+	link_place(v, n, own, n_own, ret);
 }
 
 static void find_kubo_place(const struct cluster *c, const struct member_link *link,
@@ -242,7 +239,7 @@ static void find_kubo_place(const struct cluster *c, const struct member_link *l
 	/* The first candidate is at the address of its peer, which is known to lead there. */
 	if (n > 0 && link->from.len > 0)
 		n = 1;
-	link_place((const void *)all.data, n, own_address(c), ret);
+	find_place(c, (const void *)all.data, n, ret);
 	buf_deinit(&all);
 }
 
@@ -254,8 +251,9 @@ static void find_places(const struct cluster *c, const struct member_link *link,
 	if (!link->is_trusted)
 		return;
 	if (link->outages[LINK_CLUSTER].is_blamed)
-		link_place(known, host_addresses_of(c->host, &link->peer, known, ARRAY_LEN(known)),
-			   own_address(c), gap->place[LINK_CLUSTER]);
+		find_place(c, known,
+			   host_addresses_of(c->host, &link->peer, known, ARRAY_LEN(known)),
+			   gap->place[LINK_CLUSTER]);
 	if (link->outages[LINK_KUBO].is_blamed)
 		find_kubo_place(c, link, gap->place[LINK_KUBO]);
 }
@@ -355,9 +353,11 @@ static bool watch_member(struct cluster *c, struct member_link *link, int64_t no
 	bool is_new = false;
 
 	outage_set(&link->outages[LINK_CLUSTER], is_alive && !is_connected, now);
+	/* Nodes with different keys cannot connect, whatever their ports; privacy.h reports that.
+	 */
 	outage_set(&link->outages[LINK_KUBO],
 		   is_alive && links_is_dialled(c, link) && !c->links->is_silent &&
-		       !link->is_down && !link->is_connected,
+		       !link->is_down && !link->is_connected && !privacy_separates(c, &link->peer),
 		   now);
 	if (link->peer_dials > 0 && !is_connected)
 		host_connect(c->host, &link->peer, NULL, NULL);

@@ -2,7 +2,7 @@
  * Watches the two connections to each member: that of the peers, and that of their Kubo nodes.
  * Connects Kubo to the node of a member as soon as a ping or an ID names it, and again when the
  * connection is lost. The pings of this peer say which connections are missing (link_report.h).
- * See "Connections of Kubo" in docs/pinning.md. Loop's thread.
+ * See "Kubo connections" in docs/pinning.md. Loop's thread.
  */
 #pragma once
 

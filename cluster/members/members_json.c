@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/link_view.h"
 #include "cluster/members/members.h"
 #include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
 #include "cluster/tracker/kubo_self.h"
 #include "net/connection/traffic.h"
 #include "net/rpc/gorpc.h"
@@ -166,17 +168,6 @@ static const char *text_in(const json_t *object, const char *key)
 	return s ? s : "";
 }
 
-static json_t *links_of(const json_t *id, const char *self)
-{
-	json_t *list = json_array(), *peer;
-	size_t i;
-
-	json_array_foreach (json_object_get(id, "cluster_peers"), i, peer)
-		if (strcmp(json_string_value(peer), self) != 0)
-			json_array_append(list, peer);
-	return list;
-}
-
 static void graph_add_member(void *arg, const struct member *m)
 {
 	struct graph *g = arg;
@@ -191,9 +182,10 @@ static void graph_add_member(void *arg, const struct member *m)
 		return;
 	said = m->error[0] ? NULL : rpc_id_json_of(m->id, m->id_len);
 	json_object_set_new(g->trust, id, json_boolean(m->trusted));
-	json_object_set_new(g->links, id, said ? links_of(said, id) : json_array());
+	json_object_set_new(g->links, id, json_array());
 	if (!said)
 		return;
+	json_object_set(g->links, id, json_object_get(said, "cluster_peers"));
 	json_object_set_new(g->names, id, shown_text(text_in(said, "peername")));
 	ipfs = json_object_get(said, "ipfs");
 	if (!text_in(ipfs, "error")[0])
@@ -218,6 +210,29 @@ static void graph_add_members(struct graph *g)
 	buf_deinit(&peers);
 }
 
+/* An ID lists the members that are alive, also those that its sender hears only through others.
+ * Such a member cannot be asked for its own ID, but its ping has its name. */
+static void graph_complete_member(struct graph *g, const struct link_view *view, const char *id)
+{
+	char name[PEER_NAME_MAX];
+	struct peerid member;
+	json_t *links, *peer;
+	size_t i;
+
+	if (peerid_parse(id, strlen(id), &member, NULL) < 0)
+		return;
+	links = link_view_connected(view, &member, json_object_get(g->links, id));
+	json_array_foreach (links, i, peer)
+		if (strcmp(json_string_value(peer), id) == 0)
+			json_array_remove(links, i--);
+	json_object_set_new(g->links, id, links);
+	if (json_object_get(g->names, id))
+		return;
+	cluster_peer_name(g->c, &member, name);
+	if (name[0])
+		json_object_set_new(g->names, id, shown_text(name));
+}
+
 json_t *cluster_graph_json(const struct cluster *c)
 {
 	struct graph g = { .c = c,
@@ -226,7 +241,9 @@ json_t *cluster_graph_json(const struct cluster *c)
 			   .links = json_object(),
 			   .trust = json_object(),
 			   .to_ipfs = json_object() };
-	json_t *own = json_array();
+	json_t *own = json_array(), *links;
+	struct link_view view;
+	const char *id;
 
 	peerid_format(&c->opt.self, g.self);
 	cluster_each_member(c, add_own_link, own);
@@ -234,6 +251,10 @@ json_t *cluster_graph_json(const struct cluster *c)
 	graph_add_members(&g);
 	if (!g.self_done)
 		add_self(&g);
+	link_view_init(&view, c);
+	json_object_foreach (g.links, id, links)
+		graph_complete_member(&g, &view, id);
+	link_view_deinit(&view);
 	return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o}", "cluster_id", g.self, "id_to_peername",
 			 g.names, "ipfs_links", g.ipfs_links, "cluster_links", g.links,
 			 "cluster_trust_links", g.trust, "cluster_to_ipfs", g.to_ipfs);

@@ -20,7 +20,8 @@ int cluster_self_id(const struct cluster *c, struct buf *out);
 #define SHOWN_KUBO_NOT_ASKED "Kubo has not answered yet"
 /* The same for a member, from its latest answer. NULL: not a member. */
 json_t *cluster_member_json(const struct cluster *c, const struct peerid *peer);
-/* The connections between the members, by their latest answers. CLUSTER_GRAPH adds their Kubos. */
+/* The connections between the members, by their answers and pings. CLUSTER_GRAPH adds their Kubos.
+ */
 json_t *cluster_graph_json(const struct cluster *c);
 /* The bytes on connections to other peers by protocol, in total and per second. */
 json_t *cluster_bandwidth_json(void);

@@ -14,7 +14,8 @@
 struct inspection {
 	struct net_state *ns;
 	struct cluster_network net;
-	struct buf own, others;
+	struct buf own, others, unreached;
+	const struct multiaddr *announced; /* This peer has net.announced addresses. */
 	/* How many connected trusted peers see our connections come from each public address. */
 	struct seen {
 		uint8_t ip[16];
@@ -33,6 +34,7 @@ void net_state_deinit(struct net_state *ns)
 {
 	buf_deinit(&ns->own);
 	buf_deinit(&ns->others);
+	buf_deinit(&ns->unreached);
 	pthread_mutex_destroy(&ns->lock);
 }
 
@@ -69,7 +71,14 @@ static bool inspect_known(void *arg, const struct peerid *peer, const struct mul
 
 	if (peerid_equal(peer, &ns->opt->self))
 		return true;
-	l->net.trusted_known += consensus_trusts(ns->opt->consensus, peer);
+	if (consensus_trusts(ns->opt->consensus, peer)) {
+		struct cluster_unreached unreached = { .peer = *peer };
+
+		l->net.trusted_known++;
+		if (!host_is_connected(ns->opt->host, peer) &&
+		    link_place(v, n, l->announced, l->net.announced, unreached.place))
+			buf_append(&l->unreached, &unreached, sizeof(unreached));
+	}
 	if (!ns->is_member(ns->arg, peer))
 		return true;
 	for (size_t i = 0; i < n; i++)
@@ -177,11 +186,14 @@ static bool has_no_listeners(const struct net_state *ns, const struct cluster_ne
 void net_state_take(struct net_state *ns)
 {
 	struct inspection l = { .ns = ns,
-				.others = BUF_INIT(RPC_LIST_MAX * sizeof(struct multiaddr)) };
+				.others = BUF_INIT(RPC_LIST_MAX * sizeof(struct multiaddr)),
+				.unreached =
+				    BUF_INIT(MEMBERS_MAX * sizeof(struct cluster_unreached)) };
 	size_t n, named = trusted_by_name(ns);
 	const struct multiaddr *own = host_addresses(ns->opt->host, &n);
 
 	l.net.announced = n;
+	l.announced = own;
 	for (size_t i = 0; i < n; i++)
 		add_address(&l.own, &ns->opt->self, own[i]);
 	host_each_known(ns->opt->host, inspect_known, &l);
@@ -202,9 +214,11 @@ void net_state_take(struct net_state *ns)
 		l.net.unheard_ns = ns->now.unheard_ns ? ns->now.unheard_ns : clock_now_ns();
 	buf_deinit(&ns->own);
 	buf_deinit(&ns->others);
+	buf_deinit(&ns->unreached);
 	ns->now = l.net;
 	ns->own = l.own;
 	ns->others = l.others;
+	ns->unreached = l.unreached;
 	pthread_mutex_unlock(&ns->lock);
 }
 
@@ -223,6 +237,16 @@ int net_state_addresses(struct net_state *ns, struct buf *own, struct buf *other
 	r = buf_append(own, ns->own.data, ns->own.len);
 	if (r == 0)
 		r = buf_append(others, ns->others.data, ns->others.len);
+	pthread_mutex_unlock(&ns->lock);
+	return r;
+}
+
+int net_state_unreached(struct net_state *ns, struct buf *out)
+{
+	int r;
+
+	pthread_mutex_lock(&ns->lock);
+	r = buf_append(out, ns->unreached.data, ns->unreached.len);
 	pthread_mutex_unlock(&ns->lock);
 	return r;
 }

@@ -21,6 +21,7 @@ struct net_state {
 	pthread_mutex_t lock; /* protects all below */
 	struct cluster_network now;
 	struct buf own, others; /* struct multiaddr: of this peer and of the others, with IDs */
+	struct buf unreached;   /* It has a struct cluster_unreached for each such peer. */
 };
 
 /* The fields above the lock must be set before. */
@@ -31,3 +32,4 @@ void net_state_take(struct net_state *ns);
 void net_state_get(struct net_state *ns, struct cluster_network *ret);
 /* Appends the addresses. */
 int net_state_addresses(struct net_state *ns, struct buf *own, struct buf *others);
+int net_state_unreached(struct net_state *ns, struct buf *out);

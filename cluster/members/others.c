@@ -4,6 +4,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/members.h"
+#include "cluster/members/seen.h"
 #include "cluster/members/trust.h"
 #include "util/clock.h"
 
@@ -25,6 +26,19 @@ bool cluster_network(const struct cluster *c, struct cluster_network *ret)
 	if (c->members)
 		net_state_get(members_net(c->members), ret);
 	return c->members;
+}
+
+int cluster_list_unreached(const struct cluster *c, struct buf *out)
+{
+	struct buf all = BUF_INIT(0);
+	int r = c->members ? net_state_unreached(members_net(c->members), &all) : 0;
+	const struct cluster_unreached *v = (const void *)all.data;
+
+	for (size_t i = 0; r == 0 && i < all.len / sizeof(*v); i++)
+		if (cluster_is_participant(c, &v[i].peer) && !seen_is_removed(c, &v[i].peer))
+			r = buf_append(out, &v[i], sizeof(*v));
+	buf_deinit(&all);
+	return r;
 }
 
 void cluster_each_metric(const struct cluster *c, const char *name, bool any,

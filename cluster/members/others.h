@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "cluster/members/link_state.h"
 #include "cluster/members/monitor.h"
 #include "consensus/consensus.h"
 #include "net/gossip/gossip.h"
@@ -70,6 +71,13 @@ struct cluster_network {
 };
 /* False: this peer is offline. */
 bool cluster_network(const struct cluster *c, struct cluster_network *ret);
+/* A trusted peer whose address is known, and to which there is no connection. */
+struct cluster_unreached {
+	struct peerid peer;
+	char place[LINK_PLACE_MAX]; /* This is its host and port. */
+};
+/* Appends them as of the last update, except for removed peers. -ENOMEM. */
+int cluster_list_unreached(const struct cluster *c, struct buf *out);
 /* Calls @fn for the metrics with this name as monitor_each does; expired ones only with @any. */
 void cluster_each_metric(const struct cluster *c, const char *name, bool any,
 			 bool (*fn)(void *arg, const struct metric *metric), void *arg);

@@ -128,6 +128,35 @@ bool seen_is_up(const struct cluster *c, const struct peerid *peer)
 	       (c->monitor && monitor_is_alive(c->monitor, peer, clock_now_ns()));
 }
 
+bool seen_is_removed(const struct cluster *c, const struct peerid *peer)
+{
+	return marks_has(c->monitor, MARK_RETIRED, peer);
+}
+
+bool seen_takes_part(const struct cluster *c, const struct peerid *peer)
+{
+	return cluster_is_participant(c, peer);
+}
+
+static void note_received(void *arg, const struct metric *ping)
+{
+	*(int64_t *)arg = ping->received_ns / NS_PER_S;
+}
+
+int64_t seen_last_s(struct cluster *c, const struct peerid *peer)
+{
+	const struct peer_entry *known;
+	int64_t time_s = 0;
+
+	if (c->monitor && monitor_find(c->monitor, MONITOR_PING, peer, note_received, &time_s))
+		return time_s;
+	pthread_mutex_lock(&c->lock);
+	known = peer_list_find(&c->seen->list, peer);
+	time_s = known ? known->time_s : 0;
+	pthread_mutex_unlock(&c->lock);
+	return time_s;
+}
+
 size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
 {
 	const int64_t now_s = clock_now_s();
@@ -144,7 +173,7 @@ size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
 		struct buf *to;
 
 		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(c, peer) ||
-		    marks_has(c->monitor, MARK_RETIRED, peer))
+		    seen_is_removed(c, peer))
 			continue;
 		members++;
 		to = seen_is_up(c, peer) ? up : down;

@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "types/peerid.h"
 #include "util/buf.h"
@@ -22,6 +23,13 @@ size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
 bool seen_had_member(const struct cluster *c);
 /* Whether @peer is this one, or has a valid ping. */
 bool seen_is_up(const struct cluster *c, const struct peerid *peer);
+/* Returns whether @peer was written to peers/remove. */
+bool seen_is_removed(const struct cluster *c, const struct peerid *peer);
+/* Returns whether @peer is in the peerset or, in crdt mode, trusted. */
+bool seen_takes_part(const struct cluster *c, const struct peerid *peer);
+/* Returns the Unix time of the last ping of @peer, or 0. A time before the start of this peer can
+ * be an hour too early. */
+int64_t seen_last_s(struct cluster *c, const struct peerid *peer);
 
 /* Loop's thread. */
 int seen_new(struct cluster *c);

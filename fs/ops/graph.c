@@ -1,7 +1,7 @@
 /*
  * health/graph.json and graph.dot: which members are connected, according to the latest answer
- * of each. Connections between Kubo nodes are not included. Source: ConnectGraph of ipfs-cluster
- * 1.1.6 (connect_graph.go); ipfs-cluster-ctl's graph.go.
+ * and ping of each. Connections between Kubo nodes are not included. Source: ConnectGraph of
+ * ipfs-cluster 1.1.6 (connect_graph.go); ipfs-cluster-ctl's graph.go.
  */
 #include <ctype.h>
 #include <errno.h>

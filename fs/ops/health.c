@@ -277,6 +277,23 @@ static bool count_away(void *arg, const struct metric *m)
 	return true;
 }
 
+/* Adds the ports that do not answer: ", and that no firewall blocks 12D3... at 10.1.0.2:9096". */
+static int add_unreached(struct fs *fs, struct buf *out)
+{
+	struct buf all = BUF_INIT(0);
+	int r = cluster_list_unreached(fs->cluster, &all);
+	const struct cluster_unreached *v = (const void *)all.data;
+	const size_t n = all.len / sizeof(*v);
+
+	for (size_t i = 0; r == 0 && i < n && i < CLUSTER_NAMED_MAX; i++)
+		r = buf_printf(out, "%s %s at %s", i == 0 ? ", and that no firewall blocks" : ",",
+			       peerid_text(&v[i].peer).s, v[i].place);
+	if (r == 0 && n > CLUSTER_NAMED_MAX)
+		r = buf_str(out, " and the others in peers/list");
+	buf_deinit(&all);
+	return r;
+}
+
 static int network_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	struct cluster_network net;
@@ -295,15 +312,24 @@ static int network_problems(struct fs *fs, const struct store_info *info, struct
 			       "connections failed, probably because the secrets differ: %" PRIu64
 			       " since the start, the last one at %s; compare cluster.secret\n",
 			       net.host.bad_first_token, view_time(net.other_secret_ns).s);
-	if (r == 0 && net.trusted_known > away && net.trusted_connected == 0 &&
-	    !cluster_has_peerset(fs->cluster))
-		r = buf_printf(
-		    out,
-		    "not connected to any of the %zu other trusted peers: changes are neither sent "
-		    "nor received; check that those peers run and can be reached at a /tcp "
-		    "address\n",
-		    net.trusted_known);
-	return r;
+	if (r < 0 || net.trusted_known <= away || net.trusted_connected > 0)
+		return r;
+	/* Raft decides itself when missing members are a problem. */
+	if (cluster_has_peerset(fs->cluster) && cluster_blocked(fs->cluster, NULL) == 0)
+		return 0;
+	r = buf_printf(out,
+		       "not connected to any of the %zu other trusted peers: changes are neither "
+		       "sent nor received; check that those peers run and can be reached at a /tcp "
+		       "address",
+		       net.trusted_known);
+	if (r == 0)
+		r = add_unreached(fs, out);
+	return r < 0 ? r : buf_byte(out, '\n');
+}
+
+static int link_problems(struct fs *fs, const struct store_info *info, struct buf *out)
+{
+	return link_view_problems(fs->cluster, out);
 }
 
 static int name_peers(struct buf *out, const struct peerid *v, size_t n, const char *before,
@@ -517,10 +543,10 @@ static int render_problems(struct call *c, uint64_t ino, struct buf *out, int64_
 {
 	static int (*const checks[])(struct fs * fs, const struct store_info *info,
 				     struct buf *out) = {
-		process_problems, peer_problems,    import_problems, replica_problems,
-		kept_problems,    network_problems, reach_problems,  name_problems,
-		clock_problems,   node_problems,    sync_problems,   kubo_problems,
-		disk_problems,    pin_problems,     space_problems,  files_problems,
+		process_problems, peer_problems,  import_problems, replica_problems, kept_problems,
+		network_problems, reach_problems, name_problems,   clock_problems,   node_problems,
+		sync_problems,    kubo_problems,  disk_problems,   pin_problems,     space_problems,
+		files_problems,   link_problems,
 	};
 	const struct store_info *info = call_info(c);
 	struct buf text = BUF_INIT(0);

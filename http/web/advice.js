@@ -20,6 +20,7 @@ const REMEDIES = [
 		([, id]) => ({ text: 'Remove this peer', method: 'DELETE', path: `peers/${id}` })],
 	[/; see status\/errors/, '', PLACES.failed],
 	[/; see ipfs\/kept.*|, or check ipfs\/kept.*/, '', PLACES.peers],
+	[/; see peers\/list| in peers\/list/, '', PLACES.peers],
 	[/see peers\/ for/, 'see', PLACES.peers],
 	[/see health\/problems/, 'see the problems', PLACES.overview],
 	[/(?:copy|write) [a-z ]*dump to state\/import/, 'restore a backup', PLACES.backup],

@@ -67,7 +67,8 @@ static json_t *web_error_of(const json_t *member, bool kubo_answers)
 		   : json_object_get(json_object_get(member, "ipfs"), "error");
 }
 
-static void web_add_member(struct cluster *c, struct web_peers *x, const struct peerid *peer)
+static void web_add_member(struct cluster *c, struct web_peers *x, const struct link_view *links,
+			   const struct peerid *peer)
 {
 	bool self = peerid_equal(peer, &cluster_options(c)->self);
 	json_t *member = cluster_member_json(c, peer), *j;
@@ -85,7 +86,9 @@ static void web_add_member(struct cluster *c, struct web_peers *x, const struct 
 		json_object_set_new(j, "since", json_string(""));
 		json_object_set(j, "error",
 				web_error_of(member, json_is_integer(json_object_get(j, "used"))));
-		json_object_set(j, "connected", json_object_get(member, "cluster_peers"));
+		json_object_set_new(
+		    j, "connected",
+		    link_view_connected(links, peer, json_object_get(member, "cluster_peers")));
 	}
 	cluster_space_of(c, peer, &space);
 	if (space.full_s > 0 && rfc3339_format(space.full_s, full) == 0)
@@ -128,6 +131,7 @@ static void web_on_spaces(struct http_request *rq, struct cluster_request *cr, i
 	struct web_peers *x = rq->arg;
 	struct buf members = BUF_INIT(0);
 	struct cluster_replicas found;
+	struct link_view links;
 	json_int_t used, total;
 	const char *id;
 	json_t *lost;
@@ -143,8 +147,10 @@ static void web_on_spaces(struct http_request *rq, struct cluster_request *cr, i
 	cluster_each_metric(rq->cluster, MONITOR_AWAY, false, web_note_maintenance, x);
 	if (buf_append(&members, self, sizeof(*self)) == 0)
 		cluster_each_member(rq->cluster, web_note_member, &members);
+	link_view_init(&links, rq->cluster);
 	for (size_t at = 0; at < members.len; at += sizeof(*self))
-		web_add_member(rq->cluster, x, (const void *)(members.data + at));
+		web_add_member(rq->cluster, x, &links, (const void *)(members.data + at));
+	link_view_deinit(&links);
 	buf_deinit(&members);
 	json_object_foreach (x->known, id, lost)
 		if (!cluster_has_peerset(rq->cluster) && !json_object_get(x->removed, id))

@@ -17,7 +17,8 @@ setup_file() {
 	local pings='.cluster.monitor_ping_interval = "10s"'
 	local numpin=".informer.numpin.metric_ttl = \"6s\" | $pings"
 	go_init 1 "$by_size | $pings"
-	ours_init 2 "$by_size | $numpin | .ipfs_connector.ipfshttp.pin_timeout = \"10m\""
+	ours_init 2 "$by_size | $numpin | .ipfs_connector.ipfshttp.pin_timeout = \"10m\"
+		| .ipfs_connector.ipfshttp.connect_swarms_delay = \"0s\"" # the Kubo nodes listen on loopback only
 	ours_init 3 "$numpin | .allocator.balanced.allocate_by = [\"numpin\"]"
 	peers_know 2 1
 	peers_know 3 1 2
@@ -83,7 +84,7 @@ lists() {
 	for n in 2 3; do
 		find "$(mnt "$n")/peers" -mindepth 1 -printf '%f\n' | sort >"$BATS_TEST_TMPDIR/names"
 		{
-			printf '%s\n' add balance maintenance remove repin self
+			printf '%s\n' add balance list maintenance remove repin self
 			for m in 1 2 3; do
 				echo "$(peer_id "$m").json"
 			done

@@ -95,6 +95,7 @@ nat_forward() {
 }
 
 # port_close N PORT, ports_open N: make host N drop what arrives at this TCP and UDP port, and end all of that.
+# This includes the answers to the dials of Kubo, which come from the port at which it listens.
 port_close() {
 	on "$1" nft -f - <<-EOF
 		table inet firewall {

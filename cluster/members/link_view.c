@@ -1,0 +1,189 @@
+#include "cluster/members/link_view.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/members/others.h"
+
+#define PROBLEM_LINES_MAX 8
+
+struct sender {
+	struct peerid peer; /* It is the first field, so that an ID can be the key of a search. */
+	bool is_trusted;
+	struct link_report report;
+};
+
+/* ---- the snapshot ---- */
+
+static bool add_sender(void *arg, const struct metric *ping)
+{
+	struct sender sender = { .peer = ping->peer, .is_trusted = !ping->stranger };
+	json_t *doc = json_loadb(ping->value, ping->value_len, 0, NULL);
+
+	link_report_read(doc, &sender.report);
+	json_decref(doc);
+	return buf_append(arg, &sender, sizeof(sender)) == 0;
+}
+
+void link_view_init(struct link_view *view, const struct cluster *c)
+{
+	*view = (struct link_view){ .c = c, .senders = BUF_INIT(0) };
+	cluster_each_metric(c, MONITOR_PING, false, add_sender, &view->senders);
+}
+
+void link_view_deinit(struct link_view *view)
+{
+	buf_deinit(&view->senders);
+}
+
+static int by_peer(const void *a, const void *b)
+{
+	return peerid_compare(a, b);
+}
+
+/* Returns NULL if the member is down. */
+static const struct link_report *report_of(const struct link_view *view, const struct peerid *peer)
+{
+	const size_t n = view->senders.len / sizeof(struct sender);
+	const struct sender *sender =
+	    n > 0 ? bsearch(peer, view->senders.data, n, sizeof(*sender), by_peer) : NULL;
+
+	return sender ? &sender->report : NULL;
+}
+
+bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *member)
+{
+	const struct link_report *report = report_of(view, member);
+
+	return report && report->is_given && !report->is_kubo_up;
+}
+
+/* ---- connections that exist ---- */
+
+static void note_connected(void *arg, const struct member *member)
+{
+	*(bool *)arg = member->connected;
+}
+
+static bool are_connected(const struct link_view *view, const struct peerid *a,
+			  const struct peerid *b)
+{
+	const struct peerid *self = &view->c->opt.self;
+	const struct link_report *of_a = report_of(view, a), *of_b = report_of(view, b);
+	bool is_connected = false;
+
+	if (peerid_equal(a, b))
+		return true;
+	if (!peerid_equal(a, self) && !peerid_equal(b, self))
+		return of_a && of_b && link_report_allows(of_a, a, of_b, b);
+	cluster_find_member(view->c, peerid_equal(a, self) ? b : a, note_connected, &is_connected);
+	return is_connected;
+}
+
+json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
+			    const json_t *peers)
+{
+	const struct link_report *report = report_of(view, member);
+	const struct sender *senders = (const void *)view->senders.data;
+	json_t *list = json_array(), *id;
+	struct peerid peer;
+	size_t i;
+
+	if (report && link_report_is_complete(report)) {
+		for (i = 0; i < view->senders.len / sizeof(*senders); i++)
+			if (are_connected(view, member, &senders[i].peer))
+				json_array_append_new(list,
+						      json_string(peerid_text(&senders[i].peer).s));
+		return list;
+	}
+	json_array_foreach (peers, i, id)
+		if (json_is_string(id) &&
+		    peerid_parse(json_string_value(id), json_string_length(id), &peer, NULL) == 0 &&
+		    are_connected(view, member, &peer))
+			json_array_append(list, id);
+	return list;
+}
+
+/* ---- ports that cannot be reached ---- */
+
+void link_view_each_fault(const struct link_view *view,
+			  void (*fn)(void *arg, const struct link_fault *fault), void *arg)
+{
+	const struct sender *senders = (const void *)view->senders.data;
+
+	for (size_t i = 0; i < view->senders.len / sizeof(*senders); i++)
+		for (size_t k = 0; senders[i].is_trusted && k < senders[i].report.n; k++) {
+			const struct link_gap *gap = &senders[i].report.gaps[k];
+			struct link_fault fault = { .from = &senders[i].peer, .to = &gap->peer };
+
+			for (fault.kind = 0; fault.kind < LINK_KINDS; fault.kind++) {
+				fault.place = gap->place[fault.kind];
+				if (fault.place[0] && report_of(view, fault.to))
+					fn(arg, &fault);
+			}
+		}
+}
+
+struct problems {
+	const struct peerid *self;
+	bool are_own; /* This pass takes the faults between this peer and another one. */
+	struct buf *out;
+	size_t n;
+	int r;
+};
+
+static int add_peer(const struct problems *x, const char *before, const struct peerid *peer)
+{
+	if (peerid_equal(peer, x->self))
+		return buf_printf(x->out, "%sthis peer", before);
+	return buf_printf(x->out, "%speer %s", before, peerid_text(peer).s);
+}
+
+static void add_problem(void *arg, const struct link_fault *fault)
+{
+	static const struct {
+		const char *program, *verb, *advice;
+	} texts[LINK_KINDS] = {
+		[LINK_CLUSTER] = { "", " cannot connect to ",
+				   "although both run: open this TCP port in the firewall of that "
+				   "host; if both are behind NAT, forward the port on the router "
+				   "of "
+				   "one, and add the address of that router to its "
+				   "cluster.announce_multiaddress" },
+		[LINK_KUBO] = { "the Kubo of ", " cannot connect to the Kubo of ",
+				"so they exchange no content: open this TCP port in the firewall "
+				"of "
+				"that host, or forward it on its router if it is behind NAT, and "
+				"check that Addresses.Swarm of that Kubo has it; one direction is "
+				"enough" },
+	};
+	struct problems *x = arg;
+	const bool is_own = peerid_equal(fault->from, x->self) || peerid_equal(fault->to, x->self);
+
+	if (x->r < 0 || is_own != x->are_own || ++x->n > PROBLEM_LINES_MAX)
+		return;
+	x->r = add_peer(x, texts[fault->kind].program, fault->from);
+	if (x->r == 0)
+		x->r = add_peer(x, texts[fault->kind].verb, fault->to);
+	if (x->r == 0)
+		x->r = buf_printf(x->out, " at %s, %s\n", fault->place, texts[fault->kind].advice);
+}
+
+int link_view_problems(const struct cluster *c, struct buf *out)
+{
+	struct problems x = { .self = &c->opt.self, .are_own = true, .out = out };
+	struct link_view view;
+
+	link_view_init(&view, c);
+	link_view_each_fault(&view, add_problem, &x);
+	x.are_own = false;
+	link_view_each_fault(&view, add_problem, &x);
+	link_view_deinit(&view);
+	if (x.r == 0 && x.n > PROBLEM_LINES_MAX)
+		x.r = buf_printf(out,
+				 "further connections between members that fail: %zu; see "
+				 "peers/list\n",
+				 x.n - PROBLEM_LINES_MAX);
+	return x.r;
+}

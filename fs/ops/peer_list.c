@@ -1,0 +1,289 @@
+/* peers/list: a table of this peer and the other members, also of those that are down. No field is
+ * empty or contains a space, so that awk finds each by its number. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/ops/views.h"
+#include "util/clock.h"
+
+#define ITEMS_MAX 8  /* A field has at most so many items, and then "...". */
+#define WIDTH_MAX 48 /* A longer field does not widen its column. */
+
+enum column {
+	COLUMN_NAME,
+	COLUMN_STATE,
+	COLUMN_FREE,
+	COLUMN_SINCE,
+	COLUMN_PLACES,
+	COLUMN_FROM,
+	COLUMN_ID,
+	COLUMNS
+};
+
+static const char *const headings[COLUMNS] = { "NAME",        "STATE", "FREE", "DOWN-SINCE",
+					       "UNREACHABLE", "FROM",  "ID" };
+
+struct row {
+	struct peerid peer;
+	bool is_self;
+	struct buf fields[COLUMNS]; /* Each has items with commas between them. */
+	unsigned items[COLUMNS];
+};
+
+struct table {
+	struct cluster *cluster;
+	struct link_view links;
+	struct buf rows; /* It has a struct row for the headings, and one for each member. */
+	int error;
+};
+
+/* ---- fields ---- */
+
+static bool has_item(const struct buf *field, const char *item)
+{
+	const size_t n = strlen(item);
+
+	for (size_t at = 0; at + n <= field->len; at++)
+		if ((at == 0 || field->data[at - 1] == ',') &&
+		    (at + n == field->len || field->data[at + n] == ',') &&
+		    memcmp(field->data + at, item, n) == 0)
+			return true;
+	return false;
+}
+
+static void add_item(struct table *t, struct row *row, enum column column, const char *item)
+{
+	struct buf *field = &row->fields[column];
+
+	if (!item[0] || has_item(field, item) || row->items[column] > ITEMS_MAX)
+		return;
+	if (buf_printf(field, "%s%s", field->len > 0 ? "," : "",
+		       ++row->items[column] > ITEMS_MAX ? "..." : item) < 0)
+		t->error = -ENOMEM;
+}
+
+/* Spaces and commas get the escapes that quote_line has for other characters. */
+static void add_name(struct table *t, struct row *row, enum column column,
+		     const struct peerid *peer)
+{
+	char name[PEER_NAME_MAX], word[4 * PEER_NAME_MAX] = "";
+	size_t n = 0;
+
+	cluster_peer_name(t->cluster, peer, name);
+	for (const char *at = name; *at; at++)
+		n += (size_t)snprintf(word + n, sizeof(word) - n,
+				      strchr(" ,", *at) ? "\\x%02x" : "%c", *at);
+	add_item(t, row, column, n == 0 && column == COLUMN_FROM ? peerid_text(peer).s : word);
+}
+
+static void note_metric(void *arg, const struct metric *metric)
+{
+	*(struct metric *)arg = *metric;
+}
+
+static void add_free_space(struct table *t, struct row *row)
+{
+	static const char *const units[] = { "B", "KB", "MB", "GB", "TB", "PB", "EB" };
+	struct metric metric = { 0 };
+	size_t unit = 0;
+	char text[32];
+	double size;
+
+	cluster_find_metric(t->cluster, "freespace", &row->peer, note_metric, &metric);
+	if (!metric.valid || metric.expire_ns < clock_now_ns() || metric.weight < 0)
+		return;
+	for (size = (double)metric.weight; size >= 999.5; unit++)
+		size /= 1000;
+	snprintf(text, sizeof(text), "%.*f%s", unit > 0 && size < 9.95, size, units[unit]);
+	add_item(t, row, COLUMN_FREE, text);
+}
+
+static void add_state(struct table *t, struct row *row, bool is_up)
+{
+	const struct peerid *peer = &row->peer;
+
+	add_item(t, row, COLUMN_STATE, is_up ? "up" : "down");
+	if (cluster_away_until(t->cluster, peer) > 0)
+		add_item(t, row, COLUMN_STATE, "maintenance");
+	if (seen_is_removed(t->cluster, peer))
+		add_item(t, row, COLUMN_STATE, "removed");
+	else if (cluster_holds_no_copies(t->cluster, peer))
+		add_item(t, row, COLUMN_STATE, "on-demand");
+	if (!row->is_self && !seen_takes_part(t->cluster, peer))
+		add_item(t, row, COLUMN_STATE,
+			 cluster_has_peerset(t->cluster) ? "no-member" : "untrusted");
+	if (link_view_lacks_kubo(&t->links, peer))
+		add_item(t, row, COLUMN_STATE, "no-kubo");
+}
+
+/* ---- rows ---- */
+
+static struct row *rows_of(const struct table *t, size_t *ret_n)
+{
+	*ret_n = t->rows.len / sizeof(struct row);
+	return (void *)t->rows.data;
+}
+
+static struct row *find_row(const struct table *t, const struct peerid *peer)
+{
+	size_t n;
+	struct row *rows = rows_of(t, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (peerid_equal(&rows[i].peer, peer))
+			return &rows[i];
+	return NULL;
+}
+
+static void add_row(struct table *t, const struct peerid *peer)
+{
+	const struct row row = { .peer = *peer,
+				 .is_self =
+				     peerid_equal(peer, &cluster_options(t->cluster)->self) };
+
+	if (!find_row(t, peer) && buf_append(&t->rows, &row, sizeof(row)) < 0)
+		t->error = -ENOMEM;
+}
+
+static bool add_member(void *arg, const struct member *member)
+{
+	if (member->alive || member->present)
+		add_row(arg, &member->peer);
+	return true;
+}
+
+/* A peer that has no connection at all also lists the peers that it tries to meet. */
+static void add_rows(struct table *t, const struct buf *unreached)
+{
+	struct buf seen = BUF_INIT(0);
+	struct cluster_network net;
+
+	add_row(t, &(struct peerid){ 0 });
+	add_row(t, &cluster_options(t->cluster)->self);
+	cluster_each_member(t->cluster, add_member, t);
+	seen_members(t->cluster, &seen, &seen);
+	for (size_t at = 0; at < seen.len; at += sizeof(struct peerid))
+		add_row(t, (const void *)(seen.data + at));
+	buf_deinit(&seen);
+	if (!cluster_network(t->cluster, &net) || net.trusted_connected > 0)
+		return;
+	for (size_t at = 0; at < unreached->len; at += sizeof(struct cluster_unreached))
+		add_row(t, &((const struct cluster_unreached *)(unreached->data + at))->peer);
+}
+
+static void fill_row(struct table *t, struct row *row, const struct buf *unreached)
+{
+	const struct cluster_unreached *v = (const void *)unreached->data;
+	const bool is_up = seen_is_up(t->cluster, &row->peer);
+
+	add_name(t, row, COLUMN_NAME, &row->peer);
+	add_state(t, row, is_up);
+	add_free_space(t, row);
+	add_item(t, row, COLUMN_ID, peerid_text(&row->peer).s);
+	if (is_up)
+		return;
+	add_item(t, row, COLUMN_SINCE, view_time(seen_last_s(t->cluster, &row->peer) * NS_PER_S).s);
+	for (size_t i = 0; i < unreached->len / sizeof(*v); i++)
+		if (peerid_equal(&v[i].peer, &row->peer)) {
+			add_item(t, row, COLUMN_PLACES, v[i].place);
+			add_name(t, row, COLUMN_FROM, &cluster_options(t->cluster)->self);
+		}
+}
+
+static void add_fault(void *arg, const struct link_fault *fault)
+{
+	struct row *row = find_row(arg, fault->to);
+
+	if (!row)
+		return;
+	add_item(arg, row, COLUMN_PLACES, fault->place);
+	add_name(arg, row, COLUMN_FROM, fault->from);
+}
+
+/* ---- the text ---- */
+
+/* This peer comes first, and the others follow by name. */
+static int by_name(const void *first, const void *second)
+{
+	const struct row *a = first, *b = second;
+	const struct buf *name_a = &a->fields[COLUMN_NAME], *name_b = &b->fields[COLUMN_NAME];
+	const size_t common = name_a->len < name_b->len ? name_a->len : name_b->len;
+	const int order = common > 0 ? memcmp(name_a->data, name_b->data, common) : 0;
+
+	if (a->is_self != b->is_self)
+		return b->is_self - a->is_self;
+	if (order != 0)
+		return order;
+	if (name_a->len != name_b->len)
+		return name_a->len < name_b->len ? -1 : 1;
+	return peerid_compare(&a->peer, &b->peer);
+}
+
+/* Counts the characters of a field, which is valid UTF-8. An empty one is shown as "-". */
+static int width_of(const struct buf *field)
+{
+	int width = field->len == 0;
+
+	for (size_t i = 0; i < field->len; i++)
+		width += (field->data[i] & 0xc0) != 0x80;
+	return width;
+}
+
+static int print_rows(const struct row *rows, size_t n, struct buf *out)
+{
+	int widths[COLUMNS] = { 0 }, r = 0;
+
+	for (size_t i = 0; i < n; i++)
+		for (size_t column = 0; column < COLUMNS; column++) {
+			const int width = width_of(&rows[i].fields[column]);
+
+			if (width > widths[column] && width <= WIDTH_MAX)
+				widths[column] = width;
+		}
+	for (size_t i = 0; i < n; i++)
+		for (size_t column = 0; r == 0 && column < COLUMNS; column++) {
+			const struct buf *field = &rows[i].fields[column];
+			const int gap = widths[column] - width_of(field);
+
+			r = field->len > 0 ? buf_append(out, field->data, field->len)
+					   : buf_byte(out, '-');
+			if (r == 0 && column == COLUMNS - 1)
+				r = buf_byte(out, '\n');
+			else if (r == 0)
+				r = buf_printf(out, "  %*s", gap > 0 ? gap : 0, "");
+		}
+	return r;
+}
+
+static int render_peer_list(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+{
+	struct table t = { .cluster = c->fs->cluster, .rows = BUF_INIT(0) };
+	struct buf unreached = BUF_INIT(0);
+	struct row *rows;
+	size_t n;
+
+	link_view_init(&t.links, t.cluster);
+	t.error = cluster_list_unreached(t.cluster, &unreached);
+	add_rows(&t, &unreached);
+	rows = rows_of(&t, &n);
+	if (t.error == 0) {
+		for (enum column column = 0; column < COLUMNS; column++)
+			add_item(&t, &rows[0], column, headings[column]);
+		for (size_t i = 1; i < n; i++)
+			fill_row(&t, &rows[i], &unreached);
+		link_view_each_fault(&t.links, add_fault, &t);
+		qsort(rows + 1, n - 1, sizeof(*rows), by_name);
+	}
+	if (t.error == 0)
+		t.error = print_rows(rows, n, out);
+	for (size_t i = 0; i < n; i++)
+		for (size_t column = 0; column < COLUMNS; column++)
+			buf_deinit(&rows[i].fields[column]);
+	buf_deinit(&t.rows);
+	buf_deinit(&unreached);
+	link_view_deinit(&t.links);
+	return t.error;
+}
+TEXT_OPS(peer_list);
