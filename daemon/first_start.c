@@ -1,9 +1,11 @@
 #include "daemon/first_start.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/kubo_key.h"
 #include "daemon/probe.h"
 #include "util/path.h"
 #include "util/program.h"
@@ -79,13 +81,14 @@ int first_start_init(const struct options *o, struct err *e)
 {
 	char *by_default = o->config ? NULL : config_default_folder();
 	struct init_options io = { .folder = o->config ? o->config : by_default };
+	const char *question = getenv("PINFS_TELL_KUBO");
 	struct init_result res;
 	bool is_new;
 	int r = 0;
 
 	is_new = io.folder && !is_for_existing(o) &&
 		 (always_creates() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
-	if (getenv("PINFS_TELL_KUBO")) {
+	if (question && strcmp(question, "key") != 0) {
 		if (io.folder && !o->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
 			tell_kubo(io.folder, is_new);
 		free(by_default);
@@ -98,7 +101,11 @@ int first_start_init(const struct options *o, struct err *e)
 			first_start_report(stderr, io.folder, &res);
 		}
 	}
+	if (question && io.folder)
+		kubo_key_tell(io.folder);
 	free(by_default);
+	if (question)
+		exit(EXIT_SUCCESS); /* The start that follows reports errors. */
 	return r;
 }
 

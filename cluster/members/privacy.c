@@ -9,6 +9,7 @@
 #include "cluster/context/context.h"
 #include "cluster/members/links.h"
 #include "cluster/members/members.h"
+#include "cluster/members/newcomer.h"
 #include "cluster/members/privacy_rules.h"
 #include "cluster/members/seen.h"
 #include "ipfs/kubo_disk.h"
@@ -185,7 +186,7 @@ static bool hear_ping(void *arg, const struct metric *ping)
 		return true;
 	if (p->heard_ms == 0)
 		p->heard_ms = s.since_ms;
-	if (ping->noted)
+	if (ping->value_len == 0) /* The peer has connected, and has sent no ping yet. */
 		return true;
 	value = json_loadb(ping->value, ping->value_len, 0, NULL);
 	s.claim = privacy_claim_read(value);
@@ -222,10 +223,12 @@ static bool is_new_repository(const struct privacy *p, const struct shown *s)
  * does so once, so that nobody who joins later can open its Kubo. */
 static bool is_following(struct cluster *c, const struct shown *s)
 {
+	const enum newcomer_state state = newcomer_state(c);
 	const struct privacy *p = c->privacy;
 
 	return s->is_own && !p->has_followed && c->opt.config->has_secret &&
-	       ((p->had_members && is_new_repository(p, s)));
+	       (state == NEWCOMER_JOINING || state == NEWCOMER_JOINED ||
+		(p->had_members && is_new_repository(p, s)));
 }
 
 static void follow(struct cluster *c, struct hearing *h)
@@ -273,11 +276,13 @@ static void describe_mode(struct cluster *c, struct shown *next)
 	const struct privacy *p = c->privacy;
 	const bool has_foreign_key =
 	    p->key.state == SWARM_KEY_SET && privacy_keys_differ(&p->key, &p->derived);
+	const bool may_join =
+	    next->is_own && !p->has_followed && newcomer_state(c) == NEWCOMER_ALONE;
 
 	next->is_private =
 	    has_foreign_key || (present_mode(p) == PRIVACY_PRIVATE && c->opt.config->has_secret);
 	next->claim.mode = next->is_private ? PRIVACY_PRIVATE : PRIVACY_OPEN;
-	if (is_following(c, next))
+	if (may_join || is_following(c, next))
 		next->claim.mode = PRIVACY_UNDECIDED;
 	if (next->is_private && next->claim.key.state == SWARM_KEY_NONE)
 		next->keyless_since_ms =
@@ -344,7 +349,7 @@ int privacy_new(struct cluster *c)
 		return 0;
 	p->started_ms = clock_mono_ms();
 	p->stored = read_mode(c);
-	p->invited = p->stored != PRIVACY_UNSAID && path_has(c->opt.config_folder, "joining");
+	p->invited = p->stored != PRIVACY_UNSAID && path_has(c->opt.config_folder, NEWCOMER_FILE);
 	p->had_members = seen_had_member(c) || c->opt.took_over ||
 			 (store_info_read(c->opt.store, &info) == 0 && info.pins > 0);
 	if (c->opt.config->has_secret)

@@ -197,6 +197,18 @@ pins, and in crdt mode also what the Go program changes later. It never writes t
 removed pins could return, the start fails and says what to choose. _docs/joining.md_ has the procedures, also for the
 way back.
 
+# PRIVACY
+
+A Kubo repository that *pinfs-kubo* creates for a new cluster is private: only nodes with its _swarm.key_ can connect.
+That key is derived from *cluster.secret*, and follows it; an empty secret gives no privacy. A peer that joins takes the
+mode of the members. The content is not encrypted on the disks.
+
+*pinfs-kubo public* removes the key and lets Kubo use the public IPFS network, which pins of content outside the cluster
+need. *pinfs-kubo private* undoes that. Both take *-o config=*, and restart a Kubo that *pinfs-kubo* runs. Members
+exchange content only if they have the same mode, so run the command on each of them.
+
+Other repositories are never changed. _health/problems_ names a member whose Kubo lacks the key, and the file to copy.
+
 # SIGNALS
 
 SIGTERM, SIGINT, SIGHUP (unless it is ignored, as by *nohup*(1)) and *fusermount3 -u MOUNTPOINT* stop the peer, also
@@ -289,6 +301,8 @@ In the configuration folder:
 :  log, vote and snapshots of a raft peer; former ones. Beside a store of *ipfs-cluster-service*: _raft.pinfs/_
 |  _store-copy/data.mdb_
 :  a copy of the pinset, for a _data.mdb_ that is damaged, and for backups of the folder
+|  _kubo-network_, _swarm.key_
+:  *private* or *open*, and the key that is derived from the secret; see PRIVACY
 |  _new-cluster_
 :  created by *--init*: a raft peer without a cluster may start one, once
 |  _store-id_

@@ -49,7 +49,7 @@ Prefix *CLUSTER*.
 
 *secret* = created by --init; 64 hexadecimal digits or ""
 	Key of the private network. With "", any host that can reach the peer can join the cluster; the log and
-	_health/problems_ warn about it.
+	_health/problems_ warn about it. The key of a private Kubo is derived from it, see PRIVACY in *pinfs*(1).
 
 *replication_factor_min*, *replication_factor_max* = -1; from 1 up, or -1 for every peer
 	For pins without their own factors. Both or none are -1, and min is at most max. With fewer peers than the minimum,

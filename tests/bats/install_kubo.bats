@@ -171,7 +171,7 @@ kubo_ended() {
 	PINFS_KUBO_SITE=http://127.0.0.1:$(next_port) run_both
 	stop_both
 	grep "^Kubo is not installed, and could not be downloaded" "$log"
-	grep "^Pins are stored and stay queued until a node runs. To install and start one: packages/pinfs-kubo" "$log"
+	grep "^Pins are stored and stay queued until a node runs. To install and start one: pinfs-kubo" "$log"
 }
 
 @test "a missing repository is created, with a limit, and without access to the public network" {
