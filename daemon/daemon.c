@@ -18,10 +18,13 @@
 #include "consensus/crdt/crdt_net.h"
 #include "consensus/raft/raft_node.h"
 #include "content/content.h"
+#include "daemon/bootstrap.h"
+#include "daemon/brought.h"
 #include "daemon/first_start.h"
 #include "daemon/folders.h"
 #include "daemon/go_raft.h"
 #include "daemon/go_store.h"
+#include "daemon/invite.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/network.h"
@@ -29,6 +32,7 @@
 #include "daemon/spare.h"
 #include "daemon/unstored.h"
 #include "daemon/warnings.h"
+#include "daemon/welcome.h"
 #include "fs/fs.h"
 #include "http/front.h"
 #include "net/host/peerstore.h"
@@ -55,8 +59,9 @@ struct daemon {
 	struct lockfile lock;
 	char *data_folder;
 	char *raft_folder;
-	struct peerid *bootstrap; /* the peers of --bootstrap, except this one */
-	size_t n_bootstrap;
+	struct bootstrap bootstrap;
+	struct brought brought;
+	struct welcome welcome;
 	struct mountpoint mountpoint;
 	uv_loop_t loop;
 	uv_work_t first_job;
@@ -174,6 +179,8 @@ static void stop(struct daemon *d)
 		fs_freeze(d->fs);
 	uv_timer_stop(&d->tick);
 	spare_stop(&d->spare);
+	welcome_stop(&d->welcome);
+	brought_stop(&d->brought);
 	r = pthread_create(&d->watchdog, NULL, watchdog, d);
 	d->watched = r == 0;
 	if (r != 0)
@@ -234,6 +241,13 @@ static int show_config(void *arg, const char *name, struct buf *out)
 		return config_identity_public(c, out);
 	r = path_read(c->peerstore, PEERSTORE_BYTES_MAX, out, NULL);
 	return r == -ENOENT ? 0 : r;
+}
+
+static int show_invitation(void *arg, struct buf *out, struct err *e)
+{
+	const struct daemon *d = arg;
+
+	return invite_render(d->config, d->bootstrap.n_trusted_before, d->cluster, out, e);
 }
 
 static int log_warning(void *arg, const char *what, const char *text)
@@ -388,51 +402,6 @@ static int open_store(struct daemon *d, struct err *e)
 	return r;
 }
 
-/* For this run, they are configured addresses. */
-static int read_bootstrap(struct daemon *d, struct err *e)
-{
-	struct multiaddrs *known = &d->config->cluster.peer_addresses;
-	struct multiaddr *v =
-	    reallocarray(known->v, known->n + d->opt->n_bootstrap + 1, sizeof(*v));
-
-	if (v)
-		known->v = v;
-	d->bootstrap = calloc(d->opt->n_bootstrap + 1, sizeof(*d->bootstrap));
-	if (!v || !d->bootstrap)
-		return err_sys(e, -ENOMEM, "--bootstrap");
-	for (size_t i = 0; i < d->opt->n_bootstrap; i++) {
-		const char *text = d->opt->bootstrap[i];
-		struct multiaddr *a = &known->v[known->n];
-
-		if (multiaddr_parse(text, strlen(text), a, e) < 0)
-			return err_wrap(e, -EINVAL, "--bootstrap");
-		known->n++;
-		if (multiaddr_peerid(a, &d->bootstrap[d->n_bootstrap]) < 0)
-			return err_set(e, -EINVAL,
-				       "--bootstrap %s: must end in /p2p/ and the peer's ID", text);
-		/* All peers may be started with the same address, also the peer that has it. */
-		d->n_bootstrap +=
-		    !peerid_equal(&d->bootstrap[d->n_bootstrap], &d->config->identity.id);
-	}
-	return 0;
-}
-
-/* Bootstrap peers are trusted in this run, as in ipfs-cluster-service. */
-static int trust_bootstrap(struct daemon *d, struct err *e)
-{
-	struct crdt_config *crdt = &d->config->crdt;
-	size_t n = d->opt->no_trust ? 0 : d->n_bootstrap;
-	struct peerid *v =
-	    realloc(crdt->trusted_peers.v, (crdt->trusted_peers.n + n + 1) * sizeof(*v));
-
-	if (!v)
-		return err_sys(e, -ENOMEM, "--bootstrap");
-	memcpy(v + crdt->trusted_peers.n, d->bootstrap, n * sizeof(*v));
-	crdt->trusted_peers.v = v;
-	crdt->trusted_peers.n += n;
-	return 0;
-}
-
 static struct raft_node_options raft_options(struct daemon *d)
 {
 	return (struct raft_node_options){ .config = &d->config->raft,
@@ -441,12 +410,27 @@ static struct raft_node_options raft_options(struct daemon *d)
 					   .self = d->config->identity.id,
 					   .store = d->store,
 					   .loop = &d->loop,
-					   .events = cluster_consensus_events(d->cluster),
+					   .events = d->cluster
+							 ? cluster_consensus_events(d->cluster)
+							 : NULL,
 					   .fresh = d->opt->fresh && d->go.has_run,
 					   .offline = d->opt->offline,
-					   .join = d->bootstrap,
-					   .n_join = d->n_bootstrap,
+					   .join = d->bootstrap.peers,
+					   .n_join = d->bootstrap.n,
 					   .former = d->go.former };
+}
+
+/* A peer that cannot join in this run keeps its pins where they are. */
+static bool can_join(const struct daemon *d)
+{
+	return !d->opt->offline && !d->opt->read_only;
+}
+
+static int set_pins_aside(struct daemon *d, struct err *e)
+{
+	const struct raft_node_options peer = raft_options(d);
+
+	return can_join(d) ? brought_set_aside(&peer, e) : 0;
 }
 
 static int build_consensus(struct daemon *d, struct err *e)
@@ -505,9 +489,7 @@ static int build_cluster(struct daemon *d, struct err *e)
 	if (r == 0)
 		r = cluster_new(&co, &d->cluster, e);
 	if (r == 0)
-		r = read_bootstrap(d, e);
-	if (r == 0)
-		r = trust_bootstrap(d, e);
+		r = bootstrap_read(d->opt, d->config, &d->bootstrap, e);
 	if (r == 0)
 		r = build_consensus(d, e);
 	return r < 0 ? r : cluster_start(d->cluster, d->consensus, e);
@@ -547,7 +529,10 @@ static int build_mount(struct daemon *d, struct err *e)
 		.debug = d->opt->debug,
 		.cluster = d->cluster,
 		.peername = d->config->cluster.peername,
-		.source = { .config = show_config, .problems = show_problems, .arg = d },
+		.source = { .config = show_config,
+			    .problems = show_problems,
+			    .invitation = show_invitation,
+			    .arg = d },
 		.mbox = &d->mbox,
 		.ended = &d->ended,
 	};
@@ -655,9 +640,13 @@ static int build(struct daemon *d, struct err *e)
 	if (r == 0)
 		r = open_store(d, e);
 	if (r == 0)
+		r = set_pins_aside(d, e);
+	if (r == 0)
 		r = build_cluster(d, e);
 	if (r == 0)
 		r = build_network(d, e);
+	if (r == 0 && can_join(d))
+		r = brought_start(&d->brought, d->cluster, e);
 	/* The mount and HTTP show each other's problems: both exist before either runs. */
 	if (r == 0) {
 		catch_signals(d);
@@ -699,7 +688,7 @@ static void daemon_close(struct daemon *d)
 	go_raft_close(&d->go.raft);
 	free(d->data_folder);
 	free(d->raft_folder);
-	free(d->bootstrap);
+	free(d->bootstrap.peers);
 	free(d->mountpoint.path);
 }
 
@@ -719,6 +708,38 @@ static int lock_folder(struct daemon *d, struct err *e)
 	}
 	free(mountpoint);
 	return r;
+}
+
+static void start_welcome(struct daemon *d, void (*answered)(void *arg), void *arg)
+{
+	const struct welcome_options options = {
+		.loop = &d->loop,
+		.config = d->config,
+		.cluster = d->cluster,
+		.network = d->network,
+		.fs = d->fs,
+		.brought = &d->brought,
+		.mountpoint = d->mountpoint.path,
+		.bootstrap = &d->bootstrap,
+		.answered = answered,
+		.arg = arg,
+	};
+
+	welcome_start(&d->welcome, &options);
+}
+
+int daemon_code_of(int r)
+{
+	switch (r) {
+	case 0:
+		return EXIT_OK;
+	case -EINVAL:
+		return EXIT_CONFIG;
+	case -EBUSY:
+		return EXIT_LOCKED;
+	default:
+		return EXIT_RUNTIME;
+	}
 }
 
 int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, struct err *e)
@@ -749,8 +770,7 @@ int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, str
 			 d.mountpoint.path ? "mounted at " : "without a mount",
 			 d.mountpoint.path ? d.mountpoint.path : "");
 		process_notify("READY=1");
-		if (ready)
-			ready(arg);
+		start_welcome(&d, ready, arg);
 		uv_run(&d.loop, UV_RUN_DEFAULT);
 	}
 	daemon_close(&d);

@@ -16,8 +16,10 @@ enum exit_code {
 	EXIT_CONFIG = 78
 };
 
+/* Returns the exit code for the result of a function that reads or writes the configuration. */
+int daemon_code_of(int r);
 /* Runs the peer until it is told to stop. @ready (may be NULL) is called once, when the mount
- * exists. Returns an exit code, with the reason in @e. */
+ * exists and the caller has its answer (welcome.h). Returns an exit code, with the reason in @e. */
 int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, struct err *e);
 /* --check: prints one line for everything that a start needs. Returns an exit code. */
 int daemon_check(const struct options *o, struct err *e);

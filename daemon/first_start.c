@@ -16,8 +16,7 @@
 #define SHOW_MS 2000
 #define TELL_MS 30000
 
-/* ./run sets PINFS_CREATE: it always creates a missing configuration. */
-static bool always_creates(void)
+bool first_start_is_by_run(void)
 {
 	return getenv("PINFS_CREATE") != NULL;
 }
@@ -25,7 +24,7 @@ static bool always_creates(void)
 static bool has_reader(const struct options *o)
 {
 	return !o->by_mount && !getenv("NOTIFY_SOCKET") &&
-	       (always_creates() || (isatty(STDIN_FILENO) && isatty(STDERR_FILENO)));
+	       (first_start_is_by_run() || (isatty(STDIN_FILENO) && isatty(STDERR_FILENO)));
 }
 
 /* Whether the folder is missing or empty. A folder that has other files has lost its
@@ -43,7 +42,7 @@ static bool is_for_existing(const struct options *o)
 {
 	const char *named = getenv("IPFS_CLUSTER_PATH");
 
-	if (always_creates())
+	if (first_start_is_by_run())
 		return o->n_bootstrap > 0 && !getenv("CLUSTER_SECRET");
 	return o->config || (named && *named) || o->offline || o->read_only || o->fresh ||
 	       o->salvage || o->n_bootstrap > 0 || !has_reader(o);
@@ -80,14 +79,16 @@ static void tell_kubo(const char *folder, bool is_new)
 int first_start_init(const struct options *o, struct err *e)
 {
 	char *by_default = o->config ? NULL : config_default_folder();
-	struct init_options io = { .folder = o->config ? o->config : by_default };
+	struct init_options io = { .folder = o->config ? o->config : by_default,
+				   .on_demand = o->on_demand };
 	const char *question = getenv("PINFS_TELL_KUBO");
 	struct init_result res;
 	bool is_new;
 	int r = 0;
 
-	is_new = io.folder && !is_for_existing(o) &&
-		 (always_creates() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
+	is_new =
+	    io.folder && !is_for_existing(o) &&
+	    (first_start_is_by_run() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
 		if (io.folder && !o->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
 			tell_kubo(io.folder, is_new);
@@ -100,6 +101,10 @@ int first_start_init(const struct options *o, struct err *e)
 			fputs("First start: no configuration found, created a new peer\n", stderr);
 			first_start_report(stderr, io.folder, &res);
 		}
+	} else if (o->on_demand && io.folder && path_has(io.folder, CONFIG_FILE)) {
+		r = config_init(&io, &res, e);
+		if (r == 0 && !res.kept_config)
+			first_start_report(stderr, io.folder, &res);
 	}
 	if (question && io.folder)
 		kubo_key_tell(io.folder);

@@ -22,3 +22,5 @@ int first_start_init(const struct options *o, struct err *e);
 void first_start_check_kubo(const struct options *o, const struct config *c);
 /* Prints what config_init has created, replaced and kept. */
 void first_start_report(FILE *f, const char *folder, const struct init_result *res);
+/* Whether PINFS_CREATE is set, as by ./run, which always creates a missing configuration. */
+bool first_start_is_by_run(void);

@@ -7,12 +7,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/members/newcomer.h"
+#include "cluster/members/privacy.h"
 #include "consensus/raft/raft_node.h"
 #include "daemon/config_internal.h"
 #include "daemon/init_service.h"
 #include "daemon/lockfile.h"
 #include "daemon/secret.h"
 #include "net/host/peerstore.h"
+#include "util/base_enc.h"
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/rfc3339.h"
@@ -141,6 +144,8 @@ struct plan {
 	char *peerstore;          /* file name */
 	bool write_peerstore;
 	bool founds; /* a new raft peer, which may start a cluster */
+	/* These are the texts of NEWCOMER_FILE and PRIVACY_FILE. They are empty without --join. */
+	struct buf inviter, network;
 };
 
 static int peers_parse(const struct init_options *o, struct plan *p, struct err *e)
@@ -179,25 +184,33 @@ static int peers_parse(const struct init_options *o, struct plan *p, struct err 
 	return 0;
 }
 
-static int service_make(const struct init_options *o, struct plan *p, struct err *e)
+/* Checks that @text can be loaded, and takes the name of the peerstore from it. */
+static int service_check(const struct buf *text, struct plan *p, struct err *e)
 {
 	const struct conf_source src = { .file = CONFIG_FILE };
-	const struct init_service s = { .consensus = o->consensus,
-					.peers = p->ids,
-					.secret = p->secret,
-					.random_ports = o->random_ports,
-					.http_rights = o->http_rights };
 	struct config *c;
-	int r = init_service_text(&s, &p->service, e);
+	int r = config_parse(text->data, text->len, &src, &c, e);
 
-	if (r == 0) /* checks that it can be loaded */
-		r = config_parse(p->service.data, p->service.len, &src, &c, e);
 	if (r < 0)
 		return r;
 	p->peerstore =
 	    strdup(*c->cluster.peerstore_file ? c->cluster.peerstore_file : CONFIG_PEERSTORE_FILE);
 	config_free(c);
 	return p->peerstore ? 0 : err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
+}
+
+static int service_make(const struct init_options *o, struct plan *p, struct err *e)
+{
+	const struct init_service s = { .consensus = o->consensus,
+					.peers = p->ids,
+					.secret = p->secret,
+					.random_ports = o->random_ports,
+					.http_rights = o->http_rights,
+					.on_demand = o->on_demand,
+					.invitation = o->join ? o->join->invitation : NULL };
+	int r = init_service_text(&s, &p->service, e);
+
+	return r < 0 ? r : service_check(&p->service, p, e);
 }
 
 static int identity_text(const struct identity *id, struct buf *out)
@@ -236,32 +249,40 @@ static json_t *service_load(const char *folder, bool valid)
 	return doc;
 }
 
-/* The identity: the existing one, which must be valid, or that of the environment, or a new one. */
-static int identity_make(const struct init_options *o, struct plan *p, struct init_result *ret,
-			 struct err *e)
+int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_new, struct err *e)
 {
-	bool there = p->there.identity;
-	json_t *old = there ? NULL : service_load(o->folder, false);
+	bool there = exists(folder, CONFIG_IDENTITY_FILE);
+	json_t *old = there ? NULL : service_load(folder, false);
 	json_t *cluster = conf_get(old, "cluster"); /* old files contain the identity themselves */
 	bool kept = there || conf_get(cluster, "private_key");
-	struct identity id = { 0 };
 	int r;
 
 	if (kept || is_set("CLUSTER_ID") || is_set("CLUSTER_PRIVATEKEY"))
-		r = config_identity_load(o->folder, cluster, &id, e);
+		r = config_identity_load(folder, cluster, ret, e);
 	else
-		r = identity_generate(&id, e);
+		r = identity_generate(ret, e);
 	json_decref(old);
+	if (ret_is_new)
+		*ret_is_new = !kept;
+	return r;
+}
+
+static int identity_make(const struct init_options *o, struct plan *p, struct init_result *ret,
+			 struct err *e)
+{
+	struct identity found = { 0 };
+	const struct identity *id = o->join ? o->join->identity : &found;
+	int r = init_find_identity(o->folder, &found, &ret->new_identity, e);
+
 	if (r < 0)
 		return r;
-	peerid_format(&id.id, ret->id);
-	if (!there) {
-		r = identity_text(&id, &p->identity);
+	peerid_format(&id->id, ret->id);
+	if (!p->there.identity) {
+		r = identity_text(id, &p->identity);
 		if (r < 0)
 			err_sys(e, r, "%s", CONFIG_IDENTITY_FILE);
 	}
-	ret->new_identity = !kept;
-	identity_clear(&id);
+	identity_clear(&found);
 	return r;
 }
 
@@ -289,7 +310,8 @@ static int plan_keep(const struct init_options *o, struct plan *p, struct init_r
 	json_t *doc = service_load(o->folder, true), *before = json_deep_copy(doc);
 	/* Old files contain the private key themselves. */
 	bool has_key = conf_get(conf_get(doc, "cluster"), "private_key");
-	bool changes = o->random_ports || o->http_rights || o->ask_secret;
+	bool changes =
+	    o->random_ports || o->http_rights || o->ask_secret || o->on_demand || o->join;
 	int r = 0;
 
 	if (!doc || o->n_peers > 0 || ((p->there.identity || has_key) && !changes)) {
@@ -300,15 +322,24 @@ static int plan_keep(const struct init_options *o, struct plan *p, struct init_r
 	if (o->random_ports)
 		r = init_service_ports(doc, e);
 	if (r == 0 && o->http_rights)
-		r = init_service_rights(doc, o->http_rights, e);
+		r = init_service_set_fuse(doc, INIT_HTTP_RIGHTS, json_string(o->http_rights), e);
+	if (r == 0 && o->on_demand)
+		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
+	if (r == 0 && o->join && o->join->state != INIT_JOIN_IS_MEMBER)
+		r = init_service_join(doc, o->join->invitation, o->join->state == INIT_JOIN_IS_NEW,
+				      e);
 	if (r == 0 && o->ask_secret)
 		r = secret_ask(o->ask_secret, p->secret, e);
 	if (r == 0 && o->ask_secret) /* a valid file has the section */
 		json_object_set_new(conf_get(doc, "cluster"), "secret", json_string(p->secret));
 	changes = !json_equal(before, doc);
 	json_decref(before);
-	if (r == 0 && changes && config_doc_text(doc, &p->service) < 0)
+	if (r == 0 && config_doc_text(doc, &p->service) < 0)
 		r = err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
+	if (r == 0 && o->join)
+		r = service_check(&p->service, p, e);
+	if (!changes)
+		buf_wipe(&p->service);
 	if (r == 0 && !has_key)
 		r = identity_make(o, p, ret, e);
 	p->founds = ret->new_identity && conf_get(conf_get(doc, "consensus"), "raft");
@@ -345,12 +376,63 @@ static int plan_make(const struct init_options *o, struct plan *p, struct init_r
 	return 0;
 }
 
-/* Writes service.json last: without it the folder counts as empty. */
+/* The addresses of the invitation come before those that the peerstore has. */
+static int plan_peerstore(const struct init_options *o, struct plan *p, struct err *e)
+{
+	const struct invitation *invitation = o->join->invitation;
+	struct buf old = BUF_INIT(0), addresses = BUF_INIT(0);
+	struct peerstore known = { 0 };
+	int r = path_read(path_in(o->folder, p->peerstore).s, PEERSTORE_BYTES_MAX, &old, NULL);
+
+	r = r == -ENOENT ? 0 : r;
+	if (r == 0)
+		r = buf_terminate(&old);
+	if (r == 0)
+		r = peerstore_parse((const char *)old.data, old.len, NULL, NULL, &known, NULL);
+	for (size_t i = 0; r == 0 && i < invitation->n_addresses; i++) {
+		struct multiaddr address = invitation->addresses[i];
+		bool is_known = false;
+
+		r = multiaddr_add_peerid(&address, &invitation->peer);
+		for (size_t k = 0; k < known.n; k++)
+			is_known |= multiaddr_equal(&address, &known.v[k]);
+		if (r == 0 && !is_known)
+			r = buf_append(&addresses, &address, sizeof(address));
+	}
+	p->write_peerstore = addresses.len > 0;
+	if (r == 0 && known.n > 0)
+		r = buf_append(&addresses, known.v, known.n * sizeof(*known.v));
+	if (r == 0)
+		r = peerstore_merge((const char *)old.data, old.len, (const void *)addresses.data,
+				    addresses.len / sizeof(*known.v), &p->peerstore_text, NULL);
+	peerstore_clear(&known);
+	buf_deinit(&addresses);
+	buf_deinit(&old);
+	return r < 0 ? err_sys(e, r, "%s/%s", o->folder, p->peerstore) : 0;
+}
+
+static int plan_join(const struct init_options *o, struct plan *p, struct err *e)
+{
+	const struct invitation *invitation = o->join->invitation;
+	int r = 0;
+
+	p->founds = false;
+	p->there = find_existing(o, p);
+	if (o->join->state == INIT_JOIN_IS_NEW) {
+		r = buf_printf(&p->inviter, "%s\n", peerid_text(&invitation->peer).s);
+		if (r == 0)
+			r = buf_str(&p->network, invitation->is_private ? "private\n" : "open\n");
+	}
+	return r < 0 ? err_sys(e, r, "%s", o->folder) : plan_peerstore(o, p, e);
+}
+
+/* Without service.json the folder counts as empty, so that file follows all that a peer needs. Only
+ * the files that make the next start join come later: they must never meet the old secret. */
 static int plan_write(const struct init_options *o, const struct plan *p, struct init_result *ret,
 		      struct err *e)
 {
 	static const struct buf empty;
-	struct init_file files[4], *peerstore = NULL, *service;
+	struct init_file files[7], *peerstore = NULL, *service = NULL;
 	size_t n = 0;
 	int r;
 
@@ -367,14 +449,26 @@ static int plan_write(const struct init_options *o, const struct plan *p, struct
 	if (p->founds)
 		files[n++] =
 		    (struct init_file){ .name = RAFT_NEW_CLUSTER, .text = &empty, .mode = 0600 };
-	if (p->service.len == 0)
-		return write_files(o->folder, files, n, e);
-	service = &files[n++];
-	*service = (struct init_file){ .name = CONFIG_FILE, .text = &p->service, .mode = 0600 };
+	if (p->service.len > 0) {
+		service = &files[n++];
+		*service =
+		    (struct init_file){ .name = CONFIG_FILE, .text = &p->service, .mode = 0600 };
+	}
+	if (p->network.len > 0)
+		files[n++] =
+		    (struct init_file){ .name = PRIVACY_FILE, .text = &p->network, .mode = 0600 };
+	if (p->inviter.len > 0)
+		files[n++] =
+		    (struct init_file){ .name = NEWCOMER_FILE, .text = &p->inviter, .mode = 0600 };
+	/* A dump that an unfinished join has left there is still to be brought along. */
+	if (o->join && o->join->sets_pins_aside && !exists(o->folder, NEWCOMER_PINS_FILE))
+		files[n++] =
+		    (struct init_file){ .name = NEWCOMER_PINS_FILE, .text = &empty, .mode = 0600 };
 	r = write_files(o->folder, files, n, e);
 	if (r < 0)
 		return r;
-	memcpy(ret->kept_service, service->kept, sizeof(ret->kept_service));
+	if (service)
+		memcpy(ret->kept_service, service->kept, sizeof(ret->kept_service));
 	if (peerstore)
 		memcpy(ret->kept_peerstore, peerstore->kept, sizeof(ret->kept_peerstore));
 	return 0;
@@ -386,6 +480,8 @@ static void plan_clear(struct plan *p)
 	buf_wipe(&p->service);
 	buf_wipe(&p->identity);
 	buf_deinit(&p->peerstore_text);
+	buf_deinit(&p->inviter);
+	buf_deinit(&p->network);
 	json_decref(p->ids);
 	free(p->peerstore);
 }
@@ -403,6 +499,8 @@ int config_init(const struct init_options *o, struct init_result *ret, struct er
 	int r;
 
 	r = plan_make(o, &p, &result, e);
+	if (r == 0 && o->join)
+		r = plan_join(o, &p, e);
 	if (r == 0)
 		r = path_mkdirs(o->folder, 0700, e);
 	if (r < 0)
@@ -427,4 +525,25 @@ out_folder:
 out_plan:
 	plan_clear(&p);
 	return r;
+}
+
+int init_check_variables(const struct invitation *invitation, struct err *e)
+{
+	const char *secret = getenv("CLUSTER_SECRET"), *name = getenv("CLUSTER_CRDT_CLUSTERNAME");
+	uint8_t bytes[INVITATION_SECRET_BYTES];
+	const char *variable = NULL;
+
+	if (secret && *secret &&
+	    (base16_decode(secret, strlen(secret), bytes, sizeof(bytes)) != sizeof(bytes) ||
+	     !invitation->has_secret || memcmp(bytes, invitation->secret, sizeof(bytes)) != 0))
+		variable = "CLUSTER_SECRET";
+	else if (name && *name && !invitation->is_raft &&
+		 strcmp(name, invitation->cluster_name) != 0)
+		variable = "CLUSTER_CRDT_CLUSTERNAME";
+	explicit_bzero(bytes, sizeof(bytes));
+	return variable ? err_set(e, -EINVAL,
+				  "%s differs from the invitation, and would override it: unset "
+				  "that variable",
+				  variable)
+			: 0;
 }

@@ -12,6 +12,7 @@
 #include "daemon/conf_tables.h"
 #include "daemon/config_internal.h"
 #include "daemon/secret.h"
+#include "types/invitation.h"
 
 /* ---- ports ---- */
 
@@ -103,23 +104,90 @@ int init_service_ports(json_t *doc, struct err *e)
 	return r;
 }
 
-/* ---- rights over HTTP ---- */
+/* ---- single keys ---- */
 
-#define HTTP_RIGHTS "http_rights"
-
-int init_service_rights(json_t *doc, const char *value, struct err *e)
+/* Takes over @value. The key keeps its spelling, since keys are not case-sensitive. */
+static int set_key(json_t *doc, const struct conf_section *s, const char *key, json_t *value,
+		   struct err *e)
 {
-	json_t *fuse = json_incref(config_doc_get(doc, conf_fuse.path));
+	json_t *section = json_incref(config_doc_get(doc, s->path)), *old;
+	const char *spelled;
 	int r = 0;
 
-	if (!fuse) { /* as in files of ipfs-cluster-service */
-		fuse = json_object();
-		r = config_doc_put(doc, conf_fuse.path, fuse);
+	if (!section) { /* as fuse in files of ipfs-cluster-service */
+		section = json_object();
+		r = config_doc_put(doc, s->path, section);
 	}
+	json_object_foreach (section, spelled, old)
+		if (strcasecmp(spelled, key) == 0)
+			key = spelled;
 	if (r == 0)
-		r = json_object_set_new(fuse, HTTP_RIGHTS, json_string(value));
-	json_decref(fuse);
-	return r < 0 ? err_sys(e, -ENOMEM, "%s", conf_fuse.path) : 0;
+		r = json_object_set(section, key, value);
+	json_decref(value);
+	json_decref(section);
+	return r < 0 ? err_sys(e, -ENOMEM, "%s", s->path) : 0;
+}
+
+int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct err *e)
+{
+	return set_key(doc, &conf_fuse, key, value, e);
+}
+
+/* ---- the values of an invitation ---- */
+
+static json_t *secret_of(const struct invitation *invitation)
+{
+	char text[SECRET_TEXT] = "";
+	json_t *secret = NULL;
+
+	if (!invitation->has_secret || secret_format(invitation->secret, text) == 0)
+		secret = json_string(text);
+	explicit_bzero(text, sizeof(text));
+	return secret;
+}
+
+static json_t *trusted_of(const struct invitation *invitation)
+{
+	json_t *list = invitation->trusts_all ? json_pack("[s]", "*") : json_array();
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && !invitation->trusts_all && i < invitation->n_trusted; i++)
+		r = json_array_append_new(list,
+					  json_string(peerid_text(&invitation->trusted[i]).s));
+	if (r == 0)
+		return list;
+	json_decref(list);
+	return NULL;
+}
+
+/* Leaves only the section @engine in the group consensus. A new one has the defaults. */
+static int choose_engine(json_t *doc, const struct conf_section *engine, struct err *e)
+{
+	const struct conf_source defaults = { .file = CONFIG_FILE };
+	json_t *section = json_incref(config_doc_get(doc, engine->path));
+	int r = section ? 0 : conf_normalize(engine, NULL, &defaults, &section, NULL, e);
+
+	if (r < 0)
+		return r;
+	json_object_clear(conf_get(doc, "consensus"));
+	r = config_doc_put(doc, engine->path, section);
+	json_decref(section);
+	return r < 0 ? err_sys(e, r, "%s", engine->path) : 0;
+}
+
+int init_service_join(json_t *doc, const struct invitation *invitation, bool is_new, struct err *e)
+{
+	int r = set_key(doc, &conf_cluster, "secret", secret_of(invitation), e);
+
+	if (r < 0 || !is_new)
+		return r;
+	r = set_key(doc, &conf_fuse, "merge", json_boolean(invitation->merges), e);
+	if (r == 0)
+		r = choose_engine(doc, invitation->is_raft ? &conf_raft : &conf_crdt, e);
+	if (r < 0 || invitation->is_raft)
+		return r;
+	r = set_key(doc, &conf_crdt, "cluster_name", json_string(invitation->cluster_name), e);
+	return r < 0 ? r : set_key(doc, &conf_crdt, "trusted_peers", trusted_of(invitation), e);
 }
 
 /* ---- a new file ---- */
@@ -163,8 +231,9 @@ static int adjust_section(const struct init_service *sv, const struct conf_secti
 		r = json_object_set(doc, "trusted_peers", sv->peers);
 	} else if (s == &conf_raft && peers) {
 		r = json_object_set(doc, "init_peerset", sv->peers);
-	} else if (s == &conf_fuse && (sv->http_rights || !json_object_get(doc, HTTP_RIGHTS))) {
-		r = json_object_set_new(doc, HTTP_RIGHTS,
+	} else if (s == &conf_fuse &&
+		   (sv->http_rights || !json_object_get(doc, INIT_HTTP_RIGHTS))) {
+		r = json_object_set_new(doc, INIT_HTTP_RIGHTS,
 					json_string(sv->http_rights ? sv->http_rights : "mount"));
 	}
 	return r == -1 ? -ENOMEM : r;
@@ -211,6 +280,10 @@ int init_service_text(const struct init_service *sv, struct buf *out, struct err
 		if (is_written(t->section, sv->consensus))
 			r = make_section(sv, t->section, &ports, doc, e);
 	ports_close(&ports);
+	if (r == 0 && sv->on_demand)
+		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
+	if (r == 0 && sv->invitation)
+		r = init_service_join(doc, sv->invitation, true, e);
 	if (r == 0 && config_doc_text(doc, out) < 0)
 		r = err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 	json_decref(doc);

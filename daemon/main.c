@@ -15,6 +15,7 @@
 #include "daemon/first_start.h"
 #include "daemon/folders.h"
 #include "daemon/init.h"
+#include "daemon/join.h"
 #include "daemon/mountpoint.h"
 #include "daemon/process.h"
 #include "daemon/secret.h"
@@ -27,20 +28,6 @@
 #include "util/quote.h"
 #include "util/timer.h"
 
-static int code_of_init(int r)
-{
-	switch (r) {
-	case 0:
-		return EXIT_OK;
-	case -EINVAL:
-		return EXIT_CONFIG;
-	case -EBUSY:
-		return EXIT_LOCKED;
-	default:
-		return EXIT_RUNTIME;
-	}
-}
-
 static int command_init(const struct options *o, struct err *e)
 {
 	char *by_default = o->config ? NULL : config_default_folder(), *data;
@@ -51,6 +38,7 @@ static int command_init(const struct options *o, struct err *e)
 				   .force = o->force,
 				   .random_ports = o->random_ports,
 				   .http_rights = o->http_rights,
+				   .on_demand = o->on_demand,
 				   .ask_secret = o->custom_secret ? secret_read : NULL };
 	struct init_result res;
 	int r;
@@ -68,7 +56,7 @@ static int command_init(const struct options *o, struct err *e)
 	if (r == 0)
 		first_start_report(stdout, io.folder, &res);
 	free(by_default);
-	return code_of_init(r);
+	return daemon_code_of(r);
 }
 
 /* ---- the background ---- */
@@ -155,11 +143,11 @@ static int run_in_background(const struct options *o)
 
 static int command_mount(struct options *o, struct err *e)
 {
-	int code = code_of_init(first_start_init(o, e));
+	int code = daemon_code_of(first_start_init(o, e));
 
 	if (code != EXIT_OK)
 		return code;
-	code = code_of_init(options_make_absolute(o, e));
+	code = daemon_code_of(options_make_absolute(o, e));
 	if (code != EXIT_OK)
 		return code;
 	if (!o->foreground)
@@ -185,6 +173,17 @@ static int run(struct options *o, struct err *e)
 	if (!o->debug && prctl(PR_SET_DUMPABLE, 0) < 0)
 		log_warn("cannot disable core files, which may contain secrets: %s",
 			 strerror(errno));
+	/* packages/pinfs-kubo asks for Kubo's address first, and then joins before it starts Kubo.
+	 */
+	if (o->invitation.len > 0 && !getenv("PINFS_TELL_KUBO") &&
+	    (o->command == COMMAND_MOUNT || o->command == COMMAND_INIT)) {
+		code = daemon_code_of(options_make_absolute(o, e));
+		if (code == EXIT_OK)
+			code = join_configure(o);
+		buf_wipe(&o->invitation);
+		if (code != EXIT_OK || o->command == COMMAND_INIT || getenv("PINFS_JOIN_ONLY"))
+			return code;
+	}
 	switch (o->command) {
 	case COMMAND_HELP:
 		fputs(options_help, stdout);
@@ -200,7 +199,7 @@ static int run(struct options *o, struct err *e)
 		return command_init(o, e);
 	case COMMAND_CHECK:
 	case COMMAND_EXPORT:
-		code = code_of_init(options_make_absolute(o, e));
+		code = daemon_code_of(options_make_absolute(o, e));
 		if (code != EXIT_OK)
 			return code;
 		return o->command == COMMAND_CHECK ? daemon_check(o, e) : daemon_export(o, e);

@@ -313,6 +313,11 @@ int network_new(const struct network_options *opt, struct network **ret, struct 
 	return r;
 }
 
+struct host *network_host(struct network *n)
+{
+	return n->host;
+}
+
 void network_quiesce(struct network *n)
 {
 	if (n->crdt)

@@ -35,3 +35,4 @@ void network_tick(struct network *n);
 void network_quiesce(struct network *n);
 /* Writes the peerstore, closes everything, then calls @closed. Call it after cluster_close. */
 void network_close(struct network *n, void (*closed)(void *arg), void *arg);
+struct host *network_host(struct network *n);

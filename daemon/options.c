@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "daemon/home.h"
+#include "types/invitation.h"
 #include "util/log.h"
 #include "util/path.h"
 #include "util/program.h"
@@ -17,6 +18,10 @@ const char options_help[] =
     "  pinfs [-f] [-d] [-o OPTION,...] [--bootstrap ADDR]... [--no-trust] [MOUNTPOINT]\n"
     "                    mount the peer (default mount point: ~/pinfs); a missing folder is\n"
     "                    created, and removed at the end\n"
+    "  pinfs --join INVITATION [--on-demand] [OPTION]... [MOUNTPOINT]\n"
+    "                    join the cluster of another machine, and mount the peer; there, cat\n"
+    "                    peers/invite prints the invitation. With -, it is read from standard "
+    "input\n"
     "  pinfs --init [--force] [--consensus crdt|raft] [--peers ADDR,...]\n"
     "        [--bootstrap ADDR]... [--custom-secret] [--randomports]\n"
     "        [--http-rights mount|all] [-o config=DIR]\n"
@@ -32,6 +37,7 @@ const char options_help[] =
     "  -d                like -f, and log every request\n"
     "  --bootstrap ADDR  connect to this peer and trust it in this run; may be repeated\n"
     "  --no-trust        do not trust the peers of --bootstrap\n"
+    "  --on-demand       from now on, hold no copies: fetch only what is read\n"
     "  --no-mount        run without the folder, with the HTTP interfaces and the web page\n"
     "                    alone, where FUSE is not permitted\n"
     "  -o config=DIR     configuration folder (default: $IPFS_CLUSTER_PATH or ~/.ipfs-cluster)\n"
@@ -65,6 +71,8 @@ enum {
 	OPT_BOOTSTRAP,
 	OPT_NO_TRUST,
 	OPT_NO_MOUNT,
+	OPT_JOIN,
+	OPT_ON_DEMAND,
 	OPT_PEERS,
 	OPT_FORCE,
 	OPT_RANDOM_PORTS,
@@ -79,6 +87,8 @@ static const struct option long_options[] = {
 	{ "bootstrap", required_argument, NULL, OPT_BOOTSTRAP },
 	{ "no-trust", no_argument, NULL, OPT_NO_TRUST },
 	{ "no-mount", no_argument, NULL, OPT_NO_MOUNT },
+	{ "join", required_argument, NULL, OPT_JOIN },
+	{ "on-demand", no_argument, NULL, OPT_ON_DEMAND },
 	{ "peers", required_argument, NULL, OPT_PEERS },
 	{ "force", no_argument, NULL, OPT_FORCE },
 	{ "randomports", no_argument, NULL, OPT_RANDOM_PORTS },
@@ -201,6 +211,46 @@ static int take_peers(struct options *o, char *list, struct err *e)
 	return r;
 }
 
+/* Chats break long words, so the arguments that follow count too, until the invitation is complete.
+ * Each is overwritten, because ps shows the arguments. */
+static int take_invitation(struct options *o, int argc, char **argv, struct err *e)
+{
+	int r = o->invitation.data ? -EEXIST : buf_reserve(&o->invitation, INVITATION_INPUT_MAX);
+
+	if (r == -EEXIST)
+		return err_set(e, -EINVAL, "option --join can be given only once");
+	for (char *word = optarg; r == 0; word = argv[optind++]) {
+		r = buf_str(&o->invitation, word);
+		memset(word, 'x', strlen(word));
+		if (optind == argc || argv[optind][0] == '-' || strchr(argv[optind], '/') ||
+		    !invitation_is_cut((const char *)o->invitation.data, o->invitation.len))
+			break;
+	}
+	if (r < 0)
+		return err_sys(e, r, "option --join");
+	return o->invitation.len > 0 ? 0
+				     : err_set(e, -EINVAL, "option --join requires an invitation");
+}
+
+/* The invitation decides what these options would. */
+static int check_joining(const struct options *o, struct err *e)
+{
+	const bool configures = o->command == COMMAND_MOUNT || o->command == COMMAND_INIT;
+
+	if (o->command == COMMAND_HELP || o->command == COMMAND_VERSION)
+		return 0;
+	if (!configures && (o->invitation.len > 0 || o->on_demand))
+		return err_set(e, -EINVAL, "option %s is valid only for a start, or with --init",
+			       o->on_demand ? "--on-demand" : "--join");
+	if (o->invitation.len > 0 && (o->n_bootstrap > 0 || o->custom_secret || o->force ||
+				      o->consensus == CONFIG_RAFT || o->offline || o->read_only))
+		return err_set(
+		    e, -EINVAL,
+		    "option --join cannot be used with --bootstrap, --peers, --consensus, "
+		    "--custom-secret, --force, -o offline or -o ro");
+	return 0;
+}
+
 static int take_flag(struct options *o, int flag, struct err *e)
 {
 	char *save = NULL, *opt;
@@ -234,6 +284,9 @@ static int take_flag(struct options *o, int flag, struct err *e)
 		return 0;
 	case OPT_NO_MOUNT:
 		o->no_mount = true;
+		return 0;
+	case OPT_ON_DEMAND:
+		o->on_demand = true;
 		return 0;
 	case OPT_CONSENSUS:
 		o->for_init = "--consensus";
@@ -310,6 +363,8 @@ static int check_word(const char *word, struct err *e)
 	if (!*word || strchr(word, '/') || strcmp(word, "pinfs") == 0 || access(word, F_OK) == 0 ||
 	    errno != ENOENT)
 		return 0;
+	if (invitation_is_in(word, strlen(word)))
+		return err_set(e, -EINVAL, "an invitation needs the option --join before it");
 	quote_shell(word, name, sizeof(name));
 	return err_set(e, -EINVAL,
 		       "%s is neither a command of pinfs nor a folder here. %s alone starts the "
@@ -348,12 +403,20 @@ int options_parse(int argc, char **argv, struct options *ret, struct err *e)
 {
 	int flag, r = 0;
 
-	*ret = (struct options){ .fuse = BUF_INIT(4096) };
+	*ret = (struct options){ .fuse = BUF_INIT(4096),
+				 .invitation = BUF_INIT(INVITATION_INPUT_MAX) };
 	opterr = 0;
 	optind = 0; /* 0 also resets the state of an earlier parse */
-	while (r == 0 && (flag = getopt_long(argc, argv, ":fdso:hV", long_options, NULL)) != -1)
-		r = flag == '?' || flag == ':' ? refuse_flag(flag, argv[optind - 1], e)
-					       : take_flag(ret, flag, e);
+	while (r == 0 && (flag = getopt_long(argc, argv, ":fdso:hV", long_options, NULL)) != -1) {
+		if (flag == '?' || flag == ':')
+			r = refuse_flag(flag, argv[optind - 1], e);
+		else if (flag == OPT_JOIN)
+			r = take_invitation(ret, argc, argv, e);
+		else
+			r = take_flag(ret, flag, e);
+	}
+	if (r == 0)
+		r = check_joining(ret, e);
 	if (r == 0)
 		r = take_arguments(ret, argc, argv, e);
 	if (r == 0)
@@ -409,4 +472,5 @@ void options_clear(struct options *o)
 	free(o->expanded_config);
 	free(o->expanded_mountpoint);
 	buf_deinit(&o->fuse);
+	buf_wipe(&o->invitation);
 }

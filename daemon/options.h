@@ -27,7 +27,11 @@ struct options {
 	bool force, random_ports, custom_secret;
 	const char *http_rights; /* of --init; NULL: not given */
 	const char *for_init; /* the last option given that is valid only with --init; NULL: none */
-	bool no_trust;        /* bootstrap peers are not trusted automatically */
+	/* This has the words of --join, which are wiped in argv. It is empty without that option.
+	 */
+	struct buf invitation;
+	bool on_demand;
+	bool no_trust; /* bootstrap peers are not trusted automatically */
 	bool foreground, debug, offline, read_only, fresh, salvage;
 	bool no_mount;                 /* the HTTP interfaces alone */
 	bool by_mount;                 /* called by mount(8), as the options or arguments show */

@@ -14,7 +14,7 @@
 
 #define INPUT_MAX 1024 /* bytes read from standard input at most */
 
-static int format(const uint8_t bytes[SECRET_BYTES], char ret[SECRET_TEXT])
+int secret_format(const uint8_t bytes[SECRET_BYTES], char ret[SECRET_TEXT])
 {
 	struct buf text = BUF_INIT(SECRET_TEXT);
 	int r = base16_encode(&text, bytes, SECRET_BYTES);
@@ -34,7 +34,7 @@ int secret_make(char ret[SECRET_TEXT])
 
 	if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes))
 		return -errno;
-	r = format(bytes, ret);
+	r = secret_format(bytes, ret);
 	explicit_bzero(bytes, sizeof(bytes));
 	return r;
 }
@@ -51,7 +51,7 @@ int secret_ask(int (*ask)(char ret[INIT_SECRET_MAX], struct err *e), char ret[SE
 	if (base16_decode(given, strlen(given), bytes, sizeof(bytes)) != SECRET_BYTES)
 		r = err_set(e, -EINVAL, "the secret must be %d hexadecimal digits",
 			    2 * SECRET_BYTES);
-	if (r == 0 && format(bytes, ret) < 0)
+	if (r == 0 && secret_format(bytes, ret) < 0)
 		r = err_sys(e, -ENOMEM, "the secret");
 	explicit_bzero(given, sizeof(given));
 	explicit_bzero(bytes, sizeof(bytes));

@@ -7,6 +7,7 @@
 #define SECRET_BYTES 32
 #define SECRET_TEXT (2 * SECRET_BYTES + 1)
 
+int secret_format(const uint8_t bytes[SECRET_BYTES], char ret[SECRET_TEXT]);
 int secret_make(char ret[SECRET_TEXT]);
 /* Reads one line of standard input, without echo on a terminal. -EINVAL: no line, or too long. */
 int secret_read(char ret[INIT_SECRET_MAX], struct err *e);

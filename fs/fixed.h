@@ -63,6 +63,7 @@ enum fixed {
 	FIXED_FILES_STATUS,
 	FIXED_FILES_COPIES,
 	FIXED_FILES_CONFLICTS,
+	FIXED_PEER_INVITE,
 	FIXED_PINS_DELAYED,
 	FIXED_STATE_DELAYED,
 	FIXED_NR
@@ -73,7 +74,8 @@ struct fixed_file {
 	enum fixed parent; /* FIXED_NONE: the root */
 	enum node_class class;
 	const struct node_ops *ops;
-	bool unlisted; /* a former name, which still works, files/, or a folder of rsync */
+	/* It is a former name, which still works, files/, a folder of rsync, or a secret. */
+	bool unlisted;
 };
 
 extern const struct fixed_file fixed_files[FIXED_NR];
@@ -134,7 +136,7 @@ extern const struct node_ops ops_errors, ops_summary;
 extern const struct node_ops ops_peers, ops_peer_list, ops_peer, ops_self, ops_command, ops_order,
     ops_ready, ops_problems;
 extern const struct node_ops ops_graph_json, ops_graph_dot, ops_alerts, ops_metrics, ops_metric;
-extern const struct node_ops ops_prom, ops_ipfs_id, ops_ipfs_repo, ops_gc_result;
+extern const struct node_ops ops_prom, ops_invite, ops_ipfs_id, ops_ipfs_repo, ops_gc_result;
 extern const struct node_ops ops_kept;
 extern const struct node_ops ops_backups, ops_backup, ops_journal;
 extern const struct node_ops ops_config, ops_files_link, ops_files, ops_files_status,

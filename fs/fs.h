@@ -22,6 +22,8 @@ struct fs_source {
 	int (*config)(void *arg, const char *name, struct buf *out);
 	/* Adds a line to health/problems for each problem of the process and its folders. */
 	int (*problems)(void *arg, struct buf *out);
+	/* This is the text of peers/invite. */
+	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
 };
 

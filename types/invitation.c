@@ -311,16 +311,26 @@ int invitation_parse(const char *text, size_t n, struct invitation *ret, struct 
 	return r == 0 ? 0 : err_set(e, reason.code, "%s", reason.msg);
 }
 
-bool invitation_is_cut(const char *text, size_t n)
+static int measure_first(const char *text, size_t n)
 {
 	struct buf chars = BUF_INIT(0);
 	const char *head = NULL;
 	size_t n_chars;
-	bool is_cut;
+	int r;
 
 	if (keep_alphanumeric(text, n, &chars) == 0)
 		head = find_head((const char *)chars.data);
-	is_cut = head && measure(head, &n_chars) == -ENODATA;
+	r = head ? measure(head, &n_chars) : -ENOENT;
 	buf_wipe(&chars);
-	return is_cut;
+	return r;
+}
+
+bool invitation_is_in(const char *text, size_t n)
+{
+	return measure_first(text, n) == 0;
+}
+
+bool invitation_is_cut(const char *text, size_t n)
+{
+	return measure_first(text, n) == -ENODATA;
 }

@@ -46,5 +46,7 @@ int invitation_format(const struct invitation *invitation, struct buf *out);
  * is none; -ENODATA: its end is missing; -EBADMSG: it is damaged; -ENOTSUP: a later release has
  * made it; -EFBIG; and -ENOMEM. The caller wipes *ret, also after an error. */
 int invitation_parse(const char *text, size_t n, struct invitation *ret, struct err *e);
-/* Whether @text has the beginning of an invitation, but not its end. It needs no hash_init. */
+/* These two ignore the checksum, and need no hash_init. The first tells whether @text has a whole
+ * invitation, and the second whether it has the beginning of one, but not its end. */
+bool invitation_is_in(const char *text, size_t n);
 bool invitation_is_cut(const char *text, size_t n);

@@ -46,10 +46,10 @@ void peer_list_put(struct buf *list, const struct peer_entry *e)
 }
 
 /* "PEER NUMBER TIME"; the time may be missing. */
-void peer_list_load(const struct cluster *c, const char *file, struct buf *ret)
+void peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 {
 	struct buf text = BUF_INIT(ret->max / sizeof(struct peer_entry) * LINE_MAX_BYTES);
-	int r = path_read(path_in(c->opt.data_folder, file).s, text.max, &text, NULL);
+	int r = path_read(path_in(data_folder, file).s, text.max, &text, NULL);
 	char *rest = NULL, *line = NULL, *end;
 
 	if (r == 0)
@@ -65,8 +65,13 @@ void peer_list_load(const struct cluster *c, const char *file, struct buf *ret)
 			buf_append(ret, &e, sizeof(e));
 	}
 	if (r < 0 && r != -ENOENT)
-		log_warn("could not read %s/%s: %s", c->opt.data_folder, file, strerror(-r));
+		log_warn("could not read %s/%s: %s", data_folder, file, strerror(-r));
 	buf_deinit(&text);
+}
+
+void peer_list_load(const struct cluster *c, const char *file, struct buf *ret)
+{
+	peer_list_read(c->opt.data_folder, file, ret);
 }
 
 static int replace_file(const char *folder, const char *file, const struct buf *text)

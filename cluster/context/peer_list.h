@@ -28,6 +28,8 @@ void peer_list_put(struct buf *list, const struct peer_entry *e);
 
 /* Adds the entries of a file, up to the limit of @ret. Unreadable lines are left out. */
 void peer_list_load(const struct cluster *c, const char *file, struct buf *ret);
+/* The same for a peer that does not run. */
+void peer_list_read(const char *data_folder, const char *file, struct buf *ret);
 /* Loop's thread, so it does not wait for the disk: after a power failure, the file can be older or
  * empty. */
 void peer_list_save(const struct cluster *c, const char *file, const struct buf *list);

@@ -9,7 +9,6 @@
 #include "cluster/members/monitor.h"
 #include "util/clock.h"
 
-#define SEEN_FILE "seen"
 #define SEEN_PEERS_MAX 1024 /* a further one replaces the one that was heard least recently */
 #define SEEN_S (SEEN_DAYS * 24 * 3600LL)
 #define NOTE_S 3600 /* the time of a member is noted again after so long */
@@ -29,6 +28,20 @@ int seen_new(struct cluster *c)
 	peer_list_load(c, SEEN_FILE, &c->seen->list);
 	atomic_init(&c->seen->had_member, c->seen->list.len > 0);
 	return 0;
+}
+
+size_t seen_read(const char *data_folder, struct buf *out)
+{
+	struct buf list = BUF_INIT(SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	const struct peer_entry *entries;
+	size_t n;
+
+	peer_list_read(data_folder, SEEN_FILE, &list);
+	entries = peer_list(&list, &n);
+	for (size_t i = 0; i < n; i++)
+		buf_append(out, &entries[i].peer, sizeof(entries[i].peer));
+	buf_deinit(&list);
+	return n;
 }
 
 void seen_free(struct cluster *c)

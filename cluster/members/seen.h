@@ -16,6 +16,11 @@
 struct cluster;
 
 #define SEEN_DAYS 30
+#define SEEN_FILE "seen"
+
+/* Appends all present and former members of a peer that does not run, each as a struct peerid.
+ * Returns their number. */
+size_t seen_read(const char *data_folder, struct buf *out);
 
 /* Returns their number. Appends each as a struct peerid to @up or to @down; both may be NULL. */
 size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);

@@ -40,3 +40,8 @@ int raft_node_attach(struct consensus *c, struct host *host, struct err *e)
 {
 	return err_set(e, -ENOTSUP, "this pinfs was built without libraft");
 }
+
+int raft_node_start_over(const struct raft_node_options *opt, struct err *e)
+{
+	return err_set(e, -ENOTSUP, "this pinfs was built without libraft");
+}

@@ -56,5 +56,8 @@ int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, s
  * left in the store are moved to a backup of the folder, because they are not part of the other
  * mode's history. Before the loop runs. */
 int raft_node_archive(const struct raft_node_options *opt, struct err *e);
+/* Empties the store of a peer that is to join a cluster, whichever mode it has had, and moves its
+ * pins and raft data to a backup of the folder. Before any engine exists. */
+int raft_node_start_over(const struct raft_node_options *opt, struct err *e);
 /* Starts libraft. Called once, before the host connects to any peer. Not offline. */
 int raft_node_attach(struct consensus *c, struct host *host, struct err *e);

@@ -118,6 +118,16 @@ int reset_archive(struct raft_node *r, bool begins, struct err *e)
 			  : 0;
 }
 
+int raft_node_start_over(const struct raft_node_options *opt, struct err *e)
+{
+	struct raft_node r = { .opt = *opt, .lock = PTHREAD_MUTEX_INITIALIZER };
+	int status;
+
+	unlink(path_in(opt->config_folder, RAFT_NEW_CLUSTER).s);
+	status = reset_archive(&r, false, e);
+	return status < 0 ? status : folder_delete(opt->folder, e);
+}
+
 int raft_node_archive(const struct raft_node_options *opt, struct err *e)
 {
 	struct raft_node r = { .opt = *opt, .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -137,8 +147,7 @@ int raft_node_archive(const struct raft_node_options *opt, struct err *e)
 	log_warn("the stored pins are those of a raft peer: moved to %s.old.0; to import them, "
 		 "copy its pinset.json to state/import",
 		 opt->folder);
-	status = reset_archive(&r, false, e);
-	return status < 0 ? status : folder_delete(opt->folder, e);
+	return raft_node_start_over(opt, e);
 }
 
 /* ---- while libraft is stopped ---- */

@@ -7,6 +7,7 @@ pinfs - an IPFS Cluster peer whose interface is a mounted folder
 # SYNOPSIS
 
 *pinfs* [*-f*] [*-d*] [*-o* _OPTION_,...] [*--bootstrap* _ADDR_]... [*--no-trust*] [_MOUNTPOINT_]++
+*pinfs* *--join* _INVITATION_|*-* [*--on-demand*] [*-f*] [*-o* _OPTION_,...] [_MOUNTPOINT_]++
 *pinfs* [*-o* _OPTION_,...] _FOLDER_ _MOUNTPOINT_++
 *pinfs* [*-f*] [*-d*] [*-o* _OPTION_,...] *--no-mount*++
 *pinfs* *--init* [*--force*] [*--consensus* *crdt*|*raft*] [*--peers* _ADDR_,...] [*--bootstrap* _ADDR_]... [*--custom-secret*] [*--randomports*] [*-o config=*_DIR_]++
@@ -62,10 +63,20 @@ the stop, except in a data folder of root.
 	Like *-f*, and log every request. Core files and debuggers work only with this option, because a core file contains the
 	cluster secret and the private key.
 
+*--join* _INVITATION_
+	Join the cluster of the member whose _peers/invite_ has printed this word, and start. With *-*, it is read from
+	standard input, which keeps it out of *ps*(1) and the history of the shell. The text may be a whole mail: line
+	breaks, quotes and letter case do not matter. With *--init*, only the configuration is written. See JOINING.
+
+*--on-demand*
+	Set *fuse.on_demand* in _service.json_, so that this peer holds no copies from now on: see *pinfs.json*(5). It is
+	valid for a start, and with *--init*.
+
 *--bootstrap* _ADDR_
 	Connect to this peer, given as a multiaddress that ends in _/p2p/_ and its ID, and add it to _peerstore_. In crdt it is
 	trusted in this run; in raft, a peer without a cluster joins the one of this peer. May be repeated, up to 64 addresses
-	with those of *--peers*.
+	with those of *--peers*. Standard error says when the peer has joined, or which address and port has failed, or that
+	the secret differs; the peer then keeps trying. Without *-f*, the command waits up to 5 s for this answer.
 
 *--no-trust*
 	Do not trust the peers of *--bootstrap*.
@@ -167,6 +178,25 @@ nofail, \_netdev, x-..., comment=..., and those for access times, such as relati
 libfuse, see *mount.fuse3*(8). The mount always has default_permissions, and by default noatime, nosuid and nodev.
 Programs in _files/_ can be run, unless *-o noexec* forbids that.
 
+# JOINING
+
+*--join* first connects to the inviting member, and says whether its ports for pins and for content can be reached. If
+that member does not answer, or has another secret by now, nothing is changed, and the exit status is 1. A text that is
+no whole invitation gives the status 2.
+
+Then the secret, the consensus mode, *cluster_name*, *trusted_peers* and *fuse.merge* of the cluster are written to
+_service.json_, and the member's addresses to _peerstore_. All other settings stay, and replaced files are kept with the
+time in their name. From then on, each start is that of a member. If *trusted_peers* is a list, *pinfs* prints the ID
+that has to be added on the other members.
+
+A peer that has run alone brings its pins and folders along, whichever mode it has had. If the old or the new mode is
+raft, all changes in _files/_ must be stored before, and the former pinset also stays in _raft.old.0_. A peer that has
+had members is refused unless the invitation comes from its own cluster: then it only takes the addresses and a new
+secret. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree with the invitation.
+
+An invitation works as long as the secret and one of the addresses stay the same, and for any number of machines. To
+revoke it, change the secret (_docs/operating.md_).
+
 # FSTAB AND SYSTEMD
 
 Both forms of an *fstab*(5) line mount the peer whose folder is in the first field. *pinfs* must be in the system's
@@ -252,7 +282,7 @@ exits with status 1, and names the file. Copy the folder to an intact disk, and 
 
 *PINFS_CREATE*
 	If it is set, as by _./run_, *pinfs* creates a missing _service.json_ in any folder, also without a terminal. With
-	*--bootstrap*, it does so only if *CLUSTER_SECRET* is set.
+	*--bootstrap*, it does so only if *CLUSTER_SECRET* is set. The start prints where the files and the web page are.
 
 *IPFS_PATH*
 	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the
@@ -303,6 +333,8 @@ In the configuration folder:
 :  a copy of the pinset, for a _data.mdb_ that is damaged, and for backups of the folder
 |  _kubo-network_, _swarm.key_
 :  *private* or *open*, and the key that is derived from the secret; see PRIVACY
+|  _joining_, _joining.pins_
+:  created by *--join*, until the peer has joined: the inviting member, and the own pins that a raft cluster is to get
 |  _new-cluster_
 :  created by *--init*: a raft peer without a cluster may start one, once
 |  _store-id_

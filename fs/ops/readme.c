@@ -45,6 +45,7 @@ static const char readme[] =
     "\n"
     "  what changed       tail -f events; tail audit         (inotify sees only changes made "
     "through this mount)\n"
+    "  add a machine      cat peers/invite\n"
     "  other peers        cat peers/list; echo MULTIADDRESS > peers/add\n"
     "  is it healthy      cat health/ready health/problems\n"
     "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n";

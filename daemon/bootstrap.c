@@ -1,0 +1,77 @@
+#include "daemon/bootstrap.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/members/newcomer.h"
+#include "util/path.h"
+
+static int read_addresses(const struct options *o, struct config *config, struct bootstrap *ret,
+			  struct err *e)
+{
+	struct multiaddrs *known = &config->cluster.peer_addresses;
+	struct multiaddr *v = reallocarray(known->v, known->n + o->n_bootstrap + 1, sizeof(*v));
+
+	if (v)
+		known->v = v;
+	ret->peers = calloc(o->n_bootstrap + 1, sizeof(*ret->peers)); /* One is for the inviter. */
+	if (!v || !ret->peers)
+		return err_sys(e, -ENOMEM, "--bootstrap");
+	for (size_t i = 0; i < o->n_bootstrap; i++) {
+		const char *text = o->bootstrap[i];
+		struct multiaddr *a = &known->v[known->n];
+
+		if (multiaddr_parse(text, strlen(text), a, e) < 0)
+			return err_wrap(e, -EINVAL, "--bootstrap");
+		known->n++;
+		if (multiaddr_peerid(a, &ret->peers[ret->n]) < 0)
+			return err_set(e, -EINVAL,
+				       "--bootstrap %s: must end in /p2p/ and the peer's ID", text);
+		/* All peers may be started with the same address, also the peer that has it. */
+		ret->n += !peerid_equal(&ret->peers[ret->n], &config->identity.id);
+	}
+	return 0;
+}
+
+static int trust(struct crdt_config *crdt, const struct peerid *peers, size_t n, struct err *e)
+{
+	struct peerid *v =
+	    realloc(crdt->trusted_peers.v, (crdt->trusted_peers.n + n + 1) * sizeof(*v));
+
+	if (!v)
+		return err_sys(e, -ENOMEM, "--bootstrap");
+	memcpy(v + crdt->trusted_peers.n, peers, n * sizeof(*v));
+	crdt->trusted_peers.v = v;
+	crdt->trusted_peers.n += n;
+	return 0;
+}
+
+/* False: --join has left nothing to finish. */
+static bool find_inviter(const char *config_folder, struct peerid *ret)
+{
+	struct buf text = BUF_INIT(0);
+	const bool found =
+	    path_read(path_in(config_folder, NEWCOMER_FILE).s, PEERID_TEXT_MAX, &text, NULL) == 0 &&
+	    buf_terminate(&text) == 0 &&
+	    peerid_parse((const char *)text.data, strcspn((const char *)text.data, "\n"), ret,
+			 NULL) == 0;
+
+	buf_deinit(&text);
+	return found;
+}
+
+int bootstrap_read(const struct options *o, struct config *config, struct bootstrap *ret,
+		   struct err *e)
+{
+	int r = read_addresses(o, config, ret, e);
+
+	ret->n_trusted_before = config->crdt.trusted_peers.n;
+	if (r == 0)
+		r = trust(&config->crdt, ret->peers, o->no_trust ? 0 : ret->n, e);
+	if (r < 0)
+		return r;
+	ret->is_invited = ret->n == 0 && find_inviter(config->folder, ret->peers);
+	ret->n += ret->is_invited;
+	return 0;
+}

@@ -1,0 +1,289 @@
+#include "daemon/join.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "cluster/members/seen.h"
+#include "daemon/daemon.h"
+#include "daemon/handshake.h"
+#include "daemon/init.h"
+#include "daemon/lockfile.h"
+#include "daemon/mountpoint.h"
+#include "daemon/unstored.h"
+#include "net/host/peerstore.h"
+#include "util/path.h"
+#include "util/quote.h"
+
+struct join {
+	const struct options *options;
+	struct invitation invitation;
+	struct config *config; /* It is NULL on a new machine, like the next member. */
+	char *data_folder;
+	struct identity identity;
+	struct init_join plan;
+};
+
+/* ---- the invitation ---- */
+
+/* Reads until an invitation is complete, so that a person need not end the input. */
+static int read_input(struct invitation *ret, struct err *e)
+{
+	static char input[INVITATION_INPUT_MAX + 1];
+	const bool is_terminal = isatty(STDIN_FILENO);
+	size_t n = 0;
+	ssize_t got;
+	int r;
+
+	if (is_terminal)
+		fputs("Paste the invitation, and press Enter: ", stderr);
+	do {
+		got = read(STDIN_FILENO, input + n, sizeof(input) - n);
+		n += got > 0 ? (size_t)got : 0;
+		r = invitation_parse(input, n, ret, e);
+	} while (r < 0 && got > 0 && (!is_terminal || r == -ENOENT || r == -ENODATA));
+	if (is_terminal) /* The shell would run the rest of a pasted mail. */
+		tcflush(STDIN_FILENO, TCIFLUSH);
+	explicit_bzero(input, n);
+	if (r == 0)
+		e->code = 0;
+	return r;
+}
+
+static int read_invitation(const struct buf *argument, struct invitation *ret, struct err *e)
+{
+	if (argument->len == 1 && argument->data[0] == '-')
+		return read_input(ret, e);
+	return invitation_parse((const char *)argument->data, argument->len, ret, e);
+}
+
+/* ---- what this peer is now ---- */
+
+static bool has_same_secret(const struct cluster_config *own, const struct invitation *invitation)
+{
+	return own->has_secret == invitation->has_secret &&
+	       (!own->has_secret ||
+		memcmp(own->secret, invitation->secret, sizeof(own->secret)) == 0);
+}
+
+static bool has_same_cluster(const struct config *own, const struct invitation *invitation)
+{
+	if (invitation->is_raft)
+		return own->consensus == CONFIG_RAFT;
+	return own->consensus == CONFIG_CRDT &&
+	       strcmp(own->crdt.cluster_name, invitation->cluster_name) == 0;
+}
+
+/* Earlier releases and ipfs-cluster-service know their members only from the peerstore. */
+static void add_stored_peers(const struct config *own, struct buf *out)
+{
+	struct peerstore stored = { 0 };
+	struct peerid peer;
+
+	if (peerstore_read(own->peerstore, NULL, NULL, &stored, NULL) < 0)
+		return;
+	for (size_t i = 0; i < stored.n; i++)
+		if (multiaddr_peerid(&stored.v[i], &peer) == 0 &&
+		    !peerid_equal(&peer, &own->identity.id))
+			buf_append(out, &peer, sizeof(peer));
+	peerstore_clear(&stored);
+}
+
+static int refuse_member(const struct join *join, const struct peerid *other, struct err *e)
+{
+	char seen[QUOTE_WORD_MAX], peerstore[QUOTE_WORD_MAX];
+
+	return err_set(e, -EPERM,
+		       "this peer is a member of another cluster, with %s, and would mix the files "
+		       "of both. To join without files, rename the configuration folder. If the "
+		       "other members are gone for good, run: rm -f %s %s",
+		       peerid_text(other).s,
+		       quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
+		       quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
+}
+
+/* A cluster is known by its members too, because its secret can change. */
+static int find_membership(struct join *join, struct err *e)
+{
+	const struct invitation *invitation = &join->invitation;
+	const bool is_same = has_same_secret(&join->config->cluster, invitation) &&
+			     has_same_cluster(join->config, invitation);
+	struct buf list = BUF_INIT(0);
+	const bool has_met_member = seen_read(join->data_folder, &list) > 0;
+	const struct peerid *others;
+	size_t n;
+	int r = 0;
+
+	if (!has_met_member)
+		add_stored_peers(join->config, &list);
+	others = (const void *)list.data;
+	n = list.len / sizeof(*others);
+	if (n > 0 && !is_same && !peerid_is_among(others, n, &invitation->peer))
+		r = refuse_member(join, &others[0], e);
+	buf_deinit(&list);
+	if (has_met_member && is_same)
+		join->plan.state = INIT_JOIN_IS_MEMBER;
+	else if (has_met_member && has_same_cluster(join->config, invitation))
+		join->plan.state = INIT_JOIN_WAS_MEMBER;
+	return r;
+}
+
+static void note_unstored(void *arg, const char *sentence)
+{
+	err_set(arg, -EPERM,
+		"%s. Before this peer joins, start it as it is, wait until sync files/ ends, and "
+		"stop it",
+		sentence);
+}
+
+static int inspect_peer(struct join *join, struct err *e)
+{
+	const char *folder = join->options->config;
+	int r;
+
+	if (!path_has(folder, CONFIG_FILE))
+		return 0;
+	r = config_load(folder, &join->config, e);
+	if (r < 0)
+		return r;
+	join->data_folder = config_resolve_folder(join->config, join->config->store.folder);
+	if (!join->data_folder)
+		return err_sys(e, -ENOMEM, "%s", folder);
+	if (peerid_equal(&join->config->identity.id, &join->invitation.peer))
+		return err_set(e, -EPERM,
+			       "this peer has made the invitation itself: run the command on the "
+			       "other machine. If that is a clone of this one, remove %s there",
+			       folder);
+	mountpoint_wait_for_end(folder, join->data_folder);
+	r = lockfile_check(folder, e);
+	if (r < 0)
+		return err_wrap(e, r, "stop this peer before it joins");
+	r = find_membership(join, e);
+	join->plan.sets_pins_aside =
+	    join->plan.state == INIT_JOIN_IS_NEW &&
+	    (join->invitation.is_raft || join->config->consensus == CONFIG_RAFT);
+	/* Those changes refer to versions that would be set aside. */
+	if (r == 0 && join->plan.sets_pins_aside)
+		unstored_each(join->data_folder, NULL, note_unstored, e);
+	return e->code;
+}
+
+/* ---- joining ---- */
+
+static void print_reached(const struct handshake *member)
+{
+	char content[64] = "content no";
+
+	if (member->kubo_port > 0)
+		snprintf(content, sizeof(content), "content (port %u) %s", member->kubo_port,
+			 member->reaches_kubo ? "yes" : "no");
+	quote_print(stderr, "Reached %s at %s: pins (port %u) yes, %s.", member->name, member->host,
+		    member->port, content);
+	if (member->kubo_port == 0)
+		quote_print(stderr, "No Kubo runs on %s, so its files cannot be read yet.",
+			    member->name);
+	else if (!member->reaches_kubo)
+		quote_print(stderr,
+			    "Open TCP port %u on %s. Until then, content moves only if %s can "
+			    "connect to the Kubo of this machine.",
+			    member->kubo_port, member->host, member->name);
+}
+
+static void print_result(const struct join *join, const struct init_result *result)
+{
+	const struct invitation *invitation = &join->invitation;
+
+	if (join->plan.state == INIT_JOIN_IS_MEMBER)
+		fputs("This peer is a member of that cluster already.\n", stderr);
+	if (result->kept_service[0])
+		quote_print(stderr, "The previous configuration is kept as %s/%s",
+			    join->options->config, result->kept_service);
+	if (join->plan.state == INIT_JOIN_IS_NEW && !invitation->is_raft &&
+	    !invitation->trusts_all &&
+	    !peerid_is_among(invitation->trusted, invitation->n_trusted, &join->identity.id))
+		quote_print(stderr,
+			    "The cluster ignores changes of this machine until you add \"%s\" to "
+			    "consensus.crdt.trusted_peers in service.json on each other member, "
+			    "and restart them.",
+			    peerid_text(&join->identity.id).s);
+}
+
+static int join_cluster(struct join *join, struct err *e)
+{
+	const struct options *o = join->options;
+	const struct init_options init = { .folder = o->config,
+					   .consensus =
+					       join->invitation.is_raft ? CONFIG_RAFT : CONFIG_CRDT,
+					   .random_ports = o->random_ports,
+					   .http_rights = o->http_rights,
+					   .on_demand = o->on_demand,
+					   .join = &join->plan };
+	struct init_result result;
+	struct handshake member;
+	int r = inspect_peer(join, e);
+
+#ifdef WITHOUT_RAFT
+	if (join->invitation.is_raft)
+		return err_set(e, -ENOTSUP,
+			       "the cluster is in raft mode, and this pinfs was built without "
+			       "raft: install libraft, and build it again");
+#endif
+	if (r == 0)
+		r = init_check_variables(&join->invitation, e);
+	if (r == 0)
+		r = init_find_identity(o->config, &join->identity, NULL, e);
+	if (r == 0 && join->plan.state != INIT_JOIN_IS_MEMBER) {
+		r = handshake_run(&join->invitation, &join->identity, &member, e);
+		if (r == 0)
+			print_reached(&member);
+	}
+	if (r == 0)
+		r = config_init(&init, &result, e);
+	if (r == 0)
+		print_result(join, &result);
+	return r;
+}
+
+static int run_child(const struct options *o)
+{
+	struct join join = { .options = o };
+	struct err e = { 0 };
+	int code = EXIT_USAGE;
+
+	join.plan =
+	    (struct init_join){ .invitation = &join.invitation, .identity = &join.identity };
+	if (read_invitation(&o->invitation, &join.invitation, &e) == 0)
+		code = daemon_code_of(join_cluster(&join, &e));
+	if (code != EXIT_OK) {
+		quote_print(stderr, "pinfs: --join: %s", e.msg);
+		fputs("Nothing was changed.\n", stderr);
+	}
+	identity_clear(&join.identity);
+	config_free(join.config);
+	free(join.data_folder);
+	return code;
+}
+
+/* The work has a process of its own, since a name lookup leaves threads behind, and the start of a
+ * peer needs a process without any. */
+int join_configure(const struct options *o)
+{
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
+		exit(run_child(o));
+	}
+	if (child < 0 || waitpid(child, &status, 0) < 0) {
+		quote_print(stderr, "pinfs: --join: cannot run a process: %s", strerror(errno));
+		return EXIT_RUNTIME;
+	}
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_RUNTIME;
+}
