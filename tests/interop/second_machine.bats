@@ -1,0 +1,166 @@
+#!/usr/bin/env bats
+# The commands at the beginning of docs/joining.md, as ordinary users type them on three machines with the default
+# configuration. carol-laptop is behind NAT in another subnet. `start` runs what ./run runs after its build.
+# bats file_tags=root,long
+load ../bats/lib/common
+load lib/hosts
+
+names=('' alice-pc bob-pc carol-laptop)
+users=('' user other user)
+
+setup_file() {
+	journey_begin
+	host_add 1
+	host_add 2
+	host_behind_nat 3
+}
+
+setup() {
+	local n
+	skip_without_kubo
+	accounts_there || skip "there are no ordinary users"
+	for n in 1 2 3; do
+		install -d -o "${users[n]}" -g "${users[n]}" "$(home "$n")"
+	done
+}
+
+teardown() {
+	local n
+	journey_log
+	for n in 1 2 3; do
+		[ ! -e "$(mnt "$n").pid" ] || stop "$n"
+	done
+}
+
+home() {
+	echo "$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER-${names[$1]}"
+}
+
+# entering N: sets $becoming to the words that run a command as the user of machine N, in the home folder.
+entering() {
+	becoming "${users[$1]}"
+	becoming=(nsenter --target "$(host_pid "$1")" --net -- "${becoming[@]}"
+		env -C "$(home "$1")" HOME="$(home "$1")" PATH="$peers_bin:$PATH" CLUSTER_PEERNAME="${names[$1]}")
+}
+
+# at N COMMANDS: types the commands on machine N.
+at() {
+	local -a becoming
+	entering "$1"
+	"${becoming[@]}" timeout $((60 * PINFS_SLOW)) bash -e -o pipefail -c "$2" 3>&-
+}
+
+# start N [ARGUMENTS...]: returns when the mount is there. The terminal of the machine is its log.
+start() {
+	local -a becoming
+	entering "$1"
+	: >"$(mnt "$1").log"
+	"${becoming[@]}" PINFS_CREATE=1 "$project/packages/pinfs-kubo" run "$PINFS" -f "${@:2}" >>"$(mnt "$1").log" 2>&1 3>&- &
+	echo $! >"$(mnt "$1").pid"
+	says "$1" "Your files:     ~/pinfs/files/"
+}
+
+stop() {
+	local pid
+	pid=$(pid_of "$(mnt "$1")")
+	kill -TERM "$pid"
+	wait_for 30 gone "$pid"
+	rm "$(mnt "$1").pid"
+}
+
+says() {
+	wait_for 60 grep -F "$2" "$(mnt "$1").log"
+}
+
+# invitation N: prints the arguments of the command in peers/invite of machine N.
+invitation() {
+	at "$1" 'cat ~/pinfs/peers/invite' | sed -n 's,^\./run ,,p'
+}
+
+# store N FOLDER TEXT
+store() {
+	at "$1" "mkdir -p pinfs/files/$2; echo $3 >pinfs/files/$2/index.html; sync pinfs/files/$2"
+}
+
+# shows N FOLDER TEXT
+shows() {
+	[ "$(at "$1" "cat pinfs/files/$2/index.html")" = "$3" ]
+}
+
+# has_copies N COPIES FOLDER: whether status/copies of machine N has this line, such as 2/2.
+has_copies() {
+	at "$1" "grep -E '^$2 [a-zA-Z0-9]+ $3\$' pinfs/status/copies"
+}
+
+three_machines() {
+	local n
+	stage "the first machine says where the files are, and how to add a machine"
+	start 1
+	says 1 "In a browser:   http://127.0.0.1:9094/"
+	says 1 "Add a machine:  cat ~/pinfs/peers/invite"
+	store 1 site of-alice
+	store 1 photos holiday
+
+	stage "the second one has run alone, joins with one line, and brings its folders"
+	start 2
+	store 2 site of-bob
+	store 2 notes ideas
+	stop 2
+	# shellcheck disable=SC2046 # These are two words.
+	start 2 $(invitation 1)
+	says 2 "Reached alice-pc at $(host_ip 1): pins (port 9096) yes, content (port 4001) yes."
+	says 2 'The cluster has a folder "site", so yours is now "site.bob-pc".'
+	says 2 "Joined: 2 machines, 4 folders."
+	for n in 2 1; do
+		wait_for 30 shows "$n" site.bob-pc of-bob
+		shows "$n" site of-alice
+		shows "$n" notes ideas
+	done
+
+	stage "the third one is new, behind NAT, holds no copies, and is invited by the second"
+	# shellcheck disable=SC2046 # These are two words.
+	start 3 $(invitation 2) --on-demand
+	says 3 "Reached bob-pc at $(host_ip 2): pins (port 9096) yes, content (port 4001) yes."
+	says 3 "machines, 4 folders."
+	shows 3 photos holiday
+	store 3 letters dear-bob
+	wait_for 60 has_copies 1 2/2 letters
+	shows 1 letters dear-bob
+
+	stage "the content is private"
+	for n in 2 3; do
+		cmp "$(home 1)/.ipfs/swarm.key" "$(home "$n")/.ipfs/swarm.key"
+	done
+
+	stage "peers/list names all three, and a plain start is still a member"
+	stop 2
+	start 2
+	for n in 1 2 3; do
+		wait_for 60 at "$n" "[ \$(grep -cE '^(alice-pc|bob-pc|carol-laptop) ' pinfs/peers/list) = 3 ]"
+	done
+	store 2 notes more-ideas
+	wait_for 30 shows 3 notes more-ideas
+
+	stage "status/copies sets the number of copies"
+	at 1 'echo 1 notes >~/pinfs/status/copies'
+	wait_for 60 has_copies 3 1/1 notes
+
+	stage "a machine is removed by its name, and its folders stay"
+	at 1 'echo bob-pc >~/pinfs/peers/remove'
+	for n in site.bob-pc notes; do
+		wait_for 60 at 1 "ipfs pin ls --type recursive \$(awk '\$3 == \"$n\" { print \$2 }' pinfs/status/copies)"
+	done
+	stop 2
+	shows 3 site.bob-pc of-bob
+}
+
+@test "three machines share their folders after one line each" {
+	three_machines
+}
+
+@test "so they do in raft mode" {
+	skip_without_raft
+	at 1 "${PINFS@Q} --init --consensus raft"
+	three_machines
+	at 3 "jq -e .consensus.raft .ipfs-cluster/service.json"
+}
