@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/rpc_internal.h"
@@ -267,7 +268,7 @@ int cluster_holders(const struct cluster *c, const struct store_txn *t, const st
 		shown_set_reason(reason, failed->peername.n ? failed->peername.p : "",
 				 failed->peername.n, failed->error.n ? failed->error.p : "",
 				 failed->error.n);
-	if (!pin_is_for(pin, &c->opt.self))
+	if (!cluster_is_holder(c, pin, &c->opt.self))
 		return 0;
 	r = cluster_pin_status(c, t, row->serial, &own);
 	if (r < 0 && r != -ENOENT)
@@ -282,7 +283,7 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 		   const struct pin *pin, struct cluster_replies *replies,
 		   struct cluster_copies *ret)
 {
-	bool own = pin_is_for(pin, &c->opt.self);
+	bool own = cluster_is_holder(c, pin, &c->opt.self);
 	struct status_row status = { .status = STATUS_PIN_QUEUED };
 	unsigned min = pin->replication_min > 0 ? (unsigned)pin->replication_min : 0;
 	struct replies_holders others = { 0 };
@@ -299,6 +300,6 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 	ret->present = others.finished + (own && status.status == STATUS_PINNED);
 	if (pin->n_allocations > 0)
 		ret->wanted = pin->n_allocations > min ? (unsigned)pin->n_allocations : min;
-	ret->too_few = ret->present < (min > 0 ? min : ret->wanted);
+	ret->too_few = ret->present < (min > 0 ? min : ret->wanted) || ret->present == 0;
 	return 0;
 }

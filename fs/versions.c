@@ -88,6 +88,12 @@ static int ask_for(struct fs *fs, struct cluster_request *rq, const struct chang
 
 /* ---- whether members have a version ---- */
 
+/* Whether no holder of a pin for all peers has answered, so that this peer is none either. */
+static bool lacks_holders(const struct pin *pin, uint32_t statuses)
+{
+	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
+}
+
 /* Whether a peer that is to hold the pin has it. @replies: of the other peers, or NULL. */
 static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies *replies,
 		   struct err *e)
@@ -107,11 +113,15 @@ static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies 
 		r = pinset_decode(&row, &pin, e);
 	if (r == 0)
 		r = cluster_holders(fs->cluster, t, &row, &pin, replies, &statuses, reason);
+	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
+		reason[0] = '\0';
+		r = no_copies_keep(fs->cluster, t, row.serial, &pin, e);
+	}
 	pin_deinit(&pin);
 	store_read_end(t);
 	if (r == -ENOENT) /* it was removed meanwhile, so nothing has to be stored */
 		return 1;
-	if (r < 0 || statuses & 1u << STATUS_PINNED)
+	if (r != 0 || statuses & 1u << STATUS_PINNED)
 		return r < 0 ? r : 1;
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }

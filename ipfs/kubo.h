@@ -174,6 +174,11 @@ uint64_t kubo_calls(const struct kubo *k); /* number of calls started so far */
 int kubo_block_find(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
 		    struct kubo_call **ret_call);
 
+/* dag/stat without the network: 0, or -ENOENT when Kubo lacks a block of this content. @progress
+ * gets the number of blocks that Kubo has read. */
+int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
+		  void *arg, struct kubo_call **ret_call);
+
 /* block/put without pinning, with the codec and hash of @cid. The caller keeps the bytes until
  * @done. -EBADMSG: the bytes do not match the CID (Kubo stores them under their own CID).
  * -EOPNOTSUPP: Kubo has no name for the hash. */

@@ -1,4 +1,4 @@
-/* block/get and dag/export, whose responses are bytes of blocks, not JSON. */
+/* Calls that read content: block/get and dag/export, whose responses are not JSON, and dag/stat. */
 #include <errno.h>
 
 #include "ipfs/kubo_call.h"
@@ -59,4 +59,35 @@ int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo
 	kubo_call_path_cid(&x->call, cid);
 	kubo_call_path_raw(&x->call, "&offline=true");
 	return kubo_call_start(&x->call, 0, idle_ms, NULL);
+}
+
+struct dag_call {
+	struct kubo_call call;
+	kubo_progress progress;
+	uint64_t blocks;
+};
+
+/* The response has a value for each block. */
+static int on_block_read(struct kubo_call *c, json_t *v, struct err *e)
+{
+	struct dag_call *x = container_of(c, struct dag_call, call);
+
+	http_touch(c->req);
+	x->progress(c->arg, ++x->blocks);
+	return 0;
+}
+
+int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
+		  void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .stream = true, .value = on_block_read };
+	struct dag_call *x =
+	    kubo_call_new(k, sizeof(*x), &ops, "dag/stat?offline=true&progress=true&arg=", arg);
+
+	if (!x)
+		return -ENOMEM;
+	x->call.done = done;
+	x->progress = progress;
+	kubo_call_path_cid(&x->call, cid);
+	return kubo_call_start(&x->call, 0, k->cfg.pin_timeout_ms, ret_call);
 }

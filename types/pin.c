@@ -184,9 +184,14 @@ bool pin_factors_agree(int32_t min, int32_t max)
 	return (min == -1 && max == -1) || (min >= 1 && min <= max);
 }
 
+bool pin_is_for_all(const struct pin *p)
+{
+	return p->replication_min == -1 && p->replication_max == -1;
+}
+
 bool pin_is_for(const struct pin *p, const struct peerid *self)
 {
-	if (p->replication_min == -1 && p->replication_max == -1)
+	if (pin_is_for_all(p))
 		return true;
 	return peerid_is_among(p->allocations, p->n_allocations, self);
 }

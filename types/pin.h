@@ -104,5 +104,7 @@ const char *pin_mode_name(enum pin_mode m);
 const char *pin_type_name(enum pin_type t);
 /* Whether both replication factors are -1, or 1 <= @min <= @max. */
 bool pin_factors_agree(int32_t min, int32_t max);
+/* Whether both replication factors are -1. */
+bool pin_is_for_all(const struct pin *p);
 /* True if the pin is replicated everywhere or allocated to @self. */
 bool pin_is_for(const struct pin *p, const struct peerid *self);

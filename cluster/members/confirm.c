@@ -6,8 +6,10 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/monitor.h"
+#include "cluster/members/seen.h"
 #include "cluster/members/survey.h"
 #include "cluster/tracker/kubo_self.h"
+#include "types/pin.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
@@ -26,6 +28,25 @@ struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 		return NULL;
 	memcpy(q->holders, holders, n * sizeof(*holders));
 	all->n++;
+	return q;
+}
+
+struct confirm *confirms_add_pin(struct confirms *all, struct cluster *c, const struct pin *pin)
+{
+	struct buf up = BUF_INIT(0);
+	struct confirm *q = NULL;
+
+	if (pin->replication_min > 0 && pin->n_allocations > 0)
+		return confirms_add(all, &pin->cid, pin->allocations, pin->n_allocations,
+				    pin->replication_min);
+	if (pin_is_for_all(pin))
+		seen_holders(c, &up, NULL);
+	if (up.len > 0)
+		q = confirms_add(all, &pin->cid, (const void *)up.data,
+				 up.len / sizeof(struct peerid), 1);
+	if (q)
+		q->everywhere = true;
+	buf_deinit(&up);
 	return q;
 }
 

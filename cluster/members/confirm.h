@@ -12,6 +12,7 @@
 #include "types/peerid.h"
 
 struct cluster;
+struct pin;
 
 /* A peer cannot pin what it has tried so many times, which takes an hour by default. */
 #define CONFIRM_ATTEMPTS 10
@@ -22,9 +23,9 @@ struct confirm {
 	struct peerid *holders; /* owned */
 	size_t n_holders;
 	int64_t needed;  /* so many of them have to pin the content */
-	uint64_t serial; /* for the caller, as the next two */
+	uint64_t serial; /* for the caller, as the next one */
 	int64_t time;
-	bool everywhere;
+	bool everywhere; /* the pin is for all peers */
 
 	int64_t pinned; /* holders that have all of the content */
 	size_t refused; /* holders that refuse to answer */
@@ -49,6 +50,10 @@ struct confirms {
 /* Adds a question about @cid to the first CONFIRMS_MAX. NULL: out of memory. Any thread. */
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed);
+/* The same for the peers that are to hold @pin, of which replication_factor_min are needed. Of a
+ * pin for all peers, these are the holders that are up, and one is needed. NULL: there is none, or
+ * no memory. */
+struct confirm *confirms_add_pin(struct confirms *all, struct cluster *c, const struct pin *pin);
 /* Asks the holders, except this peer. @done is called later, when all have answered or failed.
  * False: no holder can be asked, and @done is not called. */
 bool confirms_ask(struct confirms *all, struct cluster *c, void (*done)(void *arg), void *arg);

@@ -10,7 +10,7 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-static const char *const kinds[] = { MONITOR_AWAY, MARK_RETIRED, MARK_BALANCE };
+static const char *const kinds[] = { MONITOR_AWAY, MARK_RETIRED, MARK_BALANCE, MARK_ON_DEMAND };
 
 /* An identity hash of nothing. */
 const struct peerid marks_cluster = { .len = 2 };
@@ -134,6 +134,15 @@ int marks_add(struct monitor *m, size_t max, json_t *doc)
 	return r;
 }
 
+int marks_add_one(struct monitor *m, const char *kind, const struct peerid *peer, json_t *doc)
+{
+	const int64_t mark = marks_time(m, kind, peer);
+
+	return mark == 0 ? 0
+			 : json_object_set_new(json_object_get(doc, kind), peerid_text(peer).s,
+					       json_integer(mark));
+}
+
 bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *peer, int64_t mark)
 {
 	int64_t known = marks_time(m, kind, peer), now_ns = clock_now_ns();
@@ -146,8 +155,9 @@ bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *pee
 	return new > old || (mark < known && new == old);
 }
 
-static void learn_kind(struct monitor *m, const char *kind, json_t *marks)
+static bool learn_kind(struct monitor *m, const char *kind, json_t *marks)
 {
+	bool learned = false;
 	struct peerid peer;
 	const char *id;
 	json_t *mark;
@@ -155,7 +165,8 @@ static void learn_kind(struct monitor *m, const char *kind, json_t *marks)
 	json_object_foreach (marks, id, mark)
 		if (peerid_parse(id, strlen(id), &peer, NULL) == 0 &&
 		    marks_is_news(m, kind, &peer, json_integer_value(mark)))
-			put_mark(m, kind, &peer, json_integer_value(mark));
+			learned |= put_mark(m, kind, &peer, json_integer_value(mark)) == 0;
+	return learned;
 }
 
 int64_t marks_end(struct monitor *m, const struct peerid *peer, int64_t end_s)
@@ -167,11 +178,13 @@ int64_t marks_end(struct monitor *m, const struct peerid *peer, int64_t end_s)
 	return end_s > 0 ? end_s * NS_PER_S + last % NS_PER_S + 1 : -last - 1;
 }
 
-void marks_learn(struct monitor *m, const char *text, size_t n)
+bool marks_learn(struct monitor *m, const char *text, size_t n)
 {
 	json_t *doc = json_loadb(text, n, 0, NULL);
+	bool learned = false;
 
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		learn_kind(m, kinds[i], json_object_get(doc, kinds[i]));
+		learned |= learn_kind(m, kinds[i], json_object_get(doc, kinds[i]));
 	json_decref(doc);
+	return learned;
 }

@@ -1,6 +1,7 @@
 /*
  * What every member has to learn, even if it is down when a user says it: peers/remove, which takes
- * a member out of service until peers/add; peers/balance; and maintenance (away.h).
+ * a member out of service until peers/add; peers/balance; maintenance (away.h); and
+ * which members have fuse.on_demand (no_copies.h).
  *
  * The mark of a command is a metric whose weight is the time of the command, negative for the one
  * that ends it; of two marks the later one counts. Each ping repeats the latest marks, and a file
@@ -17,7 +18,8 @@ struct cluster;
 struct members;
 
 #define MARK_RETIRED "retired" /* this member gets no new pins, and hands over the present ones */
-#define MARK_BALANCE "balance" /* of marks_cluster: the members balance their disks */
+#define MARK_ON_DEMAND "on_demand" /* this member has fuse.on_demand; only it sets the mark */
+#define MARK_BALANCE "balance"     /* of marks_cluster: the members balance their disks */
 /* The latest marks of each kind that a ping and the file have. */
 #define MARKS_IN_PING 12
 #define MARKS_IN_FILE 32
@@ -41,5 +43,7 @@ int marks_put(struct members *m, const char *kind, const struct peerid *peer, in
 
 /* Adds the latest marks and maintenances, at most @max of a kind, to a ping or to the file. */
 int marks_add(struct monitor *m, size_t max, json_t *doc);
-/* Stores those in @text that are later than the known ones. */
-void marks_learn(struct monitor *m, const char *text, size_t n);
+/* Adds the mark of @peer to such a document, even if it is not among the latest ones. */
+int marks_add_one(struct monitor *m, const char *kind, const struct peerid *peer, json_t *doc);
+/* Stores those in @text that are later than the known ones. Returns whether there were any. */
+bool marks_learn(struct monitor *m, const char *text, size_t n);

@@ -7,6 +7,7 @@
 #include "cluster/context/peer_list.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/monitor.h"
+#include "cluster/members/no_copies.h"
 #include "util/clock.h"
 
 #define SEEN_PEERS_MAX 1024 /* a further one replaces the one that was heard least recently */
@@ -170,7 +171,7 @@ int64_t seen_last_s(struct cluster *c, const struct peerid *peer)
 	return time_s;
 }
 
-size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
+static size_t list_members(struct cluster *c, bool only_holders, struct buf *up, struct buf *down)
 {
 	const int64_t now_s = clock_now_s();
 	struct buf copy = BUF_INIT(0);
@@ -186,7 +187,7 @@ size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
 		struct buf *to;
 
 		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(c, peer) ||
-		    seen_is_removed(c, peer))
+		    seen_is_removed(c, peer) || (only_holders && cluster_holds_no_copies(c, peer)))
 			continue;
 		members++;
 		to = seen_is_up(c, peer) ? up : down;
@@ -195,4 +196,14 @@ size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
 	}
 	buf_deinit(&copy);
 	return members;
+}
+
+size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
+{
+	return list_members(c, false, up, down);
+}
+
+size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down)
+{
+	return list_members(c, true, up, down);
 }

@@ -24,6 +24,8 @@ size_t seen_read(const char *data_folder, struct buf *out);
 
 /* Returns their number. Appends each as a struct peerid to @up or to @down; both may be NULL. */
 size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
+/* The same for the members that hold copies (no_copies.h). */
+size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down);
 /* Whether this peer has ever had another member, even if it has not sent a ping yet. */
 bool seen_had_member(const struct cluster *c);
 /* Whether @peer is this one, or has a valid ping. */

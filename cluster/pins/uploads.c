@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/pinning.h"
 #include "cluster/tracker/tracker.h"
@@ -47,7 +48,7 @@ static bool is_here(const struct cluster *c, const struct pin_row *row)
 
 	pin_init(&pin);
 	here = pinset_decode(row, &pin, NULL) == 0 && pin.max_depth == PIN_DEPTH_RECURSIVE &&
-	       pin_is_for(&pin, &c->opt.self);
+	       cluster_is_holder(c, &pin, &c->opt.self);
 	pin_deinit(&pin);
 	return here;
 }
@@ -239,8 +240,8 @@ static int uploads_decide(const struct store_txn *t, const struct cluster *c,
 	return r < 0 ? r : pin_json_check(ret, e);
 }
 
-static int copy_peers(const struct candidates_view *view, const struct pin *p, struct peerid **ret,
-		      size_t *ret_n)
+static int copy_peers(const struct cluster *c, const struct candidates_view *view,
+		      const struct pin *p, struct peerid **ret, size_t *ret_n)
 {
 	const struct peerid *from = pinning_has_copies(p) ? p->allocations : view->members;
 	size_t n = pinning_has_copies(p) ? p->n_allocations : view->n_members;
@@ -248,10 +249,11 @@ static int copy_peers(const struct candidates_view *view, const struct pin *p, s
 
 	if (!v)
 		return -ENOMEM;
-	if (n > 0)
-		memcpy(v, from, n * sizeof(*v));
 	*ret = v;
-	*ret_n = n;
+	*ret_n = 0;
+	for (size_t i = 0; i < n; i++)
+		if (pinning_has_copies(p) || !cluster_holds_no_copies(c, &from[i]))
+			v[(*ret_n)++] = from[i];
 	return 0;
 }
 
@@ -275,7 +277,7 @@ int uploads_peers(struct cluster *c, const struct cluster_item *item, struct pee
 	if (r == 0) {
 		r = uploads_decide(t, c, view, &any, &pin, e);
 		if (r == 0)
-			r = copy_peers(view, &pin, ret, ret_n);
+			r = copy_peers(c, view, &pin, ret, ret_n);
 		store_read_end(t);
 	}
 	pin_deinit(&pin);

@@ -20,7 +20,8 @@ struct cluster_request;
 
 /* The peers to which the CID of @item is allocated. If it is not pinned: those that the options of
  * @item would select, or the error that pinning it would cause. Content that is pinned everywhere
- * has all live members. An undefined CID stands for any new one. The caller frees *ret. */
+ * has all live members that hold copies. An undefined CID stands for any new one. The caller frees
+ * *ret. */
 int uploads_peers(struct cluster *c, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 

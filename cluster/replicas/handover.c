@@ -2,7 +2,8 @@
  * Releases copies of pins that were reallocated. When a pin moves to other peers, Kubo keeps the
  * copy here until all new holders that are up, and at least replication_factor_min, report
  * `pinned`, so that the last copy is never removed. A holder that has failed to pin it
- * CONFIRM_ATTEMPTS times counts like one that is down.
+ * CONFIRM_ATTEMPTS times counts like one that is down. On a member that holds no copies, the same
+ * applies to pins for all peers, of whose holders at least one has to report `pinned`.
  *
  * Normal path: each pass reads the kept copies from the store, in groups (handover_tick,
  * ask_some); asks the present allocations for the status of the pin
@@ -69,8 +70,11 @@ static bool is_as_asked(const struct store_txn *t, const struct confirm *q, stru
 {
 	struct pin_row row;
 
-	if (pinset_row(t, q->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0 ||
-	    pin->replication_min > q->needed || pin->n_allocations != q->n_holders)
+	if (pinset_row(t, q->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0)
+		return false;
+	if (q->everywhere)
+		return pin_is_for_all(pin);
+	if (pin->replication_min > q->needed || pin->n_allocations != q->n_holders)
 		return false;
 	for (size_t i = 0; i < q->n_holders; i++)
 		if (!peerid_equal(&pin->allocations[i], &q->holders[i]))
@@ -191,13 +195,12 @@ static int next_copy(struct handover *h, const struct store_txn *t)
 	if (r < 0)
 		return r;
 	if (pinset_row(t, h->after, &row) < 0 || status_get(t, h->after, &status) < 0 ||
-	    pinset_decode(&row, pin, NULL) < 0 || pin->replication_min < 1 ||
-	    (size_t)pin->replication_min > pin->n_allocations)
+	    pinset_decode(&row, pin, NULL) < 0 ||
+	    pin->replication_min > (int64_t)pin->n_allocations)
 		return 0;
-	q = confirms_add(&h->group, &pin->cid, pin->allocations, pin->n_allocations,
-			 pin->replication_min);
+	q = confirms_add_pin(&h->group, h->c, pin);
 	if (!q)
-		return -ENOMEM;
+		return 0; /* the next pass tries again */
 	q->serial = row.serial;
 	q->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
 	return 0;

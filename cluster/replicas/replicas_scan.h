@@ -24,10 +24,11 @@ struct replicas_scan {
 	bool collects, all;
 	int64_t lacking_s;
 	struct peerid drained; /* not empty: lists only the pins that are allocated to this peer */
-	/* @gives_all: also lists all pins of this peer, because it was written to peers/remove.
+	/* @gives_all: also lists all pins of this peer, because it holds no copies.
 	 * @gives_failed: also lists the pins that this peer cannot pin and has not moved before. */
 	bool gives_all, gives_failed;
-	bool keeps; /* with @gives_all: this peer still has pins, or content for other peers */
+	bool leaves; /* with @gives_all: this peer is to leave the peerset */
+	bool keeps;  /* with @leaves: this peer still has pins, or content for other peers */
 	/* @settles: also collects the pins that leave Go peers. */
 	bool settles;
 	/* Of the last part: pins that leave peers when enough of the others have them, see

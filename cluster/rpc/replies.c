@@ -30,7 +30,7 @@ struct reply_peer {
 	struct multiaddr *addresses;
 	size_t n_addresses;
 	char error[256]; /* "": the peer has replied */
-	bool named, dropped;
+	bool named, dropped, no_copies;
 };
 
 struct cluster_replies {
@@ -137,6 +137,14 @@ void replies_drop(struct cluster_replies *r, const struct peerid *peer)
 
 	if (p)
 		p->dropped = true;
+}
+
+void replies_no_copies(struct cluster_replies *r, const struct peerid *peer)
+{
+	struct reply_peer *p = replies_peer(r, peer);
+
+	if (p)
+		p->no_copies = true;
 }
 
 /* All values of a peer describe it alike: keeps the first one. */
@@ -382,7 +390,8 @@ void replies_of_holders(struct cluster_replies *r, const struct pin *pin,
 	for (size_t i = 0; i < r->n_peers; i++) {
 		struct rpc_pin_info info;
 
-		if (r->peers[i].dropped || !pin_is_for(pin, &r->peers[i].id))
+		if (r->peers[i].dropped || !pin_is_for(pin, &r->peers[i].id) ||
+		    (r->peers[i].no_copies && pin_is_for_all(pin)))
 			continue;
 		ret->n++;
 		if (i == r->self)

@@ -26,6 +26,8 @@ void replies_name(struct cluster_replies *r, const struct peerid *peer, const js
 void replies_fail(struct cluster_replies *r, const struct peerid *peer, const char *error);
 /* Omits the peer, because it does not trust this one. */
 void replies_drop(struct cluster_replies *r, const struct peerid *peer);
+/* The peer is no holder of pins for all peers. */
+void replies_no_copies(struct cluster_replies *r, const struct peerid *peer);
 /* Ends the replies. Call it before the functions below; it may take seconds for many rows. */
 void replies_sort(struct cluster_replies *r);
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/members/survey.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
@@ -159,7 +160,7 @@ static int ask_for_pin(struct replies_ask *ask, const struct cid *cid)
 	if (r == -ENOENT)
 		r = 0;
 	for (size_t i = 1; r == 0 && i < ask->peers.len / sizeof(*peers); i++)
-		if (pinned && pin_is_for(&pin, &peers[i]))
+		if (pinned && cluster_is_holder(ask->rq->cluster, &pin, &peers[i]))
 			r = buf_append(&call.peers, &peers[i], sizeof(*peers));
 		else
 			r = replies_assume(ask->replies, &peers[i], cid,
@@ -271,6 +272,15 @@ static bool add_name(void *arg, const struct metric *m)
 	return true;
 }
 
+static void note_no_copies(struct replies_ask *ask)
+{
+	const struct peerid *peers = (const void *)ask->peers.data;
+
+	for (size_t i = 0; i < ask->peers.len / sizeof(*peers); i++)
+		if (cluster_holds_no_copies(ask->rq->cluster, &peers[i]))
+			replies_no_copies(ask->replies, &peers[i]);
+}
+
 void replies_ask_start(struct cluster_request *rq)
 {
 	struct replies_ask *ask = calloc(1, sizeof(*ask));
@@ -296,6 +306,7 @@ void replies_ask_start(struct cluster_request *rq)
 		finish(ask, r);
 		return;
 	}
+	note_no_copies(ask);
 	if (c->monitor)
 		monitor_each(c->monitor, MONITOR_PING, clock_now_ns(), add_name, ask);
 	if (rq->n_items > 0) {

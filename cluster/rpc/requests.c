@@ -9,6 +9,7 @@
 #include "cluster/context/context.h"
 #include "cluster/members/members.h"
 #include "cluster/members/members_json.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
 #include "cluster/rpc/query.h"
@@ -114,7 +115,8 @@ static void errors_on_done(void *arg, struct survey_peer *peers, size_t n)
 		char name[PEER_NAME_MAX];
 
 		if (peers[i].end != SURVEY_FAILED ||
-		    cluster_away_until(rq->cluster, &peers[i].peer))
+		    cluster_away_until(rq->cluster, &peers[i].peer) ||
+		    cluster_holds_no_copies(rq->cluster, &peers[i].peer))
 			continue;
 		cluster_peer_name(rq->cluster, &peers[i].peer, name);
 		r = json_print(&rq->answer,
@@ -186,7 +188,7 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 	for (size_t i = 0; r == 0 && pin.replication_min != -1 && i < pin.n_allocations; i++)
 		if (!peerid_equal(&pin.allocations[i], &c->opt.self))
 			r = buf_append(&call->peers, &pin.allocations[i], sizeof(struct peerid));
-	rq->status = pin_is_for(&pin, &c->opt.self);
+	rq->status = cluster_is_holder(c, &pin, &c->opt.self);
 	pin_deinit(&pin);
 	if (r == 0)
 		tracker_recover(c->tracker, cid);

@@ -64,6 +64,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	if (!t)
 		return err_sys(e, -ENOMEM, "could not start the pin tracker");
 	t->opt = *opt;
+	atomic_init(&t->no_copies, opt->no_copies);
 	t->limit = (unsigned)opt->config->concurrent_pins;
 	t->halved_ms = INT64_MIN / 2;
 	store_info_read(opt->store, &info);
@@ -147,13 +148,13 @@ void tracker_close(struct tracker *t, void (*closed)(void *arg), void *arg)
 
 /* ---- pins in the store ---- */
 
-enum want tracker_want(const struct pin_row *row, const struct peerid *self, struct pin *p)
+enum want tracker_want(const struct tracker *t, const struct pin_row *row, struct pin *p)
 {
 	if (pinset_decode(row, p, NULL) < 0)
 		return WANT_NOTHING;
 	if (p->type == PIN_TYPE_META)
 		return WANT_SHARDED;
-	if (!pin_is_for(p, self))
+	if (pin_is_for_all(p) ? atomic_load(&t->no_copies) : !pin_is_for(p, &t->opt.self))
 		return WANT_REMOTE;
 	return p->max_depth == PIN_DEPTH_DIRECT ? WANT_DIRECT : WANT_RECURSIVE;
 }
@@ -210,7 +211,7 @@ void tracker_pin_put(struct tracker *t, uint64_t serial)
 		return;
 	if (tracker_read_rows(txn, serial, &row, &status) < 0)
 		goto out;
-	want = tracker_want(&row, &t->opt.self, &t->pin);
+	want = tracker_want(t, &row, &t->pin);
 	if (op && op->running && want != op->want)
 		op_cancel(op);
 	/* Other pins wait for their turn while Kubo is available. But this peer must not be stopped
@@ -257,6 +258,21 @@ void tracker_pinset_replaced(struct tracker *t)
 	}
 	tracker_compare(t);
 	tracker_schedule(t);
+}
+
+void tracker_set_no_copies(struct tracker *t, bool no_copies)
+{
+	const bool changes = atomic_exchange(&t->no_copies, no_copies) != no_copies;
+
+	/* The configuration can have changed since the last run. A round follows the start. */
+	t->role_due |= changes || !t->role_known;
+	t->role_known = true;
+	if (!changes)
+		return;
+	list_each_entry_safe (struct op, op, &t->calling, link)
+		if (op->kind != OP_UNPIN)
+			tracker_pin_put(t, op->serial);
+	tracker_round(t);
 }
 
 /* ---- events ---- */

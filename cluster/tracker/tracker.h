@@ -65,6 +65,7 @@ struct tracker_options {
 	const struct tracker_config *config;
 	int64_t pin_recover_interval_ms;
 	struct peerid self;
+	bool no_copies; /* this applies until tracker_set_no_copies is called */
 	struct tracker_events events;
 };
 
@@ -83,6 +84,10 @@ bool tracker_pins_wait(struct tracker *t);
 #define TRACKER_PRIVATE_HELP                                                                       \
 	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
 	"origins. To open the cluster to the public IPFS network, run on every member: %s"
+
+/* With @no_copies, pins for all peers count as allocated to other peers. The stored states are
+ * adapted after the first call, and after each change. */
+void tracker_set_no_copies(struct tracker *t, bool no_copies);
 
 /* Compares all pins with Kubo, and retries failed pins and unpins. */
 void tracker_round(struct tracker *t);
@@ -117,6 +122,14 @@ int tracker_recover_cid(struct tracker *t, const struct cid *cid, struct tracker
 /* The same for all pins that have failed. Then a round begins. Also -ENOMEM. */
 int tracker_recover_all(struct tracker *t, struct tracker_recovery *r);
 
+enum kept_state {
+	KEPT_NEVER,     /* Kubo has not pinned the CID since the pin last changed */
+	KEPT_UNCHECKED, /* the copy is kept, unless a check shows that Kubo does not have it */
+	KEPT_COMPLETE,  /* Kubo has it */
+	KEPT_RELEASED,  /* it is not needed any more, or was not complete, and is unpinned */
+};
+/* @row has the status remote. Any thread. */
+enum kept_state tracker_kept_state(const struct status_row *row);
 /* The next kept copy with a serial above @after. -ENOENT: none. Any thread. */
 int tracker_next_kept(const struct store_txn *t, uint64_t after, uint64_t *ret_serial);
 /* Releases a kept copy. @unpin: also unpins it in Kubo; otherwise another peer that uses this Kubo

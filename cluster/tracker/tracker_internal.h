@@ -5,6 +5,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_sync.h"
@@ -35,7 +36,7 @@ static inline bool want_is_here(enum want w)
 }
 
 /* Decodes the pin into @p, which the caller initialised. Any thread. */
-enum want tracker_want(const struct pin_row *row, const struct peerid *self, struct pin *p);
+enum want tracker_want(const struct tracker *t, const struct pin_row *row, struct pin *p);
 
 /* ---- one pin or unpin ---- */
 
@@ -148,6 +149,10 @@ struct tracker_watch {
 struct tracker {
 	struct tracker_options opt;
 	struct pin pin; /* buffer of the loop's thread */
+
+	atomic_bool no_copies; /* see tracker_set_no_copies */
+	bool role_known;       /* that function has been called */
+	bool role_due;         /* the next round adapts the states of pins for all peers to it */
 
 	/* Calls and results. */
 	pthread_mutex_t lock; /* for the list ops, known, gc_keys and gc_error */

@@ -33,6 +33,13 @@ static bool is_released(const struct status_row *row)
 	return row->status == STATUS_REMOTE && row->rank == RANK_RELEASED;
 }
 
+enum kept_state tracker_kept_state(const struct status_row *row)
+{
+	if (is_kept(row))
+		return row->rank == RANK_KEPT ? KEPT_COMPLETE : KEPT_UNCHECKED;
+	return is_released(row) ? KEPT_RELEASED : KEPT_NEVER;
+}
+
 /* ---- states: writer's thread ---- */
 
 int tracker_decide_elsewhere(struct store_txn *t, enum want want, const struct cid *cid,
@@ -176,7 +183,7 @@ void tracker_check_kept(struct tracker *t, const struct pin_row *row, uint32_t a
 
 	if (!op)
 		return; /* if memory is short, the next round finds the copy */
-	op->want = tracker_want(row, &t->opt.self, &t->pin);
+	op->want = tracker_want(t, row, &t->pin);
 	op->direct = tracker_is_kept_directly(row, &t->pin);
 	op->attempts = attempts;
 	op->lane = attempts > 0 ? LANE_LATER : LANE_LOCAL;

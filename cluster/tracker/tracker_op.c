@@ -291,13 +291,29 @@ static void on_update_kind(void *arg, int status, enum kubo_pin_kind kind, const
 					   &op->call));
 }
 
+static void on_complete(void *arg, int status, const struct err *e)
+{
+	struct op *op = arg;
+
+	if (op_is_over(op, status, e))
+		return;
+	if (status < 0)
+		op_fail(op, status, e);
+	else
+		pin_add(op);
+}
+
 static void pin(struct op *op)
 {
 	op->pins = true;
 	op_call_starts(op);
 	tracker_publish_activity(op->t);
 	tracker_connect_origins(op->t, op->serial);
-	if (cid_defined(&op->update))
+	/* pin/add would fetch the missing parts of a kept copy, even with offline=true. */
+	if (op->kind == OP_KEEP && !op->direct && atomic_load(&op->t->no_copies))
+		called(op, kubo_dag_find(op->t->opt.kubo, &op->cid, op_on_progress, on_complete, op,
+					 &op->call));
+	else if (cid_defined(&op->update))
 		called(op, kubo_pin_ls_one(op->t->opt.kubo, &op->update, KUBO_RECURSIVE,
 					   on_update_kind, op, &op->call));
 	else

@@ -44,7 +44,7 @@ static bool is_called(struct tracker *t, const struct cid *cid)
 static bool start_pin(struct tracker *t, const struct pin_row *row, const struct status_row *status,
 		      enum lane lane)
 {
-	enum want want = tracker_want(row, &t->opt.self, &t->pin);
+	enum want want = tracker_want(t, row, &t->pin);
 	struct op *op;
 
 	if (!want_is_here(want)) {
@@ -190,7 +190,7 @@ static void start_unpin(struct tracker *t, const struct store_txn *txn, const st
 	struct op *op;
 
 	if (pinset_find(txn, &row->cid, &pin) == 0)
-		want = tracker_want(&pin, &t->opt.self, &t->pin);
+		want = tracker_want(t, &pin, &t->pin);
 	if (!tracker_may_unpin(t, txn, want, &row->cid) ||
 	    (want == WANT_NOTHING && row->due_ns != UNPIN_RELEASED_NS &&
 	     tracker_awaits_update(t, txn, row)))

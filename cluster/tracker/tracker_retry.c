@@ -189,7 +189,7 @@ static void check_pinned(struct tracker *t, uint64_t serial)
 	if (pinset_row(txn, serial, &row) == 0)
 		op = op_new(t, OP_CHECK, serial, row.cid, row.cid_len);
 	if (op) {
-		op->want = tracker_want(&row, &t->opt.self, &t->pin);
+		op->want = tracker_want(t, &row, &t->pin);
 		op_start(op);
 	}
 	store_read_end(txn);

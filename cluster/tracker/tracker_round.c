@@ -5,7 +5,9 @@
  *   1. If Kubo is available, pins in error and failed unpins are queued again, but not after a
  *      change of the pinset, since members can change it all the time. With unpin_disable, unpins
  *      of CIDs that were pinned again are dropped instead.
- *   2. Queued pins that require nothing of Kubo become remote or sharded.
+ *   2. After a start, and when this peer begins or ceases to hold copies, pins for all peers are
+ *      queued if their state does not fit that. Then queued pins that require nothing of Kubo
+ *      become remote or sharded.
  *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
  *      that an import of pins that Kubo has makes no call per pin.
  *   4. Pinned CIDs that pin/ls did not list become unexpectedly_unpinned, and are pinned again.
@@ -43,6 +45,8 @@ enum step {
 	STEP_ERRORS,
 	STEP_MISSING,
 	STEP_UNPINS,
+	STEP_UNWANTED,
+	STEP_WANTED,
 	STEP_CLASSIFY,
 	STEP_LS_RECURSIVE,
 	STEP_LS_DIRECT,
@@ -67,6 +71,7 @@ struct round {
 	bool busy;                    /* a batch of a step, or a pin/ls, is running */
 	bool restart;                 /* Kubo or the generation was replaced before pin/ls */
 	bool retries;                 /* all that has failed, although it is not due */
+	bool adapts;                  /* it has the steps STEP_UNWANTED and STEP_WANTED */
 	struct kubo_call *call;
 	/* Not NULL: this is no round, but a request to queue failed pins again. */
 	struct tracker_recovery *recovery;
@@ -112,6 +117,22 @@ static int retry_one(struct store_txn *t, struct round *r, uint64_t serial)
 	return e;
 }
 
+/* Queues a pinned pin that is not wanted here, or a remote one that is. */
+static int adapt_one(struct store_txn *t, struct round *r, uint64_t serial)
+{
+	struct pin_row row;
+	enum want want;
+	int e = pinset_row(t, serial, &row);
+
+	if (e < 0)
+		return e;
+	want = tracker_want(r->t, &row, &r->pin);
+	if (r->step == STEP_WANTED ? !want_is_here(want) : want != WANT_REMOTE)
+		return 0;
+	r->changed[r->n_changed++] = serial;
+	return tracker_requeue(t, r->t, serial, false);
+}
+
 static int classify_one(struct store_txn *t, struct round *r, uint64_t serial)
 {
 	struct status_row old, now;
@@ -122,7 +143,7 @@ static int classify_one(struct store_txn *t, struct round *r, uint64_t serial)
 
 	if (e < 0)
 		return e;
-	want = tracker_want(&row, &r->t->opt.self, &r->pin);
+	want = tracker_want(r->t, &row, &r->pin);
 	if (want == WANT_NOTHING || want_is_here(want))
 		return 0;
 	e = cid_from_bytes(row.cid, row.cid_len, &cid, NULL);
@@ -158,7 +179,7 @@ static int compare_one(struct store_txn *t, struct round *r, uint64_t serial)
 	if (kept)
 		want = tracker_is_kept_directly(&row, &r->pin) ? WANT_DIRECT : WANT_RECURSIVE;
 	else
-		want = tracker_want(&row, &r->t->opt.self, &r->pin);
+		want = tracker_want(r->t, &row, &r->pin);
 	if (!want_is_here(want) || is_newer(&old, r->began_ns) ||
 	    bloom_has(r->seen, (uint8_t)want, row.cid, row.cid_len))
 		return 0;
@@ -191,7 +212,7 @@ static int next_unpin(struct store_txn *t, struct round *r)
 	}
 	/* With unpin_disable no other code processes the list of unpins. */
 	if (pinset_find(t, &row.cid, &pin) < 0 ||
-	    tracker_want(&pin, &r->t->opt.self, &r->pin) != WANT_RECURSIVE)
+	    tracker_want(r->t, &pin, &r->pin) != WANT_RECURSIVE)
 		return 0;
 	return unpin_del(t, row.sequence);
 }
@@ -205,6 +226,8 @@ static int next_row(struct store_txn *t, struct round *r)
 	} steps[STEP_END] = {
 		[STEP_ERRORS] = { STATUS_PIN_ERROR, retry_one },
 		[STEP_MISSING] = { STATUS_UNEXPECTEDLY_UNPINNED, retry_one },
+		[STEP_UNWANTED] = { STATUS_PINNED, adapt_one },
+		[STEP_WANTED] = { STATUS_REMOTE, adapt_one },
 		[STEP_CLASSIFY] = { STATUS_PIN_QUEUED, classify_one },
 		[STEP_COMPARE] = { STATUS_PINNED, compare_one },
 		[STEP_COMPARE_KEPT] = { STATUS_REMOTE, compare_one },
@@ -250,6 +273,7 @@ static void step_done(struct store_batch *b, int status)
 		t->known.compared = true;
 		pthread_mutex_unlock(&t->lock);
 	}
+	t->role_due |= status < 0 && (r->step == STEP_UNWANTED || r->step == STEP_WANTED);
 	t->old_kept_found |= status == 0 && r->step == STEP_OLD_KEPT;
 	if (status <= 0)
 		go_to(r, r->step + 1);
@@ -288,7 +312,7 @@ static int match_one(struct store_txn *t, struct page *p, const struct cid *cid)
 		return 0;
 	if (is_newer(&status, p->ls_ns)) /* perhaps Kubo has unpinned it meanwhile */
 		return 0;
-	if (tracker_want(&row, &p->round->t->opt.self, &p->round->pin) != p->want)
+	if (tracker_want(p->round->t, &row, &p->round->pin) != p->want)
 		return 0;
 	assert(p->n_changed < TRACKER_PAGE);
 	p->changed[p->n_changed++] = row.serial;
@@ -460,6 +484,8 @@ static void begin(struct round *r)
 	r->restart = false;
 	r->retries |= r->t->round_retries;
 	r->t->round_retries = false;
+	r->adapts |= r->t->role_due;
+	r->t->role_due = false;
 	go_to(r, r->retries ? STEP_ERRORS : STEP_MISSING);
 	r->began_ms = clock_mono_ms();
 	r->began_ns = clock_now_ns();
@@ -474,7 +500,11 @@ static void advance(struct round *r)
 		begin(r);
 	if (r->t->closing)
 		go_to(r, STEP_END);
-	if (r->step < STEP_CLASSIFY && !r->t->known.up)
+	if (r->step < STEP_UNWANTED && !r->t->known.up)
+		go_to(r, STEP_UNWANTED);
+	if (r->step == STEP_UNWANTED && !(r->adapts && atomic_load(&r->t->no_copies)))
+		go_to(r, STEP_WANTED);
+	if (r->step == STEP_WANTED && !(r->adapts && !atomic_load(&r->t->no_copies)))
 		go_to(r, STEP_CLASSIFY);
 	if (r->step > STEP_CLASSIFY && !r->t->known.up)
 		go_to(r, STEP_END);

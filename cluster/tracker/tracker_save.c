@@ -98,7 +98,7 @@ static int save_pin(struct store_txn *t, struct op *op, struct pin *pin)
 	struct pin_row row;
 	int r = tracker_read_rows(t, op->serial, &row, &old);
 
-	if (r == 0 && !op->cancelled && tracker_want(&row, &op->t->opt.self, pin) == op->want)
+	if (r == 0 && !op->cancelled && tracker_want(op->t, &row, pin) == op->want)
 		return save_result(t, op, &old);
 	if (r < 0 && r != -ENOENT)
 		return r;
@@ -113,7 +113,7 @@ static int requeue_pin(struct store_txn *t, struct op *op, struct pin *pin)
 	int r = pinset_find(t, &op->cid, &row);
 
 	if (r == 0 && !want_is_here(op->want))
-		op->again = want_is_here(tracker_want(&row, &op->t->opt.self, pin));
+		op->again = want_is_here(tracker_want(op->t, &row, pin));
 	if (r == 0 && op->again)
 		r = tracker_requeue(t, op->t, row.serial, true);
 	return r == -ENOENT ? 0 : r;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/responsible.h"
 #include "store/pinset.h"
@@ -96,7 +97,7 @@ static int add_pin(struct census *census, struct reading *x, uint64_t serial)
 		.is_version = present_is_version(pin, &info),
 		.is_update = cid_defined(&pin->pin_update),
 		.suffixed = info.suffixed,
-		.is_allocated = pin_is_for(pin, &x->c->opt.self),
+		.is_allocated = cluster_is_holder(x->c, pin, &x->c->opt.self),
 		.is_complete =
 		    status_get(x->t, serial, &status) == 0 && status.status == STATUS_PINNED,
 	};
@@ -223,7 +224,7 @@ static int rank_holders(struct split *split, struct reading *x)
 		for (size_t k = 0; r == 1 && k < n; k++) {
 			const struct peerid *member = &x->members->members[k];
 
-			if (pin_is_for(&x->pin, member) &&
+			if (cluster_is_holder(x->c, &x->pin, member) &&
 			    !peerid_is_among(holders.members, holders.n_members, member))
 				holders.members[holders.n_members++] = *member;
 		}

@@ -174,10 +174,8 @@ static const struct confirm *add_question(struct last_copy *x, const struct stor
 		return NULL;
 	history_cid(history, history_newest(history, NULL), &cid);
 	pin_init(&pin);
-	if (pinset_read(t, &cid, &pin, NULL) == 0 && pin.replication_min > 0 &&
-	    pin.n_allocations > 0)
-		q = confirms_add(&x->questions, &cid, pin.allocations, pin.n_allocations,
-				 pin.replication_min);
+	if (pinset_read(t, &cid, &pin, NULL) == 0)
+		q = confirms_add_pin(&x->questions, x->c, &pin);
 	pin_deinit(&pin);
 	return q;
 }

@@ -138,7 +138,7 @@ void unshared_note(struct cluster *c, const struct cid *cid)
 	struct addition *x;
 
 	seen_tick(c); /* a member may have joined within this second */
-	if (!c->tracker || seen_members(c, NULL, NULL) == 0)
+	if (!c->tracker || seen_holders(c, NULL, NULL) == 0)
 		return;
 	x = calloc(1, sizeof(*x));
 	if (!x || !needs_note(c, cid, &x->note)) {
@@ -249,7 +249,7 @@ static void collect(struct unshared *x, const struct store_txn *t,
 		    struct cluster_request **allocate)
 {
 	struct buf up = BUF_INIT(0);
-	const bool is_alone = seen_members(x->c, &up, NULL) == 0;
+	const bool is_alone = seen_holders(x->c, &up, NULL) == 0;
 	struct note note;
 	struct pin pin;
 	int r = 0;
@@ -303,7 +303,7 @@ bool versions_are_being_shared(struct cluster *c)
 	struct store_txn *t;
 	bool waits = c->unshared->adding > 0;
 
-	seen_members(c, &up, NULL);
+	seen_holders(c, &up, NULL);
 	if (!waits && up.len > 0 && store_read(c->opt.store, &t) == 0) {
 		waits = versions_unshared(t) > 0;
 		store_read_end(t);

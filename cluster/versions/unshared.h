@@ -4,7 +4,8 @@
  *
  * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The note
  * ends when another member reports the version as pinned, when that is not the present version any
- * more, or when there are no other members (members/seen.h). Private to cluster/. Loop's thread.
+ * more, or when there are no other members that hold copies (members/seen.h). Private to cluster/.
+ * Loop's thread.
  */
 #pragma once
 

@@ -182,7 +182,7 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 	struct buf down = BUF_INIT(0);
 	int r = 0;
 
-	seen_members(fs->cluster, NULL, &down);
+	seen_holders(fs->cluster, NULL, &down);
 	pin_init(&pin);
 	for (size_t i = 0; r == 0 && i < rq->n_items; i++) {
 		pin_reset(&pin);

@@ -207,10 +207,10 @@ static int replica_problems(struct fs *fs, const struct store_info *info, struct
 static int kept_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	struct cluster_kept k;
-	int r = 0;
+	int r = no_copies_problems(fs->cluster, out);
 
 	cluster_kept(fs->cluster, &k);
-	if (k.refused > 0) {
+	if (r == 0 && k.refused > 0) {
 		r = buf_printf(
 		    out,
 		    "copies kept in Kubo because the peers they are allocated to do not trust this "

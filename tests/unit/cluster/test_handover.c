@@ -39,6 +39,15 @@ void gorpc_cancel(struct gorpc_request *r)
 {
 }
 
+static struct peerid holders[2]; /* the other members that hold copies */
+static size_t n_holders_up;
+
+size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down)
+{
+	assert_int_equal(0, buf_append(up, holders, n_holders_up * sizeof(*holders)));
+	return ARRAY_LEN(holders);
+}
+
 /* ---- a peer with a tracker ---- */
 
 #define INTERVAL_S 720 /* pin_recover_interval */
@@ -56,6 +65,7 @@ static int setup(void **state)
 
 	n_requests = 0;
 	fewest = 2;
+	n_holders_up = 0;
 	unreachable = false;
 	peerid_from_ed25519((const uint8_t[32]){ 3 }, &third);
 	cluster =
@@ -173,6 +183,36 @@ TEST_WITH(a_copy_stays_until_enough_of_the_others_have_theirs, setup, teardown)
 	assert_int_equal(0, fix_unpins(f));
 	pass(f);
 	assert_int_equal(4, n_requests);
+}
+
+TEST_WITH(a_member_without_copies_keeps_a_pin_for_all_peers_until_the_holders_have_it, setup,
+	  teardown)
+{
+	struct fix *f = *state;
+
+	holders[0] = f->other;
+	holders[1] = third;
+	fix_pinned(f, 1);
+	tracker_set_no_copies(f->t, true);
+	fix_settle(f, 0);
+	pass(f);
+	fix_after(f, 5);
+	assert_int_equal(0, n_requests);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	n_holders_up = 2;
+	pass(f);
+	answer(f, 0, STATUS_PINNED);
+	answer(f, 1, STATUS_PINNING);
+	fix_after(f, 5);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	pass(f);
+	answer(f, 2, STATUS_PINNED);
+	answer(f, 3, STATUS_PINNED);
+	until_released(f);
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+	tracker_set_no_copies(f->t, false);
+	fix_settle(f, 0);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 }
 
 /* Balancing moves one of two copies: the other one exists already. */

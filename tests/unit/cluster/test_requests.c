@@ -124,6 +124,16 @@ void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char 
 	snprintf(ret, PEER_NAME_MAX, "bob");
 }
 
+bool cluster_holds_no_copies(const struct cluster *c, const struct peerid *member)
+{
+	return false;
+}
+
+bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const struct peerid *member)
+{
+	return pin_is_for(pin, member);
+}
+
 int64_t cluster_away_until(const struct cluster *c, const struct peerid *peer)
 {
 	return 0;

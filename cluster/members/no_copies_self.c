@@ -1,0 +1,53 @@
+/* What this peer does because it holds no copies. */
+#include <errno.h>
+
+#include "cluster/context/context.h"
+#include "cluster/members/marks.h"
+#include "cluster/members/no_copies.h"
+#include "cluster/members/seen.h"
+#include "cluster/pins/uploads.h"
+#include "cluster/tracker/tracker.h"
+#include "types/pin.h"
+
+int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial,
+		   const struct pin *pin, struct err *e)
+{
+	struct status_row status;
+	const int r = status_get(t, serial, &status);
+
+	if (r < 0 || status.status != STATUS_REMOTE)
+		return r;
+	switch (tracker_kept_state(&status)) {
+	case KEPT_NEVER:
+		uploads_end(c, &pin->cid, 1); /* the tracker keeps it like added content */
+		return 0;
+	case KEPT_UNCHECKED:
+		return 0;
+	case KEPT_COMPLETE:
+		return 1;
+	case KEPT_RELEASED:
+		break;
+	}
+	return err_set(e, -EIO,
+		       "this member holds no copies and has only a part of the folder, so the "
+		       "changes wait here until a member that holds copies is up");
+}
+
+int no_copies_problems(struct cluster *c, struct buf *out)
+{
+	struct store_info info;
+
+	if (!c->opt.on_demand || c->opt.offline || seen_holders(c, NULL, NULL) > 0 ||
+	    store_info_read(c->opt.store, &info) < 0 || info.by_status[STATUS_REMOTE] == 0)
+		return 0;
+	return buf_str(out, "this member holds no copies, and knows no member that does, so it "
+			    "keeps only what was written here: add a member, or set "
+			    "fuse.on_demand to false in service.json and restart\n");
+}
+
+void no_copies_tick(struct cluster *c)
+{
+	marks_set(c, MARK_ON_DEMAND, &c->opt.self, c->opt.on_demand);
+	if (c->tracker)
+		tracker_set_no_copies(c->tracker, cluster_holds_no_copies(c, &c->opt.self));
+}
