@@ -213,6 +213,12 @@ static enum privacy_mode present_mode(const struct privacy *p)
 	return p->key.state == SWARM_KEY_SET ? PRIVACY_PRIVATE : PRIVACY_OPEN;
 }
 
+/* Usually the user has put such a key there, and then pinfs-kubo leaves it alone in every mode. */
+static bool has_foreign_key(const struct privacy *p)
+{
+	return p->key.state == SWARM_KEY_SET && privacy_keys_differ(&p->key, &p->derived);
+}
+
 /* pinfs-kubo gives a new repository a key, and leaves the decision on the mode to this module. */
 static bool is_new_repository(const struct privacy *p, const struct shown *s)
 {
@@ -226,7 +232,7 @@ static bool is_following(struct cluster *c, const struct shown *s)
 	const enum newcomer_state state = newcomer_state(c);
 	const struct privacy *p = c->privacy;
 
-	return s->is_own && !p->has_followed && c->opt.config->has_secret &&
+	return s->is_own && !p->has_followed && c->opt.config->has_secret && !has_foreign_key(p) &&
 	       (state == NEWCOMER_JOINING || state == NEWCOMER_JOINED ||
 		(p->had_members && is_new_repository(p, s)));
 }
@@ -267,20 +273,18 @@ static void decide_mode(struct cluster *c, const struct shown *s, struct hearing
 		p->had_members = false;
 	if (is_following(c, s))
 		follow(c, h);
-	else if (is_new_repository(p, s))
+	else if (is_new_repository(p, s) && !p->had_members)
 		store_mode(c, PRIVACY_PRIVATE);
 }
 
 static void describe_mode(struct cluster *c, struct shown *next)
 {
 	const struct privacy *p = c->privacy;
-	const bool has_foreign_key =
-	    p->key.state == SWARM_KEY_SET && privacy_keys_differ(&p->key, &p->derived);
 	const bool may_join =
 	    next->is_own && !p->has_followed && newcomer_state(c) == NEWCOMER_ALONE;
 
 	next->is_private =
-	    has_foreign_key || (present_mode(p) == PRIVACY_PRIVATE && c->opt.config->has_secret);
+	    has_foreign_key(p) || (present_mode(p) == PRIVACY_PRIVATE && c->opt.config->has_secret);
 	next->claim.mode = next->is_private ? PRIVACY_PRIVATE : PRIVACY_OPEN;
 	if (may_join || is_following(c, next))
 		next->claim.mode = PRIVACY_UNDECIDED;
