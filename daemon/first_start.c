@@ -59,7 +59,7 @@ static void probe_briefly(const struct config *c, int32_t ms, struct kubo_answer
 }
 
 /* Prints for ./run whether Kubo answers, whether the configuration is new, and Kubo's address. */
-static void tell_kubo(const char *folder, bool is_new)
+static void tell_kubo(const char *folder, bool is_new, unsigned invitation_words)
 {
 	struct buf address = BUF_INIT(0);
 	struct kubo_answer answer;
@@ -69,9 +69,13 @@ static void tell_kubo(const char *folder, bool is_new)
 		return;
 	probe_briefly(c, TELL_MS, &answer);
 	if (multiaddr_format(&c->kubo.node_multiaddress, &address) == 0 &&
-	    buf_terminate(&address) == 0)
-		printf("%s %s %s\n", answer.up ? "up" : "down", is_new ? "new" : "kept",
+	    buf_terminate(&address) == 0) {
+		printf("%s %s %s", answer.up ? "up" : "down", is_new ? "new" : "kept",
 		       (const char *)address.data);
+		if (invitation_words > 0)
+			printf(" %u", invitation_words);
+		putchar('\n');
+	}
 	buf_deinit(&address);
 	config_free(c);
 }
@@ -91,7 +95,7 @@ int first_start_init(const struct options *o, struct err *e)
 	    (first_start_is_by_run() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
 		if (io.folder && !o->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
-			tell_kubo(io.folder, is_new);
+			tell_kubo(io.folder, is_new, o->invitation_words);
 		free(by_default);
 		exit(EXIT_SUCCESS);
 	}

@@ -15,8 +15,9 @@
  *
  * With the variable PINFS_TELL_KUBO, which ./run sets, it writes nothing and ends the process after
  * it has printed the Kubo node of the configuration: "up" or "down", "new" (this start would create
- * the configuration) or "kept", and the address. If the value is "key", it does create the
- * configuration, and ends the process after kubo_key_tell. */
+ * the configuration) or "kept", the address, and with --join the number of arguments that the
+ * invitation has. If the value is "key", it does create the configuration, and ends the process
+ * after kubo_key_tell. */
 int first_start_init(const struct options *o, struct err *e);
 /* Prints on standard error what to do if no Kubo answers. */
 void first_start_check_kubo(const struct options *o, const struct config *c);

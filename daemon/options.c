@@ -221,6 +221,7 @@ static int take_invitation(struct options *o, int argc, char **argv, struct err 
 		return err_set(e, -EINVAL, "option --join can be given only once");
 	for (char *word = optarg; r == 0; word = argv[optind++]) {
 		r = buf_str(&o->invitation, word);
+		o->invitation_words++;
 		memset(word, 'x', strlen(word));
 		if (optind == argc || argv[optind][0] == '-' || strchr(argv[optind], '/') ||
 		    !invitation_is_cut((const char *)o->invitation.data, o->invitation.len))

@@ -30,6 +30,7 @@ struct options {
 	/* This has the words of --join, which are wiped in argv. It is empty without that option.
 	 */
 	struct buf invitation;
+	unsigned invitation_words; /* The invitation was given in so many arguments. */
 	bool on_demand;
 	bool no_trust; /* bootstrap peers are not trusted automatically */
 	bool foreground, debug, offline, read_only, fresh, salvage;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Hosts with the Kubo that ./run sets up: who can read its content, and how it follows the mode of the cluster. Each
 # test has hosts of its own.
-# bats file_tags=root
+# bats file_tags=root,long
 # shellcheck disable=SC2154 # what the libraries set
 load ../bats/lib/common
 load lib/hosts
