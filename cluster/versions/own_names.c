@@ -11,6 +11,7 @@
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
 #include "types/version_info.h"
+#include "util/clock.h"
 #include "util/container.h"
 #include "util/quote.h"
 
@@ -531,15 +532,21 @@ int own_names_fit(struct own_names *x, struct err *e)
 	return x->stage == STAGE_UNSTORED ? rename_unstored(x, e) : 0;
 }
 
+static void set_limits(struct own_names *x, struct own_limits limits)
+{
+	x->is_marked = true;
+	x->limits = limits;
+	if (cluster_has_peerset(x->c))
+		x->limits.serial = x->limits.block = 0;
+}
+
 bool own_names_mark(struct own_names *x)
 {
 	struct store_info info;
 
 	if (x->is_marked || store_info_read(x->c->opt.store, &info) < 0)
 		return false;
-	x->is_marked = true;
-	if (!cluster_has_peerset(x->c))
-		x->limits = (struct own_limits){ info.next_serial, info.next_block };
+	set_limits(x, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
 	return true;
 }
 
@@ -627,22 +634,22 @@ int own_names_write(struct own_names *x, json_t *doc)
 		r = json_array_append_new(list,
 					  json_pack("[iss]", rename.kind, rename.from, rename.to));
 	if (r == 0 && x->is_marked)
-		r = json_object_set_new(
-		    doc, "own",
-		    json_pack("[II]", (json_int_t)x->limits.serial, (json_int_t)x->limits.block));
+		r = json_object_set_new(doc, "own",
+					json_pack("[III]", (json_int_t)x->limits.serial,
+						  (json_int_t)x->limits.block,
+						  (json_int_t)x->limits.time_s));
 	return r == 0 ? 0 : -ENOMEM;
 }
 
 int own_names_read(struct own_names *x, const json_t *doc)
 {
-	json_int_t serial, block;
+	json_int_t serial, block, time_s;
 	json_t *entry;
 	size_t i;
 	int r = 0;
 
-	x->is_marked = json_unpack(json_object_get(doc, "own"), "[II]", &serial, &block) == 0;
-	if (x->is_marked && !cluster_has_peerset(x->c))
-		x->limits = (struct own_limits){ (uint64_t)serial, (uint64_t)block };
+	if (json_unpack(json_object_get(doc, "own"), "[III]", &serial, &block, &time_s) == 0)
+		set_limits(x, (struct own_limits){ (uint64_t)serial, (uint64_t)block, time_s });
 	json_array_foreach (json_object_get(doc, "renames"), i, entry) {
 		struct rename rename;
 		const char *from, *to;

@@ -29,7 +29,8 @@ void pin_sides_deinit(struct pin_sides *sides)
 	pin_deinit(&sides->theirs);
 }
 
-/* Whether files/ of this peer has made the pin, which it can also do while the peer joins. */
+/* Whether files/ of this peer has made the pin while the peer joins. The cluster can have older
+ * pins of a peer with the same ID, which has lost its data since. */
 static bool is_written_here(const struct own_view *view, const uint8_t *value, size_t n)
 {
 	struct version_info info = { 0 };
@@ -41,7 +42,7 @@ static bool is_written_here(const struct own_view *view, const uint8_t *value, s
 	if (pin_pb_decode(value, n, &pin, NULL) == 0)
 		version_info_read(&pin, &info);
 	pin_deinit(&pin);
-	return peerid_equal(&info.writer, &view->c->opt.self);
+	return peerid_equal(&info.writer, &view->c->opt.self) && info.stored >= view->limits.time_s;
 }
 
 struct best_values {

@@ -11,10 +11,12 @@
 
 struct cluster;
 
-/* The store assigns numbers in ascending order, so what the peer had before it met a member has
- * lower ones than these. They are 0 in raft mode, where a newcomer begins without pins. */
+/* This is the moment at which the peer met its first member. */
 struct own_limits {
+	/* The store assigns numbers in ascending order, so what the peer had before has lower ones
+	 * than these. They are 0 in raft mode, where a newcomer begins without pins. */
 	uint64_t serial, block;
+	int64_t time_s;
 };
 
 struct own_view {

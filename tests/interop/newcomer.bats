@@ -36,6 +36,10 @@ is_ready() {
 	grep -qx 1 "$(mnt "$1")/health/ready"
 }
 
+is_later() {
+	[ "$EPOCHSECONDS" -gt "$1" ]
+}
+
 has_joined() {
 	grep -q "this peer has joined the cluster" "$(mnt "$1").log"
 }
@@ -154,14 +158,34 @@ store_copy() {
 	ours_start 1
 	ours_start 2
 	share site index:1
+	wait_for 20 test -s "$(cfg 2)/lmdb/seen"
 	pinfs_stop "$(mnt 2)"
-	find "$(cfg 2)" \( -name seen -o -name membership \) -print -delete | grep -c . | grep -x 2
+	rm "$(cfg 2)"/lmdb/{seen,membership}
 	change 1 site index:2
 	rm "$(mnt 2).log"
 	ours_start 2
 	becomes site index:2
 	run ! grep "joins the cluster" "$(mnt 2).log"
 	[ "$(earlier 1 site)" = 1 ]
+}
+
+@test "a member that has kept only its ID joins again, and the folders that it wrote keep their names" {
+	local stored
+	peers_know 2 1
+	ours_start 1
+	ours_start 2
+	share site index:1
+	change 2 site index:2
+	becomes site index:2
+	stored=$(present 1 site '.timestamp | fromdate')
+	pinfs_stop "$(mnt 2)"
+	rm -r "$(cfg 2)"/{lmdb,store-id} "$(mnt 2).log"
+	change 1 site index:3
+	wait_for 10 is_later "$stored"
+	ours_start 2
+	wait_for 30 has_joined 2
+	becomes site index:3
+	[ "$(earlier 2 site)" = "1 2" ]
 }
 
 @test "a founder without pins lists them all the time while another peer joins" {
