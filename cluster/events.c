@@ -16,6 +16,7 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/removal_limit.h"
+#include "cluster/versions/folder_copies.h"
 #include "cluster/versions/last_copy.h"
 #include "cluster/versions/sweep.h"
 #include "ipfs/kubo.h"
@@ -225,12 +226,15 @@ static void on_id(void *arg, const struct rpc_id *id)
 static void on_ping(void *arg, const struct metric *ping)
 {
 	links_note_ping(arg, ping);
+	folder_copies_note_ping(arg, ping);
 }
 
 static int add_to_ping(void *arg, json_t *ping)
 {
 	int r = newcomer_add_to_ping(arg, ping);
 
+	if (r == 0)
+		r = folder_copies_add_to_ping(arg, ping);
 	if (r == 0)
 		r = privacy_add_to_ping(arg, ping);
 	return r < 0 ? r : links_add_to_ping(arg, ping);

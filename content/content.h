@@ -164,6 +164,9 @@ void content_free(struct content *c);
 bool content_is_used(struct content *c);
 /* Appends a line for each name that was changed here and is not safe in the cluster yet. */
 int content_progress(struct content *c, struct buf *out);
+/* Whether the name exists here, and may not be in the pinset yet. It is also true if the disk is
+ * too busy to tell. */
+bool content_has_unstored(struct content *c, const char *name);
 /* Appends lines about the names that could not be stored for a minute, and returns their number.
  * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no data folder. */
 int content_problems(struct content *c, struct buf *out);

@@ -116,6 +116,20 @@ int content_progress(struct content *c, struct buf *out)
 	return r;
 }
 
+bool content_has_unstored(struct content *c, const char *name)
+{
+	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
+	const struct item *top;
+	bool ret;
+
+	if (pthread_mutex_timedlock(&c->lock, &until) != 0)
+		return true;
+	top = entry_find(c->overlay.log.map, OVERLAY_ROOT, name);
+	ret = !c->log.is_loaded || (top && entry_of(top).child != 0);
+	pthread_mutex_unlock(&c->lock);
+	return ret;
+}
+
 /* ---- health/problems ---- */
 
 /* NULL: the name is stored, or is on its way. */

@@ -120,7 +120,9 @@ int text_open(struct call *c, uint64_t ino, struct handle *h)
 	struct revision *rev;
 	int r;
 
-	if (ops->ask && !open_writes(h->flags) && !is_prepared(c, ino) && view_others(c->fs) &&
+	if (ops->ask && open_writes(h->flags)) /* Its text is for what the program writes. */
+		return 0;
+	if (ops->ask && !is_prepared(c, ino) && view_others(c->fs) &&
 	    ask_others(c, ops, h) == CALL_LATER)
 		return CALL_LATER;
 	if (ino & NODE_PRIVATE)

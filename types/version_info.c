@@ -15,6 +15,7 @@
 #define KEY_STORED PREFIX "stored"
 #define KEY_WRITER PREFIX "writer"
 #define KEY_HOST PREFIX "host"
+#define KEY_COPIES PREFIX "copies"
 #define KEY_SINCE PREFIX "since"
 #define KEY_CLOCK PREFIX "clock"
 #define KEY_BORROWED PREFIX "borrowed"
@@ -264,6 +265,22 @@ int version_info_set_host(struct pin *pin, const char *host)
 	struct editor ed = edit_begin(pin, 1);
 
 	set_text(&ed, KEY_HOST, host && *host && utf8_valid(host, strlen(host)) ? host : NULL);
+	return edit_end(&ed);
+}
+
+int64_t version_info_copies_time(const struct pin *pin)
+{
+	return read_time(pin, KEY_COPIES);
+}
+
+int version_info_set_copies_time(struct pin *pin, int64_t time)
+{
+	struct editor ed;
+
+	if (!pin_find_metadata(pin, KEY_CID))
+		return 0;
+	ed = edit_begin(pin, 1);
+	set_time(&ed, KEY_COPIES, time);
 	return edit_end(&ed);
 }
 

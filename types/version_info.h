@@ -94,6 +94,10 @@ int version_info_set_lineage(struct pin *pin, const char *text);
 /* Notes the peername of the writer in a marked pin. Later calls of version_info_write keep it.
  * @host may be NULL. */
 int version_info_set_host(struct pin *pin, const char *host);
+/* These two are for the time at which a user has last set the number of copies of the folder, or 0.
+ * Only a marked pin gets it. Later calls of version_info_write keep it. */
+int64_t version_info_copies_time(const struct pin *pin);
+int version_info_set_copies_time(struct pin *pin, int64_t time);
 /* Removes "replaced" and all keys that begin with "pinfs.". */
 int version_info_clear(struct pin *pin);
 /* Completes @document, which is to replace @stored. A marked pin keeps its keys. If the document

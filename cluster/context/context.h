@@ -60,6 +60,7 @@ struct cluster {
 	struct balance *balance;
 	struct complete *complete;
 	struct expiry *expiry;
+	struct folder_copies *folder_copies;
 	struct go_peers *go_peers;
 	struct handover *handover;
 	struct imports *imports;

@@ -32,6 +32,8 @@ struct change_plan {
 		    struct err *e);
 	/* Loop's thread, before a request ends that has changed pins. */
 	void (*committed)(struct change_plan *plan, struct cluster_request *rq);
+	/* The same if it has succeeded, even without changes. The result is that of the request. */
+	int (*succeeded)(struct change_plan *plan, struct cluster_request *rq);
 };
 
 enum change_kind {

@@ -7,6 +7,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/pins/change.h"
+#include "cluster/versions/folder_copies.h"
 #include "cluster/versions/heads.h"
 #include "cluster/versions/retire.h"
 #include "cluster/versions/sweep.h"
@@ -104,6 +105,7 @@ static int write_keys(const struct making *m, struct pin *pin)
 {
 	const struct found *same = &m->same;
 	const struct cluster *c = m->retiring.rq->cluster;
+	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
 	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
@@ -113,6 +115,8 @@ static int write_keys(const struct making *m, struct pin *pin)
 				   m->retiring.clock);
 		if (r == 0)
 			r = version_info_set_host(pin, c->opt.config->peername);
+		if (r == 0)
+			r = version_info_set_copies_time(pin, copies_time);
 	}
 	return r < 0 || lineage_is_empty(m->lineage) ? r : lineage_write(pin, m->lineage);
 }
@@ -131,7 +135,9 @@ static int add_present(const struct making *m)
 		r = pin_copy_text(pin, &pin->name, m->change->name, strlen(m->change->name));
 	if (r == 0)
 		r = next_timestamp(m, &pin->timestamp);
-	return r < 0 ? r : write_keys(m, pin);
+	if (r == 0)
+		r = write_keys(m, pin);
+	return r < 0 || found_exists(options) ? r : folder_copies_apply(rq, item, m->retiring.e);
 }
 
 /* Content without a time keeps the one that files/ has shown for it in the pin @from. */

@@ -65,18 +65,10 @@ static int write_command(struct call *c, struct handle *h, const void *p, size_t
 	return memchr(h->text.data, '\n', h->text.len) ? handle_commit(c, h, REPLY_WRITTEN, n) : 0;
 }
 
-/* A line without a newline takes effect when the file is closed. */
-static int flush_command(struct call *c, struct handle *h)
-{
-	if (c->closing == CLOSE_KILLED)
-		h->dirty = false;
-	return h->dirty && c->closing != CLOSE_COPY ? handle_commit(c, h, REPLY_NOTHING, 0) : 0;
-}
-
 const struct node_ops ops_command = {
 	.attr = fixed_attr,
 	.write = write_command,
-	.flush = flush_command,
+	.flush = handle_flush_line,
 	.take = take_line,
 };
 
@@ -111,7 +103,7 @@ const struct node_ops ops_setting = {
 	.open = open_setting,
 	.read = text_read,
 	.write = write_command,
-	.flush = flush_command,
+	.flush = handle_flush_line,
 	.take = take_line,
 };
 

@@ -2,6 +2,7 @@
  * read no content (fixed.c). The folder is the root of the nodes of content.c. status/files and
  * status/copies say how far its names are stored, and status/conflicts lists its conflict copies.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "content/content.h"
@@ -127,6 +128,7 @@ TEXT_OPS(files_conflicts);
 /* ---- status/copies ---- */
 
 #define COPIES_SHOWN 100 /* the members are asked for each pin */
+#define COPIES_INPUT_MAX (128u << 10)
 
 /* Adds the pin to the request, if it is the present version of a name, and is not sharded. */
 static int add_present(void *arg, const struct pin_row *row)
@@ -227,4 +229,44 @@ static void copies_answered(struct handle *h, struct cluster_request *rq, int st
 	write_copies(h->fs, t, rq, &h->text);
 	store_read_end(t);
 }
-TEXT_OPS(files_copies, .asks = true, .ask = ask_copies, .answered = copies_answered);
+
+static struct cluster_request *take_copies(struct handle *h, bool late, struct err *e)
+{
+	struct cluster_request *rq = NULL;
+	struct buf lines = BUF_INIT(0);
+	const int r = copies_lines_parse((const char *)h->text.data, h->text.len, &lines, e);
+	struct copies_line *all = (void *)lines.data;
+	const size_t n = r == 0 ? lines.len / sizeof(*all) : 0;
+
+	h->text.len = 0;
+	for (size_t i = 0; i < n; i++)
+		all[i].is_unstored = content_has_unstored(h->fs->content, all[i].name);
+	if (n > 0)
+		rq = handle_request(folder_copies_change_new(all, n), e);
+	buf_deinit(&lines);
+	return rq;
+}
+
+/* Complete lines take effect at once, so that the shell reports their error. */
+static int write_copies_lines(struct call *c, struct handle *h, const void *p, size_t n,
+			      uint64_t off)
+{
+	int r;
+
+	if (h->aborted)
+		return call_refuse(c, h->abort_code, "an earlier line was refused");
+	if (n > COPIES_INPUT_MAX - h->text.len)
+		return call_refuse(c, handle_abort(h, -EFBIG),
+				   "too much input: write at most %d lines at a time",
+				   COPIES_LINES_MAX);
+	r = buf_append(&h->text, p, n);
+	if (r < 0 || n == 0)
+		return r;
+	h->dirty = true;
+	return h->text.data[h->text.len - 1] == '\n' ? handle_commit(c, h, REPLY_WRITTEN, n) : 0;
+}
+
+/* A writer gets no private node (retry.h): the kernel repeats a call only once, and the lookup that
+ * asks the members needs that. */
+TEXT_OPS(files_copies, .asks = true, .ask = ask_copies, .answered = copies_answered,
+	 .write = write_copies_lines, .flush = handle_flush_line, .take = take_copies);

@@ -17,6 +17,7 @@ static const char readme[] =
     "status/files\n"
     "  cat status/conflicts                     copies of files that two members have changed\n"
     "  cat status/copies                        how many members have each folder\n"
+    "  echo 2 site > status/copies              sets that number; without a name, for new folders\n"
     "  rsync -a files/ ~/files-backup/          a backup of the content; files is a link, so keep "
     "the slash\n"
     "\n"

@@ -128,6 +128,7 @@ static json_t *space_object(struct fs *fs)
 static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	const struct store_info *info = call_info(c);
+	const int32_t copies = folder_copies_default(c->fs->cluster);
 	char self[PEERID_TEXT_MAX];
 	uint64_t unpins = 0, serial = 0;
 	struct note_place place = { 0 };
@@ -142,11 +143,12 @@ static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t
 	while (kept < KEPT_MAX && notes_next(c->txn, NOTE_KEPT, NULL, &place, &note) == 0)
 		kept++;
 	peerid_format(&cluster_options(c->fs->cluster)->self, self);
-	return text_json_new(out, json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o}", "peer", self,
-					    "peername", shown_text(view_peername(c->fs)), "pins",
-					    (json_int_t)info->pins, "status",
-					    cluster_status_counts(c->fs->cluster, c->txn), "unpins",
-					    (json_int_t)unpins, "kept", kept, "rates",
-					    rates_object(c->fs), "space", space_object(c->fs)));
+	return text_json_new(
+	    out,
+	    json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o}", "peer", self, "peername",
+		      shown_text(view_peername(c->fs)), "pins", (json_int_t)info->pins, "status",
+		      cluster_status_counts(c->fs->cluster, c->txn), "unpins", (json_int_t)unpins,
+		      "kept", kept, "rates", rates_object(c->fs), "space", space_object(c->fs),
+		      "default_copies", copies != 0 ? json_integer(copies) : json_null()));
 }
 TEXT_OPS(summary);

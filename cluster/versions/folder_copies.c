@@ -1,0 +1,567 @@
+#include "cluster/versions/folder_copies.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/members/members.h"
+#include "cluster/members/newcomer.h"
+#include "cluster/members/seen.h"
+#include "cluster/pins/candidates.h"
+#include "cluster/pins/change_internal.h"
+#include "cluster/pins/pinning.h"
+#include "cluster/safety/complete.h"
+#include "cluster/versions/own_pins.h"
+#include "cluster/versions/retire.h"
+#include "store/history.h"
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/path.h"
+#include "util/rfc3339.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define STATE_FILE "copies"
+#define STATE_BYTES_MAX (1u << 20)
+#define DEFAULT_KEY "default_copies"
+#define COMMANDS_MAX COPIES_LINES_MAX /* A further command replaces the oldest one. */
+/* A member that was away for longer no longer counts as one. */
+#define COMMAND_S (SEEN_DAYS * 24 * 3600LL)
+#define RETRY_MS 10000
+
+/* Of two settings, the later one counts. Zeros stand for none. */
+struct setting {
+	int32_t copies;
+	int64_t time_s;
+};
+
+struct command {
+	char name[NAME_FOLDER_MAX + 1];
+	struct setting setting;
+	bool had_pin; /* The command ends with the folder, but not before that was stored. */
+};
+
+/* The loop's thread changes the first two members under cluster.lock. */
+struct folder_copies {
+	struct setting fallback; /* This is the default for new folders. */
+	struct buf commands;     /* struct command, the oldest first */
+	/* The default was set while the peer was alone, so it ends if the peer joins a cluster. */
+	bool is_provisional;
+
+	uint64_t revision; /* The commands were compared with the pinset at this revision. */
+	bool is_repeating;
+	int64_t retry_ms;
+};
+
+/* ---- the file, and pings ---- */
+
+static json_t *setting_json(struct setting setting)
+{
+	return json_pack("[iI]", setting.copies, (json_int_t)setting.time_s);
+}
+
+static struct setting setting_of(const json_t *value)
+{
+	const json_int_t copies = json_integer_value(json_array_get(value, 0));
+	const json_int_t time_s = json_integer_value(json_array_get(value, 1));
+
+	if (copies == 0 || copies < COPIES_ALL || copies > PIN_LIST_MAX || time_s <= 0 ||
+	    time_s > RFC3339_MAX)
+		return (struct setting){ 0 };
+	return (struct setting){ (int32_t)copies, time_s };
+}
+
+static struct command *commands_of(const struct folder_copies *x, size_t *ret_n)
+{
+	*ret_n = x->commands.len / sizeof(struct command);
+	return (void *)x->commands.data;
+}
+
+static int save(const struct cluster *c, struct err *e)
+{
+	const struct folder_copies *x = c->folder_copies;
+	json_t *list = json_array();
+	json_t *doc = json_pack("{sosbso}", DEFAULT_KEY, setting_json(x->fallback), "provisional",
+				x->is_provisional, "folders", list);
+	char *text = NULL;
+	size_t n;
+	const struct command *all = commands_of(x, &n);
+	int r = doc ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = json_array_append_new(
+		    list,
+		    json_pack("[sob]", all[i].name, setting_json(all[i].setting), all[i].had_pin));
+	if (r == 0)
+		text = json_dumps(doc, JSON_COMPACT);
+	r = text ? path_write_atomic(path_in(c->opt.data_folder, STATE_FILE).s, text, strlen(text),
+				     0600, e)
+		 : err_sys(e, -ENOMEM, "cannot save the numbers of copies");
+	free(text);
+	json_decref(doc);
+	return r;
+}
+
+static void save_or_warn(const struct cluster *c)
+{
+	struct err e = { 0 };
+
+	if (save(c, &e) < 0)
+		log_warn("could not save the numbers of copies: %s", e.msg);
+}
+
+static void load(struct cluster *c)
+{
+	struct folder_copies *x = c->folder_copies;
+	struct buf text = BUF_INIT(0);
+	json_t *doc = NULL, *entry;
+	size_t i;
+
+	if (path_read(path_in(c->opt.data_folder, STATE_FILE).s, STATE_BYTES_MAX, &text, NULL) == 0)
+		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
+	x->fallback = setting_of(json_object_get(doc, DEFAULT_KEY));
+	x->is_provisional = json_is_true(json_object_get(doc, "provisional"));
+	json_array_foreach (json_object_get(doc, "folders"), i, entry) {
+		const char *name = json_string_value(json_array_get(entry, 0));
+		struct command command = { .setting = setting_of(json_array_get(entry, 1)),
+					   .had_pin = json_is_true(json_array_get(entry, 2)) };
+
+		snprintf(command.name, sizeof(command.name), "%s", name ? name : "");
+		if (name && command.setting.copies != 0)
+			buf_append(&x->commands, &command, sizeof(command));
+	}
+	json_decref(doc);
+	buf_deinit(&text);
+}
+
+static void set_default(struct cluster *c, struct setting setting, bool is_provisional)
+{
+	pthread_mutex_lock(&c->lock);
+	c->folder_copies->fallback = setting;
+	pthread_mutex_unlock(&c->lock);
+	c->folder_copies->is_provisional = is_provisional;
+}
+
+/* A newcomer takes the settings of the cluster. Its commands may name folders of the cluster. */
+static void end_provisional(struct cluster *c)
+{
+	struct folder_copies *x = c->folder_copies;
+	const enum newcomer_state state = newcomer_state(c);
+
+	if (state == NEWCOMER_ALONE || !x->is_provisional || c->opt.offline)
+		return;
+	x->is_provisional = false;
+	if (state != NEWCOMER_MEMBER) {
+		set_default(c, (struct setting){ 0 }, false);
+		pthread_mutex_lock(&c->lock);
+		buf_reset(&x->commands);
+		pthread_mutex_unlock(&c->lock);
+	}
+	save_or_warn(c);
+}
+
+int folder_copies_add_to_ping(struct cluster *c, json_t *ping)
+{
+	const struct folder_copies *x = c->folder_copies;
+
+	if (x->fallback.copies == 0 || (x->is_provisional && newcomer_state(c) != NEWCOMER_MEMBER))
+		return 0;
+	return json_object_set_new(ping, DEFAULT_KEY, setting_json(x->fallback)) == 0 ? 0 : -ENOMEM;
+}
+
+void folder_copies_note_ping(struct cluster *c, const struct metric *ping)
+{
+	const struct folder_copies *x = c->folder_copies;
+	struct setting heard;
+	json_t *doc;
+
+	if (ping->value_len == 0 ||
+	    !memmem(ping->value, ping->value_len, DEFAULT_KEY, strlen(DEFAULT_KEY)) ||
+	    !cluster_is_participant(c, &ping->peer))
+		return;
+	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
+	heard = setting_of(json_object_get(doc, DEFAULT_KEY));
+	json_decref(doc);
+	end_provisional(c);
+	/* The larger number decides a tie. Without its sign, COPIES_ALL is the largest one. */
+	if (x->is_provisional || heard.time_s < x->fallback.time_s ||
+	    (heard.time_s == x->fallback.time_s &&
+	     (uint32_t)heard.copies <= (uint32_t)x->fallback.copies))
+		return;
+	set_default(c, heard, false);
+	save_or_warn(c);
+}
+
+int32_t folder_copies_default(struct cluster *c)
+{
+	int32_t copies;
+
+	pthread_mutex_lock(&c->lock);
+	copies = c->folder_copies->fallback.copies;
+	pthread_mutex_unlock(&c->lock);
+	return copies;
+}
+
+/* ---- the list of commands ---- */
+
+static struct command *find_command(const struct folder_copies *x, const char *name)
+{
+	size_t n;
+	struct command *all = commands_of(x, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(all[i].name, name) == 0)
+			return &all[i];
+	return NULL;
+}
+
+static void forget(struct cluster *c, struct command *command)
+{
+	struct buf *list = &c->folder_copies->commands;
+
+	pthread_mutex_lock(&c->lock);
+	list->len -= sizeof(*command);
+	memmove(command, command + 1, (size_t)(list->data + list->len - (uint8_t *)command));
+	pthread_mutex_unlock(&c->lock);
+}
+
+static int remember(struct cluster *c, const struct command *command)
+{
+	struct folder_copies *x = c->folder_copies;
+	struct command *old = find_command(x, command->name);
+	int r;
+
+	if (!old && x->commands.len == x->commands.max)
+		old = (void *)x->commands.data;
+	if (old)
+		forget(c, old);
+	pthread_mutex_lock(&c->lock);
+	r = buf_append(&x->commands, command, sizeof(*command));
+	pthread_mutex_unlock(&c->lock);
+	return r;
+}
+
+/* ---- pins ---- */
+
+/* Reads the pin that has the name in files/. It does not exist if there is none. */
+static int read_present(const struct store_txn *t, const char *shown, struct found *ret,
+			struct err *e)
+{
+	struct history history = { 0 };
+	char name[NAME_MAX + 1];
+	struct cid cid = { .len = 0 };
+	int r = history_read_name(t, name, name_of_shown(shown, name), &history);
+	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
+
+	if (newest && !newest->suffixed)
+		history_cid(&history, newest, &cid);
+	history_deinit(&history);
+	return r < 0 ? r : found_read(t, &cid, ret, e);
+}
+
+/* Makes @item the pin @from with this number of copies, on as many members as there are. Members
+ * that lose their place keep their copy until the others have theirs (replicas/handover.c). */
+static int place(struct cluster_request *rq, const struct pin *from, struct setting setting,
+		 struct cluster_item *item, struct err *e)
+{
+	struct pin wanted;
+	int r;
+
+	pin_init(&wanted);
+	r = pin_copy(&wanted, from);
+	wanted.replication_min = wanted.replication_max = setting.copies;
+	if (r == 0)
+		r = version_info_set_copies_time(&wanted, setting.time_s);
+	if (r == 0)
+		r = pinning_place(cluster_change_of(rq)->candidates, NULL, &wanted, &wanted,
+				  &item->pin, e);
+	item->as_it_was = true;
+	pin_deinit(&wanted);
+	return r;
+}
+
+int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e)
+{
+	struct cluster *c = rq->cluster;
+	char shown[NAME_FOLDER_MAX + 1];
+	const struct command *command;
+	struct setting setting;
+
+	own_pins_shown_name(&item->pin, shown);
+	pthread_mutex_lock(&c->lock);
+	command = find_command(c->folder_copies, shown);
+	if (command && !command->had_pin)
+		setting = command->setting;
+	else
+		setting = (struct setting){ .copies = c->folder_copies->fallback.copies };
+	pthread_mutex_unlock(&c->lock);
+	if (setting.copies == 0)
+		return 0;
+	if (setting.copies > 0 && cluster_change_of(rq)->candidates->n_peers == 0)
+		return err_set(
+		    e, -ENOSPC,
+		    "no member can hold a copy at the moment: see peers/list for the reason");
+	item->pin.type = PIN_TYPE_DATA;
+	item->pin.max_depth = PIN_DEPTH_RECURSIVE;
+	return place(rq, &item->pin, setting, item, e);
+}
+
+/* ---- requests ---- */
+
+struct order {
+	struct command command; /* Its name is empty for the default. */
+	bool is_unstored;
+	bool lasts; /* It is to be remembered, which is not so for a pin that was made by hand. */
+};
+
+struct copies_change {
+	struct change_plan plan;
+	bool repeats; /* This peer repeats earlier commands. */
+	size_t n;
+	struct order orders[];
+};
+
+/* A member that holds the pin counts, even if it takes no new ones. */
+static int check_members(const struct candidates_view *view, const struct command *command,
+			 const struct pin *pin, struct err *e)
+{
+	size_t n = view->n_peers;
+
+	for (size_t i = 0; i < pin->n_allocations; i++)
+		n += candidates_keeps(view, &pin->allocations[i]) &&
+		     !candidates_has_peer(view, &pin->allocations[i]);
+	if (command->setting.copies <= (int64_t)n)
+		return 0;
+	return err_set(
+	    e, -ENOSPC,
+	    "files/%s cannot have %d copies: %zu of the members can hold one now. Write a "
+	    "lower number or \"all\", or see peers/list for members that are down or full",
+	    command->name, command->setting.copies, n);
+}
+
+static int check_order(struct cluster_request *rq, struct order *order, const struct found *present,
+		       struct err *e)
+{
+	struct command *command = &order->command;
+	const int64_t last_s = version_info_copies_time(&present->pin);
+
+	if (!found_exists(present) && !order->is_unstored)
+		return err_set(e, -ENOENT, "files/%s does not exist: ls files/ lists the names",
+			       command->name);
+	if (found_exists(present) && present->pin.type != PIN_TYPE_DATA)
+		return err_set(e, -EINVAL,
+			       "files/%s is sharded content, whose parts have their own numbers of "
+			       "copies: add it again with other replication factors",
+			       command->name);
+	command->had_pin = found_exists(present);
+	order->lasts = !command->had_pin || version_is_made(&present->info);
+	if (command->setting.time_s <= last_s && last_s < RFC3339_MAX)
+		command->setting.time_s = last_s + 1;
+	return check_members(cluster_change_of(rq)->candidates, command, &present->pin, e);
+}
+
+static bool lacks_command(const struct found *present, const struct command *command)
+{
+	return found_exists(present) && version_is_made(&present->info) &&
+	       version_info_copies_time(&present->pin) < command->setting.time_s;
+}
+
+static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
+		struct err *e)
+{
+	struct copies_change *x = container_of(plan, struct copies_change, plan);
+	struct found present;
+	int r = 0;
+
+	if (rq->cluster->opt.config->follower_mode)
+		return err_set(e, -EROFS, CHANGE_FOLLOWER);
+	found_init(&present);
+	for (struct order *order = x->orders; r == 0 && order < x->orders + x->n; order++) {
+		if (!order->command.name[0])
+			continue;
+		r = read_present(t, order->command.name, &present, e);
+		if (r == 0 && !x->repeats)
+			r = check_order(rq, order, &present, e);
+		if (r < 0 || !found_exists(&present) ||
+		    (x->repeats && !lacks_command(&present, &order->command)))
+			continue;
+		/* As for any change of options, the time advances, and the pin stays the newest. */
+		if (present.pin.timestamp < clock_now_s())
+			present.pin.timestamp = clock_now_s();
+		else if (present.pin.timestamp < RFC3339_MAX)
+			present.pin.timestamp++;
+		r = place(rq, &present.pin, order->command.setting, &rq->items[rq->n_items++], e);
+	}
+	found_deinit(&present);
+	return r;
+}
+
+static void audit_order(struct cluster_request *rq, const struct command *command)
+{
+	json_t *doc = json_pack("{ss?si}", "name", command->name[0] ? command->name : NULL,
+				"copies", command->setting.copies);
+	char *members = doc ? json_dumps(doc, JSON_COMPACT | JSON_EMBED) : NULL;
+
+	audit_line(rq->cluster, &rq->who, "copies", members, 0, NULL);
+	free(members);
+	json_decref(doc);
+}
+
+static int succeeded(struct change_plan *plan, struct cluster_request *rq)
+{
+	struct copies_change *x = container_of(plan, struct copies_change, plan);
+	struct cluster *c = rq->cluster;
+	struct folder_copies *state = c->folder_copies;
+	int r = 0;
+
+	end_provisional(c);
+	state->is_provisional |= newcomer_state(c) == NEWCOMER_ALONE;
+	for (struct order *order = x->orders; r == 0 && order < x->orders + x->n; order++) {
+		struct setting *setting = &order->command.setting;
+
+		audit_order(rq, &order->command);
+		if (order->command.name[0]) {
+			r = order->lasts ? remember(c, &order->command) : 0;
+			continue;
+		}
+		if (setting->time_s <= state->fallback.time_s)
+			setting->time_s = state->fallback.time_s + 1;
+		set_default(c, *setting, state->is_provisional);
+		if (c->members)
+			members_publish_disk(c->members); /* The ping follows. */
+	}
+	state->revision = 0;
+	return r < 0 ? err_sys(&rq->error, r, "cannot note the number of copies")
+		     : save(c, &rq->error);
+}
+
+static struct copies_change *change_new(size_t n)
+{
+	struct copies_change *x = calloc(1, sizeof(*x) + n * sizeof(struct order));
+
+	if (x)
+		x->plan = (struct change_plan){ .items_max = n, .fill = fill };
+	return x;
+}
+
+struct cluster_request *folder_copies_change_new(const struct copies_line *lines, size_t n)
+{
+	struct copies_change *x = change_new(n);
+
+	if (!x)
+		return NULL;
+	x->plan.succeeded = succeeded;
+	for (; x->n < n; x->n++) {
+		struct order *order = &x->orders[x->n];
+
+		strcpy(order->command.name, lines[x->n].name);
+		order->command.setting = (struct setting){ lines[x->n].copies, clock_now_s() };
+		order->is_unstored = lines[x->n].is_unstored;
+	}
+	return cluster_change_planned(&x->plan);
+}
+
+/* ---- repeating commands ---- */
+
+static void repeated(struct cluster_request *rq, int status)
+{
+	struct folder_copies *x = rq->cluster->folder_copies;
+
+	x->is_repeating = false;
+	if (status < 0) {
+		x->revision = 0;
+		x->retry_ms = clock_mono_ms() + RETRY_MS;
+	}
+	cluster_request_free(rq);
+}
+
+static bool has_ended(const struct command *command, const struct found *present)
+{
+	if (clock_now_s() - command->setting.time_s > COMMAND_S)
+		return true;
+	if (!found_exists(present))
+		return command->had_pin;
+	return version_info_copies_time(&present->pin) > command->setting.time_s;
+}
+
+/* Forgets the commands that have ended, and adds those to @due that have to be repeated. */
+static void compare(struct cluster *c, const struct store_txn *t, struct copies_change *due)
+{
+	struct found present;
+	bool has_changed = false;
+	size_t n;
+	struct command *all = commands_of(c->folder_copies, &n);
+
+	found_init(&present);
+	for (size_t i = n; i-- > 0;) {
+		if (read_present(t, all[i].name, &present, NULL) < 0)
+			continue;
+		if (has_ended(&all[i], &present)) {
+			forget(c, &all[i]);
+			has_changed = true;
+			continue;
+		}
+		has_changed |= found_exists(&present) && !all[i].had_pin;
+		pthread_mutex_lock(&c->lock);
+		all[i].had_pin = found_exists(&present);
+		pthread_mutex_unlock(&c->lock);
+		if (lacks_command(&present, &all[i]))
+			due->orders[due->n++].command = all[i];
+	}
+	found_deinit(&present);
+	if (has_changed)
+		save_or_warn(c);
+}
+
+void folder_copies_tick(struct cluster *c)
+{
+	struct folder_copies *x = c->folder_copies;
+	struct copies_change *due = NULL;
+	struct cluster_request *rq;
+	struct store_txn *t;
+
+	end_provisional(c);
+	if (x->commands.len == 0 || x->is_repeating || clock_mono_ms() < x->retry_ms ||
+	    c->opt.offline || cluster_importing(c) || !cluster_caught_up(c) ||
+	    store_read(c->opt.store, &t) < 0)
+		return;
+	if (store_info(t)->revision != x->revision && store_info(t)->names_after == 0)
+		due = change_new(x->commands.len / sizeof(struct command));
+	if (due) {
+		x->revision = store_info(t)->revision;
+		due->repeats = true;
+		compare(c, t, due);
+	}
+	store_read_end(t);
+	if (!due || due->n == 0) {
+		free(due);
+		return;
+	}
+	rq = cluster_change_planned(&due->plan);
+	if (!rq)
+		return;
+	rq->who.peer = c->opt.self;
+	rq->done = repeated;
+	x->is_repeating = true;
+	request_start_own(c, rq);
+}
+
+int folder_copies_new(struct cluster *c)
+{
+	c->folder_copies = calloc(1, sizeof(*c->folder_copies));
+	if (!c->folder_copies)
+		return -ENOMEM;
+	buf_init(&c->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
+	load(c);
+	return 0;
+}
+
+void folder_copies_free(struct cluster *c)
+{
+	if (c->folder_copies)
+		buf_deinit(&c->folder_copies->commands);
+	free(c->folder_copies);
+}
