@@ -139,7 +139,7 @@ int kubo_pin_ls(struct kubo *k, enum kubo_pin_kind kind, kubo_pin_each each, kub
 int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo_done done,
 		       void *arg, struct kubo_call **ret_call);
 
-/* Sends one ping to @node, and ends with 0 also if that is not answered. */
+/* Sends one ping to @node. The status does not tell whether it was answered. */
 int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);
 

@@ -205,7 +205,7 @@ void links_note_ping(struct cluster *c, const struct metric *ping)
 	/* The member may be unable to dial, and our Kubo may not know that its Kubo restarted. */
 	about_us = link_report_find(&report, &c->opt.self);
 	link->is_doubted = about_us && about_us->is_missing[LINK_KUBO];
-	if (!link->is_down)
+	if (!link->is_down || link->is_doubted)
 		link->again_ms = 0;
 	links_call_kubo(c);
 }
@@ -394,7 +394,7 @@ void links_tick(struct cluster *c)
 	const int64_t now = clock_mono_ms(), quiet_ms = now - links->published_ms;
 	bool wants_signs = false;
 
-	if (!c->monitor)
+	if (!c->members || !c->tracker)
 		return;
 	watch_own_kubo(c);
 	list_each_entry_safe (struct member_link, link, &links->all, item)

@@ -142,6 +142,12 @@ reads() {
 		wait_for 10 fails problem "$n" "cannot connect"
 	done
 	wait_for 10 has_edges 6 cat "$(mnt 3)/health/graph.json"
+
+	stage "peers/list shows a removed member until it is down"
+	peer_id 4 >"$(mnt 3)/peers/remove"
+	wait_for 10 listed 5 host4 '$2 == "up,removed"'
+	pinfs_stop "$(mnt 4)"
+	wait_for 20 fails listed 5 host4 1
 }
 
 @test "a closed port is named with its host, and a Kubo that has stopped is not taken for one" {

@@ -34,6 +34,26 @@ TEST_WITH(swarm_connect_sends_all_addresses_of_one_node_escaped, fix_setup, fix_
 			 "&arg=%2Fip6%2F%3A%3A1%2Ftcp%2F1%2Fp2p%2F" PEER_A);
 }
 
+TEST_WITH(one_ping_is_sent_and_all_values_of_the_response_are_accepted, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 200 },
+		{ FAKE_CHUNK, "{\"Success\":true,\"Time\":0,\"Text\":\"PING\"}\n" },
+		{ FAKE_CHUNK, "{\"Success\":false,\"Time\":0,\"Text\":\"Ping error\"}\n" },
+		{ FAKE_END },
+	};
+	struct fix *f = *state;
+	struct got g = { .f = f };
+	struct peerid node;
+
+	http_fake_route(f->fake, "/api/v0/ping", steps);
+	fix_open(f);
+	assert_int_equal(peerid_parse(PEER_A, strlen(PEER_A), &node, NULL), 0);
+	assert_int_equal(kubo_ping(f->kubo, &node, got_done, &g, NULL), 0);
+	wants_ok(&g);
+	wants_request(f, "ping?count=1&arg=" PEER_A);
+}
+
 #define PEER(id)                                                                                   \
 	"{\"Addr\":\"/ip4/10.0.0.1/tcp/4001\",\"Peer\":\"" id "\",\"Identify\":{\"ID\":\"\"}}"
 
