@@ -220,6 +220,9 @@ namespace (PrivateTmp=, ProtectSystem= and similar), which would hide the mount 
 peer is on a disk of its own, run *systemctl edit pinfs@USER* and add *RequiresMountsFor=/mnt/disk* in the section
 *[Unit]*.
 
+*./run --install* in the source folder sets up the user units *pinfs.service* and *pinfs-kubo.service* instead, which
+need no root. They read the same variables from _~/.config/pinfs/service.env_. See _docs/installing.md_.
+
 # MIGRATION
 
 If the folder has a store of *ipfs-cluster-service* (pebble, leveldb, badger, badger3 or raft), *pinfs* takes over its
@@ -283,6 +286,10 @@ exits with status 1, and names the file. Copy the folder to an intact disk, and 
 *PINFS_CREATE*
 	If it is set, as by _./run_, *pinfs* creates a missing _service.json_ in any folder, also without a terminal. With
 	*--bootstrap*, it does so only if *CLUSTER_SECRET* is set. The start prints where the files and the web page are.
+
+*PINFS_RUN*
+	_./run_ sets it to its own path. Commands in messages then begin with that path, and not with *pinfs*, *pinfs-kubo* or
+	*man*, which work only after an installation.
 
 *IPFS_PATH*
 	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the

@@ -42,7 +42,7 @@ const WORDS = [
 	[/not enough peers to allocate CID\. Needed at least: (\d+)\..* candidates: (\d+)\..*/,
 		'More copies are wanted than peers can take them: at least $1 more, and peers that can take one: $2'],
 	[/(?:Kubo does not answer, pins stay queued|waiting for Kubo): |(?:Post|Get) "[^"]*": (?=dial tcp|i\/o timeout|EOF|unexpected EOF|connection reset)/,
-		'Kubo does not answer. This IPFS node stores the content; pinfs-kubo starts or installs it on the computer of the peer: '],
+		'Kubo does not answer. This IPFS node stores the content; pinfs-kubo or ./run --kubo starts or installs it on the computer of the peer: '],
 	[/\. Kubo is the IPFS node that stores the content: .*/, ''],
 	[/pins with fewer live copies than replication_factor_min/, 'pins with too few copies'],
 	[/pins in error/, 'failed pins'],

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The first start: by a person at a terminal who has not read the manual, and by programs.
 load lib/common
+load lib/source
 
 setup() {
 	export HOME=$BATS_TEST_TMPDIR/home
@@ -72,18 +73,6 @@ typed() {
 	rm "$HOME/.ipfs-cluster"
 }
 
-# source_folder AT: makes AT look like a clone in which ./run has built this pinfs.
-source_folder() {
-	mkdir -p "$1/build-release/daemon" "$1/docs" "$BATS_TEST_TMPDIR/bin"
-	cp -r "$project/run" "$project/packages" "$1"
-	cp -r "$project/docs/man" "$1/docs"
-	(cd "$1" && pwd -P >build-release/source)
-	ln -s "$PINFS" "$1/build-release/daemon/pinfs"
-	ln -s "$(type -P true)" "$BATS_TEST_TMPDIR/bin/ninja"
-	ln -s "$(type -P false)" "$BATS_TEST_TMPDIR/bin/ipfs" # install_kubo.bats has tests with Kubo
-	PATH=$BATS_TEST_TMPDIR/bin:$PATH
-}
-
 @test "./run creates a missing configuration also without a terminal" {
 	source_folder "$HOME/pinfs"
 	"$HOME/pinfs/run" </dev/null >"$M.log" 2>&1 3>&- &
@@ -91,6 +80,23 @@ source_folder() {
 	grep -F "$HOME/pinfs is not empty: until pinfs stops, the mount hides its files" "$M.log"
 	grep -F "configuration written to $HOME/.ipfs-cluster/service.json" "$M.log"
 	stop_pid $!
+}
+
+@test "the commands of messages and ./run itself work while the mount hides the source folder" {
+	local command
+	source_folder "$HOME/pinfs"
+	cd "$HOME/pinfs"
+	./run </dev/null >"$M.log" 2>&1 3>&- &
+	wait_for 20 test -e "$HOME/pinfs/pins"
+	command=$(sed -n 's/^Manual: \(.*\) --man PAGE,.*/\1/p' "$HOME/pinfs/README")
+	[[ $("$command" --man pinfs-tree) == *"peers/remove"* ]]
+	[ "$(./run --version)" = "$("$PINFS" --version)" ]
+	run -1 ./run --install
+	[[ $output == *"is hidden by the mount"* ]]
+	stop_pid $!
+	# Afterwards, the command runs the source folder, which may have changed.
+	printf '#!/bin/sh\necho changed\n' >run
+	[ "$("$command" --version)" = changed ]
 }
 
 @test "./run takes the options of pinfs(1) in any order, and creates a missing folder that is named" {

@@ -30,7 +30,7 @@ holders() {
 		host_add "$n"
 		ours_init "$n"
 	done
-	config_set "$(cfg 1)" '.consensus.crdt.trusted_peers = [$id]' --arg id "$(peer_id 2)"
+	config_set "$(cfg 1)" ".consensus.crdt.trusted_peers = [\"$(peer_id 2)\"]"
 	config_set "$(cfg 3)" '.cluster.peername = "host2"'
 	peers_know 2 1
 	peers_know 3 1
