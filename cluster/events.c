@@ -18,6 +18,7 @@
 #include "cluster/safety/removal_limit.h"
 #include "cluster/versions/folder_copies.h"
 #include "cluster/versions/last_copy.h"
+#include "cluster/versions/newcomer_steps.h"
 #include "cluster/versions/sweep.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"

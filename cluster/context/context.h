@@ -68,6 +68,7 @@ struct cluster {
 	struct latest *latest;
 	struct links *links;
 	struct newcomer *newcomer;
+	struct newcomer_steps *newcomer_steps;
 	struct peer_adds *peer_adds;
 	struct peer_names *peer_names;
 	struct privacy *privacy;

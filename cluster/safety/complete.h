@@ -57,7 +57,7 @@ enum complete_state {
 	COMPLETE_MISSING, /* the file names another store */
 };
 
-/* This is what members/newcomer.h has found out about this peer. */
+/* This is what versions/newcomer_steps.h has found out about this peer. */
 enum complete_role {
 	COMPLETE_AS_MEMBER,
 	COMPLETE_AS_LONE, /* It was given no address, so a peer that connects may be joining it. */

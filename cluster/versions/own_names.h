@@ -1,6 +1,6 @@
 /*
  * Fits the pins of a newcomer into the pinset of the cluster that it joins, before the members
- * learn of them (cluster/members/newcomer.h).
+ * learn of them (newcomer_steps.h).
  *
  * Invariants:
  *   - A pin that the cluster has stays as it is there, unless it is only an earlier version there

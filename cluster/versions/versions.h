@@ -13,6 +13,8 @@
  *   splits.c: keeps those up to date, and decides when this peer merges
  *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
  *   unshared.c: versions that no other member has yet
+ *   folder_copies.c, copies_line.c: the numbers that users write to status/copies
+ *   newcomer_steps.c, own_names.c, own_pins.c: joining a cluster with own folders
  */
 #pragma once
 

@@ -70,6 +70,8 @@ has_joined() {
 	wait_for 30 has_joined 2
 	echo draft >&7
 	exec 7>&-
+	pinfs_kill9 "$(mnt 2)"
+	ours_start 2
 	sync "$(files 2)/"
 	becomes site.host2-2 index:bob-2 more:unstored open:draft
 	becomes fresh.host2 index:unstored
@@ -91,9 +93,7 @@ has_joined() {
 	jq -se 'any(.event == "rename" and .name == "site" and .new_name == "site.host2-2")' "$(mnt 2)/events"
 	jq -se 'map(select(.op == "rename")) | length == 4' "$(mnt 2)/audit"
 
-	stage "after a restart, the peer is a member, whose changes go to the cluster's folder"
-	pinfs_kill9 "$(mnt 2)"
-	ours_start 2
+	stage "the peer is now a member, whose changes go to the cluster's folder"
 	change 2 site second:bob
 	becomes site index:alice-2 second:bob
 	becomes site.host2-2 index:bob-2 more:unstored open:draft
