@@ -69,7 +69,7 @@ stop() {
 }
 
 says() {
-	wait_for 60 grep -F "$2" "$(mnt "$1").log"
+	wait_for 40 grep -F "$2" "$(mnt "$1").log"
 }
 
 # invitation N: prints the arguments of the command in peers/invite of machine N.
@@ -124,7 +124,7 @@ three_machines() {
 	says 3 "machines, 4 folders."
 	shows 3 photos holiday
 	store 3 letters dear-bob
-	wait_for 60 has_copies 1 2/2 letters
+	wait_for 40 has_copies 1 2/2 letters
 	shows 1 letters dear-bob
 
 	stage "the content is private"
@@ -136,19 +136,19 @@ three_machines() {
 	stop 2
 	start 2
 	for n in 1 2 3; do
-		wait_for 60 at "$n" "[ \$(grep -cE '^(alice-pc|bob-pc|carol-laptop) ' pinfs/peers/list) = 3 ]"
+		wait_for 40 at "$n" "[ \$(grep -cE '^(alice-pc|bob-pc|carol-laptop) ' pinfs/peers/list) = 3 ]"
 	done
 	store 2 notes more-ideas
 	wait_for 30 shows 3 notes more-ideas
 
 	stage "status/copies sets the number of copies"
 	at 1 'echo 1 notes >~/pinfs/status/copies'
-	wait_for 60 has_copies 3 1/1 notes
+	wait_for 40 has_copies 3 1/1 notes
 
 	stage "a machine is removed by its name, and its folders stay"
 	at 1 'echo bob-pc >~/pinfs/peers/remove'
 	for n in site.bob-pc notes; do
-		wait_for 60 at 1 "ipfs pin ls --type recursive \$(awk '\$3 == \"$n\" { print \$2 }' pinfs/status/copies)"
+		wait_for 40 at 1 "ipfs pin ls --type recursive \$(awk '\$3 == \"$n\" { print \$2 }' pinfs/status/copies)"
 	done
 	stop 2
 	shows 3 site.bob-pc of-bob
