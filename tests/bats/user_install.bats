@@ -69,6 +69,53 @@ main_pid() {
 	as user systemctl --user show --property=MainPID --value "$1"
 }
 
+@test "./run --install starts Kubo and pinfs at boot, also without the source folder, and an uninstall keeps the data" {
+	local at="$home/my files" before
+	skip_without_kubo
+	ln -sf "$peers_bin/ipfs" "$BATS_TEST_TMPDIR/bin/ipfs"
+	boot
+
+	stage "the services run, and the user sees the mount"
+	run -0 as user "$source/run" --install "$at"
+	[[ $output == *"is not in PATH"*"start at boot."*"Your files: $at/files/"* ]]
+	[ -e /run/user/1000/linger ]
+	as user sh -c "mkdir '$at/files/site' && echo hello >'$at/files/site/index.html'"
+	as user timeout $((30 * PINFS_SLOW)) sync "$at/files/site"
+	as user grep -F "Manual: pinfs(1)" "$at/README"
+	! command -v man >/dev/null || [ "$(PATH=$home/.local/bin:$PATH as user man -w pinfs-tree)" = "$home/.local/share/man/man7/pinfs-tree.7" ]
+
+	stage "./run says that the service runs"
+	run -75 as user "$source/run"
+	[[ $output == *"runs already"*"systemctl --user stop pinfs"* ]]
+
+	stage "a second installation upgrades, and keeps the mount point"
+	before=$(main_pid pinfs)
+	rm "$source/build-release/docs/man/pinfs.json.5"
+	echo "# the upgrade" >>"$source/packages/pinfs-kubo"
+	run -0 as user "$source/run" --install
+	[ "$(main_pid pinfs)" != "$before" ]
+	grep -x "# the upgrade" "$home/.local/bin/pinfs-kubo"
+	[ ! -e "$home/.local/share/man/man5/pinfs.json.5" ]
+	as user test -e "$at/files/site"
+
+	stage "the next boot needs no source folder"
+	rm -r "$source"
+	stop_pid "$manager"
+	fails mounted "$at"
+	boot
+	wait_for 60 as user grep hello "$at/files/site/index.html"
+	[ "$(main_pid pinfs-kubo)" != 0 ]
+
+	stage "the uninstall stops and removes everything but the data"
+	run -0 as user "$home/.local/lib/pinfs/uninstall"
+	[[ $output == *"Your data stays:"*"$home/.ipfs-cluster: "*"$home/.ipfs: "* ]]
+	fails pgrep -u user 'pinfs|ipfs'
+	[ -z "$(installed)" ]
+	[ ! -e /run/user/1000/linger ]
+	[ -e "$home/.ipfs-cluster/identity.json" ]
+	[ -d "$home/.ipfs/blocks" ]
+}
+
 @test "./run --install leaves a running ./run alone, and names the commands for what it could not do" {
 	local -a becoming
 	boot
