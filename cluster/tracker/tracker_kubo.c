@@ -21,7 +21,7 @@
 #include "util/log.h"
 
 #define BACKOFF_MIN_MS 1000
-#define BACKOFF_MAX_MS 15000
+#define BACKOFF_MAX_MS 2000
 #define KNOWN_MS 15000 /* half the TTL of the metric freespace */
 
 bool tracker_is_connection_error(int status)
