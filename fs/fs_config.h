@@ -19,7 +19,7 @@ struct fs_config {
 	int32_t backups_rotate;     /* in raft mode taken from consensus.raft.backups_rotate */
 	int32_t versions_days;      /* for which earlier versions of files/ stay */
 	bool merge;                 /* changes of several members in files/ are merged */
-	bool on_demand; /* This member holds no copies. */
+	bool on_demand;             /* This member holds no copies. */
 	int64_t commit_deadline_ms; /* a commit that takes longer fails with ETIMEDOUT */
 	struct {                    /* same layout as struct conf_list */
 		char **v;

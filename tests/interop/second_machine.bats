@@ -40,7 +40,7 @@ home() {
 entering() {
 	becoming "${users[$1]}"
 	becoming=(nsenter --target "$(host_pid "$1")" --net -- "${becoming[@]}"
-		env -C "$(home "$1")" HOME="$(home "$1")" PATH="$peers_bin:$PATH" CLUSTER_PEERNAME="${names[$1]}")
+	env -C "$(home "$1")" HOME="$(home "$1")" PATH="$peers_bin:$PATH" CLUSTER_PEERNAME="${names[$1]}")
 }
 
 # at N COMMANDS: types the commands on machine N.

@@ -47,7 +47,7 @@ function* texts(file) {
 			.replace(/%%/g, '%').replace(/%[-.*\d]*(?:s|c)/g, 'X').replace(/%[-.*\d]*(?:ll|z|l|h)?[a-z]/g, '7');
 }
 
-const command = /(?<!\/)\b(?:(?:status|state|peers|health|ipfs|backups)\/|(?:echo|rm|cp) )/;
+const command = /(?<![/.])\b(?:(?:status|state|peers|health|ipfs|backups)\/|(?:echo|rm|cp) )/;
 const notMessages = /readme\.c|options\.c|prometheus\.c|metrics\.c/;
 let tried = 0;
 
