@@ -68,6 +68,11 @@ has_joined() {
 
 	peer_address 1 >"$(mnt 2)/peers/add"
 	wait_for 30 has_joined 2
+	jq -se 'any(.event == "rename" and .name == "site" and .new_name == "site.host2-2")' "$(mnt 2)/events"
+	grep -F 'The cluster has a folder "site", so yours is now "site.host2-2".' "$(mnt 2).log"
+	jq -se 'map(select(.op == "rename")) | length == 4' "$(mnt 2)/audit"
+
+	stage "the changes keep their new names after a kill"
 	echo draft >&7
 	exec 7>&-
 	pinfs_kill9 "$(mnt 2)"
@@ -87,11 +92,6 @@ has_joined() {
 
 	stage "the founder has never had the newcomer's pins under its own names"
 	jq -se 'map(select(.op == "merge") | .after.name) | length > 0 and . - ["site", "gone", "fresh", "notes.txt"] == .' "$(mnt 1)/audit"
-
-	stage "the renames are in the log, in events and in the audit"
-	grep -F 'The cluster has a folder "site", so yours is now "site.host2-2".' "$(mnt 2).log"
-	jq -se 'any(.event == "rename" and .name == "site" and .new_name == "site.host2-2")' "$(mnt 2)/events"
-	jq -se 'map(select(.op == "rename")) | length == 4' "$(mnt 2)/audit"
 
 	stage "the peer is now a member, whose changes go to the cluster's folder"
 	change 2 site second:bob
