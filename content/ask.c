@@ -6,14 +6,18 @@
 
 #include "util/container.h"
 
-#define TICK_MS 100 /* in which a stop is seen */
+#define TICK_MS 100                    /* in which a stop is seen */
+#define TICK_BYTES ((uint64_t)8 << 20) /* a fast network brings so many in a tick */
 #define TIMEOUT_MS 60000
 
 static void on_tick(uv_timer_t *t)
 {
 	struct ask *a = container_of(t, struct ask, tick);
 
-	if (atomic_load(a->stop) && a->call && !a->ended)
+	if (!a->call || a->ended)
+		return;
+	if (atomic_load(a->stop) ||
+	    (a->is_pinning && a->ask_room && a->ask_room(a->room_arg, TICK_BYTES, &a->no_room) < 0))
 		kubo_cancel(a->call);
 }
 
@@ -94,10 +98,14 @@ int ask_pin(struct ask *a, const struct cid *similar, const struct cid *cid)
 	int r;
 
 	uv_update_time(&a->loop);
+	a->is_pinning = true;
+	a->no_room.code = 0;
 	r = wait_for(a, kubo_pin_update(a->kubo, similar, cid, on_done, a, &a->call));
-	if (r == 0 || r == -ECANCELED)
-		return r;
-	return wait_for(a, kubo_pin_add(a->kubo, cid, -1, false, NULL, NULL, on_done, a, &a->call));
+	if (r < 0 && r != -ECANCELED)
+		r = wait_for(
+		    a, kubo_pin_add(a->kubo, cid, -1, false, NULL, NULL, on_done, a, &a->call));
+	a->is_pinning = false;
+	return r < 0 && a->no_room.code < 0 ? err_set(&a->error, -ENOSPC, "%s", a->no_room.msg) : r;
 }
 
 static ssize_t on_read(void *arg, void *to, size_t n)

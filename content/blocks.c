@@ -12,6 +12,7 @@
 #include "util/clock.h"
 #include "util/container.h"
 
+#define USUAL_BLOCK_MAX ((uint64_t)1 << 20)
 #define MISSING_MS 60000
 #define STALLED_MS 10000 /* without an answer of other nodes, see name_stalls */
 
@@ -261,16 +262,37 @@ static void read_from_disk(struct content *c)
 		content_wake(c);
 }
 
+/* Kubo stores what it fetches. Without room for that, the block waits for the running requests, or
+ * for a garbage collection: false. Otherwise it is asked for, or fails. */
+static bool ask_other_nodes(struct content *c, struct block *x)
+{
+	const unsigned running = c->blocks.running[true];
+	struct err e = { 0 };
+	const int r = c->cluster.ask_room(c->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
+
+	if (r == 0 || c->stopping) {
+		ask(c, x);
+	} else if (r == -ENOSPC && running == 0) {
+		list_del(&x->turn);
+		c->blocks.running[true]++;
+		block_ended(x, r, NULL, &e);
+	} else {
+		return false;
+	}
+	return true;
+}
+
 void blocks_ask(struct content *c)
 {
-	static const unsigned max[] = { CONTENT_LOCAL, CONTENT_REMOTE };
 	struct blocks *b = &c->blocks;
 
 	if (!list_empty(&b->wanted))
 		read_from_disk(c);
-	for (int i = 0; i < 2; i++)
-		while (b->running[i] < max[i] && !list_empty(&b->queue[i]))
-			ask(c, container_of(b->queue[i].next, struct block, turn));
+	while (b->running[false] < CONTENT_LOCAL && !list_empty(&b->queue[false]))
+		ask(c, container_of(b->queue[false].next, struct block, turn));
+	while (b->running[true] < CONTENT_REMOTE && !list_empty(&b->queue[true]) &&
+	       ask_other_nodes(c, container_of(b->queue[true].next, struct block, turn)))
+		;
 }
 
 /* ---- for tasks ---- */

@@ -246,6 +246,7 @@ static int init_overlay(struct content *c)
 	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
 	durable_init(c);
+	c->segments.floor = sync_disk_floor;
 	return overlay_init(&c->overlay, &limits, &base_ops, c, &segments_disk, &c->segments,
 			    segments_size(&c->segments));
 }

@@ -133,6 +133,13 @@ struct content_cluster {
 	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
 	void (*uncount_removal)(void *arg);
+	/* Whether Kubo may get @bytes more. -EAGAIN: not before it has collected garbage; -ENOSPC.
+	 */
+	int (*ask_room)(void *arg, uint64_t bytes, struct err *e);
+	/* The bytes that the log has to leave free on its disk, beside its own reserve. */
+	uint64_t (*disk_floor)(void *arg);
+	/* -ENOSPC if the pin @cid has failed here for lack of room. */
+	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
 	bool (*is_up)(void *arg, const struct peerid *member);
 	bool (*wants_stamps)(void *arg);
 	/* Whether no version may be stored at the moment. It may be NULL. */

@@ -56,6 +56,9 @@ struct publisher {
 	const struct change *change; /* the name that is being stored, or NULL */
 	_Atomic int64_t progress_ms; /* when that last got on */
 	size_t cached;               /* the bytes of its blocks that went to the cache */
+	/* These are bytes of the running upload, see ask_room in publish.c. */
+	uint64_t expected, needed, sent;
+	bool lacks_room;
 };
 
 /* The overlay's log, and its thread. */
@@ -371,6 +374,7 @@ int sync_read_stored(struct content_task *t, const struct node *node, struct buf
 int sync_await_room(struct content_task *t, int result);
 /* Waits for the running version if more data would leave Kubo no room to store it. */
 int sync_pace_writer(struct content_task *t);
+uint64_t sync_disk_floor(void *content); /* see content_cluster.disk_floor */
 
 /* ---- publish.c ---- */
 

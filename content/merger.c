@@ -127,15 +127,21 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 {
 	struct merging merging = { publisher, publisher_io(publisher), .heads = heads,
 				   .n_heads = n };
+	const struct content_cluster *cluster = &publisher->content->cluster;
 	struct hold hold;
-	int r;
+	int r = 0;
 
 	publisher->error = (struct err){ 0 };
 	merging.build = (struct build){ .limits = &publisher->content->overlay.limits,
 					.io = &merging.io,
 					.stamps = true,
 					.memory.left = BUILD_MEMORY_MAX };
-	r = send_blocks(&merging, &hold);
+	publisher->sent = 0;
+	/* The result has the content of all heads, which would be fetched in vain. */
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = cluster->check_room_of(cluster->arg, &heads[i].cid, &publisher->error);
+	if (r == 0)
+		r = send_blocks(&merging, &hold);
 	if (r == 1) {
 		r = pin_results(&merging);
 		merging.io.release_hold(merging.io.arg, &hold);
@@ -195,6 +201,8 @@ static void merger_run(void *arg)
 
 	pthread_setname_np(pthread_self(), "merger");
 	publisher->ask.block_timeout_ms = CONTENT_TIMEOUT_MS;
+	publisher->ask.ask_room = c->cluster.ask_room;
+	publisher->ask.room_arg = c->cluster.arg;
 	r = r < 0 ? err_sys(&publisher->error, r, "cannot ask Kubo") : merge_heads(merger);
 	publisher_end(publisher);
 	end_merger(merger, r);

@@ -11,6 +11,7 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
+#define ROOM_MS 50              /* between two questions whether garbage has been collected */
 #define REST_MS (5 * 60 * 1000) /* of a publisher that has nothing to do */
 #define PAUSE_CHECK_MS 100
 /* So many bytes of a version's blocks go to the cache, so that a restart of Kubo disturbs less. */
@@ -57,6 +58,29 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	return result_of(p, &p->ask, r);
 }
 
+/* The request of an upload keeps Kubo from collecting garbage, so only its begin can wait for that.
+ * An upload that has not fitted is repeated only as far as a small one would go, which Kubo does
+ * not get yet, until there is more room. */
+static int ask_room(struct publisher *p, size_t n)
+{
+	const struct content_cluster *cluster = &p->content->cluster;
+	const uint64_t wanted = p->expected > p->needed ? p->expected : p->needed;
+	const bool begins =
+	    p->sent < UPLOAD_FIRST_BYTES / 2 && p->sent + n >= UPLOAD_FIRST_BYTES / 2;
+	const bool repeats = begins && p->needed > 0;
+	struct err e = { 0 };
+	int r;
+
+	while (!p->upload.is_running && !atomic_load(&p->content->stopping) &&
+	       (p->sent == 0 || begins) &&
+	       cluster->ask_room(cluster->arg, wanted + n, &e) == -EAGAIN)
+		uv_sleep(ROOM_MS);
+	r = cluster->ask_room(cluster->arg, n + (repeats ? p->needed : 0), &e);
+	p->sent += n;
+	p->lacks_room = r < 0;
+	return r < 0 ? err_set(&p->error, -ENOSPC, "%s", e.msg) : 0;
+}
+
 static int put_block(void *arg, const struct cid *cid, const void *data, size_t n)
 {
 	struct publisher *p = arg;
@@ -64,6 +88,8 @@ static int put_block(void *arg, const struct cid *cid, const void *data, size_t 
 
 	if (atomic_load(&c->stopping))
 		return err_set(&p->error, -ESHUTDOWN, "the peer is shutting down");
+	if (ask_room(p, n) < 0)
+		return p->error.code;
 	if (p->cached < CACHED_BYTES || n < UNIXFS_LEAF_BYTES) {
 		p->cached += n;
 		pthread_mutex_lock(&c->lock);
@@ -274,9 +300,14 @@ static void attempt(struct publisher *p, struct change *change)
 {
 	struct content *c = p->content;
 	const struct version_io io = publisher_io(p);
+	const uint64_t live = c->overlay.log.live_data;
 
 	p->change = change;
-	p->cached = 0;
+	p->cached = p->sent = 0;
+	p->lacks_room = false;
+	p->expected = change->rebuild || change->bytes > live ? live : change->bytes;
+	/* The user may have removed what was too large. */
+	p->needed = live < change->lacked_live ? 0 : change->lacked_bytes;
 	note_progress(p);
 	publish_wake(c); /* another publisher waits for what is due next */
 	if (version_attempt(&c->overlay, change, &io) < 0 && !change->pinned) {
@@ -285,6 +316,10 @@ static void attempt(struct publisher *p, struct change *change)
 		durable_sync_soon(c);
 	}
 	p->change = NULL;
+	if (p->sent > 0 && (!p->lacks_room || p->sent > p->needed)) {
+		change->lacked_bytes = p->lacks_room ? p->sent + p->sent / 8 : 0;
+		change->lacked_live = live;
+	}
 	if (p->cached > 0 && !c->stopping)
 		content_wake(c); /* its timer drops the cache */
 	tasks_continue(c, &c->syncs);

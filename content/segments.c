@@ -95,12 +95,15 @@ uint64_t segments_size(const struct segments *segments)
 static uint64_t free_bytes(void *arg)
 {
 	const struct segments *segments = arg;
+	const uint64_t floor = segments->floor ? segments->floor(segments->arg) : 0;
 	struct statvfs disk;
+	uint64_t bytes;
 
 	if (!segments->data_folder || statvfs(segments->data_folder, &disk) < 0 ||
 	    disk.f_blocks == 0)
 		return UINT64_MAX / 2; /* only a write can tell */
-	return (uint64_t)disk.f_bavail * disk.f_frsize;
+	bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+	return bytes > floor ? bytes - floor : 0;
 }
 
 static int list(void *arg, struct buf *ret)

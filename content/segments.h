@@ -23,6 +23,7 @@ struct segments {
 	/* These release the lock before a wait for the disk, and take it again. */
 	void (*begin_wait)(void *arg);
 	void (*end_wait)(void *arg);
+	uint64_t (*floor)(void *arg); /* returns the bytes of the disk that count as used */
 	void *arg;
 };
 

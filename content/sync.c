@@ -179,6 +179,7 @@ int sync_await_room(struct content_task *t, int result)
 			has_hope |= r == OVERLAY_WAIT;
 		}
 	}
+	has_hope |= c->cluster.ask_room(c->cluster.arg, 3 * o->log.segment_bytes, NULL) == -EAGAIN;
 	if (has_hope && task_may_wait(t) == 0) {
 		publish_wake(c);
 		durable_clean_soon(c);
@@ -192,10 +193,43 @@ int sync_await_room(struct content_task *t, int result)
 		       obstacle);
 }
 
+uint64_t sync_disk_floor(void *content)
+{
+	const struct content *c = content;
+
+	return c->cluster.disk_floor(c->cluster.arg);
+}
+
+/* If Kubo is on the disk of the log, it needs as much room again for the changes. So they are
+ * stored before the log has taken a third of the room, also those of drafts. */
+static int store_early(struct content_task *t)
+{
+	struct content *c = t->content;
+	struct overlay *o = &c->overlay;
+
+	if (o->log.live_data <= o->log.free_bytes / 2 || o->log.live_data <= o->log.segment_bytes ||
+	    sync_disk_floor(c) == 0)
+		return 0;
+	if (overlay_expose_drafts(o, true) == OVERLAY_WAIT)
+		return CONTENT_WAIT;
+	list_each_entry (struct change, change, &o->changes.all, link) {
+		if (change->status < 0 || is_stalled(o, change) || task_may_wait(t) < 0 ||
+		    !(change->busy || change->has_version ||
+		      change->bytes > o->log.segment_bytes) ||
+		    change_await(o, change, redo_next(&o->log), t->began_ms) != OVERLAY_WAIT)
+			continue;
+		publish_wake(c);
+		return task_wait(t, &c->syncs);
+	}
+	return 0;
+}
+
 int sync_pace_writer(struct content_task *t)
 {
 	struct overlay *o = &t->content->overlay;
 
+	if (store_early(t) == CONTENT_WAIT)
+		return CONTENT_WAIT;
 	if (!redo_is_tight(&o->log))
 		return 0;
 	list_each_entry (const struct change, change, &o->changes.all, link)

@@ -8,7 +8,6 @@
 #include "types/unixfs_write.h"
 
 #define FORM_TYPE "multipart/form-data; boundary="
-#define FIRST_BYTES ((size_t)1 << 20) /* a version that proves to be needless seldom has more */
 #define PART_BYTES ((size_t)128 << 10)
 #define MEMORY_MAX ((size_t)4 << 30)
 #define NAME_BYTES 24
@@ -59,7 +58,7 @@ static int put_in_car(void *arg, const struct cid *cid, const void *p, size_t n)
 	struct upload *upload = arg;
 	const int r = car_put_block(&upload->out, cid, p, n);
 
-	if (r < 0 || upload->out.len < (upload->is_running ? PART_BYTES : FIRST_BYTES))
+	if (r < 0 || upload->out.len < (upload->is_running ? PART_BYTES : UPLOAD_FIRST_BYTES))
 		return r;
 	return send_out(upload);
 }

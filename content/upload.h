@@ -8,6 +8,9 @@
 #include "content/ask.h"
 #include "util/bump.h"
 
+/* A version that proves to be needless seldom has more. */
+#define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
+
 struct upload {
 	struct ask ask;
 	bool is_running;    /* the request */

@@ -230,6 +230,42 @@ static void uncount_removal(void *arg)
 	versions_uncount_removal(cluster_of(arg));
 }
 
+/* NULL: the peer is offline, or can have ended. */
+static struct tracker *tracker_of(void *arg)
+{
+	return atomic_load(&((struct fs *)arg)->flushed) ? NULL : cluster_tracker(cluster_of(arg));
+}
+
+static int ask_room(void *arg, uint64_t bytes, struct err *e)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	return tracker ? tracker_room_ask(tracker, bytes, e) : 0;
+}
+
+static uint64_t disk_floor(void *arg)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	return tracker ? tracker_room_floor(tracker) : 0;
+}
+
+static int check_room_of(void *arg, const struct cid *cid, struct err *e)
+{
+	struct status_row status;
+	struct store_txn *t;
+	struct pin_row row;
+	int r = 0;
+
+	if (store_read(((struct fs *)arg)->store, &t) < 0)
+		return 0;
+	if (pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+	    tracker_lacks_room(&status))
+		r = err_set(e, -ENOSPC, "%.*s", (int)status.error_len, status.error);
+	store_read_end(t);
+	return r;
+}
+
 static bool is_up(void *arg, const struct peerid *member)
 {
 	return seen_is_up(cluster_of(arg), member);
@@ -275,6 +311,9 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,
+					 .ask_room = ask_room,
+					 .disk_floor = disk_floor,
+					 .check_room_of = check_room_of,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
 					 .is_paused = is_paused,

@@ -119,3 +119,21 @@ uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, si
 	free(data);
 	return NULL;
 }
+
+bool kubo_disk_is_own(const struct path *repository)
+{
+	return path_has(repository->s, "created-by-pinfs");
+}
+
+bool kubo_disk_blocks(const struct path *repository, struct path *ret)
+{
+	json_t *spec = kubo_disk_document(repository->s, "datastore_spec");
+	const json_t *first = json_array_get(json_object_get(spec, "mounts"), 0);
+	const char *name = json_string_value(json_object_get(first, "path"));
+	const bool found = name && strcmp(name, "blocks") == 0;
+
+	if (found)
+		*ret = path_in(repository->s, name);
+	json_decref(spec);
+	return found;
+}

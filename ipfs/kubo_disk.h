@@ -25,3 +25,8 @@ json_t *kubo_disk_document(const char *repository, const char *name);
 /* Returns the bytes of the block, which the caller frees. NULL: no file has them, or the CID has
  * another hash function than sha2-256. */
 uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
+/* Whether pinfs-kubo has created the repository. */
+bool kubo_disk_is_own(const struct path *repository);
+/* Finds the folder with the blocks. False: the repository has other datastores than Kubo's default.
+ */
+bool kubo_disk_blocks(const struct path *repository, struct path *ret);

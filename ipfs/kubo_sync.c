@@ -57,7 +57,7 @@ static bool is_repository_of(const char *folder, const char *id)
 	return same;
 }
 
-static bool find_repository(const struct kubo_sync *kubo, struct path *ret)
+bool kubo_sync_find(const struct kubo_sync *kubo, struct path *ret)
 {
 	const char *own_ipfs_path = getenv("IPFS_PATH"), *home = getenv("HOME");
 	const struct path in_home = path_in(home ? home : "", ".ipfs");
@@ -208,7 +208,7 @@ void kubo_sync(struct kubo_sync *kubo)
 {
 	struct path repository;
 
-	if (find_repository(kubo, &repository)) {
+	if (kubo_sync_find(kubo, &repository)) {
 		if (!sync_repository(repository.s))
 			sync();
 		return;

@@ -30,3 +30,5 @@ struct kubo_sync {
 };
 
 void kubo_sync(struct kubo_sync *kubo);
+/* Finds the repository with which this Kubo runs. Any thread; it reads a few small files. */
+bool kubo_sync_find(const struct kubo_sync *kubo, struct path *ret);

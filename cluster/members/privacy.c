@@ -21,7 +21,6 @@
 #define LOG_AREA "privacy"
 #include "util/log.h"
 
-#define OWN_MARK "created-by-pinfs" /* pinfs-kubo puts this file into its repositories. */
 #define MODE_BYTES_MAX 64
 #define SHORT_WAIT_MS 2000
 #define LONG_WAIT_MS timer_ms("privacy_wait", 17000) /* Members send a ping every 15 s. */
@@ -156,7 +155,7 @@ static void read_repository(struct cluster *c, struct shown *next)
 	}
 	if (n > 2 && strcmp(next->repository.s + n - 2, "/.") == 0)
 		next->repository.s[n - 2] = '\0';
-	next->is_own = path_has(next->repository.s, OWN_MARK);
+	next->is_own = kubo_disk_is_own(&next->repository);
 	if (stat(path_in(next->repository.s, "api").s, &api) == 0)
 		started_ns = api.st_mtim.tv_sec * NS_PER_S + api.st_mtim.tv_nsec;
 	if (started_ns != p->kubo_started_ns || started_ns == INT64_MAX)

@@ -35,6 +35,7 @@ void tracker_tick(struct tracker *t)
 {
 	t->unpin_after = t->checked_after = 0;
 	tracker_watch_lock(t);
+	tracker_room_tick(t);
 	tracker_put_empty(t);
 	tracker_end_turns(t);
 	tracker_watch(t);
@@ -59,7 +60,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	uint64_t recover = (uint64_t)opt->pin_recover_interval_ms;
 	struct tracker *t = calloc(1, sizeof(*t));
 	struct store_info info;
-	uv_timer_t *const timers[] = { &t->soon, &t->tick, &t->recover, &t->probe };
+	uv_timer_t *const timers[] = { &t->soon, &t->tick, &t->recover, &t->probe, &t->room.timer };
 
 	if (!t)
 		return err_sys(e, -ENOMEM, "could not start the pin tracker");
@@ -144,6 +145,7 @@ void tracker_close(struct tracker *t, void (*closed)(void *arg), void *arg)
 	uv_close((uv_handle_t *)&t->tick, on_timer_closed);
 	uv_close((uv_handle_t *)&t->recover, on_timer_closed);
 	uv_close((uv_handle_t *)&t->probe, on_timer_closed);
+	uv_close((uv_handle_t *)&t->room.timer, on_timer_closed);
 }
 
 /* ---- pins in the store ---- */

@@ -12,6 +12,7 @@
  *   tracker_round.c: the comparison of the pinset with Kubo
  *   tracker_watch.c: pins that other users of Kubo remove
  *   tracker_kept.c: pins that were reallocated to other peers
+ *   tracker_room.c: Kubo does not fill the disk
  *
  * Words for copies that Kubo has, also in the other folders of cluster/:
  *   held: Kubo pins the CID because of an earlier value of its pin
@@ -161,7 +162,10 @@ struct tracker_kubo {
 	char folders[KUBO_FOLDERS_MAX]; /* see kubo_folders; "": unknown */
 	bool repo_known;       /* since it became available; the fields below may be older */
 	struct kubo_repo repo; /* refreshed every metric_ttl / 2 while up */
-	int64_t repo_ns;       /* when repo was refreshed */
+	/* Of the limit of @repo, so many bytes cannot be used, since pins stop at a reserve of the
+	 * disk. */
+	uint64_t beyond_disk;
+	int64_t repo_ns;                   /* when repo was refreshed */
 	char repo_error[STATUS_ERROR_MAX]; /* why the last refresh failed; "": it did not */
 	/* One per line. The last field, since the unused rest is not copied. */
 	char addresses[KUBO_ADDRESSES_MAX * 144];
@@ -182,6 +186,18 @@ bool tracker_pinning(struct tracker *t, uint64_t serial);
 bool tracker_unpinning(struct tracker *t, const struct cid *cid);
 /* The next pin with a running call and a serial above @after. -ENOENT: none. Any thread. */
 int tracker_next_pinning(struct tracker *t, uint64_t after, uint64_t *ret_serial);
+
+/* These are about the space of a repository that pinfs created, see room.h. Any thread. */
+
+/* Whether a user of this peer may add @bytes to Kubo, by reading or writing. -EAGAIN: not before
+ * garbage has been collected, which this call causes; -ENOSPC. */
+int tracker_room_ask(struct tracker *t, uint64_t bytes, struct err *e);
+/* The bytes that users leave free on the disk of the data folder. 0: Kubo does not limit them. */
+uint64_t tracker_room_floor(struct tracker *t);
+/* Whether the pin has failed because pinfs found no room for it. */
+bool tracker_lacks_room(const struct status_row *row);
+/* Appends a line for health/problems if there are such pins. */
+int tracker_room_problems(struct tracker *t, struct buf *out);
 
 /* Called at the end of a garbage collection. Embedded; lives until done. */
 struct tracker_gc_watch {

@@ -58,6 +58,7 @@ static void on_done(void *arg, int status, const struct err *e)
 	if (status < 0 && e)
 		t->gc_error = *e;
 	pthread_mutex_unlock(&t->lock);
+	tracker_room_collection_ends(t);
 	if (!list_empty(&t->gc_waiting)) {
 		list_move_all(&t->gc_waiting, &t->gc_watches);
 		r = start(t);
@@ -88,6 +89,8 @@ static int start(struct tracker *t)
 	r = kubo_repo_gc(t->opt.kubo, on_each, on_done, t, &t->gc_call);
 	if (r < 0)
 		tracker_unref(t);
+	else
+		tracker_room_collection_begins(t);
 	return r;
 }
 

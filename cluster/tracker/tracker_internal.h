@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "cluster/tracker/room.h"
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_sync.h"
 #include "store/pinset.h"
@@ -53,6 +54,15 @@ enum lane {         /* see tracker_lanes.c */
 	LANE_LATER
 };
 
+/* What tracker_room.c knows of an attempt to pin. */
+struct op_room {
+	uint64_t key;  /* it identifies the pin, or its folder */
+	uint64_t size; /* 0: it is unknown */
+	bool is_refused, is_watched, is_stopped;
+	/* These were true when the fetch began. */
+	uint64_t offered, repo_size, asks;
+};
+
 /* One operation, from the choice in the queue to the commit of its result. */
 struct op {
 	struct list item; /* in tracker.ops */
@@ -80,6 +90,7 @@ struct op {
 	bool restarts;       /* cancelled to start again; after progress, in the first lane */
 	bool cut;            /* cancelled because other pins wait */
 	bool not_found;      /* the last call did not find the content, or timed out */
+	struct op_room room;
 
 	/* The result; from here on the writer's thread reads it. */
 	enum status result; /* STATUS_UNPINNED ends an OP_UNPIN; STATUS_UNDEFINED: the state does
@@ -144,6 +155,43 @@ struct tracker_watch {
 	uint64_t unfinished; /* number of the first unpin that is still running, or UINT64_MAX */
 	struct cid unpinned[WATCH_CIDS_MAX]; /* also of earlier answers, see check_unpinned */
 	unsigned n_unpinned;
+};
+
+#define MISSES_MAX 1024 /* a further one replaces the oldest */
+
+/* A pin that was stopped for lack of room. */
+struct miss {
+	uint64_t key; /* as in struct op_room */
+	struct room_miss known;
+	uint64_t offered; /* the room at the begin of its last retry */
+	/* The last attempt, and how many shared the room with it. 0: @known includes that. */
+	struct op_room stopped;
+	unsigned takers;
+};
+
+/* The state of tracker_room.c. */
+struct tracker_room {
+	/* Only the loop's thread changes these, under tracker.lock. */
+	struct room state;  /* its sizes of the disk are not set */
+	struct path blocks; /* the folder of Kubo's blocks; "": it is unknown */
+	bool shares_disk;   /* the data folder is on the same disk */
+	bool is_collecting; /* this lasts until the size after the collection is known */
+
+	/* Users set these, see tracker_room_ask. */
+	_Atomic uint64_t asks;
+	_Atomic int64_t asked_ms;
+	atomic_bool is_wanted;
+
+	uv_timer_t timer;
+	bool was_wanted;  /* a pin or a user has lacked room since the last collection */
+	bool awaits_size; /* the size of the repository has changed, and Kubo is being asked */
+	bool size_is_old; /* that question is older than the change */
+	int64_t next_size_ms;
+	int64_t began_ms; /* the last collection began then */
+	bool has_refused; /* a pin has failed since the last retry of all */
+	int64_t least;    /* the least room since then */
+	struct miss misses[MISSES_MAX];
+	size_t n_misses, next_miss;
 };
 
 struct tracker {
@@ -224,6 +272,8 @@ struct tracker {
 	struct buf gc_keys;                 /* a JSON list without its brackets */
 	struct err gc_error;
 
+	struct tracker_room room;
+
 	/* Closing. */
 	bool closing;
 	unsigned users; /* references: running calls, batches and handles */
@@ -286,6 +336,7 @@ void tracker_start_sync(struct tracker *t);
 void tracker_adapt_limit(struct tracker *t, int status);
 void tracker_note_latency(struct tracker *t, int64_t ms);
 void op_call_starts(struct op *op);            /* restarts the time without progress */
+bool op_is_quiet(const struct op *op);         /* its call has no progress */
 void op_on_progress(void *op, uint64_t nodes); /* may cancel the operation */
 bool tracker_has_room(const struct tracker *t, enum lane lane); /* another call can start */
 /* Whether a running call for a pin has no progress. */
@@ -335,11 +386,32 @@ bool tracker_is_connection_error(int status);
 void tracker_suspect_kubo(struct tracker *t, const struct err *e);
 /* Kubo was restarted, without having been unavailable when it was asked. */
 void tracker_kubo_restarted(struct tracker *t);
-void tracker_put_empty(struct tracker *t); /* each second */
+void tracker_refresh_repo(struct tracker *t); /* asks for its size, unless that call is running */
+void tracker_put_empty(struct tracker *t);    /* each second */
 
 /* tracker_nodes.c */
 void tracker_connect_origins(struct tracker *t, uint64_t serial);
 void tracker_nodes_stop(struct tracker *t);
+
+/* tracker_room.c */
+enum admission {
+	ADMIT_FETCH,
+	ADMIT_LOCAL, /* the pin fails with op.error, unless Kubo has all of its content */
+	ADMIT_LATER, /* it stays queued, since garbage is being collected */
+};
+void tracker_room_describe(struct op *op, const struct pin *pin);
+/* Whether the retry has to wait for that of another pin which has lacked room. */
+bool tracker_room_must_wait(const struct op *op);
+enum admission tracker_room_admit(struct op *op);
+/* Whether pins have to wait for the size of the repository. */
+bool tracker_room_is_unknown(const struct tracker *t);
+void tracker_room_find(struct tracker *t);      /* Kubo has started, or has named its repository */
+void tracker_room_note_size(struct tracker *t); /* repo/stat has ended */
+void tracker_room_pinned(const struct op *op);
+void tracker_room_unpinned(struct tracker *t);
+void tracker_room_collection_begins(struct tracker *t);
+void tracker_room_collection_ends(struct tracker *t);
+void tracker_room_tick(struct tracker *t); /* each second */
 
 /* tracker_watch.c */
 void tracker_watch(struct tracker *t); /* each second */

@@ -119,6 +119,7 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 	}
 	snprintf(t->known.repo_error, sizeof(t->known.repo_error), "%s", status == 0 ? "" : e->msg);
 	pthread_mutex_unlock(&t->lock);
+	tracker_room_note_size(t);
 	if (due) {
 		t->repo_due = false;
 		if (t->opt.events.repo)
@@ -127,7 +128,7 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 	tracker_unref(t);
 }
 
-static void ask_repo(struct tracker *t)
+void tracker_refresh_repo(struct tracker *t)
 {
 	if (t->stat_call || t->closing)
 		return;
@@ -140,7 +141,7 @@ void tracker_ask_repo(struct tracker *t)
 {
 	t->repo_due = true;
 	if (t->known.up)
-		ask_repo(t);
+		tracker_refresh_repo(t);
 }
 
 static void on_folders(void *arg, int status, const char *settings, const struct err *e)
@@ -169,6 +170,7 @@ static void on_path(void *arg, int status, const char *path, const struct err *e
 
 	t->path_call = NULL;
 	snprintf(t->ipfs_path.s, sizeof(t->ipfs_path.s), "%s", status == 0 ? path : "");
+	tracker_room_find(t);
 	tracker_start_sync(t);
 	tracker_unref(t);
 }
@@ -207,10 +209,11 @@ static void end_check(struct tracker *t, int status, const struct err *e)
 		set_up(t, true, "");
 		ask_folders(t);
 		ask_path(t);
+		tracker_room_find(t);
 		tracker_round(t);
 		tracker_schedule(t);
 	}
-	ask_repo(t);
+	tracker_refresh_repo(t);
 	probe_in(t, KNOWN_MS);
 	tracker_unref(t);
 }

@@ -76,6 +76,11 @@ static bool is_quiet(const struct op *op, int64_t ms)
 	return clock_mono_ms() - op->progress_ms >= ms;
 }
 
+bool op_is_quiet(const struct op *op)
+{
+	return is_quiet(op, QUIET_MS);
+}
+
 static unsigned count_progressing(const struct tracker *t)
 {
 	unsigned n = 0;
@@ -96,7 +101,8 @@ void op_on_progress(void *arg, uint64_t nodes)
 	if (!op->progressed || op->cut || op->restarts)
 		return;
 	op->lane = LANE_FIRST;
-	op->restarts = first && (op->failed || count_progressing(op->t) > 2 * op->t->limit);
+	op->restarts = first && !op->room.is_refused &&
+		       (op->failed || count_progressing(op->t) > 2 * op->t->limit);
 	if (op->restarts)
 		kubo_cancel(op->call);
 }
@@ -142,8 +148,8 @@ static bool is_full(const struct tracker *t, enum lane lane)
 
 bool tracker_has_room(const struct tracker *t, enum lane lane)
 {
-	/* Kubo answers no pin/add now. */
-	bool paused = t->checking_kubo || tracker_is_collecting(t);
+	/* Kubo answers no pin/add now, or it may have no space for one. */
+	bool paused = t->checking_kubo || tracker_is_collecting(t) || tracker_room_is_unknown(t);
 
 	return !paused && t->n_waiting < TRACKER_SAVING_MAX && !is_full(t, lane);
 }

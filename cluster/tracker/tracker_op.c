@@ -10,7 +10,7 @@
  *     whether Kubo is available. If it is, the attempt has failed; if not, the pin stays queued.
  *   - A call times out, or is cut because other pins wait (tracker_lanes.c): the attempt has
  *     failed, but after the first cut the pin is only queued again.
- *   - Kubo returns an error: the attempt has failed.
+ *   - Kubo returns an error, or has no room (tracker_room.c): the attempt has failed.
  *   - The operation is cancelled, since the pinset changed: its result is dropped, unless Kubo may
  *     have pinned the CID by then, which is recorded for a later unpin.
  */
@@ -24,6 +24,10 @@
 
 #include "cluster/tracker/bloom.h"
 #include "util/clock.h"
+
+/* Without room, so many attempts look whether Kubo has all of the content, which means reading it.
+ */
+#define LOCAL_ATTEMPTS 3
 
 struct op *op_new(struct tracker *t, enum op_kind kind, uint64_t serial, const uint8_t *cid,
 		  size_t n)
@@ -201,6 +205,15 @@ static void op_fail(struct op *op, int status, const struct err *e)
 		op_end(op, failure(op->kind), why.msg);
 }
 
+/* tracker_room.c has written the reason. */
+static void fail_for_room(struct op *op)
+{
+	char error[STATUS_ERROR_MAX];
+
+	memcpy(error, op->error, sizeof(error));
+	op_end(op, STATUS_PIN_ERROR, error);
+}
+
 /* ---- calls, the last one first ---- */
 
 /* Handles the return value of a function that starts a call. */
@@ -217,6 +230,8 @@ static bool op_is_over(struct op *op, int status, const struct err *e)
 	op->call = NULL;
 	if (op->cancelled || op->t->closing) {
 		op_end(op, op->pins ? STATUS_PINNED : STATUS_UNDEFINED, NULL);
+	} else if (status < 0 && op->room.is_stopped) {
+		fail_for_room(op);
 	} else if (status < 0 && op->restarts) {
 		op_end(op, op->progressed ? STATUS_PIN_QUEUED : STATUS_UNDEFINED, NULL);
 	} else if (status < 0 && op->cut) {
@@ -241,6 +256,10 @@ static void on_changed(void *arg, int status, const struct err *e)
 		return;
 	}
 	tracker_adapt_limit(op->t, 0);
+	if (unpins)
+		tracker_room_unpinned(op->t);
+	else
+		tracker_room_pinned(op);
 	op_end(op, unpins ? STATUS_UNPINNED : STATUS_PINNED, NULL);
 }
 
@@ -297,22 +316,43 @@ static void on_complete(void *arg, int status, const struct err *e)
 
 	if (op_is_over(op, status, e))
 		return;
-	if (status < 0)
+	if (status == -ENOENT && op->kind == OP_PIN)
+		fail_for_room(op);
+	else if (status < 0)
 		op_fail(op, status, e);
 	else
 		pin_add(op);
 }
 
+/* Pins the content only if Kubo has all of it. pin/add would fetch the missing parts, even with
+ * offline=true. */
+static void pin_if_complete(struct op *op)
+{
+	struct kubo *kubo = op->t->opt.kubo;
+
+	called(op, is_direct(op)
+		       ? kubo_block_find(kubo, &op->cid, on_complete, op, &op->call)
+		       : kubo_dag_find(kubo, &op->cid, op_on_progress, on_complete, op, &op->call));
+}
+
 static void pin(struct op *op)
 {
+	const enum admission admission = op->kind == OP_PIN ? tracker_room_admit(op) : ADMIT_FETCH;
+
+	if (admission == ADMIT_LATER) {
+		op_end(op, STATUS_UNDEFINED, NULL);
+		return;
+	}
+	if (admission == ADMIT_LOCAL && op->failed && op->attempts >= LOCAL_ATTEMPTS) {
+		fail_for_room(op);
+		return;
+	}
 	op->pins = true;
 	op_call_starts(op);
 	tracker_publish_activity(op->t);
 	tracker_connect_origins(op->t, op->serial);
-	/* pin/add would fetch the missing parts of a kept copy, even with offline=true. */
-	if (op->kind == OP_KEEP && !op->direct && atomic_load(&op->t->no_copies))
-		called(op, kubo_dag_find(op->t->opt.kubo, &op->cid, op_on_progress, on_complete, op,
-					 &op->call));
+	if (admission == ADMIT_LOCAL || (op->kind == OP_KEEP && atomic_load(&op->t->no_copies)))
+		pin_if_complete(op);
 	else if (cid_defined(&op->update))
 		called(op, kubo_pin_ls_one(op->t->opt.kubo, &op->update, KUBO_RECURSIVE,
 					   on_update_kind, op, &op->call));

@@ -67,7 +67,11 @@ static bool start_pin(struct tracker *t, const struct pin_row *row, const struct
 	op->lane = lane;
 	op->failed = status->status == STATUS_PIN_ERROR;
 	op->attempts = status->attempts;
-	op_start(op);
+	tracker_room_describe(op, &t->pin);
+	if (tracker_room_must_wait(op))
+		op_free(op);
+	else
+		op_start(op);
 	return true;
 }
 

@@ -61,6 +61,10 @@ struct change {
 	int status;        /* of the last attempt */
 	struct err *error; /* of the last attempt that failed; NULL: there is none */
 
+	/* For the caller: so many bytes of a version have not fitted into Kubo, while the log had
+	 * @lacked_live bytes. 0: the last upload has not failed for that reason. */
+	uint64_t lacked_bytes, lacked_live;
+
 	/* The name to which, or from which, content was last moved. */
 	struct change *partner;
 	uint64_t moved_away; /* the sequence number of that move, if this name was its source */

@@ -155,7 +155,9 @@ static int pin_problems(struct fs *fs, const struct store_info *info, struct buf
 	for (unsigned s = 0; s < STATUS_NR; s++)
 		if (set & 1u << s)
 			n += info->by_status[s];
-	if (is_kubo_full(fs))
+	if (cluster_tracker(fs->cluster))
+		r = tracker_room_problems(cluster_tracker(fs->cluster), out);
+	if (r == 0 && is_kubo_full(fs))
 		r = buf_str(out,
 			    "Kubo's disk is full, so pins fail: free space on that disk, then "
 			    "restart Kubo, which may not write before; the pins are retried\n");

@@ -381,11 +381,19 @@ static void on_kubo_done(void *arg, int status, const struct err *e)
 static ssize_t add_read(void *arg, void *to, size_t n)
 {
 	struct add *x = arg;
+	struct tracker *tracker = cluster_tracker(x->pins.cluster);
 	size_t left = x->body.len - x->body_at;
+	struct err full = { 0 };
 
 	if (left == 0)
 		return x->body_ended ? 0 : -EAGAIN;
 	n = n < left ? n : left;
+	/* Kubo collects no garbage during the call, so waiting for that would not help. */
+	if (tracker && tracker_room_ask(tracker, n, &full) < 0) {
+		full.code = -ENOSPC;
+		add_fail(x, full.code, &full);
+		return full.code;
+	}
 	memcpy(to, x->body.data + x->body_at, n);
 	x->body_at += n;
 	if (left - n < BODY_WAITING_MAX / 2)

@@ -247,6 +247,16 @@ static inline bool cluster_wants_stamps(void *arg)
 	return false;
 }
 
+static inline int cluster_has_room(void *arg, uint64_t bytes, struct err *e)
+{
+	return 0;
+}
+
+static inline uint64_t cluster_no_floor(void *arg)
+{
+	return 0;
+}
+
 static inline int setup(void **state)
 {
 	static struct fix f;
@@ -258,6 +268,8 @@ static inline int setup(void **state)
 						    .release = cluster_note,
 						    .count_removal = cluster_allow_removal,
 						    .check_removal = cluster_allow_removal,
+						    .ask_room = cluster_has_room,
+						    .disk_floor = cluster_no_floor,
 						    .is_up = cluster_is_up,
 						    .wants_stamps = cluster_wants_stamps } };
 	struct err e = { 0 };

@@ -42,7 +42,8 @@ void gorpc_cancel(struct gorpc_request *r)
 static struct peerid holders[2]; /* the other members that hold copies */
 static size_t n_holders_up;
 
-size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down)
+size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down);
+size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down)
 {
 	assert_int_equal(0, buf_append(up, holders, n_holders_up * sizeof(*holders)));
 	return ARRAY_LEN(holders);

@@ -1,0 +1,180 @@
+#!/usr/bin/env bats
+# Host 2 has a disk of 60 MiB for its data folder and for a Kubo repository that pinfs created. Host 1 has enough space.
+# bats file_tags=root,long
+load ../bats/lib/common
+load lib/hosts
+load lib/merge
+load lib/raft
+
+setup_file() {
+	journey_begin
+	have_kubo || return 0
+	mkdir "$BATS_FILE_TMPDIR/disk" "$(cfg 2)"
+	mount -t tmpfs -o size=60m none "$BATS_FILE_TMPDIR/disk"
+	mkdir -m 700 "$BATS_FILE_TMPDIR/disk/peer"
+	(kubo_init_at "$BATS_FILE_TMPDIR/disk/kubo" 5001)
+	ln -s disk/kubo "$BATS_FILE_TMPDIR/kubo2"
+	mount --bind "$BATS_FILE_TMPDIR/disk/peer" "$(cfg 2)"
+	kubo_hosts 1 2
+}
+
+setup() {
+	local cid n
+	skip_without_kubo
+	F1=$(files 1)
+	F2=$(files 2)
+	disk=$BATS_FILE_TMPDIR/disk
+	for n in 1 2; do # peers_remove would also detach the disk
+		[ ! -e "$(mnt "$n").pid" ] || pinfs_stop "$(mnt "$n")"
+	done
+	rm -rf "$(cfg 1)" "$disk"/peer/* "$disk"/own "$(mnt 2).log"
+	for cid in $(ipfs_on 2 pin ls -q --type recursive); do
+		ipfs_on 2 pin rm "$cid"
+	done
+	ipfs_on 2 repo gc >/dev/null
+	touch "$disk/kubo/created-by-pinfs"
+	timers pin_retry=1s
+}
+
+# start_crdt [FILTER]: starts a cluster, with this filter for the configuration of host 2.
+start_crdt() {
+	ours_init 1
+	ours_init 2 "${1:-.}"
+	peers_know 2 1
+	ours_start 1
+	ours_start 2
+	wait_for 60 are_connected 1 2
+	wait_for 30 is_ready 2
+}
+
+# video NAME MIB: stores a folder with a file of random bytes on host 1.
+video() {
+	mkdir "$F1/$1"
+	head -c "$2M" /dev/urandom >"$F1/$1/film"
+	sync "$F1/$1"
+}
+
+# has_status NAME STATUS: whether the folder has this status on host 2.
+has_status() {
+	status_is "$(present 1 "$1" .cid)" "$2" "$(mnt 2)"
+}
+
+free_mib() {
+	df -Pm "$disk" | awk 'NR == 2 { print $4 }'
+}
+
+has_free() {
+	[ "$(free_mib)" -ge "$1" ]
+}
+
+# while_free MIB CMD...: runs CMD, and fails if the disk has less free space at some moment.
+while_free() {
+	local pid least=$1
+	"${@:2}" 3>&- &
+	pid=$!
+	while alive "$pid"; do
+		has_free "$1" || least=0
+	done
+	wait "$pid" && [ "$least" = "$1" ]
+}
+
+stops() {
+	grep -c 'stopped pinning' "$(mnt 2).log"
+}
+
+# has_attempts NAME N: whether host 2 has tried that often to pin the folder.
+has_attempts() {
+	jq -es --arg cid "$(present 1 "$1" .cid)" "any(.cid == \$cid and .attempts >= $2)" "$(mnt 2)/status/errors"
+}
+
+@test "pinning stops before the disk is full, says so, and resumes when there is room" {
+	local before
+	start_crdt
+	head -c 25M /dev/zero >"$disk/own"
+	video large 30
+	while_free 2 wait_for 60 has_status large pin_error
+	grep 'pinning has stopped for 1 pin: not enough space.*free space there' "$(mnt 2)/health/problems"
+	grep 'not enough space' "$(mnt 2)/status/$(present 1 large .cid).json"
+
+	stage "the partial download is collected, and is not repeated"
+	wait_for 30 has_free 28
+	wait_for 60 has_attempts large 4
+	before=$(stops)
+	wait_for 60 has_attempts large 6
+	[ "$(stops)" = "$before" ]
+
+	stage "small pins proceed"
+	video small 2
+	wait_for 30 has_status small pinned
+
+	stage "with more room, the large one follows"
+	rm "$disk/own"
+	wait_for 60 has_status large pinned
+	run ! grep 'pinning has stopped' "$(mnt 2)/health/problems"
+
+	stage "its next version needs only the room for the change"
+	change 1 large note:small
+	wait_for 30 has_status large pinned
+}
+
+two_of_three_are_pinned() {
+	[ "$(jq -c '.. | objects | select(has("pin_error")) | [.pinned, .pin_error]' "$(mnt 2)/status/summary")" = '[2,1]' ]
+}
+
+@test "in raft mode, of folders that only together are too large, those that fit are pinned" {
+	has_raft || skip "pinfs was built without libraft"
+	raft_init 1
+	raft_init 2
+	raft_found 1
+	video one 18
+	video two 18
+	video three 18
+	raft_join 2 1
+	while_free 2 wait_for 120 two_of_three_are_pinned
+	wait_for 30 has_free 18
+	two_of_three_are_pinned
+}
+
+@test "a member without copies reads and writes files that are larger than its disk" {
+	start_crdt '.fuse.on_demand = true'
+	video large 70
+	wait_for 30 test -e "$F2/large/film"
+	while_free 2 cmp "$F1/large/film" "$F2/large/film"
+	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"
+	mkdir "$F2/mine"
+	while_free 2 cp "$BATS_TEST_TMPDIR/film" "$F2/mine/"
+	while_free 2 sync "$F2/mine"
+	wait_for 30 cmp "$BATS_TEST_TMPDIR/film" "$F1/mine/film"
+
+	stage "without any room, reading fails with the reason"
+	video unread 1
+	wait_for 30 test -e "$F2/unread/film"
+	wait_for 30 fails test -s "$(mnt 2)/status/files"
+	ipfs_on 2 repo gc >/dev/null
+	head -c "$(($(free_mib) - 3))M" /dev/zero >"$disk/own"
+	refused "No space left" cat "$F2/unread/film"
+	why_says "free space there" "$(mnt 2)"
+}
+
+@test "a file that a holder has no room for fails, and the disk does not fill" {
+	start_crdt
+	mkdir "$F2/mine"
+	while_free 2 refused "No space left" dd if=/dev/urandom of="$F2/mine/film" bs=1M count=70
+	rm "$F2/mine/film"
+	change 2 mine note:small
+	wait_for 30 holds "$F1/mine" note:small
+}
+
+@test "another repository is not collected, but does not fill up with a folder that is larger than the disk" {
+	local garbage
+	rm "$disk/kubo/created-by-pinfs"
+	garbage=$(kubo_add 2 garbage)
+	start_crdt
+	mkdir "$F1/sparse"
+	truncate -s 100M "$F1/sparse/zeros"
+	sync "$F1/sparse"
+	wait_for 60 has_status sparse pinned
+	video large 70
+	while_free 2 wait_for 60 has_attempts large 3
+	ipfs_on 2 block stat --offline "$garbage"
+}
