@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Members without copies, each with a real Kubo: host 1 holds copies, and host 2 has fuse.on_demand, or is removed.
+# shellcheck disable=SC2154 # what the libraries set
 # bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts

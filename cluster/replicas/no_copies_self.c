@@ -1,4 +1,5 @@
-/* What this peer does because it holds no copies. */
+#include "cluster/replicas/no_copies_self.h"
+
 #include <errno.h>
 
 #include "cluster/context/context.h"
