@@ -178,3 +178,12 @@ two_of_three_are_pinned() {
 	while_free 2 wait_for 60 has_attempts large 3
 	ipfs_on 2 block stat --offline "$garbage"
 }
+
+@test "content that is added over HTTP is refused before the disk is full" {
+	start_crdt
+	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"
+	while_free 2 on 2 curl -s -m 120 -o "$BATS_TEST_TMPDIR/reply" -F "file=@$BATS_TEST_TMPDIR/film" \
+		'http://127.0.0.1:9094/add?stream-channels=false'
+	grep "Kubo's disk" "$BATS_TEST_TMPDIR/reply"
+	wait_for 30 has_free 40
+}
