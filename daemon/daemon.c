@@ -191,8 +191,11 @@ static void stop(struct daemon *d)
 
 static void on_signal(uv_signal_t *s, int number)
 {
-	log_info("received signal %d; shutting down", number);
-	stop(s->data);
+	struct daemon *d = s->data;
+
+	if (!d->stopping)
+		log_info("received signal %d; shutting down", number);
+	stop(d);
 }
 
 static void unmounted(struct daemon *d)

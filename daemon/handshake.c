@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ipfs/swarm_key.h"
 #include "net/host/host.h"
 #include "net/host/targets.h"
 #include "net/rpc/gorpc.h"
@@ -32,7 +33,8 @@ struct attempt {
 const char *handshake_advice(const struct err *why, bool is_invited)
 {
 	if (!strstr(why->msg, "another cluster secret"))
-		return "Check that the member runs, and that no firewall closes this port";
+		return "Check that the member runs, and that no firewall closes this port. If it "
+		       "is behind NAT, join through another member";
 	return is_invited ? "The secret differs from that of the invitation: ask for a new one"
 			  : "The secret differs: join with the line that cat peers/invite prints "
 			    "in the mount of that member";
@@ -106,6 +108,21 @@ static bool any_accepts(const struct targets *targets)
 
 /* ---- the member ---- */
 
+static bool lacks_key(const struct rpc_ipfs_id *kubo)
+{
+	struct buf text = BUF_INIT(0);
+	bool lacks = false;
+
+	for (size_t i = 0; !lacks && i < kubo->n_addresses; i++) {
+		buf_reset(&text);
+		lacks = multiaddr_format(&kubo->addresses[i], &text) == 0 &&
+			buf_terminate(&text) == 0 &&
+			swarm_key_is_excluded_by((const char *)text.data);
+	}
+	buf_deinit(&text);
+	return lacks;
+}
+
 static void on_host_closed(void *arg)
 {
 }
@@ -144,6 +161,7 @@ static void on_id(void *arg, const uint8_t *p, size_t n)
 			quote_line(id.peername.p, id.peername.n, result->name,
 				   sizeof(result->name));
 		add_kubo_targets(attempt, &id.ipfs, &remote);
+		result->kubo_lacks_key = lacks_key(&id.ipfs);
 	}
 	bump_free_all(memory.chunks);
 }
@@ -171,7 +189,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 	int r;
 
 	if (status < 0) {
-		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the member: %.350s. %s",
+		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the member: %.330s. %s",
 			why->msg, handshake_advice(why, true));
 		finish(attempt);
 		return;

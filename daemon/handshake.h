@@ -20,6 +20,7 @@ struct handshake {
 	uint16_t port;
 	uint16_t kubo_port; /* It is 0 if the member has no Kubo that listens on TCP. */
 	bool reaches_kubo;
+	bool kubo_lacks_key; /* The addresses of its Kubo show that it is in no private network. */
 };
 
 /* Takes a few seconds at most. -EHOSTUNREACH: @e names each address that failed, and why. */

@@ -1,6 +1,7 @@
 #include "daemon/join.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,8 @@
 #include "util/path.h"
 #include "util/quote.h"
 
+#define PASTE_MS 300
+
 struct join {
 	const struct options *options;
 	struct invitation invitation;
@@ -28,9 +31,18 @@ struct join {
 	char *data_folder;
 	struct identity identity;
 	struct init_join plan;
+	bool is_foreign; /* The peer is a member of another cluster. */
 };
 
 /* ---- the invitation ---- */
+
+/* A terminal delivers the lines of one paste within a moment. */
+static bool has_input(void)
+{
+	struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+
+	return poll(&input, 1, PASTE_MS) > 0;
+}
 
 /* Reads until an invitation is complete, so that a person need not end the input. */
 static int read_input(struct invitation *ret, struct err *e)
@@ -39,11 +51,14 @@ static int read_input(struct invitation *ret, struct err *e)
 	const bool is_terminal = isatty(STDIN_FILENO);
 	size_t n = 0;
 	ssize_t got;
-	int r;
+	int r = 0;
 
 	if (is_terminal)
 		fputs("Paste the invitation, and press Enter: ", stderr);
 	do {
+		if (is_terminal && r == -ENODATA && !has_input())
+			fputs("The end of the invitation is missing. Paste it, or press Ctrl-D: ",
+			      stderr);
 		got = read(STDIN_FILENO, input + n, sizeof(input) - n);
 		n += got > 0 ? (size_t)got : 0;
 		r = invitation_parse(input, n, ret, e);
@@ -95,17 +110,20 @@ static void add_stored_peers(const struct config *own, struct buf *out)
 	peerstore_clear(&stored);
 }
 
-static int refuse_member(const struct join *join, const struct peerid *other, struct err *e)
+/* Kubo's repository has the files of the other cluster, and would offer them to the new one. */
+static void print_ways_out(const struct join *join)
 {
-	char seen[QUOTE_WORD_MAX], peerstore[QUOTE_WORD_MAX];
+	char folder[QUOTE_WORD_MAX], seen[QUOTE_WORD_MAX], peerstore[QUOTE_WORD_MAX];
 
-	return err_set(e, -EPERM,
-		       "this peer is a member of another cluster, with %s, and would mix the files "
-		       "of both. To join without files, rename the configuration folder. If the "
-		       "other members are gone for good, run: rm -f %s %s",
-		       peerid_text(other).s,
-		       quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
-		       quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
+	quote_print(stderr,
+		    "To join without the files of that cluster, first rename %s, and also Kubo's "
+		    "repository, which is usually ~/.ipfs.",
+		    quote_shell(join->options->config, folder, sizeof(folder)));
+	quote_print(stderr,
+		    "To bring the files along, if the other members are gone for good, first run: "
+		    "rm -f %s %s",
+		    quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
+		    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
 }
 
 /* A cluster is known by its members too, because its secret can change. */
@@ -124,8 +142,12 @@ static int find_membership(struct join *join, struct err *e)
 		add_stored_peers(join->config, &list);
 	others = (const void *)list.data;
 	n = list.len / sizeof(*others);
-	if (n > 0 && !is_same && !peerid_is_among(others, n, &invitation->peer))
-		r = refuse_member(join, &others[0], e);
+	join->is_foreign = n > 0 && !is_same && !peerid_is_among(others, n, &invitation->peer);
+	if (join->is_foreign)
+		r = err_set(e, -EPERM,
+			    "this peer is a member of another cluster, with %s, and would mix the "
+			    "files of both",
+			    peerid_text(&others[0]).s);
 	buf_deinit(&list);
 	if (has_met_member && is_same)
 		join->plan.state = INIT_JOIN_IS_MEMBER;
@@ -163,7 +185,7 @@ static int inspect_peer(struct join *join, struct err *e)
 	mountpoint_wait_for_end(folder, join->data_folder);
 	r = lockfile_check(folder, e);
 	if (r < 0)
-		return err_wrap(e, r, "stop this peer before it joins");
+		return err_wrap(e, r, "first stop this peer, by Ctrl-C or with its service");
 	r = find_membership(join, e);
 	join->plan.sets_pins_aside =
 	    join->plan.state == INIT_JOIN_IS_NEW &&
@@ -193,6 +215,24 @@ static void print_reached(const struct handshake *member)
 			    "Open TCP port %u on %s. Until then, content moves only if %s can "
 			    "connect to the Kubo of this machine.",
 			    member->kubo_port, member->host, member->name);
+}
+
+/* A peer follows the mode of the cluster, so an old invitation could disclose its own files. */
+static int check_privacy(const struct join *join, const struct handshake *member, struct err *e)
+{
+	if (join->plan.state != INIT_JOIN_IS_NEW || !member->kubo_lacks_key)
+		return 0;
+	if (join->invitation.is_private && join->config)
+		return err_set(
+		    e, -EPERM,
+		    "the invitation says that the cluster is private, but the Kubo of %s is not, "
+		    "so "
+		    "anyone could read the files of this machine. If you accept that, use a new "
+		    "invitation; otherwise see health/problems there",
+		    member->name);
+	fputs("The cluster is not private: any IPFS node that knows a CID can read that content.\n",
+	      stderr);
+	return 0;
 }
 
 static void print_result(const struct join *join, const struct init_result *result)
@@ -242,6 +282,8 @@ static int join_cluster(struct join *join, struct err *e)
 		r = handshake_run(&join->invitation, &join->identity, &member, e);
 		if (r == 0)
 			print_reached(&member);
+		if (r == 0)
+			r = check_privacy(join, &member, e);
 	}
 	if (r == 0)
 		r = config_init(&init, &result, e);
@@ -264,6 +306,8 @@ static int run_child(const struct options *o)
 		quote_print(stderr, "pinfs: --join: %s", e.msg);
 		fputs("Nothing was changed.\n", stderr);
 	}
+	if (join.is_foreign)
+		print_ways_out(&join);
 	identity_clear(&join.identity);
 	config_free(join.config);
 	free(join.data_folder);

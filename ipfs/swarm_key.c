@@ -118,3 +118,9 @@ int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e)
 	buf_wipe(&found);
 	return r;
 }
+
+/* Kubo cannot use QUIC in a private network. */
+bool swarm_key_is_excluded_by(const char *address)
+{
+	return strstr(address, "/quic") != NULL;
+}

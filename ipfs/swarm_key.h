@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,3 +36,5 @@ struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 /* Writes the key of @secret to SWARM_KEY_FILE in @folder, unless it is there. If @secret is NULL,
  * there is no key, and the file is empty. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
+/* Whether a node that announces this multiaddress has no key. */
+bool swarm_key_is_excluded_by(const char *address);

@@ -274,7 +274,7 @@ static int parse_at(const char *head, struct invitation *ret, struct err *e)
 	case -ENODATA:
 		return err_set(e, r,
 			       "the end of the invitation is missing: it has only %zu characters. "
-			       "If it was broken into lines, give --join - and then paste them",
+			       "Copy all of it; several lines can be pasted after --join -",
 			       strlen(head));
 	case -EBADMSG:
 		return err_set(e, r,

@@ -45,15 +45,14 @@ int privacy_claim_write(const struct privacy_claim *claim, json_t *ping)
 	return r < 0 ? -ENOMEM : 0;
 }
 
-/* Kubo cannot use QUIC in a private network, so a node that announces QUIC has no key. */
-static bool announces_quic(const json_t *ping)
+static bool shows_no_key(const json_t *ping)
 {
 	const json_t *addresses = json_object_get(ping, "ipfs_addresses");
 
 	for (size_t i = 0; i < json_array_size(addresses); i++) {
 		const char *address = json_string_value(json_array_get(addresses, i));
 
-		if (address && strstr(address, "/quic"))
+		if (address && swarm_key_is_excluded_by(address))
 			return true;
 	}
 	return false;
@@ -77,7 +76,7 @@ struct privacy_claim privacy_claim_read(const json_t *ping)
 	    strspn(key, "0123456789abcdef") == SWARM_KEY_DIGITS) {
 		claim.key.state = SWARM_KEY_SET;
 		memcpy(claim.key.fingerprint, key, SWARM_KEY_DIGITS);
-	} else if ((key && strcmp(key, "none") == 0) || announces_quic(ping)) {
+	} else if ((key && strcmp(key, "none") == 0) || shows_no_key(ping)) {
 		claim.key.state = SWARM_KEY_NONE;
 	}
 	return claim;

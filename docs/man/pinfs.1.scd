@@ -189,7 +189,8 @@ _service.json_, and the member's addresses to _peerstore_. All other settings st
 time in their name. From then on, each start is that of a member. If *trusted_peers* is a list, *pinfs* prints the ID
 that has to be added on the other members.
 
-A peer that has run alone brings its pins and folders along, whichever mode it has had. If the old or the new mode is
+A peer that has run alone brings its pins and folders along, whichever mode it has had. It refuses the invitation to a
+private cluster that has become public since then. If the old or the new mode is
 raft, all changes in _files/_ must be stored before, and the former pinset also stays in _raft.old.0_. A peer that has
 had members is refused unless the invitation comes from its own cluster: then it only takes the addresses and a new
 secret. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree with the invitation.

@@ -152,7 +152,7 @@ says() {
 	stage "a peer that runs has to be stopped first"
 	ours_start 2
 	configure 2 --join "$(invitation 1)"
-	[[ $status -eq 75 && $output == *"stop this peer"* ]]
+	[[ $status -eq 75 && $output == *"first stop this peer"* ]]
 }
 
 @test "a member of another cluster is refused, and one of the same cluster gets the new secret" {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The commands at the beginning of docs/joining.md, as ordinary users type them on three machines with the default
 # configuration. carol-laptop is behind NAT in another subnet. `start` runs what ./run runs after its build.
+# shellcheck disable=SC2154 # The libraries set these variables.
 # bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
@@ -163,4 +164,24 @@ three_machines() {
 	at 1 "${PINFS@Q} --init --consensus raft"
 	three_machines
 	at 3 "jq -e .consensus.raft .ipfs-cluster/service.json"
+}
+
+# invites_unlike N ARGUMENTS
+invites_unlike() {
+	[ "$(invitation "$1")" != "$2" ]
+}
+
+@test "an invitation from before ./run --public does not disclose the files of a machine" {
+	local old
+	start 1
+	start 2
+	stop 2
+	old=$(invitation 1)
+	at 1 "PATH=${PINFS%/*}:\$PATH ${project@Q}/packages/pinfs-kubo public"
+	wait_for 40 at 1 'grep quic pinfs/ipfs/id.json'
+	run -1 at 2 "${PINFS@Q} --init $old"
+	[[ $output == *"says that the cluster is private"*"Nothing was changed"* ]]
+	wait_for 40 invites_unlike 1 "$old"
+	run -0 at 2 "${PINFS@Q} --init $(invitation 1)"
+	[[ $output == *"The cluster is not private"* ]]
 }
