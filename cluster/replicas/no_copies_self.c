@@ -5,6 +5,7 @@
 #include "cluster/context/context.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/uploads.h"
 #include "cluster/tracker/tracker.h"
@@ -34,12 +35,28 @@ int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial
 		       "changes wait here until a member that holds copies is up");
 }
 
+static bool note_connected(void *arg, const struct member *member)
+{
+	*(bool *)arg = member->connected && member->trusted;
+	return !*(bool *)arg;
+}
+
+/* The list of members follows the first connections a moment later. */
+static bool is_meeting_members(struct cluster *c)
+{
+	bool is_connected = false;
+
+	cluster_each_member(c, note_connected, &is_connected);
+	return is_connected && seen_members(c, NULL, NULL) == 0;
+}
+
 int no_copies_problems(struct cluster *c, struct buf *out)
 {
 	struct store_info info;
 
 	if (!c->opt.on_demand || c->opt.offline || seen_holders(c, NULL, NULL) > 0 ||
-	    store_info_read(c->opt.store, &info) < 0 || info.by_status[STATUS_REMOTE] == 0)
+	    is_meeting_members(c) || store_info_read(c->opt.store, &info) < 0 ||
+	    info.by_status[STATUS_REMOTE] == 0)
 		return 0;
 	return buf_str(out, "this member holds no copies, and knows no member that does, so it "
 			    "keeps only what was written here: add a member, or set "
