@@ -52,7 +52,10 @@ has_default() {
 
 # is_in_kubos COUNT CID: whether that many Kubo nodes pin the CID.
 is_in_kubos() {
-	[ "$({ kubo_pins 1 "$2" || true; kubo_pins 2 "$2" || true; } | grep -c recursive)" = "$1" ]
+	[ "$({
+		kubo_pins 1 "$2" || true
+		kubo_pins 2 "$2" || true
+	} | grep -c recursive)" = "$1" ]
 }
 
 @test "a number and a name set the copies of a folder, and later versions keep them" {
