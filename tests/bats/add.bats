@@ -167,6 +167,8 @@ stalled() {
 }
 
 @test "a slow Kubo slows the client down, and pinfs needs no more memory" {
+	local allowed_kb=16000
+	! has_sanitizer || allowed_kb=48000 # It keeps freed memory and stack frames.
 	truncate -s 300M large
 	before=$(most_memory)
 	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
@@ -177,7 +179,7 @@ stalled() {
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
 	wait "$client"
 	jq -e '.size > 300000000' answer
-	[ "$(most_memory)" -lt $((before + 16000)) ]
+	[ "$(most_memory)" -lt $((before + allowed_kb)) ]
 }
 
 @test "if Kubo dies during an upload, the client gets an error at once, and nothing is pinned" {
