@@ -117,8 +117,10 @@ has_attempts() {
 	wait_for 30 has_status large pinned
 }
 
+# On a slow machine, the empty folders are versions too, so the pins cannot be counted.
 two_of_three_are_pinned() {
-	[ "$(jq -c '.. | objects | select(has("pin_error")) | [.pinned, .pin_error]' "$(mnt 2)/status/summary")" = '[2,1]' ]
+	[ "$(cut -d ' ' -f 1 "$(mnt 2)/status/copies" | sort | xargs)" = '1/2 2/2 2/2' ] &&
+		grep 'pinning has stopped for 1 pin' "$(mnt 2)/health/problems"
 }
 
 @test "in raft mode, of folders that only together are too large, those that fit are pinned" {

@@ -132,7 +132,7 @@ change_unseen() {
 }
 
 server_is_down() {
-	! grep -q "$(peer_id 1)" "$LAPTOP/health/metrics/ping.json"
+	jq -e --arg id "$(peer_id 1)" 'all(.[]; .peer != $id)' "$LAPTOP/health/metrics/ping.json"
 }
 
 # hours_left CID MNT: prints for how many hours the pin stays, or "ever".
