@@ -10,8 +10,7 @@ struct ask {
 	const atomic_bool *stop;  /* ends all calls with -ECANCELED */
 	int64_t block_timeout_ms; /* for ask_block; the caller may change it */
 	/* If it is set, ask_pin ends with the error of this function, which tells whether Kubo may
-	 * get
-	 * @bytes more. */
+	 * get @bytes more. */
 	int (*ask_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg;
 	bool is_pinning;

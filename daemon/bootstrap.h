@@ -14,7 +14,7 @@ struct bootstrap {
 	struct peerid *peers; /* This peer is not among them. */
 	size_t n;
 	bool is_invited;         /* --join has named the only one. */
-	size_t n_trusted_before; /* So many peers does the configuration trust by itself. */
+	size_t n_trusted_before; /* The configuration itself trusts this many peers. */
 };
 
 /* For this run, it adds the addresses of --bootstrap to @config, and also the trust in them, as

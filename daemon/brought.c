@@ -102,10 +102,13 @@ static int take_pin(void *arg, const struct pin *pin, struct err *e)
 	r = pin_copy(&item.pin, pin);
 	if (r == 0)
 		r = newcomer_fit_pin(brought->cluster, &item.pin);
-	if (r > 0 && buf_append(&brought->items, &item, sizeof(item)) == 0)
-		return 0;
+	if (r > 0) {
+		r = buf_append(&brought->items, &item, sizeof(item));
+		if (r == 0)
+			return 0;
+	}
 	pin_deinit(&item.pin);
-	return r == 0 ? 0 : err_sys(e, r > 0 ? -ENOMEM : r, "%s", cid_text(&pin->cid).s);
+	return r < 0 ? err_sys(e, r, "%s", cid_text(&pin->cid).s) : 0;
 }
 
 static void on_timer(uv_timer_t *timer);

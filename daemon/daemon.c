@@ -517,7 +517,7 @@ static int build_network(struct daemon *d, struct err *e)
 		cluster_compare_pins(d->cluster);
 	if (r == 0)
 		cluster_expect_pins(d->cluster, d->go.lacks_pins);
-	if (r == 0 && newcomer_start(d->cluster, d->go.has_run) < 0)
+	if (r == 0 && newcomer_start(d->cluster) < 0)
 		r = err_sys(e, -ENOMEM, "cannot start the network");
 	return r;
 }

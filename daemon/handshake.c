@@ -42,7 +42,7 @@ const char *handshake_advice(const struct err *why, bool is_invited)
 
 /* ---- Kubo ---- */
 
-/* A forwarded port is at the address of the member's pinfs, whatever Kubo announces. */
+/* Kubo may not announce a forwarded port, so the IP address of the member's pinfs is tried too. */
 static void add_kubo_targets(struct attempt *attempt, const struct rpc_ipfs_id *kubo,
 			     const struct multiaddr *remote)
 {

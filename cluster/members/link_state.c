@@ -90,8 +90,8 @@ bool link_guess_address(const struct multiaddr *v, size_t n, const struct multia
 	return true;
 }
 
-/* Public addresses come first, and then those that are close to an own one. An own address, such as
- * that of Docker's bridge on both machines, leads nowhere. */
+/* Public addresses rank highest, followed by addresses near those of this machine. An address that
+ * this machine also has, such as that of Docker's bridge, ranks lowest. */
 static unsigned rank_of(const struct multiaddr *a, const struct multiaddr *own, size_t n_own)
 {
 	uint8_t ip[16], own_ip[16];

@@ -353,8 +353,8 @@ static bool watch_member(struct cluster *c, struct member_link *link, int64_t no
 	bool is_new = false;
 
 	outage_set(&link->outages[LINK_CLUSTER], is_alive && !is_connected, now);
-	/* Nodes with different keys cannot connect, whatever their ports; privacy.h reports that.
-	 */
+	/* Nodes with different keys cannot connect even if their ports are open. That case is
+	 * reported by privacy.h. */
 	outage_set(&link->outages[LINK_KUBO],
 		   is_alive && links_is_dialled(c, link) && !c->links->is_silent &&
 		       !link->is_down && !link->is_connected && !privacy_separates(c, &link->peer),

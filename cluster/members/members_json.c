@@ -210,7 +210,7 @@ static void graph_add_members(struct graph *g)
 	buf_deinit(&peers);
 }
 
-/* An ID lists the members that are alive, also those that its sender hears only through others.
+/* An ID lists the members that are alive, even if its sender hears them only through others.
  * Such a member cannot be asked for its own ID, but its ping has its name. */
 static void graph_complete_member(struct graph *g, const struct link_view *view, const char *id)
 {

@@ -232,7 +232,7 @@ void peer_names_free(struct cluster *c)
 
 /* ---- names to IDs ---- */
 
-/* Of the peers with one name, the one with the highest rank is meant. The result is at least 1. */
+/* If several peers have one name, the highest rank wins. The result is at least 1. */
 static int rank_of(const struct cluster *c, const struct peerid *peer, enum peer_choice choice)
 {
 	const bool has_left = cluster_has_peerset(c) && !cluster_is_participant(c, peer);

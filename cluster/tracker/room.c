@@ -1,7 +1,7 @@
 #include "cluster/tracker/room.h"
 
 #define MIB ((uint64_t)1 << 20)
-#define RESERVE_PART 5 /* of a small disk */
+#define RESERVE_PART 5 /* The reserve of a small disk is a fifth of its size. */
 #define RESERVE_MAX (1024 * MIB)
 #define FLOOR_PART 10
 #define FLOOR_MAX (256 * MIB)

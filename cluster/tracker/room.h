@@ -25,10 +25,10 @@ struct room {
 	bool has_unpinned; /* Kubo has unpinned something since it began */
 };
 
-/* The bytes that pins may still take, and those that users may. Negative: the limit is exceeded. */
+/* These return how many bytes pins or users may still take. A negative result exceeds the limit. */
 int64_t room_for_pins(const struct room *room);
 int64_t room_for_users(const struct room *room);
-/* The free bytes that pins leave on the disk, and those that users leave. */
+/* Pins leave the reserve free on the disk, and users leave the floor free. Both are in bytes. */
 uint64_t room_reserve(const struct room *room);
 uint64_t room_floor(const struct room *room);
 

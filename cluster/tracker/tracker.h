@@ -162,8 +162,8 @@ struct tracker_kubo {
 	char folders[KUBO_FOLDERS_MAX]; /* see kubo_folders; "": unknown */
 	bool repo_known;       /* since it became available; the fields below may be older */
 	struct kubo_repo repo; /* refreshed every metric_ttl / 2 while up */
-	/* Of the limit of @repo, so many bytes cannot be used, since pins stop at a reserve of the
-	 * disk. */
+	/* Pins stop at a reserve of the disk, so they cannot use this many bytes of the limit in
+	 * @repo. */
 	uint64_t beyond_disk;
 	int64_t repo_ns;                   /* when repo was refreshed */
 	char repo_error[STATUS_ERROR_MAX]; /* why the last refresh failed; "": it did not */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/seen.h"
@@ -18,7 +19,6 @@
 #include "store/history.h"
 #include "util/clock.h"
 #include "util/container.h"
-#include "util/path.h"
 #include "util/rfc3339.h"
 
 #define LOG_AREA "files"
@@ -86,7 +86,6 @@ static int save(const struct cluster *c, struct err *e)
 	json_t *list = json_array();
 	json_t *doc = json_pack("{sosbso}", DEFAULT_KEY, setting_json(x->fallback), "provisional",
 				x->is_provisional, "folders", list);
-	char *text = NULL;
 	size_t n;
 	const struct command *all = commands_of(x, &n);
 	int r = doc ? 0 : -ENOMEM;
@@ -95,12 +94,7 @@ static int save(const struct cluster *c, struct err *e)
 		r = json_array_append_new(
 		    list,
 		    json_pack("[sob]", all[i].name, setting_json(all[i].setting), all[i].had_pin));
-	if (r == 0)
-		text = json_dumps(doc, JSON_COMPACT);
-	r = text ? path_write_atomic(path_in(c->opt.data_folder, STATE_FILE).s, text, strlen(text),
-				     0600, e)
-		 : err_sys(e, -ENOMEM, "cannot save the numbers of copies");
-	free(text);
+	r = state_file_write(c, STATE_FILE, r == 0 ? doc : NULL, e);
 	json_decref(doc);
 	return r;
 }
@@ -116,12 +110,9 @@ static void save_or_warn(const struct cluster *c)
 static void load(struct cluster *c)
 {
 	struct folder_copies *x = c->folder_copies;
-	struct buf text = BUF_INIT(0);
-	json_t *doc = NULL, *entry;
+	json_t *doc = state_file_read(c, STATE_FILE, STATE_BYTES_MAX), *entry;
 	size_t i;
 
-	if (path_read(path_in(c->opt.data_folder, STATE_FILE).s, STATE_BYTES_MAX, &text, NULL) == 0)
-		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
 	x->fallback = setting_of(json_object_get(doc, DEFAULT_KEY));
 	x->is_provisional = json_is_true(json_object_get(doc, "provisional"));
 	json_array_foreach (json_object_get(doc, "folders"), i, entry) {
@@ -134,7 +125,6 @@ static void load(struct cluster *c)
 			buf_append(&x->commands, &command, sizeof(command));
 	}
 	json_decref(doc);
-	buf_deinit(&text);
 }
 
 static void set_default(struct cluster *c, struct setting setting, bool is_provisional)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/newcomer_rule.h"
@@ -70,32 +71,15 @@ static int save(void *arg)
 	const struct newcomer_steps *x = c->newcomer_steps;
 	json_t *doc = json_pack("{ss}", "cluster", x->secret_mark);
 	struct err e = { 0 };
-	char *text = NULL;
 	int r = doc ? newcomer_claim_write(x->claim, doc) : -ENOMEM;
 
 	if (r == 0)
 		r = own_names_write(x->names, doc);
-	if (r == 0)
-		text = json_dumps(doc, JSON_COMPACT);
-	r = text ? path_write_atomic(path_in(c->opt.data_folder, STATE_FILE).s, text, strlen(text),
-				     0600, &e)
-		 : err_sys(&e, -ENOMEM, STATE_FILE);
+	r = state_file_write(c, STATE_FILE, r == 0 ? doc : NULL, &e);
 	if (r < 0)
 		log_warn("could not save whether this peer has joined a cluster: %s", e.msg);
-	free(text);
 	json_decref(doc);
 	return r;
-}
-
-static json_t *load(const struct cluster *c)
-{
-	struct buf text = BUF_INIT(0);
-	json_t *doc = NULL;
-
-	if (path_read(path_in(c->opt.data_folder, STATE_FILE).s, STATE_BYTES_MAX, &text, NULL) == 0)
-		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
-	buf_deinit(&text);
-	return doc;
 }
 
 static void set_role(struct cluster *c)
@@ -130,7 +114,7 @@ static void advance(struct cluster *c, enum newcomer_state state)
 /* ---- meeting the first member ---- */
 
 struct meeting {
-	size_t connected; /* This counts all peers, also those that are no members. */
+	size_t connected; /* This counts all peers, including non-members. */
 	struct buf members;
 };
 
@@ -380,16 +364,16 @@ static bool has_history(const struct cluster *c)
 }
 
 /* Whether a peer that has not noted a member evidently had some, as under an earlier release. */
-static bool had_members(struct cluster *c, bool has_state, bool is_taken_over)
+static bool had_members(struct cluster *c, bool has_state)
 {
-	if (is_taken_over || seen_had_member(c) || cluster_store_missing(c))
+	if (c->opt.took_over || seen_had_member(c) || cluster_store_missing(c))
 		return true;
 	return !has_state && has_history(c) && cluster_known_others(c) > 0;
 }
 
 /* @saved is silent if there is no file. @is_same: the secret has not changed since. */
 static enum newcomer_state first_state(struct cluster *c, const struct newcomer_claim *saved,
-				       bool is_same, bool is_taken_over)
+				       bool is_same)
 {
 	const bool is_told = path_has(c->opt.config_folder, NEWCOMER_FILE);
 
@@ -397,20 +381,19 @@ static enum newcomer_state first_state(struct cluster *c, const struct newcomer_
 		return is_told ? NEWCOMER_JOINED : NEWCOMER_MEMBER;
 	if (is_told || (saved->stage == CLAIM_JOINING && is_same))
 		return NEWCOMER_JOINING;
-	if (saved->stage == CLAIM_MEMBER ||
-	    had_members(c, saved->stage != CLAIM_SILENT, is_taken_over))
+	if (saved->stage == CLAIM_MEMBER || had_members(c, saved->stage != CLAIM_SILENT))
 		return NEWCOMER_MEMBER;
 	return NEWCOMER_ALONE;
 }
 
-int newcomer_start(struct cluster *c, bool is_taken_over)
+int newcomer_start(struct cluster *c)
 {
 	struct newcomer_steps *x = c->newcomer_steps;
-	json_t *doc = load(c);
+	json_t *doc = state_file_read(c, STATE_FILE, STATE_BYTES_MAX);
 	const struct newcomer_claim saved = newcomer_claim_read(doc, &c->opt.self);
 	const char *mark = json_string_value(json_object_get(doc, "cluster"));
 	const bool is_same = mark && strcmp(mark, x->secret_mark) == 0;
-	const enum newcomer_state state = first_state(c, &saved, is_same, is_taken_over);
+	const enum newcomer_state state = first_state(c, &saved, is_same);
 	int r = 0;
 
 	if (is_same)

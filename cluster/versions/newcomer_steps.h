@@ -29,9 +29,8 @@ bool newcomer_pauses_files(struct cluster *c);
 
 /* ---- loop's thread ---- */
 
-/* To be called when the network has the configured addresses, before it runs. @is_taken_over:
- * ipfs-cluster-service has run in this folder. */
-int newcomer_start(struct cluster *c, bool is_taken_over);
+/* To be called when the network has the configured addresses, before it runs. */
+int newcomer_start(struct cluster *c);
 
 /* ---- private to cluster/; loop's thread ---- */
 

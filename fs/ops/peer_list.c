@@ -7,6 +7,7 @@
 
 #include "fs/ops/views.h"
 #include "util/clock.h"
+#include "util/order.h"
 
 #define ITEMS_MAX 8  /* A field has at most so many items, and then "...". */
 #define WIDTH_MAX 48 /* A longer field does not widen its column. */
@@ -209,16 +210,11 @@ static int by_name(const void *first, const void *second)
 {
 	const struct row *a = first, *b = second;
 	const struct buf *name_a = &a->fields[COLUMN_NAME], *name_b = &b->fields[COLUMN_NAME];
-	const size_t common = name_a->len < name_b->len ? name_a->len : name_b->len;
-	const int order = common > 0 ? memcmp(name_a->data, name_b->data, common) : 0;
+	const int order = bytes_compare(name_a->data, name_a->len, name_b->data, name_b->len);
 
 	if (a->is_self != b->is_self)
 		return b->is_self - a->is_self;
-	if (order != 0)
-		return order;
-	if (name_a->len != name_b->len)
-		return name_a->len < name_b->len ? -1 : 1;
-	return peerid_compare(&a->peer, &b->peer);
+	return order != 0 ? order : peerid_compare(&a->peer, &b->peer);
 }
 
 /* Counts the characters of a field, which is valid UTF-8. An empty one is shown as "-". */
