@@ -3,12 +3,14 @@
  * steps: it answers the first at once, and asks other nodes in the second, unless no task wants
  * that.
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "content/internal.h"
 #include "types/hash.h"
+#include "types/unixfs_index.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -35,6 +37,7 @@ struct block {
 	int64_t missing_ms; /* when other nodes were asked in vain */
 	uint8_t *data;      /* the bytes, or the reason of the failure */
 	size_t n;
+	struct unixfs_index *index; /* A block with links gets it when a task first reads it. */
 	uint16_t cid_len;
 	uint8_t cid[]; /* a struct cid has a KiB */
 };
@@ -68,7 +71,9 @@ void blocks_shrink(struct content *c, size_t bytes)
 			continue;
 		*bucket_of(b, x->cid, x->cid_len) = x->next;
 		b->bytes -= sizeof(*x) + x->n;
+		b->bytes -= x->index ? unixfs_index_size(&x->index->block) : 0;
 		list_del(&x->used);
+		free(x->index);
 		free(x->data);
 		free(x);
 	}
@@ -99,6 +104,7 @@ static struct block *block_of(struct content *c, const struct cid *cid)
 /* Ends a request: with the bytes of the block, or the reason of the failure. Takes @data. */
 static void take_data(struct block *x, int status, uint8_t *data, size_t n)
 {
+	assert(!x->index); /* a block that is here never changes */
 	n = data ? n : 0;
 	x->content->blocks.bytes += n - x->n;
 	free(x->data);
@@ -327,6 +333,27 @@ static bool is_stalled(const struct content_task *t, const struct block *x, int6
 	       (x->status == -ENOENT || x->status == -ETIMEDOUT);
 }
 
+/* Decoding scans all links, so a block that has some keeps the result, with an index. */
+static int decode_once(struct content_task *t, struct block *x, const struct cid *cid,
+		       struct unixfs *ret)
+{
+	int r;
+
+	if (x->index) {
+		*ret = x->index->block;
+		return 0;
+	}
+	r = unixfs_decode(cid, x->data, x->n, ret);
+	if (r < 0 || ret->n_links == 0)
+		return r;
+	x->index = malloc(unixfs_index_size(ret));
+	if (!x->index)
+		return err_sys(&t->error, -ENOMEM, "reading a block");
+	t->content->blocks.bytes += unixfs_index_size(ret);
+	unixfs_index_init(x->index, ret);
+	return 0;
+}
+
 int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, struct unixfs *ret)
 {
 	struct content *c = t->content;
@@ -336,7 +363,7 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 	if (!x)
 		return err_sys(&t->error, -ENOMEM, "reading a block");
 	if (x->state == BLOCK_HERE)
-		return unixfs_decode(cid, x->data, x->n, ret);
+		return decode_once(t, x, cid, ret);
 	/* When the task runs again, its name may stand for a version that is complete here. */
 	if (t->incomplete && is_stalled(t, x, until_ms) && name_stalls(c, t->incomplete) &&
 	    task_may_wait(t) == 0)

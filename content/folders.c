@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "content/internal.h"
+#include "types/unixfs_index.h"
 
 #define ENTRIES_MAX (4 << 20)
 #define BLOCKS_AT_ONCE 128
@@ -36,29 +37,25 @@ static void ask_next(struct content_task *t, struct unixfs_entry e, struct pb_re
 
 /* A program that looks up one file after the other, in the order of the folder, walks through it.
  */
-static int find_plain(struct content_task *t, struct node *folder, struct unixfs *u,
-		      const char *name, size_t n, struct unixfs_entry *ret)
+static void follow_walk(struct content_task *t, struct node *folder, const struct unixfs *block,
+			const struct unixfs_entry *found, struct pb_reader rest)
 {
-	ptrdiff_t left;
-	int r;
+	struct pb_reader after_last = block->entries;
+	struct unixfs_entry next;
 
-	do {
-		left = u->entries.end - u->entries.p;
-		r = unixfs_next(&u->entries, ret);
-	} while (r == 1 && (ret->name_len != n || memcmp(ret->name, name, n) != 0));
-	if (r != 1)
-		return r < 0 ? r : -ENOENT;
-	if (folder && left == folder->after_last && !t->bulk)
-		ask_next(t, *ret, u->entries);
-	if (folder)
-		folder->after_last = u->entries.end - u->entries.p;
-	return 0;
+	if (folder->after_last <= after_last.end - after_last.p && !t->bulk) {
+		after_last.p = after_last.end - folder->after_last;
+		if (unixfs_next(&after_last, &next) == 1 && next.cid == found->cid)
+			ask_next(t, *found, rest);
+	}
+	folder->after_last = rest.end - rest.p;
 }
 
 int folder_find(struct content_task *t, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size)
 {
 	size_t n = strlen(name);
+	struct pb_reader rest;
 	struct cid shard;
 	struct unixfs_entry e;
 	struct unixfs u;
@@ -69,12 +66,11 @@ int folder_find(struct content_task *t, const struct cid *cid, struct node *fold
 		r = block_get(t, &shard, 0, &u);
 		if (r != 0)
 			return r;
-		if (u.type == UNIXFS_FOLDER && level == 0)
-			r = find_plain(t, folder, &u, name, n, &e);
-		else if (u.type == UNIXFS_SHARD)
-			r = unixfs_find(&u, level, name, n, &e);
-		else
-			r = level == 0 ? -ENOTDIR : -EBADMSG;
+		if (u.type != UNIXFS_SHARD && (level > 0 || u.type != UNIXFS_FOLDER))
+			return level == 0 ? -ENOTDIR : -EBADMSG;
+		r = unixfs_index_find(&u, level, name, n, &e, &rest);
+		if (r == 0 && folder && u.type == UNIXFS_FOLDER)
+			follow_walk(t, folder, &u, &e, rest);
 		if (r < 0)
 			return r;
 		if (r == 0)
@@ -122,6 +118,8 @@ static int add_block(struct listing *l, struct unixfs *u, int64_t pin_ns)
 	while ((r = unixfs_next(&u->entries, &e)) == 1) {
 		if (e.cid_len > CID_BYTES_MAX || e.name_len < prefix)
 			return -EBADMSG;
+		if (unixfs_index_is_repeat(u, &e))
+			continue;
 		x = (struct listed){ .cid_len = (uint16_t)e.cid_len,
 				     .name_len = (uint16_t)(e.name_len - prefix),
 				     .size = e.size,

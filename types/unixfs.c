@@ -38,10 +38,8 @@ static int decode_shard(const struct pb_field *f, struct unixfs *ret)
 	return 0;
 }
 
-/* @node: the fields of the block. */
-static int decode_data(const struct pb_field *node, struct unixfs *ret)
+static int decode_data(const struct pb_field *message, struct unixfs *ret)
 {
-	const struct pb_field *message = &node[NODE_DATA];
 	struct pb_field f[DATA_FIELDS] = { 0 };
 
 	if (!message->p || pb_last(message->p, message->n, f, DATA_FIELDS) < 0)
@@ -55,7 +53,7 @@ static int decode_data(const struct pb_field *node, struct unixfs *ret)
 	case TYPE_RAW:
 	case TYPE_FILE:
 		/* Without links, the size is that of the bytes, whatever the field says. */
-		ret->size = node[NODE_LINKS].p ? f[DATA_SIZE].value : ret->n;
+		ret->size = ret->n_links > 0 ? f[DATA_SIZE].value : ret->n;
 		ret->sizes = pb_reader_of(message->p, message->n);
 		return ret->size <= INT64_MAX ? 0 : -EBADMSG;
 	case TYPE_FOLDER:
@@ -82,14 +80,21 @@ static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct 
 
 int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret)
 {
-	struct pb_field node[NODE_LINKS + 1] = { 0 };
+	struct pb_reader node = pb_reader_of(p, n);
+	struct pb_field field, data = { 0 };
+	int r;
 
 	if (cid_codec(cid) != CODEC_DAG_PB)
 		return take_bytes(cid, p, n, ret);
-	if (pb_last(p, n, node, NODE_LINKS + 1) < 0)
-		return -EBADMSG;
-	*ret = (struct unixfs){ .entries = pb_reader_of(p, n) };
-	return decode_data(node, ret) < 0 ? take_bytes(cid, p, n, ret) : 0;
+	*ret = (struct unixfs){ .entries = node };
+	while ((r = pb_next(&node, &field)) == 1) {
+		if (field.wire == PB_BYTES && field.number == NODE_DATA)
+			data = field;
+		ret->n_links += field.wire == PB_BYTES && field.number == NODE_LINKS;
+	}
+	if (r < 0)
+		return r;
+	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, ret) : 0;
 }
 
 const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n)
@@ -210,18 +215,28 @@ unsigned unixfs_prefix_len(const struct unixfs *shard)
 	return (shard->shard_bits + 3) / 4;
 }
 
-int unixfs_find(const struct unixfs *shard, unsigned level, const char *name, size_t n,
-		struct unixfs_entry *ret)
+int unixfs_prefix_of(const struct unixfs *shard, unsigned level, uint64_t hash,
+		     char ret[UNIXFS_PREFIX_MAX + 1])
 {
-	unsigned used = level * shard->shard_bits, len = unixfs_prefix_len(shard);
-	struct pb_reader entries = shard->entries;
-	char prefix[UNIXFS_PREFIX_MAX + 1];
-	int r;
+	const unsigned used = level * shard->shard_bits;
 
 	if (used + shard->shard_bits > HASH_BITS)
 		return -EBADMSG;
-	snprintf(prefix, sizeof(prefix), "%0*X", (int)len,
-		 (unsigned)(unixfs_hash(name, n) << used >> (HASH_BITS - shard->shard_bits)));
+	snprintf(ret, UNIXFS_PREFIX_MAX + 1, "%0*X", (int)unixfs_prefix_len(shard),
+		 (unsigned)(hash << used >> (HASH_BITS - shard->shard_bits)));
+	return 0;
+}
+
+int unixfs_find(const struct unixfs *shard, unsigned level, const char *name, size_t n,
+		struct unixfs_entry *ret)
+{
+	const unsigned len = unixfs_prefix_len(shard);
+	struct pb_reader entries = shard->entries;
+	char prefix[UNIXFS_PREFIX_MAX + 1];
+	int r = unixfs_prefix_of(shard, level, unixfs_hash(name, n), prefix);
+
+	if (r < 0)
+		return r;
 	while ((r = unixfs_next(&entries, ret)) == 1) {
 		if (ret->name_len < len || memcmp(ret->name, prefix, len) != 0)
 			continue;

@@ -30,6 +30,8 @@ struct unixfs {
 	int64_t mtime_ns;         /* Unix time */
 	struct pb_reader entries; /* for unixfs_next */
 	struct pb_reader sizes;   /* of a file in several blocks: for unixfs_part */
+	size_t n_links;
+	const struct unixfs_index *index; /* It is NULL until unixfs_index_init. */
 };
 
 /* Blocks of other formats, and dag-pb without UnixFS, are files with the bytes of the block.
@@ -74,7 +76,10 @@ uint64_t unixfs_hash(const char *p, size_t n);
 
 /* Hexadecimal digits in front of the names in a shard. An entry with nothing else is a shard. */
 #define UNIXFS_PREFIX_MAX 8
-unsigned unixfs_prefix_len(const struct unixfs *shard);
+unsigned unixfs_prefix_len(const struct unixfs *shard); /* 0: the block is no shard */
+/* Writes the prefix of the link to which @hash leads. -EBADMSG: the hash has no bits left. */
+int unixfs_prefix_of(const struct unixfs *shard, unsigned level, uint64_t hash,
+		     char ret[UNIXFS_PREFIX_MAX + 1]);
 
 /* Finds the entry of a shard to which a name leads. @level: 0 for the folder itself. 1: the next
  * shard; 0: the entry with this name; -ENOENT; -EBADMSG. */
