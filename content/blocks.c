@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "content/internal.h"
+#include "types/cid_block.h"
 #include "types/hash.h"
 #include "types/unixfs_index.h"
 #include "util/clock.h"
@@ -131,18 +132,6 @@ static bool is_down(int status)
 	return status == -ECONNREFUSED || status == -ECONNABORTED || status == -EHOSTUNREACH;
 }
 
-/* After a power failure, a Kubo that does not sync its blocks can have empty ones. */
-bool block_was_lost(const uint8_t *cid, size_t cid_len, size_t n)
-{
-	struct cid empty;
-
-	if (n > 0 || cid_len < HASH_SHA256_BYTES)
-		return false;
-	cid_of_block(CODEC_RAW, "", 0, &empty);
-	return memcmp(cid + cid_len - HASH_SHA256_BYTES,
-		      empty.bytes + empty.len - HASH_SHA256_BYTES, HASH_SHA256_BYTES) != 0;
-}
-
 int block_explain_loss(struct err *e)
 {
 	return err_set(e, -EIO,
@@ -200,7 +189,7 @@ static void on_data(void *arg, int status, struct buf *data, const struct err *e
 	struct err lost;
 
 	pthread_mutex_lock(&c->lock);
-	if (status == 0 && block_was_lost(x->cid, x->cid_len, data->len)) {
+	if (status == 0 && data->len == 0) {
 		status = block_explain_loss(&lost);
 		e = &lost;
 	}
@@ -358,10 +347,17 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 {
 	struct content *c = t->content;
 	struct block *x = block_of(c, cid);
+	const uint8_t *known;
+	size_t n;
 	int r;
 
 	if (!x)
 		return err_sys(&t->error, -ENOMEM, "reading a block");
+	known = x->state == BLOCK_FAILED ? cid_block(cid, &n) : NULL;
+	if (known)
+		set_data(x, 0, known, n);
+	if (known && x->status < 0)
+		return err_sys(&t->error, x->status, "reading a block");
 	if (x->state == BLOCK_HERE)
 		return decode_once(t, x, cid, ret);
 	/* When the task runs again, its name may stand for a version that is complete here. */
@@ -401,7 +397,7 @@ void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_
 	struct block *x = block_of(c, cid);
 
 	/* It is here, or on its way; or it is to be asked for alone, which explains the loss. */
-	if (x && x->state == BLOCK_FAILED && !block_was_lost(x->cid, x->cid_len, n))
+	if (x && x->state == BLOCK_FAILED && n > 0)
 		set_data(x, 0, p, n);
 }
 
@@ -415,6 +411,10 @@ void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p,
 bool block_copy(struct content *c, const struct cid *cid, struct buf *out)
 {
 	const struct block *x = *bucket_of(&c->blocks, cid->bytes, cid->len);
+	size_t n;
+	const uint8_t *known = cid_block(cid, &n);
 
+	if (known)
+		return buf_append(out, known, n) == 0;
 	return x && x->state == BLOCK_HERE && buf_append(out, x->data, x->n) == 0;
 }

@@ -201,11 +201,11 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
 /* The same for a block of a version, outside of any task. */
 void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
-/* Appends the block to @out if the cache has it. */
+/* Appends the block to @out if the cache has it, or its CID tells it. */
 bool block_copy(struct content *c, const struct cid *cid, struct buf *out);
-/* Whether Kubo has returned @n bytes because it has lost the block. Any thread, as the next one. */
-bool block_was_lost(const uint8_t *cid, size_t cid_len, size_t n);
-int block_explain_loss(struct err *e); /* -EIO */
+/* Kubo is never asked for the empty block. If it returns no bytes, it has lost the block, as it can
+ * after a power failure. Any thread. -EIO. */
+int block_explain_loss(struct err *e);
 
 /* ---- bulk.c ---- */
 

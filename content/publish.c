@@ -53,7 +53,7 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 		data = kubo_disk_read(&repository, cid, &n);
 	r = data ? buf_append(ret, data, n) : ask_block(&p->ask, cid, ret);
 	free(data);
-	if (r == 0 && block_was_lost(cid->bytes, cid->len, ret->len))
+	if (r == 0 && ret->len == 0)
 		return block_explain_loss(&p->error);
 	return result_of(p, &p->ask, r);
 }

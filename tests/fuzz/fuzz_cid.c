@@ -1,7 +1,7 @@
 #include <assert.h>
 #include <stdint.h>
 
-#include "types/cid.h"
+#include "types/cid_block.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,9 +20,10 @@ static void check_text(const struct cid *cid)
 
 static void check_parts(const struct cid *cid)
 {
-	size_t len;
-	const uint8_t *hash = cid_multihash(cid, &len);
+	size_t len, n = 0;
+	const uint8_t *hash = cid_multihash(cid, &len), *block = cid_block(cid, &n);
 
+	assert(!block || (block > hash && block + n <= hash + len));
 	assert(hash >= cid->bytes && hash + len == cid->bytes + cid->len);
 	assert(cid_version(cid) == 1 || cid_codec(cid) == CODEC_DAG_PB);
 }

@@ -30,6 +30,21 @@ CONTENT_TEST(only_what_is_read_is_fetched_from_other_nodes)
 	assert_int_equal(2, blocks_fake_fetched());
 }
 
+CONTENT_TEST(empty_and_inlined_files_are_read_without_kubo)
+{
+	static const char blake3[] = "bafkr4ifpcne3t5pzugtkaqcn5i3nzskjtpfslsnnyejlpte2spfoihzsmi";
+	static const char inlined[] = "f0155000368690a";
+	struct cid cid;
+
+	assert_int_equal(0, cid_parse(blake3, strlen(blake3), &cid, NULL));
+	pin(f, &cid, "empty", 1700000000);
+	assert_int_equal(0, cid_parse(inlined, strlen(inlined), &cid, NULL));
+	pin(f, &cid, "inlined", 1700000000);
+	expect_text(f, look_up(f, CONTENT_ROOT, "empty"), "");
+	expect_text(f, look_up(f, CONTENT_ROOT, "inlined"), "hi\n");
+	assert_int_equal(0, blocks_fake_calls());
+}
+
 CONTENT_TEST(pins_that_no_node_has_are_listed_soon)
 {
 	struct cid missing = add_file("missing", BLOCKS_FAKE_NOWHERE);
