@@ -11,17 +11,30 @@ go=$peers_bin/ipfs-cluster-service
 
 # begin SCRIPT ARGS...: builds them, then runs SCRIPT --inside ARGS in new namespaces.
 begin() {
-	local script=$1 namespaces=(--mount --propagation private --net --pid --fork --kill-child --mount-proc)
-	shift
+	install_packages
+	"$root/tests/peers/build.sh" >&2
+	build_release bench
+	run_inside "$@"
+}
+
+install_packages() {
 	. "$root/packages/install.sh"
 	packages_install "$root"/packages/debian-{run,test}
-	"$root/tests/peers/build.sh" >&2
+}
+
+# build_release [TARGET]: builds pinfs, and that target of ninja.
+build_release() {
 	if [ ! -e "$root/build-release/build.ninja" ]; then
 		meson setup --buildtype=release -Dtests=disabled "$root/build-release" "$root" >&2
 	fi
-	ninja -C "$root/build-release" all bench >&2
+	ninja -C "$root/build-release" all "$@" >&2
+}
+
+# run_inside SCRIPT ARGS...: replaces this process by SCRIPT --inside ARGS in new namespaces.
+run_inside() {
+	local namespaces=(--mount --propagation private --net --pid --fork --kill-child --mount-proc)
 	[ "$(id -u)" -eq 0 ] || namespaces+=(--user --map-root-user)
-	exec unshare "${namespaces[@]}" "$script" --inside "$@"
+	exec unshare "${namespaces[@]}" "$1" --inside "${@:2}"
 }
 
 # rows_check SCRIPT: checks that each of $rows is one of $all_rows.
@@ -38,11 +51,16 @@ rows_check() {
 	done
 }
 
+# row_is_chosen ROW
+row_is_chosen() {
+	[[ ,$rows, == *,"$1",* ]]
+}
+
 # rows_run: runs the function of each selected row, in the order of $all_rows.
 rows_run() {
 	local row
 	for row in ${all_rows//,/ }; do
-		[[ ,$rows, == *,"$row",* ]] || continue
+		row_is_chosen "$row" || continue
 		say "$row"
 		"row_${row//-/_}"
 	done

@@ -1,231 +1,185 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # set by bench/files and the files that it sources
-# The rows of bench/files.
+# shellcheck disable=SC2154,SC2034 # shared with bench/files and the files that it sources
+# The rows of bench/files that compare systems: their tasks and targets, and the parts that measure them. A task is a
+# line of the tables. A part is what one system does on new disks; it fails as a whole if a command or a check fails.
 
-kubo_pid=
+parts=(small large repository tree folder second)
+tasks=()
+declare -A task_part=() task_row=() task_kinds=() task_targets=() task_title=()
 
-files_begin() {
-	peers_begin
-	trap files_end EXIT
-	kubo_repo "$work/kubo" 127.0.0.1 "$kubo_port" >>"$work/log" 2>&1
-	"$peers_bin/ipfs" daemon --offline >>"$work/kubo.log" 2>&1 &
-	kubo_pid=$!
-	wait_until curl -sf -X POST "http://127.0.0.1:$kubo_port/api/v0/id"
-	ours_init files
-	ours_start files
+# rclone needs so long for a small file that it gets only this share of them, in the part "small".
+rclone_share=0.01
+
+# From a tenth of the size to the whole, the CPU time may grow by this factor. pinfs may use so many MiB at either size.
+growth_target=12
+memory_target=256
+
+# task NAME PART ROW KINDS TARGETS TITLE: defines a task. A target KIND:FACTOR allows pinfs so many times the time of
+# that system.
+task() {
+	tasks+=("$1")
+	task_part[$1]=$2 task_row[$1]=$3 task_kinds[$1]=$4 task_targets[$1]=$5 task_title[$1]=$6
 }
 
-files_end() {
-	pair_end
-	peers_end
-	kill "$kubo_pid" || true
+tasks_define() {
+	local size=$scale mounts="disk sshfs pinfs" all="disk kubo sshfs rclone pinfs" pairs="kubo sshfs syncthing pinfs"
+	local small large tree
+	small=$(scaled "$small_files") large="$(scaled "$large_megabytes") MB" tree=$(scaled "$tree_files")
+	task store-small small store-small "$all" "kubo:0.7 sshfs:1" "store $small small files, with \`sync\`"
+	task copy-small-cold small small "$all" "disk:1.5 kubo:1.5" "copy $small small files out, cold"
+	task copy-small-warm small small "$all" disk:1.5 "copy $small small files out, warm"
+	task list-flat small flat "kubo $mounts" "" "\`ls -l\` of one folder of $small files, cold"
+	task store-large large store-large "$all" kubo:1.2 "store a file of $large, with \`sync\`"
+	task read-large large read-large "$all" kubo:0.55 "read a file of $large, cold"
+	task copy-large large large "$all" kubo:1.5 "copy a file of $large out, after a restart"
+	task stream-large large large "$all" kubo:1 "read a file of $large after a restart; Kubo by its gateway"
+	task git repository git "$mounts" disk:3 "\`git status\` in $tree files"
+	task rsync repository rsync "$mounts" disk:1.5 "\`rsync -a\` with nothing to do, in $tree files"
+	task list-tree tree tree "kubo $mounts" kubo:1.5 "\`ls -lR\` of $tree files, after a restart"
+	task list-folder folder folder "kubo $mounts" kubo:1.5 \
+		"\`ls\` of one folder of $(scaled "$folder_files") files, after a restart"
+	task new-files second second-small "$pairs" syncthing:0.5 "a second host has $(scaled "$second_files") new small files"
+	task changed-files second second-small "$pairs" syncthing:0.5 \
+		"a second host has $(scaled "$second_files / 10") of them changed"
+	task new-file second second-large "$pairs" syncthing:1.2 \
+		"a second host has a new file of $(scaled "$second_megabytes") MB"
+	task replaced-file second second-large "$pairs" syncthing:0.5 "a second host has that file replaced"
 }
 
-# add NAME: adds $work/NAME to Kubo and pins it with this name; sets $cid.
-add() {
-	cid=$("$peers_bin/ipfs" add -r -Q "$work/$1")
-	echo "{\"name\":\"$1\"}" >"$M/pins/$cid.json"
+# task_applies TASK KIND: whether the task is chosen, and systems of this kind do it.
+task_applies() {
+	row_is_chosen "${task_row[$1]}" && [[ " ${task_kinds[$1]} " == *" $2 "* ]]
 }
 
-# compare WORK MUST KUBO-COMMAND OUR-COMMAND [PREPARE]: measures the two functions in turns, each after PREPARE, and
-# prints a row that says how much time pinfs needs in comparison.
-compare() {
-	local i theirs=() ours=() ratio
-	for ((i = 0; i < rounds; i++)); do
-		${5:+"$5"}
-		theirs+=("$(timed "$3")")
-		rm -rf "$work/out"
-		ours_stop
-		ours_start files
-		${5:+"$5"}
-		ours+=("$(timed "$4")")
-		rm -rf "$work/out"
-	done
-	ratio=$(calc "$(median "${ours[@]}") / $(median "${theirs[@]}")")
-	table_row "$1" "$(short "$(median "${theirs[@]}")") s" "$(short "$(median "${ours[@]}")") s" \
-		"$(short "$ratio")x" "≤ $2x" "$ratio <= $2"
+# task_size TASK KIND SIZE: prints the size at which that kind does the task, if the other systems have SIZE.
+task_size() {
+	if [[ $2 = rclone && ${task_part[$1]} = small ]]; then
+		size_times "$3" $rclone_share
+	else
+		size_times "$3" 1
+	fi
 }
 
-row_large() {
-	make_large
-	add large
-	rm "$work/large"
-	compare "copy a file of 1 GB: \`ipfs get\`, \`cp\`" 1.5 kubo_gets ours_copies_large
-	compare "read a file of 1 GB: Kubo's gateway, \`cat\`" 1 gateway_reads ours_reads
+# size_times SIZE FACTOR: prints the product in one form, by which results and data are found.
+size_times() {
+	awk "BEGIN { printf \"%g\", $1 * $2 }"
 }
 
-# make_files NAME FILES FOLDERS: small files with new content in folders.
-make_files() {
-	local i folder
-	rm -rf "${work:?}/$1"
-	for ((i = 0; i < $2; i++)); do
-		folder=$work/$1/$((i % $3))
-		[ -d "$folder" ] || mkdir -p "$folder"
-		printf "$RANDOM %0$((1000 + i % 9000))d" "$i" >"$folder/$i"
-	done
-	sync -f "$work"
+# ---- checks ----
+
+# check_copy NAME: fails unless $copy has the bytes of NAME.
+check_copy() {
+	diff -rq "$data/$1" "$copy"
+	rm -r "$copy"
 }
 
-make_small() {
-	make_files small 10000 50
+# check_listing NAME: fails unless $output names exactly the files of NAME.
+check_listing() {
+	diff <(find "$data/$1" -type f -printf '%f\n' | sort) <(grep -o 'file-[0-9]*$' "$output" | sort)
 }
 
-make_large() {
-	head -c 1000000000 /dev/urandom >"$work/large"
-	sync -f "$work"
+# check_no_output: fails if $output has text, and shows its beginning.
+check_no_output() {
+	head "$output"
+	[ ! -s "$output" ]
 }
 
-row_store_small() {
-	compare "store 10 000 small files: \`ipfs add -r\`, \`cp -r\`, both with \`sync\`" 1.5 kubo_adds_small ours_store_small make_small
+# ---- parts ----
+
+# into FILE COMMAND...
+into() {
+	"${@:2}" >"$1"
 }
 
-row_store_large() {
-	compare "store a file of 1 GB: \`ipfs add\`, \`cp\`, both with \`sync\`" 1.5 kubo_adds_large ours_store_large make_large
+part_small() {
+	data_need small flat
+	measure store-small system store small
+	! task_applies list-flat "$kind" || system prepare flat
+	restart cold
+	measure copy-small-cold system copy small
+	check_copy small
+	if task_applies copy-small-warm "$kind"; then
+		pause
+		measure copy-small-warm system copy small
+		check_copy small
+	fi
+	if task_applies list-flat "$kind"; then
+		measure list-flat into "$output" system list flat
+		check_listing flat
+	fi
 }
 
-row_small() {
-	make_small
-	add small
-	compare "copy 10 000 small files: \`ipfs get\`, \`cp -r\`" 1.5 kubo_gets ours_copies
+part_large() {
+	data_need large
+	measure store-large system store large
+	restart cold
+	measure read-large into /dev/null system read large
+	system read large | cmp - "$data/large"
+	row_is_chosen large || return 0
+	restart warm
+	measure copy-large system copy large
+	check_copy large
+	restart warm
+	measure stream-large into /dev/null system stream large
+	system stream large | cmp - "$data/large"
 }
 
-row_folder() {
-	mkdir "$work/folder"
-	(cd "$work/folder" && seq 100000 | split -l 1 -a 6 - file-)
-	add folder
-	compare "list a folder of 100 000 files: \`ipfs ls\`, \`ls\`" 1.5 kubo_lists ours_lists
+git_status() {
+	git -C "$folder/repository" status --porcelain >"$output"
 }
 
-row_tree() {
-	make_files tree 20000 200
-	add tree
-	compare "list 20 000 files in 200 folders: \`ipfs ls\`, \`ls -lR\`" 1.5 kubo_lists_tree ours_lists_tree
+rsync_again() {
+	rsync -a --itemize-changes --exclude .git "$data/repository/" "$folder/repository/" >"$output"
 }
 
-# written: prints the bytes that pinfs and Kubo have written to their disks so far.
-written() {
-	awk '$1 == "write_bytes:" { n += $2 } END { printf "%.0f\n", n }' "/proc/$kubo_pid/io" "/proc/$(pgrep -o -x pinfs)/io"
+# part_repository: The first runs fill the caches, and may write the index and the times of folders.
+part_repository() {
+	data_need repository
+	system prepare repository
+	restart cold
+	git_status
+	rsync_again
+	system sync repository
+	pause
+	measure git git_status
+	check_no_output
+	pause
+	measure rsync rsync_again
+	check_no_output
 }
 
-# grows WORK COMMAND: measures COMMAND NAME for the stored names "tenth" and "whole". The first column has the time for
-# the smaller one. A second row has what the larger one writes.
-grows() {
-	local i before small=() large=() bytes=() ratio most
-	for ((i = 0; i < 5 * rounds; i++)); do
-		small+=("$(timed "$2" tenth)")
-		before=$(written)
-		large+=("$(timed "$2" whole)")
-		bytes+=($(($(written) - before)))
-	done
-	ratio=$(calc "$(median "${large[@]}") / $(median "${small[@]}")")
-	most=$(calc "$(median "${bytes[@]}") / 1000000")
-	table_row "$1, with \`sync\`" "pinfs, a tenth of the size: $(short "$(median "${small[@]}")") s" \
-		"$(short "$(median "${large[@]}")") s" "$(short "$ratio")x" "≤ 1.5x" "$ratio <= 1.5"
-	table_row "... written by pinfs and Kubo" - "$(short "$most") MB" - "< 1 MB" "$most < 1"
+part_tree() {
+	data_need tree
+	system prepare tree
+	restart warm
+	measure list-tree into "$output" system list tree
+	check_listing tree
 }
 
-remove_both() {
-	rm -rf "$M/files/"{tenth,whole}
-	sync "$M/files/"
+part_folder() {
+	data_need folder
+	system prepare folder
+	restart warm
+	measure list-folder into "$output" system names folder
+	check_listing folder
 }
 
-row_change_file() {
-	remove_both
-	mkdir "$M/files/"{tenth,whole}
-	head -c 100000000 /dev/urandom >"$M/files/tenth/file"
-	head -c 1000000000 /dev/urandom >"$M/files/whole/file"
-	sync "$M/files/"
-	sync -f "$work"
-	grows "append to a stored file of 1 GB" ours_appends
-	grows "touch it" ours_touches
-	grows "move it" ours_moves
+# replicate TASK NAME [EXPECTED]: measures the copy of the data with the name of the task into the folder NAME.
+replicate() {
+	nap 0.25 # Syncthing pauses for so long after it has announced a change.
+	measure "$1" system replicate "$2" "$1"
+	system second_has "$2" "${3:-$1}"
 }
 
-row_change_folder() {
-	remove_both
-	mkdir "$M/files/"{tenth,whole}
-	(cd "$M/files/tenth" && seq 10000 | split -l 1 -a 6 - file-)
-	(cd "$M/files/whole" && seq 100000 | split -l 1 -a 6 - file-)
-	sync "$M/files/"
-	sync -f "$work"
-	grows "add a file to a folder of 100 000" ours_adds_one
-}
-
-# ---- what is measured ----
-
-ours_appends() {
-	echo line >>"$M/files/$1/file"
-	sync "$M/files/$1"
-}
-
-ours_touches() {
-	touch "$M/files/$1/file"
-	sync "$M/files/$1"
-}
-
-ours_moves() {
-	mv "$M/files/$1/file"* "$M/files/$1/file$EPOCHREALTIME"
-	sync "$M/files/$1"
-}
-
-ours_adds_one() {
-	echo new >"$M/files/$1/$EPOCHREALTIME"
-	sync "$M/files/$1"
-}
-
-kubo_gets() {
-	"$peers_bin/ipfs" get -o "$work/out" "$cid"
-}
-
-ours_copies_large() {
-	cp "$M/files/large" "$work/out"
-}
-
-gateway_reads() {
-	curl -sf -o /dev/null "http://127.0.0.1:$((kubo_port + 1))/ipfs/$cid"
-}
-
-ours_reads() {
-	cat "$M/files/large" >/dev/null
-}
-
-ours_copies() {
-	cp -r "$M/files/small/" "$work/out"
-}
-
-kubo_lists() {
-	"$peers_bin/ipfs" ls "$cid"
-}
-
-kubo_lists_tree() {
-	local folders=({0..199})
-	"$peers_bin/ipfs" ls "$cid" "${folders[@]/#/$cid/}"
-}
-
-ours_lists_tree() {
-	ls -lR "$M/files/tree/"
-}
-
-kubo_adds_small() {
-	"$peers_bin/ipfs" add -r -Q "$work/small"
-	sync -f "$work/kubo"
-}
-
-ours_store_small() {
-	cp -r "$work/small" "$M/files/stored$RANDOM"
-	sync "$M/files/"
-}
-
-kubo_adds_large() {
-	"$peers_bin/ipfs" add -Q "$work/large"
-	sync -f "$work/kubo"
-}
-
-ours_store_large() {
-	cp "$work/large" "$M/files/"
-	sync "$M/files/"
-}
-
-ours_lists() {
-	ls "$M/files/folder/"
+part_second() {
+	data_need greeting new-files changed-files files-after-change new-file replaced-file
+	system replicate greeting greeting # This proves that all connections are ready.
+	if row_is_chosen second-small; then
+		replicate new-files small
+		replicate changed-files small files-after-change
+	fi
+	if row_is_chosen second-large; then
+		replicate new-file large
+		replicate replaced-file large
+	fi
 }

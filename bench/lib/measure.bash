@@ -29,6 +29,19 @@ anonymous_kib() {
 	awk '$1 == "RssAnon:" { print $2 }' "/proc/$1/status"
 }
 
+# cpu_seconds PID...: prints the user and system time of these processes, including threads that have ended. It reads
+# the clocks of clock_getcpuclockid(3), because /proc has that sum only in steps of 10 ms.
+cpu_seconds() {
+	perl -MTime::HiRes=clock_gettime -e '
+		my $sum = 0;
+		for my $pid (@ARGV) {
+			my $seconds = clock_gettime(-8 * ($pid + 1) + 2);
+			die "bench: the process $pid has ended\n" if $seconds < 0;
+			$sum += $seconds;
+		}
+		printf "%.6f", $sum' "$@"
+}
+
 # timed CMD...: prints the seconds that CMD took. Its output goes to the log.
 timed() {
 	local begin=$EPOCHREALTIME
@@ -43,6 +56,11 @@ timed() {
 # calc EXPRESSION
 calc() {
 	awk "BEGIN { printf \"%.6f\", $1 }"
+}
+
+# holds CONDITION: whether a condition of awk is true.
+holds() {
+	awk "BEGIN { exit !($1) }"
 }
 
 # median NUMBER...
@@ -66,7 +84,7 @@ table_begin() {
 # table_row WORK REFERENCE OURS RATIO MUST VERDICT(an awk condition)
 table_row() {
 	local must=$5
-	awk "BEGIN { exit !($6) }" || must+=": missed"
+	holds "$6" || must+=": missed"
 	table+=("| $1 | $2 | $3 | **$4** | $must |")
 	say "$1: $2, $3: $4 (must: $5)"
 }

@@ -171,8 +171,3 @@ first_number() {
 	first=$next_number
 	next_number=$((next_number + $1))
 }
-
-# cpu_seconds PID: prints the user and system time of all its threads.
-cpu_seconds() {
-	cat "/proc/$1"/task/*/schedstat | awk '{ ns += $1 } END { printf "%.6f", ns / 1e9 }'
-}
