@@ -76,24 +76,11 @@ static int find(void *arg, struct place *place, struct node *folder, const char 
 	return r;
 }
 
-int base_pin_attr(struct content_task *t, const struct cid *cid, int64_t pin_ns, int64_t until_ms,
-		  struct attr *ret)
-{
-	struct unixfs block;
-	const int r = block_get(t, cid, until_ms, &block);
-
-	if (r == 0)
-		overlay_attr_of_block(&block, pin_ns, ret);
-	if (r >= 0 || r == -EINTR || r == -ESHUTDOWN)
-		return r;
-	*ret = (struct attr){ .mode = S_IFDIR | 0755, .provisional = true, .mtime_ns = pin_ns };
-	return 0;
-}
-
 static int attr(void *arg, const struct place *place, uint64_t parent, bool strict,
 		struct attr *ret)
 {
 	struct content_task *t = ((struct content *)arg)->running;
+	const struct node *folder = node_find(&t->content->overlay.nodes, parent);
 	struct unixfs block;
 	int r;
 
@@ -103,21 +90,11 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 				      .mtime_ns = clock_now_ns() };
 		return 0;
 	}
-	/* A file in one raw block needs no block: its size is that of the block, which some
-	 * programs do not store in folders, and which no pin has. */
-	if (cid_codec(&place->cid) == CODEC_RAW && place->blocks > 0) {
-		*ret = (struct attr){ .mode = S_IFREG | 0644,
-				      .size = place->blocks,
-				      .mtime_ns = place->untimed_ns,
-				      .untimed = true };
-		return 0;
-	}
-	if (!strict && parent == CONTENT_ROOT)
-		return base_pin_attr(t, &place->cid, place->untimed_ns,
-				     t->began_ms + CONTENT_TIMEOUT_MS, ret);
-	if (!strict && earlier_is_removed(t, parent)) /* no other node is asked for it */
-		return base_pin_attr(t, &place->cid, place->untimed_ns, 1, ret);
-	r = block_get(t, &place->cid, 0, &block);
+	if (!strict && (parent == CONTENT_ROOT || (folder && folder->role == NODE_VERSIONS)))
+		return guess_pin_attr(t, place, BLOCK_ANYWHERE, ret);
+	if (!strict)
+		return guess_entry_attr(t, place, ret);
+	r = block_get(t, &place->cid, BLOCK_ANYWHERE, &block);
 	if (r == 0)
 		overlay_attr_of_block(&block, place->untimed_ns, ret);
 	return r;
@@ -128,6 +105,8 @@ static int check_empty(void *arg, const struct place *place)
 	struct content_task *t = ((struct content *)arg)->running;
 	int r;
 
+	if (guess_skipped_folder(t))
+		return 0;
 	if (!t->listing)
 		t->listing = calloc(1, sizeof(*t->listing));
 	r = t->listing ? listing_load(t, t->listing, place, NULL) : -ENOMEM;

@@ -31,8 +31,10 @@ struct block {
 	struct list turn; /* waiting for a request to end */
 	struct content *content;
 	enum state state;
-	bool remote;      /* Kubo does not have it, and other nodes are asked */
-	int64_t until_ms; /* as in block_get */
+	enum block_reach reach; /* The present or last search goes this far. */
+	bool in_kubo;           /* The search has gone beyond Kubo's files. */
+	bool remote;            /* Kubo does not have it, and other nodes are asked */
+	bool is_needed;         /* A task has waited for other nodes to send it. */
 	int status;
 	int64_t asked_ms, failed_ms;
 	int64_t missing_ms; /* when other nodes were asked in vain */
@@ -144,10 +146,14 @@ static bool is_missing(const struct block *x)
 	return x->missing_ms && clock_mono_ms() - x->missing_ms < MISSING_MS;
 }
 
-static void note_missing(struct block *x)
+static bool is_kubo_silent(const struct blocks *b)
 {
-	if (!is_missing(x))
-		x->missing_ms = clock_mono_ms();
+	return b->running[false] > 0 && clock_mono_ms() - b->heard_ms >= 2 * CONTENT_MOMENT_MS;
+}
+
+static int64_t timeout_of(const struct block *x)
+{
+	return x->remote && x->reach != BLOCK_ANYWHERE ? CONTENT_MOMENT_MS : CONTENT_TIMEOUT_MS;
 }
 
 static void block_failed(struct block *x, int status, const struct err *e)
@@ -160,20 +166,43 @@ static void block_failed(struct block *x, int status, const struct err *e)
 		b->down_ms = x->failed_ms;
 		b->down = *e;
 	}
-	if (status == -ENOENT || status == -ETIMEDOUT)
-		note_missing(x);
+	if (x->remote && (status == -ENOENT || status == -ETIMEDOUT))
+		x->missing_ms = x->failed_ms;
+	x->content->arrived = true;
+}
+
+/* Continues the search for a block that is not in Kubo's files. */
+static void leave_disk(struct block *x)
+{
+	static const struct err no_reason = { 0 };
+
+	list_del(&x->turn);
+	x->in_kubo = x->reach != BLOCK_ON_DISK;
+	if (x->in_kubo)
+		list_add_tail(&x->content->blocks.queue[false], &x->turn);
+	else
+		block_failed(x, -ENOENT, &no_reason);
 }
 
 static void block_ended(struct block *x, int status, const struct buf *data, const struct err *e)
 {
 	struct content *c = x->content;
 
+	/* The blocks that wait for their turn would time out too, a few at a time. */
+	if (status == -ETIMEDOUT && !x->remote && is_kubo_silent(&c->blocks)) {
+		list_each_entry_safe (struct block, queued, &c->blocks.queue[false], turn) {
+			list_del(&queued->turn);
+			block_failed(queued, status, e);
+		}
+	}
+	if (status != -ETIMEDOUT)
+		c->blocks.heard_ms = clock_mono_ms();
 	c->blocks.running[x->remote]--;
 	if (status == 0) {
 		set_data(x, 0, data->data, data->len);
-	} else if (status == -ENOENT && !x->remote &&
-		   (!x->until_ms || x->until_ms > clock_mono_ms())) {
+	} else if (status == -ENOENT && !x->remote && x->reach <= BLOCK_SOON) {
 		x->remote = true;
+		x->asked_ms = clock_mono_ms();
 		list_add_tail(&c->blocks.queue[true], &x->turn);
 	} else {
 		block_failed(x, status, e);
@@ -199,17 +228,16 @@ static void on_data(void *arg, int status, struct buf *data, const struct err *e
 
 static void ask(struct content *c, struct block *x)
 {
-	int64_t left =
-	    x->remote && x->until_ms ? x->until_ms - clock_mono_ms() : CONTENT_TIMEOUT_MS;
 	struct err e = { 0 };
 	struct cid cid;
 	int r = c->stopping ? -ESHUTDOWN : cid_from_bytes(x->cid, x->cid_len, &cid, &e);
 
 	list_del(&x->turn);
+	if (c->blocks.running[false] == 0)
+		c->blocks.heard_ms = clock_mono_ms();
 	c->blocks.running[x->remote]++;
 	if (r == 0)
-		r = kubo_block_get(c->kubo, &cid, !x->remote, left > 1 ? left : 1, on_data, x,
-				   NULL);
+		r = kubo_block_get(c->kubo, &cid, !x->remote, timeout_of(x), on_data, x, NULL);
 	if (r < 0) {
 		if (e.code == 0)
 			err_sys(&e, r, "cannot ask Kubo");
@@ -248,10 +276,10 @@ static void read_from_disk(struct content *c)
 		if (r->data)
 			take_data(r->block, 0, r->data, r->n);
 		else
-			list_add_tail(&b->queue[false], &r->block->turn);
+			leave_disk(r->block);
 	}
-	if (!found)
-		list_move_all(&b->wanted, &b->queue[false]);
+	while (!found && !list_empty(&b->wanted))
+		leave_disk(container_of(b->wanted.next, struct block, turn));
 	c->arrived |= found;
 	if (!list_empty(&b->wanted))
 		content_wake(c);
@@ -263,8 +291,19 @@ static bool ask_other_nodes(struct content *c, struct block *x)
 {
 	const unsigned running = c->blocks.running[true];
 	struct err e = { 0 };
-	const int r = c->cluster.ask_room(c->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
+	int r;
 
+	if (running >= (x->is_needed ? CONTENT_REMOTE_NEEDED : CONTENT_REMOTE))
+		return false;
+	/* A block that was asked for ahead is dropped if its turn comes too late. */
+	if (!x->is_needed && clock_mono_ms() - x->asked_ms >= timeout_of(x)) {
+		list_del(&x->turn);
+		x->state = BLOCK_FAILED;
+		x->failed_ms = 0;
+		c->arrived = true;
+		return true;
+	}
+	r = c->cluster.ask_room(c->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
 	if (r == 0 || c->stopping) {
 		ask(c, x);
 	} else if (r == -ENOSPC && running == 0) {
@@ -285,7 +324,7 @@ void blocks_ask(struct content *c)
 		read_from_disk(c);
 	while (b->running[false] < CONTENT_LOCAL && !list_empty(&b->queue[false]))
 		ask(c, container_of(b->queue[false].next, struct block, turn));
-	while (b->running[true] < CONTENT_REMOTE && !list_empty(&b->queue[true]) &&
+	while (!list_empty(&b->queue[true]) &&
 	       ask_other_nodes(c, container_of(b->queue[true].next, struct block, turn)))
 		;
 }
@@ -294,8 +333,15 @@ void blocks_ask(struct content *c)
 
 static int explain(struct content_task *t, const struct block *x, const struct cid *cid)
 {
-	if (x->status == -ETIMEDOUT)
-		return err_set(&t->error, x->status,
+	const bool is_late = x->state == BLOCK_ASKED || x->status == -ETIMEDOUT;
+
+	if (is_late && !x->remote)
+		return err_set(
+		    &t->error, -ETIMEDOUT,
+		    "Kubo does not answer the request for the block %.100s: check whether it hangs",
+		    cid_text(cid).s);
+	if (is_late)
+		return err_set(&t->error, -ETIMEDOUT,
 			       "no reachable IPFS node has the block %.100s, or all are too slow",
 			       cid_text(cid).s);
 	if (x->status == -ENOENT)
@@ -304,22 +350,55 @@ static int explain(struct content_task *t, const struct block *x, const struct c
 	return err_set(&t->error, x->status, "%.*s", (int)x->n, (const char *)x->data);
 }
 
-/* Whether the last failure is the answer to this question. One that was to be answered soon may
- * have failed for that reason alone. */
-static bool is_answer(const struct content_task *t, const struct block *x, int64_t until_ms)
+/* Whether the last failure is the answer to this question. A search that did not go as far may have
+ * failed for that reason alone. */
+static bool is_answer(const struct content_task *t, const struct block *x, enum block_reach reach)
 {
 	return task_accepts(t, x->failed_ms) &&
-	       (until_ms || !x->until_ms || (x->status != -ENOENT && x->status != -ETIMEDOUT));
+	       (x->reach <= reach || (x->status != -ENOENT && x->status != -ETIMEDOUT));
 }
 
-static bool is_stalled(const struct content_task *t, const struct block *x, int64_t until_ms)
+static bool is_stalled(const struct content_task *t, const struct block *x)
 {
 	if (!x->remote)
 		return false;
 	if (x->state == BLOCK_ASKED)
 		return clock_mono_ms() - x->asked_ms >= STALLED_MS;
-	return is_answer(t, x, until_ms) && !x->until_ms &&
-	       (x->status == -ENOENT || x->status == -ETIMEDOUT);
+	return is_answer(t, x, BLOCK_ANYWHERE) && (x->status == -ENOENT || x->status == -ETIMEDOUT);
+}
+
+static bool is_overdue(const struct block *x, int64_t wait_ms)
+{
+	if (x->remote)
+		return is_missing(x) || clock_mono_ms() - x->asked_ms >= wait_ms;
+	return x->in_kubo && is_kubo_silent(&x->content->blocks);
+}
+
+/* Whether a running search has gone further, or taken longer, than @reach allows. */
+static bool is_out_of_reach(const struct block *x, enum block_reach reach)
+{
+	if (reach == BLOCK_ON_DISK)
+		return x->in_kubo;
+	return reach != BLOCK_ANYWHERE &&
+	       is_overdue(x, reach == BLOCK_SOON ? CONTENT_MOMENT_MS : 0);
+}
+
+bool block_is_overdue(const struct content_task *t, int64_t wait_ms)
+{
+	return t->awaited && is_overdue(t->awaited, wait_ms);
+}
+
+void block_hurry(struct content_task *t)
+{
+	struct block *x = t->awaited;
+
+	if (!x || !x->remote || x->is_needed)
+		return;
+	x->is_needed = true;
+	if (!list_empty(&x->turn)) {
+		list_del(&x->turn);
+		list_add(&t->content->blocks.queue[true], &x->turn);
+	}
 }
 
 /* Decoding scans all links, so a block that has some keeps the result, with an index. */
@@ -343,7 +422,8 @@ static int decode_once(struct content_task *t, struct block *x, const struct cid
 	return 0;
 }
 
-int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, struct unixfs *ret)
+int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
+	      struct unixfs *ret)
 {
 	struct content *c = t->content;
 	struct block *x = block_of(c, cid);
@@ -361,21 +441,17 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 	if (x->state == BLOCK_HERE)
 		return decode_once(t, x, cid, ret);
 	/* When the task runs again, its name may stand for a version that is complete here. */
-	if (t->incomplete && is_stalled(t, x, until_ms) && name_stalls(c, t->incomplete) &&
+	if (t->incomplete && is_stalled(t, x) && name_stalls(c, t->incomplete) &&
 	    task_may_wait(t) == 0)
 		return task_wait(t, &c->waiting);
-	if (until_ms && is_missing(x))
-		until_ms = 1; /* has passed */
-	if (x->state == BLOCK_FAILED && is_answer(t, x, until_ms))
+	if (t->is_hasty && reach == BLOCK_ANYWHERE)
+		reach = BLOCK_SOON;
+	if (x->state == BLOCK_FAILED ? is_answer(t, x, reach) : is_out_of_reach(x, reach))
 		return explain(t, x, cid);
 	if (x->state == BLOCK_FAILED && c->blocks.disk == KUBO_DISK_NONE &&
 	    task_accepts(t, c->blocks.down_ms)) {
 		t->error = c->blocks.down;
 		return t->error.code;
-	}
-	if (x->state == BLOCK_ASKED && x->remote && until_ms && until_ms <= clock_mono_ms()) {
-		note_missing(x);
-		return -ENOENT;
 	}
 	if (!c->kubo)
 		return err_set(&t->error, -ENETDOWN, "this peer runs offline (option --offline)");
@@ -385,9 +461,15 @@ int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, s
 	if (x->state == BLOCK_FAILED && !t->bulk) {
 		x->state = BLOCK_ASKED;
 		x->asked_ms = clock_mono_ms();
-		x->remote = false;
-		x->until_ms = until_ms;
+		x->in_kubo = x->remote = x->is_needed = false;
+		x->reach = reach;
 		list_add_tail(&c->blocks.wanted, &x->turn);
+	}
+	if (x->state == BLOCK_ASKED) {
+		/* A running request to other nodes keeps its timeout. */
+		if (reach < x->reach && (!x->remote || !list_empty(&x->turn)))
+			x->reach = reach;
+		t->awaited = x;
 	}
 	return task_wait(t, &c->waiting);
 }

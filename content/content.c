@@ -42,6 +42,7 @@ static void task_run(struct content_task *t)
 
 	list_del(&t->link);
 	t->bulk = false;
+	t->awaited = NULL;
 	t->incomplete = 0;
 	c->used_ms = t->began_ms;
 	c->running = t;
@@ -50,8 +51,10 @@ static void task_run(struct content_task *t)
 	c->running = NULL;
 	c->overlay.error = NULL;
 	durable_note_batches(c);
-	if (r == CONTENT_WAIT)
+	if (r == CONTENT_WAIT) {
+		block_hurry(t);
 		return;
+	}
 	list_del(&t->link); /* it may have asked for what it did not need */
 	if (t->listing)
 		listing_deinit(t->listing);

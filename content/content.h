@@ -27,6 +27,7 @@
 #define CONTENT_ROOT 1       /* the folder of all pins that have a name */
 #define CONTENT_NODE_BITS 56 /* the numbers of nodes are smaller than 2 to the power of this */
 
+struct block;
 struct content;
 struct merged;
 struct content_open; /* an open file or folder */
@@ -34,14 +35,16 @@ struct content_open; /* an open file or folder */
 /* How long the kernel may use an answer, in seconds. */
 #define CONTENT_FOR_EVER 86400.0
 #define CONTENT_SHORT 1.0
+#define CONTENT_GUESS 0.1  /* ls -l needs no second request for a name, and no guess stays */
 #define CONTENT_BURST 0.01 /* a program that uses many paths looks up a pin once for all */
 
 struct content_node {
 	struct stat st;        /* without owner; st_ino is the number of the node */
 	uint64_t shown_number; /* the inode number for the calling program */
 	double name_timeout, attr_timeout;
-	bool versions; /* it is a folder NAME~versions */
-	bool written;  /* a program has it open for writing */
+	bool provisional; /* Its type or its size is a guess, which the kernel must not keep. */
+	bool versions;    /* it is a folder NAME~versions */
+	bool written;     /* a program has it open for writing */
 	/* The last user who has created it or set its mode while the kernel knows it, with
 	 * content_task.is_guest; 0: there is none. */
 	uid_t guest;
@@ -55,9 +58,10 @@ struct content_task {
 	int (*run)(struct content_task *t);
 	void (*end)(struct content_task *t);
 	/* Facts about the program that cost a system call, so they are asked for when they are
-	 * needed. Both may be NULL. */
+	 * needed. Each may be NULL. */
 	void (*caller_program)(struct content_task *t, char *out, size_t cap);
 	bool (*caller_is_rm)(struct content_task *t);
+	bool (*caller_removes_trees)(struct content_task *t); /* It is rm -r. */
 	/* Set by the caller if the task writes to the disk, or must run after tasks that do: it
 	 * then never runs at once. */
 	bool changes;
@@ -90,7 +94,10 @@ struct content_task {
 	/* private */
 	struct list link;
 	int64_t began_ms;
-	bool bulk;           /* of this run: the blocks of the folder are on their way */
+	bool bulk;               /* of this run: the blocks of the folder are on their way */
+	struct block *awaited;   /* This run has last waited for this block; see block_hurry. */
+	bool is_hasty;           /* It waits only for a moment for any block. */
+	bool has_waited_in_vain; /* That was counted in its struct patience. */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
 	struct listing *listing; /* the entries read so far to check that a folder is empty */
 	bool lists;              /* it has called content_list */

@@ -11,6 +11,7 @@
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
 #include "util/buf.h"
+#include "util/timer.h"
 
 struct block;
 struct listing;
@@ -23,6 +24,10 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
  * wait behind those that ask other nodes. */
 #define CONTENT_LOCAL 16
 #define CONTENT_REMOTE 64
+/* Blocks that a task waits for may exceed that number, so that missing ones do not delay them. */
+#define CONTENT_REMOTE_NEEDED 256
+/* Reachable members answer in this time, and Kubo in twice this time. */
+#define CONTENT_MOMENT_MS timer_ms("files_moment", 1000)
 /* Time without an answer after which content counts as missing. */
 #define CONTENT_TIMEOUT_MS 15000
 /* A failure is the answer to questions that were asked up to this time later: the kernel repeats
@@ -41,8 +46,9 @@ struct blocks {
 	/* Of requests to Kubo alone, and to other nodes. */
 	struct list queue[2];
 	unsigned running[2];
-	unsigned n_bulk; /* running requests for folders */
-	int64_t down_ms; /* when Kubo last refused a connection, and how */
+	int64_t heard_ms; /* Kubo has owed an answer about its own blocks since this time. */
+	unsigned n_bulk;  /* running requests for folders */
+	int64_t down_ms;  /* when Kubo last refused a connection, and how */
 	struct err down;
 };
 
@@ -91,6 +97,25 @@ struct recent_link {
 	int64_t copy_ctime_ns, source_ctime_ns;
 	pid_t thread;
 	int64_t until_ms;
+};
+
+/* These are counted apart, so that missing content does not keep a program from other content. */
+enum miss_kind {
+	MISS_PINNED,   /* Kubo should have the pin. */
+	MISS_UNPINNED, /* Kubo is still to get the pin, or other members have it. */
+	MISS_HINTED,   /* The folder states the size of the file. */
+	MISS_KINDS
+};
+
+/* What a thread has lately asked for in vain. It limits the time and the requests that further
+ * missing blocks cost that thread, and no other one. */
+#define PATIENCES 16
+struct patience {
+	pid_t thread;
+	int64_t until_ms; /* The record is forgotten at this time. */
+	unsigned waits;
+	unsigned misses[MISS_KINDS];
+	bool is_hasty; /* Its lookups wait only for a moment, also inside of folders. */
 };
 
 /* What a name in files/ stands for. */
@@ -147,6 +172,8 @@ struct content {
 	struct list open;
 	struct recent_link links[RECENT_LINKS];
 	unsigned next_link;
+	struct patience patiences[PATIENCES];
+	unsigned next_patience;
 	const char *folder; /* the data folder; NULL: files/ cannot be changed */
 	struct segments segments;
 	struct durable log;
@@ -193,10 +220,21 @@ void blocks_init(struct blocks *b);
 void blocks_shrink(struct content *c, size_t bytes);
 /* Sends the requests that wait. Content's thread. */
 void blocks_ask(struct content *c);
-/* Decodes the block with this CID, which is valid until the task returns. @until_ms: other nodes
- * can answer until then, unless they were asked in vain in the last minute; 0: they can answer for
- * CONTENT_TIMEOUT_MS. */
-int block_get(struct content_task *t, const struct cid *cid, int64_t until_ms, struct unixfs *ret);
+/* How far the search for a block goes. Each value goes less far than the one before. */
+enum block_reach {
+	BLOCK_ANYWHERE, /* Other nodes can answer for CONTENT_TIMEOUT_MS. */
+	BLOCK_SOON,     /* Other nodes can answer until the block is overdue. */
+	BLOCK_IN_KUBO,
+	BLOCK_ON_DISK, /* The search costs no request. */
+};
+/* Decodes the block with this CID, which is valid until the task returns. */
+int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
+	      struct unixfs *ret);
+/* These two are about the last block for which block_get has returned CONTENT_WAIT in this run. It
+ * is overdue if Kubo hangs, or if other nodes have not sent it in @wait_ms, or were asked in vain
+ * in the last minute. The second function lets it overtake the blocks that were asked for ahead. */
+bool block_is_overdue(const struct content_task *t, int64_t wait_ms);
+void block_hurry(struct content_task *t);
 /* Adds a block that came with others. */
 void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
 /* The same for a block of a version, outside of any task. */
@@ -218,10 +256,26 @@ uint32_t bulk_after(const struct listing *l);
 /* ---- base.c ---- */
 
 extern const struct overlay_base base_ops;
-/* A pin is shown even if its first block is missing, as a folder. Other nodes can answer until
- * @until_ms. */
-int base_pin_attr(struct content_task *t, const struct cid *cid, int64_t pin_ns, int64_t until_ms,
-		  struct attr *ret);
+
+/* ---- guess.c ---- */
+
+/* These find the attributes of a pin, and of an entry of a folder. They are provisional for a pin
+ * whose block is overdue, for a raw file that only other nodes have, and for what rm -r misses. */
+int guess_pin_attr(struct content_task *t, const struct place *place, enum block_reach reach,
+		   struct attr *ret);
+int guess_entry_attr(struct content_task *t, const struct place *place, struct attr *ret);
+/* After one lookup has timed out, the next ones of that program wait only for a moment. */
+void guess_begin_lookup(struct content_task *t);
+void guess_note_timeout(struct content_task *t);
+/* Whether the program is rm -r, and does without the stored entries of @folder, which may be NULL.
+ * @result: of the attempt to read them, or 0 before it. */
+bool guess_skips_folder(struct content_task *t, struct node *folder, int result);
+/* Returns what the task names if it is such a folder, and otherwise NULL. */
+const struct node *guess_skipped_folder(struct content_task *t);
+/* Marks a guess in @t->found, and notes what the kernel is told about the node. */
+void guess_show(struct content_task *t, uint64_t number);
+/* Before a file is opened: waits for its real size. -ESTALE, -EIO: a wrong one was shown. */
+int guess_check_open(struct content_task *t, struct node *node);
 
 /* ---- names.c ---- */
 
@@ -232,6 +286,8 @@ int name_find(struct content *c, const char *versions, const char *name, struct 
 int name_present(struct content *c, const char *name, struct named_pin *ret);
 /* Whether files/ of this peer has made the pin @cid, whatever its name is now. */
 bool name_is_own_pin(struct content *c, const struct cid *cid);
+/* Whether the status of the pin @cid says that Kubo has its content. */
+bool name_is_pinned_here(struct content *c, const struct cid *cid);
 /* A block of the @incomplete version cannot be fetched. False: that is known already. */
 bool name_stalls(struct content *c, uint64_t incomplete);
 /* Finds the NAME of "NAME~k3q7xyza", which ends like @cid. False: @shown has another form. */
@@ -328,7 +384,6 @@ struct content_open {
 	struct listing listing;
 	bool is_listed;
 	bool looks_empty;  /* it is an earlier version, which rm removes as a whole */
-	int64_t until_ms;  /* until when a listing of pins asks other nodes */
 	uint64_t expected; /* the pins before this one have been looked up for it */
 	uint64_t asked;    /* the blocks of those before this one have been asked for */
 };

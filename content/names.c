@@ -444,6 +444,21 @@ bool name_is_own_pin(struct content *c, const struct cid *cid)
 	return version_is_made(&v) && peerid_equal(&v.writer, &c->cluster.self);
 }
 
+bool name_is_pinned_here(struct content *c, const struct cid *cid)
+{
+	struct status_row status;
+	struct store_txn *t;
+	struct pin_row row;
+	bool is_pinned;
+
+	if (store_read(c->store, &t) < 0)
+		return false;
+	is_pinned = pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+		    status.status == STATUS_PINNED;
+	store_read_end(t);
+	return is_pinned;
+}
+
 int name_present(struct content *c, const char *name, struct named_pin *ret)
 {
 	return find_in_root(c, name, false, ret);

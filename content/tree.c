@@ -8,9 +8,6 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-/* For all pins of a listing together. Reachable members answer in this time. */
-#define PATIENCE_MS 500
-
 /* ---- nodes ---- */
 
 static struct node *node_of(const struct content_task *t, uint64_t number)
@@ -54,13 +51,13 @@ void tree_show(struct content_task *t, const struct node *node)
 			.st_mtim = clock_timespec(attr->mtime_ns),
 			.st_ctim = clock_timespec(attr->ctime_ns) },
 		.shown_number = link && link->thread == t->thread ? link->source : node->number,
-		.name_timeout = node->parent == CONTENT_ROOT && !attr->provisional ? CONTENT_BURST
-										   : CONTENT_SHORT,
+		.name_timeout = node->parent == CONTENT_ROOT ? CONTENT_BURST : CONTENT_SHORT,
 		.attr_timeout = is_fixed ? CONTENT_FOR_EVER : CONTENT_SHORT,
 		.versions = node->role == NODE_VERSIONS,
 		.written = node->writers > 0,
 		.guest = node->guest,
 	};
+	guess_show(t, node->number);
 	if (link)
 		t->found.attr_timeout = 0;
 }
@@ -70,8 +67,11 @@ int content_lookup(struct content_task *t)
 	struct node *node, *folder = node_of(t, t->node);
 	int r = t->node == CONTENT_ROOT ? earlier_await_removal(t, t->name) : 0;
 
+	guess_begin_lookup(t);
 	if (r == 0)
 		r = overlay_lookup(&t->content->overlay, t->node, t->name, &node);
+	if (r == -ETIMEDOUT)
+		guess_note_timeout(t);
 	if (r != 0)
 		return r;
 	if (folder)
@@ -102,7 +102,7 @@ static int read_stored_target(void *arg, const struct base *base, uint64_t off, 
 			      struct buf *out)
 {
 	struct unixfs block;
-	const int r = block_get(arg, &base->cid, 0, &block);
+	const int r = block_get(arg, &base->cid, BLOCK_ANYWHERE, &block);
 
 	if (r != 0)
 		return r;
@@ -193,6 +193,8 @@ int content_open_file(struct content_task *t)
 	if (reads)
 		r = sync_await_in_open(t, &open->unstored);
 	if (r == 0)
+		r = guess_check_open(t, node);
+	if (r == 0)
 		r = sync_await_room(
 		    t, overlay_open(&t->content->overlay, node, t->flags, &open->file));
 	return end_open(t, open, r);
@@ -202,7 +204,7 @@ int content_open_file(struct content_task *t)
 int content_open_folder(struct content_task *t)
 {
 	struct content_open *open = tree_new_open(t);
-	const struct node *folder = node_of(t, t->node);
+	struct node *folder = node_of(t, t->node);
 	struct unixfs block;
 	struct place place;
 	int r = open ? sync_await_in_open(t, &open->unstored) : -ENOMEM;
@@ -212,9 +214,12 @@ int content_open_folder(struct content_task *t)
 	if (r == 0)
 		open->looks_empty = folder && earlier_is_removed(t, folder->parent);
 	if (r == 0 && !open->looks_empty && cid_defined(&place.cid) &&
+	    !guess_skips_folder(t, folder, 0) &&
 	    (place.kind == PLACE_BASE || (folder && folder->attr.provisional))) {
-		r = block_get(t, &place.cid, 0, &block);
-		if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
+		r = block_get(t, &place.cid, BLOCK_ANYWHERE, &block);
+		if (guess_skips_folder(t, folder, r))
+			r = 0;
+		else if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
 			r = -ESTALE; /* a pin whose type was not known */
 	}
 	return end_open(t, open, r);
@@ -282,14 +287,19 @@ int content_list(struct content_task *t)
 		listing_deinit(&open->listing);
 		open->is_listed = false;
 		open->expected = open->asked = 0;
-		open->until_ms = 0;
 	}
 	t->lists = true;
 	if (open->is_listed || open->looks_empty)
 		return 0;
 	r = overlay_resolve(&t->content->overlay, open->node, &place);
-	if (r == 0)
+	if (r != 0)
+		return r;
+	if (!guess_skips_folder(t, folder, 0))
 		r = listing_load(t, &open->listing, &place, folder ? folder->name : "");
+	if (guess_skips_folder(t, folder, r)) { /* only the entries of the overlay are left */
+		place.cid.len = 0;
+		r = listing_load(t, &open->listing, &place, "");
+	}
 	open->is_listed = r == 0;
 	if (r == 0 && folder && place.kind == PLACE_BASE)
 		folder->bulk_after = bulk_after(&open->listing);
@@ -318,7 +328,7 @@ bool content_entry(const struct content_open *o, uint64_t index, char name[NAME_
 	memcpy(name, o->listing.bytes.data + e->at + e->cid_len, e->name_len);
 	name[e->name_len] = '\0';
 	*ret_type = e->type;
-	if (!e->type && entry_cid(o, e, &cid) == 0 && cid_codec(&cid) == CODEC_RAW)
+	if (!e->type && entry_cid(o, e, &cid) == 0 && cid_codec(&cid) != CODEC_DAG_PB)
 		*ret_type = S_IFREG;
 	return true;
 }
@@ -329,18 +339,15 @@ int content_expect(struct content_task *t)
 	const struct listed *all = (const struct listed *)(const void *)o->listing.entries.data;
 	uint64_t n = o->listing.entries.len / sizeof(*all);
 	bool waits = false;
-	struct cid cid;
+	struct place pin = { .kind = PLACE_BASE };
 	struct attr a;
 
 	if (o->node != CONTENT_ROOT)
 		return 0;
-	if (!o->until_ms)
-		o->until_ms = clock_mono_ms() + PATIENCE_MS;
 	o->expected = o->expected < t->off ? t->off : o->expected;
 	for (uint64_t i = o->expected; i < t->off + CONTENT_PAGE && i < n; i++) {
-		if (all[i].cid_len > 0 && entry_cid(o, &all[i], &cid) == 0)
-			waits |=
-			    base_pin_attr(t, &cid, all[i].pin_ns, o->until_ms, &a) == CONTENT_WAIT;
+		if (all[i].cid_len > 0 && entry_cid(o, &all[i], &pin.cid) == 0)
+			waits |= guess_pin_attr(t, &pin, BLOCK_SOON, &a) == CONTENT_WAIT;
 		if (!waits)
 			o->expected = i + 1;
 		else if (o->asked == t->off + CONTENT_PAGE)

@@ -153,6 +153,11 @@ static bool is_rm(struct content_task *t)
 	return strcmp(program, "rm") == 0;
 }
 
+static bool removes_trees(struct content_task *t)
+{
+	return is_rm(t) && caller_is_recursive(t->thread);
+}
+
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
 {
 	CALL(req, ino);
@@ -196,6 +201,7 @@ static struct ask *ask_new(fuse_req_t req, uint64_t ino, const char *name, enum 
 	a->task.is_guest = content_rights_is_guest(a->fs, req);
 	a->task.caller_program = program_of;
 	a->task.caller_is_rm = is_rm;
+	a->task.caller_removes_trees = removes_trees;
 	a->req = req;
 	a->work = work;
 	a->reply = reply;

@@ -186,9 +186,9 @@ static int copy_extents(struct overlay *o, uint64_t from, uint64_t to)
 	return r;
 }
 
-/* @number: of the copy; 0: a new one. */
+/* @number: of the copy; 0: a new one, whose node is then returned in @ret. */
 static int copy(struct overlay *o, struct node *source, uint64_t folder, const char *name,
-		uint64_t number)
+		uint64_t number, struct node **ret)
 {
 	struct change *from = NULL;
 	struct place place;
@@ -228,14 +228,12 @@ static int copy(struct overlay *o, struct node *source, uint64_t folder, const c
 		redo_drop(&o->log, ITEM_EXTENT, content, UINT64_MAX);
 		redo_commit(&o->log, NULL, 0);
 	}
-	return r;
+	return r != 0 || number ? r : overlay_new_node(o, &inode, ret);
 }
 
 int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret)
 {
-	int r;
-
 	if (S_ISDIR(source->attr.mode))
 		return -EPERM;
 	if (source->writers > 0)
@@ -243,8 +241,7 @@ int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const 
 		    o->error, -EPERM,
 		    "a hard link in files/ is a copy, which would lack what a program still "
 		    "writes to this file: rename the file, or link it when it is closed");
-	r = copy(o, source, folder, name, 0);
-	return r != 0 ? r : overlay_lookup(o, folder, name, ret);
+	return copy(o, source, folder, name, 0, ret);
 }
 
 /* ---- removing ---- */
@@ -432,7 +429,7 @@ static int bring_back(struct overlay *o, uint64_t versions, const char *name, ui
 	int r = new_name ? overlay_lookup(o, versions, name, &node) : -ENOMEM;
 
 	if (r == 0)
-		r = copy(o, node, to_folder, to_name, node->number);
+		r = copy(o, node, to_folder, to_name, node->number, NULL);
 	if (r == 0) {
 		node->is_local = true;
 		node_move(&o->nodes, node, to_folder, new_name);

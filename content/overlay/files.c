@@ -4,11 +4,17 @@
 
 #include "content/overlay/internal.h"
 
-/* Copies the node up, and notes that the next batch changes it. */
-static int begin_edit(struct overlay *o, struct node *node, struct inode *ret)
+/* Copies the node up, and notes that the next batch changes it. @empties: the file is about to lose
+ * its content, so a guessed size does not matter. */
+static int begin_edit(struct overlay *o, struct node *node, bool empties, struct inode *ret)
 {
-	int r = overlay_copy_up(o, node, true, ret);
+	const bool drops_guess = empties && node->attr.provisional && !node->attr.opaque;
+	int r = overlay_copy_up(o, node, !drops_guess, ret);
 
+	if (r == 0 && drops_guess) {
+		ret->attr = node->attr;
+		ret->attr.provisional = false;
+	}
 	if (r == 0)
 		r = inode_touch(o, ret);
 	if (r != 0)
@@ -84,7 +90,7 @@ int overlay_set_attr(struct overlay *o, struct node *node, const struct attr_cha
 	if (r == 0 && change->size && !S_ISREG(node->attr.mode))
 		r = S_ISDIR(node->attr.mode) ? -EISDIR : -EINVAL;
 	if (r == 0)
-		r = begin_edit(o, node, &inode);
+		r = begin_edit(o, node, change->size && *change->size == 0, &inode);
 	if (r != 0)
 		return r;
 	if (change->size)
@@ -222,7 +228,7 @@ int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, co
 	if (r == 0)
 		r = overlay_check_room(o, n);
 	if (r == 0)
-		r = begin_edit(o, file->node, &inode);
+		r = begin_edit(o, file->node, false, &inode);
 	if (r == 0) {
 		redo_put_data(&o->log, inode.content, off, n);
 		if (off + n > inode.attr.size)
@@ -253,7 +259,7 @@ int overlay_allocate(struct overlay *o, struct overlay_file *file, uint64_t off,
 		return r;
 	r = overlay_check_room(o, 0);
 	if (r == 0)
-		r = begin_edit(o, file->node, &inode);
+		r = begin_edit(o, file->node, false, &inode);
 	if (r != 0)
 		return r;
 	if (zeroes)

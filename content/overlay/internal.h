@@ -13,6 +13,8 @@ int overlay_commit(struct overlay *o, const void *data, size_t n);
 int overlay_step(struct overlay *o, struct place *place, struct node *folder, const char *name);
 /* Where the node is now. Brings its attributes up to date. -ESTALE: something else is there. */
 int overlay_locate(struct overlay *o, struct node *node, struct place *ret);
+/* Makes the node of a new inode, with one reference. Unlike overlay_lookup, it never waits. */
+int overlay_new_node(struct overlay *o, const struct inode *inode, struct node **ret);
 /* Brings the node and its ancestors into the overlay, without their content. @edits: its content or
  * its attributes are about to change, not only its name. */
 int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret);

@@ -31,7 +31,7 @@ struct attr {
 	uint64_t size;
 	int64_t mtime_ns, ctime_ns;
 	bool untimed;     /* its block has no time, so @mtime_ns is that of the pin */
-	bool provisional; /* its first block was not available, so even its type is a guess */
+	bool provisional; /* its first block was not available, so its size or type is a guess */
 	bool opaque;      /* it is no UnixFS, and only looks like a file */
 };
 

@@ -45,7 +45,10 @@ struct node {
 	uint64_t under;  /* node_hash of the folder in which it has this CID; 0: unknown */
 
 	/* The overlay does not use these. */
-	uid_t guest;            /* see struct content_node */
+	uid_t guest;           /* see struct content_node */
+	uint64_t guessed_size; /* Programs have seen this guess since the last open; 0: none. */
+	bool shows_guess;      /* The kernel still has a guess as the size of the file. */
+	pid_t remover; /* This thread of rm -r does without the stored entries of the folder. */
 	int64_t stays_until_ms; /* of NAME~versions, also if it is empty */
 	/* A program has listed this folder of small files, and now probably reads it: all of its
 	 * blocks are asked for with the lookup that has this number from now. 0: no program has. */

@@ -301,11 +301,12 @@ static int attr_of_inode(struct overlay *o, const struct inode *inode, const str
 		return 0;
 	}
 	r = attr_of_base(o, place, inode->parent, strict, ret);
-	if (r == 0 && inode->changed) {
+	/* Of a file, only the size was a guess. */
+	if (r == 0 && (inode->changed || S_ISREG(inode->attr.mode))) {
 		ret->mode = (ret->mode & S_IFMT) | (inode->attr.mode & ~(mode_t)S_IFMT);
 		ret->mtime_ns = inode->attr.mtime_ns;
 		ret->ctime_ns = inode->attr.ctime_ns;
-		ret->untimed = false;
+		ret->untimed = !inode->changed;
 	}
 	return r;
 }
@@ -314,18 +315,26 @@ static int attr_of_inode(struct overlay *o, const struct inode *inode, const str
 static int attr_at(struct overlay *o, const struct place *place, uint64_t parent,
 		   const struct node *known, bool strict, struct attr *ret)
 {
+	const bool is_same = known && node_has_cid(known, &place->cid);
 	struct inode inode;
+	int r;
 
+	if (place->kind == PLACE_BASE && is_same && known->has_attr) {
+		*ret = known->attr;
+		if (ret->untimed)
+			ret->mtime_ns = place->untimed_ns;
+		return 0;
+	}
 	if (place->kind == PLACE_OVERLAY &&
 	    inode_find(o->log.map, ITEM_INODE, place->number, &inode))
-		return attr_of_inode(o, &inode, place, strict, ret);
-	if (place->kind != PLACE_BASE || !known || !known->has_attr ||
-	    !node_has_cid(known, &place->cid))
-		return attr_of_base(o, place, parent, strict, ret);
-	*ret = known->attr;
-	if (ret->untimed)
-		ret->mtime_ns = place->untimed_ns;
-	return 0;
+		r = attr_of_inode(o, &inode, place, strict, ret);
+	else
+		r = attr_of_base(o, place, parent, strict, ret);
+	/* A file may be open, so a guess must not replace what its node has learned. */
+	if (r == 0 && ret->provisional && is_same && !known->attr.provisional &&
+	    !S_ISDIR(known->attr.mode))
+		*ret = known->attr;
+	return r;
 }
 
 /* Whether the node still stands for what is at its path. */
@@ -377,6 +386,26 @@ int overlay_locate(struct overlay *o, struct node *node, struct place *ret)
 	return r != 0 ? r : refresh(o, node, ret, false);
 }
 
+/* The node of a file stands for one CID, so its path does not matter. */
+int overlay_confirm_size(struct overlay *o, struct node *node, bool strict)
+{
+	struct place place;
+	struct attr attr;
+	int r;
+
+	if (!node->attr.provisional || !S_ISREG(node->attr.mode) || node->cid_len == 0)
+		return 0;
+	place = (struct place){ .kind = PLACE_BASE, .blocks = node->blocks };
+	node_cid(node, &place.cid);
+	r = o->base->attr(o->arg, &place, node->parent, strict, &attr);
+	if (r != 0 || attr.provisional)
+		return r;
+	node->attr.size = attr.size;
+	node->attr.provisional = false;
+	node->has_attr = true;
+	return 0;
+}
+
 int overlay_attr(struct overlay *o, struct node *node)
 {
 	struct inode inode;
@@ -386,7 +415,7 @@ int overlay_attr(struct overlay *o, struct node *node)
 		return overlay_locate(o, node, &place);
 	if (inode_find(o->log.map, ITEM_INODE, node->number, &inode) && !inode.attr.provisional)
 		node->attr = inode.attr;
-	return 0;
+	return overlay_confirm_size(o, node, false);
 }
 
 /* ---- looking up ---- */
@@ -443,6 +472,15 @@ int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct 
 	node->under = place.kind == PLACE_BASE ? under : 0;
 	*ret = node;
 	return 0;
+}
+
+int overlay_new_node(struct overlay *o, const struct inode *inode, struct node **ret)
+{
+	struct place place;
+
+	enter_inode(inode, &place);
+	*ret = new_node(o, inode->parent, inode->name, &place, inode->attr, false);
+	return *ret ? 0 : -ENOMEM;
 }
 
 /* ---- copying up ---- */

@@ -130,6 +130,8 @@ int overlay_resolve(struct overlay *o, uint64_t folder, struct place *ret);
 int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct node **ret);
 /* Brings @node->attr up to date. */
 int overlay_attr(struct overlay *o, struct node *node);
+/* Replaces the guessed size of a file by the real one. @strict: as in overlay_base.attr. */
+int overlay_confirm_size(struct overlay *o, struct node *node, bool strict);
 /* Whether the overlay has the entry @name of the folder @place, or a whiteout for it. */
 bool overlay_hides(const struct overlay *o, const struct place *place, const char *name);
 /* Calls @each for the entries that the overlay adds to the folder. @type is 0 if it is not known.

@@ -43,7 +43,7 @@ static size_t n_blocks;
 static struct kubo *kubo;
 static struct list calls = { &calls, &calls };
 static unsigned n_calls, n_fetched, n_exports, n_waiting, n_adds;
-static bool is_away, gives_up;
+static bool is_away, is_hanging, gives_up;
 static void (*during_add)(void *arg);
 static void *during_arg;
 
@@ -91,6 +91,15 @@ void blocks_fake_away(bool away)
 {
 	pthread_mutex_lock(&lock);
 	is_away = away;
+	pthread_mutex_unlock(&lock);
+}
+
+void blocks_fake_hang(bool hangs)
+{
+	pthread_mutex_lock(&lock);
+	is_hanging = hangs;
+	gives_up = false;
+	fake_wake();
 	pthread_mutex_unlock(&lock);
 }
 
@@ -143,7 +152,7 @@ void blocks_fake_reset(void)
 	}
 	n_calls = n_fetched = n_exports = n_waiting = n_adds = 0;
 	during_add = NULL;
-	is_away = gives_up = false;
+	is_away = is_hanging = gives_up = false;
 }
 
 /* ---- the functions of ipfs/kubo.h ---- */
@@ -175,6 +184,8 @@ static int call_result(struct kubo_call *c, struct buf *ret, struct err *e)
 		return err_set(e, -ECANCELED, "context canceled");
 	if (is_away)
 		return err_set(e, -ECONNREFUSED, "connection refused");
+	if (is_hanging)
+		return gives_up ? err_set(e, -ETIMEDOUT, "timeout") : 1;
 	if (c->part) {
 		export_blocks(ret);
 		return 0;

@@ -19,6 +19,8 @@ void blocks_fake_add(const struct cid *cid, const void *p, size_t n, enum blocks
 void blocks_fake_give_up(void);
 /* Kubo does not run. */
 void blocks_fake_away(bool away);
+/* Kubo accepts requests, and answers none. This also ends the effect of blocks_fake_give_up. */
+void blocks_fake_hang(bool hangs);
 unsigned blocks_fake_calls(void);   /* so far */
 unsigned blocks_fake_fetched(void); /* of them, for blocks of other nodes */
 unsigned blocks_fake_exports(void); /* of them, for all blocks of a folder */

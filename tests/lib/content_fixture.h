@@ -275,6 +275,8 @@ static inline int setup(void **state)
 	struct err e = { 0 };
 
 	f = (struct fix){ 0 };
+	/* Nothing is guessed because the machine is busy. */
+	assert_int_equal(0, timer_init("files_moment=1h", NULL));
 	store_fix_setup(&f.store);
 	opt.store = f.store.store;
 	opt.data_folder = f.store.folder;

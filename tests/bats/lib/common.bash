@@ -70,6 +70,8 @@ journey_begin() {
 	export ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_abort=1:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
 	export UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
 	export TSAN_OPTIONS=${TSAN_OPTIONS:-}:handle_abort=1:log_path=$BATS_FILE_TMPDIR/reports/sanitizer
+	# On a busy machine, files/ would otherwise guess the attributes of content that is there.
+	export PINFS_TEST_TIMERS=files_moment=${PINFS_SLOW}s
 	export M C
 	M=$(mnt)
 	C=$(cfg)

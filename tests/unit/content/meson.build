@@ -3,6 +3,9 @@ content_fake = files('../../fakes/blocks_fake.c')
 test('content', executable('test_content', 'test_content.c', content_fake,
   dependencies: [content_dep, threads, unit]), suite: 'unit', protocol: 'tap', env: test_env)
 
+test('guess', executable('test_guess', 'test_guess.c', content_fake,
+  dependencies: [content_dep, threads, unit]), suite: 'unit', protocol: 'tap', env: test_env)
+
 test('changes', executable('test_changes', 'test_changes.c', content_fake,
   link_args: '-Wl,--wrap=uv_cond_timedwait', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)

@@ -3,7 +3,6 @@
 #include <errno.h>
 
 #include "tests/lib/content_fixture.h"
-#include "tests/lib/forward_clock.h"
 
 CONTENT_TEST(a_file_is_found_by_its_path_and_read)
 {
@@ -45,33 +44,6 @@ CONTENT_TEST(empty_and_inlined_files_are_read_without_kubo)
 	assert_int_equal(0, blocks_fake_calls());
 }
 
-CONTENT_TEST(pins_that_no_node_has_are_listed_soon)
-{
-	struct cid missing = add_file("missing", BLOCKS_FAKE_NOWHERE);
-	struct cid here = add_file("here", BLOCKS_FAKE_HERE);
-
-	pin(f, &missing, "missing", 1700000000);
-	pin(f, &here, "here", 1700000000);
-	assert_int_equal(strlen("missing here "), strlen(list(f, CONTENT_ROOT)));
-	assert_true(is_folder(f, "missing"));
-	assert_false(is_folder(f, "here"));
-}
-
-CONTENT_TEST(many_pins_that_no_node_has_are_listed_soon)
-{
-	struct cid cid;
-	char name[8];
-
-	for (int i = 0; i < 3 * CONTENT_PAGE; i++) {
-		snprintf(name, sizeof(name), "%03d", i);
-		cid = add_file(name, BLOCKS_FAKE_NOWHERE);
-		pin(f, &cid, name, 1700000000);
-	}
-	list(f, CONTENT_ROOT);
-	assert_true(is_folder(f, "000"));
-	assert_true(is_folder(f, "383"));
-}
-
 CONTENT_TEST(pins_whose_blocks_exceed_the_cache_are_listed)
 {
 	fill_cache(f);
@@ -108,24 +80,6 @@ CONTENT_TEST(a_stop_ends_all_waits)
 	content_stop(f->content);
 	for (size_t i = 0; i < 2; i++)
 		assert_int_equal(-ESHUTDOWN, finish(&j[i]));
-}
-
-CONTENT_TEST(a_pin_that_proves_to_be_a_file_is_looked_up_again)
-{
-	struct cid late = add_file("late", BLOCKS_FAKE_NOWHERE);
-	struct job j = { .task = { .node = CONTENT_ROOT, .name = "late" } };
-
-	pin(f, &late, "late", 1700000000);
-	begin(f, &j, content_lookup);
-	wait_for(blocks_fake_waiting, 1);
-	blocks_fake_give_up();
-	assert_int_equal(0, finish(&j));
-	assert_true(S_ISDIR(j.task.found.st.st_mode));
-	blocks_fake_add(&late, NULL, 0, BLOCKS_FAKE_HERE);
-	j.task.node = j.task.found.st.st_ino;
-	forward_clock_ms += 2000; /* the failure is no longer the answer */
-	begin(f, &j, work_list);
-	assert_int_equal(-ESTALE, finish(&j));
 }
 
 CONTENT_TEST(the_newest_pin_has_the_name_alone)
