@@ -112,7 +112,7 @@ static int check_empty(void *arg, const struct place *place)
 	r = t->listing ? listing_load(t, t->listing, place, NULL) : -ENOMEM;
 	if (r != 0)
 		return r;
-	return t->listing->entries.len > 0 || t->listing->omits ? -ENOTEMPTY : 0;
+	return t->listing->entries.len > 0 ? -ENOTEMPTY : 0;
 }
 
 /* ---- changes ---- */

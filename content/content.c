@@ -60,6 +60,8 @@ static void task_run(struct content_task *t)
 		listing_deinit(t->listing);
 	free(t->listing);
 	t->listing = NULL;
+	reading_free(t->reading);
+	t->reading = NULL;
 	t->end(t);
 }
 

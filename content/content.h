@@ -100,6 +100,7 @@ struct content_task {
 	bool has_waited_in_vain; /* That was counted in its struct patience. */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
 	struct listing *listing; /* the entries read so far to check that a folder is empty */
+	struct reading *reading; /* It has the bytes that a read has got so far. */
 	bool lists;              /* it has called content_list */
 	/* It waits until the changes before @seq are safe, or the log is on disk up to @disk_seq.
 	 */

@@ -5,17 +5,12 @@
 #include <string.h>
 
 #include "content/internal.h"
-#include "types/unixfs_index.h"
+#include "types/byte_map.h"
+#include "types/unixfs_names.h"
 
 #define ENTRIES_MAX (4 << 20)
 #define BLOCKS_AT_ONCE 128
 #define WALK_FILES 32 /* asked for ahead of a program */
-
-static int take_entry(const struct unixfs_entry *e, struct cid *ret_cid, uint64_t *ret_size)
-{
-	*ret_size = e->size;
-	return cid_from_bytes(e->cid, e->cid_len, ret_cid, NULL);
-}
 
 /* Asks for the file @e and those after it, unless it is here. */
 static void ask_next(struct content_task *t, struct unixfs_entry e, struct pb_reader entries)
@@ -37,47 +32,41 @@ static void ask_next(struct content_task *t, struct unixfs_entry e, struct pb_re
 
 /* A program that looks up one file after the other, in the order of the folder, walks through it.
  */
-static void follow_walk(struct content_task *t, struct node *folder, const struct unixfs *block,
-			const struct unixfs_entry *found, struct pb_reader rest)
+static void follow_walk(struct content_task *t, struct node *folder,
+			const struct unixfs_found *found)
 {
-	struct pb_reader after_last = block->entries;
+	struct pb_reader after_last = found->block.entries;
 	struct unixfs_entry next;
 
 	if (folder->after_last <= after_last.end - after_last.p && !t->bulk) {
 		after_last.p = after_last.end - folder->after_last;
-		if (unixfs_next(&after_last, &next) == 1 && next.cid == found->cid)
-			ask_next(t, *found, rest);
+		if (unixfs_next(&after_last, &next) == 1 && next.cid == found->entry.cid)
+			ask_next(t, found->entry, found->rest);
 	}
-	folder->after_last = rest.end - rest.p;
+	folder->after_last = found->rest.end - found->rest.p;
+}
+
+static int explain_damage(struct content_task *t, const struct cid *folder)
+{
+	return err_set(
+	    &t->error, -EBADMSG,
+	    "cannot read the folder %.100s: it is invalid UnixFS. Add it again from its source",
+	    cid_text(folder).s);
 }
 
 int folder_find(struct content_task *t, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size)
 {
-	size_t n = strlen(name);
-	struct pb_reader rest;
-	struct cid shard;
-	struct unixfs_entry e;
-	struct unixfs u;
-	int r;
+	const struct unixfs_folder blocks = { cid, block_get_for_task, t };
+	struct unixfs_found found;
+	const int r = unixfs_lookup(&blocks, name, strlen(name), &found);
 
-	cid_copy(&shard, cid);
-	for (unsigned level = 0;; level++) {
-		r = block_get(t, &shard, 0, &u);
-		if (r != 0)
-			return r;
-		if (u.type != UNIXFS_SHARD && (level > 0 || u.type != UNIXFS_FOLDER))
-			return level == 0 ? -ENOTDIR : -EBADMSG;
-		r = unixfs_index_find(&u, level, name, n, &e, &rest);
-		if (r == 0 && folder && u.type == UNIXFS_FOLDER)
-			follow_walk(t, folder, &u, &e, rest);
-		if (r < 0)
-			return r;
-		if (r == 0)
-			return take_entry(&e, ret_cid, ret_size);
-		if (take_entry(&e, &shard, ret_size) < 0)
-			return -EBADMSG;
-	}
+	if (r != 0)
+		return r == -EBADMSG ? explain_damage(t, cid) : r;
+	if (folder && found.block.type == UNIXFS_FOLDER)
+		follow_walk(t, folder, &found);
+	*ret_size = found.entry.size;
+	return cid_from_bytes(found.entry.cid, found.entry.cid_len, ret_cid, NULL);
 }
 
 /* ---- listings ---- */
@@ -101,18 +90,27 @@ static int add(struct listing *l, struct buf *to, struct listed e, const uint8_t
 	return r < 0 ? r : buf_append(to, &e, sizeof(e));
 }
 
-/* Other names cannot be the names of files. */
-static bool is_name(const char *p, size_t n)
+/* @link has no prefix. */
+static int add_entry(struct listing *l, const struct unixfs_entry *link, int64_t pin_ns)
 {
-	return n > 0 && n <= NAME_MAX && !memchr(p, '/', n) && !memchr(p, '\0', n) &&
-	       !(p[0] == '.' && (n == 1 || (n == 2 && p[1] == '.')));
+	struct listed e = { .cid_len = (uint16_t)link->cid_len,
+			    .size = link->size,
+			    .pin_ns = pin_ns };
+	char shown[UNIXFS_SHORT_MAX];
+
+	if (unixfs_name_fits(link->name, link->name_len)) {
+		e.name_len = (uint16_t)link->name_len;
+		return add(l, &l->entries, e, link->cid, link->name);
+	}
+	e.name_len = (uint16_t)unixfs_name_shorten(link->name, link->name_len, shown);
+	e.is_shortened = l->has_shortened = true;
+	return add(l, &l->entries, e, link->cid, shown);
 }
 
 static int add_block(struct listing *l, struct unixfs *u, int64_t pin_ns)
 {
-	unsigned prefix = u->type == UNIXFS_SHARD ? unixfs_prefix_len(u) : 0;
+	const unsigned prefix = unixfs_prefix_len(u);
 	struct unixfs_entry e;
-	struct listed x;
 	int r;
 
 	while ((r = unixfs_next(&u->entries, &e)) == 1) {
@@ -120,19 +118,48 @@ static int add_block(struct listing *l, struct unixfs *u, int64_t pin_ns)
 			return -EBADMSG;
 		if (unixfs_index_is_repeat(u, &e))
 			continue;
-		x = (struct listed){ .cid_len = (uint16_t)e.cid_len,
-				     .name_len = (uint16_t)(e.name_len - prefix),
-				     .size = e.size,
-				     .pin_ns = pin_ns };
-		if (prefix && x.name_len == 0)
-			r = add(l, &l->blocks, x, e.cid, "");
-		else if (is_name(e.name + prefix, x.name_len))
-			r = add(l, &l->entries, x, e.cid, e.name + prefix);
+		e.name += prefix;
+		e.name_len -= prefix;
+		if (prefix && e.name_len == 0)
+			r = add(l, &l->blocks, (struct listed){ .cid_len = (uint16_t)e.cid_len },
+				e.cid, "");
 		else
-			l->omits = true;
+			r = add_entry(l, &e, pin_ns);
 		if (r < 0)
 			return r;
 	}
+	return r;
+}
+
+static char *name_of(const struct listing *l, const struct listed *e)
+{
+	return (char *)l->bytes.data + e->at + e->cid_len;
+}
+
+/* Gives each shortened name the first form that no other entry has, as unixfs_lookup expects. */
+static int separate_short_forms(struct content_task *t, struct listing *l)
+{
+	struct listed *all = (struct listed *)(void *)l->entries.data,
+		      *end = all + count(&l->entries);
+	struct byte_map taken = { 0 };
+	int r = 0;
+
+	for (struct listed *e = all; r == 0 && e < end; e++)
+		if (!e->is_shortened && unixfs_name_looks_short(name_of(l, e), e->name_len))
+			r = byte_map_put(&taken, name_of(l, e), e->name_len, e);
+	for (struct listed *e = all; r == 0 && e < end; e++) {
+		if (!e->is_shortened)
+			continue;
+		while (r == 0 && byte_map_get(&taken, name_of(l, e), e->name_len))
+			if (!unixfs_name_advance(name_of(l, e), e->name_len))
+				r = err_set(&t->error, -EIO,
+					    "cannot list the folder: other entries have all short "
+					    "forms of a name. Rename %.*s",
+					    (int)e->name_len, name_of(l, e));
+		if (r == 0)
+			r = byte_map_put(&taken, name_of(l, e), e->name_len, e);
+	}
+	byte_map_deinit(&taken);
 	return r;
 }
 
@@ -166,9 +193,13 @@ static int load_content(struct content_task *t, struct listing *l, const struct 
 	}
 	if (r == -EFBIG)
 		err_set(&t->error, r, "the folder has more than %d entries", ENTRIES_MAX);
-	if (r == 0 && waits)
+	if (r != 0)
+		return r == -EBADMSG ? explain_damage(t, folder) : r;
+	if (waits)
 		return CONTENT_WAIT;
-	return r == 0 && l->blocks_read < count(&l->blocks) ? task_again(t) : r;
+	if (l->blocks_read < count(&l->blocks))
+		return task_again(t);
+	return l->has_shortened ? separate_short_forms(t, l) : 0;
 }
 
 /* @arg: the listing. */
@@ -219,7 +250,7 @@ static int apply_overlay(const struct overlay *o, struct listing *l, const struc
 	    !folder_has_entries(o->log.map, p->number))
 		return 0;
 	for (size_t i = 0; i < n; i++) {
-		memcpy(name, l->bytes.data + all[i].at + all[i].cid_len, all[i].name_len);
+		memcpy(name, name_of(l, &all[i]), all[i].name_len);
 		name[all[i].name_len] = '\0';
 		if (!overlay_hides(o, p, name))
 			all[kept++] = all[i];

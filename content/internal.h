@@ -9,7 +9,7 @@
 #include "content/upload.h"
 #include "content/writers.h"
 #include "ipfs/kubo_disk.h"
-#include "types/unixfs.h"
+#include "types/unixfs_cursor.h"
 #include "util/buf.h"
 #include "util/timer.h"
 
@@ -340,15 +340,16 @@ struct listing {
 	size_t blocks_read; /* the first ones */
 	uint64_t names_at;  /* of the root */
 	bool is_complete;   /* or it has failed; listing_load begins it anew */
-	bool omits;         /* entries whose names no file can have */
+	bool has_shortened; /* Some entry has a name that Linux cannot hold. */
 };
 struct listed {
 	size_t at;        /* in @bytes: of the CID; the name follows */
 	uint16_t cid_len; /* 0: it is in the overlay */
 	uint16_t name_len;
-	mode_t type;    /* S_IFMT; 0: not known */
-	uint64_t size;  /* of all blocks */
-	int64_t pin_ns; /* time of the pin */
+	bool is_shortened; /* The name is a short form, see types/unixfs_names.h. */
+	mode_t type;       /* S_IFMT; 0: not known */
+	uint64_t size;     /* of all blocks */
+	int64_t pin_ns;    /* time of the pin */
 };
 /* Reads the folder @p, by several runs of the task; begins again at another folder. @name: its own
  * one, for a folder of earlier versions. */
@@ -364,8 +365,25 @@ struct reader {
 	uint64_t next;     /* end of the last read */
 	uint64_t in_order; /* bytes read since a program last went elsewhere in the file */
 	uint64_t asked;    /* the blocks before this offset have been asked for */
+	struct unixfs_cursor cursor, ahead; /* The second one is for read-ahead. */
 };
+/* Sets the file, which may be the same as before. */
+void reader_open(struct reader *r, const struct cid *cid, uint64_t size);
 int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n, struct buf *out);
+void reader_deinit(struct reader *r);
+
+/* The range of a file for which a task waits. */
+struct reading {
+	struct cid cid;
+	uint64_t off;
+	size_t n;
+	struct buf bytes;     /* These are the first bytes of the range. */
+	uint64_t awaited_end; /* The block that the last run lacked ends at this offset. */
+};
+void reading_free(struct reading *reading);
+
+/* This is block_get as a unixfs_get_fn. */
+int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
 
 /* ---- tree.c ---- */
 

@@ -163,6 +163,7 @@ void tree_free_open(struct content *c, struct content_open *open, bool by_progra
 		overlay_close(&c->overlay, &open->file, by_program);
 	list_del(&open->link);
 	listing_deinit(&open->listing);
+	reader_deinit(&open->reader);
 	buf_deinit(&open->text);
 	free(open);
 }
@@ -252,11 +253,7 @@ static int read_stored_bytes(void *arg, const struct base *base, uint64_t off, s
 	struct content_task *t = arg;
 	struct reader *reader = &t->open->reader;
 
-	if (!cid_equal(&reader->cid, &base->cid)) {
-		cid_copy(&reader->cid, &base->cid);
-		reader->asked = 0;
-	}
-	reader->size = base->size;
+	reader_open(reader, &base->cid, base->size);
 	bulk_ask(t, node_of(t, t->open->file.node->parent));
 	return reader_get(t, reader, off, n, out);
 }

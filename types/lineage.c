@@ -7,6 +7,7 @@
 
 #include "types/hash.h"
 #include "types/name.h"
+#include "util/utf8.h"
 
 void lineage_deinit(struct lineage *lineage)
 {
@@ -170,10 +171,8 @@ int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_
  * whole characters beyond ASCII stay. */
 static void set_host(struct seen_writer *seen, const char *host)
 {
-	size_t n = strnlen(host, LINEAGE_HOST_MAX);
+	const size_t n = utf8_cut(host, strlen(host), LINEAGE_HOST_MAX);
 
-	while (n > 0 && (host[n] & 0xc0) == 0x80)
-		n--;
 	for (size_t i = 0; i < n; i++) {
 		const char c = host[i];
 		const bool stays = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||

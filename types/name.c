@@ -21,14 +21,6 @@ static void add_hash(const char *name, size_t n, char *at)
 		snprintf(at, 3, "%02x", hash[i]);
 }
 
-/* Do not cut within a UTF-8 character. */
-static size_t cut_at(const char *s, size_t n)
-{
-	while (n > 0 && ((unsigned char)s[n] & 0xc0) == 0x80)
-		n--;
-	return n;
-}
-
 size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 {
 	size_t keep;
@@ -38,7 +30,7 @@ size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 		out[n] = '\0';
 		return n;
 	}
-	keep = cut_at(name, NAME_FOLDER_MAX - HASH_TAIL);
+	keep = utf8_cut(name, n, NAME_FOLDER_MAX - HASH_TAIL);
 	memcpy(out, name, keep);
 	add_hash(name, n, out + keep);
 	return keep + HASH_TAIL;

@@ -42,7 +42,8 @@ static inline struct pb_reader pb_reader_of(const uint8_t *p, size_t n)
 int pb_next(struct pb_reader *r, struct pb_field *ret);
 
 /* Finds the last number and the last bytes of each field of a message whose number is below @n_ret,
- * and stores them at that index of @ret, which must be zero. -EBADMSG: the message is malformed. */
+ * and stores them at that index of @ret, which keeps its value for an absent field. -EBADMSG: the
+ * message is malformed. */
 int pb_last(const uint8_t *p, size_t n, struct pb_field *ret, unsigned n_ret);
 
 /* ---- writing: appends to @out, and does nothing after the first error ---- */

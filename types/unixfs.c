@@ -1,11 +1,17 @@
 #include "types/unixfs.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "types/unixfs_internal.h"
 #include "util/clock.h"
+#include "util/varint.h"
+
+#define FANOUT_MIN 8
+#define FANOUT_MAX 1024
+#define ABSENT UINT64_MAX /* stands for a number that a message lacks */
 
 static void decode_time(const struct pb_field *message, struct unixfs *ret)
 {
@@ -26,21 +32,74 @@ static void decode_time(const struct pb_field *message, struct unixfs *ret)
 	ret->mtime_ns = clock_ns_of(seconds, ns);
 }
 
-static int decode_shard(const struct pb_field *f, struct unixfs *ret)
+static const char *decode_shard(const struct pb_field *f, struct unixfs *ret)
 {
 	uint64_t fanout = f[DATA_FANOUT].value;
 
-	if (f[DATA_HASH].value != MURMUR3 || fanout < 8 || fanout > 1 << 16 ||
-	    fanout & (fanout - 1))
-		return -EBADMSG;
+	if (f[DATA_HASH].value != MURMUR3)
+		return "it is a sharded folder whose hash function is not murmur3-x64-64";
+	if (fanout < FANOUT_MIN || fanout > FANOUT_MAX || fanout & (fanout - 1))
+		return "it is a sharded folder whose fanout is no power of two from 8 to 1024";
 	ret->type = UNIXFS_SHARD;
 	ret->shard_bits = (unsigned)__builtin_ctzll(fanout);
-	return 0;
+	return NULL;
 }
 
+/* Reads the next number of "blocksizes", whose numbers can be single fields or packed: 1; 0: end;
+ * -EBADMSG. */
+static int next_size(struct unixfs *file, uint64_t *ret)
+{
+	struct pb_field f;
+	int n;
+
+	while (file->packed.p == file->packed.end) {
+		const int r = pb_next(&file->sizes, &f);
+
+		if (r != 1)
+			return r;
+		if (f.number == DATA_PARTS && f.wire == PB_VARINT) {
+			*ret = f.value;
+			return 1;
+		}
+		if (f.number == DATA_PARTS && f.wire == PB_BYTES)
+			file->packed = pb_reader_of(f.p, f.n);
+	}
+	n = varint_get(file->packed.p, (size_t)(file->packed.end - file->packed.p), 0, ret);
+	if (n < 0)
+		return -EBADMSG;
+	file->packed.p += n;
+	return 1;
+}
+
+/* The size of a file is that of its own bytes and its parts. A different @stated size does not
+ * matter without links, where no byte can be in the wrong place. */
+static const char *decode_file(uint64_t stated, struct unixfs *ret)
+{
+	struct unixfs rest = *ret;
+	struct unixfs_entry link;
+	size_t n_parts = 0;
+	uint64_t bytes;
+	int r;
+
+	ret->size = ret->n;
+	for (; (r = unixfs_next_part(&rest, &link, &bytes)) == 1; n_parts++) {
+		if (link.name_len > 0)
+			return "a link to one of its parts has a name";
+		if (bytes > INT64_MAX - ret->size)
+			return "its size exceeds 63 bits";
+		ret->size += bytes;
+	}
+	if (r < 0 || n_parts != ret->n_links)
+		return "a block does not have one number in \"blocksizes\" for each link";
+	if (n_parts > 0 && stated != ABSENT && stated != ret->size)
+		return "the \"filesize\" of a block is not the sum of its parts";
+	return NULL;
+}
+
+/* -EBADMSG: the block is not UnixFS, or it has a flaw. */
 static int decode_data(const struct pb_field *message, struct unixfs *ret)
 {
-	struct pb_field f[DATA_FIELDS] = { 0 };
+	struct pb_field f[DATA_FIELDS] = { [DATA_TYPE].value = ABSENT, [DATA_SIZE].value = ABSENT };
 
 	if (!message->p || pb_last(message->p, message->n, f, DATA_FIELDS) < 0)
 		return -EBADMSG;
@@ -52,28 +111,33 @@ static int decode_data(const struct pb_field *message, struct unixfs *ret)
 	switch (f[DATA_TYPE].value) {
 	case TYPE_RAW:
 	case TYPE_FILE:
-		/* Without links, the size is that of the bytes, whatever the field says. */
-		ret->size = ret->n_links > 0 ? f[DATA_SIZE].value : ret->n;
 		ret->sizes = pb_reader_of(message->p, message->n);
-		return ret->size <= INT64_MAX ? 0 : -EBADMSG;
+		ret->flaw = decode_file(f[DATA_SIZE].value, ret);
+		break;
 	case TYPE_FOLDER:
 		ret->type = UNIXFS_FOLDER;
-		return 0;
+		break;
 	case TYPE_SHARD:
-		return decode_shard(f, ret);
+		ret->flaw = decode_shard(f, ret);
+		break;
 	case TYPE_LINK:
 		ret->type = UNIXFS_LINK;
 		ret->size = ret->n;
-		return 0;
+		if (ret->n >= PATH_MAX || (ret->n > 0 && memchr(ret->data, '\0', ret->n)))
+			ret->flaw =
+			    "it is a symbolic link whose target is too long or has a NUL byte";
+		break;
 	default:
 		return -EBADMSG;
 	}
+	return ret->flaw ? -EBADMSG : 0;
 }
 
 /* A file with the bytes of the block. */
-static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret)
+static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, const char *flaw,
+		      struct unixfs *ret)
 {
-	*ret = (struct unixfs){ .type = UNIXFS_FILE, .size = n, .data = p, .n = n };
+	*ret = (struct unixfs){ .type = UNIXFS_FILE, .flaw = flaw, .size = n, .data = p, .n = n };
 	ret->opaque = cid_codec(cid) != CODEC_RAW;
 	return 0;
 }
@@ -85,7 +149,7 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	int r;
 
 	if (cid_codec(cid) != CODEC_DAG_PB)
-		return take_bytes(cid, p, n, ret);
+		return take_bytes(cid, p, n, NULL, ret);
 	*ret = (struct unixfs){ .entries = node };
 	while ((r = pb_next(&node, &field)) == 1) {
 		if (field.wire == PB_BYTES && field.number == NODE_DATA)
@@ -94,7 +158,7 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	}
 	if (r < 0)
 		return r;
-	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, ret) : 0;
+	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, ret->flaw, ret) : 0;
 }
 
 const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n)
@@ -139,32 +203,11 @@ int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret)
 
 int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *ret_bytes)
 {
-	struct pb_field f;
+	const int r = next_size(file, ret_bytes);
 
-	while (pb_next(&file->sizes, &f) == 1) {
-		if (f.number != DATA_PARTS || f.wire != PB_VARINT)
-			continue;
-		*ret_bytes = f.value;
-		return unixfs_next(&file->entries, ret) == 1 ? 1 : -EBADMSG;
-	}
-	return 0;
-}
-
-int unixfs_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
-		uint64_t *ret_from)
-{
-	struct unixfs rest = *file;
-	uint64_t bytes;
-
-	for (uint64_t from = file->n; from <= off && unixfs_next_part(&rest, ret, &bytes) == 1;
-	     from += bytes) {
-		if (off - from < bytes) {
-			ret->size = bytes;
-			*ret_from = from;
-			return 0;
-		}
-	}
-	return -EBADMSG;
+	if (r != 1)
+		return r;
+	return unixfs_next(&file->entries, ret) == 1 ? 1 : -EBADMSG;
 }
 
 /* ---- shards ---- */

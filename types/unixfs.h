@@ -21,6 +21,7 @@ enum unixfs_type {
 struct unixfs {
 	enum unixfs_type type;
 	bool opaque;         /* it has another format, and only looks like a file */
+	const char *flaw;    /* If it is opaque because it is invalid UnixFS, this is the reason. */
 	uint64_t size;       /* of a file or of the target of a link, in bytes */
 	const uint8_t *data; /* of a file: the bytes that this block has; target of a link */
 	size_t n;
@@ -29,12 +30,13 @@ struct unixfs {
 	bool has_time;            /* @mtime_ns is stored */
 	int64_t mtime_ns;         /* Unix time */
 	struct pb_reader entries; /* for unixfs_next */
-	struct pb_reader sizes;   /* of a file in several blocks: for unixfs_part */
+	struct pb_reader sizes;   /* of a file in several blocks: for unixfs_next_part */
+	struct pb_reader packed;  /* These sizes come before the rest of @sizes. */
 	size_t n_links;
 	const struct unixfs_index *index; /* It is NULL until unixfs_index_init. */
 };
 
-/* Blocks of other formats, and dag-pb without UnixFS, are files with the bytes of the block.
+/* Blocks of other formats, and dag-pb without valid UnixFS, are files with the bytes of the block.
  * -EBADMSG: damaged. */
 int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret);
 
@@ -63,12 +65,6 @@ int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret);
 /* The next block below a file, and the number of bytes of the file that are in it: 1; 0: end;
  * -EBADMSG. Advances the readers of @file. */
 int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *ret_bytes);
-
-/* Finds the block below a file that has the byte at @off, which is not in @data of @file. @ret_from
- * is the offset of its first byte, and the size of the entry that of its part of the file.
- * -EBADMSG: there is none. */
-int unixfs_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
-		uint64_t *ret_from);
 
 /* Decides in which shard a name is, by its highest bits first. It is the first half of
  * murmur3-x64-128 with the seed 0. */

@@ -58,6 +58,23 @@ static void index_folder(struct unixfs_index *index)
 		index->has_repeats |= compare_keys(&index->links[i - 1], &index->links[i]) == 0;
 }
 
+/* unixfs_decode has checked the links and their sizes. */
+static void index_file(struct unixfs_index *index)
+{
+	struct unixfs rest = index->block;
+	uint64_t end = rest.n, bytes;
+	struct unixfs_entry part;
+
+	for (; index->n < rest.n_links; index->n++) {
+		const uint32_t at = (uint32_t)(rest.entries.p - index->block.entries.p);
+
+		if (unixfs_next_part(&rest, &part, &bytes) != 1)
+			break;
+		end += bytes;
+		index->links[index->n] = (struct unixfs_index_link){ .key = end, .at = at };
+	}
+}
+
 void unixfs_index_init(struct unixfs_index *index, struct unixfs *block)
 {
 	assert(block->entries.end - block->entries.p <= UINT32_MAX);
@@ -65,6 +82,8 @@ void unixfs_index_init(struct unixfs_index *index, struct unixfs *block)
 	*index = (struct unixfs_index){ .block = *block };
 	if (block->type == UNIXFS_FOLDER || block->type == UNIXFS_SHARD)
 		index_folder(index);
+	else if (block->type == UNIXFS_FILE)
+		index_file(index);
 	index->is_damaged = index->n < block->n_links;
 }
 
@@ -101,21 +120,25 @@ static const struct unixfs_index_link *find_key(const struct unixfs *block,
 static struct pb_reader read_link(const struct unixfs *block, const struct unixfs_index_link *link,
 				  struct unixfs_entry *ret)
 {
-	struct pb_reader rest = { block->entries.p + link->at, block->entries.end };
+	struct pb_reader rest = block->index->block.entries; /* a listing advances @block */
 
+	rest.p += link->at;
 	unixfs_next(&rest, ret);
 	return rest;
 }
 
-int unixfs_index_find(const struct unixfs *folder, unsigned level, const char *name, size_t n,
-		      struct unixfs_entry *ret, struct pb_reader *ret_rest)
+int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash, const char *name,
+		      size_t n, struct unixfs_entry *ret, struct pb_reader *ret_rest)
 {
-	const struct unixfs_index_link key = { unixfs_hash(name, n), name, (uint32_t)n };
-	const struct unixfs_index_link *link = find_key(folder, &key);
+	const struct unixfs_index_link key = { hash, name, (uint32_t)n };
+	const struct unixfs_index_link *link =
+	    name ? find_key(folder, &key) : first_from(folder, &key);
 	const size_t prefix_len = unixfs_prefix_len(folder);
 	char prefix[UNIXFS_PREFIX_MAX + 1] = "";
 
-	if (prefix_len > 0 && unixfs_prefix_of(folder, level, key.key, prefix) < 0)
+	if (link && link->key != hash)
+		link = NULL;
+	if (prefix_len > 0 && unixfs_prefix_of(folder, level, hash, prefix) < 0)
 		return -EBADMSG;
 	if (prefix_len > 0 && !link) {
 		const struct unixfs_index_link shard = key_of(folder, prefix, prefix_len);
@@ -143,4 +166,19 @@ bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_ent
 	key = key_of(folder, link->name, link->name_len);
 	read_link(folder, find_key(folder, &key), &first);
 	return first.cid != link->cid;
+}
+
+int unixfs_index_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
+		      uint64_t *ret_from)
+{
+	const struct unixfs_index_link *link =
+	    first_from(file, &(struct unixfs_index_link){ .key = off + 1 });
+
+	assert(off >= file->n && off <= INT64_MAX);
+	if (!link)
+		return -EBADMSG;
+	read_link(file, link, ret);
+	*ret_from = link == file->index->links ? file->n : link[-1].key;
+	ret->size = link->key - *ret_from;
+	return 0;
 }

@@ -31,9 +31,18 @@ void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 
 /* The functions below need a block that has an index, or no links. */
 
+/* Reads such a block, which is valid at least until the next call. */
+typedef int (*unixfs_get_fn)(void *arg, const struct cid *cid, struct unixfs *ret);
+
 /* As unixfs_find, but also for a folder that is one block. Of entries with the same name, the first
- * one counts. @ret_rest reads the links after it. */
-int unixfs_index_find(const struct unixfs *folder, unsigned level, const char *name, size_t n,
-		      struct unixfs_entry *ret, struct pb_reader *ret_rest);
+ * one counts. If @name is NULL, any name with @hash does. @ret_rest reads the links after it. */
+int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash, const char *name,
+		      size_t n, struct unixfs_entry *ret, struct pb_reader *ret_rest);
 /* Tells whether an earlier link has the name of @link, which unixfs_next has returned. */
 bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_entry *link);
+
+/* Finds the block below a file that has the byte at @off, which is not in @data of @file. @ret_from
+ * is the offset of its first byte, and the size of the entry is that of its part of the file.
+ * -EBADMSG: there is none. */
+int unixfs_index_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
+		      uint64_t *ret_from);

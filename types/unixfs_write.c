@@ -132,6 +132,16 @@ int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 	return r < 0 ? r : end_shard(out, &used, attr);
 }
 
+int unixfs_write_plain(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
+		       struct buf *out)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = put_entry(out, false, 0, &entries[i]);
+	return r < 0 ? r : put_data(out, TYPE_FOLDER, NULL, 0, attr);
+}
+
 /* Writes a folder, or the shard for items that have the same indexes at all levels above. */
 static int put_node(struct folder *f, unsigned level, const struct item *items, size_t n,
 		    const struct unixfs *attr, struct cid *ret, uint64_t *ret_size)

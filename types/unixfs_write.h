@@ -23,6 +23,10 @@ typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *p, 
 int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size);
 
+/* Appends a folder as one block, with the entries in this order. A name can be empty. */
+int unixfs_write_plain(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
+		       struct buf *out);
+
 /* A split folder is a tree of shards. At each level, some bits of the hash of a name select its
  * index. An entry is in the first shard in which no other entry has its index. */
 #define UNIXFS_SHARD_BITS 8

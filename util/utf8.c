@@ -71,6 +71,17 @@ size_t utf8_clean(const void *data, size_t n, char *out, size_t cap)
 	return len;
 }
 
+size_t utf8_cut(const void *p, size_t n, size_t max)
+{
+	const uint8_t *text = p;
+
+	if (n <= max)
+		return n;
+	while (max > 0 && (text[max] & 0xc0) == 0x80)
+		max--;
+	return max;
+}
+
 size_t utf8_put(char out[UTF8_MAX], uint32_t rune)
 {
 	return (size_t)u8_uctomb((uint8_t *)out, rune, UTF8_MAX);

@@ -19,5 +19,8 @@ bool utf8_is_start(const uint8_t *p, size_t n);
 /* Copies the text, replacing each invalid byte by U+FFFD, and stops before a character that exceeds
  * @cap bytes; returns the length. @out may be NULL to compute the length only. */
 size_t utf8_clean(const void *p, size_t n, char *out, size_t cap);
+/* Length of the longest start of the text that has at most @max bytes, and ends between characters.
+ */
+size_t utf8_cut(const void *p, size_t n, size_t max);
 /* Writes @rune, which must be valid; returns the number of bytes. */
 size_t utf8_put(char out[UTF8_MAX], uint32_t rune);

@@ -14,7 +14,7 @@
 #include "util/bump.h"
 
 #define BUILD_MEMORY_MAX ((size_t)4 << 30)
-#define BUILD_DEPTH_MAX 16 /* a file's tree has at most this many levels */
+#define BUILD_DEPTH_MAX 16 /* a build follows a file's tree down to this level */
 
 /* A CID, and the size of all blocks below it. */
 struct link {
@@ -82,6 +82,7 @@ struct known_block {
 	struct summary summary;
 	const uint8_t *bytes; /* NULL: they are not kept */
 	size_t n;
+	struct unixfs_index *index; /* It is NULL until build_true_name needs it. */
 	bool is_unsent;
 	struct link replacement; /* the same folder with its new stamps, if it has a CID */
 };
@@ -100,6 +101,8 @@ int build_get(struct build *build, const struct cid *cid, struct buf *bytes, str
 /* Reads a block once for the whole build. The bytes of folders and shards are kept. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
 struct known_block *build_find(const struct build *build, const struct link *link); /* or NULL */
+/* If *@name is the short form of an entry of @folder, replaces it by the true name. */
+int build_true_name(struct build *build, const struct cid *folder, const char **name, size_t *n);
 /* Puts a block that has @below bytes of blocks below it. Those of folders stay in memory, since
  * later steps replace many of them. */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
@@ -124,12 +127,13 @@ struct folder_edit {
 	const struct entry_stamps *stamps; /* for build_stamped_folder; NULL: it inherits them */
 };
 
-/* Builds a folder from @base and the @n edits, which it reorders. @attr NULL: it keeps the mode and
- * the time of its base. *ret_differs: whether the untouched links differ from the entries of the
- * base. */
+/* Builds a folder from @base and the @n edits, which it reorders. Their names are those that
+ * programs see. @attr NULL: it keeps the mode and the time of its base. *ret_differs: whether the
+ * untouched links differ from the entries of the base. */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
-/* The same for a folder with stamps. The other entries keep those that count for @stamps->born. */
+/* The same for a folder with stamps, and for edits with true names. The other entries keep those
+ * that count for @stamps->born. */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
 			 struct link *ret);

@@ -4,6 +4,7 @@
 
 #include "content/overlay/build.h"
 #include "types/hash.h"
+#include "types/unixfs_names.h"
 
 /* ---- links ---- */
 
@@ -121,6 +122,46 @@ int build_load(struct build *build, const struct link *link, struct known_block 
 		(*ret)->is_unsent = build->resends && (*ret)->bytes;
 	buf_deinit(&bytes);
 	return r;
+}
+
+static int get_folder_block(void *arg, const struct cid *cid, struct unixfs *ret)
+{
+	struct build *build = arg;
+	struct known_block *known;
+	int r = build_load(build, &(struct link){ cid->bytes, cid->len }, &known);
+
+	/* To unixfs_lookup, -ENOENT would mean that the folder lacks the name. */
+	if (r < 0)
+		return r == -ENOENT ? -EIO : r;
+	if (!known->summary.is_folder)
+		return -ENOTDIR;
+	if (!known->index) {
+		r = unixfs_decode(cid, known->bytes, known->n, ret);
+		if (r < 0)
+			return r;
+		known->index = bump_alloc(&build->memory, unixfs_index_size(ret));
+		if (!known->index)
+			return build->memory.err;
+		unixfs_index_init(known->index, ret);
+	}
+	*ret = known->index->block;
+	return 0;
+}
+
+int build_true_name(struct build *build, const struct cid *folder, const char **name, size_t *n)
+{
+	const struct unixfs_folder blocks = { folder, get_folder_block, build };
+	struct unixfs_found found;
+	int r;
+
+	if (!unixfs_name_looks_short(*name, *n))
+		return 0;
+	r = unixfs_lookup(&blocks, *name, *n, &found);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	*name = found.entry.name;
+	*n = found.entry.name_len;
+	return 0;
 }
 
 /* ---- putting ---- */

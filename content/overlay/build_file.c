@@ -7,6 +7,13 @@
 #include <string.h>
 
 #include "content/overlay/build.h"
+#include "types/unixfs_cursor.h"
+
+struct path_block {
+	struct cid cid;
+	struct buf bytes, index;
+	struct unixfs block;
+};
 
 struct file {
 	struct build *build;
@@ -15,13 +22,11 @@ struct file {
 	size_t n_extents;
 	uint64_t size;
 	const struct unixfs *attr;
-	struct buf bytes, block; /* of a leaf */
-	/* The blocks of the base that were read last at each depth. */
-	struct {
-		struct cid cid;
-		struct buf bytes;
-		struct unixfs block;
-	} path[BUILD_DEPTH_MAX];
+	struct buf bytes, block;     /* of a leaf */
+	struct unixfs_cursor cursor; /* It reads the base. */
+	/* The blocks of the base that were read last at each depth, modulo the size of the array.
+	 */
+	struct path_block path[BUILD_DEPTH_MAX];
 };
 
 /* A subtree, with @bytes bytes of the file. */
@@ -118,43 +123,39 @@ static bool is_hole(const struct file *file, uint64_t from, uint64_t end)
 	return from >= end || from >= file->base->size;
 }
 
-static int get_on_path(struct file *file, unsigned depth, const struct cid *cid)
+static int get_on_path(void *arg, const struct cid *cid, struct unixfs *ret)
 {
-	int r;
+	struct file *file = arg;
+	struct path_block *last = &file->path[unixfs_cursor_depth(&file->cursor) % BUILD_DEPTH_MAX];
 
-	if (cid_equal(&file->path[depth].cid, cid))
-		return 0;
-	file->path[depth].cid.len = 0;
-	r = build_get(file->build, cid, &file->path[depth].bytes, &file->path[depth].block);
-	if (r == 0)
-		cid_copy(&file->path[depth].cid, cid);
-	return r;
+	if (!cid_equal(&last->cid, cid)) {
+		int r = build_get(file->build, cid, &last->bytes, &last->block);
+
+		last->cid.len = 0;
+		if (r == 0)
+			r = buf_reserve(&last->index, unixfs_index_size(&last->block));
+		if (r < 0)
+			return r;
+		unixfs_index_init((struct unixfs_index *)(void *)last->index.data, &last->block);
+		cid_copy(&last->cid, cid);
+	}
+	*ret = last->block;
+	return 0;
 }
 
 /* Reads from the base up to the end of a block, and returns the number of bytes. */
 static ssize_t read_base(struct file *file, uint64_t off, uint8_t *to, size_t n)
 {
-	struct unixfs_entry child;
-	uint64_t child_from;
-	struct cid cid;
+	const struct unixfs_file base = { &file->base->cid, file->base->size, get_on_path, file,
+					  file->build->io->error };
+	struct unixfs_span span;
+	const int r = unixfs_cursor_seek(&file->cursor, &base, off, &span);
 
-	cid_copy(&cid, &file->base->cid);
-	for (unsigned depth = 0; depth < BUILD_DEPTH_MAX; depth++, off -= child_from) {
-		const struct unixfs *block = &file->path[depth].block;
-		const int r = get_on_path(file, depth, &cid);
-
-		if (r < 0)
-			return r;
-		if (off < block->n) {
-			n = (size_t)smaller(n, block->n - off);
-			memcpy(to, block->data + off, n);
-			return (ssize_t)n;
-		}
-		if (unixfs_part(block, off, &child, &child_from) < 0 ||
-		    cid_from_bytes(child.cid, child.cid_len, &cid, NULL) < 0)
-			break;
-	}
-	return mismatch(file);
+	if (r < 0)
+		return r;
+	n = (size_t)smaller(n, span.n);
+	memcpy(to, span.p, n);
+	return (ssize_t)n;
 }
 
 static int read_bytes(struct file *file, uint64_t off, uint8_t *to, size_t n)
@@ -366,10 +367,10 @@ static int rewrite(struct file *file, const struct old *old, struct part *ret)
 	if (!old->is_last && (old->part.bytes == span(file, 0) ||
 			      is_overwritten(file, old->from, old->from + bytes)))
 		return new_tree(file, height, old->from, bytes, ret);
-	if (old->depth == BUILD_DEPTH_MAX ||
-	    cid_from_bytes(old->part.link.cid, old->part.link.cid_len, &cid, NULL) < 0)
+	if (cid_from_bytes(old->part.link.cid, old->part.link.cid_len, &cid, NULL) < 0)
 		return mismatch(file);
-	if (cid_codec(&cid) == CODEC_RAW)
+	/* What lies deeper than the limit is built anew from its bytes, as a balanced tree. */
+	if (cid_codec(&cid) == CODEC_RAW || old->depth == BUILD_DEPTH_MAX)
 		return rewrite_leaf(file, old, ret);
 	r = build_get(file->build, &cid, &data, &block);
 	if (r == 0 && block.n >= old->part.bytes)
@@ -426,8 +427,11 @@ int build_file(struct build *build, uint64_t content, uint64_t after, const stru
 		r = build_tree(&file, &root);
 	if (r == 0)
 		*ret = root.link;
-	for (size_t i = 0; i < BUILD_DEPTH_MAX; i++)
+	for (size_t i = 0; i < BUILD_DEPTH_MAX; i++) {
 		buf_deinit(&file.path[i].bytes);
+		buf_deinit(&file.path[i].index);
+	}
+	unixfs_cursor_deinit(&file.cursor);
 	buf_deinit(&file.bytes);
 	buf_deinit(&file.block);
 	buf_deinit(&extents);

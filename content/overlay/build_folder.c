@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "content/overlay/build.h"
+#include "types/unixfs_names.h"
 #include "util/order.h"
 
 /* A shard below the first one has at least two entries, each with a CID of version 0 and a name. */
@@ -173,12 +174,17 @@ static int read_slots(struct folder *folder, const struct unixfs_entry *link, st
 	while ((r = next_link(&reader, &entry)) == 1) {
 		const int high = entry.name_len >= 2 ? hex_digit(entry.name[0]) : -1;
 		const int low = high >= 0 ? hex_digit(entry.name[1]) : -1;
+		struct unixfs_entry *slot;
 
 		if (low < 0)
 			return -EBADMSG;
 		entry.name += 2;
 		entry.name_len -= 2;
-		slots[16 * high + low] = entry;
+		slot = &slots[16 * high + low];
+		if (slot->cid_len == 0) /* of entries with the same name, the first one counts */
+			*slot = entry;
+		else if (bytes_compare(slot->name, slot->name_len, entry.name, entry.name_len) != 0)
+			return -EBADMSG;
 	}
 	return r;
 }
@@ -269,12 +275,12 @@ static int collect_block(struct folder *folder, const struct unixfs *block, stru
 		entry.name += prefix;
 		entry.name_len -= prefix;
 		r = prefix > 0 ? keep_entry(folder->build, &entry) : 0;
-		if (r == 0 && entry.name_len > 0) {
+		if (r == 0 && (entry.name_len > 0 || prefix == 0)) {
 			const struct folder_edit edit = edit_of_entry(&entry);
 
 			*bytes += entry.name_len + entry.cid_len;
 			r = buf_append(entries, &edit, sizeof(edit));
-		} else if (r == 0 && prefix > 0) {
+		} else if (r == 0) {
 			r = buf_append(shards, &entry, sizeof(entry));
 		}
 		if (r < 0)
@@ -354,18 +360,11 @@ static int compare_names(const void *a, const void *b)
 	return bytes_compare(x->name, x->name_len, y->name, y->name_len);
 }
 
-static int take_block(void *arg, const struct cid *cid, const void *p, size_t n)
-{
-	return buf_append(arg, p, n);
-}
-
 static int write_one_block(struct folder *folder, const struct folder_edit *all, size_t n,
 			   const struct unixfs *attr, struct link *ret)
 {
 	struct unixfs_entry *entries = calloc(n + 1, sizeof(*entries));
 	struct buf block = BUF_INIT(0);
-	uint64_t blocks;
-	struct cid cid;
 	int r;
 
 	if (!entries)
@@ -373,7 +372,7 @@ static int write_one_block(struct folder *folder, const struct folder_edit *all,
 	for (size_t i = 0; i < n; i++)
 		entries[i] = entry_of_edit(&all[i]);
 	qsort(entries, n, sizeof(*entries), compare_names);
-	r = unixfs_write_folder(entries, n, attr, take_block, &block, &cid, &blocks);
+	r = unixfs_write_plain(entries, n, attr, &block);
 	if (r == 0)
 		r = put_folder_block(folder, &block, entries, n, ret);
 	buf_deinit(&block);
@@ -381,10 +380,33 @@ static int write_one_block(struct folder *folder, const struct folder_edit *all,
 	return r;
 }
 
-static int write_merged(struct folder *folder, const struct buf *merged, const struct unixfs *attr,
+/* A shard cannot have an entry with the empty name, so the entry gets the name that it was shown
+ * with. Its hash is 0, so it is the first one of @all, which are sorted before and after. */
+static int name_the_nameless(struct build *build, struct folder_edit *all, size_t n)
+{
+	struct folder_edit named;
+	char *name;
+
+	if (n == 0 || all->name_len > 0)
+		return 0;
+	named = *all;
+	named.name = name = bump_alloc(&build->memory, UNIXFS_SHORT_MAX);
+	if (!name)
+		return build->memory.err;
+	named.name_len = unixfs_name_shorten("", 0, name);
+	do
+		named.hash = unixfs_hash(name, named.name_len);
+	while (bsearch(&named, all, n, sizeof(*all), compare_edits) &&
+	       unixfs_name_advance(name, named.name_len));
+	*all = named;
+	qsort(all, n, sizeof(*all), compare_edits);
+	return 0;
+}
+
+static int write_merged(struct folder *folder, struct buf *merged, const struct unixfs *attr,
 			struct link *ret)
 {
-	const struct folder_edit *all = (const void *)merged->data;
+	struct folder_edit *all = (struct folder_edit *)(void *)merged->data;
 	const size_t n = merged->len / sizeof(*all);
 	struct folder split = { .build = folder->build, .stamps = folder->stamps };
 	struct unixfs_entry root = { .cid_len = 0 };
@@ -396,7 +418,9 @@ static int write_merged(struct folder *folder, const struct buf *merged, const s
 		bytes += all[i].name_len + all[i].link.cid_len;
 	if (bytes <= folder->build->limits->split_bytes)
 		return write_one_block(folder, all, n, attr, ret);
-	r = update_slot(&split, &root, 0, all, n, attr);
+	r = name_the_nameless(folder->build, all, n);
+	if (r == 0)
+		r = update_slot(&split, &root, 0, all, n, attr);
 	*ret = (struct link){ root.cid, root.cid_len, root.size };
 	return r;
 }
@@ -409,10 +433,11 @@ static int apply_edits(struct folder *folder, const struct base *base, const str
 {
 	struct buf entries = BUF_INIT(0), merged = BUF_INIT(0);
 	struct build *build = folder->build;
+	const bool has_nameless = folder->n_edits > 0 && folder->edits->name_len == 0;
 	uint64_t limit = UINT64_MAX;
 	int r = 0;
 
-	if (root->type == UNIXFS_SHARD && root->shard_bits == UNIXFS_SHARD_BITS) {
+	if (root->type == UNIXFS_SHARD && root->shard_bits == UNIXFS_SHARD_BITS && !has_nameless) {
 		struct unixfs_entry first = { base->cid.bytes, base->cid.len, "", 0, 0 };
 
 		r = update_slot(folder, &first, 0, folder->edits, folder->n_edits,
@@ -463,8 +488,12 @@ int build_folder(struct build *build, const struct base *base, struct folder_edi
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs)
 {
 	struct folder folder = { .build = build };
-	const int r = edit_folder(&folder, base, edits, n, attr, ret);
+	int r = 0;
 
+	for (size_t i = 0; r == 0 && cid_defined(&base->cid) && i < n; i++)
+		r = build_true_name(build, &base->cid, &edits[i].name, &edits[i].name_len);
+	if (r == 0)
+		r = edit_folder(&folder, base, edits, n, attr, ret);
 	*ret_differs = folder.differs;
 	return r;
 }

@@ -10,6 +10,7 @@
 
 #include "content/overlay/internal.h"
 #include "util/clock.h"
+#include "util/utf8.h"
 
 #define PARTIAL_STEM_MAX 200 /* so that the name also fits a pin */
 
@@ -20,11 +21,9 @@ bool draft_begins_with(int flags)
 
 void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1])
 {
-	int n = (int)strnlen(inode->name, PARTIAL_STEM_MAX);
+	const size_t n = utf8_cut(inode->name, strlen(inode->name), PARTIAL_STEM_MAX);
 
-	while (n > 0 && (inode->name[n] & 0xc0) == 0x80) /* within a character of UTF-8 */
-		n--;
-	memmove(ret, inode->name, (size_t)n);
+	memmove(ret, inode->name, n);
 	sprintf(ret + n, ".partial-%08x", inode->draft.partial);
 }
 

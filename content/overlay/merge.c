@@ -483,6 +483,14 @@ static int merge_entries(struct level *level, const struct stamped_entry *const 
 	return r < 0 ? r : copy_losers(level);
 }
 
+static int extend_path(struct merge *merge, struct entry_name folder)
+{
+	char room[UNIXFS_SHORT_MAX];
+	const struct entry_name shown = shown_name(folder, room);
+
+	return buf_printf(&merge->path, "%.*s/", (int)shown.n, shown.p);
+}
+
 /* One of the folders can be absent. */
 static int merge_folders(struct merge *merge, struct entry_name name,
 			 const struct stamped_entry *const entries[SIDES],
@@ -500,7 +508,7 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 			    "a path has more than %d folders: move its end to a higher folder",
 			    OVERLAY_DEPTH_MAX);
 	else if (merge->depth > 0)
-		r = buf_printf(&merge->path, "%.*s/", (int)name.n, name.p);
+		r = extend_path(merge, name);
 	merge->depth++;
 	if (r == 0)
 		r = merge_entries(level, entries);

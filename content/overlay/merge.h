@@ -19,5 +19,5 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
  * bytes.
  */
 int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
-		  struct entry_name stem, unsigned attempt, size_t name_max,
+		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret);

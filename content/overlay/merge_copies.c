@@ -7,8 +7,8 @@
 #include "content/overlay/merge.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
+#include "util/utf8.h"
 
-#define EXTENSION_MAX 16                    /* with its dot; a longer end is no extension */
 #define SUFFIX_MAX (sizeof("-journal") - 1) /* of a file of a unit */
 #define MARK_MAX (LINEAGE_HOST_MAX + 64)
 
@@ -78,20 +78,14 @@ static int write_mark(struct build *build, const struct lineage *seen, const str
 	return 0;
 }
 
-/* The length of ".odt", so that programs still know the type of the copy. */
-static size_t extension_len(struct entry_name name)
-{
-	const char *dot = memrchr(name.p, '.', name.n);
-	const size_t n = dot ? name.n - (size_t)(dot - name.p) : 0;
-
-	return n == name.n || n > EXTENSION_MAX ? 0 : n;
-}
-
 int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
-		  struct entry_name stem, unsigned attempt, size_t name_max, struct entry_name *ret)
+		  struct entry_name true_stem, unsigned attempt, size_t name_max,
+		  struct entry_name *ret)
 {
-	const size_t extension = extension_len(stem);
-	size_t kept = stem.n - extension, room = name_max - extension;
+	char short_form[UNIXFS_SHORT_MAX];
+	const struct entry_name stem = shown_name(true_stem, short_form);
+	const size_t extension = unixfs_name_extension(stem.p, stem.n);
+	size_t kept, room = name_max - extension;
 	char mark[MARK_MAX], *name;
 	const int r = write_mark(build, seen, unit, attempt, mark);
 
@@ -100,11 +94,7 @@ int conflict_stem(struct build *build, const struct lineage *seen, const struct 
 	for (size_t i = 1; i < UNIT_FILES; i++)
 		if (is_present(&unit->files[i]))
 			room = name_max - extension - SUFFIX_MAX;
-	if (kept > room - strlen(mark)) {
-		kept = room - strlen(mark);
-		while (kept > 0 && (stem.p[kept] & 0xc0) == 0x80) /* within a character of UTF-8 */
-			kept--;
-	}
+	kept = utf8_cut(stem.p, stem.n - extension, room - strlen(mark));
 	ret->n = kept + strlen(mark) + extension;
 	ret->p = name = bump_alloc(&build->memory, ret->n + 1);
 	if (!name)

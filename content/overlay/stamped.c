@@ -64,8 +64,7 @@ static int read_links(const struct stamped_folder *folder, struct unixfs block,
 		link.entry.inherits = !stamps_reader_next(stamps, &link.entry.stamps);
 		if (link.entry.inherits)
 			link.entry.stamps = inherited;
-		if (entry.name_len > 0)
-			ret->links[ret->n++] = link;
+		ret->links[ret->n++] = link;
 	}
 	qsort(ret->links, ret->n, sizeof(*ret->links), compare_links);
 	return r;
@@ -121,7 +120,7 @@ void stamped_close(struct stamped_folder *folder)
 
 static bool is_shard(const struct folder_block *block, const struct block_link *link)
 {
-	return link->name.n == block->prefix_len;
+	return block->prefix_len > 0 && link->name.n == block->prefix_len;
 }
 
 static int enter_shard(struct stamped_folder *folder, const struct folder_block *block,
@@ -440,6 +439,8 @@ int unit_file_name(struct build *build, struct entry_name stem, size_t file, str
 	*ret = stem;
 	if (file == 0) /* a stem such as "a-wal" is a file of the unit "a" */
 		return stem_of(stem).n == stem.n;
+	if (stem.n == 0) /* "-wal" is a stem of its own */
+		return 0;
 	name = bump_alloc(&build->memory, stem.n + n);
 	if (!name)
 		return build->memory.err;
@@ -447,6 +448,13 @@ int unit_file_name(struct build *build, struct entry_name stem, size_t file, str
 	memcpy(name + stem.n, unit_suffixes[file], n);
 	*ret = (struct entry_name){ name, stem.n + n };
 	return 1;
+}
+
+struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX])
+{
+	if (unixfs_name_fits(name.p, name.n))
+		return name;
+	return (struct entry_name){ room, unixfs_name_shorten(name.p, name.n, room) };
 }
 
 bool is_repository(struct entry_name name)
@@ -483,14 +491,18 @@ static int has_path(struct build *build, const struct stamped_entry *root, const
 	int r = 0;
 
 	while (r == 0 && *path && is_present(&entry)) {
-		const struct entry_name name = { path, strcspn(path, "/") };
+		struct entry_name name = { path, strcspn(path, "/") };
 		struct stamped_folder folder;
+		struct cid cid;
 
+		path += name.n + (path[name.n] == '/');
+		link_cid(&entry.link, &cid);
 		r = stamped_open(build, &entry, &folder);
+		if (r == 0)
+			r = build_true_name(build, &cid, &name.p, &name.n);
 		if (r == 0)
 			r = stamped_find(&folder, name, &entry);
 		stamped_close(&folder);
-		path += name.n + (path[name.n] == '/');
 	}
 	if (r == -ENOTDIR)
 		return 0;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "content/overlay/stamping.h"
+#include "types/unixfs_names.h"
 
 /* Bytes in the memory of the build. */
 struct entry_name {
@@ -76,6 +77,8 @@ void units_of_names(struct buf *names);
 /* The name of a file of the unit. 0: the unit cannot have that file. */
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
+/* Returns the name that programs see. A short form is written to @room. */
+struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]);
 /* A folder with such a name counts as one file. So does each conflict copy of it. */
 bool is_repository(struct entry_name name);
 

@@ -48,6 +48,23 @@ make_site() {
 	stored site "$D/site"
 }
 
+@test "a name that Linux cannot hold is shown in a short form, and later versions keep the true one" {
+	local long file cid
+	long=$(printf '%0300d.pdf' 0)
+	file=$(echo paper | ipfs add -Q --pin=false)
+	cid=$(jq -n --arg file "$file" '{Data: {"/": {bytes: "CAE"}}, Links: [$ARGS.positional[] | {Name: ., Hash: {"/": $file}}]}' \
+		--args .. "$long" a/b twice twice | ipfs dag put --store-codec=dag-pb)
+	echo '{"name":"odd"}' >"$M/pins/$cid.json"
+	cp -r "$F/odd" "$D/"
+	[ "$(cat "$D"/odd/* | uniq -c | xargs)" = "4 paper" ]
+	echo changed >>"$(echo "$F"/odd/000*~1.pdf)"
+	mv "$F"/odd/a_b~*~1 "$F/odd/moved"
+	sync "$F/odd"
+	[ "$(ipfs dag get "$(cid_of odd)" | jq -r '.Links[].Name' | xargs)" = ".. $long moved twice" ]
+	[ "$(ipfs cat "$(cid_of odd)/$long" | xargs)" = "paper changed" ]
+	rm -r "$F/odd"
+}
+
 @test "a folder gets the CID of ipfs add" {
 	make_site "$D/site"
 	seq 8000000 >"$D/site/several blocks of blocks"

@@ -9,6 +9,7 @@
 
 #include "cluster/versions/heads.h"
 #include "tests/sim/osim.h"
+#include "types/unixfs_names.h"
 #include "util/clock.h"
 
 #define CID_BYTES 36 /* of version 1, which the overlay writes */
@@ -135,7 +136,7 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 
 		entry.name += prefix;
 		entry.name_len -= prefix;
-		if (entry.name_len > 0)
+		if (entry.name_len > 0 || prefix == 0)
 			each(arg, &entry);
 		else
 			osim_each_entry(entry.cid, entry.cid_len, each, arg);
@@ -316,9 +317,15 @@ struct search {
 static void match(void *arg, const struct unixfs_entry *entry)
 {
 	struct search *search = arg;
+	char short_form[UNIXFS_SHORT_MAX];
+	const char *shown = entry->name;
+	size_t n = entry->name_len;
 
-	if (entry->name_len == strlen(search->name) &&
-	    memcmp(entry->name, search->name, entry->name_len) == 0)
+	if (!unixfs_name_fits(shown, n)) {
+		n = unixfs_name_shorten(shown, n, short_form);
+		shown = short_form;
+	}
+	if (n == strlen(search->name) && memcmp(shown, search->name, n) == 0)
 		search->found = *entry;
 }
 

@@ -212,6 +212,58 @@ CONTENT_TEST(a_read_in_the_middle_of_a_large_file_fetches_only_its_blocks)
 	assert_int_equal(2, blocks_fake_fetched());
 }
 
+static unsigned n_fetches_of_first_wait;
+
+static int work_counted_read(struct content_task *t)
+{
+	const int r = work_read(t);
+
+	if (r == CONTENT_WAIT && t->reading && !n_fetches_of_first_wait)
+		for (struct list *at = t->content->blocks.wanted.next;
+		     at != &t->content->blocks.wanted; at = at->next)
+			n_fetches_of_first_wait++;
+	return r;
+}
+
+CONTENT_TEST(a_read_of_many_small_blocks_asks_for_them_together_and_for_each_once)
+{
+	static uint8_t bytes[250 * 100];
+	struct cid large = add_large(250, 100);
+	struct job j = { .task.size = sizeof(bytes) };
+
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (uint8_t)(i / 100);
+	pin(f, &large, "large", 1700000000);
+	j.task.node = look_up(f, CONTENT_ROOT, "large");
+	begin(f, &j, work_counted_read);
+	assert_int_equal(0, finish(&j));
+	assert_int_equal(sizeof(bytes), j.task.buf.len);
+	assert_memory_equal(bytes, j.task.buf.data, sizeof(bytes));
+	assert_int_equal(250, blocks_fake_fetched());
+	assert_in_range(n_fetches_of_first_wait, CONTENT_REMOTE, 249);
+	buf_deinit(&j.task.buf);
+}
+
+CONTENT_TEST(each_entry_is_listed_once_with_a_name_that_finds_it)
+{
+	const struct cid first = add_file("first", BLOCKS_FAKE_HERE);
+	const struct cid other = add_file("other", BLOCKS_FAKE_HERE);
+	const struct link files[] = { { "b", first },
+				      { "", first },
+				      { "b", other },
+				      { "", other },
+				      { "_~0000000000000000~1", other } };
+	const struct cid site = add_folder(files, ARRAY_LEN(files), BLOCKS_FAKE_HERE);
+	uint64_t node;
+
+	pin(f, &site, "site", 1700000000);
+	node = look_up(f, CONTENT_ROOT, "site");
+	assert_string_equal("b _~0000000000000000~2 _~0000000000000000~1 ", list(f, node));
+	expect_text(f, look_up(f, node, "b"), "first");
+	expect_text(f, look_up(f, node, "_~0000000000000000~2"), "first");
+	expect_text(f, look_up(f, node, "_~0000000000000000~1"), "other");
+}
+
 CONTENT_TEST(a_read_of_a_part_that_kubo_has_lost_fails)
 {
 	static uint8_t part[100000];

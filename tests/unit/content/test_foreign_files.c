@@ -345,6 +345,20 @@ TEST(appending_again_and_again_stays_cheap)
 	}
 }
 
+TEST(a_file_that_is_deeper_than_a_build_follows_can_be_changed)
+{
+	static const struct shape chain = { "chain", 10, 1, .inner_bytes = 10 };
+
+	for (unsigned seed = 1; seed <= 12; seed++) {
+		begin(&chain, 700, seed);
+		for (int version = 0; version < 6; version++) {
+			change_at_random();
+			store();
+		}
+		end();
+	}
+}
+
 /* Kubo would have to fetch them if only another peer has them. */
 TEST(blocks_that_are_overwritten_are_not_read)
 {

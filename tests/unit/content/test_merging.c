@@ -7,6 +7,8 @@
 
 #include "content/overlay/stamping.h"
 #include "tests/unit/content/overlay_peer.h"
+#include "types/unixfs_names.h"
+#include "util/order.h"
 
 #define HEADS_MAX 4
 #define DEPTH 300
@@ -317,6 +319,146 @@ MERGE_TEST(a_folder_that_is_made_again_does_not_get_its_old_files_from_a_merge)
 	assert_file(top(here, "site"), "fresh", "here");
 	assert_file(top(here, "site"), "new", "there");
 	assert_int_equal(-ENOENT, overlay_remove(here, top(here, "site"), "0", false));
+}
+
+/* ---- names that Linux cannot hold ---- */
+
+struct odd_name {
+	const char *p;
+	size_t n;
+	char shown[UNIXFS_SHORT_MAX + 1];
+	unsigned stored; /* This counts the entries of the present version with the true name. */
+};
+
+static struct odd_name odd(const char *p, size_t n)
+{
+	struct odd_name name = { p, n };
+
+	unixfs_name_shorten(p, n, name.shown);
+	return name;
+}
+
+/* Adds a folder in which all entries link to @child. */
+static struct stored add_odd_folder(const struct odd_name *names, size_t n,
+				    const struct stored *child)
+{
+	struct buf block = BUF_INIT(0);
+	struct unixfs_entry entries[8];
+	struct stored folder;
+
+	for (size_t i = 0; i < n; i++)
+		entries[i] = (struct unixfs_entry){ child->cid.bytes, child->cid.len, names[i].p,
+						    names[i].n, child->blocks };
+	assert_int_equal(0, unixfs_write_plain(entries, n, NULL, &block));
+	peer_add_block(CODEC_DAG_PB, 1, &block, n * child->blocks, &folder);
+	buf_deinit(&block);
+	return folder;
+}
+
+static struct stored add_odd_files(const struct odd_name *names, size_t n)
+{
+	struct buf block = BUF_INIT(0);
+	struct stored file;
+
+	assert_int_equal(0, unixfs_write_leaf("old", 3, NULL, &block));
+	peer_add_block(CODEC_DAG_PB, 1, &block, 0, &file);
+	buf_deinit(&block);
+	return add_odd_folder(names, n, &file);
+}
+
+static void count_name(void *arg, const struct unixfs_entry *entry)
+{
+	struct odd_name *name = arg;
+
+	name->stored += bytes_compare(name->p, name->n, entry->name, entry->name_len) == 0;
+}
+
+static unsigned times_stored(struct odd_name name)
+{
+	struct cid cid;
+
+	assert_int_equal(1, peer_pins("site", &cid));
+	osim_each_entry(cid.bytes, cid.len, count_name, &name);
+	return name.stored;
+}
+
+MERGE_TEST(entries_keep_their_true_names_through_edits_and_merges_in_shards)
+{
+	static const char zeros[300];
+	const struct odd_name names[] = { odd(zeros, sizeof(zeros)), odd("a/b", 3), odd(".", 1),
+					  odd("..", 2), odd("a/b", 3) };
+	const struct stored site = add_odd_files(names, 5);
+
+	osim_add_pin("site", &site.cid);
+	write_file(here, top(here, "site"), names[1].shown, "here");
+	assert_int_equal(0, overlay_remove(there, top(there, "site"), names[2].shown, false));
+	assert_int_equal(0, overlay_rename(there, top(there, "site"), names[3].shown,
+					   top(there, "site"), "moved", 0));
+	store_both_and_merge();
+	for (size_t i = 0; i < 4; i++)
+		assert_int_equal(i < 2, times_stored(names[i]));
+	assert_file(top(here, "site"), names[1].shown, "here");
+	assert_file(top(here, "site"), "moved", "old");
+	write_file(here, top(here, "site"), names[0].shown, "again");
+	assert_int_equal(0, overlay_remove(here, top(here, "site"), names[1].shown, false));
+	peer_store();
+	assert_int_equal(1, times_stored(names[0]));
+	assert_int_equal(0, times_stored(names[1]));
+	assert_file(top(here, "site"), names[0].shown, "again");
+}
+
+MERGE_TEST(the_empty_name_stays_until_its_folder_is_split)
+{
+	const struct odd_name empty = odd("", 0);
+	const struct stored site = add_odd_files(&empty, 1);
+
+	osim_add_pin("site", &site.cid);
+	write_file(here, top(here, "site"), "-wal", "here");
+	write_file(there, top(there, "site"), empty.shown, "there");
+	store_both_and_merge();
+	assert_int_equal(1, times_stored(empty));
+	assert_file(top(here, "site"), empty.shown, "there");
+	for (char name[] = "a"; *name <= 'f'; name[0]++)
+		write_file(here, top(here, "site"), name, "here");
+	peer_store();
+	assert_int_equal(0, times_stored(empty));
+	assert_file(top(here, "site"), empty.shown, "there");
+}
+
+MERGE_TEST(an_edit_of_the_empty_name_survives_a_merge_with_a_split_folder)
+{
+	const struct odd_name empty = odd("", 0);
+	const struct stored site = add_odd_files(&empty, 1);
+
+	osim_add_pin("site", &site.cid);
+	for (char name[] = "a"; *name <= 'f'; name[0]++)
+		write_file(here, top(here, "site"), name, "here");
+	write_file(there, top(there, "site"), empty.shown, "there");
+	store_both_and_merge();
+	assert_file(top(here, "site"), empty.shown, "old");
+	assert_file(top(here, "site"), "_~0000000000000000~2", "there");
+}
+
+MERGE_TEST(a_conflict_is_listed_with_the_names_that_programs_see)
+{
+	const struct odd_name file = odd("a\0b", 3), folder = odd("c/d", 3);
+	const struct stored files = add_odd_files(&file, 1),
+			    site = add_odd_folder(&folder, 1, &files);
+	struct heads merged = { .n = 0 };
+	char path[2 * NAME_MAX];
+
+	osim_add_pin("site", &site.cid);
+	write_file(here, peer_node(here, top(here, "site"), folder.shown)->number, file.shown,
+		   "here");
+	write_file(there, peer_node(there, top(there, "site"), folder.shown)->number, file.shown,
+		   "there");
+	store_both_and_merge();
+	osim_each_pin(add_head, &merged);
+	snprintf(path, sizeof(path), "%s/%s.conflict-here-" TIME, folder.shown, file.shown);
+	assert_string_equal(path, (const char *)merged.v[0].conflicts.data);
+	assert_file(peer_node(here, top(here, "site"), folder.shown)->number, strchr(path, '/') + 1,
+		    "here");
+	free_heads(&merged);
 }
 
 /* ---- versions that do not become safe ---- */

@@ -99,6 +99,23 @@ TEST(other_formats_are_files_with_the_bytes_of_the_block)
 	assert_int_equal(3, u.size);
 }
 
+TEST(what_cannot_be_shown_whole_has_a_flaw)
+{
+	static const char *const blocks[] = {
+		"0a0708052822308010", /* a shard with the fanout 2048 */
+		"0a0708052812308002", /* a shard with another hash function */
+		"0a0708041203610062", /* a link whose target has a NUL byte */
+	};
+	struct unixfs u;
+
+	for (size_t i = 0; i < sizeof(blocks) / sizeof(*blocks); i++) {
+		assert_int_equal(0, decode(blocks[i], &u));
+		assert_true(u.flaw && u.opaque && u.size > 0);
+	}
+	assert_int_equal(0, decode("0a03120161", &u)); /* without a type, it is not UnixFS */
+	assert_true(!u.flaw && u.opaque);
+}
+
 TEST(a_truncated_block_is_rejected)
 {
 	struct unixfs u;
