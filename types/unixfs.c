@@ -133,12 +133,19 @@ static int decode_data(const struct pb_field *message, struct unixfs *ret)
 	return ret->flaw ? -EBADMSG : 0;
 }
 
-/* A file with the bytes of the block. */
-static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, const char *flaw,
+/* A file with the bytes of the block. If @decoded has a flaw, its mode and its time still count. */
+static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs decoded,
 		      struct unixfs *ret)
 {
-	*ret = (struct unixfs){ .type = UNIXFS_FILE, .flaw = flaw, .size = n, .data = p, .n = n };
+	*ret = (struct unixfs){
+		.type = UNIXFS_FILE, .flaw = decoded.flaw, .size = n, .data = p, .n = n
+	};
 	ret->opaque = cid_codec(cid) != CODEC_RAW;
+	if (decoded.flaw) {
+		ret->mode = decoded.mode;
+		ret->has_time = decoded.has_time;
+		ret->mtime_ns = decoded.mtime_ns;
+	}
 	return 0;
 }
 
@@ -149,7 +156,7 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	int r;
 
 	if (cid_codec(cid) != CODEC_DAG_PB)
-		return take_bytes(cid, p, n, NULL, ret);
+		return take_bytes(cid, p, n, (struct unixfs){ .flaw = NULL }, ret);
 	*ret = (struct unixfs){ .entries = node };
 	while ((r = pb_next(&node, &field)) == 1) {
 		if (field.wire == PB_BYTES && field.number == NODE_DATA)
@@ -158,7 +165,7 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	}
 	if (r < 0)
 		return r;
-	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, ret->flaw, ret) : 0;
+	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, *ret, ret) : 0;
 }
 
 const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n)

@@ -112,6 +112,8 @@ TEST(what_cannot_be_shown_whole_has_a_flaw)
 		assert_int_equal(0, decode(blocks[i], &u));
 		assert_true(u.flaw && u.opaque && u.size > 0);
 	}
+	assert_int_equal(0, decode("0a0a0805282230801038c003", &u)); /* it stays private */
+	assert_true(u.flaw && u.mode == 0700);
 	assert_int_equal(0, decode("0a03120161", &u)); /* without a type, it is not UnixFS */
 	assert_true(!u.flaw && u.opaque);
 }
