@@ -174,7 +174,7 @@ static enum miss_kind kind_of_pin(struct content_task *t, const struct cid *cid)
 int guess_pin_attr(struct content_task *t, const struct place *place, enum block_reach reach,
 		   struct attr *ret)
 {
-	const struct patience *patience = patience_find(t);
+	struct patience *patience = patience_find(t);
 	enum miss_kind kind = MISS_KINDS;
 	int r;
 
@@ -185,6 +185,8 @@ int guess_pin_attr(struct content_task *t, const struct place *place, enum block
 		reach = wait_ms_of(patience) > 0 ? BLOCK_SOON : BLOCK_IN_KUBO;
 		if (patience->misses[kind] >= MISSES_MAX)
 			reach = BLOCK_ON_DISK;
+		if (t->lists && t->off > 0) /* a listing has one budget, however long it takes */
+			patience->until_ms = t->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
 	}
 	r = read_attr(t, place, reach, ret);
 	if (!is_miss(t, r))
