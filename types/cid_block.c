@@ -1,9 +1,11 @@
 #include "types/cid_block.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "types/hash.h"
 #include "util/base_enc.h"
+#include "util/container.h"
 #include "util/varint.h"
 
 /* Kubo refuses digests of other lengths. A short one could also be that of another block. */
@@ -55,40 +57,72 @@ static const struct {
 	{ 0xb260, "69217a3079908094e11121d042354a7c1f55b6482ca1a51e1b250dfd1ed0eef9" },
 };
 
-/* A multihash can have only the first bytes of a digest. */
-static bool is_empty_digest(uint64_t function, const uint8_t *digest, size_t n)
+/* A multihash can have only the first @n bytes of a digest. False: no such digest is known. */
+static bool find_empty_digest(uint64_t function, size_t n, uint8_t ret[DIGEST_MAX])
 {
-	uint8_t empty[DIGEST_MAX];
-
 	if (n < DIGEST_MIN || n > DIGEST_MAX)
 		return false;
 	if (function >= MULTIHASH_BLAKE2B + n && function <= MULTIHASH_BLAKE2B + BLAKE2B_MAX) {
-		hash_blake2b(empty, (size_t)(function - MULTIHASH_BLAKE2B), "", 0);
-		return memcmp(empty, digest, n) == 0;
+		hash_blake2b(ret, (size_t)(function - MULTIHASH_BLAKE2B), "", 0);
+		return true;
 	}
-	for (size_t i = 0; i < sizeof(empty_digests) / sizeof(*empty_digests); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(empty_digests); i++) {
 		const char *hex = empty_digests[i].hex;
 
 		if (empty_digests[i].function == function)
 			return strlen(hex) >= 2 * n &&
-			       base16_decode(hex, 2 * n, empty, sizeof(empty)) > 0 &&
-			       memcmp(empty, digest, n) == 0;
+			       base16_decode(hex, 2 * n, ret, DIGEST_MAX) > 0;
 	}
 	return false;
 }
 
+/* Returns the length of the digest, which is the end of the CID. */
+static size_t read_multihash(const struct cid *cid, uint64_t *ret_function)
+{
+	const uint8_t *hash;
+	uint64_t n = 0;
+	size_t len;
+	int at;
+
+	*ret_function = UINT64_MAX;
+	if (!cid_defined(cid))
+		return 0;
+	hash = cid_multihash(cid, &len);
+	at = varint_get(hash, len, 1, ret_function);
+	assert(at > 0); /* a struct cid was checked when it was made */
+	varint_get(hash + at, len - (size_t)at, 1, &n);
+	assert(n < len);
+	return (size_t)n;
+}
+
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n)
 {
-	uint64_t function, n;
-	size_t len;
-	const uint8_t *hash = cid_multihash(cid, &len), *digest;
-	const int at = varint_get(hash, len, 1, &function);
+	uint8_t empty[DIGEST_MAX];
+	uint64_t function;
+	const size_t n = read_multihash(cid, &function);
+	const uint8_t *digest = cid->bytes + cid->len - n;
 
-	if (at < 0 || varint_get(hash + at, len - (size_t)at, 1, &n) < 0 || n > len)
+	if (function != MULTIHASH_IDENTITY &&
+	    (!find_empty_digest(function, n, empty) || memcmp(empty, digest, n) != 0))
 		return NULL;
-	digest = hash + len - n;
-	if (function != MULTIHASH_IDENTITY && !is_empty_digest(function, digest, (size_t)n))
-		return NULL;
-	*ret_n = function == MULTIHASH_IDENTITY ? (size_t)n : 0;
+	*ret_n = function == MULTIHASH_IDENTITY ? n : 0;
 	return digest;
+}
+
+bool cid_of_empty_block(const struct cid *like, struct cid *ret)
+{
+	uint8_t empty[DIGEST_MAX];
+	uint64_t function;
+	const size_t n = read_multihash(like, &function);
+	size_t at = 0;
+
+	if (!find_empty_digest(function, n, empty))
+		return false;
+	ret->bytes[at++] = 1;
+	ret->bytes[at++] = CODEC_RAW;
+	at += varint_put(ret->bytes + at, function);
+	at += varint_put(ret->bytes + at, n);
+	memcpy(ret->bytes + at, empty, n);
+	ret->len = (uint16_t)(at + n);
+	return true;
 }

@@ -9,3 +9,5 @@
 
 /* Returns the bytes of such a block, which are within @cid. NULL: the block has to be read. */
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
+/* Makes the raw CID of the empty block with the hash function of @like. False: it is not known. */
+bool cid_of_empty_block(const struct cid *like, struct cid *ret);

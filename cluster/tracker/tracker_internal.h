@@ -341,6 +341,8 @@ void op_on_progress(void *op, uint64_t nodes); /* may cancel the operation */
 bool tracker_has_room(const struct tracker *t, enum lane lane); /* another call can start */
 /* Whether a running call for a pin has no progress. */
 bool tracker_has_quiet_pin(const struct tracker *t);
+/* Finds the empty block for such a pin that has another hash function than sha2-256. */
+bool tracker_find_other_empty(const struct tracker *t, struct cid *ret);
 /* If a private network can be the reason why @op has timed out, says so in @e and returns true. */
 bool tracker_explain_private(const struct op *op, long long waited_s, struct err *e);
 /* Whether a running call for a pin needs blocks that Kubo does not have. */

@@ -279,11 +279,29 @@ void tracker_kubo_restarted(struct tracker *t)
 
 /* ---- the empty block ---- */
 
-static void on_empty(void *arg, int status, const struct err *e)
+static void put_empty(struct tracker *t, const struct cid *cid, kubo_done done)
+{
+	tracker_ref(t);
+	if (kubo_block_put(t->opt.kubo, cid, "", 0, done, t, &t->empty_call) < 0)
+		tracker_unref(t);
+}
+
+static void on_last_empty(void *arg, int status, const struct err *e)
 {
 	struct tracker *t = arg;
 
 	t->empty_call = NULL;
+	tracker_unref(t);
+}
+
+static void on_usual_empty(void *arg, int status, const struct err *e)
+{
+	struct tracker *t = arg;
+	struct cid other;
+
+	t->empty_call = NULL;
+	if (status == 0 && tracker_find_other_empty(t, &other))
+		put_empty(t, &other, on_last_empty);
 	tracker_unref(t);
 }
 
@@ -299,9 +317,7 @@ void tracker_put_empty(struct tracker *t)
 		return;
 	cid_of_block(CODEC_RAW, "", 0, &cid);
 	t->empty_ms = now;
-	tracker_ref(t);
-	if (kubo_block_put(t->opt.kubo, &cid, "", 0, on_empty, t, &t->empty_call) < 0)
-		tracker_unref(t);
+	put_empty(t, &cid, on_usual_empty);
 }
 
 /* ---- start, end, and the state for other modules ---- */

@@ -23,6 +23,7 @@
 
 #include <errno.h>
 
+#include "types/cid_block.h"
 #include "util/clock.h"
 
 #define WIDTH 8
@@ -116,6 +117,18 @@ bool tracker_has_quiet_pin(const struct tracker *t)
 {
 	list_each_entry (const struct op, op, &t->calling, link)
 		if (is_quiet_pin(op))
+			return true;
+	return false;
+}
+
+bool tracker_find_other_empty(const struct tracker *t, struct cid *ret)
+{
+	struct cid usual;
+
+	cid_of_block(CODEC_RAW, "", 0, &usual);
+	list_each_entry (const struct op, op, &t->calling, link)
+		if (is_quiet_pin(op) && cid_of_empty_block(&op->cid, ret) &&
+		    !cid_equal(ret, &usual))
 			return true;
 	return false;
 }

@@ -49,6 +49,16 @@ repo_size() {
 	diff -r "$F/site/" "$BATS_FILE_TMPDIR/site"
 }
 
+@test "a member reads and pins a folder with an empty file, whatever its hash function" {
+	local cid
+	mkdir "$BATS_TEST_TMPDIR/module"
+	: >"$BATS_TEST_TMPDIR/module/__init__.py"
+	cid=$(ipfs_1 add -r -Q --hash=blake3 "$BATS_TEST_TMPDIR/module")
+	echo '{"name":"module"}' >"$(mnt 2)/pins/$cid.json"
+	diff -r "$F/module/" "$BATS_TEST_TMPDIR/module"
+	wait_for 30 grep "^2/2 $cid" "$(mnt 2)/status/copies"
+}
+
 # pin_missing NAME: pins a CID that no node has.
 pin_missing() {
 	jq -nc --arg name "$1" '{$name}' >"$(mnt 2)/pins/$(cid_of "missing $1").json"

@@ -47,12 +47,15 @@ TEST(the_empty_block_of_each_hash_function_is_known)
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
 		struct cid cid = parse(all[i]);
+		struct cid empty;
 		size_t n = 1;
 
 		assert_non_null(cid_block(&cid, &n));
 		assert_int_equal(0, n);
 		cid.bytes[cid.len - 1] ^= 1;
 		assert_null(cid_block(&cid, &n));
+		assert_true(cid_of_empty_block(&cid, &empty));
+		assert_string_equal(all[cid_version(&cid) == 1 ? i : 1], cid_text(&empty).s);
 	}
 }
 
