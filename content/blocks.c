@@ -385,20 +385,25 @@ static bool is_out_of_reach(const struct block *x, enum block_reach reach)
 
 bool block_is_overdue(const struct content_task *t, int64_t wait_ms)
 {
-	return t->awaited && is_overdue(t->awaited, wait_ms);
+	return t->last_awaited && is_overdue(t->last_awaited, wait_ms);
 }
 
-void block_hurry(struct content_task *t)
+static void hurry(struct block *x)
 {
-	struct block *x = t->awaited;
-
 	if (!x || !x->remote || x->is_needed)
 		return;
 	x->is_needed = true;
 	if (!list_empty(&x->turn)) {
 		list_del(&x->turn);
-		list_add(&t->content->blocks.queue[true], &x->turn);
+		list_add(&x->content->blocks.queue[true], &x->turn);
 	}
+}
+
+/* A task asks ahead either after the block that it needs, or before it. */
+void blocks_hurry(struct content_task *t)
+{
+	hurry(t->last_awaited);
+	hurry(t->first_awaited);
 }
 
 /* Decoding scans all links, so a block that has some keeps the result, with an index. */
@@ -469,7 +474,8 @@ int block_get(struct content_task *t, const struct cid *cid, enum block_reach re
 		/* A running request to other nodes keeps its timeout. */
 		if (reach < x->reach && (!x->remote || !list_empty(&x->turn)))
 			x->reach = reach;
-		t->awaited = x;
+		t->first_awaited = t->first_awaited ? t->first_awaited : x;
+		t->last_awaited = x;
 	}
 	return task_wait(t, &c->waiting);
 }

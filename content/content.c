@@ -42,7 +42,7 @@ static void task_run(struct content_task *t)
 
 	list_del(&t->link);
 	t->bulk = false;
-	t->awaited = NULL;
+	t->first_awaited = t->last_awaited = NULL;
 	t->incomplete = 0;
 	c->used_ms = t->began_ms;
 	c->running = t;
@@ -52,7 +52,7 @@ static void task_run(struct content_task *t)
 	c->overlay.error = NULL;
 	durable_note_batches(c);
 	if (r == CONTENT_WAIT) {
-		block_hurry(t);
+		blocks_hurry(t);
 		return;
 	}
 	list_del(&t->link); /* it may have asked for what it did not need */

@@ -95,7 +95,7 @@ struct content_task {
 	struct list link;
 	int64_t began_ms;
 	bool bulk;               /* of this run: the blocks of the folder are on their way */
-	struct block *awaited;   /* This run has last waited for this block; see block_hurry. */
+	struct block *first_awaited, *last_awaited; /* This run has waited for these. */
 	bool is_hasty;           /* It waits only for a moment for any block. */
 	bool has_waited_in_vain; /* That was counted in its struct patience. */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */

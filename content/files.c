@@ -21,7 +21,7 @@
 
 int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret)
 {
-	return block_get(task, cid, 0, ret);
+	return block_get(task, cid, BLOCK_ANYWHERE, ret);
 }
 
 void reader_open(struct reader *r, const struct cid *cid, uint64_t size)

@@ -21,10 +21,10 @@ static void ask_next(struct content_task *t, struct unixfs_entry e, struct pb_re
 	int r;
 
 	do {
-		/* the folder has the attributes of raw blocks */
+		/* No other node is asked for the size of a raw block. */
 		r = cid_from_bytes(e.cid, e.cid_len, &cid, NULL);
 		if (r == 0 && cid_codec(&cid) != CODEC_RAW)
-			r = block_get(t, &cid, 0, &u);
+			r = block_get(t, &cid, BLOCK_ANYWHERE, &u);
 		if (n == 0 && r != CONTENT_WAIT)
 			return;
 	} while (n++ < WALK_FILES && unixfs_next(&entries, &e) == 1);
@@ -179,7 +179,7 @@ static int load_content(struct content_task *t, struct listing *l, const struct 
 		all = (struct listed *)(void *)l->blocks.data;
 		r = cid_from_bytes(l->bytes.data + all[i].at, all[i].cid_len, &cid, &t->error);
 		if (r == 0)
-			r = block_get(t, &cid, 0, &u);
+			r = block_get(t, &cid, BLOCK_ANYWHERE, &u);
 		if (r == CONTENT_WAIT) {
 			waits = true;
 			r = 0;

@@ -230,11 +230,11 @@ enum block_reach {
 /* Decodes the block with this CID, which is valid until the task returns. */
 int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret);
-/* These two are about the last block for which block_get has returned CONTENT_WAIT in this run. It
- * is overdue if Kubo hangs, or if other nodes have not sent it in @wait_ms, or were asked in vain
- * in the last minute. The second function lets it overtake the blocks that were asked for ahead. */
+/* Whether Kubo hangs, or other nodes have not sent a block in @wait_ms, or were asked for it in vain
+ * in the last minute. The block is the last one for which this run has got CONTENT_WAIT. */
 bool block_is_overdue(const struct content_task *t, int64_t wait_ms);
-void block_hurry(struct content_task *t);
+/* After a run that waits: lets what it needs overtake the blocks that were asked for ahead. */
+void blocks_hurry(struct content_task *t);
 /* Adds a block that came with others. */
 void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
 /* The same for a block of a version, outside of any task. */

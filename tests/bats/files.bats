@@ -150,6 +150,31 @@ make_site() {
 	ipfs block get "$cid" | cmp - "$F/cbor"
 }
 
+@test "a name without content is listed and removed, and read when its content arrives" {
+	cd "$BATS_TEST_TMPDIR"
+	echo 'late content' >late
+	pin_as late "$(ipfs add -Qn --cid-version=1 late)"
+	pin_as lost-file "$(cid_of lost)"
+	pin_as lost-folder "$(echo lost | ipfs add -Qn)"
+	[ "$(stat -c %F "$F/"{late,lost-file,lost-folder})" = $'regular file\nregular file\ndirectory' ]
+	refused "Is a directory" rm "$F/lost-folder"
+	rm "$F/lost-file"
+	rm -r "$F/lost-folder"
+	[ "$(find "$F/" -maxdepth 1 -name 'lost-*')" = "" ]
+	run ! tar cf late.tar -C "$F/" late
+	ipfs add -Q --cid-version=1 late
+	wait_for 10 cmp late "$F/late"
+	[ "$(stat -c %s "$F/late")" = 13 ]
+}
+
+@test "a file is copied whole, whatever size its folder states" {
+	local file
+	file=$(echo 'hello world' | ipfs add -Q --cid-version=1)
+	pin_as understated "$(jq -nc --arg file "$file" '{Data: {"/": {bytes: "CAE"}}, Links: [{Hash: {"/": $file}, Name: "a", Tsize: 1}]}' |
+		ipfs dag put --store-codec=dag-pb)"
+	[ "$(tar c -C "$F/understated" a | tar xO)" = 'hello world' ]
+}
+
 @test "blocks are read from the repository of a Kubo on this machine, unless they are damaged" {
 	local text='a text that only one block has' kubo file
 	pin_as intact "$(kubo_add "$text")"

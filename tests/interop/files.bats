@@ -77,6 +77,18 @@ pin_missing() {
 	grep -F 'files/lost 1: Connection timed out: no reachable IPFS node has the block' "$(mnt 2)/why"
 }
 
+@test "an append waits for missing content, and begins at its real end" {
+	local writer
+	pin_missing log
+	[ -f "$F/log" ]
+	sh -c 'echo " and more" >>"$1"' sh "$F/log" 3>&- &
+	writer=$!
+	wait_for 5 runs "$writer" sh
+	printf 'missing log' | ipfs_1 add -Q --cid-version=1
+	wait "$writer"
+	[ "$(cat "$F/log")" = "missing log and more" ]
+}
+
 @test "a program that waits for missing content ends when it is told to, and delays nobody" {
 	local readers=() i
 	pin_missing waits
