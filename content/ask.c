@@ -100,7 +100,9 @@ int ask_pin(struct ask *a, const struct cid *similar, const struct cid *cid)
 	uv_update_time(&a->loop);
 	a->is_pinning = true;
 	a->no_room.code = 0;
-	r = wait_for(a, kubo_pin_update(a->kubo, similar, cid, on_done, a, &a->call));
+	r = wait_for(a, kubo_fetch_diff(a->kubo, similar, cid, NULL, on_done, a, &a->call));
+	if (r == 0)
+		r = wait_for(a, kubo_pin_update(a->kubo, similar, cid, on_done, a, &a->call));
 	if (r < 0 && r != -ECANCELED)
 		r = wait_for(
 		    a, kubo_pin_add(a->kubo, cid, -1, false, NULL, NULL, on_done, a, &a->call));

@@ -91,7 +91,10 @@ void kubo_close(struct kubo *k, void (*closed)(void *arg), void *arg)
 
 void kubo_cancel(struct kubo_call *c)
 {
-	http_cancel(c->req);
+	if (c->ops->cancel)
+		c->ops->cancel(c);
+	else
+		http_cancel(c->req);
 }
 
 /* --- id --- */

@@ -103,6 +103,12 @@ int kubo_pin_add(struct kubo *k, const struct cid *cid, int32_t depth, bool loca
  * progress, so pin_timeout limits the whole call. */
 int kubo_pin_update(struct kubo *k, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
+/* Makes Kubo fetch the blocks of @to that differ from those of @from, many at the same time, and
+ * pins nothing. pin/update would fetch one after the other, and need 40 ms for each. The call
+ * follows only the links of UnixFS, and ends with -EFBIG at its limits of memory. pin_timeout
+ * limits the time for each block. @progress can be NULL. */
+int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
+		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 int kubo_pin_rm(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
@@ -216,6 +222,10 @@ typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const st
 /* block/get. @local: does not ask other nodes. */
 int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
+/* block/stat: Kubo gets the block from other nodes, but does not send it. @done gets its response.
+ */
+int kubo_block_fetch(struct kubo *k, const struct cid *cid, int64_t timeout_ms, kubo_data_done done,
+		     void *arg, struct kubo_call **ret_call);
 /* dag/export: all blocks below this one that Kubo has, as a CAR file, whose parts @part gets. An
  * error of @part ends the call. @idle_ms: timeout between two parts. */
 typedef int (*kubo_part)(void *arg, const void *p, size_t n);

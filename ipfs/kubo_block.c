@@ -28,22 +28,40 @@ static void block_done(struct kubo_call *c, int status, const struct err *e)
 	buf_deinit(&x->data);
 }
 
-int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
-		   kubo_data_done done, void *arg, struct kubo_call **ret_call)
+static struct block_call *block_call_new(struct kubo *k, const char *path, const struct cid *cid,
+					 kubo_data_done done, void *arg)
 {
 	static const struct kubo_call_ops ops = { .stream = true,
 						  .bytes = on_bytes,
 						  .done = block_done };
-	struct block_call *x = kubo_call_new(k, sizeof(*x), &ops, "block/get?arg=", arg);
+	struct block_call *x = kubo_call_new(k, sizeof(*x), &ops, path, arg);
 
 	if (!x)
-		return -ENOMEM;
+		return NULL;
 	x->done = done;
 	buf_init(&x->data, KUBO_BLOCK_MAX);
 	kubo_call_path_cid(&x->call, cid);
+	return x;
+}
+
+int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
+		   kubo_data_done done, void *arg, struct kubo_call **ret_call)
+{
+	struct block_call *x = block_call_new(k, "block/get?arg=", cid, done, arg);
+
+	if (!x)
+		return -ENOMEM;
 	if (local)
 		kubo_call_path_raw(&x->call, "&offline=true");
 	return kubo_call_start(&x->call, timeout_ms, 0, ret_call);
+}
+
+int kubo_block_fetch(struct kubo *k, const struct cid *cid, int64_t timeout_ms, kubo_data_done done,
+		     void *arg, struct kubo_call **ret_call)
+{
+	struct block_call *x = block_call_new(k, "block/stat?arg=", cid, done, arg);
+
+	return x ? kubo_call_start(&x->call, timeout_ms, 0, ret_call) : -ENOMEM;
 }
 
 int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo_part part,

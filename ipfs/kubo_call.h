@@ -36,6 +36,9 @@ struct kubo {
 	struct kubo_config cfg;
 	char *base; /* "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
+	/* These are the running requests of kubo_fetch_diff, and the bytes that they expect. */
+	unsigned diff_requests;
+	uint64_t diff_bytes;
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
@@ -52,6 +55,8 @@ struct kubo_call_ops {
 	void (*done)(struct kubo_call *c, int status, const struct err *e);
 	/* As in struct http_forward. NULL: the call sends no body, or a file. */
 	ssize_t (*read)(struct kubo_call *c, void *to, size_t n);
+	/* Only a call that consists of other calls has this, and it has no request of its own. */
+	void (*cancel)(struct kubo_call *c);
 };
 
 struct kubo_call {

@@ -74,6 +74,7 @@ struct op {
 	struct cid cid;
 	enum want want;
 	struct cid update; /* pin_update; undefined: not used */
+	bool is_made_here; /* It is a version of files/ on this peer, so Kubo has its blocks. */
 	bool called;       /* shown as pinning or unpinning; written under tracker.lock */
 	bool direct;       /* OP_KEEP: a direct pin */
 	bool cancelled;    /* the result is ignored, but Kubo may have pinned the CID */

@@ -2,8 +2,8 @@
  * One operation: pins or unpins a CID in Kubo.
  *
  * Normal path of a pin: the operation asks Kubo whether it has the pin (pin/ls). If not, it
- * connects to the origins and calls pin/update if pin_update is set, otherwise pin/add. op_finish
- * hands the result to tracker_save.c. An unpin calls pin/rm at once.
+ * connects to the origins. If pin_update is set, it fetches what differs and calls pin/update,
+ * otherwise pin/add. op_finish hands the result to tracker_save.c. An unpin calls pin/rm at once.
  *
  * Failures:
  *   - Kubo gives no answer: the operation waits in tracker.unanswered until tracker_kubo.c knows
@@ -295,6 +295,28 @@ static void on_updated(void *arg, int status, const struct err *e)
 		pin_add(op);
 }
 
+static void pin_update(struct op *op)
+{
+	op_call_starts(op);
+	called(op,
+	       kubo_pin_update(op->t->opt.kubo, &op->update, &op->cid, on_updated, op, &op->call));
+}
+
+/* What was fetched only saves time, so pin/update follows also after an error. */
+static void on_fetched(void *arg, int status, const struct err *e)
+{
+	struct op *op = arg;
+
+	if (op_is_over(op, status, e))
+		return;
+	if (status < 0 && tracker_is_connection_error(status))
+		op_fail(op, status, e);
+	else if (status == -ETIMEDOUT || status == -EFBIG)
+		pin_add(op);
+	else
+		pin_update(op);
+}
+
 static void on_update_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct op *op = arg;
@@ -305,9 +327,11 @@ static void on_update_kind(void *arg, int status, enum kubo_pin_kind kind, const
 		op_fail(op, status, e);
 	else if (status < 0 || kind != KUBO_RECURSIVE)
 		pin_add(op);
+	else if (op->is_made_here)
+		pin_update(op);
 	else
-		called(op, kubo_pin_update(op->t->opt.kubo, &op->update, &op->cid, on_updated, op,
-					   &op->call));
+		called(op, kubo_fetch_diff(op->t->opt.kubo, &op->update, &op->cid, op_on_progress,
+					   on_fetched, op, &op->call));
 }
 
 static void on_complete(void *arg, int status, const struct err *e)

@@ -21,6 +21,7 @@
 #include <stdlib.h>
 
 #include "types/hash.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/order.h"
 
@@ -45,6 +46,7 @@ static bool start_pin(struct tracker *t, const struct pin_row *row, const struct
 		      enum lane lane)
 {
 	enum want want = tracker_want(t, row, &t->pin);
+	struct version_info version;
 	struct op *op;
 
 	if (!want_is_here(want)) {
@@ -64,6 +66,8 @@ static bool start_pin(struct tracker *t, const struct pin_row *row, const struct
 	op->want = want;
 	if (want == WANT_RECURSIVE)
 		cid_copy(&op->update, &t->pin.pin_update);
+	version_info_read(&t->pin, &version);
+	op->is_made_here = peerid_equal(&version.writer, &t->opt.self);
 	op->lane = lane;
 	op->failed = status->status == STATUS_PIN_ERROR;
 	op->attempts = status->attempts;

@@ -330,6 +330,12 @@ int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo
 	return begin(cid, (struct kubo_call){ .part = part, .ended = done, .arg = arg }, NULL);
 }
 
+int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
+		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	return -ENOSYS; /* Only merges need it. */
+}
+
 /* Each thread has at most one upload. */
 static _Thread_local struct {
 	struct kubo_call call;

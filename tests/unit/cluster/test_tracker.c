@@ -535,6 +535,29 @@ TEST_WITH(an_update_that_takes_long_goes_on_as_a_pin_with_progress, fix_setup, f
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 }
 
+TEST_WITH(an_update_first_fetches_what_differs_and_goes_on_if_that_fails, fix_setup, fix_teardown)
+{
+	static const struct {
+		int status;
+		unsigned updates, adds;
+	} cases[] = { { 0, 1, 0 }, { -EREMOTEIO, 2, 0 }, { -ETIMEDOUT, 2, 1 }, { -EFBIG, 2, 2 } };
+	struct fix *f = *state;
+
+	fix_run(f);
+	fix_set_kubo(f, 1, KUBO_RECURSIVE);
+	for (unsigned i = 0; i < ARRAY_LEN(cases); i++) {
+		kubo_fake_fail(f->kubo, KUBO_FAKE_DIFF, cases[i].status, "failed");
+		fix_pin(f, 2 + i);
+		store_fix_cid(1, &f->pin.pin_update);
+		fix_put(f);
+		fix_settle(f, 0);
+		assert_int_equal(i + 1, kubo_fake_calls(f->kubo, KUBO_FAKE_DIFF));
+		assert_int_equal(cases[i].updates, kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE));
+		assert_int_equal(cases[i].adds, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
+		assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 2 + i));
+	}
+}
+
 TEST_WITH(calls_are_limited_and_fewer_after_timeouts, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
