@@ -16,6 +16,11 @@
 #include "util/container.h"
 
 #define USUAL_BLOCK_MAX ((uint64_t)1 << 20)
+/* So many threads read Kubo's files and check their hashes. Each takes some blocks at a time, and
+ * ends after a rest. */
+#define READERS 4
+#define READ_BLOCKS 4
+#define READER_REST_MS 5000
 #define MISSING_MS 60000
 #define STALLED_MS 10000 /* without an answer of other nodes, see name_stalls */
 
@@ -35,6 +40,7 @@ struct block {
 	bool in_kubo;           /* The search has gone beyond Kubo's files. */
 	bool remote;            /* Kubo does not have it, and other nodes are asked */
 	bool is_needed;         /* A task has waited for other nodes to send it. */
+	bool is_expected;       /* It is in blocks.expected. */
 	int status;
 	int64_t asked_ms, failed_ms;
 	int64_t missing_ms; /* when other nodes were asked in vain */
@@ -49,6 +55,8 @@ void blocks_init(struct blocks *b)
 {
 	list_init(&b->used);
 	list_init(&b->wanted);
+	list_init(&b->expected);
+	uv_cond_init(&b->wake_reader);
 	list_init(&b->queue[0]);
 	list_init(&b->queue[1]);
 }
@@ -177,8 +185,11 @@ static void leave_disk(struct block *x)
 	static const struct err no_reason = { 0 };
 
 	list_del(&x->turn);
+	x->is_expected = false;
 	x->in_kubo = x->reach != BLOCK_ON_DISK;
-	if (x->in_kubo)
+	if (x->content->stopping) /* No thread may be left to ask Kubo. */
+		x->state = BLOCK_FAILED;
+	else if (x->in_kubo)
 		list_add_tail(&x->content->blocks.queue[false], &x->turn);
 	else
 		block_failed(x, -ENOENT, &no_reason);
@@ -245,46 +256,6 @@ static void ask(struct content *c, struct block *x)
 	}
 }
 
-/* Reads some wanted blocks from Kubo's files, and releases the lock meanwhile. A block that cannot
- * be read is queued for a request to Kubo. */
-static void read_from_disk(struct content *c)
-{
-	struct {
-		struct block *block;
-		uint8_t *data;
-		size_t n;
-	} all[CONTENT_LOCAL] = { 0 }, *end = all, *r;
-	struct blocks *b = &c->blocks;
-	struct path repository;
-	enum kubo_disk disk;
-	struct cid cid;
-	bool found;
-
-	for (; end < all + CONTENT_LOCAL && !list_empty(&b->wanted); end++) {
-		end->block = container_of(b->wanted.next, struct block, turn);
-		list_del(&end->block->turn);
-	}
-	pthread_mutex_unlock(&c->lock);
-	disk = c->stopping ? KUBO_DISK_NONE : kubo_disk_find(c->config, &repository);
-	found = disk != KUBO_DISK_NONE;
-	for (r = all; found && r < end; r++)
-		if (cid_from_bytes(r->block->cid, r->block->cid_len, &cid, NULL) == 0)
-			r->data = kubo_disk_read(&repository, &cid, &r->n);
-	pthread_mutex_lock(&c->lock);
-	b->disk = disk;
-	for (r = all; r < end; r++) {
-		if (r->data)
-			take_data(r->block, 0, r->data, r->n);
-		else
-			leave_disk(r->block);
-	}
-	while (!found && !list_empty(&b->wanted))
-		leave_disk(container_of(b->wanted.next, struct block, turn));
-	c->arrived |= found;
-	if (!list_empty(&b->wanted))
-		content_wake(c);
-}
-
 /* Kubo stores what it fetches. Without room for that, the block waits for the running requests, or
  * for a garbage collection: false. Otherwise it is asked for, or fails. */
 static bool ask_other_nodes(struct content *c, struct block *x)
@@ -320,13 +291,113 @@ void blocks_ask(struct content *c)
 {
 	struct blocks *b = &c->blocks;
 
-	if (!list_empty(&b->wanted))
-		read_from_disk(c);
 	while (b->running[false] < CONTENT_LOCAL && !list_empty(&b->queue[false]))
 		ask(c, container_of(b->queue[false].next, struct block, turn));
 	while (!list_empty(&b->queue[true]) &&
 	       ask_other_nodes(c, container_of(b->queue[true].next, struct block, turn)))
 		;
+}
+
+/* ---- Kubo's files ---- */
+
+/* Reads some blocks from Kubo's files, and releases the lock meanwhile. One that a task wants and
+ * that cannot be read is queued for a request to Kubo. */
+static void read_from_disk(struct content *c)
+{
+	struct {
+		struct block *block;
+		uint8_t *data;
+		size_t n;
+	} all[READ_BLOCKS] = { 0 }, *end = all, *r;
+	struct blocks *b = &c->blocks;
+	struct list *list = list_empty(&b->wanted) ? &b->expected : &b->wanted;
+	struct path repository;
+	enum kubo_disk disk;
+	struct cid cid;
+
+	for (; end < all + READ_BLOCKS && !list_empty(list); end++) {
+		end->block = container_of(list->next, struct block, turn);
+		list_del(&end->block->turn);
+		end->block->is_expected = false;
+	}
+	pthread_mutex_unlock(&c->lock);
+	disk = c->stopping ? KUBO_DISK_NONE : kubo_disk_find(c->config, &repository);
+	for (r = all; disk != KUBO_DISK_NONE && r < end; r++)
+		if (cid_from_bytes(r->block->cid, r->block->cid_len, &cid, NULL) == 0)
+			r->data = kubo_disk_read(&repository, &cid, &r->n);
+	pthread_mutex_lock(&c->lock);
+	b->disk = disk;
+	for (r = all; r < end; r++) {
+		if (r->data)
+			take_data(r->block, 0, r->data, r->n);
+		else
+			leave_disk(r->block);
+	}
+	while (disk == KUBO_DISK_NONE && !list_empty(list))
+		leave_disk(container_of(list->next, struct block, turn));
+}
+
+static void run_reader(void *arg)
+{
+	struct content *c = arg;
+	struct blocks *b = &c->blocks;
+	bool is_idle = false;
+
+	pthread_setname_np(pthread_self(), "reader");
+	pthread_mutex_lock(&c->lock);
+	for (;;) {
+		if (!list_empty(&b->wanted) || !list_empty(&b->expected)) {
+			read_from_disk(c);
+			if (!c->stopping && !list_empty(&b->queue[false]))
+				content_wake(c);
+			tasks_continue(c, &c->waiting);
+			is_idle = false;
+			continue;
+		}
+		if (is_idle || c->stopping)
+			break;
+		b->resting_readers++;
+		is_idle =
+		    uv_cond_timedwait(&b->wake_reader, &c->lock, READER_REST_MS * NS_PER_MS) != 0;
+		b->resting_readers--;
+	}
+	b->readers--;
+	thread_end(c);
+}
+
+static void search_on_disk(struct content *c, struct block *x, bool is_expected)
+{
+	struct blocks *b = &c->blocks;
+
+	list_del(&x->turn);
+	x->is_expected = is_expected;
+	if (b->resting_readers > 0)
+		uv_cond_signal(&b->wake_reader);
+	else if (b->readers < READERS && thread_start(c, run_reader, c) == 0)
+		b->readers++;
+	if (b->readers > 0)
+		list_add_tail(is_expected ? &b->expected : &b->wanted, &x->turn);
+	else
+		leave_disk(x);
+}
+
+static void begin_search(struct content *c, struct block *x, enum block_reach reach,
+			 bool is_expected)
+{
+	x->state = BLOCK_ASKED;
+	x->asked_ms = clock_mono_ms();
+	x->in_kubo = x->remote = x->is_needed = false;
+	x->reach = reach;
+	search_on_disk(c, x, is_expected);
+}
+
+void block_expect(struct content *c, const struct cid *cid)
+{
+	struct block *x = c->kubo && !c->stopping ? block_of(c, cid) : NULL;
+
+	if (!x || x->state != BLOCK_FAILED || x->failed_ms)
+		return;
+	begin_search(c, x, BLOCK_ON_DISK, true);
 }
 
 /* ---- for tasks ---- */
@@ -463,13 +534,10 @@ int block_get(struct content_task *t, const struct cid *cid, enum block_reach re
 	r = task_may_wait(t);
 	if (r < 0)
 		return r;
-	if (x->state == BLOCK_FAILED && !t->bulk) {
-		x->state = BLOCK_ASKED;
-		x->asked_ms = clock_mono_ms();
-		x->in_kubo = x->remote = x->is_needed = false;
-		x->reach = reach;
-		list_add_tail(&c->blocks.wanted, &x->turn);
-	}
+	if (x->state == BLOCK_FAILED && !t->bulk)
+		begin_search(c, x, reach, false);
+	else if (x->is_expected)
+		search_on_disk(c, x, false);
 	if (x->state == BLOCK_ASKED) {
 		/* A running request to other nodes keeps its timeout. */
 		if (reach < x->reach && (!x->remote || !list_empty(&x->turn)))
@@ -494,6 +562,13 @@ void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p,
 	block_put(c, cid, p, n);
 	blocks_shrink(c, CONTENT_CACHE_BYTES);
 	c->used_ms = clock_mono_ms();
+}
+
+bool block_is_here(struct content *c, const struct cid *cid)
+{
+	const struct block *x = *bucket_of(&c->blocks, cid->bytes, cid->len);
+
+	return x && x->state == BLOCK_HERE;
 }
 
 bool block_copy(struct content *c, const struct cid *cid, struct buf *out)

@@ -111,23 +111,32 @@ static void on_post(struct mbox_msg *m)
 	pthread_mutex_unlock(&c->lock);
 }
 
+static bool run_at_once(struct content_task *t)
+{
+	struct content *c = t->content;
+	bool runs;
+
+	if ((t->changes && !t->changes_at_once) || atomic_load(&c->closing) > 0 ||
+	    pthread_mutex_trylock(&c->lock) != 0)
+		return false;
+	runs = c->log.is_loaded;
+	if (runs)
+		task_run(t);
+	pthread_mutex_unlock(&c->lock);
+	return runs;
+}
+
 void content_post(struct content *c, struct content_task *t)
 {
 	t->content = c;
 	t->msg.fn = on_post;
 	t->began_ms = clock_mono_ms();
 	list_init(&t->link);
+	if (run_at_once(t))
+		return;
 	if (t->closes && t->changes)
 		atomic_fetch_add(&c->closing, 1);
-	if (t->changes || atomic_load(&c->closing) > 0 || pthread_mutex_trylock(&c->lock) != 0) {
-		mbox_post(&c->mbox, &t->msg);
-		return;
-	}
-	if (c->log.is_loaded)
-		task_run(t);
-	else
-		mbox_post(&c->mbox, &t->msg);
-	pthread_mutex_unlock(&c->lock);
+	mbox_post(&c->mbox, &t->msg);
 }
 
 int task_again(struct content_task *t)
@@ -259,6 +268,9 @@ static int init_overlay(struct content *c)
 static void free_parts(struct content *c)
 {
 	publish_end(c);
+	lookahead_end_all(c);
+	early_deinit(c);
+	leases_deinit(&c->leases);
 	overlay_deinit(&c->overlay);
 	segments_close(&c->segments);
 	writers_deinit(&c->writers);
@@ -295,6 +307,8 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	list_init(&c->open);
 	blocks_init(&c->blocks);
 	list_init(&c->syncs);
+	early_init(&c->early);
+	leases_init(&c->leases, opt->expire_name);
 	uv_cond_init(&c->changed);
 	uv_timer_init(&c->loop, &c->timer);
 	r = mbox_init(&c->mbox, &c->loop);
@@ -318,8 +332,10 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 
 void content_stop(struct content *c)
 {
-	if (c)
-		atomic_store(&c->stopping, true);
+	if (!c)
+		return;
+	atomic_store(&c->stopping, true);
+	leases_stop(c);
 }
 
 void content_free(struct content *c)

@@ -62,9 +62,10 @@ struct content_task {
 	void (*caller_program)(struct content_task *t, char *out, size_t cap);
 	bool (*caller_is_rm)(struct content_task *t);
 	bool (*caller_removes_trees)(struct content_task *t); /* It is rm -r. */
-	/* Set by the caller if the task writes to the disk, or must run after tasks that do: it
-	 * then never runs at once. */
-	bool changes;
+	/* Set by the caller if the task writes to the disk, or must run after tasks that do. It
+	 * then runs at once only with @changes_at_once. */
+	bool changes, changes_at_once;
+	bool may_lease; /* The kernel understands content_options.expire_name. */
 	/* Set for content_close. The program does not wait for that task, so with @changes no later
 	 * task may overtake it. */
 	bool closes;
@@ -94,10 +95,10 @@ struct content_task {
 	/* private */
 	struct list link;
 	int64_t began_ms;
-	bool bulk;               /* of this run: the blocks of the folder are on their way */
+	bool bulk; /* of this run: the blocks of the folder are on their way */
 	struct block *first_awaited, *last_awaited; /* This run has waited for these. */
-	bool is_hasty;           /* It waits only for a moment for any block. */
-	bool has_waited_in_vain; /* That was counted in its struct patience. */
+	bool is_hasty;                              /* It waits only for a moment for any block. */
+	bool has_waited_in_vain;                    /* That was counted in its struct patience. */
 	uint64_t incomplete; /* it uses this version, which Kubo does not have yet; see names.c */
 	struct listing *listing; /* the entries read so far to check that a folder is empty */
 	struct reading *reading; /* It has the bytes that a read has got so far. */
@@ -168,13 +169,19 @@ struct content_options {
 	const struct kubo_config *kubo; /* NULL: offline, so that only the names can be seen */
 	const char *data_folder;        /* for the log of changes; NULL: files/ cannot be changed */
 	struct content_cluster cluster;
+	/* This makes the kernel look up a name again, and gets @cluster.arg. It can wait for tasks.
+	 */
+	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 };
 /* Borrows what @opt points to. */
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
-/* Ends all tasks, present and later ones, with -ESHUTDOWN. */
+/* Ends all tasks, present and later ones, with -ESHUTDOWN. The kernel's requests still have to be
+ * answered until it returns. */
 void content_stop(struct content *c);
 /* After the last content_post. Closes what is still open. */
 void content_free(struct content *c);
+/* To be called after each change of the pinset. It does not wait. */
+void content_note_pinset(struct content *c);
 /* Whether something was changed in files/ since this peer was created. */
 bool content_is_used(struct content *c);
 /* Appends a line for each name that was changed here and is not safe in the cluster yet. */
@@ -216,7 +223,8 @@ int content_readlink(struct content_task *t); /* appends the target to @buf, ter
 /* Appends "/name/folder/file" for messages: the node and @name there. Terminated. */
 int content_path(const struct content_task *t, struct buf *out);
 
-/* @flags: of open(2). For sync(1), these two wait until the cluster has the name. */
+/* @flags: of open(2). For sync(1), these two wait until the cluster has the name. The first one can
+ * set @buf to all bytes of the file, if the kernel can take them without waiting for a lock. */
 int content_open_file(struct content_task *t);
 int content_open_folder(struct content_task *t);
 int content_close(struct content_task *t);

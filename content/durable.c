@@ -51,6 +51,9 @@ bool threads_stop(struct content *c)
 
 	pthread_mutex_lock(&c->lock);
 	c->log.ends = true;
+	uv_cond_broadcast(&c->early.wake);
+	uv_sem_post(&c->leases.wake);
+	uv_cond_broadcast(&c->blocks.wake_reader);
 	uv_cond_broadcast(&c->changed);
 	uv_cond_broadcast(&c->log.synced);
 	uv_cond_signal(&c->log.wake);

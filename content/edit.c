@@ -1,6 +1,7 @@
 /* The functions for tasks that change the tree. Each is one operation of the overlay. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "content/internal.h"
@@ -17,10 +18,14 @@ static struct overlay *overlay_of(const struct content_task *t)
 
 int content_write(struct content_task *t)
 {
+	const struct node *node = t->open->file.node;
+	const bool appends = t->off == node->attr.size;
 	int r = sync_pace_writer(t);
 
 	if (r == 0)
 		r = overlay_write(overlay_of(t), &t->open->file, t->off, t->buf.data, t->buf.len);
+	if (r == 0 && appends)
+		early_note_append(t->content, node, t->buf.len);
 	return sync_await_room(t, r);
 }
 
@@ -113,6 +118,7 @@ int content_create(struct content_task *t)
 		return sync_await_room(t, r);
 	}
 	open->node = open->file.node->number;
+	open->file.node->was_opened = true;
 	t->open = open;
 	return show_new(t, 0, open->file.node);
 }
@@ -157,7 +163,11 @@ int content_rename(struct content_task *t)
 	const int r =
 	    overlay_rename(overlay_of(t), t->node, t->name, t->other, new_name, (unsigned)t->flags);
 
-	if (r == 0)
+	if (r == 0) {
 		correct_removal_count(t, t->other, new_name);
+		leases_note_move(t->content, t->node, t->name, t->other, new_name);
+	}
+	if (r == 0 && t->flags & RENAME_EXCHANGE)
+		leases_note_move(t->content, t->other, new_name, t->node, t->name);
 	return sync_await_room(t, r);
 }

@@ -4,6 +4,8 @@
 
 #include "content/ask.h"
 #include "content/content.h"
+#include "content/early.h"
+#include "content/leases.h"
 #include "content/overlay/overlay.h"
 #include "content/segments.h"
 #include "content/upload.h"
@@ -41,7 +43,10 @@ struct blocks {
 	struct block *table[BLOCKS_TABLE];
 	size_t bytes;
 	struct list used;
-	struct list wanted;  /* blocks to look for in Kubo's files */
+	/* These are to be looked for in Kubo's files: for tasks, and by block_expect. */
+	struct list wanted, expected;
+	unsigned readers, resting_readers; /* These threads do that. */
+	uv_cond_t wake_reader;
 	enum kubo_disk disk; /* what the last search has found */
 	/* Of requests to Kubo alone, and to other nodes. */
 	struct list queue[2];
@@ -50,6 +55,16 @@ struct blocks {
 	unsigned n_bulk;  /* running requests for folders */
 	int64_t down_ms;  /* when Kubo last refused a connection, and how */
 	struct err down;
+};
+
+/* A folder that a program has listed, see lookahead.c. */
+#define LOOKAHEADS 16
+struct lookahead {
+	uint64_t folder; /* It is 0 if the place is free. */
+	struct buf cids; /* These are of its entries. Those before @at have been asked for. */
+	size_t at;
+	/* These count entries. @window is the most by which @asked may lead. */
+	uint64_t asked, lookups, window;
 };
 
 /* A thread that stores versions, so that a large one does not delay the others. */
@@ -65,6 +80,7 @@ struct publisher {
 	/* These are bytes of the running upload, see ask_room in publish.c. */
 	uint64_t expected, needed, sent;
 	bool lacks_room;
+	bool awaits_batches; /* See early_take. */
 };
 
 /* The overlay's log, and its thread. */
@@ -166,8 +182,11 @@ struct content {
 	atomic_bool stopping;
 	atomic_uint closing; /* the posted tasks that close a file which was open for writing */
 	struct blocks blocks;
+	struct lookahead lookaheads[LOOKAHEADS];
+	unsigned next_lookahead;
 	struct overlay overlay;
 	struct names names;
+	struct leases leases;
 	struct content_task *running; /* or NULL */
 	struct list open;
 	struct recent_link links[RECENT_LINKS];
@@ -188,6 +207,7 @@ struct content {
 	bool left;             /* the stop did not wait for them */
 	int64_t publish_at_ms; /* when the next attempt is due */
 	struct publisher publishers[PUBLISHERS];
+	struct early early;
 	struct list syncs; /* tasks that wait for versions */
 };
 
@@ -230,11 +250,14 @@ enum block_reach {
 /* Decodes the block with this CID, which is valid until the task returns. */
 int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret);
-/* Whether Kubo hangs, or other nodes have not sent a block in @wait_ms, or were asked for it in vain
- * in the last minute. The block is the last one for which this run has got CONTENT_WAIT. */
+/* Whether Kubo hangs, or other nodes have not sent a block in @wait_ms, or were asked for it in
+ * vain in the last minute. The block is the last one for which this run has got CONTENT_WAIT. */
 bool block_is_overdue(const struct content_task *t, int64_t wait_ms);
 /* After a run that waits: lets what it needs overtake the blocks that were asked for ahead. */
 void blocks_hurry(struct content_task *t);
+/* Reads the block from Kubo's files when no task needs another one. Kubo is not asked. */
+void block_expect(struct content *c, const struct cid *cid);
+bool block_is_here(struct content *c, const struct cid *cid); /* Then block_get does not wait. */
 /* Adds a block that came with others. */
 void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
 /* The same for a block of a version, outside of any task. */
@@ -252,6 +275,12 @@ int block_explain_loss(struct err *e);
 void bulk_ask(struct content_task *t, struct node *folder);
 /* The node.bulk_after of a folder with these entries. */
 uint32_t bulk_after(const struct listing *l);
+
+/* ---- lookahead.c ---- */
+
+void lookahead_begin(struct content *c, uint64_t folder, const struct listing *listing);
+void lookahead_continue(struct content *c, uint64_t folder); /* It follows each lookup there. */
+void lookahead_end_all(struct content *c);
 
 /* ---- base.c ---- */
 
@@ -455,6 +484,10 @@ uint64_t sync_disk_floor(void *content); /* see content_cluster.disk_floor */
 int publisher_begin(struct publisher *p, struct content *c, const struct kubo_config *config);
 void publisher_end(struct publisher *p);
 struct version_io publisher_io(struct publisher *p);
+
+/* Ends an upload as version_io.end_upload does, without the lock. Unless it @syncs, the blocks may
+ * not be on Kubo's disk yet. */
+int publish_hold_upload(struct content *c, struct upload *upload, bool syncs, struct hold *ret);
 
 int publish_start(struct content *c);
 void publish_end(struct content *c); /* after the threads */

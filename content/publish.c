@@ -104,33 +104,45 @@ static void cancel_upload(void *arg)
 	upload_reset(&((struct publisher *)arg)->upload);
 }
 
+int publish_hold_upload(struct content *c, struct upload *upload, bool syncs, struct hold *ret)
+{
+	struct cid held;
+	int r = upload_close(upload, clock_now_ns(), &held);
+
+	if (r != 1)
+		return r;
+	c->cluster.hold(c->cluster.arg, &held);
+	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
+	r = upload_finish(upload);
+	if (r == 0 && syncs)
+		r = ask_sync(&upload->ask);
+	if (r < 0)
+		c->cluster.release(c->cluster.arg, &held);
+	return r < 0 ? r : 1;
+}
+
+/* It syncs also if other members get the pin: they copy these blocks, and this peer reads them. */
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct publisher *p = arg;
-	const struct content_cluster *cluster = &p->content->cluster;
-	struct cid held;
-	int r = upload_close(&p->upload, clock_now_ns(), &held);
+	const int r =
+	    result_of(p, &p->upload.ask, publish_hold_upload(p->content, &p->upload, true, ret));
 
-	if (r == 1) {
-		int finished;
-
-		cluster->hold(cluster->arg, &held);
-		finished = upload_finish(&p->upload);
-		memcpy(ret->cid, held.bytes, sizeof(ret->cid));
-		if (finished < 0) {
-			cluster->release(cluster->arg, &held);
-			r = finished;
-		}
-	}
-	result_of(p, &p->upload.ask, r);
 	upload_reset(&p->upload);
 	return r;
 }
 
-static void cid_of_hold(const struct hold *hold, struct cid *ret)
+static bool take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
+		      size_t *ret_bytes)
 {
-	ret->len = sizeof(hold->cid);
-	memcpy(ret->bytes, hold->cid, sizeof(hold->cid));
+	struct publisher *p = arg;
+	bool is_held;
+
+	pthread_mutex_lock(&p->content->lock);
+	is_held = early_take(p->content, leaf, &p->awaits_batches, holds, ret, ret_bytes);
+	pthread_mutex_unlock(&p->content->lock);
+	note_progress(p);
+	return is_held;
 }
 
 static int check_hold(void *arg, const struct hold *hold)
@@ -138,7 +150,7 @@ static int check_hold(void *arg, const struct hold *hold)
 	struct publisher *p = arg;
 	struct cid cid;
 
-	cid_of_hold(hold, &cid);
+	hold_cid(hold, &cid);
 	return result_of(p, &p->ask, ask_block(&p->ask, &cid, NULL));
 }
 
@@ -147,7 +159,7 @@ static void release_hold(void *arg, const struct hold *hold)
 	const struct content_cluster *cluster = &((struct publisher *)arg)->content->cluster;
 	struct cid cid;
 
-	cid_of_hold(hold, &cid);
+	hold_cid(hold, &cid);
 	cluster->release(cluster->arg, &cid);
 }
 
@@ -167,6 +179,7 @@ static int pin(void *arg, const struct version_pin *version)
 	    name_without_mark(version->name, version->base, present_name) &&
 	    name_present(c, present_name, &present) == 0 && cid_equal(&present.cid, version->base))
 		request.replaces = false;
+	leases_note_version(c, version->name, version->base, version->cid);
 	pthread_mutex_unlock(&c->lock);
 	name_of_shown(version->name, name);
 	request.name = name;
@@ -279,6 +292,7 @@ struct version_io publisher_io(struct publisher *p)
 				    .lock = lock,
 				    .get_block = get_block,
 				    .put_block = put_block,
+				    .take_leaf = take_leaf,
 				    .end_upload = end_upload,
 				    .cancel_upload = cancel_upload,
 				    .check_hold = check_hold,
@@ -305,6 +319,7 @@ static void attempt(struct publisher *p, struct change *change)
 	p->change = change;
 	p->cached = p->sent = 0;
 	p->lacks_room = false;
+	p->awaits_batches = true;
 	p->expected = change->rebuild || change->bytes > live ? live : change->bytes;
 	/* The user may have removed what was too large. */
 	p->needed = live < change->lacked_live ? 0 : change->lacked_bytes;

@@ -8,6 +8,8 @@
 #include "util/clock.h"
 #include "util/container.h"
 
+#define OFFER_BYTES_MAX (128 << 10) /* The kernel's first read would ask for so many. */
+
 /* ---- nodes ---- */
 
 static struct node *node_of(const struct content_task *t, uint64_t number)
@@ -57,6 +59,8 @@ void tree_show(struct content_task *t, const struct node *node)
 		.written = node->writers > 0,
 		.guest = node->guest,
 	};
+	if (node->leased_ms)
+		t->found.name_timeout = t->found.attr_timeout = CONTENT_FOR_EVER;
 	guess_show(t, node->number);
 	if (link)
 		t->found.attr_timeout = 0;
@@ -65,9 +69,12 @@ void tree_show(struct content_task *t, const struct node *node)
 int content_lookup(struct content_task *t)
 {
 	struct node *node, *folder = node_of(t, t->node);
+	struct lease_group *leases = leases_prepare(t, folder);
 	int r = t->node == CONTENT_ROOT ? earlier_await_removal(t, t->name) : 0;
 
 	guess_begin_lookup(t);
+	if (r == 0 && t->node == CONTENT_ROOT)
+		r = leases_await_expiry(t);
 	if (r == 0)
 		r = overlay_lookup(&t->content->overlay, t->node, t->name, &node);
 	if (r == -ETIMEDOUT)
@@ -76,6 +83,8 @@ int content_lookup(struct content_task *t)
 		return r;
 	if (folder)
 		folder->bulk_after -= folder->bulk_after > 1;
+	lookahead_continue(t->content, t->node);
+	leases_grant(t->content, leases, node);
 	tree_show(t, node);
 	return 0;
 }
@@ -178,6 +187,22 @@ static int end_open(struct content_task *t, struct content_open *open, int r)
 	return r;
 }
 
+/* Sets @t->buf to all bytes of a small file that the cache has. Only a file that was never open
+ * qualifies, since the kernel locks the pages for which it has sent a request. */
+static void offer_bytes(struct content_task *t, const struct node *node)
+{
+	struct unixfs block;
+	struct cid cid;
+
+	if (node->was_opened || node->attr.size > OFFER_BYTES_MAX ||
+	    inode_exists(t->content->overlay.log.map, node->number))
+		return;
+	node_cid(node, &cid);
+	if (block_is_here(t->content, &cid) && block_get(t, &cid, BLOCK_ON_DISK, &block) == 0 &&
+	    block.type == UNIXFS_FILE && block.n == node->attr.size && block.size == block.n)
+		buf_append(&t->buf, block.data, block.n);
+}
+
 int content_open_file(struct content_task *t)
 {
 	struct content_open *open = tree_new_open(t);
@@ -198,6 +223,9 @@ int content_open_file(struct content_task *t)
 	if (r == 0)
 		r = sync_await_room(
 		    t, overlay_open(&t->content->overlay, node, t->flags, &open->file));
+	if (r == 0 && reads)
+		offer_bytes(t, node);
+	node->was_opened |= r == 0;
 	return end_open(t, open, r);
 }
 
@@ -298,6 +326,8 @@ int content_list(struct content_task *t)
 		r = listing_load(t, &open->listing, &place, "");
 	}
 	open->is_listed = r == 0;
+	if (r == 0)
+		lookahead_begin(t->content, open->node, &open->listing);
 	if (r == 0 && folder && place.kind == PLACE_BASE)
 		folder->bulk_after = bulk_after(&open->listing);
 	return r == -ENOTDIR ? -ESTALE : r;

@@ -118,9 +118,7 @@ int upload_finish(struct upload *upload)
 	if (r < 0)
 		return r;
 	upload->is_running = false;
-	r = ask_import_end(&upload->ask, false);
-	/* Also if other members get the pin: they copy these blocks, and this peer reads them. */
-	return r < 0 ? r : ask_sync(&upload->ask);
+	return ask_import_end(&upload->ask, false);
 }
 
 void upload_reset(struct upload *upload)

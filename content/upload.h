@@ -25,7 +25,7 @@ int upload_block(struct upload *upload, const struct cid *cid, const void *p, si
 /* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. 0: there are
  * no blocks; 1: @ret is its CID. */
 int upload_close(struct upload *upload, int64_t time_ns, struct cid *ret);
-/* Returns when Kubo has pinned that folder, and has written the blocks to disk. */
+/* Returns when Kubo has pinned that folder. */
 int upload_finish(struct upload *upload);
 /* Ends the request, if it runs, and prepares the next upload. */
 void upload_reset(struct upload *upload);

@@ -11,6 +11,7 @@
 #include "fs/caller.h"
 #include "fs/content_rights.h"
 #include "fs/dispatch.h"
+#include "fs/requests.h"
 #include "util/clock.h"
 
 /* For a stop to store what is pending. The rest of it needs some of its ten seconds, too. */
@@ -18,10 +19,15 @@
 
 /* ---- start and stop ---- */
 
+static void expire_name(void *fs, uint64_t folder, const char *name)
+{
+	requests_expire_name(fs, node_id(KIND_CONTENT, folder), name);
+}
+
 int files_start(struct fs *fs, struct err *e)
 {
 	const struct cluster_options *opt = cluster_options(fs->cluster);
-	struct content_options content = { .store = fs->store };
+	struct content_options content = { .store = fs->store, .expire_name = expire_name };
 
 	if (opt->kubo)
 		content.kubo = opt->kubo_config;
@@ -51,6 +57,11 @@ bool fs_flush(struct fs *fs)
 		return false;
 	atomic_store(&fs->flushed, true);
 	return true;
+}
+
+void files_note_pinset(struct fs *fs)
+{
+	content_note_pinset(fs->content);
 }
 
 void files_end_waits(struct fs *fs)
@@ -274,7 +285,12 @@ static struct fuse_file_info info_of(const struct ask *a)
 static void reply_open(struct ask *a)
 {
 	struct fuse_file_info fi = info_of(a);
+	struct fuse_bufvec bytes = FUSE_BUFVEC_INIT(a->task.buf.len);
 
+	bytes.buf[0].mem = a->task.buf.data;
+	if (a->task.buf.len > 0) /* This saves the request that would read them. */
+		fuse_lowlevel_notify_store(a->fs->session, node_id(KIND_CONTENT, a->task.node), 0,
+					   &bytes, FUSE_BUF_NO_SPLICE);
 	if (fuse_reply_open(a->req, &fi) < 0)
 		content_close(&a->task);
 }
@@ -335,7 +351,7 @@ static int work_listing(struct content_task *t)
 			return;                                                                    \
 		__VA_ARGS__;                                                                       \
 		t->st.st_mode = content_rights_mode(a->fs, req, t->st.st_mode);                    \
-		content_post(a->fs->content, t);                                                   \
+		requests_post_task(a->fs, t);                                                      \
 	} while (0)
 
 #define ROUTE(verb, params, args, ...)                                                             \
@@ -363,7 +379,7 @@ static void reply_none(struct ask *a)
 ROUTE(forget, (fuse_req_t req, fuse_ino_t ino, uint64_t n), (req, ino, n), "", READS, work_forget,
       reply_none, t->off = n)
 ROUTE(lookup, (fuse_req_t req, fuse_ino_t ino, const char *name), (req, ino, name), name, READS,
-      content_lookup, reply_entry, )
+      content_lookup, reply_entry, t->may_lease = requests_can_expire(a->fs))
 
 static void route_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {

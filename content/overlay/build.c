@@ -289,6 +289,7 @@ int build_name(struct build *build, const char *name)
 
 void build_deinit(struct build *build)
 {
+	buf_deinit(&build->early_holds);
 	byte_map_deinit(&build->blocks);
 	bump_free_all(build->memory.chunks);
 	buf_deinit(&build->results);

@@ -47,6 +47,7 @@ struct build {
 	bool resends;
 	bool is_one_file; /* the root is a file, whose first block stays in memory too */
 
+	struct buf early_holds; /* It has those of version_io.take_leaf. */
 	struct bump memory;
 	struct byte_map blocks;                 /* struct known_block, by CID */
 	struct buf results;                     /* struct built, parents before their children */

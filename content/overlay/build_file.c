@@ -17,6 +17,7 @@ struct path_block {
 
 struct file {
 	struct build *build;
+	uint64_t content;
 	const struct base *base;
 	const struct extent *extents; /* in order */
 	size_t n_extents;
@@ -226,8 +227,17 @@ static int end_parent(struct file *file, struct parent *parent, uint64_t from, i
 
 static int new_leaf(struct file *file, uint64_t from, size_t n, struct link *ret)
 {
+	struct build *build = file->build;
+	const struct version_io *io = build->io;
+	struct leaf leaf;
+	struct cid cid;
+	size_t bytes;
 	int r;
 
+	if (io->take_leaf && !attr_for(file, from, n) &&
+	    leaf_find(build->map, file->content, from, n, &leaf) &&
+	    io->take_leaf(io->arg, &leaf, &build->early_holds, &cid, &bytes))
+		return build_link(build, &cid, bytes, ret);
 	buf_reset(&file->bytes);
 	buf_reset(&file->block);
 	r = buf_reserve(&file->bytes, n);
@@ -408,7 +418,9 @@ static int build_tree(struct file *file, struct part *ret)
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret)
 {
-	struct file file = { .build = build, .base = base, .size = size, .attr = attr };
+	struct file file = {
+		.build = build, .content = content, .base = base, .size = size, .attr = attr
+	};
 	struct buf extents = BUF_INIT(0);
 	struct part root;
 	int r = 0;

@@ -42,10 +42,11 @@ struct change {
 	bool has_version, pinned;
 	bool trusted; /* Kubo here holds its new blocks, so the next version can build on them */
 	bool rebuild; /* it cannot become safe as it is */
-	struct buf holds;    /* struct hold */
-	size_t next_hold;    /* that is checked */
-	struct buf built;    /* the numbers of its inodes, children before their parents */
-	unsigned superseded; /* versions in a row that were replaced before they were safe */
+	struct buf holds;       /* struct hold */
+	unsigned held_versions; /* So many versions have added to @holds. */
+	size_t next_hold;       /* that is checked */
+	struct buf built;       /* the numbers of its inodes, children before their parents */
+	unsigned superseded;    /* versions in a row that were replaced before they were safe */
 
 	/* Since the last snapshot. */
 	uint64_t bytes, count;

@@ -49,6 +49,11 @@ struct node {
 	uint64_t guessed_size; /* Programs have seen this guess since the last open; 0: none. */
 	bool shows_guess;      /* The kernel still has a guess as the size of the file. */
 	pid_t remover; /* This thread of rm -r does without the stored entries of the folder. */
+	/* The kernel last got a lease of its name at this time, see content/leases.h. It is 0 if
+	 * the node has none. */
+	int64_t leased_ms;
+	bool had_lease;
+	bool was_opened;        /* The kernel can have pages of it. */
 	int64_t stays_until_ms; /* of NAME~versions, also if it is empty */
 	/* A program has listed this folder of small files, and now probably reads it: all of its
 	 * blocks are asked for with the lookup that has this number from now. 0: no program has. */

@@ -6,6 +6,7 @@
 /* Whether a version is safe is checked at growing intervals. */
 #define CHECK_MIN_MS 20
 #define CHECK_MAX_MS 1000
+#define AWAITED_CHECKS 4 /* There are so many times as many while a program waits. */
 /* Only the last version of a name can be retired. So it gets this time to become safe before
  * another one follows, and twice as long each time that was not enough. */
 #define SUPERSEDE_MS 10000
@@ -54,7 +55,8 @@ static int64_t build_due(const struct overlay *o, const struct change *change)
 
 static int64_t version_due(const struct overlay *o, const struct change *change)
 {
-	const int64_t interval = CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4;
+	const int64_t interval = (CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4) /
+				 (change->wanted > change->oldest ? AWAITED_CHECKS : 1);
 
 	if (!change->has_version || change->rebuild || (!change->pinned && o->pinning))
 		return INT64_MAX;

@@ -9,7 +9,9 @@
 #include "util/clock.h"
 
 #define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
-#define HOLDS_MAX 1000    /* of a name; the next version then sends all that is not safe again */
+/* After so many versions of a name that are not safe, the next one sends all their content again.
+ */
+#define HELD_VERSIONS_MAX 1000
 
 /* ---- holds ---- */
 
@@ -18,20 +20,26 @@ static size_t count_holds(const struct change *change)
 	return change->holds.len / sizeof(struct hold);
 }
 
-static void release_first_holds(struct change *change, size_t n, const struct version_io *io)
+void hold_cid(const struct hold *hold, struct cid *ret)
 {
-	const struct hold *holds = (const void *)change->holds.data;
+	ret->len = sizeof(hold->cid);
+	memcpy(ret->bytes, hold->cid, sizeof(hold->cid));
+}
 
-	for (size_t i = 0; i < n; i++)
-		io->release_hold(io->arg, &holds[i]);
-	change->holds.len -= n * sizeof(*holds);
-	if (change->holds.len > 0)
-		memmove(change->holds.data, holds + n, change->holds.len);
+/* Releases the holds in the first @bytes of a list, and removes them. */
+static void release_holds(struct buf *holds, size_t bytes, const struct version_io *io)
+{
+	for (size_t at = 0; at < bytes; at += sizeof(struct hold))
+		io->release_hold(io->arg, (const void *)(holds->data + at));
+	holds->len -= bytes;
+	if (holds->len > 0)
+		memmove(holds->data, holds->data + bytes, holds->len);
 }
 
 void version_release_holds(struct change *change, const struct version_io *io)
 {
-	release_first_holds(change, count_holds(change), io);
+	release_holds(&change->holds, change->holds.len, io);
+	change->held_versions = 0;
 }
 
 /* Members copy the new blocks from Kubo here. If that has lost some, they are sent again. */
@@ -65,7 +73,7 @@ static int freeze(struct job *job)
 
 	if (r < 0)
 		return r;
-	if (change->trusted && count_holds(change) < HOLDS_MAX)
+	if (change->trusted && change->held_versions < HELD_VERSIONS_MAX)
 		job->build.trusted = change->covered;
 	change_read_state(o, change, &job->state);
 	r = job_read_lineage(job);
@@ -244,21 +252,28 @@ static int note(struct job *job)
 {
 	struct change *change = job->change;
 	const struct version_io *io = job->build.io;
-	const size_t n_holds = count_holds(change);
+	struct buf *early = &job->build.early_holds;
+	const size_t former_bytes = change->holds.len;
 	int r = job->has_hold ? buf_append(&change->holds, &job->hold, sizeof(job->hold)) : 0;
 
-	if (r < 0) {
+	if (r < 0)
 		io->release_hold(io->arg, &job->hold);
+	else
+		r = buf_append(&change->holds, early->data, early->len);
+	if (r < 0)
 		return r;
-	}
+	buf_reset(early);
+	change->held_versions += job->has_hold;
 	/* From here on, the inodes no longer describe the version before. */
 	change->trusted = false;
 	change->rebuild = true;
 	r = retire_note(job->o, change, &job->build, job->snapshot.seq, job->has_times);
 	if (r == 0)
 		r = note_version(job);
-	if (r >= 0 && !job->build.trusted)
-		release_first_holds(change, n_holds, io);
+	if (r >= 0 && !job->build.trusted) {
+		release_holds(&change->holds, former_bytes, io);
+		change->held_versions = job->has_hold;
+	}
 	return r;
 }
 
@@ -283,6 +298,7 @@ static int build_version(struct overlay *o, struct change *change, const struct 
 		io->release_hold(io->arg, &job.hold);
 	else if (job.has_lost_before)
 		r = job_abandon_before(&job);
+	release_holds(&job.build.early_holds, job.build.early_holds.len, io);
 	build_deinit(&job.build);
 	lineage_deinit(&job.before);
 	lineage_deinit(&job.lineage);

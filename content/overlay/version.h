@@ -13,6 +13,7 @@
 #pragma once
 
 #include "content/overlay/change.h"
+#include "content/overlay/leaves.h"
 #include "types/unixfs_write.h"
 
 /* How the pinset has a CID, for a top-level name. */
@@ -48,6 +49,7 @@ struct version_pin {
 struct hold {
 	uint8_t cid[36];
 };
+void hold_cid(const struct hold *hold, struct cid *ret);
 
 /* Kubo, the cluster and the lock, for one attempt at a time. The functions return 0 or -errno, and
  * give their reasons in @error. */
@@ -63,6 +65,10 @@ struct version_io {
 	/* Replaces the content of @ret. It may ask other nodes. */
 	int (*get_block)(void *arg, const struct cid *cid, struct buf *ret);
 	unixfs_block_fn put_block; /* adds the block to the upload */
+	/* Whether Kubo got the leaf early. If so, @holds has a struct hold that keeps it, which the
+	 * version has to release. The function can be NULL. */
+	bool (*take_leaf)(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
+			  size_t *ret_bytes);
 	/* Returns when Kubo holds the blocks, and they are on its disk: 1; 0: there were none. */
 	int (*end_upload)(void *arg, struct hold *ret);
 	void (*cancel_upload)(void *arg);

@@ -6,6 +6,7 @@
  *
  *   osim_disk.c      the files of the log, which can fill up and lose what is not synced
  *   osim_cluster.c   peers, blocks, holds and pins
+ *   osim_early.c     leaves that are built before their version
  *   osim_stamps.c    the writers of stamped versions
  *   osim_model.c     the model, and its comparison with the overlay and with versions
  *   osim_programs.c  the calls of programs, and of another member
@@ -42,6 +43,7 @@
 	X(power_failures)                                                                          \
 	X(crashes_in_attempts)                                                                     \
 	X(full_disks)                                                                              \
+	X(early_leaves)                                                                            \
 	X(lost_holds)                                                                              \
 	X(new_bases)                                                                               \
 	X(new_bases_under_drafts)                                                                  \
@@ -152,6 +154,7 @@ unsigned osim_pins_made(void);
 unsigned osim_holds(void);
 /* Runs the attempt that is due first. False: none is due. */
 bool osim_attempt(struct osim_peer *peer);
+void osim_hold(struct buf *cids, struct hold *ret); /* It takes the memory of @cids. */
 void osim_lose_holds(void);
 void osim_collect_garbage(void);
 void osim_set_time(struct overlay *o);
@@ -190,3 +193,10 @@ bool osim_change_there(void);
 void osim_remember(void); /* the model, as a state to which a power failure can return */
 /* Called whenever the peer here has released its lock. A unit test defines its own. */
 void osim_interleave(void);
+
+/* ---- osim_early.c ---- */
+
+void osim_build_early(uint64_t number); /* It builds the leaves of a file of this peer. */
+bool osim_take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
+		    size_t *ret_bytes);
+void osim_forget_early(void);

@@ -220,6 +220,7 @@ void osim_lose_holds(void)
 void osim_cluster_clear(void)
 {
 	osim_lose_holds();
+	osim_forget_early();
 	sweep(true);
 	for (size_t i = 0; i < n_pins; i++)
 		lineage_deinit(&pins[i].lineage);
@@ -501,21 +502,27 @@ static size_t find_hold(uint32_t id)
 	return i;
 }
 
+void osim_hold(struct buf *cids, struct hold *ret)
+{
+	const size_t i = find_hold(0);
+
+	assert_true(i < HOLDS_MAX);
+	holds[i].id = ++last_hold;
+	holds[i].cids = *cids;
+	*cids = (struct buf){ 0 };
+	memcpy(ret->cid, &last_hold, sizeof(last_hold));
+}
+
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct attempt *attempt = arg;
 	const int r = attempt->upload.len > 0 ? call_out(attempt, true) : 0;
-	const size_t i = find_hold(0);
 
 	if (r < 0 || attempt->upload.len == 0) {
 		cancel_upload(attempt);
 		return r;
 	}
-	assert_true(i < HOLDS_MAX);
-	holds[i].id = ++last_hold;
-	holds[i].cids = attempt->upload;
-	attempt->upload = (struct buf){ 0 };
-	memcpy(ret->cid, &last_hold, sizeof(last_hold));
+	osim_hold(&attempt->upload, ret);
 	return 1;
 }
 
@@ -708,6 +715,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .lock = lock,
 					  .get_block = get_block,
 					  .put_block = put_block,
+					  .take_leaf = peer == &osim.here ? osim_take_leaf : NULL,
 					  .end_upload = end_upload,
 					  .cancel_upload = cancel_upload,
 					  .check_hold = check_hold,

@@ -324,6 +324,7 @@ static int write_file(int index)
 		file->closed &= inode.draft.closed;
 	if (r < 0)
 		return r;
+	osim_build_early(osim.open[index]->node->number);
 	memcpy(file->now.bytes + off, bytes, n);
 	if (!punches && off + n > file->now.size)
 		file->now.size = off + n;

@@ -78,6 +78,7 @@ static void stop_process(void)
 	osim_close_all(false);
 	overlay_deinit(here);
 	osim_lose_holds();
+	osim_forget_early();
 	osim.is_dead = osim.loses_power = false;
 }
 

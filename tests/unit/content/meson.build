@@ -16,7 +16,8 @@ test('build_file', executable('test_build_file', 'test_build_file.c', dependenci
 test('writers', executable('test_writers', 'test_writers.c', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
-overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_model.c', '../../sim/sim_clock.c',
+overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_early.c',
+  '../../sim/osim_model.c', '../../sim/sim_clock.c',
   '../../sim/osim_stamps.c', '../../../cluster/versions/heads.c', 'overlay_peer.c')
 foreach name : ['foreign_files', 'foreign_folders', 'merging', 'rebase']
   test(name, executable('test_' + name, 'test_' + name + '.c', overlay_doubles, dependencies: [overlay_dep, sodium, unit]),

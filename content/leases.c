@@ -1,0 +1,394 @@
+#include "content/leases.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/internal.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+#define GROUPS_MAX 256
+#define LEASES_MAX 400000 /* The kernel can be told about so many within a second. */
+/* A group may hold names that the kernel has forgotten. So at a limit, one of this age ends. */
+#define GROUP_STAYS_MS 60000
+/* The kernel may not have stored an answer yet when its name expires. So the name of an answer that
+ * is younger than this expires again after this time. */
+#define IN_FLIGHT_MS 1000
+#define AWAIT_MS 500
+#define PAUSE_MS 10 /* The thread rests for so long between two rounds. */
+#define NOTICES_PER_TURN 256
+#define STOP_MS 3000
+
+struct lease_group {
+	struct list link;
+	uint64_t top; /* This is the number of the node of @name. */
+	/* The leases hold for the pin with this node_hash, and for the next version of this peer.
+	 */
+	uint64_t pin, own_version;
+	int64_t pin_ns; /* It is 0 until the time of the pin is known. */
+	int64_t began_ms;
+	struct buf numbers; /* It has those of the nodes. */
+	char name[];
+};
+
+static size_t count_numbers(const struct buf *numbers)
+{
+	return numbers->len / sizeof(uint64_t);
+}
+
+static void wake_thread(struct leases *leases)
+{
+	if (!atomic_exchange(&leases->is_woken, true))
+		uv_sem_post(&leases->wake);
+}
+
+/* ---- groups ---- */
+
+static struct lease_group *find_group(struct leases *leases, const char *name)
+{
+	list_each_entry (struct lease_group, group, &leases->groups, link)
+		if (strcmp(group->name, name) == 0)
+			return group;
+	return NULL;
+}
+
+static void free_group(struct leases *leases, struct lease_group *group)
+{
+	leases->n_groups--;
+	leases->n_leases -= count_numbers(&group->numbers);
+	list_del(&group->link);
+	buf_deinit(&group->numbers);
+	free(group);
+}
+
+/* Without memory, the group stays, but holds for no pin, so that the next check ends it. */
+static void end_group(struct leases *leases, struct lease_group *group)
+{
+	if (buf_append(&leases->due, group->numbers.data, group->numbers.len) == 0)
+		free_group(leases, group);
+	else
+		group->pin = group->own_version = 0;
+	leases->is_behind = true;
+	wake_thread(leases);
+}
+
+/* A name that is not pinned has an undefined CID. */
+static int find_shown(struct content *c, const char *name, struct named_pin *ret)
+{
+	const int r = name_find(c, NULL, name, ret);
+
+	if (r == -ENOENT)
+		*ret = (struct named_pin){ .time_ns = 0 };
+	return r == -ENOENT ? 0 : r;
+}
+
+static bool holds_for(struct lease_group *group, const struct named_pin *shown)
+{
+	const uint64_t pin = node_hash(&shown->cid);
+
+	if (pin == group->own_version && pin != group->pin) {
+		group->pin = pin;
+		group->pin_ns = 0;
+	}
+	if (pin == group->pin && group->pin_ns == 0)
+		group->pin_ns = shown->time_ns;
+	return pin == group->pin && shown->time_ns == group->pin_ns;
+}
+
+static void check_group(struct content *c, struct lease_group *group)
+{
+	const struct node *top = node_named(&c->overlay.nodes, CONTENT_ROOT, group->name);
+	struct named_pin shown;
+
+	if (!top || top->number != group->top || find_shown(c, group->name, &shown) < 0 ||
+	    !holds_for(group, &shown))
+		end_group(&c->leases, group);
+}
+
+/* ---- the thread ---- */
+
+/* The kernel locks the folder for a notice. While that waits for a request which lacks content, it
+ * would hold up all later requests there. */
+static bool is_awaited(const struct content *c, uint64_t folder)
+{
+	const struct list *const lists[] = { &c->waiting, &c->syncs };
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		list_each_entry (const struct content_task, t, lists[i], link)
+			if (t->node == folder || t->other == folder)
+				return true;
+	return false;
+}
+
+struct notice {
+	uint64_t folder;
+	char name[NAME_MAX + 1];
+};
+
+/* Ends the lease of a node that is due. False: no notice is to be sent now. */
+static bool take_notice(struct content *c, uint64_t number, int64_t now_ms, struct notice *ret)
+{
+	struct node *node = node_find(&c->overlay.nodes, number);
+	struct leases *leases = &c->leases;
+
+	if (!node || (is_awaited(c, node->parent) &&
+		      buf_append(&leases->deferred, &number, sizeof(number)) == 0))
+		return false;
+	if (node->leased_ms && now_ms < node->leased_ms + IN_FLIGHT_MS &&
+	    buf_append(&leases->again, &number, sizeof(number)) == 0)
+		leases->again_ms = now_ms + IN_FLIGHT_MS;
+	node->leased_ms = 0;
+	ret->folder = node->parent;
+	snprintf(ret->name, sizeof(ret->name), "%s", node->name);
+	return true;
+}
+
+/* Tells the kernel about some of the names that are due, and releases the lock meanwhile. */
+static void expire_some(struct content *c)
+{
+	struct notice notices[NOTICES_PER_TURN];
+	struct leases *leases = &c->leases;
+	const int64_t now_ms = clock_mono_ms();
+	size_t n = 0;
+
+	for (size_t i = 0; i < NOTICES_PER_TURN && leases->due.len > 0; i++) {
+		uint64_t number;
+
+		leases->due.len -= sizeof(number);
+		memcpy(&number, leases->due.data + leases->due.len, sizeof(number));
+		n += take_notice(c, number, now_ms, &notices[n]);
+	}
+	pthread_mutex_unlock(&c->lock);
+	atomic_store(&leases->is_notifying, true);
+	for (size_t i = 0; i < n && !atomic_load(&c->stopping); i++)
+		leases->expire_name(c->cluster.arg, notices[i].folder, notices[i].name);
+	atomic_store(&leases->is_notifying, false);
+	pthread_mutex_lock(&c->lock);
+}
+
+static void make_due(struct leases *leases, struct buf *numbers)
+{
+	if (buf_append(&leases->due, numbers->data, numbers->len) == 0)
+		buf_deinit(numbers);
+}
+
+static void run_round(struct content *c)
+{
+	struct leases *leases = &c->leases;
+
+	if (atomic_exchange(&leases->has_new_pinset, false))
+		list_each_entry_safe (struct lease_group, group, &leases->groups, link)
+			check_group(c, group);
+	make_due(leases, &leases->deferred);
+	if (clock_mono_ms() >= leases->again_ms)
+		make_due(leases, &leases->again);
+	while (leases->due.len > 0 && !c->stopping)
+		expire_some(c);
+	buf_deinit(&leases->due);
+	if (leases->is_behind && !c->stopping) { /* Lookups may wait for this. */
+		c->arrived = true;
+		content_wake(c);
+	}
+	leases->is_behind = false;
+}
+
+static void run_thread(void *arg)
+{
+	struct content *c = arg;
+	struct leases *leases = &c->leases;
+
+	pthread_setname_np(pthread_self(), "leases");
+	pthread_mutex_lock(&c->lock);
+	while (!c->stopping) {
+		bool has_work;
+
+		run_round(c);
+		has_work = leases->deferred.len > 0 || leases->again.len > 0;
+		pthread_mutex_unlock(&c->lock);
+		uv_sleep(PAUSE_MS);
+		if (!has_work) {
+			uv_sem_wait(&leases->wake);
+			atomic_store(&leases->is_woken, false);
+		}
+		pthread_mutex_lock(&c->lock);
+	}
+	thread_end(c);
+}
+
+void content_note_pinset(struct content *c)
+{
+	atomic_store(&c->leases.has_new_pinset, true);
+	wake_thread(&c->leases);
+}
+
+/* ---- granting ---- */
+
+/* Whether programs see the present pin of the name with the changes of this peer, and nothing but a
+ * change of the pinset can end that. */
+static bool is_settled(struct content *c, const char *name, const struct named_pin *shown)
+{
+	struct named_pin present;
+	struct name_state state;
+
+	if (shown->incomplete || c->overlay.log.unchecked || c->overlay.is_paused)
+		return false;
+	if (name_state_find(c->overlay.log.map, name, &state) &&
+	    !cid_equal(&state.base, &shown->cid))
+		return false;
+	return !cid_defined(&shown->cid) ||
+	       (name_present(c, name, &present) == 0 && cid_equal(&present.cid, &shown->cid));
+}
+
+/* Ends the group that was used least lately if there is no room, and it is old enough. */
+static void make_room(struct leases *leases, int64_t now_ms)
+{
+	struct lease_group *last = container_of(leases->groups.prev, struct lease_group, link);
+
+	if ((leases->n_groups >= GROUPS_MAX || leases->n_leases >= LEASES_MAX) &&
+	    now_ms >= last->began_ms + GROUP_STAYS_MS)
+		end_group(leases, last);
+}
+
+static struct lease_group *begin_group(struct content *c, const struct node *top,
+				       const struct named_pin *shown)
+{
+	struct leases *leases = &c->leases;
+	const size_t name_bytes = strlen(top->name) + 1;
+	struct lease_group *group;
+
+	if (!leases->runs)
+		leases->runs = thread_start(c, run_thread, c) == 0;
+	if (!leases->runs || leases->n_groups >= GROUPS_MAX)
+		return NULL;
+	group = calloc(1, sizeof(*group) + name_bytes);
+	if (!group)
+		return NULL;
+	group->top = top->number;
+	group->pin = node_hash(&shown->cid);
+	group->pin_ns = shown->time_ns;
+	group->began_ms = clock_mono_ms();
+	memcpy(group->name, top->name, name_bytes);
+	list_add(&leases->groups, &group->link);
+	leases->n_groups++;
+	return group;
+}
+
+struct lease_group *leases_prepare(struct content_task *t, const struct node *folder)
+{
+	struct content *c = t->content;
+	const struct node *top = node_top(&c->overlay.nodes, folder);
+	struct lease_group *group;
+	struct named_pin shown;
+
+	if (!t->may_lease || c->stopping || !top || top->role != NODE_PLAIN ||
+	    find_shown(c, top->name, &shown) < 0)
+		return NULL;
+	make_room(&c->leases, t->began_ms);
+	group = find_group(&c->leases, top->name);
+	if (group && (group->top != top->number || !holds_for(group, &shown))) {
+		end_group(&c->leases, group);
+		return NULL;
+	}
+	if (!is_settled(c, top->name, &shown))
+		return NULL;
+	if (!group)
+		return begin_group(c, top, &shown);
+	list_del(&group->link);
+	list_add(&c->leases.groups, &group->link);
+	return group;
+}
+
+void leases_grant(struct content *c, struct lease_group *group, struct node *node)
+{
+	struct leases *leases = &c->leases;
+
+	if (!node->leased_ms) {
+		if (!group || S_ISDIR(node->attr.mode) || node->attr.provisional ||
+		    leases->n_leases >= LEASES_MAX ||
+		    buf_append(&group->numbers, &node->number, sizeof(node->number)) < 0)
+			return;
+		leases->n_leases++;
+	}
+	node->leased_ms = clock_mono_ms();
+	node->had_lease = true;
+}
+
+/* ---- ending ---- */
+
+int leases_await_expiry(struct content_task *t)
+{
+	struct content *c = t->content;
+	struct lease_group *group = find_group(&c->leases, t->name);
+
+	if (group)
+		check_group(c, group);
+	if (!c->leases.is_behind || c->stopping || clock_mono_ms() >= t->began_ms + AWAIT_MS)
+		return 0;
+	return task_wait(t, &c->waiting);
+}
+
+void leases_note_version(struct content *c, const char *name, const struct cid *base,
+			 const struct cid *version)
+{
+	struct lease_group *group = find_group(&c->leases, name);
+
+	if (!group)
+		return;
+	if (group->own_version == node_hash(base) && group->pin != group->own_version) {
+		group->pin = group->own_version;
+		group->pin_ns = 0;
+	}
+	group->own_version = group->pin == node_hash(base) ? node_hash(version) : 0;
+}
+
+/* A notice that is on its way has the former name of a file, so a file that was moved expires in
+ * any case. */
+void leases_note_move(struct content *c, uint64_t folder, const char *name, uint64_t to_folder,
+		      const char *to_name)
+{
+	const struct nodes *nodes = &c->overlay.nodes;
+	const struct node *moved = node_named(nodes, to_folder, to_name);
+	const struct node *top = node_top(nodes, node_find(nodes, folder));
+	struct lease_group *group;
+
+	if (!moved)
+		return;
+	if (moved->had_lease) {
+		buf_append(&c->leases.due, &moved->number, sizeof(moved->number));
+		wake_thread(&c->leases);
+	}
+	if (!S_ISDIR(moved->attr.mode) || (top && top == node_top(nodes, moved)))
+		return;
+	group = find_group(&c->leases, top ? top->name : name);
+	if (group)
+		end_group(&c->leases, group);
+}
+
+/* ---- start and stop ---- */
+
+void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, const char *))
+{
+	leases->expire_name = expire_name;
+	list_init(&leases->groups);
+	uv_sem_init(&leases->wake, 0);
+}
+
+void leases_stop(struct content *c)
+{
+	const int64_t until_ms = clock_mono_ms() + STOP_MS;
+
+	while (atomic_load(&c->leases.is_notifying) && clock_mono_ms() < until_ms)
+		uv_sleep(1);
+}
+
+void leases_deinit(struct leases *leases)
+{
+	list_each_entry_safe (struct lease_group, group, &leases->groups, link)
+		free_group(leases, group);
+	buf_deinit(&leases->due);
+	buf_deinit(&leases->deferred);
+	buf_deinit(&leases->again);
+	uv_sem_destroy(&leases->wake);
+}

@@ -1,0 +1,88 @@
+/*
+ * Reads ahead in folders. A program that has listed a folder and looks up some of its entries, as
+ * cp -r and ls -l do, probably continues in that order. So the first blocks of the next entries are
+ * read from Kubo's files meanwhile.
+ */
+#include <string.h>
+
+#include "content/internal.h"
+
+#define ENTRIES_MIN 4
+#define CID_BYTES_KEPT ((size_t)4 << 20) /* for each folder; 100 000 usual CIDs fit */
+#define FIRST_BLOCK_BYTES ((uint64_t)256 << 10)
+/* Each lookup but the first asks for so many entries, until those that are ahead have these bytes
+ * or this number. */
+#define ENTRIES_PER_LOOKUP 32
+#define AHEAD_BYTES ((uint64_t)16 << 20)
+#define AHEAD_ENTRIES 1024
+
+static struct lookahead *find(struct content *c, uint64_t folder)
+{
+	for (size_t i = 0; i < LOOKAHEADS; i++)
+		if (c->lookaheads[i].folder == folder)
+			return &c->lookaheads[i];
+	return NULL;
+}
+
+static void end(struct lookahead *ahead)
+{
+	buf_deinit(&ahead->cids);
+	*ahead = (struct lookahead){ .folder = 0 };
+}
+
+void lookahead_begin(struct content *c, uint64_t folder, const struct listing *listing)
+{
+	const struct listed *entries = (const void *)listing->entries.data;
+	const size_t n = listing->entries.len / sizeof(*entries);
+	struct lookahead *ahead = find(c, folder);
+	uint64_t bytes = 1;
+
+	if (n < ENTRIES_MIN || folder == CONTENT_ROOT)
+		return;
+	if (!ahead)
+		ahead = find(c, 0);
+	if (!ahead)
+		ahead = &c->lookaheads[c->next_lookahead++ % LOOKAHEADS];
+	end(ahead);
+	for (size_t i = 0; i < n && ahead->cids.len < CID_BYTES_KEPT; i++) {
+		if (entries[i].cid_len > 0 &&
+		    buf_append(&ahead->cids, listing->bytes.data + entries[i].at,
+			       entries[i].cid_len) < 0)
+			break;
+		bytes += entries[i].size < FIRST_BLOCK_BYTES ? entries[i].size : FIRST_BLOCK_BYTES;
+		ahead->window++;
+	}
+	ahead->window = ahead->window * AHEAD_BYTES / bytes;
+	if (ahead->window > AHEAD_ENTRIES)
+		ahead->window = AHEAD_ENTRIES;
+	ahead->folder = folder;
+}
+
+void lookahead_continue(struct content *c, uint64_t folder)
+{
+	struct lookahead *ahead = find(c, folder);
+	struct cid cid;
+
+	if (!ahead || ahead->lookups++ == 0 || c->blocks.disk == KUBO_DISK_NONE ||
+	    ahead->asked + ENTRIES_PER_LOOKUP > ahead->lookups + ahead->window)
+		return;
+	for (size_t i = 0; i < ENTRIES_PER_LOOKUP; i++, ahead->asked++) {
+		const size_t left = ahead->cids.len - ahead->at;
+		const int len =
+		    left > 0 ? cid_prefix_len(ahead->cids.data + ahead->at, left, NULL) : 0;
+
+		if (len <= 0 ||
+		    cid_from_bytes(ahead->cids.data + ahead->at, (size_t)len, &cid, NULL) < 0) {
+			end(ahead);
+			return;
+		}
+		ahead->at += cid.len;
+		block_expect(c, &cid);
+	}
+}
+
+void lookahead_end_all(struct content *c)
+{
+	for (size_t i = 0; i < LOOKAHEADS; i++)
+		end(&c->lookaheads[i]);
+}
