@@ -75,35 +75,35 @@ static void end_group(struct leases *leases, struct lease_group *group)
 }
 
 /* A name that is not pinned has an undefined CID. */
-static int find_shown(struct content *c, const char *name, struct named_pin *ret)
+static int find_present(struct content *c, const char *name, struct named_pin *ret)
 {
-	const int r = name_find(c, NULL, name, ret);
+	const int r = name_present(c, name, ret);
 
 	if (r == -ENOENT)
 		*ret = (struct named_pin){ .time_ns = 0 };
 	return r == -ENOENT ? 0 : r;
 }
 
-static bool holds_for(struct lease_group *group, const struct named_pin *shown)
+static bool holds_for(struct lease_group *group, const struct named_pin *present)
 {
-	const uint64_t pin = node_hash(&shown->cid);
+	const uint64_t pin = node_hash(&present->cid);
 
 	if (pin == group->own_version && pin != group->pin) {
 		group->pin = pin;
 		group->pin_ns = 0;
 	}
 	if (pin == group->pin && group->pin_ns == 0)
-		group->pin_ns = shown->time_ns;
-	return pin == group->pin && shown->time_ns == group->pin_ns;
+		group->pin_ns = present->time_ns;
+	return pin == group->pin && present->time_ns == group->pin_ns;
 }
 
 static void check_group(struct content *c, struct lease_group *group)
 {
 	const struct node *top = node_named(&c->overlay.nodes, CONTENT_ROOT, group->name);
-	struct named_pin shown;
+	struct named_pin present;
 
-	if (!top || top->number != group->top || find_shown(c, group->name, &shown) < 0 ||
-	    !holds_for(group, &shown))
+	if (!top || top->number != group->top || find_present(c, group->name, &present) < 0 ||
+	    !holds_for(group, &present))
 		end_group(&c->leases, group);
 }
 
@@ -227,18 +227,18 @@ void content_note_pinset(struct content *c)
 
 /* Whether programs see the present pin of the name with the changes of this peer, and nothing but a
  * change of the pinset can end that. */
-static bool is_settled(struct content *c, const char *name, const struct named_pin *shown)
+static bool is_settled(struct content *c, const char *name, const struct named_pin *present)
 {
-	struct named_pin present;
 	struct name_state state;
+	struct named_pin shown;
 
-	if (shown->incomplete || c->overlay.log.unchecked || c->overlay.is_paused)
+	if (c->overlay.log.unchecked || c->overlay.is_paused ||
+	    (name_state_find(c->overlay.log.map, name, &state) &&
+	     !cid_equal(&state.base, &present->cid)))
 		return false;
-	if (name_state_find(c->overlay.log.map, name, &state) &&
-	    !cid_equal(&state.base, &shown->cid))
-		return false;
-	return !cid_defined(&shown->cid) ||
-	       (name_present(c, name, &present) == 0 && cid_equal(&present.cid, &shown->cid));
+	return !cid_defined(&present->cid) ||
+	       (name_find(c, NULL, name, &shown) == 0 && !shown.incomplete &&
+		cid_equal(&shown.cid, &present->cid));
 }
 
 /* Ends the group that was used least lately if there is no room, and it is old enough. */
@@ -252,7 +252,7 @@ static void make_room(struct leases *leases, int64_t now_ms)
 }
 
 static struct lease_group *begin_group(struct content *c, const struct node *top,
-				       const struct named_pin *shown)
+				       const struct named_pin *present)
 {
 	struct leases *leases = &c->leases;
 	const size_t name_bytes = strlen(top->name) + 1;
@@ -266,8 +266,8 @@ static struct lease_group *begin_group(struct content *c, const struct node *top
 	if (!group)
 		return NULL;
 	group->top = top->number;
-	group->pin = node_hash(&shown->cid);
-	group->pin_ns = shown->time_ns;
+	group->pin = node_hash(&present->cid);
+	group->pin_ns = present->time_ns;
 	group->began_ms = clock_mono_ms();
 	memcpy(group->name, top->name, name_bytes);
 	list_add(&leases->groups, &group->link);
@@ -280,21 +280,21 @@ struct lease_group *leases_prepare(struct content_task *t, const struct node *fo
 	struct content *c = t->content;
 	const struct node *top = node_top(&c->overlay.nodes, folder);
 	struct lease_group *group;
-	struct named_pin shown;
+	struct named_pin present;
 
 	if (!t->may_lease || c->stopping || !top || top->role != NODE_PLAIN ||
-	    find_shown(c, top->name, &shown) < 0)
+	    find_present(c, top->name, &present) < 0)
 		return NULL;
 	make_room(&c->leases, t->began_ms);
 	group = find_group(&c->leases, top->name);
-	if (group && (group->top != top->number || !holds_for(group, &shown))) {
+	if (group && (group->top != top->number || !holds_for(group, &present))) {
 		end_group(&c->leases, group);
 		return NULL;
 	}
-	if (!is_settled(c, top->name, &shown))
+	if (!is_settled(c, top->name, &present))
 		return NULL;
 	if (!group)
-		return begin_group(c, top, &shown);
+		return begin_group(c, top, &present);
 	list_del(&group->link);
 	list_add(&c->leases.groups, &group->link);
 	return group;

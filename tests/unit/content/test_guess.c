@@ -57,8 +57,9 @@ static struct job *run(struct fix *f, int (*work)(struct content_task *t), struc
 
 static struct content_node stat_as(struct fix *f, pid_t thread, uint64_t folder, const char *name)
 {
-	const struct job *j = run(
-	    f, content_lookup, (struct content_task){ .node = folder, .name = name, .thread = thread });
+	const struct job *j =
+	    run(f, content_lookup,
+		(struct content_task){ .node = folder, .name = name, .thread = thread });
 
 	assert_int_equal(0, j->result);
 	return j->task.found;
@@ -98,9 +99,9 @@ GUESS_TEST(a_raw_pin_that_nobody_has_is_a_file_and_can_be_removed)
 	seen = stat_as(f, 0, CONTENT_ROOT, "lost");
 	assert_true(S_ISREG(seen.st.st_mode) && seen.provisional);
 	assert_true(seen.attr_timeout < CONTENT_SHORT && seen.name_timeout < CONTENT_SHORT);
-	assert_int_equal(0, run(f, content_remove,
-				(struct content_task){ .node = CONTENT_ROOT, .name = "lost" })
-				->result);
+	assert_int_equal(
+	    0, run(f, content_remove, (struct content_task){ .node = CONTENT_ROOT, .name = "lost" })
+		   ->result);
 	assert_string_equal("", list(f, CONTENT_ROOT));
 	assert_int_equal(2, blocks_fake_calls());
 }
@@ -146,8 +147,8 @@ GUESS_TEST(a_pin_that_proves_to_be_a_file_is_looked_up_again)
 	seen = stat_as(f, 0, CONTENT_ROOT, "late");
 	assert_true(S_ISDIR(seen.st.st_mode));
 	arrive(&late);
-	assert_int_equal(-ESTALE,
-			 run(f, work_list, (struct content_task){ .node = seen.st.st_ino })->result);
+	assert_int_equal(
+	    -ESTALE, run(f, work_list, (struct content_task){ .node = seen.st.st_ino })->result);
 	expect_text(f, look_up(f, CONTENT_ROOT, "late"), "late");
 }
 
@@ -181,7 +182,8 @@ static void list_many(struct fix *f)
 		store_fix_set(txn, &p, 0);
 	}
 	assert_int_equal(0, store_commit(txn));
-	assert_int_equal(0, run(f, work_list_long, (struct content_task){ .node = CONTENT_ROOT })->result);
+	assert_int_equal(
+	    0, run(f, work_list_long, (struct content_task){ .node = CONTENT_ROOT })->result);
 	for (int i = 0; i < MANY; i++) {
 		snprintf(name, sizeof(name), "%d", i);
 		assert_true(stat_as(f, 0, CONTENT_ROOT, name).provisional);
@@ -281,10 +283,10 @@ GUESS_TEST(only_rm_r_takes_a_missing_folder_for_an_empty_one)
 	pin(f, &lost, "lost", 1700000000);
 	expect_empty_for_rm(f, CONTENT_ROOT, "lost");
 	blocks_fake_give_up();
-	assert_int_equal(-ETIMEDOUT,
-			 run(f, work_list,
-			     (struct content_task){ .node = look_up(f, CONTENT_ROOT, "lost") })
-			     ->result);
+	assert_int_equal(
+	    -ETIMEDOUT,
+	    run(f, work_list, (struct content_task){ .node = look_up(f, CONTENT_ROOT, "lost") })
+		->result);
 	assert_int_equal(-ETIMEDOUT, remove_folder(f, OTHER_THREAD, CONTENT_ROOT, "lost"));
 	assert_int_equal(0, remove_folder(f, RM_THREAD, CONTENT_ROOT, "lost"));
 }
