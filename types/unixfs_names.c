@@ -67,29 +67,34 @@ size_t unixfs_name_shorten(const char *name, size_t n, char ret[UNIXFS_SHORT_MAX
 	return kept + MARK_LEN + extension;
 }
 
-/* Returns the offset of the mark in a short form, or -1 for another name. */
-static ptrdiff_t find_mark(const char *name, size_t n)
+/* Returns the offset of the mark in a short form, or -1 for another name. A name has no
+ * terminator, so the digits are copied before they are parsed. @hash may be NULL. */
+static ptrdiff_t find_mark(const char *name, size_t n, uint64_t *hash)
 {
 	const size_t end = n - unixfs_name_extension(name, n);
+	char digits[HASH_DIGITS + 1] = "";
 	const char *mark;
 
 	if (end < MARK_LEN || n > UNIXFS_SHORT_MAX)
 		return -1;
 	mark = name + end - MARK_LEN;
+	memcpy(digits, mark + 1, HASH_DIGITS);
 	if (mark[0] != '~' || mark[MARK_LEN - 2] != '~' || mark[MARK_LEN - 1] < '1' ||
-	    mark[MARK_LEN - 1] > '9' || strspn(mark + 1, "0123456789abcdef") != HASH_DIGITS)
+	    mark[MARK_LEN - 1] > '9' || strspn(digits, "0123456789abcdef") != HASH_DIGITS)
 		return -1;
+	if (hash)
+		*hash = strtoull(digits, NULL, 16);
 	return mark - name;
 }
 
 bool unixfs_name_looks_short(const char *name, size_t n)
 {
-	return find_mark(name, n) >= 0;
+	return find_mark(name, n, NULL) >= 0;
 }
 
 bool unixfs_name_advance(char *shown, size_t n)
 {
-	const ptrdiff_t mark = find_mark(shown, n);
+	const ptrdiff_t mark = find_mark(shown, n, NULL);
 
 	assert(mark >= 0);
 	if (shown[mark + MARK_LEN - 1] == '9')
@@ -148,10 +153,10 @@ int unixfs_lookup(const struct unixfs_folder *folder, const char *shown, size_t 
 		  struct unixfs_found *ret)
 {
 	int r = find_entry(folder, unixfs_hash(shown, n), shown, n, ret);
-	const ptrdiff_t mark = r == -ENOENT ? find_mark(shown, n) : -1;
+	uint64_t hash;
 
-	if (mark < 0)
+	if (r != -ENOENT || find_mark(shown, n, &hash) < 0)
 		return r;
-	r = find_entry(folder, strtoull(shown + mark + 1, NULL, 16), NULL, 0, ret);
+	r = find_entry(folder, hash, NULL, 0, ret);
 	return r != 0 ? r : check_form(folder, &ret->entry, shown, n);
 }
