@@ -124,7 +124,7 @@ static void on_kubo(void *arg, bool up, const char *error)
 	struct cluster *c = arg;
 
 	event_line(c, up ? "kubo_up" : "kubo_down", "\"error\":%s", error ? error : "");
-	links_note_kubo(c);
+	links_note_kubo(c, up);
 }
 
 static void on_worked(void *arg)

@@ -145,6 +145,15 @@ int kubo_pin_ls(struct kubo *k, enum kubo_pin_kind kind, kubo_pin_each each, kub
 int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo_done done,
 		       void *arg, struct kubo_call **ret_call);
 
+/* Closes all connections to @node. */
+int kubo_swarm_disconnect(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+			  struct kubo_call **ret_call);
+
+/* Asks whether Kubo has received a block from @node since they connected. The status is 0 if it
+ * has, and -ENODATA if it has not. */
+int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+		      struct kubo_call **ret_call);
+
 /* Sends one ping to @node. The status does not tell whether it was answered. */
 int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);

@@ -7,7 +7,7 @@
 #include "ipfs/kubo_call.h"
 #include "util/container.h"
 
-/* --- swarm/connect --- */
+/* --- swarm/connect and swarm/disconnect --- */
 
 static int connect_value(struct kubo_call *c, json_t *v, struct err *e)
 {
@@ -44,6 +44,51 @@ int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo
 	return kubo_call_start(c, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
+/* Starts a call whose @path is followed by the ID of @node. */
+static int call_about_node(struct kubo *k, const struct kubo_call_ops *ops, const char *path,
+			   const struct peerid *node, int64_t timeout_ms, kubo_done done, void *arg,
+			   struct kubo_call **ret_call)
+{
+	struct kubo_call *c = kubo_call_new(k, sizeof(*c), ops, path, arg);
+
+	if (!c)
+		return -ENOMEM;
+	c->done = done;
+	kubo_call_path_text(c, peerid_text(node).s);
+	return kubo_call_start(c, timeout_ms, 0, ret_call);
+}
+
+int kubo_swarm_disconnect(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+			  struct kubo_call **ret_call)
+{
+	return call_about_node(k, &connect_ops, "swarm/disconnect?arg=/p2p/", node,
+			       k->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
+}
+
+/* --- bitswap/ledger --- */
+
+/* {"Peer":"12D3...","Value":0,"Sent":0,"Recv":1024,"Exchanged":1} */
+static int ledger_value(struct kubo_call *c, json_t *v, struct err *e)
+{
+	const json_t *bytes = json_object_get(v, "Recv");
+
+	if (!json_is_number(bytes))
+		return err_set(e, -EBADMSG, "Kubo's response has no \"Recv\"");
+	if (json_number_value(bytes) <= 0)
+		return err_set(e, -ENODATA, "Kubo has received no block from this node");
+	c->answered = true;
+	return 0;
+}
+
+static const struct kubo_call_ops ledger_ops = { .value = ledger_value };
+
+int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+		      struct kubo_call **ret_call)
+{
+	return call_about_node(k, &ledger_ops, "bitswap/ledger?arg=", node,
+			       k->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
+}
+
 /* --- ping --- */
 
 /* Kubo waits for 10 s, and sleeps for a second after the answer. */
@@ -60,13 +105,8 @@ static const struct kubo_call_ops ping_ops = { .value = ping_value };
 int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call)
 {
-	struct kubo_call *c = kubo_call_new(k, sizeof(*c), &ping_ops, "ping?count=1&arg=", arg);
-
-	if (!c)
-		return -ENOMEM;
-	c->done = done;
-	kubo_call_path_text(c, peerid_text(node).s);
-	return kubo_call_start(c, PING_TIMEOUT_MS, 0, ret_call);
+	return call_about_node(k, &ping_ops, "ping?count=1&arg=", node, PING_TIMEOUT_MS, done, arg,
+			       ret_call);
 }
 
 /* --- swarm/peers --- */

@@ -107,7 +107,7 @@ static void set_node(struct cluster *c, struct member_link *link, const struct p
 		return;
 	links_cancel(link);
 	link->node = *node;
-	link->is_connected = false;
+	link->is_connected = link->is_early = false;
 	buf_reset(&link->of_ping);
 	buf_reset(&link->of_id);
 	outage_set(&link->outages[LINK_KUBO], false, 0);
@@ -210,11 +210,16 @@ void links_note_ping(struct cluster *c, const struct metric *ping)
 	links_call_kubo(c);
 }
 
-void links_note_kubo(struct cluster *c)
+void links_note_kubo(struct cluster *c, bool is_up)
 {
+	/* The early connections are listed at once, so that those of new members are not among
+	 * them. */
+	c->links->is_poll_wanted = is_up && c->opt.kubo_config->connect_swarms_delay_ms > 0;
+	c->links->has_answered = c->links->has_answered && is_up;
 	c->links->poll_ms = 0;
 	list_each_entry (struct member_link, link, &c->links->all, item)
 		outage_set(&link->outages[LINK_KUBO], false, 0);
+	links_call_kubo(c);
 }
 
 /* ---- the report of this peer ---- */
@@ -426,5 +431,6 @@ void links_free(struct cluster *c)
 	list_each_entry_safe (struct member_link, link, &c->links->all, item)
 		forget(c->links, link);
 	buf_deinit(&c->links->addresses);
+	free(c->links->early);
 	free(c->links);
 }

@@ -23,6 +23,6 @@ void links_note_id(struct cluster *c, const struct rpc_id *id);
 /* Tells whether Kubo is connected to the node of @peer. */
 bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer);
 /* The Kubo of this peer has become available or unavailable. */
-void links_note_kubo(struct cluster *c);
+void links_note_kubo(struct cluster *c, bool is_up);
 /* Adds the report of this peer to its ping, which must have all other keys already. -ENOMEM. */
 int links_add_to_ping(struct cluster *c, json_t *ping);

@@ -24,6 +24,7 @@ struct member_link {
 	struct buf of_ping, of_id;   /* These are its addresses, as struct multiaddr. */
 	bool is_down;                /* The member has said that its Kubo does not answer. */
 	bool is_connected;           /* Our Kubo is connected to it. */
+	bool is_early;               /* That connection may be older than our Kubo's Bitswap. */
 	bool has_news;               /* It has started or moved since the last dial began. */
 	bool is_doubted;             /* The member has said that the connection is missing. */
 	int64_t failing_ms;          /* Dials have failed since then. It is 0 if none has. */
@@ -39,7 +40,11 @@ struct links {
 	struct kubo_ask poll; /* It is asked for its connections while poll.call is set. */
 	int64_t poll_ms;      /* The next such request is due then. */
 	bool is_silent;       /* The last one has failed. */
-	unsigned calls;       /* So many link_calls are running. */
+	bool is_poll_wanted;  /* It is asked once, even if no member is known. */
+	bool has_answered;    /* It has named its connections since it became available. */
+	struct peerid *early; /* Its first answer named these nodes, which have no link yet. */
+	size_t n_early;
+	unsigned calls; /* So many link_calls are running. */
 	struct peerid node;
 	struct buf addresses; /* The last tick found this text in tracker_kubo.addresses. */
 

@@ -2,6 +2,10 @@
  * The calls to Kubo that keep it connected to the nodes of the members. While all are connected,
  * the only call is swarm/peers. Kubo's swarm/connect clears the dial backoff of libp2p, so the
  * pauses between dials are those of link_pause_ms.
+ *
+ * Kubo accepts connections before its Bitswap has started, and never asks for blocks over those
+ * (ipfs/boxo#1201). So a connection is "early" if Kubo has it already when it begins to answer. An
+ * early connection is closed and dialled again, unless a block has arrived over it.
  */
 #include <assert.h>
 #include <errno.h>
@@ -30,8 +34,20 @@ bool links_is_dialled(const struct cluster *c, const struct member_link *link)
 	       link->node.len > 0 && !peerid_equal(&link->node, &c->links->node);
 }
 
-static void set_connected(struct member_link *link, bool is_connected)
+/* Removes @node from the nodes with an early connection, and returns whether it was one of them. */
+static bool take_early(struct links *links, const struct peerid *node)
 {
+	const size_t before = links->n_early;
+
+	for (size_t i = before; i-- > 0;)
+		if (peerid_equal(&links->early[i], node))
+			links->early[i] = links->early[--links->n_early];
+	return links->n_early < before;
+}
+
+static void set_connected(struct links *links, struct member_link *link, bool is_connected)
+{
+	link->is_early = (take_early(links, &link->node) || link->is_early) && is_connected;
 	if (is_connected == link->is_connected)
 		return;
 	if (is_connected && link->is_trusted && link->failing_ms > 0)
@@ -88,7 +104,7 @@ static void on_dialled(void *arg, int status, const struct err *e)
 	const int64_t most_ms = call->c->opt.kubo_config->connect_swarms_delay_ms;
 
 	if (link && status == 0) {
-		set_connected(link, true);
+		set_connected(call->c->links, link, true);
 	} else if (link && !link->is_connected) {
 		if (link->failing_ms == 0)
 			link->failing_ms = clock_mono_ms();
@@ -98,13 +114,32 @@ static void on_dialled(void *arg, int status, const struct err *e)
 	end_call(call);
 }
 
-/* Kubo closes a connection that the other end has forgotten as soon as it sends something there. */
+/* Ends a call that may have closed the connection. That includes a ping: Kubo closes a connection
+ * that the other end has forgotten as soon as it sends something there. */
 static void on_tested(void *arg, int status, const struct err *e)
 {
 	struct link_call *call = arg;
 
 	call->c->links->poll_ms = 0;
 	end_call(call);
+}
+
+/* The next dial follows after the usual pause. Without one, Bitswap can miss that the connection
+ * is a new one, and does not repeat its requests. */
+static void on_early_checked(void *arg, int status, const struct err *e)
+{
+	struct link_call *call = arg;
+
+	if (status != -ENODATA || !call->link || call->c->closing ||
+	    kubo_swarm_disconnect(call->c->opt.kubo, &call->link->node, on_tested, call,
+				  &call->ask.call) < 0)
+		end_call(call);
+}
+
+/* A member without reports does not dial again, and may be the only side that can. */
+static bool needs_early_check(const struct member_link *link)
+{
+	return link->is_connected && link->is_early && link->gives_reports;
 }
 
 static int start_dial(struct link_call *call)
@@ -134,10 +169,15 @@ static void start_call(struct cluster *c, struct member_link *link, int64_t now)
 	if (!call)
 		return;
 	*call = (struct link_call){ .c = c, .link = link };
-	if (link->is_connected)
+	if (needs_early_check(link)) {
+		link->is_early = false;
+		r = kubo_has_received(c->opt.kubo, &link->node, on_early_checked, call,
+				      &call->ask.call);
+	} else if (link->is_connected) {
 		r = kubo_ping(c->opt.kubo, &link->node, on_tested, call, &call->ask.call);
-	else
+	} else {
 		r = start_dial(call);
+	}
 	if (r < 0) {
 		free(call);
 		return;
@@ -157,6 +197,8 @@ static bool has_come(int64_t time_ms, int64_t now)
 /* News replace a running dial, which may wait for a timeout at an old address. */
 static bool is_due(const struct member_link *link, int64_t now)
 {
+	if (needs_early_check(link))
+		return !link->call;
 	if (link->called_ms > 0 && !has_come(link->called_ms + LINK_PAUSE_MIN_MS, now))
 		return false;
 	if (link->is_connected)
@@ -182,6 +224,16 @@ static struct member_link *next_due(const struct cluster *c, int64_t now)
 
 /* ---- the connections of Kubo ---- */
 
+/* Kubo has begun to answer, and has connections to these @n nodes. */
+static void note_early(struct links *links, const struct peerid *peers, size_t n)
+{
+	free(links->early);
+	links->early = calloc(n + 1, sizeof(*peers));
+	links->n_early = links->early ? n : 0;
+	for (size_t i = 0; i < links->n_early; i++)
+		links->early[i] = peers[i];
+}
+
 static void on_peers(void *arg, int status, const struct peerid *peers, size_t n,
 		     const struct err *e)
 {
@@ -192,8 +244,11 @@ static void on_peers(void *arg, int status, const struct peerid *peers, size_t n
 	links->poll.call = NULL;
 	if (links->poll_ms > 0) /* Otherwise a new request is wanted already. */
 		links->poll_ms += link_poll_ms(n);
+	if (status == 0 && !links->has_answered)
+		note_early(links, peers, n);
+	links->has_answered = status == 0;
 	list_each_entry (struct member_link, link, &links->all, item) {
-		set_connected(link, peerid_is_among(peers, n, &link->node));
+		set_connected(links, link, peerid_is_among(peers, n, &link->node));
 		if (status < 0)
 			link->failing_ms = link->again_ms = 0;
 	}
@@ -205,7 +260,7 @@ static void on_peers(void *arg, int status, const struct peerid *peers, size_t n
 static void poll_if_due(struct cluster *c, int64_t now)
 {
 	struct links *links = c->links;
-	bool is_needed = false;
+	bool is_needed = links->is_poll_wanted;
 
 	list_each_entry (const struct member_link, link, &links->all, item)
 		is_needed = is_needed || links_is_dialled(c, link);
@@ -213,6 +268,7 @@ static void poll_if_due(struct cluster *c, int64_t now)
 	    kubo_swarm_peers(c->opt.kubo, on_peers, c, &links->poll.call) < 0)
 		return;
 	links->poll_ms = now;
+	links->is_poll_wanted = false;
 	list_add_tail(&c->kubo_asks, &links->poll.item);
 	work_begin(c);
 }

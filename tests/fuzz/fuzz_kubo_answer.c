@@ -189,8 +189,9 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 {
 	static const struct cid cid = { .len = 6, .bytes = { 1, 0x55, 0, 2, 'h', 'i' } };
 	static const struct multiaddr address = { .len = 8, .bytes = { 4, 127, 0, 0, 1, 6, 0, 1 } };
+	static const struct peerid node = { .len = 4, .bytes = { 0, 2, 'h', 'i' } };
 
-	switch (call % 10) {
+	switch (call % 11) {
 	case 0:
 		return kubo_id(k, on_id, r, NULL);
 	case 1:
@@ -209,8 +210,10 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 		return kubo_swarm_connect(k, &address, 1, on_done, r, NULL);
 	case 8:
 		return kubo_repo_gc(k, on_gc, on_done, r, NULL);
-	default:
+	case 9:
 		return kubo_commands(k, on_command, on_commands, r, NULL);
+	default:
+		return kubo_has_received(k, &node, on_done, r, NULL);
 	}
 }
 

@@ -71,6 +71,29 @@ pinned_from() {
 	wait_for 40 kubo_knows 2 3
 }
 
+# kubo_socket N M: prints the inode of the socket by which the Kubo of host N is connected to that of host M.
+kubo_socket() {
+	on "$1" ss -Htne state established "( sport = :4001 or dport = :4001 ) and dst $(host_ip "$2")" |
+		grep -o 'ino:[0-9]*'
+}
+
+# has_other_socket N M SOCKET: whether the Kubo nodes are connected, but no longer by this socket.
+has_other_socket() {
+	local sockets
+	sockets=$(kubo_socket "$1" "$2") && ! grep -xF -- "$3" <<<"$sockets"
+}
+
+@test "a connection that may be older than Kubo's Bitswap is renewed, unless a block has arrived over it" {
+	local unused used
+	pinned_from 2 3 "of the third"
+	unused=$(kubo_socket 2 1) used=$(kubo_socket 2 3)
+	pinfs_stop "$(mnt 2)"
+	ours_start 2
+	wait_for 30 has_other_socket 2 1 "$unused"
+	pinned_from 2 1 "of the first, over a new connection"
+	[ "$(kubo_socket 2 3)" = "$used" ]
+}
+
 @test "the Kubo of a Go peer is connected to ours" {
 	host_kubo 4
 	host_kubo 5

@@ -2,6 +2,8 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "cluster/members/links.h"
 #include "cluster/members/links_internal.h"
@@ -69,6 +71,102 @@ TEST_WITH(a_node_is_dialled_at_once_and_again_only_when_the_connection_is_lost, 
 	kubo_fake_peers(f->kubo, NULL, 0);
 	after_pauses(f);
 	assert_int_equal(2, dials(f));
+}
+
+static unsigned disconnections(struct fix *f)
+{
+	return kubo_fake_calls(f->kubo, KUBO_FAKE_DISCONNECT);
+}
+
+/* Kubo starts, is connected to @n @nodes at once, and has received no block. */
+static void kubo_starts(struct fix *f, const struct peerid *nodes, size_t n)
+{
+	f->kubo_config.connect_swarms_delay_ms = 30000;
+	kubo_fake_fail(f->kubo, KUBO_FAKE_LEDGER, -ENODATA, "no block");
+	kubo_fake_away(f->kubo, true);
+	after_pauses(f);
+	kubo_fake_away(f->kubo, false);
+	kubo_fake_peers(f->kubo, nodes, n);
+	links_note_kubo(f->cluster, true);
+	fix_until(f, !kubo_fake_due(f->kubo));
+}
+
+/* Member @number sends its ID, and a ping which shows that it runs pinfs. */
+static void introduce_pinfs(struct fix *f, unsigned number)
+{
+	const struct link_report report = { .is_given = true, .is_kubo_up = true };
+	struct metric ping = { .peer = id_of(1, number) };
+	json_t *doc = json_object();
+	char *text;
+
+	assert_int_equal(0, link_report_write(&report, METRIC_VALUE_MAX, doc));
+	text = json_dumps(doc, 0);
+	ping.value = text;
+	ping.value_len = strlen(text);
+	introduce(f, number);
+	links_note_ping(f->cluster, &ping);
+	free(text);
+	json_decref(doc);
+	fix_until(f, !kubo_fake_due(f->kubo));
+	after_pauses(f);
+}
+
+TEST_WITH(a_connection_that_kubo_has_at_its_start_is_closed_once_and_dialled_again, fix_setup,
+	  fix_teardown)
+{
+	const struct peerid twice[] = { id_of(2, 1), id_of(2, 1) };
+	struct fix *f = *state;
+	unsigned before;
+
+	kubo_starts(f, twice, ARRAY_LEN(twice));
+	introduce_pinfs(f, 1);
+	assert_int_equal(1, disconnections(f));
+	before = dials(f);
+	kubo_fake_peers(f->kubo, NULL, 0);
+	after_pauses(f);
+	assert_int_equal(before + 1, dials(f));
+	kubo_fake_peers(f->kubo, twice, 1);
+	after_pauses(f);
+	assert_int_equal(1, disconnections(f));
+
+	kubo_starts(f, twice, 1);
+	after_pauses(f);
+	assert_int_equal(2, disconnections(f));
+}
+
+TEST_WITH(a_connection_that_was_made_after_the_start_of_kubo_stays, fix_setup, fix_teardown)
+{
+	const struct peerid node = id_of(2, 1);
+	struct fix *f = *state;
+
+	kubo_starts(f, NULL, 0);
+	kubo_fake_peers(f->kubo, &node, 1);
+	introduce_pinfs(f, 1);
+	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_LEDGER) + disconnections(f));
+}
+
+TEST_WITH(an_early_connection_over_which_a_block_has_arrived_stays, fix_setup, fix_teardown)
+{
+	const struct peerid node = id_of(2, 1);
+	struct fix *f = *state;
+
+	kubo_starts(f, &node, 1);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_LEDGER, 0, NULL);
+	introduce_pinfs(f, 1);
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_LEDGER));
+	assert_int_equal(0, disconnections(f));
+}
+
+TEST_WITH(an_early_connection_to_a_member_that_would_not_dial_again_stays, fix_setup, fix_teardown)
+{
+	const struct peerid node = id_of(2, 1);
+	struct fix *f = *state;
+
+	kubo_starts(f, &node, 1);
+	introduce(f, 1);
+	after_pauses(f);
+	after_pauses(f);
+	assert_int_equal(0, disconnections(f));
 }
 
 TEST_WITH(unreachable_nodes_do_not_delay_the_node_of_a_new_member, fix_setup, fix_teardown)

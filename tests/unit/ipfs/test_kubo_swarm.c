@@ -54,6 +54,54 @@ TEST_WITH(one_ping_is_sent_and_all_values_of_the_response_are_accepted, fix_setu
 	wants_request(f, "ping?count=1&arg=" PEER_A);
 }
 
+TEST_WITH(swarm_disconnect_names_only_the_node, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 200 },
+		{ FAKE_CHUNK, "{\"Strings\":[\"disconnect 12D3 success\"]}\n" },
+		{ FAKE_END },
+	};
+	struct fix *f = *state;
+	struct got g = { .f = f };
+	struct peerid node;
+
+	http_fake_route(f->fake, "/api/v0/swarm/disconnect", steps);
+	fix_open(f);
+	assert_int_equal(peerid_parse(PEER_A, strlen(PEER_A), &node, NULL), 0);
+	assert_int_equal(kubo_swarm_disconnect(f->kubo, &node, got_done, &g, NULL), 0);
+	wants_ok(&g);
+	wants_request(f, "swarm/disconnect?arg=/p2p/" PEER_A);
+}
+
+TEST_WITH(the_ledger_tells_whether_a_block_has_arrived_from_a_node, fix_setup, fix_teardown)
+{
+	struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 200 },
+		{ FAKE_CHUNK, "{\"Sent\":0,\"Recv\":5}\n" },
+		{ FAKE_END },
+	};
+	struct fix *f = *state;
+	struct got some = { .f = f }, none = { .f = f }, broken = { .f = f };
+	struct peerid node;
+
+	http_fake_route(f->fake, "/api/v0/bitswap/ledger", steps);
+	fix_open(f);
+	assert_int_equal(peerid_parse(PEER_A, strlen(PEER_A), &node, NULL), 0);
+	assert_int_equal(kubo_has_received(f->kubo, &node, got_done, &some, NULL), 0);
+	wants_ok(&some);
+	wants_request(f, "bitswap/ledger?arg=" PEER_A);
+
+	steps[1] = (struct http_fake_step){ FAKE_CHUNK, "{\"Sent\":5,\"Recv\":0}\n" };
+	assert_int_equal(kubo_has_received(f->kubo, &node, got_done, &none, NULL), 0);
+	fix_wait(f, &none.done);
+	assert_int_equal(none.status, -ENODATA);
+
+	steps[1] = (struct http_fake_step){ FAKE_CHUNK, "{\"Sent\":5}\n" };
+	assert_int_equal(kubo_has_received(f->kubo, &node, got_done, &broken, NULL), 0);
+	fix_wait(f, &broken.done);
+	assert_int_equal(broken.status, -EBADMSG);
+}
+
 #define PEER(id)                                                                                   \
 	"{\"Addr\":\"/ip4/10.0.0.1/tcp/4001\",\"Peer\":\"" id "\",\"Identify\":{\"ID\":\"\"}}"
 
