@@ -109,7 +109,7 @@ static int write_ours(struct cluster *c, struct store_txn *t, bool up, struct bu
 		{ "pinfs_unpins_waiting", "CIDs waiting to be unpinned in Kubo", unpins },
 		{ "pinfs_files_unstored", "Names in files/ that could not be stored for a minute",
 		  versions_unstored(c) },
-		{ "pinfs_files_unshared", "Names in files/ whose last version no other member has",
+		{ "pinfs_files_unshared", "Names in files/ whose last version no other peer has",
 		  versions_unshared(t) },
 		{ "pinfs_kubo_up", "1 if Kubo answers, else 0", up },
 		{ "pinfs_revision", "Revision of the pinset: the number of committed changes",
@@ -144,7 +144,7 @@ static int write_network(struct cluster *c, struct buf *out)
 	cluster_each_member(c, count_alive, &alive);
 	cluster_each_alert(c, count_alert, &alerts);
 	const struct row now[] = {
-		{ "pinfs_peers", "Cluster members that are up, including this peer", alive },
+		{ "pinfs_peers", "Cluster peers that are up, including this peer", alive },
 		{ "pinfs_peers_connected", "Connected peers", n.connected },
 		{ "pinfs_alerts", "Alerts (expired metrics) that are still recorded", alerts },
 	};

@@ -150,8 +150,8 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 	build_deinit(&merging.build);
 	if (r == -ETIMEDOUT && !merging.is_in_kubo)
 		return err_set(&publisher->error, r,
-			       "no reachable member has all content of one of them, so the member "
-			       "that wrote it has to come back");
+			       "no reachable peer has all content of one of them, so the peer that "
+			       "wrote it has to come back");
 	if (r < 0 && publisher->error.code != r)
 		err_sys(&publisher->error, r, "cannot merge");
 	return r;

@@ -174,7 +174,7 @@ int sync_await_room(struct content_task *t, int result)
 			failure = t->error;
 			obstacle = failure.msg;
 		} else if (r == OVERLAY_WAIT && is_stalled(o, change)) {
-			obstacle = "no member has copied the last version";
+			obstacle = "no peer has copied the last version";
 		} else {
 			has_hope |= r == OVERLAY_WAIT;
 		}

@@ -60,7 +60,7 @@ static const char *state_of(struct content *c, const struct change *change)
 	if (change->status < 0)
 		return "not stored yet: ";
 	return change->pinned && !change_is_dirty(change)
-		   ? "stored, but no member has all of its content yet"
+		   ? "stored, but no peer has all of its content yet"
 		   : "not stored yet";
 }
 

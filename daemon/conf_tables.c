@@ -23,7 +23,7 @@ static int parse_peerid(const char *s, void *ret, struct err *e)
 		return 0;
 	return err_set(e, why.code,
 		       "%s. A name does not work here, because any peer can choose it: write the "
-		       "\"id\" in identity.json of that host",
+		       "\"id\" in identity.json of that peer",
 		       why.msg);
 }
 

@@ -323,9 +323,10 @@ static void note_empty_passwords(const char *section, const struct conf_map *use
 static void note_settings(const struct config *c)
 {
 	if (!c->cluster.has_secret)
-		log_warn("cluster.secret is empty: any host that can reach this peer can join the "
-			 "cluster; to prevent that, set the same secret on all peers, such as the "
-			 "output of: openssl rand -hex 32");
+		log_warn(
+		    "cluster.secret is empty: any machine that can reach this peer can join the "
+		    "cluster; to prevent that, set the same secret on all peers, such as the "
+		    "output of: openssl rand -hex 32");
 	note_empty_passwords("api.restapi", &c->restapi.credentials);
 	note_empty_passwords("api.pinsvcapi", &c->pinsvcapi.credentials);
 	note_idle(c);

@@ -72,7 +72,7 @@ int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, stru
 	if (r == 0 && !peerid_is_among(ret->found.members, ret->found.n_members, &c->identity.id))
 		r = err_set(
 		    e, -EINVAL,
-		    "the peer in identity.json is not a member of the cluster in %s: copy the "
+		    "the peer in identity.json does not belong to the cluster in %s: copy the "
 		    "identity.json of the peer that used this folder, or use -o fresh to start "
 		    "without its pins",
 		    ret->folder);

@@ -33,11 +33,11 @@ struct attempt {
 const char *handshake_advice(const struct err *why, bool is_invited)
 {
 	if (!strstr(why->msg, "another cluster secret"))
-		return "Check that the member runs, and that no firewall closes this port. If it "
-		       "is behind NAT, join through another member";
+		return "Check that the peer runs, and that no firewall closes this port. If it "
+		       "is behind NAT, join through another peer";
 	return is_invited ? "The secret differs from that of the invitation: ask for a new one"
 			  : "The secret differs: join with the line that cat peers/invite prints "
-			    "in the mount of that member";
+			    "in the mount of that peer";
 }
 
 /* ---- Kubo ---- */
@@ -155,7 +155,7 @@ static void on_id(void *arg, const uint8_t *p, size_t n)
 	if (rpc_id_decode(p, n, &memory, &id, NULL) < 0 ||
 	    !host_remote_address(attempt->host, &attempt->invitation->peer, &remote) ||
 	    multiaddr_tcp(&remote, result->host, sizeof(result->host), &result->port, NULL) < 0) {
-		err_set(&attempt->error, -EPROTO, "the member has sent an invalid answer");
+		err_set(&attempt->error, -EPROTO, "the peer has sent an invalid answer");
 	} else {
 		if (id.peername.n > 0)
 			quote_line(id.peername.p, id.peername.n, result->name,
@@ -171,10 +171,9 @@ static void on_answered(void *arg, const struct gorpc_result *answer)
 	struct attempt *attempt = arg;
 
 	if (answer->status < 0)
-		err_set(
-		    &attempt->error, -EHOSTUNREACH,
-		    "the member has accepted the connection, but does not answer: %s. Try again",
-		    answer->text);
+		err_set(&attempt->error, -EHOSTUNREACH,
+			"the peer has accepted the connection, but does not answer: %s. Try again",
+			answer->text);
 	finish(attempt);
 }
 
@@ -189,7 +188,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 	int r;
 
 	if (status < 0) {
-		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the member: %.330s. %s",
+		err_set(&attempt->error, -EHOSTUNREACH, "cannot reach the peer: %.330s. %s",
 			why->msg, handshake_advice(why, true));
 		finish(attempt);
 		return;
@@ -200,7 +199,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 			       nothing.len, ANSWER_MS, &handler, &request);
 	buf_deinit(&nothing);
 	if (r < 0) {
-		err_sys(&attempt->error, r, "cannot ask the member for its name");
+		err_sys(&attempt->error, r, "cannot ask the peer for its name");
 		finish(attempt);
 	}
 }
@@ -220,7 +219,7 @@ static int dial(struct attempt *attempt, const struct host_options *options)
 			       ADDRBOOK_CONFIGURED);
 	if (r == 0)
 		r = host_connect(attempt->host, &invitation->peer, on_dialled, attempt);
-	return r < 0 ? err_sys(&attempt->error, r, "cannot dial the member") : 0;
+	return r < 0 ? err_sys(&attempt->error, r, "cannot dial the peer") : 0;
 }
 
 int handshake_run(const struct invitation *invitation, const struct identity *self,

@@ -49,9 +49,8 @@ static int set_addresses(struct cluster *cluster, struct invitation *invitation,
 	if (invitation->n_addresses == 0)
 		return err_set(
 		    e, -EHOSTUNREACH,
-		    "no machine can reach this peer, because it is offline or has no /tcp "
-		    "address in cluster.listen_multiaddress: read peers/invite on another "
-		    "member");
+		    "no machine can reach this peer, because it is offline or has no /tcp address "
+		    "in cluster.listen_multiaddress: read peers/invite on another machine");
 	return 0;
 }
 

@@ -120,7 +120,7 @@ static void print_ways_out(const struct join *join)
 		    "repository, which is usually ~/.ipfs.",
 		    quote_shell(join->options->config, folder, sizeof(folder)));
 	quote_print(stderr,
-		    "To bring the files along, if the other members are gone for good, first run: "
+		    "To bring the files along, if the other peers are gone for good, first run: "
 		    "rm -f %s %s",
 		    quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
 		    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
@@ -145,7 +145,7 @@ static int find_membership(struct join *join, struct err *e)
 	join->is_foreign = n > 0 && !is_same && !peerid_is_among(others, n, &invitation->peer);
 	if (join->is_foreign)
 		r = err_set(e, -EPERM,
-			    "this peer is a member of another cluster, with %s, and would mix the "
+			    "this peer belongs to another cluster, with %s, and would mix the "
 			    "files of both",
 			    peerid_text(&others[0]).s);
 	buf_deinit(&list);
@@ -240,7 +240,7 @@ static void print_result(const struct join *join, const struct init_result *resu
 	const struct invitation *invitation = &join->invitation;
 
 	if (join->plan.state == INIT_JOIN_IS_MEMBER)
-		fputs("This peer is a member of that cluster already.\n", stderr);
+		fputs("This peer belongs to that cluster already.\n", stderr);
 	if (result->kept_service[0])
 		quote_print(stderr, "The previous configuration is kept as %s/%s",
 			    join->options->config, result->kept_service);
@@ -249,7 +249,7 @@ static void print_result(const struct join *join, const struct init_result *resu
 	    !peerid_is_among(invitation->trusted, invitation->n_trusted, &join->identity.id))
 		quote_print(stderr,
 			    "The cluster ignores changes of this machine until you add \"%s\" to "
-			    "consensus.crdt.trusted_peers in service.json on each other member, "
+			    "consensus.crdt.trusted_peers in service.json on each other peer, "
 			    "and restart them.",
 			    peerid_text(&join->identity.id).s);
 }

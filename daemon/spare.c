@@ -56,7 +56,7 @@ int spare_recover(struct spare *s, const char *config_folder, const struct store
 	if (r < 0)
 		return r;
 	rfc3339_format(last_change(s) / NS_PER_S, time);
-	log_warn("%s/data.mdb is %s; continuing %s%s. Other members have the later changes",
+	log_warn("%s/data.mdb is %s; continuing %s%s. Other peers have the later changes",
 		 s->data_folder, status == -EBADMSG ? "damaged" : "missing",
 		 has_copy ? "with the copy, whose last change is of "
 			  : "without pins, since there is no copy",

@@ -51,7 +51,7 @@ static int say_unshared(void *arg, const char *folder)
 
 	name_shown(folder, strlen(folder), name);
 	snprintf(sentence, sizeof(sentence),
-		 "files/%s is stored, but no other member has its last version yet: they copy it "
+		 "files/%s is stored, but no other peer has its last version yet: they copy it "
 		 "while pinfs and Kubo run here",
 		 name);
 	to->say(to->arg, sentence);

@@ -140,7 +140,7 @@ static int find_members(struct scan *s, const struct raft_store *from, struct go
 
 		if (r != -EBADMSG)
 			return r;
-		r = scan_damaged(s, e, RAFT_LOG_FILE, "entry %llu has no valid list of members",
+		r = scan_damaged(s, e, RAFT_LOG_FILE, "entry %llu has no valid list of peers",
 				 (unsigned long long)at[-1].index);
 		if (r < 0)
 			return r;

@@ -127,7 +127,7 @@ static int parse_members(const json_t *servers, struct snapshot *x, struct err *
 	size_t i;
 
 	if (json_array_size(servers) > GOSTORE_MEMBERS_MAX)
-		return err_set(e, -EBADMSG, "meta.json has more than %d members",
+		return err_set(e, -EBADMSG, "meta.json has more than %d peers",
 			       GOSTORE_MEMBERS_MAX);
 	json_array_foreach (servers, i, server) {
 		const char *id = json_string_value(json_object_get(server, "ID"));

@@ -287,7 +287,7 @@ static void listener_listen(struct http_listener *l, int fd, struct err *e)
 	l->problem[0] = '\0';
 	if (risk)
 		snprintf(l->problem, sizeof(l->problem),
-			 "%s listens on %s, which other hosts can reach, and %s",
+			 "%s listens on %s, which other machines can reach, and %s",
 			 l->server->interface->section, l->text, risk);
 	else if (http_uses_rights(l->server) && !l->server->interface->is_for_kubo &&
 		 !socket_users_are_known(fd))

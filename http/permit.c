@@ -38,8 +38,9 @@ static int permit_explain(const struct http_request *rq, enum right what, struct
 				    "Kubo could use the rights of the user who runs it");
 	if (rq->uid != CLUSTER_NO_UID)
 		return rights_explain(rq->front->opt.rights, what, &user, out);
-	return buf_str(out, "this client has no user here, because it runs on another host, in a "
-			    "container or behind a reverse proxy");
+	return buf_str(out,
+		       "this client has no user here, because it runs on another machine, in a "
+		       "container or behind a reverse proxy");
 }
 
 bool http_may(const struct http_request *rq, enum right what)

@@ -192,12 +192,11 @@ int store_explain_refusal(const struct store *s, struct err *e)
 		    "If pins are missing then, copy the latest file in backups/ to batch",
 		    s->folder);
 	if (r == -EIO && atomic_load(&s->foreign) == STORE_OVERWRITTEN)
-		return err_set(
-		    e, r,
-		    "another program has written an older copy into %s/data.mdb, and "
-		    "later changes are lost: start pinfs again. Other members have them, "
-		    "or a later dump",
-		    s->folder);
+		return err_set(e, r,
+			       "another program has written an older copy into %s/data.mdb, and "
+			       "later changes are lost: start pinfs again. Other peers have them, "
+			       "or a later dump",
+			       s->folder);
 	switch (r) {
 	case 0:
 		return 0;

@@ -297,7 +297,7 @@ int invitation_parse(const char *text, size_t n, struct invitation *ret, struct 
 	} else {
 		r = err_set(&reason, -ENOENT,
 			    "this is no invitation: one begins with " PREFIX
-			    "%c, and cat peers/invite prints it in the mount of a member",
+			    "%c, and cat peers/invite prints it in the mount of a peer",
 			    VERSION);
 		head = find_head((const char *)chars.data);
 	}

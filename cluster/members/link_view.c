@@ -147,16 +147,14 @@ static void add_problem(void *arg, const struct link_fault *fault)
 	} texts[LINK_KINDS] = {
 		[LINK_CLUSTER] = { "", " cannot connect to ",
 				   "although both run: open this TCP port in the firewall of that "
-				   "host; if both are behind NAT, forward the port on the router "
-				   "of "
-				   "one, and add the address of that router to its "
+				   "machine; if both are behind NAT, forward the port on the "
+				   "router of one, and add the address of that router to its "
 				   "cluster.announce_multiaddress" },
 		[LINK_KUBO] = { "the Kubo of ", " cannot connect to the Kubo of ",
 				"so they exchange no content: open this TCP port in the firewall "
-				"of "
-				"that host, or forward it on its router if it is behind NAT, and "
-				"check that Addresses.Swarm of that Kubo has it; one direction is "
-				"enough" },
+				"of that machine, or forward it on its router if it is behind NAT, "
+				"and check that Addresses.Swarm of that Kubo has it; one direction "
+				"is enough" },
 	};
 	struct problems *x = arg;
 	const bool is_own = peerid_equal(fault->from, x->self) || peerid_equal(fault->to, x->self);
@@ -182,7 +180,7 @@ int link_view_problems(const struct cluster *c, struct buf *out)
 	link_view_deinit(&view);
 	if (x.r == 0 && x.n > PROBLEM_LINES_MAX)
 		x.r = buf_printf(out,
-				 "further connections between members that fail: %zu; see "
+				 "further connections between peers that fail: %zu; see "
 				 "peers/list\n",
 				 x.n - PROBLEM_LINES_MAX);
 	return x.r;

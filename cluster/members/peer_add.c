@@ -57,7 +57,7 @@ static int peer_invite_check(const struct cluster *c, struct err *e)
 	struct peerid member;
 
 	if (!cluster_has_peerset(c))
-		return err_set(e, -EOPNOTSUPP, "only clusters in raft mode have a list of members");
+		return err_set(e, -EOPNOTSUPP, "only clusters in raft mode have a list of peers");
 	if (cluster_peerset(c, &member, 1) == 0)
 		return err_set(e, -EHOSTUNREACH,
 			       "this peer belongs to no cluster yet that another one could join");

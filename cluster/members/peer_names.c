@@ -265,7 +265,7 @@ static int refuse_unknown(const struct buf *list, const char *name, struct err *
 
 	for (size_t i = 0; i < n; i++)
 		list_item(known, all[i].name, "");
-	return err_set(e, -EINVAL, "\"%.*s\" is neither a peer ID nor the name of a member%s%s",
+	return err_set(e, -EINVAL, "\"%.*s\" is neither a peer ID nor the name of a peer%s%s",
 		       PEERID_TEXT_MAX, name, n > 0 ? "; the known names are: " : "", known);
 }
 
@@ -300,7 +300,7 @@ static int choose(const struct cluster *c, const struct buf *list, const char *n
 	if (!best)
 		return refuse_unknown(list, name, e);
 	if (n_best > 1)
-		return err_set(e, -EINVAL, "several members are called \"%s\": write a peer ID: %s",
+		return err_set(e, -EINVAL, "several peers are called \"%s\": write a peer ID: %s",
 			       name, candidates);
 	*ret = best->peer;
 	return 0;
@@ -320,7 +320,7 @@ int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
 	if (r == 0)
 		r = choose(c, &list, name, choice, ret, e);
 	else
-		err_sys(e, r, "looking for a member by its name");
+		err_sys(e, r, "looking for a peer by its name");
 	buf_deinit(&list);
 	return r;
 }

@@ -253,11 +253,11 @@ static void follow(struct cluster *c, struct hearing *h)
 		return;
 	if (mode == PRIVACY_PRIVATE)
 		log_warn("the cluster is private, so Kubo is restarted with its key, and then "
-			 "exchanges content only with the members");
+			 "exchanges content only within the cluster");
 	else
 		log_warn("the cluster is open, so Kubo is restarted without its key: any IPFS node "
 			 "that connects and knows a CID can then read that content. To change "
-			 "this, run on every member: %s",
+			 "this, run on every machine: %s",
 			 program_private_command());
 }
 
@@ -503,7 +503,7 @@ int privacy_problems(struct cluster *c, struct buf *out)
 			r = report_suspect(own, &all[i], out);
 	if (r == 0 && own->pins_wait)
 		r = buf_printf(out,
-			       "pins wait for content that no member sends (see "
+			       "pins wait for content that no peer sends (see "
 			       "status/by/pinning); " TRACKER_PRIVATE_HELP "\n",
 			       program_public_command());
 	pthread_mutex_unlock(&c->lock);

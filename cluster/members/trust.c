@@ -102,12 +102,11 @@ static int write_ignoring(const struct cluster *c, struct buf *out)
 	}
 	if (n == 0)
 		return 0;
-	return buf_printf(
-	    out,
-	    "members that ignore the pins of this peer, because they do not trust it: "
-	    "%zu, for instance %s; add %s to consensus.crdt.trusted_peers in "
-	    "service.json there, and restart them\n",
-	    n, peerid_text(&first->peer).s, peerid_text(&c->opt.self).s);
+	return buf_printf(out,
+			  "peers that ignore the pins of this peer, because they do not trust it: "
+			  "%zu, for instance %s; add %s to consensus.crdt.trusted_peers in "
+			  "service.json there, and restart them\n",
+			  n, peerid_text(&first->peer).s, peerid_text(&c->opt.self).s);
 }
 
 /* ---- removed peers ---- */
@@ -135,12 +134,11 @@ static int write_removed(const struct cluster *c, const struct peer_entry *x, st
 	    !consensus_trusts(c->consensus, &x->peer) || peerid_equal(&x->peer, &c->opt.self) ||
 	    !marks_has(c->monitor, MARK_RETIRED, &x->peer)) /* it was added again */
 		return 0;
-	return buf_printf(
-	    out,
-	    "peer %s was removed, but can still change all pins: if others control that "
-	    "host, set a new cluster.secret, or consensus.crdt.trusted_peers without "
-	    "it, on all peers (\"Shut out a host\" in docs/operating.md)\n",
-	    peerid_text(&x->peer).s);
+	return buf_printf(out,
+			  "peer %s was removed, but can still change all pins: if others control "
+			  "that machine, set a new cluster.secret, or consensus.crdt.trusted_peers "
+			  "without it, on all peers (\"Shut out a host\" in docs/operating.md)\n",
+			  peerid_text(&x->peer).s);
 }
 
 int trust_problems(struct cluster *c, struct buf *out)

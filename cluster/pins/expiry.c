@@ -158,7 +158,7 @@ static int64_t cluster_time_s(struct cluster *c)
 	ahead_s = ahead / NS_PER_S;
 	if (ahead_s > 0 && atomic_load(&c->expiry->ahead_s) == 0)
 		log_warn("this peer's clock is %" PRId64
-			 " s ahead of the other members' clocks, which "
+			 " s ahead of the other peers' clocks, which "
 			 "decide when pins expire; correct the clock that is wrong",
 			 ahead_s);
 	atomic_store(&c->expiry->ahead_s, ahead_s);

@@ -31,8 +31,8 @@ int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial
 		break;
 	}
 	return err_set(e, -EIO,
-		       "this member holds no copies and has only a part of the folder, so the "
-		       "changes wait here until a member that holds copies is up");
+		       "this peer holds no copies and has only a part of the folder, so the "
+		       "changes wait here until a peer that holds copies is up");
 }
 
 static bool note_connected(void *arg, const struct member *member)
@@ -58,8 +58,8 @@ int no_copies_problems(struct cluster *c, struct buf *out)
 	    is_meeting_members(c) || store_info_read(c->opt.store, &info) < 0 ||
 	    info.by_status[STATUS_REMOTE] == 0)
 		return 0;
-	return buf_str(out, "this member holds no copies, and knows no member that does, so it "
-			    "keeps only what was written here: add a member, or set "
+	return buf_str(out, "this peer holds no copies, and knows no peer that does, so it "
+			    "keeps only what was written here: add a machine, or set "
 			    "fuse.on_demand to false in service.json and restart\n");
 }
 

@@ -110,7 +110,7 @@ void repin_forget_replaced(struct cluster *c, const struct cluster_replicas *f)
 
 static void report_partition(struct cluster *c, unsigned up, unsigned down)
 {
-	log_warn("%u members down, %u up: possible network partition, re-pinning suspended", down,
+	log_warn("%u peers down, %u up: possible network partition, re-pinning suspended", down,
 		 up);
 	event_line(c, "cut_off", "\"alive\":%u,\"silent\":%u", up, down);
 }

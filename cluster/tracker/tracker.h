@@ -84,7 +84,7 @@ bool tracker_pins_wait(struct tracker *t);
 /* This text ends the messages about such pins. Its argument is program_public_command. */
 #define TRACKER_PRIVATE_HELP                                                                       \
 	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
-	"origins. To open the cluster to the public IPFS network, run on every member: %s"
+	"origins. To open the cluster to the public IPFS network, run on every machine: %s"
 
 /* With @no_copies, pins for all peers count as allocated to other peers. The stored states are
  * adapted after the first call, and after each change. */

@@ -208,11 +208,11 @@ static int add_setting(const char *config_folder, struct buf *out)
 
 	snprintf(path, sizeof(path), "%s/service.json", config_folder);
 	quote_shell(path, word, sizeof(word));
-	return buf_printf(out,
-			  ". To have the changes of several members merged in future, run this on "
-			  "each member, and restart it: j=$(jq '.fuse.merge = true' %s) && "
-			  "printf '%%s\\n' \"$j\" > %s",
-			  word, word);
+	return buf_printf(
+	    out,
+	    ". To have the changes of several peers merged in future, run this on each machine, "
+	    "and restart its peer: j=$(jq '.fuse.merge = true' %s) && printf '%%s\\n' \"$j\" > %s",
+	    word, word);
 }
 
 /* @odd: the version for which the line has the commands. */
@@ -269,8 +269,8 @@ static int explain_split(struct explaining *x, const struct split *split)
 	if (x->config_folder)
 		reason = "fuse.merge is off on this peer";
 	else if (!*reason)
-		reason = "no member that holds one of them has finished a merge; see "
-			 "health/problems on those members";
+		reason = "no peer that holds one of them has finished a merge; see "
+			 "health/problems on those peers";
 	snprintf(why, sizeof(why), "have not been merged: %s", reason);
 	return add_problem(x, split->pins[split->n_heads - 1], split->n_heads, why);
 }
@@ -347,7 +347,7 @@ static int explain_name(struct explaining *x, const struct census *census,
 	else if (stamped < folders)
 		why =
 		    "cannot be merged, because one was stored while fuse.merge was off, or before "
-		    "its peer had other members";
+		    "its peer knew other peers";
 	return add_problem(x, oldest, folders, why);
 }
 

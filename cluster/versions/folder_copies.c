@@ -293,7 +293,7 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
 	if (setting.copies > 0 && cluster_change_of(rq)->candidates->n_peers == 0)
 		return err_set(
 		    e, -ENOSPC,
-		    "no member can hold a copy at the moment: see peers/list for the reason");
+		    "no peer can hold a copy at the moment: see peers/list for the reason");
 	item->pin.type = PIN_TYPE_DATA;
 	item->pin.max_depth = PIN_DEPTH_RECURSIVE;
 	return place(rq, &item->pin, setting, item, e);
@@ -325,11 +325,10 @@ static int check_members(const struct candidates_view *view, const struct comman
 		     !candidates_has_peer(view, &pin->allocations[i]);
 	if (command->setting.copies <= (int64_t)n)
 		return 0;
-	return err_set(
-	    e, -ENOSPC,
-	    "files/%s cannot have %d copies: %zu of the members can hold one now. Write a "
-	    "lower number or \"all\", or see peers/list for members that are down or full",
-	    command->name, command->setting.copies, n);
+	return err_set(e, -ENOSPC,
+		       "files/%s cannot have %d copies: %zu of the peers can hold one now. Write a "
+		       "lower number or \"all\", or see peers/list for peers that are down or full",
+		       command->name, command->setting.copies, n);
 }
 
 static int check_order(struct cluster_request *rq, struct order *order, const struct found *present,

@@ -104,7 +104,7 @@ static void on_added(struct tracker_batch *b, int status)
 	struct cluster *c = x->c;
 
 	if (status < 0)
-		log_warn("could not note that no other member has files/%s yet: %s", x->note.folder,
+		log_warn("could not note that no other peer has files/%s yet: %s", x->note.folder,
 			 strerror(-status));
 	c->unshared->adding--;
 	free(x);

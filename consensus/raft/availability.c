@@ -106,18 +106,17 @@ int raft_node_blocked(const struct raft_node *r, struct err *e)
 			       r->why);
 	if (r->former.waiting)
 		return err_set(e, -EHOSTUNREACH,
-			       "waiting for the other members to take over the pins of "
+			       "waiting for the other peers to take over the pins of "
 			       "ipfs-cluster-service: see health/problems");
 	if (r->phase == PHASE_BLANK && r->peerset.want_join && !r->peerset.lost)
 		return err_set(e, -EHOSTUNREACH,
-			       "joining: waiting for a reachable member that knows the leader");
+			       "joining: waiting for a reachable peer that knows the leader");
 	if (r->phase == PHASE_BLANK)
 		return err_set(
 		    e, -EHOSTUNREACH,
-		    "this peer belongs to no cluster%s%s; to join one, write the address "
-		    "of a member to peers/add; to start one, write a dump to "
-		    "state/import, or {\"import\":{\"peerset\":\"single\"}} for an empty "
-		    "cluster",
+		    "this peer belongs to no cluster%s%s; to join one, write the address of a "
+		    "peer to peers/add; to start one, write a dump to state/import, or "
+		    "{\"import\":{\"peerset\":\"single\"}} for an empty cluster",
 		    r->peerset.lost ? ": " : "", r->peerset.lost ? r->peerset.lost : "");
 	if (r->apply_error < 0)
 		return err_set(e, r->apply_error, "%s", r->why);
@@ -134,6 +133,6 @@ int raft_node_blocked(const struct raft_node *r, struct err *e)
 		err_set(e, -EHOSTUNREACH,
 			r->awaits_import
 			    ? "no eligible leader: start the peer on which the pinset was imported"
-			    : "no leader: this peer is not connected to a quorum of the members");
+			    : "no leader: this peer is not connected to a quorum of the peers");
 	return e->code;
 }

@@ -110,7 +110,7 @@ static int read_members(struct raft_node *r, struct buf *out, struct err *e)
 	    path_read(path_in(r->opt.folder, FOLDER_MEMBERS).s, DISK_CONFIGURATION_MAX, out, NULL);
 
 	if (status != -ENOENT)
-		return status < 0 ? err_sys(e, status, "reading the list of members") : 0;
+		return status < 0 ? err_sys(e, status, "reading the list of peers") : 0;
 	status = encode_self(r, &self);
 	if (status == 0)
 		status = buf_append(out, self.base, self.len);
@@ -365,10 +365,10 @@ static void wait_for_readmission(struct raft_node *r)
 {
 	folder_peer_new(&r->opt.self, &r->stored);
 	if (r->opt.n_join == 0)
-		r->peerset.lost = "its raft log is missing, and it waits until a quorum of "
-				  "the members readmits it";
+		r->peerset.lost =
+		    "its raft log is missing, and it waits until a quorum of the peers readmits it";
 	log_warn("%s is missing: this peer starts no cluster, because it may have had one, "
-		 "and joins that one again as a new member",
+		 "and joins that one again as a new peer",
 		 r->opt.folder);
 }
 

@@ -221,7 +221,7 @@ static int follow_import(struct raft_node *r, void *arg, struct err *e)
 	status = node_identity_write(r, &p, e);
 	if (status < 0)
 		return status;
-	log_warn("the cluster was restarted from a pinset imported on another member: this peer "
+	log_warn("the cluster was restarted from a pinset imported on another peer: this peer "
 		 "adopts it; the former pinset is in %s/%s",
 		 r->opt.folder, dump);
 	return 0;
@@ -243,6 +243,6 @@ void bootstrap_import_follow(struct raft_node *r, const struct peerid *from,
 		return;
 	r->follow_ms = clock_mono_ms() + RETRY_MS;
 	memcpy(r->peerset.to_write.cluster, lineage, sizeof(r->peerset.to_write.cluster));
-	raft_node_run_stopped(r, follow_import, "adopt the pinset imported on another member",
+	raft_node_run_stopped(r, follow_import, "adopt the pinset imported on another peer",
 			      on_followed);
 }

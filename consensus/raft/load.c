@@ -206,7 +206,7 @@ static int loader_commit(struct consensus_loader *base, struct consensus_load *l
 	    node_status_members(&l->r->base, members, 2) != 1)
 		return err_set(
 		    e, -EINVAL,
-		    "\"peerset\": \"single\" is refused: this cluster has other members; nothing "
+		    "\"peerset\": \"single\" is refused: this cluster has other peers; nothing "
 		    "was changed. For a cluster of this peer alone, first remove state/");
 	r = ld->method == CONSENSUS_MERGE ? merge_pinset(l, ld, e) : replace_pinset(l, ld, e);
 	if (r == 0 && store_info_read(l->r->opt.store, &info) == 0)

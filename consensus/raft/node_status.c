@@ -355,7 +355,7 @@ static int member_problem(const struct node_view *s, const struct member_view *m
 
 	peerid_format(&m->peer, id);
 	if (h && h->state.disk_error)
-		return buf_printf(out, "member %s cannot write to its disk: %s\n", id,
+		return buf_printf(out, "peer %s cannot write to its disk: %s\n", id,
 				  strerror(h->state.disk_error));
 	if (m->role != RAFT_VOTER || ms < SILENT_MS ||
 	    peerid_is_among(s->foreign, s->n_foreign, &m->peer))

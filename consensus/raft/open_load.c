@@ -67,7 +67,7 @@ static int explain_load(uint64_t load, struct err *e)
 		return err_set(e, -EHOSTUNREACH,
 			       "this peer is still receiving the pinset of its cluster; try again");
 	return err_set(e, -EBUSY,
-		       "a member is importing a pinset or a large batch: try again when it has "
+		       "a peer is importing a pinset or a large batch: try again when it has "
 		       "ended; nothing was changed");
 }
 

@@ -42,13 +42,14 @@ static void receive_request(struct raft_node *r, const struct peerid *from,
 		return;
 	if (removal && !peerset_is_member(r, from, hello)) {
 		peerset_send_answer(r, from, request, -EPERM,
-				    "the requesting peer is not a member");
+				    "the requesting peer is not in the cluster");
 		return;
 	}
 	/* The sender was removed. A member that did not know of it has sent it a message. */
 	if (!removal && n > 0 && p[0] && r->core && core_leads(r->core) &&
 	    !peerset_find_address(r, peerid_text(from).s)) {
-		peerset_send_answer(r, from, request, -EPERM, "this peer is no longer a member");
+		peerset_send_answer(r, from, request, -EPERM,
+				    "this peer is no longer in the cluster");
 		return;
 	}
 	if (!removal && transport_is_unaffiliated(hello))

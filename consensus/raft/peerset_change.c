@@ -49,7 +49,7 @@ static void finish_change(struct raft_node *r, struct change *ch, int status, co
 	list_del(&ch->item);
 	peerset_send_answer(r, &ch->asker, ch->request, status, text);
 	if (status == 0)
-		log_info("%s is %s", ch->address, ch->removal ? "removed" : "a member");
+		log_info("%s is %s", ch->address, ch->removal ? "removed" : "added");
 	free(ch);
 }
 
@@ -85,7 +85,7 @@ static int advance_removal(struct raft_node *r, struct change *ch, const struct 
 			   const char **why)
 {
 	if (!s && ch->removed == 0) {
-		*why = "the peer is not a member";
+		*why = "the peer is not in the cluster";
 		return -ENOENT;
 	}
 	if (!s)
@@ -102,7 +102,7 @@ static int advance_addition(struct raft_node *r, const struct change *ch,
 			    const struct raft_server *s, uint64_t last, const char **why)
 {
 	if (!s && core_members(r->core)->n >= CONSENSUS_PEERS_MAX) {
-		*why = "the cluster has the maximum of 64 members";
+		*why = "the cluster has the maximum of 64 peers";
 		return -ENOSPC; /* members refuse to read a larger configuration */
 	}
 	if (!s)

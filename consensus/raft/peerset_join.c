@@ -347,7 +347,7 @@ void peerset_handle_removal(struct raft_node *r)
 	if (r->peerset.busy || r->phase != PHASE_MEMBER || clock_mono_ms() < r->peerset.reset_ms)
 		return;
 	log_warn("this peer was removed from its cluster: moving its pinset and log to %s.old.0; "
-		 "to join again, write the address of a member to peers/add",
+		 "to join again, write the address of one of its peers to peers/add",
 		 r->opt.folder);
 	reset_peer_later(r, false);
 }

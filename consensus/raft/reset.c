@@ -272,7 +272,7 @@ int reset_foreign_pinset(struct raft_node *r, const uint8_t cluster[16], struct 
 	if (folder_same_cluster(a.lineage, cluster) || (a.index == 0 && pins == 0))
 		return 0;
 	log_warn("the stored pinset does not belong to the cluster in %s: restoring it from the "
-		 "log or from other members",
+		 "log or from other peers",
 		 r->opt.folder);
 	status = reset_write_dump(r, FOLDER_PINSET, e);
 	if (status == 0) {

@@ -363,7 +363,7 @@ static int find_room(struct level *level, const struct loser *loser)
 			return r;
 	}
 	return err_set(merge->build->io->error, -EEXIST,
-		       "%.*s has %d conflict copies with the same host and time: remove some",
+		       "%.*s has %d conflict copies with the same peer name and time: remove some",
 		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
 }
 

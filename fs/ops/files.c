@@ -92,7 +92,7 @@ static int add_unshared(void *arg, const char *folder)
 	if (r == 0)
 		r = buf_str(&start, ": ");
 	if (r == 0 && !has_line(x->out->data, x->changes_len, &start))
-		r = buf_printf(x->out, "%.*sstored on this peer, but no other member has it yet\n",
+		r = buf_printf(x->out, "%.*sstored on this peer, but no other peer has it yet\n",
 			       (int)start.len, (const char *)start.data);
 	buf_deinit(&start);
 	return r;

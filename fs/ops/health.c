@@ -101,8 +101,9 @@ static int secret_problems(struct fs *fs, struct buf *out)
 
 	if (opt->offline || opt->config->has_secret)
 		return 0;
-	return buf_str(out, "cluster.secret is empty: any host that can reach this peer can join "
-			    "the cluster; set the same secret in service.json on every peer\n");
+	return buf_str(out,
+		       "cluster.secret is empty: any machine that can reach this peer can join "
+		       "the cluster; set the same secret in service.json on every peer\n");
 }
 
 static int process_problems(struct fs *fs, const struct store_info *info, struct buf *out)
@@ -517,7 +518,7 @@ static int clock_problems(struct fs *fs, const struct store_info *info, struct b
 	if (s.r == 0 && ahead > 0)
 		s.r = buf_printf(out,
 				 "this peer's clock is %" PRId64
-				 " s ahead of the other members' clocks, which decide when pins "
+				 " s ahead of the other peers' clocks, which decide when pins "
 				 "expire; correct the clock that is wrong\n",
 				 ahead);
 	return s.r;
@@ -534,11 +535,12 @@ static int space_problems(struct fs *fs, const struct store_info *info, struct b
 	cluster_space(fs->cluster, &s);
 	if (s.full_s == 0 || s.full_s - now > SPACE_WARN_S || now - s.since_s < 24 * 3600)
 		return 0;
-	return buf_printf(out,
-			  "the disks of the cluster are full in %" PRId64
-			  " days at the present growth, first that of %s: add a host or a larger "
-			  "disk, or remove pins; see status/summary\n",
-			  (s.full_s - now) / (24 * 3600), peerid_text(&s.first).s);
+	return buf_printf(
+	    out,
+	    "the disks of the cluster are full in %" PRId64
+	    " days at the present growth, first that of %s: add a machine or a larger "
+	    "disk, or remove pins; see status/summary\n",
+	    (s.full_s - now) / (24 * 3600), peerid_text(&s.first).s);
 }
 
 static int render_problems(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)

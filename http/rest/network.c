@@ -147,7 +147,7 @@ void rest_post_peer(struct http_request *rq)
 		reply_added(rq, cluster_member_json(rq->cluster, &peer));
 	else
 		http_fail(rq, 500,
-			  "the peer is not connected, or not a member: let it join with "
+			  "the peer is not connected, or not in the cluster: let it join with "
 			  "--bootstrap and the address of this peer");
 }
 

@@ -28,11 +28,11 @@ teardown() {
 	pinfs_init "$D"
 	config_set "$D" '.cluster.secret = ""'
 	pinfs_start "$M" "$D"
-	grep -q 'cluster.secret is empty: any host' "$M.log"
+	grep -q 'cluster.secret is empty: any machine' "$M.log"
 	pinfs_stop "$M"
 	: >"$M.log"
 	pinfs_start "$M" "$D" -o offline
-	grep -q 'cluster.secret is empty: any host' "$M.log"
+	grep -q 'cluster.secret is empty: any machine' "$M.log"
 }
 
 @test "settings without effect are listed once at the start" {

@@ -43,7 +43,7 @@ old_repository() {
 	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	run_both
 	stop_both
-	grep "^Kubo is open: .* run on every member: pinfs-kubo private$" "$log"
+	grep "^Kubo is open: .* run on every machine: pinfs-kubo private$" "$log"
 	cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	[ ! -e "$repository/swarm.key" ]
 	[ ! -e "$folder/kubo-network" ]

@@ -75,7 +75,7 @@ is_balanced() {
 	wait_for 40 all_pinned 1 20
 	wait_for 40 all_pinned 2 20
 	refused "Invalid argument" touch_named nobody
-	why_says '"nobody" is neither a peer ID nor the name of a member' "$(mnt 1)"
+	why_says '"nobody" is neither a peer ID nor the name of a peer' "$(mnt 1)"
 
 	stage "moving content to a new host is stopped with 0"
 	host_kubo 3

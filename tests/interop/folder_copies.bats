@@ -82,7 +82,7 @@ is_in_kubos() {
 	jq -se 'any(.op == "copies" and .name == "my site" and .copies == 2 and .program == "cat")' "$(mnt 2)/audit"
 
 	stage "refused lines change nothing"
-	is_refused 1 '1 photos\n3 my site\n' "No space" "files/my site cannot have 3 copies: 2 of the members"
+	is_refused 1 '1 photos\n3 my site\n' "No space" "files/my site cannot have 3 copies: 2 of the peers"
 	is_refused 1 '1 photos\n1 potos\n' "No such file" "files/potos does not exist"
 	is_refused 1 '0 photos\n' "Invalid argument" "at least 1"
 	cp "$(mnt 1)/status/copies" "$BATS_TEST_TMPDIR/copies"

@@ -89,7 +89,7 @@ says() {
 	word=$(invitation 1) before=$(snapshot 2)
 	pinfs_stop "$(mnt 1)"
 	configure 2 --join "$word"
-	[[ $status -eq 0 && $output == *"a member of that cluster already"* ]]
+	[[ $status -eq 0 && $output == *"belongs to that cluster already"* ]]
 	[ "$(snapshot 2)" = "$before" ]
 }
 
@@ -165,7 +165,7 @@ says() {
 	ours_start 3
 	before=$(snapshot 2)
 	configure 2 --join "$(invitation 3)"
-	[[ $status -eq 1 && $output == *"member of another cluster, with $(peer_id 1)"* ]]
+	[[ $status -eq 1 && $output == *"belongs to another cluster, with $(peer_id 1)"* ]]
 	[ "$(snapshot 2)" = "$before" ]
 
 	pinfs_stop "$(mnt 1)"
@@ -190,7 +190,7 @@ says() {
 	config_set "$(cfg 1)" '.consensus.crdt.trusted_peers = []'
 	ours_start 1
 	ours_start 2 --join "$(invitation 1)"
-	says 2 "until you add \"$(peer_id 2)\" to consensus.crdt.trusted_peers in service.json on each other member"
+	says 2 "until you add \"$(peer_id 2)\" to consensus.crdt.trusted_peers in service.json on each other peer"
 	jq -e --arg id "$(peer_id 1)" '.consensus.crdt.trusted_peers == [$id]' "$(cfg 2)/service.json"
 
 	ours_init 3

@@ -95,7 +95,7 @@ misses_nothing() {
 	change 2 diary monday:rain
 	cid=$(present 2 diary .cid)
 	grep -x "$cid" "$(mnt 2)/ipfs/kept"
-	wait_for 20 grep '^diary.*no other member has it yet' "$(mnt 2)/status/files"
+	wait_for 20 grep '^diary.*no other peer has it yet' "$(mnt 2)/status/files"
 	run ! sync "$F2/team"
 	why_says "has only a part of the folder" "$(mnt 2)"
 
@@ -149,7 +149,7 @@ misses_nothing() {
 	stage "as the only member, it keeps everything"
 	wait_for 20 grep -x "$all" "$(mnt 2)/ipfs/kept"
 	change 2 alone b:raft
-	grep 'knows no member that does' "$(mnt 2)/health/problems"
+	grep 'knows no peer that does' "$(mnt 2)/health/problems"
 	ipfs_on 2 repo gc >/dev/null
 	holds "$F2/held" a:raft
 

@@ -23,7 +23,7 @@ holders() {
 	jq -r '.allocations | join(" ")' "$(mnt "$1")/pins/$(cid_of "$2").json"
 }
 
-@test "the name of a member works in place of its ID, also while it is down, and no stranger can take it" {
+@test "the name of a peer works in place of its ID, also while it is down, and no stranger can take it" {
 	local at n once='"replication_factor_min":1,"replication_factor_max":1'
 	at=$(mnt 1)
 	for n in 1 2 3; do
@@ -54,7 +54,7 @@ holders() {
 	cp "$BATS_TEST_TMPDIR/dump" "$at/state/import"
 	[ "$(holders 1 named)" = "$(peer_id 1)" ]
 	refused "Invalid argument" bash -c "echo '{$once,\"allocations\":[\"host9\"]}' >$at/pins/$(cid_of named).json"
-	why_says '"host9" is neither a peer ID nor the name of a member' "$at"
+	why_says '"host9" is neither a peer ID nor the name of a peer' "$at"
 	rm "$at/pins/$(cid_of named).json"
 
 	stage "maintenance takes a name"
@@ -79,7 +79,7 @@ holders() {
 	pinfs_stop "$(mnt 3)"
 	config_set "$(cfg 3)" '.consensus.crdt.trusted_peers = ["host1"]'
 	run -78 "$PINFS" --check -o "config=$(cfg 3)"
-	[[ $output == *'write the "id" in identity.json of that host'* ]]
+	[[ $output == *'write the "id" in identity.json of that peer'* ]]
 }
 
 @test "in raft mode, a member leaves the peerset by its name" {

@@ -198,7 +198,7 @@ touch_each() {
 		cat "$BATS_TEST_TMPDIR/dump"
 	} >"$BATS_TEST_TMPDIR/single"
 	refused "Invalid argument" cp "$BATS_TEST_TMPDIR/single" "$(mnt 2)/state/import"
-	why_says "this cluster has other members" "$(mnt 2)"
+	why_says "this cluster has other peers" "$(mnt 2)"
 	cp "$BATS_TEST_TMPDIR/dump" "$(mnt 2)/state/import"
 	[ "$(jq -r .method "$(mnt 2)/state/import.result")" = replace ]
 	[ "$(info 2 pins)" = 3000 ]

@@ -71,7 +71,7 @@ change_unseen() {
 	# The laptop is still up, but no block arrives.
 	[ "$(timeout $((30 * PINFS_SLOW)) cat "$SERVER/files/family/text")" = first ]
 	pinfs_stop "$LAPTOP"
-	grep 'files/family is stored, but no other member has its last version yet' "$LAPTOP.log"
+	grep 'files/family is stored, but no other peer has its last version yet' "$LAPTOP.log"
 	wait_for 30 shows "$SERVER/files/removed/text" first
 
 	for cid in "${cids[@]}"; do
@@ -152,7 +152,7 @@ stays_a_week() {
 	ours_start 2
 	echo second >"$LAPTOP/files/thesis/text"
 	sync "$LAPTOP/files/thesis"
-	wait_for 20 grep -x 'thesis: stored on this peer, but no other member has it yet' "$LAPTOP/status/files"
+	wait_for 20 grep -x 'thesis: stored on this peer, but no other peer has it yet' "$LAPTOP/status/files"
 	grep -x '1/2 .* thesis' "$LAPTOP/status/copies"
 	grep -x 'pinfs_files_unshared 1' "$LAPTOP/health/pinfs.prom"
 	[ "$(hours_left "$first" "$LAPTOP")" = ever ]

@@ -69,7 +69,7 @@ is_settled() {
 	cid=$(present "$2" "$1" .cid)
 	for n in "${@:2}"; do
 		status_is "$cid" pinned "$(mnt "$n")" || return
-		! grep "^$1[:/]" "$(mnt "$n")/status/files" | grep -v 'no other member has it yet' || return
+		! grep "^$1[:/]" "$(mnt "$n")/status/files" | grep -v 'no other peer has it yet' || return
 		! compgen -G "$(files "$n")/$1~????????" || return
 	done
 }

@@ -64,12 +64,12 @@ TEST(names_stand_for_ids)
 	monitor_note_connected(c.monitor, &stranger, clock_now_ns(), clock_now_ns() + NS_PER_S);
 	assert_string_equal(BOB, id_of(&c, "bob", &e));
 	assert_null(id_of(&c, "carol", &e));
-	assert_string_equal("\"carol\" is neither a peer ID nor the name of a member; the known "
+	assert_string_equal("\"carol\" is neither a peer ID nor the name of a peer; the known "
 			    "names are: bob, alice",
 			    e.msg);
 	ping_of(CAROL, "{\"peer_name\":\"bob\"}", false, c.monitor);
 	assert_null(id_of(&c, "bob", &e));
-	assert_string_equal("several members are called \"bob\": write a peer ID: " CAROL
+	assert_string_equal("several peers are called \"bob\": write a peer ID: " CAROL
 			    " (up), " BOB " (up)",
 			    e.msg);
 	monitor_free(c.monitor);
