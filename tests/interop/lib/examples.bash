@@ -1,0 +1,154 @@
+# shellcheck shell=bash disable=SC2154 # The other libraries set these variables.
+# Runs the examples of a page as they are printed, as the ordinary users of two machines. Load it after common, source
+# and hosts. In the code blocks of the page:
+#
+# - A line that begins with "alice$ " or "bob$ " is a command of that user, which must succeed. The shell of each user
+#   keeps its variables and its working folder, and refuses variables that were never set.
+# - The lines after a command are its whole output, in which "..." stands for any text within a line. Two spaces
+#   also stand for a line end, because ls prints columns only to a terminal.
+# - A command is repeated until it has that output only if its comment says "few seconds".
+# - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run.
+# - The shortened invitation of ./run --join stands for the one that a command has printed last.
+
+declare -gA machine_of=([alice]=1 [bob]=2) account_of=([alice]=user [bob]=other)
+
+# home WHO, terminal WHO: print the home folder of the user, and the file with the output of ./run.
+home() {
+	echo "$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER-$1"
+}
+
+terminal() {
+	echo "$(home "$1").log"
+}
+
+# users_make: gives each user a home folder with the sources, in which ./run has built this pinfs.
+users_make() {
+	local who path=$PATH
+	for who in "${!machine_of[@]}"; do
+		rm -rf "${BATS_TEST_TMPDIR:?}/bin"
+		source_folder "$(home "$who")/src/pinfs"
+		mv "$BATS_TEST_TMPDIR/bin" "$(home "$who")"
+		ln -sf "$peers_bin/ipfs" "$(home "$who")/bin"
+		echo "PWD=$(home "$who")" >"$(home "$who")/.session"
+		chown -hR "${account_of[$who]}:" "$(home "$who")"
+	done
+	PATH=$path
+}
+
+# entering WHO: sets $becoming to the words that run a command as that user, in the source folder.
+entering() {
+	becoming "${account_of[$1]}"
+	becoming=(nsenter --target "$(host_pid "${machine_of[$1]}")" --net -- "${becoming[@]}"
+	env -C "$(home "$1")/src/pinfs" HOME="$(home "$1")" PATH="$(home "$1")/bin:$PATH" CLUSTER_PEERNAME="$1-pc")
+}
+
+# at WHO COMMANDS: runs the commands in the shell of the user. ~/.session has its variables, except for read-only ones.
+at() {
+	local -a becoming
+	entering "$1"
+	"${becoming[@]}" timeout $((60 * PINFS_SLOW)) bash -a -e -u -o pipefail -c ". ~/.session; cd \"\$PWD\"
+		trap 'export -p | grep -vE \"^declare -i?rx \" >~/.session' EXIT
+		$2" </dev/null 3>&-
+}
+
+# pattern_of TEXT: prints the regular expression for an output that the page shows.
+pattern_of() {
+	sed 's/[][\\.*^$+?(){}|]/\\&/g; s/\\\.\\\.\\\./[[:print:]]*/g; s/  /[[:space:]]+/g' <<<"$1"
+}
+
+# prints WHO COMMAND OUTPUT: whether the command succeeds with this output. Sets $printed.
+prints() {
+	printed=$(at "$1" "$2" 2>&1) || return
+	[[ $printed =~ ^$(pattern_of "$3")$ ]]
+}
+
+# start WHO COMMAND OUTPUT: starts ./run, and waits for each line of the output, and for the mount.
+start() {
+	local -a becoming
+	local line
+	entering "$1"
+	: >"$(terminal "$1")"
+	"${becoming[@]}" bash -c "exec $2" >>"$(terminal "$1")" 2>&1 3>&- &
+	echo $! >"$(home "$1").pid"
+	while IFS= read -r line; do
+		[ -z "$line" ] || wait_for 40 grep -Ex "$(pattern_of "$line")" "$(terminal "$1")"
+	done <<<"$3"
+	wait_for 40 mounted "$(home "$1")/pinfs"
+}
+
+# stop WHO: ends ./run, if it runs.
+stop() {
+	local pid
+	[ -e "$(home "$1").pid" ] || return 0
+	pid=$(pid_of "$(home "$1")")
+	rm "$(home "$1").pid"
+	kill -TERM "$pid" || true
+	wait_for 30 gone "$pid"
+}
+
+# type_command WHO COMMAND OUTPUT
+type_command() {
+	local status=0
+	echo "$1\$ $2"
+	case $2 in
+	./test*) [ -x "$project/test" ] ;;
+	./run*) start "$1" "${2/pinfs1*.../${invitation:-}}" "$3" ;;
+	*)
+		printed=
+		if [[ $2 == *\#*"few seconds"* ]]; then
+			wait_for 60 prints "$@" || status=$?
+		else
+			prints "$@" || status=$?
+		fi
+		[ -z "$printed" ] || echo "$printed"
+		[ "$status" -eq 0 ] || {
+			printf 'the command has failed, or the page shows another output:\n%s\n' "$3"
+			return "$status"
+		}
+		[[ ! $printed =~ --join\ (pinfs1[a-z0-9]+) ]] || invitation=${BASH_REMATCH[1]}
+		;;
+	esac
+}
+
+# page_open PAGE: reads the commands of the page, which the next two functions run in order.
+page_open() {
+	local line inside='' begun='' prompt='^(alice|bob)\$ (.*)'
+	typists=() commands=() outputs=() next=0
+	while IFS= read -r line; do
+		if [[ $line == '```'* ]]; then
+			inside=$((!inside)) begun=
+		elif [ "$inside" != 1 ] || [ -z "$line" ]; then
+			continue
+		elif [[ $line =~ $prompt ]]; then
+			typists+=("${BASH_REMATCH[1]}") commands+=("${BASH_REMATCH[2]}") outputs+=('') begun=1
+		elif [ -n "$begun" ]; then
+			outputs[-1]+=${outputs[-1]:+$'\n'}$line
+		else
+			echo "$1 has an example without the prompt of alice or bob: $line"
+			return 1
+		fi
+	done <"$project/$1"
+}
+
+# type_until TEXT: runs the commands before the next one that contains the text. Fails if there is no such command.
+type_until() {
+	while [ "$next" -lt "${#commands[@]}" ]; do
+		[[ ${commands[next]} != *"$1"* ]] || return 0
+		type_next
+	done
+	echo "the page has no further command with: $1"
+	return 1
+}
+
+# type_rest: runs all remaining commands.
+type_rest() {
+	while [ "$next" -lt "${#commands[@]}" ]; do
+		type_next
+	done
+}
+
+# type_next: runs one command, or skips it if its user is $absent.
+type_next() {
+	[ "${typists[next]}" = "${absent:-}" ] || type_command "${typists[next]}" "${commands[next]}" "${outputs[next]}"
+	next=$((next + 1))
+}

@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# The examples of README.md and docs/files.md work as they are printed, in order, on two machines with the default
+# configuration. lib/examples.bash reads them from the pages, and compares their output. The tests check their effects.
+# shellcheck disable=SC2154,SC2016 # The libraries set these variables, and the shells of the users expand the commands.
+# bats file_tags=root
+load ../bats/lib/common
+load ../bats/lib/source
+load lib/hosts
+load lib/examples
+
+setup_file() {
+	journey_begin
+	host_add 1
+	host_add 2
+}
+
+setup() {
+	skip_without_kubo
+	accounts_there || skip "there are no ordinary users"
+	users_make
+}
+
+teardown() {
+	journey_log
+	host_plug 2
+	stop bob
+	stop alice
+}
+
+# kubo_has_all WHO: whether the Kubo of that user has pinned the whole pinset.
+kubo_has_all() {
+	at "$1" 'jq -r .cid ~/pinfs/state/export | xargs ipfs pin ls --type recursive'
+}
+
+same_pinsets() {
+	diff <(at alice 'sort ~/pinfs/state/export') <(at bob 'sort ~/pinfs/state/export')
+}
+
+@test "the examples of the README work in order" {
+	page_open README.md
+
+	stage "the folder is in the backup of the files"
+	type_until 'CID='
+	at alice 'diff -r ~/files-backup ~/pinfs/files/ && grep -x bread ~/files-backup/notes/list.txt'
+
+	stage "the CID is pinned, and is in the backup of the pins"
+	type_until 'rm pins/'
+	prints alice 'cat files/hello' hello
+	at alice 'grep -F "$CID" ~/pins.json'
+	wait_for 30 kubo_has_all alice
+
+	stage "it is unpinned, and the reset removes all other pins"
+	type_until 'rm -r state'
+	at alice '[ ! -e "pins/$CID.json" ] && [ -s state/export ]'
+	type_until state/import
+	prints alice 'ls pins' ''
+
+	stage "the restore brings all pins back"
+	type_until peers/invite
+	at alice 'cmp ~/pins.json state/export && diff -r ~/files-backup/notes files/notes'
+
+	stage "the second machine stores everything too, and the web page answers"
+	type_rest
+	wait_for 30 same_pinsets
+	wait_for 30 kubo_has_all bob
+	at alice 'curl -sf -H "Accept: text/html" http://127.0.0.1:9094/ | grep -i "<title>"'
+}
+
+@test "the examples of docs/files.md work after those of the README" {
+	page_open README.md
+	type_rest
+	page_open docs/files.md
+
+	stage "the folder has two copies, and its removed file and the folder itself come back"
+	type_until 'Leave on Tuesday'
+	at alice 'jq -se "any(.name == \"trip\" and .replication_factor_max == 2 and .metadata.replaced == null)" state/export'
+	wait_for 30 same_pinsets
+	wait_for 30 kubo_has_all bob
+
+	stage "both machines work offline"
+	host_unplug 2
+	type_until 'cat files/trip/hotel.txt'
+	host_plug 2
+
+	stage "the conflict is resolved, and the folder is restored from its backup"
+	type_until 'Seat 14'
+	at alice 'diff -r ~/files-backup/ files/'
+
+	stage "the files outlast their earlier versions and a garbage collection"
+	type_rest
+	at alice '[ ! -e files/trip~versions ]'
+	wait_for 30 prints bob 'cat files/trip/*' $'Hotel Adler\nLeave on Tuesday\nSeat 14'
+}
