@@ -5,8 +5,8 @@
 static const char readme[] =
     "A command failed? The file `why` has the reason: cat why\n"
     "\n"
-    "This folder is an IPFS Cluster peer. The whole cluster stores the files that you copy to "
-    "files/:\n"
+    "This folder shows a cluster of machines, each of which runs a peer. The cluster stores what "
+    "you copy to files/:\n"
     "\n"
     "  cp -r ~/site files/                      a folder, as the pin \"site\"\n"
     "  cat files/site/index.html                the same on every machine\n"
@@ -21,7 +21,8 @@ static const char readme[] =
     "  rsync -a files/ ~/files-backup/          a backup of the content; files is a link, so keep "
     "the slash\n"
     "\n"
-    "Pins are files, too; change them with the tools you know.\n"
+    "A pin tells the cluster to keep the content with a certain IPFS address, its CID. Pins are "
+    "files, too:\n"
     "\n"
     "  pin                touch pins/CID.json\n"
     "  pin with options   echo '{\"name\":\"site\"}' > pins/CID.json\n"
@@ -56,7 +57,8 @@ static int render_readme(struct call *c, uint64_t ino, struct buf *out, int64_t 
 	int r = buf_printf(
 	    out,
 	    "%s"
-	    "  no Kubo?           %s installs and runs this IPFS node, which stores the content\n"
+	    "  no Kubo?           %s installs and runs this IPFS program, which stores the "
+	    "content\n"
 	    "\n"
 	    "Removing many pins within a minute is refused: `why` has the command that allows "
 	    "it.\n",
