@@ -2,7 +2,7 @@ pinfs(1)
 
 # NAME
 
-pinfs - an IPFS Cluster peer whose interface is a mounted folder
+pinfs - keep pins and folders on several machines, and show that cluster as files
 
 # SYNOPSIS
 
@@ -17,340 +17,387 @@ pinfs - an IPFS Cluster peer whose interface is a mounted folder
 
 # DESCRIPTION
 
-*pinfs* runs a peer of an IPFS Cluster and shows it as a folder. Pins are files: create them with *touch*(1) or *echo*,
-delete them with *rm*(1). Copying _state/export_ backs up the pinset, without the content; copying a dump to
-_state/import_ restores it. *pinfs-tree*(7) describes every file.
+*pinfs* keeps pins and folders on several machines, and shows the state of that cluster as files in a mounted folder, by
+default _~/pinfs_. What you copy to _files/_ in that folder is stored in the cluster, and every machine can read and change it.
 
-The configuration folder is the same that *ipfs-cluster-service* uses: _$IPFS_CLUSTER_PATH_, or _~/.ipfs-cluster_. See
-*pinfs.json*(5). _FOLDER_ selects another one; without a slash it is only a name, as *fstab*(5) allows, unless a folder
-of that name contains _service.json_. _~_ and _$HOME_ at the start of a path are always expanded.
+The content is stored with IPFS, which identifies each file or folder by a hash, called its *CID*. A *pin* is the instruction
+to keep the content of one CID, and the *pinset* is the list of all pins. Each machine normally runs one *peer*, which is a
+*pinfs* process that agrees on the pinset with the other peers. Beside each peer runs *Kubo*, the IPFS program that stores the
+content. *pinfs* is a peer of IPFS Cluster, so it can also replace *ipfs-cluster-service*, or share a cluster with it.
 
-*First start.* At a terminal, and without any option about an existing peer, *pinfs* creates a missing or empty default
-folder as *--init* does, and says if no Kubo node answers; *pinfs-kubo* installs and runs one. Everywhere else
-(services, *fstab*(5), scripts, a folder that is named or not empty) a missing configuration is an error, because a disk
-may not be mounted.
+Pins are files too. You create them with *touch*(1) or *echo*, and delete them with *rm*(1). A copy of _state/export_, called a
+*dump*, backs up the pinset without the content. Copying a dump to _state/import_ restores the pinset.
 
-*Background.* Without *-f*, *pinfs* continues in the background when the mount is ready, and logs to *syslog*(3). The
-exit status says whether the mount succeeded. The process keeps no folders, files or locks of its caller.
+This page describes the program and its options, and *pinfs-tree*(7) describes every file of the mount. If you are new to
+*pinfs*, begin with _docs/files.md_, which shows how to work with folders. _docs/glossary.md_ explains the terms. SEE ALSO says
+where these pages are installed.
 
-*HTTP.* *pinfs* serves the HTTP interfaces of *ipfs-cluster-service* at the addresses in _service.json_, and a web page
-at the address of the REST API, by default http://127.0.0.1:9094/. See *pinfs.json*(5), section _api_.
+*Configuration.* The configuration folder is the same one that *ipfs-cluster-service* uses: _$IPFS_CLUSTER_PATH_, or
+_~/.ipfs-cluster_. *pinfs.json*(5) describes its files. The argument _FOLDER_ selects another configuration folder. A _FOLDER_
+without a slash is taken as a mere label, as *fstab*(5) allows, unless a folder of that name contains _service.json_. _~_ and
+_$HOME_ at the start of a path are always expanded.
 
-*Mount point.* *pinfs* creates a missing mount point, the default _~/pinfs_ or a path that contains a slash, and removes
-it at the end. After a crash, it stays until the next start, and only root can access it. An existing mount point is not
-changed. A dead mount of a killed *pinfs* is detached first; a live one is an error. The mount point and the peer's
-folders must not contain each other.
+*First start.* If the default folder is missing or empty, *pinfs* creates the configuration as *--init* does. It also tells you
+if no Kubo answers; *pinfs-kubo* installs and runs one. This happens only at a terminal, and only if no option refers to an
+existing peer. In all other cases, a missing configuration is an error, because the cause may be a disk that is not mounted.
+That applies to services, *fstab*(5) and scripts, and to a folder that you have named or that is not empty.
 
-While *pinfs* is not running, programs such as *rsync --delete* take a mount point that stays for an empty pinset. First
-test for a file of the mount: *test -e /mnt/pinfs/health/ready*. *mountpoint -q* also succeeds in a container whose
-volume is that folder.
+*Background.* Without *-f*, *pinfs* continues in the background when the mount is ready, and logs to *syslog*(3). The exit
+status says whether the mount has succeeded. The process keeps no folders, files or locks of its caller.
 
-*Owners.* The peer's folders must belong to the user who runs *pinfs*, or to root. No other user may have write
-permission there, also not through a group with other members. For volumes of containers (mount points with mode 0777)
-there is only a warning.
+*HTTP.* *pinfs* serves the HTTP interfaces of *ipfs-cluster-service* at the addresses in _service.json_. It also serves a web
+page at the address of the REST API, which is http://127.0.0.1:9094/ by default. See _docs/web-page.md_, _docs/http.md_, and
+the sections _api_ in *pinfs.json*(5).
 
-*Links.* Symbolic links to _service.json_, _identity.json_, _peerstore_ and _data.mdb_ are followed and kept, even if
-their target is missing, and so are links to whole folders, which must exist. Files that only *pinfs* writes must not be
-links. If root runs the peer of another user, links may lead only to files of that user, who owns all files again after
-the stop, except in a data folder of root.
+*Mount point.* *pinfs* creates a missing mount point if it is the default _~/pinfs_ or a path that contains a slash, and
+removes it again at the end. After a crash, such a mount point stays until the next start, and only root can access it. A mount
+point that already exists is not changed. If a killed *pinfs* has left a dead mount there, that mount is detached first. A live
+mount is an error. The mount point and the folders of the peer must not contain each other.
+
+While *pinfs* is not running, programs such as *rsync --delete* mistake a remaining mount point for an empty pinset. So a script
+should first test for a file of the mount, as with *test -e /mnt/pinfs/health/ready*. *mountpoint -q* is not enough, because it
+also succeeds in a container that has this folder as a volume.
+
+*Owners.* The folders of the peer must belong to the user who runs *pinfs*, or to root. No other user may have write permission
+there, not even through a group. For the volumes of containers, which are mount points with the mode 0777, there is only a
+warning.
+
+*Links.* _service.json_, _identity.json_, _peerstore_ and _data.mdb_ may be symbolic links. These links are followed and kept,
+even if their target is missing. Whole folders may be links too, but their targets must exist. Files that only *pinfs* writes
+must not be links. If root runs the peer of another user, links may lead only to files of that user. After the stop, that user
+owns all files again, except in a data folder that belongs to root.
 
 # OPTIONS
 
 *-f*
-	Stay in the foreground and log to the terminal.
+	Stay in the foreground, and log to the terminal.
 
 *-d*
-	Like *-f*, and log every request. Core files and debuggers work only with this option, because a core file contains the
-	cluster secret and the private key.
+	Work as with *-f*, and log every request. Core files and debuggers work only with this option, because a core file contains
+	the cluster secret and the private key.
 
 *--join* _INVITATION_
-	Join the cluster of the member whose _peers/invite_ has printed this word, and start. With *-*, it is read from
-	standard input, which keeps it out of *ps*(1) and the history of the shell. The text may be a whole mail: line
-	breaks, quotes and letter case do not matter. With *--init*, only the configuration is written. See JOINING.
+	Join the cluster of the peer whose _peers/invite_ has printed this invitation, and start. With *-*, the invitation is read
+	from standard input, which keeps it out of *ps*(1) and the history of the shell. The text may be a whole mail, and line
+	breaks, quotes and letter case do not matter. Together with *--init*, only the configuration is written. See JOINING.
 
 *--on-demand*
-	Set *fuse.on_demand* in _service.json_, so that this peer holds no copies from now on: see *pinfs.json*(5). It is
-	valid for a start, and with *--init*.
+	Set *fuse.on_demand* in _service.json_, so that this peer holds no copies from now on, and fetches only what is read. See
+	*pinfs.json*(5). The option is valid for a start, and with *--init*.
 
 *--bootstrap* _ADDR_
-	Connect to this peer, given as a multiaddress that ends in _/p2p/_ and its ID, and add it to _peerstore_. In crdt it is
-	trusted in this run; in raft, a peer without a cluster joins the one of this peer. May be repeated, up to 64 addresses
-	with those of *--peers*. Standard error says when the peer has joined, or which address and port has failed, or that
-	the secret differs; the peer then keeps trying. Without *-f*, the command waits up to 5 s for this answer.
+	Connect to another peer, and add it to _peerstore_. _ADDR_ is a multiaddress that ends in _/p2p/_ and the ID of that peer,
+	such as _/ip4/192.0.2.7/tcp/9096/p2p/12D3KooW..._. In crdt mode, the other peer is trusted in this run. In raft mode, a peer
+	without a cluster joins the cluster of the other peer. You can repeat the option, for up to 64 addresses together with those
+	of *--peers*.
+
+	Standard error says when the peer has joined. Otherwise it says which address and port has failed, or that the secret
+	differs, and the peer keeps trying. Without *-f*, the command waits for up to 5 s for this answer.
 
 *--no-trust*
 	Do not trust the peers of *--bootstrap*.
 
 *--no-mount*
-	Run without the folder, where FUSE is not permitted, as in an unprivileged container. The HTTP interfaces and the web
-	page remain; _docs/http.md_ names the routes in place of files.
+	Run without the mounted folder. This is for places where FUSE is not permitted, such as an unprivileged container. The HTTP
+	interfaces and the web page remain, and _docs/http.md_ names the routes that take the place of the files.
 
 *--check*
-	Check everything that a start needs, with the same options, and print a line for each part. *BAD* means that a start
-	would fail, or Kubo does not answer (exit status 1, or 78 for the configuration), *warn* that something is unsafe,
-	such as changes in _files/_ that only this peer has.
+	Check everything that a start with the same options needs, and print a line for each part. *BAD* means that a start would
+	fail, or that Kubo does not answer. The exit status is then 1, or 78 if the configuration is at fault. *warn* means that
+	something is unsafe, such as changes in _files/_ that only this peer has.
 
 *--export*
-	Print the pinset of a stopped peer, also of *ipfs-cluster-service*. _FOLDER_ is its configuration folder, also a
-	damaged one, or a data folder or store. Status 1 with output: changes of *ipfs-cluster-service* are missing. Temporary
-	files are in _$TMPDIR_ or _/var/tmp_. Warnings name the changes in _files/_ that only this peer has.
+	Print the pinset of a stopped peer, which may also be an *ipfs-cluster-service*. _FOLDER_ is its configuration folder, even a
+	damaged one, or its data folder or store. If there is output and the exit status is 1, changes of *ipfs-cluster-service* are
+	missing from the output. Warnings name the changes in _files/_ that only this peer has. Temporary files are created in
+	_$TMPDIR_ or _/var/tmp_.
 
 *--version*, *-V*
-	Print the version, with *without raft* if *pinfs* was built without libraft and supports only crdt.
+	Print the version. The output contains *without raft* if *pinfs* was built without libraft, and supports only crdt mode.
 
 *--help*, *-h*
 	Print the usage.
 
 *-s*
-	Ignored: one thread always handles all requests.
+	This option is ignored, because one thread always handles all requests.
 
 ## Creating a configuration
 
 *--init*
-	Create _service.json_, _identity.json_ and _peerstore_, all or none. Values of *CLUSTER_\** variables are written to
-	the files. Existing files are kept: if only _identity.json_ is missing, only that is created. The following options are
-	valid only with *--init*.
+	Create _service.json_, _identity.json_ and _peerstore_, either all of them or none. The values of *CLUSTER_\** variables are
+	written to the files. Existing files are kept, so if only _identity.json_ is missing, only that file is created. The following
+	options are valid only with *--init*.
 
 *--force*
-	Replace _service.json_ by one with default values and a new secret, and with *--peers* also _peerstore_. Identity and
-	pinset are always kept; for a new identity, move _identity.json_ away first.
+	Replace _service.json_ by one with default values and a new secret. With *--peers*, replace _peerstore_ too. The identity and
+	the pinset are always kept. To get a new identity, move _identity.json_ away first.
 
 *--consensus* *crdt*|*raft*
-	The consensus protocol. The default is crdt.
+	Choose how the peers agree on the pinset. In crdt mode, which is the default, each peer accepts changes by itself, and the
+	peers merge them. In raft mode, the peers elect a leader, and each change needs a majority of them.
 
 *--peers* _ADDR_,...
-	Multiaddresses of other peers, as for *--bootstrap*, which adds one more, separated by commas or spaces. They are
-	written to _peerstore_, and their IDs to _trusted\_peers_ (crdt) or _init\_peerset_ (raft). In crdt, name all peers:
-	changes of peers that are not trusted are rejected. In raft, these peers create a new cluster together; to join an
-	existing one, use *--bootstrap* at the first start instead.
+	Name other peers by their multiaddresses, separated by commas or spaces. The addresses have the same form as for
+	*--bootstrap*, which adds one more. They are written to _peerstore_, and their IDs are written to _trusted\_peers_ in crdt
+	mode, or to _init\_peerset_ in raft mode.
+
+	In crdt mode, name all peers, because the changes of peers that are not trusted are rejected. In raft mode, these peers create
+	a new cluster together. To join an existing cluster, use *--bootstrap* at the first start instead.
 
 *--custom-secret*
-	Read the cluster secret, 64 hexadecimal digits, from the first non-blank line of standard input instead of creating
-	one. It overrides *CLUSTER_SECRET*. Without *--force*, only the secret of an existing _service.json_ changes.
+	Read the cluster secret from the first non-blank line of standard input instead of creating one. The secret has 64
+	hexadecimal digits, and overrides *CLUSTER_SECRET*. If _service.json_ exists and *--force* is not given, only its secret
+	changes.
 
 *--randomports*
-	Use free ports instead of the default ones, for the cluster and the HTTP interfaces. Addresses in *CLUSTER_\**
-	variables stay. Without *--force*, only the ports of an existing _service.json_ change, so that a second user of a
+	Use free ports instead of the default ones, for the cluster and for the HTTP interfaces. Addresses in *CLUSTER_\** variables
+	stay as they are. If _service.json_ exists and *--force* is not given, only its ports change. In this way, a second user of a
 	machine can run a peer of the same cluster.
 
 *--http-rights* *mount*|*all*
-	What users of the machine may do over HTTP without a password: what they may do in the mount, which is the default, or
-	everything. Without *--force*, only this changes in an existing _service.json_.
+	Choose what users of the machine may do over HTTP without a password. With *mount*, the default, they may do what they may do
+	in the mount. With *all*, they may do everything. If _service.json_ exists and *--force* is not given, only this setting
+	changes.
 
-Replaced files are kept with the time in their name, such as _service.json.2026-11-25T02:25:06Z_.
+A file that is replaced is kept with the time in its name, such as _service.json.2026-11-25T02:25:06Z_.
 
 ## Mount options
 
 *-o config=*_DIR_
-	The configuration folder.
+	Use this configuration folder.
 
 *-o offline*
-	Contact neither other peers nor Kubo: to read, import or reset the pinset of a peer that is stopped. _health/ready_ is
-	0, and pins stay queued until the next normal start.
+	Contact neither other peers nor Kubo. Use this to read, import or reset the pinset of a peer that is stopped. _health/ready_
+	is 0, and pins stay queued until the next normal start.
 
 *-o ro*
-	Reject every change with EROFS. With *offline,ro*, *pinfs* also works on a read-only disk or copy, and writes nothing
-	there.
+	Reject every change with EROFS. With *offline,ro*, *pinfs* also works on a read-only disk or copy, and writes nothing there.
 
 *-o fresh*
-	Ignore the store of *ipfs-cluster-service* until it changes again.
+	Ignore the store of *ipfs-cluster-service* until that store changes again. See MIGRATION.
 
 *-o salvage*
-	Take it over even if it is damaged or, in crdt mode, if removed pins can return.
+	Take over the store of *ipfs-cluster-service* even if it is damaged or, in crdt mode, if removed pins can return.
 
 *-o access=*_GROUP_
-	Only this group and the owner can enter the mount. Members of the groups below must be in it too.
+	Let only this group and the owner enter the mount. The users of the next two groups must be in this group too.
 
 *-o write=*_GROUP_
-	This group may change pins and members: _pins/_, _files/_, _status/_, _batch_, _ipfs/gc_, _ipfs/release_, _peers/add_,
-	_peers/remove_, _peers/repin_ and _peers/maintenance_.
+	Let this group change pins and peers. That covers _pins/_, _files/_, _status/_, _batch_, _ipfs/gc_, _ipfs/release_,
+	_peers/add_, _peers/remove_, _peers/repin_, _peers/balance_ and _peers/maintenance_.
 
 *-o backup=*_GROUP_
-	This group may read and write _state/_ and _backups/_, and read _audit_.
+	Let this group read and write _state/_ and _backups/_, and read _audit_.
 
 *-o allow_other*
-	Let other users access the mount. Without it the kernel refuses them, whatever the groups allow. Users other than root
-	need the line _user_allow_other_ in _/etc/fuse.conf_.
+	Let other users access the mount. Without this option, the kernel refuses them, whatever the groups allow. Users other than
+	root can give it only if _/etc/fuse.conf_ has the line _user_allow_other_.
 
-These options also apply to HTTP, see *http_rights* in *pinfs.json*(5). A group is a name or a number. The primary group
-of the user who runs *pinfs* has no permissions unless it is named here. The general options of *mount*(8) and *fstab*(5) (rw, defaults, auto, noauto, user, users, nouser, group, owner,
-nofail, \_netdev, x-..., comment=..., and those for access times, such as relatime) are ignored; all others go to
-libfuse, see *mount.fuse3*(8). The mount always has default_permissions, and by default noatime, nosuid and nodev.
-Programs in _files/_ can be run, unless *-o noexec* forbids that.
+These options also apply to HTTP; see *http_rights* in *pinfs.json*(5). A group is given as a name or a number. The primary group
+of the user who runs *pinfs* has no permissions unless it is named here.
+
+The general options of *mount*(8) and *fstab*(5) are ignored. These are rw, defaults, auto, noauto, user, users, nouser, group,
+owner, nofail, \_netdev, x-..., comment=..., and the options for access times, such as relatime. All other options go to libfuse;
+see *mount.fuse3*(8). The mount always has default_permissions, and by default it has noatime, nosuid and nodev. Programs in
+_files/_ can be run, unless *-o noexec* forbids that.
 
 # JOINING
 
-*--join* first connects to the inviting member, and says whether its ports for pins and for content can be reached. If
-that member does not answer, or has another secret by now, nothing is changed, and the exit status is 1. A text that is
-no whole invitation gives the status 2.
+*--join* first connects to the peer that has made the invitation, and says whether its ports for pins and for content can be
+reached. If that peer does not answer, or has another secret by now, nothing is changed, and the exit status is 1. If the text
+is not a complete invitation, the exit status is 2.
 
-Then the secret, the consensus mode, *cluster_name*, *trusted_peers* and *fuse.merge* of the cluster are written to
-_service.json_, and the member's addresses to _peerstore_. All other settings stay, and replaced files are kept with the
-time in their name. From then on, each start is that of a member. If *trusted_peers* is a list, *pinfs* prints the ID
-that has to be added on the other members.
+Then *pinfs* writes the secret, the consensus mode, *cluster_name*, *trusted_peers* and *fuse.merge* of the cluster to
+_service.json_, and the addresses of the inviting peer to _peerstore_. All other settings stay, and replaced files are kept with
+the time in their name. From then on, a plain start connects to that cluster. If *trusted_peers* is a list of IDs, *pinfs* prints
+the ID that you have to add to that list on the other peers.
 
-A peer that has run alone brings its pins and folders along, whichever mode it has had. It refuses the invitation to a
-private cluster that has become public since then. If the old or the new mode is
-raft, all changes in _files/_ must be stored before, and the former pinset also stays in _raft.old.0_. A peer that has
-had members is refused unless the invitation comes from its own cluster: then it only takes the addresses and a new
-secret. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree with the invitation.
+A peer that has run alone brings its pins and folders along, whichever mode it has had. If the old or the new mode is raft, all
+changes in _files/_ must be stored beforehand, and the former pinset also stays in _raft.old.0_. Such a peer refuses the
+invitation to a private cluster if that cluster has become public since the invitation was made.
 
-An invitation works as long as the secret and one of the addresses stay the same, and for any number of machines. To
-revoke it, change the secret (_docs/operating.md_).
+A peer that has been in a cluster with other peers accepts only an invitation from that same cluster. It then takes only the
+addresses and a new secret from it. In all cases, *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or must agree
+with the invitation.
+
+An invitation works for any number of machines, for as long as the secret and one of the addresses stay the same. To revoke it,
+change the secret, as _docs/operating.md_ describes. _docs/joining.md_ is the guide to adding machines.
 
 # FSTAB AND SYSTEMD
 
-Both forms of an *fstab*(5) line mount the peer whose folder is in the first field. *pinfs* must be in the system's
-path:
+Both of these forms of an *fstab*(5) line mount the peer whose configuration folder is in the first field. *pinfs* must be in the
+path of the system.
 
 ```
 pinfs#/etc/pinfs  /mnt/pinfs  fuse        allow_other,nosuid,nodev,_netdev,nofail  0 0
 /etc/pinfs        /mnt/pinfs  fuse.pinfs  allow_other,nosuid,nodev,_netdev,nofail  0 0
 ```
 
-The unit *pinfs@.service* runs the peer of a user, mounted at that user's _~/pinfs_. The start is complete when the
-mount is ready, and may take any time while it makes progress:
+The unit *pinfs@.service* runs the peer of a user, and mounts it at that user's _~/pinfs_. The start is complete when the mount
+is ready. It may take any time, as long as it makes progress.
 
 ```
 alice$ pinfs --init
 root# systemctl enable --now pinfs@alice
 ```
 
-_/etc/default/pinfs-USER_ may set *IPFS_CLUSTER_PATH*, *PINFS_MOUNT* and *PINFS_OPTIONS*. Do not give the unit a mount
-namespace (PrivateTmp=, ProtectSystem= and similar), which would hide the mount from other processes. If a folder of the
-peer is on a disk of its own, run *systemctl edit pinfs@USER* and add *RequiresMountsFor=/mnt/disk* in the section
-*[Unit]*.
+_/etc/default/pinfs-USER_ may set *IPFS_CLUSTER_PATH*, *PINFS_MOUNT* and *PINFS_OPTIONS*. Do not give the unit a mount namespace,
+as PrivateTmp=, ProtectSystem= and similar settings do, because that would hide the mount from other processes. If a folder of
+the peer is on a disk of its own, run *systemctl edit pinfs@USER*, and add *RequiresMountsFor=/mnt/disk* in the section *[Unit]*.
 
-*./run --install* in the source folder sets up the user units *pinfs.service* and *pinfs-kubo.service* instead, which
-need no root. They read the same variables from _~/.config/pinfs/service.env_. See _docs/installing.md_.
+*./run --install* in the source folder sets up the user units *pinfs.service* and *pinfs-kubo.service* instead, which do not need
+root. They read the same variables from _~/.config/pinfs/service.env_. See _docs/installing.md_.
 
 # MIGRATION
 
-If the folder has a store of *ipfs-cluster-service* (pebble, leveldb, badger, badger3 or raft), *pinfs* takes over its
-pins, and in crdt mode also what the Go program changes later. It never writes there. If several stores have pins, or
-removed pins could return, the start fails and says what to choose. _docs/joining.md_ has the procedures, also for the
-way back.
+If the configuration folder has a store of *ipfs-cluster-service* (pebble, leveldb, badger, badger3 or raft), *pinfs* takes over
+its pins. In crdt mode, it also takes over what *ipfs-cluster-service* changes there later. *pinfs* never writes to that store. If
+several stores have pins, or if removed pins could return, the start fails and says what you can choose. _docs/replacing.md_ has
+the procedures, including the way back.
 
 # PRIVACY
 
-A Kubo repository that *pinfs-kubo* creates for a new cluster is private: only nodes with its _swarm.key_ can connect.
-That key is derived from *cluster.secret*, and follows it; an empty secret gives no privacy. A peer that joins takes the
-mode of the members. The content is not encrypted on the disks.
+When *pinfs-kubo* creates a Kubo repository for a new cluster, that Kubo is private: only a Kubo with the same _swarm.key_ can
+connect to it. The key is derived from *cluster.secret*, and changes with it. An empty secret gives no privacy. A peer that joins
+a cluster becomes private or public as the other peers are. The content is not encrypted on the disks.
 
-*pinfs-kubo public* removes the key and lets Kubo use the public IPFS network, which pins of content outside the cluster
-need. *pinfs-kubo private* undoes that. Both take *-o config=*, and restart a Kubo that *pinfs-kubo* runs. Members
-exchange content only if they have the same mode, so run the command on each of them.
+*pinfs-kubo public* removes the key and lets Kubo use the public IPFS network. You need that to pin content from outside of the
+cluster. *pinfs-kubo private* undoes it. Both commands accept *-o config=*, and restart a Kubo that *pinfs-kubo* runs. Peers
+exchange content only if all of them are private or all are public, so run the command on each machine.
 
-Other repositories are never changed. _health/problems_ names a member whose Kubo lacks the key, and the file to copy.
+Repositories that *pinfs-kubo* has not created are never changed. If the Kubo of a peer lacks the key, _health/problems_ names
+that peer and the file to copy.
 
 # SIGNALS
 
-SIGTERM, SIGINT, SIGHUP (unless it is ignored, as by *nohup*(1)) and *fusermount3 -u MOUNTPOINT* stop the peer, also
-if a container or a program still holds the mount. New changes are rejected with EROFS, a running import is aborted
-without effect, accepted changes are finished, and the mount is detached. For up to 4 s, the peer first stores the changes
-in _files/_ and lets another member copy them; the log names those that are left. After 10 s at most, the process exits. Before
-there is a mount, these signals end a start at once, and the next one repeats or completes its work. If root starts the
-peer of another user, they wait until there is a mount.
+SIGTERM, SIGINT, SIGHUP and *fusermount3 -u MOUNTPOINT* stop the peer, even if a container or a program still holds the mount.
+SIGHUP does not if it is ignored, as under *nohup*(1).
+
+During a stop, new changes are rejected with EROFS, and a running import is aborted without effect. Changes that were accepted
+are finished, and the mount is detached. For up to 4 s, the peer first stores the changes in _files/_ and lets another peer copy
+them. The log names the changes that are left. The process exits after 10 s at most.
+
+Before there is a mount, these signals end a start at once, and the next start repeats or completes its work. If root starts the
+peer of another user, the signals take effect only when there is a mount.
 
 # DURABILITY
 
-A change is on disk when its call returns 0: the *write*(2) that completes a pin, the *utimensat*(2) or *close*(2) of
-*touch*, *unlink*(2), and the *close*(2) or *fsync*(2) of a dump or batch. SIGKILL and a power failure lose no such
-change. The content of a pin is on disk when its status is _pinned_, if Kubo runs on the same machine, also in a
-container.
+A change of the pinset is on disk when its call returns 0. That call is the *write*(2) that completes a pin, the *utimensat*(2) or
+*close*(2) of *touch*, *unlink*(2), or the *close*(2) or *fsync*(2) of a dump or a batch. Neither SIGKILL nor a power failure
+loses such a change. The content of a pin is on disk when its status is _pinned_, provided that Kubo runs on the same machine,
+which includes a container. For changes in _files/_, see "Writing" in *pinfs-tree*(7).
 
-Kubo does not sync its blocks. So *pinfs* syncs the file systems of Kubo's repository before it sets this status, and
-before it pins a version of _files/_ that it has written. It looks for the repository at *IPFS_PATH* of Kubo, at its own
-*IPFS_PATH*, and at _~/.ipfs_. If it cannot read the repository, or that is on a FUSE file system, it syncs all file
-systems, so that any slow disk of the machine causes a delay. It syncs nothing for a Kubo that it reaches through a
-network card or a tunnel.
+Kubo does not sync its blocks. So *pinfs* syncs the file systems of Kubo's repository before it sets that status, and before it
+pins a version of _files/_ that it has written. It looks for the repository at the *IPFS_PATH* of Kubo, at its own *IPFS_PATH*,
+and at _~/.ipfs_. If it cannot read the repository, or the repository is on a FUSE file system, it syncs all file systems. Any
+slow disk of the machine then causes a delay. *pinfs* syncs nothing for a Kubo that it reaches through a network card or a tunnel.
 
-The last lines of _audit_ and _events_ can be lost at a crash of the machine, and the last second of _events_ at a crash
-of *pinfs*.
+A crash of the machine can lose the last lines of _audit_ and _events_. A crash of *pinfs* can lose the last second of _events_.
 
-*Full disk.* Changes fail with ENOSPC until there is space again. Reading works, and so does a new start, except the
-first one of a peer.
+*Full disk.* Changes fail with ENOSPC until there is space again. Reading works, and so does a new start, unless it is the first
+start of the peer.
 
-*Failing disk.* Changes fail with EIO. If LMDB cannot write a meta page of _lmdb/data.mdb_, it stops using the file, and
-*pinfs* exits with status 1, as it does if a part of the file cannot be read. Check the disk and start *pinfs* again.
-If a file of a store of *ipfs-cluster-service* cannot be read while its pins are taken over or exported, *pinfs* also
-exits with status 1, and names the file. Copy the folder to an intact disk, and add *-o salvage* if files are damaged.
+*Failing disk.* Changes fail with EIO. If the database library LMDB cannot write a meta page of _lmdb/data.mdb_, it stops using
+the file, and *pinfs* exits with the status 1. *pinfs* also exits if a part of the file cannot be read. Check the disk, and start
+*pinfs* again.
+
+If a file of a store of *ipfs-cluster-service* cannot be read while its pins are taken over or exported, *pinfs* names the file
+and exits with the status 1. Copy the folder to an intact disk, and add *-o salvage* if files are damaged.
 
 # ENVIRONMENT
 
 *IPFS_CLUSTER_PATH*
-	The configuration folder, unless *-o config=* names one.
+	This is the configuration folder, unless *-o config=* names one.
 
 *CLUSTER_\**
-	Override values of _service.json_, see *pinfs.json*(5).
+	These variables override values of _service.json_. See *pinfs.json*(5).
 
 *PINFS_CREATE*
-	If it is set, as by _./run_, *pinfs* creates a missing _service.json_ in any folder, also without a terminal. With
-	*--bootstrap*, it does so only if *CLUSTER_SECRET* is set. The start prints where the files and the web page are.
+	If this variable is set, as it is by _./run_, *pinfs* creates a missing _service.json_ in any folder, even without a terminal.
+	With *--bootstrap*, it does so only if *CLUSTER_SECRET* is set. The start then prints where the files and the web page are.
 
 *PINFS_RUN*
-	_./run_ sets it to its own path. Commands in messages then begin with that path, and not with *pinfs*, *pinfs-kubo* or
-	*man*, which work only after an installation.
+	_./run_ sets this variable to its own path. Commands in messages then begin with that path, and not with *pinfs*,
+	*pinfs-kubo* or *man*, which work only after an installation.
 
 *IPFS_PATH*
-	Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with it, _files/_ reads the
-	blocks there, which is faster than asking Kubo, and also works while Kubo is stopped. Kubo's denylists do not apply to
-	these blocks. See also DURABILITY.
+	This is Kubo's repository, by default _~/.ipfs_. If the Kubo at the configured address runs with this repository, _files/_
+	reads the blocks directly from there. That is faster than asking Kubo, and also works while Kubo is stopped. Kubo's denylists
+	do not apply to these blocks. See also DURABILITY.
 
 *HOME*
-	The location of the defaults _~/.ipfs-cluster_, _~/.ipfs_ and _~/pinfs_.
+	The defaults _~/.ipfs-cluster_, _~/.ipfs_ and _~/pinfs_ are in this folder.
 
 *SSL_CERT_FILE*, *SSL_CERT_DIR*
-	Certificates of authorities, for a Kubo behind TLS whose certificate the system does not trust.
+	These variables name certificates of authorities. Set them for a Kubo behind TLS whose certificate the system does not trust.
 
 # EXIT STATUS
 
-[- 0
-:[ mounted (in the background), unmounted (in the foreground), or done
-|  1
-:  runtime error, or the mount point cannot be created or is in use; the reason is on standard error
-|  2
-:  wrong usage, mount option or group, or a mount point that contains a folder of the peer or lies in one
-|  75
-:  the folder is in use; the message names the process and its mount point
-|  78
-:  the configuration is missing or wrong, or other users control a folder of the peer
+0
+	In the background, the folder is mounted. In the foreground, it has been unmounted. Any other command has succeeded.
+
+1
+	An error has occurred at run time, or the mount point cannot be created or is in use. The reason is on standard error.
+
+2
+	The usage, a mount option or a group is wrong, or the mount point contains a folder of the peer or lies in one.
+
+75
+	The configuration folder is in use. The message names the process and its mount point.
+
+78
+	The configuration is missing or wrong, or other users control a folder of the peer.
 
 # FILES
 
-In the configuration folder:
+These files are in the configuration folder:
 
-[- _service.json_, _identity.json_, _peerstore_
-:[ configuration, private key, addresses of peers: *pinfs.json*(5)
-|  _cluster.lock_
-:  the lock; a file left by a crash locks nothing
-|  _lmdb/data.mdb_, _lmdb/lock.mdb_
-:  the pinset, its history, and the status of each pin
-|  _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
-:  the content of _backups/_, _audit_ and _events_; older lines are in _audit.old_ and _events.old_, older changes in
-   _audit.kept_
-|  _lmdb/files/log/_
-:  what was changed in _files/_ and is not stored in the cluster yet. Only pinfs can read it
-|  _lmdb/files/writers_
-:  the last stamps that this peer has given to versions of _files/_. To lose it does no harm
-|  _lmdb/import.json_
-:  the last accepted dump
-|  _raft/_, _raft.old.N/_
-:  log, vote and snapshots of a raft peer; former ones. Beside a store of *ipfs-cluster-service*: _raft.pinfs/_
-|  _store-copy/data.mdb_
-:  a copy of the pinset, for a _data.mdb_ that is damaged, and for backups of the folder
-|  _kubo-network_, _swarm.key_
-:  *private* or *open*, and the key that is derived from the secret; see PRIVACY
-|  _joining_, _joining.pins_
-:  created by *--join*, until the peer has joined: the inviting member, and the own pins that a raft cluster is to get
-|  _new-cluster_
-:  created by *--init*: a raft peer without a cluster may start one, once
-|  _store-id_
-:  names the pinset of this peer, so that a missing data disk is noticed. In crdt mode, delete it to accept a new, empty pinset instead of a lost one
+_service.json_, _identity.json_, _peerstore_
+	These files have the configuration, the private key, and the addresses of other peers. See *pinfs.json*(5).
+
+_cluster.lock_
+	This file locks the folder while a peer runs. A file that a crash has left locks nothing.
+
+_lmdb/data.mdb_, _lmdb/lock.mdb_
+	This database has the pinset, its history, and the status of each pin.
+
+_lmdb/backups/_, _lmdb/audit_, _lmdb/events_
+	These have the content of _backups/_, _audit_ and _events_ in the mount. Older lines are in _audit.old_ and _events.old_, and
+	still older changes are in _audit.kept_.
+
+_lmdb/files/log/_
+	This log has the changes in _files/_ that are not stored in the cluster yet. Only *pinfs* can read it.
+
+_lmdb/files/writers_
+	This file has the last stamps that this peer has given to versions of _files/_. Losing it does no harm.
+
+_lmdb/import.json_
+	This is the last dump that was accepted.
+
+_raft/_, _raft.old.N/_
+	These folders have the present and the former log, vote and snapshots of a peer in raft mode. Beside a store of
+	*ipfs-cluster-service*, the folder is called _raft.pinfs/_.
+
+_store-copy/data.mdb_
+	This is a copy of the pinset. It is used if _data.mdb_ is damaged, and for backups of the configuration folder.
+
+_kubo-network_, _swarm.key_
+	The first file contains *private* or *open*. The second one has the key that is derived from the secret. See PRIVACY.
+
+_joining_, _joining.pins_
+	*--join* creates these files, which exist until the peer has joined. The first one names the inviting peer. The second one has
+	the pins that this peer brings to a cluster in raft mode.
+
+_new-cluster_
+	*--init* creates this file. It allows a peer in raft mode that has no cluster to start one, once.
+
+_store-id_
+	This file identifies the pinset of this peer, so that a missing data disk is noticed. In crdt mode, delete it to accept a new,
+	empty pinset in place of a lost one.
 
 # EXAMPLES
 
-Mount, pin, unmount:
+These commands mount the peer, pin a CID, and unmount:
 
 ```
 $ pinfs
@@ -358,8 +405,18 @@ $ touch ~/pinfs/pins/bafybeifqyjywbg27ady3r647sid2y2ug3x3rekrmgwbrh4bddcnveukzee
 $ fusermount3 -u ~/pinfs
 ```
 
+These commands store a folder in the cluster while the peer is mounted, and show how many copies it has:
+
+```
+$ cp -r ~/site ~/pinfs/files/
+$ sync ~/pinfs/files/site
+$ cat ~/pinfs/status/copies
+```
+
 # SEE ALSO
 
 *pinfs-tree*(7), *pinfs.json*(5), *mount.fuse3*(8), *fusermount3*(1)
 
-Pages that the manuals call _docs/NAME.md_ are in _/usr/share/doc/pinfs_, or in _share/doc/pinfs_ below another prefix.
+The pages that the manuals call _docs/NAME.md_ are in the source folder. The Debian package installs them below
+_/usr/share/doc/pinfs_, and *./run --install* below _~/.local/share/doc/pinfs_. With another prefix, they are below
+_share/doc/pinfs_ there.
