@@ -38,3 +38,9 @@ int buf_str(struct buf *b, const char *s);
 int buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Adds a terminating zero that does not count in @len, so that @data is a C string. */
 int buf_terminate(struct buf *b);
+
+/* Iterates over a buffer that has texts, each with its terminating zero. */
+#define buf_each_text(text, texts)                                                                 \
+	for (const char *(text) = (const char *)(texts)->data;                                     \
+	     (texts)->len > 0 && (text) < (const char *)(texts)->data + (texts)->len;              \
+	     (text) += strlen(text) + 1)
