@@ -30,6 +30,17 @@ static int find_pin(struct content_task *t, struct place *place, const char *ver
 	return 0;
 }
 
+static int find_by_cid(struct place *place, const char *name)
+{
+	if (cid_parse(name, strlen(name), &place->cid, NULL) < 0)
+		return -ENOENT;
+	place->kind = PLACE_BASE;
+	place->role = NODE_PLAIN;
+	place->untimed_ns = clock_now_ns();
+	place->blocks = 0;
+	return 0;
+}
+
 static bool is_stored_file(struct content *c, const char *file)
 {
 	char name[NAME_MAX + 1];
@@ -41,11 +52,14 @@ static bool is_stored_file(struct content *c, const char *file)
 
 static int find_in_root(struct content_task *t, struct place *place, const char *name)
 {
-	const int r = find_pin(t, place, NULL, name);
+	const bool is_by_cid = strcmp(name, CONTENT_BY_CID) == 0;
+	const int r = is_by_cid ? -ENOENT : find_pin(t, place, NULL, name);
 
 	if (r != -ENOENT)
 		return r;
-	if (earlier_is_folder(t->content, name))
+	if (is_by_cid)
+		place->role = NODE_BY_CID;
+	else if (earlier_is_folder(t->content, name))
 		place->role = NODE_VERSIONS;
 	else if (is_stored_file(t->content, name))
 		place->role = NODE_STORED;
@@ -63,6 +77,8 @@ static int find(void *arg, struct place *place, struct node *folder, const char 
 
 	if (place->kind == PLACE_ROOT)
 		return find_in_root(t, place, name);
+	if (place->kind == PLACE_VIRTUAL && place->role == NODE_BY_CID)
+		return find_by_cid(place, name);
 	if (place->kind == PLACE_VIRTUAL)
 		return place->role == NODE_VERSIONS ? find_pin(t, place, folder->name, name)
 						    : -ENOTDIR;
@@ -85,12 +101,12 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 	int r;
 
 	if (place->kind == PLACE_VIRTUAL) {
-		*ret = (struct attr){ .mode = place->role == NODE_VERSIONS ? S_IFDIR | 0755
-									   : S_IFREG | 0444,
+		*ret = (struct attr){ .mode = place->role == NODE_STORED ? S_IFREG | 0444
+									 : S_IFDIR | 0755,
 				      .mtime_ns = clock_now_ns() };
 		return 0;
 	}
-	if (!strict && (parent == CONTENT_ROOT || (folder && folder->role == NODE_VERSIONS)))
+	if (!strict && (parent == CONTENT_ROOT || (folder && folder->role != NODE_PLAIN)))
 		return guess_pin_attr(t, place, BLOCK_ANYWHERE, ret);
 	if (!strict)
 		return guess_entry_attr(t, place, ret);
@@ -105,7 +121,7 @@ static int check_empty(void *arg, const struct place *place)
 	struct content_task *t = ((struct content *)arg)->running;
 	int r;
 
-	if (guess_skipped_folder(t))
+	if (t->removes_stored || guess_skipped_folder(t))
 		return 0;
 	if (!t->listing)
 		t->listing = calloc(1, sizeof(*t->listing));

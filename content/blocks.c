@@ -406,7 +406,8 @@ static int explain(struct content_task *t, const struct block *x, const struct c
 {
 	const bool is_late = x->state == BLOCK_ASKED || x->status == -ETIMEDOUT;
 
-	if (is_late && !x->remote)
+	t->kubo_hangs = is_late && !x->remote;
+	if (t->kubo_hangs)
 		return err_set(
 		    &t->error, -ETIMEDOUT,
 		    "Kubo does not answer the request for the block %.100s: check whether it hangs",

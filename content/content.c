@@ -92,9 +92,14 @@ bool task_accepts(const struct content_task *t, int64_t failed_ms)
 
 void task_caller(struct content_task *t, struct change_caller *ret)
 {
+	static const struct change_caller unknown;
+	const struct change_caller *client = t->client_caller ? t->client_caller : &unknown;
+
 	ret->uid = t->uid;
-	ret->pid = t->thread;
-	ret->program[0] = '\0';
+	ret->pid = t->client_caller ? 0 : t->thread;
+	strcpy(ret->program, client->program);
+	strcpy(ret->address, client->address);
+	strcpy(ret->user, client->user);
 	if (t->caller_program)
 		t->caller_program(t, ret->program, sizeof(ret->program));
 }

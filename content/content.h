@@ -87,10 +87,16 @@ struct content_task {
 	uid_t uid;
 	bool is_guest; /* that user is neither root nor the one of this process */
 	struct buf buf;
+	/* A folder is removed together with its stored entries, so only those in the overlay keep
+	 * it from being empty. */
+	bool removes_stored;
+	/* Who has asked, if that is a client (client.h). It is NULL for a request of the kernel. */
+	const struct change_caller *client_caller;
 	/* What they find. */
 	struct content_node found;
 	bool uncached; /* the kernel must not cache the file that was opened */
 	struct err error;
+	bool kubo_hangs; /* This is the reason for -ETIMEDOUT, rather than missing content. */
 
 	/* private */
 	struct list link;
@@ -112,6 +118,12 @@ struct content_task {
 };
 
 /* ---- any thread ---- */
+
+/* Owners are not stored, so what a guest creates gets the owner's permissions for the group too. */
+static inline mode_t content_guest_mode(mode_t mode)
+{
+	return mode | (mode & S_IRWXU) >> 3;
+}
 
 /* How versions become pins. */
 struct content_cluster {
@@ -250,7 +262,8 @@ int content_make(struct content_task *t);
 int content_create(struct content_task *t);   /* makes a file, and opens it */
 int content_write(struct content_task *t);    /* @buf at @off */
 int content_allocate(struct content_task *t); /* @flags: of fallocate(2) */
-/* Another name for the file or earlier version @other, which is a copy, and looks it up. */
+/* Gives the file @other, or a folder of an earlier version, another name, which is a copy, and
+ * looks it up. */
 int content_link(struct content_task *t);
 int content_remove(struct content_task *t); /* @flags: of unlinkat(2) */
 /* To the name @buf (terminated) in the folder @other. @flags: of renameat2. */

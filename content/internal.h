@@ -22,6 +22,10 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 		   CONTENT_NODE_BITS == OVERLAY_NUMBER_BITS,
 	       "tasks pass on what the overlay returns");
 
+/* This unlisted folder of the root has an entry for each CID. Only clients can find it, because the
+ * kernel sends no name with a slash. */
+#define CONTENT_BY_CID "/ipfs"
+
 /* Requests to Kubo that run at the same time. Those for what Kubo has are quick, so they do not
  * wait behind those that ask other nodes. */
 #define CONTENT_LOCAL 16
@@ -229,7 +233,7 @@ int task_again(struct content_task *t);
 int task_may_wait(struct content_task *t);
 /* Whether a failure at this time is an answer to the task. */
 bool task_accepts(const struct content_task *t, int64_t failed_ms);
-/* Sets user, process and program. */
+/* Sets all of @ret but the other users. */
 void task_caller(struct content_task *t, struct change_caller *ret);
 
 /* ---- blocks.c ---- */
@@ -307,6 +311,8 @@ void guess_show(struct content_task *t, uint64_t number);
 int guess_check_open(struct content_task *t, struct node *node);
 
 /* ---- names.c ---- */
+
+#define NAME_VERSIONS "~versions" /* The folder of the earlier versions of a name ends with it. */
 
 /* Finds an entry of the root, or of a folder of earlier versions. While the present version of a
  * name cannot be fetched, the name stands for the last one that is complete here. -ENOENT. */
@@ -435,6 +441,10 @@ struct content_open {
 	uint64_t asked;    /* the blocks of those before this one have been asked for */
 };
 struct content_open *tree_new_open(struct content_task *t); /* NULL: out of memory */
+/* Ends a run of a task that opens something: gives it @open, or frees that. Returns @result. */
+int tree_end_open(struct content_task *t, struct content_open *open, int result);
+/* Looks up @t->name, and returns its node with one more reference. */
+int tree_lookup(struct content_task *t, struct node **ret);
 void tree_free_open(struct content *c, struct content_open *open, bool by_program);
 void tree_close_all(struct content *c);
 void tree_show(struct content_task *t, const struct node *node); /* sets @t->found */
@@ -507,5 +517,7 @@ int convert_each_copy(const char *data_folder,
 
 /* Says why an unfinished draft is not stored, and what to do. Returns its error. */
 int unstored_explain_draft(struct content *c, const struct inode *draft, struct err *e);
+/* Writes what status/files says about the changes of a top-level name, or "". */
+void unstored_describe(struct content *c, const char *name, char *out, size_t cap);
 /* After the threads: logs the names that the cluster lacks. */
 void unstored_end(struct content *c);

@@ -125,6 +125,7 @@ static bool is_awaited(const struct content *c, uint64_t folder)
 struct notice {
 	uint64_t folder;
 	char name[NAME_MAX + 1];
+	int64_t due_ms; /* This counts only in leases.bypassed. */
 };
 
 /* Ends the lease of a node that is due. False: no notice is to be sent now. */
@@ -145,7 +146,19 @@ static bool take_notice(struct content *c, uint64_t number, int64_t now_ms, stru
 	return true;
 }
 
-/* Tells the kernel about some of the names that are due, and releases the lock meanwhile. */
+/* Tells the kernel, and releases the lock meanwhile. */
+static void send_notices(struct content *c, const struct notice *notices, size_t n)
+{
+	struct leases *leases = &c->leases;
+
+	pthread_mutex_unlock(&c->lock);
+	atomic_store(&leases->is_notifying, true);
+	for (size_t i = 0; i < n && !atomic_load(&c->stopping); i++)
+		leases->expire_name(c->cluster.arg, notices[i].folder, notices[i].name);
+	atomic_store(&leases->is_notifying, false);
+	pthread_mutex_lock(&c->lock);
+}
+
 static void expire_some(struct content *c)
 {
 	struct notice notices[NOTICES_PER_TURN];
@@ -160,12 +173,27 @@ static void expire_some(struct content *c)
 		memcpy(&number, leases->due.data + leases->due.len, sizeof(number));
 		n += take_notice(c, number, now_ms, &notices[n]);
 	}
-	pthread_mutex_unlock(&c->lock);
-	atomic_store(&leases->is_notifying, true);
-	for (size_t i = 0; i < n && !atomic_load(&c->stopping); i++)
-		leases->expire_name(c->cluster.arg, notices[i].folder, notices[i].name);
-	atomic_store(&leases->is_notifying, false);
-	pthread_mutex_lock(&c->lock);
+	send_notices(c, notices, n);
+}
+
+/* Sends some of the notices in leases.bypassed that are due. The others wait for the next round. */
+static void expire_bypassed(struct content *c)
+{
+	struct notice due[NOTICES_PER_TURN], *all = (void *)c->leases.bypassed.data;
+	const size_t n_all = c->leases.bypassed.len / sizeof(*all);
+	const int64_t now_ms = clock_mono_ms();
+	size_t n_due = 0, n_kept = 0;
+
+	for (size_t i = 0; i < n_all; i++) {
+		if (n_due < NOTICES_PER_TURN && all[i].due_ms <= now_ms &&
+		    !is_awaited(c, all[i].folder))
+			due[n_due++] = all[i];
+		else
+			all[n_kept++] = all[i];
+	}
+	c->leases.bypassed.len = n_kept * sizeof(*all);
+	if (n_due > 0)
+		send_notices(c, due, n_due);
 }
 
 static void make_due(struct leases *leases, struct buf *numbers)
@@ -181,6 +209,7 @@ static void run_round(struct content *c)
 	if (atomic_exchange(&leases->has_new_pinset, false))
 		list_each_entry_safe (struct lease_group, group, &leases->groups, link)
 			check_group(c, group);
+	expire_bypassed(c);
 	make_due(leases, &leases->deferred);
 	if (clock_mono_ms() >= leases->again_ms)
 		make_due(leases, &leases->again);
@@ -205,7 +234,8 @@ static void run_thread(void *arg)
 		bool has_work;
 
 		run_round(c);
-		has_work = leases->deferred.len > 0 || leases->again.len > 0;
+		has_work =
+		    leases->deferred.len > 0 || leases->again.len > 0 || leases->bypassed.len > 0;
 		pthread_mutex_unlock(&c->lock);
 		uv_sleep(PAUSE_MS);
 		if (!has_work) {
@@ -366,6 +396,18 @@ void leases_note_move(struct content *c, uint64_t folder, const char *name, uint
 		end_group(&c->leases, group);
 }
 
+/* The second notice is for an answer that the kernel has not stored yet. */
+void leases_note_bypass(struct content *c, uint64_t folder, const char *name)
+{
+	struct notice notices[2] = { { .folder = folder } };
+
+	snprintf(notices[0].name, sizeof(notices[0].name), "%s", name);
+	notices[1] = notices[0];
+	notices[1].due_ms = clock_mono_ms() + IN_FLIGHT_MS;
+	buf_append(&c->leases.bypassed, notices, sizeof(notices));
+	wake_thread(&c->leases);
+}
+
 /* ---- start and stop ---- */
 
 void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, const char *))
@@ -390,5 +432,6 @@ void leases_deinit(struct leases *leases)
 	buf_deinit(&leases->due);
 	buf_deinit(&leases->deferred);
 	buf_deinit(&leases->again);
+	buf_deinit(&leases->bypassed);
 	uv_sem_destroy(&leases->wake);
 }

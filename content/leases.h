@@ -1,8 +1,9 @@
 /*
  * The kernel gets a lease of the names of files: it keeps them for a day, so that git status, make
- * and rsync need no request for them. Changes on this peer pass through the kernel. If a top-level
- * name gets any other content, all leases below it end, and a thread tells the kernel. Folders have
- * no leases, and are looked up each second.
+ * and rsync need no request for them. Changes in the mount pass through the kernel, and a name
+ * that a client (client.h) changes expires by itself. If a top-level name gets any other content,
+ * all leases below it end, and a thread tells the kernel. Folders have no leases, and are looked up
+ * each second.
  *
  * Invariant: a node with a lease is in the group of its top-level name, or is due to expire.
  *
@@ -30,8 +31,9 @@ struct leases {
 	 * their folder, and a second time at @again_ms. */
 	struct buf due, deferred, again;
 	int64_t again_ms;
-	bool is_behind; /* A group has ended, and the kernel has not been told yet. */
-	bool runs;      /* The thread was started. */
+	struct buf bypassed; /* It has a struct notice for each name that a client has changed. */
+	bool is_behind;      /* A group has ended, and the kernel has not been told yet. */
+	bool runs;           /* The thread was started. */
 
 	/* These need no lock. */
 	uv_sem_t wake;
@@ -59,3 +61,5 @@ void leases_note_version(struct content *c, const char *name, const struct cid *
 /* A program has moved an entry. */
 void leases_note_move(struct content *c, uint64_t folder, const char *name, uint64_t to_folder,
 		      const char *to_name);
+/* A client has removed, moved or replaced an entry that had a lease. */
+void leases_note_bypass(struct content *c, uint64_t folder, const char *name);

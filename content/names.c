@@ -31,7 +31,6 @@
 #define HEADS_COMPARED 64
 #define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
 
-#define VERSIONS "~versions"
 #define STORED "~stored"
 
 struct dated_pin {
@@ -250,7 +249,7 @@ static bool without_suffix(const char *name, const char *suffix, char ret[NAME_M
 
 bool name_of_versions(const char *folder, char ret[NAME_MAX + 1])
 {
-	return without_suffix(folder, VERSIONS, ret);
+	return without_suffix(folder, NAME_VERSIONS, ret);
 }
 
 bool name_of_stored(const char *file, char ret[NAME_MAX + 1])

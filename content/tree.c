@@ -66,17 +66,16 @@ void tree_show(struct content_task *t, const struct node *node)
 		t->found.attr_timeout = 0;
 }
 
-int content_lookup(struct content_task *t)
+int tree_lookup(struct content_task *t, struct node **ret)
 {
-	struct node *node, *folder = node_of(t, t->node);
-	struct lease_group *leases = leases_prepare(t, folder);
+	struct node *folder = node_of(t, t->node);
 	int r = t->node == CONTENT_ROOT ? earlier_await_removal(t, t->name) : 0;
 
 	guess_begin_lookup(t);
 	if (r == 0 && t->node == CONTENT_ROOT)
 		r = leases_await_expiry(t);
 	if (r == 0)
-		r = overlay_lookup(&t->content->overlay, t->node, t->name, &node);
+		r = overlay_lookup(&t->content->overlay, t->node, t->name, ret);
 	if (r == -ETIMEDOUT)
 		guess_note_timeout(t);
 	if (r != 0)
@@ -84,6 +83,17 @@ int content_lookup(struct content_task *t)
 	if (folder)
 		folder->bulk_after -= folder->bulk_after > 1;
 	lookahead_continue(t->content, t->node);
+	return 0;
+}
+
+int content_lookup(struct content_task *t)
+{
+	struct lease_group *leases = leases_prepare(t, node_of(t, t->node));
+	struct node *node;
+	const int r = tree_lookup(t, &node);
+
+	if (r != 0)
+		return r;
 	leases_grant(t->content, leases, node);
 	tree_show(t, node);
 	return 0;
@@ -177,14 +187,13 @@ void tree_free_open(struct content *c, struct content_open *open, bool by_progra
 	free(open);
 }
 
-/* Ends a run of a task that opens something. */
-static int end_open(struct content_task *t, struct content_open *open, int r)
+int tree_end_open(struct content_task *t, struct content_open *open, int result)
 {
-	if (r == 0)
+	if (result == 0)
 		t->open = open;
 	else if (open)
 		tree_free_open(t->content, open, false);
-	return r;
+	return result;
 }
 
 /* Sets @t->buf to all bytes of a small file that the cache has. Only a file that was never open
@@ -211,10 +220,11 @@ int content_open_file(struct content_task *t)
 	int r = 0;
 
 	if (!open || !node)
-		return end_open(t, open, open ? -ESTALE : -ENOMEM);
+		return tree_end_open(t, open, open ? -ESTALE : -ENOMEM);
 	if (node->role == NODE_STORED) {
 		t->uncached = true;
-		return end_open(t, open, reads ? sync_read_stored(t, node, &open->text) : -EACCES);
+		return tree_end_open(t, open,
+				     reads ? sync_read_stored(t, node, &open->text) : -EACCES);
 	}
 	if (reads)
 		r = sync_await_in_open(t, &open->unstored);
@@ -226,7 +236,7 @@ int content_open_file(struct content_task *t)
 	if (r == 0 && reads)
 		offer_bytes(t, node);
 	node->was_opened |= r == 0;
-	return end_open(t, open, r);
+	return tree_end_open(t, open, r);
 }
 
 /* The entries are read by content_list, since a program that only syncs the folder needs none. */
@@ -251,7 +261,7 @@ int content_open_folder(struct content_task *t)
 		else if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
 			r = -ESTALE; /* a pin whose type was not known */
 	}
-	return end_open(t, open, r);
+	return tree_end_open(t, open, r);
 }
 
 int content_close(struct content_task *t)

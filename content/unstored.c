@@ -64,6 +64,15 @@ static const char *state_of(struct content *c, const struct change *change)
 		   : "not stored yet";
 }
 
+void unstored_describe(struct content *c, const char *name, char *out, size_t cap)
+{
+	const struct change *change = change_find(&c->overlay, name);
+	const char *state = change ? state_of(c, change) : NULL;
+
+	snprintf(out, cap, "%s%s", state ? state : "",
+		 state && change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
+}
+
 struct report {
 	struct content *content;
 	struct buf *out;
@@ -90,13 +99,11 @@ static int add_progress(struct content *c, struct buf *out)
 		r = add_line(out, c->log.unconverted.msg);
 	changes_sweep(&c->overlay);
 	list_each_entry (const struct change, change, &c->overlay.changes.all, link) {
-		const char *state = state_of(c, change);
+		const int n = snprintf(line, sizeof(line), "%.*s: ", NAME_MAX, change->name);
 
-		if (r < 0 || !state)
-			continue;
-		snprintf(line, sizeof(line), "%s: %s%s", change->name, state,
-			 change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
-		r = add_line(out, line);
+		unstored_describe(c, change->name, line + n, sizeof(line) - (size_t)n);
+		if (r == 0 && line[n])
+			r = add_line(out, line);
 	}
 	return r < 0 ? r
 		     : overlay_each_unfinished(&c->overlay, add_unfinished,

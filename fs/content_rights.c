@@ -40,7 +40,7 @@ int content_rights_check(struct call *c)
 
 mode_t content_rights_mode(const struct fs *fs, struct fuse_req *req, mode_t mode)
 {
-	return content_rights_is_guest(fs, req) ? mode | (mode & S_IRWXU) >> 3 : mode;
+	return content_rights_is_guest(fs, req) ? content_guest_mode(mode) : mode;
 }
 
 static bool may_write(const struct fs *fs, struct fuse_req *req)

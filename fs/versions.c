@@ -81,6 +81,8 @@ static int ask_for(struct fs *fs, struct cluster_request *rq, const struct chang
 						.pid = caller->pid,
 						.n_other_uids = caller->n_other_uids };
 		snprintf(rq->who.program, sizeof(rq->who.program), "%s", caller->program);
+		snprintf(rq->who.address, sizeof(rq->who.address), "%s", caller->address);
+		snprintf(rq->who.user, sizeof(rq->who.user), "%s", caller->user);
 		memcpy(rq->who.other_uids, caller->other_uids, sizeof(rq->who.other_uids));
 	}
 	return ask(fs, rq, NULL, e);

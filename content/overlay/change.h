@@ -20,6 +20,7 @@ struct change_caller {
 	uid_t uid; /* of the last one, as the next two */
 	pid_t pid;
 	char program[32];
+	char address[64], user[64]; /* These are of an HTTP client, as in struct cluster_who. */
 	uid_t other_uids[CHANGE_OTHER_UIDS_MAX];
 	unsigned n_other_uids;
 };

@@ -234,7 +234,10 @@ static int copy(struct overlay *o, struct node *source, uint64_t folder, const c
 int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret)
 {
-	if (S_ISDIR(source->attr.mode))
+	const struct node *top = node_top(&o->nodes, source);
+
+	/* Any other folder can have entries in the overlay, which its copy would lack. */
+	if (S_ISDIR(source->attr.mode) && !(top && top->role == NODE_VERSIONS))
 		return -EPERM;
 	if (source->writers > 0)
 		return err_set(

@@ -1,4 +1,5 @@
 /* Conflict copies: whether one is needed, and its name. */
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -102,4 +103,33 @@ int conflict_stem(struct build *build, const struct lineage *seen, const struct 
 	memcpy(name, stem.p, kept);
 	memcpy(stpcpy(name + kept, mark), stem.p + stem.n - extension, extension);
 	return 0;
+}
+
+/* Returns the end of the time, with its leading dash, that begins at @text. NULL: none begins. */
+static const char *skip_time(const char *text)
+{
+	for (const char *form = "-0000-00-00T00-00-00Z"; *form; form++, text++)
+		if (*form == '0' ? !isdigit((unsigned char)*text) : *text != *form)
+			return NULL;
+	return text;
+}
+
+bool conflict_mark_find(const char *name, struct conflict_mark *ret)
+{
+	const char *start = NULL, *end = NULL, *host, *time;
+
+	for (const char *at = name; *at && (at = strstr(at + 1, CONFLICT_MARK));)
+		start = at;
+	if (!start)
+		return false;
+	host = start + strlen(CONFLICT_MARK);
+	for (time = host; *time && !(end = skip_time(time));)
+		time++;
+	if (!end)
+		return false;
+	if (end[0] == '-' &&
+	    isdigit((unsigned char)end[1])) /* This is the number of the attempt. */
+		end += 1 + strspn(end + 1, "0123456789");
+	*ret = (struct conflict_mark){ start, end, host, (size_t)(time - host) };
+	return true;
 }

@@ -23,6 +23,7 @@ enum node_role {
 	NODE_PLAIN,
 	NODE_VERSIONS, /* the folder NAME~versions */
 	NODE_STORED,   /* the file NAME~stored */
+	NODE_BY_CID,   /* the folder CONTENT_BY_CID */
 };
 
 struct node {

@@ -151,7 +151,8 @@ int overlay_make(struct overlay *o, uint64_t folder, const char *name, mode_t mo
 /* Makes a file, and opens it. */
 int overlay_create(struct overlay *o, uint64_t folder, const char *name, mode_t mode, int flags,
 		   struct overlay_file *ret);
-/* Makes a copy of @source, without copying its bytes. -EPERM: it is open for writing. */
+/* Makes a copy of @source, without copying its bytes. -EPERM: it is open for writing, or is a
+ * folder outside of the earlier versions. */
 int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
 int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is_folder);

@@ -405,7 +405,7 @@ int stamped_same_content(struct build *build, struct entry_name name, const stru
 
 /* ---- units ---- */
 
-static const char *const unit_suffixes[UNIT_FILES] = { "", "-wal", "-shm", "-journal" };
+const char *const unit_suffixes[UNIT_FILES] = { "", "-wal", "-shm", "-journal" };
 
 static bool ends_with(struct entry_name name, const char *end)
 {

@@ -71,6 +71,7 @@ int stamped_same_content(struct build *build, struct entry_name name, const stru
 
 /* The files of a database count as one: X, X-wal, X-shm and X-journal. X is their stem. */
 #define UNIT_FILES 4
+extern const char *const unit_suffixes[UNIT_FILES]; /* The first one is "". */
 
 /* Replaces the names by their stems, sorted, each once. */
 void units_of_names(struct buf *names);
@@ -92,4 +93,15 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
 		   struct lineage *lineage, struct link *ret_root);
 
+/* ---- merge_copies.c ---- */
+
 #define CONFLICT_MARK ".conflict-"
+
+/* The part of a conflict copy's name that the original lacks. The pointers lead into that name. */
+struct conflict_mark {
+	const char *start, *end;
+	const char *host; /* This peer has written the copy. */
+	size_t host_len;
+};
+/* Finds the last mark in @name. False: there is none. */
+bool conflict_mark_find(const char *name, struct conflict_mark *ret);

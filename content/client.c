@@ -1,0 +1,447 @@
+/* The tasks of a client, and those that find and read. */
+#include "content/client.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "content/client_call.h"
+#include "types/cid_text.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+/* All clients count as one program, so they share one budget of waits for missing content. */
+#define CLIENT_THREAD (-1)
+
+/* ---- tasks ---- */
+
+static struct client_call *call_of(struct content_task *t)
+{
+	return container_of(t, struct client_call, task);
+}
+
+void *client_arg(struct content_task *t)
+{
+	return call_of(t)->arg;
+}
+
+static int run_call(struct content_task *t)
+{
+	struct client_call *call = call_of(t);
+
+	t->interrupted = atomic_load(&call->client->is_interrupted) ||
+			 (call->until_ms && clock_mono_ms() >= call->until_ms);
+	call->result = call->work(t);
+	return call->result;
+}
+
+static void end_call(struct content_task *t)
+{
+	uv_sem_post(&call_of(t)->ended);
+}
+
+int client_refuse(struct client *client, int code, const char *name)
+{
+	struct err *e = &client->error;
+
+	switch (code) {
+	case -ENOENT:
+		return err_set(e, code, "\"%s\" does not exist. It may have been moved or deleted.",
+			       name);
+	case -EEXIST:
+		return err_set(e, code, "\"%s\" exists already. Choose another name.", name);
+	case -EISDIR:
+		return err_set(e, code, "\"%s\" is a folder, which a file cannot replace.", name);
+	case -ENOTDIR:
+		return err_set(e, code, "The path to \"%s\" leads through a file.", name);
+	case -ESTALE:
+	case -ENOTEMPTY:
+		return err_set(e, code, "Somebody else has just changed the folder. Try again.");
+	case -EACCES:
+		return err_set(e, code,
+			       "The permissions of a file or folder do not allow that. Its owner "
+			       "can change them with chmod in files/.");
+	case -EROFS:
+		return err_set(
+		    e, code,
+		    "An earlier version cannot be changed. Restore it, and change it then.");
+	default:
+		return err_set(e, code, "%s%s%s", name, *name ? ": " : "", strerror(-code));
+	}
+}
+
+int client_run(struct client *client, struct client_call *call)
+{
+	struct content_task *t = &call->task;
+	const int r = uv_sem_init(&call->ended, 0);
+
+	if (r < 0)
+		return err_sys(&client->error, r, "cannot use files/");
+	call->client = client;
+	t->run = run_call;
+	t->end = end_call;
+	t->name = t->name ? t->name : "";
+	t->changes_at_once = true; /* This thread may wait for the disk. */
+	t->thread = CLIENT_THREAD;
+	t->uid = client->caller.uid;
+	t->is_guest = client->is_guest;
+	t->client_caller = &client->caller;
+	content_post(client->content, t);
+	uv_sem_wait(&call->ended);
+	uv_sem_destroy(&call->ended);
+	if (call->result == 0)
+		return 0;
+	if (t->error.code != call->result)
+		return client_refuse(client, call->result, t->name);
+	client->error = t->error;
+	if (call->result == -ETIMEDOUT && t->kubo_hangs)
+		client->error.code = -ECONNABORTED;
+	return client->error.code;
+}
+
+static struct node *node_of(const struct content_task *t)
+{
+	return node_find(&t->content->overlay.nodes, t->node);
+}
+
+/* ---- references ---- */
+
+size_t client_mark(const struct client *client)
+{
+	return client->held.len;
+}
+
+static int forget_nodes(struct content_task *t)
+{
+	struct buf *held = client_arg(t);
+	uint64_t number;
+
+	while (held->len > t->size) {
+		held->len -= sizeof(number);
+		memcpy(&number, held->data + held->len, sizeof(number));
+		content_forget(t->content, number, 1);
+	}
+	return 0;
+}
+
+void client_release(struct client *client, size_t mark)
+{
+	struct client_call call = { .task.size = mark, .work = forget_nodes, .arg = &client->held };
+
+	if (client->held.len > mark)
+		client_run(client, &call);
+}
+
+void client_deinit(struct client *client)
+{
+	client_release(client, 0);
+	buf_deinit(&client->held);
+}
+
+/* ---- finding ---- */
+
+/* As in the mount, the right to change pins is enough for the names directly in files/. */
+bool client_may(const struct client *client, const struct client_entry *entry, unsigned wanted)
+{
+	return !client->allows || entry->node == CONTENT_ROOT ||
+	       client->allows(client, entry->mode, wanted);
+}
+
+struct lookup {
+	enum client_wait wait;
+	struct client_entry found;
+};
+
+/* Replaces the guess @*node by the real entry. After any other result than 0, it is released. */
+static int confirm(struct content_task *t, enum client_wait wait, struct node **node)
+{
+	struct unixfs block;
+	struct cid cid;
+	int r;
+
+	node_cid(*node, &cid);
+	node_release(&t->content->overlay.nodes, *node, 1);
+	t->is_hasty = false;
+	r = block_get(t, &cid, wait == CLIENT_EXACT ? BLOCK_ANYWHERE : BLOCK_SOON, &block);
+	return r != 0 ? r : overlay_lookup(&t->content->overlay, t->node, t->name, node);
+}
+
+/* It avoids content_lookup, which also notes what the kernel is told about the node. */
+static int look_up(struct content_task *t)
+{
+	struct overlay *overlay = &t->content->overlay;
+	struct lookup *lookup = client_arg(t);
+	struct node *node;
+	int r = tree_lookup(t, &node);
+
+	if (r == 0 && node->attr.provisional && lookup->wait != CLIENT_GUESS)
+		r = confirm(t, lookup->wait, &node);
+	if (r != 0)
+		return r;
+	if (node->role == NODE_STORED) {
+		node_release(&overlay->nodes, node, 1);
+		return -ENOENT;
+	}
+	lookup->found = (struct client_entry){
+		.node = node->number,
+		.mode = node->attr.mode,
+		.size = S_ISDIR(node->attr.mode) ? 0 : node->attr.size,
+		.mtime_ns = node->attr.mtime_ns,
+		.is_guess = node->attr.provisional,
+		.is_read_only = node->role != NODE_PLAIN,
+	};
+	if (!inode_exists(overlay->log.map, node->number))
+		node_cid(node, &lookup->found.cid);
+	return 0;
+}
+
+int client_lookup(struct client *client, const struct client_entry *folder, const char *name,
+		  enum client_wait wait, struct client_entry *ret)
+{
+	struct lookup lookup = { .wait = wait };
+	struct client_call call = { .task = { .node = folder->node, .name = name },
+				    .work = look_up,
+				    .arg = &lookup };
+	int r;
+
+	if (!S_ISDIR(folder->mode))
+		return client_refuse(client, -ENOTDIR, name);
+	if (!client_may(client, folder, X_OK))
+		return client_refuse(client, -EACCES, name);
+	if (buf_reserve(&client->held, sizeof(lookup.found.node)) < 0)
+		return client_refuse(client, -ENOMEM, name);
+	r = client_run(client, &call);
+	if (r < 0)
+		return r;
+	buf_append(&client->held, &lookup.found.node, sizeof(lookup.found.node));
+	lookup.found.is_read_only |= folder->is_read_only;
+	*ret = lookup.found;
+	return 0;
+}
+
+int client_find(struct client *client, const struct cid *root, const char *path,
+		enum client_wait wait, struct client_entry *ret)
+{
+	struct client_entry at = { .node = CONTENT_ROOT, .mode = S_IFDIR | 0755 };
+	char name[NAME_MAX + 1];
+	int r = 0;
+
+	if (root) {
+		r = client_lookup(client, &at, CONTENT_BY_CID, CLIENT_GUESS, &at);
+		if (r == 0)
+			r = client_lookup(client, &at, cid_text(root).s,
+					  *path ? CLIENT_EXACT : wait, &at);
+	}
+	/* The modes of the folders on the way must not be guesses. */
+	while (r == 0 && *path) {
+		const size_t n = strcspn(path, "/");
+
+		if (n > NAME_MAX)
+			return err_set(&client->error, -ENAMETOOLONG,
+				       "A name can have at most %d bytes. Choose a shorter one.",
+				       NAME_MAX);
+		snprintf(name, sizeof(name), "%.*s", (int)n, path);
+		path += n + (path[n] == '/');
+		r = client_lookup(client, &at, name, *path ? CLIENT_EXACT : wait, &at);
+	}
+	if (r == 0)
+		*ret = at;
+	return r;
+}
+
+/* ---- folders and links ---- */
+
+static int add_name(void *names, const char *name, mode_t type)
+{
+	return buf_append(names, name, strlen(name) + 1);
+}
+
+int client_list(struct client *client, const struct client_entry *folder, struct buf *ret)
+{
+	struct client_call opening = { .task.node = folder->node, .work = content_open_folder };
+	struct client_call listing = { .task.node = folder->node, .work = content_list };
+	char name[NAME_MAX + 1];
+	mode_t type;
+	int r = client_may(client, folder, R_OK) ? client_run(client, &opening)
+						 : client_refuse(client, -EACCES, "");
+
+	if (r < 0)
+		return r;
+	listing.task.open = opening.task.open;
+	r = client_run(client, &listing);
+	/* Only the tasks of this client use the listing, so it needs no lock. */
+	for (uint64_t i = 2; r == 0 && content_entry(opening.task.open, i, name, &type); i++)
+		if (add_name(ret, name, type) < 0)
+			r = client_refuse(client, -ENOMEM, "");
+	client_close(client, opening.task.open);
+	return r;
+}
+
+static int list_overlay(struct content_task *t)
+{
+	struct place place;
+	const int r = overlay_resolve(&t->content->overlay, t->node, &place);
+
+	return r != 0 ? r : overlay_list(&t->content->overlay, &place, add_name, client_arg(t));
+}
+
+int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret)
+{
+	struct client_call call = { .task.node = folder->node, .work = list_overlay, .arg = ret };
+
+	return client_run(client, &call);
+}
+
+struct measuring {
+	const struct cid *folder;
+	uint64_t size;
+};
+
+static int measure(struct content_task *t)
+{
+	struct measuring *measuring = client_arg(t);
+	struct unixfs_entry entry;
+	struct unixfs block;
+	const int r = block_get(t, measuring->folder, BLOCK_SOON, &block);
+
+	while (r == 0 && unixfs_next(&block.entries, &entry) == 1) {
+		const uint64_t room = (uint64_t)INT64_MAX - measuring->size;
+
+		measuring->size += entry.size < room ? entry.size : room;
+	}
+	return r;
+}
+
+int client_measure(struct client *client, const struct client_entry *folder, uint64_t *ret)
+{
+	struct measuring measuring = { &folder->cid, 0 };
+	struct client_call call = { .work = measure, .arg = &measuring };
+	const int r = cid_defined(&folder->cid) ? client_run(client, &call)
+						: client_refuse(client, -ENODATA, "");
+
+	if (r == 0)
+		*ret = measuring.size;
+	return r;
+}
+
+int client_readlink(struct client *client, const struct client_entry *link, struct buf *ret)
+{
+	struct client_call call = { .task = { .node = link->node, .buf = *ret },
+				    .work = content_readlink };
+	const int r = client_run(client, &call);
+
+	*ret = call.task.buf;
+	return r;
+}
+
+/* ---- files ---- */
+
+/* It avoids content_open_file, which also corrects what the kernel knows about the file. */
+static int open_to_read(struct content_task *t)
+{
+	struct content_open *open = tree_new_open(t);
+	const int r =
+	    open ? overlay_open(&t->content->overlay, node_of(t), O_RDONLY, &open->file) : -ENOMEM;
+
+	return tree_end_open(t, open, r);
+}
+
+int client_open(struct client *client, const struct client_entry *file, struct content_open **ret)
+{
+	struct client_call call = { .task.node = file->node, .work = open_to_read };
+	const int r = client_may(client, file, R_OK) ? client_run(client, &call)
+						     : client_refuse(client, -EACCES, "");
+
+	if (r == 0)
+		*ret = call.task.open;
+	return r;
+}
+
+int client_read(struct client *client, struct content_open *open, uint64_t offset, size_t n,
+		struct buf *ret)
+{
+	struct client_call call = {
+		.task = { .node = open->node, .open = open, .off = offset, .size = n, .buf = *ret },
+		.work = content_read,
+	};
+	const int r = client_run(client, &call);
+
+	*ret = call.task.buf;
+	return r;
+}
+
+void client_close(struct client *client, struct content_open *open)
+{
+	struct client_call call = { .task.open = open, .work = content_close };
+
+	client_run(client, &call);
+}
+
+/* ---- top-level names ---- */
+
+static int describe_top(struct content_task *t)
+{
+	struct content *c = t->content;
+	const struct item *entry = entry_find(c->overlay.log.map, OVERLAY_ROOT, t->name);
+	struct client_top *top = client_arg(t);
+	struct named_pin pin;
+	const int r = name_present(c, t->name, &pin);
+
+	if (r < 0 && r != -ENOENT)
+		return r;
+	top->pin.len = 0;
+	if (r == 0)
+		cid_copy(&top->pin, &pin.cid);
+	top->exists = entry ? entry_of(entry).child != 0 : r == 0;
+	unstored_describe(c, t->name, top->unstored, sizeof(top->unstored));
+	return 0;
+}
+
+int client_describe_top(struct client *client, const char *name, struct client_top *ret)
+{
+	struct client_call call = { .task.name = name, .work = describe_top, .arg = ret };
+
+	return client_run(client, &call);
+}
+
+struct version_list {
+	char folder[NAME_MAX + sizeof(NAME_VERSIONS)];
+	size_t room;
+	struct buf *out;
+	bool has_more;
+};
+
+static int add_version(void *arg, const char *name, const struct named_pin *pin)
+{
+	struct version_list *list = arg;
+	struct client_version version;
+
+	if (list->room == 0)
+		return 1;
+	list->room--;
+	snprintf(version.path, sizeof(version.path), "%s/%.64s", list->folder, name);
+	cid_copy(&version.pin, &pin->cid);
+	return buf_append(list->out, &version, sizeof(version));
+}
+
+static int list_versions(struct content_task *t)
+{
+	struct version_list *list = client_arg(t);
+	const int r = name_versions(t->content, list->folder, add_version, list);
+
+	list->has_more = r == 1;
+	return r == 1 || r == -ENOENT ? 0 : r;
+}
+
+int client_list_versions(struct client *client, const char *name, size_t max, struct buf *ret)
+{
+	struct version_list list = { .room = max, .out = ret };
+	struct client_call call = { .work = list_versions, .arg = &list };
+	int r;
+
+	snprintf(list.folder, sizeof(list.folder), "%.*s" NAME_VERSIONS, NAME_MAX, name);
+	r = client_run(client, &call);
+	return r < 0 ? r : list.has_more;
+}

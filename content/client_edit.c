@@ -1,0 +1,375 @@
+/*
+ * The changes of a client.
+ *
+ * Invariant: a client never changes the bytes or attributes of a file that has its name. It gives
+ * the name to a new file, so the pages that the kernel has of the old one stay right, and only the
+ * name has to expire there.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "content/client_call.h"
+#include "util/clock.h"
+
+#define WRITE_BYTES_MAX ((size_t)128 << 10) /* The kernel's requests have the same size. */
+
+static int check_writable(struct client *client, const struct client_entry *folder,
+			  const char *name)
+{
+	if (!S_ISDIR(folder->mode))
+		return client_refuse(client, -ENOTDIR, name);
+	if (folder->is_read_only)
+		return client_refuse(client, -EROFS, name);
+	return client_may(client, folder, W_OK | X_OK) ? 0 : client_refuse(client, -EACCES, name);
+}
+
+/* Finds an entry that is about to lose its name. */
+static int find_changeable(struct client *client, const struct client_entry *folder,
+			   const char *name, struct client_entry *ret)
+{
+	int r = check_writable(client, folder, name);
+
+	if (r == 0)
+		r = client_lookup(client, folder, name, CLIENT_GUESS, ret);
+	return r == 0 && ret->is_read_only ? client_refuse(client, -EROFS, name) : r;
+}
+
+static mode_t mode_for(const struct client *client, mode_t mode)
+{
+	return client->is_guest ? content_guest_mode(mode) : mode;
+}
+
+static int run_change(struct client *client, struct client_call *call)
+{
+	int r;
+
+	call->task.changes = true;
+	r = client_run(client, call);
+	buf_deinit(&call->task.buf);
+	return r;
+}
+
+/* Runs the function that makes an entry, and drops the reference that it returns. */
+static int make_unreferenced(struct content_task *t, int (*make)(struct content_task *t))
+{
+	const int r = make(t);
+
+	if (r == 0)
+		content_forget(t->content, t->found.st.st_ino, 1);
+	return r;
+}
+
+/* ---- folders ---- */
+
+static int make_folder(struct content_task *t)
+{
+	return make_unreferenced(t, content_make);
+}
+
+int client_make_folder(struct client *client, const struct client_entry *folder, const char *name)
+{
+	struct client_call call = { .task = { .node = folder->node,
+					      .name = name,
+					      .st.st_mode = mode_for(client, S_IFDIR | 0755) },
+				    .work = make_folder };
+	const int r = check_writable(client, folder, name);
+
+	return r < 0 ? r : run_change(client, &call);
+}
+
+int client_find_parent(struct client *client, const char *path, bool makes,
+		       struct client_entry *ret, const char **ret_name)
+{
+	char *parts = strdup(path), *name = parts, *slash;
+	int r = parts ? client_find(client, NULL, "", CLIENT_EXACT, ret)
+		      : client_refuse(client, -ENOMEM, "");
+
+	for (; r == 0 && (slash = strchr(name, '/')); name = slash + 1) {
+		*slash = '\0';
+		r = client_lookup(client, ret, name, CLIENT_EXACT, ret);
+		if (r != -ENOENT || !makes)
+			continue;
+		r = client_make_folder(client, ret, name);
+		if (r == 0 || r == -EEXIST) /* Another upload may have been quicker. */
+			r = client_lookup(client, ret, name, CLIENT_EXACT, ret);
+	}
+	if (r == 0)
+		*ret_name = path + (name - parts);
+	free(parts);
+	if (r == 0 && !*path)
+		return err_set(&client->error, -EINVAL,
+			       "The path is empty. Name a file or folder.");
+	return r;
+}
+
+/* ---- removing ---- */
+
+static bool has_lease(const struct content_task *t, uint64_t folder, const char *name)
+{
+	const struct node *node = node_named(&t->content->overlay.nodes, folder, name);
+
+	return node && node->had_lease;
+}
+
+static int remove_entry(struct content_task *t)
+{
+	const bool was_leased = has_lease(t, t->node, t->name);
+	const int r = content_remove(t);
+
+	if (r == 0 && was_leased)
+		leases_note_bypass(t->content, t->node, t->name);
+	return r;
+}
+
+static int remove_one(struct client *client, uint64_t folder, const char *name, mode_t mode)
+{
+	struct client_call call = { .task = { .node = folder,
+					      .name = name,
+					      .flags = S_ISDIR(mode) ? AT_REMOVEDIR : 0,
+					      .removes_stored = true },
+				    .work = remove_entry };
+
+	return run_change(client, &call);
+}
+
+/* The stored entries go with the folder, but those of the overlay have to be removed first. */
+static int empty_overlay(struct client *client, const struct client_entry *folder)
+{
+	struct client_walk walk = { .only_overlay = true, .wait = CLIENT_GUESS };
+	int r = client_walk_enter(client, &walk, folder);
+
+	while (r >= 0 && (r = client_walk_next(client, &walk)) > 0) {
+		if (r == CLIENT_ENTRY && S_ISDIR(walk.entry.mode))
+			r = client_walk_enter(client, &walk, &walk.entry);
+		else
+			r = remove_one(client, walk.parent.node, walk.name, walk.entry.mode);
+	}
+	client_walk_end(client, &walk);
+	return r;
+}
+
+int client_remove(struct client *client, const struct client_entry *folder, const char *name)
+{
+	const size_t mark = client_mark(client);
+	struct client_entry entry;
+	int r = find_changeable(client, folder, name, &entry);
+
+	if (r == 0)
+		r = client_check_tree(client, &entry, true);
+	if (r == 0 && S_ISDIR(entry.mode))
+		r = empty_overlay(client, &entry);
+	if (r == 0)
+		r = remove_one(client, folder->node, name, entry.mode);
+	client_release(client, mark);
+	return r;
+}
+
+/* ---- renaming and copying ---- */
+
+static int rename_entry(struct content_task *t)
+{
+	const char *to_name = (const char *)t->buf.data;
+	const bool was_leased = has_lease(t, t->node, t->name);
+	const bool replaces_leased = has_lease(t, t->other, to_name);
+	const int r = content_rename(t);
+
+	if (r == 0 && was_leased)
+		leases_note_bypass(t->content, t->node, t->name);
+	if (r == 0 && replaces_leased)
+		leases_note_bypass(t->content, t->other, to_name);
+	return r;
+}
+
+static int rename_one(struct client *client, uint64_t folder, const char *name, uint64_t to_folder,
+		      const char *to_name, bool replaces)
+{
+	struct client_call call = { .task = { .node = folder,
+					      .name = name,
+					      .other = to_folder,
+					      .flags = replaces ? 0 : RENAME_NOREPLACE },
+				    .work = rename_entry };
+	int r = buf_append(&call.task.buf, to_name, strlen(to_name) + 1);
+
+	if (r < 0)
+		return client_refuse(client, r, name);
+	r = run_change(client, &call);
+	if (r == -EINVAL)
+		return err_set(&client->error, r, "\"%s\" cannot be moved into itself.", name);
+	return r == -EEXIST || r == -EISDIR ? client_refuse(client, r, to_name) : r;
+}
+
+int client_rename(struct client *client, const struct client_entry *folder, const char *name,
+		  const struct client_entry *to_folder, const char *to_name)
+{
+	struct client_entry entry;
+	int r = find_changeable(client, folder, name, &entry);
+
+	if (r == 0)
+		r = check_writable(client, to_folder, to_name);
+	if (r == 0 && S_ISDIR(entry.mode) && folder->node != to_folder->node)
+		r = check_writable(client, &entry, name); /* The kernel demands that for "..". */
+	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name, false);
+}
+
+static int copy_entry(struct content_task *t)
+{
+	return make_unreferenced(t, content_link);
+}
+
+int client_copy(struct client *client, const struct client_entry *source,
+		const struct client_entry *folder, const char *name)
+{
+	struct client_call call = {
+		.task = { .node = folder->node, .name = name, .other = source->node },
+		.work = copy_entry,
+	};
+	const int r = check_writable(client, folder, name);
+
+	return r < 0 ? r : run_change(client, &call);
+}
+
+/* ---- the disk and the cluster ---- */
+
+int client_sync(struct client *client)
+{
+	struct client_call call = { .work = durable_sync_task };
+
+	return run_change(client, &call);
+}
+
+/* Unlike sync(1), it does not wait until a peer has the content of the pin. */
+static int await_pin(struct content_task *t)
+{
+	struct change *change = change_find(&t->content->overlay, t->name);
+
+	if (!change || (change->pinned && !change_is_dirty(change)))
+		return 0;
+	return sync_await_name(t, change);
+}
+
+int client_store(struct client *client, const char *name, int64_t wait_ms)
+{
+	struct client_call call = { .task.name = name,
+				    .work = await_pin,
+				    .until_ms = clock_mono_ms() + wait_ms };
+
+	return run_change(client, &call);
+}
+
+/* ---- uploads ---- */
+
+/* The open file keeps its node. */
+static int create_file(struct content_task *t)
+{
+	return make_unreferenced(t, content_create);
+}
+
+/* Finds the mode of the new file, which is that of the file that it replaces. */
+static int check_target(struct client *client, const struct client_upload *upload, mode_t *ret_mode)
+{
+	struct client_entry old;
+	const int r = find_changeable(client, upload->folder, upload->name, &old);
+
+	*ret_mode = mode_for(client, S_IFREG | 0644);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	if (S_ISDIR(old.mode))
+		return client_refuse(client, -EISDIR, upload->name);
+	if (!upload->replaces)
+		return client_refuse(client, -EEXIST, upload->name);
+	if (S_ISREG(old.mode))
+		*ret_mode = old.mode;
+	return 0;
+}
+
+int client_upload_begin(struct client *client, struct client_upload *upload)
+{
+	struct client_call call = { .task = { .node = upload->folder->node,
+					      .name = upload->temporary,
+					      .flags = O_WRONLY | O_CREAT | O_EXCL },
+				    .work = create_file };
+	uint32_t random;
+	int r = check_target(client, upload, &call.task.st.st_mode);
+
+	if (r < 0)
+		return r;
+	r = uv_random(NULL, NULL, &random, sizeof(random), 0, NULL);
+	if (r < 0)
+		return client_refuse(client, r, upload->name);
+	snprintf(upload->temporary, sizeof(upload->temporary), ".upload-%08x", random);
+	r = run_change(client, &call);
+	upload->open = r == 0 ? call.task.open : NULL;
+	return r;
+}
+
+int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
+			 size_t n)
+{
+	for (size_t done = 0; done < n;) {
+		const size_t part = n - done < WRITE_BYTES_MAX ? n - done : WRITE_BYTES_MAX;
+		struct client_call call = { .task = { .node = upload->open->node,
+						      .open = upload->open,
+						      .off = upload->size },
+					    .work = content_write };
+		int r = buf_append(&call.task.buf, (const uint8_t *)p + done, part);
+
+		r = r < 0 ? client_refuse(client, r, upload->name) : run_change(client, &call);
+		if (r < 0)
+			return r;
+		upload->size += part;
+		done += part;
+	}
+	return 0;
+}
+
+/* The file is still open, and so a draft, of which no version is made before it has its name. */
+int client_upload_commit(struct client *client, struct client_upload *upload,
+			 const int64_t *mtime_ns)
+{
+	const uint64_t folder = upload->folder->node;
+	struct client_call call = { .task = { .node = upload->open->node, .set = CONTENT_TIME },
+				    .work = content_set_attr };
+	int r = 0;
+
+	if (mtime_ns) {
+		call.task.st.st_mtim = clock_timespec(*mtime_ns);
+		r = run_change(client, &call);
+	}
+	if (r == 0)
+		r = rename_one(client, folder, upload->temporary, folder, upload->name,
+			       upload->replaces);
+	if (r == 0)
+		upload->temporary[0] = '\0';
+	return r;
+}
+
+/* A close by the program would end the draft, and let versions have the incomplete file. */
+static int abandon_file(struct content_task *t)
+{
+	tree_free_open(t->content, t->open, false);
+	return 0;
+}
+
+void client_upload_end(struct client *client, struct client_upload *upload)
+{
+	struct client_call call = { .task.open = upload->open,
+				    .work = *upload->temporary ? abandon_file : content_close };
+	const struct err reason = client->error;
+
+	if (!upload->open)
+		return;
+	if (*upload->temporary) {
+		const bool was_interrupted = atomic_exchange(&client->is_interrupted, false);
+
+		remove_one(client, upload->folder->node, upload->temporary, S_IFREG);
+		if (was_interrupted)
+			atomic_store(&client->is_interrupted, true);
+	}
+	run_change(client, &call);
+	upload->open = NULL;
+	client->error = reason;
+}

@@ -1,0 +1,293 @@
+/*
+ * Changes that destroy something, and so come with the paths that undo them: deleting, restoring,
+ * and ending a conflict.
+ *
+ * As in a merge, a database inside of a folder counts as one file with its journals.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "content/client_call.h"
+#include "content/overlay/stamped.h"
+
+#define STORE_MS 5000       /* A change waits for so long until a version is stored. */
+#define VERSIONS_SEARCHED 8 /* The version before a change is among so many of the newest. */
+
+/* ---- undoing ---- */
+
+/* What a change is about to destroy. */
+struct undo {
+	struct buf paths; /* Each is terminated. */
+	struct buf pins;  /* For each path, this has the struct cid of its present version. */
+	bool cannot_store;
+};
+
+/* Copies the first part of @path, and returns the rest, which is "" or begins with a slash. */
+static const char *split_top(const char *path, char ret_top[NAME_MAX + 1])
+{
+	const size_t n = strcspn(path, "/");
+
+	snprintf(ret_top, NAME_MAX + 1, "%.*s", (int)n, path);
+	return path + n;
+}
+
+/* After one failure, the other names are not tried, since each could take as long. */
+static bool store(struct client *client, struct undo *undo, const char *top)
+{
+	undo->cannot_store = undo->cannot_store || client_store(client, top, STORE_MS) < 0;
+	return !undo->cannot_store;
+}
+
+/* Call it for all paths before the first one is changed. */
+static int undo_add(struct client *client, struct undo *undo, const char *path)
+{
+	char top[NAME_MAX + 1];
+	struct client_top state;
+	int r;
+
+	split_top(path, top);
+	if (!store(client, undo, top))
+		return 0;
+	r = client_describe_top(client, top, &state);
+	if (r < 0)
+		return r;
+	if (buf_append(&undo->pins, &state.pin, sizeof(state.pin)) < 0 ||
+	    buf_append(&undo->paths, path, strlen(path) + 1) < 0)
+		return client_refuse(client, -ENOMEM, "");
+	return 0;
+}
+
+static int add_earlier_path(struct client *client, struct undo *undo, const char *path,
+			    const struct cid *pin, struct buf *out)
+{
+	struct buf list = BUF_INIT(0);
+	char top[NAME_MAX + 1];
+	const char *rest = split_top(path, top);
+	int r = store(client, undo, top)
+		    ? client_list_versions(client, top, VERSIONS_SEARCHED, &list)
+		    : 0;
+	const struct client_version *versions = (const void *)list.data;
+
+	for (size_t i = 0; r >= 0 && i < list.len / sizeof(*versions); i++)
+		if (cid_equal(&versions[i].pin, pin))
+			r = buf_printf(out, "%s%s%c", versions[i].path, rest, 0);
+	buf_deinit(&list);
+	return r;
+}
+
+/* Ends a change with the @result, and frees @undo. */
+static int undo_end(struct client *client, struct undo *undo, int result, struct buf *ret)
+{
+	const struct cid *pin = (const void *)undo->pins.data;
+
+	if (result == 0)
+		result = client_sync(client);
+	buf_each_text (path, &undo->paths)
+		if (result == 0 && add_earlier_path(client, undo, path, pin++, ret) < 0)
+			break;
+	buf_deinit(&undo->paths);
+	buf_deinit(&undo->pins);
+	return result;
+}
+
+/* ---- deleting ---- */
+
+static int note_deletion(struct client *client, struct undo *undo, const char *folder_path,
+			 const struct client_entry *folder, const char *name)
+{
+	const size_t mark = client_mark(client);
+	struct buf path = BUF_INIT(0);
+	struct client_entry entry;
+	int r = client_lookup(client, folder, name, CLIENT_GUESS, &entry);
+
+	client_release(client, mark);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	r = buf_printf(&path, "%s%s%s%c", folder_path, *folder_path ? "/" : "", name, 0);
+	r = r < 0 ? client_refuse(client, r, name) : undo_add(client, undo, (char *)path.data);
+	buf_deinit(&path);
+	return r;
+}
+
+static int remove_if_present(struct client *client, const struct client_entry *folder,
+			     const char *name)
+{
+	const int r = client_remove(client, folder, name);
+
+	return r == -ENOENT ? 0 : r;
+}
+
+int client_delete(struct client *client, const char *path, const struct buf *names,
+		  struct buf *ret_undo)
+{
+	struct undo undo = { .cannot_store = false };
+	struct client_entry folder;
+	int r = client_find(client, NULL, path, CLIENT_EXACT, &folder);
+
+	buf_each_text (name, names)
+		if (r == 0)
+			r = note_deletion(client, &undo, path, &folder, name);
+	buf_each_text (name, names)
+		if (r == 0)
+			r = remove_if_present(client, &folder, name);
+	return undo_end(client, &undo, r, ret_undo);
+}
+
+/* ---- databases ---- */
+
+struct unit_name {
+	char s[NAME_MAX + 1];
+};
+
+/* Finds the names that are changed together with the entry @name of @folder, its own one first.
+ * Returns their number. The names directly in files/ are separate pins. */
+static size_t unit_names(const struct client_entry *folder, const char *name, mode_t mode,
+			 struct unit_name ret[UNIT_FILES])
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < UNIT_FILES; i++) {
+		if (i > 0 && (folder->node == CONTENT_ROOT || !S_ISREG(mode)))
+			break;
+		if (snprintf(ret[n].s, sizeof(ret[n].s), "%s%s", name, unit_suffixes[i]) > NAME_MAX)
+			break;
+		n++;
+	}
+	return n;
+}
+
+/* ---- restoring ---- */
+
+/* Appends the present path of what @source has in an earlier version, terminated. */
+static int present_path(struct client *client, const char *source, struct buf *ret)
+{
+	char folder[NAME_MAX + 1], top[NAME_MAX + 1], time[NAME_MAX + 1];
+	const char *rest = split_top(source, folder);
+
+	if (!*rest || !name_of_versions(folder, top))
+		return err_set(&client->error, -EINVAL,
+			       "Only a path in an earlier version can be restored. It begins with "
+			       "NAME" NAME_VERSIONS "/TIME.");
+	rest = split_top(rest + 1, time);
+	if (buf_printf(ret, "%s%s", top, rest) < 0 || buf_terminate(ret) < 0)
+		return client_refuse(client, -ENOMEM, "");
+	return 0;
+}
+
+/* Lets @name have what @from_name has in an earlier version, which may be nothing. */
+static int restore_entry(struct client *client, const struct client_entry *from,
+			 const char *from_name, const struct client_entry *folder, const char *name)
+{
+	struct client_entry source;
+	const int found = client_lookup(client, from, from_name, CLIENT_EXACT, &source);
+	const int r =
+	    found == 0 || found == -ENOENT ? remove_if_present(client, folder, name) : found;
+
+	return r < 0 || found < 0 ? r : client_copy(client, &source, folder, name);
+}
+
+int client_restore(struct client *client, const char *source, struct buf *ret_path,
+		   struct buf *ret_undo)
+{
+	struct client_entry from, entry, folder, old;
+	struct undo undo = { .cannot_store = false };
+	struct unit_name names[UNIT_FILES];
+	const char *path, *from_name, *name;
+	size_t n_names = 0;
+	int r = present_path(client, source, ret_path);
+
+	if (r == 0)
+		r = client_find_parent(client, source, false, &from, &from_name);
+	if (r == 0)
+		r = client_lookup(client, &from, from_name, CLIENT_EXACT, &entry);
+	if (r < 0)
+		return r;
+	if (!entry.is_read_only)
+		return err_set(&client->error, -EINVAL,
+			       "This is no earlier version, but a folder with such a name.");
+	path = (const char *)ret_path->data;
+	if (client_find(client, NULL, path, CLIENT_GUESS, &old) == 0)
+		r = undo_add(client, &undo, path);
+	if (r == 0)
+		r = client_find_parent(client, path, true, &folder, &name);
+	if (r == 0) {
+		n_names = unit_names(&folder, name, entry.mode, names);
+		r = restore_entry(client, &from, from_name, &folder, name);
+	}
+	for (size_t i = 1; r == 0 && i < n_names; i++)
+		r = restore_entry(client, &from, names[i].s, &folder, names[i].s);
+	return undo_end(client, &undo, r, ret_undo);
+}
+
+/* ---- conflicts ---- */
+
+int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_MAX + 1])
+{
+	const char *slash = strrchr(copy, '/'), *name = slash ? slash + 1 : copy;
+	struct conflict_mark mark;
+	int r;
+
+	if (strlen(name) > NAME_MAX || !conflict_mark_find(name, &mark))
+		return -EINVAL;
+	snprintf(ret_machine, NAME_MAX + 1, "%.*s", (int)mark.host_len, mark.host);
+	r = buf_printf(ret, "%.*s%s", (int)(mark.start - copy), copy, mark.end);
+	return r < 0 ? r : buf_terminate(ret);
+}
+
+/* The original goes first, so that no journal of one side ever lies beside the other side. */
+static int keep_copy(struct client *client, const struct client_entry *folder,
+		     const struct unit_name *copies, size_t n_copies, const char *original,
+		     mode_t mode)
+{
+	struct unit_name originals[UNIT_FILES];
+	const size_t n_originals = unit_names(folder, original, mode, originals);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n_originals; i++)
+		r = remove_if_present(client, folder, originals[i].s);
+	for (size_t i = 0; r == 0 && i < n_copies; i++) {
+		r = client_rename(client, folder, copies[i].s, folder, originals[i].s);
+		r = r == -ENOENT && i > 0 ? 0 : r;
+	}
+	return r;
+}
+
+int client_resolve(struct client *client, const char *copy, bool keeps_copy, struct buf *ret_undo)
+{
+	struct undo undo = { .cannot_store = false };
+	struct client_entry folder, entry, other;
+	struct unit_name copies[UNIT_FILES];
+	struct buf original = BUF_INIT(0);
+	char machine[NAME_MAX + 1];
+	const char *name;
+	size_t n_copies;
+	int r = client_original_of(copy, &original, machine);
+
+	if (r < 0) {
+		r = err_set(&client->error, r, "This is not the name of a conflict copy.");
+		goto out;
+	}
+	r = client_find_parent(client, copy, false, &folder, &name);
+	if (r == 0)
+		r = client_lookup(client, &folder, name, CLIENT_GUESS, &entry);
+	if (r == 0)
+		r = undo_add(client, &undo, copy);
+	if (r < 0)
+		goto out;
+	n_copies = unit_names(&folder, name, entry.mode, copies);
+	if (!keeps_copy) {
+		for (size_t i = 0; r == 0 && i < n_copies; i++)
+			r = remove_if_present(client, &folder, copies[i].s);
+		goto out;
+	}
+	if (client_find(client, NULL, (const char *)original.data, CLIENT_GUESS, &other) == 0)
+		r = undo_add(client, &undo, (const char *)original.data);
+	if (r == 0)
+		r = keep_copy(client, &folder, copies, n_copies,
+			      (const char *)original.data + (name - copy), entry.mode);
+out:
+	buf_deinit(&original);
+	return undo_end(client, &undo, r, ret_undo);
+}
