@@ -7,6 +7,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/no_copies.h"
+#include "cluster/members/seen.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/rpc_internal.h"
@@ -301,5 +302,26 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 	if (pin->n_allocations > 0)
 		ret->wanted = pin->n_allocations > min ? (unsigned)pin->n_allocations : min;
 	ret->too_few = ret->present < (min > 0 ? min : ret->wanted) || ret->present == 0;
+	return 0;
+}
+
+/* A pin that was made without the peers that are down wants them all the same. */
+int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const struct pin_row *row,
+			  const struct pin *pin, struct cluster_replies *replies,
+			  struct cluster_copies *ret)
+{
+	struct buf down = BUF_INIT(0);
+	const struct peerid *peers;
+	const int r = cluster_copies(c, t, row, pin, replies, ret);
+
+	if (r < 0)
+		return r;
+	seen_holders(c, NULL, &down);
+	peers = (const void *)down.data;
+	for (size_t i = 0; i < down.len / sizeof(*peers); i++)
+		ret->wanted +=
+		    pin->replication_max < 0 ||
+		    (ret->wanted < (unsigned)pin->replication_max && !pin_is_for(pin, &peers[i]));
+	buf_deinit(&down);
 	return 0;
 }

@@ -78,3 +78,7 @@ struct cluster_copies {
 int cluster_copies(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 		   const struct pin *pin, struct cluster_replies *replies,
 		   struct cluster_copies *ret);
+/* The same for a name in files/, whose wanted copies include the peers that are down. */
+int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const struct pin_row *row,
+			  const struct pin *pin, struct cluster_replies *replies,
+			  struct cluster_copies *ret);

@@ -72,6 +72,7 @@ struct daemon {
 	struct consensus *consensus;
 	struct network *network; /* NULL: offline */
 	struct fs *fs;
+	struct content *content;  /* It belongs to @fs. */
 	struct http_front *front; /* NULL: no interface is in service.json */
 	uv_signal_t signals[3];
 	unsigned n_signals;
@@ -92,7 +93,7 @@ struct daemon {
 /* Whether this run leaves the changes of files/ alone that an earlier one has not stored. */
 static bool has_idle_changes(const struct daemon *d)
 {
-	return d->opt->offline || d->opt->read_only || d->opt->no_mount;
+	return d->opt->offline || d->opt->read_only;
 }
 
 /* ---- stopping ---- */
@@ -553,7 +554,7 @@ static int build_mount(struct daemon *d, struct err *e)
 	warnings_each(d->opt, d->config, log_warning, NULL);
 	atomic_store(&d->mounted, d->mountpoint.path != NULL);
 	d->ended.fn = on_unmounted;
-	return 0;
+	return fs_start_files(d->fs, &d->content, e);
 }
 
 static int show_health(void *arg, bool *ret_ready, struct buf *problems)
@@ -577,6 +578,7 @@ static int build_http(struct daemon *d, struct err *e)
 {
 	const struct http_front_options ho = {
 		.cluster = d->cluster,
+		.content = d->content,
 		.folder = d->config->folder,
 		.restapi = d->opt->offline ? NULL : &d->config->restapi,
 		.pinsvcapi = d->opt->offline ? NULL : &d->config->pinsvcapi,
@@ -585,6 +587,7 @@ static int build_http(struct daemon *d, struct err *e)
 		.rights = strcmp(d->fs_config.http_rights, "mount") == 0 ? &d->rights : NULL,
 		.read_only = d->opt->read_only,
 		.health = show_health,
+		.invitation = show_invitation,
 		.arg = d,
 	};
 

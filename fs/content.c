@@ -24,17 +24,21 @@ static void expire_name(void *fs, uint64_t folder, const char *name)
 	requests_expire_name(fs, node_id(KIND_CONTENT, folder), name);
 }
 
-int files_start(struct fs *fs, struct err *e)
+int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 {
 	const struct cluster_options *opt = cluster_options(fs->cluster);
 	struct content_options content = { .store = fs->store, .expire_name = expire_name };
+	int r;
 
 	if (opt->kubo)
 		content.kubo = opt->kubo_config;
 	if (opt->kubo && !fs->opt.read_only)
 		content.data_folder = opt->data_folder;
 	files_cluster(fs, &content.cluster);
-	return content_new(&content, &fs->content, e);
+	r = content_new(&content, &fs->content, e);
+	if (r == 0)
+		*ret = fs->content;
+	return r;
 }
 
 /* The peer has the last answer, so that health/problems and the metrics never wait for content/. */

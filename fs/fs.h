@@ -13,6 +13,7 @@
 #include "fs/fs_config.h"
 #include "util/err.h"
 
+struct content;
 struct fs;
 
 /* Content that the process provides. Each function appends its text to @out; any thread. */
@@ -28,7 +29,7 @@ struct fs_source {
 };
 
 struct fs_options {
-	const char *mountpoint; /* NULL: no mount; only fs_health is of use */
+	const char *mountpoint; /* NULL: no mount, so only fs_health and files/ are of use */
 	const struct fs_config *config;
 	const struct rights *rights;
 	const char *fuse_options; /* "allow_other,..." for libfuse, or NULL */
@@ -44,7 +45,9 @@ struct fs_options {
 /* Checks the mount point and mounts. It can be /dev/fd/N, the FUSE connection of a mount that the
  * caller has made, and ends. -EINVAL, -ENOENT, -EBUSY and -ENODEV come with what to do in @e. */
 int fs_new(const struct fs_options *opt, struct fs **ret, struct err *e);
-/* Starts the FUSE thread. */
+/* Starts files/, also without a mount. The other front end may use *ret until fs_stop. */
+int fs_start_files(struct fs *fs, struct content **ret, struct err *e);
+/* Starts the FUSE thread, after fs_start_files. */
 int fs_start(struct fs *fs, struct err *e);
 /* What health/ready shows, and the text of health/problems, which is appended. Any thread. */
 int fs_health(struct fs *fs, bool *ret_ready, struct buf *problems);

@@ -131,6 +131,7 @@ int http_front_new(const struct http_front_options *opt, struct http_front **ret
 		return err_sys(e, -ENOMEM, "starting the HTTP interfaces");
 	h->opt = *opt;
 	list_init(&h->lookups);
+	list_init(&h->jobs);
 	pthread_mutex_init(&h->lock, NULL);
 	r = http_front_add_server(h, &http_rest, opt->restapi);
 	if (r == 0)

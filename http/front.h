@@ -12,18 +12,22 @@
 #include "util/err.h"
 
 struct cluster;
+struct content;
 struct http_front;
 struct rights;
 
 struct http_front_options {
 	struct cluster *cluster;
-	const char *folder; /* the configuration folder, for relative paths */
+	struct content *content; /* The web page shows it. It must exist until http_front_stop. */
+	const char *folder;      /* the configuration folder, for relative paths */
 	const struct http_config *restapi, *pinsvcapi, *ipfsproxy, *metrics;
 	/* What clients without a password may do; NULL: everything. */
 	const struct rights *rights;
 	bool read_only; /* refuses changes */
 	/* Whether the peer is ready, and a line per problem, which is appended. Any thread. */
 	int (*health)(void *arg, bool *ret_ready, struct buf *problems);
+	/* Appends the text of peers/invite. Any thread. */
+	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
 };
 

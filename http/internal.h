@@ -76,6 +76,8 @@ struct http_front {
 	uv_idle_t turns;     /* runs while requests are in_turn */
 	struct list in_turn; /* requests with another step, see ask.c */
 	struct list lookups; /* see lookup.c */
+	struct list jobs;    /* These requests have a thread, see web/job.h. */
+	unsigned n_jobs;
 	bool stopping;
 };
 

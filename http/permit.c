@@ -52,18 +52,20 @@ bool http_may(const struct http_request *rq, enum right what)
 	return ret;
 }
 
-bool http_mode_allows(const struct http_request *rq, mode_t mode, unsigned wanted)
+bool http_has_modes(const struct http_request *rq)
 {
 	struct rights_user user = { .uid = rq->uid };
 
 	user.n_groups = http_groups_of(rq, &user.groups);
-	return !http_uses_rights(rq->server) ||
-	       rights_mode_allows(rq->front->opt.rights, &user, mode, wanted);
+	return http_uses_rights(rq->server) &&
+	       !rights_mode_allows(rq->front->opt.rights, &user, 0, R_OK);
 }
 
-bool http_has_modes(const struct http_request *rq)
+bool http_is_owner(const struct http_request *rq)
 {
-	return !http_mode_allows(rq, 0, R_OK);
+	uid_t uid;
+
+	return !is_forwarded(rq) && socket_user(http_socket(rq), &uid) == 0 && uid == geteuid();
 }
 
 bool http_identify(struct http_request *rq)

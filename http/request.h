@@ -25,8 +25,9 @@
  *  - To read, call its functions for any thread, or begin a store_read and end it before returning.
  *  - To change something or to ask other members, call http_ask. It posts a cluster_request without
  *    blocking, and calls back on the HTTP thread with the result. `rq` lives until then.
+ *  - To use the content of files/, start a job (http/web/job.h), which has a thread of its own.
  * Nothing here may block: no long locks, no files on slow disks, no sleep. Work on many pins is
- *done in steps, between which other clients are served: see http_reply_stream and http_next_turn.
+ * done in steps, between which other clients are served: see http_reply_stream and http_next_turn.
  *
  * The names behind the question mark, with | between them, are the parameters that the route knows.
  * HTTP_PIN adds the options of a pin. All others are refused, or removed from rq->query if they are
@@ -169,10 +170,10 @@ const char *http_request_header(const struct http_request *rq, const char *name)
 bool http_permit(struct http_request *rq, enum right what);
 /* The same without a reply. */
 bool http_may(const struct http_request *rq, enum right what);
-/* Whether modes can keep the client from reading content, as they would in files/. */
+/* Whether modes can keep the client from using content, as they would in files/. */
 bool http_has_modes(const struct http_request *rq);
-/* Whether content with @mode gives it all of @wanted (R_OK, X_OK). */
-bool http_mode_allows(const struct http_request *rq, mode_t mode, unsigned wanted);
+/* Whether the user who runs the peer has opened the connection, whatever the rights are. */
+bool http_is_owner(const struct http_request *rq);
 
 /* Calls @fn after other clients were served; not if the request ends before. For work on many pins:
  * examine at most PINSET_TURN_ROWS of them, end the store_read, and continue in the next turn. */

@@ -227,6 +227,48 @@ int kubo_folders(struct kubo *k, kubo_folders_done done, void *arg, struct kubo_
 	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
+/* --- config: how content is announced --- */
+
+struct routing_call {
+	struct kubo_call call;
+	char type[32];
+	kubo_routing_done done;
+};
+
+/* {"Key":"Routing","Value":{"Type":"none",...}} */
+static int routing_value(struct kubo_call *c, json_t *v, struct err *e)
+{
+	struct routing_call *x = container_of(c, struct routing_call, call);
+	json_t *routing = json_object_get(v, "Value");
+	const char *type = json_string_value(json_object_get(routing, "Type"));
+
+	if (!json_is_object(routing))
+		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Value\"");
+	snprintf(x->type, sizeof(x->type), "%s", type ? type : "");
+	c->answered = true;
+	return 0;
+}
+
+static void routing_done(struct kubo_call *c, int status, const struct err *e)
+{
+	struct routing_call *x = container_of(c, struct routing_call, call);
+
+	x->done(x->call.arg, status, status < 0 ? NULL : x->type, e);
+}
+
+static const struct kubo_call_ops routing_ops = { .value = routing_value, .done = routing_done };
+
+int kubo_routing(struct kubo *k, kubo_routing_done done, void *arg, struct kubo_call **ret_call)
+{
+	struct routing_call *x =
+	    kubo_call_new(k, sizeof(*x), &routing_ops, "config?arg=Routing", arg);
+
+	if (!x)
+		return -ENOMEM;
+	x->done = done;
+	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
 /* --- requests of other clients --- */
 
 static size_t origin_len(const struct kubo *k)

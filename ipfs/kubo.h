@@ -169,6 +169,10 @@ int kubo_swarm_peers(struct kubo *k, kubo_peers_done done, void *arg, struct kub
 typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, const struct err *e);
 int kubo_folders(struct kubo *k, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
+/* Kubo's setting Routing.Type, which is "none" if it announces no content, and "" by default. */
+typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
+int kubo_routing(struct kubo *k, kubo_routing_done done, void *arg, struct kubo_call **ret_call);
+
 /* A command that Kubo is running or has run. */
 struct kubo_command {
 	uint64_t id; /* a counter since Kubo's start */

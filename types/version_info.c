@@ -260,6 +260,13 @@ int version_info_set_lineage(struct pin *pin, const char *text)
 	return edit_end(&ed);
 }
 
+void version_info_host(const struct pin *pin, char *out, size_t cap)
+{
+	const struct pin_meta *host = is_marked(pin) ? pin_find_metadata(pin, KEY_HOST) : NULL;
+
+	out[host ? utf8_clean(host->value.p, host->value.n, out, cap - 1) : 0] = '\0';
+}
+
 int version_info_set_host(struct pin *pin, const char *host)
 {
 	struct editor ed = edit_begin(pin, 1);

@@ -94,6 +94,8 @@ int version_info_set_lineage(struct pin *pin, const char *text);
 /* Notes the peername of the writer in a marked pin. Later calls of version_info_write keep it.
  * @host may be NULL. */
 int version_info_set_host(struct pin *pin, const char *host);
+/* Writes that peername, or "" if files/ has not made the pin, or has noted none. */
+void version_info_host(const struct pin *pin, char *out, size_t cap);
 /* These two are for the time at which a user has last set the number of copies of the folder, or 0.
  * Only a marked pin gets it. Later calls of version_info_write keep it. */
 int64_t version_info_copies_time(const struct pin *pin);

@@ -169,6 +169,31 @@ static bool is_listed_before(const struct census_pin *pin, const char *copy)
 	return false;
 }
 
+int census_conflict_paths(const struct census *census, struct buf *out)
+{
+	const size_t prefix = strlen("files/");
+	struct buf path = BUF_INIT(0);
+	bool has_more = false;
+	int r = 0;
+
+	for (size_t i = 0; i < census->n_pins; i++) {
+		const struct census_pin *pin = &census->pins[i];
+
+		if (pin->successor)
+			continue;
+		has_more |= pin->lineage.has_more_conflicts;
+		lineage_each_conflict (copy, &pin->lineage) {
+			if (r < 0 || is_listed_before(pin, copy))
+				continue;
+			r = path_of_copy(pin, copy, &path);
+			if (r == 0)
+				r = buf_append(out, path.data + prefix, path.len + 1 - prefix);
+		}
+	}
+	buf_deinit(&path);
+	return r < 0 ? r : has_more;
+}
+
 void census_announce_conflicts(struct cluster *c, const struct census *old,
 			       const struct census *census, uint64_t first_serial)
 {

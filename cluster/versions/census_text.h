@@ -6,6 +6,8 @@
 
 /* Appends a line for each conflict copy that a head lists, in sorted order. */
 int census_list_conflicts(const struct census *census, struct buf *out);
+/* As versions_conflict_paths. */
+int census_conflict_paths(const struct census *census, struct buf *out);
 /* Writes an event for each conflict copy that @census lists and @old does not. Pins with a serial
  * below @first_serial are left out. */
 void census_announce_conflicts(struct cluster *c, const struct census *old,

@@ -501,6 +501,17 @@ int versions_conflicts(struct cluster *c, struct buf *out)
 	return r;
 }
 
+int versions_conflict_paths(struct cluster *c, struct buf *out)
+{
+	struct splits *s = c->splits;
+	int r;
+
+	pthread_mutex_lock(&s->lock);
+	r = census_conflict_paths(&s->census, out);
+	pthread_mutex_unlock(&s->lock);
+	return r;
+}
+
 int splits_problems(struct cluster *c, struct buf *out)
 {
 	struct splits *s = c->splits;

@@ -90,6 +90,8 @@ void versions_end_merge(struct cluster *c, const struct lineage *own, const stru
 bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
 /* Appends the lines of status/conflicts. */
 int versions_conflicts(struct cluster *c, struct buf *out);
+/* Appends the paths of those copies below files/, each terminated. 1: there are further copies. */
+int versions_conflict_paths(struct cluster *c, struct buf *out);
 
 /* See retention_demand.needed_since. */
 void versions_set_needed(struct cluster *c, int64_t since);

@@ -160,19 +160,6 @@ static struct cluster_request *ask_copies(struct call *c, struct handle *h)
 	return NULL;
 }
 
-/* Adds the members that are down. A pin that was made without them wants them all the same. */
-static unsigned copies_wanted(const struct pin *pin, unsigned wanted, const struct buf *down)
-{
-	const struct peerid *peers = (const void *)down->data;
-	const size_t n = down->len / sizeof(*peers);
-
-	if (pin->replication_max < 0)
-		return wanted + (unsigned)n;
-	for (size_t i = 0; i < n && wanted < (unsigned)pin->replication_max; i++)
-		wanted += !pin_is_for(pin, &peers[i]);
-	return wanted;
-}
-
 static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster_request *rq,
 			struct buf *out)
 {
@@ -181,10 +168,8 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 	struct cluster_copies copies;
 	struct pin_row row;
 	struct pin pin;
-	struct buf down = BUF_INIT(0);
 	int r = 0;
 
-	seen_holders(fs->cluster, NULL, &down);
 	pin_init(&pin);
 	for (size_t i = 0; r == 0 && i < rq->n_items; i++) {
 		pin_reset(&pin);
@@ -192,10 +177,9 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 		    pinset_decode(&row, &pin, NULL) < 0)
 			continue; /* it was removed meanwhile */
 		name_shown(folder, name_folder(pin.name.p, pin.name.n, folder), name);
-		r = cluster_copies(fs->cluster, t, &row, &pin, replies, &copies);
+		r = cluster_folder_copies(fs->cluster, t, &row, &pin, replies, &copies);
 		if (r == 0)
-			r = buf_printf(out, "%u/%u %s ", copies.present,
-				       copies_wanted(&pin, copies.wanted, &down),
+			r = buf_printf(out, "%u/%u %s ", copies.present, copies.wanted,
 				       cid_text(&pin.cid).s);
 		if (r == 0)
 			r = quote_append(out, name);
@@ -203,7 +187,6 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 			r = buf_byte(out, '\n');
 	}
 	pin_deinit(&pin);
-	buf_deinit(&down);
 	cluster_replies_free(replies);
 	return r;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "http/internal.h"
+#include "http/web/files.h"
 #include "http/web/web.h"
 #include "types/pin.h"
 #include "types/status.h"
@@ -55,10 +56,25 @@ static const struct http_route routes[] = {
 	{ "GET", "/?*", web_get_file },
 	{ "GET", "/web/state", web_get_state },
 	{ "GET", "/web/events?after", web_get_events, HTTP_SELECTS },
-	{ "GET", "/web/pins?search|status|sort|limit|cids", web_get_pins, HTTP_LISTS },
+	{ "GET", "/web/pins?search|status|sort|limit|cids|versions", web_get_pins, HTTP_LISTS },
 	{ "GET", "/web/peers", web_get_peers },
 	{ "GET", "/web/content/{cid}?name|path|list", web_get_content, HTTP_SELECTS },
 	{ "GET", "/web/content/{cid}/info", web_get_content_info },
+	{ "GET", "/web/files/list?path", web_get_list, HTTP_SELECTS },
+	{ "POST", "/web/files/entries?path", web_post_entries, HTTP_SELECTS, FILES_BODY_MAX },
+	{ "GET", "/web/files/content?path", web_get_download, HTTP_SELECTS },
+	{ "GET", "/web/files/history?path", web_get_history, HTTP_SELECTS },
+	{ "GET", "/web/files/removed", web_get_removed },
+	{ "GET", "/web/files/conflicts", web_get_conflicts },
+	{ "PUT", "/web/files/content?path|time|replace", job_end_body, HTTP_CHANGES,
+	  .begin = web_begin_upload, .take = job_take },
+	{ "POST", "/web/files/folder?path", web_post_folder, HTTP_CHANGES },
+	{ "POST", "/web/files/rename?path|to", web_post_rename, HTTP_CHANGES },
+	{ "POST", "/web/files/remove?path", web_post_remove, HTTP_CHANGES, FILES_BODY_MAX },
+	{ "POST", "/web/files/restore?path", web_post_restore, HTTP_CHANGES },
+	{ "POST", "/web/files/resolve?path|keep", web_post_resolve, HTTP_CHANGES },
+	{ "POST", "/web/invitation", web_post_invitation },
+	{ "GET", "/web/sharing", web_get_sharing },
 	{ "GET", "/web/backups", web_get_backups, HTTP_BACKUP },
 	{ "POST", "/web/backups", web_post_backup, HTTP_BACKUP },
 	{ "GET", "/web/changes?limit|before", web_get_changes, HTTP_LISTS | HTTP_BACKUP },

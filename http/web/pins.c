@@ -11,6 +11,7 @@
 
 #include "http/internal.h"
 #include "http/pin_options.h"
+#include "http/web/job.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "util/clock.h"
@@ -61,7 +62,7 @@ struct listing {
 	uint32_t filter; /* bits 1 << status; 0: all */
 	bool too_few;    /* only pins with too few copies */
 	enum order order;
-	bool reverse, only_cids;
+	bool reverse, only_cids, hides_versions;
 	size_t limit;
 
 	/* The scan. */
@@ -69,6 +70,7 @@ struct listing {
 	bool scanned;
 	uint64_t serial; /* of the last pin that was examined */
 	uint64_t matches;
+	uint64_t hidden; /* These earlier versions would match, too. */
 	uint64_t by_urgency[ARRAY_LEN(urgency)], with_too_few; /* with BY_STATUS */
 	struct found *rows; /* the first ones of the wanted order; twice the limit at most */
 	size_t n, n_sorted, n_written;
@@ -153,11 +155,18 @@ static int64_t time_of(const struct pin_row *row)
 	return row->timestamp ? row->timestamp : row->changed_ns / NS_PER_S;
 }
 
+static bool is_hidden(struct listing *x, const struct pin_row *row)
+{
+	return x->hides_versions && version_info_may_be_in(row->value, row->value_len) &&
+	       pinset_decode(row, &x->pin, NULL) == 0 && version_pin_is_earlier(&x->pin);
+}
+
 static int examine(void *arg, const struct pin_row *row)
 {
 	struct listing *x = arg;
 	struct found found = { .serial = row->serial, .time = time_of(row) };
 	struct cluster_copies copies = { 0 };
+	const bool hidden = is_hidden(x, row);
 	int r = 1;
 
 	if (x->search.text.len > 0 || x->filter || x->too_few || x->order != BY_TIME) {
@@ -181,10 +190,13 @@ static int examine(void *arg, const struct pin_row *row)
 		r = find_copies(x, row, &copies);
 		if (r < 0)
 			return r;
-		x->with_too_few += copies.too_few;
+		x->with_too_few += copies.too_few && !hidden;
 		r = !x->too_few || copies.too_few;
 	}
-	return r == 1 ? keep(x, &found) : r;
+	if (r != 1)
+		return r;
+	x->hidden += hidden;
+	return hidden ? 0 : keep(x, &found);
 }
 
 static void view_free(uv_handle_t *patience)
@@ -199,6 +211,7 @@ void web_stop(struct http_server *server)
 {
 	struct view *view = server->state;
 
+	jobs_stop(server->front);
 	if (!view)
 		return;
 	http_ask_forget(view->asked);
@@ -271,6 +284,8 @@ static int write_rows(struct listing *x)
 		return r < 0 ? r : 1;
 	r = buf_printf(&x->out, "],\"matches\":%" PRIu64 ",\"of\":%" PRIu64, x->matches,
 		       store_info(x->t)->pins);
+	if (r == 0 && x->hides_versions)
+		r = buf_printf(&x->out, ",\"hidden\":%" PRIu64, x->hidden);
 	if (r == 0 && !x->only_cids)
 		r = buf_printf(&x->out, ",\"known\":%s", x->known ? "true" : "false");
 	if (r == 0 && x->order == BY_STATUS)
@@ -333,6 +348,7 @@ static int read_query(struct listing *x)
 	x->only_cids = strcmp(http_query_given(q, "cids", ""), "true") == 0;
 	x->limit =
 	    x->only_cids ? web_limit(x->rq, CIDS_MAX, CIDS_MAX) : web_limit(x->rq, 100, ROWS_MAX);
+	x->hides_versions = strcmp(http_query_given(q, "versions", ""), "hide") == 0;
 	x->reverse = *sort == '-';
 	x->too_few = strcmp(status, "too_few") == 0;
 	while (x->order < ARRAY_LEN(orders) && strcmp(sort + x->reverse, orders[x->order]) != 0)

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/content.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
+#include "util/utf8.h"
 
 #define EVENTS_BYTES (16u << 10) /* bytes per reply; the first reply has the latest events */
 
@@ -109,8 +111,18 @@ bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *re
 	return k.repo_known;
 }
 
-/* Whether no pins can be changed here at all, in contrast to a moment without a leader. */
-static bool web_is_read_only(const struct http_request *rq)
+json_t *web_text(const char *text)
+{
+	const size_t n = utf8_clean(text, strlen(text), NULL, SIZE_MAX);
+	char *clean = malloc(n + 1);
+	json_t *value =
+	    clean ? json_stringn(clean, utf8_clean(text, strlen(text), clean, n)) : NULL;
+
+	free(clean);
+	return value;
+}
+
+bool web_is_read_only(const struct http_request *rq)
 {
 	return rq->front->opt.read_only || cluster_options(rq->cluster)->config->follower_mode ||
 	       cluster_blocked(rq->cluster, NULL) == -EROFS || !http_may(rq, RIGHT_WRITE);
@@ -130,6 +142,19 @@ static json_t *web_own_pins(struct http_request *rq)
 	return j;
 }
 
+/* Whether the cluster has folders that files/ has made, or this peer is about to store one. */
+static bool web_has_files(struct http_request *rq)
+{
+	bool found = content_is_used(rq->front->opt.content);
+	struct store_txn *t;
+
+	if (!found && store_read(cluster_store(rq->cluster), &t) == 0) {
+		found = versions_are_in(rq->cluster, t);
+		store_read_end(t);
+	}
+	return found;
+}
+
 void web_get_state(struct http_request *rq)
 {
 	const struct http_front_options *opt = &rq->front->opt;
@@ -145,6 +170,7 @@ void web_get_state(struct http_request *rq)
 		      shown_lines(problems.data ? (const char *)problems.data : ""), "pins",
 		      web_own_pins(rq));
 	buf_deinit(&problems);
+	json_object_set_new(j, "files", json_boolean(web_has_files(rq)));
 	if (web_own_space(rq, &used, &total) && total >= used)
 		json_object_set_new(j, "free", json_integer(total - used));
 	http_reply_value(rq, j);

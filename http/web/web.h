@@ -34,11 +34,34 @@ void web_stop(struct http_server *server);
 void web_get_file(struct http_request *rq);   /* GET / and /web/{file} */
 void web_get_state(struct http_request *rq);  /* GET /web/state */
 void web_get_events(struct http_request *rq); /* GET /web/events?after=POSITION */
-void web_get_pins(struct http_request *rq);   /* GET /web/pins?search=&status=&sort=&limit=&cids= */
+void web_get_pins(
+    struct http_request *rq); /* GET /web/pins?search=&status=&sort=&limit=&cids=&versions= */
 /* GET /web/content/{cid}?name=&path=&list=: a file; a folder as an archive or, with "list", as
  * Kubo's "ls" lists it. "path" leads into the folder. */
 void web_get_content(struct http_request *rq);
 void web_get_content_info(struct http_request *rq); /* GET /web/content/{cid}/info?path= */
+
+/* The view "Files", below /web/files/. docs/http.md describes the routes. */
+void web_get_list(struct http_request *rq);
+void web_post_entries(struct http_request *rq);
+void web_get_download(struct http_request *rq);
+void web_get_history(struct http_request *rq);
+void web_get_removed(struct http_request *rq);
+void web_get_conflicts(struct http_request *rq);
+void web_begin_upload(struct http_request *rq);
+void web_post_folder(struct http_request *rq);
+void web_post_rename(struct http_request *rq);
+void web_post_remove(struct http_request *rq);
+void web_post_restore(struct http_request *rq);
+void web_post_resolve(struct http_request *rq);
+
+void web_post_invitation(struct http_request *rq); /* POST /web/invitation */
+void web_get_sharing(struct http_request *rq);     /* GET /web/sharing */
+
+/* Whether no pins can be changed here at all, in contrast to a moment without a leader. */
+bool web_is_read_only(const struct http_request *rq);
+/* Makes a JSON string of any bytes, in which U+FFFD replaces invalid UTF-8. Any thread. */
+json_t *web_text(const char *text);
 
 /* Instead of GET /, for a browser that the guard refuses. The request must have the header Host. */
 void web_refuse_page(struct http_request *rq);

@@ -292,11 +292,35 @@ present() {
 		'closed/text:yes yes no no no no'; do
 		row "${rule#*:}" "${rule%:*} in the mount" file cat "$F/modes/${rule%:*}"
 		row "${rule#*:}" "${rule%:*} by HTTP" http GET restapi "$folder?path=${rule%:*}"
+		row "${rule#*:}" "${rule%:*} in the view Files" http GET restapi "/web/files/content?path=modes/${rule%:*}"
 	done
 	row 'yes yes yes yes yes no' 'a listing by HTTP' http GET restapi "$folder?list=1"
 	row 'yes yes no no no no' 'the listing of a closed folder' http GET restapi "$folder?path=closed&list=1"
 	row 'yes yes no no no no' 'an archive with private files' http GET restapi "$folder"
+	row 'yes yes yes yes yes no' 'a listing in the view Files' http GET restapi '/web/files/list?path=modes'
+	row 'yes yes no no no no' 'a closed folder there' http GET restapi '/web/files/list?path=modes/closed'
+	row 'yes yes no no no no' 'entries of a closed folder' http POST restapi '/web/files/entries?path=modes/closed' -d '["text"]'
+	row 'yes yes no no no no' 'the history of a file in it' http GET restapi '/web/files/history?path=modes/closed/text'
+	row 'yes yes no no no no' 'an archive there' http GET restapi '/web/files/content?path=modes'
 	[ "$wrong" = 0 ]
+}
+
+# bats test_tags=root
+@test "the page changes files/ with the rights of the mount, and shows the invitation only to the owner" {
+	local wrong=0 upload=(PUT restapi)
+	files_start
+	person owner sh -c 'umask 022; mkdir -p "$1/shared/tree/closed" "$1/own" && cd "$1" && echo 1 >shared/tree/closed/text &&
+		chmod 775 shared shared/tree' _ "$F/page"
+	row 'yes yes no yes no no' 'an upload' http "${upload[@]}" '/web/files/content?path=page/shared/new&replace=true' -d 1
+	row 'yes yes no no no no' 'one that the modes forbid' http "${upload[@]}" '/web/files/content?path=page/own/new&replace=true' -d 1
+	row 'yes no no no no no' 'the invitation' http POST restapi /web/invitation
+	[ "$wrong" = 0 ]
+	[ "$(request writer POST restapi '/web/files/remove?path=page/shared' -d '["tree"]')" = 403 ]
+	[ "$(request writer POST restapi '/web/files/rename?path=page/own/new&to=page/shared/taken')" = 403 ]
+	[ "$(request writer "${upload[@]}" '/web/files/content?path=guest/sub/file' -d 1)" = 200 ]
+	[ "$(person owner stat -c %a "$F"/guest/sub{,/file} | xargs)" = '775 664' ]
+	[ "$(request writer POST restapi /web/files/remove -d '["guest"]')" = 200 ]
+	[ "$(person owner jq -r 'select(.after.name == "guest").uid' "$M/audit" | sort -u)" = "$(id -u writer)" ]
 }
 
 # bats test_tags=root

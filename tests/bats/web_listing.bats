@@ -196,10 +196,11 @@ names() {
 	kubo_rpc "block/rm?arg=$leaf" >/dev/null
 	run -18 get "$cid" -o "$BATS_TEST_TMPDIR/part" # curl: the connection was closed too early
 	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
-	api GET "/web/content/$cid/info" | jq -e '.code == 502'
+	api GET "/web/content/$cid/info" | jq -e '.size == 1000000' # It is read from Kubo's files.
+	api GET "/web/content/$(cid_of unasked)/info" | jq -e '.code == 502'
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
 	kubo_stop
-	api GET "/web/content/$cid" | jq -e '.code == 502 and (.message | startswith("Kubo does not answer."))'
+	api GET "/web/content/$(cid_of never)" | jq -e '.code == 502 and (.message | startswith("Kubo does not answer."))'
 }
 
 @test "a long error of Kubo ends the request" {

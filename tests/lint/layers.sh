@@ -17,7 +17,7 @@ consensus: store net types util
 cluster: consensus ipfs net store types util
 content: ipfs store types util
 fs: cluster content store types util
-http: cluster ipfs store types util
+http: cluster content ipfs store types util
 daemon: util types gostore store net ipfs consensus cluster content fs http
 '
 

@@ -1,0 +1,285 @@
+/*
+ * Sends content to the browser: a file or a part of it, or a folder as an archive.
+ *
+ * Anybody can have written the content. So the browser gets it in a sandbox: without scripts, and
+ * without the rights of the page. Nor does the page itself get scripts from there.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "http/headers.h"
+#include "http/web/files.h"
+#include "http/web/web.h"
+#include "util/base_enc.h"
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/tar.h"
+#include "util/utf8.h"
+
+#define START_BYTES 1024 /* These determine the type. */
+#define READ_BYTES ((size_t)256 << 10)
+
+/* ---- types ---- */
+
+/* Browsers recognise images and PDF by themselves, but not the encoding of a text; and for films
+ * and sounds they ask for parts, which do not show the type. */
+static const char *media_type(const char *p, size_t n)
+{
+	static const struct {
+		size_t at;
+		const char *text, *type;
+	} starts[] = {
+		{ 4, "ftyphei", "" },       { 4, "ftypmif", "" },
+		{ 4, "ftypavi", "" },       { 4, "ftypM4A", "audio/mp4" },
+		{ 4, "ftyp", "video/mp4" }, { 0, "\x1a\x45\xdf\xa3", "video/webm" },
+		{ 0, "ID3", "audio/mpeg" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(starts); i++)
+		if (n > starts[i].at + strlen(starts[i].text) &&
+		    memcmp(p + starts[i].at, starts[i].text, strlen(starts[i].text)) == 0)
+			return starts[i].type;
+	return "";
+}
+
+static const char *type_of(const struct buf *start)
+{
+	size_t n = start->len, valid = utf8_span(start->data, n);
+	const char *p = (const char *)start->data;
+
+	if ((n > 0 && memchr(p, 0, n)) ||
+	    (valid < n && !utf8_is_start(start->data + valid, n - valid)))
+		return media_type(p, n);
+	while (n > 0 && strchr(" \t\r\n", *p))
+		p++, n--;
+	if (n > 14 &&
+	    (strncasecmp(p, "<!doctype html", 14) == 0 || strncasecmp(p, "<html", 5) == 0))
+		return "text/html; charset=utf-8";
+	return n > 0 && *p == '<' && memmem(p, n, "<svg", 4) ? "image/svg+xml"
+							     : "text/plain; charset=utf-8";
+}
+
+/* ---- files ---- */
+
+static int send_range(struct job *job, struct content_open *open, uint64_t offset, uint64_t length,
+		      struct buf *bytes)
+{
+	while (length > 0) {
+		int r = client_read(&job->client, open, offset,
+				    length < READ_BYTES ? (size_t)length : READ_BYTES, bytes);
+
+		if (r == 0 && bytes->len == 0)
+			r = err_set(&job->client.error, -ESTALE,
+				    "A program has just shortened the file. Try again.");
+		offset += bytes->len;
+		length -= bytes->len;
+		if (r == 0)
+			r = job_send(job, bytes);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+/* Reads the header Range: "bytes=FIRST-LAST", "bytes=FIRST-" or "bytes=-LENGTH". Others are
+ * ignored, as in RFC 9110. Players need parts to seek, and those of iPhones to play at all. */
+static int choose_part(struct job *job, uint64_t size, uint64_t *ret_first)
+{
+	const char *range = job->range;
+	uint64_t first, last = size - 1;
+	char value[80], *end;
+
+	*ret_first = 0;
+	job->length = size;
+	headers_add(&job->headers, "Accept-Ranges", "bytes");
+	if (!range || size == 0 || strncmp(range, "bytes=", 6) != 0 ||
+	    range[6 + strspn(range + 6, "0123456789-")])
+		return 0;
+	range += 6;
+	first = strtoull(range + (*range == '-'), &end, 10);
+	if (*range == '-')
+		first = first < size ? size - first : 0;
+	else if (*end && end[1])
+		last = strtoull(end + 1, NULL, 10);
+	last = last < size ? last : size - 1;
+	if (first > last) {
+		snprintf(value, sizeof(value), "bytes */%" PRIu64, size);
+		headers_add(&job->headers, "Content-Range", value);
+		job->status = 416;
+		return err_set(&job->client.error, -ERANGE, "The file has only %" PRIu64 " bytes.",
+			       size);
+	}
+	*ret_first = first;
+	job->length = last + 1 - first;
+	job->status = 206;
+	snprintf(value, sizeof(value), "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, first, last, size);
+	return headers_add(&job->headers, "Content-Range", value);
+}
+
+static int send_file(struct job *job, const struct client_entry *file, struct buf *bytes)
+{
+	struct content_open *open;
+	uint64_t first;
+	int r = client_open(&job->client, file, &open);
+
+	if (r < 0)
+		return r;
+	r = choose_part(job, file->size, &first);
+	if (r == 0)
+		r = client_read(&job->client, open, 0, START_BYTES, bytes);
+	if (r == 0) {
+		job->type = type_of(bytes);
+		r = send_range(job, open, first, job->length, bytes);
+	}
+	client_close(&job->client, open);
+	return r;
+}
+
+/* A link is never followed. Its target is sent as a text. */
+static int send_link(struct job *job, const struct client_entry *link, struct buf *bytes)
+{
+	const int r = client_readlink(&job->client, link, bytes);
+
+	job->type = "text/plain; charset=utf-8";
+	return r < 0 ? r : job_send(job, bytes);
+}
+
+/* ---- archives ---- */
+
+static int archive_entry(struct job *job, const struct client_entry *entry, const char *path,
+			 struct buf *bytes)
+{
+	struct tar_entry header = { .path = path,
+				    .mode = entry->mode,
+				    .size = entry->size,
+				    .mtime_s = clock_timespec(entry->mtime_ns).tv_sec };
+	struct buf target = BUF_INIT(0);
+	struct content_open *open = NULL;
+	int r = 0;
+
+	if (S_ISLNK(entry->mode)) {
+		r = client_readlink(&job->client, entry, &target);
+		header.target = (const char *)target.data;
+	} else if (S_ISREG(entry->mode)) {
+		r = client_open(&job->client, entry, &open);
+	}
+	if (r == 0)
+		r = tar_write_header(bytes, &header);
+	if (r == 0)
+		r = job_send(job, bytes);
+	if (r == 0 && open)
+		r = send_range(job, open, 0, entry->size, bytes);
+	if (r == 0 && open) /* These zeros are sent with the next header. */
+		r = tar_write_padding(bytes, entry->size);
+	if (open)
+		client_close(&job->client, open);
+	buf_deinit(&target);
+	return r;
+}
+
+/* As with tar in the mount, changes during the download may or may not be in the archive. */
+static int send_archive(struct job *job, const struct client_entry *folder, const char *name,
+			struct buf *bytes)
+{
+	struct client_walk walk = { .wait = CLIENT_EXACT };
+	struct buf path = BUF_INIT(0);
+	int r = client_check_tree(&job->client, folder, false);
+
+	job->type = "application/x-tar";
+	if (r == 0)
+		r = client_walk_enter(&job->client, &walk, folder);
+	if (r == 0)
+		r = archive_entry(job, folder, name, bytes);
+	while (r >= 0 && (r = client_walk_next(&job->client, &walk)) > 0) {
+		if (r == CLIENT_LEAVE)
+			continue;
+		buf_reset(&path);
+		r = buf_printf(&path, "%s/%s%c", name, (const char *)walk.path.data, 0);
+		if (r == 0)
+			r = archive_entry(job, &walk.entry, (const char *)path.data, bytes);
+		if (r == 0 && S_ISDIR(walk.entry.mode))
+			r = client_walk_enter(&job->client, &walk, &walk.entry);
+	}
+	client_walk_end(&job->client, &walk);
+	buf_deinit(&path);
+	if (r == 0)
+		r = tar_write_end(bytes);
+	return r < 0 ? r : job_send(job, bytes);
+}
+
+/* ---- both ---- */
+
+static int add_headers(struct job *job, const char *name, bool is_folder)
+{
+	struct buf value = BUF_INIT(0);
+	int r = buf_printf(&value, "%s; filename*=UTF-8''", is_folder ? "attachment" : "inline");
+
+	if (r == 0)
+		r = percent_encode(&value, name, strlen(name), "");
+	if (r == 0)
+		r = buf_printf(&value, "%s%c", is_folder ? ".tar" : "", 0);
+	if (r == 0)
+		r = headers_add(&job->headers, "Content-Disposition", (const char *)value.data);
+	if (r == 0)
+		r = headers_add(&job->headers, "Content-Security-Policy",
+				"sandbox; default-src 'none'; style-src 'unsafe-inline'; "
+				"img-src data:; media-src 'self'");
+	buf_deinit(&value);
+	return r;
+}
+
+int files_download(struct job *job, const struct client_entry *entry, const char *name,
+		   const char *folder_name)
+{
+	struct buf bytes = BUF_INIT(0);
+	int r = add_headers(job, name, S_ISDIR(entry->mode));
+
+	if (r < 0)
+		return r;
+	if (S_ISDIR(entry->mode))
+		r = send_archive(job, entry, folder_name, &bytes);
+	else if (S_ISLNK(entry->mode))
+		r = send_link(job, entry, &bytes);
+	else
+		r = send_file(job, entry, &bytes);
+	buf_deinit(&bytes);
+	return r;
+}
+
+void files_start_download(struct http_request *rq, job_work work)
+{
+	const char *destination = http_request_header(rq, "Sec-Fetch-Dest");
+
+	if (destination && (strcmp(destination, "script") == 0 || strstr(destination, "worker")))
+		http_fail(rq, 403, "The content of pins is no part of this page.");
+	else
+		job_start(rq, work);
+}
+
+static int download_path(struct job *job)
+{
+	struct buf path = BUF_INIT(0);
+	struct client_entry entry;
+	int r = files_read_path(job, "path", &path);
+
+	if (r == 0)
+		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
+	if (r == 0) {
+		const char *slash = strrchr((const char *)path.data, '/');
+		const char *name = slash ? slash + 1 : (const char *)path.data;
+
+		if (!*name)
+			name = "files";
+		r = files_download(job, &entry, name, name);
+	}
+	buf_deinit(&path);
+	return r;
+}
+
+void web_get_download(struct http_request *rq)
+{
+	files_start_download(rq, download_path);
+}

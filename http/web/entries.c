@@ -1,0 +1,227 @@
+/* The listings of the view "Files": the names in a folder, and the attributes of some of them. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "http/web/files.h"
+#include "http/web/web.h"
+#include "store/pinset.h"
+#include "types/cid_text.h"
+#include "util/clock.h"
+#include "util/rfc3339.h"
+
+/* ---- entries and versions ---- */
+
+void files_set_time(json_t *object, const char *key, int64_t unix_s)
+{
+	char text[RFC3339_LEN];
+
+	if (rfc3339_format(unix_s, text) == 0)
+		json_object_set_new(object, key, json_stringn(text, sizeof(text)));
+}
+
+static const char *type_name(mode_t mode)
+{
+	if (S_ISDIR(mode))
+		return "folder";
+	return S_ISLNK(mode) ? "link" : "file";
+}
+
+json_t *files_describe(struct job *job, const struct client_entry *entry)
+{
+	struct client *client = &job->client;
+	const bool is_folder = S_ISDIR(entry->mode);
+	const bool is_readable = client_may(client, entry, is_folder ? R_OK | X_OK : R_OK);
+	const bool is_writable = is_folder && job->may_write && !entry->is_read_only &&
+				 client_may(client, entry, W_OK | X_OK);
+	json_t *object = json_pack("{ss,sb,sb}", "type", type_name(entry->mode), "readable",
+				   is_readable, "writable", is_writable);
+	struct buf target = BUF_INIT(0);
+
+	if (entry->node != CONTENT_ROOT)
+		files_set_time(object, "time", clock_timespec(entry->mtime_ns).tv_sec);
+	if (entry->is_guess)
+		json_object_set_new(object, "unavailable", json_true());
+	if (S_ISREG(entry->mode) && !(entry->is_guess && entry->size == KUBO_BLOCK_MAX))
+		json_object_set_new(object, "size", json_integer((json_int_t)entry->size));
+	if (S_ISLNK(entry->mode) && client_readlink(client, entry, &target) == 0)
+		json_object_set_new(object, "target", files_escape((const char *)target.data));
+	if (is_readable && cid_defined(&entry->cid))
+		json_object_set_new(object, "cid", json_string(cid_text(&entry->cid).s));
+	buf_deinit(&target);
+	return object;
+}
+
+int files_read_version(struct job *job, const struct cid *cid, struct files_version *ret)
+{
+	struct store_txn *t;
+	struct pin pin;
+	int r = store_read(cluster_store(job->cluster), &t);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = pinset_read(t, cid, &pin, NULL);
+	if (r == 0) {
+		version_info_read(&pin, &ret->info);
+		version_info_host(&pin, ret->machine, sizeof(ret->machine));
+		ret->stored = ret->info.stored > 0 ? ret->info.stored : pin.timestamp;
+		ret->expires = pin.expire_at == PIN_TIME_UNSET ? INT64_MAX : pin.expire_at;
+	}
+	pin_deinit(&pin);
+	store_read_end(t);
+	return r;
+}
+
+void files_set_version(json_t *object, const struct files_version *version)
+{
+	if (version->stored > 0)
+		files_set_time(object, "changed", version->stored);
+	if (*version->machine)
+		json_object_set_new(object, "machine", json_string(version->machine));
+}
+
+/* ---- the names directly in files/ ---- */
+
+/* The stored ones of a reply, whose copies are counted together. */
+struct tops {
+	struct buf pins; /* It has a struct cid for each of the @objects. */
+	json_t *objects;
+};
+
+static int describe_top(struct job *job, const char *name, const struct client_entry *entry,
+			json_t *object, struct tops *tops)
+{
+	struct files_version version;
+	struct client_top top;
+	uint64_t size;
+	const int r = client_describe_top(&job->client, name, &top);
+
+	if (r < 0)
+		return r;
+	if (*top.unstored)
+		json_object_set_new(object, "unstored", web_text(top.unstored));
+	if (!cid_defined(&top.pin) || files_read_version(job, &top.pin, &version) < 0)
+		return 0;
+	files_set_version(object, &version);
+	size = version.info.size;
+	if (S_ISDIR(entry->mode) &&
+	    (size > 0 || (!entry->is_guess && client_measure(&job->client, entry, &size) == 0)))
+		json_object_set_new(object, "size", json_integer((json_int_t)size));
+	if (json_array_append(tops->objects, object) < 0)
+		return -ENOMEM;
+	return buf_append(&tops->pins, &top.pin, sizeof(top.pin));
+}
+
+/* ---- POST /web/files/entries ---- */
+
+/* One entry without content does not keep the others from being shown. */
+static bool is_missing_content(int error)
+{
+	return error == -ETIMEDOUT || error == -ENODATA || error == -EIO || error == -EBADMSG;
+}
+
+static int add_entry(struct job *job, const struct client_entry *folder, const char *name,
+		     json_t *list, struct tops *tops)
+{
+	struct client_entry entry;
+	const int r = client_lookup(&job->client, folder, name, CLIENT_GUESS, &entry);
+	json_t *object;
+
+	if (r < 0 && !is_missing_content(r))
+		return r == -ENOENT ? 0 : r;
+	object = r == 0 ? files_describe(job, &entry)
+			: json_pack("{ss,sb,sb,sb}", "type", "file", "readable", true, "writable",
+				    false, "unavailable", true);
+	if (json_array_append_new(list, object) < 0 ||
+	    json_object_set_new(object, "name", files_escape(name)) < 0)
+		return -ENOMEM;
+	if (r == 0 && folder->node == CONTENT_ROOT)
+		return describe_top(job, name, &entry, object, tops);
+	return 0;
+}
+
+static int reply_entries(struct job *job)
+{
+	struct buf path = BUF_INIT(0), names = BUF_INIT(0);
+	struct tops tops = { .objects = json_array() };
+	json_t *list = json_array();
+	struct client_entry folder;
+	size_t mark;
+	int r = files_read_path(job, "path", &path);
+
+	if (r == 0)
+		r = files_read_names(job, &names);
+	if (r == 0)
+		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &folder);
+	mark = client_mark(&job->client);
+	buf_each_text (name, &names) {
+		if (r == 0)
+			r = add_entry(job, &folder, name, list, &tops);
+		client_release(&job->client, mark);
+	}
+	if (r == 0) {
+		files_set_copies(job, &tops.pins, tops.objects);
+		r = job_reply_value(job, json_pack("{sO}", "entries", list));
+	}
+	json_decref(list);
+	json_decref(tops.objects);
+	buf_deinit(&tops.pins);
+	buf_deinit(&names);
+	buf_deinit(&path);
+	return r;
+}
+
+void web_post_entries(struct http_request *rq)
+{
+	job_start(rq, reply_entries);
+}
+
+/* ---- GET /web/files/list ---- */
+
+static int reply_list(struct job *job)
+{
+	struct buf path = BUF_INIT(0), names = BUF_INIT(0);
+	struct tops tops = { .objects = json_array() };
+	const char *name, *slash;
+	struct client_entry entry;
+	json_t *object = NULL;
+	int r = files_read_path(job, "path", &path);
+
+	if (r == 0)
+		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
+	if (r == 0 && entry.node == CONTENT_ROOT) {
+		r = cluster_complete(job->cluster, &job->client.error);
+		job->status = r < 0 ? 503 : 0;
+	}
+	if (r == 0 && S_ISDIR(entry.mode))
+		r = client_list(&job->client, &entry, &names);
+	if (r < 0)
+		goto out;
+	slash = strrchr((const char *)path.data, '/');
+	name = slash ? slash + 1 : (const char *)path.data;
+	object = files_describe(job, &entry);
+	if (json_object_set_new(object, "name", files_escape(name)) < 0 ||
+	    (S_ISDIR(entry.mode) &&
+	     json_object_set_new(object, "names", files_escape_all(&names)) < 0))
+		r = -ENOMEM;
+	if (r == 0 && *name && !slash)
+		r = describe_top(job, name, &entry, object, &tops);
+	if (r == 0) {
+		files_set_copies(job, &tops.pins, tops.objects);
+		r = job_reply_value(job, json_incref(object));
+	}
+out:
+	json_decref(object);
+	json_decref(tops.objects);
+	buf_deinit(&tops.pins);
+	buf_deinit(&names);
+	buf_deinit(&path);
+	return r;
+}
+
+void web_get_list(struct http_request *rq)
+{
+	job_start(rq, reply_list);
+}
