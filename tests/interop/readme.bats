@@ -32,6 +32,10 @@ kubo_has_all() {
 	at "$1" 'jq -r .cid ~/pinfs/state/export | xargs ipfs pin ls --type recursive'
 }
 
+is_later() {
+	[ "$EPOCHSECONDS" -gt "$1" ]
+}
+
 same_pinsets() {
 	diff <(at alice 'sort ~/pinfs/state/export') <(at bob 'sort ~/pinfs/state/export')
 }
@@ -79,6 +83,9 @@ same_pinsets() {
 
 	stage "both machines work offline"
 	host_unplug 2
+	type_until 'Leave on Friday'
+	# Bob's file must get the later stamp. Each version can have put the stamps a second ahead of the clock.
+	wait_for 30 is_later $((EPOCHSECONDS + $(at alice 'ls by-name/trip | wc -l')))
 	type_until 'cat files/trip/hotel.txt'
 	host_plug 2
 

@@ -170,7 +170,7 @@ EOF
 
 # advice TEXT: prints the command in "When you upgrade" that begins with the text, with a prompt.
 advice() {
-	sed -n '/^### When you upgrade/,/^### What/p' "$project/NEWS.md" | grep -o "\`$1[^\`]*\`" | tr -d '`' |
+	sed -n '/^### When you upgrade/,/^## /p' "$project/NEWS.md" | grep -o "\`$1[^\`]*\`" | tr -d '`' |
 		sed -n '1s/^/$ /p' | grep .
 }
 
