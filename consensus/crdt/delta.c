@@ -136,7 +136,8 @@ enum {
 enum {
 	DELTA_ELEMENTS = 1,
 	DELTA_TOMBSTONES = 2,
-	DELTA_PRIORITY = 3
+	DELTA_PRIORITY = 3,
+	DELTA_NONCE = 2047 /* go-ds-crdt has no such field. */
 };
 enum {
 	ELEMENT_KEY = 1,
@@ -182,6 +183,8 @@ int block_encode(const struct delta *d, struct cid *links, size_t n_links, struc
 	put_entries(&w, DELTA_TOMBSTONES, d->tombstones, d->n_tombstones);
 	if (d->priority > 0)
 		pb_put_uint(&w, DELTA_PRIORITY, d->priority);
+	if (d->nonce > 0)
+		pb_put_uint(&w, DELTA_NONCE, d->nonce);
 	pb_embed(&w, NODE_DATA, from);
 	if (w.error == 0 && out->len - w.before > BLOCK_BYTES_MAX)
 		w.error = -EFBIG;

@@ -17,6 +17,7 @@
 #define DELTA_BATCH_MAX (1u << 20)
 #define BLOCK_BYTES_MAX (2u << 20) /* bytes; bitswap cannot transfer larger blocks */
 #define BLOCK_LINKS_MAX 16384
+#define DELTA_NONCE_BYTES_MAX 12 /* with its tag */
 
 struct delta_entry {
 	/* "/" + base32 of a CID, or any other text that a peer wrote; not terminated. */
@@ -34,6 +35,9 @@ struct delta {
 	struct delta_entry *tombstones;
 	size_t n_tombstones;
 	uint64_t priority; /* height of the block */
+	/* Unless it is 0, it is written to make the block differ from others with the same change.
+	 * Readers ignore it. */
+	uint64_t nonce;
 };
 
 /* Encoded size of one entry within a delta, including tag and length. */

@@ -12,6 +12,7 @@
 #include "store/names_later.h"
 #include "store/pages.h"
 #include "store/pinset.h"
+#include "util/clock.h"
 #include "util/path.h"
 
 #define LOG_AREA "crdt"
@@ -188,6 +189,9 @@ static int apply_some(struct store_txn *t, const uint8_t *ops, struct bulk_mark 
 
 	if (r < 0)
 		return r;
+	/* A dump can be imported again on the same heads, such as none after a reset. The pins of
+	 * an equal block would stay removed if the cluster has removed them since. */
+	d.nonce = (uint64_t)clock_now_ns();
 	page_budget_begin(&pages, t);
 	while (pages.left > 0 && next.offset < next.end && !local_full(&d)) {
 		r = apply_op(&d, ops + next.offset, next.end - next.offset, &pages);

@@ -140,7 +140,7 @@ int local_put(struct local_delta *d, const struct cid *cid, const void *value, s
 	struct sortkey sk;
 	struct key_row row;
 	uint64_t serial;
-	size_t other = ENTRY_BYTES_MAX + d->n_links * LINK_BYTES_MAX;
+	size_t other = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + d->n_links * LINK_BYTES_MAX;
 	int r = 0;
 
 	sortkey_of_cid(cid->bytes, cid->len, &sk);
@@ -345,6 +345,7 @@ int local_finish(struct local_delta *d, struct cid *ret_head)
 	r = delta_draft_read(&d->draft, d->height, &delta);
 	if (r < 0)
 		return r;
+	delta.nonce = d->nonce;
 	r = block_encode(&delta, d->links, d->n_links, &block);
 	if (r < 0)
 		goto out_free;
@@ -368,9 +369,13 @@ out_free:
 int local_cut(struct local_delta *d)
 {
 	struct store_txn *t = d->t;
+	const uint64_t nonce = d->nonce;
 	struct cid head;
 	int r = local_finish(d, &head);
 
 	local_clear(d);
-	return r < 0 ? r : local_begin(d, t);
+	if (r == 0)
+		r = local_begin(d, t);
+	d->nonce = nonce;
+	return r;
 }

@@ -18,6 +18,7 @@ struct local_delta {
 	struct store_txn *t;
 	uint64_t number; /* number of the next block; assigned with its first entry */
 	uint64_t height;
+	uint64_t nonce; /* The caller may set it after local_begin, see struct delta. */
 	struct cid *links;
 	size_t n_links;
 	uint64_t last_link; /* number of the last linked block; links are sorted by number */

@@ -137,6 +137,22 @@ same_everywhere() {
 	wait_for 30 same_everywhere
 }
 
+@test "a dump brings a pin back that the cluster has removed since the same dump was imported on the same history" {
+	local cid
+	cid=$(cid_of again1)
+	dump_lines 1 again >"$BATS_TEST_TMPDIR/dump"
+	for _ in 1 2; do
+		host_unplug 3
+		rm -r "$(mnt 3)/state"
+		import_dump "$BATS_TEST_TMPDIR/dump" "$(mnt 3)"
+		host_plug 3
+		wait_for 60 everybody_has "$cid"
+		wait_for 60 same_everywhere
+		rm "$(mnt 2)/pins/$cid.json"
+		wait_for 30 nobody_has "$cid"
+	done
+}
+
 @test "many pins that one peer removes are in a dump on the others" {
 	batch_lines 400 many >"$BATS_TEST_TMPDIR/batch"
 	cp "$BATS_TEST_TMPDIR/batch" "$(mnt 3)/batch"
