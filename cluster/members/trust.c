@@ -137,7 +137,8 @@ static int write_removed(const struct cluster *c, const struct peer_entry *x, st
 	return buf_printf(out,
 			  "peer %s was removed, but can still change all pins: if others control "
 			  "that machine, set a new cluster.secret, or consensus.crdt.trusted_peers "
-			  "without it, on all peers (\"Shut out a host\" in docs/operating.md)\n",
+			  "without it, on all peers (\"Shut out a machine\" in "
+			  "docs/operating.md)\n",
 			  peerid_text(&x->peer).s);
 }
 

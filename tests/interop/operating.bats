@@ -48,18 +48,18 @@ see_each_other() {
 @test "the cluster secret is changed on one peer after the other" {
 	local old n
 	old=$(jq -r .cluster.secret "$(cfg 1)/service.json")
-	commands "Change the cluster secret" | grep umask | type_as alice
+	commands "Without invitations" | grep umask | type_as alice
 	for n in 2 3; do
 		cp "$(home_of 1)/secret" "$(home_of "$n")/secret"
 	done
 	for n in 1 2 3; do
 		host_of[alice]=$n
-		commands "Change the cluster secret" | grep -v "umask\|jq" | type_as alice
+		commands "Without invitations" | grep -v "umask\|jq" | type_as alice
 		touch "$(mnt "$n")/pins/$(cid_of "secret $n").json"
 	done
 	host_of[alice]=1
 	wait_for 30 see_each_other 1 2 3
-	commands "Change the cluster secret" | grep jq | type_as alice | grep "$(peer_id 3)"
+	commands "Without invitations" | grep jq | type_as alice | grep "$(peer_id 3)"
 	for n in 1 2 3; do
 		wait_for 30 ours_has 1 "$(cid_of "secret $n")"
 		[ "$(jq -r .cluster.secret "$(cfg "$n")/service.json")" != "$old" ]
@@ -126,7 +126,7 @@ knows_groups() {
 	wait_for 20 see_each_other 4 5
 	wait_for 20 knows_groups 4 2
 	host_of[alice]=4
-	commands "Restore a backup to a new cluster" | type_as alice
+	page=$project/docs/recovery.md commands "From the repository of an old Kubo" | type_as alice
 	[ "$(jq .pins "$(mnt 4)/state/info.json")" = "$(wc -l <"$(home_of 4)/pins.json")" ]
 	[ "$(jq -r '.allocations[]' "$(mnt 4)/pins/$(cid_of "two 1").json" | sort)" = "$({
 		peer_id 4
@@ -143,9 +143,7 @@ knows_groups() {
 		>"$(mnt 1)/pins/$(cid_of "drained").json"
 	wait_for 20 grep "$drained" "$(mnt 3)/state/export"
 	host_of[alice]=1
-	commands "Take a host out of service" | sed "s/12D3KooWCarol/$drained/g; s/echo carol/echo host3/" >"$BATS_TEST_TMPDIR/commands"
-	type_as alice <"$BATS_TEST_TMPDIR/commands"
-	type_as carol <"$BATS_TEST_TMPDIR/commands"
+	commands "Remove a machine" | sed "s/echo carol-pc/echo host3/" | type_as carol
 	fails grep "$drained" "$(mnt 1)/state/export"
 	ours_start 3
 	wait_for 20 see_each_other 1 2 3
@@ -153,15 +151,13 @@ knows_groups() {
 }
 
 @test "the pins of a lost host are reallocated" {
-	page=$project/docs/recovery.md
 	wait_for 20 knows_groups 1 3
 	echo '{"replication_factor_min":2,"replication_factor_max":2,"user_allocations":["'"$(peer_id 3)"'"]}' \
 		>"$(mnt 1)/pins/$(cid_of "on 3").json"
 	grep "$(peer_id 3)" "$(mnt 1)/state/export"
 	pinfs_kill9 "$(mnt 3)"
 	wait_for 30 grep "fewer live copies" "$(mnt 1)/health/problems"
-	host_of[alice]=1
-	commands "Copies of content after the loss of a host" | type_as alice
+	echo 1 >"$(mnt 1)/peers/repin"
 	fails grep "$(peer_id 3)" "$(mnt 1)/state/export"
 	wait_for 10 fails grep "fewer live copies" "$(mnt 1)/health/problems"
 }

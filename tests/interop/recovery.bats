@@ -29,6 +29,7 @@ setup_file() {
 	removed=$(cid_of "pin 1")
 	rm "$(mnt 1)/pins/$removed.json"
 	commands Backup | type_as alice
+	commands "Bring back removed pins" | type_as alice
 	[ -s "$(mnt 1)/pins/$removed.json" ]
 	wait_for 10 agree 1 2 3
 	cmp "$(home_of 1)/pins.json" <(grep -vF "$removed" "$(mnt 2)/state/export")
@@ -72,21 +73,21 @@ answered() {
 	is_blank 4
 
 	stage "health/problems has the commands that save the pins"
-	text=$(commands "Two of three are lost" | sed -n 's,~/pinfs/,,; s/^alice\$ //p' | paste -sd ';')
+	text=$(commands "Two of three peers are lost" | sed -n 's,~/pinfs/,,; s/^alice\$ //p' | paste -sd ';')
 	wait_for 40 grep -F "${text//;/; }" "$(mnt 1)/health/problems"
 
 	stage "the remaining member starts a new cluster with its pins"
-	commands "Two of three are lost" | type_as alice
+	commands "Two of three peers are lost" | type_as alice
 	wait_for 10 leads 1
 	cmp "$BATS_TEST_TMPDIR/before" "$(mnt 1)/state/export"
 	[ -e "$(cfg 1)/raft.old.0/pinset.json" ]
 	touch "$(mnt 1)/pins/$(cid_of anew).json"
 
 	stage "the other members are emptied and join it"
-	commands "Two of three are lost" | type_as bob
+	commands "Two of three peers are lost" | type_as bob
 	wait_for 30 has_vote 2
 	host_of[bob]=3
-	commands "Two of three are lost" | type_as bob
+	commands "Two of three peers are lost" | type_as bob
 	wait_for 30 has_vote 3
 	wait_for 10 agree 1 2 3
 	ours_has 3 "$(cid_of anew)"

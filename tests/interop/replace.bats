@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
-# Runs the procedure in docs/joining.md: the Go peers of a running cluster are replaced by pinfs one at a
+# Runs the procedure in docs/replacing.md: the Go peers of a running cluster are replaced by pinfs one at a
 # time, while pins change, and back.
 # shellcheck disable=SC2154 # what common sets
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts
 
-page=$project/docs/joining.md
+page=$project/docs/replacing.md
 
 setup_file() {
 	journey_begin
@@ -42,12 +42,12 @@ typed() {
 	local line
 	line=$(grep -o -m 1 "\`$2[^\`]*" "$page" | head -n 1)
 	line=${line#\`}
-	on "$1" timeout 20 bash -c "${line//MOUNTPOINT/$(mnt "$1")}"
+	on "$1" timeout 20 bash -c "${line//\~\/pinfs/$(mnt "$1")}"
 }
 
 # may_go_on N: whether the condition on the page for continuing after host N is met.
 may_go_on() {
-	typed "$1" "cat MOUNTPOINT/health/ready" | grep -x 1
+	typed "$1" "cat ~/pinfs/health/ready" | grep -x 1
 }
 
 # replace N: what the page says, for one peer.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Three Go peers in raft mode are killed under load, and pinfs takes their place on their folders, as
-# docs/joining.md says; then they run again. None of them needs Kubo here.
+# docs/replacing.md says; then they run again. None of them needs Kubo here.
 # shellcheck disable=SC2154 # what common sets
 # bats file_tags=root
 load ../bats/lib/common

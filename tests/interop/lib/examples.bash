@@ -110,9 +110,10 @@ type_command() {
 	esac
 }
 
-# page_open PAGE: reads the commands of the page, which the next two functions run in order.
+# page_open PAGE [HEADING]: reads the commands of the page, or those between that heading and the next one. The next two
+# functions run them in order.
 page_open() {
-	local line inside='' begun='' prompt='^(alice|bob)\$ (.*)'
+	local line inside='' begun='' prompt='^(alice|bob|carol|dave)\$ (.*)'
 	typists=() commands=() outputs=() next=0
 	while IFS= read -r line; do
 		if [[ $line == '```'* ]]; then
@@ -127,7 +128,8 @@ page_open() {
 			echo "$1 has an example without the prompt of alice or bob: $line"
 			return 1
 		fi
-	done <"$project/$1"
+	done < <(awk -v wanted="${2:-}" '/^###? / { heading = substr($0, length($1) + 2) } wanted == "" || heading == wanted' "$project/$1")
+	[ "${#commands[@]}" -gt 0 ]
 }
 
 # type_until TEXT: runs the commands before the next one that contains the text. Fails if there is no such command.

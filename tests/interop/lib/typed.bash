@@ -2,10 +2,10 @@
 # Types the commands of a page in docs/ as they are printed there. Load it after hosts. $page is the page, and
 # host_of[alice] the number of alice's host.
 
-# commands HEADING: prints the commands of that section, each with the name of its user.
+# commands HEADING: prints the commands below that heading and before the next one, each with the name of its user.
 commands() {
-	awk -v heading="## $1" '
-		/^## / { inside = $0 == heading }
+	awk -v heading="$1" '
+		sub(/^###? /, "") { inside = $0 == heading }
 		/^```/ { code = !code; next }
 		inside && code' "$page"
 }

@@ -1,0 +1,164 @@
+#!/usr/bin/env bats
+# The procedures of docs/joining.md, operating.md and recovery.md work as they are printed, on machines with the default
+# configuration and with folders in files/. lib/examples.bash reads them from the pages, and compares their output.
+# shellcheck disable=SC2154,SC2016,SC2034 # The libraries set and read these variables, and the shells of the users expand the commands.
+# bats file_tags=root,long
+load ../bats/lib/common
+load ../bats/lib/source
+load lib/hosts
+load lib/examples
+
+machine_of+=([carol]=3 [dave]=4)
+account_of+=([carol]=user [dave]=other)
+
+setup_file() {
+	journey_begin
+	for n in 1 2 3 4; do
+		host_add "$n"
+	done
+}
+
+setup() {
+	skip_without_kubo
+	accounts_there || skip "there are no ordinary users"
+	users_make
+}
+
+teardown() {
+	journey_log
+	for who in "${!machine_of[@]}"; do
+		stop "$who"
+	done
+}
+
+# follow PAGE HEADING: runs the commands of that section.
+follow() {
+	stage "$1: $2"
+	page_open "docs/$1" "$2"
+	type_rest
+}
+
+# join WHO: the machine joins with the last invitation that was printed.
+join() {
+	start "$1" "./run --join $invitation" 'Joined: ...'
+}
+
+two_machines() {
+	follow joining.md "A second machine"
+	follow joining.md "What happens to files/"
+}
+
+# has_copies WHO COPIES FOLDER
+has_copies() {
+	prints "$1" "grep ' $3\$' ~/pinfs/status/copies" "$2 bafy... $3"
+}
+
+# store_only_on WHO FOLDER: makes a folder whose only copy is on that machine.
+store_only_on() {
+	at "$1" "mkdir ~/pinfs/files/$2; echo $2 >~/pinfs/files/$2/file; sync ~/pinfs/files/"
+	wait_for 30 at "$1" "jq '.replication_factor_min = 1 | .replication_factor_max = 1 | .allocations = [\"$1-pc\"]' \
+		~/pinfs/by-name/$2/*.json >~/pin.json; cp ~/pin.json ~/pinfs/by-name/$2/*.json"
+	wait_for 30 has_copies alice 1/1 "$2"
+	wait_for 30 fails at alice "ipfs pin ls --type recursive \$(jq -r .cid ~/pinfs/by-name/$2/*.json)"
+	wait_for 30 at alice 'ipfs repo gc'
+}
+
+# forget WHO: stops the machine, and deletes its peer and its Kubo repository.
+forget() {
+	stop "$1"
+	at "$1" 'rm -r ~/.ipfs-cluster ~/.ipfs ~/.local/share/pinfs'
+}
+
+@test "files and pins are backed up, and restored to their cluster and to a new one" {
+	two_machines
+	wait_for 30 at alice 'echo 1 photos >~/pinfs/status/copies'
+	at alice 'touch ~/pinfs/pins/bafkqablimvwgy3y.json'
+	follow recovery.md Backup
+
+	at alice 'rm ~/pinfs/files/photos/hello.txt; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
+	follow recovery.md "Restore files"
+	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
+
+	at alice 'rm ~/pinfs/pins/bafkqablimvwgy3y.json; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
+	follow recovery.md "Restore the pinset"
+	wait_for 30 prints bob 'ls ~/pinfs/files/photos' hello.txt
+	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
+
+	stage "all machines are lost"
+	forget alice
+	forget bob
+	page_open docs/joining.md "A second machine"
+	type_until mkdir
+	follow recovery.md "From the backup of the files"
+	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
+	wait_for 30 has_copies bob 1/1 photos
+	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
+}
+
+@test "a lost machine is replaced, and the secret is changed" {
+	two_machines
+	join carol
+	wait_for 30 has_copies alice 3/3 photos
+	stop carol
+	follow recovery.md "Replace a lost machine"
+
+	stop dave
+	stop bob
+	stop alice
+	at alice 'cd ~/src/pinfs'
+	follow operating.md "Change the cluster secret"
+	at alice 'echo later >~/pinfs/files/photos/later'
+	wait_for 60 prints bob 'cat ~/pinfs/files/photos/later' later
+}
+
+@test "a machine with the only copy of a folder is removed, also if too few machines remain" {
+	start alice ./run ''
+	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
+	join carol
+	store_only_on carol letters
+	at carol 'mkdir ~/pinfs/files/photos; echo 1 >~/pinfs/files/photos/file; sync ~/pinfs/files/'
+	wait_for 30 at carol 'echo 2 photos >~/pinfs/status/copies'
+	at carol 'echo 2 >~/pinfs/files/photos/file'
+
+	page_open docs/operating.md "Remove a machine"
+	type_until peers/remove
+	run -1 at carol "${commands[next]}"
+	[[ $output == *"No space left on device"* ]]
+	follow operating.md "If too few machines remain"
+	follow operating.md "Remove a machine"
+	stop carol
+	prints alice 'cat ~/pinfs/files/{letters/file,photos/file,photos~versions/*/file}' $'letters\n2\n1'
+}
+
+@test "a folder whose only copy was on a lost machine returns from the backup" {
+	start alice ./run ''
+	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
+	join carol
+	store_only_on carol photos
+	follow recovery.md Backup
+	wait_for 30 at alice 'ipfs repo gc'
+	stop carol
+	at alice 'echo carol-pc >~/pinfs/peers/remove'
+	has_copies alice 0/1 photos
+	follow recovery.md "Folders that have lost all copies"
+	wait_for 30 has_copies alice 1/1 photos
+	prints alice 'cat ~/pinfs/files/photos/file' photos
+}
+
+@test "in raft mode, a machine with the only copy of a folder is removed, and so is a lost one" {
+	skip_without_raft
+	at alice 'src/pinfs/run --init --consensus raft'
+	two_machines
+	join carol
+	store_only_on carol letters
+	follow operating.md "Remove a machine"
+	forget carol
+	prints alice 'cat ~/pinfs/files/letters/file' letters
+
+	join carol
+	wait_for 30 has_copies alice 3/3 photos
+	stop carol
+	wait_for 60 at alice 'grep "^carol-pc *down" ~/pinfs/peers/list'
+	follow recovery.md "One of three peers is lost"
+	at alice '[ "$(jq ".peerset | length" ~/pinfs/state/info.json)" = 2 ]'
+}
