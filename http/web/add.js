@@ -2,12 +2,11 @@
 import { change, CHANGED } from './changes.js';
 import { copiesField, expiryField, readOptions } from './options.js';
 import { act, button, element, fail, filePicker, openDialog, say, update } from './page.js';
-import { address, forEach, json, OWN_PAGE, refusal } from './peer.js';
+import { forEach, json, sendWithProgress } from './peer.js';
 import { count, listed, number, size } from './words.js';
 
 const NOTES_MAX = 3;
 const TABLE = 'cid,name\n';
-const uploads = new Set();
 let takeFiles; // of the open dialog
 
 export function openAdd() {
@@ -160,7 +159,6 @@ async function work(items, nameOf, add) {
 
 	if (items.length === 0)
 		return;
-	uploads.add(node);
 	document.getElementById('uploads').append(node);
 	try {
 		await forEach(items, async (item) => {
@@ -183,75 +181,25 @@ async function work(items, nameOf, add) {
 			retry: { text: added > 0 ? `Add the other ${number(rest.length)}` : 'Try again', run: () => work(rest, nameOf, add) },
 		}));
 	} finally {
-		uploads.delete(node);
 		node.remove();
 	}
 }
 
-/** Returns the warning of the peer, if there is one. fetch does not report the progress. */
-function send(parts, query, signal, progress) {
+/** Returns the warning of the peer, if there is one. */
+async function send(parts, query, signal, progress) {
 	const form = new FormData();
-	const request = new XMLHttpRequest();
+	const path = `add?${new URLSearchParams({ 'cid-version': 1, 'stream-channels': false, ...query })}`;
 
-	for (const [path, file] of parts)
-		form.append('file', file, encodeURIComponent(path)); // the peer decodes it
-	return new Promise((done, failed) => {
-		request.open('POST', address(`add?${new URLSearchParams({ 'cid-version': 1, 'stream-channels': false, ...query })}`));
-		request.upload.addEventListener('progress', (event) => progress(event.loaded));
-		request.addEventListener('load', () => request.status < 300 ? done(JSON.parse(request.responseText).at(-1)?.warning)
-			: failed(refusal(request.status, request.statusText, request.getResponseHeader('Content-Type'), request.responseText)));
-		request.addEventListener('error', () => failed(new Error('The upload was interrupted: the peer does not answer.')));
-		request.addEventListener('abort', () => failed(new Error('The upload was cancelled.')));
-		signal.addEventListener('abort', () => request.abort());
-		request.setRequestHeader(...Object.entries(OWN_PAGE)[0]);
-		request.send(form);
-	});
+	for (const [name, file] of parts)
+		form.append('file', file, encodeURIComponent(name)); // the peer decodes it
+	return JSON.parse(await sendWithProgress('POST', path, form, signal, progress)).at(-1)?.warning;
 }
 
-/** The files in what was dropped, with their paths. */
-async function dropped(entries) {
-	const files = [];
+/** Offers to pin what was dropped. @dropped: a promise of the files, as drops.js describes it. */
+export async function addDropped(dropped) {
+	if (!takeFiles)
+		openAdd();
+	const take = takeFiles;
 
-	async function walk(entry) {
-		if (entry.isFile) {
-			files.push([entry.fullPath.slice(1), await new Promise((done, failed) => entry.file(done, failed))]);
-			return;
-		}
-		const reader = entry.createReader();
-
-		for (;;) { // returns at most 100 at once
-			const some = await new Promise((done, failed) => reader.readEntries(done, failed));
-
-			if (some.length === 0)
-				break;
-			for (const each of some)
-				await walk(each);
-		}
-	}
-	for (const entry of entries)
-		await walk(entry);
-	return files;
-}
-
-/** Files can be dropped anywhere. */
-export function acceptDrops() {
-	addEventListener('dragover', (event) => event.preventDefault());
-	addEventListener('drop', async (event) => {
-		event.preventDefault();
-		// after the event, they are not available any more
-		const items = [...event.dataTransfer.items].map((item) => [item.webkitGetAsEntry(), item.getAsFile()]).filter(([entry]) => entry);
-
-		if (items.length === 0)
-			return;
-		if (!takeFiles)
-			openAdd();
-		const take = takeFiles;
-
-		take(items.filter(([entry]) => entry.isFile).map(([, file]) => [file.name, file]));
-		take(await dropped(items.map(([entry]) => entry).filter((entry) => entry.isDirectory)));
-	});
-	addEventListener('beforeunload', (event) => {
-		if (uploads.size > 0)
-			event.preventDefault();
-	});
+	take((await dropped).filter(([, file]) => file));
 }

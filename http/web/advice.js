@@ -25,12 +25,12 @@ const REMEDIES = [
 	[/see health\/problems/, 'see the problems', PLACES.overview],
 	[/(?:copy|write) [a-z ]*dump to state\/import/, 'restore a backup', PLACES.backup],
 	[/: if this is wanted, use rm -r state/, ''],
-	[/run: rm (.+)/, 'delete the file $1 on the computer of the peer'],
+	[/run: rm (.+)/, 'delete the file $1 on the machine of the peer'],
 ];
 
 /** Texts of programs for programs, in the errors of Kubo, of ipfs-cluster-service and of browsers. */
 const WORDS = [
-	[/^(?:Failed to fetch|Load failed|NetworkError.*)$/, 'The peer does not answer. Check that it is running, and that this computer is connected.'],
+	[/^(?:Failed to fetch|Load failed|NetworkError.*)$/, 'The peer does not answer. Check that it is running, and that this machine is connected.'],
 	[/^this host name may belong to another site: .*/, () => 'The peer has no password, and another site could use the address '
 		+ `${globalThis.location?.origin} to change your pins. In the section api.restapi of service.json, set `
 		+ '"basic_auth_credentials", or add this address to "cors_allowed_origins". Then restart the peer.'],
@@ -42,7 +42,7 @@ const WORDS = [
 	[/not enough peers to allocate CID\. Needed at least: (\d+)\..* candidates: (\d+)\..*/,
 		'More copies are wanted than peers can take them: at least $1 more, and peers that can take one: $2'],
 	[/(?:Kubo does not answer, pins stay queued|waiting for Kubo): |(?:Post|Get) "[^"]*": (?=dial tcp|i\/o timeout|EOF|unexpected EOF|connection reset)/,
-		'Kubo does not answer. This IPFS node stores the content; pinfs-kubo or ./run --kubo starts or installs it on the computer of the peer: '],
+		'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer. The error was: '],
 	[/\. Kubo is the IPFS node that stores the content: .*/, ''],
 	[/pins with fewer live copies than replication_factor_min/, 'pins with too few copies'],
 	[/pins in error/, 'failed pins'],
@@ -57,7 +57,7 @@ const WORDS = [
 	[/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) => new Date(time).toLocaleString()],
 ];
 
-/** Parts of a text that only help on the computer of the peer. */
+/** Parts of a text that only help on the machine of the peer. */
 const COMMANDS = /(?<![\w./~-])(?:(?:status|state|peers|health|ipfs|backups)\/|(?:echo|rm|cp) )/;
 
 /** Returns the text for a person, and if there is one, a link or an action { text, method, path } that helps. */
@@ -82,6 +82,6 @@ export function advice(text) {
 
 	text = useful.join(' ').replace(/[;. ]+$/, '').replace(/^[a-z]+(?= )/, (word) => word[0].toUpperCase() + word.slice(1));
 	if (useful.length < parts.length)
-		text += `${text && '. '}This can only be solved on the computer of the peer: see its manual`;
+		text += `${text && '. '}This can only be solved on the machine of the peer: see its manual`;
 	return { text: `${text}.`, ...help };
 }

@@ -1,30 +1,36 @@
 // Chooses the page by the fragment of the address.
-import { acceptDrops } from './add.js';
+import { addDropped } from './add.js';
 import * as backup from './backup.js';
+import { acceptDrops } from './drops.js';
+import * as files from './files.js';
 import * as overview from './overview.js';
-import { fail, say } from './page.js';
+import { closeDialogs, fail, say } from './page.js';
 import { json } from './peer.js';
 import * as peers from './peers.js';
 import * as pins from './pins.js';
 
-const pages = { overview, pins, peers, backup };
+const pages = { files, overview, pins, peers, backup };
 const main = document.getElementById('main');
 let peer = '';
+let first; // the page of the bare address, once that is known
 let page;
 let leave;
 let change; // shows another query on the same page
 
 function showTitle() {
-	document.title = [main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – ');
+	document.title = [main.dataset.place, main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – ');
 }
 
 function open() {
 	const [name, text] = location.hash.slice(1).split('?');
 	const query = new URLSearchParams(text);
-	const wanted = pages[name] || overview;
+	const wanted = Object.hasOwn(pages, name) ? pages[name] : first;
 
+	if (!wanted)
+		return;
 	if (wanted === page && change) {
 		change(query);
+		showTitle();
 		return;
 	}
 	if (page)
@@ -32,29 +38,43 @@ function open() {
 	page = wanted;
 	leave?.abort();
 	leave = new AbortController();
-	for (const dialog of document.querySelectorAll('dialog'))
-		dialog.close();
+	closeDialogs();
 	say('');
-	for (const link of document.querySelectorAll('nav a')) {
+	for (const link of document.querySelectorAll('header nav a')) {
 		const present = pages[link.hash.slice(1)] === page;
 
 		link.ariaCurrent = present ? 'page' : null;
 		if (present)
 			main.ariaLabel = link.textContent;
 	}
-	showTitle();
+	delete main.dataset.place;
 	main.replaceChildren();
 	change = page.show(main, query, leave.signal);
+	showTitle();
+}
+
+/** "Files" is the first page if the cluster has folders. */
+async function arrange() {
+	try {
+		const state = await json('GET', 'web/state');
+
+		document.getElementById('read-only').hidden = !state.read_only;
+		document.body.classList.toggle('read-only', Boolean(state.read_only));
+		if (state.files)
+			first = files;
+	} finally {
+		first ??= overview;
+		if (first === overview)
+			document.querySelector('header [href="#overview"]').after(document.querySelector('header [href="#files"]'));
+		if (!page)
+			open();
+	}
 }
 
 async function showName() {
 	const { peername, id } = await json('GET', 'id');
 
-	const { read_only: isReadOnly } = await json('GET', 'web/state');
-
 	document.getElementById('peer').textContent = peer = peername || id;
-	document.getElementById('read-only').hidden = !isReadOnly;
-	document.body.classList.toggle('read-only', Boolean(isReadOnly));
 	showTitle();
 }
 
@@ -63,6 +83,7 @@ document.querySelector('.skip').addEventListener('click', (event) => {
 	main.focus();
 });
 addEventListener('hashchange', open);
-acceptDrops();
+acceptDrops((dropped) => page && addDropped(dropped).catch(fail));
 open();
+arrange().catch(fail);
 showName().catch(fail);

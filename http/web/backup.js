@@ -26,7 +26,7 @@ export function show(main, query, signal) {
 			say('The backup was made. It is kept until you delete its file.');
 		})),
 	element('p', { class: 'muted' }, 'A backup has all pins of the cluster, but not their content. The peer makes one before every large change.'),
-	element('p', { class: 'muted' }, 'To back up the files themselves, copy them on a member, with the slash: ',
+	element('p', { class: 'muted' }, 'To back up the files themselves, run this on one of the machines, with the slashes: ',
 		element('code', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/')),
 	backups,
 	element('div', { class: 'row' }, filePicker('Restore a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },

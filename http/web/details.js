@@ -1,10 +1,11 @@
 // A dialog with all that is known of a pin: its options, and its state on every peer.
 import { CHANGED } from './changes.js';
-import { folder, share } from './folder.js';
-import { button, contentLink, element, fail, identifier, openDialog, say, showRows, state, table, time, update } from './page.js';
+import { folder } from './folder.js';
+import { button, closeDialogs, contentLink, element, fail, identifier, openDialog, say, showRows, state, table, time, update } from './page.js';
 import { ignore, json, keep } from './peer.js';
 import { editPins, retryPins, unpinAll } from './selection.js';
-import { clock, date, fromNow, number, shortId, size } from './words.js';
+import { share } from './share.js';
+import { date, fromNow, moment, number, shortId, size } from './words.js';
 
 const COLUMNS = ['Peer', 'Status', 'Since'];
 const VERSIONS_MAX = 100;
@@ -12,7 +13,7 @@ const VERSIONS_MAX = 100;
 /** Opens the dialog, and returns it. @closed: called when it is closed. */
 export function details(cid, signal, closed) {
 	const facts = element('dl', { class: 'facts' });
-	const members = table('Status on each peer', COLUMNS);
+	const holders = table('Status on each peer', COLUMNS);
 	const here = new AbortController();
 	let pin = { cid, name: '' };
 
@@ -20,14 +21,14 @@ export function details(cid, signal, closed) {
 	const content = element('div', {});
 	const versions = element('div', {});
 	const tools = element('div', { class: 'row', hidden: true }, open,
-		button('Link for others', '', () => share(pin)),
+		button('Share a link', '', () => share(pin, { href: contentLink(cid, pin.name).getAttribute('href'), download: pin.name || true })),
 		button('Retry', 'edits', () => retryPins([cid])),
 		button('Edit', 'edits', () => editPins([pin], () => load())),
 		button('Unpin', 'danger edits', async () => {
 			await unpinAll([pin]);
 			box.close();
 		}));
-	const box = openDialog('Pin', [facts, tools, content, versions, members], () => {
+	const box = openDialog('Pin', [facts, tools, content, versions, holders], () => {
 		here.abort();
 		closed();
 	});
@@ -45,13 +46,13 @@ export function details(cid, signal, closed) {
 		update(facts, Object.entries({
 			CID: identifier(cid, 'CID'),
 			Changed: date(pin.timestamp),
-			Expires: date(pin.expire_at),
+			[replaced ? 'Kept until' : 'Expires']: date(pin.expire_at),
 			Copies: copies(pin, Object.values(peers)),
 			Mode: pin.mode === 'direct' ? 'only this block, without what it links to' : '',
-			'Earlier version': replaced && `replaced ${fromNow(replaced)}`,
+			'Earlier version': replaced && `It was replaced or removed ${fromNow(replaced)}.`,
 			...metadata,
 		}).filter(([, value]) => value).map(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]));
-		showRows(members.tBodies[0], Object.entries(peers).sort(([, a], [, b]) => a.peername.localeCompare(b.peername)),
+		showRows(holders.tBodies[0], Object.entries(peers).sort(([, a], [, b]) => a.peername.localeCompare(b.peername)),
 			([id]) => id, ([id, peer]) => [
 				['name', peer.peername || shortId(id)], ['status', state(peer.status, peer.error)], ['time', time(peer.timestamp)]]);
 	}
@@ -81,8 +82,7 @@ export function details(cid, signal, closed) {
 		await load().catch((error) => {
 			if (error.status !== 404)
 				throw error;
-			for (const dialog of [...document.querySelectorAll('dialog')].reverse())
-				dialog.close(); // also "Edit"
+			closeDialogs(); // also "Edit"
 			dispatchEvent(new Event(CHANGED));
 			say(`${pin.name || 'This content'} is not pinned any more.`);
 		});
@@ -100,7 +100,7 @@ export function details(cid, signal, closed) {
 }
 
 function versionText({ replaced }) {
-	return replaced ? `until ${clock(replaced)}` : 'present version';
+	return replaced ? `earlier version, replaced on ${moment(replaced)}` : 'present version';
 }
 
 function copies({ replication_factor_min: min, replication_factor_max: max }, peers) {

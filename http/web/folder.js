@@ -1,10 +1,9 @@
-// What is in a pin: its folders and files, its earlier versions, and a link for others.
-import { button, contentLink, copy, element, openDialog, showRows, table, update } from './page.js';
+// What is in a pin: its folders and files.
+import { button, contentLink, element, showRows, table, update } from './page.js';
 import { json } from './peer.js';
 import { size } from './words.js';
 
 const FOLDER = 1; // Kubo's type of an entry
-const GATEWAY = 'https://dweb.link'; // unless the user has set another one
 
 /** A table of the files in the folder @cid, in which folders can be opened. */
 export async function folder(cid, signal) {
@@ -27,24 +26,4 @@ export async function folder(cid, signal) {
 
 	await open('');
 	return [place, list];
-}
-
-/** Shows a link that works without this page. */
-export function share({ cid, name }) {
-	const gateway = element('input', { type: 'url', required: true, value: localStorage.getItem('gateway') || GATEWAY, input: show });
-	const link = element('input', { readonly: true });
-
-	function show() {
-		link.value = `${gateway.value.replace(/\/+$/, '')}/ipfs/${cid}${name ? `?${new URLSearchParams({ filename: name })}` : ''}`;
-	}
-
-	show();
-	openDialog('Link for others', element('form', { class: 'fields', submit: (event) => event.preventDefault() },
-		element('label', { class: 'wide' }, 'Link', link),
-		element('label', { class: 'wide' }, 'Gateway: the web site that shows the content', gateway),
-		element('p', { class: 'muted wide' }, 'Everybody who has the link can open it, if this gateway can reach your peers.'),
-		button('Copy link', 'primary', async () => {
-			localStorage.setItem('gateway', gateway.value);
-			await copy(link.value, 'link');
-		})));
 }

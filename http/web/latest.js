@@ -59,8 +59,9 @@ function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpi
 	if (op === 'import')
 		return `Restored a backup: ${parts.map(([what, n]) => `${number(n)} ${what}`).join(', ') || 'nothing changed'}`;
 	const kinds = new Intl.ListFormat('en-GB').format(parts.map(([what]) => what));
+	const different = [...new Set(names)]; // a new version of a folder changes two pins with its name
 
-	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(names, total)}`;
+	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(different, total - names.length + different.length)}`;
 }
 
 function author({ op, peer, address, user, program }) {
@@ -69,6 +70,6 @@ function author({ op, peer, address, user, program }) {
 	if (op === 'expire')
 		return '';
 	if (op === 'merge')
-		return 'another member';
+		return 'another peer';
 	return peer || user || (address && !/^(?:127\.|::1)/.test(address) ? `${tool} at ${address}` : tool);
 }

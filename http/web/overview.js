@@ -1,5 +1,7 @@
-// Numbers of pins, problems, space and events, as they change.
+// Numbers of pins, conflicts, problems, space and events, as they change.
 import { advice } from './advice.js';
+import { conflictList } from './conflicts.js';
+import { addMachineButton } from './invite.js';
 import { latestChanges } from './latest.js';
 import { button, element, remedies, showRows, table, time, update } from './page.js';
 import { json, keep } from './peer.js';
@@ -17,7 +19,7 @@ const kinds = {
 };
 
 const FIRST_STEPS = `cp -r ~/site ~/pinfs/files/                      # stored in the cluster, as the pin "site"
-cat ~/pinfs/files/site/index.html                # the same on every member
+cat ~/pinfs/files/site/index.html                # the same on every machine
 rsync -a --delete ~/site/ ~/pinfs/files/site/    # a new version
 rm -r ~/pinfs/files/site`;
 
@@ -28,10 +30,10 @@ export function show(main, query, signal) {
 	const changes = latestChanges(signal);
 	const events = makeEvents();
 	const firstSteps = element('section', { hidden: true }, element('h2', {}, 'Store files'),
-		element('p', {}, 'The whole cluster stores what you copy to this folder on the computer of the peer:'),
+		element('p', {}, 'The cluster stores what you upload in ', element('a', { href: '#files' }, 'Files'), ', or copy to this folder on the machine of the peer:'),
 		element('pre', {}, FIRST_STEPS));
 
-	main.append(element('h2', { class: 'unseen' }, 'Numbers'), figures, firstSteps,
+	main.append(element('div', { class: 'bar' }, element('h2', {}, 'Overview'), addMachineButton('')), figures, firstSteps, conflictList(signal),
 		element('h2', {}, 'Copies'), copies, element('h2', {}, 'Problems'), problems,
 		changes.node, events.node);
 	let here; // the state of this peer, and all peers
@@ -39,7 +41,7 @@ export function show(main, query, signal) {
 
 	function refresh() {
 		const [state, peers] = here;
-		const pins = { ...state.pins, ...all, of: state.pins.of };
+		const pins = { ...state.pins, ...all, of: Math.max(state.pins.of - (all?.hidden ?? 0), 0) };
 		const down = peers.filter(({ up, maintenance }) => !up && !maintenance);
 		const ailing = peers.filter(({ up, error }) => up && error);
 		const failed = pins.pin_error + pins.cluster_error;
@@ -56,7 +58,7 @@ export function show(main, query, signal) {
 		refresh();
 	}, signal);
 	keep(async () => {
-		const pins = await json('GET', 'web/pins?sort=status&limit=1', { signal });
+		const pins = await json('GET', 'web/pins?sort=status&limit=1&versions=hide', { signal });
 
 		all = pins.known ? pins : all;
 		if (here)
@@ -67,17 +69,18 @@ export function show(main, query, signal) {
 	keep(changes.load, signal);
 }
 
-/** The pins are counted by their status in the whole cluster or, until that is known, on this peer. */
-function figuresOf({ free }, { of, pinned, sharded, pin_queued: queued, pinning, pin_error: failed, cluster_error: away }, peers) {
+/** The pins are counted by their status in the whole cluster without earlier versions or, until that is known, on this peer. */
+function figuresOf({ free, files }, { of, hidden, pinned, sharded, pin_queued: queued, pinning, pin_error: failed, cluster_error: away }, peers) {
 	const up = peers.filter((peer) => peer.up).length;
 
 	return [
-		['Pins', number(of), '#pins'], ['Pinned', number(pinned + sharded), '#pins?status=pinned'],
+		['Pins', number(of), '#pins', '', hidden > 0 ? `and ${count(hidden, 'earlier version')}` : hidden === undefined && files && 'including earlier versions'],
+		['Pinned', number(pinned + sharded), '#pins?status=pinned'],
 		['Waiting', number(queued + pinning), '#pins?status=queued,pinning'],
 		['Failed', number(failed + away), '#pins?status=error', failed + away > 0 ? 'bad' : ''],
 		['Peers', up < peers.length ? `${number(up)} of ${number(peers.length)}` : number(up), '#peers'], ['Free in Kubo', free === undefined ? 'unknown' : size(free), '#peers'],
-	].map(([name, text, href, kind]) => element('div', {}, element('dt', {}, name),
-		element('dd', {}, element('a', { href, class: kind, 'aria-label': `${name}: ${text}` }, text))));
+	].map(([name, text, href, kind, remark]) => element('div', {}, element('dt', {}, name),
+		element('dd', {}, element('a', { href, class: kind, 'aria-label': `${name}: ${text}` }, text)), remark && element('dd', {}, remark)));
 }
 
 /** Whether every pin has enough copies and, if not, what to do. */
@@ -89,10 +92,10 @@ function copiesOf({ of, too_few: few, pin_queued: queued, pinning }, failed, dow
 		element('ul', {}, [
 			queued + pinning > 0 && ailing.length === 0 && 'The peers are still copying. You need not do anything.',
 			ailing.length > 0 && `${listed(ailing.map(nameOf))} cannot make copies: see the problems.`,
-			failed > 0 && ['The content of some pins was not found. Switch on the computer that has it, then ', button('Retry', 'link edits', retryAllFailed), '.'],
+			failed > 0 && ['The content of some pins was not found. Switch on the machine that has it, then ', button('Retry', 'link edits', retryAllFailed), '.'],
 			down.length > 0 && [`Switch on ${listed(down.map(nameOf))}. If that is not possible, `,
 				button('replace the lost copies', 'link edits', replaceCopies), '.'],
-			queued + pinning + failed + down.length + ailing.length === 0 && ['There are fewer peers than wanted copies. Add a peer, or choose fewer copies with "Edit".'],
+			queued + pinning + failed + down.length + ailing.length === 0 && ['There are fewer peers than wanted copies. Add a machine, or choose fewer copies with "Edit".'],
 		].filter(Boolean).map((text) => element('li', {}, text))),
 	];
 }
@@ -162,9 +165,9 @@ function kind({ event, status }) {
 	return event === 'status' ? stateText(status) : kinds[event] || event.replaceAll('_', ' ');
 }
 
-/** Other members are numbers of pins or peers, and words for programs. */
-function subject({ name, cid, peer, peername, ...rest }) {
-	return name || (cid && shortId(cid)) || peername || (peer && shortId(peer))
+/** The other values are numbers of pins or peers, and words for programs. */
+function subject({ name, path, cid, peer, peername, ...rest }) {
+	return path || name || (cid && shortId(cid)) || peername || (peer && shortId(peer))
 		|| Object.entries(rest).filter(([, value]) => value > 0).map(([key, value]) => `${number(value)} ${key}`).join(', ');
 }
 

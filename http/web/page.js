@@ -25,7 +25,7 @@ function fill(node, attributes, children) {
 		else if (value !== false && value !== undefined && value !== null)
 			node.setAttribute(name, value);
 	}
-	node.append(...children.flat(2).filter((child) => child !== undefined && child !== null && child !== false));
+	node.append(...children.flat(2).filter((child) => child !== undefined && child !== null && child !== false && child !== ''));
 	return node;
 }
 
@@ -41,27 +41,38 @@ export function update(node, ...children) {
 
 /* ---- messages ---- */
 
-let message = document.getElementById('message'); // in the dialog while one is open, because nothing else can be read then
 let clearing;
+
+/** The place for messages is in the dialog while one is open, because nothing else can be read then. */
+function messagePlace() {
+	return [...document.querySelectorAll('dialog[open] > .message')].at(-1) || document.getElementById('message');
+}
+
+function clearMessages() {
+	clearTimeout(clearing);
+	for (const node of document.querySelectorAll('.message')) {
+		node.classList.remove('failure');
+		node.replaceChildren();
+	}
+}
 
 /** Shows a message; screen readers read it out. @more: links and buttons, with which it stays longer. */
 export function say(text, ...more) {
-	clearTimeout(clearing);
-	message.classList.remove('failure');
-	message.replaceChildren(text, ...more);
-	clearing = setTimeout(() => message.replaceChildren(), more.length > 0 ? UNDO_MS : MESSAGE_MS);
+	clearMessages();
+	messagePlace().append(text, ...more);
+	clearing = setTimeout(clearMessages, more.length > 0 ? UNDO_MS : MESSAGE_MS);
 }
 
 /**
  * Shows why something failed, and what to do. This stays until the next message, or until another page is opened.
- * @again: repeats what failed, after the user has chosen the remedy.
+ * @again: repeats what failed, after the user has chosen the remedy. @more: further buttons.
  */
-export function fail(error, again) {
+export function fail(error, again, ...more) {
 	if (error.name === 'AbortError')
 		return;
-	say(error.message, ...remedies(error, again));
+	say(error.message, ...remedies(error, again), ...more);
 	clearTimeout(clearing);
-	message.classList.add('failure');
+	messagePlace().classList.add('failure');
 }
 
 /** The link and the buttons for what helps: an advice of the peer (see advice.js), or another attempt, { text, run }. */
@@ -77,6 +88,13 @@ export function remedies({ link, action, retry }, again = () => say(`${action.te
 }
 
 /* ---- buttons and dialogs ---- */
+
+let dialogs = 0; // how many have been opened
+
+/** Whether this client can change nothing. Elements of the class "edits" are hidden then. */
+export function isReadOnly() {
+	return document.body.classList.contains('read-only');
+}
 
 /**
  * Runs an action of a button, and shows a failure. A second click meanwhile has no effect. The button is not
@@ -104,8 +122,10 @@ export function button(text, kind, action, attributes = {}) {
 /** A button to choose files, which are passed to @chosen. */
 export function filePicker(text, attributes, chosen) {
 	const input = element('input', { type: 'file', class: 'unseen', ...attributes, change: () => act(input, async () => {
-		await chosen([...input.files]);
+		const files = [...input.files];
+
 		input.value = ''; // the same file can be chosen again
+		await chosen(files);
 	}) });
 
 	return element('label', { class: 'button' }, text, input);
@@ -113,14 +133,14 @@ export function filePicker(text, attributes, chosen) {
 
 /** Opens a dialog with a title, which disappears when it is closed. @closed is called then. */
 export function openDialog(title, content, closed = () => {}) {
-	const outside = message;
 	const inside = element('p', { class: 'message', role: 'status' });
-	const id = `dialog-${document.querySelectorAll('dialog').length}`;
+	const id = `dialog-${dialogs++}`;
 	const box = element('dialog', {
 		'aria-labelledby': id,
 		close: () => {
-			message = outside;
 			if (inside.hasChildNodes()) {
+				const outside = messagePlace();
+
 				outside.replaceChildren(...inside.childNodes);
 				outside.className = inside.className;
 			}
@@ -131,11 +151,15 @@ export function openDialog(title, content, closed = () => {}) {
 		button('Close', 'quiet', () => box.close())),
 	content, inside);
 
-	message = inside;
 	document.getElementById('main').append(box);
 	box.showModal();
 	box.querySelector('input:not([readonly]), select, textarea')?.focus();
 	return box;
+}
+
+export function closeDialogs() {
+	for (const dialog of [...document.querySelectorAll('dialog')].reverse())
+		dialog.close();
 }
 
 /** Asks before a change that cannot be undone by a button. */
@@ -151,10 +175,15 @@ export function ask(title, text, answer, action) {
 const icons = {
 	copy: 'M9 9V4h11v11h-5M4 9h11v11H4z',
 	open: 'M13 4h7v7M20 4l-9 9M17 14v6H4V7h6',
+	more: 'M5 12h.01M12 12h.01M19 12h.01',
+	folder: 'M2.5 5h7l2 2.5h10V19h-19z',
+	file: 'M5.5 2.5h8l5 5v14h-13zM13.5 2.5v5h5',
+	picture: 'M3 4.5h18v15H3zM3 17l5.5-6 4.5 5 3-3 5 5M16 8.5h1v1h-1z',
+	link: 'M5.5 2.5h8l5 5v14h-13zM9 17l6-6M10.5 11H15v4.5',
 };
 
 export function icon(name) {
-	return svg('svg', { class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: icons[name] }));
+	return svg('svg', { class: name === 'folder' ? 'icon folder' : 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: icons[name] }));
 }
 
 /** The status of a pin, and the reason if it failed. @isBrief: only the first sentence. */
@@ -195,7 +224,7 @@ export function identifier(id, what) {
 export async function copy(text, what) {
 	if (navigator.clipboard) {
 		await navigator.clipboard.writeText(text);
-	} else { // browsers have it only with HTTPS and on the peer's own computer
+	} else { // browsers have it only with HTTPS and on the peer's own machine
 		const field = element('textarea', { class: 'unseen' }, text);
 		const focus = document.activeElement;
 

@@ -9,7 +9,7 @@ export function address(path) {
 }
 
 /** Tells the peer that a request comes from its own page: pages of other sites cannot send it. */
-export const OWN_PAGE = { 'X-Pinfs-Page': '1' };
+const OWN_PAGE = { 'X-Pinfs-Page': '1' };
 
 /** Fails with an Error that has the reason in words for a person, and perhaps what can be done (see advice.js). */
 export async function request(method, path, options = {}) {
@@ -21,7 +21,7 @@ export async function request(method, path, options = {}) {
 		if (error.name === 'AbortError')
 			throw error;
 		connected(false);
-		throw new Error('The peer does not answer. Check that it is running, and that this computer is connected.');
+		throw new Error('The peer does not answer. Check that it is running, and that this machine is connected.');
 	}
 	connected(true);
 	if (!answer.ok)
@@ -30,7 +30,7 @@ export async function request(method, path, options = {}) {
 }
 
 /** The error for an answer that is not 2xx. Other programs between browser and peer answer with pages. */
-export function refusal(status, statusText, type, body) {
+function refusal(status, statusText, type, body) {
 	const isPage = type?.startsWith('text/html');
 	let answer = { message: (!isPage && body.trim()) || `The request was refused: ${status} ${statusText}` };
 
@@ -50,6 +50,25 @@ export async function json(method, path, options) {
 	return text ? JSON.parse(text) : null;
 }
 
+/** Sends a large @body, and returns the text of the answer. @progress gets the bytes sent so far, which fetch does not report. */
+export function sendWithProgress(method, path, body, signal, progress) {
+	const sending = new XMLHttpRequest();
+	const abort = () => sending.abort();
+
+	return new Promise((done, failed) => {
+		sending.open(method, address(path));
+		sending.upload.addEventListener('progress', (event) => progress(event.loaded));
+		sending.addEventListener('load', () => sending.status < 300 ? done(sending.responseText)
+			: failed(refusal(sending.status, sending.statusText, sending.getResponseHeader('Content-Type'), sending.responseText)));
+		sending.addEventListener('error', () => failed(new Error('The upload was interrupted: the peer does not answer, or the browser cannot read the file.')));
+		sending.addEventListener('abort', () => failed(new Error('The upload was cancelled.')));
+		sending.addEventListener('loadend', () => signal.removeEventListener('abort', abort));
+		signal.addEventListener('abort', abort);
+		sending.setRequestHeader(...Object.entries(OWN_PAGE)[0]);
+		sending.send(body);
+	});
+}
+
 function connected(yes) {
 	const note = document.getElementById('offline');
 
@@ -62,19 +81,24 @@ function connected(yes) {
 /** Waits. When the page is left, it returns at once. */
 export function pause(ms, signal) {
 	return new Promise((done) => {
-		const timer = setTimeout(done, ms);
+		const timer = setTimeout(end, ms);
 
-		signal.addEventListener('abort', () => { clearTimeout(timer); done(); }, { once: true });
+		function end() {
+			clearTimeout(timer);
+			signal.removeEventListener('abort', end);
+			done();
+		}
+		signal.addEventListener('abort', end);
 	});
 }
 
 /** Calls @action for each item, for a few at once. */
-export async function forEach(items, action) {
-	const left = [...items];
+export async function forEach(items, action, atOnce = AT_ONCE) {
+	const left = [...items].reverse();
 
-	await Promise.all(Array.from({ length: AT_ONCE }, async () => {
+	await Promise.all(Array.from({ length: atOnce }, async () => {
 		while (left.length > 0)
-			await action(left.shift());
+			await action(left.pop());
 	}));
 }
 

@@ -1,5 +1,6 @@
-// The members of the cluster: their state, their space, and their connections as a picture.
+// The peers of the cluster: their state, their space, and their connections as a picture.
 import { advice } from './advice.js';
+import { addMachineButton } from './invite.js';
 import { ask, button, element, identifier, openDialog, say, showRows, svg, table, update } from './page.js';
 import { json, keep, request } from './peer.js';
 import { clock, count, fromNow, nameOf as name, size } from './words.js';
@@ -8,29 +9,29 @@ const LABELS_MAX = 40; // more would cover each other
 const COLUMNS = ['Name', 'ID', 'State', 'Space', 'Connected to', 'Version', 'Actions'];
 
 export function show(main, query, signal) {
-	const peers = table('Peers', COLUMNS);
+	const list = table('Peers', COLUMNS);
 	const drawing = element('div', {});
 	const repin = button('Replace lost copies', 'edits', replaceCopies, { hidden: true });
 	const disks = button('Balance disks', 'edits', balance, { hidden: true });
 
-	main.append(element('div', { class: 'bar' }, element('h2', {}, 'Peers'), repin, disks), peers, drawing);
+	main.append(element('div', { class: 'bar' }, element('h2', {}, 'Peers'), repin, disks, addMachineButton('primary')), list, drawing);
 	keep(async () => {
-		const members = await json('GET', 'web/peers', { signal });
+		const peers = await json('GET', 'web/peers', { signal });
 
-		members.sort((a, b) => name(a).localeCompare(name(b)));
-		repin.hidden = members.every(({ up }) => up);
-		disks.hidden = members.length < 2;
-		showRows(peers.tBodies[0], members, ({ id }) => id, (member) => [
-			['name', name(member), member.self ? ' (this peer)' : ''],
-			['cid', identifier(member.id, 'peer ID')],
-			['status', stateOf(member)],
-			['space', space(member, members.reduce((sum, { used }) => sum + used, 0))],
-			['connected', member.up ? others(member, members) : ''],
-			['version', member.version || ''],
-			['tools edits', toolOf(member, 'Maintenance', maintain), member.self
-				? toolOf(member, 'Free space', collect) : toolOf(member, 'Take out of service', takeOut)],
+		peers.sort((a, b) => name(a).localeCompare(name(b)));
+		repin.hidden = peers.every(({ up }) => up);
+		disks.hidden = peers.length < 2;
+		showRows(list.tBodies[0], peers, ({ id }) => id, (peer) => [
+			['name', name(peer), peer.self ? ' (this peer)' : ''],
+			['cid', identifier(peer.id, 'peer ID')],
+			['status', stateOf(peer)],
+			['space', space(peer, peers.reduce((sum, { used }) => sum + used, 0))],
+			['connected', peer.up ? others(peer, peers) : ''],
+			['version', peer.version || ''],
+			['tools edits', toolOf(peer, 'Maintenance', maintain), peer.self
+				? toolOf(peer, 'Free space', collect) : toolOf(peer, 'Take out of service', takeOut)],
 		]);
-		update(drawing, members.length > 1 ? [element('h2', {}, 'Connections'), picture(members)] : '');
+		update(drawing, peers.length > 1 ? [element('h2', {}, 'Connections'), picture(peers)] : '');
 	}, signal);
 }
 
@@ -39,7 +40,7 @@ export async function replaceCopies() {
 	say('The other peers make the missing copies.');
 }
 
-/** Moves content to emptier disks, for example after a host was added. */
+/** Moves content to emptier disks, for example after a machine was added. */
 async function balance() {
 	const { running, bytes } = await json('GET', 'peers/balance');
 	const order = async (text, done) => {
@@ -55,27 +56,27 @@ async function balance() {
 			'Balance', () => order(1, 'Content moves to emptier disks.'));
 }
 
-function takeOut(member) {
-	ask(`Take ${name(member)} out of service?`, member.up
+function takeOut(peer) {
+	ask(`Take ${name(peer)} out of service?`, peer.up
 		? 'Its content moves to the other peers. Leave it on until its own page shows no copies that it keeps for others.'
 		: 'It is down. The other peers make new copies of its content.',
 	'Take out of service', async () => {
-		await request('POST', `peers/remove/${member.id}`);
-		say(`The content of ${name(member)} moves to other peers.`);
+		await request('POST', `peers/remove/${peer.id}`);
+		say(`The content of ${name(peer)} moves to other peers.`);
 	});
 }
 
 /** Before a peer is stopped for a while. */
-function maintain(member) {
-	const { id, self, maintenance, other_program: isOther } = member;
+function maintain(peer) {
+	const { id, self, maintenance, other_program: isOther } = peer;
 	const choose = (text, minutes, kind) => button(text, kind, async () => {
 		await request('POST', `peers/maintenance/${self ? minutes : encodeURIComponent(`${id} ${minutes}`)}`);
 		box.close();
-		say(minutes > 0 ? `${name(member)} can be stopped now.` : 'The maintenance has ended.');
+		say(minutes > 0 ? `${name(peer)} can be stopped now.` : 'The maintenance has ended.');
 	});
-	const box = openDialog(`Maintenance of ${name(member)}`, isOther
+	const box = openDialog(`Maintenance of ${name(peer)}`, isOther
 		? element('p', {}, 'This peer runs ipfs-cluster-service, which has no maintenance. If you stop it, the other peers soon copy its pins.')
-		: [element('p', {}, `If you stop ${name(member)} for a while, the other peers will not move its pins. For how long?`),
+		: [element('p', {}, `If you stop ${name(peer)} for a while, the other peers will not move its pins. For how long?`),
 			element('div', { class: 'row' }, choose('1 hour', 60), choose('4 hours', 240), choose('1 day', 1440),
 				maintenance ? choose('End it', 0, 'primary') : null)]);
 }
@@ -88,11 +89,11 @@ function collect() {
 		});
 }
 
-/** The button stays when the row changes, so that its action needs the present state of the member. */
-function toolOf(member, text, action) {
-	const present = async () => (await json('GET', 'web/peers')).find(({ id }) => id === member.id);
+/** The button stays when the row changes, so that its action needs the present state of the peer. */
+function toolOf(peer, text, action) {
+	const present = async () => (await json('GET', 'web/peers')).find(({ id }) => id === peer.id);
 
-	return button(text, 'quiet', async () => action(await present() || member), { 'aria-label': `${text}: ${name(member)}` });
+	return button(text, 'quiet', async () => action(await present() || peer), { 'aria-label': `${text}: ${name(peer)}` });
 }
 
 function stateOf({ up, since, error, maintenance }) {
@@ -112,10 +113,10 @@ function space({ used, total, full }, all) {
 		element('span', { class: 'reason muted' }, `${size(used)} used (share: ${Math.round(100 * used / (all || 1))}\u00a0%)`)];
 }
 
-/** The connections of a member in words: "beta, gamma", "all others", "all others except beta". */
-function others(member, members) {
-	const up = members.filter((other) => other !== member && other.up);
-	const missing = up.filter((other) => !member.connected.includes(other.id) && !other.connected.includes(member.id));
+/** The connections of a peer in words: "beta, gamma", "all others", "all others except beta". */
+function others(peer, peers) {
+	const up = peers.filter((other) => other !== peer && other.up);
+	const missing = up.filter((other) => !peer.connected.includes(other.id) && !other.connected.includes(peer.id));
 
 	if (missing.length === up.length)
 		return 'none';
@@ -131,15 +132,15 @@ function shortened(text) {
 }
 
 /** The peers on a circle, and a line for each connection. The table says the same in words. */
-function picture(members) {
+function picture(peers) {
 	const middle = 200;
-	const radius = members.length > 1 ? 125 : 0;
-	const places = new Map(members.map((member, i) => {
-		const angle = 2 * Math.PI * i / members.length - Math.PI / 2;
+	const radius = peers.length > 1 ? 125 : 0;
+	const places = new Map(peers.map((peer, i) => {
+		const angle = 2 * Math.PI * i / peers.length - Math.PI / 2;
 
-		return [member.id, [middle + radius * Math.cos(angle), middle + radius * Math.sin(angle)]];
+		return [peer.id, [middle + radius * Math.cos(angle), middle + radius * Math.sin(angle)]];
 	}));
-	const links = members.flatMap(({ id, connected }) => connected.filter((to) => id < to && places.has(to)).map((to) => {
+	const links = peers.flatMap(({ id, connected }) => connected.filter((to) => id < to && places.has(to)).map((to) => {
 		const [[x1, y1], [x2, y2]] = [places.get(id), places.get(to)];
 
 		return svg('line', { x1, y1, x2, y2 });
@@ -147,15 +148,15 @@ function picture(members) {
 
 	return svg('svg', {
 		class: 'graph', viewBox: '-60 50 520 300', role: 'img',
-		'aria-label': `${count(members.length, 'peer')}, ${count(links.length, 'connection')}. The table of peers names them.`,
-	}, links, members.map((member) => {
-		const [x, y] = places.get(member.id);
+		'aria-label': `${count(peers.length, 'peer')}, ${count(links.length, 'connection')}. The table of peers names them.`,
+	}, links, peers.map((peer) => {
+		const [x, y] = places.get(peer.id);
 		const right = x > middle + 1;
 
 		return svg('g', {},
-			svg('circle', { cx: x, cy: y, r: 8, class: member.up ? '' : 'down' }, svg('title', {}, name(member))),
-			members.length > LABELS_MAX ? null : svg('text', {
+			svg('circle', { cx: x, cy: y, r: 8, class: peer.up ? '' : 'down' }, svg('title', {}, name(peer))),
+			peers.length > LABELS_MAX ? null : svg('text', {
 				x: x + (right ? 14 : -14), y: y + 5, 'text-anchor': right ? 'start' : 'end',
-			}, shortened(name(member))));
+			}, shortened(name(peer))));
 	}));
 }

@@ -1,11 +1,11 @@
-// The list of pins. What it shows is in the address: search, status, order, number of rows, and the open pin.
+// The list of pins. What it shows is in the address: search, status, order, number of rows, earlier versions, and the open pin.
 import { openAdd } from './add.js';
 import { CHANGED } from './changes.js';
 import { details } from './details.js';
 import { button, contentLink, element, icon, identifier, showRows, state, time, update } from './page.js';
 import { address, forEach, ignore, json, keep } from './peer.js';
 import { actions, retryAllFailed } from './selection.js';
-import { clock, copies, count, number, size } from './words.js';
+import { copies, count, number, size } from './words.js';
 
 const PAGE = 100; // rows; twice as many with each "Show more"
 const filters = { '': 'All', error: 'Failed', 'queued,pinning': 'Waiting', pinned: 'Pinned', too_few: 'Too few copies' };
@@ -26,6 +26,7 @@ export function show(main, query, signal) {
 	const body = element('tbody', { click: select });
 	const more = button('Show more', '', async () => go({ limit: 2 * (view.limit || PAGE) }, true), { hidden: true });
 	const retryAll = button('Retry all failed pins', 'edits', retryAllFailed, { hidden: true });
+	const versions = button('', 'link', () => go({ versions: view.versions ? '' : 'show' }), { hidden: true });
 	const selected = new Map(); // of pins by their CID
 	const bar = actions(selected, showSelected, () => matching(), () => view.search || view.status);
 	const sizes = new Map(); // texts by CID
@@ -41,10 +42,10 @@ export function show(main, query, signal) {
 	function open(parameters) {
 		const wanted = Object.fromEntries(parameters);
 		const differs = (key) => (wanted[key] || '') !== (view[key] || '');
-		const isNew = ['search', 'status', 'sort', 'limit'].some(differs);
+		const isNew = ['search', 'status', 'sort', 'limit', 'versions'].some(differs);
 		const cameFromList = shown && !view.cid;
 
-		if (differs('search') || differs('status'))
+		if (['search', 'status', 'versions'].some(differs))
 			selected.clear(); // nothing is changed that is not shown
 		view = wanted;
 		shown = true;
@@ -87,8 +88,9 @@ export function show(main, query, signal) {
 		go({ sort: present === first ? (first === key ? `-${key}` : key) : first }, true);
 	}
 
-	function parametersOf({ search: text = '', status = '', sort: order = '', limit = PAGE }) {
-		return new URLSearchParams(Object.entries({ search: text, status, sort: order, limit }).filter(([, value]) => value !== ''));
+	function parametersOf({ search: text = '', status = '', sort: order = '', limit = PAGE, versions: withVersions }) {
+		return new URLSearchParams(Object.entries({ search: text, status, sort: order, limit, versions: withVersions ? '' : 'hide' })
+			.filter(([, value]) => value !== ''));
 	}
 
 	/**
@@ -112,7 +114,7 @@ export function show(main, query, signal) {
 			if (!fresh && selected.size > 0) // what is about to be selected must not move
 				pins.sort((a, b) => (place.get(a.cid) ?? pins.length) - (place.get(b.cid) ?? pins.length));
 			({ matches } = answer);
-			showPins(answer.of);
+			showPins(answer);
 			return !answer.known;
 		} finally {
 			if (loading === mine) {
@@ -122,11 +124,13 @@ export function show(main, query, signal) {
 		}
 	}
 
-	function showPins(of) {
+	function showPins({ of, hidden }) {
 		showList();
 		update(found, of !== undefined && (view.search || view.status) ? `${number(matches)} of ${count(of, 'pin')}` : count(matches, 'pin'));
+		update(versions, view.versions ? 'Hide earlier versions' : `Show ${count(hidden ?? 0, 'earlier version')}`);
+		versions.hidden = !view.versions && !hidden;
 		more.hidden = pins.length >= matches;
-		retryAll.hidden = view.status !== 'error' || matches === 0;
+		retryAll.hidden = view.status !== 'error' || matches + (hidden ?? 0) === 0;
 		loadSizes();
 	}
 
@@ -136,7 +140,7 @@ export function show(main, query, signal) {
 		return [
 			['check', element('input', { type: 'checkbox', 'aria-label': `Select ${pin.name || pin.cid}` })],
 			['name', element('a', { href: pin.href, class: pin.name ? '' : 'muted' }, name),
-				pin.replaced ? element('span', { class: 'reason muted' }, `earlier version, until ${clock(pin.replaced)}`) : null],
+				pin.replaced ? element('span', { class: 'reason muted' }, 'earlier version, replaced ', time(pin.replaced)) : null],
 			['cid', identifier(pin.cid, 'CID'), contentLink(pin.cid, pin.name, icon('open'), { class: 'open', 'aria-label': `Open the content of ${name}`, title: 'Open' })],
 			['status', state(pin.status, pin.error, true)],
 			['copies', copies(pin)],
@@ -213,7 +217,7 @@ export function show(main, query, signal) {
 			button('Add', 'primary edits', () => openAdd())),
 		element('form', { role: 'search', submit: (event) => event.preventDefault() },
 			element('label', { class: 'wide' }, element('span', { class: 'unseen' }, 'Search for a name, CID or link'), search), choice),
-		element('div', { class: 'row' }, found, retryAll),
+		element('div', { class: 'row' }, found, versions, retryAll),
 		element('table', { class: 'pins', 'aria-label': 'Pins' },
 			element('thead', {}, element('tr', {}, element('td', { class: 'check' }, all), heads)), body),
 		more);

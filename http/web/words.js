@@ -16,7 +16,9 @@ export function count(n, noun) {
 
 /** "a.txt, b.txt, c.txt and 5 more"; @total: there are more than @names */
 export function listed(names, total = names.length) {
-	return names.slice(0, NAMED_MAX).join(', ') + (total > NAMED_MAX ? ` and ${number(total - NAMED_MAX)} more` : '');
+	const named = names.slice(0, NAMED_MAX);
+
+	return named.join(', ') + (total > named.length ? ` and ${number(total - named.length)} more` : '');
 }
 
 /** "2 of 3"; "" if that is unknown. @of: a pin of web/pins. */
@@ -57,6 +59,11 @@ export function fromNow(text) {
 /** The date and the time of day; "" if there is no time. */
 export function date(text) {
 	return Number.isNaN(seconds(text)) ? '' : new Date(text).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+}
+
+/** The same with seconds, which tell versions apart. */
+export function moment(text) {
+	return Number.isNaN(seconds(text)) ? '' : new Date(text).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 }
 
 /** The time of day; before today, also the date. */

@@ -36,6 +36,11 @@ pins() {
 	done
 }
 
+# make_public: lets the page offer links. Kubo itself stays offline.
+make_public() {
+	kubo_rpc 'config?arg=Routing.Type&arg=auto' >/dev/null
+}
+
 names() {
 	jq -r .name "$M/state/export" | sort
 }
@@ -99,6 +104,7 @@ names() {
 	mkdir -p "$BATS_TEST_TMPDIR/photos/2026"
 	echo picture >"$BATS_TEST_TMPDIR/photos/2026/a b.txt"
 	echo readme >"$BATS_TEST_TMPDIR/photos/readme.txt"
+	make_public
 	browse >"$shown" <<-EOF
 		open pins
 		wait 0 pins
@@ -111,13 +117,13 @@ names() {
 		click button 2026/
 		wait link a b.txt
 		tree
-		click button Link for others
+		click button Share a link
 		wait https://dweb.link/ipfs/
 		shot $shots/share.png
 		click textbox Gateway
 		press Backspace
 		click button Copy link
-		wait Copied link.
+		wait Copied the link.
 	EOF
 	[ "$(api GET "/web/content/$(jq -r .cid "$M/state/export")?path=2026/a%20b.txt")" = picture ]
 	api GET "/web/content/$(jq -r .cid "$M/state/export")?path=../$(kubo_add other)"
@@ -138,14 +144,15 @@ undo_latest() {
 	api GET '/web/changes?limit=1' | jq -e '.changes[0].can_undo'
 	browse <<-EOF
 		open pins
-		wait earlier version, until
+		click button Show 1 earlier version
+		wait earlier version, replaced
 		wait 2 pins
 		shot $shots/versions.png
 		open pins?cid=$(jq -r 'select(.metadata.replaced == null).cid' "$M/state/export")
 		wait link news.html
 		wait strong
 		shot $shots/version.png
-		click link until
+		click link earlier version, replaced on
 		wait term Earlier version
 		wait link index.html
 	EOF
@@ -200,23 +207,24 @@ undo_latest() {
 	sync "$M/files/site"
 	echo two >"$M/files/site/index.html"
 	sync "$M/files/site"
+	make_public
 	browse <<-EOF
 		open pins
-		wait earlier version, until
+		wait button Show 1 earlier version
 		reach link site
 		press Enter
 		wait link index.html
 		reach button news/
 		press Enter
 		wait link first.txt
-		reach button Link for others
+		reach button Share a link
 		press Enter
-		wait dialog Link for others
+		wait dialog Share a link
 		reach button Copy link
 		press Enter
-		wait Copied link.
+		wait Copied the link.
 		press Escape
-		reach link until
+		reach link earlier version, replaced on
 		press Enter
 		wait term Earlier version
 	EOF

@@ -2,24 +2,37 @@
 
 Commands on standard input, one per line:
   open FRAGMENT   opens a page
-  press KEY...    presses keys one after the other: Tab, Shift+Tab, Enter, Escape, Space, ArrowLeft, or a character
+  press KEY...    presses keys one after the other: Tab, Shift+Tab, Enter, Escape, Space, ArrowLeft, End, or a character
   reach LINE      presses Tab until the element whose line contains this text has the focus
   type TEXT       types a text
   attach FILE     chooses a file, or a folder in the second field for files
   drop FILE...    drops files and folders on the page
+  drag FILE...    drags them over the page, without dropping them
+  aim LINE        lets the next drags and drops go to the first element whose line contains this text
   wait LINE       waits until the tree has a line that contains this text
+  gone LINE       waits until it has none
+  focused LINE    waits until the element whose line contains this text has the focus
+  check SCRIPT    waits until this JavaScript expression is true
+  run COMMAND     runs a command of bash, which must succeed
+  poll COMMAND    repeats such a command until it succeeds
+  follow LINE     opens the address of this link in the same tab
+  save FOLDER     saves downloads there
+  throttle BYTES  limits uploads to so many bytes per second; -1 ends that
   focus           prints the element that has the focus
   click LINE      clicks on the first element whose line contains this text
   range LINE      the same with the Shift key
   choose LABEL X  chooses the option X of a list with this label, which is one word
   order A, B...   waits until the tree has these lines in this order
-  reload, back    like the buttons of the browser
+  reload, back, forward   like the buttons of the browser
   address         prints the fragment of the address
   overflow        prints by how many pixels the page is wider than the window
   dark            prefers dark colours
   screen WxH      sets the size of the window
   shot FILE       writes a screenshot of the whole page
+  shots NAME      if $PINFS_SHOTS is set, writes screenshots there: on a desktop and a phone, light and dark
   tree            prints all elements: their role, name and, if there is one, description
+
+An exception that the page does not catch is a failure.
 """
 import base64
 import json
@@ -28,7 +41,8 @@ import subprocess
 import sys
 import time
 
-KEYS = {'Tab': (9, ''), 'Enter': (13, '\r'), 'Escape': (27, ''), 'Space': (32, ' '), 'Backspace': (8, ''), 'ArrowLeft': (37, '')}
+KEYS = {'Tab': (9, ''), 'Enter': (13, '\r'), 'Escape': (27, ''), 'Space': (32, ' '), 'Backspace': (8, ''), 'ArrowLeft': (37, ''),
+        'ArrowUp': (38, ''), 'ArrowRight': (39, ''), 'ArrowDown': (40, ''), 'End': (35, ''), 'Home': (36, '')}
 PATIENCE_S = 10 * float(os.environ.get('PINFS_SLOW', 1))
 
 
@@ -47,6 +61,7 @@ class Browser:
         os.close(to_browser)
         os.close(from_browser)
         self.url, self.last, self.session, self.rest, self.console = url, 0, None, b'', []
+        self.exceptions, self.target = [], {'x': 200, 'y': 200}
         target = next(t for t in self.ask('Target.getTargets')['targetInfos'] if t['type'] == 'page')
         self.session = self.ask('Target.attachToTarget', targetId=target['targetId'], flatten=True)['sessionId']
         self.ask('Page.enable')
@@ -65,7 +80,7 @@ class Browser:
         if message.get('method') == 'Runtime.consoleAPICalled':
             self.console += [arg.get('description', arg.get('value')) for arg in message['params']['args']]
         if message.get('method') == 'Runtime.exceptionThrown':
-            self.console.append(message['params']['exceptionDetails'])
+            self.exceptions.append(message['params']['exceptionDetails'])
         return message
 
     def send(self, method, **params):
@@ -131,12 +146,43 @@ class Browser:
         while not (result := attempt()):
             if time.monotonic() > end:
                 self.tree('')
-                sys.exit('\n'.join([*map(str, self.console), f'not shown: {what}']))
+                sys.exit('\n'.join([*map(str, self.console + self.exceptions), f'not shown: {what}']))
             time.sleep(0.1)
         return result
 
     def wait(self, text):
         self.until(lambda: any(text in line for line, *_ in self.nodes()), text)
+
+    def gone(self, text):
+        self.until(lambda: not any(text in line for line, *_ in self.nodes()), f'a page without {text}')
+
+    def focused(self, text):
+        self.until(lambda: any(focused and text in line for line, focused, _ in self.nodes()), f'the focus on {text}')
+
+    def check(self, script):
+        self.until(lambda: self.evaluate(f'Boolean({script})'), script)
+
+    def run(self, command):
+        subprocess.run(['bash', '-ec', command], stdin=subprocess.DEVNULL, check=True)
+
+    def poll(self, command):
+        self.until(lambda: subprocess.run(['bash', '-ec', command], stdin=subprocess.DEVNULL, capture_output=True).returncode == 0, command)
+
+    def follow(self, text):
+        def address():
+            for line, _, node in self.nodes():
+                if text in line:
+                    link = self.ask('DOM.resolveNode', backendNodeId=node)['object']['objectId']
+                    return self.ask('Runtime.callFunctionOn', objectId=link, functionDeclaration='function () { return this.href; }')['result'].get('value')
+            return None
+        self.ask('Page.navigate', url=self.until(address, text))
+
+    def save(self, folder):
+        self.ask('Page.setDownloadBehavior', behavior='allow', downloadPath=folder)
+
+    def throttle(self, rate):
+        self.ask('Network.enable')
+        self.ask('Network.emulateNetworkConditions', offline=False, latency=0, downloadThroughput=-1, uploadThroughput=int(rate))
 
     def focus(self, _):
         print([line for line, focused, _ in self.nodes() if focused][-1], flush=True)
@@ -186,6 +232,9 @@ class Browser:
     def back(self, _):
         self.evaluate('history.back()')
 
+    def forward(self, _):
+        self.evaluate('history.forward()')
+
     def address(self, _):
         print(self.evaluate('location.hash'), flush=True)
 
@@ -204,16 +253,33 @@ class Browser:
         with open(path, 'wb') as file:
             file.write(base64.b64decode(data))
 
+    def shots(self, name):
+        if not os.environ.get('PINFS_SHOTS'):
+            return
+        for device, size in ('desktop', '1200x720'), ('phone', '360x740'):
+            self.screen(size)
+            for colours in 'dark', 'light':
+                self.ask('Emulation.setEmulatedMedia', features=[{'name': 'prefers-color-scheme', 'value': colours}])
+                self.shot(f'{os.environ["PINFS_SHOTS"]}/{name}-{device}-{colours}.png')
+        self.ask('Emulation.clearDeviceMetricsOverride')
+        self.ask('Page.captureScreenshot') # waits for the layout in the former size
+
     def attach(self, path):
         field = f'document.querySelectorAll("[type=file]")[{int(os.path.isdir(path))}]'
         self.until(lambda: self.evaluate(f'!!{field}'), 'a field for files')
         number = self.ask('Runtime.evaluate', expression=field)['result']['objectId']
         self.ask('DOM.setFileInputFiles', files=[path], objectId=number)
 
-    def drop(self, paths):
+    def aim(self, text):
+        self.target = self.until(lambda: self.place(text), text)
+
+    def drag(self, paths, events=('dragEnter', 'dragOver')):
         data = {'items': [], 'files': paths.split(), 'dragOperationsMask': 1}
-        for event in 'dragEnter', 'dragOver', 'drop':
-            self.ask('Input.dispatchDragEvent', type=event, x=200, y=200, data=data)
+        for event in events:
+            self.ask('Input.dispatchDragEvent', type=event, data=data, **self.target)
+
+    def drop(self, paths):
+        self.drag(paths, ('dragEnter', 'dragOver', 'drop'))
 
 
 browser = Browser(*sys.argv[1:])
@@ -221,6 +287,8 @@ try:
     for command in filter(str.strip, sys.stdin):
         verb, _, argument = command.strip().partition(' ')
         getattr(browser, verb)(argument)
+    if browser.exceptions:
+        sys.exit(f'the page has thrown: {browser.exceptions}')
 finally:
     browser.process.terminate()
     browser.process.wait()

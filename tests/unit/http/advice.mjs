@@ -22,14 +22,14 @@ const known = [
 	['this removes 100000 of 120000 pins at once', 'This removes 100,000 of 120,000 pins at once.'],
 	['context canceled: content not found within 120 s', 'Content not found within 120 s.'],
 	['Kubo does not answer, pins stay queued: Post "http://127.0.0.1:5001/api/v0/id": dial tcp 127.0.0.1:5001: connect: connection refused. Kubo is the IPFS node that stores the content: to start or install it, run pinfs-kubo, or start pinfs with ./run',
-		'Kubo does not answer. This IPFS node stores the content; pinfs-kubo or ./run --kubo starts or installs it on the computer of the peer: connection refused.'],
+		'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer. The error was: connection refused.'],
 	['Post "http://127.0.0.1:5001/api/v0/add?pin=true": dial tcp 127.0.0.1:5001: connect: connection refused',
-		'Kubo does not answer. This IPFS node stores the content; pinfs-kubo or ./run --kubo starts or installs it on the computer of the peer: connection refused.'],
+		'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer. The error was: connection refused.'],
 	['cannot write to /home/ipfs/state/x (No space left on device): pins cannot be changed; free disk space there',
 		'Cannot write to /home/ipfs/state/x (No space left on device): pins cannot be changed; free disk space there.'],
 	['raft failed: damaged log; copy state/export, run rm -r state, and write the address of a member to peers/add',
-		'Raft failed: damaged log. This can only be solved on the computer of the peer: see its manual.'],
-	['Failed to fetch', 'The peer does not answer. Check that it is running, and that this computer is connected.'],
+		'Raft failed: damaged log. This can only be solved on the machine of the peer: see its manual.'],
+	['Failed to fetch', 'The peer does not answer. Check that it is running, and that this machine is connected.'],
 	['the disk of the data folder is nearly full: 12 MiB are free', 'The disk of the data folder is nearly full: 12 MiB are free.'],
 ];
 

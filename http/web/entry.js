@@ -1,0 +1,107 @@
+// One file or folder in the view "Files": its row, and what can be done with it.
+import { advice } from './advice.js';
+import { removeAll, rename, restoreAll } from './edits.js';
+import { openHistory } from './history.js';
+import { storingFailure } from './listing.js';
+import { openMenu } from './menu.js';
+import { button, element, icon, isReadOnly, time, update } from './page.js';
+import { contentAddress, download, isPicture, join, shown, versionOf } from './paths.js';
+import { thumbnail } from './pictures.js';
+import { shareFile } from './share.js';
+import { copies, size } from './words.js';
+
+const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
+
+/** Whether a name directly in files/ is stored in the cluster. */
+export function storingState(entry) {
+	const { unstored, unavailable } = entry;
+	const [kind, text] = storingFailure(entry) ? ['bad', 'not stored'] : /open for writing/.test(unstored) ? ['wait', 'being written']
+		: /^stored/.test(unstored) ? ['wait', 'being copied'] : unstored ? ['wait', 'being stored'] : unavailable ? ['wait', 'not here yet'] : ['good', 'stored'];
+
+	return element('span', { class: `state ${kind}`, title: unstored && advice(unstored).text }, text);
+}
+
+/** "2 of 3" for a name directly in files/. @suffix follows the numbers. */
+export function copiesOf(entry, suffix = '') {
+	return entry.copies && copies(entry) ? element('span', { class: entry.too_few && !entry.unstored ? 'bad' : null }, copies(entry), suffix) : '';
+}
+
+function noteOf(name, { type, target, readable, unavailable }, isTop) {
+	if (type === 'link')
+		return `link to ${shown(target ?? '')}`;
+	if (unavailable)
+		return isTop ? '' : 'not here yet';
+	if (!readable)
+		return 'no permission';
+	return CONFLICT_COPY.test(name) ? 'conflict copy' : '';
+}
+
+/** The attributes of the link on a name. Until its type is known, the view finds out what it is. */
+function linkOf(place, name, entry) {
+	const path = join(place.path, name);
+
+	if (!entry || entry.unavailable || (entry.type === 'folder' && entry.readable))
+		return { href: place.addressOf(path) };
+	if (entry.type === 'link' || !entry.readable)
+		return {};
+	return isPicture(name) ? { href: place.pictureAddress(name) } : { href: contentAddress(path), target: '_blank' };
+}
+
+function actionsOf(place, name, entry) {
+	const path = join(place.path, name);
+	const isEarlier = Boolean(versionOf(path));
+	const canRead = entry.readable && entry.type !== 'link';
+	const canChange = place.listing.folder?.writable;
+
+	return [
+		canRead && { text: entry.type === 'folder' ? 'Download as an archive' : 'Download', link: download(path, entry) },
+		canRead && { text: 'Share a link', run: () => shareFile(path) },
+		{ text: 'History', run: () => openHistory(versionOf(path)?.present ?? path) },
+		isEarlier && !isReadOnly() && { text: 'Restore', run: () => restoreAll([path]) },
+		canChange && { text: 'Rename', run: () => rename(path, entry, place.reveal) },
+		canChange && { text: 'Delete', kind: 'bad', run: () => removeAll(place.path, [name], place.isUnstored([name])) },
+	].filter(Boolean);
+}
+
+/** The row of a name, for rows.js. @place: the shown folder, as files.js describes it. */
+export function entryRow(place, name) {
+	const path = join(place.path, name);
+	const isTop = place.path === '';
+	const text = shown(name);
+	const check = element('input', { type: 'checkbox', 'aria-label': `Select ${text}`, click: (event) => place.select(name, check.checked, event.shiftKey) });
+	const picture = element('span', { class: 'thumb' });
+	const link = element('a', { title: text, rel: 'noopener', draggable: 'false' }, text);
+	const note = element('span', { class: 'note' });
+	const more = button(icon('more'), 'quiet', () => openMenu(more, text, actionsOf(place, name, place.listing.entry(name) || {})),
+		{ 'aria-label': `Actions for ${text}`, 'aria-haspopup': 'menu', title: 'Actions' });
+	const cells = Object.fromEntries(['size', ...isTop ? ['copies', 'status'] : [], 'time'].map((key) => [key, element('td', { class: key })]));
+	const node = element('tr', { 'data-name': name }, element('td', { class: 'check' }, element('label', {}, check)),
+		element('th', { class: 'name', scope: 'row' }, picture, link, note), Object.values(cells), element('td', { class: 'more' }, more));
+	let drawn; // the attributes, as JSON
+
+	/** The link and the buttons are never replaced, so that they keep the focus. */
+	function refresh() {
+		const entry = place.listing.entry(name);
+		const { href, target = '' } = linkOf(place, name, entry);
+
+		check.checked = place.selected.has(name);
+		if (!href)
+			link.removeAttribute('href');
+		else if (href !== link.getAttribute('href'))
+			link.href = href;
+		link.target = target;
+		if (!entry || drawn === JSON.stringify(entry))
+			return;
+		drawn = JSON.stringify(entry);
+		update(picture, thumbnail(path, entry));
+		update(note, noteOf(name, entry, isTop));
+		update(cells.size, entry.size === undefined || entry.unavailable ? '' : size(entry.size));
+		update(cells.time, time(entry.changed ?? entry.time), entry.machine && element('span', { class: 'muted' }, ` by ${entry.machine}`));
+		if (isTop) {
+			update(cells.copies, copiesOf(entry));
+			update(cells.status, storingState(entry));
+		}
+	}
+
+	return { node, refresh, focus: (options) => (link.href ? link : more).focus(options) };
+}

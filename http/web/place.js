@@ -1,0 +1,107 @@
+// What the view "Files" shows above the rows of a folder: the way to it, its buttons, and its state.
+import { conflictHint } from './conflicts.js';
+import { newFolder, restoreAll } from './edits.js';
+import { copiesOf, storingState } from './entry.js';
+import { openHistory } from './history.js';
+import { NAMES_MAX, storingFailure } from './listing.js';
+import { button, element, filePicker, update } from './page.js';
+import { download, folderAddress, shown, titleOf, versionOf } from './paths.js';
+import { shareFile } from './share.js';
+import { upload } from './upload.js';
+import { count, moment, number } from './words.js';
+
+const FAILURES_MAX = 3;
+
+function breadcrumbs({ path, addressOf }, heading) {
+	const root = versionOf(path)?.root ?? '';
+	const above = [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index)).filter((one) => one.length >= root.length);
+
+	return element('nav', { class: 'crumbs', 'aria-label': 'Folders' }, element('ol', {},
+		(path ? ['', ...above] : []).map((one) => element('li', {}, element('a', { href: addressOf(one) }, titleOf(one)))),
+		element('li', { 'aria-current': 'location' }, heading)));
+}
+
+/** @time: when the shown state was stored, if the address says so. */
+function earlierNotice(path, time) {
+	const { present, replaced } = versionOf(path);
+	const when = moment(time) ? ` as it was on ${moment(time)}` : moment(replaced) && ` as it was before ${moment(replaced)}`;
+
+	return element('div', { class: 'notice' },
+		element('span', {}, element('strong', {}, 'This is an earlier state. '), `You see ${titleOf(path)}${when}.`),
+		element('a', { href: folderAddress(present) }, 'Show the present state'),
+		button('Restore this folder', 'primary edits', () => restoreAll([path], () => { location.hash = folderAddress(present); })));
+}
+
+function editButtons({ path, reveal }) {
+	const chosen = (files) => upload(path, files.map((file) => [file.webkitRelativePath || file.name, file]));
+	const files = filePicker('Upload files', { multiple: true }, chosen);
+
+	files.classList.add('primary');
+	return element('div', { class: 'row', hidden: true }, files, filePicker('Upload a folder', { webkitdirectory: true }, chosen),
+		button('New folder', '', () => newFolder(path, reveal)));
+}
+
+/**
+ * The head of the folder @place (see files.js): its `nodes`, its `heading`, and `refresh`, which shows what is known now.
+ * @search: the field of the filter.
+ */
+export function folderHead(place, search, signal) {
+	const { path } = place;
+	const version = versionOf(path);
+	const heading = element('h2', { tabindex: -1 }, titleOf(path));
+	const edits = editButtons(place);
+	const earlier = version && earlierNotice(path, place.view.time);
+	const failures = element('div', { role: 'status' });
+	const found = element('span', { role: 'status' });
+	const state = element('span', { class: 'facts-line' });
+	const tools = element('div', { class: 'row tools' }, path && [
+		button('History', 'quiet', () => openHistory(version?.present ?? path)),
+		element('a', { class: 'button quiet', ...download(path, { type: 'folder' }), title: 'Download this folder as an archive' }, 'Download'),
+		button('Share a link', 'quiet', () => shareFile(path))]);
+	const form = element('form', { role: 'search', class: 'filter', submit: (event) => event.preventDefault() },
+		element('label', {}, element('span', { class: 'unseen' }, 'Filter by name'), search), element('p', { class: 'muted' }, found, state));
+	const line = element('div', { class: 'bar below' }, form, tools);
+
+	function refresh() {
+		const { listing: { folder, items, isLarge, entry, error }, names, top } = place;
+		const failing = (path ? [top] : isLarge ? [] : [...items.keys()].map(entry)).filter(storingFailure).slice(0, FAILURES_MAX);
+
+		edits.hidden = !folder?.writable;
+		line.hidden = !folder || (!path && items.size === 0);
+		if (earlier)
+			earlier.hidden = !folder;
+		update(found, `${place.view.filter ? `${number(names.length)} of ` : ''}${count(items.size, 'item')}`);
+		update(state, top && [copiesOf(top, ' copies'), storingState(top)],
+			isLarge && element('span', {}, `A folder with over ${number(NAMES_MAX)} items is sorted by name.`));
+		update(failures, folder && error?.status && element('p', { class: 'warning' }, `This list may be incomplete or out of date. ${error.message}`),
+			failing.map((one) => element('p', { class: 'warning' }, `The last changes of ${shown(one.name)} are only on this machine. ${storingFailure(one)}`)));
+	}
+
+	return {
+		heading, refresh,
+		nodes: [element('div', { class: 'bar' }, breadcrumbs(place, heading), edits), earlier || conflictHint(path, signal), failures, line],
+	};
+}
+
+/** What stands in the place of the rows if there are none. */
+export function emptyState({ path, listing: { folder, error, items }, view }) {
+	const line = (...content) => element('p', {}, ...content);
+	const title = (text) => element('h3', {}, text);
+
+	if (!folder && !error)
+		return line('Loading …');
+	if (!folder && error.status === 404) {
+		return [title('This folder does not exist.'), line(versionOf(path) ? 'This earlier state is not kept any more.' : 'It may have been renamed or deleted.'),
+			element('div', { class: 'row' }, path && button('Show its history', '', () => openHistory(versionOf(path)?.present ?? path)),
+				element('a', { class: 'button', href: folderAddress('') }, 'Show all files'))];
+	}
+	if (!folder)
+		return [title('This folder cannot be shown.'), line(error.message)];
+	if (items.size > 0)
+		return line(`No name in this folder contains "${view.filter}".`);
+	if (path)
+		return [title('This folder is empty.'), folder.writable && line('Drop files and folders here, or choose "Upload files".')];
+	return [title('There are no files yet.'), folder.writable && [
+		line('Drop files and folders here, or choose "Upload files". The cluster stores them, and every machine shows them.'),
+		line('You can also copy them into the mounted folder: ', element('code', {}, 'cp -r ~/photos ~/pinfs/files/'))]];
+}

@@ -1,0 +1,157 @@
+// Uploads into a folder of files/: the question about existing files, the progress, and the files that have failed.
+import { entriesOf, filesChanged } from './listing.js';
+import { button, element, openDialog, say, update } from './page.js';
+import { escaped, join, lastName, parentOf, route, shown, titleOf } from './paths.js';
+import { forEach, request, sendWithProgress } from './peer.js';
+import { count, listed, number, size } from './words.js';
+
+const AT_ONCE = 3; // browsers have six connections to the peer
+const NAMED_MAX = 100;
+const REFRESH_MS = 1000;
+
+let queue = Promise.resolve(); // one upload follows the other
+let running = 0;
+
+export function isUploading() {
+	return running > 0;
+}
+
+function nameList(lines) {
+	return element('ul', { class: 'names' }, lines.slice(0, NAMED_MAX).map((line) => element('li', {}, line)),
+		lines.length > NAMED_MAX && element('li', {}, `and ${number(lines.length - NAMED_MAX)} more`));
+}
+
+/** The types of those paths of @items that exist in @folder. It only looks into folders that exist. */
+async function findExisting(folder, items) {
+	const children = new Map(); // sets of names, by the path of their folder
+	const types = new Map();
+	const left = [''];
+
+	for (const item of items) {
+		for (let { path } = item; path; path = parentOf(path))
+			children.set(parentOf(path), (children.get(parentOf(path)) || new Set()).add(lastName(path)));
+	}
+	for (const parent of left) {
+		for (const { name, type, readable } of await entriesOf(join(folder, parent), [...children.get(parent)])) {
+			types.set(join(parent, name), type);
+			if (type === 'folder' && readable && children.has(join(parent, name)))
+				left.push(join(parent, name));
+		}
+	}
+	return types;
+}
+
+/** Returns "replace" or "skip", or "" if the user closes the dialog. */
+function askToReplace(folder, existing, hasOthers) {
+	const isOne = existing.length === 1;
+
+	return new Promise((done) => {
+		const choice = (text, kind, answer) => button(text, kind, () => box.close(answer));
+		const box = openDialog(`Replace ${isOne ? titleOf(existing[0].path) : count(existing.length, 'file')}?`, [
+			element('p', {}, `${isOne ? 'This file exists' : 'These files exist'} already in ${titleOf(folder)}. The history keeps what was stored before.`),
+			nameList(existing.map(({ path }) => shown(path))),
+			element('div', { class: 'row' }, choice('Replace', 'primary', 'replace'), hasOthers && choice('Upload only the others', '', 'skip'), choice('Cancel', 'quiet', '')),
+		], () => done(box.returnValue));
+	});
+}
+
+/** Uploads pairs of a relative path and a file into @folder. A pair without a file is an empty folder. */
+export async function upload(folder, files) {
+	const all = files.map(([path, file]) => ({ path: escaped(path), file }));
+
+	if (all.length === 0)
+		return;
+	const types = await findExisting(folder, all);
+	const isReplaced = ({ path, file }) => file && types.has(path) && types.get(path) !== 'folder';
+	const others = all.filter((item) => !isReplaced(item) && (item.file || types.get(item.path) !== 'folder'));
+	const existing = all.filter(isReplaced).map((item) => ({ ...item, replace: true }));
+	const answer = existing.length > 0 ? await askToReplace(folder, existing, others.length > 0) : 'skip';
+
+	if (answer)
+		enqueue(folder, answer === 'replace' ? [...existing, ...others] : others);
+}
+
+function send(folder, { path, file, replace }, signal, progress) {
+	if (!file)
+		return request('POST', route('folder', join(folder, path)), { signal });
+	return sendWithProgress('PUT', route('content', join(folder, path), { time: Math.max(file.lastModified, 0), ...replace && { replace } }), file, signal, progress);
+}
+
+/** Shows the progress at the bottom of the page, with a button that cancels. It continues in other folders and views. */
+function enqueue(folder, items) {
+	const total = items.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
+	const names = listed([...new Set(items.map(({ path }) => shown(path.split('/')[0])))]);
+	const cancel = new AbortController();
+	const figures = element('span', { class: 'reason muted' }, 'This waits for another upload.');
+	const bar = element('progress', { 'aria-label': 'Progress', max: total + items.length, value: 0 });
+	const node = element('p', { class: 'upload' }, element('span', {}, element('span', { class: 'what' }, `Uploading ${names}`), figures), bar,
+		button('Cancel', 'quiet', () => {
+			cancel.abort();
+			node.remove();
+		}, { 'aria-label': 'Cancel the upload' }));
+	const failures = [];
+	let [bytes, finished, refreshed] = [0, 0, 0];
+
+	function advance(more) {
+		bytes += more;
+		bar.value = bytes + finished;
+		update(figures, `${items.length > 1 ? `${number(finished)} of ${count(items.length, 'file')}, ` : ''}${size(bytes)} of ${size(total)}`);
+	}
+
+	async function sendOne(item) {
+		let sent = 0;
+
+		if (cancel.signal.aborted)
+			return;
+		try {
+			await send(folder, item, cancel.signal, (loaded) => {
+				advance(loaded - sent);
+				sent = loaded;
+			});
+			finished++;
+		} catch (error) {
+			if (!cancel.signal.aborted)
+				failures.push({ item, reason: error.message });
+		}
+		advance((item.file?.size ?? 0) - sent);
+		if (Date.now() - refreshed > REFRESH_MS) {
+			refreshed = Date.now();
+			filesChanged();
+		}
+	}
+
+	if (items.length === 0) {
+		say('There is nothing to upload, because these folders exist already.');
+		return;
+	}
+	say('');
+	document.getElementById('uploads').append(node);
+	queue = queue.then(async () => {
+		running++;
+		advance(0);
+		await forEach(items, sendOne, AT_ONCE);
+		running--;
+		node.remove();
+		filesChanged();
+		if (failures.length > 0)
+			showFailures(folder, failures, items.length);
+		if (cancel.signal.aborted)
+			say(`The upload was cancelled. ${finished === 0 ? 'No file was complete.' : `${number(finished)} of ${count(items.length, 'file')} had arrived.`}`);
+		else if (failures.length === 0)
+			say(`Uploaded ${names} to ${titleOf(folder)}.`);
+	});
+}
+
+/** The list stays until the user closes it. */
+function showFailures(folder, failures, total) {
+	const node = element('div', { class: 'failures', role: 'alert' },
+		element('strong', {}, total === 1 ? 'The file was not uploaded.'
+			: `${number(failures.length)} of ${count(total, 'file')} ${failures.length === 1 ? 'was' : 'were'} not uploaded.`),
+		nameList(failures.map(({ item, reason }) => `${shown(item.path)}: ${reason}`)),
+		element('div', { class: 'row' }, button('Try again', '', () => {
+			node.remove();
+			enqueue(folder, failures.map(({ item }) => item));
+		}), button('Dismiss', 'quiet', () => node.remove())));
+
+	document.getElementById('uploads').append(node);
+}

@@ -1,0 +1,118 @@
+#!/usr/bin/env bats
+# What the web page does with two machines, in Chromium: conflicts and "Add a machine". Screenshots are in the folder
+# $PINFS_SHOTS, if that is set.
+# shellcheck disable=SC2154 # The libraries set these variables.
+# bats file_tags=root
+load ../bats/lib/common
+load lib/hosts
+load lib/merge
+
+# shellcheck disable=SC2034 # for lib/merge
+members=(1 2)
+
+setup_file() {
+	journey_begin
+	! have_kubo || kubo_hosts 1 2
+}
+
+setup() {
+	skip_without_kubo
+	command -v chromium >/dev/null || skip "chromium is not installed"
+	peers_remove 1 2
+	host_plug 2
+	ours_init 1 "$connect_soon"
+	ours_start 1 -o allow_other
+	D=$BATS_TEST_TMPDIR
+}
+
+# browse [USER]: runs the commands on standard input in Chromium on machine 1 (see browse.py).
+browse() {
+	local -a becoming=()
+	local profile=$D/chromium
+	if [ $# -gt 0 ]; then
+		becoming "$1"
+		profile=$(home_of "$1")/chromium
+	fi
+	on 1 "${becoming[@]}" timeout $((90 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$profile"
+}
+
+@test "Add a machine shows the invitation, and the new peer when it arrives" {
+	# shellcheck disable=SC2094 # it waits for the output
+	{
+		printf '%s\n' "open overview" "click button Add a machine" "wait can read and change all files" "press Escape" \
+			"open peers" "wait rowheader host1" "click button Add a machine" "wait The new machine will appear here" \
+			"click button Copy the command" "wait Copied the command." "shots invitation" tree address
+		wait_for 30 grep -x '#peers' "$D/shown"
+		CLUSTER_PEERNAME=laptop ours_start 2 --join "$(sed -n 's/^StaticText .*--join //p' "$D/shown")" >"$D/start" 2>&1
+		printf '%s\n' "wait has joined the cluster." "shots joined" "press Escape" "wait cell all others" "shots peers"
+	} | browse >"$D/shown"
+	[ "$(rest 1 web/peers | jq length)" = 2 ]
+}
+
+@test "another user gets the reason in place of the invitation, and cannot change files" {
+	accounts_there || skip "there is only one user"
+	change 1 site index.html:one secret.txt:secret
+	chmod 600 "$(files 1)/site/secret.txt"
+	browse user <<-EOF
+		open peers
+		click button Add a machine
+		wait The invitation cannot be shown.
+		gone --join
+		open files?path=site
+		wait link index.html
+		wait no permission
+		gone link secret.txt
+		gone button Upload
+		gone checkbox
+	EOF
+}
+
+@test "a conflict is listed in the overview with both files, and Keep this one resolves it" {
+	local n copy before
+	ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 2
+	wait_for 60 are_connected 1 2
+	share family letters/anna.txt:old list.txt:old
+	host_unplug 2
+	for n in 1 2; do
+		change "$n" family "letters/anna.txt:from $n" "list.txt:from $n"
+	done
+	host_plug 2
+	wait_for 60 grep -q list.conflict "$(mnt 1)/status/conflicts"
+	wait_for 60 is_settled family 1 2
+	copy=$(cat "$(files 1)"/family/letters/anna.conflict-*)
+	mapfile -t before < <(lines_in "$(files 1)/family" | grep -v list.conflict)
+	browse <<-EOF
+		open files
+		wait cell 2 of 2
+		wait There are 2 conflicts here
+		click link family
+		wait conflict copy
+		wait link Show the conflicts
+		shots conflict-hint
+		click link Show the conflicts
+		wait link anna.txt
+		wait by host
+		shots conflicts
+		follow link anna.conflict-host
+		wait StaticText $copy
+		back
+		wait Every pin has
+		reach button Keep this one: list.txt
+		press Enter
+		wait Kept list.txt, and deleted its conflict copy.
+		gone link list.conflict-host
+		reach button Keep this one: anna.conflict-host
+		press Enter
+		wait Kept the conflict copy, which is now anna.txt.
+		gone heading Conflicts
+		run cd $(files 1)/family; grep -rx '$copy' letters/anna.txt; test "\$(find . -type f | wc -l)" = 2
+		click button Undo
+		wait The change was undone.
+		open files?path=family
+		click button History
+		wait cell host1
+	EOF
+	becomes family "${before[@]}"
+}
