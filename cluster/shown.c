@@ -312,16 +312,19 @@ int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const st
 {
 	struct buf down = BUF_INIT(0);
 	const struct peerid *peers;
+	unsigned holders;
 	const int r = cluster_copies(c, t, row, pin, replies, ret);
 
 	if (r < 0)
 		return r;
-	seen_holders(c, NULL, &down);
+	/* A peer that has just gone down is also among those that were asked. */
+	holders = (unsigned)seen_holders(c, NULL, &down) + cluster_is_holder(c, pin, &c->opt.self);
+	if (pin->replication_max < 0 && ret->wanted < holders)
+		ret->wanted = holders;
 	peers = (const void *)down.data;
 	for (size_t i = 0; i < down.len / sizeof(*peers); i++)
 		ret->wanted +=
-		    pin->replication_max < 0 ||
-		    (ret->wanted < (unsigned)pin->replication_max && !pin_is_for(pin, &peers[i]));
+		    (int)ret->wanted < pin->replication_max && !pin_is_for(pin, &peers[i]);
 	buf_deinit(&down);
 	return 0;
 }
