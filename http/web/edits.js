@@ -1,4 +1,4 @@
-// Changes in files/: new folders, renaming, deleting and restoring. Each but the first can be undone.
+// Changes in files/: new folders, renaming, deleting and restoring. All but the first can be undone.
 import { batches, entriesOf, filesChanged, storingFailure } from './listing.js';
 import { act, ask, button, element, fail, openDialog, say } from './page.js';
 import { escaped, join, lastName, parentOf, route, shown, titleOf, versionOf } from './paths.js';
@@ -6,6 +6,7 @@ import { json } from './peer.js';
 import { count, listed, number } from './words.js';
 
 const NAME_BYTES_MAX = 255;
+const REPORT_MS = 3000;
 const UNASKED_MAX = 100; // names that are deleted without a question
 
 /** Sends a change, and lets the views show it. */
@@ -25,14 +26,26 @@ export function undoButton(action) {
 	});
 }
 
+/** Calls @action for one item after the other. If that takes long, a message shows the progress. */
+async function inTurn(items, action) {
+	let reported = Date.now();
+
+	for (const [done, item] of items.entries()) {
+		if (Date.now() - reported > REPORT_MS) {
+			reported = Date.now();
+			say(`${number(done)} of ${count(items.length, 'item')} are done. Keep this page open.`);
+		}
+		await action(item);
+	}
+}
+
 /** Undoes a change for which the peer has named these paths in earlier versions. */
-export async function bringBack(paths) {
-	for (const path of paths)
-		await post('restore', path);
+export function bringBack(paths) {
+	return inTurn(paths, (path) => post('restore', path));
 }
 
 function described(paths) {
-	return listed(paths.slice(0, 3).map(titleOf), paths.length);
+	return listed(paths.map(titleOf));
 }
 
 /* ---- names ---- */
@@ -154,20 +167,15 @@ export async function restoreAll(versions, done = () => {}) {
 
 async function restoreEach(versions) {
 	const steps = [];
-	const buttons = () => steps.length > 0 && steps.every(Boolean) ? [undoButton(async () => {
-		for (const step of steps)
-			await step();
-	})] : [];
+	const buttons = () => steps.length > 0 && steps.every(Boolean) ? [undoButton(() => inTurn(steps, (step) => step()))] : [];
 
-	for (const version of versions) {
-		try {
-			steps.push(await restore(version));
-		} catch (error) {
-			if (steps.length === 0)
-				throw error;
-			fail(new Error(`Only ${number(steps.length)} of ${count(versions.length, 'item')} were restored. ${error.message}`), null, ...buttons());
-			return;
-		}
+	try {
+		await inTurn(versions, async (version) => steps.push(await restore(version)));
+	} catch (error) {
+		if (steps.length === 0)
+			throw error;
+		fail(new Error(`Only ${number(steps.length)} of ${count(versions.length, 'item')} were restored. ${error.message}`), null, ...buttons());
+		return;
 	}
 	say(`Restored ${described(versions)}.`, ...buttons());
 }

@@ -51,7 +51,7 @@ function actionsOf(place, name, entry) {
 	const path = join(place.path, name);
 	const isEarlier = Boolean(versionOf(path));
 	const canRead = entry.readable && entry.type !== 'link';
-	const canChange = place.listing.folder?.writable;
+	const canChange = place.isWritable();
 
 	return [
 		canRead && { text: entry.type === 'folder' ? 'Download as an archive' : 'Download', link: download(path, entry) },

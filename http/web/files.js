@@ -6,7 +6,7 @@ import { removedNames } from './history.js';
 import { entriesOf, FILES_CHANGED, followFolder, storingFailure } from './listing.js';
 import { selection } from './marked.js';
 import { closeDialogs, element, fail, isReadOnly, update } from './page.js';
-import { contentAddress, download, folderAddress, join, lastName, parentOf, shown, titleOf, versionOf } from './paths.js';
+import { contentAddress, download, folderAddress, join, lastName, parentOf, titleOf, versionOf } from './paths.js';
 import { ignore, keep } from './peer.js';
 import { openPreview } from './pictures.js';
 import { emptyState, folderHead } from './place.js';
@@ -24,7 +24,7 @@ export function show(main, query, signal) {
 		const view = Object.fromEntries(parameters);
 		const path = join(...(view.path ?? '').split('/'));
 
-		if (folder?.path === path) {
+		if (folder?.path === path && folder.time === view.time) {
 			folder.open(view);
 			return;
 		}
@@ -54,6 +54,7 @@ function showFolder(main, path, firstView, from, signal) {
 		addressOf: (other) => folderAddress(other, { sort: place.view.sort, time: versionOf(other) && place.view.time }),
 		pictureAddress: (picture) => folderAddress(path, { ...place.view, path, picture }),
 		select: (...what) => marked.select(...what),
+		isWritable: () => place.listing.folder?.type === 'folder' && place.listing.folder.writable,
 		isUnstored: (names) => (path ? [place.top] : names.map(place.listing.entry)).some(storingFailure),
 		reveal: (name) => { revealed = name; }, // gives the focus to this name as soon as it is listed
 	};
@@ -91,7 +92,7 @@ function showFolder(main, path, firstView, from, signal) {
 		place.names = listing.arranged(order(), place.view.filter ?? '');
 		list.hidden = place.names.length === 0;
 		empty.hidden = !list.hidden;
-		list.classList.toggle('fixed', version ? isReadOnly() : !listing.folder?.writable);
+		list.classList.toggle('fixed', version ? isReadOnly() : !place.isWritable());
 		for (const node of heads) {
 			node.ariaSort = { [node.className]: 'ascending', [`-${node.className}`]: 'descending' }[order()] || null;
 			node.querySelector('button')?.toggleAttribute('disabled', listing.isLarge && node.className !== 'name');
@@ -149,7 +150,7 @@ function showFolder(main, path, firstView, from, signal) {
 	rememberScrolling(signal, () => scrollPosition === null);
 	takeDrops(place, main, signal);
 	open(firstView, false);
-	return { path, open };
+	return { path, time: firstView.time, open };
 }
 
 /** For an address that names a file, such as that of a removed one. */
@@ -197,11 +198,11 @@ function takeDrops(place, main, signal) {
 		const entry = row && place.listing.entry(row.dataset.name);
 
 		return entry?.type === 'folder' ? { node: row, path: join(place.path, entry.name), writable: entry.writable }
-			: { node: main.querySelector('.files:not([hidden]), .empty:not([hidden])'), path: place.path, writable: place.listing.folder?.writable };
+			: { node: main.querySelector('.files:not([hidden]), .empty:not([hidden])'), path: place.path, writable: place.isWritable() };
 	}
 
 	function refusal(path) {
-		return versionOf(path) ? 'An earlier state cannot be changed.' : `You cannot add files to ${shown(path) || 'Files'}.`;
+		return versionOf(path) ? 'An earlier state cannot be changed.' : `You cannot add files to ${titleOf(path)}.`;
 	}
 
 	receiveDrops({

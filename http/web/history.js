@@ -52,6 +52,7 @@ export function openHistory(path) {
 	}
 
 	box.classList.add('history');
+	box.addEventListener('click', ({ target }) => target.hash && target.hash === location.hash && box.close()); // that state is shown already
 	keep(() => load().catch((error) => {
 		list.hidden = list.tBodies[0].rows.length === 0;
 		update(remark, `The history cannot be read. ${error.message}`);

@@ -10,6 +10,7 @@ export const FILES_CHANGED = 'files-changed';
 export const NAMES_MAX = 1000;
 
 const PATIENCE_MS = 1000; // then names are shown without their attributes
+const ANNOUNCE_MS = 500;
 const UNFINISHED = /^\.upload-\w{8}$/;
 
 const values = {
@@ -17,8 +18,19 @@ const values = {
 	time: (entry) => Date.parse(entry?.changed ?? entry?.time) || 0,
 };
 
+let announced = -Infinity; // when FILES_CHANGED was sent last
+let isPending = false;
+
+/** Lets the views show a change. Of many changes in a row, they hear only every half second. */
 export function filesChanged() {
-	dispatchEvent(new Event(FILES_CHANGED));
+	if (isPending)
+		return;
+	isPending = true;
+	setTimeout(() => {
+		isPending = false;
+		announced = performance.now();
+		dispatchEvent(new Event(FILES_CHANGED));
+	}, Math.max(announced + ANNOUNCE_MS - performance.now(), 0));
 }
 
 /** @names in parts that the peer takes at once. */

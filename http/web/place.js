@@ -29,7 +29,7 @@ function earlierNotice(path, time) {
 	return element('div', { class: 'notice' },
 		element('span', {}, element('strong', {}, 'This is an earlier state. '), `You see ${titleOf(path)}${when}.`),
 		element('a', { href: folderAddress(present) }, 'Show the present state'),
-		button('Restore this folder', 'primary edits', () => restoreAll([path], () => { location.hash = folderAddress(present); })));
+		button('', 'primary edits', () => restoreAll([path], () => { location.hash = folderAddress(present); })));
 }
 
 function editButtons({ path, reveal }) {
@@ -66,10 +66,12 @@ export function folderHead(place, search, signal) {
 		const { listing: { folder, items, isLarge, entry, error }, names, top } = place;
 		const failing = (path ? [top] : isLarge ? [] : [...items.keys()].map(entry)).filter(storingFailure).slice(0, FAILURES_MAX);
 
-		edits.hidden = !folder?.writable;
-		line.hidden = !folder || (!path && items.size === 0);
-		if (earlier)
+		edits.hidden = !place.isWritable();
+		line.hidden = folder?.type !== 'folder' || (!path && items.size === 0);
+		if (earlier) {
 			earlier.hidden = !folder;
+			update(earlier.querySelector('button'), `Restore this ${folder?.type}`);
+		}
 		update(found, `${place.view.filter ? `${number(names.length)} of ` : ''}${count(items.size, 'item')}`);
 		update(state, top && [copiesOf(top, ' copies'), storingState(top)],
 			isLarge && element('span', {}, `A folder with over ${number(NAMES_MAX)} items is sorted by name.`));

@@ -19,7 +19,7 @@ export async function shareFile(path) {
 	if (!entry)
 		throw new Error(`${titleOf(path)} does not exist any more.`);
 	await share({ cid: entry.cid, name: entry.type === 'file' ? titleOf(path) : '' }, download(path, entry),
-		'The link shows the content as it is now, without later changes. It works as long as a version with this content is kept.');
+		'The link shows this state of the content, without later changes. It works as long as a version with this content is kept.');
 }
 
 /** For a pin. @saving: the attributes of a link that downloads the content. @remark: the limits of the link. */

@@ -7,7 +7,6 @@ import { count, listed, number, size } from './words.js';
 
 const AT_ONCE = 3; // browsers have six connections to the peer
 const NAMED_MAX = 100;
-const REFRESH_MS = 1000;
 
 let queue = Promise.resolve(); // one upload follows the other
 let running = 0;
@@ -90,7 +89,8 @@ function enqueue(folder, items) {
 			node.remove();
 		}, { 'aria-label': 'Cancel the upload' }));
 	const failures = [];
-	let [bytes, finished, refreshed] = [0, 0, 0];
+	let bytes = 0;
+	let finished = 0;
 
 	function advance(more) {
 		bytes += more;
@@ -114,10 +114,7 @@ function enqueue(folder, items) {
 				failures.push({ item, reason: error.message });
 		}
 		advance((item.file?.size ?? 0) - sent);
-		if (Date.now() - refreshed > REFRESH_MS) {
-			refreshed = Date.now();
-			filesChanged();
-		}
+		filesChanged();
 	}
 
 	if (items.length === 0) {

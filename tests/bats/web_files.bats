@@ -64,12 +64,12 @@ pictures() {
 		wait cell 2 B
 		wait cell stored
 		shots folders
-		run exec 7>>$F/site/log; echo open >&7; sleep 600 >/dev/null 2>&1 3>&- & echo \$! >$D/writer
+		run exec 7>>$F/site/log; echo open >&7; tail -f /dev/null >/dev/null 2>&1 3>&- & echo \$! >$D/writer
 		wait cell being
 		run kill \$(cat $D/writer)
 		gone cell being
 		click link Overview
-		wait earlier version
+		check /Pins3and [0-9] earlier version/.test(document.querySelector('dl').textContent)
 		click link Pins
 		wait 3 pins
 		gone earlier version, replaced
@@ -384,6 +384,31 @@ pictures() {
 	holds "$F/site" index.html:one
 }
 
+@test "many items are deleted after a question, and a removed file can be opened and restored" {
+	store work/file{1..101}:text notes.txt:note
+	rm "$F/notes.txt"
+	sync "$F/"
+	browse <<-EOF
+		open files?path=work
+		wait 101 items
+		click checkbox Select all
+		click button Delete
+		wait dialog Delete 101 items?
+		click button Delete
+		wait This folder is empty.
+		click button Undo
+		wait The change was undone.
+		click link Files
+		click link Show the removed notes.txt
+		wait notes.txt is a file.
+		wait link Open
+		shots removed-file
+		click button Restore this file
+		wait Restored notes.txt.
+	EOF
+	holds "$F" work/file{1..101}:text notes.txt:note
+}
+
 @test "a link is offered only in a public cluster, and otherwise the page says why not" {
 	store site/index.html:one
 	browse <<-EOF
@@ -399,15 +424,17 @@ pictures() {
 		wait https://dweb.link/ipfs/$(kubo_rpc "ls?arg=$(cat "$F/site~stored")" | jq -r '.Objects[0].Links[0].Hash')?filename=index.html
 		shots share
 		run echo private >$C/kubo-network
+		poll curl -s $(api_url)/web/sharing | grep private
 		open pins
 		click link site
-		click button Share a link
+		wait link index.html
+		reach button Share a link
+		press Enter
 		wait because this cluster is private
 		wait link download it
 		gone textbox Link
 		shots share-private
 	EOF
-	kubo_rpc 'config?arg=Routing.Type&arg=none'
 }
 
 @test "changes that cannot be stored are named with the reason, and are deleted only after a question" {
@@ -478,6 +505,7 @@ pictures() {
 
 @test "a read-only peer shows the files and their history, without controls that would change them" {
 	store site/index.html:one
+	ln -s index.html "$F/site/shortcut"
 	store site/index.html:two
 	pinfs_stop "$M"
 	config_set "$C" '.cluster.follower_mode = true'
@@ -489,6 +517,9 @@ pictures() {
 		gone button Upload
 		gone button New folder
 		gone checkbox
+		wait link to index.html
+		gone link shortcut
+		shots read-only
 		aim heading site
 		drop $F/site/index.html
 		wait You cannot add files to site.

@@ -19,7 +19,6 @@ setup() {
 	skip_without_kubo
 	command -v chromium >/dev/null || skip "chromium is not installed"
 	peers_remove 1 2
-	host_plug 2
 	ours_init 1 "$connect_soon"
 	ours_start 1 -o allow_other
 	D=$BATS_TEST_TMPDIR
@@ -68,17 +67,19 @@ browse() {
 }
 
 @test "a conflict is listed in the overview with both files, and Keep this one resolves it" {
-	local n copy before
+	local copy before
 	ours_init 2 "$connect_soon"
 	peers_know 2 1
 	ours_start 2
 	wait_for 60 are_connected 1 2
 	share family letters/anna.txt:old list.txt:old
-	host_unplug 2
-	for n in 1 2; do
-		change "$n" family "letters/anna.txt:from $n" "list.txt:from $n"
-	done
-	host_plug 2
+	pinfs_stop "$(mnt 2)"
+	change 1 family "letters/anna.txt:from 1" "list.txt:from 1"
+	pinfs_stop "$(mnt 1)"
+	ours_start 2
+	change 2 family "letters/anna.txt:from 2" "list.txt:from 2"
+	peers_know 1 2
+	ours_start 1
 	wait_for 60 grep -q list.conflict "$(mnt 1)/status/conflicts"
 	wait_for 60 is_settled family 1 2
 	copy=$(cat "$(files 1)"/family/letters/anna.conflict-*)
