@@ -481,15 +481,15 @@ enum name_use name_use(struct content *c, const char *name, const struct cid *ci
 	struct store_txn *txn;
 	struct pin_row row;
 	const char *folder;
-	uint64_t count;
+	uint64_t number, count;
 	struct pin pin;
 	size_t n;
 
 	if (store_read(c->store, &txn) < 0)
 		return ret;
 	pin_init(&pin);
-	if (pinset_find(txn, cid, &row) == 0 &&
-	    names_get(txn, row.name, &folder, &n, &count) == 0) {
+	if (pinset_find(txn, cid, &row) == 0 && pinset_name_number(txn, &row, &number) == 0 &&
+	    names_get(txn, number, &folder, &n, &count) == 0) {
 		const bool is_earlier = is_name(&row, &pin) && version_pin_is_earlier(&pin);
 
 		name_shown(folder, n, its);

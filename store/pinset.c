@@ -387,8 +387,7 @@ static int row_write(struct store_txn *t, uint64_t serial, const struct pin_row_
 	return 0;
 }
 
-/* The number of the row's name; looked up by its text when the name is not indexed yet. */
-static int name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret)
+int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	struct pin pin;
@@ -409,7 +408,7 @@ static int name_number(const struct store_txn *t, const struct pin_row *row, uin
 static int row_unname(struct store_txn *t, const struct pin_row *row)
 {
 	uint64_t number = 0, serial = row->serial;
-	int r = name_number(t, row, &number);
+	int r = pinset_name_number(t, row, &number);
 
 	if (r == 0)
 		r = names_remove(t, number, serial);

@@ -33,7 +33,7 @@ struct pin_row {
 	int64_t timestamp;               /* Unix seconds */
 	int64_t modified_ns;             /* see pin_row_date */
 	int64_t changed_ns;              /* when this peer made the last change of the value */
-	uint64_t name;                   /* number of the name; 0: not indexed yet (names_later) */
+	uint64_t name;                   /* see pinset_name_number */
 	uint32_t document_len, line_len; /* in bytes, including the final newline */
 	uint32_t flags;
 	const uint8_t *cid;
@@ -89,6 +89,9 @@ int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
 int names_next(const struct store_txn *t, uint64_t after, uint64_t *ret_number, const char **ret,
 	       size_t *ret_len, uint64_t *ret_count);
 int names_find(const struct store_txn *t, const char *folder, size_t n, uint64_t *ret_number);
+/* Finds the number of the row's name. Use this in place of pin_row.name, which stays 0 if the name
+ * was indexed later than the row was written. -ENOENT: the name is not indexed yet. */
+int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret);
 int names_get(const struct store_txn *t, uint64_t number, const char **ret, size_t *ret_len,
 	      uint64_t *ret_count);
 /* Returns the next pin with this name whose serial is above @after. */

@@ -74,7 +74,7 @@ static bool inspect_known(void *arg, const struct peerid *peer, const struct mul
 	if (consensus_trusts(ns->opt->consensus, peer)) {
 		struct cluster_unreached unreached = { .peer = *peer };
 
-		l->net.trusted_known++;
+		l->net.trusted_known += !ns->is_removed(ns->arg, peer);
 		if (!host_is_connected(ns->opt->host, peer) &&
 		    link_place(v, n, l->announced, l->net.announced, unreached.place))
 			buf_append(&l->unreached, &unreached, sizeof(unreached));
@@ -169,8 +169,11 @@ static size_t trusted_by_name(const struct net_state *ns)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < ns->opt->crdt->trusted_peers.n; i++)
-		n += !peerid_equal(&ns->opt->crdt->trusted_peers.v[i], &ns->opt->self);
+	for (size_t i = 0; i < ns->opt->crdt->trusted_peers.n; i++) {
+		const struct peerid *peer = &ns->opt->crdt->trusted_peers.v[i];
+
+		n += !peerid_equal(peer, &ns->opt->self) && !ns->is_removed(ns->arg, peer);
+	}
 	return n;
 }
 

@@ -16,6 +16,8 @@ struct net_state {
 	const struct members_options *opt;
 	/* Selects the peers whose addresses are listed. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
+	/* Whether a peer was written to peers/remove, so that nobody misses it. */
+	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 
 	pthread_mutex_t lock; /* protects all below */

@@ -145,21 +145,34 @@ static int read_present(struct update *u, const struct pin_row *row, struct vers
 	       u->pin.type != PIN_TYPE_CLUSTERDAG && u->pin.type != PIN_TYPE_SHARD;
 }
 
+/* Adds the name of the row to those that are read again. With @if_known, it must have a version in
+ * the old index. A name that the store has not indexed yet is left to the next update. */
+static int add_name(struct update *u, const struct store_txn *t, const struct pin_row *row,
+		    bool if_known)
+{
+	uint64_t name;
+	const int r = if_known && u->old->n == 0 ? -ENOENT : pinset_name_number(t, row, &name);
+
+	if (r < 0)
+		return r == -ENOMEM ? r : 0;
+	return if_known && !present_find(u->old, PRESENT_NAME, name) ? 0
+								     : add_number(&u->names, name);
+}
+
 static int read_changed(struct update *u, const struct store_txn *t, uint64_t serial)
 {
 	struct version_info info;
 	struct pin_row row;
-	int r = 0;
+	int r;
 
 	if (pinset_row(t, serial, &row) < 0)
 		return 0;
-	if (present_find(u->old, PRESENT_NAME, row.name))
-		r = add_number(&u->names, row.name);
+	r = add_name(u, t, &row, true);
 	if (r == 0 && version_info_may_be_in(row.value, row.value_len))
 		r = read_present(u, &row, &info);
 	if (r <= 0 || !present_is_version(&u->pin, &info))
 		return r < 0 ? r : 0;
-	r = row.name > 0 ? add_number(&u->names, row.name) : 0;
+	r = add_name(u, t, &row, false);
 	if (r == 0)
 		r = lineage_read(&u->pin, &u->lineage);
 	for (size_t i = 0; r >= 0 && i < u->lineage.n_seen; i++)

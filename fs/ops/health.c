@@ -313,7 +313,8 @@ static int network_problems(struct fs *fs, const struct store_info *info, struct
 	if (r == 0 && net.connected == 0 && net.other_secret_ns > clock_now_ns() - OTHER_SECRET_NS)
 		r = buf_printf(out,
 			       "connections failed, probably because the secrets differ: %" PRIu64
-			       " since the start, the last one at %s; compare cluster.secret\n",
+			       " since the start, the last one at %s; compare cluster.secret, "
+			       "unless another cluster runs in this network\n",
 			       net.host.bad_first_token, view_time(net.other_secret_ns).s);
 	if (r < 0 || net.trusted_known <= away || net.trusted_connected > 0)
 		return r;

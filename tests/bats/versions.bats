@@ -267,6 +267,26 @@ within_an_hour() {
 
 # ---- imports ----
 
+@test "names that came with a merged dump are changed and removed like others" {
+	local name
+	for name in edited removed; do
+		mkdir "$D/$name"
+		echo "$name" >"$D/$name/file"
+	done
+	{
+		echo '{"import":{"method":"merge"}}'
+		for name in edited removed; do
+			jq -nc --arg cid "$(ipfs add -rQ --pin=false "$D/$name")" --arg name "merged-$name" '{$cid, $name}'
+		done
+	} >"$D/dump"
+	import_dump "$D/dump"
+	echo more >>"$F/merged-edited/file"
+	rm -r "$F/merged-removed"
+	sync "$F/"
+	[ "$(jq -r 'select((.name | startswith("merged-")) and .metadata.replaced == null).name' "$M/state/export")" = merged-edited ]
+	[ "$(cat "$F/merged-edited/file")" = $'edited\nmore' ]
+}
+
 @test "an import keeps the folders that it displaces, their earlier versions and unstored changes" {
 	save doc first
 	cp "$M/state/export" "$D/dump"

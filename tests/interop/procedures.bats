@@ -128,6 +128,8 @@ forget() {
 	follow operating.md "Remove a machine"
 	stop carol
 	prints alice 'cat ~/pinfs/files/{letters/file,photos/file,photos~versions/*/file}' $'letters\n2\n1'
+	wait_for 60 fails at alice 'grep "^carol-pc *up" ~/pinfs/peers/list'
+	wait_for 30 fails at alice 'grep "not connected" ~/pinfs/health/problems'
 }
 
 @test "a folder whose only copy was on a lost machine returns from the backup" {
