@@ -65,6 +65,7 @@ static inline int front_fix_begin(void **state)
 	assert_int_equal(0, uv_loop_init(&f.front.loop));
 	assert_int_equal(0, mbox_init(&f.front.mbox, &f.front.loop));
 	list_init(&f.front.lookups);
+	list_init(&f.front.jobs);
 	http_turns_start(&f.front);
 	http_listener_start(&f.listener);
 	assert_non_null(f.listener.daemon);
