@@ -317,7 +317,7 @@ int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const st
 
 	if (r < 0)
 		return r;
-	/* A peer that has just gone down is also among those that were asked. */
+	/* The replies can still include a peer that has just gone down, so no sum is taken. */
 	holders = (unsigned)seen_holders(c, NULL, &down) + cluster_is_holder(c, pin, &c->opt.self);
 	if (pin->replication_max < 0 && ret->wanted < holders)
 		ret->wanted = holders;

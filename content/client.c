@@ -1,4 +1,4 @@
-/* The tasks of a client, and those that find and read. */
+/* Runs the tasks of a client, and implements its lookups, listings and reads. */
 #include "content/client.h"
 
 #include <errno.h>
@@ -58,7 +58,8 @@ int client_refuse(struct client *client, int code, const char *name)
 		return err_set(e, code, "The path to \"%s\" leads through a file.", name);
 	case -ESTALE:
 	case -ENOTEMPTY:
-		return err_set(e, code, "Somebody else has just changed the folder. Try again.");
+		return err_set(e, code,
+			       "Another program or peer has just changed the folder. Try again.");
 	case -EACCES:
 		return err_set(e, code,
 			       "The permissions of a file or folder do not allow that. Its owner "

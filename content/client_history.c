@@ -225,7 +225,7 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 
 int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_MAX + 1])
 {
-	const char *slash = strrchr(copy, '/'), *name = slash ? slash + 1 : copy;
+	const char *name = basename(copy);
 	struct conflict_mark mark;
 	int r;
 

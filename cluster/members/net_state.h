@@ -16,7 +16,7 @@ struct net_state {
 	const struct members_options *opt;
 	/* Selects the peers whose addresses are listed. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
-	/* Whether a peer was written to peers/remove, so that nobody misses it. */
+	/* Whether a peer was written to peers/remove. Such a peer does not count as unreachable. */
 	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 

@@ -127,8 +127,8 @@ bool conflict_mark_find(const char *name, struct conflict_mark *ret)
 		time++;
 	if (!end)
 		return false;
-	if (end[0] == '-' &&
-	    isdigit((unsigned char)end[1])) /* This is the number of the attempt. */
+	/* The number of the attempt can follow. */
+	if (end[0] == '-' && isdigit((unsigned char)end[1]))
 		end += 1 + strspn(end + 1, "0123456789");
 	*ret = (struct conflict_mark){ start, end, host, (size_t)(time - host) };
 	return true;

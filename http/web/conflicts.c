@@ -10,7 +10,6 @@
 /* Sets *ret to the description of @path, or to NULL if it does not exist for this user. */
 static int describe_path(struct job *job, const char *path, json_t **ret)
 {
-	const char *slash = strrchr(path, '/');
 	const size_t mark = client_mark(&job->client);
 	struct client_entry entry;
 	const int r = client_find(&job->client, NULL, path, CLIENT_GUESS, &entry);
@@ -24,7 +23,7 @@ static int describe_path(struct job *job, const char *path, json_t **ret)
 		      : json_pack("{ss,sb}", "type", "file", "unavailable", true);
 	client_release(&job->client, mark);
 	if (json_object_set_new(*ret, "path", files_escape(path)) < 0 ||
-	    json_object_set_new(*ret, "name", files_escape(slash ? slash + 1 : path)) < 0)
+	    json_object_set_new(*ret, "name", files_escape(basename(path))) < 0)
 		return -ENOMEM;
 	return 0;
 }
@@ -42,7 +41,7 @@ static int add_conflict(struct job *job, const char *path, json_t *list)
 	if (r == 0 && copy)
 		r = describe_path(job, (const char *)original_path.data, &original);
 	if (r == 0 && copy &&
-	    (json_object_set_new(copy, "machine", web_text(machine)) < 0 ||
+	    (json_object_set_new(copy, "machine", shown_text(machine)) < 0 ||
 	     json_array_append_new(list,
 				   json_pack("{sO,sO?}", "copy", copy, "original", original)) < 0))
 		r = -ENOMEM;

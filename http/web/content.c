@@ -86,7 +86,7 @@ static int add_link(const struct client_walk *walk, json_t *links)
 	if (S_ISLNK(walk->entry.mode))
 		type = LS_LINK;
 	if (json_array_append_new(links,
-				  json_pack("{so,sI,si}", "Name", web_text(walk->name), "Size",
+				  json_pack("{so,sI,si}", "Name", shown_text(walk->name), "Size",
 					    (json_int_t)walk->entry.size, "Type", type)) < 0)
 		return -ENOMEM;
 	return 0;

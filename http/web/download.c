@@ -268,8 +268,7 @@ static int download_path(struct job *job)
 	if (r == 0)
 		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
 	if (r == 0) {
-		const char *slash = strrchr((const char *)path.data, '/');
-		const char *name = slash ? slash + 1 : (const char *)path.data;
+		const char *name = basename((const char *)path.data);
 
 		if (!*name)
 			name = "files";

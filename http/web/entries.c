@@ -101,7 +101,7 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 	if (r < 0)
 		return r;
 	if (*top.unstored)
-		json_object_set_new(object, "unstored", web_text(top.unstored));
+		json_object_set_new(object, "unstored", shown_text(top.unstored));
 	if (!cid_defined(&top.pin) || files_read_version(job, &top.pin, &version) < 0)
 		return 0;
 	files_set_version(object, &version);
@@ -184,7 +184,7 @@ static int reply_list(struct job *job)
 {
 	struct buf path = BUF_INIT(0), names = BUF_INIT(0);
 	struct tops tops = { .objects = json_array() };
-	const char *name, *slash;
+	const char *name;
 	struct client_entry entry;
 	json_t *object = NULL;
 	int r = files_read_path(job, "path", &path);
@@ -199,14 +199,13 @@ static int reply_list(struct job *job)
 		r = client_list(&job->client, &entry, &names);
 	if (r < 0)
 		goto out;
-	slash = strrchr((const char *)path.data, '/');
-	name = slash ? slash + 1 : (const char *)path.data;
+	name = basename((const char *)path.data);
 	object = files_describe(job, &entry);
 	if (json_object_set_new(object, "name", files_escape(name)) < 0 ||
 	    (S_ISDIR(entry.mode) &&
 	     json_object_set_new(object, "names", files_escape_all(&names)) < 0))
 		r = -ENOMEM;
-	if (r == 0 && *name && !slash)
+	if (r == 0 && *name && name == (const char *)path.data)
 		r = describe_top(job, name, &entry, object, &tops);
 	if (r == 0) {
 		files_set_copies(job, &tops.pins, tops.objects);

@@ -9,7 +9,6 @@
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
-#include "util/utf8.h"
 
 #define EVENTS_BYTES (16u << 10) /* bytes per reply; the first reply has the latest events */
 
@@ -109,17 +108,6 @@ bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *re
 	*ret_used = (json_int_t)k.repo.repo_size;
 	*ret_total = (json_int_t)k.repo.storage_max;
 	return k.repo_known;
-}
-
-json_t *web_text(const char *text)
-{
-	const size_t n = utf8_clean(text, strlen(text), NULL, SIZE_MAX);
-	char *clean = malloc(n + 1);
-	json_t *value =
-	    clean ? json_stringn(clean, utf8_clean(text, strlen(text), clean, n)) : NULL;
-
-	free(clean);
-	return value;
 }
 
 bool web_is_read_only(const struct http_request *rq)

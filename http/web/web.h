@@ -60,8 +60,6 @@ void web_get_sharing(struct http_request *rq);     /* GET /web/sharing */
 
 /* Whether no pins can be changed here at all, in contrast to a moment without a leader. */
 bool web_is_read_only(const struct http_request *rq);
-/* Makes a JSON string of any bytes, in which U+FFFD replaces invalid UTF-8. Any thread. */
-json_t *web_text(const char *text);
 
 /* Instead of GET /, for a browser that the guard refuses. The request must have the header Host. */
 void web_refuse_page(struct http_request *rq);
