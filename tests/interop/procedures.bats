@@ -156,6 +156,7 @@ forget() {
 	follow operating.md "Remove a machine"
 	forget carol
 	prints alice 'cat ~/pinfs/files/letters/file' letters
+	wait_for 30 prints alice 'jq ".peerset | length" ~/pinfs/state/info.json' 2
 
 	join carol
 	wait_for 30 has_copies alice 3/3 photos
