@@ -66,6 +66,7 @@ struct cluster_change {
 	uint64_t unlimited;          /* the number of unpins with cluster_item.unlimited */
 	const struct copies *copies; /* CHANGE_REPIN only: where the content is, or NULL */
 	uint64_t too_few;            /* pins that stay because there are too few peers */
+	struct cid first_too_few;    /* the first of these pins, if there is one */
 	struct consensus_op op;
 	size_t n_changes_max;               /* capacity of op.changes */
 	struct buf audit;                   /* lines for the audit, one per change */

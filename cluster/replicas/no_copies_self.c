@@ -35,6 +35,15 @@ int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial
 		       "changes wait here until a peer that holds copies is up");
 }
 
+bool no_copies_is_out_of_service(const struct cluster *c)
+{
+	struct peerid member;
+
+	if (cluster_has_peerset(c))
+		return cluster_peerset(c, &member, 1) == 0;
+	return marks_has(c->monitor, MARK_RETIRED, &c->opt.self);
+}
+
 static bool note_connected(void *arg, const struct member *member)
 {
 	*(bool *)arg = member->connected && member->trusted;

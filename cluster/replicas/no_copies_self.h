@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "util/buf.h"
@@ -18,6 +19,9 @@ struct store_txn;
  * parts of it. */
 int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial,
 		   const struct pin *pin, struct err *e);
+/* Whether this peer is no longer meant to take part. In crdt mode, it was written to peers/remove.
+ * In raft mode, it belongs to no cluster, so that it does not count for a majority either. */
+bool no_copies_is_out_of_service(const struct cluster *c);
 /* Appends a line for health/problems if there are pins, but no member that holds copies. */
 int no_copies_problems(struct cluster *c, struct buf *out);
 

@@ -52,10 +52,11 @@ static int put_error(struct buf *out, const struct peerid *peer, const struct rp
 	if (r == 0)
 		r = json_print(out,
 			       "{\"cid\":%s,\"peer\":%s,\"peername\":%t,\"status\":%s,\"error\":%t,"
-			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\"}\n",
+			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\",\"name\":%t}\n",
 			       cid, peerid_text(peer).s, i->peername.p, i->peername.n,
 			       status_name(i->status), i->error.p, i->error.n,
-			       (const char *)since.data, since.len, i->attempts);
+			       (const char *)since.data, since.len, i->attempts, i->name.p,
+			       i->name.n);
 	buf_deinit(&since);
 	return r;
 }

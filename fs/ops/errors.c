@@ -19,14 +19,22 @@
 static int write_line(struct call *c, const char *self, const struct view_row *row, struct buf *out)
 {
 	char cid[CID_TEXT_MAX + 1];
+	struct pin pin;
+	int r;
 
 	cid_format(&row->cid, cid);
-	return json_print(out,
-			  "{\"cid\":%s,\"peer\":%s,\"peername\":%s,\"status\":%s,\"error\":%t,"
-			  "\"since\":%s,\"attempts\":%u,\"next_retry\":%s}\n",
-			  cid, self, view_peername(c->fs), status_name(row->status), row->error,
-			  row->error_len, view_time(row->since_ns).s, row->attempts,
-			  view_time(row->retry_s * NS_PER_S).s);
+	pin_init(&pin);
+	if (row->pinned && pinset_decode(&row->pin, &pin, NULL) < 0)
+		pin_reset(&pin); /* The line is useful without the name, too. */
+	r = json_print(out,
+		       "{\"cid\":%s,\"peer\":%s,\"peername\":%s,\"status\":%s,\"error\":%t,"
+		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t}\n",
+		       cid, self, view_peername(c->fs), status_name(row->status), row->error,
+		       row->error_len, view_time(row->since_ns).s, row->attempts,
+		       view_time(row->retry_s * NS_PER_S).s, pin.name.n > 0 ? pin.name.p : "",
+		       pin.name.n);
+	pin_deinit(&pin);
+	return r;
 }
 
 static int write_pins(struct call *c, const char *self, enum status status, uint64_t max,

@@ -99,20 +99,25 @@ static int add_unshared(void *arg, const char *folder)
 }
 
 /* A version has its note before its changes are retired, so the store is read afterwards. */
-static int render_files_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+int files_status(struct fs *fs, struct buf *out)
 {
 	struct unshared_lines x = { .out = out };
 	struct store_txn *t;
-	int r = content_progress(c->fs->content, out);
+	int r = content_progress(fs->content, out);
 
 	if (r == 0)
-		r = store_read(c->fs->store, &t);
+		r = store_read(fs->store, &t);
 	if (r < 0)
 		return r;
 	x.changes_len = out->len;
 	r = versions_each_unshared(t, add_unshared, &x);
 	store_read_end(t);
 	return r;
+}
+
+static int render_files_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+{
+	return files_status(c->fs, out);
 }
 TEXT_OPS(files_status);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/internal.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"
 #include "util/clock.h"
@@ -125,6 +126,21 @@ static json_t *space_object(struct fs *fs)
 
 /* ---- the file ---- */
 
+/* Whether this peer is out of service, and has nothing that the other peers still need from it.
+ * @kept is the number of copies that it keeps for them. */
+static bool has_handed_over(struct fs *fs, const struct store_info *info, json_int_t kept)
+{
+	const uint64_t of_others = info->by_status[STATUS_REMOTE] + info->by_status[STATUS_SHARDED];
+	struct buf waiting = BUF_INIT(0);
+	bool has_no_changes;
+
+	if (!no_copies_is_out_of_service(fs->cluster) || kept > 0 || of_others < info->pins)
+		return false;
+	has_no_changes = files_status(fs, &waiting) == 0 && waiting.len == 0;
+	buf_deinit(&waiting);
+	return has_no_changes;
+}
+
 static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	const struct store_info *info = call_info(c);
@@ -145,10 +161,11 @@ static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t
 	peerid_format(&cluster_options(c->fs->cluster)->self, self);
 	return text_json_new(
 	    out,
-	    json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o}", "peer", self, "peername",
+	    json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o,s:b}", "peer", self, "peername",
 		      shown_text(view_peername(c->fs)), "pins", (json_int_t)info->pins, "status",
 		      cluster_status_counts(c->fs->cluster, c->txn), "unpins", (json_int_t)unpins,
 		      "kept", kept, "rates", rates_object(c->fs), "space", space_object(c->fs),
-		      "default_copies", copies != 0 ? json_integer(copies) : json_null()));
+		      "default_copies", copies != 0 ? json_integer(copies) : json_null(),
+		      "handed_over", has_handed_over(c->fs, info, kept)));
 }
 TEXT_OPS(summary);

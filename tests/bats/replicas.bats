@@ -57,10 +57,12 @@ removed() {
 @test "a removed peer is reported once, and only if its pins could be reallocated" {
 	other=12D3KooWFXzr1PQ6Uyv6DGVs67ZZN8DkRrceemyKFwEsWjswM3cR
 	pin=$M/pins/$(cid_of both).json
-	printf '{"cid":"%s","replication_factor_min":2,"replication_factor_max":2,"allocations":["%s","%s"]}\n' \
+	printf '{"cid":"%s","name":"photos","replication_factor_min":2,"replication_factor_max":2,"allocations":["%s","%s"]}\n' \
 		"$(cid_of both)" "$other" "$(jq -r .id "$M/peers/self")" >"$BATS_TEST_TMPDIR/dump"
 	import_dump "$BATS_TEST_TMPDIR/dump"
 	run ! bash -c "echo $other >'$M/peers/remove'"
+	why_says "1 were not, such as photos: there are not enough live peers"
+	jq -es 'any(.name == "photos")' "$M/status/missing"
 	removed 0
 	rm "$pin"
 	echo "$other" >"$M/peers/remove"

@@ -70,6 +70,7 @@ pictures() {
 		gone cell being
 		click link Overview
 		check /Pins3and [0-9] earlier version/.test(document.querySelector('dl').textContent)
+		wait Changed site
 		click link Pins
 		wait 3 pins
 		gone earlier version, replaced

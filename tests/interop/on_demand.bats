@@ -132,6 +132,35 @@ misses_nothing() {
 	becomes after b:2
 }
 
+# has_handed_over N
+has_handed_over() {
+	jq -e .handed_over "$(mnt "$1")/status/summary"
+}
+
+@test "a removed peer has handed over only when the other peers have all its pins and changes" {
+	local cid
+	start_both .
+	fails has_handed_over 2
+	host_unplug 2
+	cid=$(kubo_add 2 "only on host 2")
+	touch "$(mnt 2)/pins/$cid.json"
+	wait_for 20 status_is "$cid" pinned "$(mnt 2)"
+	echo host2 >"$(mnt 2)/peers/remove"
+	fails has_handed_over 2
+	wait_for 20 grep -x "$cid" "$(mnt 2)/ipfs/kept"
+	fails has_handed_over 2
+	host_plug 2
+	wait_for 120 has_handed_over 2
+	kubo_pins 1 "$cid"
+
+	stage "a later change has to be handed over too"
+	put "$F2/late" note:new
+	fails has_handed_over 2
+	wait_for 60 has_handed_over 2
+	kubo_pins 1 "$(present 1 late .cid)"
+	fails has_handed_over 1
+}
+
 @test "in raft mode, a member that gets fuse.on_demand hands over what it held, and stays" {
 	local all one
 	has_raft || skip "pinfs was built without libraft"
