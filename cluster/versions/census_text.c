@@ -366,8 +366,8 @@ static int explain_name(struct explaining *x, const struct census *census,
 	if (folders < 2 || joining == folders || versions == 0)
 		return 0;
 	if (versions < folders)
-		why = "cannot be merged, because one was not made in files/, or was made by an "
-		      "earlier release of pinfs";
+		why = "cannot be merged, because one was not made in files/, or was made by a "
+		      "Go peer or an earlier release of pinfs";
 	else if (stamped < folders)
 		why =
 		    "cannot be merged, because one was stored while fuse.merge was off, or before "
