@@ -16,6 +16,13 @@ size_t cluster_peerset(const struct cluster *c, struct peerid *ret, size_t max)
 	return cluster_has_peerset(c) ? c->consensus->ops->members(c->consensus, ret, max) : 0;
 }
 
+bool cluster_is_blank(const struct cluster *c)
+{
+	struct peerid member;
+
+	return cluster_has_peerset(c) && cluster_peerset(c, &member, 1) == 0;
+}
+
 bool cluster_is_participant(const struct cluster *c, const struct peerid *peer)
 {
 	struct peerid v[CONSENSUS_PEERS_MAX];

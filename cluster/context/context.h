@@ -95,6 +95,8 @@ void work_end(struct cluster *c);
 
 /* Members of the peerset, or none where the engine has no peerset. Any thread. */
 size_t cluster_peerset(const struct cluster *c, struct peerid *ret, size_t max);
+/* Whether this peer is in raft mode and belongs to no cluster. Any thread. */
+bool cluster_is_blank(const struct cluster *c);
 /* Whether @peer shares the work on pins: in raft a member, in crdt a trusted peer. Any thread. */
 bool cluster_is_participant(const struct cluster *c, const struct peerid *peer);
 /* How many other trusted peers have a known address, also before they connect. Loop's thread. */

@@ -54,11 +54,9 @@ struct peer_add {
 
 static int peer_invite_check(const struct cluster *c, struct err *e)
 {
-	struct peerid member;
-
 	if (!cluster_has_peerset(c))
 		return err_set(e, -EOPNOTSUPP, "only clusters in raft mode have a list of peers");
-	if (cluster_peerset(c, &member, 1) == 0)
+	if (cluster_is_blank(c))
 		return err_set(e, -EHOSTUNREACH,
 			       "this peer belongs to no cluster yet that another one could join");
 	return 0;

@@ -37,10 +37,8 @@ int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial
 
 bool no_copies_is_out_of_service(const struct cluster *c)
 {
-	struct peerid member;
-
 	if (cluster_has_peerset(c))
-		return cluster_peerset(c, &member, 1) == 0;
+		return cluster_is_blank(c);
 	return marks_has(c->monitor, MARK_RETIRED, &c->opt.self);
 }
 

@@ -170,9 +170,7 @@ static void complete_expect(struct cluster *c, bool lacks)
 
 void cluster_expect_pins(struct cluster *c, bool lacks)
 {
-	struct peerid any;
-
-	if (cluster_has_peerset(c) && cluster_peerset(c, &any, 1) == 0)
+	if (cluster_is_blank(c))
 		lacks |= !has_pins(c); /* it belongs to no raft cluster, or has lost it */
 	complete_expect(c, lacks);
 }

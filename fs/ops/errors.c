@@ -31,8 +31,7 @@ static int write_line(struct call *c, const char *self, const struct view_row *r
 		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t}\n",
 		       cid, self, view_peername(c->fs), status_name(row->status), row->error,
 		       row->error_len, view_time(row->since_ns).s, row->attempts,
-		       view_time(row->retry_s * NS_PER_S).s, pin.name.n > 0 ? pin.name.p : "",
-		       pin.name.n);
+		       view_time(row->retry_s * NS_PER_S).s, pin.name.p, pin.name.n);
 	pin_deinit(&pin);
 	return r;
 }
