@@ -5,6 +5,7 @@
  */
 #include "cluster/tracker/tracker_internal.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -52,11 +53,29 @@ static int save_queued(struct store_txn *t, struct op *op, const struct status_r
 	return put_state(t, op, &row);
 }
 
+/* A check only questions the state "pinned". If the pin has left that state meanwhile, the answer
+ * of Kubo is out of date, whatever it is. */
+static int save_check(struct store_txn *t, struct op *op, const struct status_row *old)
+{
+	struct status_row row = { .status = STATUS_UNEXPECTEDLY_UNPINNED,
+				  .retry_s = clock_now_s(),
+				  .error = op->error,
+				  .error_len = strlen(op->error) };
+
+	if (old->status != STATUS_PINNED || op->result != STATUS_UNEXPECTEDLY_UNPINNED)
+		return 0;
+	return put_state(t, op, &row);
+}
+
 static int save_result(struct store_txn *t, struct op *op, const struct status_row *old)
 {
 	struct status_row row = { .status = op->result };
 	int r = 0;
 
+	if (op->kind == OP_CHECK)
+		return save_check(t, op, old);
+	/* Only a pin that this peer is to hold becomes pinned. */
+	assert(op->result != STATUS_PINNED || want_is_here(op->want));
 	if (op->result == STATUS_PIN_ERROR)
 		return save_error(t, op, old);
 	if (op->result == STATUS_PIN_QUEUED)
@@ -65,13 +84,6 @@ static int save_result(struct store_txn *t, struct op *op, const struct status_r
 		return 0;
 	if (op->result == STATUS_REMOTE || op->result == STATUS_SHARDED)
 		r = tracker_decide_elsewhere(t, op->want, &op->cid, old, &row);
-	if (op->result == STATUS_UNEXPECTEDLY_UNPINNED) {
-		if (old->status != STATUS_PINNED)
-			return 0;
-		row.error = op->error;
-		row.error_len = strlen(op->error);
-		row.retry_s = clock_now_s();
-	}
 	return r < 0 ? r : put_state(t, op, &row);
 }
 

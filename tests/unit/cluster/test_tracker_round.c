@@ -242,6 +242,26 @@ TEST_WITH(recover_compares_a_pinned_one_and_queues_others, fix_setup, fix_teardo
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 }
 
+TEST_WITH(a_late_answer_of_kubo_does_not_bring_back_a_pin_that_this_peer_gave_up, fix_setup,
+	  fix_teardown)
+{
+	struct fix *f = *state;
+	uint64_t serial;
+
+	fix_run(f);
+	serial = fix_pinned(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
+	tracker_recover(f->t, &f->pin.cid);
+	tracker_set_no_copies(f->t, true);
+	fix_settle(f, 1);
+	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
+
+	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, false);
+	fix_settle(f, 0);
+	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
+	assert_true(fix_status(f, serial).held);
+}
+
 TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup, fix_teardown)
 {
 	struct rlimit usual, full;
