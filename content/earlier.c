@@ -33,10 +33,10 @@ bool earlier_is_removed(struct content_task *t, uint64_t folder)
 
 int earlier_refuse(struct content_task *t)
 {
-	return err_set(
-	    &t->error, -EROFS,
-	    "earlier versions do not change: use mv or cp to bring one back. To remove a "
-	    "whole version, use rm -r, or remove the file of its pin in pins/");
+	return err_set(&t->error, -EROFS,
+		       "earlier versions do not change: use cp -a to bring back a file or a "
+		       "subfolder, and mv for a whole version. To remove a whole version, use rm "
+		       "-r, or remove the file of its pin in pins/");
 }
 
 int earlier_await_removal(struct content_task *t, const char *folder)

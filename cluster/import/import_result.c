@@ -68,11 +68,10 @@ static void warn_of_expired(const struct import_names *list, struct buf *out)
 	const char *separator = ": ";
 	uint64_t named = 0;
 
-	buf_printf(
-	    out,
-	    "%sthe dump has versions of folders in files/ that have expired, so their content "
-	    "may be gone",
-	    out->len > 0 ? "; " : "");
+	buf_printf(out,
+		   "%sthe dump has versions of folders in files/ that have expired or were "
+		   "removed, so their content may be gone",
+		   out->len > 0 ? "; " : "");
 	for (const char *p = list->names, *end; (end = strchr(p, '/')); p = end + 1, named++) {
 		buf_printf(out, "%s%.*s", separator, (int)(end - p), p);
 		separator = ", ";

@@ -13,7 +13,9 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
 #include "cluster/rpc/query.h"
+#include "store/pinset.h"
 #include "types/rpc_types.h"
+#include "types/version_info.h"
 #include "util/json_write.h"
 #include "util/rfc3339.h"
 #include "util/utf8.h"
@@ -41,7 +43,26 @@ void ask_add_members(const struct cluster *c, struct buf *peers)
 /* After an import, all pins of all members are missing: some are enough. */
 #define MISSING_BYTES_MAX (1u << 20)
 
-static int put_error(struct buf *out, const struct peerid *peer, const struct rpc_pin_info *i)
+/* The answer of a member does not say that, so the pinset of this peer decides. */
+static bool is_earlier_version(const struct cluster *c, const struct cid *cid)
+{
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+	bool is_earlier;
+
+	if (store_read(c->opt.store, &txn) < 0)
+		return false;
+	pin_init(&pin);
+	is_earlier = pinset_find(txn, cid, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
+		     version_pin_is_earlier(&pin);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return is_earlier;
+}
+
+static int put_error(struct cluster_request *rq, const struct peerid *peer,
+		     const struct rpc_pin_info *i)
 {
 	struct buf since = BUF_INIT(0);
 	char cid[CID_TEXT_MAX + 1] = "";
@@ -50,13 +71,15 @@ static int put_error(struct buf *out, const struct peerid *peer, const struct rp
 	if (cid_defined(&i->cid))
 		cid_format(&i->cid, cid);
 	if (r == 0)
-		r = json_print(out,
+		r = json_print(&rq->answer,
 			       "{\"cid\":%s,\"peer\":%s,\"peername\":%t,\"status\":%s,\"error\":%t,"
-			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\",\"name\":%t}\n",
+			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\",\"name\":%t,"
+			       "\"earlier_version\":%r}\n",
 			       cid, peerid_text(peer).s, i->peername.p, i->peername.n,
 			       status_name(i->status), i->error.p, i->error.n,
 			       (const char *)since.data, since.len, i->attempts, i->name.p,
-			       i->name.n);
+			       i->name.n,
+			       is_earlier_version(rq->cluster, &i->cid) ? "true" : "false");
 	buf_deinit(&since);
 	return r;
 }
@@ -71,7 +94,7 @@ static void errors_on_value(void *arg, struct survey_peer *p, const uint8_t *dat
 	struct rpc_pin_info info;
 
 	if (full || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
-	    put_error(&rq->answer, &p->peer, &info) < 0) {
+	    put_error(rq, &p->peer, &info) < 0) {
 		rq->answer.len = before;
 		rq->number++;
 	}

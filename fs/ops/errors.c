@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "fs/ops/views.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/json_write.h"
 
@@ -28,10 +29,12 @@ static int write_line(struct call *c, const char *self, const struct view_row *r
 		pin_reset(&pin); /* The line is useful without the name, too. */
 	r = json_print(out,
 		       "{\"cid\":%s,\"peer\":%s,\"peername\":%s,\"status\":%s,\"error\":%t,"
-		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t}\n",
+		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t,"
+		       "\"earlier_version\":%r}\n",
 		       cid, self, view_peername(c->fs), status_name(row->status), row->error,
 		       row->error_len, view_time(row->since_ns).s, row->attempts,
-		       view_time(row->retry_s * NS_PER_S).s, pin.name.p, pin.name.n);
+		       view_time(row->retry_s * NS_PER_S).s, pin.name.p, pin.name.n,
+		       version_pin_is_earlier(&pin) ? "true" : "false");
 	pin_deinit(&pin);
 	return r;
 }

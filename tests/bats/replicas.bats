@@ -62,7 +62,7 @@ removed() {
 	import_dump "$BATS_TEST_TMPDIR/dump"
 	run ! bash -c "echo $other >'$M/peers/remove'"
 	why_says "1 were not, such as photos: there are not enough live peers"
-	jq -es 'any(.name == "photos")' "$M/status/missing"
+	jq -es 'any(.name == "photos" and .earlier_version == false)' "$M/status/missing"
 	removed 0
 	rm "$pin"
 	echo "$other" >"$M/peers/remove"

@@ -315,7 +315,7 @@ within_an_hour() {
 	wait_for 20 is_stored
 	rm -r "$F/doc~versions"
 	cp "$D/dump" "$M/state/check"
-	jq -r .warning "$M/state/check.result" | grep 'expired, so their content may be gone: doc$'
+	jq -r .warning "$M/state/check.result" | grep 'expired or were removed, so their content may be gone: doc$'
 }
 
 # ---- changes that are not stored ----

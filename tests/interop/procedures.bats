@@ -142,7 +142,10 @@ forget() {
 	stop carol
 	at alice 'echo carol-pc >~/pinfs/peers/remove'
 	has_copies alice 0/1 photos
-	follow recovery.md "Folders that have lost all copies"
+	page_open docs/recovery.md "Folders that have lost all copies"
+	type_until '~versions'
+	wait_for 30 at alice 'jq -es "length > 0 and all(.name == \"photos\" and .earlier_version)" ~/pinfs/status/missing'
+	type_rest
 	wait_for 30 has_copies alice 1/1 photos
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 }

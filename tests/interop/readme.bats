@@ -97,4 +97,13 @@ same_pinsets() {
 	type_rest
 	at alice '[ ! -e files/trip~versions ]'
 	wait_for 30 prints bob 'cat files/trip/*' $'Hotel Adler\nLeave on Tuesday\nSeat 14'
+
+	stage "the commands for a deleted file also bring back a subfolder, and the error of mv names them"
+	at alice 'mkdir -p files/trip/maps/old; echo Rome >files/trip/maps/old/city; sync files/trip; cp -a files/trip/maps ~
+		rm -r files/trip/maps; sync files/trip'
+	run ! at alice 'mv files/trip~versions/*/maps files/trip/'
+	at alice 'grep -F "use cp -a" why
+		cp -a "$(ls -d files/trip~versions/*/maps | tail -n 1)" files/trip/
+		diff -r ~/maps files/trip/maps
+		echo Bern >files/trip/maps/old/other'
 }

@@ -294,9 +294,11 @@ told_error() {
 		"$(mnt 3)/status/errors"
 }
 
-# told_name N NAME: whether status/errors on host 3 has a line of host N about a pin with this name.
+# told_name N NAME EARLIER: whether status/errors on host 3 has a line of host N about a pin with this name. EARLIER is true for
+# an earlier version, or else false.
 told_name() {
-	jq -es --arg peer "$(peer_id "$1")" --arg name "$2" 'any(.peer == $peer and .name == $name)' "$(mnt 3)/status/errors"
+	jq -es --arg peer "$(peer_id "$1")" --arg name "$2" --argjson earlier "$3" \
+		'any(.peer == $peer and .name == $name and .earlier_version == $earlier)' "$(mnt 3)/status/errors"
 }
 
 @test "errors has the lines of all members, and is empty without errors" {
@@ -310,7 +312,9 @@ told_name() {
 	wait_for 20 told_error 1 "$cid"
 	wait_for 20 told_error 2 "$cid"
 	echo '{"name":"broken"}' >"$(mnt 3)/pins/$cid.json"
-	wait_for 20 told_name 1 broken
+	wait_for 20 told_name 1 broken false
+	jq -n '{name: "broken", metadata: {replaced: (now | todate)}, expire_at: (now + 3600 | todate)}' >"$(mnt 3)/pins/$cid.json"
+	wait_for 20 told_name 1 broken true
 	wait_for 20 told_error 1 "$cid"
 	test -s "$errors"
 	grep -F "$cid" "$(mnt 3)/status/missing" | grep -F "$(peer_id 1)"

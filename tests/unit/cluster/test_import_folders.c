@@ -106,8 +106,8 @@ VERSIONS_TEST(an_import_warns_if_the_version_in_the_dump_has_expired)
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_result(f, false, "folders_expired", "[\"site\"]");
 	expect_result(f, false, "warning",
-		      "\"the dump has versions of folders in files/ that have expired, so their "
-		      "content may be gone: site\"");
+		      "\"the dump has versions of folders in files/ that have expired or were "
+		      "removed, so their content may be gone: site\"");
 	expect_earlier(f, 2, VERSION_DISPLACED, now_s + WEEK);
 }
 
