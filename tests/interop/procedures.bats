@@ -95,6 +95,23 @@ forget() {
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 }
 
+@test "a pin with a name is restored to a new cluster beside its copy, and the user keeps one of them" {
+	start alice ./run ''
+	at alice 'cd ~/pinfs; echo "{\"name\":\"hello\"}" >pins/bafkqablimvwgy3y.json; mkdir "files/My Photos"; sync files/
+		echo "1 My Photos" >status/copies; cd'
+	follow recovery.md Backup
+	mapfile -t choices < <(sed -n 's/^| .* | `\(rm -r files\/hello.*\)` |$/\1/p' "$project/docs/recovery.md")
+	for choice in 0 1; do
+		forget alice
+		start alice ./run ''
+		follow recovery.md "From the backup of the files"
+		wait_for 60 at alice 'grep "2 versions that cannot be merged" ~/pinfs/health/problems'
+		at alice "cd ~/pinfs; ${choices[choice]}; sync files/; diff -r ~/files-backup/ files/; cd"
+		wait_for 30 fails at alice 'grep merged ~/pinfs/health/problems'
+		[ "$(at alice 'grep -c "bafkqablimvwgy3y hello" ~/pinfs/status/copies || true')" = "$choice" ]
+	done
+}
+
 @test "a lost machine is replaced, and the secret is changed" {
 	two_machines
 	join carol
