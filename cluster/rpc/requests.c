@@ -43,19 +43,18 @@ void ask_add_members(const struct cluster *c, struct buf *peers)
 /* After an import, all pins of all members are missing: some are enough. */
 #define MISSING_BYTES_MAX (1u << 20)
 
-/* The answer of a member does not say that, so the pinset of this peer decides. */
+/* A member's answer lacks the expiry that identifies an earlier version, so this function reads the
+ * pin from the local pinset. */
 static bool is_earlier_version(const struct cluster *c, const struct cid *cid)
 {
 	struct store_txn *txn;
-	struct pin_row row;
 	struct pin pin;
 	bool is_earlier;
 
 	if (store_read(c->opt.store, &txn) < 0)
 		return false;
 	pin_init(&pin);
-	is_earlier = pinset_find(txn, cid, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
-		     version_pin_is_earlier(&pin);
+	is_earlier = pinset_read(txn, cid, &pin, NULL) == 0 && version_pin_is_earlier(&pin);
 	pin_deinit(&pin);
 	store_read_end(txn);
 	return is_earlier;

@@ -53,8 +53,8 @@ static int save_queued(struct store_txn *t, struct op *op, const struct status_r
 	return put_state(t, op, &row);
 }
 
-/* A check only questions the state "pinned". If the pin has left that state meanwhile, the answer
- * of Kubo is out of date, whatever it is. */
+/* A check can only change a pin from "pinned" to "unexpectedly_unpinned". If the state of the pin
+ * has changed since the check began, Kubo's answer is out of date and is ignored. */
 static int save_check(struct store_txn *t, struct op *op, const struct status_row *old)
 {
 	struct status_row row = { .status = STATUS_UNEXPECTEDLY_UNPINNED,
