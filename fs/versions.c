@@ -137,9 +137,7 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 
 	if (r != 0)
 		return r;
-	rq = cluster_query_new(CLUSTER_STATUSES, 1);
-	if (rq)
-		cid_copy(&rq->items[0].pin.cid, cid);
+	rq = cluster_query_pin(cid, false);
 	r = ask(fs, rq, &replies, e);
 	if (r == 0)
 		r = is_held(fs, cid, replies, e);

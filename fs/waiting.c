@@ -294,7 +294,7 @@ static void set_deadline(struct call *c, struct waiting *w, const struct cluster
 	bool dumps = rq->verb == CLUSTER_IMPORT || rq->verb == CLUSTER_CLEAN ||
 		     rq->verb == CLUSTER_BACKUP || rq->verb == CLUSTER_ALLOW;
 	const struct store_info *info = dumps ? call_info(c) : NULL;
-	uint64_t bytes = rq->bytes + (info ? info->export_bytes + 1 : 0);
+	uint64_t bytes = rq->input_bytes + (info ? info->export_bytes + 1 : 0);
 
 	w->large = bytes > 0;
 	w->began_ms = clock_mono_ms();
@@ -439,20 +439,6 @@ int call_post(struct call *c, struct cluster_request *rq, const struct call_afte
 		call_who(c->req, &rq->who);
 	waiting_post(w, rq);
 	return CALL_LATER;
-}
-
-struct cluster_request *waiting_text_request(enum cluster_verb verb, const char *text, size_t n)
-{
-	struct cluster_request *rq = cluster_request_new(verb, 0);
-
-	if (rq)
-		rq->text = calloc(1, n + 1);
-	if (!rq || !rq->text) {
-		cluster_request_free(rq);
-		return NULL;
-	}
-	memcpy(rq->text, text, n);
-	return rq;
 }
 
 /* ---- changes that no kernel request waits for ---- */

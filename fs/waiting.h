@@ -15,9 +15,6 @@ void waiting_set_start(struct waiting_set *set, uv_loop_t *loop);
 void waiting_set_stop(struct waiting_set *set);
 void waiting_set_free(struct waiting_set *set); /* after the loop has closed the timer */
 
-/* Creates a request that consists of a text. NULL: out of memory. */
-struct cluster_request *waiting_text_request(enum cluster_verb verb, const char *text, size_t n);
-
 /*
  * Posts a change that arrives with the RELEASE of an open file, so that no kernel request waits
  * for it: an error is recorded in `why` and audit alone. FUSE thread; takes @rq over.

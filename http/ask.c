@@ -126,18 +126,6 @@ void http_ask_replacement(struct http_request *rq, struct cluster_request *cr,
 	http_ask(rq, cr, on_new_pinned);
 }
 
-void http_ask_text(struct http_request *rq, enum cluster_verb verb, size_t n_items, char *text,
-		   void (*done)(struct http_request *rq, struct cluster_request *cr, int status))
-{
-	struct cluster_request *cr = text ? cluster_request_new(verb, n_items) : NULL;
-
-	if (cr)
-		cr->text = text;
-	else
-		free(text);
-	http_ask(rq, cr, done);
-}
-
 void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int status)
 {
 	http_reply_result(rq, status, &cr->answer, &cr->error);

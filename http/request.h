@@ -229,9 +229,6 @@ void http_ask_replacement(struct http_request *rq, struct cluster_request *cr,
 
 /* A function for @done: replies with the answer, which is JSON, or the error. */
 void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int status);
-/* The same for a request with @text, which is freed with it. NULL: out of memory. */
-void http_ask_text(struct http_request *rq, enum cluster_verb verb, size_t n_items, char *text,
-		   void (*done)(struct http_request *rq, struct cluster_request *cr, int status));
 
 /* ---- bodies of any length ---- */
 

@@ -18,6 +18,8 @@
 #include "util/container.h"
 #include "util/json_write.h"
 
+/* ---- creating and freeing ---- */
+
 bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_items,
 		  const struct request_kind *kind)
 {
@@ -34,23 +36,159 @@ bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_i
 	return true;
 }
 
-struct cluster_request *cluster_request_new(enum cluster_verb verb, size_t n_items)
+struct cluster_request *cluster_request_new(enum cluster_verb verb)
 {
 	struct cluster_request *rq = calloc(1, sizeof(*rq));
 
-	return rq && request_init(rq, verb, n_items, NULL) ? rq : NULL;
+	if (rq)
+		rq->verb = verb;
+	return rq;
+}
+
+/* Sets @argument of @rq to a copy of @text. Returns @rq, or frees it and returns NULL. */
+static struct cluster_request *copy_argument(struct cluster_request *rq, char **argument,
+					     const char *text)
+{
+	*argument = strdup(text);
+	if (*argument)
+		return rq;
+	cluster_request_free(rq);
+	return NULL;
+}
+
+struct cluster_request *cluster_request_recover(const struct cid *cid)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_RECOVER);
+
+	if (rq)
+		cid_copy(&rq->recover.cid, cid);
+	return rq;
+}
+
+struct cluster_request *cluster_request_allow(uint64_t removals)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_ALLOW);
+
+	if (rq)
+		rq->allow.removals = removals;
+	return rq;
+}
+
+struct cluster_request *cluster_request_backup(const char *name)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_BACKUP);
+
+	return rq ? copy_argument(rq, &rq->backup.name, name) : NULL;
+}
+
+struct cluster_request *cluster_request_backup_remove(const char *name)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_BACKUP_REMOVE);
+
+	return rq ? copy_argument(rq, &rq->backup.name, name) : NULL;
+}
+
+struct cluster_request *cluster_request_peer_add(const char *address)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_PEER_ADD);
+
+	return rq ? copy_argument(rq, &rq->peer_add.address, address) : NULL;
+}
+
+struct cluster_request *cluster_request_peer_remove(const char *member)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_PEER_REMOVE);
+
+	return rq ? copy_argument(rq, &rq->peer_remove.member, member) : NULL;
+}
+
+struct cluster_request *cluster_request_maintenance(const char *announcement)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_MAINTENANCE);
+
+	return rq ? copy_argument(rq, &rq->maintenance.announcement, announcement) : NULL;
+}
+
+struct cluster_request *cluster_request_balance(const char *command)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_BALANCE);
+
+	return rq ? copy_argument(rq, &rq->balance.command, command) : NULL;
+}
+
+struct cluster_request *cluster_request_release(const char *cid_text)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_RELEASE);
+
+	return rq ? copy_argument(rq, &rq->release.cid_text, cid_text) : NULL;
+}
+
+struct cluster_request *cluster_request_resolve(const char *path)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_RESOLVE);
+
+	return rq ? copy_argument(rq, &rq->resolve.path, path) : NULL;
 }
 
 struct cluster_request *cluster_request_for_peer(enum cluster_verb verb, const struct peerid *peer)
 {
-	struct cluster_request *rq = cluster_request_new(verb, 0);
+	struct cluster_request *rq = cluster_request_new(verb);
+	char address[sizeof("/p2p/") + PEERID_TEXT_MAX];
 
-	if (rq && asprintf(&rq->text, "/p2p/%s", peerid_text(peer).s) < 0) {
-		rq->text = NULL;
-		cluster_request_free(rq);
-		return NULL;
+	assert(verb == CLUSTER_PEER_ADD || verb == CLUSTER_PEER_INVITE);
+	snprintf(address, sizeof(address), "/p2p/%s", peerid_text(peer).s);
+	return rq ? copy_argument(rq, &rq->peer_add.address, address) : NULL;
+}
+
+/* The switch has no default, so that the compiler reports a new verb that is missing here. */
+static void free_arguments(struct cluster_request *rq)
+{
+	switch (rq->verb) {
+	case CLUSTER_CLEAN:
+		free(rq->clean.backup_name);
+		break;
+	case CLUSTER_BACKUP:
+	case CLUSTER_BACKUP_REMOVE:
+		free(rq->backup.name);
+		break;
+	case CLUSTER_PEER_ADD:
+	case CLUSTER_PEER_INVITE:
+		free(rq->peer_add.address);
+		break;
+	case CLUSTER_PEER_REMOVE:
+		free(rq->peer_remove.member);
+		break;
+	case CLUSTER_MAINTENANCE:
+		free(rq->maintenance.announcement);
+		break;
+	case CLUSTER_BALANCE:
+		free(rq->balance.command);
+		break;
+	case CLUSTER_RELEASE:
+		free(rq->release.cid_text);
+		break;
+	case CLUSTER_ERRORS:
+	case CLUSTER_MISSING:
+		free(rq->errors.members_json);
+		break;
+	case CLUSTER_STATUSES:
+		free(rq->statuses.cids);
+		break;
+	case CLUSTER_RESOLVE:
+		free(rq->resolve.path);
+		break;
+	case CLUSTER_CHANGE:
+	case CLUSTER_RECOVER:
+	case CLUSTER_IMPORT:
+	case CLUSTER_ALLOW:
+	case CLUSTER_GC:
+	case CLUSTER_REPIN:
+	case CLUSTER_RECOVER_ALL:
+	case CLUSTER_GC_ALL:
+	case CLUSTER_REPO_STAT:
+	case CLUSTER_GRAPH:
+		break;
 	}
-	return rq;
 }
 
 void cluster_request_free(struct cluster_request *rq)
@@ -64,13 +202,16 @@ void cluster_request_free(struct cluster_request *rq)
 		pin_deinit(&rq->items[i].pin);
 	}
 	free(rq->items);
-	free(rq->text);
+	free_arguments(rq);
 	if (rq->kind && rq->kind->free)
 		rq->kind->free(rq);
 	buf_deinit(&rq->answer);
 	free(rq);
 }
 
+/* ---- cancelling ---- */
+
+/* Beginning and cancelling race for the claim of a request, and the first one keeps it. */
 enum claim {
 	CLAIM_NONE,
 	CLAIM_BEGUN,
@@ -184,13 +325,13 @@ void request_end(struct cluster_request *rq, int status)
 	work_end(c);
 }
 
-void request_end_audited(struct cluster_request *rq, const char *what, const char *key, int status)
+void request_end_audited(struct cluster_request *rq, const char *operation, const char *key,
+			 const char *value, int status)
 {
 	struct buf more = BUF_INIT(0);
 
-	if (json_write_member(&more, key, rq->text, strlen(rq->text)) == 0 &&
-	    buf_terminate(&more) == 0)
-		audit_line(rq->cluster, &rq->who, what, (const char *)more.data, status,
+	if (json_write_member(&more, key, value, strlen(value)) == 0 && buf_terminate(&more) == 0)
+		audit_line(rq->cluster, &rq->who, operation, (const char *)more.data, status,
 			   status < 0 ? rq->error.msg : NULL);
 	buf_deinit(&more);
 	request_end(rq, status);

@@ -1,10 +1,13 @@
 /*
- * Requests. Each is a struct cluster_request, or begins with one: changes (pins/change.h), dumps
- * (import/import.h) and questions to other members (rpc/query.h) carry more.
+ * A request asks the peer to carry out one operation, which its verb names (verbs.h).
  *
- * Any thread posts requests. The loop and other threads carry them out, and each ends with one
- * call of done on the loop's thread: with 0 when the change is durable, otherwise with -errno and
- * the reason in words.
+ * Any thread creates a request, sets @who and @done, and calls cluster_post. The peer's event loop
+ * and its worker threads carry the request out. It ends with exactly one call of @done on the
+ * loop's thread; until then the caller must not touch it, except to cancel it. The caller frees it.
+ *
+ * Three kinds of request are larger structures that begin with a struct cluster_request, and have
+ * constructors of their own: changes (pins/change.h), imports (import/import.h) and queries of
+ * statuses (rpc/query.h).
  */
 #pragma once
 
@@ -13,6 +16,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
+#include "cluster/context/verbs.h"
 #include "store/store.h"
 #include "types/pin_json.h"
 #include "util/err.h"
@@ -25,159 +29,191 @@ struct cluster_request;
 #define CLUSTER_NO_UID ((uid_t)-1)
 #define CLUSTER_OTHER_UIDS_MAX 7
 
+/* The author of a request, as the audit log records it. */
 struct cluster_who {
-	uid_t uid; /* CLUSTER_NO_UID: unknown, which only HTTP clients can be */
-	pid_t pid;
-	char program[32];   /* "" if unknown */
-	char address[64];   /* of an HTTP client, which has no pid; otherwise "" */
-	char user[64];      /* the name that the HTTP client authenticated with, or "" */
-	struct peerid peer; /* set if another peer made the request, not a user */
-	/* A version of files/ can also have changes of other users. */
+	uid_t uid;        /* It is CLUSTER_NO_UID for an HTTP client whose local user is unknown. */
+	pid_t pid;        /* It is 0 for an HTTP client. */
+	char program[32]; /* The name of the calling program, or "" if it is unknown. */
+	char address[64]; /* The network address of an HTTP client; otherwise "". */
+	char user[64];    /* The name with which an HTTP client has authenticated, or "". */
+	struct peerid peer; /* It is set if another peer has made the request, not a user. */
+	/* Further authors: one version of a folder in files/ can have changes of several users. */
 	uid_t other_uids[CLUSTER_OTHER_UIDS_MAX];
 	unsigned n_other_uids;
 };
 
-/* One pin or unpin. */
+/* One pin or unpin within a CLUSTER_CHANGE request. */
 struct cluster_item {
-	bool unpin;
-	bool if_pinned; /* unpin, or with @replaces: skipped if the CID is not pinned */
-	bool is_part;   /* unpin only: a part of sharded content, removed with its meta-pin
-			   (sharded.h) */
-	bool unlimited; /* unpin only: it does not count for the mass-removal limit */
-	bool replaces;  /* pin only: -ESTALE if the CID is no longer pinned */
-	bool touch;     /* pin with defaults; of a stored pin only retry what failed */
-	bool returns;   /* pin only: second half of an edit, whose first half removed the pin */
-	bool as_it_was; /* pin only: stored unchanged, because it was decided on before */
-	bool undoes;    /* pin only: the same, unless a peer that had it has left the cluster */
-	/* Undoes a change: skipped unless the CID is as that change left it, see change_state. */
+	struct pin pin;            /* The item owns it. An unpin needs only its CID. */
+	struct pin_json_keys keys; /* The keys that the user's JSON document contained. */
+	enum pin_mode mode;        /* The requested mode: recursive or direct. */
+	bool unpin;                /* True removes the pin; false creates or changes it. */
+
+	/* ---- conditions ---- */
+
+	/* With @unpin or @replaces, skip the item instead of failing if the CID is not pinned. */
+	bool if_pinned;
+	/* The item undoes an earlier change, and is skipped if the pin was changed again since:
+	 * change_state of the stored pin must equal @left. */
 	bool reverts;
 	uint64_t left;
-	/* With as_it_was: of the removed pin, which does not return after a later one; 0: it
-	 * returns in any case. With unpin: of the pin that the caller saw, or 0. */
+	/* A serial number of the store, or 0 for no condition. With @unpin, it identifies the pin
+	 * that the caller has seen. With @as_it_was, it identifies the removed pin, which is not
+	 * restored if the CID was pinned again after it. */
 	uint64_t serial;
-	/* Unpin only: the time of the last change of the pin that the caller has read, and will
-	 * keep elsewhere; -EBUSY after a later one. 0: any. */
+
+	/* ---- options of an unpin ---- */
+
+	/* The pin is a part of sharded content, and is removed with its meta-pin (sharded.h). */
+	bool is_part;
+	bool unlimited; /* The removal does not count for the mass-removal limit. */
+	/* The modification time of the pin when the caller read it in order to keep it elsewhere.
+	 * The unpin fails with -EBUSY if the pin has changed since. 0 sets no condition. */
 	int64_t read_ns;
-	bool adds;     /* pin only: content was added, so a stored pin only gains, see added.h */
-	bool uploaded; /* pin only: Kubo has pinned it for a client, see uploads.h */
-	/* Pin only: changes just the options that @keys name, and expire_at. With pin_update, these
-	 * options override the ones that are copied from the other pin. */
+
+	/* ---- options of a pin ---- */
+
+	bool replaces; /* Fail with -ESTALE if the CID is no longer pinned. */
+	/* Act like touch(1): create the pin with default options, or, if it exists, only retry it
+	 * where it has failed. */
+	bool touch;
+	/* An editor has saved the pin's file by removing it and creating it again, and this item is
+	 * the second step. @removed is the pin that the first step removed, or NULL; the item owns
+	 * it. */
+	bool returns;
+	struct pin *removed;
+	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
+	bool as_it_was;
+	/* Like @as_it_was, unless a peer to which @pin was allocated has left the cluster. */
+	bool undoes;
+	/* The pin is for content that a client has added. If the CID is pinned already, its options
+	 * can only be extended (added.h). */
+	bool adds;
+	bool uploaded; /* Kubo has already pinned the content for the client (uploads.h). */
+	/* Change only the options that @keys names, and expire_at. If pin.pin_update is set, these
+	 * options override those that are copied from that other pin. */
 	bool partial;
-	bool keeps_recursive; /* a direct pin leaves a stored recursive one alone, without EBUSY */
-	bool keeps_expiry;    /* with partial: also expire_at changes only if @keys name it */
-	/* Of this peer itself, when it moves pins: another peer gets the place of this one. */
+	bool keeps_expiry; /* With @partial, expire_at too changes only if @keys names it. */
+	/* If the item is a direct pin and the stored pin is recursive, keep the stored pin instead
+	 * of failing with -EBUSY. */
+	bool keeps_recursive;
+	/* For a reallocation, the peer that loses the pin and is replaced by another; or NULL. */
 	const struct peerid *drained;
-	struct pin *removed;       /* with returns: what the first half removed, or NULL; owned */
-	struct pin pin;            /* owned; the CID is always set */
-	struct pin_json_keys keys; /* keys that the JSON document contained */
-	enum pin_mode mode;
 };
 
-enum cluster_verb {
-	CLUSTER_CHANGE,  /* applies all items or none */
-	CLUSTER_RECOVER, /* retries items[0].pin.cid now */
-	CLUSTER_IMPORT,  /* replaces the pinset by the dump in import. Out: answer, the result */
-	CLUSTER_CLEAN,   /* dumps the pinset, then empties it */
-	CLUSTER_BACKUP,  /* dumps the pinset to backups/, as the file named in text */
-	CLUSTER_BACKUP_REMOVE, /* removes the backup named in text */
-	CLUSTER_ALLOW,         /* allows number removals within the next ten minutes */
-	CLUSTER_GC,            /* starts garbage collection in Kubo */
-	CLUSTER_PEER_ADD, /* connects to the multiaddress in text and stays connected; in raft mode
-			     a peer without a cluster joins that peer's cluster. /p2p/ID alone: at
-			     its known addresses */
-	/* Raft only: the same, but that peer joins this peer's cluster. Out: answer, its ID as
-	 * JSON. */
-	CLUSTER_PEER_INVITE,
-	CLUSTER_PEER_REMOVE, /* removes the member whose ID or name is in text */
-	/* Announces that this peer may be down for the time in text, such as 1h. 0: it returned. */
-	CLUSTER_MAINTENANCE,
-	CLUSTER_REPIN,   /* reallocates pins with too few live copies */
-	CLUSTER_BALANCE, /* text 1: moves content to emptier disks; 0: stops */
-	CLUSTER_RELEASE, /* unpins the kept copy of the CID in text from Kubo */
-	/* Queries: they ask the other members, for at most SURVEY_MS, and change nothing. */
-	/* The pins in error of the other members, and the members that do not answer. Out: answer,
-	 * their lines; number grows by the pins that have none; text, who answered. */
-	CLUSTER_ERRORS,
-	/* The same for pins that they have not pinned yet, up to MISSING_BYTES_MAX. */
-	CLUSTER_MISSING,
-	/* The states of pins on the other members. In: items with the CIDs, or in number a filter
-	 * as for cluster_statuses_new; out: replies. For one item with number 1, they include peers
-	 * to which it is allocated and that are no members any more. */
-	CLUSTER_STATUSES,
-	/* All members retry what failed; with number 1 this peer only. Out: replies. */
-	CLUSTER_RECOVER_ALL,
-	/* Garbage collection on all members; with number 1 only here. Out: a GlobalRepoGC. */
-	CLUSTER_GC_ALL,
-	/* Asks Kubo which CID a path (/ipns/NAME) leads to. In: text; out: items[0].pin.cid. */
-	CLUSTER_RESOLVE,
-	/* The sizes of Kubo's repositories on the other members, which get number ms for their
-	 * answers (0: SURVEY_MS). Out: answer,
-	 * {"peers":{ID:{"used","total"}},"RepoSize","StorageMax"}, the last two added up. */
-	CLUSTER_REPO_STAT,
-	/* Asks with which nodes the members' Kubos are connected. Out: a ConnectGraph. */
-	CLUSTER_GRAPH,
-};
-
-/* What a kind of request carries beyond the head. Each function may be NULL. */
+/* Callbacks of a request that is part of a larger structure. Each of them may be NULL. */
 struct request_kind {
-	void (*free)(struct cluster_request *rq);   /* with the request itself */
-	void (*cancel)(struct cluster_request *rq); /* any thread */
-	/* Before done, also if the request has not started. */
+	/* Frees what the larger structure owns, but not the structure itself. */
+	void (*free)(struct cluster_request *rq);
+	/* Aborts running work. cluster_request_cancel calls it, on any thread. */
+	void (*cancel)(struct cluster_request *rq);
+	/* Runs just before cluster_request.done, also if the request has never started. */
 	void (*ended)(struct cluster_request *rq, int status);
 };
 
 struct cluster_request {
 	enum cluster_verb verb;
 	struct cluster_who who;
-	struct cluster_item *items; /* owned by the request */
-	size_t n_items;
-	char *text; /* owned */
-	uint64_t number;
-	uint64_t bytes;    /* size of what it brings, which gives it more time */
-	struct buf answer; /* owned */
+	/* Receives the outcome: 0, which for a change means that it is durable, or -errno with the
+	 * reason in @error. */
 	void (*done)(struct cluster_request *rq, int status);
-	void *arg; /* the caller's, for done */
-	struct err error;
+	void *arg; /* The caller's own pointer, for use in @done. */
 
-	/* Private to cluster/. */
-	const struct request_kind *kind; /* NULL: it has nothing more */
+	/* The pins and unpins of CLUSTER_CHANGE, which the request owns. Other verbs have none. */
+	struct cluster_item *items;
+	size_t n_items;
+	/* The arguments and results of the other verbs. Only the member for @verb is valid. */
+	union {
+		struct recover_args recover;
+		struct clean_result clean;
+		struct backup_args backup;
+		struct allow_args allow;
+		struct peer_add_args peer_add;
+		struct peer_remove_args peer_remove;
+		struct maintenance_args maintenance;
+		struct balance_args balance;
+		struct release_args release;
+		struct errors_result errors;
+		struct statuses_args statuses;
+		struct broadcast_args recover_all, gc_all;
+		struct resolve_args resolve;
+		struct repo_stat_args repo_stat;
+	};
+	/* The size of the dump or batch that the request applies. Callers wait longer for more. */
+	uint64_t input_bytes;
+
+	struct buf answer; /* The result as JSON text, for the verbs that describe one. */
+	struct err error;  /* The reason of a failure, for a person. */
+
+	/* ---- private to cluster/ ---- */
+
+	const struct request_kind *kind; /* It is NULL unless a larger structure follows. */
 	struct cluster *cluster;
-	struct list held; /* in request_queue.held, while an import or a large batch is running */
-	struct mbox_msg msg;
-	atomic_int claim; /* enum claim in request.c: started or cancelled */
-	/* For the module that carries it out: */
-	struct store_batch batch;
-	uv_work_t work;
-	int status;
-	void *state;
+	struct list held;    /* Links a waiting request into a list, such as request_queue.held. */
+	struct mbox_msg msg; /* Carries the request to the loop's thread. */
+	atomic_int claim;    /* Whether it has begun or was cancelled: enum claim in request.c. */
+	struct store_batch batch; /* For a handler that runs on the store's writer thread. */
+	uv_work_t work;           /* For a handler that runs in libuv's thread pool. */
+	int work_status;          /* The result of @work: 0 or -errno. */
 };
 
-/* Initialises the head of a request of this kind, which the caller has allocated with zeros. False:
- * out of memory; then it is freed. */
-bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_items,
-		  const struct request_kind *kind);
-struct cluster_request *cluster_request_new(enum cluster_verb verb, size_t n_items);
-/* With the address /p2p/ID as its text. */
+/* ---- constructors. They copy their arguments, and return NULL if memory is short ---- */
+
+/* Creates a request whose arguments are all zero. */
+struct cluster_request *cluster_request_new(enum cluster_verb verb);
+
+/* Each of these creates a request with the verb of its name. verbs.h explains the argument. */
+struct cluster_request *cluster_request_recover(const struct cid *cid);
+struct cluster_request *cluster_request_backup(const char *name);
+struct cluster_request *cluster_request_backup_remove(const char *name);
+struct cluster_request *cluster_request_allow(uint64_t removals);
+struct cluster_request *cluster_request_peer_add(const char *address);
+struct cluster_request *cluster_request_peer_remove(const char *member);
+struct cluster_request *cluster_request_maintenance(const char *announcement);
+struct cluster_request *cluster_request_balance(const char *command);
+struct cluster_request *cluster_request_release(const char *cid_text);
+struct cluster_request *cluster_request_resolve(const char *path);
+
+/* Creates a CLUSTER_PEER_ADD or CLUSTER_PEER_INVITE request that dials @peer at its known
+ * addresses. */
 struct cluster_request *cluster_request_for_peer(enum cluster_verb verb, const struct peerid *peer);
+
+/* ---- any thread ---- */
+
+/* Frees a request that was not posted or has ended, with all that it owns. @rq may be NULL. */
 void cluster_request_free(struct cluster_request *rq);
-/* Any thread. */
+
+/* Passes the request to the peer's loop, and returns at once. */
 void cluster_post(struct cluster *c, struct cluster_request *rq);
 
-/* Cancels a request whose caller has gone. True: the request had not started; it ends with -EINTR.
- * False: it continues, but an import still aborts if it has not switched to the new pinset yet.
- * Any thread, until done is called. */
+/* Cancels a posted request whose @done has not been called yet. Returns true if it had not begun;
+ * it then ends with -EINTR. Otherwise it continues, except that an import aborts if it has not
+ * switched to the new pinset yet. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */
 
-/* Claims the request for the thread that carries it out: from here on it cannot be cancelled,
- * however often it begins. -EINTR: it was cancelled before. */
+/* Initialises the request at the start of a larger structure from calloc, with @n_items empty
+ * items. If memory is short, it frees the structure and returns false. */
+bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_items,
+		  const struct request_kind *kind);
+
+/* Marks the request as begun, so that it can no longer be cancelled. Any thread may call it, also
+ * repeatedly. Returns 0, or -EINTR if the request was cancelled first. */
 int request_begin(struct cluster_request *rq, struct err *e);
-/* Starts a request of this peer itself. Loop's thread, as for all that follows. */
+
+/* ---- private to cluster/, and only for the loop's thread ---- */
+
+/* Starts a request that this peer makes by itself, without letting it wait in the queue. */
 void request_start_own(struct cluster *c, struct cluster_request *rq);
-/* Starts the waiting requests that may start, and ends the cancelled ones. */
+
+/* Starts the waiting requests that may start now, and ends those that were cancelled. */
 void request_start_held(struct cluster *c);
-/* Ends a request with its reason. */
+
+/* Ends the request by calling its @done. A failure without a message gets a general one. */
 void request_end(struct cluster_request *rq, int status);
-/* The same with a line in the audit: the operation @what, and the request's text as @key. */
-void request_end_audited(struct cluster_request *rq, const char *what, const char *key, int status);
+
+/* Writes a line for @operation to the audit log, with the JSON member "@key":"@value", and then
+ * ends the request. */
+void request_end_audited(struct cluster_request *rq, const char *operation, const char *key,
+			 const char *value, int status);

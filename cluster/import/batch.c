@@ -347,7 +347,7 @@ struct cluster_request *batch_take(struct batch *b)
 		batch_free(again);
 		return rq;
 	}
-	rq->bytes = again->text.len;
+	rq->input_bytes = again->text.len;
 	cluster_change_of(rq)->source =
 	    (struct cluster_source){ .next = source_next, .free = batch_free, .arg = again };
 	return rq;

@@ -97,7 +97,7 @@ static void peer_invite_on_done(void *arg, struct survey_peer *peers, size_t n)
 			    peers[0].error);
 	else if (rq->answer.len == 0)
 		r = err_set(&rq->error, -EBADMSG, "the peer has joined, but sent no valid ID");
-	request_end_audited(rq, "peer_add", "address", r);
+	request_end_audited(rq, "peer_add", "address", rq->peer_add.address, r);
 }
 
 /* Ends the request when the peer has joined this peer's cluster. It joins by itself, because only
@@ -112,7 +112,7 @@ static void peer_invite(struct cluster_request *rq, const struct peerid *peer)
 		r = buf_append(&call.peers, peer, sizeof(*peer));
 	r = survey_start(rq->cluster->surveys, &call, r);
 	if (r < 0)
-		request_end_audited(rq, "peer_add", "address", r);
+		request_end_audited(rq, "peer_add", "address", rq->peer_add.address, r);
 }
 
 /* ---- dialling ---- */
@@ -124,7 +124,7 @@ static void peer_add_answer(struct peer_add *pa, int status)
 	pa->rq = NULL;
 	if (!pa->dialling)
 		free(pa);
-	request_end_audited(rq, "peer_add", "address", status);
+	request_end_audited(rq, "peer_add", "address", rq->peer_add.address, status);
 }
 
 static void on_joined(struct consensus_peer *p, int status)
@@ -267,7 +267,7 @@ static int peer_add_parse(const struct cluster *c, struct peer_add *pa, const ch
 static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
 {
 	struct cluster *c = rq->cluster;
-	int r = peer_add_parse(c, pa, rq->text, &rq->error);
+	int r = peer_add_parse(c, pa, rq->peer_add.address, &rq->error);
 
 	if (r == 0 && peerid_equal(&pa->peer, &c->opt.self))
 		r = err_set(&rq->error, -EINVAL, "the address is that of this peer itself");

@@ -24,7 +24,7 @@ static int clean_job(struct store_txn *none, struct store_batch *b) /* run of th
 		r = c->consensus->ops->clean(c->consensus, &rq->error);
 	if (r == 0) {
 		latest_note_emptied(c->latest, next);
-		rq->text = strdup(before.name);
+		rq->clean.backup_name = strdup(before.name);
 	}
 	return r;
 }
@@ -36,7 +36,8 @@ static void clean_done(struct store_batch *b, int status) /* loop's thread */
 	char more[16 + BACKUP_NAME_MAX];
 
 	if (status == 0) {
-		snprintf(more, sizeof(more), "\"backup\":\"%s\"", rq->text ? rq->text : "");
+		snprintf(more, sizeof(more), "\"backup\":\"%s\"",
+			 rq->clean.backup_name ? rq->clean.backup_name : "");
 		audit_line(c, &rq->who, "cleanup", more, 0, NULL);
 		event_line(c, "cleanup", NULL);
 		complete_reset(c);

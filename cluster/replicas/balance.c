@@ -406,14 +406,15 @@ void balance_tick(struct cluster *c)
 void balance_start(struct cluster_request *rq)
 {
 	struct cluster *c = rq->cluster;
-	bool on = strcmp(rq->text, "1") == 0;
+	const char *command = rq->balance.command;
+	bool on = strcmp(command, "1") == 0;
 	int r = 0;
 
-	if (rq->text[0] == '{') { /* a copy of the mounted tree is written back */
+	if (command[0] == '{') { /* a copy of the mounted tree is written back */
 		request_end(rq, 0);
 		return;
 	}
-	if (!on && strcmp(rq->text, "0") != 0)
+	if (!on && strcmp(command, "0") != 0)
 		r = err_set(&rq->error, -EINVAL, "write 1 to balance the disks, or 0 to stop");
 	else if (!c->members)
 		r = err_set(&rq->error, -EROFS, "this peer is not connected to others");
@@ -423,7 +424,7 @@ void balance_start(struct cluster_request *rq)
 		marks_set(c, MARK_BALANCE, &marks_cluster, false);
 	if (r == 0 && on) /* also anew */
 		marks_set(c, MARK_BALANCE, &marks_cluster, true);
-	request_end_audited(rq, "balance", "order", r);
+	request_end_audited(rq, "balance", "order", command, r);
 }
 
 int balance_new(struct cluster *c)

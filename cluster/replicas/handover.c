@@ -302,16 +302,17 @@ static void release_done(struct tracker_batch *b, int status)
 		err_set(&rq->error, status,
 			"no copy of %s is kept here for other peers; ipfs/kept lists those "
 			"that are",
-			rq->text);
+			rq->release.cid_text);
 	free(x);
-	request_end_audited(rq, "release", "cid", status);
+	request_end_audited(rq, "release", "cid", rq->release.cid_text, status);
 }
 
 void release_start(struct cluster_request *rq)
 {
 	struct cluster *c = rq->cluster;
 	struct release *x = calloc(1, sizeof(*x));
-	int r = x ? cid_text_parse(rq->text, strlen(rq->text), &x->cid, &rq->error) : -ENOMEM;
+	const char *text = rq->release.cid_text;
+	int r = x ? cid_text_parse(text, strlen(text), &x->cid, &rq->error) : -ENOMEM;
 
 	if (r == 0 && !c->tracker)
 		r = err_set(&rq->error, -EROFS, "this peer is offline and does not use Kubo");

@@ -1,25 +1,56 @@
-/* Questions to the other members. Part of cluster/cluster.h. */
+/*
+ * Queries are the requests (context/request.h) that fetch the statuses of pins from the other
+ * members. Their result is a struct cluster_replies, which cluster/shown.h combines with the
+ * statuses of this peer. Any thread may call these functions, one at a time for each object.
+ */
 #pragma once
 
 #include "cluster/context/request.h"
 
+/* The statuses that the other members have reported, by CID. */
 struct cluster_replies;
 
+/* A request with the verb CLUSTER_STATUSES or CLUSTER_RECOVER_ALL. */
 struct cluster_query {
 	struct cluster_request rq;
-	struct cluster_replies *replies; /* out, owned; for cluster_statuses_new */
+	struct cluster_replies
+	    *replies; /* The result, or NULL after a failure. The query owns it. */
 };
 
-struct cluster_request *cluster_query_new(enum cluster_verb verb, size_t n_items);
+/* ---- constructors. They return NULL if memory is short ---- */
+
+/* Creates a query for @n_cids pins, whose CIDs the caller then writes to statuses.cids. */
+struct cluster_request *cluster_query_pins(size_t n_cids);
+
+/* Creates a query for one pin. With @includes_absent_holders, peers that should hold the pin but
+ * are down are reported with an error. */
+struct cluster_request *cluster_query_pin(const struct cid *cid, bool includes_absent_holders);
+
+/* Creates a query for all pins whose status is in @filter, a set of status_bit values. 0 selects
+ * all pins. */
+struct cluster_request *cluster_query_filtered(uint32_t filter);
+
+/* Creates a query that makes all members, or only this peer, retry their failed pins. */
+struct cluster_request *cluster_query_recover_all(bool local_only);
+
+/* ---- results ---- */
+
+/* Returns the query that begins with @rq, which must come from one of the constructors above. */
 static inline struct cluster_query *cluster_query_of(struct cluster_request *rq)
 {
 	return (struct cluster_query *)(void *)rq;
 }
-/* Takes the replies from the request. */
+
+/* Returns the replies of a query that has ended, or NULL. The caller becomes their owner. */
 struct cluster_replies *cluster_query_take(struct cluster_request *rq);
 
-void cluster_replies_free(struct cluster_replies *r);
-bool cluster_replies_complete(const struct cluster_replies *r); /* all members have replied */
-/* Iterates over the CIDs in the replies to a filtered request. Skips the CIDs that were passed to
- * cluster_holders; a CID may be returned more than once. @at starts at 0. -ENOENT at the end. */
-int cluster_replies_next(struct cluster_replies *r, size_t *at, struct cid *ret);
+/* Frees @replies, which may be NULL. */
+void cluster_replies_free(struct cluster_replies *replies);
+
+/* Returns whether all members have replied. */
+bool cluster_replies_complete(const struct cluster_replies *replies);
+
+/* Reads the next CID in the replies to a filtered query. The cursor @at starts at 0. CIDs that were
+ * passed to cluster_holders are skipped, and others can appear more than once. Returns 0, or
+ * -ENOENT at the end. */
+int cluster_replies_next(struct cluster_replies *replies, size_t *at, struct cid *ret);

@@ -24,6 +24,7 @@
 
 struct replies_ask {
 	struct cluster_request *rq;
+	struct statuses_args wanted; /* The selected pins. It is zero for CLUSTER_RECOVER_ALL. */
 	struct cluster_replies *replies;
 	struct buf peers; /* struct peerid: this peer is the first one */
 	int status;
@@ -61,7 +62,7 @@ static void finish(struct replies_ask *ask, int status)
 {
 	uv_work_t *work = &ask->rq->work;
 
-	if (status == 0 && ask->rq->n_items == 0) {
+	if (status == 0 && ask->wanted.n_cids == 0) {
 		work->data = ask;
 		status = uv_queue_work(ask->rq->cluster->opt.loop, work, sort_rows, on_sorted);
 		if (status == 0)
@@ -115,7 +116,7 @@ static void ask_others(struct replies_ask *ask)
 				    .value = on_value,
 				    .done = on_done,
 				    .arg = ask };
-	int r = recovers ? 0 : rpc_filter_encode((uint32_t)ask->rq->number, &call.argument);
+	int r = recovers ? 0 : rpc_filter_encode(ask->wanted.filter, &call.argument);
 
 	if (r == 0)
 		r = buf_append(&call.peers, ask->peers.data + sizeof(struct peerid),
@@ -135,7 +136,7 @@ static int add_holders(struct replies_ask *ask)
 	int r;
 
 	pin_init(&pin);
-	r = cluster_read_pin(ask->rq->cluster, &ask->rq->items[0].pin.cid, &pin);
+	r = cluster_read_pin(ask->rq->cluster, &ask->wanted.cids[0], &pin);
 	for (size_t i = 0; r == 0 && i < pin.n_allocations; i++)
 		if (!peerid_is_among((const void *)ask->peers.data,
 				     ask->peers.len / sizeof(struct peerid), &pin.allocations[i]))
@@ -178,13 +179,11 @@ static int ask_for_pin(struct replies_ask *ask, const struct cid *cid)
 
 static void ask_for_pins(struct replies_ask *ask)
 {
-	const struct cluster_request *rq = ask->rq;
-
 	if (ask->starting) /* a question ended at once */
 		return;
 	ask->starting = true;
-	while (ask->status == 0 && ask->next < rq->n_items && ask->open < PINS_AT_ONCE) {
-		int r = ask_for_pin(ask, &rq->items[ask->next].pin.cid);
+	while (ask->status == 0 && ask->next < ask->wanted.n_cids && ask->open < PINS_AT_ONCE) {
+		int r = ask_for_pin(ask, &ask->wanted.cids[ask->next]);
 
 		if (r == -EAGAIN && ask->open > 0)
 			break; /* too many surveys: continue after one of these */
@@ -293,15 +292,19 @@ void replies_ask_start(struct cluster_request *rq)
 		return;
 	}
 	ask->rq = rq;
+	if (!recovers)
+		ask->wanted = rq->statuses;
 	r = buf_append(&ask->peers, &c->opt.self, sizeof(c->opt.self));
-	if (!(recovers && rq->number))
+	if (!(recovers && rq->recover_all.local_only))
 		ask_add_members(c, &ask->peers);
-	if (r == 0 && rq->number && rq->n_items == 1)
+	if (r == 0 && ask->wanted.includes_absent_holders && ask->wanted.n_cids == 1)
 		r = add_holders(ask);
 	if (r == 0)
 		r = replies_new((const void *)ask->peers.data,
 				ask->peers.len / sizeof(struct peerid), &c->opt.self,
-				recovers || rq->number != 0, c->opt.data_folder, &ask->replies);
+				recovers || ask->wanted.filter != 0 ||
+				    ask->wanted.includes_absent_holders,
+				c->opt.data_folder, &ask->replies);
 	if (r < 0) {
 		finish(ask, r);
 		return;
@@ -309,7 +312,7 @@ void replies_ask_start(struct cluster_request *rq)
 	note_no_copies(ask);
 	if (c->monitor)
 		monitor_each(c->monitor, MONITOR_PING, clock_now_ns(), add_name, ask);
-	if (rq->n_items > 0) {
+	if (ask->wanted.n_cids > 0) {
 		ask_for_pins(ask);
 	} else if (recovers && c->tracker) {
 		rq->work.data = ask;

@@ -38,7 +38,7 @@ void ask_add_members(const struct cluster *c, struct buf *peers)
 
 /* ---- CLUSTER_ERRORS, CLUSTER_MISSING: the pins in error, or not pinned yet, of the other members
  * as JSON lines, in the order of arrival, and a line without a CID for each member that did not
- * answer. The text lists all members ---- */
+ * answer ---- */
 
 /* After an import, all pins of all members are missing: some are enough. */
 #define MISSING_BYTES_MAX (1u << 20)
@@ -95,7 +95,7 @@ static void errors_on_value(void *arg, struct survey_peer *p, const uint8_t *dat
 	if (full || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
 	    put_error(rq, &p->peer, &info) < 0) {
 		rq->answer.len = before;
-		rq->number++;
+		rq->errors.n_unlisted++;
 	}
 	bump_free_all(bump.chunks);
 	if (missing && full)
@@ -133,7 +133,7 @@ static void errors_on_done(void *arg, struct survey_peer *peers, size_t n)
 	struct cluster_request *rq = arg;
 	int r = 0;
 
-	rq->text = describe_members(rq->cluster, peers, n);
+	rq->errors.members_json = describe_members(rq->cluster, peers, n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		char name[PEER_NAME_MAX];
 
@@ -172,7 +172,6 @@ void errors_ask_start(struct cluster_request *rq)
  * fails only if no member could be asked. Source: ipfs-cluster 1.1.6 cluster.go, Recover and
  * globalPinInfoCid ---- */
 
-/* The status is 1 if this peer has retried it. */
 static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
@@ -181,10 +180,10 @@ static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
 
 	for (size_t i = 0; i < n; i++)
 		if (peers[i].end == SURVEY_ANSWERED)
-			rq->status = 1;
+			rq->recover.is_retried = true;
 		else
 			failed = &peers[i];
-	if (rq->status == 0 && failed)
+	if (!rq->recover.is_retried && failed)
 		r = err_set(&rq->error, -EHOSTUNREACH,
 			    "none of the %zu peers to which the pin is allocated could be "
 			    "asked to retry it; %s: %s",
@@ -195,7 +194,7 @@ static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
 /* Retries the pin here, and adds the other peers to which it is allocated to the call. */
 static int recover_here(struct cluster_request *rq, struct survey_call *call)
 {
-	const struct cid *cid = &rq->items[0].pin.cid;
+	const struct cid *cid = &rq->recover.cid;
 	struct cluster *c = rq->cluster;
 	struct pin pin;
 	int r;
@@ -211,7 +210,7 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 	for (size_t i = 0; r == 0 && pin.replication_min != -1 && i < pin.n_allocations; i++)
 		if (!peerid_equal(&pin.allocations[i], &c->opt.self))
 			r = buf_append(&call->peers, &pin.allocations[i], sizeof(struct peerid));
-	rq->status = cluster_is_holder(c, &pin, &c->opt.self);
+	rq->recover.is_retried = cluster_is_holder(c, &pin, &c->opt.self);
 	pin_deinit(&pin);
 	if (r == 0)
 		tracker_recover(c->tracker, cid);
@@ -224,7 +223,7 @@ void recover_ask_start(struct cluster_request *rq)
 	int r = recover_here(rq, &call);
 
 	if (r == 0)
-		r = rpc_cid_encode(&rq->items[0].pin.cid, &call.argument);
+		r = rpc_cid_encode(&rq->recover.cid, &call.argument);
 	r = survey_start(rq->cluster->surveys, &call, r);
 	if (r < 0)
 		request_end(rq, r);
@@ -365,7 +364,7 @@ void gc_ask_start(struct cluster_request *rq)
 	if (r < 0) {
 		free(ask);
 		request_end(rq, r);
-	} else if (!rq->number) {
+	} else if (!rq->gc_all.local_only) {
 		ask_add_members(c, &ask->peers);
 	}
 }
@@ -405,7 +404,7 @@ static void repo_on_done(void *arg, struct survey_peer *peers, size_t n)
 
 void repo_ask_start(struct cluster_request *rq)
 {
-	struct survey_call call = { "IPFSConnector", "RepoStat", .ms = rq->number,
+	struct survey_call call = { "IPFSConnector", "RepoStat", .ms = rq->repo_stat.timeout_ms,
 				    .done = repo_on_done, .arg = rq };
 
 	ask_add_members(rq->cluster, &call.peers);

@@ -45,23 +45,31 @@ static int dump(struct cluster *c, const struct burst_snapshot *before, const ch
 
 /* ---- backups: work of the pool ---- */
 
+static struct backup_args *backup_args_of(struct cluster_request *rq)
+{
+	return rq->verb == CLUSTER_ALLOW ? &rq->allow.backup : &rq->backup;
+}
+
 static void backup_work(uv_work_t *w)
 {
 	struct cluster_request *rq = container_of(w, struct cluster_request, work);
+	const struct backup_args *args = backup_args_of(rq);
 
-	rq->status = request_begin(rq, &rq->error);
-	if (rq->status == 0)
-		rq->status = dump(rq->cluster, rq->state, rq->text, &rq->error);
+	rq->work_status = request_begin(rq, &rq->error);
+	if (rq->work_status == 0)
+		rq->work_status = dump(rq->cluster, args->snapshot, args->name, &rq->error);
 }
 
 /* If the dump failed, the retained pinset is returned. */
 static void release_before(struct cluster_request *rq, int status)
 {
-	if (rq->state && status < 0)
-		removal_limit_return_snapshot(rq->state);
+	struct backup_args *args = backup_args_of(rq);
+
+	if (args->snapshot && status < 0)
+		removal_limit_return_snapshot(args->snapshot);
 	else
-		burst_snapshot_free(rq->state);
-	rq->state = NULL;
+		burst_snapshot_free(args->snapshot);
+	args->snapshot = NULL;
 }
 
 static void backup_after(uv_work_t *w, int cancelled)
@@ -69,13 +77,14 @@ static void backup_after(uv_work_t *w, int cancelled)
 	struct cluster_request *rq = container_of(w, struct cluster_request, work);
 	char more[48];
 
-	release_before(rq, cancelled ? -ECANCELED : rq->status);
-	if (rq->verb == CLUSTER_ALLOW && rq->status == 0) {
-		snprintf(more, sizeof(more), "\"removals\":%llu", (unsigned long long)rq->number);
+	release_before(rq, cancelled ? -ECANCELED : rq->work_status);
+	if (rq->verb == CLUSTER_ALLOW && rq->work_status == 0) {
+		snprintf(more, sizeof(more), "\"removals\":%llu",
+			 (unsigned long long)rq->allow.removals);
 		audit_line(rq->cluster, &rq->who, "allow", more, 0, NULL);
-		removal_limit_allow(rq->cluster->removal_limit, rq->number);
+		removal_limit_allow(rq->cluster->removal_limit, rq->allow.removals);
 	}
-	request_end(rq, cancelled ? -ECANCELED : rq->status);
+	request_end(rq, cancelled ? -ECANCELED : rq->work_status);
 }
 
 static void remove_work(uv_work_t *w)
@@ -84,11 +93,11 @@ static void remove_work(uv_work_t *w)
 	struct backups *all = rq->cluster->backups;
 	struct backup b;
 
-	rq->status = request_begin(rq, &rq->error);
-	if (rq->status == 0)
-		rq->status = backups_find(all, rq->text, &b);
-	if (rq->status == 0)
-		rq->status = backups_remove(all, b.serial, &rq->error);
+	rq->work_status = request_begin(rq, &rq->error);
+	if (rq->work_status == 0)
+		rq->work_status = backups_find(all, rq->backup.name, &b);
+	if (rq->work_status == 0)
+		rq->work_status = backups_remove(all, b.serial, &rq->error);
 }
 
 static void queue(struct cluster_request *rq, uv_work_cb work, const char *what)
@@ -113,7 +122,7 @@ void backup_start(struct cluster_request *rq)
 
 void allow_start(struct cluster_request *rq)
 {
-	rq->state = removal_limit_take_snapshot(rq->cluster->removal_limit);
+	rq->allow.backup.snapshot = removal_limit_take_snapshot(rq->cluster->removal_limit);
 	start_dump(rq);
 }
 
@@ -142,10 +151,10 @@ static void dump_before_burst_of(struct cluster *c, struct removal_limit *b)
 
 	if (c->dump_failed || !removal_limit_wants_dump(b))
 		return;
-	rq = cluster_request_new(CLUSTER_BACKUP, 0);
+	rq = cluster_request_new(CLUSTER_BACKUP);
 	if (!rq)
 		return; /* the next tick tries again */
-	rq->state = removal_limit_take_snapshot(b);
+	rq->backup.snapshot = removal_limit_take_snapshot(b);
 	rq->done = kept;
 	request_start_own(c, rq);
 }
@@ -180,7 +189,7 @@ void dump_of_replaced_store(struct cluster *c)
 		c->rescue_ms = 0;
 	else if (c->rescue_ms == 0)
 		c->rescue_ms = now + RESCUE_AFTER_MS;
-	else if (now >= c->rescue_ms && (rq = cluster_request_new(CLUSTER_BACKUP, 0))) {
+	else if (now >= c->rescue_ms && (rq = cluster_request_new(CLUSTER_BACKUP))) {
 		c->rescue_ms = UINT64_MAX;
 		rq->done = rescued;
 		request_start_own(c, rq);

@@ -6,6 +6,7 @@
  * where writing anything starts an operation.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "fs/ops/views.h"
@@ -14,39 +15,42 @@
 #define LINE_MAX_BYTES 1024
 #define ALLOW_DIGITS 18 /* fits an int64_t */
 
-static const enum cluster_verb verbs[FIXED_NR] = {
-	[FIXED_PEER_ADD] = CLUSTER_PEER_ADD,    [FIXED_PEER_REMOVE] = CLUSTER_PEER_REMOVE,
-	[FIXED_IPFS_RELEASE] = CLUSTER_RELEASE, [FIXED_PEER_MAINTENANCE] = CLUSTER_MAINTENANCE,
-	[FIXED_PEER_BALANCE] = CLUSTER_BALANCE, [FIXED_ALLOW] = CLUSTER_ALLOW,
+/* The request that each file makes of its line. The peer parses the line, and reports mistakes. */
+static struct cluster_request *(*const constructors[FIXED_NR])(const char *line) = {
+	[FIXED_PEER_ADD] = cluster_request_peer_add,
+	[FIXED_PEER_REMOVE] = cluster_request_peer_remove,
+	[FIXED_IPFS_RELEASE] = cluster_request_release,
+	[FIXED_PEER_MAINTENANCE] = cluster_request_maintenance,
+	[FIXED_PEER_BALANCE] = cluster_request_balance,
 };
 
 static struct cluster_request *allow_request(const char *text, size_t n, struct err *e)
 {
-	struct cluster_request *rq = cluster_request_new(CLUSTER_ALLOW, 0);
+	uint64_t removals = 0;
 	size_t digits = 0;
 
-	for (; rq && digits < n && text[digits] >= '0' && text[digits] <= '9'; digits++)
-		rq->number = rq->number * 10 + (uint64_t)(text[digits] - '0');
-	if (!rq || (digits == n && n > 0 && n <= ALLOW_DIGITS))
-		return handle_request(rq, e);
+	for (; digits < n && text[digits] >= '0' && text[digits] <= '9'; digits++)
+		removals = removals * 10 + (uint64_t)(text[digits] - '0');
+	if (digits == n && n > 0 && n <= ALLOW_DIGITS)
+		return handle_request(cluster_request_allow(removals), e);
 	err_set(e, -EINVAL, "invalid number: write how many pins may be removed, and nothing else");
-	cluster_request_free(rq);
 	return NULL;
 }
 
-/* The peer checks the line. */
 static struct cluster_request *take_line(struct handle *h, bool late, struct err *e)
 {
-	enum cluster_verb verb = verbs[fixed_of(h->ino)];
+	char line[LINE_MAX_BYTES + 1] = "";
 	const char *text = (const char *)h->text.data;
 	size_t n = h->text.len;
 
 	while (n > 0 && strchr(" \t\r\n", text[n - 1]))
 		n--;
 	h->text.len = 0;
-	if (verb == CLUSTER_ALLOW)
+	if (fixed_of(h->ino) == FIXED_ALLOW)
 		return allow_request(text, n, e);
-	return handle_request(waiting_text_request(verb, text, n), e);
+	if (n > 0)
+		snprintf(line, sizeof(line), "%.*s", (int)n, text);
+	return handle_request(constructors[fixed_of(h->ino)](line), e);
 }
 
 /* A complete line takes effect at once, so that the shell reports its error. */
@@ -118,7 +122,7 @@ static struct cluster_request *take_order(struct handle *h, bool late, struct er
 			"pins cannot be reallocated offline: the live peers are unknown");
 		return NULL;
 	}
-	return handle_request(cluster_request_new(repins ? CLUSTER_REPIN : CLUSTER_GC, 0), e);
+	return handle_request(cluster_request_new(repins ? CLUSTER_REPIN : CLUSTER_GC), e);
 }
 
 const struct node_ops ops_order = {

@@ -175,17 +175,18 @@ static int render_errors(struct call *c, uint64_t ino, struct buf *out, int64_t 
 static void others_answered(struct handle *h, struct cluster_request *rq, int status)
 {
 	if (status == 0 && buf_append(&h->text, rq->answer.data, rq->answer.len) == 0)
-		write_end(h->fs, rq->verb == CLUSTER_MISSING, rq->text, rq->number, &h->text);
+		write_end(h->fs, rq->verb == CLUSTER_MISSING, rq->errors.members_json,
+			  rq->errors.n_unlisted, &h->text);
 }
 
 static struct cluster_request *ask_errors(struct call *c, struct handle *h)
 {
 	bool missing = is_missing(h->ino);
 	struct cluster_request *rq =
-	    cluster_query_new(missing ? CLUSTER_MISSING : CLUSTER_ERRORS, 0);
+	    cluster_request_new(missing ? CLUSTER_MISSING : CLUSTER_ERRORS);
 
 	h->mtime_ns = clock_now_ns();
-	if (rq && render_own(c, missing, &h->text, &rq->number) == 0)
+	if (rq && render_own(c, missing, &h->text, &rq->errors.n_unlisted) == 0)
 		return rq;
 	cluster_request_free(rq);
 	return NULL;

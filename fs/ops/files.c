@@ -144,22 +144,22 @@ static int add_present(void *arg, const struct pin_row *row)
 	pin_init(&pin);
 	if (pinset_decode(row, &pin, NULL) == 0 && pin.name.n > 0 && pin.type == PIN_TYPE_DATA &&
 	    !version_pin_is_earlier(&pin))
-		cid_copy(&rq->items[rq->n_items++].pin.cid, &pin.cid);
+		cid_copy(&rq->statuses.cids[rq->statuses.n_cids++], &pin.cid);
 	pin_deinit(&pin);
-	return rq->n_items == COPIES_SHOWN;
+	return rq->statuses.n_cids == COPIES_SHOWN;
 }
 
 /* The question for the newest pins. NULL: there are none, or they cannot be read. */
 static struct cluster_request *ask_copies(struct call *c, struct handle *h)
 {
-	struct cluster_request *rq = cluster_query_new(CLUSTER_STATUSES, COPIES_SHOWN);
+	struct cluster_request *rq = cluster_query_pins(COPIES_SHOWN);
 	uint64_t at = 0;
 
 	if (!rq)
 		return NULL;
-	rq->n_items = 0;
+	rq->statuses.n_cids = 0;
 	if (call_view(c) == 0 && pinset_turn(c->txn, true, &at, add_present, rq) >= 0 &&
-	    rq->n_items > 0)
+	    rq->statuses.n_cids > 0)
 		return rq;
 	cluster_request_free(rq);
 	return NULL;
@@ -176,9 +176,9 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 	int r = 0;
 
 	pin_init(&pin);
-	for (size_t i = 0; r == 0 && i < rq->n_items; i++) {
+	for (size_t i = 0; r == 0 && i < rq->statuses.n_cids; i++) {
 		pin_reset(&pin);
-		if (pinset_find(t, &rq->items[i].pin.cid, &row) < 0 ||
+		if (pinset_find(t, &rq->statuses.cids[i], &row) < 0 ||
 		    pinset_decode(&row, &pin, NULL) < 0)
 			continue; /* it was removed meanwhile */
 		name_shown(folder, name_folder(pin.name.p, pin.name.n, folder), name);

@@ -268,8 +268,8 @@ static int unlink_peers(struct call *c, uint64_t dir, const char *name)
 		return call_refuse(
 		    c, -EBUSY,
 		    "this peer is up: to remove it anyway, write its name or ID to peers/remove");
-	return call_post(c, waiting_text_request(CLUSTER_PEER_REMOVE, id, peerid_format(&peer, id)),
-			 &after);
+	peerid_format(&peer, id);
+	return call_post(c, cluster_request_peer_remove(id), &after);
 }
 
 const struct node_ops ops_peers = {

@@ -46,13 +46,7 @@ static void peers_answered(struct handle *h, struct cluster_request *rq, int sta
 
 static struct cluster_request *ask_peers(struct call *c, struct handle *h)
 {
-	struct cluster_request *rq = cluster_query_new(CLUSTER_STATUSES, 1);
-
-	if (rq) {
-		rq->number = 1; /* also the allocated peers that are down */
-		cid_copy(&rq->items[0].pin.cid, &h->cid);
-	}
-	return rq;
+	return cluster_query_pin(&h->cid, true);
 }
 
 static void path_pin_status(struct call *c, uint64_t ino)
@@ -78,27 +72,18 @@ static int open_pin_status(struct call *c, uint64_t ino, struct handle *h)
 	return text_open(c, ino, h);
 }
 
-static struct cluster_request *recover(const struct cid *cid)
-{
-	struct cluster_request *rq = cluster_request_new(CLUSTER_RECOVER, 1);
-
-	if (rq)
-		cid_copy(&rq->items[0].pin.cid, cid);
-	return rq;
-}
-
 static int touch_pin_status(struct call *c, uint64_t ino, struct handle *h)
 {
 	struct call_after after = { .reply = REPLY_ATTR };
 	struct view_row row;
 	int r = view_row(c, node_serial(ino), &row);
 
-	return r < 0 ? r : call_post(c, recover(&row.cid), &after);
+	return r < 0 ? r : call_post(c, cluster_request_recover(&row.cid), &after);
 }
 
 static struct cluster_request *take_recovery(struct handle *h, bool late, struct err *e)
 {
-	return handle_request(recover(&h->cid), e);
+	return handle_request(cluster_request_recover(&h->cid), e);
 }
 
 const struct node_ops ops_pin_status = {

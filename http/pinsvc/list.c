@@ -124,13 +124,13 @@ static void listing_on_statuses(struct http_request *rq, struct cluster_request 
 static struct cluster_request *listing_ask_statuses(const struct pinsvc_selection *s,
 						    const struct store_txn *t)
 {
-	struct cluster_request *cr = cluster_query_new(CLUSTER_STATUSES, s->n_page);
+	struct cluster_request *cr = cluster_query_pins(s->n_page);
 
 	for (unsigned i = 0; cr && i < s->n_page; i++) {
 		struct pin_row row;
 
 		if (pinset_row(t, s->page[i], &row) == 0)
-			cid_from_bytes(row.cid, row.cid_len, &cr->items[i].pin.cid, NULL);
+			cid_from_bytes(row.cid, row.cid_len, &cr->statuses.cids[i], NULL);
 	}
 	return cr;
 }
@@ -177,12 +177,12 @@ static void listing_on_unfinished(struct http_request *rq, struct cluster_reques
 
 static void listing_ask_unfinished(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_query_new(CLUSTER_STATUSES, 0);
+	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
+	 * Kubo. */
+	struct cluster_request *cr =
+	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
+				   status_bit(STATUS_PINNING));
 
-	/* Without unexpectedly_unpinned, for which a Go peer would read all pins of its Kubo. */
-	if (cr)
-		cr->number = status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
-			     status_bit(STATUS_PINNING);
 	http_ask(rq, cr, listing_on_unfinished);
 }
 

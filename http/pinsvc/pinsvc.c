@@ -66,20 +66,15 @@ static void change_on_status(struct http_request *rq, struct cluster_request *cr
 		http_fail_with(rq, status, &cr->error);
 		return;
 	}
-	change_reply_pin(rq, &cr->items[0].pin.cid, cluster_query_of(cr)->replies, false);
+	change_reply_pin(rq, &cr->statuses.cids[0], cluster_query_of(cr)->replies, false);
 }
 
 static void pinsvc_get_pin(struct http_request *rq)
 {
-	struct cluster_request *cr;
 	struct cid cid;
 
-	if (!http_parse_cid(rq, "requestid", &cid))
-		return;
-	cr = cluster_query_new(CLUSTER_STATUSES, 1);
-	if (cr)
-		cid_copy(&cr->items[0].pin.cid, &cid);
-	http_ask(rq, cr, change_on_status);
+	if (http_parse_cid(rq, "requestid", &cid))
+		http_ask(rq, cluster_query_pin(&cid, false), change_on_status);
 }
 
 /* ---- creating and replacing ---- */

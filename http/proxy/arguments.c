@@ -111,7 +111,7 @@ static void on_resolved(struct http_request *rq, struct cluster_request *cr, int
 		http_fail(rq, 500, "%s", kubo ? kubo + strlen(KUBO_SAYS) : text);
 		return;
 	}
-	cid_copy(&a->cids[a->at++], &cr->items[0].pin.cid);
+	cid_copy(&a->cids[a->at++], &cr->resolve.cid);
 	arguments_resolve(rq);
 }
 
@@ -132,7 +132,7 @@ static void arguments_resolve(struct http_request *rq)
 		site_check_password(rq, arguments_resolve);
 		return;
 	}
-	http_ask_text(rq, CLUSTER_RESOLVE, 1, strdup(a->texts[a->at]), on_resolved);
+	http_ask(rq, cluster_request_resolve(a->texts[a->at]), on_resolved);
 }
 
 void arguments_take(struct http_request *rq,

@@ -58,7 +58,7 @@ static void on_stat(struct http_request *rq, int status, const struct proxy_answ
 	else if (site_is_denial(a))
 		site_refuse_password(rq);
 	else if (a->code == 200 && json_is_object(mine))
-		http_ask(rq, cluster_request_new(CLUSTER_REPO_STAT, 0), on_others);
+		http_ask(rq, cluster_request_new(CLUSTER_REPO_STAT), on_others);
 	else
 		http_fail(rq, 500, "%s",
 			  message ? message : "Kubo's response to repo/stat is not valid");
@@ -139,7 +139,7 @@ static void collect(struct http_request *rq)
 	if (!proxy_bool_option(rq, "stream-errors", NULL, false, &with_errors))
 		return;
 	rq->arg = with_errors ? rq : NULL;
-	http_ask(rq, cluster_request_new(CLUSTER_GC_ALL, 0), on_collected);
+	http_ask(rq, cluster_request_new(CLUSTER_GC_ALL), on_collected);
 }
 
 void proxy_repo_gc(struct http_request *rq)

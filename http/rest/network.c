@@ -77,7 +77,7 @@ void rest_delete_peer(struct http_request *rq)
 		on_removed(rq, NULL, 0);
 		return;
 	}
-	http_ask_text(rq, CLUSTER_PEER_REMOVE, 0, strdup(peerid_text(&peer).s), on_removed);
+	http_ask(rq, cluster_request_peer_remove(peerid_text(&peer).s), on_removed);
 }
 
 static void note_presence(void *arg, const struct member *m)
@@ -160,7 +160,7 @@ void rest_get_bandwidth(struct http_request *rq)
 
 void rest_get_graph(struct http_request *rq)
 {
-	http_ask(rq, cluster_request_new(CLUSTER_GRAPH, 0), http_reply_answer);
+	http_ask(rq, cluster_request_new(CLUSTER_GRAPH), http_reply_answer);
 }
 
 void rest_get_alerts(struct http_request *rq)
@@ -202,10 +202,10 @@ void rest_get_metric_names(struct http_request *rq)
 
 void rest_post_gc(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_request_new(CLUSTER_GC_ALL, 0);
+	struct cluster_request *cr = cluster_request_new(CLUSTER_GC_ALL);
 
 	if (cr)
-		cr->number = rest_is_local(rq);
+		cr->gc_all.local_only = rest_is_local(rq);
 	http_ask(rq, cr, http_reply_answer);
 }
 
@@ -224,18 +224,19 @@ static void on_started(struct http_request *rq, struct cluster_request *cr, int 
 
 void rest_post_order(struct http_request *rq)
 {
-	const char *what = rq->vars[0];
+	const char *order = rq->vars[0], *argument = rq->vars[1];
 
-	http_ask_text(rq,
-		      strcmp(what, "maintenance") == 0 ? CLUSTER_MAINTENANCE
-		      : strcmp(what, "remove") == 0    ? CLUSTER_PEER_REMOVE
-						       : CLUSTER_BALANCE,
-		      0, strdup(rq->vars[1]), on_started);
+	if (strcmp(order, "maintenance") == 0)
+		http_ask(rq, cluster_request_maintenance(argument), on_started);
+	else if (strcmp(order, "remove") == 0)
+		http_ask(rq, cluster_request_peer_remove(argument), on_started);
+	else
+		http_ask(rq, cluster_request_balance(argument), on_started);
 }
 
 void rest_post_repin(struct http_request *rq)
 {
-	http_ask(rq, cluster_request_new(CLUSTER_REPIN, 0), on_started);
+	http_ask(rq, cluster_request_new(CLUSTER_REPIN), on_started);
 }
 
 void rest_get_balance(struct http_request *rq)
@@ -249,7 +250,6 @@ void rest_get_balance(struct http_request *rq)
 
 void rest_post_allowance(struct http_request *rq)
 {
-	struct cluster_request *cr;
 	bool negative;
 	uint64_t n;
 
@@ -258,10 +258,7 @@ void rest_post_allowance(struct http_request *rq)
 		http_fail(rq, 400, "write how many pins may be removed, such as /state/allow/100");
 		return;
 	}
-	cr = cluster_request_new(CLUSTER_ALLOW, 0);
-	if (cr)
-		cr->number = n;
-	http_ask(rq, cr, on_started);
+	http_ask(rq, cluster_request_allow(n), on_started);
 }
 
 /* ---- the program itself ---- */

@@ -18,7 +18,7 @@ static int write_status(struct http_request *rq, struct cluster_request *cr, int
 {
 	if (status < 0)
 		return status;
-	return cluster_status_line(rq->cluster, &cr->items[0].pin.cid, cluster_query_take(cr), out,
+	return cluster_status_line(rq->cluster, &cr->statuses.cids[0], cluster_query_take(cr), out,
 				   &cr->error);
 }
 
@@ -30,18 +30,6 @@ static void on_status(struct http_request *rq, struct cluster_request *cr, int s
 	http_reply_result(rq, r, &line, &cr->error);
 }
 
-static void ask_status(struct http_request *rq, const struct cid *cid,
-		       void (*done)(struct http_request *, struct cluster_request *, int))
-{
-	struct cluster_request *cr = cluster_query_new(CLUSTER_STATUSES, 1);
-
-	if (cr) {
-		cr->number = 1; /* also the allocated peers that are down */
-		cid_copy(&cr->items[0].pin.cid, cid);
-	}
-	http_ask(rq, cr, done);
-}
-
 static void reply_status(struct http_request *rq, const struct cid *cid)
 {
 	struct buf line = BUF_INIT(0);
@@ -49,7 +37,7 @@ static void reply_status(struct http_request *rq, const struct cid *cid)
 	int r;
 
 	if (!rest_is_local(rq)) {
-		ask_status(rq, cid, on_status);
+		http_ask(rq, cluster_query_pin(cid, true), on_status);
 		return;
 	}
 	r = cluster_status_line(rq->cluster, cid, NULL, &line, &e);
@@ -71,20 +59,15 @@ static void on_recovered(struct http_request *rq, struct cluster_request *cr, in
 	else if (status == -ENOENT && rest_is_local(rq))
 		http_fail(rq, 404, REST_NOT_PINNED);
 	else
-		reply_status(rq, &cr->items[0].pin.cid);
+		reply_status(rq, &cr->recover.cid);
 }
 
 void rest_recover_pin(struct http_request *rq)
 {
-	struct cluster_request *cr;
 	struct cid cid;
 
-	if (!http_parse_cid(rq, "Cid", &cid))
-		return;
-	cr = cluster_request_new(CLUSTER_RECOVER, 1);
-	if (cr)
-		cid_copy(&cr->items[0].pin.cid, &cid);
-	http_ask(rq, cr, on_recovered);
+	if (http_parse_cid(rq, "Cid", &cid))
+		http_ask(rq, cluster_request_recover(&cid), on_recovered);
 }
 
 /* ---- several pins, one request after the other ---- */
@@ -152,7 +135,7 @@ static int next_selected(struct http_request *rq, struct buf *out, struct err *e
 	if (r < 0)
 		return r;
 	x->asking = true;
-	ask_status(rq, &cid, on_one);
+	http_ask(rq, cluster_query_pin(&cid, true), on_one);
 	return -EAGAIN;
 }
 
@@ -221,16 +204,7 @@ static void on_replies(struct http_request *rq, struct cluster_request *cr, int 
 	else if (cr->verb == CLUSTER_RECOVER_ALL)
 		reply_list(rq, 0, replies, true);
 	else
-		reply_list(rq, (uint32_t)cr->number, replies, false);
-}
-
-static void ask_replies(struct http_request *rq, enum cluster_verb verb, uint32_t number)
-{
-	struct cluster_request *cr = cluster_query_new(verb, 0);
-
-	if (cr)
-		cr->number = number;
-	http_ask(rq, cr, on_replies);
+		reply_list(rq, cr->statuses.filter, replies, false);
 }
 
 void rest_get_pins(struct http_request *rq)
@@ -245,12 +219,12 @@ void rest_get_pins(struct http_request *rq)
 	else if (rest_is_local(rq))
 		reply_list(rq, filter, NULL, false);
 	else
-		ask_replies(rq, CLUSTER_STATUSES, filter);
+		http_ask(rq, cluster_query_filtered(filter), on_replies);
 }
 
 void rest_recover_pins(struct http_request *rq)
 {
-	ask_replies(rq, CLUSTER_RECOVER_ALL, rest_is_local(rq));
+	http_ask(rq, cluster_query_recover_all(rest_is_local(rq)), on_replies);
 }
 
 /* ---- /allocations: the pinset as it is stored, one pin ---- */

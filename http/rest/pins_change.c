@@ -114,7 +114,7 @@ static void pins_on_resolved(struct http_request *rq, struct cluster_request *cr
 		return;
 	}
 	rq->arg = NULL;
-	pins_ask(rq, change, &cr->items[0].pin.cid);
+	pins_ask(rq, change, &cr->resolve.cid);
 }
 
 /* 1: *ret is the CID; 0: Kubo has to resolve the path; -EINVAL: an error was replied. */
@@ -148,9 +148,12 @@ static void pins_change(struct http_request *rq, struct cluster_request *change)
 	rq->free_arg = pins_free_change;
 	if (known < 0)
 		return;
-	if (asprintf(&path, "/%s/%s", rq->vars[0], rq->vars[1]) < 0)
-		path = NULL;
-	http_ask_text(rq, CLUSTER_RESOLVE, 1, path, pins_on_resolved);
+	if (asprintf(&path, "/%s/%s", rq->vars[0], rq->vars[1]) < 0) {
+		http_fail_with(rq, -ENOMEM, NULL);
+		return;
+	}
+	http_ask(rq, cluster_request_resolve(path), pins_on_resolved);
+	free(path);
 }
 
 void rest_post_pin(struct http_request *rq)

@@ -66,7 +66,7 @@ static void web_on_backup(struct http_request *rq, struct cluster_request *cr, i
 	struct backup b;
 
 	if (status == 0 || status == -EEXIST) /* made a moment ago */
-		status = backups_find(all, cr->text, &b);
+		status = backups_find(all, cr->backup.name, &b);
 	if (status < 0)
 		http_fail_with(rq, status, &cr->error);
 	else
@@ -76,12 +76,11 @@ static void web_on_backup(struct http_request *rq, struct cluster_request *cr, i
 /* Backups with a name of their own are kept. */
 void web_post_backup(struct http_request *rq)
 {
-	char time[RFC3339_LEN + 1] = "", *name;
+	char time[RFC3339_LEN + 1] = "", name[BACKUP_NAME_MAX];
 
 	rfc3339_format(clock_now_s(), time);
-	if (asprintf(&name, "kept-%s.json", time) < 0)
-		name = NULL;
-	http_ask_text(rq, CLUSTER_BACKUP, 0, name, web_on_backup);
+	snprintf(name, sizeof(name), "kept-%s.json", time);
+	http_ask(rq, cluster_request_backup(name), web_on_backup);
 }
 
 /* ---- work for which the HTTP thread does not wait ---- */

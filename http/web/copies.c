@@ -46,7 +46,7 @@ static void on_answer(struct cluster_request *request, int status)
 static struct cluster_replies *ask_peers(struct job *job, const struct cid *pins, size_t n)
 {
 	const int64_t until_ms = clock_mono_ms() + PATIENCE_MS;
-	struct cluster_request *request = cluster_query_new(CLUSTER_STATUSES, n);
+	struct cluster_request *request = cluster_query_pins(n);
 	struct question *question = request ? calloc(1, sizeof(*question)) : NULL;
 	struct cluster_replies *replies = NULL;
 
@@ -59,7 +59,7 @@ static struct cluster_replies *ask_peers(struct job *job, const struct cid *pins
 	question->users = 2;
 	question->request = request;
 	for (size_t i = 0; i < n; i++)
-		cid_copy(&request->items[i].pin.cid, &pins[i]);
+		cid_copy(&request->statuses.cids[i], &pins[i]);
 	request->done = on_answer;
 	request->arg = question;
 	cluster_post(job->cluster, request);

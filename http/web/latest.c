@@ -317,15 +317,19 @@ static int read_piece(struct latest *x)
 	return r != 0 ? (r < 0 ? r : 0) : x->end > x->start;
 }
 
-/* For a change of too many pins for one transaction. */
+/* The items of a change that is too large for one transaction, as a struct cluster_source. */
+struct item_cursor {
+	struct cluster_item *next, *end;
+};
+
 static int next_item(void *arg, struct cluster_item *ret, struct err *e)
 {
-	struct cluster_request *rq = arg;
-	struct cluster_item *item = &rq->items[rq->number];
+	struct item_cursor *cursor = arg;
+	struct cluster_item *item = cursor->next;
 
-	if (rq->number == rq->n_items)
+	if (item == cursor->end)
 		return 0;
-	rq->number++;
+	cursor->next++;
 	pin_deinit(&ret->pin);
 	*ret = *item;
 	pin_init(&item->pin);
@@ -341,11 +345,20 @@ static void send_undo(struct latest *x)
 		http_fail(x->rq, 409, "This cannot be undone any more.");
 		return;
 	}
-	x->undo = NULL;
 	change->whole = x->whole;
 	change->allowed = web_number(x->rq, "allow");
-	if (rq->n_items > BATCH_HELD_CHANGES || x->from - x->start > BATCH_HELD_BYTES)
-		change->source = (struct cluster_source){ .next = next_item, .arg = rq };
+	if (rq->n_items > BATCH_HELD_CHANGES || x->from - x->start > BATCH_HELD_BYTES) {
+		struct item_cursor *cursor = malloc(sizeof(*cursor));
+
+		if (!cursor) {
+			http_fail_with(x->rq, -ENOMEM, NULL);
+			return;
+		}
+		*cursor = (struct item_cursor){ rq->items, rq->items + rq->n_items };
+		change->source =
+		    (struct cluster_source){ .next = next_item, .free = free, .arg = cursor };
+	}
+	x->undo = NULL;
 	http_ask(x->rq, rq, web_on_changed);
 }
 

@@ -202,9 +202,9 @@ static void web_read_events(struct http_request *rq)
 		http_next_turn(rq, web_read_events);
 		return;
 	}
-	cr = cluster_request_new(CLUSTER_REPO_STAT, 0);
+	cr = cluster_request_new(CLUSTER_REPO_STAT);
 	if (cr)
-		cr->number = ANSWER_MS;
+		cr->repo_stat.timeout_ms = ANSWER_MS;
 	http_ask(rq, cr, web_on_spaces);
 }
 

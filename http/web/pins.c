@@ -394,12 +394,12 @@ static void on_answer(void *arg, struct cluster_request *cr, int status)
 /* The answer outlives the listing, since later ones use it. */
 static int ask_unfinished(struct http_request *rq, struct view *view)
 {
-	struct cluster_request *cr = cluster_query_new(CLUSTER_STATUSES, 0);
+	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
+	 * Kubo. */
+	struct cluster_request *cr =
+	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
+				   status_bit(STATUS_PINNING));
 
-	/* Without unexpectedly_unpinned, for which a Go peer would read all pins of its Kubo. */
-	if (cr)
-		cr->number = status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
-			     status_bit(STATUS_PINNING);
 	view->asked_ms = clock_mono_ms();
 	view->asked = http_ask_for(rq->front, cr, on_answer, view);
 	if (!view->asked)

@@ -170,12 +170,12 @@ bool peer_revive(struct peer *p)
 
 struct cluster_request *peer_request(enum cluster_verb verb, const char *text)
 {
-	struct cluster_request *rq = cluster_request_new(verb, 0);
+	struct cluster_request *rq = cluster_request_new(verb);
 
 	assert_non_null(rq);
 	if (text) {
-		rq->text = strdup(text);
-		assert_non_null(rq->text);
+		rq->backup.name = strdup(text);
+		assert_non_null(rq->backup.name);
 	}
 	return rq;
 }

@@ -64,7 +64,7 @@ static void every_waiting_request_fails_and_says_why(void **state)
 		assert_int_equal(-EIO, r[i]);
 	assert_int_equal(-EIO, peer_run(&p, peer_change(steps, WAITING)));
 	assert_true(says_why(p.reason));
-	assert_int_equal(-EIO, peer_run(&p, cluster_request_new(CLUSTER_CLEAN, 0)));
+	assert_int_equal(-EIO, peer_run(&p, cluster_request_new(CLUSTER_CLEAN)));
 	assert_true(says_why(p.reason));
 	assert_int_equal(1, p.breaks);
 	peer_close(&p);

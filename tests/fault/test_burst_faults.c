@@ -87,7 +87,7 @@ static struct cluster_request *allowance(uint64_t n)
 {
 	struct cluster_request *rq = peer_request(CLUSTER_ALLOW, NULL);
 
-	rq->number = n;
+	rq->allow.removals = n;
 	return rq;
 }
 

@@ -341,7 +341,7 @@ TEST_WITH(many_bytes_go_to_the_file_too, setup, teardown)
 	rq = batch_take(*state);
 	assert_non_null(rq);
 	assert_non_null(cluster_change_of(rq)->source.next);
-	assert_true(rq->bytes > BATCH_HELD_BYTES);
+	assert_true(rq->input_bytes > BATCH_HELD_BYTES);
 	cluster_request_free(rq);
 }
 

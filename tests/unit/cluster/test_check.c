@@ -383,7 +383,7 @@ TEST_WITH(an_import_and_a_cleanup_are_let_in_while_a_check_runs, setup, teardown
 
 	start_check(f, &check);
 	assert_int_equal(0, answer_to(f, import_request(f, false)));
-	assert_int_equal(0, answer_to(f, cluster_request_new(CLUSTER_CLEAN, 0)));
+	assert_int_equal(0, answer_to(f, cluster_request_new(CLUSTER_CLEAN)));
 	finish_check(f, &check);
 	assert_int_equal(0, check.status);
 	expect(f, "added", 1);
@@ -430,10 +430,11 @@ TEST_WITH(a_dump_that_is_taken_back_is_not_made_and_allows_nothing, setup, teard
 	struct backup b;
 
 	for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
-		struct cluster_request *rq = cluster_request_new(verbs[i], 0);
+		struct cluster_request *rq = cluster_request_new(verbs[i]);
 
 		assert_non_null(rq);
-		rq->number = 5;
+		if (verbs[i] == CLUSTER_ALLOW)
+			rq->allow.removals = 5;
 		assert_true(cluster_request_cancel(rq));
 		assert_int_equal(-EINTR, answer_to(f, rq));
 	}

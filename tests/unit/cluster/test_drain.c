@@ -134,11 +134,11 @@ TEST_WITH(a_pin_moves_if_only_this_peer_cannot_pin_it, setup, teardown)
 
 static struct cluster_request *removal_of(unsigned i)
 {
-	struct cluster_request *rq = cluster_request_new(CLUSTER_PEER_REMOVE, 0);
+	struct cluster_request *rq = cluster_request_new(CLUSTER_PEER_REMOVE);
 	struct peerid id = peer(i);
 
 	assert_non_null(rq);
-	rq->text = strdup(peerid_text(&id).s);
+	rq->peer_remove.member = strdup(peerid_text(&id).s);
 	return rq;
 }
 

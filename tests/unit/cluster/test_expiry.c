@@ -311,7 +311,7 @@ TEST_WITH(expired_pins_are_removed_after_an_import, setup, teardown)
 		uv_run(&f->store.loop, UV_RUN_ONCE);
 	assert_true(pinned(f, 1));
 	f->cluster->large_changes = 0;
-	assert_int_equal(0, run(f, cluster_request_new(CLUSTER_ALLOW, 0)));
+	assert_int_equal(0, run(f, cluster_request_new(CLUSTER_ALLOW)));
 	while (f->cluster->expiry->removing)
 		uv_run(&f->store.loop, UV_RUN_ONCE);
 	assert_false(pinned(f, 1));

@@ -445,7 +445,8 @@ void request_end(struct cluster_request *rq, int status)
 	on_released(rq, status);
 }
 
-void request_end_audited(struct cluster_request *rq, const char *what, const char *key, int status)
+void request_end_audited(struct cluster_request *rq, const char *what, const char *key,
+			 const char *value, int status)
 {
 	on_released(rq, status);
 }
@@ -458,7 +459,7 @@ static int release(struct fix *f, unsigned i)
 
 	store_fix_cid(i, &cid);
 	cid_format(&cid, text);
-	rq.text = text;
+	rq.release.cid_text = text;
 	released = 1;
 	release_start(&rq);
 	while (released == 1)

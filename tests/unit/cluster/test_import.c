@@ -527,10 +527,10 @@ TEST_WITH(removal_limit_refuses_imports_that_remove_most, setup, teardown)
 
 static void allow(struct fix *f, uint64_t n)
 {
-	struct cluster_request *rq = cluster_request_new(CLUSTER_ALLOW, 0);
+	struct cluster_request *rq = cluster_request_new(CLUSTER_ALLOW);
 
 	assert_non_null(rq);
-	rq->number = n;
+	rq->allow.removals = n;
 	rq->done = on_done;
 	answer = (struct answer){ 0 };
 	cluster_post(f->cluster, rq);

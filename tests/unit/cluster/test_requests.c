@@ -158,7 +158,7 @@ void request_end(struct cluster_request *rq, int status)
 {
 	assert_int_equal(1, ended);
 	ended = status;
-	left_out = rq->number;
+	left_out = rq->errors.n_unlisted;
 }
 
 /* ---- a cluster ---- */
@@ -173,7 +173,7 @@ struct fix {
 	struct surveys surveys;
 	struct pin pin;
 	struct cluster_query query;
-	struct cluster_item item;
+	struct cid cid;
 };
 
 static int setup(void **state)
@@ -209,7 +209,8 @@ static int teardown(void **state)
 	cluster_replies_free(f->query.replies);
 	monitor_free(f->c.monitor);
 	buf_deinit(&f->query.rq.answer);
-	free(f->query.rq.text);
+	if (f->query.rq.verb == CLUSTER_ERRORS || f->query.rq.verb == CLUSTER_MISSING)
+		free(f->query.rq.errors.members_json);
 	pin_deinit(&f->pin);
 	store_fix_teardown(&f->s);
 	free(f);
@@ -227,9 +228,10 @@ static void store_pin(struct fix *f)
 static void begin(struct fix *f)
 {
 	f->query.rq = (struct cluster_request){
-		.cluster = &f->c, .items = &f->item, .n_items = 1, .number = 1
+		.cluster = &f->c,
+		.statuses = { .cids = &f->cid, .n_cids = 1, .includes_absent_holders = true }
 	};
-	cid_copy(&f->item.pin.cid, &f->pin.cid);
+	cid_copy(&f->cid, &f->pin.cid);
 	ended = 1;
 	replies_ask_start(&f->query.rq);
 }
@@ -364,7 +366,7 @@ TEST_WITH(errors_has_lines_of_pins_and_of_members_that_do_not_answer, setup, tea
 	char last[2 * PEERID_TEXT_MAX], members[6 * PEERID_TEXT_MAX], id[PEERID_TEXT_MAX];
 
 	peerid_format(&silent, id);
-	f->query = (struct cluster_query){ .rq.cluster = &f->c };
+	f->query = (struct cluster_query){ .rq.cluster = &f->c, .rq.verb = CLUSTER_ERRORS };
 	ended = 1;
 	errors_ask_start(&f->query.rq);
 	assert_int_equal(2, n_requests);
@@ -383,7 +385,7 @@ TEST_WITH(errors_has_lines_of_pins_and_of_members_that_do_not_answer, setup, tea
 	    members, sizeof(members),
 	    "{\"answered\":[\"%s\",\"%s\"],\"silent\":[\"%s\"],\"reasons\":{\"%s\":\"reset\"}}",
 	    peerid_text(&self).s, peerid_text(&answering).s, id, id);
-	assert_string_equal(members, f->query.rq.text);
+	assert_string_equal(members, f->query.rq.errors.members_json);
 }
 
 /* The end of a request frees it. */
@@ -403,7 +405,7 @@ TEST_WITH(a_long_list_of_missing_pins_ends_early_and_is_complete_then, setup, te
 		requests[0].handler.value(requests[0].handler.arg, value.data, value.len);
 	assert_int_equal(0, ended);
 	assert_int_equal(1, left_out);
-	assert_int_equal(1, f->query.rq.number);
+	assert_int_equal(1, f->query.rq.errors.n_unlisted);
 	buf_deinit(&value);
 }
 
@@ -414,8 +416,8 @@ static void recover(struct fix *f)
 	f->c.rpc = (struct rpc_server *)f;
 	f->c.tracker = (struct tracker *)f; /* only tracker_recover above uses it */
 	buf_deinit(&f->query.rq.answer);
-	f->query.rq = (struct cluster_request){ .cluster = &f->c, .items = &f->item };
-	cid_copy(&f->item.pin.cid, &f->pin.cid);
+	f->query.rq = (struct cluster_request){ .cluster = &f->c };
+	cid_copy(&f->query.rq.recover.cid, &f->pin.cid);
 	ended = 1;
 	recover_ask_start(&f->query.rq);
 }

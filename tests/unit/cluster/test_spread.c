@@ -218,8 +218,9 @@ TEST_WITH(the_pins_of_a_drained_host_are_spread_over_the_others, setup, teardown
 	open_among_equal_hosts(f);
 	assert_int_equal(0, pin_all(f, 2));
 	count_pins(f, 2, before);
-	rq = cluster_request_new(CLUSTER_PEER_REMOVE, 0);
-	rq->text = strdup(peerid_text(&(struct peerid){ .len = 34, .bytes = { 18, 32, HOSTS } }).s);
+	rq = cluster_request_new(CLUSTER_PEER_REMOVE);
+	rq->peer_remove.member =
+	    strdup(peerid_text(&(struct peerid){ .len = 34, .bytes = { 18, 32, HOSTS } }).s);
 	assert_int_equal(0, run(f, rq));
 	assert_spread(f, 2, HOSTS - 1);
 	count_pins(f, 2, after);
@@ -235,7 +236,7 @@ TEST_WITH(the_pins_of_a_lost_host_are_spread_over_the_others, setup, teardown)
 	open_among_equal_hosts(f);
 	assert_int_equal(0, pin_all(f, 2));
 	monitor_forget(f->monitor, &lost);
-	assert_int_equal(0, run(f, cluster_request_new(CLUSTER_REPIN, 0)));
+	assert_int_equal(0, run(f, cluster_request_new(CLUSTER_REPIN)));
 	assert_spread(f, 2, HOSTS - 1);
 }
 

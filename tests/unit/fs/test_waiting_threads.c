@@ -174,7 +174,7 @@ static void on_written(struct mbox_msg *m) /* loop's thread */
 	struct cluster_request *rq = request_of(m);
 
 	peer.done++;
-	rq->done(rq, rq->status);
+	rq->done(rq, rq->work_status);
 }
 
 static void on_posted(struct mbox_msg *m) /* loop's thread */
@@ -193,7 +193,7 @@ void __wrap_cluster_post(struct cluster *c, struct cluster_request *rq)
 	int64_t until = clock_mono_ms() + PATIENCE_MS;
 
 	while (atomic_load(&posting_is_slow) && clock_mono_ms() < until &&
-	       !is_answered((struct ask *)(uintptr_t)rq->number))
+	       !is_answered((struct ask *)(uintptr_t)cluster_change_of(rq)->allowed))
 		usleep(1000);
 	rq->msg.fn = on_posted;
 	mbox_post(&peer.mbox, &rq->msg);
@@ -223,12 +223,12 @@ static void *write_all(void *arg)
 
 	while ((m = next_to_write())) {
 		struct cluster_request *rq = request_of(m);
-		struct ask *a = (struct ask *)(uintptr_t)rq->number;
+		struct ask *a = (struct ask *)(uintptr_t)cluster_change_of(rq)->allowed;
 
-		rq->status = request_begin(rq, &rq->error);
+		rq->work_status = request_begin(rq, &rq->error);
 		if (!a && atomic_fetch_sub(&refusals, 1) > 0)
-			rq->status = -EBUSY;
-		if (a && rq->status == 0)
+			rq->work_status = -EBUSY;
+		if (a && rq->work_status == 0)
 			atomic_store(&a->begun, true);
 		if (a && a->ctx.pid % SLOW == 0)
 			/* the change takes longer than every deadline */
@@ -322,7 +322,7 @@ static void post(struct ask *a)
 
 	if (!rq)
 		abort();
-	rq->number = (uintptr_t)a;
+	cluster_change_of(rq)->allowed = (uintptr_t)a;
 	atomic_store(&a->handle->busy, true);
 	if (call_post(&c, rq, &after) != CALL_LATER)
 		abort();
@@ -506,7 +506,7 @@ static void *post_late(void *arg)
 	if (!rq && !restores)
 		abort();
 	if (rq)
-		rq->number = (uintptr_t)&l->ask;
+		cluster_change_of(rq)->allowed = (uintptr_t)&l->ask;
 	waiting_post_late(l->ask.handle, rq);
 	l->ms = clock_mono_ms() - began;
 	atomic_store(&l->returned, true);

@@ -1,0 +1,171 @@
+/*
+ * The operations that a request (request.h) can ask of the peer, and the arguments and results of
+ * each. The request owns all strings and arrays in these structures. "Result" marks a field that is
+ * valid when the request has succeeded, and "Private" one that only cluster/ uses.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "types/cid.h"
+#include "types/peerid.h"
+
+struct burst_snapshot;
+
+/* The operation of a request. "The answer" is the JSON text in cluster_request.answer. */
+enum cluster_verb {
+	/* Pins and unpins the items of the request, either all of them or none (pins/change.h). */
+	CLUSTER_CHANGE,
+	/* Retries one failed pin, here and on the other peers to which it is allocated. */
+	CLUSTER_RECOVER,
+	/* Replaces the pinset by a dump (import/import.h). The answer describes the outcome. */
+	CLUSTER_IMPORT,
+	/* Writes a backup of the pinset, and then empties the pinset. */
+	CLUSTER_CLEAN,
+	/* Writes a dump of the pinset to backups/. */
+	CLUSTER_BACKUP,
+	/* Removes a file from backups/. */
+	CLUSTER_BACKUP_REMOVE,
+	/* Writes a backup, and then allows removals beyond the mass-removal limit. */
+	CLUSTER_ALLOW,
+	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. */
+	CLUSTER_GC,
+	/* Connects to another peer and stays connected. In raft mode, if this peer belongs to no
+	 * cluster yet, it joins the cluster of the other peer. */
+	CLUSTER_PEER_ADD,
+	/* In raft mode, connects to another peer and makes it join the cluster of this peer. The
+	 * answer is the other peer's description, as GET /id shows it. */
+	CLUSTER_PEER_INVITE,
+	/* Takes a member out of service, and reallocates its pins. */
+	CLUSTER_PEER_REMOVE,
+	/* Announces that a peer may be down for some time, so that its pins stay with it. */
+	CLUSTER_MAINTENANCE,
+	/* Reallocates the pins that have too few copies on live peers. */
+	CLUSTER_REPIN,
+	/* Starts or stops moving content to the peers with emptier disks. */
+	CLUSTER_BALANCE,
+	/* Unpins content from Kubo that this peer only keeps until other peers have copied it. */
+	CLUSTER_RELEASE,
+
+	/* The verbs below call other members or Kubo, and leave the pinset as it is. */
+
+	/* Lists the pins that have failed on other members. The answer has one JSON line for each
+	 * such pin, and one for each member that did not reply. */
+	CLUSTER_ERRORS,
+	/* Lists the pins that other members have not pinned yet, in the format of CLUSTER_ERRORS.
+	 */
+	CLUSTER_MISSING,
+	/* Fetches the statuses of pins from the other members (rpc/query.h). */
+	CLUSTER_STATUSES,
+	/* Makes all members retry their failed pins, and fetches the new statuses (rpc/query.h). */
+	CLUSTER_RECOVER_ALL,
+	/* Runs Kubo's garbage collection on one member after the other. The answer has the format
+	 * GlobalRepoGC of ipfs-cluster-service. */
+	CLUSTER_GC_ALL,
+	/* Asks Kubo which CID a path leads to. */
+	CLUSTER_RESOLVE,
+	/* Fetches the sizes of the Kubo repositories of the other members. The answer is
+	 * {"peers":{ID:{"used","total"}},"RepoSize","StorageMax"}; the last two are sums. */
+	CLUSTER_REPO_STAT,
+	/* Finds out how the members and their Kubos are connected. The answer has the format
+	 * ConnectGraph of ipfs-cluster-service. */
+	CLUSTER_GRAPH,
+};
+
+/* The arguments of CLUSTER_RECOVER. */
+struct recover_args {
+	struct cid cid;
+	bool is_retried; /* Private: at least one peer that should hold the pin has retried it. */
+};
+
+/* The result of CLUSTER_CLEAN. */
+struct clean_result {
+	char *backup_name; /* The file in backups/ that has the removed pins. It can be NULL. */
+};
+
+/* The arguments of CLUSTER_BACKUP and CLUSTER_BACKUP_REMOVE. */
+struct backup_args {
+	char *name; /* The file in backups/. With NULL, a new backup gets an automatic name. */
+	/* Private: the pinset from before a series of removals, or NULL to dump the present one. */
+	struct burst_snapshot *snapshot;
+};
+
+/* The arguments of CLUSTER_ALLOW. */
+struct allow_args {
+	uint64_t removals; /* The number of pins that may be removed in the next ten minutes. */
+	struct backup_args backup; /* Private: the backup that is written first. */
+};
+
+/* The arguments of CLUSTER_PEER_ADD and CLUSTER_PEER_INVITE. */
+struct peer_add_args {
+	/* The multiaddress of the other peer. "/p2p/ID" alone stands for its known addresses. */
+	char *address;
+};
+
+/* The arguments of CLUSTER_PEER_REMOVE. */
+struct peer_remove_args {
+	char *member;       /* The ID or the name of the member, as the user wrote it. */
+	struct peerid peer; /* Private: the ID that @member stands for. */
+	/* Private: this request has marked the member as retired, which a failure has to undo. */
+	bool has_retired;
+	/* Private: the time (uv_now) until which the request waits for the member to leave. */
+	uint64_t deadline_ms;
+};
+
+/* The arguments of CLUSTER_MAINTENANCE. */
+struct maintenance_args {
+	/* "DURATION" for this peer, or "PEER DURATION" with an ID or a name, as the user wrote it.
+	 * A duration looks like "1h", and "0" ends the maintenance. */
+	char *announcement;
+};
+
+/* The arguments of CLUSTER_BALANCE. */
+struct balance_args {
+	char *command; /* What the user wrote: "1" starts balancing, and "0" stops it. */
+};
+
+/* The arguments of CLUSTER_RELEASE. */
+struct release_args {
+	char *cid_text; /* The CID of the kept content, as the user wrote it. */
+};
+
+/* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
+struct errors_result {
+	/* The request adds the number of pins for which the answer has no line, because it was
+	 * full. The caller may begin with a count of its own. */
+	uint64_t n_unlisted;
+	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}. It is
+	 * NULL if memory was short. */
+	char *members_json;
+};
+
+/* The arguments of CLUSTER_STATUSES, which selects pins either by @cids or by @filter. */
+struct statuses_args {
+	struct cid *cids;
+	size_t n_cids;
+	/* If @n_cids is 0, the wanted statuses as a set of status_bit values; 0 selects all pins.
+	 */
+	uint32_t filter;
+	/* If @n_cids is 1, also report the peers to which the pin is allocated but that are down or
+	 * no longer members. They get an error as their status. */
+	bool includes_absent_holders;
+};
+
+/* The arguments of CLUSTER_RECOVER_ALL and CLUSTER_GC_ALL. */
+struct broadcast_args {
+	bool local_only; /* Only this peer does the work, and no other member is called. */
+};
+
+/* The argument and the result of CLUSTER_RESOLVE. */
+struct resolve_args {
+	char *path;     /* An IPFS path, such as /ipns/NAME or /ipfs/CID/file. */
+	struct cid cid; /* Result: the CID at that path. */
+};
+
+/* The arguments of CLUSTER_REPO_STAT. */
+struct repo_stat_args {
+	uint64_t
+	    timeout_ms; /* How long to wait for the members. 0 selects the default, SURVEY_MS. */
+};
