@@ -4,7 +4,14 @@
  */
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/members/monitor.h"
+#include "cluster/members/others.h"
+#include "cluster/members/space.h"
+#include "cluster/replicas/replicas.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/versions.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
 

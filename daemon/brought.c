@@ -7,7 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/newcomer.h"
+#include "cluster/pins/change.h"
+#include "cluster/safety/complete.h"
+#include "cluster/versions/newcomer_steps.h"
 #include "store/export.h"
 #include "util/container.h"
 #include "util/path.h"

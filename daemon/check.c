@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/safety/rights.h"
 #include "daemon/daemon.h"
 #include "daemon/folders.h"
 #include "daemon/go_raft.h"

@@ -14,6 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/safety/complete.h"
+#include "cluster/safety/rights.h"
+#include "cluster/versions/newcomer_steps.h"
 #include "consensus/crdt/crdt.h"
 #include "consensus/crdt/crdt_net.h"
 #include "consensus/raft/raft_node.h"

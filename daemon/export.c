@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
+#include "cluster/safety/complete.h"
 #include "daemon/daemon.h"
 #include "daemon/go_store.h"
 #include "daemon/go_take.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
+#include "cluster/safety/complete.h"
 #include "consensus/raft/storage/folder.h"
 #include "daemon/go_take.h"
 #include "util/path.h"

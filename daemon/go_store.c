@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/safety/complete.h"
 #include "daemon/go_find.h"
 #include "daemon/go_take.h"
 #include "types/hash.h"

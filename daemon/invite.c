@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/privacy.h"
 #include "daemon/first_start.h"
 #include "types/invitation.h"
 #include "types/reach.h"

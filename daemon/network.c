@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/options.h"
 #include "consensus/crdt/crdt_host.h"
 #include "consensus/raft/raft_node.h"
 #include "daemon/probe.h"

@@ -7,7 +7,6 @@
 
 #include <uv.h>
 
-#include "cluster/cluster.h"
 #include "consensus/consensus.h"
 #include "daemon/config.h"
 #include "net/gossip/pubsub.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "types/name.h"
 #include "util/quote.h"

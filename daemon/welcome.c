@@ -6,7 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/members/newcomer.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/safety/complete.h"
+#include "cluster/versions/newcomer_steps.h"
 #include "daemon/brought.h"
 #include "daemon/first_start.h"
 #include "daemon/handshake.h"

@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "fs/caller.h"
 #include "fs/content_rights.h"

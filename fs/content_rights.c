@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "cluster/safety/rights.h"
 #include "content/content.h"
 #include "fs/caller.h"
 #include "fs/internal.h"

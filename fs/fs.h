@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "cluster/cluster.h"
+#include "cluster/safety/rights.h"
 #include "fs/fs_config.h"
 #include "util/err.h"
 

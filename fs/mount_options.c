@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/safety/rights.h"
 #include "fs/internal.h"
 #include "util/utf8.h"
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "fs/ops/views.h"
 #include "fs/revision.h"
 #include "types/hash.h"

@@ -4,6 +4,8 @@
  */
 #pragma once
 
+#include <jansson.h>
+
 #include "fs/fixed.h"
 #include "fs/internal.h"
 

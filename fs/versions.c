@@ -8,6 +8,16 @@
 #include <string.h>
 #include <time.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/seen.h"
+#include "cluster/pins/uploads.h"
+#include "cluster/replicas/no_copies_self.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/newcomer_steps.h"
+#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "content/overlay/stamping.h"
 #include "fs/internal.h"

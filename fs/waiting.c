@@ -8,6 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "fs/caller.h"
 #include "fs/internal.h"
 #include "fs/ops/previous.h"

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "cluster/context/request.h"
 #include "fs/handle.h"
 
 struct waiting_set;

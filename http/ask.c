@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/pins/change.h"
 #include "http/internal.h"
 #include "util/container.h"
 

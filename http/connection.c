@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
+#include "cluster/safety/complete.h"
+#include "cluster/safety/rights.h"
 #include "http/guard.h"
 #include "http/internal.h"
 #include "http/web/web.h"

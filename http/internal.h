@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <uv.h>
 
+#include "cluster/context/request.h"
 #include "http/front.h"
 #include "http/request.h"
 #include "util/mbox.h"

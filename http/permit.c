@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cluster/context/request.h"
+#include "cluster/safety/rights.h"
 #include "http/internal.h"
 #include "http/socket_user.h"
 #include "util/container.h"

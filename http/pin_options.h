@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/request.h"
 #include "http/request.h"
 #include "ipfs/kubo_add.h"
 #include "util/err.h"

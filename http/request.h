@@ -21,7 +21,7 @@
  *	http_reply_stream   any number of values, produced while the client reads
  *	http_reply_raw      any other type of content
  *
- * Routes use the peer only through cluster/cluster.h:
+ * Routes use the peer only through the public headers of cluster/:
  *  - To read, call its functions for any thread, or begin a store_read and end it before returning.
  *  - To change something or to ask other members, call http_ask. It posts a cluster_request without
  *    blocking, and calls back on the HTTP thread with the result. `rq` lives until then.
@@ -51,7 +51,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/request.h"
+#include "cluster/safety/rights.h"
 #include "http/uri.h"
 #include "util/buf.h"
 #include "util/err.h"

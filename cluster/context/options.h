@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "cluster/context/cluster_config.h"
+#include "consensus/crdt_config.h"
 #include "types/cid.h"
 #include "types/peerid.h"
 #include "util/err.h"
@@ -17,7 +18,6 @@ struct allocator_config;
 struct backups;
 struct buf;
 struct cluster;
-struct crdt_config;
 struct informer_config;
 struct journal;
 struct kubo;

@@ -9,6 +9,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/others.h"
+#include "cluster/replicas/balance.h"
+#include "cluster/safety/dumps.h"
 #include "fs/ops/views.h"
 #include "fs/waiting.h"
 

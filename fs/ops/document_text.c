@@ -2,6 +2,7 @@
  * Parsing of a pin's document: whether it is complete, and what it says. The text may have any
  * of the encodings of util/plain_text.h.
  */
+#include "cluster/context/request.h"
 #include "fs/ops/pins.h"
 #include "util/json_place.h"
 #include "util/plain_text.h"

@@ -9,6 +9,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/replicas/replicas.h"
 #include "fs/ops/views.h"
 #include "types/version_info.h"
 #include "util/clock.h"

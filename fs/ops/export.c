@@ -24,6 +24,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
+#include "cluster/import/import.h"
 #include "fs/revision.h"
 #include "fs/text.h"
 #include "store/export.h"

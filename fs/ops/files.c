@@ -5,6 +5,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
+#include "cluster/versions/copies_line.h"
+#include "cluster/versions/folder_copies.h"
+#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "fs/internal.h"
 #include "fs/text.h"

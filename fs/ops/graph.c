@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/members/members_json.h"
 #include "fs/ops/views.h"
 #include "types/rpc_types.h"
 #include "util/quote.h"

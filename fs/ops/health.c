@@ -3,6 +3,22 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/import/import.h"
+#include "cluster/members/link_view.h"
+#include "cluster/members/monitor.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/members/privacy.h"
+#include "cluster/members/space.h"
+#include "cluster/pins/expiry.h"
+#include "cluster/replicas/handover.h"
+#include "cluster/replicas/no_copies_self.h"
+#include "cluster/replicas/replicas.h"
+#include "cluster/safety/complete.h"
+#include "cluster/safety/dumps.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/versions.h"
 #include "fs/ops/views.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -2,6 +2,9 @@
  * request to Kubo: the tracker has the latest answers. */
 #include <errno.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/members_json.h"
+#include "cluster/tracker/tracker.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"
 

@@ -5,6 +5,8 @@
  */
 #include <errno.h>
 
+#include "cluster/context/options.h"
+#include "cluster/journal/journal.h"
 #include "fs/text.h"
 
 static struct journal *journal_of(struct fs *fs, uint64_t ino)

@@ -6,6 +6,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/options.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/monitor.h"
+#include "cluster/members/others.h"
+#include "cluster/shown.h"
 #include "fs/ops/views.h"
 #include "types/hash.h"
 #include "util/conf.h"

@@ -5,6 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/link_view.h"
+#include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/members/seen.h"
 #include "fs/ops/views.h"
 #include "util/clock.h"
 #include "util/order.h"

@@ -5,6 +5,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
 #include "fs/ops/views.h"
 #include "fs/waiting.h"
 #include "fs/why.h"

@@ -6,6 +6,9 @@
  */
 #include <errno.h>
 
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "fs/ops/pins.h"
 #include "fs/ops/views.h"
 #include "util/json_write.h"

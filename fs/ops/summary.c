@@ -3,6 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/journal/journal.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/space.h"
+#include "cluster/replicas/no_copies_self.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/folder_copies.h"
 #include "fs/internal.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"

@@ -3,6 +3,10 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/others.h"
+#include "cluster/pins/pin_status.h"
+#include "cluster/tracker/tracker.h"
 #include "fs/ops/pins.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"

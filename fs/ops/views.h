@@ -1,6 +1,7 @@
 /* Shared by the files of status/, peers/ and health/. Private to fs/. */
 #pragma once
 
+#include "cluster/tracker/tracker.h"
 #include "fs/text.h"
 #include "store/status.h"
 

@@ -1,6 +1,7 @@
 /* why: the last refusals of the reader's user, and the permissions that this user lacks. */
 #include <errno.h>
 
+#include "cluster/safety/rights.h"
 #include "fs/caller.h"
 #include "fs/text.h"
 

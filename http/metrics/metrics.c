@@ -3,7 +3,8 @@
  * ipfs-cluster 1.1.6 observations/setup.go; format 0.0.4 of Prometheus.
  */
 
-#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/shown.h"
 #include "http/internal.h"
 
 #define PROMETHEUS_TEXT "text/plain; version=0.0.4; charset=utf-8"

@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/others.h"
 #include "http/internal.h"
 #include "http/pinsvc/pinsvc.h"
 #include "types/reach.h"

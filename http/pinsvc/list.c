@@ -12,6 +12,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/pinsvc/pinsvc.h"
 #include "http/pinsvc/select.h"
 #include "util/container.h"

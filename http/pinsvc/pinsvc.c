@@ -3,6 +3,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/internal.h"
 #include "util/json_write.h"
 

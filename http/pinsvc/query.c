@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/harmless.h"
 #include "types/cid_text.h"
 #include "util/clock.h"

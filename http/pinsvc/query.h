@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/request.h"
 #include "http/uri.h"
 #include "store/pinset.h"
 #include "util/err.h"

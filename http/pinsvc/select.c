@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/replicas/replicas.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/pinsvc/pinsvc.h"
 #include "types/name.h"
 #include "util/container.h"

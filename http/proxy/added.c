@@ -2,6 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "http/proxy/proxy.h"
 #include "ipfs/stream.h"
 #include "types/cid_set.h"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/proxy/proxy.h"
 #include "types/cid_text.h"
 #include "util/spelling.h"

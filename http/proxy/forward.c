@@ -12,6 +12,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/uploads.h"
 #include "http/pin_options.h"
 #include "http/proxy/proxy.h"
 #include "ipfs/kubo.h"

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "http/proxy/proxy.h"
 #include "store/pinset.h"
 #include "types/cid_set.h"

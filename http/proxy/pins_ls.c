@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
 #include "http/proxy/proxy.h"
 #include "store/pinset.h"
 #include "util/container.h"

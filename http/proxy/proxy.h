@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "cluster/context/request.h"
 #include "http/headers.h"
 #include "http/internal.h"
 

@@ -1,6 +1,7 @@
 /* repo/stat and repo/gc, for the repositories of all members. */
 #include <errno.h>
 
+#include "cluster/context/request.h"
 #include "http/proxy/proxy.h"
 #include "ipfs/kubo.h"
 #include "util/json_write.h"

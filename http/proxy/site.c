@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cluster/context/options.h"
 #include "http/proxy/proxy.h"
 #include "ipfs/kubo.h"
 

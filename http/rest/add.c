@@ -11,6 +11,12 @@
  * A failure is replied with its reason, and the tracker unpins what Kubo has pinned for the
  * request. The same happens if the client disconnects before it has sent everything.
  */
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/pins/change.h"
+#include "cluster/pins/uploads.h"
+#include "cluster/tracker/tracker.h"
 #include "http/rest/rest.h"
 
 #include <errno.h>

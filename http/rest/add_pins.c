@@ -2,6 +2,8 @@
 
 #include <errno.h>
 
+#include "cluster/context/options.h"
+#include "cluster/pins/uploads.h"
 #include "http/internal.h"
 
 #define UNPIN_MS 3000 /* for one call, which a shutdown waits for */

@@ -5,7 +5,6 @@
  */
 #pragma once
 
-#include "cluster/cluster.h"
 #include "http/request.h"
 #include "ipfs/kubo.h"
 #include "util/buf.h"

@@ -3,6 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/replicas/balance.h"
 #include "http/rest/rest.h"
 #include "util/container.h"
 #include "util/spelling.h"

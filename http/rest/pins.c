@@ -3,6 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/pin_options.h"
 #include "http/rest/rest.h"
 #include "store/pinset.h"

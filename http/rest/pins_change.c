@@ -7,6 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/pins/change.h"
 #include "http/pin_options.h"
 #include "http/rest/rest.h"
 

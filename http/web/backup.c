@@ -11,6 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/safety/backup.h"
+#include "cluster/safety/complete.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/export.h"

@@ -4,6 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/batch.h"
+#include "cluster/pins/change.h"
+#include "cluster/safety/rights.h"
 #include "http/internal.h"
 #include "http/pin_options.h"
 #include "http/web/web.h"

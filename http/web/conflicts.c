@@ -2,6 +2,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/members/members_json.h"
+#include "cluster/versions/versions.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 

@@ -2,6 +2,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/members_json.h"
+#include "cluster/safety/rights.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"

@@ -2,6 +2,10 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/web/files.h"
 #include "store/pinset.h"
 #include "util/clock.h"

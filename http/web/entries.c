@@ -4,10 +4,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/members_json.h"
+#include "cluster/safety/complete.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "types/cid_text.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "http/web/job.h"
+#include "types/version_info.h"
 
 #define FILES_NAMES_MAX 1000 /* A request can have so many names. */
 #define FILES_BODY_MAX (1u << 20)

@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "types/byte_map.h"
 #include "types/name.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 
 #define VERSIONS_MAX 1000 /* So many earlier versions are searched for the states of a path. */

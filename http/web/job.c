@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/safety/rights.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "util/container.h"

@@ -7,6 +7,7 @@
 
 #include <pthread.h>
 
+#include "cluster/safety/rights.h"
 #include "content/client.h"
 #include "http/request.h"
 

@@ -11,10 +11,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/batch.h"
+#include "cluster/journal/journal.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/pins/change.h"
+#include "cluster/safety/backup.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "types/cid_set.h"
 #include "types/json_scan.h"
+#include "types/version_info.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"

@@ -6,6 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/journal/journal.h"
+#include "cluster/members/link_view.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/monitor.h"
+#include "cluster/members/others.h"
+#include "cluster/members/space.h"
+#include "cluster/replicas/replicas.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "ipfs/kubo.h"

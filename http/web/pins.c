@@ -9,11 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/internal.h"
 #include "http/pin_options.h"
 #include "http/web/job.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/json_write.h"

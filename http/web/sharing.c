@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/members/privacy.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "ipfs/kubo.h"

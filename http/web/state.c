@@ -5,6 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
+#include "cluster/journal/journal.h"
+#include "cluster/members/members_json.h"
+#include "cluster/safety/rights.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "http/internal.h"
 #include "http/web/web.h"

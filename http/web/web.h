@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "cluster/context/request.h"
 #include "http/request.h"
 
 /* A file of the page; the build creates them from http/web/. */

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
+#include "cluster/safety/backup.h"
 #include "store/export.h"
 #include "util/path.h"
 

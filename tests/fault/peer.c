@@ -5,6 +5,10 @@
 
 #include <cmocka.h>
 
+#include "cluster/cluster.h"
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "consensus/crdt/crdt.h"
 #include "store/blocks.h"
 #include "store/export.h"

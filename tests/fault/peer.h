@@ -11,7 +11,8 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/request.h"
 #include "consensus/crdt_config.h"
 
 #define PEER_CIDS 160

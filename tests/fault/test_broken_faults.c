@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "store/store.h"
 #include "tests/fault/faults.h"
 #include "tests/fault/peer.h"

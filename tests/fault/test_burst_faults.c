@@ -11,8 +11,8 @@
 
 #include <errno.h>
 
-#include "cluster/cluster.h"
 #include "cluster/context/context.h"
+#include "cluster/context/request.h"
 #include "tests/fault/dumps.h"
 #include "tests/fault/faults.h"
 

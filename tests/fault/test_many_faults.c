@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/context/request.h"
 #include "store/bulk.h"
 #include "tests/fault/faults.h"
 #include "tests/fault/peer.h"

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/context/request.h"
 #include "tests/fault/faults.h"
 #include "tests/fault/peer.h"
 

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "fs/ops/pins.h"
 
 #define SIZE_MAX_TRIED 2048 /* bytes; each prefix is checked */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/guard.h"
 #include "http/harmless.h"
 #include "http/internal.h"

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/pinsvc/query.h"
 #include "tests/lib/text_of.h"
 

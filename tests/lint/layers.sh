@@ -53,6 +53,47 @@ http/rest: http/web
 consensus/raft: consensus consensus/raft/entries consensus/raft/libraft consensus/raft/messages consensus/raft/storage
 '
 
+# The public headers of cluster/, which are the only ones that fs/ and http/ may include.
+public_headers='
+cluster/cluster.h
+cluster/context/cluster_config.h
+cluster/context/log_events.h
+cluster/context/options.h
+cluster/context/request.h
+cluster/import/batch.h
+cluster/import/import.h
+cluster/journal/journal.h
+cluster/members/link_view.h
+cluster/members/members_json.h
+cluster/members/monitor.h
+cluster/members/no_copies.h
+cluster/members/others.h
+cluster/members/peer_names.h
+cluster/members/privacy.h
+cluster/members/seen.h
+cluster/members/space.h
+cluster/pins/added.h
+cluster/pins/change.h
+cluster/pins/expiry.h
+cluster/pins/pin_status.h
+cluster/pins/uploads.h
+cluster/replicas/balance.h
+cluster/replicas/handover.h
+cluster/replicas/no_copies_self.h
+cluster/replicas/replicas.h
+cluster/rpc/query.h
+cluster/safety/backup.h
+cluster/safety/complete.h
+cluster/safety/dumps.h
+cluster/safety/rights.h
+cluster/shown.h
+cluster/tracker/tracker.h
+cluster/versions/copies_line.h
+cluster/versions/folder_copies.h
+cluster/versions/newcomer_steps.h
+cluster/versions/versions.h
+'
+
 # HEADER (a regular expression): the folders that may include it.
 homes='
 lmdb\.h: store
@@ -68,7 +109,8 @@ gnutls/.*: types http
 '
 
 project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'fs/*' 'http/*' 'daemon/*' |
-	grep '\.[ch]$' | xargs -r -d '\n' awk -v may="$may_include$may_include_inside" -v homes="$homes" '
+	grep '\.[ch]$' | xargs -r -d '\n' awk -v may="$may_include$may_include_inside" -v homes="$homes" \
+	-v public="$public_headers" '
 	BEGIN {
 		n = split(may, line, "\n")
 		for (i = 1; i <= n; i++) {
@@ -90,6 +132,9 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 	function refuse(why) {
 		printf "%s:%d: %s: %s\n", FILENAME, FNR, $0, why
 		bad = 1
+	}
+	function is_public(path) {
+		return index(public, "\n" path "\n") > 0
 	}
 	function at_home(folders,	n, i, f) {
 		n = split(folders, f, " ")
@@ -113,8 +158,10 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 		    from_inside in known && to_inside in known &&
 		    !((from_inside, to_inside) in edge))
 			refuse(from_inside " may not include " to_inside)
-		if ((from == "fs" || from == "http") && to == "cluster" && path != "cluster/cluster.h")
-			refuse(from " may include only cluster/cluster.h of cluster/")
+		if ((from == "fs" || from == "http") && to == "cluster" && !is_public(path))
+			refuse(from " may include only the public headers of cluster/")
+		if (is_public(FILENAME) && path ~ /^cluster\/(context\/context|.*_internal)\.h$/)
+			refuse("a public header must not show the private state of the peer")
 		if (from != "consensus" && from != "daemon" && path ~ /^consensus\/(crdt|raft)\//)
 			refuse("only daemon/ may include headers of the engines; use consensus/consensus.h")
 		if (from == "consensus" && to == "net" && FILENAME !~ /^consensus\/(crdt\/crdt_host|raft\/messages\/transport)\./)

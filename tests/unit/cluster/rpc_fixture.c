@@ -8,6 +8,9 @@
 #include <unistd.h>
 
 #include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/options.h"
+#include "cluster/tracker/tracker.h"
 #include "consensus/crdt/crdt.h"
 #include "tests/unit/cluster/rpc_fixture.h"
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "cluster/cluster.h"
 #include "cluster/context/context.h"
+#include "cluster/context/log_events.h"
 
 #define TIME "{\"time\":\"2026-11-23T12:00:00.5Z\"," /* 1795435200 */
 

@@ -1,6 +1,11 @@
 /* Changes of a peer among others, from the request to the store. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/journal/journal.h"
+#include "cluster/pins/change.h"
 #include "store/export.h"
 #include "tests/unit/cluster/change_fixture.h"
 

@@ -6,7 +6,13 @@
 #include <pthread.h>
 
 #include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/pins/change.h"
 #include "cluster/safety/backup.h"
+#include "cluster/safety/dumps.h"
 #include "consensus/crdt/crdt.h"
 #include "tests/lib/store_fixture.h"
 #include "util/clock.h"

@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "cluster/members/confirm.h"
+#include "cluster/pins/change.h"
 #include "tests/unit/cluster/change_fixture.h"
 
 #define LARGE 3000 /* more than one part scans */

@@ -1,7 +1,11 @@
 /* Removing expired pins, which only the responsible member does for a pin. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/request.h"
+#include "cluster/members/clocks.h"
 #include "cluster/members/informer.h"
+#include "cluster/members/monitor.h"
+#include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "tests/unit/cluster/change_fixture.h"
 

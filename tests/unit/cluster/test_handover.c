@@ -4,12 +4,15 @@
 #include <errno.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
 #include "cluster/context/context.h"
+#include "cluster/context/request.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/survey.h"
+#include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/rpc_server.h"
+#include "cluster/tracker/tracker.h"
 #include "tests/unit/cluster/tracker_fixture.h"
 #include "types/rpc_types.h"
 

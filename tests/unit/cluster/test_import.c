@@ -3,8 +3,14 @@
 #include <errno.h>
 
 #include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
 #include "cluster/context/context.h"
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
 #include "cluster/pins/pinning.h"
+#include "cluster/safety/backup.h"
+#include "cluster/safety/dumps.h"
 #include "consensus/crdt/crdt.h"
 #include "store/blocks.h"
 #include "store/export.h"

@@ -3,6 +3,10 @@
 
 #include <jansson.h>
 
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/versions/retention.h"
+#include "cluster/versions/versions.h"
 #include "store/export.h"
 #include "tests/unit/cluster/versions_fixture.h"
 #include "tests/unit/types/lineage_fixture.h"

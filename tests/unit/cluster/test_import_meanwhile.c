@@ -1,6 +1,10 @@
 /* Imports whose dump was written while the pinset changed. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/request.h"
+#include "cluster/import/import.h"
+#include "cluster/pins/change.h"
+#include "cluster/safety/backup.h"
 #include "store/export.h"
 #include "tests/unit/cluster/change_fixture.h"
 

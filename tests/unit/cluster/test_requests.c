@@ -5,13 +5,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/context/cluster_config.h"
 #include "cluster/context/context.h"
+#include "cluster/context/request.h"
+#include "cluster/journal/journal.h"
 #include "cluster/members/members.h"
+#include "cluster/members/members_json.h"
+#include "cluster/members/monitor.h"
+#include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
+#include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
+#include "cluster/tracker/tracker.h"
 #include "tests/lib/store_fixture.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"

@@ -1,6 +1,8 @@
 /* Sharded content: a meta-pin, its cluster DAG and its shards are kept and removed together. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "tests/unit/cluster/change_fixture.h"
 

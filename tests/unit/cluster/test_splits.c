@@ -1,9 +1,11 @@
 /* The requests for stamped versions and merges, and the passes that find the splits. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/request.h"
 #include "cluster/journal/journal.h"
 #include "cluster/versions/retire.h"
 #include "cluster/versions/splits.h"
+#include "cluster/versions/versions.h"
 #include "tests/unit/cluster/lineage_fixture.h"
 #include "tests/unit/cluster/versions_fixture.h"
 

@@ -5,8 +5,11 @@
 #include <math.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "cluster/import/import.h"
+#include "cluster/members/monitor.h"
 #include "cluster/pins/candidates.h"
+#include "cluster/pins/change.h"
 #include "cluster/pins/pinning.h"
 #include "cluster/replicas/requests.h"
 #include "store/pinset.h"

@@ -1,10 +1,14 @@
 /* The requests that make and remove versions of files/, and the passes over the earlier ones. */
 #include "tests/lib/unit.h"
 
+#include "cluster/context/request.h"
 #include "cluster/members/informer.h"
 #include "cluster/members/marks.h"
+#include "cluster/members/monitor.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/expiry.h"
+#include "cluster/versions/retention.h"
+#include "cluster/versions/versions.h"
 #include "tests/unit/cluster/versions_fixture.h"
 
 /* ---- new versions ---- */

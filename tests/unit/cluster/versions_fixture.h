@@ -1,6 +1,8 @@
 /* Versions of files/ on the peer of change_fixture.h. Include after cmocka.h. */
 #pragma once
 
+#include "cluster/context/request.h"
+#include "cluster/versions/retention.h"
 #include "cluster/versions/sweep.h"
 #include "cluster/versions/versions.h"
 #include "tests/unit/cluster/change_fixture.h"

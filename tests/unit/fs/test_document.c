@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "fs/internal.h"
 #include "fs/ops/pins.h"
 

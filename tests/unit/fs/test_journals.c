@@ -1,6 +1,7 @@
 /* audit and events while their beginnings are rotated away. */
 #include "tests/lib/unit.h"
 
+#include "cluster/safety/rights.h"
 #include "fs/fixed.h"
 #include "fs/internal.h"
 

@@ -9,8 +9,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cluster/cluster.h"
 #include "cluster/context/context.h"
+#include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "fs/caller.h"
 #include "fs/internal.h"
 #include "fs/ops/pins.h"

@@ -8,7 +8,6 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "cluster/cluster.h"
 #include "cluster/context/context.h"
 #include "cluster/import/import.h"
 #include "cluster/safety/complete.h"

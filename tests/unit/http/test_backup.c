@@ -1,4 +1,6 @@
+#include "cluster/context/cluster_config.h"
 #include "cluster/import/import_internal.h"
+#include "cluster/safety/backup.h"
 #include "tests/lib/unit.h"
 #include "tests/unit/http/front_fixture.h"
 

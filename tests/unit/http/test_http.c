@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/guard.h"
 #include "http/internal.h"
 #include "http/pin_options.h"

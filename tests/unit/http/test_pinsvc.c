@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/pinsvc/query.h"
 #include "util/container.h"
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/request.h"
 #include "http/proxy/proxy.h"
 #include "tests/unit/http/front_fixture.h"
 #include "util/container.h"

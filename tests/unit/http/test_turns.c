@@ -1,5 +1,7 @@
 #include "tests/lib/unit.h"
 
+#include "cluster/context/cluster_config.h"
+#include "cluster/context/request.h"
 #include "tests/unit/http/front_fixture.h"
 
 #define STEPS 12 /* turns that a listing of all pins takes at least */
