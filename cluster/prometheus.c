@@ -253,20 +253,28 @@ int cluster_write_prometheus(struct cluster *c, struct store_txn *t, bool ready,
 	int r;
 
 	cluster_count_pins(c, t, by_status);
-	r = write_reference(store_info(t)->pins, by_status, out);
 	if (tracker)
 		tracker_kubo(tracker, &k);
-	if (r == 0)
-		r = write_health(c, ready, problems, by_status, out);
-	if (r == 0)
-		r = write_kubo_counts(c, out);
-	if (r == 0)
-		r = write_disk(c, &k, out);
-	if (r == 0)
-		r = write_statuses(by_status, out);
-	if (r == 0)
-		r = write_ours(c, t, k.up, out);
-	if (r == 0)
-		r = write_network(c, out);
-	return r < 0 ? r : write_sync(c, out);
+	r = write_reference(store_info(t)->pins, by_status, out);
+	if (r < 0)
+		return r;
+	r = write_health(c, ready, problems, by_status, out);
+	if (r < 0)
+		return r;
+	r = write_kubo_counts(c, out);
+	if (r < 0)
+		return r;
+	r = write_disk(c, &k, out);
+	if (r < 0)
+		return r;
+	r = write_statuses(by_status, out);
+	if (r < 0)
+		return r;
+	r = write_ours(c, t, k.up, out);
+	if (r < 0)
+		return r;
+	r = write_network(c, out);
+	if (r < 0)
+		return r;
+	return write_sync(c, out);
 }

@@ -120,7 +120,9 @@ static int statuses_page_of_others(struct cluster_statuses *s)
 		if (r == 0)
 			r = statuses_write(s, &info, s->out);
 	}
-	return r == -ENOENT ? 0 : r < 0 ? r : 1;
+	if (r == -ENOENT)
+		return 0;
+	return r < 0 ? r : 1;
 }
 
 static int statuses_page_of_lists(struct cluster_statuses *s)
@@ -133,7 +135,9 @@ static int statuses_page_of_lists(struct cluster_statuses *s)
 		if (r == 1)
 			r = statuses_write(s, &info, s->out);
 	}
-	return r == -ENOENT ? 0 : r < 0 ? r : 1;
+	if (r == -ENOENT)
+		return 0;
+	return r < 0 ? r : 1;
 }
 
 static int statuses_write_row(void *arg, const struct pin_row *row)
@@ -144,7 +148,9 @@ static int statuses_write_row(void *arg, const struct pin_row *row)
 
 	if (r == 0)
 		r = statuses_write(s, &info, s->out);
-	return r == -EBADMSG ? 0 /* an unreadable pin */ : r < 0 ? r : s->out->len >= s->max;
+	if (r == -EBADMSG) /* An unreadable pin is skipped. */
+		return 0;
+	return r < 0 ? r : s->out->len >= s->max;
 }
 
 int cluster_statuses_new(struct cluster *c, uint32_t filter, struct cluster_statuses **ret)

@@ -7,89 +7,84 @@
 #include "util/quote.h"
 #include "util/rfc3339.h"
 
-static int log_events_begin(struct buf *b)
+static int log_events_begin(struct buf *line)
 {
-	int r = buf_str(b, "{\"time\":\"");
+	int r = buf_str(line, "{\"time\":\"");
 
 	if (r == 0)
-		r = rfc3339_format_ns(b, clock_now_ns());
-	return r < 0 ? r : buf_byte(b, '"');
+		r = rfc3339_format_ns(line, clock_now_ns());
+	return r < 0 ? r : buf_byte(line, '"');
 }
 
-static bool is_ascii(const struct buf *b)
+static bool is_ascii(const struct buf *line)
 {
 	bool other = false;
 
-	for (size_t i = 0; i < b->len; i++)
-		other |= b->data[i] >= 0x7f; /* without a branch, since most lines are ASCII */
+	for (size_t i = 0; i < line->len; i++)
+		other |= line->data[i] >= 0x7f; /* without a branch, since most lines are ASCII */
 	return !other;
 }
 
 /* Ends and appends the line. People read it in a terminal, so characters that control one are
  * escaped, which JSON requires only for those below the space. */
-static void log_events_end(struct buf *b, struct journal *j)
+static void log_events_end(struct buf *line, struct journal *j)
 {
 	struct buf quoted = BUF_INIT(0);
-	int r = buf_byte(b, '}');
 
-	if (r == 0 && is_ascii(b)) {
-		journal_append(j, (const char *)b->data, b->len);
+	if (buf_byte(line, '}') < 0)
+		return;
+	if (is_ascii(line)) {
+		journal_append(j, (const char *)line->data, line->len);
 		return;
 	}
-	if (r == 0)
-		r = buf_terminate(b);
-	if (r == 0)
-		r = quote_append(&quoted, (const char *)b->data);
-	if (r == 0)
+	if (buf_terminate(line) == 0 && quote_append(&quoted, (const char *)line->data) == 0)
 		journal_append(j, (const char *)quoted.data, quoted.len);
 	buf_deinit(&quoted);
 }
 
-static int add_user(struct buf *b, const struct cluster_who *who)
+static int add_user(struct buf *line, const struct cluster_who *who)
 {
 	bool is_remote = who->address[0];
-	int r = is_remote ? json_print(b, ",\"address\":%s", who->address) : 0;
+	int r = is_remote ? json_print(line, ",\"address\":%s", who->address) : 0;
 
 	if (r == 0 && is_remote && who->user[0])
-		r = json_print(b, ",\"user\":%s", who->user);
+		r = json_print(line, ",\"user\":%s", who->user);
 	if (r == 0 && !(is_remote && who->uid == CLUSTER_NO_UID))
-		r = buf_printf(b, ",\"uid\":%u", who->uid);
+		r = buf_printf(line, ",\"uid\":%u", who->uid);
 	for (unsigned i = 0; r == 0 && i < who->n_other_uids; i++)
-		r = buf_printf(b, "%s%u%s", i == 0 ? ",\"other_uids\":[" : ",", who->other_uids[i],
-			       i + 1 == who->n_other_uids ? "]" : "");
+		r = buf_printf(line, "%s%u%s", i == 0 ? ",\"other_uids\":[" : ",",
+			       who->other_uids[i], i + 1 == who->n_other_uids ? "]" : "");
 	if (r == 0 && !is_remote)
-		r = buf_printf(b, ",\"pid\":%d", who->pid);
-	return r < 0 ? r : json_print(b, ",\"program\":%s", who->program);
+		r = buf_printf(line, ",\"pid\":%d", who->pid);
+	return r < 0 ? r : json_print(line, ",\"program\":%s", who->program);
 }
 
-static int add_origin(const struct cluster *c, struct buf *b, const struct cluster_who *who)
+static int add_origin(const struct cluster *c, struct buf *line, const struct cluster_who *who)
 {
 	if (who && who->peer.len == 0 && who->uid == CLUSTER_NO_UID && !who->address[0])
 		return 0; /* unknown: another member has made the change */
 	if (who && who->peer.len == 0)
-		return add_user(b, who);
-	return json_print(b, ",\"peer\":%s", peerid_text(who ? &who->peer : &c->opt.self).s);
+		return add_user(line, who);
+	return json_print(line, ",\"peer\":%s", peerid_text(who ? &who->peer : &c->opt.self).s);
 }
 
 void audit_line(struct cluster *c, const struct cluster_who *who, const char *what,
 		const char *more, int status, const char *reason)
 {
-	struct buf b = BUF_INIT(0);
-	int r = log_events_begin(&b);
+	struct buf line = BUF_INIT(0);
 
-	if (r == 0)
-		r = json_print(&b, ",\"op\":%s", what);
-	if (r == 0)
-		r = add_origin(c, &b, who);
-	if (r == 0 && more)
-		r = buf_printf(&b, ",%s", more);
-	if (r == 0 && status < 0)
-		r = json_print(&b, ",\"error\":%s", strerror(-status));
-	if (r == 0 && reason)
-		r = json_print(&b, ",\"reason\":%s", reason);
-	if (r == 0)
-		log_events_end(&b, c->audit);
-	buf_deinit(&b);
+	if (log_events_begin(&line) < 0 || json_print(&line, ",\"op\":%s", what) < 0 ||
+	    add_origin(c, &line, who) < 0)
+		goto out;
+	if (more && buf_printf(&line, ",%s", more) < 0)
+		goto out;
+	if (status < 0 && json_print(&line, ",\"error\":%s", strerror(-status)) < 0)
+		goto out;
+	if (reason && json_print(&line, ",\"reason\":%s", reason) < 0)
+		goto out;
+	log_events_end(&line, c->audit);
+out:
+	buf_deinit(&line);
 }
 
 struct audit_place audit_lines(struct cluster *c, const struct cluster_who *who, const char *what,
@@ -148,20 +143,20 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s)
 
 void event_line(struct cluster *c, const char *event, const char *more, ...)
 {
-	struct buf b = BUF_INIT(0);
-	int r = log_events_begin(&b);
+	struct buf line = BUF_INIT(0);
+	int r = log_events_begin(&line);
 	va_list ap;
 
 	if (r == 0)
-		r = json_print(&b, more ? ",\"event\":%s," : ",\"event\":%s", event);
+		r = json_print(&line, more ? ",\"event\":%s," : ",\"event\":%s", event);
 	if (r == 0 && more) {
 		va_start(ap, more);
-		r = json_vprint(&b, more, ap);
+		r = json_vprint(&line, more, ap);
 		va_end(ap);
 	}
 	if (r == 0)
-		log_events_end(&b, c->events_log);
-	buf_deinit(&b);
+		log_events_end(&line, c->events_log);
+	buf_deinit(&line);
 }
 
 void cluster_audit_refusal(struct cluster *c, const struct cluster_who *who, const char *path,

@@ -306,30 +306,45 @@ static void gc_on_done(void *arg, struct survey_peer *peer, size_t n)
 	gc_next(ask);
 }
 
-static void gc_next(struct gc_ask *ask)
+static void gc_end(struct gc_ask *ask, int status)
 {
 	struct cluster_request *rq = ask->rq;
-	struct cluster *c = rq->cluster;
-	int r = ask->failed ? -ENOMEM : 0;
 
-	if (r == 0 && ask->at < ask->peers.len && !c->closing) {
-		struct survey_call call = { "Cluster", "RepoGCLocal",
-					    .ms = (uint64_t)c->opt.kubo_config->repogc_timeout_ms,
-					    .done = gc_on_done, .arg = ask };
-
-		r = buf_append(&call.peers, ask->peers.data + ask->at, sizeof(struct peerid));
-		ask->at += sizeof(struct peerid);
-		if (r == 0)
-			r = rpc_empty_encode(&call.argument);
-		r = survey_start(c->surveys, &call, r);
-		if (r == 0)
-			return; /* the last member may have failed at once, which frees @ask */
-	}
-	if (r == 0)
-		r = buf_str(&rq->answer, "}}\n");
 	buf_deinit(&ask->peers);
 	free(ask);
-	request_end(rq, r);
+	request_end(rq, status);
+}
+
+/* If this succeeds, @ask may be freed already: the call to the last member can fail at once. */
+static int gc_call_next_member(struct gc_ask *ask)
+{
+	struct cluster *c = ask->rq->cluster;
+	struct survey_call call = { "Cluster", "RepoGCLocal",
+				    .ms = (uint64_t)c->opt.kubo_config->repogc_timeout_ms,
+				    .done = gc_on_done, .arg = ask };
+	int r = buf_append(&call.peers, ask->peers.data + ask->at, sizeof(struct peerid));
+
+	ask->at += sizeof(struct peerid);
+	if (r == 0)
+		r = rpc_empty_encode(&call.argument);
+	return survey_start(c->surveys, &call, r);
+}
+
+static void gc_next(struct gc_ask *ask)
+{
+	int r;
+
+	if (ask->failed) {
+		gc_end(ask, -ENOMEM);
+		return;
+	}
+	if (ask->at >= ask->peers.len || ask->rq->cluster->closing) {
+		gc_end(ask, buf_str(&ask->rq->answer, "}}\n"));
+		return;
+	}
+	r = gc_call_next_member(ask);
+	if (r < 0)
+		gc_end(ask, r);
 }
 
 static void gc_on_own_key(struct tracker_gc_watch *w, const char *key, const char *error)

@@ -224,7 +224,9 @@ static int status_walk_lists(struct status_walk *w, const struct store_txn *t,
 		r = pinset_row(t, w->place.serial, &row);
 		if (r == 0)
 			r = rpc_status_of_pin(&w->status, t, &row, ret);
-		return r == 0 ? 1 : r == -ENOENT ? 0 : r;
+		if (r == -ENOENT)
+			return 0;
+		return r == 0 ? 1 : r;
 	}
 	if (r != -ENOENT || w->list == LIST_UNPINS)
 		return r;
