@@ -21,7 +21,7 @@ static int find_pin(struct content_task *t, struct place *place, const char *ver
 
 	if (r < 0)
 		return r;
-	t->incomplete = pin.incomplete;
+	t->this_run.incomplete_version = pin.incomplete;
 	place->kind = PLACE_BASE;
 	place->role = NODE_PLAIN;
 	place->untimed_ns = pin.time_ns;
@@ -121,14 +121,14 @@ static int check_empty(void *arg, const struct place *place)
 	struct content_task *t = ((struct content *)arg)->running;
 	int r;
 
-	if (t->removes_stored || guess_skipped_folder(t))
+	if (t->progress.removes_stored || guess_skipped_folder(t))
 		return 0;
-	if (!t->listing)
-		t->listing = calloc(1, sizeof(*t->listing));
-	r = t->listing ? listing_load(t, t->listing, place, NULL) : -ENOMEM;
+	if (!t->progress.listing)
+		t->progress.listing = calloc(1, sizeof(*t->progress.listing));
+	r = t->progress.listing ? listing_load(t, t->progress.listing, place, NULL) : -ENOMEM;
 	if (r != 0)
 		return r;
-	return t->listing->entries.len > 0 ? -ENOTEMPTY : 0;
+	return t->progress.listing->entries.len > 0 ? -ENOTEMPTY : 0;
 }
 
 /* ---- changes ---- */
@@ -209,9 +209,9 @@ static void changed(void *arg, struct change *change, bool is_first)
 		return;
 	if (is_first)
 		who->n_other_uids = 0;
-	else if (who->uid != t->uid)
-		keep_other_uids(who, t->uid);
-	if (who->uid != t->uid || who->pid != t->thread || (is_first && !t->closes))
+	else if (who->uid != t->caller.uid)
+		keep_other_uids(who, t->caller.uid);
+	if (who->uid != t->caller.uid || who->pid != t->caller.thread || (is_first && !t->closes))
 		task_caller(t, who);
 }
 

@@ -457,7 +457,7 @@ static bool is_out_of_reach(const struct block *x, enum block_reach reach)
 
 bool block_is_overdue(const struct content_task *t, int64_t wait_ms)
 {
-	return t->last_awaited && is_overdue(t->last_awaited, wait_ms);
+	return t->this_run.last_awaited && is_overdue(t->this_run.last_awaited, wait_ms);
 }
 
 static void hurry(struct block *x)
@@ -474,8 +474,8 @@ static void hurry(struct block *x)
 /* A task asks ahead either after the block that it needs, or before it. */
 void blocks_hurry(struct content_task *t)
 {
-	hurry(t->last_awaited);
-	hurry(t->first_awaited);
+	hurry(t->this_run.last_awaited);
+	hurry(t->this_run.first_awaited);
 }
 
 /* Decoding scans all links, so a block that has some keeps the result, with an index. */
@@ -518,10 +518,10 @@ int block_get(struct content_task *t, const struct cid *cid, enum block_reach re
 	if (x->state == BLOCK_HERE)
 		return decode_once(t, x, cid, ret);
 	/* When the task runs again, its name may stand for a version that is complete here. */
-	if (t->incomplete && is_stalled(t, x) && name_stalls(c, t->incomplete) &&
-	    task_may_wait(t) == 0)
+	if (t->this_run.incomplete_version && is_stalled(t, x) &&
+	    name_stalls(c, t->this_run.incomplete_version) && task_may_wait(t) == 0)
 		return task_wait(t, &c->waiting);
-	if (t->is_hasty && reach == BLOCK_ANYWHERE)
+	if (t->progress.has_short_timeout && reach == BLOCK_ANYWHERE)
 		reach = BLOCK_SOON;
 	if (x->state == BLOCK_FAILED ? is_answer(t, x, reach) : is_out_of_reach(x, reach))
 		return explain(t, x, cid);
@@ -535,7 +535,7 @@ int block_get(struct content_task *t, const struct cid *cid, enum block_reach re
 	r = task_may_wait(t);
 	if (r < 0)
 		return r;
-	if (x->state == BLOCK_FAILED && !t->bulk)
+	if (x->state == BLOCK_FAILED && !t->this_run.awaits_bulk)
 		begin_search(c, x, reach, false);
 	else if (x->is_expected)
 		search_on_disk(c, x, false);
@@ -543,8 +543,9 @@ int block_get(struct content_task *t, const struct cid *cid, enum block_reach re
 		/* A running request to other nodes keeps its timeout. */
 		if (reach < x->reach && (!x->remote || !list_empty(&x->turn)))
 			x->reach = reach;
-		t->first_awaited = t->first_awaited ? t->first_awaited : x;
-		t->last_awaited = x;
+		t->this_run.first_awaited =
+		    t->this_run.first_awaited ? t->this_run.first_awaited : x;
+		t->this_run.last_awaited = x;
 	}
 	return task_wait(t, &c->waiting);
 }

@@ -114,5 +114,5 @@ void bulk_ask(struct content_task *t, struct node *folder)
 		    c->blocks.n_bulk < BULK_REQUESTS)
 			folder->bulk = bulk_start(c, folder);
 	}
-	t->bulk = folder->bulk;
+	t->this_run.awaits_bulk = folder->bulk;
 }

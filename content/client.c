@@ -22,18 +22,13 @@ static struct client_call *call_of(struct content_task *t)
 	return container_of(t, struct client_call, task);
 }
 
-void *client_arg(struct content_task *t)
-{
-	return call_of(t)->arg;
-}
-
 static int run_call(struct content_task *t)
 {
 	struct client_call *call = call_of(t);
 
 	t->interrupted = atomic_load(&call->client->is_interrupted) ||
 			 (call->until_ms && clock_mono_ms() >= call->until_ms);
-	call->result = call->work(t);
+	call->result = call->work(t, call->arg);
 	return call->result;
 }
 
@@ -85,10 +80,10 @@ int client_run(struct client *client, struct client_call *call)
 	t->end = end_call;
 	t->name = t->name ? t->name : "";
 	t->changes_at_once = true; /* This thread may wait for the disk. */
-	t->thread = CLIENT_THREAD;
-	t->uid = client->caller.uid;
-	t->is_guest = client->is_guest;
-	t->client_caller = &client->caller;
+	t->caller.thread = CLIENT_THREAD;
+	t->caller.uid = client->caller.uid;
+	t->caller.is_guest = client->is_guest;
+	t->caller.client = &client->caller;
 	content_post(client->content, t);
 	uv_sem_wait(&call->ended);
 	uv_sem_destroy(&call->ended);
@@ -114,12 +109,18 @@ size_t client_mark(const struct client *client)
 	return client->held.len;
 }
 
-static int forget_nodes(struct content_task *t)
+struct release_args {
+	struct buf *held;
+	size_t mark;
+};
+
+static int forget_nodes(struct content_task *t, void *arg)
 {
-	struct buf *held = client_arg(t);
+	const struct release_args *args = arg;
+	struct buf *held = args->held;
 	uint64_t number;
 
-	while (held->len > t->size) {
+	while (held->len > args->mark) {
 		held->len -= sizeof(number);
 		memcpy(&number, held->data + held->len, sizeof(number));
 		content_forget(t->content, number, 1);
@@ -129,7 +130,8 @@ static int forget_nodes(struct content_task *t)
 
 void client_release(struct client *client, size_t mark)
 {
-	struct client_call call = { .task.size = mark, .work = forget_nodes, .arg = &client->held };
+	struct release_args args = { .held = &client->held, .mark = mark };
+	struct client_call call = { .work = forget_nodes, .arg = &args };
 
 	if (client->held.len > mark)
 		client_run(client, &call);
@@ -164,16 +166,16 @@ static int confirm(struct content_task *t, enum client_wait wait, struct node **
 
 	node_cid(*node, &cid);
 	node_release(&t->content->overlay.nodes, *node, 1);
-	t->is_hasty = false;
+	t->progress.has_short_timeout = false;
 	r = block_get(t, &cid, wait == CLIENT_EXACT ? BLOCK_ANYWHERE : BLOCK_SOON, &block);
 	return r != 0 ? r : overlay_lookup(&t->content->overlay, t->node, t->name, node);
 }
 
 /* It avoids content_lookup, which also notes what the kernel is told about the node. */
-static int look_up(struct content_task *t)
+static int look_up(struct content_task *t, void *arg)
 {
 	struct overlay *overlay = &t->content->overlay;
-	struct lookup *lookup = client_arg(t);
+	struct lookup *lookup = arg;
 	struct node *node;
 	int r = tree_lookup(t, &node);
 
@@ -259,10 +261,23 @@ static int add_name(void *names, const char *name, mode_t type)
 	return buf_append(names, name, strlen(name) + 1);
 }
 
+static int open_folder(struct content_task *t, void *ret_open)
+{
+	return content_open_folder(t, ret_open);
+}
+
+static int load_entries(struct content_task *t, void *open)
+{
+	return content_list(t, open, 0);
+}
+
 int client_list(struct client *client, const struct client_entry *folder, struct buf *ret)
 {
-	struct client_call opening = { .task.node = folder->node, .work = content_open_folder };
-	struct client_call listing = { .task.node = folder->node, .work = content_list };
+	struct content_open *open = NULL;
+	struct client_call opening = { .task.node = folder->node,
+				       .work = open_folder,
+				       .arg = &open };
+	struct client_call listing = { .task.node = folder->node, .work = load_entries };
 	char name[NAME_MAX + 1];
 	mode_t type;
 	int r = client_may(client, folder, R_OK) ? client_run(client, &opening)
@@ -270,22 +285,22 @@ int client_list(struct client *client, const struct client_entry *folder, struct
 
 	if (r < 0)
 		return r;
-	listing.task.open = opening.task.open;
+	listing.arg = open;
 	r = client_run(client, &listing);
 	/* Only the tasks of this client use the listing, so it needs no lock. */
-	for (uint64_t i = 2; r == 0 && content_entry(opening.task.open, i, name, &type); i++)
+	for (uint64_t i = 2; r == 0 && content_entry(open, i, name, &type); i++)
 		if (add_name(ret, name, type) < 0)
 			r = client_refuse(client, -ENOMEM, "");
-	client_close(client, opening.task.open);
+	client_close(client, open);
 	return r;
 }
 
-static int list_overlay(struct content_task *t)
+static int list_overlay(struct content_task *t, void *arg)
 {
 	struct place place;
 	const int r = overlay_resolve(&t->content->overlay, t->node, &place);
 
-	return r != 0 ? r : overlay_list(&t->content->overlay, &place, add_name, client_arg(t));
+	return r != 0 ? r : overlay_list(&t->content->overlay, &place, add_name, arg);
 }
 
 int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret)
@@ -300,9 +315,9 @@ struct measuring {
 	uint64_t size;
 };
 
-static int measure(struct content_task *t)
+static int measure(struct content_task *t, void *arg)
 {
-	struct measuring *measuring = client_arg(t);
+	struct measuring *measuring = arg;
 	struct unixfs_entry entry;
 	struct unixfs block;
 	const int r = block_get(t, measuring->folder, BLOCK_SOON, &block);
@@ -327,66 +342,81 @@ int client_measure(struct client *client, const struct client_entry *folder, uin
 	return r;
 }
 
+static int read_link(struct content_task *t, void *target)
+{
+	return content_readlink(t, target);
+}
+
 int client_readlink(struct client *client, const struct client_entry *link, struct buf *ret)
 {
-	struct client_call call = { .task = { .node = link->node, .buf = *ret },
-				    .work = content_readlink };
-	const int r = client_run(client, &call);
+	struct client_call call = { .task.node = link->node, .work = read_link, .arg = ret };
 
-	*ret = call.task.buf;
-	return r;
+	return client_run(client, &call);
 }
 
 /* ---- files ---- */
 
 /* It avoids content_open_file, which also corrects what the kernel knows about the file. */
-static int open_to_read(struct content_task *t)
+static int open_to_read(struct content_task *t, void *ret_open)
 {
 	struct content_open *open = tree_new_open(t);
 	const int r =
 	    open ? overlay_open(&t->content->overlay, node_of(t), O_RDONLY, &open->file) : -ENOMEM;
 
-	return tree_end_open(t, open, r);
+	return tree_end_open(t, open, r, ret_open);
 }
 
 int client_open(struct client *client, const struct client_entry *file, struct content_open **ret)
 {
-	struct client_call call = { .task.node = file->node, .work = open_to_read };
-	const int r = client_may(client, file, R_OK) ? client_run(client, &call)
-						     : client_refuse(client, -EACCES, "");
+	struct client_call call = { .task.node = file->node, .work = open_to_read, .arg = ret };
 
-	if (r == 0)
-		*ret = call.task.open;
-	return r;
+	if (!client_may(client, file, R_OK))
+		return client_refuse(client, -EACCES, "");
+	return client_run(client, &call);
+}
+
+struct read_args {
+	struct content_open *open;
+	uint64_t offset;
+	size_t size;
+	struct buf *out;
+};
+
+static int read_bytes(struct content_task *t, void *arg)
+{
+	const struct read_args *args = arg;
+
+	return content_read(t, args->open, args->offset, args->size, args->out);
 }
 
 int client_read(struct client *client, struct content_open *open, uint64_t offset, size_t n,
 		struct buf *ret)
 {
-	struct client_call call = {
-		.task = { .node = open->node, .open = open, .off = offset, .size = n, .buf = *ret },
-		.work = content_read,
-	};
-	const int r = client_run(client, &call);
+	struct read_args args = { .open = open, .offset = offset, .size = n, .out = ret };
+	struct client_call call = { .task.node = open->node, .work = read_bytes, .arg = &args };
 
-	*ret = call.task.buf;
-	return r;
+	return client_run(client, &call);
+}
+
+static int close_open(struct content_task *t, void *open)
+{
+	return content_close(t, open);
 }
 
 void client_close(struct client *client, struct content_open *open)
 {
-	struct client_call call = { .task.open = open, .work = content_close };
+	struct client_call call = { .work = close_open, .arg = open };
 
 	client_run(client, &call);
 }
 
 /* ---- top-level names ---- */
 
-static int describe_top(struct content_task *t)
+static int describe_top(struct content_task *t, void *arg)
 {
 	struct content *c = t->content;
 	const struct item *entry = entry_find(c->overlay.log.map, OVERLAY_ROOT, t->name);
-	struct client_top *top = client_arg(t);
+	struct client_top *top = arg;
 	struct named_pin pin;
 	const int r = name_present(c, t->name, &pin);
 
@@ -427,9 +457,9 @@ static int add_version(void *arg, const char *name, const struct named_pin *pin)
 	return buf_append(list->out, &version, sizeof(version));
 }
 
-static int list_versions(struct content_task *t)
+static int list_versions(struct content_task *t, void *arg)
 {
-	struct version_list *list = client_arg(t);
+	struct version_list *list = arg;
 	const int r = name_versions(t->content, list->folder, add_version, list);
 
 	list->has_more = r == 1;

@@ -15,7 +15,7 @@
 
 #include <stdatomic.h>
 
-#include "content/content.h"
+#include "content/operations.h"
 
 struct client {
 	/* The front end sets these, and zeros the rest. */

@@ -7,8 +7,8 @@
 /* A task for which a client waits. It is on the stack of the client's thread. */
 struct client_call {
 	struct content_task task;
-	int (*work)(struct content_task *t); /* It returns 0, CONTENT_WAIT or an error. */
-	void *arg;                           /* @work gets it from client_arg. */
+	int (*work)(struct content_task *t, void *arg);
+	void *arg;
 	int64_t until_ms; /* The task is interrupted at this time, unless that is 0. */
 
 	struct client *client;
@@ -16,9 +16,8 @@ struct client_call {
 	int result;
 };
 
-/* Runs the task until it has ended. The caller frees @call->task.buf. */
+/* Runs the task until it has ended. */
 int client_run(struct client *client, struct client_call *call);
-void *client_arg(struct content_task *t);
 
 /* Sets @client->error to a reason about @name, and returns @code. */
 int client_refuse(struct client *client, int code, const char *name);

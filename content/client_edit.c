@@ -45,37 +45,35 @@ static mode_t mode_for(const struct client *client, mode_t mode)
 
 static int run_change(struct client *client, struct client_call *call)
 {
-	int r;
-
 	call->task.changes = true;
-	r = client_run(client, call);
-	buf_deinit(&call->task.buf);
-	return r;
+	return client_run(client, call);
 }
 
-/* Runs the function that makes an entry, and drops the reference that it returns. */
-static int make_unreferenced(struct content_task *t, int (*make)(struct content_task *t))
+/* Drops the reference to a @created node if the operation has succeeded. Returns its @result. */
+static int forget_created(struct content_task *t, int result, const struct content_node *created)
 {
-	const int r = make(t);
-
-	if (r == 0)
-		content_forget(t->content, t->found.st.st_ino, 1);
-	return r;
+	if (result == 0)
+		content_forget(t->content, created->st.st_ino, 1);
+	return result;
 }
 
 /* ---- folders ---- */
 
-static int make_folder(struct content_task *t)
+static int make_folder(struct content_task *t, void *arg)
 {
-	return make_unreferenced(t, content_make);
+	const mode_t *mode = arg;
+	struct content_node created;
+	const int r = content_make(t, *mode, NULL, &created);
+
+	return forget_created(t, r, &created);
 }
 
 int client_make_folder(struct client *client, const struct client_entry *folder, const char *name)
 {
-	struct client_call call = { .task = { .node = folder->node,
-					      .name = name,
-					      .st.st_mode = mode_for(client, S_IFDIR | 0755) },
-				    .work = make_folder };
+	mode_t mode = mode_for(client, S_IFDIR | 0755);
+	struct client_call call = { .task = { .node = folder->node, .name = name },
+				    .work = make_folder,
+				    .arg = &mode };
 	const int r = check_writable(client, folder, name);
 
 	return r < 0 ? r : run_change(client, &call);
@@ -115,10 +113,11 @@ static bool has_lease(const struct content_task *t, uint64_t folder, const char 
 	return node && node->had_lease;
 }
 
-static int remove_entry(struct content_task *t)
+static int remove_entry(struct content_task *t, void *arg)
 {
+	const enum content_removal *kind = arg;
 	const bool was_leased = has_lease(t, t->node, t->name);
-	const int r = content_remove(t);
+	const int r = content_remove(t, *kind);
 
 	if (r == 0 && was_leased)
 		leases_note_bypass(t->content, t->node, t->name);
@@ -127,11 +126,11 @@ static int remove_entry(struct content_task *t)
 
 static int remove_one(struct client *client, uint64_t folder, const char *name, mode_t mode)
 {
-	struct client_call call = { .task = { .node = folder,
-					      .name = name,
-					      .flags = S_ISDIR(mode) ? AT_REMOVEDIR : 0,
-					      .removes_stored = true },
-				    .work = remove_entry };
+	enum content_removal kind =
+	    S_ISDIR(mode) ? CONTENT_REMOVE_STORED_TREE : CONTENT_REMOVE_FILE;
+	struct client_call call = { .task = { .node = folder, .name = name },
+				    .work = remove_entry,
+				    .arg = &kind };
 
 	return run_change(client, &call);
 }
@@ -170,33 +169,37 @@ int client_remove(struct client *client, const struct client_entry *folder, cons
 
 /* ---- renaming and copying ---- */
 
-static int rename_entry(struct content_task *t)
+struct rename_args {
+	uint64_t to_folder;
+	const char *to_name;
+	unsigned flags;
+};
+
+static int rename_entry(struct content_task *t, void *arg)
 {
-	const char *to_name = (const char *)t->buf.data;
+	const struct rename_args *args = arg;
 	const bool was_leased = has_lease(t, t->node, t->name);
-	const bool replaces_leased = has_lease(t, t->other, to_name);
-	const int r = content_rename(t);
+	const bool replaces_leased = has_lease(t, args->to_folder, args->to_name);
+	const int r = content_rename(t, args->to_folder, args->to_name, args->flags);
 
 	if (r == 0 && was_leased)
 		leases_note_bypass(t->content, t->node, t->name);
 	if (r == 0 && replaces_leased)
-		leases_note_bypass(t->content, t->other, to_name);
+		leases_note_bypass(t->content, args->to_folder, args->to_name);
 	return r;
 }
 
 static int rename_one(struct client *client, uint64_t folder, const char *name, uint64_t to_folder,
 		      const char *to_name, bool replaces)
 {
-	struct client_call call = { .task = { .node = folder,
-					      .name = name,
-					      .other = to_folder,
-					      .flags = replaces ? 0 : RENAME_NOREPLACE },
-				    .work = rename_entry };
-	int r = buf_append(&call.task.buf, to_name, strlen(to_name) + 1);
+	struct rename_args args = { .to_folder = to_folder,
+				    .to_name = to_name,
+				    .flags = replaces ? 0 : RENAME_NOREPLACE };
+	struct client_call call = { .task = { .node = folder, .name = name },
+				    .work = rename_entry,
+				    .arg = &args };
+	const int r = run_change(client, &call);
 
-	if (r < 0)
-		return client_refuse(client, r, name);
-	r = run_change(client, &call);
 	if (r == -EINVAL)
 		return err_set(&client->error, r, "\"%s\" cannot be moved into itself.", name);
 	return r == -EEXIST || r == -EISDIR ? client_refuse(client, r, to_name) : r;
@@ -215,18 +218,22 @@ int client_rename(struct client *client, const struct client_entry *folder, cons
 	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name, false);
 }
 
-static int copy_entry(struct content_task *t)
+static int copy_entry(struct content_task *t, void *arg)
 {
-	return make_unreferenced(t, content_link);
+	const uint64_t *source_node = arg;
+	struct content_node created;
+	const int r = content_link(t, *source_node, &created);
+
+	return forget_created(t, r, &created);
 }
 
 int client_copy(struct client *client, const struct client_entry *source,
 		const struct client_entry *folder, const char *name)
 {
-	struct client_call call = {
-		.task = { .node = folder->node, .name = name, .other = source->node },
-		.work = copy_entry,
-	};
+	uint64_t source_node = source->node;
+	struct client_call call = { .task = { .node = folder->node, .name = name },
+				    .work = copy_entry,
+				    .arg = &source_node };
 	const int r = check_writable(client, folder, name);
 
 	return r < 0 ? r : run_change(client, &call);
@@ -234,15 +241,20 @@ int client_copy(struct client *client, const struct client_entry *source,
 
 /* ---- the disk and the cluster ---- */
 
+static int sync_log(struct content_task *t, void *arg)
+{
+	return durable_sync_task(t);
+}
+
 int client_sync(struct client *client)
 {
-	struct client_call call = { .work = durable_sync_task };
+	struct client_call call = { .work = sync_log };
 
 	return run_change(client, &call);
 }
 
 /* Unlike sync(1), it does not wait until a peer has the content of the pin. */
-static int await_pin(struct content_task *t)
+static int await_pin(struct content_task *t, void *arg)
 {
 	struct change *change = change_find(&t->content->overlay, t->name);
 
@@ -262,10 +274,20 @@ int client_store(struct client *client, const char *name, int64_t wait_ms)
 
 /* ---- uploads ---- */
 
+struct create_args {
+	mode_t mode;
+	struct content_open *opened; /* the result */
+};
+
 /* The open file keeps its node. */
-static int create_file(struct content_task *t)
+static int create_file(struct content_task *t, void *arg)
 {
-	return make_unreferenced(t, content_create);
+	struct create_args *args = arg;
+	struct content_node created;
+	const int r =
+	    content_create(t, args->mode, O_WRONLY | O_CREAT | O_EXCL, &created, &args->opened);
+
+	return forget_created(t, r, &created);
 }
 
 /* Finds the mode of the new file, which is that of the file that it replaces. */
@@ -288,12 +310,13 @@ static int check_target(struct client *client, const struct client_upload *uploa
 
 int client_upload_begin(struct client *client, struct client_upload *upload)
 {
+	struct create_args args = { .opened = NULL };
 	struct client_call call = { .task = { .node = upload->folder->node,
-					      .name = upload->temporary,
-					      .flags = O_WRONLY | O_CREAT | O_EXCL },
-				    .work = create_file };
+					      .name = upload->temporary },
+				    .work = create_file,
+				    .arg = &args };
 	uint32_t random;
-	int r = check_target(client, upload, &call.task.st.st_mode);
+	int r = check_target(client, upload, &args.mode);
 
 	if (r < 0)
 		return r;
@@ -302,8 +325,22 @@ int client_upload_begin(struct client *client, struct client_upload *upload)
 		return client_refuse(client, r, upload->name);
 	snprintf(upload->temporary, sizeof(upload->temporary), ".upload-%08x", random);
 	r = run_change(client, &call);
-	upload->open = r == 0 ? call.task.open : NULL;
+	upload->open = args.opened;
 	return r;
+}
+
+struct write_args {
+	struct content_open *open;
+	uint64_t offset;
+	const void *data;
+	size_t size;
+};
+
+static int write_bytes(struct content_task *t, void *arg)
+{
+	const struct write_args *args = arg;
+
+	return content_write(t, args->open, args->offset, args->data, args->size);
 }
 
 int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
@@ -311,13 +348,15 @@ int client_upload_append(struct client *client, struct client_upload *upload, co
 {
 	for (size_t done = 0; done < n;) {
 		const size_t part = n - done < WRITE_BYTES_MAX ? n - done : WRITE_BYTES_MAX;
-		struct client_call call = { .task = { .node = upload->open->node,
-						      .open = upload->open,
-						      .off = upload->size },
-					    .work = content_write };
-		int r = buf_append(&call.task.buf, (const uint8_t *)p + done, part);
+		struct write_args args = { .open = upload->open,
+					   .offset = upload->size,
+					   .data = (const uint8_t *)p + done,
+					   .size = part };
+		struct client_call call = { .task.node = upload->open->node,
+					    .work = write_bytes,
+					    .arg = &args };
+		const int r = run_change(client, &call);
 
-		r = r < 0 ? client_refuse(client, r, upload->name) : run_change(client, &call);
 		if (r < 0)
 			return r;
 		upload->size += part;
@@ -326,38 +365,52 @@ int client_upload_append(struct client *client, struct client_upload *upload, co
 	return 0;
 }
 
+static int set_attr(struct content_task *t, void *attr)
+{
+	struct content_node changed;
+
+	return content_set_attr(t, attr, &changed);
+}
+
 /* The file is still open, and so a draft, of which no version is made before it has its name. */
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns)
 {
 	const uint64_t folder = upload->folder->node;
-	struct client_call call = { .task = { .node = upload->open->node, .set = CONTENT_TIME },
-				    .work = content_set_attr };
-	int r = 0;
+	int r;
 
 	if (mtime_ns) {
-		call.task.st.st_mtim = clock_timespec(*mtime_ns);
+		struct content_new_attr attr = { .has_mtime = true,
+						 .mtime = clock_timespec(*mtime_ns) };
+		struct client_call call = { .task.node = upload->open->node,
+					    .work = set_attr,
+					    .arg = &attr };
+
 		r = run_change(client, &call);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0)
-		r = rename_one(client, folder, upload->temporary, folder, upload->name,
-			       upload->replaces);
+	r = rename_one(client, folder, upload->temporary, folder, upload->name, upload->replaces);
 	if (r == 0)
 		upload->temporary[0] = '\0';
 	return r;
 }
 
-/* A close by the program would end the draft, and let versions have the incomplete file. */
-static int abandon_file(struct content_task *t)
+/* An upload that was not committed is not closed as a program would close it: that would end the
+ * draft, and let versions have the incomplete file. */
+static int close_upload(struct content_task *t, void *arg)
 {
-	tree_free_open(t->content, t->open, false);
+	const struct client_upload *upload = arg;
+
+	if (!*upload->temporary)
+		return content_close(t, upload->open);
+	tree_free_open(t->content, upload->open, false);
 	return 0;
 }
 
 void client_upload_end(struct client *client, struct client_upload *upload)
 {
-	struct client_call call = { .task.open = upload->open,
-				    .work = *upload->temporary ? abandon_file : content_close };
+	struct client_call call = { .work = close_upload, .arg = upload };
 	const struct err reason = client->error;
 
 	if (!upload->open)

@@ -41,9 +41,7 @@ static void task_run(struct content_task *t)
 	int r;
 
 	list_del(&t->link);
-	t->bulk = false;
-	t->first_awaited = t->last_awaited = NULL;
-	t->incomplete = 0;
+	t->this_run = (struct task_run){ 0 };
 	c->used_ms = t->began_ms;
 	c->running = t;
 	content_enter(c, &t->error);
@@ -56,12 +54,14 @@ static void task_run(struct content_task *t)
 		return;
 	}
 	list_del(&t->link); /* it may have asked for what it did not need */
-	if (t->listing)
-		listing_deinit(t->listing);
-	free(t->listing);
-	t->listing = NULL;
-	reading_free(t->reading);
-	t->reading = NULL;
+	if (t->progress.listing)
+		listing_deinit(t->progress.listing);
+	free(t->progress.listing);
+	t->progress.listing = NULL;
+	reading_free(t->progress.reading);
+	t->progress.reading = NULL;
+	free(t->progress.unpin);
+	t->progress.unpin = NULL;
 	t->end(t);
 }
 
@@ -93,15 +93,15 @@ bool task_accepts(const struct content_task *t, int64_t failed_ms)
 void task_caller(struct content_task *t, struct change_caller *ret)
 {
 	static const struct change_caller unknown;
-	const struct change_caller *client = t->client_caller ? t->client_caller : &unknown;
+	const struct change_caller *client = t->caller.client ? t->caller.client : &unknown;
 
-	ret->uid = t->uid;
-	ret->pid = t->client_caller ? 0 : t->thread;
+	ret->uid = t->caller.uid;
+	ret->pid = t->caller.client ? 0 : t->caller.thread;
 	strcpy(ret->program, client->program);
 	strcpy(ret->address, client->address);
 	strcpy(ret->user, client->user);
-	if (t->caller_program)
-		t->caller_program(t, ret->program, sizeof(ret->program));
+	if (t->caller.get_program)
+		t->caller.get_program(t, ret->program, sizeof(ret->program));
 }
 
 static void on_post(struct mbox_msg *m)

@@ -113,9 +113,9 @@ int durable_sync_task(struct content_task *t)
 	struct content *c = t->content;
 	int r;
 
-	if (!t->disk_seq)
-		t->disk_seq = c->overlay.log.changed;
-	r = ask_for_sync(c, t->disk_seq, &t->error);
+	if (!t->progress.disk_seq)
+		t->progress.disk_seq = c->overlay.log.changed;
+	r = ask_for_sync(c, t->progress.disk_seq, &t->error);
 	if (r == CONTENT_WAIT && !c->stopping)
 		return task_wait(t, &c->log.tasks);
 	return r == CONTENT_WAIT ? task_may_wait(t) : r;

@@ -7,8 +7,7 @@
  * from one that removes a single file, and are refused.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "content/internal.h"
@@ -28,7 +27,7 @@ bool earlier_is_removed(struct content_task *t, uint64_t folder)
 {
 	const struct node *n = node_find(&t->content->overlay.nodes, folder);
 
-	return n && n->role == NODE_VERSIONS && t->caller_is_rm && t->caller_is_rm(t);
+	return n && n->role == NODE_VERSIONS && t->caller.is_rm && t->caller.is_rm(t);
 }
 
 int earlier_refuse(struct content_task *t)
@@ -74,10 +73,12 @@ static int await_changes(struct content_task *t, const char *name, const struct 
 	return 0;
 }
 
-/* In the buffer of its task. */
+/* The request that unpins an earlier version. Its task owns it. */
 struct unpin {
 	struct cid cid;
 	struct change_caller caller;
+	bool has_ended;
+	int result;
 };
 
 /* The cluster can take long, so a thread of its own waits for it. Then the task runs again. */
@@ -85,29 +86,29 @@ static void unpin_aside(void *arg)
 {
 	struct content_task *t = arg;
 	struct content *c = t->content;
-	const struct unpin *u = (const void *)t->buf.data;
+	struct unpin *u = t->progress.unpin;
 	const int r = c->cluster.unpin(c->cluster.arg, &u->cid, &u->caller, &t->error);
 	struct list one;
 
 	pthread_mutex_lock(&c->lock);
-	t->has_unpinned = true;
-	t->unpin_status = r;
+	u->has_ended = true;
+	u->result = r;
 	list_init(&one);
 	list_add(&one, &t->link);
 	tasks_continue(c, &one);
 	thread_end(c);
 }
 
-static int begin_unpin(struct content_task *t, const struct node *folder)
+static int begin_unpin(struct content_task *t, const struct node *folder, bool is_rmdir)
 {
 	struct named_pin version;
 	char name[NAME_MAX + 1];
-	struct unpin u = { 0 };
+	struct unpin *u;
 	int r = name_find(t->content, folder->name, t->name, &version);
 
 	if (r < 0)
 		return r;
-	if (t->flags & AT_REMOVEDIR && !earlier_is_removed(t, folder->number))
+	if (is_rmdir && !earlier_is_removed(t, folder->number))
 		return earlier_refuse(t);
 	if (!t->content->folder)
 		return err_set(&t->error, -EROFS, "files/ is read-only here");
@@ -115,23 +116,27 @@ static int begin_unpin(struct content_task *t, const struct node *folder)
 	r = await_changes(t, name, &version);
 	if (r != 0)
 		return r;
-	cid_copy(&u.cid, &version.cid);
-	task_caller(t, &u.caller);
-	r = buf_append(&t->buf, &u, sizeof(u));
-	if (r == 0)
-		r = task_may_wait(t);
-	if (r == 0)
-		r = thread_start(t->content, unpin_aside, t);
+	u = calloc(1, sizeof(*u));
+	if (!u)
+		return -ENOMEM;
+	t->progress.unpin = u;
+	cid_copy(&u->cid, &version.cid);
+	task_caller(t, &u->caller);
+	r = task_may_wait(t);
+	if (r < 0)
+		return r;
+	r = thread_start(t->content, unpin_aside, t);
 	return r < 0 ? r : CONTENT_WAIT;
 }
 
-int earlier_remove(struct content_task *t, struct node *folder)
+int earlier_remove(struct content_task *t, struct node *folder, bool is_rmdir)
 {
+	const struct unpin *u = t->progress.unpin;
 	struct node *version;
 	int r;
 
 	folder->stays_until_ms = clock_mono_ms() + EMPTY_MS;
-	r = t->has_unpinned ? t->unpin_status : begin_unpin(t, folder);
+	r = u && u->has_ended ? u->result : begin_unpin(t, folder, is_rmdir);
 	version = r == 0 ? node_named(&t->content->overlay.nodes, folder->number, t->name) : NULL;
 	if (version)
 		node_remove(&t->content->overlay.nodes, version);

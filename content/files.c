@@ -98,14 +98,14 @@ static bool continues(const struct reading *reading, const struct reader *r, uin
 static int keep_progress(struct content_task *t, const struct reader *r, uint64_t off, size_t n,
 			 const uint8_t *done, size_t n_done)
 {
-	reading_free(t->reading);
-	t->reading = calloc(1, sizeof(*t->reading));
-	if (!t->reading)
+	reading_free(t->progress.reading);
+	t->progress.reading = calloc(1, sizeof(*t->progress.reading));
+	if (!t->progress.reading)
 		return -ENOMEM;
-	cid_copy(&t->reading->cid, &r->cid);
-	t->reading->off = off;
-	t->reading->n = n;
-	return buf_append(&t->reading->bytes, done, n_done);
+	cid_copy(&t->progress.reading->cid, &r->cid);
+	t->progress.reading->off = off;
+	t->progress.reading->n = n;
+	return buf_append(&t->progress.reading->bytes, done, n_done);
 }
 
 void reading_free(struct reading *reading)
@@ -128,8 +128,8 @@ int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n,
 		n = (size_t)(r->size - off);
 	if (off + NEAR < r->next || off > r->next + NEAR)
 		r->in_order = r->asked = 0;
-	if (continues(t->reading, r, off, n)) {
-		struct buf *done = &t->reading->bytes;
+	if (continues(t->progress.reading, r, off, n)) {
+		struct buf *done = &t->progress.reading->bytes;
 
 		status = append_range(r, &file, off + done->len, off + n, done, &last);
 		if (status == 0)
@@ -141,8 +141,8 @@ int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n,
 				  out->len - start) < 0)
 			status = -ENOMEM;
 	}
-	if (status == CONTENT_WAIT && last.end != t->reading->awaited_end) {
-		t->reading->awaited_end = last.end;
+	if (status == CONTENT_WAIT && last.end != t->progress.reading->awaited_end) {
+		t->progress.reading->awaited_end = last.end;
 		ask_together(r, &file, last.end, off + n);
 	}
 	if (status >= 0)

@@ -38,7 +38,7 @@ static void follow_walk(struct content_task *t, struct node *folder,
 	struct pb_reader after_last = found->block.entries;
 	struct unixfs_entry next;
 
-	if (folder->after_last <= after_last.end - after_last.p && !t->bulk) {
+	if (folder->after_last <= after_last.end - after_last.p && !t->this_run.awaits_bulk) {
 		after_last.p = after_last.end - folder->after_last;
 		if (unixfs_next(&after_last, &next) == 1 && next.cid == found->entry.cid)
 			ask_next(t, found->entry, found->rest);

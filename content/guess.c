@@ -6,7 +6,6 @@
  * fails if a program may have taken a size that was too small.
  */
 #include <errno.h>
-#include <fcntl.h>
 
 #include "content/internal.h"
 #include "util/clock.h"
@@ -24,7 +23,7 @@ static struct patience *patience_find(const struct content_task *t)
 	struct content *c = t->content;
 
 	for (size_t i = 0; i < PATIENCES; i++)
-		if (c->patiences[i].thread == t->thread &&
+		if (c->patiences[i].thread == t->caller.thread &&
 		    c->overlay.now_ms < c->patiences[i].until_ms)
 			return &c->patiences[i];
 	return NULL;
@@ -38,7 +37,7 @@ static struct patience *patience_begin(const struct content_task *t)
 	if (patience)
 		return patience;
 	patience = &c->patiences[c->next_patience++ % PATIENCES];
-	*patience = (struct patience){ .thread = t->thread,
+	*patience = (struct patience){ .thread = t->caller.thread,
 				       .until_ms = c->overlay.now_ms + CONTENT_TIMEOUT_MS };
 	return patience;
 }
@@ -64,9 +63,9 @@ static struct patience *note_miss(struct content_task *t)
 {
 	struct patience *patience = patience_begin(t);
 
-	if (!t->has_waited_in_vain &&
+	if (!t->progress.has_counted_wait &&
 	    t->content->overlay.now_ms - t->began_ms >= wait_ms_of(patience) / 2) {
-		t->has_waited_in_vain = true;
+		t->progress.has_counted_wait = true;
 		patience->waits += patience->waits < WAITS_MAX;
 	}
 	return patience;
@@ -76,7 +75,7 @@ void guess_begin_lookup(struct content_task *t)
 {
 	const struct patience *patience = patience_find(t);
 
-	t->is_hasty = patience && patience->is_hasty;
+	t->progress.has_short_timeout = patience && patience->is_hasty;
 }
 
 void guess_note_timeout(struct content_task *t)
@@ -91,7 +90,7 @@ void guess_note_timeout(struct content_task *t)
 
 static bool removes_trees(struct content_task *t)
 {
-	return t->caller_removes_trees && t->caller_removes_trees(t);
+	return t->caller.removes_trees && t->caller.removes_trees(t);
 }
 
 /* rm -r removes all that it finds, so it needs no block that is missing. */
@@ -105,7 +104,7 @@ static bool removal_skips_block(struct content_task *t, int result)
 
 static bool is_skipped(struct content_task *t, const struct node *folder)
 {
-	return folder && folder->remover && folder->remover == t->thread && removes_trees(t);
+	return folder && folder->remover && folder->remover == t->caller.thread && removes_trees(t);
 }
 
 const struct node *guess_skipped_folder(struct content_task *t)
@@ -122,7 +121,7 @@ bool guess_skips_folder(struct content_task *t, struct node *folder, int result)
 	if (!folder || folder->role != NODE_PLAIN)
 		return false;
 	if ((folder->attr.provisional && removes_trees(t)) || removal_skips_block(t, result))
-		folder->remover = t->thread;
+		folder->remover = t->caller.thread;
 	return is_skipped(t, folder);
 }
 
@@ -185,7 +184,7 @@ int guess_pin_attr(struct content_task *t, const struct place *place, enum block
 		reach = wait_ms_of(patience) > 0 ? BLOCK_SOON : BLOCK_IN_KUBO;
 		if (patience->misses[kind] >= MISSES_MAX)
 			reach = BLOCK_ON_DISK;
-		if (t->lists && t->off > 0) /* a listing has one budget, however long it takes */
+		if (t->progress.lists_later_page) /* one budget for a listing of any duration */
 			patience->until_ms = t->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
 	}
 	r = read_attr(t, place, reach, ret);
@@ -225,26 +224,23 @@ int guess_entry_attr(struct content_task *t, const struct place *place, struct a
 
 /* ---- files ---- */
 
-void guess_show(struct content_task *t, uint64_t number)
+void guess_show(struct content_task *t, uint64_t number, struct content_node *shown)
 {
 	struct node *node = node_find(&t->content->overlay.nodes, number);
 
 	node->shows_guess = node->attr.provisional && S_ISREG(node->attr.mode);
-	if (t->set)
-		node->guessed_size = 0;
 	if (node->shows_guess)
 		node->guessed_size = node->attr.size;
 	if (node->shows_guess && node->attr.size == KUBO_BLOCK_MAX)
-		t->found.st.st_blocks = 0; /* du is not to add up such sizes */
-	t->found.provisional = node->attr.provisional;
+		shown->st.st_blocks = 0; /* du is not to add up such sizes */
+	shown->provisional = node->attr.provisional;
 	if (node->attr.provisional)
-		t->found.name_timeout = t->found.attr_timeout = CONTENT_GUESS;
+		shown->name_timeout = shown->attr_timeout = CONTENT_TTL_GUESS_S;
 }
 
-int guess_check_open(struct content_task *t, struct node *node)
+int guess_check_open(struct content_task *t, struct node *node, bool empties)
 {
 	const uint64_t guessed = node->guessed_size;
-	const bool empties = t->flags & O_TRUNC;
 	const int r = empties ? 0 : overlay_confirm_size(&t->content->overlay, node, true);
 
 	if (r != 0)

@@ -6,6 +6,7 @@
 #include "content/content.h"
 #include "content/early.h"
 #include "content/leases.h"
+#include "content/operations.h"
 #include "content/overlay/overlay.h"
 #include "content/segments.h"
 #include "content/upload.h"
@@ -305,10 +306,10 @@ void guess_note_timeout(struct content_task *t);
 bool guess_skips_folder(struct content_task *t, struct node *folder, int result);
 /* Returns what the task names if it is such a folder, and otherwise NULL. */
 const struct node *guess_skipped_folder(struct content_task *t);
-/* Marks a guess in @t->found, and notes what the kernel is told about the node. */
-void guess_show(struct content_task *t, uint64_t number);
+/* Marks a guess in @shown, and notes what the kernel is told about the node. */
+void guess_show(struct content_task *t, uint64_t number, struct content_node *shown);
 /* Before a file is opened: waits for its real size. -ESTALE, -EIO: a wrong one was shown. */
-int guess_check_open(struct content_task *t, struct node *node);
+int guess_check_open(struct content_task *t, struct node *node, bool empties);
 
 /* ---- names.c ---- */
 
@@ -358,7 +359,8 @@ bool earlier_is_removed(struct content_task *t, uint64_t folder);
 int earlier_refuse(struct content_task *t); /* -EROFS, with the reason */
 /* Before "NAME~versions" is looked up: if NAME was just removed, waits until it is a version. */
 int earlier_await_removal(struct content_task *t, const char *folder);
-int earlier_remove(struct content_task *t, struct node *folder); /* the version t->name in it */
+int earlier_remove(struct content_task *t, struct node *folder,
+		   bool is_rmdir); /* the version t->name in it */
 int earlier_remove_folder(struct content_task *t, struct node *folder);
 
 /* ---- folders.c ---- */
@@ -442,12 +444,13 @@ struct content_open {
 };
 struct content_open *tree_new_open(struct content_task *t); /* NULL: out of memory */
 /* Ends a run of a task that opens something: gives it @open, or frees that. Returns @result. */
-int tree_end_open(struct content_task *t, struct content_open *open, int result);
+int tree_end_open(struct content_task *t, struct content_open *open, int result,
+		  struct content_open **ret);
 /* Looks up @t->name, and returns its node with one more reference. */
 int tree_lookup(struct content_task *t, struct node **ret);
 void tree_free_open(struct content *c, struct content_open *open, bool by_program);
 void tree_close_all(struct content *c);
-void tree_show(struct content_task *t, const struct node *node); /* sets @t->found */
+void tree_show(struct content_task *t, const struct node *node, struct content_node *ret);
 
 /* ---- durable.c ---- */
 

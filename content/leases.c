@@ -117,7 +117,7 @@ static bool is_awaited(const struct content *c, uint64_t folder)
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
 		list_each_entry (const struct content_task, t, lists[i], link)
-			if (t->node == folder || t->other == folder)
+			if (t->node == folder || t->progress.second_node == folder)
 				return true;
 	return false;
 }
@@ -312,7 +312,7 @@ struct lease_group *leases_prepare(struct content_task *t, const struct node *fo
 	struct lease_group *group;
 	struct named_pin present;
 
-	if (!t->may_lease || c->stopping || !top || top->role != NODE_PLAIN ||
+	if (c->stopping || !top || top->role != NODE_PLAIN ||
 	    find_present(c, top->name, &present) < 0)
 		return NULL;
 	make_room(&c->leases, t->began_ms);

@@ -19,9 +19,9 @@ int sync_await_name(struct content_task *t, struct change *change)
 	struct content *c = t->content;
 	int r;
 
-	if (!t->seq)
-		t->seq = redo_next(&c->overlay.log);
-	r = change_await(&c->overlay, change, t->seq, t->began_ms);
+	if (!t->progress.cluster_seq)
+		t->progress.cluster_seq = redo_next(&c->overlay.log);
+	r = change_await(&c->overlay, change, t->progress.cluster_seq, t->began_ms);
 	if (r != OVERLAY_WAIT)
 		return r;
 	r = task_may_wait(t);
@@ -128,12 +128,11 @@ static int await_for_unknown_caller(struct content_task *t)
 	return await_stored(t, name, true);
 }
 
-int content_fsync(struct content_task *t)
+int content_fsync(struct content_task *t, struct content_open *open)
 {
-	struct content_open *open = t->open;
 	int r = 0;
 
-	if (t->disk_seq) /* the task has already begun to wait for the disk */
+	if (t->progress.disk_seq) /* the task has already begun to wait for the disk */
 		return durable_sync_task(t);
 	if (open->unstored.code < 0) {
 		t->error = open->unstored;

@@ -36,13 +36,13 @@ static const struct recent_link *recent_link_of(const struct content_task *t,
 	return NULL;
 }
 
-void tree_show(struct content_task *t, const struct node *node)
+void tree_show(struct content_task *t, const struct node *node, struct content_node *ret)
 {
 	const struct recent_link *link = recent_link_of(t, node);
 	const struct attr *attr = &node->attr;
 	const bool is_fixed = !node->is_local && !S_ISDIR(attr->mode);
 
-	t->found = (struct content_node){
+	*ret = (struct content_node){
 		.st = { .st_ino = node->number,
 			.st_mode = attr->mode,
 			.st_nlink = 1,
@@ -52,18 +52,20 @@ void tree_show(struct content_task *t, const struct node *node)
 			.st_atim = clock_timespec(attr->mtime_ns),
 			.st_mtim = clock_timespec(attr->mtime_ns),
 			.st_ctim = clock_timespec(attr->ctime_ns) },
-		.shown_number = link && link->thread == t->thread ? link->source : node->number,
-		.name_timeout = node->parent == CONTENT_ROOT ? CONTENT_BURST : CONTENT_SHORT,
-		.attr_timeout = is_fixed ? CONTENT_FOR_EVER : CONTENT_SHORT,
+		.shown_number =
+		    link && link->thread == t->caller.thread ? link->source : node->number,
+		.name_timeout =
+		    node->parent == CONTENT_ROOT ? CONTENT_TTL_BURST_S : CONTENT_TTL_SHORT_S,
+		.attr_timeout = is_fixed ? CONTENT_TTL_LONG_S : CONTENT_TTL_SHORT_S,
 		.versions = node->role == NODE_VERSIONS,
 		.written = node->writers > 0,
 		.guest = node->guest,
 	};
 	if (node->leased_ms)
-		t->found.name_timeout = t->found.attr_timeout = CONTENT_FOR_EVER;
-	guess_show(t, node->number);
+		ret->name_timeout = ret->attr_timeout = CONTENT_TTL_LONG_S;
+	guess_show(t, node->number, ret);
 	if (link)
-		t->found.attr_timeout = 0;
+		ret->attr_timeout = 0;
 }
 
 int tree_lookup(struct content_task *t, struct node **ret)
@@ -86,16 +88,16 @@ int tree_lookup(struct content_task *t, struct node **ret)
 	return 0;
 }
 
-int content_lookup(struct content_task *t)
+int content_lookup(struct content_task *t, bool may_lease, struct content_node *ret)
 {
-	struct lease_group *leases = leases_prepare(t, node_of(t, t->node));
+	struct lease_group *leases = may_lease ? leases_prepare(t, node_of(t, t->node)) : NULL;
 	struct node *node;
 	const int r = tree_lookup(t, &node);
 
 	if (r != 0)
 		return r;
 	leases_grant(t->content, leases, node);
-	tree_show(t, node);
+	tree_show(t, node, ret);
 	return 0;
 }
 
@@ -107,13 +109,13 @@ void content_forget(struct content *c, uint64_t number, uint64_t count)
 		node_release(&c->overlay.nodes, node, count);
 }
 
-int content_attr(struct content_task *t)
+int content_attr(struct content_task *t, struct content_node *ret)
 {
 	struct node *node = node_of(t, t->node);
 	const int r = node ? overlay_attr(&t->content->overlay, node) : -ESTALE;
 
 	if (r == 0)
-		tree_show(t, node);
+		tree_show(t, node, ret);
 	return r;
 }
 
@@ -130,16 +132,16 @@ static int read_stored_target(void *arg, const struct base *base, uint64_t off, 
 		   : -EINVAL;
 }
 
-int content_readlink(struct content_task *t)
+int content_readlink(struct content_task *t, struct buf *target)
 {
 	const struct node *node = node_of(t, t->node);
 	int r;
 
-	buf_reset(&t->buf);
+	buf_reset(target);
 	r = node ? overlay_read(&t->content->overlay, node, 0, PATH_MAX, read_stored_target, t,
-				&t->buf)
+				target)
 		 : -ESTALE;
-	return r == 0 ? buf_terminate(&t->buf) : r;
+	return r == 0 ? buf_terminate(target) : r;
 }
 
 #define PATH_PARTS 64
@@ -170,8 +172,8 @@ struct content_open *tree_new_open(struct content_task *t)
 	if (!open)
 		return NULL;
 	open->node = t->node;
-	open->uid = t->uid;
-	open->thread = t->thread;
+	open->uid = t->caller.uid;
+	open->thread = t->caller.thread;
 	list_add(&t->content->open, &open->link);
 	return open;
 }
@@ -187,18 +189,19 @@ void tree_free_open(struct content *c, struct content_open *open, bool by_progra
 	free(open);
 }
 
-int tree_end_open(struct content_task *t, struct content_open *open, int result)
+int tree_end_open(struct content_task *t, struct content_open *open, int result,
+		  struct content_open **ret)
 {
 	if (result == 0)
-		t->open = open;
+		*ret = open;
 	else if (open)
 		tree_free_open(t->content, open, false);
 	return result;
 }
 
-/* Sets @t->buf to all bytes of a small file that the cache has. Only a file that was never open
+/* Sets @out to all bytes of a small file that the cache has. Only a file that was never open
  * qualifies, since the kernel locks the pages for which it has sent a request. */
-static void offer_bytes(struct content_task *t, const struct node *node)
+static void offer_bytes(struct content_task *t, const struct node *node, struct buf *out)
 {
 	struct unixfs block;
 	struct cid cid;
@@ -209,67 +212,86 @@ static void offer_bytes(struct content_task *t, const struct node *node)
 	node_cid(node, &cid);
 	if (block_is_here(t->content, &cid) && block_get(t, &cid, BLOCK_ON_DISK, &block) == 0 &&
 	    block.type == UNIXFS_FILE && block.n == node->attr.size && block.size == block.n)
-		buf_append(&t->buf, block.data, block.n);
+		buf_append(out, block.data, block.n);
 }
 
-int content_open_file(struct content_task *t)
+static int open_file(struct content_task *t, struct content_open *open, int flags,
+		     struct content_opened *opened)
+{
+	struct node *node = node_of(t, t->node);
+	const bool reads = (flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY;
+	int r;
+
+	if (!node)
+		return -ESTALE;
+	if (node->role == NODE_STORED) {
+		opened->uncached = true;
+		return reads ? sync_read_stored(t, node, &open->text) : -EACCES;
+	}
+	r = reads ? sync_await_in_open(t, &open->unstored) : 0;
+	if (r != 0)
+		return r;
+	r = guess_check_open(t, node, flags & O_TRUNC);
+	if (r != 0)
+		return r;
+	r = sync_await_room(t, overlay_open(&t->content->overlay, node, flags, &open->file));
+	if (r != 0)
+		return r;
+	if (reads)
+		offer_bytes(t, node, &opened->preload);
+	node->was_opened = true;
+	return 0;
+}
+
+int content_open_file(struct content_task *t, int flags, struct content_opened *ret)
 {
 	struct content_open *open = tree_new_open(t);
-	struct node *node = node_of(t, t->node);
-	const bool reads = (t->flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY;
-	int r = 0;
 
-	if (!open || !node)
-		return tree_end_open(t, open, open ? -ESTALE : -ENOMEM);
-	if (node->role == NODE_STORED) {
-		t->uncached = true;
-		return tree_end_open(t, open,
-				     reads ? sync_read_stored(t, node, &open->text) : -EACCES);
-	}
-	if (reads)
-		r = sync_await_in_open(t, &open->unstored);
-	if (r == 0)
-		r = guess_check_open(t, node);
-	if (r == 0)
-		r = sync_await_room(
-		    t, overlay_open(&t->content->overlay, node, t->flags, &open->file));
-	if (r == 0 && reads)
-		offer_bytes(t, node);
-	node->was_opened |= r == 0;
-	return tree_end_open(t, open, r);
+	if (!open)
+		return -ENOMEM;
+	*ret = (struct content_opened){ 0 };
+	return tree_end_open(t, open, open_file(t, open, flags, ret), &ret->open);
 }
 
 /* The entries are read by content_list, since a program that only syncs the folder needs none. */
-int content_open_folder(struct content_task *t)
+static int open_folder(struct content_task *t, struct content_open *open)
 {
-	struct content_open *open = tree_new_open(t);
 	struct node *folder = node_of(t, t->node);
 	struct unixfs block;
 	struct place place;
-	int r = open ? sync_await_in_open(t, &open->unstored) : -ENOMEM;
+	int r = sync_await_in_open(t, &open->unstored);
 
-	if (r == 0)
-		r = overlay_resolve(&t->content->overlay, t->node, &place);
-	if (r == 0)
-		open->looks_empty = folder && earlier_is_removed(t, folder->parent);
-	if (r == 0 && !open->looks_empty && cid_defined(&place.cid) &&
-	    !guess_skips_folder(t, folder, 0) &&
-	    (place.kind == PLACE_BASE || (folder && folder->attr.provisional))) {
-		r = block_get(t, &place.cid, BLOCK_ANYWHERE, &block);
-		if (guess_skips_folder(t, folder, r))
-			r = 0;
-		else if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
-			r = -ESTALE; /* a pin whose type was not known */
-	}
-	return tree_end_open(t, open, r);
+	if (r != 0)
+		return r;
+	r = overlay_resolve(&t->content->overlay, t->node, &place);
+	if (r != 0)
+		return r;
+	open->looks_empty = folder && earlier_is_removed(t, folder->parent);
+	if (open->looks_empty || !cid_defined(&place.cid) || guess_skips_folder(t, folder, 0))
+		return 0;
+	if (place.kind != PLACE_BASE && !(folder && folder->attr.provisional))
+		return 0;
+	r = block_get(t, &place.cid, BLOCK_ANYWHERE, &block);
+	if (guess_skips_folder(t, folder, r))
+		return 0;
+	if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
+		return -ESTALE; /* a pin whose type was not known */
+	return r;
 }
 
-int content_close(struct content_task *t)
+int content_open_folder(struct content_task *t, struct content_open **ret)
+{
+	struct content_open *open = tree_new_open(t);
+
+	return open ? tree_end_open(t, open, open_folder(t, open), ret) : -ENOMEM;
+}
+
+int content_close(struct content_task *t, struct content_open *open)
 {
 	/* The kernel does not say who has closed the file. */
-	t->uid = t->open->uid;
-	t->thread = t->open->thread;
-	tree_free_open(t->content, t->open, true);
+	t->caller.uid = open->uid;
+	t->caller.thread = open->thread;
+	tree_free_open(t->content, open, true);
 	return 0;
 }
 
@@ -285,45 +307,54 @@ void tree_close_all(struct content *c)
 		tree_free_open(c, container_of(c->open.next, struct content_open, link), false);
 }
 
+/* The argument of read_stored_bytes. */
+struct stored_read {
+	struct content_task *task;
+	struct content_open *open;
+};
+
 static int read_stored_bytes(void *arg, const struct base *base, uint64_t off, size_t n,
 			     struct buf *out)
 {
-	struct content_task *t = arg;
-	struct reader *reader = &t->open->reader;
+	const struct stored_read *read = arg;
+	struct content_task *t = read->task;
+	struct reader *reader = &read->open->reader;
 
 	reader_open(reader, &base->cid, base->size);
-	bulk_ask(t, node_of(t, t->open->file.node->parent));
+	bulk_ask(t, node_of(t, read->open->file.node->parent));
 	return reader_get(t, reader, off, n, out);
 }
 
-int content_read(struct content_task *t)
+int content_read(struct content_task *t, struct content_open *open, uint64_t offset, size_t size,
+		 struct buf *out)
 {
-	const struct buf *text = &t->open->text;
-	const size_t left = t->off < text->len ? text->len - (size_t)t->off : 0;
+	const struct buf *text = &open->text;
+	const size_t left = offset < text->len ? text->len - (size_t)offset : 0;
 
-	buf_reset(&t->buf);
-	if (t->open->file.node)
-		return overlay_read(&t->content->overlay, t->open->file.node, t->off, t->size,
-				    read_stored_bytes, t, &t->buf);
-	return left > 0 ? buf_append(&t->buf, text->data + t->off, left < t->size ? left : t->size)
-			: 0;
+	buf_reset(out);
+	if (open->file.node)
+		return overlay_read(&t->content->overlay, open->file.node, offset, size,
+				    read_stored_bytes, &(struct stored_read){ t, open }, out);
+	if (left == 0)
+		return 0;
+	return buf_append(out, text->data + offset, left < size ? left : size);
 }
 
 /* ---- listings ---- */
 
-int content_list(struct content_task *t)
+int content_list(struct content_task *t, struct content_open *open, uint64_t first)
 {
-	struct content_open *open = t->open;
 	struct node *folder = node_of(t, open->node);
 	struct place place;
 	int r;
 
-	if (t->off == 0 && !t->lists && open->is_listed) { /* rewinddir(3) */
+	if (first == 0 && !t->progress.has_listed && open->is_listed) { /* rewinddir(3) */
 		listing_deinit(&open->listing);
 		open->is_listed = false;
 		open->expected = open->asked = 0;
 	}
-	t->lists = true;
+	t->progress.has_listed = true;
+	t->progress.lists_later_page = first > 0;
 	if (open->is_listed || open->looks_empty)
 		return 0;
 	r = overlay_resolve(&t->content->overlay, open->node, &place);
@@ -336,11 +367,12 @@ int content_list(struct content_task *t)
 		r = listing_load(t, &open->listing, &place, "");
 	}
 	open->is_listed = r == 0;
-	if (r == 0)
-		lookahead_begin(t->content, open->node, &open->listing);
-	if (r == 0 && folder && place.kind == PLACE_BASE)
+	if (r != 0)
+		return r == -ENOTDIR ? -ESTALE : r;
+	lookahead_begin(t->content, open->node, &open->listing);
+	if (folder && place.kind == PLACE_BASE)
 		folder->bulk_after = bulk_after(&open->listing);
-	return r == -ENOTDIR ? -ESTALE : r;
+	return 0;
 }
 
 static int entry_cid(const struct content_open *o, const struct listed *e, struct cid *ret)
@@ -370,9 +402,8 @@ bool content_entry(const struct content_open *o, uint64_t index, char name[NAME_
 	return true;
 }
 
-int content_expect(struct content_task *t)
+int content_expect(struct content_task *t, struct content_open *o, uint64_t first)
 {
-	struct content_open *o = t->open;
 	const struct listed *all = (const struct listed *)(const void *)o->listing.entries.data;
 	uint64_t n = o->listing.entries.len / sizeof(*all);
 	bool waits = false;
@@ -381,15 +412,16 @@ int content_expect(struct content_task *t)
 
 	if (o->node != CONTENT_ROOT)
 		return 0;
-	o->expected = o->expected < t->off ? t->off : o->expected;
-	for (uint64_t i = o->expected; i < t->off + CONTENT_PAGE && i < n; i++) {
+	t->progress.lists_later_page = first > 0;
+	o->expected = o->expected < first ? first : o->expected;
+	for (uint64_t i = o->expected; i < first + CONTENT_PAGE && i < n; i++) {
 		if (all[i].cid_len > 0 && entry_cid(o, &all[i], &pin.cid) == 0)
 			waits |= guess_pin_attr(t, &pin, BLOCK_SOON, &a) == CONTENT_WAIT;
 		if (!waits)
 			o->expected = i + 1;
-		else if (o->asked == t->off + CONTENT_PAGE)
+		else if (o->asked == first + CONTENT_PAGE)
 			break;
 	}
-	o->asked = t->off + CONTENT_PAGE;
+	o->asked = first + CONTENT_PAGE;
 	return waits ? CONTENT_WAIT : 0;
 }

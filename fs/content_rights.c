@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "cluster/safety/rights.h"
-#include "content/content.h"
+#include "content/operations.h"
 #include "fs/caller.h"
 #include "fs/internal.h"
 

@@ -1,67 +1,131 @@
 /*
- * Handlers of kernel requests: dispatch_folders.c for names and folders, dispatch_files.c and
- * dispatch_close.c for open files, dispatch.c for the rest. content.c calls them for all nodes but
- * those below files/. FUSE thread.
+ * The handlers of kernel requests for all nodes outside files/. The table in dispatch.c leads here.
+ * The parameters of the do_* functions are those of libfuse's struct fuse_lowlevel_ops.
+ *
+ * A handler finds the functions for the node's kind (struct node_ops), calls one of them, and sends
+ * exactly one answer. There are three special cases:
+ *
+ *   - The kind does not support the request. It is refused, with the reason in the file `why`.
+ *   - The node shows a revision (one state of a file's text) that no longer exists. The answer is
+ *     ESTALE, and the kernel looks up the name again.
+ *   - The request needs the event loop. The function returns CALL_LATER, and the loop answers.
+ *
+ * Threads: only the FUSE thread calls these functions.
  */
 #pragma once
 
 #include "fs/internal.h"
 
-/* Declares the call for request @r and the functions of @node. */
+/* Declares two local variables: `c`, the struct call for the kernel request @r, and `ops`, the
+ * functions for the kind of @node. */
 #define CALL(r, node)                                                                              \
 	struct call c = { .fs = fuse_req_userdata(r), .req = (r), .ino = (node) };                 \
 	__attribute__((unused)) const struct node_ops *ops = node_ops(node)
 
-/* Whether programs open the revision whose size they were told (last_seen.h). Not for pins, which
- * change rarely and are opened often. Not for `why`, whose content depends on the user: programs
- * outside of our PID namespace count as one program, and must not be given each other's text. */
+/* Returns whether a program that opens this file gets the revision whose size it was last told
+ * (last_seen.h). Pins are excluded, because they change rarely and are opened often. The file `why`
+ * is excluded, because its text depends on the user, and all programs outside of our PID namespace
+ * count as one program. */
 static inline bool has_last_seen(uint64_t ino)
 {
 	return node_is_revision(ino) && node_kind(ino) != KIND_PIN && fixed_of(ino) != FIXED_WHY;
 }
 
-/* dispatch.c */
-void do_init(void *userdata, struct fuse_conn_info *conn);
-void do_forget(fuse_req_t req, fuse_ino_t ino, uint64_t nlookup);
+/* ---- dispatch_attributes.c ---- */
+
+/* Answers with the attributes of a node. */
 void do_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
+/* Truncates a file or sets its time. Changes of mode and owner are accepted and ignored. */
 void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 		struct fuse_file_info *fi);
-void do_statfs(fuse_req_t req, fuse_ino_t ino);
-void do_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t size,
-		  struct fuse_file_info *fi);
-void do_fsyncdir(fuse_req_t req, fuse_ino_t ino, int data, struct fuse_file_info *fi);
 
-/* dispatch_folders.c */
+/* ---- dispatch_folders.c ---- */
+
+/* Looks up @name in the folder @parent, and answers with the node that the caller is to use. */
 void do_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
+
+/* Ignores that the kernel drops a node: nodes outside files/ have no reference count. */
+void do_forget(fuse_req_t req, fuse_ino_t ino, uint64_t nlookup);
+
+/* Removes a file, or answers EPERM if its folder does not allow that. */
 void do_unlink(fuse_req_t req, fuse_ino_t parent, const char *name);
+
+/* Removes a folder, or answers EBUSY if the folder cannot be removed. */
 void do_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name);
+
+/* Renames a file within its folder. A move to another folder is refused with EXDEV. */
 void do_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t newparent,
 	       const char *newname, unsigned flags);
+
+/* Creates a symbolic link, or answers EPERM if the folder does not allow that. */
 void do_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name);
+
+/* Refuses to create a folder, with EPERM. */
 void do_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode);
+
+/* Refuses to create a special file, with EPERM. */
 void do_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t dev);
+
+/* Refuses to create a hard link, with EPERM. */
 void do_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t newparent, const char *newname);
+
+/* Answers with the target of a symbolic link. */
 void do_readlink(fuse_req_t req, fuse_ino_t ino);
+
+/* Opens a folder. A folder that shows pins needs the right to list them. */
 void do_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
+/* Answers with at most @size bytes of the folder entries after the position @off. */
 void do_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
+
+/* Answers with folder entries as do_readdir does, and includes their attributes. */
 void do_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		    struct fuse_file_info *fi);
+
+/* Syncs the plain files (ops/plain.h). Pins need no sync: each change of a pin is durable. */
+void do_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
+
+/* Frees an open folder. */
 void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
-/* dispatch_files.c */
-/* Publishes the texts that the loop has prepared for opens, before a lookup or an open. */
-void files_publish_prepared(struct fs *fs);
-/* A program looks up a file with the flag `asks`. CALL_LATER: the text is being requested from
- * other peers, and the kernel will repeat the lookup; or the call was answered with an error. */
+/* ---- dispatch_files.c ---- */
+
+/* Begins to collect the text of a file that needs answers from other peers, when a program looks up
+ * that file. Returns 0 if the lookup can be answered now, or -errno. Returns CALL_LATER if the
+ * caller must not answer: either an error was sent, or the loop will make the kernel repeat the
+ * lookup when the text is ready. */
 int files_prepare(struct call *c, uint64_t ino);
+
+/* Turns the texts that the loop has finished collecting into revisions that programs can open. It
+ * is called before each lookup and open. */
+void files_publish_prepared(struct fs *fs);
+
+/* Opens a file. Answers ESTALE if the program needs another node of this file (retry.h). */
 void do_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
+/* Creates and opens a file, or answers EPERM if the folder does not allow that. */
 void do_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 	       struct fuse_file_info *fi);
+
+/* Answers with at most @size bytes of an open file. A write-only file reads as empty. */
 void do_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
+
+/* Passes written bytes to the write function of the file's kind. */
 void do_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 	      struct fuse_file_info *fi);
+
+/* Answers EOPNOTSUPP: only files below files/ support fallocate(2). */
+void do_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t size,
+		  struct fuse_file_info *fi);
+
+/* Frees an open file after its last descriptor was closed. */
 void do_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
-/* dispatch_close.c */
+/* ---- dispatch_close.c ---- */
+
+/* Handles the close(2) of one descriptor, which can check, commit or discard the written text. */
 void do_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
+
+/* Calls the fsync function of the file's kind, or succeeds if the kind has none. */
 void do_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "content/content.h"
+#include "content/task.h"
 #include "fs/internal.h"
 #include "fs/ops/drafts.h"
 #include "fs/ops/plain.h"

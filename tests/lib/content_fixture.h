@@ -84,12 +84,29 @@ struct job {
 	atomic_bool interrupted;
 	int result;
 	bool loaded;
+
+	/* The arguments and results of the work_* functions. */
+	int open_flags;
+	mode_t mode;
+	const char *link_target;
+	uint64_t link_source;
+	enum content_removal removal;
+	uint64_t off;
+	size_t size;
+	struct buf bytes; /* read or to be written */
+	struct content_open *open;
+	struct content_node found;
 	char text[4096]; /* names of a folder */
 };
 
+static inline struct job *job_of(struct content_task *t)
+{
+	return container_of(t, struct job, task);
+}
+
 static inline int job_run(struct content_task *t)
 {
-	struct job *j = container_of(t, struct job, task);
+	struct job *j = job_of(t);
 
 	t->interrupted = atomic_load(&j->interrupted);
 	j->result = j->work(t);
@@ -98,7 +115,7 @@ static inline int job_run(struct content_task *t)
 
 static inline void job_end(struct content_task *t)
 {
-	uv_sem_post(&container_of(t, struct job, task)->ended);
+	uv_sem_post(&job_of(t)->ended);
 }
 
 static inline void begin(struct fix *f, struct job *j, int (*work)(struct content_task *t))
@@ -117,15 +134,85 @@ static inline int finish(struct job *j)
 	return j->result;
 }
 
+static inline int work_lookup(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_lookup(t, false, &j->found);
+}
+
+static inline int work_readlink(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_readlink(t, &j->bytes);
+}
+
+static inline int work_make(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_make(t, j->mode, j->link_target, &j->found);
+}
+
+static inline int work_create(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_create(t, j->mode, j->open_flags, &j->found, &j->open);
+}
+
+static inline int work_write(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_write(t, j->open, j->off, j->bytes.data, j->bytes.len);
+}
+
+static inline int work_link(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_link(t, j->link_source, &j->found);
+}
+
+static inline int work_remove(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_remove(t, j->removal);
+}
+
+static inline int work_close(struct content_task *t)
+{
+	struct job *j = job_of(t);
+
+	return content_close(t, j->open);
+}
+
+static inline int work_open_file(struct content_task *t)
+{
+	struct job *j = job_of(t);
+	struct content_opened opened;
+	const int r = content_open_file(t, j->open_flags, &opened);
+
+	if (r != 0)
+		return r;
+	j->open = opened.open;
+	buf_deinit(&opened.preload);
+	return 0;
+}
+
 static inline int work_read(struct content_task *t)
 {
-	int r = t->open ? 0 : content_open_file(t);
+	struct job *j = job_of(t);
+	int r = j->open ? 0 : work_open_file(t);
 
 	if (r == 0)
-		r = content_read(t);
-	if (r != CONTENT_WAIT && t->open) {
-		content_close(t);
-		t->open = NULL;
+		r = content_read(t, j->open, j->off, j->size, &j->bytes);
+	if (r != CONTENT_WAIT && j->open) {
+		work_close(t);
+		j->open = NULL;
 	}
 	return r;
 }
@@ -134,13 +221,13 @@ static inline int work_read(struct content_task *t)
 static inline void expect_bytes(struct fix *f, uint64_t node, uint64_t off, size_t size,
 				const void *bytes, size_t n)
 {
-	struct job j = { .task = { .node = node, .off = off, .size = size } };
+	struct job j = { .task = { .node = node }, .off = off, .size = size };
 
 	begin(f, &j, work_read);
 	assert_int_equal(0, finish(&j));
-	assert_int_equal(n, j.task.buf.len);
-	assert_memory_equal(bytes, j.task.buf.data, n);
-	buf_deinit(&j.task.buf);
+	assert_int_equal(n, j.bytes.len);
+	assert_memory_equal(bytes, j.bytes.data, n);
+	buf_deinit(&j.bytes);
 }
 
 static inline void expect_text(struct fix *f, uint64_t node, const char *text)
@@ -150,22 +237,22 @@ static inline void expect_text(struct fix *f, uint64_t node, const char *text)
 
 static inline int work_list(struct content_task *t)
 {
-	struct job *j = container_of(t, struct job, task);
+	struct job *j = job_of(t);
 	char name[NAME_MAX + 1];
 	mode_t type;
-	int r = j->loaded ? 0 : content_open_folder(t);
+	int r = j->loaded ? 0 : content_open_folder(t, &j->open);
 	size_t used = 0;
 
 	j->loaded = r == 0;
 	if (r == 0)
-		r = content_list(t);
-	for (; r == 0 && content_entry(t->open, t->off, name, &type);
-	     t->off += r == 0 ? CONTENT_PAGE : 0)
-		r = content_expect(t);
-	for (uint64_t i = 2; r == 0 && content_entry(t->open, i, name, &type); i++)
+		r = content_list(t, j->open, j->off);
+	for (; r == 0 && content_entry(j->open, j->off, name, &type);
+	     j->off += r == 0 ? CONTENT_PAGE : 0)
+		r = content_expect(t, j->open, j->off);
+	for (uint64_t i = 2; r == 0 && content_entry(j->open, i, name, &type); i++)
 		used += (size_t)snprintf(j->text + used, sizeof(j->text) - used, "%s ", name);
 	if (r == 0)
-		content_close(t);
+		work_close(t);
 	return r;
 }
 
@@ -185,18 +272,18 @@ static inline uint64_t look_up(struct fix *f, uint64_t dir, const char *name)
 {
 	struct job j = { .task = { .node = dir, .name = name } };
 
-	begin(f, &j, content_lookup);
+	begin(f, &j, work_lookup);
 	assert_int_equal(0, finish(&j));
-	return j.task.found.st.st_ino;
+	return j.found.st.st_ino;
 }
 
 static inline bool is_folder(struct fix *f, const char *name)
 {
 	struct job j = { .task = { .node = CONTENT_ROOT, .name = name } };
 
-	begin(f, &j, content_lookup);
+	begin(f, &j, work_lookup);
 	assert_int_equal(0, finish(&j));
-	return S_ISDIR(j.task.found.st.st_mode);
+	return S_ISDIR(j.found.st.st_mode);
 }
 
 static inline void pin(struct fix *f, const struct cid *cid, const char *name, int64_t time)

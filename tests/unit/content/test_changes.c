@@ -10,10 +10,8 @@
 
 static void make_folder(struct job *j, uint64_t parent, const char *name)
 {
-	*j = (struct job){ .task = { .node = parent,
-				     .name = name,
-				     .changes = true,
-				     .st.st_mode = S_IFDIR | 0700 } };
+	*j = (struct job){ .task = { .node = parent, .name = name, .changes = true },
+			   .mode = S_IFDIR | 0700 };
 }
 
 CONTENT_TEST(folders_that_are_changed_at_the_same_time_keep_their_entries)
@@ -36,7 +34,7 @@ CONTENT_TEST(folders_that_are_changed_at_the_same_time_keep_their_entries)
 	make_folder(&in[1], b, "new b");
 	make_folder(&in[2], CONTENT_ROOT, "other");
 	for (int i = 0; i < 3; i++)
-		begin(f, &in[i], content_make);
+		begin(f, &in[i], work_make);
 	assert_int_equal(0, finish(&in[2])); /* now the others wait */
 	blocks_fake_add(&site, NULL, 0, BLOCKS_FAKE_HERE);
 	assert_int_equal(0, finish(&in[0]));
@@ -61,44 +59,43 @@ CONTENT_TEST(a_folder_does_not_change_before_a_program_that_opens_a_file_writes_
 {
 	struct link file = { "text", add_file("text", BLOCKS_FAKE_HERE), 9 };
 	struct cid site = add_folder(&file, 1, BLOCKS_FAKE_HERE);
-	struct job writer = { .task = { .changes = true, .flags = O_RDWR } };
+	struct job writer = { .task = { .changes = true }, .open_flags = O_RDWR };
 
 	pin(f, &site, "site", 1700000000);
 	writer.task.node = look_up(f, look_up(f, CONTENT_ROOT, "site"), "text");
-	begin(f, &writer, content_open_file);
+	begin(f, &writer, work_open_file);
 	assert_int_equal(0, finish(&writer));
 	assert_false(has_copies(f));
-	assert_int_equal(0, buf_str(&writer.task.buf, "new"));
-	begin(f, &writer, content_write);
+	assert_int_equal(0, buf_str(&writer.bytes, "new"));
+	begin(f, &writer, work_write);
 	assert_int_equal(0, finish(&writer));
 	assert_true(has_copies(f));
 	expect_text(f, writer.task.node, "newt");
-	buf_deinit(&writer.task.buf);
+	buf_deinit(&writer.bytes);
 }
 
 CONTENT_TEST(a_symbolic_link_gets_a_second_name)
 {
-	struct job link = { .task = { .node = CONTENT_ROOT,
-				      .name = "a",
-				      .changes = true,
-				      .st.st_mode = S_IFLNK | 0777 } };
+	struct job link = { .task = { .node = CONTENT_ROOT, .name = "a", .changes = true },
+			    .mode = S_IFLNK | 0777 };
 	struct job second = { .task = { .node = CONTENT_ROOT, .name = "b", .changes = true } };
 	struct job target = { 0 };
 
-	assert_int_equal(0, buf_str(&link.task.buf, "=target"));
-	assert_int_equal(0, buf_terminate(&link.task.buf));
-	begin(f, &link, content_make);
+	assert_int_equal(0, buf_str(&link.bytes, "=target"));
+	assert_int_equal(0, buf_terminate(&link.bytes));
+	link.link_target = (const char *)link.bytes.data;
+	begin(f, &link, work_make);
 	assert_int_equal(0, finish(&link));
-	second.task.other = look_up(f, CONTENT_ROOT, "a");
-	begin(f, &second, content_link);
+	second.link_source = look_up(f, CONTENT_ROOT, "a");
+	begin(f, &second, work_link);
 	assert_int_equal(0, finish(&second));
 	target.task.node = look_up(f, CONTENT_ROOT, "b");
-	begin(f, &target, content_readlink);
+	begin(f, &target, work_readlink);
 	assert_int_equal(0, finish(&target));
-	assert_int_equal(strlen("=target"), target.task.buf.len);
-	assert_memory_equal("=target", target.task.buf.data, target.task.buf.len);
-	buf_deinit(&link.task.buf);
-	buf_deinit(&target.task.buf);
+	assert_int_equal(strlen("=target"), target.bytes.len);
+	assert_memory_equal("=target", target.bytes.data, target.bytes.len);
+	buf_deinit(&link.bytes);
+	buf_deinit(&target.bytes);
 }
 
 CONTENT_TEST(a_file_that_nobody_has_read_gets_a_second_name_in_the_root)
@@ -111,10 +108,10 @@ CONTENT_TEST(a_file_that_nobody_has_read_gets_a_second_name_in_the_root)
 	blocks_fake_add(&file.cid, "text", 4, BLOCKS_FAKE_ELSEWHERE);
 	site = add_folder(&file, 1, BLOCKS_FAKE_HERE);
 	pin(f, &site, "site", 1700000000);
-	second.task.other = look_up(f, look_up(f, CONTENT_ROOT, "site"), "a");
-	begin(f, &second, content_link);
+	second.link_source = look_up(f, look_up(f, CONTENT_ROOT, "site"), "a");
+	begin(f, &second, work_link);
 	assert_int_equal(0, finish(&second));
-	assert_int_equal(4, second.task.found.st.st_size);
+	assert_int_equal(4, second.found.st.st_size);
 }
 
 static atomic_uint publishers_at_rest;
@@ -140,19 +137,17 @@ CONTENT_TEST(after_a_change_that_failed_the_name_is_soon_as_the_pinset_says)
 {
 	struct link file = { "text", add_file("text", BLOCKS_FAKE_HERE), 9 };
 	struct cid site = add_folder(&file, 1, BLOCKS_FAKE_HERE);
-	struct job removal = { .task = { .node = CONTENT_ROOT,
-					 .name = "site",
-					 .changes = true,
-					 .flags = AT_REMOVEDIR } };
+	struct job removal = { .task = { .node = CONTENT_ROOT, .name = "site", .changes = true },
+			       .removal = CONTENT_REMOVE_FOLDER };
 	struct job refused;
 
 	pin(f, &site, "site", 1700000000);
 	make_folder(&refused, CONTENT_ROOT, "latin-1 \xe4"); /* it starts the publisher */
-	begin(f, &refused, content_make);
+	begin(f, &refused, work_make);
 	assert_int_equal(-EILSEQ, finish(&refused));
 	while (atomic_load(&publishers_at_rest) < PUBLISHERS)
 		sched_yield();
-	begin(f, &removal, content_remove);
+	begin(f, &removal, work_remove);
 	assert_int_equal(-ENOTEMPTY, finish(&removal));
 	while (has_copies(f))
 		sched_yield();
@@ -166,15 +161,16 @@ static void name_sync(struct content_task *t, char *out, size_t cap)
 
 static int work_sync(struct content_task *t)
 {
+	struct job *j = job_of(t);
 	int r;
 
-	t->caller_program = name_sync;
-	r = t->open ? 0 : content_open_folder(t);
+	t->caller.get_program = name_sync;
+	r = j->open ? 0 : content_open_folder(t, &j->open);
 	if (r == 0)
-		r = content_fsync(t);
-	if (r != CONTENT_WAIT && t->open) {
-		content_close(t);
-		t->open = NULL;
+		r = content_fsync(t, j->open);
+	if (r != CONTENT_WAIT && j->open) {
+		work_close(t);
+		j->open = NULL;
 	}
 	return r;
 }
@@ -192,7 +188,7 @@ CONTENT_TEST(a_name_is_stored_while_another_one_is_being_sent)
 	make_folder(&made[0], CONTENT_ROOT, "large");
 	make_folder(&made[1], CONTENT_ROOT, "note");
 	for (int i = 0; i < 2; i++) {
-		begin(f, &made[i], content_make);
+		begin(f, &made[i], work_make);
 		assert_int_equal(0, finish(&made[i]));
 	}
 	blocks_fake_during_add(wait_for_two, NULL);
@@ -213,7 +209,7 @@ static int make_name(struct fix *f, const char *name)
 	struct job made;
 
 	make_folder(&made, CONTENT_ROOT, name);
-	begin(f, &made, content_make);
+	begin(f, &made, work_make);
 	return finish(&made);
 }
 
@@ -240,8 +236,10 @@ CONTENT_TEST(a_change_is_stored_soon_while_another_name_is_being_sent)
 
 static int work_forget(struct content_task *t)
 {
+	struct job *j = job_of(t);
+
 	content_forget(t->content, t->node, 1);
-	return content_attr(t);
+	return content_attr(t, &j->found);
 }
 
 CONTENT_TEST(a_file_that_was_only_read_is_forgotten_while_a_program_writes_beside_it)
@@ -249,13 +247,13 @@ CONTENT_TEST(a_file_that_was_only_read_is_forgotten_while_a_program_writes_besid
 	struct link files[] = { { "log", add_file("log", BLOCKS_FAKE_HERE), 9 },
 				{ "read", add_file("read", BLOCKS_FAKE_HERE), 9 } };
 	struct cid site = add_folder(files, 2, BLOCKS_FAKE_HERE);
-	struct job writer = { .task = { .changes = true, .flags = O_WRONLY } }, forget = { 0 };
+	struct job writer = { .task = { .changes = true }, .open_flags = O_WRONLY }, forget = { 0 };
 	uint64_t node;
 
 	pin(f, &site, "site", 1700000000);
 	node = look_up(f, CONTENT_ROOT, "site");
 	writer.task.node = look_up(f, node, "log");
-	begin(f, &writer, content_open_file);
+	begin(f, &writer, work_open_file);
 	assert_int_equal(0, finish(&writer));
 	forget.task.node = look_up(f, node, "read");
 	expect_text(f, forget.task.node, "read");
@@ -278,43 +276,41 @@ ssize_t pwrite(int fd, const void *p, size_t n, off_t at)
 
 static void write_at(struct fix *f, struct job *j, uint64_t off, int result)
 {
-	j->task.off = off;
-	buf_reset(&j->task.buf);
-	assert_int_equal(0, buf_str(&j->task.buf, "text"));
-	begin(f, j, content_write);
+	j->off = off;
+	buf_reset(&j->bytes);
+	assert_int_equal(0, buf_str(&j->bytes, "text"));
+	begin(f, j, work_write);
 	assert_int_equal(result, finish(j));
 }
 
 CONTENT_TEST(a_file_that_lacks_data_is_not_stored_before_this_is_written_again)
 {
-	struct job writer = { .task = { .node = CONTENT_ROOT,
-					.name = "file",
-					.changes = true,
-					.flags = O_WRONLY,
-					.st.st_mode = S_IFREG | 0600 } };
+	struct job writer = { .task = { .node = CONTENT_ROOT, .name = "file", .changes = true },
+			      .open_flags = O_WRONLY,
+			      .mode = S_IFREG | 0600 };
 	struct job sync = { .task.node = CONTENT_ROOT };
 
-	begin(f, &writer, content_create);
+	begin(f, &writer, work_create);
 	assert_int_equal(0, finish(&writer));
 	atomic_store(&disk_is_full, true);
 	write_at(f, &writer, 4, -ENOSPC);
 	atomic_store(&disk_is_full, false);
 	write_at(f, &writer, 8, 0);
-	begin(f, &writer, content_close);
+	begin(f, &writer, work_close);
 	assert_int_equal(0, finish(&writer));
 	begin(f, &sync, work_sync);
 	assert_int_equal(-EIO, finish(&sync)); /* the disk had no room to note the cause */
 	sync = (struct job){ .task.node = CONTENT_ROOT };
 
 	writer.task.node = look_up(f, CONTENT_ROOT, "file");
-	begin(f, &writer, content_open_file);
+	begin(f, &writer, work_open_file);
 	assert_int_equal(0, finish(&writer));
 	write_at(f, &writer, 4, 0);
-	begin(f, &writer, content_close);
+	begin(f, &writer, work_close);
 	assert_int_equal(0, finish(&writer));
 	begin(f, &sync, work_sync);
 	assert_int_equal(0, finish(&sync));
-	buf_deinit(&writer.task.buf);
+	buf_deinit(&writer.bytes);
 }
 
 /* ---- a slow disk ---- */
@@ -330,13 +326,14 @@ int fdatasync(int fd)
 	return (int)syscall(SYS_fdatasync, fd);
 }
 
-static int work_write(struct content_task *t)
+static int work_write_and_sync(struct content_task *t)
 {
-	int r = t->open ? 0 : content_create(t);
+	struct job *j = job_of(t);
+	int r = j->open ? 0 : work_create(t);
 
-	if (r == 0 && !t->disk_seq)
-		r = content_write(t);
-	return r == 0 ? content_fsync(t) : r;
+	if (r == 0 && !t->progress.disk_seq)
+		r = work_write(t);
+	return r == 0 ? content_fsync(t, j->open) : r;
 }
 
 CONTENT_TEST(a_stop_leaves_the_disk_to_finish_what_no_program_was_told)
@@ -344,15 +341,13 @@ CONTENT_TEST(a_stop_leaves_the_disk_to_finish_what_no_program_was_told)
 	static struct content *left; /* for the thread that waits for the disk */
 	static struct job j;
 
-	j = (struct job){ .task = { .node = CONTENT_ROOT,
-				    .name = "file",
-				    .changes = true,
-				    .flags = O_WRONLY,
-				    .st.st_mode = S_IFREG | 0600 } };
-	assert_int_equal(0, buf_str(&j.task.buf, "text"));
+	j = (struct job){ .task = { .node = CONTENT_ROOT, .name = "file", .changes = true },
+			  .open_flags = O_WRONLY,
+			  .mode = S_IFREG | 0600 };
+	assert_int_equal(0, buf_str(&j.bytes, "text"));
 	atomic_store(&disk_was_asked, false);
 	atomic_store(&disk_hangs, true);
-	begin(f, &j, work_write);
+	begin(f, &j, work_write_and_sync);
 	while (!atomic_load(&disk_was_asked))
 		sched_yield();
 	content_stop(f->content);

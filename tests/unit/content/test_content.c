@@ -61,7 +61,7 @@ CONTENT_TEST(a_lookup_of_missing_content_can_be_interrupted)
 	struct job j = { .task = { .node = CONTENT_ROOT, .name = "missing" } };
 
 	pin(f, &missing, "missing", 1700000000);
-	begin(f, &j, content_lookup);
+	begin(f, &j, work_lookup);
 	wait_for(blocks_fake_waiting, 1);
 	atomic_store(&j.interrupted, true);
 	assert_int_equal(-EINTR, finish(&j));
@@ -75,7 +75,7 @@ CONTENT_TEST(a_stop_ends_all_waits)
 
 	pin(f, &missing, "missing", 1700000000);
 	for (size_t i = 0; i < 2; i++)
-		begin(f, &j[i], content_lookup);
+		begin(f, &j[i], work_lookup);
 	wait_for(blocks_fake_waiting, 1);
 	content_stop(f->content);
 	for (size_t i = 0; i < 2; i++)
@@ -144,7 +144,7 @@ CONTENT_TEST(a_small_file_that_kubo_has_lost_is_not_an_empty_one)
 	list(f, node);
 	look_up(f, node, "00");
 	j.task.node = node;
-	begin(f, &j, content_lookup);
+	begin(f, &j, work_lookup);
 	assert_int_equal(-EIO, finish(&j));
 	assert_int_equal(1, blocks_fake_exports());
 }
@@ -218,7 +218,7 @@ static int work_counted_read(struct content_task *t)
 {
 	const int r = work_read(t);
 
-	if (r == CONTENT_WAIT && t->reading && !n_fetches_of_first_wait)
+	if (r == CONTENT_WAIT && t->progress.reading && !n_fetches_of_first_wait)
 		for (struct list *at = t->content->blocks.wanted.next;
 		     at != &t->content->blocks.wanted; at = at->next)
 			n_fetches_of_first_wait++;
@@ -229,7 +229,7 @@ CONTENT_TEST(a_read_of_many_small_blocks_asks_for_them_together_and_for_each_onc
 {
 	static uint8_t bytes[250 * 100];
 	struct cid large = add_large(250, 100);
-	struct job j = { .task.size = sizeof(bytes) };
+	struct job j = { .size = sizeof(bytes) };
 
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)(i / 100);
@@ -237,11 +237,11 @@ CONTENT_TEST(a_read_of_many_small_blocks_asks_for_them_together_and_for_each_onc
 	j.task.node = look_up(f, CONTENT_ROOT, "large");
 	begin(f, &j, work_counted_read);
 	assert_int_equal(0, finish(&j));
-	assert_int_equal(sizeof(bytes), j.task.buf.len);
-	assert_memory_equal(bytes, j.task.buf.data, sizeof(bytes));
+	assert_int_equal(sizeof(bytes), j.bytes.len);
+	assert_memory_equal(bytes, j.bytes.data, sizeof(bytes));
 	assert_int_equal(250, blocks_fake_fetched());
 	assert_in_range(n_fetches_of_first_wait, CONTENT_REMOTE, 249);
-	buf_deinit(&j.task.buf);
+	buf_deinit(&j.bytes);
 }
 
 CONTENT_TEST(each_entry_is_listed_once_with_a_name_that_finds_it)
@@ -267,7 +267,7 @@ CONTENT_TEST(each_entry_is_listed_once_with_a_name_that_finds_it)
 CONTENT_TEST(a_read_of_a_part_that_kubo_has_lost_fails)
 {
 	static uint8_t part[100000];
-	struct job j = { .task = { .off = 150000, .size = 20 } };
+	struct job j = { .off = 150000, .size = 20 };
 	struct cid lost, large;
 
 	memset(part, 1, sizeof(part));

@@ -40,16 +40,16 @@ static void arrive(const struct cid *cid)
 
 static bool is_rm(struct content_task *t)
 {
-	return t->thread == RM_THREAD;
+	return t->caller.thread == RM_THREAD;
 }
 
-/* The results are in the task of the returned job, until the next call. */
-static struct job *run(struct fix *f, int (*work)(struct content_task *t), struct content_task task)
+/* The results are in the returned job, until the next call. */
+static struct job *run(struct fix *f, int (*work)(struct content_task *t), struct job job)
 {
 	static struct job j;
 
-	j = (struct job){ .task = task };
-	j.task.caller_removes_trees = is_rm;
+	j = job;
+	j.task.caller.removes_trees = is_rm;
 	begin(f, &j, work);
 	finish(&j);
 	return &j;
@@ -58,23 +58,24 @@ static struct job *run(struct fix *f, int (*work)(struct content_task *t), struc
 static struct content_node stat_as(struct fix *f, pid_t thread, uint64_t folder, const char *name)
 {
 	const struct job *j =
-	    run(f, content_lookup,
-		(struct content_task){ .node = folder, .name = name, .thread = thread });
+	    run(f, work_lookup,
+		(struct job){ .task = { .node = folder, .name = name, .caller.thread = thread } });
 
 	assert_int_equal(0, j->result);
-	return j->task.found;
+	return j->found;
 }
 
 static int work_open(struct content_task *t)
 {
-	const int r = content_open_file(t);
+	const int r = work_open_file(t);
 
-	return r == 0 ? content_close(t) : r;
+	return r == 0 ? work_close(t) : r;
 }
 
 static int open_file(struct fix *f, const struct content_node *file, int flags)
 {
-	return run(f, work_open, (struct content_task){ .node = file->st.st_ino, .flags = flags })
+	return run(f, work_open,
+		   (struct job){ .task = { .node = file->st.st_ino }, .open_flags = flags })
 	    ->result;
 }
 
@@ -98,9 +99,10 @@ GUESS_TEST(a_raw_pin_that_nobody_has_is_a_file_and_can_be_removed)
 	pin(f, &lost, "lost", 1700000000);
 	seen = stat_as(f, 0, CONTENT_ROOT, "lost");
 	assert_true(S_ISREG(seen.st.st_mode) && seen.provisional);
-	assert_true(seen.attr_timeout < CONTENT_SHORT && seen.name_timeout < CONTENT_SHORT);
+	assert_true(seen.attr_timeout < CONTENT_TTL_SHORT_S &&
+		    seen.name_timeout < CONTENT_TTL_SHORT_S);
 	assert_int_equal(
-	    0, run(f, content_remove, (struct content_task){ .node = CONTENT_ROOT, .name = "lost" })
+	    0, run(f, work_remove, (struct job){ .task = { .node = CONTENT_ROOT, .name = "lost" } })
 		   ->result);
 	assert_string_equal("", list(f, CONTENT_ROOT));
 	assert_int_equal(2, blocks_fake_calls());
@@ -148,22 +150,23 @@ GUESS_TEST(a_pin_that_proves_to_be_a_file_is_looked_up_again)
 	assert_true(S_ISDIR(seen.st.st_mode));
 	arrive(&late);
 	assert_int_equal(
-	    -ESTALE, run(f, work_list, (struct content_task){ .node = seen.st.st_ino })->result);
+	    -ESTALE, run(f, work_list, (struct job){ .task = { .node = seen.st.st_ino } })->result);
 	expect_text(f, look_up(f, CONTENT_ROOT, "late"), "late");
 }
 
 static int work_list_long(struct content_task *t)
 {
+	struct job *j = job_of(t);
 	char name[NAME_MAX + 1];
 	mode_t type;
-	int r = t->open ? 0 : content_open_folder(t);
+	int r = j->open ? 0 : content_open_folder(t, &j->open);
 
 	if (r == 0)
-		r = content_list(t);
-	for (; r == 0 && content_entry(t->open, t->off, name, &type);
-	     t->off += r == 0 ? CONTENT_PAGE : 0)
-		r = content_expect(t);
-	return r == 0 ? content_close(t) : r;
+		r = content_list(t, j->open, j->off);
+	for (; r == 0 && content_entry(j->open, j->off, name, &type);
+	     j->off += r == 0 ? CONTENT_PAGE : 0)
+		r = content_expect(t, j->open, j->off);
+	return r == 0 ? work_close(t) : r;
 }
 
 /* Pins many CIDs that nobody has, and does what ls -l does. */
@@ -183,7 +186,7 @@ static void list_many(struct fix *f)
 	}
 	assert_int_equal(0, store_commit(txn));
 	assert_int_equal(
-	    0, run(f, work_list_long, (struct content_task){ .node = CONTENT_ROOT })->result);
+	    0, run(f, work_list_long, (struct job){ .task = { .node = CONTENT_ROOT } })->result);
 	for (int i = 0; i < MANY; i++) {
 		snprintf(name, sizeof(name), "%d", i);
 		assert_true(stat_as(f, 0, CONTENT_ROOT, name).provisional);
@@ -250,7 +253,8 @@ static void expect_empty_for_rm(struct fix *f, uint64_t folder, const char *name
 {
 	const struct content_node seen = stat_as(f, RM_THREAD, folder, name);
 	const struct job *j =
-	    run(f, work_list, (struct content_task){ .node = seen.st.st_ino, .thread = RM_THREAD });
+	    run(f, work_list,
+		(struct job){ .task = { .node = seen.st.st_ino, .caller.thread = RM_THREAD } });
 
 	assert_int_equal(0, j->result);
 	assert_string_equal("", j->text);
@@ -258,9 +262,9 @@ static void expect_empty_for_rm(struct fix *f, uint64_t folder, const char *name
 
 static int remove_folder(struct fix *f, pid_t thread, uint64_t folder, const char *name)
 {
-	return run(f, content_remove,
-		   (struct content_task){
-		       .node = folder, .name = name, .flags = AT_REMOVEDIR, .thread = thread })
+	return run(f, work_remove,
+		   (struct job){ .task = { .node = folder, .name = name, .caller.thread = thread },
+				 .removal = CONTENT_REMOVE_FOLDER })
 	    ->result;
 }
 
@@ -285,7 +289,7 @@ GUESS_TEST(only_rm_r_takes_a_missing_folder_for_an_empty_one)
 	blocks_fake_give_up();
 	assert_int_equal(
 	    -ETIMEDOUT,
-	    run(f, work_list, (struct content_task){ .node = look_up(f, CONTENT_ROOT, "lost") })
+	    run(f, work_list, (struct job){ .task.node = look_up(f, CONTENT_ROOT, "lost") })
 		->result);
 	assert_int_equal(-ETIMEDOUT, remove_folder(f, OTHER_THREAD, CONTENT_ROOT, "lost"));
 	assert_int_equal(0, remove_folder(f, RM_THREAD, CONTENT_ROOT, "lost"));
@@ -296,14 +300,14 @@ GUESS_TEST(after_one_timeout_a_program_waits_only_a_moment_for_other_entries)
 	const struct link entries[] = { { "b", add_file("b", BLOCKS_FAKE_NOWHERE), 9 },
 					{ "a", add_file("a", BLOCKS_FAKE_NOWHERE), 9 } };
 	const struct cid site = add_folder(entries, 2, BLOCKS_FAKE_HERE);
-	struct content_task lookup = { .name = "a" };
+	struct job lookup = { .task.name = "a" };
 
 	pin(f, &site, "site", 1700000000);
-	lookup.node = look_up(f, CONTENT_ROOT, "site");
+	lookup.task.node = look_up(f, CONTENT_ROOT, "site");
 	blocks_fake_give_up();
-	assert_int_equal(-ETIMEDOUT, run(f, content_lookup, lookup)->result);
+	assert_int_equal(-ETIMEDOUT, run(f, work_lookup, lookup)->result);
 	blocks_fake_hang(false);
-	lookup.name = "b";
-	assert_int_equal(-ETIMEDOUT, run(f, content_lookup, lookup)->result);
+	lookup.task.name = "b";
+	assert_int_equal(-ETIMEDOUT, run(f, work_lookup, lookup)->result);
 	assert_int_equal(1, blocks_fake_waiting());
 }

@@ -1,0 +1,185 @@
+/*
+ * The file system operations on files/. tree.c implements those that read, edit.c those that change
+ * the tree, and sync.c implements content_fsync.
+ *
+ * An operation acts on the target of its task: task->node, or the entry task->name of that folder.
+ * A node is a file, folder or symbolic link that is identified by a number, and stays in memory
+ * while a front end holds references to it.
+ *
+ * Unless its comment says otherwise, each operation returns one of these results:
+ *
+ *   0               success;
+ *   CONTENT_WAIT    the task will run again, and must then repeat the call with the same arguments;
+ *   -ETIMEDOUT      no reachable IPFS node has the content, or Kubo hangs;
+ *   -ECONNREFUSED   (or another network error) Kubo does not run;
+ *   -ESTALE         the node is outdated, and its name must be looked up again;
+ *   -EINTR          task->interrupted is set;
+ *   -ESHUTDOWN      the peer is stopping;
+ *   another -errno  as for the corresponding system call. task->error may explain any error.
+ *
+ * Threads: call the operations from the run callback of a task (task.h).
+ * Ownership: arguments are borrowed for the duration of the call.
+ */
+#pragma once
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "content/content.h"
+#include "content/task.h"
+
+/* An open file or folder. It is valid until content_close. */
+struct content_open;
+
+/* The seconds for which the kernel may cache an answer. */
+#define CONTENT_TTL_LONG_S 86400.0 /* for leased names, and attributes that cannot change */
+#define CONTENT_TTL_SHORT_S 1.0    /* for names and attributes that another peer can change */
+#define CONTENT_TTL_GUESS_S 0.1    /* for guessed attributes: just long enough for one `ls -l` */
+#define CONTENT_TTL_BURST_S 0.01   /* for top-level names: one lookup serves a burst of paths */
+
+/* The attributes of a node, and how long the kernel may cache them. */
+struct content_node {
+	struct stat st;        /* has no owner or group; st_ino is the number of the node */
+	uint64_t shown_number; /* the inode number to report to the calling program */
+	/* The seconds for which the kernel may cache the name and the attributes. */
+	double name_timeout, attr_timeout;
+	bool provisional; /* The type or size is a guess, because the first block is missing. */
+	bool versions;    /* The node is a folder NAME~versions. */
+	bool written;     /* A program has the file open for writing. */
+	/* The last guest (task_caller.is_guest) who created the node or set its mode; 0 if there is
+	 * none. It is remembered only while the node is in memory. */
+	uid_t guest;
+};
+
+/* Returns @mode with the owner's permissions added for the group. Owners are not stored, so guests
+ * need this to keep access to the files that they create. */
+static inline mode_t content_guest_mode(mode_t mode)
+{
+	return mode | (mode & S_IRWXU) >> 3;
+}
+
+/* ---- names and attributes ---- */
+
+/* Looks up the task's entry, and adds one reference to its node. @may_lease allows a long cache
+ * timeout (leases.h), and requires that the kernel supports content_options.expire_name. */
+int content_lookup(struct content_task *task, bool may_lease, struct content_node *ret);
+
+/* Drops @count references to the node with this @number. An unknown number is ignored. */
+void content_forget(struct content *content, uint64_t number, uint64_t count);
+
+/* Gets the current attributes of the task's node. */
+int content_attr(struct content_task *task, struct content_node *ret);
+
+/* Replaces the contents of @target by the NUL-terminated target of the task's symbolic link. */
+int content_readlink(struct content_task *task, struct buf *target);
+
+/* Appends the NUL-terminated path of the task's target below files/, such as "/site/index.html",
+ * for use in messages. Returns 0, or -ENOMEM. */
+int content_path(const struct content_task *task, struct buf *out);
+
+/* ---- reading files and folders ---- */
+
+/* The result of content_open_file. */
+struct content_opened {
+	struct content_open *open;
+	bool uncached; /* The kernel must not cache the bytes of this file. */
+	/* All bytes of a small file, which can be put into the kernel's page cache to save a read
+	 * request; otherwise empty. The caller frees the buffer. */
+	struct buf preload;
+};
+
+/* Opens the task's file with the @flags of open(2). If the caller is sync(1), or the file is
+ * NAME~stored, first waits until the cluster has the changes of the top-level name. */
+int content_open_file(struct content_task *task, int flags, struct content_opened *ret);
+
+/* Opens the task's folder, without reading its entries. If the caller is sync(1), first waits until
+ * the cluster has the changes of the top-level name. */
+int content_open_folder(struct content_task *task, struct content_open **ret);
+
+/* Closes and frees an open file or folder. Always returns 0. */
+int content_close(struct content_task *task, struct content_open *open);
+
+/* Returns whether the file was opened for writing. It may be called outside of a task. */
+bool content_open_writes(const struct content_open *open);
+
+/* Replaces the contents of @out by @size bytes of the file at @offset, or fewer at its end. */
+int content_read(struct content_task *task, struct content_open *open, uint64_t offset, size_t size,
+		 struct buf *out);
+
+/* Loads all entries of an open folder for content_entry, unless they are loaded. @first is the
+ * index of the first entry that the caller wants; 0 reloads the folder, as rewinddir(3) needs. */
+int content_list(struct content_task *task, struct content_open *open, uint64_t first);
+
+/* Gets the name and the type (S_IFMT bits, or 0 if unknown) of an entry that content_list has
+ * loaded. The indexes 0 and 1 are "." and "..". Returns false if @index is beyond the last entry.
+ */
+bool content_entry(const struct content_open *open, uint64_t index, char name[NAME_MAX + 1],
+		   mode_t *ret_type);
+
+/* The largest number of folder entries that one request of the kernel gets. */
+#define CONTENT_PAGE 128
+
+/* Fetches the first blocks of CONTENT_PAGE listed pins in parallel, starting at the index @first,
+ * because a program is about to look them up. Does nothing in folders other than the root. */
+int content_expect(struct content_task *task, struct content_open *open, uint64_t first);
+
+/* ---- changes: each is committed to the overlay, and stored in the cluster later ---- */
+
+/* Creates the task's entry as a file, folder or symbolic link, as the type in @mode says, and adds
+ * one reference to its node. @link_target is NULL except for a symbolic link. */
+int content_make(struct content_task *task, mode_t mode, const char *link_target,
+		 struct content_node *ret);
+
+/* Creates the task's entry as a file, adds one reference to its node, and opens the file with the
+ * @flags of open(2). */
+int content_create(struct content_task *task, mode_t mode, int flags, struct content_node *ret,
+		   struct content_open **ret_open);
+
+/* Writes all @size bytes at @offset: overlay_write appends them to the redo log, without a sync. If
+ * the disk or the memory is full, waits as long as storing a version can make room. */
+int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
+		  const void *data, size_t size);
+
+/* Extends the file or zeroes a range of it, as fallocate(2) does with the FALLOC_FL_* @flags. */
+int content_allocate(struct content_task *task, struct content_open *open, int flags,
+		     uint64_t offset, uint64_t size);
+
+/* Implements link(2): creates the task's entry as an independent copy of @source_node, without
+ * copying bytes, and adds one reference to the copy. The source is a file, or a folder of an
+ * earlier version. */
+int content_link(struct content_task *task, uint64_t source_node, struct content_node *ret);
+
+/* The kind of entry that content_remove is to remove. */
+enum content_removal {
+	CONTENT_REMOVE_FILE,   /* a file or symbolic link, as with unlink(2) */
+	CONTENT_REMOVE_FOLDER, /* an empty folder, as with rmdir(2) */
+	/* A folder with all its stored entries. Entries in the overlay must be removed first. */
+	CONTENT_REMOVE_STORED_TREE,
+};
+
+/* Removes the task's entry. In a folder NAME~versions, this unpins an earlier version. */
+int content_remove(struct content_task *task, enum content_removal kind);
+
+/* Moves the task's entry to @to_name in the folder @to_folder, with the @flags of renameat2(2). */
+int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
+		   unsigned flags);
+
+/* The attributes that content_set_attr changes. Each value counts only if its flag is set. */
+struct content_new_attr {
+	bool has_size, has_mode, has_mtime;
+	uint64_t size;
+	mode_t mode;
+	struct timespec mtime;     /* tv_nsec may be UTIME_NOW */
+	struct content_open *open; /* the open file of an ftruncate(2); otherwise NULL */
+};
+
+/* Changes attributes of the task's node, and gets all its attributes after the change. */
+int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
+		     struct content_node *ret);
+
+/* Tells the overlay that a program has closed one descriptor of the open file. */
+int content_flush_file(struct content_task *task, struct content_open *open);
+
+/* Waits until all changes are on the local disk. If sync(1) has opened @open, and storing the
+ * changes in the cluster failed during that open, returns that error instead. */
+int content_fsync(struct content_task *task, struct content_open *open);

@@ -1,0 +1,128 @@
+/*
+ * A task is one request of a front end for files/, such as a lookup or a write. The front end
+ * embeds a struct content_task in its own request, beside the arguments, and passes the task to
+ * content_post. The task's run callback then calls an operation of content/operations.h.
+ *
+ * A task never blocks on the network. An operation that needs a block, a disk sync or a stored
+ * version puts the task on a wait list and returns CONTENT_WAIT. The run callback returns that
+ * value, and is called again from its beginning later. Each of these calls is a "run".
+ *
+ * Threads: any thread can run a task, and holds content.lock meanwhile, so runs never overlap.
+ * Ownership: the front end owns the task, and keeps it valid until the end callback is called.
+ */
+#pragma once
+
+#include <sys/types.h>
+
+#include "types/cid.h"
+#include "util/buf.h"
+#include "util/err.h"
+#include "util/list.h"
+#include "util/mbox.h"
+
+/* The result of a function that cannot finish yet, and has arranged for the task to run again. */
+#define CONTENT_WAIT 1
+
+struct block;
+struct change_caller;
+struct content;
+struct content_task;
+struct listing;
+struct reading;
+struct unpin;
+
+/* The user and the program on whose behalf a task runs. */
+struct task_caller {
+	pid_t thread; /* thread ID of the calling program; 0 if it is unknown */
+	uid_t uid;
+	bool is_guest; /* The user is neither root nor the user who runs pinfs. */
+	/* The identity of a client (client.h) for the audit log; NULL for a kernel request. */
+	const struct change_caller *client;
+
+	/* The following facts cost system calls, so they are callbacks. Each may be NULL. */
+
+	/* Writes the name of the calling program to @out, which has room for @cap bytes. */
+	void (*get_program)(struct content_task *task, char *out, size_t cap);
+	/* Returns whether the calling program is `rm`. */
+	bool (*is_rm)(struct content_task *task);
+	/* Returns whether the calling program is `rm -r`. */
+	bool (*removes_trees)(struct content_task *task);
+};
+
+/* The state that content/ collects during one run of a task. It is zeroed before each run. */
+struct task_run {
+	/* A bulk request (bulk.h) is fetching the folder, so the run requests no single blocks. */
+	bool awaits_bulk;
+	/* The first and the last block that the run has found missing; NULL if there was none. */
+	struct block *first_awaited, *last_awaited;
+	/* Identifies the version that the run reads, if Kubo has only a part of that version
+	 * (named_pin.incomplete). Otherwise it is 0. */
+	uint64_t incomplete_version;
+};
+
+/* The state that content/ keeps from one run of a task to the next. */
+struct task_progress {
+	/* The target folder of a rename, or the source of a link; otherwise 0. Like
+	 * content_task.node, the kernel keeps this node locked while the task waits. */
+	uint64_t second_node;
+	/* The task waits only CONTENT_MOMENT_MS for a block, in place of CONTENT_TIMEOUT_MS. */
+	bool has_short_timeout;
+	/* A failed wait of this task was already charged to the caller's budget (guess.h). */
+	bool has_counted_wait;
+	bool has_listed;       /* The task has called content_list. */
+	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
+	bool removes_stored;   /* The task removes a folder with CONTENT_REMOVE_STORED_TREE. */
+	/* The task waits until the cluster has all changes before this sequence number of the redo
+	 * log. It is 0 until such a wait begins. */
+	uint64_t cluster_seq;
+	/* The task waits until the redo log is on disk up to this sequence number. It is 0 until
+	 * such a wait begins. */
+	uint64_t disk_seq;
+
+	/* The following objects are allocated on demand, and freed when the task ends. */
+
+	struct listing *listing; /* the entries read so far to check that a folder is empty */
+	struct reading *reading; /* the bytes that a read has collected so far */
+	struct unpin *unpin;     /* the request that unpins an earlier version (earlier.c) */
+};
+
+struct content_task {
+	/* ---- set by the front end, which zeroes all other fields ---- */
+
+	/* Performs the operation. Returns CONTENT_WAIT, or any other value to end the task. */
+	int (*run)(struct content_task *task);
+	/* Is called once, after the last run. It may free the task. */
+	void (*end)(struct content_task *task);
+	struct task_caller caller;
+	/* The target of the task is the entry @name of the folder @node, or @node itself if @name
+	 * is empty. */
+	uint64_t node;
+	const char *name;
+	/* The task writes to the disk, or must run after the tasks that do. */
+	bool changes;
+	/* The posting thread can afford to wait for the disk, so content_post may run the task
+	 * directly although @changes is set. */
+	bool changes_at_once;
+	/* The task calls content_close. Programs do not wait for a close, so if @changes is set
+	 * too, no task that is posted later may run before this one. */
+	bool closes;
+	/* The run callback sets this to cancel the task: the operation then returns -EINTR instead
+	 * of waiting. A task that waits for blocks or versions runs at least every 100 ms. */
+	bool interrupted;
+
+	/* ---- set by content/ ---- */
+
+	struct content *content;
+	/* The reason for a failure. It is valid only if its code equals the operation's result. */
+	struct err error;
+	/* The cause of -ETIMEDOUT is that Kubo does not answer, not that content is missing. */
+	bool kubo_hangs;
+
+	/* ---- private to content/ ---- */
+
+	struct mbox_msg msg; /* passes the task to the content thread */
+	struct list link;    /* entry in a wait list */
+	int64_t began_ms;    /* monotonic time at which the task was posted */
+	struct task_run this_run;
+	struct task_progress progress;
+};

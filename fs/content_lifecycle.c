@@ -1,0 +1,71 @@
+/* Starts and stops content/ with the mount, and passes events of the peer to it. Loop thread. */
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/versions/versions.h"
+#include "content/content.h"
+#include "fs/internal.h"
+#include "fs/requests.h"
+#include "util/clock.h"
+
+/* For a stop to store what is pending. The rest of it needs some of its ten seconds, too. */
+#define FLUSH_MS 4000
+
+static void expire_name(void *fs, uint64_t folder, const char *name)
+{
+	requests_expire_name(fs, node_id(KIND_CONTENT, folder), name);
+}
+
+int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
+{
+	const struct cluster_options *opt = cluster_options(fs->cluster);
+	struct content_options content = { .store = fs->store, .expire_name = expire_name };
+	int r;
+
+	if (opt->kubo)
+		content.kubo = opt->kubo_config;
+	if (opt->kubo && !fs->opt.read_only)
+		content.data_folder = opt->data_folder;
+	files_cluster(fs, &content.cluster);
+	r = content_new(&content, &fs->content, e);
+	if (r == 0)
+		*ret = fs->content;
+	return r;
+}
+
+/* The peer has the last answer, so that health/problems and the metrics never wait for content/. */
+void files_tick(struct fs *fs)
+{
+	struct buf problems = BUF_INIT(0);
+	int names = content_problems(fs->content, &problems);
+
+	if (names >= 0)
+		versions_set_unstored(fs->cluster, (uint64_t)names, &problems);
+	buf_deinit(&problems);
+	if (!atomic_load(&fs->frozen))
+		content_start_merges(fs->content);
+}
+
+bool fs_flush(struct fs *fs)
+{
+	if (fs->running && !store_broken(fs->store) && clock_mono_ms() < fs->frozen_ms + FLUSH_MS &&
+	    (!content_flush(fs->content, fs->frozen_ms) || versions_are_being_shared(fs->cluster)))
+		return false;
+	atomic_store(&fs->flushed, true);
+	return true;
+}
+
+void files_note_pinset(struct fs *fs)
+{
+	content_note_pinset(fs->content);
+}
+
+void files_end_waits(struct fs *fs)
+{
+	content_stop(fs->content);
+}
+
+void files_stop(struct fs *fs)
+{
+	content_free(fs->content);
+	fs->content = NULL;
+}

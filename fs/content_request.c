@@ -1,0 +1,146 @@
+#include "fs/content_request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/caller.h"
+#include "fs/content_rights.h"
+#include "fs/dispatch.h"
+#include "util/container.h"
+
+_Static_assert(CONTENT_ROOT == 1 && CONTENT_NODE_BITS == NODE_KIND_SHIFT,
+	       "FILES_ROOT is the root of content/");
+
+uint64_t content_request_node(fuse_ino_t ino)
+{
+	return ino & (((uint64_t)1 << CONTENT_NODE_BITS) - 1);
+}
+
+/* Returns false for the errors that programs expect, and that need no explanation in `why`. */
+static bool needs_reason(int r)
+{
+	static const int all[] = { ENOENT, ESTALE, EINTR, ENOTDIR, EINVAL, EEXIST, ENOTEMPTY };
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		if (r == -all[i])
+			return false;
+	return true;
+}
+
+static void explain(struct content_request *request, int r)
+{
+	/* task.error can be left over from an earlier run of the task. */
+	const char *reason = request->task.error.code == r ? request->task.error.msg : strerror(-r);
+	struct buf path = BUF_INIT(0);
+	struct cluster_who who;
+
+	call_who(request->req, &who);
+	if (buf_str(&path, "files") == 0 && content_path(&request->task, &path) == 0) {
+		if (r == -EPERM) /* a refused change is in the audit, as for pins/ */
+			fs_record(request->fs, &who, (const char *)path.data, r, reason);
+		else
+			why_add(request->fs->why, who.uid, who.program, (const char *)path.data, r,
+				reason);
+	}
+	buf_deinit(&path);
+}
+
+static int run(struct content_task *t)
+{
+	struct content_request *request = container_of(t, struct content_request, task);
+	int r;
+
+	t->interrupted = fuse_req_interrupted(request->req) &&
+			 caller_is_stopping(fuse_req_ctx(request->req)->pid);
+	r = request->serve(request);
+	if (r < 0) {
+		if (needs_reason(r))
+			explain(request, r);
+		fuse_reply_err(request->req, -r);
+	}
+	return r;
+}
+
+static void end(struct content_task *t)
+{
+	struct content_request *request = container_of(t, struct content_request, task);
+
+	buf_deinit(&request->reply);
+	free(request);
+}
+
+static void program_of(struct content_task *t, char *out, size_t cap)
+{
+	caller_program(t->caller.thread, out, cap);
+}
+
+static bool is_rm(struct content_task *t)
+{
+	char program[32];
+
+	program_of(t, program, sizeof(program));
+	return strcmp(program, "rm") == 0;
+}
+
+static bool removes_trees(struct content_task *t)
+{
+	return is_rm(t) && caller_is_recursive(t->caller.thread);
+}
+
+static int may_change(fuse_req_t req, uint64_t ino, const char *name)
+{
+	CALL(req, ino);
+	int r;
+
+	call_set_path(&c, fixed_id(FIXED_FILES_LINK), name);
+	r = call_may_change(&c);
+	if (r == 0)
+		r = content_rights_check(&c);
+	call_end(&c);
+	return r;
+}
+
+struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino_t ino,
+							const char *name, const char **string,
+							enum content_access access,
+							content_request_serve serve)
+{
+	const size_t name_bytes = strlen(name) + 1;
+	const size_t string_bytes = string ? strlen(*string) + 1 : 0;
+	struct content_request *request = calloc(1, sizeof(*request) + name_bytes + string_bytes);
+	int r = request ? 0 : -ENOMEM;
+
+	if (request && access == ACCESS_CHANGE)
+		r = may_change(req, ino, name);
+	if (r < 0) {
+		free(request);
+		fuse_reply_err(req, -r);
+		return NULL;
+	}
+	request->fs = fuse_req_userdata(req);
+	request->req = req;
+	request->serve = serve;
+	request->task.run = run;
+	request->task.end = end;
+	request->task.caller = (struct task_caller){
+		.thread = fuse_req_ctx(req)->pid,
+		.uid = fuse_req_ctx(req)->uid,
+		.is_guest = content_rights_is_guest(request->fs, req),
+		.get_program = program_of,
+		.is_rm = is_rm,
+		.removes_trees = removes_trees,
+	};
+	request->task.changes = access != ACCESS_READ;
+	request->task.node = content_request_node(ino);
+	request->task.name = memcpy(request->strings, name, name_bytes);
+	if (string)
+		*string = memcpy(request->strings + name_bytes, *string, string_bytes);
+	return request;
+}
+
+struct content_request *content_request_new(fuse_req_t req, fuse_ino_t ino, const char *name,
+					    enum content_access access, content_request_serve serve)
+{
+	return content_request_new_with_string(req, ino, name, NULL, access, serve);
+}

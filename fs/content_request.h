@@ -1,0 +1,101 @@
+/*
+ * A kernel request for a node below files/, wrapped in a task of content/ (content/task.h). This
+ * module does what all such requests share: it checks the right to change files, identifies the
+ * caller, answers errors, and records their reasons in the file `why`.
+ *
+ * Threads: the FUSE thread creates a request. Whichever thread runs the task answers the kernel.
+ * Ownership: a posted request frees itself when its task ends.
+ */
+#pragma once
+
+#include "content/operations.h"
+#include "fs/internal.h"
+
+/* How a request uses files/. This decides which rights it needs, and on which thread it may run. */
+enum content_access {
+	ACCESS_READ,   /* It changes nothing. */
+	ACCESS_WRITE,  /* It writes or syncs an open file, whose open has checked the rights. */
+	ACCESS_CHANGE, /* It makes another change, which needs the right to change pins. */
+};
+
+struct content_request;
+
+/* Performs the operation of a request, and answers the kernel if it succeeds. Returns 0 after that
+ * answer, CONTENT_WAIT to be called again, or -errno, which is then sent to the kernel. */
+typedef int (*content_request_serve)(struct content_request *request);
+
+struct content_request {
+	struct content_task task;
+	struct fs *fs;
+	fuse_req_t req;
+	content_request_serve serve;
+	struct content_open *open; /* the open file or folder that the request uses, or NULL */
+	struct buf reply;          /* the bytes for the answer to a read, readdir or readlink */
+	/* The arguments of the operation. Only the member with the operation's name is valid. */
+	union {
+		struct {
+			bool may_lease;
+		} lookup;
+		struct {
+			uint64_t count;
+		} forget;
+		struct content_new_attr setattr;
+		struct {
+			int flags;
+		} open;
+		struct {
+			mode_t mode;
+			int flags;
+		} create;
+		struct {
+			uint64_t offset;
+			size_t size;
+		} read;
+		struct {
+			uint64_t offset;
+			struct buf data;
+		} write;
+		struct {
+			int flags;
+			uint64_t offset, size;
+		} fallocate;
+		struct {
+			uint64_t first_entry;
+			size_t max_bytes;
+			bool with_attributes;
+		} readdir;
+		struct {
+			mode_t mode;
+			const char *link_target;
+		} make; /* mkdir, mknod and symlink */
+		struct {
+			enum content_removal kind;
+		} remove; /* unlink and rmdir */
+		struct {
+			uint64_t source_node;
+		} link;
+		struct {
+			uint64_t to_folder;
+			const char *to_name;
+			unsigned flags;
+		} rename;
+	} args;
+	char strings[]; /* storage for task.name, and for the string in @args */
+};
+
+/* Returns the number by which content/ knows the FUSE node @ino. */
+uint64_t content_request_node(fuse_ino_t ino);
+
+/* Creates the request for the entry @name of the folder @ino, or for @ino itself if @name is "".
+ * The caller sets the arguments, and passes the task to requests_post_task. Returns NULL, after it
+ * has answered the kernel, if the change is not allowed or memory is lacking. */
+struct content_request *content_request_new(fuse_req_t req, fuse_ino_t ino, const char *name,
+					    enum content_access access,
+					    content_request_serve serve);
+
+/* Creates a request as content_request_new does, for an operation with a second string argument.
+ * Copies *@string into the request, and points *@string to that copy. */
+struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino_t ino,
+							const char *name, const char **string,
+							enum content_access access,
+							content_request_serve serve);
