@@ -263,7 +263,6 @@ int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret)
 	b->due_ms = UINT64_MAX;
 	list_init(&b->peers);
 	list_init(&b->wants);
-	ledger_init(b);
 	*ret = b;
 	return 0;
 }
@@ -279,5 +278,6 @@ void bitswap_free(struct bitswap *b)
 		bpeer_free(b, p);
 	}
 	wants_free(b);
+	hash_table_deinit(&b->demands);
 	free(b);
 }

@@ -6,9 +6,8 @@
 
 #include "net/bitswap/bitswap.h"
 #include "net/bitswap/bitswap_message.h"
+#include "util/hash_table.h"
 #include "util/list.h"
-
-#define DEMAND_BUCKETS 4096
 
 struct bpeer {
 	struct list item; /* in bitswap->peers */
@@ -59,8 +58,7 @@ struct bitswap {
 	uint64_t bits;       /* of all wants */
 	struct bpeer *giver; /* the peer that sent the last block */
 
-	struct list demand_buckets[DEMAND_BUCKETS];
-	size_t n_demands;
+	struct hash_table demands; /* the wants of all peers, by CID */
 	struct bitswap_counts counts;
 };
 
@@ -84,7 +82,6 @@ int wants_write(const struct bitswap *b, const struct bpeer *p, struct buf *want
 void wants_sent(struct bitswap *b, struct bpeer *p);
 
 /* bitswap_ledger.c */
-void ledger_init(struct bitswap *b);
 void ledger_apply(struct bitswap *b, struct bpeer *p, const struct bitswap_entry *en);
 void ledger_clear(struct bitswap *b, struct bpeer *p); /* removes all its wants */
 void ledger_have(struct bitswap *b, const struct cid *cid);

@@ -23,8 +23,8 @@ enum answer {
 };
 
 struct demand {
-	struct list bucket; /* by CID, of all peers */
-	struct list item;   /* in peer->due or peer->waiting */
+	struct hash_link by_cid; /* in bitswap->demands */
+	struct list item;        /* in peer->due or peer->waiting */
 	struct bpeer *peer;
 	bool due, want_have, send_dont_have;
 	enum answer answer; /* in the message being written */
@@ -35,145 +35,140 @@ struct demand {
 
 /* ---- demands ---- */
 
-static struct list *bucket_of(struct bitswap *b, const struct cid *cid)
+static uint64_t hash_of(const struct cid *cid)
 {
-	return &b->demand_buckets[hash_short(cid->bytes, cid->len) % DEMAND_BUCKETS];
+	return hash_short(cid->bytes, cid->len);
 }
 
-static bool is_of(const struct demand *d, const struct cid *cid)
+static bool has_cid(const struct demand *demand, const struct cid *cid)
 {
-	return d->len == cid->len && memcmp(d->cid, cid->bytes, d->len) == 0;
+	return demand->len == cid->len && memcmp(demand->cid, cid->bytes, demand->len) == 0;
 }
 
-static struct demand *bitswap_ledger_find(struct bitswap *b, const struct bpeer *p,
-					  const struct cid *cid)
+static struct demand *demand_find(struct bitswap *bitswap, const struct bpeer *peer,
+				  const struct cid *cid)
 {
-	struct list *bucket = bucket_of(b, cid);
-
-	list_each_entry (struct demand, d, bucket, bucket)
-		if (d->peer == p && is_of(d, cid))
-			return d;
+	hash_table_each_match (struct demand, demand, &bitswap->demands, hash_of(cid), by_cid)
+		if (demand->peer == peer && has_cid(demand, cid))
+			return demand;
 	return NULL;
 }
 
-static void demand_free(struct bitswap *b, struct demand *d)
+static void demand_free(struct bitswap *bitswap, struct demand *demand)
 {
-	list_del(&d->bucket);
-	list_del(&d->item);
-	assert(d->peer->n_demands > 0 && b->n_demands > 0);
-	d->peer->n_demands--;
-	b->n_demands--;
-	free(d);
+	hash_table_remove(&bitswap->demands, &demand->by_cid);
+	list_del(&demand->item);
+	assert(demand->peer->n_demands > 0);
+	demand->peer->n_demands--;
+	free(demand);
 }
 
 /* Peers give their wants descending priorities, which is the order in which they arrive. */
-static void make_due(struct bitswap *b, struct demand *d)
+static void make_due(struct bitswap *bitswap, struct demand *demand)
 {
-	list_del(&d->item);
-	list_add_tail(&d->peer->due, &d->item);
-	d->due = true;
-	bpeer_mark_pending(b, d->peer);
+	list_del(&demand->item);
+	list_add_tail(&demand->peer->due, &demand->item);
+	demand->due = true;
+	bpeer_mark_pending(bitswap, demand->peer);
 }
 
-static void set_waiting(struct demand *d)
+static void set_waiting(struct demand *demand)
 {
-	list_del(&d->item);
-	list_add_tail(&d->peer->waiting, &d->item);
-	d->due = false;
+	list_del(&demand->item);
+	list_add_tail(&demand->peer->waiting, &demand->item);
+	demand->due = false;
 }
 
 /* ---- limits ---- */
 
 /* Drops the oldest demand that waits for a block, else the last one that is due. */
-static void make_room(struct bitswap *b, struct bpeer *p)
+static void make_room(struct bitswap *bitswap, struct bpeer *peer)
 {
-	struct bpeer *most = p;
+	struct bpeer *most = peer;
 
-	if (p->n_demands < BITSWAP_PEER_WANTS_MAX && b->n_demands < BITSWAP_DEMANDS_MAX)
+	if (peer->n_demands < BITSWAP_PEER_WANTS_MAX && bitswap->demands.n < BITSWAP_DEMANDS_MAX)
 		return;
-	if (p->n_demands < BITSWAP_PEER_WANTS_MAX)
-		list_each_entry (struct bpeer, other, &b->peers, item)
+	if (peer->n_demands < BITSWAP_PEER_WANTS_MAX)
+		list_each_entry (struct bpeer, other, &bitswap->peers, item)
 			if (other->n_demands > most->n_demands)
 				most = other;
-	demand_free(b,
+	demand_free(bitswap,
 		    container_of(list_empty(&most->waiting) ? most->due.prev : most->waiting.next,
 				 struct demand, item));
 }
 
-static struct demand *bitswap_ledger_make(struct bitswap *b, struct bpeer *p,
-					  const struct bitswap_entry *en)
+static struct demand *demand_new(struct bitswap *bitswap, struct bpeer *peer,
+				 const struct bitswap_entry *entry)
 {
-	struct demand *d = calloc(1, sizeof(*d) + en->cid.len);
+	struct demand *demand = calloc(1, sizeof(*demand) + entry->cid.len);
 
-	if (!d)
+	if (!demand)
 		return NULL;
-	make_room(b, p);
-	d->peer = p;
-	d->want_have = true;
-	d->len = en->cid.len;
-	memcpy(d->cid, en->cid.bytes, d->len);
-	list_init(&d->item);
-	list_add_tail(bucket_of(b, &en->cid), &d->bucket);
-	p->n_demands++;
-	b->n_demands++;
-	return d;
+	make_room(bitswap, peer);
+	demand->peer = peer;
+	demand->want_have = true;
+	demand->len = entry->cid.len;
+	memcpy(demand->cid, entry->cid.bytes, demand->len);
+	list_init(&demand->item);
+	hash_table_add(&bitswap->demands, &demand->by_cid, hash_of(&entry->cid));
+	peer->n_demands++;
+	return demand;
 }
 
-void ledger_apply(struct bitswap *b, struct bpeer *p, const struct bitswap_entry *en)
+void ledger_apply(struct bitswap *bitswap, struct bpeer *peer, const struct bitswap_entry *entry)
 {
-	struct demand *d = bitswap_ledger_find(b, p, &en->cid);
+	struct demand *demand = demand_find(bitswap, peer, &entry->cid);
 
-	if (en->cancel) {
-		if (d)
-			demand_free(b, d);
+	if (entry->cancel) {
+		if (demand)
+			demand_free(bitswap, demand);
 		return;
 	}
-	if (!d)
-		d = bitswap_ledger_make(b, p, en);
-	if (!d)
+	if (!demand)
+		demand = demand_new(bitswap, peer, entry);
+	if (!demand)
 		return;
 	/* A want-block is not downgraded to want-have. */
-	d->want_have = d->want_have && en->want_have;
-	d->send_dont_have = en->send_dont_have;
-	if (!d->due)
-		make_due(b, d);
+	demand->want_have = demand->want_have && entry->want_have;
+	demand->send_dont_have = entry->send_dont_have;
+	if (!demand->due)
+		make_due(bitswap, demand);
 }
 
-void ledger_clear(struct bitswap *b, struct bpeer *p)
+void ledger_clear(struct bitswap *bitswap, struct bpeer *peer)
 {
-	while (!list_empty(&p->due))
-		demand_free(b, container_of(p->due.next, struct demand, item));
-	while (!list_empty(&p->waiting))
-		demand_free(b, container_of(p->waiting.next, struct demand, item));
+	while (!list_empty(&peer->due))
+		demand_free(bitswap, container_of(peer->due.next, struct demand, item));
+	while (!list_empty(&peer->waiting))
+		demand_free(bitswap, container_of(peer->waiting.next, struct demand, item));
 }
 
-void ledger_have(struct bitswap *b, const struct cid *cid)
+void ledger_have(struct bitswap *bitswap, const struct cid *cid)
 {
-	struct list *bucket = bucket_of(b, cid);
-
-	list_each_entry (struct demand, d, bucket, bucket)
-		if (!d->due && is_of(d, cid))
-			make_due(b, d);
+	hash_table_each_match (struct demand, demand, &bitswap->demands, hash_of(cid), by_cid)
+		if (!demand->due && has_cid(demand, cid))
+			make_due(bitswap, demand);
 }
 
 /* ---- answers ---- */
 
-static enum answer missing_answer(const struct demand *d)
+static enum answer missing_answer(const struct demand *demand)
 {
-	return d->send_dont_have ? ANSWER_DONT_HAVE : ANSWER_NONE;
+	return demand->send_dont_have ? ANSWER_DONT_HAVE : ANSWER_NONE;
 }
 
-static enum answer bitswap_ledger_choose(const struct bitswap *b, const struct cid *cid,
-					 struct demand *d)
+static enum answer choose_answer(const struct bitswap *bitswap, const struct cid *cid,
+				 struct demand *demand)
 {
-	d->size = 0;
-	if (b->cfg.get(b->cfg.arg, cid, NULL, &d->size) != 1 || d->size > BITSWAP_BLOCK_MAX)
-		return missing_answer(d);
-	return d->want_have && d->size > BITSWAP_INLINE_MAX ? ANSWER_HAVE : ANSWER_BLOCK;
+	demand->size = 0;
+	if (bitswap->cfg.get(bitswap->cfg.arg, cid, NULL, &demand->size) != 1 ||
+	    demand->size > BITSWAP_BLOCK_MAX)
+		return missing_answer(demand);
+	return demand->want_have && demand->size > BITSWAP_INLINE_MAX ? ANSWER_HAVE : ANSWER_BLOCK;
 }
 
 /* 1: the block was appended; 0: it could not be read after all; -errno. */
-static int put_block(const struct bitswap *b, const struct cid *cid, size_t size,
+static int put_block(const struct bitswap *bitswap, const struct cid *cid, size_t size,
 		     struct buf *message)
 {
 	size_t before = message->len, begin, got = 0;
@@ -184,74 +179,69 @@ static int put_block(const struct bitswap *b, const struct cid *cid, size_t size
 	if (r < 0)
 		return r;
 	begin = message->len;
-	if (b->cfg.get(b->cfg.arg, cid, message, &got) == 1 && message->len - begin == size)
+	if (bitswap->cfg.get(bitswap->cfg.arg, cid, message, &got) == 1 &&
+	    message->len - begin == size)
 		return 1;
 	message->len = before;
 	return 0;
 }
 
 /* 0: the answer, if any, is in the message; 1: it must go into the next one; -errno. */
-static int bitswap_ledger_answer(const struct bitswap *b, struct demand *d, size_t begin,
-				 struct buf *message)
+static int write_answer(const struct bitswap *bitswap, struct demand *demand, size_t begin,
+			struct buf *message)
 {
 	struct cid cid;
 	size_t cost;
 	int r;
 
-	cid.len = d->len;
-	memcpy(cid.bytes, d->cid, d->len);
-	d->answer = bitswap_ledger_choose(b, &cid, d);
-	cost = d->answer == ANSWER_BLOCK ? d->size : d->len;
+	cid.len = demand->len;
+	memcpy(cid.bytes, demand->cid, demand->len);
+	demand->answer = choose_answer(bitswap, &cid, demand);
+	cost = demand->answer == ANSWER_BLOCK ? demand->size : demand->len;
 	if (message->len > begin && message->len - begin + cost > BITSWAP_REPLY_TARGET)
 		return 1;
-	if (d->answer == ANSWER_BLOCK) {
-		r = put_block(b, &cid, d->size, message);
+	if (demand->answer == ANSWER_BLOCK) {
+		r = put_block(bitswap, &cid, demand->size, message);
 		if (r != 0)
 			return r < 0 ? r : 0;
-		d->answer = missing_answer(d);
+		demand->answer = missing_answer(demand);
 	}
-	if (d->answer == ANSWER_NONE)
+	if (demand->answer == ANSWER_NONE)
 		return 0;
-	return bitswap_put_presence(message, &cid, d->answer == ANSWER_HAVE);
+	return bitswap_put_presence(message, &cid, demand->answer == ANSWER_HAVE);
 }
 
-int ledger_write(struct bitswap *b, struct bpeer *p, struct buf *message)
+int ledger_write(struct bitswap *bitswap, struct bpeer *peer, struct buf *message)
 {
 	const size_t begin = message->len;
 
-	p->n_answered = 0;
-	list_each_entry_safe (struct demand, d, &p->due, item) {
-		int r = bitswap_ledger_answer(b, d, begin, message);
+	peer->n_answered = 0;
+	list_each_entry_safe (struct demand, demand, &peer->due, item) {
+		int r = write_answer(bitswap, demand, begin, message);
 
 		if (r != 0)
 			return r < 0 ? r : 0;
-		if (d->answer == ANSWER_NONE)
-			set_waiting(d);
+		if (demand->answer == ANSWER_NONE)
+			set_waiting(demand);
 		else
-			p->n_answered++;
+			peer->n_answered++;
 	}
 	return 0;
 }
 
-void ledger_sent(struct bitswap *b, struct bpeer *p)
+void ledger_sent(struct bitswap *bitswap, struct bpeer *peer)
 {
-	for (; p->n_answered > 0; p->n_answered--) {
-		struct demand *d = container_of(p->due.next, struct demand, item);
+	for (; peer->n_answered > 0; peer->n_answered--) {
+		struct demand *demand = container_of(peer->due.next, struct demand, item);
 
-		if (d->answer == ANSWER_DONT_HAVE) {
-			set_waiting(d);
+		if (demand->answer == ANSWER_DONT_HAVE) {
+			set_waiting(demand);
 			continue;
 		}
-		if (d->answer == ANSWER_BLOCK) {
-			b->counts.served++;
-			b->counts.served_bytes += d->size;
+		if (demand->answer == ANSWER_BLOCK) {
+			bitswap->counts.served++;
+			bitswap->counts.served_bytes += demand->size;
 		}
-		demand_free(b, d);
+		demand_free(bitswap, demand);
 	}
-}
-
-void ledger_init(struct bitswap *b)
-{
-	for (unsigned i = 0; i < DEMAND_BUCKETS; i++)
-		list_init(&b->demand_buckets[i]);
 }

@@ -57,8 +57,6 @@ int yamux_new(bool dialer, const struct yamux_events *ev, uint64_t now_ms, struc
 	y->deadline = now_ms + YAMUX_KEEPALIVE_MS;
 	list_init(&y->streams);
 	list_init(&y->waiting);
-	for (size_t i = 0; i < YAMUX_BUCKETS; i++)
-		list_init(&y->buckets[i]);
 	buf_init(&y->urgent, (YAMUX_PINGS_MAX + 2) * YAMUX_HEADER);
 	buf_init(&y->out, YAMUX_QUEUE_MAX + YAMUX_CONTROL_MAX);
 	*ret = y;
@@ -71,6 +69,7 @@ void yamux_free(struct yamux *y)
 		return;
 	list_each_entry_safe (struct yamux_stream, s, &y->streams, all)
 		free(s);
+	hash_table_deinit(&y->by_id);
 	buf_deinit(&y->urgent);
 	buf_deinit(&y->out);
 	free(y);

@@ -5,9 +5,8 @@
 #pragma once
 
 #include "net/connection/yamux.h"
+#include "util/hash_table.h"
 #include "util/list.h"
-
-#define YAMUX_BUCKETS 64
 
 enum yamux_type {
 	YAMUX_DATA = 0,
@@ -35,15 +34,17 @@ struct yamux_stream {
 	/* ended in both directions: frames with its id are ignored from now on */
 	bool gone;
 	bool short_credit; /* the last write was cut short for lack of credit */
-	struct list all, bucket;
-	struct list waiting; /* in y->waiting while a write was cut short for lack of room */
+	struct list all;
+	struct hash_link by_id; /* in y->by_id until the stream is @gone */
+	struct list waiting;    /* in y->waiting while a write was cut short for lack of room */
 };
 
 struct yamux {
 	struct yamux_events ev;
 	bool dialer;
 	uint32_t next_id; /* id of the next stream we open; 0: ids are used up */
-	struct list streams, waiting, buckets[YAMUX_BUCKETS];
+	struct list streams, waiting;
+	struct hash_table by_id;     /* the streams that have not ended; the ID is the hash */
 	size_t n_streams, n_inbound; /* not yet released */
 	size_t buffered;             /* unconsumed bytes of all streams */
 

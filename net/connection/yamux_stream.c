@@ -4,91 +4,84 @@
 
 #include "net/connection/yamux_internal.h"
 
-static struct list *bucket_of(struct yamux *y, uint32_t id)
+static bool is_inbound(const struct yamux_stream *stream)
 {
-	/* The ids of one side are all even or all odd. */
-	return &y->buckets[(id / 2) % YAMUX_BUCKETS];
-}
-
-static bool is_inbound(const struct yamux_stream *s)
-{
-	return (s->id % 2 == 1) != s->y->dialer;
+	return (stream->id % 2 == 1) != stream->y->dialer;
 }
 
 struct yamux_stream *yamux_stream_find(struct yamux *y, uint32_t id)
 {
-	struct list *bucket = bucket_of(y, id);
-
-	list_each_entry (struct yamux_stream, s, bucket, bucket)
-		if (s->id == id)
-			return s;
+	hash_table_each_match (struct yamux_stream, stream, &y->by_id, id, by_id)
+		if (stream->id == id)
+			return stream;
 	return NULL;
 }
 
 struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id)
 {
-	struct yamux_stream *s = calloc(1, sizeof(*s));
+	struct yamux_stream *stream = calloc(1, sizeof(*stream));
 
-	if (!s)
+	if (!stream)
 		return NULL;
-	s->y = y;
-	s->id = id;
-	s->send_credit = YAMUX_WINDOW;
-	s->recv_credit = YAMUX_WINDOW;
-	list_init(&s->waiting);
-	list_add_tail(&y->streams, &s->all);
-	list_add_tail(bucket_of(y, id), &s->bucket);
+	stream->y = y;
+	stream->id = id;
+	stream->send_credit = YAMUX_WINDOW;
+	stream->recv_credit = YAMUX_WINDOW;
+	list_init(&stream->waiting);
+	list_add_tail(&y->streams, &stream->all);
+	/* A peer can choose IDs that collide, but only YAMUX_INBOUND_MAX of them. */
+	hash_table_add(&y->by_id, &stream->by_id, id);
 	y->n_streams++;
-	y->n_inbound += is_inbound(s);
-	return s;
+	y->n_inbound += is_inbound(stream);
+	return stream;
 }
 
 /* The stream ended in both directions. Bytes the owner has not consumed still count until it
  * consumes them or releases the stream. */
-static void yamux_stream_forget(struct yamux_stream *s)
+static void yamux_stream_forget(struct yamux_stream *stream)
 {
-	s->gone = true;
-	list_del(&s->bucket);
-	list_del(&s->waiting);
-	if (s->y->current == s)
-		s->y->current = NULL;
+	stream->gone = true;
+	hash_table_remove(&stream->y->by_id, &stream->by_id);
+	list_del(&stream->waiting);
+	if (stream->y->current == stream)
+		stream->y->current = NULL;
 }
 
-static void drop_unconsumed(struct yamux_stream *s)
+static void drop_unconsumed(struct yamux_stream *stream)
 {
-	s->y->buffered -= s->unconsumed;
-	s->unconsumed = 0;
+	stream->y->buffered -= stream->unconsumed;
+	stream->unconsumed = 0;
 }
 
 int yamux_open(struct yamux *y, struct yamux_stream **ret)
 {
-	struct yamux_stream *s;
+	struct yamux_stream *stream;
 
 	if (y->failed)
 		return y->failed;
 	if (y->next_id == 0)
 		return -EMFILE;
-	s = yamux_stream_new(y, y->next_id);
-	if (!s)
+	stream = yamux_stream_new(y, y->next_id);
+	if (!stream)
 		return -ENOMEM;
 	y->next_id = y->next_id > UINT32_MAX - 2 ? 0 : y->next_id + 2;
-	yamux_queue(y, YAMUX_WINDOW_UPDATE, YAMUX_SYN, s->id, 0);
+	yamux_queue(y, YAMUX_WINDOW_UPDATE, YAMUX_SYN, stream->id, 0);
 	if (y->failed) {
-		yamux_stream_release(s);
+		yamux_stream_release(stream);
 		return y->failed;
 	}
-	*ret = s;
+	*ret = stream;
 	return 0;
 }
 
-void yamux_stream_set_arg(struct yamux_stream *s, void *arg)
+void yamux_stream_set_arg(struct yamux_stream *stream, void *arg)
 {
-	s->arg = arg;
+	stream->arg = arg;
 }
 
-void *yamux_stream_arg(const struct yamux_stream *s)
+void *yamux_stream_arg(const struct yamux_stream *stream)
 {
-	return s->arg;
+	return stream->arg;
 }
 
 static size_t min_size(size_t a, size_t b)
@@ -97,13 +90,13 @@ static size_t min_size(size_t a, size_t b)
 }
 
 /* Queues one data frame with as much of @p as credit and room allow; returns the bytes taken. */
-static size_t write_frame(struct yamux_stream *s, const uint8_t *p, size_t n)
+static size_t write_frame(struct yamux_stream *stream, const uint8_t *p, size_t n)
 {
-	struct yamux *y = s->y;
-	struct yamux_frame f = { .type = YAMUX_DATA, .id = s->id };
+	struct yamux *y = stream->y;
+	struct yamux_frame f = { .type = YAMUX_DATA, .id = stream->id };
 	uint8_t head[YAMUX_HEADER];
 
-	n = min_size(min_size(n, s->send_credit), min_size(yamux_room(y), YAMUX_FRAME_MAX));
+	n = min_size(min_size(n, stream->send_credit), min_size(yamux_room(y), YAMUX_FRAME_MAX));
 	if (n == 0)
 		return 0;
 	f.length = (uint32_t)n;
@@ -114,73 +107,73 @@ static size_t write_frame(struct yamux_stream *s, const uint8_t *p, size_t n)
 	}
 	buf_append(&y->out, head, YAMUX_HEADER);
 	buf_append(&y->out, p, n);
-	s->send_credit -= f.length;
+	stream->send_credit -= f.length;
 	return n;
 }
 
-size_t yamux_write(struct yamux_stream *s, const void *p, size_t n)
+size_t yamux_write(struct yamux_stream *stream, const void *p, size_t n)
 {
-	struct yamux *y = s->y;
+	struct yamux *y = stream->y;
 	size_t done = 0, took = 1;
 
-	if (s->gone || s->sent_fin)
+	if (stream->gone || stream->sent_fin)
 		return 0;
 	while (done < n && took > 0 && !y->failed) {
-		took = write_frame(s, (const uint8_t *)p + done, n - done);
+		took = write_frame(stream, (const uint8_t *)p + done, n - done);
 		done += took;
 	}
-	if (done < n && s->send_credit == 0)
-		s->short_credit = true;
-	else if (done < n && list_empty(&s->waiting))
-		list_add_tail(&y->waiting, &s->waiting);
+	if (done < n && stream->send_credit == 0)
+		stream->short_credit = true;
+	else if (done < n && list_empty(&stream->waiting))
+		list_add_tail(&y->waiting, &stream->waiting);
 	return done;
 }
 
-void yamux_consumed(struct yamux_stream *s, size_t n)
+void yamux_consumed(struct yamux_stream *stream, size_t n)
 {
-	if (n > s->unconsumed) {
+	if (n > stream->unconsumed) {
 		/* A reset has already cleared the count. */
-		assert(s->gone);
-		n = s->unconsumed;
+		assert(stream->gone);
+		n = stream->unconsumed;
 	}
-	s->unconsumed -= (uint32_t)n;
-	s->y->buffered -= n;
-	s->consumed += (uint32_t)n;
-	if (s->consumed < YAMUX_CREDIT_AT || s->got_fin || s->gone)
+	stream->unconsumed -= (uint32_t)n;
+	stream->y->buffered -= n;
+	stream->consumed += (uint32_t)n;
+	if (stream->consumed < YAMUX_CREDIT_AT || stream->got_fin || stream->gone)
 		return;
-	yamux_queue(s->y, YAMUX_WINDOW_UPDATE, 0, s->id, s->consumed);
-	s->recv_credit += s->consumed;
-	s->consumed = 0;
+	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, 0, stream->id, stream->consumed);
+	stream->recv_credit += stream->consumed;
+	stream->consumed = 0;
 }
 
-void yamux_shut(struct yamux_stream *s)
+void yamux_shut(struct yamux_stream *stream)
 {
-	if (s->gone || s->sent_fin)
+	if (stream->gone || stream->sent_fin)
 		return;
-	s->sent_fin = true;
-	list_del(&s->waiting);
-	yamux_queue(s->y, YAMUX_WINDOW_UPDATE, YAMUX_FIN, s->id, 0);
-	if (s->got_fin)
-		yamux_stream_forget(s);
+	stream->sent_fin = true;
+	list_del(&stream->waiting);
+	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_FIN, stream->id, 0);
+	if (stream->got_fin)
+		yamux_stream_forget(stream);
 }
 
-void yamux_reset(struct yamux_stream *s, uint32_t code)
+void yamux_reset(struct yamux_stream *stream, uint32_t code)
 {
-	if (s->gone)
+	if (stream->gone)
 		return;
-	yamux_queue(s->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, s->id, code);
-	yamux_stream_forget(s);
-	drop_unconsumed(s);
+	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
+	yamux_stream_forget(stream);
+	drop_unconsumed(stream);
 }
 
-void yamux_stream_release(struct yamux_stream *s)
+void yamux_stream_release(struct yamux_stream *stream)
 {
-	yamux_reset(s, YAMUX_RESET_NONE);
-	drop_unconsumed(s);
-	s->y->n_streams--;
-	s->y->n_inbound -= is_inbound(s);
-	list_del(&s->all);
-	free(s);
+	yamux_reset(stream, YAMUX_RESET_NONE);
+	drop_unconsumed(stream);
+	stream->y->n_streams--;
+	stream->y->n_inbound -= is_inbound(stream);
+	list_del(&stream->all);
+	free(stream);
 }
 
 size_t yamux_streams(const struct yamux *y)
@@ -188,29 +181,29 @@ size_t yamux_streams(const struct yamux *y)
 	return y->n_streams;
 }
 
-void yamux_stream_got_fin(struct yamux_stream *s)
+void yamux_stream_got_fin(struct yamux_stream *stream)
 {
-	struct yamux *y = s->y;
+	struct yamux *y = stream->y;
 
-	if (s->got_fin)
+	if (stream->got_fin)
 		return;
-	s->got_fin = true;
-	if (s->sent_fin)
-		yamux_stream_forget(s);
-	y->ev.eof(y->ev.arg, s);
+	stream->got_fin = true;
+	if (stream->sent_fin)
+		yamux_stream_forget(stream);
+	y->ev.eof(y->ev.arg, stream);
 }
 
-void yamux_stream_got_reset(struct yamux_stream *s, uint32_t code)
+void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code)
 {
-	struct yamux *y = s->y;
+	struct yamux *y = stream->y;
 
-	yamux_stream_forget(s);
-	drop_unconsumed(s);
-	y->ev.reset(y->ev.arg, s, code);
+	yamux_stream_forget(stream);
+	drop_unconsumed(stream);
+	y->ev.reset(y->ev.arg, stream, code);
 }
 
-void yamux_stream_refuse(struct yamux_stream *s, uint32_t code)
+void yamux_stream_refuse(struct yamux_stream *stream, uint32_t code)
 {
-	yamux_queue(s->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, s->id, code);
-	yamux_stream_got_reset(s, code);
+	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
+	yamux_stream_got_reset(stream, code);
 }

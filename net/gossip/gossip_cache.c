@@ -10,86 +10,81 @@ static size_t size_of(size_t n)
 	return sizeof(struct gossip_cached) + n;
 }
 
-static void gossip_cache_drop(struct gossip_cache *c, struct gossip_cached *m)
+static void evict(struct gossip_cache *cache, struct gossip_cached *message)
 {
-	c->bytes -= size_of(m->n);
-	c->n--;
-	list_del(&m->item);
-	list_del(&m->bucket);
-	free(m);
+	cache->bytes -= size_of(message->n);
+	list_del(&message->item);
+	hash_table_remove(&cache->by_id, &message->by_id);
+	free(message);
 }
 
-static struct gossip_cached *oldest(struct gossip_cache *c)
+static struct gossip_cached *oldest(struct gossip_cache *cache)
 {
-	return container_of(c->all.next, struct gossip_cached, item);
+	return container_of(cache->all.next, struct gossip_cached, item);
 }
 
-static struct list *bucket_of(struct gossip_cache *c, const struct gossip_id *id)
+static uint64_t hash_of(const struct gossip_id *id)
 {
-	return &c->buckets[hash_short(id->bytes, sizeof(id->bytes)) & (GOSSIP_CACHE_BUCKETS - 1)];
+	return hash_short(id->bytes, sizeof(id->bytes));
 }
 
-void gossip_cache_init(struct gossip_cache *c)
+void gossip_cache_init(struct gossip_cache *cache)
 {
-	list_init(&c->all);
-	for (size_t i = 0; i < GOSSIP_CACHE_BUCKETS; i++)
-		list_init(&c->buckets[i]);
-	c->heartbeat = 0;
-	c->bytes = 0;
-	c->n = 0;
+	*cache = (struct gossip_cache){ 0 };
+	list_init(&cache->all);
 }
 
-void gossip_cache_deinit(struct gossip_cache *c)
+void gossip_cache_deinit(struct gossip_cache *cache)
 {
-	while (!list_empty(&c->all))
-		gossip_cache_drop(c, oldest(c));
+	while (!list_empty(&cache->all))
+		evict(cache, oldest(cache));
+	hash_table_deinit(&cache->by_id);
 }
 
-void gossip_cache_add(struct gossip_cache *c, const struct gossip_id *id, unsigned topic,
+void gossip_cache_add(struct gossip_cache *cache, const struct gossip_id *id, unsigned topic,
 		      const uint8_t *frame, size_t n)
 {
-	struct gossip_cached *m = malloc(size_of(n));
+	struct gossip_cached *message = malloc(size_of(n));
 
-	if (!m)
+	if (!message)
 		return;
-	while (!list_empty(&c->all) && c->bytes + size_of(n) > GOSSIP_CACHE_BYTES_MAX)
-		gossip_cache_drop(c, oldest(c));
-	m->id = *id;
-	m->topic = topic;
-	m->heartbeat = c->heartbeat;
-	m->n = n;
-	memcpy(m->frame, frame, n);
-	list_add_tail(&c->all, &m->item);
-	list_add(bucket_of(c, id), &m->bucket);
-	c->bytes += size_of(n);
-	c->n++;
+	while (!list_empty(&cache->all) && cache->bytes + size_of(n) > GOSSIP_CACHE_BYTES_MAX)
+		evict(cache, oldest(cache));
+	message->id = *id;
+	message->topic = topic;
+	message->heartbeat = cache->heartbeat;
+	message->n = n;
+	memcpy(message->frame, frame, n);
+	list_add_tail(&cache->all, &message->item);
+	hash_table_add(&cache->by_id, &message->by_id, hash_of(id));
+	cache->bytes += size_of(n);
 }
 
-struct gossip_cached *gossip_cache_find(struct gossip_cache *c, const struct gossip_id *id)
+struct gossip_cached *gossip_cache_find(struct gossip_cache *cache, const struct gossip_id *id)
 {
-	struct list *bucket = bucket_of(c, id);
-
-	list_each_entry (struct gossip_cached, m, bucket, bucket)
-		if (memcmp(&m->id, id, sizeof(*id)) == 0)
-			return m;
+	hash_table_each_match (struct gossip_cached, message, &cache->by_id, hash_of(id), by_id)
+		if (memcmp(&message->id, id, sizeof(*id)) == 0)
+			return message;
 	return NULL;
 }
 
-void gossip_cache_ids(struct gossip_cache *c, unsigned topic, unsigned heartbeats, struct buf *out)
+void gossip_cache_ids(struct gossip_cache *cache, unsigned topic, unsigned heartbeats,
+		      struct buf *out)
 {
-	for (struct list *it = c->all.prev; it != &c->all; it = it->prev) {
-		struct gossip_cached *m = container_of(it, struct gossip_cached, item);
+	for (struct list *it = cache->all.prev; it != &cache->all; it = it->prev) {
+		struct gossip_cached *message = container_of(it, struct gossip_cached, item);
 
-		if (c->heartbeat - m->heartbeat >= heartbeats)
+		if (cache->heartbeat - message->heartbeat >= heartbeats)
 			break;
-		if (m->topic == topic && buf_append(out, &m->id, sizeof(m->id)) < 0)
+		if (message->topic == topic &&
+		    buf_append(out, &message->id, sizeof(message->id)) < 0)
 			break;
 	}
 }
 
-void gossip_cache_shift(struct gossip_cache *c, unsigned length)
+void gossip_cache_shift(struct gossip_cache *cache, unsigned length)
 {
-	c->heartbeat++;
-	while (!list_empty(&c->all) && c->heartbeat - oldest(c)->heartbeat >= length)
-		gossip_cache_drop(c, oldest(c));
+	cache->heartbeat++;
+	while (!list_empty(&cache->all) && cache->heartbeat - oldest(cache)->heartbeat >= length)
+		evict(cache, oldest(cache));
 }

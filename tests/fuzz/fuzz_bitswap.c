@@ -166,7 +166,7 @@ static void check_bounds(const struct bitswap *b)
 		check(p->cancels.len <= BITSWAP_WANTS_MAX * BITSWAP_CID_MAX);
 		demands += p->n_demands;
 	}
-	check(demands == b->n_demands && length(&b->peers) == b->n_peers);
+	check(demands == b->demands.n && length(&b->peers) == b->n_peers);
 	check(b->n_wants <= BLOCKS);
 }
 

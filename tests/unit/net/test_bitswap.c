@@ -12,7 +12,7 @@ SWAP_TEST(a_message_of_who_is_not_there_is_passed_over, 1)
 	swap_feed(s, 2, "want 7 block 8");
 	assert_string_equal("", swap_sent(s));
 	assert_string_equal("", swap_got(s));
-	assert_int_equal(0, s->b->n_demands);
+	assert_int_equal(0, s->b->demands.n);
 }
 
 SWAP_TEST(a_malformed_message_is_refused_as_a_whole, 1)
@@ -67,7 +67,7 @@ SWAP_TEST(a_peer_may_go_while_its_message_is_read, 2)
 	swap_feed(s, 1, "want 9 block 7 block 8 HAVE 8");
 	assert_string_equal("7 of 1;", swap_got(s));
 	assert_string_equal("2:want 8;", swap_sent(s));
-	assert_int_equal(0, s->b->n_demands);
+	assert_int_equal(0, s->b->demands.n);
 }
 
 static void cancel_all(struct swap *s, unsigned block)

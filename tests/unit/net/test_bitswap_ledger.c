@@ -17,7 +17,7 @@ SWAP_TEST(a_block_that_is_here_is_given, 2)
 	assert_int_equal(3, swap_counts(s).served);
 	assert_int_equal(100 + 5000 + 1048632, swap_counts(s).served_bytes);
 	/* the answer ends the demand */
-	assert_int_equal(0, s->b->n_demands);
+	assert_int_equal(0, s->b->demands.n);
 	bitswap_have(s->b, block_cid(7), s->now);
 	assert_string_equal("", swap_sent(s));
 	swap_feed(s, 1, "want 7");
@@ -30,7 +30,7 @@ SWAP_TEST(who_only_wants_to_know_is_told_or_given_what_is_small, 1)
 	swap_feed(s, 1, "have 7 have- 5000");
 	assert_string_equal("1:block 7 HAVE 5000;", swap_sent(s));
 	assert_int_equal(1, swap_counts(s).served);
-	assert_int_equal(0, s->b->n_demands);
+	assert_int_equal(0, s->b->demands.n);
 }
 
 static size_t size_of_one;
@@ -115,7 +115,7 @@ SWAP_TEST(a_block_that_comes_is_given_to_whoever_waits, 4)
 	assert_string_equal("1:block 5000;2:HAVE 5000;3:block 5000;", swap_sent(s));
 	bitswap_have(s->b, block_cid(LARGE), s->now);
 	assert_string_equal("", swap_sent(s));
-	assert_int_equal(1, s->b->n_demands);
+	assert_int_equal(1, s->b->demands.n);
 }
 
 SWAP_TEST(a_block_that_is_said_to_come_and_does_not_is_waited_for, 1)
@@ -125,7 +125,7 @@ SWAP_TEST(a_block_that_is_said_to_come_and_does_not_is_waited_for, 1)
 	bitswap_have(s->b, block_cid(7), s->now);
 	bitswap_have(s->b, block_cid(8), s->now);
 	assert_string_equal("1:DONT 7;", swap_sent(s));
-	assert_int_equal(2, s->b->n_demands);
+	assert_int_equal(2, s->b->demands.n);
 }
 
 /* A block that exists but cannot be read counts as missing; the others are sent. */
@@ -270,7 +270,7 @@ SWAP_TEST(a_cancel_ends_a_demand, 2)
 	swap_feed(s, 2, "want 7");
 	swap_feed(s, 1, "cancel 7 cancel 9");
 	swap_sent(s);
-	assert_int_equal(2, s->b->n_demands);
+	assert_int_equal(2, s->b->demands.n);
 	bitswap_have(s->b, block_cid(7), s->now);
 	s->here[7] = true;
 	assert_string_equal("2:block 7;", swap_sent(s));
@@ -287,7 +287,7 @@ SWAP_TEST(a_full_list_replaces_what_was_wanted, 2)
 	bitswap_have(s->b, block_cid(9), s->now);
 	assert_string_equal("1:block 9;2:block 7;", swap_sent(s));
 	swap_feed(s, 1, "full");
-	assert_int_equal(0, s->b->n_demands);
+	assert_int_equal(0, s->b->demands.n);
 }
 
 SWAP_TEST(a_peer_that_goes_wants_nothing_any_more, 2)
@@ -295,7 +295,7 @@ SWAP_TEST(a_peer_that_goes_wants_nothing_any_more, 2)
 	swap_feed(s, 1, "want 7 want 8");
 	swap_feed(s, 2, "want 7");
 	swap_down(s, 1);
-	assert_int_equal(1, s->b->n_demands);
+	assert_int_equal(1, s->b->demands.n);
 	swap_up(s, 1);
 	swap_sent(s);
 	s->here[7] = true;
@@ -349,9 +349,9 @@ static const char *waits_for(struct swap *s, unsigned peer, unsigned from, unsig
 SWAP_TEST(the_oldest_that_waits_makes_room, 1)
 {
 	feed_many(s, 1, 0, BITSWAP_PEER_WANTS_MAX);
-	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->n_demands);
+	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->demands.n);
 	feed_many(s, 1, 2000, 3);
-	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->n_demands);
+	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->demands.n);
 	assert_string_equal("3 4 ", waits_for(s, 1, 0, 5));
 	assert_string_equal("2000 2001 2002 ", waits_for(s, 1, 2000, 3));
 }
@@ -365,7 +365,7 @@ SWAP_TEST(of_those_that_are_due_the_last_makes_room, 1)
 	feed_many(s, 1, 0, BITSWAP_PEER_WANTS_MAX);
 	feed_many(s, 1, 3000, 1);
 	feed_many(s, 1, 3001, 1);
-	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->n_demands);
+	assert_int_equal(BITSWAP_PEER_WANTS_MAX, s->b->demands.n);
 	s->full = 0;
 	bitswap_writable(s->b, peer_id(1), s->now);
 	assert_int_equal(BITSWAP_PEER_WANTS_MAX, swap_counts(s).served);
@@ -403,9 +403,9 @@ TEST(all_peers_together_are_limited)
 	swap_start_among(&s, greedy + 1);
 	for (unsigned p = 1; p <= greedy; p++)
 		feed_many(&s, p, 0, BITSWAP_PEER_WANTS_MAX);
-	assert_int_equal(BITSWAP_DEMANDS_MAX, s.b->n_demands);
+	assert_int_equal(BITSWAP_DEMANDS_MAX, s.b->demands.n);
 	feed_many(&s, greedy + 1, 2000, 100);
-	assert_int_equal(BITSWAP_DEMANDS_MAX, s.b->n_demands);
+	assert_int_equal(BITSWAP_DEMANDS_MAX, s.b->demands.n);
 	assert_string_equal("2000 2001 ", waits_for(&s, greedy + 1, 2000, 2));
 	assert_string_equal("2098 2099 ", waits_for(&s, greedy + 1, 2098, 2));
 	swap_stop(&s);

@@ -378,7 +378,7 @@ TEST(without_loss_it_is_quick_and_leaves_nothing)
 		assert_in_range(c.unwanted, 0, c.received / 2);
 		assert_in_range(net.large_sent, net.large_got, net.large_got * 5 / 4);
 		for (unsigned i = 0; i < NODES; i++)
-			assert_int_equal(0, net.nodes[i].b->n_wants + net.nodes[i].b->n_demands);
+			assert_int_equal(0, net.nodes[i].b->n_wants + net.nodes[i].b->demands.n);
 		stop();
 	}
 }

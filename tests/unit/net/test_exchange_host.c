@@ -175,7 +175,7 @@ static struct bitswap_counts counts(const struct test_peer *p)
 /* Blocks that the others want from it. */
 static size_t demands(const struct test_peer *p)
 {
-	return exchange_bitswap(p->x)->n_demands;
+	return exchange_bitswap(p->x)->demands.n;
 }
 
 /* ---- tests ---- */

@@ -74,7 +74,7 @@ TEST(ids_are_of_one_topic_and_the_last_heartbeats)
 	for (int i = 2; i < 6; i++)
 		gossip_cache_shift(&c, 6);
 	assert_null(find(&c, 2));
-	assert_int_equal(2, c.n);
+	assert_int_equal(2, c.by_id.n);
 	gossip_cache_deinit(&c);
 }
 
@@ -88,17 +88,17 @@ TEST(of_too_many_bytes_the_oldest_go)
 		assert_true(c.bytes <= GOSSIP_CACHE_BYTES_MAX);
 		assert_non_null(find(&c, n));
 	}
-	assert_int_equal(15, c.n);
+	assert_int_equal(15, c.by_id.n);
 	assert_non_null(find(&c, 85));
 	assert_null(find(&c, 84));
 	/* The size includes the memory for each entry. */
 	for (unsigned n = 1000; n < 200000; n++)
 		add(&c, n, 0, 4);
 	assert_true(c.bytes <= GOSSIP_CACHE_BYTES_MAX);
-	assert_in_range(c.n, 1, GOSSIP_CACHE_BYTES_MAX / sizeof(struct gossip_cached));
+	assert_in_range(c.by_id.n, 1, GOSSIP_CACHE_BYTES_MAX / sizeof(struct gossip_cached));
 	gossip_cache_deinit(&c);
 	assert_int_equal(0, c.bytes);
-	assert_int_equal(0, c.n);
+	assert_int_equal(0, c.by_id.n);
 }
 
 int main(void)
