@@ -1,67 +1,60 @@
-/* Open addressing with linear probing. At most half of the slots are used. */
 #include "types/byte_map.h"
 
 #include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 
 #include "types/hash.h"
 #include "util/order.h"
 
-#define FIRST_CAPACITY 16
+#define MEMORY_MAX (SIZE_MAX / 2) /* the arena needs a limit, but a map has none */
 
-struct byte_map_slot {
+struct entry {
+	struct hash_link link;
 	const void *key;
-	size_t n;
-	void *value; /* NULL: the slot is free */
+	size_t key_len;
+	void *value;
 };
 
-static struct byte_map_slot *slot_of(const struct byte_map *map, const void *key, size_t n)
+static struct entry *find(const struct byte_map *map, const void *key, size_t n, uint64_t hash)
 {
-	size_t i = hash_short(key, n) & (map->capacity - 1);
-
-	while (map->slots[i].value &&
-	       bytes_compare(map->slots[i].key, map->slots[i].n, key, n) != 0)
-		i = (i + 1) & (map->capacity - 1);
-	return &map->slots[i];
+	hash_table_each_match (struct entry, entry, &map->table, hash, link)
+		if (bytes_compare(entry->key, entry->key_len, key, n) == 0)
+			return entry;
+	return NULL;
 }
 
 void *byte_map_get(const struct byte_map *map, const void *key, size_t n)
 {
-	return map->n > 0 ? slot_of(map, key, n)->value : NULL;
-}
+	const struct entry *entry;
 
-static int grow(struct byte_map *map)
-{
-	struct byte_map larger = { .n = map->n,
-				   .capacity = map->capacity ? 2 * map->capacity : FIRST_CAPACITY };
-
-	larger.slots = calloc(larger.capacity, sizeof(*larger.slots));
-	if (!larger.slots)
-		return -ENOMEM;
-	for (size_t i = 0; i < map->capacity; i++)
-		if (map->slots[i].value)
-			*slot_of(&larger, map->slots[i].key, map->slots[i].n) = map->slots[i];
-	free(map->slots);
-	*map = larger;
-	return 0;
+	if (map->table.n == 0)
+		return NULL;
+	entry = find(map, key, n, hash_short(key, n));
+	return entry ? entry->value : NULL;
 }
 
 int byte_map_put(struct byte_map *map, const void *key, size_t n, void *value)
 {
-	struct byte_map_slot *slot;
+	const uint64_t hash = hash_short(key, n);
+	struct entry *entry = find(map, key, n, hash);
 
 	assert(value);
-	if (2 * map->n >= map->capacity && grow(map) < 0)
-		return -ENOMEM;
-	slot = slot_of(map, key, n);
-	map->n += !slot->value;
-	*slot = (struct byte_map_slot){ key, n, value };
+	if (!entry) {
+		map->memory.left = MEMORY_MAX;
+		entry = bump_alloc(&map->memory, sizeof(*entry));
+		if (!entry)
+			return -ENOMEM;
+		hash_table_add(&map->table, &entry->link, hash);
+	}
+	entry->key = key;
+	entry->key_len = n;
+	entry->value = value;
 	return 0;
 }
 
 void byte_map_deinit(struct byte_map *map)
 {
-	free(map->slots);
-	*map = (struct byte_map){ .n = 0 };
+	hash_table_deinit(&map->table);
+	bump_free_all(map->memory.chunks);
+	*map = (struct byte_map){ 0 };
 }

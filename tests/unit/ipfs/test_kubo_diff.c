@@ -43,7 +43,7 @@ static const uint8_t *find(const struct cid *cid, size_t *ret_n)
 static int forget_blocks(void **state)
 {
 	byte_map_deinit(&blocks);
-	blocks = (struct byte_map){ .n = 0 };
+	blocks = (struct byte_map){ 0 };
 	bump_free_all(memory.chunks);
 	memory = (struct bump){ .left = SIZE_MAX };
 	return 0;
