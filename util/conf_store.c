@@ -147,19 +147,19 @@ static int store_value(const struct conf_key *k, json_t *v, void *at, struct err
 
 static int store_rows(const struct conf_key *keys, json_t *doc, char *conf, struct err *e)
 {
-	const struct conf_key *k;
 	int r = 0;
 
-	for (k = keys; k->name && r == 0; k++) {
-		json_t *v = json_object_get(doc, k->name);
+	for (const struct conf_key *key = keys; key->name && r == 0; key++) {
+		json_t *value = json_object_get(doc, key->name);
 
-		if (k->type == CONF_OBJECT) {
-			r = store_rows(k->sub, v, conf, e);
-		} else if (k->flags & CONF_STORED) {
-			json_t *def = v ? NULL : conf_default(k);
-
-			r = v || def ? store_value(k, v ? v : def, conf + k->offset, e) : -ENOMEM;
-			json_decref(def);
+		if (key->type == CONF_OBJECT) {
+			r = store_rows(key->sub, value, conf, e);
+		} else if (key->flags & CONF_STORED) {
+			value = value ? json_incref(value) : conf_default(key);
+			if (!value)
+				return -ENOMEM;
+			r = store_value(key, value, conf + key->offset, e);
+			json_decref(value);
 		}
 	}
 	return r;

@@ -206,22 +206,32 @@ static size_t quoted_len(const char *s)
 int json_write_indented(struct buf *out, const char *json, size_t n)
 {
 	size_t depth = 0, len;
-	int r = 0;
+	int r;
 
-	for (const char *s = json; r == 0 && s < json + n; s += len) {
-		bool opens = *s == '{' || *s == '[', empty = opens && (s[1] == '}' || s[1] == ']');
+	for (const char *token = json; token < json + n; token += len) {
+		const bool opens = *token == '{' || *token == '[';
+		const bool empty = opens && (token[1] == '}' || token[1] == ']');
 
-		len = *s == '"' ? quoted_len(s) : empty ? 2 : 1;
-		if (*s == '}' || *s == ']')
+		if (*token == '"')
+			len = quoted_len(token);
+		else
+			len = empty ? 2 : 1;
+		if (*token == '}' || *token == ']') {
 			r = write_line_break(out, --depth);
-		if (r == 0)
-			r = buf_append(out, s, len);
-		if (r == 0 && *s == ':')
+			if (r < 0)
+				return r;
+		}
+		r = buf_append(out, token, len);
+		if (r < 0)
+			return r;
+		if (*token == ':')
 			r = buf_byte(out, ' ');
-		else if (r == 0 && opens && !empty)
+		else if (opens && !empty)
 			r = write_line_break(out, ++depth);
-		else if (r == 0 && *s == ',')
+		else if (*token == ',')
 			r = write_line_break(out, depth);
+		if (r < 0)
+			return r;
 	}
-	return r;
+	return 0;
 }

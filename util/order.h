@@ -7,9 +7,10 @@
 /* As memcmp; a string comes before all longer ones that begin with it. */
 static inline int bytes_compare(const void *a, size_t an, const void *b, size_t bn)
 {
-	int c = an && bn ? memcmp(a, b, an < bn ? an : bn) : 0;
+	const size_t common = an < bn ? an : bn;
+	const int order = common > 0 ? memcmp(a, b, common) : 0;
 
-	return c ? c : (an > bn) - (an < bn);
+	return order ? order : (an > bn) - (an < bn);
 }
 
 /* These two compare elements of an array for qsort and bsearch. */

@@ -243,29 +243,39 @@ static int copy_owner_and_mode(int fd, const char *path)
 static int replace(const char *path, const void *data, size_t len, mode_t mode, bool keep)
 {
 	char *tmp;
-	int fd, r = 0;
+	int fd, r;
 
 	if (asprintf(&tmp, "%s.tmp", path) < 0)
 		return -ENOMEM;
 	fd = path_open_new(tmp, O_WRONLY, mode);
 	if (fd < 0) {
-		free(tmp);
-		return fd;
+		r = fd;
+		goto out_free;
 	}
-	if (keep)
+	if (keep) {
 		r = copy_owner_and_mode(fd, path);
-	if (r == 0)
-		r = path_write_all(fd, data, len);
-	if (r == 0 && fsync(fd) < 0)
+		if (r < 0)
+			goto out_close;
+	}
+	r = path_write_all(fd, data, len);
+	if (r < 0)
+		goto out_close;
+	if (fsync(fd) < 0) {
 		r = -errno;
-	if (close(fd) < 0 && r == 0)
+		goto out_close;
+	}
+	if (close(fd) < 0 || rename(tmp, path) < 0) {
 		r = -errno;
-	if (r == 0 && rename(tmp, path) < 0)
-		r = -errno;
-	if (r == 0)
-		r = path_fsync_parent(path);
-	else
-		unlink(tmp);
+		goto out_unlink;
+	}
+	free(tmp);
+	return path_fsync_parent(path);
+
+out_close:
+	close(fd);
+out_unlink:
+	unlink(tmp);
+out_free:
 	free(tmp);
 	return r;
 }
@@ -292,12 +302,14 @@ static int write_in_place(const char *path, const void *data, size_t len)
 	if (fd < 0)
 		return -errno;
 	r = reserve(fd, len);
-	if (r == 0)
-		r = path_write_all(fd, data, len);
-	if (r == 0 && ftruncate(fd, (off_t)len) < 0)
+	if (r < 0)
+		goto out;
+	r = path_write_all(fd, data, len);
+	if (r < 0)
+		goto out;
+	if (ftruncate(fd, (off_t)len) < 0 || fsync(fd) < 0)
 		r = -errno;
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
+out:
 	if (close(fd) < 0 && r == 0)
 		r = -errno;
 	return r;

@@ -42,25 +42,28 @@ static const struct signature signatures[] = {
 
 /* Detects the encoding by the first bytes; returns the length of a byte-order mark. Leaves it
  * undecided if more bytes are needed (not with @last), or if the file is rejected. */
-static size_t decide(struct plain_text *t, const uint8_t *p, size_t n, bool last)
+static size_t detect_encoding(struct plain_text *t, const uint8_t *p, size_t n, bool last)
 {
 	for (size_t i = 0; i < ARRAY_LEN(signatures); i++) {
-		const struct signature *s = &signatures[i];
+		const struct signature *signature = &signatures[i];
 
-		if (memcmp(p, s->bytes, n < s->n ? n : s->n) != 0 || (n < s->n && last))
+		if (memcmp(p, signature->bytes, n < signature->n ? n : signature->n) != 0 ||
+		    (n < signature->n && last))
 			continue;
-		if (n >= s->n && s->reason)
-			err_set(&t->failed, -EINVAL, "%s", s->reason);
-		else if (n >= s->n)
-			t->encoding = s->encoding;
-		return t->encoding == PLAIN_UNDECIDED ? 0 : s->n;
+		if (n >= signature->n && signature->reason)
+			err_set(&t->failed, -EINVAL, "%s", signature->reason);
+		else if (n >= signature->n)
+			t->encoding = signature->encoding;
+		return t->encoding == PLAIN_UNDECIDED ? 0 : signature->n;
 	}
+	if (n < 2 && !last)
+		return 0;
 	/* Every format we read begins with an ASCII character, which UTF-16 writes with a zero
 	 * byte. Text in UTF-8 contains none. */
-	if (last || n >= 2)
-		t->encoding = n < 2 || !p[0] == !p[1] ? PLAIN_UTF8
-			      : p[0]                  ? PLAIN_UTF16_LE
-						      : PLAIN_UTF16_BE;
+	if (n < 2 || (p[0] == 0) == (p[1] == 0))
+		t->encoding = PLAIN_UTF8;
+	else
+		t->encoding = p[0] ? PLAIN_UTF16_LE : PLAIN_UTF16_BE;
 	return 0;
 }
 
@@ -202,12 +205,15 @@ static int decode(struct plain_text *t, const uint8_t *p, size_t n, bool last, c
 	}
 	p = n > 0 ? p : (const uint8_t *)"";
 	if (t->encoding == PLAIN_UNDECIDED)
-		len = decide(t, p, n, last);
+		len = detect_encoding(t, p, n, last);
 	p += len;
 	n -= len;
-	len = t->encoding == PLAIN_UNDECIDED ? 0
-	      : t->encoding == PLAIN_UTF8    ? span_utf8(t, p, n)
-					     : decode_utf16(t, p, n);
+	if (t->encoding == PLAIN_UNDECIDED)
+		len = 0;
+	else if (t->encoding == PLAIN_UTF8)
+		len = span_utf8(t, p, n);
+	else
+		len = decode_utf16(t, p, n);
 	append(t, &t->rest, p + len, n - len);
 	if (t->encoding == PLAIN_UTF8 && (t->after_cr || memchr(p, '\r', len)))
 		put_text(t, (const char *)p, len);

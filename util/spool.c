@@ -97,7 +97,12 @@ int spool_reserve(struct spool *s, size_t n)
 		return -ENOMEM;
 	if (s->len + n <= cap)
 		return 0;
-	cap += cap < CAP_MIN ? CAP_MIN : cap < STEP_MAX ? cap : STEP_MAX;
+	if (cap < CAP_MIN)
+		cap += CAP_MIN;
+	else if (cap < STEP_MAX)
+		cap *= 2;
+	else
+		cap += STEP_MAX;
 	return spool_grow(s, cap > s->len + n ? cap : s->len + n);
 }
 

@@ -85,6 +85,20 @@ static int add_records(struct buf *records, const struct tar_entry *entry)
 	return r;
 }
 
+static int write_extended_header(struct buf *out, const struct buf *records)
+{
+	const struct tar_entry extension = { "PaxHeader", NULL, 0644, records->len, 0 };
+	int r;
+
+	r = write_block(out, &extension, 'x');
+	if (r < 0)
+		return r;
+	r = buf_append(out, records->data, records->len);
+	if (r < 0)
+		return r;
+	return tar_write_padding(out, records->len);
+}
+
 static char type_of(mode_t mode)
 {
 	if (S_ISDIR(mode))
@@ -101,15 +115,8 @@ int tar_write_header(struct buf *out, const struct tar_entry *entry)
 	if (!S_ISREG(plain.mode))
 		plain.size = 0;
 	r = add_records(&records, &plain);
-	if (r == 0 && records.len > 0) {
-		const struct tar_entry extension = { "PaxHeader", NULL, 0644, records.len, 0 };
-
-		r = write_block(out, &extension, 'x');
-		if (r == 0)
-			r = buf_append(out, records.data, records.len);
-		if (r == 0)
-			r = tar_write_padding(out, records.len);
-	}
+	if (r == 0 && records.len > 0)
+		r = write_extended_header(out, &records);
 	buf_deinit(&records);
 	return r < 0 ? r : write_block(out, &plain, type_of(plain.mode));
 }
