@@ -43,19 +43,24 @@ int car_put_head(struct buf *out, const struct cid *root)
 	const size_t mark = cid_defined(root) ? sizeof(some) : 1;
 	const char begin[] = "\xa2\x65roots", end[] = "\x67version\x01";
 	const size_t n = strlen(begin) + mark + root->len + strlen(end);
-	int r = 0;
+	int r;
 
 	/* Both lengths have one byte, neither less nor more. */
 	if (n > 127 || (cid_defined(root) && root->len + 1 < 24))
 		return -EINVAL;
 	r = buf_byte(out, (uint8_t)n);
-	if (r == 0)
-		r = buf_str(out, begin);
-	if (r == 0)
-		r = buf_append(out, cid_defined(root) ? some : &none, mark);
-	if (r == 0)
-		r = buf_append(out, root->bytes, root->len);
-	return r == 0 ? buf_str(out, end) : r;
+	if (r < 0)
+		return r;
+	r = buf_str(out, begin);
+	if (r < 0)
+		return r;
+	r = buf_append(out, cid_defined(root) ? some : &none, mark);
+	if (r < 0)
+		return r;
+	r = buf_append(out, root->bytes, root->len);
+	if (r < 0)
+		return r;
+	return buf_str(out, end);
 }
 
 int car_put_block(void *out, const struct cid *cid, const void *p, size_t n)

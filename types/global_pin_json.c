@@ -15,6 +15,26 @@ static int write_id(const struct peerid *id, struct peer_texts *texts, struct bu
 	return r < 0 ? r : buf_byte(out, '"');
 }
 
+static int write_ids(const struct peerid *ids, size_t n, struct peer_texts *texts, struct buf *out)
+{
+	int r;
+
+	r = buf_byte(out, '[');
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++) {
+		if (i > 0) {
+			r = buf_byte(out, ',');
+			if (r < 0)
+				return r;
+		}
+		r = write_id(&ids[i], texts, out);
+		if (r < 0)
+			return r;
+	}
+	return buf_byte(out, ']');
+}
+
 int global_pin_json_addresses(const struct multiaddr *v, size_t n, struct buf *out)
 {
 	struct buf text = BUF_INIT(0);
@@ -52,66 +72,88 @@ int global_pin_json_metadata(const struct pin_meta *v, size_t n, struct buf *out
 	return r < 0 ? r : buf_byte(out, '}');
 }
 
-int global_pin_json_begin(const struct rpc_pin_info *i, struct peer_texts *texts, struct buf *out)
+int global_pin_json_begin(const struct rpc_pin_info *info, struct peer_texts *texts,
+			  struct buf *out)
 {
 	char cid[CID_TEXT_MAX + 1];
 	int r;
 
-	cid_format(&i->cid, cid);
-	r = json_print(out, "{\"cid\":\"%r\",\"name\":%t,\"allocations\":[", cid, i->name.p,
-		       i->name.n);
-	for (size_t k = 0; r == 0 && k < i->n_allocations; k++) {
-		r = k ? buf_byte(out, ',') : 0;
-		if (r == 0)
-			r = write_id(&i->allocations[k], texts, out);
-	}
-	if (r == 0)
-		r = buf_str(out, "],\"origins\":");
-	if (r == 0 && !i->created.set) /* not in the pinset */
+	cid_format(&info->cid, cid);
+	r = json_print(out, "{\"cid\":\"%r\",\"name\":%t,\"allocations\":", cid, info->name.p,
+		       info->name.n);
+	if (r < 0)
+		return r;
+	r = write_ids(info->allocations, info->n_allocations, texts, out);
+	if (r < 0)
+		return r;
+
+	r = buf_str(out, ",\"origins\":");
+	if (r < 0)
+		return r;
+	if (info->created.set)
+		r = global_pin_json_addresses(info->origins, info->n_origins, out);
+	else /* the CID is not in the pinset */
 		r = buf_str(out, "null");
-	else if (r == 0)
-		r = global_pin_json_addresses(i->origins, i->n_origins, out);
-	if (r == 0)
-		r = buf_str(out, ",\"created\":");
-	if (r == 0)
-		r = write_time(&i->created, out);
-	if (r == 0)
-		r = buf_str(out, ",\"metadata\":");
-	if (r == 0)
-		r = i->n_metadata ? global_pin_json_metadata(i->metadata, i->n_metadata, out)
-				  : buf_str(out, "null");
-	return r < 0 ? r : buf_str(out, ",\"peer_map\":{");
+	if (r < 0)
+		return r;
+
+	r = buf_str(out, ",\"created\":");
+	if (r < 0)
+		return r;
+	r = write_time(&info->created, out);
+	if (r < 0)
+		return r;
+
+	r = buf_str(out, ",\"metadata\":");
+	if (r < 0)
+		return r;
+	if (info->n_metadata > 0)
+		r = global_pin_json_metadata(info->metadata, info->n_metadata, out);
+	else
+		r = buf_str(out, "null");
+	if (r < 0)
+		return r;
+	return buf_str(out, ",\"peer_map\":{");
 }
 
-int global_pin_json_peer(const struct rpc_pin_info *i, struct peer_texts *texts, struct buf *out)
+int global_pin_json_peer(const struct rpc_pin_info *info, struct peer_texts *texts, struct buf *out)
 {
-	int r = write_id(&i->peer, texts, out);
+	int r;
 
-	if (r == 0)
-		r = json_print(out, ":{\"peername\":%t", i->peername.p, i->peername.n);
-	if (r == 0 && i->ipfs_peer.len > 0) {
+	r = write_id(&info->peer, texts, out);
+	if (r < 0)
+		return r;
+	r = json_print(out, ":{\"peername\":%t", info->peername.p, info->peername.n);
+	if (r < 0)
+		return r;
+	if (info->ipfs_peer.len > 0) {
 		r = buf_str(out, ",\"ipfs_peer_id\":");
-		if (r == 0)
-			r = write_id(&i->ipfs_peer, texts, out);
+		if (r < 0)
+			return r;
+		r = write_id(&info->ipfs_peer, texts, out);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0 && i->n_ipfs_addresses > 0) {
-		r = buf_str(out, ",\"ipfs_peer_addresses\":");
-		if (r == 0)
-			r = global_pin_json_addresses(i->ipfs_addresses, i->n_ipfs_addresses, out);
-	}
-	return r;
+	if (info->n_ipfs_addresses == 0)
+		return 0;
+	r = buf_str(out, ",\"ipfs_peer_addresses\":");
+	if (r < 0)
+		return r;
+	return global_pin_json_addresses(info->ipfs_addresses, info->n_ipfs_addresses, out);
 }
 
-int global_pin_json_status(const struct rpc_pin_info *i, struct buf *out)
+int global_pin_json_status(const struct rpc_pin_info *info, struct buf *out)
 {
-	int r = json_print(out, ",\"status\":\"%r\",\"timestamp\":", status_name(i->status));
+	int r = json_print(out, ",\"status\":\"%r\",\"timestamp\":", status_name(info->status));
 
-	if (r == 0)
-		r = write_time(&i->since, out);
-	return r < 0 ? r
-		     : json_print(out, ",\"error\":%t,\"attempt_count\":%u,\"priority_pin\":%r}",
-				  i->error.p, i->error.n, i->attempts,
-				  i->priority ? "true" : "false");
+	if (r < 0)
+		return r;
+	r = write_time(&info->since, out);
+	if (r < 0)
+		return r;
+	return json_print(out, ",\"error\":%t,\"attempt_count\":%u,\"priority_pin\":%r}",
+			  info->error.p, info->error.n, info->attempts,
+			  info->priority ? "true" : "false");
 }
 
 int global_pin_json_end(struct buf *out)

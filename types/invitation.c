@@ -98,21 +98,28 @@ int invitation_format(const struct invitation *invitation, struct buf *out)
 {
 	static const uint8_t no_length[LENGTH_BYTES];
 	struct buf bytes = BUF_INIT(0);
-	/* A buffer that grows would leave copies of the secret behind. */
-	int r = buf_reserve(&bytes, bytes_for(FIELDS_BYTES_MAX));
+	int r;
 
 	assert(invitation->n_addresses > 0 && invitation->n_addresses <= INVITATION_ADDRESSES_MAX);
 	assert(invitation->n_trusted <= INVITATION_TRUSTED_MAX);
-	if (r == 0)
-		r = buf_append(&bytes, no_length, sizeof(no_length));
-	if (r == 0)
-		r = write_fields(invitation, &bytes);
-	if (r == 0)
-		r = seal(&bytes);
-	if (r == 0)
-		r = buf_printf(out, PREFIX "%c", VERSION);
-	if (r == 0)
-		r = base32_lower_encode(out, bytes.data, bytes.len);
+	/* A buffer that grows would leave copies of the secret behind. */
+	r = buf_reserve(&bytes, bytes_for(FIELDS_BYTES_MAX));
+	if (r < 0)
+		goto out;
+	r = buf_append(&bytes, no_length, sizeof(no_length));
+	if (r < 0)
+		goto out;
+	r = write_fields(invitation, &bytes);
+	if (r < 0)
+		goto out;
+	r = seal(&bytes);
+	if (r < 0)
+		goto out;
+	r = buf_printf(out, PREFIX "%c", VERSION);
+	if (r < 0)
+		goto out;
+	r = base32_lower_encode(out, bytes.data, bytes.len);
+out:
 	buf_wipe(&bytes);
 	return r;
 }

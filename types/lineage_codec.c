@@ -68,14 +68,19 @@ int lineage_encode(const struct lineage *lineage, struct buf *out)
 int lineage_write(struct pin *pin, const struct lineage *lineage)
 {
 	struct buf bytes = BUF_INIT(0), text = BUF_INIT(0);
-	int r = lineage_encode(lineage, &bytes);
+	int r;
 
-	if (r == 0)
-		r = base64_encode(&text, bytes.data, bytes.len);
-	if (r == 0)
-		r = buf_terminate(&text);
-	if (r == 0)
-		r = version_info_set_lineage(pin, (const char *)text.data);
+	r = lineage_encode(lineage, &bytes);
+	if (r < 0)
+		goto out;
+	r = base64_encode(&text, bytes.data, bytes.len);
+	if (r < 0)
+		goto out;
+	r = buf_terminate(&text);
+	if (r < 0)
+		goto out;
+	r = version_info_set_lineage(pin, (const char *)text.data);
+out:
 	buf_deinit(&bytes);
 	buf_deinit(&text);
 	return r;

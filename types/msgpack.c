@@ -640,8 +640,9 @@ static int get_value(const struct reader *r, const struct object *o, const struc
 	case MP_ADDRESS:
 		if (!raw && o->head.type != TYPE_NIL)
 			return -EBADMSG;
-		error = multiaddr_from_bytes(o->p, o->n, ret, NULL);
-		return error == 0 ? 0 : r->checked ? -EBADMSG : LEFT_OUT;
+		if (multiaddr_from_bytes(o->p, o->n, ret, NULL) == 0)
+			return 0;
+		return r->checked ? -EBADMSG : LEFT_OUT;
 	case MP_STRING:
 		if (!raw || o->n >= f->size || memchr(o->p, '\0', o->n))
 			return -EBADMSG;

@@ -174,23 +174,37 @@ int multiaddr_parse(const char *s, size_t n, struct multiaddr *ret, struct err *
 	return 0;
 }
 
+/* Appends "/protocol" or "/protocol/value". */
+static int format_component(const struct component *component, struct buf *out)
+{
+	const struct multiaddr_proto *proto = component->proto;
+	int r;
+
+	r = buf_byte(out, '/');
+	if (r < 0)
+		return r;
+	r = buf_str(out, proto->name);
+	if (r < 0 || component->len == 0)
+		return r;
+	if (!proto->path) { /* a path begins with its own slash */
+		r = buf_byte(out, '/');
+		if (r < 0)
+			return r;
+	}
+	return proto->format(component->value, component->len, out);
+}
+
 int multiaddr_format(const struct multiaddr *a, struct buf *out)
 {
 	size_t start = out->len;
 	int r = 0;
 
 	for (size_t at = 0; at < a->len && r == 0;) {
-		struct component c = { 0 };
+		struct component component = { 0 };
 
-		r = next_component(a->bytes, a->len, &at, &c, NULL);
+		r = next_component(a->bytes, a->len, &at, &component, NULL);
 		if (r == 0)
-			r = buf_byte(out, '/');
-		if (r == 0)
-			r = buf_str(out, c.proto->name);
-		if (r == 0 && c.len > 0 && !c.proto->path)
-			r = buf_byte(out, '/');
-		if (r == 0 && c.len > 0)
-			r = c.proto->format(c.value, c.len, out);
+			r = format_component(&component, out);
 	}
 	if (r < 0)
 		out->len = start;

@@ -237,8 +237,12 @@ static int onion_format(const uint8_t *p, size_t n, struct buf *out)
  */
 static void translate(void *text, size_t n, const char *from, const char *to)
 {
-	for (char *p = text; p < (char *)text + n; p++)
-		*p = *p == from[0] ? to[0] : *p == from[1] ? to[1] : *p;
+	for (char *p = text; p < (char *)text + n; p++) {
+		if (*p == from[0])
+			*p = to[0];
+		else if (*p == from[1])
+			*p = to[1];
+	}
 }
 
 /* I2P uses "-~" instead of "+/" in base64. */

@@ -75,7 +75,11 @@ size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 
 static int digit(char c)
 {
-	return c >= '0' && c <= '9' ? c - '0' : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	if (c >= 'A' && c <= 'F')
+		return c - 'A' + 10;
+	return -1;
 }
 
 /* The character that "%2F" stands for; -1: @s begins with something else. */

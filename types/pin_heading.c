@@ -62,8 +62,9 @@ static int set_recursive(struct pin_options *o, const char *option, struct pin_t
 
 	snprintf(text, sizeof(text), "%.*s", (int)value.n, value.p);
 	truth = spelled_bool(text);
-	return truth < 0 ? set_as_written(o, option, value, e)
-			 : set_word(o, option, truth ? "recursive" : "direct", e);
+	if (truth < 0)
+		return set_as_written(o, option, value, e);
+	return set_word(o, option, truth ? "recursive" : "direct", e);
 }
 
 int pin_heading_set(struct pin_options *o, const struct pin_heading *h, const char *column,

@@ -372,7 +372,9 @@ static int decode(struct decoder *d, bool loose)
 	}
 	r = pin_options_finish(&d->o, &why);
 	keys->is_listed |= keys->is_status || !is_pin;
-	return r < 0 ? scan_fail(&d->s, r, 0, "%s", why.code ? why.msg : "out of memory") : 0;
+	if (r < 0)
+		return scan_fail(&d->s, r, 0, "%s", why.code ? why.msg : "out of memory");
+	return 0;
 }
 
 static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column, bool loose,

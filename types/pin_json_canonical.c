@@ -62,7 +62,12 @@ static size_t copied_len(const struct cursor *c)
 	size_t len;
 
 	for (; p < end; p += len) {
-		len = json_plain[*p] ? 1 : *p >= 0x80 ? utf8_len(p, (size_t)(end - p)) : 0;
+		if (json_plain[*p])
+			len = 1;
+		else if (*p >= 0x80)
+			len = utf8_len(p, (size_t)(end - p));
+		else
+			break;
 		if (len == 0 || (len == 3 && p[0] == 0xe2 && p[1] == 0x80 && (p[2] & 0xfe) == 0xa8))
 			break;
 	}

@@ -196,16 +196,21 @@ int pin_json_document(const struct pin *p, struct buf *out)
 {
 	struct buf line = BUF_INIT(0);
 	size_t start = out->len, len;
-	int r = pin_json_line(p, &line);
+	int r;
 
+	r = pin_json_line(p, &line);
+	if (r < 0)
+		goto out;
 	len = pin_json_document_len(p, line.len);
-	if (r == 0)
-		r = buf_reserve(out, len);
-	if (r == 0)
-		r = json_write_indented(out, (const char *)line.data, line.len);
-	if (r == 0)
-		r = buf_byte(out, '\n');
+	r = buf_reserve(out, len);
+	if (r < 0)
+		goto out;
+	r = json_write_indented(out, (const char *)line.data, line.len);
+	if (r < 0)
+		goto out;
+	r = buf_byte(out, '\n');
 	assert(r < 0 || out->len == start + len);
+out:
 	buf_deinit(&line);
 	return r;
 }
@@ -240,30 +245,48 @@ static int check_text(const char *s, size_t n, struct err *e)
 		       (int)(n < SHOWN_MAX ? n : SHOWN_MAX), s);
 }
 
+static int check_all_texts(const struct pin *pin, struct err *e)
+{
+	int r;
+
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
+		if (field->value.kind != MP_TEXT)
+			continue;
+		r = check_text(pin_list(pin, field), pin_number(pin, field), e);
+		if (r < 0)
+			return r;
+	}
+	for (size_t i = 0; i < pin->n_metadata; i++) {
+		r = check_text(pin->metadata[i].key.p, pin->metadata[i].key.n, e);
+		if (r < 0)
+			return r;
+		r = check_text(pin->metadata[i].value.p, pin->metadata[i].value.n, e);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
 /* Escapes can make the stored document longer than the written one. */
 int pin_json_check(const struct pin *p, struct err *e)
 {
 	struct buf line = BUF_INIT(0);
 	size_t n;
-	int r = 0;
+	int r;
 
 	if (p->n_metadata > PIN_LIST_MAX)
-		r = err_set(e, -EFBIG, "the pin has more than %d entries of metadata",
-			    PIN_LIST_MAX);
-	for (const struct pin_field *f = pin_fields; r == 0 && f < pin_fields_end; f++)
-		if (f->value.kind == MP_TEXT)
-			r = check_text(pin_list(p, f), pin_number(p, f), e);
-	for (size_t i = 0; r == 0 && i < p->n_metadata; i++) {
-		r = check_text(p->metadata[i].key.p, p->metadata[i].key.n, e);
-		if (r == 0)
-			r = check_text(p->metadata[i].value.p, p->metadata[i].value.n, e);
-	}
-	if (r == 0)
-		r = pin_json_line(p, &line);
+		return err_set(e, -EFBIG, "the pin has more than %d entries of metadata",
+			       PIN_LIST_MAX);
+	r = check_all_texts(p, e);
+	if (r < 0)
+		return r;
+	r = pin_json_line(p, &line);
 	n = line.len;
 	buf_deinit(&line);
-	if (r == 0 && pin_json_document_len(p, n) > PIN_BYTES_MAX)
-		r = err_set(e, -EFBIG,
-			    "the pin is too large: its JSON document would be over 1 MiB");
-	return r;
+	if (r < 0)
+		return r;
+	if (pin_json_document_len(p, n) > PIN_BYTES_MAX)
+		return err_set(e, -EFBIG,
+			       "the pin is too large: its JSON document would be over 1 MiB");
+	return 0;
 }

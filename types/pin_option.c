@@ -383,7 +383,9 @@ int pin_option_set_text(struct pin_options *o, const char *name, const char *val
 		return 0;
 	r = option->flags & PIN_OPTION_LIST ? set_list(o, option, value, n, &why)
 					    : pin_option_set(o, option, value, n, &why);
-	return r < 0 ? err_set(e, r, "%s: %s", name, why.code ? why.msg : "out of memory") : 0;
+	if (r < 0)
+		return err_set(e, r, "%s: %s", name, why.code ? why.msg : "out of memory");
+	return 0;
 }
 
 int pin_options_finish(struct pin_options *o, struct err *e)

@@ -39,12 +39,13 @@ static int take_word(json_t *from, const char *key, const char *const *words, si
 }
 
 /* The other options are those of a pin. */
-static int read_pin_options(const json_t *from, struct import_options *o, struct err *e)
+static int read_pin_options(const json_t *from, struct import_options *options, struct err *e)
 {
 	char *text = json_dumps(from, JSON_COMPACT);
 	struct pin_json_keys keys;
 	enum pin_mode mode;
-	int r = text ? pin_json_decode(text, strlen(text), &o->pin, &mode, &keys, e) : -ENOMEM;
+	int r =
+	    text ? pin_json_decode(text, strlen(text), &options->pin, &mode, &keys, e) : -ENOMEM;
 	int32_t min, max;
 
 	free(text);
@@ -56,36 +57,45 @@ static int read_pin_options(const json_t *from, struct import_options *o, struct
 	    ~(unsigned)(PIN_KEY_REPLICATION_MIN | PIN_KEY_REPLICATION_MAX | PIN_KEY_ALLOCATIONS))
 		return err_set(e, -EINVAL,
 			       "only replication factors and allocations can be set for all pins");
-	min = o->pin.replication_min;
-	max = o->pin.replication_max;
+	min = options->pin.replication_min;
+	max = options->pin.replication_max;
 	if ((min || max) && !pin_factors_agree(min ? min : max, max ? max : min))
 		return err_set(e, -EINVAL,
 			       "the replication factors are invalid: min is %d, max is "
 			       "%d; use -1 for both, or 1 <= min <= max",
 			       min, max);
-	o->has_allocations = keys.given & PIN_KEY_ALLOCATIONS;
+	options->has_allocations = keys.given & PIN_KEY_ALLOCATIONS;
 	return 0;
 }
 
-static int read_import_options(const char *text, size_t n, struct import_options *o, struct err *e)
+static int read_import_options(const char *text, size_t n, struct import_options *options,
+			       struct err *e)
 {
 	static const char *const methods[] = { "", "replace", "update", "merge" };
 	static const char *const peersets[] = { "", "keep", "single" };
 	json_error_t why;
 	json_t *all = json_loadb(text, n, JSON_REJECT_DUPLICATES, &why);
 	json_t *inner = json_object_get(all, KEY);
-	int r = all ? 0 : err_set(e, -EINVAL, "%s", why.text);
+	int r;
 
-	if (r == 0 && (json_object_size(all) != 1 || !json_is_object(inner)))
+	if (!all) {
+		r = err_set(e, -EINVAL, "%s", why.text);
+		goto out;
+	}
+	if (json_object_size(all) != 1 || !json_is_object(inner)) {
 		r = err_set(e, -EINVAL, "write {\"" KEY "\":{...}}, and nothing beside it");
-	if (r == 0)
-		r = take_word(inner, "method", methods, ARRAY_LEN(methods), &o->method, e);
-	if (r == 0)
-		r = take_word(inner, "peerset", peersets, ARRAY_LEN(peersets), &o->peerset, e);
-	if (r == 0)
-		r = read_pin_options(inner, o, e);
+		goto out;
+	}
+	r = take_word(inner, "method", methods, ARRAY_LEN(methods), &options->method, e);
+	if (r < 0)
+		goto out;
+	r = take_word(inner, "peerset", peersets, ARRAY_LEN(peersets), &options->peerset, e);
+	if (r < 0)
+		goto out;
+	r = read_pin_options(inner, options, e);
+out:
 	json_decref(all);
-	o->given = true;
+	options->given = true;
 	return r;
 }
 
@@ -442,11 +452,14 @@ static int take_list(struct pin_reader *r, struct scan *s, size_t *at, struct pa
 		if (part &&
 		    (ret < 0 || scan_peek(s) != SCAN_END || s->at == s->n || s->text[s->at] != ','))
 			return 0;
-		if (ret == 0)
-			ret = *text == '"' && !is_map
-				  ? take_string(r, text, end - begin, fn, arg, e)
-				  : take_entry(r, text, end - begin, is_map ? &cid : NULL, place,
-					       fn, arg, e);
+		if (ret < 0)
+			return ret;
+		if (is_map)
+			ret = take_entry(r, text, end - begin, &cid, place, fn, arg, e);
+		else if (*text == '"')
+			ret = take_string(r, text, end - begin, fn, arg, e);
+		else
+			ret = take_entry(r, text, end - begin, NULL, place, fn, arg, e);
 		if (ret < 0)
 			return ret;
 		if (part)
