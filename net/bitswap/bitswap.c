@@ -75,21 +75,30 @@ void bitswap_progress(struct bitswap *b, const struct peerid *from, uint64_t now
 
 /* Sends one message: our wantlist, then answers. 1: there may be more to send; 0: there was
  * nothing; -errno: it could not be written or sent, and is created anew later. */
-static int send_message(struct bitswap *b, struct bpeer *p)
+static int send_message(struct bitswap *bitswap, struct bpeer *peer)
 {
 	struct buf wantlist = BUF_INIT(0), message = BUF_INIT(BITSWAP_MESSAGE_MAX);
-	int r = wants_write(b, p, &wantlist);
+	int r;
 
-	if (r == 0)
-		r = bitswap_put_wantlist(&message, &wantlist, p->stale);
-	if (r == 0)
-		r = ledger_write(b, p, &message);
-	if (r == 0 && (wantlist.len > 0 || p->stale || p->n_answered > 0))
-		r = b->cfg.send(b->cfg.send_arg, &p->id, message.data, message.len) ? 1 : -EAGAIN;
-	if (r == 1) {
-		wants_sent(b, p);
-		ledger_sent(b, p);
+	r = wants_write(bitswap, peer, &wantlist);
+	if (r < 0)
+		goto out;
+	r = bitswap_put_wantlist(&message, &wantlist, peer->stale);
+	if (r < 0)
+		goto out;
+	r = ledger_write(bitswap, peer, &message);
+	if (r < 0)
+		goto out;
+	if (wantlist.len == 0 && !peer->stale && peer->n_answered == 0)
+		goto out;
+	if (!bitswap->cfg.send(bitswap->cfg.send_arg, &peer->id, message.data, message.len)) {
+		r = -EAGAIN;
+		goto out;
 	}
+	wants_sent(bitswap, peer);
+	ledger_sent(bitswap, peer);
+	r = 1;
+out:
 	buf_deinit(&message);
 	buf_deinit(&wantlist);
 	return r;

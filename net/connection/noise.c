@@ -105,34 +105,33 @@ static int noise_answer(struct noise *n, int (*write)(struct noise_handshake *h,
 	return r < 0 ? err_sys(e, r, "writing a handshake message") : 0;
 }
 
-static int take_handshake(struct noise *n, const uint8_t *p, size_t len, struct buf *out,
+static int take_handshake(struct noise *noise, const uint8_t *message, size_t len, struct buf *out,
 			  struct err *e)
 {
 	int r;
 
-	switch (n->awaited) {
-	case 1:
-		r = noise_read_1(&n->handshake, p, len, e);
-		n->awaited = 3;
-		return r < 0 ? r : noise_answer(n, noise_write_2, out, e);
-	case 2:
-		r = noise_read_2(&n->handshake, p, len, e);
-		if (r == 0)
-			r = check_expected(n, e);
-		if (r == 0)
-			r = noise_answer(n, noise_write_3, out, e);
-		break;
-	default:
-		r = noise_read_3(&n->handshake, p, len, e);
-		if (r == 0)
-			r = check_expected(n, e);
-		break;
+	if (noise->awaited == 1) {
+		r = noise_read_1(&noise->handshake, message, len, e);
+		noise->awaited = 3;
+		return r < 0 ? r : noise_answer(noise, noise_write_2, out, e);
 	}
-	if (r == 0) {
-		noise_handshake_finish(&n->handshake, n->dialer);
-		n->state = NOISE_OPEN;
+	if (noise->awaited == 2)
+		r = noise_read_2(&noise->handshake, message, len, e);
+	else
+		r = noise_read_3(&noise->handshake, message, len, e);
+	if (r < 0)
+		return r;
+	r = check_expected(noise, e);
+	if (r < 0)
+		return r;
+	if (noise->awaited == 2) {
+		r = noise_answer(noise, noise_write_3, out, e);
+		if (r < 0)
+			return r;
 	}
-	return r;
+	noise_handshake_finish(&noise->handshake, noise->dialer);
+	noise->state = NOISE_OPEN;
+	return 0;
 }
 
 static int take_message(struct noise *n, const uint8_t *p, size_t len, struct buf *out,

@@ -98,20 +98,22 @@ static int find_yamux(const struct pb_field *extensions)
 int noise_payload_read(const uint8_t *p, size_t n, const uint8_t static_key[32],
 		       struct peerid *ret_peer, struct err *e)
 {
-	struct pb_field f[PAYLOAD_EXTENSIONS + 1] = { 0 };
+	struct pb_field fields[PAYLOAD_EXTENSIONS + 1] = { 0 };
 	const uint8_t *key = NULL;
 	int r;
 
-	if (pb_last(p, n, f, PAYLOAD_EXTENSIONS + 1) < 0)
+	if (pb_last(p, n, fields, PAYLOAD_EXTENSIONS + 1) < 0)
 		return err_set(e, -EPROTO, "malformed handshake payload");
-	r = read_key(&f[PAYLOAD_KEY], &key, e);
-	if (r == 0)
-		r = check_signature(&f[PAYLOAD_SIGNATURE], key, static_key, e);
-	if (r == 0 && find_yamux(&f[PAYLOAD_EXTENSIONS]) != 1)
-		r = err_set(e, -EPROTO, "the peer does not support " YAMUX);
-	if (r == 0)
-		peerid_from_ed25519(key, ret_peer);
-	return r;
+	r = read_key(&fields[PAYLOAD_KEY], &key, e);
+	if (r < 0)
+		return r;
+	r = check_signature(&fields[PAYLOAD_SIGNATURE], key, static_key, e);
+	if (r < 0)
+		return r;
+	if (find_yamux(&fields[PAYLOAD_EXTENSIONS]) != 1)
+		return err_set(e, -EPROTO, "the peer does not support " YAMUX);
+	peerid_from_ed25519(key, ret_peer);
+	return 0;
 }
 
 /* ---- the messages ---- */

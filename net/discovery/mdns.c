@@ -133,27 +133,34 @@ static int set_option(uv_os_fd_t fd, int level, int name, const void *v, size_t 
 }
 
 /* Receives and sends on this interface only, regardless of routes. */
-static int mdns_join(struct port *p)
+static int mdns_join(struct port *port)
 {
-	const int no = 0, index = (int)p->index;
-	const struct ip_mreqn face = { .imr_ifindex = index };
-	struct group_req group = { .gr_interface = p->index, .gr_group = p->group };
-	bool six = p->group.ss_family == AF_INET6;
-	int level = six ? IPPROTO_IPV6 : IPPROTO_IP;
+	const int no = 0, index = (int)port->index;
+	const struct ip_mreqn interface = { .imr_ifindex = index };
+	struct group_req group = { .gr_interface = port->index, .gr_group = port->group };
+	bool is_ipv6 = port->group.ss_family == AF_INET6;
+	int level = is_ipv6 ? IPPROTO_IPV6 : IPPROTO_IP;
 	uv_os_fd_t fd;
-	int r = uv_fileno((uv_handle_t *)&p->udp, &fd);
+	int r = uv_fileno((uv_handle_t *)&port->udp, &fd);
 
-	if (r == 0 && six) /* since Linux 4.20, and optional: the socket is bound to the group */
+	if (r < 0)
+		return r;
+	if (is_ipv6) /* since Linux 4.20, and optional: the socket is bound to the group */
 		set_option(fd, level, IPV6_MULTICAST_ALL, &no, sizeof(no));
-	else if (r == 0)
+	else
 		r = set_option(fd, level, IP_MULTICAST_ALL, &no, sizeof(no));
-	if (r == 0)
-		r = set_option(fd, level, MCAST_JOIN_GROUP, &group, sizeof(group));
-	if (r == 0 && six)
+	if (r < 0)
+		return r;
+	r = set_option(fd, level, MCAST_JOIN_GROUP, &group, sizeof(group));
+	if (r < 0)
+		return r;
+	if (is_ipv6)
 		r = set_option(fd, level, IPV6_MULTICAST_IF, &index, sizeof(index));
-	else if (r == 0)
-		r = set_option(fd, level, IP_MULTICAST_IF, &face, sizeof(face));
-	return r == 0 ? uv_udp_set_multicast_ttl(&p->udp, HOPS) : r;
+	else
+		r = set_option(fd, level, IP_MULTICAST_IF, &interface, sizeof(interface));
+	if (r < 0)
+		return r;
+	return uv_udp_set_multicast_ttl(&port->udp, HOPS);
 }
 
 static int open_socket(struct port *p)

@@ -282,21 +282,26 @@ static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr
 }
 
 /* -EFBIG: no room. */
-static int put_text(struct buf *out, const struct multiaddr *a)
+static int put_text(struct buf *out, const struct multiaddr *address)
 {
 	struct buf text = BUF_INIT(TEXT_MAX);
-	int r = buf_str(&text, MDNS_TEXT);
+	uint8_t len;
+	int r;
 
-	if (r == 0)
-		r = multiaddr_format(a, &text);
-	if (r == 0 && text.len >= MDNS_SENT_MAX - out->len)
+	r = buf_str(&text, MDNS_TEXT);
+	if (r < 0)
+		goto out;
+	r = multiaddr_format(address, &text);
+	if (r < 0)
+		goto out;
+	if (text.len >= MDNS_SENT_MAX - out->len) {
 		r = -EFBIG;
-	if (r == 0) {
-		uint8_t n = (uint8_t)text.len;
-
-		mdns_message_put(out, &n, 1);
-		mdns_message_put(out, text.data, text.len);
+		goto out;
 	}
+	len = (uint8_t)text.len;
+	mdns_message_put(out, &len, 1);
+	mdns_message_put(out, text.data, text.len);
+out:
 	buf_deinit(&text);
 	return r;
 }

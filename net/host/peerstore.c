@@ -243,7 +243,9 @@ static int peerstore_compare(const void *a, const void *b)
 {
 	const struct multiaddr *x = a, *y = b;
 
-	return x->len != y->len ? (x->len < y->len ? -1 : 1) : memcmp(x->bytes, y->bytes, x->len);
+	if (x->len != y->len)
+		return x->len < y->len ? -1 : 1;
+	return memcmp(x->bytes, y->bytes, x->len);
 }
 
 /* Appends the program's block with the addresses that no user's line has. */
@@ -273,24 +275,34 @@ static int add_block(struct pieces *p, const struct multiaddr *v, size_t n, stru
 int peerstore_merge(const char *text, size_t len, const struct multiaddr *v, size_t n,
 		    struct buf *out, struct err *e)
 {
-	struct pieces p = { .before = BUF_INIT(0), .after = BUF_INIT(0) };
+	struct pieces pieces = { .before = BUF_INIT(0), .after = BUF_INIT(0) };
 	struct buf plain = BUF_INIT(0);
-	int r = peerstore_decode(text, len, &plain, e);
+	int r;
 
-	if (r == 0 && plain.len > 0 && memchr(plain.data, 0, plain.len))
-		r = err_set(e, -EINVAL, "file contains a zero byte");
-	if (r == 0 && plain.len > 0)
-		r = peerstore_cut(&plain, &p);
-	if (r == 0 && p.before.len > 0)
-		r = buf_append(out, p.before.data, p.before.len);
-	if (r == 0)
-		r = add_block(&p, v, n, out);
-	if (r == 0 && p.after.len > 0)
-		r = buf_append(out, p.after.data, p.after.len);
+	r = peerstore_decode(text, len, &plain, e);
+	if (r < 0)
+		goto out;
+	if (plain.len > 0) {
+		if (memchr(plain.data, 0, plain.len)) {
+			r = err_set(e, -EINVAL, "file contains a zero byte");
+			goto out;
+		}
+		r = peerstore_cut(&plain, &pieces);
+		if (r < 0)
+			goto out;
+	}
+	r = buf_append(out, pieces.before.data, pieces.before.len);
+	if (r < 0)
+		goto out;
+	r = add_block(&pieces, v, n, out);
+	if (r < 0)
+		goto out;
+	r = buf_append(out, pieces.after.data, pieces.after.len);
+out:
 	buf_deinit(&plain);
-	buf_deinit(&p.before);
-	buf_deinit(&p.after);
-	peerstore_clear(&p.theirs);
+	buf_deinit(&pieces.before);
+	buf_deinit(&pieces.after);
+	peerstore_clear(&pieces.theirs);
 	return r;
 }
 

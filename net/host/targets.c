@@ -70,19 +70,28 @@ bool targets_is_name(const struct multiaddr *a)
 	}
 }
 
-static int look_up_host(struct targets *t, const struct multiaddr *a, struct err *e)
+static int dns_family(const struct multiaddr *address)
 {
-	const uint32_t first = multiaddr_first(a);
-	const struct addrinfo hints = { .ai_family = first == MULTIADDR_DNS4   ? AF_INET
-						     : first == MULTIADDR_DNS6 ? AF_INET6
-									       : AF_UNSPEC,
+	switch (multiaddr_first(address)) {
+	case MULTIADDR_DNS4:
+		return AF_INET;
+	case MULTIADDR_DNS6:
+		return AF_INET6;
+	default:
+		return AF_UNSPEC;
+	}
+}
+
+static int look_up_host(struct targets *targets, const struct multiaddr *address, struct err *e)
+{
+	const struct addrinfo hints = { .ai_family = dns_family(address),
 					.ai_socktype = SOCK_STREAM };
 	char name[NAME_MAX_BYTES], port[8];
 	struct addrinfo *found;
 	uint16_t number;
 	int r;
 
-	r = multiaddr_tcp(a, name, sizeof(name), &number, e);
+	r = multiaddr_tcp(address, name, sizeof(name), &number, e);
 	if (r < 0)
 		return r;
 	snprintf(port, sizeof(port), "%u", number);
@@ -90,7 +99,7 @@ static int look_up_host(struct targets *t, const struct multiaddr *a, struct err
 	if (r != 0)
 		return err_set(e, -ENOENT, "cannot resolve %s: %s", name, gai_strerror(r));
 	for (const struct addrinfo *it = found; it; it = it->ai_next)
-		targets_add(t, it->ai_addr);
+		targets_add(targets, it->ai_addr);
 	freeaddrinfo(found);
 	return 0;
 }
