@@ -315,7 +315,9 @@ static int element_has(const struct store_txn *t, uint64_t kid, uint8_t kind, ui
 	int r;
 
 	r = table_get(t, TABLE_ELEMENTS, element_key(k, kid, kind, block), &val);
-	return r == 0 ? 1 : r == -ENOENT ? 0 : r;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	return 1;
 }
 
 int elements_has(const struct store_txn *t, uint64_t kid, uint64_t block)

@@ -66,38 +66,50 @@ static int plan_status(struct planner *pl, const struct bulk_step *st, const str
 }
 
 /* Counts the elements other than that of the row's own block, which is the last. */
-static int plan_row(struct planner *pl, const struct bulk_step *st)
+static int plan_row(struct planner *planner, const struct bulk_step *step)
 {
-	struct bulk_plan *p = pl->p;
-	struct bulk_row row = { .record = st->record, .more_blocks = (uint32_t)st->n_blocks - 1 };
-	uint64_t serial = p->base + p->counts.pins;
-	struct bulk_view v;
+	struct bulk_plan *plan = planner->p;
+	struct bulk_row row = { .record = step->record,
+				.more_blocks = (uint32_t)step->n_blocks - 1 };
+	uint64_t serial = plan->base + plan->counts.pins;
+	struct bulk_view view;
 	int r;
 
-	bulk_view(p->bulk, st->record, &v);
-	pin_row_date(&v.rec.head, st->is_old ? &st->old : NULL, st->equal, pl->now_ns);
-	row.flags = v.rec.head.flags;
-	row.changed_s = v.rec.head.changed_s;
-	r = plan_status(pl, st, &v, &row);
-	if (r == 0 && st->is_old && !st->equal)
-		r = pin_row_becomes_direct(&st->old, v.value, v.rec.value_len);
-	if (r > 0)
-		r = plan_gone(pl, st);
-	if (r == 0)
-		r = spool_append(&p->rows, &row, sizeof(row));
+	bulk_view(plan->bulk, step->record, &view);
+	pin_row_date(&view.rec.head, step->is_old ? &step->old : NULL, step->equal,
+		     planner->now_ns);
+	row.flags = view.rec.head.flags;
+	row.changed_s = view.rec.head.changed_s;
+	r = plan_status(planner, step, &view, &row);
+	if (r < 0)
+		return r;
+	if (step->is_old && !step->equal) {
+		r = pin_row_becomes_direct(&step->old, view.value, view.rec.value_len);
+		if (r > 0)
+			r = plan_gone(planner, step);
+		if (r < 0)
+			return r;
+	}
+	r = spool_append(&plan->rows, &row, sizeof(row));
 	if (r == 0 && row.more_blocks > 0)
-		r = spool_append(&p->rows, st->blocks, row.more_blocks * sizeof(*st->blocks));
-	if (r == 0)
-		r = sorter_add(&p->names, v.folder, v.rec.folder_len, serial);
-	if (r == 0 && v.rec.head.expire_at != PIN_TIME_UNSET) {
+		r = spool_append(&plan->rows, step->blocks,
+				 row.more_blocks * sizeof(*step->blocks));
+	if (r < 0)
+		return r;
+	r = sorter_add(&plan->names, view.folder, view.rec.folder_len, serial);
+	if (r < 0)
+		return r;
+	if (view.rec.head.expire_at != PIN_TIME_UNSET) {
 		uint8_t k[DUE_KEY];
 
-		due_key(k, DUE_EXPIRY, v.rec.head.expire_at, serial);
-		r = sorter_add(&p->due, k, sizeof(k), serial);
+		due_key(k, DUE_EXPIRY, view.rec.head.expire_at, serial);
+		r = sorter_add(&plan->due, k, sizeof(k), serial);
+		if (r < 0)
+			return r;
 	}
-	p->export_bytes += v.rec.head.line_len;
-	p->by_status[row.status]++;
-	return r;
+	plan->export_bytes += view.rec.head.line_len;
+	plan->by_status[row.status]++;
+	return 0;
 }
 
 static int plan_step(void *arg, const struct bulk_step *st)

@@ -133,41 +133,49 @@ static void count_step(const struct bulk_step *st, struct bulk_counts *c)
 	c->repeated += st->repeated;
 }
 
-int bulk_walk(const struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
-	      int (*fn)(void *arg, const struct bulk_step *st), void *arg, struct bulk_counts *ret)
+/* Returns 0 if the walk may continue. It must end when the disk is nearly full: other changes
+ * continue during the walk, and cannot reuse the pages that its snapshot retains. */
+static int check_interruption(const struct store_txn *t, const atomic_bool *abort)
 {
-	struct walk w = { .bulk = b, .t = t };
-	struct bulk_step st;
+	if (abort && atomic_load(abort))
+		return -ECANCELED;
+	return store_need(t) == STORE_NEED_NOW ? -ENOSPC : 0;
+}
+
+int bulk_walk(const struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
+	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
+	      struct bulk_counts *ret)
+{
+	struct walk walk = { .bulk = b, .t = t };
+	struct bulk_step step;
 	uint64_t n = 0;
-	int r = sort_merge_open(&b->keys, &w.merge);
+	int r = sort_merge_open(&b->keys, &walk.merge);
 
 	*ret = (struct bulk_counts){ .pins_before = store_info(t)->pins,
 				     .revision_before = store_info(t)->revision };
 	if (r < 0)
 		return r;
-	r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[TABLE_KEYS], &w.cursor));
+	r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[TABLE_KEYS], &walk.cursor));
 	if (r < 0)
 		goto out_merge;
-	r = next_old(&w, MDB_FIRST);
-	next_item(&w);
-	/* Ends when the disk is nearly full: other changes continue during the walk, and cannot
-	 * reuse the pages that its snapshot retains. */
-	while (r == 0 && (w.has_item || w.has_old)) {
+	r = next_old(&walk, MDB_FIRST);
+	next_item(&walk);
+	while (r == 0 && (walk.has_item || walk.has_old)) {
 		if (n++ % BULK_ABORT_EVERY == 0)
-			r = abort && atomic_load(abort)       ? -ECANCELED
-			    : store_need(t) == STORE_NEED_NOW ? -ENOSPC
-							      : 0;
+			r = check_interruption(t, abort);
+		if (r < 0)
+			break;
+		r = bulk_walk_step(&walk, &step);
+		if (r < 0)
+			break;
+		r = fn(arg, &step);
 		if (r == 0)
-			r = bulk_walk_step(&w, &st);
-		if (r == 0)
-			r = fn(arg, &st);
-		if (r == 0)
-			count_step(&st, ret);
+			count_step(&step, ret);
 	}
-	buf_deinit(&w.blocks);
-	mdb_cursor_close(w.cursor);
+	buf_deinit(&walk.blocks);
+	mdb_cursor_close(walk.cursor);
 out_merge:
-	sort_merge_close(&w.merge);
+	sort_merge_close(&walk.merge);
 	return r;
 }
 

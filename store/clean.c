@@ -4,31 +4,42 @@
 #include "store/internal.h"
 #include "store/notes.h"
 
-static int make_current(struct store *s, const struct generation *fresh)
+static int make_current(struct store *store, const struct generation *fresh)
 {
 	struct generation *old;
 	struct store_info *info;
-	struct store_txn *t;
-	int r = store_write(s, &t);
+	struct store_txn *txn;
+	int r = store_write(store, &txn);
 
 	if (r < 0)
 		return r;
-	old = t->gen;
-	r = unpins_clear(t);
-	if (r == 0)
-		r = notes_clear(t);
-	if (r == 0)
-		r = bulk_mark_clear(t); /* cancels an unfinished import, too */
-	if (r == 0)
-		r = applied_clear(t);
-	info = store_info_edit(t);
+	old = txn->gen;
+	r = unpins_clear(txn);
+	if (r < 0)
+		goto out_abort;
+	r = notes_clear(txn);
+	if (r < 0)
+		goto out_abort;
+	r = bulk_mark_clear(txn); /* cancels an unfinished import, too */
+	if (r < 0)
+		goto out_abort;
+	r = applied_clear(txn);
+	if (r < 0)
+		goto out_abort;
+
+	info = store_info_edit(txn);
 	info->generation = fresh->number;
 	info->pins = info->export_bytes = info->dirty = info->pending = info->names_after = 0;
 	__builtin_memset(info->by_status, 0, sizeof(info->by_status));
-	store_touch(t);
-	r = store_write_end(t, r);
-	if (r == 0)
-		generation_retire(s, old);
+	store_touch(txn);
+	r = store_commit(txn);
+	if (r < 0)
+		return r;
+	generation_retire(store, old);
+	return 0;
+
+out_abort:
+	store_abort(txn);
 	return r;
 }
 

@@ -86,18 +86,26 @@ int store_copy(struct store *s, const char *folder, struct err *e)
 					    .max_readers = 1 };
 	int r = is_changing(s) ? -EINPROGRESS : path_mkdirs(new.s, 0700, e);
 
-	if (r == 0)
-		r = check_space(s, new.s);
-	if (r == 0)
-		r = copy_file(s, file.s);
-	if (r == 0)
-		r = store_verify_here(&copy, &s->no_copies);
+	if (r < 0)
+		goto out_remove;
+	r = check_space(s, new.s);
+	if (r < 0)
+		goto out_remove;
+	r = copy_file(s, file.s);
+	if (r < 0)
+		goto out_remove;
+	r = store_verify_here(&copy, &s->no_copies);
 	if (r == -EINPROGRESS && s->read_only)
 		r = 0;
-	if (r == 0 && rename(file.s, path_in(folder, "data.mdb").s) < 0)
+	if (r < 0)
+		goto out_remove;
+	if (rename(file.s, path_in(folder, "data.mdb").s) < 0) {
 		r = -errno;
-	if (r == 0)
-		r = path_fsync_dir(folder);
+		goto out_remove;
+	}
+	r = path_fsync_dir(folder);
+
+out_remove:
 	unlink(file.s);
 	rmdir(new.s);
 	if (r < 0 && atomic_load(&s->no_copies))

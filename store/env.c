@@ -78,50 +78,57 @@ static int open_staged(struct store *s, MDB_txn *txn)
 }
 
 /* A read-only store creates and drops nothing. */
-static int open_tables(struct store *s, struct err *e)
+static int open_tables(struct store *store, struct err *e)
 {
-	const bool write = !s->read_only;
+	const bool write = !store->read_only;
 	const unsigned create = write ? MDB_CREATE : 0;
-	struct store_txn t = { .store = s, .write = write };
+	struct store_txn t = { .store = store, .write = write };
 	MDB_dbi main_dbi;
 	MDB_val val;
-	int r = lmdb_errno(mdb_txn_begin(s->env, NULL, write ? 0 : MDB_RDONLY, &t.txn));
+	int r = lmdb_errno(mdb_txn_begin(store->env, NULL, write ? 0 : MDB_RDONLY, &t.txn));
 
 	if (r < 0)
-		return store_explain(s, r, "opening", e);
-	r = lmdb_errno(mdb_dbi_open(t.txn, "meta", create, &s->meta));
+		return store_explain(store, r, "opening", e);
+	r = lmdb_errno(mdb_dbi_open(t.txn, "meta", create, &store->meta));
 	if (r == 0)
-		r = lmdb_errno(mdb_dbi_open(t.txn, "unpins", create | MDB_INTEGERKEY, &s->unpins));
+		r = lmdb_errno(
+		    mdb_dbi_open(t.txn, "unpins", create | MDB_INTEGERKEY, &store->unpins));
 	if (r == -ENOENT) {
-		err_set(e, r, "%s/data.mdb contains no pinset", s->folder);
+		err_set(e, r, "%s/data.mdb contains no pinset", store->folder);
 		goto out_abort;
 	}
-	if (r == 0 && write)
-		r = open_staged(s, t.txn);
-	if (r == 0 && mdb_dbi_open(t.txn, "unpin_keys", 0, &s->unpin_keys) != 0)
-		s->unpin_keys = 0; /* created by unpins_index */
 	if (r < 0)
 		goto out_explain;
+	if (write) {
+		r = open_staged(store, t.txn);
+		if (r < 0)
+			goto out_explain;
+	}
+	if (mdb_dbi_open(t.txn, "unpin_keys", 0, &store->unpin_keys) != 0)
+		store->unpin_keys = 0; /* created by unpins_index */
 	r = check_schema(&t, e);
 	if (r < 0)
 		goto out_abort;
-	r = generation_open(s, t.txn, t.info.generation, write, &t.gen);
-	if (r == 0 && write) {
-		s->killed = meta_get(&t, MARK_RUNNING, &val) == 0;
-		atomic_store(&s->marked, s->killed);
-		r = lmdb_errno(mdb_dbi_open(t.txn, NULL, 0, &main_dbi));
-		if (r == 0)
-			r = generation_adopt(s, t.txn, main_dbi, t.info.generation);
-	}
+	r = generation_open(store, t.txn, t.info.generation, write, &t.gen);
 	if (r < 0)
 		goto out_explain;
-	names_note(s, &t.info);
+	if (write) {
+		store->killed = meta_get(&t, MARK_RUNNING, &val) == 0;
+		atomic_store(&store->marked, store->killed);
+		r = lmdb_errno(mdb_dbi_open(t.txn, NULL, 0, &main_dbi));
+		if (r < 0)
+			goto out_explain;
+		r = generation_adopt(store, t.txn, main_dbi, t.info.generation);
+		if (r < 0)
+			goto out_explain;
+	}
+	names_note(store, &t.info);
 	/* Also of a transaction that only reads: keeps the handles of the tables open. */
-	r = write ? txn_commit(s, t.txn) : lmdb_errno(mdb_txn_commit(t.txn));
-	return r < 0 ? store_explain(s, r, "opening", e) : 0;
+	r = write ? txn_commit(store, t.txn) : lmdb_errno(mdb_txn_commit(t.txn));
+	return r < 0 ? store_explain(store, r, "opening", e) : 0;
 
 out_explain:
-	store_explain(s, r, "opening", e);
+	store_explain(store, r, "opening", e);
 out_abort:
 	mdb_txn_abort(t.txn);
 	return r;
@@ -203,12 +210,36 @@ static void delete_files(const struct store *s)
 	unlink(path_in(s->folder, "lock.mdb").s);
 }
 
+/* Opens data.mdb and its tables, and prepares them for changes unless the store is read-only. */
+static int open_data(struct store *store, const struct store_options *opt, struct err *e)
+{
+	struct store_info info;
+	int r = store->read_only ? 0 : path_mkdirs(opt->folder, 0700, e);
+
+	if (r == 0)
+		r = env_open(store, opt, e);
+	if (store->temporary)
+		delete_files(store);
+	if (r < 0)
+		return r;
+	r = open_tables(store, e);
+	if (r < 0)
+		return r;
+	if (!store->read_only) {
+		r = write_at_start(store, e);
+		if (r < 0)
+			return r;
+	}
+	if (store_info_read(store, &info) == 0)
+		store->changed.forgotten = info.next_serial - 1;
+	return 0;
+}
+
 int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
 	       struct err *e)
 {
 	struct store *s = calloc(1, sizeof(*s));
 	pthread_condattr_t attr;
-	struct store_info info;
 	int r;
 
 	if (!s)
@@ -231,19 +262,7 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 	s->copy_fd = -1;
 	s->folder = strdup(opt->folder);
 	changed_init(&s->changed, s->folder);
-	r = s->folder ? 0 : err_sys(e, -ENOMEM, "opening the data file");
-	if (r == 0 && !s->read_only)
-		r = path_mkdirs(opt->folder, 0700, e);
-	if (r == 0)
-		r = env_open(s, opt, e);
-	if (s->temporary)
-		delete_files(s);
-	if (r == 0)
-		r = open_tables(s, e);
-	if (r == 0 && !s->read_only)
-		r = write_at_start(s, e);
-	if (r == 0 && store_info_read(s, &info) == 0)
-		s->changed.forgotten = info.next_serial - 1;
+	r = s->folder ? open_data(s, opt, e) : err_sys(e, -ENOMEM, "opening the data file");
 	s->broken_msg = opt->broken;
 	s->costly_msg = opt->costly;
 	if (r == 0 && (r = writer_start(s)) < 0)

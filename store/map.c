@@ -119,6 +119,28 @@ static int map_explain(const struct store *s, int code, struct err *e)
 	return store_explain(s, lmdb_errno(code), "opening", e);
 }
 
+/* Creates LMDB's environment with its limits. Returns 0, or an error code of LMDB. */
+static int create_env(struct store *store, unsigned max_readers)
+{
+	int code = mdb_env_create(&store->env);
+
+	if (code != 0)
+		return code;
+	code = mdb_env_set_userctx(store->env, store);
+	if (code != 0)
+		return code;
+	code = mdb_env_set_assert(store->env, on_damage);
+	if (code != 0)
+		return code;
+	code = mdb_env_set_maxdbs(store->env, 8 + TABLE_NR * STORE_GENERATIONS_MAX);
+	if (code != 0)
+		return code;
+	code = mdb_env_set_mapsize(store->env, store->map_size);
+	if (code != 0)
+		return code;
+	return mdb_env_set_maxreaders(store->env, max_readers);
+}
+
 int env_open(struct store *s, const struct store_options *opt, struct err *e)
 {
 	unsigned flags = MDB_NOTLS | (s->read_only ? MDB_RDONLY | MDB_NOLOCK : 0);
@@ -134,19 +156,10 @@ int env_open(struct store *s, const struct store_options *opt, struct err *e)
 	if (r < 0)
 		return r;
 	s->map_size = map_size(opt->map_size);
-	code = mdb_env_create(&s->env);
-	if (code == 0)
-		code = mdb_env_set_userctx(s->env, s);
-	if (code == 0)
-		code = mdb_env_set_assert(s->env, on_damage);
-	if (code == 0)
-		code = mdb_env_set_maxdbs(s->env, 8 + TABLE_NR * STORE_GENERATIONS_MAX);
-	if (code == 0)
-		code = mdb_env_set_mapsize(s->env, s->map_size);
-	if (code == 0)
-		code = mdb_env_set_maxreaders(s->env, opt->max_readers);
-	if (code == 0)
-		code = mdb_env_open(s->env, s->folder, flags, 0600);
+	code = create_env(s, opt->max_readers);
+	if (code != 0)
+		return map_explain(s, code, e);
+	code = mdb_env_open(s->env, s->folder, flags, 0600);
 	if (code == 0)
 		code = mdb_env_stat(s->env, &st);
 	if (code != 0)

@@ -24,15 +24,22 @@
 #define FLAG_BITS 3
 #define FRACTION_BITS (16 - FLAG_BITS)
 
+static int64_t clamp(int64_t value, int64_t min, int64_t max)
+{
+	if (value < min)
+		return min;
+	return value > max ? max : value;
+}
+
 static void row_set_changed(struct pin_row_head *h, int64_t ns, bool same_time)
 {
-	int64_t s = ns / NS_PER_S, max = UINT32_MAX;
+	int64_t seconds = ns / NS_PER_S;
 	/* Rounded up: a change must not seem older than a file that was written before it. */
 	int64_t part = ((ns % NS_PER_S << FRACTION_BITS) + NS_PER_S - 1) / NS_PER_S;
 
-	s += part >> FRACTION_BITS;
+	seconds += part >> FRACTION_BITS;
 	part &= (1 << FRACTION_BITS) - 1;
-	h->changed_s = (uint32_t)(s < 0 ? 0 : s > max ? max : s);
+	h->changed_s = (uint32_t)clamp(seconds, 0, UINT32_MAX);
 	h->flags &= PIN_ROW_UNREADABLE | PIN_ROW_PENDING;
 	h->flags |= (uint16_t)(part << FLAG_BITS | (same_time ? PIN_ROW_SAME_TIME : 0));
 }
@@ -59,7 +66,7 @@ static void row_times(const struct pin_row_head *h, struct pin_row *ret)
 
 	ret->changed_ns = ret->modified_ns = changed;
 	if (!(h->flags & PIN_ROW_SAME_TIME))
-		ret->modified_ns = changed < begin ? begin : changed > end ? end : changed;
+		ret->modified_ns = clamp(changed, begin, end);
 }
 
 /* ---- reading ---- */
@@ -209,9 +216,9 @@ static int step_back(struct pinset_iter *it, MDB_val *key, MDB_val *val)
 		return lmdb_errno(mdb_cursor_get(it->cursor, key, val, MDB_LAST));
 	*key = val_u64(&it->after);
 	r = lmdb_errno(mdb_cursor_get(it->cursor, key, val, MDB_SET_RANGE));
-	return r < 0 && r != -ENOENT
-		   ? r
-		   : lmdb_errno(mdb_cursor_get(it->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV));
+	if (r < 0 && r != -ENOENT)
+		return r;
+	return lmdb_errno(mdb_cursor_get(it->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV));
 }
 
 static int next_by_serial(struct pinset_iter *it, struct pin_row *ret)
@@ -221,9 +228,11 @@ static int next_by_serial(struct pinset_iter *it, struct pin_row *ret)
 	int r;
 
 	do {
-		r = it->back ? step_back(it, &key, &val)
-			     : lmdb_errno(mdb_cursor_get(it->cursor, &key, &val,
-							 it->started ? MDB_NEXT : MDB_SET_RANGE));
+		if (it->back)
+			r = step_back(it, &key, &val);
+		else
+			r = lmdb_errno(mdb_cursor_get(it->cursor, &key, &val,
+						      it->started ? MDB_NEXT : MDB_SET_RANGE));
 		if (r < 0)
 			return r;
 		it->started = true;
@@ -254,10 +263,10 @@ static int row_at(struct pinset_iter *it, uint64_t serial, struct pin_row *ret)
 
 static MDB_cursor_op next_key_op(struct pinset_iter *it)
 {
-	MDB_cursor_op op = it->started ? MDB_NEXT : it->after == 1 ? MDB_GET_CURRENT : MDB_FIRST;
-
+	if (it->started)
+		return MDB_NEXT;
 	it->started = true;
-	return op;
+	return it->after == 1 ? MDB_GET_CURRENT : MDB_FIRST;
 }
 
 static int next_by_key(struct pinset_iter *it, struct pin_row *ret)
@@ -313,7 +322,9 @@ int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
 		}
 	}
 	pinset_iter_end(&it);
-	return r == -ENOENT ? 0 : r < 0 ? r : 1;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	return 1;
 }
 
 /* ---- changing ---- */
@@ -553,10 +564,10 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank)
 {
-	struct pin_row_head h = { .kid = key_row->kid,
-				  .priority = priority,
-				  .flags = (uint16_t)flags,
-				  .cid_len = cid->len };
+	struct pin_row_head head = { .kid = key_row->kid,
+				     .priority = priority,
+				     .flags = (uint16_t)flags,
+				     .cid_len = cid->len };
 	bool is_new = key_row->serial == 0;
 	struct pin_row old;
 	struct pin pin;
@@ -566,29 +577,40 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 	if (r != 0)
 		return r < 0 ? r : 0;
 	pin_init(&pin);
-	r = pin_row_describe(cid, value, len, &pin, &h);
-	if (r == 0)
-		r = note_change(t, key_row->serial, h.flags & PIN_ROW_UNREADABLE ? NULL : &pin);
-	if (r == 0 && key_row->serial)
-		r = end_recursive(t, key_row->serial, cid, value, len);
-	if (r == 0 && key_row->serial) {
-		changed_note(t, cid->bytes, cid->len);
-		r = row_unindex(t, key_row->serial, &old);
-	} else if (r == 0) {
+	r = pin_row_describe(cid, value, len, &pin, &head);
+	if (r < 0)
+		goto out_pin;
+	r = note_change(t, key_row->serial, head.flags & PIN_ROW_UNREADABLE ? NULL : &pin);
+	if (r < 0)
+		goto out_pin;
+
+	if (is_new) {
 		key_row->serial = store_info_edit(t)->next_serial++;
 		r = pinset_key_save(t, key, key_row);
+	} else {
+		r = end_recursive(t, key_row->serial, cid, value, len);
+		if (r < 0)
+			goto out_pin;
+		changed_note(t, cid->bytes, cid->len);
+		r = row_unindex(t, key_row->serial, &old);
 	}
-	if (r == 0 && (h.flags & PIN_ROW_UNREADABLE))
+	if (r < 0)
+		goto out_pin;
+
+	if (head.flags & PIN_ROW_UNREADABLE)
 		r = status_del(t, key_row->serial);
-	else if (r == 0)
-		r = row_index(t, key_row->serial, is_new, &pin, &h, rank);
-	if (r == 0) {
-		pin_row_date(&h, is_new ? NULL : &old, false, clock_now_ns());
-		r = row_write(t, key_row->serial, &h, cid, value, len);
-	}
+	else
+		r = row_index(t, key_row->serial, is_new, &pin, &head, rank);
+	if (r < 0)
+		goto out_pin;
+	pin_row_date(&head, is_new ? NULL : &old, false, clock_now_ns());
+	r = row_write(t, key_row->serial, &head, cid, value, len);
+	if (r < 0)
+		goto out_pin;
+	store_touch(t);
+
+out_pin:
 	pin_deinit(&pin);
-	if (r == 0)
-		store_touch(t);
 	return r;
 }
 
@@ -612,31 +634,46 @@ static int end_copy(struct store_txn *t, const struct pin_row *row)
 	return r;
 }
 
+/* Deletes a row with its index entries and its status, and decides what happens to Kubo's pin. */
+static int row_delete(struct store_txn *t, uint64_t serial)
+{
+	struct pin_row row;
+	int r = note_change(t, serial, NULL);
+
+	if (r < 0)
+		return r;
+	r = pinset_raw(t, serial, &row);
+	if (r < 0)
+		return r;
+	if (row.cid_len > CID_BYTES_MAX)
+		return -EBADMSG;
+	if (row.cid_len > 0) {
+		r = end_copy(t, &row);
+		if (r < 0)
+			return r;
+	}
+	r = row_unindex(t, serial, &row);
+	if (r < 0)
+		return r;
+	r = status_del(t, serial);
+	if (r < 0)
+		return r;
+	return table_del(t, TABLE_PINS, val_u64(&serial));
+}
+
 int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row)
 {
-	uint64_t serial = key_row->serial;
-	struct pin_row row;
 	int r;
 
-	if (serial == 0)
+	if (key_row->serial == 0)
 		return 0;
-	r = note_change(t, serial, NULL);
-	if (r == 0)
-		r = pinset_raw(t, serial, &row);
-	if (r == 0 && row.cid_len > CID_BYTES_MAX)
-		r = -EBADMSG;
-	if (r == 0 && row.cid_len > 0)
-		r = end_copy(t, &row);
-	if (r == 0)
-		r = row_unindex(t, serial, &row);
-	if (r == 0)
-		r = status_del(t, serial);
-	if (r == 0)
-		r = table_del(t, TABLE_PINS, val_u64(&serial));
+	r = row_delete(t, key_row->serial);
 	key_row->serial = 0;
-	if (r == 0)
-		r = pinset_key_save(t, key, key_row);
-	if (r == 0)
-		store_touch(t);
-	return r;
+	if (r < 0)
+		return r;
+	r = pinset_key_save(t, key, key_row);
+	if (r < 0)
+		return r;
+	store_touch(t);
+	return 0;
 }

@@ -27,22 +27,26 @@ int store_read(struct store *s, struct store_txn **ret)
 	 * has no readers and, not being current, can get none. */
 	pthread_mutex_lock(&s->lock);
 	r = lmdb_errno(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &t->txn));
-	if (r == 0)
-		r = store_info_load(t);
-	if (r == 0) {
-		t->gen = generation_find(s, t->info.generation);
-		r = t->gen ? 0 : -EBADMSG;
+	if (r < 0)
+		goto out_abort;
+	r = store_info_load(t);
+	if (r < 0)
+		goto out_abort;
+	t->gen = generation_find(s, t->info.generation);
+	if (!t->gen) {
+		r = -EBADMSG;
+		goto out_abort;
 	}
-	if (r == 0) {
-		t->gen->readers++;
-		t->freed_before = s->freed;
-		list_add_tail(&s->reading, &t->reading);
-	}
+	t->gen->readers++;
+	t->freed_before = s->freed;
+	list_add_tail(&s->reading, &t->reading);
 	pthread_mutex_unlock(&s->lock);
-	if (r == 0)
-		*ret = t;
-	else
-		store_abort(t);
+	*ret = t;
+	return 0;
+
+out_abort:
+	pthread_mutex_unlock(&s->lock);
+	store_abort(t);
 	return r;
 }
 

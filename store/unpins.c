@@ -128,7 +128,9 @@ int unpin_find(const struct store_txn *t, const struct cid *cid, struct unpin_ro
 	r = index_get(t, &key, &sequence);
 	if (r == 0)
 		r = row_get(t, sequence, ret);
-	return r < 0 ? r : cid_equal(&ret->cid, cid) ? 0 : -ENOENT;
+	if (r < 0)
+		return r;
+	return cid_equal(&ret->cid, cid) ? 0 : -ENOENT;
 }
 
 /* Deletes the previous row of the CID, which the row at @sequence replaces. */
@@ -279,7 +281,9 @@ static int index_some(struct store_txn *t, uint64_t *after)
 		*after = row.sequence;
 		r = take_place(t, row.cid.bytes, row.cid.len, row.sequence);
 	}
-	return r == -ENOENT ? 0 : r < 0 ? r : 1;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	return 1;
 }
 
 static int index_all(struct store *s)

@@ -47,7 +47,9 @@ static int verify_table(MDB_txn *txn, MDB_dbi dbi, const atomic_bool *end)
 			break;
 	}
 	mdb_cursor_close(cur);
-	return r == -ENOENT ? n == st.ms_entries ? 0 : -EBADMSG : r < 0 ? r : -EBADMSG;
+	if (r == -ENOENT)
+		return n == st.ms_entries ? 0 : -EBADMSG;
+	return r < 0 ? r : -EBADMSG;
 }
 
 static int verify_tables(const struct store_txn *t, const atomic_bool *end)
@@ -57,12 +59,15 @@ static int verify_tables(const struct store_txn *t, const atomic_bool *end)
 	MDB_dbi all, dbi;
 	int r = verify_table(t->txn, 0, end); /* the free pages */
 
-	if (r == 0)
-		r = lmdb_errno(mdb_dbi_open(t->txn, NULL, 0, &all));
-	if (r == 0)
-		r = verify_table(t->txn, all, end);
-	if (r == 0)
-		r = lmdb_errno(mdb_cursor_open(t->txn, all, &cur));
+	if (r < 0)
+		return r;
+	r = lmdb_errno(mdb_dbi_open(t->txn, NULL, 0, &all));
+	if (r < 0)
+		return r;
+	r = verify_table(t->txn, all, end);
+	if (r < 0)
+		return r;
+	r = lmdb_errno(mdb_cursor_open(t->txn, all, &cur));
 	if (r < 0)
 		return r;
 	while (r == 0 && (r = lmdb_errno(mdb_cursor_get(cur, &key, &val, MDB_NEXT))) == 0) {
@@ -80,20 +85,27 @@ static int verify_tables(const struct store_txn *t, const atomic_bool *end)
 static int verify_pins(const struct store_txn *t, const atomic_bool *end)
 {
 	uint8_t *chunk = malloc(CHUNK_BYTES);
-	struct export *x;
+	struct export *dump;
 	uint64_t length = 0;
 	ssize_t n = 0;
-	int r = chunk ? export_new(t, &x) : -ENOMEM;
+	int r = chunk ? export_new(t, &dump) : -ENOMEM;
 
-	if (r == 0) {
-		while (r == 0 && (n = export_read(x, length, chunk, CHUNK_BYTES)) > 0) {
-			length += (uint64_t)n;
-			r = check_end(end);
-		}
-		if (r == 0)
-			r = n < 0 ? (int)n : length == store_info(t)->export_bytes ? 0 : -EBADMSG;
-		export_free(x);
+	if (r < 0)
+		goto out_chunk;
+	while ((n = export_read(dump, length, chunk, CHUNK_BYTES)) > 0) {
+		length += (uint64_t)n;
+		r = check_end(end);
+		if (r < 0)
+			goto out_dump;
 	}
+	if (n < 0)
+		r = (int)n;
+	else if (length != store_info(t)->export_bytes)
+		r = -EBADMSG;
+
+out_dump:
+	export_free(dump);
+out_chunk:
 	free(chunk);
 	return r;
 }
@@ -120,29 +132,36 @@ int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 	struct store_options reading = *opt;
 	struct bulk_mark mark;
 	struct err e = { 0 };
-	struct store_txn *t;
-	struct store *s;
+	struct store_txn *txn;
+	struct store *store;
 	MDB_val val;
 	int r;
 
 	reading.read_only = true;
-	r = store_open(&reading, NULL, &s, &e);
+	r = store_open(&reading, NULL, &store, &e);
 	if (r < 0)
 		return r;
-	r = store_read(s, &t);
-	if (r == 0) {
-		if (end || meta_get(t, MARK_RUNNING, &val) == 0) {
-			r = verify_tables(t, end);
-			if (r == 0)
-				r = verify_pins(t, end);
-			if (r == 0)
-				r = verify_blocks(t, end);
-		}
-		if (r == 0 && end && bulk_mark_get(t, &mark) == 0)
-			r = -EINPROGRESS;
-		store_read_end(t);
-	}
-	store_close(s);
+	r = store_read(store, &txn);
+	if (r < 0)
+		goto out_store;
+	if (!end && meta_get(txn, MARK_RUNNING, &val) < 0)
+		goto out_txn; /* the file was closed cleanly */
+	r = verify_tables(txn, end);
+	if (r < 0)
+		goto out_txn;
+	r = verify_pins(txn, end);
+	if (r < 0)
+		goto out_txn;
+	r = verify_blocks(txn, end);
+	if (r < 0)
+		goto out_txn;
+	if (end && bulk_mark_get(txn, &mark) == 0)
+		r = -EINPROGRESS;
+
+out_txn:
+	store_read_end(txn);
+out_store:
+	store_close(store);
 	return r;
 }
 
