@@ -78,14 +78,15 @@ static int dag_request(struct dag *d, const struct store_txn *t, struct fetch *f
 	struct block_row row;
 	int r = merge_was_done(t, &f->cid, &row);
 
+	if (r < 0)
+		return r;
 	if (r == 1) {
 		fetch_free(&d->fetches, f);
 		return 0;
 	}
-	if (r == 0 && row.stored)
+	if (row.stored)
 		return fetch_take(&d->fetches, f, row.data, row.len);
-	if (r == 0)
-		r = d->net->want(d->net->arg, &f->cid, f->from.len ? &f->from : NULL);
+	r = d->net->want(d->net->arg, &f->cid, f->from.len ? &f->from : NULL);
 	if (r == 0)
 		fetch_enter(&d->fetches, f, FETCH_REQUESTED);
 	return r;

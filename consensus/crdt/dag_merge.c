@@ -55,7 +55,9 @@ static int open_merge(struct fetch *f)
 	r = merge_open(&f->merge, &f->cid, f->bytes, f->len, &f->why);
 	f->bad = r == -EBADMSG || r == -EFBIG;
 	f->open = r == 0;
-	return f->open ? 1 : f->bad ? 0 : r;
+	if (f->open)
+		return 1;
+	return f->bad ? 0 : r;
 }
 
 static void prepare(struct dag *d, struct fetch *f, struct store_txn *t,

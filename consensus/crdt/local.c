@@ -137,30 +137,37 @@ static int raise_height(struct local_delta *d, const struct sortkey *sk)
 int local_put(struct local_delta *d, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial)
 {
-	struct sortkey sk;
+	struct sortkey key;
 	struct key_row row;
 	uint64_t serial;
-	size_t other = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + d->n_links * LINK_BYTES_MAX;
-	int r = 0;
+	size_t overhead = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + d->n_links * LINK_BYTES_MAX;
+	int r;
 
-	sortkey_of_cid(cid->bytes, cid->len, &sk);
-	if (d->draft.n > 0 && d->draft.size + len + other > BLOCK_BYTES_MAX)
+	sortkey_of_cid(cid->bytes, cid->len, &key);
+	if (d->draft.n > 0 && d->draft.size + len + overhead > BLOCK_BYTES_MAX) {
 		r = local_cut(d);
-	if (r == 0)
-		r = raise_height(d, &sk);
-	if (r == 1) /* its tombstones come first */
+		if (r < 0)
+			return r;
+	}
+	r = raise_height(d, &key);
+	if (r == 1) /* No priority can beat the present value, so tombstones remove it first. */
 		r = local_del(d, cid, NULL, &serial);
-	if (r >= 0)
-		r = add_entry(d, cid, false, value, len);
-	if (r == 0)
-		r = pinset_key_make(d->t, &sk, &row);
-	if (r == 0)
-		r = elements_add(d->t, row.kid, d->number);
-	if (r == 0)
-		r = pinset_set(d->t, &sk, &row, cid, value, len, d->height, 0, rank);
-	if (r == 0)
-		*ret_serial = row.serial;
-	return r;
+	if (r < 0)
+		return r;
+	r = add_entry(d, cid, false, value, len);
+	if (r < 0)
+		return r;
+	r = pinset_key_make(d->t, &key, &row);
+	if (r < 0)
+		return r;
+	r = elements_add(d->t, row.kid, d->number);
+	if (r < 0)
+		return r;
+	r = pinset_set(d->t, &key, &row, cid, value, len, d->height, 0, rank);
+	if (r < 0)
+		return r;
+	*ret_serial = row.serial;
+	return 0;
 }
 
 /* ---- removal ---- */

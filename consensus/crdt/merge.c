@@ -263,7 +263,9 @@ int merge_was_done(const struct store_txn *t, const struct cid *cid, struct bloc
 	int r = blocks_get(t, cid, ret);
 
 	ret->stored = r == 0;
-	return r == 0 ? ret->merged : r == -ENOENT ? 0 : r;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	return ret->merged;
 }
 
 int merge_block(struct store_txn *t, const struct cid *cid, const uint8_t *p, size_t n,

@@ -148,23 +148,32 @@ static int pending_collect(struct store_txn *t, struct pending_ref **ret, size_t
 	return 0;
 }
 
-static int cut_one(struct local_delta *d, uint64_t seq)
+static int cut_one(struct local_delta *delta, uint64_t seq)
 {
-	struct consensus_change ch = { 0 };
-	struct pending_head h = { 0 };
+	struct consensus_change change = { 0 };
+	struct pending_head head = { 0 };
 	uint64_t found, serial;
-	const void *p;
+	const void *bytes;
 	size_t len;
-	int r = pending_next(d->t, seq - 1, &found, &p, &len);
+	int r = pending_next(delta->t, seq - 1, &found, &bytes, &len);
 
-	if (r == 0)
-		r = pending_parse(p, len, &h, &ch);
-	if (r == 0 && (local_full(d) || local_has(d, &ch.cid)))
-		r = local_cut(d);
-	if (r == 0)
-		r = h.unpin ? local_del(d, &ch.cid, h.seen ? &ch.value : NULL, &serial)
-			    : local_put(d, &ch.cid, ch.value.data, ch.value.len, 0, &serial);
-	buf_deinit(&ch.value);
+	if (r < 0)
+		return r;
+	r = pending_parse(bytes, len, &head, &change);
+	if (r < 0)
+		goto out_value;
+	if (local_full(delta) || local_has(delta, &change.cid)) {
+		r = local_cut(delta);
+		if (r < 0)
+			goto out_value;
+	}
+	if (head.unpin)
+		r = local_del(delta, &change.cid, head.seen ? &change.value : NULL, &serial);
+	else
+		r = local_put(delta, &change.cid, change.value.data, change.value.len, 0, &serial);
+
+out_value:
+	buf_deinit(&change.value);
 	return r < 0 ? r : 0;
 }
 

@@ -86,23 +86,27 @@ static int row_stays(const struct store_txn *t, uint64_t serial, const struct be
 		bytes_compare(row.value, row.value_len, best->value.data, best->value.len) == 0);
 }
 
-static int set_settle(struct store_txn *t, const struct sortkey *sk, struct key_row *row,
-		      const struct cid *cid, const struct best *best, const struct set_observer *o)
+static int set_settle(struct store_txn *t, const struct sortkey *key, struct key_row *row,
+		      const struct cid *cid, const struct best *best,
+		      const struct set_observer *observer)
 {
 	uint64_t before = row->serial;
 	int r = row_stays(t, row->serial, best);
 
+	if (r != 0)
+		return r < 0 ? r : 0;
 	/* A pending removal hides the key, and tombstones cannot make it visible. */
-	if (r == 0 && before == 0)
+	if (before == 0)
 		return 0;
-	if (r == 0 && best->found)
-		r = pinset_set(t, sk, row, cid, best->value.data, best->value.len, best->priority,
+	if (best->found)
+		r = pinset_set(t, key, row, cid, best->value.data, best->value.len, best->priority,
 			       0, 1);
-	else if (r == 0)
-		r = pinset_unset(t, sk, row);
-	if (r == 0)
-		observe(o, best->found, cid, best->found ? row->serial : before);
-	return r < 0 ? r : 0;
+	else
+		r = pinset_unset(t, key, row);
+	if (r < 0)
+		return r;
+	observe(observer, best->found, cid, best->found ? row->serial : before);
+	return 0;
 }
 
 int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b)

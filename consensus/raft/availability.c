@@ -28,8 +28,10 @@ uint8_t availability_disk_error(const struct raft_node *r)
 {
 	int status = store_writable(r->opt.store);
 
-	if (status == 0)
-		status = r->apply_error < 0 ? r->apply_error : is_disk_full(r) ? -ENOSPC : 0;
+	if (status == 0 && r->apply_error < 0)
+		status = r->apply_error;
+	else if (status == 0 && is_disk_full(r))
+		status = -ENOSPC;
 
 	return status < 0 && status > -UINT8_MAX ? (uint8_t)-status : 0;
 }

@@ -56,36 +56,40 @@ static int render_store(struct store *s, struct spool *ret, struct err *e)
 }
 
 /* Creates libraft's folder with a snapshot of the store and nothing else. */
-static int write_disk(struct raft_node *r, const struct store_applied *a, const struct buf *members,
-		      struct err *e)
+static int write_disk(struct raft_node *node, const struct store_applied *applied,
+		      const struct buf *members, struct err *e)
 {
-	const struct disk_snapshot s = { .index = a->index,
-					 .term = a->term,
-					 .configuration_index = a->index,
-					 .configuration = members->data,
-					 .configuration_len = members->len };
-	const struct path folder = path_in(r->opt.folder, FOLDER_DISK);
-	struct spool image = { .folder = store_folder(r->opt.store) };
-	struct disk *d = NULL;
-	int status = render_store(r->opt.store, &image, e);
+	const struct disk_snapshot snapshot = { .index = applied->index,
+						.term = applied->term,
+						.configuration_index = applied->index,
+						.configuration = members->data,
+						.configuration_len = members->len };
+	const struct path folder = path_in(node->opt.folder, FOLDER_DISK);
+	struct spool image = { .folder = store_folder(node->opt.store) };
+	struct disk *disk = NULL;
+	int r = render_store(node->opt.store, &image, e);
 
-	if (status == 0)
-		status = disk_open(folder.s, &d, e);
-	if (status == 0) {
-		status = disk_set_vote(d, a->term, 0);
-		if (status < 0)
-			err_sys(e, status, "%s", folder.s);
+	if (r < 0)
+		goto out_close;
+	r = disk_open(folder.s, &disk, e);
+	if (r < 0)
+		goto out_close;
+	r = disk_set_vote(disk, applied->term, 0);
+	if (r < 0) {
+		err_sys(e, r, "%s", folder.s);
+		goto out_close;
 	}
-	if (status == 0)
-		status = disk_snapshot_write(d, &s, image.data, image.len, e);
-	if (status == 0) {
-		status = disk_snapshot_adopt(d, 0);
-		if (status < 0)
-			err_sys(e, status, "writing a snapshot");
-	}
-	disk_close(d);
+	r = disk_snapshot_write(disk, &snapshot, image.data, image.len, e);
+	if (r < 0)
+		goto out_close;
+	r = disk_snapshot_adopt(disk, 0);
+	if (r < 0)
+		err_sys(e, r, "writing a snapshot");
+
+out_close:
+	disk_close(disk);
 	spool_deinit(&image);
-	return status;
+	return r;
 }
 
 /* ---- starting a cluster ---- */

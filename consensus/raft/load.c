@@ -154,8 +154,10 @@ static int decide_import(void *arg, struct err *e)
 		r = check_size(im->merge, im->l->r->load_bytes_max, e);
 	if (r == 0 && im->ld->allow)
 		r = im->ld->allow(im->ld->arg, &im->ld->counts, e);
+	if (r < 0)
+		return r;
 	/* without pins there is nothing to merge, and an empty pinset stays empty */
-	return r < 0 ? r : (im->merge ? im->merge : &im->l->spool)->parts > 1;
+	return (im->merge ? im->merge : &im->l->spool)->parts > 1;
 }
 
 static int merge_pinset(struct loader *l, struct consensus_load *ld, struct err *e)

@@ -17,15 +17,28 @@
 
 static const char *role_name(int role)
 {
-	return role == RAFT_LEADER      ? "leader"
-	       : role == RAFT_CANDIDATE ? "candidate"
-	       : role == RAFT_FOLLOWER  ? "follower"
-					: "down";
+	switch (role) {
+	case RAFT_LEADER:
+		return "leader";
+	case RAFT_CANDIDATE:
+		return "candidate";
+	case RAFT_FOLLOWER:
+		return "follower";
+	default:
+		return "down";
+	}
 }
 
 static const char *member_name(int role)
 {
-	return role == RAFT_VOTER ? "voter" : role == RAFT_STANDBY ? "standby" : "spare";
+	switch (role) {
+	case RAFT_VOTER:
+		return "voter";
+	case RAFT_STANDBY:
+		return "standby";
+	default:
+		return "spare";
+	}
 }
 
 /* Called before the view changes, on the loop, which alone writes it. */

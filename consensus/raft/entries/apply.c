@@ -215,10 +215,11 @@ static void apply_submit(struct apply *a)
 
 	a->busy = true;
 	a->error = (struct err){ 0 };
-	a->batch = (struct store_batch){ .fn = a->group->image ? image_job
-					       : alone         ? apply_job
-							       : commit_group,
-					 .done = on_batch_done };
+	a->batch = (struct store_batch){ .done = on_batch_done };
+	if (a->group->image)
+		a->batch.fn = image_job;
+	else
+		a->batch.fn = alone ? apply_job : commit_group;
 	if (alone)
 		store_submit_job(a->store, &a->batch);
 	else

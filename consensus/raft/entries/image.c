@@ -146,22 +146,27 @@ static int put_parts(struct renderer *x, const struct store_txn *t, const struct
 
 int image_render(const struct store_txn *t, struct spool *ret)
 {
-	struct renderer x = { .out = ret };
-	struct store_applied a;
+	struct renderer renderer = { .out = ret };
+	struct store_applied applied;
 	uint8_t *out;
-	int r = store_applied_get(t, &a);
+	int r = store_applied_get(t, &applied);
 
-	if (r == 0)
-		r = put_front(&x, &a, store_info(t)->pins);
-	if (r == 0)
-		r = put_pins(&x, t);
-	if (r == 0)
-		r = put_parts(&x, t, &a);
-	if (r == 0)
-		r = take_room(ret, sizeof(x.sum), &out);
-	if (r == 0)
-		memcpy(out, &x.sum, sizeof(x.sum));
-	return r;
+	if (r < 0)
+		return r;
+	r = put_front(&renderer, &applied, store_info(t)->pins);
+	if (r < 0)
+		return r;
+	r = put_pins(&renderer, t);
+	if (r < 0)
+		return r;
+	r = put_parts(&renderer, t, &applied);
+	if (r < 0)
+		return r;
+	r = take_room(ret, sizeof(renderer.sum), &out);
+	if (r < 0)
+		return r;
+	memcpy(out, &renderer.sum, sizeof(renderer.sum));
+	return 0;
 }
 
 /* ---- reading ---- */

@@ -27,30 +27,38 @@ void load_spool_deinit(struct load_spool *s)
 }
 
 /* Makes an entry of the changes collected so far. */
-static int load_spool_cut(struct load_spool *s)
+static int load_spool_cut(struct load_spool *spool)
 {
-	const struct entry_head h = {
-		.kind = ENTRY_PART, .id = { s->origin, 0 }, .load = s->load, .part = s->parts
-	};
+	const struct entry_head head = { .kind = ENTRY_PART,
+					 .id = { spool->origin, 0 },
+					 .load = spool->load,
+					 .part = spool->parts };
 	struct buf entry = BUF_INIT(0);
 	uint32_t len;
-	int r = entry_begin(&entry, &h);
+	int r = entry_begin(&entry, &head);
 
-	if (r == 0)
-		r = entry_add_operation(&entry, s->n);
-	if (r == 0)
-		r = buf_append(&entry, s->part.data, s->part.len);
-	if (r == 0)
-		r = entry_end(&entry);
+	if (r < 0)
+		goto out_entry;
+	r = entry_add_operation(&entry, spool->n);
+	if (r < 0)
+		goto out_entry;
+	r = buf_append(&entry, spool->part.data, spool->part.len);
+	if (r < 0)
+		goto out_entry;
+	r = entry_end(&entry);
+	if (r < 0)
+		goto out_entry;
 	len = (uint32_t)entry.len;
-	if (r == 0)
-		r = spool_append(&s->entries, &len, sizeof(len));
-	if (r == 0)
-		r = spool_append(&s->entries, entry.data, entry.len);
+	r = spool_append(&spool->entries, &len, sizeof(len));
+	if (r < 0)
+		goto out_entry;
+	r = spool_append(&spool->entries, entry.data, entry.len);
+
+out_entry:
 	buf_deinit(&entry);
-	buf_reset(&s->part);
-	s->n = 0;
-	s->parts++;
+	buf_reset(&spool->part);
+	spool->n = 0;
+	spool->parts++;
 	return r;
 }
 

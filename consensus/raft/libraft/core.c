@@ -219,7 +219,10 @@ static void configure(struct core *g)
 	int64_t ms = c->election_timeout_ms > c->heartbeat_timeout_ms ? c->election_timeout_ms
 								      : c->heartbeat_timeout_ms;
 
-	ms = ms > INT32_MAX / 4 ? INT32_MAX / 4 : ms < 2 * HEARTBEATS ? 2 * HEARTBEATS : ms;
+	if (ms > INT32_MAX / 4)
+		ms = INT32_MAX / 4;
+	else if (ms < 2 * HEARTBEATS)
+		ms = 2 * HEARTBEATS;
 	raft_set_election_timeout(&g->raft, (unsigned)ms);
 	raft_set_heartbeat_timeout(&g->raft, (unsigned)ms / HEARTBEATS);
 	raft_set_install_snapshot_timeout(&g->raft, INSTALL_MS);

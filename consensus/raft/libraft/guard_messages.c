@@ -6,9 +6,14 @@
 
 raft_term guard_leader_term(const struct raft_message *m)
 {
-	return m->type == RAFT_IO_APPEND_ENTRIES     ? m->append_entries.term
-	       : m->type == RAFT_IO_INSTALL_SNAPSHOT ? m->install_snapshot.term
-						     : 0;
+	switch (m->type) {
+	case RAFT_IO_APPEND_ENTRIES:
+		return m->append_entries.term;
+	case RAFT_IO_INSTALL_SNAPSHOT:
+		return m->install_snapshot.term;
+	default:
+		return 0;
+	}
 }
 
 /* ---- received entries ---- */

@@ -35,7 +35,9 @@ int io_code(int r)
 
 int io_refusal(const struct core_io *x)
 {
-	return x->closing ? RAFT_CANCELED : x->failed ? RAFT_IOERR : 0;
+	if (x->closing)
+		return RAFT_CANCELED;
+	return x->failed ? RAFT_IOERR : 0;
 }
 
 /* ---- closing ---- */

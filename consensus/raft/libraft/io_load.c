@@ -94,10 +94,11 @@ static int load_snapshot(struct core_io *x, struct raft_snapshot **ret, struct e
 		r = io_snapshot_make(s, data, ret);
 		free(s);
 	}
-	return r < 0 ? err_set(e, r,
-			       r == -ENOMEM ? "out of memory while loading the snapshot"
-					    : "invalid configuration in the snapshot")
-		     : 0;
+	if (r == -ENOMEM)
+		return err_set(e, r, "out of memory while loading the snapshot");
+	if (r < 0)
+		return err_set(e, r, "invalid configuration in the snapshot");
+	return 0;
 }
 
 /* ---- load ---- */

@@ -110,7 +110,9 @@ static int get_server(struct reader *r, struct raft_configuration *c)
 	if (r->bad || id == 0)
 		return -EBADMSG;
 	error = raft_configuration_add(c, id, address, role);
-	return error == 0 ? 0 : error == RAFT_NOMEM ? -ENOMEM : -EBADMSG;
+	if (error != 0)
+		return error == RAFT_NOMEM ? -ENOMEM : -EBADMSG;
+	return 0;
 }
 
 int message_configuration(const void *p, size_t n, struct raft_configuration *ret)

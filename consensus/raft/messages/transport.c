@@ -460,7 +460,9 @@ static int on_frame(void *arg, const struct frames_head *head, const uint8_t *p,
 		return err_set(e, -EPROTO, "the stream does not begin with a hello");
 	r = t->ev.frame(t->ev.arg, &in->from->id, &in->hello, head->kind, p, head->len, data,
 			data ? (size_t)head->data : 0, e);
-	return r < 0 ? r : in->stream ? 0 : -ECANCELED;
+	if (r < 0)
+		return r;
+	return in->stream ? 0 : -ECANCELED;
 }
 
 static void on_in_data(void *arg, struct stream *s, const uint8_t *p, size_t n)

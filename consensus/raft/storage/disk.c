@@ -87,16 +87,18 @@ int state_save(struct disk *d, const struct disk_state *s)
 
 	now.check = check_of(&now);
 	r = write_new(new.s, &now);
-	if (r == 0 && rename(new.s, path_in(d->folder, STATE_FILE).s) < 0)
-		r = -errno;
-	if (r == 0) {
-		/* After a crash from here on, either state may be on disk. */
-		r = path_fsync_dir(d->folder);
-		d->broken |= r < 0;
+	if (r < 0)
+		return r;
+	if (rename(new.s, path_in(d->folder, STATE_FILE).s) < 0)
+		return -errno;
+	/* After a crash from here on, either state may be on disk. */
+	r = path_fsync_dir(d->folder);
+	if (r < 0) {
+		d->broken = true;
+		return r;
 	}
-	if (r == 0)
-		d->state = now;
-	return r;
+	d->state = now;
+	return 0;
 }
 
 /* ---- unused files ---- */
@@ -173,26 +175,30 @@ static int make_durable(struct disk *d, struct err *e)
 	return r < 0 ? err_sys(e, r, "syncing the log in %s", d->folder) : 0;
 }
 
-static int load_disk(struct disk *d, struct err *e)
+static int load_disk(struct disk *disk, struct err *e)
 {
 	int r = hash_init();
 
 	if (r < 0)
 		return err_sys(e, r, "libsodium");
-	r = path_mkdirs(d->folder, 0700, e);
+	r = path_mkdirs(disk->folder, 0700, e);
 	if (r < 0)
 		return r;
-	r = state_load(d->folder, &d->state, e);
+	r = state_load(disk->folder, &disk->state, e);
 	if (r == -ENOENT)
-		r = create_state(d, e);
-	if (r == 0)
-		r = snapshot_load(d, e);
-	if (r == 0)
-		r = log_load(d, e);
-	if (r == 0)
-		r = make_durable(d, e);
-	if (r == 0)
-		r = count_leftovers(d, true, e);
+		r = create_state(disk, e);
+	if (r < 0)
+		return r;
+	r = snapshot_load(disk, e);
+	if (r < 0)
+		return r;
+	r = log_load(disk, e);
+	if (r < 0)
+		return r;
+	r = make_durable(disk, e);
+	if (r < 0)
+		return r;
+	r = count_leftovers(disk, true, e);
 	return r < 0 ? r : 0;
 }
 

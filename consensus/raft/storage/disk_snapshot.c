@@ -222,40 +222,45 @@ int disk_snapshot_adopt(struct disk *d, uint64_t first)
 
 static int read_head(int fd, uint64_t number, struct snapshot **ret)
 {
-	struct snapshot_head h;
-	struct snapshot *s;
-	uint8_t *p;
+	struct snapshot_head head;
+	struct disk_snapshot about;
+	struct snapshot *snapshot;
+	uint8_t *bytes;
 	int r;
 
-	r = path_read_at(fd, &h, sizeof(h), 0);
-	if (r == 0 && (memcmp(h.magic, SNAPSHOT_MAGIC, sizeof(h.magic)) != 0 ||
-		       h.configuration_len > DISK_CONFIGURATION_MAX || h.len > DISK_SNAPSHOT_MAX))
-		r = -EBADMSG;
+	r = path_read_at(fd, &head, sizeof(head), 0);
 	if (r < 0)
 		return r;
-	p = malloc(sizeof(h) + h.configuration_len);
-	if (!p)
+	if (memcmp(head.magic, SNAPSHOT_MAGIC, sizeof(head.magic)) != 0 ||
+	    head.configuration_len > DISK_CONFIGURATION_MAX || head.len > DISK_SNAPSHOT_MAX)
+		return -EBADMSG;
+	bytes = malloc(sizeof(head) + head.configuration_len);
+	if (!bytes)
 		return -ENOMEM;
-	r = path_read_at(fd, p, sizeof(h) + h.configuration_len, 0);
-	if (r == 0 && head_check(p, h.configuration_len) != h.check)
+	r = path_read_at(fd, bytes, sizeof(head) + head.configuration_len, 0);
+	if (r < 0)
+		goto out_free;
+	if (head_check(bytes, head.configuration_len) != head.check) {
 		r = -EBADMSG;
-	if (r == 0) {
-		const struct disk_snapshot about = {
-			.index = h.index,
-			.term = h.term,
-			.configuration_index = h.configuration_index,
-			.configuration = p + sizeof(h),
-			.configuration_len = h.configuration_len,
-		};
+		goto out_free;
+	}
+	about = (struct disk_snapshot){
+		.index = head.index,
+		.term = head.term,
+		.configuration_index = head.configuration_index,
+		.configuration = bytes + sizeof(head),
+		.configuration_len = head.configuration_len,
+	};
+	snapshot = snapshot_new(&about, number, head.len);
+	if (!snapshot) {
+		r = -ENOMEM;
+		goto out_free;
+	}
+	snapshot->check = head.check;
+	*ret = snapshot;
 
-		s = snapshot_new(&about, number, h.len);
-		r = s ? 0 : -ENOMEM;
-	}
-	if (r == 0) {
-		s->check = h.check;
-		*ret = s;
-	}
-	free(p);
+out_free:
+	free(bytes);
 	return r;
 }
 
@@ -305,7 +310,9 @@ static int open_file(const struct disk *d, uint64_t number)
 {
 	int fd = open(disk_path(d->folder, DISK_SNAPSHOT, number).s, O_RDONLY | O_CLOEXEC);
 
-	return fd >= 0 ? fd : errno == ENOENT ? -EBADMSG : -errno;
+	if (fd < 0)
+		return errno == ENOENT ? -EBADMSG : -errno;
+	return fd;
 }
 
 static int explain(const struct disk *d, uint64_t number, int r, struct err *e)

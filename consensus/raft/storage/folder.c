@@ -244,6 +244,22 @@ static int rotate(const char *folder, unsigned keep, struct err *e)
 	return r;
 }
 
+/* Moves the entry @part of @folder into the new folder @backup, and syncs both folders. */
+static int move_part(const char *folder, const char *part, const char *backup, struct err *e)
+{
+	int r = path_mkdirs(backup, 0700, e);
+
+	if (r < 0)
+		return r;
+	r = move_to(path_in(folder, part).s, path_in(backup, part).s, e);
+	if (r < 0)
+		return r;
+	r = path_fsync_dir(backup);
+	if (r == 0)
+		r = path_fsync_dir(folder);
+	return r < 0 ? err_sys(e, r, "%s", folder) : 0;
+}
+
 int folder_archive(const char *folder, const char *part, unsigned keep, struct err *e)
 {
 	const struct path old = old_name(folder, 0);
@@ -252,22 +268,12 @@ int folder_archive(const char *folder, const char *part, unsigned keep, struct e
 	if (!(part ? path_has(folder, part) : path_exists(folder)))
 		return 0;
 	r = rotate(folder, keep, e);
-	if (r == 0 && !part)
-		r = move_to(folder, old.s, e);
 	if (r < 0)
 		return r;
-	if (part) {
-		r = path_mkdirs(old.s, 0700, e);
-		if (r == 0)
-			r = move_to(path_in(folder, part).s, path_in(old.s, part).s, e);
-		if (r < 0)
-			return r;
-		r = path_fsync_dir(old.s);
-		if (r == 0)
-			r = path_fsync_dir(folder);
-	}
-	if (r == 0)
-		r = path_fsync_parent(folder);
+	r = part ? move_part(folder, part, old.s, e) : move_to(folder, old.s, e);
+	if (r < 0)
+		return r;
+	r = path_fsync_parent(folder);
 	return r < 0 ? err_sys(e, r, "%s", folder) : 0;
 }
 
