@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "types/hash.h"
 #include "util/clock.h"
 
 #define BLOCK_CID_BYTES 36
@@ -14,8 +15,6 @@ void fetches_init(struct fetches *fs)
 	*fs = (struct fetches){ 0 };
 	for (unsigned i = 0; i < FETCH_STATES; i++)
 		list_init(&fs->of[i]);
-	for (unsigned i = 0; i < FETCH_BUCKETS; i++)
-		list_init(&fs->buckets[i]);
 }
 
 void fetches_clear(struct fetches *fs)
@@ -23,6 +22,7 @@ void fetches_clear(struct fetches *fs)
 	for (unsigned i = 0; i < FETCH_STATES; i++)
 		while (!list_empty(&fs->of[i]))
 			fetch_free(fs, container_of(fs->of[i].next, struct fetch, item));
+	hash_table_deinit(&fs->by_cid);
 }
 
 int fetch_normalise(const struct cid *cid, struct cid *ret)
@@ -40,16 +40,14 @@ int fetch_normalise(const struct cid *cid, struct cid *ret)
 	return 0;
 }
 
-static size_t bucket_of(const struct cid *cid)
+static uint64_t hash_of(const struct cid *cid)
 {
-	return cid->bytes[BLOCK_CID_BYTES - 1] % FETCH_BUCKETS;
+	return hash_short(cid->bytes, cid->len);
 }
 
 struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid)
 {
-	const struct list *head = &fs->buckets[bucket_of(cid)];
-
-	list_each_entry (struct fetch, f, head, bucket)
+	hash_table_each_match (struct fetch, f, &fs->by_cid, hash_of(cid), by_cid)
 		if (cid_equal(&f->cid, cid))
 			return f;
 	return NULL;
@@ -88,7 +86,7 @@ struct fetch *fetch_new(struct fetches *fs, const struct cid *cid, const struct 
 		f->from = *from;
 	f->since_ms = clock_mono_ms();
 	list_add_tail(&fs->of[FETCH_WAITING], &f->item);
-	list_add_tail(&fs->buckets[bucket_of(cid)], &f->bucket);
+	hash_table_add(&fs->by_cid, &f->by_cid, hash_of(cid));
 	fs->n[FETCH_WAITING]++;
 	return f;
 }
@@ -111,7 +109,7 @@ void fetch_free(struct fetches *fs, struct fetch *f)
 	fs->n[f->state]--;
 	fs->n_linked -= f->linked;
 	list_del(&f->item);
-	list_del(&f->bucket);
+	hash_table_remove(&fs->by_cid, &f->by_cid);
 	free(f);
 }
 

@@ -7,6 +7,7 @@
 
 #include "consensus/crdt/merge.h"
 #include "types/peerid.h"
+#include "util/hash_table.h"
 #include "util/list.h"
 
 /* Announced blocks; further ones are ignored, since they are announced again. */
@@ -14,7 +15,6 @@
 /* Of these, by one author, so that other authors find room. */
 #define FETCH_WAITING_OF_ONE_MAX 768
 #define FETCH_LOST_MAX 1024 /* failed or bad blocks; the oldest is forgotten first */
-#define FETCH_BUCKETS 256
 
 enum fetch_state {
 	FETCH_WAITING, /* known, not requested yet */
@@ -27,8 +27,8 @@ enum fetch_state {
 };
 
 struct fetch {
-	struct list item;   /* in the list of its state, the oldest entry first */
-	struct list bucket; /* in the hash table by CID */
+	struct list item;        /* in the list of its state, the oldest entry first */
+	struct hash_link by_cid; /* in the hash table by CID */
 	struct cid cid;
 	struct peerid from;   /* the neighbour that announced the block; len 0: none */
 	struct peerid author; /* the author of the announcement; len 0: another block links to it */
@@ -51,7 +51,8 @@ struct fetch {
 };
 
 struct fetches {
-	struct list of[FETCH_STATES], buckets[FETCH_BUCKETS];
+	struct list of[FETCH_STATES];
+	struct hash_table by_cid;
 	size_t n[FETCH_STATES], n_linked;
 	size_t held; /* total size of the received blocks */
 };
