@@ -25,6 +25,7 @@
 #include "content/content.h"
 #include "daemon/bootstrap.h"
 #include "daemon/brought.h"
+#include "daemon/daemon_internal.h"
 #include "daemon/first_start.h"
 #include "daemon/folders.h"
 #include "daemon/go_raft.h"
@@ -41,7 +42,6 @@
 #include "fs/fs.h"
 #include "http/front.h"
 #include "net/host/peerstore.h"
-#include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
 
@@ -49,151 +49,11 @@
 #include "util/log.h"
 #include "util/program.h"
 
-#define STOP_WITHIN_MS 9000 /* after this time the process exits without waiting any longer */
-#define STOP_CHECK_US 10000
-#define FLUSH_CHECK_MS 20
 #define TICK_MS 1000
 #define TICKS_OF_REST 5 /* between two runs of what is less urgent */
 #define READERS_MAX 512
 
-struct daemon {
-	const struct options *opt;
-	struct config *config;
-	struct fs_config fs_config;
-	struct rights rights;
-	struct lockfile lock;
-	char *data_folder;
-	char *raft_folder;
-	struct bootstrap bootstrap;
-	struct brought brought;
-	struct welcome welcome;
-	struct mountpoint mountpoint;
-	uv_loop_t loop;
-	uv_work_t first_job;
-	struct mbox mbox;
-	struct store *store;
-	struct kubo *kubo;
-	struct cluster *cluster;
-	struct consensus *consensus;
-	struct network *network; /* NULL: offline */
-	struct fs *fs;
-	struct content *content;  /* It belongs to @fs. */
-	struct http_front *front; /* NULL: no interface is in service.json */
-	uv_signal_t signals[3];
-	unsigned n_signals;
-	pthread_t watchdog; /* runs while the peer stops */
-	atomic_bool stopped;
-	atomic_bool mounted;
-	int mounts; /* readable when any mount has changed; -1: there is no mount, or no /proc */
-	uv_timer_t tick;
-	unsigned ticks;
-	struct spare spare;
-	struct go_start go;
-	bool no_writing; /* the folders are read-only, and need not be written (-o offline,ro) */
-	struct mbox_msg ended, broken, costly;
-	bool loop_open, stopping, watched;
-	bool failed; /* the store failed: exit with an error */
-};
-
-/* Whether this run leaves the changes of files/ alone that an earlier one has not stored. */
-static bool has_idle_changes(const struct daemon *d)
-{
-	return d->opt->offline || d->opt->read_only;
-}
-
-/* ---- stopping ---- */
-
-static void cluster_drained(void *arg)
-{
-	struct daemon *d = arg;
-
-	if (d->network)
-		network_quiesce(d->network);
-	if (d->front)
-		http_front_stop(d->front);
-	if (d->fs)
-		fs_stop(d->fs);
-	atomic_store(&d->mounted, false);
-	mountpoint_remove(&d->mountpoint);
-}
-
-/* Closes one part after the other; each calls this function again when it is closed. */
-static void close_next(void *arg)
-{
-	struct daemon *d = arg;
-	struct cluster *cluster = d->cluster;
-	struct kubo *kubo = d->kubo;
-	struct network *network = d->network;
-
-	if (cluster) {
-		d->cluster = NULL;
-		cluster_close(cluster, cluster_drained, close_next, d);
-	} else if (kubo) {
-		d->kubo = NULL;
-		kubo_close(kubo, close_next, d);
-	} else if (network) {
-		d->network = NULL;
-		network_close(network, close_next, d);
-	} else {
-		for (unsigned i = 0; i < d->n_signals; i++)
-			uv_close((uv_handle_t *)&d->signals[i], NULL);
-		uv_close((uv_handle_t *)&d->tick, NULL);
-		mbox_close(&d->mbox);
-	}
-}
-
-/* A thread of its own, because the loop's joins others, which may wait for a disk that does not
- * answer. */
-static void *watchdog(void *arg)
-{
-	const struct daemon *d = arg;
-	int64_t until = clock_mono_ms() + STOP_WITHIN_MS;
-
-	for (; clock_mono_ms() < until; usleep(STOP_CHECK_US))
-		if (atomic_load(&d->stopped))
-			return NULL;
-	log_err("shutdown timed out; exiting now");
-	if (atomic_load(&d->mounted))
-		fs_detach(d->mountpoint.path);
-	mountpoint_remove(&d->mountpoint);
-	_exit(EXIT_RUNTIME);
-}
-
-/* The peer keeps running until files/ is stored. */
-static void on_flush_check(uv_timer_t *t)
-{
-	struct daemon *d = container_of(t, struct daemon, tick);
-
-	if (d->fs && !fs_flush(d->fs)) {
-		uv_timer_start(&d->tick, on_flush_check, FLUSH_CHECK_MS, 0);
-		return;
-	}
-	if (d->fs)
-		unstored_log(has_idle_changes(d) ? d->data_folder : NULL, d->store);
-	close_next(d);
-}
-
-static void stop(struct daemon *d)
-{
-	int r;
-
-	if (d->stopping)
-		return;
-	d->stopping = true;
-	process_notify("STOPPING=1\nSTATUS=");
-	if (d->fs)
-		fs_freeze(d->fs);
-	uv_timer_stop(&d->tick);
-	spare_stop(&d->spare);
-	welcome_stop(&d->welcome);
-	brought_stop(&d->brought);
-	r = pthread_create(&d->watchdog, NULL, watchdog, d);
-	d->watched = r == 0;
-	if (r != 0)
-		log_warn("could not start the watchdog, so the shutdown has no time limit: %s",
-			 strerror(r));
-	on_flush_check(&d->tick);
-}
+/* ---- events that reach the loop ---- */
 
 static void on_signal(uv_signal_t *s, int number)
 {
@@ -201,7 +61,7 @@ static void on_signal(uv_signal_t *s, int number)
 
 	if (!d->stopping)
 		log_info("received signal %d; shutting down", number);
-	stop(d);
+	daemon_stop(d);
 }
 
 static void unmounted(struct daemon *d)
@@ -211,7 +71,7 @@ static void unmounted(struct daemon *d)
 		atomic_store(&d->mounted, false);
 		mountpoint_remove(&d->mountpoint);
 	}
-	stop(d);
+	daemon_stop(d);
 }
 
 static void on_unmounted(struct mbox_msg *m)
@@ -226,7 +86,7 @@ static void on_broken(struct mbox_msg *m)
 	d->failed = true;
 	if (!d->stopping)
 		log_err("the store failed; shutting down");
-	stop(d);
+	daemon_stop(d);
 }
 
 static void on_blocking_views(struct mbox_msg *m)
@@ -663,7 +523,7 @@ static int build(struct daemon *d, struct err *e)
 		catch_signals(d);
 		r = build_mount(d, e);
 	}
-	if (r == 0 && has_idle_changes(d))
+	if (r == 0 && daemon_has_idle_changes(d))
 		unstored_report(d->data_folder, d->cluster);
 	if (r == 0)
 		r = build_http(d, e);
@@ -673,34 +533,6 @@ static int build(struct daemon *d, struct err *e)
 		return r;
 	watch_mount(d);
 	return uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
-}
-
-static void daemon_close(struct daemon *d)
-{
-	if (d->loop_open) {
-		stop(d);
-		uv_run(&d->loop, UV_RUN_DEFAULT);
-	}
-	fs_free(d->fs); /* files that are still open read the store */
-	spare_deinit(&d->spare);
-	store_close(d->store);
-	if (d->loop_open) {
-		mbox_drain(&d->mbox);
-		uv_loop_close(&d->loop);
-	}
-	http_front_free(d->front);
-	atomic_store(&d->stopped, true);
-	if (d->watched)
-		pthread_join(d->watchdog, NULL);
-	if (d->mounts >= 0)
-		close(d->mounts);
-	lockfile_release(&d->lock);
-	config_free(d->config);
-	go_raft_close(&d->go.raft);
-	free(d->data_folder);
-	free(d->raft_folder);
-	free(d->bootstrap.peers);
-	free(d->mountpoint.path);
 }
 
 static int lock_folder(struct daemon *d, struct err *e)
