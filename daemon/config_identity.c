@@ -86,25 +86,34 @@ int config_identity_load(const char *folder, json_t *cluster, struct identity *r
 	json_t *doc = NULL;
 	int r = doc_read(path.s, &doc, e);
 
-	if (r == 0 && doc && !json_is_object(doc))
+	if (r < 0)
+		goto out;
+	if (doc && !json_is_object(doc)) {
 		r = err_set(e, -EINVAL, "%s: must be a JSON object", CONFIG_IDENTITY_FILE);
-	if (r == 0)
-		r = get_text(doc ? doc : cluster, "id", env_id, &id, e);
-	if (r == 0)
-		r = get_text(doc ? doc : cluster, "private_key", env_key, &key, e);
-	if (r == 0 && !doc && !id && !key)
+		goto out;
+	}
+	r = get_text(doc ? doc : cluster, "id", env_id, &id, e);
+	if (r < 0)
+		goto out;
+	r = get_text(doc ? doc : cluster, "private_key", env_key, &key, e);
+	if (r < 0)
+		goto out;
+	if (!doc && !id && !key) {
 		r = err_set(e, -EINVAL,
 			    "%s is missing: restore it from a backup to keep the peer's ID, or "
 			    "create a new identity with %s --init%s, which keeps " CONFIG_FILE,
 			    path.s, program_command(), config_option(folder, option));
-	else if (r == 0 && (!id || !key))
+		goto out;
+	}
+	if (!id || !key) {
 		r = err_set(e, -EINVAL, "%s: %s: is missing", CONFIG_IDENTITY_FILE,
 			    id ? "private_key" : "id");
-	if (r == 0) {
-		r = identity_parse(id, key, ret, e);
-		if (r < 0)
-			err_wrap(e, r, "%s", source);
+		goto out;
 	}
+	r = identity_parse(id, key, ret, e);
+	if (r < 0)
+		err_wrap(e, r, "%s", source);
+out:
 	json_decref(doc);
 	return r;
 }

@@ -57,21 +57,21 @@
 
 static void on_signal(uv_signal_t *s, int number)
 {
-	struct daemon *d = s->data;
+	struct daemon *daemon = s->data;
 
-	if (!d->stopping)
+	if (!daemon->stopping)
 		log_info("received signal %d; shutting down", number);
-	daemon_stop(d);
+	daemon_stop(daemon);
 }
 
-static void unmounted(struct daemon *d)
+static void unmounted(struct daemon *daemon)
 {
-	if (!d->stopping) {
+	if (!daemon->stopping) {
 		log_info("unmounted; shutting down");
-		atomic_store(&d->mounted, false);
-		mountpoint_remove(&d->mountpoint);
+		atomic_store(&daemon->mounted, false);
+		mountpoint_remove(&daemon->mountpoint);
 	}
-	daemon_stop(d);
+	daemon_stop(daemon);
 }
 
 static void on_unmounted(struct mbox_msg *m)
@@ -81,42 +81,43 @@ static void on_unmounted(struct mbox_msg *m)
 
 static void on_broken(struct mbox_msg *m)
 {
-	struct daemon *d = container_of(m, struct daemon, broken);
+	struct daemon *daemon = container_of(m, struct daemon, broken);
 
-	d->failed = true;
-	if (!d->stopping)
+	daemon->failed = true;
+	if (!daemon->stopping)
 		log_err("the store failed; shutting down");
-	daemon_stop(d);
+	daemon_stop(daemon);
 }
 
 static void on_blocking_views(struct mbox_msg *m)
 {
-	struct daemon *d = container_of(m, struct daemon, costly);
+	struct daemon *daemon = container_of(m, struct daemon, costly);
 
-	if (!d->stopping)
-		store_release_views(d->store);
+	if (!daemon->stopping)
+		store_release_views(daemon->store);
 }
 
 /* ---- files of the mount with data of the process ---- */
 
 static int show_config(void *arg, const char *name, struct buf *out)
 {
-	const struct config *c = ((struct daemon *)arg)->config;
+	const struct config *config = ((struct daemon *)arg)->config;
 	int r;
 
 	if (strcmp(name, CONFIG_FILE) == 0)
-		return config_json_public(c, out);
+		return config_json_public(config, out);
 	if (strcmp(name, CONFIG_IDENTITY_FILE) == 0)
-		return config_identity_public(c, out);
-	r = path_read(c->peerstore, PEERSTORE_BYTES_MAX, out, NULL);
+		return config_identity_public(config, out);
+	r = path_read(config->peerstore, PEERSTORE_BYTES_MAX, out, NULL);
 	return r == -ENOENT ? 0 : r;
 }
 
 static int show_invitation(void *arg, struct buf *out, struct err *e)
 {
-	const struct daemon *d = arg;
+	const struct daemon *daemon = arg;
 
-	return invite_render(d->config, d->bootstrap.n_trusted_before, d->cluster, out, e);
+	return invite_render(daemon->config, daemon->bootstrap.n_trusted_before, daemon->cluster,
+			     out, e);
 }
 
 static int log_warning(void *arg, const char *what, const char *text)
@@ -127,18 +128,18 @@ static int log_warning(void *arg, const char *what, const char *text)
 
 static int show_problems(void *arg, struct buf *out)
 {
-	const struct daemon *d = arg;
-	int r = spare_problem(&d->spare, out);
+	const struct daemon *daemon = arg;
+	int r = spare_problem(&daemon->spare, out);
 
-	return r < 0 ? r : http_front_problems(d->front, out);
+	return r < 0 ? r : http_front_problems(daemon->front, out);
 }
 
 /* ---- starting ---- */
 
-static int load_config(struct daemon *d, struct err *e)
+static int load_config(struct daemon *daemon, struct err *e)
 {
-	const char *folder = d->opt->config;
-	bool secret = d->opt->n_bootstrap > 0 && !getenv("CLUSTER_SECRET");
+	const char *folder = daemon->opt->config;
+	bool secret = daemon->opt->n_bootstrap > 0 && !getenv("CLUSTER_SECRET");
 	char option[CONFIG_OPTION_MAX];
 	int r;
 
@@ -149,18 +150,18 @@ static int load_config(struct daemon *d, struct err *e)
 			       folder, secret ? "the secret of the cluster: " : "",
 			       program_command(), secret ? " --custom-secret" : "",
 			       config_option(folder, option));
-	r = config_load(folder, &d->config, e);
+	r = config_load(folder, &daemon->config, e);
 	if (r < 0)
 		return r;
-	d->data_folder = config_resolve_folder(d->config, d->config->store.folder);
-	d->raft_folder = go_raft_own_folder(d->config);
-	if (!d->data_folder || !d->raft_folder)
+	daemon->data_folder = config_resolve_folder(daemon->config, daemon->config->store.folder);
+	daemon->raft_folder = go_raft_own_folder(daemon->config);
+	if (!daemon->data_folder || !daemon->raft_folder)
 		return err_sys(e, -ENOMEM, "starting");
-	if (d->opt->read_only)
+	if (daemon->opt->read_only)
 		return 0;
-	r = folders_check(d->config->folder, d->data_folder, d->raft_folder, e);
+	r = folders_check(daemon->config->folder, daemon->data_folder, daemon->raft_folder, e);
 	if (r == 0)
-		folders_borrow(d->config->folder, d->data_folder, d->raft_folder);
+		folders_borrow(daemon->config->folder, daemon->data_folder, daemon->raft_folder);
 	return r;
 }
 
@@ -196,230 +197,244 @@ static int explain_refusal(const char *config, const char *folder, int r, struct
 }
 
 /* Checks that the folders can be written. On a read-only disk only -o offline,ro can start. */
-static int check_writing(struct daemon *d, struct err *e)
+static int check_writing(struct daemon *daemon, struct err *e)
 {
-	const char *folder = d->config->folder;
+	const char *folder = daemon->config->folder;
 	int r = path_try_write(folder);
 
 	if (!is_refused(r)) {
-		folder = d->data_folder;
+		folder = daemon->data_folder;
 		r = path_try_write(folder); /* a missing folder is fine */
 	}
 	if (!is_refused(r))
 		return 0;
-	d->no_writing = d->opt->read_only && d->opt->offline;
-	if (d->no_writing)
+	daemon->no_writing = daemon->opt->read_only && daemon->opt->offline;
+	if (daemon->no_writing)
 		return 0;
-	return explain_refusal(d->config->folder, folder, r, e);
+	return explain_refusal(daemon->config->folder, folder, r, e);
 }
 
-static struct store_options store_options(struct daemon *d)
+static struct store_options store_options(struct daemon *daemon)
 {
-	return (struct store_options){ .folder = d->data_folder,
-				       .map_size = d->config->store.map_size,
+	return (struct store_options){ .folder = daemon->data_folder,
+				       .map_size = daemon->config->store.map_size,
 				       .max_readers = READERS_MAX,
-				       .read_only = d->no_writing,
-				       .log_in_front = d->config->consensus == CONFIG_RAFT,
-				       .broken = &d->broken,
-				       .costly = &d->costly };
+				       .read_only = daemon->no_writing,
+				       .log_in_front = daemon->config->consensus == CONFIG_RAFT,
+				       .broken = &daemon->broken,
+				       .costly = &daemon->costly };
 }
 
 static void on_tick(uv_timer_t *t)
 {
-	struct daemon *d = container_of(t, struct daemon, tick);
-	struct pollfd mounts = { .fd = d->mounts, .events = POLLPRI };
+	struct daemon *daemon = container_of(t, struct daemon, tick);
+	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
 
 	/* An incomplete pinset must not replace the copy. */
-	if (!d->no_writing && cluster_complete(d->cluster, NULL) == 0)
-		spare_tick(&d->spare, d->store, &d->loop);
-	fs_tick(d->fs);
-	if (d->ticks++ % TICKS_OF_REST == 0) {
-		process_notify_status(d->fs, d->store);
+	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0)
+		spare_tick(&daemon->spare, daemon->store, &daemon->loop);
+	fs_tick(daemon->fs);
+	if (daemon->ticks++ % TICKS_OF_REST == 0) {
+		process_notify_status(daemon->fs, daemon->store);
 		process_return_memory();
-		if (d->network)
-			network_tick(d->network);
+		if (daemon->network)
+			network_tick(daemon->network);
 	}
 	/* The kernel ends the FUSE connection only when nothing holds the mount any more, such as a
 	 * container that has a copy of it, or a program that works there. */
-	if (poll(&mounts, 1, 0) > 0 && !fs_is_attached(d->fs))
-		unmounted(d);
+	if (poll(&mounts, 1, 0) > 0 && !fs_is_attached(daemon->fs))
+		unmounted(daemon);
 }
 
 /* On hosts with many containers, the list is long and changes often: it is read in on_tick. */
-static void watch_mount(struct daemon *d)
+static void watch_mount(struct daemon *daemon)
 {
-	if (d->mountpoint.path)
-		d->mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+	if (daemon->mountpoint.path)
+		daemon->mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 }
 
-static int open_store(struct daemon *d, struct err *e)
+static int open_store(struct daemon *daemon, struct err *e)
 {
-	struct store_options so = store_options(d);
+	struct store_options options = store_options(daemon);
 	int r;
 
-	d->broken.fn = on_broken;
-	d->costly.fn = on_blocking_views;
-	if (d->spare.in_use)
-		so.folder = d->spare.folder;
-	r = store_open(&so, &d->mbox, &d->store, e);
-	if (r == 0 && d->spare.recovered && !d->no_writing)
-		r = go_store_take_again(d->config, d->store, e);
-	if (r == 0)
-		r = go_start(d->config, d->opt, d->store, d->no_writing, &d->go, e);
-	if (r == 0 && store_was_killed(d->store) && !d->spare.recovered)
+	daemon->broken.fn = on_broken;
+	daemon->costly.fn = on_blocking_views;
+	if (daemon->spare.in_use)
+		options.folder = daemon->spare.folder;
+	r = store_open(&options, &daemon->mbox, &daemon->store, e);
+	if (r < 0)
+		return r;
+	if (daemon->spare.recovered && !daemon->no_writing) {
+		r = go_store_take_again(daemon->config, daemon->store, e);
+		if (r < 0)
+			return r;
+	}
+	r = go_start(daemon->config, daemon->opt, daemon->store, daemon->no_writing, &daemon->go,
+		     e);
+	if (r < 0)
+		return r;
+	if (store_was_killed(daemon->store) && !daemon->spare.recovered)
 		log_warn("unclean shutdown detected; no acknowledged change was lost");
-	return r;
+	return 0;
 }
 
-static struct raft_node_options raft_options(struct daemon *d)
+static struct raft_node_options raft_options(struct daemon *daemon)
 {
-	return (struct raft_node_options){ .config = &d->config->raft,
-					   .config_folder = d->config->folder,
-					   .folder = d->raft_folder,
-					   .self = d->config->identity.id,
-					   .store = d->store,
-					   .loop = &d->loop,
-					   .events = d->cluster
-							 ? cluster_consensus_events(d->cluster)
+	return (struct raft_node_options){ .config = &daemon->config->raft,
+					   .config_folder = daemon->config->folder,
+					   .folder = daemon->raft_folder,
+					   .self = daemon->config->identity.id,
+					   .store = daemon->store,
+					   .loop = &daemon->loop,
+					   .events = daemon->cluster
+							 ? cluster_consensus_events(daemon->cluster)
 							 : NULL,
-					   .fresh = d->opt->fresh && d->go.has_run,
-					   .offline = d->opt->offline,
-					   .join = d->bootstrap.peers,
-					   .n_join = d->bootstrap.n,
-					   .former = d->go.former };
+					   .fresh = daemon->opt->fresh && daemon->go.has_run,
+					   .offline = daemon->opt->offline,
+					   .join = daemon->bootstrap.peers,
+					   .n_join = daemon->bootstrap.n,
+					   .former = daemon->go.former };
 }
 
 /* A peer that cannot join in this run keeps its pins where they are. */
-static bool can_join(const struct daemon *d)
+static bool can_join(const struct daemon *daemon)
 {
-	return !d->opt->offline && !d->opt->read_only;
+	return !daemon->opt->offline && !daemon->opt->read_only;
 }
 
-static int set_pins_aside(struct daemon *d, struct err *e)
+static int set_pins_aside(struct daemon *daemon, struct err *e)
 {
-	const struct raft_node_options peer = raft_options(d);
+	const struct raft_node_options peer = raft_options(daemon);
 
-	return can_join(d) ? brought_set_aside(&peer, e) : 0;
+	return can_join(daemon) ? brought_set_aside(&peer, e) : 0;
 }
 
-static int build_consensus(struct daemon *d, struct err *e)
+static int build_consensus(struct daemon *daemon, struct err *e)
 {
-	const struct raft_node_options ro = raft_options(d);
-	const struct config *c = d->config;
+	const struct raft_node_options options = raft_options(daemon);
+	const struct config *config = daemon->config;
 	int r;
 
-	if (c->consensus == CONFIG_RAFT)
-		return raft_node_new(&ro, &d->consensus, e);
-	r = d->opt->offline ? 0 : raft_node_archive(&ro, e);
-	if (c->cluster.leave_on_shutdown)
+	if (config->consensus == CONFIG_RAFT)
+		return raft_node_new(&options, &daemon->consensus, e);
+	r = daemon->opt->offline ? 0 : raft_node_archive(&options, e);
+	if (config->cluster.leave_on_shutdown)
 		log_warn("leave_on_shutdown has no effect with crdt, which has no peerset to "
 			 "leave; the pins stay (to remove them, run rm -r state)");
 	if (r == 0)
-		r = crdt_new(d->store, &d->loop, &c->crdt, cluster_consensus_events(d->cluster),
-			     &d->consensus, e);
-	if (r == 0 && network_knows_others(c))
-		crdt_note_others(d->consensus);
+		r = crdt_new(daemon->store, &daemon->loop, &config->crdt,
+			     cluster_consensus_events(daemon->cluster), &daemon->consensus, e);
+	if (r == 0 && network_knows_others(config))
+		crdt_note_others(daemon->consensus);
 	return r;
 }
 
-static int build_cluster(struct daemon *d, struct err *e)
+static int build_cluster(struct daemon *daemon, struct err *e)
 {
-	const struct config *c = d->config;
-	struct cluster_options co = {
-		.config = &c->cluster,
-		.tracker = &c->tracker,
-		.monitor = &c->monitor,
-		.crdt = &c->crdt,
-		.informer = &c->informer,
-		.allocator = &c->allocator,
-		.kubo_config = &c->kubo,
-		.max_unpins = c->fs.max_unpins,
-		.backups_rotate = (unsigned)c->fs.backups_rotate,
-		.audit_days = (unsigned)c->fs.audit_days,
-		.versions_days = c->fs.versions_days,
-		.merge = c->fs.merge,
-		.on_demand = c->fs.on_demand,
+	const struct config *config = daemon->config;
+	struct cluster_options options = {
+		.config = &config->cluster,
+		.tracker = &config->tracker,
+		.monitor = &config->monitor,
+		.crdt = &config->crdt,
+		.informer = &config->informer,
+		.allocator = &config->allocator,
+		.kubo_config = &config->kubo,
+		.max_unpins = config->fs.max_unpins,
+		.backups_rotate = (unsigned)config->fs.backups_rotate,
+		.audit_days = (unsigned)config->fs.audit_days,
+		.versions_days = config->fs.versions_days,
+		.merge = config->fs.merge,
+		.on_demand = config->fs.on_demand,
 		.unstored_bases = content_unstored_bases,
-		.config_folder = c->folder,
-		.data_folder = d->data_folder,
-		.self = c->identity.id,
-		.store = d->store,
-		.mbox = &d->mbox,
-		.loop = &d->loop,
-		.offline = d->opt->offline,
-		.read_only = d->no_writing,
-		.took_over = d->go.has_run,
-	};
-	int r = 0;
-
-	if (!d->opt->offline)
-		r = kubo_new(&d->loop, &c->kubo, &d->kubo, e);
-	co.kubo = d->kubo;
-	if (r == 0)
-		r = cluster_new(&co, &d->cluster, e);
-	if (r == 0)
-		r = bootstrap_read(d->opt, d->config, &d->bootstrap, e);
-	if (r == 0)
-		r = build_consensus(d, e);
-	return r < 0 ? r : cluster_start(d->cluster, d->consensus, e);
-}
-
-static int build_network(struct daemon *d, struct err *e)
-{
-	const struct network_options no = {
-		.loop = &d->loop,
-		.config = d->config,
-		.engine = d->consensus,
-		.cluster = d->cluster,
+		.config_folder = config->folder,
+		.data_folder = daemon->data_folder,
+		.self = config->identity.id,
+		.store = daemon->store,
+		.mbox = &daemon->mbox,
+		.loop = &daemon->loop,
+		.offline = daemon->opt->offline,
+		.read_only = daemon->no_writing,
+		.took_over = daemon->go.has_run,
 	};
 	int r;
 
-	if (d->opt->offline)
-		return 0;
-	r = network_new(&no, &d->network, e);
-	if (r == 0)
-		network_start(d->network);
-	if (r == 0 && d->go.has_run)
-		cluster_compare_pins(d->cluster);
-	if (r == 0)
-		cluster_expect_pins(d->cluster, d->go.lacks_pins);
-	if (r == 0 && newcomer_start(d->cluster) < 0)
-		r = err_sys(e, -ENOMEM, "cannot start the network");
-	return r;
+	if (!daemon->opt->offline) {
+		r = kubo_new(&daemon->loop, &config->kubo, &daemon->kubo, e);
+		if (r < 0)
+			return r;
+	}
+	options.kubo = daemon->kubo;
+	r = cluster_new(&options, &daemon->cluster, e);
+	if (r < 0)
+		return r;
+	r = bootstrap_read(daemon->opt, daemon->config, &daemon->bootstrap, e);
+	if (r < 0)
+		return r;
+	r = build_consensus(daemon, e);
+	if (r < 0)
+		return r;
+	return cluster_start(daemon->cluster, daemon->consensus, e);
 }
 
-static int build_mount(struct daemon *d, struct err *e)
+static int build_network(struct daemon *daemon, struct err *e)
 {
-	struct fs_options fo = {
-		.config = &d->fs_config,
-		.rights = &d->rights,
-		.fuse_options = (const char *)d->opt->fuse.data,
-		.read_only = d->opt->read_only,
-		.debug = d->opt->debug,
-		.cluster = d->cluster,
-		.peername = d->config->cluster.peername,
+	const struct network_options options = {
+		.loop = &daemon->loop,
+		.config = daemon->config,
+		.engine = daemon->consensus,
+		.cluster = daemon->cluster,
+	};
+	int r;
+
+	if (daemon->opt->offline)
+		return 0;
+	r = network_new(&options, &daemon->network, e);
+	if (r < 0)
+		return r;
+	network_start(daemon->network);
+	if (daemon->go.has_run)
+		cluster_compare_pins(daemon->cluster);
+	cluster_expect_pins(daemon->cluster, daemon->go.lacks_pins);
+	if (newcomer_start(daemon->cluster) < 0)
+		return err_sys(e, -ENOMEM, "cannot start the network");
+	return 0;
+}
+
+static int build_mount(struct daemon *daemon, struct err *e)
+{
+	struct fs_options options = {
+		.config = &daemon->fs_config,
+		.rights = &daemon->rights,
+		.fuse_options = (const char *)daemon->opt->fuse.data,
+		.read_only = daemon->opt->read_only,
+		.debug = daemon->opt->debug,
+		.cluster = daemon->cluster,
+		.peername = daemon->config->cluster.peername,
 		.source = { .config = show_config,
 			    .problems = show_problems,
 			    .invitation = show_invitation,
-			    .arg = d },
-		.mbox = &d->mbox,
-		.ended = &d->ended,
+			    .arg = daemon },
+		.mbox = &daemon->mbox,
+		.ended = &daemon->ended,
 	};
-	int r = mountpoint_create(&d->mountpoint, d->no_writing ? NULL : d->data_folder, e);
+	int r = mountpoint_create(&daemon->mountpoint,
+				  daemon->no_writing ? NULL : daemon->data_folder, e);
 
 	if (r < 0)
 		return r;
-	fo.mountpoint = d->mountpoint.path;
-	d->fs_config = options_fs_config(d->opt, d->config);
-	r = fs_find_rights(&fo, &d->rights, e);
+	options.mountpoint = daemon->mountpoint.path;
+	daemon->fs_config = options_fs_config(daemon->opt, daemon->config);
+	r = fs_find_rights(&options, &daemon->rights, e);
 	if (r == 0)
-		r = fs_new(&fo, &d->fs, e);
+		r = fs_new(&options, &daemon->fs, e);
 	if (r < 0)
 		return r;
-	warnings_each(d->opt, d->config, log_warning, NULL);
-	atomic_store(&d->mounted, d->mountpoint.path != NULL);
-	d->ended.fn = on_unmounted;
-	return fs_start_files(d->fs, &d->content, e);
+	warnings_each(daemon->opt, daemon->config, log_warning, NULL);
+	atomic_store(&daemon->mounted, daemon->mountpoint.path != NULL);
+	daemon->ended.fn = on_unmounted;
+	return fs_start_files(daemon->fs, &daemon->content, e);
 }
 
 static int show_health(void *arg, bool *ret_ready, struct buf *problems)
@@ -439,43 +454,44 @@ static void raise_file_limit(void)
 	setrlimit(RLIMIT_NOFILE, &files);
 }
 
-static int build_http(struct daemon *d, struct err *e)
+static int build_http(struct daemon *daemon, struct err *e)
 {
-	const struct http_front_options ho = {
-		.cluster = d->cluster,
-		.content = d->content,
-		.folder = d->config->folder,
-		.restapi = d->opt->offline ? NULL : &d->config->restapi,
-		.pinsvcapi = d->opt->offline ? NULL : &d->config->pinsvcapi,
-		.metrics = d->opt->offline ? NULL : &d->config->metrics.http,
-		.ipfsproxy = d->opt->offline ? NULL : &d->config->ipfsproxy,
-		.rights = strcmp(d->fs_config.http_rights, "mount") == 0 ? &d->rights : NULL,
-		.read_only = d->opt->read_only,
+	const struct http_front_options options = {
+		.cluster = daemon->cluster,
+		.content = daemon->content,
+		.folder = daemon->config->folder,
+		.restapi = daemon->opt->offline ? NULL : &daemon->config->restapi,
+		.pinsvcapi = daemon->opt->offline ? NULL : &daemon->config->pinsvcapi,
+		.metrics = daemon->opt->offline ? NULL : &daemon->config->metrics.http,
+		.ipfsproxy = daemon->opt->offline ? NULL : &daemon->config->ipfsproxy,
+		.rights =
+		    strcmp(daemon->fs_config.http_rights, "mount") == 0 ? &daemon->rights : NULL,
+		.read_only = daemon->opt->read_only,
 		.health = show_health,
 		.invitation = show_invitation,
-		.arg = d,
+		.arg = daemon,
 	};
 
 	raise_file_limit();
-	return http_front_new(&ho, &d->front, e);
+	return http_front_new(&options, &daemon->front, e);
 }
 
-static int open_loop(struct daemon *d, struct err *e)
+static int open_loop(struct daemon *daemon, struct err *e)
 {
-	int r = uv_loop_init(&d->loop);
+	int r = uv_loop_init(&daemon->loop);
 
 	if (r == 0)
-		r = mbox_init(&d->mbox, &d->loop);
+		r = mbox_init(&daemon->mbox, &daemon->loop);
 	if (r < 0)
 		return err_sys(e, r, "cannot start the event loop");
-	d->loop_open = true;
-	uv_timer_init(&d->loop, &d->tick);
-	return process_start_pool(&d->loop, &d->first_job, e);
+	daemon->loop_open = true;
+	uv_timer_init(&daemon->loop, &daemon->tick);
+	return process_start_pool(&daemon->loop, &daemon->first_job, e);
 }
 
 /* Until there is a mount, a start can be killed at any point, so signals end it at once, unless
  * folders_borrow has blocked them. */
-static void catch_signals(struct daemon *d)
+static void catch_signals(struct daemon *daemon)
 {
 	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
 	struct sigaction old;
@@ -486,64 +502,86 @@ static void catch_signals(struct daemon *d)
 		if (numbers[i] == SIGHUP && sigaction(SIGHUP, NULL, &old) == 0 &&
 		    old.sa_handler == SIG_IGN)
 			continue; /* started by nohup(1) */
-		uv_signal_init(&d->loop, &d->signals[i]);
-		d->signals[i].data = d;
-		d->n_signals++;
-		uv_signal_start(&d->signals[i], on_signal, numbers[i]);
+		uv_signal_init(&daemon->loop, &daemon->signals[i]);
+		daemon->signals[i].data = daemon;
+		daemon->n_signals++;
+		uv_signal_start(&daemon->signals[i], on_signal, numbers[i]);
 		sigaddset(&caught, numbers[i]);
 	}
 	pthread_sigmask(SIG_UNBLOCK, &caught, NULL);
 }
 
-static int build(struct daemon *d, struct err *e)
+/* The mount and HTTP show each other's problems: both exist before either runs. */
+static int start_front_ends(struct daemon *daemon, struct err *e)
 {
-	const struct store_options so = store_options(d);
-	int r = d->opt->no_mount ? 0 : mountpoint_find(d->opt, &d->mountpoint, e);
+	int r;
 
-	process_notify(PROCESS_STARTS);
-	if (r == 0 && d->mountpoint.path)
-		r = folders_check_apart(d->mountpoint.path, d->config->folder, d->data_folder,
-					d->raft_folder, e);
-	if (r == 0) /* before threads exist */
-		r = spare_recover(&d->spare, d->config->folder, &so, e);
-	if (r == 0)
-		r = open_loop(d, e);
-	if (r == 0)
-		r = open_store(d, e);
-	if (r == 0)
-		r = set_pins_aside(d, e);
-	if (r == 0)
-		r = build_cluster(d, e);
-	if (r == 0)
-		r = build_network(d, e);
-	if (r == 0 && can_join(d))
-		r = brought_start(&d->brought, d->cluster, e);
-	/* The mount and HTTP show each other's problems: both exist before either runs. */
-	if (r == 0) {
-		catch_signals(d);
-		r = build_mount(d, e);
-	}
-	if (r == 0 && daemon_has_idle_changes(d))
-		unstored_report(d->data_folder, d->cluster);
-	if (r == 0)
-		r = build_http(d, e);
-	if (r == 0)
-		r = fs_start(d->fs, e);
+	catch_signals(daemon);
+	r = build_mount(daemon, e);
 	if (r < 0)
 		return r;
-	watch_mount(d);
-	return uv_timer_start(&d->tick, on_tick, 0, TICK_MS);
+	if (daemon_has_idle_changes(daemon))
+		unstored_report(daemon->data_folder, daemon->cluster);
+	r = build_http(daemon, e);
+	if (r < 0)
+		return r;
+	return fs_start(daemon->fs, e);
 }
 
-static int lock_folder(struct daemon *d, struct err *e)
+static int build(struct daemon *daemon, struct err *e)
+{
+	const struct store_options options = store_options(daemon);
+	int r = daemon->opt->no_mount ? 0 : mountpoint_find(daemon->opt, &daemon->mountpoint, e);
+
+	process_notify(PROCESS_STARTS);
+	if (r < 0)
+		return r;
+	if (daemon->mountpoint.path) {
+		r = folders_check_apart(daemon->mountpoint.path, daemon->config->folder,
+					daemon->data_folder, daemon->raft_folder, e);
+		if (r < 0)
+			return r;
+	}
+	/* The recovery must precede the first thread. */
+	r = spare_recover(&daemon->spare, daemon->config->folder, &options, e);
+	if (r < 0)
+		return r;
+	r = open_loop(daemon, e);
+	if (r < 0)
+		return r;
+	r = open_store(daemon, e);
+	if (r < 0)
+		return r;
+	r = set_pins_aside(daemon, e);
+	if (r < 0)
+		return r;
+	r = build_cluster(daemon, e);
+	if (r < 0)
+		return r;
+	r = build_network(daemon, e);
+	if (r < 0)
+		return r;
+	if (can_join(daemon)) {
+		r = brought_start(&daemon->brought, daemon->cluster, e);
+		if (r < 0)
+			return r;
+	}
+	r = start_front_ends(daemon, e);
+	if (r < 0)
+		return r;
+	watch_mount(daemon);
+	return uv_timer_start(&daemon->tick, on_tick, 0, TICK_MS);
+}
+
+static int lock_folder(struct daemon *daemon, struct err *e)
 {
 	char *mountpoint;
 	int r;
 
-	mountpoint_wait_for_end(d->config->folder, d->data_folder);
-	r = d->no_writing ? lockfile_check(d->config->folder, e)
-			  : lockfile_take(d->config->folder, &d->lock, e);
-	mountpoint = r == -EBUSY ? mountpoint_in_use(d->data_folder) : NULL;
+	mountpoint_wait_for_end(daemon->config->folder, daemon->data_folder);
+	r = daemon->no_writing ? lockfile_check(daemon->config->folder, e)
+			       : lockfile_take(daemon->config->folder, &daemon->lock, e);
+	mountpoint = r == -EBUSY ? mountpoint_in_use(daemon->data_folder) : NULL;
 	if (mountpoint) {
 		size_t n = strlen(e->msg);
 
@@ -553,22 +591,22 @@ static int lock_folder(struct daemon *d, struct err *e)
 	return r;
 }
 
-static void start_welcome(struct daemon *d, void (*answered)(void *arg), void *arg)
+static void start_welcome(struct daemon *daemon, void (*answered)(void *arg), void *arg)
 {
 	const struct welcome_options options = {
-		.loop = &d->loop,
-		.config = d->config,
-		.cluster = d->cluster,
-		.network = d->network,
-		.fs = d->fs,
-		.brought = &d->brought,
-		.mountpoint = d->mountpoint.path,
-		.bootstrap = &d->bootstrap,
+		.loop = &daemon->loop,
+		.config = daemon->config,
+		.cluster = daemon->cluster,
+		.network = daemon->network,
+		.fs = daemon->fs,
+		.brought = &daemon->brought,
+		.mountpoint = daemon->mountpoint.path,
+		.bootstrap = &daemon->bootstrap,
 		.answered = answered,
 		.arg = arg,
 	};
 
-	welcome_start(&d->welcome, &options);
+	welcome_start(&daemon->welcome, &options);
 }
 
 int daemon_code_of(int r)
@@ -585,37 +623,43 @@ int daemon_code_of(int r)
 	}
 }
 
-int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, struct err *e)
+/* Loads the configuration, locks its folder, and builds the peer. Returns an exit code. */
+static int start(struct daemon *daemon, struct err *e)
 {
-	struct daemon d = { .opt = o, .lock = { .fd = -1 }, .mounts = -1 };
-	const struct fs_options fo = { .fuse_options = (const char *)o->fuse.data };
-	int r = fs_check_options(&fo, e), code;
+	int r = load_config(daemon, e);
 
-	if (r < 0)
-		return EXIT_USAGE;
-	r = load_config(&d, e);
 	if (r == 0)
-		r = check_writing(&d, e);
-	code = r == -EINVAL ? EXIT_CONFIG : EXIT_RUNTIME;
-	if (r == 0) {
-		r = lock_folder(&d, e);
-		code = r == -EBUSY ? EXIT_LOCKED : EXIT_RUNTIME;
-	}
-	if (r == 0) {
-		first_start_check_kubo(o, d.config);
-		r = build(&d, e);
-		code = r == -EINVAL ? EXIT_USAGE : EXIT_RUNTIME;
-	}
-	if (r == 0) {
-		code = EXIT_OK;
-		log_info("pinfs %s, peer %s (%s), %s%s", PINFS_VERSION, d.config->cluster.peername,
-			 d.consensus->ops->name,
-			 d.mountpoint.path ? "mounted at " : "without a mount",
-			 d.mountpoint.path ? d.mountpoint.path : "");
+		r = check_writing(daemon, e);
+	if (r < 0)
+		return r == -EINVAL ? EXIT_CONFIG : EXIT_RUNTIME;
+	r = lock_folder(daemon, e);
+	if (r < 0)
+		return r == -EBUSY ? EXIT_LOCKED : EXIT_RUNTIME;
+	first_start_check_kubo(daemon->opt, daemon->config);
+	r = build(daemon, e);
+	if (r < 0)
+		return r == -EINVAL ? EXIT_USAGE : EXIT_RUNTIME;
+	return EXIT_OK;
+}
+
+int daemon_run(const struct options *opt, void (*ready)(void *arg), void *arg, struct err *e)
+{
+	struct daemon daemon = { .opt = opt, .lock = { .fd = -1 }, .mounts = -1 };
+	const struct fs_options options = { .fuse_options = (const char *)opt->fuse.data };
+	int code;
+
+	if (fs_check_options(&options, e) < 0)
+		return EXIT_USAGE;
+	code = start(&daemon, e);
+	if (code == EXIT_OK) {
+		log_info("pinfs %s, peer %s (%s), %s%s", PINFS_VERSION,
+			 daemon.config->cluster.peername, daemon.consensus->ops->name,
+			 daemon.mountpoint.path ? "mounted at " : "without a mount",
+			 daemon.mountpoint.path ? daemon.mountpoint.path : "");
 		process_notify("READY=1");
-		start_welcome(&d, ready, arg);
-		uv_run(&d.loop, UV_RUN_DEFAULT);
+		start_welcome(&daemon, ready, arg);
+		uv_run(&daemon.loop, UV_RUN_DEFAULT);
 	}
-	daemon_close(&d);
-	return d.failed ? EXIT_RUNTIME : code;
+	daemon_close(&daemon);
+	return daemon.failed ? EXIT_RUNTIME : code;
 }

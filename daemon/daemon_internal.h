@@ -58,14 +58,14 @@ struct daemon {
 };
 
 /* Whether this run leaves the changes of files/ alone that an earlier one has not stored. */
-static inline bool daemon_has_idle_changes(const struct daemon *d)
+static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
-	return d->opt->offline || d->opt->read_only;
+	return daemon->opt->offline || daemon->opt->read_only;
 }
 
 /* Begins the shutdown, unless it has begun already. The loop ends when all parts are closed. */
-void daemon_stop(struct daemon *d);
+void daemon_stop(struct daemon *daemon);
 
-/* Shuts the peer down, runs the loop until that is complete, and frees all members of @d. It also
- * cleans up after a start that failed halfway. */
-void daemon_close(struct daemon *d);
+/* Shuts the peer down, runs the loop until that is complete, and frees all members of @daemon. It
+ * also cleans up after a start that failed halfway. */
+void daemon_close(struct daemon *daemon);

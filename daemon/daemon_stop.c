@@ -23,40 +23,40 @@
 
 static void cluster_drained(void *arg)
 {
-	struct daemon *d = arg;
+	struct daemon *daemon = arg;
 
-	if (d->network)
-		network_quiesce(d->network);
-	if (d->front)
-		http_front_stop(d->front);
-	if (d->fs)
-		fs_stop(d->fs);
-	atomic_store(&d->mounted, false);
-	mountpoint_remove(&d->mountpoint);
+	if (daemon->network)
+		network_quiesce(daemon->network);
+	if (daemon->front)
+		http_front_stop(daemon->front);
+	if (daemon->fs)
+		fs_stop(daemon->fs);
+	atomic_store(&daemon->mounted, false);
+	mountpoint_remove(&daemon->mountpoint);
 }
 
 /* Closes one part after the other; each calls this function again when it is closed. */
 static void close_next(void *arg)
 {
-	struct daemon *d = arg;
-	struct cluster *cluster = d->cluster;
-	struct kubo *kubo = d->kubo;
-	struct network *network = d->network;
+	struct daemon *daemon = arg;
+	struct cluster *cluster = daemon->cluster;
+	struct kubo *kubo = daemon->kubo;
+	struct network *network = daemon->network;
 
 	if (cluster) {
-		d->cluster = NULL;
-		cluster_close(cluster, cluster_drained, close_next, d);
+		daemon->cluster = NULL;
+		cluster_close(cluster, cluster_drained, close_next, daemon);
 	} else if (kubo) {
-		d->kubo = NULL;
-		kubo_close(kubo, close_next, d);
+		daemon->kubo = NULL;
+		kubo_close(kubo, close_next, daemon);
 	} else if (network) {
-		d->network = NULL;
-		network_close(network, close_next, d);
+		daemon->network = NULL;
+		network_close(network, close_next, daemon);
 	} else {
-		for (unsigned i = 0; i < d->n_signals; i++)
-			uv_close((uv_handle_t *)&d->signals[i], NULL);
-		uv_close((uv_handle_t *)&d->tick, NULL);
-		mbox_close(&d->mbox);
+		for (unsigned i = 0; i < daemon->n_signals; i++)
+			uv_close((uv_handle_t *)&daemon->signals[i], NULL);
+		uv_close((uv_handle_t *)&daemon->tick, NULL);
+		mbox_close(&daemon->mbox);
 	}
 }
 
@@ -64,79 +64,80 @@ static void close_next(void *arg)
  * answer. */
 static void *watchdog(void *arg)
 {
-	const struct daemon *d = arg;
+	const struct daemon *daemon = arg;
 	int64_t until = clock_mono_ms() + STOP_WITHIN_MS;
 
 	for (; clock_mono_ms() < until; usleep(STOP_CHECK_US))
-		if (atomic_load(&d->stopped))
+		if (atomic_load(&daemon->stopped))
 			return NULL;
 	log_err("shutdown timed out; exiting now");
-	if (atomic_load(&d->mounted))
-		fs_detach(d->mountpoint.path);
-	mountpoint_remove(&d->mountpoint);
+	if (atomic_load(&daemon->mounted))
+		fs_detach(daemon->mountpoint.path);
+	mountpoint_remove(&daemon->mountpoint);
 	_exit(EXIT_RUNTIME);
 }
 
 /* The peer keeps running until files/ is stored. */
 static void on_flush_check(uv_timer_t *t)
 {
-	struct daemon *d = container_of(t, struct daemon, tick);
+	struct daemon *daemon = container_of(t, struct daemon, tick);
 
-	if (d->fs && !fs_flush(d->fs)) {
-		uv_timer_start(&d->tick, on_flush_check, FLUSH_CHECK_MS, 0);
+	if (daemon->fs && !fs_flush(daemon->fs)) {
+		uv_timer_start(&daemon->tick, on_flush_check, FLUSH_CHECK_MS, 0);
 		return;
 	}
-	if (d->fs)
-		unstored_log(daemon_has_idle_changes(d) ? d->data_folder : NULL, d->store);
-	close_next(d);
+	if (daemon->fs)
+		unstored_log(daemon_has_idle_changes(daemon) ? daemon->data_folder : NULL,
+			     daemon->store);
+	close_next(daemon);
 }
 
-void daemon_stop(struct daemon *d)
+void daemon_stop(struct daemon *daemon)
 {
 	int r;
 
-	if (d->stopping)
+	if (daemon->stopping)
 		return;
-	d->stopping = true;
+	daemon->stopping = true;
 	process_notify("STOPPING=1\nSTATUS=");
-	if (d->fs)
-		fs_freeze(d->fs);
-	uv_timer_stop(&d->tick);
-	spare_stop(&d->spare);
-	welcome_stop(&d->welcome);
-	brought_stop(&d->brought);
-	r = pthread_create(&d->watchdog, NULL, watchdog, d);
-	d->watched = r == 0;
+	if (daemon->fs)
+		fs_freeze(daemon->fs);
+	uv_timer_stop(&daemon->tick);
+	spare_stop(&daemon->spare);
+	welcome_stop(&daemon->welcome);
+	brought_stop(&daemon->brought);
+	r = pthread_create(&daemon->watchdog, NULL, watchdog, daemon);
+	daemon->watched = r == 0;
 	if (r != 0)
 		log_warn("could not start the watchdog, so the shutdown has no time limit: %s",
 			 strerror(r));
-	on_flush_check(&d->tick);
+	on_flush_check(&daemon->tick);
 }
 
-void daemon_close(struct daemon *d)
+void daemon_close(struct daemon *daemon)
 {
-	if (d->loop_open) {
-		daemon_stop(d);
-		uv_run(&d->loop, UV_RUN_DEFAULT);
+	if (daemon->loop_open) {
+		daemon_stop(daemon);
+		uv_run(&daemon->loop, UV_RUN_DEFAULT);
 	}
-	fs_free(d->fs); /* files that are still open read the store */
-	spare_deinit(&d->spare);
-	store_close(d->store);
-	if (d->loop_open) {
-		mbox_drain(&d->mbox);
-		uv_loop_close(&d->loop);
+	fs_free(daemon->fs); /* files that are still open read the store */
+	spare_deinit(&daemon->spare);
+	store_close(daemon->store);
+	if (daemon->loop_open) {
+		mbox_drain(&daemon->mbox);
+		uv_loop_close(&daemon->loop);
 	}
-	http_front_free(d->front);
-	atomic_store(&d->stopped, true);
-	if (d->watched)
-		pthread_join(d->watchdog, NULL);
-	if (d->mounts >= 0)
-		close(d->mounts);
-	lockfile_release(&d->lock);
-	config_free(d->config);
-	go_raft_close(&d->go.raft);
-	free(d->data_folder);
-	free(d->raft_folder);
-	free(d->bootstrap.peers);
-	free(d->mountpoint.path);
+	http_front_free(daemon->front);
+	atomic_store(&daemon->stopped, true);
+	if (daemon->watched)
+		pthread_join(daemon->watchdog, NULL);
+	if (daemon->mounts >= 0)
+		close(daemon->mounts);
+	lockfile_release(&daemon->lock);
+	config_free(daemon->config);
+	go_raft_close(&daemon->go.raft);
+	free(daemon->data_folder);
+	free(daemon->raft_folder);
+	free(daemon->bootstrap.peers);
+	free(daemon->mountpoint.path);
 }

@@ -284,12 +284,12 @@ static int print_both(const struct options *o, const struct config *c, struct st
 	return r;
 }
 
-int daemon_export(const struct options *o, struct err *e)
+int daemon_export(const struct options *options, struct err *e)
 {
-	const char *folder = o->mountpoint ? o->mountpoint : o->config;
+	const char *folder = options->mountpoint ? options->mountpoint : options->config;
 	struct err damaged = { 0 };
 	struct store *own = NULL;
-	struct config *c = NULL;
+	struct config *config = NULL;
 	bool known;
 	int r;
 
@@ -297,7 +297,7 @@ int daemon_export(const struct options *o, struct err *e)
 		err_set(e, -EINVAL, "give the folder of the peer");
 		return EXIT_USAGE;
 	}
-	r = config_peek(folder, &c, &damaged);
+	r = config_peek(folder, &config, &damaged);
 	if (r < 0) {
 		err_sys(e, r, "%s", folder);
 		return EXIT_RUNTIME;
@@ -309,13 +309,10 @@ int daemon_export(const struct options *o, struct err *e)
 		log_warn("%s", damaged.msg);
 	r = lockfile_check(folder, e);
 	if (r == 0)
-		r = open_own(c, known, &own, e);
+		r = open_own(config, known, &own, e);
 	if (r == 0)
-		r = print_both(o, c, own, &damaged, e);
+		r = print_both(options, config, own, &damaged, e);
 	store_close(own);
-	config_free(c);
-	return r == 0         ? EXIT_OK
-	       : r == -EBUSY  ? EXIT_LOCKED
-	       : r == -EINVAL ? EXIT_CONFIG
-			      : EXIT_RUNTIME;
+	config_free(config);
+	return daemon_code_of(r);
 }

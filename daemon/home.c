@@ -41,7 +41,8 @@ static size_t prefix_len(const char *path)
 int home_expand(const char *path, char **ret, struct err *e)
 {
 	size_t n = prefix_len(path);
-	const char *home = n > 0 ? home_of(path + 1, path[0] == '~' ? n - 1 : 0) : NULL;
+	size_t user_len = path[0] == '~' ? n - 1 : 0;
+	const char *home = n > 0 ? home_of(path + 1, user_len) : NULL;
 	char shown[256], *expanded = NULL;
 
 	if (n > 0 && home && asprintf(&expanded, "%s%s", home, path + n) < 0)

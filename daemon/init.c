@@ -49,26 +49,27 @@ static bool has_content(const char *folder, const char *name)
 }
 
 /* Copies a file under the dated name f->kept. -EEXIST: the name is taken. */
-static int copy(const char *folder, const struct init_file *f, mode_t mode)
+static int copy(const char *folder, const struct init_file *file, mode_t mode)
 {
 	struct buf text = BUF_INIT(0);
-	int r = exists(folder, f->kept) ? -EEXIST : 0;
+	int r = exists(folder, file->kept) ? -EEXIST : 0;
 
 	if (r == 0)
-		r = path_read(path_in(folder, f->name).s, KEPT_BYTES_MAX, &text, NULL);
+		r = path_read(path_in(folder, file->name).s, KEPT_BYTES_MAX, &text, NULL);
 	if (r == 0)
-		r = path_write_atomic(path_in(folder, f->kept).s, text.data, text.len, mode, NULL);
+		r = path_write_atomic(path_in(folder, file->kept).s, text.data, text.len, mode,
+				      NULL);
 	buf_wipe(&text);
 	return r;
 }
 
-static int keep(const char *folder, struct init_file *f, struct err *e)
+static int keep(const char *folder, struct init_file *file, struct err *e)
 {
 	char time[RFC3339_LEN + 1] = "";
 	struct stat st;
-	int r = stat(path_in(folder, f->name).s, &st) < 0 ? -errno : 0;
+	int r = stat(path_in(folder, file->name).s, &st) < 0 ? -errno : 0;
 
-	f->kept[0] = '\0';
+	file->kept[0] = '\0';
 	if (r == -ENOENT || (r == 0 && st.st_size == 0))
 		return 0;
 	if (r == 0)
@@ -80,22 +81,22 @@ static int keep(const char *folder, struct init_file *f, struct err *e)
 
 		if (k > 0)
 			snprintf(more, sizeof(more), "-%u", k);
-		r = snprintf(f->kept, INIT_KEPT_MAX, "%s.%s%s", f->name, time, more) >=
+		r = snprintf(file->kept, INIT_KEPT_MAX, "%s.%s%s", file->name, time, more) >=
 			    INIT_KEPT_MAX
 			? -ENAMETOOLONG
-			: copy(folder, f, st.st_mode & 0777);
+			: copy(folder, file, st.st_mode & 0777);
 	}
-	return r < 0 ? err_sys(e, r, "cannot keep a copy of %s/%s", folder, f->name) : 0;
+	return r < 0 ? err_sys(e, r, "cannot keep a copy of %s/%s", folder, file->name) : 0;
 }
 
-static void undo(const char *folder, const struct init_file *f)
+static void undo(const char *folder, const struct init_file *file)
 {
-	const struct path path = path_in(folder, f->name), kept = path_in(folder, f->kept);
+	const struct path path = path_in(folder, file->name), kept = path_in(folder, file->kept);
 	struct buf text = BUF_INIT(0);
 	struct stat st;
 	bool is_link = lstat(path.s, &st) == 0 && S_ISLNK(st.st_mode);
 
-	if (!f->kept[0]) {
+	if (!file->kept[0]) {
 		if (!is_link)
 			unlink(path.s);
 	} else if (is_link || rename(kept.s, path.s) < 0) { /* or a mount point */
@@ -113,13 +114,13 @@ static int write_files(const char *folder, struct init_file *files, size_t n, st
 	int r = 0;
 
 	for (i = 0; i < n && r == 0; i++) {
-		const struct init_file *f = &files[i];
+		const struct init_file *file = &files[i];
 
 		r = keep(folder, &files[i], e);
 		if (r < 0)
 			break;
-		r = path_rewrite(path_in(folder, f->name).s, f->text->data, f->text->len, f->mode,
-				 e);
+		r = path_rewrite(path_in(folder, file->name).s, file->text->data, file->text->len,
+				 file->mode, e);
 	}
 	while (r < 0 && i-- > 0)
 		undo(folder, &files[i]);
@@ -148,44 +149,44 @@ struct plan {
 	struct buf inviter, network;
 };
 
-static int peers_parse(const struct init_options *o, struct plan *p, struct err *e)
+static int peers_parse(const struct init_options *options, struct plan *plan, struct err *e)
 {
 	size_t i;
 	int r;
 
-	p->ids = json_array();
-	if (!p->ids)
+	plan->ids = json_array();
+	if (!plan->ids)
 		return err_sys(e, -ENOMEM, "peers");
-	for (i = 0; i < o->n_peers; i++) {
+	for (i = 0; i < options->n_peers; i++) {
 		char text[PEERID_TEXT_MAX];
 		struct multiaddr peer;
 		struct peerid id;
 		json_t *seen;
 		size_t j;
 
-		r = multiaddr_parse(o->peers[i], strlen(o->peers[i]), &peer, e);
+		r = multiaddr_parse(options->peers[i], strlen(options->peers[i]), &peer, e);
 		if (r < 0)
-			return err_wrap(e, r, "peer %s", o->peers[i]);
+			return err_wrap(e, r, "peer %s", options->peers[i]);
 		if (multiaddr_peerid(&peer, &id) < 0)
 			return err_set(e, -EINVAL, "peer %s: must end in /p2p/ and the peer's ID",
-				       o->peers[i]);
+				       options->peers[i]);
 		peerid_format(&id, text);
-		json_array_foreach (p->ids, j, seen) {
+		json_array_foreach (plan->ids, j, seen) {
 			if (strcmp(json_string_value(seen), text) == 0)
 				break;
 		}
-		if (j == json_array_size(p->ids) &&
-		    json_array_append_new(p->ids, json_string(text)) < 0)
+		if (j == json_array_size(plan->ids) &&
+		    json_array_append_new(plan->ids, json_string(text)) < 0)
 			return err_sys(e, -ENOMEM, "peers");
-		r = peerstore_line(&peer, &p->peerstore_text);
+		r = peerstore_line(&peer, &plan->peerstore_text);
 		if (r < 0)
-			return err_sys(e, r, "peer %s", o->peers[i]);
+			return err_sys(e, r, "peer %s", options->peers[i]);
 	}
 	return 0;
 }
 
 /* Checks that @text can be loaded, and takes the name of the peerstore from it. */
-static int service_check(const struct buf *text, struct plan *p, struct err *e)
+static int service_check(const struct buf *text, struct plan *plan, struct err *e)
 {
 	const struct conf_source src = { .file = CONFIG_FILE };
 	struct config *c;
@@ -193,24 +194,25 @@ static int service_check(const struct buf *text, struct plan *p, struct err *e)
 
 	if (r < 0)
 		return r;
-	p->peerstore =
+	plan->peerstore =
 	    strdup(*c->cluster.peerstore_file ? c->cluster.peerstore_file : CONFIG_PEERSTORE_FILE);
 	config_free(c);
-	return p->peerstore ? 0 : err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
+	return plan->peerstore ? 0 : err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 }
 
-static int service_make(const struct init_options *o, struct plan *p, struct err *e)
+static int service_make(const struct init_options *options, struct plan *plan, struct err *e)
 {
-	const struct init_service s = { .consensus = o->consensus,
-					.peers = p->ids,
-					.secret = p->secret,
-					.random_ports = o->random_ports,
-					.http_rights = o->http_rights,
-					.on_demand = o->on_demand,
-					.invitation = o->join ? o->join->invitation : NULL };
-	int r = init_service_text(&s, &p->service, e);
+	const struct init_service s = { .consensus = options->consensus,
+					.peers = plan->ids,
+					.secret = plan->secret,
+					.random_ports = options->random_ports,
+					.http_rights = options->http_rights,
+					.on_demand = options->on_demand,
+					.invitation =
+					    options->join ? options->join->invitation : NULL };
+	int r = init_service_text(&s, &plan->service, e);
 
-	return r < 0 ? r : service_check(&p->service, p, e);
+	return r < 0 ? r : service_check(&plan->service, plan, e);
 }
 
 static int identity_text(const struct identity *id, struct buf *out)
@@ -267,18 +269,18 @@ int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_ne
 	return r;
 }
 
-static int identity_make(const struct init_options *o, struct plan *p, struct init_result *ret,
-			 struct err *e)
+static int identity_make(const struct init_options *options, struct plan *plan,
+			 struct init_result *ret, struct err *e)
 {
 	struct identity found = { 0 };
-	const struct identity *id = o->join ? o->join->identity : &found;
-	int r = init_find_identity(o->folder, &found, &ret->new_identity, e);
+	const struct identity *id = options->join ? options->join->identity : &found;
+	int r = init_find_identity(options->folder, &found, &ret->new_identity, e);
 
 	if (r < 0)
 		return r;
 	peerid_format(&id->id, ret->id);
-	if (!p->there.identity) {
-		r = identity_text(id, &p->identity);
+	if (!plan->there.identity) {
+		r = identity_text(id, &plan->identity);
 		if (r < 0)
 			err_sys(e, r, "%s", CONFIG_IDENTITY_FILE);
 	}
@@ -286,185 +288,247 @@ static int identity_make(const struct init_options *o, struct plan *p, struct in
 	return r;
 }
 
-static struct there find_existing(const struct init_options *o, const struct plan *p)
+static struct there find_existing(const struct init_options *options, const struct plan *plan)
 {
 	return (struct there){
-		.service = exists(o->folder, CONFIG_FILE),
-		.identity = exists(o->folder, CONFIG_IDENTITY_FILE),
-		.peerstore = p->peerstore && has_content(o->folder, p->peerstore),
+		.service = exists(options->folder, CONFIG_FILE),
+		.identity = exists(options->folder, CONFIG_IDENTITY_FILE),
+		.peerstore = plan->peerstore && has_content(options->folder, plan->peerstore),
 	};
 }
 
-static int refuse_existing(const struct init_options *o, const char *name, struct err *e)
+static int refuse_existing(const struct init_options *options, const char *name, struct err *e)
 {
 	return err_set(e, -EEXIST,
 		       "%s/%s already exists: --force replaces it and keeps a dated copy",
-		       o->folder, name);
+		       options->folder, name);
+}
+
+/* Makes the changes that the options ask for in @doc, the existing service.json. */
+static int edit_service(const struct init_options *options, struct plan *plan, json_t *doc,
+			struct err *e)
+{
+	int r;
+
+	if (options->random_ports) {
+		r = init_service_ports(doc, e);
+		if (r < 0)
+			return r;
+	}
+	if (options->http_rights) {
+		r = init_service_set_fuse(doc, INIT_HTTP_RIGHTS, json_string(options->http_rights),
+					  e);
+		if (r < 0)
+			return r;
+	}
+	if (options->on_demand) {
+		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
+		if (r < 0)
+			return r;
+	}
+	if (options->join && options->join->state != INIT_JOIN_IS_MEMBER) {
+		r = init_service_join(doc, options->join->invitation,
+				      options->join->state == INIT_JOIN_IS_NEW, e);
+		if (r < 0)
+			return r;
+	}
+	if (options->ask_secret) {
+		r = secret_ask(options->ask_secret, plan->secret, e);
+		if (r < 0)
+			return r;
+		/* A valid file has the section. */
+		json_object_set_new(conf_get(doc, "cluster"), "secret", json_string(plan->secret));
+	}
+	return 0;
 }
 
 /* Without --force, an existing service.json stays, except for what is asked for: a missing
  * identity is created, ports are chosen again, or the secret or the rights are replaced. */
-static int plan_keep(const struct init_options *o, struct plan *p, struct init_result *ret,
+static int plan_keep(const struct init_options *options, struct plan *plan, struct init_result *ret,
 		     struct err *e)
 {
-	json_t *doc = service_load(o->folder, true), *before = json_deep_copy(doc);
+	json_t *doc = service_load(options->folder, true), *before = json_deep_copy(doc);
 	/* Old files contain the private key themselves. */
 	bool has_key = conf_get(conf_get(doc, "cluster"), "private_key");
-	bool changes =
-	    o->random_ports || o->http_rights || o->ask_secret || o->on_demand || o->join;
-	int r = 0;
+	bool changes = options->random_ports || options->http_rights || options->ask_secret ||
+		       options->on_demand || options->join;
+	int r;
 
-	if (!doc || o->n_peers > 0 || ((p->there.identity || has_key) && !changes)) {
-		json_decref(before);
-		json_decref(doc);
-		return refuse_existing(o, CONFIG_FILE, e);
+	if (!doc || options->n_peers > 0 || ((plan->there.identity || has_key) && !changes)) {
+		r = refuse_existing(options, CONFIG_FILE, e);
+		goto out;
 	}
-	if (o->random_ports)
-		r = init_service_ports(doc, e);
-	if (r == 0 && o->http_rights)
-		r = init_service_set_fuse(doc, INIT_HTTP_RIGHTS, json_string(o->http_rights), e);
-	if (r == 0 && o->on_demand)
-		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
-	if (r == 0 && o->join && o->join->state != INIT_JOIN_IS_MEMBER)
-		r = init_service_join(doc, o->join->invitation, o->join->state == INIT_JOIN_IS_NEW,
-				      e);
-	if (r == 0 && o->ask_secret)
-		r = secret_ask(o->ask_secret, p->secret, e);
-	if (r == 0 && o->ask_secret) /* a valid file has the section */
-		json_object_set_new(conf_get(doc, "cluster"), "secret", json_string(p->secret));
-	changes = !json_equal(before, doc);
-	json_decref(before);
-	if (r == 0 && config_doc_text(doc, &p->service) < 0)
+	r = edit_service(options, plan, doc, e);
+	if (r < 0)
+		goto out;
+	ret->kept_config = json_equal(before, doc);
+	if (config_doc_text(doc, &plan->service) < 0) {
 		r = err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
-	if (r == 0 && o->join)
-		r = service_check(&p->service, p, e);
-	if (!changes)
-		buf_wipe(&p->service);
-	if (r == 0 && !has_key)
-		r = identity_make(o, p, ret, e);
-	p->founds = ret->new_identity && conf_get(conf_get(doc, "consensus"), "raft");
-	ret->kept_config = !changes;
+		goto out;
+	}
+	if (options->join) {
+		r = service_check(&plan->service, plan, e);
+		if (r < 0)
+			goto out;
+	}
+	if (ret->kept_config)
+		buf_wipe(&plan->service);
+	if (!has_key) {
+		r = identity_make(options, plan, ret, e);
+		if (r < 0)
+			goto out;
+	}
+	plan->founds = ret->new_identity && conf_get(conf_get(doc, "consensus"), "raft");
+out:
+	json_decref(before);
 	json_decref(doc);
 	return r;
 }
 
-static int plan_make(const struct init_options *o, struct plan *p, struct init_result *ret,
+static int plan_make(const struct init_options *options, struct plan *plan, struct init_result *ret,
 		     struct err *e)
 {
-	int r = 0;
+	int r;
 
-	p->there = find_existing(o, p);
-	if (p->there.service && !o->force)
-		return plan_keep(o, p, ret, e);
-	if (o->ask_secret)
-		r = secret_ask(o->ask_secret, p->secret, e);
-	if (r == 0)
-		r = peers_parse(o, p, e);
-	if (r == 0)
-		r = service_make(o, p, e);
-	if (r == 0)
-		r = identity_make(o, p, ret, e);
+	plan->there = find_existing(options, plan);
+	if (plan->there.service && !options->force)
+		return plan_keep(options, plan, ret, e);
+	if (options->ask_secret) {
+		r = secret_ask(options->ask_secret, plan->secret, e);
+		if (r < 0)
+			return r;
+	}
+	r = peers_parse(options, plan, e);
 	if (r < 0)
 		return r;
-	p->there.peerstore = has_content(o->folder, p->peerstore);
-	p->write_peerstore = o->n_peers > 0 || !p->there.peerstore;
-	if (o->n_peers > 0 && p->there.peerstore && !o->force)
-		return refuse_existing(o, p->peerstore, e);
-	p->founds = o->consensus == CONFIG_RAFT;
-	ret->new_peerstore = p->write_peerstore;
-	ret->n_peers = o->n_peers;
+	r = service_make(options, plan, e);
+	if (r < 0)
+		return r;
+	r = identity_make(options, plan, ret, e);
+	if (r < 0)
+		return r;
+	plan->there.peerstore = has_content(options->folder, plan->peerstore);
+	plan->write_peerstore = options->n_peers > 0 || !plan->there.peerstore;
+	if (options->n_peers > 0 && plan->there.peerstore && !options->force)
+		return refuse_existing(options, plan->peerstore, e);
+	plan->founds = options->consensus == CONFIG_RAFT;
+	ret->new_peerstore = plan->write_peerstore;
+	ret->n_peers = options->n_peers;
+	return 0;
+}
+
+/* Appends a struct multiaddr for each address of the invitation that is not in @known. */
+static int append_new_addresses(const struct invitation *invitation, const struct peerstore *known,
+				struct buf *out)
+{
+	for (size_t i = 0; i < invitation->n_addresses; i++) {
+		struct multiaddr address = invitation->addresses[i];
+		bool is_known = false;
+		int r = multiaddr_add_peerid(&address, &invitation->peer);
+
+		if (r < 0)
+			return r;
+		for (size_t k = 0; k < known->n; k++)
+			is_known |= multiaddr_equal(&address, &known->v[k]);
+		if (is_known)
+			continue;
+		r = buf_append(out, &address, sizeof(address));
+		if (r < 0)
+			return r;
+	}
 	return 0;
 }
 
 /* The addresses of the invitation come before those that the peerstore has. */
-static int plan_peerstore(const struct init_options *o, struct plan *p, struct err *e)
+static int plan_peerstore(const struct init_options *options, struct plan *plan, struct err *e)
 {
-	const struct invitation *invitation = o->join->invitation;
 	struct buf old = BUF_INIT(0), addresses = BUF_INIT(0);
 	struct peerstore known = { 0 };
-	int r = path_read(path_in(o->folder, p->peerstore).s, PEERSTORE_BYTES_MAX, &old, NULL);
+	int r =
+	    path_read(path_in(options->folder, plan->peerstore).s, PEERSTORE_BYTES_MAX, &old, NULL);
 
-	r = r == -ENOENT ? 0 : r;
-	if (r == 0)
-		r = buf_terminate(&old);
-	if (r == 0)
-		r = peerstore_parse((const char *)old.data, old.len, NULL, NULL, &known, NULL);
-	for (size_t i = 0; r == 0 && i < invitation->n_addresses; i++) {
-		struct multiaddr address = invitation->addresses[i];
-		bool is_known = false;
-
-		r = multiaddr_add_peerid(&address, &invitation->peer);
-		for (size_t k = 0; k < known.n; k++)
-			is_known |= multiaddr_equal(&address, &known.v[k]);
-		if (r == 0 && !is_known)
-			r = buf_append(&addresses, &address, sizeof(address));
-	}
-	p->write_peerstore = addresses.len > 0;
-	if (r == 0 && known.n > 0)
-		r = buf_append(&addresses, known.v, known.n * sizeof(*known.v));
-	if (r == 0)
-		r = peerstore_merge((const char *)old.data, old.len, (const void *)addresses.data,
-				    addresses.len / sizeof(*known.v), &p->peerstore_text, NULL);
+	if (r < 0 && r != -ENOENT)
+		goto out;
+	r = buf_terminate(&old);
+	if (r < 0)
+		goto out;
+	r = peerstore_parse((const char *)old.data, old.len, NULL, NULL, &known, NULL);
+	if (r < 0)
+		goto out;
+	r = append_new_addresses(options->join->invitation, &known, &addresses);
+	if (r < 0)
+		goto out;
+	plan->write_peerstore = addresses.len > 0;
+	r = buf_append(&addresses, known.v, known.n * sizeof(*known.v));
+	if (r < 0)
+		goto out;
+	r = peerstore_merge((const char *)old.data, old.len, (const void *)addresses.data,
+			    addresses.len / sizeof(*known.v), &plan->peerstore_text, NULL);
+out:
 	peerstore_clear(&known);
 	buf_deinit(&addresses);
 	buf_deinit(&old);
-	return r < 0 ? err_sys(e, r, "%s/%s", o->folder, p->peerstore) : 0;
+	return r < 0 ? err_sys(e, r, "%s/%s", options->folder, plan->peerstore) : 0;
 }
 
-static int plan_join(const struct init_options *o, struct plan *p, struct err *e)
+static int plan_join(const struct init_options *options, struct plan *plan, struct err *e)
 {
-	const struct invitation *invitation = o->join->invitation;
+	const struct invitation *invitation = options->join->invitation;
 	int r = 0;
 
-	p->founds = false;
-	p->there = find_existing(o, p);
-	if (o->join->state == INIT_JOIN_IS_NEW) {
-		r = buf_printf(&p->inviter, "%s\n", peerid_text(&invitation->peer).s);
+	plan->founds = false;
+	plan->there = find_existing(options, plan);
+	if (options->join->state == INIT_JOIN_IS_NEW) {
+		r = buf_printf(&plan->inviter, "%s\n", peerid_text(&invitation->peer).s);
 		if (r == 0)
-			r = buf_str(&p->network, invitation->is_private ? "private\n" : "open\n");
+			r = buf_str(&plan->network,
+				    invitation->is_private ? "private\n" : "open\n");
 	}
-	return r < 0 ? err_sys(e, r, "%s", o->folder) : plan_peerstore(o, p, e);
+	return r < 0 ? err_sys(e, r, "%s", options->folder) : plan_peerstore(options, plan, e);
 }
 
 /* Without service.json the folder counts as empty, so that file follows all that a peer needs. Only
  * the files that make the next start join come later: they must never meet the old secret. */
-static int plan_write(const struct init_options *o, const struct plan *p, struct init_result *ret,
-		      struct err *e)
+static int plan_write(const struct init_options *options, const struct plan *plan,
+		      struct init_result *ret, struct err *e)
 {
 	static const struct buf empty;
 	struct init_file files[7], *peerstore = NULL, *service = NULL;
 	size_t n = 0;
 	int r;
 
-	if (p->identity.len > 0)
+	if (plan->identity.len > 0)
 		files[n++] = (struct init_file){ .name = CONFIG_IDENTITY_FILE,
-						 .text = &p->identity,
+						 .text = &plan->identity,
 						 .mode = 0600 };
-	if (p->write_peerstore) {
+	if (plan->write_peerstore) {
 		peerstore = &files[n++];
-		*peerstore = (struct init_file){ .name = p->peerstore,
-						 .text = &p->peerstore_text,
+		*peerstore = (struct init_file){ .name = plan->peerstore,
+						 .text = &plan->peerstore_text,
 						 .mode = 0644 };
 	}
-	if (p->founds)
+	if (plan->founds)
 		files[n++] =
 		    (struct init_file){ .name = RAFT_NEW_CLUSTER, .text = &empty, .mode = 0600 };
-	if (p->service.len > 0) {
+	if (plan->service.len > 0) {
 		service = &files[n++];
 		*service =
-		    (struct init_file){ .name = CONFIG_FILE, .text = &p->service, .mode = 0600 };
+		    (struct init_file){ .name = CONFIG_FILE, .text = &plan->service, .mode = 0600 };
 	}
-	if (p->network.len > 0)
-		files[n++] =
-		    (struct init_file){ .name = PRIVACY_FILE, .text = &p->network, .mode = 0600 };
-	if (p->inviter.len > 0)
-		files[n++] =
-		    (struct init_file){ .name = NEWCOMER_FILE, .text = &p->inviter, .mode = 0600 };
+	if (plan->network.len > 0)
+		files[n++] = (struct init_file){ .name = PRIVACY_FILE,
+						 .text = &plan->network,
+						 .mode = 0600 };
+	if (plan->inviter.len > 0)
+		files[n++] = (struct init_file){ .name = NEWCOMER_FILE,
+						 .text = &plan->inviter,
+						 .mode = 0600 };
 	/* A dump that an unfinished join has left there is still to be brought along. */
-	if (o->join && o->join->sets_pins_aside && !exists(o->folder, NEWCOMER_PINS_FILE))
+	if (options->join && options->join->sets_pins_aside &&
+	    !exists(options->folder, NEWCOMER_PINS_FILE))
 		files[n++] =
 		    (struct init_file){ .name = NEWCOMER_PINS_FILE, .text = &empty, .mode = 0600 };
-	r = write_files(o->folder, files, n, e);
+	r = write_files(options->folder, files, n, e);
 	if (r < 0)
 		return r;
 	if (service)
@@ -474,56 +538,60 @@ static int plan_write(const struct init_options *o, const struct plan *p, struct
 	return 0;
 }
 
-static void plan_clear(struct plan *p)
+static void plan_clear(struct plan *plan)
 {
-	explicit_bzero(p->secret, sizeof(p->secret));
-	buf_wipe(&p->service);
-	buf_wipe(&p->identity);
-	buf_deinit(&p->peerstore_text);
-	buf_deinit(&p->inviter);
-	buf_deinit(&p->network);
-	json_decref(p->ids);
-	free(p->peerstore);
+	explicit_bzero(plan->secret, sizeof(plan->secret));
+	buf_wipe(&plan->service);
+	buf_wipe(&plan->identity);
+	buf_deinit(&plan->peerstore_text);
+	buf_deinit(&plan->inviter);
+	buf_deinit(&plan->network);
+	json_decref(plan->ids);
+	free(plan->peerstore);
 }
 
-int config_init(const struct init_options *o, struct init_result *ret, struct err *e)
+int config_init(const struct init_options *options, struct init_result *ret, struct err *e)
 {
-	struct plan p = { .service = BUF_INIT(TEXT_MAX),
-			  .identity = BUF_INIT(4096),
-			  .peerstore_text = BUF_INIT(PEERSTORE_BYTES_MAX) };
+	struct plan plan = { .service = BUF_INIT(TEXT_MAX),
+			     .identity = BUF_INIT(4096),
+			     .peerstore_text = BUF_INIT(PEERSTORE_BYTES_MAX) };
 	struct init_result result = { 0 };
 	struct there now;
 	struct lockfile lock = { 0 };
 	struct stat st;
-	bool had_folder = stat(o->folder, &st) == 0;
+	bool had_folder = stat(options->folder, &st) == 0;
 	int r;
 
-	r = plan_make(o, &p, &result, e);
-	if (r == 0 && o->join)
-		r = plan_join(o, &p, e);
-	if (r == 0)
-		r = path_mkdirs(o->folder, 0700, e);
+	r = plan_make(options, &plan, &result, e);
 	if (r < 0)
 		goto out_plan;
-	r = lockfile_take(o->folder, &lock, e);
+	if (options->join) {
+		r = plan_join(options, &plan, e);
+		if (r < 0)
+			goto out_plan;
+	}
+	r = path_mkdirs(options->folder, 0700, e);
+	if (r < 0)
+		goto out_plan;
+	r = lockfile_take(options->folder, &lock, e);
 	if (r < 0)
 		goto out_folder;
-	now = find_existing(o, &p);
-	if (memcmp(&now, &p.there, sizeof(now)) != 0)
+	now = find_existing(options, &plan);
+	if (memcmp(&now, &plan.there, sizeof(now)) != 0)
 		r = err_set(e, -EEXIST,
 			    "%s: the folder was changed meanwhile, perhaps by another pinfs "
 			    "--init: run the command again",
-			    o->folder);
-	if (r == 0)
-		r = plan_write(o, &p, &result, e);
+			    options->folder);
+	else
+		r = plan_write(options, &plan, &result, e);
 	lockfile_release(&lock);
 	if (r == 0)
 		*ret = result;
 out_folder:
 	if (r < 0 && !had_folder)
-		rmdir(o->folder);
+		rmdir(options->folder);
 out_plan:
-	plan_clear(&p);
+	plan_clear(&plan);
 	return r;
 }
 

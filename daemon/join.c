@@ -256,13 +256,13 @@ static void print_result(const struct join *join, const struct init_result *resu
 
 static int join_cluster(struct join *join, struct err *e)
 {
-	const struct options *o = join->options;
-	const struct init_options init = { .folder = o->config,
+	const struct options *options = join->options;
+	const struct init_options init = { .folder = options->config,
 					   .consensus =
 					       join->invitation.is_raft ? CONFIG_RAFT : CONFIG_CRDT,
-					   .random_ports = o->random_ports,
-					   .http_rights = o->http_rights,
-					   .on_demand = o->on_demand,
+					   .random_ports = options->random_ports,
+					   .http_rights = options->http_rights,
+					   .on_demand = options->on_demand,
 					   .join = &join->plan };
 	struct init_result result;
 	struct handshake member;
@@ -274,22 +274,28 @@ static int join_cluster(struct join *join, struct err *e)
 			       "the cluster is in raft mode, and this pinfs was built without "
 			       "raft: install libraft, and build it again");
 #endif
-	if (r == 0)
-		r = init_check_variables(&join->invitation, e);
-	if (r == 0)
-		r = init_find_identity(o->config, &join->identity, NULL, e);
-	if (r == 0 && join->plan.state != INIT_JOIN_IS_MEMBER) {
+	if (r < 0)
+		return r;
+	r = init_check_variables(&join->invitation, e);
+	if (r < 0)
+		return r;
+	r = init_find_identity(options->config, &join->identity, NULL, e);
+	if (r < 0)
+		return r;
+	if (join->plan.state != INIT_JOIN_IS_MEMBER) {
 		r = handshake_run(&join->invitation, &join->identity, &member, e);
-		if (r == 0)
-			print_reached(&member);
-		if (r == 0)
-			r = check_privacy(join, &member, e);
+		if (r < 0)
+			return r;
+		print_reached(&member);
+		r = check_privacy(join, &member, e);
+		if (r < 0)
+			return r;
 	}
-	if (r == 0)
-		r = config_init(&init, &result, e);
-	if (r == 0)
-		print_result(join, &result);
-	return r;
+	r = config_init(&init, &result, e);
+	if (r < 0)
+		return r;
+	print_result(join, &result);
+	return 0;
 }
 
 static int run_child(const struct options *o)

@@ -296,24 +296,27 @@ static int make_pubsub(struct network *n, struct err *e)
 
 int network_new(const struct network_options *opt, struct network **ret, struct err *e)
 {
-	struct network *n = calloc(1, sizeof(*n));
+	struct network *network = calloc(1, sizeof(*network));
 	int r;
 
-	if (!n)
+	if (!network)
 		return err_sys(e, -ENOMEM, "cannot start the network");
-	n->opt = *opt;
-	*ret = n;
-	r = make_host(n, e);
-	if (r == 0)
-		r = make_pubsub(n, e);
-	if (r == 0 && opt->config->consensus == CONFIG_RAFT)
-		r = raft_node_attach(opt->engine, n->host, e);
-	else if (r == 0)
+	network->opt = *opt;
+	*ret = network;
+	r = make_host(network, e);
+	if (r < 0)
+		return r;
+	r = make_pubsub(network, e);
+	if (r < 0)
+		return r;
+	if (opt->config->consensus == CONFIG_RAFT)
+		r = raft_node_attach(opt->engine, network->host, e);
+	else
 		r = crdt_host_new(opt->engine, cluster_store(opt->cluster), &opt->config->crdt,
-				  n->host, n->pubsub, opt->loop, &n->crdt, e);
-	if (r == 0)
-		r = cluster_join(opt->cluster, n->host, n->pubsub, e);
-	return r;
+				  network->host, network->pubsub, opt->loop, &network->crdt, e);
+	if (r < 0)
+		return r;
+	return cluster_join(opt->cluster, network->host, network->pubsub, e);
 }
 
 struct host *network_host(struct network *n)

@@ -85,14 +85,13 @@ static void closed(void *arg)
 
 static void on_answer(void *arg, int status, const struct kubo_id *id, const struct err *e)
 {
-	struct question *q = arg;
+	struct question *question = arg;
+	const char *error = e ? e->msg : "";
 
-	q->answer->up = status == 0;
-	snprintf(q->answer->text, sizeof(q->answer->text), "%s",
-		 status == 0 ? id->agent
-		 : e         ? e->msg
-			     : "");
-	kubo_close(q->kubo, closed, NULL);
+	question->answer->up = status == 0;
+	snprintf(question->answer->text, sizeof(question->answer->text), "%s",
+		 status == 0 ? id->agent : error);
+	kubo_close(question->kubo, closed, NULL);
 }
 
 void probe_kubo(const struct kubo_config *c, struct kubo_answer *ret)

@@ -118,7 +118,10 @@ int process_start_pool(uv_loop_t *loop, uv_work_t *job, struct err *e)
 
 	if (!text && try_threads(THREADS_WANTED) == 0)
 		n = THREADS_WANTED;
-	n = n < THREADS_MIN ? THREADS_MIN : n > THREADS_MAX ? THREADS_MAX : n;
+	if (n < THREADS_MIN)
+		n = THREADS_MIN;
+	if (n > THREADS_MAX)
+		n = THREADS_MAX;
 	snprintf(size, sizeof(size), "%ld", n);
 	r = setenv("UV_THREADPOOL_SIZE", size, 1) < 0 ? -errno : try_threads((size_t)n);
 	if (r < 0)
