@@ -81,19 +81,32 @@ static int mount_args(const struct fs_options *opt, struct fuse_args *args)
 {
 	int r = add_arg(args, "", "pinfs");
 
-	if (r == 0 && opt->peername)
+	if (r < 0)
+		return r;
+	if (opt->peername) {
 		r = add_source(args, opt->peername);
-	if (r == 0)
-		r = add_arg(args, "-o", "subtype=pinfs,default_permissions,nosuid,nodev,noatime");
-	for (size_t i = 0; r == 0 && opt->config && i < opt->config->mount_options.n; i++)
+		if (r < 0)
+			return r;
+	}
+	r = add_arg(args, "-o", "subtype=pinfs,default_permissions,nosuid,nodev,noatime");
+	if (r < 0)
+		return r;
+	for (size_t i = 0; opt->config && i < opt->config->mount_options.n; i++) {
 		r = add_arg(args, "-o", opt->config->mount_options.v[i]);
-	if (r == 0 && opt->fuse_options && *opt->fuse_options)
+		if (r < 0)
+			return r;
+	}
+	if (opt->fuse_options && *opt->fuse_options) {
 		r = add_arg(args, "-o", opt->fuse_options);
-	if (r == 0 && opt->read_only)
+		if (r < 0)
+			return r;
+	}
+	if (opt->read_only) {
 		r = add_arg(args, "-o", "ro");
-	if (r == 0 && opt->debug)
-		r = add_arg(args, "", "-d");
-	return r;
+		if (r < 0)
+			return r;
+	}
+	return opt->debug ? add_arg(args, "", "-d") : 0;
 }
 
 /* ---- who may enter ---- */
@@ -161,11 +174,12 @@ int fs_check_allow_other(const struct fs_options *opt, struct err *e)
 	struct allowed asked;
 	int r = find_allowed(opt, &asked, e);
 
-	return r < 0 || !(asked.other || asked.root) || may_allow()
-		   ? r
-		   : err_set(e, -EPERM,
-			     "option %s requires the line user_allow_other in /etc/fuse.conf",
-			     asked.other ? "allow_other" : "allow_root");
+	if (r < 0)
+		return r;
+	if (!(asked.other || asked.root) || may_allow())
+		return 0;
+	return err_set(e, -EPERM, "option %s requires the line user_allow_other in /etc/fuse.conf",
+		       asked.other ? "allow_other" : "allow_root");
 }
 
 int fs_check_groups(const struct fs_options *opt, struct err *e)
@@ -174,11 +188,13 @@ int fs_check_groups(const struct fs_options *opt, struct err *e)
 	struct allowed asked;
 	int r = find_allowed(opt, &asked, e);
 
-	return r < 0 || asked.other || !(*cfg->access || *cfg->write || *cfg->backup)
-		   ? r
-		   : err_set(e, -EPERM,
-			     "the groups of the options access, write and backup cannot enter the "
-			     "mount: add -o allow_other");
+	if (r < 0)
+		return r;
+	if (asked.other || !(*cfg->access || *cfg->write || *cfg->backup))
+		return 0;
+	return err_set(e, -EPERM,
+		       "the groups of the options access, write and backup cannot enter the "
+		       "mount: add -o allow_other");
 }
 
 /* ---- the session ---- */

@@ -31,33 +31,35 @@ static struct {
 	struct cluster_request *rq;
 	sem_t ended;
 	int status;
-} asked;
+} pending;
 
-static pthread_mutex_t asking = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t pending_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void on_ended(struct cluster_request *rq, int status)
 {
-	asked.status = status;
-	sem_post(&asked.ended);
+	pending.status = status;
+	sem_post(&pending.ended);
 }
 
-static int ask_alone(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
-		     struct err *e)
+static int run_request_locked(struct fs *fs, struct cluster_request *rq,
+			      struct cluster_replies **ret, struct err *e)
 {
 	struct timespec until;
-	int r = rq ? -1 : -ENOMEM;
+	int r = -1;
 
-	if (!rq || atomic_load(&fs->flushed)) {
+	if (!rq)
+		return err_sys(e, -ENOMEM, "cannot ask the peer");
+	if (atomic_load(&fs->flushed)) {
 		cluster_request_free(rq);
-		return err_sys(e, r == -1 ? -EROFS : r, "cannot ask the peer");
+		return err_sys(e, -EROFS, "cannot ask the peer");
 	}
-	sem_init(&asked.ended, 0, 0);
-	asked.rq = rq;
+	sem_init(&pending.ended, 0, 0);
+	pending.rq = rq;
 	rq->done = on_ended;
 	cluster_post(fs->cluster, rq);
 	while (r < 0 && !atomic_load(&fs->flushed)) {
 		until = clock_timespec(clock_now_ns() + 100 * NS_PER_MS);
-		r = sem_timedwait(&asked.ended, &until);
+		r = sem_timedwait(&pending.ended, &until);
 	}
 	if (r < 0)
 		return err_set(e, -EROFS, "the peer is shutting down");
@@ -65,26 +67,26 @@ static int ask_alone(struct fs *fs, struct cluster_request *rq, struct cluster_r
 	if (ret)
 		*ret = cluster_query_take(rq);
 	cluster_request_free(rq);
-	return asked.status;
+	return pending.status;
 }
 
 /* Takes ownership of @rq, which may be NULL. */
-static int ask(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
-	       struct err *e)
+static int run_request(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
+		       struct err *e)
 {
 	int r;
 
-	pthread_mutex_lock(&asking);
-	r = ask_alone(fs, rq, ret, e);
-	pthread_mutex_unlock(&asking);
+	pthread_mutex_lock(&pending_lock);
+	r = run_request_locked(fs, rq, ret, e);
+	pthread_mutex_unlock(&pending_lock);
 	return r;
 }
 
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
 /* The same for a change that the audit is to show. */
-static int ask_for(struct fs *fs, struct cluster_request *rq, const struct change_caller *caller,
-		   struct err *e)
+static int run_change(struct fs *fs, struct cluster_request *rq, const struct change_caller *caller,
+		      struct err *e)
 {
 	if (rq) {
 		rq->who = (struct cluster_who){ .uid = caller->uid,
@@ -95,7 +97,7 @@ static int ask_for(struct fs *fs, struct cluster_request *rq, const struct chang
 		snprintf(rq->who.user, sizeof(rq->who.user), "%s", caller->user);
 		memcpy(rq->who.other_uids, caller->other_uids, sizeof(rq->who.other_uids));
 	}
-	return ask(fs, rq, NULL, e);
+	return run_request(fs, rq, NULL, e);
 }
 
 /* ---- whether members have a version ---- */
@@ -112,29 +114,31 @@ static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies 
 {
 	char reason[CLUSTER_REASON_MAX] = "";
 	uint32_t statuses = 0;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	struct pin pin;
-	int r = store_read(fs->store, &t);
+	int r = store_read(fs->store, &txn);
 
 	if (r < 0)
 		return r;
 	pin_init(&pin);
-	r = pinset_find(t, cid, &row);
+	r = pinset_find(txn, cid, &row);
 	if (r == 0)
 		r = pinset_decode(&row, &pin, e);
 	if (r == 0)
-		r = cluster_holders(fs->cluster, t, &row, &pin, replies, &statuses, reason);
+		r = cluster_holders(fs->cluster, txn, &row, &pin, replies, &statuses, reason);
 	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
 		reason[0] = '\0';
-		r = no_copies_keep(fs->cluster, t, row.serial, &pin, e);
+		r = no_copies_keep(fs->cluster, txn, row.serial, &pin, e);
 	}
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	if (r == -ENOENT) /* it was removed meanwhile, so nothing has to be stored */
 		return 1;
-	if (r != 0 || statuses & 1u << STATUS_PINNED)
-		return r < 0 ? r : 1;
+	if (r < 0)
+		return r;
+	if (r > 0 || statuses & 1u << STATUS_PINNED)
+		return 1;
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }
 
@@ -148,7 +152,7 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 	if (r != 0)
 		return r;
 	rq = cluster_query_pin(cid, false);
-	r = ask(fs, rq, &replies, e);
+	r = run_request(fs, rq, &replies, e);
 	if (r == 0)
 		r = is_held(fs, cid, replies, e);
 	cluster_replies_free(replies);
@@ -157,28 +161,28 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 
 /* ---- changes ---- */
 
-static int pin(void *arg, const struct version_pin *v, struct err *e)
+static int pin(void *arg, const struct version_pin *version, struct err *e)
 {
-	struct version_change change = { .name = v->name,
-					 .replaces = v->replaces,
-					 .moved = v->moved,
-					 .partial = v->partial,
-					 .size = v->size,
-					 .age_s = v->age_s,
-					 .borrows = v->borrows,
-					 .anew = v->anew,
-					 .lineage = v->lineage,
-					 .abandons = v->abandons };
+	struct version_change change = { .name = version->name,
+					 .replaces = version->replaces,
+					 .moved = version->moved,
+					 .partial = version->partial,
+					 .size = version->size,
+					 .age_s = version->age_s,
+					 .borrows = version->borrows,
+					 .anew = version->anew,
+					 .lineage = version->lineage,
+					 .abandons = version->abandons };
 	struct err unsafe;
 
-	if (!cid_defined(v->cid) && !v->replaces)
+	if (!cid_defined(version->cid) && !version->replaces)
 		return 0; /* the name never was a pin, or another member has changed it */
-	cid_copy(&change.cid, v->cid);
-	cid_copy(&change.base, v->base);
-	cid_copy(&change.source, v->source);
-	change.base_is_safe =
-	    cid_defined(v->cid) && cid_defined(v->base) && is_safe(arg, v->base, &unsafe) == 1;
-	return ask_for(arg, versions_change_new(&change), &v->caller, e);
+	cid_copy(&change.cid, version->cid);
+	cid_copy(&change.base, version->base);
+	cid_copy(&change.source, version->source);
+	change.base_is_safe = cid_defined(version->cid) && cid_defined(version->base) &&
+			      is_safe(arg, version->base, &unsafe) == 1;
+	return run_change(arg, versions_change_new(&change), &version->caller, e);
 }
 
 static int pin_merge(void *arg, const struct merged *results, size_t n_results,
@@ -191,13 +195,13 @@ static int pin_merge(void *arg, const struct merged *results, size_t n_results,
 		pins[i] = (struct merge_result){ &results[i].lineage, results[i].root.blocks };
 	rq = pins ? versions_merge_new(pins, n_results, heads, n_heads) : NULL;
 	free(pins);
-	return ask(arg, rq, NULL, e);
+	return run_request(arg, rq, NULL, e);
 }
 
 static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
 		 struct err *e)
 {
-	return ask_for(arg, versions_removal_new(cid), caller, e);
+	return run_change(arg, versions_removal_new(cid), caller, e);
 }
 
 /* ---- what returns at once ---- */

@@ -413,34 +413,36 @@ void waiting_set_stop(struct waiting_set *set)
 
 /* ---- posting ---- */
 
-int call_post(struct call *c, struct cluster_request *rq, const struct call_after *after)
+int call_post(struct call *call, struct cluster_request *rq, const struct call_after *after)
 {
-	bool asks = rq && (rq->verb == CLUSTER_STATUSES || rq->verb == CLUSTER_ERRORS ||
-			   rq->verb == CLUSTER_MISSING);
-	bool refused = atomic_load(&c->fs->frozen) || (c->fs->opt.read_only && !asks);
-	struct waiting *w = rq && !refused ? waiting_new(c->fs, after, call_path(c)) : NULL;
+	bool is_query = rq && (rq->verb == CLUSTER_STATUSES || rq->verb == CLUSTER_ERRORS ||
+			       rq->verb == CLUSTER_MISSING);
+	bool refused = atomic_load(&call->fs->frozen) || (call->fs->opt.read_only && !is_query);
+	struct waiting *waiting =
+	    rq && !refused ? waiting_new(call->fs, after, call_path(call)) : NULL;
 
-	if (!w) {
+	if (!waiting) {
 		int code = rq && refused ? -EROFS : -ENOMEM;
 
 		cluster_request_free(rq);
 		if (after->handle && after->reply != REPLY_OPEN)
 			atomic_store(&after->handle->failed, code);
-		if (asks)
+		if (is_query)
 			return code;
-		return call_refuse(c, code, "%s",
-				   code == -ENOMEM        ? "out of memory"
-				   : c->fs->opt.read_only ? "the mount is read-only (option ro)"
-							  : "the peer is shutting down");
+		if (code == -ENOMEM)
+			return call_refuse(call, code, "out of memory");
+		return call_refuse(call, code, "%s",
+				   call->fs->opt.read_only ? "the mount is read-only (option ro)"
+							   : "the peer is shutting down");
 	}
-	w->req = c->req;
-	w->attr = c->attr;
-	set_deadline(c, w, rq);
+	waiting->req = call->req;
+	waiting->attr = call->attr;
+	set_deadline(call, waiting, rq);
 	if (after->by_opener)
 		rq->who = after->handle->who;
 	else
-		call_who(c->req, &rq->who);
-	waiting_post(w, rq);
+		call_who(call->req, &rq->who);
+	waiting_post(waiting, rq);
 	return CALL_LATER;
 }
 

@@ -91,22 +91,28 @@ static int add_node(struct buf *out, const char *kind, size_t number, const char
 	char small[16];
 	int r = buf_printf(out, "%s%zu [label=< <B> ", kind, number);
 
+	if (r < 0)
+		return r;
+	r = add_label(out, name);
+	if (r < 0)
+		return r;
+	r = buf_str(out, " </B> <BR/> <B> ");
+	if (r < 0)
+		return r;
 	shorten(id, small);
-	if (r == 0)
-		r = add_label(out, name);
-	if (r == 0)
-		r = buf_str(out, " </B> <BR/> <B> ");
-	if (r == 0)
-		r = add_label(out, small);
-	if (r == 0)
-		r = buf_str(out, " </B> > group=\"");
-	if (r == 0)
-		r = add_label(out, id);
-	return r < 0 ? r
-		     : buf_printf(out,
-				  "\" colorscheme=\"x11\" fontname=\"Arial\" style=\"filled\" "
-				  "fontcolor=\"black\" %s ]\n",
-				  style);
+	r = add_label(out, small);
+	if (r < 0)
+		return r;
+	r = buf_str(out, " </B> > group=\"");
+	if (r < 0)
+		return r;
+	r = add_label(out, id);
+	if (r < 0)
+		return r;
+	return buf_printf(out,
+			  "\" colorscheme=\"x11\" fontname=\"Arial\" style=\"filled\" "
+			  "fontcolor=\"black\" %s ]\n",
+			  style);
 }
 
 /* The position of a key, which is the number of its node. False: no such key. */

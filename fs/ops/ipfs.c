@@ -21,17 +21,18 @@ static int render_ipfs_id(struct call *c, uint64_t ino, struct buf *out, int64_t
 }
 TEXT_OPS(ipfs_id);
 
-static int render_ipfs_repo(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_ipfs_repo(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct tracker_kubo k = { 0 };
-	bool known = view_kubo(c->fs, &k);
-	const char *error = !known ? "offline" : k.up ? k.repo_error : k.error;
+	struct tracker_kubo kubo = { 0 };
+	const char *error = "offline";
 
+	if (view_kubo(call->fs, &kubo))
+		error = kubo.up ? kubo.repo_error : kubo.error;
 	return text_json_new(out, json_pack("{s:I,s:I,s:I,s:s,s:o}", "repo_size",
-					    (json_int_t)k.repo.repo_size, "storage_max",
-					    (json_int_t)k.repo.storage_max, "num_objects",
-					    (json_int_t)k.repo.num_objects, "time",
-					    view_time(k.repo_ns).s, "error", shown_text(error)));
+					    (json_int_t)kubo.repo.repo_size, "storage_max",
+					    (json_int_t)kubo.repo.storage_max, "num_objects",
+					    (json_int_t)kubo.repo.num_objects, "time",
+					    view_time(kubo.repo_ns).s, "error", shown_text(error)));
 }
 TEXT_OPS(ipfs_repo);
 

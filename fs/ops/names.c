@@ -88,19 +88,23 @@ static int link_entry(struct call *c, const struct pin_row *row, struct node_ent
 	return r;
 }
 
-static int lookup_name(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_name(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
 	struct pin_row row;
 	uint64_t serial;
-	int r = call_view(c);
+	int r = call_view(call);
 
-	if (r == 0)
-		r = pin_name_find(c->txn, name, &row);
-	if (r == 0)
-		r = names_next_pin(c->txn, node_serial(dir), row.serial - 1, &serial);
-	if (r == 0 && serial != row.serial)
-		r = -ENOENT;
-	return r < 0 ? r : link_entry(c, &row, ret);
+	if (r < 0)
+		return r;
+	r = pin_name_find(call->txn, name, &row);
+	if (r < 0)
+		return r;
+	r = names_next_pin(call->txn, node_serial(dir), row.serial - 1, &serial);
+	if (r < 0)
+		return r;
+	if (serial != row.serial)
+		return -ENOENT;
+	return link_entry(call, &row, ret);
 }
 
 static int next_name(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)

@@ -39,9 +39,9 @@ static struct list *names_of(struct plain_files *all, const char *name)
 /* The folder of the file on disk. The document of a pin is in "new" until the pin is removed. */
 static struct path folder_of(const struct plain_files *all, const struct plain_file *f)
 {
-	return path_in(all->folder, f->was_pin             ? "new"
-				    : f->dir == FIXED_NONE ? "top"
-							   : fixed_files[f->dir].name);
+	if (f->was_pin)
+		return path_in(all->folder, "new");
+	return path_in(all->folder, f->dir == FIXED_NONE ? "top" : fixed_files[f->dir].name);
 }
 
 static struct path path_of(const struct plain_files *all, const struct plain_file *f)
@@ -541,8 +541,11 @@ static int write_plain(struct call *c, struct handle *h, const void *p, size_t n
 static int truncate_plain(struct call *c, uint64_t ino, struct handle *h, uint64_t size)
 {
 	struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
-	int r, fd = !f ? -ESTALE : h ? h->fd : plain_open(c, f);
+	int r, fd;
 
+	if (!f)
+		return -ESTALE;
+	fd = h ? h->fd : plain_open(c, f);
 	if (fd < 0)
 		return fd;
 	r = set_size(c, f, fd, size);
