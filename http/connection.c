@@ -116,10 +116,13 @@ bool http_is_for_page(const struct http_request *rq)
 static void refuse_user(struct http_request *rq, enum http_auth why)
 {
 #define REALM " realm=\"Restricted IPFS Cluster API\""
-	http_fail(rq, 401, "unauthorized: %s",
-		  why == HTTP_AUTH_BASIC    ? "access denied"
-		  : why == HTTP_AUTH_BEARER ? "invalid token"
-					    : "no auth provided");
+	static const char *const reasons[] = {
+		[HTTP_AUTH_NONE] = "no auth provided",
+		[HTTP_AUTH_BASIC] = "access denied",
+		[HTTP_AUTH_BEARER] = "invalid token",
+	};
+
+	http_fail(rq, 401, "unauthorized: %s", reasons[why]);
 	if (why == HTTP_AUTH_BEARER)
 		http_header(rq, "WWW-Authenticate", "Bearer" REALM ", error=\"invalid_token\"");
 	if (why == HTTP_AUTH_NONE)

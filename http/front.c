@@ -124,35 +124,42 @@ static void http_front_clear(struct http_front *h)
 
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e)
 {
-	struct http_front *h = calloc(1, sizeof(*h));
+	const struct {
+		const struct http_interface *interface;
+		const struct http_config *config;
+	} servers[HTTP_SERVERS_MAX] = {
+		{ &http_rest, opt->restapi },
+		{ &http_pinsvc, opt->pinsvcapi },
+		{ &http_metrics, opt->metrics },
+		{ &http_proxy, opt->ipfsproxy },
+	};
+	struct http_front *front = calloc(1, sizeof(*front));
 	int r;
 
-	if (!h)
+	if (!front)
 		return err_sys(e, -ENOMEM, "starting the HTTP interfaces");
-	h->opt = *opt;
-	list_init(&h->lookups);
-	list_init(&h->jobs);
-	pthread_mutex_init(&h->lock, NULL);
-	r = http_front_add_server(h, &http_rest, opt->restapi);
-	if (r == 0)
-		r = http_front_add_server(h, &http_pinsvc, opt->pinsvcapi);
-	if (r == 0)
-		r = http_front_add_server(h, &http_metrics, opt->metrics);
-	if (r == 0)
-		r = http_front_add_server(h, &http_proxy, opt->ipfsproxy);
-	if (r == 0 && h->n_servers == 0) {
-		http_front_clear(h);
+	front->opt = *opt;
+	list_init(&front->lookups);
+	list_init(&front->jobs);
+	pthread_mutex_init(&front->lock, NULL);
+	for (size_t i = 0; i < ARRAY_LEN(servers); i++) {
+		r = http_front_add_server(front, servers[i].interface, servers[i].config);
+		if (r < 0)
+			goto fail;
+	}
+	if (front->n_servers == 0) {
+		http_front_clear(front);
 		*ret = NULL;
 		return 0;
 	}
-	if (r == 0)
-		r = http_front_start_thread(h);
-	if (r < 0) {
-		http_front_clear(h);
-		return err_sys(e, r, "starting the HTTP interfaces");
-	}
-	*ret = h;
+	r = http_front_start_thread(front);
+	if (r < 0)
+		goto fail;
+	*ret = front;
 	return 0;
+fail:
+	http_front_clear(front);
+	return err_sys(e, r, "starting the HTTP interfaces");
 }
 
 void http_front_stop(struct http_front *h)

@@ -154,9 +154,12 @@ static bool is_page(const struct http_head *head)
 /* The host name in the browser's address bar, as far as it is known. */
 static const char *page_host(const struct http_head *head)
 {
-	const char *scheme = head->origin ? strstr(head->origin, "://") : NULL;
+	const char *scheme;
 
-	return scheme ? scheme + 3 : head->origin ? head->origin : head->host;
+	if (!head->origin)
+		return head->host;
+	scheme = strstr(head->origin, "://");
+	return scheme ? scheme + 3 : head->origin;
 }
 
 /* Whether the request is by or for the web page of this peer. A reverse proxy can replace Host, but
@@ -283,10 +286,13 @@ static unsigned token_bits(const json_t *header)
 
 	if (!alg)
 		return 0;
-	return strcmp(alg, "HS256") == 0   ? 256
-	       : strcmp(alg, "HS384") == 0 ? 384
-	       : strcmp(alg, "HS512") == 0 ? 512
-					   : 0;
+	if (strcmp(alg, "HS256") == 0)
+		return 256;
+	if (strcmp(alg, "HS384") == 0)
+		return 384;
+	if (strcmp(alg, "HS512") == 0)
+		return 512;
+	return 0;
 }
 
 /* Whether the time @key is absent, or has passed (@past) or not passed yet. */

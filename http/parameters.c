@@ -173,19 +173,27 @@ static int write_member(struct buf *out, const char *prefix, const char *name, c
 	const json_t *entry;
 	size_t i;
 
-	if (r == 0)
-		r = percent_encode(out, name, strlen(name), "");
-	if (r == 0)
-		r = buf_byte(out, '=');
-	if (r == 0 && !is_list)
+	if (r < 0)
+		return r;
+	r = percent_encode(out, name, strlen(name), "");
+	if (r < 0)
+		return r;
+	r = buf_byte(out, '=');
+	if (r < 0)
+		return r;
+	if (!is_list)
 		return write_text(out, value);
 	json_array_foreach (value, i, entry) {
-		if (r == 0 && i > 0)
+		if (i > 0) {
 			r = buf_byte(out, ',');
-		if (r == 0)
-			r = write_text(out, entry);
+			if (r < 0)
+				return r;
+		}
+		r = write_text(out, entry);
+		if (r < 0)
+			return r;
 	}
-	return r;
+	return 0;
 }
 
 static int write_object(struct buf *out, json_t *object)

@@ -28,24 +28,37 @@ static int status_write_pin(const struct pin *pin, const char *cid, struct buf *
 {
 	int r = json_print(out, ",\"pin\":{\"cid\":%s", cid);
 
-	if (r == 0 && pin->name.n > 0)
+	if (r < 0)
+		return r;
+	if (pin->name.n > 0) {
 		r = json_print(out, ",\"name\":%t", pin->name.p, pin->name.n);
-	if (r == 0 && pin->n_origins > 0)
+		if (r < 0)
+			return r;
+	}
+	if (pin->n_origins > 0) {
 		r = buf_str(out, ",\"origins\":");
-	if (r == 0 && pin->n_origins > 0)
+		if (r < 0)
+			return r;
 		r = global_pin_json_addresses(pin->origins, pin->n_origins, out);
-	if (r == 0 && pin->n_metadata > 0)
+		if (r < 0)
+			return r;
+	}
+	if (pin->n_metadata > 0) {
 		r = buf_str(out, ",\"meta\":");
-	if (r == 0 && pin->n_metadata > 0)
+		if (r < 0)
+			return r;
 		r = global_pin_json_metadata(pin->metadata, pin->n_metadata, out);
-	return r < 0 ? r : buf_byte(out, '}');
+		if (r < 0)
+			return r;
+	}
+	return buf_byte(out, '}');
 }
 
-int pinsvc_write_status(const struct store_txn *t, const struct pin_row *row, const struct pin *pin,
-			enum pinsvc_status status, const char *why,
+int pinsvc_write_status(const struct store_txn *txn, const struct pin_row *row,
+			const struct pin *pin, enum pinsvc_status status, const char *why,
 			const struct pinsvc_delegates *delegates, struct buf *out)
 {
-	struct pinsvc_time at = pinsvc_time_of(t, row);
+	struct pinsvc_time at = pinsvc_time_of(txn, row);
 	char cid[CID_TEXT_MAX + 1], created[RFC3339_LEN];
 	int r;
 
@@ -54,13 +67,21 @@ int pinsvc_write_status(const struct store_txn *t, const struct pin_row *row, co
 		rfc3339_format(0, created);
 	r = buf_printf(out, "{\"requestid\":\"%s\",\"status\":\"%s\",\"created\":\"%.*s.%09uZ\"",
 		       cid, pinsvc_status_names[status], RFC3339_LEN - 1, created, at.ns);
-	if (r == 0)
-		r = status_write_pin(pin, cid, out);
-	if (r == 0)
-		r = pinsvc_delegates_write(pin, delegates, out);
-	if (r == 0)
-		r = buf_str(out, ",\"info\":{\"source\":\"IPFS cluster API\"");
-	if (r == 0 && *why && status != PINSVC_PINNED)
+	if (r < 0)
+		return r;
+	r = status_write_pin(pin, cid, out);
+	if (r < 0)
+		return r;
+	r = pinsvc_delegates_write(pin, delegates, out);
+	if (r < 0)
+		return r;
+	r = buf_str(out, ",\"info\":{\"source\":\"IPFS cluster API\"");
+	if (r < 0)
+		return r;
+	if (*why && status != PINSVC_PINNED) {
 		r = json_print(out, ",\"status_details\":%s", why);
-	return r < 0 ? r : buf_str(out, "}}");
+		if (r < 0)
+			return r;
+	}
+	return buf_str(out, "}}");
 }

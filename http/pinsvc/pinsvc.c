@@ -15,31 +15,38 @@
 
 /* ---- one pin: GET, POST and DELETE of /pins/{id}, and POST /pins ---- */
 
-static int change_write_pin(struct http_request *rq, const struct store_txn *t,
+static int change_write_pin(struct http_request *rq, const struct store_txn *txn,
 			    const struct cid *cid, struct cluster_replies *replies, bool is_new,
 			    struct buf *out)
 {
 	struct pinsvc_delegates delegates = { 0 };
 	uint32_t holders = 1u << STATUS_PIN_QUEUED;
 	char reason[CLUSTER_REASON_MAX] = "";
-	enum pinsvc_status status;
 	struct pin_row row;
 	struct pin pin;
-	int r = pinset_find(t, cid, &row);
+	int r = pinset_find(txn, cid, &row);
 
 	if (r < 0)
 		return r;
 	pin_init(&pin);
 	r = pinset_decode(&row, &pin, NULL);
-	if (r == 0 && pin.type != PIN_TYPE_DATA)
+	if (r < 0)
+		goto out;
+	if (pin.type != PIN_TYPE_DATA) {
 		r = -ENOENT;
-	if (r == 0 && !is_new)
-		r = cluster_holders(rq->cluster, t, &row, &pin, replies, &holders, reason);
-	status = pinsvc_status_of(holders);
-	if (r == 0)
-		r = pinsvc_delegates_read(rq, &delegates);
-	if (r == 0)
-		r = pinsvc_write_status(t, &row, &pin, status, reason, &delegates, out);
+		goto out;
+	}
+	if (!is_new) {
+		r = cluster_holders(rq->cluster, txn, &row, &pin, replies, &holders, reason);
+		if (r < 0)
+			goto out;
+	}
+	r = pinsvc_delegates_read(rq, &delegates);
+	if (r < 0)
+		goto out;
+	r = pinsvc_write_status(txn, &row, &pin, pinsvc_status_of(holders), reason, &delegates,
+				out);
+out:
 	pinsvc_delegates_clear(&delegates);
 	pin_deinit(&pin);
 	return r < 0 ? r : buf_byte(out, '\n');

@@ -145,31 +145,38 @@ static int read_meta(const struct http_query *q, json_t **ret, struct err *e)
 
 /* ---- the whole query ---- */
 
-int pinsvc_query_read(const struct http_query *q, struct pinsvc_query *ret, struct err *e)
+int pinsvc_query_read(const struct http_query *query, struct pinsvc_query *ret, struct err *e)
 {
 	int r;
 
-	*ret = (struct pinsvc_query){ .name = http_query_given(q, "name", NULL) };
-	r = query_each(q, "cid", ret, add_cid, e);
-	if (r == 0)
-		r = query_each(q, "status", ret, add_status, e);
+	*ret = (struct pinsvc_query){ .name = http_query_given(query, "name", NULL) };
+	r = query_each(query, "cid", ret, add_cid, e);
+	if (r < 0)
+		return r;
+	r = query_each(query, "status", ret, add_status, e);
+	if (r < 0)
+		return r;
 	if (ret->statuses == 0)
 		ret->statuses = 1u << PINSVC_PINNED; /* as the specification says */
-	if (r == 0)
-		r = read_match(http_query_given(q, "match", NULL), &ret->match, e);
-	if (r == 0)
-		r = read_limit(http_query_given(q, "limit", NULL), &ret->limit, e);
-	if (r == 0)
-		r = read_time(q, "before", &ret->before, e);
-	if (r == 0)
-		r = read_time(q, "after", &ret->after, e);
-	if (r == 0)
-		r = read_meta(q, &ret->meta, e);
+	r = read_match(http_query_given(query, "match", NULL), &ret->match, e);
+	if (r < 0)
+		return r;
+	r = read_limit(http_query_given(query, "limit", NULL), &ret->limit, e);
+	if (r < 0)
+		return r;
+	r = read_time(query, "before", &ret->before, e);
+	if (r < 0)
+		return r;
+	r = read_time(query, "after", &ret->after, e);
+	if (r < 0)
+		return r;
+	r = read_meta(query, &ret->meta, e);
+	if (r < 0)
+		return r;
 	ret->any_case = ret->match == PINSVC_IEXACT || ret->match == PINSVC_IPARTIAL;
-	if (r == 0 && ret->name && ret->any_case &&
-	    fold_case(&ret->folded, ret->name, strlen(ret->name)) < 0)
-		r = err_sys(e, -ENOMEM, "reading name");
-	return r;
+	if (ret->name && ret->any_case && fold_case(&ret->folded, ret->name, strlen(ret->name)) < 0)
+		return err_sys(e, -ENOMEM, "reading name");
+	return 0;
 }
 
 void pinsvc_query_clear(struct pinsvc_query *q)

@@ -23,78 +23,82 @@ enum stage {
 /* ---- matching ---- */
 
 /* Times that are not those of a pin are compared with the second in which the pin was created. */
-static bool in_time(const struct pinsvc_selection *x, const struct pin_row *row)
+static bool in_time(const struct pinsvc_selection *selection, const struct pin_row *row)
 {
-	const struct pinsvc_time *before = &x->query->before, *after = &x->query->after;
+	const struct pinsvc_time *before = &selection->query->before,
+				 *after = &selection->query->after;
 
-	if (x->below && row->serial >= x->below)
+	if (selection->below && row->serial >= selection->below)
 		return false;
-	if (!x->before && before->given && row->timestamp >= before->s + (before->ns > 0))
+	if (!selection->before && before->given && row->timestamp >= before->s + (before->ns > 0))
 		return false;
-	return x->after ? row->serial > x->after : !after->given || row->timestamp >= after->s;
+	return selection->after ? row->serial > selection->after
+				: !after->given || row->timestamp >= after->s;
 }
 
 /* 1: the status matches; 0: it does not. */
-static int match_status(struct pinsvc_selection *x, const struct store_txn *t,
+static int match_status(struct pinsvc_selection *selection, const struct store_txn *txn,
 			const struct pin_row *row)
 {
 	uint32_t holders;
 	int r;
 
-	if (x->query->statuses == PINSVC_ALL)
+	if (selection->query->statuses == PINSVC_ALL)
 		return 1;
-	r = cluster_holders(x->cluster, t, row, &x->pin, x->replies, &holders, NULL);
+	r = cluster_holders(selection->cluster, txn, row, &selection->pin, selection->replies,
+			    &holders, NULL);
 	if (r < 0)
 		return r;
 	if (holders & 1u << STATUS_UNDEFINED) /* the replies name only pins that are not pinned */
 		holders |= 1u << STATUS_PINNED;
-	return (x->query->statuses & 1u << pinsvc_status_of(holders)) != 0;
+	return (selection->query->statuses & 1u << pinsvc_status_of(holders)) != 0;
 }
 
-static int select_match(struct pinsvc_selection *x, const struct store_txn *t,
+static int select_match(struct pinsvc_selection *selection, const struct store_txn *txn,
 			const struct pin_row *row)
 {
 	int r;
 
-	if (!in_time(x, row))
+	if (!in_time(selection, row))
 		return 0;
-	r = pinset_decode(row, &x->pin, NULL);
+	r = pinset_decode(row, &selection->pin, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0; /* unreadable pins are not listed */
-	if (x->pin.type != PIN_TYPE_DATA || !pinsvc_query_match(x->query, &x->pin))
+	if (selection->pin.type != PIN_TYPE_DATA ||
+	    !pinsvc_query_match(selection->query, &selection->pin))
 		return 0;
-	return match_status(x, t, row);
+	return match_status(selection, txn, row);
 }
 
 /* ---- candidates ---- */
 
-static int add_candidate(struct pinsvc_selection *x, uint64_t serial)
+static int add_candidate(struct pinsvc_selection *selection, uint64_t serial)
 {
-	return buf_append(&x->candidates, &serial, sizeof(serial));
+	return buf_append(&selection->candidates, &serial, sizeof(serial));
 }
 
 /* Finds the pins that have one of the CIDs, or the name. */
-static int find_given(struct pinsvc_selection *x, const struct store_txn *t)
+static int find_given(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
-	const struct pinsvc_query *q = x->query;
+	const struct pinsvc_query *query = selection->query;
 	char folder[NAME_FOLDER_MAX + 1];
 	uint64_t name, serial = 0;
 	struct pin_row row;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < q->n_cids; i++)
-		if (pinset_find(t, &q->cids[i], &row) == 0)
-			r = add_candidate(x, row.serial);
-	if (q->n_cids > 0)
+	for (size_t i = 0; r == 0 && i < query->n_cids; i++)
+		if (pinset_find(txn, &query->cids[i], &row) == 0)
+			r = add_candidate(selection, row.serial);
+	if (query->n_cids > 0)
 		return r;
-	r = names_find(t, folder, name_folder(q->name, strlen(q->name), folder), &name);
-	while (r == 0 && (r = names_next_pin(t, name, serial, &serial)) == 0)
-		r = add_candidate(x, serial);
+	r = names_find(txn, folder, name_folder(query->name, strlen(query->name), folder), &name);
+	while (r == 0 && (r = names_next_pin(txn, name, serial, &serial)) == 0)
+		r = add_candidate(selection, serial);
 	return r == -ENOENT ? 0 : r;
 }
 
 /* Finds the pins that this peer or other members have not pinned yet. */
-static int find_unfinished(struct pinsvc_selection *x, const struct store_txn *t)
+static int find_unfinished(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
 	static const enum status unfinished[] = { STATUS_PIN_ERROR, STATUS_PIN_QUEUED,
 						  STATUS_UNEXPECTEDLY_UNPINNED };
@@ -106,13 +110,13 @@ static int find_unfinished(struct pinsvc_selection *x, const struct store_txn *t
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(unfinished); i++) {
 		struct status_place place = { 0 };
 
-		while (r == 0 && (r = status_next(t, unfinished[i], &place)) == 0)
-			r = add_candidate(x, place.serial);
+		while (r == 0 && (r = status_next(txn, unfinished[i], &place)) == 0)
+			r = add_candidate(selection, place.serial);
 		r = r == -ENOENT ? 0 : r;
 	}
-	while (r == 0 && cluster_replies_next(x->replies, &at, &cid) == 0)
-		if (pinset_find(t, &cid, &row) == 0)
-			r = add_candidate(x, row.serial);
+	while (r == 0 && cluster_replies_next(selection->replies, &at, &cid) == 0)
+		if (pinset_find(txn, &cid, &row) == 0)
+			r = add_candidate(selection, row.serial);
 	return r;
 }
 
@@ -124,161 +128,176 @@ static int select_compare(const void *a, const void *b)
 }
 
 /* Sorts the candidates, and removes duplicates. */
-static void sort_candidates(struct pinsvc_selection *x)
+static void sort_candidates(struct pinsvc_selection *selection)
 {
-	uint64_t *v = (uint64_t *)(void *)x->candidates.data;
-	size_t n = x->candidates.len / sizeof(*v), kept = 0;
+	uint64_t *v = (uint64_t *)(void *)selection->candidates.data;
+	size_t n = selection->candidates.len / sizeof(*v), kept = 0;
 
 	if (n > 0)
 		qsort(v, n, sizeof(*v), select_compare);
 	for (size_t i = 0; i < n; i++)
 		if (kept == 0 || v[i] != v[kept - 1])
 			v[kept++] = v[i];
-	x->n_candidates = x->left = kept;
+	selection->n_candidates = selection->left = kept;
 }
 
-static int read_candidate(const struct pinsvc_selection *x, const struct store_txn *t, size_t i,
-			  struct pin_row *ret)
+static int read_candidate(const struct pinsvc_selection *selection, const struct store_txn *txn,
+			  size_t i, struct pin_row *ret)
 {
-	return pinset_row(t, ((const uint64_t *)(const void *)x->candidates.data)[i], ret);
+	return pinset_row(txn, ((const uint64_t *)(const void *)selection->candidates.data)[i],
+			  ret);
 }
 
 /* Whether all other pins are pinned: every member has replied, and no pin lacks copies. */
-static bool can_use_lists(const struct pinsvc_selection *x)
+static bool can_use_lists(const struct pinsvc_selection *selection)
 {
 	struct cluster_replicas found;
 
-	return cluster_replies_complete(x->replies) &&
-	       !(cluster_replicas(x->cluster, &found) && found.lacking > 0);
+	return cluster_replies_complete(selection->replies) &&
+	       !(cluster_replicas(selection->cluster, &found) && found.lacking > 0);
 }
 
 /* Counts the matching pins, which are all but some candidates. */
-static int count_all(struct pinsvc_selection *x, const struct store_txn *t)
+static int count_all(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
 	int r = 0;
 
-	x->total = store_info(t)->pins;
-	for (size_t i = 0; r >= 0 && i < x->n_candidates; i++) {
+	selection->total = store_info(txn)->pins;
+	for (size_t i = 0; r >= 0 && i < selection->n_candidates; i++) {
 		struct pin_row row;
 
-		r = read_candidate(x, t, i, &row);
+		r = read_candidate(selection, txn, i, &row);
 		if (r == 0)
-			r = select_match(x, t, &row);
-		x->total -= r == 0 && x->total > 0;
+			r = select_match(selection, txn, &row);
+		selection->total -= r == 0 && selection->total > 0;
 		r = r == -ENOENT ? 0 : r;
 	}
-	x->is_counted = x->whole = true;
+	selection->is_counted = selection->whole = true;
 	return r < 0 ? r : 0;
 }
 
-static int select_begin(struct pinsvc_selection *x, const struct store_txn *t)
+static int select_begin(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
-	const struct store_info *info = store_info(t);
-	const struct pinsvc_query *q = x->query;
-	const bool any = q->statuses == PINSVC_ALL, pinned = q->statuses & 1u << PINSVC_PINNED;
-	const bool is_given =
-	    q->n_cids > 0 || (q->name && q->match == PINSVC_EXACT && info->names_after == 0);
+	const struct store_info *info = store_info(txn);
+	const struct pinsvc_query *query = selection->query;
+	const bool any = query->statuses == PINSVC_ALL,
+		   pinned = query->statuses & 1u << PINSVC_PINNED;
+	const bool is_given = query->n_cids > 0 || (query->name && query->match == PINSVC_EXACT &&
+						    info->names_after == 0);
 	/* Only the status filters the pins, and the store knows their number. */
-	const bool is_plain = !q->name && !q->meta && !q->before.given && !q->after.given &&
-			      info->by_status[STATUS_SHARDED] == 0;
-	const bool is_known = !is_given && (is_plain || !pinned) && (any || can_use_lists(x));
+	const bool is_plain = !query->name && !query->meta && !query->before.given &&
+			      !query->after.given && info->by_status[STATUS_SHARDED] == 0;
+	const bool is_known =
+	    !is_given && (is_plain || !pinned) && (any || can_use_lists(selection));
 	int r = 0;
 
-	x->at = x->below;
-	x->is_counted = x->below != 0;
+	selection->at = selection->below;
+	selection->is_counted = selection->below != 0;
 	if (is_given)
-		r = find_given(x, t);
+		r = find_given(selection, txn);
 	else if (is_known && !any)
-		r = find_unfinished(x, t);
-	x->whole = r == -EFBIG || !(is_given || is_known);
+		r = find_unfinished(selection, txn);
+	selection->whole = r == -EFBIG || !(is_given || is_known);
 	if (r < 0 && r != -EFBIG)
 		return r;
-	sort_candidates(x);
-	return is_known && pinned && !x->whole ? count_all(x, t) : 0;
+	sort_candidates(selection);
+	return is_known && pinned && !selection->whole ? count_all(selection, txn) : 0;
 }
 
 /* ---- reading ---- */
 
 static int read_one(void *arg, const struct pin_row *row)
 {
-	struct pinsvc_selection *x = arg;
-	int r = row->serial > x->after ? select_match(x, x->t, row) : -ENOENT;
+	struct pinsvc_selection *selection = arg;
+	int r =
+	    row->serial > selection->after ? select_match(selection, selection->t, row) : -ENOENT;
 
 	if (r <= 0)
 		return r;
-	x->seen++;
-	if (x->n_page == x->query->limit)
-		return x->is_counted ? -ENOENT : 0;
-	x->page[x->n_page++] = row->serial;
+	selection->seen++;
+	if (selection->n_page == selection->query->limit)
+		return selection->is_counted ? -ENOENT : 0;
+	selection->page[selection->n_page++] = row->serial;
 	return 0;
 }
 
-static int read_candidates(struct pinsvc_selection *x, const struct store_txn *t)
+static int read_candidates(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
-	int r = 0;
-
-	for (unsigned n = 0; r == 0 && n < PINSET_TURN_ROWS && x->left > 0; n++) {
+	for (unsigned n = 0; n < PINSET_TURN_ROWS && selection->left > 0; n++) {
 		struct pin_row row;
+		int r = read_candidate(selection, txn, --selection->left, &row);
 
-		r = read_candidate(x, t, --x->left, &row);
-		r = r == 0 ? read_one(x, &row) : r == -ENOENT ? 0 : r;
+		if (r == -ENOENT) /* The pin was removed meanwhile. */
+			continue;
+		if (r < 0)
+			return r;
+		r = read_one(selection, &row);
+		if (r == -ENOENT) /* No more pins are needed. */
+			return 0;
+		if (r < 0)
+			return r;
 	}
-	return r == -ENOENT ? 0 : r < 0 ? r : x->left > 0;
+	return selection->left > 0;
 }
 
-static int select_read(struct pinsvc_selection *x, const struct store_txn *t)
+static int select_read(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
 	int r;
 
-	x->t = t;
-	r = x->whole ? pinset_turn(t, true, &x->at, read_one, x) : read_candidates(x, t);
+	selection->t = txn;
+	r = selection->whole ? pinset_turn(txn, true, &selection->at, read_one, selection)
+			     : read_candidates(selection, txn);
 	/* Clients request another page while the count exceeds the number of results. */
-	x->count = x->seen > x->n_page && x->total > x->seen ? x->total : x->seen;
+	selection->count = selection->seen > selection->n_page && selection->total > selection->seen
+			       ? selection->total
+			       : selection->seen;
 	return r;
 }
 
-int pinsvc_select(struct pinsvc_selection *x, const struct store_txn *t, struct err *e)
+int pinsvc_select(struct pinsvc_selection *selection, const struct store_txn *txn, struct err *e)
 {
 	int r = 0;
 
-	switch ((enum stage)x->stage) {
+	switch ((enum stage)selection->stage) {
 	case STAGE_BEFORE:
-		r = pinsvc_time_find(t, &x->query->before, &x->at, &x->before, e);
-		x->below = x->before;
+		r = pinsvc_time_find(txn, &selection->query->before, &selection->at,
+				     &selection->before, e);
+		selection->below = selection->before;
 		break;
 	case STAGE_AFTER:
-		r = pinsvc_time_find(t, &x->query->after, &x->at, &x->after, e);
+		r = pinsvc_time_find(txn, &selection->query->after, &selection->at,
+				     &selection->after, e);
 		break;
 	case STAGE_BEGIN:
-		r = select_begin(x, t);
+		r = select_begin(selection, txn);
 		break;
 	case STAGE_READ:
-		return select_read(x, t);
+		return select_read(selection, txn);
 	}
-	x->stage += r == 0;
+	selection->stage += r == 0;
 	return r < 0 ? r : 1;
 }
 
-int pinsvc_select_init(struct pinsvc_selection *x)
+int pinsvc_select_init(struct pinsvc_selection *selection)
 {
-	pin_init(&x->pin);
-	buf_init(&x->candidates, CANDIDATES_MAX * sizeof(uint64_t));
-	x->page = calloc(x->query->limit, sizeof(*x->page));
-	return x->page ? 0 : -ENOMEM;
+	pin_init(&selection->pin);
+	buf_init(&selection->candidates, CANDIDATES_MAX * sizeof(uint64_t));
+	selection->page = calloc(selection->query->limit, sizeof(*selection->page));
+	return selection->page ? 0 : -ENOMEM;
 }
 
-void pinsvc_select_deinit(struct pinsvc_selection *x)
+void pinsvc_select_deinit(struct pinsvc_selection *selection)
 {
-	pin_deinit(&x->pin);
-	buf_deinit(&x->candidates);
-	free(x->page);
+	pin_deinit(&selection->pin);
+	buf_deinit(&selection->candidates);
+	free(selection->page);
 }
 
-void pinsvc_select_next_page(struct pinsvc_selection *x)
+void pinsvc_select_next_page(struct pinsvc_selection *selection)
 {
-	x->at = x->below = x->page[x->n_page - 1];
-	x->left = x->n_candidates;
-	x->is_counted = true;
-	x->n_page = 0;
-	x->seen = x->total = 0;
+	selection->at = selection->below = selection->page[selection->n_page - 1];
+	selection->left = selection->n_candidates;
+	selection->is_counted = true;
+	selection->n_page = 0;
+	selection->seen = selection->total = 0;
 }

@@ -107,14 +107,18 @@ static ssize_t on_read(void *arg, void *to, size_t n)
 
 static int forward_next(struct http_request *rq, struct buf *out, struct err *e)
 {
-	struct forward *f = rq->arg;
-	int r = buf_append(out, f->down.data, f->down.len);
+	struct forward *forward = rq->arg;
+	int r = buf_append(out, forward->down.data, forward->down.len);
 
-	buf_reset(&f->down);
-	if (f->response_waits)
-		http_continue(f->call);
-	f->response_waits = false;
-	return r < 0 ? r : !f->ended ? -EAGAIN : f->broken ? -EIO : 0;
+	buf_reset(&forward->down);
+	if (forward->response_waits)
+		http_continue(forward->call);
+	forward->response_waits = false;
+	if (r < 0)
+		return r;
+	if (!forward->ended)
+		return -EAGAIN;
+	return forward->broken ? -EIO : 0;
 }
 
 /* Begins the response as soon as its head is known and the client reads. */

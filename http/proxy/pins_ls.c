@@ -28,108 +28,120 @@ struct pins_ls {
 };
 
 /* Writes "CID":{"Type":"recursive"} as a member, or {"Cid":"CID","Type":"recursive"} as a line. */
-static int pins_write(struct pins_ls *x, struct buf *out)
+static int pins_write(struct pins_ls *listing, struct buf *out)
 {
-	int r = buf_str(out, x->lines ? "{\"Cid\":" : x->any ? "," : "");
+	const char *comma = listing->any ? "," : "";
+	int r = buf_str(out, listing->lines ? "{\"Cid\":" : comma);
 
-	if (r == 0)
-		r = proxy_write_cid(x->rq, &x->pin.cid, out);
-	if (r == 0)
-		r = json_print(out, x->lines ? ",\"Type\":%s" : ":{\"Type\":%s",
-			       pin_mode_name(pin_mode(&x->pin)));
-	if (r == 0 && x->names)
-		r = json_print(out, ",\"Name\":%t", x->pin.name.p, x->pin.name.n);
-	x->any = true;
-	return r < 0 ? r : buf_str(out, x->lines ? "}\n" : "}");
+	listing->any = true;
+	if (r < 0)
+		return r;
+	r = proxy_write_cid(listing->rq, &listing->pin.cid, out);
+	if (r < 0)
+		return r;
+	r = json_print(out, listing->lines ? ",\"Type\":%s" : ":{\"Type\":%s",
+		       pin_mode_name(pin_mode(&listing->pin)));
+	if (r < 0)
+		return r;
+	if (listing->names) {
+		r = json_print(out, ",\"Name\":%t", listing->pin.name.p, listing->pin.name.n);
+		if (r < 0)
+			return r;
+	}
+	return buf_str(out, listing->lines ? "}\n" : "}");
 }
 
-static bool pins_is_wanted(const struct pins_ls *x)
+static bool pins_is_wanted(const struct pins_ls *listing)
 {
-	return x->pin.type != PIN_TYPE_SHARD && x->pin.type != PIN_TYPE_CLUSTERDAG &&
-	       (x->modes & 1u << pin_mode(&x->pin)) &&
-	       (!x->name || (x->pin.name.n > 0 &&
-			     memmem(x->pin.name.p, x->pin.name.n, x->name, strlen(x->name))));
+	return listing->pin.type != PIN_TYPE_SHARD && listing->pin.type != PIN_TYPE_CLUSTERDAG &&
+	       (listing->modes & 1u << pin_mode(&listing->pin)) &&
+	       (!listing->name ||
+		(listing->pin.name.n > 0 && memmem(listing->pin.name.p, listing->pin.name.n,
+						   listing->name, strlen(listing->name))));
 }
 
 static int pins_write_row(void *arg, const struct pin_row *row)
 {
-	struct pins_ls *x = arg;
-	int r = pinset_decode(row, &x->pin, x->e);
+	struct pins_ls *listing = arg;
+	int r = pinset_decode(row, &listing->pin, listing->e);
 
-	if (r == 0 && pins_is_wanted(x))
-		r = pins_write(x, x->out);
-	return r < 0 ? r : x->out->len >= HTTP_PAGE_BYTES;
+	if (r == 0 && pins_is_wanted(listing))
+		r = pins_write(listing, listing->out);
+	return r < 0 ? r : listing->out->len >= HTTP_PAGE_BYTES;
 }
 
-static int pins_write_given(struct pins_ls *x, const struct store_txn *t)
+static int pins_write_given(struct pins_ls *listing, const struct store_txn *txn)
 {
-	struct pin_row row;
-	int r = 0;
+	for (; listing->at < listing->given->n; listing->at++) {
+		struct pin_row row;
+		int r = pinset_find(txn, &listing->given->cids[listing->at], &row);
 
-	for (; r >= 0 && x->at < x->given->n; x->at++) {
-		r = pinset_find(t, &x->given->cids[x->at], &row);
-		r = r == -ENOENT ? 0 /* removed meanwhile */
-		    : r < 0      ? r
-				 : pins_write_row(x, &row);
+		if (r == -ENOENT) /* The pin was removed meanwhile. */
+			continue;
+		if (r < 0)
+			return r;
+		r = pins_write_row(listing, &row);
+		if (r < 0)
+			return r;
 	}
-	return r < 0 ? r : 0;
+	return 0;
 }
 
 static int pins_ls_next(struct http_request *rq, struct buf *out, struct err *e)
 {
-	struct pins_ls *x = rq->arg;
-	struct store_txn *t;
+	struct pins_ls *listing = rq->arg;
+	struct store_txn *txn;
 	int r;
 
-	if (!x->begun && !x->lines && buf_str(out, "{\"Keys\":{") < 0)
+	if (!listing->begun && !listing->lines && buf_str(out, "{\"Keys\":{") < 0)
 		return -ENOMEM;
-	x->begun = true;
-	r = store_read(cluster_store(rq->cluster), &t);
+	listing->begun = true;
+	r = store_read(cluster_store(rq->cluster), &txn);
 	if (r < 0)
 		return r;
-	x->out = out;
-	x->e = e;
-	if (x->given->n > 0)
-		r = pins_write_given(x, t);
-	else if (x->modes != 0) /* the cluster has no indirect pins */
-		r = pinset_turn(t, false, &x->after, pins_write_row, x);
-	store_read_end(t);
-	return r == 0 && !x->lines ? buf_str(out, "}}\n") : r;
+	listing->out = out;
+	listing->e = e;
+	if (listing->given->n > 0)
+		r = pins_write_given(listing, txn);
+	else if (listing->modes != 0) /* the cluster has no indirect pins */
+		r = pinset_turn(txn, false, &listing->after, pins_write_row, listing);
+	store_read_end(txn);
+	return r == 0 && !listing->lines ? buf_str(out, "}}\n") : r;
 }
 
 static void pins_ls_free(void *arg)
 {
-	struct pins_ls *x = arg;
+	struct pins_ls *listing = arg;
 
-	arguments_free(x->given);
-	pin_deinit(&x->pin);
-	free(x);
+	arguments_free(listing->given);
+	pin_deinit(&listing->pin);
+	free(listing);
 }
 
 /* All arguments must be pinned with one of the requested types. */
-static bool pins_ls_check(struct http_request *rq, const struct pins_ls *x)
+static bool pins_ls_check(struct http_request *rq, const struct pins_ls *listing)
 {
-	struct store_txn *t;
-	int r = store_read(cluster_store(rq->cluster), &t);
+	struct store_txn *txn;
+	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r < 0) {
 		http_fail_with(rq, r, NULL);
 		return false;
 	}
-	for (size_t i = 0; r == 0 && i < x->given->n; i++) {
+	for (size_t i = 0; r == 0 && i < listing->given->n; i++) {
 		enum pin_mode mode = PIN_MODE_RECURSIVE;
 
-		r = proxy_find_mode(t, &x->given->cids[i], &mode);
-		if (r == 0 && !(x->modes & 1u << mode))
+		r = proxy_find_mode(txn, &listing->given->cids[i], &mode);
+		if (r == 0 && !(listing->modes & 1u << mode))
 			r = -ENOENT;
 		if (r < 0)
-			http_fail(rq, 500, "path '%.200s' is not pinned", x->given->texts[i]);
+			http_fail(rq, 500, "path '%.200s' is not pinned", listing->given->texts[i]);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	return r == 0;
 }
 
-static bool parse_options(struct http_request *rq, struct pins_ls *x)
+static bool parse_options(struct http_request *rq, struct pins_ls *listing)
 {
 	const char *type = proxy_option(&rq->query, "type", "t");
 	bool quiet;
@@ -137,11 +149,11 @@ static bool parse_options(struct http_request *rq, struct pins_ls *x)
 	if (!proxy_check_cid_base(rq))
 		return false;
 	if (!type || !*type || strcmp(type, "all") == 0)
-		x->modes = LS_RECURSIVE | LS_DIRECT;
+		listing->modes = LS_RECURSIVE | LS_DIRECT;
 	else if (strcmp(type, "recursive") == 0)
-		x->modes = LS_RECURSIVE;
+		listing->modes = LS_RECURSIVE;
 	else if (strcmp(type, "direct") == 0)
-		x->modes = LS_DIRECT;
+		listing->modes = LS_DIRECT;
 	else if (strcmp(type, "indirect") != 0) { /* a cluster has no indirect pins */
 		http_fail(rq, 500,
 			  "invalid type '%.100s', must be one of {direct, indirect, recursive, "
@@ -149,30 +161,30 @@ static bool parse_options(struct http_request *rq, struct pins_ls *x)
 			  type);
 		return false;
 	}
-	x->name = proxy_option(&rq->query, "name", "n");
-	if (x->name && !*x->name)
-		x->name = NULL;
-	if (!proxy_bool_option(rq, "names", NULL, false, &x->names) ||
-	    !proxy_bool_option(rq, "stream", "s", false, &x->lines) ||
+	listing->name = proxy_option(&rq->query, "name", "n");
+	if (listing->name && !*listing->name)
+		listing->name = NULL;
+	if (!proxy_bool_option(rq, "names", NULL, false, &listing->names) ||
+	    !proxy_bool_option(rq, "stream", "s", false, &listing->lines) ||
 	    !proxy_bool_option(rq, "quiet", "q", false, &quiet))
 		return false;
-	x->names = x->names || x->name;
+	listing->names = listing->names || listing->name;
 	return true;
 }
 
 static void pins_ls(struct http_request *rq, const struct arguments *a)
 {
 	struct arguments *given = rq->arg;
-	struct pins_ls *x = http_arg_new(rq, sizeof(*x), pins_ls_free);
+	struct pins_ls *listing = http_arg_new(rq, sizeof(*listing), pins_ls_free);
 
-	if (!x)
+	if (!listing)
 		return;
-	x->rq = rq;
-	x->given = given;
-	pin_init(&x->pin);
-	if (!parse_options(rq, x) || !pins_ls_check(rq, x))
+	listing->rq = rq;
+	listing->given = given;
+	pin_init(&listing->pin);
+	if (!parse_options(rq, listing) || !pins_ls_check(rq, listing))
 		return;
-	if (x->lines)
+	if (listing->lines)
 		headers_add(&rq->headers, "X-Chunked-Output", "1");
 	http_reply_stream(rq, pins_ls_next, true);
 }

@@ -39,8 +39,10 @@ static void on_others(struct http_request *rq, struct cluster_request *cr, int s
 {
 	json_t *others = json_loadb((const char *)cr->answer.data, cr->answer.len, 0, NULL);
 	struct buf body = BUF_INIT(0);
-	int r = status < 0 ? status : others ? write_stat(rq->arg, others, &body) : -ENOMEM;
+	int r = status;
 
+	if (status >= 0)
+		r = others ? write_stat(rq->arg, others, &body) : -ENOMEM;
 	json_decref(others);
 	http_reply_result(rq, r, &body, &cr->error);
 }

@@ -235,30 +235,34 @@ static int form_number(struct add_form *f, bool is_folder)
 	return in_folder ? buf_append(&f->folder, p, top) : 0;
 }
 
-static int form_write_head(struct add_form *f, const char *head, struct buf *out, struct err *e)
+static int form_write_head(struct add_form *form, const char *head, struct buf *out, struct err *e)
 {
 	bool is_folder = strcasestr(head, "application/x-directory") != NULL;
 	char folder[ADD_FORM_SECRET + 16];
-	int r = add_name_read(head, &f->path);
-	size_t n = f->path.len < sizeof(f->name) ? f->path.len : sizeof(f->name) - 1;
+	int r = add_name_read(head, &form->path);
+	size_t n = form->path.len < sizeof(form->name) ? form->path.len : sizeof(form->name) - 1;
 
-	if (!f->name[0] && n > 0)
-		memcpy(f->name, f->path.data, n);
-	if (r == 0 && f->car && is_folder)
-		r = err_set(e, -EINVAL, "expected CAR file is not of type file");
-	if (r == 0 && f->car) /* Kubo accepts no folders then */
-		return buf_str(out, head);
-	if (r == 0)
-		r = form_number(f, is_folder);
-	/* A file without a name is called SECRET. In a folder, its name would be its CID. */
-	if (r == 0 && f->path.len == 0 && !is_folder)
-		r = f->entry < f->wrapped
-			? buf_str(&f->path, f->secret)
-			: err_set(e, -EINVAL, "a file in the form has no filename");
+	if (!form->name[0] && n > 0)
+		memcpy(form->name, form->path.data, n);
 	if (r < 0)
 		return r;
-	snprintf(folder, sizeof(folder), "%u/%s", f->entry, f->secret);
-	return add_name_write(head, folder, &f->path, out);
+	if (form->car && is_folder)
+		return err_set(e, -EINVAL, "expected CAR file is not of type file");
+	if (form->car) /* Kubo accepts no folders then */
+		return buf_str(out, head);
+	r = form_number(form, is_folder);
+	if (r < 0)
+		return r;
+	/* A file without a name is called SECRET. In a folder, its name would be its CID. */
+	if (form->path.len == 0 && !is_folder) {
+		if (form->entry >= form->wrapped)
+			return err_set(e, -EINVAL, "a file in the form has no filename");
+		r = buf_str(&form->path, form->secret);
+		if (r < 0)
+			return r;
+	}
+	snprintf(folder, sizeof(folder), "%u/%s", form->entry, form->secret);
+	return add_name_write(head, folder, &form->path, out);
 }
 
 static int form_head(struct add_form *f, struct buf *out, struct err *e)

@@ -47,12 +47,13 @@ static int add_lines_write(const struct kubo_added *a, struct buf *out)
 	return r < 0 ? r : buf_str(out, "}\n");
 }
 
-static int add_lines_append(struct add_lines *l, const struct buf *line)
+static int add_lines_append(struct add_lines *lines, const struct buf *line)
 {
-	int r = l->array ? spool_append(&l->values, l->any ? "," : "[", 1) : 0;
+	const char *separator = lines->any ? "," : "[";
+	int r = lines->array ? spool_append(&lines->values, separator, 1) : 0;
 
-	l->any = true;
-	return r < 0 ? r : spool_append(&l->values, line->data, line->len - l->array);
+	lines->any = true;
+	return r < 0 ? r : spool_append(&lines->values, line->data, line->len - lines->array);
 }
 
 static int add_lines_release(struct add_lines *l)

@@ -166,14 +166,20 @@ static int archive_entry(struct job *job, const struct client_entry *entry, cons
 	} else if (S_ISREG(entry->mode)) {
 		r = client_open(&job->client, entry, &open);
 	}
-	if (r == 0)
-		r = tar_write_header(bytes, &header);
-	if (r == 0)
-		r = job_send(job, bytes);
-	if (r == 0 && open)
-		r = send_range(job, open, 0, entry->size, bytes);
-	if (r == 0 && open) /* These zeros are sent with the next header. */
-		r = tar_write_padding(bytes, entry->size);
+	if (r < 0)
+		goto out;
+	r = tar_write_header(bytes, &header);
+	if (r < 0)
+		goto out;
+	r = job_send(job, bytes);
+	if (r < 0 || !open) /* Only regular files have content. */
+		goto out;
+	r = send_range(job, open, 0, entry->size, bytes);
+	if (r < 0)
+		goto out;
+	/* These zeros are sent with the next header. */
+	r = tar_write_padding(bytes, entry->size);
+out:
 	if (open)
 		client_close(&job->client, open);
 	buf_deinit(&target);
@@ -189,24 +195,36 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 	int r = client_check_tree(&job->client, folder, false);
 
 	job->type = "application/x-tar";
-	if (r == 0)
-		r = client_walk_enter(&job->client, &walk, folder);
-	if (r == 0)
-		r = archive_entry(job, folder, name, bytes);
-	while (r >= 0 && (r = client_walk_next(&job->client, &walk)) > 0) {
+	if (r < 0)
+		goto out;
+	r = client_walk_enter(&job->client, &walk, folder);
+	if (r < 0)
+		goto out;
+	r = archive_entry(job, folder, name, bytes);
+	if (r < 0)
+		goto out;
+	while ((r = client_walk_next(&job->client, &walk)) > 0) {
 		if (r == CLIENT_LEAVE)
 			continue;
 		buf_reset(&path);
 		r = buf_printf(&path, "%s/%s%c", name, (const char *)walk.path.data, 0);
-		if (r == 0)
-			r = archive_entry(job, &walk.entry, (const char *)path.data, bytes);
-		if (r == 0 && S_ISDIR(walk.entry.mode))
-			r = client_walk_enter(&job->client, &walk, &walk.entry);
+		if (r < 0)
+			goto out;
+		r = archive_entry(job, &walk.entry, (const char *)path.data, bytes);
+		if (r < 0)
+			goto out;
+		if (!S_ISDIR(walk.entry.mode))
+			continue;
+		r = client_walk_enter(&job->client, &walk, &walk.entry);
+		if (r < 0)
+			goto out;
 	}
+out:
 	client_walk_end(&job->client, &walk);
 	buf_deinit(&path);
-	if (r == 0)
-		r = tar_write_end(bytes);
+	if (r < 0)
+		return r;
+	r = tar_write_end(bytes);
 	return r < 0 ? r : job_send(job, bytes);
 }
 
@@ -217,16 +235,21 @@ static int add_headers(struct job *job, const char *name, bool is_folder)
 	struct buf value = BUF_INIT(0);
 	int r = buf_printf(&value, "%s; filename*=UTF-8''", is_folder ? "attachment" : "inline");
 
-	if (r == 0)
-		r = percent_encode(&value, name, strlen(name), "");
-	if (r == 0)
-		r = buf_printf(&value, "%s%c", is_folder ? ".tar" : "", 0);
-	if (r == 0)
-		r = headers_add(&job->headers, "Content-Disposition", (const char *)value.data);
-	if (r == 0)
-		r = headers_add(&job->headers, "Content-Security-Policy",
-				"sandbox; default-src 'none'; style-src 'unsafe-inline'; "
-				"img-src data:; media-src 'self'");
+	if (r < 0)
+		goto out;
+	r = percent_encode(&value, name, strlen(name), "");
+	if (r < 0)
+		goto out;
+	r = buf_printf(&value, "%s%c", is_folder ? ".tar" : "", 0);
+	if (r < 0)
+		goto out;
+	r = headers_add(&job->headers, "Content-Disposition", (const char *)value.data);
+	if (r < 0)
+		goto out;
+	r = headers_add(&job->headers, "Content-Security-Policy",
+			"sandbox; default-src 'none'; style-src 'unsafe-inline'; "
+			"img-src data:; media-src 'self'");
+out:
 	buf_deinit(&value);
 	return r;
 }

@@ -45,15 +45,26 @@ static int upload_file(struct job *job)
 	const int has_time = read_time(job, &mtime_ns);
 	int r = has_time < 0 ? has_time : files_read_path(job, "path", &path);
 
-	if (r == 0)
-		r = client_find_parent(&job->client, (const char *)path.data, true, &folder,
-				       &upload.name);
-	if (r == 0)
-		r = client_upload_begin(&job->client, &upload);
-	while (r == 0 && (r = job_receive(job, &bytes)) == 0 && bytes.len > 0)
+	if (r < 0)
+		goto out;
+	r = client_find_parent(&job->client, (const char *)path.data, true, &folder, &upload.name);
+	if (r < 0)
+		goto out;
+	r = client_upload_begin(&job->client, &upload);
+	if (r < 0)
+		goto out;
+	for (;;) {
+		r = job_receive(job, &bytes);
+		if (r < 0)
+			goto out;
+		if (bytes.len == 0)
+			break;
 		r = client_upload_append(&job->client, &upload, bytes.data, bytes.len);
-	if (r == 0)
-		r = client_upload_commit(&job->client, &upload, has_time ? &mtime_ns : NULL);
+		if (r < 0)
+			goto out;
+	}
+	r = client_upload_commit(&job->client, &upload, has_time ? &mtime_ns : NULL);
+out:
 	client_upload_end(&job->client, &upload);
 	buf_deinit(&bytes);
 	buf_deinit(&path);
@@ -95,15 +106,19 @@ static int rename_path(struct job *job)
 	const char *name, *to_name;
 	int r = files_read_path(job, "path", &path);
 
-	if (r == 0)
-		r = files_read_path(job, "to", &to_path);
-	if (r == 0)
-		r = client_find_parent(client, (const char *)path.data, false, &folder, &name);
-	if (r == 0)
-		r = client_find_parent(client, (const char *)to_path.data, false, &to_folder,
-				       &to_name);
-	if (r == 0)
-		r = client_rename(client, &folder, name, &to_folder, to_name);
+	if (r < 0)
+		goto out;
+	r = files_read_path(job, "to", &to_path);
+	if (r < 0)
+		goto out;
+	r = client_find_parent(client, (const char *)path.data, false, &folder, &name);
+	if (r < 0)
+		goto out;
+	r = client_find_parent(client, (const char *)to_path.data, false, &to_folder, &to_name);
+	if (r < 0)
+		goto out;
+	r = client_rename(client, &folder, name, &to_folder, to_name);
+out:
 	buf_deinit(&to_path);
 	buf_deinit(&path);
 	return r < 0 ? r : reply_durable(job);

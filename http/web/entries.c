@@ -155,20 +155,24 @@ static int reply_entries(struct job *job)
 	size_t mark;
 	int r = files_read_path(job, "path", &path);
 
-	if (r == 0)
-		r = files_read_names(job, &names);
-	if (r == 0)
-		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &folder);
+	if (r < 0)
+		goto out;
+	r = files_read_names(job, &names);
+	if (r < 0)
+		goto out;
+	r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &folder);
+	if (r < 0)
+		goto out;
 	mark = client_mark(&job->client);
 	buf_each_text (name, &names) {
-		if (r == 0)
-			r = add_entry(job, &folder, name, list, &tops);
+		r = add_entry(job, &folder, name, list, &tops);
 		client_release(&job->client, mark);
+		if (r < 0)
+			goto out;
 	}
-	if (r == 0) {
-		files_set_copies(job, &tops.pins, tops.objects);
-		r = job_reply_value(job, json_pack("{sO}", "entries", list));
-	}
+	files_set_copies(job, &tops.pins, tops.objects);
+	r = job_reply_value(job, json_pack("{sO}", "entries", list));
+out:
 	json_decref(list);
 	json_decref(tops.objects);
 	buf_deinit(&tops.pins);
@@ -193,28 +197,37 @@ static int reply_list(struct job *job)
 	json_t *object = NULL;
 	int r = files_read_path(job, "path", &path);
 
-	if (r == 0)
-		r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
-	if (r == 0 && entry.node == CONTENT_ROOT) {
-		r = cluster_complete(job->cluster, &job->client.error);
-		job->status = r < 0 ? 503 : 0;
-	}
-	if (r == 0 && S_ISDIR(entry.mode))
-		r = client_list(&job->client, &entry, &names);
 	if (r < 0)
 		goto out;
+	r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &entry);
+	if (r < 0)
+		goto out;
+	if (entry.node == CONTENT_ROOT) {
+		r = cluster_complete(job->cluster, &job->client.error);
+		job->status = r < 0 ? 503 : 0;
+		if (r < 0)
+			goto out;
+	}
+	if (S_ISDIR(entry.mode)) {
+		r = client_list(&job->client, &entry, &names);
+		if (r < 0)
+			goto out;
+	}
 	name = basename((const char *)path.data);
 	object = files_describe(job, &entry);
 	if (json_object_set_new(object, "name", files_escape(name)) < 0 ||
 	    (S_ISDIR(entry.mode) &&
-	     json_object_set_new(object, "names", files_escape_all(&names)) < 0))
+	     json_object_set_new(object, "names", files_escape_all(&names)) < 0)) {
 		r = -ENOMEM;
-	if (r == 0 && *name && name == (const char *)path.data)
-		r = describe_top(job, name, &entry, object, &tops);
-	if (r == 0) {
-		files_set_copies(job, &tops.pins, tops.objects);
-		r = job_reply_value(job, json_incref(object));
+		goto out;
 	}
+	if (*name && name == (const char *)path.data) {
+		r = describe_top(job, name, &entry, object, &tops);
+		if (r < 0)
+			goto out;
+	}
+	files_set_copies(job, &tops.pins, tops.objects);
+	r = job_reply_value(job, json_incref(object));
 out:
 	json_decref(object);
 	json_decref(tops.objects);

@@ -132,22 +132,29 @@ static int reply_history(struct job *job)
 {
 	struct history history = { .states = json_array() };
 	struct buf text = BUF_INIT(0);
-	int r = files_read_path(job, "path", &text);
-	const char *path = r == 0 ? (const char *)text.data : "";
-	const size_t top_len = strcspn(path, "/");
 	char top[NAME_MAX + 1];
+	const char *path;
+	size_t top_len;
+	int r = files_read_path(job, "path", &text);
 
-	snprintf(top, sizeof(top), "%.*s", (int)top_len, path);
-	if (r == 0 && !*path)
+	if (r < 0)
+		goto out;
+	path = (const char *)text.data;
+	if (!*path) {
 		r = err_set(&job->client.error, -EINVAL,
 			    "Each folder in files/ has a history of its own. Name one of them.");
-	if (r == 0)
-		r = add_present(job, &history, path, top);
-	if (r == 0)
-		r = add_versions(job, &history, top, path + top_len);
-	if (r >= 0)
-		r = job_reply_value(job,
-				    json_pack("{sO,sb}", "versions", history.states, "more", r));
+		goto out;
+	}
+	top_len = strcspn(path, "/");
+	snprintf(top, sizeof(top), "%.*s", (int)top_len, path);
+	r = add_present(job, &history, path, top);
+	if (r < 0)
+		goto out;
+	r = add_versions(job, &history, top, path + top_len);
+	if (r < 0)
+		goto out;
+	r = job_reply_value(job, json_pack("{sO,sb}", "versions", history.states, "more", r));
+out:
 	json_decref(history.states);
 	buf_deinit(&text);
 	return r;

@@ -293,36 +293,38 @@ static int examine(struct latest *x, const char *line, size_t n, uint64_t end)
 
 /* Examines the last lines that are left. 1: there are more; 0: the reply is complete, or the rest
  * was deleted meanwhile. */
-static int read_piece(struct latest *x)
+static int read_piece(struct latest *latest)
 {
-	uint64_t from = x->end - x->start > x->piece ? x->end - x->piece : x->start;
-	size_t n = (size_t)(x->end - from);
+	uint64_t from = latest->end - latest->start > latest->piece ? latest->end - latest->piece
+								    : latest->start;
+	size_t n = (size_t)(latest->end - from);
 	const char *first, *end, *newline;
-	int r = buf_reserve(&x->text, n);
+	int r = buf_reserve(&latest->text, n);
 
 	if (r < 0)
 		return r;
-	first = (const char *)x->text.data;
+	first = (const char *)latest->text.data;
 	end = first + n;
-	if (journal_read(cluster_audit(x->rq->cluster), x->audit, from - x->audit, x->text.data,
-			 n) != (ssize_t)n)
+	if (journal_read(cluster_audit(latest->rq->cluster), latest->audit, from - latest->audit,
+			 latest->text.data, n) != (ssize_t)n)
 		return 0;
-	if (from > x->start) {
+	if (from > latest->start) {
 		newline = memchr(first, '\n', n);
 		first = newline ? newline + 1 : end;
 	}
-	x->piece = first == end ? 2 * x->piece : PIECE_BYTES;
-	while (r == 0 && first < end) {
+	latest->piece = first == end ? 2 * latest->piece : PIECE_BYTES;
+	while (first < end) {
 		const char *line;
 
 		newline = memrchr(first, '\n', (size_t)(end - 1 - first));
 		line = newline ? newline + 1 : first;
-		r = examine(x, line, (size_t)(end - 1 - line), x->end);
-		if (r == 0)
-			x->end -= (uint64_t)(end - line);
+		r = examine(latest, line, (size_t)(end - 1 - line), latest->end);
+		if (r != 0)
+			return r < 0 ? r : 0;
+		latest->end -= (uint64_t)(end - line);
 		end = line;
 	}
-	return r != 0 ? (r < 0 ? r : 0) : x->end > x->start;
+	return latest->end > latest->start;
 }
 
 /* The items of a change that is too large for one transaction, as a struct cluster_source. */

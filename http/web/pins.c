@@ -85,12 +85,13 @@ struct listing {
 
 /* ---- status ---- */
 
-/* Returns the index in urgency. @x->pin is the value of @row. */
-static int status_of(struct listing *x, const struct pin_row *row, char reason[CLUSTER_REASON_MAX])
+/* Returns the index in urgency. @listing->pin is the value of @row. */
+static int status_of(struct listing *listing, const struct pin_row *row,
+		     char reason[CLUSTER_REASON_MAX])
 {
 	uint32_t holders;
-	int r = cluster_holders(x->rq->cluster, x->t, row, &x->pin, x->view->unfinished, &holders,
-				reason);
+	int r = cluster_holders(listing->rq->cluster, listing->t, row, &listing->pin,
+				listing->view->unfinished, &holders, reason);
 
 	if (r < 0)
 		return r;
@@ -103,53 +104,59 @@ static int status_of(struct listing *x, const struct pin_row *row, char reason[C
 	return r;
 }
 
-static int find_copies(struct listing *x, const struct pin_row *row, struct cluster_copies *ret)
+static int find_copies(struct listing *listing, const struct pin_row *row,
+		       struct cluster_copies *ret)
 {
 	*ret = (struct cluster_copies){ 0 };
-	if (!x->view->unfinished)
+	if (!listing->view->unfinished)
 		return 0; /* no member has replied yet */
-	return cluster_copies(x->rq->cluster, x->t, row, &x->pin, x->view->unfinished, ret);
+	return cluster_copies(listing->rq->cluster, listing->t, row, &listing->pin,
+			      listing->view->unfinished, ret);
 }
 
 /* ---- order ---- */
 
 static int compare(const void *a, const void *b, void *arg)
 {
-	const struct found *l = a, *r = b;
-	const struct listing *x = arg;
-	int newer = l->time != r->time ? (l->time < r->time) - (l->time > r->time)
-				       : (l->serial < r->serial) - (l->serial > r->serial);
-	int c = -newer;
+	const struct found *left = a, *right = b;
+	const struct listing *listing = arg;
+	int newer = left->time != right->time
+			? (left->time < right->time) - (left->time > right->time)
+			: (left->serial < right->serial) - (left->serial > right->serial);
+	int order = -newer;
 
-	if (x->order == BY_NAME && !*l->name != !*r->name)
-		return *l->name ? -1 : 1; /* pins without a name are always last */
-	if (x->order == BY_NAME)
-		c = strverscmp(l->name, r->name);
-	else if (x->order == BY_STATUS)
-		c = l->urgency - r->urgency;
-	return c == 0 ? newer : x->reverse ? -c : c;
+	if (listing->order == BY_NAME && !*left->name != !*right->name)
+		return *left->name ? -1 : 1; /* pins without a name are always last */
+	if (listing->order == BY_NAME)
+		order = strverscmp(left->name, right->name);
+	else if (listing->order == BY_STATUS)
+		order = left->urgency - right->urgency;
+	if (order == 0)
+		return newer;
+	return listing->reverse ? -order : order;
 }
 
 /* Sorts the rows, and keeps those up to the limit. */
-static void sort(struct listing *x)
+static void sort(struct listing *listing)
 {
-	qsort_r(x->rows, x->n, sizeof(*x->rows), compare, x);
-	while (x->n > x->limit)
-		free(x->rows[--x->n].name);
-	x->n_sorted = x->n;
+	qsort_r(listing->rows, listing->n, sizeof(*listing->rows), compare, listing);
+	while (listing->n > listing->limit)
+		free(listing->rows[--listing->n].name);
+	listing->n_sorted = listing->n;
 }
 
-static int keep(struct listing *x, struct found *row)
+static int keep(struct listing *listing, struct found *row)
 {
-	x->matches++;
-	x->by_urgency[row->urgency]++;
-	if (x->n_sorted == x->limit && compare(row, &x->rows[x->limit - 1], x) > 0)
+	listing->matches++;
+	listing->by_urgency[row->urgency]++;
+	if (listing->n_sorted == listing->limit &&
+	    compare(row, &listing->rows[listing->limit - 1], listing) > 0)
 		return 0;
 	if (row->name && !(row->name = strdup(row->name)))
 		return -ENOMEM;
-	x->rows[x->n++] = *row;
-	if (x->n == 2 * x->limit)
-		sort(x);
+	listing->rows[listing->n++] = *row;
+	if (listing->n == 2 * listing->limit)
+		sort(listing);
 	return 0;
 }
 
@@ -160,48 +167,50 @@ static int64_t time_of(const struct pin_row *row)
 	return row->timestamp ? row->timestamp : row->changed_ns / NS_PER_S;
 }
 
-static bool is_hidden(struct listing *x, const struct pin_row *row)
+static bool is_hidden(struct listing *listing, const struct pin_row *row)
 {
-	return x->hides_versions && version_info_may_be_in(row->value, row->value_len) &&
-	       pinset_decode(row, &x->pin, NULL) == 0 && version_pin_is_earlier(&x->pin);
+	return listing->hides_versions && version_info_may_be_in(row->value, row->value_len) &&
+	       pinset_decode(row, &listing->pin, NULL) == 0 &&
+	       version_pin_is_earlier(&listing->pin);
 }
 
 static int examine(void *arg, const struct pin_row *row)
 {
-	struct listing *x = arg;
+	struct listing *listing = arg;
 	struct found found = { .serial = row->serial, .time = time_of(row) };
 	struct cluster_copies copies = { 0 };
-	const bool hidden = is_hidden(x, row);
+	const bool hidden = is_hidden(listing, row);
 	int r = 1;
 
-	if (x->search.text.len > 0 || x->filter || x->too_few || x->order != BY_TIME) {
-		r = pinset_decode(row, &x->pin, NULL);
+	if (listing->search.text.len > 0 || listing->filter || listing->too_few ||
+	    listing->order != BY_TIME) {
+		r = pinset_decode(row, &listing->pin, NULL);
 		if (r < 0)
 			return r == -ENOMEM ? r : 0; /* unreadable pins are not listed */
 		r = 1;
 	}
-	if (x->search.text.len > 0 || x->order == BY_NAME) {
-		r = web_search_finds(&x->search, &x->pin);
-		found.name = x->order == BY_NAME ? (char *)x->search.name.data : NULL;
+	if (listing->search.text.len > 0 || listing->order == BY_NAME) {
+		r = web_search_finds(&listing->search, &listing->pin);
+		found.name = listing->order == BY_NAME ? (char *)listing->search.name.data : NULL;
 	}
-	if (r == 1 && (x->filter || x->order == BY_STATUS)) {
-		r = status_of(x, row, NULL);
+	if (r == 1 && (listing->filter || listing->order == BY_STATUS)) {
+		r = status_of(listing, row, NULL);
 		if (r < 0)
 			return r;
 		found.urgency = r;
-		r = !x->filter || x->filter & 1u << urgency[r];
+		r = !listing->filter || listing->filter & 1u << urgency[r];
 	}
-	if (r == 1 && (x->too_few || x->order == BY_STATUS)) {
-		r = find_copies(x, row, &copies);
+	if (r == 1 && (listing->too_few || listing->order == BY_STATUS)) {
+		r = find_copies(listing, row, &copies);
 		if (r < 0)
 			return r;
-		x->with_too_few += copies.too_few && !hidden;
-		r = !x->too_few || copies.too_few;
+		listing->with_too_few += copies.too_few && !hidden;
+		r = !listing->too_few || copies.too_few;
 	}
 	if (r != 1)
 		return r;
-	x->hidden += hidden;
-	return hidden ? 0 : keep(x, &found);
+	listing->hidden += hidden;
+	return hidden ? 0 : keep(listing, &found);
 }
 
 static void view_free(uv_handle_t *patience)
@@ -239,136 +248,180 @@ static struct view *view_of(struct http_server *server)
 
 /* ---- the reply ---- */
 
-static int write_row(struct listing *x, const struct pin_row *row)
+static int write_row(struct listing *listing, const struct pin_row *row)
 {
 	char cid[CID_TEXT_MAX + 1], time[RFC3339_LEN];
-	const char *comma = x->out.data[x->out.len - 1] == '[' ? "" : ",";
+	const char *comma = listing->out.data[listing->out.len - 1] == '[' ? "" : ",";
 	char reason[CLUSTER_REASON_MAX];
 	const struct pin_meta *replaced;
 	struct cluster_copies copies;
-	const struct pin *p = &x->pin;
+	const struct pin *pin = &listing->pin;
 	const char *status;
-	int r = pinset_decode(row, &x->pin, NULL);
+	int r = pinset_decode(row, &listing->pin, NULL);
 
 	if (r < 0)
 		return r;
-	cid_format(&p->cid, cid);
-	if (x->only_cids)
-		return json_print(&x->out, "%r%s", comma, cid);
-	r = find_copies(x, row, &copies);
-	if (r == 0)
-		r = status_of(x, row, reason);
+	cid_format(&pin->cid, cid);
+	if (listing->only_cids)
+		return json_print(&listing->out, "%r%s", comma, cid);
+	r = find_copies(listing, row, &copies);
 	if (r < 0)
 		return r;
-	status = urgency[r] != STATUS_CLUSTER_ERROR || x->known ? status_name(urgency[r]) : "";
+	r = status_of(listing, row, reason);
+	if (r < 0)
+		return r;
+	status =
+	    urgency[r] != STATUS_CLUSTER_ERROR || listing->known ? status_name(urgency[r]) : "";
 	rfc3339_format(time_of(row), time);
-	r = json_print(&x->out, "%r{\"cid\":%s,\"name\":%t,\"status\":%s,\"error\":%s,\"time\":%t,",
-		       comma, cid, p->name.p, p->name.n, status, reason, time, sizeof(time));
-	if (r == 0 && p->expire_at != PIN_TIME_UNSET) {
-		rfc3339_format(p->expire_at, time);
-		r = json_print(&x->out, "\"expire_at\":%t,", time, sizeof(time));
+	r = json_print(&listing->out,
+		       "%r{\"cid\":%s,\"name\":%t,\"status\":%s,\"error\":%s,\"time\":%t,", comma,
+		       cid, pin->name.p, pin->name.n, status, reason, time, sizeof(time));
+	if (r < 0)
+		return r;
+	if (pin->expire_at != PIN_TIME_UNSET) {
+		rfc3339_format(pin->expire_at, time);
+		r = json_print(&listing->out, "\"expire_at\":%t,", time, sizeof(time));
+		if (r < 0)
+			return r;
 	}
-	replaced = version_pin_is_earlier(p) ? pin_find_metadata(p, VERSION_REPLACED_KEY) : NULL;
-	if (r == 0 && replaced)
-		r = json_print(&x->out, "\"replaced\":%t,", replaced->value.p, replaced->value.n);
-	return r < 0 ? r
-		     : buf_printf(&x->out, "\"copies\":[%u,%u],\"too_few\":%s}", copies.present,
-				  copies.wanted, copies.too_few ? "true" : "false");
+	replaced =
+	    version_pin_is_earlier(pin) ? pin_find_metadata(pin, VERSION_REPLACED_KEY) : NULL;
+	if (replaced) {
+		r = json_print(&listing->out, "\"replaced\":%t,", replaced->value.p,
+			       replaced->value.n);
+		if (r < 0)
+			return r;
+	}
+	return buf_printf(&listing->out, "\"copies\":[%u,%u],\"too_few\":%s}", copies.present,
+			  copies.wanted, copies.too_few ? "true" : "false");
 }
 
-static int write_rows(struct listing *x)
+/* Writes the end of the reply, which follows the last row. */
+static int write_totals(struct listing *listing)
 {
-	struct pin_row row;
-	int r = 0;
+	int r = buf_printf(&listing->out, "],\"matches\":%" PRIu64 ",\"of\":%" PRIu64,
+			   listing->matches, store_info(listing->t)->pins);
 
-	for (unsigned i = 0; r == 0 && x->n_written < x->n && i < PINSET_TURN_ROWS; i++) {
-		r = pinset_row(x->t, x->rows[x->n_written++].serial, &row);
-		r = r == -ENOENT ? 0 : r < 0 ? r : write_row(x, &row);
+	if (r < 0)
+		return r;
+	if (listing->hides_versions) {
+		r = buf_printf(&listing->out, ",\"hidden\":%" PRIu64, listing->hidden);
+		if (r < 0)
+			return r;
 	}
-	if (r < 0 || x->n_written < x->n)
-		return r < 0 ? r : 1;
-	r = buf_printf(&x->out, "],\"matches\":%" PRIu64 ",\"of\":%" PRIu64, x->matches,
-		       store_info(x->t)->pins);
-	if (r == 0 && x->hides_versions)
-		r = buf_printf(&x->out, ",\"hidden\":%" PRIu64, x->hidden);
-	if (r == 0 && !x->only_cids)
-		r = buf_printf(&x->out, ",\"known\":%s", x->known ? "true" : "false");
-	if (r == 0 && x->order == BY_STATUS)
-		r = buf_printf(&x->out, ",\"too_few\":%" PRIu64, x->with_too_few);
-	for (size_t i = 0; r == 0 && x->order == BY_STATUS && i < ARRAY_LEN(urgency); i++)
-		r = buf_printf(&x->out, ",\"%s\":%" PRIu64, status_name(urgency[i]),
-			       x->by_urgency[i]);
-	return r < 0 ? r : buf_str(&x->out, "}\n");
+	if (!listing->only_cids) {
+		r = buf_printf(&listing->out, ",\"known\":%s", listing->known ? "true" : "false");
+		if (r < 0)
+			return r;
+	}
+	if (listing->order == BY_STATUS) {
+		r = buf_printf(&listing->out, ",\"too_few\":%" PRIu64, listing->with_too_few);
+		for (size_t i = 0; r == 0 && i < ARRAY_LEN(urgency); i++)
+			r = buf_printf(&listing->out, ",\"%s\":%" PRIu64, status_name(urgency[i]),
+				       listing->by_urgency[i]);
+		if (r < 0)
+			return r;
+	}
+	return buf_str(&listing->out, "}\n");
+}
+
+/* Writes the rows of one turn. Returns 1 if rows are left, and 0 if the reply is complete. */
+static int write_rows(struct listing *listing)
+{
+	for (unsigned i = 0; listing->n_written < listing->n && i < PINSET_TURN_ROWS; i++) {
+		struct pin_row row;
+		int r = pinset_row(listing->t, listing->rows[listing->n_written++].serial, &row);
+
+		if (r == -ENOENT) /* The pin was removed since the scan. */
+			continue;
+		if (r < 0)
+			return r;
+		r = write_row(listing, &row);
+		if (r < 0)
+			return r;
+	}
+	return listing->n_written < listing->n ? 1 : write_totals(listing);
+}
+
+/* Does the work of one turn. Returns 1 if another turn is needed, and 0 after the last one. */
+static int scan_and_write(struct listing *listing)
+{
+	if (!listing->scanned) {
+		int r;
+
+		if (listing->serial == 0)
+			listing->known = listing->view->next_ms > 0;
+		r = pinset_turn(listing->t, true, &listing->serial, examine, listing);
+		if (r != 0)
+			return r;
+		listing->scanned = true;
+		sort(listing);
+	}
+	return write_rows(listing);
 }
 
 static void run(struct http_request *rq)
 {
-	struct listing *x = rq->arg;
-	struct store_txn *t;
-	int r = store_read(cluster_store(rq->cluster), &t);
+	struct listing *listing = rq->arg;
+	struct store_txn *txn;
+	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r == 0) {
-		x->t = t;
-		if (!x->scanned) {
-			x->known = x->serial ? x->known : x->view->next_ms > 0;
-			r = pinset_turn(t, true, &x->serial, examine, x);
-			x->scanned = r == 0;
-			if (r == 0)
-				sort(x);
-		}
-		if (r == 0)
-			r = write_rows(x);
-		store_read_end(t);
+		listing->t = txn;
+		r = scan_and_write(listing);
+		store_read_end(txn);
 	}
 	if (r == 1) {
 		http_next_turn(rq, run);
 		return;
 	}
-	http_reply_result(rq, r, &x->out, NULL);
+	http_reply_result(rq, r, &listing->out, NULL);
 }
 
 static void listing_free(void *arg)
 {
-	struct listing *x = arg;
+	struct listing *listing = arg;
 
-	list_del(&x->link);
-	while (x->n > 0)
-		free(x->rows[--x->n].name);
-	free(x->rows);
-	pin_deinit(&x->pin);
-	web_search_deinit(&x->search);
-	buf_deinit(&x->out);
-	free(x);
+	list_del(&listing->link);
+	while (listing->n > 0)
+		free(listing->rows[--listing->n].name);
+	free(listing->rows);
+	pin_deinit(&listing->pin);
+	web_search_deinit(&listing->search);
+	buf_deinit(&listing->out);
+	free(listing);
 }
 
-static int read_query(struct listing *x)
+static int read_query(struct listing *listing)
 {
 	static const char *const orders[] = {
 		[BY_TIME] = "time", [BY_NAME] = "name", [BY_STATUS] = "status"
 	};
-	const struct http_query *q = &x->rq->query;
+	const struct http_query *q = &listing->rq->query;
 	const char *status = http_query_given(q, "status", "");
 	const char *sort = http_query_given(q, "sort", "-time");
 
-	x->only_cids = strcmp(http_query_given(q, "cids", ""), "true") == 0;
-	x->limit =
-	    x->only_cids ? web_limit(x->rq, CIDS_MAX, CIDS_MAX) : web_limit(x->rq, 100, ROWS_MAX);
-	x->hides_versions = strcmp(http_query_given(q, "versions", ""), "hide") == 0;
-	x->reverse = *sort == '-';
-	x->too_few = strcmp(status, "too_few") == 0;
-	while (x->order < ARRAY_LEN(orders) && strcmp(sort + x->reverse, orders[x->order]) != 0)
-		x->order++;
-	if (!rest_read_statuses(x->too_few ? "" : status, &x->filter) ||
-	    x->order == ARRAY_LEN(orders))
+	listing->only_cids = strcmp(http_query_given(q, "cids", ""), "true") == 0;
+	listing->limit = listing->only_cids ? web_limit(listing->rq, CIDS_MAX, CIDS_MAX)
+					    : web_limit(listing->rq, 100, ROWS_MAX);
+	listing->hides_versions = strcmp(http_query_given(q, "versions", ""), "hide") == 0;
+	listing->reverse = *sort == '-';
+	listing->too_few = strcmp(status, "too_few") == 0;
+	while (listing->order < ARRAY_LEN(orders) &&
+	       strcmp(sort + listing->reverse, orders[listing->order]) != 0)
+		listing->order++;
+	if (!rest_read_statuses(listing->too_few ? "" : status, &listing->filter) ||
+	    listing->order == ARRAY_LEN(orders))
 		return -EINVAL;
-	return web_search_read(x->rq, &x->search);
+	return web_search_read(listing->rq, &listing->search);
 }
 
 /* ---- the other members ---- */
 
-static bool shows_status(const struct listing *x)
+static bool shows_status(const struct listing *listing)
 {
-	return !x->only_cids || x->filter || x->too_few || x->order == BY_STATUS;
+	return !listing->only_cids || listing->filter || listing->too_few ||
+	       listing->order == BY_STATUS;
 }
 
 static void run_waiting(uv_timer_t *patience)
@@ -376,9 +429,9 @@ static void run_waiting(uv_timer_t *patience)
 	struct view *view = container_of(patience, struct view, patience);
 
 	uv_timer_stop(patience);
-	list_each_entry_safe (struct listing, x, &view->waiting, link) {
-		list_del(&x->link);
-		run(x->rq);
+	list_each_entry_safe (struct listing, listing, &view->waiting, link) {
+		list_del(&listing->link);
+		run(listing->rq);
 	}
 }
 
@@ -415,29 +468,30 @@ static int ask_unfinished(struct http_request *rq, struct view *view)
 
 void web_get_pins(struct http_request *rq)
 {
-	struct listing *x = http_arg_new(rq, sizeof(*x), listing_free);
+	struct listing *listing = http_arg_new(rq, sizeof(*listing), listing_free);
 	int r;
 
-	if (!x)
+	if (!listing)
 		return;
-	x->rq = rq;
-	x->view = view_of(rq->server);
-	list_init(&x->link);
-	pin_init(&x->pin);
-	r = x->view ? read_query(x) : -ENOMEM;
-	x->rows = r < 0 ? NULL : calloc(2 * x->limit, sizeof(*x->rows));
-	if (r == 0 && !x->rows)
+	listing->rq = rq;
+	listing->view = view_of(rq->server);
+	list_init(&listing->link);
+	pin_init(&listing->pin);
+	r = listing->view ? read_query(listing) : -ENOMEM;
+	listing->rows = r < 0 ? NULL : calloc(2 * listing->limit, sizeof(*listing->rows));
+	if (r == 0 && !listing->rows)
 		r = -ENOMEM;
 	if (r == 0)
-		r = buf_str(&x->out, x->only_cids ? "{\"cids\":[" : "{\"pins\":[");
-	if (r == 0 && shows_status(x) && !x->view->asked && clock_mono_ms() >= x->view->next_ms)
-		r = ask_unfinished(rq, x->view);
+		r = buf_str(&listing->out, listing->only_cids ? "{\"cids\":[" : "{\"pins\":[");
+	if (r == 0 && shows_status(listing) && !listing->view->asked &&
+	    clock_mono_ms() >= listing->view->next_ms)
+		r = ask_unfinished(rq, listing->view);
 	if (r == -EINVAL)
 		http_fail(rq, 400, "unknown status or order");
 	else if (r < 0)
 		http_fail_with(rq, r, NULL);
-	else if (shows_status(x) && uv_is_active((uv_handle_t *)&x->view->patience))
-		list_add_tail(&x->view->waiting, &x->link);
+	else if (shows_status(listing) && uv_is_active((uv_handle_t *)&listing->view->patience))
+		list_add_tail(&listing->view->waiting, &listing->link);
 	else
 		run(rq);
 }

@@ -11,7 +11,9 @@ size_t web_limit(const struct http_request *rq, size_t by_default, size_t max)
 	const char *text = http_query_given(&rq->query, "limit", NULL);
 	size_t limit = text ? strtoul(text, NULL, 10) : by_default;
 
-	return limit == 0 ? 1 : limit > max ? max : limit;
+	if (limit == 0)
+		return 1;
+	return limit > max ? max : limit;
 }
 
 int web_search_read(const struct http_request *rq, struct web_search *ret)
