@@ -8,13 +8,12 @@
 #include "types/hash.h"
 #include "util/clock.h"
 
-#define BUCKETS 4096
 #define KEPT_MS 2000           /* lifetime of an unopened revision after the last lookup */
 #define KEPT_MAX 256           /* number of unopened revisions */
 #define KEPT_BYTES (16u << 20) /* bytes of unopened revisions */
 
 struct revision_set {
-	struct list buckets[BUCKETS];
+	struct hash_table by_node;
 	struct list unopened; /* least recently used first */
 	unsigned n_unopened;
 	size_t unopened_bytes;
@@ -22,31 +21,29 @@ struct revision_set {
 
 struct revision_set *revision_set_new(void)
 {
-	struct revision_set *s = calloc(1, sizeof(*s));
+	struct revision_set *set = calloc(1, sizeof(*set));
 
-	if (!s)
+	if (!set)
 		return NULL;
-	for (size_t i = 0; i < BUCKETS; i++)
-		list_init(&s->buckets[i]);
-	list_init(&s->unopened);
-	return s;
+	list_init(&set->unopened);
+	return set;
 }
 
-static void revision_free(struct revision *r)
+static void revision_free(struct revision_set *set, struct revision *revision)
 {
-	list_del(&r->link);
-	buf_deinit(&r->text);
-	free(r);
+	hash_table_remove(&set->by_node, &revision->by_node);
+	buf_deinit(&revision->text);
+	free(revision);
 }
 
-void revision_set_free(struct revision_set *s)
+void revision_set_free(struct revision_set *set)
 {
-	if (!s)
+	if (!set)
 		return;
-	for (size_t i = 0; i < BUCKETS; i++)
-		list_each_entry_safe (struct revision, r, &s->buckets[i], link)
-			revision_free(r);
-	free(s);
+	hash_table_each (struct revision, revision, &set->by_node, by_node)
+		revision_free(set, revision);
+	hash_table_deinit(&set->by_node);
+	free(set);
 }
 
 uint64_t revision_node(uint64_t file, const void *content, size_t n)
@@ -56,64 +53,56 @@ uint64_t revision_node(uint64_t file, const void *content, size_t n)
 	return node_with_revision(file, bits ? bits : 1);
 }
 
-static struct list *bucket_of(struct revision_set *s, uint64_t node)
-{
-	return &s->buckets[(node ^ node >> NODE_SERIAL_BITS) % BUCKETS];
-}
-
 /* ---- unopened revisions ---- */
 
-static void set_unopened(struct revision_set *s, struct revision *r)
+static void set_unopened(struct revision_set *set, struct revision *revision)
 {
-	list_add_tail(&s->unopened, &r->age);
-	s->n_unopened++;
-	s->unopened_bytes += r->text.len;
+	list_add_tail(&set->unopened, &revision->age);
+	set->n_unopened++;
+	set->unopened_bytes += revision->text.len;
 }
 
-static void set_opened(struct revision_set *s, struct revision *r)
+static void set_opened(struct revision_set *set, struct revision *revision)
 {
-	assert(s->n_unopened > 0 && s->unopened_bytes >= r->text.len);
-	list_del(&r->age);
-	s->n_unopened--;
-	s->unopened_bytes -= r->text.len;
+	assert(set->n_unopened > 0 && set->unopened_bytes >= revision->text.len);
+	list_del(&revision->age);
+	set->n_unopened--;
+	set->unopened_bytes -= revision->text.len;
 }
 
-static void drop_old(struct revision_set *s, int64_t now)
+static void evict_unopened(struct revision_set *set, int64_t now)
 {
-	while (!list_empty(&s->unopened)) {
-		struct revision *r = container_of(s->unopened.next, struct revision, age);
+	while (!list_empty(&set->unopened)) {
+		struct revision *revision = container_of(set->unopened.next, struct revision, age);
 
-		if (now - r->used_ms <= KEPT_MS && s->n_unopened <= KEPT_MAX &&
-		    s->unopened_bytes <= KEPT_BYTES)
+		if (now - revision->used_ms <= KEPT_MS && set->n_unopened <= KEPT_MAX &&
+		    set->unopened_bytes <= KEPT_BYTES)
 			return;
-		set_opened(s, r);
-		revision_free(r);
+		set_opened(set, revision);
+		revision_free(set, revision);
 	}
 }
 
 /* ---- finding and adding ---- */
 
-struct revision *revision_find(struct revision_set *s, uint64_t node)
+struct revision *revision_find(struct revision_set *set, uint64_t node)
 {
-	struct list *bucket = bucket_of(s, node);
-
-	list_each_entry (struct revision, r, bucket, link) {
-		if (r->node != node)
-			continue;
-		r->used_ms = clock_mono_ms();
-		if (r->files == 0) {
-			list_del(&r->age);
-			list_add_tail(&s->unopened, &r->age);
+	/* A node ID is its own hash, so a match needs no comparison. */
+	hash_table_each_match (struct revision, revision, &set->by_node, node, by_node) {
+		revision->used_ms = clock_mono_ms();
+		if (revision->files == 0) {
+			list_del(&revision->age);
+			list_add_tail(&set->unopened, &revision->age);
 		}
-		return r;
+		return revision;
 	}
 	return NULL;
 }
 
-static bool has_text(const struct revision *r, const struct buf *text)
+static bool has_text(const struct revision *revision, const struct buf *text)
 {
-	return r->text.len == text->len &&
-	       (text->len == 0 || memcmp(r->text.data, text->data, text->len) == 0);
+	return revision->text.len == text->len &&
+	       (text->len == 0 || memcmp(revision->text.data, text->data, text->len) == 0);
 }
 
 /*
@@ -123,49 +112,49 @@ static bool has_text(const struct revision *r, const struct buf *text)
  * the same node, since a node has only 19 bits of the content's hash, and among 700 revisions a
  * collision is likely; the new text then gets the next free node.
  */
-int revision_add(struct revision_set *s, uint64_t node, struct buf *text, int64_t mtime_ns,
+int revision_add(struct revision_set *set, uint64_t node, struct buf *text, int64_t mtime_ns,
 		 struct revision **ret)
 {
-	struct revision *r = revision_find(s, node);
+	struct revision *revision = revision_find(set, node);
 
-	while (r && !has_text(r, text)) {
+	while (revision && !has_text(revision, text)) {
 		uint64_t bits = ((node >> NODE_SERIAL_BITS) + 1) & NODE_CONTENT_MASK;
 
 		node = (node & NODE_PRIVATE) | node_with_revision(node_file(node), bits ? bits : 1);
-		r = revision_find(s, node);
+		revision = revision_find(set, node);
 	}
-	if (!r) {
-		r = calloc(1, sizeof(*r));
-		if (!r)
+	if (!revision) {
+		revision = calloc(1, sizeof(*revision));
+		if (!revision)
 			return -ENOMEM;
-		r->node = node;
-		r->text = *text;
-		r->mtime_ns = r->ctime_ns = mtime_ns;
-		r->used_ms = clock_mono_ms();
+		revision->node = node;
+		revision->text = *text;
+		revision->mtime_ns = revision->ctime_ns = mtime_ns;
+		revision->used_ms = clock_mono_ms();
 		*text = (struct buf){ .max = text->max };
-		drop_old(s, r->used_ms);
-		list_add(bucket_of(s, node), &r->link);
-		set_unopened(s, r);
+		evict_unopened(set, revision->used_ms);
+		hash_table_add(&set->by_node, &revision->by_node, node);
+		set_unopened(set, revision);
 	}
-	*ret = r;
+	*ret = revision;
 	return 0;
 }
 
-struct revision *revision_ref(struct revision_set *s, struct revision *r)
+struct revision *revision_ref(struct revision_set *set, struct revision *revision)
 {
-	if (r->files++ == 0)
-		set_opened(s, r);
-	return r;
+	if (revision->files++ == 0)
+		set_opened(set, revision);
+	return revision;
 }
 
-void revision_unref(struct revision_set *s, struct revision *r)
+void revision_unref(struct revision_set *set, struct revision *revision)
 {
-	if (!r)
+	if (!revision)
 		return;
-	assert(r->files > 0);
-	if (--r->files > 0)
+	assert(revision->files > 0);
+	if (--revision->files > 0)
 		return;
-	r->used_ms = clock_mono_ms();
-	set_unopened(s, r);
-	drop_old(s, r->used_ms);
+	revision->used_ms = clock_mono_ms();
+	set_unopened(set, revision);
+	evict_unopened(set, revision->used_ms);
 }

@@ -12,12 +12,13 @@
 #pragma once
 
 #include "fs/node.h"
+#include "util/hash_table.h"
 
 struct revision_set;
 
 struct revision {
-	struct list link; /* in its hash bucket */
-	struct list age;  /* in the list of unopened revisions, least recently used first */
+	struct hash_link by_node; /* in its hash bucket */
+	struct list age;          /* in the list of unopened revisions, least recently used first */
 	uint64_t node;
 	struct buf text;
 	int64_t mtime_ns, ctime_ns;
@@ -28,16 +29,16 @@ struct revision {
 };
 
 struct revision_set *revision_set_new(void);
-void revision_set_free(struct revision_set *s);
+void revision_set_free(struct revision_set *set);
 
 /* The node for a revision of @file (a node without revision bits) with this content. */
 uint64_t revision_node(uint64_t file, const void *content, size_t n);
 /* Finds the revision of a node; NULL: its text is no longer kept. */
-struct revision *revision_find(struct revision_set *s, uint64_t node);
+struct revision *revision_find(struct revision_set *set, uint64_t node);
 /* Adds a revision and takes over the text in @text, or frees it if that revision exists; @text
  * is empty afterwards. If another text has @node already, the revision gets a different node. */
-int revision_add(struct revision_set *s, uint64_t node, struct buf *text, int64_t mtime_ns,
+int revision_add(struct revision_set *set, uint64_t node, struct buf *text, int64_t mtime_ns,
 		 struct revision **ret);
 /* To be called for each open file. */
-struct revision *revision_ref(struct revision_set *s, struct revision *r);
-void revision_unref(struct revision_set *s, struct revision *r);
+struct revision *revision_ref(struct revision_set *set, struct revision *revision);
+void revision_unref(struct revision_set *set, struct revision *revision);

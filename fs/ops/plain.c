@@ -19,114 +19,115 @@
 #define PLAIN_PINS_BYTES_MAX (1ULL << 20) /* of a file in pins/, like that of a pin */
 #define PLAIN_PINS_ALL_MAX (64ULL << 20)  /* bytes of all files in pins/ */
 #define PLAIN_DRAFTS_MAX (16ULL << 30)    /* of all others; a dump of a million pins has 500 MB */
-#define PLAIN_BUCKETS 4096
 
 struct plain_files {
 	struct list list; /* ordered by serial */
-	struct list names[PLAIN_BUCKETS], serials[PLAIN_BUCKETS];
-	struct list changing; /* those with a change */
+	struct hash_table by_name;
+	struct hash_table by_serial; /* A serial is its own hash. */
+	struct list changing;        /* those with a change */
 	uint64_t last_serial;
 	uint64_t bytes[2]; /* of drafts, and of files in pins/ */
 	unsigned in_pins;
 	char *folder;
 };
 
-static struct list *names_of(struct plain_files *all, const char *name)
+static uint64_t name_hash(const char *name)
 {
-	return &all->names[hash_short(name, strlen(name)) % PLAIN_BUCKETS];
+	return hash_short(name, strlen(name));
 }
 
 /* The folder of the file on disk. The document of a pin is in "new" until the pin is removed. */
-static struct path folder_of(const struct plain_files *all, const struct plain_file *f)
+static struct path folder_of(const struct plain_files *all, const struct plain_file *file)
 {
-	if (f->was_pin)
+	if (file->was_pin)
 		return path_in(all->folder, "new");
-	return path_in(all->folder, f->dir == FIXED_NONE ? "top" : fixed_files[f->dir].name);
+	return path_in(all->folder, file->dir == FIXED_NONE ? "top" : fixed_files[file->dir].name);
 }
 
-static struct path path_of(const struct plain_files *all, const struct plain_file *f)
+static struct path path_of(const struct plain_files *all, const struct plain_file *file)
 {
-	return path_in(folder_of(all, f).s, f->name);
+	return path_in(folder_of(all, file).s, file->name);
 }
 
 /* ---- the set of files ---- */
 
 static struct plain_file *add(struct plain_files *all, enum fixed dir, const char *name)
 {
-	struct plain_file *f = calloc(1, sizeof(*f));
+	struct plain_file *file = calloc(1, sizeof(*file));
 
-	if (!f)
+	if (!file)
 		return NULL;
-	f->dir = dir;
-	f->uid = getuid();
-	f->serial = ++all->last_serial;
-	f->mtime_ns = clock_now_ns();
-	snprintf(f->name, sizeof(f->name), "%s", name);
-	list_init(&f->changing);
-	list_add(names_of(all, name), &f->by_name);
-	list_add(&all->serials[f->serial % PLAIN_BUCKETS], &f->by_serial);
-	list_add_tail(&all->list, &f->link);
+	file->dir = dir;
+	file->uid = getuid();
+	file->serial = ++all->last_serial;
+	file->mtime_ns = clock_now_ns();
+	snprintf(file->name, sizeof(file->name), "%s", name);
+	list_init(&file->changing);
+	hash_table_add(&all->by_name, &file->by_name, name_hash(name));
+	hash_table_add(&all->by_serial, &file->by_serial, file->serial);
+	list_add_tail(&all->list, &file->link);
 	all->in_pins += dir == FIXED_PINS;
-	return f;
+	return file;
 }
 
-static void file_free(struct plain_files *all, struct plain_file *f)
+static void file_free(struct plain_files *all, struct plain_file *file)
 {
-	list_del(&f->link);
-	list_del(&f->by_name);
-	list_del(&f->by_serial);
-	list_del(&f->changing);
-	all->in_pins -= f->dir == FIXED_PINS;
-	all->bytes[f->dir == FIXED_PINS] -= f->size;
-	handle_unref(f->change);
-	free(f);
+	list_del(&file->link);
+	hash_table_remove(&all->by_name, &file->by_name);
+	hash_table_remove(&all->by_serial, &file->by_serial);
+	list_del(&file->changing);
+	all->in_pins -= file->dir == FIXED_PINS;
+	all->bytes[file->dir == FIXED_PINS] -= file->size;
+	handle_unref(file->change);
+	free(file);
 }
 
 /* Its name leads to another file now, or to none. */
-static void lose_name(struct plain_files *all, struct plain_file *f)
+static void mark_removed(struct plain_files *all, struct plain_file *file)
 {
-	f->removed = true;
-	if (f->open == 0)
-		file_free(all, f);
+	file->removed = true;
+	if (file->open == 0)
+		file_free(all, file);
 }
 
-void plain_remove(struct fs *fs, struct plain_file *f)
+void plain_remove(struct fs *fs, struct plain_file *file)
 {
-	unlink(path_of(fs->plain_files, f).s);
-	lose_name(fs->plain_files, f);
+	unlink(path_of(fs->plain_files, file).s);
+	mark_removed(fs->plain_files, file);
 }
 
 struct plain_file *plain_find(struct fs *fs, enum fixed dir, const char *name)
 {
-	list_each_entry (struct plain_file, f, names_of(fs->plain_files, name), by_name)
-		if (!f->removed && !f->was_pin && f->dir == dir && strcmp(f->name, name) == 0)
-			return f;
+	hash_table_each_match (struct plain_file, file, &fs->plain_files->by_name, name_hash(name),
+			       by_name)
+		if (!file->removed && !file->was_pin && file->dir == dir &&
+		    strcmp(file->name, name) == 0)
+			return file;
 	return NULL;
 }
 
 struct plain_file *plain_by_serial(struct fs *fs, uint64_t serial)
 {
-	list_each_entry (struct plain_file, f, &fs->plain_files->serials[serial % PLAIN_BUCKETS],
-			 by_serial)
-		if (f->serial == serial)
-			return f;
+	hash_table_each_match (struct plain_file, file, &fs->plain_files->by_serial, serial,
+			       by_serial)
+		return file;
 	return NULL;
 }
 
-int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *l,
+int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *listing,
 	       struct node_entry *ret)
 {
-	uint64_t after = l->cookie > first ? l->cookie - first : 0;
+	uint64_t after = listing->cookie > first ? listing->cookie - first : 0;
 	struct plain_file *last = plain_by_serial(fs, after);
 	struct list *head = &fs->plain_files->list, *it = last ? last->link.next : head->next;
 
 	for (; it != head; it = it->next) {
-		const struct plain_file *f = container_of(it, struct plain_file, link);
+		const struct plain_file *file = container_of(it, struct plain_file, link);
 
-		if (f->serial <= after || f->dir != dir || f->removed || f->was_pin)
+		if (file->serial <= after || file->dir != dir || file->removed || file->was_pin)
 			continue;
-		plain_entry(fs, f, ret);
-		ret->cookie = first + f->serial;
+		plain_entry(fs, file, ret);
+		ret->cookie = first + file->serial;
 		return 0;
 	}
 	return -ENOENT;
@@ -160,19 +161,19 @@ static void keep_document(struct plain_files *all, int dir, const char *name)
 
 static void find_file(struct plain_files *all, int dir, const char *name)
 {
-	struct plain_file *f;
+	struct plain_file *file;
 	struct stat st;
 
 	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 	    !(S_ISREG(st.st_mode) || S_ISLNK(st.st_mode)))
 		return;
-	f = add(all, FIXED_PINS, name);
-	if (!f)
+	file = add(all, FIXED_PINS, name);
+	if (!file)
 		return;
-	f->is_link = S_ISLNK(st.st_mode);
-	f->size = (uint64_t)st.st_size;
-	f->mtime_ns = clock_ns_of(st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
-	all->bytes[f->dir == FIXED_PINS] += f->size;
+	file->is_link = S_ISLNK(st.st_mode);
+	file->size = (uint64_t)st.st_size;
+	file->mtime_ns = clock_ns_of(st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+	all->bytes[file->dir == FIXED_PINS] += file->size;
 }
 
 struct plain_files *plain_files_new(const char *data_folder)
@@ -183,10 +184,6 @@ struct plain_files *plain_files_new(const char *data_folder)
 		return NULL;
 	list_init(&all->list);
 	list_init(&all->changing);
-	for (size_t i = 0; i < PLAIN_BUCKETS; i++) {
-		list_init(&all->names[i]);
-		list_init(&all->serials[i]);
-	}
 	all->folder = path_join(data_folder, "other-files");
 	if (!all->folder) {
 		free(all);
@@ -203,55 +200,58 @@ void plain_files_free(struct plain_files *all)
 {
 	if (!all)
 		return;
-	list_each_entry_safe (struct plain_file, f, &all->list, link)
-		file_free(all, f);
+	list_each_entry_safe (struct plain_file, file, &all->list, link)
+		file_free(all, file);
+	hash_table_deinit(&all->by_name);
+	hash_table_deinit(&all->by_serial);
 	free(all->folder);
 	free(all);
 }
 
 /* ---- pins become files, and files become pins ---- */
 
-void plain_changes(struct fs *fs, struct plain_file *f, struct handle *h)
+void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle)
 {
-	handle_unref(f->change);
-	f->change = handle_ref(h);
-	list_del(&f->changing);
-	list_add_tail(&fs->plain_files->changing, &f->changing);
+	handle_unref(file->change);
+	file->change = handle_ref(handle);
+	list_del(&file->changing);
+	list_add_tail(&fs->plain_files->changing, &file->changing);
 }
 
 /* The pin has been removed. False: the next request tries again, or the next start. */
-static bool appear(struct fs *fs, struct plain_file *f)
+static bool publish_document(struct fs *fs, struct plain_file *file)
 {
 	struct plain_files *all = fs->plain_files;
-	struct plain_file *old = plain_find(fs, f->dir, f->name);
-	struct path from = path_of(all, f);
+	struct plain_file *old = plain_find(fs, file->dir, file->name);
+	struct path from = path_of(all, file);
 
-	f->was_pin = false;
-	if (rename(from.s, path_of(all, f).s) < 0) {
-		f->was_pin = true;
+	file->was_pin = false;
+	if (rename(from.s, path_of(all, file).s) < 0) {
+		file->was_pin = true;
 		return false;
 	}
 	if (old)
-		lose_name(all, old);
-	list_del(&f->changing);
-	list_init(&f->changing);
-	handle_unref(f->change);
-	f->change = NULL;
+		mark_removed(all, old);
+	list_del(&file->changing);
+	list_init(&file->changing);
+	handle_unref(file->change);
+	file->change = NULL;
 	return true;
 }
 
 /* Whether the list has changed. */
-static bool settle(struct fs *fs, struct plain_file *f)
+static bool finish_change(struct fs *fs, struct plain_file *file)
 {
-	int failed = atomic_load(&f->change->failed);
-	bool committed = atomic_load(&f->change->committed);
+	int failed = atomic_load(&file->change->failed);
+	bool committed = atomic_load(&file->change->committed);
 
 	/* After a timeout, the change may still be made. */
-	if (f->removed || (!committed && (!f->was_pin || failed == 0 || failed == -ETIMEDOUT)))
+	if (file->removed ||
+	    (!committed && (!file->was_pin || failed == 0 || failed == -ETIMEDOUT)))
 		return false;
-	if (committed && f->was_pin)
-		return appear(fs, f);
-	plain_remove(fs, f);
+	if (committed && file->was_pin)
+		return publish_document(fs, file);
+	plain_remove(fs, file);
 	return true;
 }
 
@@ -261,8 +261,8 @@ void plain_settle(struct fs *fs)
 
 	while (again) {
 		again = false;
-		list_each_entry (struct plain_file, f, &fs->plain_files->changing, changing)
-			if (settle(fs, f)) {
+		list_each_entry (struct plain_file, file, &fs->plain_files->changing, changing)
+			if (finish_change(fs, file)) {
 				again = true;
 				break;
 			}
@@ -271,86 +271,86 @@ void plain_settle(struct fs *fs)
 
 /* ---- changes of files ---- */
 
-static int disk_error(struct call *c, int r)
+static int disk_error(struct call *call, int r)
 {
-	return call_refuse(c, r, "cannot write to the data folder of this peer");
+	return call_refuse(call, r, "cannot write to the data folder of this peer");
 }
 
 /* Adds a file to the set. */
-static int begin(struct call *c, enum fixed dir, const char *name, bool was_pin,
-		 struct plain_file **ret)
+static int add_for_caller(struct call *call, enum fixed dir, const char *name, bool was_pin,
+			  struct plain_file **ret)
 {
-	struct plain_files *all = c->fs->plain_files;
+	struct plain_files *all = call->fs->plain_files;
 	struct err e = { 0 };
-	struct plain_file *f;
+	struct plain_file *file;
 	int r;
 
 	if (dir == FIXED_PINS && all->in_pins >= PLAIN_MAX)
-		return call_refuse(c, -ENOSPC,
+		return call_refuse(call, -ENOSPC,
 				   "pins/ has %d files that are no pins, which is the limit",
 				   PLAIN_MAX);
-	f = add(all, dir, name);
-	if (!f)
+	file = add(all, dir, name);
+	if (!file)
 		return -ENOMEM;
-	f->was_pin = was_pin;
-	f->uid = fuse_req_ctx(c->req)->uid;
-	r = path_mkdirs(folder_of(all, f).s, 0700, &e);
+	file->was_pin = was_pin;
+	file->uid = fuse_req_ctx(call->req)->uid;
+	r = path_mkdirs(folder_of(all, file).s, 0700, &e);
 	if (r == 0 && was_pin)
 		r = path_mkdirs(path_in(all->folder, "pins").s, 0700, &e);
 	if (r < 0) {
-		file_free(all, f);
-		return call_refuse(c, r, "%s", e.msg);
+		file_free(all, file);
+		return call_refuse(call, r, "%s", e.msg);
 	}
-	*ret = f;
+	*ret = file;
 	return 0;
 }
 
-static int set_size(struct call *c, struct plain_file *f, int fd, uint64_t size)
+static int set_size(struct call *call, struct plain_file *file, int fd, uint64_t size)
 {
-	bool in_pins = f->dir == FIXED_PINS;
-	uint64_t *all = &c->fs->plain_files->bytes[in_pins];
+	bool in_pins = file->dir == FIXED_PINS;
+	uint64_t *all = &call->fs->plain_files->bytes[in_pins];
 
 	if (in_pins && size > PLAIN_PINS_BYTES_MAX)
-		return call_refuse(c, -EFBIG,
+		return call_refuse(call, -EFBIG,
 				   "the file is too large: the limit in pins/ is 1 MiB. To store "
 				   "files in the cluster, copy them to files/");
-	if (size > f->size &&
-	    *all + size - f->size > (in_pins ? PLAIN_PINS_ALL_MAX : PLAIN_DRAFTS_MAX))
-		return call_refuse(c, -ENOSPC,
+	if (size > file->size &&
+	    *all + size - file->size > (in_pins ? PLAIN_PINS_ALL_MAX : PLAIN_DRAFTS_MAX))
+		return call_refuse(call, -ENOSPC,
 				   in_pins
 				       ? "the files in pins/ that are no pins have 64 MiB, "
 					 "which is the limit: remove some"
 				       : "the temporary files for imports have 16 GiB, which is "
 					 "the limit: remove some");
 	if (ftruncate(fd, (off_t)size) < 0)
-		return disk_error(c, -errno);
-	*all += size - f->size;
-	f->size = size;
-	f->mtime_ns = clock_now_ns();
+		return disk_error(call, -errno);
+	*all += size - file->size;
+	file->size = size;
+	file->mtime_ns = clock_now_ns();
 	return 0;
 }
 
-static int write_file(struct call *c, struct plain_file *f, int fd, const void *p, size_t n,
+static int write_file(struct call *call, struct plain_file *file, int fd, const void *p, size_t n,
 		      uint64_t off)
 {
-	int r = off + n > f->size ? set_size(c, f, fd, off + n) : 0;
+	int r = off + n > file->size ? set_size(call, file, fd, off + n) : 0;
 	ssize_t w = r == 0 ? pwrite(fd, p, n, (off_t)off) : 0;
 
 	if (r < 0)
 		return r;
 	if (w != (ssize_t)n)
-		return disk_error(c, w < 0 ? -errno : -ENOSPC);
-	f->mtime_ns = clock_now_ns();
+		return disk_error(call, w < 0 ? -errno : -ENOSPC);
+	file->mtime_ns = clock_now_ns();
 	return 0;
 }
 
-static int sync_file(struct call *c, const struct plain_file *f, int fd)
+static int sync_file(struct call *call, const struct plain_file *file, int fd)
 {
 	int r = fsync(fd) < 0 ? -errno : 0;
 
-	if (r == 0 && !f->removed)
-		r = path_fsync_parent(path_of(c->fs->plain_files, f).s);
-	return r < 0 ? disk_error(c, r) : 0;
+	if (r == 0 && !file->removed)
+		r = path_fsync_parent(path_of(call->fs->plain_files, file).s);
+	return r < 0 ? disk_error(call, r) : 0;
 }
 
 int plain_sync(struct fs *fs)
@@ -360,249 +360,253 @@ int plain_sync(struct fs *fs)
 	return r == -ENOENT ? 0 : r;
 }
 
-int plain_open(struct call *c, struct plain_file *f)
+int plain_open(struct call *call, struct plain_file *file)
 {
-	int fd =
-	    f->removed ? -ESTALE : path_open_own(path_of(c->fs->plain_files, f).s, O_RDWR, 0, NULL);
+	int fd = file->removed
+		     ? -ESTALE
+		     : path_open_own(path_of(call->fs->plain_files, file).s, O_RDWR, 0, NULL);
 
 	if (fd < 0)
-		return call_refuse(c, fd, "cannot open the file in the data folder of this peer");
-	f->open++;
+		return call_refuse(call, fd,
+				   "cannot open the file in the data folder of this peer");
+	file->open++;
 	return fd;
 }
 
-void plain_close(struct fs *fs, struct plain_file *f, int fd)
+void plain_close(struct fs *fs, struct plain_file *file, int fd)
 {
 	close(fd);
-	f->open--;
-	if (f->removed && f->open == 0)
-		file_free(fs->plain_files, f);
+	file->open--;
+	if (file->removed && file->open == 0)
+		file_free(fs->plain_files, file);
 }
 
-int plain_load(struct call *c, struct plain_file *f, struct buf *out)
+int plain_load(struct call *call, struct plain_file *file, struct buf *out)
 {
-	int r = buf_reserve(out, f->size), fd = r == 0 ? plain_open(c, f) : r;
+	int r = buf_reserve(out, file->size), fd = r == 0 ? plain_open(call, file) : r;
 
 	if (fd < 0)
 		return fd;
-	r = path_read_at(fd, out->data, f->size, 0);
-	out->len = f->size;
-	plain_close(c->fs, f, fd);
-	return r < 0 ? call_refuse(c, r, "cannot read the file in the data folder of this peer")
+	r = path_read_at(fd, out->data, file->size, 0);
+	out->len = file->size;
+	plain_close(call->fs, file, fd);
+	return r < 0 ? call_refuse(call, r, "cannot read the file in the data folder of this peer")
 		     : 0;
 }
 
-int plain_rename(struct call *c, struct plain_file *f, const char *name)
+int plain_rename(struct call *call, struct plain_file *file, const char *name)
 {
-	struct plain_files *all = c->fs->plain_files;
-	struct plain_file *old = plain_find(c->fs, f->dir, name);
+	struct plain_files *all = call->fs->plain_files;
+	struct plain_file *old = plain_find(call->fs, file->dir, name);
 
-	if (old == f)
+	if (old == file)
 		return 0;
-	if (rename(path_of(all, f).s, path_in(folder_of(all, f).s, name).s) < 0)
-		return disk_error(c, -errno);
+	if (rename(path_of(all, file).s, path_in(folder_of(all, file).s, name).s) < 0)
+		return disk_error(call, -errno);
 	if (old)
-		lose_name(all, old);
-	list_del(&f->by_name);
-	snprintf(f->name, sizeof(f->name), "%s", name);
-	list_add(names_of(all, name), &f->by_name);
+		mark_removed(all, old);
+	hash_table_remove(&all->by_name, &file->by_name);
+	snprintf(file->name, sizeof(file->name), "%s", name);
+	hash_table_add(&all->by_name, &file->by_name, name_hash(name));
 	return 0;
 }
 
 /* ---- new files ---- */
 
 /* Opens it. */
-static int make(struct call *c, enum fixed dir, const char *name, bool was_pin,
-		struct plain_file **ret)
+static int create_and_open(struct call *call, enum fixed dir, const char *name, bool was_pin,
+			   struct plain_file **ret)
 {
-	const struct store_info *info = dir == FIXED_PINS ? NULL : call_info(c);
-	int fd, r = begin(c, dir, name, was_pin, ret);
+	const struct store_info *info = dir == FIXED_PINS ? NULL : call_info(call);
+	int fd, r = add_for_caller(call, dir, name, was_pin, ret);
 
 	if (r < 0)
 		return r;
-	fd = path_open_new(path_of(c->fs->plain_files, *ret).s, O_RDWR, 0600);
+	fd = path_open_new(path_of(call->fs->plain_files, *ret).s, O_RDWR, 0600);
 	if (fd < 0) {
-		file_free(c->fs->plain_files, *ret);
-		return disk_error(c, fd);
+		file_free(call->fs->plain_files, *ret);
+		return disk_error(call, fd);
 	}
 	(*ret)->base = info ? info->next_serial : 0;
 	(*ret)->open = 1;
 	return fd;
 }
 
-int plain_create(struct call *c, enum fixed dir, const char *name, struct handle *h,
+int plain_create(struct call *call, enum fixed dir, const char *name, struct handle *handle,
 		 struct node_entry *ret)
 {
-	struct plain_file *old = plain_find(c->fs, dir, name), *f;
-	int fd = make(c, dir, name, false, &f);
+	struct plain_file *old = plain_find(call->fs, dir, name), *file;
+	int fd = create_and_open(call, dir, name, false, &file);
 
 	if (fd < 0)
 		return fd;
 	if (old)
-		lose_name(c->fs->plain_files, old);
-	h->ino = node_id(KIND_PLAIN, f->serial);
-	h->fd = fd;
-	plain_entry(c->fs, f, ret);
+		mark_removed(call->fs->plain_files, old);
+	handle->ino = node_id(KIND_PLAIN, file->serial);
+	handle->fd = fd;
+	plain_entry(call->fs, file, ret);
 	return 0;
 }
 
-int plain_store_pin(struct call *c, const char *name, const struct buf *text,
+int plain_store_pin(struct call *call, const char *name, const struct buf *text,
 		    struct plain_file **ret)
 {
-	int r, fd = make(c, FIXED_PINS, name, true, ret);
+	int r, fd = create_and_open(call, FIXED_PINS, name, true, ret);
 
 	if (fd < 0)
 		return fd;
-	r = write_file(c, *ret, fd, text->data, text->len, 0);
+	r = write_file(call, *ret, fd, text->data, text->len, 0);
 	if (r == 0)
-		r = sync_file(c, *ret, fd);
-	plain_close(c->fs, *ret, fd);
+		r = sync_file(call, *ret, fd);
+	plain_close(call->fs, *ret, fd);
 	if (r < 0)
-		plain_remove(c->fs, *ret);
+		plain_remove(call->fs, *ret);
 	return r;
 }
 
-int plain_link(struct call *c, enum fixed dir, const char *name, const char *target,
+int plain_link(struct call *call, enum fixed dir, const char *name, const char *target,
 	       struct node_entry *ret)
 {
-	struct plain_files *all = c->fs->plain_files;
-	struct plain_file *f;
-	int r = begin(c, dir, name, false, &f);
+	struct plain_files *all = call->fs->plain_files;
+	struct plain_file *file;
+	int r = add_for_caller(call, dir, name, false, &file);
 
 	if (r < 0)
 		return r;
-	if (symlink(target, path_of(all, f).s) < 0) {
+	if (symlink(target, path_of(all, file).s) < 0) {
 		r = -errno;
-		file_free(all, f);
-		return disk_error(c, r);
+		file_free(all, file);
+		return disk_error(call, r);
 	}
-	f->is_link = true;
-	f->size = strlen(target);
-	all->bytes[f->dir == FIXED_PINS] += f->size;
-	plain_entry(c->fs, f, ret);
+	file->is_link = true;
+	file->size = strlen(target);
+	all->bytes[file->dir == FIXED_PINS] += file->size;
+	plain_entry(call->fs, file, ret);
 	return 0;
 }
 
 /* ---- functions of the file ---- */
 
-static void plain_stat(struct fs *fs, const struct plain_file *f, struct stat *st)
+static void plain_stat(struct fs *fs, const struct plain_file *file, struct stat *st)
 {
-	node_stat(fs, node_id(KIND_PLAIN, f->serial), f->is_link ? CLASS_LINK : CLASS_WRITABLE,
-		  f->size, f->mtime_ns, st);
-	st->st_uid = f->uid;
+	node_stat(fs, node_id(KIND_PLAIN, file->serial),
+		  file->is_link ? CLASS_LINK : CLASS_WRITABLE, file->size, file->mtime_ns, st);
+	st->st_uid = file->uid;
 }
 
-void plain_entry(struct fs *fs, const struct plain_file *f, struct node_entry *ret)
+void plain_entry(struct fs *fs, const struct plain_file *file, struct node_entry *ret)
 {
-	node_entry_set(ret, f->name, f->serial, 0);
-	plain_stat(fs, f, &ret->st);
+	node_entry_set(ret, file->name, file->serial, 0);
+	plain_stat(fs, file, &ret->st);
 }
 
-static int attr_plain(struct call *c, uint64_t ino, struct stat *st)
+static int attr_plain(struct call *call, uint64_t ino, struct stat *st)
 {
-	const struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
+	const struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
 
-	if (!f)
+	if (!file)
 		return -ESTALE;
-	plain_stat(c->fs, f, st);
+	plain_stat(call->fs, file, st);
 	return 0;
 }
 
-static void path_plain(struct call *c, uint64_t ino)
+static void path_plain(struct call *call, uint64_t ino)
 {
-	const struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
+	const struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
 
-	if (f)
-		call_set_path(c, fixed_id(f->dir), f->name);
+	if (file)
+		call_set_path(call, fixed_id(file->dir), file->name);
 }
 
-static int open_plain(struct call *c, uint64_t ino, struct handle *h)
+static int open_plain(struct call *call, uint64_t ino, struct handle *handle)
 {
-	struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
-	int fd = f ? plain_open(c, f) : -ESTALE;
+	struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
+	int fd = file ? plain_open(call, file) : -ESTALE;
 
 	if (fd < 0)
 		return fd;
-	h->fd = fd;
-	return h->flags & O_TRUNC ? set_size(c, f, fd, 0) : 0;
+	handle->fd = fd;
+	return handle->flags & O_TRUNC ? set_size(call, file, fd, 0) : 0;
 }
 
-static int write_plain(struct call *c, struct handle *h, const void *p, size_t n, uint64_t off)
+static int write_plain(struct call *call, struct handle *handle, const void *p, size_t n,
+		       uint64_t off)
 {
-	struct plain_file *f = plain_by_serial(c->fs, node_serial(h->ino));
+	struct plain_file *file = plain_by_serial(call->fs, node_serial(handle->ino));
 
-	if (f->change && atomic_load(&f->change->committed) && !f->was_pin)
-		return call_refuse(c, -ESTALE,
+	if (file->change && atomic_load(&file->change->committed) && !file->was_pin)
+		return call_refuse(call, -ESTALE,
 				   "the file was renamed to a pin, batch or import before this "
 				   "write: write a new file");
-	return write_file(c, f, h->fd, p, n, off);
+	return write_file(call, file, handle->fd, p, n, off);
 }
 
-static int truncate_plain(struct call *c, uint64_t ino, struct handle *h, uint64_t size)
+static int truncate_plain(struct call *call, uint64_t ino, struct handle *handle, uint64_t size)
 {
-	struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
+	struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
 	int r, fd;
 
-	if (!f)
+	if (!file)
 		return -ESTALE;
-	fd = h ? h->fd : plain_open(c, f);
+	fd = handle ? handle->fd : plain_open(call, file);
 	if (fd < 0)
 		return fd;
-	r = set_size(c, f, fd, size);
-	if (!h)
-		plain_close(c->fs, f, fd);
+	r = set_size(call, file, fd, size);
+	if (!handle)
+		plain_close(call->fs, file, fd);
 	return r;
 }
 
-static int set_time_plain(struct call *c, uint64_t ino, struct handle *h, int64_t ns)
+static int set_time_plain(struct call *call, uint64_t ino, struct handle *handle, int64_t ns)
 {
 	struct timespec times[2] = { { .tv_nsec = UTIME_OMIT }, clock_timespec(ns) };
-	struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
+	struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
 
-	if (!f)
+	if (!file)
 		return -ESTALE;
-	if (!f->removed &&
-	    utimensat(AT_FDCWD, path_of(c->fs->plain_files, f).s, times, AT_SYMLINK_NOFOLLOW) < 0)
-		return disk_error(c, -errno);
-	f->mtime_ns = ns;
+	if (!file->removed && utimensat(AT_FDCWD, path_of(call->fs->plain_files, file).s, times,
+					AT_SYMLINK_NOFOLLOW) < 0)
+		return disk_error(call, -errno);
+	file->mtime_ns = ns;
 	return 0;
 }
 
-static int touch_plain(struct call *c, uint64_t ino, struct handle *h)
+static int touch_plain(struct call *call, uint64_t ino, struct handle *handle)
 {
-	return set_time_plain(c, ino, h, clock_now_ns());
+	return set_time_plain(call, ino, handle, clock_now_ns());
 }
 
 /* Removes the draft of a writer that was killed: a script that continues could rename it. */
-static int flush_plain(struct call *c, struct handle *h)
+static int flush_plain(struct call *call, struct handle *handle)
 {
-	struct plain_file *f = plain_by_serial(c->fs, node_serial(h->ino));
+	struct plain_file *file = plain_by_serial(call->fs, node_serial(handle->ino));
 
-	if (f->dir != FIXED_PINS && c->closing == CLOSE_KILLED && !f->removed)
-		plain_remove(c->fs, f);
+	if (file->dir != FIXED_PINS && call->closing == CLOSE_KILLED && !file->removed)
+		plain_remove(call->fs, file);
 	return 0;
 }
 
-static int fsync_plain(struct call *c, struct handle *h)
+static int fsync_plain(struct call *call, struct handle *handle)
 {
-	return sync_file(c, plain_by_serial(c->fs, node_serial(h->ino)), h->fd);
+	return sync_file(call, plain_by_serial(call->fs, node_serial(handle->ino)), handle->fd);
 }
 
-static void release_plain(struct handle *h)
+static void release_plain(struct handle *handle)
 {
-	if (h->fd >= 0)
-		plain_close(h->fs, plain_by_serial(h->fs, node_serial(h->ino)), h->fd);
-	h->fd = -1;
+	if (handle->fd >= 0)
+		plain_close(handle->fs, plain_by_serial(handle->fs, node_serial(handle->ino)),
+			    handle->fd);
+	handle->fd = -1;
 }
 
-static int readlink_plain(struct call *c, uint64_t ino, struct buf *out)
+static int readlink_plain(struct call *call, uint64_t ino, struct buf *out)
 {
-	const struct plain_file *f = plain_by_serial(c->fs, node_serial(ino));
+	const struct plain_file *file = plain_by_serial(call->fs, node_serial(ino));
 	ssize_t n;
 
-	if (!f || !f->is_link || buf_reserve(out, f->size) < 0)
-		return f ? -EINVAL : -ESTALE;
-	n = readlink(path_of(c->fs->plain_files, f).s, (char *)out->data, f->size);
+	if (!file || !file->is_link || buf_reserve(out, file->size) < 0)
+		return file ? -EINVAL : -ESTALE;
+	n = readlink(path_of(call->fs->plain_files, file).s, (char *)out->data, file->size);
 	if (n < 0)
 		return -errno;
 	out->len = (size_t)n;

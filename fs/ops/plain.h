@@ -7,10 +7,12 @@
 
 #include "fs/fixed.h"
 #include "fs/internal.h"
+#include "util/hash_table.h"
 #include "util/list.h"
 
 struct plain_file {
-	struct list link, by_name, by_serial;
+	struct list link;
+	struct hash_link by_name, by_serial;
 	uint64_t serial;
 	char name[256];
 	enum fixed dir;
@@ -36,30 +38,30 @@ struct plain_file *plain_find(struct fs *fs, enum fixed dir, const char *name);
 struct plain_file *plain_by_serial(struct fs *fs, uint64_t serial);
 /* The next file of the folder in a listing, where cookies from @first on are those of these files.
  * -ENOENT. */
-int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *l,
+int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *listing,
 	       struct node_entry *ret);
-void plain_entry(struct fs *fs, const struct plain_file *f, struct node_entry *ret);
+void plain_entry(struct fs *fs, const struct plain_file *file, struct node_entry *ret);
 /* Ends the changes that the loop has made. To be called before each request. */
 void plain_settle(struct fs *fs);
 
-/* A program creates the file as @h. */
-int plain_create(struct call *c, enum fixed dir, const char *name, struct handle *h,
+/* A program creates the file as @handle. */
+int plain_create(struct call *call, enum fixed dir, const char *name, struct handle *handle,
 		 struct node_entry *ret);
-int plain_link(struct call *c, enum fixed dir, const char *name, const char *target,
+int plain_link(struct call *call, enum fixed dir, const char *name, const char *target,
 	       struct node_entry *ret);
 /* Stores the document of a pin that is to become a file. 0: it is on disk. */
-int plain_store_pin(struct call *c, const char *name, const struct buf *text,
+int plain_store_pin(struct call *call, const char *name, const struct buf *text,
 		    struct plain_file **ret);
 
 /* Appends the whole file. */
-int plain_load(struct call *c, struct plain_file *f, struct buf *out);
+int plain_load(struct call *call, struct plain_file *file, struct buf *out);
 /* Returns when the names in pins/ are on disk. */
 int plain_sync(struct fs *fs);
 /* Returns a descriptor. The file stays in memory until plain_close. */
-int plain_open(struct call *c, struct plain_file *f);
-void plain_close(struct fs *fs, struct plain_file *f, int fd);
+int plain_open(struct call *call, struct plain_file *file);
+void plain_close(struct fs *fs, struct plain_file *file, int fd);
 /* Replaces another file of that name. */
-int plain_rename(struct call *c, struct plain_file *f, const char *name);
-void plain_remove(struct fs *fs, struct plain_file *f);
-/* @h makes the change after which the file is a pin, or with was_pin, the pin a file. */
-void plain_changes(struct fs *fs, struct plain_file *f, struct handle *h);
+int plain_rename(struct call *call, struct plain_file *file, const char *name);
+void plain_remove(struct fs *fs, struct plain_file *file);
+/* @handle makes the change after which the file is a pin, or with was_pin, the pin a file. */
+void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle);
