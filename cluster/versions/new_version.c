@@ -49,7 +49,7 @@ static int next_timestamp(const struct making *m, int64_t *ret)
 	int64_t last = found_exists(&m->base) ? m->base.pin.timestamp : 0;
 	struct history history = { 0 };
 	int r =
-	    history_read_name(m->retiring.t, m->change->name, strlen(m->change->name), &history);
+	    history_read_name(m->retiring.txn, m->change->name, strlen(m->change->name), &history);
 
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
 		const struct history_entry *other = &history.entries[i];
@@ -159,7 +159,7 @@ static int take_relative(void *arg, const struct found *pin)
 
 	if (found_exists(&m->relative) || !lineage_related(m->lineage, &pin->lineage))
 		return 0;
-	return found_read(m->retiring.t, &pin->pin.cid, &m->relative, m->retiring.e);
+	return found_read(m->retiring.txn, &pin->pin.cid, &m->relative, m->retiring.e);
 }
 
 /* Reads the pins that @change refers to. The caller calls making_deinit, also after an error. */
@@ -167,7 +167,7 @@ static int making_init(struct making *m, const struct retiring *retiring,
 		       const struct version_change *change)
 {
 	const struct pin_text name = text_of(change->name);
-	const struct store_txn *t = retiring->t;
+	const struct store_txn *txn = retiring->txn;
 	int r;
 
 	*m = (struct making){ .retiring = *retiring,
@@ -177,14 +177,14 @@ static int making_init(struct making *m, const struct retiring *retiring,
 	found_init(&m->source);
 	found_init(&m->same);
 	found_init(&m->relative);
-	r = found_read(t, &change->base, &m->base, retiring->e);
+	r = found_read(txn, &change->base, &m->base, retiring->e);
 	if (r == 0)
-		r = found_read(t, &change->source, &m->source, retiring->e);
+		r = found_read(txn, &change->source, &m->source, retiring->e);
 	if (r == 0)
-		r = found_read(t, &change->cid, &m->same, retiring->e);
+		r = found_read(txn, &change->cid, &m->same, retiring->e);
 	/* The base expires while a member is away for long, but the folder keeps its options. */
 	if (r == 0 && change->lineage && !found_exists(options_of(m)))
-		r = found_each_present(t, &name, take_relative, m, retiring->e);
+		r = found_each_present(txn, &name, take_relative, m, retiring->e);
 	m->edit = (struct retention_edit){
 		.size = change->size > 0 ? change->size : m->same.info.size,
 		.age_s = change->age_s,
@@ -245,7 +245,7 @@ static int retire_if_due(void *arg, const struct found *pin)
 
 static int retire_in_name(struct making *m, const struct pin_text *name)
 {
-	return found_each_present(m->retiring.t, name, retire_if_due, m, m->retiring.e);
+	return found_each_present(m->retiring.txn, name, retire_if_due, m, m->retiring.e);
 }
 
 /* The items from @first on are retired pins. Calls retire_keep_suffix for the names that they
@@ -319,10 +319,10 @@ static int add_edit(struct making *m)
 }
 
 static int version_fill(struct change_plan *plan, struct cluster_request *rq,
-			const struct store_txn *t, struct err *e)
+			const struct store_txn *txn, struct err *e)
 {
 	const struct new_version *x = container_of(plan, struct new_version, plan);
-	const struct retiring retiring = { .rq = rq, .t = t, .clock = &x->clock, .e = e };
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &x->clock, .e = e };
 	struct version_change change = x->change;
 	struct lineage lineage = { 0 };
 	struct making m;
@@ -418,7 +418,7 @@ static int each_concerned(const struct new_merge *x, const struct retiring *in,
 
 	found_init(&input);
 	for (size_t i = x->n_results; r == 0 && i < x->n_parts; i++) {
-		r = found_read(in->t, &x->parts[i].cid, &input, in->e);
+		r = found_read(in->txn, &x->parts[i].cid, &input, in->e);
 		if (r == 0 && found_is_present(&input))
 			r = each(arg, &input);
 	}
@@ -430,7 +430,7 @@ static int each_concerned(const struct new_merge *x, const struct retiring *in,
 		while (strcmp(x->parts[first].name, name.p) != 0)
 			first++;
 		if (first == i)
-			r = found_each_present(in->t, &name, each, arg, in->e);
+			r = found_each_present(in->txn, &name, each, arg, in->e);
 	}
 	return r;
 }
@@ -448,24 +448,24 @@ static int check_pin(void *arg, const struct found *pin)
 	return 0;
 }
 
-static bool is_complete_here(const struct store_txn *t, const struct cid *cid)
+static bool is_complete_here(const struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
 	struct pin_row row;
 
-	return pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 	       status.status == STATUS_PINNED;
 }
 
 /* Describes the result @i as an edit of the first input. The caller frees @ret_lineage. */
-static int read_result(const struct new_merge *x, size_t i, const struct store_txn *t,
+static int read_result(const struct new_merge *x, size_t i, const struct store_txn *txn,
 		       struct version_change *ret, struct lineage *ret_lineage)
 {
 	const struct merge_part *result = &x->parts[i], *own = &x->parts[x->n_results];
 	const uint8_t *lineages = (const uint8_t *)(x->parts + x->n_parts);
 
 	*ret = (struct version_change){ .name = result->name,
-					.base_is_safe = is_complete_here(t, &own->cid),
+					.base_is_safe = is_complete_here(txn, &own->cid),
 					.size = result->size,
 					.lineage = ret_lineage };
 	cid_copy(&ret->cid, &result->cid);
@@ -480,7 +480,7 @@ static int add_conflict_copy(const struct new_merge *x, size_t i, const struct r
 	struct lineage lineage = { 0 };
 	struct version_change change;
 	struct making m;
-	int r = read_result(x, i, retiring->t, &change, &lineage);
+	int r = read_result(x, i, retiring->txn, &change, &lineage);
 
 	if (r < 0)
 		return r;
@@ -511,14 +511,14 @@ static int add_merge(const struct new_merge *x, struct making *m)
 }
 
 static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
-		      const struct store_txn *t, struct err *e)
+		      const struct store_txn *txn, struct err *e)
 {
 	const struct new_merge *x = container_of(plan, struct new_merge, plan);
-	const struct retiring retiring = { .rq = rq, .t = t, .clock = &x->clock, .e = e };
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &x->clock, .e = e };
 	struct lineage lineage = { 0 };
 	struct version_change change;
 	struct making m;
-	int r = read_result(x, 0, t, &change, &lineage);
+	int r = read_result(x, 0, txn, &change, &lineage);
 
 	if (r < 0)
 		return r;

@@ -90,9 +90,9 @@ struct retention_entry {
 };
 
 /* Whether the version takes space in this peer's Kubo, and has an expiry or is to get one. */
-static inline bool retention_will_free_space(const struct retention_entry *x)
+static inline bool retention_will_free_space(const struct retention_entry *entry)
 {
-	return x->is_here && (x->info.dated > 0 || x->info.pending_s > 0);
+	return entry->is_here && (entry->info.dated > 0 || entry->info.pending_s > 0);
 }
 
 struct retention_demand {

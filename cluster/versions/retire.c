@@ -11,25 +11,25 @@
 
 /* ---- reading pins ---- */
 
-void found_init(struct found *x)
+void found_init(struct found *found)
 {
-	*x = (struct found){ 0 };
-	pin_init(&x->pin);
+	*found = (struct found){ 0 };
+	pin_init(&found->pin);
 }
 
-void found_deinit(struct found *x)
+void found_deinit(struct found *found)
 {
-	pin_deinit(&x->pin);
-	lineage_deinit(&x->lineage);
+	pin_deinit(&found->pin);
+	lineage_deinit(&found->lineage);
 }
 
-int found_read(const struct store_txn *t, const struct cid *cid, struct found *ret, struct err *e)
+int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret, struct err *e)
 {
 	int r;
 
 	found_deinit(ret);
 	found_init(ret);
-	r = cid_defined(cid) ? pinset_read(t, cid, &ret->pin, e) : -ENOENT;
+	r = cid_defined(cid) ? pinset_read(txn, cid, &ret->pin, e) : -ENOENT;
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	version_info_read(&ret->pin, &ret->info);
@@ -37,20 +37,20 @@ int found_read(const struct store_txn *t, const struct cid *cid, struct found *r
 	return r < 0 ? r : 0;
 }
 
-int found_each_present(const struct store_txn *t, const struct pin_text *name,
+int found_each_present(const struct store_txn *txn, const struct pin_text *name,
 		       int (*each)(void *arg, const struct found *pin), void *arg, struct err *e)
 {
 	struct history history = { 0 };
 	struct found pin;
 	struct cid cid;
-	int r = history_read_name(t, name->p, name->n, &history);
+	int r = history_read_name(txn, name->p, name->n, &history);
 
 	found_init(&pin);
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
 		if (history.entries[i].state != HISTORY_PRESENT)
 			continue;
 		history_cid(&history, &history.entries[i], &cid);
-		r = found_read(t, &cid, &pin, e);
+		r = found_read(txn, &cid, &pin, e);
 		if (r == 0 && found_exists(&pin))
 			r = each(arg, &pin);
 	}
@@ -70,32 +70,33 @@ static const struct pin *find_item(const struct cluster_request *rq, const struc
 	return NULL;
 }
 
-int retire_pin(struct retiring *x, const struct found *pin, enum version_end end,
+int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
 	       const struct retention_edit *edit)
 {
 	const struct pin_meta *lineage = pin_find_metadata(&pin->pin, VERSION_LINEAGE_KEY);
 	struct cluster_item *item;
 	int r;
 
-	if (find_item(x->rq, &pin->pin.cid))
+	if (find_item(retiring->rq, &pin->pin.cid))
 		return 0;
-	if (x->pins == RETIRE_PINS_MAX || x->bytes >= RETIRE_BYTES_MAX) {
-		x->has_left_out = true;
+	if (retiring->pins == RETIRE_PINS_MAX || retiring->bytes >= RETIRE_BYTES_MAX) {
+		retiring->has_left_out = true;
 		return 0;
 	}
-	x->pins++;
-	x->bytes += lineage ? lineage->value.n : 0;
-	item = &x->rq->items[x->rq->n_items++];
+	retiring->pins++;
+	retiring->bytes += lineage ? lineage->value.n : 0;
+	item = &retiring->rq->items[retiring->rq->n_items++];
 	item->as_it_was = true;
 	r = pin_copy(&item->pin, &pin->pin);
-	return r < 0 ? r : retention_retire(&item->pin, end, edit, x->clock);
+	return r < 0 ? r : retention_retire(&item->pin, end, edit, retiring->clock);
 }
 
 /* Returns the pin that gets the name because newer ones leave it, or NULL. *ret_leaving is then
  * what the request makes of the newest one. */
-static const struct history_entry *find_heir(const struct cluster_request *rq,
-					     const struct pin_text *name, struct history *history,
-					     const struct pin **ret_leaving)
+static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
+						     const struct pin_text *name,
+						     struct history *history,
+						     const struct pin **ret_leaving)
 {
 	const struct history_entry *newest;
 	const struct pin *leaving = NULL;
@@ -117,36 +118,53 @@ static const struct history_entry *find_heir(const struct cluster_request *rq,
 	return leaving ? newest : NULL;
 }
 
-int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
+/* Adds an item that makes the pin @cid keep its suffix, unless that pin is related to the pin
+ * @leaving or to the version @renamed. */
+static int suffix_if_unrelated(struct retiring *retiring, const struct cid *cid,
+			       const struct pin *leaving, const struct lineage *renamed)
+{
+	struct lineage leaving_lineage = { 0 };
+	struct cluster_item *item;
+	struct found next;
+	int r;
+
+	found_init(&next);
+	r = lineage_read(leaving, &leaving_lineage);
+	if (r < 0)
+		goto out;
+	r = found_read(retiring->txn, cid, &next, retiring->e);
+	if (r < 0 || !found_exists(&next))
+		goto out;
+	if (lineage_related(renamed, &next.lineage) ||
+	    lineage_related(&leaving_lineage, &next.lineage))
+		goto out;
+	item = &retiring->rq->items[retiring->rq->n_items++];
+	item->as_it_was = true;
+	next.info.suffixed = true;
+	r = pin_copy(&item->pin, &next.pin);
+	if (r == 0)
+		r = version_info_write(&item->pin, &next.info);
+out:
+	found_deinit(&next);
+	lineage_deinit(&leaving_lineage);
+	return r;
+}
+
+int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed)
 {
-	struct history history = { 0 };
-	int r = history_read_name(x->t, name->p, name->n, &history);
+	const struct history_entry *next = NULL;
 	const struct pin *leaving = NULL;
-	const struct history_entry *heir =
-	    r == 0 ? find_heir(x->rq, name, &history, &leaving) : NULL;
-	struct lineage left = { 0 };
-	struct found other;
+	struct history history = { 0 };
 	struct cid cid;
+	int r = history_read_name(retiring->txn, name->p, name->n, &history);
 
-	found_init(&other);
-	if (heir && !heir->suffixed) {
-		history_cid(&history, heir, &cid);
-		r = lineage_read(leaving, &left);
-		if (r >= 0)
-			r = found_read(x->t, &cid, &other, x->e);
+	if (r == 0)
+		next = find_next_in_name(retiring->rq, name, &history, &leaving);
+	if (next && !next->suffixed) {
+		history_cid(&history, next, &cid);
+		r = suffix_if_unrelated(retiring, &cid, leaving, renamed);
 	}
-	if (r == 0 && found_exists(&other) && !lineage_related(renamed, &other.lineage) &&
-	    !lineage_related(&left, &other.lineage)) {
-		struct cluster_item *item = &x->rq->items[x->rq->n_items++];
-
-		item->as_it_was = other.info.suffixed = true;
-		r = pin_copy(&item->pin, &other.pin);
-		if (r == 0)
-			r = version_info_write(&item->pin, &other.info);
-	}
-	found_deinit(&other);
-	lineage_deinit(&left);
 	history_deinit(&history);
 	return r;
 }
@@ -160,43 +178,43 @@ struct covered_pins {
 	struct covered_pin pins[];
 };
 
-static bool is_present_and_stamped(const struct found *x)
+static bool is_present_and_stamped(const struct found *found)
 {
-	return found_is_present(x) && !lineage_is_empty(&x->lineage);
+	return found_is_present(found) && !lineage_is_empty(&found->lineage);
 }
 
-static int retire_if_covered(struct retiring *x, const struct found *pin,
+static int retire_if_covered(struct retiring *retiring, const struct found *pin,
 			     const struct found *successor)
 {
 	const struct retention_edit edit = { .size = successor->info.size };
-	const size_t before = x->pins;
+	const size_t before = retiring->pins;
 	int r;
 
 	if (!is_present_and_stamped(pin) || !is_present_and_stamped(successor) ||
 	    !lineage_supersedes(&successor->lineage, &pin->lineage))
 		return 0;
 	if (found_has_name(pin, successor->lineage.name))
-		return retire_pin(x, pin, VERSION_REPLACED, &edit);
-	r = retire_pin(x, pin, VERSION_MOVED, NULL);
-	if (r == 0 && x->pins > before)
-		r = retire_keep_suffix(x, &pin->pin.name, &successor->lineage);
+		return retire_pin(retiring, pin, VERSION_REPLACED, &edit);
+	r = retire_pin(retiring, pin, VERSION_MOVED, NULL);
+	if (r == 0 && retiring->pins > before)
+		r = retire_keep_suffix(retiring, &pin->pin.name, &successor->lineage);
 	return r;
 }
 
 static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
-			const struct store_txn *t, struct err *e)
+			const struct store_txn *txn, struct err *e)
 {
-	const struct covered_pins *x = container_of(plan, struct covered_pins, plan);
-	struct retiring retiring = { .rq = rq, .t = t, .clock = &x->clock, .e = e };
+	const struct covered_pins *covered = container_of(plan, struct covered_pins, plan);
+	struct retiring retiring = { .rq = rq, .txn = txn, .clock = &covered->clock, .e = e };
 	struct found pin, successor;
 	int r = 0;
 
 	found_init(&pin);
 	found_init(&successor);
-	for (size_t i = 0; r == 0 && i < x->n; i++) {
-		r = found_read(t, &x->pins[i].cid, &pin, e);
+	for (size_t i = 0; r == 0 && i < covered->n; i++) {
+		r = found_read(txn, &covered->pins[i].cid, &pin, e);
 		if (r == 0)
-			r = found_read(t, &x->pins[i].successor, &successor, e);
+			r = found_read(txn, &covered->pins[i].successor, &successor, e);
 		if (r == 0)
 			r = retire_if_covered(&retiring, &pin, &successor);
 	}
@@ -208,16 +226,16 @@ static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
 struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
 					   const struct retention_clock *clock)
 {
-	struct covered_pins *x = calloc(1, sizeof(*x) + n * sizeof(*pins));
+	struct covered_pins *covered = calloc(1, sizeof(*covered) + n * sizeof(*pins));
 	struct cluster_request *rq;
 
-	if (!x)
+	if (!covered)
 		return NULL;
-	x->plan = (struct change_plan){ .items_max = 2 * n, .fill = covered_fill };
-	x->clock = *clock;
-	x->n = n;
-	memcpy(x->pins, pins, n * sizeof(*pins));
-	rq = cluster_change_planned(&x->plan);
+	covered->plan = (struct change_plan){ .items_max = 2 * n, .fill = covered_fill };
+	covered->clock = *clock;
+	covered->n = n;
+	memcpy(covered->pins, pins, n * sizeof(*pins));
+	rq = cluster_change_planned(&covered->plan);
 	if (rq)
 		rq->who.peer = clock->self;
 	return rq;

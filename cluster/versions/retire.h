@@ -22,32 +22,33 @@ struct found {
 	struct lineage lineage; /* empty: the pin is not stamped */
 };
 
-void found_init(struct found *x);
-void found_deinit(struct found *x);
+void found_init(struct found *found);
+void found_deinit(struct found *found);
 /* Replaces @ret. It is no error if @cid is undefined, or is not pinned. */
-int found_read(const struct store_txn *t, const struct cid *cid, struct found *ret, struct err *e);
+int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret,
+	       struct err *e);
 /* Calls @each for the present pins with this name, until it does not return 0. */
-int found_each_present(const struct store_txn *t, const struct pin_text *name,
+int found_each_present(const struct store_txn *txn, const struct pin_text *name,
 		       int (*each)(void *arg, const struct found *pin), void *arg, struct err *e);
 
-static inline bool found_exists(const struct found *x)
+static inline bool found_exists(const struct found *found)
 {
-	return cid_defined(&x->pin.cid);
+	return cid_defined(&found->pin.cid);
 }
 
-static inline bool found_is_present(const struct found *x)
+static inline bool found_is_present(const struct found *found)
 {
-	return found_exists(x) && !version_is_earlier(&x->info);
+	return found_exists(found) && !version_is_earlier(&found->info);
 }
 
-static inline bool found_has_name(const struct found *x, const char *name)
+static inline bool found_has_name(const struct found *found, const char *name)
 {
-	return pin_text_compare(&x->pin.name, &(struct pin_text){ name, strlen(name) }) == 0;
+	return pin_text_compare(&found->pin.name, &(struct pin_text){ name, strlen(name) }) == 0;
 }
 
 struct retiring {
 	struct cluster_request *rq;
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	const struct retention_clock *clock;
 	struct err *e;
 	size_t pins, bytes; /* that were retired so far */
@@ -55,13 +56,13 @@ struct retiring {
 };
 
 /* Does nothing if the request already has an item for the pin. @edit: as for retention_retire. */
-int retire_pin(struct retiring *x, const struct found *pin, enum version_end end,
+int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
 	       const struct retention_edit *edit);
 /* The items take pins out of @name, and give it none. If its newest pin leaves, the next one would
  * take the name, which would seem to return with older content. So that pin keeps its suffix,
  * unless it is another head of the folder: one that is related to the newest pin, or to the
  * version @renamed, which may be empty. */
-int retire_keep_suffix(struct retiring *x, const struct pin_text *name,
+int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);
 
 /* A pin, and the head that supersedes it. */

@@ -30,7 +30,7 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define AGAIN_MS 60000
+#define PASS_INTERVAL_MS 60000
 #define RETRY_MS 10000      /* after a change that failed */
 #define REST_SHARE 20       /* a pass is followed by a pause of this many times its duration */
 #define CHANGES_AT_ONCE 256 /* pins per request */
@@ -59,7 +59,7 @@ struct pass {
 };
 
 struct sweep {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct pass pass;
 	bool running; /* a pass, or its request */
 	bool is_due, search_due;
@@ -67,7 +67,7 @@ struct sweep {
 	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
 	bool was_confirmed;     /* the clock was confirmed at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
-	int64_t rest_until_ms, again_ms;
+	int64_t rest_until_ms, next_pass_ms;
 	int64_t awaited_move;  /* the result of the last pass */
 	bool has_evictable;    /* the last pass has found a version that frees space */
 	size_t new_versions;   /* since the last pass */
@@ -82,37 +82,37 @@ struct sweep {
 	struct buf unstored_problems, removal_problems; /* under cluster.lock */
 };
 
-int sweep_new(struct cluster *c)
+int sweep_new(struct cluster *cluster)
 {
-	struct sweep *s = calloc(1, sizeof(*s));
+	struct sweep *sweep = calloc(1, sizeof(*sweep));
 
-	if (!s)
+	if (!sweep)
 		return -ENOMEM;
-	s->c = c;
-	s->search_due = true;
-	s->confirmed_ms = clock_mono_ms();
-	atomic_store(&s->needed_since, INT64_MAX);
-	c->sweep = s;
-	expiry_set_guard(c, retention_is_overdue);
+	sweep->cluster = cluster;
+	sweep->search_due = true;
+	sweep->confirmed_ms = clock_mono_ms();
+	atomic_store(&sweep->needed_since, INT64_MAX);
+	cluster->sweep = sweep;
+	expiry_set_guard(cluster, retention_is_overdue);
 	return 0;
 }
 
-void sweep_abort(struct cluster *c)
+void sweep_abort(struct cluster *cluster)
 {
-	atomic_store(&c->sweep->stopping, true);
+	atomic_store(&cluster->sweep->stopping, true);
 }
 
-void sweep_free(struct cluster *c)
+void sweep_free(struct cluster *cluster)
 {
-	struct sweep *s = c->sweep;
+	struct sweep *sweep = cluster->sweep;
 
-	if (!s)
+	if (!sweep)
 		return;
-	buf_deinit(&s->pass.serials);
-	buf_deinit(&s->changed);
-	buf_deinit(&s->unstored_problems);
-	buf_deinit(&s->removal_problems);
-	free(s);
+	buf_deinit(&sweep->pass.serials);
+	buf_deinit(&sweep->changed);
+	buf_deinit(&sweep->unstored_problems);
+	buf_deinit(&sweep->removal_problems);
+	free(sweep);
 }
 
 /* ---- reading the versions: the pool ---- */
@@ -124,62 +124,64 @@ static int note_serial(void *arg, const struct pin_row *row)
 		   : 0;
 }
 
-static int search_all(struct sweep *s)
+static int search_all(struct sweep *sweep)
 {
-	struct store_txn *t;
-	uint64_t at = 0;
+	struct store_txn *txn;
+	uint64_t position = 0;
 	int r;
 
-	buf_reset(&s->pass.serials);
+	buf_reset(&sweep->pass.serials);
 	do {
-		r = atomic_load(&s->stopping) ? -ECANCELED : store_read(s->c->opt.store, &t);
+		r = atomic_load(&sweep->stopping) ? -ECANCELED
+						  : store_read(sweep->cluster->opt.store, &txn);
 		if (r < 0)
 			break;
-		r = pinset_turn(t, false, &at, note_serial, &s->pass.serials);
-		store_read_end(t);
+		r = pinset_turn(txn, false, &position, note_serial, &sweep->pass.serials);
+		store_read_end(txn);
 	} while (r == 1);
 	return r;
 }
 
 /* 1: the pin is a version. */
-static int read_version(struct pass *p, const struct store_txn *t, uint64_t serial, struct pin *pin)
+static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t serial,
+			struct pin *pin)
 {
 	struct retention_entry entry = { .serial = serial };
 	struct status_row status;
 	struct pin_row row;
-	int r = pinset_row(t, serial, &row);
+	int r = pinset_row(txn, serial, &row);
 
 	pin_reset(pin);
 	if (r == 0)
-		r = status_get(t, serial, &status);
+		r = status_get(txn, serial, &status);
 	if (r == 0)
 		r = pinset_decode(&row, pin, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
 	version_info_read(pin, &entry.info);
 	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
-	    entry.info.borrowed > p->awaited_move)
-		p->awaited_move = entry.info.borrowed;
+	    entry.info.borrowed > pass->awaited_move)
+		pass->awaited_move = entry.info.borrowed;
 	/* A pin whose "replaced" is no time has metadata and an expiry of its user. */
 	if (entry.info.replaced == 0)
 		return present_is_version(pin, &entry.info);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
 	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
-	if (array_room(p->entries, p->n) < 0)
+	if (array_room(pass->entries, pass->n) < 0)
 		return -ENOMEM;
-	p->entries[p->n++] = entry;
-	r = removed_names_add(&p->removed, t, pin, &entry.info, p->clock.now);
+	pass->entries[pass->n++] = entry;
+	r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
 	return r < 0 ? r : 1;
 }
 
 /* Drops the serials that are no versions any more. */
-static int read_versions(struct sweep *s)
+static int read_versions(struct sweep *sweep)
 {
-	struct pass *p = &s->pass;
-	uint64_t *serials = (uint64_t *)(void *)p->serials.data, last = 0;
-	const size_t n = p->serials.len / sizeof(*serials);
-	struct store_txn *t;
+	struct pass *pass = &sweep->pass;
+	uint64_t *serials = (uint64_t *)(void *)pass->serials.data, last = 0;
+	const size_t n = pass->serials.len / sizeof(*serials);
+	struct store_txn *txn;
 	struct pin pin;
 	size_t kept = 0;
 	int r = 0;
@@ -190,32 +192,32 @@ static int read_versions(struct sweep *s)
 	for (size_t i = 0; r >= 0 && i < n;) {
 		const size_t end = i + PINSET_TURN_ROWS;
 
-		r = store_read(s->c->opt.store, &t);
+		r = store_read(sweep->cluster->opt.store, &txn);
 		if (r < 0)
 			break;
 		for (; r >= 0 && i < n && i < end; i++) {
-			r = serials[i] == last ? 0 : read_version(p, t, serials[i], &pin);
+			r = serials[i] == last ? 0 : read_version(pass, txn, serials[i], &pin);
 			last = serials[i];
 			if (r == 1)
 				serials[kept++] = last;
 		}
-		store_read_end(t);
+		store_read_end(txn);
 	}
 	pin_deinit(&pin);
-	p->serials.len = kept * sizeof(*serials);
+	pass->serials.len = kept * sizeof(*serials);
 	return r < 0 ? r : 0;
 }
 
 static void pass_work(uv_work_t *work)
 {
-	struct sweep *s = container_of(work, struct sweep, pass.work);
-	struct pass *p = &s->pass;
+	struct sweep *sweep = container_of(work, struct sweep, pass.work);
+	struct pass *pass = &sweep->pass;
 
-	p->status = p->searches_all ? search_all(s) : 0;
-	if (p->status == 0)
-		p->status = read_versions(s);
-	if (p->status == 0)
-		p->status = removed_names_count(&p->removed, s->c->opt.store);
+	pass->status = pass->searches_all ? search_all(sweep) : 0;
+	if (pass->status == 0)
+		pass->status = read_versions(sweep);
+	if (pass->status == 0)
+		pass->status = removed_names_count(&pass->removed, sweep->cluster->opt.store);
 }
 
 /* ---- changing them ---- */
@@ -228,298 +230,302 @@ struct sweep_changes {
 
 /* Skips the pins that have changed since the pass has read them. */
 static int fill_changes(struct change_plan *plan, struct cluster_request *rq,
-			const struct store_txn *t, struct err *e)
+			const struct store_txn *txn, struct err *e)
 {
-	const struct sweep_changes *x = container_of(plan, struct sweep_changes, plan);
+	const struct sweep_changes *changes = container_of(plan, struct sweep_changes, plan);
 	struct pin_row row;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < plan->items_max; i++) {
-		const struct retention_entry *entry = &x->entries[i];
+		const struct retention_entry *entry = &changes->entries[i];
 		struct cluster_item *item = &rq->items[rq->n_items];
-		struct version_info now;
+		struct version_info current;
 
-		if (pinset_row(t, entry->serial, &row) < 0 || row.changed_ns != entry->changed_ns)
+		if (pinset_row(txn, entry->serial, &row) < 0 || row.changed_ns != entry->changed_ns)
 			continue;
 		pin_reset(&item->pin);
 		r = pinset_decode(&row, &item->pin, e);
 		if (r < 0)
 			break;
-		version_info_read(&item->pin, &now);
-		if (now.end != entry->info.end || now.pending_s != entry->info.pending_s)
+		version_info_read(&item->pin, &current);
+		if (current.end != entry->info.end || current.pending_s != entry->info.pending_s)
 			continue; /* within the resolution of that time */
 		rq->n_items++;
 		item->unpin = item->unlimited = entry->action == RETENTION_REMOVE;
 		item->as_it_was = !item->unpin;
 		if (!item->unpin)
-			r = retention_apply(&item->pin, entry->action, &x->clock);
+			r = retention_apply(&item->pin, entry->action, &changes->clock);
 	}
 	return r;
 }
 
 static void on_changed(struct cluster_request *rq, int status)
 {
-	struct sweep *s = rq->arg;
+	struct sweep *sweep = rq->arg;
 
-	s->running = false;
-	s->is_due = true;
+	sweep->running = false;
+	sweep->is_due = true;
 	if (status < 0) {
-		s->rest_until_ms = clock_mono_ms() + RETRY_MS;
-		if (status != s->failure && !s->c->closing)
+		sweep->rest_until_ms = clock_mono_ms() + RETRY_MS;
+		if (status != sweep->failure && !sweep->cluster->closing)
 			log_warn("could not set when earlier versions expire: %s; retrying",
 				 rq->error.msg);
 	}
-	s->failure = status < 0 ? status : 0;
+	sweep->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
 }
 
 /* Every member with a confirmed clock can give a version its pending expiry, but one is enough. So
  * they take turns, from the time at which the version has arrived. */
-static bool is_own_turn(struct sweep *s, const struct retention_entry *entry, unsigned rank)
+static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry, unsigned rank)
 {
 	const int64_t waited_s = (clock_now_ns() - entry->changed_ns) / NS_PER_S;
 
 	if (entry->action != RETENTION_DATE || rank == 0 || llabs(waited_s) >= rank * TURN_S)
 		return true;
-	s->is_due = true;
+	sweep->is_due = true;
 	return false;
 }
 
-static void post_changes(struct sweep *s, struct pass *p)
+static void post_changes(struct sweep *sweep, struct pass *pass)
 {
 	static const struct cid any = { 4, { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0 } };
 	struct candidates_view *members;
-	struct sweep_changes *x;
+	struct sweep_changes *changes;
 	struct cluster_request *rq;
 	unsigned rank;
 	size_t first = 0, n = 0;
 
-	while (first < p->n && p->entries[first].action == RETENTION_NOTHING)
+	while (first < pass->n && pass->entries[first].action == RETENTION_NOTHING)
 		first++;
-	if (first == p->n || cluster_candidates(s->c, &members) < 0)
+	if (first == pass->n || cluster_candidates(sweep->cluster, &members) < 0)
 		return;
-	rank = responsible_rank(s->c, members, true, &any);
+	rank = responsible_rank(sweep->cluster, members, true, &any);
 	candidates_view_free(members);
-	for (size_t i = first; i < p->n && n < CHANGES_AT_ONCE; i++)
-		if (p->entries[i].action != RETENTION_NOTHING &&
-		    is_own_turn(s, &p->entries[i], rank))
-			p->entries[n++] = p->entries[i];
-	x = n > 0 ? calloc(1, sizeof(*x) + n * sizeof(x->entries[0])) : NULL;
-	if (!x)
+	for (size_t i = first; i < pass->n && n < CHANGES_AT_ONCE; i++)
+		if (pass->entries[i].action != RETENTION_NOTHING &&
+		    is_own_turn(sweep, &pass->entries[i], rank))
+			pass->entries[n++] = pass->entries[i];
+	changes = n > 0 ? calloc(1, sizeof(*changes) + n * sizeof(changes->entries[0])) : NULL;
+	if (!changes)
 		return;
-	x->plan = (struct change_plan){ .items_max = n, .fill = fill_changes };
-	x->clock = p->clock;
-	memcpy(x->entries, p->entries, n * sizeof(x->entries[0]));
-	rq = cluster_change_planned(&x->plan);
+	changes->plan = (struct change_plan){ .items_max = n, .fill = fill_changes };
+	changes->clock = pass->clock;
+	memcpy(changes->entries, pass->entries, n * sizeof(changes->entries[0]));
+	rq = cluster_change_planned(&changes->plan);
 	if (!rq)
 		return;
-	rq->who.peer = s->c->opt.self;
+	rq->who.peer = sweep->cluster->opt.self;
 	rq->done = on_changed;
-	rq->arg = s;
-	s->running = true;
-	cluster_post(s->c, rq);
+	rq->arg = sweep;
+	sweep->running = true;
+	cluster_post(sweep->cluster, rq);
 }
 
 /* ---- space ---- */
 
 /* Without a limit of Kubo, the disk of the data folder stands for that of Kubo, as in df. */
-static bool is_short_of_space(struct cluster *c)
+static bool is_short_of_space(struct cluster *cluster)
 {
 	struct tracker_kubo kubo = { 0 };
 	uint64_t free_bytes, used;
 
-	if (c->tracker)
-		tracker_kubo(c->tracker, &kubo);
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
 	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
 		return false;
 	if (kubo.repo.storage_max != KUBO_NO_LIMIT)
 		return kubo.repo.repo_size >
 		       kubo.repo.storage_max - kubo.repo.storage_max / SPACE_PART;
-	return store_space(c->opt.store, &free_bytes, &used) == 0 &&
+	return store_space(cluster->opt.store, &free_bytes, &used) == 0 &&
 	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
 }
 
-static bool must_evict(struct sweep *s)
+static bool must_evict(struct sweep *sweep)
 {
-	return (s->was_confirmed || clock_mono_ms() - s->confirmed_ms >= UNCONFIRMED_MS) &&
-	       is_short_of_space(s->c);
+	return (sweep->was_confirmed || clock_mono_ms() - sweep->confirmed_ms >= UNCONFIRMED_MS) &&
+	       is_short_of_space(sweep->cluster);
 }
 
-static bool is_hourly_eviction_due(struct sweep *s)
+static bool is_hourly_eviction_due(struct sweep *sweep)
 {
-	return clock_mono_ms() >= s->next_evict_ms && s->has_evictable && must_evict(s);
+	return clock_mono_ms() >= sweep->next_evict_ms && sweep->has_evictable && must_evict(sweep);
 }
 
-static size_t versions_to_evict(struct sweep *s, const struct pass *p)
+static size_t versions_to_evict(struct sweep *sweep, const struct pass *pass)
 {
-	size_t evictable = 0, n = must_evict(s) ? s->new_versions : 0;
+	size_t evictable = 0, n = must_evict(sweep) ? sweep->new_versions : 0;
 
-	for (size_t i = 0; i < p->n; i++)
-		evictable += retention_will_free_space(&p->entries[i]);
-	s->has_evictable = evictable > 0;
-	if (is_hourly_eviction_due(s)) {
+	for (size_t i = 0; i < pass->n; i++)
+		evictable += retention_will_free_space(&pass->entries[i]);
+	sweep->has_evictable = evictable > 0;
+	if (is_hourly_eviction_due(sweep)) {
 		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
 
-		s->next_evict_ms = clock_mono_ms() + EVICT_MS;
+		sweep->next_evict_ms = clock_mono_ms() + EVICT_MS;
 		n = part > n ? part : n;
 	}
-	s->new_versions = 0;
+	sweep->new_versions = 0;
 	return n;
 }
 
 /* ---- passes: loop's thread ---- */
 
-static void use_pass(struct sweep *s, struct pass *p)
+static void use_pass(struct sweep *sweep, struct pass *pass)
 {
-	struct cluster *c = s->c;
-	const struct retention_demand demand = { .needed_since = atomic_load(&s->needed_since),
-						 .evict = versions_to_evict(s, p) };
+	struct cluster *cluster = sweep->cluster;
+	const struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since),
+						 .evict = versions_to_evict(sweep, pass) };
 
-	atomic_store(&s->has_versions, p->serials.len > 0);
-	pthread_mutex_lock(&c->lock);
-	buf_reset(&s->removal_problems);
-	removed_names_explain(&p->removed, &s->removal_problems);
-	pthread_mutex_unlock(&c->lock);
-	if (c->opt.offline || c->opt.config->follower_mode)
+	atomic_store(&sweep->has_versions, pass->serials.len > 0);
+	pthread_mutex_lock(&cluster->lock);
+	buf_reset(&sweep->removal_problems);
+	removed_names_explain(&pass->removed, &sweep->removal_problems);
+	pthread_mutex_unlock(&cluster->lock);
+	if (cluster->opt.offline || cluster->opt.config->follower_mode)
 		return;
-	retention_plan(p->entries, p->n, &demand, &p->clock);
-	post_changes(s, p);
+	retention_plan(pass->entries, pass->n, &demand, &pass->clock);
+	post_changes(sweep, pass);
 }
 
 static void pass_done(uv_work_t *work, int cancelled)
 {
-	struct sweep *s = container_of(work, struct sweep, pass.work);
+	struct sweep *sweep = container_of(work, struct sweep, pass.work);
 	const int64_t now_ms = clock_mono_ms();
-	struct pass *p = &s->pass;
+	struct pass *pass = &sweep->pass;
 
-	s->running = false;
-	s->rest_until_ms = now_ms + REST_SHARE * (p->searches_all ? 0 : now_ms - p->began_ms);
-	if (p->awaited_move > 0)
-		s->again_ms = now_ms + RETRY_MS;
+	sweep->running = false;
+	sweep->rest_until_ms =
+	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
+	if (pass->awaited_move > 0)
+		sweep->next_pass_ms = now_ms + RETRY_MS;
 	else
-		s->again_ms = p->n > 0 ? now_ms + AGAIN_MS : INT64_MAX;
-	s->awaited_move = p->awaited_move;
-	if (!cancelled && p->status == 0 && p->searches_all)
-		p->status = splits_restart(s->c, &p->serials);
-	if (cancelled || p->status < 0) {
-		s->search_due = true;
-		s->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!s->c->closing && !s->search_due) {
-		use_pass(s, p);
+		sweep->next_pass_ms = pass->n > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
+	sweep->awaited_move = pass->awaited_move;
+	if (!cancelled && pass->status == 0 && pass->searches_all)
+		pass->status = splits_restart(sweep->cluster, &pass->serials);
+	if (cancelled || pass->status < 0) {
+		sweep->search_due = true;
+		sweep->rest_until_ms = now_ms + RETRY_MS;
+	} else if (!sweep->cluster->closing && !sweep->search_due) {
+		use_pass(sweep, pass);
 	}
-	free(p->entries);
-	removed_names_deinit(&p->removed);
-	work_end(s->c);
+	free(pass->entries);
+	removed_names_deinit(&pass->removed);
+	work_end(sweep->cluster);
 }
 
-static bool is_pass_due(struct sweep *s, const struct retention_clock *clock)
+static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock)
 {
-	s->search_due |= s->invalidations != s->c->invalidations;
-	s->invalidations = s->c->invalidations;
-	s->is_due |= clock->confirmed != s->was_confirmed;
-	s->is_due |= atomic_exchange(&s->needs_more, false);
-	s->was_confirmed = clock->confirmed;
+	sweep->search_due |= sweep->invalidations != sweep->cluster->invalidations;
+	sweep->invalidations = sweep->cluster->invalidations;
+	sweep->is_due |= clock->confirmed != sweep->was_confirmed;
+	sweep->is_due |= atomic_exchange(&sweep->needs_more, false);
+	sweep->was_confirmed = clock->confirmed;
 	if (clock->confirmed)
-		s->confirmed_ms = clock_mono_ms();
-	if (s->running || cluster_importing(s->c) || clock_mono_ms() < s->rest_until_ms)
+		sweep->confirmed_ms = clock_mono_ms();
+	if (sweep->running || cluster_importing(sweep->cluster) ||
+	    clock_mono_ms() < sweep->rest_until_ms)
 		return false;
-	if (s->search_due || s->changed.len > 0)
+	if (sweep->search_due || sweep->changed.len > 0)
 		return true;
-	return s->pass.serials.len > 0 &&
-	       (s->is_due || clock_mono_ms() >= s->again_ms || is_hourly_eviction_due(s));
+	return sweep->pass.serials.len > 0 &&
+	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms ||
+		is_hourly_eviction_due(sweep));
 }
 
-void sweep_tick(struct cluster *c)
+void sweep_tick(struct cluster *cluster)
 {
-	const struct retention_clock clock = versions_clock(c);
-	struct sweep *s = c->sweep;
-	struct pass *p = &s->pass;
+	const struct retention_clock clock = versions_clock(cluster);
+	struct sweep *sweep = cluster->sweep;
+	struct pass *pass = &sweep->pass;
 
-	if (!is_pass_due(s, &clock))
+	if (!is_pass_due(sweep, &clock))
 		return;
-	*p = (struct pass){ .searches_all = s->search_due,
-			    .serials = p->serials,
-			    .clock = clock,
-			    .began_ms = clock_mono_ms() };
-	if (buf_append(&p->serials, s->changed.data, s->changed.len) < 0 ||
-	    uv_queue_work(c->opt.loop, &p->work, pass_work, pass_done) < 0)
+	*pass = (struct pass){ .searches_all = sweep->search_due,
+			       .serials = pass->serials,
+			       .clock = clock,
+			       .began_ms = clock_mono_ms() };
+	if (buf_append(&pass->serials, sweep->changed.data, sweep->changed.len) < 0 ||
+	    uv_queue_work(cluster->opt.loop, &pass->work, pass_work, pass_done) < 0)
 		return; /* the next tick tries again */
-	buf_reset(&s->changed);
-	s->is_due = s->search_due = false;
-	s->running = true;
-	work_begin(c);
+	buf_reset(&sweep->changed);
+	sweep->is_due = sweep->search_due = false;
+	sweep->running = true;
+	work_begin(cluster);
 }
 
-void sweep_note_pin(struct cluster *c, uint64_t serial, bool removed)
+void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed)
 {
-	struct sweep *s = c->sweep;
-	struct store_txn *t;
+	struct sweep *sweep = cluster->sweep;
+	struct store_txn *txn;
 	struct pin_row row;
 	bool may_be_version = false;
-	int r = removed ? 0 : store_read(c->opt.store, &t);
+	int r = removed ? 0 : store_read(cluster->opt.store, &txn);
 
-	s->is_due = true;
+	sweep->is_due = true;
 	if (r == 0 && !removed) {
-		may_be_version = pinset_row(t, serial, &row) == 0 &&
+		may_be_version = pinset_row(txn, serial, &row) == 0 &&
 				 version_info_may_be_in(row.value, row.value_len);
-		store_read_end(t);
+		store_read_end(txn);
 	}
-	if (may_be_version && !s->search_due)
-		r = buf_append(&s->changed, &serial, sizeof(serial));
+	if (may_be_version && !sweep->search_due)
+		r = buf_append(&sweep->changed, &serial, sizeof(serial));
 	if (r == 0)
-		r = splits_note_pin(c, serial, may_be_version);
-	s->search_due |= r < 0;
+		r = splits_note_pin(cluster, serial, may_be_version);
+	sweep->search_due |= r < 0;
 }
 
-int64_t sweep_awaited_move(const struct cluster *c)
+int64_t sweep_awaited_move(const struct cluster *cluster)
 {
-	const struct sweep *s = c->sweep;
+	const struct sweep *sweep = cluster->sweep;
 
-	return s->running || s->search_due || s->changed.len > 0 ? INT64_MAX : s->awaited_move;
+	return sweep->running || sweep->search_due || sweep->changed.len > 0 ? INT64_MAX
+									     : sweep->awaited_move;
 }
 
-void sweep_note_new_version(struct cluster *c)
+void sweep_note_new_version(struct cluster *cluster)
 {
-	c->sweep->new_versions++;
+	cluster->sweep->new_versions++;
 }
 
 /* ---- any thread ---- */
 
-void versions_set_needed(struct cluster *c, int64_t since)
+void versions_set_needed(struct cluster *cluster, int64_t since)
 {
-	if (atomic_exchange(&c->sweep->needed_since, since) > since)
-		atomic_store(&c->sweep->needs_more, true);
+	if (atomic_exchange(&cluster->sweep->needed_since, since) > since)
+		atomic_store(&cluster->sweep->needs_more, true);
 }
 
-void versions_set_unstored(struct cluster *c, uint64_t names, const struct buf *problems)
+void versions_set_unstored(struct cluster *cluster, uint64_t names, const struct buf *problems)
 {
-	struct sweep *s = c->sweep;
+	struct sweep *sweep = cluster->sweep;
 
-	atomic_store(&s->unstored, names);
-	pthread_mutex_lock(&c->lock);
-	buf_reset(&s->unstored_problems);
-	buf_append(&s->unstored_problems, problems->data, problems->len);
-	pthread_mutex_unlock(&c->lock);
+	atomic_store(&sweep->unstored, names);
+	pthread_mutex_lock(&cluster->lock);
+	buf_reset(&sweep->unstored_problems);
+	buf_append(&sweep->unstored_problems, problems->data, problems->len);
+	pthread_mutex_unlock(&cluster->lock);
 }
 
-uint64_t versions_unstored(struct cluster *c)
+uint64_t versions_unstored(struct cluster *cluster)
 {
-	return atomic_load(&c->sweep->unstored);
+	return atomic_load(&cluster->sweep->unstored);
 }
 
-int versions_problems(struct cluster *c, struct buf *out)
+int versions_problems(struct cluster *cluster, struct buf *out)
 {
-	struct sweep *s = c->sweep;
+	struct sweep *sweep = cluster->sweep;
 	int r;
 
-	pthread_mutex_lock(&c->lock);
-	r = buf_append(out, s->unstored_problems.data, s->unstored_problems.len);
+	pthread_mutex_lock(&cluster->lock);
+	r = buf_append(out, sweep->unstored_problems.data, sweep->unstored_problems.len);
 	if (r == 0)
-		r = buf_append(out, s->removal_problems.data, s->removal_problems.len);
-	pthread_mutex_unlock(&c->lock);
+		r = buf_append(out, sweep->removal_problems.data, sweep->removal_problems.len);
+	pthread_mutex_unlock(&cluster->lock);
 	if (r == 0)
-		r = splits_problems(c, out);
-	if (r < 0 || !atomic_load(&s->has_versions) || !is_short_of_space(c))
+		r = splits_problems(cluster, out);
+	if (r < 0 || !atomic_load(&sweep->has_versions) || !is_short_of_space(cluster))
 		return r;
 	return buf_str(out,
 		       "Kubo is short of space, so earlier versions of files/ end before their "
@@ -529,7 +535,7 @@ int versions_problems(struct cluster *c, struct buf *out)
 
 static int find_version(void *arg, const struct pin_row *row)
 {
-	struct version_info v = { 0 };
+	struct version_info info = { 0 };
 	bool *found = arg;
 	struct pin pin;
 
@@ -537,19 +543,19 @@ static int find_version(void *arg, const struct pin_row *row)
 		return 0;
 	pin_init(&pin);
 	if (pinset_decode(row, &pin, NULL) == 0)
-		version_info_read(&pin, &v);
+		version_info_read(&pin, &info);
 	pin_deinit(&pin);
-	*found = version_is_of_files(&v);
+	*found = version_is_of_files(&info);
 	return *found;
 }
 
 /* The newest pins are read here, since a pass follows a change or a start only after a second. */
-bool versions_are_in(struct cluster *c, const struct store_txn *t)
+bool versions_are_in(struct cluster *cluster, const struct store_txn *txn)
 {
 	bool found = false;
-	uint64_t at = 0;
+	uint64_t position = 0;
 
-	if (pinset_turn(t, true, &at, find_version, &found) == 0 || found)
+	if (pinset_turn(txn, true, &position, find_version, &found) == 0 || found)
 		return found;
-	return atomic_load(&c->sweep->has_versions);
+	return atomic_load(&cluster->sweep->has_versions);
 }
