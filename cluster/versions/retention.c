@@ -133,10 +133,9 @@ static int oldest_first(const void *a, const void *b)
 	return (first->stored > second->stored) - (first->stored < second->stored);
 }
 
-static bool is_needed(const struct retention_entry *entry, const struct retention_demand *demand)
+static bool is_needed(const struct version_info *info, const struct retention_demand *demand)
 {
-	return demand->needed_since != INT64_MAX &&
-	       known_since(&entry->info) >= demand->needed_since;
+	return demand->needed_since != INT64_MAX && known_since(info) >= demand->needed_since;
 }
 
 static bool may_date(const struct version_info *info, const struct retention_clock *clock)
@@ -183,7 +182,7 @@ void retention_plan(struct retention_entry *entries, size_t n,
 		entry->action = RETENTION_NOTHING;
 		if (entry->info.pending_s > 0 && may_date(&entry->info, clock)) {
 			entry->action = RETENTION_DATE;
-		} else if (is_needed(entry, demand)) {
+		} else if (is_needed(&entry->info, demand)) {
 			if (!clock->cut_off && entry->info.pending_s == 0 &&
 			    entry->expire_at != PIN_TIME_UNSET &&
 			    entry->expire_at < clock->now + NEEDED_MARGIN_S)
@@ -244,4 +243,112 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
 	}
 	return merges || version_is_earlier(&stored_info) ? RETENTION_AS_STORED
 							  : RETENTION_DISPLACED;
+}
+
+/* ---- invariants ---- */
+
+/* One change of a version, as the invariants see it. */
+struct transition {
+	struct version_info before, after;
+	/* INT64_MAX stands for a pin without an expiry, and INT64_MIN for a removed pin. */
+	int64_t old_expiry, new_expiry;
+};
+
+static int64_t expiry_of(const struct pin *pin)
+{
+	if (!pin)
+		return INT64_MIN;
+	return pin->expire_at == PIN_TIME_UNSET ? INT64_MAX : pin->expire_at;
+}
+
+/* Returns whether the version has got a retention period of at least @period_s. */
+static bool grants_period(const struct transition *change, int64_t period_s, int64_t now)
+{
+	const bool is_unchanged = change->new_expiry == change->old_expiry;
+
+	if (change->after.pending_s > 0)
+		return is_unchanged && change->after.pending_s >= period_s;
+	return change->after.dated > 0 && (is_unchanged || change->new_expiry >= now + period_s ||
+					   change->new_expiry == RFC3339_MAX);
+}
+
+static const char *check_retirement(const struct transition *change,
+				    const struct retention_clock *clock)
+{
+	const enum version_end end = change->after.end;
+	const bool sets_expiry = change->new_expiry < change->old_expiry;
+	int64_t period_s = clock->days * RETENTION_DAY_S;
+
+	if (!version_is_made(&change->before) &&
+	    (end == VERSION_REPLACED || end == VERSION_MOVED)) {
+		if (sets_expiry || change->after.pending_s > 0)
+			return "1: a pin that files/ did not make has got an expiry";
+		return NULL;
+	}
+	if (end == VERSION_REPLACED &&
+	    change->before.since / RETENTION_HOUR_S == clock->now / RETENTION_HOUR_S)
+		period_s = RETENTION_HOUR_S;
+	if (!grants_period(change, period_s, clock->now))
+		return "2: a retired version has not got its retention period";
+	if (sets_expiry && !clock->confirmed)
+		return "3: an unconfirmed clock has set the expiry of a retired version";
+	return NULL;
+}
+
+static const char *check_dating(const struct transition *change,
+				const struct retention_clock *clock)
+{
+	if (!may_date(&change->before, clock))
+		return "3: an unconfirmed clock has set a pending expiry";
+	if (!grants_period(change, change->before.pending_s, clock->now))
+		return "4: a pending expiry was set without the whole retention period";
+	return NULL;
+}
+
+static const char *check_eviction(const struct transition *change,
+				  const struct retention_demand *demand,
+				  const struct retention_clock *clock)
+{
+	if (change->new_expiry != INT64_MIN && !clock->confirmed)
+		return "3: an unconfirmed clock has set the expiry of an evicted version";
+	if (!demand || demand->evict == 0)
+		return "8: a version was evicted although Kubo has space";
+	if (change->before.dated == 0 && change->before.pending_s == 0)
+		return "8: a version without a retention period was evicted";
+	if (is_needed(&change->before, demand))
+		return "8: a version was evicted although unstored changes need it";
+	return NULL;
+}
+
+const char *retention_check_invariants(const struct pin *before, const struct pin *after,
+				       const struct retention_demand *demand,
+				       const struct retention_clock *clock)
+{
+	struct transition change = { .old_expiry = expiry_of(before),
+				     .new_expiry = expiry_of(after) };
+	const char *violated = NULL;
+
+	if (!after && !demand) {
+		if (clock->cut_off && !retention_is_overdue(before, clock->now))
+			return "5: a member that is cut off has let a version expire";
+		return NULL;
+	}
+	version_info_read(before, &change.before);
+	if (after)
+		version_info_read(after, &change.after);
+
+	if (after && !version_is_earlier(&change.before))
+		violated = check_retirement(&change, clock);
+	else if (after && change.before.pending_s != change.after.pending_s)
+		violated = check_dating(&change, clock);
+	else if (change.new_expiry < change.old_expiry)
+		violated = check_eviction(&change, demand, clock);
+	if (violated || change.new_expiry <= change.old_expiry)
+		return violated;
+
+	if (clock->cut_off)
+		return "6: a member that is cut off has extended an expiry";
+	if (!demand || !is_needed(&change.before, demand))
+		return "7: an expiry was extended although no unstored changes need the version";
+	return NULL;
 }

@@ -6,18 +6,24 @@
  * shrinks the folder by more than a tenth, or if its age is uncertain. Other versions stay for an
  * hour. A file that is in a folder for an hour is there at a full hour, and therefore in a version
  * that stays for versions_days.
+ * Invariants, which retention_check_invariants checks for one change of a pin:
+ *   1. An edit or a move gives no expiry to a pin that files/ did not make.
+ *   2. Any other retired version gets a retention period of at least an hour. The period is
+ *      versions_days if the version was present at a full hour, or if no edit has replaced it.
+ *      An earlier expiry that a user has set remains.
+ *   3. Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
+ *      clock is wrong, only records the period (version_info.pending_s): the expiry is pending.
+ *   4. When a pending expiry is set, the whole period is counted from that moment.
+ *   5. A member that is cut off lets no version expire by its own clock, because that would end
+ *      the version for all members.
+ *   6. A member that is cut off extends no expiry. Its change could overwrite that of a user who
+ *      has brought the version back.
+ *   7. No expiry is made later, unless unstored changes need the version.
+ *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
+ *      and no unstored changes need it.
+ * Since the other members may have left for good, 3 and 5 end after 30 days, or after a day for a
+ * version whose period is an hour.
  *
- * Invariants:
- *   - An edit gives no expiry to a pin that files/ did not make.
- *   - Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
- *     clock is wrong, notes how long the version is to stay (version_info.pending_s), and that time
- *     begins when a member with a confirmed clock learns of it.
- *   - A member that is cut off lets no version expire by its own clock, because that would end
- *     the version for all members. This rule and the one before end after 30 days, or after a day
- *     for a version that stays for an hour, since the other members may have left for good.
- *   - A member that is cut off extends no expiry. Its change could overwrite that of a user who
- *     has brought the version back.
- *   - No expiry that a user has set is made later, unless unstored changes need the version.
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
  */
 #pragma once
@@ -123,3 +129,13 @@ enum retention_import {
  * pin in the dump; NULL: there is none. @merges: the import removes nothing. */
 enum retention_import retention_import(const struct pin *stored, const struct pin *dumped,
 				       bool merges, int64_t now);
+
+/* ---- invariants ---- */
+
+/* Checks one change of a version against the invariants above. @before and @after are its pin;
+ * @after is NULL if the pin was removed. @demand is the argument of retention_plan that led to the
+ * change, or NULL if the version was retired or has expired. Returns NULL, or the text of the first
+ * violated invariant. */
+const char *retention_check_invariants(const struct pin *before, const struct pin *after,
+				       const struct retention_demand *demand,
+				       const struct retention_clock *clock);

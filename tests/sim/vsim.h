@@ -241,6 +241,10 @@ void vsim_import(struct vsim_member *member, const struct vsim_dump *dump, bool 
 /* ---- vsim_member.c ---- */
 
 struct retention_clock vsim_clock(const struct vsim_member *member);
+/* Fails unless the change of @before to @after by @member keeps the invariants of retention.h.
+ * @after and @demand may be NULL, as for retention_check_invariants. */
+void vsim_check_retention(const struct vsim_member *member, const struct vsim_value *before,
+			  const struct vsim_value *after, const struct retention_demand *demand);
 /* The connected members hear each other. @elapsed_s: since the last call. */
 void vsim_ping(int64_t elapsed_s);
 /* Does all that is due on a member that runs. */

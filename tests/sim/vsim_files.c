@@ -99,6 +99,7 @@ static struct vsim_value *make_earlier(const struct vsim_member *member,
 	struct vsim_value *value = vsim_value_new(base->content, base);
 
 	assert_int_equal(0, retention_retire(&value->pin, end, edit, &clock));
+	vsim_check_retention(member, base, value, NULL);
 	value->truth.earlier = true;
 	value->truth.removed = end == VERSION_REMOVED;
 	value->truth.endless =

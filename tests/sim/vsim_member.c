@@ -139,6 +139,18 @@ static void collect_garbage(struct vsim_member *member)
 
 /* ---- earlier versions ---- */
 
+void vsim_check_retention(const struct vsim_member *member, const struct vsim_value *before,
+			  const struct vsim_value *after, const struct retention_demand *demand)
+{
+	const struct retention_clock clock = vsim_clock(member);
+	const char *violated =
+	    retention_check_invariants(&before->pin, after ? &after->pin : NULL, demand, &clock);
+
+	if (violated)
+		vsim_fail("member %u, version %u: invariant %s", member->index, before->content->id,
+			  violated);
+}
+
 static size_t versions_to_evict(struct vsim_member *member, const struct retention_entry *entries,
 				size_t n_entries)
 {
@@ -184,17 +196,20 @@ static void sweep(struct vsim_member *member, int64_t needed_since)
 	vsim_oracle_evicted(member, evicted, n_evicted);
 	for (size_t i = 0; i < n; i++) {
 		struct vsim_content *content = vsim.contents[entries[i].serial];
+		const struct vsim_value *before = content->rows[member->index].value;
 		struct vsim_value *value;
 
 		if (entries[i].action == RETENTION_REMOVE) {
+			vsim_check_retention(member, before, NULL, &demand);
 			vsim_unpin(member, content);
 			vsim_counts.removed_for_space++;
 			continue;
 		}
 		if (entries[i].action == RETENTION_NOTHING || vsim_avoids_change(member, content))
 			continue;
-		value = vsim_value_new(content, content->rows[member->index].value);
+		value = vsim_value_new(content, before);
 		assert_int_equal(0, retention_apply(&value->pin, entries[i].action, &clock));
+		vsim_check_retention(member, before, value, &demand);
 		vsim_put(member, value);
 		vsim_counts.dated_later += entries[i].action == RETENTION_DATE;
 		vsim_counts.extended += entries[i].action == RETENTION_EXTEND;
@@ -211,8 +226,10 @@ static void expire(struct vsim_member *member)
 
 		if (value && value->pin.expire_at != PIN_TIME_UNSET &&
 		    value->pin.expire_at <= now &&
-		    (hears_others(member) || retention_is_overdue(&value->pin, now)))
+		    (hears_others(member) || retention_is_overdue(&value->pin, now))) {
+			vsim_check_retention(member, value, NULL, NULL);
 			vsim_unpin(member, vsim.live[i]);
+		}
 	}
 }
 

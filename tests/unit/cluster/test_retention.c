@@ -79,11 +79,22 @@ static int64_t time_left(const struct folder *f)
 						      : f->earlier.expire_at - f->clock.now;
 }
 
+/* Checks a change of the pin @before to @after, which is NULL for a removal. */
+static void assert_invariants(const struct folder *f, const struct pin *before,
+			      const struct pin *after, const struct retention_demand *demand)
+{
+	const char *violated = retention_check_invariants(before, after, demand, &f->clock);
+
+	if (violated)
+		fail_msg("invariant %s", violated);
+}
+
 /* These three return for how long the version stays that was present. */
 static int64_t retire(struct folder *f, enum version_end end, const struct retention_edit *edit)
 {
 	assert_int_equal(0, pin_copy(&f->earlier, &f->present));
 	assert_int_equal(0, retention_retire(&f->earlier, end, edit, &f->clock));
+	assert_invariants(f, &f->present, &f->earlier, NULL);
 	assert_int_equal(end, info_of(&f->earlier).end);
 	assert_int_equal(f->clock.now, info_of(&f->earlier).replaced);
 	assert_int_equal(info_of(&f->present).stored, info_of(&f->earlier).stored);
@@ -245,12 +256,17 @@ static enum retention_action sweep_at(struct folder *f, int64_t time,
 	struct retention_entry x = { .info = info_of(&f->earlier),
 				     .expire_at = f->earlier.expire_at,
 				     .is_here = true };
+	struct pin before;
 
+	pin_init(&before);
+	assert_int_equal(0, pin_copy(&before, &f->earlier));
 	f->clock.now = time;
 	retention_plan(&x, 1, &demand, &f->clock);
 	if (x.action != RETENTION_REMOVE)
 		assert_int_equal(0, retention_apply(&f->earlier, x.action, &f->clock));
 	assert_int_equal(x.info.end, info_of(&f->earlier).end);
+	assert_invariants(f, &before, x.action == RETENTION_REMOVE ? NULL : &f->earlier, &demand);
+	pin_deinit(&before);
 	return x.action;
 }
 
@@ -515,4 +531,86 @@ FOLDER_TEST(a_listing_of_cids_takes_neither_name_nor_mark_from_a_folder)
 	/* A dump of the first release has no marks, and neither have its folders. */
 	assert_int_equal(0, version_info_clear(&f->present));
 	assert_import(RETENTION_AS_DUMPED, &f->present, listed, false);
+}
+
+/* ---- invariants ---- */
+
+/* Asserts that a change of folder.present to @after violates the invariant with this @number. */
+static void assert_violates(const struct folder *f, int number, const struct pin *after,
+			    const struct retention_demand *demand)
+{
+	const char *violated = retention_check_invariants(&f->present, after, demand, &f->clock);
+
+	assert_int_equal(number, violated ? violated[0] - '0' : 0);
+}
+
+/* Retires the present version, and leaves the result in both pins of the folder. */
+static void retire_in_place(struct folder *f, enum version_end end)
+{
+	retire(f, end, NULL);
+	assert_int_equal(0, pin_copy(&f->present, &f->earlier));
+}
+
+FOLDER_TEST(the_check_detects_a_wrong_expiry_of_a_retired_version)
+{
+	pin_foreign(f);
+	retire(f, VERSION_MOVED, NULL);
+	f->earlier.expire_at = TEN + WEEK;
+	assert_violates(f, 1, &f->earlier, NULL);
+
+	create_at(f, TEN - 1);
+	f->clock.now = TEN;
+	retire(f, VERSION_REPLACED, &(struct retention_edit){ .size = 1000 });
+	f->earlier.expire_at = TEN + WEEK - 1;
+	assert_violates(f, 2, &f->earlier, NULL);
+	f->earlier.expire_at = TEN + WEEK;
+	f->present.expire_at = TEN + DAY;
+	assert_violates(f, 7, &f->earlier, NULL);
+	f->present.expire_at = PIN_TIME_UNSET;
+	f->clock.confirmed = false;
+	assert_violates(f, 3, &f->earlier, NULL);
+}
+
+FOLDER_TEST(the_check_detects_a_pending_expiry_that_is_set_too_soon_or_too_short)
+{
+	create_at(f, TEN);
+	f->clock.confirmed = false;
+	retire_in_place(f, VERSION_REMOVED);
+	assert_int_equal(0, retention_apply(&f->earlier, RETENTION_DATE, &f->clock));
+	assert_violates(f, 3, &f->earlier, &no_demand);
+	f->clock.confirmed = true;
+	f->earlier.expire_at--;
+	assert_violates(f, 4, &f->earlier, &no_demand);
+}
+
+FOLDER_TEST(the_check_detects_a_forbidden_extension_or_expiry)
+{
+	const struct retention_demand needs = { .needed_since = TEN };
+
+	create_at(f, TEN);
+	retire_in_place(f, VERSION_REMOVED);
+	f->clock.now = f->earlier.expire_at++;
+	assert_violates(f, 7, &f->earlier, &no_demand);
+	f->clock.confirmed = false;
+	f->clock.cut_off = true;
+	assert_violates(f, 6, &f->earlier, &needs);
+	assert_violates(f, 5, NULL, NULL);
+}
+
+FOLDER_TEST(the_check_detects_a_forbidden_eviction)
+{
+	const struct retention_demand full = { .needed_since = INT64_MAX, .evict = 1 };
+	const struct retention_demand needs = { .needed_since = TEN, .evict = 1 };
+
+	create_at(f, TEN);
+	retire_in_place(f, VERSION_REMOVED);
+	f->earlier.expire_at--;
+	assert_violates(f, 8, &f->earlier, &no_demand);
+	assert_violates(f, 8, NULL, &needs);
+	f->clock.confirmed = false;
+	assert_violates(f, 3, &f->earlier, &full);
+
+	pin_foreign(f);
+	retire_in_place(f, VERSION_MOVED);
+	assert_violates(f, 8, NULL, &full);
 }
