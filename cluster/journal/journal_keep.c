@@ -18,52 +18,52 @@ struct keeper {
 	struct buf gathered;
 };
 
-static int write_gathered(struct keeper *k)
+static int write_gathered(struct keeper *keeper)
 {
-	int r = path_write_all(k->out, k->gathered.data, k->gathered.len);
+	int r = path_write_all(keeper->out, keeper->gathered.data, keeper->gathered.len);
 
-	buf_reset(&k->gathered);
+	buf_reset(&keeper->gathered);
 	return r;
 }
 
 /* @n includes the newline. */
-static int look_at(struct keeper *k, const char *line, size_t n)
+static int select_line(struct keeper *keeper, const char *line, size_t n)
 {
-	uint64_t at = k->total;
+	uint64_t at = keeper->total;
 	int r;
 
-	if (!k->keeps(line, n - 1, k->since_s))
+	if (!keeper->keeps(line, n - 1, keeper->since_s))
 		return 0;
-	k->total += n;
-	if (k->out < 0 || at < k->skip)
+	keeper->total += n;
+	if (keeper->out < 0 || at < keeper->skip)
 		return 0;
-	r = buf_append(&k->gathered, line, n);
-	return r < 0 || k->gathered.len < WRITE_BYTES ? r : write_gathered(k);
+	r = buf_append(&keeper->gathered, line, n);
+	return r < 0 || keeper->gathered.len < WRITE_BYTES ? r : write_gathered(keeper);
 }
 
-static int take_lines(struct keeper *k, struct buf *b)
+static int take_lines(struct keeper *keeper, struct buf *input)
 {
 	size_t at = 0;
 	int r = 0;
 
-	while (r == 0 && at < b->len) {
-		const char *line = (const char *)b->data + at;
-		const char *end = memchr(line, '\n', b->len - at);
+	while (r == 0 && at < input->len) {
+		const char *line = (const char *)input->data + at;
+		const char *end = memchr(line, '\n', input->len - at);
 
 		if (!end)
 			break;
-		r = look_at(k, line, (size_t)(end - line) + 1);
+		r = select_line(keeper, line, (size_t)(end - line) + 1);
 		at += (size_t)(end - line) + 1;
 	}
 	if (at > 0)
-		memmove(b->data, b->data + at, b->len - at);
-	b->len -= at;
+		memmove(input->data, input->data + at, input->len - at);
+	input->len -= at;
 	return r;
 }
 
-static int journal_keep_walk(struct keeper *k, const struct journal_part *part)
+static int walk_part(struct keeper *keeper, const struct journal_part *part)
 {
-	struct buf b = BUF_INIT(0);
+	struct buf input = BUF_INIT(0);
 	uint64_t at = 0;
 	int r = 0;
 
@@ -71,39 +71,46 @@ static int journal_keep_walk(struct keeper *k, const struct journal_part *part)
 		size_t want = part->len - at < READ_BYTES ? (size_t)(part->len - at) : READ_BYTES;
 		ssize_t n;
 
-		r = buf_reserve(&b, want);
+		r = buf_reserve(&input, want);
 		if (r < 0)
 			break;
-		n = pread(part->fd, b.data + b.len, want, (off_t)at);
+		n = pread(part->fd, input.data + input.len, want, (off_t)at);
 		if (n <= 0) {
 			r = n < 0 ? -errno : -EIO;
 			break;
 		}
 		at += (uint64_t)n;
-		b.len += (size_t)n;
-		r = take_lines(k, &b);
+		input.len += (size_t)n;
+		r = take_lines(keeper, &input);
 	}
-	buf_deinit(&b);
+	buf_deinit(&input);
 	return r;
+}
+
+static int walk_both(struct keeper *keeper, const struct journal_part *first,
+		     const struct journal_part *second)
+{
+	const int r = walk_part(keeper, first);
+
+	return r < 0 ? r : walk_part(keeper, second);
 }
 
 int journal_keep(const struct journal_part *first, const struct journal_part *second, size_t max,
 		 journal_keeps keeps, int64_t since_s, int out)
 {
-	struct keeper k = { .keeps = keeps, .since_s = since_s, .out = -1 };
-	int r = journal_keep_walk(&k, first);
+	struct keeper keeper = { .keeps = keeps, .since_s = since_s, .out = -1 };
+	int r;
 
+	/* The first pass only counts, so that the second one knows how many bytes to skip. */
+	r = walk_both(&keeper, first, second);
+	if (r < 0)
+		return r;
+	keeper.skip = keeper.total > max ? keeper.total - max : 0;
+	keeper.total = 0;
+	keeper.out = out;
+	r = walk_both(&keeper, first, second);
 	if (r == 0)
-		r = journal_keep_walk(&k, second);
-	k.skip = k.total > max ? k.total - max : 0;
-	k.total = 0;
-	k.out = out;
-	if (r == 0)
-		r = journal_keep_walk(&k, first);
-	if (r == 0)
-		r = journal_keep_walk(&k, second);
-	if (r == 0)
-		r = write_gathered(&k);
-	buf_deinit(&k.gathered);
+		r = write_gathered(&keeper);
+	buf_deinit(&keeper.gathered);
 	return r;
 }

@@ -78,11 +78,13 @@ static bool is_valid(const struct metric *metric, int64_t now_ns)
 
 static const struct peerid lowest; /* sorts before the ID of every peer */
 
-static int compare(const struct latest *e, const char *name, const struct peerid *peer)
+static int compare(const struct latest *entry, const char *name, const struct peerid *peer)
 {
-	int r = strcmp(e->metric.name, name);
+	int r = strcmp(entry->metric.name, name);
 
-	return r != 0 ? r : peer ? peerid_compare(&e->metric.peer, peer) : -1;
+	if (r != 0)
+		return r;
+	return peer ? peerid_compare(&entry->metric.peer, peer) : -1;
 }
 
 /* Binary search: the index of the metric, or its insertion point. @peer NULL: the end of the
@@ -193,31 +195,35 @@ static struct latest *copy_of(const struct metric *metric, int64_t now_ns)
 }
 
 /* 1: the metric arrived long after its expiry, and its predecessor did not. The caller warns. */
-static int monitor_put_metric(struct monitor *m, const struct metric *metric, int64_t now_ns)
+static int monitor_put_metric(struct monitor *monitor, const struct metric *metric, int64_t now_ns)
 {
-	struct latest *e = copy_of(metric, now_ns), *old;
+	struct latest *entry = copy_of(metric, now_ns), *old;
 	size_t i;
-	int r;
+	int r = 0;
 
-	if (!e)
+	if (!entry)
 		return -ENOMEM;
-	old = find(m, e->metric.name, &e->metric.peer);
-	r = !has_room(m, &e->metric, old) ? -ENOSPC : old ? 0 : array_room(m->v, m->n);
+	old = find(monitor, entry->metric.name, &entry->metric.peer);
+	if (!has_room(monitor, &entry->metric, old))
+		r = -ENOSPC;
+	else if (!old)
+		r = array_room(monitor->v, monitor->n);
 	if (r < 0) {
-		free(e);
+		free(entry);
 		return r;
 	}
-	i = place_of(m, e->metric.name, &e->metric.peer);
-	m->values += metric->value_len;
+	i = place_of(monitor, entry->metric.name, &entry->metric.peer);
+	monitor->values += metric->value_len;
 	if (old) {
-		m->values -= old->metric.value_len;
-		e->alerted = old->alerted && !is_valid(metric, now_ns);
+		monitor->values -= old->metric.value_len;
+		entry->alerted = old->alerted && !is_valid(metric, now_ns);
 	} else {
-		memmove(&m->v[i + 1], &m->v[i], (m->n++ - i) * sizeof(*m->v));
+		memmove(&monitor->v[i + 1], &monitor->v[i],
+			(monitor->n++ - i) * sizeof(*monitor->v));
 	}
-	m->v[i] = e;
-	m->version++;
-	r = e->skewed && !(old && old->skewed);
+	monitor->v[i] = entry;
+	monitor->version++;
+	r = entry->skewed && !(old && old->skewed);
 	free(old);
 	return r;
 }

@@ -266,24 +266,27 @@ static int peer_add_parse(const struct cluster *c, struct peer_add *pa, const ch
 
 static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
 {
-	struct cluster *c = rq->cluster;
-	int r = peer_add_parse(c, pa, rq->peer_add.address, &rq->error);
+	struct cluster *cluster = rq->cluster;
+	int r = peer_add_parse(cluster, pa, rq->peer_add.address, &rq->error);
 
-	if (r == 0 && peerid_equal(&pa->peer, &c->opt.self))
-		r = err_set(&rq->error, -EINVAL, "the address is that of this peer itself");
-	if (r == 0 && !c->host)
-		r = err_set(&rq->error, -EROFS,
-			    "this peer is offline: it was started without a network");
-	if (r == 0 && rq->verb == CLUSTER_PEER_INVITE)
-		r = peer_invite_check(c, &rq->error);
 	if (r < 0)
 		return r;
+	if (peerid_equal(&pa->peer, &cluster->opt.self))
+		return err_set(&rq->error, -EINVAL, "the address is that of this peer itself");
+	if (!cluster->host)
+		return err_set(&rq->error, -EROFS,
+			       "this peer is offline: it was started without a network");
+	if (rq->verb == CLUSTER_PEER_INVITE) {
+		r = peer_invite_check(cluster, &rq->error);
+		if (r < 0)
+			return r;
+	}
 	if (rq->verb == CLUSTER_PEER_ADD)
-		newcomer_note_address(c);
+		newcomer_note_address(cluster);
 	pa->rq = rq;
 	pa->until_ms = clock_mono_ms() + PEER_ADD_MS;
 	if (pa->address.len > 0) /* not yet the address of a member */
-		r = host_learn(c->host, &pa->peer, &pa->address, ADDRBOOK_DISCOVERED);
+		r = host_learn(cluster->host, &pa->peer, &pa->address, ADDRBOOK_DISCOVERED);
 	if (r == 0)
 		r = dial(pa);
 	return r < 0 ? err_sys(&rq->error, r, "dialling") : 0;

@@ -1,6 +1,7 @@
 #include "cluster/pins/added.h"
 
 #include "types/pin_field.h"
+#include "util/container.h"
 #include "util/rfc3339.h"
 
 static bool is_better(const struct pin_field *f, int64_t a, int64_t b)
@@ -52,18 +53,38 @@ static int explain_expiry(const struct pin *pin, struct buf *out)
 
 int added_explain(const struct cluster_item *item, const struct pin *pin, struct buf *out)
 {
-	unsigned refused = added_refused(item, pin);
-	int r = refused ? buf_str(out, "the content is pinned already: its pin") : 0;
+	static const struct {
+		unsigned keys;
+		const char *text;
+	} phrases[] = {
+		{ PIN_KEY_REPLICATION_MIN | PIN_KEY_REPLICATION_MAX, " has more copies," },
+		{ PIN_KEY_MODE, " is recursive," },
+		{ PIN_KEY_METADATA | PIN_KEY_ORIGINS, " has metadata or origins of its own," },
+	};
+	const unsigned refused = added_refused(item, pin);
+	int r;
 
-	if (r == 0 && (refused & PIN_KEY_NAME))
+	if (!refused)
+		return 0;
+	r = buf_str(out, "the content is pinned already: its pin");
+	if (r < 0)
+		return r;
+	if (refused & PIN_KEY_NAME) {
 		r = buf_printf(out, " is called \"%.*s\",", (int)pin->name.n, pin->name.p);
-	if (r == 0 && (refused & PIN_KEY_EXPIRE_AT))
+		if (r < 0)
+			return r;
+	}
+	if (refused & PIN_KEY_EXPIRE_AT) {
 		r = explain_expiry(pin, out);
-	if (r == 0 && (refused & (PIN_KEY_REPLICATION_MIN | PIN_KEY_REPLICATION_MAX)))
-		r = buf_str(out, " has more copies,");
-	if (r == 0 && (refused & PIN_KEY_MODE))
-		r = buf_str(out, " is recursive,");
-	if (r == 0 && (refused & (PIN_KEY_METADATA | PIN_KEY_ORIGINS)))
-		r = buf_str(out, " has metadata or origins of its own,");
-	return r < 0 || !refused ? r : buf_str(out, " and this stays");
+		if (r < 0)
+			return r;
+	}
+	for (size_t i = 0; i < ARRAY_LEN(phrases); i++) {
+		if (!(refused & phrases[i].keys))
+			continue;
+		r = buf_str(out, phrases[i].text);
+		if (r < 0)
+			return r;
+	}
+	return buf_str(out, " and this stays");
 }

@@ -14,23 +14,25 @@
 #include "types/hash.h"
 #include "types/pin_pb.h"
 
-static int note_change(struct cluster_change *x, const struct pin *before, const struct pin *after)
+static int note_change(struct cluster_change *change, const struct pin *before,
+		       const struct pin *after)
 {
 	int r;
 
-	if (x->source.next) /* large batches have one line in total, and a dump of the old pinset */
+	if (change->source
+		.next) /* large batches have one line in total, and a dump of the old pinset */
 		return 0;
-	r = pin_json_change(before, after, &x->audit);
+	r = pin_json_change(before, after, &change->audit);
 	if (r == 0 && !after)
-		r = pin_json_line(before, &x->removed);
-	return r == 0 && !after ? buf_byte(&x->removed, '\n') : r;
+		r = pin_json_line(before, &change->removed);
+	return r == 0 && !after ? buf_byte(&change->removed, '\n') : r;
 }
 
-static int decide_unpin(const struct store_txn *t, struct cluster_change *x,
+static int decide_unpin(const struct store_txn *txn, struct cluster_change *change,
 			const struct cluster_item *item, struct pin *stored, struct err *e)
 {
 	struct pin_row row;
-	int r = pinset_find(t, &item->pin.cid, &row);
+	int r = pinset_find(txn, &item->pin.cid, &row);
 
 	if (r == -ENOENT && item->if_pinned)
 		return 0;
@@ -43,14 +45,14 @@ static int decide_unpin(const struct store_txn *t, struct cluster_change *x,
 	r = pinset_decode(&row, stored, e);
 	if (r < 0)
 		return r;
-	if (x->kind == CHANGE_EXPIRY && !item->is_part &&
+	if (change->kind == CHANGE_EXPIRY && !item->is_part &&
 	    (stored->expire_at == PIN_TIME_UNSET ||
-	     stored->expire_at > expiry_now_s(x->rq.cluster)))
+	     stored->expire_at > expiry_now_s(change->rq.cluster)))
 		return 0; /* the expiry was changed meanwhile */
-	r = item->is_part ? 1 : sharded_unpin(t, &x->sharded, stored);
+	r = item->is_part ? 1 : sharded_unpin(txn, &change->sharded, stored);
 	if (r <= 0)
 		return r;
-	r = note_change(x, stored, NULL);
+	r = note_change(change, stored, NULL);
 	return r < 0 ? r : 1;
 }
 
@@ -60,41 +62,50 @@ static const struct pin *pin_before(const struct cluster_item *item, const struc
 	return item->removed && !cid_defined(&stored->cid) ? item->removed : stored;
 }
 
-static int decide_pin(const struct store_txn *t, struct cluster_change *x,
-		      const struct cluster_item *item, struct pin *stored,
-		      struct consensus_change *ch, struct err *e)
+/* Encodes @next as the value of @out, and adds its line for the audit. Returns 1, or an error. */
+static int encode_change(struct cluster_change *change, const struct pin *stored,
+			 const struct pin *next, struct consensus_change *out, struct err *e)
 {
-	const struct cluster_options *opt = &x->rq.cluster->opt;
-	bool moves = x->kind == CHANGE_REPIN, is_given = moves && item->pin.n_allocations > 0;
+	int r = pin_json_check(next, e);
+
+	if (r < 0)
+		return r;
+	r = pin_pb_encode(next, &out->value);
+	if (r < 0)
+		return r;
+	r = note_change(change, cid_defined(&stored->cid) ? stored : NULL, next);
+	return r < 0 ? r : 1;
+}
+
+static int decide_pin(const struct store_txn *txn, struct cluster_change *change,
+		      const struct cluster_item *item, struct pin *stored,
+		      struct consensus_change *out, struct err *e)
+{
+	const struct cluster_options *opt = &change->rq.cluster->opt;
+	bool moves = change->kind == CHANGE_REPIN, is_given = moves && item->pin.n_allocations > 0;
 	struct pin next;
-	int r = cluster_find_named(x->rq.cluster, &item->pin, e);
+	int r = cluster_find_named(change->rq.cluster, &item->pin, e);
 
 	if (r < 0)
 		return r;
 	pin_init(&next);
 	if (is_given)
-		r = pinning_leave(t, item, stored, &next);
+		r = pinning_leave(txn, item, stored, &next);
 	else if (moves)
-		r = pinning_repin(t, x->candidates, x->copies, item->drained, &item->pin.cid,
-				  stored, &next, e);
+		r = pinning_repin(txn, change->candidates, change->copies, item->drained,
+				  &item->pin.cid, stored, &next, e);
 	else
-		r = pinning_decide(t, opt->config, x->candidates, item, stored, &next, e);
-	x->kept += r >= 0 && item->adds && added_refused(item, r == 1 ? &next : stored) != 0;
+		r = pinning_decide(txn, opt->config, change->candidates, item, stored, &next, e);
+	change->kept += r >= 0 && item->adds && added_refused(item, r == 1 ? &next : stored) != 0;
 	if (r == -ENOSPC && opt->config->follower_mode)
 		r = err_set(e, -EROFS, CHANGE_FOLLOWER);
 	if (r == 1 && !is_given) {
-		r = go_peers_keep(x->rq.cluster, pin_before(item, stored), &next);
+		r = go_peers_keep(change->rq.cluster, pin_before(item, stored), &next);
 		if (r == 0) /* only the Go peer again, which leaves pins that have a later time */
 			r = !moves || item->drained || !pin_equal_but_time(stored, &next);
 	}
-	if (r == 1) {
-		r = pin_json_check(&next, e);
-		if (r == 0)
-			r = pin_pb_encode(&next, &ch->value);
-		if (r == 0)
-			r = note_change(x, cid_defined(&stored->cid) ? stored : NULL, &next);
-		r = r < 0 ? r : 1;
-	}
+	if (r == 1)
+		r = encode_change(change, stored, &next, out, e);
 	pin_deinit(&next);
 	return r;
 }
@@ -112,11 +123,11 @@ uint64_t change_state(const struct pin *pin)
 
 /* Whether somebody has removed the pin that is to be edited, or has changed it since the change
  * that is to be undone: -errno, 0 or 1. */
-static int changed_since(const struct store_txn *t, const struct cluster_item *item)
+static int changed_since(const struct store_txn *txn, const struct cluster_item *item)
 {
 	struct pin_row row;
 	struct pin pin;
-	int r = pinset_find(t, &item->pin.cid, &row);
+	int r = pinset_find(txn, &item->pin.cid, &row);
 
 	if (r == -ENOENT)
 		return item->reverts ? item->left != 0 : item->replaces;
@@ -130,53 +141,53 @@ static int changed_since(const struct store_txn *t, const struct cluster_item *i
 	return r;
 }
 
-int change_decide_item(const struct store_txn *t, struct cluster_change *x,
-		       const struct cluster_item *item, struct consensus_change *ch, struct err *e)
+int change_decide_item(const struct store_txn *txn, struct cluster_change *change,
+		       const struct cluster_item *item, struct consensus_change *out, struct err *e)
 {
 	struct pin stored;
 	int r = 0;
 
 	if (item->as_it_was && item->serial != 0 &&
-	    !latest_may_return(x->rq.cluster->latest, &item->pin.cid, item->serial))
+	    !latest_may_return(change->rq.cluster->latest, &item->pin.cid, item->serial))
 		return 0;
 	if ((item->reverts || (item->replaces && item->if_pinned)) && !item->is_part)
-		r = changed_since(t, item);
-	x->skipped += r == 1;
-	if (r == 1 && x->whole)
+		r = changed_since(txn, item);
+	change->skipped += r == 1;
+	if (r == 1 && change->whole)
 		return err_set(e, -ESTALE,
 			       "these pins have been changed since then, so nothing was undone");
 	if (r != 0)
 		return r < 0 ? r : 0;
 	pin_init(&stored);
-	cid_copy(&ch->cid, &item->pin.cid);
-	ch->unpin = item->unpin;
+	cid_copy(&out->cid, &item->pin.cid);
+	out->unpin = item->unpin;
 	if (item->unpin)
-		r = decide_unpin(t, x, item, &stored, e);
+		r = decide_unpin(txn, change, item, &stored, e);
 	else
-		r = decide_pin(t, x, item, &stored, ch, e);
+		r = decide_pin(txn, change, item, &stored, out, e);
 	pin_deinit(&stored);
 	if (!item->is_part) {
-		x->pinned += r == 1 && !item->unpin;
-		x->unpinned += r == 1 && item->unpin;
-		x->unlimited += r == 1 && item->unpin && item->unlimited;
-		x->unchanged += r == 0;
+		change->pinned += r == 1 && !item->unpin;
+		change->unpinned += r == 1 && item->unpin;
+		change->unlimited += r == 1 && item->unpin && item->unlimited;
+		change->unchanged += r == 0;
 	}
 	return r;
 }
 
-int change_count_removals(struct cluster_change *x, const struct store_txn *t, uint64_t removals,
-			  struct err *e)
+int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
+			  uint64_t removals, struct err *e)
 {
-	const struct removal_limit_removals rm = { removals, x->op.changes, x->op.n_changes,
-						   x->allowed };
-	int r = removal_limit_count(x->rq.cluster->removal_limit, t, &rm, &x->spent, e);
+	const struct removal_limit_removals rm = { removals, change->op.changes,
+						   change->op.n_changes, change->allowed };
+	int r = removal_limit_count(change->rq.cluster->removal_limit, txn, &rm, &change->spent, e);
 
-	x->counted = r < 0 ? 0 : removals;
+	change->counted = r < 0 ? 0 : removals;
 	return r;
 }
 
-void change_uncount_removals(struct cluster_change *x)
+void change_uncount_removals(struct cluster_change *change)
 {
-	removal_limit_uncount(x->rq.cluster->removal_limit, x->counted, x->spent);
-	x->counted = x->spent = 0;
+	removal_limit_uncount(change->rq.cluster->removal_limit, change->counted, change->spent);
+	change->counted = change->spent = 0;
 }

@@ -86,7 +86,9 @@ static int64_t unheard_load(const struct cluster *c)
 	    buf_terminate(&text) == 0)
 		ms = strtoll((const char *)text.data, NULL, 10);
 	buf_deinit(&text);
-	return ms < 0 ? 0 : ms < max ? ms : max;
+	if (ms < 0)
+		return 0;
+	return ms < max ? ms : max;
 }
 
 static void unheard_save(struct cluster *c, int64_t ms)

@@ -83,7 +83,10 @@ static int uploads_release(struct store_txn *t, const struct cluster *c, const s
 	if (is_kept(t, c, cid))
 		return uploads_delete(t, cid);
 	r = pinset_find(t, cid, &pin);
-	r = r == 0 ? tracker_reclaim(t, pin.serial) : r == -ENOENT ? 0 : r;
+	if (r == 0)
+		r = tracker_reclaim(t, pin.serial);
+	else if (r == -ENOENT)
+		r = 0;
 	return r < 0 ? r : unpin_add(t, cid->bytes, cid->len, clock_now_ns());
 }
 
@@ -270,16 +273,19 @@ int uploads_peers(struct cluster *c, const struct cluster_item *item, struct pee
 	if (r < 0)
 		return r;
 	pin_init(&pin);
-	if (!cid_defined(&any.pin.cid))
+	if (!cid_defined(&any.pin.cid)) {
 		r = cid_from_bytes(nobodys, sizeof(nobodys), &any.pin.cid, e);
-	if (r == 0)
-		r = store_read(c->opt.store, &t);
-	if (r == 0) {
-		r = uploads_decide(t, c, view, &any, &pin, e);
-		if (r == 0)
-			r = copy_peers(c, view, &pin, ret, ret_n);
-		store_read_end(t);
+		if (r < 0)
+			goto out;
 	}
+	r = store_read(c->opt.store, &t);
+	if (r < 0)
+		goto out;
+	r = uploads_decide(t, c, view, &any, &pin, e);
+	if (r == 0)
+		r = copy_peers(c, view, &pin, ret, ret_n);
+	store_read_end(t);
+out:
 	pin_deinit(&pin);
 	candidates_view_free(view);
 	return r;

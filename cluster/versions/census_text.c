@@ -77,18 +77,21 @@ static int add_copies(struct lines *lines, const struct census_pin *pin)
 	int r = 0;
 
 	lineage_each_conflict (copy, &pin->lineage) {
-		if (r == 0)
-			r = path_of_copy(pin, copy, &line);
-		if (r == 0)
-			r = add_line(lines, &line);
+		r = path_of_copy(pin, copy, &line);
+		if (r < 0)
+			goto out;
+		r = add_line(lines, &line);
+		if (r < 0)
+			goto out;
 	}
-	if (r == 0 && pin->lineage.has_more_conflicts) {
+	if (pin->lineage.has_more_conflicts) {
 		buf_reset(&line);
 		r = buf_printf(&line, "more conflict copies: find %s -name '*.conflict-*'",
 			       quote_shell(path_of(pin, pin->suffixed).s, word, sizeof(word)));
 		if (r == 0)
 			r = add_line(lines, &line);
 	}
+out:
 	buf_deinit(&line);
 	return r;
 }
@@ -220,7 +223,7 @@ void census_announce_conflicts(struct cluster *c, const struct census *old,
 
 /* ---- health/problems ---- */
 
-struct explaining {
+struct problem_report {
 	struct buf *out;
 	const char *config_folder;
 	size_t lines; /* also those beyond PROBLEM_LINES_MAX */
@@ -241,7 +244,7 @@ static int add_setting(const char *config_folder, struct buf *out)
 }
 
 /* @odd: the version for which the line has the commands. */
-static int add_problem(struct explaining *x, const struct census_pin *odd, size_t versions,
+static int add_problem(struct problem_report *report, const struct census_pin *odd, size_t versions,
 		       const char *why)
 {
 	const struct top_path name = path_of(odd, false), marked = path_of(odd, true);
@@ -250,7 +253,7 @@ static int add_problem(struct explaining *x, const struct census_pin *odd, size_
 	struct buf line = BUF_INIT(0);
 	int r;
 
-	if (++x->lines > PROBLEM_LINES_MAX)
+	if (++report->lines > PROBLEM_LINES_MAX)
 		return 0;
 	strcpy(other, marked.s);
 	other[strlen(name.s)] = '-';
@@ -259,18 +262,25 @@ static int add_problem(struct explaining *x, const struct census_pin *odd, size_
 		       "%s has %zu versions that %s. To keep one of them under another name: "
 		       "mv %s %s; to remove it: ",
 		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
-	if (r == 0 && may_lack_blocks) /* rm -r has to read them */
+	if (r < 0)
+		goto out;
+	if (may_lack_blocks) /* rm -r has to read them */
 		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
-	else if (r == 0)
+	else
 		r = buf_printf(&line, "rm -r %s", from);
-	if (r == 0 && x->config_folder)
-		r = add_setting(x->config_folder, &line);
+	if (r < 0)
+		goto out;
+	if (report->config_folder) {
+		r = add_setting(report->config_folder, &line);
+		if (r < 0)
+			goto out;
+	}
+	r = buf_terminate(&line);
 	if (r == 0)
-		r = buf_terminate(&line);
-	if (r == 0)
-		r = quote_append(x->out, (const char *)line.data);
+		r = quote_append(report->out, (const char *)line.data);
+out:
 	buf_deinit(&line);
-	return r < 0 ? r : buf_byte(x->out, '\n');
+	return r < 0 ? r : buf_byte(report->out, '\n');
 }
 
 /* One head can stay apart while the others are merged again and again. */
@@ -286,18 +296,18 @@ static bool is_overdue(const struct split *split)
 	return split->progress.since_ms <= limit_ms;
 }
 
-static int explain_split(struct explaining *x, const struct split *split)
+static int explain_split(struct problem_report *report, const struct split *split)
 {
 	const char *reason = split->progress.error.msg;
 	char why[sizeof(split->progress.error.msg) + 64];
 
-	if (x->config_folder)
+	if (report->config_folder)
 		reason = "fuse.merge is off on this peer";
 	else if (!*reason)
 		reason = "no peer that holds one of them has finished a merge; see "
 			 "health/problems on those peers";
 	snprintf(why, sizeof(why), "have not been merged: %s", reason);
-	return add_problem(x, split->pins[split->n_heads - 1], split->n_heads, why);
+	return add_problem(report, split->pins[split->n_heads - 1], split->n_heads, why);
 }
 
 /* Whether the pin stands for a folder that will have its name after all merges. */
@@ -337,7 +347,7 @@ static int64_t time_of_origin(const struct census *census, const struct present_
 }
 
 /* @first: the first key of the name. */
-static int explain_name(struct explaining *x, const struct census *census,
+static int explain_name(struct problem_report *report, const struct census *census,
 			const struct present_key *first)
 {
 	const int64_t origin_s = time_of_origin(census, first);
@@ -372,7 +382,7 @@ static int explain_name(struct explaining *x, const struct census *census,
 		why =
 		    "cannot be merged, because one was stored while fuse.merge was off, or before "
 		    "its peer knew other peers";
-	return add_problem(x, oldest, folders, why);
+	return add_problem(report, oldest, folders, why);
 }
 
 /* Whether the key @i is the first one of a name that has several. */
@@ -386,19 +396,19 @@ static bool begins_shared_name(const struct present_index *index, size_t i)
 
 int census_explain(const struct census *census, const char *config_folder, struct buf *out)
 {
-	struct explaining x = { .out = out, .config_folder = config_folder };
+	struct problem_report report = { .out = out, .config_folder = config_folder };
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < census->n_splits; i++)
 		if (is_overdue(&census->splits[i]))
-			r = explain_split(&x, &census->splits[i]);
+			r = explain_split(&report, &census->splits[i]);
 	for (size_t i = 0; r == 0 && census->n_pins > 0 && i < census->index.n; i++)
 		if (begins_shared_name(&census->index, i))
-			r = explain_name(&x, census, &census->index.keys[i]);
-	if (r < 0 || x.lines <= PROBLEM_LINES_MAX)
+			r = explain_name(&report, census, &census->index.keys[i]);
+	if (r < 0 || report.lines <= PROBLEM_LINES_MAX)
 		return r;
 	return buf_printf(out,
 			  "%zu more names in files/ have versions that stay apart; list them with "
 			  "ls -d files/*~????????\n",
-			  x.lines - PROBLEM_LINES_MAX);
+			  report.lines - PROBLEM_LINES_MAX);
 }

@@ -19,7 +19,7 @@
 #include "util/rfc3339.h"
 
 /* A version that is being added to a request. */
-struct making {
+struct version_build {
 	struct retiring retiring;
 	const struct version_change *change;
 	const struct lineage *lineage; /* empty: the version has no stamps */
@@ -43,13 +43,13 @@ static struct pin_text text_of(const char *name)
 
 /* The timestamp of a new version. It is later than those of the other versions of its name,
  * whatever the clocks are, so that all members agree on their order. */
-static int next_timestamp(const struct making *m, int64_t *ret)
+static int next_timestamp(const struct version_build *build, int64_t *ret)
 {
-	const int64_t now = m->retiring.clock->now;
-	int64_t last = found_exists(&m->base) ? m->base.pin.timestamp : 0;
+	const int64_t now = build->retiring.clock->now;
+	int64_t last = found_exists(&build->base) ? build->base.pin.timestamp : 0;
 	struct history history = { 0 };
-	int r =
-	    history_read_name(m->retiring.txn, m->change->name, strlen(m->change->name), &history);
+	int r = history_read_name(build->retiring.txn, build->change->name,
+				  strlen(build->change->name), &history);
 
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
 		const struct history_entry *other = &history.entries[i];
@@ -67,13 +67,13 @@ static int next_timestamp(const struct making *m, int64_t *ret)
 }
 
 /* The pin that gives the version its options. It may not exist. */
-static const struct found *options_of(const struct making *m)
+static const struct found *options_of(const struct version_build *build)
 {
-	if (found_exists(&m->same))
-		return &m->same;
-	if (found_exists(&m->base))
-		return &m->base;
-	return found_exists(&m->source) ? &m->source : &m->relative;
+	if (found_exists(&build->same))
+		return &build->same;
+	if (found_exists(&build->base))
+		return &build->base;
+	return found_exists(&build->source) ? &build->source : &build->relative;
 }
 
 /* Gives @item the options of the pin @from, for the CID of the new version. */
@@ -101,43 +101,45 @@ static int take_options(const struct version_change *change, const struct found 
 }
 
 /* A pin that has the new CID already stays what it is: one of files/, or of another program. */
-static int write_keys(const struct making *m, struct pin *pin)
+static int write_keys(const struct version_build *build, struct pin *pin)
 {
-	const struct found *same = &m->same;
-	const struct cluster *c = m->retiring.rq->cluster;
+	const struct found *same = &build->same;
+	const struct cluster *c = build->retiring.rq->cluster;
 	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
 	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
 		r = version_info_clear(pin);
 	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
-		r = retention_mark(pin, found_exists(&m->base) ? &m->base.info : NULL, &m->edit,
-				   m->retiring.clock);
+		r = retention_mark(pin, found_exists(&build->base) ? &build->base.info : NULL,
+				   &build->edit, build->retiring.clock);
 		if (r == 0)
 			r = version_info_set_host(pin, c->opt.config->peername);
 		if (r == 0)
 			r = version_info_set_copies_time(pin, copies_time);
 	}
-	return r < 0 || lineage_is_empty(m->lineage) ? r : lineage_write(pin, m->lineage);
+	return r < 0 || lineage_is_empty(build->lineage) ? r : lineage_write(pin, build->lineage);
 }
 
-static int add_present(const struct making *m)
+static int add_present(const struct version_build *build)
 {
-	struct cluster_request *rq = m->retiring.rq;
-	const struct found *options = options_of(m);
+	struct cluster_request *rq = build->retiring.rq;
+	const struct found *options = options_of(build);
 	struct cluster_item *item = &rq->items[rq->n_items++];
 	struct pin *pin = &item->pin;
-	int r = found_exists(options) ? take_options(m->change, options, item) : 0;
+	int r = found_exists(options) ? take_options(build->change, options, item) : 0;
 
 	item->keys.given = PIN_KEY_NAME | PIN_KEY_TIMESTAMP;
-	cid_copy(&pin->cid, &m->change->cid);
+	cid_copy(&pin->cid, &build->change->cid);
 	if (r == 0)
-		r = pin_copy_text(pin, &pin->name, m->change->name, strlen(m->change->name));
+		r = pin_copy_text(pin, &pin->name, build->change->name,
+				  strlen(build->change->name));
 	if (r == 0)
-		r = next_timestamp(m, &pin->timestamp);
+		r = next_timestamp(build, &pin->timestamp);
 	if (r == 0)
-		r = write_keys(m, pin);
-	return r < 0 || found_exists(options) ? r : folder_copies_apply(rq, item, m->retiring.e);
+		r = write_keys(build, pin);
+	return r < 0 || found_exists(options) ? r
+					      : folder_copies_apply(rq, item, build->retiring.e);
 }
 
 /* Content without a time keeps the one that files/ has shown for it in the pin @from. */
@@ -148,68 +150,69 @@ static int64_t untimed_of(const struct found *from)
 	return version_is_earlier(&from->info) ? from->info.stored : from->pin.timestamp;
 }
 
-static bool has_other_name(const struct making *m, const struct found *pin)
+static bool has_other_name(const struct version_build *build, const struct found *pin)
 {
-	return found_exists(pin) && !found_has_name(pin, m->change->name);
+	return found_exists(pin) && !found_has_name(pin, build->change->name);
 }
 
 static int take_relative(void *arg, const struct found *pin)
 {
-	struct making *m = arg;
+	struct version_build *build = arg;
 
-	if (found_exists(&m->relative) || !lineage_related(m->lineage, &pin->lineage))
+	if (found_exists(&build->relative) || !lineage_related(build->lineage, &pin->lineage))
 		return 0;
-	return found_read(m->retiring.txn, &pin->pin.cid, &m->relative, m->retiring.e);
+	return found_read(build->retiring.txn, &pin->pin.cid, &build->relative, build->retiring.e);
 }
 
-/* Reads the pins that @change refers to. The caller calls making_deinit, also after an error. */
-static int making_init(struct making *m, const struct retiring *retiring,
-		       const struct version_change *change)
+/* Reads the pins that @change refers to. The caller calls build_deinit, also after an error. */
+static int build_init(struct version_build *build, const struct retiring *retiring,
+		      const struct version_change *change)
 {
 	const struct pin_text name = text_of(change->name);
 	const struct store_txn *txn = retiring->txn;
 	int r;
 
-	*m = (struct making){ .retiring = *retiring,
-			      .change = change,
-			      .lineage = change->lineage ? change->lineage : &no_lineage };
-	found_init(&m->base);
-	found_init(&m->source);
-	found_init(&m->same);
-	found_init(&m->relative);
-	r = found_read(txn, &change->base, &m->base, retiring->e);
+	*build =
+	    (struct version_build){ .retiring = *retiring,
+				    .change = change,
+				    .lineage = change->lineage ? change->lineage : &no_lineage };
+	found_init(&build->base);
+	found_init(&build->source);
+	found_init(&build->same);
+	found_init(&build->relative);
+	r = found_read(txn, &change->base, &build->base, retiring->e);
 	if (r == 0)
-		r = found_read(txn, &change->source, &m->source, retiring->e);
+		r = found_read(txn, &change->source, &build->source, retiring->e);
 	if (r == 0)
-		r = found_read(txn, &change->cid, &m->same, retiring->e);
+		r = found_read(txn, &change->cid, &build->same, retiring->e);
 	/* The base expires while a member is away for long, but the folder keeps its options. */
-	if (r == 0 && change->lineage && !found_exists(options_of(m)))
-		r = found_each_present(txn, &name, take_relative, m, retiring->e);
-	m->edit = (struct retention_edit){
-		.size = change->size > 0 ? change->size : m->same.info.size,
+	if (r == 0 && change->lineage && !found_exists(options_of(build)))
+		r = found_each_present(txn, &name, take_relative, build, retiring->e);
+	build->edit = (struct retention_edit){
+		.size = change->size > 0 ? change->size : build->same.info.size,
 		.age_s = change->age_s,
-		.returns = found_exists(&m->same),
-		.borrows = change->borrows || has_other_name(m, options_of(m)) ||
-			   has_other_name(m, &m->source),
+		.returns = found_exists(&build->same),
+		.borrows = change->borrows || has_other_name(build, options_of(build)) ||
+			   has_other_name(build, &build->source),
 		.anew = change->anew,
-		.untimed = untimed_of(options_of(m)),
+		.untimed = untimed_of(options_of(build)),
 	};
 	return r;
 }
 
-static void making_deinit(struct making *m)
+static void build_deinit(struct version_build *build)
 {
-	found_deinit(&m->base);
-	found_deinit(&m->source);
-	found_deinit(&m->same);
-	found_deinit(&m->relative);
+	found_deinit(&build->base);
+	found_deinit(&build->source);
+	found_deinit(&build->same);
+	found_deinit(&build->relative);
 }
 
 /* ---- the pins that it retires ---- */
 
-static bool is_retired(const struct making *m, const struct found *pin)
+static bool is_retired(const struct version_build *build, const struct found *pin)
 {
-	const struct version_change *change = m->change;
+	const struct version_change *change = build->change;
 	enum heads_base base = HEADS_OTHER;
 
 	if (cid_equal(&pin->pin.cid, &change->base)) {
@@ -219,41 +222,42 @@ static bool is_retired(const struct making *m, const struct found *pin)
 			base = HEADS_REPLACED;
 	}
 	if (cid_defined(&change->cid))
-		return heads_version_retires(m->lineage, &pin->lineage, base);
+		return heads_version_retires(build->lineage, &pin->lineage, base);
 	return base != HEADS_OTHER ||
-	       (change->replaces && heads_removal_retires(&m->base.lineage, &pin->lineage));
+	       (change->replaces && heads_removal_retires(&build->base.lineage, &pin->lineage));
 }
 
 static int retire_if_due(void *arg, const struct found *pin)
 {
-	struct making *m = arg;
-	const struct version_change *change = m->change;
+	struct version_build *build = arg;
+	const struct version_change *change = build->change;
 	/* The end of a draft neither shrinks nor removes anything. */
 	const struct retention_edit draft_end = { .size = pin->info.size };
 
-	if (!found_is_present(pin) || !is_retired(m, pin))
+	if (!found_is_present(pin) || !is_retired(build, pin))
 		return 0;
 	if (change->partial)
-		return retire_pin(&m->retiring, pin, VERSION_REPLACED, &draft_end);
+		return retire_pin(&build->retiring, pin, VERSION_REPLACED, &draft_end);
 	if (!cid_defined(&change->cid))
-		return retire_pin(&m->retiring, pin,
+		return retire_pin(&build->retiring, pin,
 				  change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
-	if (change->lineage && has_other_name(m, pin))
-		return retire_pin(&m->retiring, pin, VERSION_MOVED, NULL);
-	return retire_pin(&m->retiring, pin, VERSION_REPLACED, &m->edit);
+	if (change->lineage && has_other_name(build, pin))
+		return retire_pin(&build->retiring, pin, VERSION_MOVED, NULL);
+	return retire_pin(&build->retiring, pin, VERSION_REPLACED, &build->edit);
 }
 
-static int retire_in_name(struct making *m, const struct pin_text *name)
+static int retire_in_name(struct version_build *build, const struct pin_text *name)
 {
-	return found_each_present(m->retiring.txn, name, retire_if_due, m, m->retiring.e);
+	return found_each_present(build->retiring.txn, name, retire_if_due, build,
+				  build->retiring.e);
 }
 
 /* The items from @first on are retired pins. Calls retire_keep_suffix for the names that they
  * leave. */
-static int keep_suffixes(struct making *m, size_t first)
+static int keep_suffixes(struct version_build *build, size_t first)
 {
-	const struct cluster_request *rq = m->retiring.rq;
-	const struct pin_text own = text_of(m->change->name);
+	const struct cluster_request *rq = build->retiring.rq;
+	const struct pin_text own = text_of(build->change->name);
 	const struct pin_text *done = NULL;
 	const size_t end = rq->n_items;
 	int r = 0;
@@ -261,15 +265,15 @@ static int keep_suffixes(struct making *m, size_t first)
 	for (size_t i = first; r == 0 && i < end; i++) {
 		const struct pin_text *name = &rq->items[i].pin.name;
 
-		if ((cid_defined(&m->change->cid) && pin_text_compare(name, &own) == 0) ||
+		if ((cid_defined(&build->change->cid) && pin_text_compare(name, &own) == 0) ||
 		    (done && pin_text_compare(name, done) == 0))
 			continue;
-		r = retire_keep_suffix(&m->retiring, name, m->lineage);
+		r = retire_keep_suffix(&build->retiring, name, build->lineage);
 		done = name;
 	}
-	if (r == 0 && found_is_present(&m->same) && m->same.pin.name.n > 0 &&
-	    has_other_name(m, &m->same))
-		r = retire_keep_suffix(&m->retiring, &m->same.pin.name, m->lineage);
+	if (r == 0 && found_is_present(&build->same) && build->same.pin.name.n > 0 &&
+	    has_other_name(build, &build->same))
+		r = retire_keep_suffix(&build->retiring, &build->same.pin.name, build->lineage);
 	return r;
 }
 
@@ -284,60 +288,78 @@ struct new_version {
 	uint8_t rest[]; /* the lineage, and then the name */
 };
 
-static int add_removal(struct making *m)
+static int add_removal(struct version_build *build)
 {
-	int r = retire_if_due(m, &m->base);
+	int r = retire_if_due(build, &build->base);
 
-	if (r == 0 && !lineage_is_empty(&m->base.lineage))
-		r = retire_in_name(m, &m->base.pin.name);
-	if (r == 0 && m->retiring.has_left_out)
-		return err_set(m->retiring.e, -EBUSY,
+	if (r == 0 && !lineage_is_empty(&build->base.lineage))
+		r = retire_in_name(build, &build->base.pin.name);
+	if (r == 0 && build->retiring.has_left_out)
+		return err_set(build->retiring.e, -EBUSY,
 			       "the name has too many outdated versions for one change; it is "
 			       "removed when a holder has retired them");
-	return r < 0 ? r : keep_suffixes(m, 0);
+	return r < 0 ? r : keep_suffixes(build, 0);
 }
 
-/* Covered pins under further names are left to splits.c, since the store has no index of writers.
- */
-static int add_edit(struct making *m)
+/* Retires the pins that a stamped version covers under its name, and under the names of its base
+ * and its source. Further names are left to splits.c, since the store has no index of writers. */
+static int retire_covered(struct version_build *build)
 {
-	const struct pin_text name = text_of(m->change->name);
-	int r = add_present(m);
+	const struct pin_text name = text_of(build->change->name);
+	int r = retire_if_due(build, &build->source);
 
-	if (r == 0)
-		r = retire_if_due(m, &m->base);
-	if (r == 0 && m->change->lineage) {
-		r = retire_if_due(m, &m->source);
-		if (r == 0)
-			r = retire_in_name(m, &name);
-		if (r == 0 && has_other_name(m, &m->base) && m->base.pin.name.n > 0)
-			r = retire_in_name(m, &m->base.pin.name);
-		if (r == 0 && has_other_name(m, &m->source) && m->source.pin.name.n > 0)
-			r = retire_in_name(m, &m->source.pin.name);
+	if (r < 0)
+		return r;
+	r = retire_in_name(build, &name);
+	if (r < 0)
+		return r;
+	if (has_other_name(build, &build->base) && build->base.pin.name.n > 0) {
+		r = retire_in_name(build, &build->base.pin.name);
+		if (r < 0)
+			return r;
 	}
-	return r < 0 ? r : keep_suffixes(m, 1);
+	if (has_other_name(build, &build->source) && build->source.pin.name.n > 0)
+		return retire_in_name(build, &build->source.pin.name);
+	return 0;
+}
+
+static int add_edit(struct version_build *build)
+{
+	int r = add_present(build);
+
+	if (r < 0)
+		return r;
+	r = retire_if_due(build, &build->base);
+	if (r < 0)
+		return r;
+	if (build->change->lineage) {
+		r = retire_covered(build);
+		if (r < 0)
+			return r;
+	}
+	return keep_suffixes(build, 1);
 }
 
 static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 			const struct store_txn *txn, struct err *e)
 {
-	const struct new_version *x = container_of(plan, struct new_version, plan);
-	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &x->clock, .e = e };
-	struct version_change change = x->change;
+	const struct new_version *version = container_of(plan, struct new_version, plan);
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &version->clock, .e = e };
+	struct version_change change = version->change;
 	struct lineage lineage = { 0 };
-	struct making m;
+	struct version_build build;
 	int r = 0;
 
-	if (x->lineage_len > 0) {
-		r = lineage_decode(x->rest, x->lineage_len, &lineage);
+	if (version->lineage_len > 0) {
+		r = lineage_decode(version->rest, version->lineage_len, &lineage);
 		change.lineage = &lineage;
 	}
 	if (r < 0)
 		return r;
-	r = making_init(&m, &retiring, &change);
+	r = build_init(&build, &retiring, &change);
 	if (r == 0)
-		r = cid_defined(&change.cid) ? add_edit(&m) : add_removal(&m);
-	making_deinit(&m);
+		r = cid_defined(&change.cid) ? add_edit(&build) : add_removal(&build);
+	build_deinit(&build);
 	lineage_deinit(&lineage);
 	return r;
 }
@@ -355,16 +377,16 @@ static void note_stored(struct cluster *c, const struct cid *cid)
 
 static void version_committed(struct change_plan *plan, struct cluster_request *rq)
 {
-	const struct new_version *x = container_of(plan, struct new_version, plan);
+	const struct new_version *version = container_of(plan, struct new_version, plan);
 
-	if (cid_defined(&x->change.cid))
-		note_stored(rq->cluster, &x->change.cid);
+	if (cid_defined(&version->change.cid))
+		note_stored(rq->cluster, &version->change.cid);
 }
 
 struct cluster_request *versions_change_new(const struct version_change *change)
 {
 	struct buf rest = BUF_INIT(0);
-	struct new_version *x = NULL;
+	struct new_version *version = NULL;
 	int r = 0;
 	size_t lineage_len;
 
@@ -372,22 +394,22 @@ struct cluster_request *versions_change_new(const struct version_change *change)
 		r = lineage_encode(change->lineage, &rest);
 	lineage_len = rest.len;
 	if (r == 0 && buf_append(&rest, change->name, strlen(change->name) + 1) == 0)
-		x = calloc(1, sizeof(*x) + rest.len);
-	if (x)
-		memcpy(x->rest, rest.data, rest.len);
+		version = calloc(1, sizeof(*version) + rest.len);
+	if (version)
+		memcpy(version->rest, rest.data, rest.len);
 	buf_deinit(&rest);
-	if (!x)
+	if (!version)
 		return NULL;
 	/* The version and the pin that had its CID can each add an item. */
-	x->plan = (struct change_plan){ .items_max = 2 + RETIRE_ITEMS_MAX,
-					.start = version_start,
-					.fill = version_fill,
-					.committed = version_committed };
-	x->change = *change;
-	x->change.name = (const char *)x->rest + lineage_len;
-	x->change.lineage = NULL;
-	x->lineage_len = lineage_len;
-	return cluster_change_planned(&x->plan);
+	version->plan = (struct change_plan){ .items_max = 2 + RETIRE_ITEMS_MAX,
+					      .start = version_start,
+					      .fill = version_fill,
+					      .committed = version_committed };
+	version->change = *change;
+	version->change.name = (const char *)version->rest + lineage_len;
+	version->change.lineage = NULL;
+	version->lineage_len = lineage_len;
+	return cluster_change_planned(&version->plan);
 }
 
 /* ---- a merge ---- */
@@ -410,24 +432,24 @@ struct new_merge {
 
 /* Calls @each for the inputs that are present, and for the present pins with their names or that of
  * the merge. It can get a pin twice. */
-static int each_concerned(const struct new_merge *x, const struct retiring *in,
+static int each_concerned(const struct new_merge *merge, const struct retiring *in,
 			  int (*each)(void *arg, const struct found *pin), void *arg)
 {
 	struct found input;
 	int r = 0;
 
 	found_init(&input);
-	for (size_t i = x->n_results; r == 0 && i < x->n_parts; i++) {
-		r = found_read(in->txn, &x->parts[i].cid, &input, in->e);
+	for (size_t i = merge->n_results; r == 0 && i < merge->n_parts; i++) {
+		r = found_read(in->txn, &merge->parts[i].cid, &input, in->e);
 		if (r == 0 && found_is_present(&input))
 			r = each(arg, &input);
 	}
 	found_deinit(&input);
-	for (size_t i = 0; r == 0 && i < x->n_parts; i++) {
-		const struct pin_text name = text_of(x->parts[i].name);
+	for (size_t i = 0; r == 0 && i < merge->n_parts; i++) {
+		const struct pin_text name = text_of(merge->parts[i].name);
 		size_t first = 0;
 
-		while (strcmp(x->parts[first].name, name.p) != 0)
+		while (strcmp(merge->parts[first].name, name.p) != 0)
 			first++;
 		if (first == i)
 			r = found_each_present(in->txn, &name, each, arg, in->e);
@@ -442,9 +464,9 @@ struct checking {
 
 static int check_pin(void *arg, const struct found *pin)
 {
-	struct checking *x = arg;
+	struct checking *checking = arg;
 
-	heads_check_merge(&x->check, x->merge, &pin->lineage);
+	heads_check_merge(&checking->check, checking->merge, &pin->lineage);
 	return 0;
 }
 
@@ -458,11 +480,11 @@ static bool is_complete_here(const struct store_txn *txn, const struct cid *cid)
 }
 
 /* Describes the result @i as an edit of the first input. The caller frees @ret_lineage. */
-static int read_result(const struct new_merge *x, size_t i, const struct store_txn *txn,
+static int read_result(const struct new_merge *merge, size_t i, const struct store_txn *txn,
 		       struct version_change *ret, struct lineage *ret_lineage)
 {
-	const struct merge_part *result = &x->parts[i], *own = &x->parts[x->n_results];
-	const uint8_t *lineages = (const uint8_t *)(x->parts + x->n_parts);
+	const struct merge_part *result = &merge->parts[i], *own = &merge->parts[merge->n_results];
+	const uint8_t *lineages = (const uint8_t *)(merge->parts + merge->n_parts);
 
 	*ret = (struct version_change){ .name = result->name,
 					.base_is_safe = is_complete_here(txn, &own->cid),
@@ -470,62 +492,69 @@ static int read_result(const struct new_merge *x, size_t i, const struct store_t
 					.lineage = ret_lineage };
 	cid_copy(&ret->cid, &result->cid);
 	cid_copy(i == 0 ? &ret->base : &ret->source, &own->cid);
-	for (size_t k = x->n_results; k < x->n_parts; k++)
-		ret->borrows |= strcmp(x->parts[k].name, result->name) != 0;
+	for (size_t k = merge->n_results; k < merge->n_parts; k++)
+		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0;
 	return lineage_decode(lineages + result->lineage_at, result->lineage_len, ret_lineage);
 }
 
-static int add_conflict_copy(const struct new_merge *x, size_t i, const struct retiring *retiring)
+static int add_conflict_copy(const struct new_merge *merge, size_t i,
+			     const struct retiring *retiring)
 {
 	struct lineage lineage = { 0 };
 	struct version_change change;
-	struct making m;
-	int r = read_result(x, i, retiring->txn, &change, &lineage);
+	struct version_build build;
+	int r = read_result(merge, i, retiring->txn, &change, &lineage);
 
 	if (r < 0)
 		return r;
-	r = making_init(&m, retiring, &change);
+	r = build_init(&build, retiring, &change);
 	if (r == 0)
-		r = add_present(&m);
-	making_deinit(&m);
+		r = add_present(&build);
+	build_deinit(&build);
 	lineage_deinit(&lineage);
 	return r;
 }
 
-static int add_merge(const struct new_merge *x, struct making *m)
+static int add_merge(const struct new_merge *merge, struct version_build *build)
 {
-	struct checking checking = { .merge = m->lineage };
-	int r = each_concerned(x, &m->retiring, check_pin, &checking);
+	struct checking checking = { .merge = build->lineage };
+	int r = each_concerned(merge, &build->retiring, check_pin, &checking);
 
-	if (r == 0 && !heads_may_publish(&checking.check))
-		return err_set(m->retiring.e, -ECANCELED, "the merge is not needed any more: %s",
+	if (r < 0)
+		return r;
+	if (!heads_may_publish(&checking.check))
+		return err_set(build->retiring.e, -ECANCELED,
+			       "the merge is not needed any more: %s",
 			       checking.check.is_covered ? "another version has all of its changes"
 							 : "the folder was removed or renamed");
-	if (r == 0)
-		r = add_present(m);
-	for (size_t i = 1; r == 0 && i < x->n_results; i++)
-		r = add_conflict_copy(x, i, &m->retiring);
-	if (r == 0)
-		r = each_concerned(x, &m->retiring, retire_if_due, m);
-	return r < 0 ? r : keep_suffixes(m, x->n_results);
+	r = add_present(build);
+	if (r < 0)
+		return r;
+	for (size_t i = 1; i < merge->n_results; i++) {
+		r = add_conflict_copy(merge, i, &build->retiring);
+		if (r < 0)
+			return r;
+	}
+	r = each_concerned(merge, &build->retiring, retire_if_due, build);
+	return r < 0 ? r : keep_suffixes(build, merge->n_results);
 }
 
 static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 		      const struct store_txn *txn, struct err *e)
 {
-	const struct new_merge *x = container_of(plan, struct new_merge, plan);
-	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &x->clock, .e = e };
+	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &merge->clock, .e = e };
 	struct lineage lineage = { 0 };
 	struct version_change change;
-	struct making m;
-	int r = read_result(x, 0, txn, &change, &lineage);
+	struct version_build build;
+	int r = read_result(merge, 0, txn, &change, &lineage);
 
 	if (r < 0)
 		return r;
-	r = making_init(&m, &retiring, &change);
+	r = build_init(&build, &retiring, &change);
 	if (r == 0)
-		r = add_merge(x, &m);
-	making_deinit(&m);
+		r = add_merge(merge, &build);
+	build_deinit(&build);
 	lineage_deinit(&lineage);
 	return r;
 }
@@ -538,10 +567,10 @@ static void merge_start(struct change_plan *plan, struct cluster_request *rq)
 
 static void merge_committed(struct change_plan *plan, struct cluster_request *rq)
 {
-	const struct new_merge *x = container_of(plan, struct new_merge, plan);
+	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
 
-	for (size_t i = 0; i < x->n_results; i++)
-		note_stored(rq->cluster, &x->parts[i].cid);
+	for (size_t i = 0; i < merge->n_results; i++)
+		note_stored(rq->cluster, &merge->parts[i].cid);
 }
 
 static void set_part(struct merge_part *part, const struct lineage *lineage)
@@ -555,7 +584,7 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
 {
 	const size_t n_parts = n_results + n_inputs;
 	const size_t size = sizeof(struct new_merge) + n_parts * sizeof(struct merge_part);
-	struct new_merge *parts_only = calloc(1, size), *x = NULL;
+	struct new_merge *parts_only = calloc(1, size), *merge = NULL;
 	struct buf lineages = BUF_INIT(0);
 	int r = parts_only ? 0 : -ENOMEM;
 
@@ -570,21 +599,21 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
 		part->lineage_len = lineages.len - part->lineage_at;
 	}
 	if (r == 0)
-		x = realloc(parts_only, size + lineages.len);
-	if (x)
-		memcpy(x->parts + n_parts, lineages.data, lineages.len);
+		merge = realloc(parts_only, size + lineages.len);
+	if (merge)
+		memcpy(merge->parts + n_parts, lineages.data, lineages.len);
 	else
 		free(parts_only);
 	buf_deinit(&lineages);
-	if (!x)
+	if (!merge)
 		return NULL;
 	for (size_t i = 0; i < n_inputs; i++)
-		set_part(&x->parts[n_results + i], &inputs[i]);
-	x->plan = (struct change_plan){ .items_max = n_results + 1 + RETIRE_ITEMS_MAX,
-					.start = merge_start,
-					.fill = merge_fill,
-					.committed = merge_committed };
-	x->n_results = n_results;
-	x->n_parts = n_parts;
-	return cluster_change_planned(&x->plan);
+		set_part(&merge->parts[n_results + i], &inputs[i]);
+	merge->plan = (struct change_plan){ .items_max = n_results + 1 + RETIRE_ITEMS_MAX,
+					    .start = merge_start,
+					    .fill = merge_fill,
+					    .committed = merge_committed };
+	merge->n_results = n_results;
+	merge->n_parts = n_parts;
+	return cluster_change_planned(&merge->plan);
 }
