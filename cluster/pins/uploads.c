@@ -17,22 +17,23 @@
 #include "cluster/tracker/tracker.h"
 #include "store/pinset.h"
 #include "store/status.h"
+#include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/hash_table.h"
 
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-#define BUCKETS 256
-
 struct uploads {
-	struct list buckets[BUCKETS]; /* struct uploading; an upload can have thousands of them */
+	/* A struct running_upload for each CID. One client can upload thousands of CIDs. */
+	struct hash_table running;
 };
 
 struct upload_batch {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct mbox_msg msg;
-	struct tracker_batch batch;
+	struct tracker_batch write;
 	bool ends;
 	bool unpinned; /* Kubo no longer pins them */
 	size_t n;
@@ -41,69 +42,71 @@ struct upload_batch {
 
 /* ---- writer's thread ---- */
 
-static bool is_here(const struct cluster *c, const struct pin_row *row)
+static bool is_here(const struct cluster *cluster, const struct pin_row *row)
 {
 	struct pin pin;
 	bool here;
 
 	pin_init(&pin);
 	here = pinset_decode(row, &pin, NULL) == 0 && pin.max_depth == PIN_DEPTH_RECURSIVE &&
-	       cluster_is_holder(c, &pin, &c->opt.self);
+	       cluster_is_holder(cluster, &pin, &cluster->opt.self);
 	pin_deinit(&pin);
 	return here;
 }
 
 /* Whether Kubo is to keep the pin: for this peer, or by now for other ones. */
-static bool is_kept(const struct store_txn *t, const struct cluster *c, const struct cid *cid)
+static bool is_kept(const struct store_txn *txn, const struct cluster *cluster,
+		    const struct cid *cid)
 {
 	struct status_row status;
 	struct pin_row row;
 
-	if (pinset_find(t, cid, &row) < 0)
+	if (pinset_find(txn, cid, &row) < 0)
 		return false;
-	return is_here(c, &row) || (status_get(t, row.serial, &status) == 0 &&
-				    status.status == STATUS_REMOTE && status.held);
+	return is_here(cluster, &row) || (status_get(txn, row.serial, &status) == 0 &&
+					  status.status == STATUS_REMOTE && status.held);
 }
 
-static int uploads_delete(struct store_txn *t, const struct cid *cid)
+static int uploads_delete(struct store_txn *txn, const struct cid *cid)
 {
 	struct unpin_row row;
-	int r = unpin_find(t, cid, &row);
+	int r = unpin_find(txn, cid, &row);
 
 	if (r == 0)
-		r = unpin_del(t, row.sequence);
+		r = unpin_del(txn, row.sequence);
 	return r == -ENOENT ? 0 : r;
 }
 
-static int uploads_release(struct store_txn *t, const struct cluster *c, const struct cid *cid)
+static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
+			   const struct cid *cid)
 {
 	struct pin_row pin;
 	int r;
 
-	if (is_kept(t, c, cid))
-		return uploads_delete(t, cid);
-	r = pinset_find(t, cid, &pin);
+	if (is_kept(txn, cluster, cid))
+		return uploads_delete(txn, cid);
+	r = pinset_find(txn, cid, &pin);
 	if (r == 0)
-		r = tracker_reclaim(t, pin.serial);
+		r = tracker_reclaim(txn, pin.serial);
 	else if (r == -ENOENT)
 		r = 0;
-	return r < 0 ? r : unpin_add(t, cid->bytes, cid->len, clock_now_ns());
+	return r < 0 ? r : unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
 }
 
-static int uploads_write(struct store_txn *t, struct tracker_batch *b)
+static int uploads_write(struct store_txn *txn, struct tracker_batch *b)
 {
-	const struct upload_batch *x = container_of(b, struct upload_batch, batch);
+	const struct upload_batch *batch = container_of(b, struct upload_batch, write);
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < x->n; i++) {
-		const struct cid *cid = &x->cids[i];
+	for (size_t i = 0; r == 0 && i < batch->n; i++) {
+		const struct cid *cid = &batch->cids[i];
 
-		if (x->unpinned)
-			r = uploads_delete(t, cid);
-		else if (x->ends)
-			r = uploads_release(t, x->c, cid);
+		if (batch->unpinned)
+			r = uploads_delete(txn, cid);
+		else if (batch->ends)
+			r = uploads_release(txn, batch->cluster, cid);
 		else
-			r = unpin_add(t, cid->bytes, cid->len, UNPIN_UPLOAD_NS);
+			r = unpin_add(txn, cid->bytes, cid->len, UNPIN_UPLOAD_NS);
 	}
 	return r;
 }
@@ -111,254 +114,251 @@ static int uploads_write(struct store_txn *t, struct tracker_batch *b)
 /* ---- loop's thread ---- */
 
 /* A CID that Kubo is pinning for clients, the last of which hands the pin over. */
-struct uploading {
-	struct list link;
+struct running_upload {
+	struct hash_link link;
 	struct cid cid;
 	unsigned uses;
 };
 
-static struct list *uploading_bucket(const struct cluster *c, const struct cid *cid)
+static uint64_t hash_of(const struct cid *cid)
 {
-	const uint8_t last = cid->len > 0 ? cid->bytes[cid->len - 1] : 0;
-
-	return &c->uploads->buckets[last % BUCKETS];
+	return hash_short(cid->bytes, cid->len);
 }
 
-static struct uploading *uploading_find(const struct cluster *c, const struct cid *cid)
+static struct running_upload *find_running(const struct cluster *cluster, const struct cid *cid)
 {
-	struct list *bucket = uploading_bucket(c, cid);
-
-	list_each_entry (struct uploading, k, bucket, link)
-		if (cid_equal(&k->cid, cid))
-			return k;
+	hash_table_each_match (struct running_upload, upload, &cluster->uploads->running,
+			       hash_of(cid), link)
+		if (cid_equal(&upload->cid, cid))
+			return upload;
 	return NULL;
 }
 
-static void uploading_add(struct cluster *c, const struct cid *cid)
+static void add_running(struct cluster *cluster, const struct cid *cid)
 {
-	struct uploading *k = uploading_find(c, cid);
+	struct running_upload *upload = find_running(cluster, cid);
 
-	if (!k) {
-		k = calloc(1, sizeof(*k));
-		if (!k)
+	if (!upload) {
+		upload = calloc(1, sizeof(*upload));
+		if (!upload)
 			return; /* then the first one hands it over */
-		cid_copy(&k->cid, cid);
-		list_add_tail(uploading_bucket(c, cid), &k->link);
+		cid_copy(&upload->cid, cid);
+		hash_table_add(&cluster->uploads->running, &upload->link, hash_of(cid));
 	}
-	k->uses++;
+	upload->uses++;
 }
 
 /* Whether other clients still use it. */
-static bool uploading_remove(struct cluster *c, const struct cid *cid)
+static bool release_running(struct cluster *cluster, const struct cid *cid)
 {
-	struct uploading *k = uploading_find(c, cid);
+	struct running_upload *upload = find_running(cluster, cid);
 
-	if (k && --k->uses > 0)
+	if (upload && --upload->uses > 0)
 		return true;
-	if (k)
-		list_del(&k->link);
-	free(k);
+	if (upload)
+		hash_table_remove(&cluster->uploads->running, &upload->link);
+	free(upload);
 	return false;
 }
 
-bool uploads_is_running(const struct cluster *c, const struct cid *cid)
+bool uploads_is_running(const struct cluster *cluster, const struct cid *cid)
 {
-	return uploading_find(c, cid) != NULL;
+	return find_running(cluster, cid) != NULL;
 }
 
-int uploads_new(struct cluster *c)
+int uploads_new(struct cluster *cluster)
 {
-	c->uploads = calloc(1, sizeof(*c->uploads));
-	for (size_t i = 0; c->uploads && i < BUCKETS; i++)
-		list_init(&c->uploads->buckets[i]);
-	return c->uploads ? 0 : -ENOMEM;
+	cluster->uploads = calloc(1, sizeof(*cluster->uploads));
+	return cluster->uploads ? 0 : -ENOMEM;
 }
 
-void uploads_free(struct cluster *c)
+void uploads_free(struct cluster *cluster)
 {
-	for (size_t i = 0; c->uploads && i < BUCKETS; i++)
-		list_each_entry_safe (struct uploading, u, &c->uploads->buckets[i], link)
-			free(u);
-	free(c->uploads);
+	if (!cluster->uploads)
+		return;
+	hash_table_each (struct running_upload, upload, &cluster->uploads->running, link)
+		free(upload);
+	hash_table_deinit(&cluster->uploads->running);
+	free(cluster->uploads);
 }
 
 /* Updates the number of uploads of each CID. uploads_end then processes only the CIDs that no
  * other upload contains. */
-static void uploads_count(struct upload_batch *x)
+static void uploads_count(struct upload_batch *batch)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < x->n; i++) {
-		if (!x->ends)
-			uploading_add(x->c, &x->cids[i]);
-		else if (uploading_remove(x->c, &x->cids[i]))
+	for (size_t i = 0; i < batch->n; i++) {
+		if (!batch->ends)
+			add_running(batch->cluster, &batch->cids[i]);
+		else if (release_running(batch->cluster, &batch->cids[i]))
 			continue;
-		x->cids[n++] = x->cids[i];
+		batch->cids[n++] = batch->cids[i];
 	}
-	x->n = n;
+	batch->n = n;
 }
 
 static void uploads_done(struct tracker_batch *b, int status)
 {
-	struct upload_batch *x = container_of(b, struct upload_batch, batch);
-	struct cluster *c = x->c;
+	struct upload_batch *batch = container_of(b, struct upload_batch, write);
+	struct cluster *cluster = batch->cluster;
 
 	if (status < 0)
 		log_warn("could not record %zu pins that Kubo made for a client, so they may "
 			 "remain in Kubo: %s",
-			 x->n, strerror(-status));
-	free(x);
-	work_end(c);
+			 batch->n, strerror(-status));
+	free(batch);
+	work_end(cluster);
 }
 
 static void uploads_start(struct mbox_msg *m)
 {
-	struct upload_batch *x = container_of(m, struct upload_batch, msg);
+	struct upload_batch *batch = container_of(m, struct upload_batch, msg);
 
-	uploads_count(x);
-	if (!x->c->tracker || x->c->closing || x->n == 0) {
-		free(x);
+	uploads_count(batch);
+	if (!batch->cluster->tracker || batch->cluster->closing || batch->n == 0) {
+		free(batch);
 		return;
 	}
-	work_begin(x->c);
-	x->batch.fn = uploads_write;
-	x->batch.done = uploads_done;
-	tracker_submit(x->c->tracker, &x->batch);
+	work_begin(batch->cluster);
+	batch->write.fn = uploads_write;
+	batch->write.done = uploads_done;
+	tracker_submit(batch->cluster->tracker, &batch->write);
 }
 
 /* ---- any thread ---- */
 
-static int uploads_decide(const struct store_txn *t, const struct cluster *c,
+static int uploads_decide(const struct store_txn *txn, const struct cluster *cluster,
 			  const struct candidates_view *view, const struct cluster_item *item,
 			  struct pin *ret, struct err *e)
 {
 	struct pin stored;
-	int r = pinset_read(t, &item->pin.cid, ret, e);
+	int r = pinset_read(txn, &item->pin.cid, ret, e);
 
 	if (r != -ENOENT)
 		return r;
 	pin_init(&stored);
-	r = pinning_decide(t, c->opt.config, view, item, &stored, ret, e);
+	r = pinning_decide(txn, cluster->opt.config, view, item, &stored, ret, e);
 	pin_deinit(&stored);
 	return r < 0 ? r : pin_json_check(ret, e);
 }
 
-static int copy_peers(const struct cluster *c, const struct candidates_view *view,
-		      const struct pin *p, struct peerid **ret, size_t *ret_n)
+static int copy_peers(const struct cluster *cluster, const struct candidates_view *view,
+		      const struct pin *pin, struct peerid **ret, size_t *ret_n)
 {
-	const struct peerid *from = pinning_has_copies(p) ? p->allocations : view->members;
-	size_t n = pinning_has_copies(p) ? p->n_allocations : view->n_members;
-	struct peerid *v = calloc(n + 1, sizeof(*v));
+	const struct peerid *from = pinning_has_copies(pin) ? pin->allocations : view->members;
+	size_t n = pinning_has_copies(pin) ? pin->n_allocations : view->n_members;
+	struct peerid *peers = calloc(n + 1, sizeof(*peers));
 
-	if (!v)
+	if (!peers)
 		return -ENOMEM;
-	*ret = v;
+	*ret = peers;
 	*ret_n = 0;
 	for (size_t i = 0; i < n; i++)
-		if (pinning_has_copies(p) || !cluster_holds_no_copies(c, &from[i]))
-			v[(*ret_n)++] = from[i];
+		if (pinning_has_copies(pin) || !cluster_holds_no_copies(cluster, &from[i]))
+			peers[(*ret_n)++] = from[i];
 	return 0;
 }
 
-int uploads_peers(struct cluster *c, const struct cluster_item *item, struct peerid **ret,
+int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e)
 {
-	static const uint8_t nobodys[34] = { 0x12, 0x20 }; /* SHA2-256 of nothing known */
+	static const uint8_t placeholder[34] = { 0x12, 0x20 }; /* SHA2-256 of nothing known */
 	struct cluster_item any = *item;
 	struct candidates_view *view;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
-	int r = cluster_candidates(c, &view);
+	int r = cluster_candidates(cluster, &view);
 
 	if (r < 0)
 		return r;
 	pin_init(&pin);
 	if (!cid_defined(&any.pin.cid)) {
-		r = cid_from_bytes(nobodys, sizeof(nobodys), &any.pin.cid, e);
+		r = cid_from_bytes(placeholder, sizeof(placeholder), &any.pin.cid, e);
 		if (r < 0)
 			goto out;
 	}
-	r = store_read(c->opt.store, &t);
+	r = store_read(cluster->opt.store, &txn);
 	if (r < 0)
 		goto out;
-	r = uploads_decide(t, c, view, &any, &pin, e);
+	r = uploads_decide(txn, cluster, view, &any, &pin, e);
 	if (r == 0)
-		r = copy_peers(c, view, &pin, ret, ret_n);
-	store_read_end(t);
+		r = copy_peers(cluster, view, &pin, ret, ret_n);
+	store_read_end(txn);
 out:
 	pin_deinit(&pin);
 	candidates_view_free(view);
 	return r;
 }
 
-static struct upload_batch *new_batch(struct cluster *c, size_t n, bool ends)
+static struct upload_batch *new_batch(struct cluster *cluster, size_t n, bool ends)
 {
-	struct upload_batch *x = calloc(1, sizeof(*x) + n * sizeof(x->cids[0]));
+	struct upload_batch *batch = calloc(1, sizeof(*batch) + n * sizeof(batch->cids[0]));
 
-	if (!x) {
+	if (!batch) {
 		log_warn("Kubo may keep %zu pins of added content: out of memory", n);
 		return NULL;
 	}
-	x->c = c;
-	x->ends = ends;
-	x->n = n;
-	x->msg.fn = uploads_start;
-	return x;
+	batch->cluster = cluster;
+	batch->ends = ends;
+	batch->n = n;
+	batch->msg.fn = uploads_start;
+	return batch;
 }
 
-static void uploads_post(struct cluster *c, const struct cid *cids, size_t n, bool ends,
+static void uploads_post(struct cluster *cluster, const struct cid *cids, size_t n, bool ends,
 			 bool unpinned)
 {
-	struct upload_batch *x = n > 0 ? new_batch(c, n, ends) : NULL;
+	struct upload_batch *batch = n > 0 ? new_batch(cluster, n, ends) : NULL;
 
-	if (!x)
+	if (!batch)
 		return;
-	x->unpinned = unpinned;
-	memcpy(x->cids, cids, n * sizeof(*cids));
-	mbox_post(c->opt.mbox, &x->msg);
+	batch->unpinned = unpinned;
+	memcpy(batch->cids, cids, n * sizeof(*cids));
+	mbox_post(cluster->opt.mbox, &batch->msg);
 }
 
-void uploads_begin(struct cluster *c, const struct cid *cids, size_t n)
+void uploads_begin(struct cluster *cluster, const struct cid *cids, size_t n)
 {
-	uploads_post(c, cids, n, false, false);
+	uploads_post(cluster, cids, n, false, false);
 }
 
-void uploads_end(struct cluster *c, const struct cid *cids, size_t n)
+void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n)
 {
-	uploads_post(c, cids, n, true, false);
+	uploads_post(cluster, cids, n, true, false);
 }
 
-void uploads_forget(struct cluster *c, const struct cid *cids, size_t n)
+void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n)
 {
-	uploads_post(c, cids, n, true, true);
+	uploads_post(cluster, cids, n, true, true);
 }
 
 void uploads_end_request(struct cluster_request *rq, int status)
 {
-	struct upload_batch *x;
+	struct upload_batch *batch;
 	size_t n = 0;
 
 	for (size_t i = 0; i < rq->n_items; i++)
 		n += rq->items[i].uploaded;
-	x = n > 0 ? new_batch(rq->cluster, n, true) : NULL;
-	if (!x)
+	batch = n > 0 ? new_batch(rq->cluster, n, true) : NULL;
+	if (!batch)
 		return;
-	x->n = 0;
+	batch->n = 0;
 	for (size_t i = 0; i < rq->n_items; i++)
 		if (rq->items[i].uploaded)
-			cid_copy(&x->cids[x->n++], &rq->items[i].pin.cid);
-	uploads_start(&x->msg);
+			cid_copy(&batch->cids[batch->n++], &rq->items[i].pin.cid);
+	uploads_start(&batch->msg);
 }
 
-bool uploads_owns(struct cluster *c, const struct cid *cid)
+bool uploads_owns(struct cluster *cluster, const struct cid *cid)
 {
 	struct unpin_row row;
-	struct store_txn *t;
+	struct store_txn *txn;
 	bool owns;
 
-	if (store_read(c->opt.store, &t) < 0)
+	if (store_read(cluster->opt.store, &txn) < 0)
 		return false;
-	owns = unpin_find(t, cid, &row) == 0;
-	store_read_end(t);
+	owns = unpin_find(txn, cid, &row) == 0;
+	store_read_end(txn);
 	return owns;
 }
