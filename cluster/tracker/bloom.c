@@ -17,20 +17,20 @@ struct bloom {
 
 struct bloom *bloom_new(void)
 {
-	struct bloom *b = calloc(1, sizeof(*b) + BLOOM_BYTES);
+	struct bloom *filter = calloc(1, sizeof(*filter) + BLOOM_BYTES);
 
-	if (b)
-		b->bytes = BLOOM_BYTES;
-	if (b && getrandom(&b->seed, sizeof(b->seed), 0) != sizeof(b->seed)) {
-		free(b);
+	if (filter)
+		filter->bytes = BLOOM_BYTES;
+	if (filter && getrandom(&filter->seed, sizeof(filter->seed), 0) != sizeof(filter->seed)) {
+		free(filter);
 		return NULL;
 	}
-	return b;
+	return filter;
 }
 
-void bloom_free(struct bloom *b)
+void bloom_free(struct bloom *filter)
 {
-	free(b);
+	free(filter);
 }
 
 static uint64_t bloom_mix(uint64_t h)
@@ -41,10 +41,10 @@ static uint64_t bloom_mix(uint64_t h)
 }
 
 /* An entry's bits start at one half of its hash, and their distance is the other half. */
-static uint64_t hash(const struct bloom *b, uint8_t kind, const void *p, size_t n)
+static uint64_t hash(const struct bloom *filter, uint8_t kind, const void *data, size_t n)
 {
-	const uint8_t *at = p;
-	uint64_t h = bloom_mix(b->seed ^ kind ^ (uint64_t)n << 8);
+	const uint8_t *at = data;
+	uint64_t h = bloom_mix(filter->seed ^ kind ^ (uint64_t)n << 8);
 
 	while (n > 0) {
 		uint64_t word = 0;
@@ -58,40 +58,40 @@ static uint64_t hash(const struct bloom *b, uint8_t kind, const void *p, size_t 
 	return h;
 }
 
-static uint32_t bit(const struct bloom *b, uint64_t h, uint32_t i)
+static uint32_t bit(const struct bloom *filter, uint64_t h, uint32_t i)
 {
-	return ((uint32_t)h + i * ((uint32_t)(h >> 32) | 1)) % (8 * b->bytes);
+	return ((uint32_t)h + i * ((uint32_t)(h >> 32) | 1)) % (8 * filter->bytes);
 }
 
-void bloom_add(struct bloom *b, uint8_t kind, const void *p, size_t n)
+void bloom_add(struct bloom *filter, uint8_t kind, const void *data, size_t n)
 {
-	uint64_t h = hash(b, kind, p, n);
+	uint64_t h = hash(filter, kind, data, n);
 
-	b->n++;
+	filter->n++;
 	for (uint32_t i = 0; i < BLOOM_HASHES; i++)
-		b->bits[bit(b, h, i) / 8] |= (uint8_t)(1u << bit(b, h, i) % 8);
+		filter->bits[bit(filter, h, i) / 8] |= (uint8_t)(1u << bit(filter, h, i) % 8);
 }
 
-bool bloom_has(const struct bloom *b, uint8_t kind, const void *p, size_t n)
+bool bloom_has(const struct bloom *filter, uint8_t kind, const void *data, size_t n)
 {
-	uint64_t h = hash(b, kind, p, n);
+	uint64_t h = hash(filter, kind, data, n);
 
 	for (uint32_t i = 0; i < BLOOM_HASHES; i++)
-		if (!(b->bits[bit(b, h, i) / 8] & 1u << bit(b, h, i) % 8))
+		if (!(filter->bits[bit(filter, h, i) / 8] & 1u << bit(filter, h, i) % 8))
 			return false;
 	return true;
 }
 
 /* Each position in half of the bits is that in all of them, modulo the smaller size. */
-int bloom_pack(const struct bloom *b, struct buf *out)
+int bloom_pack(const struct bloom *filter, struct buf *out)
 {
-	uint32_t bytes = b->bytes;
-	int r = buf_append(out, &b->seed, sizeof(b->seed));
+	uint32_t bytes = filter->bytes;
+	int r = buf_append(out, &filter->seed, sizeof(filter->seed));
 	size_t at = out->len;
 
 	if (r == 0)
-		r = buf_append(out, b->bits, bytes);
-	for (; r == 0 && bytes > BLOOM_BYTES_MIN && 4ull * bytes > BLOOM_ENTRY_BITS * b->n;
+		r = buf_append(out, filter->bits, bytes);
+	for (; r == 0 && bytes > BLOOM_BYTES_MIN && 4ull * bytes > BLOOM_ENTRY_BITS * filter->n;
 	     out->len -= bytes) {
 		bytes /= 2;
 		for (uint32_t i = 0; i < bytes; i++)
@@ -100,18 +100,18 @@ int bloom_pack(const struct bloom *b, struct buf *out)
 	return r;
 }
 
-struct bloom *bloom_unpack(const uint8_t *p, size_t n)
+struct bloom *bloom_unpack(const uint8_t *data, size_t n)
 {
 	size_t bytes = n - sizeof(uint64_t);
-	struct bloom *b;
+	struct bloom *filter;
 
 	if (n < sizeof(uint64_t) + BLOOM_BYTES_MIN || bytes > BLOOM_BYTES || (bytes & (bytes - 1)))
 		return NULL;
-	b = calloc(1, sizeof(*b) + bytes);
-	if (!b)
+	filter = calloc(1, sizeof(*filter) + bytes);
+	if (!filter)
 		return NULL;
-	b->bytes = (uint32_t)bytes;
-	memcpy(&b->seed, p, sizeof(b->seed));
-	memcpy(b->bits, p + sizeof(b->seed), bytes);
-	return b;
+	filter->bytes = (uint32_t)bytes;
+	memcpy(&filter->seed, data, sizeof(filter->seed));
+	memcpy(filter->bits, data + sizeof(filter->seed), bytes);
+	return filter;
 }

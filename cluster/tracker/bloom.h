@@ -1,7 +1,7 @@
 /*
  * A Bloom filter: a set of byte strings in bounded memory. It finds every entry that was added,
- * and sometimes one that was not. Filters have random seeds, so their false positives differ. No
- * I/O.
+ * and sometimes one that was not. Filters have random seeds, so their false positives differ. The
+ * caller owns a filter. Any thread may use it, but not while another thread adds to it.
  */
 #pragma once
 
@@ -11,18 +11,29 @@
 
 #include "util/buf.h"
 
-/* False positives: 1 of 3000 at 1 million entries, 1 of 3 at 10 million. */
+/* The size of a new filter. Its rate of false positives is 1 in 3000 with 1 million entries, and 1
+ * in 3 with 10 million. */
 #define BLOOM_BYTES (2u << 20)
 
 struct bloom;
 
-struct bloom *bloom_new(void); /* random seed; NULL: out of memory */
-void bloom_free(struct bloom *b);
-/* @kind separates sets that share a filter. */
-void bloom_add(struct bloom *b, uint8_t kind, const void *p, size_t n);
-bool bloom_has(const struct bloom *b, uint8_t kind, const void *p, size_t n);
+/* Returns an empty filter with a random seed, or NULL if memory or random bytes are unavailable. */
+struct bloom *bloom_new(void);
 
-/* Appends the seed and as many bytes as the filter needs for its entries, for other peers. */
-int bloom_pack(const struct bloom *b, struct buf *out);
-/* A filter to read. NULL: malformed, or out of memory. */
-struct bloom *bloom_unpack(const uint8_t *p, size_t n);
+/* Frees @filter, which may be NULL. */
+void bloom_free(struct bloom *filter);
+
+/* Adds the @n bytes at @data as an entry. @kind separates several sets that share one filter. */
+void bloom_add(struct bloom *filter, uint8_t kind, const void *data, size_t n);
+
+/* Returns true if the entry was probably added with this @kind, and false if it certainly
+ * was not. */
+bool bloom_has(const struct bloom *filter, uint8_t kind, const void *data, size_t n);
+
+/* Serializes the filter for other peers: appends the seed, and the bits folded to the size that the
+ * number of entries needs. Returns 0 or an error of @out. */
+int bloom_pack(const struct bloom *filter, struct buf *out);
+
+/* Returns a new filter, for lookups only, from the output of bloom_pack. Returns NULL if the input
+ * is malformed or memory is short. */
+struct bloom *bloom_unpack(const uint8_t *data, size_t n);

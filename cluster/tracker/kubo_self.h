@@ -1,5 +1,6 @@
 /*
- * What this peer tells other peers about its Kubo, from the tracker's cached state. Any thread.
+ * Extracts the ID and addresses of this peer's Kubo, which it announces to other peers, from a copy
+ * of the tracker's cached information. Any thread may call the functions.
  * Source: ipfs-cluster 1.1.6 cluster.go (sendPingMetric), ipfsconn.
  */
 #pragma once
@@ -10,9 +11,11 @@
 #include "cluster/tracker/tracker.h"
 #include "types/multiaddr.h"
 
-/* Kubo's peer ID; empty if unknown. */
-void kubo_self_peer(const struct tracker_kubo *k, struct peerid *ret);
-/* Returns the addresses of Kubo; the @max most useful ones if there are more. @reachable_only omits
- * addresses that other hosts cannot reach. The caller frees *ret. -ENOMEM. */
-int kubo_self_addresses(const struct tracker_kubo *k, bool reachable_only, size_t max,
+/* Sets @ret to Kubo's peer ID, or to an empty ID if it is unknown. */
+void kubo_self_peer(const struct tracker_kubo *kubo, struct peerid *ret);
+
+/* Sets *ret to an array of Kubo's addresses, which the caller frees; if there are more than @max,
+ * to the most useful ones. @reachable_only omits addresses that other hosts cannot reach. Returns 0
+ * or -ENOMEM. */
+int kubo_self_addresses(const struct tracker_kubo *kubo, bool reachable_only, size_t max,
 			struct multiaddr **ret, size_t *ret_n);

@@ -5,7 +5,7 @@
 #define RESERVE_MAX (1024 * MIB)
 #define FLOOR_PART 10
 #define FLOOR_MAX (256 * MIB)
-#define NEAR_PART 10 /* of Datastore.StorageMax, as for Kubo's own collections */
+#define NEAR_PART 10 /* Garbage is collected in the last tenth of StorageMax, as in Kubo. */
 #define NOISE MIB    /* Kubo's database grows by so much without any content */
 /* Without much growth, collections take at most a twentieth of the time. */
 #define REST_SHARE 20
@@ -54,7 +54,8 @@ int64_t room_for_users(const struct room *room)
 	return room->guarded ? (int64_t)room->disk_free - (int64_t)room_floor(room) : INT64_MAX;
 }
 
-/* The distance from the nearer limit at which garbage is collected. 0: both are farther away. */
+/* Returns the distance from a limit at which garbage is collected, or 0 if no limit is
+ * that near. */
 static uint64_t near_margin(const struct room *room)
 {
 	if (on_disk(room) < (int64_t)room_reserve(room) / 2)

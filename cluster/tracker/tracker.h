@@ -1,24 +1,43 @@
 /*
- * The pin tracker makes Kubo pin what the pinset allocates to this peer, and records the state of
- * each pin. Its queue is in the store (the state pin_queued, and the list of unpins), so it
- * survives a crash, and memory does not grow with the pinset. Loop's thread, except where noted.
+ * The pin tracker makes Kubo pin what the pinset allocates to this peer, and records the status of
+ * each pin. Its queue is in the store (the status pin_queued, and the list of unpins), so it
+ * survives a crash, and memory does not grow with the pinset. Call the functions on the loop's
+ * thread, except where noted. A tracker borrows all that its options point to until it is closed.
  *
- * How a pin becomes pinned: tracker_queue.c chooses it, tracker_op.c makes the calls to Kubo, and
- * tracker_save.c commits the result. Each file begins with its rules:
- *   tracker_lanes.c: the number of calls at a time, and content that cannot be found
- *   tracker_retry.c: when failed pins are tried again
- *   tracker_kubo.c: Kubo becomes unavailable and returns
- *   tracker_nodes.c: Kubo is connected to the origins of pins
- *   tracker_round.c: the comparison of the pinset with Kubo
- *   tracker_watch.c: pins that other users of Kubo remove
- *   tracker_kept.c: pins that were reallocated to other peers
- *   tracker_room.c: Kubo does not fill the disk
+ * The files, from the lowest to the highest. Each calls only files that are listed before it:
+ *   runtime.c        reference count, scheduling, and the delivery of events
+ *   pin_state.c      the stored states of a pin, and their transitions
+ *   ops.c            the operations in progress: their states, and how many may run
+ *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
+ *   results.c        commits the results of operations to the store
+ *   round.c          compares the whole pinset with Kubo
+ *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
+ *   attempt.c        makes the calls to Kubo for one operation
+ *   queue.c          chooses the next operations, and queues retries
+ *   command_watch.c  notices pins that other programs remove from Kubo
+ *   tracker.c        starts and closes these parts, and passes events to them
+ * bloom.c, room.c and kubo_self.c are independent of these files. To follow a pin, read queue.c,
+ * attempt.c and results.c.
  *
- * Words for copies that Kubo has, also in the other folders of cluster/:
- *   held: Kubo pins the CID because of an earlier value of its pin
- *   kept: held, while the peers that the pin is allocated to now do not all have it
- *   released: these peers have it, so that the copy is unpinned
- *   uploading: Kubo pins it for a client that adds content (POST /add), until the pinset decides
+ * Terms, which the other folders of cluster/ use too:
+ *   serial     the number that identifies a pin in this peer's store
+ *   round      one comparison of the whole pinset with the pins that Kubo has
+ *   held       Kubo pins the CID because of an earlier value of its pin
+ *   kept       a held copy that stays until the peers that the pin is allocated to have the content
+ *   released   a kept copy that is no longer needed, and is unpinned
+ *   uploading  Kubo pins the CID for a client that adds content (POST /add), until the pinset
+ *              decides
+ *
+ * Invariants, which hold between two callbacks of the loop:
+ *   1. Each operation is in the list that belongs to its state, and each uncommitted result is
+ *      counted.
+ *   2. An operation has a call to Kubo if and only if it is in a running state.
+ *   3. A pin, or an entry of the list of unpins, has at most one operation that is not obsolete.
+ *   4. An operation that pins a CID never runs together with one that unpins the same CID.
+ *   5. While an operation is unanswered, the tracker is checking whether Kubo is available.
+ *   6. A lane (ops.h) has between 1 and concurrent_pins slots.
+ *   7. The result `pinned` is committed only by a batch that waits for a sync of Kubo's disk.
+ *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
  */
 #pragma once
 
@@ -32,28 +51,36 @@
 #include "store/store.h"
 #include "types/peerid.h"
 
-/* For so long, unpins wait for changes of other members that are missing. */
+/* The longest time that an unpin waits while this peer lacks changes of other members. */
 #define TRACKER_BEHIND_MS (10 * 60 * 1000)
 
+/* The maximum number of concurrent calls that connect Kubo to the origins of pins. Each call can
+ * take minutes. */
+#define TRACKER_CONNECTS_MAX 64
+
+struct bloom;
 struct tracker;
 
+/* The tracker's callbacks, which run on the loop's thread. Each may be NULL; a predicate that is
+ * NULL counts as false. */
 struct tracker_events {
-	/* The state of a pin changed; @serial 0: of a CID that is being unpinned. */
+	/* Reports the new status of a pin. @serial is 0 for a CID that is being unpinned. */
 	void (*changed)(void *arg, const struct cid *cid, uint64_t serial, enum status status,
 			const char *error);
-	/* Kubo became available or unavailable; @error is the reason. */
+	/* Reports that Kubo has become available, or unavailable for the reason @error. */
 	void (*kubo)(void *arg, bool up, const char *error);
-	/* Kubo's disk usage is known: the first time, or after tracker_ask_repo. */
+	/* Reports that Kubo's disk usage has been read: for the first time since Kubo became
+	 * available, or after tracker_ask_repo. */
 	void (*repo)(void *arg);
-	/* Kubo started or finished pinning something, or finished a garbage collection. */
+	/* Reports that Kubo has started or finished a pin, or has finished a garbage collection. */
 	void (*worked)(void *arg);
-	/* Whether Kubo pins the CID for a client, so that its unpin has to wait. NULL: never. */
+	/* Returns whether Kubo pins @cid for a client's upload. An unpin of @cid then waits. */
 	bool (*is_uploading)(void *arg, const struct cid *cid);
-	/* Whether this peer lacks changes of other members, which can have pinned CIDs again that
-	 * it is to unpin. @started: also while it has not heard from them since its start. NULL:
-	 * never. */
+	/* Returns whether this peer lacks changes of other members. Unpins then wait, because these
+	 * changes may pin their CIDs again. With @started, a peer that has not heard from the
+	 * members since its start also counts as behind. */
 	bool (*is_behind)(void *arg, bool started);
-	/* Tells whether Kubo is in a private network. It may be NULL. */
+	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
 	void *arg;
 };
@@ -64,153 +91,228 @@ struct tracker_options {
 	struct kubo *kubo;
 	const struct kubo_config *kubo_config;
 	const struct tracker_config *config;
+	/* The interval of periodic rounds (0 disables them), and the longest delay of a retry. */
 	int64_t pin_recover_interval_ms;
 	struct peerid self;
-	bool no_copies; /* this applies until tracker_set_no_copies is called */
+	/* The initial value of the setting that tracker_set_no_copies changes. */
+	bool no_copies;
 	struct tracker_events events;
 };
 
+/* Creates a tracker, which starts to work on the stored queue. Returns 0 or -ENOMEM. */
 int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct err *e);
-/* Cancels running calls (their pins stay queued), then calls @closed. */
-void tracker_close(struct tracker *t, void (*closed)(void *arg), void *arg);
 
-/* Call these after a change of the pinset is committed, and the first one after a pin is queued. */
-void tracker_pin_put(struct tracker *t, uint64_t serial);
-void tracker_pin_del(struct tracker *t, const struct cid *cid, uint64_t serial);
-void tracker_pinset_replaced(struct tracker *t); /* any pin may have changed */
+/* Cancels the running calls to Kubo, whose pins stay queued. When all work has ended, frees the
+ * tracker and calls @closed. */
+void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg);
 
-/* Tells whether a pin that files/ has not made has received no content for some seconds. */
-bool tracker_pins_wait(struct tracker *t);
-/* This text ends the messages about such pins. Its argument is program_public_command. */
+/* Returns the text of the first violated invariant, or NULL if all hold. It reads all failed pins,
+ * and is meant for tests. */
+const char *tracker_check_invariants(const struct tracker *tracker);
+
+/* ---- changes of the pinset ---- */
+
+/* Tells the tracker that a pin was added, changed or queued again. Call it after the commit. */
+void tracker_pin_put(struct tracker *tracker, uint64_t serial);
+
+/* Tells the tracker that a pin was removed. Call it after the commit. */
+void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t serial);
+
+/* Tells the tracker that any pin may have changed, as by an import. Call it after the commit. */
+void tracker_pinset_replaced(struct tracker *tracker);
+
+/* Sets whether this peer holds no copies. With @no_copies, pins for all peers count as allocated to
+ * other peers. A round adapts the stored statuses after the first call, and after each change. */
+void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
+
+/* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
+ * it, and keeps it valid until @done is called. */
+struct tracker_batch {
+	/* Makes the changes, on the writer's thread. */
+	int (*fn)(struct store_txn *txn, struct tracker_batch *batch);
+	/* Receives the result of @fn, or the error of the commit, on the loop's thread. */
+	void (*done)(struct tracker_batch *batch, int status);
+
+	/* private */
+	struct tracker *tracker;
+	struct store_batch batch;
+};
+
+/* Submits @batch to the store, and checks the queue for new work after the commit. Closing the
+ * tracker waits for the batch. */
+void tracker_submit(struct tracker *tracker, struct tracker_batch *batch);
+
+/* ---- pins and unpins in progress ---- */
+
+/* Returns whether an attempt to pin @serial is running, or its result is not committed yet. Users
+ * then see the status `pinning` for a pin that is stored as queued. Any thread may call it. */
+bool tracker_pinning(struct tracker *tracker, uint64_t serial);
+
+/* Returns whether an attempt to unpin @cid is running, or its result is not committed yet. Users
+ * then see the status `unpinning`. Any thread may call it. */
+bool tracker_unpinning(struct tracker *tracker, const struct cid *cid);
+
+/* Finds the lowest serial above @after for which tracker_pinning is true. Returns 0, or -ENOENT if
+ * there is none. Any thread may call it. */
+int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_serial);
+
+/* Returns whether a running pin has received no content for some seconds. Versions of files/ do not
+ * count, because their content comes from members. */
+bool tracker_pins_wait(struct tracker *tracker);
+
+/* The advice that ends messages about pins whose content is not found in a private network. It is a
+ * printf format, whose argument is program_public_command(). */
 #define TRACKER_PRIVATE_HELP                                                                       \
 	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
 	"origins. To open the cluster to the public IPFS network, run on every machine: %s"
 
-/* With @no_copies, pins for all peers count as allocated to other peers. The stored states are
- * adapted after the first call, and after each change. */
-void tracker_set_no_copies(struct tracker *t, bool no_copies);
+/* Returns NULL if this peer may unpin in Kubo. With the setting unpin_disable, returns the error
+ * text that each unpin shows with its status unpin_error. Any thread may call it. */
+const char *tracker_unpin_refusal(const struct tracker *tracker);
 
-/* Compares all pins with Kubo, and retries failed pins and unpins. */
-void tracker_round(struct tracker *t);
+/* ---- retries ---- */
 
-/* Appends the packed filter of the CIDs that Kubo has pinned. -ENODATA: it is not known yet. */
-int tracker_pack_present(const struct tracker *t, struct buf *out);
-/* Whether such a filter, of any peer, has @cid. Any thread. */
-struct bloom;
-bool tracker_is_present(const struct bloom *present, const struct cid *cid);
+/* Requests a round that compares all pins with Kubo, and also retries failed pins and unpins. */
+void tracker_round(struct tracker *tracker);
 
-/* Queues the pin of a CID again with rank 0. If a call for it is running, that continues, and only
- * a pin in error is queued, so that its status is `pinning`. If it is pinned, it is compared with
- * Kubo instead. An unpin of the CID that has failed is retried. */
-void tracker_recover(struct tracker *t, const struct cid *cid);
+/* Puts the pin of @cid at the front of the queue, or retries a failed unpin of @cid. A pin with the
+ * status `pinned` is compared with Kubo instead. If a call for the pin is running, the call
+ * continues, and the pin is queued only if it has failed before, so that users see `pinning`. */
+void tracker_recover(struct tracker *tracker, const struct cid *cid);
 
-/* A retry whose end is reported. Embedded by the caller and zeroed before the first use; lives
- * until done. */
+/* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
+ * first use, and keeps it valid until @done is called. */
 struct tracker_recovery {
-	/* Loop's thread, after the commit. 0; -errno. */
-	void (*done)(struct tracker_recovery *r, int status);
+	/* Receives 0 when the pins are queued in the store, or -errno. It runs on the loop's
+	 * thread, and never inside the function that starts the request. */
+	void (*done)(struct tracker_recovery *recovery, int status);
 
 	/* private */
-	struct tracker *t;
+	struct tracker *tracker;
 	struct store_batch batch;
 	struct cid cid;
-	uint64_t queued, pinned; /* serial of the pin if it was queued, or is to be compared */
-	bool any, unpins;
+	uint64_t queued; /* The serial of the pin if it was queued, or 0. */
+	uint64_t pinned; /* The serial of the pin if it is to be compared with Kubo, or 0. */
+	bool any;        /* The pin is to be queued even if it has not failed. */
+	bool unpins;     /* A failed unpin of @cid was queued again. */
 };
-/* Like tracker_recover, but only a pin that has failed is queued. Works also while Kubo is
- * unavailable. done is never called from within. -ECANCELED: closing. */
-int tracker_recover_cid(struct tracker *t, const struct cid *cid, struct tracker_recovery *r);
-/* The same for all pins that have failed. Then a round begins. Also -ENOMEM. */
-int tracker_recover_all(struct tracker *t, struct tracker_recovery *r);
 
+/* Retries the pin or unpin of @cid if it has failed, and compares a pinned pin with Kubo. The retry
+ * is queued even while Kubo is unavailable. Returns 0, or -ECANCELED if the tracker is closing. */
+int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
+			struct tracker_recovery *recovery);
+
+/* Queues all failed pins again, even while Kubo is unavailable, and then requests a round. Returns
+ * 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
+int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recovery);
+
+/* ---- kept copies ---- */
+
+/* Whether this peer's Kubo still has a copy of a pin that is allocated to other peers. */
 enum kept_state {
-	KEPT_NEVER,     /* Kubo has not pinned the CID since the pin last changed */
-	KEPT_UNCHECKED, /* the copy is kept, unless a check shows that Kubo does not have it */
-	KEPT_COMPLETE,  /* Kubo has it */
-	KEPT_RELEASED,  /* it is not needed any more, or was not complete, and is unpinned */
+	KEPT_NEVER,     /* Kubo has not pinned the CID since the pin last changed. */
+	KEPT_UNCHECKED, /* The copy is kept, unless a check shows that Kubo does not have it. */
+	KEPT_COMPLETE,  /* A check has shown that Kubo has the copy. */
+	KEPT_RELEASED,  /* The copy is no longer needed, or was incomplete, and is unpinned. */
 };
-/* @row has the status remote. Any thread. */
+
+/* Returns the state of this peer's copy of a pin with the status `remote`. Any thread may
+ * call it. */
 enum kept_state tracker_kept_state(const struct status_row *row);
-/* The next kept copy with a serial above @after. -ENOENT: none. Any thread. */
-int tracker_next_kept(const struct store_txn *t, uint64_t after, uint64_t *ret_serial);
-/* Releases a kept copy. @unpin: also unpins it in Kubo; otherwise another peer that uses this Kubo
- * still needs it. Without effect on other pins. Writer's thread. */
-int tracker_release(struct store_txn *t, uint64_t serial, const struct cid *cid, bool unpin);
-/* Kubo has the content of a released copy again, so it counts as a new copy. Writer's thread. */
-int tracker_reclaim(struct store_txn *t, uint64_t serial);
 
-/* A batch for the store; closing the tracker waits for it, and afterwards the tracker checks its
- * queue. Embedded; lives until done, which is called on the loop's thread. */
-struct tracker_batch {
-	int (*fn)(struct store_txn *t, struct tracker_batch *b); /* writer's thread */
-	void (*done)(struct tracker_batch *b, int status);
+/* Finds the kept copy, checked or not, with the lowest serial above @after. Returns 0, -ENOENT if
+ * there is none, or an error of the store. Any thread may call it. */
+int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial);
 
-	/* private */
-	struct tracker *t;
-	struct store_batch batch;
-};
-void tracker_submit(struct tracker *t, struct tracker_batch *b);
+/* Releases the kept copy of a pin, if there is one. With @unpin, also queues its unpin; pass false
+ * if another peer that shares this Kubo needs the content. Call it on the writer's thread. Returns
+ * 0 or an error of the store. */
+int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *cid, bool unpin);
 
-/* The cached state of Kubo. Any thread; a copy. */
+/* Resets a released copy to KEPT_NEVER, so that content which Kubo has received again counts as a
+ * new copy. Call it on the writer's thread. Returns 0 or an error of the store. */
+int tracker_reclaim(struct store_txn *txn, uint64_t serial);
+
+/* ---- Kubo ---- */
+
+/* The tracker's cached information about Kubo. */
 struct tracker_kubo {
-	bool asked, up;
-	bool compared; /* since it became available, the pins in the state `pinned` were checked */
-	int64_t since_ns;             /* time of the last change of up */
-	char error[STATUS_ERROR_MAX]; /* the last error while up is false */
+	bool asked; /* The first check of Kubo's availability has ended. */
+	bool up;    /* Kubo is available. */
+	/* Since Kubo became available, a round has verified the pins with the status `pinned`. */
+	bool compared;
+	int64_t since_ns;             /* The Unix time at which @up last changed. */
+	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
 	char id[PEERID_TEXT_MAX];
 	char agent[128];
-	char folders[KUBO_FOLDERS_MAX]; /* see kubo_folders; "": unknown */
-	bool repo_known;       /* since it became available; the fields below may be older */
-	struct kubo_repo repo; /* refreshed every metric_ttl / 2 while up */
-	/* Pins stop at a reserve of the disk, so they cannot use this many bytes of the limit in
-	 * @repo. */
+	/* Kubo's settings for splitting large folders, from kubo_folders; empty if unknown. */
+	char folders[KUBO_FOLDERS_MAX];
+	/* @repo was read since Kubo last became available. Otherwise @repo is older, or zero. */
+	bool repo_known;
+	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
+	struct kubo_repo repo;
+	/* How many bytes of the limit in @repo pins cannot use, because the disk fills up first. */
 	uint64_t beyond_disk;
-	int64_t repo_ns;                   /* when repo was refreshed */
-	char repo_error[STATUS_ERROR_MAX]; /* why the last refresh failed; "": it did not */
-	/* One per line. The last field, since the unused rest is not copied. */
+	int64_t repo_ns; /* The Unix time at which @repo was read. */
+	/* Why the last refresh of @repo failed; empty if it succeeded. */
+	char repo_error[STATUS_ERROR_MAX];
+	/* Kubo's multiaddresses, one per line. This must be the last field, because tracker_kubo
+	 * copies only the used part. */
 	char addresses[KUBO_ADDRESSES_MAX * 144];
 };
-void tracker_kubo(struct tracker *t, struct tracker_kubo *ret);
-/* Refreshes repo now; events.repo follows if Kubo is available. */
-void tracker_ask_repo(struct tracker *t);
 
-#define TRACKER_CONNECTS_MAX 64 /* calls that connect Kubo to a node; each can take minutes */
+/* Copies the cached information about Kubo to @ret. Any thread may call it. */
+void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret);
 
-/* Why this peer never unpins in Kubo (unpin_disable): each unpin has the state unpin_error with
- * this text. NULL: it does unpin. Any thread. */
-const char *tracker_unpin_refusal(const struct tracker *t);
+/* Requests the size of Kubo's repository. The event `repo` follows when Kubo has answered. */
+void tracker_ask_repo(struct tracker *tracker);
 
-/* Whether a call to Kubo that pins (or unpins) this is running, or its result is not committed yet.
- * The state is then pinning (unpinning), although the store still has it queued. Any thread. */
-bool tracker_pinning(struct tracker *t, uint64_t serial);
-bool tracker_unpinning(struct tracker *t, const struct cid *cid);
-/* The next pin with a running call and a serial above @after. -ENOENT: none. Any thread. */
-int tracker_next_pinning(struct tracker *t, uint64_t after, uint64_t *ret_serial);
+/* Appends a serialized Bloom filter of the CIDs that Kubo has pinned. Returns 0, an error of @out,
+ * or -ENODATA if no round has listed Kubo's pins yet. */
+int tracker_pack_present(const struct tracker *tracker, struct buf *out);
 
-/* These are about the space of a repository that pinfs created, see room.h. Any thread. */
+/* Returns whether @present, the filter from any peer's tracker_pack_present, contains @cid as a
+ * recursive pin. False positives are possible. Any thread may call it. */
+bool tracker_is_present(const struct bloom *present, const struct cid *cid);
 
-/* Whether a user of this peer may add @bytes to Kubo, by reading or writing. -EAGAIN: not before
- * garbage has been collected, which this call causes; -ENOSPC. */
-int tracker_room_ask(struct tracker *t, uint64_t bytes, struct err *e);
-/* The bytes that users leave free on the disk of the data folder. 0: Kubo does not limit them. */
-uint64_t tracker_room_floor(struct tracker *t);
-/* Whether the pin has failed because pinfs found no room for it. */
+/* ---- disk space (room.h has the rules); any thread may call these functions ---- */
+
+/* Checks whether a user of this peer may add @bytes to Kubo, by reading or writing content. Returns
+ * 0 if so, -EAGAIN if the user should retry after the garbage collection that this call requests,
+ * or -ENOSPC. Only a repository that pinfs created is limited. */
+int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
+
+/* Returns how many bytes users must leave free on the disk of the data folder. Returns 0 unless
+ * that disk also holds a Kubo repository that pinfs created. */
+uint64_t tracker_room_floor(struct tracker *tracker);
+
+/* Returns whether @row is the status of a pin that pinfs refused or stopped for lack of space. */
 bool tracker_lacks_room(const struct status_row *row);
-/* Appends a line for health/problems if there are such pins. */
-int tracker_room_problems(struct tracker *t, struct buf *out);
 
-/* Called at the end of a garbage collection. Embedded; lives until done. */
+/* Appends a line for health/problems if pins have failed for lack of space. Returns 0 or an error
+ * of @out. */
+int tracker_room_problems(struct tracker *tracker, struct buf *out);
+
+/* ---- garbage collection ---- */
+
+/* An observer of one garbage collection. The caller embeds it, and keeps it valid until @done is
+ * called. */
 struct tracker_gc_watch {
-	struct list item;
-	void (*each)(struct tracker_gc_watch *w, const char *key, const char *error);
-	void (*done)(struct tracker_gc_watch *w, int status, const struct err *e);
+	struct list item; /* private */
+	/* Receives each removed block (@key) or error that Kubo reports. Either may be NULL. */
+	void (*each)(struct tracker_gc_watch *watch, const char *key, const char *error);
+	/* Receives 0 or -errno when the collection has ended; never inside tracker_gc. */
+	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
 };
 
-/* Starts garbage collection in Kubo, and stores its result for tracker_gc_result. If one is
- * running, @watch is called after the next one, which has also what became garbage meanwhile;
- * -EBUSY if @watch is NULL. It is not called from within. */
-int tracker_gc(struct tracker *t, struct tracker_gc_watch *watch);
-void tracker_gc_cancel(struct tracker *t); /* cancels the running and the waiting ones */
-/* Appends the last result, or what the running garbage collection has returned so far. Any thread.
- */
-int tracker_gc_result(struct tracker *t, struct buf *out);
+/* Starts a garbage collection in Kubo; @watch may be NULL. If a collection is running, @watch
+ * observes a second one that follows it, and so covers what has become garbage meanwhile. Returns
+ * 0, -EBUSY if a collection is running and @watch is NULL, or another -errno. */
+int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch);
+
+/* Cancels the running garbage collection, and the one that waits to follow it. */
+void tracker_gc_cancel(struct tracker *tracker);
+
+/* Appends the result of the last garbage collection as JSON, or the partial result of the running
+ * one. Returns 0 or an error of @out. Any thread may call it. */
+int tracker_gc_result(struct tracker *tracker, struct buf *out);

@@ -114,7 +114,7 @@ static bool is_settled(struct fix *f)
 	struct tracker_kubo k;
 
 	tracker_kubo(t, &k);
-	return k.up && k.repo_ns > 0 && t->surveyed && !t->round;
+	return k.up && k.repo_ns > 0 && round_has_surveyed(t) && !t->rounds.current;
 }
 
 int fix_setup(void **state)
@@ -208,12 +208,9 @@ struct gorpc_call *fix_call_cid(struct fix *f, const char *service, const char *
 
 void fix_lose_kubo(struct fix *f)
 {
-	struct err why = { 0 };
-
-	err_set(&why, -ECONNREFUSED, "connection refused");
 	kubo_fake_away(f->kubo, true);
-	tracker_suspect_kubo(f->cluster->tracker, &why);
-	fix_until(f, !f->cluster->tracker->known.up);
+	kubo_monitor_suspect(f->cluster->tracker);
+	fix_until(f, !f->cluster->tracker->monitor.known.up);
 }
 
 void fix_finished(struct fix *f, struct gorpc_call *c)

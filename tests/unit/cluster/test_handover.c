@@ -160,7 +160,7 @@ static void until_released(struct fix *f)
 	int r;
 
 	do {
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 		t = store_fix_read(&f->s);
 		r = tracker_next_kept(t, 0, &serial);
 		store_read_end(t);
@@ -466,7 +466,7 @@ static int release(struct fix *f, unsigned i)
 	released = 1;
 	release_start(&rq);
 	while (released == 1)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	return released;
 }
 

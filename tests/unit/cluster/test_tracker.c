@@ -45,8 +45,8 @@ TEST_WITH(a_pin_is_under_way_until_its_result_is_stored, fix_setup, fix_teardown
 	fix_settle(f, 1);
 	other = store_fix_write(&f->s);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, false);
-	while (!f->t->pinned.busy)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (!f->t->results.pinned.busy)
+		fix_step(f);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, a).status);
 	assert_true(tracker_pinning(f->t, a));
@@ -64,11 +64,11 @@ TEST_WITH(pins_are_pinned_when_their_content_is_on_disk, fix_setup, fix_teardown
 	fix_run(f);
 	pthread_mutex_lock(&fix_disk);
 	a = fix_add(f, 1);
-	while (!f->t->pinned.busy)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (!f->t->results.pinned.busy)
+		fix_step(f);
 	b = fix_add(f, 2);
 	while (fix_kind(f, 2) != KUBO_RECURSIVE)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, a).status);
 	pthread_mutex_unlock(&fix_disk);
 	fix_settle(f, 0);
@@ -86,12 +86,12 @@ TEST_WITH(an_unpin_is_saved_while_a_sync_lasts, fix_setup, fix_teardown)
 	fix_pinned(f, 2);
 	pthread_mutex_lock(&fix_disk);
 	a = fix_add(f, 1);
-	while (!f->t->pinned.busy)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (!f->t->results.pinned.busy)
+		fix_step(f);
 	fix_del(f, 2);
 	fix_pass(f, 1);
 	while (fix_unpins(f) > 0)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, a).status);
 	pthread_mutex_unlock(&fix_disk);
 	fix_settle(f, 0);
@@ -109,12 +109,12 @@ TEST_WITH(a_pin_that_kubo_has_unpinned_since_its_listing_is_pinned_again, fix_se
 	pthread_mutex_lock(&fix_disk);
 	fix_now_ns += NS_PER_S;
 	fix_start(f);
-	while (list_empty(&f->t->syncing))
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (list_empty(&f->t->results.syncing))
+		fix_step(f);
 	fix_del(f, 1);
 	fix_pass(f, 1);
 	while (fix_unpins(f) > 0)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
 	a = fix_add(f, 1);
 	pthread_mutex_unlock(&fix_disk);
@@ -180,11 +180,11 @@ TEST_WITH(a_change_does_not_wait_for_all_pins_that_kubo_lists, fix_setup, fix_te
 	for (unsigned i = 0; i < ARRAY_LEN(pages); i++) {
 		pages[i].batch.fn = store_page;
 		pages[i].batch.done = on_page_done;
-		tracker_submit_pinned(f->t, &pages[i]);
+		results_submit_pinned(f->t, &pages[i]);
 	}
 	pthread_mutex_unlock(&fix_disk);
 	while (n_done < ARRAY_LEN(pages))
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	fix_settle(f, 0);
 	assert_in_range(stored_before_change, 1, 150);
 }
@@ -573,11 +573,11 @@ TEST_WITH(calls_are_limited_and_fewer_after_timeouts, fix_setup, fix_teardown)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, false);
 	fix_settle(f, 0);
 	assert_int_equal(20, fix_count(f, STATUS_PIN_ERROR));
-	assert_int_equal(2, f->t->limit);
+	assert_int_equal(2, f->t->ops.slots);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_LS_ONE, 0, NULL);
 	fix_after(f, 10);
 	assert_int_equal(20, fix_count(f, STATUS_PINNED));
-	assert_int_equal(4, f->t->limit);
+	assert_int_equal(4, f->t->ops.slots);
 }
 
 TEST_WITH(content_that_is_not_found_does_not_limit_calls, fix_setup, fix_teardown)
@@ -589,7 +589,7 @@ TEST_WITH(content_that_is_not_found_does_not_limit_calls, fix_setup, fix_teardow
 	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, -ETIMEDOUT, "no progress");
 	fix_pinned(f, 1);
 	assert_int_equal(1, fix_count(f, STATUS_PIN_ERROR));
-	assert_int_equal(4, f->t->limit);
+	assert_int_equal(4, f->t->ops.slots);
 }
 
 TEST_WITH(what_is_under_way_at_the_end_stays_queued, fix_setup, fix_teardown)

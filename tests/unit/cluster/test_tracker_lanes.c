@@ -24,8 +24,10 @@ static void settle(struct fix *f)
 
 	for (unsigned quiet = 0; quiet < 10; quiet++) {
 		uv_run(&f->s.loop, UV_RUN_NOWAIT);
-		if (t->n_waiting || t->round || t->due_busy || t->pinned.busy || t->others.busy ||
-		    t->checking_kubo || uv_is_active((const uv_handle_t *)&t->soon))
+		fix_check(f);
+		if (t->ops.n_uncommitted || t->rounds.current || t->queue.due_busy ||
+		    t->results.pinned.busy || t->results.others.busy || t->monitor.is_suspect ||
+		    uv_is_active((const uv_handle_t *)&t->runtime.work))
 			quiet = 0;
 	}
 }
@@ -352,8 +354,8 @@ static unsigned count_active(const struct fix *f)
 {
 	unsigned n = 0;
 
-	list_each_entry (const struct op, op, &f->t->calling, link)
-		n += op->progressed && !op->restarts;
+	list_each_entry (const struct op, op, &f->t->ops.running, link)
+		n += op->progress == PROGRESS_FETCHING && op->interrupt != INTERRUPT_RESTART;
 	return n;
 }
 
@@ -361,7 +363,7 @@ static unsigned count_lane(const struct fix *f, enum lane lane)
 {
 	unsigned n = 0;
 
-	list_each_entry (const struct op, op, &f->t->calling, link)
+	list_each_entry (const struct op, op, &f->t->ops.running, link)
 		n += op->lane == lane;
 	return n;
 }

@@ -26,7 +26,7 @@ static void on_done(struct tracker_recovery *r, int status)
 static void asked_wait(struct fix *f, const struct asked *a, unsigned dones)
 {
 	while (a->dones < dones)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 }
 
 static int recover_cid(struct fix *f, unsigned i, struct asked *a)
@@ -189,10 +189,10 @@ TEST_WITH(pins_are_queued_also_while_kubo_is_away, fix_setup, fix_teardown)
 
 	fail_pins(f, MANY);
 	kubo_fake_away(f->kubo, true);
-	uv_timer_set_repeat(&f->t->probe, 1); /* the next query to Kubo is due now */
-	uv_timer_again(&f->t->probe);
-	while (f->t->known.up)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	uv_timer_set_repeat(&f->t->monitor.probe, 1); /* the next query to Kubo is due now */
+	uv_timer_again(&f->t->monitor.probe);
+	while (f->t->monitor.known.up)
+		fix_step(f);
 	recover_all(f);
 	assert_int_equal(MANY, fix_count(f, STATUS_PIN_QUEUED));
 	assert_int_equal(MANY, f->changed[STATUS_PIN_QUEUED]);
@@ -208,10 +208,10 @@ TEST_WITH(who_asks_hears_of_it_before_the_end, fix_setup, fix_teardown)
 	fail_pins(f, 5);
 	assert_int_equal(0, recover_cid(f, 1, &a));
 	t = f->t;
+	f->t = NULL;
 	tracker_close(t, NULL, NULL);
 	assert_int_equal(-ECANCELED, tracker_recover_cid(t, &a.r.cid, &a.r));
 	asked_wait(f, &a, 1);
-	f->t = NULL;
 	assert_int_equal(1, a.dones);
 }
 
@@ -349,7 +349,7 @@ TEST_WITH(garbage_is_collected_again_for_those_who_ask_meanwhile, fix_setup, fix
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, false);
 	while (c.dones == 0) {
 		assert_int_equal(0, b.dones);
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	}
 	assert_int_equal(2, kubo_fake_calls(f->kubo, KUBO_FAKE_GC));
 	assert_int_equal(1, a.dones);

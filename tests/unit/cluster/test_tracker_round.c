@@ -11,7 +11,7 @@
 static void run_until_changed(struct fix *f, enum status status, unsigned times)
 {
 	while (f->changed[status] < times)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 }
 
 TEST_WITH(what_kubo_has_is_marked_without_a_call_each, fix_setup, fix_teardown)
@@ -25,7 +25,7 @@ TEST_WITH(what_kubo_has_is_marked_without_a_call_each, fix_setup, fix_teardown)
 	}
 	fix_now_ns += NS_PER_S;
 	fix_start(f);
-	f->t->surveyed = false;
+	f->t->rounds.surveyed_epoch = 0;
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
 	for (unsigned i = 0; i < 3; i++) /* requested just now, and not pinned in Kubo yet */
 		fix_add(f, MANY + i);
@@ -42,7 +42,8 @@ TEST_WITH(what_kubo_has_is_marked_without_a_call_each, fix_setup, fix_teardown)
 /* Stores pins that Kubo has lost, from CID @from on. */
 static void store_lost(struct fix *f, unsigned from)
 {
-	const struct status_row lost = { .status = STATUS_UNEXPECTEDLY_UNPINNED };
+	const struct status_row lost = { .status = STATUS_UNEXPECTEDLY_UNPINNED,
+					 .retry_s = clock_now_s() + 1 };
 	struct store_txn *t = store_fix_write(&f->s);
 
 	for (unsigned i = 0; i < MANY; i++)
@@ -57,10 +58,10 @@ static void lose_kubo(void *arg, const struct cid *cid, uint64_t serial, enum st
 {
 	struct fix *f = arg;
 
-	if (status != STATUS_PIN_QUEUED || !f->t->known.up)
+	if (status != STATUS_PIN_QUEUED || !f->t->monitor.known.up)
 		return;
 	kubo_fake_away(f->kubo, true);
-	tracker_kubo_restarted(f->t);
+	kubo_monitor_note_restart(f->t);
 }
 
 TEST_WITH(pins_of_others_are_decided_when_kubo_disappears_during_a_round, fix_setup, fix_teardown)
@@ -180,11 +181,11 @@ TEST_WITH(a_comparison_counts_although_many_pins_are_added_meanwhile, fix_setup,
 	fix_leave_to_other(f);
 	fix_store(f);
 	tracker_pinset_replaced(f->t);
-	assert_false(f->t->known.compared);
+	assert_false(f->t->monitor.known.compared);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS, false);
 	fix_until_call(f, KUBO_FAKE_LS); /* the direct pins */
 	fix_until_call(f, KUBO_FAKE_LS); /* the next round */
-	assert_true(f->t->known.compared);
+	assert_true(f->t->monitor.known.compared);
 }
 
 TEST_WITH(a_round_finds_what_kubo_lost_and_pins_it_again, fix_setup, fix_teardown)
@@ -278,13 +279,13 @@ TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup,
 	assert_int_equal(0, getrlimit(RLIMIT_FSIZE, &usual));
 	full = (struct rlimit){ 0, usual.rlim_max };
 	assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &full));
-	tracker_compare(f->t);
-	while (f->t->round && kubo_fake_calls(f->kubo, KUBO_FAKE_LS) < 10)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	round_request(f->t);
+	while (f->t->rounds.current && kubo_fake_calls(f->kubo, KUBO_FAKE_LS) < 10)
+		fix_step(f);
 	assert_int_equal(0, setrlimit(RLIMIT_FSIZE, &usual));
 	assert_int_equal(4, kubo_fake_calls(f->kubo, KUBO_FAKE_LS));
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
-	f->t->round_ended_ms -= 10000; /* long before pin_recover_interval */
+	f->t->rounds.ended_ms -= 10000; /* long before pin_recover_interval */
 	fix_after(f, 0);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 }

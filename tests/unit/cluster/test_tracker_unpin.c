@@ -83,9 +83,9 @@ static bool is_replaced(struct fix *f)
 	store_fix_cid(1, &row.cid);
 	assert_int_equal(0, store_read(f->s.store, &t));
 	row.sequence = store_info(t)->next_serial - 1;
-	while (ret && (steps == 0 || f->t->updates.before <= row.sequence)) {
+	while (ret && (steps == 0 || f->t->queue.updates.before <= row.sequence)) {
 		fix_mono_ms += 1000;
-		ret = tracker_awaits_update(f->t, t, &row);
+		ret = queue_awaits_update(f->t, t, &row);
 		assert_true(++steps < 9);
 	}
 	store_read_end(t);
@@ -482,8 +482,8 @@ TEST_WITH(a_copy_that_kubo_completes_during_an_import_is_kept_for_others, fix_se
 	fix_run(f);
 	pthread_mutex_lock(&fix_disk);
 	fix_add(f, 1);
-	while (!f->t->pinned.busy)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (!f->t->results.pinned.busy)
+		fix_step(f);
 	fix_leave_to_other(f);
 	t = store_fix_write(&f->s);
 	store_fix_unset(t, &f->pin.cid);
@@ -493,7 +493,7 @@ TEST_WITH(a_copy_that_kubo_completes_during_an_import_is_kept_for_others, fix_se
 	assert_int_equal(0, store_commit(t));
 	tracker_pinset_replaced(f->t);
 	while (fix_status(f, serial).status != STATUS_REMOTE)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+		fix_step(f);
 	pthread_mutex_unlock(&fix_disk);
 	fix_settle(f, 0);
 	assert_true(any_is_kept(f));
@@ -673,7 +673,7 @@ TEST_WITH(a_forbidden_unpin_makes_no_call_and_is_not_looked_at, fix_setup, fix_t
 	assert_int_equal(1, f->changed[STATUS_UNPIN_ERROR]);
 	assert_int_equal(0, f->changed[STATUS_UNPIN_QUEUED]);
 	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_RM));
-	assert_int_equal(0, f->t->unpin_after);
+	assert_int_equal(0, f->t->queue.unpin_after);
 	t = store_fix_read(&f->s);
 	assert_int_equal(0, unpin_next(t, 0, &row));
 	store_read_end(t);
@@ -705,4 +705,25 @@ TEST_WITH(a_forbidden_unpin_is_made_up_for_once_it_is_allowed, fix_setup, fix_te
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 2));
 	assert_int_equal(KUBO_DIRECT, fix_kind(f, 3));
+}
+
+TEST_WITH(an_unpin_that_breaks_during_an_outage_stays_queued, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	fix_pinned(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_RM, true);
+	fix_del(f, 1);
+	fix_pass(f, 1);
+	fix_settle(f, 1);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_ID, -ECONNREFUSED, "connection refused");
+	fix_probe(f, 1);
+	assert_int_equal(1, f->downs);
+
+	kubo_fake_fail(f->kubo, KUBO_FAKE_RM, -ECONNRESET, "connection reset");
+	kubo_fake_hold(f->kubo, KUBO_FAKE_RM, false);
+	fix_settle(f, 0);
+	assert_int_equal(1, fix_unpins(f));
+	assert_int_equal(0, f->changed[STATUS_UNPIN_ERROR]);
 }

@@ -54,7 +54,7 @@ static void watch(struct fix *f, unsigned seconds)
 	for (unsigned i = 0; i < seconds; i++) {
 		fix_pass(f, 1);
 		while (f->t->watch.call)
-			uv_run(&f->s.loop, UV_RUN_ONCE);
+			fix_step(f);
 	}
 }
 
@@ -65,8 +65,8 @@ static void what_another_user_unpins_before_its_state_is_saved_is_pinned_again(v
 	begin(f);
 	pthread_mutex_lock(&fix_disk);
 	fix_add(f, 5);
-	while (!f->t->pinned.busy)
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (!f->t->results.pinned.busy)
+		fix_step(f);
 	unpin_elsewhere(f, 5, true);
 	watch(f, 3);
 	pthread_mutex_unlock(&fix_disk);
@@ -85,8 +85,8 @@ static void what_another_user_unpins_during_a_comparison_is_pinned_again(void **
 	fix_now_ns += NS_PER_S;
 	pthread_mutex_lock(&fix_disk);
 	fix_start(f);
-	while (list_empty(&f->t->syncing))
-		uv_run(&f->s.loop, UV_RUN_ONCE);
+	while (list_empty(&f->t->results.syncing))
+		fix_step(f);
 	watch(f, 1);
 	unpin_elsewhere(f, 1, true);
 	watch(f, 3);
@@ -205,8 +205,8 @@ static void a_large_pinset_is_compared_rarely(void **state)
 	struct fix *f = *state;
 
 	begin(f);
-	f->t->round_ms = 20000;
-	f->t->round_ended_ms = fix_mono_ms;
+	f->t->rounds.took_ms = 20000;
+	f->t->rounds.ended_ms = fix_mono_ms;
 	for (unsigned i = 0; i < 99; i++) {
 		kubo_fake_command(f->kubo, "add", NULL, false);
 		pass(f, 10);

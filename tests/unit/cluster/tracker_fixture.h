@@ -38,6 +38,10 @@ int fix_teardown(void **state);
 void fix_start(struct fix *f);
 void fix_run(struct fix *f); /* starts the tracker, and runs fix_settle */
 void fix_close(struct fix *f);
+/* Fails the test if the tracker violates an invariant. */
+void fix_check(const struct fix *f);
+/* Runs one iteration of the loop, and then fix_check. */
+void fix_step(struct fix *f);
 /* Runs the loop until only held calls are running. @held: their number. */
 void fix_settle(struct fix *f, unsigned held);
 /* runs until one more call has begun */

@@ -1,0 +1,53 @@
+/*
+ * Notices pins that other programs remove from Kubo, which can serve several peers and users. Kubo
+ * numbers the commands that it receives, and lists the latest ones. This module polls that list, at
+ * a cost that does not depend on the number of pins. Call the functions on the loop's thread.
+ *
+ *   - An unpinned CID that should be pinned here is compared with Kubo.
+ *   - If commands are missing from the list, a deferred round compares all pins.
+ *   - If the numbers start again, or belong to other commands, Kubo was restarted between two
+ * polls.
+ */
+#pragma once
+
+#include "cluster/tracker/tracker.h"
+
+/* How many unpinned CIDs can wait for a check. If there are more, a round compares all pins. */
+#define WATCH_CIDS_MAX 32
+
+struct command_watch {
+	struct kubo_call *call; /* The running poll, or NULL. */
+	bool is_unsupported;    /* Kubo refuses to list its commands, so polling has stopped. */
+
+	/* The running Kubo process has answered a poll, so the next four fields are valid. */
+	bool has_baseline;
+	uint64_t seen;         /* The number of the last command that was processed. */
+	uint64_t own_calls;    /* How many calls this peer had made to Kubo at the previous poll. */
+	uint64_t poll_id;      /* The command number that Kubo gave to the previous poll. */
+	char poll_started[40]; /* The start time of the previous poll, as Kubo prints it. */
+
+	uint64_t own_calls_now; /* How many calls this peer had made to Kubo at the current poll. */
+	uint64_t n_listed;      /* How many commands after @seen the current answer has listed. */
+	uint64_t last_listed;   /* The number of the last command in the current answer. */
+	char last_started[40];  /* The start time of the last command in the current answer. */
+	/* The number of the first listed unpin that is still running, or UINT64_MAX if none is. */
+	uint64_t unfinished;
+	bool renumbered; /* In the current answer, @poll_id belongs to a different command. */
+
+	int64_t restarted_ms; /* The monotonic time at which a restart was last detected, or 0. */
+	unsigned restarts;    /* How many restarts of Kubo were detected in quick succession. */
+
+	/* The CIDs that were unpinned in Kubo, and have not been checked yet. */
+	struct cid unpinned[WATCH_CIDS_MAX];
+	unsigned n_unpinned;
+};
+
+/* Requests Kubo's latest commands, if Kubo is available and no poll is running. Call it each
+ * second. */
+void command_watch_poll(struct tracker *tracker);
+
+/* Forgets the command numbers, and resumes polling. Call it when Kubo has become available. */
+void command_watch_reset(struct tracker *tracker);
+
+/* Cancels the running poll. */
+void command_watch_stop(struct tracker *tracker);

@@ -1,0 +1,83 @@
+/*
+ * Tracks whether Kubo is available, and caches what Kubo reports about itself. Call the functions
+ * on the loop's thread.
+ *
+ * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers. A connection
+ * error (refused, reset, closed, no HTTP) can concern Kubo or a single call. So the ID is requested
+ * then, too, and the queue pauses until it arrives. A Kubo that is stopping still sends its ID, but
+ * is unavailable because it does not answer requests for pins.
+ *
+ * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
+ * Only the ID is requested, at growing intervals. When Kubo returns, a round compares all pins with
+ * it, and then the queue continues.
+ *
+ * Kubo also collects garbage by itself when its disk is nearly full. It first waits for the running
+ * pin/add requests, and answers no others until the collection ends. So while a pin is stalled, the
+ * monitor makes a call each second that needs the same lock in Kubo. If that call takes two
+ * seconds, no pin starts until it ends, and stalled pins start again then.
+ */
+#pragma once
+
+#include "cluster/tracker/tracker.h"
+#include "util/path.h"
+
+/* The callbacks through which the monitor reports Kubo's answers. None may be NULL. */
+struct kubo_monitor_events {
+	/* Reports that Kubo has become available, for the first time or after an outage. */
+	void (*available)(struct tracker *tracker);
+	/* Reports that the request for the path of Kubo's repository has succeeded or failed. */
+	void (*path_answered)(struct tracker *tracker);
+	/* Reports that a request for the size of Kubo's repository has succeeded or failed. */
+	void (*size_answered)(struct tracker *tracker);
+};
+
+struct kubo_monitor {
+	const struct kubo_monitor_events *events;
+	/* The cached information about Kubo. Other threads read it under tracker.lock. */
+	struct tracker_kubo known;
+	/* The path of the repository as Kubo reports it; empty if it is unknown. */
+	struct path ipfs_path;
+	/* How often Kubo has become available or unavailable. */
+	uint64_t n_changes;
+	/* A call got no answer, and the monitor is checking whether Kubo is still available. */
+	bool is_suspect;
+	/* The next size of the repository is to be reported through the tracker's event `repo`. */
+	bool repo_due;
+
+	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
+	int64_t backoff_ms; /* The delay between requests for the ID while Kubo is unavailable. */
+	/* The monitor's calls to Kubo. Each is NULL unless it is running. */
+	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
+	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
+	bool is_locked;  /* @lock_call has blocked for so long that Kubo must be collecting garbage.
+			  */
+};
+
+/* Initializes the monitor, and schedules the first request for Kubo's ID. @events is borrowed. */
+void kubo_monitor_start(struct tracker *tracker, const struct kubo_monitor_events *events);
+
+/* Cancels the monitor's calls, and closes its timer. */
+void kubo_monitor_stop(struct tracker *tracker);
+
+/* Returns whether the @status of a call means that no valid answer from Kubo has arrived. */
+bool kubo_monitor_is_connection_error(int status);
+
+/* Checks whether Kubo is available, after a call got no answer, and then finishes the unanswered
+ * operations. If Kubo is known to be unavailable, they are finished, and maybe freed, at once. */
+void kubo_monitor_suspect(struct tracker *tracker);
+
+/* Treats a restart of Kubo that no call has noticed as a short outage, so that a round follows. */
+void kubo_monitor_note_restart(struct tracker *tracker);
+
+/* Requests the size of Kubo's repository, unless such a request is running. */
+void kubo_monitor_refresh_repo(struct tracker *tracker);
+
+/* Detects a garbage collection that Kubo or another program has started. Call it each second.
+ * @has_own_gc says that the tracker itself runs a collection, which needs no detection. */
+void kubo_monitor_probe_lock(struct tracker *tracker, bool has_own_gc);
+
+/* Records that a round has verified the pinned pins, for tracker_kubo.compared. */
+void kubo_monitor_set_compared(struct tracker *tracker);
+
+/* Records how many bytes of Kubo's limit do not fit on its disk, for tracker_kubo.beyond_disk. */
+void kubo_monitor_set_beyond_disk(struct tracker *tracker, uint64_t bytes);

@@ -1,0 +1,383 @@
+#include "cluster/tracker/ops.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "util/clock.h"
+
+#define CALLS_PER_SLOT 8 /* The limit in a lane that has a stalled call. */
+#define TURN_MS 1900     /* Slightly less than two seconds, since it is checked each second. */
+#define STALL_MS 900     /* A call without progress for this time is stalled. */
+#define STALL_FETCHING_MS 10000 /* Replaces STALL_MS once content arrives, for slow sources. */
+#define SLOW_MS 1000            /* A pin/ls that takes longer can mean that Kubo is overloaded. */
+
+void ops_init(struct tracker *tracker)
+{
+	struct tracker_ops *ops = &tracker->ops;
+
+	list_init(&ops->all);
+	list_init(&ops->running);
+	list_init(&ops->unanswered);
+	list_init(&ops->finished);
+	ops->halved_ms = INT64_MIN / 2;
+	ops_reset_slots(tracker);
+}
+
+void ops_deinit(struct tracker *tracker)
+{
+	assert(list_empty(&tracker->ops.running));
+	list_each_entry_safe (struct op, op, &tracker->ops.all, item)
+		op_free(op);
+}
+
+/* ---- states and transitions ---- */
+
+#define TO(state) (1u << OP_##state)
+
+/* Any call can end its operation: without an answer, with a result, or with nothing to store. */
+#define CALL_ENDS (TO(UNANSWERED) | TO(FINISHED) | TO(DONE))
+
+/* The states that can follow each state. */
+static const unsigned transitions[OP_STATE_NR] = {
+	[OP_NEW] = TO(PROBING) | TO(QUERYING) | TO(UNPINNING) | TO(FINISHED) | TO(DONE),
+	[OP_PROBING] = TO(QUERYING) | CALL_ENDS,
+	[OP_QUERYING] = TO(PINNING) | TO(UNPINNING) | CALL_ENDS,
+	[OP_PINNING] = CALL_ENDS,
+	[OP_UNPINNING] = CALL_ENDS,
+	[OP_UNANSWERED] = TO(FINISHED) | TO(DONE),
+	[OP_FINISHED] = TO(COMMITTING) | TO(DONE), /* A closing tracker drops results. */
+	[OP_COMMITTING] = TO(DONE) | TO(FINISHED), /* A commit that fails is repeated. */
+	[OP_DONE] = 0,
+};
+
+bool op_is_running(const struct op *op)
+{
+	return op->state >= OP_PROBING && op->state <= OP_UNPINNING;
+}
+
+static bool is_uncommitted(const struct op *op)
+{
+	return op->state == OP_FINISHED || op->state == OP_COMMITTING;
+}
+
+void op_move(struct op *op, enum op_state to)
+{
+	struct tracker *tracker = op->tracker;
+	struct tracker_ops *ops = &tracker->ops;
+	const bool was_running = op_is_running(op);
+
+	assert(transitions[op->state] & 1u << to);
+	ops->n_uncommitted -= is_uncommitted(op);
+	op->state = to;
+	ops->n_uncommitted += is_uncommitted(op);
+
+	if (!op_is_running(op)) {
+		list_del(&op->link);
+	} else if (!was_running) {
+		runtime_ref(tracker);
+		list_add_tail(&ops->running, &op->link);
+	}
+	switch (to) {
+	case OP_QUERYING:
+	case OP_UNPINNING:
+		pthread_mutex_lock(&tracker->lock);
+		op->is_visible = true;
+		pthread_mutex_unlock(&tracker->lock);
+		break;
+	case OP_PINNING:
+		op->has_tried_pin = true;
+		break;
+	case OP_UNANSWERED:
+		list_add_tail(&ops->unanswered, &op->link);
+		break;
+	case OP_FINISHED:
+		list_add_tail(&ops->finished, &op->link);
+		break;
+	case OP_DONE:
+		pthread_mutex_lock(&tracker->lock);
+		list_del(&op->item);
+		pthread_mutex_unlock(&tracker->lock);
+		break;
+	default:
+		break;
+	}
+	if (was_running && !op_is_running(op))
+		runtime_unref(tracker);
+}
+
+struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, const uint8_t *cid,
+		  size_t n)
+{
+	struct op *op = calloc(1, sizeof(*op));
+
+	if (!op || cid_from_bytes(cid, n, &op->cid, NULL) < 0) {
+		free(op);
+		return NULL;
+	}
+	list_init(&op->link);
+	op->tracker = tracker;
+	op->kind = kind;
+	op->serial = serial;
+	pthread_mutex_lock(&tracker->lock);
+	list_add_tail(&tracker->ops.all, &op->item);
+	pthread_mutex_unlock(&tracker->lock);
+	return op;
+}
+
+void op_free(struct op *op)
+{
+	if (op->state != OP_DONE)
+		op_move(op, OP_DONE);
+	free(op);
+}
+
+void op_cancel(struct op *op)
+{
+	op->is_obsolete = true;
+	if (op->call)
+		kubo_cancel(op->call);
+}
+
+void op_finish(struct op *op, enum status result, const char *error)
+{
+	struct tracker *tracker = op->tracker;
+
+	runtime_schedule(tracker);
+	if (tracker->closing || result == STATUS_UNDEFINED) {
+		op_free(op);
+		return;
+	}
+	op->result = result;
+	snprintf(op->error, sizeof(op->error), "%s", error ? error : "");
+	op_move(op, OP_FINISHED);
+}
+
+enum status op_failure_status(const struct op *op)
+{
+	if (op->kind == OP_CHECK)
+		return STATUS_UNDEFINED;
+	return op->kind == OP_UNPIN ? STATUS_UNPIN_ERROR : STATUS_PIN_ERROR;
+}
+
+void ops_end_unanswered(struct tracker *tracker, bool available)
+{
+	list_each_entry_safe (struct op, op, &tracker->ops.unanswered, link) {
+		enum status result = op_failure_status(op);
+		char error[STATUS_ERROR_MAX];
+
+		if (!available)
+			result = op->kind == OP_PIN ? STATUS_PIN_QUEUED : STATUS_UNDEFINED;
+		else if (op->kind == OP_PIN && !op->not_found && op->attempts++ == 0)
+			result = STATUS_PIN_QUEUED; /* a single broken connection is no failure */
+		memcpy(error, op->error, sizeof(error));
+		op_finish(op, result, error);
+	}
+}
+
+/* ---- lookups ---- */
+
+struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial)
+{
+	list_each_entry (struct op, op, &tracker->ops.all, item)
+		if (op->serial == serial && (op->kind == OP_UNPIN) == unpin && !op->is_obsolete)
+			return op;
+	return NULL;
+}
+
+bool tracker_pinning(struct tracker *tracker, uint64_t serial)
+{
+	uint64_t next;
+
+	return tracker_next_pinning(tracker, serial - 1, &next) == 0 && next == serial;
+}
+
+bool tracker_unpinning(struct tracker *tracker, const struct cid *cid)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&tracker->lock);
+	list_each_entry (struct op, op, &tracker->ops.all, item)
+		found |= op->is_visible && op->kind == OP_UNPIN && cid_equal(&op->cid, cid);
+	pthread_mutex_unlock(&tracker->lock);
+	return found;
+}
+
+int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_serial)
+{
+	int r = -ENOENT;
+
+	pthread_mutex_lock(&tracker->lock);
+	list_each_entry (struct op, op, &tracker->ops.all, item) {
+		if (!op->is_visible || op->kind != OP_PIN || op->serial <= after ||
+		    (r == 0 && op->serial >= *ret_serial))
+			continue;
+		*ret_serial = op->serial;
+		r = 0;
+	}
+	pthread_mutex_unlock(&tracker->lock);
+	return r;
+}
+
+/* ---- progress ---- */
+
+void op_reset_stall_clock(struct op *op)
+{
+	op->progress_ms = clock_mono_ms();
+}
+
+/* Returns whether the call has made no progress for @ms. A call that has received content gets more
+ * time, and so does a pin/ls or pin/rm while Kubo answers all of these slowly. */
+static bool is_stalled_for(const struct op *op, int64_t ms)
+{
+	if (op->progress == PROGRESS_FETCHING && ms < STALL_FETCHING_MS)
+		ms = STALL_FETCHING_MS;
+	if (op->state != OP_PINNING && ms < 4 * op->tracker->ops.usual_ms)
+		ms = 4 * op->tracker->ops.usual_ms;
+	return clock_mono_ms() - op->progress_ms >= ms;
+}
+
+bool op_is_stalled(const struct op *op)
+{
+	return is_stalled_for(op, STALL_MS);
+}
+
+static unsigned count_progressing(const struct tracker *tracker)
+{
+	unsigned n = 0;
+
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		n += op->progress == PROGRESS_FETCHING && !op_is_stalled(op);
+	return n;
+}
+
+static void interrupt_call(struct op *op, enum op_interrupt reason)
+{
+	assert(op->interrupt == INTERRUPT_NONE);
+	op->interrupt = reason;
+	kubo_cancel(op->call);
+}
+
+void op_on_progress(void *arg, uint64_t nodes)
+{
+	struct op *op = arg;
+	const enum op_progress before = op->progress;
+
+	op->progress_ms = clock_mono_ms();
+	op->progress = before == PROGRESS_NONE ? PROGRESS_REPORTED : PROGRESS_FETCHING;
+	if (op->progress != PROGRESS_FETCHING || op->interrupt != INTERRUPT_NONE)
+		return;
+	op->lane = LANE_FIRST;
+	if (before == PROGRESS_FETCHING || op->room.limit == FETCH_REFUSED)
+		return;
+	if (op->is_retry || count_progressing(op->tracker) > 2 * op->tracker->ops.slots)
+		interrupt_call(op, INTERRUPT_RESTART);
+}
+
+bool op_is_stalled_pin(const struct op *op)
+{
+	return op->state == OP_PINNING && op->call && op->interrupt == INTERRUPT_NONE &&
+	       op_is_stalled(op);
+}
+
+bool ops_have_stalled_pin(const struct tracker *tracker)
+{
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		if (op_is_stalled_pin(op))
+			return true;
+	return false;
+}
+
+bool ops_wait_for_content(const struct tracker *tracker)
+{
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		if (op->state == OP_PINNING &&
+		    (op->progress == PROGRESS_FETCHING || op_is_stalled(op)))
+			return true;
+	return false;
+}
+
+/* ---- lanes ---- */
+
+void ops_reset_slots(struct tracker *tracker)
+{
+	tracker->ops.slots = (unsigned)tracker->opt.config->concurrent_pins;
+}
+
+static void halve_slots(struct tracker *tracker)
+{
+	struct tracker_ops *ops = &tracker->ops;
+	int64_t now = clock_mono_ms();
+
+	if (now - ops->halved_ms < SLOW_MS)
+		return;
+	ops->halved_ms = now;
+	ops->slots = ops->slots > 1 ? ops->slots / 2 : 1;
+}
+
+void ops_adapt_slots(struct tracker *tracker, int status)
+{
+	if (status == -ETIMEDOUT)
+		halve_slots(tracker);
+	else if (status == 0 && tracker->ops.slots < (unsigned)tracker->opt.config->concurrent_pins)
+		tracker->ops.slots++;
+}
+
+void ops_note_latency(struct tracker *tracker, int64_t ms)
+{
+	if (ms > SLOW_MS && ms > 4 * tracker->ops.usual_ms)
+		halve_slots(tracker);
+	tracker->ops.usual_ms += (ms - tracker->ops.usual_ms) / 8;
+}
+
+bool ops_lane_is_full(const struct tracker *tracker, enum lane lane)
+{
+	unsigned all = 0, stalled = 0, progressing = 0;
+
+	list_each_entry (const struct op, op, &tracker->ops.running, link) {
+		if (op->lane != lane)
+			continue;
+		all++;
+		if (op_is_stalled(op))
+			stalled++;
+		else
+			progressing += op->progress == PROGRESS_FETCHING;
+	}
+	return progressing >= tracker->ops.slots ||
+	       all >= tracker->ops.slots * (stalled > 0 ? CALLS_PER_SLOT : 1);
+}
+
+/* A turn lasts TURN_MS, times four for each failed attempt. The later lane counts at least one. */
+static bool has_had_turn(const struct op *op)
+{
+	unsigned least = op->lane == LANE_LATER,
+		 times = op->attempts > least ? op->attempts : least;
+
+	return is_stalled_for(op, (int64_t)TURN_MS << (times < 10 ? 2 * times : 20));
+}
+
+void ops_end_turns(struct tracker *tracker)
+{
+	unsigned n_preempted = 0; /* Limited in the later lane, where few pins may be waiting. */
+
+	list_each_entry (struct op, op, &tracker->ops.running, link) { /* oldest first */
+		if (!op_is_stalled_pin(op) || !has_had_turn(op))
+			continue;
+		if (op->lane != LANE_LATER && !ops_lane_is_full(tracker, LANE_LATER)) {
+			op->lane = LANE_LATER;
+		} else if (ops_lane_is_full(tracker, op->lane) &&
+			   (op->lane != LANE_LATER || n_preempted++ < tracker->ops.slots)) {
+			interrupt_call(op, INTERRUPT_PREEMPT);
+		}
+	}
+}
+
+void ops_restart_stalled(struct tracker *tracker)
+{
+	list_each_entry (struct op, op, &tracker->ops.running, link)
+		if (op_is_stalled_pin(op))
+			interrupt_call(op, INTERRUPT_RESTART);
+}

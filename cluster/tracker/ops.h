@@ -1,0 +1,234 @@
+/*
+ * The operations in progress. An operation is one attempt to pin, check or unpin a CID, from its
+ * choice in the queue to the commit of its result. This module owns the operations, moves them
+ * between their states, and limits how many run. Call the functions on the loop's thread.
+ *
+ * Unavailable content must not delay other content, and only Kubo's progress shows what is
+ * available. So operations run in three lanes, which have separate concurrency limits:
+ *
+ *   - In the first lane, each pin has a short turn, which ends after two seconds without progress.
+ *   - In the later lane, pins take turns that were not found so soon, or that have failed. Each
+ *     further turn of a pin can last four times as long as the one before. Once Kubo finds some of
+ *     the content, the pin returns to the first lane.
+ *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
+ *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
+ *     of each new pin, which takes a millisecond. Pins without it stay queued for the first lane.
+ *
+ * An operation whose turn is over is preempted only if its lane is full. The first preemption does
+ * not count as a failure: content that is found slowly should not fail because other pins wait.
+ *
+ * A lane has a number of slots. A call is *stalled* after a second without progress, or after ten
+ * if it has received content. A lane with a stalled call can run eight calls per slot, but starts
+ * no more once one call per slot makes progress. The number of slots is concurrent_pins at first.
+ * It is halved when a pin/ls or pin/rm times out, or when a pin/ls takes over a second and four
+ * times as long as usual; at most once a second, since concurrent calls fail for the same reason.
+ * Each success adds one slot.
+ */
+#pragma once
+
+#include "cluster/tracker/pin_state.h"
+#include "util/list.h"
+
+enum op_kind {
+	OP_PIN,   /* Pins a queued or failed pin, or finds that it needs nothing of this Kubo. */
+	OP_CHECK, /* Checks that Kubo still has a pin with the status `pinned`. */
+	OP_KEEP,  /* Checks that Kubo still has a kept copy, and pins the copy again if not. */
+	OP_UNPIN  /* Unpins the CID of an entry in the list of unpins. */
+};
+
+/* The life cycle of an operation; ops.c has the table of transitions. In the four *running* states,
+ * from OP_PROBING to OP_UNPINNING, the operation waits for a call to Kubo. */
+enum op_state {
+	OP_NEW,        /* The operation has not started. */
+	OP_PROBING,    /* Kubo is asked whether it has the root block. */
+	OP_QUERYING,   /* Kubo is asked whether it has pinned the CID. */
+	OP_PINNING,    /* Kubo fetches and pins the content. */
+	OP_UNPINNING,  /* Kubo removes its pin. */
+	OP_UNANSWERED, /* A call got no answer; the result depends on whether Kubo is available. */
+	OP_FINISHED,   /* The result waits for the next batch. */
+	OP_COMMITTING, /* The result is in a batch, so the writer's thread uses the operation. */
+	OP_DONE,       /* The operation is in no list, and is about to be freed. */
+	OP_STATE_NR
+};
+
+/* Why the rules of the lanes have cancelled the current call of an operation. */
+enum op_interrupt {
+	INTERRUPT_NONE,
+	INTERRUPT_RESTART, /* The pin is to start again, without counting as failed. */
+	INTERRUPT_PREEMPT, /* The pin's turn is over, and other pins need its slot. */
+};
+
+/* What Kubo's progress reports have shown during an operation. */
+enum op_progress {
+	PROGRESS_NONE,
+	PROGRESS_REPORTED, /* One report has arrived, perhaps about blocks that Kubo had before. */
+	PROGRESS_FETCHING, /* Further reports have arrived, so Kubo has found some content. */
+};
+
+/* The groups of operations that have separate concurrency limits. */
+enum lane {
+	LANE_LOCAL, /* For calls that need no other IPFS node. */
+	LANE_FIRST, /* For first attempts, and for pins that are receiving content. */
+	LANE_LATER  /* For retries, and for pins whose content was not found quickly. */
+};
+
+/* How the free space of Kubo's disk limits the fetch of a pin. */
+enum fetch_limit {
+	FETCH_UNLIMITED,
+	FETCH_REFUSED, /* There is no space, so the pin succeeds only if Kubo has all blocks. */
+	FETCH_WATCHED, /* Kubo may fetch blocks until the space for pins is used up. */
+	FETCH_STOPPED, /* The space ran out during the fetch, so the call was cancelled. */
+};
+
+/* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
+struct op_room {
+	enum fetch_limit limit;
+	uint64_t key;       /* A hash of the CID or, for a version of files/, of the pin's name. */
+	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
+	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
+	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
+	uint64_t user_requests; /* The value of repo_space.user_requests when the fetch began. */
+};
+
+struct op {
+	struct tracker *tracker;
+	enum op_kind kind;
+	/* The serial of the pin or, for OP_UNPIN, the sequence number in the list of unpins. */
+	uint64_t serial;
+	struct cid cid;
+	/* What the pinset required for the CID when the operation was created. */
+	enum want want;
+	/* The CID in the pin's option pin_update; undefined if the option is not used. */
+	struct cid update;
+	uint32_t attempts;   /* The number of failed attempts, for OP_PIN and OP_KEEP. */
+	bool is_retry;       /* The stored status is pin_error, and stays so during the attempt. */
+	bool is_made_here;   /* This peer wrote this version of files/, so Kubo has its blocks. */
+	bool is_direct_copy; /* The kept copy of an OP_KEEP is a direct pin. */
+	/* The CID of an OP_UNPIN is in the pinset again, so its pin is queued after the unpin. */
+	bool requeues_pin;
+
+	/* The current state, which only op_move changes. */
+	enum op_state state;
+	struct list item; /* The node in tracker_ops.all. */
+	struct list link; /* The node in the list of the operation's state. */
+	/* The operation has reached OP_QUERYING or OP_UNPINNING, so users see it as in progress.
+	 * tracker.lock protects this field. */
+	bool is_visible;
+	/* The operation has reached OP_PINNING, so Kubo may have pinned the CID. */
+	bool has_tried_pin;
+	/* The pin was changed or removed, or the tracker is closing, so the result is
+	 * not needed. */
+	bool is_obsolete;
+
+	struct kubo_call *call; /* The running call to Kubo, or NULL. */
+	enum lane lane;
+	enum op_interrupt interrupt;
+	enum op_progress progress;
+	/* The monotonic time of the last progress, or of the start of the current call. */
+	int64_t progress_ms;
+	struct op_room room;
+
+	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. */
+	enum status result;
+	char error[STATUS_ERROR_MAX];
+	bool not_found; /* The last call did not find the content, or timed out. */
+	bool is_stored; /* The batch has stored @result; it skips a result that is out of date. */
+};
+
+struct tracker_ops {
+	/* All operations. Other threads read this list under tracker.lock. */
+	struct list all;
+	/* The operations in a running state, in OP_UNANSWERED and in OP_FINISHED, oldest first. */
+	struct list running, unanswered, finished;
+	unsigned n_uncommitted; /* The number of operations in OP_FINISHED or OP_COMMITTING. */
+
+	unsigned slots;    /* The current number of slots in each lane. */
+	int64_t usual_ms;  /* The moving average of the duration of a pin/ls call. */
+	int64_t halved_ms; /* The monotonic time at which @slots was last halved. */
+};
+
+/* Initializes the empty lists, and gives each lane concurrent_pins slots. */
+void ops_init(struct tracker *tracker);
+
+/* Frees the operations whose results were not committed. None may be running. */
+void ops_deinit(struct tracker *tracker);
+
+/* ---- states ---- */
+
+/* Returns an operation in the state OP_NEW for the binary @cid of @n bytes. Returns NULL if memory
+ * is short or the CID is invalid. */
+struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, const uint8_t *cid,
+		  size_t n);
+
+/* Moves @op to OP_DONE, unless it is in that state already, and frees it. */
+void op_free(struct op *op);
+
+/* Moves @op to the state @to and into the list of that state; for OP_COMMITTING, the caller adds it
+ * to a batch. Aborts if the table of transitions forbids the move. A running operation holds a
+ * reference to the tracker, so a caller that ends one needs a reference of its own. */
+void op_move(struct op *op, enum op_state to);
+
+/* Returns whether @op is in one of the states that wait for a call to Kubo. */
+bool op_is_running(const struct op *op);
+
+/* Marks @op as obsolete and cancels its call. The call's callback ends the operation later. */
+void op_cancel(struct op *op);
+
+/* Sets the result of @op, and schedules its commit; @error may be NULL. If @result is
+ * STATUS_UNDEFINED or the tracker is closing, frees @op instead, and the stored state stays. */
+void op_finish(struct op *op, enum status result, const char *error);
+
+/* Returns the result that @op has if it fails: STATUS_UNDEFINED for a check, else an
+ * error status. */
+enum status op_failure_status(const struct op *op);
+
+/* Returns the operation on the pin @serial or, with @unpin, on the unpin with that sequence number.
+ * Returns NULL if there is none, or only an obsolete one. */
+struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial);
+
+/* Finishes all operations in OP_UNANSWERED. If Kubo is @available, their attempts count as failed;
+ * otherwise their pins and unpins stay queued. */
+void ops_end_unanswered(struct tracker *tracker, bool available);
+
+/* ---- progress ---- */
+
+/* Restarts the clock that measures for how long @op has made no progress. */
+void op_reset_stall_clock(struct op *op);
+
+/* Records a progress report of Kubo for the operation @arg. When content begins to arrive, it
+ * restarts a retry, so that users no longer see the error, or a pin that overfills the
+ * first lane. */
+void op_on_progress(void *arg, uint64_t nodes);
+
+/* Returns whether the call of @op has made no progress recently. */
+bool op_is_stalled(const struct op *op);
+
+/* Returns whether @op is stalled in the state OP_PINNING, and is not being interrupted. */
+bool op_is_stalled_pin(const struct op *op);
+
+/* Returns whether op_is_stalled_pin is true for any operation. */
+bool ops_have_stalled_pin(const struct tracker *tracker);
+
+/* Returns whether a running pin needs blocks that Kubo does not have. */
+bool ops_wait_for_content(const struct tracker *tracker);
+
+/* ---- lanes ---- */
+
+/* Returns whether @lane has no slot for another operation. */
+bool ops_lane_is_full(const struct tracker *tracker, enum lane lane);
+
+/* Sets the number of slots per lane back to concurrent_pins. */
+void ops_reset_slots(struct tracker *tracker);
+
+/* Adapts the number of slots to the @status of a call: a timeout halves it, a success adds one. */
+void ops_adapt_slots(struct tracker *tracker, int status);
+
+/* Records the duration of a pin/ls call, and halves the slots if the call was unusually slow. */
+void ops_note_latency(struct tracker *tracker, int64_t ms);
+
+/* Moves stalled pins whose turn is over to the later lane, or preempts them if the lanes are full.
+ * Call it each second. */
+void ops_end_turns(struct tracker *tracker);
+
+/* Cancels the calls of all stalled pins, which start again later without counting as failed. */
+void ops_restart_stalled(struct tracker *tracker);

@@ -1,0 +1,325 @@
+#include "cluster/tracker/pin_state.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "util/clock.h"
+
+/* The ranks of remote pins. The store's index has two bits for them, so kept copies are found
+ * without reading all remote pins, also after a restart. */
+#define RANK_UNCHECKED 1
+#define RANK_KEPT 2
+#define RANK_RELEASED 3
+
+/* ---- states and transitions ---- */
+
+#define TO(state) (1u << PIN_STATE_##state)
+
+/* Every state can lead to these: any pin can be queued again, and the result of an operation counts
+ * if the pinset still requires it, even if a round has changed the state meanwhile. */
+#define ALWAYS (TO(QUEUED) | TO(PINNED) | TO(SHARDED))
+
+/* The states that can follow each state. */
+static const unsigned transitions[PIN_STATE_NR] = {
+	[PIN_STATE_QUEUED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
+	[PIN_STATE_FAILED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(RETRYING),
+	[PIN_STATE_RETRYING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
+	/* Pinned content that moves to other peers always becomes a kept copy. */
+	[PIN_STATE_PINNED] = ALWAYS | TO(UNCHECKED) | TO(MISSING),
+	[PIN_STATE_MISSING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
+	[PIN_STATE_SHARDED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
+	/* Older releases stored some kept copies as remote pins with the flag `held`. */
+	[PIN_STATE_REMOTE] = ALWAYS | TO(UNCHECKED),
+	[PIN_STATE_UNCHECKED] = ALWAYS | TO(KEPT) | TO(RELEASED),
+	[PIN_STATE_KEPT] = ALWAYS | TO(UNCHECKED) | TO(RELEASED),
+	[PIN_STATE_RELEASED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
+	[PIN_STATE_UNKNOWN] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
+};
+
+enum pin_state pin_state_of(const struct status_row *row)
+{
+	switch (row->status) {
+	case STATUS_PIN_QUEUED:
+		return PIN_STATE_QUEUED;
+	case STATUS_PIN_ERROR:
+		return row->rank >= RANK_FAILED ? PIN_STATE_RETRYING : PIN_STATE_FAILED;
+	case STATUS_PINNED:
+		return PIN_STATE_PINNED;
+	case STATUS_UNEXPECTEDLY_UNPINNED:
+		return PIN_STATE_MISSING;
+	case STATUS_SHARDED:
+		return PIN_STATE_SHARDED;
+	case STATUS_REMOTE:
+		if (row->held && row->rank == RANK_UNCHECKED)
+			return PIN_STATE_UNCHECKED;
+		if (row->held && row->rank == RANK_KEPT)
+			return PIN_STATE_KEPT;
+		return row->rank == RANK_RELEASED ? PIN_STATE_RELEASED : PIN_STATE_REMOTE;
+	default:
+		return PIN_STATE_UNKNOWN;
+	}
+}
+
+bool pin_state_may_move(enum pin_state from, enum pin_state to)
+{
+	return from == to || (transitions[from] & 1u << to);
+}
+
+int pin_state_move(struct store_txn *txn, uint64_t serial, enum pin_state from,
+		   const struct status_row *row)
+{
+	assert(pin_state_may_move(from, pin_state_of(row)));
+	return status_put(txn, serial, row);
+}
+
+int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row *ret_pin,
+		   struct status_row *ret_status)
+{
+	int r = pinset_row(txn, serial, ret_pin);
+
+	return r < 0 ? r : status_get(txn, serial, ret_status);
+}
+
+/* ---- what is required of Kubo ---- */
+
+enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin)
+{
+	if (pinset_decode(row, pin, NULL) < 0)
+		return WANT_NOTHING;
+	if (pin->type == PIN_TYPE_META)
+		return WANT_SHARDED;
+	if (pin_is_for_all(pin) ? atomic_load(&tracker->no_copies)
+				: !pin_is_for(pin, &tracker->opt.self))
+		return WANT_REMOTE;
+	return pin->max_depth == PIN_DEPTH_DIRECT ? WANT_DIRECT : WANT_RECURSIVE;
+}
+
+bool pin_state_is_direct(const struct pin_row *row, struct pin *pin)
+{
+	return pinset_decode(row, pin, NULL) == 0 && pin->max_depth == PIN_DEPTH_DIRECT;
+}
+
+const char *tracker_unpin_refusal(const struct tracker *tracker)
+{
+	return tracker->opt.kubo_config->unpin_disable
+		   ? "ipfs unpinning is disallowed by configuration on this peer"
+		   : NULL;
+}
+
+/* ---- retries ---- */
+
+int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts)
+{
+	int64_t max_s = tracker->opt.pin_recover_interval_ms / 1000, delay_s = TRACKER_RETRY_MIN_S;
+
+	if (max_s < 1)
+		max_s = 1;
+	while (attempts-- > 1 && delay_s < max_s)
+		delay_s *= 2;
+	return delay_s < max_s ? delay_s : max_s;
+}
+
+static uint8_t rank_of(const struct tracker *tracker, const struct status_row *row,
+		       const struct pin_row *pin)
+{
+	const struct tracker_config *config = tracker->opt.config;
+	int64_t age_ms = (clock_now_s() - pin->timestamp) * 1000;
+	bool has_priority = (int64_t)row->attempts <= config->priority_pin_max_retries &&
+			    age_ms <= config->priority_pin_max_age_ms;
+
+	return (row->attempts > 0 ? RANK_FAILED : 0) | (has_priority ? 0 : RANK_LATE);
+}
+
+/* Stores @row without a planned retry. Its error text is copied, since it points into the store. */
+static int requeue_row(struct store_txn *txn, uint64_t serial, enum pin_state from,
+		       struct status_row *row)
+{
+	char error[STATUS_ERROR_MAX];
+
+	row->error_len = row->error_len < sizeof(error) ? row->error_len : sizeof(error);
+	memcpy(error, row->error, row->error_len);
+	row->error = error;
+	row->retry_s = 0;
+	return pin_state_move(txn, serial, from, row);
+}
+
+int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+		      bool is_urgent)
+{
+	struct status_row row;
+	struct pin_row pin;
+	enum pin_state from;
+	int r = pin_state_read(txn, serial, &pin, &row);
+
+	if (r < 0)
+		return r;
+	from = pin_state_of(&row);
+	row.held |= row.status == STATUS_PINNED || row.status == STATUS_UNEXPECTEDLY_UNPINNED;
+	row.status = STATUS_PIN_QUEUED;
+	row.rank = is_urgent ? 0 : rank_of(tracker, &row, &pin);
+	row.since_ns = clock_now_ns();
+	if (is_urgent || row.attempts == 0)
+		row.error_len = 0;
+	return requeue_row(txn, serial, from, &row);
+}
+
+int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial)
+{
+	struct status_row row;
+	struct pin_row pin;
+	enum pin_state from;
+	int r = pin_state_read(txn, serial, &pin, &row);
+
+	if (r < 0)
+		return r;
+	from = pin_state_of(&row);
+	if (from == PIN_STATE_RETRYING)
+		return 0;
+	if (from != PIN_STATE_FAILED)
+		return pin_state_requeue(txn, tracker, serial, false);
+	row.rank = rank_of(tracker, &row, &pin) | RANK_FAILED;
+	return requeue_row(txn, serial, from, &row);
+}
+
+/* ---- kept copies ---- */
+
+bool pin_state_is_kept(const struct status_row *row)
+{
+	const enum pin_state state = pin_state_of(row);
+
+	return state == PIN_STATE_UNCHECKED || state == PIN_STATE_KEPT;
+}
+
+enum kept_state tracker_kept_state(const struct status_row *row)
+{
+	switch (pin_state_of(row)) {
+	case PIN_STATE_UNCHECKED:
+		return KEPT_UNCHECKED;
+	case PIN_STATE_KEPT:
+		return KEPT_COMPLETE;
+	case PIN_STATE_RELEASED:
+		return KEPT_RELEASED;
+	default:
+		return KEPT_NEVER;
+	}
+}
+
+int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
+			    enum want want, const struct status_row *old)
+{
+	struct status_row row = { .since_ns = clock_now_ns() };
+	bool held = old->held || old->status == STATUS_PINNED;
+	struct unpin_row unpin;
+	int r;
+
+	if (want == WANT_SHARDED) {
+		row.status = STATUS_SHARDED;
+		r = held ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : 0;
+		return r < 0 ? r : pin_state_move(txn, serial, pin_state_of(old), &row);
+	}
+	r = unpin_find(txn, cid, &unpin);
+	if (r == 0) { /* The CID was pinned again before its unpin, so Kubo still has it. */
+		r = unpin_del(txn, unpin.sequence);
+		held = true;
+	}
+	if (r < 0 && r != -ENOENT)
+		return r;
+	row.status = STATUS_REMOTE;
+	row.held = held;
+	row.rank = held ? RANK_UNCHECKED : 0;
+	return pin_state_move(txn, serial, pin_state_of(old), &row);
+}
+
+/* Moves a remote pin with the status @row to the state that @rank encodes. */
+static int put_rank(struct store_txn *txn, uint64_t serial, struct status_row *row, uint8_t rank)
+{
+	const enum pin_state from = pin_state_of(row);
+
+	if (rank == RANK_RELEASED)
+		row->held = false;
+	row->rank = rank;
+	row->attempts = 0;
+	row->error_len = 0;
+	return pin_state_move(txn, serial, from, row);
+}
+
+int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *cid, bool unpin)
+{
+	struct status_row row;
+	int r = status_get(txn, serial, &row);
+
+	if (r < 0 || !pin_state_is_kept(&row))
+		return r == -ENOENT ? 0 : r;
+	r = put_rank(txn, serial, &row, RANK_RELEASED);
+	return r < 0 || !unpin ? r : unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
+}
+
+int tracker_reclaim(struct store_txn *txn, uint64_t serial)
+{
+	struct status_row row;
+	int r = status_get(txn, serial, &row);
+
+	if (r < 0 || pin_state_of(&row) != PIN_STATE_RELEASED)
+		return r == -ENOENT ? 0 : r;
+	return put_rank(txn, serial, &row, 0);
+}
+
+int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial)
+{
+	struct status_row row;
+	int r = status_get(txn, serial, &row);
+
+	if (r < 0 || row.status != STATUS_REMOTE || !row.held || row.rank == RANK_UNCHECKED)
+		return r == -ENOENT ? 0 : r;
+	return put_rank(txn, serial, &row, RANK_UNCHECKED);
+}
+
+int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct status_row *old,
+			   enum status result, const char *error)
+{
+	struct status_row row = *old;
+
+	if (result == STATUS_PINNED && pin_state_of(old) == PIN_STATE_KEPT)
+		return 0;
+	row.rank = result == STATUS_PINNED ? RANK_KEPT : RANK_UNCHECKED;
+	row.attempts = result == STATUS_PIN_ERROR ? row.attempts + 1 : 0;
+	if (row.attempts > 0)
+		row.since_ns = clock_now_ns(); /* The delay of the next check counts from here. */
+	row.error = error;
+	row.error_len = strlen(error);
+	return pin_state_move(txn, serial, pin_state_of(old), &row);
+}
+
+static int next_of_rank(const struct store_txn *txn, uint8_t rank, uint64_t after,
+			uint64_t *ret_serial)
+{
+	struct status_place place = { .rank = rank, .serial = after };
+	int r = status_next(txn, STATUS_REMOTE, &place);
+
+	if (r < 0 || place.rank != rank)
+		return r < 0 ? r : -ENOENT;
+	*ret_serial = place.serial;
+	return 0;
+}
+
+int pin_state_next_unchecked(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial)
+{
+	return next_of_rank(txn, RANK_UNCHECKED, after, ret_serial);
+}
+
+int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial)
+{
+	uint64_t kept = UINT64_MAX, unchecked = UINT64_MAX;
+	int r = next_of_rank(txn, RANK_KEPT, after, &kept);
+
+	if (r == 0 || r == -ENOENT)
+		r = next_of_rank(txn, RANK_UNCHECKED, after, &unchecked);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	if (kept == UINT64_MAX && unchecked == UINT64_MAX)
+		return -ENOENT;
+	*ret_serial = kept < unchecked ? kept : unchecked;
+	return 0;
+}

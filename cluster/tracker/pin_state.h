@@ -1,0 +1,121 @@
+/*
+ * The stored state of each pin on this peer. The tracker changes a state only with pin_state_move,
+ * which asserts the table of transitions in pin_state.c. The store itself queues a pin whenever the
+ * pin is added or changed.
+ *
+ * A pin that moves to other peers stays in Kubo as a kept copy until these peers have pinned it
+ * (cluster/replicas/handover.c asks them). A dump can contain pins without allocations: their
+ * copies stay until they have some. Each kept copy is checked first, and again when another user of
+ * the same Kubo may have unpinned it: Kubo pins it again if it still has the content. Otherwise
+ * there is no copy. A check that was preempted by other pins is repeated.
+ *
+ * The module keeps nothing in memory. Functions that take a writable transaction run on the
+ * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
+ */
+#pragma once
+
+#include "cluster/tracker/tracker.h"
+#include "store/pinset.h"
+#include "util/timer.h"
+
+/* The maximum number of pins that one batch of retries, or of a round, changes. */
+#define TRACKER_PAGE 500
+/* The delay between the first failure of a pin and its retry. */
+#define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
+/* The error text of a pin with the status unexpectedly_unpinned. */
+#define TRACKER_MISSING "the item should be pinned but it is not"
+
+/* What the pinset requires of this peer's Kubo for a CID. */
+enum want {
+	WANT_NOTHING,   /* The CID is not in the pinset, or its pin is unreadable. */
+	WANT_REMOTE,    /* The pin is allocated to other peers, or to none. */
+	WANT_SHARDED,   /* The pin only describes shards, which have pins of their own. */
+	WANT_RECURSIVE, /* Kubo must pin the whole DAG. */
+	WANT_DIRECT     /* Kubo must pin only the root block. */
+};
+
+/* Returns whether this peer's Kubo must pin the CID. */
+static inline bool want_is_here(enum want want)
+{
+	return want == WANT_RECURSIVE || want == WANT_DIRECT;
+}
+
+/* The state of a pin, which the store encodes in the fields status, rank and held of a row. */
+enum pin_state {
+	PIN_STATE_QUEUED,    /* The pin waits for an attempt, or the attempt is running. */
+	PIN_STATE_FAILED,    /* The last attempt has failed, and the retry is not due yet. */
+	PIN_STATE_RETRYING,  /* The retry is due or running. Users still see pin_error. */
+	PIN_STATE_PINNED,    /* Kubo has pinned the content, and its disk was synced. */
+	PIN_STATE_MISSING,   /* The content was pinned, but Kubo has lost the pin. */
+	PIN_STATE_SHARDED,   /* The pin only describes shards, so Kubo pins nothing for it. */
+	PIN_STATE_REMOTE,    /* The pin is for other peers, and no copy is kept here. */
+	PIN_STATE_UNCHECKED, /* The pin is for other peers, and the kept copy awaits a check. */
+	PIN_STATE_KEPT,      /* The pin is for other peers, and Kubo has the kept copy. */
+	PIN_STATE_RELEASED,  /* The pin is for other peers, and the copy is or will be unpinned. */
+	PIN_STATE_UNKNOWN,   /* The row has a status that the tracker never stores. */
+	PIN_STATE_NR
+};
+
+/* Returns the state that @row encodes. */
+enum pin_state pin_state_of(const struct status_row *row);
+
+/* Returns whether the table of transitions allows the move. Staying in a state is
+ * always allowed. */
+bool pin_state_may_move(enum pin_state from, enum pin_state to);
+
+/* Stores @row as the status of a pin that is in the state @from. Aborts if the table of transitions
+ * forbids that, so the caller must have checked the stored row in this transaction. */
+int pin_state_move(struct store_txn *txn, uint64_t serial, enum pin_state from,
+		   const struct status_row *row);
+
+/* Reads a pin and its status. Returns 0, -ENOENT if the pin was removed, or an error of
+ * the store. */
+int pin_state_read(const struct store_txn *txn, uint64_t serial, struct pin_row *ret_pin,
+		   struct status_row *ret_status);
+
+/* Returns what the pin in @row requires of this peer's Kubo. Decodes the pin into @pin, which the
+ * caller has initialized. */
+enum want pin_state_want(const struct tracker *tracker, const struct pin_row *row, struct pin *pin);
+
+/* Returns whether the pin in @row is a direct pin, whichever peers it is allocated to. Decodes the
+ * pin into @pin, which the caller has initialized. */
+bool pin_state_is_direct(const struct pin_row *row, struct pin *pin);
+
+/* ---- retries ---- */
+
+/* Returns the delay of the retry after @attempts failures. It starts at TRACKER_RETRY_MIN_S, and
+ * doubles with each further failure, up to pin_recover_interval. */
+int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts);
+
+/* Queues a pin that is in any state. With @is_urgent, the pin gets the highest priority; otherwise
+ * its age and its number of attempts determine the priority. */
+int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+		      bool is_urgent);
+
+/* Makes the next attempt of a pin due. A failed pin keeps its status and error text until that
+ * attempt ends; any other pin is queued. */
+int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial);
+
+/* ---- kept copies ---- */
+
+/* Returns whether @row is the status of a kept copy, checked or not. */
+bool pin_state_is_kept(const struct status_row *row);
+
+/* Stores the status `remote` or `sharded`, as @want says, for a pin whose status @old is a
+ * different one. If Kubo has the content, a remote pin keeps it as a copy, and a sharded pin queues
+ * its unpin. */
+int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
+			    enum want want, const struct status_row *old);
+
+/* Requests a new check of a kept copy that Kubo may have lost, or that an older release stored like
+ * an ordinary remote pin. Does nothing if the pin has no such copy. */
+int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial);
+
+/* Stores the @result of a check of the kept copy with the status @old. STATUS_PINNED confirms the
+ * copy. Any other result leaves it unchecked, and STATUS_PIN_ERROR also delays the next check. */
+int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct status_row *old,
+			   enum status result, const char *error);
+
+/* Finds the unchecked copy with the lowest serial above @after. Returns 0, -ENOENT if there is
+ * none, or an error of the store. */
+int pin_state_next_unchecked(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial);

@@ -1,0 +1,629 @@
+#include "cluster/tracker/queue.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "types/hash.h"
+#include "types/version_info.h"
+#include "util/clock.h"
+#include "util/order.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define UNCOMMITTED_MAX 500 /* No operation starts while this many results await their commit. */
+/* The numbers of entries that one pass visits, so that other work can run in between. */
+#define UNPINS_AT_ONCE 256
+#define CHECKS_AT_ONCE 256
+#define SCAN_PINS 5000    /* The number of pins in one step of the scan for pin_update. */
+#define SCAN_MS 100       /* The pause between two steps of that scan. */
+#define UPDATES_MAX 65536 /* The content of further CIDs in pin_update is not protected. */
+#define CLOCK_SET_MS 2000 /* A clock that was set back by less only delays retries slightly. */
+
+void queue_init(struct tracker *tracker, uint64_t next_serial)
+{
+	struct tracker_queue *queue = &tracker->queue;
+
+	queue->first_sequence = next_serial;
+	queue->started_ms = clock_mono_ms();
+	queue->clock_ahead_ms = clock_now_ns() / NS_PER_MS - clock_mono_ms();
+	queue->local[1].rank = RANK_LATE;
+	for (unsigned i = 0; i < ARRAY_LEN(queue->retries); i++)
+		queue->retries[i].rank = i < 2 ? RANK_FAILED : RANK_FAILED | RANK_LATE;
+}
+
+void queue_deinit(struct tracker *tracker)
+{
+	buf_deinit(&tracker->queue.updates.found);
+	buf_deinit(&tracker->queue.updates.known);
+}
+
+/* Returns whether another operation can start in @lane. */
+static bool can_start(const struct tracker *tracker, enum lane lane)
+{
+	/* Kubo answers no pin/add now, or it may have no space for one. */
+	bool paused = tracker->monitor.is_suspect || repo_space_is_collecting(tracker) ||
+		      repo_space_is_unknown(tracker);
+
+	return !paused && tracker->ops.n_uncommitted < UNCOMMITTED_MAX &&
+	       !ops_lane_is_full(tracker, lane);
+}
+
+/* Returns whether a call for @cid is running. A cancelled call counts: Kubo may still
+ * process it. */
+static bool has_running_call(struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (struct op, op, &tracker->ops.running, link)
+		if (cid_equal(&op->cid, cid))
+			return true;
+	return false;
+}
+
+/* ---- pins ---- */
+
+/* Produces the result of a pin that requires nothing of this peer's Kubo. */
+static void finish_without_call(struct tracker *tracker, const struct pin_row *row, enum want want)
+{
+	struct op *op = op_new(tracker, OP_PIN, row->serial, row->cid, row->cid_len);
+
+	if (!op)
+		return;
+	op->want = want;
+	if (want == WANT_NOTHING)
+		op_finish(op, STATUS_PIN_ERROR, "could not read the pin from the store");
+	else
+		op_finish(op, want == WANT_SHARDED ? STATUS_SHARDED : STATUS_REMOTE, NULL);
+}
+
+/* Starts or skips a queued pin. Returns false if neither it nor the pins after it can start. */
+static bool start_pin(struct tracker *tracker, const struct pin_row *row,
+		      const struct status_row *status, enum lane lane)
+{
+	enum want want = pin_state_want(tracker, row, &tracker->pin);
+	struct version_info version;
+	struct op *op;
+
+	if (!want_is_here(want)) {
+		finish_without_call(tracker, row, want);
+		return true;
+	}
+	if (!tracker->monitor.known.up || (status->rank > 0 && !round_has_surveyed(tracker)))
+		return false;
+	op = op_new(tracker, OP_PIN, row->serial, row->cid, row->cid_len);
+	if (!op)
+		return false;
+	if (has_running_call(tracker, &op->cid)) {
+		/* the CID is being unpinned, and the end of the unpin schedules the pin */
+		op_free(op);
+		return true;
+	}
+	op->want = want;
+	if (want == WANT_RECURSIVE)
+		cid_copy(&op->update, &tracker->pin.pin_update);
+	version_info_read(&tracker->pin, &version);
+	op->is_made_here = peerid_equal(&version.writer, &tracker->opt.self);
+	op->lane = lane;
+	op->is_retry = status->status == STATUS_PIN_ERROR;
+	op->attempts = status->attempts;
+	repo_space_describe(op, &tracker->pin);
+	if (repo_space_must_wait(op))
+		op_free(op);
+	else
+		attempt_start(op);
+	return true;
+}
+
+static bool start_serial(struct tracker *tracker, const struct store_txn *txn, enum status list,
+			 uint64_t serial, enum lane lane)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	if (ops_find(tracker, false, serial) || pin_state_read(txn, serial, &row, &status) < 0 ||
+	    status.status != list)
+		return true;
+	return start_pin(tracker, &row, &status, lane);
+}
+
+/* Starts first attempts from both ends of the queue in turns, so that the newest pin does not wait
+ * for all others, nor the oldest. */
+static void start_first(struct tracker *tracker, const struct store_txn *txn, uint8_t rank)
+{
+	struct tracker_queue *queue = &tracker->queue;
+	struct status_place oldest = { .rank = rank };
+	struct status_place newest = { .rank = rank, .serial = UINT64_MAX };
+	int r = 0;
+
+	while (r == 0 && can_start(tracker, LANE_FIRST)) {
+		struct status_place *place = queue->oldest_next ? &oldest : &newest;
+
+		r = queue->oldest_next ? status_next(txn, STATUS_PIN_QUEUED, place)
+				       : status_before(txn, STATUS_PIN_QUEUED, place);
+		queue->oldest_next = !queue->oldest_next;
+		if (r == 0 &&
+		    (place->rank != rank || oldest.serial > newest.serial ||
+		     !start_serial(tracker, txn, STATUS_PIN_QUEUED, place->serial, LANE_FIRST)))
+			return;
+	}
+}
+
+/* Starts the pins of a list after @place while the lane has slots. Returns true at the
+ * list's end. */
+static bool start_list(struct tracker *tracker, const struct store_txn *txn, enum status list,
+		       struct status_place *place, enum lane lane)
+{
+	while (can_start(tracker, lane)) {
+		struct status_place next = *place;
+
+		if (status_next(txn, list, &next) < 0 || next.rank > place->rank)
+			return true;
+		if (!start_serial(tracker, txn, list, next.serial, lane))
+			return false;
+		*place = next;
+	}
+	return false;
+}
+
+void tracker_pin_put(struct tracker *tracker, uint64_t serial)
+{
+	struct op *op = ops_find(tracker, false, serial);
+	struct status_row status;
+	struct store_txn *txn;
+	struct pin_row row;
+	enum want want;
+
+	for (unsigned i = 0; i < ARRAY_LEN(tracker->queue.local);
+	     i++) /* Kubo may have the content now */
+		if (tracker->queue.local[i].serial >= serial)
+			tracker->queue.local[i].serial = serial - 1;
+	runtime_schedule(tracker);
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return;
+	if (pin_state_read(txn, serial, &row, &status) < 0)
+		goto out;
+	want = pin_state_want(tracker, &row, &tracker->pin);
+	if (op && op_is_running(op) && want != op->want)
+		op_cancel(op);
+	/* Other pins wait for their turn while Kubo is available. But this peer must not be stopped
+	 * while it has copies that others need, so they are shown at once. */
+	if (op || status.status != STATUS_PIN_QUEUED || !tracker->monitor.known.asked ||
+	    want_is_here(want) || (tracker->monitor.known.up && !status.held))
+		goto out;
+	if (tracker->ops.n_uncommitted < 2 * UNCOMMITTED_MAX)
+		finish_without_call(tracker, &row, want);
+	else
+		round_request(tracker);
+out:
+	store_read_end(txn);
+}
+
+/* ---- checks of kept copies ---- */
+
+void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts)
+{
+	struct op *op = ops_find(tracker, false, row->serial)
+			    ? NULL
+			    : op_new(tracker, OP_KEEP, row->serial, row->cid, row->cid_len);
+
+	if (!op)
+		return; /* if memory is short, the next round finds the copy */
+	op->want = pin_state_want(tracker, row, &tracker->pin);
+	op->is_direct_copy = pin_state_is_direct(row, &tracker->pin);
+	op->attempts = attempts;
+	op->lane = attempts > 0 ? LANE_LATER : LANE_LOCAL;
+	attempt_start(op);
+}
+
+/* Starts the check of a copy if it is due. Returns false if its lane has no slot. */
+static bool begin_check(struct tracker *tracker, const struct store_txn *txn, uint64_t serial)
+{
+	int64_t now = clock_now_ns();
+	struct status_row status;
+	struct pin_row row;
+
+	if (pin_state_read(txn, serial, &row, &status) < 0 || !pin_state_is_kept(&status) ||
+	    ops_find(tracker, false, serial))
+		return true;
+	if (status.attempts > 0 && status.since_ns <= now &&
+	    status.since_ns + pin_state_retry_delay_s(tracker, status.attempts) * NS_PER_S > now)
+		return true;
+	if (!can_start(tracker, status.attempts > 0 ? LANE_LATER : LANE_LOCAL))
+		return false;
+	queue_check_kept(tracker, &row, status.attempts);
+	return true;
+}
+
+static void start_checks(struct tracker *tracker, const struct store_txn *txn)
+{
+	uint64_t serial;
+
+	for (int n = 0; pin_state_next_unchecked(txn, tracker->queue.checked_after, &serial) == 0;
+	     n++) {
+		if (n == CHECKS_AT_ONCE) {
+			runtime_schedule(tracker);
+			return;
+		}
+		if (!begin_check(tracker, txn, serial))
+			return;
+		tracker->queue.checked_after = serial;
+	}
+}
+
+/* ---- CIDs that unfinished pins have in pin_update ---- */
+
+static void add_update(struct tracker *tracker, const struct store_txn *txn, uint64_t serial)
+{
+	const struct cid *from = &tracker->pin.pin_update;
+	struct buf *found = &tracker->queue.updates.found;
+	struct pin_row row;
+	uint64_t hash;
+
+	if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &tracker->pin, NULL) < 0 ||
+	    !cid_defined(from) || found->len >= UPDATES_MAX * sizeof(hash))
+		return;
+	hash = hash_short(from->bytes, from->len);
+	buf_append(found, &hash, sizeof(hash));
+}
+
+/* Does one step of the scan of the unfinished pins, of which there can be many. */
+static void find_updates(struct tracker *tracker, const struct store_txn *txn)
+{
+	static const enum status unfinished[] = { STATUS_PIN_QUEUED, STATUS_PIN_ERROR };
+	struct update_scan *scan = &tracker->queue.updates;
+	struct buf old = scan->known;
+
+	if (scan->begun == 0)
+		scan->begun = store_info(txn)->next_serial;
+	for (unsigned i = 0; i < SCAN_PINS; i++) {
+		if (status_next(txn, unfinished[scan->list], &scan->place) == 0) {
+			add_update(tracker, txn, scan->place.serial);
+			continue;
+		}
+		scan->place = (struct status_place){ 0 };
+		if (++scan->list < ARRAY_LEN(unfinished))
+			continue;
+		scan->known = scan->found;
+		scan->found = old;
+		buf_reset(&scan->found);
+		if (scan->known.len > 0)
+			qsort(scan->known.data, scan->known.len / sizeof(uint64_t),
+			      sizeof(uint64_t), uint64_compare);
+		scan->before = scan->begun;
+		scan->begun = scan->list = 0;
+		return;
+	}
+}
+
+bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
+			 const struct unpin_row *unpin)
+{
+	struct update_scan *scan = &tracker->queue.updates;
+	uint64_t hash = hash_short(unpin->cid.bytes, unpin->cid.len);
+	int64_t now = clock_mono_ms();
+
+	if (scan->next_ms <= now) {
+		scan->next_ms = now + SCAN_MS;
+		find_updates(tracker, txn);
+	}
+	return unpin->sequence >= scan->before ||
+	       (scan->known.len > 0 &&
+		bsearch(&hash, scan->known.data, scan->known.len / sizeof(hash), sizeof(hash),
+			uint64_compare));
+}
+
+/* ---- unpins ---- */
+
+/* Returns whether the pinset allows the unpin: the copy of a remote pin must be released first. */
+static bool may_unpin(struct tracker *tracker, const struct store_txn *txn, enum want want,
+		      const struct cid *cid)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	if (want != WANT_REMOTE)
+		return true;
+	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0)
+		return false;
+	if (pin_state_of(&status) == PIN_STATE_RELEASED)
+		return true;
+	/* The pin became remote before this unpin was known, so its state is decided again. */
+	if (status.status == STATUS_REMOTE)
+		tracker_recover(tracker, cid);
+	return false;
+}
+
+static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
+			const struct unpin_row *row)
+{
+	enum want want = WANT_NOTHING; /* what the pinset requires of the CID now */
+	struct pin_row pin;
+	struct op *op;
+
+	if (pinset_find(txn, &row->cid, &pin) == 0)
+		want = pin_state_want(tracker, &pin, &tracker->pin);
+	if (!may_unpin(tracker, txn, want, &row->cid) ||
+	    (want == WANT_NOTHING && row->due_ns != UNPIN_RELEASED_NS &&
+	     queue_awaits_update(tracker, txn, row)))
+		return;
+	op = op_new(tracker, OP_UNPIN, row->sequence, row->cid.bytes, row->cid.len);
+	if (!op)
+		return;
+	op->want = want;
+	if (op->want == WANT_RECURSIVE) {
+		op_finish(op, STATUS_UNPINNED, NULL);
+		return;
+	}
+	/* The CID was pinned again, as a direct pin: Kubo refuses it beside the recursive one. */
+	op->requeues_pin = op->want == WANT_DIRECT;
+	runtime_publish(tracker, &op->cid, 0, STATUS_UNPINNING, NULL);
+	attempt_start(op);
+}
+
+/* A due time that is farther away than any delay comes from a clock that was ahead. */
+static bool is_due(const struct tracker *tracker, const struct unpin_row *row, int64_t now_ns)
+{
+	int64_t delay_s = pin_state_retry_delay_s(tracker, row->attempts);
+
+	if (row->due_ns == UNPIN_UPLOAD_NS)
+		return row->sequence < tracker->queue.first_sequence;
+	if (delay_s < TRACKER_RETRY_MIN_S)
+		delay_s = TRACKER_RETRY_MIN_S;
+	return row->due_ns <= now_ns || row->due_ns > now_ns + delay_s * NS_PER_S;
+}
+
+/* Returns whether other members can have pinned the CID again, as far as this peer knows. */
+static bool awaits_members(const struct tracker *tracker, const struct unpin_row *row,
+			   int64_t now_ns)
+{
+	const struct tracker_events *events = &tracker->opt.events;
+	bool is_old = row->sequence < tracker->queue.first_sequence;
+	int64_t waited_ms = is_old ? clock_mono_ms() - tracker->queue.started_ms
+				   : (now_ns - row->since_ns) / NS_PER_MS;
+
+	return waited_ms < TRACKER_BEHIND_MS && events->is_behind &&
+	       events->is_behind(events->arg, is_old);
+}
+
+static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
+{
+	const struct tracker_events *events = &tracker->opt.events;
+	int64_t now = clock_now_ns();
+	struct unpin_row row;
+	bool due;
+
+	for (unsigned n = 0; can_start(tracker, LANE_LOCAL); n++) {
+		if (n == UNPINS_AT_ONCE) {
+			runtime_schedule(tracker);
+			return;
+		}
+		if (unpin_next(txn, tracker->queue.unpin_after, &row) < 0)
+			return;
+		due = is_due(tracker, &row, now);
+		if (!due && row.attempts == 0 && row.due_ns != UNPIN_UPLOAD_NS) {
+			/* This pin was just removed, as were the pins of later entries. */
+			runtime_schedule_in(tracker, (row.due_ns - now) / NS_PER_MS + 1);
+			return;
+		}
+		if (due && awaits_members(tracker, &row, now))
+			return; /* later entries wait, too; the next tick tries again */
+		tracker->queue.unpin_after = row.sequence;
+		if (due && !ops_find(tracker, true, row.sequence) &&
+		    !has_running_call(tracker, &row.cid) &&
+		    !(events->is_uploading && events->is_uploading(events->arg, &row.cid)))
+			start_unpin(tracker, txn, &row);
+	}
+}
+
+/* ---- the order of all work ---- */
+
+void queue_start_next(struct tracker *tracker)
+{
+	struct tracker_queue *queue = &tracker->queue;
+	struct store_txn *txn;
+
+	assert(tracker->ops.slots > 0);
+	if (tracker->closing || store_read(tracker->opt.store, &txn) < 0)
+		return; /* the next tick tries again */
+	if (tracker->monitor.known.up && !tracker_unpin_refusal(tracker))
+		start_unpins(tracker, txn);
+	if (tracker->monitor.known.up)
+		start_checks(tracker, txn);
+	start_first(tracker, txn, 0);
+	start_first(tracker, txn, RANK_LATE);
+	for (unsigned i = 0; i < ARRAY_LEN(queue->local) && ops_wait_for_content(tracker); i++)
+		start_list(tracker, txn, STATUS_PIN_QUEUED, &queue->local[i], LANE_LOCAL);
+	/* Failed pins are in two lists: a requested retry queues a pin in error again. At the end
+	 * of a list, their turns begin again. */
+	for (unsigned i = 0; i < ARRAY_LEN(queue->retries); i++)
+		if (start_list(tracker, txn, i % 2 ? STATUS_PIN_ERROR : STATUS_PIN_QUEUED,
+			       &queue->retries[i], LANE_LATER))
+			queue->retries[i].serial = 0;
+	store_read_end(txn);
+}
+
+/* ---- retries whose time has come ---- */
+
+static void submit_due(struct tracker *tracker);
+
+/* Returns the number of retries that it has made due, or -errno. Writer's thread. */
+static int requeue_due(struct store_txn *txn, struct store_batch *batch)
+{
+	const struct tracker *tracker = container_of(batch, struct tracker, queue.due);
+	int64_t second = 0, now = clock_now_s();
+	uint64_t serial = 0;
+	int n = 0;
+
+	while (n < TRACKER_PAGE) {
+		int r = due_next(txn, DUE_RETRY, &second, &serial);
+
+		if (r == -ENOENT || (r == 0 && second > now))
+			break;
+		if (r == 0)
+			r = pin_state_retry(txn, tracker, serial);
+		if (r < 0 && r != -ENOENT)
+			return r;
+		n += r == 0;
+	}
+	return n;
+}
+
+static void requeued(struct store_batch *batch, int status)
+{
+	struct tracker *tracker = container_of(batch, struct tracker, queue.due);
+
+	tracker->queue.due_busy = false;
+	if (status > 0 && !tracker->closing) {
+		runtime_schedule(tracker);
+		submit_due(tracker);
+	}
+	runtime_unref(tracker);
+}
+
+static void submit_due(struct tracker *tracker)
+{
+	struct tracker_queue *queue = &tracker->queue;
+	int64_t ahead_ms = clock_now_ns() / NS_PER_MS - clock_mono_ms();
+	int64_t back_ms = queue->clock_ahead_ms - ahead_ms;
+	struct store_info info;
+
+	/* The times of the next attempts are by the wall clock. If it was set back, they are too
+	 * far in the future, so all pins in error are due. */
+	queue->clock_ahead_ms = ahead_ms;
+	if (back_ms >= CLOCK_SET_MS) {
+		log_info("the clock was set back by %lld s: retrying all pins in error now",
+			 (long long)back_ms / 1000);
+		tracker_round(tracker);
+	}
+	if (queue->due_busy || !tracker->monitor.known.up ||
+	    store_info_read(tracker->opt.store, &info) < 0 ||
+	    (info.by_status[STATUS_PIN_ERROR] == 0 &&
+	     info.by_status[STATUS_UNEXPECTEDLY_UNPINNED] == 0))
+		return;
+	queue->due_busy = true;
+	queue->due.fn = requeue_due;
+	queue->due.done = requeued;
+	runtime_ref(tracker);
+	store_submit(tracker->opt.store, &queue->due);
+}
+
+void queue_tick(struct tracker *tracker)
+{
+	tracker->queue.unpin_after = tracker->queue.checked_after = 0;
+	submit_due(tracker);
+}
+
+/* ---- retries on request ---- */
+
+static int recover_cid(struct store_txn *txn, struct store_batch *batch)
+{
+	struct tracker_recovery *recovery = container_of(batch, struct tracker_recovery, batch);
+	struct status_row status;
+	struct unpin_row unpin;
+	struct pin_row pin;
+	int r = pinset_find(txn, &recovery->cid, &pin);
+
+	recovery->queued = recovery->pinned = 0;
+	recovery->unpins = false;
+	if (r == 0) {
+		r = status_get(txn, pin.serial, &status);
+		if (r < 0)
+			return r;
+		if (status.status == STATUS_PINNED)
+			recovery->pinned = pin.serial;
+		else if (recovery->any || status.status == STATUS_PIN_ERROR ||
+			 status.status == STATUS_UNEXPECTEDLY_UNPINNED)
+			recovery->queued = pin.serial;
+		return recovery->queued
+			   ? pin_state_requeue(txn, recovery->tracker, pin.serial, true)
+			   : 0;
+	}
+	if (r == -ENOENT)
+		r = unpin_find(txn, &recovery->cid, &unpin);
+	if (r < 0 || !unpin.error[0])
+		return r == -ENOENT ? 0 : r;
+	recovery->unpins = true;
+	unpin.due_ns = unpin.since_ns = clock_now_ns();
+	unpin.error[0] = '\0';
+	return unpin_put(txn, &unpin);
+}
+
+/* Compares a pin that is stored as pinned with Kubo. */
+static void check_pinned(struct tracker *tracker, uint64_t serial)
+{
+	struct store_txn *txn;
+	struct pin_row row;
+	struct op *op = NULL;
+
+	if (!tracker->monitor.known.up || ops_find(tracker, false, serial) ||
+	    store_read(tracker->opt.store, &txn) < 0)
+		return;
+	if (pinset_row(txn, serial, &row) == 0)
+		op = op_new(tracker, OP_CHECK, serial, row.cid, row.cid_len);
+	if (op) {
+		op->want = pin_state_want(tracker, &row, &tracker->pin);
+		attempt_start(op);
+	}
+	store_read_end(txn);
+}
+
+static void recovered(struct store_batch *batch, int status)
+{
+	struct tracker_recovery *recovery = container_of(batch, struct tracker_recovery, batch);
+	struct tracker *tracker = recovery->tracker;
+
+	if (status >= 0 && !tracker->closing) {
+		if (recovery->queued) {
+			results_publish(tracker, &recovery->queued, 1);
+			tracker_pin_put(tracker, recovery->queued);
+		}
+		if (recovery->pinned)
+			check_pinned(tracker, recovery->pinned);
+		if (recovery->unpins)
+			runtime_publish(tracker, &recovery->cid, 0, STATUS_UNPIN_QUEUED, NULL);
+		runtime_schedule(tracker);
+	}
+	recovery->done(recovery, status);
+	runtime_unref(tracker);
+}
+
+int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
+			struct tracker_recovery *recovery)
+{
+	if (tracker->closing)
+		return -ECANCELED;
+	recovery->tracker = tracker;
+	cid_copy(&recovery->cid, cid);
+	recovery->batch.fn = recover_cid;
+	recovery->batch.done = recovered;
+	runtime_ref(tracker);
+	store_submit(tracker->opt.store, &recovery->batch);
+	return 0;
+}
+
+static void forget_recovery(struct tracker_recovery *recovery, int status)
+{
+	if (status < 0)
+		log_err("could not requeue a pin: %s", strerror(-status));
+	free(recovery);
+}
+
+void tracker_recover(struct tracker *tracker, const struct cid *cid)
+{
+	struct tracker_recovery *recovery = calloc(1, sizeof(*recovery));
+
+	if (!recovery) {
+		log_err("could not requeue a pin: out of memory");
+		return;
+	}
+	recovery->done = forget_recovery;
+	recovery->any = true;
+	/* During a call, only a failed pin is queued, so that it is shown as pinning. */
+	list_each_entry (struct op, op, &tracker->ops.running, link)
+		if (op->kind != OP_UNPIN && cid_equal(&op->cid, cid))
+			recovery->any = false;
+	if (tracker_recover_cid(tracker, cid, recovery) < 0) /* closing */
+		free(recovery);
+}

@@ -1,0 +1,651 @@
+#include "cluster/tracker/repo_space.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_disk.h"
+#include "types/hash.h"
+#include "types/version_info.h"
+#include "util/clock.h"
+#include "util/json_write.h"
+#include "util/quote.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define BYTES_PER_MS (2 << 20) /* Kubo writes no faster than this. */
+/* The range of the interval between two measurements. The maximum is also the interval between two
+ * requests for the repository's size. */
+#define WATCH_MIN_MS 10
+#define WATCH_MAX_MS 200
+#define ASKED_MS 2000     /* The timer runs for this time after a user has asked for space. */
+#define PATIENCE_MS 10000 /* Users wait for this time for a collection to begin. */
+/* Pins are retried when the free space has grown by 1/WAKE_PART of the reserve, but only after a
+ * pause of WAKE_MIN_MS plus WAKE_SHARE times the duration of the last round. */
+#define WAKE_PART 16
+#define WAKE_MIN_MS 1000
+#define WAKE_SHARE 20
+#define ERRORS_SEARCHED 5000   /* The number of failed pins that health/problems looks at. */
+#define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
+#define NO_ROOM "not enough space"
+
+void repo_space_init(struct tracker *tracker)
+{
+	list_init(&tracker->space.gc.watches);
+	list_init(&tracker->space.gc.waiting);
+	runtime_open_timer(tracker, &tracker->space.timer);
+}
+
+void repo_space_stop(struct tracker *tracker)
+{
+	tracker_gc_cancel(tracker);
+	runtime_close_timer(&tracker->space.timer);
+}
+
+void repo_space_deinit(struct tracker *tracker)
+{
+	buf_deinit(&tracker->space.gc.keys);
+}
+
+/* ---- measuring: any thread ---- */
+
+static long long megabytes(int64_t bytes)
+{
+	return bytes > 0 ? bytes / 1000000 : 0;
+}
+
+/* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. */
+static bool measure(struct tracker *tracker, struct room *ret)
+{
+	struct statvfs disk;
+	struct path blocks;
+
+	pthread_mutex_lock(&tracker->lock);
+	*ret = tracker->space.state;
+	strcpy(blocks.s, tracker->space.blocks.s);
+	pthread_mutex_unlock(&tracker->lock);
+	if (!blocks.s[0] || statvfs(blocks.s, &disk) < 0 || disk.f_blocks == 0)
+		return false;
+	ret->disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
+	ret->disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;
+	return true;
+}
+
+static bool is_limited_by_disk(const struct room *room)
+{
+	return room_for_pins(room) == (int64_t)room->disk_free - (int64_t)room_reserve(room);
+}
+
+/* ---- the repository ---- */
+
+void repo_space_locate(struct tracker *tracker)
+{
+	struct kubo_sync kubo = { .ipfs_path = tracker->monitor.ipfs_path };
+	struct path repository, blocks = { "" };
+	struct stat own, theirs;
+	bool found;
+
+	memcpy(kubo.id, tracker->monitor.known.id, sizeof(kubo.id));
+	found = kubo_sync_find(&kubo, &repository) && kubo_disk_blocks(&repository, &blocks);
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.blocks = blocks;
+	tracker->space.state.guarded = found && kubo_disk_is_own(&repository);
+	tracker->space.shares_disk = found && stat(blocks.s, &theirs) == 0 &&
+				     stat(store_folder(tracker->opt.store), &own) == 0 &&
+				     own.st_dev == theirs.st_dev;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+bool repo_space_is_unknown(const struct tracker *tracker)
+{
+	return tracker->space.blocks.s[0] && tracker->monitor.stat_call &&
+	       (tracker->space.awaits_size || !tracker->monitor.known.repo_known);
+}
+
+/* Makes pins wait for the answer to a new request for the repository's size. */
+static void await_size(struct tracker *tracker)
+{
+	tracker->space.awaits_size = true;
+	tracker->space.size_is_old = tracker->monitor.stat_call != NULL;
+	kubo_monitor_refresh_repo(tracker);
+}
+
+/* ---- garbage collection ---- */
+
+bool repo_space_is_collecting(const struct tracker *tracker)
+{
+	return tracker->space.gc.call || tracker->monitor.is_locked;
+}
+
+void repo_space_note_unpinned(struct tracker *tracker)
+{
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.state.has_unpinned = true;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+static void note_gc_start(struct tracker *tracker)
+{
+	tracker->space.gc.began_ms = clock_mono_ms();
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.is_collecting = true;
+	tracker->space.state.has_unpinned = false;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+static void note_gc_end(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+
+	pthread_mutex_lock(&tracker->lock);
+	space->state.collected_ms = clock_mono_ms();
+	space->state.took_ms = space->state.collected_ms - space->gc.began_ms;
+	pthread_mutex_unlock(&tracker->lock);
+	space->was_wanted = false;
+	if (space->state.guarded)
+		await_size(tracker);
+}
+
+static int write_gc_entry(struct buf *out, const char *key, const char *error)
+{
+	int r = buf_str(out, out->len ? ",{" : "{");
+
+	if (r == 0 && key)
+		r = json_print(out, "\"key\":%s", key);
+	if (r == 0 && error)
+		r = json_print(out, "%r\"error\":%s", key ? "," : "", error);
+	return r < 0 ? r : buf_byte(out, '}');
+}
+
+static void on_gc_entry(void *arg, const char *key, const char *error)
+{
+	struct tracker *tracker = arg;
+	struct repo_space *space = &tracker->space;
+	size_t before = space->gc.keys.len;
+
+	pthread_mutex_lock(&tracker->lock);
+	if (write_gc_entry(&space->gc.keys, key, error) < 0)
+		space->gc.keys.len = before;
+	pthread_mutex_unlock(&tracker->lock);
+	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
+		watch->each(watch, key, error);
+}
+
+static void end_watches(struct list *watches, int status, const struct err *e)
+{
+	while (!list_empty(watches)) {
+		struct tracker_gc_watch *watch =
+		    container_of(watches->next, struct tracker_gc_watch, item);
+
+		list_del(&watch->item);
+		watch->done(watch, status, e);
+	}
+}
+
+static int start_gc(struct tracker *tracker);
+
+static void on_gc_done(void *arg, int status, const struct err *e)
+{
+	struct tracker *tracker = arg;
+	struct repo_space *space = &tracker->space;
+	struct list ended;
+	int r = 0;
+
+	list_init(&ended);
+	list_move_all(&space->gc.watches, &ended);
+	pthread_mutex_lock(&tracker->lock);
+	space->gc.call = NULL;
+	if (status < 0 && e)
+		space->gc.error = *e;
+	pthread_mutex_unlock(&tracker->lock);
+	note_gc_end(tracker);
+	if (!list_empty(&space->gc.waiting)) {
+		list_move_all(&space->gc.waiting, &space->gc.watches);
+		r = start_gc(tracker);
+	}
+	end_watches(&ended, status, e);
+	if (r < 0) {
+		struct err failed = { 0 };
+
+		err_sys(&failed, r, "starting garbage collection");
+		end_watches(&space->gc.watches, r, &failed);
+	}
+	runtime_publish_activity(tracker);
+	runtime_unref(tracker);
+}
+
+static int start_gc(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+	int r;
+
+	if (tracker->closing)
+		return -ECANCELED;
+	pthread_mutex_lock(&tracker->lock);
+	space->gc.keys.max = GC_KEYS_MAX;
+	buf_reset(&space->gc.keys);
+	space->gc.error = (struct err){ 0 };
+	pthread_mutex_unlock(&tracker->lock);
+	runtime_ref(tracker);
+	r = kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &space->gc.call);
+	if (r < 0)
+		runtime_unref(tracker);
+	else
+		note_gc_start(tracker);
+	return r;
+}
+
+int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch)
+{
+	int r;
+
+	if (tracker->space.gc.call) {
+		if (watch)
+			list_add_tail(&tracker->space.gc.waiting, &watch->item);
+		return watch ? 0 : -EBUSY;
+	}
+	r = start_gc(tracker);
+	if (r == 0 && watch)
+		list_add_tail(&tracker->space.gc.watches, &watch->item);
+	return r;
+}
+
+void tracker_gc_cancel(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+
+	if (!space->gc.call)
+		return;
+	list_move_all(&space->gc.waiting, &space->gc.watches);
+	kubo_cancel(space->gc.call);
+}
+
+/* Appends the keys, the end of their array, and the error. The caller holds tracker.lock. */
+static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
+{
+	int r = buf_append(out, gc->keys.data, gc->keys.len);
+
+	if (r < 0)
+		return r;
+	if (!gc->error.code)
+		return buf_str(out, "]");
+	r = buf_str(out, "],");
+	return r < 0 ? r : json_write_member(out, "error", gc->error.msg, strlen(gc->error.msg));
+}
+
+/* The result has the form of the reference's "ipfs gc". */
+int tracker_gc_result(struct tracker *tracker, struct buf *out)
+{
+	char self[PEERID_TEXT_MAX];
+	int r;
+
+	peerid_format(&tracker->opt.self, self);
+	pthread_mutex_lock(&tracker->lock);
+	r = buf_printf(out, "{\"peer_map\":{\"%s\":{\"peer\":\"%s\",\"keys\":[", self, self);
+	if (r == 0)
+		r = write_gc_outcome(&tracker->space.gc, out);
+	pthread_mutex_unlock(&tracker->lock);
+	return r < 0 ? r : buf_str(out, "}}}\n");
+}
+
+static void collect_if_due(struct tracker *tracker, const struct room *room, bool is_wanted)
+{
+	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
+	    tracker->space.awaits_size || tracker->space.gc.call ||
+	    room_collect_ms(room, is_wanted) > clock_mono_ms())
+		return;
+	log_info("Kubo has %lld MB left for pins: collecting garbage",
+		 megabytes(room_for_pins(room)));
+	tracker_gc(tracker, NULL); /* after a failure, the next measurement tries again */
+}
+
+/* ---- pins that did not fit ---- */
+
+static struct miss *find_miss(struct tracker *tracker, uint64_t key)
+{
+	for (size_t i = 0; i < tracker->space.n_misses; i++)
+		if (tracker->space.misses[i].key == key)
+			return &tracker->space.misses[i];
+	return NULL;
+}
+
+static struct miss *find_or_add_miss(struct tracker *tracker, uint64_t key)
+{
+	struct repo_space *space = &tracker->space;
+	struct miss *miss = find_miss(tracker, key);
+
+	if (miss)
+		return miss;
+	miss = &space->misses[space->n_misses < MISSES_MAX ? space->n_misses++
+							   : space->next_miss++ % MISSES_MAX];
+	*miss = (struct miss){ .key = key };
+	return miss;
+}
+
+void repo_space_describe(struct op *op, const struct pin *pin)
+{
+	struct version_info info;
+
+	version_info_read(pin, &info);
+	op->room.size = info.size;
+	/* All versions of a folder share two keys, one for the current and one for earlier
+	 * versions. Otherwise each edit of a folder that is too large would fetch it again. */
+	op->room.key = info.size > 0 && pin->name.n > 0
+			   ? hash_short(pin->name.p, pin->name.n) + version_is_earlier(&info)
+			   : hash_short(op->cid.bytes, op->cid.len);
+}
+
+void repo_space_note_pinned(const struct op *op)
+{
+	struct repo_space *space = &op->tracker->space;
+	struct miss *miss = find_miss(op->tracker, op->room.key);
+
+	if (miss)
+		*miss = space->misses[--space->n_misses];
+}
+
+static bool has_missed(const struct op *op)
+{
+	return op->kind == OP_PIN && op->attempts > 0 && find_miss(op->tracker, op->room.key);
+}
+
+bool repo_space_must_wait(const struct op *op)
+{
+	if (!has_missed(op))
+		return false;
+	list_each_entry (const struct op, other, &op->tracker->ops.running, link)
+		if (has_missed(other) && !op_is_stalled(other))
+			return true;
+	return false;
+}
+
+/* ---- admitting and stopping pins ---- */
+
+/* Records that a pin fails for lack of space, and writes its error text to @ret. */
+static void refuse(struct tracker *tracker, const struct room *room, char ret[STATUS_ERROR_MAX])
+{
+	struct repo_space *space = &tracker->space;
+
+	if (is_limited_by_disk(room))
+		snprintf(ret, STATUS_ERROR_MAX,
+			 NO_ROOM ": the content does not fit on Kubo's disk, of which %lld MB stay "
+				 "free; free space there, or remove pins",
+			 megabytes((int64_t)room_reserve(room)));
+	else
+		snprintf(ret, STATUS_ERROR_MAX,
+			 NO_ROOM ": the content does not fit into Kubo's limit of %lld MB; raise "
+				 "Datastore.StorageMax and restart Kubo, or remove pins",
+			 megabytes((int64_t)room->repo_max));
+	if (!space->has_refused || room_for_pins(room) < space->least)
+		space->least = room_for_pins(room);
+	space->has_refused = space->was_wanted = true;
+}
+
+enum admission repo_space_admit(struct op *op)
+{
+	static const struct room_miss none;
+	struct tracker *tracker = op->tracker;
+	struct repo_space *space = &tracker->space;
+	struct miss *miss = find_miss(tracker, op->room.key);
+	/* A user has asked for the retry, or an attempt that was admitted begins again. */
+	const bool is_requested = !op->is_retry && op->attempts > 0;
+	enum room_verdict verdict;
+	struct room room;
+
+	if (!(space->state.guarded || op->room.size > 0) || !measure(tracker, &room))
+		return ADMIT_FETCH;
+	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
+	if (verdict == ROOM_FREE)
+		return ADMIT_FETCH;
+	/* A collection during the pin would have to wait for it, or take its blocks. */
+	if (!is_requested &&
+	    (verdict == ROOM_NONE ||
+	     (!cid_defined(&op->update) && (int64_t)op->room.size > room_for_pins(&room))))
+		collect_if_due(tracker, &room, true);
+	if (room.guarded && (space->gc.call || repo_space_is_unknown(tracker)))
+		return ADMIT_LATER;
+	if (verdict == ROOM_NONE) {
+		refuse(tracker, &room, op->error);
+		op->room.limit = FETCH_REFUSED;
+		return ADMIT_LOCAL;
+	}
+	op->room.limit = FETCH_WATCHED;
+	op->room.repo_size = room.repo_size;
+	op->room.user_requests = atomic_load(&space->user_requests);
+	op->room.offered = (uint64_t)room_for_pins(&room);
+	if (miss && (!is_requested || miss->offered < op->room.offered))
+		miss->offered = op->room.offered;
+	if (!uv_is_active((uv_handle_t *)&space->timer))
+		repo_space_enforce(tracker);
+	return ADMIT_FETCH;
+}
+
+static bool is_watched(const struct op *op)
+{
+	return op->room.limit == FETCH_WATCHED && op->call && !op->is_obsolete;
+}
+
+/* A pin whose content is not found has taken no room. */
+static bool has_fetched(const struct op *op)
+{
+	return is_watched(op) && (op->progress == PROGRESS_FETCHING || !op_is_stalled(op) ||
+				  cid_defined(&op->update));
+}
+
+static void stop_pins(struct tracker *tracker, const struct room *room)
+{
+	unsigned takers = 0;
+
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		takers += has_fetched(op);
+	list_each_entry_safe (struct op, op, &tracker->ops.running, link) {
+		struct miss *miss =
+		    has_fetched(op) ? find_or_add_miss(tracker, op->room.key) : NULL;
+
+		if (!is_watched(op))
+			continue;
+		if (miss) {
+			miss->stopped = op->room;
+			miss->takers = takers + (op->room.user_requests !=
+						 atomic_load(&tracker->space.user_requests));
+		}
+		refuse(tracker, room, op->error);
+		log_warn("stopped pinning %s: %s", cid_text(&op->cid).s, op->error);
+		op->room.limit = FETCH_STOPPED;
+		kubo_cancel(op->call);
+	}
+	await_size(tracker);
+}
+
+/* Estimates from the new @repo_size how much space each stopped pin has taken. */
+static void note_misses(struct tracker *tracker, uint64_t repo_size)
+{
+	for (size_t i = 0; i < tracker->space.n_misses; i++) {
+		struct miss *miss = &tracker->space.misses[i];
+		const struct op_room *attempt = &miss->stopped;
+		const uint64_t grown =
+		    repo_size > attempt->repo_size ? repo_size - attempt->repo_size : 0;
+
+		if (miss->takers == 0)
+			continue;
+		room_note_miss(&miss->known, attempt->size,
+			       miss->offered > attempt->offered ? miss->offered : attempt->offered,
+			       grown / miss->takers);
+		miss->takers = 0;
+	}
+}
+
+/* Retries the failed pins if the free space has grown enough since a pin was refused. */
+static void wake_pins(struct tracker *tracker, const struct room *room)
+{
+	struct repo_space *space = &tracker->space;
+	const int64_t left = room_for_pins(room);
+
+	if (left < space->least)
+		space->least = left;
+	if (!space->has_refused || tracker->rounds.current || repo_space_is_collecting(tracker) ||
+	    left <= 0 || left < space->least + (int64_t)room_reserve(room) / WAKE_PART ||
+	    clock_mono_ms() <
+		tracker->rounds.ended_ms + WAKE_MIN_MS + WAKE_SHARE * tracker->rounds.took_ms)
+		return;
+	space->has_refused = false;
+	tracker_round(tracker);
+}
+
+/* ---- the timer ---- */
+
+static void on_timer(uv_timer_t *timer)
+{
+	repo_space_enforce(timer->data);
+}
+
+void repo_space_enforce(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+	const int64_t now = clock_mono_ms();
+	const bool is_asked = now < atomic_load(&space->asked_ms) + ASKED_MS;
+	bool has_watched = false, has_fetching = false;
+	struct room room;
+	int64_t next_ms;
+
+	list_each_entry (const struct op, op, &tracker->ops.running, link) {
+		has_watched |= op->room.limit == FETCH_WATCHED;
+		has_fetching |= has_fetched(op);
+	}
+	if (tracker->closing || !(space->state.guarded || has_watched || space->has_refused) ||
+	    !measure(tracker, &room))
+		return;
+	if (has_watched && room_for_pins(&room) <= 0)
+		stop_pins(tracker, &room);
+	space->was_wanted |= atomic_exchange(&space->is_wanted, false);
+	/* A collection would wait for the running pins, and everything else for the collection. */
+	if (space->was_wanted || !has_fetching)
+		collect_if_due(tracker, &room, space->was_wanted);
+	if (!space->awaits_size && room_collect_ms(&room, true) == INT64_MAX)
+		space->was_wanted = false;
+	wake_pins(tracker, &room);
+	if (!has_watched && !is_asked)
+		return;
+	if (now >= space->next_size_ms && (is_asked || has_fetching)) {
+		space->next_size_ms = now + WATCH_MAX_MS;
+		kubo_monitor_refresh_repo(tracker);
+	}
+	next_ms =
+	    WATCH_MIN_MS + (room_for_pins(&room) > 0 ? room_for_pins(&room) / BYTES_PER_MS : 0);
+	uv_timer_start(&space->timer, on_timer,
+		       (uint64_t)(next_ms < WATCH_MAX_MS ? next_ms : WATCH_MAX_MS), 0);
+}
+
+static void note_usable(struct tracker *tracker)
+{
+	struct room room;
+	int64_t beyond = 0;
+
+	if (tracker->space.state.guarded && measure(tracker, &room))
+		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
+			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
+	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
+}
+
+void repo_space_note_size(struct tracker *tracker)
+{
+	struct repo_space *space = &tracker->space;
+	const bool was_awaited = space->awaits_size;
+
+	if (was_awaited && space->size_is_old) {
+		await_size(tracker);
+		return;
+	}
+	space->awaits_size = false;
+	pthread_mutex_lock(&tracker->lock);
+	space->state.repo_size = tracker->monitor.known.repo.repo_size;
+	space->state.repo_max = tracker->monitor.known.repo.storage_max;
+	if (space->state.repo_size < space->state.collected_size ||
+	    (space->is_collecting && !tracker->space.gc.call))
+		space->state.collected_size = space->state.repo_size;
+	space->is_collecting = tracker->space.gc.call != NULL;
+	pthread_mutex_unlock(&tracker->lock);
+	note_usable(tracker);
+	note_misses(tracker, space->state.repo_size);
+	if (was_awaited)
+		repo_space_enforce(tracker);
+	if (space->blocks.s[0])
+		runtime_schedule(tracker);
+}
+
+/* ---- requests of users: any thread ---- */
+
+int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
+{
+	struct repo_space *space = &tracker->space;
+	struct room room;
+	bool may_get_room;
+
+	if (!measure(tracker, &room) || !room.guarded)
+		return 0;
+	atomic_store(&space->asked_ms, clock_mono_ms());
+	atomic_fetch_add(&space->user_requests, 1);
+	if (room_for_users(&room) >= (int64_t)bytes)
+		return 0;
+	atomic_store(&space->is_wanted, true);
+	pthread_mutex_lock(&tracker->lock);
+	may_get_room = tracker->monitor.known.up &&
+		       (space->is_collecting || space->state.collected_ms != room.collected_ms ||
+			/* The size of the repository is not up to date yet. */
+			clock_now_ns() - tracker->monitor.known.repo_ns > ASKED_MS * NS_PER_MS ||
+			room_collect_ms(&room, true) < clock_mono_ms() + PATIENCE_MS);
+	may_get_room &= !tracker->monitor.known.repo_error[0];
+	pthread_mutex_unlock(&tracker->lock);
+	if (may_get_room)
+		return err_set(
+		    e, -EAGAIN,
+		    "Kubo's disk is nearly full: try again when its garbage is collected");
+	return err_set(e, -ENOSPC,
+		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
+		       "there, or remove pins",
+		       megabytes((int64_t)room.disk_free), megabytes((int64_t)room_floor(&room)));
+}
+
+uint64_t tracker_room_floor(struct tracker *tracker)
+{
+	struct room room;
+	bool shares_disk;
+
+	pthread_mutex_lock(&tracker->lock);
+	shares_disk = tracker->space.shares_disk;
+	pthread_mutex_unlock(&tracker->lock);
+	return shares_disk && measure(tracker, &room) && room.guarded ? room_floor(&room) : 0;
+}
+
+bool tracker_lacks_room(const struct status_row *row)
+{
+	return row->status == STATUS_PIN_ERROR && row->error_len > strlen(NO_ROOM) &&
+	       memcmp(row->error, NO_ROOM, strlen(NO_ROOM)) == 0;
+}
+
+int tracker_room_problems(struct tracker *tracker, struct buf *out)
+{
+	struct status_place place = { 0 };
+	char reason[STATUS_ERROR_MAX] = "";
+	struct status_row row;
+	struct store_txn *txn;
+	unsigned n = 0;
+
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return 0;
+	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0; i++)
+		if (status_get(txn, place.serial, &row) == 0 && tracker_lacks_room(&row) &&
+		    n++ == 0)
+			quote_line(row.error, row.error_len, reason, sizeof(reason));
+	store_read_end(txn);
+	if (n == 0)
+		return 0;
+	return buf_printf(out,
+			  "pinning has stopped for %u %s: %s. It resumes when there is "
+			  "room. To hold no copies here, start with --on-demand\n",
+			  n, n == 1 ? "pin" : "pins", reason);
+}

@@ -1,0 +1,125 @@
+/*
+ * Manages the space of Kubo's repository: runs garbage collections, and keeps Kubo from filling the
+ * disk, by the rules of room.h. The limits need access to the repository, so they do not apply to a
+ * Kubo of another user or machine. Call the functions on the loop's thread.
+ *
+ * Normal path: before Kubo fetches a pin, repo_space_admit decides on it. While admitted pins run,
+ * or users of this peer ask for space, a timer measures the disk, more often the less space is
+ * left. Near a limit, garbage is collected; no pin starts meanwhile.
+ *
+ * When the space is used up, the running pins are stopped and fail, and their blocks are collected.
+ * The space that each pin has exceeded is remembered until pinfs restarts. Its retries fail without
+ * a fetch until there is more, and then run one at a time. Failed pins are retried at once when the
+ * free space has grown.
+ */
+#pragma once
+
+#include <stdatomic.h>
+
+#include "cluster/tracker/ops.h"
+#include "cluster/tracker/room.h"
+#include "util/path.h"
+
+/* How many pins that did not fit are remembered. Further ones replace the entries in turn. */
+#define MISSES_MAX 1024
+
+/* The record of a pin that was stopped for lack of space. */
+struct miss {
+	uint64_t key;           /* Identifies the pin, as op_room.key does. */
+	struct room_miss known; /* The estimate of the space that the pin needs. */
+	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
+	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
+	/* How many pins and users consumed space during the stopped attempt. It is reset to 0 once
+	 * @known includes that attempt. */
+	unsigned takers;
+};
+
+/* The garbage collections that the tracker starts in Kubo. */
+struct repo_gc {
+	struct kubo_call *call; /* The running collection, or NULL. */
+	int64_t began_ms;       /* The monotonic time at which the last collection began. */
+	/* The observers (struct tracker_gc_watch) of the running collection, and of the
+	 * next one. */
+	struct list watches, waiting;
+	/* The result of the last collection, protected by tracker.lock: the removed blocks as a
+	 * JSON array without its brackets, and the error if the collection failed. */
+	struct buf keys;
+	struct err error;
+};
+
+struct repo_space {
+	/* Other threads read the next four fields under tracker.lock. */
+	struct room state;  /* The input of the rules, except for the sizes of the disk. */
+	struct path blocks; /* The folder of Kubo's blocks; empty if it is unknown. */
+	bool shares_disk;   /* The data folder of pinfs is on the same disk as @blocks. */
+	bool is_collecting; /* A collection is running, or the size after it is not known yet. */
+
+	/* tracker_room_ask sets the next three fields, on any thread. */
+	_Atomic uint64_t user_requests; /* How often users have asked for space. */
+	_Atomic int64_t asked_ms;       /* The monotonic time at which a user last asked. */
+	atomic_bool is_wanted;          /* A user has lacked space since the last measurement. */
+
+	uv_timer_t timer; /* Starts the next measurement of the disk. */
+	bool was_wanted;  /* A pin or a user has lacked space since the last collection. */
+	bool awaits_size; /* The repository's size has changed, and Kubo is being asked for it. */
+	bool size_is_old; /* The running request for the size began before the size changed. */
+	/* The earliest monotonic time of the next periodic request for the repository's size. */
+	int64_t next_size_ms;
+	/* A pin has failed for lack of space, so pins are to be retried when the space grows. */
+	bool has_refused;
+	int64_t least; /* The fewest bytes that were free for pins since @has_refused was set. */
+	struct miss misses[MISSES_MAX];
+	size_t n_misses;
+	size_t next_miss; /* Selects the entry to replace when @misses is full. */
+	struct repo_gc gc;
+};
+
+/* The decision whether Kubo may fetch the content of a pin. */
+enum admission {
+	ADMIT_FETCH, /* Kubo may fetch the content. */
+	ADMIT_LOCAL, /* The pin fails with op.error, unless Kubo has all of its content. */
+	ADMIT_LATER, /* The pin stays queued until a garbage collection or measurement has ended. */
+};
+
+/* Initializes the module. No limit applies until repo_space_locate has found the repository. */
+void repo_space_init(struct tracker *tracker);
+
+/* Cancels garbage collections, and closes the timer. */
+void repo_space_stop(struct tracker *tracker);
+
+/* Frees the result of the last garbage collection. */
+void repo_space_deinit(struct tracker *tracker);
+
+/* Looks for Kubo's repository on this machine. Call it when Kubo has become available, and when it
+ * has reported its path. */
+void repo_space_locate(struct tracker *tracker);
+
+/* Takes over the repository's size from the monitor. Call it whenever a request for it
+ * has ended. */
+void repo_space_note_size(struct tracker *tracker);
+
+/* Measures the disk, and then stops pins, collects garbage or retries pins as needed. Call it each
+ * second; the module's timer calls it more often while space is being consumed. */
+void repo_space_enforce(struct tracker *tracker);
+
+/* Returns whether pins have to wait until Kubo has reported the size of its repository. */
+bool repo_space_is_unknown(const struct tracker *tracker);
+
+/* Returns whether Kubo is collecting garbage, whoever has started the collection. */
+bool repo_space_is_collecting(const struct tracker *tracker);
+
+/* Sets the key and the size in op->room from @pin. Call it before the operation starts. */
+void repo_space_describe(struct op *op, const struct pin *pin);
+
+/* Returns whether @op retries a pin that did not fit, while another such retry is making progress.
+ * Such retries run one at a time. */
+bool repo_space_must_wait(const struct op *op);
+
+/* Decides whether Kubo may fetch the content for @op. It may start a garbage collection. */
+enum admission repo_space_admit(struct op *op);
+
+/* Records that the pin of @op has succeeded, and forgets that it may have lacked space before. */
+void repo_space_note_pinned(const struct op *op);
+
+/* Records that Kubo has unpinned something, so that a garbage collection can free space. */
+void repo_space_note_unpinned(struct tracker *tracker);

@@ -1,0 +1,64 @@
+/*
+ * Commits the results of finished operations to the store, and reports the new statuses. Results
+ * that say `pinned` share a batch that waits until Kubo's content is synced to disk; all other
+ * results share a second batch. The effect of a result is decided inside the transaction, since the
+ * pin may have been removed or replaced by then. Call the functions on the loop's thread.
+ */
+#pragma once
+
+#include "cluster/tracker/tracker.h"
+#include "ipfs/kubo_sync.h"
+#include "util/list.h"
+
+/* A batch that stores the status `pinned`, and so must wait for a sync of Kubo's disk. The caller
+ * embeds it, sets the callbacks of @batch, and keeps it valid until batch.done is called. */
+struct pinned_batch {
+	struct store_batch batch;
+
+	/* private */
+	struct list link;
+	struct tracker *tracker;
+	void (*done)(struct store_batch *batch, int status);
+};
+
+/* A group of operations whose results one batch commits. */
+struct result_group {
+	struct pinned_batch save;
+	struct tracker *tracker;
+	struct list ops; /* The operations of the group, all in the state OP_COMMITTING. */
+	bool busy;       /* The batch is submitted, so no operation can join the group. */
+};
+
+struct tracker_results {
+	/* The operations with the result `pinned`, and those with any other result. */
+	struct result_group pinned, others;
+
+	/* The lists of struct pinned_batch that wait for the next sync, for the running sync, and
+	 * for their submission to the store. */
+	struct list unsynced, syncing, synced;
+	unsigned n_storing; /* The number of synced batches that the store is working on. */
+	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
+	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
+	struct kubo_sync sync_target;
+	bool target_is_stale; /* Kubo has become available since @sync_target was set. */
+};
+
+/* Initializes the empty groups and lists. */
+void results_init(struct tracker *tracker);
+
+/* Starts to commit the results of finished operations. A result whose group is busy waits for a
+ * later call. */
+void results_commit(struct tracker *tracker);
+
+/* Submits @pinned to the store once all that Kubo has written so far is on disk. */
+void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned);
+
+/* Starts a sync of Kubo's disk if batches wait for one. Does nothing while a sync is running, or
+ * while Kubo is being asked for the path of its repository. */
+void results_start_sync(struct tracker *tracker);
+
+/* Makes the next sync locate Kubo's repository again, which a restart of Kubo may have changed. */
+void results_reset_sync_target(struct tracker *tracker);
+
+/* Reports the current status of each of the @n pins in @serials through the event `changed`. */
+void results_publish(struct tracker *tracker, const uint64_t *serials, unsigned n);

@@ -1,0 +1,66 @@
+/*
+ * A round compares the whole pinset with the pins that Kubo has, and corrects the stored states.
+ * One runs at the start, when Kubo becomes available, when the pinset was replaced, on request, and
+ * every pin_recover_interval; never two at a time. round.c lists the steps. Call the functions on
+ * the loop's thread.
+ *
+ * An *epoch* is a period in which neither Kubo's availability nor the store's generation of the
+ * pinset changes. The findings of a round count only for the epoch in which it began.
+ */
+#pragma once
+
+#include "cluster/tracker/pin_state.h"
+
+struct round;
+
+struct tracker_rounds {
+	struct round *current; /* The running round, or NULL. */
+	/* The CIDs that Kubo listed in the last complete round, or has pinned since. NULL until the
+	 * first round is complete. */
+	struct bloom *present;
+	int64_t took_ms;  /* The duration of the last round. */
+	int64_t ended_ms; /* The monotonic time at which the last round ended. */
+
+	bool repeats;      /* Another round is to follow the running one. */
+	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
+	bool next_retries; /* The next round also retries all failed pins and unpins. */
+	bool next_adapts;  /* The next round also adapts the stored states to tracker.no_copies. */
+	bool old_kept_found; /* A round has converted the kept copies that older releases stored. */
+
+	uint64_t generation;     /* The store's generation of the pinset, as last seen. */
+	uint64_t n_generations;  /* How many generations the tracker has seen; at least 1. */
+	uint64_t surveyed_epoch; /* The last epoch in which a round surveyed Kubo, or 0. */
+};
+
+/* Initializes the rounds for a store whose pinset has the given @generation. */
+void round_init(struct tracker *tracker, uint64_t generation);
+
+/* Cancels the running round's call to Kubo, so that a closing tracker need not wait for it. */
+void round_stop(struct tracker *tracker);
+
+/* Frees the filter of Kubo's pins. No round may be running. */
+void round_deinit(struct tracker *tracker);
+
+/* Starts a round, or makes a running round restart or repeat. Unlike tracker_round, it does not
+ * retry failed pins. */
+void round_request(struct tracker *tracker);
+
+/* Requests a round that is not urgent, which round_start_deferred starts after a pause. */
+void round_defer(struct tracker *tracker);
+
+/* Starts the round that round_defer has requested, once the pause since the last round is over. The
+ * pause grows with the duration of a round, so that large pinsets cost little. */
+void round_start_deferred(struct tracker *tracker);
+
+/* Makes the next round queue the pins whose stored state does not fit tracker.no_copies. */
+void round_adapt_next(struct tracker *tracker);
+
+/* Records the store's @generation of the pinset. A different generation begins a new epoch. */
+void round_note_generation(struct tracker *tracker, uint64_t generation);
+
+/* Adds a CID that Kubo has just pinned to the filter of Kubo's pins. */
+void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
+
+/* Returns whether a round of the current epoch has listed Kubo's pins, or has failed although Kubo
+ * is available. Until then, only pins with the highest priority start. */
+bool round_has_surveyed(const struct tracker *tracker);

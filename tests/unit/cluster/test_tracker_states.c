@@ -1,0 +1,97 @@
+/* The state machines of the tracker, and the check of its invariants. */
+#include "tests/lib/unit.h"
+
+#include "tests/unit/cluster/tracker_fixture.h"
+
+/* Returns the number of the first violated invariant, or 0. */
+static int violated(const struct fix *f)
+{
+	const char *text = tracker_check_invariants(f->t);
+
+	return text ? text[0] - '0' : 0;
+}
+
+TEST(a_copy_is_kept_before_it_is_released)
+{
+	assert_true(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_UNCHECKED));
+	assert_true(pin_state_may_move(PIN_STATE_KEPT, PIN_STATE_RELEASED));
+	assert_false(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_REMOTE));
+	assert_false(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_RELEASED));
+	assert_false(pin_state_may_move(PIN_STATE_KEPT, PIN_STATE_REMOTE));
+	assert_false(pin_state_may_move(PIN_STATE_RELEASED, PIN_STATE_KEPT));
+}
+
+TEST_WITH(broken_operations_violate_invariants, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct op *first, *second, intact;
+	uint64_t serials[2];
+
+	fix_run(f);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, true);
+	serials[0] = fix_add(f, 1);
+	serials[1] = fix_add(f, 2);
+	fix_settle(f, 2);
+	first = ops_find(f->t, false, serials[0]);
+	second = ops_find(f->t, false, serials[1]);
+	assert_int_equal(OP_PINNING, second->state);
+	intact = *second;
+
+	second->state = OP_FINISHED;
+	assert_int_equal(1, violated(f));
+	*second = intact;
+
+	second->call = NULL;
+	assert_int_equal(2, violated(f));
+	*second = intact;
+
+	second->serial = first->serial;
+	assert_int_equal(3, violated(f));
+	*second = intact;
+
+	second->kind = OP_UNPIN;
+	second->cid = first->cid;
+	assert_int_equal(4, violated(f));
+	*second = intact;
+
+	f->t->ops.slots = 0;
+	assert_int_equal(6, violated(f));
+	ops_reset_slots(f->t);
+	assert_int_equal(0, violated(f));
+}
+
+TEST_WITH(misplaced_results_violate_invariants, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct cid cid;
+	struct op *op;
+
+	fix_run(f);
+	store_fix_cid(1, &cid);
+	op = op_new(f->t, OP_PIN, 1, cid.bytes, cid.len);
+	op_move(op, OP_QUERYING);
+	op_move(op, OP_UNANSWERED);
+	assert_int_equal(5, violated(f));
+
+	op_finish(op, STATUS_PINNED, NULL);
+	op_move(op, OP_COMMITTING);
+	list_add_tail(&f->t->results.others.ops, &op->link);
+	assert_int_equal(7, violated(f));
+	op_free(op);
+}
+
+TEST_WITH(a_failed_pin_without_a_retry_violates_an_invariant, fix_setup, fix_teardown)
+{
+	const struct status_row failed = { .status = STATUS_PIN_ERROR };
+	struct fix *f = *state;
+	struct store_txn *txn;
+	uint64_t serial;
+
+	fix_run(f);
+	serial = fix_pinned(f, 1);
+	txn = store_fix_write(&f->s);
+	assert_int_equal(0, status_put(txn, serial, &failed));
+	assert_int_equal(0, store_commit(txn));
+	assert_int_equal(8, violated(f));
+	fix_del(f, 1);
+}
