@@ -31,7 +31,7 @@ enum state {
 };
 
 struct block {
-	struct block *next; /* in the table */
+	struct hash_link by_cid;
 	struct list used;
 	struct list turn; /* waiting for a request to end */
 	struct content *content;
@@ -61,13 +61,13 @@ void blocks_init(struct blocks *b)
 	list_init(&b->queue[1]);
 }
 
-static struct block **bucket_of(struct blocks *b, const uint8_t *cid, size_t n)
+static struct block *find_block(const struct blocks *b, const struct cid *cid)
 {
-	struct block **p = &b->table[hash_short(cid, n) % BLOCKS_TABLE];
-
-	while (*p && ((*p)->cid_len != n || memcmp((*p)->cid, cid, n) != 0))
-		p = &(*p)->next;
-	return p;
+	hash_table_each_match (struct block, x, &b->by_cid, hash_short(cid->bytes, cid->len),
+			       by_cid)
+		if (x->cid_len == cid->len && memcmp(x->cid, cid->bytes, cid->len) == 0)
+			return x;
+	return NULL;
 }
 
 void blocks_shrink(struct content *c, size_t bytes)
@@ -80,7 +80,7 @@ void blocks_shrink(struct content *c, size_t bytes)
 		at = at->prev;
 		if (x->state == BLOCK_ASKED)
 			continue;
-		*bucket_of(b, x->cid, x->cid_len) = x->next;
+		hash_table_remove(&b->by_cid, &x->by_cid);
 		b->bytes -= sizeof(*x) + x->n;
 		b->bytes -= x->index ? unixfs_index_size(&x->index->block) : 0;
 		list_del(&x->used);
@@ -90,16 +90,22 @@ void blocks_shrink(struct content *c, size_t bytes)
 	}
 }
 
+void blocks_deinit(struct content *c)
+{
+	blocks_shrink(c, 0);
+	hash_table_deinit(&c->blocks.by_cid);
+}
+
 static struct block *block_of(struct content *c, const struct cid *cid)
 {
 	struct blocks *b = &c->blocks;
-	struct block **p = bucket_of(b, cid->bytes, cid->len), *x = *p;
+	struct block *x = find_block(b, cid);
 
 	if (!x) {
 		x = calloc(1, sizeof(*x) + cid->len);
 		if (!x)
 			return NULL;
-		*p = x;
+		hash_table_add(&b->by_cid, &x->by_cid, hash_short(cid->bytes, cid->len));
 		x->content = c;
 		list_init(&x->used);
 		list_init(&x->turn);
@@ -568,14 +574,14 @@ void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p,
 
 bool block_is_here(struct content *c, const struct cid *cid)
 {
-	const struct block *x = *bucket_of(&c->blocks, cid->bytes, cid->len);
+	const struct block *x = find_block(&c->blocks, cid);
 
 	return x && x->state == BLOCK_HERE;
 }
 
 bool block_copy(struct content *c, const struct cid *cid, struct buf *out)
 {
-	const struct block *x = *bucket_of(&c->blocks, cid->bytes, cid->len);
+	const struct block *x = find_block(&c->blocks, cid);
 	size_t n;
 	const uint8_t *known = cid_block(cid, &n);
 

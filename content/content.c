@@ -280,7 +280,7 @@ static void free_parts(struct content *c)
 	segments_close(&c->segments);
 	writers_deinit(&c->writers);
 	buf_deinit(&c->log.damaged);
-	blocks_shrink(c, 0);
+	blocks_deinit(c);
 	uv_loop_close(&c->loop);
 	free(c);
 }

@@ -41,8 +41,8 @@ struct early_batch {
 };
 
 struct early_leaf {
-	struct early_leaf *next; /* in the table */
-	struct list link;        /* in the queue or in its batch */
+	struct hash_link by_leaf; /* in early.leaves */
+	struct list link;         /* in the queue or in its batch */
 	struct early_batch *batch;
 	struct leaf leaf;
 	/* These two are known when the batch is sent. @block_bytes is 0 if it was left out. */
@@ -52,13 +52,13 @@ struct early_leaf {
 
 /* ---- leaves and batches ---- */
 
-static struct early_leaf **slot_of(struct early *early, const struct leaf *leaf)
+static struct early_leaf *find_leaf(const struct early *early, const struct leaf *leaf)
 {
-	struct early_leaf **slot = &early->table[hash_short(leaf, sizeof(*leaf)) % EARLY_TABLE];
-
-	while (*slot && memcmp(&(*slot)->leaf, leaf, sizeof(*leaf)) != 0)
-		slot = &(*slot)->next;
-	return slot;
+	hash_table_each_match (struct early_leaf, x, &early->leaves,
+			       hash_short(leaf, sizeof(*leaf)), by_leaf)
+		if (memcmp(&x->leaf, leaf, sizeof(*leaf)) == 0)
+			return x;
+	return NULL;
 }
 
 static void dequeue(struct early *early, struct early_leaf *x)
@@ -73,8 +73,7 @@ static void drop_leaf(struct early *early, struct early_leaf *x)
 	if (!x->batch)
 		dequeue(early, x);
 	list_del(&x->link);
-	*slot_of(early, &x->leaf) = x->next;
-	early->n_leaves--;
+	hash_table_remove(&early->leaves, &x->by_leaf);
 	free(x);
 }
 
@@ -232,7 +231,7 @@ static bool may_send(const struct content *c)
 {
 	const struct redo *log = &c->overlay.log;
 
-	return c->early.n_leaves < LEAVES_MAX && c->overlay.now_ms >= c->early.paused_until_ms &&
+	return c->early.leaves.n < LEAVES_MAX && c->overlay.now_ms >= c->early.paused_until_ms &&
 	       !c->overlay.is_paused && !log->unchecked && !c->stopping &&
 	       log->free_bytes >= FREE_BYTES_MIN + FREE_COPIES * log->live_data;
 }
@@ -240,15 +239,13 @@ static bool may_send(const struct content *c)
 static void add_leaf(struct content *c, const struct leaf *leaf)
 {
 	struct early *early = &c->early;
-	struct early_leaf **slot = slot_of(early, leaf);
-	struct early_leaf *x = *slot ? NULL : calloc(1, sizeof(*x));
+	struct early_leaf *x = find_leaf(early, leaf) ? NULL : calloc(1, sizeof(*x));
 
 	if (!x)
 		return;
-	*slot = x;
+	hash_table_add(&early->leaves, &x->by_leaf, hash_short(leaf, sizeof(*leaf)));
 	x->leaf = *leaf;
 	list_add_tail(&early->queue, &x->link);
-	early->n_leaves++;
 	early->n_queued++;
 	if (early->n_queued < BATCH_MIN)
 		return;
@@ -297,7 +294,7 @@ bool early_take(struct content *c, const struct leaf *leaf, bool *may_wait, stru
 	struct early_leaf *x;
 	bool is_held;
 
-	while ((x = *slot_of(early, leaf)) && x->batch && !x->batch->is_sent) {
+	while ((x = find_leaf(early, leaf)) && x->batch && !x->batch->is_sent) {
 		if (!*may_wait)
 			return false;
 		*may_wait =
@@ -331,4 +328,5 @@ void early_deinit(struct content *c)
 	drop_queue(&c->early);
 	list_each_entry_safe (struct early_batch, batch, &c->early.batches, link)
 		drop_batch(c, batch);
+	hash_table_deinit(&c->early.leaves);
 }

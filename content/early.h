@@ -11,17 +11,15 @@
 #include <uv.h>
 
 #include "content/overlay/leaves.h"
+#include "util/hash_table.h"
 #include "util/list.h"
 
 struct content;
 struct early_leaf;
 struct node;
 
-#define EARLY_TABLE (1 << 14)
-
 struct early {
-	struct early_leaf *table[EARLY_TABLE];
-	size_t n_leaves;
+	struct hash_table leaves;
 	struct list queue; /* These leaves are in no batch yet. */
 	size_t n_queued;
 	struct list batches;

@@ -14,6 +14,7 @@
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs_cursor.h"
 #include "util/buf.h"
+#include "util/hash_table.h"
 #include "util/timer.h"
 
 struct block;
@@ -43,9 +44,8 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 #define CONTENT_CACHE_BYTES ((size_t)64 << 20)
 
 /* Blocks by CID, most recently used first. */
-#define BLOCKS_TABLE (1 << 16)
 struct blocks {
-	struct block *table[BLOCKS_TABLE];
+	struct hash_table by_cid;
 	size_t bytes;
 	struct list used;
 	/* These are to be looked for in Kubo's files: for tasks, and by block_expect. */
@@ -240,6 +240,7 @@ void task_caller(struct content_task *t, struct change_caller *ret);
 /* ---- blocks.c ---- */
 
 void blocks_init(struct blocks *b);
+void blocks_deinit(struct content *c);
 /* Drops the blocks that were not used lately. Only between tasks, which use what block_get
  * returned. */
 void blocks_shrink(struct content *c, size_t bytes);
