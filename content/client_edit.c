@@ -157,12 +157,18 @@ int client_remove(struct client *client, const struct client_entry *folder, cons
 	struct client_entry entry;
 	int r = find_changeable(client, folder, name, &entry);
 
-	if (r == 0)
-		r = client_check_tree(client, &entry, true);
-	if (r == 0 && S_ISDIR(entry.mode))
+	if (r < 0)
+		goto out;
+	r = client_check_tree(client, &entry, true);
+	if (r < 0)
+		goto out;
+	if (S_ISDIR(entry.mode)) {
 		r = empty_overlay(client, &entry);
-	if (r == 0)
-		r = remove_one(client, folder->node, name, entry.mode);
+		if (r < 0)
+			goto out;
+	}
+	r = remove_one(client, folder->node, name, entry.mode);
+out:
 	client_release(client, mark);
 	return r;
 }

@@ -195,13 +195,15 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 	struct undo undo = { .cannot_store = false };
 	struct unit_name names[UNIT_FILES];
 	const char *path, *from_name, *name;
-	size_t n_names = 0;
+	size_t n_names;
 	int r = present_path(client, source, ret_path);
 
-	if (r == 0)
-		r = client_find_parent(client, source, false, &from, &from_name);
-	if (r == 0)
-		r = client_lookup(client, &from, from_name, CLIENT_EXACT, &entry);
+	if (r < 0)
+		return r;
+	r = client_find_parent(client, source, false, &from, &from_name);
+	if (r < 0)
+		return r;
+	r = client_lookup(client, &from, from_name, CLIENT_EXACT, &entry);
 	if (r < 0)
 		return r;
 	if (!entry.is_read_only)
@@ -210,14 +212,16 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 	path = (const char *)ret_path->data;
 	if (client_find(client, NULL, path, CLIENT_GUESS, &old) == 0)
 		r = undo_add(client, &undo, path);
-	if (r == 0)
-		r = client_find_parent(client, path, true, &folder, &name);
-	if (r == 0) {
-		n_names = unit_names(&folder, name, entry.mode, names);
-		r = restore_entry(client, &from, from_name, &folder, name);
-	}
+	if (r < 0)
+		goto out;
+	r = client_find_parent(client, path, true, &folder, &name);
+	if (r < 0)
+		goto out;
+	n_names = unit_names(&folder, name, entry.mode, names);
+	r = restore_entry(client, &from, from_name, &folder, name);
 	for (size_t i = 1; r == 0 && i < n_names; i++)
 		r = restore_entry(client, &from, names[i].s, &folder, names[i].s);
+out:
 	return undo_end(client, &undo, r, ret_undo);
 }
 
@@ -270,10 +274,12 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 		goto out;
 	}
 	r = client_find_parent(client, copy, false, &folder, &name);
-	if (r == 0)
-		r = client_lookup(client, &folder, name, CLIENT_GUESS, &entry);
-	if (r == 0)
-		r = undo_add(client, &undo, copy);
+	if (r < 0)
+		goto out;
+	r = client_lookup(client, &folder, name, CLIENT_GUESS, &entry);
+	if (r < 0)
+		goto out;
+	r = undo_add(client, &undo, copy);
 	if (r < 0)
 		goto out;
 	n_copies = unit_names(&folder, name, entry.mode, copies);
@@ -284,9 +290,10 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 	}
 	if (client_find(client, NULL, (const char *)original.data, CLIENT_GUESS, &other) == 0)
 		r = undo_add(client, &undo, (const char *)original.data);
-	if (r == 0)
-		r = keep_copy(client, &folder, copies, n_copies,
-			      (const char *)original.data + (name - copy), entry.mode);
+	if (r < 0)
+		goto out;
+	r = keep_copy(client, &folder, copies, n_copies,
+		      (const char *)original.data + (name - copy), entry.mode);
 out:
 	buf_deinit(&original);
 	return undo_end(client, &undo, r, ret_undo);

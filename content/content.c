@@ -320,14 +320,17 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	c->mbox.closed = r < 0; /* there is nothing to close */
 	if (init_overlay(c) < 0)
 		r = -ENOMEM;
-	if (r == 0)
-		r = open_parts(c, opt, e);
-	if (r == 0)
-		r = uv_thread_create(&c->thread, content_run, c);
-	if (r == 0) {
-		*ret = c;
-		return 0;
-	}
+	if (r < 0)
+		goto fail;
+	r = open_parts(c, opt, e);
+	if (r < 0)
+		goto fail;
+	r = uv_thread_create(&c->thread, content_run, c);
+	if (r < 0)
+		goto fail;
+	*ret = c;
+	return 0;
+fail:
 	on_end(&c->end);
 	uv_run(&c->loop, UV_RUN_DEFAULT);
 	threads_stop(c);

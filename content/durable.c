@@ -305,20 +305,28 @@ int durable_open(struct content *c, struct err *e)
 	return start_threads(c, e);
 }
 
+static int recover_and_start(struct content *c, struct err *e)
+{
+	int r = segments_open(&c->segments, true, e);
+
+	if (r != 0)
+		return r;
+	r = overlay_recover(&c->overlay, e);
+	if (r != 0)
+		return r;
+	r = convert_local_copies(c, e);
+	if (r != 0)
+		return r;
+	*e = (struct err){ 0 };
+	durable_report_damage(c);
+	return start_threads(c, e);
+}
+
 void durable_load(struct content *c)
 {
 	struct err *e = &c->log.failure;
-	int r = segments_open(&c->segments, true, e);
+	const int r = recover_and_start(c, e);
 
-	if (r == 0)
-		r = overlay_recover(&c->overlay, e);
-	if (r == 0)
-		r = convert_local_copies(c, e);
-	if (r == 0) {
-		*e = (struct err){ 0 };
-		durable_report_damage(c);
-		r = start_threads(c, e);
-	}
 	if (r == 0 || c->log.runs)
 		return;
 	err_wrap(e, r, "files/ cannot be changed, and shows only what the cluster has");

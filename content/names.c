@@ -471,7 +471,9 @@ int name_find(struct content *c, const char *versions, const char *name, struct 
 	if (!versions)
 		return find_in_root(c, name, true, ret);
 	r = name_versions(c, versions, find_same, &s);
-	return r == 1 ? 0 : r == 0 ? -ENOENT : r;
+	if (r < 0)
+		return r;
+	return r == 1 ? 0 : -ENOENT;
 }
 
 enum name_use name_use(struct content *c, const char *name, const struct cid *cid)

@@ -51,15 +51,24 @@ void segments_init(struct segments *segments, const char *data_folder)
 	    (struct segments){ .data_folder = data_folder, .folder = -1, .fds = { -1, -1 } };
 }
 
+/* Creates files/log, and syncs the two folders above it. */
+static int create_folder(const struct segments *segments, const char *path)
+{
+	int r = path_mkdirs(path, 0700, NULL);
+
+	if (r < 0)
+		return r;
+	r = path_fsync_parent(path);
+	if (r < 0)
+		return r;
+	return path_fsync_dir(segments->data_folder);
+}
+
 int segments_open(struct segments *segments, bool create, struct err *e)
 {
 	const struct path path = path_in(segments->data_folder, "files/log");
-	int r = create ? path_mkdirs(path.s, 0700, NULL) : 0;
+	int r = create ? create_folder(segments, path.s) : 0;
 
-	if (r == 0 && create)
-		r = path_fsync_parent(path.s);
-	if (r == 0 && create)
-		r = path_fsync_dir(segments->data_folder);
 	if (r == 0) {
 		segments->folder = open(path.s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		r = segments->folder < 0 ? -errno : 0;

@@ -67,31 +67,49 @@ static int set_times(struct call *c, const struct node_ops *ops, uint64_t ino, s
 				   clock_ns_of(attr->st_mtim.tv_sec, attr->st_mtim.tv_nsec));
 }
 
+static int set_size(struct call *c, const struct node_ops *ops, uint64_t ino, struct handle *h,
+		    uint64_t size)
+{
+	const int r = call_may_change(c);
+
+	if (r != 0)
+		return r;
+	if (ops->truncate)
+		return ops->truncate(c, ino, h, size);
+	return ops->write ? 0 : call_refuse(c, -EPERM, "this file cannot be truncated");
+}
+
+/* Leaves the attributes for the answer in call.attr. Changes of mode and owner are ignored, because
+ * cp -a, tar and rsync would report errors. */
+static int set_attr(struct call *c, const struct node_ops *ops, uint64_t ino, struct handle *h,
+		    const struct stat *attr, int to_set)
+{
+	int r;
+
+	if (to_set & FUSE_SET_ATTR_SIZE) {
+		r = set_size(c, ops, ino, h, (uint64_t)attr->st_size);
+		if (r != 0)
+			return r;
+	}
+	/* If the loop answers later, it sends these attributes, which the kernel does not cache. */
+	r = attr_of(c, ops, ino, &c->attr);
+	if (r != 0)
+		return r;
+	r = set_times(c, ops, ino, h, attr, to_set);
+	if (r != 0)
+		return r;
+	return attr_of(c, ops, ino, &c->attr);
+}
+
 void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 		struct fuse_file_info *fi)
 {
 	struct handle *h = fi ? (struct handle *)(uintptr_t)fi->fh : NULL;
 	CALL(req, ino);
-	int r = 0;
+	const int r = set_attr(&c, ops, ino, h, attr, to_set);
 
-	if (to_set & FUSE_SET_ATTR_SIZE) {
-		r = call_may_change(&c);
-		if (r == 0 && ops->truncate)
-			r = ops->truncate(&c, ino, h, (uint64_t)attr->st_size);
-		else if (r == 0 && !ops->write)
-			r = call_refuse(&c, -EPERM, "this file cannot be truncated");
-	}
-	/* The kernel keeps no attributes of an answer that comes later: they may be older. */
-	if (r == 0)
-		r = attr_of(&c, ops, ino, &c.attr);
-	/* Changes of mode and owner are ignored: cp -a, tar and rsync would report errors. */
-	if (r == 0)
-		r = set_times(&c, ops, ino, h, attr, to_set);
-	if (r == CALL_LATER) {
+	if (r == CALL_LATER)
 		call_end(&c);
-		return;
-	}
-	if (r == 0)
-		r = attr_of(&c, ops, ino, &c.attr);
-	reply_attr(&c, r, &c.attr, 0);
+	else
+		reply_attr(&c, r, &c.attr, 0);
 }
