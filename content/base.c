@@ -13,15 +13,15 @@
 /* ---- reading ---- */
 
 /* @versions: the folder that the pin is in, or NULL for the root. */
-static int find_pin(struct content_task *t, struct place *place, const char *versions,
+static int find_pin(struct content_task *task, struct place *place, const char *versions,
 		    const char *name)
 {
 	struct named_pin pin;
-	const int r = name_find(t->content, versions, name, &pin);
+	const int r = name_find(task->content, versions, name, &pin);
 
 	if (r < 0)
 		return r;
-	t->this_run.incomplete_version = pin.incomplete;
+	task->this_run.incomplete_version = pin.incomplete;
 	place->kind = PLACE_BASE;
 	place->role = NODE_PLAIN;
 	place->untimed_ns = pin.time_ns;
@@ -41,27 +41,27 @@ static int find_by_cid(struct place *place, const char *name)
 	return 0;
 }
 
-static bool is_stored_file(struct content *c, const char *file)
+static bool is_stored_file(struct content *content, const char *file)
 {
 	char name[NAME_MAX + 1];
 	struct named_pin pin;
 
-	return name_of_stored(file, name) &&
-	       (!*name || change_find(&c->overlay, name) || name_find(c, NULL, name, &pin) == 0);
+	return name_of_stored(file, name) && (!*name || change_find(&content->overlay, name) ||
+					      name_find(content, NULL, name, &pin) == 0);
 }
 
-static int find_in_root(struct content_task *t, struct place *place, const char *name)
+static int find_in_root(struct content_task *task, struct place *place, const char *name)
 {
 	const bool is_by_cid = strcmp(name, CONTENT_BY_CID) == 0;
-	const int r = is_by_cid ? -ENOENT : find_pin(t, place, NULL, name);
+	const int r = is_by_cid ? -ENOENT : find_pin(task, place, NULL, name);
 
 	if (r != -ENOENT)
 		return r;
 	if (is_by_cid)
 		place->role = NODE_BY_CID;
-	else if (earlier_is_folder(t->content, name))
+	else if (earlier_is_folder(task->content, name))
 		place->role = NODE_VERSIONS;
-	else if (is_stored_file(t->content, name))
+	else if (is_stored_file(task->content, name))
 		place->role = NODE_STORED;
 	else
 		return -ENOENT;
@@ -71,20 +71,20 @@ static int find_in_root(struct content_task *t, struct place *place, const char 
 
 static int find(void *arg, struct place *place, struct node *folder, const char *name)
 {
-	struct content_task *t = ((struct content *)arg)->running;
+	struct content_task *task = ((struct content *)arg)->running;
 	struct cid cid;
 	int r;
 
 	if (place->kind == PLACE_ROOT)
-		return find_in_root(t, place, name);
+		return find_in_root(task, place, name);
 	if (place->kind == PLACE_VIRTUAL && place->role == NODE_BY_CID)
 		return find_by_cid(place, name);
 	if (place->kind == PLACE_VIRTUAL)
-		return place->role == NODE_VERSIONS ? find_pin(t, place, folder->name, name)
+		return place->role == NODE_VERSIONS ? find_pin(task, place, folder->name, name)
 						    : -ENOTDIR;
 	if (place->kind == PLACE_BASE && folder)
-		bulk_ask(t, folder);
-	r = folder_find(t, &place->cid, folder, name, &cid, &place->blocks);
+		bulk_request(task, folder);
+	r = folder_find(task, &place->cid, folder, name, &cid, &place->blocks);
 	if (r == 0) {
 		place->kind = PLACE_BASE;
 		cid_copy(&place->cid, &cid);
@@ -95,8 +95,8 @@ static int find(void *arg, struct place *place, struct node *folder, const char 
 static int attr(void *arg, const struct place *place, uint64_t parent, bool strict,
 		struct attr *ret)
 {
-	struct content_task *t = ((struct content *)arg)->running;
-	const struct node *folder = node_find(&t->content->overlay.nodes, parent);
+	struct content_task *task = ((struct content *)arg)->running;
+	const struct node *folder = node_find(&task->content->overlay.nodes, parent);
 	struct unixfs block;
 	int r;
 
@@ -107,10 +107,10 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 		return 0;
 	}
 	if (!strict && (parent == CONTENT_ROOT || (folder && folder->role != NODE_PLAIN)))
-		return guess_pin_attr(t, place, BLOCK_ANYWHERE, ret);
+		return guess_pin_attr(task, place, BLOCK_ANYWHERE, ret);
 	if (!strict)
-		return guess_entry_attr(t, place, ret);
-	r = block_get(t, &place->cid, BLOCK_ANYWHERE, &block);
+		return guess_entry_attr(task, place, ret);
+	r = block_get(task, &place->cid, BLOCK_ANYWHERE, &block);
 	if (r == 0)
 		overlay_attr_of_block(&block, place->untimed_ns, ret);
 	return r;
@@ -118,17 +118,18 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 
 static int check_empty(void *arg, const struct place *place)
 {
-	struct content_task *t = ((struct content *)arg)->running;
+	struct content_task *task = ((struct content *)arg)->running;
 	int r;
 
-	if (t->progress.removes_stored || guess_skipped_folder(t))
+	if (task->progress.removes_stored || guess_skipped_folder(task))
 		return 0;
-	if (!t->progress.listing)
-		t->progress.listing = calloc(1, sizeof(*t->progress.listing));
-	r = t->progress.listing ? listing_load(t, t->progress.listing, place, NULL) : -ENOMEM;
+	if (!task->progress.listing)
+		task->progress.listing = calloc(1, sizeof(*task->progress.listing));
+	r = task->progress.listing ? folder_list(task, task->progress.listing, place, NULL)
+				   : -ENOMEM;
 	if (r != 0)
 		return r;
-	return t->progress.listing->entries.len > 0 ? -ENOTEMPTY : 0;
+	return task->progress.listing->entries.len > 0 ? -ENOTEMPTY : 0;
 }
 
 /* ---- changes ---- */
@@ -140,21 +141,21 @@ static int lineage(void *arg, const char *name, const struct cid *cid, struct li
 
 static int may_change(void *arg, const char *name, bool exists)
 {
-	struct content *c = arg;
-	struct content_task *t = c->running;
+	struct content *content = arg;
+	struct content_task *task = content->running;
 	int r;
 
-	if (!t) /* a local copy is being converted */
+	if (!task) /* a local copy is being converted */
 		return 0;
-	r = durable_open(c, &t->error);
+	r = durable_open(content, &task->error);
 	if (r < 0 || exists)
 		return r;
-	if (earlier_is_folder(c, name))
-		return earlier_refuse(t);
+	if (earlier_is_folder(content, name))
+		return earlier_refuse(task);
 	r = name_check(name);
 	return r == 0
 		   ? 0
-		   : err_set(&t->error, r,
+		   : err_set(&task->error, r,
 			     "this is the name of a pin: UTF-8, and at most %d bytes. Inside of a "
 			     "folder, any name is possible",
 			     NAME_FOLDER_MAX);
@@ -162,18 +163,19 @@ static int may_change(void *arg, const char *name, bool exists)
 
 static int may_remove(void *arg, struct change *change, bool whole, struct cid *base)
 {
-	struct content *c = arg;
+	struct content *content = arg;
 	struct named_pin shown, present;
 	int r;
 
 	if (!whole) /* rm -r must not empty a folder that it cannot remove */
-		return c->cluster.check_removal(c->cluster.arg, base, &c->running->error);
+		return content->cluster.check_removal(content->cluster.arg, base,
+						      &content->running->error);
 	/* If the name shows its last complete version, the present one is removed all the same. */
-	if (name_find(c, NULL, change->name, &shown) == 0 && cid_equal(&shown.cid, base) &&
-	    name_present(c, change->name, &present) == 0 &&
-	    name_use(c, change->name, base) != NAME_SHOWS)
+	if (name_find(content, NULL, change->name, &shown) == 0 && cid_equal(&shown.cid, base) &&
+	    name_present(content, change->name, &present) == 0 &&
+	    name_use(content, change->name, base) != NAME_SHOWS)
 		cid_copy(base, &present.cid);
-	r = c->cluster.count_removal(c->cluster.arg, base, &c->running->error);
+	r = content->cluster.count_removal(content->cluster.arg, base, &content->running->error);
 	change->counted = r == 1;
 	return r < 0 ? r : 0;
 }
@@ -194,25 +196,27 @@ static void keep_other_uids(struct change_caller *who, uid_t next)
 /* The next version is a change by the user of the running task. */
 static void changed(void *arg, struct change *change, bool is_first)
 {
-	struct content *c = arg;
-	const struct overlay_limits *limits = &c->overlay.limits;
+	struct content *content = arg;
+	const struct overlay_limits *limits = &content->overlay.limits;
 	struct change_caller *who = &change->caller;
-	struct content_task *t = c->running;
+	struct content_task *task = content->running;
 
-	if (change_is_safe(change) || c->publish_at_ms > c->overlay.now_ms + limits->quiet_ms ||
+	if (change_is_safe(change) ||
+	    content->publish_at_ms > content->overlay.now_ms + limits->quiet_ms ||
 	    (change->count % BIG_CHANGE_WAKES == 0 && (change->bytes >= limits->version_bytes ||
 						       change->count >= limits->version_changes))) {
-		c->publish_at_ms = c->overlay.now_ms;
-		publish_wake(c);
+		content->publish_at_ms = content->overlay.now_ms;
+		publish_wake(content);
 	}
-	if (!t || t == &c->log.exposure)
+	if (!task || task == &content->log.exposure)
 		return;
 	if (is_first)
 		who->n_other_uids = 0;
-	else if (who->uid != t->caller.uid)
-		keep_other_uids(who, t->caller.uid);
-	if (who->uid != t->caller.uid || who->pid != t->caller.thread || (is_first && !t->closes))
-		task_caller(t, who);
+	else if (who->uid != task->caller.uid)
+		keep_other_uids(who, task->caller.uid);
+	if (who->uid != task->caller.uid || who->pid != task->caller.thread ||
+	    (is_first && !task->closes))
+		task_identify_caller(task, who);
 }
 
 const struct overlay_base base_ops = { .find = find,

@@ -20,29 +20,29 @@
  * ends after a rest. */
 #define READERS 4
 #define READ_BLOCKS 4
-#define READER_REST_MS 5000
+#define READER_IDLE_MS 5000
 #define MISSING_MS 60000
-#define STALLED_MS 10000 /* without an answer of other nodes, see name_stalls */
+#define STALLED_MS 10000 /* without an answer of other nodes, see name_mark_stalled */
 
-enum state {
+enum block_state {
 	BLOCK_FAILED, /* with the status */
-	BLOCK_HERE,
-	BLOCK_ASKED,
+	BLOCK_CACHED,
+	BLOCK_FETCHING,
 };
 
 struct block {
 	struct hash_link by_cid;
-	struct list used;
-	struct list turn; /* waiting for a request to end */
+	struct list lru;
+	struct list queue_link; /* waiting for a request to end */
 	struct content *content;
-	enum state state;
+	enum block_state state;
 	enum block_reach reach; /* The present or last search goes this far. */
 	bool in_kubo;           /* The search has gone beyond Kubo's files. */
 	bool remote;            /* Kubo does not have it, and other nodes are asked */
 	bool is_needed;         /* A task has waited for other nodes to send it. */
-	bool is_expected;       /* It is in blocks.expected. */
+	bool is_read_ahead;     /* It is in blocks.expected. */
 	int status;
-	int64_t asked_ms, failed_ms;
+	int64_t requested_ms, failed_ms;
 	int64_t missing_ms; /* when other nodes were asked in vain */
 	uint8_t *data;      /* the bytes, or the reason of the failure */
 	size_t n;
@@ -51,93 +51,93 @@ struct block {
 	uint8_t cid[]; /* a struct cid has a KiB */
 };
 
-void blocks_init(struct blocks *b)
+void blocks_init(struct blocks *cache)
 {
-	list_init(&b->used);
-	list_init(&b->wanted);
-	list_init(&b->expected);
-	uv_cond_init(&b->wake_reader);
-	list_init(&b->queue[0]);
-	list_init(&b->queue[1]);
+	list_init(&cache->lru);
+	list_init(&cache->wanted);
+	list_init(&cache->read_ahead);
+	uv_cond_init(&cache->wake_reader);
+	list_init(&cache->queue[0]);
+	list_init(&cache->queue[1]);
 }
 
-static struct block *find_block(const struct blocks *b, const struct cid *cid)
+static struct block *find_block(const struct blocks *cache, const struct cid *cid)
 {
-	hash_table_each_match (struct block, x, &b->by_cid, hash_short(cid->bytes, cid->len),
-			       by_cid)
-		if (x->cid_len == cid->len && memcmp(x->cid, cid->bytes, cid->len) == 0)
-			return x;
+	hash_table_each_match (struct block, block, &cache->by_cid,
+			       hash_short(cid->bytes, cid->len), by_cid)
+		if (block->cid_len == cid->len && memcmp(block->cid, cid->bytes, cid->len) == 0)
+			return block;
 	return NULL;
 }
 
-void blocks_shrink(struct content *c, size_t bytes)
+void blocks_evict(struct content *content, size_t bytes)
 {
-	struct blocks *b = &c->blocks;
+	struct blocks *cache = &content->blocks;
 
-	for (struct list *at = b->used.prev; at != &b->used && b->bytes > bytes;) {
-		struct block *x = container_of(at, struct block, used);
+	for (struct list *at = cache->lru.prev; at != &cache->lru && cache->bytes > bytes;) {
+		struct block *block = container_of(at, struct block, lru);
 
 		at = at->prev;
-		if (x->state == BLOCK_ASKED)
+		if (block->state == BLOCK_FETCHING)
 			continue;
-		hash_table_remove(&b->by_cid, &x->by_cid);
-		b->bytes -= sizeof(*x) + x->n;
-		b->bytes -= x->index ? unixfs_index_size(&x->index->block) : 0;
-		list_del(&x->used);
-		free(x->index);
-		free(x->data);
-		free(x);
+		hash_table_remove(&cache->by_cid, &block->by_cid);
+		cache->bytes -= sizeof(*block) + block->n;
+		cache->bytes -= block->index ? unixfs_index_size(&block->index->block) : 0;
+		list_del(&block->lru);
+		free(block->index);
+		free(block->data);
+		free(block);
 	}
 }
 
-void blocks_deinit(struct content *c)
+void blocks_deinit(struct content *content)
 {
-	blocks_shrink(c, 0);
-	hash_table_deinit(&c->blocks.by_cid);
+	blocks_evict(content, 0);
+	hash_table_deinit(&content->blocks.by_cid);
 }
 
-static struct block *block_of(struct content *c, const struct cid *cid)
+static struct block *block_find_or_add(struct content *content, const struct cid *cid)
 {
-	struct blocks *b = &c->blocks;
-	struct block *x = find_block(b, cid);
+	struct blocks *cache = &content->blocks;
+	struct block *block = find_block(cache, cid);
 
-	if (!x) {
-		x = calloc(1, sizeof(*x) + cid->len);
-		if (!x)
+	if (!block) {
+		block = calloc(1, sizeof(*block) + cid->len);
+		if (!block)
 			return NULL;
-		hash_table_add(&b->by_cid, &x->by_cid, hash_short(cid->bytes, cid->len));
-		x->content = c;
-		list_init(&x->used);
-		list_init(&x->turn);
-		x->cid_len = cid->len;
-		memcpy(x->cid, cid->bytes, cid->len);
-		b->bytes += sizeof(*x);
+		hash_table_add(&cache->by_cid, &block->by_cid, hash_short(cid->bytes, cid->len));
+		block->content = content;
+		list_init(&block->lru);
+		list_init(&block->queue_link);
+		block->cid_len = cid->len;
+		memcpy(block->cid, cid->bytes, cid->len);
+		cache->bytes += sizeof(*block);
 	}
-	list_del(&x->used);
-	list_add(&b->used, &x->used);
-	return x;
+	list_del(&block->lru);
+	list_add(&cache->lru, &block->lru);
+	return block;
 }
 
 /* Ends a request: with the bytes of the block, or the reason of the failure. Takes @data. */
-static void take_data(struct block *x, int status, uint8_t *data, size_t n)
+static void block_take_data(struct block *block, int status, uint8_t *data, size_t n)
 {
-	assert(!x->index); /* a block that is here never changes */
+	assert(!block->index); /* a block that is here never changes */
 	n = data ? n : 0;
-	x->content->blocks.bytes += n - x->n;
-	free(x->data);
-	x->data = data;
-	x->n = n;
-	x->status = data ? status : -ENOMEM;
-	x->state = x->status == 0 ? BLOCK_HERE : BLOCK_FAILED;
+	block->content->blocks.bytes += n - block->n;
+	free(block->data);
+	block->data = data;
+	block->n = n;
+	block->status = data ? status : -ENOMEM;
+	block->state = block->status == 0 ? BLOCK_CACHED : BLOCK_FAILED;
 }
 
-static void set_data(struct block *x, int status, const void *p, size_t n)
+static void block_set_data(struct block *block, int status, const void *p, size_t n)
 {
 	uint8_t *data = malloc(n + 1);
 
 	if (data)
 		memcpy(data, p, n);
-	take_data(x, status, data, n);
+	block_take_data(block, status, data, n);
 }
 
 /* ---- requests ---- */
@@ -155,152 +155,160 @@ int block_explain_loss(struct err *e)
 		       "failure: run `ipfs repo verify --heal`");
 }
 
-static bool is_missing(const struct block *x)
+static bool is_missing(const struct block *block)
 {
-	return x->missing_ms && clock_mono_ms() - x->missing_ms < MISSING_MS;
+	return block->missing_ms && clock_mono_ms() - block->missing_ms < MISSING_MS;
 }
 
-static bool is_kubo_silent(const struct blocks *b)
+static bool is_kubo_silent(const struct blocks *cache)
 {
-	return b->running[false] > 0 && clock_mono_ms() - b->heard_ms >= 2 * CONTENT_MOMENT_MS;
+	return cache->running[false] > 0 &&
+	       clock_mono_ms() - cache->heard_ms >= 2 * CONTENT_MOMENT_MS;
 }
 
-static int64_t timeout_of(const struct block *x)
+static int64_t timeout_of(const struct block *block)
 {
-	return x->remote && x->reach != BLOCK_ANYWHERE ? CONTENT_MOMENT_MS : CONTENT_TIMEOUT_MS;
+	return block->remote && block->reach != BLOCK_ANYWHERE ? CONTENT_MOMENT_MS
+							       : CONTENT_TIMEOUT_MS;
 }
 
-static void block_failed(struct block *x, int status, const struct err *e)
+static void block_failed(struct block *block, int status, const struct err *e)
 {
-	struct blocks *b = &x->content->blocks;
+	struct blocks *cache = &block->content->blocks;
 
-	set_data(x, status, e->msg, strlen(e->msg));
-	x->failed_ms = clock_mono_ms();
+	block_set_data(block, status, e->msg, strlen(e->msg));
+	block->failed_ms = clock_mono_ms();
 	if (is_down(status)) {
-		b->down_ms = x->failed_ms;
-		b->down = *e;
+		cache->down_ms = block->failed_ms;
+		cache->down = *e;
 	}
-	if (x->remote && (status == -ENOENT || status == -ETIMEDOUT))
-		x->missing_ms = x->failed_ms;
-	x->content->arrived = true;
+	if (block->remote && (status == -ENOENT || status == -ETIMEDOUT))
+		block->missing_ms = block->failed_ms;
+	block->content->arrived = true;
 }
 
 /* Continues the search for a block that is not in Kubo's files. */
-static void leave_disk(struct block *x)
+static void leave_disk(struct block *block)
 {
 	static const struct err no_reason = { 0 };
 
-	list_del(&x->turn);
-	x->is_expected = false;
-	x->in_kubo = x->reach != BLOCK_ON_DISK;
-	if (x->content->stopping) /* No thread may be left to ask Kubo. */
-		x->state = BLOCK_FAILED;
-	else if (x->in_kubo)
-		list_add_tail(&x->content->blocks.queue[false], &x->turn);
+	list_del(&block->queue_link);
+	block->is_read_ahead = false;
+	block->in_kubo = block->reach != BLOCK_ON_DISK;
+	if (block->content->stopping) /* No thread may be left to ask Kubo. */
+		block->state = BLOCK_FAILED;
+	else if (block->in_kubo)
+		list_add_tail(&block->content->blocks.queue[false], &block->queue_link);
 	else
-		block_failed(x, -ENOENT, &no_reason);
+		block_failed(block, -ENOENT, &no_reason);
 }
 
-static void block_ended(struct block *x, int status, const struct buf *data, const struct err *e)
+static void block_ended(struct block *block, int status, const struct buf *data,
+			const struct err *e)
 {
-	struct content *c = x->content;
+	struct content *content = block->content;
 
 	/* The blocks that wait for their turn would time out too, a few at a time. */
-	if (status == -ETIMEDOUT && !x->remote && is_kubo_silent(&c->blocks)) {
-		list_each_entry_safe (struct block, queued, &c->blocks.queue[false], turn) {
-			list_del(&queued->turn);
+	if (status == -ETIMEDOUT && !block->remote && is_kubo_silent(&content->blocks)) {
+		list_each_entry_safe (struct block, queued, &content->blocks.queue[false],
+				      queue_link) {
+			list_del(&queued->queue_link);
 			block_failed(queued, status, e);
 		}
 	}
 	if (status != -ETIMEDOUT)
-		c->blocks.heard_ms = clock_mono_ms();
-	c->blocks.running[x->remote]--;
+		content->blocks.heard_ms = clock_mono_ms();
+	content->blocks.running[block->remote]--;
 	if (status == 0) {
-		set_data(x, 0, data->data, data->len);
-	} else if (status == -ENOENT && !x->remote && x->reach <= BLOCK_SOON) {
-		x->remote = true;
-		x->asked_ms = clock_mono_ms();
-		list_add_tail(&c->blocks.queue[true], &x->turn);
+		block_set_data(block, 0, data->data, data->len);
+	} else if (status == -ENOENT && !block->remote && block->reach <= BLOCK_SOON) {
+		block->remote = true;
+		block->requested_ms = clock_mono_ms();
+		list_add_tail(&content->blocks.queue[true], &block->queue_link);
 	} else {
-		block_failed(x, status, e);
+		block_failed(block, status, e);
 	}
-	c->arrived = true;
-	content_wake(c);
+	content->arrived = true;
+	content_wake(content);
 }
 
 static void on_data(void *arg, int status, struct buf *data, const struct err *e)
 {
-	const struct block *x = arg;
-	struct content *c = x->content;
+	const struct block *block = arg;
+	struct content *content = block->content;
 	struct err lost;
 
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&content->lock);
 	if (status == 0 && data->len == 0) {
 		status = block_explain_loss(&lost);
 		e = &lost;
 	}
 	block_ended(arg, status, data, e);
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&content->lock);
 }
 
-static void ask(struct content *c, struct block *x)
+static void send_request(struct content *content, struct block *block)
 {
 	struct err e = { 0 };
 	struct cid cid;
-	int r = c->stopping ? -ESHUTDOWN : cid_from_bytes(x->cid, x->cid_len, &cid, &e);
+	int r =
+	    content->stopping ? -ESHUTDOWN : cid_from_bytes(block->cid, block->cid_len, &cid, &e);
 
-	list_del(&x->turn);
-	if (c->blocks.running[false] == 0)
-		c->blocks.heard_ms = clock_mono_ms();
-	c->blocks.running[x->remote]++;
+	list_del(&block->queue_link);
+	if (content->blocks.running[false] == 0)
+		content->blocks.heard_ms = clock_mono_ms();
+	content->blocks.running[block->remote]++;
 	if (r == 0)
-		r = kubo_block_get(c->kubo, &cid, !x->remote, timeout_of(x), on_data, x, NULL);
+		r = kubo_block_get(content->kubo, &cid, !block->remote, timeout_of(block), on_data,
+				   block, NULL);
 	if (r < 0) {
 		if (e.code == 0)
 			err_sys(&e, r, "cannot ask Kubo");
-		block_ended(x, r, NULL, &e);
+		block_ended(block, r, NULL, &e);
 	}
 }
 
 /* Kubo stores what it fetches. Without room for that, the block waits for the running requests, or
  * for a garbage collection: false. Otherwise it is asked for, or fails. */
-static bool ask_other_nodes(struct content *c, struct block *x)
+static bool request_remote(struct content *content, struct block *block)
 {
-	const unsigned running = c->blocks.running[true];
+	const unsigned running = content->blocks.running[true];
 	struct err e = { 0 };
 	int r;
 
-	if (running >= (x->is_needed ? CONTENT_REMOTE_NEEDED : CONTENT_REMOTE))
+	if (running >= (block->is_needed ? NEEDED_REQUESTS_MAX : REMOTE_REQUESTS_MAX))
 		return false;
 	/* A block that was asked for ahead is dropped if its turn comes too late. */
-	if (!x->is_needed && clock_mono_ms() - x->asked_ms >= timeout_of(x)) {
-		list_del(&x->turn);
-		x->state = BLOCK_FAILED;
-		x->failed_ms = 0;
-		c->arrived = true;
+	if (!block->is_needed && clock_mono_ms() - block->requested_ms >= timeout_of(block)) {
+		list_del(&block->queue_link);
+		block->state = BLOCK_FAILED;
+		block->failed_ms = 0;
+		content->arrived = true;
 		return true;
 	}
-	r = c->cluster.ask_room(c->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
-	if (r == 0 || c->stopping) {
-		ask(c, x);
+	r = content->cluster.ask_room(content->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
+	if (r == 0 || content->stopping) {
+		send_request(content, block);
 	} else if (r == -ENOSPC && running == 0) {
-		list_del(&x->turn);
-		c->blocks.running[true]++;
-		block_ended(x, r, NULL, &e);
+		list_del(&block->queue_link);
+		content->blocks.running[true]++;
+		block_ended(block, r, NULL, &e);
 	} else {
 		return false;
 	}
 	return true;
 }
 
-void blocks_ask(struct content *c)
+void blocks_send_requests(struct content *content)
 {
-	struct blocks *b = &c->blocks;
+	struct blocks *cache = &content->blocks;
 
-	while (b->running[false] < CONTENT_LOCAL && !list_empty(&b->queue[false]))
-		ask(c, container_of(b->queue[false].next, struct block, turn));
-	while (!list_empty(&b->queue[true]) &&
-	       ask_other_nodes(c, container_of(b->queue[true].next, struct block, turn)))
+	while (cache->running[false] < LOCAL_REQUESTS_MAX && !list_empty(&cache->queue[false]))
+		send_request(content,
+			     container_of(cache->queue[false].next, struct block, queue_link));
+	while (!list_empty(&cache->queue[true]) &&
+	       request_remote(content,
+			      container_of(cache->queue[true].next, struct block, queue_link)))
 		;
 }
 
@@ -308,284 +316,292 @@ void blocks_ask(struct content *c)
 
 /* Reads some blocks from Kubo's files, and releases the lock meanwhile. One that a task wants and
  * that cannot be read is queued for a request to Kubo. */
-static void read_from_disk(struct content *c)
+static void read_from_disk(struct content *content)
 {
 	struct {
 		struct block *block;
 		uint8_t *data;
 		size_t n;
-	} all[READ_BLOCKS] = { 0 }, *end = all, *r;
-	struct blocks *b = &c->blocks;
-	struct list *list = list_empty(&b->wanted) ? &b->expected : &b->wanted;
+	} all[READ_BLOCKS] = { 0 }, *end = all, *slot;
+	struct blocks *cache = &content->blocks;
+	struct list *list = list_empty(&cache->wanted) ? &cache->read_ahead : &cache->wanted;
 	struct path repository;
 	enum kubo_disk disk;
 	struct cid cid;
 
 	for (; end < all + READ_BLOCKS && !list_empty(list); end++) {
-		end->block = container_of(list->next, struct block, turn);
-		list_del(&end->block->turn);
-		end->block->is_expected = false;
+		end->block = container_of(list->next, struct block, queue_link);
+		list_del(&end->block->queue_link);
+		end->block->is_read_ahead = false;
 	}
-	pthread_mutex_unlock(&c->lock);
-	disk = c->stopping ? KUBO_DISK_NONE : kubo_disk_find(c->config, &repository);
-	for (r = all; disk != KUBO_DISK_NONE && r < end; r++)
-		if (cid_from_bytes(r->block->cid, r->block->cid_len, &cid, NULL) == 0)
-			r->data = kubo_disk_read(&repository, &cid, &r->n);
-	pthread_mutex_lock(&c->lock);
-	b->disk = disk;
-	for (r = all; r < end; r++) {
-		if (r->data)
-			take_data(r->block, 0, r->data, r->n);
+	pthread_mutex_unlock(&content->lock);
+	disk = content->stopping ? KUBO_DISK_NONE : kubo_disk_find(content->config, &repository);
+	for (slot = all; disk != KUBO_DISK_NONE && slot < end; slot++)
+		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, NULL) == 0)
+			slot->data = kubo_disk_read(&repository, &cid, &slot->n);
+	pthread_mutex_lock(&content->lock);
+	cache->disk = disk;
+	for (slot = all; slot < end; slot++) {
+		if (slot->data)
+			block_take_data(slot->block, 0, slot->data, slot->n);
 		else
-			leave_disk(r->block);
+			leave_disk(slot->block);
 	}
 	while (disk == KUBO_DISK_NONE && !list_empty(list))
-		leave_disk(container_of(list->next, struct block, turn));
+		leave_disk(container_of(list->next, struct block, queue_link));
 }
 
 static void run_reader(void *arg)
 {
-	struct content *c = arg;
-	struct blocks *b = &c->blocks;
+	struct content *content = arg;
+	struct blocks *cache = &content->blocks;
 	bool is_idle = false;
 
 	pthread_setname_np(pthread_self(), "reader");
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&content->lock);
 	for (;;) {
-		if (!list_empty(&b->wanted) || !list_empty(&b->expected)) {
-			read_from_disk(c);
-			if (!c->stopping && !list_empty(&b->queue[false]))
-				content_wake(c);
-			tasks_continue(c, &c->waiting);
+		if (!list_empty(&cache->wanted) || !list_empty(&cache->read_ahead)) {
+			read_from_disk(content);
+			if (!content->stopping && !list_empty(&cache->queue[false]))
+				content_wake(content);
+			tasks_resume(content, &content->block_waiters);
 			is_idle = false;
 			continue;
 		}
-		if (is_idle || c->stopping)
+		if (is_idle || content->stopping)
 			break;
-		b->resting_readers++;
-		is_idle =
-		    uv_cond_timedwait(&b->wake_reader, &c->lock, READER_REST_MS * NS_PER_MS) != 0;
-		b->resting_readers--;
+		cache->idle_readers++;
+		is_idle = uv_cond_timedwait(&cache->wake_reader, &content->lock,
+					    READER_IDLE_MS * NS_PER_MS) != 0;
+		cache->idle_readers--;
 	}
-	b->readers--;
-	thread_end(c);
+	cache->readers--;
+	thread_end(content);
 }
 
-static void search_on_disk(struct content *c, struct block *x, bool is_expected)
+static void search_on_disk(struct content *content, struct block *block, bool is_read_ahead)
 {
-	struct blocks *b = &c->blocks;
+	struct blocks *cache = &content->blocks;
 
-	list_del(&x->turn);
-	x->is_expected = is_expected;
-	if (b->resting_readers > 0)
-		uv_cond_signal(&b->wake_reader);
-	else if (b->readers < READERS && thread_start(c, run_reader, c) == 0)
-		b->readers++;
-	if (b->readers > 0)
-		list_add_tail(is_expected ? &b->expected : &b->wanted, &x->turn);
+	list_del(&block->queue_link);
+	block->is_read_ahead = is_read_ahead;
+	if (cache->idle_readers > 0)
+		uv_cond_signal(&cache->wake_reader);
+	else if (cache->readers < READERS && thread_start(content, run_reader, content) == 0)
+		cache->readers++;
+	if (cache->readers > 0)
+		list_add_tail(is_read_ahead ? &cache->read_ahead : &cache->wanted,
+			      &block->queue_link);
 	else
-		leave_disk(x);
+		leave_disk(block);
 }
 
-static void begin_search(struct content *c, struct block *x, enum block_reach reach,
-			 bool is_expected)
+static void begin_search(struct content *content, struct block *block, enum block_reach reach,
+			 bool is_read_ahead)
 {
-	x->state = BLOCK_ASKED;
-	x->asked_ms = clock_mono_ms();
-	x->in_kubo = x->remote = x->is_needed = false;
-	x->reach = reach;
-	search_on_disk(c, x, is_expected);
+	block->state = BLOCK_FETCHING;
+	block->requested_ms = clock_mono_ms();
+	block->in_kubo = block->remote = block->is_needed = false;
+	block->reach = reach;
+	search_on_disk(content, block, is_read_ahead);
 }
 
-void block_expect(struct content *c, const struct cid *cid)
+void block_read_ahead(struct content *content, const struct cid *cid)
 {
-	struct block *x = c->kubo && !c->stopping ? block_of(c, cid) : NULL;
+	struct block *block =
+	    content->kubo && !content->stopping ? block_find_or_add(content, cid) : NULL;
 
-	if (!x || x->state != BLOCK_FAILED || x->failed_ms)
+	if (!block || block->state != BLOCK_FAILED || block->failed_ms)
 		return;
-	begin_search(c, x, BLOCK_ON_DISK, true);
+	begin_search(content, block, BLOCK_ON_DISK, true);
 }
 
 /* ---- for tasks ---- */
 
-static int explain(struct content_task *t, const struct block *x, const struct cid *cid)
+static int explain(struct content_task *task, const struct block *block, const struct cid *cid)
 {
-	const bool is_late = x->state == BLOCK_ASKED || x->status == -ETIMEDOUT;
+	const bool is_late = block->state == BLOCK_FETCHING || block->status == -ETIMEDOUT;
 
-	t->kubo_hangs = is_late && !x->remote;
-	if (t->kubo_hangs)
+	task->kubo_hangs = is_late && !block->remote;
+	if (task->kubo_hangs)
 		return err_set(
-		    &t->error, -ETIMEDOUT,
+		    &task->error, -ETIMEDOUT,
 		    "Kubo does not answer the request for the block %.100s: check whether it hangs",
 		    cid_text(cid).s);
 	if (is_late)
-		return err_set(&t->error, -ETIMEDOUT,
+		return err_set(&task->error, -ETIMEDOUT,
 			       "no reachable IPFS node has the block %.100s, or all are too slow",
 			       cid_text(cid).s);
-	if (x->status == -ENOENT)
-		return err_set(&t->error, -ENODATA, "Kubo is offline and lacks the block %.100s",
+	if (block->status == -ENOENT)
+		return err_set(&task->error, -ENODATA, "Kubo is offline and lacks the block %.100s",
 			       cid_text(cid).s);
-	return err_set(&t->error, x->status, "%.*s", (int)x->n, (const char *)x->data);
+	return err_set(&task->error, block->status, "%.*s", (int)block->n,
+		       (const char *)block->data);
 }
 
 /* Whether the last failure is the answer to this question. A search that did not go as far may have
  * failed for that reason alone. */
-static bool is_answer(const struct content_task *t, const struct block *x, enum block_reach reach)
+static bool is_answer(const struct content_task *task, const struct block *block,
+		      enum block_reach reach)
 {
-	return task_accepts(t, x->failed_ms) &&
-	       (x->reach <= reach || (x->status != -ENOENT && x->status != -ETIMEDOUT));
+	return task_accepts_failure(task, block->failed_ms) &&
+	       (block->reach <= reach || (block->status != -ENOENT && block->status != -ETIMEDOUT));
 }
 
-static bool is_stalled(const struct content_task *t, const struct block *x)
+static bool is_stalled(const struct content_task *task, const struct block *block)
 {
-	if (!x->remote)
+	if (!block->remote)
 		return false;
-	if (x->state == BLOCK_ASKED)
-		return clock_mono_ms() - x->asked_ms >= STALLED_MS;
-	return is_answer(t, x, BLOCK_ANYWHERE) && (x->status == -ENOENT || x->status == -ETIMEDOUT);
+	if (block->state == BLOCK_FETCHING)
+		return clock_mono_ms() - block->requested_ms >= STALLED_MS;
+	return is_answer(task, block, BLOCK_ANYWHERE) &&
+	       (block->status == -ENOENT || block->status == -ETIMEDOUT);
 }
 
-static bool is_overdue(const struct block *x, int64_t wait_ms)
+static bool is_overdue(const struct block *block, int64_t wait_ms)
 {
-	if (x->remote)
-		return is_missing(x) || clock_mono_ms() - x->asked_ms >= wait_ms;
-	return x->in_kubo && is_kubo_silent(&x->content->blocks);
+	if (block->remote)
+		return is_missing(block) || clock_mono_ms() - block->requested_ms >= wait_ms;
+	return block->in_kubo && is_kubo_silent(&block->content->blocks);
 }
 
 /* Whether a running search has gone further, or taken longer, than @reach allows. */
-static bool is_out_of_reach(const struct block *x, enum block_reach reach)
+static bool is_out_of_reach(const struct block *block, enum block_reach reach)
 {
 	if (reach == BLOCK_ON_DISK)
-		return x->in_kubo;
+		return block->in_kubo;
 	return reach != BLOCK_ANYWHERE &&
-	       is_overdue(x, reach == BLOCK_SOON ? CONTENT_MOMENT_MS : 0);
+	       is_overdue(block, reach == BLOCK_SOON ? CONTENT_MOMENT_MS : 0);
 }
 
-bool block_is_overdue(const struct content_task *t, int64_t wait_ms)
+bool block_is_overdue(const struct content_task *task, int64_t wait_ms)
 {
-	return t->this_run.last_awaited && is_overdue(t->this_run.last_awaited, wait_ms);
+	return task->this_run.last_awaited && is_overdue(task->this_run.last_awaited, wait_ms);
 }
 
-static void hurry(struct block *x)
+static void prioritize(struct block *block)
 {
-	if (!x || !x->remote || x->is_needed)
+	if (!block || !block->remote || block->is_needed)
 		return;
-	x->is_needed = true;
-	if (!list_empty(&x->turn)) {
-		list_del(&x->turn);
-		list_add(&x->content->blocks.queue[true], &x->turn);
+	block->is_needed = true;
+	if (!list_empty(&block->queue_link)) {
+		list_del(&block->queue_link);
+		list_add(&block->content->blocks.queue[true], &block->queue_link);
 	}
 }
 
 /* A task asks ahead either after the block that it needs, or before it. */
-void blocks_hurry(struct content_task *t)
+void blocks_prioritize(struct content_task *task)
 {
-	hurry(t->this_run.last_awaited);
-	hurry(t->this_run.first_awaited);
+	prioritize(task->this_run.last_awaited);
+	prioritize(task->this_run.first_awaited);
 }
 
 /* Decoding scans all links, so a block that has some keeps the result, with an index. */
-static int decode_once(struct content_task *t, struct block *x, const struct cid *cid,
+static int decode_once(struct content_task *task, struct block *block, const struct cid *cid,
 		       struct unixfs *ret)
 {
 	int r;
 
-	if (x->index) {
-		*ret = x->index->block;
+	if (block->index) {
+		*ret = block->index->block;
 		return 0;
 	}
-	r = unixfs_decode(cid, x->data, x->n, ret);
+	r = unixfs_decode(cid, block->data, block->n, ret);
 	if (r < 0 || ret->n_links == 0)
 		return r;
-	x->index = malloc(unixfs_index_size(ret));
-	if (!x->index)
-		return err_sys(&t->error, -ENOMEM, "reading a block");
-	t->content->blocks.bytes += unixfs_index_size(ret);
-	unixfs_index_init(x->index, ret);
+	block->index = malloc(unixfs_index_size(ret));
+	if (!block->index)
+		return err_sys(&task->error, -ENOMEM, "reading a block");
+	task->content->blocks.bytes += unixfs_index_size(ret);
+	unixfs_index_init(block->index, ret);
 	return 0;
 }
 
-int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
+int block_get(struct content_task *task, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret)
 {
-	struct content *c = t->content;
-	struct block *x = block_of(c, cid);
+	struct content *content = task->content;
+	struct block *block = block_find_or_add(content, cid);
 	const uint8_t *known;
 	size_t n;
 	int r;
 
-	if (!x)
-		return err_sys(&t->error, -ENOMEM, "reading a block");
-	known = x->state == BLOCK_FAILED ? cid_block(cid, &n) : NULL;
+	if (!block)
+		return err_sys(&task->error, -ENOMEM, "reading a block");
+	known = block->state == BLOCK_FAILED ? cid_block(cid, &n) : NULL;
 	if (known)
-		set_data(x, 0, known, n);
-	if (known && x->status < 0)
-		return err_sys(&t->error, x->status, "reading a block");
-	if (x->state == BLOCK_HERE)
-		return decode_once(t, x, cid, ret);
+		block_set_data(block, 0, known, n);
+	if (known && block->status < 0)
+		return err_sys(&task->error, block->status, "reading a block");
+	if (block->state == BLOCK_CACHED)
+		return decode_once(task, block, cid, ret);
 	/* When the task runs again, its name may stand for a version that is complete here. */
-	if (t->this_run.incomplete_version && is_stalled(t, x) &&
-	    name_stalls(c, t->this_run.incomplete_version) && task_may_wait(t) == 0)
-		return task_wait(t, &c->waiting);
-	if (t->progress.has_short_timeout && reach == BLOCK_ANYWHERE)
+	if (task->this_run.incomplete_version && is_stalled(task, block) &&
+	    name_mark_stalled(content, task->this_run.incomplete_version) &&
+	    task_may_wait(task) == 0)
+		return task_wait(task, &content->block_waiters);
+	if (task->progress.has_short_timeout && reach == BLOCK_ANYWHERE)
 		reach = BLOCK_SOON;
-	if (x->state == BLOCK_FAILED ? is_answer(t, x, reach) : is_out_of_reach(x, reach))
-		return explain(t, x, cid);
-	if (x->state == BLOCK_FAILED && c->blocks.disk == KUBO_DISK_NONE &&
-	    task_accepts(t, c->blocks.down_ms)) {
-		t->error = c->blocks.down;
-		return t->error.code;
+	if (block->state == BLOCK_FAILED ? is_answer(task, block, reach)
+					 : is_out_of_reach(block, reach))
+		return explain(task, block, cid);
+	if (block->state == BLOCK_FAILED && content->blocks.disk == KUBO_DISK_NONE &&
+	    task_accepts_failure(task, content->blocks.down_ms)) {
+		task->error = content->blocks.down;
+		return task->error.code;
 	}
-	if (!c->kubo)
-		return err_set(&t->error, -ENETDOWN, "this peer runs offline (option --offline)");
-	r = task_may_wait(t);
+	if (!content->kubo)
+		return err_set(&task->error, -ENETDOWN,
+			       "this peer runs offline (option --offline)");
+	r = task_may_wait(task);
 	if (r < 0)
 		return r;
-	if (x->state == BLOCK_FAILED && !t->this_run.awaits_bulk)
-		begin_search(c, x, reach, false);
-	else if (x->is_expected)
-		search_on_disk(c, x, false);
-	if (x->state == BLOCK_ASKED) {
+	if (block->state == BLOCK_FAILED && !task->this_run.awaits_bulk)
+		begin_search(content, block, reach, false);
+	else if (block->is_read_ahead)
+		search_on_disk(content, block, false);
+	if (block->state == BLOCK_FETCHING) {
 		/* A running request to other nodes keeps its timeout. */
-		if (reach < x->reach && (!x->remote || !list_empty(&x->turn)))
-			x->reach = reach;
-		t->this_run.first_awaited =
-		    t->this_run.first_awaited ? t->this_run.first_awaited : x;
-		t->this_run.last_awaited = x;
+		if (reach < block->reach && (!block->remote || !list_empty(&block->queue_link)))
+			block->reach = reach;
+		task->this_run.first_awaited =
+		    task->this_run.first_awaited ? task->this_run.first_awaited : block;
+		task->this_run.last_awaited = block;
 	}
-	return task_wait(t, &c->waiting);
+	return task_wait(task, &content->block_waiters);
 }
 
-void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n)
+void block_put(struct content *content, const struct cid *cid, const uint8_t *p, size_t n)
 {
-	struct block *x = block_of(c, cid);
+	struct block *block = block_find_or_add(content, cid);
 
 	/* It is here, or on its way; or it is to be asked for alone, which explains the loss. */
-	if (x && x->state == BLOCK_FAILED && n > 0)
-		set_data(x, 0, p, n);
+	if (block && block->state == BLOCK_FAILED && n > 0)
+		block_set_data(block, 0, p, n);
 }
 
-void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p, size_t n)
+void block_put_built(struct content *content, const struct cid *cid, const uint8_t *p, size_t n)
 {
-	block_put(c, cid, p, n);
-	blocks_shrink(c, CONTENT_CACHE_BYTES);
-	c->used_ms = clock_mono_ms();
+	block_put(content, cid, p, n);
+	blocks_evict(content, CONTENT_CACHE_BYTES);
+	content->used_ms = clock_mono_ms();
 }
 
-bool block_is_here(struct content *c, const struct cid *cid)
+bool block_is_cached(struct content *content, const struct cid *cid)
 {
-	const struct block *x = find_block(&c->blocks, cid);
+	const struct block *block = find_block(&content->blocks, cid);
 
-	return x && x->state == BLOCK_HERE;
+	return block && block->state == BLOCK_CACHED;
 }
 
-bool block_copy(struct content *c, const struct cid *cid, struct buf *out)
+bool block_copy(struct content *content, const struct cid *cid, struct buf *out)
 {
-	const struct block *x = find_block(&c->blocks, cid);
+	const struct block *block = find_block(&content->blocks, cid);
 	size_t n;
 	const uint8_t *known = cid_block(cid, &n);
 
 	if (known)
 		return buf_append(out, known, n) == 0;
-	return x && x->state == BLOCK_HERE && buf_append(out, x->data, x->n) == 0;
+	return block && block->state == BLOCK_CACHED && buf_append(out, block->data, block->n) == 0;
 }

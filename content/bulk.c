@@ -29,90 +29,91 @@ struct bulk {
 
 static int on_part(void *arg, const void *p, size_t n)
 {
-	struct bulk *b = arg;
-	struct content *c = b->content;
-	int r = (b->bytes += n) > 2 * BULK_BYTES ? -EFBIG : buf_append(&b->rest, p, n);
-	struct pb_reader car = pb_reader_of(b->rest.data, b->rest.len);
+	struct bulk *bulk = arg;
+	struct content *content = bulk->content;
+	int r = (bulk->bytes += n) > 2 * BULK_BYTES ? -EFBIG : buf_append(&bulk->rest, p, n);
+	struct pb_reader car = pb_reader_of(bulk->rest.data, bulk->rest.len);
 	struct car_block block;
 
 	if (r < 0)
 		return r;
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&content->lock);
 	while (car_next(&car, &block) == 1)
-		block_put(c, &block.cid, block.p, block.n);
-	b->rest.len = (size_t)(car.end - car.p);
-	memmove(b->rest.data, car.p, b->rest.len);
-	tasks_continue(c, &c->waiting);
-	pthread_mutex_unlock(&c->lock);
+		block_put(content, &block.cid, block.p, block.n);
+	bulk->rest.len = (size_t)(car.end - car.p);
+	memmove(bulk->rest.data, car.p, bulk->rest.len);
+	tasks_resume(content, &content->block_waiters);
+	pthread_mutex_unlock(&content->lock);
 	return 0;
 }
 
 static void on_end(void *arg, int status, const struct err *e)
 {
-	struct bulk *b = arg;
-	struct content *c = b->content;
+	struct bulk *bulk = arg;
+	struct content *content = bulk->content;
 	struct node *folder;
 
-	pthread_mutex_lock(&c->lock);
-	c->blocks.n_bulk--;
-	folder = node_find(&c->overlay.nodes, b->folder);
+	pthread_mutex_lock(&content->lock);
+	content->blocks.n_bulk--;
+	folder = node_find(&content->overlay.nodes, bulk->folder);
 	if (folder)
 		folder->bulk = false;
-	tasks_continue(c, &c->waiting); /* they ask for what is still missing */
-	pthread_mutex_unlock(&c->lock);
-	buf_deinit(&b->rest);
-	free(b);
+	tasks_resume(content, &content->block_waiters); /* they ask for what is still missing */
+	pthread_mutex_unlock(&content->lock);
+	buf_deinit(&bulk->rest);
+	free(bulk);
 }
 
-uint32_t bulk_after(const struct listing *l)
+uint32_t bulk_after(const struct folder_listing *listing)
 {
-	const struct listed *e = (const struct listed *)(const void *)l->entries.data;
-	uint64_t bytes = 0, n = l->entries.len / sizeof(*e);
+	const struct listing_entry *entry =
+	    (const struct listing_entry *)(const void *)listing->entries.data;
+	uint64_t bytes = 0, n = listing->entries.len / sizeof(*entry);
 
 	for (uint64_t i = 0; i < n && bytes <= BULK_BYTES; i++)
-		bytes += e[i].size < BULK_BYTES ? e[i].size : BULK_BYTES + 1;
+		bytes += entry[i].size < BULK_BYTES ? entry[i].size : BULK_BYTES + 1;
 	return n >= BULK_FILES && bytes <= BULK_BYTES && bytes <= n * BULK_FILE_BYTES
 		   ? (uint32_t)(n / BULK_SHARE) + 1
 		   : 0;
 }
 
 /* Requests begin on content's thread. */
-static void on_start(struct mbox_msg *m)
+static void on_start(struct mbox_msg *message)
 {
-	struct bulk *b = container_of(m, struct bulk, msg);
-	struct content *c = b->content;
+	struct bulk *bulk = container_of(message, struct bulk, msg);
+	struct content *content = bulk->content;
 
-	if (c->stopping ||
-	    kubo_dag_export(c->kubo, &b->cid, CONTENT_TIMEOUT_MS, on_part, on_end, b) < 0)
-		on_end(b, 0, NULL);
+	if (content->stopping || kubo_dag_export(content->kubo, &bulk->cid, CONTENT_TIMEOUT_MS,
+						 on_part, on_end, bulk) < 0)
+		on_end(bulk, 0, NULL);
 }
 
-static bool bulk_start(struct content *c, struct node *folder)
+static bool bulk_start(struct content *content, struct node *folder)
 {
-	struct bulk *b = calloc(1, sizeof(*b));
+	struct bulk *bulk = calloc(1, sizeof(*bulk));
 
-	if (!b)
+	if (!bulk)
 		return false;
-	b->msg.fn = on_start;
-	b->content = c;
-	b->folder = folder->number;
-	node_cid(folder, &b->cid);
-	c->blocks.n_bulk++;
-	mbox_post(&c->mbox, &b->msg);
+	bulk->msg.fn = on_start;
+	bulk->content = content;
+	bulk->folder = folder->number;
+	node_cid(folder, &bulk->cid);
+	content->blocks.n_bulk++;
+	mbox_post(&content->mbox, &bulk->msg);
 	return true;
 }
 
-void bulk_ask(struct content_task *t, struct node *folder)
+void bulk_request(struct content_task *task, struct node *folder)
 {
-	struct content *c = t->content;
+	struct content *content = task->content;
 
 	if (!folder)
 		return;
 	if (folder->bulk_after == 1) {
 		folder->bulk_after = 0;
-		if (!folder->bulk && c->kubo && c->blocks.disk != KUBO_DISK_RUNNING &&
-		    c->blocks.n_bulk < BULK_REQUESTS)
-			folder->bulk = bulk_start(c, folder);
+		if (!folder->bulk && content->kubo && content->blocks.disk != KUBO_DISK_RUNNING &&
+		    content->blocks.n_bulk < BULK_REQUESTS)
+			folder->bulk = bulk_start(content, folder);
 	}
-	t->this_run.awaits_bulk = folder->bulk;
+	task->this_run.awaits_bulk = folder->bulk;
 }

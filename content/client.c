@@ -17,24 +17,24 @@
 
 /* ---- tasks ---- */
 
-static struct client_call *call_of(struct content_task *t)
+static struct client_call *call_of(struct content_task *task)
 {
-	return container_of(t, struct client_call, task);
+	return container_of(task, struct client_call, task);
 }
 
-static int run_call(struct content_task *t)
+static int run_call(struct content_task *task)
 {
-	struct client_call *call = call_of(t);
+	struct client_call *call = call_of(task);
 
-	t->interrupted = atomic_load(&call->client->is_interrupted) ||
-			 (call->until_ms && clock_mono_ms() >= call->until_ms);
-	call->result = call->work(t, call->arg);
+	task->interrupted = atomic_load(&call->client->is_interrupted) ||
+			    (call->until_ms && clock_mono_ms() >= call->until_ms);
+	call->result = call->work(task, call->arg);
 	return call->result;
 }
 
-static void end_call(struct content_task *t)
+static void end_call(struct content_task *task)
 {
-	uv_sem_post(&call_of(t)->ended);
+	uv_sem_post(&call_of(task)->ended);
 }
 
 int client_refuse(struct client *client, int code, const char *name)
@@ -70,36 +70,36 @@ int client_refuse(struct client *client, int code, const char *name)
 
 int client_run(struct client *client, struct client_call *call)
 {
-	struct content_task *t = &call->task;
+	struct content_task *task = &call->task;
 	const int r = uv_sem_init(&call->ended, 0);
 
 	if (r < 0)
 		return err_sys(&client->error, r, "cannot use files/");
 	call->client = client;
-	t->run = run_call;
-	t->end = end_call;
-	t->name = t->name ? t->name : "";
-	t->changes_at_once = true; /* This thread may wait for the disk. */
-	t->caller.thread = CLIENT_THREAD;
-	t->caller.uid = client->caller.uid;
-	t->caller.is_guest = client->is_guest;
-	t->caller.client = &client->caller;
-	content_post(client->content, t);
+	task->run = run_call;
+	task->end = end_call;
+	task->name = task->name ? task->name : "";
+	task->changes_at_once = true; /* This thread may wait for the disk. */
+	task->caller.thread = CLIENT_THREAD;
+	task->caller.uid = client->caller.uid;
+	task->caller.is_guest = client->is_guest;
+	task->caller.client = &client->caller;
+	content_post(client->content, task);
 	uv_sem_wait(&call->ended);
 	uv_sem_destroy(&call->ended);
 	if (call->result == 0)
 		return 0;
-	if (t->error.code != call->result)
-		return client_refuse(client, call->result, t->name);
-	client->error = t->error;
-	if (call->result == -ETIMEDOUT && t->kubo_hangs)
+	if (task->error.code != call->result)
+		return client_refuse(client, call->result, task->name);
+	client->error = task->error;
+	if (call->result == -ETIMEDOUT && task->kubo_hangs)
 		client->error.code = -ECONNABORTED;
 	return client->error.code;
 }
 
-static struct node *node_of(const struct content_task *t)
+static struct node *node_of(const struct content_task *task)
 {
-	return node_find(&t->content->overlay.nodes, t->node);
+	return node_find(&task->content->overlay.nodes, task->node);
 }
 
 /* ---- references ---- */
@@ -114,7 +114,7 @@ struct release_args {
 	size_t mark;
 };
 
-static int forget_nodes(struct content_task *t, void *arg)
+static int forget_nodes(struct content_task *task, void *arg)
 {
 	const struct release_args *args = arg;
 	struct buf *held = args->held;
@@ -123,7 +123,7 @@ static int forget_nodes(struct content_task *t, void *arg)
 	while (held->len > args->mark) {
 		held->len -= sizeof(number);
 		memcpy(&number, held->data + held->len, sizeof(number));
-		content_forget(t->content, number, 1);
+		content_forget(task->content, number, 1);
 	}
 	return 0;
 }
@@ -158,29 +158,29 @@ struct lookup {
 };
 
 /* Replaces the guess @*node by the real entry. After any other result than 0, it is released. */
-static int confirm(struct content_task *t, enum client_wait wait, struct node **node)
+static int confirm(struct content_task *task, enum client_wait wait, struct node **node)
 {
 	struct unixfs block;
 	struct cid cid;
 	int r;
 
 	node_cid(*node, &cid);
-	node_release(&t->content->overlay.nodes, *node, 1);
-	t->progress.has_short_timeout = false;
-	r = block_get(t, &cid, wait == CLIENT_EXACT ? BLOCK_ANYWHERE : BLOCK_SOON, &block);
-	return r != 0 ? r : overlay_lookup(&t->content->overlay, t->node, t->name, node);
+	node_release(&task->content->overlay.nodes, *node, 1);
+	task->progress.has_short_timeout = false;
+	r = block_get(task, &cid, wait == CLIENT_EXACT ? BLOCK_ANYWHERE : BLOCK_SOON, &block);
+	return r != 0 ? r : overlay_lookup(&task->content->overlay, task->node, task->name, node);
 }
 
 /* It avoids content_lookup, which also notes what the kernel is told about the node. */
-static int look_up(struct content_task *t, void *arg)
+static int look_up(struct content_task *task, void *arg)
 {
-	struct overlay *overlay = &t->content->overlay;
+	struct overlay *overlay = &task->content->overlay;
 	struct lookup *lookup = arg;
 	struct node *node;
-	int r = tree_lookup(t, &node);
+	int r = tree_lookup(task, &node);
 
 	if (r == 0 && node->attr.provisional && lookup->wait != CLIENT_GUESS)
-		r = confirm(t, lookup->wait, &node);
+		r = confirm(task, lookup->wait, &node);
 	if (r != 0)
 		return r;
 	if (node->role == NODE_STORED) {
@@ -261,14 +261,14 @@ static int add_name(void *names, const char *name, mode_t type)
 	return buf_append(names, name, strlen(name) + 1);
 }
 
-static int open_folder(struct content_task *t, void *ret_open)
+static int open_folder(struct content_task *task, void *ret_open)
 {
-	return content_open_folder(t, ret_open);
+	return content_open_folder(task, ret_open);
 }
 
-static int load_entries(struct content_task *t, void *open)
+static int load_entries(struct content_task *task, void *open)
 {
-	return content_list(t, open, 0);
+	return content_list(task, open, 0);
 }
 
 int client_list(struct client *client, const struct client_entry *folder, struct buf *ret)
@@ -295,12 +295,12 @@ int client_list(struct client *client, const struct client_entry *folder, struct
 	return r;
 }
 
-static int list_overlay(struct content_task *t, void *arg)
+static int list_overlay(struct content_task *task, void *arg)
 {
 	struct place place;
-	const int r = overlay_resolve(&t->content->overlay, t->node, &place);
+	const int r = overlay_resolve(&task->content->overlay, task->node, &place);
 
-	return r != 0 ? r : overlay_list(&t->content->overlay, &place, add_name, arg);
+	return r != 0 ? r : overlay_list(&task->content->overlay, &place, add_name, arg);
 }
 
 int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret)
@@ -315,12 +315,12 @@ struct measuring {
 	uint64_t size;
 };
 
-static int measure(struct content_task *t, void *arg)
+static int measure(struct content_task *task, void *arg)
 {
 	struct measuring *measuring = arg;
 	struct unixfs_entry entry;
 	struct unixfs block;
-	const int r = block_get(t, measuring->folder, BLOCK_SOON, &block);
+	const int r = block_get(task, measuring->folder, BLOCK_SOON, &block);
 
 	while (r == 0 && unixfs_next(&block.entries, &entry) == 1) {
 		const uint64_t room = (uint64_t)INT64_MAX - measuring->size;
@@ -342,9 +342,9 @@ int client_measure(struct client *client, const struct client_entry *folder, uin
 	return r;
 }
 
-static int read_link(struct content_task *t, void *target)
+static int read_link(struct content_task *task, void *target)
 {
-	return content_readlink(t, target);
+	return content_readlink(task, target);
 }
 
 int client_readlink(struct client *client, const struct client_entry *link, struct buf *ret)
@@ -357,13 +357,14 @@ int client_readlink(struct client *client, const struct client_entry *link, stru
 /* ---- files ---- */
 
 /* It avoids content_open_file, which also corrects what the kernel knows about the file. */
-static int open_to_read(struct content_task *t, void *ret_open)
+static int open_to_read(struct content_task *task, void *ret_open)
 {
-	struct content_open *open = tree_new_open(t);
+	struct content_open *open = tree_new_open(task);
 	const int r =
-	    open ? overlay_open(&t->content->overlay, node_of(t), O_RDONLY, &open->file) : -ENOMEM;
+	    open ? overlay_open(&task->content->overlay, node_of(task), O_RDONLY, &open->file)
+		 : -ENOMEM;
 
-	return tree_end_open(t, open, r, ret_open);
+	return tree_end_open(task, open, r, ret_open);
 }
 
 int client_open(struct client *client, const struct client_entry *file, struct content_open **ret)
@@ -382,11 +383,11 @@ struct read_args {
 	struct buf *out;
 };
 
-static int read_bytes(struct content_task *t, void *arg)
+static int read_bytes(struct content_task *task, void *arg)
 {
 	const struct read_args *args = arg;
 
-	return content_read(t, args->open, args->offset, args->size, args->out);
+	return content_read(task, args->open, args->offset, args->size, args->out);
 }
 
 int client_read(struct client *client, struct content_open *open, uint64_t offset, size_t n,
@@ -398,9 +399,9 @@ int client_read(struct client *client, struct content_open *open, uint64_t offse
 	return client_run(client, &call);
 }
 
-static int close_open(struct content_task *t, void *open)
+static int close_open(struct content_task *task, void *open)
 {
-	return content_close(t, open);
+	return content_close(task, open);
 }
 
 void client_close(struct client *client, struct content_open *open)
@@ -412,13 +413,13 @@ void client_close(struct client *client, struct content_open *open)
 
 /* ---- top-level names ---- */
 
-static int describe_top(struct content_task *t, void *arg)
+static int describe_top(struct content_task *task, void *arg)
 {
-	struct content *c = t->content;
-	const struct item *entry = entry_find(c->overlay.log.map, OVERLAY_ROOT, t->name);
+	struct content *content = task->content;
+	const struct item *entry = entry_find(content->overlay.log.map, OVERLAY_ROOT, task->name);
 	struct client_top *top = arg;
 	struct named_pin pin;
-	const int r = name_present(c, t->name, &pin);
+	const int r = name_present(content, task->name, &pin);
 
 	if (r < 0 && r != -ENOENT)
 		return r;
@@ -426,7 +427,7 @@ static int describe_top(struct content_task *t, void *arg)
 	if (r == 0)
 		cid_copy(&top->pin, &pin.cid);
 	top->exists = entry ? entry_of(entry).child != 0 : r == 0;
-	unstored_describe(c, t->name, top->unstored, sizeof(top->unstored));
+	unstored_describe(content, task->name, top->unstored, sizeof(top->unstored));
 	return 0;
 }
 
@@ -457,10 +458,10 @@ static int add_version(void *arg, const char *name, const struct named_pin *pin)
 	return buf_append(list->out, &version, sizeof(version));
 }
 
-static int list_versions(struct content_task *t, void *arg)
+static int list_versions(struct content_task *task, void *arg)
 {
 	struct version_list *list = arg;
-	const int r = name_versions(t->content, list->folder, add_version, list);
+	const int r = name_versions(task->content, list->folder, add_version, list);
 
 	list->has_more = r == 1;
 	return r == 1 || r == -ENOENT ? 0 : r;

@@ -7,7 +7,7 @@
 /* A task for which a client waits. It is on the stack of the client's thread. */
 struct client_call {
 	struct content_task task;
-	int (*work)(struct content_task *t, void *arg);
+	int (*work)(struct content_task *task, void *arg);
 	void *arg;
 	int64_t until_ms; /* The task is interrupted at this time, unless that is 0. */
 

@@ -50,22 +50,22 @@ static int run_change(struct client *client, struct client_call *call)
 }
 
 /* Drops the reference to a @created node if the operation has succeeded. Returns its @result. */
-static int forget_created(struct content_task *t, int result, const struct content_node *created)
+static int forget_created(struct content_task *task, int result, const struct content_node *created)
 {
 	if (result == 0)
-		content_forget(t->content, created->st.st_ino, 1);
+		content_forget(task->content, created->st.st_ino, 1);
 	return result;
 }
 
 /* ---- folders ---- */
 
-static int make_folder(struct content_task *t, void *arg)
+static int make_folder(struct content_task *task, void *arg)
 {
 	const mode_t *mode = arg;
 	struct content_node created;
-	const int r = content_make(t, *mode, NULL, &created);
+	const int r = content_make(task, *mode, NULL, &created);
 
-	return forget_created(t, r, &created);
+	return forget_created(task, r, &created);
 }
 
 int client_make_folder(struct client *client, const struct client_entry *folder, const char *name)
@@ -106,21 +106,21 @@ int client_find_parent(struct client *client, const char *path, bool makes,
 
 /* ---- removing ---- */
 
-static bool has_lease(const struct content_task *t, uint64_t folder, const char *name)
+static bool has_lease(const struct content_task *task, uint64_t folder, const char *name)
 {
-	const struct node *node = node_named(&t->content->overlay.nodes, folder, name);
+	const struct node *node = node_named(&task->content->overlay.nodes, folder, name);
 
 	return node && node->had_lease;
 }
 
-static int remove_entry(struct content_task *t, void *arg)
+static int remove_entry(struct content_task *task, void *arg)
 {
 	const enum content_removal *kind = arg;
-	const bool was_leased = has_lease(t, t->node, t->name);
-	const int r = content_remove(t, *kind);
+	const bool was_leased = has_lease(task, task->node, task->name);
+	const int r = content_remove(task, *kind);
 
 	if (r == 0 && was_leased)
-		leases_note_bypass(t->content, t->node, t->name);
+		leases_note_bypass(task->content, task->node, task->name);
 	return r;
 }
 
@@ -181,17 +181,17 @@ struct rename_args {
 	unsigned flags;
 };
 
-static int rename_entry(struct content_task *t, void *arg)
+static int rename_entry(struct content_task *task, void *arg)
 {
 	const struct rename_args *args = arg;
-	const bool was_leased = has_lease(t, t->node, t->name);
-	const bool replaces_leased = has_lease(t, args->to_folder, args->to_name);
-	const int r = content_rename(t, args->to_folder, args->to_name, args->flags);
+	const bool was_leased = has_lease(task, task->node, task->name);
+	const bool replaces_leased = has_lease(task, args->to_folder, args->to_name);
+	const int r = content_rename(task, args->to_folder, args->to_name, args->flags);
 
 	if (r == 0 && was_leased)
-		leases_note_bypass(t->content, t->node, t->name);
+		leases_note_bypass(task->content, task->node, task->name);
 	if (r == 0 && replaces_leased)
-		leases_note_bypass(t->content, args->to_folder, args->to_name);
+		leases_note_bypass(task->content, args->to_folder, args->to_name);
 	return r;
 }
 
@@ -224,13 +224,13 @@ int client_rename(struct client *client, const struct client_entry *folder, cons
 	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name, false);
 }
 
-static int copy_entry(struct content_task *t, void *arg)
+static int copy_entry(struct content_task *task, void *arg)
 {
 	const uint64_t *source_node = arg;
 	struct content_node created;
-	const int r = content_link(t, *source_node, &created);
+	const int r = content_link(task, *source_node, &created);
 
-	return forget_created(t, r, &created);
+	return forget_created(task, r, &created);
 }
 
 int client_copy(struct client *client, const struct client_entry *source,
@@ -247,9 +247,9 @@ int client_copy(struct client *client, const struct client_entry *source,
 
 /* ---- the disk and the cluster ---- */
 
-static int sync_log(struct content_task *t, void *arg)
+static int sync_log(struct content_task *task, void *arg)
 {
-	return durable_sync_task(t);
+	return durable_sync_task(task);
 }
 
 int client_sync(struct client *client)
@@ -260,13 +260,13 @@ int client_sync(struct client *client)
 }
 
 /* Unlike sync(1), it does not wait until a peer has the content of the pin. */
-static int await_pin(struct content_task *t, void *arg)
+static int await_pin(struct content_task *task, void *arg)
 {
-	struct change *change = change_find(&t->content->overlay, t->name);
+	struct change *change = change_find(&task->content->overlay, task->name);
 
 	if (!change || (change->pinned && !change_is_dirty(change)))
 		return 0;
-	return sync_await_name(t, change);
+	return sync_await_name(task, change);
 }
 
 int client_store(struct client *client, const char *name, int64_t wait_ms)
@@ -286,14 +286,14 @@ struct create_args {
 };
 
 /* The open file keeps its node. */
-static int create_file(struct content_task *t, void *arg)
+static int create_file(struct content_task *task, void *arg)
 {
 	struct create_args *args = arg;
 	struct content_node created;
 	const int r =
-	    content_create(t, args->mode, O_WRONLY | O_CREAT | O_EXCL, &created, &args->opened);
+	    content_create(task, args->mode, O_WRONLY | O_CREAT | O_EXCL, &created, &args->opened);
 
-	return forget_created(t, r, &created);
+	return forget_created(task, r, &created);
 }
 
 /* Finds the mode of the new file, which is that of the file that it replaces. */
@@ -342,11 +342,11 @@ struct write_args {
 	size_t size;
 };
 
-static int write_bytes(struct content_task *t, void *arg)
+static int write_bytes(struct content_task *task, void *arg)
 {
 	const struct write_args *args = arg;
 
-	return content_write(t, args->open, args->offset, args->data, args->size);
+	return content_write(task, args->open, args->offset, args->data, args->size);
 }
 
 int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
@@ -371,11 +371,11 @@ int client_upload_append(struct client *client, struct client_upload *upload, co
 	return 0;
 }
 
-static int set_attr(struct content_task *t, void *attr)
+static int set_attr(struct content_task *task, void *attr)
 {
 	struct content_node changed;
 
-	return content_set_attr(t, attr, &changed);
+	return content_set_attr(task, attr, &changed);
 }
 
 /* The file is still open, and so a draft, of which no version is made before it has its name. */
@@ -404,13 +404,13 @@ int client_upload_commit(struct client *client, struct client_upload *upload,
 
 /* An upload that was not committed is not closed as a program would close it: that would end the
  * draft, and let versions have the incomplete file. */
-static int close_upload(struct content_task *t, void *arg)
+static int close_upload(struct content_task *task, void *arg)
 {
 	const struct client_upload *upload = arg;
 
 	if (!*upload->temporary)
-		return content_close(t, upload->open);
-	tree_free_open(t->content, upload->open, false);
+		return content_close(task, upload->open);
+	tree_free_open(task->content, upload->open, false);
 	return 0;
 }
 

@@ -11,145 +11,146 @@
 #define TICK_MS 100
 #define IDLE_MS 60000 /* without tasks, after which the cache is dropped */
 
-void content_enter(struct content *c, struct err *e)
+void content_enter(struct content *content, struct err *e)
 {
-	c->overlay.now_ns = clock_now_ns();
-	c->overlay.now_ms = clock_mono_ms();
-	c->overlay.is_paused = c->cluster.is_paused && c->cluster.is_paused(c->cluster.arg);
-	c->overlay.error = e;
+	content->overlay.now_ns = clock_now_ns();
+	content->overlay.now_ms = clock_mono_ms();
+	content->overlay.is_paused =
+	    content->cluster.is_paused && content->cluster.is_paused(content->cluster.arg);
+	content->overlay.error = e;
 }
 
-void content_lock(struct content *c, struct err *e)
+void content_lock(struct content *content, struct err *e)
 {
-	pthread_mutex_lock(&c->lock);
-	content_enter(c, e);
+	pthread_mutex_lock(&content->lock);
+	content_enter(content, e);
 }
 
 /* ---- tasks ---- */
 
-int task_wait(struct content_task *t, struct list *waiters)
+int task_wait(struct content_task *task, struct list *waiters)
 {
-	list_del(&t->link);
-	list_add_tail(waiters, &t->link);
-	content_wake(t->content);
+	list_del(&task->link);
+	list_add_tail(waiters, &task->link);
+	content_wake(task->content);
 	return CONTENT_WAIT;
 }
 
-static void task_run(struct content_task *t)
+static void run_task(struct content_task *task)
 {
-	struct content *c = t->content;
+	struct content *content = task->content;
 	int r;
 
-	list_del(&t->link);
-	t->this_run = (struct task_run){ 0 };
-	c->used_ms = t->began_ms;
-	c->running = t;
-	content_enter(c, &t->error);
-	r = t->run(t);
-	c->running = NULL;
-	c->overlay.error = NULL;
-	durable_note_batches(c);
+	list_del(&task->link);
+	task->this_run = (struct task_run){ 0 };
+	content->used_ms = task->began_ms;
+	content->running = task;
+	content_enter(content, &task->error);
+	r = task->run(task);
+	content->running = NULL;
+	content->overlay.error = NULL;
+	durable_note_batches(content);
 	if (r == CONTENT_WAIT) {
-		blocks_hurry(t);
+		blocks_prioritize(task);
 		return;
 	}
-	list_del(&t->link); /* it may have asked for what it did not need */
-	if (t->progress.listing)
-		listing_deinit(t->progress.listing);
-	free(t->progress.listing);
-	t->progress.listing = NULL;
-	reading_free(t->progress.reading);
-	t->progress.reading = NULL;
-	free(t->progress.unpin);
-	t->progress.unpin = NULL;
-	t->end(t);
+	list_del(&task->link); /* it may have asked for what it did not need */
+	if (task->progress.listing)
+		listing_deinit(task->progress.listing);
+	free(task->progress.listing);
+	task->progress.listing = NULL;
+	reading_free(task->progress.reading);
+	task->progress.reading = NULL;
+	free(task->progress.unpin);
+	task->progress.unpin = NULL;
+	task->end(task);
 }
 
-void tasks_continue(struct content *c, struct list *waiters)
+void tasks_resume(struct content *content, struct list *waiters)
 {
 	struct list now;
 
 	list_init(&now);
 	list_move_all(waiters, &now);
 	while (!list_empty(&now))
-		task_run(container_of(now.next, struct content_task, link));
-	blocks_shrink(c, CONTENT_CACHE_BYTES);
+		run_task(container_of(now.next, struct content_task, link));
+	blocks_evict(content, CONTENT_CACHE_BYTES);
 }
 
-int task_may_wait(struct content_task *t)
+int task_may_wait(struct content_task *task)
 {
-	if (t->content->stopping)
-		return err_set(&t->error, -ESHUTDOWN, "the peer is shutting down");
-	if (t->interrupted)
-		return err_set(&t->error, -EINTR, "the program was interrupted");
+	if (task->content->stopping)
+		return err_set(&task->error, -ESHUTDOWN, "the peer is shutting down");
+	if (task->interrupted)
+		return err_set(&task->error, -EINTR, "the program was interrupted");
 	return 0;
 }
 
-bool task_accepts(const struct content_task *t, int64_t failed_ms)
+bool task_accepts_failure(const struct content_task *task, int64_t failed_ms)
 {
-	return failed_ms && t->began_ms <= failed_ms + CONTENT_FAILED_MS;
+	return failed_ms && task->began_ms <= failed_ms + CONTENT_FAILED_MS;
 }
 
-void task_caller(struct content_task *t, struct change_caller *ret)
+void task_identify_caller(struct content_task *task, struct change_caller *ret)
 {
 	static const struct change_caller unknown;
-	const struct change_caller *client = t->caller.client ? t->caller.client : &unknown;
+	const struct change_caller *client = task->caller.client ? task->caller.client : &unknown;
 
-	ret->uid = t->caller.uid;
-	ret->pid = t->caller.client ? 0 : t->caller.thread;
+	ret->uid = task->caller.uid;
+	ret->pid = task->caller.client ? 0 : task->caller.thread;
 	strcpy(ret->program, client->program);
 	strcpy(ret->address, client->address);
 	strcpy(ret->user, client->user);
-	if (t->caller.get_program)
-		t->caller.get_program(t, ret->program, sizeof(ret->program));
+	if (task->caller.get_program)
+		task->caller.get_program(task, ret->program, sizeof(ret->program));
 }
 
-static void on_post(struct mbox_msg *m)
+static void on_post(struct mbox_msg *message)
 {
-	struct content_task *t = container_of(m, struct content_task, msg);
-	struct content *c = t->content;
+	struct content_task *task = container_of(message, struct content_task, msg);
+	struct content *content = task->content;
 
-	pthread_mutex_lock(&c->lock);
-	if (t->closes && t->changes)
-		atomic_fetch_sub(&c->closing, 1);
-	task_run(t);
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&content->lock);
+	if (task->closes && task->changes)
+		atomic_fetch_sub(&content->closing, 1);
+	run_task(task);
+	pthread_mutex_unlock(&content->lock);
 }
 
-static bool run_at_once(struct content_task *t)
+static bool run_at_once(struct content_task *task)
 {
-	struct content *c = t->content;
+	struct content *content = task->content;
 	bool runs;
 
-	if ((t->changes && !t->changes_at_once) || atomic_load(&c->closing) > 0 ||
-	    pthread_mutex_trylock(&c->lock) != 0)
+	if ((task->changes && !task->changes_at_once) || atomic_load(&content->closing) > 0 ||
+	    pthread_mutex_trylock(&content->lock) != 0)
 		return false;
-	runs = c->log.is_loaded;
+	runs = content->log.is_loaded;
 	if (runs)
-		task_run(t);
-	pthread_mutex_unlock(&c->lock);
+		run_task(task);
+	pthread_mutex_unlock(&content->lock);
 	return runs;
 }
 
-void content_post(struct content *c, struct content_task *t)
+void content_post(struct content *content, struct content_task *task)
 {
-	t->content = c;
-	t->msg.fn = on_post;
-	t->began_ms = clock_mono_ms();
-	list_init(&t->link);
-	if (run_at_once(t))
+	task->content = content;
+	task->msg.fn = on_post;
+	task->began_ms = clock_mono_ms();
+	list_init(&task->link);
+	if (run_at_once(task))
 		return;
-	if (t->closes && t->changes)
-		atomic_fetch_add(&c->closing, 1);
-	mbox_post(&c->mbox, &t->msg);
+	if (task->closes && task->changes)
+		atomic_fetch_add(&content->closing, 1);
+	mbox_post(&content->mbox, &task->msg);
 }
 
-int task_again(struct content_task *t)
+int task_yield(struct content_task *task)
 {
-	list_del(&t->link); /* it may have asked for what it did not need */
-	if (t->content->stopping)
-		return task_may_wait(t);
-	mbox_post(&t->content->mbox, &t->msg);
+	list_del(&task->link); /* it may have asked for what it did not need */
+	if (task->content->stopping)
+		return task_may_wait(task);
+	mbox_post(&task->content->mbox, &task->msg);
 	return CONTENT_WAIT;
 }
 
@@ -158,102 +159,104 @@ int task_again(struct content_task *t)
 static void on_timer(uv_timer_t *timer);
 
 /* Sets the timer to this time, unless it ends earlier. */
-static void set_timer(struct content *c, uint64_t ms)
+static void set_timer(struct content *content, uint64_t ms)
 {
-	if (!uv_is_active((uv_handle_t *)&c->timer) || uv_timer_get_due_in(&c->timer) > ms)
-		uv_timer_start(&c->timer, on_timer, ms, 0);
+	if (!uv_is_active((uv_handle_t *)&content->timer) ||
+	    uv_timer_get_due_in(&content->timer) > ms)
+		uv_timer_start(&content->timer, on_timer, ms, 0);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-	struct content *c = container_of(timer, struct content, timer);
+	struct content *content = container_of(timer, struct content, timer);
 	bool waits;
 
-	pthread_mutex_lock(&c->lock);
-	tasks_continue(c, &c->waiting);
-	tasks_continue(c, &c->syncs);
-	waits = !list_empty(&c->waiting) || !list_empty(&c->syncs);
+	pthread_mutex_lock(&content->lock);
+	tasks_resume(content, &content->block_waiters);
+	tasks_resume(content, &content->version_waiters);
+	waits = !list_empty(&content->block_waiters) || !list_empty(&content->version_waiters);
 	/* Unstored changes can mean that Kubo is down, and then the cache is all there is. */
-	if (waits || clock_mono_ms() < c->used_ms + IDLE_MS ||
-	    changes_safe_until(&c->overlay) != INT64_MAX)
-		set_timer(c, waits ? TICK_MS : IDLE_MS);
+	if (waits || clock_mono_ms() < content->used_ms + IDLE_MS ||
+	    changes_safe_until(&content->overlay) != INT64_MAX)
+		set_timer(content, waits ? TICK_MS : IDLE_MS);
 	else
-		blocks_shrink(c, 0);
-	pthread_mutex_unlock(&c->lock);
+		blocks_evict(content, 0);
+	pthread_mutex_unlock(&content->lock);
 }
 
-static void on_wake(struct mbox_msg *m)
+static void on_wake(struct mbox_msg *message)
 {
-	struct content *c = container_of(m, struct content, wake);
+	struct content *content = container_of(message, struct content, wake);
 
-	pthread_mutex_lock(&c->lock);
-	c->woken = false;
-	blocks_ask(c);
-	set_timer(c, TICK_MS);
-	if (c->arrived) {
-		c->arrived = false;
-		tasks_continue(c, &c->waiting);
+	pthread_mutex_lock(&content->lock);
+	content->woken = false;
+	blocks_send_requests(content);
+	set_timer(content, TICK_MS);
+	if (content->arrived) {
+		content->arrived = false;
+		tasks_resume(content, &content->block_waiters);
 	}
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&content->lock);
 }
 
-void content_wake(struct content *c)
+void content_wake(struct content *content)
 {
-	if (!c->woken)
-		mbox_post(&c->mbox, &c->wake);
-	c->woken = true;
+	if (!content->woken)
+		mbox_post(&content->mbox, &content->wake);
+	content->woken = true;
 }
 
 static void content_run(void *arg)
 {
-	struct content *c = arg;
+	struct content *content = arg;
 
 	pthread_setname_np(pthread_self(), "content");
-	uv_run(&c->loop, UV_RUN_DEFAULT);
+	uv_run(&content->loop, UV_RUN_DEFAULT);
 }
 
-static void on_end(struct mbox_msg *m)
+static void on_end(struct mbox_msg *message)
 {
-	struct content *c = container_of(m, struct content, end);
+	struct content *content = container_of(message, struct content, end);
 
-	pthread_mutex_lock(&c->lock);
-	c->stopping = true;
-	tasks_continue(c, &c->waiting);
-	tasks_continue(c, &c->syncs);
-	tasks_continue(c, &c->log.tasks);
-	tree_close_all(c);
-	pthread_mutex_unlock(&c->lock);
-	if (c->kubo)
-		kubo_close(c->kubo, NULL, NULL);
-	uv_close((uv_handle_t *)&c->timer, NULL);
-	mbox_close(&c->mbox);
+	pthread_mutex_lock(&content->lock);
+	content->stopping = true;
+	tasks_resume(content, &content->block_waiters);
+	tasks_resume(content, &content->version_waiters);
+	tasks_resume(content, &content->log.tasks);
+	tree_close_all(content);
+	pthread_mutex_unlock(&content->lock);
+	if (content->kubo)
+		kubo_close(content->kubo, NULL, NULL);
+	uv_close((uv_handle_t *)&content->timer, NULL);
+	mbox_close(&content->mbox);
 }
 
 /* A large log needs seconds, so the peer starts without it. Tasks follow this message. */
-static void on_load(struct mbox_msg *m)
+static void on_load(struct mbox_msg *message)
 {
-	struct content *c = container_of(m, struct content, load);
+	struct content *content = container_of(message, struct content, load);
 
-	content_lock(c, NULL);
-	durable_load(c);
-	c->log.is_loaded = true;
-	pthread_mutex_unlock(&c->lock);
+	content_lock(content, NULL);
+	durable_load(content);
+	content->log.is_loaded = true;
+	pthread_mutex_unlock(&content->lock);
 }
 
-static int open_parts(struct content *c, const struct content_options *opt, struct err *e)
+static int open_parts(struct content *content, const struct content_options *opt, struct err *e)
 {
-	const int r = opt->kubo ? kubo_new(&c->loop, opt->kubo, &c->kubo, e) : 0;
+	const int r = opt->kubo ? kubo_new(&content->loop, opt->kubo, &content->kubo, e) : 0;
 
-	c->used = c->folder && path_has(c->folder, "files");
-	c->log.is_loaded = !c->used;
-	if (r == 0 && c->used) {
-		c->cluster.keep(c->cluster.arg, 0); /* the changes can need any version */
-		mbox_post(&c->mbox, &c->load);
+	content->used = content->data_folder && path_has(content->data_folder, "files");
+	content->log.is_loaded = !content->used;
+	if (r == 0 && content->used) {
+		content->cluster.keep(content->cluster.arg,
+				      0); /* the changes can need any version */
+		mbox_post(&content->mbox, &content->load);
 	}
 	return r;
 }
 
-static int init_overlay(struct content *c)
+static int init_overlay(struct content *content)
 {
 	/* The variable is not for users: it lets journeys reach the limit with few files. */
 	const char *test_limit = getenv("PINFS_TEST_FILES_MIB");
@@ -264,97 +267,97 @@ static int init_overlay(struct content *c)
 		limits.memory = test_mib << 20;
 	limits.quiet_ms = timer_ms("files_quiet", limits.quiet_ms);
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
-	durable_init(c);
-	c->segments.floor = sync_disk_floor;
-	return overlay_init(&c->overlay, &limits, &base_ops, c, &segments_disk, &c->segments,
-			    segments_size(&c->segments));
+	durable_init(content);
+	content->segments.floor = sync_disk_floor;
+	return overlay_init(&content->overlay, &limits, &base_ops, content, &segments_disk,
+			    &content->segments, segments_size(&content->segments));
 }
 
-static void free_parts(struct content *c)
+static void free_parts(struct content *content)
 {
-	publish_end(c);
-	lookahead_end_all(c);
-	early_deinit(c);
-	leases_deinit(&c->leases);
-	overlay_deinit(&c->overlay);
-	segments_close(&c->segments);
-	writers_deinit(&c->writers);
-	buf_deinit(&c->log.damaged);
-	blocks_deinit(c);
-	uv_loop_close(&c->loop);
-	free(c);
+	publish_end(content);
+	readahead_end_all(content);
+	early_deinit(content);
+	leases_deinit(&content->leases);
+	overlay_deinit(&content->overlay);
+	segments_close(&content->segments);
+	writers_deinit(&content->writers);
+	buf_deinit(&content->log.damaged);
+	blocks_deinit(content);
+	uv_loop_close(&content->loop);
+	free(content);
 }
 
-bool content_is_used(struct content *c)
+bool content_is_used(struct content *content)
 {
-	return atomic_load(&c->used);
+	return atomic_load(&content->used);
 }
 
 int content_new(const struct content_options *opt, struct content **ret, struct err *e)
 {
-	struct content *c = calloc(1, sizeof(*c));
-	int r = c ? uv_loop_init(&c->loop) : -ENOMEM;
+	struct content *content = calloc(1, sizeof(*content));
+	int r = content ? uv_loop_init(&content->loop) : -ENOMEM;
 
 	if (r < 0) {
-		free(c);
+		free(content);
 		return err_sys(e, r, "cannot show the content of pins");
 	}
-	c->store = opt->store;
-	c->config = opt->kubo;
-	c->folder = opt->data_folder;
-	c->cluster = opt->cluster;
-	writers_init(&c->writers, c->folder, c->cluster.host);
-	c->load.fn = on_load;
-	c->wake.fn = on_wake;
-	c->end.fn = on_end;
-	pthread_mutex_init(&c->lock, NULL);
-	list_init(&c->waiting);
-	list_init(&c->open);
-	blocks_init(&c->blocks);
-	list_init(&c->syncs);
-	early_init(&c->early);
-	leases_init(&c->leases, opt->expire_name);
-	uv_cond_init(&c->changed);
-	uv_timer_init(&c->loop, &c->timer);
-	r = mbox_init(&c->mbox, &c->loop);
-	c->mbox.closed = r < 0; /* there is nothing to close */
-	if (init_overlay(c) < 0)
+	content->store = opt->store;
+	content->config = opt->kubo;
+	content->data_folder = opt->data_folder;
+	content->cluster = opt->cluster;
+	writers_init(&content->writers, content->data_folder, content->cluster.host);
+	content->load.fn = on_load;
+	content->wake.fn = on_wake;
+	content->end.fn = on_end;
+	pthread_mutex_init(&content->lock, NULL);
+	list_init(&content->block_waiters);
+	list_init(&content->open);
+	blocks_init(&content->blocks);
+	list_init(&content->version_waiters);
+	early_init(&content->early);
+	leases_init(&content->leases, opt->expire_name);
+	uv_cond_init(&content->changed);
+	uv_timer_init(&content->loop, &content->timer);
+	r = mbox_init(&content->mbox, &content->loop);
+	content->mbox.closed = r < 0; /* there is nothing to close */
+	if (init_overlay(content) < 0)
 		r = -ENOMEM;
 	if (r < 0)
 		goto fail;
-	r = open_parts(c, opt, e);
+	r = open_parts(content, opt, e);
 	if (r < 0)
 		goto fail;
-	r = uv_thread_create(&c->thread, content_run, c);
+	r = uv_thread_create(&content->thread, content_run, content);
 	if (r < 0)
 		goto fail;
-	*ret = c;
+	*ret = content;
 	return 0;
 fail:
-	on_end(&c->end);
-	uv_run(&c->loop, UV_RUN_DEFAULT);
-	threads_stop(c);
-	free_parts(c);
+	on_end(&content->end);
+	uv_run(&content->loop, UV_RUN_DEFAULT);
+	threads_stop(content);
+	free_parts(content);
 	return err_sys(e, r, "cannot show the content of pins");
 }
 
-void content_stop(struct content *c)
+void content_stop(struct content *content)
 {
-	if (!c)
+	if (!content)
 		return;
-	atomic_store(&c->stopping, true);
-	leases_stop(c);
+	atomic_store(&content->stopping, true);
+	leases_stop(content);
 }
 
-void content_free(struct content *c)
+void content_free(struct content *content)
 {
-	if (!c)
+	if (!content)
 		return;
-	mbox_post(&c->mbox, &c->end);
-	uv_thread_join(&c->thread);
-	mbox_drain(&c->mbox);
-	if (!threads_stop(c))
+	mbox_post(&content->mbox, &content->end);
+	uv_thread_join(&content->thread);
+	mbox_drain(&content->mbox);
+	if (!threads_stop(content))
 		return;
-	unstored_end(c);
-	free_parts(c);
+	unstored_end(content);
+	free_parts(content);
 }

@@ -94,38 +94,38 @@ struct content_options {
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
 /* Ends all tasks, present and later ones, with -ESHUTDOWN. The kernel's requests still have to be
  * answered until it returns. */
-void content_stop(struct content *c);
+void content_stop(struct content *content);
 /* After the last content_post. Closes what is still open. */
-void content_free(struct content *c);
+void content_free(struct content *content);
 /* To be called after each change of the pinset. It does not wait. */
-void content_note_pinset(struct content *c);
+void content_note_pinset(struct content *content);
 /* Whether something was changed in files/ since this peer was created. */
-bool content_is_used(struct content *c);
+bool content_is_used(struct content *content);
 /* Appends a line for each name that was changed here and is not safe in the cluster yet. */
-int content_progress(struct content *c, struct buf *out);
+int content_progress(struct content *content, struct buf *out);
 /* Whether the name exists here, and may not be in the pinset yet. It is also true if the disk is
  * too busy to tell. */
-bool content_has_unstored(struct content *c, const char *name);
+bool content_has_unstored(struct content *content, const char *name);
 /* Appends lines about the names that could not be stored for a minute, and returns their number.
  * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no data folder. */
-int content_problems(struct content *c, struct buf *out);
+int content_problems(struct content *content, struct buf *out);
 /* Begins the merges that are due. Does not wait, and is to be called each second. */
-void content_start_merges(struct content *c);
+void content_start_merges(struct content *content);
 /* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
  * to be called until it returns true: each name is safe in the cluster, or has failed. */
-bool content_flush(struct content *c, int64_t began_ms);
+bool content_flush(struct content *content, int64_t began_ms);
 /* These two are for a peer that joins a cluster, while content_cluster.is_paused. They do not wait:
  * after -EAGAIN, they are to be called again. The first one calls @each for the names with unstored
  * changes; @mode is 0 for a removed one. The second one lets the changes follow pins that were
  * renamed, and returns 0 when that is on disk. */
 typedef int (*content_unstored_each)(void *arg, const char *name, const struct cid *base,
 				     mode_t mode);
-int content_each_unstored(struct content *c, content_unstored_each each, void *arg);
-int content_rename_unstored(struct content *c, const char *from, const char *to);
+int content_each_unstored(struct content *content, content_unstored_each each, void *arg);
+int content_rename_unstored(struct content *content, const char *from, const char *to);
 /* These read the unstored changes in a data folder, whether its peer runs or not. The first one
  * appends their names, each terminated; the second one the pins that they were made of, as struct
  * cid. */
 int content_unstored_names(const char *data_folder, struct buf *ret);
 int content_unstored_bases(const char *data_folder, struct buf *ret);
-/* @t is zero but for the two functions and what they need. */
-void content_post(struct content *c, struct content_task *t);
+/* @task is zero but for the two functions and what they need. */
+void content_post(struct content *content, struct content_task *task);

@@ -109,7 +109,7 @@ int convert_each_copy(const char *data_folder,
 
 /* ---- one copy ---- */
 
-static int append_file(struct content *c, const struct inode *inode, const char *path)
+static int append_file(struct content *content, const struct inode *inode, const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	uint8_t *bytes = malloc(STEP_BYTES);
@@ -122,9 +122,9 @@ static int append_file(struct content *c, const struct inode *inode, const char 
 		const off_t left = lseek(fd, at, SEEK_HOLE) - at;
 		const size_t n = left > 0 && (size_t)left < STEP_BYTES ? (size_t)left : STEP_BYTES;
 
-		r = c->stopping ? -ESHUTDOWN : path_read_at(fd, bytes, n, (uint64_t)at);
+		r = content->stopping ? -ESHUTDOWN : path_read_at(fd, bytes, n, (uint64_t)at);
 		if (r == 0)
-			r = overlay_import_bytes(&c->overlay, inode, (uint64_t)at, bytes, n);
+			r = overlay_import_bytes(&content->overlay, inode, (uint64_t)at, bytes, n);
 		at += (off_t)n;
 	}
 	if (r == 0 && errno != ENXIO)
@@ -136,7 +136,7 @@ static int append_file(struct content *c, const struct inode *inode, const char 
 }
 
 /* @inode has its parent, its name and its untimed_ns. */
-static int convert_entry(struct content *c, const FTSENT *entry, struct inode *inode)
+static int convert_entry(struct content *content, const FTSENT *entry, struct inode *inode)
 {
 	const struct stat *st = entry->fts_statp;
 	const bool is_marked = st->st_mode & S_ISVTX;
@@ -159,15 +159,16 @@ static int convert_entry(struct content *c, const FTSENT *entry, struct inode *i
 	if (r == 0 && is_unchanged(target))
 		r = parse_unchanged(text, inode);
 	if (r == 0)
-		r = overlay_import_inode(&c->overlay, inode);
+		r = overlay_import_inode(&content->overlay, inode);
 	if (r < 0 || inode->attr.size == 0)
 		return r;
 	if (S_ISREG(st->st_mode))
-		return append_file(c, inode, entry->fts_accpath);
-	return overlay_import_bytes(&c->overlay, inode, 0, text, strlen(text));
+		return append_file(content, inode, entry->fts_accpath);
+	return overlay_import_bytes(&content->overlay, inode, 0, text, strlen(text));
 }
 
-static int convert_tree(struct content *c, const char *copy, const char *name, int64_t untimed_ns)
+static int convert_tree(struct content *content, const char *copy, const char *name,
+			int64_t untimed_ns)
 {
 	struct path now = path_in(copy, "now");
 	FTS *tree = fts_open((char *[]){ now.s, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
@@ -187,7 +188,7 @@ static int convert_tree(struct content *c, const char *copy, const char *name, i
 		}
 		inode.parent = is_top ? OVERLAY_ROOT : (uint64_t)entry->fts_parent->fts_number;
 		snprintf(inode.name, sizeof(inode.name), "%s", is_top ? name : entry->fts_name);
-		r = c->stopping ? -ESHUTDOWN : convert_entry(c, entry, &inode);
+		r = content->stopping ? -ESHUTDOWN : convert_entry(content, entry, &inode);
 		entry->fts_number = (long)inode.number;
 	}
 	if (tree)
@@ -195,7 +196,7 @@ static int convert_tree(struct content *c, const char *copy, const char *name, i
 	return r;
 }
 
-static void read_state(struct content *c, const char *copy, const char *name,
+static void read_state(struct content *content, const char *copy, const char *name,
 		       struct name_state *ret)
 {
 	char user[PATH_MAX];
@@ -204,7 +205,7 @@ static void read_state(struct content *c, const char *copy, const char *name,
 	*ret = (struct name_state){ .borrows = true, .uid = getuid() };
 	read_pin(copy, "base", &ret->base);
 	cid_copy(&ret->origin, &ret->base);
-	if (read_pin(copy, "next", &cid) && name_use(c, name, &cid) <= NAME_HAD)
+	if (read_pin(copy, "next", &cid) && name_use(content, name, &cid) <= NAME_HAD)
 		cid_copy(&ret->base, &cid);
 	ret->moved = read_pin(copy, "moved", &cid);
 	ret->ended = read_pin(copy, "ended", &cid) && cid_equal(&cid, &ret->base);
@@ -223,14 +224,14 @@ static bool has_own_changes(const struct map *map, const char *name, const struc
 }
 
 /* If an earlier release has run while the log had changes of the name, both stay. */
-static int choose_name(struct content *c, const char *name, char ret[NAME_MAX + 1])
+static int choose_name(struct content *content, const char *name, char ret[NAME_MAX + 1])
 {
 	struct name_state state;
 
 	strcpy(ret, name);
-	for (unsigned n = 1; name_state_find(c->overlay.log.map, ret, &state); n++) {
-		if (!has_own_changes(c->overlay.log.map, ret, &state))
-			return overlay_import_cancel(&c->overlay, ret);
+	for (unsigned n = 1; name_state_find(content->overlay.log.map, ret, &state); n++) {
+		if (!has_own_changes(content->overlay.log.map, ret, &state))
+			return overlay_import_cancel(&content->overlay, ret);
 		snprintf(ret, NAME_MAX + 1, "converted-%u-%s", n,
 			 strlen(name) <= 200 ? name : "copy");
 	}
@@ -252,51 +253,52 @@ static void remove_tree(struct path path)
 /* A copy that cannot be converted stays, and health/problems names it. */
 static int convert_copy(void *arg, const char *name, const struct cid *base)
 {
-	struct content *c = arg;
-	const struct path names = path_in(c->folder, "files/names"), copy = path_in(names.s, name);
-	const struct path tmp = path_in(c->folder, "files/tmp");
+	struct content *content = arg;
+	const struct path names = path_in(content->data_folder, "files/names"),
+			  copy = path_in(names.s, name);
+	const struct path tmp = path_in(content->data_folder, "files/tmp");
 	char new_name[NAME_MAX + 1];
 	struct name_state state;
 	struct named_pin pin;
-	int r = choose_name(c, name, new_name);
+	int r = choose_name(content, name, new_name);
 
 	if (r < 0)
 		return r;
-	read_state(c, copy.s, name, &state);
-	if (name_find(c, NULL, name, &pin) < 0)
-		pin.time_ns = c->overlay.now_ns;
-	r = overlay_import_begin(&c->overlay, new_name, &state);
+	read_state(content, copy.s, name, &state);
+	if (name_find(content, NULL, name, &pin) < 0)
+		pin.time_ns = content->overlay.now_ns;
+	r = overlay_import_begin(&content->overlay, new_name, &state);
 	if (r == 0)
-		r = convert_tree(c, copy.s, new_name, pin.time_ns);
+		r = convert_tree(content, copy.s, new_name, pin.time_ns);
 	if (r == 0)
-		r = redo_sync(&c->overlay.log);
+		r = redo_sync(&content->overlay.log);
 	if (r == 0 && rename(copy.s, tmp.s) < 0)
 		r = -errno;
 	if (r < 0) {
-		err_set(&c->log.unconverted, r,
+		err_set(&content->log.unconverted, r,
 			"files/%s lacks the changes that an earlier release has left in %s: they "
 			"cannot be converted (%s). Remove the cause, and restart pinfs",
 			name, copy.s, strerror(-r));
-		log_warn("%s", c->log.unconverted.msg);
-		return overlay_import_cancel(&c->overlay, new_name);
+		log_warn("%s", content->log.unconverted.msg);
+		return overlay_import_cancel(&content->overlay, new_name);
 	}
 	r = path_fsync_dir(names.s);
 	remove_tree(tmp);
 	return r;
 }
 
-int convert_local_copies(struct content *c, struct err *e)
+int convert_local_copies(struct content *content, struct err *e)
 {
 	struct name_state state;
 	int r;
 
-	remove_tree(path_in(c->folder, "files/tmp"));
-	r = convert_each_copy(c->folder, convert_copy, c);
-	list_each_entry (const struct change, change, &c->overlay.changes.all, link)
-		if (r == 0 && name_state_find(c->overlay.log.map, change->name, &state) &&
+	remove_tree(path_in(content->data_folder, "files/tmp"));
+	r = convert_each_copy(content->data_folder, convert_copy, content);
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
+		if (r == 0 && name_state_find(content->overlay.log.map, change->name, &state) &&
 		    state.converted)
-			r = overlay_import_end(&c->overlay, change->name);
-	rmdir(path_in(c->folder, "files/names").s);
+			r = overlay_import_end(&content->overlay, change->name);
+	rmdir(path_in(content->data_folder, "files/names").s);
 	return r < 0 ? err_sys(e, r, "cannot convert the changes that an earlier release has left")
 		     : 0;
 }

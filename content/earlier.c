@@ -15,60 +15,62 @@
 
 #define EMPTY_MS 10000 /* for which a folder stays after its last version, until rm removes it */
 
-bool earlier_is_folder(struct content *c, const char *name)
+bool earlier_is_folder(struct content *content, const char *name)
 {
-	const struct node *n = node_named(&c->overlay.nodes, CONTENT_ROOT, name);
+	const struct node *node = node_named(&content->overlay.nodes, CONTENT_ROOT, name);
 
-	return (n && n->role == NODE_VERSIONS && clock_mono_ms() < n->stays_until_ms) ||
-	       name_has_versions(c, name);
+	return (node && node->role == NODE_VERSIONS && clock_mono_ms() < node->stays_until_ms) ||
+	       name_has_versions(content, name);
 }
 
-bool earlier_is_removed(struct content_task *t, uint64_t folder)
+bool earlier_is_removed(struct content_task *task, uint64_t folder)
 {
-	const struct node *n = node_find(&t->content->overlay.nodes, folder);
+	const struct node *node = node_find(&task->content->overlay.nodes, folder);
 
-	return n && n->role == NODE_VERSIONS && t->caller.is_rm && t->caller.is_rm(t);
+	return node && node->role == NODE_VERSIONS && task->caller.is_rm &&
+	       task->caller.is_rm(task);
 }
 
-int earlier_refuse(struct content_task *t)
+int earlier_refuse(struct content_task *task)
 {
-	return err_set(&t->error, -EROFS,
+	return err_set(&task->error, -EROFS,
 		       "earlier versions do not change: use cp -a to bring back a file or a "
 		       "subfolder, and mv for a whole version. To remove a whole version, use rm "
 		       "-r, or remove the file of its pin in pins/");
 }
 
-int earlier_await_removal(struct content_task *t, const char *folder)
+int earlier_await_removal(struct content_task *task, const char *folder)
 {
 	char name[NAME_MAX + 1];
-	struct overlay *o = &t->content->overlay;
-	struct change *change = name_of_versions(folder, name) ? change_find(o, name) : NULL;
-	const struct item *entry = change ? entry_find(o->log.map, OVERLAY_ROOT, name) : NULL;
+	struct overlay *overlay = &task->content->overlay;
+	struct change *change = name_of_versions(folder, name) ? change_find(overlay, name) : NULL;
+	const struct item *entry = change ? entry_find(overlay->log.map, OVERLAY_ROOT, name) : NULL;
 
 	if (!entry || entry_of(entry).child || change->status < 0)
 		return 0;
-	return sync_await_name(t, change);
+	return sync_await_name(task, change);
 }
 
 /* Changes take their unchanged files from the version that they were made to, and members copy them
  * from there. Waits until the changes that can refer to this version are safe. */
-static int await_changes(struct content_task *t, const char *name, const struct named_pin *version)
+static int await_changes(struct content_task *task, const char *name,
+			 const struct named_pin *version)
 {
-	list_each_entry (struct change, x, &t->content->overlay.changes.all, link) {
+	list_each_entry (struct change, change, &task->content->overlay.changes.all, link) {
 		int r;
 
-		if (change_is_safe(x) || x->safe_s > version->replaced ||
-		    !(x->borrows || strcmp(x->name, name) == 0))
+		if (change_is_safe(change) || change->safe_s > version->replaced ||
+		    !(change->borrows || strcmp(change->name, name) == 0))
 			continue;
-		r = sync_await_name(t, x);
+		r = sync_await_name(task, change);
 		if (r == 0)
 			continue;
-		if (r != x->status)
+		if (r != change->status)
 			return r;
-		return err_set(&t->error, -EBUSY,
+		return err_set(&task->error, -EBUSY,
 			       "the changes in files/%s can need this version, and are not stored "
 			       "yet: see status/files, and repeat the command when they are",
-			       x->name);
+			       change->name);
 	}
 	return 0;
 }
@@ -82,71 +84,73 @@ struct unpin {
 };
 
 /* The cluster can take long, so a thread of its own waits for it. Then the task runs again. */
-static void unpin_aside(void *arg)
+static void run_unpin_thread(void *arg)
 {
-	struct content_task *t = arg;
-	struct content *c = t->content;
-	struct unpin *u = t->progress.unpin;
-	const int r = c->cluster.unpin(c->cluster.arg, &u->cid, &u->caller, &t->error);
+	struct content_task *task = arg;
+	struct content *content = task->content;
+	struct unpin *unpin = task->progress.unpin;
+	const int r =
+	    content->cluster.unpin(content->cluster.arg, &unpin->cid, &unpin->caller, &task->error);
 	struct list one;
 
-	pthread_mutex_lock(&c->lock);
-	u->has_ended = true;
-	u->result = r;
+	pthread_mutex_lock(&content->lock);
+	unpin->has_ended = true;
+	unpin->result = r;
 	list_init(&one);
-	list_add(&one, &t->link);
-	tasks_continue(c, &one);
-	thread_end(c);
+	list_add(&one, &task->link);
+	tasks_resume(content, &one);
+	thread_end(content);
 }
 
-static int begin_unpin(struct content_task *t, const struct node *folder, bool is_rmdir)
+static int begin_unpin(struct content_task *task, const struct node *folder, bool is_rmdir)
 {
 	struct named_pin version;
 	char name[NAME_MAX + 1];
-	struct unpin *u;
-	int r = name_find(t->content, folder->name, t->name, &version);
+	struct unpin *unpin;
+	int r = name_find(task->content, folder->name, task->name, &version);
 
 	if (r < 0)
 		return r;
-	if (is_rmdir && !earlier_is_removed(t, folder->number))
-		return earlier_refuse(t);
-	if (!t->content->folder)
-		return err_set(&t->error, -EROFS, "files/ is read-only here");
+	if (is_rmdir && !earlier_is_removed(task, folder->number))
+		return earlier_refuse(task);
+	if (!task->content->data_folder)
+		return err_set(&task->error, -EROFS, "files/ is read-only here");
 	name_of_versions(folder->name, name);
-	r = await_changes(t, name, &version);
+	r = await_changes(task, name, &version);
 	if (r != 0)
 		return r;
-	u = calloc(1, sizeof(*u));
-	if (!u)
+	unpin = calloc(1, sizeof(*unpin));
+	if (!unpin)
 		return -ENOMEM;
-	t->progress.unpin = u;
-	cid_copy(&u->cid, &version.cid);
-	task_caller(t, &u->caller);
-	r = task_may_wait(t);
+	task->progress.unpin = unpin;
+	cid_copy(&unpin->cid, &version.cid);
+	task_identify_caller(task, &unpin->caller);
+	r = task_may_wait(task);
 	if (r < 0)
 		return r;
-	r = thread_start(t->content, unpin_aside, t);
+	r = thread_start(task->content, run_unpin_thread, task);
 	return r < 0 ? r : CONTENT_WAIT;
 }
 
-int earlier_remove(struct content_task *t, struct node *folder, bool is_rmdir)
+int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir)
 {
-	const struct unpin *u = t->progress.unpin;
+	const struct unpin *unpin = task->progress.unpin;
 	struct node *version;
 	int r;
 
 	folder->stays_until_ms = clock_mono_ms() + EMPTY_MS;
-	r = u && u->has_ended ? u->result : begin_unpin(t, folder, is_rmdir);
-	version = r == 0 ? node_named(&t->content->overlay.nodes, folder->number, t->name) : NULL;
+	r = unpin && unpin->has_ended ? unpin->result : begin_unpin(task, folder, is_rmdir);
+	version =
+	    r == 0 ? node_named(&task->content->overlay.nodes, folder->number, task->name) : NULL;
 	if (version)
-		node_remove(&t->content->overlay.nodes, version);
+		node_remove(&task->content->overlay.nodes, version);
 	return r;
 }
 
-int earlier_remove_folder(struct content_task *t, struct node *folder)
+int earlier_remove_folder(struct content_task *task, struct node *folder)
 {
-	if (name_has_versions(t->content, folder->name))
+	if (name_has_versions(task->content, folder->name))
 		return -ENOTEMPTY;
-	node_remove(&t->content->overlay.nodes, folder);
+	node_remove(&task->content->overlay.nodes, folder);
 	return 0;
 }

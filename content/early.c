@@ -54,38 +54,38 @@ struct early_leaf {
 
 static struct early_leaf *find_leaf(const struct early *early, const struct leaf *leaf)
 {
-	hash_table_each_match (struct early_leaf, x, &early->leaves,
+	hash_table_each_match (struct early_leaf, entry, &early->leaves,
 			       hash_short(leaf, sizeof(*leaf)), by_leaf)
-		if (memcmp(&x->leaf, leaf, sizeof(*leaf)) == 0)
-			return x;
+		if (memcmp(&entry->leaf, leaf, sizeof(*leaf)) == 0)
+			return entry;
 	return NULL;
 }
 
-static void dequeue(struct early *early, struct early_leaf *x)
+static void dequeue(struct early *early, struct early_leaf *entry)
 {
-	assert(!x->batch);
-	list_del(&x->link);
+	assert(!entry->batch);
+	list_del(&entry->link);
 	early->n_queued--;
 }
 
-static void drop_leaf(struct early *early, struct early_leaf *x)
+static void drop_leaf(struct early *early, struct early_leaf *entry)
 {
-	if (!x->batch)
-		dequeue(early, x);
-	list_del(&x->link);
-	hash_table_remove(&early->leaves, &x->by_leaf);
-	free(x);
+	if (!entry->batch)
+		dequeue(early, entry);
+	list_del(&entry->link);
+	hash_table_remove(&early->leaves, &entry->by_leaf);
+	free(entry);
 }
 
-static void drop_batch(struct content *c, struct early_batch *batch)
+static void drop_batch(struct content *content, struct early_batch *batch)
 {
 	struct cid held;
 
-	list_each_entry_safe (struct early_leaf, x, &batch->leaves, link)
-		drop_leaf(&c->early, x);
+	list_each_entry_safe (struct early_leaf, entry, &batch->leaves, link)
+		drop_leaf(&content->early, entry);
 	if (batch->is_sent) {
 		hold_cid(&batch->hold, &held);
-		c->cluster.release(c->cluster.arg, &held);
+		content->cluster.release(content->cluster.arg, &held);
 	}
 	list_del(&batch->link);
 	free(batch);
@@ -93,38 +93,38 @@ static void drop_batch(struct content *c, struct early_batch *batch)
 
 static void drop_queue(struct early *early)
 {
-	list_each_entry_safe (struct early_leaf, x, &early->queue, link)
-		drop_leaf(early, x);
+	list_each_entry_safe (struct early_leaf, entry, &early->queue, link)
+		drop_leaf(early, entry);
 }
 
 /* Drops the batches that no version is going to use. */
-static void sweep(struct content *c)
+static void sweep(struct content *content)
 {
-	list_each_entry_safe (struct early_batch, batch, &c->early.batches, link) {
+	list_each_entry_safe (struct early_batch, batch, &content->early.batches, link) {
 		if (!batch->is_sent)
 			continue;
-		list_each_entry_safe (struct early_leaf, x, &batch->leaves, link) {
-			if (leaf_is_present(c->overlay.log.map, &x->leaf))
+		list_each_entry_safe (struct early_leaf, entry, &batch->leaves, link) {
+			if (leaf_is_present(content->overlay.log.map, &entry->leaf))
 				break;
-			drop_leaf(&c->early, x);
+			drop_leaf(&content->early, entry);
 		}
 		if (list_empty(&batch->leaves) || clock_mono_ms() >= batch->sent_ms + KEPT_MS)
-			drop_batch(c, batch);
+			drop_batch(content, batch);
 	}
 }
 
 /* ---- the senders ---- */
 
 /* NULL: the queue has too few leaves that files still have. */
-static struct early_batch *take_batch(struct content *c)
+static struct early_batch *take_batch(struct content *content)
 {
-	struct early *early = &c->early;
+	struct early *early = &content->early;
 	struct early_batch *batch;
 	size_t n = 0;
 
-	list_each_entry_safe (struct early_leaf, x, &early->queue, link) {
-		if (!leaf_is_present(c->overlay.log.map, &x->leaf))
-			drop_leaf(early, x);
+	list_each_entry_safe (struct early_leaf, entry, &early->queue, link) {
+		if (!leaf_is_present(content->overlay.log.map, &entry->leaf))
+			drop_leaf(early, entry);
 		else if (++n == BATCH_MAX)
 			break;
 	}
@@ -135,32 +135,33 @@ static struct early_batch *take_batch(struct content *c)
 	list_init(&batch->leaves);
 	list_add_tail(&early->batches, &batch->link);
 	while (n-- > 0) {
-		struct early_leaf *x = container_of(early->queue.next, struct early_leaf, link);
+		struct early_leaf *entry = container_of(early->queue.next, struct early_leaf, link);
 
-		dequeue(early, x);
-		x->batch = batch;
-		list_add_tail(&batch->leaves, &x->link);
+		dequeue(early, entry);
+		entry->batch = batch;
+		list_add_tail(&batch->leaves, &entry->link);
 	}
 	return batch;
 }
 
 /* Without the lock. A leaf whose bytes have left the log is left out. */
-static int send_leaves(struct content *c, struct upload *upload, struct early_batch *batch)
+static int send_leaves(struct content *content, struct upload *upload, struct early_batch *batch)
 {
 	struct buf bytes = BUF_INIT(0), block = BUF_INIT(0);
 	struct cid cid;
-	int r = c->cluster.ask_room(c->cluster.arg,
-				    SENDERS * batch->n_leaves * c->overlay.limits.leaf_bytes, NULL);
+	int r = content->cluster.ask_room(
+	    content->cluster.arg, SENDERS * batch->n_leaves * content->overlay.limits.leaf_bytes,
+	    NULL);
 
-	list_each_entry (struct early_leaf, x, &batch->leaves, link) {
-		if (r == 0 && atomic_load(&c->stopping))
+	list_each_entry (struct early_leaf, entry, &batch->leaves, link) {
+		if (r == 0 && atomic_load(&content->stopping))
 			r = -ESHUTDOWN;
-		if (r < 0 || leaf_build(&c->overlay.log, &x->leaf, &bytes, &block) < 0)
+		if (r < 0 || leaf_build(&content->overlay.log, &entry->leaf, &bytes, &block) < 0)
 			continue;
 		cid_of_block(CODEC_DAG_PB, block.data, block.len, &cid);
-		assert(cid.len == sizeof(x->cid));
-		memcpy(x->cid, cid.bytes, sizeof(x->cid));
-		x->block_bytes = (uint32_t)block.len;
+		assert(cid.len == sizeof(entry->cid));
+		memcpy(entry->cid, cid.bytes, sizeof(entry->cid));
+		entry->block_bytes = (uint32_t)block.len;
 		r = upload_block(upload, &cid, block.data, block.len);
 	}
 	buf_deinit(&bytes);
@@ -169,110 +170,113 @@ static int send_leaves(struct content *c, struct upload *upload, struct early_ba
 }
 
 /* Releases the lock meanwhile. */
-static void send_batch(struct content *c, struct upload *upload, struct early_batch *batch)
+static void send_batch(struct content *content, struct upload *upload, struct early_batch *batch)
 {
 	const bool syncs = batch->n_leaves >= BATCH_LARGE;
 	int r;
 
-	pthread_mutex_unlock(&c->lock);
-	r = upload->ask.kubo ? 0 : ask_begin(&upload->ask, c->config, &c->stopping);
+	pthread_mutex_unlock(&content->lock);
+	r = upload->kubo.client
+		? 0
+		: blocking_kubo_init(&upload->kubo, content->config, &content->stopping);
 	if (r == 0)
-		r = send_leaves(c, upload, batch);
+		r = send_leaves(content, upload, batch);
 	if (r == 0)
-		r = publish_hold_upload(c, upload, false, &batch->hold);
+		r = publish_hold_upload(content, upload, false, &batch->hold);
 	upload_reset(upload);
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&content->lock);
 	batch->is_sent = r == 1;
 	batch->sent_ms = clock_mono_ms();
 	if (r < 0) {
 		log_dbg("cannot send blocks before their version: %s", strerror(-r));
-		c->early.paused_until_ms = batch->sent_ms + PAUSE_MS;
-		drop_queue(&c->early);
+		content->early.paused_until_ms = batch->sent_ms + PAUSE_MS;
+		drop_queue(&content->early);
 	}
 	if (r != 1)
-		drop_batch(c, batch);
-	uv_cond_broadcast(&c->early.batch_ended);
-	if (r == 1 && syncs && !c->stopping) {
-		pthread_mutex_unlock(&c->lock);
-		ask_sync(&upload->ask);
-		pthread_mutex_lock(&c->lock);
+		drop_batch(content, batch);
+	uv_cond_broadcast(&content->early.batch_ended);
+	if (r == 1 && syncs && !content->stopping) {
+		pthread_mutex_unlock(&content->lock);
+		blocking_kubo_sync(&upload->kubo);
+		pthread_mutex_lock(&content->lock);
 	}
 }
 
 static void run_sender(void *arg)
 {
-	struct content *c = arg;
-	struct early *early = &c->early;
+	struct content *content = arg;
+	struct early *early = &content->early;
 	struct upload upload = { .is_running = false };
 
 	pthread_setname_np(pthread_self(), "sender");
-	pthread_mutex_lock(&c->lock);
-	while (!c->stopping) {
-		struct early_batch *batch = take_batch(c);
+	pthread_mutex_lock(&content->lock);
+	while (!content->stopping) {
+		struct early_batch *batch = take_batch(content);
 
 		if (batch) {
-			send_batch(c, &upload, batch);
+			send_batch(content, &upload, batch);
 			continue;
 		}
 		if (list_empty(&early->batches))
 			break;
-		uv_cond_timedwait(&early->wake, &c->lock, SWEEP_MS * NS_PER_MS);
-		sweep(c);
+		uv_cond_timedwait(&early->wake, &content->lock, SWEEP_MS * NS_PER_MS);
+		sweep(content);
 	}
-	if (upload.ask.kubo)
-		ask_end(&upload.ask);
+	if (upload.kubo.client)
+		blocking_kubo_deinit(&upload.kubo);
 	early->senders--;
-	thread_end(c);
+	thread_end(content);
 }
 
 /* ---- what programs write ---- */
 
-static bool may_send(const struct content *c)
+static bool may_send(const struct content *content)
 {
-	const struct redo *log = &c->overlay.log;
+	const struct redo *log = &content->overlay.log;
 
-	return c->early.leaves.n < LEAVES_MAX && c->overlay.now_ms >= c->early.paused_until_ms &&
-	       !c->overlay.is_paused && !log->unchecked && !c->stopping &&
+	return content->early.leaves.n < LEAVES_MAX &&
+	       content->overlay.now_ms >= content->early.paused_until_ms &&
+	       !content->overlay.is_paused && !log->unchecked && !content->stopping &&
 	       log->free_bytes >= FREE_BYTES_MIN + FREE_COPIES * log->live_data;
 }
 
-static void add_leaf(struct content *c, const struct leaf *leaf)
+static void add_leaf(struct content *content, const struct leaf *leaf)
 {
-	struct early *early = &c->early;
-	struct early_leaf *x = find_leaf(early, leaf) ? NULL : calloc(1, sizeof(*x));
+	struct early *early = &content->early;
+	struct early_leaf *entry = find_leaf(early, leaf) ? NULL : calloc(1, sizeof(*entry));
 
-	if (!x)
+	if (!entry)
 		return;
-	hash_table_add(&early->leaves, &x->by_leaf, hash_short(leaf, sizeof(*leaf)));
-	x->leaf = *leaf;
-	list_add_tail(&early->queue, &x->link);
+	hash_table_add(&early->leaves, &entry->by_leaf, hash_short(leaf, sizeof(*leaf)));
+	entry->leaf = *leaf;
+	list_add_tail(&early->queue, &entry->link);
 	early->n_queued++;
 	if (early->n_queued < BATCH_MIN)
 		return;
-	if (early->senders < SENDERS && thread_start(c, run_sender, c) == 0)
+	if (early->senders < SENDERS && thread_start(content, run_sender, content) == 0)
 		early->senders++;
 	uv_cond_signal(&early->wake);
 }
 
-void early_note_append(struct content *c, const struct node *file, size_t n)
+void early_note_append(struct content *content, const struct node *file, size_t n)
 {
-	const size_t leaf_bytes = c->overlay.limits.leaf_bytes;
+	const size_t leaf_bytes = content->overlay.limits.leaf_bytes;
 	const uint64_t size = file->attr.size;
 	struct inode inode;
 	struct leaf leaf;
 
-	if (size % leaf_bytes >= n || !may_send(c) ||
-	    !inode_find(c->overlay.log.map, ITEM_INODE, file->number, &inode))
+	if (size % leaf_bytes >= n || !may_send(content) ||
+	    !inode_find(content->overlay.log.map, ITEM_INODE, file->number, &inode))
 		return;
 	for (uint64_t off = (size - n) / leaf_bytes * leaf_bytes; off + leaf_bytes <= size;
 	     off += leaf_bytes)
-		if (leaf_find(c->overlay.log.map, inode.content, off, leaf_bytes, &leaf))
-			add_leaf(c, &leaf);
+		if (leaf_find(content->overlay.log.map, inode.content, off, leaf_bytes, &leaf))
+			add_leaf(content, &leaf);
 }
 
 /* ---- versions ---- */
 
-static bool share_hold(struct content *c, const struct hold *hold, struct buf *holds)
+static bool share_hold(struct content *content, const struct hold *hold, struct buf *holds)
 {
 	struct cid held;
 
@@ -282,34 +286,34 @@ static bool share_hold(struct content *c, const struct hold *hold, struct buf *h
 	if (buf_append(holds, hold, sizeof(*hold)) < 0)
 		return false;
 	hold_cid(hold, &held);
-	c->cluster.hold(c->cluster.arg, &held);
+	content->cluster.hold(content->cluster.arg, &held);
 	return true;
 }
 
-bool early_take(struct content *c, const struct leaf *leaf, bool *may_wait, struct buf *holds,
+bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes)
 {
-	struct early *early = &c->early;
+	struct early *early = &content->early;
 	struct early_batch *batch;
-	struct early_leaf *x;
+	struct early_leaf *entry;
 	bool is_held;
 
-	while ((x = find_leaf(early, leaf)) && x->batch && !x->batch->is_sent) {
+	while ((entry = find_leaf(early, leaf)) && entry->batch && !entry->batch->is_sent) {
 		if (!*may_wait)
 			return false;
-		*may_wait =
-		    uv_cond_timedwait(&early->batch_ended, &c->lock, WAIT_MS * NS_PER_MS) == 0;
+		*may_wait = uv_cond_timedwait(&early->batch_ended, &content->lock,
+					      WAIT_MS * NS_PER_MS) == 0;
 	}
-	if (!x)
+	if (!entry)
 		return false;
-	batch = x->batch;
-	is_held = batch && x->block_bytes > 0 && share_hold(c, &batch->hold, holds);
-	ret->len = sizeof(x->cid);
-	memcpy(ret->bytes, x->cid, sizeof(x->cid));
-	*ret_bytes = x->block_bytes;
-	drop_leaf(early, x);
+	batch = entry->batch;
+	is_held = batch && entry->block_bytes > 0 && share_hold(content, &batch->hold, holds);
+	ret->len = sizeof(entry->cid);
+	memcpy(ret->bytes, entry->cid, sizeof(entry->cid));
+	*ret_bytes = entry->block_bytes;
+	drop_leaf(early, entry);
 	if (batch && list_empty(&batch->leaves))
-		drop_batch(c, batch);
+		drop_batch(content, batch);
 	return is_held;
 }
 
@@ -323,10 +327,10 @@ void early_init(struct early *early)
 	uv_cond_init(&early->batch_ended);
 }
 
-void early_deinit(struct content *c)
+void early_deinit(struct content *content)
 {
-	drop_queue(&c->early);
-	list_each_entry_safe (struct early_batch, batch, &c->early.batches, link)
-		drop_batch(c, batch);
-	hash_table_deinit(&c->early.leaves);
+	drop_queue(&content->early);
+	list_each_entry_safe (struct early_batch, batch, &content->early.batches, link)
+		drop_batch(content, batch);
+	hash_table_deinit(&content->early.leaves);
 }

@@ -29,14 +29,14 @@ struct early {
 };
 
 void early_init(struct early *early);
-void early_deinit(struct content *c); /* It follows the end of the threads. */
+void early_deinit(struct content *content); /* It follows the end of the threads. */
 
 /* A program has appended @n bytes to the file. */
-void early_note_append(struct content *c, const struct node *file, size_t n);
+void early_note_append(struct content *content, const struct node *file, size_t n);
 
 /* Returns the CID of a leaf that Kubo holds, and the size of its block, but only once. It appends a
  * struct hold to @holds unless that has it, and the caller has to release these. While *@may_wait,
  * it releases the lock to wait for a batch that is being sent; it clears that if this takes long.
  */
-bool early_take(struct content *c, const struct leaf *leaf, bool *may_wait, struct buf *holds,
+bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes);

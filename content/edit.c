@@ -9,51 +9,51 @@
 
 #define LINK_MS 60000 /* see struct recent_link */
 
-static struct overlay *overlay_of(const struct content_task *t)
+static struct overlay *overlay_of(const struct content_task *task)
 {
-	return &t->content->overlay;
+	return &task->content->overlay;
 }
 
 /* ---- files ---- */
 
-int content_write(struct content_task *t, struct content_open *open, uint64_t offset,
+int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
 		  const void *data, size_t size)
 {
 	const struct node *node = open->file.node;
 	const bool appends = offset == node->attr.size;
-	int r = sync_pace_writer(t);
+	int r = sync_pace_writer(task);
 
 	if (r == 0)
-		r = overlay_write(overlay_of(t), &open->file, offset, data, size);
+		r = overlay_write(overlay_of(task), &open->file, offset, data, size);
 	if (r == 0 && appends)
-		early_note_append(t->content, node, size);
-	return sync_await_room(t, r);
+		early_note_append(task->content, node, size);
+	return sync_await_room(task, r);
 }
 
-int content_allocate(struct content_task *t, struct content_open *open, int flags, uint64_t offset,
-		     uint64_t size)
+int content_allocate(struct content_task *task, struct content_open *open, int flags,
+		     uint64_t offset, uint64_t size)
 {
 	const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
 
 	if (flags & ~(zeroing | FALLOC_FL_KEEP_SIZE))
 		return -EOPNOTSUPP;
-	return sync_await_room(t,
-			       overlay_allocate(overlay_of(t), &open->file, offset, size,
+	return sync_await_room(task,
+			       overlay_allocate(overlay_of(task), &open->file, offset, size,
 						flags & zeroing, !(flags & FALLOC_FL_KEEP_SIZE)));
 }
 
-int content_flush_file(struct content_task *t, struct content_open *open)
+int content_flush_file(struct content_task *task, struct content_open *open)
 {
-	return open->file.node ? overlay_flush(overlay_of(t), &open->file) : 0;
+	return open->file.node ? overlay_flush(overlay_of(task), &open->file) : 0;
 }
 
-int content_set_attr(struct content_task *t, const struct content_new_attr *attr,
+int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
 		     struct content_node *ret)
 {
-	struct overlay *o = overlay_of(t);
-	struct node *node = node_find(&o->nodes, t->node);
+	struct overlay *overlay = overlay_of(task);
+	struct node *node = node_find(&overlay->nodes, task->node);
 	const int64_t mtime_ns = attr->mtime.tv_nsec == UTIME_NOW
-				     ? o->now_ns
+				     ? overlay->now_ns
 				     : clock_ns_of(attr->mtime.tv_sec, attr->mtime.tv_nsec);
 	const struct attr_change change = { .size = attr->has_size ? &attr->size : NULL,
 					    .mode = attr->has_mode ? &attr->mode : NULL,
@@ -62,118 +62,125 @@ int content_set_attr(struct content_task *t, const struct content_new_attr *attr
 	int r;
 
 	if (!node || !(attr->has_size || attr->has_mode || attr->has_mtime))
-		return content_attr(t, ret);
-	r = sync_await_room(t, overlay_set_attr(o, node, &change));
+		return content_attr(task, ret);
+	r = sync_await_room(task, overlay_set_attr(overlay, node, &change));
 	if (r != 0)
 		return r;
-	if (t->caller.is_guest && attr->has_mode)
-		node->guest = t->caller.uid;
+	if (task->caller.is_guest && attr->has_mode)
+		node->guest = task->caller.uid;
 	node->guessed_size = 0;
-	tree_show(t, node, ret);
+	tree_show(task, node, ret);
 	return 0;
 }
 
 /* ---- names ---- */
 
 /* A top-level name that was removed and exists again has been edited, not removed. */
-static void correct_removal_count(struct content_task *t, uint64_t folder, const char *name)
+static void correct_removal_count(struct content_task *task, uint64_t folder, const char *name)
 {
-	struct content *c = t->content;
-	struct change *change = folder == CONTENT_ROOT ? change_find(&c->overlay, name) : NULL;
-	const struct item *entry = change ? entry_find(c->overlay.log.map, folder, name) : NULL;
+	struct content *content = task->content;
+	struct change *change =
+	    folder == CONTENT_ROOT ? change_find(&content->overlay, name) : NULL;
+	const struct item *entry =
+	    change ? entry_find(content->overlay.log.map, folder, name) : NULL;
 
 	if (entry && change->counted && entry_of(entry).child) {
-		c->cluster.uncount_removal(c->cluster.arg);
+		content->cluster.uncount_removal(content->cluster.arg);
 		change->counted = false;
 	}
 }
 
-static int show_new(struct content_task *t, int r, struct node *node, struct content_node *ret)
+static int show_new(struct content_task *task, int r, struct node *node, struct content_node *ret)
 {
 	if (r != 0)
-		return sync_await_room(t, r);
-	correct_removal_count(t, t->node, t->name);
-	if (t->caller.is_guest)
-		node->guest = t->caller.uid;
-	tree_show(t, node, ret);
+		return sync_await_room(task, r);
+	correct_removal_count(task, task->node, task->name);
+	if (task->caller.is_guest)
+		node->guest = task->caller.uid;
+	tree_show(task, node, ret);
 	return 0;
 }
 
-int content_make(struct content_task *t, mode_t mode, const char *link_target,
+int content_make(struct content_task *task, mode_t mode, const char *link_target,
 		 struct content_node *ret)
 {
 	struct node *node = NULL;
-	const int r = overlay_make(overlay_of(t), t->node, t->name, mode, link_target, &node);
+	const int r =
+	    overlay_make(overlay_of(task), task->node, task->name, mode, link_target, &node);
 
-	return show_new(t, r, node, ret);
+	return show_new(task, r, node, ret);
 }
 
-int content_create(struct content_task *t, mode_t mode, int flags, struct content_node *ret,
+int content_create(struct content_task *task, mode_t mode, int flags, struct content_node *ret,
 		   struct content_open **ret_open)
 {
-	struct content_open *open = tree_new_open(t);
+	struct content_open *open = tree_new_open(task);
 	int r;
 
 	if (!open)
 		return -ENOMEM;
-	r = overlay_create(overlay_of(t), t->node, t->name, mode, flags, &open->file);
+	r = overlay_create(overlay_of(task), task->node, task->name, mode, flags, &open->file);
 	if (r != 0) {
-		tree_free_open(t->content, open, false);
-		return sync_await_room(t, r);
+		tree_free_open(task->content, open, false);
+		return sync_await_room(task, r);
 	}
 	open->node = open->file.node->number;
 	open->file.node->was_opened = true;
 	*ret_open = open;
-	return show_new(t, 0, open->file.node, ret);
+	return show_new(task, 0, open->file.node, ret);
 }
 
-int content_link(struct content_task *t, uint64_t source_node, struct content_node *ret)
+int content_link(struct content_task *task, uint64_t source_node, struct content_node *ret)
 {
-	struct content *c = t->content;
-	struct node *source = node_find(&c->overlay.nodes, source_node), *copy = NULL;
-	const int r = source ? overlay_link(&c->overlay, source, t->node, t->name, &copy) : -ESTALE;
+	struct content *content = task->content;
+	struct node *source = node_find(&content->overlay.nodes, source_node), *copy = NULL;
+	const int r = source
+			  ? overlay_link(&content->overlay, source, task->node, task->name, &copy)
+			  : -ESTALE;
 
-	t->progress.second_node = source_node;
+	task->progress.second_node = source_node;
 	if (r == 0)
-		c->links[c->next_link++ % RECENT_LINKS] =
+		content->links[content->next_link++ % RECENT_LINKS] =
 		    (struct recent_link){ .copy = copy->number,
 					  .source = source->number,
 					  .copy_ctime_ns = copy->attr.ctime_ns,
 					  .source_ctime_ns = source->attr.ctime_ns,
-					  .thread = t->caller.thread,
-					  .until_ms = c->overlay.now_ms + LINK_MS };
-	return show_new(t, r, copy, ret);
+					  .thread = task->caller.thread,
+					  .until_ms = content->overlay.now_ms + LINK_MS };
+	return show_new(task, r, copy, ret);
 }
 
-int content_remove(struct content_task *t, enum content_removal kind)
+int content_remove(struct content_task *task, enum content_removal kind)
 {
-	struct overlay *o = overlay_of(t);
-	struct node *folder = node_find(&o->nodes, t->node);
-	struct node *node = node_named(&o->nodes, t->node, t->name);
+	struct overlay *overlay = overlay_of(task);
+	struct node *folder = node_find(&overlay->nodes, task->node);
+	struct node *node = node_named(&overlay->nodes, task->node, task->name);
 	const bool is_rmdir = kind != CONTENT_REMOVE_FILE;
 	int r;
 
 	if (folder && folder->role == NODE_VERSIONS)
-		return earlier_remove(t, folder, is_rmdir);
+		return earlier_remove(task, folder, is_rmdir);
 	if (node && node->role == NODE_VERSIONS)
-		return earlier_remove_folder(t, node);
-	t->progress.removes_stored = kind == CONTENT_REMOVE_STORED_TREE;
-	r = overlay_remove(o, t->node, t->name, is_rmdir);
+		return earlier_remove_folder(task, node);
+	task->progress.removes_stored = kind == CONTENT_REMOVE_STORED_TREE;
+	r = overlay_remove(overlay, task->node, task->name, is_rmdir);
 	if (r != 0)
-		correct_removal_count(t, t->node, t->name);
-	return sync_await_room(t, r);
+		correct_removal_count(task, task->node, task->name);
+	return sync_await_room(task, r);
 }
 
-int content_rename(struct content_task *t, uint64_t to_folder, const char *to_name, unsigned flags)
+int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
+		   unsigned flags)
 {
-	const int r = overlay_rename(overlay_of(t), t->node, t->name, to_folder, to_name, flags);
+	const int r =
+	    overlay_rename(overlay_of(task), task->node, task->name, to_folder, to_name, flags);
 
-	t->progress.second_node = to_folder;
+	task->progress.second_node = to_folder;
 	if (r != 0)
-		return sync_await_room(t, r);
-	correct_removal_count(t, to_folder, to_name);
-	leases_note_move(t->content, t->node, t->name, to_folder, to_name);
+		return sync_await_room(task, r);
+	correct_removal_count(task, to_folder, to_name);
+	leases_note_move(task->content, task->node, task->name, to_folder, to_name);
 	if (flags & RENAME_EXCHANGE)
-		leases_note_move(t->content, to_folder, to_name, t->node, t->name);
+		leases_note_move(task->content, to_folder, to_name, task->node, task->name);
 	return 0;
 }

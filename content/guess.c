@@ -18,111 +18,113 @@
 /* ---- the patience of a program ---- */
 
 /* Returns NULL if the program has missed nothing lately. */
-static struct patience *patience_find(const struct content_task *t)
+static struct miss_budget *budget_find(const struct content_task *task)
 {
-	struct content *c = t->content;
+	struct content *content = task->content;
 
-	for (size_t i = 0; i < PATIENCES; i++)
-		if (c->patiences[i].thread == t->caller.thread &&
-		    c->overlay.now_ms < c->patiences[i].until_ms)
-			return &c->patiences[i];
+	for (size_t i = 0; i < MISS_BUDGETS; i++)
+		if (content->budgets[i].thread == task->caller.thread &&
+		    content->overlay.now_ms < content->budgets[i].until_ms)
+			return &content->budgets[i];
 	return NULL;
 }
 
-static struct patience *patience_begin(const struct content_task *t)
+static struct miss_budget *budget_begin(const struct content_task *task)
 {
-	struct content *c = t->content;
-	struct patience *patience = patience_find(t);
+	struct content *content = task->content;
+	struct miss_budget *budget = budget_find(task);
 
-	if (patience)
-		return patience;
-	patience = &c->patiences[c->next_patience++ % PATIENCES];
-	*patience = (struct patience){ .thread = t->caller.thread,
-				       .until_ms = c->overlay.now_ms + CONTENT_TIMEOUT_MS };
-	return patience;
+	if (budget)
+		return budget;
+	budget = &content->budgets[content->next_budget++ % MISS_BUDGETS];
+	*budget = (struct miss_budget){ .thread = task->caller.thread,
+					.until_ms = content->overlay.now_ms + CONTENT_TIMEOUT_MS };
+	return budget;
 }
 
 /* Returns how long the program waits for other nodes to send a block. */
-static int64_t wait_ms_of(const struct patience *patience)
+static int64_t wait_ms_of(const struct miss_budget *budget)
 {
-	const unsigned waits = patience ? patience->waits : 0;
+	const unsigned waits = budget ? budget->waits : 0;
 
 	return waits < WAITS_MAX ? CONTENT_MOMENT_MS >> waits : 0;
 }
 
 /* Whether @result of block_get means that the program is to do without the block. */
-static bool is_miss(const struct content_task *t, int result)
+static bool is_miss(const struct content_task *task, int result)
 {
 	if (result == CONTENT_WAIT)
-		return block_is_overdue(t, wait_ms_of(patience_find(t)));
+		return block_is_overdue(task, wait_ms_of(budget_find(task)));
 	return result < 0 && result != -EINTR && result != -ESHUTDOWN && result != -ENOMEM &&
 	       result != -ESTALE && result != -ENOTDIR;
 }
 
-static struct patience *note_miss(struct content_task *t)
+static struct miss_budget *note_miss(struct content_task *task)
 {
-	struct patience *patience = patience_begin(t);
+	struct miss_budget *budget = budget_begin(task);
 
-	if (!t->progress.has_counted_wait &&
-	    t->content->overlay.now_ms - t->began_ms >= wait_ms_of(patience) / 2) {
-		t->progress.has_counted_wait = true;
-		patience->waits += patience->waits < WAITS_MAX;
+	if (!task->progress.has_counted_wait &&
+	    task->content->overlay.now_ms - task->began_ms >= wait_ms_of(budget) / 2) {
+		task->progress.has_counted_wait = true;
+		budget->waits += budget->waits < WAITS_MAX;
 	}
-	return patience;
+	return budget;
 }
 
-void guess_begin_lookup(struct content_task *t)
+void guess_begin_lookup(struct content_task *task)
 {
-	const struct patience *patience = patience_find(t);
+	const struct miss_budget *budget = budget_find(task);
 
-	t->progress.has_short_timeout = patience && patience->is_hasty;
+	task->progress.has_short_timeout = budget && budget->has_short_timeout;
 }
 
-void guess_note_timeout(struct content_task *t)
+void guess_note_timeout(struct content_task *task)
 {
-	struct patience *patience = patience_begin(t);
+	struct miss_budget *budget = budget_begin(task);
 
-	patience->is_hasty = true;
-	patience->until_ms = t->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
+	budget->has_short_timeout = true;
+	budget->until_ms = task->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
 }
 
 /* ---- rm -r ---- */
 
-static bool removes_trees(struct content_task *t)
+static bool removes_trees(struct content_task *task)
 {
-	return t->caller.removes_trees && t->caller.removes_trees(t);
+	return task->caller.removes_trees && task->caller.removes_trees(task);
 }
 
 /* rm -r removes all that it finds, so it needs no block that is missing. */
-static bool removal_skips_block(struct content_task *t, int result)
+static bool removal_skips_block(struct content_task *task, int result)
 {
-	if (!is_miss(t, result) || !removes_trees(t))
+	if (!is_miss(task, result) || !removes_trees(task))
 		return false;
-	note_miss(t)->is_hasty = true;
+	note_miss(task)->has_short_timeout = true;
 	return true;
 }
 
-static bool is_skipped(struct content_task *t, const struct node *folder)
+static bool is_skipped(struct content_task *task, const struct node *folder)
 {
-	return folder && folder->remover && folder->remover == t->caller.thread && removes_trees(t);
+	return folder && folder->remover && folder->remover == task->caller.thread &&
+	       removes_trees(task);
 }
 
-const struct node *guess_skipped_folder(struct content_task *t)
+const struct node *guess_skipped_folder(struct content_task *task)
 {
-	const struct nodes *nodes = &t->content->overlay.nodes;
-	const struct node *node =
-	    t->name && *t->name ? node_named(nodes, t->node, t->name) : node_find(nodes, t->node);
+	const struct nodes *nodes = &task->content->overlay.nodes;
+	const struct node *node = task->name && *task->name
+				      ? node_named(nodes, task->node, task->name)
+				      : node_find(nodes, task->node);
 
-	return is_skipped(t, node) ? node : NULL;
+	return is_skipped(task, node) ? node : NULL;
 }
 
-bool guess_skips_folder(struct content_task *t, struct node *folder, int result)
+bool guess_skips_folder(struct content_task *task, struct node *folder, int result)
 {
 	if (!folder || folder->role != NODE_PLAIN)
 		return false;
-	if ((folder->attr.provisional && removes_trees(t)) || removal_skips_block(t, result))
-		folder->remover = t->caller.thread;
-	return is_skipped(t, folder);
+	if ((folder->attr.provisional && removes_trees(task)) || removal_skips_block(task, result))
+		folder->remover = task->caller.thread;
+	return is_skipped(task, folder);
 }
 
 /* ---- attributes ---- */
@@ -146,11 +148,11 @@ static int guess(const struct place *place, struct attr *ret)
 	return 0;
 }
 
-static int read_attr(struct content_task *t, const struct place *place, enum block_reach reach,
+static int read_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		     struct attr *ret)
 {
 	struct unixfs block;
-	const int r = block_get(t, &place->cid, reach, &block);
+	const int r = block_get(task, &place->cid, reach, &block);
 
 	if (r == 0)
 		overlay_attr_of_block(&block, place->untimed_ns, ret);
@@ -158,75 +160,75 @@ static int read_attr(struct content_task *t, const struct place *place, enum blo
 }
 
 /* rm -r would fail if what it has opened as a folder became a file before its rmdir. */
-static bool stays_guessed(struct content_task *t, const struct place *place)
+static bool stays_guessed(struct content_task *task, const struct place *place)
 {
-	const struct node *folder = guess_skipped_folder(t);
+	const struct node *folder = guess_skipped_folder(task);
 
 	return folder && folder->attr.provisional && node_has_cid(folder, &place->cid);
 }
 
-static enum miss_kind kind_of_pin(struct content_task *t, const struct cid *cid)
+static enum miss_kind kind_of_pin(struct content_task *task, const struct cid *cid)
 {
-	return name_is_pinned_here(t->content, cid) ? MISS_PINNED : MISS_UNPINNED;
+	return name_is_pinned_here(task->content, cid) ? MISS_PINNED : MISS_UNPINNED;
 }
 
-int guess_pin_attr(struct content_task *t, const struct place *place, enum block_reach reach,
+int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret)
 {
-	struct patience *patience = patience_find(t);
+	struct miss_budget *budget = budget_find(task);
 	enum miss_kind kind = MISS_KINDS;
 	int r;
 
-	if (stays_guessed(t, place))
+	if (stays_guessed(task, place))
 		return guess(place, ret);
-	if (patience) {
-		kind = kind_of_pin(t, &place->cid);
-		reach = wait_ms_of(patience) > 0 ? BLOCK_SOON : BLOCK_IN_KUBO;
-		if (patience->misses[kind] >= MISSES_MAX)
+	if (budget) {
+		kind = kind_of_pin(task, &place->cid);
+		reach = wait_ms_of(budget) > 0 ? BLOCK_SOON : BLOCK_IN_KUBO;
+		if (budget->misses[kind] >= MISSES_MAX)
 			reach = BLOCK_ON_DISK;
-		if (t->progress.lists_later_page) /* one budget for a listing of any duration */
-			patience->until_ms = t->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
+		if (task->progress.lists_later_page) /* one budget for a listing of any duration */
+			budget->until_ms = task->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
 	}
-	r = read_attr(t, place, reach, ret);
-	if (!is_miss(t, r))
+	r = read_attr(task, place, reach, ret);
+	if (!is_miss(task, r))
 		return r;
-	note_miss(t)->misses[patience ? kind : kind_of_pin(t, &place->cid)]++;
+	note_miss(task)->misses[budget ? kind : kind_of_pin(task, &place->cid)]++;
 	return guess(place, ret);
 }
 
 /* A listing is not to transfer the files that it shows, so no other node is asked. */
-static int hinted_attr(struct content_task *t, const struct place *place, struct attr *ret)
+static int hinted_attr(struct content_task *task, const struct place *place, struct attr *ret)
 {
-	const struct patience *patience = patience_find(t);
-	const bool asks_kubo = !patience || patience->misses[MISS_HINTED] < MISSES_MAX;
-	const int r = read_attr(t, place, asks_kubo ? BLOCK_IN_KUBO : BLOCK_ON_DISK, ret);
+	const struct miss_budget *budget = budget_find(task);
+	const bool asks_kubo = !budget || budget->misses[MISS_HINTED] < MISSES_MAX;
+	const int r = read_attr(task, place, asks_kubo ? BLOCK_IN_KUBO : BLOCK_ON_DISK, ret);
 
-	if (!is_miss(t, r))
+	if (!is_miss(task, r))
 		return r;
-	patience_begin(t)->misses[MISS_HINTED]++;
+	budget_begin(task)->misses[MISS_HINTED]++;
 	guess(place, ret);
 	ret->size = place->blocks;
 	return 0;
 }
 
-int guess_entry_attr(struct content_task *t, const struct place *place, struct attr *ret)
+int guess_entry_attr(struct content_task *task, const struct place *place, struct attr *ret)
 {
 	int r;
 
 	if (cid_codec(&place->cid) == CODEC_RAW && place->blocks > 0 &&
 	    place->blocks <= KUBO_BLOCK_MAX)
-		return hinted_attr(t, place, ret);
-	if (stays_guessed(t, place))
+		return hinted_attr(task, place, ret);
+	if (stays_guessed(task, place))
 		return guess(place, ret);
-	r = read_attr(t, place, BLOCK_ANYWHERE, ret);
-	return removal_skips_block(t, r) ? guess(place, ret) : r;
+	r = read_attr(task, place, BLOCK_ANYWHERE, ret);
+	return removal_skips_block(task, r) ? guess(place, ret) : r;
 }
 
 /* ---- files ---- */
 
-void guess_show(struct content_task *t, uint64_t number, struct content_node *shown)
+void guess_show(struct content_task *task, uint64_t number, struct content_node *shown)
 {
-	struct node *node = node_find(&t->content->overlay.nodes, number);
+	struct node *node = node_find(&task->content->overlay.nodes, number);
 
 	node->shows_guess = node->attr.provisional && S_ISREG(node->attr.mode);
 	if (node->shows_guess)
@@ -238,10 +240,10 @@ void guess_show(struct content_task *t, uint64_t number, struct content_node *sh
 		shown->name_timeout = shown->attr_timeout = CONTENT_TTL_GUESS_S;
 }
 
-int guess_check_open(struct content_task *t, struct node *node, bool empties)
+int guess_check_open(struct content_task *task, struct node *node, bool empties)
 {
 	const uint64_t guessed = node->guessed_size;
-	const int r = empties ? 0 : overlay_confirm_size(&t->content->overlay, node, true);
+	const int r = empties ? 0 : overlay_confirm_size(&task->content->overlay, node, true);
 
 	if (r != 0)
 		return r;
@@ -249,7 +251,7 @@ int guess_check_open(struct content_task *t, struct node *node, bool empties)
 	node->shows_guess &= !empties && guessed != node->attr.size;
 	if (!empties && guessed > 0 && guessed < node->attr.size)
 		return err_set(
-		    &t->error, -EIO,
+		    &task->error, -EIO,
 		    "the file has %llu bytes, but its folder states %llu, which was shown "
 		    "until now and could have cut a copy: repeat the command",
 		    (unsigned long long)node->attr.size, (unsigned long long)guessed);

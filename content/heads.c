@@ -11,24 +11,24 @@
 typedef int (*stamped_each)(void *arg, const struct version_info *info, struct lineage *lineage);
 
 /* Calls @each for the stamped pins with this name. Ends if it does not return 0. */
-static int each_stamped(struct content *c, const char *name, stamped_each each, void *arg)
+static int each_stamped(struct content *content, const char *name, stamped_each each, void *arg)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	struct lineage lineage = { .n_seen = 0 };
 	uint64_t number, serial = 0;
 	struct version_info info;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	struct pin pin;
-	int r = store_read(c->store, &t);
+	int r = store_read(content->store, &txn);
 
 	if (r < 0)
 		return r;
 	pin_init(&pin);
-	r = names_find(t, folder, name_folder(name, strlen(name), folder), &number);
-	while (r == 0 && (r = names_next_pin(t, number, serial, &serial)) == 0) {
+	r = names_find(txn, folder, name_folder(name, strlen(name), folder), &number);
+	while (r == 0 && (r = names_next_pin(txn, number, serial, &serial)) == 0) {
 		pin_reset(&pin);
-		if (pinset_row(t, serial, &row) < 0 || pinset_decode(&row, &pin, NULL) < 0)
+		if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &pin, NULL) < 0)
 			continue;
 		version_info_read(&pin, &info);
 		r = lineage_read(&pin, &lineage);
@@ -37,12 +37,12 @@ static int each_stamped(struct content *c, const char *name, stamped_each each, 
 	}
 	lineage_deinit(&lineage);
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return r == -ENOENT ? 0 : r;
 }
 
 /* A name can show a version that has left the pinset, as its last complete one. */
-static int read_kept(const struct store_txn *t, const char *shown, const struct cid *cid,
+static int read_kept(const struct store_txn *txn, const char *shown, const struct cid *cid,
 		     struct lineage *ret)
 {
 	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
@@ -50,31 +50,31 @@ static int read_kept(const struct store_txn *t, const char *shown, const struct 
 	int r;
 
 	name_folder(name, n, folder);
-	r = notes_read_lineage(t, folder, cid, ret);
+	r = notes_read_lineage(txn, folder, cid, ret);
 	return r == 0 || r == -ENOMEM ? r : lineage_of_origin(cid, name, n, ret);
 }
 
-int heads_read_lineage(struct content *c, const char *shown, const struct cid *cid,
+int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret)
 {
 	char name[NAME_MAX + 1];
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
 	int r;
 
 	if (name_without_mark(shown, cid, name))
 		return 0;
-	r = store_read(c->store, &t);
+	r = store_read(content->store, &txn);
 	if (r < 0)
 		return r;
 	pin_init(&pin);
-	r = pinset_read(t, cid, &pin, NULL);
+	r = pinset_read(txn, cid, &pin, NULL);
 	if (r == 0)
 		r = lineage_of_pin(&pin, ret);
 	else if (r != -ENOMEM)
-		r = read_kept(t, shown, cid, ret);
+		r = read_kept(txn, shown, cid, ret);
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return r < 0 ? r : 0;
 }
 
@@ -95,16 +95,16 @@ static int keep_last(void *arg, const struct version_info *info, struct lineage 
 	return lineage_copy(last->lineage, lineage);
 }
 
-int heads_find_removed(struct content *c, const char *shown, struct lineage *ret)
+int heads_find_removed(struct content *content, const char *shown, struct lineage *ret)
 {
 	struct last_version last = { ret, VERSION_PRESENT };
 	char name[NAME_MAX + 1];
 	int r;
 
 	name_of_shown(shown, name);
-	r = each_stamped(c, name, keep_last, &last);
+	r = each_stamped(content, name, keep_last, &last);
 	if (r < 0 || (last.end != VERSION_REMOVED && last.end != VERSION_DISPLACED) ||
-	    c->cluster.has_relative(c->cluster.arg, ret))
+	    content->cluster.has_relative(content->cluster.arg, ret))
 		lineage_deinit(ret);
 	return r;
 }
@@ -126,8 +126,8 @@ static int match_successor(void *arg, const struct version_info *info, struct li
 	return 1;
 }
 
-int heads_find_successor(struct content *c, const struct lineage *version, struct cid *ret)
+int heads_find_successor(struct content *content, const struct lineage *version, struct cid *ret)
 {
-	return each_stamped(c, version->name, match_successor,
+	return each_stamped(content, version->name, match_successor,
 			    &(struct successor_search){ version, ret });
 }

@@ -2,7 +2,7 @@
  * otherwise. */
 #pragma once
 
-#include "content/ask.h"
+#include "content/blocking_kubo.h"
 #include "content/content.h"
 #include "content/early.h"
 #include "content/leases.h"
@@ -18,7 +18,7 @@
 #include "util/timer.h"
 
 struct block;
-struct listing;
+struct folder_listing;
 
 _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 		   CONTENT_NODE_BITS == OVERLAY_NUMBER_BITS,
@@ -30,10 +30,10 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 
 /* Requests to Kubo that run at the same time. Those for what Kubo has are quick, so they do not
  * wait behind those that ask other nodes. */
-#define CONTENT_LOCAL 16
-#define CONTENT_REMOTE 64
+#define LOCAL_REQUESTS_MAX 16
+#define REMOTE_REQUESTS_MAX 64
 /* Blocks that a task waits for may exceed that number, so that missing ones do not delay them. */
-#define CONTENT_REMOTE_NEEDED 256
+#define NEEDED_REQUESTS_MAX 256
 /* Reachable members answer in this time, and Kubo in twice this time. */
 #define CONTENT_MOMENT_MS timer_ms("files_moment", 1000)
 /* Time without an answer after which content counts as missing. */
@@ -47,10 +47,10 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 struct blocks {
 	struct hash_table by_cid;
 	size_t bytes;
-	struct list used;
-	/* These are to be looked for in Kubo's files: for tasks, and by block_expect. */
-	struct list wanted, expected;
-	unsigned readers, resting_readers; /* These threads do that. */
+	struct list lru;
+	/* These are to be looked for in Kubo's files: for tasks, and by block_read_ahead. */
+	struct list wanted, read_ahead;
+	unsigned readers, idle_readers; /* These threads do that. */
 	uv_cond_t wake_reader;
 	enum kubo_disk disk; /* what the last search has found */
 	/* Of requests to Kubo alone, and to other nodes. */
@@ -62,21 +62,21 @@ struct blocks {
 	struct err down;
 };
 
-/* A folder that a program has listed, see lookahead.c. */
-#define LOOKAHEADS 16
-struct lookahead {
+/* A folder that a program has listed, see readahead.c. */
+#define READAHEADS 16
+struct readahead {
 	uint64_t folder; /* It is 0 if the place is free. */
 	struct buf cids; /* These are of its entries. Those before @at have been asked for. */
 	size_t at;
-	/* These count entries. @window is the most by which @asked may lead. */
-	uint64_t asked, lookups, window;
+	/* These count entries. @window is the most by which @requested may lead. */
+	uint64_t requested, lookups, window;
 };
 
 /* A thread that stores versions, so that a large one does not delay the others. */
 #define PUBLISHERS 4
 struct publisher {
 	struct content *content;
-	struct ask ask; /* for blocks, also while the upload runs */
+	struct blocking_kubo kubo; /* for blocks, also while the upload runs */
 	struct upload upload;
 	struct err error;
 	const struct change *change; /* the name that is being stored, or NULL */
@@ -130,13 +130,13 @@ enum miss_kind {
 
 /* What a thread has lately asked for in vain. It limits the time and the requests that further
  * missing blocks cost that thread, and no other one. */
-#define PATIENCES 16
-struct patience {
+#define MISS_BUDGETS 16
+struct miss_budget {
 	pid_t thread;
 	int64_t until_ms; /* The record is forgotten at this time. */
 	unsigned waits;
 	unsigned misses[MISS_KINDS];
-	bool is_hasty; /* Its lookups wait only for a moment, also inside of folders. */
+	bool has_short_timeout; /* Its lookups wait only for a moment, also inside of folders. */
 };
 
 /* What a name in files/ stands for. */
@@ -179,16 +179,16 @@ struct content {
 	pthread_mutex_t lock;
 	struct kubo *kubo;
 	struct mbox_msg load, wake, end;
-	bool woken;          /* @wake was posted */
-	struct list waiting; /* tasks that lack blocks */
-	bool arrived;        /* some of the blocks, or failures */
-	uv_timer_t timer;    /* runs waiting tasks, and drops the cache when it was not used */
-	int64_t used_ms;     /* when the last task began */
+	bool woken;                /* @wake was posted */
+	struct list block_waiters; /* tasks that lack blocks */
+	bool arrived;              /* some of the blocks, or failures */
+	uv_timer_t timer; /* runs waiting tasks, and drops the cache when it was not used */
+	int64_t used_ms;  /* when the last task began */
 	atomic_bool stopping;
 	atomic_uint closing; /* the posted tasks that close a file which was open for writing */
 	struct blocks blocks;
-	struct lookahead lookaheads[LOOKAHEADS];
-	unsigned next_lookahead;
+	struct readahead readaheads[READAHEADS];
+	unsigned next_readahead;
 	struct overlay overlay;
 	struct names names;
 	struct leases leases;
@@ -196,9 +196,9 @@ struct content {
 	struct list open;
 	struct recent_link links[RECENT_LINKS];
 	unsigned next_link;
-	struct patience patiences[PATIENCES];
-	unsigned next_patience;
-	const char *folder; /* the data folder; NULL: files/ cannot be changed */
+	struct miss_budget budgets[MISS_BUDGETS];
+	unsigned next_budget;
+	const char *data_folder; /* the data folder; NULL: files/ cannot be changed */
 	struct segments segments;
 	struct durable log;
 	atomic_bool used;
@@ -207,45 +207,45 @@ struct content {
 	atomic_uint mergers;    /* the merges that have begun */
 
 	/* For the threads that store versions, sync the log, or remove an earlier version. */
-	uv_cond_t changed;     /* wakes the publishers; also signals the end of a thread */
-	unsigned threads;      /* running ones */
-	bool left;             /* the stop did not wait for them */
-	int64_t publish_at_ms; /* when the next attempt is due */
+	uv_cond_t changed;      /* wakes the publishers; also signals the end of a thread */
+	unsigned threads;       /* running ones */
+	bool threads_abandoned; /* the stop did not wait for them */
+	int64_t publish_at_ms;  /* when the next attempt is due */
 	struct publisher publishers[PUBLISHERS];
 	struct early early;
-	struct list syncs; /* tasks that wait for versions */
+	struct list version_waiters; /* tasks that wait for versions */
 };
 
 /* ---- content.c ---- */
 
 /* Sets the time of the overlay, and where it gives its reasons. The second one takes the lock
  * first. */
-void content_enter(struct content *c, struct err *e);
-void content_lock(struct content *c, struct err *e);
-/* The task runs again after tasks_continue with this list, and every 100 ms. Returns CONTENT_WAIT.
+void content_enter(struct content *content, struct err *e);
+void content_lock(struct content *content, struct err *e);
+/* The task runs again after tasks_resume with this list, and every 100 ms. Returns CONTENT_WAIT.
  */
-int task_wait(struct content_task *t, struct list *waiters);
-void tasks_continue(struct content *c, struct list *waiters);
+int task_wait(struct content_task *task, struct list *waiters);
+void tasks_resume(struct content *content, struct list *waiters);
 /* Content's thread sends the requests that wait, and runs tasks after @arrived. */
-void content_wake(struct content *c);
+void content_wake(struct content *content);
 /* The task runs again after others. Returns CONTENT_WAIT. */
-int task_again(struct content_task *t);
+int task_yield(struct content_task *task);
 /* 0, or why the task must not wait. */
-int task_may_wait(struct content_task *t);
+int task_may_wait(struct content_task *task);
 /* Whether a failure at this time is an answer to the task. */
-bool task_accepts(const struct content_task *t, int64_t failed_ms);
+bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
 /* Sets all of @ret but the other users. */
-void task_caller(struct content_task *t, struct change_caller *ret);
+void task_identify_caller(struct content_task *task, struct change_caller *ret);
 
 /* ---- blocks.c ---- */
 
-void blocks_init(struct blocks *b);
-void blocks_deinit(struct content *c);
+void blocks_init(struct blocks *cache);
+void blocks_deinit(struct content *content);
 /* Drops the blocks that were not used lately. Only between tasks, which use what block_get
  * returned. */
-void blocks_shrink(struct content *c, size_t bytes);
+void blocks_evict(struct content *content, size_t bytes);
 /* Sends the requests that wait. Content's thread. */
-void blocks_ask(struct content *c);
+void blocks_send_requests(struct content *content);
 /* How far the search for a block goes. Each value goes less far than the one before. */
 enum block_reach {
 	BLOCK_ANYWHERE, /* Other nodes can answer for CONTENT_TIMEOUT_MS. */
@@ -254,22 +254,23 @@ enum block_reach {
 	BLOCK_ON_DISK, /* The search costs no request. */
 };
 /* Decodes the block with this CID, which is valid until the task returns. */
-int block_get(struct content_task *t, const struct cid *cid, enum block_reach reach,
+int block_get(struct content_task *task, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret);
 /* Whether Kubo hangs, or other nodes have not sent a block in @wait_ms, or were asked for it in
  * vain in the last minute. The block is the last one for which this run has got CONTENT_WAIT. */
-bool block_is_overdue(const struct content_task *t, int64_t wait_ms);
+bool block_is_overdue(const struct content_task *task, int64_t wait_ms);
 /* After a run that waits: lets what it needs overtake the blocks that were asked for ahead. */
-void blocks_hurry(struct content_task *t);
+void blocks_prioritize(struct content_task *task);
 /* Reads the block from Kubo's files when no task needs another one. Kubo is not asked. */
-void block_expect(struct content *c, const struct cid *cid);
-bool block_is_here(struct content *c, const struct cid *cid); /* Then block_get does not wait. */
+void block_read_ahead(struct content *content, const struct cid *cid);
+bool block_is_cached(struct content *content,
+		     const struct cid *cid); /* Then block_get does not wait. */
 /* Adds a block that came with others. */
-void block_put(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
+void block_put(struct content *content, const struct cid *cid, const uint8_t *p, size_t n);
 /* The same for a block of a version, outside of any task. */
-void block_put_built(struct content *c, const struct cid *cid, const uint8_t *p, size_t n);
+void block_put_built(struct content *content, const struct cid *cid, const uint8_t *p, size_t n);
 /* Appends the block to @out if the cache has it, or its CID tells it. */
-bool block_copy(struct content *c, const struct cid *cid, struct buf *out);
+bool block_copy(struct content *content, const struct cid *cid, struct buf *out);
 /* Kubo is never asked for the empty block. If it returns no bytes, it has lost the block, as it can
  * after a power failure. Any thread. -EIO. */
 int block_explain_loss(struct err *e);
@@ -278,15 +279,17 @@ int block_explain_loss(struct err *e);
 
 /* Before a task reads an entry of @folder, which may be NULL: if a program has listed a folder of
  * small files, asks for all of its blocks with one request, for which the task waits. */
-void bulk_ask(struct content_task *t, struct node *folder);
+void bulk_request(struct content_task *task, struct node *folder);
 /* The node.bulk_after of a folder with these entries. */
-uint32_t bulk_after(const struct listing *l);
+uint32_t bulk_after(const struct folder_listing *listing);
 
-/* ---- lookahead.c ---- */
+/* ---- readahead.c ---- */
 
-void lookahead_begin(struct content *c, uint64_t folder, const struct listing *listing);
-void lookahead_continue(struct content *c, uint64_t folder); /* It follows each lookup there. */
-void lookahead_end_all(struct content *c);
+void readahead_begin(struct content *content, uint64_t folder,
+		     const struct folder_listing *listing);
+void readahead_continue(struct content *content,
+			uint64_t folder); /* It follows each lookup there. */
+void readahead_end_all(struct content *content);
 
 /* ---- base.c ---- */
 
@@ -296,21 +299,21 @@ extern const struct overlay_base base_ops;
 
 /* These find the attributes of a pin, and of an entry of a folder. They are provisional for a pin
  * whose block is overdue, for a raw file that only other nodes have, and for what rm -r misses. */
-int guess_pin_attr(struct content_task *t, const struct place *place, enum block_reach reach,
+int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret);
-int guess_entry_attr(struct content_task *t, const struct place *place, struct attr *ret);
+int guess_entry_attr(struct content_task *task, const struct place *place, struct attr *ret);
 /* After one lookup has timed out, the next ones of that program wait only for a moment. */
-void guess_begin_lookup(struct content_task *t);
-void guess_note_timeout(struct content_task *t);
+void guess_begin_lookup(struct content_task *task);
+void guess_note_timeout(struct content_task *task);
 /* Whether the program is rm -r, and does without the stored entries of @folder, which may be NULL.
  * @result: of the attempt to read them, or 0 before it. */
-bool guess_skips_folder(struct content_task *t, struct node *folder, int result);
+bool guess_skips_folder(struct content_task *task, struct node *folder, int result);
 /* Returns what the task names if it is such a folder, and otherwise NULL. */
-const struct node *guess_skipped_folder(struct content_task *t);
+const struct node *guess_skipped_folder(struct content_task *task);
 /* Marks a guess in @shown, and notes what the kernel is told about the node. */
-void guess_show(struct content_task *t, uint64_t number, struct content_node *shown);
+void guess_show(struct content_task *task, uint64_t number, struct content_node *shown);
 /* Before a file is opened: waits for its real size. -ESTALE, -EIO: a wrong one was shown. */
-int guess_check_open(struct content_task *t, struct node *node, bool empties);
+int guess_check_open(struct content_task *task, struct node *node, bool empties);
 
 /* ---- names.c ---- */
 
@@ -318,15 +321,16 @@ int guess_check_open(struct content_task *t, struct node *node, bool empties);
 
 /* Finds an entry of the root, or of a folder of earlier versions. While the present version of a
  * name cannot be fetched, the name stands for the last one that is complete here. -ENOENT. */
-int name_find(struct content *c, const char *versions, const char *name, struct named_pin *ret);
+int name_find(struct content *content, const char *versions, const char *name,
+	      struct named_pin *ret);
 /* The same for the root, but always the present version. */
-int name_present(struct content *c, const char *name, struct named_pin *ret);
+int name_present(struct content *content, const char *name, struct named_pin *ret);
 /* Whether files/ of this peer has made the pin @cid, whatever its name is now. */
-bool name_is_own_pin(struct content *c, const struct cid *cid);
+bool name_is_own_pin(struct content *content, const struct cid *cid);
 /* Whether the status of the pin @cid says that Kubo has its content. */
-bool name_is_pinned_here(struct content *c, const struct cid *cid);
+bool name_is_pinned_here(struct content *content, const struct cid *cid);
 /* A block of the @incomplete version cannot be fetched. False: that is known already. */
-bool name_stalls(struct content *c, uint64_t incomplete);
+bool name_mark_stalled(struct content *content, uint64_t incomplete);
 /* Finds the NAME of "NAME~k3q7xyza", which ends like @cid. False: @shown has another form. */
 bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
 /* Finds the NAME of "NAME~versions". False: @folder has another form. */
@@ -334,53 +338,53 @@ bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);
 /* Calls @each for the names after *@at, and moves it: 1; 0: there are no more. Returns after some
  * thousand names. */
 typedef int (*name_each)(void *arg, const char *name, const struct named_pin *pin);
-int names_page(struct content *c, uint64_t *at, name_each each, void *arg);
+int names_page(struct content *content, uint64_t *at, name_each each, void *arg);
 /* The earlier versions that the folder "NAME~versions" has. -ENOENT: there is no such name. */
-int name_versions(struct content *c, const char *folder, name_each each, void *arg);
-bool name_has_versions(struct content *c, const char *folder);
+int name_versions(struct content *content, const char *folder, name_each each, void *arg);
+bool name_has_versions(struct content *content, const char *folder);
 /* Finds the NAME of "NAME~stored", which is empty for all names. False: @file has another form. */
 bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);
-enum name_use name_use(struct content *c, const char *name, const struct cid *cid);
+enum name_use name_use(struct content *content, const char *name, const struct cid *cid);
 
 /* ---- heads.c: the lock does not matter ---- */
 
 /* As overlay_base.lineage, and version_io.removed_lineage. */
-int heads_read_lineage(struct content *c, const char *shown, const struct cid *cid,
+int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);
-int heads_find_removed(struct content *c, const char *shown, struct lineage *ret);
+int heads_find_removed(struct content *content, const char *shown, struct lineage *ret);
 /* 1: @ret is a present version of the same name that supersedes @version. */
-int heads_find_successor(struct content *c, const struct lineage *version, struct cid *ret);
+int heads_find_successor(struct content *content, const struct lineage *version, struct cid *ret);
 
 /* ---- earlier.c ---- */
 
 /* Whether this entry of the root is a folder of earlier versions, unless a pin has its name. */
-bool earlier_is_folder(struct content *c, const char *name);
+bool earlier_is_folder(struct content *content, const char *name);
 /* Whether the entries of the node @folder are versions, and the program is about to remove them. */
-bool earlier_is_removed(struct content_task *t, uint64_t folder);
-int earlier_refuse(struct content_task *t); /* -EROFS, with the reason */
+bool earlier_is_removed(struct content_task *task, uint64_t folder);
+int earlier_refuse(struct content_task *task); /* -EROFS, with the reason */
 /* Before "NAME~versions" is looked up: if NAME was just removed, waits until it is a version. */
-int earlier_await_removal(struct content_task *t, const char *folder);
-int earlier_remove(struct content_task *t, struct node *folder,
+int earlier_await_removal(struct content_task *task, const char *folder);
+int earlier_remove(struct content_task *task, struct node *folder,
 		   bool is_rmdir); /* the version t->name in it */
-int earlier_remove_folder(struct content_task *t, struct node *folder);
+int earlier_remove_folder(struct content_task *task, struct node *folder);
 
 /* ---- folders.c ---- */
 
 /* Finds an entry of the folder @cid. @folder: its node, or NULL. */
-int folder_find(struct content_task *t, const struct cid *cid, struct node *folder,
+int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size);
 
 /* A listing: what the folder contains, from beginning to end. */
-struct listing {
-	struct buf entries; /* struct listed */
+struct folder_listing {
+	struct buf entries; /* struct listing_entry */
 	struct buf bytes;   /* their CIDs and names */
-	struct buf blocks;  /* struct listed: the blocks of the folder */
+	struct buf blocks;  /* struct listing_entry: the blocks of the folder */
 	size_t blocks_read; /* the first ones */
 	uint64_t names_at;  /* of the root */
-	bool is_complete;   /* or it has failed; listing_load begins it anew */
+	bool is_complete;   /* or it has failed; folder_list begins it anew */
 	bool has_shortened; /* Some entry has a name that Linux cannot hold. */
 };
-struct listed {
+struct listing_entry {
 	size_t at;        /* in @bytes: of the CID; the name follows */
 	uint16_t cid_len; /* 0: it is in the overlay */
 	uint16_t name_len;
@@ -391,34 +395,35 @@ struct listed {
 };
 /* Reads the folder @p, by several runs of the task; begins again at another folder. @name: its own
  * one, for a folder of earlier versions. */
-int listing_load(struct content_task *t, struct listing *l, const struct place *p,
-		 const char *name);
-void listing_deinit(struct listing *l);
+int folder_list(struct content_task *task, struct folder_listing *listing,
+		const struct place *place, const char *name);
+void listing_deinit(struct folder_listing *listing);
 
-/* ---- files.c ---- */
+/* ---- reader.c ---- */
 
 struct reader {
 	struct cid cid;
 	uint64_t size;
-	uint64_t next;     /* end of the last read */
-	uint64_t in_order; /* bytes read since a program last went elsewhere in the file */
-	uint64_t asked;    /* the blocks before this offset have been asked for */
+	uint64_t next;      /* end of the last read */
+	uint64_t in_order;  /* bytes read since a program last went elsewhere in the file */
+	uint64_t requested; /* the blocks before this offset have been asked for */
 	struct unixfs_cursor cursor, ahead; /* The second one is for read-ahead. */
 };
 /* Sets the file, which may be the same as before. */
-void reader_open(struct reader *r, const struct cid *cid, uint64_t size);
-int reader_get(struct content_task *t, struct reader *r, uint64_t off, size_t n, struct buf *out);
-void reader_deinit(struct reader *r);
+void reader_open(struct reader *reader, const struct cid *cid, uint64_t size);
+int reader_get(struct content_task *task, struct reader *reader, uint64_t off, size_t n,
+	       struct buf *out);
+void reader_deinit(struct reader *reader);
 
 /* The range of a file for which a task waits. */
-struct reading {
+struct partial_read {
 	struct cid cid;
 	uint64_t off;
 	size_t n;
 	struct buf bytes;     /* These are the first bytes of the range. */
 	uint64_t awaited_end; /* The block that the last run lacked ends at this offset. */
 };
-void reading_free(struct reading *reading);
+void reading_free(struct partial_read *reading);
 
 /* This is block_get as a unixfs_get_fn. */
 int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
@@ -437,82 +442,84 @@ struct content_open {
 	struct buf text;          /* of NAME~stored */
 	struct err unstored;      /* why the open of sync(1) has failed to store the name */
 
-	struct listing listing;
+	struct folder_listing listing;
 	bool is_listed;
-	bool looks_empty;  /* it is an earlier version, which rm removes as a whole */
-	uint64_t expected; /* the pins before this one have been looked up for it */
-	uint64_t asked;    /* the blocks of those before this one have been asked for */
+	bool looks_empty;    /* it is an earlier version, which rm removes as a whole */
+	uint64_t prefetched; /* the pins before this one have been looked up for it */
+	uint64_t requested;  /* the blocks of those before this one have been asked for */
 };
-struct content_open *tree_new_open(struct content_task *t); /* NULL: out of memory */
+struct content_open *tree_new_open(struct content_task *task); /* NULL: out of memory */
 /* Ends a run of a task that opens something: gives it @open, or frees that. Returns @result. */
-int tree_end_open(struct content_task *t, struct content_open *open, int result,
+int tree_end_open(struct content_task *task, struct content_open *open, int result,
 		  struct content_open **ret);
-/* Looks up @t->name, and returns its node with one more reference. */
-int tree_lookup(struct content_task *t, struct node **ret);
-void tree_free_open(struct content *c, struct content_open *open, bool by_program);
-void tree_close_all(struct content *c);
-void tree_show(struct content_task *t, const struct node *node, struct content_node *ret);
+/* Looks up @task->name, and returns its node with one more reference. */
+int tree_lookup(struct content_task *task, struct node **ret);
+void tree_free_open(struct content *content, struct content_open *open, bool by_program);
+void tree_close_all(struct content *content);
+void tree_show(struct content_task *task, const struct node *node, struct content_node *ret);
 
 /* ---- durable.c ---- */
 
 /* Threads that end by themselves: with the lock, and by thread_end. */
-int thread_start(struct content *c, uv_thread_cb run, void *arg);
-void thread_end(struct content *c);
-/* Without the lock: waits for them. False: one waits for the disk, and uses @c until the process
- * ends. */
-bool threads_stop(struct content *c);
+int thread_start(struct content *content, uv_thread_cb run, void *arg);
+void thread_end(struct content *content);
+/* Without the lock: waits for them. False: one waits for the disk, and uses @content until the
+ * process ends. */
+bool threads_stop(struct content *content);
 
-void durable_init(struct content *c);
+void durable_init(struct content *content);
 /* Reads what an earlier process has left, and starts the threads. A failure makes files/ read-only.
  */
-void durable_load(struct content *c);
+void durable_load(struct content *content);
 /* To be called before a change: creates the log and starts the threads, unless that was done. */
-int durable_open(struct content *c, struct err *e);
+int durable_open(struct content *content, struct err *e);
 /* Saves and reports what the overlay has found about damage. */
-void durable_report_damage(struct content *c);
+void durable_report_damage(struct content *content);
 /* To be called when batches may have been committed. */
-void durable_note_batches(struct content *c);
-void durable_clean_soon(struct content *c);
+void durable_note_batches(struct content *content);
+void durable_clean_soon(struct content *content);
 /* These write the log to disk. The first one does not wait, and the last one releases the lock. */
-void durable_sync_soon(struct content *c);
-int durable_sync_task(struct content_task *t);
-int durable_sync_thread(struct content *c, struct err *e);
+void durable_sync_soon(struct content *content);
+int durable_sync_task(struct content_task *task);
+int durable_sync_thread(struct content *content, struct err *e);
 
 /* ---- sync.c ---- */
 
 /* Waits until the changes that the name had when the task first asked are safe. */
-int sync_await_name(struct content_task *t, struct change *change);
+int sync_await_name(struct content_task *task, struct change *change);
 /* If the caller is sync(1), waits until the cluster has the task's node. @ret: the result. */
-int sync_await_in_open(struct content_task *t, struct err *ret);
+int sync_await_in_open(struct content_task *task, struct err *ret);
 /* Waits until the cluster has the name of a NAME~stored, and appends its CID. */
-int sync_read_stored(struct content_task *t, const struct node *node, struct buf *ret);
+int sync_read_stored(struct content_task *task, const struct node *node, struct buf *ret);
 /* Returns the @result of a change, but waits in place of -ENOSPC while a version can make room. */
-int sync_await_room(struct content_task *t, int result);
+int sync_await_room(struct content_task *task, int result);
 /* Waits for the running version if more data would leave Kubo no room to store it. */
-int sync_pace_writer(struct content_task *t);
+int sync_pace_writer(struct content_task *task);
 uint64_t sync_disk_floor(void *content); /* see content_cluster.disk_floor */
 
 /* ---- publish.c ---- */
 
 /* Connects a publisher to Kubo, unless that was done. The caller ends it in any case. */
-int publisher_begin(struct publisher *p, struct content *c, const struct kubo_config *config);
-void publisher_end(struct publisher *p);
-struct version_io publisher_io(struct publisher *p);
+int publisher_begin(struct publisher *publisher, struct content *content,
+		    const struct kubo_config *config);
+void publisher_end(struct publisher *publisher);
+struct version_io publisher_io(struct publisher *publisher);
 
 /* Ends an upload as version_io.end_upload does, without the lock. Unless it @syncs, the blocks may
  * not be on Kubo's disk yet. */
-int publish_hold_upload(struct content *c, struct upload *upload, bool syncs, struct hold *ret);
+int publish_hold_upload(struct content *content, struct upload *upload, bool syncs,
+			struct hold *ret);
 
-int publish_start(struct content *c);
-void publish_end(struct content *c); /* after the threads */
-void publish_wake(struct content *c);
+int publish_start(struct content *content);
+void publish_end(struct content *content); /* after the threads */
+void publish_wake(struct content *content);
 /* When the running attempt for the name last got on; INT64_MAX: there is none. */
-int64_t publish_progress_ms(struct content *c, const struct change *change);
+int64_t publish_progress_ms(struct content *content, const struct change *change);
 
 /* ---- convert.c ---- */
 
 /* Moves the local copies of 8444df97 into the overlay. May release the lock. */
-int convert_local_copies(struct content *c, struct err *e);
+int convert_local_copies(struct content *content, struct err *e);
 /* Calls @each for these copies. Any thread, without the lock. */
 int convert_each_copy(const char *data_folder,
 		      int (*each)(void *arg, const char *name, const struct cid *base), void *arg);
@@ -520,8 +527,8 @@ int convert_each_copy(const char *data_folder,
 /* ---- unstored.c ---- */
 
 /* Says why an unfinished draft is not stored, and what to do. Returns its error. */
-int unstored_explain_draft(struct content *c, const struct inode *draft, struct err *e);
+int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e);
 /* Writes what status/files says about the changes of a top-level name, or "". */
-void unstored_describe(struct content *c, const char *name, char *out, size_t cap);
+void unstored_describe(struct content *content, const char *name, char *out, size_t cap);
 /* After the threads: logs the names that the cluster lacks. */
-void unstored_end(struct content *c);
+void unstored_end(struct content *content);

@@ -75,9 +75,9 @@ static void end_group(struct leases *leases, struct lease_group *group)
 }
 
 /* A name that is not pinned has an undefined CID. */
-static int find_present(struct content *c, const char *name, struct named_pin *ret)
+static int find_present(struct content *content, const char *name, struct named_pin *ret)
 {
-	const int r = name_present(c, name, ret);
+	const int r = name_present(content, name, ret);
 
 	if (r == -ENOENT)
 		*ret = (struct named_pin){ .time_ns = 0 };
@@ -97,27 +97,27 @@ static bool holds_for(struct lease_group *group, const struct named_pin *present
 	return pin == group->pin && present->time_ns == group->pin_ns;
 }
 
-static void check_group(struct content *c, struct lease_group *group)
+static void check_group(struct content *content, struct lease_group *group)
 {
-	const struct node *top = node_named(&c->overlay.nodes, CONTENT_ROOT, group->name);
+	const struct node *top = node_named(&content->overlay.nodes, CONTENT_ROOT, group->name);
 	struct named_pin present;
 
-	if (!top || top->number != group->top || find_present(c, group->name, &present) < 0 ||
+	if (!top || top->number != group->top || find_present(content, group->name, &present) < 0 ||
 	    !holds_for(group, &present))
-		end_group(&c->leases, group);
+		end_group(&content->leases, group);
 }
 
 /* ---- the thread ---- */
 
 /* The kernel locks the folder for a notice. While that waits for a request which lacks content, it
  * would hold up all later requests there. */
-static bool is_awaited(const struct content *c, uint64_t folder)
+static bool is_awaited(const struct content *content, uint64_t folder)
 {
-	const struct list *const lists[] = { &c->waiting, &c->syncs };
+	const struct list *const lists[] = { &content->block_waiters, &content->version_waiters };
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-		list_each_entry (const struct content_task, t, lists[i], link)
-			if (t->node == folder || t->progress.second_node == folder)
+		list_each_entry (const struct content_task, task, lists[i], link)
+			if (task->node == folder || task->progress.second_node == folder)
 				return true;
 	return false;
 }
@@ -129,12 +129,13 @@ struct notice {
 };
 
 /* Ends the lease of a node that is due. False: no notice is to be sent now. */
-static bool take_notice(struct content *c, uint64_t number, int64_t now_ms, struct notice *ret)
+static bool take_notice(struct content *content, uint64_t number, int64_t now_ms,
+			struct notice *ret)
 {
-	struct node *node = node_find(&c->overlay.nodes, number);
-	struct leases *leases = &c->leases;
+	struct node *node = node_find(&content->overlay.nodes, number);
+	struct leases *leases = &content->leases;
 
-	if (!node || (is_awaited(c, node->parent) &&
+	if (!node || (is_awaited(content, node->parent) &&
 		      buf_append(&leases->deferred, &number, sizeof(number)) == 0))
 		return false;
 	if (node->leased_ms && now_ms < node->leased_ms + IN_FLIGHT_MS &&
@@ -147,22 +148,22 @@ static bool take_notice(struct content *c, uint64_t number, int64_t now_ms, stru
 }
 
 /* Tells the kernel, and releases the lock meanwhile. */
-static void send_notices(struct content *c, const struct notice *notices, size_t n)
+static void send_notices(struct content *content, const struct notice *notices, size_t n)
 {
-	struct leases *leases = &c->leases;
+	struct leases *leases = &content->leases;
 
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&content->lock);
 	atomic_store(&leases->is_notifying, true);
-	for (size_t i = 0; i < n && !atomic_load(&c->stopping); i++)
-		leases->expire_name(c->cluster.arg, notices[i].folder, notices[i].name);
+	for (size_t i = 0; i < n && !atomic_load(&content->stopping); i++)
+		leases->expire_name(content->cluster.arg, notices[i].folder, notices[i].name);
 	atomic_store(&leases->is_notifying, false);
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&content->lock);
 }
 
-static void expire_some(struct content *c)
+static void expire_some(struct content *content)
 {
 	struct notice notices[NOTICES_PER_TURN];
-	struct leases *leases = &c->leases;
+	struct leases *leases = &content->leases;
 	const int64_t now_ms = clock_mono_ms();
 	size_t n = 0;
 
@@ -171,29 +172,29 @@ static void expire_some(struct content *c)
 
 		leases->due.len -= sizeof(number);
 		memcpy(&number, leases->due.data + leases->due.len, sizeof(number));
-		n += take_notice(c, number, now_ms, &notices[n]);
+		n += take_notice(content, number, now_ms, &notices[n]);
 	}
-	send_notices(c, notices, n);
+	send_notices(content, notices, n);
 }
 
 /* Sends some of the notices in leases.bypassed that are due. The others wait for the next round. */
-static void expire_bypassed(struct content *c)
+static void expire_bypassed(struct content *content)
 {
-	struct notice due[NOTICES_PER_TURN], *all = (void *)c->leases.bypassed.data;
-	const size_t n_all = c->leases.bypassed.len / sizeof(*all);
+	struct notice due[NOTICES_PER_TURN], *all = (void *)content->leases.bypassed.data;
+	const size_t n_all = content->leases.bypassed.len / sizeof(*all);
 	const int64_t now_ms = clock_mono_ms();
 	size_t n_due = 0, n_kept = 0;
 
 	for (size_t i = 0; i < n_all; i++) {
 		if (n_due < NOTICES_PER_TURN && all[i].due_ms <= now_ms &&
-		    !is_awaited(c, all[i].folder))
+		    !is_awaited(content, all[i].folder))
 			due[n_due++] = all[i];
 		else
 			all[n_kept++] = all[i];
 	}
-	c->leases.bypassed.len = n_kept * sizeof(*all);
+	content->leases.bypassed.len = n_kept * sizeof(*all);
 	if (n_due > 0)
-		send_notices(c, due, n_due);
+		send_notices(content, due, n_due);
 }
 
 static void make_due(struct leases *leases, struct buf *numbers)
@@ -202,72 +203,72 @@ static void make_due(struct leases *leases, struct buf *numbers)
 		buf_deinit(numbers);
 }
 
-static void run_round(struct content *c)
+static void run_round(struct content *content)
 {
-	struct leases *leases = &c->leases;
+	struct leases *leases = &content->leases;
 
 	if (atomic_exchange(&leases->has_new_pinset, false))
 		list_each_entry_safe (struct lease_group, group, &leases->groups, link)
-			check_group(c, group);
-	expire_bypassed(c);
+			check_group(content, group);
+	expire_bypassed(content);
 	make_due(leases, &leases->deferred);
 	if (clock_mono_ms() >= leases->again_ms)
 		make_due(leases, &leases->again);
-	while (leases->due.len > 0 && !c->stopping)
-		expire_some(c);
+	while (leases->due.len > 0 && !content->stopping)
+		expire_some(content);
 	buf_deinit(&leases->due);
-	if (leases->is_behind && !c->stopping) { /* Lookups may wait for this. */
-		c->arrived = true;
-		content_wake(c);
+	if (leases->is_behind && !content->stopping) { /* Lookups may wait for this. */
+		content->arrived = true;
+		content_wake(content);
 	}
 	leases->is_behind = false;
 }
 
 static void run_thread(void *arg)
 {
-	struct content *c = arg;
-	struct leases *leases = &c->leases;
+	struct content *content = arg;
+	struct leases *leases = &content->leases;
 
 	pthread_setname_np(pthread_self(), "leases");
-	pthread_mutex_lock(&c->lock);
-	while (!c->stopping) {
+	pthread_mutex_lock(&content->lock);
+	while (!content->stopping) {
 		bool has_work;
 
-		run_round(c);
+		run_round(content);
 		has_work =
 		    leases->deferred.len > 0 || leases->again.len > 0 || leases->bypassed.len > 0;
-		pthread_mutex_unlock(&c->lock);
+		pthread_mutex_unlock(&content->lock);
 		uv_sleep(PAUSE_MS);
 		if (!has_work) {
 			uv_sem_wait(&leases->wake);
 			atomic_store(&leases->is_woken, false);
 		}
-		pthread_mutex_lock(&c->lock);
+		pthread_mutex_lock(&content->lock);
 	}
-	thread_end(c);
+	thread_end(content);
 }
 
-void content_note_pinset(struct content *c)
+void content_note_pinset(struct content *content)
 {
-	atomic_store(&c->leases.has_new_pinset, true);
-	wake_thread(&c->leases);
+	atomic_store(&content->leases.has_new_pinset, true);
+	wake_thread(&content->leases);
 }
 
 /* ---- granting ---- */
 
 /* Whether programs see the present pin of the name with the changes of this peer, and nothing but a
  * change of the pinset can end that. */
-static bool is_settled(struct content *c, const char *name, const struct named_pin *present)
+static bool is_settled(struct content *content, const char *name, const struct named_pin *present)
 {
 	struct name_state state;
 	struct named_pin shown;
 
-	if (c->overlay.log.unchecked || c->overlay.is_paused ||
-	    (name_state_find(c->overlay.log.map, name, &state) &&
+	if (content->overlay.log.unchecked || content->overlay.is_paused ||
+	    (name_state_find(content->overlay.log.map, name, &state) &&
 	     !cid_equal(&state.base, &present->cid)))
 		return false;
 	return !cid_defined(&present->cid) ||
-	       (name_find(c, NULL, name, &shown) == 0 && !shown.incomplete &&
+	       (name_find(content, NULL, name, &shown) == 0 && !shown.incomplete &&
 		cid_equal(&shown.cid, &present->cid));
 }
 
@@ -281,15 +282,15 @@ static void make_room(struct leases *leases, int64_t now_ms)
 		end_group(leases, last);
 }
 
-static struct lease_group *begin_group(struct content *c, const struct node *top,
+static struct lease_group *begin_group(struct content *content, const struct node *top,
 				       const struct named_pin *present)
 {
-	struct leases *leases = &c->leases;
+	struct leases *leases = &content->leases;
 	const size_t name_bytes = strlen(top->name) + 1;
 	struct lease_group *group;
 
 	if (!leases->runs)
-		leases->runs = thread_start(c, run_thread, c) == 0;
+		leases->runs = thread_start(content, run_thread, content) == 0;
 	if (!leases->runs || leases->n_groups >= GROUPS_MAX)
 		return NULL;
 	group = calloc(1, sizeof(*group) + name_bytes);
@@ -305,34 +306,34 @@ static struct lease_group *begin_group(struct content *c, const struct node *top
 	return group;
 }
 
-struct lease_group *leases_prepare(struct content_task *t, const struct node *folder)
+struct lease_group *leases_prepare(struct content_task *task, const struct node *folder)
 {
-	struct content *c = t->content;
-	const struct node *top = node_top(&c->overlay.nodes, folder);
+	struct content *content = task->content;
+	const struct node *top = node_top(&content->overlay.nodes, folder);
 	struct lease_group *group;
 	struct named_pin present;
 
-	if (c->stopping || !top || top->role != NODE_PLAIN ||
-	    find_present(c, top->name, &present) < 0)
+	if (content->stopping || !top || top->role != NODE_PLAIN ||
+	    find_present(content, top->name, &present) < 0)
 		return NULL;
-	make_room(&c->leases, t->began_ms);
-	group = find_group(&c->leases, top->name);
+	make_room(&content->leases, task->began_ms);
+	group = find_group(&content->leases, top->name);
 	if (group && (group->top != top->number || !holds_for(group, &present))) {
-		end_group(&c->leases, group);
+		end_group(&content->leases, group);
 		return NULL;
 	}
-	if (!is_settled(c, top->name, &present))
+	if (!is_settled(content, top->name, &present))
 		return NULL;
 	if (!group)
-		return begin_group(c, top, &present);
+		return begin_group(content, top, &present);
 	list_del(&group->link);
-	list_add(&c->leases.groups, &group->link);
+	list_add(&content->leases.groups, &group->link);
 	return group;
 }
 
-void leases_grant(struct content *c, struct lease_group *group, struct node *node)
+void leases_grant(struct content *content, struct lease_group *group, struct node *node)
 {
-	struct leases *leases = &c->leases;
+	struct leases *leases = &content->leases;
 
 	if (!node->leased_ms) {
 		if (!group || S_ISDIR(node->attr.mode) || node->attr.provisional ||
@@ -347,22 +348,23 @@ void leases_grant(struct content *c, struct lease_group *group, struct node *nod
 
 /* ---- ending ---- */
 
-int leases_await_expiry(struct content_task *t)
+int leases_await_expiry(struct content_task *task)
 {
-	struct content *c = t->content;
-	struct lease_group *group = find_group(&c->leases, t->name);
+	struct content *content = task->content;
+	struct lease_group *group = find_group(&content->leases, task->name);
 
 	if (group)
-		check_group(c, group);
-	if (!c->leases.is_behind || c->stopping || clock_mono_ms() >= t->began_ms + AWAIT_MS)
+		check_group(content, group);
+	if (!content->leases.is_behind || content->stopping ||
+	    clock_mono_ms() >= task->began_ms + AWAIT_MS)
 		return 0;
-	return task_wait(t, &c->waiting);
+	return task_wait(task, &content->block_waiters);
 }
 
-void leases_note_version(struct content *c, const char *name, const struct cid *base,
+void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version)
 {
-	struct lease_group *group = find_group(&c->leases, name);
+	struct lease_group *group = find_group(&content->leases, name);
 
 	if (!group)
 		return;
@@ -375,10 +377,10 @@ void leases_note_version(struct content *c, const char *name, const struct cid *
 
 /* A notice that is on its way has the former name of a file, so a file that was moved expires in
  * any case. */
-void leases_note_move(struct content *c, uint64_t folder, const char *name, uint64_t to_folder,
-		      const char *to_name)
+void leases_note_move(struct content *content, uint64_t folder, const char *name,
+		      uint64_t to_folder, const char *to_name)
 {
-	const struct nodes *nodes = &c->overlay.nodes;
+	const struct nodes *nodes = &content->overlay.nodes;
 	const struct node *moved = node_named(nodes, to_folder, to_name);
 	const struct node *top = node_top(nodes, node_find(nodes, folder));
 	struct lease_group *group;
@@ -386,26 +388,26 @@ void leases_note_move(struct content *c, uint64_t folder, const char *name, uint
 	if (!moved)
 		return;
 	if (moved->had_lease) {
-		buf_append(&c->leases.due, &moved->number, sizeof(moved->number));
-		wake_thread(&c->leases);
+		buf_append(&content->leases.due, &moved->number, sizeof(moved->number));
+		wake_thread(&content->leases);
 	}
 	if (!S_ISDIR(moved->attr.mode) || (top && top == node_top(nodes, moved)))
 		return;
-	group = find_group(&c->leases, top ? top->name : name);
+	group = find_group(&content->leases, top ? top->name : name);
 	if (group)
-		end_group(&c->leases, group);
+		end_group(&content->leases, group);
 }
 
 /* The second notice is for an answer that the kernel has not stored yet. */
-void leases_note_bypass(struct content *c, uint64_t folder, const char *name)
+void leases_note_bypass(struct content *content, uint64_t folder, const char *name)
 {
 	struct notice notices[2] = { { .folder = folder } };
 
 	snprintf(notices[0].name, sizeof(notices[0].name), "%s", name);
 	notices[1] = notices[0];
 	notices[1].due_ms = clock_mono_ms() + IN_FLIGHT_MS;
-	buf_append(&c->leases.bypassed, notices, sizeof(notices));
-	wake_thread(&c->leases);
+	buf_append(&content->leases.bypassed, notices, sizeof(notices));
+	wake_thread(&content->leases);
 }
 
 /* ---- start and stop ---- */
@@ -417,11 +419,11 @@ void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, co
 	uv_sem_init(&leases->wake, 0);
 }
 
-void leases_stop(struct content *c)
+void leases_stop(struct content *content)
 {
 	const int64_t until_ms = clock_mono_ms() + STOP_MS;
 
-	while (atomic_load(&c->leases.is_notifying) && clock_mono_ms() < until_ms)
+	while (atomic_load(&content->leases.is_notifying) && clock_mono_ms() < until_ms)
 		uv_sleep(1);
 }
 

@@ -44,22 +44,22 @@ struct leases {
 /* These three need no lock. After content.stopping is set, leases_stop waits until the thread
  * depends on no answer to the kernel. */
 void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, const char *));
-void leases_stop(struct content *c);
+void leases_stop(struct content *content);
 void leases_deinit(struct leases *leases);
 
 /* A lookup calls the first function before it reads the pinset, and passes the result to the second
  * one. That result is NULL if the entries of @folder can have no lease at the moment. */
-struct lease_group *leases_prepare(struct content_task *t, const struct node *folder);
-void leases_grant(struct content *c, struct lease_group *group, struct node *node);
+struct lease_group *leases_prepare(struct content_task *task, const struct node *folder);
+void leases_grant(struct content *content, struct lease_group *group, struct node *node);
 /* The lookup of a top-level name waits a moment for leases that have ended, so that a program which
  * finds a new version finds its files too. */
-int leases_await_expiry(struct content_task *t);
+int leases_await_expiry(struct content_task *task);
 
 /* This peer is about to pin a @version that has what programs see, and that was made of @base. */
-void leases_note_version(struct content *c, const char *name, const struct cid *base,
+void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version);
 /* A program has moved an entry. */
-void leases_note_move(struct content *c, uint64_t folder, const char *name, uint64_t to_folder,
-		      const char *to_name);
+void leases_note_move(struct content *content, uint64_t folder, const char *name,
+		      uint64_t to_folder, const char *to_name);
 /* A client has removed, moved or replaced an entry that had a lease. */
-void leases_note_bypass(struct content *c, uint64_t folder, const char *name);
+void leases_note_bypass(struct content *content, uint64_t folder, const char *name);

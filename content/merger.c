@@ -70,15 +70,16 @@ static int send_blocks(struct merging *merging, struct hold *ret)
 
 static int pin_in_kubo(struct merging *merging)
 {
-	struct ask *ask = &merging->publisher->ask;
+	struct blocking_kubo *kubo = &merging->publisher->kubo;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < count_results(merging); i++)
-		r = ask_pin(ask, &merging->heads[0].cid, &result_at(merging, i)->lineage.cid);
+		r = blocking_kubo_pin(kubo, &merging->heads[0].cid,
+				      &result_at(merging, i)->lineage.cid);
 	if (r == 0)
-		r = ask_sync(ask);
+		r = blocking_kubo_sync(kubo);
 	if (r < 0)
-		merging->publisher->error = ask->error;
+		merging->publisher->error = kubo->error;
 	return r;
 }
 
@@ -86,7 +87,7 @@ static int pin_in_kubo(struct merging *merging)
  */
 static int publish(struct merging *merging)
 {
-	struct content *c = merging->publisher->content;
+	struct content *content = merging->publisher->content;
 	struct stamp last = { .writer = merging->stamp.writer };
 	struct err *e = merging->io.error;
 	int r;
@@ -97,13 +98,13 @@ static int publish(struct merging *merging)
 		if (seen)
 			last = stamp_later(last, seen->last);
 	}
-	r = writers_record(&c->writers, merging->stamp, last.number, e);
+	r = writers_record(&content->writers, merging->stamp, last.number, e);
 	if (r < 0)
 		return r;
-	r = c->cluster.pin_merge(c->cluster.arg, result_at(merging, 0), count_results(merging),
-				 merging->heads, merging->n_heads, e);
+	r = content->cluster.pin_merge(content->cluster.arg, result_at(merging, 0),
+				       count_results(merging), merging->heads, merging->n_heads, e);
 	if (r == -ECANCELED)
-		writers_record(&c->writers, last, merging->stamp.number, NULL);
+		writers_record(&content->writers, last, merging->stamp.number, NULL);
 	return r;
 }
 
@@ -178,68 +179,69 @@ static int merge_heads(struct merger *merger)
 
 static void end_merger(struct merger *merger, int result)
 {
-	struct content *c = merger->publisher.content;
+	struct content *content = merger->publisher.content;
 	const struct err *e = result < 0 ? &merger->publisher.error : NULL;
 
-	if (e && result != -ECANCELED && !c->stopping)
+	if (e && result != -ECANCELED && !content->stopping)
 		log_warn("the versions of files/%s are not merged yet: %s", merger->heads[0].name,
 			 e->msg);
-	c->cluster.end_merge(c->cluster.arg, &merger->heads[0], e);
+	content->cluster.end_merge(content->cluster.arg, &merger->heads[0], e);
 	for (size_t i = 0; i < merger->n_heads; i++)
 		lineage_deinit(&merger->heads[i]);
 	free(merger->heads);
 	free(merger);
-	atomic_fetch_sub(&c->mergers, 1);
+	atomic_fetch_sub(&content->mergers, 1);
 }
 
 static void merger_run(void *arg)
 {
 	struct merger *merger = arg;
 	struct publisher *publisher = &merger->publisher;
-	struct content *c = publisher->content;
-	int r = publisher_begin(publisher, c, &merger->config);
+	struct content *content = publisher->content;
+	int r = publisher_begin(publisher, content, &merger->config);
 
 	pthread_setname_np(pthread_self(), "merger");
-	publisher->ask.block_timeout_ms = CONTENT_TIMEOUT_MS;
-	publisher->ask.ask_room = c->cluster.ask_room;
-	publisher->ask.room_arg = c->cluster.arg;
+	publisher->kubo.block_timeout_ms = CONTENT_TIMEOUT_MS;
+	publisher->kubo.check_room = content->cluster.ask_room;
+	publisher->kubo.room_arg = content->cluster.arg;
 	r = r < 0 ? err_sys(&publisher->error, r, "cannot ask Kubo") : merge_heads(merger);
 	publisher_end(publisher);
 	end_merger(merger, r);
-	pthread_mutex_lock(&c->lock);
-	if (!c->stopping)
-		content_wake(c); /* its timer drops the cache */
-	thread_end(c);
+	pthread_mutex_lock(&content->lock);
+	if (!content->stopping)
+		content_wake(content); /* its timer drops the cache */
+	thread_end(content);
 }
 
 static void on_start(struct mbox_msg *message)
 {
 	struct merger *merger = container_of(message, struct merger, start);
-	struct content *c = merger->publisher.content;
+	struct content *content = merger->publisher.content;
 	int r;
 
-	pthread_mutex_lock(&c->lock);
-	r = c->stopping ? -ECANCELED : thread_start(c, merger_run, merger);
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&content->lock);
+	r = content->stopping ? -ECANCELED : thread_start(content, merger_run, merger);
+	pthread_mutex_unlock(&content->lock);
 	if (r < 0)
 		end_merger(merger, err_sys(&merger->publisher.error, r, "cannot start a thread"));
 }
 
-void content_start_merges(struct content *c)
+void content_start_merges(struct content *content)
 {
-	while (c->folder && c->config && !c->stopping && atomic_load(&c->mergers) < MERGERS_MAX) {
+	while (content->data_folder && content->config && !content->stopping &&
+	       atomic_load(&content->mergers) < MERGERS_MAX) {
 		struct merger *merger = calloc(1, sizeof(*merger));
 
-		if (!merger ||
-		    !c->cluster.take_merge(c->cluster.arg, &merger->heads, &merger->n_heads)) {
+		if (!merger || !content->cluster.take_merge(content->cluster.arg, &merger->heads,
+							    &merger->n_heads)) {
 			free(merger);
 			return;
 		}
 		merger->start.fn = on_start;
-		merger->publisher.content = c;
-		merger->config = *c->config;
+		merger->publisher.content = content;
+		merger->config = *content->config;
 		merger->config.pin_timeout_ms = CONTENT_TIMEOUT_MS;
-		atomic_fetch_add(&c->mergers, 1);
-		mbox_post(&c->mbox, &merger->start);
+		atomic_fetch_add(&content->mergers, 1);
+		mbox_post(&content->mbox, &merger->start);
 	}
 }

@@ -52,17 +52,17 @@ static int compare_pins(const void *a, const void *b)
 		   : bytes_compare(x->cid, x->cid_len, y->cid, y->cid_len);
 }
 
-/* Decodes the pin into @p. False: it is unreadable, or a part of sharded content. */
-static bool is_name(const struct pin_row *row, struct pin *p)
+/* Decodes the pin into @pin. False: it is unreadable, or a part of sharded content. */
+static bool is_name(const struct pin_row *row, struct pin *pin)
 {
-	pin_reset(p);
-	return pinset_decode(row, p, NULL) == 0 && p->type != PIN_TYPE_CLUSTERDAG &&
-	       p->type != PIN_TYPE_SHARD;
+	pin_reset(pin);
+	return pinset_decode(row, pin, NULL) == 0 && pin->type != PIN_TYPE_CLUSTERDAG &&
+	       pin->type != PIN_TYPE_SHARD;
 }
 
 /* Lists the pins with this name, the newest first: with @replaced only earlier versions, otherwise
  * only present pins. */
-static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, struct buf *out)
+static int pins_of(const struct store_txn *txn, uint64_t name, bool replaced, struct buf *out)
 {
 	struct pin_row row;
 	struct pin pin;
@@ -72,19 +72,19 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 	buf_reset(out);
 	pin_init(&pin);
 	for (uint64_t serial = 0;
-	     r == 0 && n < SAME_NAME_MAX && names_next_pin(t, name, serial, &serial) == 0;) {
+	     r == 0 && n < SAME_NAME_MAX && names_next_pin(txn, name, serial, &serial) == 0;) {
 		struct dated_pin found;
-		struct version_info v;
+		struct version_info info;
 
-		if (pinset_row(t, serial, &row) < 0 || !is_name(&row, &pin) ||
+		if (pinset_row(txn, serial, &row) < 0 || !is_name(&row, &pin) ||
 		    version_pin_is_earlier(&pin) != replaced)
 			continue;
-		version_info_read(&pin, &v);
+		version_info_read(&pin, &info);
 		found = (struct dated_pin){
-			.timestamp = replaced ? v.stored : row.timestamp,
-			.untimed = v.untimed,
-			.replaced = version_earlier_since(&v),
-			.suffixed = v.suffixed,
+			.timestamp = replaced ? info.stored : row.timestamp,
+			.untimed = info.untimed,
+			.replaced = version_earlier_since(&info),
+			.suffixed = info.suffixed,
 			.cid = row.cid,
 			.cid_len = row.cid_len,
 			.serial = serial,
@@ -98,7 +98,7 @@ static int pins_of(const struct store_txn *t, uint64_t name, bool replaced, stru
 	return r;
 }
 
-static int read_lineages(const struct store_txn *t, const struct dated_pin *pins, size_t n,
+static int read_lineages(const struct store_txn *txn, const struct dated_pin *pins, size_t n,
 			 struct lineage *ret)
 {
 	struct pin_row row;
@@ -107,7 +107,7 @@ static int read_lineages(const struct store_txn *t, const struct dated_pin *pins
 
 	pin_init(&pin);
 	for (size_t i = 0; r >= 0 && i < n; i++)
-		if (pinset_row(t, pins[i].serial, &row) == 0 && is_name(&row, &pin))
+		if (pinset_row(txn, pins[i].serial, &row) == 0 && is_name(&row, &pin))
 			r = lineage_read(&pin, &ret[i]);
 	pin_deinit(&pin);
 	return r < 0 ? r : 0;
@@ -123,7 +123,7 @@ static bool is_covered(const struct lineage *lineages, size_t n, const struct li
 
 /* Leaves the heads in a list of present pins. If the first one is stamped, the head with the last
  * edit of this member takes its place, so that programs see what they have written. */
-static int keep_heads(struct content *c, const struct store_txn *t, struct buf *list)
+static int keep_heads(struct content *content, const struct store_txn *txn, struct buf *list)
 {
 	struct dated_pin *pins = (struct dated_pin *)(void *)list->data;
 	const size_t n_all = list->len / sizeof(*pins);
@@ -135,7 +135,7 @@ static int keep_heads(struct content *c, const struct store_txn *t, struct buf *
 
 	if (!lineages)
 		return -ENOMEM;
-	r = read_lineages(t, pins, n, lineages);
+	r = read_lineages(txn, pins, n, lineages);
 	for (size_t i = 0; i < n_all; i++) {
 		const struct dated_pin pin = pins[i];
 
@@ -144,7 +144,7 @@ static int keep_heads(struct content *c, const struct store_txn *t, struct buf *
 		may_lead &= i < n && (kept > 0 || !lineage_is_empty(&lineages[i]));
 		pins[kept++] = pin;
 		if (may_lead && !pin.suffixed &&
-		    lineage_has_own_edit(&lineages[i], &c->writers.own)) {
+		    lineage_has_own_edit(&lineages[i], &content->writers.own)) {
 			memmove(pins + 1, pins, (kept - 1) * sizeof(*pins));
 			pins[0] = pin;
 			may_lead = false;
@@ -167,33 +167,34 @@ static char *add_mark(char *name, const struct cid *cid)
 
 /* Passes on the pins of a name, as files/ shows them: the present ones as @shown, or the earlier
  * versions by their time. Ends if @each does not return 0. */
-static int each_pin(struct content *c, const struct store_txn *t, uint64_t number, bool replaced,
-		    const char *shown, name_each each, void *arg)
+static int each_pin(struct content *content, const struct store_txn *txn, uint64_t number,
+		    bool replaced, const char *shown, name_each each, void *arg)
 {
 	struct buf all = BUF_INIT(0);
 	char name[NAME_MAX + MARK_LEN + 2];
-	int r = pins_of(t, number, replaced, &all);
+	int r = pins_of(txn, number, replaced, &all);
 	int64_t last = INT64_MAX;
 	struct named_pin pin = { .incomplete = 0 };
 	struct tm tm;
 
 	if (r == 0 && !replaced && all.len > sizeof(struct dated_pin))
-		r = keep_heads(c, t, &all);
+		r = keep_heads(content, txn, &all);
 	for (size_t i = 0; r == 0 && i < all.len / sizeof(struct dated_pin); i++) {
-		const struct dated_pin *p = (const struct dated_pin *)(const void *)all.data + i;
+		const struct dated_pin *dated =
+		    (const struct dated_pin *)(const void *)all.data + i;
 
-		if (cid_from_bytes(p->cid, p->cid_len, &pin.cid, NULL) < 0 ||
-		    !gmtime_r(&p->timestamp, &tm))
+		if (cid_from_bytes(dated->cid, dated->cid_len, &pin.cid, NULL) < 0 ||
+		    !gmtime_r(&dated->timestamp, &tm))
 			continue;
-		pin.time_ns = clock_ns_of(p->untimed ? p->untimed : p->timestamp, 0);
-		pin.replaced = p->replaced;
+		pin.time_ns = clock_ns_of(dated->untimed ? dated->untimed : dated->timestamp, 0);
+		pin.replaced = dated->replaced;
 		if (replaced)
 			strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
 		else
 			snprintf(name, sizeof(name), "%s", shown);
-		if (replaced ? p->timestamp == last : i > 0 || p->suffixed)
+		if (replaced ? dated->timestamp == last : i > 0 || dated->suffixed)
 			add_mark(name, &pin.cid);
-		last = p->timestamp;
+		last = dated->timestamp;
 		r = each(arg, name, &pin);
 	}
 	buf_deinit(&all);
@@ -201,25 +202,25 @@ static int each_pin(struct content *c, const struct store_txn *t, uint64_t numbe
 }
 
 /* The same for the name of the pin that @shown stands for. -ENOENT. */
-static int each_shown(struct content *c, const struct store_txn *t, const char *shown,
+static int each_shown(struct content *content, const struct store_txn *txn, const char *shown,
 		      bool replaced, name_each each, void *arg)
 {
 	char name[256], folder[NAME_FOLDER_MAX + 1];
 	size_t n = name_of_shown(shown, name);
 	uint64_t number;
-	int r = names_find(t, folder, name_folder(name, n, folder), &number);
+	int r = names_find(txn, folder, name_folder(name, n, folder), &number);
 
-	return r < 0 ? r : each_pin(c, t, number, replaced, shown, each, arg);
+	return r < 0 ? r : each_pin(content, txn, number, replaced, shown, each, arg);
 }
 
-int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
+int names_page(struct content *content, uint64_t *at, name_each each, void *arg)
 {
 	char shown[NAME_FOLDER_MAX + 1];
 	struct store_txn *txn;
 	const char *name;
 	uint64_t count;
 	size_t n;
-	int r = store_read(c->store, &txn), more = 0;
+	int r = store_read(content->store, &txn), more = 0;
 
 	if (r < 0)
 		return r;
@@ -230,7 +231,7 @@ int names_page(struct content *c, uint64_t *at, name_each each, void *arg)
 		if (n == strlen(NAME_UNNAMED) && memcmp(name, NAME_UNNAMED, n) == 0)
 			continue;
 		name_shown(name, n, shown);
-		r = each_pin(c, txn, *at, false, shown, each, arg);
+		r = each_pin(content, txn, *at, false, shown, each, arg);
 	}
 	store_read_end(txn);
 	return r < 0 ? r : more == 0;
@@ -265,16 +266,16 @@ bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_M
 	return without_suffix(shown, add_mark(mark, cid), ret);
 }
 
-int name_versions(struct content *c, const char *folder, name_each each, void *arg)
+int name_versions(struct content *content, const char *folder, name_each each, void *arg)
 {
 	char name[NAME_MAX + 1];
-	struct store_txn *t;
-	int r = name_of_versions(folder, name) ? store_read(c->store, &t) : -ENOENT;
+	struct store_txn *txn;
+	int r = name_of_versions(folder, name) ? store_read(content->store, &txn) : -ENOENT;
 
 	if (r < 0)
 		return r;
-	r = each_shown(c, t, name, true, each, arg);
-	store_read_end(t);
+	r = each_shown(content, txn, name, true, each, arg);
+	store_read_end(txn);
 	return r;
 }
 
@@ -283,9 +284,9 @@ static int find_any(void *arg, const char *name, const struct named_pin *pin)
 	return 1;
 }
 
-bool name_has_versions(struct content *c, const char *folder)
+bool name_has_versions(struct content *content, const char *folder)
 {
-	return name_versions(c, folder, find_any, NULL) == 1;
+	return name_versions(content, folder, find_any, NULL) == 1;
 }
 
 struct search {
@@ -296,39 +297,39 @@ struct search {
 static int find_same(void *arg, const char *name, const struct named_pin *pin)
 {
 	char marked[NAME_MAX + 2 * (MARK_LEN + 1) + 1];
-	const struct search *s = arg;
+	const struct search *search = arg;
 
 	/* The newest pin also has the name by which it was listed before it was the newest one. */
-	if (strcmp(name, s->name) != 0 &&
-	    strcmp(add_mark(strcpy(marked, name), &pin->cid), s->name) != 0)
+	if (strcmp(name, search->name) != 0 &&
+	    strcmp(add_mark(strcpy(marked, name), &pin->cid), search->name) != 0)
 		return 0;
-	*s->ret = *pin;
+	*search->ret = *pin;
 	return 1;
 }
 
-static int search_present(struct content *c, const struct store_txn *t, const char *name,
+static int search_present(struct content *content, const struct store_txn *txn, const char *name,
 			  struct cached_name *ret)
 {
-	struct search s = { name, &ret->pin };
+	struct search search = { name, &ret->pin };
 	const size_t n = strlen(name);
 	char other[NAME_MAX + 1];
-	struct version_info v;
+	struct version_info info;
 	struct pin_row row;
 	struct pin pin;
-	int r = each_shown(c, t, name, false, find_same, &s);
+	int r = each_shown(content, txn, name, false, find_same, &search);
 	const bool has_name_alone = r == 1;
 
 	if (r == -ENOENT && n > MARK_LEN + 1) {
 		snprintf(other, sizeof(other), "%.*s", (int)(n - MARK_LEN - 1), name);
-		r = each_shown(c, t, other, false, find_same, &s);
+		r = each_shown(content, txn, other, false, find_same, &search);
 	}
 	if (r != 1)
 		return r == 0 ? -ENOENT : r;
 	ret->writer.len = 0;
 	pin_init(&pin);
-	if (has_name_alone && pinset_find(t, &ret->pin.cid, &row) == 0 && is_name(&row, &pin)) {
-		version_info_read(&pin, &v);
-		ret->writer = v.writer;
+	if (has_name_alone && pinset_find(txn, &ret->pin.cid, &row) == 0 && is_name(&row, &pin)) {
+		version_info_read(&pin, &info);
+		ret->writer = info.writer;
 		ret->serial = row.serial;
 	}
 	pin_deinit(&pin);
@@ -336,56 +337,58 @@ static int search_present(struct content *c, const struct store_txn *t, const ch
 }
 
 /* *ret is valid until the next call. */
-static int find_present(struct content *c, const struct store_txn *t, const char *name,
+static int find_present(struct content *content, const struct store_txn *txn, const char *name,
 			const struct cached_name **ret)
 {
-	struct cached_name *x = &c->names.cached[hash_short(name, strlen(name)) % NAMES_CACHED];
-	const struct store_info *info = store_info(t);
+	struct cached_name *cached =
+	    &content->names.cached[hash_short(name, strlen(name)) % NAMES_CACHED];
+	const struct store_info *info = store_info(txn);
 	int r;
 
-	*ret = x;
-	if (x->revision != 0 && x->revision == info->revision && strcmp(x->name, name) == 0)
+	*ret = cached;
+	if (cached->revision != 0 && cached->revision == info->revision &&
+	    strcmp(cached->name, name) == 0)
 		return 0;
-	x->revision = 0;
-	r = search_present(c, t, name, x);
+	cached->revision = 0;
+	r = search_present(content, txn, name, cached);
 	/* Names that are indexed later appear without a new revision. */
-	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(x->name)) {
-		strcpy(x->name, name);
-		x->revision = info->revision;
+	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(cached->name)) {
+		strcpy(cached->name, name);
+		cached->revision = info->revision;
 	}
 	return r;
 }
 
-static bool has_stalled(const struct content *c, uint64_t incomplete)
+static bool has_stalled(const struct content *content, uint64_t incomplete)
 {
 	for (size_t i = 0; i < NAMES_STALLED; i++)
-		if (c->names.stalled[i].version == incomplete &&
-		    clock_mono_ms() < c->names.stalled[i].until_ms)
+		if (content->names.stalled[i].version == incomplete &&
+		    clock_mono_ms() < content->names.stalled[i].until_ms)
 			return true;
 	return false;
 }
 
-bool name_stalls(struct content *c, uint64_t incomplete)
+bool name_mark_stalled(struct content *content, uint64_t incomplete)
 {
-	const unsigned at = c->names.next_stalled % NAMES_STALLED;
+	const unsigned at = content->names.next_stalled % NAMES_STALLED;
 
-	if (has_stalled(c, incomplete))
+	if (has_stalled(content, incomplete))
 		return false;
-	c->names.stalled[at].version = incomplete;
-	c->names.stalled[at].until_ms = clock_mono_ms() + STALLED_MS;
-	c->names.next_stalled++;
+	content->names.stalled[at].version = incomplete;
+	content->names.stalled[at].until_ms = clock_mono_ms() + STALLED_MS;
+	content->names.next_stalled++;
 	return true;
 }
 
 /* Replaces the present version @ret by the last complete one, if there is one. */
-static void fall_back(const struct store_txn *t, const char *shown, struct named_pin *ret)
+static void fall_back(const struct store_txn *txn, const char *shown, struct named_pin *ret)
 {
 	char name[256];
 	const size_t n = name_of_shown(shown, name);
 	const struct history_entry *last;
 	struct history history = { 0 };
 
-	last = history_read_name(t, name, n, &history) == 0 ? history_fallback(&history) : NULL;
+	last = history_read_name(txn, name, n, &history) == 0 ? history_fallback(&history) : NULL;
 	if (last) {
 		history_cid(&history, last, &ret->cid);
 		ret->time_ns = clock_ns_of(last->stored, 0);
@@ -396,87 +399,90 @@ static void fall_back(const struct store_txn *t, const char *shown, struct named
 
 /* A member that is not to hold the version gets it from the holders, whether its writer is up or
  * not. */
-static void choose_version(struct content *c, const struct store_txn *t, const char *name,
+static void choose_version(struct content *content, const struct store_txn *txn, const char *name,
 			   const struct cached_name *present, struct named_pin *ret)
 {
 	struct status_row status;
 
-	if (present->writer.len == 0 || status_get(t, present->serial, &status) < 0 ||
+	if (present->writer.len == 0 || status_get(txn, present->serial, &status) < 0 ||
 	    status.status == STATUS_PINNED)
 		return;
 	ret->incomplete = hash_short(ret->cid.bytes, ret->cid.len) | 1;
-	if (has_stalled(c, ret->incomplete) ||
-	    (status.status != STATUS_REMOTE && !c->cluster.is_up(c->cluster.arg, &present->writer)))
-		fall_back(t, name, ret);
+	if (has_stalled(content, ret->incomplete) ||
+	    (status.status != STATUS_REMOTE &&
+	     !content->cluster.is_up(content->cluster.arg, &present->writer)))
+		fall_back(txn, name, ret);
 }
 
-static int find_in_root(struct content *c, const char *name, bool falls_back, struct named_pin *ret)
+static int find_in_root(struct content *content, const char *name, bool falls_back,
+			struct named_pin *ret)
 {
 	const struct cached_name *present;
-	struct store_txn *t;
-	int r = store_read(c->store, &t);
+	struct store_txn *txn;
+	int r = store_read(content->store, &txn);
 
 	if (r < 0)
 		return r;
-	r = find_present(c, t, name, &present);
+	r = find_present(content, txn, name, &present);
 	if (r == 0)
 		*ret = present->pin;
 	if (r == 0 && falls_back)
-		choose_version(c, t, name, present, ret);
-	store_read_end(t);
+		choose_version(content, txn, name, present, ret);
+	store_read_end(txn);
 	return r;
 }
 
-bool name_is_own_pin(struct content *c, const struct cid *cid)
+bool name_is_own_pin(struct content *content, const struct cid *cid)
 {
-	struct version_info v = { 0 };
-	struct store_txn *t;
+	struct version_info info = { 0 };
+	struct store_txn *txn;
 	struct pin pin;
 
-	if (store_read(c->store, &t) < 0)
+	if (store_read(content->store, &txn) < 0)
 		return false;
 	pin_init(&pin);
-	if (pinset_read(t, cid, &pin, NULL) == 0)
-		version_info_read(&pin, &v);
+	if (pinset_read(txn, cid, &pin, NULL) == 0)
+		version_info_read(&pin, &info);
 	pin_deinit(&pin);
-	store_read_end(t);
-	return version_is_made(&v) && peerid_equal(&v.writer, &c->cluster.self);
+	store_read_end(txn);
+	return version_is_made(&info) && peerid_equal(&info.writer, &content->cluster.self);
 }
 
-bool name_is_pinned_here(struct content *c, const struct cid *cid)
+bool name_is_pinned_here(struct content *content, const struct cid *cid)
 {
 	struct status_row status;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	bool is_pinned;
 
-	if (store_read(c->store, &t) < 0)
+	if (store_read(content->store, &txn) < 0)
 		return false;
-	is_pinned = pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+	is_pinned = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 		    status.status == STATUS_PINNED;
-	store_read_end(t);
+	store_read_end(txn);
 	return is_pinned;
 }
 
-int name_present(struct content *c, const char *name, struct named_pin *ret)
+int name_present(struct content *content, const char *name, struct named_pin *ret)
 {
-	return find_in_root(c, name, false, ret);
+	return find_in_root(content, name, false, ret);
 }
 
-int name_find(struct content *c, const char *versions, const char *name, struct named_pin *ret)
+int name_find(struct content *content, const char *versions, const char *name,
+	      struct named_pin *ret)
 {
-	struct search s = { name, ret };
+	struct search search = { name, ret };
 	int r;
 
 	if (!versions)
-		return find_in_root(c, name, true, ret);
-	r = name_versions(c, versions, find_same, &s);
+		return find_in_root(content, name, true, ret);
+	r = name_versions(content, versions, find_same, &search);
 	if (r < 0)
 		return r;
 	return r == 1 ? 0 : -ENOENT;
 }
 
-enum name_use name_use(struct content *c, const char *name, const struct cid *cid)
+enum name_use name_use(struct content *content, const char *name, const struct cid *cid)
 {
 	char its[NAME_MAX + 1], marked[NAME_MAX + MARK_LEN + 2];
 	enum name_use ret = NAME_LACKS;
@@ -487,7 +493,7 @@ enum name_use name_use(struct content *c, const char *name, const struct cid *ci
 	struct pin pin;
 	size_t n;
 
-	if (store_read(c->store, &txn) < 0)
+	if (store_read(content->store, &txn) < 0)
 		return ret;
 	pin_init(&pin);
 	if (pinset_find(txn, cid, &row) == 0 && pinset_name_number(txn, &row, &number) == 0 &&
@@ -499,8 +505,8 @@ enum name_use name_use(struct content *c, const char *name, const struct cid *ci
 		if (strcmp(its, name) == 0 || strcmp(marked, name) == 0)
 			ret = is_earlier ? NAME_HAD : NAME_SHOWS;
 		else
-			ret = is_earlier || change_has_removed(&c->overlay, its, cid) ||
-				      change_has_removed(&c->overlay, marked, cid)
+			ret = is_earlier || change_has_removed(&content->overlay, its, cid) ||
+				      change_has_removed(&content->overlay, marked, cid)
 				  ? NAME_CAN_GET
 				  : NAME_TAKEN;
 	}

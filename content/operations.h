@@ -121,7 +121,7 @@ bool content_entry(const struct content_open *open, uint64_t index, char name[NA
 
 /* Fetches the first blocks of CONTENT_PAGE listed pins in parallel, starting at the index @first,
  * because a program is about to look them up. Does nothing in folders other than the root. */
-int content_expect(struct content_task *task, struct content_open *open, uint64_t first);
+int content_prefetch_page(struct content_task *task, struct content_open *open, uint64_t first);
 
 /* ---- changes: each is committed to the overlay, and stored in the cluster later ---- */
 

@@ -27,8 +27,8 @@ struct block;
 struct change_caller;
 struct content;
 struct content_task;
-struct listing;
-struct reading;
+struct folder_listing;
+struct partial_read;
 struct unpin;
 
 /* The user and the program on whose behalf a task runs. */
@@ -81,9 +81,10 @@ struct task_progress {
 
 	/* The following objects are allocated on demand, and freed when the task ends. */
 
-	struct listing *listing; /* the entries read so far to check that a folder is empty */
-	struct reading *reading; /* the bytes that a read has collected so far */
-	struct unpin *unpin;     /* the request that unpins an earlier version (earlier.c) */
+	struct folder_listing
+	    *listing;                 /* the entries read so far to check that a folder is empty */
+	struct partial_read *reading; /* the bytes that a read has collected so far */
+	struct unpin *unpin;          /* the request that unpins an earlier version (earlier.c) */
 };
 
 struct content_task {

@@ -25,7 +25,7 @@ static int add_line(struct buf *out, const char *line)
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
-int unstored_explain_draft(struct content *c, const struct inode *draft, struct err *e)
+int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e)
 {
 	static const char *const causes[] = {
 		[DRAFT_SOUND] =
@@ -34,7 +34,7 @@ int unstored_explain_draft(struct content *c, const struct inode *draft, struct 
 		[DRAFT_DAMAGED] = "may lack changes, because the log of this peer was damaged",
 	};
 	struct buf path = BUF_INIT(0);
-	const bool has_path = overlay_path(&c->overlay, draft, &path) == 0;
+	const bool has_path = overlay_path(&content->overlay, draft, &path) == 0;
 
 	err_set(e, draft->draft.flaw == DRAFT_CUT ? -ENOSPC : -EIO,
 		"%.300s %s: write it again, remove it, or store it as it is with touch",
@@ -51,10 +51,10 @@ static const char *error_of(const struct change *change)
 }
 
 /* NULL: there is nothing to say. */
-static const char *state_of(struct content *c, const struct change *change)
+static const char *state_of(struct content *content, const struct change *change)
 {
 	if (change_is_safe(change))
-		return change_is_written(&c->overlay, change)
+		return change_is_written(&content->overlay, change)
 			   ? "stored, but a program has a file open for writing"
 			   : NULL;
 	if (change->status < 0)
@@ -64,10 +64,10 @@ static const char *state_of(struct content *c, const struct change *change)
 		   : "not stored yet";
 }
 
-void unstored_describe(struct content *c, const char *name, char *out, size_t cap)
+void unstored_describe(struct content *content, const char *name, char *out, size_t cap)
 {
-	const struct change *change = change_find(&c->overlay, name);
-	const char *state = change ? state_of(c, change) : NULL;
+	const struct change *change = change_find(&content->overlay, name);
+	const char *state = change ? state_of(content, change) : NULL;
 
 	snprintf(out, cap, "%s%s", state ? state : "",
 		 state && change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
@@ -90,63 +90,63 @@ static int add_unfinished(void *arg, const struct change *change, const struct i
 	return add_line(report->out, line);
 }
 
-static int add_progress(struct content *c, struct buf *out)
+static int add_progress(struct content *content, struct buf *out)
 {
 	char line[NAME_MAX + sizeof(struct err) + 64];
-	int r = c->log.failure.code < 0 ? add_line(out, c->log.failure.msg) : 0;
+	int r = content->log.failure.code < 0 ? add_line(out, content->log.failure.msg) : 0;
 
-	if (r == 0 && c->log.unconverted.code < 0)
-		r = add_line(out, c->log.unconverted.msg);
-	changes_sweep(&c->overlay);
-	list_each_entry (const struct change, change, &c->overlay.changes.all, link) {
+	if (r == 0 && content->log.unconverted.code < 0)
+		r = add_line(out, content->log.unconverted.msg);
+	changes_sweep(&content->overlay);
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link) {
 		const int n = snprintf(line, sizeof(line), "%.*s: ", NAME_MAX, change->name);
 
-		unstored_describe(c, change->name, line + n, sizeof(line) - (size_t)n);
+		unstored_describe(content, change->name, line + n, sizeof(line) - (size_t)n);
 		if (r == 0 && line[n])
 			r = add_line(out, line);
 	}
 	return r < 0 ? r
-		     : overlay_each_unfinished(&c->overlay, add_unfinished,
-					       &(struct report){ c, out, 0 });
+		     : overlay_each_unfinished(&content->overlay, add_unfinished,
+					       &(struct report){ content, out, 0 });
 }
 
-int content_progress(struct content *c, struct buf *out)
+int content_progress(struct content *content, struct buf *out)
 {
 	static const char busy[] = "not known at the moment: the disk of this peer is busy\n";
 	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
 	int r;
 
-	if (pthread_mutex_timedlock(&c->lock, &until) != 0)
+	if (pthread_mutex_timedlock(&content->lock, &until) != 0)
 		return buf_str(out, busy);
-	r = c->log.is_loaded ? add_progress(c, out) : buf_str(out, busy);
-	pthread_mutex_unlock(&c->lock);
+	r = content->log.is_loaded ? add_progress(content, out) : buf_str(out, busy);
+	pthread_mutex_unlock(&content->lock);
 	return r;
 }
 
-bool content_has_unstored(struct content *c, const char *name)
+bool content_has_unstored(struct content *content, const char *name)
 {
 	const struct timespec until = clock_timespec(clock_now_ns() + SHOW_MS * NS_PER_MS);
 	const struct item *top;
 	bool ret;
 
-	if (pthread_mutex_timedlock(&c->lock, &until) != 0)
+	if (pthread_mutex_timedlock(&content->lock, &until) != 0)
 		return true;
-	top = entry_find(c->overlay.log.map, OVERLAY_ROOT, name);
-	ret = !c->log.is_loaded || (top && entry_of(top).child != 0);
-	pthread_mutex_unlock(&c->lock);
+	top = entry_find(content->overlay.log.map, OVERLAY_ROOT, name);
+	ret = !content->log.is_loaded || (top && entry_of(top).child != 0);
+	pthread_mutex_unlock(&content->lock);
 	return ret;
 }
 
 /* ---- health/problems ---- */
 
 /* NULL: the name is stored, or is on its way. */
-static const char *why_stuck(struct content *c, const struct change *change, int64_t now_ms)
+static const char *why_stuck(struct content *content, const struct change *change, int64_t now_ms)
 {
 	if (change_is_safe(change))
 		return NULL;
 	if (change->failing_ms && now_ms - change->failing_ms >= STUCK_MS)
 		return error_of(change);
-	return change->busy && now_ms - publish_progress_ms(c, change) >= STUCK_MS
+	return change->busy && now_ms - publish_progress_ms(content, change) >= STUCK_MS
 		   ? "Kubo or the disk does not answer"
 		   : NULL;
 }
@@ -164,15 +164,15 @@ static int add_unfinished_problem(void *arg, const struct change *change, const 
 	return add_line(report->out, line);
 }
 
-static int add_damage(struct content *c, struct buf *out)
+static int add_damage(struct content *content, struct buf *out)
 {
-	const struct path folder = path_in(c->folder, SEGMENTS_DAMAGED);
-	const struct buf *files = &c->log.damaged;
+	const struct path folder = path_in(content->data_folder, SEGMENTS_DAMAGED);
+	const struct buf *files = &content->log.damaged;
 	unsigned named = 0;
 	int r;
 
-	c->log.is_damaged = c->log.is_damaged && access(folder.s, F_OK) == 0;
-	if (!c->log.is_damaged)
+	content->log.is_damaged = content->log.is_damaged && access(folder.s, F_OK) == 0;
+	if (!content->log.is_damaged)
 		return 0;
 	r = buf_str(out, "the log of the changes in files/ was damaged, so some of them are lost. "
 			 "Known to be affected: ");
@@ -189,20 +189,20 @@ static int add_damage(struct content *c, struct buf *out)
 	return r < 0 ? r : add_line(out, folder.s);
 }
 
-static int add_problems(struct content *c, struct buf *out)
+static int add_problems(struct content *content, struct buf *out)
 {
-	const struct err *const failures[] = { &c->log.failure, &c->log.unconverted };
+	const struct err *const failures[] = { &content->log.failure, &content->log.unconverted };
 	const int64_t now_ms = clock_mono_ms();
 	char line[NAME_MAX + sizeof(struct err) + 128];
-	struct report report = { c, out, 0 };
-	int r = add_damage(c, out);
+	struct report report = { content, out, 0 };
+	int r = add_damage(content, out);
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(failures); i++) {
 		report.names += failures[i]->code < 0;
 		r = failures[i]->code < 0 ? add_line(out, failures[i]->msg) : 0;
 	}
-	list_each_entry (const struct change, change, &c->overlay.changes.all, link) {
-		const char *why = why_stuck(c, change, now_ms);
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link) {
+		const char *why = why_stuck(content, change, now_ms);
 
 		if (!why || report.names++ >= NAMED_MAX || r < 0)
 			continue;
@@ -214,7 +214,7 @@ static int add_problems(struct content *c, struct buf *out)
 		r = add_line(out, line);
 	}
 	if (r == 0)
-		r = overlay_each_unfinished(&c->overlay, add_unfinished_problem, &report);
+		r = overlay_each_unfinished(&content->overlay, add_unfinished_problem, &report);
 	if (r == 0 && report.names > NAMED_MAX)
 		r = buf_printf(out,
 			       "%d more names in files/ cannot be stored in the cluster; see "
@@ -223,36 +223,37 @@ static int add_problems(struct content *c, struct buf *out)
 	return r < 0 ? r : report.names;
 }
 
-int content_problems(struct content *c, struct buf *out)
+int content_problems(struct content *content, struct buf *out)
 {
 	int r;
 
-	if (!c->folder)
+	if (!content->data_folder)
 		return -EROFS;
-	if (pthread_mutex_trylock(&c->lock) != 0)
+	if (pthread_mutex_trylock(&content->lock) != 0)
 		return -EAGAIN;
-	r = c->log.is_loaded ? add_problems(c, out) : -EAGAIN;
-	pthread_mutex_unlock(&c->lock);
+	r = content->log.is_loaded ? add_problems(content, out) : -EAGAIN;
+	pthread_mutex_unlock(&content->lock);
 	return r;
 }
 
 /* ---- a stop ---- */
 
-bool content_flush(struct content *c, int64_t began_ms)
+bool content_flush(struct content *content, int64_t began_ms)
 {
-	struct overlay *o = &c->overlay;
+	struct overlay *overlay = &content->overlay;
 	bool done;
 
-	if (pthread_mutex_trylock(&c->lock) != 0)
+	if (pthread_mutex_trylock(&content->lock) != 0)
 		return false;
-	done = c->log.is_loaded;
-	o->error = NULL;
-	list_each_entry (struct change, change, &o->changes.all, link)
-		if (change_await(o, change, redo_next(&o->log), began_ms) == OVERLAY_WAIT)
+	done = content->log.is_loaded;
+	overlay->error = NULL;
+	list_each_entry (struct change, change, &overlay->changes.all, link)
+		if (change_await(overlay, change, redo_next(&overlay->log), began_ms) ==
+		    OVERLAY_WAIT)
 			done = false;
 	if (!done)
-		publish_wake(c);
-	pthread_mutex_unlock(&c->lock);
+		publish_wake(content);
+	pthread_mutex_unlock(&content->lock);
 	return done;
 }
 
@@ -268,16 +269,16 @@ static int log_unfinished(void *arg, const struct change *change, const struct i
 	return 0;
 }
 
-void unstored_end(struct content *c)
+void unstored_end(struct content *content)
 {
-	list_each_entry (const struct change, change, &c->overlay.changes.all, link)
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
 		if (!change_is_safe(change))
 			log_warn(
 			    "files/%s is not stored in the cluster%s%s. Its changes are only in "
 			    "%s/files, and the next start stores them",
 			    change->name, change->status < 0 ? ": " : "",
-			    change->status < 0 ? error_of(change) : "", c->folder);
-	overlay_each_unfinished(&c->overlay, log_unfinished, c);
+			    change->status < 0 ? error_of(change) : "", content->data_folder);
+	overlay_each_unfinished(&content->overlay, log_unfinished, content);
 }
 
 /* ---- a data folder, whether its peer runs or not ---- */

@@ -44,11 +44,11 @@ static int begin(struct upload *upload)
 
 static int send_out(struct upload *upload)
 {
-	int r = upload->is_running ? 0 : ask_import_begin(&upload->ask, upload->type);
+	int r = upload->is_running ? 0 : blocking_kubo_import_begin(&upload->kubo, upload->type);
 
 	upload->is_running = r == 0;
 	if (r == 0)
-		r = ask_import_send(&upload->ask, upload->out.data, upload->out.len);
+		r = blocking_kubo_import_send(&upload->kubo, upload->out.data, upload->out.len);
 	buf_reset(&upload->out);
 	return r;
 }
@@ -118,15 +118,15 @@ int upload_finish(struct upload *upload)
 	if (r < 0)
 		return r;
 	upload->is_running = false;
-	return ask_import_end(&upload->ask, false);
+	return blocking_kubo_import_end(&upload->kubo, false);
 }
 
 void upload_reset(struct upload *upload)
 {
 	if (upload->is_running)
-		ask_import_end(&upload->ask, true);
+		blocking_kubo_import_end(&upload->kubo, true);
 	upload->is_running = false;
-	upload->ask.error.code = 0;
+	upload->kubo.error.code = 0;
 	buf_deinit(&upload->out);
 	buf_deinit(&upload->entries);
 	bump_free_all(upload->memory.chunks);

@@ -5,14 +5,14 @@
  */
 #pragma once
 
-#include "content/ask.h"
+#include "content/blocking_kubo.h"
 #include "util/bump.h"
 
 /* A version that proves to be needless seldom has more. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {
-	struct ask ask;
+	struct blocking_kubo kubo;
 	bool is_running;    /* the request */
 	char type[80];      /* of the request: a form with its boundary */
 	struct buf out;     /* what has not been sent yet */

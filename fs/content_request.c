@@ -46,13 +46,13 @@ static void explain(struct content_request *request, int r)
 	buf_deinit(&path);
 }
 
-static int run(struct content_task *t)
+static int run(struct content_task *task)
 {
-	struct content_request *request = container_of(t, struct content_request, task);
+	struct content_request *request = container_of(task, struct content_request, task);
 	int r;
 
-	t->interrupted = fuse_req_interrupted(request->req) &&
-			 caller_is_stopping(fuse_req_ctx(request->req)->pid);
+	task->interrupted = fuse_req_interrupted(request->req) &&
+			    caller_is_stopping(fuse_req_ctx(request->req)->pid);
 	r = request->serve(request);
 	if (r < 0) {
 		if (needs_reason(r))
@@ -62,30 +62,30 @@ static int run(struct content_task *t)
 	return r;
 }
 
-static void end(struct content_task *t)
+static void end(struct content_task *task)
 {
-	struct content_request *request = container_of(t, struct content_request, task);
+	struct content_request *request = container_of(task, struct content_request, task);
 
 	buf_deinit(&request->reply);
 	free(request);
 }
 
-static void program_of(struct content_task *t, char *out, size_t cap)
+static void program_of(struct content_task *task, char *out, size_t cap)
 {
-	caller_program(t->caller.thread, out, cap);
+	caller_program(task->caller.thread, out, cap);
 }
 
-static bool is_rm(struct content_task *t)
+static bool is_rm(struct content_task *task)
 {
 	char program[32];
 
-	program_of(t, program, sizeof(program));
+	program_of(task, program, sizeof(program));
 	return strcmp(program, "rm") == 0;
 }
 
-static bool removes_trees(struct content_task *t)
+static bool removes_trees(struct content_task *task)
 {
-	return is_rm(t) && caller_is_recursive(t->caller.thread);
+	return is_rm(task) && caller_is_recursive(task->caller.thread);
 }
 
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
@@ -93,11 +93,11 @@ static int may_change(fuse_req_t req, uint64_t ino, const char *name)
 	CALL(req, ino);
 	int r;
 
-	call_set_path(&c, fixed_id(FIXED_FILES_LINK), name);
-	r = call_may_change(&c);
+	call_set_path(&call, fixed_id(FIXED_FILES_LINK), name);
+	r = call_may_change(&call);
 	if (r == 0)
-		r = content_rights_check(&c);
-	call_end(&c);
+		r = content_rights_check(&call);
+	call_end(&call);
 	return r;
 }
 

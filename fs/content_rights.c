@@ -22,19 +22,19 @@ static struct rights_user user_of(struct fuse_req *req, gid_t groups[CALLER_GROU
 				     caller_all_groups(ctx->pid, ctx->uid, ctx->gid, groups) };
 }
 
-int content_rights_check(struct call *c)
+int content_rights_check(struct call *call)
 {
 	gid_t groups[CALLER_GROUPS_MAX];
 	struct buf reason = BUF_INIT(0);
 	struct rights_user user;
 	int r;
 
-	if (!content_rights_is_guest(c->fs, c->req))
+	if (!content_rights_is_guest(call->fs, call->req))
 		return 0;
-	user = user_of(c->req, groups);
-	r = rights_explain(c->fs->opt.rights, RIGHT_WRITE, &user, &reason);
+	user = user_of(call->req, groups);
+	r = rights_explain(call->fs->opt.rights, RIGHT_WRITE, &user, &reason);
 	if (r == 0 && reason.len > 0)
-		r = call_refuse(c, -EACCES, "%.*s", (int)reason.len, (const char *)reason.data);
+		r = call_refuse(call, -EACCES, "%.*s", (int)reason.len, (const char *)reason.data);
 	buf_deinit(&reason);
 	return r;
 }

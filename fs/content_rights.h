@@ -20,7 +20,7 @@ struct fuse_req;
 
 bool content_rights_is_guest(const struct fs *fs, struct fuse_req *req);
 /* -EACCES, which is recorded: the caller may not change pins. FUSE thread. */
-int content_rights_check(struct call *c);
+int content_rights_check(struct call *call);
 /* The mode to store if the caller asks for @mode. */
 mode_t content_rights_mode(const struct fs *fs, struct fuse_req *req, mode_t mode);
 /* Sets owner and group of @entry for the caller, and for how long the kernel may keep them. */

@@ -16,10 +16,10 @@
 
 #include "fs/internal.h"
 
-/* Declares two local variables: `c`, the struct call for the kernel request @r, and `ops`, the
+/* Declares two local variables: `call`, the struct call for the kernel request @r, and `ops`, the
  * functions for the kind of @node. */
 #define CALL(r, node)                                                                              \
-	struct call c = { .fs = fuse_req_userdata(r), .req = (r), .ino = (node) };                 \
+	struct call call = { .fs = fuse_req_userdata(r), .req = (r), .ino = (node) };              \
 	__attribute__((unused)) const struct node_ops *ops = node_ops(node)
 
 /* Returns whether a program that opens this file gets the revision whose size it was last told
@@ -95,7 +95,7 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
  * that file. Returns 0 if the lookup can be answered now, or -errno. Returns CALL_LATER if the
  * caller must not answer: either an error was sent, or the loop will make the kernel repeat the
  * lookup when the text is ready. */
-int files_prepare(struct call *c, uint64_t ino);
+int files_prepare(struct call *call, uint64_t ino);
 
 /* Turns the texts that the loop has finished collecting into revisions that programs can open. It
  * is called before each lookup and open. */

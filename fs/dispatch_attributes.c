@@ -5,20 +5,20 @@
 #include "fs/fixed.h"
 #include "util/clock.h"
 
-static int attr_of(struct call *c, const struct node_ops *ops, uint64_t ino, struct stat *st)
+static int attr_of(struct call *call, const struct node_ops *ops, uint64_t ino, struct stat *st)
 {
 	if (!ops->attr)
 		return -ESTALE;
-	return ops->attr(c, ino, st);
+	return ops->attr(call, ino, st);
 }
 
-static void reply_attr(struct call *c, int r, const struct stat *st, double timeout)
+static void reply_attr(struct call *call, int r, const struct stat *st, double timeout)
 {
-	call_end(c);
+	call_end(call);
 	if (r < 0)
-		fuse_reply_err(c->req, -r);
+		fuse_reply_err(call->req, -r);
 	else
-		fuse_reply_attr(c->req, st, timeout);
+		fuse_reply_attr(call->req, st, timeout);
 }
 
 /* Folders have one too, because the kernel reads their attributes before each change there. */
@@ -33,83 +33,83 @@ void do_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	CALL(req, ino);
 	struct stat st;
-	int r = attr_of(&c, ops, ino, &st);
+	int r = attr_of(&call, ops, ino, &st);
 
 	/* The kernel also reads the attributes before it opens a file. If an import has recreated
 	 * the pin, -ESTALE uses up the kernel's only retry: the next lookup by this thread must
 	 * return a node that it can open for reading and for writing. */
 	if (r == -ESTALE && !fi && node_kind(ino) == KIND_PIN)
-		call_expect(&c, retry_private_node(&c.fs->retries, node_file(ino)));
+		call_expect(&call, retry_private_node(&call.fs->retries, node_file(ino)));
 	if (r == -ESTALE && node_kind(ino) == KIND_FIXED) {
 		/* No program has this revision open: use the attributes of the present one. */
-		r = attr_of(&c, ops, node_file(ino), &st);
-		c.later = true;
+		r = attr_of(&call, ops, node_file(ino), &st);
+		call.later = true;
 	}
 	if (r == 0 && S_ISDIR(st.st_mode))
-		listing_keep_times(&c, ino, &st);
-	reply_attr(&c, r, &st, r < 0 || c.later ? 0.0 : attr_timeout(c.fs, ino, &st));
+		listing_keep_times(&call, ino, &st);
+	reply_attr(&call, r, &st, r < 0 || call.later ? 0.0 : attr_timeout(call.fs, ino, &st));
 }
 
 /* Setting both times to now is `touch`. Other times are accepted, but only a dump keeps them. */
-static int set_times(struct call *c, const struct node_ops *ops, uint64_t ino, struct handle *h,
-		     const struct stat *attr, int to_set)
+static int set_times(struct call *call, const struct node_ops *ops, uint64_t ino,
+		     struct handle *handle, const struct stat *attr, int to_set)
 {
 	bool now = to_set & FUSE_SET_ATTR_MTIME_NOW;
 	int r;
 
 	if (now ? !ops->touch : !(to_set & FUSE_SET_ATTR_MTIME) || !ops->set_time)
 		return 0;
-	r = call_may_change(c);
+	r = call_may_change(call);
 	if (r < 0)
 		return r;
-	return now ? ops->touch(c, ino, h)
-		   : ops->set_time(c, ino, h,
+	return now ? ops->touch(call, ino, handle)
+		   : ops->set_time(call, ino, handle,
 				   clock_ns_of(attr->st_mtim.tv_sec, attr->st_mtim.tv_nsec));
 }
 
-static int set_size(struct call *c, const struct node_ops *ops, uint64_t ino, struct handle *h,
-		    uint64_t size)
+static int set_size(struct call *call, const struct node_ops *ops, uint64_t ino,
+		    struct handle *handle, uint64_t size)
 {
-	const int r = call_may_change(c);
+	const int r = call_may_change(call);
 
 	if (r != 0)
 		return r;
 	if (ops->truncate)
-		return ops->truncate(c, ino, h, size);
-	return ops->write ? 0 : call_refuse(c, -EPERM, "this file cannot be truncated");
+		return ops->truncate(call, ino, handle, size);
+	return ops->write ? 0 : call_refuse(call, -EPERM, "this file cannot be truncated");
 }
 
 /* Leaves the attributes for the answer in call.attr. Changes of mode and owner are ignored, because
  * cp -a, tar and rsync would report errors. */
-static int set_attr(struct call *c, const struct node_ops *ops, uint64_t ino, struct handle *h,
-		    const struct stat *attr, int to_set)
+static int set_attr(struct call *call, const struct node_ops *ops, uint64_t ino,
+		    struct handle *handle, const struct stat *attr, int to_set)
 {
 	int r;
 
 	if (to_set & FUSE_SET_ATTR_SIZE) {
-		r = set_size(c, ops, ino, h, (uint64_t)attr->st_size);
+		r = set_size(call, ops, ino, handle, (uint64_t)attr->st_size);
 		if (r != 0)
 			return r;
 	}
 	/* If the loop answers later, it sends these attributes, which the kernel does not cache. */
-	r = attr_of(c, ops, ino, &c->attr);
+	r = attr_of(call, ops, ino, &call->attr);
 	if (r != 0)
 		return r;
-	r = set_times(c, ops, ino, h, attr, to_set);
+	r = set_times(call, ops, ino, handle, attr, to_set);
 	if (r != 0)
 		return r;
-	return attr_of(c, ops, ino, &c->attr);
+	return attr_of(call, ops, ino, &call->attr);
 }
 
 void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 		struct fuse_file_info *fi)
 {
-	struct handle *h = fi ? (struct handle *)(uintptr_t)fi->fh : NULL;
+	struct handle *handle = fi ? (struct handle *)(uintptr_t)fi->fh : NULL;
 	CALL(req, ino);
-	const int r = set_attr(&c, ops, ino, h, attr, to_set);
+	const int r = set_attr(&call, ops, ino, handle, attr, to_set);
 
 	if (r == CALL_LATER)
-		call_end(&c);
+		call_end(&call);
 	else
-		reply_attr(&c, r, &c.attr, 0);
+		reply_attr(&call, r, &call.attr, 0);
 }

@@ -401,13 +401,13 @@ void do_content_opendir(fuse_req_t req, fuse_ino_t ino)
 	struct content_request *request;
 	int r;
 
-	call_set_path(&c, fixed_id(FIXED_FILES_LINK), "");
-	r = ino == FILES_ROOT ? call_may_list(&c) : 0;
+	call_set_path(&call, fixed_id(FIXED_FILES_LINK), "");
+	r = ino == FILES_ROOT ? call_may_list(&call) : 0;
 	if (r < 0) {
-		call_finish(&c, r);
+		call_finish(&call, r);
 		return;
 	}
-	call_end(&c);
+	call_end(&call);
 	request = content_request_new(req, ino, "", ACCESS_READ, serve_opendir);
 	if (!request)
 		return;
@@ -451,7 +451,7 @@ static int serve_readdir(struct content_request *request)
 	if (r != 0)
 		return r;
 	if (request->args.readdir.with_attributes) { /* The program looks up the entries next. */
-		r = content_expect(&request->task, request->open, first);
+		r = content_prefetch_page(&request->task, request->open, first);
 		if (r != 0)
 			return r;
 	}

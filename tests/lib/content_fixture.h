@@ -248,7 +248,7 @@ static inline int work_list(struct content_task *t)
 		r = content_list(t, j->open, j->off);
 	for (; r == 0 && content_entry(j->open, j->off, name, &type);
 	     j->off += r == 0 ? CONTENT_PAGE : 0)
-		r = content_expect(t, j->open, j->off);
+		r = content_prefetch_page(t, j->open, j->off);
 	for (uint64_t i = 2; r == 0 && content_entry(j->open, i, name, &type); i++)
 		used += (size_t)snprintf(j->text + used, sizeof(j->text) - used, "%s ", name);
 	if (r == 0)

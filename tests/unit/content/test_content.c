@@ -240,7 +240,7 @@ CONTENT_TEST(a_read_of_many_small_blocks_asks_for_them_together_and_for_each_onc
 	assert_int_equal(sizeof(bytes), j.bytes.len);
 	assert_memory_equal(bytes, j.bytes.data, sizeof(bytes));
 	assert_int_equal(250, blocks_fake_fetched());
-	assert_in_range(n_fetches_of_first_wait, CONTENT_REMOTE, 249);
+	assert_in_range(n_fetches_of_first_wait, REMOTE_REQUESTS_MAX, 249);
 	buf_deinit(&j.bytes);
 }
 

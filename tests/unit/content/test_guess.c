@@ -165,7 +165,7 @@ static int work_list_long(struct content_task *t)
 		r = content_list(t, j->open, j->off);
 	for (; r == 0 && content_entry(j->open, j->off, name, &type);
 	     j->off += r == 0 ? CONTENT_PAGE : 0)
-		r = content_expect(t, j->open, j->off);
+		r = content_prefetch_page(t, j->open, j->off);
 	return r == 0 ? work_close(t) : r;
 }
 
@@ -199,7 +199,7 @@ GUESS_TEST(many_missing_pins_cost_few_requests_and_do_not_delay_other_names)
 
 	list_many(f);
 	assert_true(blocks_fake_calls() < MANY / 2);
-	assert_true(blocks_fake_waiting() >= CONTENT_REMOTE);
+	assert_true(blocks_fake_waiting() >= REMOTE_REQUESTS_MAX);
 	pin(f, &other, "other", 1700000000);
 	assert_int_equal(0, timer_init("files_moment=1h", NULL));
 	assert_int_equal(5, stat_as(f, OTHER_THREAD, CONTENT_ROOT, "other").st.st_size);
@@ -209,7 +209,7 @@ GUESS_TEST(pins_are_listed_while_kubo_hangs)
 {
 	blocks_fake_hang(true);
 	list_many(f);
-	assert_int_equal(CONTENT_LOCAL, blocks_fake_calls());
+	assert_int_equal(LOCAL_REQUESTS_MAX, blocks_fake_calls());
 }
 
 /* ---- sizes in a folder ---- */

@@ -16,33 +16,33 @@
 #define AHEAD_BYTES ((uint64_t)16 << 20)
 #define AHEAD_ENTRIES 1024
 
-static struct lookahead *find(struct content *c, uint64_t folder)
+static struct readahead *find(struct content *content, uint64_t folder)
 {
-	for (size_t i = 0; i < LOOKAHEADS; i++)
-		if (c->lookaheads[i].folder == folder)
-			return &c->lookaheads[i];
+	for (size_t i = 0; i < READAHEADS; i++)
+		if (content->readaheads[i].folder == folder)
+			return &content->readaheads[i];
 	return NULL;
 }
 
-static void end(struct lookahead *ahead)
+static void end(struct readahead *ahead)
 {
 	buf_deinit(&ahead->cids);
-	*ahead = (struct lookahead){ .folder = 0 };
+	*ahead = (struct readahead){ .folder = 0 };
 }
 
-void lookahead_begin(struct content *c, uint64_t folder, const struct listing *listing)
+void readahead_begin(struct content *content, uint64_t folder, const struct folder_listing *listing)
 {
-	const struct listed *entries = (const void *)listing->entries.data;
+	const struct listing_entry *entries = (const void *)listing->entries.data;
 	const size_t n = listing->entries.len / sizeof(*entries);
-	struct lookahead *ahead = find(c, folder);
+	struct readahead *ahead = find(content, folder);
 	uint64_t bytes = 1;
 
 	if (n < ENTRIES_MIN || folder == CONTENT_ROOT)
 		return;
 	if (!ahead)
-		ahead = find(c, 0);
+		ahead = find(content, 0);
 	if (!ahead)
-		ahead = &c->lookaheads[c->next_lookahead++ % LOOKAHEADS];
+		ahead = &content->readaheads[content->next_readahead++ % READAHEADS];
 	end(ahead);
 	for (size_t i = 0; i < n && ahead->cids.len < CID_BYTES_KEPT; i++) {
 		if (entries[i].cid_len > 0 &&
@@ -58,15 +58,15 @@ void lookahead_begin(struct content *c, uint64_t folder, const struct listing *l
 	ahead->folder = folder;
 }
 
-void lookahead_continue(struct content *c, uint64_t folder)
+void readahead_continue(struct content *content, uint64_t folder)
 {
-	struct lookahead *ahead = find(c, folder);
+	struct readahead *ahead = find(content, folder);
 	struct cid cid;
 
-	if (!ahead || ahead->lookups++ == 0 || c->blocks.disk == KUBO_DISK_NONE ||
-	    ahead->asked + ENTRIES_PER_LOOKUP > ahead->lookups + ahead->window)
+	if (!ahead || ahead->lookups++ == 0 || content->blocks.disk == KUBO_DISK_NONE ||
+	    ahead->requested + ENTRIES_PER_LOOKUP > ahead->lookups + ahead->window)
 		return;
-	for (size_t i = 0; i < ENTRIES_PER_LOOKUP; i++, ahead->asked++) {
+	for (size_t i = 0; i < ENTRIES_PER_LOOKUP; i++, ahead->requested++) {
 		const size_t left = ahead->cids.len - ahead->at;
 		const int len =
 		    left > 0 ? cid_prefix_len(ahead->cids.data + ahead->at, left, NULL) : 0;
@@ -77,12 +77,12 @@ void lookahead_continue(struct content *c, uint64_t folder)
 			return;
 		}
 		ahead->at += cid.len;
-		block_expect(c, &cid);
+		block_read_ahead(content, &cid);
 	}
 }
 
-void lookahead_end_all(struct content *c)
+void readahead_end_all(struct content *content)
 {
-	for (size_t i = 0; i < LOOKAHEADS; i++)
-		end(&c->lookaheads[i]);
+	for (size_t i = 0; i < READAHEADS; i++)
+		end(&content->readaheads[i]);
 }

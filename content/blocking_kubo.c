@@ -1,0 +1,207 @@
+#include "content/blocking_kubo.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/container.h"
+
+#define TICK_MS 100                    /* in which a stop is seen */
+#define TICK_BYTES ((uint64_t)8 << 20) /* a fast network brings so many in a tick */
+#define TIMEOUT_MS 60000
+
+static void on_tick(uv_timer_t *t)
+{
+	struct blocking_kubo *kubo = container_of(t, struct blocking_kubo, tick);
+
+	if (!kubo->call || kubo->ended)
+		return;
+	if (atomic_load(kubo->stop) ||
+	    (kubo->is_pinning && kubo->check_room &&
+	     kubo->check_room(kubo->room_arg, TICK_BYTES, &kubo->no_room) < 0))
+		kubo_cancel(kubo->call);
+}
+
+int blocking_kubo_init(struct blocking_kubo *kubo, const struct kubo_config *config,
+		       const atomic_bool *stop)
+{
+	int r;
+
+	*kubo = (struct blocking_kubo){ .stop = stop,
+					.block_timeout_ms = TIMEOUT_MS,
+					.sync_target.address = config->node_multiaddress };
+	r = uv_loop_init(&kubo->loop);
+	if (r < 0)
+		return err_sys(&kubo->error, r, "cannot ask Kubo");
+	uv_timer_init(&kubo->loop, &kubo->tick);
+	uv_timer_start(&kubo->tick, on_tick, TICK_MS, TICK_MS);
+	r = kubo_new(&kubo->loop, config, &kubo->client, &kubo->error);
+	if (r < 0)
+		blocking_kubo_deinit(kubo);
+	return r;
+}
+
+void blocking_kubo_deinit(struct blocking_kubo *kubo)
+{
+	uv_close((uv_handle_t *)&kubo->tick, NULL);
+	if (kubo->client)
+		kubo_close(kubo->client, NULL, NULL);
+	while (uv_run(&kubo->loop, UV_RUN_DEFAULT) != 0) /* on_read may have stopped it */
+		;
+	uv_loop_close(&kubo->loop);
+}
+
+/* ---- calls ---- */
+
+static void on_done(void *arg, int status, const struct err *e)
+{
+	struct blocking_kubo *kubo = arg;
+
+	kubo->ended = true;
+	kubo->status = status;
+	if (status < 0)
+		kubo->error = *e;
+}
+
+/* @r: of the function that started the call. */
+static int wait_for(struct blocking_kubo *kubo, int r)
+{
+	if (r < 0)
+		return err_sys(&kubo->error, r, "cannot ask Kubo");
+	while (!kubo->ended)
+		uv_run(&kubo->loop, UV_RUN_ONCE);
+	kubo->ended = false;
+	kubo->call = NULL;
+	return kubo->status;
+}
+
+static void on_block(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct blocking_kubo *kubo = arg;
+
+	if (status == 0 && kubo->block) {
+		buf_deinit(kubo->block);
+		*kubo->block = *data;
+		*data = (struct buf){ 0 };
+	}
+	on_done(kubo, status, e);
+}
+
+int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret)
+{
+	kubo->block = ret;
+	return wait_for(kubo, kubo_block_get(kubo->client, cid, !ret, kubo->block_timeout_ms,
+					     on_block, kubo, &kubo->call));
+}
+
+/* An update reports no progress, so a large one ends by its timeout. */
+int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid)
+{
+	int r;
+
+	uv_update_time(&kubo->loop);
+	kubo->is_pinning = true;
+	kubo->no_room.code = 0;
+	r = wait_for(kubo,
+		     kubo_fetch_diff(kubo->client, similar, cid, NULL, on_done, kubo, &kubo->call));
+	if (r == 0)
+		r = wait_for(
+		    kubo, kubo_pin_update(kubo->client, similar, cid, on_done, kubo, &kubo->call));
+	if (r < 0 && r != -ECANCELED)
+		r = wait_for(kubo, kubo_pin_add(kubo->client, cid, -1, false, NULL, NULL, on_done,
+						kubo, &kubo->call));
+	kubo->is_pinning = false;
+	return r < 0 && kubo->no_room.code < 0
+		   ? err_set(&kubo->error, -ENOSPC, "%s", kubo->no_room.msg)
+		   : r;
+}
+
+static ssize_t on_read(void *arg, void *to, size_t n)
+{
+	struct blocking_kubo *kubo = arg;
+
+	if (kubo->n_unsent == 0)
+		return kubo->is_complete ? 0 : -EAGAIN;
+	n = n < kubo->n_unsent ? n : kubo->n_unsent;
+	memcpy(to, kubo->unsent, n);
+	kubo->unsent += n;
+	kubo->n_unsent -= n;
+	if (kubo->n_unsent == 0)
+		uv_stop(
+		    &kubo->loop); /* the thread has to build the next blocks, not wait for events */
+	return (ssize_t)n;
+}
+
+static int on_root(void *arg, const struct kubo_added *added)
+{
+	return 0;
+}
+
+int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type)
+{
+	static const struct kubo_add_ops ops = { on_read, on_root, on_done };
+	const struct kubo_add_options opt = { .type = type, .car = true, .pin = true };
+	int r;
+
+	kubo->n_unsent = 0;
+	kubo->is_complete = false;
+	uv_update_time(&kubo->loop);
+	r = kubo_add(kubo->client, &opt, &ops, kubo, &kubo->call);
+	return r < 0 ? err_sys(&kubo->error, r, "cannot ask Kubo") : 0;
+}
+
+int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *p, size_t n)
+{
+	kubo->unsent = p;
+	kubo->n_unsent = n;
+	if (!kubo->ended)
+		kubo_add_continue(kubo->call);
+	while (!kubo->ended && kubo->n_unsent > 0)
+		uv_run(&kubo->loop, UV_RUN_ONCE);
+	if (!kubo->ended)
+		return 0;
+	return kubo->status < 0
+		   ? kubo->status
+		   : err_set(&kubo->error, -EPROTO, "Kubo has ended the import too early");
+}
+
+int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels)
+{
+	kubo->n_unsent = 0;
+	kubo->is_complete = !cancels;
+	if (!kubo->ended && cancels)
+		kubo_cancel(kubo->call);
+	else if (!kubo->ended)
+		kubo_add_continue(kubo->call);
+	return wait_for(kubo, 0);
+}
+
+static void on_id(void *arg, int status, const struct kubo_id *id, const struct err *e)
+{
+	struct kubo_sync *target = &((struct blocking_kubo *)arg)->sync_target;
+
+	if (status == 0 && strcmp(target->id, id->id) != 0) {
+		snprintf(target->id, sizeof(target->id), "%s", id->id);
+		target->place = KUBO_PLACE_UNKNOWN;
+	}
+	on_done(arg, status, e);
+}
+
+static void on_path(void *arg, int status, const char *path, const struct err *e)
+{
+	struct path *ipfs_path = &((struct blocking_kubo *)arg)->sync_target.ipfs_path;
+
+	snprintf(ipfs_path->s, sizeof(ipfs_path->s), "%s", status == 0 ? path : "");
+	on_done(arg, 0, e); /* there are other ways to find the repository */
+}
+
+int blocking_kubo_sync(struct blocking_kubo *kubo)
+{
+	int r = wait_for(kubo, kubo_id(kubo->client, on_id, kubo, &kubo->call));
+
+	if (r == 0)
+		r = wait_for(kubo, kubo_ipfs_path(kubo->client, on_path, kubo, &kubo->call));
+	if (r == 0)
+		kubo_sync(&kubo->sync_target);
+	return r;
+}

@@ -1,0 +1,158 @@
+/*
+ * The bytes of files. A large file is a tree of blocks, whose leaves have the bytes. While a
+ * program reads in order, the blocks that it will read next are asked for; otherwise only those
+ * that it reads.
+ *
+ * Invariant: the work is linear in the number of blocks. A task runs again whenever a block has
+ * arrived, so it keeps what it has read, and each run looks at a limited number of further blocks.
+ */
+#include <errno.h>
+#include <stdlib.h>
+
+#include "content/internal.h"
+
+#define AHEAD_MAX ((uint64_t)8 << 20)
+/* Read-ahead asks for at most one block in this many bytes, which limits its memory. */
+#define AHEAD_STEP_MIN 4096
+/* A read that lacks a block also asks for this many of its next ones. */
+#define BLOCKS_TOGETHER (2 * REMOTE_REQUESTS_MAX)
+/* The kernel can send two reads in the wrong order. */
+#define NEAR ((uint64_t)1 << 20)
+
+int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret)
+{
+	return block_get(task, cid, BLOCK_ANYWHERE, ret);
+}
+
+void reader_open(struct reader *reader, const struct cid *cid, uint64_t size)
+{
+	if (!cid_equal(&reader->cid, cid)) {
+		reader_deinit(reader);
+		cid_copy(&reader->cid, cid);
+		reader->requested = 0;
+	}
+	reader->size = size;
+}
+
+void reader_deinit(struct reader *reader)
+{
+	unixfs_cursor_deinit(&reader->cursor);
+	unixfs_cursor_deinit(&reader->ahead);
+}
+
+/* Asks for the blocks after @off that a program which reads in order needs next, some MiB at a
+ * time. */
+static void read_ahead(struct reader *reader, const struct unixfs_file *file, uint64_t off)
+{
+	uint64_t ahead = reader->in_order < AHEAD_MAX ? reader->in_order : AHEAD_MAX;
+	struct unixfs_span span;
+
+	if (reader->requested < off)
+		reader->requested = off;
+	if (ahead == 0 || reader->requested >= reader->size || reader->requested >= off + ahead / 2)
+		return;
+	while (reader->requested < off + ahead && reader->requested < reader->size) {
+		/* The rest of a part that is too large for a block is known when that has come. */
+		if (unixfs_cursor_seek(&reader->ahead, file, reader->requested, &span) < 0 ||
+		    span.end - span.from > KUBO_BLOCK_MAX)
+			break;
+		reader->requested =
+		    span.end - span.from < AHEAD_STEP_MIN ? span.end + AHEAD_STEP_MIN : span.end;
+	}
+}
+
+/* Asks for the first blocks of a range. A failure is reported when the read gets there. */
+static void request_range(struct reader *reader, const struct unixfs_file *file, uint64_t off,
+			  uint64_t end)
+{
+	struct unixfs_span span;
+
+	for (unsigned i = 0; i < BLOCKS_TOGETHER && off < end; i++, off = span.end)
+		if (unixfs_cursor_seek(&reader->cursor, file, off, &span) < 0)
+			break;
+}
+
+/* Appends the bytes of a range up to the first block that is not here, which is then @ret_last. */
+static int append_range(struct reader *reader, const struct unixfs_file *file, uint64_t off,
+			uint64_t end, struct buf *out, struct unixfs_span *ret_last)
+{
+	int r = 0;
+
+	for (; r == 0 && off < end; off += ret_last->n) {
+		r = unixfs_cursor_seek(&reader->cursor, file, off, ret_last);
+		if (r == 0 && ret_last->n > end - off)
+			ret_last->n = (size_t)(end - off);
+		if (r == 0)
+			r = buf_append(out, ret_last->p, ret_last->n);
+	}
+	return r;
+}
+
+static bool continues(const struct partial_read *reading, const struct reader *reader, uint64_t off,
+		      size_t n)
+{
+	return reading && reading->off == off && reading->n == n &&
+	       cid_equal(&reading->cid, &reader->cid);
+}
+
+/* The task keeps the first @n_done bytes of a range for its next run. */
+static int keep_progress(struct content_task *task, const struct reader *reader, uint64_t off,
+			 size_t n, const uint8_t *done, size_t n_done)
+{
+	reading_free(task->progress.reading);
+	task->progress.reading = calloc(1, sizeof(*task->progress.reading));
+	if (!task->progress.reading)
+		return -ENOMEM;
+	cid_copy(&task->progress.reading->cid, &reader->cid);
+	task->progress.reading->off = off;
+	task->progress.reading->n = n;
+	return buf_append(&task->progress.reading->bytes, done, n_done);
+}
+
+void reading_free(struct partial_read *reading)
+{
+	if (reading)
+		buf_deinit(&reading->bytes);
+	free(reading);
+}
+
+int reader_get(struct content_task *task, struct reader *reader, uint64_t off, size_t n,
+	       struct buf *out)
+{
+	const struct unixfs_file file = { &reader->cid, reader->size, block_get_for_task, task,
+					  &task->error };
+	const size_t start = out->len;
+	struct unixfs_span last = { 0 };
+	int r;
+
+	if (off >= reader->size)
+		return 0;
+	if (n > reader->size - off)
+		n = (size_t)(reader->size - off);
+	if (off + NEAR < reader->next || off > reader->next + NEAR)
+		reader->in_order = reader->requested = 0;
+	if (continues(task->progress.reading, reader, off, n)) {
+		struct buf *done = &task->progress.reading->bytes;
+
+		r = append_range(reader, &file, off + done->len, off + n, done, &last);
+		if (r == 0)
+			r = buf_append(out, done->data, done->len);
+	} else {
+		r = append_range(reader, &file, off, off + n, out, &last);
+		if (r == CONTENT_WAIT &&
+		    keep_progress(task, reader, off, n, out->len > start ? out->data + start : NULL,
+				  out->len - start) < 0)
+			r = -ENOMEM;
+	}
+	if (r == CONTENT_WAIT && last.end != task->progress.reading->awaited_end) {
+		task->progress.reading->awaited_end = last.end;
+		request_range(reader, &file, last.end, off + n);
+	}
+	if (r >= 0)
+		read_ahead(reader, &file, off + n);
+	if (r == 0) {
+		reader->in_order += n;
+		reader->next = off + n;
+	}
+	return r;
+}
