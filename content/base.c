@@ -1,10 +1,20 @@
-/* What lies below the overlay: the pinset, and the blocks of Kubo. The functions run within a task,
- * and their argument is the struct content. */
+#include "content/base.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/blocks.h"
+#include "content/bulk.h"
+#include "content/earlier.h"
+#include "content/folders.h"
+#include "content/guess.h"
+#include "content/heads.h"
 #include "content/internal.h"
+#include "content/names.h"
+#include "content/publish.h"
+#include "content/startup.h"
+#include "content/task.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -147,7 +157,7 @@ static int may_change(void *arg, const char *name, bool exists)
 
 	if (!task) /* a local copy is being converted */
 		return 0;
-	r = durable_open(content, &task->error);
+	r = startup_open_log(content, &task->error);
 	if (r < 0 || exists)
 		return r;
 	if (earlier_is_folder(content, name))

@@ -1,4 +1,10 @@
-/* Calls of Kubo for a thread that waits for them. One thread. */
+/*
+ * A synchronous client of Kubo, for worker threads. Each function runs a private libuv loop until
+ * its request has ended. Functions return 0, or -errno with the reason in blocking_kubo.error.
+ *
+ * Threads: one thread at a time uses a client.
+ * Ownership: the caller provides the struct, which must not move after blocking_kubo_init.
+ */
 #pragma once
 
 #include <stdatomic.h>
@@ -7,44 +13,59 @@
 #include "ipfs/kubo_sync.h"
 
 struct blocking_kubo {
-	const atomic_bool *stop;  /* ends all calls with -ECANCELED */
-	int64_t block_timeout_ms; /* for blocking_kubo_get_block; the caller may change it */
-	/* If it is set, blocking_kubo_pin ends with the error of this function, which tells whether
-	 * Kubo may get @bytes more. */
+	/* ---- the caller may set these after blocking_kubo_init ---- */
+
+	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
+	/* Returns 0 if Kubo has disk space for @bytes more, and otherwise -errno. It is polled
+	 * during blocking_kubo_pin, which fails with -ENOSPC after an error. It may be NULL. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
-	void *room_arg;
-	bool is_pinning;
-	struct err no_room;
+	void *room_arg; /* the first argument of @check_room */
+
+	/* ---- the caller may read these ---- */
+
+	struct kubo *client; /* the asynchronous client; NULL before blocking_kubo_init */
+	struct err error;    /* the reason for the last failure */
+
+	/* ---- private ---- */
+
+	const atomic_bool *stop;
+	bool is_pinning;    /* blocking_kubo_pin is running. */
+	struct err no_room; /* the last error of @check_room */
 	uv_loop_t loop;
-	uv_timer_t tick;
-	struct kubo *client;
-	struct kubo_call *call; /* the running one */
-	bool ended;
+	uv_timer_t tick;        /* polls @stop and @check_room */
+	struct kubo_call *call; /* the running request, or NULL */
+	bool ended;             /* The request has ended, with the result in @status. */
 	int status;
-	struct err error;
-	struct buf *block; /* for the result of blocking_kubo_get_block */
-	/* These three fields describe the request body of a running import. */
-	const uint8_t *unsent;
+	struct buf *block;     /* receives the result of blocking_kubo_get_block */
+	const uint8_t *unsent; /* the bytes of an import that are still to be sent */
 	size_t n_unsent;
-	bool is_complete;
-	struct kubo_sync sync_target;
+	bool is_complete;             /* The caller has passed all bytes of the import. */
+	struct kubo_sync sync_target; /* remembers where Kubo's repository is */
 };
 
+/* Creates the client. Once any thread sets *@stop, requests end with -ECANCELED within 100 ms. */
 int blocking_kubo_init(struct blocking_kubo *kubo, const struct kubo_config *config,
 		       const atomic_bool *stop);
+
+/* Closes a client that was initialized successfully. */
 void blocking_kubo_deinit(struct blocking_kubo *kubo);
 
-/* Each returns 0 or -errno, with the reason in @kubo->error. */
-
-/* @ret NULL: whether Kubo has it, or -ENOENT, without asking other nodes. */
+/* Replaces the contents of @ret by the block @cid, which Kubo may fetch from other IPFS nodes. If
+ * @ret is NULL, only checks that Kubo has the block locally, and returns -ENOENT if not. */
 int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
-/* Adds the blocks of CAR files, which are the parts of a form of this type, and pins their roots.
- * After blocking_kubo_import_begin has succeeded, the caller has to call blocking_kubo_import_end.
- */
+
+/* Begins a request that imports CAR files and pins their roots. The body is a multipart form with
+ * the content type @type. After a success, the caller must call blocking_kubo_import_end. */
 int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type);
+
+/* Sends the next @n bytes of the import's request body. */
 int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *p, size_t n);
+
+/* Completes the import, or aborts it if @cancels is set, and waits for its result. */
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
-/* Pins all of @cid. If Kubo has pinned @similar, it reads only the blocks that differ. */
+
+/* Pins @cid recursively. If Kubo has pinned @similar, it reads only the blocks that differ. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid);
-/* Writes the content of Kubo to disk. */
+
+/* Syncs Kubo's repository to disk, as far as this process can reach it (ipfs/kubo_sync.h). */
 int blocking_kubo_sync(struct blocking_kubo *kubo);

@@ -1,11 +1,12 @@
-/*
- * All blocks of a folder with one request: many small files are then read three times as fast.
- * Tasks continue as soon as their block has arrived, which is in the order of the folder.
- */
+#include "content/bulk.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
+#include "content/block_cache.h"
+#include "content/blocks.h"
 #include "content/internal.h"
+#include "content/scheduler.h"
 #include "types/car.h"
 #include "util/container.h"
 

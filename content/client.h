@@ -1,15 +1,16 @@
 /*
  * Access to files/ for a front end other than the kernel, such as the web page. A client does the
- * kernel's part: it resolves paths, checks modes, and holds references to nodes. Each step is a
- * task, so the rules and limits of the mount apply.
+ * kernel's part: it resolves paths, checks permissions, and holds references to nodes. Each step is
+ * a task (task.h), so the rules and limits of the mount apply.
  *
- * The functions block, so a client needs a thread of its own, and only that thread uses it. They
- * return 0, a count or -errno, and leave the reason for a person in client.error. The codes are
- * those of content.h, but -ECONNABORTED if Kubo hangs. All clients must have ended before
- * content_free.
+ * Unless its comment says otherwise, a function returns 0, or -errno with a message for the user in
+ * client.error. The codes are those of operations.h, except that a hanging Kubo is -ECONNABORTED.
  *
- * Paths are relative to files/, and have no empty parts, "." or "..". Symbolic links are never
+ * Paths are relative to files/, and have no empty components, "." or "..". Symbolic links are never
  * followed.
+ *
+ * Threads: the functions block, so each client needs its own thread, and only that thread uses it.
+ * Ownership: the front end owns the client, and calls client_deinit before content_free.
  */
 #pragma once
 
@@ -17,173 +18,221 @@
 
 #include "content/operations.h"
 
+/* The front end sets the first four fields, and zeroes the others. */
 struct client {
-	/* The front end sets these, and zeros the rest. */
 	struct content *content;
-	struct change_caller caller;
-	bool is_guest; /* What a guest creates gets the owner's permissions for the group too. */
-	/* Whether @mode gives the user all of @wanted (R_OK, W_OK, X_OK). It is NULL if modes do
-	 * not restrict this user. */
+	struct change_caller caller; /* the user, for the audit log */
+	bool is_guest;               /* New files get the owner's permissions for the group too. */
+	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
+	 * pointer is NULL if modes do not restrict this user. */
 	bool (*allows)(const struct client *client, mode_t mode, unsigned wanted);
-	/* Any thread may set this. A function that waits then ends with -EINTR within 100 ms. */
-	atomic_bool is_interrupted;
 
-	struct err error;
-	struct buf held; /* These are the numbers of the referenced nodes, the latest one last. */
+	/* Any thread may set this flag. A waiting function then returns -EINTR within 100 ms. */
+	atomic_bool is_interrupted;
+	struct err error; /* the reason for the last failure */
+	struct buf held;  /* stack of the numbers of the nodes that the client references */
 };
 
-/* A file, folder or link. It is valid while the client holds its reference. */
+/* A file, folder or symbolic link. It is valid while the client holds the reference to its node. */
 struct client_entry {
 	uint64_t node;
 	mode_t mode;
-	uint64_t size; /* It is 0 for a folder. */
+	uint64_t size; /* in bytes; 0 for a folder */
 	int64_t mtime_ns;
-	bool is_guess;     /* Its first block has not arrived, so its type or size may be wrong. */
-	bool is_read_only; /* It is in an earlier version, or was found by a CID. */
-	struct cid cid;    /* It is undefined while the entry has changes in the overlay. */
+	bool is_guess;     /* The first block has not arrived, so the type or size may be wrong. */
+	bool is_read_only; /* The entry is in an earlier version, or was found through a CID. */
+	struct cid cid;    /* undefined while the entry has changes in the overlay */
 };
 
 /* How long a lookup waits for the first block of an entry. */
 enum client_wait {
-	CLIENT_GUESS, /* It waits as stat does in the mount, and can return a guess. */
-	CLIENT_SOON,  /* It waits for about a second, and then fails. */
-	CLIENT_EXACT, /* It waits as open does in the mount, and then fails. */
+	CLIENT_GUESS, /* Wait as stat(2) does in the mount, and accept guessed attributes. */
+	CLIENT_SOON,  /* Wait for about a second, and then fail. */
+	CLIENT_EXACT, /* Wait for the full timeout, as open(2) does in the mount, and then fail. */
 };
 
 /* ---- client.c: finding and reading ---- */
 
-/* Each lookup adds a reference. client_release drops those that were added since client_mark, so
- * the mark 0 drops all. */
+/* Returns the current position in the client's stack of node references, for client_release. Each
+ * successful lookup pushes one reference. */
 size_t client_mark(const struct client *client);
+
+/* Drops the references that were added since client_mark returned @mark. The mark 0 drops all. */
 void client_release(struct client *client, size_t mark);
+
+/* Drops all references, and frees the client's memory. */
 void client_deinit(struct client *client);
 
+/* Returns whether the user has all permissions in @wanted (R_OK, W_OK, X_OK) for @entry. */
 bool client_may(const struct client *client, const struct client_entry *entry, unsigned wanted);
 
+/* Looks up @name in @folder, and adds a reference to the entry. */
 int client_lookup(struct client *client, const struct client_entry *folder, const char *name,
 		  enum client_wait wait, struct client_entry *ret);
-/* Finds @path below the content @root, or in files/ if @root is NULL. The path "" is that root. */
+
+/* Resolves @path below the CID @root, or below files/ if @root is NULL. The path "" is that root
+ * itself. Adds a reference for each component. */
 int client_find(struct client *client, const struct cid *root, const char *path,
 		enum client_wait wait, struct client_entry *ret);
-/* Appends the names in a folder, each terminated. */
+
+/* Appends the names in @folder to @ret, each NUL-terminated. */
 int client_list(struct client *client, const struct client_entry *folder, struct buf *ret);
-/* Finds the size of a stored folder with all its blocks, as its first block states it. */
+
+/* Appends only the names that the overlay adds to @folder, each NUL-terminated. */
+int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret);
+
+/* Gets the total bytes of all blocks below @folder, as its first block states them. Returns
+ * -ENODATA if the folder has changes in the overlay. */
 int client_measure(struct client *client, const struct client_entry *folder, uint64_t *ret);
-/* Replaces the text of @ret by the target of a link, terminated. */
+
+/* Replaces the contents of @ret by the NUL-terminated target of a symbolic link. */
 int client_readlink(struct client *client, const struct client_entry *link, struct buf *ret);
 
-/* Opens a file, which must not be a guess, for reading. */
+/* Opens @file for reading. Its attributes must not be a guess. */
 int client_open(struct client *client, const struct client_entry *file, struct content_open **ret);
-/* Replaces the bytes of @ret by @n bytes at @offset, or fewer at the end of the file. */
+
+/* Replaces the contents of @ret by @n bytes at @offset, or fewer at the end of the file. */
 int client_read(struct client *client, struct content_open *open, uint64_t offset, size_t n,
 		struct buf *ret);
+
+/* Closes and frees a file that client_open has opened. */
 void client_close(struct client *client, struct content_open *open);
 
-/* What the cluster has of a name directly in files/. */
+/* The state of a top-level name, which is a name directly in files/. */
 struct client_top {
-	bool exists;
-	struct cid pin;     /* This is its present version. It is undefined if there is none. */
-	char unstored[600]; /* This is its text in status/files, or "". */
+	bool exists;        /* The name is visible on this peer, whether it is pinned yet or not. */
+	struct cid pin;     /* the present version in the pinset; undefined if there is none */
+	char unstored[600]; /* the text that status/files shows for the name, or "" */
 };
+
+/* Gets the state of the top-level @name. A name that does not exist is no error. */
 int client_describe_top(struct client *client, const char *name, struct client_top *ret);
 
+/* An earlier version of a top-level name. */
 struct client_version {
-	char path[2 * (NAME_MAX + 1)]; /* It has the form NAME~versions/TIME. */
+	char path[2 * (NAME_MAX + 1)]; /* "NAME~versions/TIME" */
 	struct cid pin;
 };
-/* Appends a struct client_version for the @max newest earlier versions of a top-level name, the
- * newest first. Returns 1 if there are more. */
+
+/* Appends a struct client_version for each of the @max newest earlier versions of a top-level name,
+ * newest first. Returns 1 if there are more versions, 0 if not, or -errno. */
 int client_list_versions(struct client *client, const char *name, size_t max, struct buf *ret);
 
-/* ---- client_walk.c: all that is below a folder ---- */
+/* ---- client_walk.c: walking a tree ---- */
 
-/* A depth-first walk. It adds and drops references, so the caller keeps none across its steps. */
+/* A depth-first walk. The caller sets the first two fields, and zeroes the others. Each step drops
+ * the references that were added since the previous step, including those of the caller. */
 struct client_walk {
-	/* It visits only what has changes in the overlay, and so needs no content. */
-	bool only_overlay;
+	bool only_overlay; /* Visit only the entries that have changes in the overlay. */
 	enum client_wait wait;
 
-	/* These describe the present step. */
-	struct client_entry entry, parent;
-	struct buf path;  /* It is relative to the folder of the walk, and terminated. */
-	const char *name; /* This is the last part of @path. */
+	struct client_entry entry, parent; /* the entry of the current step, and its folder */
+	struct buf path;  /* NUL-terminated path of @entry, relative to the start folder */
+	const char *name; /* the last component of @path */
 
-	struct buf levels; /* These are the folders that were entered. */
+	struct buf levels; /* private: the stack of entered folders */
 };
+
 enum client_step {
-	CLIENT_END,
-	CLIENT_ENTRY, /* The walk has found an entry. A folder is skipped unless it is entered. */
-	CLIENT_LEAVE, /* The walk has visited all entries of a folder that was entered. */
+	CLIENT_END,   /* The walk is complete. */
+	CLIENT_ENTRY, /* The walk is at an entry. To descend into it, call client_walk_enter. */
+	CLIENT_LEAVE, /* The walk has visited all entries of the folder client_walk.entry. */
 };
-/* The first call names the folder of the walk. Later ones pass @walk->entry. */
+
+/* Descends into @folder. The first call sets the start folder; later calls pass &walk->entry. */
 int client_walk_enter(struct client *client, struct client_walk *walk,
 		      const struct client_entry *folder);
-int client_walk_next(struct client *client, struct client_walk *walk); /* enum client_step */
+
+/* Advances the walk by one step. Returns an enum client_step, or -errno. */
+int client_walk_next(struct client *client, struct client_walk *walk);
+
+/* Frees the walk and drops its references, whether it is complete or not. */
 void client_walk_end(struct client *client, struct client_walk *walk);
-/* Checks that the modes allow reading all that is below @entry, or with @removes removing it.
- * -EACCES. */
+
+/* Checks that the user may read everything below @entry, or remove it if @removes is set. Returns
+ * 0, -EACCES if not, or another -errno. */
 int client_check_tree(struct client *client, const struct client_entry *entry, bool removes);
 
-/* ---- client_edit.c: changes. They are durable only after client_sync. ---- */
+/* ---- client_edit.c: changes, which are durable only after client_sync ---- */
 
-/* Finds the folder that contains @path, and with @makes creates the missing folders on the way.
- * *ret_name points to the last part of @path. */
+/* Finds the folder that contains @path. If @makes is set, creates missing folders on the way.
+ * Points *@ret_name to the last component of @path. */
 int client_find_parent(struct client *client, const char *path, bool makes,
 		       struct client_entry *ret, const char **ret_name);
+
+/* Creates the folder @name in @folder. */
 int client_make_folder(struct client *client, const struct client_entry *folder, const char *name);
-/* Removes a file, or a folder with all that it contains. That needs none of their content. */
+
+/* Removes a file, or a folder with all that it contains, without fetching the bytes of the
+ * files. */
 int client_remove(struct client *client, const struct client_entry *folder, const char *name);
-/* -EEXIST: the new name is taken. */
+
+/* Moves an entry to @to_name in @to_folder. Returns -EEXIST if that name is taken. */
 int client_rename(struct client *client, const struct client_entry *folder, const char *name,
 		  const struct client_entry *to_folder, const char *to_name);
-/* Gives a file or folder of an earlier version a free name, without copying its bytes. */
+
+/* Creates @name in @folder as a copy of @source, a file or folder of an earlier version. The copy
+ * shares the blocks of the source. The name must be free. */
 int client_copy(struct client *client, const struct client_entry *source,
 		const struct client_entry *folder, const char *name);
+
+/* Waits until all changes are on the local disk. */
 int client_sync(struct client *client);
-/* Stores the changes of a top-level name now, and waits until they are a pin, or -EINTR after
- * @wait_ms. */
+
+/* Stores the changes of a top-level name now, and waits until they are pinned. Returns -EINTR if
+ * that takes longer than @wait_ms. */
 int client_store(struct client *client, const char *name, int64_t wait_ms);
 
-/* A file that is written under a temporary name, so that it gets its own one complete or not at
- * all. The caller keeps the folder and the name until client_upload_end. */
+/* An upload of one file. It is written under a temporary name and then renamed, so that it appears
+ * complete or not at all. The caller sets the first three fields, zeroes the others, and keeps
+ * @folder and @name valid until client_upload_end. */
 struct client_upload {
 	const struct client_entry *folder;
 	const char *name;
-	bool replaces; /* It may take the place of a file. Otherwise that is -EEXIST. */
+	bool replaces; /* Replace an existing file, instead of failing with -EEXIST. */
 
-	char temporary[32]; /* It is "" once the file has its name. */
+	char temporary[32]; /* the temporary name; "" after the commit */
 	struct content_open *open;
-	uint64_t size;
+	uint64_t size; /* bytes written so far */
 };
+
+/* Checks that the upload's name may be written, and creates the temporary file. */
 int client_upload_begin(struct client *client, struct client_upload *upload);
+
+/* Appends the @n bytes at @p to the temporary file. */
 int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
 			 size_t n);
-/* Gives the file its name, and the time @mtime_ns unless that is NULL. */
+
+/* Sets the file's modification time unless @mtime_ns is NULL, and gives the file its final name. */
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns);
-/* Closes the file, and removes it unless it was committed. It also works after an interruption. */
+
+/* Closes the file, and removes it unless it was committed. It also works after an interruption, and
+ * leaves client->error unchanged. */
 void client_upload_end(struct client *client, struct client_upload *upload);
 
 /* ---- client_history.c: changes that can be undone ---- */
 
-/*
- * Each function makes its change durable. It first stores the pending changes of the top-level
- * name, so that an earlier version has what it destroys. To @ret_undo, it appends the paths in that
- * version, each terminated, that client_restore brings back. If no version can be stored, as while
- * Kubo is down, the change is made all the same, and no path is appended.
- */
+/* A function with the parameter @ret_undo first stores the pending changes of the top-level name,
+ * so that an earlier version keeps the files that it destroys. It then makes its change and syncs
+ * it to disk. To @ret_undo, it appends the NUL-terminated paths with which client_restore can bring
+ * those files back. If no version can be stored, as while Kubo is down, the change is still made,
+ * but no path is appended. */
 
-/* Removes the @names, each terminated, from the folder @path. Missing names are skipped. */
+/* Removes the @names, each NUL-terminated, from the folder @path. Missing names are skipped. */
 int client_delete(struct client *client, const char *path, const struct buf *names,
 		  struct buf *ret_undo);
-/* Lets @source, a path in an earlier version, replace what the present version has at that path,
- * and appends that path to @ret_path. */
+
+/* Restores @source, a path of the form NAME~versions/TIME/REST, to NAME/REST, and replaces what is
+ * there. Appends the restored path to @ret_path. */
 int client_restore(struct client *client, const char *source, struct buf *ret_path,
 		   struct buf *ret_undo);
-/* Ends a conflict. With @keeps_copy, the conflict copy replaces the original. Otherwise it is
- * removed. */
+
+/* Resolves a merge conflict. If @keeps_copy is set, the conflict copy at the path @copy replaces
+ * the original file. Otherwise the copy is removed. */
 int client_resolve(struct client *client, const char *copy, bool keeps_copy, struct buf *ret_undo);
 
-/* Appends the path, terminated, of the file that the conflict copy @copy stands beside, and finds
- * the machine that has written the copy. -EINVAL: this is not the path of a conflict copy. */
+/* Parses the path @copy of a conflict copy. Appends the NUL-terminated path of the original file to
+ * @ret, and gets the name of the machine that wrote the copy. Returns 0, -ENOMEM, or -EINVAL if
+ * @copy is not named like a conflict copy. */
 int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_MAX + 1]);

@@ -1,25 +1,34 @@
-/* How the functions of client.h run their tasks. Private to client*.c. */
+/*
+ * Turns a task (task.h) into a blocking call, for the functions of client.h. It is private to
+ * content/client*.c.
+ *
+ * Threads: the client's own thread, without content.lock.
+ * Ownership: a call and its arguments live on the stack of that thread.
+ */
 #pragma once
 
-#include "content/client.h"
-#include "content/internal.h"
+#include <uv.h>
 
-/* A task for which a client waits. It is on the stack of the client's thread. */
+#include "content/client.h"
+
 struct client_call {
-	struct content_task task;
+	struct content_task task; /* The caller sets node, name and changes, as far as needed. */
+	/* Performs one run of the task. Returns 0, CONTENT_WAIT or -errno. */
 	int (*work)(struct content_task *task, void *arg);
-	void *arg;
-	int64_t until_ms; /* The task is interrupted at this time, unless that is 0. */
+	void *arg;        /* the operation's arguments and results, passed to @work */
+	int64_t until_ms; /* monotonic time at which the task is interrupted; 0 means never */
+
+	/* ---- private to client_run ---- */
 
 	struct client *client;
 	uv_sem_t ended;
 	int result;
 };
 
-/* Runs the task until it has ended. */
+/* Posts the task of @call, and blocks until it has ended. Returns 0, or -errno with the reason in
+ * client->error. */
 int client_run(struct client *client, struct client_call *call);
 
-/* Sets @client->error to a reason about @name, and returns @code. */
+/* Sets client->error to a message that explains the error @code (-errno) for the file @name.
+ * Returns @code. */
 int client_refuse(struct client *client, int code, const char *name);
-/* Appends the names that the overlay adds to a folder, each terminated. */
-int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret);

@@ -12,7 +12,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "content/client.h"
 #include "content/client_call.h"
+#include "content/durable.h"
+#include "content/internal.h"
+#include "content/leases.h"
+#include "content/operations.h"
+#include "content/sync.h"
+#include "content/tree.h"
 #include "util/clock.h"
 
 #define WRITE_BYTES_MAX ((size_t)128 << 10) /* The kernel's requests have the same size. */

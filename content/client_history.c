@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/client.h"
 #include "content/client_call.h"
+#include "content/names.h"
 #include "content/overlay/stamped.h"
 
 #define STORE_MS 5000       /* A change waits for so long until a version is stored. */

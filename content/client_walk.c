@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "content/client.h"
 #include "content/client_call.h"
 #include "types/cid_set.h"
 

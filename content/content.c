@@ -1,160 +1,33 @@
-/* The thread, and tasks that wait. */
+/* Creates and frees struct content, and runs the event loop of the content thread. */
+#include "content/content.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/base.h"
+#include "content/block_cache.h"
+#include "content/blocks.h"
+#include "content/durable.h"
+#include "content/early.h"
 #include "content/internal.h"
+#include "content/leases.h"
+#include "content/publish.h"
+#include "content/readahead.h"
+#include "content/scheduler.h"
+#include "content/segments.h"
+#include "content/startup.h"
+#include "content/sync.h"
+#include "content/threads.h"
+#include "content/tree.h"
+#include "content/unstored.h"
+#include "content/writers.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/timer.h"
 
 #define TICK_MS 100
 #define IDLE_MS 60000 /* without tasks, after which the cache is dropped */
-
-void content_enter(struct content *content, struct err *e)
-{
-	content->overlay.now_ns = clock_now_ns();
-	content->overlay.now_ms = clock_mono_ms();
-	content->overlay.is_paused =
-	    content->cluster.is_paused && content->cluster.is_paused(content->cluster.arg);
-	content->overlay.error = e;
-}
-
-void content_lock(struct content *content, struct err *e)
-{
-	pthread_mutex_lock(&content->lock);
-	content_enter(content, e);
-}
-
-/* ---- tasks ---- */
-
-int task_wait(struct content_task *task, struct list *waiters)
-{
-	list_del(&task->link);
-	list_add_tail(waiters, &task->link);
-	content_wake(task->content);
-	return CONTENT_WAIT;
-}
-
-static void run_task(struct content_task *task)
-{
-	struct content *content = task->content;
-	int r;
-
-	list_del(&task->link);
-	task->this_run = (struct task_run){ 0 };
-	content->used_ms = task->began_ms;
-	content->running = task;
-	content_enter(content, &task->error);
-	r = task->run(task);
-	content->running = NULL;
-	content->overlay.error = NULL;
-	durable_note_batches(content);
-	if (r == CONTENT_WAIT) {
-		blocks_prioritize(task);
-		return;
-	}
-	list_del(&task->link); /* it may have asked for what it did not need */
-	if (task->progress.listing)
-		listing_deinit(task->progress.listing);
-	free(task->progress.listing);
-	task->progress.listing = NULL;
-	reading_free(task->progress.reading);
-	task->progress.reading = NULL;
-	free(task->progress.unpin);
-	task->progress.unpin = NULL;
-	task->end(task);
-}
-
-void tasks_resume(struct content *content, struct list *waiters)
-{
-	struct list now;
-
-	list_init(&now);
-	list_move_all(waiters, &now);
-	while (!list_empty(&now))
-		run_task(container_of(now.next, struct content_task, link));
-	blocks_evict(content, CONTENT_CACHE_BYTES);
-}
-
-int task_may_wait(struct content_task *task)
-{
-	if (task->content->stopping)
-		return err_set(&task->error, -ESHUTDOWN, "the peer is shutting down");
-	if (task->interrupted)
-		return err_set(&task->error, -EINTR, "the program was interrupted");
-	return 0;
-}
-
-bool task_accepts_failure(const struct content_task *task, int64_t failed_ms)
-{
-	return failed_ms && task->began_ms <= failed_ms + CONTENT_FAILED_MS;
-}
-
-void task_identify_caller(struct content_task *task, struct change_caller *ret)
-{
-	static const struct change_caller unknown;
-	const struct change_caller *client = task->caller.client ? task->caller.client : &unknown;
-
-	ret->uid = task->caller.uid;
-	ret->pid = task->caller.client ? 0 : task->caller.thread;
-	strcpy(ret->program, client->program);
-	strcpy(ret->address, client->address);
-	strcpy(ret->user, client->user);
-	if (task->caller.get_program)
-		task->caller.get_program(task, ret->program, sizeof(ret->program));
-}
-
-static void on_post(struct mbox_msg *message)
-{
-	struct content_task *task = container_of(message, struct content_task, msg);
-	struct content *content = task->content;
-
-	pthread_mutex_lock(&content->lock);
-	if (task->closes && task->changes)
-		atomic_fetch_sub(&content->closing, 1);
-	run_task(task);
-	pthread_mutex_unlock(&content->lock);
-}
-
-static bool run_at_once(struct content_task *task)
-{
-	struct content *content = task->content;
-	bool runs;
-
-	if ((task->changes && !task->changes_at_once) || atomic_load(&content->closing) > 0 ||
-	    pthread_mutex_trylock(&content->lock) != 0)
-		return false;
-	runs = content->log.is_loaded;
-	if (runs)
-		run_task(task);
-	pthread_mutex_unlock(&content->lock);
-	return runs;
-}
-
-void content_post(struct content *content, struct content_task *task)
-{
-	task->content = content;
-	task->msg.fn = on_post;
-	task->began_ms = clock_mono_ms();
-	list_init(&task->link);
-	if (run_at_once(task))
-		return;
-	if (task->closes && task->changes)
-		atomic_fetch_add(&content->closing, 1);
-	mbox_post(&content->mbox, &task->msg);
-}
-
-int task_yield(struct content_task *task)
-{
-	list_del(&task->link); /* it may have asked for what it did not need */
-	if (task->content->stopping)
-		return task_may_wait(task);
-	mbox_post(&task->content->mbox, &task->msg);
-	return CONTENT_WAIT;
-}
-
-/* ---- the thread ---- */
 
 static void on_timer(uv_timer_t *timer);
 
@@ -199,13 +72,6 @@ static void on_wake(struct mbox_msg *message)
 	pthread_mutex_unlock(&content->lock);
 }
 
-void content_wake(struct content *content)
-{
-	if (!content->woken)
-		mbox_post(&content->mbox, &content->wake);
-	content->woken = true;
-}
-
 static void content_run(void *arg)
 {
 	struct content *content = arg;
@@ -237,7 +103,7 @@ static void on_load(struct mbox_msg *message)
 	struct content *content = container_of(message, struct content, load);
 
 	content_lock(content, NULL);
-	durable_load(content);
+	startup_load_log(content);
 	content->log.is_loaded = true;
 	pthread_mutex_unlock(&content->lock);
 }

@@ -1,15 +1,22 @@
 /*
- * The content of the pins that have a name, as a tree of files: names from the pinset, folders and
- * files from Kubo on demand, and above them the changes that are not stored yet (overlay/).
+ * The folder files/: the content of all named pins as a writable tree. Each top-level name is a
+ * pin, and the files below it are read from Kubo on demand. Local changes are kept in an overlay on
+ * that content (overlay/overlay.h) until they are stored as a new pin, which is called a version. A
+ * change is "safe" when a peer that is to store its version has all content, and "unstored" before.
  *
- * A thread of its own talks to Kubo, so that content that no reachable node has delays nothing
- * else. Other threads post tasks. The functions for tasks do not block: where one returns
- * CONTENT_WAIT, the task returns, and runs again from its beginning when what it lacks has arrived
- * or could not be had. So a task reads like a program that waits.
+ * A write takes this path:
  *
- * Except for CONTENT_WAIT, functions return 0, a count or -errno, and the reason in task.error:
- * -ETIMEDOUT (no reachable node has the content), -ECONNREFUSED and others (Kubo does not run),
- * -EINTR, -ESTALE (look up the name again), -ESHUTDOWN.
+ *   1. The front end (fs/dispatch_content.h or client.h) posts a task (task.h).
+ *   2. The task calls content_write (operations.h), which commits the bytes to the overlay and
+ *      to its redo log in the data folder (segments.h). The program then gets its answer.
+ *   3. After a quiet period, a publisher thread (publish.h) takes a snapshot of the overlay,
+ *      uploads the new blocks to Kubo (upload.h), and syncs the log (durable.h).
+ *   4. The publisher pins the new version through struct content_cluster.
+ *   5. When the version is safe, its changes are dropped from the overlay.
+ *
+ * Threads: any thread may call these functions, but not from a task. The module has its own event
+ * loop, the content thread, so that waiting for missing content delays nothing else.
+ * Ownership: the caller of content_new owns the struct content.
  */
 #pragma once
 
@@ -20,112 +27,159 @@
 #include "ipfs/kubo.h"
 #include "store/store.h"
 #include "types/peerid.h"
-#include "util/list.h"
-#include "util/mbox.h"
-
-#define CONTENT_ROOT 1       /* the folder of all pins that have a name */
-#define CONTENT_NODE_BITS 56 /* the numbers of nodes are smaller than 2 to the power of this */
 
 struct content;
 struct content_task;
 struct merged;
 
-/* How versions become pins. */
-struct content_cluster {
-	/* These wait for the cluster, so they are for other threads than content's. */
+#define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
+#define CONTENT_NODE_BITS 56 /* Node numbers fit into this many bits. */
 
-	/* Pins the version with the options of its base. 0: the pinset has it. */
-	int (*pin)(void *arg, const struct version_pin *v, struct err *e);
-	/* Publishes a merge of the @heads, and its conflict copies that are pins. -ECANCELED: it is
-	 * not needed any more. */
+/* The callbacks through which content/ uses the cluster. fs/versions.c implements them. */
+struct content_cluster {
+	/* ---- callbacks that block, which only worker threads call ---- */
+
+	/* Pins a new version, with the options of the pin that it is based on. Returns 0 when the
+	 * pinset has the version, or -errno. */
+	int (*pin)(void *arg, const struct version_pin *version, struct err *e);
+	/* Pins the @results of merging the concurrent versions @heads: the merged version, and any
+	 * conflict copies that are pins of their own. Returns 0, -ECANCELED if the merge is no
+	 * longer needed, or another -errno. */
 	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
 			 const struct lineage *heads, size_t n_heads, struct err *e);
-	/* Removes an earlier version. */
+	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
-	/* Whether a member to which the pin is allocated has its content: 1 or 0. */
+	/* Returns 1 if a peer to which the pin is allocated has all its content, 0 if none has, or
+	 * -errno. */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 
-	/* These return at once. */
+	/* ---- callbacks that return at once ---- */
 
-	/* Members have all changes before the second @since, and copy later ones also from versions
-	 * that were replaced since. So these have to stay. INT64_MAX: they have all changes. */
+	/* Keeps the versions that were replaced since the Unix time @since from expiring, because
+	 * unstored changes may refer to their blocks. INT64_MAX means that all changes are safe. */
 	void (*keep)(void *arg, int64_t since);
-	/* Kubo pins @cid for this peer until @release; and a next start releases it. */
+	/* Registers a hold: a temporary pin of @cid in the local Kubo, which lasts until @release
+	 * or the next start of the peer. */
 	void (*hold)(void *arg, const struct cid *cid);
+	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
-	/* The name of the pin @cid is about to be removed. 1: that counts for the mass-removal
-	 * limit, until @uncount_removal; 0: it does not; -EPERM. @check_removal counts nothing. */
+	/* Charges the removal of the pin @cid to the mass-removal limit. Returns 1 if it was
+	 * counted, 0 if it does not count, or -EPERM if the limit forbids it. */
 	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
+	/* Returns -EPERM if the mass-removal limit forbids removing @cid. It counts nothing. */
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
+	/* Takes back one removal that @count_removal has counted. */
 	void (*uncount_removal)(void *arg);
-	/* Whether Kubo may get @bytes more. -EAGAIN: not before it has collected garbage; -ENOSPC.
-	 */
+	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
+	 * first, or -ENOSPC. */
 	int (*ask_room)(void *arg, uint64_t bytes, struct err *e);
-	/* The bytes that the log has to leave free on its disk, beside its own reserve. */
+	/* Returns the bytes that the redo log must leave free on its disk, beyond its own
+	 * reserve. */
 	uint64_t (*disk_floor)(void *arg);
-	/* -ENOSPC if the pin @cid has failed here for lack of room. */
+	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
+	/* Returns whether the peer @member is online. */
 	bool (*is_up)(void *arg, const struct peerid *member);
+	/* Returns whether new versions are to get stamps, the metadata that merging needs. */
 	bool (*wants_stamps)(void *arg);
-	/* Whether no version may be stored at the moment. It may be NULL. */
+	/* Returns whether storing versions is suspended, as during a join. It may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Whether a present pin, under any name, is of the same folder. */
+	/* Returns whether a present pin, under any name, is a version of the folder of @lineage. */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
-	/* Takes the heads of a folder that this peer is to merge, its own one first. False: there
-	 * is none. @end_merge follows, with the reason if they were not all merged. */
+	/* Takes the next merge job: an array of the concurrent versions of one folder, with this
+	 * peer's version first. The caller frees the array and calls @end_merge. Returns false if
+	 * there is no job. */
 	bool (*take_merge)(void *arg, struct lineage **ret, size_t *ret_n);
+	/* Ends the merge job whose first version is @own. @e is NULL if all versions were merged,
+	 * and otherwise says why not. */
 	void (*end_merge)(void *arg, const struct lineage *own, const struct err *e);
-	struct peerid self;
-	const char *host; /* the name of this peer */
-	void *arg;
+
+	struct peerid self; /* the ID of this peer */
+	const char *host;   /* the name of this peer */
+	void *arg;          /* the first argument of all callbacks */
 };
 
 struct content_options {
 	struct store *store;
-	const struct kubo_config *kubo; /* NULL: offline, so that only the names can be seen */
-	const char *data_folder;        /* for the log of changes; NULL: files/ cannot be changed */
+	const struct kubo_config *kubo; /* NULL if offline; then only top-level names can be read */
+	const char *data_folder;        /* holds the redo log; NULL makes files/ read-only */
 	struct content_cluster cluster;
-	/* This makes the kernel look up a name again, and gets @cluster.arg. It can wait for tasks.
-	 */
+	/* Makes the kernel look up @name in the node @folder again before its next use. @arg is
+	 * cluster.arg. The callback may block until tasks have ended. */
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 };
-/* Borrows what @opt points to. */
+
+/* ---- start and stop ---- */
+
+/* Creates the tree and starts the content thread, which replays the redo log in the background. The
+ * objects that @opt points to must outlive the tree. Returns 0 or -errno. */
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
-/* Ends all tasks, present and later ones, with -ESHUTDOWN. The kernel's requests still have to be
- * answered until it returns. */
-void content_stop(struct content *content);
-/* After the last content_post. Closes what is still open. */
-void content_free(struct content *content);
-/* To be called after each change of the pinset. It does not wait. */
-void content_note_pinset(struct content *content);
-/* Whether something was changed in files/ since this peer was created. */
-bool content_is_used(struct content *content);
-/* Appends a line for each name that was changed here and is not safe in the cluster yet. */
-int content_progress(struct content *content, struct buf *out);
-/* Whether the name exists here, and may not be in the pinset yet. It is also true if the disk is
- * too busy to tell. */
-bool content_has_unstored(struct content *content, const char *name);
-/* Appends lines about the names that could not be stored for a minute, and returns their number.
- * Does not wait. -EAGAIN: it cannot tell at the moment; -EROFS: it has no data folder. */
-int content_problems(struct content *content, struct buf *out);
-/* Begins the merges that are due. Does not wait, and is to be called each second. */
-void content_start_merges(struct content *content);
-/* For a stop that began at @began_ms (clock_mono_ms): stores all changes now. Does not wait, and is
- * to be called until it returns true: each name is safe in the cluster, or has failed. */
+
+/* Has all changes stored now, for a shutdown that began at @began_ms (clock_mono_ms). Does not
+ * wait: call it repeatedly. Returns true when each name is safe or has failed to be stored. */
 bool content_flush(struct content *content, int64_t began_ms);
-/* These two are for a peer that joins a cluster, while content_cluster.is_paused. They do not wait:
- * after -EAGAIN, they are to be called again. The first one calls @each for the names with unstored
- * changes; @mode is 0 for a removed one. The second one lets the changes follow pins that were
- * renamed, and returns 0 when that is on disk. */
+
+/* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The kernel's
+ * requests must still be served until this function returns. NULL is allowed. */
+void content_stop(struct content *content);
+
+/* Ends the threads, closes the files that are still open, and frees @content. Call it after the
+ * last content_post. NULL is allowed. */
+void content_free(struct content *content);
+
+/* ---- tasks and events ---- */
+
+/* Submits a task. The calling thread runs it directly if the lock is free and the task's flags
+ * allow that; otherwise the content thread does. So the task may have ended when this returns. */
+void content_post(struct content *content, struct content_task *task);
+
+/* Reports that the pinset has changed, so that outdated names expire from the kernel's cache. Does
+ * not wait. */
+void content_note_pinset(struct content *content);
+
+/* Starts threads for the merges that are due. Does not wait. Call it once a second. */
+void content_start_merges(struct content *content);
+
+/* ---- status ---- */
+
+/* Returns whether anything was ever changed in files/ on this peer. */
+bool content_is_used(struct content *content);
+
+/* Appends the lines of status/files about unstored changes to @out. If the lock stays busy for 100
+ * ms, appends a line that says so. Returns 0 or -errno. */
+int content_progress(struct content *content, struct buf *out);
+
+/* Returns whether the top-level @name exists in the overlay, so that the pinset may not have it
+ * yet. Also returns true if the disk is too busy to find out. */
+bool content_has_unstored(struct content *content, const char *name);
+
+/* Appends the lines of health/problems about files/ to @out, such as names that could not be stored
+ * for a minute. Does not wait. Returns the number of affected names, -EAGAIN if the overlay is
+ * busy, or -EROFS if files/ is read-only. */
+int content_problems(struct content *content, struct buf *out);
+
+/* ---- joining a cluster, while content_cluster.is_paused ---- */
+
+/* Receives a top-level name with unstored changes, the pin that they are based on, and the file
+ * mode of the name, which is 0 if it was removed. Returns 0, or -errno to end the iteration. */
 typedef int (*content_unstored_each)(void *arg, const char *name, const struct cid *base,
 				     mode_t mode);
+
+/* Calls @each for the top-level names with unstored changes. Does not wait. Returns 0, the error of
+ * @each, or -EAGAIN if the overlay is busy and the call must be repeated. */
 int content_each_unstored(struct content *content, content_unstored_each each, void *arg);
+
+/* Moves the unstored changes of the top-level name @from to @to, after its pins were renamed. Does
+ * not wait. Returns 0 when the move is on disk, -EAGAIN if the call must be repeated, or another
+ * -errno. */
 int content_rename_unstored(struct content *content, const char *from, const char *to);
-/* These read the unstored changes in a data folder, whether its peer runs or not. The first one
- * appends their names, each terminated; the second one the pins that they were made of, as struct
- * cid. */
+
+/* ---- reading a data folder, whether its peer runs or not ---- */
+
+/* Appends the top-level names that have unstored changes, each NUL-terminated. Returns 0 or
+ * -errno. */
 int content_unstored_names(const char *data_folder, struct buf *ret);
+
+/* Appends a struct cid for each pin that unstored changes are based on. Returns 0 or -errno. */
 int content_unstored_bases(const char *data_folder, struct buf *ret);
-/* @task is zero but for the two functions and what they need. */
-void content_post(struct content *content, struct content_task *task);

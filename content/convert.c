@@ -16,6 +16,8 @@
  * A copy is deleted when the log has all of it on disk. Until then the name is marked, so that a
  * start that was interrupted begins it anew.
  */
+#include "content/convert.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -24,6 +26,7 @@
 #include <unistd.h>
 
 #include "content/internal.h"
+#include "content/names.h"
 #include "util/base_enc.h"
 #include "util/clock.h"
 #include "util/varint.h"

@@ -1,16 +1,15 @@
-/*
- * Removing earlier versions: rm -r in NAME~versions.
- *
- * A version is removed as a whole, or not at all. rm would first remove each file, for which it
- * needs the blocks of all of them, and a version cannot be changed. But rm opens a folder only to
- * remove it. So it finds a version empty, and its rmdir unpins that. Other programs cannot be told
- * from one that removes a single file, and are refused.
- */
+#include "content/earlier.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "content/internal.h"
+#include "content/names.h"
+#include "content/scheduler.h"
+#include "content/sync.h"
+#include "content/task.h"
+#include "content/threads.h"
 #include "util/clock.h"
 
 #define EMPTY_MS 10000 /* for which a folder stays after its last version, until rm removes it */

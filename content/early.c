@@ -5,7 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/blocking_kubo.h"
 #include "content/internal.h"
+#include "content/threads.h"
+#include "content/upload.h"
 #include "types/hash.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
@@ -182,7 +185,7 @@ static void send_batch(struct content *content, struct upload *upload, struct ea
 	if (r == 0)
 		r = send_leaves(content, upload, batch);
 	if (r == 0)
-		r = publish_hold_upload(content, upload, false, &batch->hold);
+		r = upload_commit(upload, &content->cluster, false, &batch->hold);
 	upload_reset(upload);
 	pthread_mutex_lock(&content->lock);
 	batch->is_sent = r == 1;

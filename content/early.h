@@ -1,10 +1,13 @@
 /*
- * Sends the finished leaves of large files to Kubo while programs still write, so that their
- * version has little left to send. They go in batches, each of which is an upload with a hold of
- * its own. A version takes the CIDs of the leaves that it has, and keeps their holds.
+ * Uploads the finished leaves (data blocks) of large files to Kubo while programs still write, so
+ * that little is left to send when the version is stored. Sender threads upload the leaves in
+ * batches. Each batch has a hold, which is a temporary pin in Kubo. A version that contains such a
+ * leaf reuses its CID and shares its hold.
  *
- * Nothing depends on this: the overlay knows nothing of it, and a version builds each leaf that is
- * not here. The caller holds content.lock.
+ * This is only an optimization: the redo log does not record it, and a version builds every leaf
+ * that is not found here.
+ *
+ * Threads: any thread that holds content.lock.
  */
 #pragma once
 
@@ -15,28 +18,32 @@
 #include "util/list.h"
 
 struct content;
-struct early_leaf;
 struct node;
 
 struct early {
-	struct hash_table leaves;
-	struct list queue; /* These leaves are in no batch yet. */
+	struct hash_table leaves; /* all queued and uploaded leaves, by their place in the log */
+	struct list queue;        /* the leaves that are in no batch yet */
 	size_t n_queued;
-	struct list batches;
-	unsigned senders;
-	int64_t paused_until_ms;
-	uv_cond_t wake, batch_ended;
+	struct list batches; /* the batches that are being uploaded, or that Kubo holds */
+	unsigned senders;    /* number of running sender threads */
+	int64_t
+	    paused_until_ms;   /* After a failure, no leaf is queued before this monotonic time. */
+	uv_cond_t wake;        /* wakes a sender thread */
+	uv_cond_t batch_ended; /* is signalled when an upload has succeeded or failed */
 };
 
+/* Initializes a zeroed struct. Sender threads start on demand. */
 void early_init(struct early *early);
-void early_deinit(struct content *content); /* It follows the end of the threads. */
 
-/* A program has appended @n bytes to the file. */
+/* Frees all leaves and releases their holds, after the sender threads have ended. */
+void early_deinit(struct content *content);
+
+/* Queues the leaves that a program has completed by appending @n bytes to @file. */
 void early_note_append(struct content *content, const struct node *file, size_t n);
 
-/* Returns the CID of a leaf that Kubo holds, and the size of its block, but only once. It appends a
- * struct hold to @holds unless that has it, and the caller has to release these. While *@may_wait,
- * it releases the lock to wait for a batch that is being sent; it clears that if this takes long.
- */
+/* Claims an uploaded leaf for a version; each leaf can be claimed once. Returns true with its CID
+ * and block size, and adds its struct hold to @holds unless it is there. The caller must release
+ * those holds. Returns false if the caller has to build the leaf. If the leaf is being uploaded and
+ * *@may_wait is set, waits without the lock; a timeout clears *@may_wait. */
 bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes);

@@ -4,7 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "content/earlier.h"
+#include "content/early.h"
 #include "content/internal.h"
+#include "content/leases.h"
+#include "content/operations.h"
+#include "content/sync.h"
+#include "content/tree.h"
 #include "util/clock.h"
 
 #define LINK_MS 60000 /* see struct recent_link */

@@ -1,14 +1,18 @@
-/* Entries of folders. A large folder consists of many blocks, which are asked for together. */
+#include "content/folders.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "content/blocks.h"
 #include "content/internal.h"
+#include "content/listing.h"
+#include "content/names.h"
+#include "content/task.h"
 #include "types/byte_map.h"
 #include "types/unixfs_names.h"
 
-#define ENTRIES_MAX (4 << 20)
 #define BLOCKS_AT_ONCE 128
 #define WALK_FILES 32 /* asked for ahead of a program */
 
@@ -72,25 +76,6 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
 
 /* ---- listings ---- */
 
-static size_t count(const struct buf *entries)
-{
-	return entries->len / sizeof(struct listing_entry);
-}
-
-static int add(struct folder_listing *listing, struct buf *to, struct listing_entry entry,
-	       const uint8_t *cid, const char *name)
-{
-	int r;
-
-	entry.at = listing->bytes.len;
-	if (count(to) >= ENTRIES_MAX)
-		return -EFBIG;
-	r = buf_append(&listing->bytes, cid, entry.cid_len);
-	if (r == 0)
-		r = buf_append(&listing->bytes, name, entry.name_len);
-	return r < 0 ? r : buf_append(to, &entry, sizeof(entry));
-}
-
 /* @link has no prefix. */
 static int add_entry(struct folder_listing *listing, const struct unixfs_entry *link,
 		     int64_t pin_ns)
@@ -102,11 +87,11 @@ static int add_entry(struct folder_listing *listing, const struct unixfs_entry *
 
 	if (unixfs_name_fits(link->name, link->name_len)) {
 		entry.name_len = (uint16_t)link->name_len;
-		return add(listing, &listing->entries, entry, link->cid, link->name);
+		return listing_add(listing, &listing->entries, entry, link->cid, link->name);
 	}
 	entry.name_len = (uint16_t)unixfs_name_shorten(link->name, link->name_len, shown);
 	entry.is_shortened = listing->has_shortened = true;
-	return add(listing, &listing->entries, entry, link->cid, shown);
+	return listing_add(listing, &listing->entries, entry, link->cid, shown);
 }
 
 static int add_block(struct folder_listing *listing, struct unixfs *block, int64_t pin_ns)
@@ -123,9 +108,10 @@ static int add_block(struct folder_listing *listing, struct unixfs *block, int64
 		entry.name += prefix;
 		entry.name_len -= prefix;
 		if (prefix && entry.name_len == 0)
-			r = add(listing, &listing->blocks,
-				(struct listing_entry){ .cid_len = (uint16_t)entry.cid_len },
-				entry.cid, "");
+			r = listing_add(
+			    listing, &listing->blocks,
+			    (struct listing_entry){ .cid_len = (uint16_t)entry.cid_len }, entry.cid,
+			    "");
 		else
 			r = add_entry(listing, &entry, pin_ns);
 		if (r < 0)
@@ -134,34 +120,32 @@ static int add_block(struct folder_listing *listing, struct unixfs *block, int64
 	return r;
 }
 
-static char *name_of(const struct folder_listing *listing, const struct listing_entry *entry)
-{
-	return (char *)listing->bytes.data + entry->at + entry->cid_len;
-}
-
 /* Gives each shortened name the first form that no other entry has, as unixfs_lookup expects. */
 static int separate_short_forms(struct content_task *task, struct folder_listing *listing)
 {
 	struct listing_entry *all = (struct listing_entry *)(void *)listing->entries.data,
-			     *end = all + count(&listing->entries);
+			     *end = all + listing_count(&listing->entries);
 	struct byte_map taken = { 0 };
 	int r = 0;
 
 	for (struct listing_entry *entry = all; r == 0 && entry < end; entry++)
 		if (!entry->is_shortened &&
-		    unixfs_name_looks_short(name_of(listing, entry), entry->name_len))
-			r = byte_map_put(&taken, name_of(listing, entry), entry->name_len, entry);
+		    unixfs_name_looks_short(listing_name(listing, entry), entry->name_len))
+			r = byte_map_put(&taken, listing_name(listing, entry), entry->name_len,
+					 entry);
 	for (struct listing_entry *entry = all; r == 0 && entry < end; entry++) {
 		if (!entry->is_shortened)
 			continue;
-		while (r == 0 && byte_map_get(&taken, name_of(listing, entry), entry->name_len))
-			if (!unixfs_name_advance(name_of(listing, entry), entry->name_len))
+		while (r == 0 &&
+		       byte_map_get(&taken, listing_name(listing, entry), entry->name_len))
+			if (!unixfs_name_advance(listing_name(listing, entry), entry->name_len))
 				r = err_set(&task->error, -EIO,
 					    "cannot list the folder: other entries have all short "
 					    "forms of a name. Rename %.*s",
-					    (int)entry->name_len, name_of(listing, entry));
+					    (int)entry->name_len, listing_name(listing, entry));
 		if (r == 0)
-			r = byte_map_put(&taken, name_of(listing, entry), entry->name_len, entry);
+			r = byte_map_put(&taken, listing_name(listing, entry), entry->name_len,
+					 entry);
 	}
 	byte_map_deinit(&taken);
 	return r;
@@ -173,15 +157,16 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 {
 	const size_t end = listing->blocks_read + BLOCKS_AT_ONCE;
 	const struct listing_entry first = { .cid_len = folder->len };
-	int r =
-	    listing->blocks.len > 0 ? 0 : add(listing, &listing->blocks, first, folder->bytes, "");
+	int r = listing->blocks.len > 0
+		    ? 0
+		    : listing_add(listing, &listing->blocks, first, folder->bytes, "");
 	bool waits = false;
 	struct listing_entry *all;
 	struct unixfs block;
 	struct cid cid;
 
-	for (size_t i = listing->blocks_read; r == 0 && i < end && i < count(&listing->blocks);
-	     i++) {
+	for (size_t i = listing->blocks_read;
+	     r == 0 && i < end && i < listing_count(&listing->blocks); i++) {
 		all = (struct listing_entry *)(void *)listing->blocks.data;
 		r = cid_from_bytes(listing->bytes.data + all[i].at, all[i].cid_len, &cid,
 				   &task->error);
@@ -199,12 +184,13 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 			r = add_block(listing, &block, pin_ns);
 	}
 	if (r == -EFBIG)
-		err_set(&task->error, r, "the folder has more than %d entries", ENTRIES_MAX);
+		err_set(&task->error, r, "the folder has more than %d entries",
+			LISTING_ENTRIES_MAX);
 	if (r != 0)
 		return r == -EBADMSG ? explain_damage(task, folder) : r;
 	if (waits)
 		return CONTENT_WAIT;
-	if (listing->blocks_read < count(&listing->blocks))
+	if (listing->blocks_read < listing_count(&listing->blocks))
 		return task_yield(task);
 	return listing->has_shortened ? separate_short_forms(task, listing) : 0;
 }
@@ -217,7 +203,7 @@ static int add_pin(void *arg, const char *name, const struct named_pin *pin)
 				       .name_len = (uint16_t)strlen(name),
 				       .pin_ns = pin->time_ns };
 
-	return add(listing, &listing->entries, entry, pin->cid.bytes, name);
+	return listing_add(listing, &listing->entries, entry, pin->cid.bytes, name);
 }
 
 static int load_root(struct content_task *task, struct folder_listing *listing)
@@ -243,7 +229,7 @@ static int add_overlay_entry(void *arg, const char *name, mode_t type)
 	struct folder_listing *listing = arg;
 	const struct listing_entry entry = { .name_len = (uint16_t)strlen(name), .type = type };
 
-	return add(listing, &listing->entries, entry, NULL, name);
+	return listing_add(listing, &listing->entries, entry, NULL, name);
 }
 
 /* Replaces the entries that the overlay covers by its own ones. */
@@ -251,7 +237,7 @@ static int apply_overlay(const struct overlay *overlay, struct folder_listing *l
 			 const struct place *place)
 {
 	struct listing_entry *all = (struct listing_entry *)(void *)listing->entries.data;
-	const size_t n = count(&listing->entries);
+	const size_t n = listing_count(&listing->entries);
 	char name[NAME_MAX + 1];
 	size_t kept = 0;
 
@@ -259,7 +245,7 @@ static int apply_overlay(const struct overlay *overlay, struct folder_listing *l
 	    !folder_has_entries(overlay->log.map, place->number))
 		return 0;
 	for (size_t i = 0; i < n; i++) {
-		memcpy(name, name_of(listing, &all[i]), all[i].name_len);
+		memcpy(name, listing_name(listing, &all[i]), all[i].name_len);
 		name[all[i].name_len] = '\0';
 		if (!overlay_hides(overlay, place, name))
 			all[kept++] = all[i];
@@ -294,12 +280,4 @@ int folder_list(struct content_task *task, struct folder_listing *listing,
 		r = load_content(task, listing, &place->cid, place->untimed_ns);
 	listing->is_complete = r != CONTENT_WAIT;
 	return r != 0 ? r : apply_overlay(&task->content->overlay, listing, place);
-}
-
-void listing_deinit(struct folder_listing *listing)
-{
-	buf_deinit(&listing->entries);
-	buf_deinit(&listing->bytes);
-	buf_deinit(&listing->blocks);
-	*listing = (struct folder_listing){ 0 };
 }

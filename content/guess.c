@@ -1,13 +1,10 @@
-/*
- * Content that nobody has: how long a program waits for attributes, and what it sees meanwhile.
- *
- * Invariant: a guess (attr.provisional) never lets a copy end short with success. A guessed folder
- * cannot be listed without its block. A guessed file cannot be opened without it, and the open
- * fails if a program may have taken a size that was too small.
- */
+#include "content/guess.h"
+
 #include <errno.h>
 
+#include "content/blocks.h"
 #include "content/internal.h"
+#include "content/names.h"
 #include "util/clock.h"
 
 /* After so many misses of one kind, only Kubo's files are searched for a program. */

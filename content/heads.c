@@ -1,8 +1,10 @@
-/* What the pinset says about the stamped versions of a name. These functions need no lock. */
+#include "content/heads.h"
+
 #include <errno.h>
 #include <string.h>
 
 #include "content/internal.h"
+#include "content/names.h"
 #include "store/notes.h"
 #include "store/pinset.h"
 #include "types/name.h"

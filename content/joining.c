@@ -1,7 +1,11 @@
 /* What a peer that joins a cluster does with its unstored changes. The functions do not wait. */
 #include <errno.h>
 
+#include "content/content.h"
+#include "content/durable.h"
 #include "content/internal.h"
+#include "content/names.h"
+#include "content/threads.h"
 
 /* False: the overlay cannot be used at the moment. Otherwise the caller unlocks it. */
 static bool try_lock(struct content *content)

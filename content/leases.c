@@ -5,7 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/content.h"
 #include "content/internal.h"
+#include "content/names.h"
+#include "content/task.h"
+#include "content/threads.h"
 #include "util/clock.h"
 #include "util/container.h"
 

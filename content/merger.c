@@ -6,8 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/blocking_kubo.h"
+#include "content/blocks.h"
+#include "content/content.h"
 #include "content/internal.h"
 #include "content/overlay/stamping.h"
+#include "content/publish.h"
+#include "content/threads.h"
+#include "content/writers.h"
 #include "util/clock.h"
 #include "util/container.h"
 

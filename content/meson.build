@@ -1,10 +1,21 @@
 subdir('overlay')
 
+# The files from the lowest to the highest. Each calls only files that are listed before it.
 content_lib = static_library('content',
-  'blocking_kubo.c', 'base.c', 'blocks.c', 'bulk.c', 'client.c', 'client_edit.c', 'client_history.c', 'client_walk.c',
-  'content.c', 'convert.c', 'durable.c', 'earlier.c', 'early.c', 'edit.c', 'reader.c', 'folders.c', 'heads.c', 'merger.c',
-  'guess.c', 'joining.c', 'leases.c', 'readahead.c', 'names.c',
-  'publish.c', 'segments.c', 'sync.c', 'tree.c', 'unstored.c', 'upload.c', 'writers.c',
+  # Parts that do not use struct content
+  'blocking_kubo.c', 'upload.c', 'segments.c', 'writers.c', 'listing.c',
+  # Tasks, and the state that each run of a task updates
+  'threads.c', 'task.c', 'durable.c', 'block_cache.c', 'scheduler.c',
+  # Reading the pinset and the blocks of Kubo
+  'names.c', 'heads.c', 'blocks.c', 'bulk.c', 'readahead.c', 'reader.c', 'folders.c', 'guess.c', 'leases.c',
+  # Storing changes on the disk and in the cluster
+  'early.c', 'publish.c', 'merger.c', 'log_thread.c', 'convert.c', 'startup.c', 'unstored.c', 'joining.c',
+  # The operations of operations.h, and the callbacks of the overlay
+  'sync.c', 'earlier.c', 'base.c', 'tree.c', 'edit.c',
+  # Start and stop
+  'content.c',
+  # Access for other front ends than the kernel
+  'client_call.c', 'client.c', 'client_walk.c', 'client_edit.c', 'client_history.c',
   dependencies: [overlay_dep, ipfs_dep, store_dep, types_dep, util_dep, uv], include_directories: root_inc)
 content_dep = declare_dependency(link_with: content_lib, include_directories: root_inc,
   dependencies: [overlay_dep, ipfs_dep, store_dep, types_dep, util_dep, uv])

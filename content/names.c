@@ -1,13 +1,5 @@
-/*
- * The names of the root. The newest pin with a name has it alone, others with the end of their CID:
- * "site~k3q7xyza". All members of a cluster show the same. Earlier versions are in a folder that is
- * not listed, "site~versions", by the time when they were stored.
- *
- * There are two exceptions. Until the stamped versions of a folder are merged, a member shows the
- * one with its own last edit under the name, and none that another one covers. And a member shows
- * the last version that it has completely while the present one cannot be fetched. That is the case
- * if its writer is down, or if a block has stalled.
- */
+#include "content/names.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

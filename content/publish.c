@@ -1,10 +1,23 @@
-/* The threads that store versions, and what connects their attempts to Kubo and to the cluster. */
+#include "content/publish.h"
+
 #include <errno.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/block_cache.h"
+#include "content/blocking_kubo.h"
+#include "content/blocks.h"
+#include "content/durable.h"
+#include "content/early.h"
+#include "content/heads.h"
 #include "content/internal.h"
+#include "content/leases.h"
+#include "content/names.h"
+#include "content/scheduler.h"
+#include "content/threads.h"
+#include "content/upload.h"
+#include "content/writers.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -106,31 +119,13 @@ static void cancel_upload(void *arg)
 	upload_reset(&((struct publisher *)arg)->upload);
 }
 
-int publish_hold_upload(struct content *content, struct upload *upload, bool syncs,
-			struct hold *ret)
-{
-	struct cid held;
-	int r = upload_close(upload, clock_now_ns(), &held);
-
-	if (r != 1)
-		return r;
-	content->cluster.hold(content->cluster.arg, &held);
-	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
-	r = upload_finish(upload);
-	if (r == 0 && syncs)
-		r = blocking_kubo_sync(&upload->kubo);
-	if (r < 0)
-		content->cluster.release(content->cluster.arg, &held);
-	return r < 0 ? r : 1;
-}
-
 /* It syncs also if other members get the pin: they copy these blocks, and this peer reads them. */
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct publisher *publisher = arg;
 	const int r =
 	    result_of(publisher, &publisher->upload.kubo,
-		      publish_hold_upload(publisher->content, &publisher->upload, true, ret));
+		      upload_commit(&publisher->upload, &publisher->content->cluster, true, ret));
 
 	upload_reset(&publisher->upload);
 	return r;

@@ -1,10 +1,8 @@
-/*
- * Reads ahead in folders. A program that has listed a folder and looks up some of its entries, as
- * cp -r and ls -l do, probably continues in that order. So the first blocks of the next entries are
- * read from Kubo's files meanwhile.
- */
+#include "content/readahead.h"
+
 #include <string.h>
 
+#include "content/blocks.h"
 #include "content/internal.h"
 
 #define ENTRIES_MIN 4

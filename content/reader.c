@@ -6,10 +6,14 @@
  * Invariant: the work is linear in the number of blocks. A task runs again whenever a block has
  * arrived, so it keeps what it has read, and each run looks at a limited number of further blocks.
  */
+#include "content/reader.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
+#include "content/blocks.h"
 #include "content/internal.h"
+#include "content/task.h"
 
 #define AHEAD_MAX ((uint64_t)8 << 20)
 /* Read-ahead asks for at most one block in this many bytes, which limits its memory. */
@@ -18,11 +22,6 @@
 #define BLOCKS_TOGETHER (2 * REMOTE_REQUESTS_MAX)
 /* The kernel can send two reads in the wrong order. */
 #define NEAR ((uint64_t)1 << 20)
-
-int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret)
-{
-	return block_get(task, cid, BLOCK_ANYWHERE, ret);
-}
 
 void reader_open(struct reader *reader, const struct cid *cid, uint64_t size)
 {
@@ -99,7 +98,7 @@ static bool continues(const struct partial_read *reading, const struct reader *r
 static int keep_progress(struct content_task *task, const struct reader *reader, uint64_t off,
 			 size_t n, const uint8_t *done, size_t n_done)
 {
-	reading_free(task->progress.reading);
+	partial_read_free(task->progress.reading);
 	task->progress.reading = calloc(1, sizeof(*task->progress.reading));
 	if (!task->progress.reading)
 		return -ENOMEM;
@@ -107,13 +106,6 @@ static int keep_progress(struct content_task *task, const struct reader *reader,
 	task->progress.reading->off = off;
 	task->progress.reading->n = n;
 	return buf_append(&task->progress.reading->bytes, done, n_done);
-}
-
-void reading_free(struct partial_read *reading)
-{
-	if (reading)
-		buf_deinit(&reading->bytes);
-	free(reading);
 }
 
 int reader_get(struct content_task *task, struct reader *reader, uint64_t off, size_t n,

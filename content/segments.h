@@ -1,41 +1,58 @@
 /*
- * The files of the overlay's log (struct redo_disk). The folder "files" of the data folder has
+ * Stores the redo log of the overlay in files, by implementing struct redo_disk. The log is a
+ * sequence of numbered segments. The folder "files" of the data folder contains:
  *
- *   log/NUMBER.records, log/NUMBER.data   the segments;
- *   log/ballast   space that is freed when the disk is full, so that changes can still be stored;
- *   damaged/      copies of damaged segments, and a list of the affected files.
+ *   log/NUMBER.records   the metadata records of a segment;
+ *   log/NUMBER.data      the file bytes of a segment;
+ *   log/ballast          a file that reserves disk space, and is deleted when the disk is full,
+ *                        so that changes can still be stored;
+ *   damaged/             copies of damaged segments, and a list of the affected files.
  *
- * The caller holds the lock of the overlay, except for reading.
+ * Threads: the caller holds content.lock, except to read a segment.
+ * Ownership: the struct owns its file descriptors, and borrows the path of the data folder.
  */
 #pragma once
 
 #include "content/overlay/redo.h"
 #include "util/path.h"
 
+/* The folder for copies of damaged segments, relative to the data folder. */
 #define SEGMENTS_DAMAGED "files/damaged"
 
 struct segments {
 	const char *data_folder;
-	int folder;       /* log/; -1: it is not open */
-	uint32_t current; /* the segment that is being written */
-	int fds[2];       /* its files, or -1 */
-	bool has_new_names, has_ballast;
-	/* These release the lock before a wait for the disk, and take it again. */
+	int folder;       /* descriptor of log/; -1 if it is not open */
+	uint32_t current; /* number of the segment that is being written */
+	int fds[2];       /* descriptors of the current segment, by enum redo_file; -1 if closed */
+	bool has_new_names; /* Files may have been created since log/ was last synced. */
+	bool has_ballast;
+	/* Releases the caller's lock before a slow disk operation. */
 	void (*begin_wait)(void *arg);
+	/* Takes the caller's lock again after a slow disk operation. */
 	void (*end_wait)(void *arg);
-	uint64_t (*floor)(void *arg); /* returns the bytes of the disk that count as used */
-	void *arg;
+	/* Returns how many free bytes of the disk the log must not use. It may be NULL. */
+	uint64_t (*floor)(void *arg);
+	void *arg; /* the argument of the three callbacks */
 };
 
-/* Its argument is a struct segments. */
+/* The disk functions for the redo log. Their first argument is a struct segments. */
 extern const struct redo_disk segments_disk;
 
-/* @data_folder may be NULL, if the log is never opened. */
+/* Initializes the struct without accessing the disk. @data_folder may be NULL if the log is never
+ * opened. */
 void segments_init(struct segments *segments, const char *data_folder);
-/* Without @create, a missing log is -ENOENT. */
+
+/* Opens the folder of the log, which is first created if @create is set. Returns 0, -ENOENT if the
+ * folder is missing, or another -errno. */
 int segments_open(struct segments *segments, bool create, struct err *e);
+
+/* Closes all file descriptors, without a sync. */
 void segments_close(struct segments *segments);
-/* The size of a segment that suits the disk. */
+
+/* Returns the size for segments, in bytes: a 64th of the disk, but at least 256 KiB and at most
+ * SEGMENT_BYTES_MAX. */
 uint64_t segments_size(const struct segments *segments);
-/* Creates the ballast, or removes it with @bytes 0. May release the lock. */
+
+/* Creates a ballast file of @bytes, or deletes it if @bytes is 0. Releases the lock meanwhile, and
+ * ignores failures. */
 void segments_set_ballast(struct segments *segments, uint64_t bytes);

@@ -1,12 +1,15 @@
-/*
- * Tasks that wait for versions. fsync waits only for the disk of this peer. sync(1) and readers of
- * NAME~stored wait for the cluster, and do so in open, because the kernel locks the file or folder
- * during fsync. Writers wait for a version if the disk or the memory is full.
- */
+#include "content/sync.h"
+
 #include <errno.h>
 #include <string.h>
 
+#include "content/durable.h"
 #include "content/internal.h"
+#include "content/names.h"
+#include "content/operations.h"
+#include "content/publish.h"
+#include "content/task.h"
+#include "content/unstored.h"
 #include "util/clock.h"
 
 /* Writers wait so long for members to copy a version, and a second more for each MiB of the log. */

@@ -127,3 +127,44 @@ struct content_task {
 	struct task_run this_run;
 	struct task_progress progress;
 };
+
+/* ---- for the files of content/, which hold content.lock ---- */
+
+/* How long a failure to get a block also answers new tasks. The kernel repeats each failed read,
+ * and the second read is not to wait again. */
+#define CONTENT_FAILED_MS 1000
+
+/* A read of a file that waits for a block, with the bytes that it has so far. */
+struct partial_read {
+	struct cid cid;       /* the file */
+	uint64_t off;         /* offset of the requested range */
+	size_t n;             /* length of the requested range */
+	struct buf bytes;     /* the beginning of the requested range */
+	uint64_t awaited_end; /* file offset at which the missing block ends */
+};
+
+/* Frees @reading and its bytes. NULL is allowed. */
+void partial_read_free(struct partial_read *reading);
+
+/* Puts the task on the wait list @waiters, so that tasks_resume runs it again. Returns
+ * CONTENT_WAIT. */
+int task_wait(struct content_task *task, struct list *waiters);
+
+/* Queues the task to run again after the other posted tasks, which splits long work into steps.
+ * Returns CONTENT_WAIT, or -ESHUTDOWN if the peer is stopping. */
+int task_yield(struct content_task *task);
+
+/* Returns 0 if the task may wait. Otherwise sets task->error, and returns -ESHUTDOWN if the peer is
+ * stopping, or -EINTR if the task was interrupted. */
+int task_may_wait(struct content_task *task);
+
+/* Returns whether a failure at the monotonic time @failed_ms is recent enough to be the task's
+ * result without a retry. Returns false if @failed_ms is 0. */
+bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
+
+/* Fills @ret with the user and program of the task, for the audit log. Leaves ret->other_uids
+ * unchanged. */
+void task_identify_caller(struct content_task *task, struct change_caller *ret);
+
+/* Frees the objects that task->progress owns, after the last run of the task. */
+void task_free_progress(struct content_task *task);

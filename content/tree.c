@@ -1,10 +1,24 @@
-/* The functions for tasks: what programs see of the tree. */
+#include "content/tree.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/block_cache.h"
+#include "content/blocks.h"
+#include "content/bulk.h"
+#include "content/earlier.h"
+#include "content/folders.h"
+#include "content/guess.h"
 #include "content/internal.h"
+#include "content/leases.h"
+#include "content/listing.h"
+#include "content/operations.h"
+#include "content/readahead.h"
+#include "content/reader.h"
+#include "content/sync.h"
+#include "content/threads.h"
 #include "util/clock.h"
 #include "util/container.h"
 

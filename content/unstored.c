@@ -1,10 +1,15 @@
-/* Changes that are not stored in the cluster: what is said about them, and what a stop does. */
+#include "content/unstored.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "content/content.h"
+#include "content/convert.h"
 #include "content/internal.h"
+#include "content/publish.h"
+#include "content/segments.h"
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/quote.h"

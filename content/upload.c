@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "content/blocking_kubo.h"
 #include "types/car.h"
 #include "types/unixfs_write.h"
+#include "util/clock.h"
 
 #define FORM_TYPE "multipart/form-data; boundary="
 #define PART_BYTES ((size_t)128 << 10)
@@ -93,7 +95,9 @@ int upload_block(struct upload *upload, const struct cid *cid, const void *p, si
 	return r < 0 ? r : put_in_car(upload, cid, p, n);
 }
 
-int upload_close(struct upload *upload, int64_t time_ns, struct cid *ret)
+/* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. Returns 1
+ * with its CID in @ret, or 0 if there are no blocks. */
+static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *ret)
 {
 	const struct unixfs attr = { .has_time = true, .mtime_ns = time_ns };
 	uint64_t size;
@@ -111,7 +115,8 @@ int upload_close(struct upload *upload, int64_t time_ns, struct cid *ret)
 	return r < 0 ? r : 1;
 }
 
-int upload_finish(struct upload *upload)
+/* Returns when Kubo has pinned the folder of all blocks. */
+static int finish_request(struct upload *upload)
 {
 	int r = send_out(upload);
 
@@ -119,6 +124,24 @@ int upload_finish(struct upload *upload)
 		return r;
 	upload->is_running = false;
 	return blocking_kubo_import_end(&upload->kubo, false);
+}
+
+int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
+		  struct hold *ret)
+{
+	struct cid held;
+	int r = add_root_folder(upload, clock_now_ns(), &held);
+
+	if (r != 1)
+		return r;
+	cluster->hold(cluster->arg, &held);
+	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
+	r = finish_request(upload);
+	if (r == 0 && syncs)
+		r = blocking_kubo_sync(&upload->kubo);
+	if (r < 0)
+		cluster->release(cluster->arg, &held);
+	return r < 0 ? r : 1;
 }
 
 void upload_reset(struct upload *upload)

@@ -1,31 +1,38 @@
 /*
- * Sends the blocks of a version to Kubo with one request, which begins with the first megabyte. The
- * request ends with a folder of all blocks, which Kubo pins: between two requests, Kubo could
- * collect them as garbage. One thread.
+ * Streams the new blocks of a version to Kubo in a single request. The request ends with a folder
+ * that links to all its blocks, and Kubo pins that folder. This temporary pin is called a hold.
+ * With separate requests, Kubo's garbage collection could delete blocks before they are pinned.
+ *
+ * Threads: one thread uses an upload, without content.lock.
+ * Ownership: the caller zeroes the struct, and initializes and closes upload.kubo.
  */
 #pragma once
 
 #include "content/blocking_kubo.h"
+#include "content/content.h"
 #include "util/bump.h"
 
-/* A version that proves to be needless seldom has more. */
+/* The request starts only when this many bytes are buffered, or at the commit. A version that
+ * proves to be needless is seldom larger, so it costs no request. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {
-	struct blocking_kubo kubo;
-	bool is_running;    /* the request */
-	char type[80];      /* of the request: a form with its boundary */
-	struct buf out;     /* what has not been sent yet */
-	struct buf entries; /* struct unixfs_entry: all blocks, as entries of a folder */
-	struct bump memory; /* for their CIDs and names */
+	struct blocking_kubo kubo; /* Its field `error` explains a failure of Kubo. */
+	bool is_running;           /* The request to Kubo has started. */
+	char type[80];             /* content type of the request, with the multipart boundary */
+	struct buf out;            /* buffered bytes of the request body */
+	struct buf entries;        /* a struct unixfs_entry for each block, for the final folder */
+	struct bump memory;        /* storage for the CIDs and names of @entries */
 };
 
-/* These return 0 or -errno, with the reason in @upload->ask.error. */
+/* Adds the block @cid with its @n bytes to the upload. Returns 0 or -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *p, size_t n);
-/* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. 0: there are
- * no blocks; 1: @ret is its CID. */
-int upload_close(struct upload *upload, int64_t time_ns, struct cid *ret);
-/* Returns when Kubo has pinned that folder. */
-int upload_finish(struct upload *upload);
-/* Ends the request, if it runs, and prepares the next upload. */
+
+/* Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
+ * they are on Kubo's disk. Returns 1 with the hold in @ret, which the caller must release through
+ * @cluster; 0 if the upload has no blocks; or -errno. */
+int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
+		  struct hold *ret);
+
+/* Aborts the request if it is running, and frees the buffers. The upload can then be used again. */
 void upload_reset(struct upload *upload);

@@ -1,7 +1,12 @@
 /*
- * The last numbers that this member has given to its own writers (types/stamp.h). They are in the
- * file files/writers of the data folder. To forget a writer is safe, since the member then begins a
- * new one. So the file is a table of fixed size, in which a writer has one place. Any thread.
+ * Remembers which stamps this peer has used. A stamp (types/stamp.h) identifies a version of a
+ * folder for merging. It consists of a writer, which is a random ID, and an increasing number.
+ *
+ * The file files/writers in the data folder has the last number of each writer of this peer. It is
+ * a table of fixed size, in which a new writer can overwrite another one. That is safe: a peer that
+ * has forgotten a writer begins a new one.
+ *
+ * Threads: any; the module has its own lock.
  */
 #pragma once
 
@@ -11,15 +16,20 @@
 #include "util/err.h"
 
 struct writers {
-	struct own_writers own;
-	const char *data_folder; /* NULL: the member has no writers */
+	struct own_writers own;  /* the interface through which the overlay reads the table */
+	const char *data_folder; /* NULL if files/ is read-only, so that there are no writers */
 	pthread_mutex_t lock;
-	int fd; /* -1: the file is not open yet */
+	int fd; /* descriptor of files/writers; -1 until it is opened */
 };
 
-/* Borrows both texts. */
+/* Initializes the struct without opening the file. Borrows @data_folder, and @host, which is the
+ * name of this peer. */
 void writers_init(struct writers *writers, const char *data_folder, const char *host);
+
+/* Closes the file. */
 void writers_deinit(struct writers *writers);
-/* Gives the writer of @stamp its number, and returns when that is on disk. -EBUSY: the writer has
- * another number than @last, which is 0 for a new one. */
+
+/* Changes the last number of the writer of @stamp from @last (0 for a new writer) to that of
+ * @stamp, and syncs the file. Returns 0, -EBUSY if the recorded number is not @last, or another
+ * -errno. */
 int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, struct err *e);

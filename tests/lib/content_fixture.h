@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "content/blocks.h"
 #include "content/internal.h"
 #include "tests/fakes/blocks_fake.h"
 #include "tests/lib/store_fixture.h"

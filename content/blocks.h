@@ -1,0 +1,57 @@
+/*
+ * Fetches IPFS blocks into the cache (block_cache.h). The search for a block has up to three steps:
+ *
+ *   1. A reader thread looks for the block in the files of Kubo's repository.
+ *   2. A local request gets it from Kubo, which answers at once.
+ *   3. A remote request makes Kubo fetch it from other IPFS nodes.
+ *
+ * Threads: any thread that holds content.lock, unless a function says otherwise.
+ */
+#pragma once
+
+#include "content/block_cache.h"
+#include "types/unixfs.h"
+#include "util/timer.h"
+
+/* The limits of concurrent requests to Kubo. Local requests are quick, so they have their own limit
+ * and never queue behind remote ones. */
+#define LOCAL_REQUESTS_MAX 16
+#define REMOTE_REQUESTS_MAX 64
+
+/* The higher limit of remote requests that applies to blocks for which a task waits, so that
+ * read-ahead of missing blocks does not delay them. */
+#define NEEDED_REQUESTS_MAX 256
+
+/* The short timeout, within which a reachable peer normally sends a block. Kubo is taken to hang if
+ * it answers no local request for twice this time. */
+#define CONTENT_MOMENT_MS timer_ms("files_moment", 1000)
+
+/* The full timeout, after which a block counts as missing. */
+#define CONTENT_TIMEOUT_MS 15000
+
+/* Gets the decoded block @cid, and starts to fetch it if it is not cached. @ret points into the
+ * cache, and is valid until this run of the task ends. Returns 0, CONTENT_WAIT, or -errno with the
+ * reason in task->error. */
+int block_get(struct content_task *task, const struct cid *cid, enum block_reach reach,
+	      struct unixfs *ret);
+
+/* Calls block_get with BLOCK_ANYWHERE. It has the type unixfs_get_fn, with a task as its
+ * argument. */
+int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
+
+/* Returns whether the last block for which this run got CONTENT_WAIT is unlikely to arrive soon.
+ * That is so if Kubo hangs, if other nodes have not sent the block within @wait_ms, or if they
+ * failed to send it in the last minute. */
+bool block_is_overdue(const struct content_task *task, int64_t wait_ms);
+
+/* Queues the block to be read from Kubo's files with low priority. It causes no request to Kubo. */
+void block_read_ahead(struct content *content, const struct cid *cid);
+
+/* Sends as many queued requests to Kubo as the limits allow. Only the content thread may call
+ * it. */
+void blocks_send_requests(struct content *content);
+
+/* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo returns zero
+ * bytes, as it can after a power failure; the truly empty block is never requested. It needs no
+ * lock. */
+int block_explain_loss(struct err *e);

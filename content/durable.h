@@ -1,0 +1,61 @@
+/*
+ * Requests and awaits syncs of the overlay's redo log. Each change of files/ is appended to that
+ * log as one batch with a sequence number, and survives a power failure once the log is synced. The
+ * log thread (log_thread.h) performs the syncs, and one sync serves all waiters.
+ *
+ * Threads: any thread that holds content.lock.
+ */
+#pragma once
+
+#include <uv.h>
+
+#include "content/task.h"
+
+/* The state of the redo log and of the log thread. */
+struct durable {
+	bool is_loaded;     /* The replay at startup has ended, or was not needed. Tasks may run. */
+	bool is_open;       /* The log accepts changes, and the threads that store them run. */
+	bool runs;          /* The log thread was started. */
+	bool ends;          /* The log thread has been told to end. */
+	struct err failure; /* why the log cannot be used; its code is 0 if it can */
+	struct err unconverted; /* why changes in the old format (convert.h) were not converted */
+	bool is_damaged;    /* Damage was found, and the user has not removed files/damaged yet. */
+	struct buf damaged; /* one line with the path of each file that the damage affects */
+
+	uv_cond_t wake;        /* wakes the log thread */
+	uv_cond_t synced;      /* is signalled after a sync has succeeded or failed */
+	struct list tasks;     /* the tasks that wait for a sync */
+	uint64_t wanted;       /* sequence number up to which a sync was requested */
+	uint64_t cleaned;      /* sequence number at which the log last had no garbage to clean */
+	uint64_t relabelled;   /* sequence number of the last content_rename_unstored */
+	uint32_t last_segment; /* the newest log segment that durable_note_batches has seen */
+	bool rests;            /* The log thread is idle, and must be woken after the next batch. */
+	unsigned waits;        /* number of threads that are blocked on the disk */
+	struct content_task exposure; /* the task that calls overlay_expose_drafts */
+	bool exposes;                 /* The task @exposure is posted, and has not ended. */
+};
+
+/* Initializes content.log and content.segments, before any thread runs. */
+void durable_init(struct content *content);
+
+/* Requests a sync of all changes so far, without waiting for it. */
+void durable_sync_soon(struct content *content);
+
+/* Makes the task wait until the changes before its first call of this function are on disk. Returns
+ * 0, CONTENT_WAIT, -ESHUTDOWN, or the error of the disk. */
+int durable_sync_task(struct content_task *task);
+
+/* Blocks the calling thread until all changes so far are on disk, and releases the lock meanwhile.
+ * Returns 0, -ESHUTDOWN, or the error of the disk. */
+int durable_sync_thread(struct content *content, struct err *e);
+
+/* Wakes an idle log thread if the log has grown, and requests a sync if a new segment has begun.
+ * Call it after anything that may have committed a batch. */
+void durable_note_batches(struct content *content);
+
+/* Wakes the log thread, so that it frees the disk space of obsolete records. */
+void durable_clean_soon(struct content *content);
+
+/* Logs the damage that the overlay has found in the redo log. Saves the list of affected files in
+ * the data folder, and keeps it for health/problems. */
+void durable_report_damage(struct content *content);

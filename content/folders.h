@@ -1,0 +1,25 @@
+/*
+ * Looks up and lists the entries of folders. A large folder consists of many blocks, which are
+ * requested in parallel.
+ *
+ * Threads: call the functions from a task.
+ */
+#pragma once
+
+#include "content/listing.h"
+#include "content/task.h"
+
+struct node;
+struct place;
+
+/* Looks up @name in the stored folder @cid, and gets the entry's CID and the total size of its
+ * blocks. @folder is the node of that folder, for read-ahead, or NULL. Returns 0, CONTENT_WAIT,
+ * -ENOENT or another -errno. */
+int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
+		const char *name, struct cid *ret_cid, uint64_t *ret_size);
+
+/* Loads the entries of the folder at @place into @listing, with the changes of the overlay applied.
+ * @name is the name of the folder, and is needed only for NAME~versions. Returns 0, -errno, or
+ * CONTENT_WAIT; the next call then continues, or starts over if the folder's CID has changed. */
+int folder_list(struct content_task *task, struct folder_listing *listing,
+		const struct place *place, const char *name);

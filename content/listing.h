@@ -1,0 +1,50 @@
+/*
+ * The entries of one folder of files/, in memory. folder_list (folders.h) fills a listing.
+ *
+ * Threads: there is no lock; one task or thread uses a listing at a time.
+ * Ownership: a listing owns its buffers. A zeroed struct is an empty listing.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "util/buf.h"
+
+/* A folder with more entries than this cannot be listed. */
+#define LISTING_ENTRIES_MAX (4 << 20)
+
+struct folder_listing {
+	struct buf entries; /* a struct listing_entry for each entry of the folder */
+	struct buf blocks;  /* a struct listing_entry for each known block of the folder itself */
+	struct buf bytes;   /* storage for the CIDs and names of @entries and @blocks */
+	size_t blocks_read; /* how many of @blocks have been read */
+	uint64_t names_at;  /* the cursor for names_page, if the folder is the root of files/ */
+	bool is_complete;   /* Loading has finished or failed, so folder_list would start over. */
+	bool has_shortened; /* At least one entry has a shortened name. */
+};
+
+struct listing_entry {
+	size_t at;        /* offset of the CID in folder_listing.bytes; the name follows the CID */
+	uint16_t cid_len; /* 0 for an entry that comes from the overlay */
+	uint16_t name_len;
+	/* The real name is not valid on Linux, and was replaced (types/unixfs_names.h). */
+	bool is_shortened;
+	mode_t type;    /* the S_IFMT bits, or 0 if the type is unknown */
+	uint64_t size;  /* total bytes of the entry's blocks, as the folder states them */
+	int64_t pin_ns; /* timestamp of the pin to which the entry belongs */
+};
+
+/* Returns the number of elements in folder_listing.entries or folder_listing.blocks. */
+size_t listing_count(const struct buf *entries);
+
+/* Appends @entry to @to, which is listing->entries or listing->blocks. Copies @cid and @name, whose
+ * lengths are in @entry. Returns 0, -ENOMEM, or -EFBIG beyond LISTING_ENTRIES_MAX. */
+int listing_add(struct folder_listing *listing, struct buf *to, struct listing_entry entry,
+		const uint8_t *cid, const char *name);
+
+/* Returns the name of @entry. It has entry->name_len bytes, and is not NUL-terminated. */
+char *listing_name(const struct folder_listing *listing, const struct listing_entry *entry);
+
+/* Frees the buffers, and leaves an empty listing. */
+void listing_deinit(struct folder_listing *listing);

@@ -1,0 +1,115 @@
+#include "content/log_thread.h"
+
+#include <sched.h>
+
+#include "content/content.h"
+#include "content/internal.h"
+#include "content/scheduler.h"
+#include "content/segments.h"
+#include "content/threads.h"
+#include "util/clock.h"
+
+#define IDLE_MS 1000 /* without a batch, after which the log is cleaned thoroughly */
+#define REST_MS (5 * 60 * 1000)
+
+static int run_exposure(struct content_task *task)
+{
+	return overlay_expose_drafts(&task->content->overlay, false);
+}
+
+static void end_exposure(struct content_task *task)
+{
+	task->content->log.exposes = false;
+	uv_cond_signal(&task->content->log.wake);
+}
+
+/* Returns the time until the next draft is old. That needs a task, which can wait for blocks. */
+static int64_t expose_drafts(struct content *content)
+{
+	const int64_t due_ns = content->overlay.drafts_due_ns, now_ns = content->overlay.now_ns;
+
+	if (content->log.exposes || content->stopping || content->overlay.log.unchecked ||
+	    due_ns > now_ns + REST_MS * NS_PER_MS)
+		return REST_MS;
+	if (due_ns > now_ns)
+		return (due_ns - now_ns) / NS_PER_MS + 1;
+	content->log.exposes = true;
+	content->log.exposure =
+	    (struct content_task){ .run = run_exposure, .end = end_exposure, .changes = true };
+	content_post(content, &content->log.exposure);
+	return REST_MS;
+}
+
+/* Whether the ballast was created or removed. */
+static bool adjust_ballast(struct content *content)
+{
+	struct redo *log = &content->overlay.log;
+	const bool is_needed =
+	    log->live_data > 0 || changes_safe_until(&content->overlay) != INT64_MAX;
+
+	if (content->segments.has_ballast == is_needed ||
+	    (is_needed && !redo_has_room(log, 2 * log->segment_bytes)))
+		return false;
+	segments_set_ballast(&content->segments, is_needed ? log->segment_bytes : 0);
+	return true;
+}
+
+/* Does the most urgent work. False: there is none. */
+static bool work(struct content *content, bool idle)
+{
+	struct redo *log = &content->overlay.log;
+	const uint64_t synced = log->synced;
+	bool has_worked = true;
+
+	if (content->log.wanted > log->synced && log->sync_error == 0)
+		redo_sync(log);
+	else
+		has_worked = redo_clean(log, idle) == 1 || adjust_ballast(content);
+	if (log->synced != synced || log->sync_error < 0) {
+		uv_cond_broadcast(&content->log.synced);
+		tasks_resume(content, &content->log.tasks);
+	}
+	return has_worked;
+}
+
+static void log_run(void *arg)
+{
+	struct content *content = arg;
+	struct redo *log = &content->overlay.log;
+	bool idle = false;
+
+	pthread_setname_np(pthread_self(), "log");
+	content_lock(content, NULL);
+	while (!content->log.ends) {
+		int64_t wait_ms;
+
+		if (work(content, idle)) {
+			pthread_mutex_unlock(&content->lock);
+			sched_yield();
+			content_lock(content, NULL);
+			continue;
+		}
+		content->log.cleaned = log->seq;
+		content->log.rests = idle;
+		wait_ms = expose_drafts(content);
+		if (!idle && wait_ms > IDLE_MS)
+			wait_ms = IDLE_MS;
+		idle = uv_cond_timedwait(&content->log.wake, &content->lock,
+					 (uint64_t)wait_ms * NS_PER_MS) != 0 &&
+		       log->seq == content->log.cleaned;
+		content_enter(content, NULL);
+	}
+	redo_seal(log);
+	while (!log->map && work(content, true))
+		;
+	adjust_ballast(content);
+	thread_end(content);
+}
+
+int log_thread_start(struct content *content)
+{
+	const int r = content->log.runs ? 0 : thread_start(content, log_run, content);
+
+	content->log.runs = r == 0;
+	return r;
+}

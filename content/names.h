@@ -1,0 +1,108 @@
+/*
+ * Maps the top-level names of files/ to pins.
+ *
+ * If several pins have the name "site", the newest one appears as "site". The others get a mark,
+ * which is the end of their CID: "site~k3q7xyza". Earlier versions appear, named by the time when
+ * they were stored, in the unlisted folder "site~versions".
+ *
+ * All peers show the same names, with two exceptions:
+ *
+ *   - Until concurrent versions of a folder are merged, a peer gives the plain name to the
+ *     version with its own last edit, and hides the versions that another one includes.
+ *   - While the present version cannot be fetched, a peer falls back to the last version that it
+ *     has completely. That happens if the peer that wrote it is down, or a block has stalled.
+ *
+ * Threads: functions that take a struct content need content.lock.
+ */
+#pragma once
+
+#include "content/content.h"
+
+/* The suffix of the folder that shows the earlier versions of a name. */
+#define NAME_VERSIONS "~versions"
+
+/* The pin that a name in files/ stands for. */
+struct named_pin {
+	struct cid cid;
+	int64_t time_ns;  /* the modification time to show for content that has none */
+	int64_t replaced; /* for an earlier version, the Unix time at which it became one */
+	/* A non-zero hash of @cid if this is a present version that was written through files/, and
+	 * the local Kubo has not pinned it. Otherwise 0. */
+	uint64_t incomplete;
+};
+
+#define NAMES_CACHED 16
+#define NAMES_STALLED 16
+
+struct names {
+	/* A direct-mapped cache of lookups. Every request resolves a top-level name, which would
+	 * otherwise read up to thousands of versions. */
+	struct cached_name {
+		char name[NAME_MAX + 1];
+		uint64_t revision; /* the pinset revision of this result; 0 if the slot is empty */
+		uint64_t serial;   /* the pin's row number in the store */
+		struct peerid writer; /* the peer that wrote the version; empty if unknown */
+		struct named_pin pin;
+	} cached[NAMES_CACHED];
+	/* A ring of the versions of which a block could not be fetched recently. */
+	struct {
+		uint64_t version; /* the value of named_pin.incomplete */
+		int64_t until_ms; /* monotonic time at which the version is tried again */
+	} stalled[NAMES_STALLED];
+	unsigned next_stalled; /* the next slot of @stalled, modulo its size */
+};
+
+/* ---- lookups ---- */
+
+/* Finds the pin that @name shows in the folder @versions ("NAME~versions"), or in the root if
+ * @versions is NULL. In the root, this can fall back to the last complete version. Returns 0,
+ * -ENOENT, or an error of the store. */
+int name_find(struct content *content, const char *versions, const char *name,
+	      struct named_pin *ret);
+
+/* Finds the present pin of a top-level name, even if its content cannot be fetched. Returns 0,
+ * -ENOENT, or an error of the store. */
+int name_present(struct content *content, const char *name, struct named_pin *ret);
+
+/* Returns how the pin @cid relates to the top-level @name: whether it is a version of that name,
+ * belongs to another name, or does not exist. */
+enum name_use name_use(struct content *content, const char *name, const struct cid *cid);
+
+/* Returns whether the pin @cid was written through files/ of this peer, whatever its name is. */
+bool name_is_own_pin(struct content *content, const struct cid *cid);
+
+/* Returns whether the stored status of the pin @cid says that the local Kubo has pinned it. */
+bool name_is_pinned_here(struct content *content, const struct cid *cid);
+
+/* Records that a block of a version cannot be fetched, so that name_find avoids that version for
+ * five minutes. @incomplete is its named_pin.incomplete. Returns false if it was marked already. */
+bool name_mark_stalled(struct content *content, uint64_t incomplete);
+
+/* ---- listings ---- */
+
+/* Receives a pin and the name under which files/ shows it. Returns 0 to continue the iteration. */
+typedef int (*name_each)(void *arg, const char *name, const struct named_pin *pin);
+
+/* Calls @each for the next few thousand top-level names, and advances the cursor *@at, which starts
+ * at 0. Returns 1 if more names may follow, 0 at the end, or -errno. */
+int names_page(struct content *content, uint64_t *at, name_each each, void *arg);
+
+/* Calls @each for the earlier versions in @folder ("NAME~versions"), newest first. Returns 0, the
+ * first other result of @each, or -ENOENT if no pin has that name. */
+int name_versions(struct content *content, const char *folder, name_each each, void *arg);
+
+/* Returns whether @folder has the form "NAME~versions", and NAME has an earlier version. */
+bool name_has_versions(struct content *content, const char *folder);
+
+/* ---- parsing ---- */
+
+/* Extracts NAME from "NAME~k3q7xyza", where the mark is the end of @cid. Returns false if @shown
+ * has another form. */
+bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
+
+/* Extracts NAME from "NAME~versions". Returns false if @folder has another form. */
+bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);
+
+/* Extracts NAME from "NAME~stored", or "" from "~stored", which stands for all names. Returns false
+ * if @file has another form. */
+bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);

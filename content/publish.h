@@ -1,0 +1,59 @@
+/*
+ * The publisher threads, which store the changes of files/ in the cluster.
+ *
+ * A publisher takes the top-level name that is due next (change_next), and calls version_attempt
+ * (overlay/version.h). That function takes a snapshot of the overlay and builds its blocks. Through
+ * the callbacks of this module, it uploads the blocks to Kubo (upload.h), syncs the redo log
+ * (durable.h), and pins the new root (content_cluster.pin).
+ *
+ * Threads: the publish_* functions need content.lock. A struct publisher is used by one thread.
+ */
+#pragma once
+
+#include "content/content.h"
+#include "content/upload.h"
+
+/* The number of publisher threads. There are several, so that a large version does not delay
+ * others. */
+#define PUBLISHERS 4
+
+/* The state of a thread that stores versions, or that merges them (merger.c). */
+struct publisher {
+	struct content *content;
+	struct blocking_kubo kubo; /* reads blocks while the upload occupies its own client */
+	struct upload upload;
+	struct err error;            /* why the current attempt has failed */
+	const struct change *change; /* the top-level name that is being stored, or NULL */
+	_Atomic int64_t progress_ms; /* monotonic time at which the attempt last made progress */
+	size_t cached;               /* bytes that the attempt has put into the block cache */
+	uint64_t expected;           /* estimated size of the upload in bytes */
+	uint64_t needed;     /* bytes for which an earlier attempt found no disk space, or 0 */
+	uint64_t sent;       /* bytes passed to the upload so far */
+	bool lacks_room;     /* Kubo had no disk space for the last block. */
+	bool awaits_batches; /* The attempt may still wait for early uploads (early_take). */
+};
+
+/* Creates the Kubo clients that the publisher does not have yet. Returns 0 or -errno. The caller
+ * must call publisher_end even after a failure. */
+int publisher_begin(struct publisher *publisher, struct content *content,
+		    const struct kubo_config *config);
+
+/* Closes the publisher's Kubo clients. */
+void publisher_end(struct publisher *publisher);
+
+/* Returns the callbacks through which the overlay reaches Kubo and the cluster with this
+ * publisher. */
+struct version_io publisher_io(struct publisher *publisher);
+
+/* Starts the publisher threads. Returns 0 if at least one runs, and otherwise -errno. */
+int publish_start(struct content *content);
+
+/* Closes the Kubo clients of all publishers after their threads have ended. It needs no lock. */
+void publish_end(struct content *content);
+
+/* Wakes the publishers, so that they check which name is due. */
+void publish_wake(struct content *content);
+
+/* Returns the monotonic time at which the running attempt to store @change last made progress, or
+ * INT64_MAX if no attempt is running. */
+int64_t publish_progress_ms(struct content *content, const struct change *change);

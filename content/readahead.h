@@ -1,0 +1,36 @@
+/*
+ * Read-ahead in folders. A program that has listed a folder and looks up some of its entries, as
+ * `cp -r` and `ls -l` do, probably continues in that order. So the first blocks of the next entries
+ * are read from Kubo's files in advance.
+ *
+ * Threads: any thread that holds content.lock.
+ */
+#pragma once
+
+#include "content/listing.h"
+
+struct content;
+
+/* The number of folders that can have read-ahead at the same time. */
+#define READAHEADS 16
+
+/* The read-ahead state of one folder. */
+struct readahead {
+	uint64_t folder;    /* node number of the folder; 0 if this slot is free */
+	struct buf cids;    /* the binary CIDs of the folder's entries, concatenated */
+	size_t at;          /* offset in @cids of the next CID to request */
+	uint64_t requested; /* number of entries requested so far */
+	uint64_t lookups;   /* number of lookups in the folder so far */
+	uint64_t window;    /* the largest amount by which @requested may exceed @lookups */
+};
+
+/* Remembers the entries of a folder that a program has listed. It may evict the state of another
+ * folder. The root and very small folders are ignored. */
+void readahead_begin(struct content *content, uint64_t folder,
+		     const struct folder_listing *listing);
+
+/* Counts a lookup in @folder, and requests the next entries if the window has room for them. */
+void readahead_continue(struct content *content, uint64_t folder);
+
+/* Frees the read-ahead state of all folders. */
+void readahead_end_all(struct content *content);

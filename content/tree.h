@@ -1,0 +1,71 @@
+/*
+ * Lookups and open files. tree.c implements the reading operations of operations.h, and shares the
+ * functions below with edit.c and the clients.
+ *
+ * Threads: any thread that holds content.lock.
+ * Ownership: each struct content_open is in the list content.open until tree_free_open.
+ */
+#pragma once
+
+#include "content/listing.h"
+#include "content/operations.h"
+#include "content/overlay/overlay.h"
+#include "content/reader.h"
+
+/* An open file or folder. */
+struct content_open {
+	struct list link;
+	uint64_t node;
+	uid_t uid;           /* the user who opened the file or folder */
+	pid_t thread;        /* the thread that opened the file or folder */
+	struct err unstored; /* why storing failed during an open by sync(1); fsync reports it */
+
+	/* ---- for files ---- */
+
+	struct overlay_file file; /* file.node is NULL for a folder and for NAME~stored. */
+	struct reader reader;     /* reads the bytes that are in IPFS and not in the overlay */
+	struct buf text;          /* the contents of a virtual file NAME~stored */
+
+	/* ---- for folders ---- */
+
+	struct folder_listing listing;
+	bool is_listed;      /* @listing has all entries. */
+	bool looks_empty;    /* The folder is an earlier version that rm removes (earlier.h). */
+	uint64_t prefetched; /* index of the first entry whose prefetch has not finished */
+	uint64_t requested;  /* index of the first entry whose prefetch has not started */
+};
+
+/* The number of recent hard links that are remembered. */
+#define RECENT_LINKS 64
+
+/* A hard link in files/ is really a copy. But programs such as git check that a new link has the
+ * inode number of its source. So the thread that made the link sees that number until @until_ms, or
+ * until one of the two files changes. */
+struct recent_link {
+	uint64_t copy, source; /* node numbers */
+	int64_t copy_ctime_ns, source_ctime_ns;
+	pid_t thread;
+	int64_t until_ms;
+};
+
+/* Looks up task->name in task->node, and adds one reference to the node that it finds. Returns 0,
+ * CONTENT_WAIT or -errno. */
+int tree_lookup(struct content_task *task, struct node **ret);
+
+/* Fills @ret with the attributes and cache timeouts of @node, for an answer to the kernel. */
+void tree_show(struct content_task *task, const struct node *node, struct content_node *ret);
+
+/* Allocates an open file or folder for the task's node. Returns NULL if memory is lacking. */
+struct content_open *tree_new_open(struct content_task *task);
+
+/* Finishes an attempt to open: stores @open in @ret if @result is 0, and otherwise frees @open
+ * unless it is NULL. Returns @result. */
+int tree_end_open(struct content_task *task, struct content_open *open, int result,
+		  struct content_open **ret);
+
+/* Closes and frees @open. @by_program is true for a regular close. If it is false, a file that was
+ * being written from scratch stays unfinished, and is not stored. */
+void tree_free_open(struct content *content, struct content_open *open, bool by_program);
+
+/* Frees all files and folders that are still open at shutdown. */
+void tree_close_all(struct content *content);

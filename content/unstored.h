@@ -1,0 +1,25 @@
+/*
+ * Reports the unstored changes: those that are in the overlay of this peer, but not yet safe in the
+ * cluster. unstored.c also implements the functions of content.h for status/files and
+ * health/problems, and content_flush.
+ *
+ * Threads: any thread that holds content.lock.
+ */
+#pragma once
+
+#include <stddef.h>
+
+struct content;
+struct err;
+struct inode;
+
+/* Sets @e to a message that says why @draft, an incompletely written file, is not stored, and what
+ * the user can do. Returns -ENOSPC if a failed write has cut the file, and otherwise -EIO. */
+int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e);
+
+/* Writes the text that status/files shows for a top-level name to @out, or "" if it shows none. */
+void unstored_describe(struct content *content, const char *name, char *out, size_t cap);
+
+/* Logs a warning for each name and file that is still unstored at shutdown. Call it after the
+ * threads have ended; it needs no lock. */
+void unstored_end(struct content *content);
