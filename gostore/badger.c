@@ -112,16 +112,17 @@ static int read_manifest(struct badger *b, struct badger_tables *ret)
 	return r;
 }
 
-static int read_table(struct badger *b, const struct badger_table *t)
+static int read_table(struct badger *b, const struct badger_table *table)
 {
 	struct span file = { 0 };
 	int r;
 
-	print_name(b->name, &tables_kind, t->id);
+	print_name(b->name, &tables_kind, table->id);
 	r = open_file(b, &file);
-	if (r > 0)
-		r = b->v1 ? badger_read_table1(b, file, t->has_sum ? t->sum : NULL)
-			  : badger_read_table3(b, file);
+	if (r > 0 && b->v1)
+		r = badger_read_table1(b, file, table->has_sum ? table->sum : NULL);
+	else if (r > 0)
+		r = badger_read_table3(b, file);
 	scan_close(&file);
 	return r;
 }
@@ -280,23 +281,31 @@ static int read_changes(struct badger *b)
 
 int badger_read(struct scan *s, struct err *e)
 {
-	struct badger b = { .scan = s, .e = e, .block.max = BADGER_BLOCK_MAX };
+	struct badger badger = { .scan = s, .e = e, .block.max = BADGER_BLOCK_MAX };
 	struct badger_tables tables = { 0 };
-	int r = read_manifest(&b, &tables);
+	int r = read_manifest(&badger, &tables);
 
-	if (r == 0)
-		r = open_value_logs(&b);
-	if (r == 0)
-		r = read_tables(&b, &tables);
-	if (r == 0 && !b.v1)
-		r = read_changes(&b);
-	if (r == 0 && scan_salvages(s))
-		r = salvage_value_logs(&b);
-	else if (r == 0 && b.v1)
-		r = read_behind_head(&b);
-	close_value_logs(&b);
+	if (r != 0)
+		goto out;
+	r = open_value_logs(&badger);
+	if (r != 0)
+		goto out;
+	r = read_tables(&badger, &tables);
+	if (r != 0)
+		goto out;
+	if (!badger.v1) {
+		r = read_changes(&badger);
+		if (r != 0)
+			goto out;
+	}
+	if (scan_salvages(s))
+		r = salvage_value_logs(&badger);
+	else if (badger.v1)
+		r = read_behind_head(&badger);
+out:
+	close_value_logs(&badger);
 	free(tables.v);
-	buf_deinit(&b.key);
-	buf_deinit(&b.block);
+	buf_deinit(&badger.key);
+	buf_deinit(&badger.block);
 	return r;
 }

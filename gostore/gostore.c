@@ -145,26 +145,31 @@ static int find_namespace(const struct gostore *g, scan_reader read, char ret[PR
 
 /* ---- reading ---- */
 
-static int run(const struct gostore *g, const char *place, struct scan_query q,
+static int run(const struct gostore *store, const char *place, struct scan_query query,
 	       struct gostore_found *ret, struct err *e)
 {
-	bool raft = gostore_kind(g->folder) == GOSTORE_RAFT;
-	scan_reader read = raft ? raft_read : badger_is_store(g->folder) ? badger_read : lsm_read;
+	bool raft = gostore_kind(store->folder) == GOSTORE_RAFT;
+	scan_reader read = raft_read;
 	char prefix[PREFIX_MAX + sizeof(BLOCKS)] = "";
-	struct receiver *x = q.arg;
-	int r = raft ? 0 : find_namespace(g, read, prefix, e);
+	struct receiver *receiver = query.arg;
 
-	if (r < 0)
-		return r;
+	if (!raft) {
+		int r;
+
+		read = badger_is_store(store->folder) ? badger_read : lsm_read;
+		r = find_namespace(store, read, prefix, e);
+		if (r < 0)
+			return r;
+	}
 	strcat(prefix, place);
-	x->skip = strlen(prefix);
-	q.folder = g->folder;
-	q.prefix = prefix;
-	q.salvage = g->salvage;
-	q.progress = g->progress;
-	q.progress_arg = g->arg;
+	receiver->skip = strlen(prefix);
+	query.folder = store->folder;
+	query.prefix = prefix;
+	query.salvage = store->salvage;
+	query.progress = store->progress;
+	query.progress_arg = store->arg;
 	ret->damages = 0;
-	return scan_run(&q, read, &ret->damages, e);
+	return scan_run(&query, read, &ret->damages, e);
 }
 
 /* A key is "<prefix>/s/k/<CID>/v", with the CID in base32. */

@@ -80,27 +80,30 @@ static int list_folder(const char *path, struct folder *ret, struct err *e)
 {
 	uint64_t manifest = 0, version = 0;
 	const struct dirent *ent;
-	DIR *d = opendir(path);
+	DIR *dir = opendir(path);
 	const char *value;
 	int r = 0;
 
-	if (!d)
+	if (!dir)
 		return err_sys(e, -errno, "%s", path);
-	while (r == 0 && (ent = readdir(d))) {
+	while (r == 0 && (ent = readdir(dir))) {
 		value = read_marker(ent->d_name, MARKER_MANIFEST, &manifest);
 		if (value)
 			snprintf(ret->manifest, sizeof(ret->manifest), "%s", value);
 		value = read_marker(ent->d_name, MARKER_FORMAT, &version);
 		if (value) {
-			unsigned long store = strtoul(value, NULL, 10);
+			unsigned long store_format = strtoul(value, NULL, 10);
 
-			ret->format = store >= STORE_COLUMNS        ? TABLE_COLUMNS
-				      : store >= STORE_VALUE_PREFIX ? TABLE_VALUE_PREFIX
-								    : TABLE_LEVELDB;
+			if (store_format >= STORE_COLUMNS)
+				ret->format = TABLE_COLUMNS;
+			else if (store_format >= STORE_VALUE_PREFIX)
+				ret->format = TABLE_VALUE_PREFIX;
+			else
+				ret->format = TABLE_LEVELDB;
 		}
 		r = add_file(ret, ent->d_name);
 	}
-	closedir(d);
+	closedir(dir);
 	if (ret->n > 0)
 		qsort(ret->files, ret->n, sizeof(*ret->files), compare_files);
 	return r;

@@ -33,7 +33,11 @@ enum state {
 
 static size_t header_size(uint8_t type)
 {
-	return type == 0 || type > 12 ? 0 : type <= 4 ? HEADER_MIN : type <= 8 ? 11 : HEADER_MAX;
+	if (type == 0 || type > 12)
+		return 0;
+	if (type <= 4)
+		return HEADER_MIN;
+	return type <= 8 ? 11 : HEADER_MAX;
 }
 
 /* Bytes from @at to the end of the block. */

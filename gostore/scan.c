@@ -73,20 +73,25 @@ int scan_open(struct scan *s, const char *name, struct span *ret, struct err *e)
 {
 	int fd = open(path_in(s->q->folder, name).s, O_RDONLY | O_CLOEXEC), r = 0;
 	struct stat st;
-	void *p = NULL;
+	void *map = NULL;
 
-	if (fd < 0 || fstat(fd, &st) < 0)
+	if (fd < 0 || fstat(fd, &st) < 0) {
 		r = -errno;
-	if (r == 0 && !S_ISREG(st.st_mode))
+		goto out;
+	}
+	if (!S_ISREG(st.st_mode)) {
 		r = -EINVAL;
-	if (r == 0 && st.st_size > 0) {
-		p = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
-		r = p == MAP_FAILED ? -errno : 0;
+		goto out;
 	}
-	if (r == 0) {
-		*ret = (struct span){ p, (size_t)st.st_size };
-		count_bytes(s, (uint64_t)st.st_blocks * 512);
+	if (st.st_size > 0)
+		map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (map == MAP_FAILED) {
+		r = -errno;
+		goto out;
 	}
+	*ret = (struct span){ map, (size_t)st.st_size };
+	count_bytes(s, (uint64_t)st.st_blocks * 512);
+out:
 	if (fd >= 0)
 		close(fd);
 	if (r < 0)
@@ -275,26 +280,35 @@ static int report_lost(struct scan *s, struct err *e)
 	return 0;
 }
 
+static int run_both_passes(struct scan *scan, scan_reader read, struct err *e)
+{
+	uint32_t first_entries;
+	int r = read(scan, e);
+
+	if (r != 0)
+		return r;
+	first_entries = scan->entries;
+	r = choose_live(scan);
+	if (r < 0)
+		return r;
+
+	scan->second = true;
+	scan->total = scan->bytes;
+	scan->bytes = 0;
+	scan->entries = 0;
+	r = read(scan, e);
+	if (r != 0)
+		return r;
+	if (scan->entries != first_entries)
+		return err_set(e, -EBUSY, "%s has changed while it was read", scan->q->folder);
+	return scan->lost > 0 ? report_lost(scan, e) : 0;
+}
+
 int scan_run(const struct scan_query *q, scan_reader read, uint64_t *ret_damages, struct err *e)
 {
 	struct scan s = { .q = q };
-	uint32_t first;
-	int r = read(&s, e);
+	int r = run_both_passes(&s, read, e);
 
-	first = s.entries;
-	if (r == 0)
-		r = choose_live(&s);
-	if (r == 0) {
-		s.second = true;
-		s.total = s.bytes;
-		s.bytes = 0;
-		s.entries = 0;
-		r = read(&s, e);
-	}
-	if (r == 0 && s.entries != first)
-		r = err_set(e, -EBUSY, "%s has changed while it was read", q->folder);
-	if (r == 0 && s.lost > 0)
-		r = report_lost(&s, e);
 	free(s.marks);
 	free(s.live);
 	if (r < 0 && (!e || e->code == 0))

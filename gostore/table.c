@@ -126,7 +126,9 @@ static int read_pairs(struct table *t, struct table_place at, bool in_columns, p
 		return r;
 	r = in_columns ? read_pairs_in_columns(t, block, fn, e)
 		       : read_pairs_in_rows(t, block, fn, e);
-	return r == 0 ? 1 : r == -EBADMSG ? table_damaged(t, e, at, "is malformed") : r;
+	if (r == -EBADMSG)
+		return table_damaged(t, e, at, "is malformed");
+	return r == 0 ? 1 : r;
 }
 
 static int take_special_block(struct table *t, struct span name, struct span value, struct err *e)
@@ -235,17 +237,17 @@ static int read_place(struct table *t, struct table_place at, unsigned levels, s
 /* Sets the format, and returns the position of the footer; 0: none. */
 static size_t find_footer(struct table *t)
 {
-	struct span f = t->f->bytes;
+	struct span file = t->f->bytes;
 	const uint8_t *magic;
 	bool rocksdb;
-	size_t n;
+	size_t footer_len;
 
-	if (f.n < FOOTER_MIN)
+	if (file.n < FOOTER_MIN)
 		return 0;
-	magic = f.p + f.n - MAGIC;
+	magic = file.p + file.n - MAGIC;
 	if (memcmp(magic, "\x57\xfb\x80\x8b\x24\x75\x47\xdb", MAGIC) == 0) {
 		t->format = TABLE_LEVELDB;
-		return f.n - FOOTER_MIN;
+		return file.n - FOOTER_MIN;
 	}
 	rocksdb = memcmp(magic, "\xf7\xcf\xf4\x85\xb7\x41\xe2\x88", MAGIC) == 0;
 	if (!rocksdb && memcmp(magic, "\xf0\x9f\xaa\xb3\xf0\x9f\xaa\xb3", MAGIC) != 0)
@@ -254,8 +256,13 @@ static size_t find_footer(struct table *t)
 	if (rocksdb)
 		t->format = t->format <= ROCKSDB_LAST ? TABLE_PEBBLE_1 : TABLE_LAST + 1;
 	/* From 6 on, the footer has a checksum, and from 7 on, a list of features. */
-	n = t->format >= 7 ? 61 : t->format == 6 ? 57 : 53;
-	return f.n < n ? 0 : f.n - n;
+	if (t->format >= 7)
+		footer_len = 61;
+	else if (t->format == 6)
+		footer_len = 57;
+	else
+		footer_len = 53;
+	return file.n < footer_len ? 0 : file.n - footer_len;
 }
 
 static int read_footer(struct table *t, struct table_place *special, struct err *e)

@@ -51,7 +51,9 @@ static int report_rows(struct table *t, struct span block, struct err *e)
 		if (r < 0)
 			return r;
 	}
-	return r == -EBADMSG ? 0 : r < 0 ? r : 1;
+	if (r == -EBADMSG)
+		return 0;
+	return r < 0 ? r : 1;
 }
 
 /* ---- columns ---- */

@@ -39,5 +39,7 @@ int rows_next(struct rows *r, struct span *key, struct span *value)
 	r->key->len = shared;
 	err = buf_append(r->key, key->p, key->n);
 	*key = (struct span){ r->key->data, r->key->len };
-	return err == 0 ? 1 : err == -EFBIG ? -EBADMSG : err;
+	if (err == -EFBIG)
+		return -EBADMSG;
+	return err == 0 ? 1 : err;
 }

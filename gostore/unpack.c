@@ -33,7 +33,8 @@ static int copy(struct cursor *c, uint8_t tag, size_t room, struct buf *out)
 {
 	bool near = (tag & 3) == 1;
 	size_t n = near ? (tag >> 2 & 7) + 4u : (tag >> 2) + 1u;
-	size_t back = take_number(c, near ? 1 : (tag & 3) == 2 ? 2 : 4);
+	size_t far_bytes = (tag & 3) == 2 ? 2 : 4;
+	size_t back = take_number(c, near ? 1 : far_bytes);
 	uint8_t *to = out->data + out->len;
 
 	if (near)
