@@ -163,16 +163,18 @@ static bool transfer_set_upload(struct http_req *r)
 	       curl_easy_setopt(c, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK;
 }
 
-static bool transfer_set_forward(struct http_req *r)
+static bool transfer_set_forward(struct http_req *req)
 {
-	bool head = strcmp(r->forward.method, "HEAD") == 0;
+	bool head = strcmp(req->forward.method, "HEAD") == 0;
+	bool ok;
 
-	return (r->forward.length != 0
-		    ? transfer_set_upload(r)
-		    : curl_easy_setopt(r->easy, head ? CURLOPT_NOBODY : CURLOPT_HTTPGET, 1L) ==
-			  CURLE_OK) &&
-	       curl_easy_setopt(r->easy, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK &&
-	       curl_easy_setopt(r->easy, CURLOPT_CUSTOMREQUEST, r->forward.method) == CURLE_OK;
+	if (req->forward.length != 0)
+		ok = transfer_set_upload(req);
+	else
+		ok = curl_easy_setopt(req->easy, head ? CURLOPT_NOBODY : CURLOPT_HTTPGET, 1L) ==
+		     CURLE_OK;
+	return ok && curl_easy_setopt(req->easy, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_CUSTOMREQUEST, req->forward.method) == CURLE_OK;
 }
 
 static bool transfer_set_body(struct http_req *r)

@@ -288,16 +288,18 @@ int kubo_forward(struct kubo *k, const char *target, const struct http_forward *
 		 struct http_req **ret)
 {
 	struct buf url = BUF_INIT(0);
-	int r = target[0] == '/' ? 0 : -EINVAL;
+	int r;
 
-	if (r == 0)
-		r = buf_append(&url, k->base, origin_len(k));
-	if (r == 0)
-		r = buf_str(&url, target);
-	if (r == 0)
-		r = buf_terminate(&url);
-	if (r == 0)
-		r = http_forward(k->http, (const char *)url.data, f, limits, ops, arg, ret);
+	if (target[0] != '/')
+		return -EINVAL;
+	r = buf_printf(&url, "%.*s%s", (int)origin_len(k), k->base, target);
+	if (r < 0)
+		goto out;
+	r = buf_terminate(&url);
+	if (r < 0)
+		goto out;
+	r = http_forward(k->http, (const char *)url.data, f, limits, ops, arg, ret);
+out:
 	buf_deinit(&url);
 	return r;
 }

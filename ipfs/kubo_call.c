@@ -133,28 +133,31 @@ static bool is_unavailable(const struct kubo_call *c, int code)
 }
 
 /* Converts a complete response to the result of the call. */
-static int read_result(struct kubo_call *c, const struct http_answer *a, struct err *e)
+static int read_result(struct kubo_call *call, const struct http_answer *answer, struct err *e)
 {
 	int r;
 
-	if (a->code != 200)
-		read_error_body(c);
-	else if (a->stream_error)
-		err_set(&c->error, -EREMOTEIO, "%s", a->stream_error);
-	if (c->error.code) {
-		r = says_missing(c)              ? -ENOENT
-		    : is_unavailable(c, a->code) ? -ECONNABORTED
-						 : -EREMOTEIO;
+	if (answer->code != 200)
+		read_error_body(call);
+	else if (answer->stream_error)
+		err_set(&call->error, -EREMOTEIO, "%s", answer->stream_error);
+	if (call->error.code) {
+		if (says_missing(call))
+			r = -ENOENT;
+		else if (is_unavailable(call, answer->code))
+			r = -ECONNABORTED;
+		else
+			r = -EREMOTEIO;
 		return err_set(e, r, "IPFS error (%.*s). Code: %d. Message: %.*s%s", PATH_SHOWN,
-			       (const char *)c->path.data, a->code, 256, c->error.msg,
-			       strstr(c->error.msg, "API.Authorizations")
+			       (const char *)call->path.data, answer->code, 256, call->error.msg,
+			       strstr(call->error.msg, "API.Authorizations")
 				   ? " Set ipfs_connector.ipfshttp.auth_secret."
 				   : "");
 	}
-	r = stream_end(&c->stream, e);
+	r = stream_end(&call->stream, e);
 	if (r < 0)
 		return r;
-	if (!c->ops->stream && !c->answered)
+	if (!call->ops->stream && !call->answered)
 		return err_set(e, -EBADMSG, "unexpected EOF");
 	return 0;
 }
@@ -222,15 +225,20 @@ int kubo_call_start(struct kubo_call *c, int64_t total_ms, int64_t idle_ms,
 	struct buf url = BUF_INIT(0);
 	int r = c->path_broken ? -ENOMEM : buf_terminate(&c->path);
 
-	if (r == 0)
-		r = buf_printf(&url, "%s%s", c->k->base, (const char *)c->path.data);
-	if (r == 0)
-		r = buf_terminate(&url);
-	if (r == 0 && c->ops->read)
+	if (r < 0)
+		goto out;
+	r = buf_printf(&url, "%s%s", c->k->base, (const char *)c->path.data);
+	if (r < 0)
+		goto out;
+	r = buf_terminate(&url);
+	if (r < 0)
+		goto out;
+	if (c->ops->read)
 		r = kubo_call_upload(c, (const char *)url.data, &limits);
-	else if (r == 0)
+	else
 		r = http_post(c->k->http, (const char *)url.data, c->file.p ? &c->file : NULL,
 			      &limits, &call_http_ops, c, &c->req);
+out:
 	buf_deinit(&url);
 	if (r < 0) {
 		kubo_call_free(c);
