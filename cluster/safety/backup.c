@@ -358,20 +358,23 @@ void backups_rotate(struct backups *b)
 	pthread_mutex_unlock(&b->list_lock);
 }
 
-static int find_content(struct backups *b, const struct removed_dump *is, struct backup *ret)
+static int find_content(struct backups *backups, const struct removed_dump *dump,
+			struct backup *ret)
 {
-	int r = list_lock(b);
+	int r = list_lock(backups);
 
-	for (size_t i = 0; r == 0 && i < b->n_list; i++) {
-		const struct entry *x = &b->list[i];
+	for (size_t i = 0; r == 0 && i < backups->n_list; i++) {
+		const struct entry *entry = &backups->list[i];
 
-		if (x->change_ns != is->changed_ns || x->b.size != is->bytes)
+		if (entry->change_ns != dump->changed_ns || entry->b.size != dump->bytes)
 			continue;
-		*ret = x->b;
+		*ret = entry->b;
 		r = 1;
 	}
-	pthread_mutex_unlock(&b->list_lock);
-	return r < 0 ? r : r == 1 ? 0 : -ENOENT;
+	pthread_mutex_unlock(&backups->list_lock);
+	if (r < 0)
+		return r;
+	return r == 1 ? 0 : -ENOENT;
 }
 
 static int backup_make(struct backups *b, const struct content *c, const char *name,
@@ -417,33 +420,36 @@ int backups_make(struct backups *b, const struct store_txn *t, const struct remo
 
 int backups_open(const char *folder, unsigned rotate_at, struct backups **ret, struct err *e)
 {
-	struct backups *b;
+	struct backups *backups;
 	int r = path_mkdirs(folder, 0700, e);
-	bool none =
-	    r == -EROFS || r == -EACCES; /* the folder does not exist and could not be created */
+	/* The folder does not exist and could not be created. */
+	bool is_absent = r == -EROFS || r == -EACCES;
 
-	if (r < 0 && !none)
+	if (r < 0 && !is_absent)
 		return r;
-	b = calloc(1, sizeof(*b));
-	if (!b || !(b->folder = strdup(folder))) {
-		free(b);
+	backups = calloc(1, sizeof(*backups));
+	if (!backups || !(backups->folder = strdup(folder))) {
+		free(backups);
 		return err_sys(e, -ENOMEM, "could not open %s", folder);
 	}
-	b->rotate = rotate_at;
-	pthread_mutex_init(&b->lock, NULL);
-	pthread_mutex_init(&b->list_lock, NULL);
-	b->fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	r = b->fd >= 0 ? list_lock(b) : none ? 0 : -errno;
-	if (b->fd >= 0)
-		pthread_mutex_unlock(&b->list_lock);
+	backups->rotate = rotate_at;
+	pthread_mutex_init(&backups->lock, NULL);
+	pthread_mutex_init(&backups->list_lock, NULL);
+	backups->fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (backups->fd >= 0) {
+		r = list_lock(backups);
+		pthread_mutex_unlock(&backups->list_lock);
+	} else {
+		r = is_absent ? 0 : -errno;
+	}
 	if (r < 0) {
 		err_sys(e, r, "could not open %s", folder);
-		backups_close(b);
+		backups_close(backups);
 		return r;
 	}
-	b->next = b->n_list > 0 ? b->list[b->n_list - 1].b.serial + 1 : 1;
-	unlinkat(b->fd, TEMPORARY, 0);
-	*ret = b;
+	backups->next = backups->n_list > 0 ? backups->list[backups->n_list - 1].b.serial + 1 : 1;
+	unlinkat(backups->fd, TEMPORARY, 0);
+	*ret = backups;
 	return 0;
 }
 
