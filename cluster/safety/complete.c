@@ -9,6 +9,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/others.h"
+#include "cluster/safety/complete_ask.h"
 #include "cluster/tracker/tracker.h"
 #include "util/clock.h"
 #include "util/path.h"
@@ -18,328 +19,361 @@
 #include "util/log.h"
 
 #define ID_TEXT (2 * STORE_ID_BYTES)
-#define ALONE_MS 60000 /* within this time, the other peers would have found a new one */
-#define OWN_MS 3000    /* within this time, running peers with known addresses are connected */
+#define DISCOVERY_MS 60000 /* within this time, the other peers would have found a new one */
+#define CONNECT_MS 3000    /* within this time, running peers with known addresses are connected */
 
-/* In place of an ID: no store of this peer has had the pinset yet. */
+/* The ID in store-id in the state COMPLETE_NEW: no store of this peer has had the pinset yet. */
 static const char no_id[] = "00000000000000000000000000000000";
-/* A second line: see COMPLETE_OWN. */
-static const char own[] = "\nnot compared";
+/* The second line of store-id in the state COMPLETE_UNCOMPARED. */
+static const char uncompared_line[] = "\nnot compared";
 
-/* ---- the file ---- */
+/* ---- the file store-id ---- */
 
-/* Reads the file: the ID, a space, the data folder, perhaps @own, a newline. */
-static int read_file(const struct complete *x, struct buf *ret)
+/* Reads store-id without its last newline: the ID, a space, the data folder, and perhaps
+ * uncompared_line. */
+static int read_file(const char *path, struct buf *ret)
 {
-	int r = path_read(x->path, PATH_MAX + ID_TEXT + 2 + sizeof(own), ret, NULL);
+	int r = path_read(path, PATH_MAX + ID_TEXT + 2 + sizeof(uncompared_line), ret, NULL);
 
-	while (r == 0 && ret->len > 0 && ret->data[ret->len - 1] == '\n')
+	if (r != 0)
+		return r;
+	while (ret->len > 0 && ret->data[ret->len - 1] == '\n')
 		ret->len--;
-	if (r == 0)
-		r = buf_terminate(ret);
-	return r == 0 && ret->len < ID_TEXT + 2 ? -EBADMSG : r;
+	r = buf_terminate(ret);
+	if (r < 0)
+		return r;
+	return ret->len < ID_TEXT + 2 ? -EBADMSG : 0;
 }
 
-/* There is only one attempt, also if it fails. */
-static void write_file(const struct cluster *c, const char *id, const char *more)
+/* Writes store-id. A failure is logged, and not retried. */
+static void write_file(const struct cluster *cluster, const char *id, const char *second_line)
 {
 	struct buf text = BUF_INIT(0);
 	struct err e = { 0 };
 
-	if (id[0] && buf_printf(&text, "%s %s%s\n", id, c->opt.data_folder, more) == 0 &&
-	    path_write_atomic(c->complete->path, text.data, text.len, 0600, &e) < 0)
+	if (id[0] &&
+	    buf_printf(&text, "%s %s%s\n", id, cluster->opt.data_folder, second_line) == 0 &&
+	    path_write_atomic(cluster->complete->path, text.data, text.len, 0600, &e) < 0)
 		log_warn("%s; a later start will not notice if the data folder is missing", e.msg);
 	buf_deinit(&text);
 }
 
-/* ---- the state ---- */
-
-static bool is_removed(const struct complete *x)
+static bool is_file_removed(const struct complete *complete)
 {
-	return access(x->path, F_OK) < 0;
+	return access(complete->path, F_OK) < 0;
 }
 
-void complete_confirm(struct cluster *c)
-{
-	struct complete *x = c->complete;
-	const int before = atomic_load(&x->state);
-
-	if (is_removed(x)) /* lists work already, and the new file must not interrupt that */
-		atomic_store(&x->state, COMPLETE);
-	write_file(c, x->id, "");
-	x->named = true;
-	atomic_store(&x->state, COMPLETE);
-	if (before != COMPLETE)
-		log_info("this peer has its pinset");
-}
-
-void complete_reset(struct cluster *c)
-{
-	struct complete *x = c->complete;
-
-	x->named = false;
-	atomic_store(&x->state, COMPLETE);
-	unlink(x->path);
-	complete_tick(c);
-}
-
-/* Empty if the store has no ID. */
-static void name_store(struct store *s, char ret[ID_TEXT + 1])
+/* Prints the ID of @store in hex, or "" if there is no store or it has no ID. */
+static void format_store_id(struct store *store, char ret[ID_TEXT + 1])
 {
 	uint8_t id[STORE_ID_BYTES];
 
 	ret[0] = '\0';
-	if (s && store_id(s, id) == 0)
+	if (store && store_id(store, id) == 0)
 		for (unsigned i = 0; i < STORE_ID_BYTES; i++)
 			snprintf(ret + (size_t)2 * i, 3, "%02x", id[i]);
 }
 
 bool cluster_had_pins(const char *config_folder, struct store *except)
 {
-	struct complete x = { .path = path_join(config_folder, CLUSTER_STORE_ID) };
+	char *path = path_join(config_folder, CLUSTER_STORE_ID);
+	char except_id[ID_TEXT + 1];
 	struct buf file = BUF_INIT(0);
-	bool had = x.path && read_file(&x, &file) == 0 &&
+	bool had = path && read_file(path, &file) == 0 &&
 		   strncmp((const char *)file.data, no_id, ID_TEXT) != 0;
 
-	name_store(except, x.id);
-	had = had && strncmp((const char *)file.data, x.id, ID_TEXT) != 0;
+	format_store_id(except, except_id);
+	had = had && strncmp((const char *)file.data, except_id, ID_TEXT) != 0;
 
 	buf_deinit(&file);
-	free(x.path);
+	free(path);
 	return had;
 }
 
-static bool has_pins(const struct cluster *c)
+/* Returns the state that the content of store-id stands for. Modifies @text. */
+static enum complete_state parse_file(struct cluster *cluster, char *text)
+{
+	struct complete *complete = cluster->complete;
+	char *folder = text + ID_TEXT + 1;
+	char *second_line = strstr(folder, uncompared_line);
+
+	if (second_line)
+		*second_line = '\0';
+	if (strncmp(text, complete->id, ID_TEXT) == 0) {
+		if (second_line)
+			return COMPLETE_UNCOMPARED;
+		if (strcmp(folder, cluster->opt.data_folder) != 0) /* the store was moved */
+			return COMPLETE_UNRECORDED;
+		return COMPLETE_RECORDED;
+	}
+	if (strncmp(text, no_id, ID_TEXT) == 0)
+		return COMPLETE_NEW;
+	complete->missing_folder = strdup(folder);
+	return complete->missing_folder ? COMPLETE_MISSING : COMPLETE_UNRECORDED;
+}
+
+/* ---- conditions and effects of the transitions in complete_rules.c ---- */
+
+static bool is_complete(enum complete_state state)
+{
+	return state == COMPLETE_UNRECORDED || state == COMPLETE_RECORDED;
+}
+
+static bool has_pins(const struct cluster *cluster)
 {
 	struct store_info info;
 
-	return store_info_read(c->opt.store, &info) == 0 && info.pins > 0;
+	return store_info_read(cluster->opt.store, &info) == 0 && info.pins > 0;
 }
 
-void complete_check(struct cluster *c)
+/* Evaluates COMPLETE_IF_ONLY_OWN_PINS. Any thread. */
+static bool has_only_own_pins(const struct cluster *cluster)
 {
-	/* It has just joined a cluster: lists are refused until it has the pins. */
-	bool lacks =
-	    atomic_load(&c->complete->state) == COMPLETE_NEW && cluster_known_others(c) > 0;
-
-	if (cluster_has_peerset(c) && !has_pins(c) && !lacks)
-		complete_reset(c);
+	return cluster->consensus && !cluster_has_peerset(cluster) &&
+	       atomic_load(&cluster->complete->state) == COMPLETE_NEW &&
+	       atomic_load(&cluster->complete->connected_ms) == 0 &&
+	       !complete_lacks_blocks(cluster) && has_pins(cluster);
 }
 
-int complete_new(struct cluster *c)
+static uint64_t waited_ms(const struct cluster *cluster)
 {
-	struct complete *x = c->complete = calloc(1, sizeof(*x));
+	return uv_now(cluster->opt.loop) - cluster->complete->waiting_since_ms;
+}
+
+static bool condition_holds(const void *arg, enum complete_condition condition)
+{
+	const struct cluster *cluster = arg;
+
+	switch (condition) {
+	case COMPLETE_IF_RAFT:
+		return cluster_has_peerset(cluster);
+	case COMPLETE_IF_WRITABLE:
+		return !cluster->opt.read_only;
+	case COMPLETE_IF_HAS_PINS:
+		return has_pins(cluster);
+	case COMPLETE_IF_KNOWS_OTHERS:
+		return cluster_known_others(cluster) > 0;
+	case COMPLETE_IF_CAUGHT_UP:
+		return cluster->consensus->ops->caught_up(cluster->consensus);
+	case COMPLETE_IF_FILE_REMOVED:
+		return is_file_removed(cluster->complete);
+	case COMPLETE_IF_ONLY_OWN_PINS:
+		return has_only_own_pins(cluster);
+	case COMPLETE_IF_CONNECT_TIMEOUT:
+		return waited_ms(cluster) >= CONNECT_MS;
+	case COMPLETE_IF_DISCOVERY_TIMEOUT:
+		return waited_ms(cluster) >= DISCOVERY_MS;
+	case COMPLETE_CONDITION_END:
+		break;
+	}
+	abort();
+}
+
+/* Makes the transition for @event, and updates store-id. Returns false if there is none. Other
+ * threads read both the state and the file, so the order of the two changes matters. */
+static bool handle_event(struct cluster *cluster, enum complete_event event)
+{
+	struct complete *complete = cluster->complete;
+	const enum complete_state before = atomic_load(&complete->state);
+	enum complete_state next;
+
+	if (!complete_next_state(before, event, condition_holds, cluster, &next))
+		return false;
+	switch (next) {
+	case COMPLETE_UNRECORDED:
+		atomic_store(&complete->state, next);
+		unlink(complete->path);
+		break;
+	case COMPLETE_RECORDED:
+		/* Listing works without the file, and the new file must not interrupt that. */
+		if (is_file_removed(complete))
+			atomic_store(&complete->state, next);
+		write_file(cluster, complete->id, "");
+		atomic_store(&complete->state, next);
+		if (!is_complete(before))
+			log_info("this peer has its pinset");
+		break;
+	case COMPLETE_NEW:
+		write_file(cluster, no_id, "");
+		complete->waiting_since_ms = uv_now(cluster->opt.loop);
+		atomic_store(&complete->state, next);
+		break;
+	case COMPLETE_UNCOMPARED:
+		write_file(cluster, complete->id, uncompared_line);
+		atomic_store(&complete->state, next);
+		break;
+	case COMPLETE_MISSING: /* only an initial state */
+	case COMPLETE_STATE_NR:
+		abort();
+	}
+	return true;
+}
+
+/* ---- events ---- */
+
+int complete_new(struct cluster *cluster)
+{
+	struct complete *complete = cluster->complete = calloc(1, sizeof(*complete));
 	struct buf file = BUF_INIT(0);
 
-	if (x)
-		x->path = path_join(c->opt.config_folder, CLUSTER_STORE_ID);
-	if (!x || !x->path)
+	if (complete)
+		complete->path = path_join(cluster->opt.config_folder, CLUSTER_STORE_ID);
+	if (!complete || !complete->path)
 		return -ENOMEM;
-	name_store(c->opt.store, x->id);
-	if (read_file(x, &file) == 0) {
-		char *text = (char *)file.data, *folder = text + ID_TEXT + 1;
-		char *more = strstr(folder, own);
-
-		if (more)
-			*more = '\0';
-		if (strncmp(text, x->id, ID_TEXT) == 0 && more)
-			atomic_store(&x->state, COMPLETE_OWN);
-		else if (strncmp(text, x->id, ID_TEXT) == 0)
-			x->named = strcmp(folder, c->opt.data_folder) == 0;
-		else if (strncmp(text, no_id, ID_TEXT) == 0)
-			atomic_store(&x->state, COMPLETE_NEW);
-		else if ((x->missing = strdup(folder)))
-			atomic_store(&x->state, COMPLETE_MISSING);
-	}
+	format_store_id(cluster->opt.store, complete->id);
+	if (read_file(complete->path, &file) == 0)
+		atomic_store(&complete->state, parse_file(cluster, (char *)file.data));
 	buf_deinit(&file);
 	return 0;
 }
 
-static void complete_expect(struct cluster *c, bool lacks)
+void complete_confirm(struct cluster *cluster)
 {
-	struct complete *x = c->complete;
+	handle_event(cluster, COMPLETE_ON_CONFIRMED);
+}
 
-	if (c->opt.read_only || atomic_load(&x->state) != COMPLETE ||
-	    (!lacks && (x->named || has_pins(c) || cluster_known_others(c) == 0)))
+void complete_reset(struct cluster *cluster)
+{
+	handle_event(cluster, COMPLETE_ON_CLEANED);
+	complete_tick(cluster);
+}
+
+void complete_check(struct cluster *cluster)
+{
+	if (handle_event(cluster, COMPLETE_ON_REPLACED))
+		complete_tick(cluster);
+}
+
+void cluster_expect_pins(struct cluster *cluster, bool lacks)
+{
+	if (cluster_is_blank(cluster)) /* a raft peer that has no cluster yet, or has lost it */
+		lacks |= !has_pins(cluster);
+	handle_event(cluster, lacks ? COMPLETE_ON_PINS_LACKING : COMPLETE_ON_PEER_CHECK);
+}
+
+void cluster_compare_pins(struct cluster *cluster)
+{
+	bool others = !cluster_has_peerset(cluster) && cluster_known_others(cluster) > 0;
+
+	cluster->complete->waiting_since_ms = uv_now(cluster->opt.loop);
+	atomic_store(&cluster->complete->must_compare, others);
+}
+
+void complete_tick(struct cluster *cluster)
+{
+	struct complete *complete = cluster->complete;
+
+	if (atomic_load(&complete->must_compare)) {
+		complete_ask(cluster);
+		if (atomic_load(&complete->connected_ms) == 0 && waited_ms(cluster) >= DISCOVERY_MS)
+			atomic_store(&complete->must_compare, false);
+	}
+	if (atomic_load(&complete->state) == COMPLETE_RECORDED || cluster->opt.read_only)
 		return;
-	write_file(c, no_id, "");
-	x->named = false;
-	x->new_ms = uv_now(c->opt.loop);
-	atomic_store(&x->state, COMPLETE_NEW);
+	if (atomic_load(&complete->role) != COMPLETE_AS_LONE)
+		handle_event(cluster, COMPLETE_ON_PEER_CHECK);
+	handle_event(cluster, COMPLETE_ON_TICK);
+	if (!is_complete(atomic_load(&complete->state)))
+		complete_ask(cluster);
+	handle_event(cluster, COMPLETE_ON_TICK_END);
 }
 
-void cluster_expect_pins(struct cluster *c, bool lacks)
+void complete_set_role(struct cluster *cluster, enum complete_role role)
 {
-	if (cluster_is_blank(c))
-		lacks |= !has_pins(c); /* it belongs to no raft cluster, or has lost it */
-	complete_expect(c, lacks);
+	atomic_store(&cluster->complete->role, role);
 }
 
-bool complete_lacks_blocks(const struct cluster *c)
+void complete_found(struct cluster *cluster)
 {
-	struct consensus_sync sync;
-
-	return cluster_sync(c, &sync) && sync.wanted > 0;
+	handle_event(cluster, COMPLETE_ON_FOUNDED);
 }
 
-/* crdt: whether a new peer has pins, but none that others had to send: no block is missing that its
- * history refers to, and no other peer is connected. Then the pins are a pinset of its own. */
-static bool has_own_pins(const struct cluster *c)
+bool complete_has_joined(struct cluster *cluster)
 {
-	return c->consensus && !cluster_has_peerset(c) &&
-	       atomic_load(&c->complete->state) == COMPLETE_NEW &&
-	       atomic_load(&c->complete->connected_ms) == 0 && !complete_lacks_blocks(c) &&
-	       has_pins(c);
+	const struct complete *complete = cluster->complete;
+
+	if (!complete->has_compared)
+		complete_tick(cluster);
+	if (cluster_has_peerset(cluster))
+		return cluster->consensus->ops->caught_up(cluster->consensus);
+	if (!complete->has_compared)
+		complete_ask(cluster);
+	return complete->has_compared && cluster->consensus->ops->caught_up(cluster->consensus);
 }
 
-/* From now on, those of the others are later changes, so lists work while they arrive. */
-static void complete_keep_own(struct cluster *c)
+void complete_free(struct cluster *cluster)
 {
-	write_file(c, c->complete->id, own);
-	atomic_store(&c->complete->state, COMPLETE_OWN);
-}
+	struct complete *complete = cluster->complete;
 
-/* A lone peer without pins does not name its store: its data folder can be removed. */
-static bool is_due(const struct cluster *c)
-{
-	const struct complete *x = c->complete;
-	int state = atomic_load(&x->state);
-
-	if (state == COMPLETE)
-		return has_pins(c);
-	if (cluster_has_peerset(c))
-		return c->consensus->ops->caught_up(c->consensus);
-	return is_removed(x) || (state != COMPLETE_MISSING && cluster_known_others(c) == 0 &&
-				 uv_now(c->opt.loop) - x->new_ms >= ALONE_MS);
-}
-
-void cluster_compare_pins(struct cluster *c)
-{
-	bool others = !cluster_has_peerset(c) && cluster_known_others(c) > 0;
-
-	c->complete->new_ms = uv_now(c->opt.loop);
-	atomic_store(&c->complete->comparing, others);
-}
-
-static void complete_compare(struct cluster *c)
-{
-	struct complete *x = c->complete;
-
-	complete_ask(c);
-	if (atomic_load(&x->connected_ms) == 0 && uv_now(c->opt.loop) - x->new_ms >= ALONE_MS)
-		atomic_store(&x->comparing, false);
-}
-
-void complete_tick(struct cluster *c)
-{
-	struct complete *x = c->complete;
-
-	if (atomic_load(&x->comparing))
-		complete_compare(c);
-	if (x->named || c->opt.read_only)
+	if (!complete)
 		return;
-	if (atomic_load(&x->role) != COMPLETE_AS_LONE)
-		complete_expect(c, false);
-	if (is_due(c))
-		complete_confirm(c);
-	else if (atomic_load(&x->state) != COMPLETE)
-		complete_ask(c);
-	if (has_own_pins(c) && uv_now(c->opt.loop) - x->new_ms >= OWN_MS)
-		complete_keep_own(c);
+	if (complete->path)
+		handle_event(cluster, COMPLETE_ON_STOP);
+	free(complete->path);
+	free(complete->missing_folder);
+	free(complete);
 }
 
-void complete_set_role(struct cluster *c, enum complete_role role)
+/* ---- queries ---- */
+
+bool cluster_store_missing(const struct cluster *cluster)
 {
-	atomic_store(&c->complete->role, role);
+	return atomic_load(&cluster->complete->state) == COMPLETE_MISSING &&
+	       cluster_complete(cluster, NULL) < 0;
 }
 
-void complete_found(struct cluster *c)
+int cluster_complete(const struct cluster *cluster, struct err *why)
 {
-	if (!c->complete->named && atomic_load(&c->complete->state) == COMPLETE &&
-	    !cluster_has_peerset(c))
-		complete_confirm(c);
-}
-
-bool complete_has_joined(struct cluster *c)
-{
-	const struct complete *x = c->complete;
-
-	if (!x->has_compared)
-		complete_tick(c);
-	if (cluster_has_peerset(c))
-		return c->consensus->ops->caught_up(c->consensus);
-	if (!x->has_compared)
-		complete_ask(c);
-	return x->has_compared && c->consensus->ops->caught_up(c->consensus);
-}
-
-void complete_free(struct cluster *c)
-{
-	struct complete *x = c->complete;
-
-	if (!x)
-		return;
-	/* in case the first pins were made in the last second */
-	if (x->path && !x->named && atomic_load(&x->state) == COMPLETE && has_pins(c))
-		complete_confirm(c);
-	free(x->path);
-	free(x->missing);
-	free(x);
-}
-
-bool cluster_store_missing(const struct cluster *c)
-{
-	return atomic_load(&c->complete->state) == COMPLETE_MISSING &&
-	       cluster_complete(c, NULL) < 0;
-}
-
-int cluster_complete(const struct cluster *c, struct err *why)
-{
-	const struct complete *x = c->complete;
-	int state = atomic_load(&x->state);
-	bool raft = cluster_has_peerset(c); /* only the members know whether they lack pins */
-	char word[PATH_MAX];
+	const struct complete *complete = cluster->complete;
+	const enum complete_state state = atomic_load(&complete->state);
+	/* Removing store-id is no remedy in raft mode: only the members know what is missing. */
+	bool raft = cluster_has_peerset(cluster);
+	char quoted_path[PATH_MAX];
 
 	/* The file may have been written again since the state was read. */
-	if (state == COMPLETE || is_removed(x) || atomic_load(&x->state) == COMPLETE)
+	if (is_complete(state) || is_file_removed(complete) ||
+	    is_complete(atomic_load(&complete->state)))
 		return 0;
-	quote_shell(x->path, word, sizeof(word));
+	quote_shell(complete->path, quoted_path, sizeof(quoted_path));
 	if (state != COMPLETE_MISSING) {
 		err_set(why, -ENODATA,
-			COMPLETE_NEW_TEXT " and does not have the pins of the other peers yet. If "
-					  "it stays so, start these peers, or see peers/ for what "
-					  "separates them%s%s",
+			COMPLETE_WIRE_NEW_PEER
+			" and does not have the pins of the other peers yet. If it stays so, "
+			"start these peers, or see peers/ for what separates them%s%s",
 			raft ? "" : ". To begin with the pins that are here, run: rm ",
-			raft ? "" : word);
-		return state == COMPLETE_OWN || has_own_pins(c) ? 0 : -ENODATA;
+			raft ? "" : quoted_path);
+		return state == COMPLETE_UNCOMPARED || has_only_own_pins(cluster) ? 0 : -ENODATA;
 	}
 	return err_set(
 	    why, -ENODATA,
 	    "the pinset of this peer is missing: it was in %s, and %s has a new store. If a disk "
 	    "is not mounted, stop pinfs, mount the disk, and start pinfs again. To begin with a "
 	    "new pinset, copy a dump to state/import%s%s",
-	    x->missing,
-	    strcmp(x->missing, c->opt.data_folder) == 0 ? "this folder now" : c->opt.data_folder,
-	    raft ? "" : ", or run: rm ", raft ? "" : word);
+	    complete->missing_folder,
+	    strcmp(complete->missing_folder, cluster->opt.data_folder) == 0
+		? "this folder now"
+		: cluster->opt.data_folder,
+	    raft ? "" : ", or run: rm ", raft ? "" : quoted_path);
 }
 
-bool cluster_caught_up(const struct cluster *c)
+bool cluster_caught_up(const struct cluster *cluster)
 {
-	return !atomic_load(&c->complete->comparing) &&
-	       atomic_load(&c->complete->role) != COMPLETE_AS_NEWCOMER &&
-	       (cluster_has_peerset(c) || atomic_load(&c->complete->state) == COMPLETE) &&
-	       (!c->consensus || c->consensus->ops->caught_up(c->consensus));
+	return !atomic_load(&cluster->complete->must_compare) &&
+	       atomic_load(&cluster->complete->role) != COMPLETE_AS_NEWCOMER &&
+	       (cluster_has_peerset(cluster) ||
+		is_complete(atomic_load(&cluster->complete->state))) &&
+	       (!cluster->consensus || cluster->consensus->ops->caught_up(cluster->consensus));
 }
 
-bool cluster_is_behind(const struct cluster *c, bool started)
+bool cluster_is_behind(const struct cluster *cluster, bool started)
 {
-	struct consensus *engine = c->consensus;
+	struct consensus *engine = cluster->consensus;
 	struct consensus_sync sync = { 0 };
 
 	if (!engine) /* closing */
 		return false;
-	if (cluster_sync(c, &sync) && started && sync.last_heard_s == 0 &&
-	    cluster_known_others(c) > 0)
+	if (cluster_sync(cluster, &sync) && started && sync.last_heard_s == 0 &&
+	    cluster_known_others(cluster) > 0)
 		return true;
 	/* Blocks that no peer has provided so far can still arrive, and pin the CID again, unless
 	 * they are lost for good. */

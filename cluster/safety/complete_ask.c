@@ -1,152 +1,179 @@
-/*
- * Whether a new peer in crdt mode has the pins of its trusted peers. Each of them is asked for its
- * list of pins, which peers of the reference answer as well, and the heads that it has announced
- * are compared with the history of this peer.
- */
-#include <string.h>
+#include "cluster/safety/complete_ask.h"
+
+#include <assert.h>
 
 #include "cluster/context/context.h"
 #include "cluster/members/members.h"
 #include "cluster/members/survey.h"
-#include "cluster/safety/complete.h"
 #include "types/rpc_types.h"
 
-#define ASKED_MAX 16
 #define ANSWER_MS 10000
-#define AGAIN_MS 3000
+#define RETRY_MS 3000
 #define ANNOUNCED_INTERVALS 3
 #define PIN_MEMORY_MAX (64u << 10)
 
-/* What survey_peer.arg points to; NULL: the peer has no pins. */
-static char all_here, some_lack;
-
-/* The reference crashes on a call before it can send its ID. */
-static bool complete_ask_add(void *arg, const struct member *m)
+bool complete_lacks_blocks(const struct cluster *cluster)
 {
-	return !m->connected || !m->trusted || m->id_len == 0 ||
-	       buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	struct consensus_sync sync;
+
+	return cluster_sync(cluster, &sync) && sync.wanted > 0;
 }
 
-static bool complete_has_pin(const struct cluster *c, const struct cid *cid)
+/* Adds a member to the peers to ask. ipfs-cluster-service crashes on a call that arrives before it
+ * can send its ID. */
+static bool add_peer_to_ask(void *arg, const struct member *member)
+{
+	return !member->connected || !member->trusted || member->id_len == 0 ||
+	       buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
+}
+
+static bool has_pin(const struct cluster *cluster, const struct cid *cid)
 {
 	struct pin pin;
 	int r;
 
 	pin_init(&pin);
-	r = cluster_read_pin(c, cid, &pin);
+	r = cluster_read_pin(cluster, cid, &pin);
 	pin_deinit(&pin);
 	return r == 0;
 }
 
-/* Whether the pins of @peer follow from its heads, which this peer has @merged. Otherwise they are
- * compared one by one. */
-static bool heads_tell(const struct cluster *c, const struct peerid *peer, bool *merged)
+/* Looks up the announced heads of @peer in the local history. */
+static enum complete_heads look_up_heads(const struct cluster *cluster, const struct peerid *peer)
 {
 	struct consensus_heads heads;
+	bool merged;
 
-	return cluster_heads_of(c, peer, &heads, merged) && !(*merged && complete_lacks_blocks(c));
+	if (!cluster_heads_of(cluster, peer, &heads, &merged))
+		return COMPLETE_HEADS_UNKNOWN;
+	if (!merged)
+		return COMPLETE_HEADS_UNMERGED;
+	return complete_lacks_blocks(cluster) ? COMPLETE_HEADS_UNKNOWN : COMPLETE_HEADS_MERGED;
 }
 
-/* The first pin tells that there are any. The others matter only if the heads do not tell. */
-static void on_value(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n)
+/* Returns whether the connected peers have had time to announce their heads, and nothing is left to
+ * fetch. */
+static bool are_heads_overdue(const struct cluster *cluster)
+{
+	const uint64_t waited_ms = uv_now(cluster->opt.loop) - cluster->complete->connected_ms;
+	struct consensus_sync sync;
+
+	return cluster_sync(cluster, &sync) && sync.coming == 0 &&
+	       waited_ms >
+		   ANNOUNCED_INTERVALS * (uint64_t)cluster->opt.crdt->rebroadcast_interval_ms;
+}
+
+/* Stores the answer of @peer so far. A peer gets its slot in complete->answers with its first
+ * pin. */
+static void set_answer(struct complete *complete, struct survey_peer *peer,
+		       enum complete_answer answer)
+{
+	enum complete_answer *slot = peer->arg;
+
+	if (!slot) {
+		assert(complete->n_answers < COMPLETE_ASKED_MAX);
+		slot = &complete->answers[complete->n_answers++];
+		peer->arg = slot;
+	}
+	*slot = answer;
+}
+
+/* Receives one pin of a list. The first pin shows that the list is not empty. The rest is only
+ * needed while the heads of the peer are unknown. */
+static void on_pin(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n)
 {
 	struct bump bump = { .left = PIN_MEMORY_MAX };
-	const struct cluster *c = arg;
+	const struct cluster *cluster = arg;
 	struct rpc_pin_info info;
-	bool here, merged;
+	bool is_known;
 
-	here = rpc_pin_info_decode_state(p, n, &bump, &info, NULL) == 0 &&
-	       complete_has_pin(c, &info.cid);
+	is_known =
+	    rpc_pin_info_decode_state(p, n, &bump, &info, NULL) == 0 && has_pin(cluster, &info.cid);
 	bump_free_all(bump.chunks);
-	peer->arg = here ? &all_here : &some_lack;
-	if (!here || heads_tell(c, &peer->peer, &merged))
+	set_answer(cluster->complete, peer,
+		   is_known ? COMPLETE_ANSWER_KNOWN_PINS : COMPLETE_ANSWER_UNKNOWN_PIN);
+	if (!is_known || look_up_heads(cluster, &peer->peer) != COMPLETE_HEADS_UNKNOWN)
 		survey_enough(peer);
 }
 
-/* Whether this peer has all pins of @peer. The reference does not announce heads that others
- * announce, and cannot list its pins without Kubo: then all have arrived after some intervals. */
-static bool complete_has_pins_of(const struct cluster *c, const struct survey_peer *peer)
+static enum complete_answer final_answer(const struct survey_peer *peer)
 {
-	uint64_t since_ms = uv_now(c->opt.loop) - c->complete->connected_ms;
-	struct consensus_sync sync;
-	bool merged;
+	const enum complete_answer *slot = peer->arg;
 
-	if (heads_tell(c, &peer->peer, &merged))
-		return merged;
 	if (peer->end == SURVEY_FAILED)
-		return cluster_sync(c, &sync) && sync.coming == 0 &&
-		       since_ms >
-			   ANNOUNCED_INTERVALS * (uint64_t)c->opt.crdt->rebroadcast_interval_ms;
-	return peer->arg == &all_here;
+		return complete_decode_error(peer->error);
+	if (slot)
+		return *slot;
+	return peer->end == SURVEY_ANSWERED ? COMPLETE_ANSWER_NO_PINS : COMPLETE_ANSWER_FORBIDDEN;
 }
 
-static void complete_ask_on_done(void *arg, struct survey_peer *peers, size_t n)
+static void on_all_answered(void *arg, struct survey_peer *peers, size_t n)
 {
-	struct cluster *c = arg;
-	struct complete *x = c->complete;
-	size_t known = cluster_known_others(c), empty = 0, new = 0, silent = 0;
-	int state = atomic_load(&x->state);
-	const bool joins = atomic_load(&x->role) == COMPLETE_AS_NEWCOMER;
+	struct cluster *cluster = arg;
+	struct complete *complete = cluster->complete;
+	struct complete_tally tally = { .known_others = cluster_known_others(cluster),
+					.state = atomic_load(&complete->state),
+					.is_newcomer =
+					    atomic_load(&complete->role) == COMPLETE_AS_NEWCOMER };
+	enum complete_outcome outcome;
 	struct consensus_sync sync;
-	bool has_all = false, are_new;
 
-	for (size_t i = 0; i < n; i++)
-		if (peers[i].end == SURVEY_ANSWERED && !peers[i].arg)
-			empty++;
-		else if (strncmp(peers[i].error, COMPLETE_NEW_TEXT, strlen(COMPLETE_NEW_TEXT)) == 0)
-			new ++;
-		else if (complete_has_pins_of(c, &peers[i]))
-			has_all = true;
-		else
-			silent += peers[i].end == SURVEY_FAILED;
-	/* If all peers are new, they are a new cluster. */
-	are_new = (state == COMPLETE_NEW || state == COMPLETE_OWN || joins) &&
-		  empty + new + silent == n &&
-		  (empty > 0 || new >= (known < ASKED_MAX ? known : ASKED_MAX));
-	has_all |= are_new;
-	x->asking = false;
-	x->ask_ms = uv_now(c->opt.loop) + AGAIN_MS;
-	if (!has_all || c->closing)
+	for (size_t i = 0; i < n; i++) {
+		enum complete_heads heads = look_up_heads(cluster, &peers[i].peer);
+
+		if (heads == COMPLETE_HEADS_UNKNOWN && are_heads_overdue(cluster))
+			heads = COMPLETE_HEADS_OVERDUE;
+		tally.peers[complete_judge_peer(final_answer(&peers[i]), heads)]++;
+	}
+	outcome = complete_judge_cluster(&tally);
+	complete->n_answers = 0;
+	complete->is_asking = false;
+	complete->retry_ms = uv_now(cluster->opt.loop) + RETRY_MS;
+	if (outcome == COMPLETE_KEEP_WAITING || cluster->closing)
 		return;
-	/* A newcomer can have all CIDs of the others by itself, under other names. */
-	x->has_compared = are_new || (cluster_sync(c, &sync) && sync.last_heard_s > 0);
-	atomic_store(&x->comparing, false);
-	complete_confirm(c);
+	/* A newcomer can have pinned the same CIDs as the other peers by itself, under other names.
+	 * So it must also have heard an announcement of their history. */
+	complete->has_compared = outcome == COMPLETE_NEW_CLUSTER ||
+				 (cluster_sync(cluster, &sync) && sync.last_heard_s > 0);
+	atomic_store(&complete->must_compare, false);
+	complete_confirm(cluster);
 }
 
-/* Peers that have pins are asked when this one has them as well, the others now and then. */
-static bool is_due(struct cluster *c, const struct buf *peers)
+/* Updates connected_ms, and returns whether to ask @peers: at once if the heads of one of them are
+ * merged, and otherwise at intervals. */
+static bool is_due(struct cluster *cluster, const struct buf *peers)
 {
-	const struct peerid *v = (const void *)peers->data;
-	struct complete *x = c->complete;
-	uint64_t now = uv_now(c->opt.loop);
-	size_t n = peers->len / sizeof(*v);
+	const struct peerid *ids = (const void *)peers->data;
+	struct complete *complete = cluster->complete;
+	uint64_t now = uv_now(cluster->opt.loop);
+	size_t n = peers->len / sizeof(*ids);
 	bool merged = false;
 
-	if (n == 0 || x->connected_ms == 0)
-		x->connected_ms = n > 0 ? now : 0;
+	if (n == 0 || complete->connected_ms == 0)
+		complete->connected_ms = n > 0 ? now : 0;
 	for (size_t i = 0; i < n && !merged; i++)
-		merged = heads_tell(c, &v[i], &merged) && merged;
-	return n > 0 && (merged || now >= x->ask_ms);
+		merged = look_up_heads(cluster, &ids[i]) == COMPLETE_HEADS_MERGED;
+	return n > 0 && (merged || now >= complete->retry_ms);
 }
 
-void complete_ask(struct cluster *c)
+void complete_ask(struct cluster *cluster)
 {
-	struct survey_call call = {
-		"PinTracker",      "StatusAll",
-		.ms = ANSWER_MS,   .peers = BUF_INIT(ASKED_MAX * sizeof(struct peerid)),
-		.value = on_value, .done = complete_ask_on_done,
-		.arg = c
-	};
-	struct complete *x = c->complete;
+	struct survey_call call = { .service = "PinTracker",
+				    .method = "StatusAll",
+				    .ms = ANSWER_MS,
+				    .peers = BUF_INIT(COMPLETE_ASKED_MAX * sizeof(struct peerid)),
+				    .value = on_pin,
+				    .done = on_all_answered,
+				    .arg = cluster };
+	struct complete *complete = cluster->complete;
 
-	if (x->asking || !c->members || cluster_has_peerset(c) ||
-	    !c->consensus->ops->caught_up(c->consensus))
+	if (complete->is_asking || !cluster->members || cluster_has_peerset(cluster) ||
+	    !cluster->consensus->ops->caught_up(cluster->consensus))
 		return;
-	members_each(c->members, complete_ask_add, &call.peers);
-	x->asking = is_due(c, &call.peers);
-	if (!x->asking)
+	members_each(cluster->members, add_peer_to_ask, &call.peers);
+	complete->is_asking = is_due(cluster, &call.peers);
+	if (!complete->is_asking)
 		buf_deinit(&call.peers);
-	else if (survey_start(c->surveys, &call, rpc_filter_encode(0, &call.argument)) < 0)
-		x->asking = false;
+	else if (survey_start(cluster->surveys, &call, rpc_filter_encode(0, &call.argument)) < 0)
+		complete->is_asking = false;
 }

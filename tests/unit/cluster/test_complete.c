@@ -8,7 +8,7 @@
 #include "cluster/context/context.h"
 #include "cluster/members/members.h"
 #include "cluster/members/survey.h"
-#include "cluster/safety/complete.h"
+#include "cluster/safety/complete_ask.h"
 #include "tests/lib/store_fixture.h"
 #include "util/path.h"
 

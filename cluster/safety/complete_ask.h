@@ -1,0 +1,48 @@
+/*
+ * Compares the pins of this crdt peer with those of its trusted peers. Each of them is asked for
+ * its list of pins, which ipfs-cluster-service provides too, and the heads that it has announced
+ * are looked up in the local history. complete_rules.h evaluates the results.
+ *
+ * This header also has the state that the comparison shares with complete.c. The cluster owns it.
+ * Only the loop's thread changes it; other threads read the atomic and the constant fields.
+ */
+#pragma once
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+#include "cluster/safety/complete.h"
+#include "cluster/safety/complete_rules.h"
+
+/* What this peer knows about the completeness of its pinset. Times are those of uv_now. */
+struct complete {
+	char *path;                      /* the path of the file store-id */
+	char id[2 * STORE_ID_BYTES + 1]; /* the ID of the open store in hex, or "" if it has none */
+	char *missing_folder;            /* the data folder of the missing store, or NULL */
+	_Atomic enum complete_state state;
+	_Atomic enum complete_role role;
+	/* When the wait for other peers began, or 0 if that was before this process started. */
+	uint64_t waiting_since_ms;
+
+	/* True while the comparison that cluster_compare_pins requested is outstanding. */
+	atomic_bool must_compare;
+	/* True if the pins and the history of a member have arrived since this process started, or
+	 * the cluster turned out to be new. */
+	bool has_compared;
+	/* Since when at least one trusted peer has been connected, or 0 if none is. */
+	_Atomic uint64_t connected_ms;
+
+	bool is_asking;    /* Calls to other peers are in progress. */
+	uint64_t retry_ms; /* when to ask the other peers again */
+	/* The answer so far of each peer that has sent a pin during the calls in progress. */
+	enum complete_answer answers[COMPLETE_ASKED_MAX];
+	size_t n_answers;
+};
+
+/* Returns whether the CRDT history of this peer refers to blocks that it does not have, and may
+ * never get. Any thread. */
+bool complete_lacks_blocks(const struct cluster *cluster);
+
+/* Starts a comparison if one is due. If it finds that no pins are missing, it calls
+ * complete_confirm. Does nothing in raft mode. */
+void complete_ask(struct cluster *cluster);

@@ -1,0 +1,151 @@
+/*
+ * The rules that decide whether this peer has its pinset (see complete.h): a state machine, and the
+ * evaluation of the answers that other peers give when they are asked for their pins.
+ *
+ * The functions do no I/O and keep no state, so any thread may call them.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* ---- the state machine ---- */
+
+/* Whether the open store holds the pinset. The file store-id keeps the state across restarts. */
+enum complete_state {
+	/* Nothing suggests that pins are missing, but store-id does not name this store and its
+	 * folder yet. Pins can be listed. */
+	COMPLETE_UNRECORDED,
+	/* This store has the pinset, and store-id says so. Pins can be listed. */
+	COMPLETE_RECORDED,
+	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless
+	 * COMPLETE_IF_ONLY_OWN_PINS holds. */
+	COMPLETE_NEW,
+	/* This new crdt peer got its first pins while the other peers were offline, and has not
+	 * compared pins with them yet. Pins can be listed, so that backups work. */
+	COMPLETE_UNCOMPARED,
+	/* store-id names another store, for example on a disk that is not mounted. Listing is
+	 * refused. */
+	COMPLETE_MISSING,
+	COMPLETE_STATE_NR,
+};
+
+/* The events that can change the state. */
+enum complete_event {
+	/* An import has succeeded, or a comparison with the other peers found no missing pins. */
+	COMPLETE_ON_CONFIRMED,
+	/* The user has emptied this peer. */
+	COMPLETE_ON_CLEANED,
+	/* The consensus engine has replaced the whole pinset. */
+	COMPLETE_ON_REPLACED,
+	/* At startup, this peer is known to lack pins. */
+	COMPLETE_ON_PINS_LACKING,
+	/* At startup and before a tick: this peer may have learned the address of another peer. */
+	COMPLETE_ON_PEER_CHECK,
+	/* A second has passed. */
+	COMPLETE_ON_TICK,
+	/* A tick has ended, including its attempt to ask the other peers for their pins. */
+	COMPLETE_ON_TICK_END,
+	/* Other peers are joining this peer, which makes it the founder of the cluster. */
+	COMPLETE_ON_FOUNDED,
+	/* This peer shuts down. */
+	COMPLETE_ON_STOP,
+	COMPLETE_EVENT_NR,
+};
+
+/* The conditions on which a transition can depend. */
+enum complete_condition {
+	COMPLETE_IF_RAFT = 1,     /* The peer runs in raft mode. */
+	COMPLETE_IF_WRITABLE,     /* The peer was not started read-only. */
+	COMPLETE_IF_HAS_PINS,     /* The store has at least one pin. */
+	COMPLETE_IF_KNOWS_OTHERS, /* The address of another trusted peer is known. */
+	COMPLETE_IF_CAUGHT_UP,    /* The consensus engine has applied all known changes. */
+	COMPLETE_IF_FILE_REMOVED, /* The user has removed store-id. */
+	/* In crdt mode, the store has pins, and none are arriving from other peers: no peer is
+	 * connected, and no block of the history is missing. */
+	COMPLETE_IF_ONLY_OWN_PINS,
+	/* This peer has waited long enough to connect to running peers with known addresses. */
+	COMPLETE_IF_CONNECT_TIMEOUT,
+	/* This peer has waited long enough to be discovered by other peers. */
+	COMPLETE_IF_DISCOVERY_TIMEOUT,
+	COMPLETE_CONDITION_END,
+};
+
+/* Returns whether @condition is true. Some conditions need I/O, so they are evaluated on demand. */
+typedef bool (*complete_condition_fn)(const void *arg, enum complete_condition condition);
+
+/* Looks up the transition for @event in @state, and calls @holds with @arg for its conditions.
+ * Returns true and the state to enter, which can be @state again, or false if the event has no
+ * effect. */
+bool complete_next_state(enum complete_state state, enum complete_event event,
+			 complete_condition_fn holds, const void *arg, enum complete_state *ret);
+
+/* ---- the comparison with other peers, in crdt mode ---- */
+
+/* The largest number of peers that one comparison asks for their pins. */
+#define COMPLETE_ASKED_MAX 16
+
+/* Protocol constant: a new peer refuses the call PinTracker.StatusAll with an error that begins
+ * with these bytes. The RPC protocol has no code for that error. Released versions send and expect
+ * this prefix, so it must never change. */
+#define COMPLETE_WIRE_NEW_PEER "this peer is new"
+
+/* How a remote peer answered the request for its list of pins. */
+enum complete_answer {
+	COMPLETE_ANSWER_NO_PINS,     /* Its list is empty. */
+	COMPLETE_ANSWER_KNOWN_PINS,  /* The local store has every pin that was received. */
+	COMPLETE_ANSWER_UNKNOWN_PIN, /* The local store lacks a pin of its list. */
+	COMPLETE_ANSWER_NEW_PEER,    /* It is new, and waits for pins itself. */
+	COMPLETE_ANSWER_FORBIDDEN,   /* It does not trust this peer. */
+	COMPLETE_ANSWER_FAILED,      /* The call ended with another error, or timed out. */
+	COMPLETE_ANSWER_NR,
+};
+
+/* What is known about the heads (the newest CRDT blocks) of a remote peer. */
+enum complete_heads {
+	/* It has announced no heads, or they prove nothing because the local history has gaps. */
+	COMPLETE_HEADS_UNKNOWN,
+	/* Its heads are still unknown after several rebroadcast intervals, and no block is being
+	 * fetched. */
+	COMPLETE_HEADS_OVERDUE,
+	/* Its heads are part of the local history. */
+	COMPLETE_HEADS_MERGED,
+	/* It has announced a head that the local history lacks. */
+	COMPLETE_HEADS_UNMERGED,
+	COMPLETE_HEADS_NR,
+};
+
+/* The conclusion about one remote peer. */
+enum complete_verdict {
+	COMPLETE_PEER_AHEAD,  /* It has, or may have, pins that this peer lacks. */
+	COMPLETE_PEER_SYNCED, /* This peer has all its pins. */
+	COMPLETE_PEER_EMPTY,  /* It has an empty pinset. */
+	COMPLETE_PEER_NEW,    /* It waits for pins itself. */
+	COMPLETE_PEER_SILENT, /* It gave no usable answer. */
+	COMPLETE_VERDICT_NR,
+};
+
+/* The input for the conclusion about all peers that were asked. */
+struct complete_tally {
+	size_t peers[COMPLETE_VERDICT_NR]; /* the number of peers with each verdict */
+	size_t known_others;       /* trusted peers with a known address, connected or not */
+	enum complete_state state; /* the state of this peer */
+	bool is_newcomer;          /* This peer is joining a cluster. */
+};
+
+/* The result of a comparison. */
+enum complete_outcome {
+	COMPLETE_KEEP_WAITING, /* Pins may be missing: ask again later. */
+	COMPLETE_PINS_ARRIVED, /* This peer has all pins of at least one other peer. */
+	COMPLETE_NEW_CLUSTER,  /* The cluster has no pins to wait for. */
+};
+
+/* Decodes the error of a failed call of PinTracker.StatusAll. Returns COMPLETE_ANSWER_NEW_PEER or
+ * COMPLETE_ANSWER_FAILED. */
+enum complete_answer complete_decode_error(const char *wire_error);
+
+/* Returns the verdict about a remote peer with this answer and these heads. */
+enum complete_verdict complete_judge_peer(enum complete_answer answer, enum complete_heads heads);
+
+/* Returns the result of a comparison, given the verdicts about all peers that were asked. */
+enum complete_outcome complete_judge_cluster(const struct complete_tally *tally);
