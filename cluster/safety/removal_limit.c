@@ -1,5 +1,6 @@
 #include "cluster/safety/removal_limit.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -11,10 +12,10 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-#define BRAKE_BURST_MS (60 * 1000)
-#define BRAKE_UNLIMITED_MS (60 * 60 * 1000)
-#define BRAKE_ALLOW_MS (10 * 60 * 1000)
-#define BRAKE_FLOOR 100 /* removals that are always allowed */
+#define BURST_GAP_MS (60 * 1000)
+#define UNLIMITED_BURST_MS (60 * 60 * 1000)
+#define ALLOWANCE_MS (10 * 60 * 1000)
+#define LIMIT_FLOOR 100 /* the smallest default limit */
 
 /* A removal that was counted and committed. */
 struct recent_removal {
@@ -28,65 +29,104 @@ struct removal_limit {
 	struct store *store;
 	int64_t max_unpins;
 
-	pthread_mutex_t lock;          /* for the fields below */
-	uint64_t burst;                /* removals in the current burst */
-	uint64_t pins_before;          /* the burst */
-	int64_t begun_ms;              /* time of its first removal */
-	int64_t last_ms;               /* time of the last removal or refusal */
-	struct err refusal;            /* the last one in this burst; code 0: none */
-	struct burst_snapshot *before; /* NULL: nothing to retain, or dumped already */
+	pthread_mutex_t lock; /* protects the fields below */
+	uint64_t n_removed;   /* removals in the current burst */
+	uint64_t authorized;  /* removals in this burst that were confirmed or used the allowance */
+	uint64_t pins_before; /* the size of the pinset before the burst */
+	int64_t begun_ms;     /* time of the first removal of the burst */
+	int64_t last_ms;      /* time of the last removal or refusal */
+	struct err refusal;   /* the last refusal in this burst; its code is 0 if there was none */
+
+	struct burst_snapshot *snapshot; /* NULL outside of a burst, or if it was taken */
+	bool is_snapshot_taken;          /* The snapshot of this burst was handed out for a dump. */
+
 	uint64_t allowance;
 	int64_t allowance_until_ms;
 	struct recent_removal recent[REMOVAL_LIMIT_RECENT]; /* a ring with the latest removals */
 	uint64_t n_recent;                                  /* added to the ring in this burst */
 
-	struct store_keeper keeper;
+	struct store_keeper keeper; /* lets the store ask for disk space back */
 };
 
 /* ---- the pinset from before a burst ---- */
 
-void burst_snapshot_free(struct burst_snapshot *p)
+#define TO(state) (1u << (state))
+
+static const unsigned snapshot_transitions[] = {
+	[BURST_SNAPSHOT_COPYING] = TO(BURST_SNAPSHOT_HOLDING),
+	[BURST_SNAPSHOT_HOLDING] = TO(BURST_SNAPSHOT_PARTIAL),
+	[BURST_SNAPSHOT_PARTIAL] = 0,
+};
+
+static void move_snapshot(struct burst_snapshot *snapshot, enum burst_snapshot_state next)
 {
-	if (!p)
-		return;
-	if (p->view)
-		store_read_end(p->view);
-	removed_clear(&p->removed);
-	free(p);
+	assert(snapshot_transitions[snapshot->state] & TO(next));
+	snapshot->state = next;
 }
 
-/* Up to a limit, removed pins are copied one by one. Beyond it, or if they are not listed, a read
- * transaction retains the whole pinset as the writer has committed it so far. */
-static int removal_limit_remember(struct removal_limit *b, const struct store_txn *t,
-				  const struct removal_limit_removals *rm)
+/* Retains the whole pinset, as the writer has committed it so far. */
+static int hold_view(struct burst_snapshot *snapshot)
 {
-	struct burst_snapshot *p = b->before;
-	int r = rm->changes ? 1 : 0;
+	struct store_txn *view;
+	int r = store_read(snapshot->owner->store, &view);
 
-	if (!p || p->view || p->cut)
+	if (r < 0)
+		return r;
+	snapshot->view = view;
+	move_snapshot(snapshot, BURST_SNAPSHOT_HOLDING);
+	return 0;
+}
+
+/* Returns how urgently the store needs the disk space that @snapshot retains. @snapshot may be
+ * NULL. */
+static enum store_need space_need(const struct burst_snapshot *snapshot)
+{
+	if (!snapshot || snapshot->state != BURST_SNAPSHOT_HOLDING)
+		return STORE_NEED_NONE;
+	return store_need(snapshot->view);
+}
+
+void burst_snapshot_free(struct burst_snapshot *snapshot)
+{
+	if (!snapshot)
+		return;
+	if (snapshot->view)
+		store_read_end(snapshot->view);
+	removed_clear(&snapshot->removed);
+	free(snapshot);
+}
+
+/* Preserves the pins that are about to be removed. A few listed pins are copied; otherwise a read
+ * transaction retains them. */
+static int preserve_pins(struct removal_limit *limit, const struct store_txn *txn,
+			 const struct removal_limit_removals *removals)
+{
+	struct burst_snapshot *snapshot = limit->snapshot;
+	int r = removals->changes ? 1 : 0;
+
+	if (!snapshot || snapshot->state != BURST_SNAPSHOT_COPYING)
 		return 0;
-	for (size_t i = 0; r == 1 && i < rm->n_changes; i++)
-		if (rm->changes[i].unpin)
-			r = removed_add(&p->removed, t, &rm->changes[i].cid);
+	for (size_t i = 0; r == 1 && i < removals->n_changes; i++)
+		if (removals->changes[i].unpin)
+			r = removed_add(&snapshot->removed, txn, &removals->changes[i].cid);
 	if (r == 0)
-		r = store_read(b->store, &p->view);
+		r = hold_view(snapshot);
 	return r < 0 ? r : 0;
 }
 
-/* The disk is full: ends the read transaction, which loses what was removed after the first pins.
- */
-static void removal_limit_release(struct store_keeper *k)
+/* Ends the read transaction if the disk is full. Only the copied pins remain in the snapshot. */
+static void release_view(struct store_keeper *keeper)
 {
-	struct removal_limit *b = container_of(k, struct removal_limit, keeper);
+	struct removal_limit *limit = container_of(keeper, struct removal_limit, keeper);
 	struct store_txn *view = NULL;
 
-	pthread_mutex_lock(&b->lock);
-	if (b->before && b->before->view && store_need(b->before->view) == STORE_NEED_NOW) {
-		view = b->before->view;
-		b->before->view = NULL;
-		b->before->cut = true;
+	pthread_mutex_lock(&limit->lock);
+	if (space_need(limit->snapshot) == STORE_NEED_NOW) {
+		view = limit->snapshot->view;
+		limit->snapshot->view = NULL;
+		move_snapshot(limit->snapshot, BURST_SNAPSHOT_PARTIAL);
 	}
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_unlock(&limit->lock);
 	if (!view)
 		return;
 	store_read_end(view);
@@ -94,300 +134,364 @@ static void removal_limit_release(struct store_keeper *k)
 	    "the disk is full: the pinset from before the latest removals can no longer be dumped");
 }
 
-int removal_limit_new(struct store *s, int64_t max_unpins, struct removal_limit **ret)
-{
-	struct removal_limit *b = calloc(1, sizeof(*b));
+/* ---- bursts ---- */
 
-	if (!b)
+int removal_limit_new(struct store *store, int64_t max_unpins, struct removal_limit **ret)
+{
+	struct removal_limit *limit = calloc(1, sizeof(*limit));
+
+	if (!limit)
 		return -ENOMEM;
-	b->store = s;
-	b->max_unpins = max_unpins;
-	b->last_ms = INT64_MIN / 2;
-	pthread_mutex_init(&b->lock, NULL);
-	b->keeper.release = removal_limit_release;
-	store_keeper_add(s, &b->keeper);
-	*ret = b;
+	limit->store = store;
+	limit->max_unpins = max_unpins;
+	limit->last_ms = INT64_MIN / 2;
+	pthread_mutex_init(&limit->lock, NULL);
+	limit->keeper.release = release_view;
+	store_keeper_add(store, &limit->keeper);
+	*ret = limit;
 	return 0;
 }
 
-void removal_limit_free(struct removal_limit *b)
+void removal_limit_free(struct removal_limit *limit)
 {
-	if (!b)
+	if (!limit)
 		return;
-	store_keeper_del(&b->keeper);
-	burst_snapshot_free(b->before);
-	pthread_mutex_destroy(&b->lock);
-	free(b);
+	store_keeper_del(&limit->keeper);
+	burst_snapshot_free(limit->snapshot);
+	pthread_mutex_destroy(&limit->lock);
+	free(limit);
 }
 
-/* Without a limit, nothing else ends a burst of steady removals, which has one dump at most. */
-static bool burst_over(const struct removal_limit *b, int64_t now)
+/* A burst gets one dump at most. Without a limit, steady removals would extend it for ever, so it
+ * also ends after an hour. */
+static bool is_burst_over(const struct removal_limit *limit, int64_t now)
 {
-	return now - b->last_ms >= BRAKE_BURST_MS ||
-	       (b->max_unpins < 0 && now - b->begun_ms >= BRAKE_UNLIMITED_MS);
+	return now - limit->last_ms >= BURST_GAP_MS ||
+	       (limit->max_unpins < 0 && now - limit->begun_ms >= UNLIMITED_BURST_MS);
 }
 
-static void burst_end(struct removal_limit *b)
+/* A burst whose removals were all taken back begins anew, unless a removal was refused. */
+static bool is_in_burst(const struct removal_limit *limit)
 {
-	burst_snapshot_free(b->before);
-	b->before = NULL;
-	b->burst = 0;
-	b->n_recent = 0;
-	b->refusal.code = 0;
+	return limit->n_removed > 0 || limit->refusal.code != 0;
 }
 
-static uint64_t limit_of(const struct removal_limit *b)
+static void burst_end(struct removal_limit *limit)
 {
-	uint64_t tenth = b->pins_before / 10;
-
-	if (b->max_unpins != 0)
-		return (uint64_t)b->max_unpins; /* -1 is the largest number: no limit */
-	return tenth > BRAKE_FLOOR ? tenth : BRAKE_FLOOR;
+	burst_snapshot_free(limit->snapshot);
+	limit->snapshot = NULL;
+	limit->n_removed = 0;
+	limit->n_recent = 0;
+	limit->refusal.code = 0;
 }
 
-/* For fewer removals, the audit log is enough, which has each removed pin. On a peer with a few
- * pins, dumps for single ones would displace all others. */
-static bool is_mass_removal(const struct removal_limit *b)
+static uint64_t max_removals(const struct removal_limit *limit)
 {
-	return b->refusal.code || (b->burst > 1 && b->burst > b->pins_before / 10);
+	uint64_t tenth = limit->pins_before / 10;
+
+	if (limit->max_unpins != 0)
+		return (uint64_t)limit->max_unpins; /* -1 is the largest number: no limit */
+	return tenth > LIMIT_FLOOR ? tenth : LIMIT_FLOOR;
 }
 
-static uint64_t allowance_now(const struct removal_limit *b, int64_t now)
+/* Returns whether the burst deserves a dump. For fewer removals the audit log, which has each
+ * removed pin, is enough: on a peer with few pins, dumps for single removals would rotate all other
+ * dumps out. */
+static bool is_mass_removal(const struct removal_limit *limit)
 {
-	return now < b->allowance_until_ms ? b->allowance : 0;
+	return limit->refusal.code ||
+	       (limit->n_removed > 1 && limit->n_removed > limit->pins_before / 10);
 }
 
-static uint64_t removal_limit_spend(struct removal_limit *b, uint64_t n)
+static uint64_t allowance_now(const struct removal_limit *limit, int64_t now)
 {
-	uint64_t spent = n < b->allowance ? n : b->allowance;
+	return now < limit->allowance_until_ms ? limit->allowance : 0;
+}
 
-	b->allowance -= spent;
+static uint64_t spend_allowance(struct removal_limit *limit, uint64_t n)
+{
+	uint64_t spent = n < limit->allowance ? n : limit->allowance;
+
+	limit->allowance -= spent;
 	return spent;
 }
 
-static int removal_limit_refuse(struct removal_limit *b, const struct store_txn *t, uint64_t n,
-				uint64_t limit, struct err *e)
+static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint64_t n,
+		  struct err *e)
 {
-	uint64_t left = store_info(t)->pins; /* pins may have been added meanwhile */
+	uint64_t left = store_info(txn)->pins; /* pins may have been added meanwhile */
 
-	err_set(&b->refusal, -EPERM,
+	err_set(&limit->refusal, -EPERM,
 		"mass-removal limit: %llu of %llu pins already removed in this burst, %llu more "
 		"requested, the limit is %llu; to allow it: echo %llu > state/allow",
-		(unsigned long long)b->burst, (unsigned long long)b->pins_before,
-		(unsigned long long)n, (unsigned long long)limit,
+		(unsigned long long)limit->n_removed, (unsigned long long)limit->pins_before,
+		(unsigned long long)n, (unsigned long long)max_removals(limit),
 		(unsigned long long)(left > n ? left : n));
-	return err_set(e, -EPERM, "%s", b->refusal.msg);
+	return err_set(e, -EPERM, "%s", limit->refusal.msg);
 }
 
-static int burst_begin(struct removal_limit *b, const struct store_txn *t, int64_t now)
+static int burst_begin(struct removal_limit *limit, const struct store_txn *txn, int64_t now)
 {
-	b->pins_before = store_info(t)->pins;
-	b->begun_ms = now;
-	if (b->before)
+	limit->pins_before = store_info(txn)->pins;
+	limit->begun_ms = now;
+	limit->authorized = 0;
+	limit->is_snapshot_taken = false;
+	if (limit->snapshot)
 		return 0;
-	b->before = calloc(1, sizeof(*b->before));
-	if (!b->before)
+	limit->snapshot = calloc(1, sizeof(*limit->snapshot));
+	if (!limit->snapshot)
 		return -ENOMEM;
-	b->before->of = b;
+	limit->snapshot->owner = limit;
 	return 0;
 }
 
-int removal_limit_count(struct removal_limit *b, const struct store_txn *t,
-			const struct removal_limit_removals *rm, uint64_t *ret_spent, struct err *e)
+/* Does the work of removal_limit_count. The caller holds the lock. */
+static int admit(struct removal_limit *limit, const struct store_txn *txn,
+		 const struct removal_limit_removals *removals, int64_t now, uint64_t *ret_spent,
+		 struct err *e)
 {
-	int64_t now = clock_mono_ms();
-	bool agreed = rm->allowed >= rm->n;
-	uint64_t n = rm->n;
-	uint64_t limit;
-	int r = 0;
+	const bool is_confirmed = removals->allowed >= removals->n;
+	bool exceeds;
+	int r;
+
+	if (is_burst_over(limit, now))
+		burst_end(limit);
+	r = is_in_burst(limit) ? 0 : burst_begin(limit, txn, now);
+	if (r < 0)
+		return r;
+	exceeds = limit->n_removed + removals->n > max_removals(limit);
+	if (exceeds && !is_confirmed && removals->n > allowance_now(limit, now))
+		return refuse(limit, txn, removals->n, e);
+	r = preserve_pins(limit, txn, removals);
+	if (r < 0)
+		return r;
+
+	limit->n_removed += removals->n;
+	if (is_confirmed) {
+		limit->refusal.code = 0;
+		limit->authorized += removals->n;
+	} else if (exceeds) {
+		*ret_spent = spend_allowance(limit, removals->n);
+		limit->authorized += *ret_spent;
+	}
+	return 0;
+}
+
+int removal_limit_count(struct removal_limit *limit, const struct store_txn *txn,
+			const struct removal_limit_removals *removals, uint64_t *ret_spent,
+			struct err *e)
+{
+	const int64_t now = clock_mono_ms();
+	int r;
 
 	*ret_spent = 0;
-	pthread_mutex_lock(&b->lock);
-	if (burst_over(b, now))
-		burst_end(b);
-	if (b->burst == 0 && b->refusal.code == 0)
-		r = burst_begin(b, t, now);
-	limit = limit_of(b);
-	if (r == 0 && b->burst + n > limit && n > allowance_now(b, now) && !agreed)
-		r = removal_limit_refuse(b, t, n, limit, e);
-	else if (r == 0)
-		r = removal_limit_remember(b, t, rm);
+	pthread_mutex_lock(&limit->lock);
+	r = admit(limit, txn, removals, now, ret_spent, e);
+	limit->last_ms = now;
+	pthread_mutex_unlock(&limit->lock);
 	if (r < 0 && r != -EPERM)
 		err_sys(e, r, "could not retain the pinset for a dump before the removal");
-	if (r == 0)
-		b->burst += n;
-	if (r == 0 && agreed)
-		b->refusal.code = 0;
-	else if (r == 0 && b->burst > limit)
-		*ret_spent = removal_limit_spend(b, n);
-	b->last_ms = now;
-	pthread_mutex_unlock(&b->lock);
 	return r;
 }
 
-bool removal_limit_is_reached(struct removal_limit *b)
+bool removal_limit_is_reached(struct removal_limit *limit)
 {
 	const int64_t now = clock_mono_ms();
 	bool reached;
 
-	pthread_mutex_lock(&b->lock);
-	reached = !burst_over(b, now) && b->burst >= limit_of(b) && allowance_now(b, now) == 0;
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	reached = !is_burst_over(limit, now) && limit->n_removed >= max_removals(limit) &&
+		  allowance_now(limit, now) == 0;
+	pthread_mutex_unlock(&limit->lock);
 	return reached;
 }
 
-void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent)
+void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spent)
 {
-	pthread_mutex_lock(&b->lock);
-	b->allowance += spent;
-	b->burst -= n < b->burst ? n : b->burst;
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	limit->allowance += spent;
+	limit->n_removed -= n < limit->n_removed ? n : limit->n_removed;
+	pthread_mutex_unlock(&limit->lock);
 }
 
-void removal_limit_note_unpin(struct removal_limit *b, const struct cid *cid, bool spent)
+void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent)
 {
 	const struct recent_removal removal = { .cid_hash = hash_short(cid->bytes, cid->len),
 						.at_ms = clock_mono_ms(),
 						.spent = spent };
 
-	pthread_mutex_lock(&b->lock);
-	b->recent[b->n_recent++ % REMOVAL_LIMIT_RECENT] = removal;
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	limit->recent[limit->n_recent++ % REMOVAL_LIMIT_RECENT] = removal;
+	pthread_mutex_unlock(&limit->lock);
 }
 
-/* Returns the latest removal of @cid since that time, or NULL. */
-static struct recent_removal *find_recent(struct removal_limit *b, const struct cid *cid,
+/* Returns the latest removal of @cid since @since_ms, or NULL. */
+static struct recent_removal *find_recent(struct removal_limit *limit, const struct cid *cid,
 					  int64_t since_ms)
 {
 	const uint64_t hash = hash_short(cid->bytes, cid->len);
 
-	for (uint64_t back = 1; back <= b->n_recent && back <= REMOVAL_LIMIT_RECENT; back++) {
-		struct recent_removal *x = &b->recent[(b->n_recent - back) % REMOVAL_LIMIT_RECENT];
+	for (uint64_t back = 1; back <= limit->n_recent && back <= REMOVAL_LIMIT_RECENT; back++) {
+		struct recent_removal *removal =
+		    &limit->recent[(limit->n_recent - back) % REMOVAL_LIMIT_RECENT];
 
-		if (x->at_ms < since_ms)
+		if (removal->at_ms < since_ms)
 			break;
-		if (x->cid_hash == hash)
-			return x;
+		if (removal->cid_hash == hash)
+			return removal;
 	}
 	return NULL;
 }
 
-void removal_limit_note_pin(struct removal_limit *b, const struct cid *cid, bool is_edit)
+void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit)
 {
 	const int64_t since_ms = is_edit ? INT64_MIN : clock_mono_ms() - REMOVAL_LIMIT_REWRITE_MS;
-	struct recent_removal *x;
+	struct recent_removal *removal;
 
-	pthread_mutex_lock(&b->lock);
-	x = find_recent(b, cid, since_ms);
-	if (x && !x->uncounted) {
-		x->uncounted = true;
-		b->allowance += x->spent;
-		b->burst -= b->burst > 0;
+	pthread_mutex_lock(&limit->lock);
+	removal = find_recent(limit, cid, since_ms);
+	if (removal && !removal->uncounted) {
+		removal->uncounted = true;
+		limit->allowance += removal->spent;
+		limit->n_removed -= limit->n_removed > 0;
 	}
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_unlock(&limit->lock);
 }
 
-int removal_limit_check_import(struct removal_limit *b, uint64_t pins, uint64_t removed,
+int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint64_t removed,
 			       struct err *e)
 {
 	int r = 0;
 
-	if (b->max_unpins < 0)
+	if (limit->max_unpins < 0)
 		return 0;
-	pthread_mutex_lock(&b->lock);
-	if (pins > BRAKE_FLOOR && removed > pins / 2 && removed > allowance_now(b, clock_mono_ms()))
+	pthread_mutex_lock(&limit->lock);
+	if (pins > LIMIT_FLOOR && removed > pins / 2 &&
+	    removed > allowance_now(limit, clock_mono_ms()))
 		r = err_set(
 		    e, -EPERM,
 		    "mass-removal limit: the dump would remove %llu of %llu pins; to allow it: "
 		    "echo %llu > state/allow, then import again",
 		    (unsigned long long)removed, (unsigned long long)pins,
 		    (unsigned long long)removed);
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_unlock(&limit->lock);
 	return r;
 }
 
-void removal_limit_count_import(struct removal_limit *b, uint64_t removed)
+void removal_limit_count_import(struct removal_limit *limit, uint64_t removed)
 {
-	pthread_mutex_lock(&b->lock);
-	removal_limit_spend(b, removed);
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	spend_allowance(limit, removed);
+	pthread_mutex_unlock(&limit->lock);
 }
 
-int removal_limit_refusal(struct removal_limit *b, struct err *e)
+int removal_limit_refusal(struct removal_limit *limit, struct err *e)
 {
 	int r = 0;
 
-	pthread_mutex_lock(&b->lock);
-	if (b->refusal.code && !burst_over(b, clock_mono_ms()))
-		r = err_set(e, b->refusal.code, "%s", b->refusal.msg);
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	if (limit->refusal.code && !is_burst_over(limit, clock_mono_ms()))
+		r = err_set(e, limit->refusal.code, "%s", limit->refusal.msg);
+	pthread_mutex_unlock(&limit->lock);
 	return r;
 }
 
-bool removal_limit_wants_dump(struct removal_limit *b)
+bool removal_limit_wants_dump(struct removal_limit *limit)
 {
-	const struct burst_snapshot *p;
+	const struct burst_snapshot *snapshot;
 	bool wanted;
 
-	pthread_mutex_lock(&b->lock);
-	p = b->before;
-	wanted = p && (is_mass_removal(b) || (p->view && store_need(p->view) != STORE_NEED_NONE));
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	snapshot = limit->snapshot;
+	wanted = snapshot && (is_mass_removal(limit) || space_need(snapshot) != STORE_NEED_NONE);
+	pthread_mutex_unlock(&limit->lock);
 	return wanted;
 }
 
-struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *b)
+struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *limit)
 {
-	struct burst_snapshot *p;
+	struct burst_snapshot *snapshot;
 
-	pthread_mutex_lock(&b->lock);
-	p = b->before;
-	b->before = NULL;
-	/* Pins that are removed from now on are not remembered any more. */
-	if (p && !p->view && !p->cut && store_read(b->store, &p->view) < 0)
-		p->view = NULL;
-	pthread_mutex_unlock(&b->lock);
-	return p;
+	pthread_mutex_lock(&limit->lock);
+	snapshot = limit->snapshot;
+	limit->snapshot = NULL;
+	if (snapshot)
+		limit->is_snapshot_taken = true;
+	/* Later removals are not copied. If no view can be opened, the dump opens its own. */
+	if (snapshot && snapshot->state == BURST_SNAPSHOT_COPYING)
+		hold_view(snapshot);
+	pthread_mutex_unlock(&limit->lock);
+	return snapshot;
 }
 
-void removal_limit_return_snapshot(struct burst_snapshot *p)
+void removal_limit_return_snapshot(struct burst_snapshot *snapshot)
 {
-	struct removal_limit *b = p->of;
+	struct removal_limit *limit = snapshot->owner;
 
-	pthread_mutex_lock(&b->lock);
-	if (!b->before) {
-		b->before = p;
-		p = NULL;
+	pthread_mutex_lock(&limit->lock);
+	if (!limit->snapshot) {
+		limit->snapshot = snapshot;
+		snapshot = NULL;
 	}
-	pthread_mutex_unlock(&b->lock);
-	burst_snapshot_free(p); /* a new burst has begun, which has a pinset of its own */
+	pthread_mutex_unlock(&limit->lock);
+	burst_snapshot_free(snapshot); /* a new burst has begun, which has a pinset of its own */
 }
 
-void removal_limit_allow(struct removal_limit *b, uint64_t n)
+void removal_limit_allow(struct removal_limit *limit, uint64_t n)
 {
-	pthread_mutex_lock(&b->lock);
-	b->allowance = n;
+	pthread_mutex_lock(&limit->lock);
+	limit->allowance = n;
 	for (size_t i = 0; i < REMOVAL_LIMIT_RECENT; i++) /* these used an earlier allowance */
-		b->recent[i].spent = false;
-	b->allowance_until_ms = clock_mono_ms() + BRAKE_ALLOW_MS;
-	b->refusal.code = 0;
-	pthread_mutex_unlock(&b->lock);
+		limit->recent[i].spent = false;
+	limit->allowance_until_ms = clock_mono_ms() + ALLOWANCE_MS;
+	limit->refusal.code = 0;
+	pthread_mutex_unlock(&limit->lock);
 }
 
-uint64_t removal_limit_allowance(struct removal_limit *b)
+uint64_t removal_limit_allowance(struct removal_limit *limit)
 {
 	uint64_t n;
 
-	pthread_mutex_lock(&b->lock);
-	n = allowance_now(b, clock_mono_ms());
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	n = allowance_now(limit, clock_mono_ms());
+	pthread_mutex_unlock(&limit->lock);
 	return n;
 }
 
-void removal_limit_tick(struct removal_limit *b)
+void removal_limit_tick(struct removal_limit *limit)
 {
-	pthread_mutex_lock(&b->lock);
-	if (burst_over(b, clock_mono_ms()))
-		burst_end(b);
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_lock(&limit->lock);
+	if (is_burst_over(limit, clock_mono_ms()))
+		burst_end(limit);
+	pthread_mutex_unlock(&limit->lock);
+}
+
+/* ---- invariants ---- */
+
+static const char *find_violation(const struct removal_limit *limit)
+{
+	const struct burst_snapshot *snapshot = limit->snapshot;
+
+	if (limit->n_removed > max_removals(limit) &&
+	    limit->n_removed - max_removals(limit) > limit->authorized)
+		return "1: the burst exceeds its limit without the consent of the user";
+	if (is_in_burst(limit) && !snapshot && !limit->is_snapshot_taken)
+		return "2: the burst has no snapshot, and none was taken for a dump";
+	if (snapshot && (snapshot->view != NULL) != (snapshot->state == BURST_SNAPSHOT_HOLDING))
+		return "3: the view of the snapshot does not match its state";
+	if (snapshot && snapshot->removed.n > REMOVED_MAX)
+		return "4: the snapshot has copied too many pins";
+	if (limit->max_unpins == -1 && limit->refusal.code != 0)
+		return "5: a removal was refused although there is no limit";
+	return NULL;
+}
+
+const char *removal_limit_check_invariants(struct removal_limit *limit)
+{
+	const char *violation;
+
+	pthread_mutex_lock(&limit->lock);
+	violation = find_violation(limit);
+	pthread_mutex_unlock(&limit->lock);
+	return violation;
 }

@@ -1,15 +1,25 @@
 /*
- * The mass-removal limit. Removals less than a minute apart form a burst. A removal that would
- * exceed the limit of the burst is refused. The pinset from before the burst is dumped to backups/
- * when more than a tenth of it has been removed, or a removal was refused. Without a limit, a burst
- * lasts an hour at most, so that later removals are preceded by another dump.
+ * The mass-removal limit, which protects the pinset from a mistaken rm. See "MASS-REMOVAL LIMIT" in
+ * pinfs-tree(7).
  *
- * A pin that is written again soon after its removal was edited, so that removal stops counting.
+ * Removals less than a minute apart form a burst. A removal that would exceed the limit of the
+ * burst is refused, unless the user has confirmed it or has granted an allowance: a number of
+ * further removals, written to state/allow. A pin that is written again soon after its removal was
+ * edited, so that removal stops counting.
  *
- * Removals are counted where they are decided: on the writer's thread, in a run of the engine, or
- * for names in files/ on the thread that removes them.
- * The tree reads the state of the limit on its own thread; all other functions are for the loop.
- * Source: "MASS-REMOVAL LIMIT" in pinfs-tree(7).
+ * A snapshot retains the pinset from before the burst. It is dumped to backups/ when more than a
+ * tenth of the pins have been removed, or a removal was refused. Without a limit, a burst lasts an
+ * hour at most, so that later removals are preceded by another dump.
+ *
+ * Invariants:
+ * 1. A burst exceeds its limit only by removals that were confirmed or used the allowance.
+ * 2. During a burst, there is a snapshot, unless it has been taken for a dump.
+ * 3. The snapshot has a read transaction exactly in the state BURST_SNAPSHOT_HOLDING.
+ * 4. The snapshot has copies of at most REMOVED_MAX pins.
+ * 5. Without a limit, no removal is refused.
+ *
+ * A mutex protects the state. Any thread may query it and count removals, which happens on the
+ * thread that decides them. The other functions are for the loop's thread.
  */
 #pragma once
 
@@ -21,66 +31,108 @@
 #include "store/store.h"
 #include "util/err.h"
 
-#define REMOVAL_LIMIT_REWRITE_MS 10000 /* longest time from a removal to the new pin of an edit */
-#define REMOVAL_LIMIT_RECENT 4096      /* latest removals that can turn out to be edits */
+/* A pin that is written again within this time after its removal counts as edited. */
+#define REMOVAL_LIMIT_REWRITE_MS 10000
+/* The number of recent removals that are remembered in order to recognise edits. */
+#define REMOVAL_LIMIT_RECENT 4096
 
 struct removal_limit;
 
-/* The pinset from before a burst: that of view together with the removed pins. */
+/* How a snapshot preserves removed pins. It moves through the states in this order. */
+enum burst_snapshot_state {
+	/* Each pin is copied before it is removed. */
+	BURST_SNAPSHOT_COPYING,
+	/* A read transaction retains all pins that were not copied. */
+	BURST_SNAPSHOT_HOLDING,
+	/* The disk was full, so the read transaction was ended. Only the copied pins remain. */
+	BURST_SNAPSHOT_PARTIAL,
+};
+
+/* The pinset from before a burst: the pins in @view together with those in @removed. */
 struct burst_snapshot {
-	struct removal_limit *of; /* to which it is returned */
-	struct store_txn *view;   /* NULL: all pins removed so far are in the list */
-	struct removed removed;
-	bool cut; /* the disk was full, and view was released */
+	struct removal_limit *owner;
+	enum burst_snapshot_state state;
+	struct store_txn *view; /* a read transaction; NULL stands for the current pinset */
+	struct removed removed; /* copies of the first pins that the burst removed */
 };
-void burst_snapshot_free(struct burst_snapshot *p);
 
-/* Removals that a request is about to make. */
+/* Ends the read transaction of @snapshot and frees it. Accepts NULL. */
+void burst_snapshot_free(struct burst_snapshot *snapshot);
+
+/* The removals that one request is about to make. */
 struct removal_limit_removals {
-	uint64_t n;
-	const struct consensus_change *changes; /* contains the unpins; NULL: they are not listed */
+	uint64_t n; /* the number of removals that count towards the limit */
+	/* The changes of the request, including its unpins, or NULL if there is no such list. */
+	const struct consensus_change *changes;
 	size_t n_changes;
-	uint64_t allowed; /* the user was told of so many, and wants them */
+	/* The number of removals that the user has confirmed. If it covers @n, no limit applies. */
+	uint64_t allowed;
 };
 
-/* @max_unpins: 0: the larger of 100 and 10 % of the pins, -1: no limit. */
-int removal_limit_new(struct store *s, int64_t max_unpins, struct removal_limit **ret);
-void removal_limit_free(struct removal_limit *b);
+/* Creates a limit of @max_unpins removals per burst. 0 selects the larger of 100 and 10 % of the
+ * pins, and -1 means no limit. @store must outlive the limit. Returns 0 or -ENOMEM. */
+int removal_limit_new(struct store *store, int64_t max_unpins, struct removal_limit **ret);
 
-/* Counts removals that are about to be made in the state @t, or refuses them with -EPERM and a
- * message that says how to allow them. Retains the pinset from before the burst until the burst
- * ends. *ret_spent: removals that used the allowance. */
-int removal_limit_count(struct removal_limit *b, const struct store_txn *t,
-			const struct removal_limit_removals *rm, uint64_t *ret_spent,
+/* Frees @limit and its snapshot. Accepts NULL. */
+void removal_limit_free(struct removal_limit *limit);
+
+/* Counts removals that are about to be applied to the pinset in @txn, and preserves their pins in
+ * the snapshot. Sets *@ret_spent to the part of the allowance that they used. Returns 0; -EPERM if
+ * they are refused, with a message that says how to allow them; or another error if the pins cannot
+ * be preserved. */
+int removal_limit_count(struct removal_limit *limit, const struct store_txn *txn,
+			const struct removal_limit_removals *removals, uint64_t *ret_spent,
 			struct err *e);
-/* Whether the next removal would be refused. */
-bool removal_limit_is_reached(struct removal_limit *b);
-/* Undoes a removal_limit_count whose change failed. @spent: from that call. */
-void removal_limit_uncount(struct removal_limit *b, uint64_t n, uint64_t spent);
-/* Notes that a counted removal of @cid was committed. @spent: it used the allowance. */
-void removal_limit_note_unpin(struct removal_limit *b, const struct cid *cid, bool spent);
-/* Notes that a pin of @cid was committed. If its removal was noted recently, that removal no longer
- * counts. @is_edit: the caller knows that both belong together, however long the writing took. */
-void removal_limit_note_pin(struct removal_limit *b, const struct cid *cid, bool is_edit);
 
-/* -EPERM: an import would remove more than half of the pins, and there are more than 100. */
-int removal_limit_check_import(struct removal_limit *b, uint64_t pins, uint64_t removed,
+/* Returns whether the next removal would be refused. */
+bool removal_limit_is_reached(struct removal_limit *limit);
+
+/* Takes back @n counted removals whose change has failed. @spent is the value that
+ * removal_limit_count returned in *ret_spent. */
+void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spent);
+
+/* Records that a counted removal of @cid was committed, so that an edit can be recognised. @spent
+ * says whether the removal used the allowance. */
+void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent);
+
+/* Records that a pin of @cid was committed. A recent removal of @cid then stops counting. With
+ * @is_edit, the caller knows that the removal and the pin are one edit, so REMOVAL_LIMIT_REWRITE_MS
+ * does not apply. */
+void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit);
+
+/* Checks an import that would remove @removed of @pins pins. Returns -EPERM if that is more than
+ * half of a pinset of over 100 pins, unless the allowance covers it or there is no limit. Returns 0
+ * otherwise. */
+int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint64_t removed,
 			       struct err *e);
-/* After an import: its removals use up the allowance, even if they did not need it. */
-void removal_limit_count_import(struct removal_limit *b, uint64_t removed);
 
-/* -EPERM: removals of the current burst have been refused, with this message; otherwise 0. */
-int removal_limit_refusal(struct removal_limit *b, struct err *e);
-/* Whether the pinset from before the burst should be dumped: because of a mass removal, or because
- * retaining it takes too much disk space. */
-bool removal_limit_wants_dump(struct removal_limit *b);
-/* Returns the pinset from before the burst, or NULL; the caller dumps and frees it. Loop's thread;
- * when a dump is wanted, or before removal_limit_allow. */
-struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *b);
-/* Returns the pinset if it could not be dumped. */
-void removal_limit_return_snapshot(struct burst_snapshot *p);
-/* Allows @n removals within the next ten minutes. */
-void removal_limit_allow(struct removal_limit *b, uint64_t n);
-uint64_t removal_limit_allowance(struct removal_limit *b);
-/* Ends a burst that is a minute old. Loop's thread, each second. */
-void removal_limit_tick(struct removal_limit *b);
+/* Deducts the removals of an import from the allowance, even if the import did not need it. */
+void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
+
+/* Returns -EPERM and the last message if a removal of the current burst was refused, or else 0. */
+int removal_limit_refusal(struct removal_limit *limit, struct err *e);
+
+/* Returns whether the snapshot should be dumped: because of a mass removal, or because it retains
+ * too much disk space. */
+bool removal_limit_wants_dump(struct removal_limit *limit);
+
+/* Hands the snapshot over to the caller, who dumps and frees it. Returns NULL if there is none.
+ * Call it when a dump is wanted, and before removal_limit_allow. */
+struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *limit);
+
+/* Gives a snapshot that could not be dumped back to its owner, for a retry. Frees it if the owner
+ * has a newer snapshot. */
+void removal_limit_return_snapshot(struct burst_snapshot *snapshot);
+
+/* Allows @n removals beyond the limit within the next ten minutes. Replaces an earlier
+ * allowance. */
+void removal_limit_allow(struct removal_limit *limit, uint64_t n);
+
+/* Returns how many removals beyond the limit are still allowed. */
+uint64_t removal_limit_allowance(struct removal_limit *limit);
+
+/* Ends the burst and frees its snapshot after a minute without removals. Call it each second. */
+void removal_limit_tick(struct removal_limit *limit);
+
+/* Returns the text of the first invariant above that is violated, or NULL if all hold. */
+const char *removal_limit_check_invariants(struct removal_limit *limit);

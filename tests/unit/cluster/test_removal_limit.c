@@ -8,6 +8,7 @@
 #include "cluster/safety/removal_limit.h"
 #include "consensus/consensus.h"
 #include "tests/lib/store_fixture.h"
+#include "tests/unit/cluster/safety_checks.h"
 
 struct fix {
 	struct store_fix store;
@@ -67,6 +68,7 @@ static int count(struct fix *f, uint64_t n, uint64_t *spent, struct err *e)
 	struct store_txn *t = store_fix_read(&f->store);
 	int r = removal_limit_count(f->limit, t, &rm, spent, e);
 
+	assert_limit_invariants(f->limit);
 	store_read_end(t);
 	return r;
 }
@@ -107,6 +109,7 @@ TEST_WITH(a_permission_is_valid_for_one_burst, setup, teardown)
 
 	have_pins(f, 500);
 	removal_limit_allow(f->limit, 200);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, remove_pins(f, 200, &e));
 	assert_int_equal(-EPERM, remove_pins(f, 1, &e));
 }
@@ -118,19 +121,22 @@ TEST_WITH(the_refusal_names_a_number_that_lets_it_pass, setup, teardown)
 	const char *number;
 	uint64_t n;
 
-	/* The burst removes more pins than existed before it, because others are added meanwhile.
-	 */
+	/* The burst removes more pins than existed before it, because others are added
+	 * meanwhile. */
 	have_pins(f, 120);
 	removal_limit_allow(f->limit, 1000);
+	assert_limit_invariants(f->limit);
 	for (unsigned i = 0; i < 4; i++)
 		assert_int_equal(0, remove_pins(f, 100, &e));
 	removal_limit_allow(f->limit, 0);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(-EPERM, remove_pins(f, 50, &e));
 	number = strstr(e.msg, "echo ");
 	assert_non_null(number);
 	n = strtoull(number + 5, NULL, 10);
 	assert_in_range(n, 50, 1000);
 	removal_limit_allow(f->limit, n);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, remove_pins(f, 50, &e));
 }
 
@@ -141,12 +147,15 @@ TEST_WITH(an_import_uses_up_what_is_allowed, setup, teardown)
 
 	assert_int_equal(-EPERM, removal_limit_check_import(f->limit, 8000, 5000, &e));
 	removal_limit_allow(f->limit, 6000);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, removal_limit_check_import(f->limit, 8000, 5000, &e));
 	assert_int_equal(6000, removal_limit_allowance(f->limit)); /* the change may still fail */
 	removal_limit_count_import(f->limit, 5000);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(1000, removal_limit_allowance(f->limit));
 	assert_int_equal(-EPERM, removal_limit_check_import(f->limit, 8000, 5000, &e));
 	removal_limit_count_import(f->limit, 5000);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, removal_limit_allowance(f->limit));
 }
 
@@ -158,12 +167,15 @@ TEST_WITH(what_did_not_become_durable_may_go_again, setup, teardown)
 
 	have_pins(f, 500);
 	removal_limit_allow(f->limit, 30);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, count(f, 100, &free, &e));
 	assert_int_equal(0, count(f, 30, &allowed, &e));
 	assert_int_equal(0, removal_limit_allowance(f->limit));
 	assert_int_equal(-EPERM, remove_pins(f, 1, &e));
 	removal_limit_uncount(f->limit, 100, free);
+	assert_limit_invariants(f->limit);
 	removal_limit_uncount(f->limit, 30, allowed);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(30, removal_limit_allowance(f->limit));
 	assert_int_equal(0, remove_pins(f, 100, &e));
 	assert_int_equal(0, remove_pins(f, 30, &e));
@@ -182,6 +194,7 @@ static int unpin(struct fix *f, unsigned number)
 	store_fix_cid(number, &cid);
 	if (r == 0)
 		removal_limit_note_unpin(f->limit, &cid, spent > 0);
+	assert_limit_invariants(f->limit);
 	return r;
 }
 
@@ -191,6 +204,7 @@ static void write_pin(struct fix *f, unsigned number, bool is_edit)
 
 	store_fix_cid(number, &cid);
 	removal_limit_note_pin(f->limit, &cid, is_edit);
+	assert_limit_invariants(f->limit);
 }
 
 TEST_WITH(a_pin_that_is_written_again_within_seconds_does_not_count, setup, teardown)
@@ -255,6 +269,7 @@ TEST_WITH(a_pin_that_is_written_again_returns_the_allowance_that_it_used, setup,
 	have_brake(f, 1);
 	assert_int_equal(0, unpin(f, 1));
 	removal_limit_allow(f->limit, 1);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, unpin(f, 2));
 	assert_int_equal(0, removal_limit_allowance(f->limit));
 	write_pin(f, 2, false);
@@ -263,6 +278,7 @@ TEST_WITH(a_pin_that_is_written_again_returns_the_allowance_that_it_used, setup,
 	assert_int_equal(0, unpin(f, 1));
 	assert_int_equal(0, unpin(f, 2));
 	removal_limit_allow(f->limit, 0);
+	assert_limit_invariants(f->limit);
 	write_pin(f, 2, false);
 	assert_int_equal(0, removal_limit_allowance(f->limit));
 }
@@ -275,6 +291,7 @@ static uint64_t take_view(struct removal_limit *b)
 	struct burst_snapshot *before = removal_limit_take_snapshot(b);
 	uint64_t n = before && before->view ? store_info(before->view)->pins : 0;
 
+	assert_limit_invariants(b);
 	burst_snapshot_free(before);
 	return n;
 }
@@ -297,6 +314,7 @@ TEST_WITH(the_view_is_of_before_the_first_removal, setup, teardown)
 		remove_one(f, 500 - i);
 		now_ms += 59 * 1000;
 		removal_limit_tick(f->limit);
+		assert_limit_invariants(f->limit);
 	}
 	assert_int_equal(500, take_view(f->limit));
 }
@@ -309,6 +327,7 @@ TEST_WITH(after_a_minute_of_quiet_the_view_is_of_a_new_burst, setup, teardown)
 	remove_one(f, 499);
 	now_ms += 60 * 1000;
 	removal_limit_tick(f->limit);
+	assert_limit_invariants(f->limit);
 	assert_int_equal(0, take_view(f->limit));
 	remove_one(f, 498);
 	now_ms += 60 * 1000; /* without a tick in between */
@@ -347,9 +366,11 @@ TEST_WITH(a_refusal_wants_the_dump_until_it_is_made, setup, teardown)
 	assert_int_equal(-EPERM, remove_pins(f, 1, &e));
 	assert_true(removal_limit_wants_dump(f->limit));
 	view = removal_limit_take_snapshot(f->limit);
+	assert_limit_invariants(f->limit);
 	assert_non_null(view);
 	assert_false(removal_limit_wants_dump(f->limit));
 	removal_limit_return_snapshot(view); /* the change failed */
+	assert_limit_invariants(f->limit);
 	assert_true(removal_limit_wants_dump(f->limit));
 	assert_int_equal(2000, take_view(f->limit));
 	assert_false(removal_limit_wants_dump(f->limit));
@@ -368,9 +389,11 @@ TEST_WITH(a_dump_during_a_burst_has_the_pins_that_are_removed_meanwhile, setup, 
 	have_pins(f, 500);
 	t = store_fix_read(&f->store);
 	assert_int_equal(0, removal_limit_count(f->limit, t, &listed, &spent, NULL));
+	assert_limit_invariants(f->limit);
 	store_read_end(t);
 	have_pins(f, 499);
 	before = removal_limit_take_snapshot(f->limit);
+	assert_limit_invariants(f->limit);
 	have_pins(f, 400);
 	assert_non_null(before->view);
 	assert_int_equal(499, store_info(before->view)->pins);
@@ -433,6 +456,7 @@ static void others_remove(struct fix *f, uint64_t n)
 	struct store_txn *t = store_fix_read(&f->store);
 
 	assert_int_equal(0, ev.removing(ev.arg, t, n));
+	assert_limit_invariants(f->member.removals_by_others);
 	store_read_end(t);
 }
 
@@ -507,6 +531,7 @@ static int remove_named(struct fix *f, unsigned i, struct err *e)
 
 	store_fix_cid(i, &ch.cid);
 	r = removal_limit_count(f->limit, t, &rm, &spent, e);
+	assert_limit_invariants(f->limit);
 	store_read_end(t);
 	return r;
 }
@@ -521,10 +546,13 @@ TEST_WITH(removals_that_the_user_agreed_to_leave_the_limit_on, setup, teardown)
 
 	have_pins(f, 1000);
 	removal_limit_allow(f->limit, 7);
+	assert_limit_invariants(f->limit);
 	t = store_fix_read(&f->store);
 	assert_int_equal(-EPERM, removal_limit_count(f->limit, t, &rm, &spent, &e));
+	assert_limit_invariants(f->limit);
 	rm.allowed = 300;
 	assert_int_equal(0, removal_limit_count(f->limit, t, &rm, &spent, &e));
+	assert_limit_invariants(f->limit);
 	store_read_end(t);
 	assert_int_equal(0, spent);
 	assert_int_equal(7, removal_limit_allowance(f->limit));
@@ -545,6 +573,7 @@ TEST_WITH(single_removals_keep_pins_and_no_view, setup, teardown)
 	assert_true(removal_limit_wants_dump(f->limit));
 	have_pins(f, 42);
 	before = removal_limit_take_snapshot(f->limit);
+	assert_limit_invariants(f->limit);
 	assert_non_null(before);
 	assert_int_equal(42, store_info(before->view)->pins); /* none was kept before */
 	assert_int_equal(100, before->removed.n);
@@ -561,8 +590,23 @@ TEST_WITH(more_removals_than_are_remembered_keep_a_view, setup, teardown)
 	for (unsigned i = 0; i < 101; i++)
 		assert_int_equal(0, remove_named(f, i, &e));
 	before = removal_limit_take_snapshot(f->limit);
+	assert_limit_invariants(f->limit);
 	assert_non_null(before);
 	assert_non_null(before->view);
 	assert_int_equal(100, before->removed.n);
 	burst_snapshot_free(before);
+}
+
+TEST_WITH(the_invariants_detect_a_snapshot_that_lost_its_view, setup, teardown)
+{
+	struct fix *f = *state;
+	struct burst_snapshot *before;
+
+	have_pins(f, 500);
+	remove_one(f, 499);
+	before = removal_limit_take_snapshot(f->limit);
+	store_read_end(before->view);
+	before->view = NULL;
+	removal_limit_return_snapshot(before);
+	assert_non_null(removal_limit_check_invariants(f->limit));
 }
