@@ -15,6 +15,12 @@
 
 #define SILENT_NS (24 * 3600 * NS_PER_S)
 
+static const char *const status_names[] = {
+	[IMPORT_STATUS_NONE] = "none",       [IMPORT_STATUS_RECEIVING] = "receiving",
+	[IMPORT_STATUS_RUNNING] = "running", [IMPORT_STATUS_DONE] = "done",
+	[IMPORT_STATUS_FAILED] = "failed",
+};
+
 int cluster_import_file(struct cluster *c)
 {
 	int fd = open(path_in(c->opt.data_folder, "import.json").s, O_RDONLY | O_CLOEXEC);
@@ -38,7 +44,7 @@ bool cluster_import_problem(struct cluster *c, bool check, struct import_result 
 	pthread_mutex_lock(&c->lock);
 	*ret = c->imports->silent[check];
 	pthread_mutex_unlock(&c->lock);
-	return ret->state[0] && clock_now_ns() - ret->ended_ns < SILENT_NS;
+	return ret->status != IMPORT_STATUS_NONE && clock_now_ns() - ret->ended_ns < SILENT_NS;
 }
 
 static json_t *time_json(int64_t ns)
@@ -116,8 +122,9 @@ static json_t *result_json(const struct import_result *r)
 	cid_format(&r->head, head);
 	return json_pack(
 	    "{ss ss ss* so so sI si si sI sI sI sI sI sI sI sI sI sI so* ss* sI sI ss* sI}",
-	    "state", r->state, "method", r->method, "error", r->error[0] ? r->error : NULL,
-	    "started", time_json(r->started_ns), "ended", time_json(r->ended_ns), "milliseconds",
+	    "state", status_names[r->status], "method", r->method, "error",
+	    r->error[0] ? r->error : NULL, "started", time_json(r->started_ns), "ended",
+	    time_json(r->ended_ns), "milliseconds",
 	    (json_int_t)((r->ended_ns > r->started_ns ? r->ended_ns - r->started_ns : 0) / 1000000),
 	    "uid", r->uid == CLUSTER_NO_UID ? 0 : (int)r->uid, "pid", (int)r->pid, "bytes",
 	    (json_int_t)r->bytes, "lines", (json_int_t)r->lines, "pins", (json_int_t)r->pins,
@@ -226,13 +233,15 @@ static void add_histories(struct cluster *c, json_t *root)
 
 int import_write_result(struct cluster *c, const struct import_result *r, struct buf *out)
 {
-	json_t *root = r->state[0] ? result_json(r) : json_pack("{ss}", "state", "none");
+	json_t *root = r->status != IMPORT_STATUS_NONE
+			   ? result_json(r)
+			   : json_pack("{ss}", "state", status_names[r->status]);
 	char *text;
 	int ret;
 
 	if (root)
 		add_folders(r, root);
-	if (root && !r->check && r->state[0])
+	if (root && !r->check && r->status != IMPORT_STATUS_NONE)
 		add_histories(c, root);
 	text = root ? json_dumps(root, JSON_INDENT(4)) : NULL;
 	json_decref(root);

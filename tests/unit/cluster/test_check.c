@@ -15,6 +15,7 @@
 #include "cluster/safety/dumps.h"
 #include "consensus/crdt/crdt.h"
 #include "tests/lib/store_fixture.h"
+#include "tests/unit/cluster/safety_checks.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -273,6 +274,7 @@ struct answer {
 static void on_done(struct cluster_request *rq, int status)
 {
 	*(struct answer *)rq->arg = (struct answer){ .done = true, .status = status };
+	check_ended_import(rq);
 	cluster_request_free(rq);
 }
 
@@ -321,8 +323,8 @@ static struct cluster_request *import_request(struct fix *f, bool check)
 	struct import *im;
 
 	assert_int_equal(0, cluster_import_begin(f->cluster, check, &im));
-	assert_int_equal(0, import_feed(im, CHECKED, sizeof(CHECKED) - 1, NULL));
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_feed(im, CHECKED, sizeof(CHECKED) - 1, NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	return cluster_import_new(im, false);
 }
 

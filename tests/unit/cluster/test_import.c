@@ -8,6 +8,7 @@
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/import/import.h"
+#include "cluster/import/import_internal.h"
 #include "cluster/pins/pinning.h"
 #include "cluster/safety/backup.h"
 #include "cluster/safety/dumps.h"
@@ -16,6 +17,7 @@
 #include "store/export.h"
 #include "tests/lib/store_fixture.h"
 #include "tests/lib/vectors.h"
+#include "tests/unit/cluster/safety_checks.h"
 
 #define QM "QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR"
 #define QM2 "QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn"
@@ -121,6 +123,7 @@ static void on_done(struct cluster_request *rq, int status)
 	answer.done = true;
 	answer.status = status;
 	snprintf(answer.reason, sizeof(answer.reason), "%s", rq->error.msg);
+	check_ended_import(rq);
 	cluster_request_free(rq);
 }
 
@@ -152,9 +155,9 @@ static int import_pieces(struct fix *f, const char *text, size_t n, size_t piece
 
 	assert_int_equal(0, r);
 	for (size_t at = 0; r == 0 && at < n; at += piece)
-		r = import_feed(im, text + at, n - at < piece ? n - at : piece, e);
+		r = checked_feed(im, text + at, n - at < piece ? n - at : piece, e);
 	if (r == 0)
-		r = import_finish(im, e);
+		r = checked_finish(im, e);
 	if (r < 0) {
 		assert_true(import_failed(im));
 		import_free(im);
@@ -276,9 +279,9 @@ TEST_WITH(failed_imports_stay_failed, setup, teardown)
 	struct err e = { 0 };
 
 	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-	assert_int_equal(-EINVAL, import_feed(im, "}\n", 2, &e));
-	assert_int_equal(-EINVAL, import_feed(im, PIN(QM), sizeof(PIN(QM)) - 1, &e));
-	assert_int_equal(-EINVAL, import_finish(im, &e));
+	assert_int_equal(-EINVAL, checked_feed(im, "}\n", 2, &e));
+	assert_int_equal(-EINVAL, checked_feed(im, PIN(QM), sizeof(PIN(QM)) - 1, &e));
+	assert_int_equal(-EINVAL, checked_finish(im, &e));
 	assert_true(import_failed(im));
 	import_free(im);
 }
@@ -603,8 +606,8 @@ TEST_WITH(stopping_gives_a_running_import_up, setup, teardown)
 	struct import *im;
 
 	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-	assert_int_equal(0, import_feed(im, PIN(QM), sizeof(PIN(QM)) - 1, NULL));
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_feed(im, PIN(QM), sizeof(PIN(QM)) - 1, NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	post(f, im);
 	close_cluster(f);
 	assert_true(answer.done);
@@ -630,13 +633,13 @@ TEST_WITH(followers_refuse_imports, setup, teardown)
 
 static void on_part_done(struct cluster_request *rq, int status)
 {
-	cluster_import_take(rq); /* more bytes may follow */
+	assert_import_invariants(cluster_import_take(rq)); /* more bytes may follow */
 	on_done(rq, status);
 }
 
 static int write_text(struct import *im, const char *text)
 {
-	return import_feed(im, text, strlen(text), NULL);
+	return checked_feed(im, text, strlen(text), NULL);
 }
 
 /* Writes @text and checks the dump so far. */
@@ -646,6 +649,7 @@ static int import_part(struct fix *f, struct import *im, bool by_one, const char
 
 	assert_int_equal(0, write_text(im, text));
 	assert_int_equal(0, import_end_part(im, by_one, NULL));
+	assert_import_invariants(im);
 	rq = cluster_import_new(im, true);
 	assert_non_null(rq);
 	rq->who.pid = 1;
@@ -667,7 +671,7 @@ TEST_WITH(pins_after_a_part_that_was_the_whole_dump_are_imported, setup, teardow
 	    0, import_part(f, im, false, "{\"import\":{\"method\":\"merge\"}}\n" PIN(QM)));
 	assert_int_equal(OLD_PINS, count_pins(f));
 	assert_int_equal(0, write_text(im, PIN(QM2)));
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	assert_int_equal(0, commit(f, im));
 	assert_int_equal(OLD_PINS + 2, count_pins(f));
 	expect_number(f, false, "added", 2);
@@ -702,7 +706,7 @@ TEST_WITH(the_last_part_leaves_a_dump_of_the_pins_that_it_removes, setup, teardo
 	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
 	assert_int_equal(0, import_part(f, im, false, (const char *)fewer.data));
 	assert_int_equal(OLD_PINS + 5, count_pins(f));
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	assert_int_equal(0, commit(f, im));
 	assert_int_equal(OLD_PINS, count_pins(f));
 	expect_backup_of(f, &before);
@@ -745,7 +749,7 @@ TEST_WITH(a_refusal_that_no_program_learns_is_a_problem_until_an_import_succeeds
 		if (silent)
 			import_set_silent(im);
 		assert_int_equal(0, write_text(im, PIN(QM) "{"));
-		assert_int_equal(-EINVAL, import_finish(im, NULL));
+		assert_int_equal(-EINVAL, checked_finish(im, NULL));
 		import_drop(im);
 		assert_int_equal(silent, cluster_import_problem(f->cluster, false, &why));
 	}
@@ -777,4 +781,41 @@ TEST(a_missing_factor_follows_from_the_other_one)
 		assert_int_equal(cases[i].want_min, p.replication_min);
 		assert_int_equal(cases[i].want_max, p.replication_max);
 	}
+}
+
+/* Asserts that setting @field of the import to @value violates the invariant @number. */
+#define ASSERT_DETECTED(im, number, field, value)                                                  \
+	do {                                                                                       \
+		struct import broken = *(im);                                                      \
+                                                                                                   \
+		broken.field = (value);                                                            \
+		assert_non_null(import_check_invariants(&broken));                                 \
+		assert_int_equal('0' + (number), import_check_invariants(&broken)[0]);             \
+	} while (0)
+
+TEST_WITH(the_invariants_detect_a_broken_import, setup, teardown)
+{
+	struct fix *f = *state;
+	struct cluster_request *rq;
+	struct import *im;
+
+	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
+	assert_int_equal(0, write_text(im, PIN(QM)));
+	assert_int_equal(0, checked_finish(im, NULL));
+	ASSERT_DETECTED(im, 1, error.code, -EINVAL);
+	ASSERT_DETECTED(im, 2, result.status, IMPORT_STATUS_DONE);
+	ASSERT_DETECTED(im, 3, received, 1);
+	ASSERT_DETECTED(im, 4, phase, IMPORT_PHASE_RUNNING);
+	ASSERT_DETECTED(im, 5, is_state, true);
+
+	rq = cluster_import_new(im, false);
+	assert_non_null(rq);
+	rq->done = on_part_done; /* leaves the import to this test */
+	answer = (struct answer){ 0 };
+	cluster_post(f->cluster, rq);
+	while (!answer.done)
+		uv_run(&f->store.loop, UV_RUN_ONCE);
+	ASSERT_DETECTED(im, 6, result.backup[0], '\0');
+	ASSERT_DETECTED(im, 7, result.displaced, 1);
+	import_free(im);
 }

@@ -34,8 +34,8 @@ static int import_dump(struct fix *f, struct buf dump, bool check)
 	struct import *im;
 
 	assert_int_equal(0, cluster_import_begin(f->cluster, check, &im));
-	assert_int_equal(0, import_feed(im, dump.data, dump.len, &e));
-	assert_int_equal(0, import_finish(im, &e));
+	assert_int_equal(0, checked_feed(im, dump.data, dump.len, &e));
+	assert_int_equal(0, checked_finish(im, &e));
 	buf_deinit(&dump);
 	return run(f, cluster_import_new(im, false));
 }
@@ -420,10 +420,10 @@ VERSIONS_TEST(a_restore_does_not_cover_a_version_that_was_stored_while_the_dump_
 	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
 	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
 	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-	assert_int_equal(0, import_feed(im, dump.data, dump.len, NULL));
+	assert_int_equal(0, checked_feed(im, dump.data, dump.len, NULL));
 	put_stamped(f, 2, NONE, "a2", VERSION_MOVED);
 	put_stamped(f, 3, NONE, "a3", VERSION_PRESENT);
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	assert_int_equal(0, run(f, cluster_import_new(im, false)));
 	expect_present(f, 1, "site");
 	expect_present(f, 3, "site");

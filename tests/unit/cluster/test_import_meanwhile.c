@@ -55,13 +55,13 @@ TEST_WITH(changes_made_while_a_dump_is_written_stay, setup, teardown)
 			assert_int_equal(0, run(f, change(k, "old", false)));
 		n = read_dump(f, dump);
 		assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-		assert_int_equal(0, import_feed(im, first[i], strlen(first[i]), NULL));
-		assert_int_equal(0, import_feed(im, dump, n, NULL));
+		assert_int_equal(0, checked_feed(im, first[i], strlen(first[i]), NULL));
+		assert_int_equal(0, checked_feed(im, dump, n, NULL));
 		assert_int_equal(0, run(f, change(1, "new", false)));
 		assert_int_equal(0, run(f, change(2, "", true)));
 		assert_int_equal(0, run(f, change((unsigned)(5 + i), "new", false)));
 		read_dump(f, now);
-		assert_int_equal(0, import_finish(im, NULL));
+		assert_int_equal(0, checked_finish(im, NULL));
 		assert_int_equal(0, run(f, cluster_import_new(im, false)));
 		read_dump(f, after);
 		assert_string_equal(now, after);
@@ -86,8 +86,8 @@ TEST_WITH(a_new_peer_rotates_its_dumps_when_it_has_its_pins, setup, teardown)
 		assert_int_equal(0, run(f, change(i, "old", false)));
 		n = read_dump(f, text);
 		assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-		assert_int_equal(0, import_feed(im, text, n, NULL));
-		assert_int_equal(0, import_finish(im, NULL));
+		assert_int_equal(0, checked_feed(im, text, n, NULL));
+		assert_int_equal(0, checked_finish(im, NULL));
 		assert_int_equal(0, run(f, cluster_import_new(im, false)));
 	}
 	while (backups_next(f->cluster->backups, b.serial, &b) == 0)
@@ -113,6 +113,7 @@ static int commit_twice(struct consensus_loader *l, struct consensus_load *ld, s
 	others.again = false;
 	others.change(others.f, others.steps++);
 	r = ld->complete(ld->arg, e);
+	assert_import_invariants(ld->arg);
 	if (r < 0)
 		return r;
 	others.again = true;
@@ -173,9 +174,9 @@ static unsigned import_while(struct fix *f, void (*fn)(struct fix *f, unsigned s
 	ops.load = load_watched;
 	f->engine.base.ops = &ops;
 	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-	assert_int_equal(0, import_feed(im, options, strlen(options), NULL));
-	assert_int_equal(0, import_feed(im, dump, read_dump(f, dump), NULL));
-	assert_int_equal(0, import_finish(im, NULL));
+	assert_int_equal(0, checked_feed(im, options, strlen(options), NULL));
+	assert_int_equal(0, checked_feed(im, dump, read_dump(f, dump), NULL));
+	assert_int_equal(0, checked_finish(im, NULL));
 	assert_int_equal(0, run(f, cluster_import_new(im, false)));
 	f->engine.base.ops = &rehearsing_ops;
 	return others.loads;
