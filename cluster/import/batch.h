@@ -25,16 +25,17 @@ void batch_free(void *batch); /* may be NULL */
 /* The text comes from a web page: "- CID" is an entry of a list, and somebody may have unpinned a
  * CID before. @defaults: options for entries that pin and do not give them; takes its pin. With its
  * replaces, entries change only pins that exist. */
-void batch_set_page(struct batch *b, struct cluster_item *defaults);
+void batch_set_page(struct batch *batch, struct cluster_item *defaults);
 /* Adds the next bytes of the text. The error names the line. Then only batch_free may follow. */
-int batch_feed(struct batch *b, const void *p, size_t n, struct err *e);
+int batch_feed(struct batch *batch, const void *p, size_t n, struct err *e);
 /* Checks the last line, whose newline has not arrived yet, without taking it. */
-int batch_check(struct batch *b, struct err *e);
+int batch_check(struct batch *batch, struct err *e);
 /* A request that checks the lines of the last batch_feed. The last one counts if it is valid so
  * far: its newline may never come. NULL: no changes, or out of memory. */
-struct cluster_request *batch_new_lines(struct batch *b);
+struct cluster_request *batch_new_lines(struct batch *batch);
 /* Ends the text. The last line needs no newline. */
-int batch_finish(struct batch *b, struct err *e);
-size_t batch_changes(const struct batch *b);
-/* Returns one request with all changes in order; @b is empty afterwards. NULL: out of memory. */
-struct cluster_request *batch_take(struct batch *b);
+int batch_finish(struct batch *batch, struct err *e);
+size_t batch_changes(const struct batch *batch);
+/* Returns one request with all changes in order; @batch is empty afterwards. NULL: out of
+ * memory. */
+struct cluster_request *batch_take(struct batch *batch);

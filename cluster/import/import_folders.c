@@ -25,7 +25,7 @@
 
 /* One comparison of the dump with the pinset. */
 struct folder_scan {
-	struct import *im;
+	struct import *import;
 	bool merges;
 	struct cid_set names;  /* of folders, see name_key */
 	struct cid_set wanted; /* unmarked pins that are folders, or that unstored changes need */
@@ -71,20 +71,20 @@ static bool has_name(const struct cid_set *names, const struct pin_text *name)
 
 static int note_row(void *arg, const struct pin_row *row)
 {
-	struct folder_scan *s = arg;
-	struct version_info v;
+	struct folder_scan *scan = arg;
+	struct version_info version;
 	int r;
 
 	if (!version_info_may_be_in(row->value, row->value_len))
 		return 0;
-	pin_reset(&s->stored);
-	r = pinset_decode(row, &s->stored, NULL);
+	pin_reset(&scan->stored);
+	r = pinset_decode(row, &scan->stored, NULL);
 	if (r < 0)
 		return r;
-	version_info_read(&s->stored, &v);
-	r = version_is_of_files(&v) ? add_name(&s->names, &s->stored.name) : 0;
-	if (r >= 0 && s->adds)
-		r = import_marks_note_stored(&s->marks, row, &s->stored);
+	version_info_read(&scan->stored, &version);
+	r = version_is_of_files(&version) ? add_name(&scan->names, &scan->stored.name) : 0;
+	if (r >= 0 && scan->adds)
+		r = import_marks_note_stored(&scan->marks, row, &scan->stored);
 	return r < 0 ? r : 0;
 }
 
@@ -96,34 +96,34 @@ static const char *find_in_line(const char *line, size_t n, const char *text)
 
 /* A change by the program "files" names a folder, and one of another member that makes an earlier
  * version has the name of a folder. */
-static int note_audit_line(struct folder_scan *s, const char *line, size_t n)
+static int note_audit_line(struct folder_scan *scan, const char *line, size_t n)
 {
 	static const char after[] = ",\"after\":{";
 	const bool is_own = find_in_line(line, n, "\"program\":\"files\",\"cid\":");
 	const char *pin = is_own || find_in_line(line, n, "\"" VERSION_REPLACED_KEY "\":")
 			      ? find_in_line(line, n, after)
 			      : NULL;
-	struct version_info v;
+	struct version_info version;
 	int r = 0;
 
 	if (!pin)
 		return 0;
 	pin += strlen(after) - 1;
-	pin_reset(&s->stored);
+	pin_reset(&scan->stored);
 	/* The pin is the last member of its line, unless the change has failed. */
-	if (!pin_json_decode_canonical(pin, (size_t)(line + n - 1 - pin), &s->stored))
+	if (!pin_json_decode_canonical(pin, (size_t)(line + n - 1 - pin), &scan->stored))
 		return 0;
-	version_info_read(&s->stored, &v);
-	if (v.replaced > 0 && !v.marked)
-		r = add_name(&s->names, &s->stored.name);
-	else if (is_own && !v.marked)
-		r = cid_set_add(&s->wanted, &s->stored.cid);
+	version_info_read(&scan->stored, &version);
+	if (version.replaced > 0 && !version.marked)
+		r = add_name(&scan->names, &scan->stored.name);
+	else if (is_own && !version.marked)
+		r = cid_set_add(&scan->wanted, &scan->stored.cid);
 	return r < 0 ? r : 0;
 }
 
-static int read_audit(struct folder_scan *s)
+static int read_audit(struct folder_scan *scan)
 {
-	struct journal *audit = s->im->cluster->audit;
+	struct journal *audit = scan->import->cluster->audit;
 	struct buf text = BUF_INIT(0);
 	uint64_t start, end, at = 0;
 	int64_t mtime_ns;
@@ -141,7 +141,7 @@ static int read_audit(struct folder_scan *s)
 		at += (uint64_t)got;
 		left = text.len + (size_t)got;
 		for (; r == 0 && (next = memchr(line, '\n', left)); line = next + 1) {
-			r = note_audit_line(s, line, (size_t)(next - line));
+			r = note_audit_line(scan, line, (size_t)(next - line));
 			left -= (size_t)(next + 1 - line);
 		}
 		memmove(text.data, line, left);
@@ -151,52 +151,52 @@ static int read_audit(struct folder_scan *s)
 	return r;
 }
 
-static int read_bases(struct folder_scan *s)
+static int read_bases(struct folder_scan *scan)
 {
 	struct buf bases = BUF_INIT(0);
-	int r = versions_unstored_bases(s->im->cluster, &bases);
+	int r = versions_unstored_bases(scan->import->cluster, &bases);
 	const struct cid *cids = (const void *)bases.data;
 
 	for (size_t i = 0; r >= 0 && i < bases.len / sizeof(*cids); i++)
-		r = cid_set_add(&s->wanted, &cids[i]);
+		r = cid_set_add(&scan->wanted, &cids[i]);
 	buf_deinit(&bases);
 	return r < 0 ? r : 0;
 }
 
 /* 1: the dump has to be compared with the pinset. */
-static int find_folders(struct folder_scan *s)
+static int find_folders(struct folder_scan *scan)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t at = 0, pins = 0;
 	int r;
 
 	do {
-		r = store_read(s->im->cluster->opt.store, &t);
+		r = store_read(scan->import->cluster->opt.store, &txn);
 		if (r < 0)
 			return r;
-		pins = store_info(t)->pins;
-		r = pinset_turn(t, false, &at, note_row, s);
-		store_read_end(t);
+		pins = store_info(txn)->pins;
+		r = pinset_turn(txn, false, &at, note_row, scan);
+		store_read_end(txn);
 	} while (r == 1);
 	if (r < 0 || pins == 0)
 		return r;
-	r = read_audit(s);
+	r = read_audit(scan);
 	if (r == 0)
-		r = read_bases(s);
+		r = read_bases(scan);
 	if (r < 0)
 		return r;
-	return s->names.n > 0 || s->wanted.n > 0 || s->im->folders.are_in_dump ||
-	       !stamped_set_is_empty(&s->marks.stored);
+	return scan->names.n > 0 || scan->wanted.n > 0 || scan->import->folders.are_in_dump ||
+	       !stamped_set_is_empty(&scan->marks.stored);
 }
 
 /* files/ writes CIDs of version 1 and dag-pb. */
-static bool is_folder(const struct folder_scan *s, const struct pin *pin,
-		      const struct version_info *v)
+static bool is_folder(const struct folder_scan *scan, const struct pin *pin,
+		      const struct version_info *version)
 {
-	if (version_is_of_files(v) || cid_set_has(&s->wanted, &pin->cid))
+	if (version_is_of_files(version) || cid_set_has(&scan->wanted, &pin->cid))
 		return true;
 	return pin->type == PIN_TYPE_DATA && cid_version(&pin->cid) == 1 &&
-	       cid_codec(&pin->cid) == CODEC_DAG_PB && has_name(&s->names, &pin->name);
+	       cid_codec(&pin->cid) == CODEC_DAG_PB && has_name(&scan->names, &pin->name);
 }
 
 /* ---- the differences ---- */
@@ -217,28 +217,28 @@ static int report(struct cid_set *reported, struct import_names *list, const str
 	return 0;
 }
 
-static int report_set_back(struct import *im, const struct pin_text *name)
+static int report_set_back(struct import *import, const struct pin_text *name)
 {
-	return report(&im->folders.set_back, &im->result.set_back, name);
+	return report(&import->folders.set_back, &import->result.set_back, name);
 }
 
 /* The dump has a pin that the pinset lacks. */
-static int note_new(struct folder_scan *s)
+static int note_new(struct folder_scan *scan)
 {
-	struct import *im = s->im;
-	struct version_info v;
+	struct import *import = scan->import;
+	struct version_info version;
 
-	version_info_read(&s->dumped, &v);
-	if (version_is_earlier(&v) || !is_folder(s, &s->dumped, &v))
+	version_info_read(&scan->dumped, &version);
+	if (version_is_earlier(&version) || !is_folder(scan, &scan->dumped, &version))
 		return 0;
-	return report(&im->folders.expired, &im->result.expired, &s->dumped.name);
+	return report(&import->folders.expired, &import->result.expired, &scan->dumped.name);
 }
 
 /* 1: the name of the pin has a present version. */
-static int is_in_use(const struct store_txn *t, const struct pin *pin)
+static int is_in_use(const struct store_txn *txn, const struct pin *pin)
 {
 	struct history history = { 0 };
-	int r = history_read_name(t, pin->name.p, pin->name.n, &history);
+	int r = history_read_name(txn, pin->name.p, pin->name.n, &history);
 
 	if (r == 0)
 		r = history_newest(&history, NULL) != NULL;
@@ -247,147 +247,150 @@ static int is_in_use(const struct store_txn *t, const struct pin *pin)
 }
 
 /* The dump lacks a pin of the pinset (@gone), or has another value for it. */
-static int note_stored(struct folder_scan *s, const struct store_txn *t, bool gone)
+static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bool gone)
 {
-	struct import *im = s->im;
-	struct addition a = { .overrides = !gone, .cid_len = s->stored.cid.len };
-	struct version_info v;
+	struct import *import = scan->import;
+	struct addition addition = { .overrides = !gone, .cid_len = scan->stored.cid.len };
+	struct version_info version;
 	int r;
 
-	version_info_read(&s->stored, &v);
-	if (!is_folder(s, &s->stored, &v) || (gone && s->merges))
+	version_info_read(&scan->stored, &version);
+	if (!is_folder(scan, &scan->stored, &version) || (gone && scan->merges))
 		return 0;
-	a.how = retention_import(&s->stored, gone ? NULL : &s->dumped, s->merges,
-				 im->folders.clock.now);
+	addition.how = retention_import(&scan->stored, gone ? NULL : &scan->dumped, scan->merges,
+					import->folders.clock.now);
 	/* A merge sets no folder back. It would only put an old version beside the present one. */
-	if (a.how == RETENTION_AS_DUMPED && s->merges && version_is_earlier(&v) &&
-	    version_is_made(&v)) {
-		r = is_in_use(t, &s->stored);
+	if (addition.how == RETENTION_AS_DUMPED && scan->merges && version_is_earlier(&version) &&
+	    version_is_made(&version)) {
+		r = is_in_use(txn, &scan->stored);
 		if (r < 0)
 			return r;
-		a.how = r == 1 ? RETENTION_AS_STORED : a.how;
+		addition.how = r == 1 ? RETENTION_AS_STORED : addition.how;
 	}
-	if (a.how == RETENTION_AS_DUMPED && version_is_earlier(&v))
-		return s->merges ? 0 : report_set_back(im, &s->dumped.name);
-	if (a.how == RETENTION_AS_DUMPED) /* it can undo mv */
-		return pin_text_compare(&s->stored.name, &s->dumped.name) == 0
+	if (addition.how == RETENTION_AS_DUMPED && version_is_earlier(&version))
+		return scan->merges ? 0 : report_set_back(import, &scan->dumped.name);
+	if (addition.how == RETENTION_AS_DUMPED) /* it can undo mv */
+		return pin_text_compare(&scan->stored.name, &scan->dumped.name) == 0
 			   ? 0
-			   : report_set_back(im, &s->stored.name);
-	r = cid_set_add(&im->folders.staying, &s->stored.cid);
+			   : report_set_back(import, &scan->stored.name);
+	r = cid_set_add(&import->folders.staying, &scan->stored.cid);
 	if (r != 0) /* an earlier call has added it */
 		return r < 0 ? r : 0;
-	im->folders.missing += gone;
-	im->result.displaced += a.how == RETENTION_DISPLACED;
-	r = a.how == RETENTION_DISPLACED ? report_set_back(im, &s->stored.name) : 0;
+	import->folders.missing += gone;
+	import->result.displaced += addition.how == RETENTION_DISPLACED;
+	r = addition.how == RETENTION_DISPLACED ? report_set_back(import, &scan->stored.name) : 0;
 	if (r == 0)
-		r = buf_append(&s->additions, &a, sizeof(a));
-	return r < 0 ? r : buf_append(&s->additions, s->stored.cid.bytes, a.cid_len);
+		r = buf_append(&scan->additions, &addition, sizeof(addition));
+	return r < 0 ? r : buf_append(&scan->additions, scan->stored.cid.bytes, addition.cid_len);
 }
 
-static int note_difference(void *arg, const struct bulk_change *ch)
+static int note_difference(void *arg, const struct bulk_change *change)
 {
-	struct folder_scan *s = arg;
+	struct folder_scan *scan = arg;
 	int r = 0;
 
-	pin_reset(&s->stored);
-	pin_reset(&s->dumped);
-	if (!ch->gone)
-		r = pin_pb_decode(ch->value, ch->value_len, &s->dumped, NULL);
-	cid_copy(&s->dumped.cid, &ch->cid);
-	if (r == 0 && !ch->is_new)
-		r = pinset_read(ch->t, &ch->cid, &s->stored, NULL);
+	pin_reset(&scan->stored);
+	pin_reset(&scan->dumped);
+	if (!change->gone)
+		r = pin_pb_decode(change->value, change->value_len, &scan->dumped, NULL);
+	cid_copy(&scan->dumped.cid, &change->cid);
+	if (r == 0 && !change->is_new)
+		r = pinset_read(change->t, &change->cid, &scan->stored, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	r = ch->is_new ? note_new(s) : note_stored(s, ch->t, ch->gone);
+	r = change->is_new ? note_new(scan) : note_stored(scan, change->t, change->gone);
 	if (r < 0)
 		return r;
-	return import_marks_note_difference(&s->marks, ch->is_new ? NULL : &s->stored,
-					    ch->gone ? NULL : &s->dumped);
+	return import_marks_note_difference(&scan->marks, change->is_new ? NULL : &scan->stored,
+					    change->gone ? NULL : &scan->dumped);
 }
 
-/* Reads a pin that is to stay into s->stored. One without room for more metadata stays as it is. */
-static int read_staying(struct folder_scan *s, const struct store_txn *t, const struct cid *cid,
-			enum retention_import how)
+/* Reads a pin that is to stay into scan->stored. One without room for more metadata stays as it
+ * is. */
+static int read_staying(struct folder_scan *scan, const struct store_txn *txn,
+			const struct cid *cid, enum retention_import how)
 {
 	int r;
 
-	pin_reset(&s->stored);
-	r = pinset_read(t, cid, &s->stored, NULL);
+	pin_reset(&scan->stored);
+	r = pinset_read(txn, cid, &scan->stored, NULL);
 	if (r < 0 || how != RETENTION_DISPLACED)
 		return r;
-	r = retention_retire(&s->stored, VERSION_DISPLACED, NULL, &s->im->folders.clock);
-	if (r < 0 || pin_json_check(&s->stored, NULL) == 0)
+	r = retention_retire(&scan->stored, VERSION_DISPLACED, NULL, &scan->import->folders.clock);
+	if (r < 0 || pin_json_check(&scan->stored, NULL) == 0)
 		return r;
-	pin_reset(&s->stored);
-	return pinset_read(t, cid, &s->stored, NULL);
+	pin_reset(&scan->stored);
+	return pinset_read(txn, cid, &scan->stored, NULL);
 }
 
 /* The loader cannot take pins while it is being compared, so they are added afterwards. */
-static int add_versions(struct folder_scan *s)
+static int add_versions(struct folder_scan *scan)
 {
-	struct import *im = s->im;
-	struct store_txn *t;
-	struct addition a;
+	struct import *import = scan->import;
+	struct store_txn *txn;
+	struct addition addition;
 	struct cid cid;
-	int r = store_read(im->cluster->opt.store, &t);
+	int r = store_read(import->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
-	for (size_t at = 0; r == 0 && at < s->additions.len; at += sizeof(a) + a.cid_len) {
-		memcpy(&a, s->additions.data + at, sizeof(a));
-		cid.len = a.cid_len;
-		memcpy(cid.bytes, s->additions.data + at + sizeof(a), cid.len);
-		r = read_staying(s, t, &cid, a.how);
+	for (size_t at = 0; r == 0 && at < scan->additions.len;
+	     at += sizeof(addition) + addition.cid_len) {
+		memcpy(&addition, scan->additions.data + at, sizeof(addition));
+		cid.len = addition.cid_len;
+		memcpy(cid.bytes, scan->additions.data + at + sizeof(addition), cid.len);
+		r = read_staying(scan, txn, &cid, addition.how);
 		if (r == 0)
-			r = import_load_pin(im, &s->stored, 0);
-		im->kept += r == 0;
-		im->folders.overridden += r == 0 && a.overrides;
+			r = import_load_pin(import, &scan->stored, 0);
+		import->kept += r == 0;
+		import->folders.overridden += r == 0 && addition.overrides;
 		r = r == -ENOENT ? 0 : r; /* during a check, a user can remove the pin */
 	}
-	store_read_end(t);
-	return r < 0 ? r : im->loader->ops->seal(im->loader);
+	store_read_end(txn);
+	return r < 0 ? r : import->loader->ops->seal(import->loader);
 }
 
-int import_keep_folders(struct import *im, bool adds, struct err *e)
+int import_keep_folders(struct import *import, bool adds, struct err *e)
 {
-	struct folder_scan s = {
-		.im = im, .merges = im->load.method == CONSENSUS_MERGE, .adds = adds, .marks.im = im
-	};
-	struct consensus_load comparison = { .method = im->load.method,
+	struct folder_scan scan = { .import = import,
+				    .merges = import->load.method == CONSENSUS_MERGE,
+				    .adds = adds,
+				    .marks.import = import };
+	struct consensus_load comparison = { .method = import->load.method,
 					     .differs = note_difference,
-					     .arg = &s,
-					     .abort = &im->abort };
+					     .arg = &scan,
+					     .abort = &import->abort };
 	int r;
 
-	pin_init(&s.stored);
-	pin_init(&s.dumped);
-	cid_set_init(&s.names);
-	cid_set_init(&s.wanted);
-	r = find_folders(&s);
+	pin_init(&scan.stored);
+	pin_init(&scan.dumped);
+	cid_set_init(&scan.names);
+	cid_set_init(&scan.wanted);
+	r = find_folders(&scan);
 	if (r == 1)
-		r = im->loader->ops->compare(im->loader, &comparison, e);
-	if (r == 0 && adds && s.additions.len > 0)
-		r = add_versions(&s);
+		r = import->loader->ops->compare(import->loader, &comparison, e);
+	if (r == 0 && adds && scan.additions.len > 0)
+		r = add_versions(&scan);
 	if (r == 0)
-		r = import_marks_add(&s.marks);
-	import_marks_deinit(&s.marks);
-	buf_deinit(&s.additions);
-	cid_set_deinit(&s.names);
-	cid_set_deinit(&s.wanted);
-	pin_deinit(&s.stored);
-	pin_deinit(&s.dumped);
+		r = import_marks_add(&scan.marks);
+	import_marks_deinit(&scan.marks);
+	buf_deinit(&scan.additions);
+	cid_set_deinit(&scan.names);
+	cid_set_deinit(&scan.wanted);
+	pin_deinit(&scan.stored);
+	pin_deinit(&scan.dumped);
 	return r < 0 && e->code == 0 ? err_sys(e, r, "could not keep the folders of files/") : r;
 }
 
-void import_forget_folders(struct import *im)
+void import_forget_folders(struct import *import)
 {
-	struct cid_set *const sets[] = { &im->folders.staying, &im->folders.set_back,
-					 &im->folders.expired, &im->folders.marked };
+	struct cid_set *const sets[] = { &import->folders.staying, &import->folders.set_back,
+					 &import->folders.expired, &import->folders.marked };
 
 	for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
 		cid_set_deinit(sets[i]);
 		cid_set_init(sets[i]);
 	}
-	im->folders.missing = im->folders.overridden = im->result.displaced = 0;
-	im->result.set_back = im->result.expired = (struct import_names){ 0 };
+	import->folders.missing = import->folders.overridden = import->result.displaced = 0;
+	import->result.set_back = import->result.expired = (struct import_names){ 0 };
 }

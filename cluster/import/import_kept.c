@@ -19,59 +19,60 @@
 
 /* ---- the mark ---- */
 
-static int write_mark(struct cluster *c, const struct import_mark *m)
+static int write_mark(struct cluster *cluster, const struct import_mark *mark)
 {
 	char text[MARK_BYTES_MAX];
-	int n =
-	    snprintf(text, sizeof(text), "%" PRIu64 " %" PRId64 "\n", m->revision, m->changed_ns);
-	int r = path_write_atomic(path_in(c->opt.data_folder, MARK_FILE).s, text, (size_t)n, 0600,
-				  NULL);
+	int n = snprintf(text, sizeof(text), "%" PRIu64 " %" PRId64 "\n", mark->revision,
+			 mark->changed_ns);
+	int r = path_write_atomic(path_in(cluster->opt.data_folder, MARK_FILE).s, text, (size_t)n,
+				  0600, NULL);
 
-	pthread_mutex_lock(&c->lock);
-	c->imports->mark = r == 0 ? *m : (struct import_mark){ .known = true };
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	cluster->imports->mark = r == 0 ? *mark : (struct import_mark){ .known = true };
+	pthread_mutex_unlock(&cluster->lock);
 	return r;
 }
 
-static struct import_mark read_mark(struct cluster *c)
+static struct import_mark read_mark(struct cluster *cluster)
 {
-	struct import_mark m = { .known = true };
+	struct import_mark mark = { .known = true };
 	struct buf text = BUF_INIT(0);
 
-	if (path_read(path_in(c->opt.data_folder, MARK_FILE).s, MARK_BYTES_MAX, &text, NULL) == 0 &&
+	if (path_read(path_in(cluster->opt.data_folder, MARK_FILE).s, MARK_BYTES_MAX, &text,
+		      NULL) == 0 &&
 	    buf_terminate(&text) == 0 &&
-	    sscanf((const char *)text.data, "%" SCNu64 " %" SCNd64, &m.revision, &m.changed_ns) !=
-		2)
-		m.changed_ns = 0;
+	    sscanf((const char *)text.data, "%" SCNu64 " %" SCNd64, &mark.revision,
+		   &mark.changed_ns) != 2)
+		mark.changed_ns = 0;
 	buf_deinit(&text);
-	return m;
+	return mark;
 }
 
-bool cluster_import_is_state(struct cluster *c, const struct store_info *info)
+bool cluster_import_is_state(struct cluster *cluster, const struct store_info *info)
 {
-	struct import_mark m;
+	struct import_mark mark;
 
-	pthread_mutex_lock(&c->lock);
-	if (!c->imports->mark.known)
-		c->imports->mark = read_mark(c);
-	m = c->imports->mark;
-	pthread_mutex_unlock(&c->lock);
-	return m.changed_ns != 0 && m.changed_ns == info->changed_ns &&
-	       m.revision == info->revision;
+	pthread_mutex_lock(&cluster->lock);
+	if (!cluster->imports->mark.known)
+		cluster->imports->mark = read_mark(cluster);
+	mark = cluster->imports->mark;
+	pthread_mutex_unlock(&cluster->lock);
+	return mark.changed_ns != 0 && mark.changed_ns == info->changed_ns &&
+	       mark.revision == info->revision;
 }
 
 /* Returns an unset mark if the pinset is not equal to the dump, or has changed since. */
-static struct import_mark mark_of(const struct import *im)
+static struct import_mark mark_of(const struct import *import)
 {
-	struct import_mark m = { .known = true };
+	struct import_mark mark = { .known = true };
 	struct store_info info;
 
-	if (im->is_state && store_info_read(im->cluster->opt.store, &info) == 0 &&
-	    info.revision == im->load.counts.revision_after) {
-		m.revision = info.revision;
-		m.changed_ns = info.changed_ns;
+	if (import->is_state && store_info_read(import->cluster->opt.store, &info) == 0 &&
+	    info.revision == import->load.counts.revision_after) {
+		mark.revision = info.revision;
+		mark.changed_ns = info.changed_ns;
 	}
-	return m;
+	return mark;
 }
 
 /* ---- the dump ---- */
@@ -99,20 +100,23 @@ static int name_dump(int fd, const char *path)
 	return (int)n;
 }
 
-int import_save_dump(struct import *im)
+int import_save_dump(struct import *import)
 {
-	const char *folder = im->cluster->opt.data_folder;
+	const char *folder = import->cluster->opt.data_folder;
 	const struct path file = path_in(folder, DUMP_FILE),
 			  temp = path_in(folder, DUMP_FILE ".new");
-	struct import_mark m = mark_of(im);
-	int r = fsync(im->fd) < 0 ? -errno : 0;
+	struct import_mark mark = mark_of(import);
+	int r;
 
-	if (r == 0)
-		r = name_dump(im->fd, temp.s);
+	if (fsync(import->fd) < 0)
+		return -errno;
+	r = name_dump(import->fd, temp.s);
+	if (r < 0)
+		return r;
 	/* After a crash between these steps, the old mark matches no pinset. */
-	if (r == 0 && rename(temp.s, file.s) < 0)
-		r = -errno;
-	if (r == 0 && im->mtime_ns)
-		cluster_import_set_time(im->cluster, im->mtime_ns);
-	return r < 0 ? r : write_mark(im->cluster, &m);
+	if (rename(temp.s, file.s) < 0)
+		return -errno;
+	if (import->mtime_ns)
+		cluster_import_set_time(import->cluster, import->mtime_ns);
+	return write_mark(import->cluster, &mark);
 }

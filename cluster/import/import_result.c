@@ -21,16 +21,16 @@ static const char *const status_names[] = {
 	[IMPORT_STATUS_FAILED] = "failed",
 };
 
-int cluster_import_file(struct cluster *c)
+int cluster_import_file(struct cluster *cluster)
 {
-	int fd = open(path_in(c->opt.data_folder, "import.json").s, O_RDONLY | O_CLOEXEC);
+	int fd = open(path_in(cluster->opt.data_folder, "import.json").s, O_RDONLY | O_CLOEXEC);
 
 	return fd < 0 ? -errno : fd;
 }
 
-int cluster_import_set_time(struct cluster *c, int64_t ns)
+int cluster_import_set_time(struct cluster *cluster, int64_t ns)
 {
-	int fd = cluster_import_file(c), r;
+	int fd = cluster_import_file(cluster), r;
 
 	if (fd < 0)
 		return fd;
@@ -39,11 +39,11 @@ int cluster_import_set_time(struct cluster *c, int64_t ns)
 	return r;
 }
 
-bool cluster_import_problem(struct cluster *c, bool check, struct import_result *ret)
+bool cluster_import_problem(struct cluster *cluster, bool check, struct import_result *ret)
 {
-	pthread_mutex_lock(&c->lock);
-	*ret = c->imports->silent[check];
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	*ret = cluster->imports->silent[check];
+	pthread_mutex_unlock(&cluster->lock);
 	return ret->status != IMPORT_STATUS_NONE && clock_now_ns() - ret->ended_ns < SILENT_NS;
 }
 
@@ -87,65 +87,70 @@ static void warn_of_expired(const struct import_names *list, struct buf *out)
 }
 
 /* Options that a listing lacks are lost when it is imported. */
-static json_t *warning_json(const struct import_result *r)
+static json_t *warning_json(const struct import_result *result)
 {
-	struct buf b = BUF_INIT(0);
+	struct buf text = BUF_INIT(0);
 	json_t *ret;
 
-	if (r->listed > 0)
+	if (result->listed > 0)
 		buf_printf(
-		    &b,
+		    &text,
 		    "pins from a listing, which lacks replication factors, expiry, metadata or "
 		    "other options: %llu got the defaults",
-		    (unsigned long long)r->listed);
-	if (r->counts.repeated > 0)
-		buf_printf(&b,
+		    (unsigned long long)result->listed);
+	if (result->counts.repeated > 0)
+		buf_printf(&text,
 			   "%sCIDs that the file has twice with different options: %llu; the last "
 			   "entry counts",
-			   b.len > 0 ? "; " : "", (unsigned long long)r->counts.repeated);
-	if (r->cut)
-		buf_printf(&b,
+			   text.len > 0 ? "; " : "", (unsigned long long)result->counts.repeated);
+	if (result->cut)
+		buf_printf(&text,
 			   "%sthe file may be incomplete: the pins behind its last one are missing",
-			   b.len > 0 ? "; " : "");
-	if (r->expired.n > 0)
-		warn_of_expired(&r->expired, &b);
-	ret = b.len > 0 ? json_stringn((const char *)b.data, b.len) : NULL;
-	buf_deinit(&b);
+			   text.len > 0 ? "; " : "");
+	if (result->expired.n > 0)
+		warn_of_expired(&result->expired, &text);
+	ret = text.len > 0 ? json_stringn((const char *)text.data, text.len) : NULL;
+	buf_deinit(&text);
 	return ret;
 }
 
-static json_t *result_json(const struct import_result *r)
+static json_t *result_json(const struct import_result *result)
 {
-	const struct bulk_counts *n = &r->counts;
+	const struct bulk_counts *counts = &result->counts;
 	char head[CID_TEXT_MAX + 1];
 
-	cid_format(&r->head, head);
+	cid_format(&result->head, head);
 	return json_pack(
 	    "{ss ss ss* so so sI si si sI sI sI sI sI sI sI sI sI sI so* ss* sI sI ss* sI}",
-	    "state", status_names[r->status], "method", r->method, "error",
-	    r->error[0] ? r->error : NULL, "started", time_json(r->started_ns), "ended",
-	    time_json(r->ended_ns), "milliseconds",
-	    (json_int_t)((r->ended_ns > r->started_ns ? r->ended_ns - r->started_ns : 0) / 1000000),
-	    "uid", r->uid == CLUSTER_NO_UID ? 0 : (int)r->uid, "pid", (int)r->pid, "bytes",
-	    (json_int_t)r->bytes, "lines", (json_int_t)r->lines, "pins", (json_int_t)r->pins,
-	    "added", (json_int_t)n->added, "changed", (json_int_t)n->changed, "removed",
-	    (json_int_t)n->removed, "unknown_keys", (json_int_t)r->unknown_keys, "defaults_filled",
-	    (json_int_t)r->defaulted, "indirect_skipped", (json_int_t)r->indirect,
-	    "unpinned_skipped", (json_int_t)r->unpinned, "warning", warning_json(r), "backup",
-	    r->backup[0] ? r->backup : NULL, "revision_before", (json_int_t)n->revision_before,
-	    "revision_after", (json_int_t)n->revision_after, "head", head[0] ? head : NULL,
-	    "height", (json_int_t)r->height);
+	    "state", status_names[result->status], "method", result->method, "error",
+	    result->error[0] ? result->error : NULL, "started", time_json(result->started_ns),
+	    "ended", time_json(result->ended_ns), "milliseconds",
+	    (json_int_t)((result->ended_ns > result->started_ns
+			      ? result->ended_ns - result->started_ns
+			      : 0) /
+			 1000000),
+	    "uid", result->uid == CLUSTER_NO_UID ? 0 : (int)result->uid, "pid", (int)result->pid,
+	    "bytes", (json_int_t)result->bytes, "lines", (json_int_t)result->lines, "pins",
+	    (json_int_t)result->pins, "added", (json_int_t)counts->added, "changed",
+	    (json_int_t)counts->changed, "removed", (json_int_t)counts->removed, "unknown_keys",
+	    (json_int_t)result->unknown_keys, "defaults_filled", (json_int_t)result->defaulted,
+	    "indirect_skipped", (json_int_t)result->indirect, "unpinned_skipped",
+	    (json_int_t)result->unpinned, "warning", warning_json(result), "backup",
+	    result->backup[0] ? result->backup : NULL, "revision_before",
+	    (json_int_t)counts->revision_before, "revision_after",
+	    (json_int_t)counts->revision_after, "head", head[0] ? head : NULL, "height",
+	    (json_int_t)result->height);
 }
 
 /* A pinset without folders of files/ has none of these keys. */
-static void add_folders(const struct import_result *r, json_t *root)
+static void add_folders(const struct import_result *result, json_t *root)
 {
-	if (r->displaced > 0)
-		json_object_set_new(root, "displaced", json_integer((json_int_t)r->displaced));
-	if (r->set_back.n > 0)
-		json_object_set_new(root, "folders_set_back", names_json(&r->set_back));
-	if (r->expired.n > 0)
-		json_object_set_new(root, "folders_expired", names_json(&r->expired));
+	if (result->displaced > 0)
+		json_object_set_new(root, "displaced", json_integer((json_int_t)result->displaced));
+	if (result->set_back.n > 0)
+		json_object_set_new(root, "folders_set_back", names_json(&result->set_back));
+	if (result->expired.n > 0)
+		json_object_set_new(root, "folders_expired", names_json(&result->expired));
 }
 
 /* ---- the histories of other peers ---- */
@@ -155,60 +160,61 @@ static void add_peer(json_t *peers, const struct peerid *peer)
 	json_object_set_new(peers, peerid_text(peer).s, json_null());
 }
 
-static bool add_author(void *arg, const struct metric *m)
+static bool add_author(void *arg, const struct metric *metric)
 {
-	if (!m->stranger)
-		add_peer(arg, &m->peer);
+	if (!metric->stranger)
+		add_peer(arg, &metric->peer);
 	return true;
 }
 
-struct noting {
-	struct cluster *c;
+struct trusted_list {
+	struct cluster *cluster;
 	struct buf peers;
 };
 
 static bool note_peer(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
 {
-	struct noting *x = arg;
+	struct trusted_list *list = arg;
 
-	return !cluster_is_participant(x->c, peer) ||
-	       buf_append(&x->peers, peer, sizeof(*peer)) == 0;
+	return !cluster_is_participant(list->cluster, peer) ||
+	       buf_append(&list->peers, peer, sizeof(*peer)) == 0;
 }
 
-void import_note_peers(struct cluster *c)
+void import_note_peers(struct cluster *cluster)
 {
-	struct noting x = { .c = c, .peers = BUF_INIT(0) };
+	struct trusted_list list = { .cluster = cluster, .peers = BUF_INIT(0) };
 
-	if (c->host)
-		host_each_known(c->host, note_peer, &x);
-	pthread_mutex_lock(&c->lock);
-	buf_deinit(&c->imports->known);
-	c->imports->known = x.peers;
-	pthread_mutex_unlock(&c->lock);
+	if (cluster->host)
+		host_each_known(cluster->host, note_peer, &list);
+	pthread_mutex_lock(&cluster->lock);
+	buf_deinit(&cluster->imports->known);
+	cluster->imports->known = list.peers;
+	pthread_mutex_unlock(&cluster->lock);
 }
 
 /* The other trusted peers, also offline ones: those configured, and those seen since the start. */
-static json_t *trusted_peers(struct cluster *c)
+static json_t *trusted_peers(struct cluster *cluster)
 {
-	const struct crdt_config *crdt = c->opt.crdt;
+	const struct crdt_config *crdt = cluster->opt.crdt;
 	json_t *peers = json_object();
 
-	cluster_each_metric(c, MONITOR_PING, true, add_author, peers);
+	cluster_each_metric(cluster, MONITOR_PING, true, add_author, peers);
 	for (size_t i = 0; crdt && i < crdt->trusted_peers.n; i++)
 		add_peer(peers, &crdt->trusted_peers.v[i]);
-	pthread_mutex_lock(&c->lock);
-	for (size_t i = 0; i < c->imports->known.len; i += sizeof(struct peerid))
-		add_peer(peers, (const void *)(c->imports->known.data + i));
-	pthread_mutex_unlock(&c->lock);
-	json_object_del(peers, peerid_text(&c->opt.self).s);
+	pthread_mutex_lock(&cluster->lock);
+	for (size_t i = 0; i < cluster->imports->known.len; i += sizeof(struct peerid))
+		add_peer(peers, (const void *)(cluster->imports->known.data + i));
+	pthread_mutex_unlock(&cluster->lock);
+	json_object_del(peers, peerid_text(&cluster->opt.self).s);
 	return peers;
 }
 
 /* Adds peers_apart: trusted peers that still have another history, as after a replace; and
  * peers_unknown: trusted peers without an announcement of heads since this peer started. */
-static void add_histories(struct cluster *c, json_t *root)
+static void add_histories(struct cluster *cluster, json_t *root)
 {
-	json_t *peers = trusted_peers(c), *apart = json_array(), *unknown = json_array(), *none;
+	json_t *peers = trusted_peers(cluster), *apart = json_array(), *unknown = json_array(),
+	       *none;
 	struct consensus_sync sync;
 	const char *text;
 
@@ -219,47 +225,48 @@ static void add_histories(struct cluster *c, json_t *root)
 
 		if (peerid_parse(text, strlen(text), &peer, NULL) < 0)
 			continue;
-		if (!cluster_heads_of(c, &peer, &heads, &in_step))
+		if (!cluster_heads_of(cluster, &peer, &heads, &in_step))
 			json_array_append_new(unknown, json_string(text));
 		else if (!in_step)
 			json_array_append_new(apart, json_string(text));
 	}
 	json_decref(peers);
 	json_object_set_new(root, "peers_apart", apart);
-	if (cluster_sync(c, &sync)) /* only crdt has heads */
+	if (cluster_sync(cluster, &sync)) /* only crdt has heads */
 		json_object_set(root, "peers_unknown", unknown);
 	json_decref(unknown);
 }
 
-int import_write_result(struct cluster *c, const struct import_result *r, struct buf *out)
+int import_write_result(struct cluster *cluster, const struct import_result *result,
+			struct buf *out)
 {
-	json_t *root = r->status != IMPORT_STATUS_NONE
-			   ? result_json(r)
-			   : json_pack("{ss}", "state", status_names[r->status]);
+	json_t *root = result->status != IMPORT_STATUS_NONE
+			   ? result_json(result)
+			   : json_pack("{ss}", "state", status_names[result->status]);
 	char *text;
-	int ret;
+	int r;
 
 	if (root)
-		add_folders(r, root);
-	if (root && !r->check && r->status != IMPORT_STATUS_NONE)
-		add_histories(c, root);
+		add_folders(result, root);
+	if (root && !result->check && result->status != IMPORT_STATUS_NONE)
+		add_histories(cluster, root);
 	text = root ? json_dumps(root, JSON_INDENT(4)) : NULL;
 	json_decref(root);
 	if (!text)
 		return -ENOMEM;
-	ret = buf_str(out, text);
-	if (ret == 0)
-		ret = buf_byte(out, '\n');
+	r = buf_str(out, text);
+	if (r == 0)
+		r = buf_byte(out, '\n');
 	free(text);
-	return ret;
+	return r;
 }
 
-int cluster_import_result(struct cluster *c, bool check, struct buf *out)
+int cluster_import_result(struct cluster *cluster, bool check, struct buf *out)
 {
-	struct import_result r;
+	struct import_result result;
 
-	pthread_mutex_lock(&c->lock);
-	r = c->imports->results[check];
-	pthread_mutex_unlock(&c->lock);
-	return import_write_result(c, &r, out);
+	pthread_mutex_lock(&cluster->lock);
+	result = cluster->imports->results[check];
+	pthread_mutex_unlock(&cluster->lock);
+	return import_write_result(cluster, &result, out);
 }

@@ -29,4 +29,4 @@ struct restore {
 
 /* 0: the pin stays as it is in the dump. 1: it has to get the lineage @ret. That is the one which
  * it has in the pinset, if it has been restored already. -ENOMEM; -E2BIG: see lineage_see. */
-int restore_decide(const struct restore *x, struct lineage *ret);
+int restore_decide(const struct restore *restore, struct lineage *ret);
