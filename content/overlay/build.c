@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "content/overlay/internal.h"
 #include "util/clock.h"
 
 /* ---- first blocks ---- */

@@ -105,11 +105,6 @@ int overlay_set_attr(struct overlay *o, struct node *node, const struct attr_cha
 
 /* ---- opening and closing ---- */
 
-bool overlay_file_writes(const struct overlay_file *file)
-{
-	return (file->flags & O_ACCMODE) != O_RDONLY;
-}
-
 void file_attach(struct overlay *o, struct node *node, int flags, struct overlay_file *ret)
 {
 	*ret = (struct overlay_file){ .node = node, .flags = flags };

@@ -1,26 +1,58 @@
-/* What the files of this folder share. */
+/*
+ * The functions that the files of content/overlay/ share, and the order of these files. The caller
+ * holds the lock of the overlay. overlay.h defines the terms.
+ *
+ * Each file calls only files that are listed before it, and no file calls into content/ except
+ * through struct redo_disk, struct overlay_base and struct version_io.
+ *
+ * Data structures
+ *   map.c               the copy-on-write map of items
+ *   items.c             the values of items, and their encoding
+ *   batch.c             the on-disk format of the redo log
+ *   redo.c              commits, snapshots and syncs of the log
+ *   redo_clean.c        garbage collection of the log
+ *   redo_replay.c       replay of the log at startup
+ *   leaves.c            leaf blocks that are uploaded before their version
+ *   nodes.c             the files and folders that the kernel knows
+ * Building and merging blocks, without the lock
+ *   build_blocks.c      the block cache of a build
+ *   build_file.c        the blocks of a changed file
+ *   build_folder.c      the blocks of a changed folder
+ *   build.c             the blocks of a top-level name
+ *   stamped.c           reading and comparing stamped folders
+ *   stamp_edit.c        stamping the changes of a user
+ *   merge_copies.c      the names of conflict copies
+ *   merge.c             merging versions
+ * Top-level names
+ *   commit.c            space checks, common records, and the commit of a batch
+ *   lineages.c          the lineages of names in the log
+ *   change.c            the table of changed names
+ *   schedule.c          when a name is stored
+ *   rebase.c            moving an idle name to the version of another peer
+ * File operations
+ *   drafts.c            files that are written in one go
+ *   overlay.c           path resolution, attributes and copy-up
+ *   files.c             open, read, write and truncate
+ *   entries.c           create, link, remove and rename
+ *   relabel.c           following a rename of pins
+ *   import.c            converting the local copies of an earlier release
+ *   recover.c           recovery at startup
+ * Storing a version
+ *   retire.c            dropping the items that a safe version includes
+ *   version_stamps.c    the lineage and the stamp of a version
+ *   version.c           the steps of an attempt
+ */
 #pragma once
 
 #include "content/overlay/overlay.h"
 
-/* ---- overlay.c ---- */
+/* ---- commit.c ---- */
 
+int overlay_check_memory(struct overlay *o);
 /* 0, or -ENOSPC with the reason. @bytes: of data; items are added in any case. */
 int overlay_check_room(struct overlay *o, uint64_t bytes);
 /* Commits the batch, and explains a failure. */
 int overlay_commit(struct overlay *o, const void *data, size_t n);
-/* Finds an entry of a folder without making a node. */
-int overlay_step(struct overlay *o, struct place *place, struct node *folder, const char *name);
-/* Where the node is now. Brings its attributes up to date. -ESTALE: something else is there. */
-int overlay_locate(struct overlay *o, struct node *node, struct place *ret);
-/* Makes the node of a new inode, with one reference. Unlike overlay_lookup, it never waits. */
-int overlay_new_node(struct overlay *o, const struct inode *inode, struct node **ret);
-/* Brings the node and its ancestors into the overlay, without their content. @edits: its content or
- * its attributes are about to change, not only its name. */
-int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret);
-int overlay_refuse_opaque(struct overlay *o); /* -EPERM, with the reason */
-/* The inode that a node at the PLACE_BASE @place would have. */
-void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
 /* Sets a ctime that differs from the one before. */
 void inode_set_ctime(const struct overlay *o, struct inode *inode);
 /* Passes what only the inode knows to its node. @folder: the base of its parent, or NULL. */
@@ -30,14 +62,21 @@ void inode_delete(struct overlay *o, const struct inode *inode);
 /* Adds the record that gives @name the inode @child, or none. @in_base: the base has the name. */
 void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base);
 
-/* An entry in a list of a subtree. Parents come before their children. */
-struct visit {
-	const struct item *item;
-	struct entry entry;
-	size_t first, n; /* its children */
-};
-/* Appends a struct visit for the entry of a top-level name, if it has one, and for all below it. */
-int subtree_list(const struct map *map, const char *name, struct buf *ret);
+/* ---- lineages.c ---- */
+
+bool name_has_lineage(const struct overlay *o, const char *name, enum lineage_of which);
+/* @ret is empty if there is none. */
+int name_read_lineage(const struct overlay *o, const char *name, enum lineage_of which,
+		      struct lineage *ret);
+/* These five add records to the batch. @lineage can be NULL or empty. */
+void name_put_lineage(struct overlay *o, const char *name, enum lineage_of which,
+		      const struct lineage *lineage);
+void name_move_lineage(struct overlay *o, const char *from, enum lineage_of from_which,
+		       const char *to, enum lineage_of to_which);
+void name_drop_lineages(struct overlay *o, const char *name);
+void name_delete(struct overlay *o, const char *name); /* its ITEM_NAME too */
+/* The name now shows @pin, which can be undefined. */
+int name_put_origin(struct overlay *o, const char *name, const struct cid *pin);
 
 /* ---- change.c ---- */
 
@@ -59,6 +98,11 @@ int change_commit(struct overlay *o, struct change *change, struct name_state *s
 /* The same for a batch that has begun. */
 int change_end_batch(struct overlay *o, struct change *change, struct name_state *state);
 bool change_rests(const struct change *change);
+
+/* ---- rebase.c ---- */
+
+/* Moves a resting name to the version that the pinset shows, if that is another one. */
+int overlay_follow(struct overlay *o, const char *name);
 
 /* ---- drafts.c ---- */
 
@@ -82,43 +126,27 @@ int draft_expose_if_due(struct overlay *o, struct inode *inode);
 /* @ret may be the name of the inode. */
 void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1]);
 
+/* ---- overlay.c ---- */
+
+/* Where the node is now. Brings its attributes up to date. -ESTALE: something else is there. */
+int overlay_locate(struct overlay *o, struct node *node, struct place *ret);
+/* Makes the node of a new inode, with one reference. Unlike overlay_lookup, it never waits. */
+int overlay_new_node(struct overlay *o, const struct inode *inode, struct node **ret);
+/* Brings the node and its ancestors into the overlay, without their content. @edits: its content or
+ * its attributes are about to change, not only its name. */
+int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret);
+int overlay_refuse_opaque(struct overlay *o); /* -EPERM, with the reason */
+/* The inode that a node at the PLACE_BASE @place would have. */
+void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
+
 /* ---- files.c ---- */
 
 void file_attach(struct overlay *o, struct node *node, int flags, struct overlay_file *ret);
 
-/* ---- lineages.c ---- */
-
-bool name_has_lineage(const struct overlay *o, const char *name, enum lineage_of which);
-/* @ret is empty if there is none. */
-int name_read_lineage(const struct overlay *o, const char *name, enum lineage_of which,
-		      struct lineage *ret);
-/* These five add records to the batch. @lineage can be NULL or empty. */
-void name_put_lineage(struct overlay *o, const char *name, enum lineage_of which,
-		      const struct lineage *lineage);
-void name_move_lineage(struct overlay *o, const char *from, enum lineage_of from_which,
-		       const char *to, enum lineage_of to_which);
-void name_drop_lineages(struct overlay *o, const char *name);
-void name_delete(struct overlay *o, const char *name); /* its ITEM_NAME too */
-/* The name now shows @pin, which can be undefined. */
-int name_put_origin(struct overlay *o, const char *name, const struct cid *pin);
-/* Before the snapshot of either name of a rename: gives the lineage to the new name. */
-int change_follow_rename(struct overlay *o, struct change *change);
-
-/* ---- rebase.c ---- */
-
-/* Moves a resting name to the version that the pinset shows, if that is another one. */
-int overlay_follow(struct overlay *o, const char *name);
-
-/* ---- version.c ---- */
-
-struct version_io;
-
-/* Releases all holds of the name when its version is retired. */
-void version_release_holds(struct change *change, const struct version_io *io);
-
 /* ---- retire.c ---- */
 
 struct build;
+struct version_io;
 
 /* Gives the inodes what the build with the sequence number @seq has made of them, and lists them in
  * @change->built. @has_times: as opposed to a build that has returned 1. May release the lock. */

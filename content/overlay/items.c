@@ -396,3 +396,32 @@ bool name_state_find(const struct map *map, const char *name, struct name_state 
 		name_state_of(item, ret);
 	return item != NULL;
 }
+
+static int add_visit(struct buf *list, const struct item *item)
+{
+	const struct visit visit = { .item = item, .entry = entry_of(item) };
+
+	return buf_append(list, &visit, sizeof(visit));
+}
+
+int subtree_list(const struct map *map, const char *name, struct buf *ret)
+{
+	const struct item *top = entry_find(map, OVERLAY_ROOT, name);
+	int r = top ? add_visit(ret, top) : 0;
+
+	for (size_t i = 0; r == 0 && i < ret->len / sizeof(struct visit); i++) {
+		const uint64_t child = ((struct visit *)(void *)ret->data)[i].entry.child;
+		const size_t first = ret->len / sizeof(struct visit);
+		struct visit *visit;
+
+		map_each (item, map, ITEM_ENTRY, child) {
+			r = add_visit(ret, item);
+			if (r < 0)
+				return r;
+		}
+		visit = (struct visit *)(void *)ret->data + i;
+		visit->first = first;
+		visit->n = ret->len / sizeof(struct visit) - first;
+	}
+	return r;
+}

@@ -165,3 +165,12 @@ bool inode_exists(const struct map *map, uint64_t number);
 const struct item *entry_find(const struct map *map, uint64_t folder, const char *name);
 bool folder_has_entries(const struct map *map, uint64_t folder); /* whiteouts count */
 bool name_state_find(const struct map *map, const char *name, struct name_state *ret);
+
+/* An entry in a list of a subtree. Parents come before their children. */
+struct visit {
+	const struct item *item;
+	struct entry entry;
+	size_t first, n; /* its children */
+};
+/* Appends a struct visit for the entry of a top-level name, if it has one, and for all below it. */
+int subtree_list(const struct map *map, const char *name, struct buf *ret);

@@ -31,6 +31,8 @@ static inline struct built *job_root(const struct job *job)
 	return (struct built *)(void *)job->build.results.data;
 }
 
+/* Before the snapshot of either name of a rename: gives the lineage to the new name. */
+int change_follow_rename(struct overlay *o, struct change *change);
 /* At the snapshot: finds @before. */
 int job_read_lineage(struct job *job);
 /* These two are called without the lock. The first one stamps the results of the build: 1; 0: this

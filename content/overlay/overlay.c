@@ -50,82 +50,6 @@ void overlay_forget(struct overlay *o)
 	redo_init(&o->log, old.disk, old.arg, old.segment_bytes);
 }
 
-/* ---- batches ---- */
-
-static int check_memory(struct overlay *o)
-{
-	if (o->log.memory + o->changes.n * sizeof(struct change) < o->limits.memory)
-		return 0;
-	return err_set(
-	    o->error, -ENOSPC,
-	    "the changes that are not stored yet have reached their limit of %llu MiB of "
-	    "memory",
-	    (unsigned long long)(o->limits.memory >> 20));
-}
-
-int overlay_check_room(struct overlay *o, uint64_t bytes)
-{
-	if (!redo_has_room(&o->log, bytes))
-		return err_set(o->error, -ENOSPC,
-			       "the disk with the data folder of this peer is full");
-	return check_memory(o);
-}
-
-int overlay_commit(struct overlay *o, const void *data, size_t n)
-{
-	const int r = redo_commit(&o->log, data, n);
-
-	return r < 0 ? err_sys(o->error, r, "cannot write to the data folder of this peer") : 0;
-}
-
-void inode_set_ctime(const struct overlay *o, struct inode *inode)
-{
-	const int64_t before = inode->attr.ctime_ns;
-	const bool clock_stands = before >= o->now_ns && before - NS_PER_S < o->now_ns;
-
-	inode->attr.ctime_ns = clock_stands ? before + 1 : o->now_ns;
-}
-
-void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid *folder)
-{
-	static const struct cid none = { .len = 0 };
-	struct node *node = node_find(&o->nodes, inode->number);
-
-	if (!node)
-		return;
-	if (node_set_cid(node, inode->changed ? &none : &inode->base.cid) == 0 &&
-	    node->cid_len > 0) {
-		node->has_attr = !inode->touched && !inode->attr.provisional;
-		node->under = folder && cid_defined(folder) ? node_hash(folder) : 0;
-	}
-	node->blocks = inode->base.blocks;
-	if (!inode->attr.provisional)
-		node->attr = inode->attr;
-}
-
-void inode_delete(struct overlay *o, const struct inode *inode)
-{
-	if (S_ISDIR(inode->attr.mode))
-		redo_drop(&o->log, ITEM_ENTRY, inode->number, UINT64_MAX);
-	else
-		redo_drop(&o->log, ITEM_EXTENT, inode->content, UINT64_MAX);
-	redo_delete(&o->log, inode_key(ITEM_INODE, inode->number));
-}
-
-/* A removal leaves a whiteout only if a base can have the name, now or when a version is retired.
- * Otherwise temporary files would fill the overlay. */
-void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base)
-{
-	const struct item *old = entry_find(o->log.map, folder, name);
-	const bool covers = in_base || folder == OVERLAY_ROOT ||
-			    (old && (entry_of(old).covers || old->seq <= o->log.frozen));
-
-	if (child || covers)
-		redo_put_entry(&o->log, folder, name, (struct entry){ child, covers, false });
-	else
-		redo_delete(&o->log, (struct key){ ITEM_ENTRY, folder, 0, name });
-}
-
 /* ---- resolving ---- */
 
 static void enter_inode(const struct inode *inode, struct place *place)
@@ -187,11 +111,6 @@ static int step(struct overlay *o, struct place *place, struct node *folder, con
 		return -ENOENT;
 	enter_inode(&inode, place);
 	return 0;
-}
-
-int overlay_step(struct overlay *o, struct place *place, struct node *folder, const char *name)
-{
-	return step(o, place, folder, name, NULL);
 }
 
 static void enter_root(struct place *ret)
@@ -501,7 +420,7 @@ static int copy_one(struct overlay *o, struct node *node, const char *top, struc
 {
 	struct change *change = change_find(o, top);
 	struct inode inode;
-	int r = check_memory(o);
+	int r = overlay_check_memory(o);
 
 	if (r == 0 && node->parent == OVERLAY_ROOT)
 		r = change_begin(o, top, &place->cid, &change);
@@ -620,35 +539,6 @@ int overlay_list(const struct overlay *o, const struct place *place,
 			return r;
 	}
 	return 0;
-}
-
-static int add_visit(struct buf *list, const struct item *item)
-{
-	const struct visit visit = { .item = item, .entry = entry_of(item) };
-
-	return buf_append(list, &visit, sizeof(visit));
-}
-
-int subtree_list(const struct map *map, const char *name, struct buf *ret)
-{
-	const struct item *top = entry_find(map, OVERLAY_ROOT, name);
-	int r = top ? add_visit(ret, top) : 0;
-
-	for (size_t i = 0; r == 0 && i < ret->len / sizeof(struct visit); i++) {
-		const uint64_t child = ((struct visit *)(void *)ret->data)[i].entry.child;
-		const size_t first = ret->len / sizeof(struct visit);
-		struct visit *visit;
-
-		map_each (item, map, ITEM_ENTRY, child) {
-			r = add_visit(ret, item);
-			if (r < 0)
-				return r;
-		}
-		visit = (struct visit *)(void *)ret->data + i;
-		visit->first = first;
-		visit->n = ret->len / sizeof(struct visit) - first;
-	}
-	return r;
 }
 
 int overlay_path(const struct overlay *o, const struct inode *inode, struct buf *out)

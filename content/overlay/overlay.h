@@ -19,6 +19,8 @@
  */
 #pragma once
 
+#include <fcntl.h>
+
 #include "content/overlay/change.h"
 #include "content/overlay/nodes.h"
 #include "content/overlay/redo.h"
@@ -110,6 +112,11 @@ struct overlay_file {
 	uint64_t failed_at;
 };
 
+static inline bool overlay_file_writes(const struct overlay_file *file)
+{
+	return (file->flags & O_ACCMODE) != O_RDONLY;
+}
+
 /* ---- overlay.c ---- */
 
 /* The overlay is empty, and its log has no files yet. */
@@ -175,7 +182,6 @@ int overlay_flush(struct overlay *o, struct overlay_file *file);
 int overlay_fsync(struct overlay *o, struct overlay_file *file);
 /* After the last close. @by_program is false if the peer stops while the file is open. */
 void overlay_close(struct overlay *o, struct overlay_file *file, bool by_program);
-bool overlay_file_writes(const struct overlay_file *file);
 
 int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, const void *p,
 		  size_t n);

@@ -66,7 +66,7 @@ static int find_in(struct overlay *o, const struct place *folder, const char *na
 
 	*ret = *folder;
 	ret->kind = PLACE_BASE;
-	r = overlay_step(o, ret, NULL, name);
+	r = cid_defined(&folder->cid) ? o->base->find(o->arg, ret, NULL, name) : -ENOENT;
 	if (r == -ENOENT)
 		ret->cid.len = 0;
 	return r == -ENOENT ? 0 : r;

@@ -171,7 +171,6 @@ static int retire_name(struct overlay *o, struct change *change, const struct ve
 	change->superseded = 0;
 	change->follow_ms = 0;
 	buf_deinit(&change->built);
-	version_release_holds(change, io);
 	return 0;
 }
 

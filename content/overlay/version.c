@@ -36,12 +36,6 @@ static void release_holds(struct buf *holds, size_t bytes, const struct version_
 		memmove(holds->data, holds->data + bytes, holds->len);
 }
 
-void version_release_holds(struct change *change, const struct version_io *io)
-{
-	release_holds(&change->holds, change->holds.len, io);
-	change->held_versions = 0;
-}
-
 /* Members copy the new blocks from Kubo here. If that has lost some, they are sent again. */
 static int check_next_hold(struct change *change, const struct version_io *io)
 {
@@ -403,6 +397,18 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 
 /* ---- checking ---- */
 
+/* Retires the version, which is safe, and releases all holds of the name. */
+static int retire_and_release(struct overlay *o, struct change *change, const struct version_io *io)
+{
+	const int r = retire_version(o, change, io);
+
+	if (r < 0)
+		return r;
+	release_holds(&change->holds, change->holds.len, io);
+	change->held_versions = 0;
+	return 0;
+}
+
 /* A version can refer to files that other members have deleted long ago. It then never becomes
  * safe, but its merge does. No change may be left that would be built on it. */
 static bool is_safely_merged(struct overlay *o, struct change *change, const struct version_io *io,
@@ -430,7 +436,7 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 
 	change_read_state(o, change, &state);
 	if (!cid_defined(&state.version))
-		return retire_version(o, change, io);
+		return retire_and_release(o, change, io);
 	io->unlock(io->arg);
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
@@ -443,7 +449,7 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 	if (safe != 1 && !is_new && use == NAME_HAD && is_safely_merged(o, change, io, &state))
 		safe = 1;
 	if (safe == 1 && !change->rebuild)
-		return retire_version(o, change, io);
+		return retire_and_release(o, change, io);
 	r = check_next_hold(change, io);
 	if (r < 0 || change->rebuild || (safe == -EIO && is_new))
 		return r;
@@ -466,7 +472,7 @@ static int take_steps(struct overlay *o, struct change *change, const struct ver
 		checked = 0;
 		r = build_version(o, change, io);
 		if (r == 1)
-			return retire_version(o, change, io);
+			return retire_and_release(o, change, io);
 	}
 	if (r == 0 && checked == 0 && change->has_version && !change->pinned && !change->rebuild)
 		r = pin_version(o, change, io);

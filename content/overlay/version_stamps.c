@@ -5,6 +5,64 @@
 #include "content/overlay/job.h"
 #include "types/name.h"
 
+/* ---- renames ---- */
+
+static bool has_any_lineage(const struct overlay *o, const char *name)
+{
+	return name_has_lineage(o, name, LINEAGE_OF_ORIGIN) ||
+	       name_has_lineage(o, name, LINEAGE_OF_VERSION);
+}
+
+/* The name to which mv has taken the root of @from, if it is a rename: @from is still gone, and the
+ * new name is no folder of its own. Otherwise both are ordinary edits, as when an editor saves a
+ * file. */
+static struct change *find_heir(const struct overlay *o, const struct change *from)
+{
+	const struct item *left = entry_find(o->log.map, OVERLAY_ROOT, from->name);
+	struct change *to;
+	struct inode root;
+
+	if (!left || entry_of(left).child != 0 ||
+	    !inode_find(o->log.map, ITEM_INODE, from->moved_root, &root) ||
+	    root.parent != OVERLAY_ROOT)
+		return NULL;
+	to = change_find(o, root.name);
+	return to && !to->has_version && !has_any_lineage(o, to->name) ? to : NULL;
+}
+
+/* The first version of @to can retire the pin of @from. So @from needs a new one if it returns. */
+static int hand_over(struct overlay *o, struct change *from, const struct change *to)
+{
+	struct name_state state;
+
+	change_read_state(o, from, &state);
+	redo_begin(&o->log);
+	name_move_lineage(o, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
+	name_move_lineage(o, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
+	state.abandoned = redo_next(&o->log);
+	return change_end_batch(o, from, &state);
+}
+
+int change_follow_rename(struct overlay *o, struct change *change)
+{
+	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, change->name);
+	const uint64_t root = top ? entry_of(top).child : 0;
+
+	list_each_entry (struct change, from, &o->changes.all, link) {
+		struct change *to;
+
+		if (!from->moved_root || (from != change && from->moved_root != root) ||
+		    !has_any_lineage(o, from->name))
+			continue;
+		to = find_heir(o, from);
+		if (to && !(from == change ? to : from)->busy)
+			return hand_over(o, from, to);
+	}
+	return 0;
+}
+
+/* ---- stamps ---- */
+
 /* 1: the pin has stamps. */
 static int is_stamped(struct job *job, const struct cid *pin)
 {

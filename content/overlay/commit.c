@@ -1,0 +1,79 @@
+/* The steps that all operations share to check for space, fill a batch and commit it. */
+#include <errno.h>
+
+#include "content/overlay/internal.h"
+#include "util/clock.h"
+
+int overlay_check_memory(struct overlay *o)
+{
+	if (o->log.memory + o->changes.n * sizeof(struct change) < o->limits.memory)
+		return 0;
+	return err_set(
+	    o->error, -ENOSPC,
+	    "the changes that are not stored yet have reached their limit of %llu MiB of "
+	    "memory",
+	    (unsigned long long)(o->limits.memory >> 20));
+}
+
+int overlay_check_room(struct overlay *o, uint64_t bytes)
+{
+	if (!redo_has_room(&o->log, bytes))
+		return err_set(o->error, -ENOSPC,
+			       "the disk with the data folder of this peer is full");
+	return overlay_check_memory(o);
+}
+
+int overlay_commit(struct overlay *o, const void *data, size_t n)
+{
+	const int r = redo_commit(&o->log, data, n);
+
+	return r < 0 ? err_sys(o->error, r, "cannot write to the data folder of this peer") : 0;
+}
+
+void inode_set_ctime(const struct overlay *o, struct inode *inode)
+{
+	const int64_t before = inode->attr.ctime_ns;
+	const bool clock_stands = before >= o->now_ns && before - NS_PER_S < o->now_ns;
+
+	inode->attr.ctime_ns = clock_stands ? before + 1 : o->now_ns;
+}
+
+void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid *folder)
+{
+	static const struct cid none = { .len = 0 };
+	struct node *node = node_find(&o->nodes, inode->number);
+
+	if (!node)
+		return;
+	if (node_set_cid(node, inode->changed ? &none : &inode->base.cid) == 0 &&
+	    node->cid_len > 0) {
+		node->has_attr = !inode->touched && !inode->attr.provisional;
+		node->under = folder && cid_defined(folder) ? node_hash(folder) : 0;
+	}
+	node->blocks = inode->base.blocks;
+	if (!inode->attr.provisional)
+		node->attr = inode->attr;
+}
+
+void inode_delete(struct overlay *o, const struct inode *inode)
+{
+	if (S_ISDIR(inode->attr.mode))
+		redo_drop(&o->log, ITEM_ENTRY, inode->number, UINT64_MAX);
+	else
+		redo_drop(&o->log, ITEM_EXTENT, inode->content, UINT64_MAX);
+	redo_delete(&o->log, inode_key(ITEM_INODE, inode->number));
+}
+
+/* A removal leaves a whiteout only if a base can have the name, now or when a version is retired.
+ * Otherwise temporary files would fill the overlay. */
+void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base)
+{
+	const struct item *old = entry_find(o->log.map, folder, name);
+	const bool covers = in_base || folder == OVERLAY_ROOT ||
+			    (old && (entry_of(old).covers || old->seq <= o->log.frozen));
+
+	if (child || covers)
+		redo_put_entry(&o->log, folder, name, (struct entry){ child, covers, false });
+	else
+		redo_delete(&o->log, (struct key){ ITEM_ENTRY, folder, 0, name });
+}
