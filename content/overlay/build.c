@@ -64,16 +64,19 @@ static int change_attr(struct build *build, const struct cid *cid, const struct 
 	uint64_t below;
 	int r = build_get(build, cid, &old, &block);
 
-	if (r == 0 && !attr) {
+	if (r < 0)
+		goto out;
+	if (!attr) {
 		block.mtime_ns = block.has_time ? block.mtime_ns : untimed_ns;
 		block.mtime_ns += block.mtime_ns == INT64_MAX ? 1 - NS_PER_S : 1;
 		block.has_time = true;
 		attr = &block;
 	}
-	if (r == 0)
-		r = write_first_block(build, cid, &old, &block, attr, &new, &below);
-	if (r == 0)
-		r = build_put(build, &new, below, ret);
+	r = write_first_block(build, cid, &old, &block, attr, &new, &below);
+	if (r < 0)
+		goto out;
+	r = build_put(build, &new, below, ret);
+out:
 	buf_deinit(&old);
 	buf_deinit(&new);
 	return r;
@@ -101,16 +104,23 @@ int build_stamp_root(struct build *build, struct stamp stamp, struct link *root)
 
 	link_cid(root, &cid);
 	r = build_get(build, &cid, &old, &block);
-	if (r == 0)
-		r = write_first_block(build, &cid, &old, &block, &block, &new, &below);
-	if (r == 0 && (block.type == UNIXFS_FOLDER || block.type == UNIXFS_SHARD))
+	if (r < 0)
+		goto out;
+	r = write_first_block(build, &cid, &old, &block, &block, &new, &below);
+	if (r < 0)
+		goto out;
+	if (block.type == UNIXFS_FOLDER || block.type == UNIXFS_SHARD)
 		stamps = unixfs_extra(old.data, old.len, UNIXFS_STAMPS, &n_stamps);
-	if (stamps)
+	if (stamps) {
 		r = unixfs_add_extra(&new, UNIXFS_STAMPS, stamps, n_stamps);
-	if (r == 0)
-		r = unixfs_add_extra(&new, UNIXFS_VERSION, field, sizeof(field));
-	if (r == 0)
-		r = build_put(build, &new, below, root);
+		if (r < 0)
+			goto out;
+	}
+	r = unixfs_add_extra(&new, UNIXFS_VERSION, field, sizeof(field));
+	if (r < 0)
+		goto out;
+	r = build_put(build, &new, below, root);
+out:
 	buf_deinit(&old);
 	buf_deinit(&new);
 	return r;
@@ -132,17 +142,19 @@ static int build_symlink(struct build *build, const struct inode *inode, const s
 	char target[PATH_MAX] = "";
 	const size_t n =
 	    inode->attr.size < sizeof(target) ? (size_t)inode->attr.size : sizeof(target);
-	int r = 0;
+	int r;
 
 	map_each (item, build->map, ITEM_EXTENT, inode->content) {
 		const struct extent extent = extent_of(item);
 
-		if (r == 0 && extent.end <= n)
-			r = redo_read(build->log, &extent, extent.start, target + extent.start,
-				      (size_t)(extent.end - extent.start));
+		if (extent.end > n)
+			continue;
+		r = redo_read(build->log, &extent, extent.start, target + extent.start,
+			      (size_t)(extent.end - extent.start));
+		if (r < 0)
+			return r;
 	}
-	if (r == 0)
-		r = unixfs_write_link(target, n, attr, &block);
+	r = unixfs_write_link(target, n, attr, &block);
 	if (r == 0)
 		r = build_put(build, &block, 0, ret);
 	buf_deinit(&block);
@@ -208,23 +220,25 @@ static int build_visited_folder(struct build *build, const struct visit *visits,
 	struct link base = { 0 };
 	struct unixfs attr;
 	struct inode inode;
-	bool differs = false;
-	int r = inode_find(build->map, ITEM_INODE, ret->number, &inode) ? 0 : -EIO;
+	bool has_new_attr, differs = false;
+	int r;
 
-	if (r == 0)
-		r = link_base(build, &inode.base, inode.parent != OVERLAY_ROOT, &base);
-	if (r == 0)
-		r = add_edits(build, visits, visit, &edits);
-	if (r == 0) {
-		const bool has_new_attr = inode.changed || inode.touched || !base.cid;
-
-		attr = attr_to_store(&inode);
-		inode.base.blocks = base.blocks;
-		r = build_folder(build, &inode.base, (struct folder_edit *)(void *)edits.data,
-				 edits.len / sizeof(struct folder_edit),
-				 has_new_attr ? &attr : NULL, &ret->link, &differs);
-		ret->untouched = differs || inode.changed || !base.cid ? ret->link : base;
-	}
+	if (!inode_find(build->map, ITEM_INODE, ret->number, &inode))
+		return -EIO;
+	r = link_base(build, &inode.base, inode.parent != OVERLAY_ROOT, &base);
+	if (r < 0)
+		return r;
+	r = add_edits(build, visits, visit, &edits);
+	if (r < 0)
+		goto out;
+	has_new_attr = inode.changed || inode.touched || !base.cid;
+	attr = attr_to_store(&inode);
+	inode.base.blocks = base.blocks;
+	r = build_folder(build, &inode.base, (struct folder_edit *)(void *)edits.data,
+			 edits.len / sizeof(struct folder_edit), has_new_attr ? &attr : NULL,
+			 &ret->link, &differs);
+	ret->untouched = differs || inode.changed || !base.cid ? ret->link : base;
+out:
 	buf_deinit(&edits);
 	return r;
 }

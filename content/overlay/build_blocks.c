@@ -112,14 +112,15 @@ int build_load(struct build *build, const struct link *link, struct known_block 
 	*ret = build_find(build, link);
 	if (*ret)
 		return 0;
-	r = cid_from_bytes(link->cid, link->cid_len, &cid, NULL) < 0 ? -EBADMSG : 0;
-	if (r == 0)
-		r = build_get(build, &cid, &bytes, &block);
-	if (r == 0)
-		r = remember(build, &cid, &bytes, &block, is_folder(&block) || build->is_one_file,
-			     ret);
+	if (cid_from_bytes(link->cid, link->cid_len, &cid, NULL) < 0)
+		return -EBADMSG;
+	r = build_get(build, &cid, &bytes, &block);
+	if (r < 0)
+		goto out;
+	r = remember(build, &cid, &bytes, &block, is_folder(&block) || build->is_one_file, ret);
 	if (r == 0 && *ret)
 		(*ret)->is_unsent = build->resends && (*ret)->bytes;
+out:
 	buf_deinit(&bytes);
 	return r;
 }

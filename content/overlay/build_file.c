@@ -423,22 +423,27 @@ int build_file(struct build *build, uint64_t content, uint64_t after, const stru
 	};
 	struct buf extents = BUF_INIT(0);
 	struct part root;
-	int r = 0;
+	int r;
 
 	map_each (item, build->map, ITEM_EXTENT, content) {
 		const struct extent extent = extent_of(item);
 
-		if (r == 0 && item->seq > after && extent.start < size)
-			r = buf_append(&extents, &extent, sizeof(extent));
+		if (item->seq <= after || extent.start >= size)
+			continue;
+		r = buf_append(&extents, &extent, sizeof(extent));
+		if (r < 0)
+			goto out;
 	}
 	file.extents = (const void *)extents.data;
 	file.n_extents = extents.len / sizeof(struct extent);
-	if (r == 0 && file.n_extents == 0 && cid_defined(&base->cid) && size == base->size)
+	if (file.n_extents == 0 && cid_defined(&base->cid) && size == base->size) {
 		r = 1;
-	if (r == 0)
-		r = build_tree(&file, &root);
+		goto out;
+	}
+	r = build_tree(&file, &root);
 	if (r == 0)
 		*ret = root.link;
+out:
 	for (size_t i = 0; i < BUILD_DEPTH_MAX; i++) {
 		buf_deinit(&file.path[i].bytes);
 		buf_deinit(&file.path[i].index);

@@ -22,32 +22,43 @@ static void slot_close(struct overlay *o, struct slot *slot)
 		node_release(&o->nodes, slot->node, 1);
 }
 
+static int copy_up_folder(struct overlay *o, uint64_t folder, struct inode *ret)
+{
+	struct node *node = node_find(&o->nodes, folder);
+	int r;
+
+	if (!node || node->gone)
+		return -ESTALE;
+	r = overlay_copy_up(o, node, true, ret);
+	if (r != 0)
+		return r;
+	return S_ISDIR(ret->attr.mode) ? 0 : -ENOTDIR;
+}
+
 /* The folder is copied up first, so that its base cannot change after the name was looked up. */
 static int slot_open(struct overlay *o, uint64_t folder, const char *name, struct slot *ret)
 {
-	struct node *parent = node_find(&o->nodes, folder);
-	const struct item *item;
-	int r = 0;
+	int r;
 
 	ret->folder = folder;
 	ret->name = name;
 	ret->node = NULL;
 	ret->change = NULL;
-	if (folder != OVERLAY_ROOT)
-		r = parent && !parent->gone ? overlay_copy_up(o, parent, true, &ret->parent)
-					    : -ESTALE;
-	if (r == 0 && folder != OVERLAY_ROOT && !S_ISDIR(ret->parent.attr.mode))
-		r = -ENOTDIR;
+	r = folder == OVERLAY_ROOT ? 0 : copy_up_folder(o, folder, &ret->parent);
 	if (r == 0)
 		r = overlay_lookup(o, folder, name, &ret->node);
-	if (r == 0 && ret->node->role == NODE_STORED) { /* any real file hides it */
+	if (r == -ENOENT) {
+		const struct item *item = entry_find(o->log.map, folder, name);
+
+		return item && entry_of(item).partial ? -EEXIST : 0;
+	}
+	if (r != 0)
+		return r;
+	if (ret->node->role == NODE_STORED) { /* any real file hides it */
 		slot_close(o, ret);
 		ret->node = NULL;
 	}
-	if (r != -ENOENT)
-		return r;
-	item = entry_find(o->log.map, folder, name);
-	return item && entry_of(item).partial ? -EEXIST : 0;
+	return 0;
 }
 
 /* Brings what has the name into the overlay, and notes that the next batch changes the slot. */
@@ -87,15 +98,21 @@ static int open_free_slot(struct overlay *o, uint64_t folder, const char *name, 
 {
 	int r = slot_open(o, folder, name, ret);
 
-	if (r == 0 && ret->node) {
+	if (r != 0)
+		return r;
+	if (ret->node) {
 		slot_close(o, ret);
 		return -EEXIST;
 	}
-	if (r == 0 && folder == OVERLAY_ROOT) /* a name that no pin can have is refused first */
+	if (folder == OVERLAY_ROOT) { /* a name that no pin can have is refused first */
 		r = o->base->may_change(o->arg, name, false);
-	if (r == 0)
-		r = overlay_check_room(o, bytes);
-	return r != 0 ? r : slot_prepare(o, ret);
+		if (r != 0)
+			return r;
+	}
+	r = overlay_check_room(o, bytes);
+	if (r < 0)
+		return r;
+	return slot_prepare(o, ret);
 }
 
 /* Commits the batch with a new inode in a free slot. */
@@ -197,38 +214,46 @@ static int copy(struct overlay *o, struct node *source, uint64_t folder, const c
 	uint64_t content;
 	int r = open_free_slot(o, folder, name, 0, &slot);
 
-	if (r == 0)
-		r = overlay_locate(o, source, &place);
-	if (r == 0 && place.kind == PLACE_VIRTUAL)
-		r = -EPERM;
 	if (r != 0)
 		return r;
+	r = overlay_locate(o, source, &place);
+	if (r != 0)
+		return r;
+	if (place.kind == PLACE_VIRTUAL)
+		return -EPERM;
 	if (inode_find(o->log.map, ITEM_INODE, source->number, &inode))
 		from = change_of(o, &inode);
 	else
 		inode_of_base(source, &place, &inode);
 	r = change_borrow(o, slot.change, from);
+	if (r < 0)
+		return r;
+
 	content = redo_next(&o->log);
-	if (r == 0)
-		r = copy_extents(o, inode.content, content);
-	if (r == 0) {
-		inode.number = number ? number : new_number(o, &slot, inode.attr.mode);
-		inode.content = content;
-		if (inode.attr.provisional)
-			inode.base.size = source->attr.size;
-		inode.attr = source->attr;
-		inode.changed = inode.changed ? redo_next(&o->log) : 0;
-		inode.draft = (struct draft){ .since_ns = 0 };
-		inode.base.seq = 0;
-		inode.built = (struct base){ .seq = 0 };
-		r = commit_new(o, &slot, &inode, NULL, 0);
-	}
-	if (r < 0 && redo_next(&o->log) > content) {
+	r = copy_extents(o, inode.content, content);
+	if (r < 0)
+		goto drop_extents;
+	inode.number = number ? number : new_number(o, &slot, inode.attr.mode);
+	inode.content = content;
+	if (inode.attr.provisional)
+		inode.base.size = source->attr.size;
+	inode.attr = source->attr;
+	inode.changed = inode.changed ? redo_next(&o->log) : 0;
+	inode.draft = (struct draft){ .since_ns = 0 };
+	inode.base.seq = 0;
+	inode.built = (struct base){ .seq = 0 };
+	r = commit_new(o, &slot, &inode, NULL, 0);
+	if (r < 0)
+		goto drop_extents;
+	return number ? 0 : overlay_new_node(o, &inode, ret);
+
+drop_extents:
+	if (redo_next(&o->log) > content) { /* a batch of extents was committed */
 		redo_begin(&o->log);
 		redo_drop(&o->log, ITEM_EXTENT, content, UINT64_MAX);
 		redo_commit(&o->log, NULL, 0);
 	}
-	return r != 0 || number ? r : overlay_new_node(o, &inode, ret);
+	return r;
 }
 
 int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
@@ -313,20 +338,26 @@ int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is
 
 	if (r == -EEXIST || (r == 0 && !slot.node))
 		r = -ENOENT;
-	if (r == 0)
-		r = slot_prepare(o, &slot);
-	if (r == 0)
-		r = check_removable(o, &slot, is_folder);
-	if (r == 0)
-		r = note_removal(o, &slot);
-	if (r == 0) {
-		redo_begin(&o->log);
-		unlink_inode(o, &slot);
-		slot_set(o, &slot, 0);
-		r = overlay_commit(o, NULL, 0);
-	}
-	if (r == 0)
-		unlink_node(o, &slot);
+	if (r != 0)
+		goto out;
+	r = slot_prepare(o, &slot);
+	if (r != 0)
+		goto out;
+	r = check_removable(o, &slot, is_folder);
+	if (r != 0)
+		goto out;
+	r = note_removal(o, &slot);
+	if (r != 0)
+		goto out;
+
+	redo_begin(&o->log);
+	unlink_inode(o, &slot);
+	slot_set(o, &slot, 0);
+	r = overlay_commit(o, NULL, 0);
+	if (r < 0)
+		goto out;
+	unlink_node(o, &slot);
+out:
 	slot_close(o, &slot);
 	return r;
 }
@@ -358,7 +389,7 @@ static int note_moved(struct overlay *o, const struct slot *from)
 static int prepare_rename(struct overlay *o, struct slot *from, struct slot *to, unsigned flags)
 {
 	const bool swaps = flags & RENAME_EXCHANGE;
-	int r = 0;
+	int r;
 
 	if (!from->node || (swaps && !to->node))
 		return -ENOENT;
@@ -368,19 +399,35 @@ static int prepare_rename(struct overlay *o, struct slot *from, struct slot *to,
 		return -EINVAL;
 	if (to->node && is_within(o, from->folder, to->node))
 		return swaps ? -EINVAL : -ENOTEMPTY;
-	if (!to->node && to->folder == OVERLAY_ROOT)
+	if (!to->node && to->folder == OVERLAY_ROOT) {
 		r = o->base->may_change(o->arg, to->name, false);
-	if (r == 0)
-		r = slot_prepare(o, from);
-	if (r == 0)
-		r = slot_prepare(o, to);
-	if (r == 0 && to->node && !swaps)
+		if (r != 0)
+			return r;
+	}
+
+	r = slot_prepare(o, from);
+	if (r != 0)
+		return r;
+	r = slot_prepare(o, to);
+	if (r != 0)
+		return r;
+	if (to->node && !swaps) {
 		r = check_removable(o, to, S_ISDIR(from->node->attr.mode));
-	if (r == 0 && from->folder == OVERLAY_ROOT)
+		if (r != 0)
+			return r;
+	}
+
+	if (from->folder == OVERLAY_ROOT) {
 		r = note_moved(o, from);
-	if (r == 0 && swaps)
+		if (r < 0)
+			return r;
+	}
+	if (swaps) {
 		r = change_borrow(o, from->change, to->change);
-	return r == 0 ? change_note_move(o, to->change, from->change) : r;
+		if (r < 0)
+			return r;
+	}
+	return change_note_move(o, to->change, from->change);
 }
 
 /* Adds the records that move the inode of @from into the slot @to. */
@@ -456,13 +503,18 @@ int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_
 	if (parent && parent->role == NODE_VERSIONS)
 		return bring_back(o, folder, name, to_folder, to_name);
 	r = slot_open(o, folder, name, &from);
-	if (r == 0)
-		r = slot_open(o, to_folder, to_name, &to);
-	if (r == 0 && (!from.node || from.node != to.node)) {
-		r = prepare_rename(o, &from, &to, flags);
-		if (r == 0)
-			r = commit_rename(o, &from, &to, flags & RENAME_EXCHANGE);
-	}
+	if (r != 0)
+		goto out;
+	r = slot_open(o, to_folder, to_name, &to);
+	if (r != 0)
+		goto out;
+	if (from.node && from.node == to.node) /* a rename onto itself does nothing */
+		goto out;
+	r = prepare_rename(o, &from, &to, flags);
+	if (r != 0)
+		goto out;
+	r = commit_rename(o, &from, &to, flags & RENAME_EXCHANGE);
+out:
 	slot_close(o, &from);
 	slot_close(o, &to);
 	return r;

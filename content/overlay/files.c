@@ -216,31 +216,39 @@ int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, co
 {
 	const bool repairs = file->failed && file->failed_at - off < n;
 	struct inode inode;
-	int r = n > BATCH_DATA_MAX ? -EINVAL : check_size(o, off, n);
+	int r;
 
 	if (n == 0)
 		return 0;
-	if (r == 0)
-		r = overlay_check_room(o, n);
-	if (r == 0)
-		r = begin_edit(o, file->node, false, &inode);
-	if (r == 0) {
-		redo_put_data(&o->log, inode.content, off, n);
-		if (off + n > inode.attr.size)
-			inode.attr.size = off + n;
-		note_new_bytes(o, &inode);
-		if (repairs && inode.draft.flaw == DRAFT_CUT)
-			inode.draft.flaw = DRAFT_SOUND;
-		r = end_edit(o, file->node, &inode, p, n);
-	}
+	r = n > BATCH_DATA_MAX ? -EINVAL : check_size(o, off, n);
 	if (r < 0)
-		note_failure(o, file, off);
+		goto fail;
+	r = overlay_check_room(o, n);
+	if (r < 0)
+		goto fail;
+	r = begin_edit(o, file->node, false, &inode);
 	if (r != 0)
-		return r;
+		goto fail;
+
+	redo_put_data(&o->log, inode.content, off, n);
+	if (off + n > inode.attr.size)
+		inode.attr.size = off + n;
+	note_new_bytes(o, &inode);
+	if (repairs && inode.draft.flaw == DRAFT_CUT)
+		inode.draft.flaw = DRAFT_SOUND;
+	r = end_edit(o, file->node, &inode, p, n);
+	if (r < 0)
+		goto fail;
+
 	file->failed &= !repairs;
 	inode_count_bytes(o, &inode, n);
 	draft_expose_if_due(o, &inode); /* after a failure, the next write tries it again */
 	return 0;
+
+fail:
+	if (r < 0) /* OVERLAY_WAIT is no failure */
+		note_failure(o, file, off);
+	return r;
 }
 
 int overlay_allocate(struct overlay *o, struct overlay_file *file, uint64_t off, uint64_t n,

@@ -199,29 +199,36 @@ static int place_unit(struct contest *contest, const struct unit *unit, bool may
 static int merge_unit(struct merge *merge, struct contest *contest, size_t n, struct buf *losers)
 {
 	struct unit *later = &contest->alive[0], *earlier = &contest->alive[1];
-	int r = 0;
+	int r;
 
 	contest->result = *later = *earlier = (struct unit){ .files = { absent } };
-	for (size_t i = 0; r == 0 && i < n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		r = merge_name(merge, contest->names[i], contest->before[i], &contest->outcome);
+		if (r < 0)
+			return r;
 		contest->result.files[i] = contest->outcome.agreed;
 		for (size_t side = 0; side < SIDES; side++)
 			contest->alive[side].files[i] = contest->outcome.alive[side];
 	}
-	if (r == 0 && !is_empty(later) && !is_empty(earlier)) {
-		r = let_folders_win(merge, contest, later);
-		if (r == 0)
-			r = let_folders_win(merge, contest, earlier);
+	if (!is_empty(later) && !is_empty(earlier)) {
+		for (size_t side = 0; side < SIDES; side++) {
+			r = let_folders_win(merge, contest, &contest->alive[side]);
+			if (r < 0)
+				return r;
+		}
 	}
 	if (stamp_compare(unit_born(later), unit_born(earlier)) < 0) {
 		later = &contest->alive[1];
 		earlier = &contest->alive[0];
 	}
-	if (r == 0 && !is_empty(earlier))
+	if (!is_empty(earlier)) {
 		r = units_are_equal(merge->build, contest->names, earlier, later);
-	if (r == 0)
-		r = place_unit(contest, earlier, false, losers);
-	return r < 0 ? r : place_unit(contest, later, true, losers);
+		if (r == 0) /* a conflict, which the earlier side loses */
+			r = place_unit(contest, earlier, false, losers);
+		if (r < 0)
+			return r;
+	}
+	return place_unit(contest, later, true, losers);
 }
 
 /* ---- the entries of a folder ---- */
@@ -539,19 +546,25 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 	struct contest contest = { .before[0] = { *root, { .stamps = other->root } } };
 	int r = lineage_copy(&before, lineage);
 
-	if (r == 0)
-		r = lineage_join(lineage, other);
-	if (r == 0)
-		r = build_link(merge.build, &other->cid, 0, &contest.before[0][1].link);
+	if (r < 0)
+		goto out;
+	r = lineage_join(lineage, other);
+	if (r < 0)
+		goto out;
+	r = build_link(merge.build, &other->cid, 0, &contest.before[0][1].link);
+	if (r < 0)
+		goto out;
 	contest.stem = contest.names[0] =
 	    (struct entry_name){ lineage->name, strlen(lineage->name) };
-	if (r == 0)
-		r = merge_unit(&merge, &contest, 1, losers);
+	r = merge_unit(&merge, &contest, 1, losers);
+	if (r < 0)
+		goto out;
 	/* Each side can have replaced what the other one has, but a version cannot be empty. */
-	if (r == 0 && !is_present(&contest.result.files[0]))
-		*root = contest.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
-	else if (r == 0)
+	if (is_present(&contest.result.files[0]))
 		*root = contest.result.files[0];
+	else
+		*root = contest.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
+out:
 	buf_deinit(&merge.path);
 	lineage_deinit(&before);
 	return r;
@@ -674,16 +687,21 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 	int r = lineage_copy(&lineage, &heads[0]);
 
 	assert(n >= 2 && ret->len == 0);
-	if (r == 0)
-		r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
+	if (r < 0)
+		goto out;
+	r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
 	for (size_t i = 1; r == 0 && i < n; i++)
 		r = merge_two(stamping, &lineage, &root, &heads[i], &losers, &copies);
-	if (r == 0)
-		r = list_all_copies(heads, n, &copies, &lineage);
-	if (r == 0)
-		r = add_version(stamping, &root, &lineage, ret);
-	if (r == 0)
-		r = add_root_copies(stamping, own, &root, &losers, ret);
+	if (r < 0)
+		goto out;
+	r = list_all_copies(heads, n, &copies, &lineage);
+	if (r < 0)
+		goto out;
+	r = add_version(stamping, &root, &lineage, ret);
+	if (r < 0)
+		goto out;
+	r = add_root_copies(stamping, own, &root, &losers, ret);
+out:
 	buf_deinit(&losers);
 	buf_deinit(&copies);
 	lineage_deinit(&lineage);

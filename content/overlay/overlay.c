@@ -369,14 +369,19 @@ int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct 
 	struct place place;
 	struct attr attr;
 	uint64_t under = 0;
-	int r = strlen(name) > NAME_MAX ? -ENAMETOOLONG : overlay_resolve(o, folder, &place);
+	int r;
 
-	if (r == 0 && cid_defined(&place.cid))
+	if (strlen(name) > NAME_MAX)
+		return -ENAMETOOLONG;
+	r = overlay_resolve(o, folder, &place);
+	if (r != 0)
+		return r;
+	if (cid_defined(&place.cid))
 		under = node_hash(&place.cid);
-	if (r == 0)
-		r = step(o, &place, node_find(&o->nodes, folder), name, node);
-	if (r == 0)
-		r = attr_at(o, &place, folder, node, false, &attr);
+	r = step(o, &place, node_find(&o->nodes, folder), name, node);
+	if (r != 0)
+		return r;
+	r = attr_at(o, &place, folder, node, false, &attr);
 	if (r != 0)
 		return r;
 	if (node && node_matches(node, &place, &attr)) {
@@ -474,13 +479,17 @@ static int copy_chain(struct overlay *o, const struct node *last, bool edits)
 		const bool strict = edits || i > 0;
 
 		r = step_to_node(o, &place, &chain, i);
-		if (r == 0 && place.kind == PLACE_VIRTUAL)
-			r = o->base->may_change(o->arg, node->name, false) < 0 ? -EROFS : -EACCES;
-		if (r == 0)
-			r = refresh(o, node, &place, strict);
-		if (r == 0 && place.kind == PLACE_BASE)
+		if (r != 0)
+			return r;
+		if (place.kind == PLACE_VIRTUAL)
+			return o->base->may_change(o->arg, node->name, false) < 0 ? -EROFS
+										  : -EACCES;
+		r = refresh(o, node, &place, strict);
+		if (r != 0)
+			return r;
+		if (place.kind == PLACE_BASE)
 			r = copy_one(o, node, chain.nodes[chain.n - 1]->name, &place);
-		else if (r == 0 && strict)
+		else if (strict)
 			r = complete(o, node);
 	}
 	return r;
@@ -496,21 +505,28 @@ int overlay_refuse_opaque(struct overlay *o)
 int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret)
 {
 	struct place place;
+	bool exists;
 	int r = node->gone ? 0 : overlay_resolve(o, node->number, &place);
-	const bool exists = r == 0 && inode_find(o->log.map, ITEM_INODE, node->number, ret);
 
-	if (r != 0 || (node->gone && !exists))
-		return r != 0 ? r : -ESTALE;
-	if (!exists) /* nothing is copied for a change that has to be refused */
-		r = refresh(o, node, &place, edits);
-	if (r == 0 && edits && node->attr.opaque)
-		return overlay_refuse_opaque(o);
-	if (r != 0 || (exists && !(edits && ret->attr.provisional)))
+	if (r != 0)
 		return r;
+	exists = inode_find(o->log.map, ITEM_INODE, node->number, ret);
+	if (!exists) {
+		if (node->gone)
+			return -ESTALE;
+		/* Read the attributes first, so that a refused change copies nothing. */
+		r = refresh(o, node, &place, edits);
+		if (r != 0)
+			return r;
+	}
+	if (edits && node->attr.opaque)
+		return overlay_refuse_opaque(o);
+	if (exists && !(edits && ret->attr.provisional))
+		return 0;
 	r = node->gone ? complete(o, node) : copy_chain(o, node, edits);
-	if (r == 0 && !inode_find(o->log.map, ITEM_INODE, node->number, ret))
-		return -ESTALE;
-	return r;
+	if (r != 0)
+		return r;
+	return inode_find(o->log.map, ITEM_INODE, node->number, ret) ? 0 : -ESTALE;
 }
 
 /* ---- listing ---- */

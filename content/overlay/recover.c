@@ -374,33 +374,51 @@ static int distrust_names(struct overlay *o)
 
 /* ---- a start ---- */
 
-int overlay_recover(struct overlay *o, struct err *e)
+/* Repairs the replayed map, loads its names, and marks the inodes that damage has affected. */
+static int restore_invariants(struct recovery *recovery)
 {
 	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME,
 						ITEM_LINEAGE };
+	struct overlay *o = recovery->o;
+	const uint64_t *suspects;
+	int r;
+
+	for (size_t i = 0; i < ARRAY_LEN(order); i++) {
+		r = repair_kind(recovery, order[i]);
+		if (r < 0)
+			return r;
+	}
+	map_each_of_kind (item, o->log.map, ITEM_NAME) {
+		r = load_name(o, item);
+		if (r < 0)
+			return r;
+	}
+	if (recovery->status < 0)
+		return recovery->status;
+	sort_numbers(&recovery->suspects);
+	suspects = (const void *)recovery->suspects.data;
+	for (size_t i = 0; i < recovery->suspects.len / sizeof(*suspects); i++) {
+		if (i > 0 && suspects[i] == suspects[i - 1])
+			continue;
+		r = demote(o, suspects[i]);
+		if (r < 0)
+			return r;
+	}
+	return o->was_damaged ? distrust_names(o) : 0;
+}
+
+int overlay_recover(struct overlay *o, struct err *e)
+{
 	struct recovery recovery = { .o = o };
 	struct redo_damage damage = { .suspect = suspect,
 				      .discarded = discarded,
 				      .arg = &recovery };
-	const uint64_t *suspects;
 	int r = redo_replay(&o->log, &damage, e);
 
 	o->error = e;
 	o->was_damaged |= damage.found;
-	for (size_t i = 0; r == 0 && i < ARRAY_LEN(order); i++)
-		r = repair_kind(&recovery, order[i]);
-	map_each_of_kind (item, o->log.map, ITEM_NAME)
-		if (r == 0)
-			r = load_name(o, item);
 	if (r == 0)
-		r = recovery.status;
-	sort_numbers(&recovery.suspects);
-	suspects = (const void *)recovery.suspects.data;
-	for (size_t i = 0; r == 0 && i < recovery.suspects.len / sizeof(*suspects); i++)
-		if (i == 0 || suspects[i] != suspects[i - 1])
-			r = demote(o, suspects[i]);
-	if (r == 0 && o->was_damaged)
-		r = distrust_names(o);
+		r = restore_invariants(&recovery);
 	buf_deinit(&recovery.suspects);
 	if (r < 0)
 		return e && e->code == r ? r : err_sys(e, r, "cannot read the log");

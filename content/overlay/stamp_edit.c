@@ -146,17 +146,24 @@ static int stamp_folder(const struct stamping *stamping, unsigned depth, struct 
 	level->stamping = stamping;
 	level->depth = depth + 1;
 	r = stamped_open(stamping->build, &pair->old, &level->old);
-	if (r == 0)
-		r = stamped_open(stamping->build, &pair->new, &level->new);
-	if (r == 0)
-		r = stamped_differences(&level->old, &level->new, false, &level->stems);
+	if (r < 0)
+		goto out;
+	r = stamped_open(stamping->build, &pair->new, &level->new);
+	if (r < 0)
+		goto out;
+	r = stamped_differences(&level->old, &level->new, false, &level->stems);
+	if (r < 0)
+		goto out;
 	units_of_names(&level->stems);
-	for (size_t i = 0; r == 0 && i < level->stems.len / sizeof(struct entry_name); i++)
+	for (size_t i = 0; i < level->stems.len / sizeof(struct entry_name); i++) {
 		r = stamp_unit(level, ((struct entry_name *)(void *)level->stems.data)[i]);
-	if (r == 0)
-		r = write_folder(level, pair);
+		if (r < 0)
+			goto out;
+	}
+	r = write_folder(level, pair);
 	if (r == 0 && unstamped)
 		unstamped->replacement = pair->new.link;
+out:
 	stamped_close(&level->old);
 	stamped_close(&level->new);
 	buf_deinit(&level->stems);
@@ -216,12 +223,16 @@ static int have_same_entries(struct build *build, const struct pair *pair)
 	struct buf names = BUF_INIT(0);
 	int r = stamped_open(build, &pair->old, &old);
 
-	if (r == 0)
-		r = stamped_open(build, &pair->new, &new);
-	if (r == 0)
-		r = stamped_differences(&old, &new, false, &names);
-	if (r == 0)
-		r = names.len == 0;
+	if (r < 0)
+		goto out;
+	r = stamped_open(build, &pair->new, &new);
+	if (r < 0)
+		goto out;
+	r = stamped_differences(&old, &new, false, &names);
+	if (r < 0)
+		goto out;
+	r = names.len == 0;
+out:
 	stamped_close(&old);
 	stamped_close(&new);
 	buf_deinit(&names);
@@ -257,14 +268,21 @@ int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct 
 	const bool is_base = link_equal(&edit->root, base->cid.bytes, base->cid.len);
 	int r = root.name.n <= LINEAGE_NAME_MAX ? lineage_copy(ret, base) : -ENAMETOOLONG;
 
-	if (r == 0 && (!edit->is_anew || (is_base && !edit->is_forced)))
-		r = build_link(stamping->build, &base->cid, 0, &root.old.link);
-	if (r == 0)
-		r = stamp_pair(stamping, 0, &root);
-	if (r == 0 && root.difference == TOUCHED)
-		r = ignore_version_stamp(stamping->build, &root);
 	if (r < 0)
 		return r;
+	if (!edit->is_anew || (is_base && !edit->is_forced)) {
+		r = build_link(stamping->build, &base->cid, 0, &root.old.link);
+		if (r < 0)
+			return r;
+	}
+	r = stamp_pair(stamping, 0, &root);
+	if (r < 0)
+		return r;
+	if (root.difference == TOUCHED) {
+		r = ignore_version_stamp(stamping->build, &root);
+		if (r < 0)
+			return r;
+	}
 	if (root.difference == UNCHANGED && !is_renamed && !edit->is_forced) {
 		*ret_root = root.new.link;
 		return 1;

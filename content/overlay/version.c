@@ -460,23 +460,29 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 
 static int take_steps(struct overlay *o, struct change *change, const struct version_io *io)
 {
-	int checked = 0, r = 0;
+	int checked = 0, r;
 
-	if (change->has_version && !change->pinned)
+	if (change->has_version && !change->pinned) {
 		r = settle_pin(o, change, io);
-	if (r == 0 && change->has_version && !change->rebuild)
+		if (r < 0)
+			return r;
+	}
+	if (change->has_version && !change->rebuild)
 		checked =
 		    change->pinned ? check_version(o, change, io) : check_next_hold(change, io);
-	if (r == 0 && change_may_build(o, change)) {
-		*io->error = (struct err){ 0 };
-		checked = 0;
+	if (change_may_build(o, change)) {
+		*io->error = (struct err){ 0 }; /* a new version makes a failed check irrelevant */
 		r = build_version(o, change, io);
+		if (r < 0)
+			return r;
 		if (r == 1)
 			return retire_and_release(o, change, io);
+	} else if (checked != 0) {
+		return checked;
 	}
-	if (r == 0 && checked == 0 && change->has_version && !change->pinned && !change->rebuild)
-		r = pin_version(o, change, io);
-	return r < 0 ? r : checked;
+	if (change->has_version && !change->pinned && !change->rebuild)
+		return pin_version(o, change, io);
+	return 0;
 }
 
 static void note_result(struct overlay *o, struct change *change, const struct err *error,
