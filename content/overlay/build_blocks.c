@@ -60,8 +60,8 @@ static int summarize(const struct cid *cid, const struct buf *bytes, const struc
 	return r;
 }
 
-static int remember(struct build *build, const struct cid *cid, const struct buf *bytes,
-		    const struct unixfs *block, bool keeps_bytes, struct known_block **ret)
+static int cache_block(struct build *build, const struct cid *cid, const struct buf *bytes,
+		       const struct unixfs *block, bool keeps_bytes, struct known_block **ret)
 {
 	struct known_block *known = build_find(build, &(struct link){ cid->bytes, cid->len });
 	int r = 0;
@@ -117,7 +117,7 @@ int build_load(struct build *build, const struct link *link, struct known_block 
 	r = build_get(build, &cid, &bytes, &block);
 	if (r < 0)
 		goto out;
-	r = remember(build, &cid, &bytes, &block, is_folder(&block) || build->is_one_file, ret);
+	r = cache_block(build, &cid, &bytes, &block, is_folder(&block) || build->is_one_file, ret);
 	if (r == 0 && *ret)
 		(*ret)->is_unsent = build->resends && (*ret)->bytes;
 out:
@@ -182,7 +182,7 @@ int build_put(struct build *build, const struct buf *block, uint64_t below, stru
 		return r;
 	stays = is_folder(&decoded) || (decoded.has_time && build->is_one_file);
 	if (stays || (decoded.has_time && build->stamps))
-		r = remember(build, &cid, block, &decoded, stays, &known);
+		r = cache_block(build, &cid, block, &decoded, stays, &known);
 	if (r == 0 && stays && known)
 		known->is_unsent = true;
 	else if (r == 0)

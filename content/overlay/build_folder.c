@@ -382,7 +382,7 @@ static int write_one_block(struct folder *folder, const struct folder_edit *all,
 
 /* A shard cannot have an entry with the empty name, so the entry gets the name that it was shown
  * with. Its hash is 0, so it is the first one of @all, which are sorted before and after. */
-static int name_the_nameless(struct build *build, struct folder_edit *all, size_t n)
+static int rename_empty_name(struct build *build, struct folder_edit *all, size_t n)
 {
 	struct folder_edit named;
 	char *name;
@@ -418,7 +418,7 @@ static int write_merged(struct folder *folder, struct buf *merged, const struct 
 		bytes += all[i].name_len + all[i].link.cid_len;
 	if (bytes <= folder->build->limits->split_bytes)
 		return write_one_block(folder, all, n, attr, ret);
-	r = name_the_nameless(folder->build, all, n);
+	r = rename_empty_name(folder->build, all, n);
 	if (r == 0)
 		r = update_slot(&split, &root, 0, all, n, attr);
 	*ret = (struct link){ root.cid, root.cid_len, root.size };

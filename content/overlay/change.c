@@ -14,27 +14,28 @@ static size_t bucket_of(const char *name)
 	return hash_short(name, strlen(name)) % CHANGES_TABLE;
 }
 
-struct change *change_find(const struct overlay *o, const char *name)
+struct change *change_find(const struct overlay *overlay, const char *name)
 {
-	struct change *change = o->changes.n > 0 ? o->changes.table[bucket_of(name)] : NULL;
+	struct change *change =
+	    overlay->changes.n > 0 ? overlay->changes.table[bucket_of(name)] : NULL;
 
 	while (change && strcmp(change->name, name) != 0)
 		change = change->next;
 	return change;
 }
 
-struct change *change_add(struct overlay *o, const char *name)
+struct change *change_add(struct overlay *overlay, const char *name)
 {
 	struct change *change = calloc(1, sizeof(*change) + strlen(name) + 1);
-	struct change **bucket = &o->changes.table[bucket_of(name)];
+	struct change **bucket = &overlay->changes.table[bucket_of(name)];
 
 	if (!change)
 		return NULL;
 	strcpy(change->name, name);
 	change->next = *bucket;
 	*bucket = change;
-	list_add_tail(&o->changes.all, &change->link);
-	o->changes.n++;
+	list_add_tail(&overlay->changes.all, &change->link);
+	overlay->changes.n++;
 	return change;
 }
 
@@ -45,15 +46,15 @@ static void leave_partner(struct change *change)
 	change->partner = NULL;
 }
 
-static void change_free(struct overlay *o, struct change *change)
+static void change_free(struct overlay *overlay, struct change *change)
 {
-	struct change **slot = &o->changes.table[bucket_of(change->name)];
+	struct change **slot = &overlay->changes.table[bucket_of(change->name)];
 
 	while (*slot != change)
 		slot = &(*slot)->next;
 	*slot = change->next;
 	list_del(&change->link);
-	o->changes.n--;
+	overlay->changes.n--;
 	leave_partner(change);
 	buf_deinit(&change->holds);
 	buf_deinit(&change->built);
@@ -61,45 +62,45 @@ static void change_free(struct overlay *o, struct change *change)
 	free(change);
 }
 
-void changes_sweep(struct overlay *o)
+void changes_sweep(struct overlay *overlay)
 {
-	list_each_entry_safe (struct change, change, &o->changes.all, link)
-		if (change_rests(change) &&
-		    !map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, change->name }) &&
-		    !change_is_written(o, change))
-			change_free(o, change);
+	list_each_entry_safe (struct change, change, &overlay->changes.all, link)
+		if (change_is_idle(change) &&
+		    !map_get(overlay->log.map, &(struct key){ ITEM_NAME, 0, 0, change->name }) &&
+		    !change_is_written(overlay, change))
+			change_free(overlay, change);
 }
 
-void changes_deinit(struct overlay *o)
+void changes_deinit(struct overlay *overlay)
 {
-	list_each_entry_safe (struct change, change, &o->changes.all, link)
-		change_free(o, change);
+	list_each_entry_safe (struct change, change, &overlay->changes.all, link)
+		change_free(overlay, change);
 }
 
-struct change *change_of(const struct overlay *o, const struct inode *inode)
+struct change *change_of(const struct overlay *overlay, const struct inode *inode)
 {
 	struct inode ancestor;
 
 	while (inode->parent != OVERLAY_ROOT) {
-		if (!inode_find(o->log.map, ITEM_INODE, inode->parent, &ancestor))
+		if (!inode_find(overlay->log.map, ITEM_INODE, inode->parent, &ancestor))
 			return NULL;
 		inode = &ancestor;
 	}
-	return change_find(o, inode->name);
+	return change_find(overlay, inode->name);
 }
 
 /* ---- questions ---- */
 
-bool change_rests(const struct change *change)
+bool change_is_idle(const struct change *change)
 {
 	return change_is_safe(change) && !change->busy;
 }
 
-bool change_is_written(const struct overlay *o, const struct change *change)
+bool change_is_written(const struct overlay *overlay, const struct change *change)
 {
-	list_each_entry (const struct overlay_file, file, &o->files, link) {
+	list_each_entry (const struct overlay_file, file, &overlay->files, link) {
 		const struct node *top =
-		    overlay_file_writes(file) ? node_top(&o->nodes, file->node) : NULL;
+		    overlay_file_writes(file) ? node_top(&overlay->nodes, file->node) : NULL;
 
 		if (top && strcmp(top->name, change->name) == 0)
 			return true;
@@ -107,13 +108,13 @@ bool change_is_written(const struct overlay *o, const struct change *change)
 	return false;
 }
 
-bool change_has_removed(const struct overlay *o, const char *name, const struct cid *cid)
+bool change_has_removed(const struct overlay *overlay, const char *name, const struct cid *cid)
 {
-	const struct item *item = entry_find(o->log.map, OVERLAY_ROOT, name);
+	const struct item *item = entry_find(overlay->log.map, OVERLAY_ROOT, name);
 	struct name_state state;
 
-	return item && entry_of(item).child == 0 && name_state_find(o->log.map, name, &state) &&
-	       cid_equal(&state.base, cid);
+	return item && entry_of(item).child == 0 &&
+	       name_state_find(overlay->log.map, name, &state) && cid_equal(&state.base, cid);
 }
 
 bool name_state_is_unstored(const struct name_state *state)
@@ -121,11 +122,11 @@ bool name_state_is_unstored(const struct name_state *state)
 	return state->changed > state->stored || state->has_drafts;
 }
 
-int64_t changes_safe_until(const struct overlay *o)
+int64_t changes_safe_until(const struct overlay *overlay)
 {
 	int64_t until = INT64_MAX;
 
-	list_each_entry (const struct change, change, &o->changes.all, link)
+	list_each_entry (const struct change, change, &overlay->changes.all, link)
 		if (!change_is_safe(change) && change->safe_s < until)
 			until = change->safe_s;
 	return until;
@@ -133,19 +134,20 @@ int64_t changes_safe_until(const struct overlay *o)
 
 /* ---- the state in the log ---- */
 
-void change_read_state(const struct overlay *o, const struct change *change, struct name_state *ret)
+void change_read_state(const struct overlay *overlay, const struct change *change,
+		       struct name_state *ret)
 {
-	if (!name_state_find(o->log.map, change->name, ret))
+	if (!name_state_find(overlay->log.map, change->name, ret))
 		*ret = (struct name_state){ .changed = 0 };
 }
 
-int change_end_batch(struct overlay *o, struct change *change, struct name_state *state)
+int change_end_batch(struct overlay *overlay, struct change *change, struct name_state *state)
 {
 	int r;
 
 	state->uid = change->caller.uid;
-	redo_put_name(&o->log, change->name, state);
-	r = overlay_commit(o, NULL, 0);
+	redo_put_name(&overlay->log, change->name, state);
+	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)
 		return r;
 	change->logged_uid = state->uid;
@@ -155,65 +157,66 @@ int change_end_batch(struct overlay *o, struct change *change, struct name_state
 	return 0;
 }
 
-int change_commit(struct overlay *o, struct change *change, struct name_state *state)
+int change_commit(struct overlay *overlay, struct change *change, struct name_state *state)
 {
-	redo_begin(&o->log);
-	return change_end_batch(o, change, state);
+	redo_begin(&overlay->log);
+	return change_end_batch(overlay, change, state);
 }
 
 /* @base: the pin of a name that enters the overlay; otherwise NULL. */
-static int touch(struct overlay *o, struct change *change, const struct cid *base)
+static int touch(struct overlay *overlay, struct change *change, const struct cid *base)
 {
 	const bool is_first = change->changed <= change->frozen;
 	struct name_state state;
 
-	o->base->changed(o->arg, change, !change_is_dirty(change));
+	overlay->base->changed(overlay->arg, change, !change_is_dirty(change));
 	if (base || is_first || change->caller.uid != change->logged_uid) {
 		int r;
 
-		change_read_state(o, change, &state);
+		change_read_state(overlay, change, &state);
 		if (base) {
 			cid_copy(&state.base, base);
 			cid_copy(&state.origin, base);
 		}
 		if (change_is_safe(change))
-			state.safe_s = state.first_s = o->now_ns / NS_PER_S;
-		redo_begin(&o->log);
-		state.changed = redo_next(&o->log);
-		r = base ? name_put_origin(o, change->name, base) : 0;
+			state.safe_s = state.first_s = overlay->now_ns / NS_PER_S;
+		redo_begin(&overlay->log);
+		state.changed = redo_next(&overlay->log);
+		r = base ? name_put_origin(overlay, change->name, base) : 0;
 		if (r == 0)
-			r = change_end_batch(o, change, &state);
+			r = change_end_batch(overlay, change, &state);
 		if (r < 0)
 			return r;
 	}
 	if (change_is_safe(change))
-		change->oldest = o->log.seq;
+		change->oldest = overlay->log.seq;
 	if (is_first)
-		change->first_ms = o->now_ms;
-	change->last_ms = o->now_ms;
-	change->changed = redo_next(&o->log);
+		change->first_ms = overlay->now_ms;
+	change->last_ms = overlay->now_ms;
+	change->changed = redo_next(&overlay->log);
 	change->count++;
 	return 0;
 }
 
-int change_touch(struct overlay *o, struct change *change)
+int change_touch(struct overlay *overlay, struct change *change)
 {
-	return change ? touch(o, change, NULL) : 0;
+	return change ? touch(overlay, change, NULL) : 0;
 }
 
-int change_begin(struct overlay *o, const char *name, const struct cid *base, struct change **ret)
+int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
+		 struct change **ret)
 {
-	const bool has_entry = entry_find(o->log.map, OVERLAY_ROOT, name) != NULL;
-	struct change *change = change_find(o, name);
-	int r = has_entry ? 0 : o->base->may_change(o->arg, name, cid_defined(base));
+	const bool has_entry = entry_find(overlay->log.map, OVERLAY_ROOT, name) != NULL;
+	struct change *change = change_find(overlay, name);
+	int r = has_entry ? 0 : overlay->base->may_change(overlay->arg, name, cid_defined(base));
 
 	if (r < 0)
 		return r;
 	if (!change)
-		change = change_add(o, name);
+		change = change_add(overlay, name);
 	if (!change)
 		return -ENOMEM;
-	r = touch(o, change, has_entry ? NULL : base);
+	r = touch(overlay, change, has_entry ? NULL : base);
 	if (r == 0)
 		*ret = change;
 	return r;
@@ -228,22 +231,22 @@ static void set_at_most(int64_t *time, int64_t limit)
 /* The content can belong to any version that @from still needs, or without it to any version. These
  * then have to stay until @to is safe. That also holds within one name: a version that was built
  * before a hard link gives the copy no new base. */
-int change_borrow(struct overlay *o, struct change *to, struct change *from)
+int change_borrow(struct overlay *overlay, struct change *to, struct change *from)
 {
 	const int64_t since = from ? from->safe_s : 0;
 	struct name_state state;
 
 	if (!to)
 		return 0;
-	change_read_state(o, to, &state);
+	change_read_state(overlay, to, &state);
 	state.borrows |= to != from;
 	set_at_most(&state.safe_s, since);
 	set_at_most(&state.version_s, since);
 	set_at_most(&state.frozen_s, since);
-	return change_commit(o, to, &state);
+	return change_commit(overlay, to, &state);
 }
 
-int change_note_move(struct overlay *o, struct change *to, struct change *from)
+int change_note_move(struct overlay *overlay, struct change *to, struct change *from)
 {
 	if (to == from)
 		return 0;
@@ -253,6 +256,6 @@ int change_note_move(struct overlay *o, struct change *to, struct change *from)
 	to->partner = from;
 	from->partner = to;
 	to->moved_away = 0;
-	from->moved_away = o->log.seq;
-	return change_borrow(o, to, from);
+	from->moved_away = overlay->log.seq;
+	return change_borrow(overlay, to, from);
 }

@@ -89,11 +89,12 @@ struct changes {
 
 /* ---- change.c ---- */
 
-struct change *change_find(const struct overlay *o, const char *name); /* NULL: there is none */
+struct change *change_find(const struct overlay *overlay,
+			   const char *name); /* NULL: there is none */
 /* The name that an inode of the overlay is in; NULL: the inode was removed. */
-struct change *change_of(const struct overlay *o, const struct inode *inode);
+struct change *change_of(const struct overlay *overlay, const struct inode *inode);
 /* Frees the names that are neither in the overlay nor in use. */
-void changes_sweep(struct overlay *o);
+void changes_sweep(struct overlay *overlay);
 
 static inline bool change_is_safe(const struct change *change)
 {
@@ -107,21 +108,21 @@ static inline bool change_is_dirty(const struct change *change)
 }
 
 /* Whether a program has a file there open for writing. */
-bool change_is_written(const struct overlay *o, const struct change *change);
+bool change_is_written(const struct overlay *overlay, const struct change *change);
 /* Whether the name had the pin @cid, and was removed here. */
-bool change_has_removed(const struct overlay *o, const char *name, const struct cid *cid);
+bool change_has_removed(const struct overlay *overlay, const char *name, const struct cid *cid);
 /* Whether the cluster lacks something of a name with this state. */
 bool name_state_is_unstored(const struct name_state *state);
 /* The second before which members have all changes of all names; INT64_MAX: they have all. */
-int64_t changes_safe_until(const struct overlay *o);
+int64_t changes_safe_until(const struct overlay *overlay);
 
 /* ---- schedule.c ---- */
 
 /* Returns the name whose attempt is due first, and that time. NULL, and INT64_MAX: there is none.
  */
-struct change *change_next(struct overlay *o, int64_t *ret_due_ms);
+struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms);
 /* Whether its next attempt is to build a version. */
-bool change_may_build(const struct overlay *o, const struct change *change);
+bool change_may_build(const struct overlay *overlay, const struct change *change);
 /* For a program that began at @began_ms to wait for the changes before the sequence number @seq.
  * 0: they are safe; OVERLAY_WAIT: an attempt is due; or the error of an attempt since then. */
-int change_await(struct overlay *o, struct change *change, uint64_t seq, int64_t began_ms);
+int change_await(struct overlay *overlay, struct change *change, uint64_t seq, int64_t began_ms);

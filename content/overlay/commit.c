@@ -4,44 +4,47 @@
 #include "content/overlay/internal.h"
 #include "util/clock.h"
 
-int overlay_check_memory(struct overlay *o)
+int overlay_check_memory(struct overlay *overlay)
 {
-	if (o->log.memory + o->changes.n * sizeof(struct change) < o->limits.memory)
+	if (overlay->log.memory + overlay->changes.n * sizeof(struct change) <
+	    overlay->limits.memory)
 		return 0;
 	return err_set(
-	    o->error, -ENOSPC,
+	    overlay->error, -ENOSPC,
 	    "the changes that are not stored yet have reached their limit of %llu MiB of "
 	    "memory",
-	    (unsigned long long)(o->limits.memory >> 20));
+	    (unsigned long long)(overlay->limits.memory >> 20));
 }
 
-int overlay_check_room(struct overlay *o, uint64_t bytes)
+int overlay_check_room(struct overlay *overlay, uint64_t bytes)
 {
-	if (!redo_has_room(&o->log, bytes))
-		return err_set(o->error, -ENOSPC,
+	if (!redo_has_room(&overlay->log, bytes))
+		return err_set(overlay->error, -ENOSPC,
 			       "the disk with the data folder of this peer is full");
-	return overlay_check_memory(o);
+	return overlay_check_memory(overlay);
 }
 
-int overlay_commit(struct overlay *o, const void *data, size_t n)
+int overlay_commit(struct overlay *overlay, const void *data, size_t n)
 {
-	const int r = redo_commit(&o->log, data, n);
+	const int r = redo_commit(&overlay->log, data, n);
 
-	return r < 0 ? err_sys(o->error, r, "cannot write to the data folder of this peer") : 0;
+	return r < 0 ? err_sys(overlay->error, r, "cannot write to the data folder of this peer")
+		     : 0;
 }
 
-void inode_set_ctime(const struct overlay *o, struct inode *inode)
+void inode_set_ctime(const struct overlay *overlay, struct inode *inode)
 {
 	const int64_t before = inode->attr.ctime_ns;
-	const bool clock_stands = before >= o->now_ns && before - NS_PER_S < o->now_ns;
+	const bool clock_stands = before >= overlay->now_ns && before - NS_PER_S < overlay->now_ns;
 
-	inode->attr.ctime_ns = clock_stands ? before + 1 : o->now_ns;
+	inode->attr.ctime_ns = clock_stands ? before + 1 : overlay->now_ns;
 }
 
-void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid *folder)
+void inode_save_to_node(struct overlay *overlay, const struct inode *inode,
+			const struct cid *folder)
 {
 	static const struct cid none = { .len = 0 };
-	struct node *node = node_find(&o->nodes, inode->number);
+	struct node *node = node_find(&overlay->nodes, inode->number);
 
 	if (!node)
 		return;
@@ -55,25 +58,26 @@ void inode_leaves(struct overlay *o, const struct inode *inode, const struct cid
 		node->attr = inode->attr;
 }
 
-void inode_delete(struct overlay *o, const struct inode *inode)
+void inode_delete(struct overlay *overlay, const struct inode *inode)
 {
 	if (S_ISDIR(inode->attr.mode))
-		redo_drop(&o->log, ITEM_ENTRY, inode->number, UINT64_MAX);
+		redo_drop(&overlay->log, ITEM_ENTRY, inode->number, UINT64_MAX);
 	else
-		redo_drop(&o->log, ITEM_EXTENT, inode->content, UINT64_MAX);
-	redo_delete(&o->log, inode_key(ITEM_INODE, inode->number));
+		redo_drop(&overlay->log, ITEM_EXTENT, inode->content, UINT64_MAX);
+	redo_delete(&overlay->log, inode_key(ITEM_INODE, inode->number));
 }
 
 /* A removal leaves a whiteout only if a base can have the name, now or when a version is retired.
  * Otherwise temporary files would fill the overlay. */
-void entry_set(struct overlay *o, uint64_t folder, const char *name, uint64_t child, bool in_base)
+void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,
+	       bool in_base)
 {
-	const struct item *old = entry_find(o->log.map, folder, name);
+	const struct item *old = entry_find(overlay->log.map, folder, name);
 	const bool covers = in_base || folder == OVERLAY_ROOT ||
-			    (old && (entry_of(old).covers || old->seq <= o->log.frozen));
+			    (old && (entry_of(old).covers || old->seq <= overlay->log.frozen));
 
 	if (child || covers)
-		redo_put_entry(&o->log, folder, name, (struct entry){ child, covers, false });
+		redo_put_entry(&overlay->log, folder, name, (struct entry){ child, covers, false });
 	else
-		redo_delete(&o->log, (struct key){ ITEM_ENTRY, folder, 0, name });
+		redo_delete(&overlay->log, (struct key){ ITEM_ENTRY, folder, 0, name });
 }

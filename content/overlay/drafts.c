@@ -28,119 +28,119 @@ void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1])
 }
 
 /* A clock that was set back does not make a draft younger. */
-static int64_t old_at(const struct overlay *o, const struct inode *inode)
+static int64_t expose_due_ns(const struct overlay *overlay, const struct inode *inode)
 {
-	if (inode->draft.since_ns > o->now_ns || inode->draft.since_ns < 0)
-		return o->now_ns;
-	return inode->draft.since_ns + o->limits.busy_ms * NS_PER_MS;
+	if (inode->draft.since_ns > overlay->now_ns || inode->draft.since_ns < 0)
+		return overlay->now_ns;
+	return inode->draft.since_ns + overlay->limits.busy_ms * NS_PER_MS;
 }
 
-void draft_begin(struct overlay *o, struct inode *inode, const struct inode *previous)
+void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous)
 {
 	if (previous)
-		redo_put_inode(&o->log, ITEM_DRAFT, previous);
+		redo_put_inode(&overlay->log, ITEM_DRAFT, previous);
 	else
-		redo_put_empty(&o->log, inode_key(ITEM_DRAFT, inode->number));
-	inode->draft = (struct draft){ .since_ns = o->now_ns ? o->now_ns : 1 };
-	if (old_at(o, inode) < o->drafts_due_ns)
-		o->drafts_due_ns = old_at(o, inode);
+		redo_put_empty(&overlay->log, inode_key(ITEM_DRAFT, inode->number));
+	inode->draft = (struct draft){ .since_ns = overlay->now_ns ? overlay->now_ns : 1 };
+	if (expose_due_ns(overlay, inode) < overlay->drafts_due_ns)
+		overlay->drafts_due_ns = expose_due_ns(overlay, inode);
 }
 
 /* The name whose versions have the present content of an exposed draft. */
-static struct change *change_of_partial(const struct overlay *o, const struct inode *inode)
+static struct change *change_of_partial(const struct overlay *overlay, const struct inode *inode)
 {
 	char name[NAME_MAX + 1];
 
 	if (inode->parent != OVERLAY_ROOT)
-		return change_of(o, inode);
+		return change_of(overlay, inode);
 	draft_partial_name(inode, name);
-	return change_find(o, name);
+	return change_find(overlay, name);
 }
 
-int inode_touch(struct overlay *o, const struct inode *inode)
+int inode_touch(struct overlay *overlay, const struct inode *inode)
 {
 	if (!inode->draft.since_ns)
-		return change_touch(o, change_of(o, inode));
-	return inode->draft.partial ? change_touch(o, change_of_partial(o, inode)) : 0;
+		return change_touch(overlay, change_of(overlay, inode));
+	return inode->draft.partial ? change_touch(overlay, change_of_partial(overlay, inode)) : 0;
 }
 
-void inode_count_bytes(struct overlay *o, const struct inode *inode, uint64_t n)
+void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n)
 {
 	struct change *change = NULL;
 
 	if (!inode->draft.since_ns)
-		change = change_of(o, inode);
+		change = change_of(overlay, inode);
 	else if (inode->draft.partial)
-		change = change_of_partial(o, inode);
+		change = change_of_partial(overlay, inode);
 	if (change)
 		change->bytes += n;
 }
 
 /* ---- the end ---- */
 
-int draft_prepare_end(struct overlay *o, const struct inode *inode)
+int draft_prepare_end(struct overlay *overlay, const struct inode *inode)
 {
-	struct change *change = change_of(o, inode), *partial;
-	int r = change_touch(o, change);
+	struct change *change = change_of(overlay, inode), *partial;
+	int r = change_touch(overlay, change);
 
 	if (r < 0 || !inode->draft.partial || inode->parent != OVERLAY_ROOT)
 		return r;
-	partial = change_of_partial(o, inode);
-	r = change_touch(o, partial);
-	return r < 0 ? r : change_note_move(o, change, partial);
+	partial = change_of_partial(overlay, inode);
+	r = change_touch(overlay, partial);
+	return r < 0 ? r : change_note_move(overlay, change, partial);
 }
 
-void draft_end(struct overlay *o, struct inode *inode)
+void draft_end(struct overlay *overlay, struct inode *inode)
 {
 	char name[NAME_MAX + 1];
 	struct inode previous;
 
 	if (!inode->draft.since_ns)
 		return;
-	if (inode_find(o->log.map, ITEM_DRAFT, inode->number, &previous))
-		redo_drop(&o->log, ITEM_EXTENT, previous.content, UINT64_MAX);
-	redo_delete(&o->log, inode_key(ITEM_DRAFT, inode->number));
+	if (inode_find(overlay->log.map, ITEM_DRAFT, inode->number, &previous))
+		redo_drop(&overlay->log, ITEM_EXTENT, previous.content, UINT64_MAX);
+	redo_delete(&overlay->log, inode_key(ITEM_DRAFT, inode->number));
 	if (inode->draft.partial) {
 		draft_partial_name(inode, name);
-		entry_set(o, inode->parent, name, 0, false);
+		entry_set(overlay, inode->parent, name, 0, false);
 	}
 	inode->draft = (struct draft){ .since_ns = 0 };
-	inode->changed = redo_next(&o->log);
+	inode->changed = redo_next(&overlay->log);
 }
 
-int draft_finish(struct overlay *o, struct inode *inode)
+int draft_finish(struct overlay *overlay, struct inode *inode)
 {
-	const int r = draft_prepare_end(o, inode);
+	const int r = draft_prepare_end(overlay, inode);
 
 	if (r < 0)
 		return r;
-	redo_begin(&o->log);
-	draft_end(o, inode);
-	redo_put_inode(&o->log, ITEM_INODE, inode);
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	draft_end(overlay, inode);
+	redo_put_inode(&overlay->log, ITEM_INODE, inode);
+	return overlay_commit(overlay, NULL, 0);
 }
 
 /* ---- NAME.partial-ID ---- */
 
 /* A draft directly in files/ gets a pin of its own, with the options of the draft's name. */
-static int begin_partial_pin(struct overlay *o, const struct inode *inode, const char *name)
+static int begin_partial_pin(struct overlay *overlay, const struct inode *inode, const char *name)
 {
 	static const struct cid none = { .len = 0 };
 	struct name_state own, state;
 	struct change *change;
-	const int r = change_begin(o, name, &none, &change);
+	const int r = change_begin(overlay, name, &none, &change);
 
 	if (r < 0)
 		return r;
-	change_read_state(o, change_of(o, inode), &own);
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change_of(overlay, inode), &own);
+	change_read_state(overlay, change, &state);
 	cid_copy(&state.base, &own.base);
 	state.partial = true;
-	change->caller = change_of(o, inode)->caller;
-	return change_commit(o, change, &state);
+	change->caller = change_of(overlay, inode)->caller;
+	return change_commit(overlay, change, &state);
 }
 
-static int expose(struct overlay *o, struct inode *inode)
+static int expose(struct overlay *overlay, struct inode *inode)
 {
 	const uint64_t seed[] = { (uint64_t)inode->draft.since_ns, inode->number };
 	struct inode exposed = *inode;
@@ -151,22 +151,22 @@ static int expose(struct overlay *o, struct inode *inode)
 	do {
 		exposed.draft.partial = exposed.draft.partial % UINT32_MAX + 1;
 		draft_partial_name(&exposed, name);
-	} while (entry_find(o->log.map, inode->parent, name));
+	} while (entry_find(overlay->log.map, inode->parent, name));
 	if (inode->parent == OVERLAY_ROOT)
-		r = begin_partial_pin(o, inode, name);
+		r = begin_partial_pin(overlay, inode, name);
 	else
-		r = change_touch(o, change_of(o, inode));
+		r = change_touch(overlay, change_of(overlay, inode));
 	if (r < 0)
 		return r;
-	redo_begin(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &exposed);
-	redo_put_entry(&o->log, inode->parent, name,
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &exposed);
+	redo_put_entry(&overlay->log, inode->parent, name,
 		       (struct entry){ .child = inode->number, .partial = true });
-	r = overlay_commit(o, NULL, 0);
+	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)
 		return r;
 	inode->draft = exposed.draft;
-	inode_count_bytes(o, inode, inode->attr.size);
+	inode_count_bytes(overlay, inode, inode->attr.size);
 	return 0;
 }
 
@@ -175,48 +175,49 @@ static bool can_be_exposed(const struct inode *inode)
 	return inode->draft.since_ns && !inode->draft.partial && inode->attr.size > 0;
 }
 
-int draft_expose_if_due(struct overlay *o, struct inode *inode)
+int draft_expose_if_due(struct overlay *overlay, struct inode *inode)
 {
-	const bool is_due =
-	    inode->attr.size >= o->limits.version_bytes || old_at(o, inode) <= o->now_ns;
+	const bool is_due = inode->attr.size >= overlay->limits.version_bytes ||
+			    expose_due_ns(overlay, inode) <= overlay->now_ns;
 
-	return can_be_exposed(inode) && is_due ? expose(o, inode) : 0;
+	return can_be_exposed(inode) && is_due ? expose(overlay, inode) : 0;
 }
 
 /* Finds the first draft after the inode @*number, and advances that. */
-static bool next_draft(const struct overlay *o, uint64_t *number, struct inode *ret)
+static bool next_draft(const struct overlay *overlay, uint64_t *number, struct inode *ret)
 {
 	const struct key key = inode_key(ITEM_DRAFT, *number);
-	const struct item *item = map_next_of_kind(o->log.map, &key);
+	const struct item *item = map_next_of_kind(overlay->log.map, &key);
 
 	if (!item)
 		return false;
 	*number = item->id;
-	return inode_find(o->log.map, ITEM_INODE, item->id, ret);
+	return inode_find(overlay->log.map, ITEM_INODE, item->id, ret);
 }
 
-int overlay_expose_drafts(struct overlay *o, bool all)
+int overlay_expose_drafts(struct overlay *overlay, bool all)
 {
 	int64_t due = INT64_MAX;
 	struct inode inode;
 	int r = 0;
 
-	for (uint64_t number = 0; r == 0 && next_draft(o, &number, &inode);) {
-		const bool is_old = old_at(o, &inode) <= o->now_ns;
+	for (uint64_t number = 0; r == 0 && next_draft(overlay, &number, &inode);) {
+		const bool is_old = expose_due_ns(overlay, &inode) <= overlay->now_ns;
 
-		if (!is_old && !inode.draft.partial && old_at(o, &inode) < due)
-			due = old_at(o, &inode);
+		if (!is_old && !inode.draft.partial && expose_due_ns(overlay, &inode) < due)
+			due = expose_due_ns(overlay, &inode);
 		if (!can_be_exposed(&inode) || !(is_old || all))
 			continue;
-		r = overlay_follow(o, change_of(o, &inode)->name);
+		r = overlay_rebase(overlay, change_of(overlay, &inode)->name);
 		if (r == 0)
-			r = expose(o, &inode);
+			r = expose(overlay, &inode);
 	}
-	o->drafts_due_ns = r == 0 ? due : o->now_ns + o->limits.busy_ms * NS_PER_MS;
+	overlay->drafts_due_ns =
+	    r == 0 ? due : overlay->now_ns + overlay->limits.busy_ms * NS_PER_MS;
 	return r;
 }
 
-int overlay_each_unfinished(struct overlay *o,
+int overlay_each_unfinished(struct overlay *overlay,
 			    int (*each)(void *arg, const struct change *change,
 					const struct inode *draft),
 			    void *arg)
@@ -224,11 +225,11 @@ int overlay_each_unfinished(struct overlay *o,
 	struct inode inode;
 	int r = 0;
 
-	for (uint64_t number = 0; r == 0 && next_draft(o, &number, &inode);) {
-		const struct node *node = node_find(&o->nodes, number);
+	for (uint64_t number = 0; r == 0 && next_draft(overlay, &number, &inode);) {
+		const struct node *node = node_find(&overlay->nodes, number);
 
 		if (!node || node->writers == 0)
-			r = each(arg, change_of(o, &inode), &inode);
+			r = each(arg, change_of(overlay, &inode), &inode);
 	}
 	return r;
 }

@@ -16,27 +16,27 @@ struct slot {
 	struct change *change;
 };
 
-static void slot_close(struct overlay *o, struct slot *slot)
+static void slot_close(struct overlay *overlay, struct slot *slot)
 {
 	if (slot->node)
-		node_release(&o->nodes, slot->node, 1);
+		node_release(&overlay->nodes, slot->node, 1);
 }
 
-static int copy_up_folder(struct overlay *o, uint64_t folder, struct inode *ret)
+static int copy_up_folder(struct overlay *overlay, uint64_t folder, struct inode *ret)
 {
-	struct node *node = node_find(&o->nodes, folder);
+	struct node *node = node_find(&overlay->nodes, folder);
 	int r;
 
 	if (!node || node->gone)
 		return -ESTALE;
-	r = overlay_copy_up(o, node, true, ret);
+	r = overlay_copy_up(overlay, node, true, ret);
 	if (r != 0)
 		return r;
 	return S_ISDIR(ret->attr.mode) ? 0 : -ENOTDIR;
 }
 
 /* The folder is copied up first, so that its base cannot change after the name was looked up. */
-static int slot_open(struct overlay *o, uint64_t folder, const char *name, struct slot *ret)
+static int slot_open(struct overlay *overlay, uint64_t folder, const char *name, struct slot *ret)
 {
 	int r;
 
@@ -44,232 +44,233 @@ static int slot_open(struct overlay *o, uint64_t folder, const char *name, struc
 	ret->name = name;
 	ret->node = NULL;
 	ret->change = NULL;
-	r = folder == OVERLAY_ROOT ? 0 : copy_up_folder(o, folder, &ret->parent);
+	r = folder == OVERLAY_ROOT ? 0 : copy_up_folder(overlay, folder, &ret->parent);
 	if (r == 0)
-		r = overlay_lookup(o, folder, name, &ret->node);
+		r = overlay_lookup(overlay, folder, name, &ret->node);
 	if (r == -ENOENT) {
-		const struct item *item = entry_find(o->log.map, folder, name);
+		const struct item *item = entry_find(overlay->log.map, folder, name);
 
 		return item && entry_of(item).partial ? -EEXIST : 0;
 	}
 	if (r != 0)
 		return r;
 	if (ret->node->role == NODE_STORED) { /* any real file hides it */
-		slot_close(o, ret);
+		slot_close(overlay, ret);
 		ret->node = NULL;
 	}
 	return 0;
 }
 
 /* Brings what has the name into the overlay, and notes that the next batch changes the slot. */
-static int slot_prepare(struct overlay *o, struct slot *slot)
+static int slot_prepare(struct overlay *overlay, struct slot *slot)
 {
 	static const struct cid none = { .len = 0 };
 	int r;
 
 	if (slot->node) {
-		r = overlay_copy_up(o, slot->node, false, &slot->inode);
+		r = overlay_copy_up(overlay, slot->node, false, &slot->inode);
 		if (r != 0)
 			return r;
-		slot->change = change_of(o, &slot->inode);
-		return draft_prepare_end(o, &slot->inode);
+		slot->change = change_of(overlay, &slot->inode);
+		return draft_prepare_end(overlay, &slot->inode);
 	}
 	if (slot->folder == OVERLAY_ROOT)
-		return change_begin(o, slot->name, &none, &slot->change);
-	slot->change = change_of(o, &slot->parent);
-	return change_touch(o, slot->change);
+		return change_begin(overlay, slot->name, &none, &slot->change);
+	slot->change = change_of(overlay, &slot->parent);
+	return change_touch(overlay, slot->change);
 }
 
 /* Adds the records that give the name the inode @child, or none. */
-static void slot_set(struct overlay *o, struct slot *slot, uint64_t child)
+static void slot_set(struct overlay *overlay, struct slot *slot, uint64_t child)
 {
-	entry_set(o, slot->folder, slot->name, child, false);
+	entry_set(overlay, slot->folder, slot->name, child, false);
 	if (slot->folder == OVERLAY_ROOT)
 		return;
-	inode_set_ctime(o, &slot->parent);
-	slot->parent.attr.mtime_ns = o->now_ns;
+	inode_set_ctime(overlay, &slot->parent);
+	slot->parent.attr.mtime_ns = overlay->now_ns;
 	slot->parent.attr.untimed = false;
-	slot->parent.touched = redo_next(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &slot->parent);
+	slot->parent.touched = redo_next(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &slot->parent);
 }
 
-static int open_free_slot(struct overlay *o, uint64_t folder, const char *name, uint64_t bytes,
-			  struct slot *ret)
+static int open_free_slot(struct overlay *overlay, uint64_t folder, const char *name,
+			  uint64_t bytes, struct slot *ret)
 {
-	int r = slot_open(o, folder, name, ret);
+	int r = slot_open(overlay, folder, name, ret);
 
 	if (r != 0)
 		return r;
 	if (ret->node) {
-		slot_close(o, ret);
+		slot_close(overlay, ret);
 		return -EEXIST;
 	}
 	if (folder == OVERLAY_ROOT) { /* a name that no pin can have is refused first */
-		r = o->base->may_change(o->arg, name, false);
+		r = overlay->base->may_change(overlay->arg, name, false);
 		if (r != 0)
 			return r;
 	}
-	r = overlay_check_room(o, bytes);
+	r = overlay_check_room(overlay, bytes);
 	if (r < 0)
 		return r;
-	return slot_prepare(o, ret);
+	return slot_prepare(overlay, ret);
 }
 
 /* Commits the batch with a new inode in a free slot. */
-static int commit_new(struct overlay *o, struct slot *slot, struct inode *inode, const void *data,
-		      size_t n)
+static int commit_new(struct overlay *overlay, struct slot *slot, struct inode *inode,
+		      const void *data, size_t n)
 {
 	inode->parent = slot->folder;
 	strcpy(inode->name, slot->name);
-	inode->attr.ctime_ns = o->now_ns;
-	redo_put_inode(&o->log, ITEM_INODE, inode);
-	slot_set(o, slot, inode->number);
-	return overlay_commit(o, data, n);
+	inode->attr.ctime_ns = overlay->now_ns;
+	redo_put_inode(&overlay->log, ITEM_INODE, inode);
+	slot_set(overlay, slot, inode->number);
+	return overlay_commit(overlay, data, n);
 }
 
-static uint64_t new_number(const struct overlay *o, const struct slot *slot, mode_t mode)
+static uint64_t new_number(const struct overlay *overlay, const struct slot *slot, mode_t mode)
 {
 	static const struct cid none = { .len = 0 };
 
-	return node_choose_number(&o->nodes, o->log.map, slot->folder, slot->name, mode, &none);
+	return node_choose_number(&overlay->nodes, overlay->log.map, slot->folder, slot->name, mode,
+				  &none);
 }
 
 /* ---- new entries ---- */
 
-static int make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
-		const char *target, bool as_draft, struct node **ret)
+static int create_inode(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
+			const char *target, bool as_draft, struct node **ret)
 {
 	const size_t n = target ? strlen(target) : 0;
 	struct inode inode;
 	struct slot slot;
-	int r = open_free_slot(o, folder, name, n, &slot);
+	int r = open_free_slot(overlay, folder, name, n, &slot);
 
 	if (r != 0)
 		return r;
 	inode = (struct inode){
-		.number = new_number(o, &slot, mode),
-		.content = redo_next(&o->log),
-		.attr = { .mode = overlay_mode(mode), .size = n, .mtime_ns = o->now_ns },
-		.untimed_ns = folder == OVERLAY_ROOT ? o->now_ns : slot.parent.untimed_ns,
-		.changed = redo_next(&o->log),
+		.number = new_number(overlay, &slot, mode),
+		.content = redo_next(&overlay->log),
+		.attr = { .mode = overlay_mode(mode), .size = n, .mtime_ns = overlay->now_ns },
+		.untimed_ns = folder == OVERLAY_ROOT ? overlay->now_ns : slot.parent.untimed_ns,
+		.changed = redo_next(&overlay->log),
 	};
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	if (n > 0)
-		redo_put_data(&o->log, inode.content, 0, n);
+		redo_put_data(&overlay->log, inode.content, 0, n);
 	if (as_draft)
-		draft_begin(o, &inode, NULL);
-	r = commit_new(o, &slot, &inode, target, n);
-	return r < 0 ? r : overlay_lookup(o, folder, name, ret);
+		draft_begin(overlay, &inode, NULL);
+	r = commit_new(overlay, &slot, &inode, target, n);
+	return r < 0 ? r : overlay_lookup(overlay, folder, name, ret);
 }
 
-int overlay_make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
+int overlay_make(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		 const char *target, struct node **ret)
 {
-	return make(o, folder, name, mode, target, false, ret);
+	return create_inode(overlay, folder, name, mode, target, false, ret);
 }
 
-int overlay_create(struct overlay *o, uint64_t folder, const char *name, mode_t mode, int flags,
-		   struct overlay_file *ret)
+int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
+		   int flags, struct overlay_file *ret)
 {
 	const bool writes = overlay_file_writes(&(struct overlay_file){ .flags = flags });
 	struct node *node;
-	const int r = make(o, folder, name, S_IFREG | (mode & 0777), NULL,
-			   writes && draft_begins_with(flags), &node);
+	const int r = create_inode(overlay, folder, name, S_IFREG | (mode & 0777), NULL,
+				   writes && draft_begins_with(flags), &node);
 
 	if (r == 0)
-		file_attach(o, node, flags, ret);
+		file_attach(overlay, node, flags, ret);
 	return r;
 }
 
 /* ---- copies ---- */
 
 /* The extents of the copy point to the same bytes. A start deletes them if no inode follows. */
-static int copy_extents(struct overlay *o, uint64_t from, uint64_t to)
+static int copy_extents(struct overlay *overlay, uint64_t from, uint64_t to)
 {
-	struct map *map = map_snapshot(o->log.map);
+	struct map *map = map_snapshot(overlay->log.map);
 	int r = 0;
 
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	map_each (item, map, ITEM_EXTENT, from) {
-		redo_put_extent(&o->log, to, extent_of(item), 0);
-		if (!redo_is_full(&o->log))
+		redo_put_extent(&overlay->log, to, extent_of(item), 0);
+		if (!redo_is_full(&overlay->log))
 			continue;
-		r = overlay_commit(o, NULL, 0);
+		r = overlay_commit(overlay, NULL, 0);
 		if (r < 0)
 			break;
-		redo_begin(&o->log);
+		redo_begin(&overlay->log);
 	}
 	map_release(map);
 	return r;
 }
 
 /* @number: of the copy; 0: a new one, whose node is then returned in @ret. */
-static int copy(struct overlay *o, struct node *source, uint64_t folder, const char *name,
-		uint64_t number, struct node **ret)
+static int copy_inode(struct overlay *overlay, struct node *source, uint64_t folder,
+		      const char *name, uint64_t number, struct node **ret)
 {
 	struct change *from = NULL;
 	struct place place;
 	struct inode inode;
 	struct slot slot;
 	uint64_t content;
-	int r = open_free_slot(o, folder, name, 0, &slot);
+	int r = open_free_slot(overlay, folder, name, 0, &slot);
 
 	if (r != 0)
 		return r;
-	r = overlay_locate(o, source, &place);
+	r = overlay_locate(overlay, source, &place);
 	if (r != 0)
 		return r;
 	if (place.kind == PLACE_VIRTUAL)
 		return -EPERM;
-	if (inode_find(o->log.map, ITEM_INODE, source->number, &inode))
-		from = change_of(o, &inode);
+	if (inode_find(overlay->log.map, ITEM_INODE, source->number, &inode))
+		from = change_of(overlay, &inode);
 	else
 		inode_of_base(source, &place, &inode);
-	r = change_borrow(o, slot.change, from);
+	r = change_borrow(overlay, slot.change, from);
 	if (r < 0)
 		return r;
 
-	content = redo_next(&o->log);
-	r = copy_extents(o, inode.content, content);
+	content = redo_next(&overlay->log);
+	r = copy_extents(overlay, inode.content, content);
 	if (r < 0)
 		goto drop_extents;
-	inode.number = number ? number : new_number(o, &slot, inode.attr.mode);
+	inode.number = number ? number : new_number(overlay, &slot, inode.attr.mode);
 	inode.content = content;
 	if (inode.attr.provisional)
 		inode.base.size = source->attr.size;
 	inode.attr = source->attr;
-	inode.changed = inode.changed ? redo_next(&o->log) : 0;
+	inode.changed = inode.changed ? redo_next(&overlay->log) : 0;
 	inode.draft = (struct draft){ .since_ns = 0 };
 	inode.base.seq = 0;
 	inode.built = (struct base){ .seq = 0 };
-	r = commit_new(o, &slot, &inode, NULL, 0);
+	r = commit_new(overlay, &slot, &inode, NULL, 0);
 	if (r < 0)
 		goto drop_extents;
-	return number ? 0 : overlay_new_node(o, &inode, ret);
+	return number ? 0 : overlay_new_node(overlay, &inode, ret);
 
 drop_extents:
-	if (redo_next(&o->log) > content) { /* a batch of extents was committed */
-		redo_begin(&o->log);
-		redo_drop(&o->log, ITEM_EXTENT, content, UINT64_MAX);
-		redo_commit(&o->log, NULL, 0);
+	if (redo_next(&overlay->log) > content) { /* a batch of extents was committed */
+		redo_begin(&overlay->log);
+		redo_drop(&overlay->log, ITEM_EXTENT, content, UINT64_MAX);
+		redo_commit(&overlay->log, NULL, 0);
 	}
 	return r;
 }
 
-int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
+int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret)
 {
-	const struct node *top = node_top(&o->nodes, source);
+	const struct node *top = node_top(&overlay->nodes, source);
 
 	/* Any other folder can have entries in the overlay, which its copy would lack. */
 	if (S_ISDIR(source->attr.mode) && !(top && top->role == NODE_VERSIONS))
 		return -EPERM;
 	if (source->writers > 0)
 		return err_set(
-		    o->error, -EPERM,
+		    overlay->error, -EPERM,
 		    "a hard link in files/ is a copy, which would lack what a program still "
 		    "writes to this file: rename the file, or link it when it is closed");
-	return copy(o, source, folder, name, 0, ret);
+	return copy_inode(overlay, source, folder, name, 0, ret);
 }
 
 /* ---- removing ---- */
@@ -280,7 +281,7 @@ static int has_entry(void *arg, const char *name, mode_t type)
 }
 
 /* Whether what has the name can be removed, or replaced, by a call for a folder or for a file. */
-static int check_removable(struct overlay *o, const struct slot *slot, bool as_folder)
+static int check_removable(struct overlay *overlay, const struct slot *slot, bool as_folder)
 {
 	struct place place;
 	int r;
@@ -289,104 +290,106 @@ static int check_removable(struct overlay *o, const struct slot *slot, bool as_f
 		return as_folder ? -ENOTDIR : -EISDIR;
 	if (!as_folder)
 		return 0;
-	r = overlay_resolve(o, slot->node->number, &place);
+	r = overlay_resolve(overlay, slot->node->number, &place);
 	if (r == 0)
-		r = overlay_list(o, &place, has_entry, NULL);
-	return r == 0 && cid_defined(&place.cid) ? o->base->check_empty(o->arg, &place) : r;
+		r = overlay_list(overlay, &place, has_entry, NULL);
+	return r == 0 && cid_defined(&place.cid) ? overlay->base->check_empty(overlay->arg, &place)
+						 : r;
 }
 
 /* Adds the records for an inode that loses its name. It stays while programs have it open. */
-static void unlink_inode(struct overlay *o, struct slot *slot)
+static void unlink_inode(struct overlay *overlay, struct slot *slot)
 {
-	draft_end(o, &slot->inode);
+	draft_end(overlay, &slot->inode);
 	slot->inode.parent = 0;
-	inode_set_ctime(o, &slot->inode);
+	inode_set_ctime(overlay, &slot->inode);
 	if (slot->node->opens > 0)
-		redo_put_inode(&o->log, ITEM_INODE, &slot->inode);
+		redo_put_inode(&overlay->log, ITEM_INODE, &slot->inode);
 	else
-		inode_delete(o, &slot->inode);
+		inode_delete(overlay, &slot->inode);
 }
 
-static void unlink_node(struct overlay *o, struct slot *slot)
+static void unlink_node(struct overlay *overlay, struct slot *slot)
 {
 	if (slot->node->opens == 0)
-		inode_leaves(o, &slot->inode, NULL);
-	node_remove(&o->nodes, slot->node);
+		inode_save_to_node(overlay, &slot->inode, NULL);
+	node_remove(&overlay->nodes, slot->node);
 }
 
-static int note_removal(struct overlay *o, const struct slot *slot)
+static int note_removal(struct overlay *overlay, const struct slot *slot)
 {
 	const bool whole = slot->folder == OVERLAY_ROOT;
 	struct name_state state;
 	int r = 0;
 
-	change_read_state(o, slot->change, &state);
+	change_read_state(overlay, slot->change, &state);
 	if (cid_defined(&state.base) && (whole || !slot->inode.changed))
-		r = o->base->may_remove(o->arg, slot->change, whole, &state.base);
+		r = overlay->base->may_remove(overlay->arg, slot->change, whole, &state.base);
 	if (r < 0 || !whole)
 		return r;
 	state.moved = false;
 	state.moved_root = 0;
-	state.ended = redo_next(&o->log);
-	return change_commit(o, slot->change, &state);
+	state.ended = redo_next(&overlay->log);
+	return change_commit(overlay, slot->change, &state);
 }
 
-int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is_folder)
+int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder)
 {
 	struct slot slot;
-	int r = slot_open(o, folder, name, &slot);
+	int r = slot_open(overlay, folder, name, &slot);
 
 	if (r == -EEXIST || (r == 0 && !slot.node))
 		r = -ENOENT;
 	if (r != 0)
 		goto out;
-	r = slot_prepare(o, &slot);
+	r = slot_prepare(overlay, &slot);
 	if (r != 0)
 		goto out;
-	r = check_removable(o, &slot, is_folder);
+	r = check_removable(overlay, &slot, is_folder);
 	if (r != 0)
 		goto out;
-	r = note_removal(o, &slot);
+	r = note_removal(overlay, &slot);
 	if (r != 0)
 		goto out;
 
-	redo_begin(&o->log);
-	unlink_inode(o, &slot);
-	slot_set(o, &slot, 0);
-	r = overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	unlink_inode(overlay, &slot);
+	slot_set(overlay, &slot, 0);
+	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)
 		goto out;
-	unlink_node(o, &slot);
+	unlink_node(overlay, &slot);
 out:
-	slot_close(o, &slot);
+	slot_close(overlay, &slot);
 	return r;
 }
 
 /* ---- renaming ---- */
 
-static bool is_within(const struct overlay *o, uint64_t folder, const struct node *node)
+static bool is_within(const struct overlay *overlay, uint64_t folder, const struct node *node)
 {
-	for (const struct node *at = node_find(&o->nodes, folder); at;
-	     at = node_find(&o->nodes, at->parent))
+	for (const struct node *at = node_find(&overlay->nodes, folder); at;
+	     at = node_find(&overlay->nodes, at->parent))
 		if (at == node)
 			return true;
 	return false;
 }
 
 /* A file is moved aside each time an editor saves it, so only a folder ends its name that way. */
-static int note_moved(struct overlay *o, const struct slot *from)
+static int note_moved(struct overlay *overlay, const struct slot *from)
 {
 	struct name_state state;
 
-	change_read_state(o, from->change, &state);
+	change_read_state(overlay, from->change, &state);
 	state.moved = true;
 	state.moved_root = from->inode.number;
 	if (S_ISDIR(from->inode.attr.mode))
-		state.ended = redo_next(&o->log);
-	return change_commit(o, from->change, &state);
+		state.ended = redo_next(&overlay->log);
+	return change_commit(overlay, from->change, &state);
 }
 
-static int prepare_rename(struct overlay *o, struct slot *from, struct slot *to, unsigned flags)
+static int prepare_rename(struct overlay *overlay, struct slot *from, struct slot *to,
+			  unsigned flags)
 {
 	const bool swaps = flags & RENAME_EXCHANGE;
 	int r;
@@ -395,67 +398,67 @@ static int prepare_rename(struct overlay *o, struct slot *from, struct slot *to,
 		return -ENOENT;
 	if (to->node && flags & RENAME_NOREPLACE)
 		return -EEXIST;
-	if (is_within(o, to->folder, from->node))
+	if (is_within(overlay, to->folder, from->node))
 		return -EINVAL;
-	if (to->node && is_within(o, from->folder, to->node))
+	if (to->node && is_within(overlay, from->folder, to->node))
 		return swaps ? -EINVAL : -ENOTEMPTY;
 	if (!to->node && to->folder == OVERLAY_ROOT) {
-		r = o->base->may_change(o->arg, to->name, false);
+		r = overlay->base->may_change(overlay->arg, to->name, false);
 		if (r != 0)
 			return r;
 	}
 
-	r = slot_prepare(o, from);
+	r = slot_prepare(overlay, from);
 	if (r != 0)
 		return r;
-	r = slot_prepare(o, to);
+	r = slot_prepare(overlay, to);
 	if (r != 0)
 		return r;
 	if (to->node && !swaps) {
-		r = check_removable(o, to, S_ISDIR(from->node->attr.mode));
+		r = check_removable(overlay, to, S_ISDIR(from->node->attr.mode));
 		if (r != 0)
 			return r;
 	}
 
 	if (from->folder == OVERLAY_ROOT) {
-		r = note_moved(o, from);
+		r = note_moved(overlay, from);
 		if (r < 0)
 			return r;
 	}
 	if (swaps) {
-		r = change_borrow(o, from->change, to->change);
+		r = change_borrow(overlay, from->change, to->change);
 		if (r < 0)
 			return r;
 	}
-	return change_note_move(o, to->change, from->change);
+	return change_note_move(overlay, to->change, from->change);
 }
 
 /* Adds the records that move the inode of @from into the slot @to. */
-static void move_inode(struct overlay *o, struct slot *from, struct slot *to)
+static void move_inode(struct overlay *overlay, struct slot *from, struct slot *to)
 {
-	draft_end(o, &from->inode);
+	draft_end(overlay, &from->inode);
 	from->inode.parent = to->folder;
 	strcpy(from->inode.name, to->name);
-	inode_set_ctime(o, &from->inode);
-	redo_put_inode(&o->log, ITEM_INODE, &from->inode);
-	slot_set(o, to, from->inode.number);
+	inode_set_ctime(overlay, &from->inode);
+	redo_put_inode(&overlay->log, ITEM_INODE, &from->inode);
+	slot_set(overlay, to, from->inode.number);
 }
 
-static int commit_rename(struct overlay *o, struct slot *from, struct slot *to, bool swaps)
+static int commit_rename(struct overlay *overlay, struct slot *from, struct slot *to, bool swaps)
 {
 	char *new_name = strdup(to->name), *old_name = swaps ? strdup(from->name) : NULL;
 	int r = !new_name || (swaps && !old_name) ? -ENOMEM : 0;
 
 	if (r == 0) {
-		redo_begin(&o->log);
+		redo_begin(&overlay->log);
 		if (swaps)
-			move_inode(o, to, from);
+			move_inode(overlay, to, from);
 		else
-			slot_set(o, from, 0);
+			slot_set(overlay, from, 0);
 		if (to->node && !swaps)
-			unlink_inode(o, to);
-		move_inode(o, from, to);
-		r = overlay_commit(o, NULL, 0);
+			unlink_inode(overlay, to);
+		move_inode(overlay, from, to);
+		r = overlay_commit(overlay, NULL, 0);
 	}
 	if (r < 0) {
 		free(new_name);
@@ -463,59 +466,59 @@ static int commit_rename(struct overlay *o, struct slot *from, struct slot *to, 
 		return r;
 	}
 	if (to->node && !swaps)
-		unlink_node(o, to);
-	node_move(&o->nodes, from->node, to->folder, new_name);
+		unlink_node(overlay, to);
+	node_move(&overlay->nodes, from->node, to->folder, new_name);
 	if (swaps)
-		node_move(&o->nodes, to->node, from->folder, old_name);
+		node_move(&overlay->nodes, to->node, from->folder, old_name);
 	return 0;
 }
 
 /* The kernel moves its node, so the copy gets the number of the version. */
-static int bring_back(struct overlay *o, uint64_t versions, const char *name, uint64_t to_folder,
-		      const char *to_name)
+static int restore_version(struct overlay *overlay, uint64_t versions, const char *name,
+			   uint64_t to_folder, const char *to_name)
 {
 	char *new_name = strdup(to_name);
 	struct node *node = NULL;
-	int r = new_name ? overlay_lookup(o, versions, name, &node) : -ENOMEM;
+	int r = new_name ? overlay_lookup(overlay, versions, name, &node) : -ENOMEM;
 
 	if (r == 0)
-		r = copy(o, node, to_folder, to_name, node->number, NULL);
+		r = copy_inode(overlay, node, to_folder, to_name, node->number, NULL);
 	if (r == 0) {
 		node->is_local = true;
-		node_move(&o->nodes, node, to_folder, new_name);
+		node_move(&overlay->nodes, node, to_folder, new_name);
 	} else {
 		free(new_name);
 	}
 	if (node)
-		node_release(&o->nodes, node, 1);
+		node_release(&overlay->nodes, node, 1);
 	return r;
 }
 
-int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_t to_folder,
+int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags)
 {
-	const struct node *parent = node_find(&o->nodes, folder);
+	const struct node *parent = node_find(&overlay->nodes, folder);
 	struct slot from, to = { .node = NULL };
 	int r;
 
 	if (flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE))
 		return -EINVAL;
 	if (parent && parent->role == NODE_VERSIONS)
-		return bring_back(o, folder, name, to_folder, to_name);
-	r = slot_open(o, folder, name, &from);
+		return restore_version(overlay, folder, name, to_folder, to_name);
+	r = slot_open(overlay, folder, name, &from);
 	if (r != 0)
 		goto out;
-	r = slot_open(o, to_folder, to_name, &to);
+	r = slot_open(overlay, to_folder, to_name, &to);
 	if (r != 0)
 		goto out;
 	if (from.node && from.node == to.node) /* a rename onto itself does nothing */
 		goto out;
-	r = prepare_rename(o, &from, &to, flags);
+	r = prepare_rename(overlay, &from, &to, flags);
 	if (r != 0)
 		goto out;
-	r = commit_rename(o, &from, &to, flags & RENAME_EXCHANGE);
+	r = commit_rename(overlay, &from, &to, flags & RENAME_EXCHANGE);
 out:
-	slot_close(o, &from);
-	slot_close(o, &to);
+	slot_close(overlay, &from);
+	slot_close(overlay, &to);
 	return r;
 }

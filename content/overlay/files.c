@@ -6,114 +6,114 @@
 
 /* Copies the node up, and notes that the next batch changes it. @empties: the file is about to lose
  * its content, so a guessed size does not matter. */
-static int begin_edit(struct overlay *o, struct node *node, bool empties, struct inode *ret)
+static int begin_edit(struct overlay *overlay, struct node *node, bool empties, struct inode *ret)
 {
 	const bool drops_guess = empties && node->attr.provisional && !node->attr.opaque;
-	int r = overlay_copy_up(o, node, !drops_guess, ret);
+	int r = overlay_copy_up(overlay, node, !drops_guess, ret);
 
 	if (r == 0 && drops_guess) {
 		ret->attr = node->attr;
 		ret->attr.provisional = false;
 	}
 	if (r == 0)
-		r = inode_touch(o, ret);
+		r = inode_touch(overlay, ret);
 	if (r != 0)
 		return r;
-	inode_set_ctime(o, ret);
-	ret->changed = redo_next(&o->log);
+	inode_set_ctime(overlay, ret);
+	ret->changed = redo_next(&overlay->log);
 	ret->attr.untimed = false;
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	return 0;
 }
 
-static int end_edit(struct overlay *o, struct node *node, const struct inode *inode,
+static int end_edit(struct overlay *overlay, struct node *node, const struct inode *inode,
 		    const void *data, size_t n)
 {
 	int r;
 
-	redo_put_inode(&o->log, ITEM_INODE, inode);
-	r = overlay_commit(o, data, n);
+	redo_put_inode(&overlay->log, ITEM_INODE, inode);
+	r = overlay_commit(overlay, data, n);
 	if (r == 0)
 		node->attr = inode->attr;
 	return r;
 }
 
-static void note_new_bytes(const struct overlay *o, struct inode *inode)
+static void note_new_bytes(const struct overlay *overlay, struct inode *inode)
 {
-	inode->attr.mtime_ns = o->now_ns;
+	inode->attr.mtime_ns = overlay->now_ns;
 	inode->draft.closed = false;
 }
 
-static int check_size(struct overlay *o, uint64_t off, uint64_t n)
+static int check_size(struct overlay *overlay, uint64_t off, uint64_t n)
 {
 	if (off <= OVERLAY_FILE_MAX && n <= OVERLAY_FILE_MAX - off)
 		return 0;
-	return err_set(o->error, -EFBIG, "a file in files/ can have at most %llu TiB",
+	return err_set(overlay->error, -EFBIG, "a file in files/ can have at most %llu TiB",
 		       (unsigned long long)(OVERLAY_FILE_MAX >> 40));
 }
 
 /* ---- sizes and attributes ---- */
 
 /* An emptied file gets new content without a base, so no version can mix it with the old one. */
-static void empty(struct overlay *o, struct inode *inode, bool as_draft)
+static void truncate_to_zero(struct overlay *overlay, struct inode *inode, bool as_draft)
 {
 	struct inode previous;
 
 	if (as_draft && !inode->draft.since_ns && inode->parent &&
-	    inode_find(o->log.map, ITEM_INODE, inode->number, &previous))
-		draft_begin(o, inode, &previous);
+	    inode_find(overlay->log.map, ITEM_INODE, inode->number, &previous))
+		draft_begin(overlay, inode, &previous);
 	else
-		redo_drop(&o->log, ITEM_EXTENT, inode->content, UINT64_MAX);
-	inode->content = redo_next(&o->log);
+		redo_drop(&overlay->log, ITEM_EXTENT, inode->content, UINT64_MAX);
+	inode->content = redo_next(&overlay->log);
 	inode->base = inode->built = (struct base){ .seq = 0 };
 	if (inode->draft.flaw == DRAFT_CUT)
 		inode->draft.flaw = DRAFT_SOUND;
 }
 
-static void resize(struct overlay *o, struct inode *inode, uint64_t size, bool as_draft)
+static void resize(struct overlay *overlay, struct inode *inode, uint64_t size, bool as_draft)
 {
 	/* The zeros hide the rest of any base, also if the file grows again. */
 	if (size == 0)
-		empty(o, inode, as_draft);
+		truncate_to_zero(overlay, inode, as_draft);
 	else if (size < inode->attr.size)
-		redo_put_extent(&o->log, inode->content,
+		redo_put_extent(&overlay->log, inode->content,
 				(struct extent){ .start = size, .end = INT64_MAX }, 0);
 	inode->attr.size = size;
-	note_new_bytes(o, inode);
+	note_new_bytes(overlay, inode);
 }
 
-int overlay_set_attr(struct overlay *o, struct node *node, const struct attr_change *change)
+int overlay_set_attr(struct overlay *overlay, struct node *node, const struct attr_change *change)
 {
 	struct inode inode;
-	int r = change->size ? check_size(o, *change->size, 0) : 0;
+	int r = change->size ? check_size(overlay, *change->size, 0) : 0;
 
 	if (r == 0 && change->size && !S_ISREG(node->attr.mode))
 		r = S_ISDIR(node->attr.mode) ? -EISDIR : -EINVAL;
 	if (r == 0)
-		r = begin_edit(o, node, change->size && *change->size == 0, &inode);
+		r = begin_edit(overlay, node, change->size && *change->size == 0, &inode);
 	if (r != 0)
 		return r;
 	if (change->size)
-		resize(o, &inode, *change->size,
+		resize(overlay, &inode, *change->size,
 		       change->file && draft_begins_with(change->file->flags));
 	if (change->mode && !S_ISLNK(inode.attr.mode))
 		inode.attr.mode = overlay_mode((inode.attr.mode & S_IFMT) | (*change->mode & 0777));
 	if (change->mtime_ns)
 		inode.attr.mtime_ns = *change->mtime_ns;
-	return end_edit(o, node, &inode, NULL, 0);
+	return end_edit(overlay, node, &inode, NULL, 0);
 }
 
 /* ---- opening and closing ---- */
 
-void file_attach(struct overlay *o, struct node *node, int flags, struct overlay_file *ret)
+void file_attach(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret)
 {
 	*ret = (struct overlay_file){ .node = node, .flags = flags };
-	list_add_tail(&o->files, &ret->link);
+	list_add_tail(&overlay->files, &ret->link);
 	node->opens++;
 	node->writers += overlay_file_writes(ret);
 }
 
-int overlay_open(struct overlay *o, struct node *node, int flags, struct overlay_file *ret)
+int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret)
 {
 	static const uint64_t zero = 0;
 	const struct overlay_file file = { .flags = flags };
@@ -121,97 +121,100 @@ int overlay_open(struct overlay *o, struct node *node, int flags, struct overlay
 	int r = 0;
 
 	/* The name was given to another file after the kernel had looked it up. */
-	if (node->gone && !inode_exists(o->log.map, node->number) && (writes || node->cid_len == 0))
+	if (node->gone && !inode_exists(overlay->log.map, node->number) &&
+	    (writes || node->cid_len == 0))
 		return -ESTALE;
 	if (writes && node->attr.opaque)
-		return overlay_refuse_opaque(o);
+		return overlay_refuse_opaque(overlay);
 	if (flags & O_TRUNC)
 		r = overlay_set_attr(
-		    o, node, &(struct attr_change){ .size = &zero, .file = writes ? &file : NULL });
+		    overlay, node,
+		    &(struct attr_change){ .size = &zero, .file = writes ? &file : NULL });
 	if (r == 0)
-		file_attach(o, node, flags, ret);
+		file_attach(overlay, node, flags, ret);
 	return r;
 }
 
 /* Finds the draft that @file writes, and follows other members before it ends: 0; -ENOENT. */
-static int find_draft(struct overlay *o, const struct overlay_file *file, struct inode *ret)
+static int find_draft(struct overlay *overlay, const struct overlay_file *file, struct inode *ret)
 {
 	if (!overlay_file_writes(file) || file->failed ||
-	    !inode_find(o->log.map, ITEM_INODE, file->node->number, ret) || !ret->draft.since_ns)
+	    !inode_find(overlay->log.map, ITEM_INODE, file->node->number, ret) ||
+	    !ret->draft.since_ns)
 		return -ENOENT;
-	return overlay_follow(o, change_of(o, ret)->name);
+	return overlay_rebase(overlay, change_of(overlay, ret)->name);
 }
 
 /* Shells close a copy of the descriptor before the first write, so a close ends no draft. But if
  * the peer is killed before it learns of the last close, the next start ends a draft that was
  * closed. */
-int overlay_flush(struct overlay *o, struct overlay_file *file)
+int overlay_flush(struct overlay *overlay, struct overlay_file *file)
 {
 	struct inode inode;
-	const int r = find_draft(o, file, &inode);
+	const int r = find_draft(overlay, file, &inode);
 
 	if (r != 0 || inode.draft.closed)
 		return r == -ENOENT ? 0 : r;
 	inode.draft.closed = true;
-	redo_begin(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &inode);
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	return overlay_commit(overlay, NULL, 0);
 }
 
-int overlay_fsync(struct overlay *o, struct overlay_file *file)
+int overlay_fsync(struct overlay *overlay, struct overlay_file *file)
 {
 	struct inode inode;
-	const int r = find_draft(o, file, &inode);
+	const int r = find_draft(overlay, file, &inode);
 
 	if (r != 0)
 		return r == -ENOENT ? 0 : r;
-	return draft_finish(o, &inode);
+	return draft_finish(overlay, &inode);
 }
 
 /* If one of these batches fails, the draft stays unfinished, and the next start deletes the inode.
  */
-void overlay_close(struct overlay *o, struct overlay_file *file, bool by_program)
+void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program)
 {
 	struct node *node = file->node;
 	struct inode inode;
-	const bool exists = inode_find(o->log.map, ITEM_INODE, node->number, &inode);
+	const bool exists = inode_find(overlay->log.map, ITEM_INODE, node->number, &inode);
 
 	list_del(&file->link);
 	node->opens--;
 	node->writers -= overlay_file_writes(file);
 	if (exists && !inode.parent && node->opens == 0) {
-		redo_begin(&o->log);
-		inode_delete(o, &inode);
-		if (overlay_commit(o, NULL, 0) == 0)
-			inode_leaves(o, &inode, NULL);
+		redo_begin(&overlay->log);
+		inode_delete(overlay, &inode);
+		if (overlay_commit(overlay, NULL, 0) == 0)
+			inode_save_to_node(overlay, &inode, NULL);
 	} else if (exists && inode.draft.since_ns && by_program && overlay_file_writes(file) &&
 		   node->writers == 0 && !file->failed) {
-		draft_finish(o, &inode);
+		draft_finish(overlay, &inode);
 	}
-	node_release(&o->nodes, node, 0);
+	node_release(&overlay->nodes, node, 0);
 }
 
 /* ---- bytes ---- */
 
-static void note_failure(struct overlay *o, struct overlay_file *file, uint64_t off)
+static void note_failure(struct overlay *overlay, struct overlay_file *file, uint64_t off)
 {
 	struct inode inode;
 
 	if (!file->failed || off < file->failed_at)
 		file->failed_at = off;
 	file->failed = true;
-	if (!inode_find(o->log.map, ITEM_INODE, file->node->number, &inode) ||
+	if (!inode_find(overlay->log.map, ITEM_INODE, file->node->number, &inode) ||
 	    !inode.draft.since_ns || (!inode.draft.closed && inode.draft.flaw != DRAFT_SOUND))
 		return;
 	inode.draft.closed = false;
 	if (inode.draft.flaw == DRAFT_SOUND)
 		inode.draft.flaw = DRAFT_CUT;
-	redo_begin(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &inode);
-	redo_commit(&o->log, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	redo_commit(&overlay->log, NULL, 0);
 }
 
-int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, const void *p,
+int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off, const void *p,
 		  size_t n)
 {
 	const bool repairs = file->failed && file->failed_at - off < n;
@@ -220,66 +223,66 @@ int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, co
 
 	if (n == 0)
 		return 0;
-	r = n > BATCH_DATA_MAX ? -EINVAL : check_size(o, off, n);
+	r = n > BATCH_DATA_MAX ? -EINVAL : check_size(overlay, off, n);
 	if (r < 0)
 		goto fail;
-	r = overlay_check_room(o, n);
+	r = overlay_check_room(overlay, n);
 	if (r < 0)
 		goto fail;
-	r = begin_edit(o, file->node, false, &inode);
+	r = begin_edit(overlay, file->node, false, &inode);
 	if (r != 0)
 		goto fail;
 
-	redo_put_data(&o->log, inode.content, off, n);
+	redo_put_data(&overlay->log, inode.content, off, n);
 	if (off + n > inode.attr.size)
 		inode.attr.size = off + n;
-	note_new_bytes(o, &inode);
+	note_new_bytes(overlay, &inode);
 	if (repairs && inode.draft.flaw == DRAFT_CUT)
 		inode.draft.flaw = DRAFT_SOUND;
-	r = end_edit(o, file->node, &inode, p, n);
+	r = end_edit(overlay, file->node, &inode, p, n);
 	if (r < 0)
 		goto fail;
 
 	file->failed &= !repairs;
-	inode_count_bytes(o, &inode, n);
-	draft_expose_if_due(o, &inode); /* after a failure, the next write tries it again */
+	inode_count_bytes(overlay, &inode, n);
+	draft_expose_if_due(overlay, &inode); /* after a failure, the next write tries it again */
 	return 0;
 
 fail:
 	if (r < 0) /* OVERLAY_WAIT is no failure */
-		note_failure(o, file, off);
+		note_failure(overlay, file, off);
 	return r;
 }
 
-int overlay_allocate(struct overlay *o, struct overlay_file *file, uint64_t off, uint64_t n,
+int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_t off, uint64_t n,
 		     bool zeroes, bool extends)
 {
 	const bool grows = extends && off + n > file->node->attr.size;
 	struct inode inode;
-	int r = check_size(o, off, n);
+	int r = check_size(overlay, off, n);
 
 	if (r < 0 || n == 0 || (!zeroes && !grows))
 		return r;
-	r = overlay_check_room(o, 0);
+	r = overlay_check_room(overlay, 0);
 	if (r == 0)
-		r = begin_edit(o, file->node, false, &inode);
+		r = begin_edit(overlay, file->node, false, &inode);
 	if (r != 0)
 		return r;
 	if (zeroes)
-		redo_put_extent(&o->log, inode.content,
+		redo_put_extent(&overlay->log, inode.content,
 				(struct extent){ .start = off, .end = off + n }, 0);
 	if (extends && off + n > inode.attr.size)
 		inode.attr.size = off + n;
-	note_new_bytes(o, &inode);
-	return end_edit(o, file->node, &inode, NULL, 0);
+	note_new_bytes(overlay, &inode);
+	return end_edit(overlay, file->node, &inode, NULL, 0);
 }
 
 /* Appends the bytes from @off on that have one source, but at most @n. */
-static int read_run(struct overlay *o, const struct inode *inode, uint64_t off, size_t n,
+static int read_run(struct overlay *overlay, const struct inode *inode, uint64_t off, size_t n,
 		    overlay_base_reader read_base, void *arg, struct buf *out)
 {
 	const struct item *item =
-	    map_next(o->log.map, &(struct key){ ITEM_EXTENT, inode->content, off, "" });
+	    map_next(overlay->log.map, &(struct key){ ITEM_EXTENT, inode->content, off, "" });
 	struct extent source = item ? extent_of(item) : (struct extent){ .start = UINT64_MAX };
 	int r;
 
@@ -295,21 +298,21 @@ static int read_run(struct overlay *o, const struct inode *inode, uint64_t off, 
 				 out);
 	r = buf_reserve(out, n);
 	if (r == 0)
-		r = redo_read(&o->log, &source, off, out->data + out->len, n);
+		r = redo_read(&overlay->log, &source, off, out->data + out->len, n);
 	if (r < 0)
-		return err_sys(o->error, r, "cannot read from the data folder of this peer");
+		return err_sys(overlay->error, r, "cannot read from the data folder of this peer");
 	out->len += n;
 	return 0;
 }
 
-int overlay_read(struct overlay *o, const struct node *node, uint64_t off, size_t n,
+int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off, size_t n,
 		 overlay_base_reader read_base, void *arg, struct buf *out)
 {
 	const size_t start = out->len;
 	struct inode inode;
 	int r = 0;
 
-	if (!inode_find(o->log.map, ITEM_INODE, node->number, &inode)) {
+	if (!inode_find(overlay->log.map, ITEM_INODE, node->number, &inode)) {
 		inode.content = 0; /* which has no extents */
 		inode.attr.provisional = true;
 		node_cid(node, &inode.base.cid);
@@ -323,6 +326,6 @@ int overlay_read(struct overlay *o, const struct node *node, uint64_t off, size_
 	if (n > inode.attr.size - off)
 		n = (size_t)(inode.attr.size - off);
 	for (size_t done = 0; r == 0 && done < n; done = out->len - start)
-		r = read_run(o, &inode, off + done, n - done, read_base, arg, out);
+		r = read_run(overlay, &inode, off + done, n - done, read_base, arg, out);
 	return r;
 }

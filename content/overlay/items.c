@@ -62,34 +62,34 @@ enum {
 
 /* ---- writing ---- */
 
-static void put_number(struct pb_writer *w, unsigned field, uint64_t value)
+static void put_number(struct pb_writer *writer, unsigned field, uint64_t value)
 {
 	if (value != 0)
-		pb_put_uint(w, field, value);
+		pb_put_uint(writer, field, value);
 }
 
-static void put_cid(struct pb_writer *w, unsigned field, const struct cid *cid)
+static void put_cid(struct pb_writer *writer, unsigned field, const struct cid *cid)
 {
 	if (cid_defined(cid))
-		pb_put_bytes(w, field, cid->bytes, cid->len);
+		pb_put_bytes(writer, field, cid->bytes, cid->len);
 }
 
 /* The first flag is the lowest bit. */
-static void put_flags(struct pb_writer *w, unsigned field, const bool *flags, size_t n)
+static void put_flags(struct pb_writer *writer, unsigned field, const bool *flags, size_t n)
 {
 	uint64_t bits = 0;
 
 	for (size_t i = 0; i < n; i++)
 		bits |= (uint64_t)flags[i] << i;
-	put_number(w, field, bits);
+	put_number(writer, field, bits);
 }
 
-static void put_base(struct pb_writer *w, unsigned field, const struct base *base)
+static void put_base(struct pb_writer *writer, unsigned field, const struct base *base)
 {
-	put_cid(w, field, &base->cid);
-	put_number(w, field + 1, base->blocks);
-	put_number(w, field + 2, base->size);
-	put_number(w, field + 3, base->seq);
+	put_cid(writer, field, &base->cid);
+	put_number(writer, field + 1, base->blocks);
+	put_number(writer, field + 2, base->size);
+	put_number(writer, field + 3, base->seq);
 }
 
 int inode_encode(const struct inode *inode, struct buf *out)
@@ -97,71 +97,71 @@ int inode_encode(const struct inode *inode, struct buf *out)
 	const struct attr *attr = &inode->attr;
 	const bool flags[] = { attr->untimed, attr->provisional, attr->opaque,
 			       inode->draft.closed };
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	put_number(&w, INODE_PARENT, inode->parent);
-	pb_put_bytes(&w, INODE_NAME, inode->name, strlen(inode->name));
-	put_number(&w, INODE_CONTENT, inode->content);
-	put_number(&w, INODE_MODE, attr->mode);
-	put_number(&w, INODE_SIZE, attr->size);
-	put_number(&w, INODE_MTIME, (uint64_t)attr->mtime_ns);
-	put_number(&w, INODE_CTIME, (uint64_t)attr->ctime_ns);
-	put_flags(&w, INODE_FLAGS, flags, sizeof(flags));
-	put_number(&w, INODE_UNTIMED, S_ISDIR(attr->mode) ? (uint64_t)inode->untimed_ns : 0);
-	put_number(&w, INODE_CHANGED, inode->changed);
-	put_number(&w, INODE_TOUCHED, inode->touched);
-	put_number(&w, INODE_DRAFT_SINCE, (uint64_t)inode->draft.since_ns);
-	put_number(&w, INODE_DRAFT_FLAW, inode->draft.flaw);
-	put_number(&w, INODE_PARTIAL, inode->draft.partial);
-	put_base(&w, INODE_BASE, &inode->base);
-	put_base(&w, INODE_BUILT, &inode->built);
-	return pb_end(&w);
+	put_number(&writer, INODE_PARENT, inode->parent);
+	pb_put_bytes(&writer, INODE_NAME, inode->name, strlen(inode->name));
+	put_number(&writer, INODE_CONTENT, inode->content);
+	put_number(&writer, INODE_MODE, attr->mode);
+	put_number(&writer, INODE_SIZE, attr->size);
+	put_number(&writer, INODE_MTIME, (uint64_t)attr->mtime_ns);
+	put_number(&writer, INODE_CTIME, (uint64_t)attr->ctime_ns);
+	put_flags(&writer, INODE_FLAGS, flags, sizeof(flags));
+	put_number(&writer, INODE_UNTIMED, S_ISDIR(attr->mode) ? (uint64_t)inode->untimed_ns : 0);
+	put_number(&writer, INODE_CHANGED, inode->changed);
+	put_number(&writer, INODE_TOUCHED, inode->touched);
+	put_number(&writer, INODE_DRAFT_SINCE, (uint64_t)inode->draft.since_ns);
+	put_number(&writer, INODE_DRAFT_FLAW, inode->draft.flaw);
+	put_number(&writer, INODE_PARTIAL, inode->draft.partial);
+	put_base(&writer, INODE_BASE, &inode->base);
+	put_base(&writer, INODE_BUILT, &inode->built);
+	return pb_end(&writer);
 }
 
 int entry_encode(const struct entry *entry, struct buf *out)
 {
 	const bool flags[] = { entry->covers, entry->partial };
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	put_number(&w, ENTRY_CHILD, entry->child);
-	put_flags(&w, ENTRY_FLAGS, flags, sizeof(flags));
-	return pb_end(&w);
+	put_number(&writer, ENTRY_CHILD, entry->child);
+	put_flags(&writer, ENTRY_FLAGS, flags, sizeof(flags));
+	return pb_end(&writer);
 }
 
 int extent_encode(const struct extent *extent, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	put_number(&w, EXTENT_START, extent->start);
-	put_number(&w, EXTENT_SEGMENT, extent->segment);
-	put_number(&w, EXTENT_AT, extent->segment ? extent->at : 0);
-	return pb_end(&w);
+	put_number(&writer, EXTENT_START, extent->start);
+	put_number(&writer, EXTENT_SEGMENT, extent->segment);
+	put_number(&writer, EXTENT_AT, extent->segment ? extent->at : 0);
+	return pb_end(&writer);
 }
 
 int name_state_encode(const struct name_state *state, struct buf *out)
 {
 	const bool flags[] = { state->pinned,  state->was_earlier, state->moved,    state->borrows,
 			       state->partial, state->has_drafts,  state->converted };
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	put_cid(&w, NAME_BASE, &state->base);
-	put_cid(&w, NAME_ORIGIN, &state->origin);
-	put_number(&w, NAME_CHANGED, state->changed);
-	put_number(&w, NAME_STORED, state->stored);
-	put_number(&w, NAME_ENDED, state->ended);
-	put_number(&w, NAME_VERSION_SEQ, state->version_seq);
-	put_cid(&w, NAME_VERSION, &state->version);
-	put_number(&w, NAME_VERSION_BLOCKS, state->version_blocks);
-	put_number(&w, NAME_SAFE_TIME, (uint64_t)state->safe_s);
-	put_number(&w, NAME_VERSION_TIME, (uint64_t)state->version_s);
-	put_number(&w, NAME_FROZEN_TIME, (uint64_t)state->frozen_s);
-	put_number(&w, NAME_FIRST_TIME, (uint64_t)state->first_s);
-	put_flags(&w, NAME_FLAGS, flags, sizeof(flags));
-	put_number(&w, NAME_UID, state->uid);
-	put_cid(&w, NAME_SOURCE, &state->source);
-	put_number(&w, NAME_MOVED_ROOT, state->moved_root);
-	put_number(&w, NAME_ABANDONED, state->abandoned);
-	return pb_end(&w);
+	put_cid(&writer, NAME_BASE, &state->base);
+	put_cid(&writer, NAME_ORIGIN, &state->origin);
+	put_number(&writer, NAME_CHANGED, state->changed);
+	put_number(&writer, NAME_STORED, state->stored);
+	put_number(&writer, NAME_ENDED, state->ended);
+	put_number(&writer, NAME_VERSION_SEQ, state->version_seq);
+	put_cid(&writer, NAME_VERSION, &state->version);
+	put_number(&writer, NAME_VERSION_BLOCKS, state->version_blocks);
+	put_number(&writer, NAME_SAFE_TIME, (uint64_t)state->safe_s);
+	put_number(&writer, NAME_VERSION_TIME, (uint64_t)state->version_s);
+	put_number(&writer, NAME_FROZEN_TIME, (uint64_t)state->frozen_s);
+	put_number(&writer, NAME_FIRST_TIME, (uint64_t)state->first_s);
+	put_flags(&writer, NAME_FLAGS, flags, sizeof(flags));
+	put_number(&writer, NAME_UID, state->uid);
+	put_cid(&writer, NAME_SOURCE, &state->source);
+	put_number(&writer, NAME_MOVED_ROOT, state->moved_root);
+	put_number(&writer, NAME_ABANDONED, state->abandoned);
+	return pb_end(&writer);
 }
 
 /* ---- checking ---- */
@@ -185,45 +185,48 @@ static bool is_cid(const struct pb_field *field)
 
 static bool is_inode(const uint8_t *value, size_t size)
 {
-	struct pb_field f[INODE_FIELDS] = { 0 };
+	struct pb_field fields[INODE_FIELDS] = { 0 };
 	mode_t mode;
 
-	if (pb_last(value, size, f, INODE_FIELDS) < 0)
+	if (pb_last(value, size, fields, INODE_FIELDS) < 0)
 		return false;
-	mode = (mode_t)f[INODE_MODE].value;
-	if (f[INODE_DRAFT_SINCE].value ? !S_ISREG(mode) : f[INODE_PARTIAL].value != 0)
+	mode = (mode_t)fields[INODE_MODE].value;
+	if (fields[INODE_DRAFT_SINCE].value ? !S_ISREG(mode) : fields[INODE_PARTIAL].value != 0)
 		return false;
 	return (S_ISREG(mode) || S_ISDIR(mode) || S_ISLNK(mode)) &&
-	       is_file_name((const char *)f[INODE_NAME].p, f[INODE_NAME].n) &&
-	       f[INODE_SIZE].value <= INT64_MAX && f[INODE_DRAFT_FLAW].value <= DRAFT_DAMAGED &&
-	       is_cid(&f[INODE_BASE]) && is_cid(&f[INODE_BUILT]);
+	       is_file_name((const char *)fields[INODE_NAME].p, fields[INODE_NAME].n) &&
+	       fields[INODE_SIZE].value <= INT64_MAX &&
+	       fields[INODE_DRAFT_FLAW].value <= DRAFT_DAMAGED && is_cid(&fields[INODE_BASE]) &&
+	       is_cid(&fields[INODE_BUILT]);
 }
 
 static bool is_entry(const uint8_t *value, size_t size)
 {
-	struct pb_field f[ENTRY_FIELDS] = { 0 };
+	struct pb_field fields[ENTRY_FIELDS] = { 0 };
 
-	return pb_last(value, size, f, ENTRY_FIELDS) == 0 &&
-	       (f[ENTRY_CHILD].value == 0 || is_number(f[ENTRY_CHILD].value));
+	return pb_last(value, size, fields, ENTRY_FIELDS) == 0 &&
+	       (fields[ENTRY_CHILD].value == 0 || is_number(fields[ENTRY_CHILD].value));
 }
 
 static bool is_extent(uint64_t end, const uint8_t *value, size_t size)
 {
-	struct pb_field f[EXTENT_FIELDS] = { 0 };
+	struct pb_field fields[EXTENT_FIELDS] = { 0 };
 
-	if (pb_last(value, size, f, EXTENT_FIELDS) < 0 || f[EXTENT_START].value >= end)
+	if (pb_last(value, size, fields, EXTENT_FIELDS) < 0 || fields[EXTENT_START].value >= end)
 		return false;
-	return f[EXTENT_SEGMENT].value == 0 ||
-	       (f[EXTENT_SEGMENT].value < UINT32_MAX && f[EXTENT_AT].value <= UINT32_MAX &&
-		end - f[EXTENT_START].value <= UINT32_MAX - f[EXTENT_AT].value);
+	return fields[EXTENT_SEGMENT].value == 0 ||
+	       (fields[EXTENT_SEGMENT].value < UINT32_MAX &&
+		fields[EXTENT_AT].value <= UINT32_MAX &&
+		end - fields[EXTENT_START].value <= UINT32_MAX - fields[EXTENT_AT].value);
 }
 
 static bool is_name_state(const uint8_t *value, size_t size)
 {
-	struct pb_field f[NAME_FIELDS] = { 0 };
+	struct pb_field fields[NAME_FIELDS] = { 0 };
 
-	return pb_last(value, size, f, NAME_FIELDS) == 0 && is_cid(&f[NAME_BASE]) &&
-	       is_cid(&f[NAME_ORIGIN]) && is_cid(&f[NAME_VERSION]) && is_cid(&f[NAME_SOURCE]);
+	return pb_last(value, size, fields, NAME_FIELDS) == 0 && is_cid(&fields[NAME_BASE]) &&
+	       is_cid(&fields[NAME_ORIGIN]) && is_cid(&fields[NAME_VERSION]) &&
+	       is_cid(&fields[NAME_SOURCE]);
 }
 
 static bool is_lineage(const uint8_t *value, size_t size)
@@ -273,12 +276,12 @@ static void get_flags(const struct pb_field *field, bool *const *flags, size_t n
 		*flags[i] = field->value >> i & 1;
 }
 
-static void get_base(const struct pb_field *f, struct base *ret)
+static void get_base(const struct pb_field *fields, struct base *ret)
 {
-	get_cid(&f[0], &ret->cid);
-	ret->blocks = f[1].value;
-	ret->size = f[2].value;
-	ret->seq = f[3].value;
+	get_cid(&fields[0], &ret->cid);
+	ret->blocks = fields[1].value;
+	ret->size = fields[2].value;
+	ret->seq = fields[3].value;
 }
 
 void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct inode *ret)
@@ -286,76 +289,76 @@ void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct ino
 	struct attr *attr = &ret->attr;
 	bool *const flags[] = { &attr->untimed, &attr->provisional, &attr->opaque,
 				&ret->draft.closed };
-	struct pb_field f[INODE_FIELDS] = { 0 };
+	struct pb_field fields[INODE_FIELDS] = { 0 };
 
-	pb_last(value, size, f, INODE_FIELDS);
+	pb_last(value, size, fields, INODE_FIELDS);
 	ret->number = number;
-	ret->parent = f[INODE_PARENT].value;
-	memcpy(ret->name, f[INODE_NAME].p, f[INODE_NAME].n);
-	ret->name[f[INODE_NAME].n] = '\0';
-	ret->content = f[INODE_CONTENT].value;
-	attr->mode = (mode_t)f[INODE_MODE].value;
-	attr->size = f[INODE_SIZE].value;
-	attr->mtime_ns = (int64_t)f[INODE_MTIME].value;
-	attr->ctime_ns = (int64_t)f[INODE_CTIME].value;
-	get_flags(&f[INODE_FLAGS], flags, sizeof(flags) / sizeof(*flags));
-	ret->untimed_ns = (int64_t)f[INODE_UNTIMED].value;
-	ret->changed = f[INODE_CHANGED].value;
-	ret->touched = f[INODE_TOUCHED].value;
-	ret->draft.since_ns = (int64_t)f[INODE_DRAFT_SINCE].value;
-	ret->draft.flaw = (enum draft_flaw)f[INODE_DRAFT_FLAW].value;
-	ret->draft.partial = (uint32_t)f[INODE_PARTIAL].value;
-	get_base(&f[INODE_BASE], &ret->base);
-	get_base(&f[INODE_BUILT], &ret->built);
+	ret->parent = fields[INODE_PARENT].value;
+	memcpy(ret->name, fields[INODE_NAME].p, fields[INODE_NAME].n);
+	ret->name[fields[INODE_NAME].n] = '\0';
+	ret->content = fields[INODE_CONTENT].value;
+	attr->mode = (mode_t)fields[INODE_MODE].value;
+	attr->size = fields[INODE_SIZE].value;
+	attr->mtime_ns = (int64_t)fields[INODE_MTIME].value;
+	attr->ctime_ns = (int64_t)fields[INODE_CTIME].value;
+	get_flags(&fields[INODE_FLAGS], flags, sizeof(flags) / sizeof(*flags));
+	ret->untimed_ns = (int64_t)fields[INODE_UNTIMED].value;
+	ret->changed = fields[INODE_CHANGED].value;
+	ret->touched = fields[INODE_TOUCHED].value;
+	ret->draft.since_ns = (int64_t)fields[INODE_DRAFT_SINCE].value;
+	ret->draft.flaw = (enum draft_flaw)fields[INODE_DRAFT_FLAW].value;
+	ret->draft.partial = (uint32_t)fields[INODE_PARTIAL].value;
+	get_base(&fields[INODE_BASE], &ret->base);
+	get_base(&fields[INODE_BUILT], &ret->built);
 }
 
 struct entry entry_of(const struct item *item)
 {
-	struct pb_field f[ENTRY_FIELDS] = { 0 };
+	struct pb_field fields[ENTRY_FIELDS] = { 0 };
 	struct entry entry;
 	bool *const flags[] = { &entry.covers, &entry.partial };
 
-	pb_last(item_value(item), item->size, f, ENTRY_FIELDS);
-	entry.child = f[ENTRY_CHILD].value;
-	get_flags(&f[ENTRY_FLAGS], flags, sizeof(flags) / sizeof(*flags));
+	pb_last(item_value(item), item->size, fields, ENTRY_FIELDS);
+	entry.child = fields[ENTRY_CHILD].value;
+	get_flags(&fields[ENTRY_FLAGS], flags, sizeof(flags) / sizeof(*flags));
 	return entry;
 }
 
 struct extent extent_decode(uint64_t end, const uint8_t *value, size_t size)
 {
-	struct pb_field f[EXTENT_FIELDS] = { 0 };
+	struct pb_field fields[EXTENT_FIELDS] = { 0 };
 
-	pb_last(value, size, f, EXTENT_FIELDS);
-	return (struct extent){ .start = f[EXTENT_START].value,
+	pb_last(value, size, fields, EXTENT_FIELDS);
+	return (struct extent){ .start = fields[EXTENT_START].value,
 				.end = end,
-				.segment = (uint32_t)f[EXTENT_SEGMENT].value,
-				.at = (uint32_t)f[EXTENT_AT].value };
+				.segment = (uint32_t)fields[EXTENT_SEGMENT].value,
+				.at = (uint32_t)fields[EXTENT_AT].value };
 }
 
 void name_state_of(const struct item *item, struct name_state *ret)
 {
 	bool *const flags[] = { &ret->pinned,  &ret->was_earlier, &ret->moved,    &ret->borrows,
 				&ret->partial, &ret->has_drafts,  &ret->converted };
-	struct pb_field f[NAME_FIELDS] = { 0 };
+	struct pb_field fields[NAME_FIELDS] = { 0 };
 
-	pb_last(item_value(item), item->size, f, NAME_FIELDS);
-	get_cid(&f[NAME_BASE], &ret->base);
-	get_cid(&f[NAME_ORIGIN], &ret->origin);
-	ret->changed = f[NAME_CHANGED].value;
-	ret->stored = f[NAME_STORED].value;
-	ret->ended = f[NAME_ENDED].value;
-	ret->version_seq = f[NAME_VERSION_SEQ].value;
-	get_cid(&f[NAME_VERSION], &ret->version);
-	ret->version_blocks = f[NAME_VERSION_BLOCKS].value;
-	ret->safe_s = (int64_t)f[NAME_SAFE_TIME].value;
-	ret->version_s = (int64_t)f[NAME_VERSION_TIME].value;
-	ret->frozen_s = (int64_t)f[NAME_FROZEN_TIME].value;
-	ret->first_s = (int64_t)f[NAME_FIRST_TIME].value;
-	get_flags(&f[NAME_FLAGS], flags, sizeof(flags) / sizeof(*flags));
-	ret->uid = (uid_t)f[NAME_UID].value;
-	get_cid(&f[NAME_SOURCE], &ret->source);
-	ret->moved_root = f[NAME_MOVED_ROOT].value;
-	ret->abandoned = f[NAME_ABANDONED].value;
+	pb_last(item_value(item), item->size, fields, NAME_FIELDS);
+	get_cid(&fields[NAME_BASE], &ret->base);
+	get_cid(&fields[NAME_ORIGIN], &ret->origin);
+	ret->changed = fields[NAME_CHANGED].value;
+	ret->stored = fields[NAME_STORED].value;
+	ret->ended = fields[NAME_ENDED].value;
+	ret->version_seq = fields[NAME_VERSION_SEQ].value;
+	get_cid(&fields[NAME_VERSION], &ret->version);
+	ret->version_blocks = fields[NAME_VERSION_BLOCKS].value;
+	ret->safe_s = (int64_t)fields[NAME_SAFE_TIME].value;
+	ret->version_s = (int64_t)fields[NAME_VERSION_TIME].value;
+	ret->frozen_s = (int64_t)fields[NAME_FROZEN_TIME].value;
+	ret->first_s = (int64_t)fields[NAME_FIRST_TIME].value;
+	get_flags(&fields[NAME_FLAGS], flags, sizeof(flags) / sizeof(*flags));
+	ret->uid = (uid_t)fields[NAME_UID].value;
+	get_cid(&fields[NAME_SOURCE], &ret->source);
+	ret->moved_root = fields[NAME_MOVED_ROOT].value;
+	ret->abandoned = fields[NAME_ABANDONED].value;
 }
 
 /* ---- finding items in a map ---- */

@@ -4,7 +4,7 @@
 #include "content/overlay/stamping.h"
 
 struct job {
-	struct overlay *o;
+	struct overlay *overlay;
 	struct change *change;
 	struct redo_snapshot snapshot;
 	struct build build;
@@ -32,7 +32,7 @@ static inline struct built *job_root(const struct job *job)
 }
 
 /* Before the snapshot of either name of a rename: gives the lineage to the new name. */
-int change_follow_rename(struct overlay *o, struct change *change);
+int change_follow_rename(struct overlay *overlay, struct change *change);
 /* At the snapshot: finds @before. */
 int job_read_lineage(struct job *job);
 /* These two are called without the lock. The first one stamps the results of the build: 1; 0: this

@@ -31,7 +31,7 @@ struct merge {
 /* What becomes of one name. */
 struct outcome {
 	struct stamped_entry agreed; /* the result, if it does not depend on the rest of its unit */
-	struct stamped_entry alive[SIDES]; /* otherwise what is left of each side */
+	struct stamped_entry surviving[SIDES]; /* otherwise what is left of each side */
 };
 
 struct loser {
@@ -40,10 +40,10 @@ struct loser {
 };
 
 /* One unit while it is being merged. */
-struct contest {
+struct unit_merge {
 	struct entry_name stem, names[UNIT_FILES];
 	struct stamped_entry before[UNIT_FILES][SIDES];
-	struct unit result, alive[SIDES];
+	struct unit result, surviving[SIDES];
 	struct outcome outcome;
 };
 
@@ -53,7 +53,7 @@ struct level {
 	struct stamped_folder sides[SIDES];
 	size_t base;                /* the side whose blocks are edited */
 	struct block_stamps stamps; /* of the result */
-	struct contest contest;
+	struct unit_merge unit_merge;
 	struct buf stems, losers;
 	struct buf edits;
 	struct byte_map decided; /* if there are losers: the index of each edit, by its name */
@@ -76,15 +76,15 @@ static bool other_has_seen(const struct merge *merge, size_t side, struct stamp 
 /* The side that has all that the other one knows of an entry with these stamps of change; SIDES:
  * each knows something else. Both can claim that only if a member has used a number twice, as after
  * its data folder was restored from a backup. */
-static size_t knowing_side(const struct merge *merge, struct stamp x, struct stamp y)
+static size_t dominant_side(const struct merge *merge, struct stamp left, struct stamp right)
 {
-	const bool x_is_known = other_has_seen(merge, 0, x) && x.number > 0;
-	const bool y_is_known = other_has_seen(merge, 1, y) && y.number > 0;
+	const bool left_is_known = other_has_seen(merge, 0, left) && left.number > 0;
+	const bool right_is_known = other_has_seen(merge, 1, right) && right.number > 0;
 
-	if (x_is_known && y_is_known)
-		return stamp_compare(x, y) < 0;
-	if (x_is_known || y_is_known)
-		return x_is_known;
+	if (left_is_known && right_is_known)
+		return stamp_compare(left, right) < 0;
+	if (left_is_known || right_is_known)
+		return left_is_known;
 	return SIDES;
 }
 
@@ -108,46 +108,47 @@ static int merge_one_side(struct merge *merge, struct entry_name name, size_t si
 }
 
 /* 1: both are folders that are merged entry by entry. */
-static int are_folders(struct merge *merge, struct entry_name name, const struct stamped_entry *x,
-		       const struct stamped_entry *y)
+static int are_folders(struct merge *merge, struct entry_name name,
+		       const struct stamped_entry *left, const struct stamped_entry *right)
 {
 	int r;
 
 	/* Unless one has stamps, nothing in either has changed since it was born. */
-	if (!x->stamps.edited && !y->stamps.edited &&
-	    (is_repository(name) || stamp_equal(x->stamps.born, y->stamps.born)))
+	if (!left->stamps.edited && !right->stamps.edited &&
+	    (is_repository(name) || stamp_equal(left->stamps.born, right->stamps.born)))
 		return 0;
-	r = stamped_is_folder(merge->build, x);
-	return r == 1 ? stamped_is_folder(merge->build, y) : r;
+	r = stamped_is_folder(merge->build, left);
+	return r == 1 ? stamped_is_folder(merge->build, right) : r;
 }
 
 /* The rules for an entry. @before: what the sides have. */
 static int merge_name(struct merge *merge, struct entry_name name,
 		      const struct stamped_entry before[SIDES], struct outcome *ret)
 {
-	const struct stamped_entry *x = &before[0], *y = &before[1];
-	const bool has_both = is_present(x) && is_present(y);
-	const bool has_same_birth = has_both && stamp_equal(x->stamps.born, y->stamps.born);
-	const size_t knowing = knowing_side(merge, x->stamps.changed, y->stamps.changed);
+	const struct stamped_entry *left = &before[0], *right = &before[1];
+	const bool has_both = is_present(left) && is_present(right);
+	const bool has_same_birth = has_both && stamp_equal(left->stamps.born, right->stamps.born);
+	const size_t dominant = dominant_side(merge, left->stamps.changed, right->stamps.changed);
 	int r = 0;
 
 	*ret = (struct outcome){ .agreed = absent };
-	if (knowing < SIDES) {
-		*(has_same_birth ? &ret->agreed : &ret->alive[knowing]) = before[knowing];
+	if (dominant < SIDES) {
+		*(has_same_birth ? &ret->agreed : &ret->surviving[dominant]) = before[dominant];
 		return 0;
 	}
-	if (has_both && !(has_same_birth && has_same_link(x, y)))
-		r = are_folders(merge, name, x, y);
+	if (has_both && !(has_same_birth && has_same_link(left, right)))
+		r = are_folders(merge, name, left, right);
 	if (r == 1)
-		return merge_folders(merge, name, (const struct stamped_entry *[]){ x, y },
+		return merge_folders(merge, name, (const struct stamped_entry *[]){ left, right },
 				     &ret->agreed);
 	if (r == 0 && has_same_birth) {
-		ret->agreed = before[stamp_compare(x->stamps.touched, y->stamps.touched) < 0];
+		ret->agreed =
+		    before[stamp_compare(left->stamps.touched, right->stamps.touched) < 0];
 		ret->agreed.stamps.changed = merge->stamping->stamp;
 		return 0;
 	}
 	for (size_t side = 0; r == 0 && side < SIDES; side++)
-		r = merge_one_side(merge, name, side, &before[side], &ret->alive[side]);
+		r = merge_one_side(merge, name, side, &before[side], &ret->surviving[side]);
 	return r;
 }
 
@@ -159,18 +160,20 @@ static bool is_empty(const struct unit *unit)
 }
 
 /* A folder is no file of a unit, and keeps its name. */
-static int let_folders_win(struct merge *merge, struct contest *contest, struct unit *alive)
+static int let_folders_win(struct merge *merge, struct unit_merge *unit_merge,
+			   struct unit *surviving)
 {
 	for (size_t i = 0; i < UNIT_FILES; i++) {
-		struct stamped_entry *entry = &alive->files[i];
-		const bool is_one_file = is_repository(contest->names[i]) && !entry->stamps.edited;
+		struct stamped_entry *entry = &surviving->files[i];
+		const bool is_one_file =
+		    is_repository(unit_merge->names[i]) && !entry->stamps.edited;
 		const int r =
 		    is_present(entry) && !is_one_file ? stamped_is_folder(merge->build, entry) : 0;
 
 		if (r < 0)
 			return r;
-		if (r == 1 && !is_present(&contest->result.files[i])) {
-			contest->result.files[i] = *entry;
+		if (r == 1 && !is_present(&unit_merge->result.files[i])) {
+			unit_merge->result.files[i] = *entry;
 			*entry = absent;
 		}
 	}
@@ -178,57 +181,60 @@ static int let_folders_win(struct merge *merge, struct contest *contest, struct 
 }
 
 /* The unit gets its names if they are free and @may_stay, and otherwise becomes a conflict copy. */
-static int place_unit(struct contest *contest, const struct unit *unit, bool may_stay,
+static int place_unit(struct unit_merge *unit_merge, const struct unit *unit, bool may_stay,
 		      struct buf *losers)
 {
 	if (is_empty(unit))
 		return 0;
 	for (size_t i = 0; i < UNIT_FILES; i++)
-		may_stay &= !is_present(&unit->files[i]) || !is_present(&contest->result.files[i]);
+		may_stay &=
+		    !is_present(&unit->files[i]) || !is_present(&unit_merge->result.files[i]);
 	if (!may_stay)
-		return buf_append(losers, &(struct loser){ contest->stem, *unit },
+		return buf_append(losers, &(struct loser){ unit_merge->stem, *unit },
 				  sizeof(struct loser));
 	for (size_t i = 0; i < UNIT_FILES; i++)
 		if (is_present(&unit->files[i]))
-			contest->result.files[i] = unit->files[i];
+			unit_merge->result.files[i] = unit->files[i];
 	return 0;
 }
 
-/* Sets @contest->result from @before, for the first @n files, and appends a struct loser for each
- * side that has lost its names. */
-static int merge_unit(struct merge *merge, struct contest *contest, size_t n, struct buf *losers)
+/* Sets @unit_merge->result from @before, for the first @n files, and appends a struct loser for
+ * each side that has lost its names. */
+static int merge_unit(struct merge *merge, struct unit_merge *unit_merge, size_t n,
+		      struct buf *losers)
 {
-	struct unit *later = &contest->alive[0], *earlier = &contest->alive[1];
+	struct unit *later = &unit_merge->surviving[0], *earlier = &unit_merge->surviving[1];
 	int r;
 
-	contest->result = *later = *earlier = (struct unit){ .files = { absent } };
+	unit_merge->result = *later = *earlier = (struct unit){ .files = { absent } };
 	for (size_t i = 0; i < n; i++) {
-		r = merge_name(merge, contest->names[i], contest->before[i], &contest->outcome);
+		r = merge_name(merge, unit_merge->names[i], unit_merge->before[i],
+			       &unit_merge->outcome);
 		if (r < 0)
 			return r;
-		contest->result.files[i] = contest->outcome.agreed;
+		unit_merge->result.files[i] = unit_merge->outcome.agreed;
 		for (size_t side = 0; side < SIDES; side++)
-			contest->alive[side].files[i] = contest->outcome.alive[side];
+			unit_merge->surviving[side].files[i] = unit_merge->outcome.surviving[side];
 	}
 	if (!is_empty(later) && !is_empty(earlier)) {
 		for (size_t side = 0; side < SIDES; side++) {
-			r = let_folders_win(merge, contest, &contest->alive[side]);
+			r = let_folders_win(merge, unit_merge, &unit_merge->surviving[side]);
 			if (r < 0)
 				return r;
 		}
 	}
 	if (stamp_compare(unit_born(later), unit_born(earlier)) < 0) {
-		later = &contest->alive[1];
-		earlier = &contest->alive[0];
+		later = &unit_merge->surviving[1];
+		earlier = &unit_merge->surviving[0];
 	}
 	if (!is_empty(earlier)) {
-		r = units_are_equal(merge->build, contest->names, earlier, later);
+		r = units_are_equal(merge->build, unit_merge->names, earlier, later);
 		if (r == 0) /* a conflict, which the earlier side loses */
-			r = place_unit(contest, earlier, false, losers);
+			r = place_unit(unit_merge, earlier, false, losers);
 		if (r < 0)
 			return r;
 	}
-	return place_unit(contest, later, true, losers);
+	return place_unit(unit_merge, later, true, losers);
 }
 
 /* ---- the entries of a folder ---- */
@@ -252,27 +258,27 @@ static int set_entry(struct level *level, struct entry_name name, struct stamped
 
 static int merge_stem(struct level *level, struct entry_name stem)
 {
-	struct contest *contest = &level->contest;
+	struct unit_merge *unit_merge = &level->unit_merge;
 	int r = 0;
 
-	contest->stem = stem;
+	unit_merge->stem = stem;
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
 		const int can_exist =
-		    unit_file_name(level->merge->build, stem, i, &contest->names[i]);
+		    unit_file_name(level->merge->build, stem, i, &unit_merge->names[i]);
 
 		r = can_exist;
 		for (size_t side = 0; side < SIDES; side++) {
-			contest->before[i][side] = absent;
+			unit_merge->before[i][side] = absent;
 			if (r >= 0 && can_exist)
-				r = stamped_find(&level->sides[side], contest->names[i],
-						 &contest->before[i][side]);
+				r = stamped_find(&level->sides[side], unit_merge->names[i],
+						 &unit_merge->before[i][side]);
 		}
 	}
 	if (r >= 0)
-		r = merge_unit(level->merge, contest, UNIT_FILES, &level->losers);
+		r = merge_unit(level->merge, unit_merge, UNIT_FILES, &level->losers);
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
-		r = set_entry(level, contest->names[i], contest->before[i][level->base],
-			      &contest->result.files[i]);
+		r = set_entry(level, unit_merge->names[i], unit_merge->before[i][level->base],
+			      &unit_merge->result.files[i]);
 	return r;
 }
 
@@ -304,19 +310,19 @@ static struct folder_edit *find_edit(const struct level *level, struct entry_nam
 /* Reads the names of a unit into @level->contest, and what the result has there so far. */
 static int read_result(struct level *level, struct entry_name stem)
 {
-	struct contest *contest = &level->contest;
+	struct unit_merge *unit_merge = &level->unit_merge;
 	int r = 0;
 
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
 		const struct folder_edit *edit;
 
-		r = unit_file_name(level->merge->build, stem, i, &contest->names[i]);
-		edit = r < 0 ? NULL : find_edit(level, contest->names[i]);
+		r = unit_file_name(level->merge->build, stem, i, &unit_merge->names[i]);
+		edit = r < 0 ? NULL : find_edit(level, unit_merge->names[i]);
 		if (edit)
-			contest->result.files[i] = (struct stamped_entry){ .link = edit->link };
+			unit_merge->result.files[i] = (struct stamped_entry){ .link = edit->link };
 		else if (r >= 0)
-			r = stamped_find(&level->sides[level->base], contest->names[i],
-					 &contest->result.files[i]);
+			r = stamped_find(&level->sides[level->base], unit_merge->names[i],
+					 &unit_merge->result.files[i]);
 	}
 	return r < 0 ? r : 0;
 }
@@ -347,7 +353,7 @@ static int list_conflict(struct merge *merge, struct entry_name name)
 }
 
 /* Finds names that are free: 0, or that have the same files already: 1. */
-static int find_room(struct level *level, const struct loser *loser)
+static int find_copy_names(struct level *level, const struct loser *loser)
 {
 	struct merge *merge = level->merge;
 
@@ -362,10 +368,10 @@ static int find_room(struct level *level, const struct loser *loser)
 		if (r < 0)
 			return r;
 		for (size_t i = 0; i < UNIT_FILES; i++)
-			is_free &= !is_present(&level->contest.result.files[i]);
+			is_free &= !is_present(&level->unit_merge.result.files[i]);
 		r = is_free ? 0
-			    : units_are_equal(merge->build, level->contest.names,
-					      &level->contest.result, &loser->unit);
+			    : units_are_equal(merge->build, level->unit_merge.names,
+					      &level->unit_merge.result, &loser->unit);
 		if (is_free || r != 0)
 			return r;
 	}
@@ -378,17 +384,17 @@ static int find_room(struct level *level, const struct loser *loser)
  * write that it now also stands for. */
 static int copy_loser(struct level *level, const struct loser *loser)
 {
-	const int exists = find_room(level, loser);
-	const struct unit *copy = exists == 1 ? &level->contest.result : &loser->unit;
+	const int exists = find_copy_names(level, loser);
+	const struct unit *copy = exists == 1 ? &level->unit_merge.result : &loser->unit;
 	bool is_listed = false;
 	int r = exists < 0 ? exists : 0;
 
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
 		if (!is_present(&copy->files[i]))
 			continue;
-		r = add_copy(level, level->contest.names[i], &copy->files[i].link);
+		r = add_copy(level, level->unit_merge.names[i], &copy->files[i].link);
 		if (r == 0 && !is_listed)
-			r = list_conflict(level->merge, level->contest.names[i]);
+			r = list_conflict(level->merge, level->unit_merge.names[i]);
 		is_listed = true;
 	}
 	return r;
@@ -445,14 +451,14 @@ static struct unixfs merge_attr(const struct level *level,
  * same on both sides, so what they inherit follows the rule for such an entry. */
 static void choose_base(struct level *level)
 {
-	const struct block_stamps *x = &level->sides[0].stamps, *y = &level->sides[1].stamps;
-	const size_t knowing = knowing_side(level->merge, x->rest, y->rest);
+	const struct block_stamps *left = &level->sides[0].stamps, *right = &level->sides[1].stamps;
+	const size_t dominant = dominant_side(level->merge, left->rest, right->rest);
 
-	level->base = stamp_compare(x->born, y->born) < 0;
-	level->stamps.born = stamp_later(x->born, y->born);
+	level->base = stamp_compare(left->born, right->born) < 0;
+	level->stamps.born = stamp_later(left->born, right->born);
 	level->stamps.rest = level->merge->stamping->stamp;
-	if (stamp_equal(x->born, y->born) && knowing < SIDES)
-		level->stamps.rest = level->sides[knowing].stamps.rest;
+	if (stamp_equal(left->born, right->born) && dominant < SIDES)
+		level->stamps.rest = level->sides[dominant].stamps.rest;
 }
 
 static int write_folder(struct level *level, const struct stamped_entry *const entries[SIDES],
@@ -543,7 +549,7 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 {
 	struct lineage before = { .n_seen = 0 };
 	struct merge merge = { stamping, stamping->build, { &before, other }, lineage, copies };
-	struct contest contest = { .before[0] = { *root, { .stamps = other->root } } };
+	struct unit_merge unit_merge = { .before[0] = { *root, { .stamps = other->root } } };
 	int r = lineage_copy(&before, lineage);
 
 	if (r < 0)
@@ -551,19 +557,20 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 	r = lineage_join(lineage, other);
 	if (r < 0)
 		goto out;
-	r = build_link(merge.build, &other->cid, 0, &contest.before[0][1].link);
+	r = build_link(merge.build, &other->cid, 0, &unit_merge.before[0][1].link);
 	if (r < 0)
 		goto out;
-	contest.stem = contest.names[0] =
+	unit_merge.stem = unit_merge.names[0] =
 	    (struct entry_name){ lineage->name, strlen(lineage->name) };
-	r = merge_unit(&merge, &contest, 1, losers);
+	r = merge_unit(&merge, &unit_merge, 1, losers);
 	if (r < 0)
 		goto out;
 	/* Each side can have replaced what the other one has, but a version cannot be empty. */
-	if (is_present(&contest.result.files[0]))
-		*root = contest.result.files[0];
+	if (is_present(&unit_merge.result.files[0]))
+		*root = unit_merge.result.files[0];
 	else
-		*root = contest.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
+		*root =
+		    unit_merge.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
 out:
 	buf_deinit(&merge.path);
 	lineage_deinit(&before);

@@ -20,34 +20,34 @@ const struct overlay_limits overlay_usual_limits = {
 	.nodes_kept = NODES_KEPT_MAX,
 };
 
-int overlay_init(struct overlay *o, const struct overlay_limits *limits,
+int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
 		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
 		 void *disk_arg, uint64_t segment_bytes)
 {
-	*o = (struct overlay){
+	*overlay = (struct overlay){
 		.base = base, .arg = arg, .limits = *limits, .drafts_due_ns = INT64_MAX
 	};
-	redo_init(&o->log, disk, disk_arg, segment_bytes);
-	list_init(&o->changes.all);
-	list_init(&o->files);
-	return nodes_init(&o->nodes, limits->node_buckets, limits->nodes_kept);
+	redo_init(&overlay->log, disk, disk_arg, segment_bytes);
+	list_init(&overlay->changes.all);
+	list_init(&overlay->files);
+	return nodes_init(&overlay->nodes, limits->node_buckets, limits->nodes_kept);
 }
 
-void overlay_deinit(struct overlay *o)
+void overlay_deinit(struct overlay *overlay)
 {
-	changes_deinit(o);
-	nodes_deinit(&o->nodes);
-	redo_deinit(&o->log);
-	buf_deinit(&o->damaged);
+	changes_deinit(overlay);
+	nodes_deinit(&overlay->nodes);
+	redo_deinit(&overlay->log);
+	buf_deinit(&overlay->damaged);
 }
 
-void overlay_forget(struct overlay *o)
+void overlay_forget(struct overlay *overlay)
 {
-	const struct redo old = o->log;
+	const struct redo old = overlay->log;
 
-	changes_deinit(o);
-	redo_deinit(&o->log);
-	redo_init(&o->log, old.disk, old.arg, old.segment_bytes);
+	changes_deinit(overlay);
+	redo_deinit(&overlay->log);
+	redo_init(&overlay->log, old.disk, old.arg, old.segment_bytes);
 }
 
 /* ---- resolving ---- */
@@ -64,8 +64,8 @@ static void enter_inode(const struct inode *inode, struct place *place)
 }
 
 /* A node remembers in which folder it has its CID, so a known path needs no block. */
-static int step_in_base(struct overlay *o, struct place *place, struct node *folder,
-			const char *name, struct node *known)
+static int resolve_in_base(struct overlay *overlay, struct place *place, struct node *folder,
+			   const char *name, struct node *known)
 {
 	const bool has_cid = place->kind == PLACE_BASE || place->kind == PLACE_OVERLAY;
 	const uint64_t under = has_cid ? node_hash(&place->cid) : 0;
@@ -79,7 +79,7 @@ static int step_in_base(struct overlay *o, struct place *place, struct node *fol
 		place->blocks = known->blocks;
 		return 0;
 	}
-	r = o->base->find(o->arg, place, folder, name);
+	r = overlay->base->find(overlay->arg, place, folder, name);
 	if (r != 0 || !known)
 		return r;
 	if (S_ISDIR(known->attr.mode) && !node_has_cid(known, &place->cid))
@@ -92,22 +92,22 @@ static int step_in_base(struct overlay *o, struct place *place, struct node *fol
 }
 
 /* @known: the node that has this name, or NULL. */
-static int step(struct overlay *o, struct place *place, struct node *folder, const char *name,
-		struct node *known)
+static int resolve_entry(struct overlay *overlay, struct place *place, struct node *folder,
+			 const char *name, struct node *known)
 {
 	const struct item *item = NULL;
 	struct entry entry;
 	struct inode inode;
-	const int r = place->kind == PLACE_ROOT ? overlay_follow(o, name) : 0;
+	const int r = place->kind == PLACE_ROOT ? overlay_rebase(overlay, name) : 0;
 
 	if (r != 0)
 		return r;
 	if (place->kind == PLACE_ROOT || place->kind == PLACE_OVERLAY)
-		item = entry_find(o->log.map, place->number, name);
+		item = entry_find(overlay->log.map, place->number, name);
 	if (!item)
-		return step_in_base(o, place, folder, name, known);
+		return resolve_in_base(overlay, place, folder, name, known);
 	entry = entry_of(item);
-	if (entry.partial || !inode_find(o->log.map, ITEM_INODE, entry.child, &inode))
+	if (entry.partial || !inode_find(overlay->log.map, ITEM_INODE, entry.child, &inode))
 		return -ENOENT;
 	enter_inode(&inode, place);
 	return 0;
@@ -129,12 +129,12 @@ struct chain {
 	size_t n;
 };
 
-static int find_chain(struct overlay *o, uint64_t number, struct chain *ret)
+static int find_chain(struct overlay *overlay, uint64_t number, struct chain *ret)
 {
 	for (ret->n = 0; number != OVERLAY_ROOT; number = ret->nodes[ret->n++]->parent) {
 		if (ret->n == OVERLAY_DEPTH_MAX)
 			return -ENAMETOOLONG;
-		ret->nodes[ret->n] = node_find(&o->nodes, number);
+		ret->nodes[ret->n] = node_find(&overlay->nodes, number);
 		if (!ret->nodes[ret->n] || ret->nodes[ret->n]->gone)
 			return -ESTALE;
 	}
@@ -142,11 +142,12 @@ static int find_chain(struct overlay *o, uint64_t number, struct chain *ret)
 }
 
 /* Goes to the node with this index in the chain, from its parent. */
-static int step_to_node(struct overlay *o, struct place *place, const struct chain *chain, size_t i)
+static int resolve_node(struct overlay *overlay, struct place *place, const struct chain *chain,
+			size_t i)
 {
 	struct node *node = chain->nodes[i];
 	struct node *folder = place->kind == PLACE_VIRTUAL ? chain->nodes[i + 1] : NULL;
-	const int r = step(o, place, folder, node->name, node);
+	const int r = resolve_entry(overlay, place, folder, node->name, node);
 
 	if (r == -ENOENT || r == -ENOTDIR ||
 	    (r == 0 && place->kind == PLACE_OVERLAY && place->number != node->number))
@@ -154,14 +155,14 @@ static int step_to_node(struct overlay *o, struct place *place, const struct cha
 	return r;
 }
 
-int overlay_resolve(struct overlay *o, uint64_t folder, struct place *ret)
+int overlay_resolve(struct overlay *overlay, uint64_t folder, struct place *ret)
 {
 	struct chain chain;
-	int r = find_chain(o, folder, &chain);
+	int r = find_chain(overlay, folder, &chain);
 
 	enter_root(ret);
 	for (size_t i = chain.n; r == 0 && i-- > 0;)
-		r = step_to_node(o, ret, &chain, i);
+		r = resolve_node(overlay, ret, &chain, i);
 	return r;
 }
 
@@ -198,10 +199,10 @@ static int64_t ctime_of_base(const struct place *place, int64_t mtime_ns)
 	return clock_ns_of(clock_timespec(mtime_ns).tv_sec, (int64_t)(hash % NS_PER_S));
 }
 
-static int attr_of_base(struct overlay *o, const struct place *place, uint64_t parent, bool strict,
-			struct attr *ret)
+static int attr_of_base(struct overlay *overlay, const struct place *place, uint64_t parent,
+			bool strict, struct attr *ret)
 {
-	const int r = o->base->attr(o->arg, place, parent, strict, ret);
+	const int r = overlay->base->attr(overlay->arg, place, parent, strict, ret);
 
 	if (r == 0)
 		ret->ctime_ns = ctime_of_base(place, ret->mtime_ns);
@@ -210,8 +211,8 @@ static int attr_of_base(struct overlay *o, const struct place *place, uint64_t p
 
 /* An inode that was only moved can lack its attributes. One that was converted from a local copy
  * can have a new mode and time, but lack its size. */
-static int attr_of_inode(struct overlay *o, const struct inode *inode, const struct place *place,
-			 bool strict, struct attr *ret)
+static int attr_of_inode(struct overlay *overlay, const struct inode *inode,
+			 const struct place *place, bool strict, struct attr *ret)
 {
 	int r;
 
@@ -219,7 +220,7 @@ static int attr_of_inode(struct overlay *o, const struct inode *inode, const str
 		*ret = inode->attr;
 		return 0;
 	}
-	r = attr_of_base(o, place, inode->parent, strict, ret);
+	r = attr_of_base(overlay, place, inode->parent, strict, ret);
 	/* Of a file, only the size was a guess. */
 	if (r == 0 && (inode->changed || S_ISREG(inode->attr.mode))) {
 		ret->mode = (ret->mode & S_IFMT) | (inode->attr.mode & ~(mode_t)S_IFMT);
@@ -231,7 +232,7 @@ static int attr_of_inode(struct overlay *o, const struct inode *inode, const str
 }
 
 /* @known: the node that has this name, or NULL. */
-static int attr_at(struct overlay *o, const struct place *place, uint64_t parent,
+static int attr_at(struct overlay *overlay, const struct place *place, uint64_t parent,
 		   const struct node *known, bool strict, struct attr *ret)
 {
 	const bool is_same = known && node_has_cid(known, &place->cid);
@@ -245,10 +246,10 @@ static int attr_at(struct overlay *o, const struct place *place, uint64_t parent
 		return 0;
 	}
 	if (place->kind == PLACE_OVERLAY &&
-	    inode_find(o->log.map, ITEM_INODE, place->number, &inode))
-		r = attr_of_inode(o, &inode, place, strict, ret);
+	    inode_find(overlay->log.map, ITEM_INODE, place->number, &inode))
+		r = attr_of_inode(overlay, &inode, place, strict, ret);
 	else
-		r = attr_of_base(o, place, parent, strict, ret);
+		r = attr_of_base(overlay, place, parent, strict, ret);
 	/* A file may be open, so a guess must not replace what its node has learned. */
 	if (r == 0 && ret->provisional && is_same && !known->attr.provisional &&
 	    !S_ISDIR(known->attr.mode))
@@ -267,8 +268,8 @@ static bool node_matches(const struct node *node, const struct place *place,
 }
 
 /* The ctime of a folder stays if only something below it has changed. */
-static void take_attr(struct overlay *o, struct node *node, const struct place *place,
-		      struct attr attr)
+static void set_node_attr(struct overlay *overlay, struct node *node, const struct place *place,
+			  struct attr attr)
 {
 	const bool is_known = node->attr.mode != 0 && !node->attr.provisional;
 
@@ -276,7 +277,7 @@ static void take_attr(struct overlay *o, struct node *node, const struct place *
 		const bool is_same =
 		    node->attr.mode == attr.mode && node->attr.mtime_ns == attr.mtime_ns;
 
-		attr.ctime_ns = is_same ? node->attr.ctime_ns : o->now_ns;
+		attr.ctime_ns = is_same ? node->attr.ctime_ns : overlay->now_ns;
 	}
 	node->attr = attr;
 	node->role = place->role;
@@ -284,29 +285,30 @@ static void take_attr(struct overlay *o, struct node *node, const struct place *
 	    place->kind == PLACE_BASE && !attr.provisional && node_has_cid(node, &place->cid);
 }
 
-static int refresh(struct overlay *o, struct node *node, const struct place *place, bool strict)
+static int refresh(struct overlay *overlay, struct node *node, const struct place *place,
+		   bool strict)
 {
 	struct attr attr;
-	const int r = attr_at(o, place, node->parent, node, strict, &attr);
+	const int r = attr_at(overlay, place, node->parent, node, strict, &attr);
 	const bool has_other_type = r == 0 && (node->attr.mode & S_IFMT) != (attr.mode & S_IFMT);
 
 	if (r != 0)
 		return r;
 	if (!node_matches(node, place, &attr))
 		return -ESTALE;
-	take_attr(o, node, place, attr);
+	set_node_attr(overlay, node, place, attr);
 	return has_other_type ? -ESTALE : 0;
 }
 
-int overlay_locate(struct overlay *o, struct node *node, struct place *ret)
+int overlay_locate(struct overlay *overlay, struct node *node, struct place *ret)
 {
-	const int r = overlay_resolve(o, node->number, ret);
+	const int r = overlay_resolve(overlay, node->number, ret);
 
-	return r != 0 ? r : refresh(o, node, ret, false);
+	return r != 0 ? r : refresh(overlay, node, ret, false);
 }
 
 /* The node of a file stands for one CID, so its path does not matter. */
-int overlay_confirm_size(struct overlay *o, struct node *node, bool strict)
+int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict)
 {
 	struct place place;
 	struct attr attr;
@@ -316,7 +318,7 @@ int overlay_confirm_size(struct overlay *o, struct node *node, bool strict)
 		return 0;
 	place = (struct place){ .kind = PLACE_BASE, .blocks = node->blocks };
 	node_cid(node, &place.cid);
-	r = o->base->attr(o->arg, &place, node->parent, strict, &attr);
+	r = overlay->base->attr(overlay->arg, &place, node->parent, strict, &attr);
 	if (r != 0 || attr.provisional)
 		return r;
 	node->attr.size = attr.size;
@@ -325,47 +327,48 @@ int overlay_confirm_size(struct overlay *o, struct node *node, bool strict)
 	return 0;
 }
 
-int overlay_attr(struct overlay *o, struct node *node)
+int overlay_attr(struct overlay *overlay, struct node *node)
 {
 	struct inode inode;
 	struct place place;
 
 	if (S_ISDIR(node->attr.mode) && !node->gone)
-		return overlay_locate(o, node, &place);
-	if (inode_find(o->log.map, ITEM_INODE, node->number, &inode) && !inode.attr.provisional)
+		return overlay_locate(overlay, node, &place);
+	if (inode_find(overlay->log.map, ITEM_INODE, node->number, &inode) &&
+	    !inode.attr.provisional)
 		node->attr = inode.attr;
-	return overlay_confirm_size(o, node, false);
+	return overlay_confirm_size(overlay, node, false);
 }
 
 /* ---- looking up ---- */
 
 /* @replaces: the name had another node, so another member has changed it just now. */
-static struct node *new_node(struct overlay *o, uint64_t folder, const char *name,
+static struct node *new_node(struct overlay *overlay, uint64_t folder, const char *name,
 			     const struct place *place, struct attr attr, bool replaces)
 {
 	const bool is_inode = place->kind == PLACE_OVERLAY;
 	const uint64_t number = is_inode ? place->number
-					 : node_choose_number(&o->nodes, o->log.map, folder, name,
-							      attr.mode, &place->cid);
-	struct node *node = node_new(&o->nodes, number, folder, name);
+					 : node_choose_number(&overlay->nodes, overlay->log.map,
+							      folder, name, attr.mode, &place->cid);
+	struct node *node = node_new(&overlay->nodes, number, folder, name);
 
 	if (node && node_set_cid(node, &place->cid) < 0) {
-		node_release(&o->nodes, node, 1);
+		node_release(&overlay->nodes, node, 1);
 		return NULL;
 	}
 	if (!node)
 		return NULL;
 	if (replaces && !is_inode)
-		attr.ctime_ns = o->now_ns;
+		attr.ctime_ns = overlay->now_ns;
 	node->is_local = is_inode || replaces;
 	node->blocks = place->blocks;
-	take_attr(o, node, place, attr);
+	set_node_attr(overlay, node, place, attr);
 	return node;
 }
 
-int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct node **ret)
+int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, struct node **ret)
 {
-	struct node *node = node_named(&o->nodes, folder, name);
+	struct node *node = node_named(&overlay->nodes, folder, name);
 	struct place place;
 	struct attr attr;
 	uint64_t under = 0;
@@ -373,24 +376,24 @@ int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct 
 
 	if (strlen(name) > NAME_MAX)
 		return -ENAMETOOLONG;
-	r = overlay_resolve(o, folder, &place);
+	r = overlay_resolve(overlay, folder, &place);
 	if (r != 0)
 		return r;
 	if (cid_defined(&place.cid))
 		under = node_hash(&place.cid);
-	r = step(o, &place, node_find(&o->nodes, folder), name, node);
+	r = resolve_entry(overlay, &place, node_find(&overlay->nodes, folder), name, node);
 	if (r != 0)
 		return r;
-	r = attr_at(o, &place, folder, node, false, &attr);
+	r = attr_at(overlay, &place, folder, node, false, &attr);
 	if (r != 0)
 		return r;
 	if (node && node_matches(node, &place, &attr)) {
-		node_hold(&o->nodes, node);
-		take_attr(o, node, &place, attr);
+		node_hold(&overlay->nodes, node);
+		set_node_attr(overlay, node, &place, attr);
 		*ret = node;
 		return 0;
 	}
-	node = new_node(o, folder, name, &place, attr, node && !node->attr.provisional);
+	node = new_node(overlay, folder, name, &place, attr, node && !node->attr.provisional);
 	if (!node)
 		return -ENOMEM;
 	node->under = place.kind == PLACE_BASE ? under : 0;
@@ -398,12 +401,12 @@ int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct 
 	return 0;
 }
 
-int overlay_new_node(struct overlay *o, const struct inode *inode, struct node **ret)
+int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct node **ret)
 {
 	struct place place;
 
 	enter_inode(inode, &place);
-	*ret = new_node(o, inode->parent, inode->name, &place, inode->attr, false);
+	*ret = new_node(overlay, inode->parent, inode->name, &place, inode->attr, false);
 	return *ret ? 0 : -ENOMEM;
 }
 
@@ -421,25 +424,26 @@ void inode_of_base(const struct node *node, const struct place *place, struct in
 }
 
 /* @top: the top-level name that the node is in. */
-static int copy_one(struct overlay *o, struct node *node, const char *top, struct place *place)
+static int copy_up_node(struct overlay *overlay, struct node *node, const char *top,
+			struct place *place)
 {
-	struct change *change = change_find(o, top);
+	struct change *change = change_find(overlay, top);
 	struct inode inode;
-	int r = overlay_check_memory(o);
+	int r = overlay_check_memory(overlay);
 
 	if (r == 0 && node->parent == OVERLAY_ROOT)
-		r = change_begin(o, top, &place->cid, &change);
+		r = change_begin(overlay, top, &place->cid, &change);
 	else if (r == 0)
-		r = change_touch(o, change);
+		r = change_touch(overlay, change);
 	if (r < 0)
 		return r;
 	assert(place->kind == PLACE_BASE);
 	inode_of_base(node, place, &inode);
-	inode.content = redo_next(&o->log);
-	redo_begin(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &inode);
-	entry_set(o, node->parent, node->name, node->number, true);
-	r = overlay_commit(o, NULL, 0);
+	inode.content = redo_next(&overlay->log);
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	entry_set(overlay, node->parent, node->name, node->number, true);
+	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)
 		return r;
 	node->is_local = true;
@@ -448,107 +452,109 @@ static int copy_one(struct overlay *o, struct node *node, const char *top, struc
 }
 
 /* Gives a provisional inode the attributes that its node has just got. */
-static int complete(struct overlay *o, const struct node *node)
+static int confirm_inode_attr(struct overlay *overlay, const struct node *node)
 {
 	struct inode inode;
 	int r;
 
-	if (!inode_find(o->log.map, ITEM_INODE, node->number, &inode) || !inode.attr.provisional)
+	if (!inode_find(overlay->log.map, ITEM_INODE, node->number, &inode) ||
+	    !inode.attr.provisional)
 		return 0;
-	r = change_touch(o, change_of(o, &inode));
+	r = change_touch(overlay, change_of(overlay, &inode));
 	if (r < 0)
 		return r;
 	inode.attr = node->attr;
 	inode.base.size = node->attr.size;
-	inode.content = redo_next(&o->log);
+	inode.content = redo_next(&overlay->log);
 	inode.built = (struct base){ .seq = 0 };
-	redo_begin(&o->log);
-	redo_put_inode(&o->log, ITEM_INODE, &inode);
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	return overlay_commit(overlay, NULL, 0);
 }
 
-static int copy_chain(struct overlay *o, const struct node *last, bool edits)
+static int copy_up_path(struct overlay *overlay, const struct node *last, bool edits)
 {
 	struct place place;
 	struct chain chain;
-	int r = find_chain(o, last->number, &chain);
+	int r = find_chain(overlay, last->number, &chain);
 
 	enter_root(&place);
 	for (size_t i = chain.n; r == 0 && i-- > 0;) {
 		struct node *node = chain.nodes[i];
 		const bool strict = edits || i > 0;
 
-		r = step_to_node(o, &place, &chain, i);
+		r = resolve_node(overlay, &place, &chain, i);
 		if (r != 0)
 			return r;
 		if (place.kind == PLACE_VIRTUAL)
-			return o->base->may_change(o->arg, node->name, false) < 0 ? -EROFS
-										  : -EACCES;
-		r = refresh(o, node, &place, strict);
+			return overlay->base->may_change(overlay->arg, node->name, false) < 0
+				   ? -EROFS
+				   : -EACCES;
+		r = refresh(overlay, node, &place, strict);
 		if (r != 0)
 			return r;
 		if (place.kind == PLACE_BASE)
-			r = copy_one(o, node, chain.nodes[chain.n - 1]->name, &place);
+			r = copy_up_node(overlay, node, chain.nodes[chain.n - 1]->name, &place);
 		else if (strict)
-			r = complete(o, node);
+			r = confirm_inode_attr(overlay, node);
 	}
 	return r;
 }
 
-int overlay_refuse_opaque(struct overlay *o)
+int overlay_refuse_opaque(struct overlay *overlay)
 {
-	return err_set(o->error, -EPERM,
+	return err_set(overlay->error, -EPERM,
 		       "this content is no UnixFS file but another format, such as dag-cbor, and a "
 		       "change would drop its links: change a copy that cp has made");
 }
 
-int overlay_copy_up(struct overlay *o, struct node *node, bool edits, struct inode *ret)
+int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret)
 {
 	struct place place;
 	bool exists;
-	int r = node->gone ? 0 : overlay_resolve(o, node->number, &place);
+	int r = node->gone ? 0 : overlay_resolve(overlay, node->number, &place);
 
 	if (r != 0)
 		return r;
-	exists = inode_find(o->log.map, ITEM_INODE, node->number, ret);
+	exists = inode_find(overlay->log.map, ITEM_INODE, node->number, ret);
 	if (!exists) {
 		if (node->gone)
 			return -ESTALE;
 		/* Read the attributes first, so that a refused change copies nothing. */
-		r = refresh(o, node, &place, edits);
+		r = refresh(overlay, node, &place, edits);
 		if (r != 0)
 			return r;
 	}
 	if (edits && node->attr.opaque)
-		return overlay_refuse_opaque(o);
+		return overlay_refuse_opaque(overlay);
 	if (exists && !(edits && ret->attr.provisional))
 		return 0;
-	r = node->gone ? complete(o, node) : copy_chain(o, node, edits);
+	r = node->gone ? confirm_inode_attr(overlay, node) : copy_up_path(overlay, node, edits);
 	if (r != 0)
 		return r;
-	return inode_find(o->log.map, ITEM_INODE, node->number, ret) ? 0 : -ESTALE;
+	return inode_find(overlay->log.map, ITEM_INODE, node->number, ret) ? 0 : -ESTALE;
 }
 
 /* ---- listing ---- */
 
-bool overlay_hides(const struct overlay *o, const struct place *place, const char *name)
+bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name)
 {
 	return (place->kind == PLACE_ROOT || place->kind == PLACE_OVERLAY) &&
-	       entry_find(o->log.map, place->number, name);
+	       entry_find(overlay->log.map, place->number, name);
 }
 
-int overlay_list(const struct overlay *o, const struct place *place,
+int overlay_list(const struct overlay *overlay, const struct place *place,
 		 int (*each)(void *arg, const char *name, mode_t type), void *arg)
 {
 	struct inode inode;
 
 	if (place->kind != PLACE_ROOT && place->kind != PLACE_OVERLAY)
 		return 0;
-	map_each (item, o->log.map, ITEM_ENTRY, place->number) {
+	map_each (item, overlay->log.map, ITEM_ENTRY, place->number) {
 		const struct entry entry = entry_of(item);
 		int r;
 
-		if (entry.partial || !inode_find(o->log.map, ITEM_INODE, entry.child, &inode))
+		if (entry.partial || !inode_find(overlay->log.map, ITEM_INODE, entry.child, &inode))
 			continue;
 		r = each(arg, item->name, inode.attr.provisional ? 0 : inode.attr.mode & S_IFMT);
 		if (r != 0)
@@ -557,14 +563,14 @@ int overlay_list(const struct overlay *o, const struct place *place,
 	return 0;
 }
 
-int overlay_path(const struct overlay *o, const struct inode *inode, struct buf *out)
+int overlay_path(const struct overlay *overlay, const struct inode *inode, struct buf *out)
 {
 	const size_t start = out->len;
 	struct inode at = *inode;
 	int r = buf_str(out, at.name);
 
 	while (r == 0 && out->len - start < PATH_MAX &&
-	       inode_find(o->log.map, ITEM_INODE, at.parent, &at)) {
+	       inode_find(overlay->log.map, ITEM_INODE, at.parent, &at)) {
 		const size_t n = strlen(at.name);
 
 		r = buf_reserve(out, n + 1);

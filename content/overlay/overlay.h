@@ -120,74 +120,74 @@ static inline bool overlay_file_writes(const struct overlay_file *file)
 /* ---- overlay.c ---- */
 
 /* The overlay is empty, and its log has no files yet. */
-int overlay_init(struct overlay *o, const struct overlay_limits *limits,
+int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
 		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
 		 void *disk_arg, uint64_t segment_bytes);
-void overlay_deinit(struct overlay *o);
+void overlay_deinit(struct overlay *overlay);
 /* Empties the overlay after overlay_recover has failed. The log must not be used any more. */
-void overlay_forget(struct overlay *o);
+void overlay_forget(struct overlay *overlay);
 
 /* The mode that programs see for this one: the owner can always read, as copies need it. */
 mode_t overlay_mode(mode_t mode);
 void overlay_attr_of_block(const struct unixfs *block, int64_t untimed_ns, struct attr *ret);
 
 /* Where a folder is now. -ESTALE: it is not there any more. */
-int overlay_resolve(struct overlay *o, uint64_t folder, struct place *ret);
+int overlay_resolve(struct overlay *overlay, uint64_t folder, struct place *ret);
 /* Returns the node of an entry with one more reference. Its attributes are up to date. */
-int overlay_lookup(struct overlay *o, uint64_t folder, const char *name, struct node **ret);
+int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, struct node **ret);
 /* Brings @node->attr up to date. */
-int overlay_attr(struct overlay *o, struct node *node);
+int overlay_attr(struct overlay *overlay, struct node *node);
 /* Replaces the guessed size of a file by the real one. @strict: as in overlay_base.attr. */
-int overlay_confirm_size(struct overlay *o, struct node *node, bool strict);
+int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
 /* Whether the overlay has the entry @name of the folder @place, or a whiteout for it. */
-bool overlay_hides(const struct overlay *o, const struct place *place, const char *name);
+bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name);
 /* Calls @each for the entries that the overlay adds to the folder. @type is 0 if it is not known.
  */
-int overlay_list(const struct overlay *o, const struct place *place,
+int overlay_list(const struct overlay *overlay, const struct place *place,
 		 int (*each)(void *arg, const char *name, mode_t type), void *arg);
 /* Appends the path of an inode below files/, terminated. */
-int overlay_path(const struct overlay *o, const struct inode *inode, struct buf *out);
+int overlay_path(const struct overlay *overlay, const struct inode *inode, struct buf *out);
 
 /* ---- entries.c ---- */
 
 /* These three return the new node with one reference. -ENOSPC: the disk or the memory is full. */
 
 /* @target: of a symbolic link; otherwise NULL. */
-int overlay_make(struct overlay *o, uint64_t folder, const char *name, mode_t mode,
+int overlay_make(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		 const char *target, struct node **ret);
 /* Makes a file, and opens it. */
-int overlay_create(struct overlay *o, uint64_t folder, const char *name, mode_t mode, int flags,
-		   struct overlay_file *ret);
+int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
+		   int flags, struct overlay_file *ret);
 /* Makes a copy of @source, without copying its bytes. -EPERM: it is open for writing, or is a
  * folder outside of the earlier versions. */
-int overlay_link(struct overlay *o, struct node *source, uint64_t folder, const char *name,
+int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
-int overlay_remove(struct overlay *o, uint64_t folder, const char *name, bool is_folder);
+int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder);
 /* @flags: of renameat2. An earlier version that is moved out of NAME~versions also stays there. */
-int overlay_rename(struct overlay *o, uint64_t folder, const char *name, uint64_t to_folder,
+int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags);
 
 /* ---- relabel.c ---- */
 
 /* The pins of the top-level name @from are now called @to. Its changes and its node follow them. No
  * attempt is running for @from, and the overlay does not have @to. */
-int overlay_relabel(struct overlay *o, const char *from, const char *to);
+int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 
 /* ---- files.c ---- */
 
-int overlay_open(struct overlay *o, struct node *node, int flags, struct overlay_file *ret);
+int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 /* For each close(2) of a descriptor. */
-int overlay_flush(struct overlay *o, struct overlay_file *file);
+int overlay_flush(struct overlay *overlay, struct overlay_file *file);
 /* For fsync(2), before the caller syncs the log. */
-int overlay_fsync(struct overlay *o, struct overlay_file *file);
+int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
 /* After the last close. @by_program is false if the peer stops while the file is open. */
-void overlay_close(struct overlay *o, struct overlay_file *file, bool by_program);
+void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program);
 
-int overlay_write(struct overlay *o, struct overlay_file *file, uint64_t off, const void *p,
+int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off, const void *p,
 		  size_t n);
 /* Replaces a range by zeros, and extends the file to its end if @extends. @zeroes is false to do
  * only the latter. */
-int overlay_allocate(struct overlay *o, struct overlay_file *file, uint64_t off, uint64_t n,
+int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_t off, uint64_t n,
 		     bool zeroes, bool extends);
 
 /* What overlay_set_attr changes; each pointer can be NULL. */
@@ -197,21 +197,21 @@ struct attr_change {
 	const int64_t *mtime_ns;
 	const struct overlay_file *file; /* through which the size is set */
 };
-int overlay_set_attr(struct overlay *o, struct node *node, const struct attr_change *change);
+int overlay_set_attr(struct overlay *overlay, struct node *node, const struct attr_change *change);
 
 /* Appends bytes of pinned content, which has all of them. */
 typedef int (*overlay_base_reader)(void *arg, const struct base *base, uint64_t off, size_t n,
 				   struct buf *out);
 /* Appends @n bytes of a file or of a link's target, or fewer at its end. */
-int overlay_read(struct overlay *o, const struct node *node, uint64_t off, size_t n,
+int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off, size_t n,
 		 overlay_base_reader read_base, void *arg, struct buf *out);
 
 /* ---- drafts.c ---- */
 
 /* Lets versions have the drafts that are old, or with @all each one, as NAME.partial-ID. */
-int overlay_expose_drafts(struct overlay *o, bool all);
+int overlay_expose_drafts(struct overlay *overlay, bool all);
 /* Calls @each for the drafts that no program has open. Ends with the first result that is not 0. */
-int overlay_each_unfinished(struct overlay *o,
+int overlay_each_unfinished(struct overlay *overlay,
 			    int (*each)(void *arg, const struct change *change,
 					const struct inode *draft),
 			    void *arg);
@@ -219,19 +219,19 @@ int overlay_each_unfinished(struct overlay *o,
 /* ---- recover.c ---- */
 
 /* Replays the log of an earlier process into a new overlay, and repairs what damage has broken. */
-int overlay_recover(struct overlay *o, struct err *e);
-/* If @o->log.unchecked is set afterwards, the caller passes each segment to redo_verify, and the
- * result to this function. No version is built before that. */
-int overlay_end_check(struct overlay *o, const struct redo_range *damaged, size_t n);
+int overlay_recover(struct overlay *overlay, struct err *e);
+/* If @overlay->log.unchecked is set afterwards, the caller passes each segment to redo_verify, and
+ * the result to this function. No version is built before that. */
+int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
 /* Adds a name that the overlay does not have, as removed. It is marked as name_state.converted. */
-int overlay_import_begin(struct overlay *o, const char *name, const struct name_state *state);
+int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 /* Adds an inode after its parent, and sets its number and its content. With a flaw, it is a draft.
  */
-int overlay_import_inode(struct overlay *o, struct inode *inode);
-int overlay_import_bytes(struct overlay *o, const struct inode *inode, uint64_t off, const void *p,
-			 size_t n);
-int overlay_import_end(struct overlay *o, const char *name); /* clears the mark */
-int overlay_import_cancel(struct overlay *o, const char *name);
+int overlay_import_inode(struct overlay *overlay, struct inode *inode);
+int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
+			 const void *p, size_t n);
+int overlay_import_end(struct overlay *overlay, const char *name); /* clears the mark */
+int overlay_import_cancel(struct overlay *overlay, const char *name);

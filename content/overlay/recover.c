@@ -14,7 +14,7 @@
 #define DAMAGED_BYTES_MAX ((size_t)1 << 20) /* of the list of paths */
 
 struct recovery {
-	struct overlay *o;
+	struct overlay *overlay;
 	struct buf suspects; /* the numbers of inodes */
 	int status;
 };
@@ -42,14 +42,15 @@ static void suspect(void *arg, uint64_t number)
 		recovery->status = buf_append(&recovery->suspects, &number, sizeof(number));
 }
 
-static void name_as_damaged(struct overlay *o, const struct inode *inode)
+static void report_damaged(struct overlay *overlay, const struct inode *inode)
 {
 	struct buf path = BUF_INIT(0);
-	struct buf *all = &o->damaged;
+	struct buf *all = &overlay->damaged;
 	bool is_named = false;
 
-	o->was_damaged = true;
-	if (all->len < DAMAGED_BYTES_MAX && inode->parent && overlay_path(o, inode, &path) == 0) {
+	overlay->was_damaged = true;
+	if (all->len < DAMAGED_BYTES_MAX && inode->parent &&
+	    overlay_path(overlay, inode, &path) == 0) {
 		for (size_t at = 0; at < all->len && !is_named;
 		     at += strlen((char *)all->data + at) + 1)
 			is_named = strcmp((char *)all->data + at, (char *)path.data) == 0;
@@ -61,30 +62,30 @@ static void name_as_damaged(struct overlay *o, const struct inode *inode)
 
 static void discarded(void *arg, const struct inode *inode)
 {
-	name_as_damaged(((struct recovery *)arg)->o, inode);
+	report_damaged(((struct recovery *)arg)->overlay, inode);
 }
 
 /* Names an inode as damaged, and makes a file a draft. */
-static int demote(struct overlay *o, uint64_t number)
+static int mark_damaged(struct overlay *overlay, uint64_t number)
 {
 	struct inode inode;
 	int r;
 
-	if (!inode_find(o->log.map, ITEM_INODE, number, &inode) || !inode.parent)
+	if (!inode_find(overlay->log.map, ITEM_INODE, number, &inode) || !inode.parent)
 		return 0;
-	name_as_damaged(o, &inode);
+	report_damaged(overlay, &inode);
 	if (!S_ISREG(inode.attr.mode) || inode.attr.provisional)
 		return 0;
-	r = change_touch(o, change_of(o, &inode));
+	r = change_touch(overlay, change_of(overlay, &inode));
 	if (r < 0)
 		return r;
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	if (!inode.draft.since_ns)
-		draft_begin(o, &inode, NULL);
+		draft_begin(overlay, &inode, NULL);
 	inode.draft.closed = false;
 	inode.draft.flaw = DRAFT_DAMAGED;
-	redo_put_inode(&o->log, ITEM_INODE, &inode);
-	return overlay_commit(o, NULL, 0);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	return overlay_commit(overlay, NULL, 0);
 }
 
 /* ---- repairs ---- */
@@ -100,11 +101,11 @@ static bool is_folder(const struct map *map, uint64_t number)
 
 static int repair_entry(struct recovery *recovery, const struct item *item)
 {
-	struct overlay *o = recovery->o;
+	struct overlay *overlay = recovery->overlay;
 	const struct entry entry = entry_of(item);
 	struct inode child;
-	const bool has_child = inode_find(o->log.map, ITEM_INODE, entry.child, &child);
-	const bool has_folder = is_folder(o->log.map, item->id);
+	const bool has_child = inode_find(overlay->log.map, ITEM_INODE, entry.child, &child);
+	const bool has_folder = is_folder(overlay->log.map, item->id);
 
 	if (has_child && entry.partial)
 		draft_partial_name(&child, child.name);
@@ -113,13 +114,14 @@ static int repair_entry(struct recovery *recovery, const struct item *item)
 					    (!entry.partial || child.draft.partial))))
 		return 0;
 	suspect(recovery, item->id);
-	o->was_damaged = true;
-	redo_begin(&o->log);
+	overlay->was_damaged = true;
+	redo_begin(&overlay->log);
 	if (has_folder && has_child) /* the child has moved away */
-		redo_put_entry(&o->log, item->id, item->name, (struct entry){ .covers = true });
+		redo_put_entry(&overlay->log, item->id, item->name,
+			       (struct entry){ .covers = true });
 	else
-		redo_delete(&o->log, item_key(item));
-	return overlay_commit(o, NULL, 0);
+		redo_delete(&overlay->log, item_key(item));
+	return overlay_commit(overlay, NULL, 0);
 }
 
 static bool is_own_ancestor(const struct map *map, const struct inode *folder)
@@ -149,93 +151,94 @@ static bool has_partial_entry(const struct map *map, const struct inode *inode)
 	return item && entry_of(item).child == inode->number && entry_of(item).partial;
 }
 
-static void choose_recovered_name(const struct overlay *o, struct inode *inode)
+static void choose_recovered_name(const struct overlay *overlay, struct inode *inode)
 {
-	unsigned long long id = inode->number ^ redo_next(&o->log);
+	unsigned long long id = inode->number ^ redo_next(&overlay->log);
 
 	do
 		snprintf(inode->name, sizeof(inode->name), "recovered-%014llx", id++);
-	while (entry_find(o->log.map, OVERLAY_ROOT, inode->name));
+	while (entry_find(overlay->log.map, OVERLAY_ROOT, inode->name));
 }
 
 /* An inode whose place is lost or taken gets a top-level name. */
 static int repair_inode(struct recovery *recovery, struct inode *inode)
 {
-	struct overlay *o = recovery->o;
+	struct overlay *overlay = recovery->overlay;
 	const struct key draft = inode_key(ITEM_DRAFT, inode->number);
-	const struct item *item = entry_find(o->log.map, inode->parent, inode->name);
-	const uint64_t there = item ? entry_of(item).child : 0;
-	const bool has_place = is_folder(o->log.map, inode->parent) &&
-			       (there == 0 || there == inode->number) &&
-			       !(S_ISDIR(inode->attr.mode) && is_own_ancestor(o->log.map, inode));
-	const bool lacks_draft = inode->draft.since_ns && !map_get(o->log.map, &draft);
-	const bool has_partial = inode->draft.partial && has_partial_entry(o->log.map, inode);
+	const struct item *item = entry_find(overlay->log.map, inode->parent, inode->name);
+	const uint64_t occupant = item ? entry_of(item).child : 0;
+	const bool has_place =
+	    is_folder(overlay->log.map, inode->parent) &&
+	    (occupant == 0 || occupant == inode->number) &&
+	    !(S_ISDIR(inode->attr.mode) && is_own_ancestor(overlay->log.map, inode));
+	const bool lacks_draft = inode->draft.since_ns && !map_get(overlay->log.map, &draft);
+	const bool has_partial = inode->draft.partial && has_partial_entry(overlay->log.map, inode);
 
-	if (has_place && there && !lacks_draft && has_partial == !!inode->draft.partial)
+	if (has_place && occupant && !lacks_draft && has_partial == !!inode->draft.partial)
 		return 0;
 	suspect(recovery, inode->number);
-	o->was_damaged = true;
-	redo_begin(&o->log);
+	overlay->was_damaged = true;
+	redo_begin(&overlay->log);
 	if (lacks_draft)
-		redo_put_empty(&o->log, draft);
+		redo_put_empty(&overlay->log, draft);
 	if (!has_place) {
-		if (there == inode->number)
-			redo_delete(&o->log, item_key(item));
+		if (occupant == inode->number)
+			redo_delete(&overlay->log, item_key(item));
 		if (has_partial) {
 			draft_partial_name(inode, inode->name);
-			entry_set(o, inode->parent, inode->name, 0, true);
+			entry_set(overlay, inode->parent, inode->name, 0, true);
 		}
 		inode->parent = OVERLAY_ROOT;
-		choose_recovered_name(o, inode);
+		choose_recovered_name(overlay, inode);
 	}
 	if (!has_place || !has_partial)
 		inode->draft.partial = 0;
-	redo_put_inode(&o->log, ITEM_INODE, inode);
-	entry_set(o, inode->parent, inode->name, inode->number, true);
-	return overlay_commit(o, NULL, 0);
+	redo_put_inode(&overlay->log, ITEM_INODE, inode);
+	entry_set(overlay, inode->parent, inode->name, inode->number, true);
+	return overlay_commit(overlay, NULL, 0);
 }
 
-static int repair_name(struct overlay *o, const struct item *top)
+static int repair_name(struct overlay *overlay, const struct item *top)
 {
 	struct name_state state = { .safe_s = 0 };
 	struct inode inode;
 
-	if (map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, top->name }))
+	if (map_get(overlay->log.map, &(struct key){ ITEM_NAME, 0, 0, top->name }))
 		return 0;
-	o->was_damaged = true;
-	if (inode_find(o->log.map, ITEM_INODE, entry_of(top).child, &inode))
+	overlay->was_damaged = true;
+	if (inode_find(overlay->log.map, ITEM_INODE, entry_of(top).child, &inode))
 		state.base = state.origin = inode.base.cid;
-	redo_begin(&o->log);
-	redo_put_name(&o->log, top->name, &state);
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_put_name(&overlay->log, top->name, &state);
+	return overlay_commit(overlay, NULL, 0);
 }
 
-static int repair_draft(struct overlay *o, const struct item *item)
+static int repair_draft(struct overlay *overlay, const struct item *item)
 {
 	struct inode inode;
 
-	if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.draft.since_ns &&
+	if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) && inode.draft.since_ns &&
 	    inode.parent)
 		return 0;
-	redo_begin(&o->log);
-	redo_delete(&o->log, item_key(item));
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_delete(&overlay->log, item_key(item));
+	return overlay_commit(overlay, NULL, 0);
 }
 
-static int repair_lineage(struct overlay *o, const struct item *item)
+static int repair_lineage(struct overlay *overlay, const struct item *item)
 {
-	if (map_get(o->log.map, &(struct key){ ITEM_NAME, 0, 0, item->name }))
+	if (map_get(overlay->log.map, &(struct key){ ITEM_NAME, 0, 0, item->name }))
 		return 0;
-	redo_begin(&o->log);
-	redo_delete(&o->log, item_key(item));
-	return overlay_commit(o, NULL, 0);
+	redo_begin(&overlay->log);
+	redo_delete(&overlay->log, item_key(item));
+	return overlay_commit(overlay, NULL, 0);
 }
 
 /* Calls the function for this kind with each item of a snapshot. */
 static int repair_kind(struct recovery *recovery, enum item_kind kind)
 {
-	struct overlay *o = recovery->o;
-	struct map *map = map_snapshot(o->log.map);
+	struct overlay *overlay = recovery->overlay;
+	struct map *map = map_snapshot(overlay->log.map);
 	struct inode inode;
 	int r = 0;
 
@@ -245,12 +248,12 @@ static int repair_kind(struct recovery *recovery, enum item_kind kind)
 		if (kind == ITEM_ENTRY)
 			r = repair_entry(recovery, item);
 		else if (kind == ITEM_NAME)
-			r = repair_name(o, item);
+			r = repair_name(overlay, item);
 		else if (kind == ITEM_DRAFT)
-			r = repair_draft(o, item);
+			r = repair_draft(overlay, item);
 		else if (kind == ITEM_LINEAGE)
-			r = repair_lineage(o, item);
-		else if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.parent)
+			r = repair_lineage(overlay, item);
+		else if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) && inode.parent)
 			r = repair_inode(recovery, &inode);
 	}
 	map_release(map);
@@ -271,9 +274,9 @@ static int add_contents(const struct map *map, enum item_kind kind, struct buf *
 }
 
 /* These batches may fail, since the next start can do the same. */
-static void delete_unused(struct overlay *o)
+static void delete_unused(struct overlay *overlay)
 {
-	struct map *map = map_snapshot(o->log.map);
+	struct map *map = map_snapshot(overlay->log.map);
 	struct buf contents = BUF_INIT(0);
 	const struct item *extent;
 	struct inode inode;
@@ -282,9 +285,9 @@ static void delete_unused(struct overlay *o)
 		inode_of(item, &inode);
 		if (inode.parent)
 			continue;
-		redo_begin(&o->log);
-		inode_delete(o, &inode);
-		redo_commit(&o->log, NULL, 0);
+		redo_begin(&overlay->log);
+		inode_delete(overlay, &inode);
+		redo_commit(&overlay->log, NULL, 0);
 	}
 	if (add_contents(map, ITEM_INODE, &contents) == 0 &&
 	    add_contents(map, ITEM_DRAFT, &contents) == 0) {
@@ -294,9 +297,9 @@ static void delete_unused(struct overlay *o)
 		for (; (extent = map_next_of_kind(map, &after)); after.id = extent->id) {
 			if (has_number(&contents, extent->id))
 				continue;
-			redo_begin(&o->log);
-			redo_drop(&o->log, ITEM_EXTENT, extent->id, UINT64_MAX);
-			redo_commit(&o->log, NULL, 0);
+			redo_begin(&overlay->log);
+			redo_drop(&overlay->log, ITEM_EXTENT, extent->id, UINT64_MAX);
+			redo_commit(&overlay->log, NULL, 0);
 		}
 	}
 	buf_deinit(&contents);
@@ -305,26 +308,26 @@ static void delete_unused(struct overlay *o)
 
 /* A draft that was closed lacks only the notice of its last close. An empty one may be that of a
  * shell that has closed a copy of the descriptor. */
-static void finish_closed_drafts(struct overlay *o)
+static void finish_closed_drafts(struct overlay *overlay)
 {
-	struct map *map = map_snapshot(o->log.map);
+	struct map *map = map_snapshot(overlay->log.map);
 	struct inode inode;
 
 	map_each_of_kind (item, map, ITEM_DRAFT) {
-		o->drafts_due_ns = o->now_ns;
-		if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) && inode.draft.closed &&
-		    inode.attr.size > 0)
-			draft_finish(o, &inode);
+		overlay->drafts_due_ns = overlay->now_ns;
+		if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) &&
+		    inode.draft.closed && inode.attr.size > 0)
+			draft_finish(overlay, &inode);
 	}
 	map_release(map);
 }
 
 /* ---- names ---- */
 
-static int list_built(struct overlay *o, struct change *change)
+static int list_built(struct overlay *overlay, struct change *change)
 {
 	struct buf list = BUF_INIT(0);
-	int r = subtree_list(o->log.map, change->name, &list);
+	int r = subtree_list(overlay->log.map, change->name, &list);
 	const struct visit *visits = (const void *)list.data;
 
 	for (size_t i = list.len / sizeof(*visits); r == 0 && i-- > 0;)
@@ -334,9 +337,9 @@ static int list_built(struct overlay *o, struct change *change)
 	return r;
 }
 
-static int load_name(struct overlay *o, const struct item *item)
+static int load_name(struct overlay *overlay, const struct item *item)
 {
-	struct change *change = change_add(o, item->name);
+	struct change *change = change_add(overlay, item->name);
 	struct name_state state;
 
 	if (!change)
@@ -349,26 +352,26 @@ static int load_name(struct overlay *o, const struct item *item)
 	change->rebuild = change->has_version && state.changed > state.version_seq;
 	change->covered = change->has_version ? state.version_seq : state.stored;
 	change->changed = state.changed;
-	change->frozen = o->log.seq;
+	change->frozen = overlay->log.seq;
 	if (state.changed > state.stored || change->has_version)
 		change->oldest = 1;
-	change->first_ms = change->last_ms = change->pinned_ms = o->now_ms;
+	change->first_ms = change->last_ms = change->pinned_ms = overlay->now_ms;
 	change->safe_s = state.safe_s;
 	change->borrows = state.borrows;
 	change->moved_root = state.moved_root;
 	change->logged_uid = state.uid;
 	change->caller = (struct change_caller){ .uid = state.uid, .program = "files" };
-	return change->has_version ? list_built(o, change) : 0;
+	return change->has_version ? list_built(overlay, change) : 0;
 }
 
 /* After damage, nothing says what the versions of a name have. */
-static int distrust_names(struct overlay *o)
+static int mark_names_dirty(struct overlay *overlay)
 {
 	int r = 0;
 
-	list_each_entry (struct change, change, &o->changes.all, link)
+	list_each_entry (struct change, change, &overlay->changes.all, link)
 		if (r == 0)
-			r = change_touch(o, change);
+			r = change_touch(overlay, change);
 	return r;
 }
 
@@ -379,7 +382,7 @@ static int restore_invariants(struct recovery *recovery)
 {
 	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME,
 						ITEM_LINEAGE };
-	struct overlay *o = recovery->o;
+	struct overlay *overlay = recovery->overlay;
 	const uint64_t *suspects;
 	int r;
 
@@ -388,8 +391,8 @@ static int restore_invariants(struct recovery *recovery)
 		if (r < 0)
 			return r;
 	}
-	map_each_of_kind (item, o->log.map, ITEM_NAME) {
-		r = load_name(o, item);
+	map_each_of_kind (item, overlay->log.map, ITEM_NAME) {
+		r = load_name(overlay, item);
 		if (r < 0)
 			return r;
 	}
@@ -400,41 +403,41 @@ static int restore_invariants(struct recovery *recovery)
 	for (size_t i = 0; i < recovery->suspects.len / sizeof(*suspects); i++) {
 		if (i > 0 && suspects[i] == suspects[i - 1])
 			continue;
-		r = demote(o, suspects[i]);
+		r = mark_damaged(overlay, suspects[i]);
 		if (r < 0)
 			return r;
 	}
-	return o->was_damaged ? distrust_names(o) : 0;
+	return overlay->was_damaged ? mark_names_dirty(overlay) : 0;
 }
 
-int overlay_recover(struct overlay *o, struct err *e)
+int overlay_recover(struct overlay *overlay, struct err *e)
 {
-	struct recovery recovery = { .o = o };
+	struct recovery recovery = { .overlay = overlay };
 	struct redo_damage damage = { .suspect = suspect,
 				      .discarded = discarded,
 				      .arg = &recovery };
-	int r = redo_replay(&o->log, &damage, e);
+	int r = redo_replay(&overlay->log, &damage, e);
 
-	o->error = e;
-	o->was_damaged |= damage.found;
+	overlay->error = e;
+	overlay->was_damaged |= damage.found;
 	if (r == 0)
 		r = restore_invariants(&recovery);
 	buf_deinit(&recovery.suspects);
 	if (r < 0)
 		return e && e->code == r ? r : err_sys(e, r, "cannot read the log");
-	delete_unused(o);
-	finish_closed_drafts(o);
+	delete_unused(overlay);
+	finish_closed_drafts(overlay);
 	return 0;
 }
 
 /* ---- the data of the earlier process ---- */
 
 /* Replaces the bytes of an extent that are in a damaged range by zeros. 1: there are some. */
-static int zero_damaged(struct overlay *o, const struct item *item,
+static int zero_damaged(struct overlay *overlay, const struct item *item,
 			const struct redo_range *damaged, size_t n)
 {
 	const struct extent extent = extent_of(item);
-	const struct segment *segment = redo_segment(&o->log, extent.segment);
+	const struct segment *segment = redo_segment(&overlay->log, extent.segment);
 	const uint64_t end = extent.at + (extent.end - extent.start);
 	/* The batches that describe the rest of the data file can be lost too. */
 	const struct redo_range rest = { extent.segment,
@@ -452,13 +455,13 @@ static int zero_damaged(struct overlay *o, const struct item *item,
 		if (range->segment != extent.segment || from >= to)
 			continue;
 		if (segment)
-			o->log.disk->keep(o->log.arg, extent.segment);
-		redo_begin(&o->log);
-		redo_put_extent(&o->log, item->id,
+			overlay->log.disk->keep(overlay->log.arg, extent.segment);
+		redo_begin(&overlay->log);
+		redo_put_extent(&overlay->log, item->id,
 				(struct extent){ .start = extent.start + (from - extent.at),
 						 .end = extent.start + (to - extent.at) },
 				0);
-		r = overlay_commit(o, NULL, 0);
+		r = overlay_commit(overlay, NULL, 0);
 		if (r < 0)
 			return r;
 		found = 1;
@@ -466,8 +469,8 @@ static int zero_damaged(struct overlay *o, const struct item *item,
 	return found;
 }
 
-static int demote_owners(struct overlay *o, const struct map *map, enum item_kind kind,
-			 const struct buf *contents)
+static int mark_owners_damaged(struct overlay *overlay, const struct map *map, enum item_kind kind,
+			       const struct buf *contents)
 {
 	struct inode inode;
 	int r = 0;
@@ -476,36 +479,36 @@ static int demote_owners(struct overlay *o, const struct map *map, enum item_kin
 		if (r < 0 || !inode_find(map, kind, item->id, &inode) ||
 		    !has_number(contents, inode.content))
 			continue;
-		r = demote(o, item->id);
+		r = mark_damaged(overlay, item->id);
 		if (r < 0 || kind != ITEM_DRAFT)
 			continue;
-		redo_begin(&o->log); /* what the draft has replaced is damaged itself */
-		redo_drop(&o->log, ITEM_EXTENT, inode.content, UINT64_MAX);
-		redo_put_empty(&o->log, inode_key(ITEM_DRAFT, item->id));
-		r = overlay_commit(o, NULL, 0);
+		redo_begin(&overlay->log); /* what the draft has replaced is damaged itself */
+		redo_drop(&overlay->log, ITEM_EXTENT, inode.content, UINT64_MAX);
+		redo_put_empty(&overlay->log, inode_key(ITEM_DRAFT, item->id));
+		r = overlay_commit(overlay, NULL, 0);
 	}
 	return r;
 }
 
-int overlay_end_check(struct overlay *o, const struct redo_range *damaged, size_t n)
+int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n)
 {
-	struct map *map = map_snapshot(o->log.map);
+	struct map *map = map_snapshot(overlay->log.map);
 	struct buf contents = BUF_INIT(0);
 	int r = 0;
 
 	map_each_of_kind (item, map, ITEM_EXTENT) {
-		r = zero_damaged(o, item, damaged, n);
+		r = zero_damaged(overlay, item, damaged, n);
 		if (r == 1)
 			r = buf_append(&contents, &item->id, sizeof(item->id));
 		if (r < 0)
 			break;
 	}
 	if (r == 0 && contents.len > 0)
-		r = demote_owners(o, map, ITEM_INODE, &contents);
+		r = mark_owners_damaged(overlay, map, ITEM_INODE, &contents);
 	if (r == 0 && contents.len > 0)
-		r = demote_owners(o, map, ITEM_DRAFT, &contents);
+		r = mark_owners_damaged(overlay, map, ITEM_DRAFT, &contents);
 	buf_deinit(&contents);
 	map_release(map);
-	o->log.unchecked = r < 0;
+	overlay->log.unchecked = r < 0;
 	return r;
 }

@@ -339,7 +339,7 @@ bool redo_is_full(const struct redo *log)
 /* ---- committing ---- */
 
 /* Removes what a failed commit has written. If that fails too, the next batch overwrites it. */
-static void take_back(struct redo *log, const struct segment *segment)
+static void roll_back(struct redo *log, const struct segment *segment)
 {
 	log->disk->truncate(log->arg, segment->number, REDO_RECORDS, segment->size[REDO_RECORDS]);
 	log->disk->truncate(log->arg, segment->number, REDO_DATA, segment->size[REDO_DATA]);
@@ -360,7 +360,7 @@ static int write_batch(struct redo *log, struct segment *segment, size_t from, c
 				     segment->size[REDO_RECORDS], log->batch.data + from,
 				     log->batch.len - from);
 	if (r < 0) {
-		take_back(log, segment);
+		roll_back(log, segment);
 		log->free_bytes = 0; /* it is measured again */
 	}
 	return r;
@@ -380,7 +380,7 @@ static int apply_batch(struct redo *log, const struct segment *segment)
 	map_release(log->map);
 	log->map = before;
 	redo_recount(log);
-	take_back(log, segment);
+	roll_back(log, segment);
 	return r;
 }
 
@@ -450,7 +450,7 @@ bool redo_is_tight(const struct redo *log)
 
 /* ---- snapshots and durability ---- */
 
-void redo_freeze(struct redo *log, struct redo_snapshot *ret)
+void redo_take_snapshot(struct redo *log, struct redo_snapshot *ret)
 {
 	*ret = (struct redo_snapshot){ .map = map_snapshot(log->map), .seq = log->seq };
 	ret->last_segment = log->n_segments > 0 ? last_segment(log)->number : 0;
@@ -458,7 +458,7 @@ void redo_freeze(struct redo *log, struct redo_snapshot *ret)
 	log->frozen = log->seq;
 }
 
-void redo_thaw(struct redo_snapshot *snapshot)
+void redo_release_snapshot(struct redo_snapshot *snapshot)
 {
 	list_del(&snapshot->link);
 	map_release(snapshot->map);

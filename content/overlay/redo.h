@@ -136,8 +136,8 @@ bool redo_is_tight(const struct redo *log);
 
 /* ---- snapshots and durability ---- */
 
-void redo_freeze(struct redo *log, struct redo_snapshot *ret);
-void redo_thaw(struct redo_snapshot *snapshot);
+void redo_take_snapshot(struct redo *log, struct redo_snapshot *ret);
+void redo_release_snapshot(struct redo_snapshot *snapshot);
 /* Reads the bytes of @extent from the offset @off of its file on. Any thread, without the lock, if
  * a snapshot has the extent. */
 int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *p, size_t n);

@@ -11,48 +11,49 @@
 #include "types/name.h"
 
 /* The origin of a pin without stamps follows from its name, so that members derive the same one. */
-static int move_lineage(struct overlay *o, const char *from, const char *to, enum lineage_of which)
+static int move_lineage(struct overlay *overlay, const char *from, const char *to,
+			enum lineage_of which)
 {
 	struct lineage lineage = { .n_seen = 0 };
 	char name[NAME_MAX + 1];
 	const size_t n = name_of_shown(to, name);
 	struct cid cid;
-	int r = name_read_lineage(o, from, which, &lineage);
+	int r = name_read_lineage(overlay, from, which, &lineage);
 
 	cid_copy(&cid, &lineage.cid);
 	if (r == 0 && lineage_is_stamped(&lineage))
 		strcpy(lineage.name, name);
 	else if (r == 0 && !lineage_is_empty(&lineage))
 		r = lineage_of_origin(&cid, name, n, &lineage);
-	name_put_lineage(o, to, which, &lineage);
+	name_put_lineage(overlay, to, which, &lineage);
 	lineage_deinit(&lineage);
 	return r;
 }
 
-static int move_items(struct overlay *o, const char *from, const char *to)
+static int move_items(struct overlay *overlay, const char *from, const char *to)
 {
-	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, from);
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, from);
 	struct name_state state;
 	struct inode root;
 	int r;
 
-	if (!name_state_find(o->log.map, from, &state))
+	if (!name_state_find(overlay->log.map, from, &state))
 		return 0;
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	if (top) {
-		redo_put_entry(&o->log, OVERLAY_ROOT, to, entry_of(top));
-		redo_delete(&o->log, item_key(top));
+		redo_put_entry(&overlay->log, OVERLAY_ROOT, to, entry_of(top));
+		redo_delete(&overlay->log, item_key(top));
 	}
-	if (top && inode_find(o->log.map, ITEM_INODE, entry_of(top).child, &root)) {
+	if (top && inode_find(overlay->log.map, ITEM_INODE, entry_of(top).child, &root)) {
 		strcpy(root.name, to);
-		redo_put_inode(&o->log, ITEM_INODE, &root);
+		redo_put_inode(&overlay->log, ITEM_INODE, &root);
 	}
-	redo_put_name(&o->log, to, &state);
-	r = move_lineage(o, from, to, LINEAGE_OF_ORIGIN);
+	redo_put_name(&overlay->log, to, &state);
+	r = move_lineage(overlay, from, to, LINEAGE_OF_ORIGIN);
 	if (r == 0)
-		r = move_lineage(o, from, to, LINEAGE_OF_VERSION);
-	name_delete(o, from);
-	return r < 0 ? r : overlay_commit(o, NULL, 0);
+		r = move_lineage(overlay, from, to, LINEAGE_OF_VERSION);
+	name_delete(overlay, from);
+	return r < 0 ? r : overlay_commit(overlay, NULL, 0);
 }
 
 /* @to gets all but the name and the places in the tables. @from then rests, and owns nothing. */
@@ -68,39 +69,39 @@ static void move_change(struct change *from, struct change *to)
 	to->follow_ms = 0;
 }
 
-static int move_name(struct overlay *o, struct change *change, const char *to)
+static int move_name(struct overlay *overlay, struct change *change, const char *to)
 {
-	struct change *renamed = change_add(o, to);
-	int r = renamed ? move_items(o, change->name, to) : -ENOMEM;
+	struct change *renamed = change_add(overlay, to);
+	int r = renamed ? move_items(overlay, change->name, to) : -ENOMEM;
 
 	if (r < 0)
 		return r;
 	move_change(change, renamed);
 	/* The entry is now later than any version, so only the next one lets it leave. */
-	return entry_find(o->log.map, OVERLAY_ROOT, to) ? change_touch(o, renamed) : 0;
+	return entry_find(overlay->log.map, OVERLAY_ROOT, to) ? change_touch(overlay, renamed) : 0;
 }
 
-int overlay_relabel(struct overlay *o, const char *from, const char *to)
+int overlay_relabel(struct overlay *overlay, const char *from, const char *to)
 {
-	struct node *node = node_named(&o->nodes, OVERLAY_ROOT, from);
-	struct change *change = change_find(o, from);
+	struct node *node = node_named(&overlay->nodes, OVERLAY_ROOT, from);
+	struct change *change = change_find(overlay, from);
 	char *name = strdup(to);
 	int r = name ? 0 : -ENOMEM;
 
-	assert(!change_find(o, to) && !(change && change->busy));
+	assert(!change_find(overlay, to) && !(change && change->busy));
 	if (r == 0 && change)
-		r = move_name(o, change, to);
-	if (node && name && (r == 0 || entry_find(o->log.map, OVERLAY_ROOT, to))) {
-		struct node *other = node_named(&o->nodes, OVERLAY_ROOT, to);
+		r = move_name(overlay, change, to);
+	if (node && name && (r == 0 || entry_find(overlay->log.map, OVERLAY_ROOT, to))) {
+		struct node *other = node_named(&overlay->nodes, OVERLAY_ROOT, to);
 
 		if (other)
-			node_remove(&o->nodes, other);
-		node_hold(&o->nodes, node);
-		node_move(&o->nodes, node, OVERLAY_ROOT, name);
-		node_release(&o->nodes, node, 1);
+			node_remove(&overlay->nodes, other);
+		node_hold(&overlay->nodes, node);
+		node_move(&overlay->nodes, node, OVERLAY_ROOT, name);
+		node_release(&overlay->nodes, node, 1);
 	} else {
 		free(name);
 	}
-	changes_sweep(o);
+	changes_sweep(overlay);
 	return r;
 }

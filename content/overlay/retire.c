@@ -10,16 +10,16 @@
 #include "content/overlay/internal.h"
 
 /* Commits a batch of independent records, and lets other threads have the lock. */
-static int commit_step(struct overlay *o, const struct version_io *io, bool is_last)
+static int commit_step(struct overlay *overlay, const struct version_io *io, bool is_last)
 {
-	const int r = redo_commit(&o->log, NULL, 0);
+	const int r = redo_commit(&overlay->log, NULL, 0);
 
 	if (r < 0)
 		return err_sys(io->error, r, "cannot write to the data folder of this peer");
 	if (!is_last) {
 		io->unlock(io->arg);
 		io->lock(io->arg);
-		redo_begin(&o->log);
+		redo_begin(&overlay->log);
 	}
 	return 0;
 }
@@ -30,12 +30,13 @@ static const enum item_kind inode_kinds[] = { ITEM_INODE, ITEM_DRAFT };
 
 /* The inode can have moved to another name since the snapshot, whose later version then counts. It
  * can also have been emptied, so that the built content is what its draft has replaced. */
-static void note_inode(struct overlay *o, const struct built *built, uint64_t seq, bool has_times)
+static void note_inode(struct overlay *overlay, const struct built *built, uint64_t seq,
+		       bool has_times)
 {
 	struct inode inode;
 
 	for (size_t i = 0; i < ARRAY_LEN(inode_kinds); i++) {
-		if (!inode_find(o->log.map, inode_kinds[i], built->number, &inode) ||
+		if (!inode_find(overlay->log.map, inode_kinds[i], built->number, &inode) ||
 		    inode.content != built->content || inode.base.seq > seq ||
 		    inode.built.seq > seq)
 			continue;
@@ -44,71 +45,72 @@ static void note_inode(struct overlay *o, const struct built *built, uint64_t se
 		inode.built.size = built->size;
 		inode.built.seq = seq;
 		if (!has_times && inode.touched)
-			inode.touched = redo_next(&o->log); /* a later version gets its time */
-		redo_put_inode(&o->log, inode_kinds[i], &inode);
+			inode.touched =
+			    redo_next(&overlay->log); /* a later version gets its time */
+		redo_put_inode(&overlay->log, inode_kinds[i], &inode);
 	}
 }
 
-int retire_note(struct overlay *o, struct change *change, const struct build *build, uint64_t seq,
-		bool has_times)
+int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
+		uint64_t seq, bool has_times)
 {
 	const struct built *results = (const void *)build->results.data;
 	int r = 0;
 
 	buf_reset(&change->built);
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	for (size_t i = build->results.len / sizeof(*results); r == 0 && i-- > 0;) {
 		if (!results[i].number)
 			continue;
 		r = buf_append(&change->built, &results[i].number, sizeof(results[i].number));
-		note_inode(o, &results[i], seq, has_times);
-		if (r == 0 && redo_is_full(&o->log))
-			r = commit_step(o, build->io, false);
+		note_inode(overlay, &results[i], seq, has_times);
+		if (r == 0 && redo_is_full(&overlay->log))
+			r = commit_step(overlay, build->io, false);
 	}
-	return r < 0 ? r : commit_step(o, build->io, true);
+	return r < 0 ? r : commit_step(overlay, build->io, true);
 }
 
 /* ---- retiring ---- */
 
-static void set_base(struct overlay *o, uint64_t number, uint64_t seq)
+static void set_base(struct overlay *overlay, uint64_t number, uint64_t seq)
 {
 	struct inode inode;
 
 	for (size_t i = 0; i < ARRAY_LEN(inode_kinds); i++) {
-		if (!inode_find(o->log.map, inode_kinds[i], number, &inode) ||
+		if (!inode_find(overlay->log.map, inode_kinds[i], number, &inode) ||
 		    inode.built.seq != seq)
 			continue;
 		inode.base = inode.built;
 		inode.built = (struct base){ .seq = 0 };
 		inode.changed = inode.changed > seq ? inode.changed : 0;
 		inode.touched = inode.touched > seq ? inode.touched : 0;
-		redo_put_inode(&o->log, inode_kinds[i], &inode);
+		redo_put_inode(&overlay->log, inode_kinds[i], &inode);
 		if (!S_ISDIR(inode.attr.mode))
-			redo_drop(&o->log, ITEM_EXTENT, inode.content, seq);
+			redo_drop(&overlay->log, ITEM_EXTENT, inode.content, seq);
 	}
 }
 
 /* Adds the records that drop an entry if the version has it, and nothing below has changed since.
  * @folder: the new base of its folder; NULL for the root. */
-static bool drop_entry(struct overlay *o, const struct item *item, uint64_t seq,
+static bool drop_entry(struct overlay *overlay, const struct item *item, uint64_t seq,
 		       const struct cid *folder)
 {
 	struct inode child;
 
 	if (item->seq > seq)
 		return false;
-	if (inode_find(o->log.map, ITEM_INODE, entry_of(item).child, &child)) {
+	if (inode_find(overlay->log.map, ITEM_INODE, entry_of(item).child, &child)) {
 		if (child.base.seq != seq || child.changed || child.touched ||
-		    child.draft.since_ns || folder_has_entries(o->log.map, child.number))
+		    child.draft.since_ns || folder_has_entries(overlay->log.map, child.number))
 			return false;
-		inode_delete(o, &child);
-		inode_leaves(o, &child, folder);
+		inode_delete(overlay, &child);
+		inode_save_to_node(overlay, &child, folder);
 	}
-	redo_delete(&o->log, item_key(item));
+	redo_delete(&overlay->log, item_key(item));
 	return true;
 }
 
-static int drop_entries(struct overlay *o, const struct version_io *io, uint64_t number,
+static int drop_entries(struct overlay *overlay, const struct version_io *io, uint64_t number,
 			uint64_t seq)
 {
 	char name[NAME_MAX + 1] = "";
@@ -117,52 +119,54 @@ static int drop_entries(struct overlay *o, const struct version_io *io, uint64_t
 	struct inode folder;
 	int r = 0;
 
-	while (r == 0 && (item = map_next(o->log.map, &after)) &&
-	       inode_find(o->log.map, ITEM_INODE, number, &folder) && folder.base.seq == seq) {
-		redo_begin(&o->log);
-		for (; item && !redo_is_full(&o->log); item = map_next(o->log.map, &after)) {
-			drop_entry(o, item, seq, &folder.base.cid);
+	while (r == 0 && (item = map_next(overlay->log.map, &after)) &&
+	       inode_find(overlay->log.map, ITEM_INODE, number, &folder) &&
+	       folder.base.seq == seq) {
+		redo_begin(&overlay->log);
+		for (; item && !redo_is_full(&overlay->log);
+		     item = map_next(overlay->log.map, &after)) {
+			drop_entry(overlay, item, seq, &folder.base.cid);
 			strcpy(name, item->name);
 		}
-		r = commit_step(o, io, false);
+		r = commit_step(overlay, io, false);
 	}
 	return r;
 }
 
-static bool has_drafts(const struct overlay *o, const struct change *change)
+static bool has_drafts(const struct overlay *overlay, const struct change *change)
 {
 	struct inode inode;
 
-	map_each_of_kind (item, o->log.map, ITEM_DRAFT)
-		if (inode_find(o->log.map, ITEM_INODE, item->id, &inode) &&
-		    change_of(o, &inode) == change)
+	map_each_of_kind (item, overlay->log.map, ITEM_DRAFT)
+		if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) &&
+		    change_of(overlay, &inode) == change)
 			return true;
 	return false;
 }
 
-static int retire_name(struct overlay *o, struct change *change, const struct version_io *io)
+static int retire_name(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
-	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, change->name);
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
 	struct name_state state;
 	int r;
 
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change, &state);
 	state.stored = state.version_seq;
 	state.version_seq = state.version_blocks = 0;
 	state.version.len = state.source.len = 0;
 	state.pinned = state.was_earlier = false;
 	state.safe_s = state.version_s;
-	state.has_drafts = has_drafts(o, change);
+	state.has_drafts = has_drafts(overlay, change);
 	cid_copy(&state.origin, &state.base);
-	redo_begin(&o->log);
-	if (!change_is_dirty(change) && (!top || drop_entry(o, top, state.stored, NULL))) {
-		name_delete(o, change->name);
+	redo_begin(&overlay->log);
+	if (!change_is_dirty(change) && (!top || drop_entry(overlay, top, state.stored, NULL))) {
+		name_delete(overlay, change->name);
 	} else {
-		name_move_lineage(o, change->name, LINEAGE_OF_VERSION, change->name,
+		name_move_lineage(overlay, change->name, LINEAGE_OF_VERSION, change->name,
 				  LINEAGE_OF_ORIGIN);
-		redo_put_name(&o->log, change->name, &state);
+		redo_put_name(&overlay->log, change->name, &state);
 	}
-	r = commit_step(o, io, true);
+	r = commit_step(overlay, io, true);
 	if (r < 0)
 		return r;
 	change->oldest = change_is_dirty(change) ? state.stored + 1 : 0;
@@ -174,24 +178,24 @@ static int retire_name(struct overlay *o, struct change *change, const struct ve
 	return 0;
 }
 
-int retire_version(struct overlay *o, struct change *change, const struct version_io *io)
+int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	const uint64_t *numbers = (const void *)change->built.data;
 	const size_t n = change->built.len / sizeof(*numbers);
 	const uint64_t seq = change->covered;
 	int r = 0;
 
-	redo_begin(&o->log);
+	redo_begin(&overlay->log);
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		set_base(o, numbers[i], seq);
-		if (redo_is_full(&o->log) || i + 1 == n)
-			r = commit_step(o, io, false);
+		set_base(overlay, numbers[i], seq);
+		if (redo_is_full(&overlay->log) || i + 1 == n)
+			r = commit_step(overlay, io, false);
 	}
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = drop_entries(o, io, numbers[i], seq);
+		r = drop_entries(overlay, io, numbers[i], seq);
 	/* The pins of the former bases may expire from now on, so no power failure may bring those
 	 * bases back. */
 	if (r == 0 && n > 0)
 		r = io->sync_log(io->arg);
-	return r < 0 ? r : retire_name(o, change, io);
+	return r < 0 ? r : retire_name(overlay, change, io);
 }

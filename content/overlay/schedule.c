@@ -23,45 +23,46 @@ static int64_t later(int64_t a, int64_t b)
 }
 
 /* After a failure, only a new request or a new change is a reason to try again early. */
-static int64_t retry_at(const struct overlay *o, const struct change *change)
+static int64_t retry_at(const struct overlay *overlay, const struct change *change)
 {
 	if (change->status == 0 || change->asked_ms > change->tried_ms)
 		return 0;
 	if (change->last_ms > change->tried_ms)
-		return earlier(change->last_ms + o->limits.quiet_ms, change->tried_ms + RETRY_MS);
+		return earlier(change->last_ms + overlay->limits.quiet_ms,
+			       change->tried_ms + RETRY_MS);
 	return change->tried_ms + RETRY_MS;
 }
 
 /* When to build its next version; INT64_MAX: none is needed. */
-static int64_t build_due(const struct overlay *o, const struct change *change)
+static int64_t build_due(const struct overlay *overlay, const struct change *change)
 {
-	const struct overlay_limits *limits = &o->limits;
+	const struct overlay_limits *limits = &overlay->limits;
 	const int64_t doublings = earlier(change->superseded, SUPERSEDE_DOUBLINGS);
 	int64_t due;
 
 	if (change->rebuild)
-		return retry_at(o, change);
+		return retry_at(overlay, change);
 	if (!change_is_dirty(change))
 		return INT64_MAX;
 	if (change->wanted > change->covered)
-		return retry_at(o, change);
+		return retry_at(overlay, change);
 	due = earlier(change->last_ms + limits->quiet_ms, change->first_ms + limits->busy_ms);
 	if (change->bytes >= limits->version_bytes || change->count >= limits->version_changes)
 		due = 0;
 	if (change->has_version && change->pinned)
 		due = later(due, change->pinned_ms + (SUPERSEDE_MS << doublings));
-	return later(due, retry_at(o, change));
+	return later(due, retry_at(overlay, change));
 }
 
-static int64_t version_due(const struct overlay *o, const struct change *change)
+static int64_t version_due(const struct overlay *overlay, const struct change *change)
 {
 	const int64_t interval = (CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4) /
 				 (change->wanted > change->oldest ? AWAITED_CHECKS : 1);
 
-	if (!change->has_version || change->rebuild || (!change->pinned && o->pinning))
+	if (!change->has_version || change->rebuild || (!change->pinned && overlay->pinning))
 		return INT64_MAX;
 	if (!change->pinned || change->status < 0)
-		return retry_at(o, change);
+		return retry_at(overlay, change);
 	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
 }
 
@@ -76,36 +77,36 @@ static bool follows_partner(const struct change *change)
 }
 
 /* A version of the old place has the moved content, so the new place need not send it again. */
-static bool awaits_partner(const struct overlay *o, const struct change *change)
+static bool awaits_partner(const struct overlay *overlay, const struct change *change)
 {
 	const struct change *from = change->partner;
 
 	return from && from->moved_away > change->frozen && from->has_version && from->pinned &&
 	       from->holds.len > 0 && from->status == 0 && !from->rebuild &&
-	       o->now_ms < from->pinned_ms + SUPERSEDE_MS;
+	       overlay->now_ms < from->pinned_ms + SUPERSEDE_MS;
 }
 
-struct change *change_next(struct overlay *o, int64_t *ret_due_ms)
+struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms)
 {
 	struct change *next = NULL;
 
 	*ret_due_ms = INT64_MAX;
-	if (o->log.unchecked || o->is_paused)
+	if (overlay->log.unchecked || overlay->is_paused)
 		return NULL;
-	list_each_entry (const struct change, change, &o->changes.all, link)
-		if (follows_partner(change) && build_due(o, change) <= o->now_ms &&
+	list_each_entry (const struct change, change, &overlay->changes.all, link)
+		if (follows_partner(change) && build_due(overlay, change) <= overlay->now_ms &&
 		    change->partner->wanted < change->moved_away)
 			change->partner->wanted = change->moved_away;
-	list_each_entry (struct change, change, &o->changes.all, link) {
-		int64_t due = build_due(o, change);
+	list_each_entry (struct change, change, &overlay->changes.all, link) {
+		int64_t due = build_due(overlay, change);
 
 		if (change->busy || (change->partner && change->partner->busy))
 			continue;
-		if (follows_partner(change) && due <= o->now_ms)
+		if (follows_partner(change) && due <= overlay->now_ms)
 			due = INT64_MAX;
-		if (awaits_partner(o, change) && due != INT64_MAX)
+		if (awaits_partner(overlay, change) && due != INT64_MAX)
 			due = later(due, change->partner->pinned_ms + SUPERSEDE_MS);
-		due = earlier(due, version_due(o, change));
+		due = earlier(due, version_due(overlay, change));
 		if (due < *ret_due_ms) {
 			*ret_due_ms = due;
 			next = change;
@@ -114,19 +115,19 @@ struct change *change_next(struct overlay *o, int64_t *ret_due_ms)
 	return next;
 }
 
-bool change_may_build(const struct overlay *o, const struct change *change)
+bool change_may_build(const struct overlay *overlay, const struct change *change)
 {
-	return build_due(o, change) <= o->now_ms && !follows_partner(change) &&
-	       !awaits_partner(o, change);
+	return build_due(overlay, change) <= overlay->now_ms && !follows_partner(change) &&
+	       !awaits_partner(overlay, change);
 }
 
-int change_await(struct overlay *o, struct change *change, uint64_t seq, int64_t began_ms)
+int change_await(struct overlay *overlay, struct change *change, uint64_t seq, int64_t began_ms)
 {
 	if (change_is_safe(change) || change->oldest >= seq)
 		return 0;
 	if (change->status < 0 && change->tried_ms >= began_ms) {
-		if (o->error && change->error)
-			*o->error = *change->error;
+		if (overlay->error && change->error)
+			*overlay->error = *change->error;
 		return change->status;
 	}
 	if (change->wanted < seq)

@@ -218,12 +218,12 @@ struct comparison {
 	struct buf *names;
 };
 
-static int list_block(struct comparison *x, size_t side, struct folder_block *block);
+static int list_block(struct comparison *comparison, size_t side, struct folder_block *block);
 
-static int list_link(struct comparison *x, size_t side, const struct folder_block *block,
+static int list_link(struct comparison *comparison, size_t side, const struct folder_block *block,
 		     struct block_link *link)
 {
-	struct bump *memory = &x->folders[side]->build->memory;
+	struct bump *memory = &comparison->folders[side]->build->memory;
 	const struct entry_name name = name_of(block, link);
 	int r;
 
@@ -231,60 +231,64 @@ static int list_link(struct comparison *x, size_t side, const struct folder_bloc
 		return -EFBIG;
 	memory->left -= NAME_COST;
 	if (!is_shard(block, link))
-		return buf_append(x->names, &name, sizeof(name));
-	r = enter_shard(x->folders[side], block, link);
-	return r < 0 ? r : list_block(x, side, link->shard);
+		return buf_append(comparison->names, &name, sizeof(name));
+	r = enter_shard(comparison->folders[side], block, link);
+	return r < 0 ? r : list_block(comparison, side, link->shard);
 }
 
-static int list_block(struct comparison *x, size_t side, struct folder_block *block)
+static int list_block(struct comparison *comparison, size_t side, struct folder_block *block)
 {
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && block && i < block->n; i++)
-		r = list_link(x, side, block, &block->links[i]);
+		r = list_link(comparison, side, block, &block->links[i]);
 	return r;
 }
 
-static bool are_equal(const struct comparison *x, const struct folder_block *block,
+static bool are_equal(const struct comparison *comparison, const struct folder_block *block,
 		      const struct block_link *a, const struct block_link *b)
 {
 	if (compare_names(&a->name, &b->name) != 0 || !has_same_link(&a->entry, &b->entry))
 		return false;
-	if (!x->by_stamps)
+	if (!comparison->by_stamps)
 		return true;
 	if (is_shard(block, a))
-		return stamp_equal(x->folders[0]->stamps.born, x->folders[1]->stamps.born);
+		return stamp_equal(comparison->folders[0]->stamps.born,
+				   comparison->folders[1]->stamps.born);
 	return entry_stamps_equal(&a->entry.stamps, &b->entry.stamps);
 }
 
-static int compare_blocks(struct comparison *x, struct folder_block *a, struct folder_block *b);
+static int compare_blocks(struct comparison *comparison, struct folder_block *a,
+			  struct folder_block *b);
 
 /* The links have the same key. */
-static int compare_pair(struct comparison *x, const struct folder_block *a, struct block_link *in_a,
-			const struct folder_block *b, struct block_link *in_b)
+static int compare_pair(struct comparison *comparison, const struct folder_block *a,
+			struct block_link *in_a, const struct folder_block *b,
+			struct block_link *in_b)
 {
 	int r;
 
-	if (are_equal(x, a, in_a, in_b))
+	if (are_equal(comparison, a, in_a, in_b))
 		return 0;
 	if (!is_shard(a, in_a) || !is_shard(b, in_b)) {
-		r = list_link(x, 0, a, in_a);
-		return r < 0 ? r : list_link(x, 1, b, in_b);
+		r = list_link(comparison, 0, a, in_a);
+		return r < 0 ? r : list_link(comparison, 1, b, in_b);
 	}
-	r = enter_shard(x->folders[0], a, in_a);
+	r = enter_shard(comparison->folders[0], a, in_a);
 	if (r == 0)
-		r = enter_shard(x->folders[1], b, in_b);
-	return r < 0 ? r : compare_blocks(x, in_a->shard, in_b->shard);
+		r = enter_shard(comparison->folders[1], b, in_b);
+	return r < 0 ? r : compare_blocks(comparison, in_a->shard, in_b->shard);
 }
 
-static int compare_blocks(struct comparison *x, struct folder_block *a, struct folder_block *b)
+static int compare_blocks(struct comparison *comparison, struct folder_block *a,
+			  struct folder_block *b)
 {
 	size_t i = 0, k = 0;
 	int r = 0;
 
 	if (!a || !b || a->shard_bits != b->shard_bits) {
-		r = list_block(x, 0, a);
-		return r < 0 ? r : list_block(x, 1, b);
+		r = list_block(comparison, 0, a);
+		return r < 0 ? r : list_block(comparison, 1, b);
 	}
 	while (r == 0 && (i < a->n || k < b->n)) {
 		int order = (i == a->n) - (k == b->n);
@@ -296,11 +300,11 @@ static int compare_blocks(struct comparison *x, struct folder_block *a, struct f
 			order = compare_names(&key_a, &key_b);
 		}
 		if (order < 0)
-			r = list_link(x, 0, a, &a->links[i++]);
+			r = list_link(comparison, 0, a, &a->links[i++]);
 		else if (order > 0)
-			r = list_link(x, 1, b, &b->links[k++]);
+			r = list_link(comparison, 1, b, &b->links[k++]);
 		else
-			r = compare_pair(x, a, &a->links[i++], b, &b->links[k++]);
+			r = compare_pair(comparison, a, &a->links[i++], b, &b->links[k++]);
 	}
 	return r;
 }
@@ -322,8 +326,8 @@ static void sort_names(struct buf *list)
 int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool by_stamps,
 			struct buf *ret)
 {
-	struct comparison x = { { a, b }, by_stamps, ret };
-	const int r = compare_blocks(&x, a->first, b->first);
+	struct comparison comparison = { { a, b }, by_stamps, ret };
+	const int r = compare_blocks(&comparison, a->first, b->first);
 
 	sort_names(ret);
 	return r;

@@ -8,7 +8,7 @@
 #include "content/overlay/job.h"
 #include "util/clock.h"
 
-#define PATIENCE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
+#define GRACE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
 /* After so many versions of a name that are not safe, the next one sends all their content again.
  */
 #define HELD_VERSIONS_MAX 1000
@@ -62,26 +62,26 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 static int freeze(struct job *job)
 {
 	struct change *change = job->change;
-	struct overlay *o = job->o;
-	int r = change_follow_rename(o, change);
+	struct overlay *overlay = job->overlay;
+	int r = change_follow_rename(overlay, change);
 
 	if (r < 0)
 		return r;
 	if (change->trusted && change->held_versions < HELD_VERSIONS_MAX)
 		job->build.trusted = change->covered;
-	change_read_state(o, change, &job->state);
+	change_read_state(overlay, change, &job->state);
 	r = job_read_lineage(job);
 	if (r < 0)
 		return r;
-	job->state.frozen_s = o->now_ns / NS_PER_S;
+	job->state.frozen_s = overlay->now_ns / NS_PER_S;
 	/* The inodes will describe this version in place of the one before, even if they are equal.
 	 * So retiring that one is no longer enough. */
-	job->state.changed = redo_next(&o->log);
-	r = change_commit(o, change,
+	job->state.changed = redo_next(&overlay->log);
+	r = change_commit(overlay, change,
 			  &job->state); /* so each snapshot has its own sequence number */
 	if (r < 0)
 		return r;
-	redo_freeze(&o->log, &job->snapshot);
+	redo_take_snapshot(&overlay->log, &job->snapshot);
 	change->changed = change->frozen = job->snapshot.seq;
 	change->bytes = change->count = 0;
 	job->build.map = job->snapshot.map;
@@ -212,7 +212,7 @@ static int note_version(struct job *job)
 	struct name_state state;
 	int r;
 
-	change_read_state(job->o, change, &state);
+	change_read_state(job->overlay, change, &state);
 	state.pinned = !needs_pin(job, &state);
 	state.version_seq = job->snapshot.seq;
 	cid_copy(&state.version, &job->root);
@@ -221,22 +221,22 @@ static int note_version(struct job *job)
 	state.was_earlier =
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
 	cid_copy(&state.source, &job->source);
-	redo_begin(&job->o->log);
+	redo_begin(&job->overlay->log);
 	if (!lineage_is_empty(&job->lineage)) {
-		name_put_lineage(job->o, change->name, LINEAGE_OF_VERSION, &job->lineage);
+		name_put_lineage(job->overlay, change->name, LINEAGE_OF_VERSION, &job->lineage);
 	} else if (!cid_defined(&job->root)) {
 		/* From now on, the pinset says what a new folder with this name follows. */
-		name_drop_lineages(job->o, change->name);
+		name_drop_lineages(job->overlay, change->name);
 		state.abandoned = state.pinned ? 0 : state.version_seq;
 	}
-	r = change_end_batch(job->o, change, &state);
+	r = change_end_batch(job->overlay, change, &state);
 	if (r < 0)
 		return r;
 	change->superseded += change->has_version && change->pinned;
 	change->has_version = change->trusted = true;
 	change->rebuild = false;
 	change->pinned = state.pinned;
-	change->pinned_ms = job->o->now_ms;
+	change->pinned_ms = job->overlay->now_ms;
 	change->covered = state.version_seq;
 	return state.pinned && !had_version && cid_equal(&state.version, &state.origin) &&
 	       !job->has_hold;
@@ -261,7 +261,7 @@ static int note(struct job *job)
 	/* From here on, the inodes no longer describe the version before. */
 	change->trusted = false;
 	change->rebuild = true;
-	r = retire_note(job->o, change, &job->build, job->snapshot.seq, job->has_times);
+	r = retire_note(job->overlay, change, &job->build, job->snapshot.seq, job->has_times);
 	if (r == 0)
 		r = note_version(job);
 	if (r >= 0 && !job->build.trusted) {
@@ -272,11 +272,13 @@ static int note(struct job *job)
 }
 
 /* 1: the version is safe already. */
-static int build_version(struct overlay *o, struct change *change, const struct version_io *io)
+static int build_version(struct overlay *overlay, struct change *change,
+			 const struct version_io *io)
 {
-	struct job job = { .o = o,
+	struct job job = { .overlay = overlay,
 			   .change = change,
-			   .build = { .log = &o->log, .limits = &o->limits, .io = io } };
+			   .build = {
+			       .log = &overlay->log, .limits = &overlay->limits, .io = io } };
 	int r = freeze(&job);
 
 	if (r == 0) {
@@ -284,7 +286,7 @@ static int build_version(struct overlay *o, struct change *change, const struct 
 		io->unlock(io->arg);
 		r = upload(&job);
 		io->lock(io->arg);
-		redo_thaw(&job.snapshot);
+		redo_release_snapshot(&job.snapshot);
 	}
 	if (r == 0)
 		r = note(&job);
@@ -303,34 +305,35 @@ static int build_version(struct overlay *o, struct change *change, const struct 
 
 /* This has to be on disk before a program hears of it: the pin can be replaced and expire before
  * the next start, which would then pin it again. */
-static int note_pinned(struct overlay *o, struct change *change, const struct version_io *io)
+static int note_pinned(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	struct name_state state;
 	int r;
 
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change, &state);
 	cid_copy(&state.base, &state.version);
 	state.pinned = true;
 	state.ended = state.ended > state.version_seq ? state.ended : 0;
 	if (state.version_s > state.first_s)
 		state.first_s = state.version_s;
 	state.abandoned = state.abandoned > state.version_seq ? state.abandoned : 0;
-	r = change_commit(o, change, &state);
+	r = change_commit(overlay, change, &state);
 	if (r < 0)
 		return r;
 	change->pinned = true;
-	change->pinned_ms = o->now_ms;
+	change->pinned_ms = overlay->now_ms;
 	change->counted &= change_is_dirty(change);
 	return io->sync_log(io->arg);
 }
 
 /* A pin can have succeeded although its request failed, or this peer ended before it noted that. */
-static int settle_pin(struct overlay *o, struct change *change, const struct version_io *io)
+static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
+				 const struct version_io *io)
 {
 	struct name_state state;
 	enum name_use use;
 
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change, &state);
 	if (!cid_defined(&state.version))
 		return 0;
 	use = io->name_use(io->arg, change->name, &state.version);
@@ -339,37 +342,37 @@ static int settle_pin(struct overlay *o, struct change *change, const struct ver
 	    io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS && change->trusted)
 		return 0; /* the pin has to replace its base all the same */
 	if (use == NAME_SHOWS || (use == NAME_HAD && !state.was_earlier))
-		return note_pinned(o, change, io);
+		return note_pinned(overlay, change, io);
 	return 0;
 }
 
 /* @ret is empty unless the version that was noted has stamps. */
-static int read_stamps(const struct overlay *o, const struct change *change,
+static int read_stamps(const struct overlay *overlay, const struct change *change,
 		       const struct name_state *state, struct lineage *ret)
 {
-	const int r = name_read_lineage(o, change->name, LINEAGE_OF_VERSION, ret);
+	const int r = name_read_lineage(overlay, change->name, LINEAGE_OF_VERSION, ret);
 
 	if (!lineage_is_stamped(ret) || !cid_equal(&ret->cid, &state->version))
 		lineage_deinit(ret);
 	return r;
 }
 
-static int pin_version(struct overlay *o, struct change *change, const struct version_io *io)
+static int pin_version(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	struct version_pin pin = { .name = change->name, .caller = change->caller };
 	struct lineage lineage = { .n_seen = 0 };
 	struct name_state state;
 	int r = io->sync_log(io->arg); /* no version may be ahead of this disk */
 
-	if (r < 0 || o->pinning)
+	if (r < 0 || overlay->pinning)
 		return r;
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change, &state);
 	if (cid_defined(&state.version) &&
 	    io->name_use(io->arg, change->name, &state.version) == NAME_TAKEN) {
 		change->rebuild = true;
 		return 0;
 	}
-	r = read_stamps(o, change, &state, &lineage);
+	r = read_stamps(overlay, change, &state, &lineage);
 	if (r < 0)
 		return r;
 	pin.lineage = lineage_is_empty(&lineage) ? NULL : &lineage;
@@ -384,23 +387,24 @@ static int pin_version(struct overlay *o, struct change *change, const struct ve
 	pin.borrows = state.borrows;
 	pin.partial = state.partial;
 	pin.size = state.version_blocks;
-	if (o->now_ns / NS_PER_S > state.first_s && state.first_s > 0)
-		pin.age_s = o->now_ns / NS_PER_S - state.first_s;
-	o->pinning = true;
+	if (overlay->now_ns / NS_PER_S > state.first_s && state.first_s > 0)
+		pin.age_s = overlay->now_ns / NS_PER_S - state.first_s;
+	overlay->pinning = true;
 	io->unlock(io->arg);
 	r = io->pin(io->arg, &pin);
 	io->lock(io->arg);
-	o->pinning = false;
+	overlay->pinning = false;
 	lineage_deinit(&lineage);
-	return r < 0 ? r : note_pinned(o, change, io);
+	return r < 0 ? r : note_pinned(overlay, change, io);
 }
 
 /* ---- checking ---- */
 
 /* Retires the version, which is safe, and releases all holds of the name. */
-static int retire_and_release(struct overlay *o, struct change *change, const struct version_io *io)
+static int retire_and_release(struct overlay *overlay, struct change *change,
+			      const struct version_io *io)
 {
-	const int r = retire_version(o, change, io);
+	const int r = retire_version(overlay, change, io);
 
 	if (r < 0)
 		return r;
@@ -411,11 +415,11 @@ static int retire_and_release(struct overlay *o, struct change *change, const st
 
 /* A version can refer to files that other members have deleted long ago. It then never becomes
  * safe, but its merge does. No change may be left that would be built on it. */
-static bool is_safely_merged(struct overlay *o, struct change *change, const struct version_io *io,
-			     const struct name_state *state)
+static bool is_safely_merged(struct overlay *overlay, struct change *change,
+			     const struct version_io *io, const struct name_state *state)
 {
 	struct lineage lineage = { .n_seen = 0 };
-	int r = change_is_dirty(change) ? 0 : read_stamps(o, change, state, &lineage);
+	int r = change_is_dirty(change) ? 0 : read_stamps(overlay, change, state, &lineage);
 
 	if (r == 0 && !lineage_is_empty(&lineage)) {
 		io->unlock(io->arg);
@@ -427,16 +431,17 @@ static bool is_safely_merged(struct overlay *o, struct change *change, const str
 }
 
 /* Retires the version if it is safe. */
-static int check_version(struct overlay *o, struct change *change, const struct version_io *io)
+static int check_version(struct overlay *overlay, struct change *change,
+			 const struct version_io *io)
 {
-	const bool is_new = o->now_ms < change->pinned_ms + PATIENCE_MS;
+	const bool is_new = overlay->now_ms < change->pinned_ms + GRACE_MS;
 	struct name_state state;
 	enum name_use use;
 	int safe, r;
 
-	change_read_state(o, change, &state);
+	change_read_state(overlay, change, &state);
 	if (!cid_defined(&state.version))
-		return retire_and_release(o, change, io);
+		return retire_and_release(overlay, change, io);
 	io->unlock(io->arg);
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
@@ -446,10 +451,11 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 	change->rebuild |= is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version);
 	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
 	change->rebuild |= use == NAME_LACKS && change_is_dirty(change);
-	if (safe != 1 && !is_new && use == NAME_HAD && is_safely_merged(o, change, io, &state))
+	if (safe != 1 && !is_new && use == NAME_HAD &&
+	    is_safely_merged(overlay, change, io, &state))
 		safe = 1;
 	if (safe == 1 && !change->rebuild)
-		return retire_and_release(o, change, io);
+		return retire_and_release(overlay, change, io);
 	r = check_next_hold(change, io);
 	if (r < 0 || change->rebuild || (safe == -EIO && is_new))
 		return r;
@@ -458,62 +464,62 @@ static int check_version(struct overlay *o, struct change *change, const struct 
 
 /* ---- an attempt ---- */
 
-static int take_steps(struct overlay *o, struct change *change, const struct version_io *io)
+static int take_steps(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	int checked = 0, r;
 
 	if (change->has_version && !change->pinned) {
-		r = settle_pin(o, change, io);
+		r = resolve_uncertain_pin(overlay, change, io);
 		if (r < 0)
 			return r;
 	}
 	if (change->has_version && !change->rebuild)
-		checked =
-		    change->pinned ? check_version(o, change, io) : check_next_hold(change, io);
-	if (change_may_build(o, change)) {
+		checked = change->pinned ? check_version(overlay, change, io)
+					 : check_next_hold(change, io);
+	if (change_may_build(overlay, change)) {
 		*io->error = (struct err){ 0 }; /* a new version makes a failed check irrelevant */
-		r = build_version(o, change, io);
+		r = build_version(overlay, change, io);
 		if (r < 0)
 			return r;
 		if (r == 1)
-			return retire_and_release(o, change, io);
+			return retire_and_release(overlay, change, io);
 	} else if (checked != 0) {
 		return checked;
 	}
 	if (change->has_version && !change->pinned && !change->rebuild)
-		return pin_version(o, change, io);
+		return pin_version(overlay, change, io);
 	return 0;
 }
 
-static void note_result(struct overlay *o, struct change *change, const struct err *error,
+static void note_result(struct overlay *overlay, struct change *change, const struct err *error,
 			bool got_safe)
 {
-	change->tried_ms = o->now_ms;
+	change->tried_ms = overlay->now_ms;
 	if (change->status == 0) {
 		/* A new version alone proves nothing: the members may fail to copy it as before. */
-		if (got_safe || (change->pinned && o->now_ms >= change->pinned_ms + PATIENCE_MS))
+		if (got_safe || (change->pinned && overlay->now_ms >= change->pinned_ms + GRACE_MS))
 			change->failing_ms = 0;
 		return;
 	}
 	if (!change->failing_ms)
-		change->failing_ms = o->now_ms;
+		change->failing_ms = overlay->now_ms;
 	if (!change->error)
 		change->error = malloc(sizeof(*change->error));
 	if (change->error)
 		*change->error = *error;
 }
 
-int version_attempt(struct overlay *o, struct change *change, const struct version_io *io)
+int version_attempt(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	const uint64_t oldest = change->oldest;
 
 	*io->error = (struct err){ 0 };
-	o->error = io->error;
+	overlay->error = io->error;
 	change->busy = true;
-	change->status = take_steps(o, change, io);
+	change->status = take_steps(overlay, change, io);
 	change->busy = false;
 	if (change->status < 0 && io->error->code != change->status)
 		err_sys(io->error, change->status, "cannot store files/%s", change->name);
-	note_result(o, change, io->error, change->oldest != oldest);
+	note_result(overlay, change, io->error, change->oldest != oldest);
 	return change->status;
 }

@@ -98,4 +98,4 @@ struct version_io {
 
 /* Takes the steps that are due for a name that change_next has returned. The caller holds the lock,
  * which the function releases while it waits. The result is also in @change->status. */
-int version_attempt(struct overlay *o, struct change *change, const struct version_io *io);
+int version_attempt(struct overlay *overlay, struct change *change, const struct version_io *io);

@@ -7,56 +7,56 @@
 
 /* ---- renames ---- */
 
-static bool has_any_lineage(const struct overlay *o, const char *name)
+static bool has_any_lineage(const struct overlay *overlay, const char *name)
 {
-	return name_has_lineage(o, name, LINEAGE_OF_ORIGIN) ||
-	       name_has_lineage(o, name, LINEAGE_OF_VERSION);
+	return name_has_lineage(overlay, name, LINEAGE_OF_ORIGIN) ||
+	       name_has_lineage(overlay, name, LINEAGE_OF_VERSION);
 }
 
 /* The name to which mv has taken the root of @from, if it is a rename: @from is still gone, and the
  * new name is no folder of its own. Otherwise both are ordinary edits, as when an editor saves a
  * file. */
-static struct change *find_heir(const struct overlay *o, const struct change *from)
+static struct change *find_rename_target(const struct overlay *overlay, const struct change *from)
 {
-	const struct item *left = entry_find(o->log.map, OVERLAY_ROOT, from->name);
+	const struct item *left = entry_find(overlay->log.map, OVERLAY_ROOT, from->name);
 	struct change *to;
 	struct inode root;
 
 	if (!left || entry_of(left).child != 0 ||
-	    !inode_find(o->log.map, ITEM_INODE, from->moved_root, &root) ||
+	    !inode_find(overlay->log.map, ITEM_INODE, from->moved_root, &root) ||
 	    root.parent != OVERLAY_ROOT)
 		return NULL;
-	to = change_find(o, root.name);
-	return to && !to->has_version && !has_any_lineage(o, to->name) ? to : NULL;
+	to = change_find(overlay, root.name);
+	return to && !to->has_version && !has_any_lineage(overlay, to->name) ? to : NULL;
 }
 
 /* The first version of @to can retire the pin of @from. So @from needs a new one if it returns. */
-static int hand_over(struct overlay *o, struct change *from, const struct change *to)
+static int transfer_lineages(struct overlay *overlay, struct change *from, const struct change *to)
 {
 	struct name_state state;
 
-	change_read_state(o, from, &state);
-	redo_begin(&o->log);
-	name_move_lineage(o, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
-	name_move_lineage(o, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
-	state.abandoned = redo_next(&o->log);
-	return change_end_batch(o, from, &state);
+	change_read_state(overlay, from, &state);
+	redo_begin(&overlay->log);
+	name_move_lineage(overlay, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
+	name_move_lineage(overlay, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
+	state.abandoned = redo_next(&overlay->log);
+	return change_end_batch(overlay, from, &state);
 }
 
-int change_follow_rename(struct overlay *o, struct change *change)
+int change_follow_rename(struct overlay *overlay, struct change *change)
 {
-	const struct item *top = entry_find(o->log.map, OVERLAY_ROOT, change->name);
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
 	const uint64_t root = top ? entry_of(top).child : 0;
 
-	list_each_entry (struct change, from, &o->changes.all, link) {
+	list_each_entry (struct change, from, &overlay->changes.all, link) {
 		struct change *to;
 
 		if (!from->moved_root || (from != change && from->moved_root != root) ||
-		    !has_any_lineage(o, from->name))
+		    !has_any_lineage(overlay, from->name))
 			continue;
-		to = find_heir(o, from);
+		to = find_rename_target(overlay, from);
 		if (to && !(from == change ? to : from)->busy)
-			return hand_over(o, from, to);
+			return transfer_lineages(overlay, from, to);
 	}
 	return 0;
 }
@@ -67,7 +67,8 @@ int change_follow_rename(struct overlay *o, struct change *change)
 static int is_stamped(struct job *job, const struct cid *pin)
 {
 	struct lineage lineage = { .n_seen = 0 };
-	int r = cid_defined(pin) ? job->o->base->lineage(job->o->arg, "", pin, &lineage) : 0;
+	int r = cid_defined(pin) ? job->overlay->base->lineage(job->overlay->arg, "", pin, &lineage)
+				 : 0;
 
 	if (r == 0)
 		r = lineage_is_stamped(&lineage);
@@ -84,8 +85,8 @@ int job_read_lineage(struct job *job)
 	name_of_shown(name, job->pin_name);
 	if (job->state.partial)
 		return 0;
-	job->follows_unsafe = name_has_lineage(job->o, name, LINEAGE_OF_VERSION);
-	r = name_read_lineage(job->o, name,
+	job->follows_unsafe = name_has_lineage(job->overlay, name, LINEAGE_OF_VERSION);
+	r = name_read_lineage(job->overlay, name,
 			      job->follows_unsafe ? LINEAGE_OF_VERSION : LINEAGE_OF_ORIGIN,
 			      &job->before);
 	if (r == 0 && lineage_is_empty(&job->before) && !cid_defined(&job->state.base)) {
@@ -210,10 +211,10 @@ int job_abandon_before(struct job *job)
 {
 	struct name_state state;
 
-	change_read_state(job->o, job->change, &state);
-	redo_begin(&job->o->log);
-	state.abandoned = redo_next(&job->o->log);
-	name_put_lineage(job->o, job->change->name, LINEAGE_OF_VERSION, NULL);
+	change_read_state(job->overlay, job->change, &state);
+	redo_begin(&job->overlay->log);
+	state.abandoned = redo_next(&job->overlay->log);
+	name_put_lineage(job->overlay, job->change->name, LINEAGE_OF_VERSION, NULL);
 	job->change->rebuild = true;
-	return change_end_batch(job->o, job->change, &state);
+	return change_end_batch(job->overlay, job->change, &state);
 }

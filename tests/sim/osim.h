@@ -157,7 +157,7 @@ bool osim_attempt(struct osim_peer *peer);
 void osim_hold(struct buf *cids, struct hold *ret); /* It takes the memory of @cids. */
 void osim_lose_holds(void);
 void osim_collect_garbage(void);
-void osim_set_time(struct overlay *o);
+void osim_set_time(struct overlay *overlay);
 void osim_start(struct osim_peer *peer);
 void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.calm */
 
@@ -174,7 +174,7 @@ uint64_t osim_expected(const char *name);
 uint64_t osim_stored(const char *name, const uint8_t *cid, size_t cid_len);
 /* Whether programs see in the overlay what the model has. */
 bool osim_shows_model(void);
-void osim_check_invariants(struct overlay *o);
+void osim_check_invariants(struct overlay *overlay);
 int osim_child(int folder, const char *name); /* @name NULL: any. 0: there is none */
 
 /* ---- osim_programs.c ---- */

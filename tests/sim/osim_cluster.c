@@ -760,29 +760,31 @@ static const struct overlay_limits limits = { .memory = 1 << 24,
 					      .node_buckets = 64,
 					      .nodes_kept = 10 };
 
-void osim_set_time(struct overlay *o)
+void osim_set_time(struct overlay *overlay)
 {
-	o->now_ms = osim.now_ms;
-	o->now_ns = osim.now_ms * NS_PER_MS;
-	o->error = NULL;
+	overlay->now_ms = osim.now_ms;
+	overlay->now_ns = osim.now_ms * NS_PER_MS;
+	overlay->error = NULL;
 }
 
 void osim_start(struct osim_peer *peer)
 {
-	struct overlay *o = &peer->overlay;
+	struct overlay *overlay = &peer->overlay;
 	struct buf damaged = BUF_INIT(0);
 	struct err e = { 0 };
 
-	assert_int_equal(0, overlay_init(o, &limits, &osim_base_ops, peer, &osim_disk_ops,
+	assert_int_equal(0, overlay_init(overlay, &limits, &osim_base_ops, peer, &osim_disk_ops,
 					 &peer->disk, OSIM_SEGMENT_BYTES));
-	osim_set_time(o);
-	if (overlay_recover(o, &e) < 0)
+	osim_set_time(overlay);
+	if (overlay_recover(overlay, &e) < 0)
 		fail_msg("%s", e.msg);
-	osim_set_time(o);
-	for (size_t i = 0; i < o->log.n_segments; i++)
-		assert_int_equal(0, redo_verify(&o->log, o->log.segments[i].number, &damaged));
-	assert_int_equal(0, overlay_end_check(o, (const struct redo_range *)(void *)damaged.data,
-					      damaged.len / sizeof(struct redo_range)));
+	osim_set_time(overlay);
+	for (size_t i = 0; i < overlay->log.n_segments; i++)
+		assert_int_equal(
+		    0, redo_verify(&overlay->log, overlay->log.segments[i].number, &damaged));
+	assert_int_equal(0,
+			 overlay_end_check(overlay, (const struct redo_range *)(void *)damaged.data,
+					   damaged.len / sizeof(struct redo_range)));
 	buf_deinit(&damaged);
 }
 

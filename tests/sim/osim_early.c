@@ -17,16 +17,16 @@ static struct {
 } kept[KEPT];
 static size_t n_kept;
 
-static void keep(const struct overlay *o, const struct inode *file, uint64_t off, size_t n)
+static void keep(const struct overlay *overlay, const struct inode *file, uint64_t off, size_t n)
 {
 	struct buf bytes = BUF_INIT(0);
 	struct leaf leaf;
 
-	if (!leaf_find(o->log.map, file->content, off, n, &leaf))
+	if (!leaf_find(overlay->log.map, file->content, off, n, &leaf))
 		return;
-	assert_true(leaf_is_present(o->log.map, &leaf));
+	assert_true(leaf_is_present(overlay->log.map, &leaf));
 	kept[n_kept % KEPT].leaf = leaf;
-	if (leaf_build(&o->log, &leaf, &bytes, &kept[n_kept % KEPT].block) == 0)
+	if (leaf_build(&overlay->log, &leaf, &bytes, &kept[n_kept % KEPT].block) == 0)
 		n_kept++;
 	else
 		kept[n_kept % KEPT].leaf.content = 0;
@@ -35,14 +35,14 @@ static void keep(const struct overlay *o, const struct inode *file, uint64_t off
 
 void osim_build_early(uint64_t number)
 {
-	const struct overlay *o = &osim.here.overlay;
-	const size_t leaf_bytes = o->limits.leaf_bytes;
+	const struct overlay *overlay = &osim.here.overlay;
+	const size_t leaf_bytes = overlay->limits.leaf_bytes;
 	struct inode file;
 
-	if (o->log.unchecked || !inode_find(o->log.map, ITEM_INODE, number, &file))
+	if (overlay->log.unchecked || !inode_find(overlay->log.map, ITEM_INODE, number, &file))
 		return;
 	for (uint64_t off = 0; off + leaf_bytes <= file.attr.size; off += leaf_bytes)
-		keep(o, &file, off, leaf_bytes);
+		keep(overlay, &file, off, leaf_bytes);
 }
 
 bool osim_take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,

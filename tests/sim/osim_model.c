@@ -226,37 +226,37 @@ static void add_base_name(void *arg, const struct unixfs_entry *entry)
 		add_name(arg, name, 0);
 }
 
-static uint64_t of_overlay_folder(struct overlay *o, uint64_t folder)
+static uint64_t of_overlay_folder(struct overlay *overlay, uint64_t folder)
 {
 	struct place place;
 	struct listing listing = { .place = &place };
 	struct buf bytes = BUF_INIT(0);
 	uint64_t sum = 0;
 
-	assert_int_equal(0, overlay_resolve(o, folder, &place));
+	assert_int_equal(0, overlay_resolve(overlay, folder, &place));
 	if (place.kind == PLACE_ROOT)
 		osim_each_pin(add_base_name, &listing);
 	else if (cid_defined(&place.cid))
 		osim_each_entry(place.cid.bytes, place.cid.len, add_base_name, &listing);
-	assert_int_equal(0, overlay_list(o, &place, add_name, &listing));
+	assert_int_equal(0, overlay_list(overlay, &place, add_name, &listing));
 	for (size_t at = 0; at < listing.names.len;
 	     at += strlen((char *)listing.names.data + at) + 1) {
 		const char *name = (const char *)listing.names.data + at;
 		struct node *node;
 		uint64_t content;
 
-		assert_int_equal(0, overlay_lookup(o, folder, name, &node));
+		assert_int_equal(0, overlay_lookup(overlay, folder, name, &node));
 		buf_reset(&bytes);
 		if (S_ISDIR(node->attr.mode)) {
-			content = of_overlay_folder(o, node->number);
+			content = of_overlay_folder(overlay, node->number);
 		} else {
-			assert_int_equal(
-			    0, overlay_read(o, node, 0, OSIM_BYTES, osim_read_base, NULL, &bytes));
+			assert_int_equal(0, overlay_read(overlay, node, 0, OSIM_BYTES,
+							 osim_read_base, NULL, &bytes));
 			assert_int_equal(node->attr.size, bytes.len);
 			content = digest_of_bytes(bytes.data, bytes.len);
 		}
 		sum += digest(name, node->attr.mode, node->attr.mtime_ns, content);
-		node_release(&o->nodes, node, 1);
+		node_release(&overlay->nodes, node, 1);
 	}
 	buf_deinit(&listing.names);
 	buf_deinit(&bytes);
@@ -276,48 +276,48 @@ bool osim_shows_model(void)
 
 /* ---- the invariants of overlay.h and redo.h ---- */
 
-static void check_inode(const struct overlay *o, const struct item *item)
+static void check_inode(const struct overlay *overlay, const struct item *item)
 {
 	const struct key draft = inode_key(ITEM_DRAFT, item->id);
 	const struct item *entry;
 	struct inode inode;
 
 	inode_of(item, &inode);
-	assert_int_equal(inode.draft.since_ns != 0, map_get(o->log.map, &draft) != NULL);
+	assert_int_equal(inode.draft.since_ns != 0, map_get(overlay->log.map, &draft) != NULL);
 	if (!inode.parent)
 		return;
-	entry = entry_find(o->log.map, inode.parent, inode.name);
+	entry = entry_find(overlay->log.map, inode.parent, inode.name);
 	assert_true(entry && entry_of(entry).child == inode.number);
-	assert_true(inode.parent == OVERLAY_ROOT || inode_exists(o->log.map, inode.parent));
+	assert_true(inode.parent == OVERLAY_ROOT || inode_exists(overlay->log.map, inode.parent));
 	if (inode.changed && !inode.draft.since_ns)
-		assert_false(change_is_safe(change_of(o, &inode)));
+		assert_false(change_is_safe(change_of(overlay, &inode)));
 }
 
-void osim_check_invariants(struct overlay *o)
+void osim_check_invariants(struct overlay *overlay)
 {
 	uint64_t live = 0;
 	struct name_state state;
 
-	map_each_of_kind (item, o->log.map, ITEM_INODE)
-		check_inode(o, item);
-	map_each_of_kind (item, o->log.map, ITEM_ENTRY) {
+	map_each_of_kind (item, overlay->log.map, ITEM_INODE)
+		check_inode(overlay, item);
+	map_each_of_kind (item, overlay->log.map, ITEM_ENTRY) {
 		assert_true(!entry_of(item).child ||
-			    inode_exists(o->log.map, entry_of(item).child));
+			    inode_exists(overlay->log.map, entry_of(item).child));
 		if (item->id != OVERLAY_ROOT) {
-			assert_true(inode_exists(o->log.map, item->id));
+			assert_true(inode_exists(overlay->log.map, item->id));
 			continue;
 		}
-		assert_true(name_state_find(o->log.map, item->name, &state));
-		assert_non_null(change_find(o, item->name));
+		assert_true(name_state_find(overlay->log.map, item->name, &state));
+		assert_non_null(change_find(overlay, item->name));
 	}
-	map_each_of_kind (item, o->log.map, ITEM_EXTENT) {
+	map_each_of_kind (item, overlay->log.map, ITEM_EXTENT) {
 		const struct extent extent = extent_of(item);
 
-		if (extent.segment == 0 || o->log.unchecked)
+		if (extent.segment == 0 || overlay->log.unchecked)
 			continue;
 		assert_true(extent.at + (extent.end - extent.start) <=
 			    osim.here.disk.files[extent.segment][REDO_DATA].bytes.len);
 		live += extent.end - extent.start;
 	}
-	assert_true(o->log.unchecked || live == o->log.live_data);
+	assert_true(overlay->log.unchecked || live == overlay->log.live_data);
 }

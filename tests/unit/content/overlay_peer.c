@@ -30,17 +30,17 @@ void peer_stop(void)
 	sim_clock_stop();
 }
 
-void peer_tick(struct overlay *o)
+void peer_tick(struct overlay *overlay)
 {
 	osim.now_ms++;
-	osim_set_time(o);
+	osim_set_time(overlay);
 }
 
-struct node *peer_node(struct overlay *o, uint64_t folder, const char *name)
+struct node *peer_node(struct overlay *overlay, uint64_t folder, const char *name)
 {
 	struct node *node;
 
-	assert_int_equal(0, overlay_lookup(o, folder, name, &node));
+	assert_int_equal(0, overlay_lookup(overlay, folder, name, &node));
 	return node;
 }
 

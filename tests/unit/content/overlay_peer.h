@@ -14,8 +14,8 @@ extern struct overlay *const here;
 void peer_start(unsigned seed);
 void peer_stop(void);
 /* Advances the clock, so that the next change has its own time. */
-void peer_tick(struct overlay *o);
-struct node *peer_node(struct overlay *o, uint64_t folder, const char *name);
+void peer_tick(struct overlay *overlay);
+struct node *peer_node(struct overlay *overlay, uint64_t folder, const char *name);
 
 /* The blocks that were read and written to store some changes. */
 struct cost {

@@ -36,29 +36,29 @@ static int end(void **state)
 
 /* ---- programs ---- */
 
-static uint64_t make_folder(struct overlay *o, uint64_t parent, const char *name)
+static uint64_t make_folder(struct overlay *overlay, uint64_t parent, const char *name)
 {
 	struct node *node;
 
-	peer_tick(o);
-	assert_int_equal(0, overlay_make(o, parent, name, S_IFDIR | 0755, NULL, &node));
+	peer_tick(overlay);
+	assert_int_equal(0, overlay_make(overlay, parent, name, S_IFDIR | 0755, NULL, &node));
 	return node->number;
 }
 
-static uint64_t top(struct overlay *o, const char *name)
+static uint64_t top(struct overlay *overlay, const char *name)
 {
-	return peer_node(o, OVERLAY_ROOT, name)->number;
+	return peer_node(overlay, OVERLAY_ROOT, name)->number;
 }
 
-static void write_file(struct overlay *o, uint64_t folder, const char *name, const char *text)
+static void write_file(struct overlay *overlay, uint64_t folder, const char *name, const char *text)
 {
 	struct overlay_file file;
 
-	osim_set_time(o);
-	overlay_remove(o, folder, name, false);
-	assert_int_equal(0, overlay_create(o, folder, name, 0644, O_WRONLY, &file));
-	assert_int_equal(0, overlay_write(o, &file, 0, text, strlen(text)));
-	overlay_close(o, &file, true);
+	osim_set_time(overlay);
+	overlay_remove(overlay, folder, name, false);
+	assert_int_equal(0, overlay_create(overlay, folder, name, 0644, O_WRONLY, &file));
+	assert_int_equal(0, overlay_write(overlay, &file, 0, text, strlen(text)));
+	overlay_close(overlay, &file, true);
 }
 
 static void assert_file(uint64_t folder, const char *name, const char *text)

@@ -10,36 +10,36 @@
 static struct overlay *const there = &osim.there.overlay;
 static struct overlay_file draft;
 
-static uint64_t site_of(struct overlay *o)
+static uint64_t site_of(struct overlay *overlay)
 {
-	return peer_node(o, OVERLAY_ROOT, "site")->number;
+	return peer_node(overlay, OVERLAY_ROOT, "site")->number;
 }
 
-static uint64_t sub_of(struct overlay *o)
+static uint64_t sub_of(struct overlay *overlay)
 {
-	return peer_node(o, site_of(o), "sub")->number;
+	return peer_node(overlay, site_of(overlay), "sub")->number;
 }
 
-static void begin_file(struct overlay *o, const char *name, const char *text,
+static void begin_file(struct overlay *overlay, const char *name, const char *text,
 		       struct overlay_file *ret)
 {
-	const uint64_t sub = sub_of(o);
+	const uint64_t sub = sub_of(overlay);
 	struct node *node;
 
-	peer_tick(o);
-	if (overlay_lookup(o, sub, name, &node) == 0)
-		assert_int_equal(0, overlay_open(o, node, O_WRONLY | O_TRUNC, ret));
+	peer_tick(overlay);
+	if (overlay_lookup(overlay, sub, name, &node) == 0)
+		assert_int_equal(0, overlay_open(overlay, node, O_WRONLY | O_TRUNC, ret));
 	else
-		assert_int_equal(0, overlay_create(o, sub, name, 0644, O_WRONLY, ret));
-	assert_int_equal(0, overlay_write(o, ret, 0, text, strlen(text)));
+		assert_int_equal(0, overlay_create(overlay, sub, name, 0644, O_WRONLY, ret));
+	assert_int_equal(0, overlay_write(overlay, ret, 0, text, strlen(text)));
 }
 
-static void write_file(struct overlay *o, const char *name, const char *text)
+static void write_file(struct overlay *overlay, const char *name, const char *text)
 {
 	struct overlay_file open;
 
-	begin_file(o, name, text, &open);
-	overlay_close(o, &open, true);
+	begin_file(overlay, name, text, &open);
+	overlay_close(overlay, &open, true);
 }
 
 /* @replaces: the draft empties a stored file. The name rests afterwards. */
