@@ -9,31 +9,30 @@
 
 /* ---- the table ---- */
 
-static size_t bucket_of(const char *name)
+static uint64_t hash_name(const char *name)
 {
-	return hash_short(name, strlen(name)) % CHANGES_TABLE;
+	return hash_short(name, strlen(name));
 }
 
 struct change *change_find(const struct overlay *overlay, const char *name)
 {
-	struct change *change =
-	    overlay->changes.n > 0 ? overlay->changes.table[bucket_of(name)] : NULL;
-
-	while (change && strcmp(change->name, name) != 0)
-		change = change->next;
-	return change;
+	if (overlay->changes.n == 0) /* lookups in an empty overlay need no hash */
+		return NULL;
+	hash_table_each_match (struct change, change, &overlay->changes.by_name, hash_name(name),
+			       by_name)
+		if (strcmp(change->name, name) == 0)
+			return change;
+	return NULL;
 }
 
 struct change *change_add(struct overlay *overlay, const char *name)
 {
 	struct change *change = calloc(1, sizeof(*change) + strlen(name) + 1);
-	struct change **bucket = &overlay->changes.table[bucket_of(name)];
 
 	if (!change)
 		return NULL;
 	strcpy(change->name, name);
-	change->next = *bucket;
-	*bucket = change;
+	hash_table_add(&overlay->changes.by_name, &change->by_name, hash_name(name));
 	list_add_tail(&overlay->changes.all, &change->link);
 	overlay->changes.n++;
 	return change;
@@ -48,11 +47,7 @@ static void leave_partner(struct change *change)
 
 static void change_free(struct overlay *overlay, struct change *change)
 {
-	struct change **slot = &overlay->changes.table[bucket_of(change->name)];
-
-	while (*slot != change)
-		slot = &(*slot)->next;
-	*slot = change->next;
+	hash_table_remove(&overlay->changes.by_name, &change->by_name);
 	list_del(&change->link);
 	overlay->changes.n--;
 	leave_partner(change);
@@ -75,6 +70,7 @@ void changes_deinit(struct overlay *overlay)
 {
 	list_each_entry_safe (struct change, change, &overlay->changes.all, link)
 		change_free(overlay, change);
+	hash_table_deinit(&overlay->changes.by_name);
 }
 
 struct change *change_of(const struct overlay *overlay, const struct inode *inode)

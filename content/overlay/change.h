@@ -8,12 +8,12 @@
 
 #include "content/overlay/items.h"
 #include "util/err.h"
+#include "util/hash_table.h"
 #include "util/list.h"
 
 struct overlay;
 
 #define CHANGE_OTHER_UIDS_MAX 7
-#define CHANGES_TABLE 4096
 
 /* Who has made changes. */
 struct change_caller {
@@ -29,7 +29,7 @@ struct change_caller {
  * and the times of folders can be left. It stays in the table while it has an ITEM_NAME, or while a
  * file there is open for writing. */
 struct change {
-	struct change *next; /* in the table */
+	struct hash_link by_name; /* in the table */
 	struct list link;
 
 	/* Sequence numbers. */
@@ -83,7 +83,7 @@ struct change {
 
 struct changes {
 	struct list all;
-	struct change *table[CHANGES_TABLE];
+	struct hash_table by_name;
 	size_t n;
 };
 

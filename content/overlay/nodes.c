@@ -9,16 +9,10 @@
 
 #define NUMBER_MASK ((UINT64_C(1) << OVERLAY_NUMBER_BITS) - 1)
 
-int nodes_init(struct nodes *nodes, size_t buckets, size_t kept_max)
+void nodes_init(struct nodes *nodes, size_t kept_max)
 {
 	*nodes = (struct nodes){ .kept_max = kept_max };
 	list_init(&nodes->kept);
-	nodes->by_number = calloc(2 * buckets, sizeof(*nodes->by_number));
-	if (!nodes->by_number)
-		return -ENOMEM;
-	nodes->by_name = nodes->by_number + buckets;
-	nodes->buckets = buckets;
-	return 0;
 }
 
 static void node_free(struct node *node)
@@ -30,46 +24,32 @@ static void node_free(struct node *node)
 
 void nodes_deinit(struct nodes *nodes)
 {
-	for (size_t i = 0; i < nodes->buckets; i++) {
-		while (nodes->by_number[i]) {
-			struct node *node = nodes->by_number[i];
-
-			nodes->by_number[i] = node->next;
-			node_free(node);
-		}
-	}
-	free(nodes->by_number);
+	hash_table_each (struct node, node, &nodes->by_number, by_number)
+		node_free(node);
+	hash_table_deinit(&nodes->by_number);
+	hash_table_deinit(&nodes->by_name);
 }
 
 /* ---- tables ---- */
 
-static struct node **slot_of_number(const struct nodes *nodes, uint64_t number)
+static uint64_t hash_name(uint64_t parent, const char *name)
 {
-	struct node **slot = &nodes->by_number[number % nodes->buckets];
-
-	while (*slot && (*slot)->number != number)
-		slot = &(*slot)->next;
-	return slot;
-}
-
-static struct node **slot_of_name(const struct nodes *nodes, uint64_t parent, const char *name)
-{
-	const uint64_t hash = parent ^ hash_short(name, strlen(name));
-	struct node **slot = &nodes->by_name[hash % nodes->buckets];
-
-	while (*slot && ((*slot)->parent != parent || strcmp((*slot)->name, name) != 0))
-		slot = &(*slot)->next_name;
-	return slot;
+	return parent ^ hash_short(name, strlen(name));
 }
 
 struct node *node_find(const struct nodes *nodes, uint64_t number)
 {
-	return *slot_of_number(nodes, number);
+	/* The number is its own hash, so the first match is the node. */
+	return hash_table_entry(hash_table_first_match(&nodes->by_number, number),
+				offsetof(struct node, by_number));
 }
 
 struct node *node_named(const struct nodes *nodes, uint64_t parent, const char *name)
 {
-	return *slot_of_name(nodes, parent, name);
+	hash_table_each_match (struct node, node, &nodes->by_name, hash_name(parent, name), by_name)
+		if (node->parent == parent && strcmp(node->name, name) == 0)
+			return node;
+	return NULL;
 }
 
 const struct node *node_top(const struct nodes *nodes, const struct node *node)
@@ -103,7 +83,7 @@ uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, ui
 static void drop_name(struct nodes *nodes, struct node *node)
 {
 	if (!node->gone)
-		*slot_of_name(nodes, node->parent, node->name) = node->next_name;
+		hash_table_remove(&nodes->by_name, &node->by_name);
 	node->gone = true;
 }
 
@@ -117,7 +97,7 @@ static void destroy(struct nodes *nodes, struct node *node)
 {
 	unkeep(nodes, node);
 	drop_name(nodes, node);
-	*slot_of_number(nodes, node->number) = node->next;
+	hash_table_remove(&nodes->by_number, &node->by_number);
 	node_free(node);
 }
 
@@ -135,9 +115,8 @@ static void take_name(struct nodes *nodes, struct node *node)
 
 	if (other)
 		node_remove(nodes, other);
-	node->next_name = NULL;
 	node->gone = false;
-	*slot_of_name(nodes, node->parent, node->name) = node;
+	hash_table_add(&nodes->by_name, &node->by_name, hash_name(node->parent, node->name));
 }
 
 struct node *node_new(struct nodes *nodes, uint64_t number, uint64_t parent, const char *name)
@@ -152,7 +131,7 @@ struct node *node_new(struct nodes *nodes, uint64_t number, uint64_t parent, con
 	}
 	*node = (struct node){ .number = number, .parent = parent, .name = copy, .references = 1 };
 	list_init(&node->kept);
-	*slot_of_number(nodes, number) = node;
+	hash_table_add(&nodes->by_number, &node->by_number, number);
 	take_name(nodes, node);
 	return node;
 }

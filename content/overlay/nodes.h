@@ -12,12 +12,11 @@
 #include <sys/types.h>
 
 #include "content/overlay/items.h"
+#include "util/hash_table.h"
 #include "util/list.h"
 
 /* So many nodes that were changed here stay after the kernel has forgotten them. */
 #define NODES_KEPT_MAX 250000
-/* The kernel can know millions of nodes; memory is used where there are some. */
-#define NODES_TABLE (1 << 18)
 
 enum node_role {
 	NODE_PLAIN,
@@ -27,8 +26,8 @@ enum node_role {
 };
 
 struct node {
-	struct node *next, *next_name; /* in the tables */
-	struct list kept;              /* in nodes.kept, while only that list has it */
+	struct hash_link by_number, by_name; /* in the tables */
+	struct list kept;                    /* in nodes.kept, while only that list has it */
 	uint64_t number, parent;
 	char *name;
 	uint64_t references;     /* of the kernel */
@@ -65,13 +64,12 @@ struct node {
 };
 
 struct nodes {
-	struct node **by_number, **by_name;
-	size_t buckets;
+	struct hash_table by_number, by_name;
 	struct list kept; /* the node that was forgotten first is the first */
 	size_t n_kept, kept_max;
 };
 
-int nodes_init(struct nodes *nodes, size_t buckets, size_t kept_max);
+void nodes_init(struct nodes *nodes, size_t kept_max);
 void nodes_deinit(struct nodes *nodes);
 
 struct node *node_find(const struct nodes *nodes, uint64_t number); /* NULL: unknown, or the root */

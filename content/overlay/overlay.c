@@ -16,7 +16,6 @@ const struct overlay_limits overlay_usual_limits = {
 	.leaf_bytes = UNIXFS_LEAF_BYTES,
 	.file_width = UNIXFS_FILE_WIDTH,
 	.split_bytes = UNIXFS_SPLIT_BYTES,
-	.node_buckets = NODES_TABLE,
 	.nodes_kept = NODES_KEPT_MAX,
 };
 
@@ -30,7 +29,8 @@ int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
 	redo_init(&overlay->log, disk, disk_arg, segment_bytes);
 	list_init(&overlay->changes.all);
 	list_init(&overlay->files);
-	return nodes_init(&overlay->nodes, limits->node_buckets, limits->nodes_kept);
+	nodes_init(&overlay->nodes, limits->nodes_kept);
+	return 0;
 }
 
 void overlay_deinit(struct overlay *overlay)

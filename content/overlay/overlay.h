@@ -79,7 +79,7 @@ struct overlay_limits {
 	int64_t quiet_ms, busy_ms;
 	/* The shape of the trees, which only simulations change. */
 	size_t leaf_bytes, file_width, split_bytes;
-	size_t node_buckets, nodes_kept;
+	size_t nodes_kept;
 };
 extern const struct overlay_limits overlay_usual_limits;
 

@@ -152,7 +152,6 @@ static long start(void)
 	long inodes = 0;
 	int r;
 
-	limits.node_buckets = 1;
 	limits.leaf_bytes = 1024;
 	check(overlay_init(&o, &limits, &base, NULL, &disk, NULL, SEGMENT_BYTES_MAX) == 0);
 	o.now_ns = 1;

@@ -102,7 +102,6 @@ struct msim_node {
 
 /* Equal blocks are one object, which also stands for the CID. */
 struct msim_block {
-	struct msim_block *next;
 	uint8_t cid[MSIM_CID_BYTES];
 	uint8_t *bytes;
 	size_t n;

@@ -14,10 +14,8 @@
 #include "tests/sim/msim.h"
 #include "util/clock.h"
 
-#define BUCKETS 1024
-
 static struct bump memory = { .left = SIZE_MAX };
-static struct msim_block *buckets[BUCKETS];
+static struct byte_map blocks; /* struct msim_block, by CID */
 static unsigned marks[MSIM_PUT + 1] = { 1, 1, 1 };
 
 /* ---- memory and lists ---- */
@@ -87,25 +85,20 @@ void msim_free(void)
 {
 	bump_free_all(memory.chunks);
 	memory = (struct bump){ .left = SIZE_MAX };
-	memset(buckets, 0, sizeof(buckets));
+	byte_map_deinit(&blocks);
 }
 
 /* ---- blocks ---- */
 
-static struct msim_block **place_of(const uint8_t *cid, size_t n)
+static struct msim_block *find_block(const uint8_t *cid, size_t n)
 {
-	struct msim_block **place;
-
 	assert_int_equal(n, MSIM_CID_BYTES);
-	place = &buckets[(cid[n - 1] << 8 | cid[n - 2]) % BUCKETS];
-	while (*place && memcmp((*place)->cid, cid, n) != 0)
-		place = &(*place)->next;
-	return place;
+	return byte_map_get(&blocks, cid, n);
 }
 
 static struct msim_block *block_of(const uint8_t *cid, size_t n)
 {
-	struct msim_block *block = *place_of(cid, n);
+	struct msim_block *block = find_block(cid, n);
 
 	if (!block)
 		fail_msg("UNSENT: a version refers to a block that was never put");
@@ -318,7 +311,7 @@ void msim_print(const struct msim_version *version)
 /* As in the product, a build cannot read what it has put: the upload has not ended. */
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
-	const struct msim_block *block = *place_of(cid->bytes, cid->len);
+	const struct msim_block *block = find_block(cid->bytes, cid->len);
 	struct msim_build *build = arg;
 
 	if (!block || (!msim_is_marked(block, MSIM_INPUT) && !msim_is_marked(block, MSIM_READABLE)))
@@ -333,17 +326,18 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 
 static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
 {
-	struct msim_block **place = place_of(cid->bytes, cid->len);
+	struct msim_block *block = find_block(cid->bytes, cid->len);
 	struct msim_build *build = arg;
 
-	if (!*place) {
-		*place = msim_alloc(sizeof(**place));
-		memcpy((*place)->cid, cid->bytes, cid->len);
-		(*place)->bytes = msim_clone(p, n);
-		(*place)->n = n;
+	if (!block) {
+		block = msim_alloc(sizeof(*block));
+		memcpy(block->cid, cid->bytes, cid->len);
+		block->bytes = msim_clone(p, n);
+		block->n = n;
+		assert_int_equal(0, byte_map_put(&blocks, block->cid, cid->len, block));
 	}
-	msim_mark(*place, MSIM_PUT);
-	msim_push(&build->put, *place);
+	msim_mark(block, MSIM_PUT);
+	msim_push(&build->put, block);
 	return 0;
 }
 

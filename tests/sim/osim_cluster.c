@@ -11,16 +11,16 @@
 #include "tests/sim/osim.h"
 #include "types/unixfs_names.h"
 #include "util/clock.h"
+#include "util/hash_table.h"
 
 #define CID_BYTES 36 /* of version 1, which the overlay writes */
 #define MULTIHASH_BYTES 34
-#define BUCKETS 4096
 #define PINS_MAX 1024
 #define HOLDS_MAX 1024
 #define SNAPSHOTS_KEPT 1024
 
 struct block {
-	struct block *next;
+	struct hash_link link;
 	uint8_t multihash[MULTIHASH_BYTES];
 	struct buf bytes;
 	bool is_marked;
@@ -52,7 +52,7 @@ struct attempt {
 struct osim osim;
 struct osim_counts osim_counts;
 
-static struct block *blocks[BUCKETS];
+static struct hash_table blocks;
 static struct sim_pin pins[PINS_MAX];
 static size_t n_pins;
 static struct {
@@ -70,43 +70,54 @@ static size_t n_expected;
 
 /* ---- blocks ---- */
 
+static uint64_t hash_of(const uint8_t *multihash)
+{
+	return multihash[6] << 8 | multihash[7];
+}
+
 /* As in Kubo, the key of a block is its multihash, with which a CID of either version ends. */
-static struct block **slot_of(const uint8_t *cid, size_t cid_len)
+static struct block *find_block(const uint8_t *cid, size_t cid_len)
 {
 	const uint8_t *multihash = cid + cid_len - MULTIHASH_BYTES;
-	struct block **slot = &blocks[(multihash[6] << 8 | multihash[7]) % BUCKETS];
 
-	while (*slot && memcmp((*slot)->multihash, multihash, MULTIHASH_BYTES) != 0)
-		slot = &(*slot)->next;
-	return slot;
+	hash_table_each_match (struct block, block, &blocks, hash_of(multihash), link)
+		if (memcmp(block->multihash, multihash, MULTIHASH_BYTES) == 0)
+			return block;
+	return NULL;
 }
 
-void osim_add_block(const struct cid *cid, const void *p, size_t n)
+static void free_block(struct block *block)
 {
-	struct block **slot = slot_of(cid->bytes, cid->len);
-
-	if (*slot)
-		return;
-	*slot = calloc(1, sizeof(**slot));
-	if (!*slot || buf_append(&(*slot)->bytes, p, n) < 0)
-		abort();
-	memcpy((*slot)->multihash, cid->bytes + cid->len - MULTIHASH_BYTES, MULTIHASH_BYTES);
-}
-
-void osim_lose_block(const struct cid *cid)
-{
-	struct block **slot = slot_of(cid->bytes, cid->len), *block = *slot;
-
-	if (!block)
-		abort();
-	*slot = block->next;
+	hash_table_remove(&blocks, &block->link);
 	buf_deinit(&block->bytes);
 	free(block);
 }
 
+void osim_add_block(const struct cid *cid, const void *p, size_t n)
+{
+	struct block *block;
+
+	if (find_block(cid->bytes, cid->len))
+		return;
+	block = calloc(1, sizeof(*block));
+	if (!block || buf_append(&block->bytes, p, n) < 0)
+		abort();
+	memcpy(block->multihash, cid->bytes + cid->len - MULTIHASH_BYTES, MULTIHASH_BYTES);
+	hash_table_add(&blocks, &block->link, hash_of(block->multihash));
+}
+
+void osim_lose_block(const struct cid *cid)
+{
+	struct block *block = find_block(cid->bytes, cid->len);
+
+	if (!block)
+		abort();
+	free_block(block);
+}
+
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len)
 {
-	const struct block *block = cid_len >= MULTIHASH_BYTES ? *slot_of(cid, cid_len) : NULL;
+	const struct block *block = cid_len >= MULTIHASH_BYTES ? find_block(cid, cid_len) : NULL;
 
 	if (!block) {
 		fail_msg("a block is needed that no pin or hold has kept");
@@ -146,7 +157,7 @@ void osim_each_entry(const uint8_t *cid, size_t cid_len,
 /* Whether all blocks exist. Marks them for the garbage collection. */
 static bool mark(const uint8_t *cid, size_t cid_len)
 {
-	struct block *block = *slot_of(cid, cid_len);
+	struct block *block = find_block(cid, cid_len);
 	struct unixfs_entry entry;
 	struct unixfs decoded;
 	bool is_complete = block != NULL;
@@ -163,24 +174,16 @@ static bool mark(const uint8_t *cid, size_t cid_len)
 static void mark_each(const struct buf *cids)
 {
 	for (size_t at = 0; at < cids->len; at += CID_BYTES)
-		(*slot_of(cids->data + at, CID_BYTES))->is_marked = true;
+		find_block(cids->data + at, CID_BYTES)->is_marked = true;
 }
 
 static void sweep(bool all)
 {
-	for (size_t i = 0; i < BUCKETS; i++) {
-		for (struct block **slot = &blocks[i]; *slot;) {
-			struct block *block = *slot;
-
-			if (block->is_marked && !all) {
-				slot = &block->next;
-				continue;
-			}
-			*slot = block->next;
-			buf_deinit(&block->bytes);
-			free(block);
-		}
-	}
+	hash_table_each (struct block, block, &blocks, link)
+		if (all || !block->is_marked)
+			free_block(block);
+	if (all)
+		hash_table_deinit(&blocks);
 }
 
 void osim_collect_garbage(void)
@@ -188,9 +191,8 @@ void osim_collect_garbage(void)
 	const int64_t needed_since = changes_safe_until(&osim.here.overlay);
 	size_t kept = 0;
 
-	for (size_t i = 0; i < BUCKETS; i++)
-		for (struct block *block = blocks[i]; block; block = block->next)
-			block->is_marked = false;
+	hash_table_each (struct block, block, &blocks, link)
+		block->is_marked = false;
 	for (size_t i = 0; i < n_pins; i++) {
 		if (pins[i].replaced_s && pins[i].replaced_s < needed_since) {
 			lineage_deinit(&pins[i].lineage);
@@ -467,7 +469,7 @@ static void lock(void *arg)
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
 	const int r = call_out(arg, true);
-	const struct block *block = *slot_of(cid->bytes, cid->len);
+	const struct block *block = find_block(cid->bytes, cid->len);
 
 	if (r < 0 || !block)
 		return r < 0 ? r : -ETIMEDOUT;
@@ -757,7 +759,6 @@ static const struct overlay_limits limits = { .memory = 1 << 24,
 					      .leaf_bytes = 32,
 					      .file_width = 3,
 					      .split_bytes = 160,
-					      .node_buckets = 64,
 					      .nodes_kept = 10 };
 
 void osim_set_time(struct overlay *overlay)
