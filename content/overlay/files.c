@@ -1,4 +1,5 @@
 /* Open files, their bytes and their attributes. No change reads anything from the base. */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 
@@ -179,6 +180,7 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 	struct inode inode;
 	const bool exists = inode_find(overlay->log.map, ITEM_INODE, node->number, &inode);
 
+	assert(node->opens > 0);
 	list_del(&file->link);
 	node->opens--;
 	node->writers -= overlay_file_writes(file);

@@ -23,6 +23,7 @@
  *   stamp_edit.c        stamping the changes of a user
  *   merge_copies.c      the names of conflict copies
  *   merge.c             merging versions
+ *   merge_invariants.c  the invariants of a merge
  * Top-level names
  *   commit.c            space checks, common records, and the commit of a batch
  *   lineages.c          the lineages of names in the log
@@ -37,6 +38,7 @@
  *   relabel.c           following a rename of pins
  *   import.c            converting the local copies of an earlier release
  *   recover.c           recovery at startup
+ *   invariants.c        the invariants of the overlay
  * Storing a version
  *   retire.c            dropping the items that a safe version includes
  *   version_stamps.c    the lineage and the stamp of a version

@@ -9,13 +9,21 @@
  * Functions return 0, a count or -errno. The functions that can read the base also return
  * OVERLAY_WAIT, and are then called again with the same arguments.
  *
- * Invariants:
- *   1. Programs see the overlay, and where that has nothing, the base of that inode.
- *   2. An inode with a name has the entry of that name, and its parent is in the overlay too. Each
- *      entry of the root has an ITEM_NAME.
- *   3. An operation reads first, and then commits one batch. Batches before that one, such as a
+ * Invariants. overlay_check_invariants checks 1 to 7, which hold whenever the lock is free:
+ *   1. Inodes and entries agree: an inode that is not unlinked has the entry with its name in its
+ *      parent, and each entry other than a whiteout leads to an inode with that parent.
+ *   2. The folder of each entry is the root or an inode of the overlay.
+ *   3. Each entry of the root and each lineage has an ITEM_NAME, which has a struct change.
+ *   4. A struct change and its ITEM_NAME agree on whether a version is pending, and pinned.
+ *   5. An inode is a draft if and only if it has an ITEM_DRAFT.
+ *   6. A top-level name is not safe while one of its inodes, except a draft, has a change.
+ *   7. The extents of a file do not overlap, their bytes are in the log, and the log counts these
+ *      bytes as live.
+ * The others concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
+ *   8. Programs see the overlay, and where that has nothing, the base of the inode.
+ *   9. An operation reads first, and then commits one batch. Earlier batches, such as those of a
  *      copy-up, change nothing that programs see.
- *   4. Items leave the overlay only when a member has all content of a version that includes them.
+ *  10. A change leaves the overlay only when a version that includes it is safe.
  */
 #pragma once
 
@@ -235,3 +243,9 @@ int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uin
 			 const void *p, size_t n);
 int overlay_import_end(struct overlay *overlay, const char *name); /* clears the mark */
 int overlay_import_cancel(struct overlay *overlay, const char *name);
+
+/* ---- invariants.c ---- */
+
+/* Checks the invariants 1 to 7 at the top of this file. Returns NULL, or a static text that
+ * describes the first violation. It reads every item, and is meant for tests. */
+const char *overlay_check_invariants(const struct overlay *overlay);

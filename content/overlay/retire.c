@@ -3,6 +3,7 @@
  * programs see. So both steps let other threads work between two batches, and can fail or crash
  * after any of them.
  */
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -185,6 +186,7 @@ int retire_version(struct overlay *overlay, struct change *change, const struct 
 	const uint64_t seq = change->covered;
 	int r = 0;
 
+	assert(change->busy && change->has_version && change->pinned);
 	redo_begin(&overlay->log);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		set_base(overlay, numbers[i], seq);

@@ -1,8 +1,22 @@
 /*
- * Gives the versions of a folder their stamps, and merges them. docs/merging.md has the rules.
- * These functions only read and write blocks through a struct build, of which they need @limits,
- * @io and
- * @stamps. The caller sends the new blocks with build_send. Any thread, without the lock.
+ * Stamps the versions of a folder, and merges concurrent versions. A *stamp* identifies a version,
+ * and each entry of a folder has the stamps of the versions that wrote it (types/stamp.h). The
+ * *lineage* of a version is its version vector (types/lineage.h). A *head* is a version that no
+ * other one includes. docs/merging.md has the rules.
+ *
+ * The functions read and write blocks only through a struct build, in which the caller sets
+ * @limits, @io, @stamps and the limit of @memory. Returned links are valid as long as the build,
+ * and the caller uploads their blocks with build_send. Any thread, without the lock of the overlay.
+ *
+ * Invariants of a merge, which merge_check_invariants checks:
+ *   1. The result includes all edits of each head.
+ *   2. The result adds no edit. So merges of the same edits cover each other, and peers converge.
+ *   3. The result has the stamp of the merge, which is later than the stamp of each head.
+ *   4. An entry in which two heads differ keeps its entry_stamps.changed only if it comes from a
+ *      head that has seen the other head's entry. Otherwise it gets the stamp of the merge, even if
+ *      its content stays, or a later merge would bring deleted files back.
+ *   5. A conflict copy of the root has another name than the result, and an unrelated lineage.
+ * tests/sim/test_merge_sim.c also checks that no write is lost and no deleted file comes back.
  */
 #pragma once
 
@@ -49,3 +63,11 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
 		     const struct own_writers *own, struct stamp *ret);
 void merged_free_all(struct buf *merged);
+
+/* ---- merge_invariants.c ---- */
+
+/* Checks the @results of a successful merge_versions, which got the same other arguments, against
+ * the invariants at the top of this file. Invariant 4 is checked for merges of two heads, as far as
+ * their blocks can be read. Returns NULL, or a static text that describes the first violation. */
+const char *merge_check_invariants(const struct stamping *stamping, const struct lineage *heads,
+				   size_t n, const struct buf *results);

@@ -1,5 +1,6 @@
 #include "content/overlay/version.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -389,6 +390,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 	pin.size = state.version_blocks;
 	if (overlay->now_ns / NS_PER_S > state.first_s && state.first_s > 0)
 		pin.age_s = overlay->now_ns / NS_PER_S - state.first_s;
+	assert(change->has_version && !change->pinned);
 	overlay->pinning = true;
 	io->unlock(io->arg);
 	r = io->pin(io->arg, &pin);
@@ -515,6 +517,7 @@ int version_attempt(struct overlay *overlay, struct change *change, const struct
 
 	*io->error = (struct err){ 0 };
 	overlay->error = io->error;
+	assert(!change->busy); /* a name has one attempt at a time */
 	change->busy = true;
 	change->status = take_steps(overlay, change, io);
 	change->busy = false;

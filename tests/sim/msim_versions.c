@@ -284,6 +284,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 	const struct own_writers own = msim_writers(member);
 	struct msim_list results = { 0 };
 	struct buf merged = BUF_INIT(0);
+	const char *violation;
 	int r;
 
 	for (size_t i = 0; i < inputs->n; i++)
@@ -293,6 +294,9 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 	r = merge_versions(&stamping, heads, inputs->n, &own, &merged);
 	if (r < 0 && !build->missed)
 		fail_msg("a merge fails with error %d", r);
+	violation = r == 0 ? merge_check_invariants(&stamping, heads, inputs->n, &merged) : NULL;
+	if (violation)
+		fail_msg("a merge violates invariant %s", violation);
 	for (size_t i = 0; r == 0 && i < merged.len / sizeof(struct merged); i++) {
 		const struct merged *result = (struct merged *)(void *)merged.data + i;
 

@@ -174,7 +174,7 @@ uint64_t osim_expected(const char *name);
 uint64_t osim_stored(const char *name, const uint8_t *cid, size_t cid_len);
 /* Whether programs see in the overlay what the model has. */
 bool osim_shows_model(void);
-void osim_check_invariants(struct overlay *overlay);
+void osim_check_invariants(const struct overlay *overlay);
 int osim_child(int folder, const char *name); /* @name NULL: any. 0: there is none */
 
 /* ---- osim_programs.c ---- */

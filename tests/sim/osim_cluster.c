@@ -794,7 +794,9 @@ void osim_settle(struct osim_peer *peer)
 	osim.calm = true;
 	for (unsigned steps = 0; changes_safe_until(&peer->overlay) != INT64_MAX; steps++) {
 		assert_true(steps < 2000);
-		if (!osim_attempt(peer))
+		if (osim_attempt(peer))
+			osim_check_invariants(&peer->overlay);
+		else
 			osim.now_ms += 500;
 	}
 }

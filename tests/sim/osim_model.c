@@ -276,48 +276,18 @@ bool osim_shows_model(void)
 
 /* ---- the invariants of overlay.h and redo.h ---- */
 
-static void check_inode(const struct overlay *overlay, const struct item *item)
+void osim_check_invariants(const struct overlay *overlay)
 {
-	const struct key draft = inode_key(ITEM_DRAFT, item->id);
-	const struct item *entry;
-	struct inode inode;
+	const char *violation = overlay_check_invariants(overlay);
+	const struct osim_disk *disk = overlay->log.arg;
 
-	inode_of(item, &inode);
-	assert_int_equal(inode.draft.since_ns != 0, map_get(overlay->log.map, &draft) != NULL);
-	if (!inode.parent)
-		return;
-	entry = entry_find(overlay->log.map, inode.parent, inode.name);
-	assert_true(entry && entry_of(entry).child == inode.number);
-	assert_true(inode.parent == OVERLAY_ROOT || inode_exists(overlay->log.map, inode.parent));
-	if (inode.changed && !inode.draft.since_ns)
-		assert_false(change_is_safe(change_of(overlay, &inode)));
-}
-
-void osim_check_invariants(struct overlay *overlay)
-{
-	uint64_t live = 0;
-	struct name_state state;
-
-	map_each_of_kind (item, overlay->log.map, ITEM_INODE)
-		check_inode(overlay, item);
-	map_each_of_kind (item, overlay->log.map, ITEM_ENTRY) {
-		assert_true(!entry_of(item).child ||
-			    inode_exists(overlay->log.map, entry_of(item).child));
-		if (item->id != OVERLAY_ROOT) {
-			assert_true(inode_exists(overlay->log.map, item->id));
-			continue;
-		}
-		assert_true(name_state_find(overlay->log.map, item->name, &state));
-		assert_non_null(change_find(overlay, item->name));
-	}
+	if (violation)
+		fail_msg("the overlay violates invariant %s", violation);
 	map_each_of_kind (item, overlay->log.map, ITEM_EXTENT) {
 		const struct extent extent = extent_of(item);
 
-		if (extent.segment == 0 || overlay->log.unchecked)
-			continue;
-		assert_true(extent.at + (extent.end - extent.start) <=
-			    osim.here.disk.files[extent.segment][REDO_DATA].bytes.len);
-		live += extent.end - extent.start;
+		if (extent.segment != 0 && !overlay->log.unchecked)
+			assert_true(extent.at + (extent.end - extent.start) <=
+				    disk->files[extent.segment][REDO_DATA].bytes.len);
 	}
-	assert_true(overlay->log.unchecked || live == overlay->log.live_data);
 }

@@ -204,6 +204,8 @@ void osim_interleave(void)
 	} else if (what < 57) {
 		evacuate();
 	}
+	if (what < 57 && !osim.is_dead)
+		osim_check_invariants(here);
 	nesting--;
 }
 

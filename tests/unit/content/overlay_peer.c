@@ -4,6 +4,9 @@
 
 #include "types/hash.h"
 
+/* Checking a larger overlay at each tick would take quadratic time. */
+#define CHECKED_MEMORY_MAX 16384
+
 struct overlay *const here = &osim.here.overlay;
 
 void osim_interleave(void)
@@ -24,6 +27,7 @@ void peer_start(unsigned seed)
 
 void peer_stop(void)
 {
+	osim_check_invariants(here);
 	overlay_deinit(here);
 	osim_disk_clear(&osim.here.disk);
 	osim_cluster_clear();
@@ -32,6 +36,8 @@ void peer_stop(void)
 
 void peer_tick(struct overlay *overlay)
 {
+	if (overlay->log.memory <= CHECKED_MEMORY_MAX)
+		osim_check_invariants(overlay);
 	osim.now_ms++;
 	osim_set_time(overlay);
 }

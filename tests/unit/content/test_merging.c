@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "content/overlay/stamping.h"
 #include "tests/unit/content/overlay_peer.h"
@@ -128,6 +129,9 @@ static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
 	return 0;
 }
 
+/* If a test sets this function, it gets the inputs and results of the next merge to break them. */
+static void (*break_merge)(struct stamping *stamping, struct lineage *heads, struct buf *results);
+
 /* Merges the two present pins. The lineages of the result are freed. */
 static struct heads merge_heads(void)
 {
@@ -148,6 +152,7 @@ static struct heads merge_heads(void)
 	assert_true(lineage_related(&heads.v[0], &heads.v[1]));
 	assert_int_equal(0, merge_next_stamp(heads.v, 2, 0, &own, &stamping.stamp));
 	assert_int_equal(0, merge_versions(&stamping, heads.v, 2, &own, &results));
+	assert_null(merge_check_invariants(&stamping, heads.v, 2, &results));
 	merged = (const void *)results.data;
 	assert_int_equal(0, build_send(&build, &merged->root));
 	assert_int_equal(merged->root.blocks,
@@ -156,6 +161,9 @@ static struct heads merge_heads(void)
 						.cid = &merged->lineage.cid,
 						.base = &none,
 						.lineage = &merged->lineage });
+	if (break_merge)
+		break_merge(&stamping, heads.v, &results);
+	break_merge = NULL;
 	merged_free_all(&results);
 	build_deinit(&build);
 	free_heads(&heads);
@@ -168,6 +176,53 @@ static struct heads store_both_and_merge(void)
 	peer_store();
 	osim_settle(&osim.there);
 	return merge_heads();
+}
+
+/* ---- invariants ---- */
+
+static long violated_invariant(const struct stamping *stamping, const struct lineage *heads,
+			       const struct buf *results)
+{
+	const char *violation = merge_check_invariants(stamping, heads, 2, results);
+
+	return violation ? strtol(violation, NULL, 10) : 0;
+}
+
+/* The check reports the first violation, so the invariants are broken from the last to the first.
+ */
+static void break_each_invariant(struct stamping *stamping, struct lineage *heads,
+				 struct buf *results)
+{
+	const struct stamp unknown_edit = { 1, writer_of(WRITER_EDIT, 400) };
+	const struct stamp lost_edit = { 1, writer_of(WRITER_EDIT, 800) };
+	struct merged copy = { 0 };
+	struct lineage *result;
+
+	assert_int_equal(0, lineage_copy(&copy.lineage, &heads[0]));
+	assert_int_equal(0, buf_append(results, &copy, sizeof(copy)));
+	assert_int_equal(5, violated_invariant(stamping, heads, results));
+
+	result = &((struct merged *)(void *)results->data)->lineage;
+	cid_copy(&result->cid, &heads[0].cid); /* its new file has the stamp of the edit */
+	assert_int_equal(4, violated_invariant(stamping, heads, results));
+
+	stamping->stamp.number++;
+	assert_int_equal(3, violated_invariant(stamping, heads, results));
+
+	assert_int_equal(0, lineage_see(result, unknown_edit, ""));
+	assert_int_equal(2, violated_invariant(stamping, heads, results));
+
+	assert_int_equal(0, lineage_see(&heads[0], lost_edit, ""));
+	assert_int_equal(1, violated_invariant(stamping, heads, results));
+}
+
+MERGE_TEST(each_violated_invariant_of_a_merge_is_detected)
+{
+	store_site(1);
+	write_file(here, top(here, "site"), "ours", "here");
+	write_file(there, top(there, "site"), "theirs", "there");
+	break_merge = break_each_invariant;
+	store_both_and_merge();
 }
 
 /* ---- costs ---- */
