@@ -8,7 +8,7 @@ test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c
 test('versions', executable('test_versions_sim', 'sim_clock.c', 'test_versions_sim.c', 'vsim_files.c', 'vsim_member.c',
   'vsim_oracle.c', 'vsim_pinset.c', dependencies: [cluster_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
-test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_programs.c', 'osim_stamps.c',
+test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
   'sim_clock.c', '../../cluster/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)

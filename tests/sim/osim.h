@@ -5,7 +5,8 @@
  * crash.
  *
  *   osim_disk.c      the files of the log, which can fill up and lose what is not synced
- *   osim_cluster.c   peers, blocks, holds and pins
+ *   osim_cluster.c   blocks, holds, pins and attempts
+ *   osim_peers.c     the start and the clock of a peer
  *   osim_early.c     leaves that are built before their version
  *   osim_stamps.c    the writers of stamped versions
  *   osim_model.c     the model, and its comparison with the overlay and with versions
@@ -157,6 +158,9 @@ bool osim_attempt(struct osim_peer *peer);
 void osim_hold(struct buf *cids, struct hold *ret); /* It takes the memory of @cids. */
 void osim_lose_holds(void);
 void osim_collect_garbage(void);
+
+/* ---- osim_peers.c ---- */
+
 void osim_set_time(struct overlay *overlay);
 void osim_start(struct osim_peer *peer);
 void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.calm */

@@ -1,5 +1,5 @@
 /*
- * The peers, the blocks of all Kubos together, and the pinset. A garbage collection keeps only what
+ * The blocks of all Kubos together, the pinset, and attempts. A garbage collection keeps only what
  * a hold has, and what a holder has copied for a pin. An earlier version expires as soon as the
  * overlay allows it.
  */
@@ -10,7 +10,6 @@
 #include "cluster/versions/heads.h"
 #include "tests/sim/osim.h"
 #include "types/unixfs_names.h"
-#include "util/clock.h"
 #include "util/hash_table.h"
 
 #define CID_BYTES 36 /* of version 1, which the overlay writes */
@@ -747,56 +746,4 @@ bool osim_attempt(struct osim_peer *peer)
 	osim_set_time(&peer->overlay);
 	changes_sweep(&peer->overlay);
 	return true;
-}
-
-/* ---- peers ---- */
-
-static const struct overlay_limits limits = { .memory = 1 << 24,
-					      .version_bytes = 600,
-					      .version_changes = 50,
-					      .quiet_ms = 2000,
-					      .busy_ms = 60000,
-					      .leaf_bytes = 32,
-					      .file_width = 3,
-					      .split_bytes = 160,
-					      .nodes_kept = 10 };
-
-void osim_set_time(struct overlay *overlay)
-{
-	overlay->now_ms = osim.now_ms;
-	overlay->now_ns = osim.now_ms * NS_PER_MS;
-	overlay->error = NULL;
-}
-
-void osim_start(struct osim_peer *peer)
-{
-	struct overlay *overlay = &peer->overlay;
-	struct buf damaged = BUF_INIT(0);
-	struct err e = { 0 };
-
-	assert_int_equal(0, overlay_init(overlay, &limits, &osim_base_ops, peer, &osim_disk_ops,
-					 &peer->disk, OSIM_SEGMENT_BYTES));
-	osim_set_time(overlay);
-	if (overlay_recover(overlay, &e) < 0)
-		fail_msg("%s", e.msg);
-	osim_set_time(overlay);
-	for (size_t i = 0; i < overlay->log.n_segments; i++)
-		assert_int_equal(
-		    0, redo_verify(&overlay->log, overlay->log.segments[i].number, &damaged));
-	assert_int_equal(0,
-			 overlay_end_check(overlay, (const struct redo_range *)(void *)damaged.data,
-					   damaged.len / sizeof(struct redo_range)));
-	buf_deinit(&damaged);
-}
-
-void osim_settle(struct osim_peer *peer)
-{
-	osim.calm = true;
-	for (unsigned steps = 0; changes_safe_until(&peer->overlay) != INT64_MAX; steps++) {
-		assert_true(steps < 2000);
-		if (osim_attempt(peer))
-			osim_check_invariants(&peer->overlay);
-		else
-			osim.now_ms += 500;
-	}
 }
