@@ -1,45 +1,66 @@
 /*
- * How far the raft log is applied to the store. This is written in the same transaction as the
- * effect of each log entry, so that every entry takes effect exactly once.
- * Source: "Store" in docs/formats.md.
+ * Records how far the raft log has been applied to the store. The record is written in the same
+ * transaction as the effect of each log entry, so that every entry takes effect exactly once.
+ *
+ * A load is an import or a large batch that is split into several log entries, its parts. The parts
+ * are staged in the store until a later entry commits the load. Parts of any other load than
+ * store_applied.load are deleted in the background.
+ *
+ * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
 #pragma once
 
 #include "store/store.h"
 
-/* Peers whose last applied entry is recorded; above the limit the oldest record is dropped. */
+/* Maximum number of peers in store_applied.origins. Beyond it, the oldest record is dropped. */
 #define STORE_ORIGINS_MAX 64
 
-struct store_applied {        /* as in the store */
-	uint64_t index, term; /* of the last applied entry; 0: none */
-	uint64_t logged;      /* last entry in this peer's own log at that time */
-	/* Identifies the log; changes with each import that the other members do not take part
-	 * in. */
+/* The position of the store in the raft log. The struct is stored with this layout. */
+struct store_applied {
+	/* Index and term of the last applied log entry; 0 if no entry was applied. */
+	uint64_t index, term;
+	/* Index of the last entry in this peer's raft log when this record was written. */
+	uint64_t logged;
+	/* ID of the raft log. An import in which the other members take no part starts a log with a
+	 * new ID. */
 	uint8_t lineage[16];
-	uint64_t load;  /* number of the load that is being received; 0: none */
-	uint64_t done;  /* changes of a committed load that are applied already */
-	uint32_t parts; /* number of parts of @load */
-	uint32_t n_origins;
+	/* Number of the load whose parts are being received, or 0 if there is none. */
+	uint64_t load;
+	/* Number of changes of the committed load that have been applied so far. */
+	uint64_t done;
+	uint32_t parts;     /* number of staged parts of @load */
+	uint32_t n_origins; /* used entries of @origins */
+	/* The last applied proposal of each peer, so that a resent proposal is not applied
+	 * twice. */
 	struct store_origin {
-		/* Number of the last applied entry that this peer proposed. */
+		/* The ID of the proposing peer, and the sequence number of its proposal. */
 		uint64_t origin, number;
 	} origins[STORE_ORIGINS_MAX];
 };
 
-/* All fields are zero before the first entry. */
+/* Reads the position in the raft log as @t sees it. All fields are zero if no entry was applied.
+ * Returns 0 or -errno. */
 int store_applied_get(const struct store_txn *t, struct store_applied *ret);
-/* Reads the last committed state. */
+
+/* Reads the last committed position in the raft log, using a transaction of its own. Returns 0 or
+ * -errno. */
 int store_applied_read(struct store *s, struct store_applied *ret);
+
+/* Stores the position @a in the write transaction @t. Returns 0 or -errno. */
 int store_applied_set(struct store_txn *t, const struct store_applied *a);
-/* For jobs, on the writer's thread: a change that no log entry makes. A power cut does not undo
- * it. */
+
+/* Stores the position @a in a fully synced transaction of its own. Use it for a change that the
+ * raft log could not replay after a power cut. Call it from a job on the writer thread. Returns 0
+ * or -errno. */
 int store_applied_write(struct store *s, const struct store_applied *a);
 
-/* ---- parts of a load that is not committed yet ----
- * Parts of other loads than the one in struct store_applied are dropped in the background. Only for
- * a store that was opened with log_in_front. */
+/* ---- staged parts of a load ---- */
 
+/* Stages the @n bytes at @p as part number @part of the load @load. The store must have been opened
+ * with log_in_front. Returns 0 or -errno. */
 int staged_put(struct store_txn *t, uint64_t load, uint32_t part, const void *p, size_t n);
-/* The returned pointers are valid until the transaction ends. -ENOENT. */
+
+/* Reads part number @part of the load @load. *ret is valid until the transaction ends. Returns 0,
+ * or -ENOENT if that part is not staged. */
 int staged_get(const struct store_txn *t, uint64_t load, uint32_t part, const void **ret,
 	       size_t *ret_len);

@@ -1,7 +1,16 @@
 /*
- * The blocks of the CRDT's DAG, its heads, and the elements and tombstones of each key. Blocks are
- * numbered, so that an element takes few bytes; a block can have a number before its bytes arrive.
- * Source: "Store" in docs/formats.md.
+ * The tables of the CRDT: blocks, heads, elements, tombstones and pending operations.
+ *
+ * Terms:
+ * - A block contains a delta, which is a set of pins and unpins, and links to earlier blocks. Each
+ *   block has a local number, which it can get before its bytes arrive.
+ * - A head is a merged block to which no other merged block links.
+ * - An element records that a block has set a value for a key, which is normally a pinned CID. A
+ *   tombstone records that this element was removed. @kid is the number of the key (pinset.h).
+ * - The wanted list contains the blocks that still have to be merged: a merged block links to them,
+ *   or their merge has begun. A block is merged if its bytes are stored and it is not in this list.
+ *
+ * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
 #pragma once
 
@@ -12,68 +21,123 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* Identifies a block: the digest of its sha2-256 multihash, or a hash of any other text that a peer
- * used as the id of an element. */
+/* The key by which a block is found: a type byte, and the block's sha2-256 digest. If a peer has
+ * referred to a block in any other way, a hash of that reference replaces the digest. */
 struct block_id {
 	uint8_t bytes[33];
 };
 
+/* What the store knows about a block. */
 struct block_row {
+	/* The local number of the block, and its height in the DAG (0 until its bytes are
+	 * stored). */
 	uint64_t number, height;
-	bool stored;    /* the bytes of the block are in the store */
-	bool merged;    /* the delta of the block is in the set */
-	struct cid cid; /* undefined for ids that do not belong to a block */
-	/* Valid until the transaction ends; in a write transaction, until its next change. */
+	bool stored; /* the bytes of the block are in the store */
+	bool merged; /* the block has been applied to the pinset completely */
+	/* The CID of the block. Its length is 0 if the block's ID is not a sha2-256 digest. */
+	struct cid cid;
+	/* The bytes of the block, valid until the transaction ends or makes its next change. */
 	const uint8_t *data;
 	size_t len;
 };
 
+/* Computes the ID of the block with the CID @block. */
 void block_id_of_cid(const struct cid *block, struct block_id *ret);
-void block_id_of_text(const char *id, size_t n, struct block_id *ret); /* "/" + base32 */
 
+/* Computes the ID of the block to which a tombstone refers. @id is normally "/" and the base32 of
+ * the block's multihash, but any text is accepted. */
+void block_id_of_text(const char *id, size_t n, struct block_id *ret);
+
+/* Reads the block with the ID @id, even if its bytes have not arrived. Returns 0, or -ENOENT if the
+ * ID is unknown. */
 int blocks_find(const struct store_txn *t, const struct block_id *id, struct block_row *ret);
+
+/* Reads the block with the number @number, even if its bytes have not arrived. Returns 0, or
+ * -ENOENT if the number is unknown. */
 int blocks_row(const struct store_txn *t, uint64_t number, struct block_row *ret);
-/* Finds any block by its CID, to send it to another peer. */
+
+/* Reads the block @cid, whether it is merged or not. Returns 0, or -ENOENT if its bytes are not
+ * stored. */
 int blocks_get(const struct store_txn *t, const struct cid *cid, struct block_row *ret);
-/* Returns the number of an id; assigns one if it has none. */
+
+/* Sets *ret to the number of the block @id, and assigns a number if the block has none. Returns 0
+ * or -errno. */
 int blocks_number(struct store_txn *t, const struct block_id *id, uint64_t *ret);
-/* Stores a block, unless its bytes are present. It counts as merged unless it is in the list of
- * missing blocks (wanted). */
+
+/* Stores a block unless its bytes are stored already, and sets *ret_number to its number. The block
+ * then counts as merged, unless it is in the wanted list. Returns 0 or -errno. */
 int blocks_put(struct store_txn *t, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number);
-/* Assigns a number to a local block before its bytes, and so its CID, are known. */
+
+/* Returns a new block number, for a block that this peer is still building and whose CID is
+ * therefore unknown. */
 uint64_t blocks_reserve(struct store_txn *t);
+
+/* Stores a block under a @number from blocks_reserve. Returns 0 or -errno. */
 int blocks_put_reserved(struct store_txn *t, uint64_t number, const struct cid *cid,
 			const uint8_t *data, size_t len, uint64_t height);
 
-/* Returns the heads in the order of their numbers, starting above @after. -ENOENT at the end. */
+/* Advances *after to the next higher block number that is a head, and reads its height. Start with
+ * 0. Returns 0, or -ENOENT after the last head. */
 int heads_next(const struct store_txn *t, uint64_t *after, uint64_t *ret_height);
+
+/* Adds the block @number to the heads. Returns 0 or -errno. */
 int heads_put(struct store_txn *t, uint64_t number, uint64_t height);
+
+/* Removes the block @number from the heads, if it is one. Returns 0 or -errno. */
 int heads_del(struct store_txn *t, uint64_t number);
+
+/* Sets *ret to the number of heads. Returns 0 or -errno. */
 int heads_count(const struct store_txn *t, uint64_t *ret);
 
-/* Missing blocks: merged blocks link to them, or their merge has begun and is not complete. A block
- * is merged when its bytes are in the store and it is not in this list. */
+/* Adds the block @number to the wanted list. @linked is true if a merged block links to it; a later
+ * call does not clear that flag. Returns 0 or -errno. */
 int wanted_put(struct store_txn *t, uint64_t number, bool linked);
-/* 1: a merged block links to it; 0 or -errno. */
+
+/* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if
+ * none does or the block was not listed, or -errno. */
 int wanted_del(struct store_txn *t, uint64_t number);
-int wanted_next(const struct store_txn *t, uint64_t *after); /* -ENOENT at the end */
+
+/* Advances *after to the next higher block number in the wanted list. Start with 0. Returns 0, or
+ * -ENOENT at the end. */
+int wanted_next(const struct store_txn *t, uint64_t *after);
+
+/* Sets *ret to the number of blocks in the wanted list. Returns 0 or -errno. */
 int wanted_count(const struct store_txn *t, uint64_t *ret);
 
+/* Records that the block number @block has an element for the key @kid. Returns 0 or -errno. */
 int elements_add(struct store_txn *t, uint64_t kid, uint64_t block);
-/* Returns 0 also when it is not in the list. */
+
+/* Deletes the record of elements_add, if it exists, without adding a tombstone. Returns 0 or
+ * -errno. */
 int elements_del(struct store_txn *t, uint64_t kid, uint64_t block);
+
+/* Marks the element that @block has for the key @kid as removed. The element need not have arrived
+ * yet. Returns 0 or -errno. */
 int tombstones_add(struct store_txn *t, uint64_t kid, uint64_t block);
-int elements_has(const struct store_txn *t, uint64_t kid, uint64_t block);   /* 1, 0, -errno */
-int tombstones_has(const struct store_txn *t, uint64_t kid, uint64_t block); /* the same */
-/* Returns the blocks that have an element of the key in the order of their numbers, starting above
- * @after. -ENOENT at the end. */
+
+/* Returns 1 if @block has an element for the key @kid, 0 if not, or -errno. */
+int elements_has(const struct store_txn *t, uint64_t kid, uint64_t block);
+
+/* Returns 1 if there is a tombstone for the element of @block for the key @kid, 0 if not, or
+ * -errno. */
+int tombstones_has(const struct store_txn *t, uint64_t kid, uint64_t block);
+
+/* Advances *after to the number of the next block that has an element for the key @kid. Start with
+ * 0. Returns 0, or -ENOENT at the end. */
 int elements_next(const struct store_txn *t, uint64_t kid, uint64_t *after);
-/* The same, for elements without a tombstone. */
+
+/* Advances *after to the number of the next block that has an element without a tombstone for the
+ * key @kid. Start with 0. Returns 0, or -ENOENT at the end. */
 int living_next(const struct store_txn *t, uint64_t kid, uint64_t *after);
 
-/* Operations that are not in a delta yet (crdt.batching), in order. */
+/* Reads the first pending operation whose sequence number is above @after. An operation is pending
+ * while it waits to be written to a block (crdt.batching). Returns 0, or -ENOENT at the end. */
 int pending_next(const struct store_txn *t, uint64_t after, uint64_t *ret_seq, const void **ret,
 		 size_t *ret_len);
+
+/* Appends the encoded operation at @p to the pending operations. Returns 0 or -errno. */
 int pending_add(struct store_txn *t, const void *p, size_t n);
+
+/* Deletes all pending operations. Returns 0 or -errno. */
 int pending_clear(struct store_txn *t);

@@ -1,10 +1,12 @@
 /*
- * Loads a whole pinset into the store: sorts records in files as they arrive, and writes them in
- * key order to a new generation of tables, to which one transaction switches.
+ * Bulk loading replaces the whole pinset. A struct bulk collects and sorts the pins of the new
+ * pinset. bulk_load writes them in key order to a new generation of tables (store.h), and switches
+ * to that generation in one transaction. bulk_diff only compares the two pinsets.
  *
- * Memory use does not depend on the number of pins; everything else is in unlinked files in the
- * data folder. Records are added by one thread at a time; loading is a job on the writer's thread.
- * Source: "Bulk load" in docs/formats.md.
+ * Memory use does not depend on the number of pins, because the data is in unlinked files.
+ *
+ * The caller owns the struct bulk, and uses it from one thread at a time. Added data is copied. See
+ * "Bulk load" in docs/formats.md.
  */
 #pragma once
 
@@ -19,81 +21,110 @@
 
 struct bulk;
 
-/* Pin without a block (raft): its key has no element, and priorities are indexes of the log. */
+/* Value of bulk_pin.block in raft mode, which has no CRDT blocks. bulk_pin.height is then an index
+ * of the raft log. */
 #define BULK_NO_BLOCK UINT64_MAX
 
+/* One pin of the new pinset, with the fields that the store indexes. */
 struct bulk_pin {
 	const struct cid *cid;
-	const uint8_t *value; /* protobuf */
+	const uint8_t *value; /* the pin, encoded as protobuf */
 	size_t value_len;
-	const char *name; /* of the pin */
+	const char *name; /* the name of the pin; need not be terminated */
 	size_t name_len;
 	int64_t timestamp, expire_at; /* Unix seconds, or PIN_TIME_UNSET */
+	/* Bytes of the pin's JSON document and of its line in the dump, with the final newline. */
 	uint32_t document_len, line_len;
-	uint64_t block, height; /* index (from 0) and height of the block that sets the pin */
+	/* Index (from 0) and height of the CRDT block that contains the pin. */
+	uint64_t block, height;
 };
 
+/* Creates an empty new pinset. Its temporary files are in @folder; that string must outlive it.
+ * Returns 0 or -ENOMEM. */
 int bulk_new(const char *folder, struct bulk **ret);
+
+/* Frees @b and its temporary files. Accepts NULL. */
 void bulk_free(struct bulk *b);
-/* Adds pins in the order of the dump. When a CID occurs several times, the last pin counts, and
- * each of its blocks has an element of the key. -ENOSPC, -ENOMEM. */
+
+/* Adds a pin to the new pinset. If a CID is added several times, the last pin wins, but a CRDT
+ * element is recorded for each block that contains the CID. Returns 0, or an error such as -ENOSPC
+ * or -ENOMEM. */
 int bulk_add(struct bulk *b, const struct bulk_pin *p);
-/* Adds a pin by its value alone, without a block. -EBADMSG: not a valid pin. */
+
+/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. Returns 0,
+ * -EBADMSG if @value is not a valid pin, or an error of bulk_add. */
 int bulk_add_value(struct bulk *b, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
-/* Adds blocks in the order of their index. The last one becomes the head. */
+
+/* Adds the next CRDT block; the first one has the index 0. The last block becomes the head. Returns
+ * 0 or -errno. */
 int bulk_add_block(struct bulk *b, const struct cid *cid, const void *data, size_t len,
 		   uint64_t height);
-/* Ends adding. After more records, call it again. */
+
+/* Finishes sorting, which bulk_load and bulk_diff require. Call it again after adding more pins.
+ * Returns 0 or -errno. */
 int bulk_seal(struct bulk *b);
 
-/* Differences between the new set and the present one. */
+/* A summary of the differences between the new pinset and the current one. */
 struct bulk_counts {
+	/* Numbers of pins: in the current pinset, in the new one, and by kind of difference. */
 	uint64_t pins_before, pins, added, changed, removed;
-	uint64_t repeated; /* CIDs with several different pins in the new set */
+	uint64_t repeated; /* number of CIDs that were added with differing values */
+	/* The value of store_info.revision before and after the load. */
 	uint64_t revision_before, revision_after;
 };
 
+/* Callbacks and the cancellation flag of bulk_load. Each pointer may be NULL. */
 struct bulk_check {
 	/* Called before anything is written; a negative result cancels the load and is returned. */
 	int (*allow)(void *arg, const struct bulk_counts *c, struct err *e);
-	/* Called in the transaction that switches to the new set, and sees that set. Both are
-	 * committed or neither. */
+	/* Makes further changes in the transaction that switches to the new pinset, so that both
+	 * are committed atomically. @t already shows the new pinset. Returns 0, or -errno to cancel
+	 * the load. */
 	int (*with)(struct store_txn *t, void *arg);
 	void *arg;
-	const atomic_bool *abort; /* when set, the load ends with -ECANCELED as soon as possible */
+	/* When another thread sets this flag, the load ends with -ECANCELED as soon as possible. */
+	const atomic_bool *abort;
 };
 
-/* Writer's thread, outside a transaction. Replaces the pinset, blocks and heads by those of @b, all
- * or nothing. A pin whose content and mode are unchanged retains its status; removed CIDs are
- * queued to be unpinned. */
+/* Atomically replaces the pinset, blocks and heads by those of the sealed @b. A pin keeps the
+ * status "pinned" if its type, depth, minimum replication and allocations are unchanged. Removed
+ * CIDs are queued to be unpinned in Kubo. Call it from a job on the writer thread. Returns 0, or
+ * -errno with the pinset unchanged. */
 int bulk_load(struct store *s, struct bulk *b, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
-/* One difference to the present set. Reported in the order of keys. */
+/* A pin that differs between the current pinset and the new one. */
 struct bulk_change {
-	const struct store_txn *t; /* snapshot with the present set */
-	bool gone;                 /* the pin is missing in the new set */
-	bool is_new;               /* it is missing in the present one */
+	const struct store_txn *t; /* snapshot of the current pinset */
+	bool gone;                 /* the pin is only in the current pinset */
+	bool is_new;               /* the pin is only in the new pinset */
 	struct cid cid;
-	const uint8_t *value; /* of the new pin; valid until the function returns */
+	/* Protobuf of the new pin, valid until the callback returns. NULL if @gone is set. */
+	const uint8_t *value;
 	size_t value_len;
 };
 
-/* Reports every difference (or only counts them, when @fn is NULL) to a snapshot of the present
- * set. Changes nothing. Any thread that may block; @b is sealed. */
+/* Compares the sealed @b with a snapshot of the pinset, and counts the differences in *ret. Calls
+ * @fn, unless it is NULL, for each difference in key order. Any thread that may block can call it.
+ * Returns 0, -ECANCELED if *abort was set, the error of @fn, or another -errno. */
 int bulk_diff(struct store *s, struct bulk *b, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_change *ch), void *arg,
 	      struct bulk_counts *ret);
 
-/*
- * The progress of an import that is applied in several transactions. While the mark exists, the
- * import cannot be undone, and has to be completed. A bulk_load deletes the mark.
- */
+/* The progress mark of an import that is applied in several transactions. While the mark is in the
+ * store, the import cannot be undone and has to be completed. bulk_load deletes the mark. */
 struct bulk_mark {
-	uint64_t offset, end; /* positions in the file of operations, in bytes */
+	/* The bytes of the import's file of operations that are applied, and the size of that
+	 * file. */
+	uint64_t offset, end;
 };
 
-int bulk_mark_get(const struct store_txn *t, struct bulk_mark *ret); /* -ENOENT */
+/* Reads the progress mark. Returns 0, or -ENOENT if no import is unfinished. */
+int bulk_mark_get(const struct store_txn *t, struct bulk_mark *ret);
+
+/* Stores the progress mark of an import. Returns 0 or -errno. */
 int bulk_mark_set(struct store_txn *t, const struct bulk_mark *m);
+
+/* Deletes the progress mark of an import, if there is one. Returns 0 or -errno. */
 int bulk_mark_clear(struct store_txn *t);

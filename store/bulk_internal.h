@@ -1,4 +1,7 @@
-/* Shared by the files of bulk loading. Private to them. */
+/*
+ * Types and functions that the files of bulk loading share. This header is private to them. bulk.h
+ * describes the threads and the ownership.
+ */
 #pragma once
 
 #include "store/bulk.h"
@@ -6,88 +9,104 @@
 #include "store/rows.h"
 #include "types/name.h"
 
-#define BULK_SORT_BYTES (6u << 20) /* sorted run in memory */
-#define BULK_NAMES_BYTES (6u << 20)
-#define BULK_DUE_BYTES (1u << 20)
-#define BULK_ABORT_EVERY 1024 /* keys between two checks of the abort flag */
+#define BULK_SORT_BYTES (6u << 20)  /* memory for sorting the keys of pins */
+#define BULK_NAMES_BYTES (6u << 20) /* memory for sorting the names of pins */
+#define BULK_DUE_BYTES (1u << 20)   /* memory for sorting expiry times */
+#define BULK_ABORT_EVERY 1024       /* keys between two checks of the abort flag */
 
-/* Precedes a pin in the file of records: its row without the numbers, which are not assigned
- * yet. */
+/* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's name
+ * as name_folder encodes it. */
 struct bulk_record {
+	/* The header of the future row. The numbers of its key and name are not assigned yet. */
 	struct pin_row_head head;
-	uint64_t block;
+	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
 	uint32_t value_len;
 	uint16_t folder_len;
 	uint16_t zero;
-	/* CID, value, folder of the name */
 };
 
-/* Precedes a block in the file of blocks. */
+/* The header of a CRDT block in bulk.blocks. It is followed by the CID and the block's @len
+ * bytes. */
 struct bulk_block {
 	uint64_t height;
 	uint32_t len;
 	uint16_t cid_len;
 	uint16_t zero;
-	/* CID, bytes */
 };
 
+/* The new pinset while it is collected. */
 struct bulk {
-	struct spool records, blocks;
-	struct sorter keys; /* sort key -> offset of the record */
+	struct spool records, blocks; /* the pins and the blocks, in the order of adding */
+	struct sorter keys;           /* maps the sort key of each pin to its offset in @records */
 	uint64_t n_blocks;
 };
 
-/* Returns a record. */
+/* A parsed pin of bulk.records. The pointers are valid until another pin is added. */
 struct bulk_view {
 	struct bulk_record rec;
 	const uint8_t *cid, *value;
 	const char *folder;
 };
 
+/* Parses the pin at the byte @offset of b->records. */
 void bulk_view(const struct bulk *b, uint64_t offset, struct bulk_view *ret);
 
-/* One key of the new set, the present set, or both. */
+/* What the new pinset and the current one contain for one key. */
 struct bulk_step {
-	/* The set has a pin under this key; an unreadable row does not count. */
+	/* Whether the new pinset (@is_new) and the current one (@is_old) have a readable pin for
+	 * the key. */
 	bool is_new, is_old;
-	uint64_t record;        /* of the last pin of the key */
-	const uint64_t *blocks; /* ascending indexes of all blocks that have the key */
+	/* Offset in bulk.records of the last pin that was added for the key. */
+	uint64_t record;
+	/* Indexes of all new CRDT blocks that contain the key, in ascending order. */
+	const uint64_t *blocks;
 	size_t n_blocks;
-	struct pin_row old; /* set also for an unreadable row; serial 0 when there is no row */
-	bool equal;         /* both sets have the same value */
-	bool repeated;      /* the new set has several different pins under this key */
+	/* The current row, even if it is unreadable. Its serial is 0 if there is no row. */
+	struct pin_row old;
+	bool equal;    /* both pinsets have the same value */
+	bool repeated; /* the key was added several times with differing values */
 };
 
-/* Calls @fn for every key of either set, in order. *ret counts the keys before the present one. */
+/* Calls @fn, in key order, for each key that is in @b or in the pinset of @t, and counts the
+ * differences in *ret. During a call of @fn, *ret covers only the earlier keys. Returns 0,
+ * -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of @fn, or another
+ * -errno. */
 int bulk_walk(const struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_step *st), void *arg, struct bulk_counts *ret);
 
-/* bulk_plan.c: all decisions that are made before the first table is written. */
+/* The planned row of one pin of the new pinset. */
 struct bulk_row {
-	uint64_t record;
-	int64_t since_ns;
-	uint8_t status, held;
-	uint16_t flags; /* of its pin_row_head, as changed_s */
-	uint32_t changed_s;
-	/* Number of indexes that follow: elements besides that of the record's own block. */
+	uint64_t record;      /* offset of the pin in bulk.records */
+	int64_t since_ns;     /* value for status_row.since_ns */
+	uint8_t status, held; /* values for status_row.status and status_row.held */
+	uint16_t flags;       /* value for pin_row_head.flags */
+	uint32_t changed_s;   /* value for pin_row_head.changed_s */
+	/* Number of earlier CRDT blocks that also contain the pin's CID. Their indexes follow this
+	 * struct as uint64_t values. */
 	uint32_t more_blocks;
 };
 
+/* Everything that a bulk load will write, computed before the first table is changed. */
 struct bulk_plan {
 	struct bulk *bulk;
-	const struct store_txn *t;
-	/* Number of the first row; row i has the serial and kid base + i. */
+	const struct store_txn *t; /* snapshot of the current pinset; NULL after planning */
+	/* The first new serial. Row i gets base + i as its serial and as its key number. */
 	uint64_t base;
-	struct spool rows;    /* struct bulk_row in key order */
-	struct spool gone;    /* length and CID of each pin that is to be unpinned */
-	struct spool kept;    /* by notes_keeps: removed pins that Kubo keeps instead */
-	struct spool name_of; /* number of the name of row i */
-	struct sorter names, due;
+	struct spool rows; /* one struct bulk_row per pin, in key order */
+	struct spool gone; /* length and CID of each pin that is to be unpinned */
+	/* Encoded notes (notes_keeps) for the removed versions that stay pinned in Kubo. */
+	struct spool kept;
+	struct spool name_of;     /* the name number of each row, as an array of uint64_t */
+	struct sorter names, due; /* the entries of the name index and of the expiry index */
 	struct bulk_counts counts;
-	uint64_t export_bytes;
-	uint64_t by_status[STATUS_NR];
+	uint64_t export_bytes;         /* length of the dump of the new pinset */
+	uint64_t by_status[STATUS_NR]; /* number of new rows with each status */
 };
 
+/* Fills the zeroed @p by comparing @b with the pinset of @t. Does not change the store. The caller
+ * calls bulk_plan_clear even after a failure. Returns 0 or -errno, like bulk_walk. */
 int bulk_plan(struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
 	      struct bulk_plan *p);
+
+/* Frees the memory and the temporary files of a plan. */
 void bulk_plan_clear(struct bulk_plan *p);

@@ -65,7 +65,7 @@ static int plan_status(struct planner *pl, const struct bulk_step *st, const str
 	return 0;
 }
 
-/* Counts the elements other than that of the row's own block, which is the last. */
+/* Plans the row of one pin of the new pinset, with its status and its index entries. */
 static int plan_row(struct planner *planner, const struct bulk_step *step)
 {
 	struct bulk_plan *plan = planner->p;

@@ -11,7 +11,7 @@
 struct sort_entry {
 	uint64_t prefix; /* first bytes of the key as an integer with the same order */
 	uint64_t value;
-	uint32_t at; /* length of the key */
+	uint32_t at; /* offset of the key in sorter.keys */
 	uint32_t len;
 };
 

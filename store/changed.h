@@ -1,8 +1,11 @@
 /*
- * Which pins were changed or removed lately. A program that writes a dump for a minute must not
- * undo such changes. New pins are not listed, since their rows have serials of that time.
+ * A log of the pins that were recently changed or removed. An import uses it to avoid undoing
+ * changes that were made while its dump was being written. New pins are not logged, because the
+ * serials of their rows already show when they were added.
  *
- * In memory, and limited: the oldest changes are forgotten first, and all when the store is closed.
+ * The log is not persistent, and its size is limited: the oldest entries are dropped first.
+ *
+ * The store owns the log. The writer thread appends to it, and any thread may read it.
  */
 #pragma once
 
@@ -13,19 +16,27 @@
 #include "types/cid.h"
 #include "util/spool.h"
 
-struct changed { /* one per store */
-	pthread_mutex_t lock;
-	struct spool log;
-	size_t last;        /* offset of the last entry */
-	uint64_t forgotten; /* serial of the last change that was forgotten */
+/* The log of recent changes of one store. */
+struct changed {
+	pthread_mutex_t lock; /* guards the other fields */
+	struct spool log;     /* the serial and the CID of each change, oldest first */
+	size_t last;          /* offset of the last entry in @log */
+	uint64_t forgotten;   /* serial of the newest change that was dropped */
 };
 
+/* Initializes the zeroed log @c. Its temporary file is in @folder; that string must outlive the
+ * log. */
 void changed_init(struct changed *c, const char *folder);
+
+/* Frees the memory and the temporary file of the log. */
 void changed_deinit(struct changed *c);
 
-/* Gives the change of a pin that had a row before a serial of its own. Writer's thread. */
+/* Logs, under a new serial, that the existing pin with the binary CID @cid is changed or removed in
+ * @t. If there is no space for the entry, the whole log is dropped. */
 void changed_note(struct store_txn *t, const void *cid, size_t len);
-/* Calls @fn for each change from the serial @from on that @t contains, in order; a CID can occur
- * several times. Any thread; @fn must not write. -EOVERFLOW: some are forgotten. */
+
+/* Calls @fn, oldest first, for each logged change that is visible in @t and has a serial of at
+ * least @from. A CID can occur several times. @fn must not write to the store. Returns 0, the first
+ * nonzero result of @fn, or -EOVERFLOW if the log does not reach back to @from. */
 int changed_each(const struct store_txn *t, uint64_t from,
 		 int (*fn)(void *arg, const struct cid *cid), void *arg);

@@ -11,8 +11,8 @@
 #include "store/verify.h"
 #include "util/path.h"
 
-/* Without free pages. A store of an earlier release can have pages that are neither used nor free,
- * which LMDB refuses to omit. */
+/* Copies the store without its free pages if possible. A store of an earlier release can have pages
+ * that are neither used nor free, which LMDB refuses to omit. */
 static int copy_pages(struct store *s, int to)
 {
 	int r = lmdb_errno(mdb_env_copyfd2(s->env, to, MDB_CP_COMPACT));
@@ -24,7 +24,7 @@ static int copy_pages(struct store *s, int to)
 		   : lmdb_errno(mdb_env_copyfd2(s->env, to, 0));
 }
 
-/* For store_stop_copy. */
+/* Publishes the file being written, so that store_stop_copy can interrupt the copy. */
 static void set_file(struct store *s, int fd)
 {
 	pthread_mutex_lock(&s->lock);

@@ -1,19 +1,24 @@
 /*
- * A second data.mdb: for a store that is damaged, and for copies of the configuration folder that
- * other programs make while data.mdb changes. Any thread that may block, except the writer's.
+ * Makes and restores a consistent backup of data.mdb. The backup replaces a damaged store, for
+ * example one that another program copied while it was changing.
+ *
+ * Any thread that may block can call these functions, except the writer thread.
  */
 #pragma once
 
 #include "store/store.h"
 #include "util/err.h"
 
-/* Copies the last commit to @folder/data.mdb, which it replaces atomically after it has verified
- * the new file. Its mtime is the time of the last change in it, or of a slightly earlier one.
- * -ENOSPC: it would use more than half of the free space; -EINPROGRESS: an import or a large batch
- * is being applied. */
+/* Copies the last commit to a new file, verifies the file, and renames it to @folder/data.mdb. Its
+ * mtime is the time of its last change of the pinset, or of a slightly earlier one. Returns 0,
+ * -ENOSPC if the copy would use more than half of the free space, -EINPROGRESS if an import or a
+ * large batch is being applied, or another -errno. */
 int store_copy(struct store *s, const char *folder, struct err *e);
-/* A running store_copy, and every later one, ends with -ECANCELED. Any thread. */
+
+/* Makes a running store_copy, and every later one, fail with -ECANCELED. Any thread may call it. */
 void store_stop_copy(struct store *s);
-/* Renames the data.mdb that @opt names to data.mdb.damaged, or with a number, and puts a copy of
- * @from/data.mdb in its place (NULL: nothing). Before the store is opened. */
+
+/* Renames data.mdb in opt->folder to data.mdb.damaged, with a number appended if that name exists.
+ * Unless @from is NULL, then copies @from/data.mdb into its place. The store must not be open.
+ * Returns 0 or -errno. */
 int store_replace(const struct store_options *opt, const char *from, struct err *e);

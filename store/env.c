@@ -65,7 +65,8 @@ static int check_schema(struct store_txn *t, struct err *e)
 	return r < 0 ? store_explain(t->store, r, "reading", e) : 0;
 }
 
-/* Only created for a raft peer: otherwise a full disk would be an error at the start. */
+/* Opens the table of staged parts. Only a raft peer creates it, so that other peers can start on a
+ * full disk. */
 static int open_staged(struct store *s, MDB_txn *txn)
 {
 	int r =
@@ -123,7 +124,7 @@ static int open_tables(struct store *store, struct err *e)
 			goto out_explain;
 	}
 	names_note(store, &t.info);
-	/* Also of a transaction that only reads: keeps the handles of the tables open. */
+	/* Even a read transaction is committed, to keep the handles of the tables open. */
 	r = write ? txn_commit(store, t.txn) : lmdb_errno(mdb_txn_commit(t.txn));
 	return r < 0 ? store_explain(store, r, "opening", e) : 0;
 

@@ -1,6 +1,9 @@
 /*
- * Renders the dump of one consistent snapshot while it is read. Any offset works; sequential reads
- * are fast. The caller owns the transaction and ends it after export_free. One thread at a time.
+ * Renders the dump of a snapshot on demand, so that it can be read like a file. The dump is the
+ * pinset as text, with one line of JSON per pin. Reads may start at any offset; sequential reads
+ * are the fastest.
+ *
+ * The caller owns the reader and its transaction, and uses them from one thread at a time.
  */
 #pragma once
 
@@ -13,10 +16,17 @@
 
 struct export;
 
+/* Creates a reader for the dump of @t, which must stay open until export_free. Returns 0 or
+ * -ENOMEM. */
 int export_new(const struct store_txn *t, struct export **ret);
+
+/* Frees the reader, but does not end its transaction. Accepts NULL. */
 void export_free(struct export *x);
-/* Copies at most @n bytes from @offset to @out. Returns 0 at the end, or -errno. */
+
+/* Copies at most @n bytes of the dump, starting at @offset, to @out. Returns the number of bytes, 0
+ * at the end of the dump, or -errno. */
 ssize_t export_read(struct export *x, uint64_t offset, void *out, size_t n);
-/* Writes the whole dump to @fd, without syncing. -ECANCELED: another thread has set @abort
- * meanwhile, which may be NULL. */
+
+/* Writes the whole dump of @t to @fd, without syncing it. @abort may be NULL. Returns 0, -ECANCELED
+ * if another thread has set *abort, or another -errno. */
 int export_write(const struct store_txn *t, int fd, const atomic_bool *abort);

@@ -1,12 +1,14 @@
 /*
- * The versions of one name in files/, with what this peer's Kubo has of each.
+ * The history of a name in files/ lists the versions with that name, and says which of them the
+ * local Kubo has. A version is the state of a folder at one moment, stored as a pin.
  *
- * Invariant: a peer that has had a complete version of a name has one as long as the name exists.
- * A new version can be pinned by a member that leaves before anybody has copied it, while the
- * earlier ones expire. So the store keeps each complete version that leaves the pinset (NOTE_KEPT),
- * until history_fate lets it go.
+ * Invariant: a peer that has had a complete version of a name has one as long as the name exists. A
+ * member could pin a new version and leave before any peer has copied it, while the earlier
+ * versions expire. So each complete version that leaves the pinset stays pinned in Kubo as a kept
+ * version (NOTE_KEPT), until history_fate allows its removal.
  *
- * Any thread can read a history from the store; the other functions are pure.
+ * The caller owns a history, which does not point into the store. Any thread may call these
+ * functions.
  */
 #pragma once
 
@@ -18,69 +20,100 @@
 #include "types/pin.h"
 #include "types/version_info.h"
 
-#define HISTORY_PINS_MAX 100000 /* of one name; further ones are left out */
+/* Maximum number of pins that history_read reads for one name. It ignores further pins. */
+#define HISTORY_PINS_MAX 100000
 
+/* Whether the local Kubo has the content of a version. */
 enum history_copy {
+	/* Kubo is not known to have all of the content. */
 	HISTORY_NO_COPY,
-	HISTORY_HELD, /* Kubo has pinned it, but that has not been checked since the pin changed */
+	/* Kubo had pinned the content, but this has not been confirmed since the pin changed. */
+	HISTORY_HELD,
+	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,
 };
 
+/* The stage of a version in its life cycle. */
 enum history_state {
-	HISTORY_PRESENT,
-	HISTORY_EARLIER,
-	HISTORY_KEPT, /* it is not in the pinset any more */
+	HISTORY_PRESENT, /* the version has not been replaced or removed */
+	HISTORY_EARLIER, /* the version was replaced or removed, but is still in the pinset */
+	HISTORY_KEPT,    /* the version has left the pinset, but Kubo still pins it */
 };
 
+/* One version in a history. */
 struct history_entry {
 	enum history_state state;
 	enum history_copy copy;
-	int64_t timestamp; /* of the pin, which orders the present ones */
-	int64_t stored;    /* as in struct version_info, like the next one */
+	/* The timestamp of the pin in Unix seconds. It orders entries in HISTORY_PRESENT. */
+	int64_t timestamp;
+	/* Unix time at which the version was stored (version_info.stored). It orders the versions
+	 * of a name. */
+	int64_t stored;
+	/* True if the version stays listed as NAME~CID, because the plain name was removed. */
 	bool suffixed;
-	bool made;    /* by files/ */
-	bool removed; /* it was the last state of a removed name */
-	bool remote;  /* it is allocated to other peers only */
+	bool made;    /* the pin was created through files/, not by another program */
+	bool removed; /* the version was the last one before its name was removed */
+	bool remote;  /* the pin is allocated only to other peers */
 	uint16_t cid_len;
-	size_t cid_at; /* in history.cids */
+	size_t cid_at; /* offset of the version's CID in history.cids */
 };
 
-/* Zeros are an empty history. */
+/* The versions of one name, in no particular order. A zeroed struct is an empty history. */
 struct history {
 	struct history_entry *entries;
 	size_t n;
-	struct buf cids;
-	/* Set by the caller for history_fate: the last time at which a name got content of other
-	 * names that this peer is to hold, but does not have yet; 0: there is no such name. */
+	struct buf cids; /* the binary CIDs of all entries */
+	/* Input for history_fate, set by the caller: the time of the latest move of content between
+	 * names whose destination this peer should hold, but has not pinned yet. A kept version of
+	 * the source may be the only copy of that content. 0 if there is no such move. */
 	int64_t awaited_move;
 };
 
+/* Frees the entries and leaves an empty history. */
 void history_deinit(struct history *h);
-/* Replaces the entries by the pins and kept versions with this name, as by-name/ has it. */
+
+/* Replaces the contents of *ret, which must be initialized, by the pins and kept versions of one
+ * name. @folder is the name as name_folder encodes it. Returns 0, even if there are no versions, or
+ * -errno. */
 int history_read(const struct store_txn *t, const char *folder, struct history *ret);
-/* The same for the name as a pin has it. */
+
+/* Encodes the pin name @name, of @n bytes, and calls history_read with it. Returns 0 or -errno. */
 int history_read_name(const struct store_txn *t, const char *name, size_t n, struct history *ret);
-/* Adds an entry for a pin with this status here. -ENOMEM, as for the next. */
+
+/* Appends an entry for @pin, whose status on this peer is @status. Ignores the internal pins of
+ * sharded content. Returns 0 or -ENOMEM. */
 int history_add_pin(struct history *h, const struct pin *pin, const struct status_row *status);
-/* Adds @entry, whose CID is @cid. */
+
+/* Appends a copy of @entry with the CID @cid. Returns 0 or -ENOMEM. */
 int history_add(struct history *h, const struct history_entry *entry, const struct cid *cid);
+
+/* Copies the CID of @entry, which belongs to @h, to *ret. */
 void history_cid(const struct history *h, const struct history_entry *entry, struct cid *ret);
+
+/* Returns whether the local Kubo has the content of @pin, judging by its @status. Only recursive
+ * data pins count as copies. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status);
 
-/* The present pin that comes first in a listing, apart from @except, which may be NULL. NULL: there
- * is none. */
+/* Returns the entry in HISTORY_PRESENT with the latest timestamp, or NULL if there is none. The
+ * lowest CID wins a tie. Skips the entry @except, which may be NULL. */
 const struct history_entry *history_newest(const struct history *h,
 					   const struct history_entry *except);
-/* The version to show while the present one cannot be fetched: the last one that is complete here.
- * NULL: the present one is complete, or there is no other one. */
+
+/* Returns the version to show while the present one cannot be fetched: the latest version that the
+ * local Kubo has. Returns NULL if Kubo has the present version, or has no version since the name
+ * was last removed. */
 const struct history_entry *history_fallback(const struct history *h);
 
+/* What to do with a version that has left the pinset, but is still pinned in Kubo. */
 enum history_fate {
+	/* Keep the version, because it may be the last complete one. */
 	HISTORY_KEEP,
-	/* This peer is not to hold the present version, so the copy can go once the holders have
-	 * that. */
+	/* The present version is allocated only to other peers. Unpin the kept version once those
+	 * peers have the present one. */
 	HISTORY_HAND_OVER,
+	/* Unpin the version, because it is no longer needed. */
 	HISTORY_UNPIN,
 };
-/* What to do with an entry in the state HISTORY_KEPT. */
+
+/* Returns whether to keep or unpin @kept, an entry of @h in the state HISTORY_KEPT. */
 enum history_fate history_fate(const struct history *h, const struct history_entry *kept);

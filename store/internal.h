@@ -1,5 +1,7 @@
 /*
- * Shared by the files of store/: the environment, its tables, transactions. Private to this folder.
+ * The LMDB environment, its tables and its transactions, as the files of store/ share them. This
+ * header is private to store/ and the tests. store.h defines the terms, the threads and the
+ * ownership.
  */
 #pragma once
 
@@ -12,130 +14,155 @@
 #include "store/store.h"
 #include "util/list.h"
 
-#define STORE_SCHEMA 3
-#define STORE_GENERATIONS_MAX 8 /* the current one, a new one, and old ones that have readers */
-#define BROKEN_MAX 256
-#define STORE_EXIT_DAMAGED 1   /* exit status of a process that reads a damaged page */
-#define MARK_RUNNING "running" /* key in meta; a clean shutdown deletes it */
-/* Limit for the pages that a transaction dirties: LMDB never returns the heap memory of dirty
- * pages. */
+#define STORE_SCHEMA 3 /* version of the data layout; other versions are refused */
+
+/* Maximum number of generations that exist at once: the current one, one that is being filled, and
+ * old ones that still have readers. */
+#define STORE_GENERATIONS_MAX 8
+#define BROKEN_MAX 256       /* size of the message of store_broken */
+#define STORE_EXIT_DAMAGED 1 /* exit status of a process that reads a damaged page */
+
+/* Key in the table "meta" that exists while a process has the store open for writing. Finding it at
+ * the start reveals an unclean shutdown. */
+#define MARK_RUNNING "running"
+
+/* Bytes of pages that one transaction of long work may dirty. The limit is needed because LMDB
+ * never frees the heap memory of dirty pages. */
 #define STORE_TXN_BYTES (6u << 20)
 
-/* The tables of one generation. "Store" in docs/formats.md has their byte layouts. */
+/* The tables of one generation, each described as key -> value. "Store" in docs/formats.md has
+ * their byte layouts. */
 enum table {
 	TABLE_KEYS,      /* sort key of a pin -> struct key_row */
 	TABLE_PINS,      /* serial -> struct pin_row_head, cid, protobuf */
-	TABLE_ELEMENTS,  /* kid, kind, block number -> nothing */
+	TABLE_ELEMENTS,  /* key number, enum element_kind, block number -> nothing */
 	TABLE_BLOCKS,    /* block number -> struct block_head, bytes */
 	TABLE_BLOCK_IDS, /* block id -> block number */
 	TABLE_HEADS,     /* block number -> height */
-	TABLE_WANTED,    /* number of a missing block -> why it is missing */
+	TABLE_WANTED,    /* number of an unmerged block -> whether a block links to it */
 	TABLE_NAMES,     /* folder name -> name number */
-	TABLE_NAME_IDS,  /* name number -> count, folder name */
+	TABLE_NAME_IDS,  /* name number -> number of pins, folder name */
 	TABLE_NAME_PINS, /* name number, serial -> nothing */
 	TABLE_STATUS,    /* serial -> struct status_head, error text */
 	TABLE_BY_STATUS, /* status, rank, serial -> nothing */
-	TABLE_DUE,       /* kind, second, serial -> nothing */
+	TABLE_DUE,       /* enum due_kind, Unix time, serial -> nothing */
 	TABLE_PENDING,   /* sequence -> pending operation */
-	/* Number -> CID that an import removed and that is yet to be queued for unpinning. */
+	/* Sequence number -> CID that an import removed, until it moves to the unpin queue. */
 	TABLE_GONE,
 	TABLE_NR
 };
 
+/* One complete set of the tables of a pinset. */
 struct generation {
-	uint64_t number;  /* 0: slot free */
-	unsigned readers; /* under store.lock */
-	bool retired;     /* drop it when readers reaches 0 */
-	uint64_t bytes;   /* size of its tables when it was retired */
+	uint64_t number;  /* suffix of the table names; 0 if this slot is unused */
+	unsigned readers; /* number of read transactions; guarded by store.lock */
+	bool retired;     /* the tables are to be dropped when @readers is 0 */
+	uint64_t bytes;   /* size of the tables when the generation was retired */
 	MDB_dbi dbi[TABLE_NR];
 };
 
 struct store_txn {
 	struct store *store;
 	MDB_txn *txn;
-	struct generation *gen;
-	struct store_info info;
+	struct generation *gen; /* the tables that the transaction uses */
+	struct store_info info; /* the transaction's copy of the counters */
+	/* @write is true in a write transaction. @info_dirty is true if the commit must store
+	 * @info. */
 	bool write, info_dirty;
-	bool names_later;   /* see pinset.h */
-	struct buf *record; /* see pinset_record */
-	/* Position in store.reading; guarded by store.lock; read transactions only. */
+	/* True if the names of new pins are left to background indexing (names_later.h). */
+	bool names_later;
+	/* The buffer in which changes of pins are logged (pinset_record), or NULL. */
+	struct buf *record;
+	/* Link of a read transaction in the list store.reading. Guarded by store.lock. */
 	struct list reading;
 	uint64_t freed_before; /* store.freed when the transaction began */
 };
 
 /* What another program has done to data.mdb, see store_is_replaced. */
 enum store_foreign {
-	STORE_OWN,
-	STORE_REPLACED, /* the open file has another name, or none */
-	STORE_OVERWRITTEN,
+	STORE_OWN,         /* no other program has changed the file */
+	STORE_REPLACED,    /* the open file was renamed, deleted or replaced */
+	STORE_OVERWRITTEN, /* an older copy was written into the open file */
 };
 
 struct store {
 	MDB_env *env;
+	/* The table of counters, marks and notes, and the table of the unpin queue. All generations
+	 * share them. */
 	MDB_dbi meta, unpins;
-	MDB_dbi unpin_keys; /* 0: the table does not exist */
-	MDB_dbi staged;     /* 0: the table does not exist */
+	MDB_dbi unpin_keys; /* index of @unpins by CID; 0 if the table does not exist */
+	MDB_dbi staged;     /* parts of raft loads (applied.h); 0 if the table does not exist */
 	bool log_in_front;
 	bool read_only, temporary;
 	size_t map_size; /* maximum size of data.mdb */
 	size_t page_bytes;
 	char *folder;
-	atomic_size_t last_commit; /* LMDB's number of it */
-	atomic_int foreign;        /* enum store_foreign */
-	/* The last shutdown was unclean: the mark of a running process was found. */
+	atomic_size_t last_commit; /* LMDB's transaction ID of the last commit */
+	atomic_int foreign;        /* a value of enum store_foreign */
+	/* True if MARK_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
-	/* the mark `running` is on disk; set after LMDB's write lock is released */
+	/* True once MARK_RUNNING is on disk. It is atomic because it is set after LMDB's write lock
+	 * has been released. */
 	atomic_bool marked;
-	atomic_bool unsettled; /* bulk_settle has more to do */
-	atomic_bool unswept;   /* parts of old loads may exist */
+	atomic_bool unsettled; /* TABLE_GONE may contain CIDs that bulk_settle has to move */
+	atomic_bool unswept;   /* @staged may contain parts that staged_sweep has to delete */
 
 	struct mbox_msg *broken_msg;
-	char broken_why[BROKEN_MAX]; /* written before broken is set */
+	/* The message that store_broken returns. It is written before @broken is set. */
+	char broken_why[BROKEN_MAX];
 	atomic_bool broken;
 
-	pthread_mutex_t lock; /* guards the fields up to full */
+	pthread_mutex_t lock; /* guards the fields from @gens to @full */
 	struct generation gens[STORE_GENERATIONS_MAX];
 	struct list reading; /* read transactions, the oldest first */
 	uint64_t freed;      /* bytes that commits have freed while there were readers */
-	uint64_t looked_at;  /* value of freed at the last check of the disk space */
-	uint64_t free_bytes; /* free disk space at that check */
-	bool full;           /* the last commit or check found no room */
+	uint64_t looked_at;  /* value of @freed at the last check of the disk space */
+	uint64_t free_bytes; /* free disk space at the last check; UINT64_MAX if unknown */
+	bool full;           /* the last commit or disk check failed for lack of space */
 
-	int copy_fd; /* that store_copy writes to; -1: none; guarded by lock */
-	atomic_bool no_copies;
+	/* The file to which store_copy is writing, or -1. Guarded by @lock. */
+	int copy_fd;
+	atomic_bool no_copies; /* store_stop_copy was called */
 
-	struct list keepers; /* owned by the loop's thread */
+	struct list keepers; /* list of struct store_keeper; used only on the loop thread */
 	struct mbox_msg *costly_msg;
-	atomic_bool told_costly;
+	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
 	struct changed changed;
-	struct later_names names;       /* owned by the writer's thread */
-	_Atomic uint64_t names_after;   /* as of the last commit; 0: all names are indexed */
-	_Atomic int64_t names_since_ms; /* time of the last change of names_after */
-	/* Time of the next attempt after a failure; 0: none failed. */
+	/* State of the background indexing of names. Only the writer thread uses it. */
+	struct later_names names;
+	/* Copy of store_info.names_after from the last commit; 0 if all names are indexed. */
+	_Atomic uint64_t names_after;
+	/* Monotonic time at which @names_after last changed. */
+	_Atomic int64_t names_since_ms;
+	/* Monotonic time at which failed indexing of names is retried; 0 if it has not failed. */
 	_Atomic int64_t names_retry_ms;
 
-	_Atomic int64_t progress_ms; /* see store_progress_ms */
-	atomic_int write_status;     /* of the last commit or disk check */
-	atomic_int room_status;      /* -ENOSPC: data.mdb is full and cannot grow */
-	_Atomic int64_t try_ms;      /* time of the next disk check */
-	/* 0, or how the last step of dropping old tables, or parts of imports, has failed. */
+	_Atomic int64_t progress_ms; /* the value that store_progress_ms returns */
+	atomic_int write_status;     /* result of the last commit or disk check: 0 or -errno */
+	atomic_int room_status;      /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
+	_Atomic int64_t try_ms;      /* monotonic time of the next disk check */
+	/* The last results, 0 or -errno, of generation_sweep and staged_sweep. They are kept so
+	 * that a repeated error is logged only once. */
 	int drop_status, unstage_status;
-	int64_t swept_ms; /* the last of these steps under load */
+	/* Monotonic time at which the writer last deleted obsolete data between two batches. */
+	int64_t swept_ms;
 
-	/* the writer's thread */
-	pthread_t thread;
-	pthread_mutex_t queue_lock;
+	pthread_t thread;           /* the writer thread */
+	pthread_mutex_t queue_lock; /* guards the queue and @stopping */
 	pthread_cond_t queue_ready;
-	struct store_batch *queue, **queue_tail;
+	struct store_batch *queue, **queue_tail; /* the batches that wait for the writer */
 	bool stopping, started;
-	struct mbox *loop;
+	struct mbox *loop; /* mailbox of the event loop, for completion callbacks */
 };
 
-/* table.c: converts LMDB's errors, which are positive errno values or LMDB's own negative codes, to
- * -errno. All results of LMDB go through it. */
+/* ---- access to tables: table.c ---- */
+
+/* Converts a result of LMDB, which is 0, a positive errno value or one of LMDB's own negative
+ * codes, to 0 or -errno. */
 int lmdb_errno(int code);
 
+/* Returns an MDB_val that points to the @n bytes at @p. */
 static inline MDB_val val_of(const void *p, size_t n)
 {
 	union {
@@ -146,18 +173,20 @@ static inline MDB_val val_of(const void *p, size_t n)
 	return (MDB_val){ n, u.out };
 }
 
+/* Returns an MDB_val that points to the integer *v. */
 static inline MDB_val val_u64(const uint64_t *v)
 {
 	return val_of(v, sizeof(*v));
 }
 
-/* Big-endian integers in composed keys, so that byte order equals numeric order. */
+/* Writes @v in big-endian order, so that composite keys sort in numeric order. */
 static inline void put_be64(uint8_t *p, uint64_t v)
 {
 	v = __builtin_bswap64(v);
 	__builtin_memcpy(p, &v, 8);
 }
 
+/* Returns the big-endian integer at @p. */
 static inline uint64_t get_be64(const uint8_t *p)
 {
 	uint64_t v;
@@ -166,6 +195,7 @@ static inline uint64_t get_be64(const uint8_t *p)
 	return __builtin_bswap64(v);
 }
 
+/* Returns the native-endian integer at the start of @v, or 0 if @v is too short. */
 static inline uint64_t get_u64(const MDB_val *v)
 {
 	uint64_t n = 0;
@@ -175,99 +205,153 @@ static inline uint64_t get_u64(const MDB_val *v)
 	return n;
 }
 
+/* Reads the value of @key in the table @tb. Returns 0, or -ENOENT if the key does not exist. */
 static inline int table_get(const struct store_txn *t, enum table tb, MDB_val key, MDB_val *ret)
 {
 	return lmdb_errno(mdb_get(t->txn, t->gen->dbi[tb], &key, ret));
 }
 
+/* Adds or replaces a row of the table @tb. Returns 0 or -errno. */
 static inline int table_put(struct store_txn *t, enum table tb, MDB_val key, MDB_val val)
 {
 	return lmdb_errno(mdb_put(t->txn, t->gen->dbi[tb], &key, &val, 0));
 }
 
-/* Adds a row whose key is expected to be the greatest of the table, which saves searching for its
- * position. With MDB_RESERVE in @flags, *val returns the space to fill. */
+/* Stores a row like table_put, but is faster if @key is greater than all keys of the table. @flags
+ * are those of mdb_put: with MDB_RESERVE, *val is set to space that the caller fills. Returns 0 or
+ * -errno. */
 int table_append(struct store_txn *t, enum table tb, MDB_val key, MDB_val *val, unsigned flags);
 
-/* Ends the transaction in any case. -ENOSPC also when the disk became full during a write, which
- * LMDB reports as EIO. -EIO when the meta page could not be written; from then on store_broken is
- * set. Writer's thread. */
+/* Commits @txn on the writer thread, and ends it even on failure. Returns 0 or -errno. A short
+ * write on a full disk, which LMDB reports as EIO, gives -ENOSPC. If the meta page could not be
+ * written, the result is -EIO and the store becomes unusable (store_broken). */
 int txn_commit(struct store *s, MDB_txn *txn);
 
-/* Returns 0 also when there is no such row. */
+/* Deletes the row with @key, if it exists. Returns 0 or -errno. */
 int table_del(struct store_txn *t, enum table tb, MDB_val key);
-/* Finds the first row at or after @key. *key and *val are valid until the transaction ends; in a
- * write transaction, until its next change. All keys of the table must have the length of @key.
- * -ENOENT: there is none, or it differs from @key in the first @prefix bytes; -EBADMSG: its key has
- * another length. */
-int table_next(const struct store_txn *t, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret);
-/* Finds the first row with a number above *@number, and advances *@number. */
-int table_after(const struct store_txn *t, MDB_dbi dbi, uint64_t *number, MDB_val *ret);
-int meta_get(const struct store_txn *t, const char *name, MDB_val *ret);
-int meta_put(struct store_txn *t, const char *name, const void *p, size_t n);
-int meta_del(struct store_txn *t, const char *name); /* no error if there is none */
 
-/* generation.c. NULL: no such generation. Call it under store.lock, or before other threads run. */
+/* Finds the first row whose key is at least *key and has the same first @prefix bytes. Sets *key
+ * and *ret to the row's key and value. Returns 0, -ENOENT if there is no such row, or -EBADMSG if
+ * the key found has another length than *key. */
+int table_next(const struct store_txn *t, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret);
+
+/* Advances *number to the next higher key in a table with integer keys, and sets *ret to its value.
+ * Returns 0, or -ENOENT at the end. */
+int table_after(const struct store_txn *t, MDB_dbi dbi, uint64_t *number, MDB_val *ret);
+
+/* Reads the entry @name of the table "meta". Returns 0, or -ENOENT if it does not exist. */
+int meta_get(const struct store_txn *t, const char *name, MDB_val *ret);
+
+/* Sets the entry @name of the table "meta" to the @n bytes at @p. Returns 0 or -errno. */
+int meta_put(struct store_txn *t, const char *name, const void *p, size_t n);
+
+/* Deletes the entry @name of the table "meta", if it exists. Returns 0 or -errno. */
+int meta_del(struct store_txn *t, const char *name);
+
+/* ---- generations: generation.c ---- */
+
+/* Returns the generation with @number, or NULL if there is none. The number 0 finds an unused slot.
+ * The caller holds store.lock, unless no other thread runs yet. */
 struct generation *generation_find(struct store *s, uint64_t number);
+
+/* Opens the tables of the generation @number, and creates missing ones if @create is set. Returns
+ * 0, -EBUSY if all slots of store.gens are in use, or another -errno. */
 int generation_open(struct store *s, MDB_txn *txn, uint64_t number, bool create,
 		    struct generation **ret);
-/* Call it after the commit that made another generation current. */
+
+/* Schedules the tables of @g to be dropped once they have no readers. If @g was current, the switch
+ * to another generation must have been committed. */
 void generation_retire(struct store *s, struct generation *g);
-/* Call it when its tables do not exist. */
+
+/* Frees the slot of a generation whose tables were dropped or never committed. */
 void generation_forget(struct store *s, struct generation *g);
-/* Writer's thread, outside a transaction: one step of dropping generations that have no readers.
- * True: there is more to do. */
+
+/* Deletes a limited amount of data from retired generations that have no readers. Runs on the
+ * writer thread, outside a transaction. Returns true if there is more to delete. */
 bool generation_sweep(struct store *s);
-/* Logs a failure of such work, unless it failed in the same way the last time, which is in *last.
- */
+
+/* Logs a warning that @what could not be dropped, if @status is an error that differs from the
+ * previous result in *last. Updates *last. */
 void sweep_note(int *last, const char *what, int status);
-/* Creates empty tables with a number above all in use. Writer's thread, outside a transaction. */
+
+/* Creates an empty generation with a higher number than all existing ones. Runs on the writer
+ * thread, outside a transaction. Returns 0 or -errno. */
 int generation_create(struct store *s, struct generation **ret);
-/* Called at the start: schedules generations that were not dropped before the last stop (of an
- * unfinished import, or in use by readers). If there are too many, the rest is dropped after the
- * next start. */
+
+/* Schedules all generations on disk except @current to be dropped. It is called at the start, to
+ * remove tables that an unfinished import or a reader left behind. Generations that find no slot in
+ * store.gens wait for the next start. Returns 0 or -errno. */
 int generation_adopt(struct store *s, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
-/* map.c */
+/* ---- the environment: map.c, env.c ---- */
+
+/* Checks the version of LMDB, and opens data.mdb as s->env. Returns 0 or -errno. */
 int env_open(struct store *s, const struct store_options *opt, struct err *e);
-/* Sets @e to the failure @r of "@doing FOLDER/data.mdb", with what to do if the file is damaged.
- * Returns @r. */
+
+/* Sets @e to a message about the error @r of data.mdb, with advice if the file is damaged. @doing
+ * names the failed action, such as "opening". Returns @r. */
 int store_explain(const struct store *s, int r, const char *doing, struct err *e);
 
-/* env.c */
+/* Reads the stored counters into t->info. Returns 0 or -errno. */
 int store_info_load(struct store_txn *t);
 
-/* read.c: call it after every commit, also a failed one, and when no change would find room.
- * Writer's thread. */
+/* ---- commits and disk space: read.c, env.c, disk.c ---- */
+
+/* Updates the count of disk space that open snapshots retain. The writer thread calls it with the
+ * result of every commit, and with -ENOSPC when it finds data.mdb full. */
 void reads_note_commit(struct store *s, int status);
-/* The same for a change that failed before its commit, possibly because the disk was full. */
+
+/* Measures the free disk space, and posts store_options.costly if the oldest snapshot retains too
+ * much space. */
 void reads_check_cost(struct store *s);
-/* From now on commits are synced immediately, or as log_in_front says. Writer's thread. */
+
+/* Makes the following commits fully synced if @yes is true. Otherwise restores the default, which
+ * store_options.log_in_front determines. Runs on the writer thread. */
 void sync_at_once(struct store *s, bool yes);
 
-/* disk.c, writer's thread: checks whether the disk accepts writes, if a check is due. */
+/* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of
+ * store_writable. Runs on the writer thread. */
 void disk_try(struct store *s);
-/* Before each transaction; -EIO: see store_is_replaced. */
-int disk_check_file(struct store *s);
-/* After each commit, with its result. */
-void disk_note_commit(struct store *s, int r);
-int64_t disk_wait(const struct store *s); /* milliseconds until the next check */
 
-/* applied.c: records that no log entry is applied. */
+/* Returns 0, or -EIO if another program has replaced, deleted or overwritten data.mdb. It is called
+ * before each write transaction. */
+int disk_check_file(struct store *s);
+
+/* Records the result @r of a commit for store_writable. A failure makes the next disk check due at
+ * once. */
+void disk_note_commit(struct store *s, int r);
+
+/* Returns the milliseconds until the next check by disk_try is due. */
+int64_t disk_wait(const struct store *s);
+
+/* ---- the position in the raft log: applied.c ---- */
+
+/* Records that no entry of the raft log has been applied. Returns 0 or -errno. */
 int applied_clear(struct store_txn *t);
-/* Writer's thread, outside a transaction: one step of dropping parts of loads that will never be
- * committed. True: there is more to do. */
+
+/* Deletes a limited number of staged parts of finished or abandoned raft loads (applied.h). Runs on
+ * the writer thread, outside a transaction. Returns true if there may be more to delete. */
 bool staged_sweep(struct store *s);
 
-/* writer.c */
+/* ---- the writer thread: writer.c ---- */
+
+/* Starts the writer thread. Returns 0 or -errno. */
 int writer_start(struct store *s);
+
+/* Lets the writer thread finish the queued batches, and waits until it has ended. */
 void writer_stop(struct store *s);
 
-/* unpins.c: removes duplicate CIDs from the list of unpins, which older releases could create.
- * Writer's thread, or before it starts. */
+/* ---- the unpin queue: unpins.c, bulk_gone.c ---- */
+
+/* Rebuilds the index of the unpin queue if it is missing or outdated. This also removes duplicate
+ * CIDs, which older releases could create. A failure is only logged. Call it on the writer thread,
+ * or before that thread starts. */
 void unpins_index(struct store *s);
+
+/* Empties the unpin queue. Returns 0 or -errno. */
 int unpins_clear(struct store_txn *t);
 
-/* bulk_gone.c: moves the CIDs that an import removed to the list of unpins. Writer's thread. A
- * failure is retried after the next change, import or start. */
+/* Moves the CIDs that an import removed from TABLE_GONE to the unpin queue. Runs on the writer
+ * thread, outside a transaction. Returns 0 or -errno; a failure is retried after the next change,
+ * import or start. */
 int bulk_settle(struct store *s);

@@ -1,9 +1,13 @@
 /*
- * Indexes pin names in the background. The table of names is sorted by text, so each new pin
- * dirties another page of it. A merge of many pins therefore skips the names (names_later): the
- * counters record the serial from which names are missing, and the writer adds them later in sorted
- * order, thousands at a time, in transactions of bounded size. After a crash the work starts again
- * and skips names that are present. Writer's thread.
+ * Indexes the names of pins in the background. The name index is sorted by text, so each new pin
+ * would dirty another page of it. A transaction that adds many pins therefore skips the index
+ * (names_later in pinset.h), and store_info.names_after records where the gap begins.
+ *
+ * The writer thread closes the gap in rounds. A round sorts thousands of names, and inserts them in
+ * several transactions of bounded size. After a crash, the round starts again and skips the names
+ * that are indexed.
+ *
+ * Only the writer thread calls these functions. The store owns their state.
  */
 #pragma once
 
@@ -16,33 +20,48 @@ struct store;
 struct store_txn;
 struct store_info;
 
-#define LATER_NAMES_MAX 65536      /* names per round */
-#define LATER_BYTES_MAX (4u << 20) /* of names that are sorted in memory */
-/* Idle time of the writer after which the remaining names are indexed. */
-#define LATER_QUIET_MS 200
-#define LATER_LONGEST_MS 10000 /* maximum delay when the writer is never idle */
-#define LATER_RETRY_MS 30000   /* delay after a failure, such as a full disk */
+#define LATER_NAMES_MAX 65536      /* maximum number of names in one round */
+#define LATER_BYTES_MAX (4u << 20) /* memory for sorting the names of a round */
 
-/* One round: a number of names in sorted order, and how far they are indexed. */
+/* Indexing starts when the writer thread has been idle for this time. */
+#define LATER_QUIET_MS 200
+
+/* Indexing starts after this time even if the writer thread is never idle. */
+#define LATER_LONGEST_MS 10000
+
+/* Delay before indexing is retried after a failure, such as a full disk. */
+#define LATER_RETRY_MS 30000
+
+/* The state of one round of indexing. */
 struct later_names {
-	uint64_t generation;
-	uint64_t last; /* serial of the last row that was read */
-	bool ends;     /* there were no rows after it */
-	size_t n;
-	struct sorter names;     /* name -> serial */
-	struct sort_merge left;  /* closed: there is no round */
-	struct sort_item before; /* the one indexed last */
+	uint64_t generation; /* the generation of tables from which the names were read */
+	uint64_t last;       /* serial of the last row that was read */
+	bool ends;           /* the round has read up to the end of the pinset */
+	size_t n;            /* number of names in the round */
+	struct sorter names; /* the names, each with the serial of its pin */
+	/* Iterator over the names that are still to be indexed. It is closed between rounds. */
+	struct sort_merge left;
+	struct sort_item before; /* the name that was indexed last */
 };
 
-/* Records that the new row of @serial has no indexed name yet. */
+/* Records that the name of the new pin with @serial still has to be indexed. */
 void names_postpone(struct store_txn *t, uint64_t serial);
 
-/* Called after each commit with its counters. */
+/* Updates the schedule of indexing from @info, the counters that were just committed. It is called
+ * after each commit. */
 void names_note(struct store *s, const struct store_info *info);
-/* Whether the names have waited so long that they are indexed in between other work. */
+
+/* Returns true if even a busy writer should call names_step, because a round has begun or names
+ * have waited for LATER_LONGEST_MS. */
 bool names_are_due(const struct store *s);
-/* Milliseconds that the writer may wait for other work before the next step; -1: nothing to do. */
+
+/* Returns the milliseconds that an idle writer should wait before it calls names_step, or -1 if all
+ * names are indexed. */
 int64_t names_wait(const struct store *s);
-/* Performs one step in its own transaction. True: there is more to do. */
+
+/* Indexes as many names as fit into one transaction, and commits it. Returns true if more names
+ * wait, and false if none do or the transaction failed. */
 bool names_step(struct store *s);
+
+/* Ends the current round of indexing and frees its memory. */
 void names_forget(struct later_names *l);

@@ -1,7 +1,9 @@
 /*
- * What this peer notes for itself about versions of files/. Each note has a name and a CID. Notes
- * are not replicated; an import retains them, and a cleanup deletes them. Any thread reads them,
- * and the writer's thread changes them.
+ * Notes are local records about versions of folders in files/. A note is identified by its kind,
+ * the name of the folder, and the CID of the version. Notes are not replicated. An import keeps
+ * them, and store_clean deletes them.
+ *
+ * Any thread may read notes, and gets a copy. Only the writer thread changes them.
  */
 #pragma once
 
@@ -13,8 +15,8 @@
 #include "types/name.h"
 
 enum note_kind {
-	/* The version has left the pinset, but Kubo still pins it: it may be the last complete one
-	 * of its name here (history.h). It is not in the list of unpins. */
+	/* The version has left the pinset, but is not queued to be unpinned in Kubo, because it may
+	 * be the last complete version of its name on this peer (history.h). */
 	NOTE_KEPT,
 	/* This peer has stored the version, and no other member is known to have it. */
 	NOTE_UNSHARED,
@@ -22,42 +24,59 @@ enum note_kind {
 
 #define NOTE_KEY_BYTES 38
 
+/* A local record about one version. */
 struct note {
 	enum note_kind kind;
-	int64_t stored; /* as in struct version_info */
-	bool verified;  /* its status was pinned; otherwise Kubo only may have all of it */
-	bool removed;   /* it was the last state of a removed name */
-	char folder[NAME_FOLDER_MAX + 1]; /* its name as in by-name/ */
+	/* Unix time at which the version was stored (version_info.stored). It orders the versions
+	 * of a name. */
+	int64_t stored;
+	/* True if the version had the status "pinned". Otherwise Kubo's copy is unconfirmed. */
+	bool verified;
+	/* True if the version was the last one before its name was removed. */
+	bool removed;
+	/* The name of the version, as name_folder encodes it for by-name/. */
+	char folder[NAME_FOLDER_MAX + 1];
 	struct cid cid;
 };
 
-/* A position among the notes. Zeros: before the first one. */
+/* A cursor for notes_next. A zeroed cursor is before the first note. */
 struct note_place {
 	uint8_t key[NOTE_KEY_BYTES];
 };
 
-/* Reads the next note of a kind, and advances @place. Notes with the same name are adjacent.
- * @folder: only those with this name; NULL: all. -ENOENT at the end. */
+/* Reads the next note of @kind, and advances @place. Unless @folder is NULL, reads only notes with
+ * that name. Notes with the same name are adjacent. Returns 0, or -ENOENT at the end. */
 int notes_next(const struct store_txn *t, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
-/* The lineage that the kept version @cid had as a pin, so that a change of it can be merged.
- * -ENOENT: there is no such version, or it was not stamped. */
+
+/* Reads the lineage (types/lineage.h) from the NOTE_KEPT of the version @cid with the name @folder.
+ * A merge needs it for changes that are based on that version. Returns 0, or -ENOENT if there is no
+ * such note or the version had no lineage. */
 int notes_read_lineage(const struct store_txn *t, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
-/* Replaces a note with the same kind, name and CID. */
+
+/* Stores @note, replacing any note with the same kind, name and CID. Returns 0 or -errno. */
 int notes_put(struct store_txn *t, const struct note *note);
-/* -ENOENT: there is no such note. */
+
+/* Deletes the note with the kind, name and CID of @note. Returns 0, or -ENOENT if there is none. */
 int notes_del(struct store_txn *t, const struct note *note);
-/* Moves a kept version to the list of unpins. -ENOENT: there is no such note. */
+
+/* Deletes @note, and queues its CID to be unpinned in Kubo at the Unix time @due_ns. Returns 0, or
+ * -ENOENT if there is no such note. */
 int notes_unpin(struct store_txn *t, const struct note *note, int64_t due_ns);
-/* The same for the kept version @cid, which a user wants to be unpinned at once. */
+
+/* Deletes the NOTE_KEPT of @cid at a user's request, and queues the CID to be unpinned at once.
+ * Returns 0, or -ENOENT if there is no such note. */
 int notes_release(struct store_txn *t, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
-/* Whether Kubo is to keep the pin @row when it leaves the pinset: 1, 0, or -errno. With 1, it
- * appends the value of its note to @ret. */
+/* Decides whether the pin @row stays pinned in Kubo when it leaves the pinset. If so, appends an
+ * encoded NOTE_KEPT to @ret and returns 1. Otherwise returns 0 or -errno. */
 int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf *ret);
-/* Stores the notes that notes_keeps has appended to these bytes. */
+
+/* Stores the encoded notes at @p, which are the output of notes_keeps. Returns 0 or -errno. */
 int notes_put_kept(struct store_txn *t, const uint8_t *p, size_t n);
+
+/* Deletes all notes. Returns 0 or -errno. */
 int notes_clear(struct store_txn *t);

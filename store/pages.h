@@ -1,6 +1,8 @@
 /*
- * Pages, for transactions that limit how many they dirty: LMDB writes whole pages and never returns
- * the memory of dirty ones. Any thread.
+ * Estimates how many pages a transaction dirties, so that long work can be split into transactions
+ * of bounded size. LMDB writes whole pages, and never frees the memory of dirty ones.
+ *
+ * The caller owns the budget, and uses it on the thread of its transaction.
  */
 #pragma once
 
@@ -9,17 +11,20 @@
 
 struct store_txn;
 
-/* Page size of data.mdb. A new file has that of the machine's memory: 4 KiB, on arm64 up to 32
- * KiB. */
+/* Returns the page size of data.mdb. A new file gets the page size of the machine: 4 KiB, or up to
+ * 32 KiB on arm64. */
 size_t store_page_bytes(const struct store_txn *t);
 
-/* Limits a transaction that changes pins one after the other in the order of their keys. */
+/* The pages that a transaction may still dirty while it changes pins in key order. */
 struct page_budget {
-	size_t left;
-	uint64_t last; /* serial of the last row */
+	size_t left;   /* remaining pages; the caller should commit at 0 */
+	uint64_t last; /* serial of the row that was changed last */
 };
 
+/* Sets @b to the full budget of one transaction. */
 void page_budget_begin(struct page_budget *b, const struct store_txn *t);
-/* Subtracts the estimated pages of a change of the row @serial with a value of @bytes. */
+
+/* Subtracts from @b the estimated pages that writing a value of @bytes to the row @serial
+ * dirties. */
 void page_budget_spend(struct page_budget *b, const struct store_txn *t, uint64_t serial,
 		       size_t bytes);

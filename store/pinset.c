@@ -205,7 +205,8 @@ int pinset_iter_keys(const struct store_txn *t, const struct sortkey *from, stru
 	return 0;
 }
 
-/* From the row before it->after, or from the last one, to the first. */
+/* Moves the cursor one row back. The first call finds the row before it->after, or the last row if
+ * it->after is 0. */
 static int step_back(struct pinset_iter *it, MDB_val *key, MDB_val *val)
 {
 	int r;
@@ -385,7 +386,7 @@ static int row_write(struct store_txn *t, uint64_t serial, const struct pin_row_
 {
 	MDB_val key = val_u64(&serial), val = { sizeof(*h) + h->cid_len + len, NULL };
 	uint8_t *p;
-	/* Usually a new name, so appending is fastest. */
+	/* The serial is usually new, so appending is fastest. */
 	int r = table_append(t, TABLE_PINS, key, &val, MDB_RESERVE);
 
 	if (r < 0)
@@ -415,7 +416,7 @@ int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uin
 	return r;
 }
 
-/* The name may not be indexed yet. */
+/* Removes the row from the name index, in which it may not be listed yet. */
 static int row_unname(struct store_txn *t, const struct pin_row *row)
 {
 	uint64_t number = 0, serial = row->serial;
@@ -511,7 +512,8 @@ void pinset_record(struct store_txn *t, struct buf *record)
 		record->max = RECORD_BYTES_MAX;
 }
 
-/* Call it before the row of the previous value changes. @serial 0: there is none. */
+/* Logs a change for pinset_record. Call it before the old row changes. @serial is 0 for a new pin,
+ * and @after is NULL for a removal. */
 static int note_change(struct store_txn *t, uint64_t serial, const struct pin *after)
 {
 	struct pin_row row;
@@ -546,7 +548,7 @@ int pin_row_becomes_direct(const struct pin_row *old, const uint8_t *value, size
 	return r == -ENOMEM || r > 0 ? r : 0;
 }
 
-/* Ends the recursive pin in Kubo if the new value is direct. */
+/* Queues the recursive pin to be unpinned in Kubo if the new value is a direct pin. */
 static int end_recursive(struct store_txn *t, uint64_t serial, const struct cid *cid,
 			 const uint8_t *value, size_t len)
 {

@@ -1,10 +1,19 @@
 /*
- * The pinset as rows. Rows are found by CID, and listed by serial (the order of arrival; serials
- * are inode numbers and cookies) or by key (the order of the dump). Each row records the exact
- * length of its JSON document and of its line in the dump.
+ * Reads and changes the pinset, which has one row per pin, and its indexes by name and by due time.
  *
- * In crdt mode a key retains its number (kid) for ever, because its elements and tombstones refer
- * to it. The serial of its row changes when a CID is pinned again after an unpin.
+ * Terms:
+ * - The key of a pin is the sort key of its CID (sortkey.h). Key order is the order of the dump,
+ *   which is the pinset as text.
+ * - The value of a pin is its protobuf encoding.
+ * - The serial of a row numbers the pins in the order of their arrival, and serves as inode number
+ *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
+ * - The key number (kid) identifies a key in the elements and tombstones of the CRDT. In crdt mode,
+ *   a key therefore keeps its number after an unpin.
+ * - A folder name is the name of a pin as name_folder encodes it for by-name/. Each folder name has
+ *   a name number.
+ *
+ * Any thread may read; only the writer thread writes. Returned pointers are valid until the
+ * transaction ends or makes its next change.
  */
 #pragma once
 
@@ -16,130 +25,198 @@
 #include "store/store.h"
 #include "types/pin.h"
 
+/* Bits of pin_row.flags. */
 enum {
-	/* The value is not a valid pin or the key not a CID: never listed. */
+	/* The value is not a valid pin, or the key is not a CID. Listings skip such a row. */
 	PIN_ROW_UNREADABLE = 1 << 0,
-	PIN_ROW_PENDING = 1 << 1, /* acknowledged, but not in a delta yet (crdt.batching) */
-	/* Its last change did not advance the timestamp, so the time of that change is the time of
-	 * modification. */
+	/* The value is stored and acknowledged, but not in a CRDT block yet (crdt.batching). */
+	PIN_ROW_PENDING = 1 << 1,
+	/* The last change did not advance the pin's timestamp, so pin_row.modified_ns is the time
+	 * of the change instead of the timestamp. */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
 
-/* Pointers are valid until the transaction ends; in a write transaction, until its next change. */
+/* A stored pin. Its pointers are valid until the transaction ends or makes its next change. */
 struct pin_row {
 	uint64_t serial;
-	uint64_t kid;
-	uint64_t priority;               /* height of the delta that set the value */
-	int64_t timestamp;               /* Unix seconds */
-	int64_t modified_ns;             /* see pin_row_date */
-	int64_t changed_ns;              /* when this peer made the last change of the value */
-	uint64_t name;                   /* see pinset_name_number */
-	uint32_t document_len, line_len; /* in bytes, including the final newline */
-	uint32_t flags;
-	const uint8_t *cid;
+	uint64_t kid; /* the key number */
+	/* Height of the CRDT block, or index of the raft entry, that set the value. */
+	uint64_t priority;
+	int64_t timestamp;   /* the pin's timestamp in Unix seconds */
+	int64_t modified_ns; /* the mtime of the pin's file; see pin_row_date in rows.h */
+	int64_t changed_ns;  /* Unix time at which the value last changed on this peer */
+	/* The name number, or 0 if indexing was postponed. Read it with pinset_name_number. */
+	uint64_t name;
+	/* Bytes of the pin's JSON document and of its line in the dump, with the final newline. */
+	uint32_t document_len, line_len;
+	uint32_t flags;     /* PIN_ROW_* bits; the higher bits are private */
+	const uint8_t *cid; /* the CID in binary form */
 	size_t cid_len;
-	const uint8_t *value; /* protobuf */
+	const uint8_t *value; /* the pin, encoded as protobuf */
 	size_t value_len;
 };
 
-/* -ENOENT: the CID is not pinned, or its row is unreadable. */
+/* Reads the row of @cid. Returns 0, or -ENOENT if the CID is not pinned or its row is
+ * unreadable. */
 int pinset_find(const struct store_txn *t, const struct cid *cid, struct pin_row *ret);
+
+/* Reads the row with @serial. Returns 0, or -ENOENT if the row does not exist or is unreadable. */
 int pinset_row(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
-/* Decodes the row's value; its strings point into the transaction. */
+
+/* Decodes @row into the initialized pin *ret, whose strings then point into the transaction's data.
+ * Returns 0 or -errno. */
 int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e);
-/* Finds the pin of a CID and decodes it. */
+
+/* Finds the pin of @cid, and decodes it like pinset_decode. Returns 0, or -ENOENT if the CID is not
+ * pinned. */
 int pinset_read(const struct store_txn *t, const struct cid *cid, struct pin *ret, struct err *e);
 
-/* A listing examines at most this number of rows in one transaction, which takes a few
- * milliseconds, and then continues after the last one: the transaction keeps deleted pages in the
- * file, and other clients of the thread wait. */
+/* Maximum number of rows that a listing reads in one transaction, which takes a few milliseconds. A
+ * longer transaction would prevent the reuse of freed pages, and delay other clients of the
+ * thread. */
 #define PINSET_TURN_ROWS 2000
 
+/* An iterator over the readable rows of the pinset. Its fields are private. */
 struct pinset_iter {
 	const struct store_txn *t;
-	void *cursor;
-	/* Second cursor, for iteration by key: adjacent lines of the dump are often adjacent
-	 * rows. */
+	void *cursor; /* LMDB cursor on the table that determines the order */
+	/* LMDB cursor on the table of rows, used when iterating by key. It saves a search when
+	 * adjacent keys have adjacent rows. */
 	void *rows;
 	bool by_key, back, started;
 	uint64_t after;
-	uint64_t row; /* serial at which the second cursor stands; 0: unknown */
+	uint64_t row; /* serial at which the cursor @rows stands; 0 if unknown */
 };
 
-/* Iterates over rows with a serial above @after, in ascending order. */
+/* Begins to iterate over the rows with a serial above @after, in ascending order. Returns 0 or
+ * -errno. */
 int pinset_iter_serials(const struct store_txn *t, uint64_t after, struct pinset_iter *ret);
-/* Iterates over rows with a serial below @before (0: all), in descending order. */
+
+/* Begins to iterate over the rows with a serial below @before, in descending order. If @before is
+ * 0, starts at the last row. Returns 0 or -errno. */
 int pinset_iter_back(const struct store_txn *t, uint64_t before, struct pinset_iter *ret);
-/* Iterates over all rows in the order of the dump, starting at key @from (NULL: the first one). */
+
+/* Begins to iterate over the rows in key order, starting at the key @from, or at the first key if
+ * @from is NULL. Returns 0 or -errno. */
 int pinset_iter_keys(const struct store_txn *t, const struct sortkey *from,
 		     struct pinset_iter *ret);
-int pinset_next(struct pinset_iter *it, struct pin_row *ret); /* -ENOENT at the end */
+
+/* Reads the next row of an iteration. Returns 0, or -ENOENT at the end. */
+int pinset_next(struct pinset_iter *it, struct pin_row *ret);
+
+/* Closes an iterator. Call it before its transaction ends. */
 void pinset_iter_end(struct pinset_iter *it);
 
-/* One turn of a listing: passes the next PINSET_TURN_ROWS rows after *@at to @each, or with @back
- * those before it (0: all), and advances *@at. @each returns 0, 1 to end the turn, -ENOENT to end
- * the listing, or another -errno. 1: call it again; 0: the end. */
+/*
+ * Lists one page of the pinset: calls @each for up to PINSET_TURN_ROWS rows after the serial *at,
+ * or before it if @back is set. Sets *at to the last serial visited; start with 0 in either
+ * direction.
+ *
+ * @each returns 0 to continue, 1 to end this page, -ENOENT to end the listing, or another -errno to
+ * fail. pinset_turn returns 1 if more rows may follow, 0 at the end of the listing, or -errno.
+ */
 int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
 		int (*each)(void *arg, const struct pin_row *row), void *arg);
 
 /* ---- names ---- */
 
-/* Returns the folder names in by-name/ in the order of their numbers, starting above @after.
- * -ENOENT at the end. */
+/* Reads the first folder name whose name number is above @after. *ret is not terminated, and
+ * *ret_count is the number of pins with that name. Returns 0, or -ENOENT at the end. */
 int names_next(const struct store_txn *t, uint64_t after, uint64_t *ret_number, const char **ret,
 	       size_t *ret_len, uint64_t *ret_count);
+
+/* Finds the name number of the folder name @folder, of @n bytes. Returns 0, or -ENOENT if the name
+ * is not in the index. */
 int names_find(const struct store_txn *t, const char *folder, size_t n, uint64_t *ret_number);
-/* Finds the number of the row's name. Use this in place of pin_row.name, which stays 0 if the name
- * was indexed later than the row was written. -ENOENT: the name is not indexed yet. */
+
+/* Finds the name number of @row. Use this function instead of pin_row.name, which stays 0 if the
+ * name was indexed in the background. Returns 0, or -ENOENT if the name is not indexed yet. */
 int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret);
+
+/* Reads the folder name with the name number @number. *ret is not terminated, and *ret_count is the
+ * number of pins with that name. Returns 0, or -ENOENT if the number is unknown. */
 int names_get(const struct store_txn *t, uint64_t number, const char **ret, size_t *ret_len,
 	      uint64_t *ret_count);
-/* Returns the next pin with this name whose serial is above @after. */
+
+/* Finds the lowest serial above @after among the pins with the name number @number. Returns 0, or
+ * -ENOENT if there is none. */
 int names_next_pin(const struct store_txn *t, uint64_t number, uint64_t after,
 		   uint64_t *ret_serial);
 
 /* ---- due times ---- */
 
+/* The events that can be scheduled for a pin. */
 enum due_kind {
-	DUE_EXPIRY,
-	DUE_RETRY
+	DUE_EXPIRY, /* the pin expires */
+	DUE_RETRY   /* a failed attempt to pin the content is retried */
 };
-/* Returns the next entry of a kind in the order of time, after (@second, @serial). -ENOENT at the
- * end. Entries of other kinds are not read, because there may be many that are never processed (a
- * follower leaves expired pins to other peers). */
+
+/* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
+ * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds are not scanned,
+ * because they can pile up: a follower leaves expired pins to other peers. */
 int due_next(const struct store_txn *t, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
 
+/* The entry of a key in the table of keys. */
 struct key_row {
-	uint64_t kid;
-	uint64_t serial; /* serial 0: the key has no value */
+	uint64_t kid;    /* the key number */
+	uint64_t serial; /* serial of the key's row; 0 if the key is not pinned */
 };
 
+/* Reads the entry of @key; a read transaction is enough. Returns 0, or -ENOENT if the key is
+ * unknown. */
 int pinset_key(const struct store_txn *t, const struct sortkey *key, struct key_row *ret);
-/* The same, but assigns a number to a key that has none. */
+
+/* Reads the entry of @key, and creates one with a new key number if the key is unknown. Returns 0
+ * or -errno. */
 int pinset_key_make(struct store_txn *t, const struct sortkey *key, struct key_row *ret);
-/* Prepares a key that does not exist. pinset_key_save stores it, or pinset_set. */
+
+/* Initializes *ret with a new key number. The entry is not stored until it is passed to
+ * pinset_key_save or pinset_set. */
 void pinset_key_new(struct store_txn *t, struct key_row *ret);
+
+/* Stores @row as the entry of @key. Returns 0 or -errno. */
 int pinset_key_save(struct store_txn *t, const struct sortkey *key, const struct key_row *row);
-/* Deletes the key of an unpinned CID. Only allowed when no elements refer to its number. */
+
+/* Deletes the key of an unpinned CID. No CRDT element may refer to its key number. Returns 0 or
+ * -errno. */
 int pinset_key_drop(struct store_txn *t, const struct sortkey *key);
-/* Reads any row, including unreadable ones. */
+
+/* Reads the row with @serial, even if it has the flag PIN_ROW_UNREADABLE. Returns 0, or -ENOENT if
+ * the row does not exist. */
 int pinset_raw(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
 
-/* Sets the value of a key: its row, lengths, name, due times and counters, and the status
- * pin_queued with @rank (0 before 1). When @cid is undefined, the key is not a pin. Updates
- * @key_row. */
+/*
+ * Adds or replaces the pin of @key, and updates the indexes, the counters and @key_row. The pin
+ * gets the status pin_queued with @rank (status.h). @flags is 0 or PIN_ROW_PENDING. Returns 0 or
+ * -errno.
+ *
+ * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
+ * is not a valid pin, the row is stored as unreadable.
+ */
 int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank);
-/* Deletes the value, if there is one, and queues the CID to be unpinned; but see NOTE_KEPT. */
+
+/* Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Queues the CID to be
+ * unpinned in Kubo, unless it is a version that must be kept (NOTE_KEPT in notes.h). Returns 0 or
+ * -errno. */
 int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row);
-/* Names of rows that this transaction adds are indexed later, when the writer is idle. For merges
- * of many pins, each of which would dirty another page. */
+
+/* Leaves the names of the pins that @t adds from here on to background indexing (names_later.h).
+ * This speeds up transactions with many new pins, each of which would dirty another page of the
+ * name index. */
 void names_later(struct store_txn *t);
-/* From now on, each change of a pin in this transaction appends a line to @record, as of
- * pin_json_change. Lines are left out when it is full. NULL: no longer. */
+
+/* Makes each later change of a pin in @t append a line to @record, in the format of
+ * pin_json_change. Lines that would take the buffer beyond 4 MiB are omitted. A NULL @record stops
+ * the recording. */
 void pinset_record(struct store_txn *t, struct buf *record);
+
+/* Schedules an event of @kind for the pin @serial at the Unix time @second. Returns 0 or -errno. */
 int due_put(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial);
+
+/* Deletes the event that due_put scheduled with the same arguments, if it exists. Returns 0 or
+ * -errno. */
 int due_del(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial);

@@ -141,7 +141,8 @@ static uint64_t freed_last(struct store *s)
 	return mdb_env_stat(s->env, &st) == 0 ? (uint64_t)pages * st.ms_psize : 0;
 }
 
-/* Under store.lock. When the free space cannot be determined, it is assumed to be sufficient. */
+/* Measures the free disk space, which counts as unlimited if it cannot be determined. The caller
+ * holds store.lock. */
 static void free_space(struct store *s)
 {
 	struct statvfs fs;

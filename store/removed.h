@@ -1,6 +1,8 @@
 /*
- * Remembers pins that are about to be removed, with their values, so that a later dump can include
- * them. For few pins this is cheaper than a snapshot of the whole state. One thread at a time.
+ * Saves copies of pins before they are removed, so that a later dump of the pinset can still
+ * include them. For a few pins, this is cheaper than holding a snapshot of the whole store.
+ *
+ * The caller owns the struct removed, and uses it from one thread at a time.
  */
 #pragma once
 
@@ -11,29 +13,37 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-#define REMOVED_MAX 100
-#define REMOVED_BYTES (1u << 20)
+#define REMOVED_MAX 100          /* maximum number of saved pins */
+#define REMOVED_BYTES (1u << 20) /* maximum total size of the saved values */
 
 struct removed_pin;
 
-/* Empty when all fields are zero. */
+/* A set of saved pins. A zeroed struct is an empty set. */
 struct removed {
-	struct removed_pin *v; /* in the order of the dump */
-	size_t n, bytes;
-	struct store_info before; /* counters before the first removal */
+	struct removed_pin *v;    /* the saved pins, in key order */
+	size_t n, bytes;          /* number of saved pins, and total size of their values */
+	struct store_info before; /* the store's counters before the first removal */
 };
 
-/* Adds @cid with its value in @t. 1: added, or not pinned there; 0: the limit is reached;
- * -ENOMEM. */
+/* Saves the pin that @cid has in @t. Returns 1 if the pin was saved or @cid is not pinned, 0 if the
+ * set is full, or -ENOMEM. */
 int removed_add(struct removed *r, const struct store_txn *t, const struct cid *cid);
+
+/* Frees the saved pins and leaves an empty set. */
 void removed_clear(struct removed *r);
 
-/* The dump of @t together with the removed pins. */
+/* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
 	uint64_t bytes, pins;
-	int64_t changed_ns; /* time of the original state, when the dump is identical to it */
+	/* Unix time of the last change of the pinset. If nothing but the saved removals has
+	 * happened, it is the time of the last change before them. */
+	int64_t changed_ns;
 };
+
+/* Computes the size and the time of the dump that removed_write would write for @r and @t. */
 void removed_measure(const struct removed *r, const struct store_txn *t, struct removed_dump *ret);
-/* -ECANCELED: another thread has set @abort meanwhile, which may be NULL. */
+
+/* Writes a dump to @fd that contains the pinset of @t, and the saved pins that are missing from it.
+ * @abort may be NULL. Returns 0, -ECANCELED if another thread has set *abort, or another -errno. */
 int removed_write(const struct removed *r, const struct store_txn *t, int fd,
 		  const atomic_bool *abort);

@@ -1,44 +1,58 @@
-/* Byte layouts of the tables, and functions of pinset.c that bulk loading uses. Private to
- * store/. */
+/*
+ * The byte layouts of the tables, and functions for building rows that the files of store/ share.
+ * This header is private to store/ and the tests. Functions that take a transaction run on the
+ * writer thread; the others may run on any thread.
+ */
 #pragma once
 
 #include "store/internal.h"
 #include "store/pinset.h"
 
-/* Precedes the CID and the value in TABLE_PINS. */
+/* The header of a row in TABLE_PINS, followed by the CID and the protobuf. struct pin_row explains
+ * the fields that both structs have. */
 struct pin_row_head {
 	uint64_t kid;
 	uint64_t priority;
 	int64_t timestamp;
-	int64_t expire_at;
-	/* Number in TABLE_NAME_IDS; 0: unreadable row, or name not indexed yet (names_later). */
+	int64_t expire_at; /* expiry in Unix seconds, or PIN_TIME_UNSET */
+	/* Key of the pin's name in TABLE_NAME_IDS. It is 0 if the row is unreadable, or if its name
+	 * was left to background indexing. */
 	uint64_t name;
 	uint32_t document_len, line_len;
-	uint16_t flags; /* PIN_ROW_*, and the fraction of the second of changed_s */
+	/* The low 3 bits are PIN_ROW_* flags. The high 13 bits are the fractional part of
+	 * @changed_s. */
+	uint16_t flags;
 	uint16_t cid_len;
-	uint32_t changed_s; /* 0: written by a version that ignores these times */
+	/* Unix time of the last change on this peer; 0 if an older release wrote the row. */
+	uint32_t changed_s;
 };
 
-/* pinset.c: sets the time of a change that replaces @old (NULL: a new pin), or keeps that of @old
- * if the value is @equal.
+/*
+ * Records in @h the time of a change, from which the mtime of the pin's file is derived. @old is
+ * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged and keeps the
+ * time of @old.
  *
- * Backup programs take a file for unchanged if its modification time has not advanced, and many
- * compare whole seconds. So this time is the pin's timestamp, with the fraction of a change that
- * was made in that second; but if the timestamp is not later than the old modification time, it is
- * the time of the change. */
+ * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. The
+ * mtime is normally the pin's timestamp, with the fraction of the second if the change was made in
+ * that second. If that would not advance the mtime, the time of the change is used, but at least
+ * the next second.
+ */
 void pin_row_date(struct pin_row_head *h, const struct pin_row *old, bool equal, int64_t now_ns);
 
-/* pinset.c: computes the lengths and indexed fields of a value, or the flag that it is not a pin.
- * Decodes into @pin. */
 struct pin;
+
+/* Decodes @value into the initialized @pin, and sets the JSON lengths, the timestamp and the expiry
+ * in @h. If @value is not a valid pin, sets PIN_ROW_UNREADABLE in @h, which is not an error.
+ * Returns 0 or -errno. */
 int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, struct pin *pin,
 		     struct pin_row_head *h);
 
-/* pinset.c: 1 if the new value of a recursive pin is direct, 0 if not, or -ENOMEM. Kubo refuses the
- * direct pin until the recursive one is removed. */
+/* Returns 1 if @old is a recursive pin and its new @value is a direct pin, 0 if not, or -ENOMEM.
+ * Kubo refuses the direct pin until the recursive one is removed. */
 int pin_row_becomes_direct(const struct pin_row *old, const uint8_t *value, size_t len);
 
-/* Precedes the error text in TABLE_STATUS. */
+/* The header of a row in TABLE_STATUS, followed by the error text. struct status_row explains the
+ * fields. */
 struct status_head {
 	int64_t since_ns;
 	int64_t retry_s;
@@ -46,7 +60,7 @@ struct status_head {
 	uint8_t status;
 	uint8_t rank;
 	uint8_t held;
-	uint8_t passed_on; /* version 0.1.0 ignores it, and writes 0 */
+	uint8_t passed_on; /* pinfs 0.1.0 ignores this field, and writes 0 */
 };
 
 /* Value of TABLE_NAME_IDS: the number of pins with this name, followed by the folder name. */
@@ -54,17 +68,18 @@ struct name_head {
 	uint64_t count;
 };
 
+/* Distinguishes the elements of the CRDT from their tombstones in TABLE_ELEMENTS. */
 enum element_kind {
 	ELEMENT_ADDED,
 	ELEMENT_TOMBSTONE
 };
 
-#define NAME_PIN_KEY 16  /* name number, serial */
-#define BY_STATUS_KEY 10 /* status, rank, serial */
-#define DUE_KEY 17       /* kind, second, serial */
-#define ELEMENT_KEY 17   /* kid, kind, block number */
+#define NAME_PIN_KEY 16  /* bytes of a key: name number, serial */
+#define BY_STATUS_KEY 10 /* bytes of a key: status, rank, serial */
+#define DUE_KEY 17       /* bytes of a key: enum due_kind, Unix time, serial */
+#define ELEMENT_KEY 17   /* bytes of a key: key number, enum element_kind, block number */
 
-/* These write a key to @out, and return it. */
+/* Writes a key of TABLE_NAME_PINS to @out, and returns an MDB_val that points to it. */
 static inline MDB_val name_pin_key(uint8_t out[NAME_PIN_KEY], uint64_t name, uint64_t serial)
 {
 	put_be64(out, name);
@@ -72,6 +87,7 @@ static inline MDB_val name_pin_key(uint8_t out[NAME_PIN_KEY], uint64_t name, uin
 	return val_of(out, NAME_PIN_KEY);
 }
 
+/* Writes a key of TABLE_BY_STATUS to @out, and returns an MDB_val that points to it. */
 static inline MDB_val by_status_key(uint8_t out[BY_STATUS_KEY], enum status status, uint8_t rank,
 				    uint64_t serial)
 {
@@ -81,6 +97,8 @@ static inline MDB_val by_status_key(uint8_t out[BY_STATUS_KEY], enum status stat
 	return val_of(out, BY_STATUS_KEY);
 }
 
+/* Writes a key of TABLE_DUE to @out, and returns an MDB_val that points to it. A negative time is
+ * stored as 0. */
 static inline MDB_val due_key(uint8_t out[DUE_KEY], enum due_kind kind, int64_t second,
 			      uint64_t serial)
 {
@@ -90,6 +108,7 @@ static inline MDB_val due_key(uint8_t out[DUE_KEY], enum due_kind kind, int64_t 
 	return val_of(out, DUE_KEY);
 }
 
+/* Writes a key of TABLE_ELEMENTS to @out, and returns an MDB_val that points to it. */
 static inline MDB_val element_key(uint8_t out[ELEMENT_KEY], uint64_t kid, enum element_kind kind,
 				  uint64_t block)
 {
@@ -99,11 +118,16 @@ static inline MDB_val element_key(uint8_t out[ELEMENT_KEY], uint64_t kid, enum e
 	return val_of(out, ELEMENT_KEY);
 }
 
-/* Returns the number of a name; assigns one if it has none. Counts one more pin for it, unless this
- * pin is in its list already. */
+/* Adds the pin @serial to the name index under the pin name @name, unless it is listed there. Sets
+ * *ret_name to the name number, which is assigned if the name is new. Returns 0 or -errno. */
 int names_add(struct store_txn *t, const char *name, size_t n, uint64_t serial, uint64_t *ret_name);
-/* The same for the folder name of a pin. 1: the name existed before. */
+
+/* Adds a pin to the name index like names_add, but takes a name that name_folder has encoded.
+ * Returns 1 if the name was in the index before, 0 if it is new, or -errno. */
 int names_add_folder(struct store_txn *t, const char *folder, size_t n, uint64_t serial,
 		     uint64_t *ret_name);
-/* Returns 0 also when the pin is not in the list. */
+
+/* Removes the pin @serial from the index entry with the name number @name, and deletes the name
+ * with its last pin. Returns 0 even if the pin was not listed, or -ENOENT if the name does not
+ * exist. */
 int names_remove(struct store_txn *t, uint64_t name, uint64_t serial);

@@ -1,7 +1,9 @@
 /*
- * Keys that sort pins in the order of the dump. The reference sorts by the base32 text of the CID,
- * in which 2-7 come before A-Z. Each group of five bits is therefore stored with 6 added (modulo
- * 32), so that byte order equals text order. Pure functions.
+ * Sort keys order pins as a dump of ipfs-cluster-service does. That program sorts by the base32
+ * text of the CID, in which the digits 2-7 come before A-Z. A sort key is therefore the CID with 6
+ * added (modulo 32) to each group of five bits, so that byte order equals text order.
+ *
+ * The functions have no state, and any thread may call them.
  */
 #pragma once
 
@@ -11,7 +13,9 @@
 #include "types/cid.h"
 
 #define SORTKEY_MAX 416
-/* First byte of keys that are not the text of a CID; no key of a CID begins with it. */
+
+/* First byte of the sort key for a CRDT key that is not a CID. The sort key of a CID never begins
+ * with this byte. */
 #define SORTKEY_OPAQUE 0xff
 
 struct sortkey {
@@ -19,10 +23,15 @@ struct sortkey {
 	uint8_t bytes[SORTKEY_MAX];
 };
 
-/* Keys above 400 bytes consist of their first 368 bytes and the BLAKE2b-256 hash of the whole
- * key. */
+/* Computes the sort key of the binary CID @cid. A key that would exceed 400 bytes is shortened to
+ * its first 368 bytes, followed by the BLAKE2b-256 hash of the CID. */
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret);
-/* Converts a key of a delta ("/" + base32). Returns 0 and sets @ret_cid for the canonical key of a
- * CID, and 1 for any other text: such keys take part in the CRDT, but are not pins. */
+
+/* Computes the sort key for a @key from a CRDT delta. If @key is "/" and the canonical base32 of a
+ * CID, sets *ret_cid and returns 0. For any other text, makes *ret_cid undefined and returns 1:
+ * such keys take part in the CRDT, but are not pins. */
 int sortkey_of_delta_key(const char *key, size_t n, struct sortkey *ret, struct cid *ret_cid);
+
+/* Compares two sort keys bytewise. Returns a negative number, 0 or a positive number, like
+ * memcmp. */
 int sortkey_compare(const struct sortkey *a, const struct sortkey *b);

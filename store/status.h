@@ -1,6 +1,12 @@
 /*
- * The status of each pin on this peer, and the CIDs that are to be unpinned in Kubo. Both survive a
- * crash, so that no pin or unpin is lost.
+ * Stores the status of each pin on this peer, and the unpin queue, which lists the CIDs that are to
+ * be unpinned in Kubo. Both survive a crash, so that no pin or unpin is lost.
+ *
+ * A pin is identified by the serial of its row (pinset.h). Pins with the same status are ordered by
+ * their rank, lowest first, and then by serial. The rank is 0 for a recently requested pin, or a
+ * combination of the RANK_* bits.
+ *
+ * Any thread may read; only the writer thread writes.
  */
 #pragma once
 
@@ -13,62 +19,95 @@
 
 #define STATUS_ERROR_MAX 512 /* bytes of an error text; longer texts are truncated */
 
-/* The rank orders pins within a queue. 0: requested just now. */
-#define RANK_LATE 1   /* all other pins */
-#define RANK_FAILED 2 /* other pins that have failed before */
+/* Rank bit of a pin without priority, such as an old, imported or often retried pin. */
+#define RANK_LATE 1
 
+/* Rank bit of a pin whose content Kubo has failed to pin before. */
+#define RANK_FAILED 2
+
+/* The status of one pin on this peer. */
 struct status_row {
 	enum status status;
-	uint8_t rank; /* rank within the status, see above */
+	uint8_t rank; /* RANK_* bits; pins with a lower rank are listed first */
 	bool held;    /* Kubo has pinned the content for an earlier value of the pin */
-	/* This peer could not pin the content, and gave its place to another one. Stays set until
-	 * the content is pinned here. */
+	/* True if this peer could not pin the content, and handed its allocation to another peer.
+	 * The flag stays set until the content is pinned here. */
 	bool passed_on;
-	uint32_t attempts;
-	int64_t since_ns;  /* Unix time of the last change */
-	int64_t retry_s;   /* Unix time of the next attempt; 0: none is planned */
-	const char *error; /* valid until the transaction ends */
+	uint32_t attempts; /* number of attempts to pin the content */
+	int64_t since_ns;  /* Unix time of the last change of the status */
+	int64_t retry_s;   /* Unix time of the next attempt; 0 if none is scheduled */
+	/* The error text, which is not terminated. It is valid until the transaction ends. */
+	const char *error;
 	size_t error_len;
 };
 
-/* A position in the list of one status. Starts with all fields zero. */
+/* A cursor among the pins with one status. A zeroed cursor is before the first pin. */
 struct status_place {
 	uint8_t rank;
 	uint64_t serial;
 };
 
+/* Reads the status of the pin @serial. Returns 0, or -ENOENT if the pin has none. */
 int status_get(const struct store_txn *t, uint64_t serial, struct status_row *ret);
-/* Returns the next pin with that status after @place, and advances @place. -ENOENT at the end. */
+
+/* Advances @place to the next pin with @status. Returns 0, or -ENOENT at the end. */
 int status_next(const struct store_txn *t, enum status status, struct status_place *place);
-/* The same in the other direction, and only within the rank of @place. */
+
+/* Moves @place back to the previous pin with @status and the same rank. Returns 0, or -ENOENT if
+ * there is none. */
 int status_before(const struct store_txn *t, enum status status, struct status_place *place);
 
+/* Sets the status of the pin @serial, and updates the status index, the counters and the scheduled
+ * retry. Returns 0 or -errno. */
 int status_put(struct store_txn *t, uint64_t serial, const struct status_row *row);
+
+/* Deletes the status of the pin @serial and its scheduled retry, if they exist. Returns 0 or
+ * -errno. */
 int status_del(struct store_txn *t, uint64_t serial);
 
-/* Delay of an unpin, so that a file which is deleted and created again is not unpinned in
- * between, on any peer. ipfs-cluster-ctl expects the result after one second. */
+/* Delay between the removal of a pin and its unpin in Kubo. If a program deletes the pin's file and
+ * creates it again, no peer unpins the content in between. The delay is short because
+ * ipfs-cluster-ctl expects the result after one second. */
 #define UNPIN_DELAY_NS 500000000LL
-/* Due when the operation that added the entry has ended, or after a restart. */
+
+/* Special value of unpin_row.due_ns for the temporary pin of an upload. The unpin is due when the
+ * upload has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
-/* Due at once, even if a pin that is being fetched could use the blocks: a user has asked for it.
- */
+
+/* Special value of unpin_row.due_ns for content that a user has released. The unpin is due at once,
+ * even if a pin that is being fetched could reuse the blocks. */
 #define UNPIN_RELEASED_NS 1
 
+/* An entry of the unpin queue. */
 struct unpin_row {
-	uint64_t sequence;
-	int64_t due_ns; /* earliest Unix time of the unpin, or one of the last two values */
-	uint32_t attempts;
+	uint64_t sequence; /* identifies the entry, and orders the queue */
+	/* Earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. */
+	int64_t due_ns;
+	uint32_t attempts; /* number of failed attempts to unpin the CID */
 	int64_t since_ns;
 	struct cid cid;
-	char error[STATUS_ERROR_MAX];
+	char error[STATUS_ERROR_MAX]; /* why the last attempt failed, or an empty string */
 };
 
+/* Reads the first entry of the unpin queue with a sequence number above @after. Returns 0, or
+ * -ENOENT at the end. */
 int unpin_next(const struct store_txn *t, uint64_t after, struct unpin_row *ret);
-/* Finds the row of @cid, even if it is pinned again. -ENOENT: none. If the list has no index, only
- * its first 1024 rows are searched. */
+
+/* Finds the entry of @cid in the unpin queue, even if the CID has been pinned again. If the queue
+ * has no index, searches only its first 1024 entries. Returns 0, or -ENOENT if no entry is
+ * found. */
 int unpin_find(const struct store_txn *t, const struct cid *cid, struct unpin_row *ret);
+
+/* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it.
+ * unpin_row.due_ns explains @due_ns. Returns 0 or -errno. */
 int unpin_add(struct store_txn *t, const uint8_t *cid, size_t n, int64_t due_ns);
+
+/* Overwrites the queue entry row->sequence with @row, which must have the same CID. Returns 0 or
+ * -errno. */
 int unpin_put(struct store_txn *t, const struct unpin_row *row);
+
+/* Deletes the entry @sequence from the unpin queue, if it exists. Returns 0 or -errno. */
 int unpin_del(struct store_txn *t, uint64_t sequence);
+
+/* Sets *ret to the length of the unpin queue. Returns 0 or -errno. */
 int unpin_count(const struct store_txn *t, uint64_t *ret);

@@ -1,15 +1,29 @@
 /*
- * The store: one LMDB environment per process with the pinset, its indexes, the blocks of the CRDT,
- * and the status of each pin. The only folder that uses LMDB.
+ * The store is the peer's LMDB database, data.mdb. It contains the pinset with its indexes, the
+ * blocks of the CRDT, and the status of each pin. No other folder uses LMDB.
  *
- * Threads. Any thread may read, with a store_txn of its own that ends before the thread waits for
- * anything. Only batches and jobs write, on the writer's thread. Decisions that depend on what was
- * read (an order, a serial, a counter, a head) are made inside one batch.
+ * Terms:
+ * - A snapshot is the state that a read transaction sees.
+ * - A batch is a callback that the writer thread runs inside a write transaction.
+ * - A job is a callback that the writer thread runs outside a transaction, so that it can commit
+ *   several transactions of its own.
+ * - A generation is one complete set of the tables of a pinset. Their names end in its number, and
+ *   the table "meta" says which number is current. An import fills a new generation and switches to
+ *   it in one transaction; store_clean switches to an empty one. The old generation is dropped
+ *   after its last reader has ended.
+ * - A serial is a number from a counter that only increases. Serials identify pins, names and other
+ *   rows.
+ * - The dump is the pinset as text, with one line of JSON per pin.
  *
- * Generations. The tables of a pinset have a number in their names, and the meta table says which
- * number is current. An import writes a new generation and switches to it in one transaction; a
- * cleanup switches to an empty one. Earlier readers retain the old generation until they end; then
- * it is dropped.
+ * Threads: any thread may read, with a transaction of its own that ends before the thread waits for
+ * anything. Only the writer thread writes. A change that depends on stored data, such as a counter
+ * or a head, must read that data in the same batch.
+ *
+ * Ownership: the caller of store_open owns the store. Pointers to stored data are valid until the
+ * transaction ends or makes its next change.
+ *
+ * Errors: besides the errors that its comment names, a function of store/ that takes a transaction
+ * can return other negative errno values, such as -EBADMSG for damaged data or -ENOSPC.
  */
 #pragma once
 
@@ -24,165 +38,235 @@
 #include "util/mbox.h"
 
 struct store;
-struct store_txn; /* a read or write transaction with its generation */
+
+/* A read transaction (store_read) or a write transaction (store_write). */
+struct store_txn;
 
 struct store_options {
-	const char *folder; /* created if it does not exist */
-	size_t map_size;    /* maximum size of the file; less if the address space is too small */
-	unsigned max_readers;
-	/* Writes nothing, not even a lock file, for read-only disks and copies. The caller
-	 * guarantees that no other process changes the data. Changes return -EROFS. */
+	const char *folder; /* folder of data.mdb; created if it does not exist */
+	/* Maximum size of data.mdb in bytes. It is reduced if the address space is too small. */
+	size_t map_size;
+	unsigned max_readers; /* maximum number of simultaneous read transactions */
+	/* If true, the store writes nothing, not even a lock file, and changes fail with -EROFS.
+	 * The caller guarantees that no other process changes the data. Used for read-only disks
+	 * and for copies. */
 	bool read_only;
-	/* For raft, whose synced log has all changes of the pinset: commits need not be synced at
-	 * once. A power cut may undo the last one as a whole. */
+	/* True if a synced write-ahead log, that of raft, contains all changes of the pinset. The
+	 * store then does not sync the end of each commit, so a power cut may undo the last
+	 * transaction as a whole. */
 	bool log_in_front;
-	/* The files are deleted as soon as they are open, so that none remain, however the process
-	 * ends. */
+	/* If true, the database files are unlinked as soon as they are open, so that they disappear
+	 * even if the process is killed. */
 	bool temporary;
-	/* Posted to the loop once, when the store breaks (store_broken). May be NULL. Must be valid
-	 * until the loop's mailbox was drained for the last time. */
+	/* Message that is posted to the event loop once, when the store becomes unusable (see
+	 * store_broken). May be NULL. Must stay valid until the loop's mailbox has been drained for
+	 * the last time. */
 	struct mbox_msg *broken;
-	/* Posted to the loop when a snapshot retains too much disk space. The receiver calls
-	 * store_release_views on the loop's thread, unless the store is being closed. May be NULL.
-	 * Same lifetime as @broken. */
+	/* Message that is posted to the event loop when a snapshot retains too much disk space. Its
+	 * handler must call store_release_views, unless the store is being closed. May be NULL.
+	 * Must stay valid as long as @broken. */
 	struct mbox_msg *costly;
 };
 
-/* Counters of the pinset, exact at every commit. */
+/* The counters of the pinset. They are committed together with each change, so they are exact. */
 struct store_info {
-	uint64_t revision;  /* incremented by every committed change of the pinset */
-	int64_t changed_ns; /* Unix time of that change; no other change has the same */
-	uint64_t pins;
+	uint64_t revision; /* incremented by every committed change of the pinset */
+	/* Unix time of the last change of the pinset. No two changes have the same time. */
+	int64_t changed_ns;
+	uint64_t pins;         /* number of pins */
 	uint64_t export_bytes; /* length of the dump */
-	uint64_t next_serial;  /* never reused, not even by another generation */
-	uint64_t next_block;
-	/* Changes with every import and cleanup. Serials and numbers of names are only valid within
-	 * one. */
+	/* The next serial to assign. Serials are never reused, not even by another generation. */
+	uint64_t next_serial;
+	uint64_t next_block; /* the next number to assign to a CRDT block */
+	/* Number of the current generation of tables. It changes when the whole pinset is replaced
+	 * or deleted, which invalidates all serials and name numbers. */
 	uint64_t generation;
-	uint64_t dirty;       /* unused: 0 */
-	uint64_t pending;     /* number of operations that are not in a delta yet (crdt.batching) */
-	uint64_t names_after; /* pins with a higher serial may be missing in by-name; 0: none is */
-	uint64_t by_status[STATUS_NR];
+	uint64_t dirty; /* unused; always 0 */
+	/* Number of operations that wait to be written to a CRDT block (crdt.batching). */
+	uint64_t pending;
+	/* Pins with a serial above this value may be missing from the name index (names_later.h).
+	 * It is 0 if the index is complete. */
+	uint64_t names_after;
+	uint64_t by_status[STATUS_NR]; /* number of pins with each status */
 	uint8_t unused[16];
 };
 
-/* For messages about a data.mdb that is full or nearly full. */
+/* Advice that is appended to messages about a full or nearly full data.mdb. */
 #define STORE_GROW_HELP "raise datastore.lmdb.map_size, or the address-space limit of the process"
 
-/* For messages about a data.mdb that cannot be read. */
+/* Advice that is appended to messages about an unreadable data.mdb. */
 #define STORE_DAMAGED_HELP                                                                         \
 	"start pinfs again, which renames the file and continues with an earlier copy"
 
-/* -EBADMSG: damaged data; -ENOTSUP: another schema or version of LMDB; -EBUSY: another process has
- * the store open. Call it after any fork. An existing store can be opened on a full disk: it is
- * readable, and changes return -ENOSPC until there is space. */
+/* Opens or creates the store and starts the writer thread, so call it after any fork. Completion
+ * callbacks are posted to @loop. An existing store can be opened on a full disk: it is readable,
+ * and changes fail with -ENOSPC until there is space. Returns 0, -EBADMSG if the data is damaged,
+ * -ENOTSUP if it has another schema or LMDB version, or another -errno. */
 int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
 	       struct err *e);
-/* Call it after the last transaction has ended. Runs the queued batches, then stops the writer. */
+
+/* Runs the queued batches, stops the writer thread, and frees the store. All other transactions
+ * must have ended. Accepts NULL. */
 void store_close(struct store *s);
-/* True when the last shutdown was unclean, and data had been written before it. */
+
+/* Returns true if the last process that wrote to the store did not close it cleanly. */
 bool store_was_killed(const struct store *s);
 
-/* NULL, or the reason why everything fails with -EIO: LMDB could not write its meta page. Opening
- * the store again restores the last durable state. Any thread. */
+/* Returns NULL while the store is usable. After LMDB has failed to write its meta page, returns a
+ * message for the user; all transactions then fail with -EIO. Opening the store again restores the
+ * last durable state. Any thread may call it. */
 const char *store_broken(const struct store *s);
 
-/* 0, or why changes fail at present: -EROFS, -ENOSPC, -EDQUOT, -EIO and others; -EFBIG: the data
- * file is full and has its maximum size. Checked every few seconds, also without changes. Any
- * thread. */
+/* Returns 0 if the store accepts changes. Otherwise returns -EFBIG if data.mdb is full and has its
+ * maximum size, or an error of the disk, such as -EROFS, -ENOSPC, -EDQUOT or -EIO. The result is
+ * refreshed every few seconds, even without changes. Any thread may call it. */
 int store_writable(const struct store *s);
-/* The same; sets @e to the reason, with what to do about it. */
+
+/* Returns the result of store_writable. If that is an error, sets @e to a message with the cause
+ * and the remedy. */
 int store_explain_refusal(const struct store *s, struct err *e);
-/* Whether another program has replaced, deleted or overwritten the data file. The pins can still be
- * read, but the next start would not have later changes, so these fail with -EIO. */
+
+/* Returns true if another program has replaced, deleted or overwritten data.mdb. The pins can still
+ * be read, but changes fail with -EIO, because they would be lost at the next start. */
 bool store_is_replaced(const struct store *s);
-/* When the last transaction was committed, or the preparation of a large one went on, as
- * clock_mono_ms. Any thread, as for store_note_progress, which the preparation calls. */
+
+/* Returns the time (clock_mono_ms) of the last commit or call of store_note_progress, which tells a
+ * slow writer from a stuck one. Any thread may call it. */
 int64_t store_progress_ms(const struct store *s);
+
+/* Sets store_progress_ms to the current time. Long work calls it between commits, on any thread, to
+ * show that it is not stuck. */
 void store_note_progress(struct store *s);
-/* Whether a change failed because there was no space for it. */
+
+/* Returns true if the error @status means that the disk, the quota or data.mdb is full. */
 static inline bool store_lacks_space(int status)
 {
 	return status == -ENOSPC || status == -EDQUOT || status == -EFBIG;
 }
 
-/* Begins a read transaction: a consistent snapshot of the last commit. -EMFILE: too many readers.
- * It may end on any thread. While it exists, the pages that commits free cannot be reused and the
- * file grows. So it must either end within milliseconds, or its holder must call store_need
- * regularly. */
+/*
+ * Begins a read transaction, which is a snapshot of the last commit. Returns 0, -EMFILE if there
+ * are too many readers, or another -errno.
+ *
+ * While a snapshot exists, LMDB cannot reuse the pages that later commits free, so the file grows.
+ * The caller must either end the transaction within milliseconds, or check store_need regularly.
+ */
 int store_read(struct store *s, struct store_txn **ret);
+
+/* Ends and frees a read transaction. Any thread may call it. */
 void store_read_end(struct store_txn *t);
 
-/* What the holder of a snapshot has to do, considering the disk space that the snapshot retains and
- * the free space. Any thread. */
+/* How urgently a snapshot must end, so that the disk space which it retains can be reused. */
 enum store_need {
+	/* The snapshot may stay open. */
 	STORE_NEED_NONE,
-	STORE_NEED_SOON, /* end it soon: write what is still to be read to a file */
-	STORE_NEED_NOW,  /* end it at once and fail its readers: the disk is full or nearly full */
+	/* The holder should copy the data that it still needs to a file, and end the snapshot. */
+	STORE_NEED_SOON,
+	/* The disk is full or nearly full. The holder must end the snapshot at once, and report an
+	 * error to its clients. */
+	STORE_NEED_NOW,
 };
+
+/* Returns how urgently the snapshot @t must end, by comparing the disk space that it retains with
+ * the free space. Any thread may call it. */
 enum store_need store_need(const struct store_txn *t);
 
-/* Each holder of long snapshots registers one of these. When a snapshot has become too expensive,
- * release is called and checks all snapshots of the holder with store_need. Loop's thread. */
+/* The registration of a module that holds long-lived snapshots. The module embeds this struct, and
+ * uses it only on the loop thread. */
 struct store_keeper {
+	/* Called when some snapshot retains too much disk space. The callback must check each
+	 * snapshot of its module with store_need. */
 	void (*release)(struct store_keeper *k);
-	struct list link; /* private */
+	struct list link; /* private to the store */
 };
+
+/* Registers @k, so that store_release_views calls its callback. */
 void store_keeper_add(struct store *s, struct store_keeper *k);
-void store_keeper_del(struct store_keeper *k); /* allowed also if it was never added */
+
+/* Unregisters @k. Does nothing if @k is zeroed and was never registered. */
+void store_keeper_del(struct store_keeper *k);
+
+/* Calls the release callback of each registered store_keeper. Runs on the loop thread. */
 void store_release_views(struct store *s);
-/* The number of later commits, whose freed pages this snapshot prevents from being reused. */
+
+/* Returns the number of commits since the snapshot @t began. */
 uint64_t store_commits_since(const struct store_txn *t);
 
+/* Returns the counters of the pinset as @t sees them. The pointer is valid until @t ends. */
 const struct store_info *store_info(const struct store_txn *t);
-/* Reads them without a transaction of the caller. On an error, *ret is all zeroes. */
-int store_info_read(struct store *s, struct store_info *ret);
-const char *store_folder(const struct store *s);
-/* A unique name of this store, independent of its folder. -ENOENT: it has none yet, because nothing
- * could be written. */
-#define STORE_ID_BYTES 16
-int store_id(struct store *s, uint8_t ret[STORE_ID_BYTES]);
-/* The free bytes of the file system with the data, and the size of the data file. */
-int store_space(struct store *s, uint64_t *ret_free, uint64_t *ret_used);
-uint64_t store_limit(const struct store *s); /* maximum size of the data file */
 
-/*
- * A batch of changes. Queued by any thread, and run in order on the writer's thread; several
- * batches share one transaction and one sync. When a batch fails, only its own changes are rolled
- * back. Embedded by the caller; must be valid until done has run.
- */
+/* Copies the counters of the last commit to *ret, using a transaction of its own. Returns 0, or
+ * -errno with *ret zeroed. */
+int store_info_read(struct store *s, struct store_info *ret);
+
+/* Returns the path of the folder that contains data.mdb. The store owns the string. */
+const char *store_folder(const struct store *s);
+#define STORE_ID_BYTES 16
+
+/* Reads the random ID of the store, which stays the same when its folder is moved. Returns 0, or
+ * -ENOENT if the store has not yet been able to write an ID. */
+int store_id(struct store *s, uint8_t ret[STORE_ID_BYTES]);
+
+/* Reads the free bytes of the store's file system into *ret_free, and the bytes that data.mdb
+ * occupies into *ret_used. Returns 0 or -errno. */
+int store_space(struct store *s, uint64_t *ret_free, uint64_t *ret_used);
+
+/* Returns the maximum size of data.mdb in bytes. */
+uint64_t store_limit(const struct store *s);
+
+/* A unit of work for the writer thread. Batches run in the order of submission, and several of them
+ * share one transaction and one sync (group commit). When a batch fails, only its own changes are
+ * rolled back. The caller embeds the struct, and keeps it valid until @done has run. */
 struct store_batch {
-	int (*fn)(struct store_txn *t, struct store_batch *b); /* writer's thread */
-	/* Loop's thread: @status is the result of fn (>= 0) when the changes are durable (but see
-	 * log_in_front), or -errno. */
+	/* Makes the changes in @t, on the writer thread. Returns 0 or more to commit them, or
+	 * -errno to roll them back. */
+	int (*fn)(struct store_txn *t, struct store_batch *b);
+	/* Reports the result on the loop thread. If the changes were committed, @status is the
+	 * result of @fn; otherwise it is -errno. Committed changes are durable, except as
+	 * store_options.log_in_front describes. */
 	void (*done)(struct store_batch *b, int status);
 
-	/* private */
+	/* The remaining fields are private to the store. */
 	struct store_batch *next;
 	int status;
 	bool job;
 	struct mbox_msg msg;
 };
 
+/* Queues the batch @b for the writer thread. Any thread may call it. */
 void store_submit(struct store *s, struct store_batch *b);
-/* The same for work that needs several transactions: fn is called with NULL and begins its own
- * transactions. */
+
+/* Queues @b as a job, for work that needs several transactions: the writer thread calls b->fn with
+ * a NULL transaction, and b->fn uses store_write. Any thread may call it. */
 void store_submit_job(struct store *s, struct store_batch *b);
-/* Runs @fn as a job and waits for it. Not from the writer or the running loop. */
+
+/* Runs @fn on the writer thread outside a transaction, waits for it, and returns its result. Must
+ * not be called from the writer thread or from the running event loop. */
 int store_run(struct store *s, int (*fn)(void *arg), void *arg);
 
-/* For jobs and tests; writer's thread only. */
+/* Begins a write transaction. Only jobs on the writer thread, and tests, may call it. Returns 0,
+ * -EROFS if the store is read-only, or another -errno. */
 int store_write(struct store *s, struct store_txn **ret);
-/* 0: the changes are durable. Ends the transaction in any case. */
+
+/* Commits a write transaction, and frees it even on failure. Returns 0 or -errno. */
 int store_commit(struct store_txn *t);
+
+/* Rolls back and frees a write transaction. */
 void store_abort(struct store_txn *t);
-/* Commits if @r is 0, and aborts otherwise. Returns @r, or the error of the commit. */
+
+/* Commits @t if @r is 0, and returns the result of the commit. Otherwise aborts @t and returns
+ * @r. */
 int store_write_end(struct store_txn *t, int r);
-/* The counters, to be changed only by this folder and by merges. */
+
+/* Returns the counters of the write transaction @t for modification; the commit stores them. Only
+ * store/ and the merge code may change them. */
 struct store_info *store_info_edit(struct store_txn *t);
-/* Counts a change of the pinset: updates revision and time. */
+
+/* Records that the pinset has changed: increments store_info.revision and updates
+ * store_info.changed_ns. */
 void store_touch(struct store_txn *t);
 
-/* For jobs, on the writer's thread: deletes the pinset, blocks, heads, statuses and the list of
- * unpins. The old tables are dropped when their last reader ends. */
+/* Deletes the pinset, blocks, heads, statuses, notes and the unpin queue, by switching to empty
+ * tables. The old tables are dropped after their last reader has ended. Call it from a job on the
+ * writer thread. Returns 0 or -errno. */
 int store_clean(struct store *s);

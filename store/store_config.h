@@ -1,11 +1,14 @@
 /*
- * Section datastore.lmdb. Filled and freed by daemon/config; read-only for all others.
+ * The settings of the section datastore.lmdb in service.json. daemon/config fills and frees the
+ * struct; all other code only reads it, on any thread.
  */
 #pragma once
 
 #include <stdint.h>
 
 struct store_config {
-	char *folder;      /* relative to the configuration folder, or absolute */
-	uint64_t map_size; /* address space in bytes: the maximum size of the store */
+	/* The folder of data.mdb, either absolute or relative to the configuration folder. */
+	char *folder;
+	/* Maximum size of data.mdb in bytes. The store reserves this much address space. */
+	uint64_t map_size;
 };

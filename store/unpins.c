@@ -268,7 +268,7 @@ static int index_begin(struct store *s)
 	return r;
 }
 
-/* Indexes some rows above @after. 1: there may be more. */
+/* Indexes some rows above *after. Returns 1 if more may follow, 0 at the end, or -errno. */
 static int index_some(struct store_txn *t, uint64_t *after)
 {
 	struct unpin_row row;

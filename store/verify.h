@@ -1,6 +1,6 @@
 /*
- * Finds out whether a data.mdb can be trusted after a crash, or as part of a copy that another
- * program made while it changed.
+ * Checks whether a data.mdb is intact, after a crash or after another program copied it while it
+ * was changing. The functions open the file read-only, block while they read, and close it again.
  */
 #pragma once
 
@@ -8,11 +8,18 @@
 
 #include "store/store.h"
 
-/* -EBADMSG: damaged. -ENOENT: no pinset. Other errors: it cannot be read for another reason, which
- * store_open names. A file that was closed cleanly is only opened, any other one is read completely
- * by a child process, since LMDB can crash on damaged pages. Before threads exist. */
+/* Checks data.mdb in a child process, because LMDB can crash on damaged pages. Call it before any
+ * thread is started. A file that was closed cleanly is only opened; any other file is read
+ * completely. Returns 0, -EBADMSG if the file is damaged, -ENOENT if there is no pinset, or another
+ * -errno, for which store_open gives a message. */
 int store_verify(const struct store_options *opt);
-/* The same in this process, for a file that is expected to be whole. @end: NULL, or read any file
- * completely, but stop with -ECANCELED when this is set. -EINPROGRESS: it has only a part of an
- * import or a large batch. */
+
+/*
+ * Checks data.mdb like store_verify, but in this process, so use it only for a file that is
+ * expected to be intact.
+ *
+ * If @end is not NULL, even a cleanly closed file is read completely, and there are two more
+ * results: -ECANCELED if another thread sets *end, and -EINPROGRESS if the file contains a partly
+ * applied import or large batch.
+ */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);

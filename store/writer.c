@@ -245,7 +245,7 @@ static void writer_run(struct store *s, struct store_batch *group)
 	else if (group->done)
 		batch_end(s, group, group->fn(NULL, group));
 	else
-		group->fn(NULL, group); /* of store_run, whose caller may have gone on */
+		group->fn(NULL, group); /* store_run's caller may free @group at once */
 	if (store_broken(s) || s->read_only)
 		return;
 	if (names_are_due(s))
