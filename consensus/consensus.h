@@ -1,14 +1,24 @@
 /*
- * How a change of the pinset becomes one that all peers agree on. This header is the only interface
- * to the engines in crdt/ and raft/.
+ * The interface of the consensus engines in crdt/ and raft/, which make all peers agree on the
+ * pinset. The cluster layer uses the engines only through this header.
  *
- * All functions run on the loop's thread, unless said otherwise. The cluster layer decides an
- * operation inside the transaction that applies it, so no decision is based on stale state.
+ * Terms:
+ * - An operation is a small set of pins and unpins that are applied atomically.
+ * - A loader collects a whole pinset on disk for an import.
+ * - A run is long work, such as an import, that consensus_ops.run executes outside the loop thread.
+ * - The peerset is the list of members of a raft cluster.
+ * - The heads are the latest blocks of a peer's history in crdt mode (docs/crdt.md).
  *
- * The normal path: submit queues an operation; the writer's thread calls its decide; the engine
- * applies the changes and makes them durable; the loop's thread calls the events and then done.
- * An operation fails when decide refuses it, when the disk is full or broken, and in raft when
- * there is no leader or no quorum answers in time.
+ * An operation takes this path: submit queues it; the store's writer thread calls its decide
+ * callback; the engine applies the changes and makes them durable; the loop thread calls
+ * consensus_events, and then the operation's done callback. Because decide runs inside a
+ * transaction, no decision is based on stale state. An operation fails if decide refuses it, if the
+ * disk is full or broken, or in raft mode if there is no leader or no quorum answers in time.
+ *
+ * Threads: functions and callbacks run on the loop thread, unless their comments say otherwise.
+ *
+ * Ownership: the caller owns its requests, and keeps each one valid until its done callback. The
+ * engine frees itself at the end of consensus_ops.close.
  */
 #pragma once
 
@@ -30,265 +40,326 @@
 /* One pin or unpin within an operation. */
 struct consensus_change {
 	struct cid cid;
-	bool unpin;
-	/* a pin's value, as decided by the cluster layer: canonical protobuf */
+	bool unpin; /* true removes the pin; false adds or replaces it */
+	/* The new pin as canonical protobuf. An unpin does not use it. */
 	struct buf value;
-	/* set by the engine when it has applied the change */
-	uint64_t serial; /* of the pin; after an unpin, of the pin that was removed */
+	/* Set by the crdt engine: the serial (store/pinset.h) of the row that was written or
+	 * removed. */
+	uint64_t serial;
+	/* Set by the engine: true if the change was applied. The crdt engine sets false for an
+	 * unpin of a CID that was not pinned. */
 	bool applied;
 };
 
+/* A request to change some pins atomically. The caller sets @decide and @done. */
 struct consensus_op {
 	/*
-	 * Writer's thread, in the transaction. Reads the present state and fills op->changes
-	 * (memory of the op). Returns 1 to apply them, 0 when there is nothing to do, -errno to
-	 * refuse the operation. Must not write. The engine calls it again when other changes were
-	 * committed before the operation took effect: each call starts from scratch, and only the
-	 * last one counts.
+	 * Reads the current state from @t, and fills op->changes. Runs on the writer thread, and
+	 * must not write to the store. Returns 1 to apply the changes, 0 if there is nothing to do,
+	 * or -errno to refuse the operation.
+	 *
+	 * The engine calls it again if other changes were committed before the operation took
+	 * effect. Each call must start from scratch, and only the last one counts.
 	 */
 	int (*decide)(struct store_txn *t, struct consensus_op *op);
-	/* Loop's thread, once: the operation is durable, or failed with op->error. -ETIMEDOUT: it
-	 * may still be committed. */
+	/* Reports the result, exactly once. @status is 0 if the operation is durable, or -errno
+	 * with a message in op->error. After -ETIMEDOUT, the operation may still be committed. */
 	void (*done)(struct consensus_op *op, int status);
 
-	struct consensus_change *changes;
+	struct consensus_change *changes; /* filled by @decide; the caller owns the array */
 	size_t n_changes;
 	struct err error;
 
-	/* private to the engine */
+	/* The remaining fields are private to the engine. */
 	struct consensus_op *next;
 	int status;
 	int64_t since_ms; /* time of submission */
-	bool up_to_date;  /* the next decision sees every change committed up to its submission */
+	/* True if the next call of @decide will see every change that the cluster had committed
+	 * when the operation was submitted. */
+	bool up_to_date;
 };
 
+/* The callbacks through which an engine reports to the cluster layer. Each receives @arg. */
 struct consensus_events {
-	/* Loop's thread, after the commit, for each change in order. */
+	/* Reports that the pin of @cid, in the row @serial, was added or changed. Changes are
+	 * reported after their commit, in order. */
 	void (*pin_put)(void *arg, const struct cid *cid, uint64_t serial);
+	/* Reports that the pin of @cid, which had the row @serial, was removed. */
 	void (*pin_del)(void *arg, const struct cid *cid, uint64_t serial);
-	/* Any pins may have changed: by an import, a cleanup, or very many changes at once. */
+	/* Reports that any pin may have changed, instead of reporting each one. It follows an
+	 * import, the deletion of the pinset, or very many changes at once. */
 	void (*all_changed)(void *arg);
-	/* After the calls above: what other members have changed, as lines of pin_json_change.
-	 * NULL: many pins at once. May be NULL. */
+	/* Reports the changes that other members made, after pin_put and pin_del have reported
+	 * them. @lines has one line of pin_json_change per pin, or is NULL if too many pins changed
+	 * to list them. The callback may be NULL. */
 	void (*others_changed)(void *arg, struct buf *lines);
-	/* Writer's thread: @t is about to remove many pins, approximately @n, at the request of
-	 * other members. An error delays that. May be NULL. */
+	/* Warns, on the writer thread, that @t is about to apply a mass removal of about @n pins
+	 * that other members requested. Returns 0, or -errno to postpone the removal. The callback
+	 * may be NULL. */
 	int (*removing)(void *arg, const struct store_txn *t, uint64_t n);
-	/* Adds a line to the event log: @event is its name, @more further members of the JSON
-	 * object. */
+	/* Adds a JSON object to the event log. @event is the name of the event, and @more is JSON
+	 * text with further members of the object. */
 	void (*happened)(void *arg, const char *event, const char *more);
-	/* @peer was removed from the peerset. */
+	/* Reports that @peer was removed from the peerset. */
 	void (*removed)(void *arg, const struct peerid *peer);
-	/* In crdt mode, no heads are announced while this is true. The operation `announce` follows
-	 * when that ends. May be NULL. */
+	/* Returns true while the crdt engine must not announce its heads to other peers. When that
+	 * period ends, the cluster layer calls consensus_ops.announce. The callback may be NULL. */
 	bool (*withholds)(void *arg);
 	void *arg;
 };
 
-struct consensus; /* an engine */
+struct consensus;
 
-#define CONSENSUS_PEERS_MAX 64 /* members of a peerset */
+#define CONSENSUS_PEERS_MAX 64 /* maximum number of members of a peerset */
 
-/* A change of the peerset (raft only). Embedded by the caller. */
+/* A request to join a raft cluster, or to remove a member from it. The caller sets @peer and
+ * @done. */
 struct consensus_peer {
 	/* The member to remove, or a connected peer whose cluster this peer is to join. */
 	struct peerid peer;
-	/* Loop's thread, once. */
+	/* Reports the result, exactly once. @status is 0, or -errno with a message in @error. */
 	void (*done)(struct consensus_peer *p, int status);
 	struct err error;
 
-	/* private to the engine */
+	/* The remaining fields are private to the engine. */
 	struct list item;
-	bool joining;
-	/* Removing: the request was sent before, and may have been carried out. Joining: this peer
-	 * was a member before the request. */
+	bool joining; /* true for a join, false for a removal */
+	/* For a removal, true if the request was sent before and may have been carried out. For a
+	 * join, true if this peer was already a member of a cluster. */
 	bool again;
-	uint64_t number;
+	uint64_t number; /* matches an answer to this request */
+	/* Monotonic times: when the request was last sent (0 if it is unsent), and its deadline. */
 	int64_t sent_ms, until_ms;
 };
 
+/* A head block of the CRDT, with its height in the DAG. */
 struct consensus_head {
 	struct cid cid;
 	uint64_t height;
 };
 
-#define CONSENSUS_HEADS_MAX 8
-#define CONSENSUS_HEAD_BYTES 36 /* a CID of version 1, dag-pb, sha2-256 */
+#define CONSENSUS_HEADS_MAX 8   /* maximum number of heads remembered per peer */
+#define CONSENSUS_HEAD_BYTES 36 /* size of a head's CID: version 1, dag-pb, sha2-256 */
 
-/* The heads that a peer announced last (crdt). */
+/* The heads in the latest announcement of a peer in crdt mode. */
 struct consensus_heads {
 	int64_t heard_s; /* Unix time of the announcement */
-	size_t total;    /* heads in the announcement, of which the first @n are in @v */
-	uint8_t v[CONSENSUS_HEADS_MAX][CONSENSUS_HEAD_BYTES]; /* CIDs */
+	size_t total;    /* number of heads in the announcement */
+	/* The binary CIDs of the first @n announced heads. */
+	uint8_t v[CONSENSUS_HEADS_MAX][CONSENSUS_HEAD_BYTES];
 	size_t n;
 };
 
-/* This is one of the values that peers have given to a CID, and that no removal has ended (crdt).
- */
+/* One value that a peer has written for a CID in crdt mode, and that no unpin has removed. A CID
+ * can have several values; the one with the highest priority is its visible pin. */
 struct consensus_value {
-	uint64_t block; /* This is the number of its block in the store. */
-	uint64_t priority;
-	const uint8_t *p; /* The protobuf of the pin is valid as long as the row is. */
+	uint64_t block;    /* local number of the block that contains the value */
+	uint64_t priority; /* height of the block that contains the value */
+	/* The pin as protobuf, of @n bytes. It is valid until the transaction ends or changes. */
+	const uint8_t *p;
 	size_t n;
 };
 
 struct pin_row;
 
-/* How far this peer is behind the others (crdt). */
+/* The progress of fetching the blocks of other peers in crdt mode. */
 struct consensus_sync {
-	uint64_t wanted;      /* missing blocks */
-	uint64_t merged;      /* blocks of other peers merged since the start */
-	uint64_t failed;      /* blocks that were malformed or could not be fetched */
-	int64_t last_heard_s; /* Unix time of the last valid broadcast of another peer; 0: none */
+	uint64_t wanted; /* number of blocks that are known, but not merged yet */
+	uint64_t merged; /* blocks of other peers merged since the start */
+	uint64_t failed; /* number of received blocks that were malformed */
+	/* Unix time of the last valid announcement by another peer; 0 if there was none. */
+	int64_t last_heard_s;
+	/* Unix time at which a block of another peer was last merged; 0 if none was. */
 	int64_t last_merge_s;
-	uint64_t coming; /* missing blocks that may arrive soon: no other peer lacked them so far */
-	uint64_t lost;   /* missing blocks that no peer could provide; they are requested again */
-	int64_t lost_ms; /* when their number last grew (clock_mono_ms) */
+	/* Number of missing blocks that may arrive soon, because no request for them has failed. */
+	uint64_t coming;
+	/* Number of missing blocks that no peer could provide. Their requests are retried. */
+	uint64_t lost;
+	int64_t lost_ms; /* when @lost last increased (clock_mono_ms) */
 };
 
 /* ---- replacing the whole pinset ---- */
 
+/* How an import is applied. */
 enum consensus_method {
-	CONSENSUS_DEFAULT, /* the engine chooses */
-	CONSENSUS_REPLACE, /* a new history that has this pinset alone */
-	CONSENSUS_UPDATE,  /* the differences, as operations on the present history */
-	CONSENSUS_MERGE,   /* like UPDATE, but without removals */
+	CONSENSUS_DEFAULT, /* the engine chooses the method */
+	CONSENSUS_REPLACE, /* start a new history that contains only the imported pins */
+	CONSENSUS_UPDATE,  /* keep the history, and apply the differences as pins and unpins */
+	CONSENSUS_MERGE,   /* add and update pins like CONSENSUS_UPDATE, but remove none */
 };
 
-/* The members after an import in raft, when this peer belongs to no cluster or is offline. */
+/* Selects the members of the raft cluster that an import starts. An import starts a cluster only if
+ * this peer belongs to no cluster or is offline. */
 enum consensus_peerset {
-	CONSENSUS_PEERSET_DEFAULT, /* this peer alone */
-	CONSENSUS_PEERSET_KEEP,    /* the present members */
-	CONSENSUS_PEERSET_SINGLE,  /* this peer alone */
+	CONSENSUS_PEERSET_DEFAULT, /* no choice was made; acts as CONSENSUS_PEERSET_SINGLE */
+	CONSENSUS_PEERSET_KEEP,    /* the current members stay */
+	CONSENSUS_PEERSET_SINGLE,  /* this peer becomes the only member */
 };
 
+/* The options, callbacks and results of an import. Each callback may be NULL. */
 struct consensus_load {
 	enum consensus_method method;
 	enum consensus_peerset peerset;
-	/* Called before the differences are counted, in a commit while no other change is accepted.
-	 * May add pins, and then seals the loader again. */
+	/* Lets the caller add final pins to the loader before the differences are counted. If it
+	 * adds any, it must seal the loader again. During a commit, the engine accepts no other
+	 * change at that point. Returns 0, or -errno to cancel the import. */
 	int (*complete)(void *arg, struct err *e);
-	/* Called in the same run before anything changes; a negative result cancels the import. */
+	/* Approves the counted differences @c before a commit changes anything. Returns 0, or
+	 * -errno to cancel the import. */
 	int (*allow)(void *arg, const struct bulk_counts *c, struct err *e);
-	/* With compare, called for each difference; may be NULL. A merge retains what is gone. */
+	/* Receives each difference that consensus_loader_ops.compare finds. This includes pins that
+	 * are missing from the import, although CONSENSUS_MERGE would keep them. */
 	int (*differs)(void *arg, const struct bulk_change *ch);
 	void *arg;
-	const atomic_bool *abort; /* when set, cancel unless something has changed already */
-	/* results */
+	/* Setting this flag cancels the import, unless the pinset has already begun to change. */
+	const atomic_bool *abort;
+	/* Set by the engine: the method that it used. */
 	enum consensus_method used;
+	/* Set by the engine: the numbers of added, changed and removed pins. */
 	struct bulk_counts counts;
-	struct cid head; /* undefined when the pinset is empty */
-	uint64_t height;
+	/* Set by the crdt engine: the head block after the import; undefined if there is no
+	 * block. */
+	struct cid head;
+	uint64_t height; /* height of @head in the DAG */
 };
 
-struct consensus_loader; /* a pinset being spooled to disk */
+struct consensus_loader;
 
+/* The methods of a loader. Only one thread at a time may use a loader. */
 struct consensus_loader_ops {
-	/* Any thread that may block, one at a time; in the order of the dump. An error may belong
-	 * to an earlier pin. */
+	/* Adds the next pin of the dump. Any thread that may block can call it. Returns 0 or
+	 * -errno. Pins can be processed asynchronously, so an error may belong to an earlier
+	 * pin. */
 	int (*add)(struct consensus_loader *l, const struct bulk_pin *p);
-	/* The same: the pinset is complete so far. It may wait for the disk. */
+	/* Finishes processing the added pins, which compare and commit require. Any thread that may
+	 * block can call it. Returns 0 or -errno. */
 	int (*seal)(struct consensus_loader *l);
-	/* Any thread that may block: counts what a commit would change, based on a snapshot of the
-	 * store. Writes nothing and does not call allow. */
+	/* Performs a dry run: counts in ld->counts what a commit would change, based on a snapshot
+	 * of the store. Does not call ld->allow. Any thread that may block can call it. Returns 0
+	 * or -errno. */
 	int (*compare)(struct consensus_loader *l, struct consensus_load *ld, struct err *e);
-	/* In a run: replaces the pinset with the spooled one, all or nothing. -EINPROGRESS: it will
-	 * be committed, but is not finished; call resume. -ETIMEDOUT: it may still be committed. */
+	/* Imports the collected pinset, all or nothing. Call it only inside consensus_ops.run.
+	 * Returns 0 or -errno. After -EINPROGRESS, the import is durable but not fully applied, and
+	 * the caller must call consensus_ops.resume. After -ETIMEDOUT, it may still be
+	 * committed. */
 	int (*commit)(struct consensus_loader *l, struct consensus_load *ld, struct err *e);
-	/* Any thread, at any time. Discards a pinset that was not committed. */
+	/* Frees the loader, and discards a pinset that was not committed. Any thread may call it,
+	 * at any stage of the import. */
 	void (*free)(struct consensus_loader *l);
 };
 
+/* Collects a pinset in temporary files for an import. consensus_ops.load creates it. */
 struct consensus_loader {
 	const struct consensus_loader_ops *ops;
 };
 
-/* Many changes applied as one, all or nothing. They are produced one at a time. */
+/* The source of a large batch of changes, which consensus_ops.apply_many applies all or nothing.
+ * apply_many calls the callbacks before it returns. */
 struct consensus_many {
-	/* In the same run: fills @ch (whose value is empty) from the present state. Returns 1, 0
-	 * after the last change, or -errno. Each CID may occur once. In the order of their keys,
-	 * changes dirty the fewest pages. */
+	/* Fills @ch with the next change, based on the current state in @t. ch->value is empty on
+	 * entry. Each CID may occur only once, and changes in key order are the fastest. Returns 1
+	 * for a change, 0 if there are no more, or -errno. */
 	int (*next)(void *arg, const struct store_txn *t, struct consensus_change *ch,
 		    struct err *e);
-	/* Called after the last change, before anything is applied; a negative result cancels all
-	 * of them. */
+	/* Approves the batch after its last change was produced, and before anything is applied.
+	 * Returns 0, or -errno to cancel the batch. */
 	int (*allow)(void *arg, const struct store_txn *t, struct err *e);
 	void *arg;
 };
 
+/* The methods of an engine. */
 struct consensus_ops {
-	const char *name; /* "crdt", "raft" */
-	/* Queues the operation. Never calls done before it returns. */
+	const char *name; /* "crdt" or "raft" */
+	/* Queues the operation @op. Never calls op->done before it returns. */
 	void (*submit)(struct consensus *c, struct consensus_op *op);
-	/* Any thread. Starts to spool a pinset to files in the data folder. */
+	/* Creates a loader for an import, which the caller must free. Any thread may call it.
+	 * Returns 0 or -errno. */
 	int (*load)(struct consensus *c, struct consensus_loader **ret);
-	/* Runs @b->fn without a transaction. It may take long and wait for other peers. Runs are
-	 * executed one at a time, each followed by done on the loop's thread, as with
-	 * store_submit_job. Functions marked "in a run" are called from @b->fn only. */
+	/* Calls b->fn on another thread with a NULL transaction, and then b->done on the loop
+	 * thread. b->fn may take long and wait for other peers. Only one run executes at a time. */
 	void (*run)(struct consensus *c, struct store_batch *b);
-	/* In a run. Readers may see some of the changes before the others; after a crash the next
-	 * start applies the rest. -EINPROGRESS: they will be committed, but are not finished; call
-	 * resume. -ETIMEDOUT: they may still be committed. */
+	/* Applies the large batch @m. Call it only inside a run. Readers may see a part of the
+	 * changes before the rest; after a crash, the next start applies the rest. Returns 0 or
+	 * -errno. After -EINPROGRESS, the batch is durable but not fully applied, and the caller
+	 * must call @resume. After -ETIMEDOUT, it may still be committed. */
 	int (*apply_many)(struct consensus *c, const struct consensus_many *m, struct err *e);
-	/* In a run: deletes the pinset and its history on this peer. */
+	/* Deletes the pinset and its history on this peer. Call it only inside a run. Returns 0 or
+	 * -errno. */
 	int (*clean)(struct consensus *c, struct err *e);
-	/* Retries what ended with -EINPROGRESS until it is finished, and then calls the event
-	 * all_changed. Until then operations fail with -EBUSY, since the unfinished part would undo
-	 * them. */
+	/* Retries an import or a large batch that returned -EINPROGRESS until it is fully applied,
+	 * and then reports all_changed. Meanwhile, operations fail with -EBUSY, because the
+	 * unapplied part could undo them. */
 	void (*resume)(struct consensus *c);
-	/* To be called after a load, apply_many or cleanup: tells the other peers about it. NULL in
-	 * raft, whose log has told them. */
+	/* Announces this peer's heads to the other peers. Call it after an import, @apply_many or
+	 * @clean. NULL in raft mode, where the log informs the other peers. */
 	void (*announce)(struct consensus *c);
-	/* The peer is about to stop: operations that wait for other peers end soon. */
+	/* Tells the engine that the peer is about to stop, so that operations which wait for other
+	 * peers end soon. */
 	void (*stopping)(struct consensus *c);
-	/* The next two are NULL in crdt, where no peer depends on another. */
-	/* Any thread. 0, or the reason why operations cannot proceed (-EHOSTUNREACH: no leader). */
+	/* Returns 0 if operations can proceed. Otherwise sets @e and returns -errno, such as
+	 * -EHOSTUNREACH if there is no leader. Any thread may call it. NULL in crdt mode, where no
+	 * peer depends on another. */
 	int (*blocked)(struct consensus *c, struct err *e);
-	/* Any thread. Adds the state of the engine to the object of state/info.json, or with @peer
-	 * the state of that peer to the object of its file. */
+	/* Adds fields to the JSON object @into: the state of the member @peer, or if @peer is NULL,
+	 * the state of the engine for state/info.json. Returns 0 or -errno. Any thread may call it.
+	 * NULL in crdt mode. */
 	int (*describe)(struct consensus *c, const struct peerid *peer, json_t *into);
-	/* Any thread: whether this peer accepts the changes and calls of @peer. crdt: peers in
-	 * trusted_peers; NULL in raft: every peer that has the cluster's secret, as in the
-	 * reference. */
+	/* Returns true if the setting trusted_peers allows changes and calls from @peer. Any thread
+	 * may call it. NULL in raft mode, which trusts every peer that has the cluster's secret, as
+	 * ipfs-cluster-service does. */
 	bool (*trusts)(struct consensus *c, const struct peerid *peer);
 
-	/* Any thread. crdt: whether this peer has all changes that were announced to it, as far as
-	 * other peers can provide them; raft: all that the members had committed when it joined or
-	 * started. */
+	/* Returns true if this peer has caught up with the cluster. In crdt mode, it must have
+	 * merged all announced changes that other peers can provide. In raft mode, it must have all
+	 * changes that were committed when it joined or started. Any thread may call it. */
 	bool (*caught_up)(struct consensus *c);
 
-	/* The next five are NULL in raft. Any thread. */
-	/* The gossip topic that all peers of this cluster subscribe to. NULL: no network yet. */
+	/* The methods from @topic to @each_value are NULL in raft mode. Any thread may call
+	 * them. */
+
+	/* Returns the gossip topic of the cluster, or NULL if the engine is not attached to the
+	 * network yet. */
 	const char *(*topic)(struct consensus *c);
+	/* Copies the progress of fetching other peers' blocks to *ret. */
 	void (*sync)(struct consensus *c, struct consensus_sync *ret);
-	/* False: @peer has announced no heads since the start. */
+	/* Copies the heads that @peer announced last to *ret. Returns false if no announcement of
+	 * @peer is known. */
 	bool (*heads_of)(struct consensus *c, const struct peerid *peer,
 			 struct consensus_heads *ret);
-	/* Whether the history of this peer has all of @heads: 1, 0, -errno. */
+	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
 	int (*has_heads)(struct consensus *c, const struct consensus_heads *heads);
-	/* Calls @each for the values of a pin, also for those that have lost, until it fails. It
-	 * passes none unless a block with the number @from_block or a later one has a value. */
+	/* Calls @each for every value of the pin @row that no unpin has removed, including values
+	 * that a higher priority overrides. Does nothing if all values are in blocks with numbers
+	 * below @from_block. Returns 0 or -errno, and stops when @each fails. */
 	int (*each_value)(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);
 
-	/* The next four are NULL in crdt, which has no peerset. */
-	/* Any thread: appends a line for each problem of a member. Those in @away may be down. */
+	/* The methods from @problems to @remove are NULL in crdt mode, which has no peerset. */
+
+	/* Appends a line of text to @out for each problem of the peerset, such as an unreachable
+	 * voter. The members in @away are expected to be offline. Returns 0 or -errno. Any thread
+	 * may call it. */
 	int (*problems)(struct consensus *c, const struct peerid *away, size_t n_away,
 			struct buf *out);
-	/* Any thread. The members that this peer knows of, including itself, at most @max. 0: this
-	 * peer belongs to no cluster. */
+	/* Copies the IDs of at most @max known members, including this peer, to @ret. Returns their
+	 * number, which is 0 if this peer belongs to no cluster. Any thread may call it. */
 	size_t (*members)(struct consensus *c, struct peerid *ret, size_t max);
-	/* When one of these fails, its error says whether the change may still be committed. */
+	/* Starts to join the cluster of p->peer, and reports the result to p->done. After a
+	 * failure, p->error says whether the change may still be committed. */
 	void (*join)(struct consensus *c, struct consensus_peer *p);
+	/* Starts to remove the member p->peer, and reports the result to p->done. After a failure,
+	 * p->error says whether the change may still be committed. */
 	void (*remove)(struct consensus *c, struct consensus_peer *p);
-	/* Finishes the queued operations, then calls @closed. */
+	/* Finishes the queued operations, frees the engine, and calls @closed. */
 	void (*close)(struct consensus *c, void (*closed)(void *arg), void *arg);
 };
 
+/* A consensus engine. Each implementation embeds this struct in its own state. */
 struct consensus {
 	const struct consensus_ops *ops;
 };
 
+/* Returns true if this peer accepts changes and calls from @peer. Any thread may call it. */
 static inline bool consensus_trusts(struct consensus *c, const struct peerid *peer)
 {
 	return !c->ops->trusts || c->ops->trusts(c, peer);

@@ -1,5 +1,7 @@
 /*
- * Section consensus.crdt. Filled and freed by daemon/config; immutable. Milliseconds.
+ * The settings of the section consensus.crdt in service.json. daemon/config fills and frees the
+ * struct; all other code only reads it, on any thread.
+ *
  * Source: ipfs-cluster 1.1.6 consensus/crdt/config.go.
  */
 #pragma once
@@ -11,16 +13,25 @@
 #include "types/peerid.h"
 
 struct crdt_config {
-	char *cluster_name; /* the gossip topic is derived from it */
-	struct {            /* laid out as struct conf_list */
+	char *cluster_name; /* the name from which the gossip topic is derived */
+	/* The peers whose changes are accepted; empty if @trust_all is set. The layout must match
+	 * struct conf_list. */
+	struct {
 		struct peerid *v;
 		size_t n;
-	} trusted_peers;        /* empty when trust_all */
-	bool trust_all;         /* "*" was in the list */
-	int64_t max_batch_size; /* operations; batching is on while this and the age are > 0 */
+	} trusted_peers;
+	bool trust_all; /* every peer is trusted, because trusted_peers contained "*" */
+	/* Number of pending operations at which they are written to a block. Batching is enabled if
+	 * this field and @max_batch_age_ms are both positive. */
+	int64_t max_batch_size;
+	/* Longest time for which a pending operation waits to be written to a block. */
 	int64_t max_batch_age_ms;
-	int64_t repair_interval_ms; /* 0: never */
+	/* Interval at which unavailable blocks are requested again; 0 disables this timer. */
+	int64_t repair_interval_ms;
+	/* Average interval between periodic announcements of this peer's heads. */
 	int64_t rebroadcast_interval_ms;
+	/* Name of the metric that a peer must publish to count as a live member. */
 	char *peerset_metric;
-	char *datastore_namespace; /* in the store of ipfs-cluster-service */
+	/* Key prefix of the CRDT's data in a store that ipfs-cluster-service wrote. */
+	char *datastore_namespace;
 };

@@ -1,8 +1,12 @@
 /*
- * Announces the heads of this peer: at once after a local change, to each peer that connects, and
- * periodically those that no other peer has announced, more often after a burst of changes.
- * Loop's thread.
- * Source: "Broadcasts" in docs/crdt.md.
+ * Announces this peer's heads, which are the latest blocks of its history, and remembers the heads
+ * that other peers announce.
+ *
+ * All heads are announced after a local change, and to each peer that connects. A periodic
+ * announcement repeats the heads that no other peer has announced.
+ *
+ * The engine owns both objects of this header. Only the loop thread calls the functions, except for
+ * heard_get. See "Broadcasts" in docs/crdt.md.
  */
 #pragma once
 
@@ -10,45 +14,69 @@
 
 #include "consensus/crdt/crdt_net.h"
 
-#define ANNOUNCE_SEEN_MAX 4096 /* heads of other peers remembered between two announcements */
-/* One in this number of periodic announcements names all heads, including those that other peers
- * have announced, because some peers trust only this one. */
+/* Maximum number of other peers' heads that are remembered between two periodic announcements. */
+#define ANNOUNCE_SEEN_MAX 4096
+
+/* Every ANNOUNCE_ROUNDS-th periodic announcement includes the heads that other peers have announced
+ * too, because a receiver may not trust those peers. */
 #define ANNOUNCE_ROUNDS 5
 
-/* Changes that follow each other within this time are a burst. A peer of the reference queues 32
- * messages and drops later ones, including the last, which has the newest heads. So the heads are
- * repeated after this pause, and again after twice the time, until the interval is reached. */
+/* A burst of local changes ends after a pause of this length. The heads are then announced again,
+ * with delays that double up to rebroadcast_interval. This is needed because ipfs-cluster-service
+ * queues only 32 messages, and so can drop the newest heads of a burst. */
 #define ANNOUNCE_PAUSE_MS 5000
+
+/* Minimum number of consecutive local changes that count as a burst. */
 #define ANNOUNCE_BURST 16
 
 struct announce;
 
+/* Creates the announcer and starts its periodic timer. The arguments must outlive it. Returns 0 or
+ * -ENOMEM. */
 int announce_new(struct store *s, uv_loop_t *loop, const struct crdt_config *cfg,
 		 const struct crdt_net *net, struct announce **ret);
+
+/* Stops the timer, frees @a asynchronously, and then calls @closed. */
 void announce_close(struct announce *a, void (*closed)(void *arg), void *arg);
 
-void announce_now(struct announce *a); /* announces all heads now */
-/* Appends the message for a peer that has connected: all heads, or nothing if there are none. */
+/* Announces all heads at once. Call it after a local change. A failure is only logged. */
+void announce_now(struct announce *a);
+
+/* Appends to @out an announcement of all heads, for a peer that has just connected. Appends nothing
+ * if there are no heads. Returns 0 or -errno. */
 int announce_greet(struct announce *a, struct buf *out);
-/* other peers have announced these heads */
+
+/* Records that another peer has announced @heads, so that the next periodic announcement can omit
+ * them. */
 void announce_note_heads(struct announce *a, const struct cid *heads, size_t n);
 
-/* The heads that each peer announced last. An announcement need not name all heads: peers omit
- * heads that other peers announced recently. Written by the loop's thread, read by any thread. */
-
-#define HEARD_PEERS_MAX 512 /* then the peer with the oldest announcement is forgotten */
+/* Maximum number of peers in struct heard. Beyond it, the peer with the oldest announcement is
+ * evicted. */
+#define HEARD_PEERS_MAX 512
 
 struct heard_peer;
 
+/* The latest announcement of each peer. It need not contain all heads of that peer, because peers
+ * omit heads that others have announced recently. */
 struct heard {
-	pthread_mutex_t lock;
-	struct heard_peer *peers; /* array of HEARD_PEERS_MAX, allocated for the first peer */
+	pthread_mutex_t lock; /* guards the other fields */
+	/* An array of HEARD_PEERS_MAX entries, of which @n are used. NULL until the first
+	 * announcement. */
+	struct heard_peer *peers;
 	size_t n;
 };
 
+/* Initializes an empty table of announcements. */
 void heard_init(struct heard *h);
+
+/* Frees the memory of the table of announcements. */
 void heard_deinit(struct heard *h);
-/* Replaces what @peer announced before. Has no effect when out of memory. */
+
+/* Records @heads as the latest announcement of @peer, received at the Unix time @now_s. Does
+ * nothing if memory cannot be allocated. */
 void heard_note(struct heard *h, const struct peerid *peer, const struct cid *heads, size_t n,
 		int64_t now_s);
+
+/* Copies the latest announcement of @peer to *ret. Returns false if none is known. Any thread may
+ * call it. */
 bool heard_get(struct heard *h, const struct peerid *peer, struct consensus_heads *ret);

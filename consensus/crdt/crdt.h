@@ -1,12 +1,17 @@
 /*
- * The crdt engine of one peer: turns operations into deltas. Queued operations share one
- * transaction and one delta. Loop's thread.
+ * The crdt engine implements consensus/consensus.h with a Merkle-CRDT (docs/crdt.md). It writes
+ * pins and unpins as deltas, which are sets of changes that other peers fetch and merge. Operations
+ * that are queued together share one transaction and one delta.
+ *
+ * The engine runs on the loop thread. Its creator ends it with consensus_ops.close.
  */
 #pragma once
 
 #include "consensus/consensus.h"
 #include "consensus/crdt_config.h"
 
-/* @events and @cfg must outlive the engine. */
+/* Creates the engine, and resumes the pending operations or the import that the last process left
+ * unfinished. The engine has no network until crdt_attach. @s, @cfg and @events must outlive it.
+ * Returns 0 or -errno. */
 int crdt_new(struct store *s, uv_loop_t *loop, const struct crdt_config *cfg,
 	     const struct consensus_events *events, struct consensus **ret, struct err *e);

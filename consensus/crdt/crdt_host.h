@@ -1,7 +1,12 @@
 /*
- * Connects the crdt engine to the network: gossip for announcements, bitswap for blocks. Loop's
- * thread.
- * Source: "Broadcasts" in docs/crdt.md, "Bitswap" in docs/network.md.
+ * The adapter between the crdt engine and libp2p. It sends and receives announcements of heads
+ * (broadcasts) by gossip, and blocks by bitswap.
+ *
+ * The crdt_host_* functions run on the loop thread, and their caller owns the adapter. The
+ * broadcast_* functions do no I/O, and any thread may call them.
+ *
+ * See "Broadcasts" in docs/crdt.md and "Bitswap" in docs/network.md. The test vectors are in
+ * vectors/cluster-deltas.json.
  */
 #pragma once
 
@@ -18,29 +23,38 @@
 
 struct crdt_host;
 
-/* Attaches @engine (of crdt_new) to the network. Call it before the host connects to other peers.
- * All arguments must outlive the result. */
+/* Attaches @engine, which crdt_new has created, to the network. Call it before @host connects to
+ * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. A late failure
+ * still sets *ret, and the caller must then close the adapter. */
 int crdt_host_new(struct consensus *engine, struct store *store, const struct crdt_config *cfg,
 		  struct host *host, struct pubsub *pubsub, uv_loop_t *loop, struct crdt_host **ret,
 		  struct err *e);
-/* The engine is about to close: it receives nothing more from the network, but can still publish.
- * Other peers can fetch its blocks until the host is closed. */
+
+/* Stops passing received messages and blocks to the engine. Call it before closing the engine. The
+ * engine can still publish, and other peers can still fetch its blocks. */
 void crdt_host_quiesce(struct crdt_host *c);
-/* Call it after the engine is closed and before the host is. When new heads were announced less
- * than a second ago, it waits so that other peers can fetch them. */
+
+/* Leaves the gossip topic, frees the adapter, and calls @closed. First waits until the last
+ * announcement is one second old, so that other peers can fetch its blocks. Call it after closing
+ * the engine, and before closing the libp2p host. */
 void crdt_host_close(struct crdt_host *c, void (*closed)(void *arg), void *arg);
 
-/* The messages on the gossip topic of a crdt cluster: CIDs of heads. Encodes and decodes bytes,
- * without I/O; any thread. Source: "Broadcasts" in docs/crdt.md; vectors/cluster-deltas.json. */
+/* ---- the format of broadcasts ---- */
 
-#define BROADCAST_HEADS_MAX 4096 /* of one message; messages with more are rejected */
+/* Maximum number of heads in one broadcast. A message with more heads is rejected. */
+#define BROADCAST_HEADS_MAX 4096
 #define TOPIC_TEXT_MAX 64
 
-/* Base58 of the MD5 multihash of the cluster's name, zero-terminated. */
+/* Writes the gossip topic of a cluster to @out as a string. The topic is the base58 of the MD5
+ * multihash of @cluster_name. */
 void broadcast_topic(const char *cluster_name, char out[TOPIC_TEXT_MAX]);
-/* Appends to @out. Sorts @heads in place by their bytes. */
+
+/* Appends a broadcast that announces @heads to @out. Sorts @heads in place by their bytes. Returns
+ * 0 or -errno. */
 int broadcast_encode(struct cid *heads, size_t n, struct buf *out);
-/* Unknown top-level fields are read as one raw CID (the format before 2021). One invalid CID
- * invalidates the whole message, as in the reference. On success the caller frees *ret. -EBADMSG,
- * -EFBIG. */
+
+/* Decodes a broadcast into an array of heads, which the caller frees. A message with unknown
+ * top-level fields is read as one raw CID, the format before 2021. As in ipfs-cluster-service, one
+ * invalid CID invalidates the whole message. Returns 0, -EBADMSG if the message is malformed,
+ * -EFBIG if it has too many heads, or another -errno. */
 int broadcast_decode(const uint8_t *p, size_t n, struct cid **ret, size_t *ret_n, struct err *e);

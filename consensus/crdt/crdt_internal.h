@@ -1,6 +1,10 @@
 /*
- * Shared by the files of the crdt engine: crdt.c executes operations, crdt_net.c handles what other
- * peers send. Private to consensus/crdt.
+ * The state of the crdt engine, shared by crdt.c, which executes local operations, and crdt_net.c,
+ * which handles what other peers send. To cut means to write the pending operations (pending.h) to
+ * a block.
+ *
+ * The loop thread owns the state. While a batch runs, the writer thread uses the fields from @group
+ * to @pending_after.
  */
 #pragma once
 
@@ -16,38 +20,42 @@ struct crdt {
 	struct store *store;
 	const struct crdt_config *cfg;
 	const struct consensus_events *events;
+	/* The operations that wait for the next batch, oldest first. */
 	struct consensus_op *queue, **queue_tail;
 	/* Expires when the oldest pending operation reaches crdt.batching.max_batch_age. */
 	uv_timer_t cut_timer;
-	bool cut_due;
-	/* Retries an import or a large batch that is committed but not finished. */
+	bool cut_due; /* the next batch must write the pending operations to a block */
+	/* Timer for retrying an import or a large batch that is only partly applied. */
 	uv_timer_t resume_timer;
-	unsigned resume_ms; /* delay until the next retry */
-	bool resume_due;
+	unsigned resume_ms; /* current delay of @resume_timer; 0 after a success */
+	bool resume_due;    /* the partly applied import must be resumed before any operation */
 
-	/* the batch that the store is committing */
+	/* The engine's work for the writer thread. Only one batch is submitted at a time. */
 	struct store_batch batch;
-	bool busy;
-	struct consensus_op *group;
-	bool cut;         /* the batch turns pending operations into deltas */
-	bool new_heads;   /* the batch has created a delta */
-	bool cut_changed; /* creating deltas has changed visible pins */
-	uint64_t pending_after;
+	bool busy;                  /* @batch is submitted and has not completed */
+	struct consensus_op *group; /* the list of operations in @batch */
+	bool cut;                   /* @batch must write the pending operations to a block */
+	bool new_heads;             /* @batch has created a block, which must be announced */
+	bool cut_changed;           /* writing the pending operations has changed visible pins */
+	uint64_t pending_after;     /* number of operations that are still pending after @batch */
 
-	/* the network; NULL before crdt_attach */
+	/* The network. @net, @dag and @announce are NULL until crdt_attach. */
 	const struct crdt_net *net;
 	struct dag *dag;
 	struct announce *announce;
-	uv_timer_t repair_timer;
+	uv_timer_t repair_timer; /* periodically requests unavailable blocks again */
 	struct heard heard;
 	atomic_bool others_known; /* other trusted peers are known */
 
 	void (*closed)(void *arg);
 	void *closed_arg;
-	bool closing, ending; /* ending: the engine ignores the network */
-	unsigned open_timers;
+	/* @closing is set by consensus_ops.close. @ending is set once the queue has drained; from
+	 * then on, the engine ignores the network. */
+	bool closing, ending;
+	unsigned open_timers; /* timers that must close before the engine is freed */
 };
 
+/* Returns the crdt engine that embeds @base. */
 static inline struct crdt *crdt_of(struct consensus *base)
 {
 	return container_of(base, struct crdt, base);

@@ -1,53 +1,75 @@
 /*
  * The interface between the crdt engine and the network, which is crdt_host.c in the daemon and a
- * simulation in tests/sim. Loop's thread.
+ * simulation in tests/sim. The engine calls the network through struct crdt_net, and the network
+ * calls the functions of this header.
+ *
+ * All calls are on the loop thread, unless a comment says otherwise. Messages and blocks are only
+ * borrowed for the duration of a call.
  */
 #pragma once
 
 #include "consensus/consensus.h"
 #include "consensus/crdt_config.h"
 
+/* The services that the network provides to the engine. Each callback receives @arg. */
 struct crdt_net {
 	const char *topic; /* the gossip topic that publish sends to */
-	/* Sends a message to all subscribers of the topic. */
+	/* Sends a message to all subscribers of the topic. Returns 0 or -errno. */
 	int (*publish)(void *arg, const void *p, size_t n);
-	/* Requests a block until it arrives (crdt_receive_block) or is cancelled. @hint: a peer
-	 * that may have it, or NULL. -EAGAIN: too many requests. */
+	/* Requests the block @cid until it is delivered to crdt_receive_block or cancelled. @hint
+	 * is a peer that may have the block, or NULL. Returns 0, -EAGAIN if too many requests are
+	 * open, or another -errno. */
 	int (*want)(void *arg, const struct cid *cid, const struct peerid *hint);
+	/* Cancels the request for the block @cid. */
 	void (*cancel)(void *arg, const struct cid *cid);
-	/* The store has this block now: send it to peers that requested it. */
+	/* Reports that the block @cid has been stored, so that the network can send it to peers
+	 * that requested it. */
 	void (*have)(void *arg, const struct cid *cid);
 	void *arg;
 };
 
-/* Call it before any other function of this header; @net must outlive the engine. Resumes fetching
- * blocks that were missing at the last stop. */
+/* Connects the engine to @net, which must outlive it, and resumes fetching the blocks that were
+ * missing at the last stop. Call it before passing any message to the engine. Returns 0 or
+ * -ENOMEM. */
 int crdt_attach(struct consensus *c, const struct crdt_net *net);
 
-/* Other trusted peers are known, from the configuration or from earlier. Imports are updates by
- * default then, since the history of those peers would undo a replacement. Any thread. */
+/* Tells the engine that other trusted peers exist. Imports then default to CONSENSUS_UPDATE,
+ * because merging those peers' history would undo a CONSENSUS_REPLACE. Any thread may call it. */
 void crdt_note_others(struct consensus *c);
 
-/* @self may be NULL. */
+/* Returns true if @cfg trusts @peer, or if @peer equals @self. @self may be NULL. Any thread may
+ * call it. */
 bool crdt_trusts(const struct crdt_config *cfg, const struct peerid *self,
 		 const struct peerid *peer);
 
-/* Handles a message from the topic. @author is trusted; @from is the neighbour that forwarded
- * it. */
+/* Decodes an announcement of heads, and fetches the unknown ones. Drops a malformed message. The
+ * caller has checked that @author is trusted. @from is the connected peer that forwarded the
+ * message. */
 void crdt_receive_heads(struct consensus *c, const struct peerid *author, const struct peerid *from,
 			const uint8_t *p, size_t n);
-/* Handles a requested block, whose bytes match the CID. */
+
+/* Queues a requested block to be merged. The caller has checked that its bytes match @cid. */
 void crdt_receive_block(struct consensus *c, const struct cid *cid, const struct peerid *from,
 			const uint8_t *p, size_t n);
-/* A subscriber of the topic has connected: appends a message for it with the heads, or nothing. */
+
+/* Handles a newly connected subscriber @peer: appends an announcement of the heads to @out, unless
+ * there are none or crdt_withholds is true, and requests unavailable blocks again. */
 void crdt_greet(struct consensus *c, const struct peerid *peer, struct buf *out);
-/* Reads a block for another peer; works also after the engine was closed. 1: its bytes were
- * appended to @out (NULL: only the size is returned); 0: not in the store; -errno. */
+
+/* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out
+ * is NULL. Works even after the engine has closed. Returns 1, 0 if the block is not stored, or
+ * -errno. */
 int crdt_block_get(struct store *s, const struct cid *cid, struct buf *out, size_t *ret_size);
 
-/* As consensus_ops.heads_of, has_heads and sync. */
+/* Copies the heads that @peer announced last to *ret. Returns false if no announcement of @peer is
+ * known. Any thread may call it. */
 bool crdt_heads_of(struct consensus *c, const struct peerid *peer, struct consensus_heads *ret);
+
+/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. Any thread may call it. */
 int crdt_has_heads(struct consensus *c, const struct consensus_heads *heads);
+
+/* Copies the progress of fetching other peers' blocks to *ret. Any thread may call it. */
 void crdt_sync_state(struct consensus *c, struct consensus_sync *ret);
-/* Whether no heads may be announced now, see consensus_events.withholds. */
+
+/* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). */
 bool crdt_withholds(struct consensus *c);

@@ -1,53 +1,91 @@
 /*
- * Fetches and merges the blocks of other peers: announced heads, then the blocks they link to,
- * until none is missing.
- * Normal path: dag_receive_heads queues announced heads, requests go out, dag_receive_block takes
- * the bytes, dag_merge.c merges them on the writer's thread in several transactions, and the links
- * of merged blocks are requested next. Failures: linked blocks that are missing are recorded in the
- * store (wanted_*), so a restart resumes; announced blocks that are unavailable are forgotten,
- * since their peer announces them again; a block that is no valid delta is skipped; a failed
- * transaction is retried. Loop's thread. Source: "Receiving" in docs/crdt.md (go-ds-crdt 0.6.8).
+ * Fetches and merges the DAG of blocks that other peers have written: first the heads that they
+ * announce, then the blocks to which those link, until no block is missing.
+ *
+ * dag_receive_heads requests the unknown heads, and dag_receive_block takes their bytes.
+ * dag_merge.c merges them on the writer thread, in one or more transactions.
+ *
+ * Failures:
+ * - A missing block to which a merged block links is recorded in the store, so that a restart
+ *   resumes fetching it.
+ * - An unavailable head is forgotten, because its peer will announce it again.
+ * - A malformed block is skipped.
+ * - A failed transaction is retried.
+ *
+ * The engine owns the struct dag. Only the loop thread calls the functions, except for dag_state.
+ * See "Receiving" in docs/crdt.md (go-ds-crdt 0.6.8).
  */
 #pragma once
 
 #include "consensus/crdt/crdt_net.h"
 
-#define DAG_FLIGHT_MAX 64 /* blocks requested at the same time */
-/* Of these, linked blocks, so that announced ones are requested too. */
+/* Maximum number of block requests in flight. */
+#define DAG_FLIGHT_MAX 64
+
+/* Links are followed only while fewer requests than this are in flight, which leaves room for newly
+ * announced heads. */
 #define DAG_FLIGHT_LINKED_MAX 48
-/* Of these, blocks announced by one author, so that other authors get their turn. */
+
+/* Maximum number of requests in flight for the heads that one peer announced, so that this peer
+ * cannot starve the others. */
 #define DAG_FLIGHT_OF_ONE_MAX 12
-/* Received blocks that wait to be merged; above it nothing is requested. */
+
+/* No further block is requested while this many received blocks wait to be merged. */
 #define DAG_HERE_MAX 256
-/* Their bytes; blocks above it are dropped and requested again. */
+
+/* Memory limit in bytes for received blocks. A block that arrives when the limit is reached is
+ * dropped and requested again later. */
 #define DAG_HELD_MAX (16u << 20)
-/* time until a request without an answer is replaced by one for another block */
+
+/* Timeout of a block request, after which the block counts as unavailable. */
 #define DAG_FETCH_MS (120 * 1000)
-#define DAG_PART 2048             /* changed pins per transaction that are reported one by one */
-#define DAG_PART_BYTES (8u << 20) /* pages that one transaction may dirty, approximately */
-/* Bytes of decoded blocks merged together; a larger block is merged alone. */
+
+/* Maximum number of changed pins that one transaction reports individually. */
+#define DAG_PART 2048
+
+/* Approximate bytes of pages that one merge transaction may dirty. */
+#define DAG_PART_BYTES (8u << 20)
+
+/* Memory limit for the decoded blocks that are merged together. A larger block is merged alone. */
 #define DAG_SET_BYTES_MAX (24u << 20)
-/* A block with more entries is reported as "everything may have changed". */
+
+/* A block with more entries than this is reported through consensus_events.all_changed, instead of
+ * pin by pin. */
 #define DAG_FLOOD 256
-#define DAG_AGAIN_MS 5000 /* delay after a failed transaction, for example on a full disk */
-#define DAG_QUIET_MS 3000 /* between two reports that everything may have changed */
+
+/* Delay before a failed merge is retried, for example on a full disk. */
+#define DAG_AGAIN_MS 5000
+
+/* Minimum interval between two calls of consensus_events.all_changed while more blocks wait to be
+ * merged. */
+#define DAG_QUIET_MS 3000
 
 struct dag;
 
-/* @net and @events must outlive it. */
+/* Creates the fetcher, which starts with the blocks that the store lists as missing. The arguments
+ * must outlive it. Returns 0 or -ENOMEM. */
 int dag_new(struct store *s, uv_loop_t *loop, const struct consensus_events *events,
 	    const struct crdt_net *net, struct dag **ret);
+
+/* Lets a running merge transaction finish, frees @d asynchronously, and then calls @closed. */
 void dag_close(struct dag *d, void (*closed)(void *arg), void *arg);
 
-/* Queues heads announced by @author, a trusted peer; @from is the neighbour that forwarded them. */
+/* Requests the unknown blocks among @heads, which the trusted peer @author has announced. @from is
+ * the connected peer that forwarded the announcement. */
 void dag_receive_heads(struct dag *d, const struct cid *heads, size_t n,
 		       const struct peerid *author, const struct peerid *from);
-/* Handles a requested block, whose bytes match the CID. */
+
+/* Copies a requested block and queues it to be merged. Ignores a block that is not awaited. The
+ * caller has checked that the bytes match @cid. */
 void dag_receive_block(struct dag *d, const struct cid *cid, const uint8_t *p, size_t n);
-/* Retries unavailable blocks: a peer has connected, or the repair interval has passed. */
+
+/* Requests all unavailable blocks again. It is called when a peer connects, and at each
+ * repair_interval. */
 void dag_retry(struct dag *d);
-/* The history may be a new one, after a cleanup or an import: fetches the heads announced last into
- * it. */
+
+/* Resumes fetching after an import or a deletion of the pinset. If that has replaced the local
+ * history, cancels all requests and fetches the most recently announced heads again. */
 void dag_restart(struct dag *d);
-/* Any thread. */
+
+/* Copies the progress of fetching and merging to *ret. Any thread may call it. */
 void dag_state(struct dag *d, struct consensus_sync *ret);

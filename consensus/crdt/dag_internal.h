@@ -1,6 +1,7 @@
 /*
- * Shared by dag.c, which requests blocks, and dag_merge.c, which merges them and reports changes.
- * Private to these two.
+ * The state that dag.c, which requests blocks, shares with dag_merge.c, which merges them and
+ * reports the changed pins. The loop thread owns the state and calls these functions; the comments
+ * name the exceptions.
  */
 #pragma once
 
@@ -9,6 +10,7 @@
 #include "consensus/crdt/dag.h"
 #include "consensus/crdt/fetch.h"
 
+/* A pin that a merge has changed or removed, to be reported after the commit. */
 struct dag_change {
 	struct cid cid;
 	uint64_t serial;
@@ -20,39 +22,52 @@ struct dag {
 	const struct consensus_events *events;
 	const struct crdt_net *net;
 	struct fetches fetches;
-	uint64_t place;      /* position in the list of missing blocks */
-	uint64_t generation; /* generation of the tables that the fetches belong to */
-	struct cid *last;    /* the heads announced last */
+	/* Block number after which the scan of the store's list of missing blocks continues. */
+	uint64_t place;
+	/* The value of store_info.generation for which the blocks were requested. */
+	uint64_t generation;
+	/* The heads of the most recent announcement by any peer, which dag_restart fetches
+	 * again. */
+	struct cid *last;
 	size_t n_last;
 
-	/* merging; while busy is set, the writer's thread owns the batch */
+	/* The store batch that merges received blocks. While it runs, the writer thread owns the
+	 * fields from @culprit to @flood. */
 	struct store_batch batch;
-	bool busy;
-	struct fetch *culprit; /* merging this block failed */
+	bool busy;             /* @batch is submitted and has not completed */
+	struct fetch *culprit; /* the block that made @batch fail, or NULL */
 	struct dag_change changes[DAG_PART];
 	size_t n_changes;
-	struct buf record; /* of these changes, see pinset_record */
-	bool flood;        /* there are changes that are not reported one by one */
-	bool flood_before; /* the batch */
-	int64_t reported_ms;
-	bool full; /* the last batch failed; the next one starts at again_ms */
-	int64_t again_ms;
+	struct buf record; /* the changes of @batch as lines of JSON (pinset_record) */
+	/* True if too many pins changed to report each one, so consensus_events.all_changed is
+	 * due. */
+	bool flood;
+	bool flood_before;   /* value of @flood before @batch, restored if @batch fails */
+	int64_t reported_ms; /* monotonic time of the last call of all_changed */
+	bool full;           /* the last batch failed, for example on a full disk */
+	int64_t again_ms;    /* monotonic time from which a failed batch may be retried */
 
-	uv_timer_t timer;
+	uv_timer_t timer; /* periodically expires requests and retries failed work */
 	bool closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
 
-	pthread_mutex_t lock; /* guards the fields below */
+	pthread_mutex_t lock; /* guards @state, which any thread may read */
 	struct consensus_sync state;
 };
 
-/* dag.c: requests blocks as far as the limits allow, and starts merging received ones. */
+/* Requests as many missing blocks as the limits allow, and starts merging the received ones. */
 void dag_refill(struct dag *d);
+
+/* Logs that the block @f is malformed for the reason @why, and moves it to FETCH_BAD. */
 void dag_bad(struct dag *d, struct fetch *f, const struct err *why);
+
+/* Adds @merged and @failed blocks to the counters in d->state, and recounts the missing blocks. */
 void dag_count(struct dag *d, unsigned merged, unsigned failed);
-/* A batch has ended: closing continues. */
+
+/* Continues closing @d, if dag_close was called and no batch is running. */
 void dag_idle(struct dag *d);
 
-/* dag_merge.c: starts a batch with the received blocks, unless one is running. */
+/* Submits a batch that merges received blocks. Does nothing while a batch is running, during the
+ * delay after a failure, or after dag_close. */
 void dag_merge(struct dag *d);

@@ -45,7 +45,7 @@ static void close_merge(struct fetch *f)
 	f->open = false;
 }
 
-/* 1: the block is decoded; 0: it is no valid delta. */
+/* Decodes the block if necessary. Returns 1, 0 if the block is invalid, or -errno. */
 static int open_merge(struct fetch *f)
 {
 	int r;
@@ -103,7 +103,7 @@ static int gather(struct dag *d, struct store_txn *t, const struct set_observer 
 	return 0;
 }
 
-/* Many removals at once are not reported one by one. */
+/* Warns the cluster layer if the blocks are about to remove many pins. */
 static int announce_removals(const struct dag *d, const struct store_txn *t,
 			     struct merge *const *set, size_t n)
 {

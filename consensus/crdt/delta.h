@@ -1,7 +1,13 @@
 /*
- * Encodes and decodes deltas and the blocks that carry them: each change is one dag-pb node that
- * links to all heads of its time and has the protobuf of a delta as data. No I/O; any thread.
- * Source: "Blocks and deltas" in docs/crdt.md; vectors/cluster-deltas.json.
+ * Encodes and decodes the deltas and blocks of the CRDT.
+ *
+ * A delta is a set of changes of the pinset. Its entries are elements, which set the value of a key
+ * (pin a CID), and tombstones, which remove an earlier element. A block is a dag-pb node that has
+ * the protobuf of one delta as its data, and links to the blocks that were the heads when it was
+ * written.
+ *
+ * The functions do no I/O, and any thread may call them. The caller owns all structs. See "Blocks
+ * and deltas" in docs/crdt.md, and vectors/cluster-deltas.json.
  */
 #pragma once
 
@@ -13,86 +19,117 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Bytes; the reference starts a new batch when a delta exceeds this. */
+/* When the entries of a delta exceed this many bytes, a new delta begins, as in
+ * ipfs-cluster-service. */
 #define DELTA_BATCH_MAX (1u << 20)
-#define BLOCK_BYTES_MAX (2u << 20) /* bytes; bitswap cannot transfer larger blocks */
-#define BLOCK_LINKS_MAX 16384
-#define DELTA_NONCE_BYTES_MAX 12 /* with its tag */
 
+/* Maximum size of a block. Bitswap cannot transfer larger blocks. */
+#define BLOCK_BYTES_MAX (2u << 20)
+#define BLOCK_LINKS_MAX 16384
+
+/* Maximum encoded size of delta.nonce, including its protobuf tag. */
+#define DELTA_NONCE_BYTES_MAX 12
+
+/* An element or a tombstone. It does not own its strings, which are not terminated. */
 struct delta_entry {
-	/* "/" + base32 of a CID, or any other text that a peer wrote; not terminated. */
+	/* The key is normally "/" and the base32 of the pinned CID, but a peer can write any
+	 * text. */
 	const char *key;
 	size_t key_len;
-	const char *id; /* of a tombstone: "/" + base32 of a block's multihash; NULL in elements */
+	/* In a tombstone, the block whose element is removed, as block_element_id names it. NULL in
+	 * an element. */
+	const char *id;
 	size_t id_len;
-	const uint8_t *value; /* of an element: the pin as protobuf; NULL in tombstones */
+	/* In an element, the pin as protobuf. NULL in a tombstone. */
+	const uint8_t *value;
 	size_t value_len;
 };
 
+/* The changes that one block contains. */
 struct delta {
 	struct delta_entry *elements;
 	size_t n_elements;
 	struct delta_entry *tombstones;
 	size_t n_tombstones;
-	uint64_t priority; /* height of the block */
-	/* Unless it is 0, it is written to make the block differ from others with the same change.
-	 * Readers ignore it. */
+	/* The height of the block in the DAG. Among the values of a key, the highest priority
+	 * wins. */
+	uint64_t priority;
+	/* A number that gives the block another CID than an otherwise identical block. It is not
+	 * encoded if it is 0, and decoders ignore it. */
 	uint64_t nonce;
 };
 
-/* Encoded size of one entry within a delta, including tag and length. */
+/* Returns the encoded size of @en within a delta, including its protobuf tag and length. */
 size_t delta_entry_size(const struct delta_entry *en);
 
-/* The entries of a delta that is being created. Zero-initialised. */
+/* Collects copies of the entries for a new delta. A zeroed struct is an empty draft. */
 struct delta_draft {
-	struct delta_part *parts; /* private, as is text */
-	size_t n;
-	struct buf text;
-	size_t size; /* sum of delta_entry_size; the reference compares it with DELTA_BATCH_MAX */
+	struct delta_part *parts; /* private: the position of each entry in @text */
+	size_t n;                 /* number of entries */
+	struct buf text;          /* private: the keys, values and IDs of the entries */
+	size_t size; /* encoded bytes of all entries, to be compared with DELTA_BATCH_MAX */
 };
 
-/* Adds an element of @pin with the value @p, or a tombstone with the id @p. */
+/* Adds an entry for the CID @pin. The @n bytes at @p are the value of an element or, if @tombstone
+ * is set, the ID of the element to remove. Returns 0 or -errno. */
 int delta_draft_add(struct delta_draft *d, const struct cid *pin, bool tombstone, const void *p,
 		    size_t n);
-/* The entries in the order in which they were added; they point into the draft. The caller frees
- * ret->elements, which also has the tombstones. */
+
+/* Fills *ret with the entries of the draft, in the order in which they were added. They point into
+ * the draft. The caller frees only ret->elements, whose allocation includes the tombstones. Returns
+ * 0 or -ENOMEM. */
 int delta_draft_read(const struct delta_draft *d, uint64_t priority, struct delta *ret);
-void delta_draft_reset(struct delta_draft *d); /* empties the draft, but keeps its memory */
+
+/* Empties the draft, but keeps its memory for reuse. */
+void delta_draft_reset(struct delta_draft *d);
+
+/* Frees the memory of the draft and leaves it empty. */
 void delta_draft_deinit(struct delta_draft *d);
 
-/* Appends a block: first the links, ordered by the bytes of their CIDs (sorts @links in place),
- * then the delta. -EFBIG above BLOCK_BYTES_MAX. */
+/* Appends a block with @links and the delta @d to @out. Sorts @links in place by their bytes.
+ * Returns 0, -EFBIG if the block exceeds BLOCK_BYTES_MAX or BLOCK_LINKS_MAX, or -ENOMEM. */
 int block_encode(const struct delta *d, struct cid *links, size_t n_links, struct buf *out);
 
 /* Computes the CID of a block's bytes (v1, dag-pb, sha2-256). */
 void block_cid(const uint8_t *p, size_t n, struct cid *ret);
 
+/* A decoded block. It owns its entries and links, and does not point into the encoded bytes. */
 struct block {
-	struct delta delta; /* entries point into this block's memory, not into the input */
+	struct delta delta;
 	struct cid *links;
 	size_t n_links;
-	size_t memory_bytes; /* bytes allocated */
-	void *memory;        /* private */
+	size_t memory_bytes; /* bytes allocated for the decoded block */
+	void *memory;        /* private: the allocations that block_clear frees */
 };
 
-/* Returns -EBADMSG with a reason for each malformed node or delta, including keys and ids that are
- * not UTF-8, and -EFBIG above a limit. On success the caller owns @ret (block_clear). Allocates at
- * most a small multiple of @n. */
+/* Decodes a block into *ret, which the caller frees with block_clear. Allocates at most a small
+ * multiple of @n. Returns 0, -EBADMSG if the block is malformed or has a key or ID that is not
+ * UTF-8, -EFBIG if it exceeds a limit, or -ENOMEM. */
 int block_decode(const uint8_t *p, size_t n, struct block *ret, struct err *e);
+
+/* Frees the memory of a decoded block. */
 void block_clear(struct block *b);
 
-/* Calls @fn for each link, without allocating. Returns the same errors for a malformed node,
- * possibly after some of its links; does not decode the delta. */
+/* Receives one link of a block. @link is valid until the callback returns. */
 typedef void (*block_link_fn)(void *arg, const struct cid *link);
+
+/* Calls @fn for each link of the encoded block at @p, without allocating memory or decoding the
+ * delta. Returns 0, -EBADMSG if the dag-pb node is malformed, or -EFBIG if it exceeds a limit. @fn
+ * may have been called before an error is found. */
 int block_links(const uint8_t *p, size_t n, block_link_fn fn, void *arg, struct err *e);
 
-/* Calls @fn for each value of a key in a block that was decoded successfully before, in order and
- * without allocating. Stops when @fn fails. */
+/* Receives one value from block_values. Returns 0 to continue, or -errno to stop. */
 typedef int (*block_value_fn)(void *arg, const uint8_t *value, size_t len);
+
+/* Calls @fn, in order, for each value that the encoded block at @p has for @key. The block must be
+ * known to be valid. Allocates no memory. Returns 0, or the first nonzero result of @fn. */
 int block_values(const uint8_t *p, size_t n, const char *key, size_t key_len, block_value_fn fn,
 		 void *arg);
 
-/* Appends the id of a block's elements: "/" + upper-case base32 of its multihash. */
+/* Appends the ID by which tombstones refer to the elements of @block: "/" and the upper-case base32
+ * of its multihash. Returns 0 or -errno. */
 int block_element_id(const struct cid *block, struct buf *out);
-/* Appends the key of a pin: "/" + upper-case base32 of the CID's bytes. */
+
+/* Appends the key that the CID @pin has in deltas: "/" and the upper-case base32 of its bytes.
+ * Returns 0 or -errno. */
 int delta_pin_key(const struct cid *pin, struct buf *out);

@@ -1,7 +1,9 @@
 /*
- * Blocks on their way from other peers into the replicated set, and the state of each, in bounded
- * memory. dag.c decides what happens to them.
- * Loop's thread; blocks in FETCH_MERGING belong to the writer's thread while its batch runs.
+ * Tracks the blocks that are being fetched from other peers and merged, in bounded memory. A fetch
+ * is the record of one such block. dag.c decides when a fetch changes its state.
+ *
+ * The struct fetches owns its fetches. Only the loop thread calls these functions; the fetches in
+ * FETCH_MERGING belong to the writer thread while its batch runs.
  */
 #pragma once
 
@@ -10,75 +12,109 @@
 #include "util/hash_table.h"
 #include "util/list.h"
 
-/* Announced blocks; further ones are ignored, since they are announced again. */
+/* Maximum number of blocks that wait to be requested. Further heads are ignored, which is safe
+ * because peers repeat their announcements. */
 #define FETCH_WAITING_MAX 1024
-/* Of these, by one author, so that other authors find room. */
+
+/* Maximum number of waiting blocks that one peer has announced, which leaves room for other
+ * peers. */
 #define FETCH_WAITING_OF_ONE_MAX 768
-#define FETCH_LOST_MAX 1024 /* failed or bad blocks; the oldest is forgotten first */
+
+/* Maximum total number of fetches in FETCH_FAILED and FETCH_BAD. The oldest one is evicted
+ * first. */
+#define FETCH_LOST_MAX 1024
 
 enum fetch_state {
-	FETCH_WAITING, /* known, not requested yet */
-	FETCH_REQUESTED,
-	FETCH_RECEIVED, /* received; in the order of arrival */
-	FETCH_MERGING,
-	FETCH_FAILED, /* missing and unavailable; requested again later */
-	FETCH_BAD,    /* not a valid delta; never requested again */
+	FETCH_WAITING,   /* the block has not been requested yet */
+	FETCH_REQUESTED, /* the request is in flight */
+	FETCH_RECEIVED,  /* the block has arrived, and waits to be merged */
+	FETCH_MERGING,   /* the writer thread is merging the block */
+	FETCH_FAILED,    /* no peer has provided the block; the request is retried later */
+	FETCH_BAD,       /* the block is malformed, and is not requested again */
 	FETCH_STATES
 };
 
+/* One block that is being fetched or merged. */
 struct fetch {
-	struct list item;        /* in the list of its state, the oldest entry first */
-	struct hash_link by_cid; /* in the hash table by CID */
+	struct list item;        /* link in the list fetches.of[state] */
+	struct hash_link by_cid; /* link in the table fetches.by_cid */
 	struct cid cid;
-	struct peerid from;   /* the neighbour that announced the block; len 0: none */
-	struct peerid author; /* the author of the announcement; len 0: another block links to it */
+	/* The connected peer that forwarded the announcement, and so may have the block. Its length
+	 * is 0 if no such peer is known. */
+	struct peerid from;
+	/* The peer that announced the block. Its length is 0 if the block was found in another way,
+	 * such as through a link. */
+	struct peerid author;
 	enum fetch_state state;
-	int64_t since_ms;
-	bool linked; /* the store lists it as missing (wanted_*) */
-	bool again;  /* it was unavailable, and is to be requested again, or that is happening */
+	int64_t since_ms; /* monotonic time at which @state was entered */
+	bool linked;      /* the block is in the store's wanted list (store/blocks.h) */
+	bool again;       /* a request has failed, and its retry is due or in flight */
 
-	/* from FETCH_RECEIVED on */
+	/* The received block in FETCH_RECEIVED and FETCH_MERGING; NULL in the other states. */
 	uint8_t *bytes;
 	size_t len;
-	bool alone; /* it made a batch fail, and is merged alone */
-	/* owned by the writer's thread */
+	bool alone; /* the block made a batch fail, so it gets a batch of its own */
+	/* The decoded block and the progress of its merge. The writer thread changes this field and
+	 * the following ones. */
 	struct merge merge;
-	bool open;           /* merge is initialised */
-	uint64_t generation; /* of the tables in which the merge began */
+	bool open;           /* @merge is initialized, and needs merge_close */
+	uint64_t generation; /* value of store_info.generation when the merge began */
+	/* The progress of @merge before the running batch. It is restored if the batch fails. */
 	struct merge_place before;
+	/* The result of the batch: the block is completely merged, or it is malformed. */
 	bool merged, bad;
-	struct err why; /* reason for bad */
+	struct err why; /* the decoding error, if @bad is set */
 };
 
+/* The set of all fetches. */
 struct fetches {
-	struct list of[FETCH_STATES];
-	struct hash_table by_cid;
+	struct list of[FETCH_STATES]; /* one queue per state, oldest first */
+	struct hash_table by_cid;     /* all fetches, for fetch_find */
+	/* The number of fetches in each state, and the number with fetch.linked set. */
 	size_t n[FETCH_STATES], n_linked;
-	size_t held; /* total size of the received blocks */
+	size_t held; /* total bytes of the received blocks */
 };
 
+/* Initializes an empty set of fetches. */
 void fetches_init(struct fetches *fs);
+
+/* Frees all fetches and leaves an empty set. */
 void fetches_clear(struct fetches *fs);
 
-/* Blocks of the set are dag-pb with sha2-256; converts any other form of such a CID to version 1.
- * -EINVAL: another kind of CID. */
+/* Converts the CID of a block to version 1, so that each block has only one CID. Returns 0, or
+ * -EINVAL if @cid is not dag-pb with sha2-256, as all blocks of the CRDT are. */
 int fetch_normalise(const struct cid *cid, struct cid *ret);
 
-/* @cid must be normalised (fetch_normalise), here and below. */
+/* Returns the fetch of @cid, or NULL if there is none. @cid must be normalised
+ * (fetch_normalise). */
 struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid);
-/* Adds a block in the state FETCH_WAITING. @author and @from may be NULL. NULL: a limit is reached,
- * or out of memory. */
+
+/* Adds a fetch in FETCH_WAITING for the normalised @cid, which must not have one. @author and @from
+ * may be NULL. Returns the fetch, or NULL if FETCH_WAITING_MAX is reached or memory cannot be
+ * allocated. */
 struct fetch *fetch_new(struct fetches *fs, const struct cid *cid, const struct peerid *author,
 			const struct peerid *from);
+
+/* Removes @f from the set and frees it. Does not cancel its network request. */
 void fetch_free(struct fetches *fs, struct fetch *f);
-/* The oldest block in @state, or NULL. */
+
+/* Returns the first fetch in the queue of @state, or NULL if that queue is empty. */
 struct fetch *fetch_first(const struct fetches *fs, enum fetch_state state);
-/* The number of blocks in @state that @author announced. */
+
+/* Returns the number of blocks in @state that @author has announced. */
 size_t fetch_count_of(const struct fetches *fs, enum fetch_state state,
 		      const struct peerid *author);
+
+/* Moves @f to the end of the queue of @state. Frees its bytes, unless @state is FETCH_RECEIVED or
+ * FETCH_MERGING. May evict another fetch to stay within FETCH_LOST_MAX. */
 void fetch_enter(struct fetches *fs, struct fetch *f, enum fetch_state state);
-/* Like fetch_enter, but at the front of the list. */
+
+/* Moves @f to the front of the queue of @state, and keeps its bytes. */
 void fetch_return(struct fetches *fs, struct fetch *f, enum fetch_state state);
+
+/* Records that the store lists the block of @f as missing: sets f->linked, and updates
+ * fs->n_linked. */
 void fetch_mark_linked(struct fetches *fs, struct fetch *f);
-/* Copies the received bytes. -ENOMEM. */
+
+/* Copies the received block into @f, and moves @f to FETCH_RECEIVED. Returns 0 or -ENOMEM. */
 int fetch_take(struct fetches *fs, struct fetch *f, const uint8_t *p, size_t n);

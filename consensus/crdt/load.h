@@ -1,13 +1,16 @@
 /*
- * Replaces a whole pinset: spools it to disk while a thread hashes it into a chain of blocks, and
- * then commits it.
+ * Imports and large batches in crdt mode. A loader collects the imported pins on disk, while a
+ * thread of its own encodes them as a chain of blocks, each of which links to the previous one.
  *
- * "replace" makes this chain the whole history. "update" and "merge" write the differences to a
- * file as a list of operations, set a mark in the store, and apply the list as ordinary deltas, in
- * transactions of bounded size that each advance the mark.
+ * CONSENSUS_REPLACE makes that chain the whole history. CONSENSUS_UPDATE, CONSENSUS_MERGE and large
+ * batches write their changes to a file, and set a progress mark (struct bulk_mark) in the store.
+ * They then apply the file as ordinary deltas, in transactions of bounded size that each advance
+ * the mark.
  *
- * Failures: before the mark is set, nothing has changed. Afterwards the import will be completed:
- * an error is -EINPROGRESS, and the rest is retried, after a crash by the next start.
+ * A failure before the mark is set changes nothing. A later failure returns -EINPROGRESS, and the
+ * rest is applied by a retry or by the next start.
+ *
+ * The caller owns a loader or a chain, and uses it from one thread at a time.
  */
 #pragma once
 
@@ -18,35 +21,55 @@
 #include "consensus/consensus.h"
 #include "types/cid.h"
 
-/* @others_known: whether other trusted peers are known (NULL: no), whose history would undo a
- * "replace". It is read at the commit and must outlive the loader. */
+/* Creates a loader. If *others_known is true at the commit, the default method is CONSENSUS_UPDATE,
+ * because the history of other peers would undo a replacement. @others_known is NULL, or must
+ * outlive the loader. Returns 0 or -ENOMEM. */
 int crdt_load_new(struct store *s, const atomic_bool *others_known, struct consensus_loader **ret);
 
-/* load_update.c. Writer's thread, except for _compare. @bulk is sealed. */
+/* ---- applying differences: load_update.c ---- */
 
-/* Counts the differences, for any method. Any thread that may block. */
+/* Counts in ld->counts what importing the sealed @bulk with the method ld->used would change. Any
+ * thread that may block can call it. Returns 0 or -errno. */
 int crdt_load_compare(struct store *s, struct bulk *bulk, struct consensus_load *ld);
+
+/* Imports the sealed @bulk by applying its differences from the pinset as deltas. Call it from a
+ * job on the writer thread. Returns 0, -EINPROGRESS if crdt_load_resume has to finish the import,
+ * or another -errno if nothing was imported. */
 int crdt_load_update(struct store *s, struct bulk *bulk, struct consensus_load *ld, struct err *e);
-/* Like crdt_load_update, for changes that the caller produces one at a time. */
+
+/* Applies the changes that @m produces, all or nothing. Call it from a job on the writer thread.
+ * Returns 0, -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if no
+ * change was applied. */
 int crdt_load_many(struct store *s, const struct consensus_many *m, struct err *e);
-/* Completes what a failure or a crash interrupted. Returns 0 also when there is nothing to do. */
+
+/* Finishes the import or large batch that a failure or a crash interrupted, if there is one. Call
+ * it from a job on the writer thread. Returns 0 or -errno. */
 int crdt_load_resume(struct store *s);
 
-/* Turns an imported pinset into a chain of blocks: pins in the order of the dump, cut where the
- * reference cuts, so that equal input gives the same head. Holds one block in memory. One thread
- * at a time. Source: "Import" in docs/formats.md. */
+/* ---- chains of blocks ---- */
 
+/* Encodes imported pins as a chain of blocks, holding one block in memory. It ends each block where
+ * ipfs-cluster-service does, so that the same dump gives the same head. See "Import" in
+ * docs/formats.md. */
 struct chain;
 
-/* Receives each block, from height 1 upwards; @data is valid until it returns. */
+/* Receives each finished block, from height 1 upwards. @data is valid until the callback returns.
+ * Returns 0 or -errno. */
 typedef int (*chain_block_fn)(void *arg, const struct cid *cid, const void *data, size_t len,
 			      uint64_t height);
 
+/* Creates an empty chain that passes its blocks to @fn. Returns 0 or -ENOMEM. */
 int chain_new(chain_block_fn fn, void *arg, struct chain **ret);
+
+/* Frees the chain, and discards its unfinished block. Accepts NULL. */
 void chain_free(struct chain *c);
-/* *ret_block is the index (from 0) of the block that gets the pin; its height is the index plus
- * one. */
+
+/* Adds the CID @pin with the protobuf @value to the chain. Sets *ret_block to the index (from 0) of
+ * the block that contains the pin; the height of that block is its index plus one. Returns 0 or
+ * -errno. */
 int chain_add(struct chain *c, const struct cid *pin, const void *value, size_t len,
 	      uint64_t *ret_block);
-/* Finishes the last block. @ret_head is undefined when no pin was added. */
+
+/* Finishes the last block, and sets *ret_head and *ret_height to its CID and height. If no pin was
+ * added, the CID is undefined and the height is 0. Returns 0 or -errno. */
 int chain_finish(struct chain *c, struct cid *ret_head, uint64_t *ret_height);

@@ -33,7 +33,7 @@ int local_begin(struct local_delta *d, struct store_txn *t)
 	while ((r = heads_next(t, &number, &height)) == 0) {
 		if (next_height(height) > d->height)
 			d->height = next_height(height);
-		/* the other elements are removed in the next block */
+		/* Heads beyond the limit remain heads, and a later block links to them. */
 		if (d->n_links == BLOCK_LINKS_MAX)
 			continue;
 		r = blocks_row(t, number, &row);
@@ -74,7 +74,7 @@ static int add_entry(struct local_delta *d, const struct cid *cid, bool tombston
 
 	if (r < 0)
 		return r;
-	/* Only now, because a transaction without changes must not be written. */
+	/* The number is reserved with the first entry, so that an empty delta changes nothing. */
 	if (d->draft.n == 1)
 		d->number = blocks_reserve(d->t);
 	r = cid_set_add(&d->seen, cid);
@@ -100,7 +100,8 @@ static int living_height(const struct store_txn *t, uint64_t kid, uint64_t *ret)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* The value that other peers have for the key. A pending value is unknown to them. */
+/* Finds the priority of the value that other peers have for the key. They do not know a pending
+ * value. */
 static int height_of(const struct store_txn *t, const struct sortkey *sk, uint64_t *ret)
 {
 	struct key_row key;

@@ -1,7 +1,10 @@
 /*
- * Creates the deltas of this peer. Each change is applied at once, so that later changes in the
- * same transaction see it. A key occurs in a delta at most once. Writer's thread.
- * Source: "Local writes" in docs/crdt.md.
+ * Builds the deltas (delta.h) for this peer's own pins and unpins. Each change is applied to the
+ * store at once, so that later changes in the same transaction see it. A delta may change a CID
+ * only once, so call local_cut before a second change.
+ *
+ * Only the writer thread calls these functions. The caller owns the struct local_delta and its
+ * transaction, and aborts the transaction after an error. See "Local writes" in docs/crdt.md.
  */
 #pragma once
 
@@ -14,37 +17,54 @@
 #include "types/cid_set.h"
 #include "util/buf.h"
 
+/* A delta that is being built, with the properties of its future block. */
 struct local_delta {
 	struct store_txn *t;
-	uint64_t number; /* number of the next block; assigned with its first entry */
-	uint64_t height;
-	uint64_t nonce; /* The caller may set it after local_begin, see struct delta. */
-	struct cid *links;
+	uint64_t number;   /* number of the future block; assigned with the first entry */
+	uint64_t height;   /* height of the future block, and so the priority of its values */
+	uint64_t nonce;    /* value for delta.nonce; the caller may set it after local_begin */
+	struct cid *links; /* the heads to which the block will link, by ascending number */
 	size_t n_links;
-	uint64_t last_link; /* number of the last linked block; links are sorted by number */
+	uint64_t last_link; /* block number of the last entry of @links */
 	struct delta_draft draft;
-	struct cid_set seen; /* the keys in the delta */
+	struct cid_set seen; /* the CIDs that the delta changes */
 };
 
-/* Starts a delta on the present heads. */
+/* Starts an empty delta whose block will link to the current heads. The caller frees it with
+ * local_clear. Returns 0 or -errno. */
 int local_begin(struct local_delta *d, struct store_txn *t);
-/* Whether the delta has the key already. False positives are possible, but very rare; the caller
- * then starts another delta, which is always correct. */
+
+/* Returns true if the delta already changes @cid. A rare false positive is harmless, because it
+ * only makes the caller start another delta. */
 bool local_has(const struct local_delta *d, const struct cid *cid);
-/* Whether the reference would end the delta here. */
+
+/* Returns true if the delta exceeds DELTA_BATCH_MAX, so that the caller should start another
+ * one. */
 bool local_full(const struct local_delta *d);
-/* Creates the block of the present delta and starts another one. */
+
+/* Stores the delta as a block, and starts a new empty delta in @d. Returns 0 or -errno. */
 int local_cut(struct local_delta *d);
-/* Pins @cid. @ret_serial: serial of its row; @rank as in pinset_set. */
+
+/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is its priority in the
+ * pin queue (store/status.h). Sets *ret_serial to the serial of its row. Returns 0 or -errno. */
 int local_put(struct local_delta *d, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
-/* Appends the numbers (u64) of the blocks that hold elements of the key, for a removal that takes
- * place later. */
+
+/* Appends to @ret, as uint64_t values, the numbers of the blocks that have an element without a
+ * tombstone for the key number @kid. A deferred unpin passes this list to local_del, so that it
+ * does not remove pins that arrive in between. Returns 0 or -errno. */
 int local_seen(const struct store_txn *t, uint64_t kid, struct buf *ret);
-/* Unpins the key: removes all its elements, or only those of the blocks in @only (unless NULL). 1:
- * removed, 0: there was nothing to remove. @ret_serial: serial of the removed row. */
+
+/* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
+ * from local_seen, and only those elements are removed. If the store knows the CID, sets
+ * *ret_serial to the serial that its row had. Returns 1 if a tombstone was added, 0 if there was no
+ * element to remove, or -errno. */
 int local_del(struct local_delta *d, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);
-/* Creates the block and makes it the new head. Does nothing when there were no changes. */
+
+/* Stores the delta as a block that becomes the new head, and sets *ret_head to its CID. Does
+ * nothing if the delta is empty. Returns 0 or -errno. */
 int local_finish(struct local_delta *d, struct cid *ret_head);
+
+/* Frees the memory of @d. Does not end its transaction. */
 void local_clear(struct local_delta *d);

@@ -1,14 +1,15 @@
 /*
- * Merges blocks of other peers: adds their deltas to the set and updates the heads. Blocks may
- * arrive in any order. When no merge is under way, the heads are the merged blocks that no other
- * merged block links to; links to blocks that are not merged yet are remembered for this.
- * Source: "Receiving" in docs/crdt.md.
+ * Merges blocks of other peers: applies their deltas (delta.h) to the pinset, and updates the
+ * heads. Blocks may arrive in any order. When no merge is under way, the heads are the merged
+ * blocks to which no other merged block links.
  *
- * Several blocks are merged together, their elements in the order of the keys, so that elements
- * with similar keys share pages of the store. This takes several transactions of bounded size. The
- * bytes of a block are stored first, and the block stays in the list of missing blocks until it is
- * complete: so it does not become a head early, and is not forgotten. After a crash its merge
- * starts again and skips what was done, with the same result.
+ * Several blocks are merged together, with their elements in key order, because neighbouring keys
+ * share pages of the store. This can take several transactions. A block is stored first, and stays
+ * in the wanted list (store/blocks.h) until its merge is complete, so it neither becomes a head too
+ * early nor is forgotten. After a crash, its merge starts again and gives the same result.
+ *
+ * The caller owns each struct merge. Functions that change the store run on the writer thread; the
+ * others may run on any thread. See "Receiving" in docs/crdt.md.
  */
 #pragma once
 
@@ -16,49 +17,66 @@
 #include "types/cid.h"
 #include "util/err.h"
 
+/* The stages of merging one block, in their order. */
 enum merge_stage {
-	MERGE_BEGIN,
-	MERGE_TOMBSTONES,
-	MERGE_RECOMPUTE,
-	MERGE_ELEMENTS,
+	MERGE_BEGIN,      /* store the block, and add it to the wanted list */
+	MERGE_TOMBSTONES, /* store the block's tombstones */
+	MERGE_RECOMPUTE,  /* recompute the value of each key that got a tombstone */
+	MERGE_ELEMENTS,   /* add the block's elements, and then update the heads */
 	MERGE_DONE,
 };
 
+/* The progress of a merge. A zeroed struct is the beginning. */
 struct merge_place {
 	enum merge_stage stage;
-	size_t at; /* completed entries of the present stage */
+	size_t at; /* number of entries that @stage has processed */
 };
 
+/* The merge of one block. */
 struct merge {
 	const struct cid *cid;
-	const uint8_t *p;
+	const uint8_t *p; /* the encoded block, of @n bytes; borrowed from the caller */
 	size_t n;
 	struct block block;
-	const struct delta_entry **order;    /* elements, sorted by key */
-	const struct set_observer *observer; /* set by the caller; may be NULL */
-	uint64_t number;
-	/* The position of a merge. When a transaction fails, the caller restores the position from
-	 * before it. */
+	const struct delta_entry **order; /* the block's elements, sorted by key */
+	/* Receives the changed pins. It is NULL unless the caller sets it after merge_open. */
+	const struct set_observer *observer;
+	uint64_t number; /* the number of the block in the store */
+	/* The progress of the merge. When a transaction fails, the caller must restore the value
+	 * from before that transaction. */
 	struct merge_place place;
 };
 
-/* Decodes a block; any thread. @p are the bytes of @cid; both must outlive the merge (merge_close).
- * -EBADMSG, -EFBIG: not a valid delta. */
+/* Decodes the block @cid from the @n bytes at @p, and prepares @m for merging it. @cid and @p must
+ * stay valid until merge_close. Returns 0, -EBADMSG or -EFBIG if the block is invalid, or
+ * -ENOMEM. */
 int merge_open(struct merge *m, const struct cid *cid, const uint8_t *p, size_t n, struct err *e);
-/* Writer's thread. Merges @set, which it reorders, until *budget is used up, which counts
- * approximately the dirtied pages. Returns 0 both when the merges are complete and when another
- * transaction is needed; -errno on failure, with the failed merge in *ret_culprit. */
+
+/* Advances the @n merges in @set until they are complete or *budget, an estimate of the pages that
+ * @t may still dirty, is used up. Reorders @set. Returns 0 in both cases; merge_is_done tells
+ * whether another transaction is needed. On failure, returns -errno and sets *ret_culprit to the
+ * merge that failed. */
 int merge_step(struct merge **set, size_t n, struct store_txn *t, size_t *budget,
 	       struct merge **ret_culprit);
-size_t merge_entries(const struct merge *m); /* number of elements and tombstones */
-size_t merge_bytes(const struct merge *m);   /* bytes of memory in use */
-/* Whether it is complete, also when it was so before. */
+
+/* Returns the number of elements and tombstones in the block. */
+size_t merge_entries(const struct merge *m);
+
+/* Returns the bytes of memory that the decoded block occupies. */
+size_t merge_bytes(const struct merge *m);
+
+/* Returns true if merge_step has merged the whole block, or has found it merged already. */
 bool merge_is_done(const struct merge *m);
+
+/* Frees the memory that merge_open allocated. */
 void merge_close(struct merge *m);
 
-/* Whether a block is merged: 1, 0 or -errno. Any thread. @ret: its row, if its bytes are stored. */
+/* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. Always sets ret->stored;
+ * the rest of *ret is valid only if the block's bytes are stored. */
 int merge_was_done(const struct store_txn *t, const struct cid *cid, struct block_row *ret);
-/* Merges a whole block at once. 1: merged, 0: it was merged before. -EBADMSG also when @p does not
- * match the CID. */
+
+/* Merges a whole block in the one transaction @t, and reports changed pins to @o, which may be
+ * NULL. Returns 1, 0 if the block was merged before, -EBADMSG if it is malformed or does not match
+ * @cid, or another -errno. */
 int merge_block(struct store_txn *t, const struct cid *cid, const uint8_t *p, size_t n,
 		const struct set_observer *o, struct err *e);

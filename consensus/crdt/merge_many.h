@@ -1,7 +1,10 @@
 /*
- * Merges any number of blocks, in any order, in groups of bounded size: for a history that another
- * program has left on this disk. Blocks that were merged before are skipped, so it can be repeated
- * after a crash. Writer's thread, before the engine runs.
+ * Takes over the CRDT history that ipfs-cluster-service has left on this disk. It merges any number
+ * of blocks, in any order, in groups of bounded size. Blocks that are merged already are skipped,
+ * so the work can be repeated after a crash.
+ *
+ * Call the functions from a job on the writer thread, before the engine runs. The caller owns the
+ * struct merge_many.
  */
 #pragma once
 
@@ -13,14 +16,23 @@
 
 struct merge_many;
 
+/* Creates the state for merging blocks into @s. Returns 0 or -ENOMEM. */
 int merge_many_new(struct store *s, struct merge_many **ret);
-/* Takes a copy of the block. 1: it is new; 0: it was merged before, or is left out with a warning
- * because it is not valid. */
+
+/* Adds a copy of a block to the current group, and merges the group if it is full. An invalid block
+ * is skipped with a warning. Returns 1 if the block was added, 0 if it is invalid or was merged
+ * before, or -errno. */
 int merge_many_add(struct merge_many *m, const uint8_t *p, size_t n, struct err *e);
-/* For a history with missing blocks: pins @cid, unless a merged block mentions it. Not between
- * blocks. 1: pinned; 0: known. */
+
+/* Restores a pin whose block is missing from the history: pins @cid with the protobuf @value,
+ * unless a merged block has pinned or unpinned that CID. Call it only after all blocks are merged.
+ * Returns 1 if the pin was added, 0 if the CID was known, or -errno. */
 int merge_many_pin(struct merge_many *m, const struct cid *cid, const void *value, size_t n,
 		   struct err *e);
-/* Merges the last group. When it returns 0, everything is durable. */
+
+/* Commits the remaining blocks and pins. Returns 0 if everything that was added is durable, or
+ * -errno. */
 int merge_many_finish(struct merge_many *m, struct err *e);
+
+/* Frees @m, and discards the blocks and pins that are not committed. Accepts NULL. */
 void merge_many_free(struct merge_many *m);

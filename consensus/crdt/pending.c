@@ -14,7 +14,7 @@
 struct pending_head {
 	uint16_t cid_len;
 	uint8_t unpin;
-	uint8_t seen; /* of a removal: 1; of an earlier release also 0: it removes all elements */
+	uint8_t seen; /* 1: a removal lists its blocks; 0 (older releases): it removes all */
 };
 
 static int record(struct store_txn *t, const struct consensus_change *ch, const struct buf *rest)
@@ -62,7 +62,7 @@ int pending_apply(struct store_txn *t, struct consensus_change *ch)
 		return 0;
 	if (ch->unpin)
 		r = pinset_unset(t, &sk, &row);
-	else /* the height of the next delta */
+	else /* the priority stays 0 until the pin is written to a block */
 		r = pinset_set(t, &sk, &row, &ch->cid, ch->value.data, ch->value.len, 0,
 			       PIN_ROW_PENDING, 0);
 	if (r < 0)

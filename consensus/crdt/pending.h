@@ -1,14 +1,19 @@
 /*
- * Operations that are acknowledged before they are in a delta (crdt.batching). They are durable and
- * visible at once, and keep their order until the delta is created. Writer's thread.
+ * Implements the setting crdt.batching. A pending operation is a pin or unpin that is durable and
+ * visible on this peer, but has not been written to a block for other peers yet. Pending operations
+ * keep their order.
+ *
+ * The functions run on the writer thread, in the caller's transaction.
  */
 #pragma once
 
 #include "consensus/consensus.h"
 #include "store/store.h"
 
-/* Stores the change and applies it to the visible pinset; sets its serial and whether anything
- * changed. */
+/* Applies @ch to the local pinset, and stores it as a pending operation. Sets ch->serial and
+ * ch->applied. Returns 0 or -errno. */
 int pending_apply(struct store_txn *t, struct consensus_change *ch);
-/* Creates deltas of all pending operations; of each CID only the last operation counts. */
+
+/* Writes the last pending operation of each CID to new blocks, and empties the list of pending
+ * operations. Returns 0 or -errno. */
 int pending_cut(struct store_txn *t);

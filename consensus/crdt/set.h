@@ -1,7 +1,14 @@
 /*
- * The replicated set: merges a delta, and creates the tombstones of a removal. All functions work
- * on a write transaction, without network or queue.
- * Source: "Merging a block" in docs/crdt.md (go-ds-crdt 0.6.8).
+ * The rules of the replicated set, which determine the visible value of each key from its elements
+ * and tombstones (delta.h). Among the elements without a tombstone, the highest priority wins, and
+ * among equal priorities the value with the greatest bytes.
+ *
+ * merge.c applies a delta in three steps: set_tombstone for each tombstone, set_recompute for each
+ * key that got a tombstone, and set_key for each key that has elements. ipfs-cluster-service
+ * recomputes a key after each tombstone, with the same final result.
+ *
+ * The module has no state. Functions that change the store run on the writer thread, in the
+ * caller's transaction. See "Merging a block" in docs/crdt.md (go-ds-crdt 0.6.8).
  */
 #pragma once
 
@@ -14,36 +21,49 @@
 #include "store/pinset.h"
 #include "store/store.h"
 
-/* Called for each key whose visible value was changed by a merge. */
+/* Callbacks for the pins that a merge changes. They run inside the transaction, before its
+ * commit. */
 struct set_observer {
+	/* Reports that the pin of @cid, in the row @serial, was added or changed. */
 	void (*put)(void *arg, const struct cid *cid, uint64_t serial);
+	/* Reports that the pin of @cid, which had the row @serial, was removed. */
 	void (*del)(void *arg, const struct cid *cid, uint64_t serial);
 	void *arg;
 };
 
-/*
- * The steps of merging a delta. merge.c calls them in this order: store every tombstone; recompute
- * the value of each removed key from the remaining elements; add the elements, key by key.
- * (The reference recomputes a key after each of its tombstones. Only the last result remains, and
- * it equals this one.)
- */
+/* Stores the tombstone @en, even if its element has not arrived. The visible pin stays unchanged
+ * until set_recompute. Returns 0 or -errno. */
 int set_tombstone(struct store_txn *t, const struct delta_entry *en);
-/* Call it once for each key. @o may be NULL, also below. *ret_read: bytes of blocks that were
- * read. */
+
+/* Sets the pin of en->key to the winning value among its elements without a tombstone, or removes
+ * the pin if there is none. A pending local change (pending.h) is not overwritten. @o may be NULL.
+ * Sets *ret_read to the bytes of blocks that were read. Returns 0 or -errno. */
 int set_recompute(struct store_txn *t, const struct delta_entry *en, const struct set_observer *o,
 		  size_t *ret_read);
-/* Adds all elements of one key, in the order of the delta. Each is compared with the state before
- * the delta, so the last element that wins against it stays, even if another one is greater. Does
- * nothing when this block's elements are present, so a merge can be restarted. */
+
+/*
+ * Merges the @n elements in @group, which all have the same key and come from the block @number
+ * with @priority. They must be in the order of the delta. @o may be NULL. Returns 0 or -errno.
+ *
+ * Each element is compared with the value from before the delta, and the last one that beats that
+ * value becomes the pin. A repeated call does nothing, so a merge can be restarted.
+ */
 int set_key(struct store_txn *t, uint64_t number, uint64_t priority,
 	    const struct delta_entry *const *group, size_t n, const struct set_observer *o);
 
-/* Sorts the elements by key, and equal keys by their position in the delta. The caller frees the
- * result. */
+/* Sets *ret to an array of pointers to the elements of @d, sorted by key and then by position in
+ * the delta. The caller frees the array. Returns 0 or -ENOMEM. */
 int set_order(const struct delta *d, const struct delta_entry ***ret);
+
+/* Compares the keys of two entries bytewise. Returns a negative number, 0 or a positive number,
+ * like memcmp. */
 int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b);
+
+/* Returns true if two entries have the same key. */
 bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
 
-/* This is consensus_ops.each_value. It only reads. */
+/* Implements consensus_ops.each_value: calls @each for every value of the pin @row that has no
+ * tombstone. Does nothing if all values are in blocks with numbers below @from_block. It only
+ * reads, so any thread may call it. Returns 0 or -errno. */
 int set_each_value(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

@@ -13,7 +13,8 @@
 #define HEARTBEATS 10     /* per election timeout */
 #define INSTALL_MS 120000 /* for a member to install a snapshot that was sent */
 #define CATCH_UP_MS 60000 /* time limit of a catch-up round before a promotion */
-/* Of entries since the last snapshot; libraft keeps them all in memory. */
+/* A snapshot is due when the entries since the last one have this size, because libraft keeps them
+ * all in memory. */
 #define LOG_BYTES (64u << 20)
 /* Kept after a snapshot, for members that are slightly behind. */
 #define TRAILING_BYTES (16u << 20)

@@ -305,7 +305,8 @@ static int check_file(int fd, uint64_t number, struct snapshot **ret)
 	return r;
 }
 
-/* -EBADMSG: the file is missing. */
+/* Returns a descriptor of the snapshot's file, -EBADMSG if the file is missing, or another -errno.
+ */
 static int open_file(const struct disk *d, uint64_t number)
 {
 	int fd = open(disk_path(d->folder, DISK_SNAPSHOT, number).s, O_RDONLY | O_CLOEXEC);
