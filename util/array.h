@@ -1,21 +1,27 @@
-/* Arrays that grow by one element at a time. */
+/*
+ * Heap arrays that grow by one element at a time. The caller keeps the pointer and the number of
+ * elements, and frees the array with free(). One thread at a time may use an array.
+ */
 #pragma once
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Makes room for another element in the array @v, which has @n and was NULL at first. Its room
- * follows from @n: it is doubled at each power of two. -ENOMEM: the array is unchanged. */
+/* Makes room for one more element in the array @v, which has @n elements; @v may be reallocated. @v
+ * must be NULL at first and grow only through this macro, because its capacity is not stored: it
+ * doubles whenever @n is a power of two. Returns 0, or -ENOMEM with the array unchanged. */
 #define array_room(v, n) array_room_for(&(v), n, sizeof(*(v)))
 
+/* Implements array_room. @array is the address of the array's pointer, and @size the size of one
+ * element in bytes. */
 static inline int array_room_for(void *array, size_t n, size_t size)
 {
 	void *p;
 
 	if (n & (n - 1))
 		return 0;
-	memcpy(&p, array, sizeof(p)); /* a pointer to any type */
+	memcpy(&p, array, sizeof(p)); /* memcpy, because the pointer can have any type */
 	p = reallocarray(p, n ? 2 * n : 1, size);
 	if (!p)
 		return -ENOMEM;

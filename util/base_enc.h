@@ -1,8 +1,12 @@
 /*
  * Text encodings of bytes: base16, base32, base36, base58btc, base64. Pure functions.
  *
- * Encoders append to @out without a multibase prefix. Decoders take text without a prefix and
- * reject every character and every bit that the encoder would not have written.
+ * Encoders append to @out, without a multibase prefix. They return 0, -ENOMEM, or -EFBIG if the
+ * input is too long or @out reaches its size limit.
+ *
+ * Decoders read the @n characters at @s and write at most @cap bytes to @out. They return the
+ * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character or a trailing bit that
+ * the encoder would not have written. Only multibase_decode expects a prefix.
  * Source: multiformats/multibase, RFC 4648; vectors/cid.json.
  */
 #pragma once
@@ -12,26 +16,48 @@
 
 #include "util/buf.h"
 
-/* The longest input that the quadratic encodings (base36, base58) accept, in bytes. */
+/* Largest input of base36 and base58 in bytes. The limit exists because they take quadratic
+ * time. */
 #define BASE_ENC_MAX 4096
 
-int base16_encode(struct buf *out, const uint8_t *p, size_t n);       /* lower case */
-int base32_lower_encode(struct buf *out, const uint8_t *p, size_t n); /* RFC 4648, no padding */
+/* Appends the @n bytes at @p as lower-case hexadecimal digits. */
+int base16_encode(struct buf *out, const uint8_t *p, size_t n);
+
+/* Appends the @n bytes at @p as lower-case base32 (RFC 4648), without padding. */
+int base32_lower_encode(struct buf *out, const uint8_t *p, size_t n);
+
+/* Appends the @n bytes at @p as upper-case base32 (RFC 4648), without padding. */
 int base32_upper_encode(struct buf *out, const uint8_t *p, size_t n);
-int base36_encode(struct buf *out, const uint8_t *p, size_t n); /* lower case */
+
+/* Appends the @n bytes at @p as lower-case base36. */
+int base36_encode(struct buf *out, const uint8_t *p, size_t n);
+
+/* Appends the @n bytes at @p as base58 with the Bitcoin alphabet. */
 int base58_encode(struct buf *out, const uint8_t *p, size_t n);
-int base64_encode(struct buf *out, const uint8_t *p, size_t n); /* standard, padded */
-/* For URLs: %XX for all bytes but letters, digits, - _ . and those in @keep. */
+
+/* Appends the @n bytes at @p as base64 with the standard alphabet and with padding. */
+int base64_encode(struct buf *out, const uint8_t *p, size_t n);
+
+/* Appends the @n bytes at @p percent-encoded for a URL. Each byte becomes %XX, except for ASCII
+ * letters, digits, "-", "_", "." and the characters in @keep. */
 int percent_encode(struct buf *out, const void *p, size_t n, const char *keep);
 
-/* Decoders write at most @cap bytes and return their number. -EINVAL: not valid in this encoding;
- * -EFBIG: does not fit. Base16, base32 and base36 accept upper and lower case. */
+/* Decodes hexadecimal digits in either letter case. Returns the number of bytes, or -errno. */
 int base16_decode(const char *s, size_t n, uint8_t *out, size_t cap);
-int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap);
-int base36_decode(const char *s, size_t n, uint8_t *out, size_t cap);
-int base58_decode(const char *s, size_t n, uint8_t *out, size_t cap);
-int base64_decode(const char *s, size_t n, uint8_t *out, size_t cap); /* padding required */
 
-/* Decodes multibase text of a CID or peer ID (prefix b B z k K f F m u v V ...), as go-multibase
- * does. -EINVAL: unknown prefix. */
+/* Decodes unpadded base32 in either letter case. Returns the number of bytes, or -errno. */
+int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+
+/* Decodes base36 in either letter case. Returns the number of bytes, or -errno. */
+int base36_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+
+/* Decodes base58 with the Bitcoin alphabet. Returns the number of bytes, or -errno. */
+int base58_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+
+/* Decodes standard base64, which must be padded. Returns the number of bytes, or -errno. */
+int base64_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+
+/* Decodes multibase text, such as a CID or peer ID, as go-multibase does: the first character (b,
+ * z, k, f, m, u, v and others) selects the encoding. Returns the number of bytes, -EFBIG, or
+ * -EINVAL for invalid text or an unknown prefix. */
 int multibase_decode(const char *s, size_t n, uint8_t *out, size_t cap);

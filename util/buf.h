@@ -1,6 +1,9 @@
 /*
- * A growing byte buffer with a size limit. Not thread-safe; one owner. A failed append leaves the
- * buffer unchanged. Zero-initialised memory, with @max set if wanted, is a valid empty buffer.
+ * A growing byte buffer with an optional size limit. A buffer owns its memory, and one thread at a
+ * time may use it.
+ *
+ * Functions that append return 0, -ENOMEM, or -EFBIG if the buffer would exceed its limit. After a
+ * failure, the buffer is unchanged.
  */
 #pragma once
 
@@ -8,38 +11,57 @@
 #include <stdint.h>
 #include <string.h>
 
+/* A zeroed struct is an empty buffer without a size limit. */
 struct buf {
-	uint8_t *data; /* NULL until memory is needed */
-	size_t len;
-	size_t cap;
-	size_t max; /* limit of @len, beyond which appends return -EFBIG; 0: none */
+	uint8_t *data; /* the content; NULL until memory is needed; moves when the buffer grows */
+	size_t len;    /* number of bytes in use */
+	size_t cap;    /* number of bytes allocated */
+	size_t max;    /* upper limit of @len; 0 means no limit */
 };
 
+/* Initialiser for an empty buffer that holds at most @limit bytes; 0 means no limit. */
 #define BUF_INIT(limit)                                                                            \
 	{                                                                                          \
 		.max = (limit)                                                                     \
 	}
 
+/* Initialises an empty buffer that holds at most @max bytes; 0 means no limit. */
 void buf_init(struct buf *b, size_t max);
-/* Frees the memory; the buffer is empty and can be used again. */
+
+/* Frees the memory of the buffer. The buffer is then empty, and can be used again. */
 void buf_deinit(struct buf *b);
-/* The same for secrets: overwrites the memory first. */
+
+/* Overwrites the memory of the buffer with zeros, then frees it. Use it for secrets. */
 void buf_wipe(struct buf *b);
-static inline void buf_reset(struct buf *b) /* empties the buffer, but keeps its memory */
+
+/* Empties the buffer, but keeps its memory for reuse. */
+static inline void buf_reset(struct buf *b)
 {
 	b->len = 0;
 }
 
-/* Makes room for @n more bytes. -ENOMEM, -EFBIG. */
+/* Makes room for @n more bytes, without changing the length. Returns 0, -ENOMEM or -EFBIG. */
 int buf_reserve(struct buf *b, size_t n);
+
+/* Appends the @n bytes at @p, which may be NULL if @n is 0. Returns 0, -ENOMEM or -EFBIG. */
 int buf_append(struct buf *b, const void *p, size_t n);
+
+/* Appends one byte. Returns 0, -ENOMEM or -EFBIG. */
 int buf_byte(struct buf *b, uint8_t c);
+
+/* Appends the string @s without its terminating zero. Returns 0, -ENOMEM or -EFBIG. */
 int buf_str(struct buf *b, const char *s);
+
+/* Appends text formatted as by printf. Returns 0, -ENOMEM, -EFBIG, or -EINVAL if formatting
+ * fails. */
 int buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Adds a terminating zero that does not count in @len, so that @data is a C string. */
+
+/* Writes a zero byte after the content, so that @b->data is a C string. The length does not change.
+ * Returns 0, -ENOMEM or -EFBIG. */
 int buf_terminate(struct buf *b);
 
-/* Iterates over a buffer that has texts, each with its terminating zero. */
+/* Loops over the buffer @texts, which holds zero-terminated strings one after the other. Declares
+ * @text, which points to the current string. */
 #define buf_each_text(text, texts)                                                                 \
 	for (const char *(text) = (const char *)(texts)->data;                                     \
 	     (texts)->len > 0 && (text) < (const char *)(texts)->data + (texts)->len;              \

@@ -1,20 +1,26 @@
 /*
- * An arena for decoding one message: its total size is limited, and it is freed as a whole. One
- * thread at a time.
+ * An arena (bump allocator) for data with one lifetime, such as a decoded message. Its total size
+ * is limited, and all its allocations are freed together. One thread at a time may use an arena.
  */
 #pragma once
 
 #include <stddef.h>
 
 struct bump_chunk;
+
+/* To create an empty arena, zero the struct and set @left to the size limit. */
 struct bump {
-	struct bump_chunk *chunks;
-	size_t left; /* bytes that may still be allocated */
-	int err;     /* set when an allocation fails: -ENOMEM or -EFBIG */
+	struct bump_chunk *chunks; /* the heap blocks of the arena, newest first */
+	size_t left;               /* bytes that may still be allocated */
+	int err; /* why the last failed allocation failed: -ENOMEM, or -EFBIG at the size limit */
 };
 
-/* Returns zeroed memory, aligned for any type. NULL: failed, see @err. */
+/* Allocates @n zeroed bytes, aligned for any type. On failure, returns NULL and sets @b->err. */
 void *bump_alloc(struct bump *b, size_t n);
-/* Frees everything, but keeps the last chunk for reuse. The caller sets @left. */
+
+/* Releases all allocations, but keeps the newest chunk for reuse. Does not restore @b->left, which
+ * the caller must set again. */
 void bump_reset(struct bump *b);
+
+/* Frees all memory of an arena, given its field @chunks, which may be NULL. */
 void bump_free_all(struct bump_chunk *chunks);

@@ -1,6 +1,6 @@
 /*
- * Time. Code that depends on the time reads it here, so that tests can replace the clock. Any
- * thread.
+ * Clocks and conversions of times. Code that depends on the time reads it here, so that tests can
+ * replace the wall clock. Any thread may call these functions.
  */
 #pragma once
 
@@ -10,15 +10,25 @@
 #define NS_PER_S 1000000000LL
 #define NS_PER_MS 1000000LL
 
-int64_t clock_now_ns(void);  /* wall clock, Unix time */
-int64_t clock_now_s(void);   /* the same, whole seconds */
-int64_t clock_mono_ms(void); /* monotonic; for deadlines */
-int64_t clock_boot_ms(void); /* monotonic, and continues while the machine is suspended */
+/* Returns the wall-clock time in nanoseconds since 1970. */
+int64_t clock_now_ns(void);
 
-/* A time in ns, which covers the years 1677 to 2262; times outside are set to the nearest limit. */
+/* Returns the wall-clock time in whole seconds since 1970. */
+int64_t clock_now_s(void);
+
+/* Returns the monotonic time in milliseconds. Use it for deadlines. */
+int64_t clock_mono_ms(void);
+
+/* Returns a monotonic time in milliseconds that also advances while the machine is suspended. */
+int64_t clock_boot_ms(void);
+
+/* Converts a Unix time of @s seconds and @ns nanoseconds to nanoseconds. Clamps the result to the
+ * range of int64_t, which covers the years 1677 to 2262. */
 int64_t clock_ns_of(int64_t s, int64_t ns);
-/* The reverse; tv_nsec is never negative. */
+
+/* Converts a Unix time in nanoseconds to a timespec, whose tv_nsec is never negative. */
 struct timespec clock_timespec(int64_t ns);
 
-/* For tests: replaces the wall clock by @fn; NULL restores it. */
+/* Replaces the wall clock in tests by @fn, which returns nanoseconds. NULL restores the real
+ * clock. */
 void clock_fake(int64_t (*fn)(void));

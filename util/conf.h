@@ -1,15 +1,15 @@
 /*
- * Sections of the configuration file, described by tables: each row defines a key's JSON form,
- * allowed values, default, and place in a struct.
+ * Reads sections of the configuration file. A table describes each section: each row (struct
+ * conf_key) defines a key's JSON form, allowed values, default, and field in a C struct.
  *
- * There are two steps. conf_normalize() turns a user's section into a complete one: defaults filled
- * in, environment variables applied, every value checked and in canonical form, keys in the order
- * of the table. conf_store() copies that into the module's struct. Output always shows the
- * normalized document, so nothing is lost.
+ * There are two steps. conf_normalize turns the user's section into a normalized one: defaults
+ * filled in, environment variables applied, every value checked and in canonical form, keys in the
+ * order of the table. conf_store copies that into the module's struct. Output always shows the
+ * normalized JSON, so keys without a field in the struct are not lost.
  *
- * The rules are those of the Go program whose files we share: null means absent, keys are not
- * case-sensitive, and a key missing from an existing section can have another value than in a
- * missing section (CONF_ZERO). Pure functions; any thread.
+ * The rules are those of ipfs-cluster-service, whose files pinfs shares: null means absent, keys
+ * are not case-sensitive, and a key missing from an existing section can have another value than in
+ * a missing section (CONF_ZERO). Any thread may call these functions.
  * Source: ipfs-cluster 1.1.6 config/util.go, envconfig (kelseyhightower), Go encoding/json.
  */
 #pragma once
@@ -24,78 +24,89 @@
 /* Bytes of "section.key.key" or an environment variable's name, with the terminating zero. */
 #define CONF_NAME_MAX 192
 
+/* The type of a key's value, which decides the C type of its field. */
 enum conf_type {
-	CONF_BOOL,     /* bool */
-	CONF_INT32,    /* int32_t */
-	CONF_INT64,    /* int64_t */
-	CONF_UINT64,   /* uint64_t; JSON integers end at 2^63 - 1 */
-	CONF_DOUBLE,   /* double */
-	CONF_DURATION, /* int64_t milliseconds, rounded up; text in Go's format */
-	CONF_STRING,   /* char *, never NULL */
-	CONF_STRINGS,  /* struct conf_list of char * */
-	CONF_VALUE,    /* a string converted by the row's codec */
-	CONF_VALUES,   /* struct conf_list of such values */
-	CONF_HEX,      /* uint8_t[size]; "" leaves it zero */
-	CONF_MAP,      /* struct conf_map: an object of strings */
-	CONF_LISTS,    /* struct conf_map: an object of lists of strings, a pair for each string */
-	CONF_OBJECT,   /* the rows of @sub */
+	CONF_BOOL,
+	CONF_INT32,
+	CONF_INT64,
+	CONF_UINT64, /* stored as uint64_t, but JSON integers are limited to 2^63 - 1 */
+	CONF_DOUBLE,
+	CONF_DURATION, /* a Go duration such as "1h30m", stored as int64_t ms, rounded up */
+	CONF_STRING,   /* stored as char *, never NULL */
+	CONF_STRINGS,  /* a list of strings, stored as a struct conf_list of char * */
+	CONF_VALUE,    /* a string that conf_key.codec converts to a C value */
+	CONF_VALUES,   /* a list of CONF_VALUE strings, stored as a struct conf_list */
+	CONF_HEX,      /* hexadecimal text, stored as conf_key.size bytes; "" leaves them zero */
+	CONF_MAP,      /* an object whose values are strings, stored as a struct conf_map */
+	/* An object whose values are lists of strings, stored as a struct conf_map with one pair
+	 * for each string. */
+	CONF_LISTS,
+	CONF_OBJECT, /* a nested object, whose keys conf_key.sub describes */
 };
 
 enum conf_flag {
-	CONF_STORED = 1 << 0, /* has a field in the struct */
-	CONF_ZERO = 1 << 1, /* missing from an existing section: the type's zero, not the default */
-	CONF_ZERO_DEFAULT = 1 << 2, /* zero or empty means the default */
-	CONF_OPTIONAL = 1 << 3,     /* left out of the output if it has its default */
-	CONF_SECRET = 1 << 4,       /* hidden in output */
+	CONF_STORED = 1 << 0, /* the key has a field in the C struct */
+	/* If the section exists but lacks the key, the value is zero or empty instead of the
+	 * default. */
+	CONF_ZERO = 1 << 1,
+	CONF_ZERO_DEFAULT = 1 << 2, /* a zero or empty value is replaced by the default */
+	CONF_OPTIONAL = 1 << 3,     /* the output omits the key if it has its default */
+	CONF_SECRET = 1 << 4,       /* conf_public hides the value */
 	CONF_ONE_OR_MANY = 1 << 5,  /* a list that may be written as one string */
-	CONF_NOT_EMPTY = 1 << 6,    /* a list or object needs an entry, a string a character */
-	CONF_NONZERO = 1 << 7,
+	CONF_NOT_EMPTY = 1 << 6,    /* an empty list, object or string is invalid */
+	CONF_NONZERO = 1 << 7,      /* an integer or duration of 0 is invalid */
 	/* An invalid duration or list entry causes a warning, not an error. */
 	CONF_LENIENT = 1 << 8,
-	CONF_NO_ENV = 1 << 9, /* no environment variable */
-	CONF_IDLE = 1 << 10,  /* checked and kept, but has no effect */
+	CONF_NO_ENV = 1 << 9, /* no environment variable overrides the key */
+	CONF_IDLE = 1 << 10,  /* the key is checked and kept, but has no effect in pinfs */
 };
 
-/* @text is appended to "must be a number" or "must be a duration". Durations are in nanoseconds.
- * For doubles the limits are exclusive. */
+/* The allowed range of a number, or of a duration in nanoseconds. */
 struct conf_range {
-	int64_t min, max;
+	int64_t min, max; /* inclusive limits, but exclusive for CONF_DOUBLE */
+	/* Describes the range in messages, after "must be a number" or "must be a duration". */
 	const char *text;
 };
 
-/* Converts values that are written as a string. */
+/* Converts a string of the configuration to a C value, such as a multiaddress. */
 struct conf_codec {
-	size_t size;
-	const char *what; /* for messages: "a multiaddress" */
+	size_t size;      /* size of the C value in bytes */
+	const char *what; /* names the expected value in messages, such as "a multiaddress" */
+	/* Parses @s into the C value at @ret. Returns 0 or -errno. */
 	int (*parse)(const char *s, void *ret, struct err *e);
 };
 
+/* Describes one key of a section. */
 struct conf_key {
 	const char *name;
 	enum conf_type type;
-	unsigned flags;
-	size_t offset;                  /* of the field, with CONF_STORED */
-	size_t size;                    /* CONF_HEX: bytes */
-	const struct conf_range *range; /* NULL: the range of the type */
-	const struct conf_codec *codec;
-	const char *choices;        /* CONF_STRING: "a|b" */
-	const char *def;            /* the default as JSON text; NULL: the type's zero */
-	const struct conf_key *sub; /* CONF_OBJECT: its rows, up to one without a name */
+	unsigned flags; /* bits of enum conf_flag */
+	size_t offset;  /* offset of the key's field in the C struct, if CONF_STORED is set */
+	size_t size;    /* number of bytes of a CONF_HEX value */
+	const struct conf_range *range; /* the allowed values; NULL allows all of the type */
+	const struct conf_codec *codec; /* the parser for CONF_VALUE and CONF_VALUES */
+	/* The allowed values of a CONF_STRING, written as "a|b"; NULL allows any string. */
+	const char *choices;
+	const char *def; /* the default as JSON text; NULL means zero or empty */
+	/* The keys of a CONF_OBJECT. The array ends with a row without a name. */
+	const struct conf_key *sub;
 };
 
+/* Describes one section of the configuration file. */
 struct conf_section {
-	const char *path;            /* "consensus.crdt" */
-	const char *env;             /* "CLUSTER_CRDT" */
-	const struct conf_key *keys; /* up to a row without a name */
-	/* Checks rules between keys and sets derived fields; may be NULL. Messages begin with the
-	 * key's name within the section. */
+	const char *path; /* the section's path in the file, such as "consensus.crdt" */
+	const char *env;  /* the prefix of its environment variables, such as "CLUSTER_CRDT" */
+	const struct conf_key *keys; /* the array ends with a row without a name */
+	/* Checks constraints across keys, and sets derived fields of @conf; may be NULL. Returns 0,
+	 * or -errno with a message that begins with the key's name within the section. */
 	int (*check)(void *conf, struct err *e);
-	/* Keys without a row are kept, and have the type of their value, also in variables. */
+	/* If true, keys that are not in @keys are kept instead of causing a warning. An environment
+	 * variable can override such a key with a value of the same JSON type. */
 	bool keeps_others;
 };
 
 struct conf_list {
-	void *v; /* one allocation of @n elements; strings are allocated separately */
+	void *v; /* an array of @n elements; each string is a separate allocation */
 	size_t n;
 };
 
@@ -110,35 +121,46 @@ struct conf_map {
 
 /* Where values come from, and where warnings go. */
 struct conf_source {
-	const char *file;                         /* name for messages: "service.json" */
-	char *(*getenv)(const char *name);        /* NULL: no environment. "" means not set */
-	void (*warn)(void *arg, const char *msg); /* may be NULL */
-	void *arg;
-	bool lenient; /* in place of invalid values, defaults are used */
+	const char *file; /* the file's name for messages, such as "service.json" */
+	/* Looks up an environment variable; an empty value counts as not set. If the callback is
+	 * NULL, the environment is ignored. */
+	char *(*getenv)(const char *name);
+	void (*warn)(void *arg, const char *msg); /* receives each warning; may be NULL */
+	void *arg;                                /* passed to @warn */
+	bool lenient; /* if true, an invalid value is replaced by its default and is no error */
 };
 
-/* Completes the section @in (borrowed; NULL or JSON null: missing). On success the caller owns
- * *ret. *ret_env (may be NULL): whether an environment variable was used. -EINVAL. */
+/* Builds the normalized form of the section @in: with defaults, environment variables and checked
+ * values. @in is borrowed; NULL or JSON null means that the section is missing. The caller owns
+ * *@ret. @ret_env, unless NULL, receives whether an environment variable was used. Returns 0,
+ * -ENOMEM, or -EINVAL for an invalid value. */
 int conf_normalize(const struct conf_section *s, json_t *in, const struct conf_source *src,
 		   json_t **ret, bool *ret_env, struct err *e);
-/* Fills the zeroed struct @conf from a normalized section and calls the section's check. Call
- * conf_clear even after a failure. */
+
+/* Fills the zeroed struct @conf from the normalized section @doc, and calls @s->check. Returns 0 or
+ * -errno. The caller must call conf_clear even after a failure. */
 int conf_store(const struct conf_section *s, json_t *doc, const struct conf_source *src, void *conf,
 	       struct err *e);
+
 /* Frees everything that conf_store allocated. */
 void conf_clear(const struct conf_section *s, void *conf);
-/* Calls @each with the path of each key that has no effect (CONF_IDLE) but a value other than its
- * default. */
+
+/* Calls @each with the path of each key in @doc that the user has set although it has no effect
+ * (CONF_IDLE). Keys that are zero, empty or at their default are skipped. */
 void conf_each_idle(const struct conf_section *s, json_t *doc,
 		    void (*each)(void *arg, const char *path), void *arg);
-/* A copy of a normalized section with its secrets replaced by CONF_HIDDEN. NULL: out of memory. */
+
+/* Returns a copy of the normalized section @doc with its secrets replaced by CONF_HIDDEN, or NULL
+ * if there is no memory. The caller owns the copy. */
 json_t *conf_public(const struct conf_section *s, json_t *doc);
+
 #define CONF_HIDDEN "XXX_hidden_XXX"
 
-/* Calls @each with the name of each environment variable of the section. A name that ends in "_"
- * stands for all that begin with it. */
+/* Calls @each with the name of each environment variable that the section reads. A name that ends
+ * in "_" is a prefix, and stands for all variables that begin with it. */
 void conf_each_env(const struct conf_section *s, void (*each)(void *arg, const char *name),
 		   void *arg);
 
-/* The member @name of @obj, not case-sensitive; NULL if absent or null. Borrowed. */
+/* Returns the member @name of the object @obj as a borrowed reference, ignoring letter case.
+ * Returns NULL if the member is absent or null. */
 json_t *conf_get(json_t *obj, const char *name);

@@ -1,37 +1,52 @@
 /*
- * Shared by the files util/conf*.c, and private to them: names of values in messages, checks of one
- * value, values from the environment.
+ * Private to util/conf*.c: checks a single value of the configuration, and reads values from
+ * environment variables. Any thread may call these functions.
  */
 #pragma once
 
 #include "util/conf.h"
 
-/* The value being checked. */
+/* Says where a value came from, for error messages. */
 struct conf_place {
 	const struct conf_source *src;
-	const char *name; /* "cluster.secret", or the name of the environment variable */
-	bool from_env;
+	const char *name; /* the key's path, such as "cluster.secret", or the variable's name */
+	bool from_env;    /* true if @name is an environment variable */
 };
 
-/* Returns the value in canonical form as a new reference in *ret. *ret is NULL and the result 0 if
- * the default is to be used instead (CONF_LENIENT). -EINVAL with a message. */
+/* Checks the value @in of the key @k, and stores its canonical form in *@ret as a new reference.
+ * *@ret is NULL if the default is to be used instead (CONF_LENIENT, CONF_ZERO_DEFAULT). Returns 0,
+ * -ENOMEM, or -EINVAL with a message. */
 int conf_check(const struct conf_key *k, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
+
+/* Returns whether @v is the zero value for the type of the key @k: false, 0, "", [] or null. */
 bool conf_is_zero(const struct conf_key *k, const json_t *v);
-/* New reference to the row's default, or to its type's zero. NULL: out of memory. */
+
+/* Returns a new reference to the default of the key @k, or to its zero value if it has no default.
+ * Returns NULL if there is no memory. */
 json_t *conf_default(const struct conf_key *k);
+
+/* Returns a new reference to the zero value for the type of the key @k, or NULL if there is no
+ * memory. */
 json_t *conf_zero(const struct conf_key *k);
-/* Sets the error "NAME: must be ...". */
+
+/* Sets @e to "NAME: must be ...", with the values that the key @k allows. Returns -EINVAL. */
 int conf_wrong(const struct conf_key *k, const struct conf_place *at, struct err *e);
+
+/* Formats a warning and passes it to the callback @src->warn, if there is one. */
 void conf_warn(const struct conf_source *src, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* The text of an environment variable as a string, or as an integer in one of Go's forms, such as
- * 0x10. NULL: out of memory. */
+/* Converts the @text of an environment variable to a new JSON value: an integer if the key @k takes
+ * one and @text has one of Go's forms, such as 0x10; otherwise a string. Returns NULL if there is
+ * no memory. */
 json_t *conf_env_value(const struct conf_key *k, const char *text);
-/* Converts a value that is written as a string, in the file or in a variable, to the row's type:
- * "3", "true", "a,b", "key:value", or JSON; and integers written as 3.0. Takes over @v; returns it
- * if it is anything else, which conf_check then rejects. */
+
+/* Converts a value that was written as a string ("3", "true", "a,b", "key:value", or JSON text), or
+ * an integer that was written as 3.0, to the type of the key @k. Takes over the reference to @v.
+ * Returns the converted value, or @v itself if no conversion applies. */
 json_t *conf_unquote(const struct conf_key *k, json_t *v);
-/* The variable's name: "@prefix_NAME", in upper case without underscores in NAME. */
+
+/* Writes the name of the environment variable for @key: @prefix, "_", and @key in upper case
+ * without its underscores. */
 void conf_env_name(char out[CONF_NAME_MAX], const char *prefix, const char *key);

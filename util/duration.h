@@ -6,13 +6,17 @@
 
 #include <stdint.h>
 
-#define DURATION_TEXT_MAX 32
+#define DURATION_TEXT_MAX 32 /* buffer size for any formatted duration */
 
-#define DURATION_MS INT64_C(1000000)
-#define DURATION_S (1000 * DURATION_MS)
+#define DURATION_MS INT64_C(1000000)    /* nanoseconds in a millisecond */
+#define DURATION_S (1000 * DURATION_MS) /* nanoseconds in a second */
 
-/* Returns nanoseconds. -EINVAL: Go rejects the text too, or it exceeds 64 bits. */
+/* Parses a duration such as "1h30m" into nanoseconds. Returns 0, or -EINVAL if the text is not in
+ * Go's format or the result does not fit into int64_t. */
 int duration_parse(const char *s, int64_t *ret_ns);
+
+/* Writes a duration of @ns nanoseconds as Go does, such as "1h30m0s", with a terminating zero. */
 void duration_format(int64_t ns, char out[DURATION_TEXT_MAX]);
-/* Milliseconds, rounded away from zero, so that a duration other than 0 never becomes 0. */
+
+/* Converts nanoseconds to milliseconds. Rounds away from zero, so that only 0 becomes 0. */
 int64_t duration_ms(int64_t ns);

@@ -14,17 +14,20 @@
  */
 #pragma once
 
+/* An error with a message for users. */
 struct err {
-	int code; /* -errno; 0: not set */
+	int code; /* a negative errno, or 0 if no error is set */
 	char msg[512];
 };
 
-/* Sets @e (unless NULL) and returns @code, so that a failure takes one line. Any thread. */
+/* Stores @code and the formatted message in @e, unless @e is NULL. Returns @code, so that callers
+ * can write "return err_set(...)". Any thread may call it. */
 int err_set(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* Puts "context: " in front of the message in @e and returns its code. If @e is not set, does the
- * same as err_sys with @code; if it is NULL, only returns @code. */
+/* Prefixes the message in @e with the formatted text and ": ", and returns @e->code. If @e holds no
+ * error yet, acts like err_sys with @code. If @e is NULL, only returns @code. */
 int err_wrap(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* Sets @e to "context: " and strerror's text for @code. Returns @code. */
+/* Sets the message of @e to the formatted text, ": ", and strerror's text for @code. Returns
+ * @code. */
 int err_sys(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));

@@ -1,5 +1,6 @@
 /*
- * Texts as people search and sort them. The input is UTF-8. Pure functions.
+ * Folds UTF-8 text for searching and sorting, so that letter case or accents make no difference.
+ * Pure functions.
  */
 #pragma once
 
@@ -7,7 +8,9 @@
 
 #include "util/buf.h"
 
-/* Appends the text without case and accents, so that "Österreich" becomes "osterreich". */
+/* Appends the text case-folded and without accents, so that "Österreich" becomes "osterreich".
+ * Returns 0 or -errno. */
 int fold_text(struct buf *out, const char *p, size_t n);
-/* The same, but retains accents. */
+
+/* Appends the text case-folded, and keeps its accents. Returns 0 or -errno. */
 int fold_case(struct buf *out, const char *p, size_t n);

@@ -1,16 +1,21 @@
-/* Finds the end of a JSON value that arrives in pieces, without parsing it. */
+/*
+ * Finds the end of a JSON object or array that arrives in pieces, without parsing it. Pure
+ * functions.
+ */
 #pragma once
 
 #include <stdbool.h>
 
-/* What the text so far says about the next character. */
+/* The state of the scan after the characters seen so far. Zero it before the first character. */
 struct json_place {
-	unsigned depth; /* open objects and lists */
+	unsigned depth; /* number of open objects and arrays */
+	/* @in_string is true inside a string, and @escaped after a backslash that begins an
+	 * escape. */
 	bool in_string, escaped;
 };
 
-/* Takes the next character. Outside of all objects and lists, only the start of one may follow.
- * Returns whether the outermost one has ended. */
+/* Advances the scan by the character @c. At depth 0, @c must be "{" or "[". Returns true if @c
+ * closes the outermost object or array. */
 static inline bool json_place_step(struct json_place *at, char c)
 {
 	bool closes = !at->in_string && (c == '}' || c == ']');

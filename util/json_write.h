@@ -1,6 +1,9 @@
 /*
- * Writes JSON byte by byte as Go's encoder does, for documents whose bytes matter (dumps, pin
- * documents, event logs). Everything else uses jansson. Pure functions.
+ * Writes JSON with exactly the bytes that Go's encoder writes, for documents whose bytes matter
+ * (dumps, pin documents, event logs). All other JSON uses jansson. Pure functions.
+ *
+ * Functions that append to a struct buf return 0, -ENOMEM or -EFBIG. The json_put functions write
+ * to memory that the caller has reserved, and add no terminating zero.
  */
 #pragma once
 
@@ -11,27 +14,50 @@
 
 #include "util/buf.h"
 
-/* A quoted string. Escapes \" \\ \n \r \t \b \f, other control characters as \u00XX, and < > & and
- * U+2028/2029 as \uXXXX; each invalid UTF-8 byte becomes U+FFFD. */
+/* Appends the @n bytes at @s as a quoted JSON string. Uses the escapes \" \\ \n \r \t \b \f, and
+ * \uXXXX for other control characters, <, >, &, U+2028 and U+2029. Each byte that is invalid UTF-8
+ * becomes U+FFFD. */
 int json_write_string(struct buf *out, const char *s, size_t n);
-/* "key":"value". @key is not escaped. */
+
+/* Appends "key":"value". The @n bytes of @value are escaped, but @key is not. */
 int json_write_member(struct buf *out, const char *key, const char *value, size_t n);
+
+/* Appends @v as a decimal number. */
 int json_write_uint(struct buf *out, uint64_t v);
-/* Appends @fmt, in which %s stands for a string in quotes (const char *), %t for the same with its
- * length (const char *, size_t), %r for text as it is (const char *), and %u for a number
- * (unsigned). */
+
+/*
+ * Appends the template @fmt, and replaces these placeholders by the arguments:
+ * - %s (const char *): a string, which is quoted and escaped
+ * - %t (const char *, size_t): a string with its length, which is quoted and escaped
+ * - %r (const char *): raw text, which is copied unchanged
+ * - %u (unsigned): a decimal number.
+ */
 int json_print(struct buf *out, const char *fmt, ...);
+
+/* Appends a template like json_print, with the arguments in a va_list. */
 int json_vprint(struct buf *out, const char *fmt, va_list ap);
-/* Compact JSON with one value per line; empty lists and objects stay on one. */
-#define JSON_INDENT_WIDTH 4
+
+#define JSON_INDENT_WIDTH 4 /* spaces per level of indentation */
+
+/* Pretty-prints @json, which must be valid JSON without white space, and appends it with one value
+ * per line. An empty array or object stays on one line. */
 int json_write_indented(struct buf *out, const char *json, size_t n);
 
-/* The ASCII characters that are not escaped. */
+/* Lookup table by byte: true for the ASCII characters that need no escape in a JSON string. */
 extern const bool json_plain[256];
 
-/* The same for memory known to be large enough; these return the end of the text. */
+/* The most bytes that json_put_string writes for an input of @n bytes. */
 #define JSON_STRING_MAX(n) (6 * (n) + 2)
-#define JSON_NUMBER_MAX 20 /* 2^64 - 1, or a sign and 2^63 */
+#define JSON_NUMBER_MAX 20 /* characters of the longest 64-bit integer, with its sign */
+
+/* Writes a quoted and escaped string to @to, which has room for JSON_STRING_MAX(@n) bytes. Returns
+ * the end of the output. */
 char *json_put_string(char *to, const char *s, size_t n);
+
+/* Writes @v in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
+ * output. */
 char *json_put_int(char *to, int64_t v);
+
+/* Writes @v in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
+ * output. */
 char *json_put_uint(char *to, uint64_t v);

@@ -1,24 +1,32 @@
-/* An intrusive doubly linked list. Each struct list is in one list at a time. */
+/*
+ * An intrusive, circular, doubly linked list. It allocates nothing and has no lock. The caller owns
+ * the head and the items.
+ */
 #pragma once
 
 #include <stdbool.h>
 
 #include "util/container.h"
 
+/* The head of a list, or the link that is embedded in an item. A link is in one list at a time. */
 struct list {
 	struct list *prev, *next;
 };
 
+/* Initialises an empty list, or a link that is in no list. */
 static inline void list_init(struct list *l)
 {
 	l->prev = l->next = l;
 }
 
+/* Returns whether a list has no items. For the link of an item, returns whether it is in no
+ * list. */
 static inline bool list_empty(const struct list *l)
 {
 	return l->next == l;
 }
 
+/* Inserts @item at the end of the list @head. */
 static inline void list_add_tail(struct list *head, struct list *item)
 {
 	item->prev = head->prev;
@@ -27,12 +35,13 @@ static inline void list_add_tail(struct list *head, struct list *item)
 	head->prev = item;
 }
 
+/* Inserts @item at the front of the list @head. */
 static inline void list_add(struct list *head, struct list *item)
 {
 	list_add_tail(head->next, item);
 }
 
-/* Removes the item, which becomes an empty list; removing it again has no effect. */
+/* Removes @item from its list and reinitialises it, so that removing it again has no effect. */
 static inline void list_del(struct list *item)
 {
 	item->prev->next = item->next;
@@ -40,7 +49,7 @@ static inline void list_del(struct list *item)
 	list_init(item);
 }
 
-/* Appends all items of @from to @to. */
+/* Moves all items of @from to the end of @to, in their order. */
 static inline void list_move_all(struct list *from, struct list *to)
 {
 	while (!list_empty(from)) {
@@ -51,21 +60,27 @@ static inline void list_move_all(struct list *from, struct list *to)
 	}
 }
 
+/* Loops over the links of the list @head. The caller declares @it, a struct list *. */
 #define list_each(it, head) for ((it) = (head)->next; (it) != (head); (it) = (it)->next)
+
+/* Loops like list_each, but the body may remove @it. @n is a scratch variable of the same type. */
 #define list_each_safe(it, n, head)                                                                \
 	for ((it) = (head)->next, (n) = (it)->next; (it) != (head); (it) = (n), (n) = (it)->next)
 
-/* Runs the body for each struct @type of a list, in which it is through @member; @e points to it.
- * With _safe, the body may remove it. */
+/* Loops over the items of the list @head. Declares @e as a pointer to @type, the struct whose field
+ * @member is the link. */
 #define list_each_entry(type, e, head, member)                                                     \
 	for (type *e = container_of((head)->next, type, member);                                   \
 	     !LIST_ENDS(type, e, head, member);                                                    \
 	     (e) = container_of((e)->member.next, type, member))
+
+/* Loops like list_each_entry, but the body may remove and free the current item @e. */
 #define list_each_entry_safe(type, e, head, member)                                                \
 	for (type *e = container_of((head)->next, type, member), *e##_next;                        \
 	     !LIST_ENDS(type, e, head, member) &&                                                  \
 	     ((e##_next) = container_of((e)->member.next, type, member), true);                    \
 	     (e) = (e##_next))
-/* Whether @e is what would contain the head, which is in no struct @type. */
+
+/* Tests whether a loop over items has ended: the link of the cursor @e is the list's head. */
 #define LIST_ENDS(type, e, head, member)                                                           \
 	((const char *)(e) + offsetof(type, member) == (const char *)(head))

@@ -1,9 +1,11 @@
 /*
- * The log: one line per event on stderr, with journald priorities under systemd. Any thread. Each
- * file defines LOG_AREA before it includes this header. Library layers (util, types, store, codecs)
- * log at debug level only: the function that decides what happens next logs the event, once. Every
- * line is quoted (util/quote.h), so that text from outside can neither forge lines nor control a
- * terminal. Never log secrets.
+ * The log: one line per event on stderr, with journald priorities under systemd. Any thread may
+ * log. Each file defines LOG_AREA, the name that its lines begin with, before it includes this
+ * header.
+ *
+ * Library layers (util, types, store, codecs) log at debug level only: an event is logged once, by
+ * the function that decides how to handle it. Every line is escaped (util/quote.h), so that
+ * untrusted text can neither forge lines nor control a terminal. Never log secrets.
  */
 #pragma once
 
@@ -17,18 +19,26 @@ enum log_level {
 	LOG_LEVEL_DEBUG
 };
 
-/* To be called once, before any thread starts. @journal: lines begin with a priority <N> instead of
- * the time. */
+/* Sets the most verbose @level that is logged. If @journal is true, lines begin with a journald
+ * priority <N> instead of the time. Call it once, before any thread starts. */
 void log_init(enum log_level level, bool journal);
-/* From now on logs to syslog, because the process has no terminal any more. */
+
+/* Sends all later lines to syslog instead of stderr, for a process that has left its terminal. */
 void log_to_syslog(void);
+
+/* Returns whether lines of this @level are logged. */
 bool log_enabled(enum log_level level);
-/* Quotes text from outside for use in a message, cut to @cap; returns @out. */
+
+/* Escapes untrusted text for use in a message, and truncates it to fit the @cap bytes of @out.
+ * Returns @out. */
 const char *log_quote(const char *s, size_t len, char *out, size_t cap);
 
+/* Logs one line if @level is enabled. @area names the part of the program that logs. */
 void log_write(enum log_level level, const char *area, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* The macros log_err, log_warn, log_info and log_dbg log one printf-style line with the file's
+ * LOG_AREA. log_dbg evaluates its arguments only if debug logging is enabled. */
 #define log_err(...) log_write(LOG_LEVEL_ERROR, LOG_AREA, __VA_ARGS__)
 #define log_warn(...) log_write(LOG_LEVEL_WARN, LOG_AREA, __VA_ARGS__)
 #define log_info(...) log_write(LOG_LEVEL_INFO, LOG_AREA, __VA_ARGS__)

@@ -1,7 +1,7 @@
 /*
- * The only way to run a function on the event loop from another thread: a locked queue and a
- * uv_async_t. Any thread may post; the functions run on the loop's thread in the order of posting.
- * libuv merges wake-ups, so each one empties the queue.
+ * A mailbox: the only way to run a function on the event loop from another thread. It is a locked
+ * queue and a uv_async_t. Any thread may post a message; the callbacks run on the loop's thread in
+ * the order of posting. libuv merges wake-ups, so each wake-up empties the queue.
  */
 #pragma once
 
@@ -9,22 +9,29 @@
 #include <stdbool.h>
 #include <uv.h>
 
+/* A message, which the sender embeds in an object of its own. */
 struct mbox_msg {
 	struct mbox_msg *next;
-	void (*fn)(struct mbox_msg *m); /* takes ownership of the message */
+	void (*fn)(struct mbox_msg *m); /* the callback, which takes ownership of the message */
 };
 
 struct mbox {
-	pthread_mutex_t lock;
+	pthread_mutex_t lock; /* protects the queue and @closed */
 	struct mbox_msg *head, **tail;
 	uv_async_t async;
 	bool closed;
 };
 
+/* Initialises a mailbox whose callbacks run on @loop. Returns 0 or -errno. */
 int mbox_init(struct mbox *m, uv_loop_t *loop);
-/* The message is embedded in the caller's object, which must exist until @fn runs. */
+
+/* Queues @msg and wakes the loop. The caller sets @msg->fn first, and keeps the message valid until
+ * that callback runs. */
 void mbox_post(struct mbox *m, struct mbox_msg *msg);
-/* Runs all queued functions on the caller's thread; for shutdown. */
+
+/* Runs the callbacks of all queued messages on the calling thread. Shutdown uses it. */
 void mbox_drain(struct mbox *m);
-/* Loop's thread. Later messages are queued, but only run by mbox_drain. */
+
+/* Closes the libuv handle of the mailbox; call it on the loop's thread. Messages can still be
+ * posted afterwards, but only mbox_drain runs them. */
 void mbox_close(struct mbox *m);

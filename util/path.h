@@ -1,6 +1,6 @@
 /*
- * Files and folders on disk, with error messages. Any thread, but never for a path below our own
- * mount point, which would deadlock. The caller frees returned strings.
+ * Helpers for files and folders on disk. Any thread may call them, but never for a path below the
+ * mount point of this process, which would deadlock.
  */
 #pragma once
 
@@ -14,68 +14,98 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* "@dir/@name"; NULL: out of memory. */
+/* Returns "@dir/@name", which the caller frees, or NULL if there is no memory. */
 char *path_join(const char *dir, const char *name);
-/* The same without memory to free: unlink(path_in(dir, name).s). A path that is too long for the
- * system is cut where every call still refuses it with -ENAMETOOLONG. */
+
+/* A path that can be returned by value. */
 struct path {
 	char s[PATH_MAX + 1];
 };
+
+/* Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s). An overlong path is truncated
+ * to PATH_MAX bytes, which system calls still refuse with ENAMETOOLONG. */
 struct path path_in(const char *dir, const char *name);
-/* Whether "@dir/@name" exists; a link without a target does not. */
+
+/* Returns whether "@dir/@name" exists. A dangling symbolic link counts as missing. */
 bool path_has(const char *dir, const char *name);
-/* As readdir, but without "." and "..". */
+
+/* Returns the next entry of @dir like readdir, but skips "." and "..". */
 const struct dirent *path_next_entry(DIR *dir);
-/* Whether a folder has no files, or does not exist. */
+
+/* Returns true if the folder @dir has no entries or does not exist. */
 bool path_is_empty(const char *dir);
-/* Creates @path and its parents with @mode; existing folders are no error. */
-int path_mkdirs(const char *path, mode_t mode, struct err *e);
-/* Appends the whole file to @out. -ENOENT; -EFBIG: larger than @max bytes. */
-int path_read(const char *path, size_t max, struct buf *out, struct err *e);
-/* Replaces @path atomically: after a crash it has either the old or the new content. Writes a
- * temporary file beside it, then fsync, rename, and fsync of the folder. */
-int path_write_atomic(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
-/* Replaces a file that users edit and mount: owner and mode are kept, a symbolic link stays one,
- * and a file that is a mount point itself (docker -v FILE:FILE, subPath of Kubernetes), which
- * cannot be replaced by rename, is overwritten in place. Otherwise, a crash leaves the old or the
- * new content.
- * @mode applies to a new file. */
-int path_rewrite(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
-/* Opens a file that only pinfs writes; @flags as for open(2). Refuses a symbolic link, which could
- * point to any file that this process may write: -ELOOP, and @e names the link. */
-int path_open_own(const char *path, int flags, mode_t mode, struct err *e);
-/* The same check before a file is opened: 0 if there is no link, or no file. */
-int path_refuse_link(const char *path, struct err *e);
-/* Creates a new file, such as a temporary one. A file that a crash left there is removed; a
- * symbolic link is removed, and its target stays unchanged. Returns a file descriptor or -errno. */
-int path_open_new(const char *path, int flags, mode_t mode);
-/* -EPERM: @path is a symbolic link that belongs to neither root nor this process's user, and points
- * to a file of someone else: a process of root would write that file on behalf of the link's
- * owner. */
-int path_check_link(const char *path, struct err *e);
-/* Makes renames and unlinks in @dir durable. */
-int path_fsync_dir(const char *dir);
-/* The same for the folder that @path is in. */
-int path_fsync_parent(const char *path);
-/* Opens a new file in @dir without a name, which is deleted when closed. Returns its descriptor or
+
+/* Creates the folder @path and its missing parents with @mode, like mkdir -p. Returns 0 or
  * -errno. */
+int path_mkdirs(const char *path, mode_t mode, struct err *e);
+
+/* Appends the whole file to @out. Returns 0, -ENOENT if the file is missing, -EFBIG if it is larger
+ * than @max bytes, or another -errno. */
+int path_read(const char *path, size_t max, struct buf *out, struct err *e);
+
+/* Replaces the file @path atomically: after a crash it has either the old or the new content.
+ * Writes and syncs a temporary file beside it, renames that, and syncs the folder. Returns 0 or
+ * -errno. */
+int path_write_atomic(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
+
+/* Replaces the content of a file that users also edit. Keeps its owner and mode, and follows a
+ * symbolic link; @mode applies only to a new file. The replacement is atomic where a rename is
+ * possible. Otherwise the file is overwritten in place, for example if it is a mount point (docker
+ * -v FILE:FILE, subPath of Kubernetes). Returns 0 or -errno. */
+int path_rewrite(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
+
+/* Opens a file that only pinfs writes, with @flags as for open(2). Returns the descriptor or
+ * -errno. Refuses a symbolic link with -ELOOP, because it could redirect the writes to any file. */
+int path_open_own(const char *path, int flags, mode_t mode, struct err *e);
+
+/* Returns -ELOOP with a message if @path is a symbolic link. Otherwise returns 0, also if @path
+ * does not exist. */
+int path_refuse_link(const char *path, struct err *e);
+
+/* Creates and opens a new file, such as a temporary one. First removes a file or symbolic link of
+ * that name, which a crash may have left; the link's target is not touched. Returns the descriptor
+ * or -errno. */
+int path_open_new(const char *path, int flags, mode_t mode);
+
+/* Checks that it is safe to write through @path. Returns -EPERM if @path is a symbolic link of
+ * another user (not root) to a file that this user does not own: such a link could make a root
+ * process overwrite any file. Otherwise returns 0. */
+int path_check_link(const char *path, struct err *e);
+
+/* Syncs the folder @dir, which makes renames and unlinks in it durable. Returns 0 or -errno. */
+int path_fsync_dir(const char *dir);
+
+/* Syncs the folder that contains @path. Returns 0 or -errno. */
+int path_fsync_parent(const char *path);
+
+/* Opens an unnamed temporary file in @dir, which is deleted when it is closed. Returns the
+ * descriptor or -errno. */
 int path_unnamed(const char *dir);
-/* Checks whether a new file of PATH_TRY_BYTES can be written in @dir, and removes it: 0, -EROFS,
- * -EACCES, -ENOSPC, -EDQUOT or others. */
-#define PATH_TRY_BYTES (128u << 10)
+
+#define PATH_TRY_BYTES (128u << 10) /* size of the test file of path_try_write */
+
+/* Tests whether @dir is writable and has free space, by writing a temporary file. Returns 0, or an
+ * error such as -EROFS, -EACCES, -ENOSPC or -EDQUOT. */
 int path_try_write(const char *dir);
-/* Sets the time of the last change, in ns since 1970. */
+
+/* Sets the modification time of a file to @ns nanoseconds since 1970. Returns 0 or -errno. */
 int path_set_mtime(int fd, int64_t ns);
-/* Reads exactly @n bytes at @at. -EBADMSG: the file is too short. */
+
+/* Reads exactly @n bytes at the offset @at. Returns 0, -EBADMSG if the file is too short, or
+ * another -errno. */
 int path_read_at(int fd, void *p, size_t n, uint64_t at);
-/* Writes all bytes, continuing after short writes and EINTR. */
+
+/* Writes all @len bytes, and continues after short writes and EINTR. Returns 0 or -errno. */
 int path_write_all(int fd, const void *data, size_t len);
-/* For a large file that is written sequentially and synced at the end; to be called after each
- * write. Starts writing to disk every PATH_BACK_BYTES, so that the final sync has little left to
- * do. @size: bytes written so far; @begun: state of this function, 0 at first. Errors are ignored:
- * they occur again at the sync. */
-#define PATH_BACK_BYTES (8u << 20)
+
+#define PATH_BACK_BYTES (8u << 20) /* path_write_back starts write-back in steps of this size */
+
+/* Starts write-back of a large, sequentially written file after every PATH_BACK_BYTES, so that the
+ * final fsync has little left to do. Call it after each write, with the @size written so far.
+ * *@begun is the offset up to which write-back was started, 0 at first. Ignores errors, which the
+ * fsync reports. */
 void path_write_back(int fd, uint64_t size, uint64_t *begun);
-/* The same for a file without urgency: waits until these @n bytes are on disk, so that syncs of
- * other files are not delayed. */
+
+/* Writes the @n bytes at the offset @from to disk, and waits for that. Background writers use it so
+ * that their dirty pages do not delay syncs of other files. Ignores errors. */
 void path_write_out(int fd, uint64_t from, uint64_t n);

@@ -1,13 +1,12 @@
 /*
  * Converts text files as users save them to the one form that all parsers of this program read:
- * UTF-8 without a byte-order mark, lines that end in LF.
+ * UTF-8 without a byte-order mark (BOM), with lines that end in LF.
  *
- * Accepts UTF-8 with or without a mark, UTF-16 of both byte orders with a mark or recognised by its
- * zero bytes, and CR LF, CR or LF as line ends. Anything else is -EINVAL with "line L, column C:
- * reason", both counted in characters from 1: nothing is replaced or guessed. For compressed files,
- * the message ends with the command that decompresses them.
+ * Accepts UTF-8 and both byte orders of UTF-16, with or without a BOM, and CR LF, CR or LF as line
+ * ends. Nothing is replaced or guessed: other input fails with -EINVAL and the message "line L,
+ * column C: reason". For a compressed file, the message ends with the command that decompresses it.
  *
- * One thread at a time per struct; the functions for whole files may run on any thread.
+ * One thread at a time may use a struct plain_text. Any thread may call plain_text_decode.
  */
 #pragma once
 
@@ -18,52 +17,61 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Decodes a whole file and appends its text to @out, or nothing on failure. -EINVAL, -ENOMEM;
- * -EFBIG: over the limit of @out. */
+/* Decodes the @n bytes of a whole file, and appends the text to @out. Returns 0, -EINVAL for
+ * invalid text, -ENOMEM, or -EFBIG at the size limit of @out. Appends nothing on failure. */
 int plain_text_decode(const void *p, size_t n, struct buf *out, struct err *e);
 
-/* ---- text in pieces of any size ---- */
+/* ---- decoding a file that arrives in pieces ---- */
 
 enum plain_encoding {
-	PLAIN_UNDECIDED, /* too few bytes so far */
+	PLAIN_UNDECIDED, /* too few bytes have arrived to detect the encoding */
 	PLAIN_UTF8,
 	PLAIN_UTF16_LE,
 	PLAIN_UTF16_BE,
 };
 
-#define PLAIN_HELD_MAX 16 /* bytes that always show the encoding */
+#define PLAIN_HELD_MAX 16 /* this many bytes always suffice to detect the encoding */
 
-/* A position in a file, for messages; both start at 1. Columns are characters. */
+/* A position in a file, for messages. Lines and columns start at 1; columns count characters. */
 struct text_pos {
 	uint64_t line, column;
 };
 
-/* Moves the position behind the @n bytes at @p. */
+/* Advances @pos over the @n bytes of UTF-8 text at @p. */
 void text_pos_advance(struct text_pos *pos, const char *p, size_t n);
 
+/* A streaming decoder for one text file. */
 struct plain_text {
 	/* read-only for callers */
-	struct text_pos pos; /* of the next character */
+	struct text_pos pos; /* position of the next character */
 	enum plain_encoding encoding;
-	struct buf rest; /* the start of the file, or of an incomplete character */
+	/* Input that is not decoded yet: an incomplete character, or the first bytes of a file
+	 * whose encoding is still unknown. */
+	struct buf rest;
 
 	/* private */
-	bool after_cr;
-	struct buf joined, out; /* the rest and the next piece; converted text */
-	struct err failed;      /* the first error */
+	bool after_cr; /* the last character was CR, so an LF that follows is dropped */
+	/* Scratch buffers: @joined holds @rest followed by the new input, and @out the converted
+	 * text. */
+	struct buf joined, out;
+	struct err failed; /* the first error, which all later calls return again */
 };
 
+/* Initialises a decoder for the start of a file. */
 void plain_text_init(struct plain_text *t);
+
+/* Frees the buffers of a decoder. */
 void plain_text_deinit(struct plain_text *t);
 
 /*
- * Decodes the next @n bytes and sets *@ret to the text of *@ret_n bytes, valid until the next call.
- * Valid UTF-8 is not copied: *@ret then points to @p. Text and errors do not depend on how the file
- * is divided: on failure too, *@ret is the text before the error. After an error, each call returns
- * it again.
+ * Decodes the next @n bytes of the file. Sets *@ret and *@ret_n to the decoded text, which is valid
+ * until the next call, and points into @p if no conversion was needed.
+ * Returns 0, -EINVAL or -ENOMEM. On failure, *@ret is the text before the error, so that results do
+ * not depend on how the file is split. All later calls return the same error.
  */
 int plain_text_feed(struct plain_text *t, const void *p, size_t n, const char **ret, size_t *ret_n,
 		    struct err *e);
-/* To be called at the end of the file: returns the remaining text. -EINVAL: the last character is
- * incomplete. */
+
+/* Ends the file, and sets *@ret and *@ret_n to the remaining text. Returns 0, -EINVAL if the last
+ * character is incomplete, or another error of plain_text_feed. */
 int plain_text_finish(struct plain_text *t, const char **ret, size_t *ret_n, struct err *e);

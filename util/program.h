@@ -1,8 +1,11 @@
 /*
- * The commands that messages tell the user to run. After ./run, neither pinfs nor pinfs-kubo is in
- * PATH, so ./run sets PINFS_RUN to its own absolute path, and these functions return commands that
- * begin with that path. tests/lint/names.sh refuses messages that name the programs directly.
- * Any thread. The results are quoted for a shell, and stay valid until the process ends.
+ * The commands that messages tell the user to run. If pinfs was started by the script ./run,
+ * neither pinfs nor pinfs-kubo is in PATH. The script therefore sets PINFS_RUN to its own absolute
+ * path, and these functions return commands that begin with that path. tests/lint/names.sh refuses
+ * messages that name the programs directly.
+ *
+ * Any thread may call these functions. The results are quoted for a shell, and stay valid until the
+ * process ends.
  */
 #pragma once
 
@@ -10,17 +13,23 @@
 
 #include "util/quote.h"
 
-#define PROGRAM_COMMAND_MAX (QUOTE_WORD_MAX + 16) /* Each result fits into this many bytes. */
+#define PROGRAM_COMMAND_MAX (QUOTE_WORD_MAX + 16) /* buffer size for any returned command */
 
-/* Tells whether ./run has started this process. */
+/* Returns whether the script ./run has started this process. */
 bool program_started_by_run(void);
-/* Returns the word that starts pinfs: "pinfs", or the path of ./run. */
+
+/* Returns the command that starts pinfs: "pinfs", or the path of ./run. */
 const char *program_command(void);
+
 /* Returns the command that runs Kubo alone: "pinfs-kubo", or "./run --kubo". */
 const char *program_kubo_command(void);
-/* Return "pinfs-kubo public" and "pinfs-kubo private", or "./run --public" and "./run --private".
- */
+
+/* Returns the command that makes Kubo public: "pinfs-kubo public", or "./run --public". */
 const char *program_public_command(void);
+
+/* Returns the command that makes Kubo private: "pinfs-kubo private", or "./run --private". */
 const char *program_private_command(void);
-/* Returns the command that shows the manual page whose name follows: "man", or "./run --man". */
+
+/* Returns the command that shows a manual page, without the page's name: "man", or "./run
+ * --man". */
 const char *program_man_command(void);

@@ -1,8 +1,8 @@
 /*
- * Makes text from outside (names, keys, addresses, paths, programs, errors of other services) safe
- * for lines that users or terminals read. The functions that write such lines (log_write,
- * quote_print, why, health/problems) quote the whole line, so that no caller can forget it. JSON
- * has its own escapes. Pure functions except quote_print.
+ * Escapes untrusted text (names, keys, addresses, paths, errors of other services), so that it is
+ * safe in lines that users or terminals read. The code that writes such lines (log_write,
+ * quote_print, and the files "why" and "health/problems" of the mount) escapes each whole line, so
+ * that no caller can forget it. JSON has its own escapes. Any thread may call these functions.
  */
 #pragma once
 
@@ -12,25 +12,31 @@
 
 #include "util/buf.h"
 
-#define QUOTE_MAX 10 /* longest escape of one byte or character: \U0010ffff */
+#define QUOTE_MAX 10 /* length of the longest escape sequence, such as \U0010ffff */
 
-/* Writes @p on one line with a terminating zero; returns the length. Printable UTF-8 and
- * backslashes are unchanged, so quoting twice has no effect. Control characters (C0 and C1), line
- * separators, characters that change the text direction, and invalid UTF-8 become \n, \t, \r, \xNN
- * or \uNNNN. Text that does not fit is cut between characters. */
+/* Escapes the @n bytes at @p into one zero-terminated line in @out, and returns its length. Control
+ * characters (C0 and C1), line separators, characters that change the text direction, and invalid
+ * UTF-8 become \n, \t, \r, \xNN or \uNNNN. Printable UTF-8 and backslashes are unchanged, so
+ * escaping twice has no effect. Text that does not fit into @cap bytes is truncated between
+ * characters. */
 size_t quote_line(const void *p, size_t n, char *out, size_t cap);
-/* Appends the quoted text to @out. */
+
+/* Appends @s to @out, escaped as by quote_line. Returns 0, -ENOMEM or -EFBIG. */
 int quote_append(struct buf *out, const char *s);
 
-/* Quotes a formatted text. */
+/* Formats a text like vsnprintf, and escapes it into @out like quote_line. Returns its length. */
 size_t quote_format(char *out, size_t cap, const char *fmt, va_list ap)
     __attribute__((format(printf, 3, 0)));
 
-/* Prints one quoted line with a newline; for all output of pinfs commands. */
+/* Prints one formatted and escaped line, with a newline. The pinfs commands print all their output
+ * with it. */
 void quote_print(FILE *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-#define QUOTE_WORD_MAX 384 /* fits into a message of struct err */
-/* Quotes @s as one word for a shell, to be pasted from a message; returns @out. Words without
- * special characters are unchanged; control characters use $'...' of bash, zsh and POSIX 2024. A
- * word that does not fit becomes "...", because part of a path would name another file. */
+/* Buffer size for quote_shell, chosen so that the result fits into the message of a struct err. */
+#define QUOTE_WORD_MAX 384
+
+/* Quotes @s as one shell word that users can paste from a message, and returns @out. A word without
+ * special characters is unchanged; one with control characters uses the $'...' form of bash, zsh
+ * and POSIX 2024. A word that does not fit into @cap bytes becomes "...", because a truncated path
+ * would name another file. */
 const char *quote_shell(const char *s, char *out, size_t cap);

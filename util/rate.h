@@ -1,19 +1,20 @@
 /*
- * Limits how often something happens that others can cause, such as a line in the log: a burst,
- * then one per interval. No I/O; one thread at a time.
+ * A rate limiter (token bucket) for actions that peers or users can trigger, such as log lines. It
+ * allows a burst, then one action per interval. One thread at a time may use a limiter.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Zeroed memory is a limiter with its full burst. */
+/* A zeroed struct is a limiter whose whole burst is available. */
 struct rate {
-	uint64_t full_ms; /* when the full burst is available again */
+	uint64_t full_ms; /* the time at which the whole burst is available again */
 };
 
-/* Whether the action is allowed now: @burst at once, then one per @every_ms. @now_ms of any
- * monotonic clock. */
+/* Takes one token, and returns true if the action is allowed. The limiter allows @burst actions at
+ * once, then one per @every_ms. @now_ms may come from any monotonic clock. */
 bool rate_take(struct rate *r, unsigned burst, uint64_t every_ms, uint64_t now_ms);
-/* The last action does not count. */
+
+/* Gives back the token of the last successful rate_take. @every_ms must be the same as there. */
 void rate_return(struct rate *r, uint64_t every_ms);

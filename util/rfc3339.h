@@ -1,6 +1,6 @@
 /*
- * Formats and parses RFC 3339 times as the reference does. Pure functions.
- * Source: reference dump format ("The dump" and "Import" of docs/formats.md).
+ * Formats and parses RFC 3339 times as ipfs-cluster-service does. Pure functions.
+ * Source: "The dump" and "Import" in docs/formats.md.
  */
 #pragma once
 
@@ -9,17 +9,19 @@
 
 #include "util/buf.h"
 
-#define RFC3339_LEN 20 /* "2006-01-02T15:04:05Z" */
-/* Unix seconds of 0001-01-01T00:00:00Z, which means "not set", and of the end of the year 9999. */
+#define RFC3339_LEN 20 /* length of a time such as "2006-01-02T15:04:05Z" */
+/* Go's zero time, 0001-01-01T00:00:00Z, in Unix seconds. It means "not set". */
 #define RFC3339_UNSET (-62135596800LL)
-#define RFC3339_MAX 253402300799LL
+#define RFC3339_MAX 253402300799LL /* the last second of the year 9999, in Unix seconds */
 
-/* Writes exactly RFC3339_LEN bytes, without a terminating zero, in UTC. -ERANGE: outside the years
- * 1 to 9999. */
+/* Writes the time in UTC as exactly RFC3339_LEN bytes, without a terminating zero. Returns 0, or
+ * -ERANGE if the time is outside the years 1 to 9999. */
 int rfc3339_format(int64_t unix_s, char out[RFC3339_LEN]);
-/* Appends the time with fractions of a second: "2006-01-02T15:04:05.123456789Z", without trailing
- * zeros, as Go does. */
+
+/* Appends the time in UTC with fractional seconds, such as "2006-01-02T15:04:05.123Z". Omits
+ * trailing zeros, as Go does. Returns 0, -ENOMEM or -EFBIG. */
 int rfc3339_format_ns(struct buf *out, int64_t unix_ns);
-/* Strict: capital T and Z, offset +hh:mm, an optional fraction after '.' or ',', rounded down to
- * whole seconds. -EINVAL. */
+
+/* Parses a time into Unix seconds. The syntax is strict: a capital T, and a capital Z or an offset
+ * such as +01:00. Fractional seconds after "." or "," are dropped. Returns 0 or -EINVAL. */
 int rfc3339_parse(const char *s, size_t n, int64_t *ret_unix_s);

@@ -8,30 +8,36 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* An integer: "3", " -1 ", "3.0", "1e3", "\u22121" (the typographic minus). -EINVAL for anything
- * else, including "1.5", and "1,000" and "1.000"; -ERANGE over 64 bits. */
+/* Parses an integer into its sign and its absolute value. Accepts forms such as "3", " -1 ", "3.0",
+ * "1e3", and the typographic minus U+2212. Returns 0, -ERANGE if the value exceeds 64 bits, or
+ * -EINVAL for other text, including "1.5", "1,000" and "1.000". */
 int spelled_integer(const char *s, size_t n, bool *ret_negative, uint64_t *ret);
 
-/* A truth value: true, t, yes, on, 1, or the opposite, in any letter case: 1, 0 or -EINVAL. */
+/* Parses a boolean in any letter case. Returns 1 for true, t, yes, on and 1; returns 0 for false,
+ * f, no, off and 0; otherwise returns -EINVAL. */
 int spelled_bool(const char *s);
 
-/* Bytes: an integer, or a number with a unit: "100MB", "1.5 GiB". -EINVAL, -ERANGE. */
+/* Parses a size into bytes: an integer, or a number with a unit, such as "100MB" or "1.5 GiB".
+ * Returns 0, -EINVAL, or -ERANGE if the size is too large. */
 int spelled_size(const char *s, size_t n, uint64_t *ret);
 
-/* Nanoseconds: a duration of Go ("1h30m"), or days or weeks: "90d". -EINVAL. */
+/* Parses a duration into nanoseconds: Go's format ("1h30m"), or days or weeks ("90d", "2w").
+ * Returns 0, -EINVAL, or -ERANGE for too many days or weeks. */
 int spelled_duration(const char *s, size_t n, int64_t *ret_ns);
 
-/* By how many letters a name differs from a known one in one place, if it is a likely mistake: at
- * most a quarter of the letters, or two that are swapped. A wrong letter counts twice. SIZE_MAX: it
- * is not. */
+/* Tests whether @name (@n bytes) is probably a typo of @known. Returns their distance, or SIZE_MAX
+ * if it is no typo. The distance is the number of letters left in both words after removing their
+ * common prefix and suffix. A typo is a swap of two adjacent letters, or has a distance of at most
+ * a quarter of the length of @known. */
 size_t spelled_distance(const char *name, size_t n, const char *known);
 
-#define SPELLED_FIX_MAX 128
+#define SPELLED_FIX_MAX 128 /* buffer size for the advice that spelled_time writes */
 
 /*
- * A time in Unix seconds: RFC 3339 and variants ("2026-12-31 23:59Z"), the formats of `date`, mail
- * and HTTP ("Thu, 31 Dec 2026 23:59:59 GMT"), Unix seconds or milliseconds, and PowerShell's
- * "/Date(1798761599000)/". -EINVAL for anything else, including times without a time zone; @fix
- * then says what to write.
+ * Parses a time into Unix seconds. Accepts RFC 3339 and variants ("2026-12-31 23:59Z"), the formats
+ * of `date`, mail and HTTP ("Thu, 31 Dec 2026 23:59:59 GMT"), Unix seconds or milliseconds, and
+ * PowerShell's "/Date(1798761599000)/".
+ * Returns 0, or -EINVAL for other text, including a time without a time zone. On failure, @fix
+ * receives advice that tells the user what to write.
  */
 int spelled_time(const char *s, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX]);

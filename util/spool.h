@@ -1,10 +1,7 @@
 /*
- * An array of bytes that grows at its end and can be large: beyond SPOOL_HEAP bytes it is an
- * unnamed file mapped into memory, which the kernel can write out, so that it does not count as
- * memory of the process. Nothing of it remains after a crash. Not thread-safe; one owner.
- *
- * An empty array is { .folder = ... }, where files are created; the folder outlives the array. Zero
- * bytes are an array that can only be freed.
+ * A growing byte array that can be very large. Beyond SPOOL_HEAP bytes, it moves from the heap to a
+ * memory-mapped temporary file, which the kernel can page out. The file has no name, so nothing
+ * remains after a crash. A spool owns its memory and file, and one thread at a time may use it.
  */
 #pragma once
 
@@ -12,26 +9,33 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SPOOL_HEAP (256u << 10)
-/* Without space for a file, as on a full disk, the heap has arrays of up to this size. */
+#define SPOOL_HEAP (256u << 10) /* largest array, in bytes, that is normally kept on the heap */
+/* Largest array, in bytes, that falls back to the heap if no file can be created, as on a full
+ * disk. */
 #define SPOOL_HEAP_MAX (64u << 20)
 
+/* To create an empty spool, zero the struct and set @folder. Without @folder, only spool_deinit may
+ * be called. */
 struct spool {
-	const char *folder;
-	uint8_t *data; /* moves when the array grows */
+	const char *folder; /* where the temporary file is created; must outlive the spool */
+	uint8_t *data;      /* the content, whose address changes when the array grows */
 	size_t len;
 	/* private */
 	size_t cap;
-	bool in_file;
-	int fd; /* if @in_file */
+	bool in_file; /* true if @data is a mapped file, false if it is on the heap */
+	int fd;       /* the file's descriptor if @in_file is true; -1 after spool_seal */
 };
 
-/* Frees the memory; the array is empty and can be used again. */
+/* Frees the memory and the file. The spool is then empty, and can be used again. */
 void spool_deinit(struct spool *s);
-/* Makes room for @n more bytes. Their disk space is reserved, so a full disk is an error here, and
- * never ends the process later. After an error, such as -ENOMEM or -ENOSPC, the array is
+
+/* Makes room for @n more bytes. Also allocates their disk space, so that a full disk is an error
+ * here instead of a SIGBUS later. Returns 0, or an error such as -ENOMEM or -ENOSPC with the spool
  * unchanged. */
 int spool_reserve(struct spool *s, size_t n);
+
+/* Appends the @n bytes at @p. Returns 0, or an error of spool_reserve. */
 int spool_append(struct spool *s, const void *p, size_t n);
-/* For an array that does not grow any more: closes the file, whose bytes stay mapped. */
+
+/* Closes the file descriptor of a spool that will not grow any more. The content stays mapped. */
 void spool_seal(struct spool *s);

@@ -8,15 +8,20 @@
 #include <stdint.h>
 
 #define VARINT_MAX 10             /* bytes of the longest 64-bit varint */
-#define VARINT_MULTIFORMATS_MAX 9 /* the same for multiformats, which allow 63 bits */
+#define VARINT_MULTIFORMATS_MAX 9 /* bytes of the longest varint in multiformats (63 bits) */
 
-size_t varint_put(uint8_t out[VARINT_MAX], uint64_t v); /* returns the number of bytes */
+/* Encodes @v as a varint in its shortest form. Returns the number of bytes written. */
+size_t varint_put(uint8_t out[VARINT_MAX], uint64_t v);
+
+/* Returns the number of bytes that varint_put writes for @v. */
 size_t varint_len(uint64_t v);
-int varint_get_long(const uint8_t *p, size_t n, int minimal, uint64_t *ret); /* private */
 
-/* Reads a varint of at most 64 bits. Returns the number of bytes read. -EBADMSG: truncated, over 64
- * bits, or with @minimal (multiformats) over 63 bits or not in its shortest form. Inline, because
- * almost every varint has one byte. */
+/* Implements varint_get for varints of more than one byte. Do not call it directly. */
+int varint_get_long(const uint8_t *p, size_t n, int minimal, uint64_t *ret);
+
+/* Decodes a varint from at most @n bytes. Returns the number of bytes read, or -EBADMSG if the
+ * varint is truncated or exceeds 64 bits. If @minimal is not 0, the rules of multiformats apply: at
+ * most 63 bits, in the shortest form. It is inline because almost every varint has one byte. */
 static inline int varint_get(const uint8_t *p, size_t n, int minimal, uint64_t *ret)
 {
 	if (n == 0 || p[0] >= 0x80)
