@@ -1,6 +1,6 @@
 /*
- * Reads and writes CAR files, version 1: a head, and blocks with their CIDs. Results point into the
- * file. Any thread.
+ * Reads and writes CAR files (content-addressable archives) of version 1: a header, followed by
+ * blocks with their CIDs. Pure functions; results point into the caller's bytes.
  * Source: ipld.io/specs/transport/car/carv1.
  */
 #pragma once
@@ -10,16 +10,19 @@
 
 struct car_block {
 	struct cid cid;
-	const uint8_t *p;
+	const uint8_t *p; /* the @n bytes of the block, within the CAR file */
 	size_t n;
 };
 
-/* The next block: 1; 0: end; -EBADMSG: the rest is malformed, or the file has been cut. Sections
- * without a CID are skipped, such as the head of the file. */
+/* Reads the next block of a CAR file, and skips sections without a CID, such as the header. Returns
+ * 1 for a block, 0 at the end, or -EBADMSG if the file is malformed or truncated. */
 int car_next(struct pb_reader *car, struct car_block *ret);
 
-/* Appends the head of a file with this root, which has the CID of a hash; undefined: without roots.
- * -EINVAL. */
+/* Appends the header of a CAR file with the root @root, or without roots if @root is undefined.
+ * Returns 0, -ENOMEM, -EFBIG, or -EINVAL if @root is much shorter or longer than the CID of a usual
+ * hash. */
 int car_put_head(struct buf *out, const struct cid *root);
-/* @out: the struct buf, as an argument of unixfs_write_folder. */
+
+/* Appends a block and its CID to the struct buf at @out. @out is a void pointer so that this
+ * function can be the callback of unixfs_write_folder. Returns 0, -ENOMEM or -EFBIG. */
 int car_put_block(void *out, const struct cid *cid, const void *p, size_t n);

@@ -1,7 +1,8 @@
 /*
- * Content identifiers in binary form: v0 is the 34 bytes of a sha2-256 multihash; v1 is version,
- * codec and multihash. Pure functions, fixed storage, any thread.
- * Source: multiformats/cid; vectors/cid.json has examples that the reference accepts and rejects.
+ * Content identifiers (CIDs) in binary form. A CIDv0 is the 34 bytes of a sha2-256 multihash; a
+ * CIDv1 consists of version, codec and multihash. Pure functions that allocate nothing.
+ * Source: multiformats/cid; vectors/cid.json has examples that ipfs-cluster-service accepts and
+ * rejects.
  */
 #pragma once
 
@@ -12,10 +13,11 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define CID_BYTES_MAX 1024 /* longer ones (huge identity digests) are rejected */
-/* Canonical text without the terminating zero. */
+#define CID_BYTES_MAX 1024 /* longer binary CIDs (huge identity digests) are rejected */
+/* Maximum length of a CID as canonical text, without the terminating zero. */
 #define CID_TEXT_MAX (1 + (CID_BYTES_MAX * 8 + 4) / 5)
 
+/* Codes of hash functions and of block formats, from the multicodec table. */
 #define MULTIHASH_IDENTITY 0x00
 #define MULTIHASH_SHA2_256 0x12
 #define CODEC_RAW 0x55
@@ -23,42 +25,56 @@
 #define CODEC_LIBP2P_KEY 0x72
 
 struct cid {
-	uint16_t len; /* 0: no CID */
-	uint8_t bytes[CID_BYTES_MAX];
+	uint16_t len;                 /* length of the CID in bytes; 0 means undefined (no CID) */
+	uint8_t bytes[CID_BYTES_MAX]; /* only the first @len bytes are initialised */
 };
 
+/* Returns whether @c holds a CID. */
 static inline bool cid_defined(const struct cid *c)
 {
 	return c->len > 0;
 }
 
-/* Uses only the first @len bytes: the rest may be uninitialised. */
+/* Returns whether two CIDs have the same bytes. The v0 and v1 CIDs of one block are not equal. */
 bool cid_equal(const struct cid *a, const struct cid *b);
+
+/* Copies a CID. Copies only the bytes in use, so it is cheaper than assigning the struct. */
 void cid_copy(struct cid *dst, const struct cid *src);
-/* The order of their bytes, for qsort. */
+
+/* Compares two struct cid by their bytes, for qsort. */
 int cid_compare(const void *a, const void *b);
 
-/* Parses the binary form; all @n bytes must belong to it. -EBADMSG. */
+/* Parses a binary CID of exactly @n bytes. Returns 0 or -EBADMSG. */
 int cid_from_bytes(const uint8_t *p, size_t n, struct cid *ret, struct err *e);
-/* Length of the CID at the start of @p, for streams in which CIDs have no length prefix.
- * -EBADMSG. */
+
+/* Returns the length of the binary CID at the start of @p, which other data may follow. Returns
+ * -EBADMSG if @p does not begin with a valid CID. */
 int cid_prefix_len(const uint8_t *p, size_t n, struct err *e);
-/* Parses any text form (base58 for v0, any multibase for v1), but no /ipfs/ prefix. -EINVAL. */
+
+/* Parses a CID in text form: base58 for v0, any multibase for v1. Does not accept an /ipfs/ prefix.
+ * Returns 0 or -EINVAL. */
 int cid_parse(const char *s, size_t n, struct cid *ret, struct err *e);
 
-/* Writes the canonical text, base58 for v0 and lower-case base32 for v1, with a terminating zero;
- * returns its length. */
+/* Writes a CID as canonical, zero-terminated text: base58 for v0, lower-case base32 for v1, and ""
+ * if it is undefined. Returns the length. */
 size_t cid_format(const struct cid *c, char out[CID_TEXT_MAX + 1]);
-/* The same within an expression: log_info("CID %s", cid_text(c).s). */
+
+/* The text of a CID, in a struct so that it can be returned by value. */
 struct cid_text {
 	char s[CID_TEXT_MAX + 1];
 };
+
+/* Returns the canonical text of a CID by value, as in log_info("CID %s", cid_text(c).s). */
 struct cid_text cid_text(const struct cid *c);
 
+/* Returns the version of a CID, 0 or 1. The CID must be defined. */
 unsigned cid_version(const struct cid *c);
+
+/* Returns the format of the block that @c names, such as CODEC_RAW. The CID must be defined. */
 uint64_t cid_codec(const struct cid *c);
-/* Points to the multihash within @c. */
+
+/* Returns a pointer to the multihash within @c, and its length in *@ret_len. */
 const uint8_t *cid_multihash(const struct cid *c, size_t *ret_len);
 
-/* CIDv1 of a block with this codec and sha2-256. Needs hash_init. */
+/* Computes the CIDv1 of the block @data, with sha2-256 and @codec. Call hash_init first. */
 void cid_of_block(uint64_t codec, const void *data, size_t n, struct cid *ret);

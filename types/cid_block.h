@@ -1,13 +1,17 @@
 /*
- * Blocks that their CID alone tells: an identity CID contains its block, and the digest of the
- * empty block is a constant. Kubo does not send an empty block to other nodes. Pure, any thread.
+ * Recognises blocks whose content follows from their CID, so that they need not be fetched: an
+ * identity CID contains its block, and the empty block has a known digest. This matters because
+ * Kubo does not send an empty block to other nodes. Pure functions.
  * Source: multiformats/multicodec; the digests were compared with those of Kubo 0.40.
  */
 #pragma once
 
 #include "types/cid.h"
 
-/* Returns the bytes of such a block, which are within @cid. NULL: the block has to be read. */
+/* Returns the content of the block if @cid is an identity CID or names the empty block, and its
+ * length in *@ret_n. The result points into @cid. Returns NULL for any other CID. */
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
-/* Makes the raw CID of the empty block with the hash function of @like. False: it is not known. */
+
+/* Builds the CID of the empty raw block, with the hash function and digest length of @like. Returns
+ * false if that digest is not known. */
 bool cid_of_empty_block(const struct cid *like, struct cid *ret);

@@ -1,6 +1,11 @@
 /*
- * A set of CIDs, perhaps with a note for each, in about 20 bytes per CID, or 40 with notes. Stores
- * keyed hashes of 64 bits: collisions do not occur in practice, and nobody can construct one.
+ * A compact set of CIDs, optionally with a note for each: a 64-bit value of the caller. It stores
+ * only a keyed 64-bit hash of each CID: collisions do not occur in practice, and nobody can
+ * construct one. A set owns its memory, and one thread at a time may use it.
+ *
+ * A set can hold millions of CIDs, so it does not use util/hash_table.h. A flat array of hashes
+ * with linear probing takes about 20 bytes per CID, or 40 with notes, and needs neither a link nor
+ * an allocation for each CID.
  */
 #pragma once
 
@@ -11,16 +16,24 @@
 #include "types/cid.h"
 
 struct cid_set {
-	uint64_t *slots; /* hashes; 0: free. Open addressing */
-	uint64_t *notes; /* of the same slots; NULL: the set has none */
-	size_t n, cap;   /* @cap is a power of two */
+	uint64_t *slots; /* the hashes of the CIDs; 0 marks a free slot */
+	uint64_t *notes; /* the note for each slot; NULL if the set has no notes */
+	size_t n, cap;   /* number of CIDs, and number of slots (a power of two) */
 };
 
+/* Initialises an empty set. */
 void cid_set_init(struct cid_set *s);
+
+/* Frees the memory of the set, and leaves it empty. */
 void cid_set_deinit(struct cid_set *s);
-/* Adds a CID. 0: it is new; 1: it is in the set already; -ENOMEM. */
+
+/* Adds a CID. Returns 0 if it is new, 1 if it was in the set already, or -ENOMEM. */
 int cid_set_add(struct cid_set *s, const struct cid *cid);
-/* The same with a note, which is kept with a new CID, and returned for one that is in the set. For
- * sets to which all CIDs are added in this way. */
+
+/* Adds a CID with the value *@note, and returns 0. If the CID is in the set already, writes its
+ * stored value to *@note and returns 1. Can fail with -ENOMEM. Do not mix this function with
+ * cid_set_add on one set. */
 int cid_set_note(struct cid_set *s, const struct cid *cid, uint64_t *note);
+
+/* Returns whether @cid is in the set. */
 bool cid_set_has(const struct cid_set *s, const struct cid *cid);

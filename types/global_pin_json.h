@@ -1,6 +1,10 @@
 /*
- * The status of a pin in the cluster, as compact JSON: byte for byte what the reference writes but
- * for the time zone, which is UTC. Pure functions.
+ * Writes the status of a pin on all peers (GlobalPinInfo) as compact JSON. The bytes are those that
+ * ipfs-cluster-service writes, except that times are in UTC.
+ *
+ * Call global_pin_json_begin; then global_pin_json_peer and global_pin_json_status for each peer,
+ * with a comma between peers; then global_pin_json_end. All functions return 0 or -errno, and any
+ * thread may call them.
  * Source: GlobalPinInfo and PinInfoShort of ipfs-cluster 1.1.6 (api/types.go).
  */
 #pragma once
@@ -9,16 +13,24 @@
 #include "types/rpc_types.h"
 #include "util/buf.h"
 
-/* {"cid":... up to the brace that opens peer_map. */
+/* Appends the start of the status object: the fields of the pin, and the opening brace of
+ * "peer_map". */
 int global_pin_json_begin(const struct rpc_pin_info *info, struct peer_texts *texts,
 			  struct buf *out);
-/* The part of peer_map that one peer has, without a comma: first what describes the peer, which is
- * the same for all its pins, then the status of the pin. */
+
+/* Appends the first half of a peer's entry in "peer_map": its IDs, name and addresses, which are
+ * the same for all its pins. Writes no comma before the entry. */
 int global_pin_json_peer(const struct rpc_pin_info *info, struct peer_texts *texts,
 			 struct buf *out);
+
+/* Appends the second half of a peer's entry in "peer_map": the status of the pin on that peer. */
 int global_pin_json_status(const struct rpc_pin_info *info, struct buf *out);
-/* The end, with a LF. */
+
+/* Appends the braces that close "peer_map" and the status object, and a newline. */
 int global_pin_json_end(struct buf *out);
-/* A list of addresses as text, and an object of metadata. */
+
+/* Appends the @n addresses at @v as a JSON array of strings. */
 int global_pin_json_addresses(const struct multiaddr *v, size_t n, struct buf *out);
+
+/* Appends the @n metadata entries at @v as a JSON object. */
 int global_pin_json_metadata(const struct pin_meta *v, size_t n, struct buf *out);

@@ -1,6 +1,6 @@
 /*
- * An invitation is one word with everything that a machine needs to join a cluster. It contains the
- * secret, so no message may show any part of it. Pure functions; they need hash_init.
+ * An invitation is a text token with everything that a machine needs to join a cluster. It contains
+ * the cluster secret, so no message may show any part of it. Pure functions; call hash_init first.
  * Source: "Invitations" in docs/formats.md.
  */
 #pragma once
@@ -17,36 +17,49 @@
 #define INVITATION_SECRET_BYTES 32
 #define INVITATION_ADDRESSES_MAX 8
 #define INVITATION_TRUSTED_MAX 256
-#define INVITATION_NAME_MAX 255          /* bytes of the cluster's name */
-#define INVITATION_INPUT_MAX (64u << 10) /* bytes of a text that contains an invitation */
+#define INVITATION_NAME_MAX 255          /* maximum bytes of the cluster's name */
+#define INVITATION_INPUT_MAX (64u << 10) /* maximum bytes of a text to search for an invitation */
 
 struct invitation {
 	bool has_secret;
 	uint8_t secret[INVITATION_SECRET_BYTES];
-	bool is_raft;
-	bool is_private; /* The Kubo nodes of the cluster have a swarm.key. */
-	bool merges;     /* This is fuse.merge. */
+	bool is_raft;    /* true in raft mode, false in crdt mode */
+	bool is_private; /* true if the Kubo nodes of the cluster use a swarm.key */
+	bool merges;     /* the value of the setting fuse.merge */
 
-	/* The member that invites has at least one address. None of them ends in its ID. */
+	/* The inviting peer and its addresses. There is at least one address, and none has a /p2p
+	 * component. */
 	struct peerid peer;
 	struct multiaddr addresses[INVITATION_ADDRESSES_MAX];
 	size_t n_addresses;
 
-	/* The rest counts only in crdt mode. The name is valid UTF-8. */
+	/* The cluster's name (valid UTF-8) and its trusted peers. Only crdt mode uses them. */
 	char cluster_name[INVITATION_NAME_MAX + 1];
 	bool trusts_all;
 	struct peerid trusted[INVITATION_TRUSTED_MAX];
 	size_t n_trusted;
 };
 
-/* Appends the word, which has only lower-case letters and digits. -ENOMEM. */
+/* Appends the invitation as a token of lower-case letters and digits. Returns 0, -ENOMEM or
+ * -EFBIG. */
 int invitation_format(const struct invitation *invitation, struct buf *out);
-/* Finds the invitation in @text, which can be a whole mail. Letter case and all characters but
- * letters and digits are ignored, so lines can be broken and quoted. The errors are -ENOENT: there
- * is none; -ENODATA: its end is missing; -EBADMSG: it is damaged; -ENOTSUP: a later release has
- * made it; -EFBIG; and -ENOMEM. The caller wipes *ret, also after an error. */
+
+/*
+ * Finds and decodes the invitation in @text, which can be a whole mail. Ignores letter case and all
+ * characters but letters and digits, so the token may be wrapped and quoted. The caller wipes
+ * *@ret, also after an error. Returns 0, -ENOMEM, or:
+ * -ENOENT if the text has no invitation,
+ * -ENODATA if the invitation is truncated,
+ * -EBADMSG if it is damaged,
+ * -ENOTSUP if it has the format of a later release,
+ * -EFBIG if the text is longer than INVITATION_INPUT_MAX.
+ */
 int invitation_parse(const char *text, size_t n, struct invitation *ret, struct err *e);
-/* These two ignore the checksum, and need no hash_init. The first tells whether @text has a whole
- * invitation, and the second whether it has the beginning of one, but not its end. */
+
+/* Returns whether @text contains an invitation of full length. Does not verify the checksum, and
+ * needs no hash_init. */
 bool invitation_is_in(const char *text, size_t n);
+
+/* Returns whether @text contains the start of an invitation whose end is missing. Needs no
+ * hash_init. */
 bool invitation_is_cut(const char *text, size_t n);

@@ -14,10 +14,10 @@
 
 #include "util/err.h"
 
-#define SCAN_DEPTH_MAX 512 /* nested arrays and objects */
+#define SCAN_DEPTH_MAX 512 /* maximum nesting of arrays and objects */
 
 enum scan_kind {
-	SCAN_END, /* end of the text, or not the start of a value */
+	SCAN_END, /* the text ends, or the next character cannot start a value */
 	SCAN_NULL,
 	SCAN_BOOL,
 	SCAN_NUMBER,
@@ -26,42 +26,65 @@ enum scan_kind {
 	SCAN_OBJECT,
 };
 
+/* A cursor in a JSON text, which it borrows. The caller initialises the fields. */
 struct scan {
 	const char *text;
-	size_t n, at;          /* @at: index of the next byte */
-	uint64_t line, column; /* position of the first byte of @text, from 1 */
+	size_t n, at;          /* length of @text, and offset of the next byte to read */
+	uint64_t line, column; /* where @text begins in its file, counted from 1; for messages */
 	struct err *e;         /* receives the message of each failure; may be NULL */
 };
 
-/* A token within the text; for a string, the part between the quotes. */
+/* A number or string, as a slice of the scanned text. A string excludes its quotes, and is not
+ * unescaped. */
 struct scan_token {
 	const char *p;
 	size_t n;
-	bool plain; /* a string without escapes and invalid bytes */
+	bool plain; /* true if the token has neither escapes nor invalid UTF-8 */
 };
 
-/* Sets the error to "line L, column C: ..." for the byte at @at; returns @code. */
+/* Sets @s->e to "line L, column C: " and the formatted text, for the byte at the offset @at.
+ * Returns @code. */
 int scan_fail(const struct scan *s, int code, size_t at, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* Skips white space and returns the kind of the next value. */
 enum scan_kind scan_peek(struct scan *s);
-/* Skips white space and returns the index of the next value, for messages about it. */
+
+/* Skips white space and returns the offset of the next value, for use with scan_fail. */
 size_t scan_value_at(struct scan *s);
 
-/* These return -EINVAL for invalid syntax, and for a value of another kind. */
+/* Consumes the literal null. Returns 0, or -EINVAL if anything else follows. */
 int scan_null(struct scan *s);
-int scan_number(struct scan *s, struct scan_token *ret);
-int scan_string(struct scan *s, struct scan_token *ret);
-int scan_skip(struct scan *s);   /* skips any value */
-int scan_finish(struct scan *s); /* checks that only white space is left */
 
-/* Iterates over the members of an object: 1 with the key, positioned at its value; 0 after the last
- * one. Start at the bracket, with *@first true. */
+/* Consumes a number, and stores its text in @ret. Returns 0, or -EINVAL if no valid number
+ * follows. */
+int scan_number(struct scan *s, struct scan_token *ret);
+
+/* Consumes a string, and stores its text in @ret. Returns 0, or -EINVAL if no valid string
+ * follows. */
+int scan_string(struct scan *s, struct scan_token *ret);
+
+/* Skips one value of any kind, with all that it contains. Returns 0, or -EINVAL for invalid
+ * syntax. */
+int scan_skip(struct scan *s);
+
+/* Returns 0 if only white space is left in the text, and otherwise -EINVAL. */
+int scan_finish(struct scan *s);
+
+/* Advances to the next member of an object. Make the first call at the opening brace, with *@first
+ * true. Returns 1 with the key in @ret_key and the cursor at the value, which the caller must
+ * consume. Returns 0 after the last member, or -EINVAL. */
 int scan_member(struct scan *s, bool *first, struct scan_token *ret_key);
+
+/* Advances to the next element of an array. Make the first call at the opening bracket, with
+ * *@first true. Returns 1 with the cursor at the element, which the caller must consume. Returns 0
+ * after the last element, or -EINVAL. */
 int scan_element(struct scan *s, bool *first);
 
-/* Whether a string has half a surrogate pair: it was cut by a program that counts in UTF-16. */
+/* Returns whether a string contains half a surrogate pair, which shows that a program has truncated
+ * it in UTF-16. */
 bool scan_is_cut(const struct scan_token *t);
-/* Writes the value of a string token; returns its length, at most 3 * t->n. */
+
+/* Unescapes a string token into @out, which needs room for up to 3 * @t->n bytes. Returns the
+ * length, and adds no terminating zero. */
 size_t scan_unquote(const struct scan_token *t, char *out);

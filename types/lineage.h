@@ -1,9 +1,15 @@
 /*
- * The lineage of a version of a folder in files/: which versions it includes, as a version vector,
- * and the stamps of its root. It is in the metadata of the pin. Pure functions.
+ * A lineage records the history of one version of a folder in files/: a version vector of the
+ * versions that it includes, and the stamps of its root. It is stored in the metadata of the pin.
+ * types/stamp.h defines stamps and writers.
  *
- * A pin is *stamped* if it has a lineage for its own CID and name. Versions are *related*, which
- * means of one folder, if they share a writer. One *covers* another if it has all of its edits.
+ * - A pin is *stamped* if it has a lineage for its own CID and name.
+ * - An *origin* is a pin without stamps from which a folder descends.
+ * - Two versions are *related*, that is, versions of one folder, if they share a writer.
+ * - A version *covers* another if it includes all edits of the other.
+ *
+ * A lineage owns heap memory until lineage_deinit. A lineage passed as @ret must be zeroed or
+ * valid, and is replaced. Any thread may call these functions.
  * Source: "Stamps" in docs/formats.md; docs/merging.md.
  */
 #pragma once
@@ -11,109 +17,148 @@
 #include "types/pin.h"
 #include "types/stamp.h"
 
-#define LINEAGE_BYTES_MAX (48 << 10) /* of its encoding */
-#define LINEAGE_NAME_MAX 255
-#define LINEAGE_HOST_MAX 48
-#define LINEAGE_CONFLICTS_MAX 20
-#define LINEAGE_CONFLICT_BYTES_MAX 8192 /* of all paths */
-/* Only the latest writers of merges are kept. To forget one is safe: what it wrote counts as new.
- */
+#define LINEAGE_BYTES_MAX (48 << 10)    /* maximum size of an encoded lineage */
+#define LINEAGE_NAME_MAX 255            /* maximum bytes of the folder's name */
+#define LINEAGE_HOST_MAX 48             /* maximum bytes of a peer's name */
+#define LINEAGE_CONFLICTS_MAX 20        /* maximum number of listed conflict copies */
+#define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
+/* A lineage keeps only this many writers of the kind WRITER_MERGE, and evicts the oldest. That is
+ * safe: a later merge treats the changes of an evicted writer as new. */
 #define LINEAGE_MERGERS_MAX 32
 
+/* One entry of a version vector. */
 struct seen_writer {
-	struct stamp last;
-	char host[LINEAGE_HOST_MAX + 1]; /* fit for a file name; "": unknown */
+	struct stamp last; /* the writer's latest stamp that the version includes */
+	/* The name of the writer's peer, sanitised for use in file names; "" if it is unknown. */
+	char host[LINEAGE_HOST_MAX + 1];
 };
 
-/* Zeros are the empty lineage, that of a folder which has no version yet. Any other one has a
- * writer that is not of the kind WRITER_MERGE. */
+/* A zeroed struct is the empty lineage, for a folder that has no version yet. Any other lineage has
+ * at least one writer of the kind WRITER_EDIT or WRITER_ORIGIN. */
 struct lineage {
-	struct seen_writer *seen; /* sorted by writer */
+	struct seen_writer *seen; /* the version vector, sorted by writer ID */
 	size_t n_seen;
-	struct entry_stamps root;
-	struct stamp named; /* of the version that gave the folder its name */
+	struct entry_stamps root; /* the stamps of the folder's root */
+	struct stamp named;       /* the stamp of the version that gave the folder its name */
 	char name[LINEAGE_NAME_MAX + 1];
-	/* The paths of conflict copies below the root, each terminated. "" is the root itself. */
+	/* The paths of the conflict copies, relative to the root, as zero-terminated strings. The
+	 * empty path means the root itself. */
 	struct buf conflicts;
-	bool has_more_conflicts; /* that were not listed */
-	struct cid cid;
+	bool has_more_conflicts; /* true if some conflict copies did not fit into @conflicts */
+	struct cid cid;          /* the root CID of the version */
 };
 
-/* Unless they say otherwise, functions that return int return 0 or -ENOMEM. Each @ret has to be a
- * valid lineage, which they replace. */
+/* Frees the memory of a lineage, and leaves it empty. */
+void lineage_deinit(struct lineage *lineage);
 
-void lineage_deinit(struct lineage *lineage); /* makes it empty */
+/* Replaces @ret by a deep copy of @from. Returns 0 or -ENOMEM. */
 int lineage_copy(struct lineage *ret, const struct lineage *from);
-/* The lineage that all members derive for a pin without stamps. @name: as the pin has it. */
+
+/* Derives a lineage for a pin without stamps from its CID and its @name of @n bytes. All peers
+ * derive the same one. Returns 0 or -ENOMEM. */
 int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct lineage *ret);
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
+/* Returns whether the lineage includes no version at all. */
 static inline bool lineage_is_empty(const struct lineage *lineage)
 {
 	return lineage->n_seen == 0;
 }
 
-/* Whether it is neither empty nor that of a pin without stamps. */
+/* Returns whether the lineage includes an edit. That is false for the empty lineage, and for one
+ * that was derived from a pin without stamps. */
 bool lineage_is_stamped(const struct lineage *lineage);
-/* Whether the folder descends from a pin without stamps. */
+
+/* Returns whether the folder descends from a pin without stamps. */
 bool lineage_has_origin(const struct lineage *lineage);
-const struct seen_writer *lineage_find(const struct lineage *lineage,
-				       uint64_t writer); /* or NULL */
+
+/* Returns the entry of @writer in the version vector, or NULL if there is none. */
+const struct seen_writer *lineage_find(const struct lineage *lineage, uint64_t writer);
+
+/* Returns whether the lineage includes the version that @stamp identifies. */
 bool lineage_has(const struct lineage *lineage, struct stamp stamp);
-struct stamp lineage_stamp(const struct lineage *lineage); /* of the version itself: its latest */
+
+/* Returns the stamp of the version itself, which is the latest stamp in its version vector. */
+struct stamp lineage_stamp(const struct lineage *lineage);
+
+/* Returns whether @a and @b share a writer, which makes them versions of the same folder. */
 bool lineage_related(const struct lineage *a, const struct lineage *b);
-/* Whether @a has all edits of @b. Neither is empty. */
+
+/* Returns whether @a includes all edits of @b; merges do not count. Neither lineage may be
+ * empty. */
 bool lineage_covers(const struct lineage *a, const struct lineage *b);
-/* Whether @a makes @b needless: it covers @b, and is the later one if @b covers it too. */
+
+/* Returns whether the version @a makes @b obsolete: @a includes all edits of @b, and has either
+ * more edits or a later stamp. */
 bool lineage_supersedes(const struct lineage *a, const struct lineage *b);
 
 /* ---- making a version ---- */
 
-/* What a member knows of its own writers. */
+/* Gives access to the writer IDs that belong to this peer. */
 struct own_writers {
-	/* The last number that this member has given to @writer; 0: it is none of its own. */
+	/* Returns the last stamp number that this peer has used with @writer, or 0 if @writer does
+	 * not belong to this peer. */
 	uint64_t (*last)(void *arg, uint64_t writer);
-	uint64_t (*random)(void *arg); /* 64 bits */
-	void *arg;
-	const char *host;
+	uint64_t (*random)(void *arg); /* returns 64 random bits for a new writer ID */
+	void *arg;                     /* passed to both callbacks */
+	const char *host;              /* the name of this peer */
 };
 
-/* The stamp of a version that follows @base. An own writer of this @kind continues only if @base
- * has its last number; otherwise a new one begins. The caller has to record the number durably
- * before the version is pinned. -E2BIG: the folder is at its limit of writers or of numbers. */
+/* Chooses the stamp for a new version on top of @base. Reuses a writer ID of this peer and this
+ * @kind if @base includes the last stamp of that writer; otherwise creates a new ID. The caller
+ * must record the stamp durably before it pins the version. Returns 0, or -E2BIG if the folder has
+ * reached STAMP_WRITERS_MAX or STAMP_NUMBER_MAX. */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
-/* Whether the version has the last edit that this member has made to the folder. */
+
+/* Returns whether the version includes the last edit that this peer has made to the folder. */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
-/* Adds a stamp to what was seen. @host can be any text. -E2BIG: there are too many writers, also
- * for the next function. */
+
+/* Adds @stamp to the version vector. @host is the name of the writer's peer, and may be any text.
+ * Returns 0, -ENOMEM, or -E2BIG if there are too many writers. */
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
-/* Adds what @other has seen, and its conflict copies, and takes its name if that is the later one.
- */
+
+/* Merges the version vector and the list of conflict copies of @other into @lineage. Also takes the
+ * folder name of @other if that was given later. Returns 0, -ENOMEM, or -E2BIG if there are too
+ * many writers. */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
-/* Lists a conflict copy, or notes that there are more than can be listed. */
+
+/* Adds @path to the list of conflict copies, or sets has_more_conflicts if the list is full.
+ * Returns 0 or -ENOMEM. */
 int lineage_add_conflict(struct lineage *lineage, const char *path);
-/* Gives a restored pin its lineage. @lineage has seen all versions that the restore undoes. The
- * result counts as writing every file with @stamp, so that no merge undoes the restore. */
+
+/* Turns @lineage into the lineage of a restored pin with @cid and @name. @lineage must already
+ * include all versions that the restore undoes. Every file then counts as newly written at @stamp,
+ * so that no merge undoes the restore. Returns 0, -ENOMEM or -E2BIG. */
 int lineage_restore(struct lineage *lineage, const struct cid *cid, const char *name,
 		    struct stamp stamp, const char *host);
 
+/* Loops over the listed conflict copies of @lineage. Declares @path, a const char *. */
 #define lineage_each_conflict(path, lineage)                                                       \
 	for (const char *(path) = (const char *)(lineage)->conflicts.data;                         \
 	     (lineage)->conflicts.len > 0 &&                                                       \
 	     (path) < (const char *)(lineage)->conflicts.data + (lineage)->conflicts.len;          \
 	     (path) += strlen(path) + 1)
 
-/* ---- lineage_codec.c ---- */
+/* ---- encoding and decoding (lineage_codec.c) ---- */
 
-int lineage_encode(const struct lineage *lineage, struct buf *out); /* it is not empty */
-/* -EBADMSG; @ret is then empty. */
+/* Appends a lineage, which must not be empty, as a protobuf message. Returns 0, -ENOMEM or
+ * -EFBIG. */
+int lineage_encode(const struct lineage *lineage, struct buf *out);
+
+/* Decodes the protobuf message of a lineage. Returns 0, -ENOMEM or -EBADMSG. On failure, @ret is
+ * empty. */
 int lineage_decode(const uint8_t *p, size_t n, struct lineage *ret);
 
-/* 1: the pin is stamped, and @ret is its lineage. 0: it is not, and @ret is empty. */
+/* Reads the lineage from the metadata of @pin. Returns 1 if the pin has a valid lineage for its CID
+ * and name, 0 with an empty @ret if it has none, or -ENOMEM. */
 int lineage_read(const struct pin *pin, struct lineage *ret);
-/* The same, but a pin that is not stamped has the lineage of its origin. */
+
+/* Reads the lineage of @pin and returns 1. If the pin has none, derives one with lineage_of_origin
+ * and returns 0. Can fail with -ENOMEM. */
 int lineage_of_pin(const struct pin *pin, struct lineage *ret);
-/* Stamps a pin that has the CID and the name of @lineage. */
+
+/* Stores @lineage in the metadata of @pin, which must have the CID and the name of @lineage.
+ * Returns 0 or -ENOMEM. */
 int lineage_write(struct pin *pin, const struct lineage *lineage);

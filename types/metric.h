@@ -12,25 +12,36 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define METRIC_NAME_MAX 128 /* bytes; longer names are rejected */
-#define METRIC_VALUE_MAX 4096
-#define METRIC_BYTES_MAX 8192 /* bytes of one message */
+#define METRIC_NAME_MAX 128   /* maximum bytes of a metric's name */
+#define METRIC_VALUE_MAX 4096 /* maximum bytes of a metric's value */
+#define METRIC_BYTES_MAX 8192 /* maximum bytes of an encoded metric */
 
+/* A value that a peer reports about itself, such as its free space. @name and @value are borrowed
+ * and not zero-terminated; after decoding, they point into the input. */
 struct metric {
-	const char *name; /* not terminated; after decoding it points into the input */
+	const char *name;
 	size_t name_len;
 	const char *value;
 	size_t value_len;
 	struct peerid peer;
-	int64_t expire_ns; /* Unix time */
-	int64_t weight;
-	int64_t received_ns; /* set by the receiver */
+	int64_t expire_ns;   /* when the metric expires, in Unix nanoseconds */
+	int64_t weight;      /* ranks the peer for allocations; a higher weight is preferred */
+	int64_t received_ns; /* when the metric arrived; set by the receiver */
+	/* @valid is false if the value must not be used. @partitionable is true if the allocator
+	 * groups peers by the value, as it does for tags. */
 	bool valid, partitionable;
-	bool stranger; /* set by the receiver: the peer is not trusted */
-	bool kept;     /* set by the receiver: remains after its expiry, also when room is scarce */
-	bool noted;    /* set by the receiver: no metric arrived, but the peer is connected */
+	bool stranger; /* set by the receiver if it does not trust the peer */
+	/* Set by the receiver to keep the metric after it expires, even when other metrics are
+	 * evicted. */
+	bool kept;
+	/* Set if the receiver made up the metric itself, for a connected peer that has sent
+	 * none. */
+	bool noted;
 };
 
+/* Appends the metric as msgpack. Returns 0, -ENOMEM or -EFBIG. */
 int metric_encode(const struct metric *m, struct buf *out);
-/* Accepts the prefix of old peers too. -EBADMSG, -EFBIG. */
+
+/* Decodes a metric, also with the codec prefix that ipfs-cluster wrote before 0.13.3. Returns 0,
+ * -EBADMSG, or -EFBIG if the message, name or value is too long. */
 int metric_decode(const uint8_t *p, size_t n, struct metric *ret, struct err *e);

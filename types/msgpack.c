@@ -554,7 +554,7 @@ static int get_list(const struct reader *r, const struct object *o, const struct
 	return set_list(f, ret, list, n);
 }
 
-/* Of equal names, the last one counts. */
+/* Reads a struct from a map or an array. If a key repeats, its last value wins. */
 static int get_fields(const struct reader *r, const struct object *o, const struct mp_field *f,
 		      void *ret)
 {

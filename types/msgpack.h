@@ -1,8 +1,11 @@
 /*
- * Msgpack: finds the end of an object, and reads and writes structs whose fields a table describes.
- * Writes the formats of the reference (the old ones, without bin and ext) and reads all that it
- * reads: any width, bin, timestamps, nil for any value, and structs as arrays. Memory is only
- * allocated for values that a table names, and never more than the caller allows. Pure functions.
+ * Msgpack: finds the end of an object in a stream, and reads and writes C structs whose fields a
+ * table describes.
+ *
+ * Writes the same formats as ipfs-cluster-service: those of the old specification, without bin and
+ * ext. Reads all that ipfs-cluster-service reads: numbers of any width, bin, timestamps, nil for
+ * any value, and structs encoded as arrays. Memory is allocated only for values that the table
+ * names, and only from the caller's arena. Any thread may call these functions.
  * Source: the msgpack specification; "msgpack" in docs/formats.md; vectors/cluster-rpc-streams.json
  * and cluster-metrics.json.
  */
@@ -16,87 +19,107 @@
 #include "util/bump.h"
 #include "util/err.h"
 
-#define MSGPACK_NIL 0xc0 /* the whole object */
-#define MSGPACK_DEPTH_MAX 16
-#define RPC_LIST_MAX 4096 /* entries of a list in a struct */
+#define MSGPACK_NIL 0xc0     /* the one-byte encoding of nil */
+#define MSGPACK_DEPTH_MAX 16 /* maximum nesting of arrays and maps */
+#define RPC_LIST_MAX 4096    /* maximum number of entries of a decoded list */
 
-/* ---- the end of an object ---- */
+/* ---- finding the end of an object ---- */
 
-/* Zero-initialised: at the start of an object. */
+/* The progress of mp_scan through one object. Zero it before each object. */
 struct mp_scan {
-	size_t at; /* bytes processed; may exceed the input if a value is to be skipped */
-	bool begun;
-	unsigned depth;
+	size_t at;  /* offset of the next header; beyond the input while a payload is incomplete */
+	bool begun; /* true once the first header has been read */
+	unsigned depth;                   /* number of open arrays and maps */
 	uint64_t left[MSGPACK_DEPTH_MAX]; /* objects left in each open container */
 };
 
-/* Continues where it stopped when more bytes have arrived, so that each byte is checked once. @p:
- * the object from its start; @n must not shrink between calls. 1: complete, with s->at bytes; 0:
- * incomplete; -EBADMSG: not msgpack, or nested deeper than MSGPACK_DEPTH_MAX; -EFBIG: larger than
- * @max bytes by its own headers. */
+/*
+ * Finds the end of a msgpack object that arrives in pieces. Each call passes all @n bytes received
+ * so far, and the scan resumes where it stopped.
+ * Returns 1 if the object is complete, with its length in @s->at, or 0 if more bytes are needed.
+ * Returns -EBADMSG if it is invalid or nested deeper than MSGPACK_DEPTH_MAX, and -EFBIG if its
+ * headers announce more than @max bytes.
+ */
 int mp_scan(struct mp_scan *s, const uint8_t *p, size_t n, size_t max);
 
-/* ---- values ---- */
+/* ---- reading and writing structs ---- */
 
-/* The types of a value, and the C types for them. "List": a pointer, and a size_t with the number
- * of entries; NULL if the value is missing, but not if it is empty. */
+/* The kinds of values, each with the C type that stores it. A "list" is stored as a pointer and a
+ * size_t count. The pointer is NULL for a missing list, but not for an empty one. */
 enum mp_kind {
-	MP_IGNORED,
-	MP_INT,       /* int64_t */
-	MP_INT32,     /* int32_t */
-	MP_UINT,      /* uint64_t */
-	MP_UINT32,    /* uint32_t, but signed in the reference */
-	MP_BOOL,      /* bool */
-	MP_STATUS,    /* enum status; unknown bits, and combinations, are read as undefined */
-	MP_PIN_TYPE,  /* enum pin_type */
-	MP_TIME,      /* struct rpc_time */
-	MP_SECONDS,   /* int64_t: Unix time; 0: unset */
-	MP_CID,       /* struct cid */
-	MP_PEER,      /* struct peerid */
-	MP_ADDRESS,   /* struct multiaddr */
-	MP_STRING,    /* char[@size], ending with a zero byte; longer texts are refused */
-	MP_BYTES,     /* list of bytes, which points into the input */
-	MP_ENCODED,   /* const struct buf * with encoded objects, and their number; only written */
-	MP_TEXT,      /* list of chars: valid UTF-8 */
-	MP_PEERS,     /* list of struct peerid */
-	MP_ADDRESSES, /* list of struct multiaddr; others than the known protocols are left out */
-	MP_PAIRS,     /* list of struct pin_meta */
-	MP_STRUCT,    /* a struct with @fields */
-	MP_STRUCTS,   /* list of such structs; the end of a too long one is cut off */
+	MP_IGNORED, /* not stored: skipped when reading, and written as nil */
+	MP_INT,     /* stored as int64_t */
+	MP_INT32,
+	MP_UINT,   /* stored as uint64_t */
+	MP_UINT32, /* stored as uint32_t, but encoded as a signed integer */
+	MP_BOOL,
+	MP_STATUS,   /* an enum status, encoded as its bit; other values read as undefined */
+	MP_PIN_TYPE, /* an enum pin_type, encoded as 1 << type */
+	MP_TIME,     /* stored as struct rpc_time */
+	MP_SECONDS,  /* a time, stored as int64_t Unix seconds; 0 means unset */
+	MP_CID,      /* stored as struct cid */
+	MP_PEER,     /* stored as struct peerid */
+	MP_ADDRESS,  /* stored as struct multiaddr */
+	MP_STRING,   /* a C string in an array of mp_field.size bytes; longer text is refused */
+	MP_BYTES,    /* a list of bytes; after reading, it points into the input */
+	/* An array whose elements are encoded already: a const struct buf * and the number of
+	 * elements. It can only be written. */
+	MP_ENCODED,
+	MP_TEXT,      /* a list of chars that are valid UTF-8 */
+	MP_PEERS,     /* a list of struct peerid */
+	MP_ADDRESSES, /* a list of struct multiaddr; reading skips those of unknown protocols */
+	MP_PAIRS,     /* a map of strings, stored as a list of struct pin_meta */
+	MP_STRUCT,    /* a nested struct, which mp_field.fields describes */
+	MP_STRUCTS,   /* a list of structs; reading drops the entries beyond RPC_LIST_MAX */
 };
 
+/* A point in time, as Go's time.Time is sent in remote calls. */
 struct rpc_time {
-	bool set;
-	int64_t s; /* Unix time */
-	uint32_t ns;
+	bool set;    /* false for Go's zero time, which means "not set" */
+	int64_t s;   /* seconds since 1970 */
+	uint32_t ns; /* nanoseconds within the second */
 };
 
-/* A value in a C struct. The fields of a struct end with one that has no name; their order is that
- * of the form as an array. Zero values are left out, so that at most 15 are written. */
+/* Describes one member of a C struct. A struct is described by an array of these, which ends with
+ * an element without a name. Their order matters when a peer encodes the struct as an array.
+ * Writing omits zero values, and supports at most 15 fields per struct. */
 struct mp_field {
-	const char *name;
+	const char *name; /* the key in the msgpack map */
 	enum mp_kind kind;
-	size_t at, n;                  /* offsets of the value, and of the number of entries */
-	size_t size;                   /* of a C value that mp_read sets to zero first */
-	const struct mp_field *fields; /* of MP_STRUCT; the type of an entry of MP_STRUCTS */
-	bool always;                   /* written even if it is zero */
-	bool checked; /* refuses texts that are not UTF-8, and lists with invalid entries */
+	/* Offsets in the C struct: of the member, and of the count if the member is a list. */
+	size_t at, n;
+	size_t size; /* size of the C value, which mp_read zeroes before reading */
+	/* The fields of an MP_STRUCT, or the description of one element of an MP_STRUCTS. */
+	const struct mp_field *fields;
+	bool always; /* if true, the field is written even if it is zero */
+	/* If true in the field passed to mp_read, invalid UTF-8 and invalid list entries are
+	 * errors. Otherwise they are repaired or skipped. */
+	bool checked;
 };
 
+/* Initialises an mp_field of the kind @k for @member of the struct @type. */
 #define MP_VALUE(key, type, member, k)                                                             \
 	{                                                                                          \
 		.name = (key), .kind = (k), .at = offsetof(type, member)                           \
 	}
+
+/* Initialises an mp_field of the kind @k for a list in the struct @type: the pointer @member, and
+ * its length @count. */
 #define MP_LIST(key, type, member, count, k)                                                       \
 	{                                                                                          \
 		.name = (key), .kind = (k), .at = offsetof(type, member),                          \
 		.n = offsetof(type, count)                                                         \
 	}
 
-/* Appends the value of @f in the struct @from, or nothing on an error: -ENOMEM, -EFBIG. */
+/* Encodes the value that @f describes within the struct @from, and appends it to @out. Returns 0,
+ * or -ENOMEM or -EFBIG with @out unchanged. */
 int mp_write(const struct mp_field *f, const void *from, struct buf *out);
-/* Reads exactly one object of @n bytes into the value of @f in the struct @ret. Texts and lists are
- * allocated in @b. Errors begin with the name of @f. -EBADMSG: malformed, or a value of another
- * type; -EFBIG: too long a list, or @b is used up; -ENOMEM. */
+
+/*
+ * Decodes one object of exactly @n bytes into the value that @f describes within the struct @ret.
+ * Texts and lists are allocated from the arena @b. Error messages begin with @f->name.
+ * Returns 0, -ENOMEM, -EBADMSG if the object is malformed or a value has the wrong type, or -EFBIG
+ * if a list is too long or the arena is exhausted.
+ */
 int mp_read(const struct mp_field *f, const uint8_t *p, size_t n, struct bump *b, void *ret,
 	    struct err *e);

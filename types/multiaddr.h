@@ -1,6 +1,6 @@
 /*
- * Multiaddrs: conversion between text and binary form, as in go-multiaddr. Pure functions, fixed
- * storage. Unknown protocols are rejected.
+ * Multiaddresses, such as /ip4/10.0.0.1/tcp/9096: converts between their text and binary forms as
+ * go-multiaddr does, and extracts their components. Unknown protocols are rejected. Pure functions.
  * Source: multiformats/multiaddr; vectors/multiaddr.json.
  */
 #pragma once
@@ -15,7 +15,7 @@
 
 #define MULTIADDR_BYTES_MAX 512
 
-/* Codes of the protocols that this program evaluates. */
+/* Multicodec codes of the protocols that pinfs interprets. */
 #define MULTIADDR_IP4 4
 #define MULTIADDR_TCP 6
 #define MULTIADDR_IP6 41
@@ -27,37 +27,56 @@
 #define MULTIADDR_UNIX 400
 #define MULTIADDR_P2P 421
 
+/* A multiaddress in binary form. It owns no heap memory. */
 struct multiaddr {
 	uint16_t len;
 	uint8_t bytes[MULTIADDR_BYTES_MAX];
 };
 
-int multiaddr_parse(const char *s, size_t n, struct multiaddr *ret, struct err *e); /* -EINVAL */
+/* Parses the text form of an address. Returns 0 or -EINVAL. */
+int multiaddr_parse(const char *s, size_t n, struct multiaddr *ret, struct err *e);
+
+/* Validates and copies the binary form of an address. Returns 0 or -EBADMSG. */
 int multiaddr_from_bytes(const uint8_t *p, size_t n, struct multiaddr *ret, struct err *e);
+
+/* Returns whether two addresses have the same bytes. */
 bool multiaddr_equal(const struct multiaddr *a, const struct multiaddr *b);
-/* The code of the first protocol; 0: @a is empty. */
+
+/* Returns the code of the first protocol in @a, such as MULTIADDR_IP4, or 0 if @a is empty. */
 uint32_t multiaddr_first(const struct multiaddr *a);
-/* Appends the canonical text. */
+
+/* Appends the canonical text of the address. Returns 0, or -errno with @out unchanged. */
 int multiaddr_format(const struct multiaddr *a, struct buf *out);
-/* The leading IP address: 4 or 16 bytes; 0: @a begins with another protocol. */
+
+/* Copies the IP address with which @a begins to @ret, and returns its length, 4 or 16. Returns 0 if
+ * @a begins with another protocol. */
 size_t multiaddr_ip(const struct multiaddr *a, uint8_t ret[16]);
-/* The last /p2p component. -ENOENT: none. */
+
+/* Extracts the peer ID of the last /p2p component. Returns 0, or -ENOENT if there is none. */
 int multiaddr_peerid(const struct multiaddr *a, struct peerid *ret);
-/* Appends /p2p/@id. -EFBIG. */
+
+/* Appends the component /p2p/@id to @a. Returns 0, or -EFBIG if the address would be too long. */
 int multiaddr_add_peerid(struct multiaddr *a, const struct peerid *id);
+
 /* Removes a trailing /p2p component, if any. */
 void multiaddr_cut_peerid(struct multiaddr *a);
-/* The address of a TCP socket: an IP address of @n bytes (4 or 16), and a port. */
+
+/* Builds a TCP address from an IP address of @n bytes (4 or 16) and a port in host byte order. */
 void multiaddr_from_tcp(const uint8_t *ip, size_t n, uint16_t port, struct multiaddr *ret);
-/* The name in /dnsaddr/NAME, optionally followed by /p2p. -EINVAL: any other address, or the name
- * does not fit into @cap bytes with its terminating zero. */
+
+/* Extracts NAME from the address /dnsaddr/NAME, which a /p2p component may follow. Returns 0, or
+ * -EINVAL if @a has another form or the name and its terminating zero exceed @cap bytes. */
 int multiaddr_dnsaddr(const struct multiaddr *a, char *ret_name, size_t cap);
-/* Whether @a is a host with a TCP port, optionally followed by /p2p: only these can be dialled. */
+
+/* Returns whether @a consists of a host, a TCP port, and optionally /p2p. pinfs can dial only such
+ * addresses. */
 bool multiaddr_is_plain_tcp(const struct multiaddr *a);
-/* Whether the IP address of @a is in the network @filter (/ip4/10.0.0.0/ipcidr/8). */
+
+/* Returns whether the IP address of @a is in the subnet @filter, such as /ip4/10.0.0.0/ipcidr/8. */
 bool multiaddr_in_network(const struct multiaddr *a, const struct multiaddr *filter);
-/* Host and port for a TCP client: "127.0.0.1", "::1" or a DNS name. -EINVAL: the address does not
- * begin with ip4, ip6, dns, dns4 or dns6 followed by tcp, or the host does not fit into @cap
- * bytes. */
+
+/* Extracts the host ("127.0.0.1", "::1" or a DNS name) and the port for a TCP client. Returns 0,
+ * -ENOMEM, or -EINVAL if the host exceeds @cap bytes or @a does not begin with ip4, ip6, dns, dns4
+ * or dns6 followed by tcp. */
 int multiaddr_tcp(const struct multiaddr *a, char *ret_host, size_t cap, uint16_t *ret_port,
 		  struct err *e);

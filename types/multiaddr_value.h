@@ -12,19 +12,25 @@
 #include "types/multiaddr.h"
 #include "util/buf.h"
 
-#define MULTIADDR_VARIABLE (-1) /* the value has a length prefix */
+#define MULTIADDR_VARIABLE (-1) /* as multiaddr_proto.size: the value has a length prefix */
 
+/* A protocol that can occur in a multiaddress. If it takes no value, its callbacks are NULL. */
 struct multiaddr_proto {
 	uint32_t code;
-	int8_t size; /* bytes of the value, or MULTIADDR_VARIABLE */
-	bool path;   /* the value is the rest of the text, including slashes */
+	int8_t size; /* bytes of the binary value, 0 if there is none, or MULTIADDR_VARIABLE */
+	bool path;   /* true if the value is the whole rest of the address, including slashes */
 	const char *name;
-	/* Converts text to bytes; returns their number, -EINVAL or -EFBIG. All three functions are
-	 * NULL if size is 0. */
+	/* Converts a value from text to binary. Returns the number of bytes, -EINVAL, or -EFBIG if
+	 * they exceed @cap. */
 	int (*parse)(const char *s, size_t n, uint8_t *out, size_t cap);
+	/* Returns whether a binary value is valid for this protocol. */
 	bool (*valid)(const uint8_t *p, size_t n);
-	int (*format)(const uint8_t *p, size_t n, struct buf *out); /* the value must be valid */
+	/* Appends a valid binary value as text. Returns 0 or -errno. */
+	int (*format)(const uint8_t *p, size_t n, struct buf *out);
 };
 
-const struct multiaddr_proto *multiaddr_proto_by_code(uint64_t code); /* NULL: unknown */
+/* Returns the protocol with this multicodec @code, or NULL if it is unknown. */
+const struct multiaddr_proto *multiaddr_proto_by_code(uint64_t code);
+
+/* Returns the protocol whose name is the @n bytes at @s, or NULL if it is unknown. */
 const struct multiaddr_proto *multiaddr_proto_by_name(const char *s, size_t n);

@@ -1,25 +1,33 @@
 /*
- * Converts a pin's name to the name of a folder in by-name/: percent-encoded, at most
- * NAME_FOLDER_MAX bytes; and to a name in files/, which differs only where it must. Pure functions.
+ * Converts between the name of a pin, which can be any text, and the file names that the mount
+ * shows for it. by-name/ shows it percent-encoded and limited in length. files/ encodes only what a
+ * file name cannot contain. Pure functions; all results are zero-terminated.
  */
 #pragma once
 
 #include <stddef.h>
 
-#define NAME_FOLDER_MAX 240
-#define NAME_UNNAMED "_unnamed" /* for pins without a name */
+#define NAME_FOLDER_MAX 240     /* maximum bytes of a folder name in by-name/ */
+#define NAME_UNNAMED "_unnamed" /* the folder in by-name/ for pins without a name */
 
-/* Encodes '/', '%', control characters, a leading '.' and a name equal to NAME_UNNAMED. Results
- * over the limit are cut, and end in '~' and 16 hex digits of the name's hash. Always terminated;
- * returns the length. */
+/* Converts a pin's name to its folder name in by-name/, and returns the length. Percent-encodes
+ * "/", "%", control characters, a leading ".", and the first character of a name equal to
+ * NAME_UNNAMED. A result over NAME_FOLDER_MAX bytes is truncated, and ends in "~" and 16 hex digits
+ * of the name's hash. */
 size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
-/* Cuts any file name over the limit in the same way; @name is not encoded. */
+
+/* Copies a file name without encoding it, and returns the length. A name over NAME_FOLDER_MAX bytes
+ * is truncated, and ends in "~" and 16 hex digits of its hash. */
 size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
-/* Converts the name of a folder in by-name/ to the name in files/, where only "/" and the names "."
- * and ".." are encoded, and "%" if "/" could have become the same. Terminated. */
+/* Converts a folder name in by-name/ to the name in files/. Decodes all escapes except those for
+ * "/", for the names "." and "..", and for a "%" that would look like the start of an encoded
+ * "/". */
 void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
-/* Converts a name in files/ to that of the pin; returns its length. */
+
+/* Converts a name in files/ to the name of its pin. Returns the length. */
 size_t name_of_shown(const char *shown, char out[256]);
-/* Whether files/ would show a pin for @shown by the same name. -EILSEQ: no UTF-8; -ENAMETOOLONG. */
+
+/* Checks that a pin created as @shown in files/ would be listed under exactly that name. Returns 0,
+ * -EILSEQ if the name is not UTF-8, or -ENAMETOOLONG. */
 int name_check(const char *shown);

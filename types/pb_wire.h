@@ -1,6 +1,6 @@
 /*
- * Reads and writes the protobuf wire format field by field. Accepts and rejects the same as Go's
- * parser; groups are skipped. Results point into the input; any thread.
+ * Reads and writes the protobuf wire format field by field. Accepts and rejects the same input as
+ * Go's parser, and skips groups. Results point into the input. Any thread may call these functions.
  * Source: protobuf encoding specification.
  */
 #pragma once
@@ -10,8 +10,9 @@
 
 #include "util/buf.h"
 
-#define PB_GROUPS_MAX 64 /* nested groups in an unknown field */
+#define PB_GROUPS_MAX 64 /* maximum nesting of groups in a skipped field */
 
+/* The wire type of a protobuf field. */
 enum pb_wire {
 	PB_VARINT = 0,
 	PB_FIXED64 = 1,
@@ -20,6 +21,7 @@ enum pb_wire {
 	PB_FIXED32 = 5
 };
 
+/* A cursor over the unread bytes of a message. */
 struct pb_reader {
 	const uint8_t *p, *end;
 };
@@ -27,45 +29,57 @@ struct pb_reader {
 struct pb_field {
 	uint32_t number;
 	enum pb_wire wire;
-	uint64_t value;   /* for PB_VARINT */
-	const uint8_t *p; /* for PB_BYTES */
+	uint64_t value;   /* the value of a PB_VARINT field */
+	const uint8_t *p; /* the @n bytes of a PB_BYTES field */
 	size_t n;
 };
 
-/* @p may be NULL if @n is 0, as for an absent field. */
+/* Returns a reader for the @n bytes at @p. @p may be NULL if @n is 0, as for an absent field. */
 static inline struct pb_reader pb_reader_of(const uint8_t *p, size_t n)
 {
 	return (struct pb_reader){ p, n > 0 ? p + n : p };
 }
 
-/* Reads the next field: 1; 0: end; -EBADMSG. */
+/* Reads the next field. Returns 1 for a field, 0 at the end of the message, or -EBADMSG. */
 int pb_next(struct pb_reader *r, struct pb_field *ret);
 
-/* Finds the last number and the last bytes of each field of a message whose number is below @n_ret,
- * and stores them at that index of @ret, which keeps its value for an absent field. -EBADMSG: the
- * message is malformed. */
+/* Reads a whole message into the array @ret, indexed by field number. Stores only varint values and
+ * bytes; if a field repeats, its last occurrence wins. Skips field numbers from @n_ret up, and
+ * leaves the elements of absent fields unchanged. Returns 0 or -EBADMSG. */
 int pb_last(const uint8_t *p, size_t n, struct pb_field *ret, unsigned n_ret);
 
-/* ---- writing: appends to @out, and does nothing after the first error ---- */
+/* ---- writing ---- */
 
+/* Appends fields to a buffer. After an error, further writes do nothing, and pb_end returns it. */
 struct pb_writer {
 	struct buf *out;
-	size_t before; /* bytes that @out already had */
-	int error;
+	size_t before; /* the length of @out when the writer was created */
+	int error;     /* the first error as -errno, or 0 */
 };
 
+/* Returns a writer that appends to @out. */
 static inline struct pb_writer pb_writer_of(struct buf *out)
 {
 	return (struct pb_writer){ out, out->len, 0 };
 }
 
+/* Appends a varint field with the number @field, even if @v is 0. */
 void pb_put_uint(struct pb_writer *w, unsigned field, uint64_t v);
-void pb_put_bytes(struct pb_writer *w, unsigned field, const void *p, size_t n); /* NULL: none */
-/* Makes all that was appended since @out had @from bytes an embedded message, which ends with @more
- * bytes that the caller sends by itself. */
+
+/* Appends a length-delimited field with the @n bytes at @p. Appends nothing if @p is NULL. */
+void pb_put_bytes(struct pb_writer *w, unsigned field, const void *p, size_t n);
+
+/* Wraps bytes as an embedded message like pb_embed, but adds @more to the encoded length. The
+ * caller sends those @more bytes separately, after the buffer. */
 void pb_embed_more(struct pb_writer *w, unsigned field, size_t from, size_t more);
+
+/* Wraps the bytes from the offset @from to the end of the buffer as an embedded message, by
+ * inserting the tag of @field and the length before them. */
 static inline void pb_embed(struct pb_writer *w, unsigned field, size_t from)
 {
 	pb_embed_more(w, field, from, 0);
 }
-int pb_end(struct pb_writer *w); /* returns the error, after which @out is as before */
+
+/* Finishes writing. Returns 0, or the first error (-ENOMEM or -EFBIG) after removing all that the
+ * writer has appended. */
+int pb_end(struct pb_writer *w);

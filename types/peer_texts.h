@@ -1,6 +1,7 @@
 /*
  * A cache of peer IDs as text: base58 conversion is slow, and the pins of a cluster name the same
- * few peers again and again. Zero-initialised: empty. One thread at a time.
+ * few peers again and again. The cache has a fixed size and allocates nothing, so it does not use
+ * util/hash_table.h. A zeroed struct is an empty cache. One thread at a time may use it.
  */
 #pragma once
 
@@ -9,7 +10,7 @@
 
 #include "types/peerid.h"
 
-#define PEER_TEXTS 64 /* entries; in larger clusters peers evict each other */
+#define PEER_TEXTS 64 /* capacity of the cache; further peer IDs evict earlier ones */
 
 struct peer_texts {
 	/* private */
@@ -20,5 +21,6 @@ struct peer_texts {
 	} kept[PEER_TEXTS];
 };
 
-/* The text of peerid_format without a terminating zero; valid until the next call. */
+/* Returns @id in base58, and its length in *@ret_len. The text is valid until the next call; do not
+ * rely on a terminating zero. */
 const char *peer_texts_get(struct peer_texts *t, const struct peerid *id, size_t *ret_len);

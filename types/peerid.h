@@ -12,33 +12,50 @@
 #include "util/err.h"
 
 #define PEERID_BYTES_MAX 64
-#define PEERID_TEXT_MAX 96
-#define PEERID_NAME_MAX (PEERID_BYTES_MAX - 1)
+#define PEERID_TEXT_MAX 96 /* buffer size for a peer ID in base58, with its terminating zero */
+#define PEERID_NAME_MAX (PEERID_BYTES_MAX - 1) /* maximum bytes of a name for peerid_from_name */
 
 struct peerid {
-	uint8_t len; /* 0: none */
+	uint8_t len; /* length of the ID in bytes; 0 means no peer */
 	uint8_t bytes[PEERID_BYTES_MAX];
 };
 
+/* Returns whether two peer IDs have the same bytes. */
 bool peerid_equal(const struct peerid *a, const struct peerid *b);
+
+/* Returns whether @id is one of the @n IDs in @list. */
 bool peerid_is_among(const struct peerid *list, size_t n, const struct peerid *id);
-/* Compares as memcmp: the order of members in `peers ls`. */
+
+/* Compares two IDs by their bytes, with a result like that of memcmp. `peers ls` lists peers in
+ * this order. */
 int peerid_compare(const struct peerid *a, const struct peerid *b);
-/* -EBADMSG: not exactly one multihash that is valid for a peer ID. */
+
+/* Parses a binary peer ID. Returns 0, or -EBADMSG unless the @n bytes are exactly one identity or
+ * sha2-256 multihash. */
 int peerid_from_bytes(const uint8_t *p, size_t n, struct peerid *ret, struct err *e);
-/* Parses base58, or a libp2p-key CID in any base. -EINVAL. */
+
+/* Parses a peer ID in base58, or as a libp2p-key CID in any base. Returns 0 or -EINVAL. */
 int peerid_parse(const char *s, size_t n, struct peerid *ret, struct err *e);
-/* Users can write the name of a peer in place of its ID. It is stored here until the cluster finds
- * the ID (cluster/members/peer_names.h). -EINVAL: it is longer than PEERID_NAME_MAX, or empty. */
+
+/* Stores a peer's name in @ret as a placeholder for its ID. Users may write names, which
+ * cluster/members/peer_names.h resolves later. Returns 0, or -EINVAL if the name is empty or longer
+ * than PEERID_NAME_MAX. */
 int peerid_from_name(const char *s, size_t n, struct peerid *ret);
-/* Returns the name, and its length in *ret_n. NULL: @id is an ID. */
+
+/* Returns the name that peerid_from_name has stored in @id, and its length in *@ret_n. Returns NULL
+ * if @id is a real peer ID. */
 const char *peerid_name(const struct peerid *id, size_t *ret_n);
-/* Writes base58 with a terminating zero; returns the length. */
+
+/* Writes the ID in base58, with a terminating zero. Returns the length. */
 size_t peerid_format(const struct peerid *id, char out[PEERID_TEXT_MAX]);
-/* The same within an expression: log_info("peer %s", peerid_text(id).s). */
+
+/* The text of a peer ID, in a struct so that it can be returned by value. */
 struct peerid_text {
 	char s[PEERID_TEXT_MAX];
 };
+
+/* Returns the base58 text of an ID by value, as in log_info("peer %s", peerid_text(id).s). */
 struct peerid_text peerid_text(const struct peerid *id);
-/* The peer ID of an Ed25519 public key. */
+
+/* Derives the peer ID of an Ed25519 public key. */
 void peerid_from_ed25519(const uint8_t pub[32], struct peerid *ret);

@@ -1,9 +1,10 @@
 /*
- * A pin. Its codecs are in files of their own (pin_json, pin_pb, dump).
+ * A pin: a CID that the cluster keeps, with its options and the peers that store it. Its encodings
+ * are in pin_json.h and pin_pb.h.
  *
- * Strings and arrays of a pin point into its arena, or into memory of the caller that must outlive
- * the pin (each decoder documents which). pin_reset keeps the arena, so decoding millions of pins
- * into one struct does not allocate for each. One thread at a time.
+ * Strings and arrays of a pin point into its own arena, or into memory of the caller that must
+ * outlive the pin (each decoder documents which). pin_reset keeps the arena's memory, so decoding
+ * millions of pins into one struct does not allocate for each. One thread at a time may use a pin.
  * Source: "Pin protobuf" and "JSON of a pin" in docs/formats.md.
  */
 #pragma once
@@ -18,7 +19,8 @@
 #include "util/buf.h"
 #include "util/bump.h"
 
-/* As in the protobuf. Displayed as "bad-type", "pin", "meta-pin", "clusterdag-pin", "shard-pin". */
+/* The type of a pin, numbered as in the protobuf. PIN_TYPE_DATA is an ordinary pin; META,
+ * CLUSTERDAG and SHARD are the parts of sharded content. */
 enum pin_type {
 	PIN_TYPE_BAD,
 	PIN_TYPE_DATA,
@@ -27,84 +29,117 @@ enum pin_type {
 	PIN_TYPE_SHARD
 };
 
-/* Derived from max_depth: 0 is direct, everything else recursive. */
+/* Whether a pin keeps all blocks below its CID (recursive) or only the root block (direct). */
 enum pin_mode {
 	PIN_MODE_RECURSIVE,
 	PIN_MODE_DIRECT
 };
 
-#define PIN_DEPTH_RECURSIVE (-1)
-#define PIN_DEPTH_DIRECT 0
-#define PIN_TIME_UNSET 0 /* for timestamp and expire_at; also the value of the epoch itself */
+#define PIN_DEPTH_RECURSIVE (-1) /* the max_depth of a recursive pin */
+#define PIN_DEPTH_DIRECT 0       /* the max_depth of a direct pin */
+/* The value of a timestamp or expire_at that is not set. The Unix epoch itself also counts as
+ * unset. */
+#define PIN_TIME_UNSET 0
 
-/* Limits of one pin, far above practical use; larger ones are rejected. */
-#define PIN_BYTES_MAX (1u << 20) /* as JSON or protobuf */
-#define PIN_LIST_MAX 4096        /* allocations, origins, metadata entries */
+/* Maximum size of one pin as JSON or protobuf, far above practical use. Larger pins are
+ * rejected. */
+#define PIN_BYTES_MAX (1u << 20)
+#define PIN_LIST_MAX 4096 /* maximum entries in each of allocations, origins and metadata */
 
+/* A borrowed UTF-8 string of @n bytes, without a terminating zero. */
 struct pin_text {
-	const char *p; /* UTF-8, not terminated */
+	const char *p;
 	size_t n;
 };
 
+/* One entry of a pin's metadata. */
 struct pin_meta {
 	struct pin_text key, value;
 };
 
 struct pin {
 	enum pin_type type;
-	int32_t replication_min, replication_max; /* -1: everywhere; 0: the default */
-	int32_t max_depth;
+	/* The least and the most peers that are to store the content. -1 means all peers, and 0 the
+	 * configured default. */
+	int32_t replication_min, replication_max;
+	int32_t max_depth; /* levels of blocks to pin below the root; -1 means all */
 	struct pin_text name;
-	uint64_t shard_size;       /* bytes */
-	int64_t expire_at;         /* Unix seconds */
-	int64_t timestamp;         /* Unix seconds */
+	uint64_t shard_size; /* size of each shard in bytes, for sharded content */
+	int64_t expire_at;   /* when the pin expires, in Unix seconds, or PIN_TIME_UNSET */
+	int64_t timestamp;   /* when the pin was written, in Unix seconds, or PIN_TIME_UNSET */
 	struct pin_meta *metadata; /* sorted by key, without duplicates */
 	size_t n_metadata;
-	struct peerid *allocations; /* order as given */
+	struct peerid *allocations; /* the peers that are to store the content; not sorted */
 	size_t n_allocations;
-	struct peerid *user_allocations; /* not stored */
+	struct peerid *user_allocations; /* the peers that a request prefers; not stored */
 	size_t n_user_allocations;
-	struct multiaddr *origins; /* order as given */
+	struct multiaddr *origins; /* addresses of nodes that have the content; not sorted */
 	size_t n_origins;
 
-	/* private: the memory of the pointers above */
+	/* Private: the arena for the strings and arrays of the pin. */
 	struct bump memory;
 
-	/* Last, because they are large: beyond its length, a CID is not initialised. */
+	/* The CIDs come last because they are large, and pin_reset clears only their lengths. */
 	struct cid cid;
-	struct cid reference; /* undefined if absent, as is pin_update */
-	struct cid pin_update;
+	struct cid reference;  /* links the pins of sharded content; undefined if absent */
+	struct cid pin_update; /* the pin from which this one was updated; undefined if absent */
 };
 
-void pin_init(struct pin *p);  /* does not set the defaults of an empty document */
-void pin_reset(struct pin *p); /* zeroes everything, but keeps the memory */
+/* Initialises a pin with all fields zero. Does not set defaults, such as a recursive max_depth. */
+void pin_init(struct pin *p);
+
+/* Zeroes all fields of an initialised pin, but keeps memory of its arena for reuse. */
+void pin_reset(struct pin *p);
+
+/* Frees the pin's arena, and leaves the pin as pin_init does. */
 void pin_deinit(struct pin *p);
 
-/* Allocates @n zeroed bytes, aligned for any type, valid until pin_reset. NULL: out of memory. */
+/* Allocates @n zeroed bytes from the pin's arena, aligned for any type and valid until pin_reset.
+ * Returns NULL if there is no memory. */
 void *pin_alloc(struct pin *p, size_t n);
-/* Grows @array, which has @n entries of @size bytes, by one entry. It must come from this function,
- * or be NULL. Returns its new address; NULL: out of memory. */
+
+/* Makes room for one more entry in @array, which has @n entries of @size bytes. @array must be NULL
+ * or an earlier result of this function. Returns the array, which may have moved, or NULL if there
+ * is no memory. */
 void *pin_grow(struct pin *p, void *array, size_t n, size_t size);
-/* Copies @n bytes at @s into the memory of the pin. -ENOMEM. */
+
+/* Copies the @n bytes at @s into the pin's arena, and points @to at the copy. Returns 0 or
+ * -ENOMEM. */
 int pin_copy_text(struct pin *p, struct pin_text *to, const char *s, size_t n);
-/* Sets the metadata from the @n entries at @all in order of appearance: sorts them, and keeps the
- * last of equal keys. @all must be in memory that lives as long as the pin. -ENOMEM. */
+
+/* Sets the pin's metadata to the @n entries at @all, sorted by key. If a key repeats, its last
+ * entry wins. @all must live as long as the pin. Returns 0 or -ENOMEM. */
 int pin_set_metadata(struct pin *p, struct pin_meta *all, size_t n);
-/* The metadata entry with this key; NULL: there is none. */
+
+/* Returns the metadata entry with this @key, or NULL if there is none. */
 const struct pin_meta *pin_find_metadata(const struct pin *p, const char *key);
-/* Deep copy into the arena of @dst, which must be initialised. -ENOMEM. */
+
+/* Replaces the initialised pin @dst by a deep copy of @src. Returns 0 or -ENOMEM. */
 int pin_copy(struct pin *dst, const struct pin *src);
+
+/* Compares two texts byte by byte, with a result like that of strcmp. */
 int pin_text_compare(const struct pin_text *a, const struct pin_text *b);
-/* Compares the bytes that are stored, without the timestamp. If there is no memory for them, the
- * pins count as different. */
+
+/* Returns whether two pins have the same protobuf encoding apart from their timestamps. Returns
+ * false if encoding fails, for example for lack of memory. */
 bool pin_equal_but_time(const struct pin *a, const struct pin *b);
 
+/* Returns PIN_MODE_DIRECT if the pin's max_depth is 0, and otherwise PIN_MODE_RECURSIVE. */
 enum pin_mode pin_mode(const struct pin *p);
+
+/* Returns the name of a mode in JSON: "recursive" or "direct". */
 const char *pin_mode_name(enum pin_mode m);
+
+/* Returns the name of a type in JSON: "pin", "meta-pin", "clusterdag-pin", "shard-pin", or
+ * "bad-type" for any other value. */
 const char *pin_type_name(enum pin_type t);
-/* Whether both replication factors are -1, or 1 <= @min <= @max. */
+
+/* Returns whether two replication factors are a valid pair: both -1, or 1 <= @min <= @max. */
 bool pin_factors_agree(int32_t min, int32_t max);
-/* Whether both replication factors are -1. */
+
+/* Returns whether all peers are to store the pin, that is, both replication factors are -1. */
 bool pin_is_for_all(const struct pin *p);
-/* True if the pin is replicated everywhere or allocated to @self. */
+
+/* Returns whether the peer @self is to store the pin: the pin is for all peers, or allocated to
+ * it. */
 bool pin_is_for(const struct pin *p, const struct peerid *self);

@@ -14,38 +14,50 @@
 #include "types/pin_option.h"
 #include "util/err.h"
 
-#define PIN_FIELDS_MAX 32 /* bits of a set of options */
+#define PIN_FIELDS_MAX 32 /* each field needs one bit in a mask of PIN_KEY_* values */
 #define PIN_FIELD_KEY_MAX 32
 
+/* Describes one field of struct pin for all encodings. */
 struct pin_field {
-	struct pin_option option;
-	char key[PIN_FIELD_KEY_MAX]; /* in JSON: ,"name": */
-	uint8_t key_len, number;     /* @number: in the protobuf; 0: not stored */
-	/* The key in msgpack, the type, the place in struct pin, and the size there; of a list,
-	 * that of an entry. MP_IGNORED: the mode, which follows from max_depth. */
+	struct pin_option option;    /* the field's name, PIN_KEY_* bit and flags */
+	char key[PIN_FIELD_KEY_MAX]; /* the JSON text that precedes the value, such as ,"name": */
+	/* The length of @key, and the field number in the protobuf. A @number of 0 means that the
+	 * field is not stored. */
+	uint8_t key_len, number;
+	/* The field's msgpack key, type, and offset and size in struct pin. For a list, the size is
+	 * that of one entry. The field "mode" has the type MP_IGNORED, because it is derived from
+	 * max_depth. */
 	struct mp_field value;
 };
 
+/* Initialises a row of pin_fields. @text is the name of the field in JSON. */
 #define PIN_FIELD(text, bit, flags, number, value)                                                 \
 	{                                                                                          \
 		{ text, bit, flags }, ",\"" text "\":", sizeof(text) + 3, number, value            \
 	}
+
+/* Initialises pin_field.value for a scalar @member of struct pin. @text is its msgpack key. */
 #define PIN_VALUE(text, type, member)                                                              \
 	{                                                                                          \
 		.name = (text), .kind = (type), .at = offsetof(struct pin, member),                \
 		.size = sizeof(((struct pin *)0)->member)                                          \
 	}
+
+/* Initialises pin_field.value for a list or string: the pointer @member of struct pin, and its
+ * length @count. @text is its msgpack key. */
 #define PIN_LIST(text, type, member, count)                                                        \
 	{                                                                                          \
 		.name = (text), .kind = (type), .at = offsetof(struct pin, member),                \
 		.n = offsetof(struct pin, count), .size = sizeof(*((struct pin *)0)->member)       \
 	}
 
-/* In the order of JSON and msgpack, and of the bits. Each file has a copy, so that the compiler can
- * unroll the loops of fast codecs and make code for each field from its row. */
+/* All fields of a pin, in the order of JSON, of msgpack, and of the PIN_KEY_* bits. The table is
+ * defined in the header so that the compiler can unroll the loops of the codecs, and specialise the
+ * code for each field. */
 /* clang-format off */
 static const struct pin_field pin_fields[] = {
-	/* name, bit and flags; number in the protobuf; key in msgpack, type and member */
+	/* Columns: JSON name, bit, flags, protobuf field number, then msgpack key, type and
+	 * member. */
 	PIN_FIELD("replication_factor_min", PIN_KEY_REPLICATION_MIN, PIN_OPTION_IMPROVES, 1, PIN_VALUE("rn", MP_INT32, replication_min)),
 	PIN_FIELD("replication_factor_max", PIN_KEY_REPLICATION_MAX, PIN_OPTION_IMPROVES, 2, PIN_VALUE("rx", MP_INT32, replication_max)),
 	PIN_FIELD("name", PIN_KEY_NAME, PIN_OPTION_IMPROVES, 3, PIN_LIST("n", MP_TEXT, name.p, name.n)),
@@ -65,20 +77,25 @@ static const struct pin_field pin_fields[] = {
 };
 /* clang-format on */
 #define pin_fields_end (pin_fields + sizeof(pin_fields) / sizeof(pin_fields[0]))
-/* For functions that unrolled loops call with a row. */
+/* Forces inlining of a function that takes a row of pin_fields, so that it is specialised per
+ * field. */
 #define PIN_INLINE inline __attribute__((always_inline))
 
-/* Whether it is one of the options, which clients can set; the others follow from the cluster. */
+/* Returns whether the field is an option that clients can set. That excludes the CID, and the
+ * fields that the cluster decides (PIN_KEY_STATE). */
 static inline bool pin_field_is_option(const struct pin_field *f)
 {
 	return !(f->option.key & (PIN_KEY_CID | PIN_KEY_STATE));
 }
-/* The member of a pin at an offset of the table. */
+
+/* Returns the address of the member of @p at the byte offset @at, as given in pin_fields. */
 static inline void *pin_member(struct pin *p, size_t at)
 {
 	return (char *)p + at;
 }
-/* The value of a number; the length of a text, list or CID. 0: the field is not set. */
+
+/* Returns the value of a numeric field, or the length of a text, list or CID. Returns 0 if the
+ * field is not set. */
 static inline uint64_t pin_number(const struct pin *p, const struct pin_field *f)
 {
 	const void *at = (const char *)p + (f->value.n ? f->value.n : f->value.at);
@@ -95,13 +112,16 @@ static inline uint64_t pin_number(const struct pin *p, const struct pin_field *f
 		return *(const uint64_t *)at;
 	}
 }
-/* Whether JSON has the field. The reference knows those in PIN_KEY_ALL and always writes them;
- * others must not change the bytes of a pin without them. */
+
+/* Returns whether the pin's JSON contains the field. The fields in PIN_KEY_ALL are always written,
+ * as ipfs-cluster-service does. Any other field is written only if it is set, so that it does not
+ * change the JSON of existing pins. */
 static inline bool pin_has_key(const struct pin *p, const struct pin_field *f)
 {
 	return (f->option.key & PIN_KEY_ALL) || pin_number(p, f) != 0;
 }
-/* The entries of a list, or the bytes of a text. */
+
+/* Returns a pointer to the entries of the list field @f, or to the bytes of the text field @f. */
 static inline void *pin_list(const struct pin *p, const struct pin_field *f)
 {
 	void *list;
@@ -109,9 +129,15 @@ static inline void *pin_list(const struct pin *p, const struct pin_field *f)
 	memcpy(&list, (const char *)p + f->value.at, sizeof(list));
 	return list;
 }
-/* Appends an empty entry to a list. -EFBIG: it has PIN_LIST_MAX entries; -ENOMEM. */
+
+/* Appends an entry to the list field @f, and stores its address in *@ret for the caller to fill.
+ * Returns 0, -ENOMEM, or -EFBIG if the list already has PIN_LIST_MAX entries. */
 int pin_add(struct pin *p, const struct pin_field *f, void **ret, struct err *e);
-/* Appends an entry that is a text. A user may give a peer by its name. -EINVAL: it is invalid. */
+
+/* Parses an address, a peer ID or a peer's name, and appends it to the list field @f. Returns 0,
+ * -EINVAL if the text is invalid, or an error of pin_add. */
 int pin_add_text(struct pin *p, const struct pin_field *f, const char *s, size_t n, struct err *e);
-/* Sets a field as @from has it. The memory of lists is that of @from. */
+
+/* Copies the field @f from the pin @from to @p. The copy is shallow: lists and texts still point
+ * into the memory of @from. */
 void pin_take(struct pin *p, const struct pin *from, const struct pin_field *f);

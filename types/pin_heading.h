@@ -1,20 +1,24 @@
 /*
- * Headings of tables that are not the name of an option, but plainly mean one: "Expires", "Expiry
- * date (UTC)", "Replicas", "Min. copies". Pure functions.
+ * Recognises column headings in a table of pins, such as a CSV file, that are synonyms of a pin
+ * option: "Expires", "Expiry date (UTC)", "Replicas", "Min. copies". Pure functions.
  */
 #pragma once
 
 #include "types/pin_option.h"
 
+/* The pin option that a column heading stands for. */
 struct pin_heading {
-	const char *option; /* the name of the option that is meant */
-	unsigned key;       /* its PIN_KEY_* */
-	/* Reads a value. NULL: the heading can also mean something else, so values are refused. */
+	const char *option; /* the name of the option, such as "expire_at" */
+	unsigned key;       /* the PIN_KEY_* bits that the option sets */
+	/* Sets the option from the value of a cell. NULL if the heading is ambiguous, such as
+	 * "TTL"; values in that column are then refused. */
 	int (*set)(struct pin_options *o, const char *option, struct pin_text value, struct err *e);
 };
 
-/* Returns what the heading means, or NULL if it means no option. */
+/* Returns the option that the column @heading stands for, or NULL if it stands for none. */
 const struct pin_heading *pin_heading_find(struct pin_text heading);
-/* Sets the option from a cell of the column called @column. -EINVAL names column and option. */
+
+/* Sets the option @h from the cell @value. Ignores placeholders such as "N/A". Returns 0, or
+ * -EINVAL with a message that names the option and the heading @column. */
 int pin_heading_set(struct pin_options *o, const struct pin_heading *h, const char *column,
 		    struct pin_text value, struct err *e);

@@ -1,6 +1,7 @@
 /*
- * A pin as JSON: a compact line of a dump, or the document shown in pins/. Identical byte for byte
- * to the output of the reference (order of keys, Go's escapes), with times in UTC. Any thread.
+ * Encodes and decodes a pin as JSON: as a compact line of a dump, or as the indented document shown
+ * in pins/. The output has the same bytes as that of ipfs-cluster-service (order of keys, Go's
+ * escapes), with times in UTC. Any thread may call these functions.
  * Source: "The dump" in docs/formats.md; vectors/cluster-pins.json.
  */
 #pragma once
@@ -15,43 +16,60 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Appends the pin as one line without a newline. -ERANGE: a time outside the years 1 to 9999. */
+/* Appends the pin as one line of JSON, without a newline. Returns 0, -ENOMEM, -EFBIG, or -ERANGE
+ * for a time outside the years 1 to 9999. */
 int pin_json_line(const struct pin *p, struct buf *out);
-/* The same, faster for many pins with the same peers. */
+
+/* Appends the pin like pin_json_line, but takes the text of peer IDs from the cache @texts, which
+ * is faster for many pins. */
 int pin_json_line_with(const struct pin *p, struct peer_texts *texts, struct buf *out);
-/* Appends a change of a pin as the audit has it, "cid":...,"before":PIN,"after":PIN, and a newline.
- * One of them can be NULL: not pinned. */
+
+/* Appends a change for the audit log, as "cid":CID,"before":PIN,"after":PIN and a newline. @before
+ * is NULL for a new pin, and @after for a removed one. Returns 0 or -errno. */
 int pin_json_change(const struct pin *before, const struct pin *after, struct buf *out);
-/* Appends the document: the same keys with an indentation of 4, and a final newline. */
+
+/* Appends the pin as the document that pins/ shows: JSON indented by 4 spaces, with a final
+ * newline. Returns 0 or -errno. */
 int pin_json_document(const struct pin *p, struct buf *out);
-/* Every pin that is stored must be readable as a file and restorable from a dump. -EINVAL: a text
- * is not UTF-8. -EFBIG: the document would be larger than PIN_BYTES_MAX. */
+
+/* Checks that a pin can be stored, which requires that its JSON can be read back from pins/ or from
+ * a dump. Returns 0, -EINVAL if a text is not UTF-8, -EFBIG if the document exceeds PIN_BYTES_MAX
+ * or the metadata PIN_LIST_MAX, or an error of pin_json_line. */
 int pin_json_check(const struct pin *p, struct err *e);
-/* Length of the document for a line of @line bytes (without newline). */
+
+/* Returns the length of the pin's indented document, without rendering it. @line is the length of
+ * the output of pin_json_line for this pin. */
 size_t pin_json_document_len(const struct pin *p, size_t line);
 
 /*
- * Decodes one JSON object: a pin, or an entry of a listing of this program, the reference, Kubo or
- * a pinning service. Names and values are those of pin_option.h; the last of duplicate keys counts,
- * but metadata objects are merged; null keeps the default; the older form {"cid":{"/":...}} is
- * accepted. An invalid value is an error, never replaced.
- * Resets @p first; all data is in its arena, or in @text. @mode gets the value of "mode" (default:
- * recursive). The error names the key, and line and column within the text, both from 1.
- * -EINVAL, -EFBIG over PIN_BYTES_MAX or PIN_LIST_MAX, -ENOMEM. Does not recurse on the input.
+ * Decodes one JSON object: a pin, or an entry of a listing from pinfs, ipfs-cluster-service, Kubo
+ * or a pinning service. pin_option.h defines the names and values. If a key repeats, the last value
+ * wins, but metadata objects are merged. null keeps the default. The old form {"cid":{"/":...}} is
+ * accepted. Does not recurse on the input.
+ *
+ * Resets @p first; its data is then in its arena or in @text. @mode receives the value of "mode"
+ * (recursive by default), and @keys which keys were found.
+ *
+ * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL: an invalid value is
+ * never replaced. The message names the key, the line and the column.
  */
 int pin_json_decode(const char *text, size_t n, struct pin *p, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e);
-/* The same for an entry of a list that begins at @line and @column. In lists of other programs,
- * some names have other meanings: there, their values are ignored if they are invalid for a pin. */
+
+/* Decodes one entry of a list like pin_json_decode. @line and @column are its position in the file,
+ * for messages. If the entry comes from another program, ignores invalid values of keys that may
+ * mean something else there (PIN_OPTION_LOOSE). */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column, struct pin *p,
 			  enum pin_mode *mode, struct pin_json_keys *keys, struct err *e);
-/* The same for the document of the pin @cid, which may leave its cid out, but has no unknown keys.
- */
+
+/* Decodes a document that a user wrote for the pin @cid, like pin_json_decode. The key "cid" may be
+ * missing. Also returns -EINVAL for a different CID, and for what pin_option_check_request rejects,
+ * such as unknown keys. */
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
 			     const struct cid *cid, struct pin *p, enum pin_mode *mode,
 			     struct pin_json_keys *keys, struct err *e);
 
-/* The exact inverse of pin_json_line, for lines in canonical form only, and much faster. Returns
- * false for any other text: then use pin_json_decode. Texts without escapes point into @text; all
- * other data is in the arena. */
+/* Decodes a line that is exactly as pin_json_line writes it, much faster than pin_json_decode.
+ * Returns false for any other text; the caller then falls back to pin_json_decode. Strings without
+ * escapes point into @text, and all other data is in the pin's arena. */
 bool pin_json_decode_canonical(const char *text, size_t n, struct pin *p);

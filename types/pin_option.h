@@ -1,8 +1,10 @@
 /*
- * The options of a pin as people write them: in documents, tables, the queries of HTTP and forms.
- * An option has the same names and values everywhere. Letter case, and whether words are separated
- * by
- * _, - or a space, do not matter. Values may be written as in util/spelling.h.
+ * Parses the options of a pin as users write them: in JSON documents, tables, HTTP queries and
+ * forms. An option has the same names and values everywhere. Names ignore letter case, "_", "-" and
+ * spaces. Values may be written as util/spelling.h describes.
+ *
+ * A "listing" is a list of pins or statuses that has only some of the options, such as the output
+ * of `ipfs pin ls`. One thread at a time may use a struct pin_options.
  */
 #pragma once
 
@@ -12,7 +14,7 @@
 #include "types/pin.h"
 #include "util/err.h"
 
-/* The options, as bits. */
+/* One bit for each field of a pin, to build sets of fields. */
 enum {
 	PIN_KEY_REPLICATION_MIN = 1 << 0,
 	PIN_KEY_REPLICATION_MAX = 1 << 1,
@@ -31,80 +33,104 @@ enum {
 	PIN_KEY_REFERENCE = 1 << 14,
 	PIN_KEY_TIMESTAMP = 1 << 15,
 	PIN_KEY_ALL = (1 << 16) - 1,
-	/* These follow from the state of the cluster, so clients cannot set them. */
+	/* The fields that the cluster decides, and that clients cannot set. */
 	PIN_KEY_STATE = PIN_KEY_TYPE | PIN_KEY_ALLOCATIONS | PIN_KEY_MAX_DEPTH | PIN_KEY_REFERENCE |
 			PIN_KEY_TIMESTAMP,
 };
 
-/* The keys found in a document, or the options in another form. */
+/* Records which keys a parser has found in the input for one pin, and what kind of input it was. */
 struct pin_json_keys {
-	unsigned given;         /* bits PIN_KEY_* of keys with a value */
-	unsigned present;       /* the same, including null and empty values */
-	unsigned unknown;       /* number of unknown keys */
-	char first_unknown[64]; /* the first unknown key, cut */
-	char nearest[32];       /* the known key most similar to it, or "" */
-	bool mistyped;          /* an unknown key differs from a known one only by a typing error */
-	int64_t expire_in_ns;   /* the expiry was given as a duration; 0: it was not */
+	unsigned given;   /* the PIN_KEY_* bits of the keys that had a value */
+	unsigned present; /* the PIN_KEY_* bits of all keys, even null or empty ones */
+	unsigned unknown; /* number of unknown keys */
+	/* The unknown key to report, truncated to fit: the first likely typo, or else the first
+	 * unknown key. */
+	char first_unknown[64];
+	char nearest[32];     /* the known key that resembles @first_unknown, or "" */
+	bool mistyped;        /* true if an unknown key looks like a typo of a known one */
+	int64_t expire_in_ns; /* the expiry if it was given as a duration, otherwise 0 */
 
-	bool indirect; /* Kubo reports the CID as content of another pin */
-	/* An entry of a list of another program, which has few options. Only there, a missing key
-	 * leaves the option of a present pin alone; in a pin it means the default. */
+	bool indirect; /* true if Kubo lists the CID only as part of another pin's content */
+	/* True if the input is an entry of a listing, not a complete pin. A missing key then leaves
+	 * the option of an existing pin unchanged, instead of resetting it to the default. */
 	bool is_listed;
-	bool is_status; /* one from a list of statuses */
-	/* Numbers of peers by whose status the CID is not, or is, in the pinset. */
+	bool is_status; /* true if the input is an entry of a status listing */
+	/* For an entry of a status listing: how many peers report the CID as removed from the
+	 * pinset, and how many as part of it. */
 	unsigned peers_gone, peers_pinned;
 };
 
-/* Where the options go. Empty, but for the first three, before the first one. */
+/* The destination of parsed options. The caller sets @pin, @mode and @keys, and zeroes the rest. */
 struct pin_options {
-	struct pin *pin; /* owns the memory of all values */
+	struct pin *pin; /* receives the values, and owns their memory */
 	enum pin_mode *mode;
 	struct pin_json_keys *keys;
 
 	/* private */
-	bool listed; /* `type` was a mode, as in listings of Kubo: */
-	enum pin_mode listed_mode;
+	bool listed;               /* true if the key "type" held a mode, as in Kubo's listings */
+	enum pin_mode listed_mode; /* the mode that "type" held, if @listed is true */
 };
 
+/* Bits of pin_option.flags. */
 enum {
-	PIN_OPTION_LIST = 1,  /* of peers or addresses */
-	PIN_OPTION_OTHER = 2, /* another name: does not replace a value that was given before */
-	/* Lists of other programs use the name for other things. */
+	PIN_OPTION_LIST = 1,  /* the value is a list of peers or addresses */
+	PIN_OPTION_OTHER = 2, /* the name is an alias, which never overrides an earlier value */
+	/* Other programs use this name with another meaning, so invalid values in their listings
+	 * are ignored. */
 	PIN_OPTION_LOOSE = 4,
-	PIN_OPTION_ENTRY = 8, /* "meta-KEY", one of the metadata */
-	/* Adding content that is pinned already can improve it: see cluster/pins/added.h. */
+	PIN_OPTION_ENTRY = 8, /* the name is "meta-KEY", and sets one metadata entry */
+	/* Adding content that is pinned already may upgrade this option of the existing pin, for
+	 * example to a later expiry. See cluster/pins/added.h. */
 	PIN_OPTION_IMPROVES = 16,
 };
 
+/* A name by which users can set a field of a pin. */
 struct pin_option {
 	const char *name;
-	unsigned key, flags; /* PIN_KEY_*, PIN_OPTION_* */
-	/* NULL: the type of the field decides. */
+	unsigned key, flags; /* the PIN_KEY_* bits that it sets, and PIN_OPTION_* bits */
+	/* Parses and sets the value. If NULL, the default parser for the field's type is used. */
 	int (*set)(struct pin_options *o, const char *s, size_t n, struct err *e);
 };
 
-/* NULL: no option has this name; then it is noted in the keys. */
+/* Returns the option with this name or alias, or NULL if there is none. */
 const struct pin_option *pin_option_find(const char *name, size_t n);
+
+/* Records in @keys that the input has the unknown key @name, and whether it looks like a typo. */
 void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_t n);
-/* -EINVAL: an unknown option. @strict: also one that is not similar to any, and which listings of
- * other programs may have. */
+
+/* Returns -EINVAL with a message if @keys records a mistyped key, or with @strict any unknown key;
+ * otherwise returns 0. Input that has all known keys always passes, because a newer release may
+ * have written it. */
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e);
-/* The same for options in a request, which cannot be an entry of a listing. */
+
+/* Checks the keys of a pin request like pin_option_check_unknown, and also rejects indirect pins
+ * and entries of status listings. Returns 0 or -EINVAL. */
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Sets an option, or adds one entry to a list. -EINVAL: the reason names the value, not the option.
- */
+/* Parses the @n bytes at @s and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,
+ * -EFBIG if the list is full, or -EINVAL with a message that names the value but not the option. */
 int pin_option_set(struct pin_options *o, const struct pin_option *option, const char *s, size_t n,
 		   struct err *e);
-/* The same by name; a list has commas, and meta-KEY is an entry of the metadata. -EINVAL: the
- * reason names the option too. Empty values and unknown names change nothing. */
+
+/* Sets the option called @name from @value. A list is comma-separated, and the name meta-KEY sets a
+ * metadata entry. An empty value of any other option is ignored, and an unknown name is only
+ * recorded in @o->keys. Returns the same codes as pin_option_set, but the message also names the
+ * option. */
 int pin_option_set_text(struct pin_options *o, const char *name, const char *value, size_t n,
 			struct err *e);
-/* Clears a list, or a CID. Other values keep their default. */
+
+/* Empties @option in the pin if it is a list or a CID. Does nothing for other options. */
 void pin_option_clear(struct pin_options *o, const struct pin_option *option);
+
+/* Appends a metadata entry to the pin. Does not copy the texts, which must live as long as the pin.
+ * Returns 0, -ENOMEM, or -EFBIG if there are too many entries. */
 int pin_option_add_metadata(struct pin_options *o, const struct pin_text *key,
 			    const struct pin_text *value, struct err *e);
-/* After the last option. -EINVAL: two of them contradict each other. */
+
+/* Completes the pin after its last option: decides the mode, and sorts the metadata. Returns 0,
+ * -ENOMEM, or -EINVAL if "type" and "mode" contradict each other. */
 int pin_options_finish(struct pin_options *o, struct err *e);
-/* Sets the options @keys, but not the mode, as @from has them. Their memory is that of @from. */
+
+/* Copies the options selected by @keys (PIN_KEY_* bits) from the pin @from to @p, except for the
+ * mode. Lists and texts still point into the memory of @from. */
 void pin_options_take(struct pin *p, const struct pin *from, unsigned keys);

@@ -1,6 +1,7 @@
 /*
- * The protobuf encoding of a pin. The CRDT stores it, and its bytes decide ties, so the encoding is
- * canonical: fields in numerical order, zero values omitted, options always written. Any thread.
+ * The protobuf encoding of a pin. The CRDT stores these bytes, and compares them to break ties
+ * between concurrent writes. So the encoding is canonical: fields in numerical order, zero values
+ * omitted, the options message always written. Any thread may call these functions.
  * Source: "Pin protobuf" in docs/formats.md; vectors/cluster-pins.json.
  */
 #pragma once
@@ -12,11 +13,15 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Appends the canonical encoding. -ENOMEM, -EFBIG. */
+/* Appends the canonical protobuf of the pin. Returns 0, -ENOMEM, or -EFBIG if it exceeds
+ * PIN_BYTES_MAX or the limit of @out. */
 int pin_pb_encode(const struct pin *p, struct buf *out);
 
-/* Decodes @n bytes into @p, which is reset first. Texts point into @data, which must outlive @p;
- * all other data is in the arena. Does not recurse. An invalid reference or pin_update is ignored,
- * and an invalid CID leaves @cid undefined (the caller knows it from the key). An invalid peer ID,
- * multiaddr or UTF-8 text, or a truncated field is -EBADMSG. */
+/*
+ * Decodes the protobuf @data into @p, which is reset first. Texts point into @data, which must
+ * outlive @p; all other data is in the pin's arena. Does not recurse. An invalid cid, reference or
+ * pin_update is left undefined; callers know the CID from the key of the record.
+ * Returns 0, -ENOMEM, -EFBIG if the pin is too large, or -EBADMSG for a truncated field or an
+ * invalid peer ID, address or UTF-8 text.
+ */
 int pin_pb_decode(const uint8_t *data, size_t n, struct pin *p, struct err *e);

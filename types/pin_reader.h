@@ -1,11 +1,11 @@
 /*
- * Reads pins from a file that somebody brings: a dump, a listing, the output of a program, a table
- * or a list of CIDs, in any encoding of util/plain_text.h. Everything that takes such files uses
- * it, so all take the same ones with the same result. Accepts the bytes in pieces of any size, and
- * calls a function for each pin. Its memory is limited to one pin, line or part of a list, and
- * PIN_HELD_BYTES.
+ * A streaming parser for files of pins that users supply: a dump, a listing of another program, a
+ * table such as CSV, or a list of CIDs, in any encoding of util/plain_text.h. docs/input.md
+ * describes the formats. All features that accept such files use this parser, so they agree.
  *
- * The forms are in docs/input.md. One thread at a time.
+ * The reader accepts the bytes in pieces of any size, and invokes a callback for each pin. It
+ * buffers at most one pin, line or part of a list, plus PIN_HELD_BYTES. One thread at a time may
+ * use a reader.
  */
 #pragma once
 
@@ -23,15 +23,16 @@
 
 /* Options for all pins of an import, from an optional first object {"import":{...}}. */
 struct import_options {
-	bool given;
-	unsigned method;  /* index in "", "replace", "update", "merge" */
-	unsigned peerset; /* index in "", "keep", "single" */
-	/* Overrides its replication factors that are not 0, and allocations. */
+	bool given;       /* true if the file begins with an "import" object */
+	unsigned method;  /* the key "method": 0 if absent, 1 "replace", 2 "update", 3 "merge" */
+	unsigned peerset; /* the key "peerset": 0 if absent, 1 "keep", 2 "single" */
+	/* Values that override those of each imported pin: the replication factors unless they are
+	 * 0, and the allocations if @has_allocations is true. */
 	struct pin pin;
 	bool has_allocations;
 };
 
-/* Whether any option is set. */
+/* Returns whether at least one import option is set. */
 static inline bool import_options_any(const struct import_options *o)
 {
 	return o->method || o->peerset || o->pin.replication_min != 0 ||
@@ -40,94 +41,110 @@ static inline bool import_options_any(const struct import_options *o)
 
 /* What an entry of the file asks for. */
 enum pin_entry {
-	PIN_ENTRY_WHOLE,  /* a pin as JSON: missing options have their defaults */
-	PIN_ENTRY_PART,   /* of a list, which has few options: a present pin keeps the others */
-	PIN_ENTRY_REMOVE, /* to unpin the CID: "-CID" */
+	PIN_ENTRY_WHOLE,  /* a complete pin as JSON; missing options get their defaults */
+	PIN_ENTRY_PART,   /* a CID with some options; an existing pin keeps its other options */
+	PIN_ENTRY_REMOVE, /* a line "-CID", which unpins the CID */
 };
 
 #define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
-#define PIN_COLUMN_BYTES 48 /* the reader keeps each heading in an array of this size */
-/* Entries that wait for the entry of their folder are kept up to this size. */
+#define PIN_COLUMN_BYTES 48 /* buffer size for one column heading */
+/* Maximum bytes of entries that the reader holds back until it knows whether they are pins or files
+ * inside an added folder (see pin_reader.held). */
 #define PIN_HELD_BYTES (4u << 20)
-/* Names of folders are cut to fit into this size before they are compared. */
+/* Buffer size for a folder name in the output of `ipfs add`. Longer names are compared
+ * truncated. */
 #define PIN_FOLDER_BYTES 256
 
 struct pin_reader {
 	/* read-only for callers */
 	struct import_options options;
-	uint64_t objects;      /* pins reported */
-	uint64_t unknown_keys; /* in all pins */
-	uint64_t defaulted;    /* pins whose type, max_depth or replication factors were missing */
-	uint64_t indirect;     /* skipped entries: content that is part of another pin */
-	uint64_t unpinned;     /* skipped entries: by their status not in the pinset */
-	uint64_t listed;       /* pins from listings, which have few options */
-	uint64_t announced;  /* entries of the whole list, of which the file may be a page; or 0 */
-	bool has_next;       /* the list continues on another page */
-	struct text_pos pos; /* of the next character */
+	uint64_t objects;      /* number of entries passed to the callback */
+	uint64_t unknown_keys; /* number of unknown JSON keys in the accepted entries */
+	uint64_t defaulted;    /* number of pins without type, max_depth or replication factors */
+	uint64_t indirect;     /* number of entries skipped because they are part of another pin */
+	uint64_t unpinned;     /* number of entries skipped because their status says unpinned */
+	uint64_t listed;       /* number of pins that came from listings, with only some options */
+	uint64_t announced;    /* the total number of entries that a paginated list states, or 0 */
+	bool has_next;         /* true if a paginated list says that another page follows */
+	struct text_pos pos;   /* position of the next character in the file */
 
-	/* the current entry */
+	/* The fields from here to @line_len describe the current entry, for use in the callback. */
 	enum pin_entry entry;
 	struct pin pin;
 	struct pin_json_keys keys;
 	enum pin_mode mode;
-	struct text_pos start;
-	bool dashed;    /* "- CID": an entry of a list, or an unpin with a space too many */
-	bool is_listed; /* from a listing */
-	/* Length of its line with the newline, if that is exactly as pin_json_line writes it;
-	 * 0 otherwise. */
+	struct text_pos start; /* where the entry begins in the file */
+	bool dashed;           /* the line is "- CID", which may be a bullet or a mistyped unpin */
+	bool is_listed;        /* the entry comes from a listing, and is not a complete pin */
+	/* The length of the entry's line with its newline, if the line is exactly as pin_json_line
+	 * writes it; otherwise 0. */
 	size_t line_len;
 
 	/* private */
-	const char *target;
+	const char *target; /* the name of the file being written, for error messages */
 	struct plain_text text;
-	struct buf partial;   /* an incomplete value or line */
-	bool taken;           /* it is a long list, whose first entries were read */
-	bool is_line;         /* it is no JSON */
-	bool marked;          /* by + - # or [ at its start, so that it is no row */
+	struct buf partial;   /* the JSON value or line whose end has not arrived yet */
+	bool taken;           /* @partial is a long list whose first entries were consumed */
+	bool is_line;         /* @partial is a line of text, not a JSON value */
+	bool marked;          /* the line begins with +, -, # or [, so it is no table row */
 	bool at_cell;         /* the next character of the line begins a cell */
-	struct json_place at; /* in a value; a line has only strings */
-	bool failed;
-	const char *wrong; /* the part of the line that an error is about; NULL: all of it */
-	/* of a table */
-	char separator;                                  /* once it has begun */
-	char columns[PIN_COLUMNS_MAX][PIN_COLUMN_BYTES]; /* the headings */
-	/* The options that they mean without being their names, or NULL. */
+	struct json_place at; /* tracks the open brackets and quotes in @partial */
+	bool failed;          /* an error has occurred, so all further input is refused */
+	const char *wrong;    /* where in the line the error is; NULL for the whole line */
+	char separator;       /* the separator of a table's cells; 0 until a table begins */
+	char columns[PIN_COLUMNS_MAX][PIN_COLUMN_BYTES]; /* the column headings of the table */
+	/* For each column, the option of which its heading is a synonym (pin_heading.h), or
+	 * NULL. */
 	const struct pin_heading *meanings[PIN_COLUMNS_MAX];
 	size_t n_columns;
-	bool has_cid;          /* one of them is "cid" */
-	struct text_pos title; /* of a line above the first entry that was skipped */
-	bool title_is_cid;     /* it is the heading "cid" alone */
-	bool unclear;          /* it has a separator: a title only if headings follow */
-	/* Output of `ipfs add`: the files of this folder came, and its own line has to follow. */
+	bool has_cid;          /* a heading of the table names the column with the CIDs */
+	struct text_pos title; /* position of a skipped title line above the first entry */
+	bool title_is_cid;     /* the title line is just the word "cid" */
+	/* A title line contains a cell separator, so it is accepted only if column headings
+	 * follow. */
+	bool unclear;
+	/* In the output of `ipfs add`: the folder whose files were listed, and whose own entry must
+	 * still follow. Empty if there is none. */
 	char folder[PIN_FOLDER_BYTES];
-	/* JSON entries that are files of held_folder if its entry follows, and pins otherwise. */
+	/* JSON entries that are held back because their names are paths below @held_folder. If an
+	 * entry for that folder follows, they are its files and are skipped. Otherwise they are
+	 * pins. */
 	struct buf held;
 	uint64_t n_held;
 	char held_folder[PIN_FOLDER_BYTES];
 };
 
-/* The entries so far, also the skipped ones. */
+/* Returns the number of entries read so far, including those that were skipped or held back. */
 static inline uint64_t pin_reader_entries(const struct pin_reader *r)
 {
 	return r->objects + r->indirect + r->unpinned + r->n_held;
 }
 
-/* Called for each entry. @pin is r->pin, whose texts are valid until it returns. A negative return
- * value ends the feed. */
+/* Receives each entry. @pin and its texts are valid only during the call. Returns 0 to continue, or
+ * -errno to stop reading with that error. */
 typedef int (*pin_reader_fn)(void *arg, const struct pin *pin, struct err *e);
 
-/* @target: where the file is written to, such as "batch", for commands in messages. */
+/* Initialises a reader. @target names the file that the user writes to, such as "batch", for the
+ * commands that error messages suggest. The string must outlive the reader. */
 void pin_reader_init(struct pin_reader *r, const char *target);
+
+/* Frees the memory of a reader. */
 void pin_reader_deinit(struct pin_reader *r);
 
-/* Processes @n bytes. -EINVAL with "line L, column C: reason", also for all later calls. -EFBIG: a
- * pin over PIN_BYTES_MAX. */
+/* Parses the next @n bytes of the file, and calls @fn for each complete entry. Returns 0, -EINVAL
+ * with "line L, column C: reason", -EFBIG for a pin over PIN_BYTES_MAX, -ENOMEM, or the error of
+ * @fn. After an error, all later calls return -EINVAL. */
 int pin_reader_feed(struct pin_reader *r, const void *data, size_t n, pin_reader_fn fn, void *arg,
 		    struct err *e);
-/* To be called at the end of the file, whose last line may lack its newline. -EINVAL: an object is
- * truncated. */
+
+/* Ends the file, and calls @fn for the remaining entries, such as a last line without a newline.
+ * Returns 0, -EINVAL if the file is truncated, or another error of pin_reader_feed. */
 int pin_reader_finish(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
-/* Whether the last line, without its newline, can be complete. */
+
+/* Returns whether the input so far ends in a non-JSON line that may be complete except for its
+ * newline. */
 bool pin_reader_may_end(const struct pin_reader *r);
-/* Finds out what pin_reader_finish would do now. More may follow. @fn may be NULL. */
+
+/* Performs a dry run of pin_reader_finish: calls @fn, unless it is NULL, for the remaining entries,
+ * and returns the same result. The reader can still be fed more input afterwards. */
 int pin_reader_peek(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);

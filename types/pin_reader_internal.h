@@ -1,50 +1,74 @@
-/* Shared by the files of the reader. */
+/*
+ * Private to the files that implement types/pin_reader.h. pin_reader.c splits the input into JSON
+ * values and lines, pin_reader_value.c turns them into entries, and pin_reader_line.c parses the
+ * lines that are not JSON.
+ */
 #pragma once
 
 #include <stddef.h>
 
 #include "types/pin_reader.h"
 
-#define PIN_SEPARATORS "\t;,|" /* of the cells in a table */
+#define PIN_SEPARATORS "\t;,|" /* the characters that can separate the cells of a table */
 
-/* For everything that is not understood. */
+/* Advice that is appended to the error message when the format of the input is not recognised. */
 #define PIN_WAY_OUT                                                                                \
 	"Write one CID per line, a table that begins with \"cid,name\", or JSON with the key "     \
 	"\"cid\" (ipfs-cluster-ctl --enc=json). This pins every CID in a file: grep -owE "         \
 	"'(Qm|baf)[0-9A-Za-z]{40,}' FILE > batch"
 
+/* Error message for output of `ipfs add` that lists files but not their folder, whose name is
+ * %s. */
 #define PIN_FOLDER_MISSING                                                                         \
 	"\"ipfs add\" has added files of the folder \"%s\", but its own line is missing: write "   \
 	"all lines, or the output of \"ipfs add -q\" to pin each file"
 
-/* pin_reader.c: sets the error to "line L, column C: reason"; returns @code. */
+/* Sets @e to "line L, column C: @why" for the position @pos. Returns @code. */
 int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct err *e);
 
-/* pin_reader_value.c: each decodes a complete entry that began at r->start and passes it to @fn. */
+/* ---- pin_reader_value.c ---- */
 
-/* An object, or a CID as a string. */
+/* Decodes a complete JSON value that begins at @r->start, either one pin or a list of pins or CIDs,
+ * and calls @fn for each entry. Returns 0 or -errno. */
 int reader_take_value(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
 		      struct err *e);
-/* The entries of a list in the incomplete value r->partial that have arrived. Removes them there.
- */
+
+/* Calls @fn for the complete entries of the unfinished JSON list in @r->partial, and removes them
+ * from that buffer to make room. Returns 0 or -errno. */
 int reader_take_arrived(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
-/* A pin in canonical form, which is already decoded in r->pin. */
+
+/* Calls @fn for the pin that pin_json_decode_canonical has decoded into @r->pin. @line_len includes
+ * the newline. Returns 0 or the error of @fn. */
 int reader_take_canonical(struct pin_reader *r, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
-/* The entries in r->held, whose folder has not followed. Their bytes stay in its memory, so that a
- * copy of the reader still has them. */
+
+/* Passes the held-back entries in @r->held to @fn as pins, because no entry for their folder has
+ * followed. Empties the buffer without overwriting it, so that pin_reader_peek can restore it.
+ * Returns 0 or -errno. */
 int reader_take_held(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
-/* A line that is not JSON, without its newline. */
+
+/* Parses a line that is not JSON, given without its newline, and calls @fn if it has an entry.
+ * Returns 0 or -errno. */
 int reader_take_line(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
 		     struct err *e);
 
-/* pin_reader_line.c: reads a line into the current entry, which has no CID if there is nothing to
- * pin. -EINVAL: at r->wrong, unless that is NULL. */
+/* ---- pin_reader_line.c ---- */
+
+/* Parses a line into the reader's current entry. Leaves the CID undefined if the line has nothing
+ * to pin, such as a comment. Returns 0 or -errno; on failure, @r->wrong may point to the invalid
+ * part of the line. */
 int reader_line(struct pin_reader *r, const char *text, size_t n, struct err *e);
-/* The same for an entry of `ipfs add` that was read, whose name is a path. */
+
+/* Treats the current entry as output of `ipfs add`, whose name is a path: marks a file inside a
+ * folder as indirect, so that only the folder is pinned. Returns 0, or -EINVAL if the entry of the
+ * previous folder is missing. */
 int reader_note_added(struct pin_reader *r, struct err *e);
-/* Writes the first part of the path that is the name of the entry. Returns whether more follow. */
+
+/* Treats the name of the current entry as a path, and copies its first component to @ret. Returns
+ * whether the path has more components. */
 bool reader_top_folder(const struct pin_reader *r, char ret[PIN_FOLDER_BYTES]);
-/* An entry without a name gets the file name of @link, if that has one. The name does not count as
- * given, so a pin that exists keeps its own. -ENOMEM. */
+
+/* Names the current entry after the parameter "filename" of the URL @link, unless the entry has a
+ * name. The name does not count as given by the user, so an existing pin keeps its own. Returns 0
+ * or -ENOMEM. */
 int reader_name_by_link(struct pin_reader *r, struct pin_text link);

@@ -1,6 +1,6 @@
 /*
- * From where an address can be reached, and so whether an address that a peer announces is useful
- * to us. Pure functions.
+ * Classifies network addresses by their scope (loopback, private or public), to decide which
+ * addresses are useful to a peer. Pure functions.
  * Source: go-multiaddr net/private.go, go-libp2p 0.48 identify (filterAddrs).
  */
 #pragma once
@@ -9,16 +9,22 @@
 
 #include "types/multiaddr.h"
 
+/* The scope from which an address can be reached, from the narrowest to the widest. */
 enum reach {
 	REACH_NOWHERE, /* unspecified and multicast addresses */
-	REACH_MACHINE, /* loopback */
+	REACH_MACHINE, /* loopback addresses */
 	REACH_NETWORK, /* private and link-local addresses */
-	REACH_WORLD,   /* all others, including names */
+	REACH_WORLD,   /* public IP addresses, and DNS names */
 };
 
+/* Returns the scope from which the address @a can be reached. */
 enum reach reach_of(const struct multiaddr *a);
-/* How well a peer at @from can reach @a: a larger number if both are addresses of the same kind,
- * then the more bits they have in common. Source: RFC 6724, rules 2 and 9. */
+
+/* Returns a score for how well a peer at @from can reach @a; higher is better. An address in the
+ * same scope as @from scores highest, and among those the one with the longest common prefix (RFC
+ * 6724, rules 2 and 9). */
 unsigned reach_closeness(const struct multiaddr *a, const struct multiaddr *from);
-/* Whether the address @said, announced by a peer that connects from @remote, may be reachable. */
+
+/* Returns whether the address @said, announced by a peer that connects from @remote, may be
+ * reachable from here. That requires a scope at least as wide as that of @remote. */
 bool reach_is_useful(const struct multiaddr *said, const struct multiaddr *remote);

@@ -1,13 +1,14 @@
 /*
- * Values that peers exchange in remote calls (IDs, pin statuses and so on) as msgpack. Strings and
- * arrays of a decoded value are in the arena passed to the decoder, and texts are always valid
- * UTF-8 (invalid bytes become U+FFFD). A list or text that is NULL is left out when encoding; an
- * empty one is written. Decoding does the reverse.
+ * The values that peers exchange in remote calls (IDs, pin statuses and so on), and their msgpack
+ * encoding. Any thread may call these functions.
  *
- * Encoders append to a buffer: -ENOMEM, -EFBIG (limit of the buffer); then it is unchanged.
- * Decoders: -EBADMSG (malformed, or a field of another type), -EFBIG (a list over RPC_LIST_MAX,
- * or the arena is used up), -ENOMEM. Pure functions. Source: "RPC types" in docs/formats.md;
- * vectors/cluster-rpc-streams.json.
+ * Encoders append to @out. They omit a list or text that is NULL, but write an empty one. They
+ * return 0, or -ENOMEM or -EFBIG with @out unchanged.
+ *
+ * Decoders allocate strings and arrays from the arena @b, leave missing ones NULL, and replace
+ * invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG for malformed input or a field of the
+ * wrong type, or -EFBIG if a list exceeds RPC_LIST_MAX or the arena is exhausted.
+ * Source: "RPC types" in docs/formats.md; vectors/cluster-rpc-streams.json.
  */
 #pragma once
 
@@ -27,28 +28,31 @@
 #include "util/bump.h"
 #include "util/err.h"
 
-#define RPC_ID_MEMORY_MAX (4u << 20) /* for decoding an ID with a full list of addresses */
+/* Arena size, in bytes, for decoding a struct rpc_id with a full list of addresses. */
+#define RPC_ID_MEMORY_MAX (4u << 20)
 
-/* Wraps a string for the encoders. */
+/* Returns a struct pin_text that borrows the C string @s. */
 static inline struct pin_text rpc_text(const char *s)
 {
 	return (struct pin_text){ s, strlen(s) };
 }
 
-/* Converts a time that another peer reported, which can have any value, to Unix nanoseconds; 0 if
- * it is unset. */
+/* Converts a time that a peer has reported to Unix nanoseconds, clamped to the range of int64_t.
+ * Returns 0 if the time is unset. */
 int64_t rpc_time_ns(const struct rpc_time *t);
 
+/* The identity of a peer's Kubo node. */
 struct rpc_ipfs_id {
-	struct peerid peer; /* len 0: none */
+	struct peerid peer; /* the peer ID of Kubo; its length is 0 if it is unknown */
 	const struct multiaddr *addresses;
 	size_t n_addresses;
 	struct pin_text error;
 };
 
+/* A cluster peer's description of itself, as `ipfs-cluster-ctl id` shows it. */
 struct rpc_id {
 	struct peerid peer;
-	const struct multiaddr *addresses; /* with /p2p */
+	const struct multiaddr *addresses; /* the peer's addresses, each ending in /p2p/ID */
 	size_t n_addresses;
 	const struct peerid *cluster_peers;
 	size_t n_cluster_peers;
@@ -58,160 +62,193 @@ struct rpc_id {
 	struct rpc_ipfs_id ipfs;
 };
 
+/* The status of one pin on one peer. */
 struct rpc_pin_info {
 	struct cid cid;
 	struct pin_text name, error, peername;
-	struct peerid peer, ipfs_peer;
+	struct peerid peer, ipfs_peer; /* the IDs of the cluster peer and of its Kubo node */
 	const struct peerid *allocations;
 	size_t n_allocations;
 	const struct multiaddr *origins, *ipfs_addresses;
 	size_t n_origins, n_ipfs_addresses;
 	const struct pin_meta *metadata;
 	size_t n_metadata;
-	struct rpc_time created, since;
-	enum status status; /* STATUS_UNDEFINED for a status that we do not know */
-	uint32_t attempts;
-	bool priority;
+	struct rpc_time created, since; /* the pin's timestamp, and when it got its status */
+	/* STATUS_UNDEFINED if the peer sent a status that pinfs does not know. */
+	enum status status;
+	uint32_t attempts; /* number of attempts to pin or unpin the content */
+	bool priority;     /* true if the pin is queued with priority */
 };
 
+/* A block that Kubo's garbage collection has removed, or an error that it has reported. */
 struct rpc_gc_key {
 	struct cid cid;
 	struct pin_text error;
 };
 
+/* The result of a garbage collection on one peer. */
 struct rpc_repo_gc {
 	struct peerid peer;
 	struct pin_text peername, error;
-	const struct rpc_gc_key *keys; /* when decoding, at most RPC_LIST_MAX */
+	const struct rpc_gc_key *keys; /* the removed blocks; decoding keeps at most RPC_LIST_MAX */
 	size_t n_keys;
-	/* For encoding, instead of @keys: the concatenated output of rpc_gc_key_encode for @n_keys
-	 * keys. */
+	/* An alternative to @keys when encoding: the concatenated output of rpc_gc_key_encode for
+	 * all @n_keys blocks. */
 	const struct buf *encoded;
 };
 
+/* The size of Kubo's repository and its configured limit, both in bytes. */
 struct rpc_repo_stat {
 	uint64_t repo_size, storage_max;
 };
 
-struct rpc_node { /* NodeWithMeta */
+/* A block that is sent to another peer; NodeWithMeta in ipfs-cluster. */
+struct rpc_node {
 	const uint8_t *data;
 	size_t len;
 	struct cid cid;
-	uint64_t cumulative_size;
+	uint64_t cumulative_size; /* bytes of this block and all blocks below it */
 };
 
-/* The object that `ipfs-cluster-ctl id` shows. New reference; NULL: out of memory. */
+/* Returns @id as the JSON object that `ipfs-cluster-ctl id` shows, or NULL if there is no memory.
+ * The caller owns the reference. */
 json_t *rpc_id_json(const struct rpc_id *id);
-/* The same for an encoded ID; NULL also if decoding fails. */
+
+/* Decodes a struct rpc_id from msgpack, and returns it as JSON like rpc_id_json. Returns NULL if
+ * decoding fails or there is no memory. */
 json_t *rpc_id_json_of(const uint8_t *p, size_t n);
 
-/* For mp_read and mp_write. */
+/* Descriptions of the RPC types, to be passed to mp_read and mp_write. */
 extern const struct mp_field rpc_id_type, rpc_pin_info_type, rpc_pin_state_type, rpc_gc_key_type,
     rpc_repo_gc_type, rpc_repo_stat_type, rpc_node_type, rpc_cid_type, rpc_peerid_type,
     rpc_filter_type, rpc_nothing_type;
 
+/* Appends a peer's description of itself as msgpack. Returns 0 or -errno. */
 static inline int rpc_id_encode(const struct rpc_id *id, struct buf *out)
 {
 	return mp_write(&rpc_id_type, id, out);
 }
 
+/* Decodes a peer's description of itself, with memory from the arena @b. Returns 0 or -errno. */
 static inline int rpc_id_decode(const uint8_t *p, size_t n, struct bump *b, struct rpc_id *ret,
 				struct err *e)
 {
 	return mp_read(&rpc_id_type, p, n, b, ret, e);
 }
 
+/* Appends the status of a pin as msgpack. Returns 0 or -errno. */
 static inline int rpc_pin_info_encode(const struct rpc_pin_info *i, struct buf *out)
 {
 	return mp_write(&rpc_pin_info_type, i, out);
 }
 
+/* Decodes the status of a pin, with memory from the arena @b. Returns 0 or -errno. */
 static inline int rpc_pin_info_decode(const uint8_t *p, size_t n, struct bump *b,
 				      struct rpc_pin_info *ret, struct err *e)
 {
 	return mp_read(&rpc_pin_info_type, p, n, b, ret, e);
 }
 
-/* The CID and the state alone; the other fields are empty. */
+/* Decodes only the fields cid, status, since, error, attempts and priority of a pin's status, and
+ * leaves the others empty. Returns 0 or -errno. */
 static inline int rpc_pin_info_decode_state(const uint8_t *p, size_t n, struct bump *b,
 					    struct rpc_pin_info *ret, struct err *e)
 {
 	return mp_read(&rpc_pin_state_type, p, n, b, ret, e);
 }
 
+/* Appends one entry of a garbage collection's result as msgpack. Returns 0 or -errno. */
 static inline int rpc_gc_key_encode(const struct rpc_gc_key *k, struct buf *out)
 {
 	return mp_write(&rpc_gc_key_type, k, out);
 }
 
+/* Appends the result of a garbage collection as msgpack. Returns 0 or -errno. */
 static inline int rpc_repo_gc_encode(const struct rpc_repo_gc *g, struct buf *out)
 {
 	return mp_write(&rpc_repo_gc_type, g, out);
 }
 
+/* Decodes the result of a garbage collection, with memory from the arena @b. Returns 0 or
+ * -errno. */
 static inline int rpc_repo_gc_decode(const uint8_t *p, size_t n, struct bump *b,
 				     struct rpc_repo_gc *ret, struct err *e)
 {
 	return mp_read(&rpc_repo_gc_type, p, n, b, ret, e);
 }
 
+/* Appends the size and the limit of Kubo's repository as msgpack. Returns 0 or -errno. */
 static inline int rpc_repo_stat_encode(const struct rpc_repo_stat *s, struct buf *out)
 {
 	return mp_write(&rpc_repo_stat_type, s, out);
 }
 
+/* Decodes the size and the limit of Kubo's repository. Returns 0 or -EBADMSG. */
 static inline int rpc_repo_stat_decode(const uint8_t *p, size_t n, struct rpc_repo_stat *ret,
 				       struct err *e)
 {
 	return mp_read(&rpc_repo_stat_type, p, n, NULL, ret, e);
 }
 
+/* Appends a block and its CID as msgpack. Returns 0 or -errno. */
 static inline int rpc_node_encode(const struct rpc_node *node, struct buf *out)
 {
 	return mp_write(&rpc_node_type, node, out);
 }
 
-/* @ret points into @p. */
+/* Decodes a block without copying it: @ret->data points into @p. Returns 0 or -EBADMSG. */
 static inline int rpc_node_decode(const uint8_t *p, size_t n, struct rpc_node *ret, struct err *e)
 {
 	return mp_read(&rpc_node_type, p, n, NULL, ret, e);
 }
 
+/* Appends a CID as msgpack, or nil if it is undefined. Returns 0 or -errno. */
 static inline int rpc_cid_encode(const struct cid *c, struct buf *out)
 {
 	return mp_write(&rpc_cid_type, c, out);
 }
 
+/* Decodes a CID; nil gives an undefined CID. Returns 0 or -EBADMSG. */
 static inline int rpc_cid_decode(const uint8_t *p, size_t n, struct cid *ret, struct err *e)
 {
 	return mp_read(&rpc_cid_type, p, n, NULL, ret, e);
 }
 
+/* Decodes a peer ID; nil gives an ID of length 0. Returns 0 or -EBADMSG. */
 static inline int rpc_peerid_decode(const uint8_t *p, size_t n, struct peerid *ret, struct err *e)
 {
 	return mp_read(&rpc_peerid_type, p, n, NULL, ret, e);
 }
 
+/* Appends a status filter, a mask of status_bit values, as msgpack. Returns 0 or -errno. */
 static inline int rpc_filter_encode(uint32_t bits, struct buf *out)
 {
 	return mp_write(&rpc_filter_type, &bits, out);
 }
 
+/* Decodes a status filter, a mask of status_bit values. Returns 0 or -EBADMSG. */
 static inline int rpc_filter_decode(const uint8_t *p, size_t n, uint32_t *ret, struct err *e)
 {
 	return mp_read(&rpc_filter_type, p, n, NULL, ret, e);
 }
 
-/* {} */
+/* Appends an empty map, for a call without an argument or without a result. Returns 0 or -errno. */
 static inline int rpc_empty_encode(struct buf *out)
 {
 	return mp_write(&rpc_nothing_type, NULL, out);
 }
 
+/* Appends the reply that tells a peer's @version, as msgpack. Returns 0 or -errno. */
 int rpc_version_encode(const char *version, struct buf *out);
+
+/* Appends the @n_ids peer IDs at @v as a msgpack array. Returns 0 or -errno. */
 int rpc_peerids_encode(const struct peerid *v, size_t n_ids, struct buf *out);
+
+/* Decodes an array of peer IDs, with memory from the arena @b. Returns 0 or -errno. */
 int rpc_peerids_decode(const uint8_t *p, size_t n, struct bump *b, const struct peerid **ret,
 		       size_t *ret_n, struct err *e);
-/* A pin as an argument, which is reset first; all data is in its arena. -EBADMSG also for pins that
- * could not be stored: a name that is not UTF-8, an invalid or missing peer ID in a list. */
+
+/* Decodes a pin into the initialised @ret, which is reset first and holds all data in its own
+ * arena. Returns 0 or -errno. Also returns -EBADMSG for a pin that could not be stored, such as one
+ * with a name that is not UTF-8 or an invalid peer ID in a list. */
 int rpc_pin_decode(const uint8_t *p, size_t n, struct pin *ret, struct err *e);

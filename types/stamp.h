@@ -1,6 +1,9 @@
 /*
- * Stamps say which version of a folder in files/ has written an entry. They are stored in the block
- * of the folder that has the entry. Pure functions.
+ * Stamps record which version of a folder in files/ has written an entry, so that versions can be
+ * merged. A *stamp* is a logical timestamp: a number and a writer. A *writer* is a random 64-bit ID
+ * under which one peer makes a series of versions.
+ *
+ * The stamps of an entry are stored in the block of its parent folder. Pure functions.
  * Source: "Stamps" in docs/formats.md; docs/merging.md.
  */
 #pragma once
@@ -13,20 +16,22 @@
 #include "util/buf.h"
 
 #define STAMP_NUMBER_MAX ((uint64_t)1 << 56)
-#define STAMP_WRITERS_MAX 500 /* of a folder, and so of a block */
+#define STAMP_WRITERS_MAX 500 /* maximum number of writers of one folder, and so of one block */
 
-/* The id of a writer has its kind in the two lowest bits. */
+/* What kind of versions a writer makes. The kind is stored in the two lowest bits of its ID. */
 enum writer_kind {
-	WRITER_EDIT,   /* a member that stores what its users have changed */
-	WRITER_MERGE,  /* a member that merges */
-	WRITER_ORIGIN, /* stands for a pin without stamps, from which the folder descends */
+	WRITER_EDIT,   /* versions with the changes that users have made on one peer */
+	WRITER_MERGE,  /* versions that a peer makes by merging other versions */
+	WRITER_ORIGIN, /* a placeholder for the pin without stamps from which the folder descends */
 };
 
+/* Returns the kind that is encoded in a writer ID. */
 static inline enum writer_kind writer_kind(uint64_t writer)
 {
 	return (enum writer_kind)(writer & 3);
 }
 
+/* Builds a writer ID of this @kind from 64 random bits. */
 static inline uint64_t writer_of(enum writer_kind kind, uint64_t random_bits)
 {
 	return (random_bits & ~(uint64_t)3) | kind;
@@ -34,10 +39,11 @@ static inline uint64_t writer_of(enum writer_kind kind, uint64_t random_bits)
 
 /* Identifies a version. A version has a higher number than all versions that it includes. */
 struct stamp {
-	uint64_t number; /* 0: there is no stamp */
-	uint64_t writer;
+	uint64_t number; /* the logical time of the version; 0 means no stamp */
+	uint64_t writer; /* the ID of the writer that made the version */
 };
 
+/* Orders two stamps by number, then by writer. Returns -1, 0 or 1. */
 static inline int stamp_compare(struct stamp a, struct stamp b)
 {
 	if (a.number != b.number)
@@ -45,59 +51,79 @@ static inline int stamp_compare(struct stamp a, struct stamp b)
 	return (a.writer > b.writer) - (a.writer < b.writer);
 }
 
+/* Returns whether two stamps identify the same version. */
 static inline bool stamp_equal(struct stamp a, struct stamp b)
 {
 	return stamp_compare(a, b) == 0;
 }
 
+/* Returns the later of two stamps, in the order of stamp_compare. */
 static inline struct stamp stamp_later(struct stamp a, struct stamp b)
 {
 	return stamp_compare(a, b) < 0 ? b : a;
 }
 
+/* The stamps of one file, folder or symbolic link. */
 struct entry_stamps {
-	struct stamp born;    /* of its bytes, or of the creation of a folder */
-	struct stamp changed; /* of anything in it or below it, or of the merge that has kept it */
-	struct stamp touched; /* of a later mode, or a file's later time; there may be none */
-	/* It is a folder whose blocks have stamps. Otherwise all below it was born with it. */
+	struct stamp born; /* the version that wrote the file's content, or created the folder */
+	/* The last version that changed the entry or anything below it, or the merge that decided
+	 * to keep the entry. */
+	struct stamp changed;
+	/* The last version that set the entry's mode, or a file's modification time, after @born.
+	 * Its number is 0 if there is none. */
+	struct stamp touched;
+	/* True for a folder whose blocks contain stamps. If false, all entries below the folder
+	 * inherit its @born stamp. */
 	bool edited;
 };
 
+/* Returns the stamps for an entry that the version @stamp has just created. */
 static inline struct entry_stamps entry_born_at(struct stamp stamp)
 {
 	return (struct entry_stamps){ .born = stamp, .changed = stamp };
 }
 
+/* Returns whether all fields of @a and @b are equal. */
 bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps *b);
 
 /* ---- the stamps in one block of a folder ---- */
 
+/* The stamps that apply to a whole block of a folder, not to one of its links. */
 struct block_stamps {
-	/* The stamps count only in a folder that was born with this stamp. So a folder that was
-	 * moved or restored needs no new blocks. */
+	/* The creation stamp of the folder for which the block was written. In a folder with
+	 * another creation stamp, all stamps in the block are ignored. So a moved or restored
+	 * folder needs no new blocks. */
 	struct stamp born;
-	/* In the folder's first block: the entries without stamps were born with the folder, and
-	 * have this as entry_stamps.changed. */
+	/* The value of entry_stamps.changed for entries that have no stamps of their own; their
+	 * creation stamp is that of the folder. It is read only from the folder's root block. */
 	struct stamp rest;
 };
 
-/* Appends the field for a block with @n links. @links[i] is NULL for a link without stamps.
- * -ENOMEM; -E2BIG: they have more than STAMP_WRITERS_MAX writers. */
+/* Appends the content of the field UNIXFS_STAMPS for a block with @n links. @links[i] has the
+ * stamps of link i, or is NULL if it has none. Returns 0, -ENOMEM, or -E2BIG if the stamps have
+ * more than STAMP_WRITERS_MAX writers. */
 int block_stamps_encode(const struct block_stamps *block, const struct entry_stamps *const *links,
 			size_t n, struct buf *out);
 
-/* Reads the stamps of the links, in their order. It points into the field. */
+/* An iterator over the stamps of a block's links, in the order of the links. It borrows the encoded
+ * bytes. */
 struct stamps_reader {
 	struct block_stamps block;
+	/* The encoded table of writer IDs, and the unread bytes. */
 	const uint8_t *writers, *p, *end;
 	size_t n_writers;
-	uint64_t skip; /* links before the next one that has stamps */
+	uint64_t skip; /* number of links before the next one with stamps; UINT64_MAX at the end */
 };
 
-/* @p may be NULL if @n is 0: the block then has no stamps. Checks the whole field. -EBADMSG. */
+/* Initialises a reader for the @n bytes of a field UNIXFS_STAMPS, and validates all of them. For a
+ * block without stamps, @n is 0 and @p may be NULL. Returns 0 or -EBADMSG. */
 int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n);
-/* The same for the block of a folder that was born with the stamp @born. It has no stamps if they
- * are those of another folder, or cannot be read. @block->entries has not been advanced. */
+
+/* Initialises a reader for the stamps in @block, which belongs to a folder with the creation stamp
+ * @born. The reader yields no stamps if they are malformed or were written for another folder.
+ * @block->entries must not have been advanced. */
 void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
-/* Advances by one link. False: it has no stamps. */
+
+/* Advances to the next link of the block. Returns true with its stamps in @ret, or false if that
+ * link has no stamps. */
 bool stamps_reader_next(struct stamps_reader *reader, struct entry_stamps *ret);

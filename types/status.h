@@ -1,5 +1,6 @@
 /*
- * Statuses of a pin on one peer, with the names and filter bits of the reference. Pure functions.
+ * The statuses of a pin on one peer, with the names and filter bits of ipfs-cluster-service. Pure
+ * functions.
  * Source: "Status values" in docs/formats.md.
  */
 #pragma once
@@ -15,18 +16,22 @@ enum status {
 	STATUS_PINNED,
 	STATUS_PINNING,
 	STATUS_UNPINNING,
-	STATUS_UNPINNED, /* not in the pinset */
-	STATUS_REMOTE,   /* allocated to other peers */
+	STATUS_UNPINNED, /* the CID is not in the pinset */
+	STATUS_REMOTE,   /* the pin is allocated only to other peers */
 	STATUS_PIN_QUEUED,
 	STATUS_UNPIN_QUEUED,
-	STATUS_SHARDED,
-	STATUS_UNEXPECTEDLY_UNPINNED, /* should be pinned, but Kubo does not have it */
+	STATUS_SHARDED, /* the pin stands for sharded content, whose shards are pinned separately */
+	STATUS_UNEXPECTEDLY_UNPINNED, /* the CID should be pinned, but Kubo has no such pin */
 	STATUS_NR
 };
 
+/* Returns the name of a status as users see it, such as "pin_queued". */
 const char *status_name(enum status s);
-/* The reference's filter bit: 0 for undefined, else 1 << s. */
+
+/* Returns the bit of a status in the filters of ipfs-cluster-service: 1 << @s, or 0 for
+ * STATUS_UNDEFINED. */
 uint32_t status_bit(enum status s);
-/* The set of statuses for a name, as bits 1 << status; "error" and "queued" are several. 0: unknown
- * name. */
+
+/* Returns the statuses that @name stands for, as a mask of bits 1 << status, or 0 for an unknown
+ * name. The names "error" and "queued" each stand for several statuses. */
 uint32_t status_set(const char *name, size_t n);

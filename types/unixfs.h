@@ -1,6 +1,9 @@
 /*
- * Decodes blocks of UnixFS, the format in which Kubo stores files and folders. Results point into
- * the block. Pure functions, any thread.
+ * Decodes blocks of UnixFS, the format in which Kubo stores files and folders. A large file is a
+ * tree of blocks, whose children are called *parts*. A large folder is a hash trie (HAMT) of
+ * blocks, which are called *shards*.
+ *
+ * Pure functions. Results point into the bytes of the block, which the caller owns.
  * Source: specs.ipfs.tech/unixfs; go-unixfs for the hash of split folders.
  */
 #pragma once
@@ -14,70 +17,90 @@
 enum unixfs_type {
 	UNIXFS_FILE,
 	UNIXFS_FOLDER,
-	UNIXFS_SHARD, /* a part of a folder that is too large for one block */
-	UNIXFS_LINK,  /* symbolic */
+	UNIXFS_SHARD, /* one block of a folder that is split into several blocks */
+	UNIXFS_LINK,  /* a symbolic link */
 };
 
+/* A decoded block. */
 struct unixfs {
 	enum unixfs_type type;
-	bool opaque;         /* it has another format, and only looks like a file */
-	const char *flaw;    /* If it is opaque because it is invalid UnixFS, this is the reason. */
-	uint64_t size;       /* of a file or of the target of a link, in bytes */
-	const uint8_t *data; /* of a file: the bytes that this block has; target of a link */
+	/* True if the block is neither raw data nor valid UnixFS. It is then presented as a file
+	 * that contains the block's bytes. */
+	bool opaque;
+	const char *flaw; /* why the block is invalid UnixFS, as a static string; otherwise NULL */
+	uint64_t size;    /* bytes of a file with all its parts, or of a symbolic link's target */
+	/* The @n bytes of file content in this block itself, or the target of a symbolic link. */
+	const uint8_t *data;
 	size_t n;
-	unsigned shard_bits;      /* of the hash of a name that select an entry of a shard */
-	uint32_t mode;            /* permissions; 0: not stored */
-	bool has_time;            /* @mtime_ns is stored */
-	int64_t mtime_ns;         /* Unix time */
-	struct pb_reader entries; /* for unixfs_next */
-	struct pb_reader sizes;   /* of a file in several blocks: for unixfs_next_part */
-	struct pb_reader packed;  /* These sizes come before the rest of @sizes. */
+	unsigned shard_bits;      /* how many bits of a name's hash select a link of this shard */
+	uint32_t mode;            /* permission bits; 0 if the block stores none */
+	bool has_time;            /* true if the block stores a modification time */
+	int64_t mtime_ns;         /* modification time in Unix nanoseconds */
+	struct pb_reader entries; /* cursor over the block's links, for unixfs_next */
+	struct pb_reader sizes; /* cursor over the sizes of a file's parts, for unixfs_next_part */
+	/* The unread rest of a packed protobuf array of part sizes. unixfs_next_part reads it
+	 * before it continues with @sizes. */
+	struct pb_reader packed;
 	size_t n_links;
-	const struct unixfs_index *index; /* It is NULL until unixfs_index_init. */
+	const struct unixfs_index *index; /* the index of the links; NULL until unixfs_index_init */
 };
 
-/* Blocks of other formats, and dag-pb without valid UnixFS, are files with the bytes of the block.
- * -EBADMSG: damaged. */
+/* Decodes the block @p, whose format @cid tells. A block of another format, or dag-pb without valid
+ * UnixFS data, is decoded as a file that contains the block's bytes. Returns 0, or -EBADMSG if a
+ * dag-pb block is not valid protobuf. */
 int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret);
 
 /* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
 enum unixfs_extra {
-	UNIXFS_STAMPS = 0x7066, /* of the entries in the block of a folder, see types/stamp.h */
-	UNIXFS_VERSION,         /* the stamp of a version, in its first block */
+	UNIXFS_STAMPS = 0x7066, /* the stamps of a folder's entries, see types/stamp.h */
+	UNIXFS_VERSION,         /* the stamp of a version, stored in its root block */
 };
 
-/* Finds such a field in a block that is dag-pb. *ret_n is 0 if there is none. */
+/* Finds a pinfs-specific @field in the dag-pb block @p. Returns its bytes, with their length in
+ * *@ret_n. If the field is missing, returns NULL and the length 0. */
 const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n);
 
 struct entry_stamps;
+
+/* A link from one block to another, such as an entry of a folder. All pointers are borrowed. */
 struct unixfs_entry {
-	const uint8_t *cid; /* binary form */
+	const uint8_t *cid; /* the binary CID of the linked block */
 	size_t cid_len;
-	const char *name; /* any bytes, without a terminating zero */
+	const char *name; /* the name, which may have any bytes and is not zero-terminated */
 	size_t name_len;
-	uint64_t size;                     /* of all blocks below */
-	const struct entry_stamps *stamps; /* for the caller, which stores them by itself */
+	uint64_t size; /* bytes of the linked block and all blocks below it */
+	/* The entry's stamps, for use by the caller. The UnixFS functions neither decode nor encode
+	 * them. */
+	const struct entry_stamps *stamps;
 };
 
-/* The next entry of a folder or shard: 1; 0: end; -EBADMSG. */
+/* Reads the next link of a folder or shard. Returns 1 for a link, 0 at the end, or -EBADMSG. */
 int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret);
 
-/* The next block below a file, and the number of bytes of the file that are in it: 1; 0: end;
- * -EBADMSG. Advances the readers of @file. */
+/* Reads the link to the next child block of @file, and advances the cursors in @file. *@ret_bytes
+ * receives the number of content bytes in that child's subtree. Returns 1 for a link, 0 at the end,
+ * or -EBADMSG. */
 int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *ret_bytes);
 
-/* Decides in which shard a name is, by its highest bits first. It is the first half of
- * murmur3-x64-128 with the seed 0. */
+/* Returns the hash that places a name in a sharded folder: the first 64 bits of murmur3-x64-128
+ * with the seed 0. Each level of shards uses the next bits, from the highest down. */
 uint64_t unixfs_hash(const char *p, size_t n);
 
-/* Hexadecimal digits in front of the names in a shard. An entry with nothing else is a shard. */
+/* Maximum length of a shard prefix: the hexadecimal slot number with which each link name in a
+ * shard begins. A link whose name is only the prefix leads to a child shard. */
 #define UNIXFS_PREFIX_MAX 8
-unsigned unixfs_prefix_len(const struct unixfs *shard); /* 0: the block is no shard */
-/* Writes the prefix of the link to which @hash leads. -EBADMSG: the hash has no bits left. */
+
+/* Returns the number of hexadecimal digits that precede each name in @shard, or 0 if the block is
+ * not a shard. */
+unsigned unixfs_prefix_len(const struct unixfs *shard);
+
+/* Writes the hexadecimal prefix of the slot that @hash selects in a shard at depth @level. Returns
+ * 0, or -EBADMSG if the shard is so deep that the hash has no bits left. */
 int unixfs_prefix_of(const struct unixfs *shard, unsigned level, uint64_t hash,
 		     char ret[UNIXFS_PREFIX_MAX + 1]);
 
-/* Finds the entry of a shard to which a name leads. @level: 0 for the folder itself. 1: the next
- * shard; 0: the entry with this name; -ENOENT; -EBADMSG. */
+/* Looks up @name in one shard at depth @level, which is 0 for the folder's root block. Returns 0 if
+ * @ret is the entry, 1 if @ret is the child shard in which the search continues, -ENOENT or
+ * -EBADMSG. */
 int unixfs_find(const struct unixfs *shard, unsigned level, const char *name, size_t n,
 		struct unixfs_entry *ret);

@@ -1,42 +1,52 @@
 /*
- * Finds the bytes of a file in its tree of blocks. A cursor remembers the path to the last block,
- * and starts there. So reading in order is linear in the number of blocks, however deep the tree
- * is. One thread at a time.
+ * Finds the block that holds a given offset of a UnixFS file. A cursor remembers the path from the
+ * root to the last block, and starts the next search there. So sequential reading takes time linear
+ * in the number of blocks, however deep the tree is. A cursor owns its buffers, and one thread at a
+ * time may use it.
  */
 #pragma once
 
 #include "types/unixfs_index.h"
 
-/* This limits the CIDs of one path. It is enough for more than 200 000 levels. */
+/* Maximum bytes of all CIDs on the path from a file's root to a block. It allows more than 200 000
+ * levels. */
 #define UNIXFS_PATH_BYTES_MAX ((size_t)8 << 20)
 
-/* Zeros are a cursor at the root. A cursor serves one file until it is deinitialised. */
+/* A position in the block tree of one file. A zeroed struct is a cursor at the root. Call
+ * unixfs_cursor_deinit before using it for another file. */
 struct unixfs_cursor {
-	struct buf steps; /* It has one element for each block of the path, except for the root. */
-	struct buf cids;
+	struct buf steps; /* the byte range of each block on the path, except for the root */
+	struct buf cids;  /* the binary CIDs of the blocks on the path, concatenated */
 };
 
+/* The file content that unixfs_cursor_seek has found. */
 struct unixfs_span {
-	const uint8_t
-	    *p; /* These are the bytes from the wanted offset to the end of their block. */
+	/* The @n bytes from the requested offset to the end of the block that contains it. */
+	const uint8_t *p;
 	size_t n;
-	/* These are the offsets in the file of the bytes of that block. If a block could not be
-	 * read, they are those of all bytes in it and below it. */
+	/* The range of file offsets that the block holds; @end is exclusive. If a block could not
+	 * be read, the range covers that block's whole subtree. */
 	uint64_t from, end;
 };
 
+/* A file to read, and the source of its blocks. */
 struct unixfs_file {
-	const struct cid *cid;
-	uint64_t size;
-	unixfs_get_fn get;
-	void *arg;
-	struct err *error;
+	const struct cid *cid; /* the CID of the file's root block */
+	uint64_t size;         /* size of the file in bytes */
+	unixfs_get_fn get;     /* the callback that supplies blocks */
+	void *arg;             /* passed to @get */
+	struct err *error;     /* receives the reason if the file is invalid */
 };
 
-/* Finds the byte at @off. -EIO: the file is invalid. Any result of @file->get other than 0 is
- * returned, and the next call continues with that block. */
+/* Finds the content at the offset @off of @file. Returns 0, -ENOMEM, or -EIO if the file is
+ * invalid. If @file->get returns anything but 0, returns that value, and the next call resumes at
+ * the same block. */
 int unixfs_cursor_seek(struct unixfs_cursor *cursor, const struct unixfs_file *file, uint64_t off,
 		       struct unixfs_span *ret);
-/* During a call of "get", this is the level of the wanted block. The root has 0. */
+
+/* Returns the depth of the cursor in the tree, where the root is 0. Within the callback
+ * unixfs_file.get, that is the depth of the requested block. */
 size_t unixfs_cursor_depth(const struct unixfs_cursor *cursor);
+
+/* Frees the memory of the cursor, and resets it to the root. */
 void unixfs_cursor_deinit(struct unixfs_cursor *cursor);

@@ -1,48 +1,59 @@
 /*
- * An index of the links of one decoded block, so that the time to find a link does not grow with
- * the block. An index points into its block, and lives in memory of the caller. Pure functions, any
- * thread.
+ * A sorted index of the links of one decoded UnixFS block, so that a link is found by binary search
+ * instead of a scan. An index points into its block, and lives in memory that the caller allocates.
+ * Pure functions.
  */
 #pragma once
 
 #include "types/unixfs.h"
 
 struct unixfs_index_link {
-	/* In a folder, this is the hash of the name. For a further shard, it is the hash of the
-	 * prefix. In a file, it is the offset after the part. */
+	/* The sort key. For an entry of a folder, it is the hash of the name; for a child shard,
+	 * the hash of its prefix; for a part of a file, the offset at which the part ends. */
 	uint64_t key;
-	const char *name; /* The prefix of a shard is not a part of it. */
+	const char *name; /* the entry's name, without the hexadecimal prefix of a shard */
 	uint32_t name_len;
-	uint32_t at; /* This is the offset in the block from which unixfs_next reads the link. */
+	uint32_t at; /* the offset in the block from which unixfs_next reads the link */
 };
 
 struct unixfs_index {
-	struct unixfs block; /* Its member "index" points here. */
-	bool is_damaged;     /* A link is malformed, and the index ends before it. */
-	bool has_repeats;    /* A name occurs more than once. */
+	struct unixfs block; /* a copy of the decoded block, with this index attached */
+	bool is_damaged;     /* true if a link is malformed; only earlier links are indexed */
+	bool has_repeats;    /* true if several links have the same name */
 	size_t n;
-	struct unixfs_index_link links[]; /* They are sorted by key, name and offset. */
+	struct unixfs_index_link links[]; /* the @n links, sorted by key, name and offset */
 };
 
-/* Returns the bytes that the index of a block needs. */
+/* Returns the number of bytes to allocate for the index of @block. */
 size_t unixfs_index_size(const struct unixfs *block);
-/* Fills an index of that size, and attaches it to @block. */
+
+/* Builds the index of @block in @index, which has unixfs_index_size(@block) bytes, and sets
+ * @block->index. */
 void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 
-/* The functions below need a block that has an index, or no links. */
+/* ---- lookups, for which a block with links must have an index ---- */
 
-/* Reads such a block, which is valid at least until the next call. */
+/* Supplies the decoded block @cid, with an index if it has links. The block must stay valid at
+ * least until the next call. Returns 0; any other value stops the operation, and is passed on to
+ * its caller. */
 typedef int (*unixfs_get_fn)(void *arg, const struct cid *cid, struct unixfs *ret);
 
-/* As unixfs_find, but also for a folder that is one block. Of entries with the same name, the first
- * one counts. If @name is NULL, any name with @hash does. @ret_rest reads the links after it. */
+/*
+ * Looks up @name, whose unixfs_hash is @hash, in a plain folder or in a shard at depth @level. If
+ * @name is NULL, any name with this hash matches. If a name repeats, its first entry wins.
+ * @ret_rest receives a cursor over the links after the match.
+ * Returns 0 if @ret is the entry, 1 if @ret is the child shard in which the search continues,
+ * -ENOENT or -EBADMSG.
+ */
 int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash, const char *name,
 		      size_t n, struct unixfs_entry *ret, struct pb_reader *ret_rest);
-/* Tells whether an earlier link has the name of @link, which unixfs_next has returned. */
+
+/* Returns whether an earlier link of @folder has the same name as @link. @link must come from
+ * unixfs_next on this block. */
 bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_entry *link);
 
-/* Finds the block below a file that has the byte at @off, which is not in @data of @file. @ret_from
- * is the offset of its first byte, and the size of the entry is that of its part of the file.
- * -EBADMSG: there is none. */
+/* Finds the child of the block @file that contains the offset @off, which must be past the block's
+ * own data. *@ret_from receives the offset at which the child begins, and @ret->size its number of
+ * content bytes. Returns 0, or -EBADMSG if no child contains @off. */
 int unixfs_index_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
 		      uint64_t *ret_from);

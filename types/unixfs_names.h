@@ -1,40 +1,54 @@
 /*
- * Finds the entries of UnixFS folders by the names that programs see. UnixFS allows any bytes as a
- * name. One that Linux cannot hold is shown in a short form, such as "its start~HASH~1.pdf". HASH
- * is the unixfs_hash of the true name, so it also leads to the right shard. The digit after it is
- * the lowest one with which no other entry of the folder has that name.
+ * Looks up the entries of UnixFS folders by the names that the mount shows. UnixFS allows any bytes
+ * as a name. A name that is not a valid Linux file name is shown in a *short form*, such as
+ * "START~HASH~1.pdf". HASH is the unixfs_hash of the stored name, so it also leads to the right
+ * shard. The digit after it is the lowest one that avoids a clash with another entry.
  *
- * Users keep these names in scripts and backups, so the form must not change. Any thread.
+ * Users keep short forms in scripts and backups, so their format must not change. Any thread may
+ * call these functions.
  */
 #pragma once
 
 #include "types/unixfs_index.h"
 
-/* This leaves room for what editors, rsync and conflict copies add to a name. */
+/* Maximum bytes of a shortened name. It leaves room below NAME_MAX for the suffixes that editors,
+ * rsync and conflict copies add. */
 #define UNIXFS_SHORT_MAX 160
 
+/* Returns whether @name is a valid Linux file name: not empty, "." or "..", at most NAME_MAX bytes
+ * long, and without "/" or a zero byte. */
 bool unixfs_name_fits(const char *name, size_t n);
-/* Writes the first short form of a name without a terminating zero, and returns its length. */
+
+/* Writes the short form "START~HASH~1.ext" of @name, without a terminating zero. Returns its
+ * length. */
 size_t unixfs_name_shorten(const char *name, size_t n, char ret[UNIXFS_SHORT_MAX]);
-/* Changes a short form into the next one. False: it was the last one. */
+
+/* Increments the digit of the short form @shown, such as "~1" to "~2", to avoid a name clash.
+ * Returns false if the digit is already 9. */
 bool unixfs_name_advance(char *shown, size_t n);
-/* Tells whether a name has the pattern of a short form. */
+
+/* Returns whether @name has the pattern of a short form, such as "START~HASH~1.ext". */
 bool unixfs_name_looks_short(const char *name, size_t n);
-/* Returns the length of an extension such as ".odt", by which programs know the type of a file. */
+
+/* Returns the length of the name's extension with its dot, such as 4 for "a.odt". Returns 0 if
+ * there is none, or if it is longer than 16 bytes. */
 size_t unixfs_name_extension(const char *name, size_t n);
 
+/* A folder to search, and the source of its blocks. */
 struct unixfs_folder {
 	const struct cid *cid;
-	unixfs_get_fn get; /* Its blocks have to stay valid as long as the result is used. */
-	void *arg;
+	unixfs_get_fn get; /* supplies blocks, which must stay valid while a result is used */
+	void *arg;         /* passed to @get */
 };
 
+/* The result of unixfs_lookup. */
 struct unixfs_found {
-	struct unixfs_entry entry; /* It has the true name. */
-	struct unixfs block;       /* This block has the entry. */
-	struct pb_reader rest;     /* It reads the links after the entry. */
+	struct unixfs_entry entry; /* the entry, with its stored name instead of a short form */
+	struct unixfs block;       /* the folder block or shard that contains the entry */
+	struct pb_reader rest;     /* a cursor over the links of @block after the entry */
 };
 
-/* Returns 0, -ENOENT, -ENOTDIR, -EBADMSG, or what @folder->get has returned. */
+/* Finds the entry of @folder that the mount shows as @shown, which is a stored name or a short
+ * form. Returns 0, -ENOENT, -ENOTDIR, -EBADMSG, or a result of @folder->get other than 0. */
 int unixfs_lookup(const struct unixfs_folder *folder, const char *shown, size_t n,
 		  struct unixfs_found *ret);

@@ -1,64 +1,84 @@
 /*
- * Writes blocks of UnixFS, byte for byte as Kubo 0.40 does with "ipfs add --cid-version=1
- * --raw-leaves=false" and its default configuration. Kubo before 0.40 drops the mode and the time
- * of split folders. Pure functions, any thread; they need hash_init.
+ * Encodes UnixFS blocks with the same bytes that Kubo 0.40 writes for "ipfs add --cid-version=1
+ * --raw-leaves=false" in its default configuration. Kubo before 0.40 drops the mode and the time of
+ * sharded folders.
  *
+ * The parameter @attr supplies the mode and the modification time to store; NULL stores neither.
+ * Pure functions; call hash_init first.
  * Source: specs.ipfs.tech/unixfs; boxo for the division of large folders into shards.
  */
 #pragma once
 
 #include "types/unixfs.h"
 
-/* Folders are split if their names and binary CIDs have more bytes. */
+/* A folder is sharded if the names and binary CIDs of its entries together exceed this size. */
 #define UNIXFS_SPLIT_BYTES (256u << 10)
 
-/* Called with each block; @cid and @p are valid during the call. -errno: stops. */
+/* Receives each encoded block. @cid and @p are valid only during the call. Returns 0 to continue,
+ * or -errno to stop writing. */
 typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *p, size_t n);
 
-/* Writes a folder with @n entries in any order; the root is its last block. The folder gets the
- * mode and the time of @attr, such as its decoded previous block; NULL: none. @ret_size is the size
- * of all blocks, for the entry of the folder above.
- * -EINVAL: an entry without name or CID; -EEXIST: two entries have the same name, or in a split
- * folder names with the same hash. */
+/*
+ * Encodes a folder with the @n @entries, given in any order, and shards it if it is large. Calls
+ * @fn for each block, with the root block last. The folder gets the mode and the time of @attr,
+ * unless that is NULL. @ret receives the root CID, and @ret_size the cumulative size for the link
+ * from the parent folder.
+ * Returns 0, -ENOMEM, the error of @fn, -EINVAL if an entry lacks a name or CID, or -EEXIST if two
+ * entries have the same name or, in a sharded folder, the same hash.
+ */
 int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size);
 
-/* Appends a folder as one block, with the entries in this order. A name can be empty. */
+/* Appends a folder as a single block, without sorting or checking the entries; a name may be empty.
+ * Returns 0 or -errno. */
 int unixfs_write_plain(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 		       struct buf *out);
 
-/* A split folder is a tree of shards. At each level, some bits of the hash of a name select its
- * index. An entry is in the first shard in which no other entry has its index. */
+/* A sharded folder is a tree of shards. At each level, this many bits of a name's hash select one
+ * slot of the shard. Entries that select the same slot move into a child shard. */
 #define UNIXFS_SHARD_BITS 8
-#define UNIXFS_SHARD_WIDTH (1 << UNIXFS_SHARD_BITS)
-#define UNIXFS_SHARD_LEVELS (64 / UNIXFS_SHARD_BITS)
+#define UNIXFS_SHARD_WIDTH (1 << UNIXFS_SHARD_BITS)  /* number of slots in a shard */
+#define UNIXFS_SHARD_LEVELS (64 / UNIXFS_SHARD_BITS) /* maximum depth of a tree of shards */
+
+/* Returns the slot that a name's @hash selects in a shard at depth @level; the root has depth 0. */
 unsigned unixfs_shard_index(uint64_t hash, unsigned level);
-/* Appends the block of a shard. A slot without a CID is empty, and one without a name is a further
- * shard. @attr: of the folder's first block; otherwise NULL. */
+
+/* Appends the block of one shard. A slot without a CID is empty, and a slot without a name links to
+ * a child shard. Pass @attr only for the folder's root block, and otherwise NULL. Returns 0 or
+ * -errno. */
 int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 		       const struct unixfs *attr, struct buf *out);
 
-/* A file is a balanced tree. Its leaves have this many bytes, and the last one the rest. */
+/* Content bytes in each leaf block of a file, which is a balanced tree. The last leaf may be
+ * shorter. */
 #define UNIXFS_LEAF_BYTES ((size_t)256 << 10)
-#define UNIXFS_FILE_WIDTH 174 /* children of the other blocks */
-/* Appends the block of a leaf. @attr: of a file that has only this one; otherwise NULL. */
+#define UNIXFS_FILE_WIDTH 174 /* maximum number of children of an inner block of a file */
+
+/* Appends a leaf block with the @n content bytes at @p. Pass @attr only if the leaf is the whole
+ * file, and otherwise NULL. Returns 0 or -errno. */
 int unixfs_write_leaf(const void *p, size_t n, const struct unixfs *attr, struct buf *out);
-/* A block above the leaves begins with a link for each child, which has @size bytes of blocks. */
+
+/* Appends one child link to an inner block of a file. @size is the total size of the blocks in the
+ * child's subtree. Call it for each child, then call unixfs_write_parent. Returns 0 or -errno. */
 int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out);
-/* Ends such a block. @bytes: of the file, in each of the @n children. @attr: as for a leaf. */
+
+/* Finishes an inner block of a file after its @n child links. @bytes[i] is the number of content
+ * bytes in child i. Pass @attr only for the file's root block, and otherwise NULL. Returns 0 or
+ * -errno. */
 int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr,
 			struct buf *out);
 
-/* Appends the block of a symbolic link with the time of @attr, if any. Kubo stores no mode of
- * links. Its CID is cid_of_block with CODEC_DAG_PB. */
+/* Appends the dag-pb block of a symbolic link to @target. Stores the time of @attr, if any, but no
+ * mode, as Kubo does. Returns 0 or -errno. */
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);
 
-/* Appends the block @p, the root of a file, folder or link, with the mode and the time of @attr, so
- * that the same content gets a second CID. Blocks of other formats become files with the same
- * bytes. The new block is always dag-pb, and has no field of enum unixfs_extra. -EBADMSG: damaged.
- */
+/* Appends a copy of the root block @p of a file, folder or symbolic link, with its mode and time
+ * replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and has no fields
+ * of enum unixfs_extra. A block of another format becomes a file with the same bytes. Returns 0,
+ * -ENOMEM, -EFBIG, or -EBADMSG if @p is damaged. */
 int unixfs_write_attr(const struct cid *cid, const uint8_t *p, size_t n, const struct unixfs *attr,
 		      struct buf *out);
 
-/* Adds a field to @block, which one of these functions has written. */
+/* Adds a pinfs-specific @field with the @n bytes at @p to @block, which holds exactly one block
+ * from a unixfs_write function. Returns 0, or -ENOMEM with @block emptied. */
 int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *p, size_t n);

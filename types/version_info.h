@@ -1,9 +1,12 @@
 /*
- * What the metadata of a pin says about it as a version of a name in files/.
+ * Reads and writes the metadata keys that make a pin a version of a top-level name in files/.
  *
- * The keys begin with "pinfs.". They count only while "pinfs.cid" has the CID of their pin, because
- * `pin update` and earlier releases copy metadata to other CIDs. An earlier version also has the
- * key "replaced", which is all that the first release with files/ wrote. Pure functions.
+ * The keys begin with "pinfs.". A pin is *marked* if "pinfs.cid" equals its own CID. Otherwise the
+ * keys are ignored, because `pin update` and earlier releases copy metadata to other CIDs.
+ * An *earlier version* is one that was replaced or removed, and is kept for a while. It also has
+ * the key "replaced", the only key that the first release with files/ wrote.
+ *
+ * Functions that change a pin allocate from its arena. Any thread may call these functions.
  * Source: "Versions of files/" in docs/formats.md.
  */
 #pragma once
@@ -15,94 +18,125 @@
 #include "types/peerid.h"
 #include "types/pin.h"
 
+/* The metadata key for the time when a version was replaced. */
 #define VERSION_REPLACED_KEY "replaced"
-#define VERSION_LINEAGE_KEY "pinfs.version" /* see types/lineage.h */
+#define VERSION_LINEAGE_KEY "pinfs.version" /* metadata key for the lineage (types/lineage.h) */
 
-/* Why a pin is an earlier version. */
+/* Why a pin is no longer the current version of its name. */
 enum version_end {
-	VERSION_PRESENT, /* it is none */
-	VERSION_REPLACED,
-	VERSION_REMOVED,
-	VERSION_MOVED,     /* mv has taken its content to another place */
-	VERSION_DISPLACED, /* by an import */
+	VERSION_PRESENT,   /* the pin is still a current version */
+	VERSION_REPLACED,  /* a newer version has replaced the pin */
+	VERSION_REMOVED,   /* the name was removed from files/ */
+	VERSION_MOVED,     /* mv has moved the content to another place */
+	VERSION_DISPLACED, /* an import has replaced the pin */
 };
 
-/* Times are Unix seconds. */
+/* The version metadata of a pin, decoded. All times are Unix seconds. */
 struct version_info {
-	bool marked; /* the pin has valid keys */
-	/* The name was removed while this pin was listed as NAME~CID. It keeps that suffix. */
+	bool marked; /* true if "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
+	/* True if files/ keeps listing the pin as NAME~CID. It is set when NAME is removed while
+	 * the pin is listed with that suffix. */
 	bool suffixed;
-	/* Orders the versions of a name. Unlike the timestamp of the pin, it does not change with
-	 * options or allocations. */
+	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
+	 * the pin, it does not change with options or allocations. */
 	int64_t stored;
 
-	/* Of a pin that files/ has made: */
-	struct peerid writer; /* empty: another program has made the pin */
-	int64_t since;        /* the time of its first change; 0: unknown */
-	uint64_t clock;       /* identifies the clock by which @since was taken */
-	int64_t borrowed; /* when the name last got content of other names, as by mv; 0: never */
-	uint64_t size;    /* of all blocks; 0: unknown */
-	bool shrunk; /* a version of the name was kept in the hour of @since, because it shrank */
-	/* The time that files/ shows for its content that has none; 0: that of the pin. */
+	/* The peer that stored the version through files/. If another program made the pin, the ID
+	 * is empty, and the fields from @since to @untimed are zero. */
+	struct peerid writer;
+	int64_t since; /* the time of the first change in this version; 0 if unknown */
+	/* Identifies the clock from which @since was read. The ID changes, for example, when the
+	 * peer restarts or its clock is set. */
+	uint64_t clock;
+	/* When content of another top-level name last came into this one, as by mv; 0 if never. */
+	int64_t borrowed;
+	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
+	/* True if an earlier version was already kept during the hour of @since because the content
+	 * shrank. */
+	bool shrunk;
+	/* The modification time that files/ shows for entries that store none. 0 means the time of
+	 * the pin. */
 	int64_t untimed;
 
-	/* Of an earlier version: */
+	/* Why the pin is an earlier version. With VERSION_PRESENT, the following fields are
+	 * zero. */
 	enum version_end end;
-	int64_t replaced; /* by the clock of the member that replaced it; 0: unreadable */
-	/* For how many seconds it is to stay once a member knows the cluster's time; 0: its expiry
-	 * is decided. */
+	/* When the pin became an earlier version, by the clock of the peer that replaced it; 0 if
+	 * the value cannot be parsed. */
+	int64_t replaced;
+	/* The retention period in seconds, while the expiry cannot be set because no peer knows the
+	 * cluster's time. 0 once the expiry is decided. */
 	int64_t pending_s;
-	int64_t dated; /* the cluster's time from which its expiry was counted; 0: it has none */
+	/* The cluster's time from which the pin's expiry was counted; 0 if it has no expiry. */
+	int64_t dated;
 };
 
+/* Returns whether the pin was made by writing to files/, and not by another program. */
 static inline bool version_is_made(const struct version_info *v)
 {
 	return v->writer.len > 0;
 }
 
+/* Returns whether the pin is an earlier version: one that was replaced, removed or moved. */
 static inline bool version_is_earlier(const struct version_info *v)
 {
 	return v->end != VERSION_PRESENT;
 }
 
-/* Whether files/ has made or replaced the pin. If "replaced" is no time, the key and the expiry are
- * those of a user. */
+/* Returns whether files/ has made or replaced the pin. A key "replaced" whose value is not a time
+ * does not count, because it is a user's own metadata. */
 static inline bool version_is_of_files(const struct version_info *v)
 {
 	return version_is_made(v) || v->replaced > 0;
 }
 
-/* The later one of the two times that say since when the pin is an earlier version. */
+/* Returns since when the pin has been an earlier version: the later of @v->replaced and
+ * @v->dated. */
 static inline int64_t version_earlier_since(const struct version_info *v)
 {
 	return v->dated > v->replaced ? v->dated : v->replaced;
 }
 
-/* Values that cannot be read count as missing. */
+/* Decodes the version metadata of @pin into @ret. Treats values that cannot be parsed as
+ * missing. */
 void version_info_read(const struct pin *pin, struct version_info *ret);
-/* The same as version_is_earlier, but quicker. */
+
+/* Returns whether @pin is an earlier version, without the cost of version_info_read. */
 bool version_pin_is_earlier(const struct pin *pin);
-/* False: version_info_read finds nothing in the pin with this protobuf, which need not be decoded.
- */
+
+/* Tests quickly whether the pin with the protobuf @value may have version metadata. If it returns
+ * false, the pin has none, and the caller need not decode it. */
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
-/* Sets the keys for the CID of @pin. Keys of later releases stay, and so does "replaced" unless @v
- * is an earlier version. -ENOMEM, as for the next four. */
+/* Writes @v to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Keeps unknown keys that
+ * later releases wrote for this CID. Sets "replaced" if @v is an earlier version, and otherwise
+ * leaves that key alone. Returns 0 or -ENOMEM. */
 int version_info_write(struct pin *pin, const struct version_info *v);
-/* Marks the pin, if that is needed, and sets VERSION_LINEAGE_KEY. */
+
+/* Stores the encoded lineage @text under VERSION_LINEAGE_KEY, and first sets "pinfs.cid" if
+ * necessary. Returns 0 or -ENOMEM. */
 int version_info_set_lineage(struct pin *pin, const char *text);
-/* Notes the peername of the writer in a marked pin. Later calls of version_info_write keep it.
- * @host may be NULL. */
+
+/* Records @host as the name of the peer that stored the version; NULL removes the name. The pin
+ * must have a valid "pinfs.cid". version_info_write keeps the name. Returns 0 or -ENOMEM. */
 int version_info_set_host(struct pin *pin, const char *host);
-/* Writes that peername, or "" if files/ has not made the pin, or has noted none. */
+
+/* Copies the name of the peer that stored the version into the @cap bytes of @out, or "" if none is
+ * recorded. */
 void version_info_host(const struct pin *pin, char *out, size_t cap);
-/* These two are for the time at which a user has last set the number of copies of the folder, or 0.
- * Only a marked pin gets it. Later calls of version_info_write keep it. */
+
+/* Returns when a user last set the folder's number of copies, in Unix seconds, or 0 if never. */
 int64_t version_info_copies_time(const struct pin *pin);
+
+/* Records when a user set the folder's number of copies, in Unix seconds. Does nothing if the pin
+ * lacks "pinfs.cid". version_info_write keeps the time. Returns 0 or -ENOMEM. */
 int version_info_set_copies_time(struct pin *pin, int64_t time);
-/* Removes "replaced" and all keys that begin with "pinfs.". */
+
+/* Removes the metadata key "replaced" and all keys that begin with "pinfs.". Returns 0 or
+ * -ENOMEM. */
 int version_info_clear(struct pin *pin);
-/* Completes @document, which is to replace @stored. A marked pin keeps its keys. If the document
- * has no name, the version also keeps its name, and an earlier version remains one. Texts of
- * @stored are borrowed. */
+
+/* Carries the version metadata of the pin @stored over to @document, a user's new definition of
+ * that pin. If @document has no name, a version also keeps its name, and an earlier version remains
+ * an earlier version. @document then borrows texts of @stored. Returns 0 or -ENOMEM. */
 int version_info_keep(const struct pin *stored, struct pin *document);
