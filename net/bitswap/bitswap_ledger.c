@@ -27,8 +27,8 @@ struct demand {
 	struct list item;        /* in peer->due or peer->waiting */
 	struct bpeer *peer;
 	bool due, want_have, send_dont_have;
-	enum answer answer; /* in the message being written */
-	size_t size;        /* of the block in that message */
+	enum answer answer; /* the answer in the message being written */
+	size_t size;        /* size of the block that @answer sends */
 	uint16_t len;
 	uint8_t cid[];
 };
@@ -167,7 +167,7 @@ static enum answer choose_answer(const struct bitswap *bitswap, const struct cid
 	return demand->want_have && demand->size > BITSWAP_INLINE_MAX ? ANSWER_HAVE : ANSWER_BLOCK;
 }
 
-/* 1: the block was appended; 0: it could not be read after all; -errno. */
+/* Appends a block to @message. Returns 1, 0 if the block can no longer be read, or -errno. */
 static int put_block(const struct bitswap *bitswap, const struct cid *cid, size_t size,
 		     struct buf *message)
 {
@@ -186,7 +186,8 @@ static int put_block(const struct bitswap *bitswap, const struct cid *cid, size_
 	return 0;
 }
 
-/* 0: the answer, if any, is in the message; 1: it must go into the next one; -errno. */
+/* Appends the answer to @demand, if it needs one. Returns 0, 1 if the message is full and the
+ * answer must wait for the next one, or -errno. */
 static int write_answer(const struct bitswap *bitswap, struct demand *demand, size_t begin,
 			struct buf *message)
 {

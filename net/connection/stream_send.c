@@ -14,8 +14,9 @@
 #include "net/connection/conn_internal.h"
 #include "net/connection/traffic.h"
 
-/* Of all streams of the process; loop's thread. @refused: streams with a rejected write, until
- * there is room again. */
+/* Accounts for the send queues of all streams of the process; only the loop's thread uses it.
+ * @refused lists the streams whose write was rejected, until there is room again. @loaded lists the
+ * streams that have queued more than STREAM_QUEUE_SMALL bytes. */
 static struct {
 	size_t bytes;
 	struct list refused, loaded;

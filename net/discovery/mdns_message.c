@@ -281,7 +281,8 @@ static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr
 	return 0;
 }
 
-/* -EFBIG: no room. */
+/* Appends @address as one string of a TXT record. Returns 0, -ENOMEM, or -EFBIG if it does not
+ * fit. */
 static int put_text(struct buf *out, const struct multiaddr *address)
 {
 	struct buf text = BUF_INIT(TEXT_MAX);
