@@ -1,5 +1,8 @@
 /*
- * Table of the files and folders with fixed names, used by lookup, listing and attributes.
+ * The table of fixed files: the files and folders of the mount whose names never change, such as
+ * pins/ and state/export. Lookups, listings and attributes are derived from it.
+ *
+ * The table is constant. Functions that take a struct call run on the FUSE thread.
  */
 #pragma once
 
@@ -7,6 +10,7 @@
 
 #include "fs/node.h"
 
+/* Identifies a fixed file by its index in fixed_files. Folders list their files in this order. */
 enum fixed {
 	FIXED_NONE,
 	FIXED_README,
@@ -71,28 +75,31 @@ enum fixed {
 
 struct fixed_file {
 	const char *name;
-	enum fixed parent; /* FIXED_NONE: the root */
-	enum node_class class;
+	enum fixed parent;     /* the folder that contains the file; FIXED_NONE for the root */
+	enum node_class class; /* determines the file type, mode and group */
 	const struct node_ops *ops;
-	/* It is a former name, which still works, files/, a folder of rsync, or a secret. */
+	/* Lookups find the file, but listings omit it. This applies to deprecated names, secrets,
+	 * rsync's temporary folders, and files/ (but see files_is_listed). */
 	bool unlisted;
 };
 
 extern const struct fixed_file fixed_files[FIXED_NR];
 
-/* low bits of a serial; the higher bits count how often the folder was removed */
+/* The bits of a node's serial that hold the enum fixed. The higher bits count how often the folder
+ * was removed (see fixed_id_now). */
 #define FIXED_MASK 0xffULL
 
+/* Returns the node ID that the fixed file has when the mount starts. */
 static inline uint64_t fixed_id(enum fixed f)
 {
 	return node_id(KIND_FIXED, f);
 }
 
-/* The present ID. state/ gets a new ID with each reset, because the kernel refuses access to a
- * removed folder while a process is still inside it. */
+/* Returns the current node ID of the fixed file. state/ gets a new ID after each `rm -r state`,
+ * because the kernel refuses access to a removed folder while a process is still inside it. */
 uint64_t fixed_id_now(struct fs *fs, enum fixed f);
 
-/* FIXED_NONE for the root and for ids of other kinds. */
+/* Returns the fixed file with the node ID @ino, or FIXED_NONE for the root and all other nodes. */
 static inline enum fixed fixed_of(uint64_t ino)
 {
 	uint64_t f = node_serial(ino) & FIXED_MASK;
@@ -100,29 +107,35 @@ static inline enum fixed fixed_of(uint64_t ino)
 	return node_kind(ino) == KIND_FIXED && f < FIXED_NR ? (enum fixed)f : FIXED_NONE;
 }
 
-/* Functions of folders that have only fixed files; other folders call these first. */
+/* Implements node_ops.lookup for the fixed files in the folder @dir. Returns 0, -ENOENT if none is
+ * called @name, or another -errno. Folders that also have other files call it first. */
 int fixed_lookup(struct call *c, uint64_t dir, const char *name, struct node_entry *ret);
+
+/* Implements node_ops.next for the fixed files in the folder @dir. Returns 0, -ENOENT after the
+ * last one, or another -errno. */
 int fixed_next(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret);
-/* Attributes of a folder or a write-only file. */
+
+/* Implements node_ops.attr for a fixed folder or a write-only file, whose size is 0. Returns 0, or
+ * -EMFILE if the store cannot be read. */
 int fixed_attr(struct call *c, uint64_t ino, struct stat *st);
 
-/*
- * The folder .~tmp~ of rsync --delay-updates, which moves finished files there and renames them
- * at the end. If rsync cannot create it, it drops the files and still exits with 0. Therefore
- * lookups in pins/ and state/ always find this folder. A file in it is a temporary file of the
- * folder around it, with ".~tmp~" in front of its name.
- *
- * To be called for each request with a name: returns the folder that really contains @name, which
- * becomes the name there, perhaps in @room.
- */
+/* The folder in which rsync --delay-updates collects finished files, to rename them at the end. If
+ * rsync cannot create it, rsync drops the files and still exits with 0. So lookups in pins/ and
+ * state/ always find this folder. The path .~tmp~/NAME is an alias for the file .~tmp~NAME in the
+ * parent folder. */
 #define DELAYED_FOLDER ".~tmp~"
 #define DELAYED_NAME_MAX (sizeof(DELAYED_FOLDER) + NAME_MAX)
+
+/* Resolves a name inside DELAYED_FOLDER; call it for each request that has a file name. If @dir is
+ * such a folder, writes the real name to @room, points *name to it, and returns the parent folder.
+ * Otherwise returns @dir. */
 uint64_t fixed_resolve(struct fs *fs, uint64_t dir, const char **name, char room[DELAYED_NAME_MAX]);
 
-/* The node of .files, which content.c answers for. */
+/* The node ID of the folder .files, the target of the link files. The tree below it comes from
+ * content/. */
 #define FILES_ROOT node_id(KIND_CONTENT, 1)
 
-/* First cookie of entries that are not fixed. */
+/* Listing positions (cookies) below this value are reserved for fixed files. */
 #define FIXED_COOKIES 256
 
 /* The functions of each kind of file, defined in ops/. */

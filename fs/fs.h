@@ -1,9 +1,12 @@
 /*
- * The mount: the files that show and control a peer. Interface for daemon/; what the files of
- * fs/ share is in node.h.
+ * The FUSE mount: the tree of files that shows and controls a peer. This header is the interface
+ * for daemon/; node.h introduces the internals.
  *
- * Threads: fs_new, fs_start and fs_stop are called on the loop's thread. fs_start creates the
- * FUSE thread, which handles all requests; answers that had to wait are sent by the loop.
+ * Call the functions that take a struct fs on the event loop's thread, unless noted otherwise.
+ * fs_start creates the FUSE thread, which handles the kernel's requests; the loop answers those
+ * that had to wait for the cluster.
+ *
+ * The caller owns the struct fs, and everything that struct fs_options points to.
  */
 #pragma once
 
@@ -16,73 +19,104 @@
 struct content;
 struct fs;
 
-/* Content that the process provides. Each function appends its text to @out; any thread. */
+/* Callbacks through which the daemon provides the text of some files. Each appends to @out, returns
+ * 0 or -errno, and may be called on any thread. */
 struct fs_source {
-	/* A file of the configuration folder, without secrets: service.json, identity.json or
-	 * peerstore. */
+	/* Appends the configuration file @name without its secrets. @name is service.json,
+	 * identity.json or peerstore. */
 	int (*config)(void *arg, const char *name, struct buf *out);
-	/* Adds a line to health/problems for each problem of the process and its folders. */
+	/* Appends a line for health/problems about each problem of the process and its folders. */
 	int (*problems)(void *arg, struct buf *out);
-	/* This is the text of peers/invite. */
+	/* Appends the text of peers/invite, with which another machine can join the cluster. */
 	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
 };
 
 struct fs_options {
-	const char *mountpoint; /* NULL: no mount, so only fs_health and files/ are of use */
+	const char *mountpoint; /* NULL to run without a mount; fs_health and files/ still work */
 	const struct fs_config *config;
-	const struct rights *rights;
-	const char *fuse_options; /* "allow_other,..." for libfuse, or NULL */
+	const struct rights *rights; /* what users may do; the result of fs_find_rights */
+	const char *fuse_options;    /* "allow_other,..." for libfuse, or NULL */
 	bool read_only;
 	bool debug; /* libfuse logs every request */
 	struct cluster *cluster;
 	struct fs_source source;
 	const char *peername;
-	struct mbox *mbox; /* gets @ended when a user has unmounted the mount */
-	struct mbox_msg *ended;
+	struct mbox *mbox;      /* the event loop's mailbox */
+	struct mbox_msg *ended; /* posted to @mbox when a user unmounts the file system */
 };
 
-/* Checks the mount point and mounts. It can be /dev/fd/N, the FUSE connection of a mount that the
- * caller has made, and ends. -EINVAL, -ENOENT, -EBUSY and -ENODEV come with what to do in @e. */
+/* Checks the mount point and mounts the file system. The mount point can be /dev/fd/N: an open FUSE
+ * connection whose creator mounts and unmounts it. Returns 0, or -errno with advice in @e. */
 int fs_new(const struct fs_options *opt, struct fs **ret, struct err *e);
-/* Starts files/, also without a mount. The other front end may use *ret until fs_stop. */
+
+/* Starts the content tree behind files/, even without a mount. The HTTP front end may use *ret
+ * until fs_stop. Returns 0 or -errno. */
 int fs_start_files(struct fs *fs, struct content **ret, struct err *e);
-/* Starts the FUSE thread, after fs_start_files. */
+
+/* Starts the FUSE thread. Call it after fs_start_files. Returns 0 or -errno. */
 int fs_start(struct fs *fs, struct err *e);
-/* What health/ready shows, and the text of health/problems, which is appended. Any thread. */
+
+/* Sets *ret_ready to the value of health/ready, and appends the text of health/problems to
+ * @problems. Returns 0 or -errno. Any thread may call it. */
 int fs_health(struct fs *fs, bool *ret_ready, struct buf *problems);
-/* To be called each second, until fs_freeze. */
+
+/* Does the periodic housekeeping of the mount. Call it once per second until fs_freeze. */
 void fs_tick(struct fs *fs);
-/* Refuses all further changes with EROFS. */
+
+/* Begins the shutdown: all further changes fail with EROFS. */
 void fs_freeze(struct fs *fs);
-/* After fs_freeze: stores what is pending in files/. To be called again and again, until it returns
- * true: all is stored, or has failed, or the time for it is over. */
+
+/* Stores the pending changes of files/ during the shutdown. Poll it after fs_freeze. Returns true
+ * once all changes are stored or have failed, or the timeout has expired. */
 bool fs_flush(struct fs *fs);
+
 /* Unmounts and joins the threads. All pending requests must have been answered. */
 void fs_stop(struct fs *fs);
+
+/* Frees @fs, which may be NULL. Call it after fs_stop, when the loop has ended. */
 void fs_free(struct fs *fs);
-/* Whether the mount is still there, below another one, or elsewhere in this process's namespace.
- * True if unknown. Sends no request to it. Any thread. */
+
+/* Returns whether the file system is still mounted in this mount namespace, even if it was moved or
+ * another mount covers it. Returns true if that is unknown. Sends no FUSE request. Any thread may
+ * call it. */
 bool fs_is_attached(const struct fs *fs);
+
 /* Detaches the mount even if it is busy, for a process that exits without fs_stop. Any thread. */
 void fs_detach(const char *mountpoint);
 
-/* Validates the mount options in @opt: config, fuse_options and peername; the other members may
- * be NULL. -EINVAL names an option that libfuse does not know. */
+/* ---- checks before mounting ---- */
+
+/* Validates the mount options in the members config, fuse_options and peername of @opt; the other
+ * members may be NULL. Returns 0, -ENOMEM, or -EINVAL if libfuse does not know an option. */
 int fs_check_options(const struct fs_options *opt, struct err *e);
-/* Who may do what with these mount options. -EINVAL: unknown group. */
+
+/* Derives from the mount options which users may read, change pins and use backups. Returns 0,
+ * -EINVAL if a group does not exist, or another -errno. */
 int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err *e);
-/* -EPERM: groups are named, but cannot enter the mount. */
+
+/* Checks that the groups in the options access, write and backup can enter the mount. Returns 0,
+ * -ENOMEM, or -EPERM if a group is named without the option allow_other. */
 int fs_check_groups(const struct fs_options *opt, struct err *e);
-/* Whether the options let other users than the owner enter the mount, if only root. */
+
+/* Returns whether the mount options include allow_other or allow_root. */
 bool fs_admits_others(const struct fs_options *opt);
-/* -EPERM: the options include allow_other, which this user may not use. */
+
+/* Checks that this user may use allow_other or allow_root, if the options include either. Returns
+ * 0, -ENOMEM, or -EPERM if /etc/fuse.conf does not permit it. */
 int fs_check_allow_other(const struct fs_options *opt, struct err *e);
-/* The descriptor N if the mount point is /dev/fd/N; otherwise -1. */
+
+/* Returns the descriptor N if @path has the form /dev/fd/N, and -1 otherwise. */
 int fs_connection(const char *path);
-/* -ENOENT: missing; -EBUSY: a live mount of pinfs is at @path; 1: a dead mount is there. */
+
+/* Checks whether @path can be mounted on. Returns 0 if so, and 1 if a killed process has left a
+ * dead FUSE mount there. Otherwise returns -errno, such as -ENOENT if the path is missing, or
+ * -EBUSY if a running pinfs is mounted there. */
 int fs_check_mountpoint(const char *path, struct err *e);
-/* The same, and detaches a dead mount that a killed process left there. */
+
+/* Checks @path with fs_check_mountpoint, and detaches a dead mount that it finds. Returns 0 if the
+ * path can be mounted on, or -errno. */
 int fs_recover_mountpoint(const char *path, struct err *e);
-/* Whether a file system is mounted at this absolute path. */
+
+/* Returns whether any file system is mounted at the absolute path @path. */
 bool fs_is_mounted(const char *path);

@@ -1,11 +1,14 @@
 /*
- * An open folder. It lists the names as they were when it was opened, so that each pin appears
- * once, even while pins come and go or an import finishes. If the reader pauses, the view of the
- * store is closed; the listing then continues with the present names, or fails with ESTALE if an
- * import has made its cookies invalid.
+ * A listing is the state of an open folder. It reads from a view, a snapshot of the store, so that
+ * each pin appears once even while pins change or an import finishes. If the reader pauses, the
+ * view is closed. The listing then continues with the current pinset, or fails with ESTALE if an
+ * import has invalidated its cookies (positions).
  *
- * Until they close the folder, its readers are also told of the time at which the first of them
- * opened it: GNU tar fails if it changes while tar copies the files in the folder.
+ * While a folder is open, its readers also see a frozen modification time: the time that the folder
+ * had when the first of them opened it. GNU tar fails if that time changes while it copies the
+ * folder.
+ *
+ * Call the functions on the FUSE thread, unless noted otherwise. struct fs owns the listings.
  */
 #pragma once
 
@@ -23,30 +26,45 @@ struct node_entry;
 struct store_txn;
 
 struct listing_set {
-	pthread_mutex_t lock; /* protects all views */
-	struct list list;
-	struct list views; /* least recently used first */
+	pthread_mutex_t lock; /* protects @views, @n_views and the view of each listing */
+	struct list list;     /* all open listings */
+	struct list views;    /* the listings that have a view, least recently used first */
 	unsigned n_views;
 };
 
+/* Initialises an empty set in zeroed memory. */
 void listing_set_init(struct listing_set *s);
 
-/* FUSE thread. */
+/* Creates a listing of the folder with the node ID @folder. Returns 0 or -errno. */
 int listing_open(struct call *c, uint64_t folder, struct listing **ret);
+
+/* Closes the view of the listing, and frees the listing. */
 void listing_close(struct fs *fs, struct listing *l);
-/* Opens the views for a request at cookie @off; they stay open until listing_end. -ESTALE. */
+
+/* Begins a READDIR request at the cookie @off, and sets @c->txn to the transaction to list from.
+ * Cookie 0 takes a new snapshot. Returns 0, -ESTALE if an import has invalidated the cookie, or
+ * another -errno. Call listing_end even after a failure. */
 int listing_begin(struct call *c, struct listing *l, uint64_t off);
+
+/* Ends a READDIR request: releases the lock and the transaction that listing_begin took. */
 void listing_end(struct call *c, struct listing *l);
-/* Whether the attributes of an entry are up to date, so that the kernel may cache them. */
+
+/* Returns whether the entry @en, which was read from the listing's snapshot, is still up to date,
+ * so that the kernel may cache its attributes. */
 bool listing_is_present(struct call *c, const struct listing *l, const struct node_entry *en);
 
-/* If the caller has the folder open, replaces the times in @st by the fixed time of its listing. */
+/* Replaces the times in @st by the folder's frozen time, if the calling process has @folder
+ * open. */
 void listing_keep_times(struct call *c, uint64_t folder, struct stat *st);
-/* Whether the kernel may keep these attributes of the folder for a second, and answer all programs
- * with them. Otherwise it asks for them before each access to a file in the folder. */
+
+/* Returns whether the kernel may cache the attributes @st of @folder, and so give them to all
+ * programs. It may not while a reader must see a different, frozen time. The kernel then asks for
+ * them before each access to a file in the folder. */
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st);
 
 /* Closes all listings at shutdown. */
 void listing_forget(struct fs *fs);
-/* Closes the views of readers that pause. Any thread. */
+
+/* Closes the views of listings that are idle, or that keep the store from reusing pages that it
+ * needs. Any thread may call it. */
 void listing_close_idle(struct fs *fs, int64_t now_ms);

@@ -1,9 +1,12 @@
 /*
- * Nodes for repeated opens. When an open is answered with ESTALE, the kernel looks up the name
- * once more and opens the node that it gets, without the program noticing. That is how an open
- * can lead to another node than the one the kernel knew. A program that writes gets a private
- * node this way, so that what the kernel caches for its writes (at first a size of 0) does not
- * affect readers of the file. FUSE thread.
+ * Redirects an open to another node. When an open is answered with ESTALE, the kernel looks up the
+ * name again and retries, without the program noticing. This table reserves the node that the
+ * second lookup returns to the thread.
+ *
+ * Each writer gets a private node this way, so that what the kernel caches for its writes (at first
+ * a size of 0) does not affect the readers of the file.
+ *
+ * Only the FUSE thread uses the table, which is part of struct fs. @file is a result of node_file.
  */
 #pragma once
 
@@ -11,33 +14,43 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Retries at once; if a set has more, one of them fails with ESTALE. */
+/* The table is a set-associative cache with RETRY_SETS sets of RETRY_PLACES entries. If a
+ * reservation is overwritten before its retry, that open fails with ESTALE. */
 #define RETRY_SETS 1024
 #define RETRY_PLACES 8
 
+/* A node that is reserved for one thread's retry. */
 struct retry {
-	pid_t thread;
+	pid_t thread; /* thread ID; 0 for a thread outside of our PID namespace */
 	uid_t uid;
-	uint64_t node; /* 0: the place is free */
-	int64_t since_ms;
+	uint64_t node;    /* the reserved node ID; 0 if the entry is unused */
+	int64_t since_ms; /* monotonic time from which the reservation's timeout runs */
 };
 
 struct retries {
 	struct retry list[RETRY_SETS][RETRY_PLACES];
-	unsigned next;
+	unsigned next;          /* round-robin counter that chooses the entry to overwrite */
 	uint64_t private_nodes; /* number of private nodes created */
 };
 
 /* Returns a new private node of @file, for a program that writes. */
 uint64_t retry_private_node(struct retries *r, uint64_t file);
-/* From now on, lookups of the file by this thread return @node until the thread opens it. */
+
+/* Reserves @node for the thread: its lookups of that file return @node until it opens the node, or
+ * the reservation expires. */
 void retry_expect(struct retries *r, pid_t thread, uid_t uid, uint64_t node);
-/* The node that a lookup by this thread must return; 0: none is expected. */
+
+/* Returns the node of @file that is reserved for the thread, or 0 if there is none. */
 uint64_t retry_find(struct retries *r, pid_t thread, uid_t uid, uint64_t file);
-/* Whether a lookup by this thread repeats one whose text was requested from other peers. That text
- * is returned for AGAIN_MS more, since the kernel may look up twice. */
+
+/* Returns whether a node of @file is reserved for the thread, in which case its lookup is a retry
+ * and need not query other peers again. A reserved revision then stays for at most 100 ms, since
+ * the kernel may look up the name twice. */
 bool retry_repeats(struct retries *r, pid_t thread, uid_t uid, uint64_t file);
-/* A lookup by the thread failed: forgets the revisions that it expected to read. */
+
+/* Drops the revisions that are reserved for the thread, but not its private nodes. Call it when a
+ * lookup by the thread has failed. */
 void retry_forget(struct retries *r, pid_t thread);
-/* The thread opens @node. Returns whether that node was expected. */
+
+/* Drops the reservation of @node, which the thread is opening. Returns whether there was one. */
 bool retry_done(struct retries *r, pid_t thread, uint64_t node);

@@ -9,8 +9,8 @@
 #include "util/clock.h"
 
 #define KEPT_MS 2000           /* lifetime of an unopened revision after the last lookup */
-#define KEPT_MAX 256           /* number of unopened revisions */
-#define KEPT_BYTES (16u << 20) /* bytes of unopened revisions */
+#define KEPT_MAX 256           /* maximum number of unopened revisions */
+#define KEPT_BYTES (16u << 20) /* maximum total size of unopened revisions */
 
 struct revision_set {
 	struct hash_table by_node;
@@ -70,6 +70,7 @@ static void set_opened(struct revision_set *set, struct revision *revision)
 	set->unopened_bytes -= revision->text.len;
 }
 
+/* Evicts the least recently used unopened revisions until all three KEPT_ limits are met. */
 static void evict_unopened(struct revision_set *set, int64_t now)
 {
 	while (!list_empty(&set->unopened)) {

@@ -1,5 +1,5 @@
 /*
- * Revisions of files.
+ * A cache of revisions. A revision is an immutable snapshot of the text of a generated file.
  *
  * The kernel caches the size and pages of a file by node, and answers sendfile, mmap and fstat
  * from that cache. Therefore a node shows one revision forever: its number contains bits of a
@@ -7,7 +7,7 @@
  * revision is kept while it is open, and for a moment after a lookup, so that a program opens
  * the text whose size it was told. All open files of a revision share its text.
  *
- * FUSE thread.
+ * Only the FUSE thread calls the functions. The set owns its revisions.
  */
 #pragma once
 
@@ -17,28 +17,40 @@
 struct revision_set;
 
 struct revision {
-	struct hash_link by_node; /* in its hash bucket */
+	struct hash_link by_node; /* entry in the set's hash table */
 	struct list age;          /* in the list of unopened revisions, least recently used first */
-	uint64_t node;
+	uint64_t node;            /* the node ID under which the kernel knows this revision */
 	struct buf text;
 	int64_t mtime_ns, ctime_ns;
-	uint64_t number; /* st_ino of a pin */
-	int64_t used_ms;
-	unsigned files; /* number of open files */
-	bool prepared;  /* kept for a thread that opens the file next */
+	uint64_t number; /* st_ino of the file, if it is a pin */
+	int64_t used_ms; /* monotonic time of the last lookup or close */
+	unsigned files;  /* number of open files; the revision can be evicted only at 0 */
+	bool prepared;   /* the text was produced for a thread that is about to retry its open */
 };
 
+/* Returns an empty set, or NULL if out of memory. */
 struct revision_set *revision_set_new(void);
+
+/* Frees the set and all of its revisions. @set may be NULL. */
 void revision_set_free(struct revision_set *set);
 
-/* The node for a revision of @file (a node without revision bits) with this content. */
+/* Returns the node ID for the revision of @file whose content is the @n bytes at @content. @file is
+ * a node ID without revision bits. */
 uint64_t revision_node(uint64_t file, const void *content, size_t n);
-/* Finds the revision of a node; NULL: its text is no longer kept. */
+
+/* Returns the revision with the ID @node and marks it as recently used. Returns NULL if it is not
+ * in the cache. */
 struct revision *revision_find(struct revision_set *set, uint64_t node);
-/* Adds a revision and takes over the text in @text, or frees it if that revision exists; @text
- * is empty afterwards. If another text has @node already, the revision gets a different node. */
+
+/* Sets *ret to the revision with the content @text. If it is new, it takes over the memory of @text
+ * and leaves @text empty; otherwise @text is unchanged. If a different text already has the ID
+ * @node, the revision gets the next free ID. May evict unopened revisions. Returns 0 or -ENOMEM. */
 int revision_add(struct revision_set *set, uint64_t node, struct buf *text, int64_t mtime_ns,
 		 struct revision **ret);
-/* To be called for each open file. */
+
+/* Takes a reference for an open file, which protects the revision from eviction. Returns
+ * @revision. */
 struct revision *revision_ref(struct revision_set *set, struct revision *revision);
+
+/* Drops the reference of an open file, and may evict unopened revisions. @revision may be NULL. */
 void revision_unref(struct revision_set *set, struct revision *revision);

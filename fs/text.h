@@ -1,6 +1,7 @@
 /*
- * Shared functions of files whose whole text is rendered when they are opened. Such a kind of
- * file needs only a render function and TEXT_OPS.
+ * Handlers for generated files, whose whole text is rendered into memory and cached as a revision
+ * (revision.h). Such a file needs only a render function and TEXT_OPS. The handlers run on the FUSE
+ * thread.
  */
 #pragma once
 
@@ -9,19 +10,27 @@
 #include "fs/fixed.h"
 #include "fs/internal.h"
 
-#define TEXT_MAX (64u << 20) /* bytes; far above the size of any such file */
+#define TEXT_MAX (64u << 20) /* size limit of a generated text in bytes; far above real sizes */
 
-/* The exact attributes of the node's revision, whose node is stored in call.node. -ESTALE: the
- * file has changed, and this revision is no longer kept. */
+/* Implements node_ops.attr. Renders the text if necessary, so that the size is exact, and stores
+ * the revision's node ID in @c->node. Returns 0, -ESTALE if @ino is an outdated revision that was
+ * evicted, or another -errno. */
 int text_attr(struct call *c, uint64_t ino, struct stat *st);
+
+/* Implements node_ops.open: attaches the file's text to @h. Returns 0, CALL_LATER if other peers
+ * are queried for the text first, or -errno. */
 int text_open(struct call *c, uint64_t ino, struct handle *h);
+
+/* Implements node_ops.read: copies from the text that text_open attached. Returns the number of
+ * bytes. */
 ssize_t text_read(struct call *c, struct handle *h, void *out, size_t n, uint64_t off);
 
-/* Appends @j, which it takes over, indented and with a final newline. NULL: out of memory. */
+/* Appends @j as indented JSON with a final newline, and releases @j. Returns 0 or -errno; a NULL @j
+ * gives -ENOMEM. */
 int text_json_new(struct buf *out, json_t *j);
 
-/* Defines ops_NAME for a kind of file: TEXT_OPS(readme) uses render_readme. Other functions can
- * follow, as in a struct node_ops. */
+/* Defines the handler table of a generated file: TEXT_OPS(readme) defines ops_readme, which uses
+ * render_readme. Further arguments are initialisers of struct node_ops. */
 #define TEXT_OPS(name, ...)                                                                        \
 	const struct node_ops ops_##name = { .render = render_##name,                              \
 					     .attr = text_attr,                                    \

@@ -1,6 +1,7 @@
 /*
- * Connects content/ to the versions of cluster/ (struct content_cluster). The functions that ask
- * the peer wait for it, on threads of content/.
+ * Implements struct content_cluster, the callbacks through which content/ pins and unpins the
+ * versions of files/. Callbacks that post a cluster request block their thread of content/ until
+ * the result arrives.
  */
 #include <errno.h>
 #include <semaphore.h>
@@ -25,8 +26,8 @@
 
 /* ---- requests ---- */
 
-/* The pending request. A mutex allows one at a time. It is static, since the peer can answer when
- * the mount has ended, or never. */
+/* The pending request. A mutex allows one at a time. It is static, because the cluster may answer
+ * after the mount has been freed, or never. */
 static struct {
 	struct cluster_request *rq;
 	sem_t ended;
@@ -70,7 +71,8 @@ static int run_request_locked(struct fs *fs, struct cluster_request *rq,
 	return pending.status;
 }
 
-/* Takes ownership of @rq, which may be NULL. */
+/* Posts @rq, waits for it, and returns its status, or -EROFS during the shutdown. Takes ownership
+ * of @rq; NULL gives -ENOMEM. If @ret is not NULL, it receives the replies to a query. */
 static int run_request(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
 		       struct err *e)
 {
@@ -84,7 +86,7 @@ static int run_request(struct fs *fs, struct cluster_request *rq, struct cluster
 
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
-/* The same for a change that the audit is to show. */
+/* Runs the change @rq with run_request, and attributes it to @caller in the audit log. */
 static int run_change(struct fs *fs, struct cluster_request *rq, const struct change_caller *caller,
 		      struct err *e)
 {
@@ -102,13 +104,15 @@ static int run_change(struct fs *fs, struct cluster_request *rq, const struct ch
 
 /* ---- whether members have a version ---- */
 
-/* Whether no holder of a pin for all peers has answered, so that this peer is none either. */
+/* Returns whether the pin is meant for all peers, but no peer that holds copies has reported a
+ * status. This peer then holds no copies either. */
 static bool lacks_holders(const struct pin *pin, uint32_t statuses)
 {
 	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
 }
 
-/* Whether a peer that is to hold the pin has it. @replies: of the other peers, or NULL. */
+/* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
+ * @replies has the statuses of the other peers; with NULL, only this peer counts. */
 static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies *replies,
 		   struct err *e)
 {
@@ -133,7 +137,7 @@ static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies 
 	}
 	pin_deinit(&pin);
 	store_read_end(txn);
-	if (r == -ENOENT) /* it was removed meanwhile, so nothing has to be stored */
+	if (r == -ENOENT) /* the pin was removed meanwhile, so nothing has to be stored */
 		return 1;
 	if (r < 0)
 		return r;
@@ -142,6 +146,7 @@ static int is_held(struct fs *fs, const struct cid *cid, struct cluster_replies 
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }
 
+/* Returns the result of is_held. Queries the other peers only if this peer lacks the pin. */
 static int is_safe(void *arg, const struct cid *cid, struct err *e)
 {
 	struct fs *fs = arg;
@@ -204,7 +209,7 @@ static int unpin(void *arg, const struct cid *cid, const struct change_caller *c
 	return run_change(arg, versions_removal_new(cid), caller, e);
 }
 
-/* ---- what returns at once ---- */
+/* ---- callbacks that do not block ---- */
 
 static struct cluster *cluster_of(void *arg)
 {
@@ -244,7 +249,8 @@ static void uncount_removal(void *arg)
 	versions_uncount_removal(cluster_of(arg));
 }
 
-/* NULL: the peer is offline, or can have ended. */
+/* Returns the tracker, or NULL if the peer runs offline or the shutdown may have freed the
+ * tracker. */
 static struct tracker *tracker_of(void *arg)
 {
 	return atomic_load(&((struct fs *)arg)->flushed) ? NULL : cluster_tracker(cluster_of(arg));

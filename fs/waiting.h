@@ -1,7 +1,11 @@
 /*
- * Kernel requests that wait for the peer. Each gets exactly one answer in time: the result of
- * the peer's request, or at its deadline ETIMEDOUT or the error that blocks all changes. If the
- * calling program is interrupted, a request that has not started is cancelled.
+ * FUSE requests that wait for the result of a cluster request; call_post (call.h) adds them. Each
+ * gets exactly one answer. If the result is not there by the deadline, the answer is ETIMEDOUT, or
+ * the error that currently blocks all changes. If the calling program is interrupted, a cluster
+ * request that has not started is cancelled.
+ *
+ * The FUSE thread posts the requests, and the event loop's thread answers and frees them. struct fs
+ * owns the set.
  */
 #pragma once
 
@@ -10,26 +14,36 @@
 
 struct waiting_set;
 
-/* Loop's thread, except waiting_set_new and _free. */
+/* Returns an empty set whose requests normally time out after @deadline_ms, or NULL if out of
+ * memory. */
 struct waiting_set *waiting_set_new(int64_t deadline_ms);
+
+/* Starts the timer that checks the deadlines. Call it on the thread of @loop. */
 void waiting_set_start(struct waiting_set *set, uv_loop_t *loop);
+
+/* Closes the timer, times out all waiting requests, and makes a last attempt to restore removed
+ * pins. Call it on the event loop's thread. */
 void waiting_set_stop(struct waiting_set *set);
-void waiting_set_free(struct waiting_set *set); /* after the loop has closed the timer */
+
+/* Frees @set, which may be NULL. The loop must have finished closing the timer. */
+void waiting_set_free(struct waiting_set *set);
 
 /*
- * Posts a change that arrives with the RELEASE of an open file, so that no kernel request waits
- * for it: an error is recorded in `why` and audit alone. FUSE thread; takes @rq over.
+ * Posts the change @rq of a file that is already closed, and takes ownership of @rq. No FUSE
+ * request can report an error, so errors appear only in `why` and `audit`. Call it on the FUSE
+ * thread.
  *
- * The kernel sends the RELEASE before the program continues after its last close, and this
- * thread answers in order. Therefore this function returns when the change is made, or after 1.5
- * s: the program's next command sees the change.
+ * Blocks until the change is made, for at most 1.5 s. The kernel queues the RELEASE before the
+ * program continues, and this thread answers in order, so the program's next command sees the
+ * change.
  *
- * If the program had removed the pin before (@h->old), and @rq fails or is NULL, the pin returns. A
- * running import or a full disk may refuse that, too: it is repeated until it succeeds or the peer
- * stops.
+ * If @rq fails or is NULL, and the program had removed the pin before (@h->old), that pin is
+ * restored. A running import or a full disk can prevent this, so it is retried until it succeeds or
+ * the peer stops.
  */
 void waiting_post_late(struct handle *h, struct cluster_request *rq);
 
-/* The deadline of a request in milliseconds. @folder: the kernel holds a folder's lock until the
- * answer. @bytes: size of the dump that is read or written for it, 0 for a change of pins. */
+/* Returns the timeout of a request in milliseconds, starting from @configured_ms. It grows with
+ * @bytes, the size of the dump that the request reads or writes. If @bytes is 0 and the kernel
+ * keeps a folder locked until the answer (@folder), it is capped below 2 s. */
 int64_t waiting_deadline(int64_t configured_ms, bool folder, uint64_t bytes);

@@ -1,7 +1,8 @@
 /*
- * The last refusals with their reasons, for the file `why`: the answer to a command that failed.
- * Users cannot read or push out those of others. The FUSE thread and the loop add to it; it is
- * locked internally.
+ * The log behind the file `why`, which tells users why their latest commands were refused. Users
+ * see only their own entries, and each user has a quota.
+ *
+ * The log has a lock, so any thread may add to it and read it. It copies all strings.
  */
 #pragma once
 
@@ -9,18 +10,29 @@
 
 #include "util/buf.h"
 
-#define WHY_KEPT 64       /* refusals per user */
-#define WHY_KEPT_ALL 1024 /* of all users; beyond it, the oldest is dropped */
+#define WHY_KEPT 64 /* maximum number of entries per user */
+/* Maximum number of entries in total. Beyond it, the oldest entry of another user is evicted, but
+ * never one of root or of the mount's owner. */
+#define WHY_KEPT_ALL 1024
 
 struct why;
 
+/* Returns an empty log, or NULL if out of memory. */
 struct why *why_new(void);
+
+/* Frees the log. @w may be NULL. */
 void why_free(struct why *w);
-/* Adds a refusal. Repetitions become one line with a count. */
+
+/* Records that an access to @path by @program of the user @uid failed with the -errno @code.
+ * Repetitions become one entry with a count. Does nothing if out of memory. */
 void why_add(struct why *w, uid_t uid, const char *program, const char *path, int code,
 	     const char *reason);
-/* Appends the last refusals of @uid (0: of all users), newest first. */
+
+/* Appends a line for each entry of the user @uid, newest first. Root gets the entries of all users.
+ * Returns 0 or -errno. */
 int why_render(struct why *w, uid_t uid, struct buf *out);
-/* Appends one line in the same format. */
+
+/* Appends one line in the format of the file `why`, without adding it to the log. @count is how
+ * often the error occurred. Returns 0 or -errno. */
 int why_line(int64_t time_ns, const char *program, const char *path, int code, const char *reason,
 	     unsigned count, struct buf *out);

@@ -101,7 +101,8 @@ static int write_down(struct call *c, struct buf *out)
 	return r;
 }
 
-/* The lines of this peer. @ret_rest: the number of its pins that have none. */
+/* Renders the lines about this peer's pins. Sets *ret_rest to the number of affected pins that were
+ * not listed. */
 static int render_own(struct call *c, bool missing, struct buf *out, uint64_t *ret_rest)
 {
 	const uint32_t set = status_set("error", strlen("error")) |

@@ -60,7 +60,7 @@ struct dump {
 	pthread_mutex_t lock;   /* protects the members below */
 	unsigned files;         /* number of open files; changed by the FUSE thread only */
 	struct store_txn *view; /* NULL: read from fd */
-	struct export *cursor;  /* of the view; NULL before the first read */
+	struct export *cursor;  /* read position in the view; NULL before the first read */
 	int fd;
 	int64_t read_ms;
 };

@@ -1,4 +1,10 @@
-/* The open revisions of state/export. None keeps the store from reusing old pages for long. */
+/*
+ * The dumps of the pinset that programs are reading from state/export. Each holds a read
+ * transaction, which keeps LMDB from reusing freed pages. So a dump that is read slowly is moved to
+ * a temporary file.
+ *
+ * struct fs owns the set. Start, check and stop it on the event loop's thread.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -8,17 +14,29 @@ struct call;
 struct export_set;
 struct fs;
 
-/* Loop's thread, except _new and _free. Temporary files are created in @folder. */
+/* Returns an empty set that creates its temporary files in @folder, or NULL if out of memory. */
 struct export_set *export_set_new(const char *folder);
+
+/* Registers fs->exports with the store, which can then ask it to release its read transactions. */
 void export_set_start(struct fs *fs);
-/* Lets go of what keeps the store from reusing pages. To be called each second. */
+
+/* Closes the read transactions of idle folder listings, and starts moving a dump that blocks the
+ * reuse of pages to a temporary file. Call it once per second. */
 void export_check(struct export_set *set);
+
+/* Unregisters the set from the store, and cancels a move to a temporary file. */
 void export_set_stop(struct export_set *set);
+
+/* Frees the set. Call it after export_set_stop, when the loop has ended. */
 void export_set_free(struct export_set *set);
 
 /* ---- programs that copy the tree; FUSE thread ---- */
 
-/* The caller lists state/: it counts as a program that copies the tree until it writes a dump,
- * which it may read again to compare. */
+/* Marks the calling process, which is listing state/, as one that copies the whole mount. When it
+ * reads state/import, the dump has the option merge, so that writing the copy back cannot remove
+ * newer pins. */
 void export_note_copier(struct call *c);
+
+/* Removes the mark of export_note_copier from the calling process. Call it when the process writes
+ * a dump, which it may read back to compare. */
 void export_forget_copier(struct call *c);

@@ -427,7 +427,7 @@ static int sync_problems(struct fs *fs, const struct store_info *info, struct bu
 
 struct nodes {
 	struct buf *out;
-	struct tracker_kubo kubo; /* of this peer */
+	struct tracker_kubo kubo; /* state of this peer's Kubo */
 	const struct peerid *self;
 	int r;
 };

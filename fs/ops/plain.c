@@ -15,19 +15,20 @@
 #include "util/container.h"
 #include "util/path.h"
 
-#define PLAIN_MAX 65536                   /* in pins/; sed -i.bak on many creates one for each */
-#define PLAIN_PINS_BYTES_MAX (1ULL << 20) /* of a file in pins/, like that of a pin */
-#define PLAIN_PINS_ALL_MAX (64ULL << 20)  /* bytes of all files in pins/ */
-#define PLAIN_DRAFTS_MAX (16ULL << 30)    /* of all others; a dump of a million pins has 500 MB */
+#define PLAIN_MAX 65536 /* limit of ordinary files in pins/; sed -i.bak creates one per pin */
+#define PLAIN_PINS_BYTES_MAX (1ULL << 20) /* size limit of a file in pins/, as for a pin */
+#define PLAIN_PINS_ALL_MAX (64ULL << 20)  /* limit of the total size of the files in pins/ */
+/* Limit of the total size of all drafts. A dump of a million pins has 500 MB. */
+#define PLAIN_DRAFTS_MAX (16ULL << 30)
 
 struct plain_files {
-	struct list list; /* ordered by serial */
+	struct list list; /* all files, ordered by serial */
 	struct hash_table by_name;
 	struct hash_table by_serial; /* A serial is its own hash. */
-	struct list changing;        /* those with a change */
+	struct list changing;        /* the files whose rename depends on a commit */
 	uint64_t last_serial;
-	uint64_t bytes[2]; /* of drafts, and of files in pins/ */
-	unsigned in_pins;
+	uint64_t bytes[2]; /* total size of the drafts [0], and of the files in pins/ [1] */
+	unsigned in_pins;  /* number of files in pins/ */
 	char *folder;
 };
 
@@ -36,7 +37,8 @@ static uint64_t name_hash(const char *name)
 	return hash_short(name, strlen(name));
 }
 
-/* The folder of the file on disk. The document of a pin is in "new" until the pin is removed. */
+/* Returns the folder of the file on disk. The document of a renamed pin is in "new" until the unpin
+ * is committed. */
 static struct path folder_of(const struct plain_files *all, const struct plain_file *file)
 {
 	if (file->was_pin)
@@ -82,7 +84,7 @@ static void file_free(struct plain_files *all, struct plain_file *file)
 	free(file);
 }
 
-/* Its name leads to another file now, or to none. */
+/* Notes that the file was deleted or replaced, and frees it unless it is open. */
 static void mark_removed(struct plain_files *all, struct plain_file *file)
 {
 	file->removed = true;
@@ -153,7 +155,8 @@ static void drop_draft(struct plain_files *all, int dir, const char *name)
 	unlinkat(dir, name, 0);
 }
 
-/* The former process ended before it had the result of the removal. */
+/* Keeps the document of a renamed pin: the previous run ended before it knew whether the unpin was
+ * committed. */
 static void keep_document(struct plain_files *all, int dir, const char *name)
 {
 	renameat(dir, name, AT_FDCWD, path_in(path_in(all->folder, "pins").s, name).s);
@@ -218,7 +221,8 @@ void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle
 	list_add_tail(&fs->plain_files->changing, &file->changing);
 }
 
-/* The pin has been removed. False: the next request tries again, or the next start. */
+/* Makes the file of a renamed pin visible, after the unpin was committed. Returns false if that
+ * fails; the next request or the next start then retries. */
 static bool publish_document(struct fs *fs, struct plain_file *file)
 {
 	struct plain_files *all = fs->plain_files;
@@ -239,7 +243,8 @@ static bool publish_document(struct fs *fs, struct plain_file *file)
 	return true;
 }
 
-/* Whether the list has changed. */
+/* Completes or rolls back the file's rename if the result of its commit is known. Returns true if
+ * it did, which may have changed the list of changing files. */
 static bool finish_change(struct fs *fs, struct plain_file *file)
 {
 	int failed = atomic_load(&file->change->failed);
@@ -276,7 +281,7 @@ static int disk_error(struct call *call, int r)
 	return call_refuse(call, r, "cannot write to the data folder of this peer");
 }
 
-/* Adds a file to the set. */
+/* Adds a file of the calling user to the set, and creates its folder on disk. */
 static int add_for_caller(struct call *call, enum fixed dir, const char *name, bool was_pin,
 			  struct plain_file **ret)
 {
@@ -413,7 +418,7 @@ int plain_rename(struct call *call, struct plain_file *file, const char *name)
 
 /* ---- new files ---- */
 
-/* Opens it. */
+/* Creates a file in the set and on disk. Returns its open descriptor, or -errno. */
 static int create_and_open(struct call *call, enum fixed dir, const char *name, bool was_pin,
 			   struct plain_file **ret)
 {

@@ -1,7 +1,10 @@
 /*
- * Ordinary files: all in pins/ whose names are not those of pins, such as backups and notes, and
- * the drafts beside batch and state/import (drafts.c). Those in pins/ stay on this peer's disk
- * until somebody removes them, and the others until its next start. FUSE thread.
+ * Ordinary files in the mount, which are stored in this peer's data folder and are not replicated.
+ * Files in pins/ whose names are not CIDs, such as editor backups and notes, stay until they are
+ * removed. Drafts, the temporary files beside batch and state/import (drafts.h), stay until the
+ * next start.
+ *
+ * Call the functions on the FUSE thread. fs->plain_files owns each struct plain_file.
  */
 #pragma once
 
@@ -11,57 +14,92 @@
 #include "util/list.h"
 
 struct plain_file {
-	struct list link;
-	struct hash_link by_name, by_serial;
-	uint64_t serial;
+	struct list link; /* entry in the list of all files, which is ordered by serial */
+	struct hash_link by_name, by_serial; /* entries in the hash tables of struct plain_files */
+	uint64_t serial;                     /* identifies the file in its node ID */
 	char name[256];
-	enum fixed dir;
-	uid_t uid; /* who created it; after a restart, the owner of the mount */
+	enum fixed dir; /* the folder of the mount that contains the file */
+	uid_t uid;      /* the file's creator; after a restart, the owner of the mount */
 	uint64_t size;
 	int64_t mtime_ns;
-	bool is_link; /* a symbolic link */
-	uint64_t
-	    base; /* serial of the next pin when the file was created; 0: by a former process */
-	unsigned open; /* how often */
-	bool removed;  /* it is still open */
-	/* The last change that was to turn the file into a pin, or a pin into the file. */
-	struct list changing;
+	bool is_link; /* the file is a symbolic link */
+	/* For a draft, the store's next serial when the draft was created, by which an import
+	 * recognises newer pins. It is 0 for files in pins/. */
+	uint64_t base;
+	unsigned open;        /* number of open descriptors */
+	bool removed;         /* the file was deleted or replaced, and is freed at its last close */
+	struct list changing; /* entry in the list of files that have a @change */
+	/* The handle that receives the result of the file's last rename to or from a pin (see
+	 * plain_changes), or NULL. */
 	struct handle *change;
-	bool was_pin; /* it is one until this change is made */
+	/* A pin is being renamed to this file, which is invisible until the unpin is committed. */
+	bool was_pin;
 };
 
-/* Finds the files that former processes have left in the folder "other-files" of @data_folder. */
+/* Creates the set of files from what earlier runs have left in @data_folder/other-files, and
+ * deletes old drafts. Returns NULL if out of memory. */
 struct plain_files *plain_files_new(const char *data_folder);
+
+/* Frees the set, and leaves the files on disk. @all may be NULL. */
 void plain_files_free(struct plain_files *all);
-/* NULL: there is no file with this name. */
+
+/* Returns the file @name in the folder @dir, or NULL if there is none. */
 struct plain_file *plain_find(struct fs *fs, enum fixed dir, const char *name);
+
+/* Returns the file with this serial, even if it is deleted but still open, or NULL if there is
+ * none. */
 struct plain_file *plain_by_serial(struct fs *fs, uint64_t serial);
-/* The next file of the folder in a listing, where cookies from @first on are those of these files.
- * -ENOENT. */
+
+/* Fills @ret with the next ordinary file of a listing of @dir. The cookie of each file is @first
+ * plus its serial. Returns 0, or -ENOENT after the last file. */
 int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *listing,
 	       struct node_entry *ret);
+
+/* Fills @ret with the name and attributes of @file. */
 void plain_entry(struct fs *fs, const struct plain_file *file, struct node_entry *ret);
-/* Ends the changes that the loop has made. To be called before each request. */
+
+/* Completes the renames registered by plain_changes whose cluster requests have finished. Call it
+ * before each FUSE request. */
 void plain_settle(struct fs *fs);
 
-/* A program creates the file as @handle. */
+/* Creates the empty file @name in @dir, opens it as @handle, and describes it in @ret. Returns 0 or
+ * -errno. */
 int plain_create(struct call *call, enum fixed dir, const char *name, struct handle *handle,
 		 struct node_entry *ret);
+
+/* Creates the symbolic link @name to @target in @dir, and describes it in @ret. Returns 0 or
+ * -errno. */
 int plain_link(struct call *call, enum fixed dir, const char *name, const char *target,
 	       struct node_entry *ret);
-/* Stores the document of a pin that is to become a file. 0: it is on disk. */
+
+/* Saves @text, the document of a pin that is being renamed to the ordinary file @name. The file
+ * stays invisible until the unpin is committed. Returns 0 once the file is synced to disk, or
+ * -errno. */
 int plain_store_pin(struct call *call, const char *name, const struct buf *text,
 		    struct plain_file **ret);
 
-/* Appends the whole file. */
+/* Reads the whole file into the empty buffer @out. Returns 0 or -errno. */
 int plain_load(struct call *call, struct plain_file *file, struct buf *out);
-/* Returns when the names in pins/ are on disk. */
+
+/* Syncs the folder on disk that holds the ordinary files of pins/, so that their names survive a
+ * crash. Returns 0 or -errno. */
 int plain_sync(struct fs *fs);
-/* Returns a descriptor. The file stays in memory until plain_close. */
+
+/* Opens the file on disk for reading and writing. Returns a descriptor, or -errno. @file stays
+ * valid until plain_close, even if it is deleted. */
 int plain_open(struct call *call, struct plain_file *file);
+
+/* Closes a descriptor from plain_open. Frees @file if it is deleted and this was its last
+ * descriptor. */
 void plain_close(struct fs *fs, struct plain_file *file, int fd);
-/* Replaces another file of that name. */
+
+/* Renames @file within its folder, and replaces any file called @name. Returns 0 or -errno. */
 int plain_rename(struct call *call, struct plain_file *file, const char *name);
+
+/* Deletes the file from disk. Frees @file at once, or at its last close if it is open. */
 void plain_remove(struct fs *fs, struct plain_file *file);
-/* @handle makes the change after which the file is a pin, or with was_pin, the pin a file. */
+
+/* Registers a rename that depends on the commit of @handle, and takes a reference to @handle. When
+ * the commit succeeds, plain_settle deletes a file that was renamed to a pin, batch or import, or
+ * reveals a file that a pin was renamed to. */
 void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle);

@@ -1,4 +1,10 @@
-/* Shared by the files of status/, peers/ and health/. Private to fs/. */
+/*
+ * Reads the data that the files in status/, peers/ and health/ show: the local status of pins and
+ * of pending unpins, and facts about this peer.
+ *
+ * Private to fs/. Functions that take a call run on the FUSE thread, and their results point into
+ * the call's read transaction.
+ */
 #pragma once
 
 #include "cluster/tracker/tracker.h"
@@ -12,37 +18,59 @@ struct view_row {
 	struct pin_row pin;
 	struct cid cid;
 	enum status status;
-	const char *error; /* valid as long as the call's view and this row */
+	/* The error message, of @error_len bytes. It points into the call's read transaction or
+	 * into @text. */
+	const char *error;
 	size_t error_len;
+	/* Unix times at which the status began, and of the next retry (0 if none is scheduled). */
 	int64_t since_ns, retry_s;
-	uint32_t attempts;
+	uint32_t attempts;           /* number of attempts to pin or unpin the CID so far */
 	char text[STATUS_ERROR_MAX]; /* storage for an error text */
 };
 
-/* Finds the row of a node by its serial. -ESTALE: it no longer exists. */
+/* Finds the pin or pending unpin with this serial. Returns 0, -ESTALE if it no longer exists, or
+ * another -errno. */
 int view_row(struct call *c, uint64_t serial, struct view_row *ret);
-/* Finds the row of a file name, "<cid>.json". -ENOENT. */
+
+/* Finds the pin or pending unpin with the file name "<cid>.json". Returns 0, -ENOENT if there is
+ * none, or another -errno. */
 int view_find(struct call *c, const char *name, struct view_row *ret);
+
+/* Fills @ret with @pin and its status on this peer. @c->txn must be open. Returns 0 or -errno. */
 int view_of_pin(struct call *c, const struct pin_row *pin, struct view_row *ret);
-/* The next pin with this status after @place, in the order of the store. -ENOENT. */
+
+/* Finds the next pin with @status after the cursor @place, in the order of the store, and advances
+ * @place. Returns 0, -ENOENT after the last pin, or another -errno. */
 int view_next_pin(struct call *c, enum status status, struct status_place *place,
 		  struct view_row *ret);
-/* The next entry after @after in the part of the list of unpins that is shown. @end belongs to
- * the listing (l->u[0]) and is 0 at first. -ENOENT: no more. */
+
+/* Finds the next pending unpin after the serial @after. Only the first 1024 unpins are listed; *end
+ * caches the serial of the last of them, and must be 0 at first. Returns 0, -ENOENT after the last
+ * unpin, or another -errno. */
 int view_next_unpin(struct call *c, uint64_t after, uint64_t *end, struct view_row *ret);
+
+/* The message for an attempt to delete a symbolic link to a pin. */
 #define VIEW_LINKS_KEPT "links to pins cannot be deleted: to unpin, delete the file in pins/"
-/* An entry that is a link to the pin: @ino is a KIND_STATUS_LINK or KIND_NAME_LINK. */
+
+/* Fills @ret with the name and attributes of a symbolic link to the pin @cid. @ino is the link's
+ * node, of KIND_STATUS_LINK or KIND_NAME_LINK. */
 void view_link(struct call *c, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
 	       struct node_entry *ret);
 
-/* This peer. */
+/* Returns the name of this peer, or "" if it has none. */
 const char *view_peername(struct fs *fs);
-/* What is known about Kubo. False: the peer is offline. */
+
+/* Fills @ret with the last known state of this peer's Kubo. Returns false, and leaves @ret
+ * unchanged, if the peer runs offline. */
 bool view_kubo(struct fs *fs, struct tracker_kubo *ret);
-/* Whether there are other members to ask. */
+
+/* Returns whether any other cluster member is present, and can be queried. */
 bool view_others(struct fs *fs);
-/* A time as RFC 3339 text; "" for 0. */
+
+/* A formatted time, in a struct so that it can be returned by value. */
 struct view_time {
 	char s[40];
 };
+
+/* Formats @ns, in nanoseconds since the epoch, as RFC 3339 text. Returns "" if @ns is 0. */
 struct view_time view_time(int64_t ns);
