@@ -1,7 +1,11 @@
 /*
- * The HTTP interfaces: like the mount, a front end of the peer. One thread with its own loop serves
- * all of them, so that no client delays the peer. Call these functions on the main thread, unless
- * noted otherwise. To write a route, read http/request.h.
+ * The HTTP front end of the peer. It has up to four interfaces: the REST API with the web page, the
+ * Pinning Service API, the IPFS proxy, and metrics. One thread with its own event loop, the HTTP
+ * thread, serves all of them, so that no client delays the peer. To write a route, read
+ * http/request.h.
+ *
+ * Call these functions on the main thread, unless noted otherwise. The caller owns the front end,
+ * and everything that its options point to.
  */
 #pragma once
 
@@ -18,25 +22,36 @@ struct rights;
 
 struct http_front_options {
 	struct cluster *cluster;
-	struct content *content; /* The web page shows it. It must exist until http_front_stop. */
-	const char *folder;      /* the configuration folder, for relative paths */
+	/* the tree of files/, for the web page; must live until http_front_stop */
+	struct content *content;
+	const char *folder; /* the configuration folder, for relative paths */
+	/* The settings of each interface. NULL disables the interface. */
 	const struct http_config *restapi, *pinsvcapi, *ipfsproxy, *metrics;
-	/* What clients without a password may do; NULL: everything. */
+	/* The rights of local users, which apply to clients without a password. If NULL, such
+	 * clients may do everything. */
 	const struct rights *rights;
-	bool read_only; /* refuses changes */
-	/* Whether the peer is ready, and a line per problem, which is appended. Any thread. */
+	bool read_only; /* refuse all requests that change something */
+	/* Sets *ret_ready to whether the peer is ready, and appends a line per problem. Must be
+	 * thread-safe. */
 	int (*health)(void *arg, bool *ret_ready, struct buf *problems);
-	/* Appends the text of peers/invite. Any thread. */
+	/* Appends the text of peers/invite, with which another machine can join. Must be
+	 * thread-safe. */
 	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
 };
 
-/* Starts the HTTP thread; *ret is NULL if no interface is enabled. Retries addresses in use. */
+/* Starts the HTTP thread, or sets *ret to NULL if no interface is enabled. Returns 0 or -errno. An
+ * address that is in use is not an error: listening is retried in the background. */
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e);
+
 /* Replies to waiting requests with an error, and ends the thread. Call it after the peer has
  * drained its requests, and before the peer is freed. */
 void http_front_stop(struct http_front *h);
-/* Call it after the last function of the peer has run. @h may be NULL. */
+
+/* Frees the stopped front end. Call it after the cluster has run its last callback. @h may be
+ * NULL. */
 void http_front_free(struct http_front *h);
-/* Appends one line per problem of the addresses. @h may be NULL. Any thread. */
+
+/* Appends a line for each listen address that is unavailable or unsafe. Returns 0 or -errno. @h may
+ * be NULL. Any thread may call it. */
 int http_front_problems(struct http_front *h, struct buf *out);

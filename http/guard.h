@@ -1,6 +1,9 @@
 /*
- * Access control by the head of a request: passwords, tokens, and web pages of other sites, whose
- * scripts could reach a peer on loopback through its owner's browser. Pure functions.
+ * Access control based on request headers: passwords, tokens, and protection against cross-site
+ * requests. Without that, the scripts of any web site could reach a peer on loopback through its
+ * owner's browser.
+ *
+ * The functions keep no state, and any thread may call them.
  */
 #pragma once
 
@@ -10,10 +13,14 @@
 #include "util/buf.h"
 #include "util/conf.h"
 
-struct http_head { /* headers of the request; NULL: absent */
+/* The parts of a request that access control looks at. The strings are borrowed. */
+struct http_head {
+	/* The method and target of the request line, followed by the headers Host, Origin,
+	 * Authorization, Sec-Fetch-Site, Sec-Fetch-Mode, User-Agent, Accept-Language and
+	 * X-Pinfs-Page. An absent header is NULL. */
 	const char *method, *target, *host, *origin, *authorization, *fetch_site, *fetch_mode,
 	    *agent, *language, *own_page;
-	bool for_page; /* only the web page of this server uses the route: see http_is_for_page */
+	bool for_page; /* the path is below /web/, which only this peer's web page uses */
 };
 
 enum http_auth {
@@ -23,29 +30,43 @@ enum http_auth {
 	HTTP_AUTH_BEARER, /* invalid token */
 };
 
-/* @ret_user: the name of the user, borrowed from @cfg; "" if no password is configured. */
+/* Checks the Authorization header, which may be NULL, against the configured users. Sets *ret_user
+ * to the user's name, borrowed from @cfg. If no users are configured, returns HTTP_AUTH_OK with the
+ * name "". */
 enum http_auth http_guard_auth(const struct http_config *cfg, const char *authorization,
 			       const char **ret_user);
 
-/* Whether the web page that sent the request may do so: NULL, or the reason for refusing it. The
- * settings for CORS apply to the routes of the reference, and not to those for the own page. A
- * request without @origin comes from another program or from a page of this server, unless
- * @fetch_site says otherwise. If no password is configured, @host must be a name that nobody else
- * can point at this peer. The page of this server is refused exactly if its scripts would be. */
+/*
+ * Checks a request for cross-site forgery and DNS rebinding. Returns NULL if it is allowed, or a
+ * static message with the reason for refusing it.
+ *
+ * The CORS settings apply to the API routes, but not to those below /web/. A request without Origin
+ * is taken to come from a program or from this peer's page, unless Sec-Fetch-Site says otherwise.
+ * If no password is configured, a browser's Host must be a name that nobody else can point at this
+ * peer. Loading this peer's page is refused exactly if the requests of its scripts would be.
+ */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
-/* Whether cors_allowed_origins contains @origin: as it is, as "*", or as a pattern with one "*". */
+
+/* Returns whether @origin matches an entry of cors_allowed_origins. An entry may contain one
+ * wildcard "*". */
 bool http_guard_origin(const struct http_config *cfg, const char *origin);
-/* Whether the list contains "*" or these @n bytes, in any case. */
+
+/* Returns whether @list contains "*" or the @n bytes at @s, ignoring case. */
 bool http_guard_lists(const struct http_names *list, const char *s, size_t n);
-/* Whether pages of other sites may send all headers of this comma-separated list. */
+
+/* Returns whether the CORS settings allow all header names in the comma-separated list @wanted. */
 bool http_guard_headers(const struct http_config *cfg, const char *wanted);
 
 /* Access tokens: JSON Web Tokens that a user issues and signs with the password. Source: RFC 7519;
  * ipfs-cluster 1.1.6 api/common/api.go. */
 
-#define HTTP_TOKEN_MAX 4096 /* bytes; longer tokens are refused */
+#define HTTP_TOKEN_MAX 4096 /* maximum length of an accepted token in bytes */
 
-/* Appends the token of a user. It is always the same, and valid until the password changes. */
+/* Appends the access token of @user. The token is deterministic, and valid until the password
+ * changes. Returns 0 or -errno. */
 int http_token_make(const char *user, const char *password, struct buf *out);
-/* Accepts HS256, HS384 and HS512; checks exp, nbf and iat. *ret_user is in @credentials. */
+
+/* Returns whether @token is valid for a user in @credentials, and if so, points *ret_user to that
+ * user's name. Accepts the algorithms HS256, HS384 and HS512, and checks the claims exp, nbf and
+ * iat. */
 bool http_token_check(const struct conf_map *credentials, const char *token, const char **ret_user);

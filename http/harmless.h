@@ -1,6 +1,7 @@
 /*
- * Decides whether a route may ignore a parameter that it does not implement. It may, unless the
- * request could then do something other than what the client asked for. Pure functions.
+ * Decides whether a route may ignore a request parameter that it does not implement. Such a
+ * parameter is harmless, unless ignoring it could make the request do something other than what the
+ * client asked for. The function keeps no state, and any thread may call it.
  */
 #pragma once
 
@@ -10,23 +11,23 @@
 
 /* The kinds of routes, as bits. The kind determines what an ignored parameter could have meant. */
 enum http_kind {
-	HTTP_KIND_VALUE = 1 << 0,     /* returns the value that its path names */
-	HTTP_KIND_SERIES = 1 << 1,    /* returns all values of a type, and has no filters */
-	HTTP_KIND_SELECTION = 1 << 2, /* returns what its parameters select */
-	HTTP_KIND_PIN = 1 << 3,       /* creates or changes the pins that it names */
-	HTTP_KIND_UNPIN = 1 << 4,     /* removes the pins that it names */
-	HTTP_KIND_COMMAND = 1 << 5,   /* does anything else */
+	HTTP_KIND_VALUE = 1 << 0,     /* the route returns the one value that its path names */
+	HTTP_KIND_SERIES = 1 << 1,    /* the route returns a complete list, and has no filters */
+	HTTP_KIND_SELECTION = 1 << 2, /* the route's parameters select what it returns */
+	HTTP_KIND_PIN = 1 << 3,       /* the route creates or changes pins */
+	HTTP_KIND_UNPIN = 1 << 4,     /* the route removes pins */
+	HTTP_KIND_COMMAND = 1 << 5,   /* the route performs any other action */
 };
 
 enum harmless_verdict {
-	HARMLESS_YES,
-	HARMLESS_NOT_NAME,  /* it could be an option or a filter that the route lacks */
-	HARMLESS_NOT_VALUE, /* it would be harmless with another value */
+	HARMLESS_YES,       /* the parameter can be ignored */
+	HARMLESS_NOT_NAME,  /* the parameter could be an option or filter that the route lacks */
+	HARMLESS_NOT_VALUE, /* the parameter could be ignored only with a different value */
 };
 
-/* @q: all parameters of the request. For HARMLESS_NOT_VALUE, @ret_instead is the parameter that
- * decides the same matter here, such as mode=direct for "recursive"; its name is NULL if there is
- * none. @ret_instead may be NULL. */
+/* Decides whether a route of @kind may ignore @param. @q has all parameters of the request. For
+ * HARMLESS_NOT_VALUE, *ret_instead is set to an equivalent to suggest, such as mode=direct for
+ * recursive=false; its name is NULL if there is none. @ret_instead may be NULL. */
 enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *q,
 				     const struct http_param *param,
 				     struct http_param *ret_instead);

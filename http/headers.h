@@ -1,6 +1,6 @@
 /*
- * Lists of headers in a buffer: names and values, each terminated by a zero; and a value with
- * parameters. Private to http/.
+ * Helpers for HTTP headers. A header list is a struct buf of the caller with alternating names and
+ * values, each terminated by a zero. Private to http/; any thread may call the functions.
  */
 #pragma once
 
@@ -9,13 +9,23 @@
 
 #include "util/buf.h"
 
+/* Appends a header to @list. Returns 0 or -errno. */
 int headers_add(struct buf *list, const char *name, const char *value);
-/* Appends the header in a line "Name: value" CR LF. Other lines are ignored. */
+
+/* Parses the line "Name: value" of @n bytes, and appends the header to @list. Skips a malformed
+ * line, and a header for which there is no room. */
 void headers_add_line(struct buf *list, const char *line, size_t n);
-/* Returns the pair at *at, and advances *at. False: the end of the list. */
+
+/* Reads the header at the offset *at, which is 0 at first, and advances *at. Returns false at the
+ * end of the list. */
 bool headers_next(const struct buf *list, size_t *at, const char **name, const char **value);
-#define HEADERS_BOUNDARY_MAX 70 /* RFC 2046 */
-/* Reads the boundary from the Content-Type of a form. -EINVAL: another type, or NULL. */
+
+#define HEADERS_BOUNDARY_MAX 70 /* maximum length of a multipart boundary (RFC 2046) */
+
+/* Extracts the multipart boundary from the Content-Type @type. Returns 0, or -EINVAL if @type is
+ * NULL, is not multipart, or has no valid boundary. */
 int headers_boundary(const char *type, char ret[HEADERS_BOUNDARY_MAX + 1]);
-/* Whether the header concerns only one connection, and must not be forwarded. */
+
+/* Returns whether the header concerns only one connection (hop-by-hop), so that a proxy must not
+ * forward it. */
 bool headers_is_local(const char *name);

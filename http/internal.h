@@ -1,4 +1,10 @@
-/* Shared by the files of the HTTP server. Private to http/. HTTP thread, unless noted otherwise. */
+/*
+ * The internals of the HTTP server, which is built on libmicrohttpd. The front end owns a server
+ * for each enabled interface (API). A server owns a listener for each of its addresses, and its
+ * requests. The head of a request is its request line and headers.
+ *
+ * Private to http/. Everything runs on the HTTP thread, unless noted otherwise.
+ */
 #pragma once
 
 #include <microhttpd.h>
@@ -12,29 +18,36 @@
 
 /* One interface: its routes, and the format of its errors. */
 struct http_interface {
-	const char *section; /* "api.restapi" */
+	const char *section; /* name of the interface's section in service.json: "api.restapi" */
 	const struct http_route *routes;
-	/* Appends an error object and a LF. */
+	/* Appends the body of an error reply, with a final newline. Returns 0 or -errno. */
 	int (*write_error)(struct buf *out, unsigned status, const char *text);
-	/* Parameters that all routes know, as in a pattern; may be NULL. */
+	/* Names of the query parameters that all routes accept, separated by "|"; may be NULL. */
 	const char *common_parameters;
 	const char *error_type; /* Content-Type of errors; NULL: application/json */
-	/* Needs no password, changes nothing, and accepts any host name. */
+	/* The interface needs no password, changes nothing, and accepts any host name. */
 	bool is_public;
-	/* Needs no password; Kubo decides which web pages may use it. */
+	/* The interface is the IPFS proxy: it needs no password, and Kubo decides which web pages
+	 * may use it. */
 	bool is_proxy;
-	/* Kubo calls it for all who can use Kubo, so that the user of a client shows no rights. */
+	/* Kubo calls this interface on behalf of all its users, so the Unix user behind a
+	 * connection must not grant any rights. */
 	bool is_for_kubo;
-	/* Calls @next, or refuses the request; for routes without @begin. NULL: admits all. */
+	/* An optional, asynchronous access check for routes without http_route.begin. It calls
+	 * @next to admit the request, or replies with an error. */
 	void (*admit)(struct http_request *rq, void (*next)(struct http_request *rq));
-	/* For requests that match no route, whose paths stay as they are. NULL: they get 404. */
+	/* The fallback route for requests that match no other; if NULL, they get 404. With a
+	 * fallback, paths keep their trailing slash. */
 	const struct http_route *otherwise;
-	void (*start)(struct http_server *s); /* on the HTTP thread; may be NULL, like @stop */
-	void (*stop)(struct http_server *s);  /* after all requests have ended */
+	/* Optional hook that runs on the HTTP thread before the server listens. */
+	void (*start)(struct http_server *s);
+	/* Optional hook that runs at shutdown, after all requests have ended. */
+	void (*stop)(struct http_server *s);
 };
 
 extern const struct http_interface http_metrics, http_pinsvc, http_proxy, http_rest;
 
+/* One listen address of a server, and the libmicrohttpd daemon that serves it. */
 struct http_listener {
 	struct http_server *server;
 	const struct multiaddr *address;
@@ -44,12 +57,14 @@ struct http_listener {
 	struct MHD_Daemon *daemon; /* NULL: not listening */
 	struct list clients;       /* open connections */
 	size_t n_clients;
-	uv_timer_t check;  /* looks for connections that have exceeded their time limit */
-	uv_poll_t poll;    /* polls the daemon's epoll descriptor */
-	uv_timer_t timer;  /* for the daemon's next timeout, or the next attempt to listen */
-	char problem[512]; /* protected by http_front.lock; "": none */
+	uv_timer_t check; /* looks for connections that have exceeded their time limit */
+	uv_poll_t poll;   /* polls the daemon's epoll descriptor */
+	uv_timer_t timer; /* for the daemon's next timeout, or the next attempt to listen */
+	/* Why the address is unavailable or unsafe, or "". Protected by http_front.lock. */
+	char problem[512];
 };
 
+/* A running interface. */
 struct http_server {
 	struct http_front *front;
 	const struct http_interface *interface;
@@ -57,7 +72,7 @@ struct http_server {
 	struct http_listener *listeners;
 	size_t n_listeners;
 	struct list requests;
-	void *state; /* private to the interface */
+	void *state; /* data that the routes of the interface share */
 	int log;     /* descriptor of the access log; -1: none */
 };
 
@@ -67,144 +82,242 @@ struct http_front {
 	struct http_front_options opt;
 	uv_loop_t loop;
 	uv_thread_t thread;
-	uv_sem_t started;     /* addresses without a DNS name have been tried */
+	/* posted once the thread has tried to bind all addresses that need no DNS */
+	uv_sem_t started;
 	struct mbox mbox;     /* messages to the HTTP thread */
 	struct mbox_msg stop; /* posted by http_front_stop */
 	pthread_mutex_t lock; /* protects the problems of listeners */
 	struct http_server servers[HTTP_SERVERS_MAX];
 	size_t n_servers;
-	unsigned lingering;  /* number of sockets that early.c keeps open */
-	uv_idle_t turns;     /* runs while requests are in_turn */
-	struct list in_turn; /* requests with another step, see ask.c */
-	struct list lookups; /* see lookup.c */
-	struct list jobs;    /* These requests have a thread, see web/job.h. */
+	unsigned lingering;  /* number of sockets that http_linger keeps open */
+	uv_idle_t turns;     /* runs one step of a request in @in_turn per loop iteration */
+	struct list in_turn; /* the requests that http_next_turn has queued */
+	struct list lookups; /* the queued and running struct http_lookup */
+	struct list jobs;    /* the requests that run on threads of their own (web/job.h) */
 	unsigned n_jobs;
 	bool stopping;
 };
 
-/* listener.c */
-/* Maximum size of a request line with its headers. */
+/* ---- listener.c ---- */
+
+/* Returns the maximum size in bytes of a request line with its headers. */
 size_t http_head_max(const struct http_config *cfg);
+
+/* Starts listening on the address. After a failure, sets @l->problem and retries periodically. */
 void http_listener_start(struct http_listener *l);
-void http_listener_run(struct http_listener *l);  /* handles the events of the daemon */
-void http_listener_wake(struct http_listener *l); /* calls http_listener_run soon */
+
+/* Lets libmicrohttpd process the pending events of the listener's connections. */
+void http_listener_run(struct http_listener *l);
+
+/* Schedules http_listener_run on the loop. A resumed connection needs this to make progress. */
+void http_listener_wake(struct http_listener *l);
+
+/* Closes the listener's socket, connections and timers. */
 void http_listener_stop(struct http_listener *l);
 
-/* connection.c: callbacks of libmicrohttpd. */
+/* ---- connection.c: callbacks of libmicrohttpd, whose @cls is the listener ---- */
+
+/* Advances a request when its head, a piece of its body, or its end has arrived: checks access,
+ * calls the route, and queues the reply. Returns MHD_NO to close the connection. */
 enum MHD_Result http_on_request(void *cls, struct MHD_Connection *c, const char *url,
 				const char *method, const char *version, const char *data,
 				size_t *size, void **con_cls);
+
+/* Creates the struct http_request when a request line has arrived. Returns it, or NULL if out of
+ * memory. */
 void *http_on_target(void *cls, const char *target, struct MHD_Connection *c);
+
+/* Logs and frees a request that has finished or was aborted, and cancels its pending callbacks. */
 void http_on_completed(void *cls, struct MHD_Connection *c, void **con_cls,
 		       enum MHD_RequestTerminationCode why);
 
-/* reply.c: takes @response over, and adds the usual headers. */
+/* ---- reply.c ---- */
+
+/* Makes @response the reply of @rq, and adds the configured, CORS and route headers. @type is the
+ * Content-Type, or NULL. Takes ownership of @response, and discards it if @rq already has a
+ * reply. */
 void http_reply_with(struct http_request *rq, unsigned status, const char *type,
 		     struct MHD_Response *response);
 
-/* What a connection waits for; this determines its time limit. */
+/* ---- clients.c ---- */
+
+/* What a connection is waiting for, which determines its timeout. */
 enum http_phase {
-	HTTP_PHASE_HEAD,   /* the head of the next request */
-	HTTP_PHASE_BODY,   /* the rest of the body */
-	HTTP_PHASE_ANSWER, /* the reply */
+	HTTP_PHASE_HEAD,   /* waiting for the request line and headers of the next request */
+	HTTP_PHASE_BODY,   /* waiting for the rest of the request body */
+	HTTP_PHASE_ANSWER, /* waiting for the reply to be produced and sent */
 };
 
-/* clients.c: callback of libmicrohttpd, time limits, and addresses of clients. */
+/* Starts the timer that closes the listener's timed-out and disconnected connections. */
 void http_clients_start(struct http_listener *l);
+
+/* Adds a connection to the listener @cls, or removes it. libmicrohttpd calls it when a connection
+ * opens or closes. */
 void http_on_connection(void *cls, struct MHD_Connection *connection, void **context,
 			enum MHD_ConnectionNotificationCode what);
+
+/* Applies the timeout of @phase to the connection of @rq. */
 void http_client_enter_phase(struct http_request *rq, enum http_phase phase);
-/* The deadline of the phase, for a request whose head was complete at @head_ms; 0: none. */
+
+/* Returns the monotonic time in milliseconds at which @phase times out, for a request whose head
+ * was complete at @head_ms. Returns 0 if there is no timeout. */
 int64_t http_client_deadline(const struct http_config *cfg, enum http_phase phase, int64_t head_ms);
+
+/* Writes the client's IP address to @out, which has @cap bytes, or "unix" for a Unix socket. */
 void http_client_address(const struct http_request *rq, char *out, size_t cap);
 
-/* early.c: replies before the end of a body. Keeps the socket open until the client can have read
- * the reply, while libmicrohttpd closes the connection. */
+/* ---- early.c: replies to clients that are still sending their body ---- */
+
+/* Keeps the socket open for a second after libmicrohttpd closes the connection. Otherwise unread
+ * input would cause a TCP reset, and the client could lose the reply. */
 void http_linger(struct http_request *rq);
-/* Closes the connection after a reply that was written past libmicrohttpd. */
+
+/* Closes the connection after a reply that was written with http_send. */
 void http_end_early(struct http_request *rq);
-/* Writes the head of rq->response, which is the last one of the connection. */
+
+/* Appends the status line and headers of rq->response, including "Connection: close". @length is
+ * the size of the body, or MHD_SIZE_UNKNOWN. Returns 0 or -errno. */
 int http_write_head(const struct http_request *rq, uint64_t length, struct buf *out);
+
+/* Returns the descriptor of the request's socket, or -1. */
 int http_socket(const struct http_request *rq);
-/* Sends bytes past libmicrohttpd, and returns their number. -EAGAIN: repeat it when writable. */
+
+/* Writes directly to the connection, bypassing libmicrohttpd. Returns the number of bytes sent,
+ * -EAGAIN if the socket is not writable, or another -errno. */
 ssize_t http_send(const struct http_request *rq, const void *p, size_t n);
 
-/* permit.c: whether the rights of users apply: at an interface with passwords, these count. */
+/* ---- permit.c ---- */
+
+/* Returns whether the server authorises clients by the rights of their Unix user. A server that has
+ * passwords, or is public, does not. */
 bool http_uses_rights(const struct http_server *s);
-/* Finds out who the client is, for http_permit and http_may. False: the request is
- * suspended until that is known. */
+
+/* Determines the client's Unix user and groups, for http_permit and http_may. Returns true when
+ * done, or false if it has suspended the request to look up the groups. */
 bool http_identify(struct http_request *rq);
 
-/* lookup.c: what may wait for another server runs in a thread; with the same @find, one after the
- * other. At the start of a block of memory, which it owns until @found is called. */
+/* ---- lookup.c ---- */
+
+/* A blocking lookup, such as of a host name or user, that runs on a helper thread. Lookups with the
+ * same @find run one at a time. The struct must be the first member of a heap block, which lookup.c
+ * owns until it calls @found. */
 struct http_lookup {
-	void (*find)(struct http_lookup *q);  /* that thread; not called if there is none */
-	void (*found)(struct http_lookup *q); /* HTTP thread; not called after a stop */
+	/* Does the lookup on the helper thread. It is skipped if no thread can be created. */
+	void (*find)(struct http_lookup *q);
+	/* Reports completion on the HTTP thread. It is not called after http_lookups_stop. */
+	void (*found)(struct http_lookup *q);
 
 	/* private */
-	struct http_front *front; /* NULL: it has stopped */
+	struct http_front *front; /* NULL once the front end has stopped */
 	struct list link;
 	struct mbox_msg msg;
 	bool runs;
 };
+
+/* Queues the lookup @q, whose callbacks the caller has set. */
 void http_lookup_start(struct http_front *h, struct http_lookup *q);
-/* True: the lookup had not begun, and is the caller's again. False: it continues. Before found. */
+
+/* Tries to cancel a lookup whose @found has not been called yet. Returns true if it had not
+ * started; the caller then owns @q again. Returns false if it keeps running. */
 bool http_lookup_cancel(struct http_lookup *q);
+
+/* Frees the queued lookups, and abandons the running ones, which free themselves when they
+ * finish. */
 void http_lookups_stop(struct http_front *h);
 
-/* groups.c: looks up the groups of rq->uid. False: this has been done, or is not possible now. */
-bool http_groups_ask(struct http_request *rq);
-size_t http_groups_of(const struct http_request *rq, const gid_t **ret);
-void http_groups_detach(struct http_request *rq); /* the request or its lookup ends */
+/* ---- groups.c ---- */
 
-/* ask.c */
+/* Starts looking up the groups of rq->uid, and suspends the request meanwhile. Returns false if
+ * they were looked up before, or if the lookup cannot start. */
+bool http_groups_ask(struct http_request *rq);
+
+/* Points *ret to the groups of the client's user, and returns their number, which is 0 until the
+ * lookup has finished. */
+size_t http_groups_of(const struct http_request *rq, const gid_t **ret);
+
+/* Frees the request's groups, or abandons their lookup if it is still running. */
+void http_groups_detach(struct http_request *rq);
+
+/* ---- scheduling (ask.c) ---- */
+
+/* Initialises the queue and the idle handle that http_next_turn uses. */
 void http_turns_start(struct http_front *h);
+
+/* Closes the idle handle that http_next_turn uses. */
 void http_turns_stop(struct http_front *h);
 
-/* clients.c: one line per request. */
+/* ---- the access log (clients.c) ---- */
+
+/* Opens the server's access log, if one is configured. A failure causes only a warning. */
 void http_access_log_open(struct http_server *s);
+
+/* Writes a line in the Common Log Format about a finished request, to the access log or else to the
+ * debug log. */
 void http_access_log(const struct http_request *rq);
 
-/* connection.c: whether the route is only for the web page of this server, below /web/. */
+/* ---- browsers (connection.c, reply.c) ---- */
+
+/* Returns whether the request's path is below /web/, which only this peer's web page uses. */
 bool http_is_for_page(const struct http_request *rq);
 
-/* reply.c: adds the headers to a reply; replies to a preflight request (false: it is none). */
+/* Replies to @rq and returns true if it is a CORS preflight request. Otherwise returns false. */
 bool http_cors_preflight(struct http_request *rq);
 
-/* stream.c: ends the stream with an error. */
+/* ---- stream.c ---- */
+
+/* Ends the streamed reply with the error message @why. */
 void http_stream_abort(struct http_request *rq, const char *why);
-/* A reply that began during the body of the request. @l may be NULL. */
+
+/* Frees the state of a live reply, one that began while the request body was still arriving. @l may
+ * be NULL. */
 void http_live_free(struct http_live *l);
-/* Begins a reply of any bytes at once, also during the body, with the headers in rq->headers; at
- * the end, those in rq->trailer follow. @length: MHD_SIZE_UNKNOWN if it is not known. */
+
+/* Starts a reply with the raw bytes that @next produces, even if the request body is still
+ * arriving. Sends rq->headers first and rq->trailer last. @length is the size of the reply's body,
+ * or MHD_SIZE_UNKNOWN. Returns 0 or -errno. */
 int http_reply_bytes(struct http_request *rq, http_next next, unsigned status, uint64_t length);
-/* Replies during the body of the request, whose rest is not read. */
+
+/* Replies while the request body is still arriving, and closes the connection without reading the
+ * rest. Takes over the memory of @body, the text of the reply. */
 void http_refuse_rest(struct http_request *rq, unsigned status, const char *type, struct buf *body);
 
-/* ask.c: like http_ask, for more than one HTTP request. NULL: out of memory. */
+/* ---- cluster requests (ask.c) ---- */
+
+/* Posts @cr to the cluster without tying it to one HTTP request. Calls @done with @arg, which must
+ * not be NULL, on the HTTP thread, and then frees @cr. Returns a handle that is valid until then.
+ * If out of memory, frees @cr and returns NULL. */
 struct http_asked *http_ask_for(struct http_front *front, struct cluster_request *cr,
 				void (*done)(void *arg, struct cluster_request *cr, int status),
 				void *arg);
-void http_ask_forget(struct http_asked *a); /* @done is not called any more; @a may be NULL */
 
-/* parameters.c: removes the parameters that the route ignores from rq->query. False: one cannot be
- * ignored, and an error was replied. */
+/* Cancels the callback of http_ask_for; the cluster request itself continues. @a may be NULL. */
+void http_ask_forget(struct http_asked *a);
+
+/* ---- parameters.c ---- */
+
+/* Removes the parameters that the route does not know from rq->query, and returns true. If one
+ * cannot be ignored safely (harmless.h), replies 400 and returns false. */
 bool http_check_parameters(struct http_request *rq);
-/* Adds the parameters in rq->body to those of the address, and checks them in the same way. They
- * must not contradict the address. */
+
+/* Adds the parameters in rq->body to rq->query, and checks them with http_check_parameters. Returns
+ * false after replying with an error if they are invalid or contradict those in the URL. */
 bool http_read_body(struct http_request *rq);
-/* Appends the @n bytes of a body at @p as in an address: "&NAME=VALUE...". -EINVAL: it is neither a
- * JSON object nor a form. */
+
+/* Converts the request body of @n bytes at @p to query syntax, and appends "&NAME=VALUE...".
+ * Returns 0, -EINVAL if the body is neither a JSON object nor a form, or another -errno. */
 int http_write_parameters(struct buf *out, const char *p, size_t n);
 
 /* ---- routing ---- */
 
-/* Whether @path matches @pattern. Sets @vars to the segments that match braces, which are copied to
- * @storage. It needs strlen(path) + HTTP_VARS_MAX + 1 bytes. */
+/* Returns whether @path matches a route's @pattern. Copies the segments that match the pattern's
+ * braces to @storage, and points @vars to them. @storage needs strlen(path) + HTTP_VARS_MAX + 1
+ * bytes. */
 bool http_route_matches(const char *pattern, const char *path, char *storage,
 			const char *vars[HTTP_VARS_MAX]);
 
-/* The first matching route. NULL: none; *ret_other: the path has one for another method. */
+/* Returns the first of @routes that matches @method and @path, and sets @vars as http_route_matches
+ * does. If none matches, returns NULL, and *ret_other tells whether the path has a route for
+ * another method. */
 const struct http_route *http_route_find(const struct http_route *routes, const char *method,
 					 const char *path, char *storage,
 					 const char *vars[HTTP_VARS_MAX], bool *ret_other);

@@ -310,7 +310,7 @@ struct listener_host {
 	struct http_listener *listener;
 	uint32_t kind; /* MULTIADDR_DNS or another one */
 	char name[256], service[8];
-	int status; /* of getaddrinfo */
+	int status; /* result of getaddrinfo */
 	struct sockaddr_storage address;
 	socklen_t len;
 };

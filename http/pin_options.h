@@ -1,6 +1,9 @@
 /*
- * What a query says of pins: their options, the parameters of POST /add, and filters. Pure
- * functions. Source: ipfs-cluster 1.1.6 api/types.go, PinOptions.FromQuery.
+ * Parses the query parameters of the REST API that concern pins: pin options, filters of listings,
+ * and the parameters of POST /add. The functions keep no state.
+ *
+ * Source: ipfs-cluster 1.1.6 api/types.go (PinOptions.FromQuery, PinTypeFromString,
+ * TrackerStatusFromString) and api/add.go (AddParamsFromQuery).
  */
 #pragma once
 
@@ -11,35 +14,38 @@
 #include "ipfs/kubo_add.h"
 #include "util/err.h"
 
-/* Sets the pin (which copies the strings), the keys and the mode of @item, and, with add=true, that
- * it adds content, but not the CID.
- * -EINVAL: an option is invalid. Unlike in the reference, nothing is pinned then. */
+/* Parses the pin options in @q into the members pin, keys, mode and adds of @item. Copies the
+ * strings, and leaves the CID to the caller. Returns 0, -ENOMEM, or -EINVAL if an option is
+ * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
 int rest_pin_options(const struct http_query *q, struct cluster_item *item, struct err *e);
 
-/* Appends what to tell a client about the content that @cr has added: which pins keep options that
- * differ from the given ones. Nothing if there are none. */
+/* Appends a warning for the client if content that @cr has added was already pinned, and its pins
+ * have kept options other than the requested ones. Otherwise appends nothing. */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *cr,
 			struct buf *out);
 
-/* The filters of listings: comma-separated lists, in which unknown entries are ignored if at least
- * one is known. Pure functions. Source: ipfs-cluster 1.1.6 api/types.go, PinTypeFromString and
- * TrackerStatusFromString. */
+/* ---- filters: comma-separated lists, in which unknown entries are ignored ---- */
 
-/* Returns the types of pins as bits 1 << enum pin_type. 0: none is known. @filter may be NULL. */
+/* Parses a filter of pin types. Returns a mask with the bits 1 << enum pin_type: all bits if
+ * @filter is NULL or empty, and 0 if it names no known type. */
 unsigned rest_read_types(const char *filter);
-/* Returns the statuses as bits of status_bit; 0: all. False: none is known. @filter may be NULL. */
+
+/* Parses a filter of statuses into a mask of status_bit values. A NULL or empty @filter gives 0,
+ * which means all statuses. Returns false if the filter has only unknown names. */
 bool rest_read_statuses(const char *filter, uint32_t *ret);
 
-/* ---- the parameters of POST /add. Source: ipfs-cluster 1.1.6 api/add.go, AddParamsFromQuery ----
- */
+/* ---- the parameters of POST /add ---- */
 
 struct add_options {
-	struct kubo_add_options kubo; /* borrows strings from the query; type is not set */
+	/* The options for Kubo. Their strings point into the query, and the caller sets their
+	 * member type. */
+	struct kubo_add_options kubo;
 	bool no_pin;
-	bool wrap;   /* puts everything into a new folder */
+	bool wrap;   /* wrap all uploaded files in a new folder */
 	bool local;  /* allocates the content to this peer, unless user-allocations are given */
-	bool stream; /* one value per line; false: a single JSON array */
+	bool stream; /* reply with one JSON value per line, instead of a single array */
 };
 
-/* -EINVAL: an invalid value. -EOPNOTSUPP: one that the reference notices only when it adds. */
+/* Parses the parameters of POST /add. Returns 0, -EINVAL for an invalid value, or -EOPNOTSUPP for
+ * an unknown CID version, which ipfs-cluster-service reports only once it adds the content. */
 int add_options_read(const struct http_query *q, struct add_options *ret, struct err *e);

@@ -1,25 +1,26 @@
 /*
- * How to write a route
+ * An HTTP request, and how to write a route for it. All functions run on the HTTP thread. The
+ * server owns each request, and frees it when the reply is sent or the client has disconnected.
  *
  * A route is a row in the table of its interface, and a function. The HTTP thread calls the
  * function when the request is complete:
  *
- *	{ "GET", "/pins/{cid}?local", get_pin },
+ *     { "GET", "/pins/{cid}?local", get_pin },
  *
- *	static void get_pin(struct http_request *rq)
- *	{
- *		const char *cid = rq->vars[0];                     // the segment, decoded
- *		const char *local = http_query_get(&rq->query, "local"); // NULL: not given
- *		...
- *		http_reply_json(rq, 200, &body);
- *	}
+ *     static void get_pin(struct http_request *rq)
+ *     {
+ *         const char *cid = rq->vars[0];                     // the segment, decoded
+ *         const char *local = http_query_get(&rq->query, "local"); // NULL: not given
+ *         ...
+ *         http_reply_json(rq, 200, &body);
+ *     }
  *
  * Each request needs exactly one reply, immediately or later:
- *	http_reply_json     one value: the bytes of a buffer, which is emptied
- *	http_reply_empty    only a status, such as 204
- *	http_fail           an error object of the interface, with its status
- *	http_reply_stream   any number of values, produced while the client reads
- *	http_reply_raw      any other type of content
+ *     http_reply_json     one value: the bytes of a buffer, which is emptied
+ *     http_reply_empty    only a status, such as 204
+ *     http_fail           an error object of the interface, with its status
+ *     http_reply_stream   any number of values, produced while the client reads
+ *     http_reply_raw      any other type of content
  *
  * Routes use the peer only through the public headers of cluster/:
  *  - To read, call its functions for any thread, or begin a store_read and end it before returning.
@@ -36,10 +37,10 @@
  * itself.
  *
  * Routes that change the pinset or the cluster have the flag HTTP_CHANGES, for read-only peers and
- * for users who may only read. HTTP_BACKUP is for what state/, backups/ and audit show.
- * They must not use the method GET, which web pages of other sites may call. `body_max` is the
- * maximum size of a body, which is then in rq->body. `take` receives bodies that are too large
- * for memory, see below.
+ * for users who may only read. They must not use the method GET, which web pages of other sites may
+ * call. HTTP_BACKUP protects the data of state/, backups/ and audit. `body_max` is the maximum size
+ * of a body, which is then in rq->body. `take` receives bodies that are too large for memory, see
+ * below.
  *
  * To add an interface (another port), write a table like that of http/rest/rest.c, fill its struct
  * http_config in daemon/conf_api.c, and add a line to http_front_new.
@@ -65,44 +66,53 @@ struct http_request;
 struct MHD_Connection;
 struct MHD_Response;
 
-#define HTTP_VARS_MAX 2
+#define HTTP_VARS_MAX 2             /* maximum number of variable segments in a route's pattern */
 #define HTTP_PAGE_BYTES (64u << 10) /* approximate size of what a stream produces at a time */
 
+/* The bits of http_route.flags. */
 enum {
-	HTTP_CHANGES = 1 << 0, /* changes the pinset or the cluster, see above */
-	HTTP_LISTS = 1 << 1,   /* lists pins: 503 while the peer does not have its pinset */
-	HTTP_BACKUP = 1 << 2,  /* for those who may use state/, backups/ and audit of the mount */
-	HTTP_WRITERS = 1 << 3, /* for those who may change pins, although it changes none here */
-	HTTP_PIN = 1 << 4,     /* the options of a pin are parameters */
-	/* The kind of the route. HTTP_LISTS implies HTTP_SELECTS. */
-	HTTP_SELECTS = 1 << 5, /* its parameters select what it returns */
-	HTTP_SERIES = 1 << 6,  /* returns all values of a type, and has no filters */
-	HTTP_CREATES = 1 << 7, /* creates or changes the pins that it names */
-	HTTP_REMOVES = 1 << 8, /* removes the pins that it names */
+	HTTP_CHANGES = 1 << 0, /* the route changes something, so it needs the right to write */
+	/* the route lists pins, so it gets 503 while the pinset is incomplete */
+	HTTP_LISTS = 1 << 1,
+	HTTP_BACKUP = 1 << 2,  /* the route needs the right to use state/, backups/ and audit */
+	HTTP_WRITERS = 1 << 3, /* the route needs the right to write, but changes no pins */
+	HTTP_PIN = 1 << 4,     /* the route accepts the options of a pin as parameters */
+
+	/* The remaining flags decide which unknown parameters are ignored (harmless.h). */
+	HTTP_SELECTS = 1 << 5, /* parameters select the route's result; implied by HTTP_LISTS */
+	HTTP_SERIES = 1 << 6,  /* the route returns a complete list, and has no filters */
+	HTTP_CREATES = 1 << 7, /* the route creates or changes the pins that the request names */
+	HTTP_REMOVES = 1 << 8, /* the route removes the pins that the request names */
 };
 
 struct http_route {
 	const char *method;
-	/* Segments: a text; {name} for any one; {a|b} for one of these; {*} at the end for the
-	 * rest. Then ? and the names of parameters: "local|filter"; "meta-*" for all that begin
-	 * with "meta-". */
+	/* The path and the accepted parameters, such as "/pins/{cid}?local|filter". In the path,
+	 * {name} matches any one segment, {a|b} matches a or b, and a final {*} matches the rest.
+	 * Among the parameters, "meta-*" matches all names that begin with "meta-". */
 	const char *pattern;
 	void (*handle)(struct http_request *rq);
 	unsigned flags;
-	size_t body_max; /* bytes; a longer body is refused with 413. 0: it has parameters */
-	/*
-	 * For a body of any length. @begin is called after the head, and may reply to refuse the
-	 * request. @take gets the body in pieces, and returns how many bytes it took; before it
-	 * takes none, it calls http_pause, and after http_resume it gets the rest. At the end,
-	 * @handle is called.
-	 */
+	/* Size limit of the request body in bytes; a longer one gets 413. If 0, the body is parsed
+	 * as further parameters. */
+	size_t body_max;
+	/* Optional callback of a route that streams its request body. It runs when the headers have
+	 * arrived, and may reply to refuse the request. */
 	void (*begin)(struct http_request *rq);
+	/* Consumes a piece of a streamed request body, and returns the number of bytes accepted.
+	 * For backpressure, it calls http_pause and returns 0; it gets the rest after http_resume.
+	 * @handle runs after the last piece. */
 	size_t (*take)(struct http_request *rq, const void *p, size_t n);
 };
 
-/* A stream: appends values, each with a LF, of about HTTP_PAGE_BYTES, or none, and examines at most
- * PINSET_TURN_ROWS pins. 1: call again; 0: end; -EAGAIN: no values yet, http_stream_ready follows;
- * other -errno: it failed, and @e has the reason. It must end its store_read before it returns. */
+/*
+ * Produces the next chunk of a streamed reply: appends up to about HTTP_PAGE_BYTES of JSON values,
+ * one per line. It must examine at most PINSET_TURN_ROWS pins, and end its read transaction before
+ * it returns.
+ *
+ * Returns 1 to be called again, 0 at the end, -EAGAIN if the route will call http_stream_ready when
+ * it has data, or another -errno with the reason in @e.
+ */
 typedef int (*http_next)(struct http_request *rq, struct buf *out, struct err *e);
 
 struct http_request {
@@ -111,128 +121,170 @@ struct http_request {
 	struct cluster *cluster;
 	const struct http_route *route;
 	const char *method;
-	char *path;                      /* decoded */
+	char *path;                      /* the URL's path, percent-decoded */
 	const char *vars[HTTP_VARS_MAX]; /* the segments that match the pattern's braces */
 	struct http_query query;
 	struct buf body;
-	struct buf headers; /* additional headers of the reply: name, 0, value, 0, and so on */
-	struct buf trailer; /* the same after a stream */
+	struct buf headers; /* extra headers of the reply, as a header list (headers.h) */
+	struct buf trailer; /* header list that is sent as the trailer of a streamed reply */
 	const char *user;   /* name of the authenticated user; "": no authentication */
-	uid_t uid; /* who has opened the connection; CLUSTER_NO_UID: unknown, or not asked */
-	void *arg; /* state of the route; @free_arg frees it when the request has ended */
+	uid_t uid;          /* the client's Unix user; CLUSTER_NO_UID if unknown or not needed */
+	void *arg;          /* state of the route; @free_arg frees it when the request has ended */
 	void (*free_arg)(void *arg);
-	/* Content-Type of a stream that has any bytes in place of values; set before the first
-	 * ones. "": unknown, so that browsers detect it. An error then ends the connection. */
+	/* To stream raw bytes instead of JSON values, set this to their Content-Type before the
+	 * first chunk; "" lets the browser detect the type. An error in such a stream closes the
+	 * connection. */
 	const char *stream_type;
-	uint64_t stream_length; /* of such a stream; 0: unknown */
-	unsigned stream_status; /* 0: 200 */
+	uint64_t stream_length; /* total size of a raw stream in bytes; 0 if unknown */
+	unsigned stream_status; /* HTTP status of a streamed reply; 0 means 200 */
 
 	/* private */
 	struct http_listener *listener;
 	struct MHD_Connection *connection;
-	struct MHD_Response *response; /* not passed to libmicrohttpd yet */
+	struct MHD_Response *response; /* the reply, until it is passed to libmicrohttpd */
 	unsigned status;
 	struct list link; /* in the server's list of requests */
-	struct list turn; /* in the list of requests with another step */
+	struct list turn; /* entry in the queue of http_next_turn */
 	void (*on_turn)(struct http_request *rq);
-	struct http_asked *asked; /* waits for on_answer */
+	struct http_asked *asked; /* the pending cluster request of http_ask, or NULL */
 	void (*on_answer)(struct http_request *rq, struct cluster_request *cr, int status);
 	void (*on_replaced)(struct http_request *rq, struct cluster_request *cr, int status);
-	struct http_groups *groups; /* of @uid; NULL: not needed */
-	http_next next;             /* of the stream */
-	struct http_live *live;
+	struct http_groups *groups; /* the groups of @uid; NULL if they were not looked up */
+	http_next next;             /* the producer of a streamed reply */
+	struct http_live *live; /* state of a reply that began during the request body, or NULL */
 	struct MHD_Response *streaming; /* the response of the stream */
-	struct buf page;                /* values of @next; those before page_at were sent */
+	struct buf page; /* the last chunk from @next; the bytes before @page_at were sent */
 	size_t page_at;
-	int stream_end; /* 1: @next has more; 0: end; -errno: it failed */
+	int stream_end; /* last result of @next: 1 if more follows, 0 at the end, or -errno */
 	bool stream_always;
 	struct err stream_error;
-	uint64_t bytes; /* sent in the reply, for the access log */
-	char *text;     /* target of the request, with a clean path */
-	char *storage;  /* memory of @vars */
+	uint64_t bytes; /* size of the reply's body so far, for the access log */
+	char *text;     /* the request's path and query, normalised but not decoded */
+	char *storage;  /* the buffer that @vars point into */
 	bool begun, handled, suspended, sent;
-	bool is_public;  /* needs no password */
+	bool is_public;  /* the request needs no password, such as GET /health */
 	bool taking;     /* the body is being received */
-	bool must_close; /* ends the connection */
+	bool must_close; /* the connection is to be closed at the next opportunity */
 	bool is_http10;
 };
 
-/* Sets @arg to new memory with zeros, which @free_arg frees. NULL: an error was replied. */
+/* Allocates @size zeroed bytes as rq->arg, the route's state, and returns them. @free_arg frees
+ * them when the request ends. If out of memory, replies with an error and returns NULL. */
 void *http_arg_new(struct http_request *rq, size_t size, void (*free_arg)(void *arg));
 
-/* Parses the CID that is the first variable of the path. False: it is invalid, and 400 was replied,
- * with the name @what. */
+/* Parses the path variable rq->vars[0] as a CID. If it is invalid, replies 400 and returns false.
+ * @what names the variable in that error message. */
 bool http_parse_cid(struct http_request *rq, const char *what, struct cid *ret);
-/* A header of the request; NULL: absent. */
+
+/* Returns the value of the request header @name, or NULL if it is absent. */
 const char *http_request_header(const struct http_request *rq, const char *name);
 
-/* Whether the client gave a password, or its user has the right. False: 403 was replied. The flags
- * of a route imply this. */
+/* Checks that the client has the right @what, through a password or its Unix user. If not, replies
+ * 403 and returns false. The server itself checks the right that a route's flags require. */
 bool http_permit(struct http_request *rq, enum right what);
-/* The same without a reply. */
+
+/* Returns whether the client has the right @what. Unlike http_permit, it never replies. */
 bool http_may(const struct http_request *rq, enum right what);
-/* Whether modes can keep the client from using content, as they would in files/. */
+
+/* Returns whether the permission bits of files in files/ restrict this client, as they would
+ * restrict its user in the mount. */
 bool http_has_modes(const struct http_request *rq);
-/* Whether the user who runs the peer has opened the connection, whatever the rights are. */
+
+/* Returns whether the client runs as the same Unix user as the peer, regardless of the configured
+ * rights. */
 bool http_is_owner(const struct http_request *rq);
 
-/* Calls @fn after other clients were served; not if the request ends before. For work on many pins:
- * examine at most PINSET_TURN_ROWS of them, end the store_read, and continue in the next turn. */
+/* Yields to other clients, and then calls @fn, unless the request has ended meanwhile. Use it to
+ * split long work into turns: examine at most PINSET_TURN_ROWS pins, end the read transaction, and
+ * continue in @fn. */
 void http_next_turn(struct http_request *rq, void (*fn)(struct http_request *rq));
 
 /* ---- replies ---- */
 
-/* @body: JSON and a LF. The reply takes its bytes, and leaves it empty. */
+/* Replies with @body, which is JSON with a final newline. Takes over its memory, and leaves it
+ * empty. */
 void http_reply_json(struct http_request *rq, unsigned status, struct buf *body);
-/* The same with status 200; or, if @r is negative, http_fail_with. Frees the memory of @body. */
+
+/* Replies 200 with the JSON in @body or, if @r is negative, with the error @r and @e (see
+ * http_fail_with). Frees the memory of @body in both cases. */
 void http_reply_result(struct http_request *rq, int r, struct buf *body, const struct err *e);
-/* Appends @j and a LF. Releases @j. */
+
+/* Appends @j as compact JSON with a newline, and releases @j. Returns 0 or -errno; a NULL @j gives
+ * -ENOMEM. Any thread may call it. */
 int http_write_json(struct buf *out, json_t *j);
-/* The same as a complete reply. */
+
+/* Replies 200 with the JSON value @j, and releases @j. If @j is NULL, replies 500 for lack of
+ * memory. */
 void http_reply_value(struct http_request *rq, json_t *j);
+
+/* Replies with @body and the Content-Type @type. Takes over the memory of @body, and leaves it
+ * empty. */
 void http_reply_raw(struct http_request *rq, unsigned status, const char *type, struct buf *body);
+
+/* Replies with @status and no body. */
 void http_reply_empty(struct http_request *rq, unsigned status);
-/* Replies with an error object. The text needs no escapes. */
+
+/* Replies with @status and the formatted message, which it escapes and wraps in the interface's
+ * error format. */
 void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Replies with an error of the cluster: 404 if the pin does not exist, otherwise 500. */
+
+/* Replies with the message in @e, or with the text of the -errno @r if @e is NULL or unset. The
+ * status is 404 for the error "pin is not part of the pinset", and otherwise 500. */
 void http_fail_with(struct http_request *rq, int r, const struct err *e);
-/* Adds a header to the reply. Call it directly after the function that replies. */
+
+/* Adds a header to the reply. Call it directly after the function that replies. Returns 0, or
+ * -EINVAL if there is no unsent reply or the header cannot be added. */
 int http_header(struct http_request *rq, const char *name, const char *value);
+
+/* The error message of ipfs-cluster-service for a change on a follower peer. */
 #define HTTP_FOLLOWER                                                                              \
 	"this peer is configured to be in follower mode. Write operations are disabled"
-/* GET /health and POST /token, for all interfaces with passwords. */
+
+/* Handles GET /health: replies 204. */
 void http_get_health(struct http_request *rq);
+
+/* Handles POST /token: replies with the access token of the authenticated user, or 401. */
 void http_post_token(struct http_request *rq);
 
 /* ---- streams of values ---- */
 
-/* Replies 200 with the values; 204 if there are none, but 200 with @always; 500 if @next fails
- * before the first one. A later error is sent in the trailer X-Stream-Error. */
+/* Replies 200, and streams the values that @next produces. An empty stream gets 204, unless @always
+ * is set. An error before the first value gets 500, and a later one is sent in the trailer
+ * X-Stream-Error. */
 void http_reply_stream(struct http_request *rq, http_next next, bool always);
+
+/* Resumes a streamed reply whose producer has returned -EAGAIN. */
 void http_stream_ready(struct http_request *rq);
-/* Replies 200 and sends the values at once, while the body is still being received. An error is
- * sent in the trailer. False: use http_reply_stream. */
+
+/* Replies 200, and streams the values of @next while the request body is still arriving. Errors are
+ * sent in the trailer. Returns false if that is not possible, as with HTTP/1.0 or after the body;
+ * use http_reply_stream then. */
 bool http_reply_live(struct http_request *rq, http_next next);
 
 /* ---- the peer ---- */
 
-/* Posts @cr; calls @done on the HTTP thread, and then frees @cr. One at a time for each request.
- * @done is not called if the request ends before, for example because the program stops. */
+/* Posts @cr to the cluster on behalf of the client, calls @done on the HTTP thread with the result,
+ * and frees @cr. @done is not called if @rq ends first, as during a shutdown. If @cr is NULL or
+ * memory is lacking, replies 500 instead. Each @rq can have one cluster request at a time. */
 void http_ask(struct http_request *rq, struct cluster_request *cr,
 	      void (*done)(struct http_request *rq, struct cluster_request *cr, int status));
 
-/* Pins the only item of @cr, and then removes the pin that its pin_update names. @done gets the
- * request that failed, or the last one. */
+/* Replaces a pin with two cluster requests: pins the only item of @cr, and then unpins the CID in
+ * that item's pin_update. @done gets the first request if that failed, and otherwise the second
+ * one. */
 void http_ask_replacement(struct http_request *rq, struct cluster_request *cr,
 			  void (*done)(struct http_request *rq, struct cluster_request *cr,
 				       int status));
 
-/* A function for @done: replies with the answer, which is JSON, or the error. */
+/* Replies with the JSON in @cr->answer, or with the request's error. Pass it to http_ask as
+ * @done. */
 void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int status);
 
 /* ---- bodies of any length ---- */
 
+/* Suspends the connection, so that no more of the request body is delivered until http_resume. */
 void http_pause(struct http_request *rq);
-/* Also when a reply is ready. */
+
+/* Resumes the connection if it is suspended. The functions that reply do this themselves. */
 void http_resume(struct http_request *rq);

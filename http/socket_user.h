@@ -1,16 +1,20 @@
 /*
- * Which user of this machine has opened a connection to it. The kernel says so: for a Unix socket
- * with the connection, and for TCP through the socket at the other end, which other hosts,
- * containers with a network of their own, and programs that have closed it do not have here. Any
- * thread; does not wait.
+ * Identifies the local Unix user behind an incoming connection. For a Unix socket, the kernel
+ * reports the peer's credentials. For TCP, it is asked who owns the client's socket. That fails for
+ * other hosts, for containers with their own network, and for clients that have closed their
+ * socket.
+ *
+ * The functions do not block, and any thread may call them.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* @fd: an accepted connection. -ENOENT: the user is unknown; other -errno: the kernel did not
- * answer. */
+/* Finds the user who opened the accepted connection @fd. Returns 0, -ENOENT if the user is unknown,
+ * or another -errno if the kernel could not be queried. */
 int socket_user(int fd, uid_t *ret);
-/* Whether the kernel can answer, which it shows by finding the socket that accepts connections. */
+
+/* Returns whether the kernel supports socket_user for connections to the socket @listener. It tests
+ * this by looking up @listener itself. */
 bool socket_users_are_known(int listener);

@@ -1,44 +1,59 @@
 /*
- * The target of a request: path and query, decoded like in Go's net/url. Pure functions.
+ * Parses the target of an HTTP request, which is its path and query, as Go's net/url does. The
+ * functions keep no state, and any thread may call them.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Parameters; requests with more are refused. Each entry of a pin's metadata is one. */
+/* Maximum number of parameters in a request. Each metadata entry of a pin counts as one. */
 #define HTTP_QUERY_MAX 8192
 
 struct http_param {
-	const char *name, *value; /* end at the first zero byte */
+	const char *name, *value; /* decoded strings; an encoded zero byte truncates them */
 };
 
 struct http_query {
 	struct http_param *v;
 	size_t n;
-	char *text; /* memory of the names and values */
+	char *text; /* the buffer that the names and values point into */
 };
 
-/* Decodes @n bytes to @to, which needs @n + 1 bytes. Returns the end. In a query (@plus), + is a
- * blank, and a % that begins no escape is a %. Otherwise, NULL: an invalid escape. */
+/* Percent-decodes the @n bytes at @s into @to, which needs @n + 1 bytes. Returns a pointer to the
+ * terminating zero, or NULL for an invalid escape. With @plus, the rules for queries apply: "+" is
+ * a space, and invalid escapes are copied unchanged. */
 char *http_uri_decode(const char *s, size_t n, bool plus, char *to);
-/* Returns the decoded path of @target without the query; the caller frees it. -EINVAL: an invalid
- * escape, or a zero byte. */
+
+/* Sets *ret to the decoded path of @target, without the query; the caller frees it. Returns 0,
+ * -ENOMEM, or -EINVAL for an invalid escape or a zero byte. */
 int http_uri_path(const char *target, char **ret);
-/* The query of @target, which follows the question mark; "" if there is none. Borrowed. */
+
+/* Returns the part of @target after the question mark, without copying it, or "" if there is
+ * none. */
 const char *http_uri_query(const char *target);
-/* Parses "a=1&b=2", where + is a blank. A name "meta[app]" becomes "meta-app". */
+
+/* Parses and decodes a query such as "a=1&b=2". A name such as "meta[app]" becomes "meta-app".
+ * Returns 0, -ENOMEM, or -EFBIG if there are too many parameters. */
 int http_query_parse(const char *text, struct http_query *ret);
+
+/* Frees the parameters, and leaves @q empty. */
 void http_query_clear(struct http_query *q);
-/* The value of the first parameter with this name; NULL: there is none. */
+
+/* Returns the value of the first parameter called @name, or NULL if there is none. */
 const char *http_query_get(const struct http_query *q, const char *name);
-/* The same, but an empty value counts as absent. Absent: @otherwise. */
+
+/* Returns the value of the first parameter called @name, or @otherwise if it is absent or empty. */
 const char *http_query_given(const struct http_query *q, const char *name, const char *otherwise);
-/* Finds the next entry of the comma-separated list at *list, which may be NULL, and advances it.
- * Empty entries are skipped. False: the end. */
+
+/* Points *ret to the next non-empty entry of the comma-separated *list, sets *ret_n to its length,
+ * and advances *list. Returns false at the end, or if *list is NULL. */
 bool http_list_next(const char **list, const char **ret, size_t *ret_n);
-/* Returns the path without //, . and ..; the caller frees it. NULL: out of memory. */
+
+/* Returns an absolute copy of @path with "//", "." and ".." resolved, or NULL if out of memory. The
+ * caller frees it. */
 char *http_path_clean(const char *path);
-/* Returns @target with its path cleaned like this, without a slash at the end unless @keep_slash;
- * the caller frees it. NULL: out of memory. */
+
+/* Returns a copy of @target whose path is normalised by http_path_clean, or NULL if out of memory.
+ * A trailing slash is removed unless @keep_slash is set. The caller frees the copy. */
 char *http_uri_clean(const char *target, bool keep_slash);

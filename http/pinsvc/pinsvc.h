@@ -2,6 +2,8 @@
  * The IPFS Pinning Service API. The ID of a pin request is its CID, so there is only one request
  * per CID. Private to http/pinsvc/. Source: ipfs-cluster 1.1.6 api/pinsvcapi;
  * ipfs-pinning-service.yaml 1.0.0.
+ *
+ * The functions run on the HTTP thread.
  */
 #pragma once
 
@@ -9,29 +11,38 @@
 #include "http/request.h"
 #include "store/pinset.h"
 
-#define PINSVC_DELEGATES_MAX 20 /* addresses; the limit of the specification */
+#define PINSVC_DELEGATES_MAX 20 /* the specification's limit of delegate addresses per pin */
 
-/* The addresses of the members' Kubo nodes, read once per request (delegates.c). */
+/* The delegates: the addresses of the members' Kubo nodes, to which a client connects so that its
+ * content reaches the cluster. They are read once per request. */
 struct pinsvc_delegates {
 	struct pinsvc_delegate {
 		struct peerid peer; /* the cluster peer */
-		json_t *addresses;  /* of its Kubo node, the closest to the client first */
+		json_t *addresses;  /* addresses of the peer's Kubo, closest to the client first */
 	} * v;
 	size_t n;
 };
 
+/* Collects the Kubo addresses of this peer and of all live members. Returns 0 or -ENOMEM. */
 int pinsvc_delegates_read(const struct http_request *rq, struct pinsvc_delegates *ret);
+
+/* Frees the addresses, and leaves @d empty. */
 void pinsvc_delegates_clear(struct pinsvc_delegates *d);
-/* Appends the field with the nodes that are to pin @pin. */
+
+/* Appends a comma and the JSON member "delegates", with the addresses of the peers to which @pin is
+ * allocated. Returns 0 or -errno. */
 int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *d,
 			   struct buf *out);
 
-/* Combines the statuses of all peers that hold the pin (bits 1 << enum status) to one. */
+/* Returns the overall status of a pin. @holders has the bit 1 << enum status for the status of each
+ * peer to which the pin is allocated. */
 enum pinsvc_status pinsvc_status_of(uint32_t holders);
 
-/* Appends the object without a LF. @why: the reason if it is not pinned, or "". */
+/* Appends the specification's PinStatus object for @pin, without a newline. @why explains why the
+ * content is not pinned yet, or is "". Returns 0 or -errno. */
 int pinsvc_write_status(const struct store_txn *t, const struct pin_row *row, const struct pin *pin,
 			enum pinsvc_status status, const char *why,
 			const struct pinsvc_delegates *delegates, struct buf *out);
 
-void pinsvc_get_pins(struct http_request *rq); /* list.c */
+/* Handles GET /pins: replies with one page of the pins that match the query. */
+void pinsvc_get_pins(struct http_request *rq);

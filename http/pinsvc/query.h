@@ -1,6 +1,6 @@
 /*
  * Parses what clients of the Pinning Service API send: the query of GET /pins, and the Pin object
- * in the body of a POST. Pure functions.
+ * in the body of a POST. The functions keep no state, and any thread may call them.
  */
 #pragma once
 
@@ -14,8 +14,8 @@
 #include "util/err.h"
 
 #define PINSVC_LIMIT_DEFAULT 10
-#define PINSVC_LIMIT_MAX 1000 /* pins per page; higher limits are reduced to this */
-#define PINSVC_NAME_MAX 255   /* characters */
+#define PINSVC_LIMIT_MAX 1000 /* maximum pins per page; larger requests are capped */
+#define PINSVC_NAME_MAX 255   /* maximum length of a pin's name, in Unicode characters */
 
 enum pinsvc_status {
 	PINSVC_QUEUED,
@@ -24,10 +24,12 @@ enum pinsvc_status {
 	PINSVC_FAILED,
 	PINSVC_STATUS_NR
 };
-#define PINSVC_ALL ((1u << PINSVC_STATUS_NR) - 1)
+
+#define PINSVC_ALL ((1u << PINSVC_STATUS_NR) - 1) /* mask with all statuses */
 
 extern const char *const pinsvc_status_names[PINSVC_STATUS_NR];
 
+/* How the name in a query is compared. IEXACT and IPARTIAL ignore case. */
 enum pinsvc_match {
 	PINSVC_EXACT,
 	PINSVC_IEXACT,
@@ -35,50 +37,63 @@ enum pinsvc_match {
 	PINSVC_IPARTIAL
 };
 
-/* The creation time of a pin in this API. Clients use it to request the next page, and some keep
- * only its milliseconds, so these must be unique. But the pinset stores whole seconds, in which any
- * number of pins can be created. So the fraction of the second encodes the serial of the pin: its
- * digits to the base 999, the lowest first, each plus one, are the milli-, micro- and nanoseconds.
- * If pins of one second have more than 999 serials, those after them are in the next second, and so
- * on for PINSVC_AHEAD_MAX_S. A new pin takes two to four serials. */
+/* Maximum number of seconds by which a pinsvc_time is later than the pin's real timestamp. */
 #define PINSVC_AHEAD_MAX_S 30
 
+/*
+ * The creation time of a pin in this API. Clients use it as the cursor for the next page, and some
+ * keep only milliseconds, so times must be unique to the millisecond.
+ *
+ * The pinset stores only whole seconds. So the fraction encodes the pin's serial (its sequence
+ * number in the store): the three lowest base-999 digits, each plus one, become the milli-, micro-
+ * and nanoseconds. If one second uses more than 999 serials, later pins spill over into the
+ * following seconds. A new pin uses two to four serials.
+ */
 struct pinsvc_time {
-	bool given;
+	bool given; /* false if the query has no such time */
 	int64_t s;
 	uint32_t ns;
 };
 
-/* -EINVAL: not an RFC 3339 time. */
+/* Parses an RFC 3339 time, including its fraction. Returns 0 or -EINVAL. */
 int pinsvc_time_parse(const char *s, struct pinsvc_time *ret);
+
+/* Returns the creation time that the API reports for the pin in @row. */
 struct pinsvc_time pinsvc_time_of(const struct store_txn *t, const struct pin_row *row);
 
-/* Sets @ret, which is 0 before, to the serial of the pin with this creation time; there is none for
- * an ordinary time. 1: call it again with a new transaction; *next is 0 at first. -EINVAL: the time
- * was rounded, and several pins match. */
+/* Searches for the pin with the creation time @at, and sets *ret to its serial if there is one.
+ * *ret and the cursor *next must be 0 at first. Returns 0 when done, 1 to be called again with a
+ * new transaction, or -EINVAL if the time was rounded and matches several pins. */
 int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, uint64_t *next,
 		     uint64_t *ret, struct err *e);
 
+/* The filters of GET /pins. */
 struct pinsvc_query {
-	struct cid *cids; /* NULL: any CID */
+	struct cid *cids; /* the wanted CIDs; NULL matches any CID */
 	size_t n_cids;
-	const char *name; /* NULL: any */
+	const char *name; /* the wanted name; NULL matches any name */
 	enum pinsvc_match match;
-	unsigned statuses; /* bits 1 << enum pinsvc_status */
+	unsigned statuses; /* the wanted statuses, as bits 1 << enum pinsvc_status */
 	struct pinsvc_time before, after;
 	unsigned limit;
-	json_t *meta; /* an object with strings as values, or NULL */
+	json_t *meta; /* a JSON object with the metadata that a pin must have, or NULL */
 
 	/* private: for comparisons that ignore case */
 	bool any_case;
-	struct buf folded, other; /* @name and the name of a pin */
+	struct buf folded, other; /* case-folded copies of @name and of the current pin's name */
 };
 
-/* @ret borrows strings from @q. Call pinsvc_query_clear even after a failure. */
+/* Parses the parameters of GET /pins. @ret borrows strings from @q. Returns 0, -EINVAL or -ENOMEM.
+ * Call pinsvc_query_clear even after a failure. */
 int pinsvc_query_read(const struct http_query *q, struct pinsvc_query *ret, struct err *e);
+
+/* Frees the memory that the query owns. */
 void pinsvc_query_clear(struct pinsvc_query *q);
-/* Compares name and metadata. */
+
+/* Returns whether the name and metadata of @pin match the query. Does not apply the other
+ * filters. */
 bool pinsvc_query_match(struct pinsvc_query *q, const struct pin *pin);
 
-/* Parses a Pin object into @item, whose pin is initialised. -EINVAL, -ENOMEM. */
+/* Parses the JSON Pin object of @n bytes at @p into @item, whose pin the caller has initialised.
+ * Returns 0, -EINVAL or -ENOMEM. */
 int pinsvc_pin_read(const void *p, size_t n, struct cluster_item *item, struct err *e);

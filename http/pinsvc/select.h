@@ -1,14 +1,14 @@
 /*
- * Selects the pins of one page of GET /pins, and counts all matching pins. Reads a part of the
- * pinset at a time, so that other clients are served in between.
+ * Selects the pins for one page of GET /pins, and counts all matches. It works in steps on the HTTP
+ * thread, so that other clients are served in between. The caller owns the struct.
  *
- * The filters of the query determine which pins are read:
- *   cid, or an exact name              the pins that have it
- *   queued, pinning, failed            the pins that are not pinned yet
- *   only statuses                      those of the page; the store knows their total number
- *   other filters; or statuses while   for the first page the whole pinset, to count the matches;
- *   a member does not reply or pins    for the next ones, up to the end of the page
- *   lack copies
+ * If possible, only a list of candidates is read: the pins with the requested CIDs or exact name,
+ * or the unfinished pins for the statuses queued, pinning and failed. If the query filters only by
+ * status, the store knows the total, so reading stops at the end of the page.
+ *
+ * All other queries scan the pinset, as do status queries while a member does not reply or pins
+ * lack copies. The first page scans all of it to count the matches; later pages stop when they are
+ * full.
  */
 #pragma once
 
@@ -20,33 +20,42 @@ struct pinsvc_selection {
 	/* Set by the caller. */
 	struct cluster *cluster;
 	struct pinsvc_query *query;
-	/* The pins that other members have not pinned. NULL: no filter by status. */
+	/* The other members' lists of their unfinished pins. NULL if the query does not filter by
+	 * status. */
 	struct cluster_replies *replies;
 
-	/* The page, the newest pin first, and the number of matching pins from its first one on.
-	 * For all pages but the first one, @count only tells whether there are more pins: then it
-	 * exceeds the page by one. */
-	uint64_t *page; /* serials */
+	uint64_t *page; /* result: the serials of the page's pins, newest first */
 	unsigned n_page;
+	/* Result: the number of matching pins on this and all later pages. It is exact only for the
+	 * first page. On later pages it is @n_page, plus 1 if more pins follow. */
 	uint64_t count;
 
 	/* private */
-	const struct store_txn *t; /* of this turn */
+	const struct store_txn *t; /* read transaction of the current step */
 	unsigned stage;
-	uint64_t before, after;    /* serials; 0: none, or the time is not that of a pin */
-	uint64_t below;            /* only pins with lower serials; 0: all */
-	bool whole;                /* reads the whole pinset, not only the candidates */
+	/* Serials of the pins whose creation times the query gives as "before" and "after". 0 if
+	 * the time is absent or belongs to no pin. */
+	uint64_t before, after;
+	uint64_t below;            /* exclusive upper bound of the page's serials; 0: no bound */
+	bool whole;                /* scan the whole pinset instead of @candidates */
 	uint64_t at;               /* serial of the last pin that was read; 0: none */
-	struct buf candidates;     /* serials in ascending order */
-	size_t n_candidates, left; /* @left: not read yet */
-	uint64_t total, seen;
-	bool is_counted; /* @total is known or not needed */
+	struct buf candidates;     /* uint64_t serials of the pins that may match, ascending */
+	size_t n_candidates, left; /* numbers of all candidates, and of the unread ones */
+	uint64_t total, seen;      /* matches according to the store's counters, and found so far */
+	bool is_counted;           /* @total is known or not needed */
 	struct pin pin;
 };
 
+/* Prepares a zeroed selection in which the caller has set the query. Returns 0 or -ENOMEM. */
 int pinsvc_select_init(struct pinsvc_selection *x);
+
+/* Frees the memory of the selection, but not its query or replies. */
 void pinsvc_select_deinit(struct pinsvc_selection *x);
-/* 1: call it again with a new transaction; 0: the page is complete; -EINVAL: an ambiguous time. */
+
+/* Does one step of the selection. Returns 1 to be called again with a new transaction, 0 when the
+ * page is complete, -EINVAL if a time in the query is ambiguous, or another -errno. */
 int pinsvc_select(struct pinsvc_selection *x, const struct store_txn *t, struct err *e);
-/* Continues with the next page. */
+
+/* Empties the page, so that pinsvc_select continues after its last pin. The page must have at least
+ * one pin. */
 void pinsvc_select_next_page(struct pinsvc_selection *x);

@@ -23,7 +23,7 @@ struct pins_ls {
 	bool names, lines, begun, ended, any;
 	struct arguments *given; /* none: all pins */
 	size_t at;
-	struct buf *out; /* of this turn, like @e */
+	struct buf *out; /* @out and @e are valid during one turn */
 	struct err *e;
 };
 

@@ -1,6 +1,10 @@
 /*
- * The IPFS proxy: Kubo's RPC API, with the pins of the cluster in place of Kubo's. Private to
- * http/proxy/.
+ * The IPFS proxy. It offers Kubo's RPC API, but applies the pin and repository commands to the
+ * cluster, and forwards all others to Kubo.
+ *
+ * Private to http/proxy/. Everything runs on the HTTP thread, and the state of a command belongs to
+ * its request.
+ *
  * Source: Kubo 0.42 RPC (/api/v0); ipfs-cluster 1.1.6 api/ipfsproxy.
  */
 #pragma once
@@ -9,103 +13,173 @@
 #include "http/headers.h"
 #include "http/internal.h"
 
-/* forward.c: forwards a request to Kubo, and its response to the client. */
+/* ---- forward.c ---- */
+
+/* A request that is being forwarded to Kubo, whose response is relayed to the client. */
 struct forward;
+
+/* Starts forwarding the request to Kubo. Implements http_route.begin. */
 void forward_begin(struct http_request *rq);
+
+/* Passes a piece of the request body on to Kubo, and returns the number of bytes accepted.
+ * Implements http_route.take. */
 size_t forward_take(struct http_request *rq, const void *p, size_t n);
+
+/* Ends the forwarded request body, and relays Kubo's response. Implements http_route.handle. */
 void forward_handle(struct http_request *rq);
 
-/* added.c: finds the content that Kubo stores and pins. The cluster pins it before the response
- * ends, while Kubo's own pin protects it. */
+/* ---- added.c ---- */
+
+/* A parser that collects the CIDs which Kubo has pinned for a forwarded command such as add. The
+ * cluster pins them before the response ends, while Kubo's own pin protects the content. */
 struct added;
-/* NULL with *ret_failed 0: the request pins nothing. */
+
+/* Returns a parser for the response to @rq. Returns NULL if the command pins nothing (*ret_failed
+ * is 0), or if out of memory (*ret_failed is -ENOMEM). */
 struct added *added_new(const struct http_request *rq, int *ret_failed);
-void added_free(struct added *a); /* @a may be NULL */
-/* Whether the client wants no output, which Kubo must still write, because it names the pins. */
+
+/* Frees the parser. @a may be NULL. */
+void added_free(struct added *a);
+
+/* Returns whether the client has set the option "silent". The proxy must then drop the output
+ * itself, because it needs Kubo's output to learn the CIDs. @a may be NULL. */
 bool added_is_silent(const struct added *a);
-/* Parses bytes of Kubo's response with status 200. */
+
+/* Parses the next @n bytes of a successful response from Kubo. added_next reports any error. */
 void added_feed(struct added *a, const void *p, size_t n);
-/* Returns the next CID that Kubo has pinned, without duplicates. False: there are no more. */
+
+/* Removes the next collected CID and writes it to @ret. Each CID appears once. Returns false if
+ * none is left. */
 bool added_take(struct added *a, struct cid *ret);
-/* Returns a request that pins the next CIDs. 1: set; 0: there are no more; -errno. */
+
+/* Sets *ret to a new cluster request that pins the next batch of collected CIDs, and returns 1.
+ * Returns 0 if none is left, or -errno. */
 int added_next(struct added *a, struct cluster_request **ret);
 
-/* site.c: calls Kubo for a short response. */
+/* ---- site.c ---- */
+
+/* Kubo's buffered response to proxy_ask_kubo. It is valid only during the callback. */
 struct proxy_answer {
-	int code;
-	struct buf headers; /* see http/headers.h */
+	int code;           /* HTTP status */
+	struct buf headers; /* a header list (http/headers.h) */
 	struct buf body;
-	void (*next)(struct http_request *rq); /* as passed to proxy_ask_kubo */
+	/* The continuation that the caller passed to proxy_ask_kubo. */
+	void (*next)(struct http_request *rq);
 };
-/* Sends a request without a body, but with the client's headers. @done is called on the HTTP
- * thread; its @status is 0 for any response. One call at a time. */
+
+/* Sends Kubo a request with the client's headers and no body. Calls @done with the status 0 for any
+ * HTTP response, or with -errno; @done finds @next in the answer. If the request cannot be started,
+ * replies to @rq with an error instead. Each @rq can have one such call at a time. */
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
 		    void (*done)(struct http_request *rq, int status, const struct proxy_answer *a,
 				 const struct err *e),
 		    void (*next)(struct http_request *rq));
 
-/* site.c: calls @next unless the client is a web page that Kubo does not allow. */
+/* Calls @next, unless the client is a web page that Kubo's CORS settings do not allow; then replies
+ * with an error. */
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
-/* Calls @next unless Kubo has passwords, and the client gives none that allows this command. */
+
+/* Calls @next if Kubo needs no password, or accepts the client's password for this command.
+ * Otherwise replies with an error. */
 void site_check_password(struct http_request *rq, void (*next)(struct http_request *rq));
-/* Whether Kubo, or a reverse proxy in front of it, has refused the client. */
+
+/* Returns whether Kubo, or a reverse proxy in front of it, has answered 401 or 403. */
 bool site_is_denial(const struct proxy_answer *a);
-/* Replies 403, and asks for a password of Kubo. */
+
+/* Replies 403 with a message that asks for one of Kubo's passwords. */
 void site_refuse_password(struct http_request *rq);
-#define HEADERS_BYTES_MAX (64u << 10)
-/* Sets @ret to the client's headers for Kubo, as in struct http_forward, with their texts in
- * @lines; the caller frees both. @plain: the response must not be compressed. */
+
+#define HEADERS_BYTES_MAX (64u << 10) /* size limit of a forwarded header list */
+
+/* Collects the client's headers that are forwarded to Kubo. Sets *ret to a NULL-terminated array of
+ * strings, which are stored in @lines; the caller frees both. Omits Content-* unless @has_body is
+ * set, and Accept-Encoding if @plain is set. Returns 0 or -errno. */
 int site_headers(const struct http_request *rq, bool has_body, bool plain, struct buf *lines,
 		 const char ***ret);
 
-/* arguments.c: the CIDs in the path, the query and the standard input of a command. */
-#define ARGUMENTS_MAX 20000
-#define ARGUMENTS_BODY_MAX (4u << 20)
+/* ---- arguments.c ---- */
+
+#define ARGUMENTS_MAX 20000           /* maximum number of arguments of a command */
+#define ARGUMENTS_BODY_MAX (4u << 20) /* size limit of a request body with arguments */
+
+/* The arguments of a command, resolved to CIDs. They come from the URL, and from the standard input
+ * of the ipfs program, which sends it as a multipart form. */
 struct arguments {
 	struct cid *cids;
 	char **texts; /* the arguments as given */
 	size_t n;
 	/* private */
 	bool may_resolve;
-	size_t at;
+	size_t at; /* index of the next argument to resolve */
 	void (*done)(struct http_request *rq, const struct arguments *a);
 };
-/* Calls @done after Kubo has resolved the paths among the arguments; there may be none. Replies
- * with an error if that fails, or if Kubo has passwords and the client gives none for them. @a is
- * rq->arg, and lives as long as the request. */
+
+/* Collects the command's arguments, if any, lets Kubo resolve IPFS paths to CIDs, and calls @done.
+ * Replies with an error instead if that fails, or if resolving needs a password of Kubo that the
+ * client has not given. The arguments are stored in rq->arg, and live as long as the request. */
 void arguments_take(struct http_request *rq,
 		    void (*done)(struct http_request *rq, const struct arguments *a));
+
+/* Frees a struct arguments. */
 void arguments_free(void *arg);
-/* Calls @each for the lines of the files in a form with the Content-Type @type. Modifies @form.
- * -EBADMSG: not a form; otherwise the first negative result of @each, or 0. */
+
+/* Calls @each for every non-empty line of the files in the multipart @form, whose Content-Type is
+ * @type. Modifies @form. Returns 0, -EBADMSG if the form is malformed, or the first negative result
+ * of @each. */
 int arguments_each_line(const char *type, char *form, size_t n,
 			int (*each)(void *arg, const char *line), void *arg);
 
-/* pins.c: requests to the cluster. */
-/* Completes items that have a CID, to pin them. Existing pins keep their other options. @name: NULL
- * or "" if not given. */
+/* ---- pins.c ---- */
+
+/* Turns the items of @cr, whose CIDs are set, into pins with @mode and @name. Existing pins keep
+ * their other options, and also their name if @name is NULL or "". Returns 0 or -errno. */
 int proxy_fill_pins(struct cluster_request *cr, enum pin_mode mode, const char *name);
-/* -ENOENT: not pinned. */
+
+/* Reads whether @cid is pinned directly or recursively. Returns 0, -ENOENT if it is not pinned, or
+ * another -errno. */
 int proxy_find_mode(const struct store_txn *t, const struct cid *cid, enum pin_mode *ret);
 
-/* cid_base.c */
-/* Call this first. False: the option --cid-base is not valid, and an error was replied. */
+/* ---- cid_base.c ---- */
+
+/* Validates the option cid-base; call it before proxy_write_cid. Returns false after replying with
+ * an error if the encoding is unknown. */
 bool proxy_check_cid_base(struct http_request *rq);
-/* Appends the CID in quotes, in the encoding that the options of the request name. */
+
+/* Appends @cid as a JSON string, in the encoding that the request's options select. Returns 0 or
+ * -errno. */
 int proxy_write_cid(const struct http_request *rq, const struct cid *cid, struct buf *out);
 
-/* pins.c, pins_ls.c, repo.c: the proxy's own commands. */
+/* ---- pins.c, pins_ls.c, repo.c: the commands that the proxy implements itself ---- */
+
+/* Handles pin/add: pins the arguments in the cluster. */
 void proxy_pin_add(struct http_request *rq);
+
+/* Handles pin/ls: lists the cluster's pins in Kubo's format. */
 void proxy_pin_ls(struct http_request *rq);
+
+/* Handles pin/rm: removes the arguments from the cluster's pinset. */
 void proxy_pin_rm(struct http_request *rq);
+
+/* Handles pin/update: pins the second argument as an update of the first one. */
 void proxy_pin_update(struct http_request *rq);
+
+/* Handles repo/gc: collects garbage in the Kubo of every member. */
 void proxy_repo_gc(struct http_request *rq);
+
+/* Handles repo/stat: replies with the statistics of this peer's Kubo, but with the sizes of all
+ * members added up. */
 void proxy_repo_stat(struct http_request *rq);
 
-/* arguments.c: options. */
-/* Parses a boolean option like Kubo. @alias: its short name, or NULL. False: 400 was replied. */
+/* ---- arguments.c: options ---- */
+
+/* Reads the boolean option @name or its short form @alias, which may be NULL. An absent option
+ * gives @by_default. Returns false after replying 400 if the value is invalid. */
 bool proxy_bool_option(struct http_request *rq, const char *name, const char *alias,
 		       bool by_default, bool *ret);
+
+/* Returns the value of the option @name or of its short form @alias, or NULL if both are absent.
+ * @alias may be NULL. */
 const char *proxy_option(const struct http_query *q, const char *name, const char *alias);
-/* Parses a boolean like Kubo, where an empty value means true: 1, 0 or -EINVAL. */
+
+/* Parses a boolean as Kubo does, where an empty value means true. Returns 1, 0 or -EINVAL. */
 int proxy_parse_bool(const char *s);

@@ -220,7 +220,7 @@ void site_check_password(struct http_request *rq, void (*next)(struct http_reque
 struct proxy_question {
 	struct http_request *rq; /* NULL: the request has ended */
 	struct http_req *call;
-	void *arg; /* of the request, as before the question, like @free_arg */
+	void *arg; /* the saved rq->arg, which is restored together with @free_arg */
 	void (*free_arg)(void *arg);
 	struct proxy_answer answer;
 	void (*done)(struct http_request *rq, int status, const struct proxy_answer *a,

@@ -1,25 +1,35 @@
 /*
- * The header of a CAR file, which names its root, and a guard: a folder with the root.
- * Pure functions. Source: ipld.io/specs/transport/car.
+ * Reads and replaces the header of an uploaded CAR file (an archive of IPFS blocks). The new header
+ * names a guard as the root: a unique folder that contains the real root (see add_form.h). The
+ * functions keep no state.
+ *
+ * Source: ipld.io/specs/transport/car.
  */
 #pragma once
 
 #include "types/cid.h"
 
 struct add_car {
-	struct cid root, guard;
-	uint64_t added; /* bytes of the guard's block */
+	struct cid root, guard; /* the CAR file's own root, and the guard folder around it */
+	uint64_t added;         /* size of the guard's block in bytes */
 };
 
-#define ADD_CAR_V2_BYTES 51 /* of the beginning of a CARv2 file */
+#define ADD_CAR_V2_BYTES 51 /* size of the pragma and header that begin a CARv2 file */
 
-/* Reads a CARv1 header, without its length. -EBADMSG: invalid, without a message, because Kubo has
- * a better one; -EINVAL: not supported. */
+/* Reads the root from a CARv1 header, given without its length prefix. Returns 0, or -EINVAL unless
+ * there is exactly one root. For a malformed header, returns -EBADMSG without setting @e, because
+ * Kubo has a better message. */
 int add_car_read(const uint8_t *p, size_t n, struct cid *ret_root, struct err *e);
-/* Writes a header with a new guard as the root, and the guard as the first block. @secret: makes
- * the guard unique. */
+
+/* Creates a guard folder that contains @car->root under the random name @secret, and sets the other
+ * members of @car. Appends a CARv1 header with the guard as its root, and the guard's block.
+ * Returns 0 or -errno. */
 int add_car_write(struct add_car *car, const char *secret, struct buf *out);
-/* Whether the first @n bytes can be the beginning of a CARv2 file, which contains a CARv1 file. */
+
+/* Returns whether the @n bytes at @p can be the beginning of a CARv2 file, which wraps a CARv1
+ * file. */
 bool add_car_is_v2(const uint8_t *p, size_t n);
-/* Finds that CARv1 file. -EBADMSG. */
+
+/* Reads the offset and length of the wrapped CARv1 file from a CARv2 header. Returns 0, or -EBADMSG
+ * if the offset is invalid. */
 int add_car_find_v1(const uint8_t p[ADD_CAR_V2_BYTES], uint64_t *ret_at, uint64_t *ret_len);

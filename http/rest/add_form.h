@@ -1,66 +1,76 @@
 /*
- * Changes the form of POST /add on its way to Kubo, so that Kubo never pins the content by its own
- * CID: that would replace the pin of a user, and the two could not be distinguished
- * afterwards. Instead, Kubo pins a guard, which is new and contains the content.
+ * Rewrites the multipart form of POST /add on its way to Kubo, so that Kubo never pins the content
+ * by its own CID. Such a pin would replace an existing pin of a user, and the two could not be told
+ * apart afterwards. Instead, Kubo pins a guard: a unique folder that contains the content.
  *
- *	files     a/b is sent as 1/SECRET/a/b. Kubo pins the folder 1, which is the guard. Each
- *entry without a common folder has its own number, because Kubo builds and pins each by itself. CAR
- *file  gets another root, see add_car.h.
+ * The file a/b is sent as 1/SECRET/a/b, where SECRET is random and the folder 1 is the guard. Each
+ * top-level entry gets its own number, because Kubo builds and pins each one separately. A CAR file
+ * gets a guard as its new root (add_car.h).
  *
- * Pure functions, except for the random SECRET.
+ * The caller owns the struct, and uses it on one thread.
  */
 #pragma once
 
 #include "http/rest/add_car.h"
 #include "util/buf.h"
 
-#define ADD_FORM_SECRET 16 /* characters */
+#define ADD_FORM_SECRET 16 /* length of the random folder name, in characters */
 #define ADD_FORM_NAME_MAX 256
 
+/* The part of the form that the parser is reading. */
 enum add_form_state {
 	ADD_FORM_CONTENT,
-	ADD_FORM_HEAD, /* of a file */
+	ADD_FORM_HEAD, /* the headers that precede a file */
 	ADD_FORM_CAR,  /* the beginning of a CAR file */
 	ADD_FORM_END
 };
 
 struct add_form {
-	char name[ADD_FORM_NAME_MAX]; /* of the first file */
+	char name[ADD_FORM_NAME_MAX]; /* path of the first file in the form */
 	struct buf cars;              /* array of struct add_car: one for each CAR file so far */
 
 	/* private */
 	bool car;
 	enum add_form_state state;
 	char secret[ADD_FORM_SECRET + 1];
-	char delimiter[80];  /* CR LF -- boundary */
-	struct buf in;       /* bytes that are not passed on yet */
-	unsigned entry;      /* number of the last entry */
-	unsigned wrapped;    /* from this entry on, one folder contains all files */
-	struct buf path;     /* of the file */
-	struct buf folder;   /* the top folder of the last file; "": none */
-	uint64_t skip, left; /* bytes of a CAR file to leave out, and then to pass on */
+	char delimiter[80]; /* the multipart delimiter: CR LF, "--" and the boundary */
+	struct buf in;      /* received bytes that are not forwarded yet */
+	unsigned entry;     /* number of the current top-level entry, which names its guard */
+	unsigned wrapped;   /* number of the entry that contains all further files, or UINT_MAX */
+	struct buf path;    /* path of the current file */
+	struct buf folder;  /* top-level folder of the previous file; empty if it had none */
+	/* bytes of a CAR file that are still to be dropped, and to be forwarded */
+	uint64_t skip, left;
 	bool is_v2;
 };
 
-/* @type: the Content-Type. @wrap: a new folder is to contain all files. -EINVAL. */
+/* Prepares to rewrite a form with the Content-Type @type. @car says that its files are CAR files,
+ * and @wrap that a new folder is to contain all files. Returns 0, -EINVAL if @type has no multipart
+ * boundary, or another -errno. */
 int add_form_init(struct add_form *f, const char *type, bool car, bool wrap, struct err *e);
+
+/* Frees the buffers of @f. */
 void add_form_deinit(struct add_form *f);
-/* Appends to @out what Kubo is to get. -EINVAL: the form or a CAR file in it is not supported. */
+
+/* Consumes the next @n bytes of the form, and appends the rewritten bytes for Kubo to @out. Returns
+ * 0, -EINVAL if the form or a CAR file in it is not supported, or another -errno. */
 int add_form_feed(struct add_form *f, const void *p, size_t n, struct buf *out, struct err *e);
+
+/* Appends the bytes that are still buffered at the end of the form. Returns 0 or -errno. */
 int add_form_end(struct add_form *f, struct buf *out);
 
 enum add_form_kind {
 	ADD_FORM_GUARD,
-	ADD_FORM_IGNORED, /* a folder around the content */
-	ADD_FORM_ROOT,
-	ADD_FORM_PART /* of a root */
+	ADD_FORM_IGNORED, /* a helper folder between the guard and the content */
+	ADD_FORM_ROOT,    /* a top-level file or folder of the upload, which the cluster pins */
+	ADD_FORM_PART     /* a file or folder inside a top-level folder */
 };
-/* What a path in Kubo's response stands for. @ret: the path that the client has sent. */
+
+/* Classifies a @path from Kubo's response. Points *ret to the path as the client sent it, without
+ * the guard's prefix. */
 enum add_form_kind add_form_find(const struct add_form *f, const char *path, const char **ret);
 
-/* The names of files in a form, as Kubo and the reference read them (boxo,
- * files/multipartfile.go). Pure functions. */
-
-/* Reads the path from the header of a file (a string). @ret gets it without slashes at its ends,
- * and without "." and ".."; empty: the file has no name. */
+/* Extracts the file name from @head, the headers of one part of a form, as Kubo does (boxo,
+ * files/multipartfile.go). Sets @ret to the path without outer slashes, "." and ".."; it is empty
+ * if the file has no name. Returns 0 or -errno. */
 int add_name_read(const char *head, struct buf *ret);

@@ -1,6 +1,7 @@
 /*
- * Collects the reply to POST /add while the body is being received, because clients read nothing
- * before they have sent everything. HTTP thread.
+ * Buffers the reply to POST /add, which has a JSON value for each added file and progress report.
+ * The buffer is needed because most clients read nothing until they have sent their whole body. The
+ * caller owns the struct, and uses it on the HTTP thread.
  */
 #pragma once
 
@@ -13,25 +14,36 @@
 
 struct add_lines {
 	struct spool values;
-	size_t read; /* bytes of them */
-	bool array;  /* a single JSON array; false: one value per line */
-	bool any;    /* there is at least one value */
-	/* The client reads the values, including progress, while they are added. */
-	bool live;
-	struct buf progress;    /* the last progress value of an incomplete file */
-	struct buf allocations; /* JSON member that is added to the values of complete files */
-	struct buf held;        /* the last complete file: the root, if no other value follows */
-	struct buf warning;     /* text that is added to it at the end; empty: none */
+	size_t read;         /* bytes of @values that add_lines_next has already returned */
+	bool array;          /* the reply is a single JSON array, instead of one value per line */
+	bool any;            /* there is at least one value */
+	bool live;           /* the client already reads the reply during the upload */
+	struct buf progress; /* the last progress value of an incomplete file */
+	struct buf allocations; /* the JSON member "allocations" for the value of each file */
+	/* The value of the last complete file. It is held back because the final value, that of the
+	 * root, gets @warning. */
+	struct buf held;
+	struct buf warning; /* message that is added to the final value; may be empty */
 };
 
-/* @folder: for a file, if there are many values. */
+/* Initialises an empty reply, which is a JSON array if @array is set. A large reply spills to a
+ * temporary file in @folder. */
 void add_lines_init(struct add_lines *l, const char *folder, bool array);
+
+/* Frees the buffers and the temporary file. */
 void add_lines_deinit(struct add_lines *l);
-/* Adds a value. Progress replaces that of the same file, unless the client is reading. */
+
+/* Adds Kubo's report about a complete file, or about progress. Only the latest progress of each
+ * file is kept, unless the client is reading live. Returns 0 or -errno. */
 int add_lines_report(struct add_lines *l, const struct kubo_added *a);
-/* Sets the allocations. Call it before the first add_lines_next. */
+
+/* Sets the @n peers that the reply lists as the allocations of each file. Call it before the first
+ * add_lines_next. Returns 0 or -errno. */
 int add_lines_set_peers(struct add_lines *l, const struct peerid *v, size_t n);
-/* Ends the values. */
+
+/* Completes the reply: adds the final value with the warning, and closes the array. Returns 0 or
+ * -errno. */
 int add_lines_end(struct add_lines *l);
-/* Appends the next bytes to @out. 1: call again; 0: no more for now; -errno. */
+
+/* Moves the next chunk of the reply to @out. Returns 1 if more is buffered, 0 if not, or -errno. */
 int add_lines_next(struct add_lines *l, struct buf *out);

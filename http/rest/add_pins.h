@@ -1,7 +1,10 @@
 /*
- * What Kubo pins for POST /add. First these are guards (add_form.h), which contain the content.
- * When the content is complete, each root is pinned in place of its guard, unless it is pinned
- * already: then the pin belongs to a user or another request, and always stays.
+ * The temporary pins in Kubo that protect an upload of POST /add from garbage collection. During
+ * the upload, Kubo pins guards (add_form.h): unique folders around the content. Afterwards each
+ * root, a top-level CID of the content, is pinned itself. If a root was already pinned, that pin
+ * belongs to a user or to another request, and this upload does not remove it.
+ *
+ * The caller owns the struct, and uses it on the HTTP thread.
  */
 #pragma once
 
@@ -11,7 +14,7 @@
 
 struct add_root {
 	struct cid cid;
-	bool ours; /* Kubo pins it for this request */
+	bool ours; /* Kubo's pin is a temporary one, to which this upload holds a reference */
 };
 
 struct add_pins {
@@ -20,25 +23,40 @@ struct add_pins {
 	struct buf guards; /* array of struct cid */
 	struct buf roots;  /* array of struct add_root */
 
-	/* private */
-	size_t next; /* the root that is being pinned */
+	size_t next; /* index of the root being pinned, or of the guard being unpinned */
 	kubo_done done;
 	void *arg;
 	struct http_front *front;
 	void (*ended)(void *arg);
 };
 
-/* Kubo pins the guard, now or soon. */
+/* Registers a guard that Kubo has pinned or is about to pin, so that it is unpinned later. Returns
+ * 0 or -errno. */
 int add_pins_guard(struct add_pins *p, const struct cid *guard);
+
+/* Adds @root to the CIDs that add_pins_secure pins. Returns 0 or -errno. */
 int add_pins_add_root(struct add_pins *p, const struct cid *root);
+
+/* Points *ret to the array of roots, and returns their number. */
 size_t add_pins_roots(const struct add_pins *p, const struct add_root **ret);
-/* Pins the roots, and calls @done. */
+
+/* Pins all roots recursively in Kubo. Calls @done, possibly before it returns, with 0 or the first
+ * error. */
 void add_pins_secure(struct add_pins *p, kubo_done done, void *arg);
-/* Before the cluster pins the roots: its request uses them as well, and ends its use by itself. */
+
+/* Takes an extra reference to the roots' temporary pins, for the cluster request that is about to
+ * pin them. That request drops the reference itself, so the content stays protected if the client
+ * disconnects. */
 void add_pins_lend(const struct add_pins *p);
-/* Passes the roots to the tracker, which unpins those that the cluster does not need. */
+
+/* Drops the upload's references to the roots. The tracker then unpins from Kubo those that the
+ * cluster does not need. */
 void add_pins_end(struct add_pins *p);
-/* Unpins the guards, then calls @ended, maybe at once. Call it last, after @kubo was closed. */
+
+/* Unpins the guards, or leaves that to the tracker, and calls @ended, possibly before it returns.
+ * Call it at the end of the upload, after closing @p->kubo. */
 void add_pins_end_guards(struct add_pins *p, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);
+
+/* Frees the arrays of @p. Does not unpin anything. */
 void add_pins_deinit(struct add_pins *p);

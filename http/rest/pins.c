@@ -274,7 +274,7 @@ struct allocations {
 	unsigned types; /* bits 1 << enum pin_type */
 	struct pin pin;
 	struct peer_texts texts;
-	struct buf *out; /* of this turn, like @e */
+	struct buf *out; /* @out and @e are valid during one turn */
 	struct err *e;
 };
 

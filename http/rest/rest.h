@@ -1,4 +1,8 @@
-/* The REST API: one file for each group of routes. Private to http/rest/. */
+/*
+ * The handlers of the REST API of ipfs-cluster-service. rest.c has the table of routes. Each
+ * handler runs on the HTTP thread, and replies to its request at once or later (http/request.h).
+ * Private to http/rest/.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -8,43 +12,106 @@
 
 #define REST_NOT_PINNED "pin is not part of the pinset"
 
-/* whether the query has local=true */
+/* Returns whether the query has local=true, which limits the request to this peer. */
 bool rest_is_local(const struct http_request *rq);
 
-/* pins.c */
-/* Appends the stored pin of @cid and a LF. -ENOENT: not pinned. */
+/* ---- pins.c: the pinset ---- */
+
+/* Appends the pin of @cid as JSON with a newline. Returns 0, -ENOENT if the CID is not pinned, or
+ * another -errno. */
 int rest_write_stored(struct cluster *c, const struct cid *cid, struct buf *out, struct err *e);
+
+/* Handles GET /allocations/{cid}: replies with the pin as the pinset stores it. */
 void rest_get_allocation(struct http_request *rq);
+
+/* Handles GET /allocations: streams the pins of the pinset. */
 void rest_get_allocations(struct http_request *rq);
-/* network.c */
+
+/* ---- network.c ---- */
+
+/* Handles DELETE /peers/{peer}: removes a member from the cluster. */
 void rest_delete_peer(struct http_request *rq);
+
+/* Handles GET /health/alerts: lists the alerts about members whose metrics have expired. */
 void rest_get_alerts(struct http_request *rq);
+
+/* Handles GET /health/bandwidth: replies with this peer's traffic statistics. */
 void rest_get_bandwidth(struct http_request *rq);
+
+/* Handles GET /health/graph: replies with the connections between members and Kubo nodes. */
 void rest_get_graph(struct http_request *rq);
+
+/* Handles GET /id: describes this peer and its Kubo. */
 void rest_get_id(struct http_request *rq);
+
+/* Handles GET /monitor/metrics/{name}: lists the members' latest values of the metric. */
 void rest_get_metric(struct http_request *rq);
+
+/* Handles GET /monitor/metrics: lists the names of the metrics. */
 void rest_get_metric_names(struct http_request *rq);
+
+/* Handles GET /peers: describes each member of the cluster. */
 void rest_get_peers(struct http_request *rq);
+
+/* Handles POST /ipfs/gc: collects garbage in the members' Kubo nodes. */
 void rest_post_gc(struct http_request *rq);
+
+/* Handles POST /peers/{maintenance|remove|balance}/{text}, which acts like writing the text to that
+ * file of the mount. */
 void rest_post_order(struct http_request *rq);
+
+/* Handles POST /peers/repin, which acts like a write to peers/repin in the mount. */
 void rest_post_repin(struct http_request *rq);
+
+/* Handles GET /peers/balance: reports the progress of rebalancing pins between members. */
 void rest_get_balance(struct http_request *rq);
+
+/* Handles POST /state/allow/{number}: allows that many unpins despite the mass-removal limit. */
 void rest_post_allowance(struct http_request *rq);
+
+/* Handles POST /peers: adds a peer in raft mode. In crdt mode, only checks that the peer is
+ * connected. */
 void rest_post_peer(struct http_request *rq);
+
+/* Handles GET /version: replies with the version that this peer announces. */
 void rest_get_version(struct http_request *rq);
-/* pins.c */
+
+/* ---- pins.c: statuses ---- */
+
+/* Handles GET /pins/{cid}: replies with the status of the pin on each member. */
 void rest_get_pin(struct http_request *rq);
+
+/* Handles GET /pins: streams the statuses of the pins that match the filters. */
 void rest_get_pins(struct http_request *rq);
+
+/* Handles POST /pins/{cid}/recover: retries the pin if it has failed. */
 void rest_recover_pin(struct http_request *rq);
+
+/* Handles POST /pins/recover: retries all failed pins. */
 void rest_recover_pins(struct http_request *rq);
-/* pins_change.c */
+
+/* ---- pins_change.c ---- */
+
+/* Handles DELETE /pins/...: unpins a CID or IPFS path. */
 void rest_delete_pin(struct http_request *rq);
+
+/* Handles POST /pins/...: pins a CID or IPFS path. */
 void rest_post_pin(struct http_request *rq);
 
-/* add.c */
+/* ---- add.c: POST /add, which uploads content to Kubo and pins it in the cluster ---- */
+
+/* Validates the parameters of POST /add, and starts the upload. Implements http_route.begin. */
 void rest_begin_add(struct http_request *rq);
+
+/* Passes a piece of the upload on to Kubo, and returns the number of bytes accepted. Implements
+ * http_route.take. */
 size_t rest_take_add(struct http_request *rq, const void *p, size_t n);
+
+/* Finishes POST /add after the last piece of the body. Implements http_route.handle. */
 void rest_post_add(struct http_request *rq);
 
-/* Replaces the text of the cluster or Kubo by that of the reference, which scripts may know. */
+/* ---- rest.c ---- */
+
+/* Rewrites known error messages in @e to the wording of ipfs-cluster-service, on which scripts may
+ * depend. */
 void rest_set_reason(struct err *e);

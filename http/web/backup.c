@@ -98,7 +98,7 @@ struct web_dump {
 	atomic_bool left; /* the request has ended: so does the work, for which a stop waits */
 	bool working;
 	void (*done)(struct web_dump *d); /* unless the request has ended */
-	int fd;                           /* of the dump; -1: the client sends it */
+	int fd;                           /* the dump's file; -1: the client sends it */
 	struct import *import;            /* NULL: the client gets the dump */
 	int status;
 	struct err error;

@@ -1,6 +1,7 @@
 /*
  * What the routes below /web/files/ and /web/content/ share: how paths, entries and versions are
- * written in requests and replies. The job's thread.
+ * written in requests and replies. Call the functions on the thread of a job (job.h), unless noted
+ * otherwise. The caller owns the JSON values that they return.
  *
  * A name can have any bytes, but JSON has only UTF-8. So names and paths are escaped in both
  * directions: "%" and each byte that is not valid UTF-8 are written as %XX.
@@ -10,51 +11,72 @@
 #include "http/web/job.h"
 #include "types/version_info.h"
 
-#define FILES_NAMES_MAX 1000 /* A request can have so many names. */
-#define FILES_BODY_MAX (1u << 20)
+#define FILES_NAMES_MAX 1000      /* maximum number of file names in a request body */
+#define FILES_BODY_MAX (1u << 20) /* size limit of a request body with file names */
 
 /* ---- paths.c ---- */
 
-/* Appends a path in the form that client.h wants, terminated. -EINVAL: it has "..". */
+/* Writes @path to the empty buffer @ret as a C string without "." or extra slashes, as
+ * content/client.h expects it. Returns 0, -EINVAL if it contains "..", or another -errno. */
 int files_clean_path(struct job *job, const char *path, struct buf *ret);
-/* The same for the escaped path in a parameter. A missing one is "". */
+
+/* Unescapes the query parameter called @parameter, and passes it to files_clean_path. A missing
+ * parameter gives the empty path. Returns 0 or -errno. */
 int files_read_path(struct job *job, const char *parameter, struct buf *ret);
-/* Appends the names of the body, which is a JSON array, each terminated. */
+
+/* Parses the request body, a JSON array of escaped file names, and appends each name with a
+ * terminating zero. Returns 0, -EINVAL or -ENOMEM. */
 int files_read_names(struct job *job, struct buf *ret);
-/* These return NULL if memory is lacking. The second one makes an array of terminated texts. */
+
+/* Returns @path as an escaped JSON string, or NULL if out of memory. */
 json_t *files_escape(const char *path);
+
+/* Returns a JSON array with the escaped form of each zero-terminated string in @texts, or NULL if
+ * out of memory. */
 json_t *files_escape_all(const struct buf *texts);
 
 /* ---- entries.c ---- */
 
-/* Describes an entry, without its name. NULL: out of memory. */
+/* Returns a JSON object with the attributes of a file, folder or link, but without its name.
+ * Returns NULL if out of memory. */
 json_t *files_describe(struct job *job, const struct client_entry *entry);
-/* Sets a key to a time. A time that RFC 3339 cannot express is left out. */
+
+/* Sets @key in @object to the time @unix_s as RFC 3339 text. Does nothing if the time is out of
+ * range. */
 void files_set_time(json_t *object, const char *key, int64_t unix_s);
 
-/* What the pinset says about a version. */
+/* The metadata of one version (a pinned snapshot) of a top-level name in files/. */
 struct files_version {
 	struct version_info info;
-	int64_t stored;    /* This is the time of the pin if files/ has not made it. */
-	int64_t expires;   /* It is INT64_MAX if the version has no end. */
-	char machine[128]; /* This peer has stored it. It is "" if that is not known. */
+	/* Unix time at which the version was stored. For a pin that was not made through files/, it
+	 * is the pin's timestamp. */
+	int64_t stored;
+	int64_t expires;   /* Unix time at which the version's pin expires; INT64_MAX if never */
+	char machine[128]; /* name of the peer that stored the version; "" if unknown */
 };
-/* -ENOENT: the pin is not in the pinset any more. */
+
+/* Reads the metadata of the version with the CID @pin. Returns 0, -ENOENT if it is no longer
+ * pinned, or another -errno. */
 int files_read_version(struct job *job, const struct cid *pin, struct files_version *ret);
-/* Sets the keys "changed" and "machine". */
+
+/* Sets the keys "changed" and "machine" in @object to when and where @version was stored, as far as
+ * that is known. */
 void files_set_version(json_t *object, const struct files_version *version);
 
 /* ---- copies.c ---- */
 
-/* Asks the peers for their copies of the @pins, which are struct cid, and sets "copies" and
- * "too_few" in the object at the same index of @objects. They stay unset if a peer is slow. */
+/* Asks the peers how many copies of each CID in @pins, an array of struct cid, exist. Sets the keys
+ * "copies" and "too_few" in the corresponding element of the JSON array @objects. The keys stay
+ * unset if the query times out. */
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 
 /* ---- download.c ---- */
 
-/* Sends a file, or a folder as an archive. The browser saves it as @name. In the archive, the
- * folder is called @folder_name. */
+/* Sends a file, or a folder as a tar archive whose top folder is called @folder_name. The browser
+ * saves the download as @name. Returns 0 or -errno. */
 int files_download(struct job *job, const struct client_entry *entry, const char *name,
 		   const char *folder_name);
-/* Starts a job that sends content, unless the browser would run that as a script. HTTP thread. */
+
+/* Starts a job that runs @work to send content. Replies 403 instead if the browser wants to run the
+ * content as a script. Call it on the HTTP thread. */
 void files_start_download(struct http_request *rq, job_work work);

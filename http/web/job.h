@@ -1,7 +1,10 @@
 /*
- * A request of the page that uses files/. It is a client of content/, whose functions block, so it
- * runs on a thread of its own. That thread reads the body and writes the reply through buffers of a
- * limited size, and never touches the struct http_request, which can end at any time.
+ * A job handles a request of the web page that accesses files/. The functions of content/client.h
+ * block, so each job has a thread of its own. That thread reads the request body and writes the
+ * reply through bounded buffers. It never touches the struct http_request, which can end at any
+ * time.
+ *
+ * The HTTP thread frees a job when both its request and its thread have ended.
  */
 #pragma once
 
@@ -11,68 +14,82 @@
 #include "content/client.h"
 #include "http/request.h"
 
-#define JOBS_MAX 256 /* Further requests get 503. */
+#define JOBS_MAX 256 /* maximum number of running jobs; further requests get 503 */
 
 struct job;
-/* It runs on the job's thread. An error needs its reason in job.client.error. After 0, the reply is
- * job.reply, unless the function has used job_send. */
+
+/* The function that a job runs on its thread. It returns 0, and job.reply is then sent unless the
+ * function has used job_send. On failure, it returns -errno with the reason in job.client.error. */
 typedef int (*job_work)(struct job *job);
 
 struct job {
-	/* These are for the job's thread. */
-	struct client client; /* It is the first field, so that it leads to the job. */
+	/* Input and output of the job's thread. */
+	struct client client; /* must be first, because callbacks cast the client to its job */
 	struct cluster *cluster;
 	bool may_write; /* The user may change pins, and the peer is not read-only. */
 	struct http_query query;
-	char *variable;  /* This is the first variable of the route, or NULL. */
-	char *range;     /* This is the header Range, or NULL. */
-	struct buf body; /* It is empty if the route takes the body with job_take. */
-	struct buf reply;
-	unsigned status; /* Unless it is 0, it replaces the usual status of the reply or error. */
+	char *variable;   /* copy of the path variable rq->vars[0], or NULL */
+	char *range;      /* copy of the request's Range header, or NULL */
+	struct buf body;  /* the request body; empty if the route streams it with job_take */
+	struct buf reply; /* the JSON body of the reply */
+	unsigned status;  /* HTTP status of a streamed reply or an error; 0 selects the default */
 
-	/* These describe a reply of any bytes, and are set before the first job_send. */
-	const char *type; /* As http_request.stream_type. NULL: the reply is JSON. */
-	uint64_t length;
-	struct buf headers; /* As in struct http_request. An error has them too. */
+	/* Properties of a streamed reply. Set them before the first job_send. */
+	const char *type; /* Content-Type; "" lets the browser detect it; NULL for a JSON reply */
+	uint64_t length;  /* total size in bytes; 0 if unknown */
+	/* Extra headers of the reply (http/headers.h). An error reply has them only if @status is
+	 * 400 or more. */
+	struct buf headers;
 
-	/* The rest is private. The HTTP thread uses this paragraph. */
-	struct http_request *rq; /* It is NULL once the request has ended. */
+	/* Private members that only the HTTP thread uses. */
+	struct http_request *rq; /* NULL once the request has ended */
 	struct http_front *front;
 	struct list link;
 	uv_thread_t thread;
 	bool is_joined, has_ended, has_replied;
 
-	/* These do not change while the thread runs. */
+	/* Private members that do not change while the thread runs. */
 	job_work work;
 	struct rights_user user;
 
-	/* The lock protects this paragraph. */
+	/* Private members that both threads use, protected by @lock. */
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
-	struct mbox_msg news;
-	struct buf in, out;
+	struct mbox_msg news; /* tells the HTTP thread that the job has made progress */
+	struct buf in, out;   /* buffered bytes of the request body, and of the reply */
 	bool has_news, has_whole_body, has_sent, is_cancelled, has_result;
 	int result;
 };
 
 /* ---- HTTP thread ---- */
 
-/* Starts a job, or replies with an error. A route with a body of any length calls it in its
- * function "begin", and has job_take and job_end_body as its other two. */
+/* Starts a thread that runs @work for @rq, or replies with an error. A route that streams its
+ * request body calls it from http_route.begin, and also uses job_take and job_end_body. */
 void job_start(struct http_request *rq, job_work work);
+
+/* Passes a piece of the request body to the job. Returns @n, or pauses the connection and returns 0
+ * if the buffer is full. Implements http_route.take. */
 size_t job_take(struct http_request *rq, const void *p, size_t n);
+
+/* Tells the job that the request body is complete. Implements http_route.handle. */
 void job_end_body(struct http_request *rq);
+
 /* Waits for the threads of all jobs, after all requests have ended. */
 void jobs_stop(struct http_front *front);
 
 /* ---- the job's thread ---- */
 
-/* Replaces the bytes of @ret by the next ones of the body. It is empty at the end. -ECANCELED: the
- * request has ended, as for job_send. */
+/* Waits for the next piece of the request body, and replaces the content of @ret by it. @ret is
+ * empty at the end of the body. Returns 0, or -ECANCELED if the request has ended. */
 int job_receive(struct job *job, struct buf *ret);
-/* Sends the bytes of @bytes, and empties it. It waits until the client has read earlier ones. */
+
+/* Queues @bytes for the client, and empties @bytes. Blocks while the send buffer is full. Returns
+ * 0, -ENOMEM, or -ECANCELED if the request has ended. */
 int job_send(struct job *job, struct buf *bytes);
-/* Makes @value the reply, and releases it. NULL stands for a lack of memory. */
+
+/* Writes @value to job.reply, and releases it. Returns 0 or -errno; a NULL @value gives -ENOMEM. */
 int job_reply_value(struct job *job, json_t *value);
-/* Returns @result. If it is an error without a reason, such as -ENOMEM, that gets one. */
+
+/* Returns @result. If it is an error that job.client.error does not describe, such as -ENOMEM,
+ * first sets a generic message there. */
 int job_check(struct job *job, int result);

@@ -34,7 +34,7 @@
 
 struct latest {
 	struct http_request *rq;
-	struct store_txn *t; /* of this turn */
+	struct store_txn *t; /* read transaction of this turn */
 	size_t limit;
 	json_t *changes;
 	struct cluster_request *undo; /* undoes the change; NULL: the changes are listed */
@@ -44,17 +44,17 @@ struct latest {
 	size_t piece;                 /* bytes to read; more than usual for a long line */
 	struct buf text;
 	struct pin before, after, stored;
-	struct pin_json_keys keys; /* of before */
+	struct pin_json_keys keys; /* the keys that were given for @before */
 	enum pin_mode mode;
 
 	/* The change whose lines are being read: those of one request, the last one first. */
 	json_t *change;     /* NULL: none */
 	struct buf who;     /* the members of its lines from "op" on, before the pin */
 	uint64_t first, at; /* position of its first line, and behind its last one */
-	int64_t time_s;     /* of the line that was read last */
+	int64_t time_s;     /* time of the line that was read last */
 	struct cid_set seen;
 	json_int_t added, changed, removed;
-	json_int_t expired; /* of the removed ones */
+	json_int_t expired; /* how many of the removed pins had expired */
 	size_t left_as_is;  /* pins that are as it left them, so that they can be undone */
 	bool whole;         /* undone as a whole or not at all */
 };

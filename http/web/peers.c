@@ -22,7 +22,7 @@
 #include "util/rfc3339.h"
 
 #define LATELY_S (7 * 24 * 3600)
-#define STEP_BYTES (128u << 10) /* of the log, in each turn */
+#define STEP_BYTES (128u << 10) /* bytes of the log that one turn reads */
 #define ANSWER_MS 1000          /* for the space in the members' Kubos */
 
 struct web_peers {

@@ -49,9 +49,9 @@ struct found {
 
 /* What the listings share. */
 struct view {
-	struct cluster_replies *unfinished; /* of the other members */
+	struct cluster_replies *unfinished; /* the other members' unfinished pins */
 	int64_t asked_ms, next_ms;
-	struct http_asked *asked; /* the other members are; NULL: they are not */
+	struct http_asked *asked; /* the pending query to the other members, or NULL */
 	struct list waiting;      /* listings that wait for the answer */
 	uv_timer_t patience;
 };
@@ -60,7 +60,7 @@ struct listing {
 	struct http_request *rq;
 	struct view *view;
 	struct list link;          /* in the view's list of waiting ones */
-	const struct store_txn *t; /* of this turn */
+	const struct store_txn *t; /* read transaction of this turn */
 
 	/* The query. */
 	struct web_search search;
@@ -73,7 +73,7 @@ struct listing {
 	/* The scan. */
 	bool known; /* the other members had answered: before that, their pins seem lost */
 	bool scanned;
-	uint64_t serial; /* of the last pin that was examined */
+	uint64_t serial; /* serial of the last pin that was examined */
 	uint64_t matches;
 	uint64_t hidden; /* These earlier versions would match, too. */
 	uint64_t by_urgency[ARRAY_LEN(urgency)], with_too_few; /* with BY_STATUS */

@@ -76,7 +76,8 @@ void web_get_file(struct http_request *rq)
 	web_add_policy(rq);
 }
 
-/* Its scripts could not say why. In the file, HOST stands for the name that the client has used. */
+/* Serves a static error page, because the page's scripts would be refused too. In the file, HOST
+ * stands for the name that the client has used. */
 void web_refuse_page(struct http_request *rq)
 {
 	static const char mark[] = { 'H', 'O', 'S', 'T' };

@@ -1,90 +1,184 @@
 /*
- * The web page at / of the REST address: its files, and the routes under /web/ for data that the
- * REST API does not have. The page uses the REST API for everything else. HTTP thread.
+ * The web page that the REST API's address serves at /: its static files, and the routes below
+ * /web/ for data that the REST API lacks. The page uses the REST API for everything else.
+ *
+ * The functions run on the HTTP thread. Each handler replies to its request at once or later
+ * (http/request.h). http/rest/rest.c lists the routes with their parameters.
  */
 #pragma once
 
 #include "cluster/context/request.h"
 #include "http/request.h"
 
-/* A file of the page; the build creates them from http/web/. */
+/* A static file of the page, which the build embeds from http/web/. */
 struct web_file {
 	const char *name, *type, *hash;
-	unsigned char *data, *gzip; /* not const for libmicrohttpd, which only reads them */
+	/* The plain and the compressed content. They are never written, but libmicrohttpd takes no
+	 * const pointers. */
+	unsigned char *data, *gzip;
 	size_t len, gzip_len;
 };
 extern const struct web_file web_files[]; /* ends with a row whose name is NULL */
 
-/* What people search for: words, of which each is part of the name, or the CID, also as the page
- * shortens it; or a CID in any form. */
+/* A parsed search for pins. A pin matches if each word occurs in its name, or is its CID in full or
+ * as the page abbreviates it. It also matches if the whole text is its CID in any encoding. */
 struct web_search {
-	struct buf text; /* the words, folded, each terminated by a zero */
-	struct cid cid;  /* undefined: the text is none */
-	struct buf name; /* of the last pin, folded */
+	struct buf text; /* the case-folded words, each terminated by a zero */
+	struct cid cid;  /* the search text as a CID; undefined if it is not a CID */
+	struct buf name; /* case-folded name of the pin that was tested last */
 };
 
-/* Reads the option "search"; *ret has zeros before. */
+/* Parses the query parameter "search" into @ret, which must be zeroed. Returns 0 or -errno. */
 int web_search_read(const struct http_request *rq, struct web_search *ret);
-/* 1: the pin matches; 0: it does not. */
+
+/* Returns 1 if @pin matches the search, 0 if it does not, or -errno. */
 int web_search_finds(struct web_search *s, const struct pin *pin);
+
+/* Frees the buffers of the search. */
 void web_search_deinit(struct web_search *s);
-/* The option "limit": how many pins a list is to have, from 1 to @max. */
+
+/* Returns the query parameter "limit", or @by_default if it is absent, clamped to the range from 1
+ * to @max. */
 size_t web_limit(const struct http_request *rq, size_t by_default, size_t max);
 
+/* Waits for the threads of all jobs, and frees the page's cached statuses. Call it after all
+ * requests have ended. */
 void web_stop(struct http_server *server);
-void web_get_file(struct http_request *rq);   /* GET / and /web/{file} */
-void web_get_state(struct http_request *rq);  /* GET /web/state */
-void web_get_events(struct http_request *rq); /* GET /web/events?after=POSITION */
-void web_get_pins(
-    struct http_request *rq); /* GET /web/pins?search=&status=&sort=&limit=&cids=&versions= */
-/* GET /web/content/{cid}?name=&path=&list=: a file; a folder as an archive or, with "list", as
- * Kubo's "ls" lists it. "path" leads into the folder. */
-void web_get_content(struct http_request *rq);
-void web_get_content_info(struct http_request *rq); /* GET /web/content/{cid}/info?path= */
 
-/* The view "Files", below /web/files/. docs/http.md describes the routes. */
+/* Handles GET / and GET /web/{file}: serves a static file of the page. */
+void web_get_file(struct http_request *rq);
+
+/* Handles GET /web/state: replies with the counters and problems that the overview shows. */
+void web_get_state(struct http_request *rq);
+
+/* Handles GET /web/events: lists the events after the log position "after", or else the latest
+ * ones. */
+void web_get_events(struct http_request *rq);
+
+/* Handles GET /web/pins: lists the pins that match a search, sorted and with their status in the
+ * whole cluster. */
+void web_get_pins(struct http_request *rq);
+
+/* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
+ * "list", lists a folder in the format of Kubo's ls instead. "path" selects an entry inside the
+ * CID, and "name" names the download. */
+void web_get_content(struct http_request *rq);
+
+/* Handles GET /web/content/{cid}/info: replies with the size of the content, and whether it is a
+ * folder. */
+void web_get_content_info(struct http_request *rq);
+
+/* ---- the view "Files"; docs/http.md describes its routes in detail ---- */
+
+/* Handles GET /web/files/list: describes a path, and lists the names in it if it is a folder. */
 void web_get_list(struct http_request *rq);
+
+/* Handles POST /web/files/entries: describes the folder entries that the body names. */
 void web_post_entries(struct http_request *rq);
+
+/* Handles GET /web/files/content: sends a file, or a folder as a tar archive. */
 void web_get_download(struct http_request *rq);
+
+/* Handles GET /web/files/history: lists the versions of a path, newest first. */
 void web_get_history(struct http_request *rq);
+
+/* Handles GET /web/files/removed: lists removed top-level names that can still be restored. */
 void web_get_removed(struct http_request *rq);
+
+/* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. */
 void web_get_conflicts(struct http_request *rq);
+
+/* Begins PUT /web/files/content: starts a job that stores the request body as a file. */
 void web_begin_upload(struct http_request *rq);
+
+/* Handles POST /web/files/folder: creates a folder and its missing parents. */
 void web_post_folder(struct http_request *rq);
+
+/* Handles POST /web/files/rename: moves a file or folder, unless the target exists. */
 void web_post_rename(struct http_request *rq);
+
+/* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);
+
+/* Handles POST /web/files/restore: restores a path from an earlier version. */
 void web_post_restore(struct http_request *rq);
+
+/* Handles POST /web/files/resolve: resolves a conflict by keeping the copy or the original. */
 void web_post_resolve(struct http_request *rq);
 
-void web_post_invitation(struct http_request *rq); /* POST /web/invitation */
-void web_get_sharing(struct http_request *rq);     /* GET /web/sharing */
+/* ---- this peer and the other members ---- */
 
-/* Whether no pins can be changed here at all, in contrast to a moment without a leader. */
+/* Handles POST /web/invitation: replies with the invitation that lets another machine join. */
+void web_post_invitation(struct http_request *rq);
+
+/* Handles GET /web/sharing: tells whether Kubo's network lets others open a link to content. */
+void web_get_sharing(struct http_request *rq);
+
+/* Returns whether this client cannot change pins, because the peer is read-only or a follower, or
+ * the client lacks the right. A temporary obstacle, such as a missing leader, does not count. */
 bool web_is_read_only(const struct http_request *rq);
 
-/* Instead of GET /, for a browser that the guard refuses. The request must have the header Host. */
+/* Replies with a static error page to a GET / that http_guard_site has refused. The request must
+ * have a Host header. */
 void web_refuse_page(struct http_request *rq);
 
-/* The bytes in this peer's Kubo, and its limit. False: unknown. */
+/* Reads the size of this peer's Kubo repository and its limit, in bytes. Returns false if they are
+ * unknown. */
 bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total);
 
-void web_get_peers(struct http_request *rq);   /* GET /web/peers */
-void web_get_backups(struct http_request *rq); /* GET /web/backups */
-void web_post_backup(struct http_request *rq); /* POST /web/backups */
-void web_get_backup(struct http_request *rq);  /* GET /web/backup?name= */
-/* POST /web/check and /web/restore, ?backup=NAME&allow=REMOVALS&since=SERIAL: pins that were made
- * after the check, which replies with "since", stay. */
+/* Handles GET /web/peers: lists the members, including those that are down. */
+void web_get_peers(struct http_request *rq);
+
+/* ---- backups ---- */
+
+/* Handles GET /web/backups: lists the dumps in backups/. */
+void web_get_backups(struct http_request *rq);
+
+/* Handles POST /web/backups: writes a new dump of the pinset to backups/. */
+void web_post_backup(struct http_request *rq);
+
+/* Handles GET /web/backup: sends the dump that the parameter "name" selects in backups/, or else a
+ * dump of the current pinset. */
+void web_get_backup(struct http_request *rq);
+
+/* Begins POST /web/restore, which imports a dump, or POST /web/check, its dry run. The dump is the
+ * request body, or the file that the parameter "backup" names. "allow" is the number of permitted
+ * removals. A check replies with a value "since"; a restore that passes it back keeps the pins made
+ * after the check. */
 void web_begin_dump(struct http_request *rq);
+
+/* Passes a piece of an uploaded dump to the import. Returns the number of bytes accepted. */
 size_t web_take_dump(struct http_request *rq, const void *p, size_t n);
+
+/* Runs the check or restore once the request body is complete, and replies with the result. */
 void web_post_dump(struct http_request *rq);
 
-/* The number that an option of the query has, or 0. */
+/* ---- changes of pins ---- */
+
+/* Returns the query parameter @option as a number, or 0 if it is absent. */
 uint64_t web_number(const struct http_request *rq, const char *option);
+
+/* Checks the parameter "allow", which overrides the mass-removal limit and needs the backup right.
+ * Returns false after replying 403 if the client uses it without that right. */
 bool web_may_allow(struct http_request *rq);
-/* The reply to a request that changes pins; "change" names it for /web/undo. */
+
+/* Replies with the result of a change of pins; pass it to http_ask as @done. The reply's key
+ * "change" identifies the change for POST /web/undo. */
 void web_on_changed(struct http_request *rq, struct cluster_request *cr, int status);
-void web_get_changes(struct http_request *rq); /* GET /web/changes?before=POSITION&limit= */
-void web_post_undo(struct http_request *rq);   /* POST /web/undo?change=&allow= */
-void web_begin_batch(struct http_request *rq); /* POST /web/batch?edit=&allow=, and options */
+
+/* Handles GET /web/changes: lists the latest changes of pins from the audit log. The parameter
+ * "before" is the log position for paging. */
+void web_get_changes(struct http_request *rq);
+
+/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. */
+void web_post_undo(struct http_request *rq);
+
+/* Begins POST /web/batch, which changes many pins atomically. Pin options in the query are the
+ * defaults for the lines of the body. */
+void web_begin_batch(struct http_request *rq);
+
+/* Parses a piece of the body of POST /web/batch. Returns the number of bytes accepted. */
 size_t web_take_batch(struct http_request *rq, const void *p, size_t n);
+
+/* Commits the batch once the request body is complete, and replies with the result. */
 void web_post_batch(struct http_request *rq);
