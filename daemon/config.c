@@ -137,7 +137,7 @@ static void set_derived(json_t *in, struct config *c)
 	}
 }
 
-/* Checks what concerns several sections. */
+/* Checks constraints across sections. */
 static int check_whole(json_t *in, const struct conf_source *src, struct err *e)
 {
 	json_t *source = conf_get(in, "source");

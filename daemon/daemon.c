@@ -50,7 +50,7 @@
 #include "util/program.h"
 
 #define TICK_MS 1000
-#define TICKS_OF_REST 5 /* between two runs of what is less urgent */
+#define TICKS_OF_REST 5 /* ticks between two runs of the less urgent housekeeping */
 #define READERS_MAX 512
 
 /* ---- events that reach the loop ---- */

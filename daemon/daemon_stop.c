@@ -60,8 +60,8 @@ static void close_next(void *arg)
 	}
 }
 
-/* A thread of its own, because the loop's joins others, which may wait for a disk that does not
- * answer. */
+/* Ends the process if the shutdown times out. It needs its own thread, because the loop's thread
+ * joins other threads, which may hang on an unresponsive disk. */
 static void *watchdog(void *arg)
 {
 	const struct daemon *daemon = arg;

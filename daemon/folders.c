@@ -27,7 +27,7 @@
 #define SMB2_SUPER_MAGIC 0xfe534d42
 #endif
 
-/* Of the user whose peer root runs. */
+/* The folders and IDs of the peer's owner, while root runs that user's peer. */
 static struct {
 	int folders[3];
 	size_t n;

@@ -27,7 +27,7 @@
 
 /* ---- a file that cannot be read ---- */
 
-#define MAPS_HEAD 80 /* of a line: addresses, rights, offset, device, inode */
+#define MAPS_HEAD 80 /* bytes before the path: addresses, rights, offset, device, inode */
 
 static const char *find_file(const void *at)
 {
