@@ -1,8 +1,10 @@
 /*
- * Maintenance: a member announces until when it may be down, by a metric that expires then. Until
- * that time, the others keep its allocations (candidates.h) and give no alerts for it (monitor.h).
+ * Maintenance: a member announces until when it may be down, by publishing a metric that expires at
+ * that time. Until then, the other members do not reallocate its pins (candidates.h) and raise no
+ * alerts for it (monitor.h). Peers that start meanwhile learn of the maintenance from the pings of
+ * the others (marks.h).
  *
- * Peers that start meanwhile learn of it from the others (marks.h). Loop's thread.
+ * All functions run on the loop's thread. Their state is part of struct members.
  */
 #pragma once
 
@@ -10,12 +12,20 @@
 
 struct cluster_request;
 
-/* An announcement ends when its peer has been back for this many monitor_ping_intervals, since some
- * upgrades restart the host several times. */
+/* A maintenance ends early once its peer has run again for this many monitor_ping_intervals. It
+ * does not end at the start, because some upgrades restart the host several times. */
 #define AWAY_PINGS 20
 
+/* Loads the maintenances and marks (marks.h) that away_save has stored, and starts the wait of
+ * AWAY_PINGS. Called once at the start. */
 void away_begin(struct members *m);
+
+/* Ends this peer's maintenance from before its start, once the wait of AWAY_PINGS is over. Called
+ * each second. */
 void away_tick(struct members *m);
+
+/* Writes the known maintenances and marks (marks.h) to a file. A failure is only logged. */
 void away_save(const struct members *m);
 
-void maintenance_start(struct cluster_request *rq); /* CLUSTER_MAINTENANCE */
+/* Handles CLUSTER_MAINTENANCE: announces or ends the maintenance of a peer, and ends @rq. */
+void maintenance_start(struct cluster_request *rq);

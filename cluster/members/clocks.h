@@ -6,7 +6,10 @@
  * A ping contains its expiry time by the sender's wall clock, and other members pass it on until
  * then. So the expiry time is the latest time that the sender's clock can show when the ping
  * arrives, however long the ping was delayed. It is compared with our time since boot, so that a
- * jump of our own wall clock is detected at once. One thread.
+ * jump of our own wall clock is detected at once.
+ *
+ * One thread at a time may use a struct clocks, which the caller owns. In all functions, @boot_ms
+ * is this machine's current time since boot, and @wall_ns its current Unix time.
  */
 #pragma once
 
@@ -15,31 +18,42 @@
 
 #include "types/peerid.h"
 
-#define CLOCKS_MAX 512 /* members; a new one replaces the least recently heard */
-#define CLOCKS_TOLERANCE_NS (10LL * 1000000000) /* smaller differences are ignored */
-/* While no member is heard, no pin expires for this time, and later pins expire so much later. */
+/* Maximum number of recorded clocks. A further member replaces the one whose last ping is
+ * oldest. */
+#define CLOCKS_MAX 512
+/* Clocks that differ by at most this time count as equal. */
+#define CLOCKS_TOLERANCE_NS (10LL * 1000000000)
+/* A peer that receives no pings from its known members lets no pin expire for this long. After
+ * that, it delays each expiry by the same time. */
 #define CLOCKS_UNHEARD_NS (86400LL * 1000000000)
 
+/* The clocks of the other members, in the array @v of @n entries. A zeroed struct is empty. */
 struct clocks {
 	struct clocks_peer {
 		struct peerid peer;
-		int64_t expire_ns; /* of its last ping */
-		int64_t offset_ns; /* its latest possible wall clock minus our time since boot */
-		int64_t heard_ms;  /* our time since boot at its last ping */
+		int64_t expire_ns; /* expiry of the member's last ping, by its own clock */
+		/* The member's latest possible wall clock minus our time since boot. */
+		int64_t offset_ns;
+		int64_t heard_ms; /* our time since boot when that ping arrived */
 	} * v;
 	size_t n;
 };
 
+/* Forgets all clocks, and frees their memory. */
 void clocks_clear(struct clocks *c);
+
 /* Records a ping of @peer that expires at @expire_ns, unless it is recorded already. */
 void clocks_heard(struct clocks *c, const struct peerid *peer, int64_t expire_ns, int64_t boot_ms);
-/* How far our wall clock, now at @wall_ns, is ahead of cluster time, or 0. Cluster time is the
- * median clock, and of two clocks the one that is behind. */
+
+/* Returns how far our wall clock is ahead of cluster time, or 0 if it is not. Cluster time is the
+ * median clock; with an even number of clocks, it is the earlier of the two middle ones. */
 int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms);
-/* How far the median clock, and of two clocks the one that is ahead, is ahead of our wall clock;
- * negative: it is behind. This errs on the late side, so it is the time from which to count how
- * long something stays. @ping_ms: the lifetime of a ping. */
+
+/* Returns the median clock minus our wall clock, or 0 within the tolerance. With an even number of
+ * clocks, the later of the two middle ones is used, so a retention period that is counted from the
+ * result is never too short. @ping_ms is the lifetime of a ping. */
 int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);
-/* The time since the last ping of any member; INT64_MAX: there was none. */
+
+/* Returns the time since the last ping of any member, or INT64_MAX if no ping has arrived. */
 int64_t clocks_silent_ms(const struct clocks *c, int64_t boot_ms);

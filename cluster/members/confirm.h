@@ -1,6 +1,9 @@
 /*
- * Asks peers whether they have pinned the content of some pins, so that copies elsewhere may end.
- * Loop's thread unless stated otherwise.
+ * Asks the holders of some pins, the peers that are to store them, whether they have pinned the
+ * content. Callers use the answers to decide, for example, whether another copy may be unpinned.
+ *
+ * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
+ * confirms, which must not move or be cleared while answers are awaited.
  */
 #pragma once
 
@@ -14,47 +17,62 @@
 struct cluster;
 struct pin;
 
-/* A peer cannot pin what it has tried so many times, which takes an hour by default. */
+/* A holder that has failed this many times to pin a CID is no longer expected to succeed. That
+ * takes an hour by default. */
 #define CONFIRM_ATTEMPTS 10
-#define CONFIRMS_MAX 32 /* a member refuses calls of a peer beyond GORPC_CALLS_MAX */
+/* Maximum number of queries in a batch. A member refuses more than GORPC_CALLS_MAX concurrent calls
+ * from one peer. */
+#define CONFIRMS_MAX 32
 
+/* A query whether the holders of one CID have pinned it, and the counts of their answers. */
 struct confirm {
 	struct cid cid;
-	struct peerid *holders; /* owned */
+	struct peerid *holders; /* the peers to ask; confirms_clear frees the array */
 	size_t n_holders;
-	int64_t needed;  /* so many of them have to pin the content */
-	uint64_t serial; /* for the caller, as the next one */
+	int64_t needed; /* number of holders that must have the content */
+	/* The caller may store its own data in @serial and @time. */
+	uint64_t serial;
 	int64_t time;
-	bool everywhere; /* the pin is for all peers */
+	bool everywhere; /* the pin is replicated on all peers */
 
-	int64_t pinned; /* holders that have all of the content */
-	size_t refused; /* holders that refuse to answer */
-	size_t missing; /* holders that are up, have not pinned it, and may succeed */
-	struct peerid refusing;
-	bool shared; /* a holder uses the same Kubo node as this peer */
-	struct confirms *all;
+	int64_t pinned; /* number of holders that have all of the content */
+	size_t refused; /* number of holders that refuse to answer */
+	/* Number of holders that are up and have not pinned the content yet, but may still
+	 * succeed. */
+	size_t missing;
+	struct peerid refusing; /* one of the holders that refuse to answer */
+	/* A holder that has the content uses the same Kubo node as this peer. */
+	bool shared;
+	struct confirms *all; /* the batch that contains this query */
 };
 
+/* A batch of @n queries that are sent together. A zeroed struct is empty. */
 struct confirms {
 	struct confirm v[CONFIRMS_MAX];
 	size_t n;
 
-	/* private */
+	/* The remaining fields are private to confirm.c. */
 	struct cluster *cluster;
-	struct peerid kubo;
-	size_t open;
+	struct peerid kubo; /* the ID of this peer's Kubo node */
+	size_t open;        /* number of queries that await answers */
 	void (*done)(void *arg);
 	void *arg;
 };
 
-/* Adds a question about @cid to the first CONFIRMS_MAX. NULL: out of memory. Any thread. */
+/* Adds a query about @cid to the batch, which must not be full, and copies the @n @holders. Returns
+ * the query, or NULL if out of memory. Any thread may call it. */
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed);
-/* The same for the peers that are to hold @pin, of which replication_factor_min are needed. Of a
- * pin for all peers, these are the holders that are up, and one is needed. NULL: there is none, or
- * no memory. */
+
+/* Adds a query for the peers to which @pin is allocated; replication_factor_min of them must
+ * confirm. If the pin is replicated on all peers, the holders that are up are asked, and one must
+ * confirm. Returns the query, or NULL if there is no holder or no memory. */
 struct confirm *confirms_add_pin(struct confirms *all, struct cluster *c, const struct pin *pin);
-/* Asks the holders, except this peer. @done is called later, when all have answered or failed.
- * False: no holder can be asked, and @done is not called. */
+
+/* Sends each query that lacks confirmations to its holders, except this peer. Returns true if @done
+ * will be called later, when all have answered or failed. Returns false, without calling @done, if
+ * no answer is awaited. */
 bool confirms_ask(struct confirms *all, struct cluster *c, void (*done)(void *arg), void *arg);
-void confirms_clear(struct confirms *all); /* any thread */
+
+/* Frees the queries, and leaves an empty batch. Any thread may call it. */
+void confirms_clear(struct confirms *all);

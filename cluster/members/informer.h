@@ -1,5 +1,6 @@
 /*
- * Publishes the metrics of this peer on the topic monitor.metrics. Loop's thread.
+ * Publishes the metrics of this peer on the topic monitor.metrics. All functions run on the
+ * loop's thread. The caller owns the informer until informer_close.
  *
  * A ping is published every monitor_ping_interval and valid for twice that time. Free space (or
  * the repository size), queue length, tags and, where its section is configured, the number of
@@ -19,13 +20,17 @@
 
 struct informer;
 
-/* Supplies the values, and publishes them. Loop's thread. */
+/* The callbacks through which the informer gets the values of its metrics, and publishes them. They
+ * run on the loop's thread. */
 struct informer_source {
-	/* Bytes used and allowed in Kubo, as of its last answer. False: unknown. */
+	/* Reports the size of Kubo's repository and its limit in bytes, as of Kubo's last answer.
+	 * Returns false if no disk metric is to be published, as when the values are unknown. */
 	bool (*repo)(void *arg, uint64_t *ret_size, uint64_t *ret_max);
-	/* Asks Kubo for these values again; informer_publish_disk is called when they arrive. */
+	/* Asks Kubo for the size of its repository again. The owner of the informer calls
+	 * informer_publish_disk when the answer arrives. */
 	void (*ask_repo)(void *arg);
-	uint64_t (*count)(void *arg, enum status status); /* pins of this peer in this state */
+	/* Returns the number of pins that have @status on this peer. */
+	uint64_t (*count)(void *arg, enum status status);
 	/* Appends the JSON value of a ping:
 	 * {"peer_name":..,"ipfs_id":..,"ipfs_folders":..,"ipfs_addresses":[..]}. After an error the
 	 * ping has no value. */
@@ -35,21 +40,30 @@ struct informer_source {
 	void *arg;
 };
 
-/* @cfg and @icfg must outlive the informer; @source is copied. -ENOMEM. */
+/* Creates an informer, which publishes nothing before informer_start. @cfg and @icfg must outlive
+ * it; @source is copied. Returns 0 or -ENOMEM. */
 int informer_new(uv_loop_t *loop, const struct cluster_config *cfg,
 		 const struct informer_config *icfg, const struct peerid *self,
 		 const struct informer_source *source, struct informer **ret, struct err *e);
+
 /* Publishes all metrics, and starts their timers. */
 void informer_start(struct informer *i);
-/* Kubo has new values: publishes its space and the ping, which both contain some. */
+
+/* Publishes the disk metric and the ping at once. Both contain values from Kubo, so this is called
+ * when Kubo has reported new ones. */
 void informer_publish_disk(struct informer *i);
-/* Publishes the ping before its time. */
+
+/* Publishes the ping at once, without waiting for its timer. */
 void informer_publish_ping(struct informer *i);
-/* Counts events in Kubo: a pin, a garbage collection or a transfer of blocks has started or
- * finished. Every @interval-th event (informer_trigger_interval; 0: never) publishes all metrics
- * but the ping; free space follows when Kubo has answered. Source: ipfshttp.go,
- * updateInformerMetric. */
+
+/* Counts one event in Kubo: the start or end of a pin, a garbage collection or a transfer of
+ * blocks. Every @interval-th event publishes all metrics except the ping; free space follows when
+ * Kubo has answered. @interval is informer_trigger_interval, where 0 means never. Source:
+ * ipfshttp.go, updateInformerMetric. */
 void informer_trigger(struct informer *i, int32_t interval);
-/* When a ping that any peer sends now expires: in two monitor_ping_intervals. Unix time. */
+
+/* Returns the Unix time at which a ping that is sent now expires: in two monitor_ping_intervals. */
 int64_t informer_ping_end_ns(const struct cluster_config *cfg);
+
+/* Stops publishing. In a later turn of the loop, frees the informer and calls @closed. */
 void informer_close(struct informer *i, void (*closed)(void *arg), void *arg);

@@ -1,6 +1,8 @@
 /*
- * The part of a ping in which its sender says to which live members it has no connection. See
- * "Metrics" in docs/formats.md. Pure functions.
+ * Encodes and decodes link reports. A link report is the part of a ping that lists the live members
+ * to which the sender has no connection. See "Metrics" in docs/formats.md.
+ *
+ * The functions are pure, so any thread may call them. A report owns no memory.
  */
 #pragma once
 
@@ -10,41 +12,55 @@
 #include "cluster/members/link_state.h"
 #include "types/peerid.h"
 
-#define LINK_REPORT_MAX 8 /* A ping names at most so many members. */
+/* Maximum number of members that one report lists. */
+#define LINK_REPORT_MAX 8
 
+/* The two connections that should exist between any two members. */
 enum link_kind {
-	LINK_CLUSTER, /* This connection is between two peers. */
-	LINK_KUBO,    /* This one is between their Kubo nodes. */
+	LINK_CLUSTER, /* the connection between the two peers */
+	LINK_KUBO,    /* the connection between their Kubo nodes */
 	LINK_KINDS
 };
 
+/* A member to which the sender of a report lacks one or both connections. The arrays are indexed by
+ * enum link_kind. */
 struct link_gap {
 	struct peerid peer;
 	bool is_missing[LINK_KINDS];
-	/* These are host and port that cannot be reached, or "" while no port is blamed. */
+	/* The "host:port" that cannot be reached, or "" unless a closed port is considered the
+	 * cause. */
 	char place[LINK_KINDS][LINK_PLACE_MAX];
 };
 
+/* The missing connections of one member, as listed in its ping. */
 struct link_report {
-	bool is_given;   /* The sender reports such things. Go peers and earlier releases do not. */
-	bool is_kubo_up; /* Its Kubo answers. */
-	bool has_more;   /* Further members were left out. */
-	size_t n;
+	/* The ping contains a report. The pings of Go peers and of earlier releases do not. */
+	bool is_given;
+	bool is_kubo_up; /* the sender's Kubo answers */
+	bool has_more;   /* some members did not fit into the report */
+	size_t n;        /* number of entries in @gaps */
 	struct link_gap gaps[LINK_REPORT_MAX];
 };
 
 /* Adds @gap, or sets has_more if the report is full. */
 void link_report_add(struct link_report *report, const struct link_gap *gap);
-/* Returns the entry of @peer, or NULL. */
+
+/* Returns the missing connections to @peer that @report lists, or NULL if it lists none. */
 const struct link_gap *link_report_find(const struct link_report *report,
 					const struct peerid *peer);
+
 /* Returns whether the report names all members to which its sender has no connection. */
 bool link_report_is_complete(const struct link_report *report);
-/* Returns whether the members @a and @b, which have sent these reports, count as connected: neither
- * says otherwise, and a report that leaves members out is backed by a complete one. */
+
+/* Returns whether the members @a and @b count as connected, given their reports @of_a and @of_b.
+ * They do if neither report lists the connection as missing. If one report is truncated, the other
+ * one must also be complete. */
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b);
-/* Adds the keys to @ping, with as many members as keep its text within @bytes_max. -ENOMEM. */
+
+/* Adds @report to @ping. Leaves members out as far as needed to keep the JSON text of the ping
+ * within @bytes_max. Returns 0 or -ENOMEM. */
 int link_report_write(const struct link_report *report, size_t bytes_max, json_t *ping);
-/* Reads the keys of @ping, which may be NULL. Invalid entries are left out. */
+
+/* Reads the report in @ping, which may be NULL. Invalid entries are left out. */
 void link_report_read(const json_t *ping, struct link_report *ret);

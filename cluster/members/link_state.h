@@ -1,6 +1,7 @@
 /*
  * The rules for a missing connection to a member: when Kubo dials again, at which addresses, and
- * when a port counts as closed. Pure functions. Times are milliseconds of a monotonic clock.
+ * when a port counts as closed. Times are milliseconds of a monotonic clock. The functions change
+ * only their arguments, so any thread may call them.
  */
 #pragma once
 
@@ -11,44 +12,58 @@
 #include "types/multiaddr.h"
 #include "util/buf.h"
 
+/* The shortest pause between two dials of one Kubo node. */
 #define LINK_PAUSE_MIN_MS 1000
-#define LINK_KUBO_PORT 4001 /* This is Kubo's default. */
+/* The default port on which Kubo accepts connections from other nodes. */
+#define LINK_KUBO_PORT 4001
 
-/* A connection that should exist and does not. A member that has stopped looks the same until its
- * ping expires. So a port is blamed only after two signs of life that are some time apart. */
+/* Tracks a missing connection to a member. Until its ping expires, a stopped member looks like one
+ * behind a closed port. So the port counts as closed only after two signs of life, such as relayed
+ * pings, that are some time apart. */
 struct outage {
-	bool is_open;    /* The connection is missing. The other fields are zero if it is not. */
-	bool has_sign;   /* The member has shown that it runs since the outage began. */
-	bool is_blamed;  /* Its port counts as closed. */
-	int64_t from_ms; /* The outage began at this time. */
-	int64_t sign_ms; /* The first sign of life arrived at this time. */
+	/* The connection is missing. If this is false, all other fields are zero. */
+	bool is_open;
+	bool has_sign;   /* a sign of life has arrived during the outage */
+	bool is_blamed;  /* the member's port counts as closed */
+	int64_t from_ms; /* when the outage began */
+	int64_t sign_ms; /* when the first sign of life arrived */
 };
 
-/* Begins or ends the outage, unless that has happened already. */
+/* Begins an outage if @is_missing, and ends it otherwise. Does nothing if the state is
+ * unchanged. */
 void outage_set(struct outage *o, bool is_missing, int64_t now_ms);
-/* Notes that the program at the other end runs. @grace_ms is the time that it may need to connect
- * after its start. */
+
+/* Records a sign of life from the other end of the missing connection. The port counts as closed if
+ * the first sign is at least @grace_ms old, the time that a program may need to connect after its
+ * start. */
 void outage_note_sign(struct outage *o, int64_t now_ms, int64_t grace_ms);
 
-/* Returns the pause before the next dial, when dials have failed for @failing_ms. */
+/* Returns the backoff before the next dial, when dials have failed for @failing_ms. It grows from
+ * LINK_PAUSE_MIN_MS to @most_ms. */
 int64_t link_pause_ms(int64_t failing_ms, int64_t most_ms);
-/* Returns the pause before a Kubo that has @connections is asked for them again. */
+
+/* Returns the interval at which Kubo is polled for its list of connections. It grows with the
+ * number of @connections. */
 int64_t link_poll_ms(size_t connections);
 
-/* Appends @a with the ID of @node to @list, an array of struct multiaddr. Nothing is appended if
- * the list has it already or is full, or if @a belongs to another node. */
+/* Appends the address @a, ending in the ID of the Kubo @node, to @list, an array of struct
+ * multiaddr. Does nothing if the list has the address already or is full, or if @a names another
+ * node. */
 void link_add_address(struct buf *list, const struct multiaddr *a, const struct peerid *node);
-/* Computes where the Kubo with the addresses @v is if its port is forwarded, or if it does not
- * announce its address: at the IP address of @from, with its own TCP port. False: @from is empty.
- */
+
+/* Guesses an address for a member's Kubo whose port is forwarded, or that does not announce its
+ * address. The guess combines the IP address of @from, where the member's peer connected from, with
+ * the TCP port of Kubo's @n announced addresses @v. Returns false if @from has no IP address. */
 bool link_guess_address(const struct multiaddr *v, size_t n, const struct multiaddr *from,
 			struct multiaddr *ret);
 
-#define LINK_PLACE_MAX 80 /* A host and a port have at most so many bytes, with the final zero. */
-/* Writes host and port of the TCP address in @v that other machines are most likely to reach, such
- * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. False: there is
- * no such address. */
+/* Size of a buffer for a place, which is a text "host:port", including the final zero. */
+#define LINK_PLACE_MAX 80
+/* Selects the TCP address in @v that other machines are most likely to reach, and writes it as
+ * "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Returns false if @v
+ * has no usable address. */
 bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own, size_t n_own,
 		char ret[LINK_PLACE_MAX]);
-/* Returns whether @text has the form that link_place writes. */
+
+/* Returns whether @text has the form "host:port" that link_place writes. */
 bool link_is_place(const char *text);

@@ -1,6 +1,6 @@
 /*
- * A snapshot of what the valid pings of all members, including this peer, say about missing
- * connections (link_report.h). Part of cluster/cluster.h. Any thread.
+ * A snapshot of the missing connections that all members, including this peer, report in their
+ * valid pings (link_report.h). Any thread may take a snapshot, and owns it until link_view_deinit.
  */
 #pragma once
 
@@ -9,32 +9,39 @@
 
 struct cluster;
 
+/* A snapshot of the link reports. Its fields are private to link_view.c. */
 struct link_view {
 	const struct cluster *c;
-	struct buf senders; /* The reports are ordered by the IDs of their senders. */
+	struct buf senders; /* the reports, sorted by the IDs of their senders */
 };
 
-/* A port that a trusted member cannot reach, although the member behind it runs. */
+/* A port that the trusted member @from cannot reach, although its owner, the member @to, is
+ * running. The pointers are valid as long as the snapshot. */
 struct link_fault {
 	const struct peerid *from, *to;
 	enum link_kind kind;
-	const char *place;
+	const char *place; /* the unreachable "host:port" */
 };
 
-/* Without memory, the snapshot lacks some reports. */
+/* Takes a snapshot of the link reports. If memory runs out, some reports are left out. */
 void link_view_init(struct link_view *view, const struct cluster *c);
+
+/* Frees the memory of the snapshot. */
 void link_view_deinit(struct link_view *view);
 
-/* Calls @fn for each fault, ordered by the members that report them. */
+/* Calls @fn for each unreachable port, ordered by the members that report them. */
 void link_view_each_fault(const struct link_view *view,
 			  void (*fn)(void *arg, const struct link_fault *fault), void *arg);
+
 /* Returns whether @member says that its Kubo does not answer. */
 bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *member);
-/* Returns a new JSON list of @member and the members that are connected to it. If its report is not
- * complete, these are chosen from @peers, the live members in its ID, which may be NULL. Do not
- * call it within cluster_each_member or cluster_find_member. */
+
+/* Returns a new JSON list with the IDs of @member and of the members connected to it. If the link
+ * report of @member is incomplete, only the IDs in @peers are considered: the live members that it
+ * has last listed, or NULL. Must not be called from a callback of cluster_each_member or
+ * cluster_find_member. */
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
 			    const json_t *peers);
 
-/* Appends the lines for health/problems. */
+/* Appends lines about unreachable ports for health/problems. Returns 0 or a negative errno. */
 int link_view_problems(const struct cluster *c, struct buf *out);

@@ -1,8 +1,10 @@
 /*
- * Watches the two connections to each member: that of the peers, and that of their Kubo nodes.
- * Connects Kubo to the node of a member as soon as a ping or an ID names it, and again when the
- * connection is lost. The pings of this peer say which connections are missing (link_report.h).
- * See "Kubo connections" in docs/pinning.md. Loop's thread.
+ * Watches the two connections to each member: the one between the peers, and the one between their
+ * Kubo nodes. Connects Kubo to the node of a member as soon as a ping or an ID document (members.h)
+ * names that node, and again when the connection is lost. The pings of this peer report the missing
+ * connections (link_report.h). See "Kubo connections" in docs/pinning.md.
+ *
+ * All functions run on the loop's thread. The cluster owns the module's state.
  */
 #pragma once
 
@@ -13,16 +15,30 @@
 
 struct cluster;
 
+/* Allocates cluster.links, the state of the connections to the members. Returns 0 or -ENOMEM. */
 int links_new(struct cluster *c);
-void links_tick(struct cluster *c); /* Call it each second. */
+
+/* Checks the connections, starts the dials that are due, and publishes a ping early if the missing
+ * connections have changed. Called each second. */
+void links_tick(struct cluster *c);
+
+/* Frees cluster.links, which may be NULL. */
 void links_free(struct cluster *c);
 
-/* A peer that is trusted or connected has sent this ping, or this ID. */
+/* Learns the Kubo node of a trusted or connected peer from its @ping, and dials the node if
+ * necessary. The ping also counts as a sign of life. */
 void links_note_ping(struct cluster *c, const struct metric *ping);
+
+/* Learns the Kubo node of a peer from its ID document @id, and dials the node if necessary. */
 void links_note_id(struct cluster *c, const struct rpc_id *id);
-/* Tells whether Kubo is connected to the node of @peer. */
+
+/* Returns whether this peer's Kubo is connected to the Kubo of @peer. */
 bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer);
-/* The Kubo of this peer has become available or unavailable. */
+
+/* Records that this peer's Kubo has become available or unavailable, and checks its connections
+ * again. */
 void links_note_kubo(struct cluster *c, bool is_up);
-/* Adds the report of this peer to its ping, which must have all other keys already. -ENOMEM. */
+
+/* Adds this peer's link report to @ping. The report is cut to the remaining space, so the other
+ * keys must be added first. Returns 0 or -ENOMEM. */
 int links_add_to_ping(struct cluster *c, json_t *ping);

@@ -1,63 +1,90 @@
-/* Shared by links.c (the members and the report) and links_kubo.c (the calls to Kubo). */
+/*
+ * The state shared by links.c (the members and the link report) and links_kubo.c (the calls to
+ * Kubo). Only the loop's thread uses it. Times are values of clock_mono_ms.
+ */
 #pragma once
 
 #include "cluster/context/context.h"
 #include "cluster/members/link_report.h"
 #include "util/list.h"
 
-#define LINKS_MAX 1024 /* A further member replaces the one that was heard least recently. */
+/* Maximum number of watched members. A further one evicts the member that has been silent longest,
+ * an untrusted one if possible. */
+#define LINKS_MAX 1024
 
 struct link_call;
 
+/* The state of the connections to one member and to its Kubo node. */
 struct member_link {
-	struct list item; /* It is in links.all, where the member that was heard last is last. */
+	struct list item; /* the entry in links.all */
 	struct peerid peer;
-	int64_t heard_ms;
+	int64_t heard_ms; /* when the member's last ping or ID document arrived */
 	bool is_trusted;
-	bool gives_reports; /* Its pings have a report, so it dials as early as this peer. */
+	/* The member's pings contain a link report. Such a member dials without delay, as this peer
+	 * does. */
+	bool gives_reports;
 	struct outage outages[LINK_KINDS];
-	struct multiaddr from; /* Its peer was last connected from here. It is empty before. */
-	unsigned peer_dials;   /* So many ticks will still dial its peer. */
+	/* The remote address of the last connection to the member's peer; empty if there was
+	 * none. */
+	struct multiaddr from;
+	/* Number of further ticks that dial the member's peer if it is not connected. */
+	unsigned peer_dials;
 
-	/* The following fields describe its Kubo. */
-	struct peerid node;          /* The ID is empty while it is unknown. */
-	struct buf of_ping, of_id;   /* These are its addresses, as struct multiaddr. */
-	bool is_down;                /* The member has said that its Kubo does not answer. */
-	bool is_connected;           /* Our Kubo is connected to it. */
-	bool is_early;               /* That connection may be older than our Kubo's Bitswap. */
-	bool has_news;               /* It has started or moved since the last dial began. */
-	bool is_doubted;             /* The member has said that the connection is missing. */
-	int64_t failing_ms;          /* Dials have failed since then. It is 0 if none has. */
-	int64_t called_ms, again_ms; /* The last call began then, and the next dial is due then. */
-	struct link_call *call;      /* This dial or test of the connection is running. */
+	struct peerid node; /* the ID of the member's Kubo; empty while unknown */
+	/* The addresses of the member's Kubo from its ping and from its ID document, as arrays of
+	 * struct multiaddr. */
+	struct buf of_ping, of_id;
+	bool is_down;      /* the member reports that its Kubo does not answer */
+	bool is_connected; /* our Kubo is connected to the member's Kubo */
+	/* The Kubo connection may have been made before our Kubo started Bitswap, which then
+	 * requests no blocks over it. */
+	bool is_early;
+	/* The member's Kubo has started, or changed its address, since the last dial began. */
+	bool has_news;
+	bool is_doubted;    /* the member reports the Kubo connection as missing */
+	int64_t failing_ms; /* since when dials have failed; 0 if none has */
+	/* When the last dial or connection test began, and when the next dial is due. */
+	int64_t called_ms, again_ms;
+	struct link_call *call; /* the running dial or connection test, or NULL */
 };
 
+/* The watched members, and what is known about this peer's Kubo. */
 struct links {
+	/* Owns @n entries of struct member_link, sorted by heard_ms, the oldest first. */
 	struct list all;
 	size_t n;
 
-	/* The following fields describe the Kubo of this peer. */
-	struct kubo_ask poll; /* It is asked for its connections while poll.call is set. */
-	int64_t poll_ms;      /* The next such request is due then. */
-	bool is_silent;       /* The last one has failed. */
-	bool is_poll_wanted;  /* It is asked once, even if no member is known. */
-	bool has_answered;    /* It has named its connections since it became available. */
-	struct peerid *early; /* Its first answer named these nodes, which have no link yet. */
+	/* The poll: a request for Kubo's list of connections. It is running while poll.call is
+	 * set. */
+	struct kubo_ask poll;
+	int64_t poll_ms;     /* when the next poll is due */
+	bool is_silent;      /* the last poll has failed */
+	bool is_poll_wanted; /* poll once, even if no member is known */
+	bool has_answered;   /* a poll has succeeded since Kubo became available */
+	/* The nodes that were connected already at the first poll, and that are not matched to a
+	 * member yet (see member_link.is_early). */
+	struct peerid *early;
 	size_t n_early;
-	unsigned calls; /* So many link_calls are running. */
-	struct peerid node;
-	struct buf addresses; /* The last tick found this text in tracker_kubo.addresses. */
+	unsigned calls;     /* number of running dials and connection tests */
+	struct peerid node; /* the ID of this peer's Kubo */
+	/* A copy of tracker_kubo.addresses from the last tick, to detect changes. */
+	struct buf addresses;
 
-	struct link_report published; /* The last ping had this report. */
+	/* The link report in this peer's last ping, which was sent at @published_ms. */
+	struct link_report published;
 	int64_t published_ms;
-	bool is_ping_due; /* Kubo has changed since the last ping. */
+	/* Kubo's availability or addresses have changed since the last ping. */
+	bool is_ping_due;
 };
 
-/* Returns whether this peer connects its Kubo to the node of @link. */
+/* Returns whether this peer should keep its Kubo connected to the Kubo node of @link. */
 bool links_is_dialled(const struct cluster *c, const struct member_link *link);
+
 /* Appends the addresses at which the node of @link is dialled, as struct multiaddr. */
 void links_candidates(const struct member_link *link, struct buf *out);
-/* Starts the calls that are due. */
+
+/* Starts the polls, dials and connection tests that are due. */
 void links_call_kubo(struct cluster *c);
-/* Cancels the call of @link, if it has one. Its result is ignored. */
+
+/* Cancels the running dial or connection test of @link, if any. Its result is ignored. */
 void links_cancel(struct member_link *link);

@@ -1,11 +1,14 @@
 /*
- * What every member has to learn, even if it is down when a user says it: peers/remove, which takes
- * a member out of service until peers/add; peers/balance; maintenance (away.h); and
- * which members have fuse.on_demand (no_copies.h).
+ * Marks are per-member flags that all members must learn, even those that are down when a flag
+ * changes. They record peers/remove, which takes a member out of service until peers/add;
+ * peers/balance; maintenance (away.h); and fuse.on_demand (no_copies.h).
  *
- * The mark of a command is a metric whose weight is the time of the command, negative for the one
- * that ends it; of two marks the later one counts. Each ping repeats the latest marks, and a file
- * keeps them (away.h). Any thread can read them.
+ * The value of a mark is the Unix time in seconds at which it was set, or the negated time at which
+ * it was cleared. The later value wins. The value of a maintenance (MONITOR_AWAY) is instead its
+ * end in nanoseconds, negated if it has ended early.
+ *
+ * The monitor owns the marks, and stores them as metrics. Each ping repeats the latest marks, and a
+ * file keeps them (away_save). Any thread may read marks; only the loop's thread changes them.
  */
 #pragma once
 
@@ -17,33 +20,52 @@
 struct cluster;
 struct members;
 
-#define MARK_RETIRED "retired" /* this member gets no new pins, and hands over the present ones */
-#define MARK_ON_DEMAND "on_demand" /* this member has fuse.on_demand; only it sets the mark */
-#define MARK_BALANCE "balance"     /* of marks_cluster: the members balance their disks */
-/* The latest marks of each kind that a ping and the file have. */
+/* The mark of a removed member, which gets no new pins and hands its present ones over. */
+#define MARK_RETIRED "retired"
+/* The mark of a member that has fuse.on_demand. Only that member sets it. */
+#define MARK_ON_DEMAND "on_demand"
+/* The mark that tells the members to balance their disks. It is set on marks_cluster. */
+#define MARK_BALANCE "balance"
+/* Maximum number of marks of each kind in a ping, and in the file. The latest ones are chosen. */
 #define MARKS_IN_PING 12
 #define MARKS_IN_FILE 32
 
-extern const struct peerid marks_cluster; /* in place of a member */
+/* A dummy peer ID for the marks that apply to the whole cluster. */
+extern const struct peerid marks_cluster;
 
-/* The time of the last command in seconds, negative if it ended the mark; 0: there was none. @m may
- * be NULL. */
+/* Returns the value of the mark @kind of @peer: positive if the mark is set, negative if it was
+ * cleared, and 0 if it is unknown or @m is NULL. */
 int64_t marks_time(struct monitor *m, const char *kind, const struct peerid *peer);
+
+/* Returns whether the mark @kind of @peer is set. @m may be NULL. */
 bool marks_has(struct monitor *m, const char *kind, const struct peerid *peer);
-/* Marks @peer, or ends its mark, for all members. Loop's thread, as for the next. */
+
+/* Sets or clears the mark @kind of @peer, and publishes the change. Does nothing if this peer is
+ * offline. */
 void marks_set(struct cluster *c, const char *kind, const struct peerid *peer, bool on);
-/* The mark for a maintenance of @peer until @end_s, or for its early end: 0 for @end_s. Its
- * nanoseconds count the commands since there was none: the last one counts, however early its end
- * is. 0: there is nothing to end. */
+
+/* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
+ * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none. The
+ * nanoseconds of the value are a sequence number, so that a later command wins even if it shortens
+ * the maintenance. */
 int64_t marks_end(struct monitor *m, const struct peerid *peer, int64_t end_s);
-/* Whether @mark is a later command than the known one, or ends what that began. */
+
+/* Returns whether the value @mark supersedes the stored mark @kind of @peer: it is from a later
+ * command, or it clears a mark that was set at the same time. */
 bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *peer, int64_t mark);
-/* Sets the time of a mark, or the end of a maintenance, negative if it has ended early. */
+
+/* Stores the value @mark for the mark @kind of @peer, saves it to the file, and publishes it in a
+ * ping. Returns 0, or an error of monitor_put. */
 int marks_put(struct members *m, const char *kind, const struct peerid *peer, int64_t mark);
 
-/* Adds the latest marks and maintenances, at most @max of a kind, to a ping or to the file. */
+/* Adds the latest marks, at most @max of each kind, to @doc, the JSON object of a ping or of the
+ * file. Returns 0, or -1 if out of memory. */
 int marks_add(struct monitor *m, size_t max, json_t *doc);
-/* Adds the mark of @peer to such a document, even if it is not among the latest ones. */
+
+/* Adds the mark @kind of @peer to a @doc that marks_add has filled, even if the mark is not among
+ * the latest ones. Returns 0, or -1 if that fails. */
 int marks_add_one(struct monitor *m, const char *kind, const struct peerid *peer, json_t *doc);
-/* Stores those in @text that are later than the known ones. Returns whether there were any. */
+
+/* Parses @text, the JSON of a ping or of the file, and stores the marks that supersede the known
+ * ones. Returns whether any mark was stored. */
 bool marks_learn(struct monitor *m, const char *text, size_t n);

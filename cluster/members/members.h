@@ -1,7 +1,13 @@
 /*
  * The members of the cluster as this peer sees them: which of them are alive, by their metrics;
- * the last ID that each has sent; and the connections to them, which are restored when they break.
- * Publishes this peer's own metrics. Loop's thread unless stated otherwise.
+ * their ID documents; and the connections to them, which are restored when they break. The module
+ * also publishes this peer's own metrics.
+ *
+ * An ID document (struct rpc_id) is a peer's answer to an ID request: its name, its addresses, its
+ * Kubo node and the members that it knows.
+ *
+ * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
+ * members until members_close.
  *
  * Source: ipfs-cluster 1.1.6 cluster.go, monitor/pubsubmon; "Metrics" in docs/formats.md.
  */
@@ -21,41 +27,57 @@
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
+/* The pubsub topic on which peers publish their metrics. */
 #define MEMBERS_TOPIC "monitor.metrics"
-#define MEMBERS_MAX 512      /* entries, of members and other connected peers */
-#define MEMBERS_ASK_MS 30000 /* interval between two ID requests to one member */
-/* Minimum interval between two ID requests to any members, on average. An answer lists all
- * members, so without it the traffic of a peer would grow with the square of their number. */
+/* Maximum number of tracked peers, counting members and other connected peers. */
+#define MEMBERS_MAX 512
+/* Interval between two ID requests to one member. */
+#define MEMBERS_ASK_MS 30000
+/* Minimum average interval between this peer's ID requests, over all members. Each answer lists all
+ * members, so without this limit the traffic would grow with the square of their number. */
 #define MEMBERS_ASK_PACE_MS 3000
-/* How long a ping may be late while its peer sends data. */
+/* How long a member still counts as alive after its ping has expired, provided that data keeps
+ * arriving from it. */
 #define MEMBERS_LATE_NS (60 * NS_PER_S)
-#define MEMBERS_SEARCH_ASKS 3 /* members that are asked for the addresses of missing ones */
-/* First interval between two such searches; doubled up to MEMBERS_ASK_MS. */
+/* Number of members that one search asks for the addresses of unconnected members. */
+#define MEMBERS_SEARCH_ASKS 3
+/* First interval between two searches for unconnected members. It doubles up to MEMBERS_ASK_MS. */
 #define MEMBERS_SEARCH_MS 2000
-#define MEMBERS_SEARCH_PACE_MS 100 /* per member: lower limit of that interval */
+/* In a large cluster, the first search interval is this time multiplied by the number of
+ * members. */
+#define MEMBERS_SEARCH_PACE_MS 100
 /* Delay of the first ID request to a peer that is not a pinfs. */
 #define MEMBERS_FIRST_ASK_MS 3000
-#define MEMBERS_ID_MAX (256u << 10) /* bytes of an ID; longer ones are ignored */
-#define MEMBERS_ANSWER_MS 15000     /* timeout of an ID request, as in the reference */
+/* Maximum size of an ID document in bytes. Larger ones are ignored. */
+#define MEMBERS_ID_MAX (256u << 10)
+/* Timeout of an ID request, as in ipfs-cluster-service. */
+#define MEMBERS_ANSWER_MS 15000
 
 struct members;
 
+/* Callbacks on the loop's thread. Each may be NULL. Their arguments are valid only during the
+ * call. */
 struct members_events {
+	/* Reports that @peer has come up or gone down, according to its pings. */
 	void (*alive)(void *arg, const struct peerid *peer, bool alive);
+	/* Reports that a metric of a peer has expired. */
 	void (*alert)(void *arg, const struct monitor_alert *a);
-	/* A peer has connected; valid during the call. */
+	/* Reports that @peer has connected. @agent is the name and version of its program. */
 	void (*connected)(void *arg, const struct peerid *peer, const char *agent);
-	/* @id: a peer has answered an ID request; valid during the call. @gone: that
-	 * peer is neither alive nor connected any more. */
+	/* Reports the answer of a peer to an ID request. */
 	void (*id)(void *arg, const struct rpc_id *id);
+	/* Reports that @peer is no longer tracked, usually because it is neither alive nor
+	 * connected. */
 	void (*gone)(void *arg, const struct peerid *peer);
-	/* A peer that is trusted or connected has sent a valid ping. */
+	/* Reports a valid ping from a peer that is trusted or connected. */
 	void (*ping)(void *arg, const struct metric *ping);
-	/* This function adds the last keys to a ping of this peer. */
+	/* Adds the keys of other modules to this peer's @ping. Returns 0 or a negative errno. */
 	int (*add_to_ping)(void *arg, json_t *ping);
 	void *arg;
 };
 
+/* The arguments of members_new. The struct is copied; the objects that it points to are
+ * borrowed. */
 struct members_options {
 	uv_loop_t *loop;
 	const struct cluster_config *config;
@@ -72,29 +94,40 @@ struct members_options {
 	struct members_events events;
 };
 
-/* Subscribes to the topic and starts to publish. */
+/* Subscribes to MEMBERS_TOPIC, and starts to publish this peer's metrics. Returns 0 or a negative
+ * errno. If *ret has been set, the caller must call members_close, even after an error. */
 int members_new(const struct members_options *opt, struct members **ret, struct err *e);
-/* Must be called before the host, the pubsub and the rpc are closed. */
+
+/* Stops all activity, and later frees @m and calls @closed. Must be called before the host, the
+ * pubsub and the RPC client are closed. */
 void members_close(struct members *m, void (*closed)(void *arg), void *arg);
 
+/* Returns the monitor that stores the metrics of all peers. @m owns it. */
 struct monitor *members_monitor(struct members *m);
 
 /* Publishes a metric of this peer to all connected peers, and to each that connects while it is
- * valid. @m: the struct members. */
+ * valid. @m is the struct members. Returns 0 or a negative errno. */
 int members_publish(void *m, const struct metric *metric);
-/* Publishes free space in Kubo now. */
+
+/* Publishes Kubo's free space and the ping at once. */
 void members_publish_disk(struct members *m);
+
 /* Publishes the ping now. */
 void members_publish_ping(struct members *m);
 
-/* See informer_trigger. */
+/* Counts the start or end of an operation in Kubo. Every @interval-th call publishes the metrics
+ * early (see informer_trigger). */
 void members_kubo_worked(struct members *m, int32_t interval);
 
 /* ---- for the mount; any thread ---- */
 
-/* See cluster_each_member and cluster_find_member. */
+/* Calls @fn for each tracked peer, in the order of the peer IDs, until @fn returns false. A lock is
+ * held, so @fn must not call this module. */
 void members_each(struct members *m, bool (*fn)(void *arg, const struct member *member), void *arg);
+
+/* Calls @fn for @peer, with the same lock as members_each. Returns false if the peer is unknown. */
 bool members_find(struct members *m, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct member *member), void *arg);
-/* Addresses and counters of the network. */
+
+/* Returns the snapshot of the network's addresses and counters. @m owns it. */
 struct net_state *members_net(struct members *m);

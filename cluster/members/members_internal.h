@@ -1,6 +1,7 @@
 /*
- * Shared by members.c (list of members, our own metrics) and members_ask.c (ID requests). Private
- * to them.
+ * The state shared by members.c (the list of members, our own metrics) and members_ask.c (ID
+ * requests). Only the loop's thread changes it. Times without a unit in their name are values of
+ * members_now_ms.
  */
 #pragma once
 
@@ -11,25 +12,29 @@
 #include "util/container.h"
 #include "util/list.h"
 
+/* Another peer that is alive, connected or in the raft peerset. struct members owns the entry. */
 struct entry {
 	struct list item; /* in members.entries, ordered by the bytes of the IDs */
 	struct members *m;
 	struct peerid peer;
 	bool alive, connected, trusted;
-	bool enrolled;          /* in the peerset */
-	uint64_t bytes;         /* received from it, at the last check */
-	int64_t ping_end_ns;    /* expiry of its last ping; 0: none was received */
-	struct peerid heard_by; /* the neighbour that forwarded its last metric; loop's thread */
-	uint64_t rtt_ms;
-	char agent[128];
-	struct buf id; /* its last ID, encoded */
-	int64_t id_ns;
-	char error[GORPC_ERROR_TEXT_MAX];
-	/* the fields below: loop's thread only */
-	bool has_kubo; /* its last ID names its Kubo node */
-	struct gorpc_request *request;
-	uint64_t next_ask;  /* ms */
-	uint64_t first_ask; /* ms; no request is sent before */
+	bool enrolled;       /* the peer is in the raft peerset */
+	uint64_t bytes;      /* bytes received from the peer up to the last tick */
+	int64_t ping_end_ns; /* expiry of the peer's last ping; 0 if none arrived */
+	/* The neighbour that forwarded the peer's last metric. Only the loop's thread reads it. */
+	struct peerid heard_by;
+	uint64_t rtt_ms;                  /* round-trip time; 0 if unknown */
+	char agent[128];                  /* name and version of the peer's program */
+	struct buf id;                    /* the peer's last ID document, encoded */
+	int64_t id_ns;                    /* Unix time at which @id arrived */
+	char error[GORPC_ERROR_TEXT_MAX]; /* why the last ID request failed, or "" */
+
+	/* Only the loop's thread reads the remaining fields. */
+
+	bool has_kubo;                 /* the last ID document names a Kubo node */
+	struct gorpc_request *request; /* the running ID request, or NULL */
+	uint64_t next_ask;             /* when the next ID request is due */
+	uint64_t first_ask;            /* no ID request is sent before this time */
 };
 
 struct members {
@@ -39,11 +44,13 @@ struct members {
 	struct host_watch watch;
 	struct net_state net;
 	uv_timer_t timer;
-	uint64_t next_check;     /* ms; for expired metrics */
-	uint64_t next_net_state; /* ms; when the network counters are updated */
-	uint64_t search_at;      /* ms; next search for missing members */
-	uint64_t search_ms;      /* interval between searches; 0: no member is missing */
-	uint64_t returned_ms;    /* when an absence from before the start ends; 0: it has */
+	uint64_t next_check;     /* when to check for expired metrics again */
+	uint64_t next_net_state; /* when to update @net again */
+	uint64_t search_at;      /* when to search for unconnected members again */
+	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
+	/* When this peer ends a maintenance that was announced before its start; 0 if that is no
+	 * longer due. */
+	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
@@ -53,11 +60,13 @@ struct members {
 	size_t n;
 };
 
+/* Returns the monotonic time of the loop. */
 static inline uint64_t members_now_ms(const struct members *m)
 {
 	return uv_now(m->opt.loop);
 }
 
+/* Returns the entry of @peer, or NULL. Threads other than the loop's must hold members.lock. */
 static inline struct entry *members_entry(const struct members *m, const struct peerid *peer)
 {
 	struct list *it;
@@ -72,10 +81,18 @@ static inline struct entry *members_entry(const struct members *m, const struct 
 }
 
 /* ---- members_ask.c ---- */
+
+/* Sends an ID request to the peer of @en, if it is connected and has none running, and schedules
+ * the next one. Does nothing before entry.first_ask. */
 void members_ask_entry(struct members *m, struct entry *en);
-/* Requests the ID of a peer that has just connected. */
+
+/* Requests the ID document of a peer that has just connected: at once if it runs pinfs, and
+ * otherwise after MEMBERS_FIRST_ASK_MS. */
 void members_ask_first(struct members *m, struct entry *en);
+
 /* Returns whether @en is alive and trusted, but not connected. */
 bool members_is_missing(const struct entry *en);
-/* Called each second. @missing: at least one member is missing. */
+
+/* Dials the members that are alive but not connected, and asks other members for their addresses,
+ * with exponential backoff. @missing says whether there is such a member. Called each second. */
 void members_search(struct members *m, bool missing, uint64_t now);

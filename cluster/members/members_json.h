@@ -1,4 +1,8 @@
-/* This peer, the members and their connections as JSON. Part of cluster/cluster.h. Any thread. */
+/*
+ * Renders this peer, the members and their connections as JSON, for the mount and the HTTP
+ * interfaces. Any thread may call these functions. Each returned json_t is a new reference that the
+ * caller owns, or NULL if out of memory.
+ */
 #pragma once
 
 #include <jansson.h>
@@ -10,25 +14,38 @@
 
 struct cluster;
 
-/* This peer as `ipfs-cluster-ctl id` shows it, with all members in cluster_peers. Returns a new
- * reference; NULL: out of memory. Source: type ID of ipfs-cluster 1.1.6 (api/types.go). */
+/* Returns this peer's ID document as `ipfs-cluster-ctl id` shows it, with all members in
+ * cluster_peers. Source: type ID of ipfs-cluster 1.1.6 (api/types.go). */
 json_t *cluster_id_json(const struct cluster *c);
-/* The same as other peers get it, encoded; with the addresses of members as of the last moments. */
+
+/* Appends this peer's ID document to @out, encoded as the answer to an ID request of another peer.
+ * The addresses in it can be a few seconds old. Returns 0 or a negative errno. */
 int cluster_self_id(const struct cluster *c, struct buf *out);
-/* Errors of a member, and of this peer's Kubo, before the first answer. */
+
+/* The error texts that are shown for a member, and for this peer's Kubo, until they first
+ * answer. */
 #define SHOWN_NOT_ASKED "it has not answered yet"
 #define SHOWN_KUBO_NOT_ASKED "Kubo has not answered yet"
-/* The same for a member, from its latest answer. NULL: not a member. */
+/* Returns the latest ID document of @peer, in the form of cluster_id_json, or NULL if the peer is
+ * unknown. */
 json_t *cluster_member_json(const struct cluster *c, const struct peerid *peer);
-/* The connections between the members, by their answers and pings. CLUSTER_GRAPH adds their Kubos.
- */
+
+/* Returns the graph of the connections between the members, according to their ID documents and
+ * pings. The request CLUSTER_GRAPH adds the connections between their Kubo nodes. */
 json_t *cluster_graph_json(const struct cluster *c);
-/* The bytes on connections to other peers by protocol, in total and per second. */
+
+/* Returns the bytes exchanged with other peers for each protocol, in total and per second. */
 json_t *cluster_bandwidth_json(void);
+
+/* Returns the metric @m as a JSON object. */
 json_t *cluster_metric_json(const struct metric *m);
-/* Expired metrics, newest first. */
+
+/* Returns the list of alerts about expired metrics, newest first. *ret_newest_ns gets the Unix time
+ * of the newest alert, or 0. */
 json_t *cluster_alerts_json(const struct cluster *c, int64_t *ret_newest_ns);
-/* Converts text from outside; bytes that are not UTF-8 are replaced. */
+
+/* Returns the untrusted text @s as a JSON string. Bytes that are not UTF-8 are replaced. */
 json_t *shown_text(const char *s);
-/* Converts lines of text to a JSON list. */
+
+/* Returns a JSON list with one string for each non-empty line of @lines. */
 json_t *shown_lines(const char *lines);

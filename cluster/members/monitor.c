@@ -194,7 +194,8 @@ static struct latest *copy_of(const struct metric *metric, int64_t now_ns)
 	return e;
 }
 
-/* 1: the metric arrived long after its expiry, and its predecessor did not. The caller warns. */
+/* Stores a copy of @metric. Returns 0, a negative errno, or 1 if the caller is to warn of clock
+ * skew: the metric arrived long after its expiry, and its predecessor did not. */
 static int monitor_put_metric(struct monitor *monitor, const struct metric *metric, int64_t now_ns)
 {
 	struct latest *entry = copy_of(metric, now_ns), *old;

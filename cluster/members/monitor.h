@@ -1,10 +1,11 @@
 /*
  * The monitor stores the latest metric of each name and peer, determines from them which peers are
- * alive, and gives an alert when one expires. Written on the loop's thread, read from any thread.
+ * alive, and gives an alert when one expires. It owns copies of the metrics. Only the loop's
+ * thread changes it; any thread may read it.
  *
  * A metric is valid if its sender marked it as valid and its expiry time has not passed by our
  * clock. A new metric always replaces the last one, even if it expires sooner or is invalid.
- * Untrusted peers, which anybody can invent in any number, may use at most half of the room.
+ * Untrusted peers, which anybody can invent in any number, may use at most half of each limit.
  *
  * Source: ipfs-cluster 1.1.6 monitor/pubsubmon, monitor/metrics; "Metrics" in docs/formats.md.
  */
@@ -17,61 +18,92 @@
 #include "types/metric.h"
 #include "types/peerid.h"
 
-#define MONITOR_METRICS_MAX 65536      /* metrics; new ones beyond are refused */
-#define MONITOR_VALUES_MAX (16u << 20) /* total bytes of the values; likewise */
-#define MONITOR_NAMES_MAX 256          /* a peer chooses the names of its tags */
-/* Bytes of one untrusted peer: 512 of them can use half of the room. */
+/* Maximum number of stored metrics. Further ones are refused. */
+#define MONITOR_METRICS_MAX 65536
+/* Maximum total size of the stored metric values, in bytes. */
+#define MONITOR_VALUES_MAX (16u << 20)
+/* Maximum number of different metric names. A limit is needed because each peer chooses the names
+ * of its tags. */
+#define MONITOR_NAMES_MAX 256
+/* Maximum bytes for the metrics of one untrusted peer, so that 512 such peers fit into half of
+ * MONITOR_VALUES_MAX. */
 #define MONITOR_STRANGER_MAX 15360
-#define MONITOR_METRIC_SIZE 256 /* bytes that a metric counts for besides its value */
-#define MONITOR_ALERTS_MAX 1000 /* alerts that are kept; a new one replaces the oldest */
+/* The overhead in bytes that each metric counts towards MONITOR_STRANGER_MAX, besides its value. */
+#define MONITOR_METRIC_SIZE 256
+/* Number of alerts that are kept. A new one replaces the oldest. */
+#define MONITOR_ALERTS_MAX 1000
+/* A metric that arrives more than this long after its expiry causes a warning about clock skew. */
 #define MONITOR_SKEW_WARN_NS (5LL * 1000000000)
-#define MONITOR_TTL_MAX_NS (24LL * 3600 * 1000000000) /* a later expiry time is reduced to this */
-#define MONITOR_PING "ping"                           /* a peer with a valid ping is alive */
-#define MONITOR_AWAY "maintenance" /* until it expires, its peer may be down, see away.h */
+/* Maximum lifetime of a metric. A later expiry is brought forward. */
+#define MONITOR_TTL_MAX_NS (24LL * 3600 * 1000000000)
+/* The name of the heartbeat metric. A peer is alive while its ping is valid. */
+#define MONITOR_PING "ping"
+/* The name of the metric by which a peer announces that it may be down until the metric expires
+ * (away.h). */
+#define MONITOR_AWAY "maintenance"
 
 struct monitor;
 
+/* A record that the metric @name of @peer has expired. */
 struct monitor_alert {
 	struct peerid peer;
 	char name[METRIC_NAME_MAX + 1];
+	/* The Unix times at which the metric expired, and at which the alert was raised. */
 	int64_t expire_ns, triggered_ns;
 };
 
-/* @alert may be NULL. monitor_check calls it on the loop's thread, without the lock. */
+/* Creates an empty monitor. monitor_check calls @alert, which may be NULL, for each new alert,
+ * without holding the lock. Returns 0 or -ENOMEM. */
 int monitor_new(void (*alert)(void *arg, const struct monitor_alert *a), void *arg,
 		struct monitor **ret);
+
+/* Frees @m, which may be NULL, and its metrics. */
 void monitor_free(struct monitor *m);
 
-/* Stores a copy of @metric, received at @now_ns. -ENOSPC: a limit is reached. -EINVAL: no peer, or
- * a name that is empty or contains a zero byte. -EFBIG: name or value is too long. */
+/* Stores a copy of @metric, received at @now_ns. Returns 0, -ENOSPC if a limit is reached, -EFBIG
+ * if the name or value is too long, -EINVAL if the peer or name is empty or the name contains a
+ * zero byte, or -ENOMEM. */
 int monitor_put(struct monitor *m, const struct metric *metric, int64_t now_ns);
-/* Records that @peer has just connected, like the reference: as a ping without a value that expires
- * at @expire_ns. If the peer has a valid ping, its value and the later expiry time remain. */
+
+/* Makes @peer, which has just connected, count as alive until @expire_ns, by storing a ping without
+ * a value. ipfs-cluster-service does the same. If the peer has a valid ping, its value and the
+ * later of the two expiries remain. */
 void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_t now_ns,
 			    int64_t expire_ns);
+
+/* Removes all metrics of @peer. */
 void monitor_forget(struct monitor *m, const struct peerid *peer);
-/* Called each check_interval. Gives one alert per expired metric until a valid one arrives; the
- * reference repeats it after 300 checks. A peer in maintenance causes them only after its end. */
+
+/* Raises one alert for each metric that has newly expired. Unlike ipfs-cluster-service, it does not
+ * repeat the alert after 300 checks. Alerts for a peer in maintenance are deferred until the
+ * maintenance ends. Called each check_interval. */
 void monitor_check(struct monitor *m, int64_t now_ns);
 
-/* Changes whenever a metric is stored or removed. */
+/* Returns a counter that changes whenever a metric is stored or removed. */
 uint64_t monitor_version(struct monitor *m);
 
-/* Calls @fn for the valid metrics with this name, one per peer, ordered by the bytes of the peer
- * IDs, until it returns false. @now_ns 0: for all stored ones, valid or not. The lock is held: @fn
+/* Calls @fn for each metric @name that is valid at @now_ns, in the byte order of the peer IDs,
+ * until @fn returns false. If @now_ns is 0, invalid metrics are included. The lock is held, so @fn
  * must not call this module. */
 void monitor_each(struct monitor *m, const char *name, int64_t now_ns,
 		  bool (*fn)(void *arg, const struct metric *metric), void *arg);
-/* The same for the metric of one peer, valid or not. False: there is none. */
+
+/* Calls @fn, with the lock held, for the metric @name of @peer, whether it is valid or not. Returns
+ * false if there is no such metric. */
 bool monitor_find(struct monitor *m, const char *name, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct metric *metric), void *arg);
-/* Calls @fn for each known name, in byte order, until it returns false. */
+
+/* Calls @fn for each metric name, in byte order, until @fn returns false. The lock is held. */
 void monitor_names(struct monitor *m, bool (*fn)(void *arg, const char *name), void *arg);
-/* Lists the peers with a valid metric @name (crdt.peerset_metric), and @self, ordered by the
- * bytes of their IDs. On 0 the caller frees *ret. */
+
+/* Lists @self and the peers that have a valid metric @name, such as crdt.peerset_metric, in the
+ * byte order of their IDs. The caller frees *ret. Returns 0 or -ENOMEM. */
 int monitor_members(struct monitor *m, const char *name, const struct peerid *self, int64_t now_ns,
 		    struct peerid **ret, size_t *ret_n);
+
+/* Returns whether @peer has a ping that is valid at the Unix time @now_ns. */
 bool monitor_is_alive(struct monitor *m, const struct peerid *peer, int64_t now_ns);
+
 /* Calls @fn for each alert, newest first, until it returns false. */
 void monitor_alerts(struct monitor *m, bool (*fn)(void *arg, const struct monitor_alert *a),
 		    void *arg);

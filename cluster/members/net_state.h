@@ -1,6 +1,7 @@
 /*
- * Addresses and counters of the network for the mount. Updated every few seconds on the loop's
- * thread, because only that thread may call the host; read from any thread.
+ * A snapshot of the network's addresses and counters, for the mount. Only the loop's thread may
+ * call the libp2p host, so that thread updates the snapshot every few seconds. Any thread may read
+ * it. struct members owns it.
  */
 #pragma once
 
@@ -8,30 +9,44 @@
 
 #include "cluster/members/others.h"
 
-#define NET_STATE_MS 2000 /* interval between two updates */
+/* Interval between two updates of the snapshot. */
+#define NET_STATE_MS 2000
 
 struct members_options;
 
 struct net_state {
 	const struct members_options *opt;
-	/* Selects the peers whose addresses are listed. */
+	/* Returns whether the addresses of @peer belong in @others. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
-	/* Whether a peer was written to peers/remove. Such a peer does not count as unreachable. */
+	/* Returns whether @peer was written to peers/remove. Such a peer does not count as
+	 * unreachable. */
 	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 
-	pthread_mutex_t lock; /* protects all below */
+	pthread_mutex_t lock; /* protects the fields below */
 	struct cluster_network now;
-	struct buf own, others; /* struct multiaddr: of this peer and of the others, with IDs */
-	struct buf unreached;   /* It has a struct cluster_unreached for each such peer. */
+	/* The addresses of this peer and of the other members, as arrays of struct multiaddr. Each
+	 * address ends with its peer ID. */
+	struct buf own, others;
+	struct buf unreached; /* an array of struct cluster_unreached */
 };
 
-/* The fields above the lock must be set before. */
+/* Initialises the lock. The caller has set the fields above the lock, and zeroed the others. */
 void net_state_init(struct net_state *ns);
+
+/* Frees the memory of the snapshot. */
 void net_state_deinit(struct net_state *ns);
-/* Updates the state. Loop's thread. */
+
+/* Replaces the snapshot by the current state of the network. Runs on the loop's thread. */
 void net_state_take(struct net_state *ns);
+
+/* Copies the counters of the snapshot to @ret. */
 void net_state_get(struct net_state *ns, struct cluster_network *ret);
-/* Appends the addresses. */
+
+/* Appends the addresses of this peer to @own, and those of the other members to @others, each as a
+ * struct multiaddr. Returns 0 or a negative errno. */
 int net_state_addresses(struct net_state *ns, struct buf *own, struct buf *others);
+
+/* Appends a struct cluster_unreached for each trusted peer that has a known address but no
+ * connection. Returns 0 or a negative errno. */
 int net_state_unreached(struct net_state *ns, struct buf *out);

@@ -1,10 +1,10 @@
 /*
- * Whether this peer is the newcomer, which joins the cluster of other peers. Part of
- * cluster/cluster.h.
+ * Records whether this peer is a newcomer: a peer that joins the cluster of other peers, and has to
+ * fit its own pins into their pinset.
  *
- * A peer is the newcomer if its configuration folder has NEWCOMER_FILE, or if it has never had a
- * member and newcomer_rule.h says so when it meets the first one. This module holds the state, and
- * cluster/versions/newcomer_steps.h changes it.
+ * A peer is a newcomer if its configuration folder has NEWCOMER_FILE, or if newcomer_rule.h decides
+ * so when the peer meets another member for the first time. The cluster owns the state, and
+ * cluster/versions/newcomer_steps.h changes it on the loop's thread.
  * Source: "Who joins whom" in docs/crdt.md.
  */
 #pragma once
@@ -15,32 +15,53 @@
 struct cluster;
 struct newcomer_claim;
 
-/* These two are files of the configuration folder. The second one is a dump of the own pins that
- * were set aside, and are to be added when the peer has joined. */
+/* A file in the configuration folder whose presence tells the peer to join a cluster. */
 #define NEWCOMER_FILE "joining"
+/* A dump in the configuration folder with the pins that this peer had before joining. They are
+ * added to the cluster's pinset once the peer has joined. */
 #define NEWCOMER_PINS_FILE "joining.pins"
 
+/* How far this peer has come in joining a cluster. */
 enum newcomer_state {
-	NEWCOMER_ALONE,   /* The peer has never met a member, and has no NEWCOMER_FILE. */
-	NEWCOMER_JOINING, /* It is the one that joins the others, and has not finished yet. */
-	/* It has finished that in this run, or in an earlier one while NEWCOMER_FILE stayed. */
+	/* The peer has never met a member, and has no NEWCOMER_FILE. */
+	NEWCOMER_ALONE,
+	/* The peer is joining a cluster, and has not finished yet. */
+	NEWCOMER_JOINING,
+	/* The peer has finished joining since its start, or earlier if NEWCOMER_FILE still existed
+	 * at the start. */
 	NEWCOMER_JOINED,
-	NEWCOMER_MEMBER, /* These are all other cases, such as the founder, or an offline peer. */
+	/* The peer is no newcomer: for example, it has founded the cluster, or runs offline. */
+	NEWCOMER_MEMBER,
 };
 
-enum newcomer_state newcomer_state(struct cluster *c); /* Any thread may call it. */
+/* Returns how far this peer has come in joining. Any thread may call it. */
+enum newcomer_state newcomer_state(struct cluster *c);
 
 /* ---- private to cluster/; loop's thread ---- */
 
+/* Allocates cluster.newcomer, with the state NEWCOMER_MEMBER. Returns 0 or -ENOMEM. */
 int newcomer_new(struct cluster *c);
+
+/* Frees cluster.newcomer, which may be NULL. */
 void newcomer_free(struct cluster *c);
-/* Returns what this peer says of itself. The caller may change all but the stage. */
+
+/* Returns the claim (newcomer_rule.h) that this peer sends in its pings. The caller may change any
+ * field except the stage. */
 struct newcomer_claim *newcomer_own_claim(const struct cluster *c);
+
+/* Sets the state, and the matching stage of this peer's claim. Sends no ping. */
 void newcomer_set_state(struct cluster *c, enum newcomer_state state);
-/* Sends a ping, because the claim has changed. */
+
+/* Sends a ping at once, so that the other peers learn of a changed claim. */
 void newcomer_publish(struct cluster *c);
+
+/* Adds this peer's claim to @ping. Returns 0 or -ENOMEM. */
 int newcomer_add_to_ping(struct cluster *c, json_t *ping);
-/* A user has given this peer the address of another one, which it is about to dial. */
+
+/* Records in the claim that a user has given this peer the address of another one, which it is
+ * about to dial. Does nothing unless the state is NEWCOMER_ALONE. */
 void newcomer_note_address(struct cluster *c);
-/* Whether other peers must not learn of this peer's history yet. */
+
+/* Returns whether this peer must not announce the history of its pinset yet, because it is alone or
+ * still joining. */
 bool newcomer_withholds(struct cluster *c);

@@ -1,7 +1,9 @@
 /*
- * The rule that says which of two peers joins the other. Each peer describes itself in its pings,
- * and both evaluate the rule with the same two claims, so at most one of them is the newcomer. In
- * doubt, a peer is not the newcomer. Pure functions.
+ * The rule that decides which of two peers is the newcomer, and joins the other one. Each peer
+ * describes its membership in a claim, which is part of its pings. Both evaluate the rule with the
+ * same two claims, so at most one of them is the newcomer. In doubt, a peer is not the newcomer.
+ *
+ * The functions are pure, so any thread may call them.
  * Source: "Who joins whom" in docs/crdt.md; "Metrics" in docs/formats.md.
  */
 #pragma once
@@ -12,33 +14,41 @@
 
 #include "types/peerid.h"
 
+/* Whether a peer belongs to a cluster, according to its pings. */
 enum claim_stage {
-	CLAIM_SILENT, /* The peer makes no claim, as Go peers and earlier releases do. */
-	CLAIM_ALONE,  /* It has never had a member. */
-	CLAIM_JOINING,
-	CLAIM_MEMBER,
+	/* The peer sends no claim. This applies to Go peers and earlier releases. */
+	CLAIM_SILENT,
+	CLAIM_ALONE,   /* The peer has never met another member. */
+	CLAIM_JOINING, /* The peer is joining a cluster. */
+	CLAIM_MEMBER,  /* The peer belongs to a cluster. */
 };
 
+/* What @peer says in its pings about its membership. */
 struct newcomer_claim {
 	struct peerid peer;
 	enum claim_stage stage;
-	bool has_address;     /* A user has given it the address of another peer. */
-	int64_t since_s;      /* It has had its secret since this time. */
-	struct peerid joined; /* It joins or has joined this peer. Empty: there is none. */
+	bool has_address;     /* a user has given @peer another peer's address */
+	int64_t since_s;      /* Unix time since which @peer has had its secret */
+	struct peerid joined; /* the peer that @peer joins or has joined, or empty */
 };
 
+/* The result of newcomer_decide. */
 enum newcomer_verdict {
 	VERDICT_JOINS,     /* This peer joins the other one. */
 	VERDICT_IS_JOINED, /* The other one has said that it joins this peer. */
 	VERDICT_STAYS,     /* This peer does not join the other one. */
 };
 
-/* Decides for the peer @self, which is alone. @was_first: @other evidently had the secret before
- * @self. That only counts if @other is silent. */
+/* Returns whether the peer @self, whose stage must be CLAIM_ALONE, joins @other. @was_first says
+ * that @other evidently had the cluster secret before @self; it matters only if @other sends no
+ * claim. */
 enum newcomer_verdict newcomer_decide(const struct newcomer_claim *self,
 				      const struct newcomer_claim *other, bool was_first);
 
-/* Adds the claim to a ping, or to the file of the state. -ENOMEM. */
+/* Adds @claim to @doc, the JSON object of a ping or of the file `membership`. Returns 0 or
+ * -ENOMEM. */
 int newcomer_claim_write(const struct newcomer_claim *claim, json_t *doc);
-/* Reads the claim of @peer. It is silent if @doc, which may be NULL, has no valid one. */
+
+/* Returns the claim of @peer in @doc. Its stage is CLAIM_SILENT if @doc is NULL or has no valid
+ * claim. */
 struct newcomer_claim newcomer_claim_read(const json_t *doc, const struct peerid *peer);

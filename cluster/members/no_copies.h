@@ -1,13 +1,14 @@
 /*
- * Members that hold no copies: those with fuse.on_demand, and those that were written to
- * peers/remove. Both have a mark (marks.h), so that the others know it also while they are down.
+ * Identifies the members that hold no copies: those with fuse.on_demand, and those that were
+ * written to peers/remove. Both kinds have a mark (marks.h), so they are known even while they are
+ * down.
  *
- * Such a member is no candidate for allocations, and gives its present ones away
- * (replicas/repin.c). A pin for all peers is not for it: its tracker treats the pin like one that
- * is allocated to others, so it keeps a copy that it has until the holders have theirs
+ * Such a member gets no new allocations, and gives its present ones away (replicas/repin.c). It is
+ * also exempt from pins that are replicated on all peers. Its tracker treats such a pin as
+ * allocated to others: it keeps an existing copy only until the holders have theirs
  * (replicas/handover.c).
  *
- * Part of cluster/cluster.h. Any thread.
+ * The module has no state. Any thread may call it.
  */
 #pragma once
 
@@ -18,8 +19,12 @@
 struct cluster;
 struct pin;
 
-/* @member may be this peer, or a member that is down. */
+/* Returns whether @member has fuse.on_demand. @member may be this peer, or a member that is
+ * down. */
 bool cluster_is_on_demand(const struct cluster *c, const struct peerid *member);
+
+/* Returns whether @member has fuse.on_demand, or was written to peers/remove. */
 bool cluster_holds_no_copies(const struct cluster *c, const struct peerid *member);
-/* Whether @member is to hold a copy of @pin. */
+
+/* Returns whether @member should hold a copy of @pin, whether or not it has the content yet. */
 bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const struct peerid *member);

@@ -1,7 +1,9 @@
 /*
- * Read access for the mount to the state of other peers: members, metrics, alerts, the network,
- * and how far this peer lags behind them. Part of cluster/cluster.h. Any thread. Offline there are
- * no results.
+ * Gives the front ends read access to the state of other peers: members, metrics, alerts, the
+ * network, and how far this peer lags behind. If this peer runs offline, the results are empty.
+ *
+ * Any thread may call these functions, unless stated otherwise. The arguments of a callback are
+ * valid only during that call.
  */
 #pragma once
 
@@ -19,87 +21,119 @@
 
 struct cluster;
 
-#define OWN_AGENT "pinfs/" /* the agent of a pinfs begins with it */
+/* The prefix of the libp2p agent string of every peer that runs pinfs. */
+#define OWN_AGENT "pinfs/"
 
-struct member { /* valid during the call */
+/* Another peer, as passed to a callback. The pointers are valid only during that call. */
+struct member {
 	struct peerid peer;
 	bool alive, connected, trusted;
-	bool present;      /* in the peerset, even if it is down; without a peerset: alive */
-	uint64_t rtt_ms;   /* 0: unknown */
-	const char *agent; /* "": unknown */
-	const void *id;    /* its last ID, encoded, for rpc_id_json_of */
+	/* In raft mode, the peer is in the peerset, even if it is down. In crdt mode, this equals
+	 * @alive. */
+	bool present;
+	uint64_t rtt_ms;   /* round-trip time; 0 if unknown */
+	const char *agent; /* the peer's program and version; "" if unknown */
+	/* The peer's last answer to an ID request. rpc_id_json_of decodes it. */
+	const void *id;
 	size_t id_len;
-	int64_t id_ns;     /* Unix time at which that ID arrived */
-	const char *error; /* why the last ID request failed; "": it did not */
+	int64_t id_ns;     /* Unix time at which @id arrived */
+	const char *error; /* why the last ID request failed, or "" */
 };
 
-/* Whether it is known that the member runs no pinfs. */
+/* Returns whether the member is known to run a program other than pinfs. */
 static inline bool member_runs_another(const struct member *m)
 {
 	return m->agent[0] && strncmp(m->agent, OWN_AGENT, strlen(OWN_AGENT)) != 0;
 }
 
-/* Calls @fn for each peer that is alive or connected, without this one, ordered by the bytes of the
- * IDs, until it returns false. A lock is held: @fn must not call this header. */
+/* Calls @fn for each other peer that is alive, connected or in the raft peerset, in the byte order
+ * of the IDs, until @fn returns false. A lock is held, so @fn must not call the functions of this
+ * header. */
 void cluster_each_member(const struct cluster *c,
 			 bool (*fn)(void *arg, const struct member *member), void *arg);
-/* The same for one peer. False: it is unknown. */
+
+/* Calls @fn for @peer, with the same lock as cluster_each_member. Returns false if the peer is
+ * unknown. */
 bool cluster_find_member(const struct cluster *c, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct member *member), void *arg);
 
-#define CLUSTER_NAMED_MAX 4 /* peers that a message in health/problems names */
+/* Maximum number of peers that one message in health/problems lists. */
+#define CLUSTER_NAMED_MAX 4
+/* Size of cluster_network.behind_nat in bytes. */
 #define CLUSTER_ANNOUNCE_MAX 512
 
-/* As of the last update, at most a few seconds ago. */
+/* A snapshot of this peer's network state, at most a few seconds old. */
 struct cluster_network {
-	size_t announced; /* addresses of this peer that others can dial */
-	/* Other trusted peers that are configured, or of which an address is known. */
+	size_t announced; /* number of addresses that this peer announces */
+	/* Number of other trusted peers that are configured, or whose address is known. */
 	size_t trusted_known;
-	size_t trusted_connected; /* of these */
-	size_t connected;
-	int64_t other_secret_ns; /* when a peer last connected with another secret; 0: never */
-	/* crdt: since when trusted peers are connected, but none to our topic; 0: one is. */
+	size_t trusted_connected; /* number of trusted peers that are connected */
+	size_t connected;         /* number of all connected peers */
+	/* Unix time at which a peer last tried to connect with a different cluster secret, or 0. */
+	int64_t other_secret_ns;
+	/* In crdt mode, the Unix time since which trusted peers have been connected without any
+	 * peer subscribing to our pubsub topic. Otherwise 0. */
 	int64_t unheard_ns;
 	struct host_counts host;
 	struct gossip_counts gossip;
-	/* Identities that two peers use at once; and members with unsupported transports only. */
+	/* @cloned lists IDs that two running peers use at once. @unspoken lists unconnected members
+	 * whose addresses all use unsupported transports. */
 	struct peerid cloned[CLUSTER_NAMED_MAX], unspoken[CLUSTER_NAMED_MAX];
 	size_t n_cloned, n_unspoken;
-	/* If this peer is behind NAT: the value that announce_multiaddress should have, a JSON
-	 * list of its public and private addresses. "": it is not. */
+	/* If this peer is behind NAT, the suggested value of announce_multiaddress: a JSON list of
+	 * its public and private addresses. Otherwise "". */
 	char behind_nat[CLUSTER_ANNOUNCE_MAX];
 };
-/* False: this peer is offline. */
+
+/* Copies the latest snapshot of the network state to @ret. Returns false if this peer is
+ * offline. */
 bool cluster_network(const struct cluster *c, struct cluster_network *ret);
+
 /* A trusted peer whose address is known, and to which there is no connection. */
 struct cluster_unreached {
 	struct peerid peer;
-	char place[LINK_PLACE_MAX]; /* This is its host and port. */
+	char place[LINK_PLACE_MAX]; /* the peer's "host:port" */
 };
-/* Appends them as of the last update, except for removed peers. -ENOMEM. */
+
+/* Appends a struct cluster_unreached for each unconnected trusted peer in the latest snapshot,
+ * except for removed peers. Returns 0 or -ENOMEM. */
 int cluster_list_unreached(const struct cluster *c, struct buf *out);
-/* Calls @fn for the metrics with this name as monitor_each does; expired ones only with @any. */
+
+/* Calls @fn for each peer's valid metric @name, until @fn returns false. With @any, expired and
+ * invalid metrics are included. The monitor's lock is held (see monitor_each). */
 void cluster_each_metric(const struct cluster *c, const char *name, bool any,
 			 bool (*fn)(void *arg, const struct metric *metric), void *arg);
-/* Calls @fn with the latest metric of this name and peer, valid or not. False: there is none. */
+
+/* Calls @fn with the latest metric @name of @peer, whether it is valid or not. Returns false if
+ * there is no such metric. */
 bool cluster_find_metric(const struct cluster *c, const char *name, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct metric *metric), void *arg);
-/* Until when @peer has announced to be down for maintenance; 0: it has not. */
+
+/* Returns the Unix time in nanoseconds at which the maintenance of @peer ends, or 0 if the peer is
+ * not in maintenance. */
 int64_t cluster_away_until(const struct cluster *c, const struct peerid *peer);
+
+/* Calls @fn for each known metric name, in byte order, until @fn returns false. */
 void cluster_each_metric_name(const struct cluster *c, bool (*fn)(void *arg, const char *name),
 			      void *arg);
-/* Newest first. */
+
+/* Calls @fn for each alert about an expired metric, newest first, until @fn returns false. */
 void cluster_each_alert(const struct cluster *c,
 			bool (*fn)(void *arg, const struct monitor_alert *a), void *arg);
 
-/* The heads that a peer announced last. *ret_in_step: all are in our history. False: none. */
+/* Gets the CRDT heads that @peer has last announced. *ret_in_step says whether this peer's history
+ * contains them all. Returns false if no announcement is known. */
 bool cluster_heads_of(const struct cluster *c, const struct peerid *peer,
 		      struct consensus_heads *ret, bool *ret_in_step);
-/* False: the consensus is not crdt, or this peer is offline. */
+
+/* Reports how far this peer has synchronised its CRDT with the other peers. Returns false in raft
+ * mode, or if this peer is offline. */
 bool cluster_sync(const struct cluster *c, struct consensus_sync *ret);
 
-/* Appends one line for each problem with a member of the peerset, or in crdt mode with trust. */
+/* Appends lines for health/problems: in raft mode about the members of the peerset, and in crdt
+ * mode about trust (trust.h). Returns 0 or a negative errno. */
 int cluster_member_problems(struct cluster *c, struct buf *out);
 
-/* Private to cluster/: something begins or has ended that this peer publishes of Kubo. */
+/* Counts the start or end of an operation in Kubo, which may publish this peer's metrics early (see
+ * informer_trigger). Private to cluster/; runs on the loop's thread. */
 void kubo_activity_changed(struct cluster *c);

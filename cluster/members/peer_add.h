@@ -1,11 +1,27 @@
-/* Connections to peers that a user added. Loop's thread. Private to cluster/. */
+/*
+ * Handles the requests with which a user adds a peer: dials the peer, stores its address, and keeps
+ * the connection up. In raft mode, one of the two peers then joins the peerset of the other.
+ *
+ * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
+ */
 #pragma once
 
 struct cluster;
 struct cluster_request;
 
-void peer_add_start(struct cluster_request *rq); /* CLUSTER_PEER_ADD, CLUSTER_PEER_INVITE */
+/* Starts a CLUSTER_PEER_ADD or CLUSTER_PEER_INVITE. Ends @rq when the peer has been added, or that
+ * has failed. */
+void peer_add_start(struct cluster_request *rq);
+
+/* Allocates cluster.peer_adds, the list of requests that wait for a connection. Returns 0 or
+ * -ENOMEM. */
 int peer_adds_new(struct cluster *c);
+
+/* Frees cluster.peer_adds, which may be NULL. */
 void peer_adds_free(struct cluster *c);
-void peer_adds_tick(struct cluster *c);  /* each second */
-void peer_adds_abort(struct cluster *c); /* ends the requests that still wait */
+
+/* Retries failed dials, and fails the requests that have timed out. Called each second. */
+void peer_adds_tick(struct cluster *c);
+
+/* Fails the requests that still wait for a connection with -EROFS. Called at shutdown. */
+void peer_adds_abort(struct cluster *c);

@@ -1,8 +1,10 @@
 /*
  * The names of peers, which people can read and write in place of IDs. Each peer chooses its own
- * name and sends it in its pings, so a name stands only for this peer or a trusted one. The file
- * `peer_names` of the data folder has their last names, for members that are down. Part of
- * cluster/cluster.h. Any thread unless stated otherwise.
+ * name and sends it in its pings, so a name resolves only to this peer or to a trusted one. The
+ * file `peer_names` in the data folder keeps the last names, for members that are down.
+ *
+ * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -11,30 +13,42 @@
 
 struct cluster;
 
+/* Size of a buffer for a peer name, including the final zero. */
 #define PEER_NAME_MAX 256
 
-/* Writes the last known name of the peer, as quote_line does. The result is "" if the name is
- * unknown, or if an untrusted peer has chosen that of a trusted one. */
+/* Writes the last known name of @peer, escaped by quote_line. The result is "" if the name is
+ * unknown, or if an untrusted peer has taken the name of a trusted one. */
 void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char ret[PEER_NAME_MAX]);
 
-/* This decides between members with one name, such as a host and its earlier installation. Members
- * always come before peers that were removed. */
+/* How to resolve a name that several peers have, such as a host and its earlier installation. In
+ * both modes, members are preferred to peers that were removed. */
 enum peer_choice {
-	PEER_PREFER_UP, /* A member that is up comes before those that are down. */
-	PEER_UNIQUE,    /* A removal must not hit the host that is up by accident. */
+	/* A member that is up is preferred to those that are down. */
+	PEER_PREFER_UP,
+	/* The name is ambiguous even if only one of the members is up. This keeps a removal from
+	 * hitting the running host by accident. */
+	PEER_UNIQUE,
 };
 
-/* Reads a peer ID or a name that a user has written. Any valid ID is accepted. -EINVAL: the name
- * is unknown or ambiguous, and @e lists the candidates. */
+/* Resolves @text, a peer ID or name that a user has written. Any valid ID is accepted. Returns 0,
+ * -ENOMEM, or -EINVAL if the name is unknown or ambiguous; @e then lists the candidates. */
 int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
 			 enum peer_choice choice, struct peerid *ret, struct err *e);
-/* Replaces the names in the allocations and user_allocations of @p in the same way. */
+
+/* Replaces the peer names in the allocations and user_allocations of @p by IDs, in place. Returns
+ * 0, or an error of cluster_resolve_peer. */
 int cluster_find_named(const struct cluster *c, const struct pin *p, struct err *e);
+
 /* Appends @text with the known names behind the IDs in it: "12D3KooW... (alice)". IDs in addresses
- * and paths stay as they are, so that commands can be pasted. */
+ * and paths stay as they are, so that commands can be pasted. Returns 0 or a negative errno. */
 int cluster_add_peer_names(const struct cluster *c, const struct buf *text, struct buf *out);
 
-/* Loop's thread. */
+/* Allocates cluster.peer_names, and loads the saved names. Returns 0 or -ENOMEM. Runs on the loop's
+ * thread. */
 int peer_names_new(struct cluster *c);
-void peer_names_tick(struct cluster *c); /* It is called each second. */
+
+/* Learns names from new pings, and saves them. Called each second on the loop's thread. */
+void peer_names_tick(struct cluster *c);
+
+/* Frees cluster.peer_names, which may be NULL. Runs on the loop's thread. */
 void peer_names_free(struct cluster *c);

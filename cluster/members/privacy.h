@@ -1,8 +1,11 @@
 /*
- * Knows whether the Kubo nodes of the cluster are in a private network, takes the mode of the
- * members when this peer joins them, and reports members whose Kubo has another key. It writes the
- * mode and the key to the configuration folder; packages/pinfs-kubo applies both to Kubo's
- * repository. Part of cluster/cluster.h. Any thread unless stated otherwise.
+ * Tracks the mode of the cluster's Kubo nodes: private, if they share a swarm key that excludes all
+ * other IPFS nodes, or open. Adopts the mode of the members when this peer joins them, and reports
+ * members whose Kubo has a different key. The module writes the mode and the key to the
+ * configuration folder; packages/pinfs-kubo applies both to Kubo's repository.
+ *
+ * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -14,20 +17,35 @@
 
 struct cluster;
 
-/* This file of the configuration folder has the word "private" or "open". */
+/* The file in the configuration folder that stores the mode: the word "private" or "open". */
 #define PRIVACY_FILE "kubo-network"
 
-/* Whether the cluster is private, so that the Kubo of a new member needs the key. */
+/* Returns whether the cluster is private, so that the Kubo of a new member needs the swarm key. */
 bool privacy_is_private(struct cluster *c);
-/* Whether the Kubo of @member is known to have another key than that of this peer. */
+
+/* Returns whether the Kubo of @member is known to have a different swarm key than this peer's
+ * Kubo. */
 bool privacy_separates(struct cluster *c, const struct peerid *member);
-/* Whether the running Kubo is known to have a key, so that it reaches no node outside. */
+
+/* Returns whether the running Kubo is known to have a swarm key, so that it cannot reach public
+ * IPFS nodes. */
 bool privacy_has_key(struct cluster *c);
-/* Appends the lines for health/problems. */
+
+/* Appends lines for health/problems about missing or different swarm keys, and about pins whose
+ * content the private network lacks. Returns 0 or a negative errno. */
 int privacy_problems(struct cluster *c, struct buf *out);
 
-/* The functions below run on the loop's thread. */
+/* ---- loop's thread ---- */
+
+/* Allocates cluster.privacy, and reads the stored mode. Returns 0 or -ENOMEM. */
 int privacy_new(struct cluster *c);
-void privacy_tick(struct cluster *c); /* It is called each second. */
+
+/* Compares Kubo's swarm key with those in the members' pings, decides the mode, and stores and
+ * publishes any change. Called each second. */
+void privacy_tick(struct cluster *c);
+
+/* Frees cluster.privacy, which may be NULL. */
 void privacy_free(struct cluster *c);
+
+/* Adds this peer's mode and the fingerprint of its swarm key to @ping. Returns 0 or -ENOMEM. */
 int privacy_add_to_ping(struct cluster *c, json_t *ping);

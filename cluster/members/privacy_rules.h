@@ -1,6 +1,7 @@
 /*
- * The rules for the mode of Kubo's network: what pings say about it, when a peer takes the mode of
- * the members, and when the keys of two Kubo nodes differ. Pure functions.
+ * The rules for whether Kubo's network is private or open: how pings encode this mode, when a peer
+ * adopts the mode of the members, and when the swarm keys of two Kubo nodes differ. The functions
+ * are pure, so any thread may call them.
  * Source: "The key of Kubo's network" in docs/formats.md.
  */
 #pragma once
@@ -12,45 +13,54 @@
 
 #include "ipfs/swarm_key.h"
 
+/* Whether the Kubo of a peer belongs to a private network. */
 enum privacy_mode {
-	/* There is no file with the mode, or the ping is that of a Go peer or an earlier release.
-	 */
+	/* No mode is stated: its file is missing, or the ping comes from a Go peer or an earlier
+	 * release. */
 	PRIVACY_UNSAID,
-	PRIVACY_UNDECIDED, /* The peer may still take the mode of other members. */
-	PRIVACY_OPEN,
-	PRIVACY_PRIVATE,
+	PRIVACY_UNDECIDED, /* The peer may still adopt the members' mode. */
+	PRIVACY_OPEN,      /* Any IPFS node can connect to Kubo. */
+	PRIVACY_PRIVATE,   /* Only nodes with the swarm key can connect. */
 	PRIVACY_MODES_NR
 };
 
 /* Returns "undecided", "open" or "private", or an empty text for PRIVACY_UNSAID. */
 const char *privacy_mode_name(enum privacy_mode mode);
-/* Ignores white space at the end. Returns PRIVACY_UNSAID for a text that is no name of a mode. */
+
+/* Returns the mode that @text names, or PRIVACY_UNSAID if it names none. Trailing white space is
+ * ignored. */
 enum privacy_mode privacy_mode_parse(const char *text, size_t n);
 
-/* A ping says this about its sender. */
+/* What a ping says about the Kubo network of its sender. */
 struct privacy_claim {
 	enum privacy_mode mode;
 	bool kubo_runs;
-	struct swarm_key key; /* It is unknown unless Kubo runs. */
+	struct swarm_key key; /* SWARM_KEY_UNKNOWN unless @kubo_runs */
 };
 
+/* Adds @claim to the JSON object @ping. Returns 0 or -ENOMEM. */
 int privacy_claim_write(const struct privacy_claim *claim, json_t *ping);
-/* @ping may be NULL, or any JSON value. */
+
+/* Returns the claim in @ping, which may be NULL or any JSON value. Without a claim, the mode is
+ * PRIVACY_UNSAID. */
 struct privacy_claim privacy_claim_read(const json_t *ping);
 
-/* Whether both keys are known, and differ. */
+/* Returns whether both swarm keys are known, and differ. */
 bool privacy_keys_differ(const struct swarm_key *a, const struct swarm_key *b);
-/* Whether the keys can be the reason why two nodes do not connect: one is set, and the other one is
- * not known to be the same. */
+
+/* Returns whether the swarm keys may be the reason why two nodes do not connect: one key is set,
+ * and the other one is not known to be the same. */
 bool privacy_keys_may_differ(const struct swarm_key *a, const struct swarm_key *b);
 
-/* A peer that follows the cluster has heard this of the live members. */
+/* What a peer knows when it decides whether to adopt the mode of the members. */
 struct privacy_tally {
-	size_t members[PRIVACY_MODES_NR]; /* They are counted by the mode in their pings. */
-	enum privacy_mode own;            /* It is PRIVACY_OPEN or PRIVACY_PRIVATE. */
-	bool invited;                     /* An invitation has set the own mode. */
-	/* The first interval is long enough to hear the members that this peer can dial, and the
-	 * second one to hear all members. */
+	/* The number of live members with each mode, according to their pings. */
+	size_t members[PRIVACY_MODES_NR];
+	/* This peer's current mode: PRIVACY_OPEN or PRIVACY_PRIVATE. */
+	enum privacy_mode own;
+	bool invited; /* @own comes from an invitation */
+	/* Whether this peer has waited long enough for the pings of the members that it can dial
+	 * (short), and for those of all members (long). */
 	bool short_wait_over, long_wait_over;
 };
 

@@ -1,8 +1,10 @@
 /*
- * Knows the other members, including those that are down. A member is a trusted peer that was heard
- * within SEEN_DAYS, and has not been removed. In crdt mode, nothing else tells a laptop that is
- * offline from a peer that is alone. The file `seen` of the data folder lists them, and also
- * former members. Part of cluster/cluster.h. Any thread unless stated otherwise.
+ * Remembers the other members, including those that are down. Here a member is a trusted peer that
+ * has sent a ping within SEEN_DAYS, and has not been removed. In crdt mode, only this list
+ * distinguishes a disconnected laptop from a peer that has no cluster.
+ *
+ * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -15,30 +17,47 @@
 
 struct cluster;
 
+/* A peer stops counting as a member after this many days without a ping. */
 #define SEEN_DAYS 30
+/* The file in the data folder that lists the present and former members. */
 #define SEEN_FILE "seen"
 
-/* Appends all present and former members of a peer that does not run, each as a struct peerid.
- * Returns their number. */
+/* Reads SEEN_FILE in @data_folder, which needs no running peer. Appends each present or former
+ * member to @out as a struct peerid, and returns their number. */
 size_t seen_read(const char *data_folder, struct buf *out);
 
-/* Returns their number. Appends each as a struct peerid to @up or to @down; both may be NULL. */
+/* Returns the number of other members, and appends each as a struct peerid to @up or to @down.
+ * Either buffer may be NULL. */
 size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
-/* The same for the members that hold copies (no_copies.h). */
+
+/* Counts and lists the other members like seen_members, but leaves out those that hold no copies
+ * (no_copies.h). */
 size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down);
-/* Whether this peer has ever had another member, even if it has not sent a ping yet. */
+
+/* Returns whether this peer has ever known another member, including one that has not sent a ping
+ * yet. */
 bool seen_had_member(const struct cluster *c);
-/* Whether @peer is this one, or has a valid ping. */
+
+/* Returns whether @peer is this peer, or has a valid ping. */
 bool seen_is_up(const struct cluster *c, const struct peerid *peer);
+
 /* Returns whether @peer was written to peers/remove. */
 bool seen_is_removed(const struct cluster *c, const struct peerid *peer);
+
 /* Returns whether @peer is in the peerset or, in crdt mode, trusted. */
 bool seen_takes_part(const struct cluster *c, const struct peerid *peer);
-/* Returns the Unix time of the last ping of @peer, or 0. A time before the start of this peer can
- * be an hour too early. */
+
+/* Returns the Unix time of the last ping of @peer, or 0 if none is known. The time is saved only
+ * hourly, so after a restart it can be up to an hour too early. */
 int64_t seen_last_s(struct cluster *c, const struct peerid *peer);
 
-/* Loop's thread. */
+/* ---- loop's thread ---- */
+
+/* Allocates cluster.seen, and loads SEEN_FILE. Returns 0 or -ENOMEM. */
 int seen_new(struct cluster *c);
-void seen_tick(struct cluster *c); /* each second */
+
+/* Records the senders of new pings, and saves the list if it has changed. Called each second. */
+void seen_tick(struct cluster *c);
+
+/* Frees cluster.seen, which may be NULL. */
 void seen_free(struct cluster *c);

@@ -1,7 +1,11 @@
 /*
- * When the disks of the members are full, if they fill as fast as in the last days. Since pins are
- * allocated by free space, all of them fill up together, and the sum counts. The free space of each
- * member is noted once a day, in the file `space` of the data folder. Any thread.
+ * Forecasts when the disks of the members will be full, if they keep filling as fast as in the last
+ * days. Pins are allocated by free space, so the disks fill up together, and the main forecast is
+ * for their sum. The free space of each member is sampled once a day, and saved in the file `space`
+ * in the data folder.
+ *
+ * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -12,23 +16,35 @@
 
 struct cluster;
 
-#define SPACE_DAYS 7 /* that count */
+/* Number of past days on which the forecast is based. */
+#define SPACE_DAYS 7
 
+/* A forecast of disk usage. Its times are Unix seconds. */
 struct cluster_space {
-	int64_t free;   /* bytes on all members */
-	int64_t growth; /* bytes per day */
-	int64_t full_s; /* Unix time when they are full; 0: not in sight */
-	/* The first member whose disk is full, and when. Empty: not in sight. */
+	int64_t free;   /* total free bytes of the members */
+	int64_t growth; /* increase of the used space in bytes per day */
+	int64_t full_s; /* when @free will be used up; 0 if not foreseeable */
+	/* The member whose disk will be full first, at @first_full_s. Empty if that is not
+	 * foreseeable for any member. */
 	struct peerid first;
 	int64_t first_full_s;
-	int64_t since_s; /* the first of the days that count; 0: there are no observations yet */
+	int64_t since_s; /* time of the oldest sample used; 0 if there is none */
 };
 
+/* Computes the forecast for all trusted members that currently report free space. */
 void cluster_space(struct cluster *c, struct cluster_space *ret);
-/* The same for the disk of one member. */
+
+/* Computes the forecast for the disk of @peer alone. */
 void cluster_space_of(struct cluster *c, const struct peerid *peer, struct cluster_space *ret);
 
-/* Loop's thread. */
+/* ---- loop's thread ---- */
+
+/* Allocates cluster.space, and loads the saved samples. Returns 0 or -ENOMEM. */
 int space_new(struct cluster *c);
+
+/* Samples the free space of each member that has no sample from the last day. Called each
+ * second. */
 void space_tick(struct cluster *c);
+
+/* Frees cluster.space, which may be NULL. */
 void space_free(struct cluster *c);

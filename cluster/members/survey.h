@@ -1,7 +1,10 @@
 /*
- * Sends one call to several members at once, and reports their answers when every member has
- * answered or failed: after SURVEY_MS at the latest. A member that timed out is not asked again
- * for a while, so that a series of calls does not wait for it each time. Loop's thread.
+ * A survey sends one RPC call to several members at once, and reports the results when every member
+ * has answered, failed or timed out. A member that timed out is skipped for a while, so that a
+ * series of surveys does not wait for it each time.
+ *
+ * All functions and callbacks run on the loop's thread. The module owns the running surveys and
+ * their results.
  */
 #pragma once
 
@@ -13,60 +16,76 @@
 #include "util/buf.h"
 #include "util/list.h"
 
+/* The default timeout for the answer of a member. */
 #define SURVEY_MS 5000
-#define SURVEY_UNRESPONSIVE_MS 30000 /* how long a member that timed out is not asked */
-#define SURVEY_UNRESPONSIVE_MAX 64   /* members that are remembered for that */
-#define SURVEYS_MAX 256              /* concurrent surveys */
+/* How long surveys skip a member that has timed out. */
+#define SURVEY_UNRESPONSIVE_MS 30000
+/* Maximum number of members that are remembered as timed out. */
+#define SURVEY_UNRESPONSIVE_MAX 64
+/* Maximum number of concurrent surveys. */
+#define SURVEYS_MAX 256
 
+/* How the call to one member has ended. */
 enum survey_end {
 	SURVEY_ANSWERED,
-	SURVEY_FORBIDDEN, /* it does not allow this peer to call the method */
+	/* The member does not allow this peer to call the method. */
+	SURVEY_FORBIDDEN,
 	SURVEY_FAILED,
 };
 
+/* The result of a survey for one member. */
 struct survey_peer {
 	struct peerid peer;
 	enum survey_end end;
-	char error[256];   /* why there is no answer */
-	struct buf answer; /* a complete msgpack object; unused with survey_call.value */
-	void *arg;         /* for the caller */
+	char error[256]; /* why there is no answer */
+	/* The answer as one msgpack object. It stays empty if survey_call.value is set. */
+	struct buf answer;
+	void *arg; /* the caller may store its own data here */
 
-	/* private */
+	/* The remaining fields are private to survey.c. */
 	struct survey *survey;
 	struct gorpc_request *request;
 };
 
+/* The RPC call of a survey, its recipients, and the callbacks for the results. */
 struct survey_call {
 	const char *service, *method;
-	uint64_t ms;         /* for an answer; 0: SURVEY_MS */
-	struct buf argument; /* encoded */
-	struct buf peers;    /* struct peerid: whom to ask */
-	/* All members have answered or failed. May be called from within survey_start. @peers are
-	 * freed afterwards. */
+	uint64_t ms;         /* timeout for each answer; 0 means SURVEY_MS */
+	struct buf argument; /* the argument of the method, as msgpack */
+	struct buf peers;    /* the members to ask, as an array of struct peerid */
+	/* Receives the @n results when all members have answered or failed, possibly before
+	 * survey_start returns. @peers is freed afterwards. */
 	void (*done)(void *arg, struct survey_peer *peers, size_t n);
-	/* Of a streaming method: one value, valid during the call. */
+	/* Receives each value that a member sends for a streaming method. The @n bytes at @p are
+	 * valid only during the call. NULL for a method that does not stream. */
 	void (*value)(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n);
 	void *arg;
 };
 
+/* The running surveys of a peer. The owner sets @rpc; the other fields are private. */
 struct surveys {
-	struct gorpc *rpc; /* NULL: offline, all calls fail */
+	struct gorpc *rpc; /* NULL if the peer is offline: all calls then fail */
 	struct list list;
 	size_t n;
 	struct {
 		struct peerid peer;
 		int64_t until_ms;
 	} unresponsive[SURVEY_UNRESPONSIVE_MAX];
-	size_t next_unresponsive;
+	size_t next_unresponsive; /* write position in the ring buffer @unresponsive */
 };
 
+/* Initialises @all without surveys, and with @rpc set to NULL. */
 void surveys_init(struct surveys *all);
-/* Empties the buffers of @call. @r is the result of filling them: an error is returned. -EAGAIN:
- * SURVEYS_MAX are in progress. -ENOMEM. */
+
+/* Starts a survey. Frees the buffers of @call in any case. @r is the caller's result of filling
+ * those buffers: if it is an error, it is returned and nothing is sent. Otherwise returns 0,
+ * -EAGAIN if SURVEYS_MAX surveys are running, or -ENOMEM. After an error, no callback is called. */
 int survey_start(struct surveys *all, struct survey_call *call, int r);
-/* The last statement of the event `value`: the member has answered, and its further values are not
- * needed. If it is the last member, this calls `done`, which may free the argument of both events.
- */
+
+/* Cancels the rest of the stream from @peer, and counts the member as answered. Call it only as the
+ * last statement of survey_call.value: it may call survey_call.done, which may free the callbacks'
+ * argument. */
 void survey_enough(struct survey_peer *peer);
-/* Cancels all surveys; each reports its end. */
+
+/* Cancels all surveys, and calls survey_call.done of each. Outstanding answers count as failed. */
 void surveys_abort(struct surveys *all);

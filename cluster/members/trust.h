@@ -1,9 +1,11 @@
 /*
- * Problems of trust in crdt mode, which look as if everything worked: members that ignore the
- * changes of this peer, and removed peers that can still change pins. A member shows whether it
- * trusts this peer by answering a call that is for trusted peers only; it is asked once for each
- * connection, because its list of trusted peers changes only with a restart. Loop's thread unless
- * stated otherwise.
+ * Detects two problems of trust in crdt mode that cause no visible error: members that ignore the
+ * changes of this peer, and removed peers that can still change pins. To find out whether a member
+ * trusts this peer, the module probes it with a call that only trusted peers may make. One probe
+ * per connection is enough, because the list of trusted peers changes only with a restart.
+ *
+ * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -12,20 +14,33 @@
 
 struct cluster;
 
-/* Private to trust.c, protected by the lock of the cluster. */
+/* The state of the module. It is private to trust.c, and protected by cluster.lock. */
 struct trust {
-	/* struct peer_entry; 1: the peer does not trust this one */
+	/* A struct peer_entry for each probed peer. Its number is 1 if that peer does not trust
+	 * this one. */
 	struct buf asked;
-	struct buf removed; /* struct peer_entry, with the time of the removal */
+	/* A struct peer_entry for each removed peer, with the time of the removal. */
+	struct buf removed;
 };
 
+/* Allocates cluster.trust, with empty lists. Returns 0 or -ENOMEM. */
 int trust_new(struct cluster *c);
+
+/* Frees cluster.trust, which may be NULL. */
 void trust_free(struct cluster *c);
-/* A peer has connected, or is neither alive nor connected any more. */
+
+/* Forgets whether @peer trusts this peer. Called when @peer has connected, or is neither alive nor
+ * connected any more. */
 void trust_forget(struct cluster *c, const struct peerid *peer);
-/* A connected peer is ready for calls. */
+
+/* Probes whether the trusted @peer trusts this peer in turn, unless it has been probed already.
+ * Called when @peer is connected and ready for calls. */
 void trust_ask(struct cluster *c, const struct peerid *peer);
-/* A user has removed the peer, and its pins have been reallocated. */
+
+/* Records that a user has removed @peer and that its pins have been reallocated, so that
+ * trust_problems can warn if it is still trusted. */
 void trust_note_removed(struct cluster *c, const struct peerid *peer);
-/* Appends a line for each problem. Any thread. */
+
+/* Appends a line for health/problems for each problem of trust. Returns 0 or a negative errno. Any
+ * thread may call it. */
 int trust_problems(struct cluster *c, struct buf *out);
