@@ -1,9 +1,14 @@
 /*
- * A log of JSON lines in two files, NAME and NAME.old, each of at most half the limit. Appending
- * rotates them. Readers see one text that grows at its end and loses complete lines at its start.
- * Lines that must outlive a rotation are copied to a third file of the same size, NAME.kept. Any
- * thread; a lock inside. Lines are buffered until the next read or journal_flush; a crash
- * loses what is buffered. Files are not synced.
+ * A size-limited log of JSON lines, such as the audit. New lines go to the file NAME. When NAME is
+ * full, it is rotated: it replaces NAME.old. Lines of NAME.old that must outlive this are first
+ * copied to a third file, NAME.kept. Readers see the three files as one text that grows at its end
+ * and loses complete lines at its start.
+ *
+ * Lines are buffered until the next read or journal_flush, and the files are not synced, so a crash
+ * can lose the latest lines.
+ *
+ * Any thread may call these functions; the journal has its own lock. The caller owns the journal
+ * until journal_close.
  */
 #pragma once
 
@@ -16,21 +21,29 @@
 
 struct journal;
 
-/* @half: size limit of one file in bytes. @days: retention of files that are no longer written, 0:
- * unlimited; they are deleted with the next line, when the clock has run for a day without a jump.
- * @keeps: selects lines that must outlive a rotation, NULL: none. */
+/* Opens or creates the journal @name in @folder. @half is the size limit of each file in bytes. A
+ * file that has not been written for @days (0: no limit) is deleted with the next line, provided
+ * that the clock has run for a day without a jump. @keeps selects the lines that must outlive a
+ * rotation, and may be NULL. Returns 0 or a negative errno. */
 int journal_open(const char *folder, const char *name, size_t half, unsigned days,
 		 journal_keeps keeps, struct journal **ret, struct err *e);
+
+/* Writes the buffered lines, and frees @j, which may be NULL. */
 void journal_close(struct journal *j);
-/* Appends one line without its newline; it must be one JSON value. */
+
+/* Appends @line, which is one JSON value without a newline. Returns 0, -EINVAL if the line is empty
+ * or contains a newline, -EFBIG if it does not fit into a file, or -ENOMEM. */
 int journal_append(struct journal *j, const char *line, size_t n);
 
 /* Writes buffered lines to the file; on a full disk they are dropped. */
 void journal_flush(struct journal *j);
 
-/* The readable range: positions @start to @end. They never decrease, also by a rotation. */
+/* Reports the byte positions at which the readable text starts and ends, and the Unix time of the
+ * last write. Neither position ever decreases, even after a rotation. */
 void journal_range(struct journal *j, uint64_t *ret_start, uint64_t *ret_end,
 		   int64_t *ret_mtime_ns);
-/* Reads up to @n bytes at position @base + @off, where @base was the start when the reader began.
- * Fewer at the end; -ESTALE if a rotation moved or dropped them. */
+
+/* Reads up to @n bytes at the position @base + @off. @base is the start that journal_range reported
+ * when the reader began. Returns the number of bytes, which is less than @n at the end, -ESTALE if
+ * a rotation has moved or dropped them, or another negative errno. */
 ssize_t journal_read(struct journal *j, uint64_t base, uint64_t off, void *out, size_t n);

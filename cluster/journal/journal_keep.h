@@ -1,6 +1,7 @@
 /*
- * Selects the lines of a journal that outlive the rotation of its older file, such as the audit of
- * removed pins. No state; only reads and writes the files given.
+ * Copies the lines of a journal that must outlive the rotation of its older file, such as the audit
+ * lines of removed pins. The module has no state, so any thread may call it. The caller owns all
+ * file descriptors.
  */
 #pragma once
 
@@ -8,15 +9,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* An open file of a journal. */
 struct journal_part {
-	int fd; /* -1: no such file */
-	uint64_t len;
+	int fd;       /* -1 if the file does not exist */
+	uint64_t len; /* size in bytes */
 };
 
-/* Selects a line (without its newline). @since_s: Unix time of the oldest line to retain. */
+/* Returns whether @line, which has @n bytes and no newline, must outlive a rotation. @since_s is
+ * the Unix time of the oldest line to retain. */
 typedef bool (*journal_keeps)(const char *line, size_t n, int64_t since_s);
 
-/* Writes the selected lines of @first, then those of @second, to @out; if they are over @max
- * bytes, only the last complete lines. */
+/* Writes the lines that @keeps selects from @first, and then from @second, to the file descriptor
+ * @out. If they exceed @max bytes, the oldest lines are left out. Returns 0 or a negative errno. */
 int journal_keep(const struct journal_part *first, const struct journal_part *second, size_t max,
 		 journal_keeps keeps, int64_t since_s, int out);

@@ -1,17 +1,23 @@
 /*
- * Adding content that is pinned already, such as the preview of a live site, is no request to
- * change its pin, which therefore only gains by it. It gets a name, metadata or origins if it has
- * none, a later expiry, more copies, and the mode recursive, and keeps everything else. Pure
- * functions.
+ * The rules for adding content that is pinned already, such as the preview of a live site. The user
+ * did not ask to change the existing pin, so its options can only improve: the pin gets a name,
+ * metadata or origins if it has none, a later expiry, more copies, or the mode recursive.
+ * Everything else stays.
+ *
+ * The functions are pure, so any thread may call them.
  */
 #pragma once
 
 #include "cluster/context/request.h"
 
-/* The options of the pin @stored that @item improves, as PIN_KEY_*. */
+/* Returns the options in which @item improves the pin @stored, as a mask of PIN_KEY_*. */
 unsigned added_improves(const struct cluster_item *item, const struct pin *stored);
-/* The options that @item asks for, but @pin does not have after it was added. */
+
+/* Returns the options that @item asks for but the resulting @pin does not have, as a mask of
+ * PIN_KEY_*. */
 unsigned added_refused(const struct cluster_item *item, const struct pin *pin);
-/* Appends a sentence about them, for the reply; nothing if there are none. Text from users is not
- * escaped. */
+
+/* Appends a sentence that tells the user which options @pin has kept although @item asked for
+ * others, or nothing if there are none. The name of the pin is not escaped. Returns 0 or a negative
+ * errno. */
 int added_explain(const struct cluster_item *item, const struct pin *pin, struct buf *out);

@@ -1,10 +1,15 @@
 /*
- * Requests that change the pinset: pins, unpins and batches of them. The rest of this header, and
- * change_internal.h, are private to cluster/.
+ * Requests that change the pinset: pins, unpins and batches of them. Each pin or unpin is an item.
  *
- * Normal path: change_start (loop) takes a snapshot of the cluster and submits the operation;
- * change_decide_item (writer's thread, or a run of the engine) compares each item with the stored
- * pin; the engine makes the changes durable; the audit gets its lines and the request ends (loop).
+ * A request takes these steps:
+ *   1. change_start takes a snapshot of the members, and submits the operation (loop's thread).
+ *   2. change_decide_item compares each item with the stored pin (writer's thread, or a job of the
+ *      consensus engine).
+ *   3. The consensus engine commits the changes.
+ *   4. The audit gets its lines, and the request ends (loop's thread).
+ *
+ * Any thread may create a request. The caller posts it, and frees it with cluster_request_free
+ * after it has ended (cluster/context/request.h).
  */
 #pragma once
 
@@ -13,90 +18,130 @@
 #include "cluster/safety/backup.h"
 #include "consensus/consensus.h"
 
-/* A source of changes that are too many to fit in memory. */
+/* An iterator over the items of a batch that is too large for memory. */
 struct cluster_source {
-	/* Fills the initialised @ret. 1: an item, 0: end, -errno. Each CID appears once. */
+	/* Fills the initialised @ret with the next item. Returns 1, 0 at the end, or a negative
+	 * errno. No CID may appear twice. */
 	int (*next)(void *arg, struct cluster_item *ret, struct err *e);
+	/* Frees @arg when the request is freed. May be NULL. */
 	void (*free)(void *arg);
 	void *arg;
 };
 
-/* For a request whose items follow from the pinset. It begins a larger structure from malloc, which
- * the request frees. Only @fill is required. */
+/* The callbacks of a request that computes its items from the pinset, inside the transaction. The
+ * plan must be the first member of a block from malloc, which the request frees. All callbacks
+ * except @fill may be NULL. */
 struct change_plan {
-	size_t items_max;
-	/* Loop's thread, when the request starts. */
+	size_t items_max; /* maximum number of items that @fill adds */
+	/* Called on the loop's thread when the request starts. */
 	void (*start)(struct change_plan *plan, struct cluster_request *rq);
-	/* Adds the items to @rq, which has none. It runs like consensus_op.decide. */
+	/* Adds the items to the empty @rq, given the pinset @t. Runs inside consensus_op.decide, so
+	 * it can be called again for the same request. Returns 0 or a negative errno. */
 	int (*fill)(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
 		    struct err *e);
-	/* Loop's thread, before a request ends that has changed pins. */
+	/* Called on the loop's thread before the request ends, if it has changed any pin. */
 	void (*committed)(struct change_plan *plan, struct cluster_request *rq);
-	/* The same if it has succeeded, even without changes. The result is that of the request. */
+	/* Called on the loop's thread before a successful request ends, even if no pin has changed.
+	 * Returns the final status of the request. */
 	int (*succeeded)(struct change_plan *plan, struct cluster_request *rq);
 };
 
+/* Why the pinset is being changed. */
 enum change_kind {
-	CHANGE_ASKED,
-	CHANGE_EXPIRY, /* by this peer: expired pins */
-	/* By this peer: moves pins. An item with allocations gives its pin these, if it still has
-	 * the timestamp of the item; for others, peers are chosen. */
+	CHANGE_ASKED,  /* An ordinary request, as from a user or files/. */
+	CHANGE_EXPIRY, /* This peer removes expired pins. */
+	/* This peer reallocates pins. If an item has allocations, the pin gets them, provided that
+	 * it still has the item's timestamp. Otherwise new peers are chosen. */
 	CHANGE_REPIN,
 };
 
+/* A CLUSTER_CHANGE request with its options and results. */
 struct cluster_change {
 	struct cluster_request rq;
-	struct cluster_source source; /* used in place of items if next is set */
-	bool check;                   /* only find out whether it would be refused */
-	uint64_t unpins_before;       /* with check: unpins of earlier parts of the same batch */
-	uint64_t allowed; /* removals that the user has agreed to, also beyond the limit */
-	bool whole;       /* refused if an item was skipped */
-	/* Out: the items themselves were refused, unlike with a full disk or a timeout. */
+	/* Supplies the items, in place of the request's array, if source.next is set. */
+	struct cluster_source source;
+	/* A dry run: reports errors and counts, but changes nothing. */
+	bool check;
+	/* For a dry run of one part of a batch: the number of unpins in the earlier parts, which
+	 * also count towards the mass-removal limit. */
+	uint64_t unpins_before;
+	/* The number of removals that the user has confirmed. They may exceed the mass-removal
+	 * limit. */
+	uint64_t allowed;
+	/* Fail with -ESTALE, rather than skip an item whose pin has changed meanwhile. */
+	bool whole;
+	/* Result: the request has failed because of an item, and not because of a full disk or a
+	 * timeout. */
 	bool refused;
-	/* Out: numbers of items, or of those of the source, by what they changed or would have. */
-	uint64_t pinned, unpinned, unchanged, skipped; /* skipped: see reverts, if_pinned */
-	uint64_t kept; /* out: added content whose pin keeps options that differ, see added.h */
-	struct buf removed; /* out: the pins that it removed, as in a dump; not of a source */
-	struct audit_place audited; /* out: its lines; not of a source */
-	struct backup before; /* out, of a source: the pinset before; its name is "" if empty */
+	/* Result: the number of items with each outcome, also after a dry run. An item is skipped
+	 * if its pin has changed meanwhile (see cluster_item.reverts and if_pinned). */
+	uint64_t pinned, unpinned, unchanged, skipped;
+	/* Result: the number of added CIDs whose existing pin has kept other options than those
+	 * asked for (added.h). */
+	uint64_t kept;
+	/* Result: the removed pins, as lines of a dump. Empty if @source is used. */
+	struct buf removed;
+	/* Result: where the request's lines are in the audit. Not set if @source is used. */
+	struct audit_place audited;
+	/* Result if @source is used: the backup of the pinset before the change. Its name is "" if
+	 * the pinset was empty. */
+	struct backup before;
 
-	/* Private to cluster/. */
+	/* The remaining fields are private to cluster/. */
 	enum change_kind kind;
-	struct change_plan *plan;    /* or NULL */
-	uint64_t unlimited;          /* the number of unpins with cluster_item.unlimited */
-	const struct copies *copies; /* CHANGE_REPIN only: where the content is, or NULL */
-	uint64_t too_few;            /* pins that stay because there are too few peers */
-	struct cid first_too_few;    /* the first of these pins, if there is one */
+	struct change_plan *plan; /* computes the items; may be NULL */
+	uint64_t unlimited;       /* the number of unpins with cluster_item.unlimited */
+	/* For CHANGE_REPIN: which members have which content. May be NULL. */
+	const struct copies *copies;
+	/* The number of pins that could not be reallocated for lack of peers. */
+	uint64_t too_few;
+	struct cid first_too_few; /* the first pin that @too_few counts */
 	struct consensus_op op;
 	size_t n_changes_max;               /* capacity of op.changes */
 	struct buf audit;                   /* lines for the audit, one per change */
-	struct candidates_view *candidates; /* the cluster when the request was posted */
-	struct sorted *sorted;              /* the changes that source led to */
+	struct candidates_view *candidates; /* the members when the request started */
+	struct sorted *sorted;              /* the changes computed from @source */
 	struct sharded *sharded; /* parts of the sharded content that is being unpinned */
-	struct buf returning;    /* undoes the removal of an edited meta-pin and its parts */
-	uint64_t counted, spent; /* removals counted by the mass-removal limit, and how many of
-				    them used its allowance */
+	/* If the request restores a meta-pin that an edit has just removed: the dump lines of that
+	 * pin and of its parts. */
+	struct buf returning;
+	/* The number of removals counted towards the mass-removal limit, and how many of them have
+	 * used up allowance that a user had granted. */
+	uint64_t counted, spent;
 };
 
-/* A request to apply all items or none. */
+/* Returns a new request with @n_items items for the caller to fill, or NULL if out of memory. The
+ * request applies all items or none. */
 struct cluster_request *cluster_change_new(size_t n_items);
-/* The same with the items that @plan adds. Takes ownership of @plan, also if it fails. */
+
+/* Returns a new request whose items @plan computes, or NULL if out of memory. Takes ownership of
+ * @plan in either case. */
 struct cluster_request *cluster_change_planned(struct change_plan *plan);
+
+/* Returns the struct that contains @rq, which must be a CLUSTER_CHANGE request. */
 static inline struct cluster_change *cluster_change_of(struct cluster_request *rq)
 {
 	return (struct cluster_change *)(void *)rq;
 }
 
-/* Identifies the state of a CID as long as the process runs. NULL: not pinned. Any thread. */
+/* Returns a hash of @pin with which a later change of the pin can be detected, as long as the
+ * process runs. Returns 0 for NULL, which stands for a CID that is not pinned. Any thread may call
+ * it. */
 uint64_t change_state(const struct pin *pin);
 
 /* ---- private to cluster/; loop's thread ---- */
 
-/* The engine has another pinset: compares all pins with Kubo, and drops the kernel's caches. */
+/* Handles a replacement of the whole pinset: tells the tracker to compare all pins with Kubo, and
+ * the mount to drop the kernel's caches. */
 void pinset_invalidate(struct cluster *c);
-/* The same after an import, a batch or a cleanup of this peer, which the engine is told, too. */
+
+/* Calls pinset_invalidate, and has the consensus engine tell the other peers about the new pinset.
+ * Called after an import, a large batch or a cleanup on this peer. */
 void pinset_announce(struct cluster *c);
-/* After a change of many pins that is durable, or (@status -EINPROGRESS) may become so: writes
- * audit and events, and drops what is cached of the pins. Returns the status to end with. */
+
+/* Finishes an import or a large batch: writes the operation @what with the JSON members @more to
+ * the audit and the events, and calls pinset_announce. @status is 0 if the change is committed, or
+ * -EINPROGRESS if the engine has to resume it. Returns the status for the request: 0 or, in the
+ * second case, -ETIMEDOUT. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,
 			       int status);

@@ -101,7 +101,9 @@ static int decide_pin(const struct store_txn *txn, struct cluster_change *change
 		r = err_set(e, -EROFS, CHANGE_FOLLOWER);
 	if (r == 1 && !is_given) {
 		r = go_peers_keep(change->rq.cluster, pin_before(item, stored), &next);
-		if (r == 0) /* only the Go peer again, which leaves pins that have a later time */
+		/* A move that only adds the same Go peer again is not stored: with a later
+		 * timestamp, that peer's allocation could end (candidates_leaves). */
+		if (r == 0)
 			r = !moves || item->drained || !pin_equal_but_time(stored, &next);
 	}
 	if (r == 1)

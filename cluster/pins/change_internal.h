@@ -1,28 +1,50 @@
-/* What the files of a change share. */
+/*
+ * The handlers of the requests that change the pinset (change.h), and the steps that they share.
+ * Private to cluster/. The functions run on the loop's thread unless stated otherwise.
+ */
 #pragma once
 
 #include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 
+/* The error message for any change of the pinset in follower mode. */
 #define CHANGE_FOLLOWER                                                                            \
 	"this peer is in follower mode and cannot change the pinset: use one of the trusted peers"
 
-void change_start(struct cluster_request *rq); /* CLUSTER_CHANGE */
-void clean_start(struct cluster_request *rq);  /* clean.c: CLUSTER_CLEAN */
-/* -EAGAIN: a request that changes pins has to wait for an import or a large batch. */
+/* Handles CLUSTER_CHANGE: takes a snapshot of the members, and submits the change to the consensus
+ * engine. @rq ends when the change is committed or has failed. */
+void change_start(struct cluster_request *rq);
+
+/* Handles CLUSTER_CLEAN: dumps the pinset, empties it, and ends @rq. Defined in clean.c. */
+void clean_start(struct cluster_request *rq);
+
+/* Checks whether a request that changes pins may start. Returns 0, -EAGAIN if it has to wait for an
+ * import or a large batch, or another error if it is refused because the store is missing. */
 int change_ready(struct cluster_request *rq);
-/* change_many.c: the same for a request with a source, whose items are too many for memory. */
+
+/* Submits a change whose items come from a struct cluster_source, because they do not fit in
+ * memory. Defined in change_many.c. */
 void change_many_start(struct cluster_change *x);
 
-/* For edits of sharded content. */
+/* Allocates cluster.removed_parts, which remembers the parts of recently unpinned sharded content.
+ * An edit that removes a meta-pin and writes it again restores the parts from there. Returns 0 or
+ * -ENOMEM. */
 int removed_parts_new(struct cluster *c);
+
+/* Frees cluster.removed_parts, which may be NULL. */
 void removed_parts_free(struct cluster *c);
 
-/* change_decide.c: fills one change by the state in @t. 1: there is a change, 0: nothing to do. */
+/* Compares @item with the pin stored in @t, and updates the counters of @x. Returns 1 if it has
+ * filled @ch with a change, 0 if there is nothing to do, or a negative errno. Runs on the thread on
+ * which the consensus engine decides changes. */
 int change_decide_item(const struct store_txn *t, struct cluster_change *x,
 		       const struct cluster_item *item, struct consensus_change *ch, struct err *e);
-/* Counts @removals towards the mass-removal limit. -EPERM: the limit refuses them. */
+
+/* Counts @removals towards the mass-removal limit. Returns 0, or -EPERM if the limit refuses them.
+ * Runs on the thread of change_decide_item. */
 int change_count_removals(struct cluster_change *x, const struct store_txn *t, uint64_t removals,
 			  struct err *e);
-/* Takes the removals of a request that failed out of the count. */
+
+/* Undoes change_count_removals, for a request that has failed, is a dry run or is decided again.
+ * May also run on the thread of change_decide_item. */
 void change_uncount_removals(struct cluster_change *x);

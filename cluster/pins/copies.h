@@ -1,7 +1,8 @@
 /*
- * What the Kubos of the members have pinned, so that pins are allocated where their content is. It
- * is collected once for each import, and each pass that reallocates pins: members that run pinfs
- * answer with a Bloom filter of the CIDs. Nothing is known of others, or of slow ones.
+ * A snapshot of what the Kubo nodes of the members have pinned, so that pins are allocated where
+ * their content is. Each import and each repinning pass collects one snapshot, and owns it. Members
+ * that run pinfs answer with a Bloom filter of their CIDs. Go peers, and members that answer too
+ * late, are left out.
  */
 #pragma once
 
@@ -13,10 +14,17 @@
 struct cluster;
 struct copies;
 
-#define COPIES_PEERS_MAX 64 /* a filter has up to 2 MiB */
+/* Maximum number of members in a snapshot. The Bloom filter of each takes up to 2 MiB. */
+#define COPIES_PEERS_MAX 64
 
-/* Calls @done, perhaps at once. The caller frees the result; NULL: out of memory. Loop's thread. */
+/* Collects the members' filters, and passes the snapshot to @done, possibly before returning. The
+ * snapshot is NULL if out of memory; the caller frees it with copies_free. Runs on the loop's
+ * thread. */
 void copies_ask(struct cluster *c, void (*done)(void *arg, struct copies *ret), void *arg);
+
+/* Frees the snapshot @x, which may be NULL. */
 void copies_free(struct copies *x);
-/* Lists the members that have @cid, at most COPIES_PEERS_MAX. @x may be NULL. Any thread. */
+
+/* Writes the members that probably have @cid to @ret, which needs room for COPIES_PEERS_MAX, and
+ * returns their number. @x may be NULL. Any thread may call it. */
 size_t copies_of(const struct copies *x, const struct cid *cid, struct peerid *ret);

@@ -75,7 +75,8 @@ static bool knows_others(const struct cluster *c)
 	return cluster_known_others(c) > 0;
 }
 
-/* Lost without harm: then the time begins anew. */
+/* Returns the saved time for which this peer has been cut off. If the file is lost, the count
+ * restarts, which does no harm. */
 static int64_t unheard_load(const struct cluster *c)
 {
 	const int64_t max = CLOCKS_UNHEARD_NS / NS_PER_MS;

@@ -1,4 +1,11 @@
-/* Removal of expired pins. Loop's thread unless stated otherwise. */
+/*
+ * Removes expired pins, and provides the cluster time by which they expire: the median clock of the
+ * members (members/clocks.h). A peer is cut off if it knows other members but receives no pings
+ * from them.
+ *
+ * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
+ * state.
+ */
 #pragma once
 
 #include <stdatomic.h>
@@ -10,45 +17,63 @@
 struct cluster;
 struct pin;
 
-/* Private to expiry.c. */
+/* The state of the module. It is private to expiry.c. */
 struct expiry {
-	int64_t second; /* position in the index of expiry times */
+	/* @second and @serial are the cursor of the scan through the store's index of expiry
+	 * times. */
+	int64_t second;
 	uint64_t serial;
 	uint64_t again_ms; /* when to scan all expired pins again */
-	bool removing;
-	int failure; /* status of the last removal that failed, 0 after a success */
+	bool removing;     /* a request that removes expired pins is running */
+	int failure;       /* error of the last removal, or 0 if it succeeded */
 	struct clocks clocks;
-	uint64_t version;          /* of the monitor when clocks was updated */
-	int64_t unheard_ms;        /* since when no known member was heard, monotonic; 0: one was */
-	int64_t unheard_before_ms; /* how long it already was so before this start */
-	int64_t unheard_saved_ms;  /* total that the data folder has */
-	bool unheard_ended;        /* a member was heard, and the data folder has no total */
-	int64_t heard_s;           /* when members were last heard again, in the cluster's time */
-	uint64_t run;              /* see expiry_clock_run; 0: it was not asked for yet */
-	int64_t run_offset_ms;     /* the wall clock minus the boot clock in that run */
-	/* If a pin has expired by the clock of a peer that is cut off, at @now: whether it is
-	 * removed. NULL: all are. */
+	uint64_t version; /* monitor_version when @clocks was last updated */
+	/* The monotonic time since which this peer has been cut off, or 0 if it is not. */
+	int64_t unheard_ms;
+	/* For how long this peer had been cut off before its start. */
+	int64_t unheard_before_ms;
+	/* The total time of being cut off, as last saved in the file `unheard`. */
+	int64_t unheard_saved_ms;
+	bool unheard_ended; /* a ping has arrived, and `unheard` is deleted */
+	/* The cluster time at which this peer last regained contact with the members. */
+	int64_t heard_s;
+	uint64_t run;          /* result of expiry_clock_run; 0 before the first call */
+	int64_t run_offset_ms; /* wall clock minus boot clock when @run was chosen */
+	/* The callback of expiry_set_guard, or NULL if no expired pin is spared. */
 	bool (*is_overdue)(const struct pin *pin, int64_t now);
-	_Atomic int64_t now_s;   /* the cluster's time; Unix seconds */
-	_Atomic int64_t ahead_s; /* how far this clock is ahead of those of the members */
+	_Atomic int64_t now_s;   /* cluster time in Unix seconds */
+	_Atomic int64_t ahead_s; /* how far our clock is ahead of cluster time */
 };
 
+/* Allocates cluster.expiry, the state of this module. Returns 0 or -ENOMEM. */
 int expiry_new(struct cluster *c);
+
+/* Frees cluster.expiry, which may be NULL. */
 void expiry_free(struct cluster *c);
-void expiry_tick(struct cluster *c); /* each second */
-/* Lets @is_overdue spare expired pins while this peer is cut off. */
+
+/* Updates the cluster time, and starts removing the expired pins for which this peer is
+ * responsible. Called each second. */
+void expiry_tick(struct cluster *c);
+
+/* Installs a veto: while this peer is cut off, it removes an expired pin only if @is_overdue
+ * returns true for it. The callback gets the time of expiry_now_s as @now. */
 void expiry_set_guard(struct cluster *c, bool (*is_overdue)(const struct pin *pin, int64_t now));
 
-/* Whether this peer knows the cluster's time, from which to count how long a pin stays: it is
- * alone, or it hears members whose clocks agree with its own. *ret_now_s gets that time, or else
- * that of its own clock. */
+/* Returns whether this peer knows the cluster time well enough to set an expiry: it has no other
+ * members, or their pings roughly agree with its clock. *ret_now_s gets the cluster time if so, and
+ * otherwise the time of this peer's clock. */
 bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s);
-/* Whether this peer knows other members, and has no valid ping of one. */
+
+/* Returns whether this peer knows other members, but has no valid ping from any of them. */
 bool expiry_is_cut_off(struct cluster *c);
-/* A random number from 1 to 2^32, which changes when the peer starts and when its clock is set. */
+
+/* Returns a random number from 1 to 2^32 that identifies an uninterrupted run of this peer's clock.
+ * It changes when the peer starts, and when its clock is set. */
 uint64_t expiry_clock_run(struct cluster *c);
 
-/* The time by which pins expire, in Unix seconds. Any thread. */
+/* Returns the Unix time by which pins expire, as of the last tick. Any thread may call it. */
 int64_t expiry_now_s(const struct cluster *c);
-/* How many seconds this peer's clock is ahead of the other members'; 0: it is not. Any thread. */
+
+/* Returns how far this peer's clock is ahead of cluster time, or 0 if it is not. Any thread may
+ * call it. */
 int64_t cluster_clock_ahead_s(const struct cluster *c);

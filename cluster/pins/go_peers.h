@@ -1,15 +1,19 @@
 /*
- * Peers that run ipfs-cluster-service ("Go peers"), which unpin at once what is no longer allocated
- * to them. That could destroy the last copy, so a Go peer that a pin moves away from stays at the
- * end of its allocations (go_peers_keep) until replication_factor_min of the peers before it report
- * `pinned`: the passes of replicas/repin.c ask them, and cut the allocations. These pins have more
- * allocations than replication_factor_max, or one on a Go peer that was written to peers/remove
- * (candidates_leaves). The peers that have the old version of a pin stay in the same way if none of
- * them is to hold the new one (keep_replaced in pinning.c).
+ * Protects pins that move away from Go peers, the peers that run ipfs-cluster-service. A Go peer
+ * unpins content as soon as it loses the allocation, which could destroy the last copy.
  *
- * In crdt mode, every peer counts as a Go peer until it has connected as pinfs: a member may be
- * down since before this peer exists. A file in the data folder lists the peers that have connected
- * as pinfs.
+ * So the Go peer keeps a temporary allocation at the end of the list (go_peers_keep).
+ * replicas/repin.c removes it once replication_factor_min of the other holders report `pinned`. An
+ * allocation is temporary if it exceeds replication_factor_max, or is on a Go peer that was written
+ * to peers/remove (candidates_leaves). The holders of the old version of a pin also get temporary
+ * allocations if none of them is to hold the new one (keep_replaced in pinning.c).
+ *
+ * In crdt mode, every peer counts as a Go peer until it has connected as pinfs, because this peer
+ * may never have met a member that is down. A file in the data folder lists the peers that have
+ * connected as pinfs.
+ *
+ * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
+ * state.
  */
 #pragma once
 
@@ -21,17 +25,24 @@
 struct cluster;
 struct pin;
 
-/* Private to go_peers.c. */
+/* The state of the module. It is private to go_peers.c, and protected by cluster.lock. */
 struct go_peers {
-	struct buf list; /* struct peer_entry: peers that run pinfs */
+	struct buf list; /* a struct peer_entry for each peer that runs pinfs */
 };
 
-/* Reads the list at the start. */
+/* Allocates cluster.go_peers, and loads the list of peers that run pinfs. Returns 0 or -ENOMEM. */
 int go_peers_new(struct cluster *c);
+
+/* Frees cluster.go_peers, which may be NULL. */
 void go_peers_free(struct cluster *c);
-/* A peer has connected. Loop's thread. */
+
+/* Records whether @peer, which has just connected, runs pinfs, according to its libp2p @agent
+ * string. */
 void go_peers_note(struct cluster *c, const struct peerid *peer, const char *agent);
-/* Any thread, as for the next. */
+
+/* Returns whether @peer counts as a Go peer. No peer does in raft mode. Any thread may call it. */
 bool go_peers_has(struct cluster *c, const struct peerid *peer);
-/* Adds the Go peers that have @stored, but not @next, at the end of the allocations of @next. */
+
+/* Appends to the allocations of @next, the new value of the pin @stored, each Go peer that would
+ * otherwise lose its allocation. Returns 0 or -ENOMEM. Any thread may call it. */
 int go_peers_keep(struct cluster *c, const struct pin *stored, struct pin *next);

@@ -1,7 +1,12 @@
 /*
- * The latest pin of each CID that was changed recently. A program that removes a pin and cannot
- * write it again gets the old pin back (as_it_was in struct cluster_item), but not if somebody else
- * has pinned the CID again, or tried to remove it. Any thread.
+ * A cache of the latest serial of each recently changed CID. A serial is the ascending number that
+ * the store gives to a pin.
+ *
+ * Some programs edit a pin by removing its file and writing it again. If the write fails, the old
+ * pin is restored (cluster_item.as_it_was). This cache prevents the restore if another request has
+ * meanwhile pinned the CID, or has tried to remove it.
+ *
+ * The cache is lock-free, so any thread may use it. The cluster owns it.
  */
 #pragma once
 
@@ -13,22 +18,35 @@
 
 struct cluster;
 
-/* Two CIDs may share a place: then only the one that was changed last is known. */
+/* Number of slots in the cache. If two CIDs hash to one slot, the later change evicts the earlier
+ * one. */
 #define LATEST_PLACES 65536
 
 struct latest {
-	atomic_uint_fast64_t places[LATEST_PLACES]; /* hash and serial */
-	atomic_uint_fast64_t emptied;               /* all pins before this serial are gone */
+	/* Each slot has a part of the CID's hash in its high bits, and the serial in its low
+	 * bits. */
+	atomic_uint_fast64_t places[LATEST_PLACES];
+	/* All pins with a lower serial were removed when the pinset was emptied. */
+	atomic_uint_fast64_t emptied;
 };
 
+/* Allocates cluster.latest, an empty cache. Returns 0 or -ENOMEM. */
 int latest_new(struct cluster *c);
+
+/* Frees cluster.latest, which may be NULL. */
 void latest_free(struct cluster *c);
 
-/* The pin of @cid with this serial was written or removed. */
+/* Records that the pin of @cid with this @serial was written or removed. */
 void latest_note(struct latest *l, const struct cid *cid, uint64_t serial);
-/* Somebody tried to remove @cid, which was not pinned. */
+
+/* Records an attempt to remove @cid while it was not pinned, so that no earlier pin of @cid is
+ * restored. */
 void latest_note_unwanted(struct latest *l, const struct cid *cid);
-/* The pinset was emptied; later pins have this serial or a greater one. */
+
+/* Records that the pinset was emptied, so that no pin with a serial below @next_serial is
+ * restored. */
 void latest_note_emptied(struct latest *l, uint64_t next_serial);
-/* Whether the removed pin with this serial may return. */
+
+/* Returns whether the removed pin of @cid with this @serial may be restored, because no later
+ * change is known. */
 bool latest_may_return(struct latest *l, const struct cid *cid, uint64_t serial);

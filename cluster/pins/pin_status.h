@@ -1,5 +1,7 @@
-/* The state of pins and unpins on this peer: the stored state combined with running calls to Kubo.
- * Part of cluster/cluster.h. Any thread. */
+/*
+ * Reports the status of pins and unpins on this peer, by combining the stored status with the
+ * tracker's running calls to Kubo. The module has no state. Any thread may call it.
+ */
 #pragma once
 
 #include "store/status.h"
@@ -8,18 +10,26 @@
 
 struct cluster;
 
-/* The state of one pin on this peer, with running calls to Kubo. @row's error points into @t. */
+/* Reads the status of the pin @serial into @row. A queued pin that Kubo is working on is reported
+ * as STATUS_PINNING. The error text in @row is valid as long as @t. Returns 0, or an error of
+ * status_get. */
 int cluster_pin_status(const struct cluster *c, const struct store_txn *t, uint64_t serial,
 		       struct status_row *row);
-/* The pin in the state pinning with the lowest serial above @after. -ENOENT: none. */
+
+/* Finds the lowest serial above @after whose pin has the status `pinning`. Returns 0, -ENOENT if
+ * there is none, or an error of the store. */
 int cluster_next_pinning(const struct cluster *c, const struct store_txn *t, uint64_t after,
 			 uint64_t *ret_serial);
-/* Whether a pin in this state is waiting only because Kubo is unavailable; @out gets the reason. */
+
+/* Returns whether a pin with @status is waiting because Kubo is unavailable. If so, @out gets the
+ * reason. */
 bool cluster_pin_waits(const struct cluster *c, enum status status, char out[STATUS_ERROR_MAX]);
-/* Whether Kubo still had all pins in the state `pinned` when it became available. Otherwise it is
- * unavailable, or has not been compared yet. */
+
+/* Returns whether the stored status `pinned` can be relied on. It cannot while Kubo is unavailable,
+ * and until Kubo's pins have been compared with the pinset afterwards. */
 bool cluster_confirms_pinned(const struct cluster *c);
-/* The state of a CID that is to be unpinned from Kubo. *ret_error is never NULL and lives as long
- * as @row. */
+
+/* Returns the status of the queued unpin @row. *ret_error gets its error text, or "", which is
+ * valid as long as @row. */
 enum status cluster_unpin_status(const struct cluster *c, const struct unpin_row *row,
 				 const char **ret_error);

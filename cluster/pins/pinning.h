@@ -1,7 +1,11 @@
 /*
- * Decides what is stored for a requested pin: defaults, limits, allocations and timestamp, given
- * the stored pin. Reads a transaction and writes nothing. Writer's thread. Source: "Pin documents"
- * in pinfs-tree(7); "Pin requests" and "Allocation" in docs/pinning.md.
+ * Decides what is stored for a requested pin: its defaults, limits, allocations and timestamp,
+ * given the pin that is stored already.
+ *
+ * The functions write nothing to the store, and normally run on the writer's thread. The caller
+ * initialises and frees the output pins, which can borrow memory from the transaction and from the
+ * item.
+ * Source: "Pin documents" in pinfs-tree(7); "Pin requests" and "Allocation" in docs/pinning.md.
  */
 #pragma once
 
@@ -15,40 +19,47 @@ struct candidates_view;
 struct copies;
 struct cluster_item;
 
-/* Decides @item, with allocations from @candidates. 1: @ret is the pin to store, 0: it is stored
- * unchanged already, or -errno with the reason. @stored gets the present pin (CID undefined: not
- * pinned). The caller initialises both; they are valid as long as the transaction and @item. */
+/* Computes the pin that @item asks for, with allocations from @candidates. @stored gets the current
+ * pin, whose CID is undefined if there is none. Returns 1 if @ret is to be stored, 0 if nothing
+ * changes, or a negative errno with the reason in @e. */
 int pinning_decide(const struct store_txn *t, const struct cluster_config *cfg,
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
 
-/* Fills in missing replication factors: the configured one, or the other factor of the pin if the
- * configured one contradicts it. @given: options that count more than those that the pin had, so of
- * two that contradict each other, the one that is not given is missing. */
+/* Replaces each replication factor of @p that is 0 by the configured default, or by the pin's other
+ * factor if the default contradicts that one. @given is the mask of PIN_KEY_* that the user has
+ * specified. If the two factors of @p contradict each other and only one is given, the other one is
+ * treated as 0. */
 void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *p);
 
-/* Reallocates the pin of @cid: gives it as many copies as it may have, on other peers in place of
- * offline ones. With @drained, only gives another peer the place of this one, even if it is up.
- * @copies tells who has the content. 0: nothing to do, -ENOSPC: too few candidates. */
+/* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
+ * maximum. If @drained is not NULL, only replaces that peer, even if it is up. Peers that have the
+ * content according to @copies are preferred. Returns 1 if @ret is to replace @stored, 0 if nothing
+ * changes, -ENOSPC if there are too few candidates, or another negative errno. */
 int pinning_repin(const struct store_txn *t, const struct candidates_view *candidates,
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
 
-/* Gives the pin of @item its allocations, if it still has the timestamp of @item. 0: it has not. */
+/* Makes @ret a copy of the stored pin with the allocations of @item. Returns 1, 0 if the pin was
+ * removed or no longer has the timestamp of @item, or a negative errno. */
 int pinning_leave(const struct store_txn *t, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
-/* Fills the initialised @ret for pinning_leave. */
+
+/* Fills @ret, the pin of an item for pinning_leave: the pin of @cid is to be allocated to the @n
+ * @peers, provided that it still has @timestamp. Returns 0 or -ENOMEM. */
 int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 		     const struct peerid *peers, size_t n);
 
-/* Copies @pin, which was imported with too few or too many allocations, to the initialised @ret,
- * and corrects them as far as there are peers. Without allocations, those of @stored count. */
+/* Copies @pin to @ret, and adds or drops allocations to match its replication factors, as an import
+ * needs. Too few candidates are no error. If @pin has no allocations, those of @stored are the
+ * starting point. Returns 0 or -ENOMEM. */
 int pinning_place(const struct candidates_view *candidates, const struct copies *copies,
 		  const struct pin *stored, const struct pin *pin, struct pin *ret, struct err *e);
 
-/* Decodes the present pin of @cid into the initialised @ret, whose CID stays undefined if there is
- * none. */
+/* Reads the stored pin of @cid into @ret, whose CID stays undefined if there is none. Returns 0,
+ * even for a missing or corrupt pin, or a negative errno. */
 int pinning_stored(const struct store_txn *t, const struct cid *cid, struct pin *ret);
 
-/* Whether @pin is allocated to single peers: it is content, and not pinned everywhere. */
+/* Returns whether @pin needs a list of allocations: it is neither replicated on all peers nor a
+ * meta-pin. */
 bool pinning_has_copies(const struct pin *pin);

@@ -1,10 +1,13 @@
 /*
- * Selects the one member that does for a pin what only one has to do: removing it when it expires,
- * reallocating it when copies are missing. That is the trusted member whose peer ID is closest to
- * the CID (BLAKE2b-256, XOR), so that all members agree without exchanging a message. Some members
- * do none of this work, which the others cannot know: followers, for instance. What is not done
- * after two state_sync_interval is therefore left to the next closest member, and so on. Source:
- * "Responsible peer" in docs/pinning.md.
+ * Selects the one member that is responsible for a task on a pin, such as removing it when it
+ * expires, or reallocating it when copies are missing. That is the trusted member whose peer ID is
+ * closest to the CID (BLAKE2b-256, XOR), so all members agree without exchanging a message.
+ *
+ * Some members, such as followers, never do these tasks, and the others cannot know that. So a task
+ * that is still open after two state_sync_intervals passes to the next closest member, and so on.
+ *
+ * The module has no state. Any thread may call it.
+ * Source: "Responsible peer" in docs/pinning.md.
  */
 #pragma once
 
@@ -17,10 +20,12 @@
 struct candidates_view;
 struct cluster;
 
-/* Whether this peer, among the members in @v, has to do for the pin what was due at @due_s. With
- * @only_pinfs, Go peers do not count. Any thread. */
+/* Returns whether it is this peer's turn at @now_s to do a task on the pin @cid that has been due
+ * since @due_s. @v lists the members; with @only_pinfs, Go peers are ignored. */
 bool responsible_is_self(struct cluster *c, const struct candidates_view *v, bool only_pinfs,
 			 const struct cid *cid, int64_t due_s, int64_t now_s);
-/* The number of members that are responsible before this peer. Any thread. */
+
+/* Returns how many trusted members in @v are closer to @cid than this peer, and so have their turn
+ * first. With @only_pinfs, Go peers are ignored. */
 unsigned responsible_rank(struct cluster *c, const struct candidates_view *v, bool only_pinfs,
 			  const struct cid *cid);

@@ -1,11 +1,14 @@
 /*
- * Sharded content consists of a meta-pin, its cluster DAG and the shards. The parts are unpinned
- * together with their meta-pin, never alone. The reference finds them by reading the links of the
- * cluster DAG from Kubo. Here the pinset alone decides, so that the unpins are part of the same
- * change: by references, and by the names that the reference gives to parts. Only older clusters
- * have such pins, so a change that unpins one reads the whole pinset once, and no index is kept.
- * Writer's thread, and runs of the engine. Source: ipfs-cluster 1.1.6 cluster.go, Unpin,
- * unpinClusterDag; adder/sharding.
+ * Unpins sharded content as a whole. Such content consists of a meta-pin and its parts: a cluster
+ * DAG and the shards. The parts are unpinned together with their meta-pin, never alone.
+ *
+ * ipfs-cluster-service finds the parts by reading the links of the cluster DAG from Kubo. This
+ * module uses only the references and names in the pinset, so that all unpins are one change. Only
+ * older clusters have such pins, so the store has no index of them: a change that unpins one reads
+ * the whole pinset once, into a struct sharded that the caller owns.
+ *
+ * The functions run on the writer's thread, or in a job of the consensus engine.
+ * Source: ipfs-cluster 1.1.6 cluster.go, Unpin, unpinClusterDag; adder/sharding.
  */
 #pragma once
 
@@ -15,17 +18,26 @@
 
 struct sharded;
 
-/* Checks the unpin of @stored. 1: it is to be unpinned; if it is a meta-pin, sharded_next returns
- * its parts afterwards. 0: it is a part, and its unpin depends on that of its meta-pin. */
+/* Records that a change asks to unpin @stored. *p starts as NULL, and is allocated when needed.
+ * Returns 1 if the caller is to unpin @stored, 0 if it is a part that can only go with its
+ * meta-pin, or a negative errno. After a meta-pin, sharded_next returns its parts. */
 int sharded_unpin(const struct store_txn *t, struct sharded **p, const struct pin *stored);
-/* The next part to unpin, or NULL. */
+
+/* Returns the next part that has lost its meta-pin and must be unpinned, or NULL if none is left or
+ * @p is NULL. The CID is valid until the next call. */
 const struct cid *sharded_next(struct sharded *p);
-/* After the last unpin: -EBUSY if a part was to be unpinned without its meta-pin. */
+
+/* Checks a change after its last call of sharded_unpin. Returns 0, or -EBUSY if it asks to unpin a
+ * part without the meta-pin. @p may be NULL. */
 int sharded_check(const struct sharded *p, struct err *e);
 
-/* Before an import sharded_note remembers all parts of sharded content. After the import
- * sharded_select_orphans selects those that are still pinned as parts, but without their meta-pin,
- * for sharded_next. Returns their number. */
+/* Records all sharded content of the pinset in *p, before an import. Leaves *p unchanged if there
+ * is none. Returns 0 or a negative errno. */
 int sharded_note(const struct store_txn *t, struct sharded **p);
+
+/* Finds the parts that are still pinned after an import has removed their meta-pin. @p comes from
+ * sharded_note. Returns their number; sharded_next then lists them. */
 int sharded_select_orphans(const struct store_txn *t, struct sharded *p);
+
+/* Frees @p, which may be NULL. */
 void sharded_free(struct sharded *p);

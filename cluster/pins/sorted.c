@@ -7,7 +7,7 @@
 #include "store/bulk_sort.h"
 #include "store/sortkey.h"
 
-#define SORT_BYTES (6u << 20) /* of keys that are sorted in memory */
+#define SORT_BYTES (6u << 20) /* memory limit for sorting the keys */
 
 /* Precedes the CID and the value in the file. */
 struct sorted_head {

@@ -1,6 +1,9 @@
 /*
- * Changes in the order of their keys: neighbours share pages of the store, so applying them writes
- * each page once. Memory does not grow with their number. One thread at a time; blocking.
+ * An external sort of pinset changes by their keys in the store. Neighbouring keys share pages, so
+ * applying the changes in this order writes each page once. The changes are kept in files, so
+ * memory does not grow with their number.
+ *
+ * The caller owns the sorter. One thread at a time may use it, and calls can block on the disk.
  */
 #pragma once
 
@@ -8,11 +11,20 @@
 
 struct sorted;
 
-/* Creates its files in @folder. */
+/* Creates an empty sorter whose temporary files go to @folder. The string must outlive the sorter.
+ * Returns 0 or -ENOMEM. */
 int sorted_new(const char *folder, struct sorted **ret);
+
+/* Frees @s, which may be NULL, and its temporary files. */
 void sorted_free(struct sorted *s);
+
+/* Adds a copy of the change @ch. Returns 0 or a negative errno. */
 int sorted_add(struct sorted *s, const struct consensus_change *ch);
-/* After the last change. */
+
+/* Finishes the sort after the last sorted_add, so that sorted_next can be called. Returns 0 or a
+ * negative errno. */
 int sorted_seal(struct sorted *s);
-/* Fills @ret, whose value is empty, with the next change. 1, or 0 after the last one. */
+
+/* Reads the next change into @ret, whose value must be empty. Returns 1, 0 after the last change,
+ * or -ENOMEM. */
 int sorted_next(struct sorted *s, struct consensus_change *ret);

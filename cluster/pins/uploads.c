@@ -1,8 +1,8 @@
 /*
- * The notes are entries in the list of unpins, which are not due before uploads_end. That deletes
- * the entry of a pin that is allocated here. The others become due: before an unpin the tracker
- * looks at the pinset, and keeps the copy of a pin that is allocated to other peers, until
- * handover.c releases it.
+ * Each upload is recorded as an entry in the store's list of unpins that is not due yet.
+ * uploads_end deletes the entry if the CID is allocated to this peer, and otherwise makes it due.
+ * Before an unpin, the tracker checks the pinset: it keeps the copy of a pin that is allocated to
+ * other peers until handover.c releases it.
  */
 #include "cluster/pins/uploads.h"
 
@@ -30,12 +30,13 @@ struct uploads {
 	struct hash_table running;
 };
 
+/* The CIDs of one call, on their way to the loop and then to the writer. */
 struct upload_batch {
 	struct cluster *cluster;
 	struct mbox_msg msg;
 	struct tracker_batch write;
-	bool ends;
-	bool unpinned; /* Kubo no longer pins them */
+	bool ends;     /* the uploads end; otherwise they begin */
+	bool unpinned; /* Kubo no longer pins the CIDs */
 	size_t n;
 	struct cid cids[];
 };
@@ -54,7 +55,8 @@ static bool is_here(const struct cluster *cluster, const struct pin_row *row)
 	return here;
 }
 
-/* Whether Kubo is to keep the pin: for this peer, or by now for other ones. */
+/* Returns whether Kubo is to keep @cid: this peer is a holder, or keeps a copy until the holders
+ * have theirs. */
 static bool is_kept(const struct store_txn *txn, const struct cluster *cluster,
 		    const struct cid *cid)
 {
@@ -113,7 +115,8 @@ static int uploads_write(struct store_txn *txn, struct tracker_batch *b)
 
 /* ---- loop's thread ---- */
 
-/* A CID that Kubo is pinning for clients, the last of which hands the pin over. */
+/* A CID that @uses clients are uploading. The last one to finish hands the pin over to the
+ * tracker. */
 struct running_upload {
 	struct hash_link link;
 	struct cid cid;
@@ -141,14 +144,14 @@ static void add_running(struct cluster *cluster, const struct cid *cid)
 	if (!upload) {
 		upload = calloc(1, sizeof(*upload));
 		if (!upload)
-			return; /* then the first one hands it over */
+			return; /* then the first upload that ends hands the pin over */
 		cid_copy(&upload->cid, cid);
 		hash_table_add(&cluster->uploads->running, &upload->link, hash_of(cid));
 	}
 	upload->uses++;
 }
 
-/* Whether other clients still use it. */
+/* Ends one upload of @cid. Returns whether other clients are still uploading the CID. */
 static bool release_running(struct cluster *cluster, const struct cid *cid)
 {
 	struct running_upload *upload = find_running(cluster, cid);

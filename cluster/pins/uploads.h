@@ -1,9 +1,12 @@
 /*
- * Pins that Kubo makes for a client of this peer, outside of the tracker (POST /add). Any thread
- * that may post requests.
+ * Tracks uploads: CIDs that Kubo pins directly for a client of this peer, as in POST /add, and not
+ * for the tracker.
  *
- * Between the two calls nothing unpins them here. The store has a note of each, so that they are
- * not forgotten when the process is killed: the next start then does what uploads_end does.
+ * This peer does not unpin such a CID between uploads_begin and uploads_end. Each upload is
+ * recorded in the store, so if the process is killed, the next start ends the upload.
+ *
+ * Any thread that may post requests may call these functions, unless stated otherwise. Arrays of
+ * CIDs are copied. The cluster owns the module's state.
  */
 #pragma once
 
@@ -18,27 +21,39 @@ struct cluster;
 struct cluster_item;
 struct cluster_request;
 
-/* The peers to which the CID of @item is allocated. If it is not pinned: those that the options of
- * @item would select, or the error that pinning it would cause. Content that is pinned everywhere
- * has all live members that hold copies. An undefined CID stands for any new one. The caller frees
- * *ret. */
+/* Lists the peers to which the CID of @item is allocated or, if it is not pinned, would be
+ * allocated with the options of @item. For a pin on all peers, these are the live members that hold
+ * copies. An undefined CID stands for any new one. The caller frees *ret. Returns 0, or a negative
+ * errno such as the one that pinning @item would cause. */
 int uploads_peers(struct cluster *c, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 
 /* Records that Kubo pins these CIDs, now or soon. Each call needs a call of uploads_end with the
  * same CIDs. */
 void uploads_begin(struct cluster *c, const struct cid *cids, size_t n);
-/* Hands the pins over to the tracker: what the pinset requires of this peer stays pinned, what it
- * allocates to other peers stays until they have it, and the rest is unpinned. A request that pins
- * the CIDs in the cluster does so at its end, however it ends, for items with uploaded. */
+
+/* Ends the uploads of @cids, and hands Kubo's pins over to the tracker. A CID that is allocated to
+ * this peer stays pinned, a CID that is allocated to other peers stays until they have it, and the
+ * rest is unpinned. */
 void uploads_end(struct cluster *c, const struct cid *cids, size_t n);
-void uploads_end_request(struct cluster_request *rq, int status); /* loop's thread */
-/* In place of uploads_end, for CIDs that are no longer pinned in Kubo. */
+
+/* Ends the uploads of the items of @rq that have cluster_item.uploaded, whatever @status is. Every
+ * CLUSTER_CHANGE calls this at its end, on the loop's thread. */
+void uploads_end_request(struct cluster_request *rq, int status);
+
+/* Ends the uploads of @cids without queuing an unpin. Use it in place of uploads_end if Kubo no
+ * longer pins them. */
 void uploads_forget(struct cluster *c, const struct cid *cids, size_t n);
-/* Whether Kubo has pinned @cid because of this peer, and the pin will be removed unless it is
- * needed. Of other pins only their users know when to remove them. */
+
+/* Returns whether Kubo's pin of @cid is in this peer's list of unpins, so that this peer will
+ * remove it unless it is needed. Pins that other users of Kubo have made are not in that list. */
 bool uploads_owns(struct cluster *c, const struct cid *cid);
-/* Between the two calls. Loop's thread. */
+
+/* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */
 bool uploads_is_running(const struct cluster *c, const struct cid *cid);
+
+/* Allocates cluster.uploads, the table of running uploads. Returns 0 or -ENOMEM. */
 int uploads_new(struct cluster *c);
+
+/* Frees cluster.uploads, which may be NULL. */
 void uploads_free(struct cluster *c);
