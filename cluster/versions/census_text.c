@@ -243,7 +243,8 @@ static int add_setting(const char *config_folder, struct buf *out)
 	    word, word);
 }
 
-/* @odd: the version for which the line has the commands. */
+/* Appends the line for a name whose versions stay unmerged, with commands to rename or remove the
+ * version @odd. */
 static int add_problem(struct problem_report *report, const struct census_pin *odd, size_t versions,
 		       const char *why)
 {

@@ -1,17 +1,25 @@
-/* What users read of a census: status/conflicts, and lines of events and health/problems. Any
- * thread. Private to cluster/versions/. */
+/*
+ * Renders a census (census.h) for users: status/conflicts, and lines of events and health/problems.
+ * Private to cluster/versions/. The module has no state. Any thread may call it.
+ */
 #pragma once
 
 #include "cluster/versions/census.h"
 
-/* Appends a line for each conflict copy that a head lists, in sorted order. */
+/* Appends the text of status/conflicts: the sorted paths of the conflict copies, one per line.
+ * Returns 0 or a negative errno. */
 int census_list_conflicts(const struct census *census, struct buf *out);
-/* As versions_conflict_paths. */
+
+/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
+ * if some folder has more copies than its pin lists, or a negative errno. */
 int census_conflict_paths(const struct census *census, struct buf *out);
+
 /* Writes an event for each conflict copy that @census lists and @old does not. Pins with a serial
  * below @first_serial are left out. */
 void census_announce_conflicts(struct cluster *c, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
-/* Appends a line for each name whose versions stay apart. @config_folder: that of this peer if
- * fuse.merge is off; otherwise NULL. */
+
+/* Appends a line for health/problems for each name whose versions cannot be merged, or are overdue.
+ * If fuse.merge is off, pass this peer's @config_folder, so that the line can say how to turn it
+ * on; otherwise pass NULL. Returns 0 or a negative errno. */
 int census_explain(const struct census *census, const char *config_folder, struct buf *out);

@@ -1,4 +1,7 @@
-/* Parses the lines that users write to status/copies. Pure functions. Part of cluster/cluster.h. */
+/*
+ * Parses the lines that users write to status/copies, such as "2 photos". The function is pure, so
+ * any thread may call it.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -8,15 +11,22 @@
 #include "util/buf.h"
 #include "util/err.h"
 
+/* The number of copies that stands for "all": one on every peer. */
 #define COPIES_ALL (-1)
+/* Maximum number of different names in one write. */
 #define COPIES_LINES_MAX 256
 
+/* A parsed line: the number of copies that a folder is to have. */
 struct copies_line {
-	int32_t copies;                 /* This is at least 1, or COPIES_ALL. */
-	char name[NAME_FOLDER_MAX + 1]; /* It is a name in files/, or empty for the default. */
-	bool is_unstored;               /* The caller sets this if the name has unstored changes. */
+	int32_t copies; /* at least 1, or COPIES_ALL */
+	/* A name in files/, or "" if the line sets the default for new folders. */
+	char name[NAME_FOLDER_MAX + 1];
+	/* The folder has changes that are not stored yet, so it may have no pin. The caller sets
+	 * this after parsing. */
+	bool is_unstored;
 };
 
-/* Appends a struct copies_line for each line that is not empty. Of several lines for one name, only
- * the last one is kept. -EACCES: the text has a line as the file prints it. -EINVAL, -EFBIG. */
+/* Appends a struct copies_line to @ret for each non-empty line of @text. If a name is repeated, its
+ * last line wins. Returns 0, -EACCES for a report line that was read from status/copies and written
+ * back, -EINVAL for another invalid line, -EFBIG for too many lines, or -ENOMEM. */
 int copies_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);

@@ -32,7 +32,8 @@
 #define COMMAND_S (SEEN_DAYS * 24 * 3600LL)
 #define RETRY_MS 10000
 
-/* Of two settings, the later one counts. Zeros stand for none. */
+/* A number of copies, and when it was set. The later setting wins. A zeroed struct means that none
+ * is set. */
 struct setting {
 	int32_t copies;
 	int64_t time_s;

@@ -1,13 +1,14 @@
 /*
- * The numbers of copies that users write to status/copies. Part of cluster/cluster.h.
+ * Applies the numbers of copies that users write to status/copies.
  *
- * The number of a folder is in the replication factors of its pin, and later versions inherit it.
- * But a folder may have no pin yet, and a version that another member has made meanwhile, or its
- * merge, can have the former number. So this peer remembers each command for a while, and repeats
- * it if the present version has no later one (version_info_copies_time).
+ * The number for a folder is stored in the replication factors of its pin, and later versions
+ * inherit it. But a folder may have no pin yet, and a concurrent version of another member, or a
+ * merge with it, can have the former number. So this peer remembers each command for a while, and
+ * repeats it if the setting of the present version is older (version_info_copies_time).
  *
- * The default for new folders is the latest one that any member was given. Each ping repeats it.
- * The file `copies` of the data folder keeps both.
+ * The default for new folders is the latest one that was set on any member. Each ping repeats it.
+ * The cluster owns the commands and the default, which are saved in the file `copies` in the data
+ * folder.
  */
 #pragma once
 
@@ -19,20 +20,39 @@
 
 /* ---- any thread ---- */
 
-/* Returns a request that applies all of the @n lines or none. It ends with -ENOENT if files/ lacks
- * a name, and with -ENOSPC if too few members can hold a folder. NULL: out of memory. */
+/* Returns a new request that applies all of the @n lines or none, or NULL if out of memory. The
+ * request fails with -ENOENT if a name does not exist in files/, and with -ENOSPC if too few
+ * members can hold a folder. */
 struct cluster_request *folder_copies_change_new(const struct copies_line *lines, size_t n);
-/* Returns the number for new folders, or 0 if the configured replication factors apply. */
+
+/* Returns the number of copies for new folders, or 0 if the configured replication factors
+ * apply. */
 int32_t folder_copies_default(struct cluster *c);
 
 /* ---- private to cluster/ ---- */
 
-/* In change_plan.fill: gives the @item of a new folder its number of copies, if it has one. */
+/* Gives @item, the first pin of a new folder, the number of copies that was set for its name or as
+ * the default, if any, and allocates it. Runs in change_plan.fill. Returns 0, -ENOSPC if no peer
+ * can hold a copy, or -ENOMEM. */
 int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e);
 
-/* These are for the loop's thread. */
+/* ---- private to cluster/; loop's thread ---- */
+
+/* Allocates cluster.folder_copies, and loads the saved commands and the default. Returns 0 or
+ * -ENOMEM. */
 int folder_copies_new(struct cluster *c);
+
+/* Repeats the commands that a folder's present version lacks, and forgets obsolete ones. Called
+ * each second. */
 void folder_copies_tick(struct cluster *c);
+
+/* Frees cluster.folder_copies, which may be NULL. */
 void folder_copies_free(struct cluster *c);
+
+/* Adds the default number of copies to @ping, if one is set for the cluster. Returns 0 or
+ * -ENOMEM. */
 int folder_copies_add_to_ping(struct cluster *c, json_t *ping);
+
+/* Adopts the default number of copies in a trusted member's @ping, if it is newer than the known
+ * one. */
 void folder_copies_note_ping(struct cluster *c, const struct metric *ping);

@@ -1,6 +1,7 @@
 /*
- * Which of the present stamped pins are heads, which heads are one folder, and which pins a change
- * retires. A head is a pin that no other one supersedes. Pure functions.
+ * Decides which of the present stamped pins are heads, which heads belong to one folder, and which
+ * pins a change retires. A head is a pin that no other one supersedes; versions.h defines the other
+ * terms. The functions are pure, so any thread may call them.
  * Source: docs/merging.md.
  */
 #pragma once
@@ -10,23 +11,29 @@
 
 #include "types/lineage.h"
 
-/* A present stamped pin. */
+/* The input and the result of heads_find for one present stamped pin. */
 struct head {
 	const struct lineage *lineage;
-	/* Its name was removed (version_info.suffixed), so the name joins it with no other head. */
+	/* The pin has lost its name (version_info.suffixed), so it is not grouped with other heads
+	 * of that name. */
 	bool suffixed;
 
-	/* The results are indexes of the array. */
-	size_t successor; /* a head that supersedes the pin; for a head, the pin itself */
-	size_t folder;    /* the first head of the folder, which is the same for all of its pins */
+	/* Result: the array index of a head that supersedes this pin, or the pin's own index if it
+	 * is a head. */
+	size_t successor;
+	/* Result: the array index of the first head of the folder. All pins of one folder get the
+	 * same value. */
+	size_t folder;
 };
 
-/* Sets the results. Heads are one folder if they are related, also through other heads. If
- * @is_in_step, which says that this peer has all announced changes, heads are also one folder if
- * they have the same name, no origin, and no related head. It takes O(w log w) for w writers in
- * all lineages, unless many pins have the same last edit. -ENOMEM. */
+/* Sets the successor and the folder of the @n @pins. Heads belong to one folder if they share a
+ * writer, directly or through other heads. @is_in_step says that this peer has all announced
+ * changes. In that case, heads with the same name are grouped too, unless they have a related head
+ * or descend from a pin without stamps. Takes O(w log w) for w writers in all lineages, unless many
+ * pins have the same last edit. Returns 0 or -ENOMEM. */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
 
+/* Returns whether heads_find has found a pin that supersedes @pins[@i]. */
 static inline bool heads_is_covered(const struct head *pins, size_t i)
 {
 	return pins[i].successor != i;
@@ -36,29 +43,39 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 
 /* In these functions, the lineage of a pin or version without stamps is empty. */
 
-/* What a present pin is to a new version. */
+/* Whether a present pin is the base of a new version, the version that the user has edited. */
 enum heads_base {
-	HEADS_OTHER,     /* it is not the base, or a base that is to stay */
-	HEADS_REPLACED,  /* the base, with version_change.replaces */
-	HEADS_ABANDONED, /* the base, with version_change.abandons */
+	HEADS_OTHER, /* The pin is not the base, or a base that is to stay. */
+	/* The pin is the base, and version_change.replaces is set. */
+	HEADS_REPLACED,
+	/* The pin is the base, and version_change.abandons is set. */
+	HEADS_ABANDONED,
 };
 
-/* Whether the new @version retires the present @pin. For a merge, all pins are HEADS_OTHER. */
+/* Returns whether storing the new @version makes the present @pin an earlier version. For a merge,
+ * @base is always HEADS_OTHER. */
 bool heads_version_retires(const struct lineage *version, const struct lineage *pin,
 			   enum heads_base base);
-/* Whether the removal of @base also retires @pin, which is another present pin of its name. */
+
+/* Returns whether removing the version @base also retires @pin, another present pin with the same
+ * name. */
 bool heads_removal_retires(const struct lineage *base, const struct lineage *pin);
 
-/* Decides whether a merge may still be published. It begins with zeros. */
+/* Collects the facts that decide whether a finished merge may still be published. Start with a
+ * zeroed struct. */
 struct merge_check {
+	/* Whether some present pin is related to the merge, and whether one has all of its
+	 * edits. */
 	bool has_relative, is_covered;
 };
 
-/* The caller passes each present pin that can be related to @merge. */
+/* Compares @pin with @merge, and updates @check. Call it for each present pin that may be related
+ * to the merge. */
 void heads_check_merge(struct merge_check *check, const struct lineage *merge,
 		       const struct lineage *pin);
 
-/* False: the folder has gone, or a present version has all edits of the merge. */
+/* Returns whether the merge is still needed: its folder exists, and no present version has all of
+ * its edits. */
 static inline bool heads_may_publish(const struct merge_check *check)
 {
 	return check->has_relative && !check->is_covered;

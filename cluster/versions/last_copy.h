@@ -1,13 +1,21 @@
 /*
- * Ends the copies of versions that have left the pinset, and that the store has kept from being
- * unpinned (NOTE_KEPT). Most of them end at once, because a later version is complete here. The
- * rule is history_fate. Private to cluster/. Loop's thread.
+ * Releases kept versions. When a version leaves the pinset, it stays pinned in Kubo (NOTE_KEPT),
+ * since it may be this peer's last complete copy of the folder. This module queues its unpin as
+ * soon as history_fate allows that: usually at once, because this peer has a later complete
+ * version.
+ *
+ * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */
 #pragma once
 
 struct cluster;
 
+/* Allocates cluster.last_copy, the state of this module. Returns 0 or -ENOMEM. */
 int last_copy_new(struct cluster *c);
+
+/* Frees cluster.last_copy, which may be NULL. */
 void last_copy_free(struct cluster *c);
-/* Each second, and when a pin was removed. */
+
+/* Checks the next batch of kept versions, and queues unpins for those that are no longer needed.
+ * Called each second, and after a pin was removed. */
 void last_copy_tick(struct cluster *c);

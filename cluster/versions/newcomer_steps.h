@@ -1,8 +1,9 @@
 /*
- * Decides the state of cluster/members/newcomer.h, and takes the steps of joining. A newcomer
- * fetches the pins of the cluster, fits its own pins and unstored changes in (own_names.h), and
- * only then announces its own history. The file `membership` of the data folder keeps the state.
- * Part of cluster/cluster.h.
+ * Decides whether this peer is a newcomer (cluster/members/newcomer.h), and takes the steps of
+ * joining. A newcomer fetches the pins of the cluster, resolves their conflicts with its own pins
+ * and unstored changes (own_names.h), and only then announces its own history.
+ *
+ * The cluster owns the state, which is saved in the file `membership` in the data folder.
  * Source: "Who joins whom" in docs/crdt.md.
  */
 #pragma once
@@ -16,26 +17,42 @@ struct cluster;
 
 /* ---- any thread ---- */
 
-/* Appends a line for each own folder that joining has renamed. */
+/* Appends a line for each folder of this peer that was renamed when it joined the cluster. Returns
+ * 0 or a negative errno. */
 int newcomer_renamed(struct cluster *c, struct buf *out);
-/* Prepares a pin of NEWCOMER_PINS_FILE for an import that merges; the state is NEWCOMER_JOINED. The
- * function gives the pin a free name if the cluster has another folder of its name, and
- * newcomer_renamed then reports that. 1: the pin is to be added. 0: it is to be left out, because
- * the cluster has its CID. The function reads the disk. */
+
+/* Prepares a @pin from NEWCOMER_PINS_FILE for its import, in the state NEWCOMER_JOINED. If the
+ * cluster has another folder of that name, the pin gets a free name, which newcomer_renamed then
+ * reports. Reads the disk. Returns 1 if the pin is to be added, 0 if the cluster has its CID
+ * already, or a negative errno. */
 int newcomer_fit_pin(struct cluster *c, struct pin *pin);
-/* Whether files/ must not store versions at the moment, because their names may be about to change.
- * That lasts until NEWCOMER_PINS_FILE is removed, but not for long after joining. */
+
+/* Returns whether files/ must not store versions at the moment, because joining may be about to
+ * rename their folders. After joining, the pause ends when NEWCOMER_PINS_FILE is removed, or after
+ * a timeout. */
 bool newcomer_pauses_files(struct cluster *c);
 
 /* ---- loop's thread ---- */
 
-/* To be called when the network has the configured addresses, before it runs. */
+/* Loads the saved state, and decides whether this peer is alone, joining or a member. Call it after
+ * the network has got the configured addresses, and before it runs. Returns 0 or -ENOMEM. */
 int newcomer_start(struct cluster *c);
 
 /* ---- private to cluster/; loop's thread ---- */
 
+/* Allocates cluster.newcomer_steps, the state of this module. Returns 0 or -ENOMEM. */
 int newcomer_steps_new(struct cluster *c);
+
+/* Decides who joins whom once another peer is connected, and takes the next step of joining. Called
+ * each second. */
 void newcomer_steps_tick(struct cluster *c);
+
+/* Stops taking steps, and closes the module's timer. Called at shutdown. */
 void newcomer_steps_abort(struct cluster *c);
+
+/* Frees cluster.newcomer_steps, which may be NULL. */
 void newcomer_steps_free(struct cluster *c);
+
+/* Handles a new connection while this peer is alone or joining: records which pins are its own, and
+ * takes the next steps without waiting for the tick. */
 void newcomer_note_connected(struct cluster *c);

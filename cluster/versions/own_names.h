@@ -1,6 +1,6 @@
 /*
- * Fits the pins of a newcomer into the pinset of the cluster that it joins, before the members
- * learn of them (newcomer_steps.h).
+ * Resolves the conflicts between a newcomer's own pins and those of the cluster that it joins,
+ * before the members learn of the own pins (newcomer_steps.h).
  *
  * Invariants:
  *   - A pin that the cluster has stays as it is there, unless it is only an earlier version there
@@ -9,7 +9,8 @@
  *     unstored changes. The new names are on disk before any of them is used, so the steps can be
  *     repeated after a crash.
  *
- * Loop's thread unless stated otherwise. Private to cluster/.
+ * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The caller
+ * owns the struct own_names.
  * Source: "Folders of a newcomer" in docs/merging.md.
  */
 #pragma once
@@ -24,22 +25,40 @@
 struct cluster;
 struct own_names;
 
-/* @save gets @c. It returns when the result of own_names_write is on disk. */
+/* Creates the state, without any renames. The module calls @save with @c to persist the state:
+ * @save must put the output of own_names_write on disk before it returns 0. Returns 0 or
+ * -ENOMEM. */
 int own_names_new(struct cluster *c, int (*save)(void *c), struct own_names **ret);
-void own_names_free(struct own_names *x); /* @x may be NULL. */
-/* These two add the state to a document, and restore it from there. */
+
+/* Frees @x, which may be NULL. */
+void own_names_free(struct own_names *x);
+
+/* Adds the renames, and what own_names_mark has recorded, to the JSON object @doc. Returns 0 or
+ * -ENOMEM. */
 int own_names_write(struct own_names *x, json_t *doc);
+
+/* Restores the state that own_names_write has added to @doc. Invalid entries are skipped. Returns 0
+ * or -ENOMEM. */
 int own_names_read(struct own_names *x, const json_t *doc);
 
-/* Notes that all pins so far are this peer's own. False: that was noted before. */
+/* Records that all pins stored so far are this peer's own. Returns false if that was recorded
+ * before, or if the store cannot be read. */
 bool own_names_mark(struct own_names *x);
-/* Takes the next step, once the pins of the cluster are here and files/ is paused. 0: all steps are
- * done. -EINPROGRESS: the caller calls it again. It may also do so after other errors. */
+
+/* Takes the next step of resolving the conflicts. The pins of the cluster must have arrived, and
+ * files/ must be paused. Returns 0 when all steps are done, -EINPROGRESS if it has to be called
+ * again, or another negative errno, after which it may be retried. */
 int own_names_fit(struct own_names *x, struct err *e);
 
 /* ---- any thread ---- */
 
-bool own_names_have_begun(struct own_names *x); /* Some new names are chosen. */
-/* See newcomer_renamed and newcomer_fit_pin. */
+/* Returns whether any folder has been assigned a new name. */
+bool own_names_have_begun(struct own_names *x);
+
+/* Appends a line for each renamed folder, with its old and its new name. Returns 0 or a negative
+ * errno. */
 int own_names_report(struct own_names *x, struct buf *out);
+
+/* Renames @pin if the cluster has another folder of its name (see newcomer_fit_pin). Returns 1 if
+ * the pin is to be added, 0 if the cluster has its CID already, or a negative errno. */
 int own_names_fit_pin(struct own_names *x, struct pin *pin);

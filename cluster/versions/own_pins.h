@@ -1,6 +1,10 @@
 /*
- * Tells the pins of a newcomer from those of the cluster, after both are in one pinset, and chooses
- * new names. The functions only read, on any thread. Private to cluster/versions/.
+ * Distinguishes the pins of a newcomer from those of the cluster that it joins, after both are in
+ * one pinset, and chooses new names for conflicting folders. The two sides are called "own" (the
+ * newcomer, which is this peer) and "theirs" (the cluster).
+ *
+ * Private to cluster/versions/. The module has no state and does not write to the store, so any
+ * thread may call it.
  */
 #pragma once
 
@@ -11,59 +15,82 @@
 
 struct cluster;
 
-/* This is the moment at which the peer met its first member. */
+/* The counters of the store, and the Unix time, when this peer first met another member. */
 struct own_limits {
-	/* The store assigns numbers in ascending order, so what the peer had before has lower ones
-	 * than these. They are 0 in raft mode, where a newcomer begins without pins. */
+	/* The next pin serial and the next CRDT block number. The newcomer's own pins and blocks
+	 * have lower numbers. Both are 0 in raft mode, where a newcomer begins without pins. */
 	uint64_t serial, block;
 	int64_t time_s;
 };
 
+/* A transaction on the pinset, with the limits that identify the newcomer's pins in it. */
 struct own_view {
 	struct cluster *c;
 	const struct store_txn *t;
 	struct own_limits limits;
 };
 
-/* These are the values that the two sides have given to one CID. A side without a value has an
- * undefined CID. The texts point into the transaction. */
+/* The newcomer's pin and the cluster's pin for one CID. If a side has not pinned the CID, its pin
+ * has an undefined CID. The texts of the pins point into the transaction. */
 struct pin_sides {
 	struct pin own, theirs;
 };
 
+/* Initialises both pins as empty. */
 void pin_sides_init(struct pin_sides *sides);
+
+/* Frees the memory of both pins. */
 void pin_sides_deinit(struct pin_sides *sides);
+
+/* Reads the newcomer's and the cluster's pin for the CID of @row into the initialised @ret. Returns
+ * 0 or a negative errno. */
 int own_pins_read(const struct own_view *view, const struct pin_row *row, struct pin_sides *ret);
-/* Returns the value that is to count, which is one of the two. */
+
+/* Returns the pin of @sides that wins. The cluster's pin wins, unless it is missing, or is an
+ * earlier version while the newcomer's pin is a present one. */
 struct pin *own_pins_choose(struct pin_sides *sides);
 
-/* This is what one side has under a name. */
+/* A summary of the pins that the newcomer, or the cluster, has under one name. */
 struct name_side {
 	bool has_present, has_earlier;
-	bool
-	    is_of_files; /* files/ has made or replaced one of the pins, or has unstored changes. */
+	/* files/ has made or replaced one of the pins, or has unstored changes under the name. */
+	bool is_of_files;
 };
 
+/* What the newcomer and the cluster each have under one name. */
 struct name_sides {
 	struct name_side own, theirs;
-	bool are_related;  /* The present pins of both sides are versions of one folder. */
-	struct cid sample; /* It is an own pin, and a present one if there is any. */
+	bool are_related; /* The present pins of both sides are versions of one folder. */
+	/* The CID of one of the newcomer's pins, a present one if possible. */
+	struct cid sample;
 };
 
+/* Updates the summary @side to include @pin. */
 void name_side_add(struct name_side *side, const struct pin *pin);
-/* @shown is a name in files/. */
+
+/* Summarises the pins that each side has under @shown, a name as files/ shows it. Returns 0 or a
+ * negative errno. */
 int own_pins_of_name(const struct own_view *view, const char *shown, struct name_sides *ret);
-/* -ENOENT: no pin has the name. */
+
+/* Looks up the number of @shown, a name as files/ shows it, in the store's index of names. Returns
+ * 0, -ENOENT if no pin has the name, or another negative errno. */
 int own_pins_find_name(const struct store_txn *t, const char *shown, uint64_t *ret_number);
+
+/* Writes the name under which files/ shows @pin. */
 void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1]);
-/* Changes the name, also in the lineage, as if the pin had always had the new one. */
+
+/* Renames @pin to @shown, also in its lineage, as if the pin had always had that name. Returns 0 or
+ * a negative errno. */
 int own_pins_rename(struct pin *pin, const char *shown);
 
 /* ---- pure functions ---- */
 
-/* Whether the own side has to leave the name. */
+/* Returns whether the two sides conflict over the name, so that the newcomer's pins must be
+ * renamed. */
 bool own_pins_clash(const struct name_sides *sides);
-/* Makes the valid name in files/ that @shown gets at the try @number, which begins with 1:
- * "site.bob-pc", "site.bob-pc-2", or for a file "notes.bob-pc.txt". */
+
+/* Writes a valid replacement for the name @shown, made with @host: "site.bob-pc", or for a file
+ * "notes.bob-pc.txt". @number counts the attempts to find a free name from 1; the second attempt
+ * gives "site.bob-pc-2". */
 void own_pins_new_name(const char *shown, bool is_file, const char *host, unsigned number,
 		       char ret[NAME_FOLDER_MAX + 1]);

@@ -1,8 +1,10 @@
 /*
- * An index of the present versions of files/, by writer and by name. It has only a few numbers for
- * each pin. So a change reads only the pins that have changed, and those that share a key.
+ * An in-memory index of the present versions of files/, by writer and by name (versions.h defines
+ * the terms). It has only a few numbers for each pin. After a change, only the changed pins and
+ * those that share a key with them have to be read.
  *
- * An index is not changed once it is made. Any thread. Private to cluster/versions/.
+ * Private to cluster/versions/. An index is immutable, so any thread may read it. The caller owns
+ * it until present_deinit.
  */
 #pragma once
 
@@ -15,43 +17,53 @@
 #include "types/version_info.h"
 #include "util/buf.h"
 
-#define PRESENT_FOREIGN_MAX 16 /* pins of other programs that are indexed for one name */
+/* Maximum number of pins of one name that are indexed although files/ has not made them. */
+#define PRESENT_FOREIGN_MAX 16
 
+/* What the value of an index key means. */
 enum present_kind {
-	PRESENT_WRITER,    /* a stamped pin has seen this writer */
-	PRESENT_NAME,      /* a pin without a suffix has this name, of which files/ has a version */
-	PRESENT_CONFLICTS, /* a stamped pin lists conflict copies; the value is 0 */
+	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
+	/* The value is the store's number for the pin's name. Only names that have a version of
+	 * files/ are indexed, and pins with version_info.suffixed are left out. */
+	PRESENT_NAME,
+	PRESENT_CONFLICTS, /* The pin lists conflict copies. The value is 0. */
 };
 
+/* An entry of the index, which maps a kind and a value to the pin with @serial. */
 struct present_key {
 	enum present_kind kind;
 	uint64_t value; /* a writer, or the number of a name */
 	uint64_t serial;
 };
 
-/* Zeros are an empty index. */
+/* An array of @n keys. A zeroed struct is an empty index. */
 struct present_index {
-	struct present_key *keys; /* sorted by their fields, in that order */
+	struct present_key *keys; /* sorted by kind, value and serial */
 	size_t n;
 	bool lacks_names; /* the store had not indexed all names, so an update is needed later */
 };
 
-/* Whether files/ has made the pin, or an import has stamped it. */
+/* Returns whether files/ has made @pin, or an import has stamped it. @v is the version_info of the
+ * pin. */
 bool present_is_version(const struct pin *pin, const struct version_info *v);
 
-/* Makes the index that follows @old. @changed has the serials of the pins that were changed or
- * removed since, as uint64_t; this function sorts it, and can add to it. @rereads: all pins in @old
- * may have changed, too. */
+/* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the
+ * serials of the pins that were changed or removed since; the function sorts it, and may add to it.
+ * With @rereads, all pins in @old are read again too. Returns 0 or a negative errno. */
 int present_update(const struct present_index *old, struct buf *changed, bool rereads,
 		   struct store *store, struct present_index *ret);
+
+/* Frees the keys, and leaves an empty index. */
 void present_deinit(struct present_index *index);
 
 /* Returns the first key with this kind and value, or NULL. */
 const struct present_key *present_find(const struct present_index *index, enum present_kind kind,
 				       uint64_t value);
+
 /* Returns the key after @key if it has the same kind and value, or NULL. */
 const struct present_key *present_next(const struct present_index *index,
 				       const struct present_key *key);
-/* Fills the empty @ret with the sorted serials of the pins that share a writer or their name with
- * another pin, or list conflict copies. */
+
+/* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share a writer or their
+ * name with another pin, or that list conflict copies. Returns 0 or -ENOMEM. */
 int present_notable(const struct present_index *index, struct buf *ret);

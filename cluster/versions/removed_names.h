@@ -1,8 +1,10 @@
 /*
- * Finds out whether many names were removed in files/ within the last day, as by `rm -rf *`. That
- * is not refused for the names that files/ has made, so health/problems says it while they can be
- * brought back. The pinset alone decides, so all members say it, also after a restart. Private to
- * cluster/versions/. One thread at a time.
+ * Detects that many names were removed in files/ within the last day, as by `rm -rf *`. The
+ * mass-removal limit does not apply to names that files/ has made, so health/problems warns while
+ * they can still be brought back. The result depends only on the pinset, so all members warn, also
+ * after a restart.
+ *
+ * Private to cluster/versions/. The caller owns the struct, which one thread at a time may use.
  */
 #pragma once
 
@@ -12,20 +14,31 @@
 #include "store/store.h"
 #include "types/version_info.h"
 
-/* Zeros are the state before the first call. */
+/* The recent removals that one scan of the earlier versions has found. Start with a zeroed
+ * struct. */
 struct removed_names {
-	int64_t *times; /* when each name was removed */
+	int64_t *times; /* the Unix time of each of the @n removals */
 	size_t n;
-	size_t present;   /* names that are left; no more are counted than decide the result */
-	char folder[256]; /* the last name that was looked up, and whether it is present again */
-	bool has_returned;
+	/* The number of names that still exist. Counting stops when more would not change the
+	 * result. */
+	size_t present;
+	char folder[256];  /* the name that was last looked up, as a cache key */
+	bool has_returned; /* @folder exists again */
 };
 
-/* To be called for each earlier version. */
+/* Records the earlier version @pin if its name was removed within a day before @now, and does not
+ * exist again. Temporary files of editors are ignored. @v is the version_info of the pin. Returns 0
+ * or a negative errno. */
 int removed_names_add(struct removed_names *x, const struct store_txn *t, const struct pin *pin,
 		      const struct version_info *v, int64_t now);
-/* To be called after the last one. Reads the store. */
+
+/* Counts the names that still exist in @store, to compare them with the removed ones. Call it after
+ * the last removed_names_add. Returns 0 or a negative errno. */
 int removed_names_count(struct removed_names *x, struct store *store);
-/* Appends a line if there are many. */
+
+/* Appends a warning for health/problems if many names were removed in a burst. Call it after
+ * removed_names_count. Returns 0 or a negative errno. */
 int removed_names_explain(const struct removed_names *x, struct buf *out);
+
+/* Frees the recorded removals, and zeroes @x. */
 void removed_names_deinit(struct removed_names *x);

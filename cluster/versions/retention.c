@@ -5,27 +5,29 @@
 
 #include "util/rfc3339.h"
 
+/* A folder shrinks if it loses more than 1/SHRINK_PART of its size. */
 #define SHRINK_PART 10
-/* If no member confirms the clock for so long, as after the others have left for good, a pending
- * expiry begins by this peer's own clock. */
+/* If no member confirms the clock for this long, as after the others have left for good, this peer
+ * sets a pending expiry by its own clock. The short wait is for a retention period of an hour. */
 #define UNCONFIRMED_SHORT_S RETENTION_DAY_S
 #define UNCONFIRMED_LONG_S (30 * RETENTION_DAY_S)
-/* A needed version that has less time left gets another hour. Thus a short absence of this peer
- * and the clocks of others do not matter. */
+/* A needed version is extended when it has less than this time left. The margin covers a short
+ * downtime of this peer, and differences between the members' clocks. */
 #define NEEDED_MARGIN_S (RETENTION_HOUR_S / 2)
 
 /* ---- a new version ---- */
 
-/* A clock counts as another one while the cluster does not confirm it. Thus a member that is cut
- * off takes no version for brief that the others have: for them, it remains the present one. */
+/* Returns the ID of the clock for version_info.clock. The ID differs while the clock is
+ * unconfirmed. So a member that is cut off never treats a version from before as short-lived: for
+ * the other members, that version is still the present one. */
 static uint64_t clock_id(const struct retention_clock *clock)
 {
 	assert(clock->run > 0);
 	return 2 * clock->run + clock->confirmed;
 }
 
-/* Whether a version that files/ has made began and ends within one hour of the same clock. Times of
- * different clocks prove nothing, even if both were confirmed: of two members, the one whose clock
+/* Returns whether a version of files/ began in the current hour of the same clock. Times of
+ * different clocks prove nothing, even if both were confirmed: between two members, the clock that
  * is ahead counts as right. */
 static bool is_within_hour(const struct version_info *info, const struct retention_clock *clock)
 {
@@ -33,13 +35,14 @@ static bool is_within_hour(const struct version_info *info, const struct retenti
 	       info->since / RETENTION_HOUR_S == clock->now / RETENTION_HOUR_S;
 }
 
+/* Returns whether @edit makes the folder shrink. An unknown size counts as shrinking. */
 static bool shrinks(const struct version_info *info, const struct retention_edit *edit)
 {
 	return info->size == 0 ||
 	       (edit->size < info->size && info->size - edit->size > info->size / SHRINK_PART);
 }
 
-/* For how many seconds the version stays; 0: it gets no expiry. */
+/* Returns for how many seconds a retired version stays, or 0 if it gets no expiry. */
 static int64_t retention_period(const struct version_info *info, enum version_end end,
 				const struct retention_edit *edit,
 				const struct retention_clock *clock)
@@ -53,6 +56,7 @@ static int64_t retention_period(const struct version_info *info, enum version_en
 	return shrinks(info, edit) && !info->shrunk ? days_s : RETENTION_HOUR_S;
 }
 
+/* Makes @pin expire at @time, unless it expires earlier. */
 static void expire_by(struct pin *pin, int64_t time)
 {
 	if (time > RFC3339_MAX)
@@ -110,14 +114,14 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 
 /* ---- earlier versions, as time passes ---- */
 
-/* The time from which the expiry was counted, or else the time at which the version was replaced.
- */
+/* Returns the start of the retention period, or else the time at which the version was retired. */
 static int64_t counted_from(const struct version_info *info)
 {
 	return info->dated > 0 ? info->dated : info->replaced;
 }
 
-/* When the cluster learned that the version was replaced; INT64_MAX: it is only learning that. */
+/* Returns when the cluster learned that the version was retired, or INT64_MAX while its expiry is
+ * pending. */
 static int64_t known_since(const struct version_info *info)
 {
 	return info->pending_s > 0 ? INT64_MAX : counted_from(info);
@@ -138,6 +142,7 @@ static bool is_needed(const struct version_info *info, const struct retention_de
 	return demand->needed_since != INT64_MAX && known_since(info) >= demand->needed_since;
 }
 
+/* Returns whether this peer may set the pending expiry of the version. */
 static bool may_date(const struct version_info *info, const struct retention_clock *clock)
 {
 	const int64_t wait_s =
@@ -155,9 +160,9 @@ static bool is_evictable(const struct retention_entry *entry, const struct reten
 	return retention_will_free_space(entry) && !expires_soon;
 }
 
-/* The number of entries, from the oldest one, that can be evicted. The newest version is spared for
- * an hour: it can be a folder that was removed by mistake, and a cluster that is full must not make
- * that final. */
+/* Returns the index at which eviction stops in the sorted @entries. The newest version is spared
+ * for an hour: it can be a folder that was removed by mistake, and a cluster that is full must not
+ * make that final. */
 static size_t evictable_end(const struct retention_entry *entries, size_t n,
 			    const struct retention_clock *clock)
 {
@@ -211,8 +216,8 @@ int retention_apply(struct pin *pin, enum retention_action action,
 	return version_info_write(pin, &info);
 }
 
-/* A version that was to stay for an hour has had that: pins expire on such a member only after it
- * has been cut off for a day. */
+/* A version with a period of an hour needs no further delay: pins expire on a member that is cut
+ * off only after a day (CLOCKS_UNHEARD_NS). */
 bool retention_is_overdue(const struct pin *pin, int64_t now)
 {
 	struct version_info info;

@@ -1,11 +1,13 @@
 /*
- * For how long the versions of files/ stay. Pure functions of pins and the time.
+ * Decides the retention period of the versions of files/: how long a version stays pinned after it
+ * was retired, that is, replaced or removed. The functions depend only on their arguments and
+ * change only the caller's pins, so any thread may call them.
  *
- * A version that is replaced stays for versions_days if it was in the folder at a full hour, if it
- * is the last state of a removed name, if it is the first one of its hour before a change that
- * shrinks the folder by more than a tenth, or if its age is uncertain. Other versions stay for an
- * hour. A file that is in a folder for an hour is there at a full hour, and therefore in a version
- * that stays for versions_days.
+ * A retired version stays for fuse.versions_days if it was present at a full hour (such as 10:00),
+ * if it is the last state of a removed name, if its age is uncertain, or, once per hour, if its
+ * successor is smaller by more than a tenth. Other versions stay for an hour. So a file that has
+ * been in a folder for an hour is always in a version that stays for versions_days.
+ *
  * Invariants, which retention_check_invariants checks for one change of a pin:
  *   1. An edit or a move gives no expiry to a pin that files/ did not make.
  *   2. Any other retired version gets a retention period of at least an hour. The period is
@@ -37,96 +39,121 @@
 
 #define RETENTION_HOUR_S ((int64_t)3600)
 #define RETENTION_DAY_S (24 * RETENTION_HOUR_S)
-/* An evicted version stays so long, for members that still copy its blocks to a later one. */
+/* An evicted version expires after this delay, because members may still be fetching blocks that it
+ * shares with a later version. */
 #define RETENTION_EVICTED_S ((int64_t)600)
 
-/* This peer at one moment. */
+/* The current time on this peer, how reliable it is, and the settings that retention needs. */
 struct retention_clock {
 	int64_t now;    /* Unix seconds */
-	bool confirmed; /* @now is the cluster's time */
-	bool cut_off;   /* the peer knows other members, and hears none */
-	/* Differs between peers, and changes when the peer starts or its clock is set. Not 0. */
+	bool confirmed; /* @now agrees with the other members, if any */
+	bool cut_off;   /* the peer knows other members, but gets no pings */
+	/* Identifies an uninterrupted run of this peer's clock. It differs between peers, changes
+	 * when the peer starts or its clock is set, and is never 0. */
 	uint64_t run;
-	int32_t days; /* fuse.versions_days */
+	int32_t days; /* the setting fuse.versions_days */
 	struct peerid self;
 };
 
 /* ---- a new version ---- */
 
-/* What is known of the version that takes the place of another one. */
+/* Describes a new version. The retention period of the version that it replaces depends on this. */
 struct retention_edit {
-	uint64_t size; /* of all blocks; 0: unknown */
-	int64_t age_s; /* since the first of its changes */
-	/* Its CID was a version before. That may have been promised versions_days. */
+	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
+	int64_t age_s; /* time since the first change in the version */
+	/* The CID is pinned already, for example as an earlier version. That pin may have been
+	 * promised versions_days, so the new version never counts as short-lived. */
 	bool returns;
-	bool borrows;    /* it has content that was under another name */
-	bool anew;       /* the name was removed in between, and made again */
-	int64_t untimed; /* as in struct version_info */
+	bool borrows; /* the version has content from another name */
+	/* The name was removed and created again since the previous version. */
+	bool anew;
+	/* The Unix time that files/ shows for content without a modification time; 0 for the time
+	 * of the pin. */
+	int64_t untimed;
 };
 
-/* Makes the present @pin an earlier version. @edit: with VERSION_REPLACED only, otherwise NULL.
- * -ENOMEM, as for all functions that change a pin. */
+/* Makes the present @pin an earlier version, for the reason @end, and gives it its retention
+ * period. @edit describes the successor if @end is VERSION_REPLACED, and must be NULL otherwise.
+ * Returns 0 or -ENOMEM. */
 int retention_retire(struct pin *pin, enum version_end end, const struct retention_edit *edit,
 		     const struct retention_clock *clock);
-/* Marks @pin, which has its CID and timestamp, as made by files/. @before: the version that it
- * follows, as it was before retention_retire; NULL: there is none. */
+
+/* Writes the metadata that marks @pin as a version made by files/. The CID and timestamp of @pin
+ * must be set. @before describes the previous version as it was before retention_retire, or is NULL
+ * if there is none. Returns 0 or -ENOMEM. */
 int retention_mark(struct pin *pin, const struct version_info *before,
 		   const struct retention_edit *edit, const struct retention_clock *clock);
 
 /* ---- earlier versions, as time passes ---- */
 
+/* What has to be done with an earlier version. */
 enum retention_action {
 	RETENTION_NOTHING,
-	RETENTION_DATE,   /* gives it its pending expiry */
-	RETENTION_EXTEND, /* it would expire while unstored changes need it */
-	RETENTION_EVICT,  /* makes room in Kubo, by an early expiry */
-	RETENTION_REMOVE, /* the same without a confirmed clock: the caller unpins it */
+	/* Set the pending expiry: the retention period starts now. */
+	RETENTION_DATE,
+	/* Postpone the expiry, because unstored changes still need the version. */
+	RETENTION_EXTEND,
+	/* Bring the expiry forward, in order to free space in Kubo. */
+	RETENTION_EVICT,
+	/* Unpin the version to free space. This replaces RETENTION_EVICT if the clock is not
+	 * confirmed. */
+	RETENTION_REMOVE,
 };
 
-/* An earlier version in the pinset. */
+/* The input and the result of retention_plan for one earlier version. */
 struct retention_entry {
 	struct version_info info;
-	int64_t expire_at;
-	bool is_here;                 /* it takes space in this peer's Kubo */
-	enum retention_action action; /* the result */
+	int64_t expire_at;            /* Unix seconds, or PIN_TIME_UNSET */
+	bool is_here;                 /* the version takes space in this peer's Kubo */
+	enum retention_action action; /* set by retention_plan */
 
-	/* for the caller */
+	/* With @serial and @changed_ns, the caller identifies the pin after sorting. This module
+	 * ignores both. */
 	uint64_t serial;
 	int64_t changed_ns;
 };
 
-/* Whether the version takes space in this peer's Kubo, and has an expiry or is to get one. */
+/* Returns whether the version takes space in this peer's Kubo, and has a running or pending
+ * retention period. */
 static inline bool retention_will_free_space(const struct retention_entry *entry)
 {
 	return entry->is_here && (entry->info.dated > 0 || entry->info.pending_s > 0);
 }
 
+/* This peer's reasons to keep versions longer, or to end them early. */
 struct retention_demand {
-	/* Unstored changes can refer to the versions that were replaced since this time, and
-	 * members copy their blocks from there. INT64_MAX: all changes are safe. */
+	/* Versions retired at or after this Unix time must stay: unstored changes can refer to
+	 * their blocks, which members have yet to fetch. INT64_MAX if no version is needed. */
 	int64_t needed_since;
-	size_t evict; /* versions that are to go, because Kubo is short of space */
+	/* Number of versions to evict because Kubo is short of space. */
+	size_t evict;
 };
 
 /* Sorts the entries, the oldest first, and sets their actions. */
 void retention_plan(struct retention_entry *entries, size_t n,
 		    const struct retention_demand *demand, const struct retention_clock *clock);
+
+/* Changes the expiry and the metadata of the earlier version @pin as @action says. @action must not
+ * be RETENTION_REMOVE, for which the caller unpins the version. Returns 0 or -ENOMEM. */
 int retention_apply(struct pin *pin, enum retention_action action,
 		    const struct retention_clock *clock);
 
-/* Whether a member that is cut off may remove @pin, which has expired by its clock, @now. */
+/* Returns whether a member that is cut off may remove @pin, which has expired by that member's time
+ * @now. An earlier version with a period of more than an hour is spared for another 30 days. */
 bool retention_is_overdue(const struct pin *pin, int64_t now);
 
 /* ---- imports ---- */
 
+/* What an import does with a version that is in the pinset. */
 enum retention_import {
-	RETENTION_AS_DUMPED, /* the dump decides */
-	RETENTION_AS_STORED, /* the present pin stays as it is */
-	RETENTION_DISPLACED, /* it stays as an earlier version */
+	RETENTION_AS_DUMPED, /* The pin in the dump replaces the stored pin. */
+	RETENTION_AS_STORED, /* The stored pin stays unchanged. */
+	RETENTION_DISPLACED, /* The stored pin becomes an earlier version. */
 };
 
-/* What an import does with @stored, which is a folder of files/ or an earlier version. @dumped: its
- * pin in the dump; NULL: there is none. @merges: the import removes nothing. */
+/* Returns what an import does with @stored, which is a folder of files/ or an earlier version.
+ * @dumped is the dump's pin with the same CID, or NULL. @merges says that the import removes no
+ * pins. */
 enum retention_import retention_import(const struct pin *stored, const struct pin *dumped,
 				       bool merges, int64_t now);
 

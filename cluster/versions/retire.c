@@ -61,7 +61,8 @@ int found_each_present(const struct store_txn *txn, const struct pin_text *name,
 
 /* ---- items ---- */
 
-/* What the request makes of the pin @cid. NULL: it leaves the pin alone. */
+/* Returns the new value that the request gives to the pin @cid, or NULL if it has no item for
+ * it. */
 static const struct pin *find_item(const struct cluster_request *rq, const struct cid *cid)
 {
 	for (size_t i = 0; i < rq->n_items; i++)
@@ -91,8 +92,9 @@ int retire_pin(struct retiring *retiring, const struct found *pin, enum version_
 	return r < 0 ? r : retention_retire(&item->pin, end, edit, retiring->clock);
 }
 
-/* Returns the pin that gets the name because newer ones leave it, or NULL. *ret_leaving is then
- * what the request makes of the newest one. */
+/* Returns the pin that would take over @name because the request retires or renames all newer pins,
+ * or NULL. *ret_leaving then gets the new value of the newest pin. Marks the leaving pins as
+ * earlier versions in @history. */
 static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
 						     const struct pin_text *name,
 						     struct history *history,
@@ -171,6 +173,7 @@ int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 
 /* ---- covered pins ---- */
 
+/* The plan of a request from retire_covered_new. */
 struct covered_pins {
 	struct change_plan plan;
 	struct retention_clock clock;
@@ -183,6 +186,7 @@ static bool is_present_and_stamped(const struct found *found)
 	return found_is_present(found) && !lineage_is_empty(&found->lineage);
 }
 
+/* Retires @pin if it and @successor are still present, and @successor still supersedes it. */
 static int retire_if_covered(struct retiring *retiring, const struct found *pin,
 			     const struct found *successor)
 {

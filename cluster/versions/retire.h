@@ -1,6 +1,9 @@
 /*
- * Adds the items to a request that make present pins earlier versions. These functions run in
- * change_plan.fill. Private to cluster/versions/.
+ * Retires present pins, which makes them earlier versions, by adding items to a change request.
+ * Also reads pins together with their version metadata. versions.h defines the terms.
+ *
+ * Private to cluster/versions/. The functions run in change_plan.fill unless stated otherwise. The
+ * request owns the added items.
  */
 #pragma once
 
@@ -8,60 +11,80 @@
 #include "cluster/versions/retention.h"
 #include "types/lineage.h"
 
-/* A request retires at most so many pins, and no further one once their lineages have so many
- * bytes. The covered pins that remain are retired by splits.c. */
+/* A request stops retiring pins when it has reached this number of pins, or this total size of
+ * their lineages in bytes. splits.c retires the remaining superseded pins later. */
 #define RETIRE_PINS_MAX 64
 #define RETIRE_BYTES_MAX (256 << 10)
-/* Each retired pin can give a suffix to another pin. */
+/* Maximum number of items that retiring adds to a request: for each retired pin its own item, and
+ * one from retire_keep_suffix. */
 #define RETIRE_ITEMS_MAX (2 * RETIRE_PINS_MAX)
 
-/* A pin of the pinset, if its CID is defined. */
+/* The result of looking up a CID: the pin and its decoded version metadata. The CID of @pin is
+ * undefined if no pin was found. */
 struct found {
 	struct pin pin;
 	struct version_info info;
-	struct lineage lineage; /* empty: the pin is not stamped */
+	struct lineage lineage; /* empty if the pin is not stamped */
 };
 
+/* Initialises @found as a result without a pin. */
 void found_init(struct found *found);
+
+/* Frees the memory of the pin and of its lineage. */
 void found_deinit(struct found *found);
-/* Replaces @ret. It is no error if @cid is undefined, or is not pinned. */
+
+/* Looks up @cid, and replaces the content of the initialised @ret. Returns 0, even if @cid is
+ * undefined or not pinned, or a negative errno. */
 int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret,
 	       struct err *e);
-/* Calls @each for the present pins with this name, until it does not return 0. */
+
+/* Calls @each for every pin called @name that is not an earlier version. Stops at the first result
+ * that is not 0. Returns that result, 0, or an error of the store. */
 int found_each_present(const struct store_txn *txn, const struct pin_text *name,
 		       int (*each)(void *arg, const struct found *pin), void *arg, struct err *e);
 
+/* Returns whether the lookup has found a pin. */
 static inline bool found_exists(const struct found *found)
 {
 	return cid_defined(&found->pin.cid);
 }
 
+/* Returns whether the lookup has found a pin that is not an earlier version. */
 static inline bool found_is_present(const struct found *found)
 {
 	return found_exists(found) && !version_is_earlier(&found->info);
 }
 
+/* Returns whether the found pin is called @name. */
 static inline bool found_has_name(const struct found *found, const char *name)
 {
 	return pin_text_compare(&found->pin.name, &(struct pin_text){ name, strlen(name) }) == 0;
 }
 
+/* The context for retiring pins in one request. The caller sets the four pointers, and zeroes the
+ * rest. */
 struct retiring {
 	struct cluster_request *rq;
 	const struct store_txn *txn;
 	const struct retention_clock *clock;
 	struct err *e;
-	size_t pins, bytes; /* that were retired so far */
-	bool has_left_out;  /* a pin stays because of the limits */
+	/* The number of pins retired so far, and the total size of their lineages. */
+	size_t pins, bytes;
+	/* A pin was not retired because of RETIRE_PINS_MAX or RETIRE_BYTES_MAX. */
+	bool has_left_out;
 };
 
-/* Does nothing if the request already has an item for the pin. @edit: as for retention_retire. */
+/* Adds an item that makes @pin an earlier version, unless the request already has an item for the
+ * pin or has reached its limits. @end and @edit are passed to retention_retire. Returns 0 or
+ * -ENOMEM. */
 int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
 	       const struct retention_edit *edit);
-/* The items take pins out of @name, and give it none. If its newest pin leaves, the next one would
- * take the name, which would seem to return with older content. So that pin keeps its suffix,
- * unless it is another head of the folder: one that is related to the newest pin, or to the
- * version @renamed, which may be empty. */
+
+/* Keeps a removed or renamed @name from reappearing with older content. If the request takes the
+ * newest pin away from @name, the next pin of that name would take its place. So this adds an item
+ * that keeps the next pin listed as NAME~CID. It does not if that pin is another head of the same
+ * folder: one related to the newest pin, or to the new version @renamed, which may be empty.
+ * Returns 0 or a negative errno. */
 int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);
 
@@ -70,7 +93,8 @@ struct covered_pin {
 	struct cid cid, successor;
 };
 
-/* A request of this peer that retires those of the @n pins that are still superseded. @n is at most
- * RETIRE_PINS_MAX. NULL: out of memory. Loop's thread. */
+/* Returns a new request that retires each of the @n @pins if it is still superseded when the
+ * request is decided, or NULL if out of memory. @n is at most RETIRE_PINS_MAX. Runs on the loop's
+ * thread. */
 struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
 					   const struct retention_clock *clock);

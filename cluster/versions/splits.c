@@ -58,7 +58,7 @@ struct splits {
 	struct buf changed; /* uint64_t: serials for the next pass */
 	int64_t rest_until_ms, retire_again_ms;
 	uint64_t first_new_serial; /* pins from this one on have arrived after the start */
-	int failure;               /* of the last request, which is logged once */
+	int failure;               /* the error of the last request, which is logged once */
 
 	_Atomic int64_t due_ms;  /* no merge is due before this time */
 	_Atomic uint64_t passes; /* the number of the last pass that has begun */

@@ -1,7 +1,10 @@
 /*
- * Finds the folders of files/ that have several heads, and decides when this peer merges them:
- * versions_take_merge and the functions after it in versions.h. It also retires covered pins.
- * Private to cluster/. Loop's thread.
+ * Finds splits, the folders of files/ that have several present versions, and decides when this
+ * peer merges them. It also retires the pins that another version supersedes. Front ends use the
+ * results through versions.h, for example versions_take_merge.
+ *
+ * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The cluster
+ * owns the module's state.
  * Source: docs/merging.md.
  */
 #pragma once
@@ -12,15 +15,25 @@
 struct buf;
 struct cluster;
 
+/* Allocates cluster.splits, the state of this module. Returns 0 or -ENOMEM. */
 int splits_new(struct cluster *c);
-void splits_free(struct cluster *c);
-void splits_tick(struct cluster *c); /* each second */
 
-/* The whole pinset was searched. @serials has those of all versions, as uint64_t. -ENOMEM, as for
- * the next function; the pinset then has to be searched again. */
+/* Frees cluster.splits, which may be NULL. */
+void splits_free(struct cluster *c);
+
+/* Starts a new search for splits on the thread pool, if one is due. Called each second. */
+void splits_tick(struct cluster *c);
+
+/* Schedules a rebuild of the index of versions after a scan of the whole pinset. @serials is an
+ * array of uint64_t with the serials of all versions. Returns 0, or -ENOMEM, after which the caller
+ * has to repeat the scan. */
 int splits_restart(struct cluster *c, const struct buf *serials);
-/* The pin with this serial has changed, or was removed. @may_be_version: it exists, and
- * version_info_may_be_in is true for it. */
+
+/* Records that the pin @serial was changed or removed. @may_be_version says that the pin exists,
+ * and that version_info_may_be_in is true for it. Returns 0, or -ENOMEM, after which the caller has
+ * to scan the pinset and call splits_restart. */
 int splits_note_pin(struct cluster *c, uint64_t serial, bool may_be_version);
-/* Appends a line for each name whose versions stay apart. Any thread. */
+
+/* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a
+ * negative errno. Any thread may call it. */
 int splits_problems(struct cluster *c, struct buf *out);

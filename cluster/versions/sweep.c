@@ -1,8 +1,8 @@
 /*
- * A pass reads the earlier versions on the pool, lets retention_plan decide on them, and posts the
- * changes. The store has no index of versions. So the first pass, and the one after an import,
- * search the whole pinset; later ones read only the pins that were found, and those that have been
- * changed since. Passes follow changes of versions, and otherwise each other once a minute.
+ * A pass reads the earlier versions on the thread pool, lets retention_plan decide on them, and
+ * posts the changes. The store has no index of versions. So the first pass, and the one after an
+ * import, search the whole pinset; later ones read only the pins that were found, and those that
+ * have been changed since. A pass runs after versions have changed, and otherwise once a minute.
  */
 #include "cluster/versions/sweep.h"
 
@@ -31,25 +31,33 @@
 #include "util/log.h"
 
 #define PASS_INTERVAL_MS 60000
-#define RETRY_MS 10000      /* after a change that failed */
-#define REST_SHARE 20       /* a pass is followed by a pause of this many times its duration */
-#define CHANGES_AT_ONCE 256 /* pins per request */
-#define TURN_S 3            /* for each member before this one, see is_own_turn */
-#define SPACE_PART 20       /* Kubo is short of space if less than 1/20 of it is free */
-/* Space returns only when Kubo collects garbage, which it does once an hour. So versions are
- * evicted in steps: one for each new version, and this part of them each hour. */
+/* Delay after a pass or a request has failed. */
+#define RETRY_MS 10000
+/* A pass is followed by a pause of this many times its duration. */
+#define REST_SHARE 20
+/* Maximum number of pins in one request. */
+#define CHANGES_AT_ONCE 256
+/* How long this peer waits for each member whose turn comes first (see is_own_turn). */
+#define TURN_S 3
+/* Kubo is short of space if less than 1/SPACE_PART of its limit is free. */
+#define SPACE_PART 20
+/* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are
+ * evicted in steps: one for each new version, and 1/EVICT_PART of them each hour. */
 #define EVICT_PART 10
 #define EVICT_MS (RETENTION_HOUR_S * 1000)
-/* A peer without a confirmed clock removes versions at once. It waits so long for the others first,
- * as after a start. */
+/* A peer without a confirmed clock evicts versions by unpinning them at once. So it first waits
+ * this long for the pings of other members, for example after its start. */
 #define UNCONFIRMED_MS 60000
 
-/* What the pool works on. The loop leaves it alone meanwhile. */
+/* The input and the result of one pass. The loop does not touch it while the thread pool runs the
+ * pass. */
 struct pass {
 	uv_work_t work;
 	bool searches_all;
-	struct buf serials; /* uint64_t: in and out, the pins that may be versions */
-	struct retention_entry *entries;
+	/* An array of uint64_t: the pins that may be versions. The pass drops those that are
+	 * not. */
+	struct buf serials;
+	struct retention_entry *entries; /* the @n earlier versions */
 	size_t n;
 	int64_t awaited_move; /* see struct history */
 	struct removed_names removed;
@@ -61,20 +69,22 @@ struct pass {
 struct sweep {
 	struct cluster *cluster;
 	struct pass pass;
-	bool running; /* a pass, or its request */
+	bool running; /* a pass, or the request with its changes, is running */
+	/* Whether a pass is due, and whether one has to search the whole pinset. */
 	bool is_due, search_due;
 	uint64_t invalidations; /* cluster.invalidations at the last tick */
 	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
 	bool was_confirmed;     /* the clock was confirmed at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
+	/* The earliest time for any further pass, and the time of the next periodic one. */
 	int64_t rest_until_ms, next_pass_ms;
 	int64_t awaited_move;  /* the result of the last pass */
 	bool has_evictable;    /* the last pass has found a version that frees space */
-	size_t new_versions;   /* since the last pass */
-	int64_t next_evict_ms; /* 0: Kubo was not short of space so far */
+	size_t new_versions;   /* number of versions stored since the last pass */
+	int64_t next_evict_ms; /* earliest time for the next hourly eviction */
 	int failure;           /* the error of the last request, which is logged once */
 
-	/* Other threads set or read these. */
+	/* Other threads also use the remaining fields. */
 	_Atomic int64_t needed_since;
 	atomic_bool needs_more; /* @needed_since has moved back */
 	atomic_bool has_versions, stopping;
@@ -124,6 +134,7 @@ static int note_serial(void *arg, const struct pin_row *row)
 		   : 0;
 }
 
+/* Lists all pins that may be versions in pass.serials, in short transactions. */
 static int search_all(struct sweep *sweep)
 {
 	struct store_txn *txn;
@@ -142,7 +153,8 @@ static int search_all(struct sweep *sweep)
 	return r;
 }
 
-/* 1: the pin is a version. */
+/* Reads the pin @serial into @pin, and adds an entry to @pass if it is an earlier version. Returns
+ * 1 for a present or earlier version, 0 for any other pin, or a negative errno. */
 static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t serial,
 			struct pin *pin)
 {
@@ -162,7 +174,7 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
 	    entry.info.borrowed > pass->awaited_move)
 		pass->awaited_move = entry.info.borrowed;
-	/* A pin whose "replaced" is no time has metadata and an expiry of its user. */
+	/* If "replaced" is not a time, a user has set that key and the expiry. */
 	if (entry.info.replaced == 0)
 		return present_is_version(pin, &entry.info);
 	entry.expire_at = pin->expire_at;
@@ -175,7 +187,7 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	return r < 0 ? r : 1;
 }
 
-/* Drops the serials that are no versions any more. */
+/* Reads the pins in pass.serials, and drops the serials that are not versions. */
 static int read_versions(struct sweep *sweep)
 {
 	struct pass *pass = &sweep->pass;
@@ -220,7 +232,7 @@ static void pass_work(uv_work_t *work)
 		pass->status = removed_names_count(&pass->removed, sweep->cluster->opt.store);
 }
 
-/* ---- changing them ---- */
+/* ---- changing the versions ---- */
 
 struct sweep_changes {
 	struct change_plan plan;
@@ -228,7 +240,8 @@ struct sweep_changes {
 	struct retention_entry entries[];
 };
 
-/* Skips the pins that have changed since the pass has read them. */
+/* Adds an item for each planned action. Skips the pins that have changed since the pass read
+ * them. */
 static int fill_changes(struct change_plan *plan, struct cluster_request *rq,
 			const struct store_txn *txn, struct err *e)
 {
@@ -249,7 +262,7 @@ static int fill_changes(struct change_plan *plan, struct cluster_request *rq,
 			break;
 		version_info_read(&item->pin, &current);
 		if (current.end != entry->info.end || current.pending_s != entry->info.pending_s)
-			continue; /* within the resolution of that time */
+			continue; /* two changes can have the same changed_ns */
 		rq->n_items++;
 		item->unpin = item->unlimited = entry->action == RETENTION_REMOVE;
 		item->as_it_was = !item->unpin;
@@ -275,8 +288,9 @@ static void on_changed(struct cluster_request *rq, int status)
 	cluster_request_free(rq);
 }
 
-/* Every member with a confirmed clock can give a version its pending expiry, but one is enough. So
- * they take turns, from the time at which the version has arrived. */
+/* Returns whether this peer applies the action of @entry now; if not, schedules another pass. Any
+ * member with a confirmed clock can set a pending expiry, but one is enough. So the members take
+ * turns by @rank, counted from the arrival of the version. */
 static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry, unsigned rank)
 {
 	const int64_t waited_s = (clock_now_ns() - entry->changed_ns) / NS_PER_S;
@@ -287,6 +301,7 @@ static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry
 	return false;
 }
 
+/* Posts one request with the actions that are due. Overwrites pass.entries. */
 static void post_changes(struct sweep *sweep, struct pass *pass)
 {
 	static const struct cid any = { 4, { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0 } };
@@ -324,7 +339,8 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 
 /* ---- space ---- */
 
-/* Without a limit of Kubo, the disk of the data folder stands for that of Kubo, as in df. */
+/* If Kubo has no storage limit, the disk of the data folder is taken to be Kubo's disk, as in
+ * df. */
 static bool is_short_of_space(struct cluster *cluster)
 {
 	struct tracker_kubo kubo = { 0 };
@@ -352,6 +368,7 @@ static bool is_hourly_eviction_due(struct sweep *sweep)
 	return clock_mono_ms() >= sweep->next_evict_ms && sweep->has_evictable && must_evict(sweep);
 }
 
+/* Returns how many versions this pass evicts, and restarts the count of new versions. */
 static size_t versions_to_evict(struct sweep *sweep, const struct pass *pass)
 {
 	size_t evictable = 0, n = must_evict(sweep) ? sweep->new_versions : 0;
@@ -549,7 +566,8 @@ static int find_version(void *arg, const struct pin_row *row)
 	return *found;
 }
 
-/* The newest pins are read here, since a pass follows a change or a start only after a second. */
+/* Reads the newest pins directly, because sweep.has_versions lags a second behind a change or a
+ * start. */
 bool versions_are_in(struct cluster *cluster, const struct store_txn *txn)
 {
 	bool found = false;

@@ -1,11 +1,13 @@
 /*
- * Versions that this peer has stored for several members, and that no other member has yet. A
- * laptop that is offline is a holder of its own version, but the files are only on the laptop.
+ * Tracks unshared versions: those that this peer has stored and that should have several copies,
+ * but that no other member has fetched yet. For example, the files that a laptop stores while it is
+ * offline exist only on the laptop.
  *
- * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The note
- * ends when another member reports the version as pinned, when that is not the present version any
- * more, or when there are no other members that hold copies (members/seen.h). Private to cluster/.
- * Loop's thread.
+ * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The note is
+ * deleted when another member reports the version as pinned, when the version is no longer present,
+ * or when no other member holds copies (members/seen.h).
+ *
+ * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */
 #pragma once
 
@@ -13,8 +15,16 @@
 
 struct cluster;
 
+/* Allocates cluster.unshared, the state of this module. Returns 0 or -ENOMEM. */
 int unshared_new(struct cluster *c);
+
+/* Frees cluster.unshared, which may be NULL. */
 void unshared_free(struct cluster *c);
-void unshared_tick(struct cluster *c); /* each second */
-/* This peer has just stored the version @cid. */
+
+/* Asks the other holders whether they have the unshared versions, and deletes the obsolete notes.
+ * Also allocates further holders to a version that has only one. Called each second. */
+void unshared_tick(struct cluster *c);
+
+/* Records the version @cid, which this peer has just stored, as unshared, if both this peer and
+ * other members are to hold it. */
 void unshared_note(struct cluster *c, const struct cid *cid);

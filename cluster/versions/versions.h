@@ -1,6 +1,18 @@
 /*
- * The life cycle of the versions of files/, as front ends use it. Part of cluster/cluster.h. Any
- * thread.
+ * The life cycle of the versions of files/, as front ends use it. Any thread may call these
+ * functions, unless stated otherwise. The caller owns the requests that they return, and posts
+ * them.
+ *
+ * Terms of this folder (see also docs/merging.md):
+ *   version: a pin with the state of one name in files/. It is present until it is retired, which
+ *     makes it an earlier version that normally expires
+ *   base: the version that a user has edited to make a new one
+ *   unstored changes: edits in this peer's overlay that are not in a version yet
+ *   lineage: the version vector in the metadata of a pin. A pin that has one is stamped
+ *   writer: an entry of that vector. Versions that share a writer are related: they are one folder
+ *   to cover, to supersede: a version covers another one if it includes all of its edits. It then
+ *     supersedes it; if each covers the other, the later stamp wins
+ *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
  *
  * The other files of this folder:
  *   heads.c: which versions are to be merged or retired, as pure functions
@@ -25,97 +37,137 @@
 #include "cluster/versions/retention.h"
 #include "types/lineage.h"
 
-/* A name has new content, or was removed. */
+/* Describes a change of one name in files/: the name has new content, or was removed. */
 struct version_change {
-	const char *name; /* of the pin */
-	struct cid cid;   /* undefined: the name is gone */
-	struct cid base;  /* the version that was changed; undefined: the name is new */
-	/* @base becomes an earlier version. Otherwise another member has changed the name
+	const char *name; /* the name of the pin */
+	struct cid cid;   /* the new content; undefined if the name is gone */
+	struct cid base;  /* the edited version; undefined for a new name */
+	/* If true, @base becomes an earlier version. If false, another member has changed the name
 	 * meanwhile, and its version stays beside the new one. */
 	bool replaces;
-	bool moved;        /* the name is gone because of mv, not rm */
-	bool partial;      /* the name had a draft, whose own name now has the content */
-	bool base_is_safe; /* a member has all of its content */
-	uint64_t size;     /* as in struct retention_edit, like the next three */
-	int64_t age_s;
+	bool moved; /* the name is gone because of mv, not rm */
+	/* The name is the NAME.partial-ID of a file that was being written. The finished file has
+	 * the content, so this does not count as a removal. */
+	bool partial;
+	bool base_is_safe; /* some member has all of the content of @base */
+	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
+	int64_t age_s;     /* time since the first change in the version */
+	/* Whether the version has content from another name (@borrows), and whether the name was
+	 * removed and created again since @base (@anew). */
 	bool borrows, anew;
 
-	/* The pin that the content was moved or brought back from; undefined: there is none. It
-	 * gives its options to a name that has no @base. */
+	/* The pin from which the content was moved or brought back, or an undefined CID. A version
+	 * without @base inherits the options of this pin. */
 	struct cid source;
-	/* NULL: the version has no stamps. Otherwise it retires the stamped pins that it covers,
-	 * and with @replaces also a @base that is not stamped, or is not related to it. */
+	/* The version vector of the new version, or NULL if it has no stamps. A stamped version
+	 * retires all pins that it covers. With @replaces, it also retires a @base that is
+	 * unrelated or not stamped. */
 	const struct lineage *lineage;
-	bool abandons; /* @base is retired although it is related, and not covered */
+	/* Retire @base even if it is related and has edits that the new version lacks. */
+	bool abandons;
 };
 
-/* A request that pins the new version, with the options of the one before, and retires that. It
- * copies @change. The removal of a name also retires the stamped pins of that name which the base
- * covers, and ends with -EBUSY if they are too many for one change. NULL: out of memory. */
+/* Returns a new request that pins the new version with the options of its base, and retires the
+ * base, or NULL if out of memory. @change is copied. Removing a name also retires the stamped pins
+ * of that name that the base covers; the request fails with -EBUSY if they are too many for one
+ * change. */
 struct cluster_request *versions_change_new(const struct version_change *change);
-/* A request that publishes a merge in one change. @results are the merge and then its conflict
- * copies that are pins of their own; it copies them. They get the options of the pin @inputs[0].
- * The pins that the merge covers are retired. It ends with -ECANCELED, and changes nothing, if the
- * folder has gone or a present version covers the merge. NULL: out of memory. */
+
+/* A pin that a merge has produced. Its CID and name are in @lineage. */
 struct merge_result {
 	const struct lineage *lineage;
-	uint64_t size; /* of all blocks; 0: unknown */
+	uint64_t size; /* total bytes of the pin's blocks; 0 if unknown */
 };
+
+/* Returns a new request that commits the merge of the heads @inputs atomically, or NULL if out of
+ * memory. @results[0] is the merged version, and the others are conflict copies that need pins of
+ * their own. All are copied, and get the options of @inputs[0]. The pins that the merge covers are
+ * retired. The request fails with -ECANCELED if the folder no longer exists, or if a present
+ * version covers the merge. */
 struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
 					   const struct lineage *inputs, size_t n_inputs);
-/* A request that unpins @cid if it is an earlier version. It ends with -EBUSY if it is a present
- * one. */
+
+/* Returns a new request that unpins the earlier version @cid, or NULL if out of memory. The request
+ * fails with -EBUSY if @cid is a present version. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
 
-/* A user removes the name of the pin @cid. Unless files/ has made the pin, that counts for the
- * mass-removal limit: 1; otherwise 0. -EPERM: the limit refuses it. */
+/* Counts the removal of the name of the pin @cid towards the mass-removal limit. Only present pins
+ * that files/ has not made count. Returns 1 if the removal was counted, 0 if it is exempt, -EPERM
+ * if the limit refuses it, or another negative errno. */
 int versions_count_removal(struct cluster *c, const struct cid *cid, struct err *e);
-/* Takes back a removal that was counted: it has failed, or the name has new content. */
+
+/* Undoes one versions_count_removal that returned 1, because the removal has failed or the name has
+ * got new content. */
 void versions_uncount_removal(struct cluster *c);
-/* -EPERM if versions_count_removal would refuse it, so that rm -r does not empty the folder first.
- */
+
+/* Checks, without counting it, whether the mass-removal limit allows removing the name of @cid, so
+ * that rm -r can fail before it empties the folder. Returns 0, -EPERM, or another negative
+ * errno. */
 int versions_check_removal(struct cluster *c, const struct cid *cid, struct err *e);
 
-/* Whether new versions get stamps: fuse.merge is true, and this peer has had another member. */
+/* Returns whether new versions get the stamps that merging needs: fuse.merge is true, and this peer
+ * has known another member at some time. */
 bool versions_are_stamped(struct cluster *c);
-/* Takes the heads of a folder that this peer is to merge now: at least two, its own one first.
- * False: no merge is due. The caller frees each lineage and *ret. It then calls versions_end_merge,
- * before which the folder is not returned again. */
+
+/* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
+ * gets the lineages of at least two heads, starting with one that this peer holds. The caller frees
+ * each lineage and the array. The folder is not returned again before versions_end_merge. */
 bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n);
-/* @own: the first of the heads. @e: why they were not all merged, or NULL. The code -ECANCELED is
- * no failure. */
+
+/* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the heads
+ * remain. @own is the first of its heads. @e says why not all heads were merged, or is NULL;
+ * -ECANCELED does not count as a failure. */
 void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e);
-/* Whether a present pin, under any name, is related to @lineage. A pin that has just arrived can be
- * missed. It is true until the pinset has been searched after the start. */
+
+/* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
+ * arrived can be missed. Until the first scan of the pinset has ended, the result is always
+ * true. */
 bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
-/* Appends the lines of status/conflicts. */
+
+/* Appends the text of status/conflicts: a line for each conflict copy. Returns 0 or a negative
+ * errno. */
 int versions_conflicts(struct cluster *c, struct buf *out);
-/* Appends the paths of those copies below files/, each terminated. 1: there are further copies. */
+
+/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
+ * if some folder has more copies than its pin lists, or a negative errno. */
 int versions_conflict_paths(struct cluster *c, struct buf *out);
 
-/* See retention_demand.needed_since. */
+/* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
+ * unstored changes may need their blocks. INT64_MAX ends the protection. */
 void versions_set_needed(struct cluster *c, int64_t since);
-/* The names whose changes cannot be stored, and their lines for health/problems. */
+
+/* Records the number of @names whose changes cannot be stored, and copies their lines for
+ * health/problems from @problems. */
 void versions_set_unstored(struct cluster *c, uint64_t names, const struct buf *problems);
+
+/* Returns the number of names whose changes cannot be stored, as set by versions_set_unstored. */
 uint64_t versions_unstored(struct cluster *c);
-/* Appends a line for each problem of files/. */
+
+/* Appends a line for health/problems for each problem of files/. Returns 0 or a negative errno. */
 int versions_problems(struct cluster *c, struct buf *out);
-/* Whether the pinset @t has a pin that files/ has made or replaced. */
+
+/* Returns whether the pinset @t has a pin that files/ has made or replaced. */
 bool versions_are_in(struct cluster *c, const struct store_txn *t);
 
-/* Calls @each for the present versions that this peer has stored for several members, and that no
- * other member has yet, with their names as in by-name/. Ends if @each does not return 0. Reads
- * only the store, so it also works for a peer that does not run. */
+/* Calls @each for every present version of this peer that should have several copies, but that no
+ * other member has yet. @folder is its name as in by-name/. Stops at the first result that is not
+ * 0, and returns it. Reads only the store, so the peer need not be running. */
 int versions_each_unshared(const struct store_txn *t, int (*each)(void *arg, const char *folder),
 			   void *arg);
-uint64_t versions_unshared(const struct store_txn *t); /* their number */
-/* Whether there are such versions, and a member is up that can copy them. Loop's thread. */
+
+/* Returns the number of versions that versions_each_unshared lists. */
+uint64_t versions_unshared(const struct store_txn *t);
+
+/* Returns whether a version exists only on this peer while a member that can copy it is up. Runs on
+ * the loop's thread. */
 bool versions_are_being_shared(struct cluster *c);
 
 /* ---- private to cluster/ ---- */
 
-/* Loop's thread. */
+/* Returns the current time and the settings for the functions of retention.h. Runs on the loop's
+ * thread. */
 struct retention_clock versions_clock(struct cluster *c);
-/* The versions that changes on this disk were made to. Appends each as a struct cid. Reads the
- * disk. */
+
+/* Appends a struct cid for each version on which this peer's unstored changes are based. Reads the
+ * disk. Returns 0 or a negative errno. */
 int versions_unstored_bases(const struct cluster *c, struct buf *ret);

@@ -28,7 +28,7 @@
 #define HOUR (60 * MINUTE)
 #define DAY (24 * HOUR)
 #define NEVER INT64_MAX
-#define VSIM_OFFSET_MAX (4 * DAY) /* of a wrong clock */
+#define VSIM_OFFSET_MAX (4 * DAY) /* the largest error of a clock */
 
 /* What the oracle knows about a pin. It comes from what users did, and not from the metadata. */
 struct vsim_truth {
@@ -76,7 +76,7 @@ struct vsim_content {
 	uint64_t winner_stamp;
 	bool present, fresh, evicted;
 	int64_t since;    /* when it came into its folder */
-	uint64_t run;     /* of the clock of the member that has stored it */
+	uint64_t run;     /* vsim_member.run of the member that has stored it */
 	int64_t promised; /* it can be brought back until then */
 	int64_t deadline; /* it is gone by then if nothing disturbs the cluster; 0: there is none */
 
@@ -100,14 +100,14 @@ struct vsim_member {
 	struct peerid id;
 	enum vsim_presence presence;
 	int64_t next_presence, next_clock, next_gc, next_eviction;
-	int64_t offset; /* of its clock */
+	int64_t offset; /* the error of its clock, in seconds */
 	uint64_t run;   /* as in struct retention_clock */
 	struct clocks clocks;
 	int64_t unheard_s;         /* for how long it has run without hearing a member */
-	uint64_t height;           /* of the last change that it knows */
+	uint64_t height;           /* the height of the last change that it knows */
 	unsigned seen[VSIM_NAMES]; /* the last change by a user that it knows */
 	bool changed[VSIM_NAMES];  /* since the oracle has looked at the name */
-	bool is_short;             /* of space */
+	bool is_short;             /* its Kubo is short of space */
 	size_t new_versions;
 	struct vsim_note notes[VSIM_NOTES_MAX];
 	size_t n_notes;

@@ -175,7 +175,7 @@ void vsim_oracle_collected(const struct vsim_member *member, const struct vsim_c
 /* What a member has of one name. */
 struct inventory {
 	const struct vsim_value *present;
-	const struct vsim_value *latest; /* of the complete versions that can be shown */
+	const struct vsim_value *latest; /* the newest complete version that can be shown */
 	unsigned last_removal;           /* the order of the last state before it */
 	bool has_life;                   /* it has a complete version of the present life */
 	bool has_any, has_pinned;
