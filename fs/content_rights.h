@@ -1,11 +1,13 @@
 /*
- * Who may do what in files/. A change needs the right to change pins, which is checked here. Beyond
- * that, the kernel checks the modes, with the owner and group that these functions show.
+ * Access control for files/. A change needs the right to change pins, which this module checks. In
+ * addition, the kernel checks file modes against the owner and group that this module reports.
  *
- * Owners are not stored. So what a guest creates, who is another user than the one of the peer,
- * belongs to the group that may change pins: the group gets the permissions of the owner. And since
- * only an owner may set modes and times, a guest is shown as the owner of what the group may write,
- * and of what that guest has just created. Any thread, until the request is answered.
+ * Owners are not stored. A guest is a user other than root and the user who runs pinfs. Files that
+ * a guest creates belong to the group that may change pins, and that group gets the owner's
+ * permissions. Only an owner may set modes and times, so a guest is reported as the owner of group-
+ * writable files, and of the files that this guest has just created.
+ *
+ * Threads: any, until the kernel request @req is answered, unless a function says otherwise.
  */
 #pragma once
 
@@ -18,11 +20,18 @@ struct fs;
 struct fuse_entry_param;
 struct fuse_req;
 
+/* Returns whether the request comes from a user other than root and the user who runs pinfs. */
 bool content_rights_is_guest(const struct fs *fs, struct fuse_req *req);
-/* -EACCES, which is recorded: the caller may not change pins. FUSE thread. */
+
+/* Returns 0 if the caller may change pins. Otherwise records the refusal with its reason, and
+ * returns -EACCES. Only the FUSE thread may call it. */
 int content_rights_check(struct call *call);
-/* The mode to store if the caller asks for @mode. */
+
+/* Returns the file mode to store if the caller requests @mode: for a guest, the group also gets the
+ * owner's permissions. */
 mode_t content_rights_mode(const struct fs *fs, struct fuse_req *req, mode_t mode);
-/* Sets owner and group of @entry for the caller, and for how long the kernel may keep them. */
+
+/* Sets the owner and group in @entry as the caller is to see them. Turns off the kernel's caching
+ * of the entry if its owner depends on the caller. */
 void content_rights_show(const struct fs *fs, struct fuse_req *req, const struct content_node *node,
 			 struct fuse_entry_param *entry);

@@ -1,9 +1,10 @@
 /*
- * Reads the kernel's requests, and calls their handlers.
+ * Reads the kernel's requests from /dev/fuse, and calls their handlers (dispatch.c).
  *
- * One thread at a time is the FUSE thread, and only it uses the state of the mount. It also runs
- * the tasks of files/, since passing one to another thread takes longer than most of them. But a
- * task can wait for a disk. Then a second thread, which has stood by, becomes the FUSE thread.
+ * Threads: there are two, of which one at a time is "the FUSE thread" and uses the state of the
+ * mount. It also runs the tasks of files/, because a handover to another thread takes longer than
+ * most tasks. If a task blocks on a disk, the standby thread takes over as the FUSE thread.
+ * Ownership: the module owns fs.requests from requests_start to requests_stop.
  */
 #pragma once
 
@@ -13,15 +14,21 @@
 struct content_task;
 struct fs;
 
+/* Starts both threads. Returns 0 or -errno. */
 int requests_start(struct fs *fs);
-/* Returns when both threads have ended. It also works if they never started. */
+
+/* Ends the FUSE session, and waits until both threads have ended. It may be called even if they
+ * never started. */
 void requests_stop(struct fs *fs);
-/* Posts a task of files/, which may run at once. This has to be the last step of a handler, because
- * its thread may no longer be the FUSE thread afterwards. */
+
+/* Passes a task of files/ to content_post, which may run it directly. This must be the last step of
+ * a handler, because its thread may no longer be the FUSE thread afterwards. */
 void requests_post_task(struct fs *fs, struct content_task *task);
 
-/* Whether the kernel knows requests_expire_name, as Linux does since 6.2. FUSE thread. */
+/* Returns whether the kernel supports requests_expire_name, as Linux does since 6.2. Only the FUSE
+ * thread may call it. */
 bool requests_can_expire(const struct fs *fs);
-/* Makes the kernel look up the name before its next use. This waits until no request in the folder
- * is running, so the caller must be a thread on which no answer depends. */
+
+/* Makes the kernel look up @name in the FUSE node @folder again before its next use. Blocks until
+ * no request in that folder is running, so a thread that answers requests must not call it. */
 void requests_expire_name(struct fs *fs, uint64_t folder, const char *name);
