@@ -16,10 +16,10 @@ struct batch {
 	bool from_page; /* see batch_set_page */
 	struct cluster_item defaults;
 	struct pin_reader reader;
-	struct spool text; /* all of it */
+	struct spool text; /* the whole text so far */
 	struct cid_set seen;
 	size_t changes, unpins;
-	struct buf fresh; /* of struct cluster_item: changes that were read but not yet returned */
+	struct buf fresh; /* parsed changes that were not returned yet: struct cluster_item */
 
 	size_t at, at_fresh; /* positions while the changes of a large batch are read again */
 };
@@ -90,7 +90,7 @@ size_t batch_changes(const struct batch *batch)
 
 /* ---- entries ---- */
 
-/* 0: the change is new; 1: it repeats an earlier one; -EINVAL: it contradicts an earlier one. */
+/* Returns 0 for a new change, 1 for a repeated one, or -EINVAL if it contradicts an earlier one. */
 static int compare_with_earlier(struct batch *batch, const struct pin *pin, struct err *e)
 {
 	struct buf value = BUF_INIT(0);
@@ -160,12 +160,12 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 	struct pin whole = *pin; /* borrows its texts */
 	int r;
 
-	if (part) { /* the others follow from the state of the cluster */
+	if (part) { /* the cluster decides the keys that describe its state */
 		item.keys.given &= ~(unsigned)PIN_KEY_STATE;
 		if (pin->name.n == 0 && batch->reader.is_listed)
 			item.keys.given &= ~(unsigned)PIN_KEY_NAME;
 		whole.timestamp = PIN_TIME_UNSET;
-		if (batch->reader.is_listed) /* by the hosts of another cluster */
+		if (batch->reader.is_listed) /* its allocations are peers of another cluster */
 			whole.n_allocations = 0;
 	}
 	if (!item.unpin)

@@ -1,6 +1,9 @@
 /*
- * Many changes as one operation: the entries of a file in any form of types/pin_reader.h, read as
- * they arrive. Used by one thread at a time. Format: "batch" in pinfs-tree(7).
+ * Parses a batch: a text with many pins and unpins that are applied as one operation. The entries
+ * can have any form that types/pin_reader.h accepts, and are validated as they arrive. See "batch"
+ * in pinfs-tree(7).
+ *
+ * One thread at a time uses a batch. The caller owns the batch and the requests that it returns.
  */
 #pragma once
 
@@ -10,32 +13,49 @@
 #include "cluster/pins/change.h"
 #include "util/err.h"
 
+/* The largest batch, in changes and in bytes of text. */
 #define BATCH_CHANGES_MAX 1000000
 #define BATCH_BYTES_MAX (512u << 20)
-/* Up to these limits a batch shares a transaction with other changes. The peer reads a larger one
- * from its text, an unnamed file. */
+/* Up to these limits, a batch is held in memory and shares a transaction with other changes. A
+ * larger batch is streamed from a temporary file. */
 #define BATCH_HELD_CHANGES 4096
 #define BATCH_HELD_BYTES (1u << 20)
 
 struct batch;
 
-/* @folder: for the unnamed file; must outlive the batch. */
+/* Returns an empty batch, or NULL if memory is short. Its temporary file is created in @folder;
+ * that string must outlive the batch. */
 struct batch *batch_new(const char *folder);
-void batch_free(void *batch); /* may be NULL */
-/* The text comes from a web page: "- CID" is an entry of a list, and somebody may have unpinned a
- * CID before. @defaults: options for entries that pin and do not give them; takes its pin. With its
- * replaces, entries change only pins that exist. */
+
+/* Frees a struct batch. Accepts NULL. */
+void batch_free(void *batch);
+
+/* Selects the rules for text from the web page: "- CID" is a list item to pin, and unpinning a CID
+ * that is not pinned is no error. @defaults has the options for pins that do not give them; the
+ * batch takes over defaults->pin. With defaults->replaces, entries change only existing pins. */
 void batch_set_page(struct batch *batch, struct cluster_item *defaults);
-/* Adds the next bytes of the text. The error names the line. Then only batch_free may follow. */
+
+/* Appends @n bytes to the text and parses them. Returns 0, or -errno: -EINVAL with a message that
+ * names the invalid line, or -EFBIG at the limits. After an error, only batch_free may be
+ * called. */
 int batch_feed(struct batch *batch, const void *p, size_t n, struct err *e);
-/* Checks the last line, whose newline has not arrived yet, without taking it. */
+
+/* Validates the last line, whose newline has not arrived yet, without adding it to the batch.
+ * Returns 0 or -errno. */
 int batch_check(struct batch *batch, struct err *e);
-/* A request that checks the lines of the last batch_feed. The last one counts if it is valid so
- * far: its newline may never come. NULL: no changes, or out of memory. */
+
+/* Returns a request for a dry run of the lines of the last batch_feed. It includes an unterminated
+ * last line that is valid so far, since its newline may never come. Returns NULL if there are no
+ * changes or memory is short. */
 struct cluster_request *batch_new_lines(struct batch *batch);
-/* Ends the text. The last line needs no newline. */
+
+/* Marks the end of the text. The last line needs no newline. Returns 0, or an error as batch_feed
+ * does. */
 int batch_finish(struct batch *batch, struct err *e);
+
+/* Returns the number of changes so far, not counting repeated entries. */
 size_t batch_changes(const struct batch *batch);
-/* Returns one request with all changes in order; @batch is empty afterwards. NULL: out of
- * memory. */
+
+/* Returns one request with all changes in their order, or NULL if memory is short. Leaves @batch
+ * empty. */
 struct cluster_request *batch_take(struct batch *batch);

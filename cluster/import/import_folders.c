@@ -27,7 +27,7 @@
 struct folder_scan {
 	struct import *import;
 	bool merges;
-	struct cid_set names;  /* of folders, see name_key */
+	struct cid_set names;  /* the names of folders, as name_key hashes them */
 	struct cid_set wanted; /* unmarked pins that are folders, or that unstored changes need */
 	struct pin stored, dumped;
 	struct buf additions; /* struct addition, each followed by its CID */
@@ -37,11 +37,11 @@ struct folder_scan {
 
 struct addition {
 	enum retention_import how;
-	bool overrides; /* a pin of the dump */
+	bool overrides; /* The preserved version replaces a pin of the dump. */
 	uint16_t cid_len;
 };
 
-/* Lets a set of CIDs hold names. */
+/* Hashes a name to a CID, so that a cid_set can hold names. */
 static struct cid name_key(const struct pin_text *name)
 {
 	struct cid key;
@@ -94,8 +94,8 @@ static const char *find_in_line(const char *line, size_t n, const char *text)
 	return line ? memmem(line, n, text, strlen(text)) : NULL;
 }
 
-/* A change by the program "files" names a folder, and one of another member that makes an earlier
- * version has the name of a folder. */
+/* Learns folders from a line of the audit. A pin that the program "files" has changed is a folder,
+ * and a pin that became an earlier version has the name of a folder. */
 static int note_audit_line(struct folder_scan *scan, const char *line, size_t n)
 {
 	static const char after[] = ",\"after\":{";
@@ -163,7 +163,8 @@ static int read_bases(struct folder_scan *scan)
 	return r < 0 ? r : 0;
 }
 
-/* 1: the dump has to be compared with the pinset. */
+/* Collects the folders of the pinset. Returns 1 if the dump has to be compared with the pinset, 0
+ * if no folder can be affected, or -errno. */
 static int find_folders(struct folder_scan *scan)
 {
 	struct store_txn *txn;
@@ -222,7 +223,7 @@ static int report_set_back(struct import *import, const struct pin_text *name)
 	return report(&import->folders.set_back, &import->result.set_back, name);
 }
 
-/* The dump has a pin that the pinset lacks. */
+/* Handles a pin of the dump that the pinset lacks. */
 static int note_new(struct folder_scan *scan)
 {
 	struct import *import = scan->import;
@@ -234,7 +235,7 @@ static int note_new(struct folder_scan *scan)
 	return report(&import->folders.expired, &import->result.expired, &scan->dumped.name);
 }
 
-/* 1: the name of the pin has a present version. */
+/* Returns 1 if the folder with the name of @pin has a current version, 0 if not, or -errno. */
 static int is_in_use(const struct store_txn *txn, const struct pin *pin)
 {
 	struct history history = { 0 };
@@ -246,7 +247,7 @@ static int is_in_use(const struct store_txn *txn, const struct pin *pin)
 	return r;
 }
 
-/* The dump lacks a pin of the pinset (@gone), or has another value for it. */
+/* Handles a stored pin that the dump lacks (@gone) or changes. */
 static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bool gone)
 {
 	struct import *import = scan->import;
@@ -269,7 +270,7 @@ static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bo
 	}
 	if (addition.how == RETENTION_AS_DUMPED && version_is_earlier(&version))
 		return scan->merges ? 0 : report_set_back(import, &scan->dumped.name);
-	if (addition.how == RETENTION_AS_DUMPED) /* it can undo mv */
+	if (addition.how == RETENTION_AS_DUMPED) /* the import can undo a rename */
 		return pin_text_compare(&scan->stored.name, &scan->dumped.name) == 0
 			   ? 0
 			   : report_set_back(import, &scan->stored.name);
@@ -305,8 +306,8 @@ static int note_difference(void *arg, const struct bulk_change *change)
 					    change->gone ? NULL : &scan->dumped);
 }
 
-/* Reads a pin that is to stay into scan->stored. One without room for more metadata stays as it
- * is. */
+/* Reads a pin to preserve into scan->stored, and turns a displaced pin into an earlier version. A
+ * pin without room for more metadata stays unchanged. */
 static int read_staying(struct folder_scan *scan, const struct store_txn *txn,
 			const struct cid *cid, enum retention_import how)
 {

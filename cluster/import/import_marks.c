@@ -12,7 +12,7 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-/* In import_marks.pins; the CID and the protobuf of the pin follow. */
+/* The header of a record in import_marks.pins. The CID and the protobuf of the pin follow. */
 struct marked_head {
 	size_t value_len;
 	uint16_t cid_len;
@@ -83,7 +83,7 @@ static bool has_lineage_key(const struct pin *pin)
 	return pin_find_metadata(pin, VERSION_LINEAGE_KEY) != NULL;
 }
 
-/* Whether the pin will be present, and can have a lineage with relatives. */
+/* Returns whether @pin will be a current version, and can be related to stored versions. */
 static bool may_restore(const struct import_marks *marks, const struct pin *pin)
 {
 	return (marks->stored.has_origins || has_lineage_key(pin)) && pin->name.n > 0 &&
@@ -94,7 +94,7 @@ static bool may_restore(const struct import_marks *marks, const struct pin *pin)
 	       !cid_set_has(&marks->import->folders.staying, &pin->cid);
 }
 
-/* Marks @pin if it needs that. One folder that is at its limits does not prevent the import. */
+/* Marks @pin if it rolls a folder back. A lineage that is too large does not fail the import. */
 static int mark_if_needed(struct import_marks *marks, struct pin *pin)
 {
 	struct lineage lineage = { .n_seen = 0 }, restored = { .n_seen = 0 };

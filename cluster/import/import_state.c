@@ -50,6 +50,7 @@ void import_publish(struct import *import)
 	pthread_mutex_unlock(&cluster->lock);
 }
 
+/* Remembers a failure that no program has seen, or forgets it after a success. */
 static void note_silent(struct import *import, int status)
 {
 	struct import_result *silent = import->cluster->imports->silent;

@@ -45,7 +45,8 @@ static uint64_t given_bits(void *arg)
 	return *(const uint64_t *)arg;
 }
 
-/* @seen has seen the pin and all undone versions. A new writer needs no record on the disk. */
+/* Turns @seen, which includes the pin and all undone versions, into the lineage of the restore. Its
+ * writer is new, and so needs no record on disk. */
 static int mark(const struct restore *restore, struct lineage *seen)
 {
 	uint64_t bits = restore->random_bits;

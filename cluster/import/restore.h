@@ -1,32 +1,39 @@
 /*
- * The mark of a restore. An import that sets a folder of files/ back brings an old version, which
- * later ones cover. A merge could not tell it from the version of a member that was offline, and
- * would undo the import. So the restored pin gets a lineage that has seen the undone versions. Pure
- * functions. Source: docs/merging.md.
+ * Decides whether an imported pin must be marked as restored. See docs/merging.md.
+ *
+ * An import that rolls a folder of files/ back brings an old version. A merge could not tell it
+ * from the outdated version of a member that was offline, and would undo the import. So the
+ * restored pin gets a new lineage (its version vector, see types/lineage.h) that includes the
+ * undone versions.
+ *
+ * The function is pure, and borrows its input. Any thread may call it.
  */
 #pragma once
 
 #include "types/lineage.h"
 
+/* One version of a folder. */
 struct restore_version {
 	struct lineage lineage;
-	bool is_present; /* it is no earlier version */
+	bool is_present; /* true for a current version, false for an earlier one */
 };
 
-/* A list of stamped pins. It may omit pins that are unrelated to the restored one. */
+/* An array of versions. It may omit those of other folders than the restored one. */
 struct restore_versions {
 	struct restore_version *v;
 	size_t n;
 };
 
+/* The input of restore_decide. */
 struct restore {
-	const struct lineage *pin; /* the lineage_of_pin of a present pin in the dump */
-	struct restore_versions dumped, stored; /* in the dump, and in the pinset */
+	const struct lineage *pin; /* the lineage of the imported pin, a current version */
+	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;
-	uint64_t random_bits; /* for a new writer */
-	const char *host;
+	uint64_t random_bits; /* randomness for the writer ID in the new lineage */
+	const char *host;     /* the name of this peer */
 };
 
-/* 0: the pin stays as it is in the dump. 1: it has to get the lineage @ret. That is the one which
- * it has in the pinset, if it has been restored already. -ENOMEM; -E2BIG: see lineage_see. */
+/* Returns 0 if the pin can be imported unchanged, or 1 if it must get the lineage in @ret, which
+ * the caller has initialised and frees. A pin that was restored before gets the lineage that it has
+ * in the pinset. Fails with -ENOMEM, or with -E2BIG if the lineage would have too many writers. */
 int restore_decide(const struct restore *restore, struct lineage *ret);

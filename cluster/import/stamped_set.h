@@ -1,33 +1,44 @@
 /*
- * A set of stamped pins, in which the relatives of a lineage can be found. It keeps the lineages
- * encoded, and nothing else of a pin but whether it is present. One thread at a time.
+ * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
+ * types/lineage.h). It finds the versions of one folder by the writers that their lineages share.
+ * For each pin, it stores only a copy of the lineage and whether the version is current.
+ *
+ * One thread at a time uses a set.
  */
 #pragma once
 
 #include "cluster/import/restore.h"
 
-/* Zeros are an empty set. */
+/* A zeroed struct is an empty set. */
 struct stamped_set {
-	struct buf records; /* each is a head and an encoded lineage */
-	struct buf keys;    /* one for each writer of each record */
-	bool is_sorted;     /* the keys are */
-	bool has_origins;   /* pins without stamps can have relatives here */
+	struct buf records; /* for each pin, a header and its encoded lineage */
+	struct buf keys;    /* the index: one entry for each writer of each record */
+	bool is_sorted;     /* @keys is sorted by writer. */
+	/* True if a version in the set descends from a pin without a lineage, so that such pins can
+	 * be related to it. */
+	bool has_origins;
 };
 
-/* Functions that return int can fail with -ENOMEM. */
-
+/* Returns whether the set has no pins. */
 static inline bool stamped_set_is_empty(const struct stamped_set *set)
 {
 	return set->records.len == 0;
 }
 
+/* Frees the contents of @set. */
 void stamped_set_deinit(struct stamped_set *set);
-/* Adds the pin if it is stamped. */
+
+/* Adds @pin if it has a lineage, and ignores it otherwise. Returns 0 or -ENOMEM. */
 int stamped_set_add(struct stamped_set *set, const struct pin *pin);
-/* Reads the CID of the next present pin. *@at is 0 at first. 1: there is one; 0: the end. */
+
+/* Iterates over the current versions, skipping earlier ones. Set the cursor *@at to 0 first.
+ * Returns 1 and the next CID, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
-/* Finds the pins that are related to @lineage. @ret is empty before, and the caller frees it with
- * stamped_set_free_found, also after an error. */
+
+/* Collects the versions that share a writer with @lineage in @ret, which must be empty. Returns 0
+ * or -ENOMEM. In both cases, the caller frees @ret with stamped_set_free_found. */
 int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
 		     struct restore_versions *ret);
+
+/* Frees the result of stamped_set_find. */
 void stamped_set_free_found(struct restore_versions *found);

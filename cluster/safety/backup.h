@@ -1,7 +1,9 @@
 /*
- * Dumps in the folder backups/, named <serial>-<UTC time>.json. One is made before each
- * destructive change. Writing blocks, so it runs on the pool or in a run of the engine; any thread
- * may read and list.
+ * Manages the folder backups/, which holds dumps of the pinset named <serial>-<UTC time>.json. A
+ * dump is made before each destructive change.
+ *
+ * Any thread may list and read dumps. Writing waits for the disk, so it runs on the thread pool or
+ * in a job of the consensus engine. The caller owns the handle; results are copies.
  */
 #pragma once
 
@@ -12,37 +14,57 @@
 #include "store/store.h"
 #include "util/err.h"
 
-#define BACKUP_KEEP_S (24 * 3600) /* seconds; younger dumps cannot be removed */
+/* Users cannot remove a dump that is younger than this many seconds. */
+#define BACKUP_KEEP_S (24 * 3600)
+/* The size of the name of a dump, including its terminating zero. */
 #define BACKUP_NAME_MAX 64
 
 struct backups;
 
+/* Describes one dump. */
 struct backup {
-	uint64_t serial;
+	uint64_t serial; /* increases with each new dump */
 	char name[BACKUP_NAME_MAX];
-	uint64_t size;
-	int64_t time_ns;
+	uint64_t size;   /* in bytes */
+	int64_t time_ns; /* when the dump was made, as Unix time */
 };
 
-/* @rotate: how many dumps to retain, besides one that is over 24 h old, and the next one. */
+/* Opens @folder, and creates it if possible. @rotate is the number of recent dumps that
+ * backups_rotate retains. Returns 0 or -errno. */
 int backups_open(const char *folder, unsigned rotate, struct backups **ret, struct err *e);
+
+/* Frees the handle. Accepts NULL. */
 void backups_close(struct backups *b);
 
-/* Writes the pinset of @t durably, with the pins in @removed (may be NULL) that @t does not have
- * any more. If the pinset is unchanged since a dump, *ret is that one. @name: the file name; "" or
- * NULL: made of serial and time. On errors such as -ENOSPC no file is left. */
+/* Writes a dump of the pinset in @t and syncs it. The dump also includes the pins in @removed,
+ * which may be NULL. If @name is "" or NULL, the name consists of serial and time, and an existing
+ * dump of the same pinset is reused. Returns 0, -EEXIST if @name is taken, or an error such as
+ * -ENOSPC, which leaves no file behind. */
 int backups_make(struct backups *b, const struct store_txn *t, const struct removed *removed,
 		 const char *name, struct backup *ret, struct err *e);
-/* Removes the dumps that need not be retained. */
+
+/* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, the
+ * newest dump that is over 24 hours old, and its successor. */
 void backups_rotate(struct backups *b);
-/* Returns the dump with the lowest serial above @after. -ENOENT at the end. */
+
+/* Finds the dump with the lowest serial above @after. Returns 0, or -ENOENT if there is none. */
 int backups_next(struct backups *b, uint64_t after, struct backup *ret);
+
+/* Finds the dump called @name. Returns 0, or -ENOENT if there is none. */
 int backups_find(struct backups *b, const char *name, struct backup *ret);
-/* Whether the file @fd, from the offset @from on, is a copy of a dump. */
+
+/* Returns whether the content of @fd, from the offset @from on, equals one of the dumps. */
 bool backups_have(struct backups *b, int fd, uint64_t from);
-int backups_open_file(struct backups *b, uint64_t serial); /* descriptor or -errno */
-/* The number of pins in a dump. -ENODATA: unknown, since it was copied, or made by an old pinfs. */
+
+/* Opens a dump for reading. Returns a descriptor that the caller closes, or -errno. */
+int backups_open_file(struct backups *b, uint64_t serial);
+
+/* Returns the number of pins in a dump, or -ENODATA if that was not recorded, because the file was
+ * copied or an old version of pinfs made it. */
 int64_t backups_pins(struct backups *b, uint64_t serial);
-int64_t backups_changed_ns(const struct backups *b); /* when a dump was last added or removed */
-/* -EPERM: younger than 24 h. */
+
+/* Returns the Unix time when a dump was last added or removed, or 0 if it is unknown. */
+int64_t backups_changed_ns(const struct backups *b);
+
+/* Deletes a dump. Returns 0, -EPERM if it is younger than 24 hours, or another -errno. */
 int backups_remove(struct backups *b, uint64_t serial, struct err *e);

@@ -1,4 +1,11 @@
-/* Requests for dumps and allowances, and the dumps before destructive changes. */
+/*
+ * Decides when the pinset is dumped to backups/: on request, and before destructive changes. It
+ * also handles the requests that allow removals beyond the mass-removal limit (removal_limit.h).
+ * backup.h writes the files.
+ *
+ * Call the functions on the loop's thread, unless their comment or section says otherwise. The
+ * cluster owns all state.
+ */
 #pragma once
 
 #include <stdint.h>
@@ -11,21 +18,33 @@ struct cluster_request;
 
 /* ---- any thread ---- */
 
-/* Removals that are allowed beyond the limit. */
+/* Returns how many removals beyond the mass-removal limit the user still allows. */
 uint64_t cluster_allowance(const struct cluster *c);
-/* -EPERM: the mass-removal limit is refusing removals; the message says how to allow them. */
+
+/* Returns -EPERM if the mass-removal limit is refusing removals, with a message that says how to
+ * allow them. Returns 0 otherwise. */
 int cluster_refuses_removals(const struct cluster *c, struct err *e);
 
 /* ---- private to cluster/ ---- */
 
-void backup_start(struct cluster_request *rq);        /* CLUSTER_BACKUP */
-void backup_remove_start(struct cluster_request *rq); /* CLUSTER_BACKUP_REMOVE */
-void allow_start(struct cluster_request *rq);         /* CLUSTER_ALLOW */
+/* Starts the request CLUSTER_BACKUP, which writes a dump on the thread pool. */
+void backup_start(struct cluster_request *rq);
 
-/* Dumps the pinset from before a burst of removals if the limit asks for it. Loop's thread. */
+/* Starts the request CLUSTER_BACKUP_REMOVE, which deletes a dump by its name. */
+void backup_remove_start(struct cluster_request *rq);
+
+/* Starts the request CLUSTER_ALLOW, which writes a dump and then allows further removals. */
+void allow_start(struct cluster_request *rq);
+
+/* Starts to dump the pinset from before a burst of removals, if the mass-removal limit asks for
+ * that. */
 void dump_before_burst(struct cluster *c);
-/* Dumps the pins of a store that another program has replaced (store_is_replaced): they exist only
- * until pinfs stops. Each second. */
+
+/* Dumps the pins if another program has replaced the files of the open store, because these pins
+ * would be lost when pinfs stops. Call it each second. */
 void dump_of_replaced_store(struct cluster *c);
-/* Dumps the present pinset before a destructive change called @what. In a run of the engine. */
+
+/* Dumps the current pinset before a destructive change. @what names the change in the error
+ * message, such as "import". Waits for the disk, so call it in a job of the consensus engine.
+ * Returns 0 or -errno. */
 int dump_before_change(struct cluster *c, const char *what, struct backup *ret, struct err *e);

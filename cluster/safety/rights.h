@@ -1,7 +1,9 @@
 /*
- * Who may do what: one table for the mount and for HTTP. The mount shows it as the modes and groups
- * of files, which the kernel checks; HTTP calls rights_explain. Immutable after the start. Any
- * thread. Part of cluster/cluster.h.
+ * Access control: which local users may do what, both in the mount and over HTTP. The mount shows
+ * the rights as the modes and groups of files, which the kernel checks; HTTP calls rights_explain.
+ * Root and the owner, who runs pinfs, have all rights.
+ *
+ * The caller owns struct rights. It is immutable after rights_init, so any thread may use it.
  */
 #pragma once
 
@@ -12,43 +14,58 @@
 #include "util/buf.h"
 #include "util/err.h"
 
+/* Stands for the group of a right for which none is configured. */
 #define RIGHTS_NO_GROUP ((gid_t)-1)
 
-/* The last two need the first one, too. */
+/* What a user can be allowed to do. RIGHT_WRITE and RIGHT_BACKUP also require RIGHT_READ. */
 enum right {
-	RIGHT_READ,   /* enter the mount: pins, their content, and the state of the peer */
+	RIGHT_READ,   /* read pins, their content, and the state of the peer */
 	RIGHT_WRITE,  /* change pins and members */
-	RIGHT_BACKUP, /* state/, backups/ and audit */
+	RIGHT_BACKUP, /* use state/, backups/ and audit */
 	RIGHT_NR
 };
 
+/* The access rules of a peer. */
 struct rights {
 	uid_t owner;
 	gid_t owner_group;
-	gid_t groups[RIGHT_NR]; /* RIGHTS_NO_GROUP: none is named */
-	bool is_shared;         /* others than the owner and root have rights: option allow_other */
+	/* The group that has each right. With RIGHTS_NO_GROUP, all users have RIGHT_READ, but only
+	 * root and the owner have the other rights. */
+	gid_t groups[RIGHT_NR];
+	/* True with the mount option allow_other. Without it, only root and the owner have
+	 * rights. */
+	bool is_shared;
 };
 
+/* The user whose rights are checked. The list of groups is borrowed. */
 struct rights_user {
 	uid_t uid;
 	const gid_t *groups;
 	size_t n_groups;
 };
 
-/* Sets the owner to the user of this process. @names: a group's name or number for each right, or
- * "". -EINVAL: there is no such group. */
+/* Initialises @ret with the user of this process as the owner. @names has the name or number of a
+ * group for each right, or "" for none. Returns 0, or -EINVAL for an unknown group. */
 int rights_init(const char *const names[RIGHT_NR], bool is_shared, struct rights *ret,
 		struct err *e);
-/* Whether the user's rights depend on groups. */
+
+/* Returns whether the rights of @uid depend on group membership, so that the caller has to look the
+ * groups up. */
 bool rights_need_groups(const struct rights *r, uid_t uid);
+
+/* Returns whether @user has the right @what. */
 bool rights_hold(const struct rights *r, enum right what, const struct rights_user *user);
-/* The group of everything in files/: that for RIGHT_WRITE, or else that of the owner. */
+
+/* Returns the group that owns everything in files/: the group with RIGHT_WRITE, or else the group
+ * of the owner. */
 gid_t rights_content_group(const struct rights *r);
-/* Whether content with @mode gives the user all of @wanted (R_OK, X_OK), as the kernel decides it
- * in files/. The owner can read everything there. */
+
+/* Returns whether a file in files/ with @mode grants @user all bits of @wanted (R_OK, X_OK), as the
+ * kernel would decide it. Root and the owner can read everything. */
 bool rights_mode_allows(const struct rights *r, const struct rights_user *user, mode_t mode,
 			unsigned wanted);
-/* Appends why the user lacks the right, and which mount option gives it; nothing: the user has it.
- */
+
+/* Appends to @out why @user lacks the right @what, and which mount option grants it. Appends
+ * nothing if the user has the right. Returns 0, or -errno if @out cannot grow. */
 int rights_explain(const struct rights *r, enum right what, const struct rights_user *user,
 		   struct buf *out);
