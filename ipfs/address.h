@@ -1,6 +1,6 @@
 /*
- * Converts the address of Kubo's RPC (ipfs_connector.ipfshttp.node_multiaddress) to the form that
- * an HTTP client needs. Pure functions.
+ * Converts the multiaddress of Kubo's RPC (ipfs_connector.ipfshttp.node_multiaddress) to the form
+ * that an HTTP client needs. The function is pure, so any thread may call it.
  */
 #pragma once
 
@@ -10,14 +10,16 @@
 #define ADDRESS_HOST_MAX 256
 #define ADDRESS_SOCKET_MAX 108 /* size of sockaddr_un.sun_path, including the terminating zero */
 
+/* Where an HTTP client reaches Kubo. */
 struct kubo_address {
-	char base[ADDRESS_HOST_MAX + 32]; /* "http://host:port/api/v0/" */
-	char socket[ADDRESS_SOCKET_MAX];  /* path of a Unix socket; "": TCP */
-	/* "::host:port" to connect to when @base has another name (/tls/sni/NAME); "": connect to
-	 * the host of @base. */
+	char base[ADDRESS_HOST_MAX + 32]; /* the base URL: "http://host:port/api/v0/" */
+	char socket[ADDRESS_SOCKET_MAX];  /* the path of a Unix socket, or "" for TCP */
+	/* The real destination as "::host:port" (CURLOPT_CONNECT_TO) if @base has the name from
+	 * /tls/sni/NAME. If it is "", the client connects to the host in @base. */
 	char connect_to[ADDRESS_HOST_MAX + 32];
 };
 
-/* Accepts a host (ip4, ip6, dns, dns4, dns6) with a TCP port, followed by /http, /https, /tls/http,
- * /tls/sni/NAME/http or nothing; or /unix/PATH. -EINVAL: the error names the address. */
+/* Converts @a, which is either /unix/PATH, or a host (ip4, ip6, dns, dns4, dns6) with a TCP port
+ * and optionally /http, /https, /tls/http or /tls/sni/NAME/http. Returns 0, or -EINVAL with a
+ * message that names the address. */
 int kubo_address_parse(const struct multiaddr *a, struct kubo_address *ret, struct err *e);

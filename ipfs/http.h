@@ -1,9 +1,10 @@
 /*
  * An HTTP client on the libuv loop: curl's multi interface with one uv_poll per socket, and one
- * uv_timer for all timeouts. Loop's thread.
+ * uv_timer for all timeouts. Use it only on the loop's thread.
  *
- * http_start, http_cancel and http_close never run callbacks themselves. Each started request ends
- * with exactly one call of done. Callbacks may start, cancel and close.
+ * The client owns its requests. Each started request ends with exactly one call of its callback
+ * done. The functions that start, cancel and close never run callbacks themselves, and callbacks
+ * may call them.
  */
 #pragma once
 
@@ -15,83 +16,101 @@
 
 #include "util/err.h"
 
+/* The number of idle connections that are kept for reuse. */
 #define HTTP_CACHED_CONNECTIONS 16
+/* The size of the buffer for the trailer X-Stream-Error. */
 #define HTTP_STREAM_ERROR_MAX 256
 
 struct http;
-struct http_req; /* valid until its done returns */
+
+/* A running request. It is valid until its callback done returns. */
+struct http_req;
 
 /* The response as far as it is known when a request ends. */
 struct http_answer {
-	int code; /* HTTP status code; 0: no response */
-	/* Trailer X-Stream-Error, sent when Kubo fails in the middle of a response; or NULL. */
+	int code; /* the HTTP status code, or 0 if no response has arrived */
+	/* The trailer X-Stream-Error, with which Kubo reports a failure in the middle of a
+	 * response. NULL if there is none. */
 	const char *stream_error;
 };
 
+/* The callbacks of a request. */
 struct http_ops {
-	/* Receives bytes of the response body. Called by curl. A negative result ends the request
-	 * with that status, and with @e if it was set. */
+	/* Receives the next bytes of the response body; @code is the HTTP status. Runs inside curl.
+	 * A negative result ends the request with that status, and with @e if it was set. */
 	int (*body)(void *arg, int code, const void *p, size_t n, struct err *e);
-	/* @status: 0 for a complete response with any status code; -ETIMEDOUT, -ECANCELED, -EFBIG,
-	 * the result of body, -EBADMSG (not HTTP), or the reason why the connection failed. */
+	/* Reports the end of the request. @status is 0 for a complete response with any HTTP
+	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error of
+	 * the callback body, or the reason why the connection failed. */
 	void (*done)(void *arg, int status, const struct http_answer *a, const struct err *e);
 };
 
+/* The limits of a request. 0 means no limit. */
 struct http_limits {
-	int64_t total_ms; /* for the whole request; 0: none */
-	int64_t idle_ms;  /* since the start or the last http_touch; 0: none */
-	/* Maximum size of the body in bytes; 0: none, for callers that limit their own memory. */
-	size_t body_max;
+	int64_t total_ms; /* the timeout of the whole request */
+	int64_t idle_ms;  /* the timeout since the start or the last http_touch */
+	size_t body_max;  /* the largest response body, in bytes */
 };
 
-/* Requires an earlier call of curl_global_init. If @socket is not "", all requests go to this Unix
- * socket. If @connect_to ("::host:port") is not "", they go to that host instead of the host in
- * their URL. @authorization is a header that all requests get, unless it is "". */
+/* Creates a client; curl_global_init must have been called. Requests go to the Unix socket @socket,
+ * or to @connect_to ("::host:port") in place of the host in their URL. @authorization is a header
+ * line for all requests. Pass "" for each string that is not used. Returns 0 or -errno. */
 int http_new(uv_loop_t *loop, const char *socket, const char *connect_to, const char *authorization,
 	     struct http **ret);
 /* Cancels all requests, calls their callbacks, closes all handles, frees the client, and calls
  * @closed. */
 void http_close(struct http *h, void (*closed)(void *arg), void *arg);
 
-/* The only file of a multipart form. The caller keeps its bytes until done. */
+/* The content of a file to upload as a multipart form. The bytes must stay valid until the request
+ * ends. */
 struct http_file {
 	const void *p;
 	size_t n;
 };
 
-/* Sends a POST request; its body is empty when @file is NULL. -ECANCELED after http_close. */
+/* Starts a POST request that uploads @file, or has an empty body if @file is NULL. Returns 0, or
+ * -errno: -ECANCELED after http_close. */
 int http_post(struct http *h, const char *url, const struct http_file *file,
 	      const struct http_limits *limits, const struct http_ops *ops, void *arg,
 	      struct http_req **ret);
 
-/*
- * A request with bodies of any length in both directions, such as one that is passed on for another
- * client. Curl calls the functions. In addition, @body of http_ops may return -EAGAIN: it took
- * nothing, and gets the same bytes again after http_continue. The idle timeout does not run
- * between the two.
- */
+/* Describes a request whose bodies are streamed in both directions, such as one that is proxied for
+ * another client. The callbacks run inside curl. For backpressure, http_ops.body may return
+ * -EAGAIN: it then gets the same bytes again after http_continue, and the idle timeout is suspended
+ * meanwhile. */
 struct http_forward {
 	const char *method;
-	/* "Name: value" or "Name;", which has no value. NULL ends the list; NULL: none. No others
-	 * are sent but Host and the length. */
+	/* The request headers as a NULL-terminated list, or NULL. Each is "Name: value", or "Name;"
+	 * for an empty value. Only Host and the length are added. */
 	const char *const *headers;
-	int64_t length; /* bytes of the body; 0: no body; -1: unknown */
-	/* Copies up to @n bytes of the body. 0: end of the body; -EAGAIN: none yet, http_continue
-	 * follows; other -errno: the request ends with it. */
+	int64_t length; /* the size of the request body in bytes, or -1 if it is unknown */
+	/* Copies up to @n bytes of the request body to @to. Returns their number, 0 at the end,
+	 * -EAGAIN to pause until http_continue, or another -errno to fail the request. */
 	ssize_t (*read)(void *arg, void *to, size_t n);
-	/* A line of the response's head with its CR LF, from the status line to the empty one; then
-	 * the lines of the trailer. May be NULL. */
+	/* Receives each line of the response header with its CR LF, from the status line to the
+	 * empty line, and later the trailer lines. May be NULL. */
 	void (*header)(void *arg, int code, const char *line, size_t n);
 };
-/* Sends @f, whose texts are copied. Otherwise like http_post. */
+
+/* Starts the streamed request @f, and copies its strings. Returns 0, or -errno: -ECANCELED after
+ * http_close. */
 int http_forward(struct http *h, const char *url, const struct http_forward *f,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);
-/* Calls the callback again that returned -EAGAIN, but not immediately. No effect if there was
- * none. */
+
+/* Resumes a request that a callback has paused with -EAGAIN. That callback runs again later. Does
+ * nothing if the request is not paused. */
 void http_continue(struct http_req *r);
 
-void http_cancel(struct http_req *r);        /* no effect after the request has ended */
-bool http_is_over(const struct http_req *r); /* cancelled or ended; done may not have run yet */
-void http_touch(struct http_req *r);         /* restarts the idle timeout */
-void http_end_within(struct http_req *r, int64_t ms); /* replaces the total timeout */
+/* Makes the request end with -ECANCELED, unless it has ended already. */
+void http_cancel(struct http_req *r);
+
+/* Returns whether the request was cancelled or has ended. Its callback done may still be
+ * pending. */
+bool http_is_over(const struct http_req *r);
+
+/* Restarts the idle timeout of the request. */
+void http_touch(struct http_req *r);
+
+/* Replaces the total timeout of the request with one that expires in @ms milliseconds. */
+void http_end_within(struct http_req *r, int64_t ms);

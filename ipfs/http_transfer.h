@@ -1,6 +1,7 @@
 /*
- * A request as curl knows it: its options, and the callbacks that move its bytes. Private to
- * http.c.
+ * The internals of the HTTP client, shared by http.c and http_transfer.c: its structures, the curl
+ * options and callbacks of a request, and the conversion of errors. Error messages have the wording
+ * of Go's HTTP client. The rules of http.h for threads and ownership apply.
  */
 #pragma once
 
@@ -10,21 +11,24 @@
 #include "util/err.h"
 #include "util/list.h"
 
+/* A deadline that never expires. */
 #define HTTP_NEVER UINT64_MAX
 
+/* The client. Each request is in one of its three lists. */
 struct http {
 	uv_loop_t *loop;
 	CURLM *multi;
 	uv_timer_t timer;
-	/* Started, but not passed to curl yet, which cannot be called from its own callbacks. */
+	/* Requests that were not passed to curl yet, since curl cannot be called from its own
+	 * callbacks. */
 	struct list queued;
 	struct list running;
-	struct list over;              /* results are known, but done has not run yet */
+	struct list over;              /* ended requests whose callback done is pending */
 	uint64_t curl_due;             /* loop time of curl's next timeout, or HTTP_NEVER */
 	unsigned handles;              /* open uv handles: the timer and the polls */
-	char *socket;                  /* NULL: TCP */
-	struct curl_slist *connect_to; /* NULL: the host of the URL */
-	char *authorization;           /* header of all requests; "": none */
+	char *socket;                  /* the path of a Unix socket, or NULL for TCP */
+	struct curl_slist *connect_to; /* replaces the host of each URL, unless NULL */
+	char *authorization;           /* a header line for all requests, or "" */
 	bool closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
@@ -34,41 +38,41 @@ struct http_req {
 	struct list link; /* in one of the lists of @h */
 	struct http *h;
 	CURL *easy;
-	bool with_curl;
-	curl_mime *form; /* NULL: no body */
+	bool with_curl;  /* @easy has been added to the multi handle. */
+	curl_mime *form; /* the multipart form with @file, or NULL */
 	struct http_file file;
-	size_t sent;                 /* bytes of @file */
-	struct http_forward forward; /* method NULL: none */
-	struct curl_slist *headers;  /* of @forward */
-	bool paused;                 /* a callback of @forward returned -EAGAIN */
-	bool continues;              /* http_continue was called since */
+	size_t sent;                 /* the bytes of @file that curl has read */
+	struct http_forward forward; /* set by http_forward; otherwise its method is NULL */
+	struct curl_slist *headers;  /* the request headers */
+	bool paused;                 /* A callback has returned -EAGAIN. */
+	bool continues;              /* http_continue was called during the pause. */
 	const struct http_ops *ops;
 	void *arg;
 	char *url;
-	uint64_t total_due, idle_due; /* loop time, or HTTP_NEVER */
+	uint64_t total_due, idle_due; /* deadlines in loop time, or HTTP_NEVER */
 	uint64_t idle_ms;
-	uint64_t body_left;
-	bool decided;
-	int status; /* result; valid once the request is decided */
+	uint64_t body_left; /* how many more bytes the response body may have */
+	bool decided;       /* The result of the request is known. */
+	int status;         /* the result, once @decided is set */
 	struct err err;
 	char stream_error[HTTP_STREAM_ERROR_MAX];
 	char curl_error[CURL_ERROR_SIZE];
 };
 
-/* Describes the request to curl. False: out of memory. */
+/* Sets the curl options and callbacks of the request. Returns false if memory is short. */
 bool http_transfer_set(struct http_req *r);
-/* Records the result of a request; only the first one counts. done is called later, by the running
- * timer or poll callback. */
+
+/* Records the result of a request, unless it has one already. Its callback done runs later, from
+ * the timer or a poll callback. */
 void http_decide(struct http_req *r, int status);
 
-/* Converts curl's errors to errno values and to the messages of Go's HTTP client. Private to
- * http.c. */
-
-/* All result codes of transfers are converted here. @easy is the transfer that ended with @rc,
- * @detail the text in its CURLOPT_ERRORBUFFER. Returns 0 or -errno. */
+/* Converts the result @rc of the transfer @easy to 0 or -errno, and sets the message. @detail is
+ * the text in its CURLOPT_ERRORBUFFER. */
 int http_error_curl(CURL *easy, CURLcode rc, const char *url, const char *detail, struct err *e);
-/* Returns the message for a result that http.c itself has decided: -ETIMEDOUT, -ECANCELED, -EFBIG,
- * -ENOMEM and others. */
-/* The message for a timeout before a connection was established. */
+
+/* Sets the message for a timeout before a connection was established, and returns -EHOSTUNREACH. */
 int http_error_unsent(const char *url, struct err *e);
+
+/* Sets the message for an error that does not come from curl, such as -ETIMEDOUT, -ECANCELED,
+ * -EFBIG or -ENOMEM. */
 void http_error_end(int status, const char *url, struct err *e);

@@ -1,10 +1,10 @@
 /*
- * Client for Kubo's HTTP RPC: one function per RPC call that pinfs uses, without any policy. Loop's
- * thread.
+ * The client for the HTTP RPC of Kubo, the IPFS daemon: one function per call that pinfs uses,
+ * without any policy. Use it on the loop's thread. Source: Kubo 0.42 RPC (/api/v0, POST only).
  *
- * Each call has a timeout and ends with exactly one callback, which never runs inside the function
- * that started the call. A cancelled call ends with -ECANCELED.
- * Source: Kubo 0.42 RPC (/api/v0, POST only).
+ * A function that starts a call returns 0 and sets *@ret_call, unless @ret_call is NULL. The client
+ * owns the call, which has a timeout and ends with exactly one invocation of @done, never from
+ * inside the starting function. If the function returns -errno, no callback runs.
  */
 #pragma once
 
@@ -19,53 +19,68 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Addresses of one node; further ones are ignored. Kubo announces four for each IP address: this is
- * enough for a host with 31 Docker networks, for which Docker's own address ranges suffice. */
+/* The largest number of addresses per node; further ones are ignored. Kubo announces four for each
+ * IP address, so this covers a host with the 31 networks that Docker creates at most by default. */
 #define KUBO_ADDRESSES_MAX 160
 
 struct kubo;
-struct kubo_call; /* a running call; valid until its callback returns */
 
-/* Section ipfs_connector.ipfshttp of the configuration; milliseconds, bytes. */
+/* A running call. It is valid until its callback done returns. */
+struct kubo_call;
+
+/* The section ipfs_connector.ipfshttp of the configuration. */
 struct kubo_config {
-	struct multiaddr node_multiaddress; /* an address for kubo_address_parse */
-	char *auth_secret;                  /* as in Kubo's API.Authorizations; "", NULL: none */
+	struct multiaddr node_multiaddress; /* the address of Kubo's RPC */
+	/* A secret in the format of Kubo's API.Authorizations. "" or NULL means none. */
+	char *auth_secret;
+	/* The longest pause between attempts to connect Kubo to the Kubo of another peer. 0
+	 * disables these attempts. */
 	int64_t connect_swarms_delay_ms;
-	int64_t ipfs_request_timeout_ms; /* timeout of calls without one of their own */
-	int64_t pin_timeout_ms;          /* timeout without progress */
+	int64_t ipfs_request_timeout_ms; /* the default timeout of calls */
+	int64_t pin_timeout_ms;          /* how long pinning may make no progress */
 	int64_t unpin_timeout_ms;
 	int64_t repogc_timeout_ms;
+	/* Metrics are published again after this many events, such as pins. 0 disables that. */
 	int32_t informer_trigger_interval;
-	bool unpin_disable;
+	bool unpin_disable; /* makes kubo_pin_rm fail */
 };
 
-/* @status: 0, or -errno: -ECONNREFUSED and similar (Kubo is unavailable), -ETIMEDOUT, -ECANCELED,
- * -ENOENT (not pinned; offline: no such block), -EREMOTEIO (Kubo returned an error), -EBADMSG
- * (invalid response), -EFBIG. On failure @e is set, with the message of the reference if it has
- * one. */
+/* Reports the end of a call. @status is 0, or -ECONNREFUSED and similar (Kubo is unavailable),
+ * -ETIMEDOUT, -ECANCELED, -ENOENT (not pinned, or no such local block), -EREMOTEIO (Kubo returned
+ * an error), -EBADMSG (invalid response) or -EFBIG. On failure, @e has the message, worded as in
+ * ipfs-cluster-service where possible. The other callbacks of this header get the same @status and
+ * @e. */
 typedef void (*kubo_done)(void *arg, int status, const struct err *e);
 
-/* Call it once per process, before any thread starts. */
+/* Initialises libcurl. Call it once per process, before any thread starts. Returns 0 or -ENOMEM. */
 int kubo_global_init(void);
+
+/* Releases what kubo_global_init has acquired. */
 void kubo_global_cleanup(void);
 
-/* -EINVAL: invalid address or secret. */
+/* Creates a client. Returns 0, -ENOMEM, or -EINVAL for an invalid address or secret. */
 int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, struct err *e);
-/* Cancels all calls, runs their callbacks, then calls @closed. */
+
+/* Cancels all calls, runs their callbacks, frees the client, and calls @closed. */
 void kubo_close(struct kubo *k, void (*closed)(void *arg), void *arg);
+
+/* Cancels a call, which then ends with -ECANCELED. */
 void kubo_cancel(struct kubo_call *c);
 
-/* Counters since the start. Any thread. */
+/* Statistics since the client was created. */
 struct kubo_counts {
-	uint64_t pins_asked, pins_failed; /* pin/add and pin/update */
+	uint64_t pins_asked, pins_failed; /* started and failed calls of pin/add and pin/update */
+	/* The started, failed and successful calls of block/put. */
 	uint64_t blocks_asked, blocks_failed, blocks_put;
 	uint64_t block_bytes; /* total size of the blocks in block/put */
 };
+
+/* Copies the statistics to @ret. Any thread may call it. */
 void kubo_counts(const struct kubo *k, struct kubo_counts *ret);
 
-/* The functions below return 0 and set *ret_call (may be NULL), or return -errno and never call the
- * callback. */
+/* ---- calls ---- */
 
+/* The identity of a Kubo node: its peer ID, its version string, and its multiaddresses. */
 struct kubo_id {
 	char id[PEERID_TEXT_MAX];
 	char agent[128];
@@ -73,34 +88,44 @@ struct kubo_id {
 	size_t n_addresses;
 };
 typedef void (*kubo_id_done)(void *arg, int status, const struct kubo_id *id, const struct err *e);
+
+/* Asks Kubo for its identity ("id"). */
 int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret_call);
 
-/* The largest size of a repository, and also the storage_max of a Kubo without a limit (which
- * reports 2^64 - 1). All smaller numbers are exact as doubles, and a thousand of them can be added
- * without overflow. */
+/* The upper bound of reported repository sizes. It also stands for the storage_max of a Kubo
+ * without a limit, which reports 2^64 - 1. Smaller numbers are exact as doubles, and a thousand of
+ * them can be added without overflow. */
 #define KUBO_NO_LIMIT (UINT64_C(1) << 53)
 
+/* The size of Kubo's repository and its limit in bytes, and the number of its blocks. */
 struct kubo_repo {
-	uint64_t repo_size, storage_max, num_objects; /* bytes, bytes, blocks */
+	uint64_t repo_size, storage_max, num_objects;
 };
 typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *r,
 			       const struct err *e);
-/* repo/stat with size-only, which is fast on large repositories too. */
+
+/* Asks for the size of the repository (repo/stat with size-only, which is fast even if it is
+ * large). */
 int kubo_repo_stat(struct kubo *k, kubo_repo_done done, void *arg, struct kubo_call **ret_call);
 
-/* diag/sys: the variable IPFS_PATH in Kubo's environment, or "" if it is not set. repo/stat names
- * the repository too, but only after it has counted all blocks. */
+/* Receives the value of IPFS_PATH, or "" if it is not set. */
 typedef void (*kubo_path_done)(void *arg, int status, const char *path, const struct err *e);
+
+/* Asks for the variable IPFS_PATH in Kubo's environment (diag/sys). repo/stat names the repository
+ * too, but only after it has counted all blocks. */
 int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call);
 
-/* pin/add with progress. @progress (may be NULL) gets the number of fetched nodes; each increase
- * restarts the timeout pin_timeout. @depth: -1 recursive, 0 direct. @local: -ENOENT if Kubo does
- * not have the first block. */
+/* Receives the number of blocks that a call has fetched or read so far. */
 typedef void (*kubo_progress)(void *arg, uint64_t nodes);
+
+/* Pins @cid (pin/add): recursively if @depth is -1, or directly if it is 0. With @local, Kubo does
+ * not use the network, and the call ends with -ENOENT if it lacks the root block. Each progress
+ * restarts pin_timeout. @name and @progress may be NULL. */
 int kubo_pin_add(struct kubo *k, const struct cid *cid, int32_t depth, bool local, const char *name,
 		 kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
-/* pin/update of a recursive pin, which also retains the old pin (unpin=false). It reports no
- * progress, so pin_timeout limits the whole call. */
+
+/* Pins @to, reusing the recursive pin @from, which stays pinned (pin/update with unpin=false). Kubo
+ * reports no progress, so pin_timeout limits the whole call. */
 int kubo_pin_update(struct kubo *k, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
 /* Makes Kubo fetch the blocks of @to that differ from those of @from, many at the same time, and
@@ -109,18 +134,24 @@ int kubo_pin_update(struct kubo *k, const struct cid *from, const struct cid *to
  * limits the time for each block. @progress can be NULL. */
 int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
+
+/* Unpins @cid (pin/rm). Returns -EPERM if unpin_disable is set. */
 int kubo_pin_rm(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
-/* Calls @done when Kubo can change pins: not while it collects garbage, on request or by itself,
- * nor while a collection waits for running pin/adds. A pin/update of this CID by itself needs the
- * same lock, and changes nothing, whether the CID is pinned or not. */
+/* The CID of the empty inline block, which the two probes below use as a harmless argument. */
 #define KUBO_LOCK_CID "bafkqaaa"
+
+/* Waits until Kubo can change pins, and then calls @done. Kubo cannot while a garbage collection
+ * runs or waits to run. The probe is a pin/update from KUBO_LOCK_CID to the same CID, which needs
+ * Kubo's pin lock but changes nothing. */
 int kubo_pin_lock(struct kubo *k, kubo_done done, void *arg, struct kubo_call **ret_call);
-/* Whether Kubo answers questions about pins. While it stops, which can take hours, it answers only
- * others, such as "id", and this is -ECONNABORTED. */
+
+/* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
+ * down, which can take hours during which it still answers calls such as "id". */
 int kubo_pins_ready(struct kubo *k, kubo_done done, void *arg, struct kubo_call **ret_call);
 
+/* How Kubo pins a CID: not at all, only its root block, or with all linked blocks. */
 enum kubo_pin_kind {
 	KUBO_UNPINNED,
 	KUBO_DIRECT,
@@ -128,20 +159,23 @@ enum kubo_pin_kind {
 };
 typedef void (*kubo_pin_kind_done)(void *arg, int status, enum kubo_pin_kind kind,
 				   const struct err *e);
-/* pin/ls of one CID: returns @kind, or KUBO_UNPINNED when there is no such pin. The request always
- * names a kind, since Kubo would otherwise search all recursive pins for a CID that is not
+
+/* Asks whether @cid has a pin of this @kind (pin/ls). @done gets @kind or KUBO_UNPINNED. The kind
+ * is required, since Kubo would otherwise search all recursive pins for a CID that is not
  * pinned. */
 int kubo_pin_ls_one(struct kubo *k, const struct cid *cid, enum kubo_pin_kind kind,
 		    kubo_pin_kind_done done, void *arg, struct kubo_call **ret_call);
 
-/* pin/ls of all pins of one kind, as a stream: calls @each per pin, in Kubo's order. Needs the
- * memory of one line. @each must return quickly. */
+/* Receives one pinned CID. It must return quickly. */
 typedef void (*kubo_pin_each)(void *arg, const struct cid *cid);
+
+/* Lists all pins of one kind (pin/ls), and calls @each for each of them in Kubo's order. The
+ * response is streamed, so memory use is constant. */
 int kubo_pin_ls(struct kubo *k, enum kubo_pin_kind kind, kubo_pin_each each, kubo_done done,
 		void *arg, struct kubo_call **ret_call);
 
-/* Connects to one node: that of the first address, which must end with /p2p. Addresses of other
- * nodes are skipped; Kubo tries the rest at the same time. */
+/* Connects Kubo to the node of the address @v[0], which must end with /p2p/ID. Kubo tries all
+ * addresses of that node in @v at the same time; addresses of other nodes are skipped. */
 int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo_done done,
 		       void *arg, struct kubo_call **ret_call);
 
@@ -158,89 +192,115 @@ int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done,
 int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);
 
-/* The peers connected to Kubo, one entry per connection; valid during the callback. */
+/* Receives one peer ID per connection. The array is valid during the callback. */
 typedef void (*kubo_peers_done)(void *arg, int status, const struct peerid *peers, size_t n,
 				const struct err *e);
+
+/* Lists the nodes that are connected to Kubo (swarm/peers). */
 int kubo_swarm_peers(struct kubo *k, kubo_peers_done done, void *arg, struct kubo_call **ret_call);
 
-/* Kubo's settings for splitting large folders, such as "256KiB links". The parameters of "add"
- * cannot replace them, so with others, the same folder gets another CID. */
+/* The size of a buffer for the text that kubo_folders reports. */
 #define KUBO_FOLDERS_MAX 64
 typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, const struct err *e);
+
+/* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links". The
+ * parameters of "add" cannot override them, so nodes with different settings give the same folder
+ * different CIDs. */
 int kubo_folders(struct kubo *k, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
-/* Kubo's setting Routing.Type, which is "none" if it announces no content, and "" by default. */
 typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
+
+/* Reads Kubo's setting Routing.Type, which is "none" if Kubo announces no content, and "" by
+ * default. */
 int kubo_routing(struct kubo *k, kubo_routing_done done, void *arg, struct kubo_call **ret_call);
 
 /* A command that Kubo is running or has run. */
 struct kubo_command {
-	uint64_t id; /* a counter since Kubo's start */
-	bool active;
-	const char *name;    /* "pin/rm" */
-	const char *started; /* start time, as written by Kubo; "": unknown */
-	const char *argument;
+	uint64_t id;          /* its sequence number since Kubo started */
+	bool active;          /* The command is still running. */
+	const char *name;     /* for example "pin/rm" */
+	const char *started;  /* the start time as Kubo prints it, or "" if unknown */
+	const char *argument; /* one of its arguments, or NULL if it has none */
 };
-/* diag/cmds: calls @each per argument, or once with NULL, for the commands of all clients that Kubo
- * remembers, which includes about ten finished ones. @last: the number of this request itself. */
+
+/* Receives a command once for each of its arguments, or once if it has none. */
 typedef void (*kubo_command_each)(void *arg, const struct kubo_command *c);
+
+/* Reports the end of kubo_commands. @last is the sequence number of that call itself. */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
+
+/* Lists the commands that Kubo is running for any client, and about ten finished ones
+ * (diag/cmds). */
 int kubo_commands(struct kubo *k, kubo_command_each each, kubo_commands_done done, void *arg,
 		  struct kubo_call **ret_call);
-uint64_t kubo_calls(const struct kubo *k); /* number of calls started so far */
 
-/* block/stat without the network: 0, or an error when Kubo does not have the block. */
+/* Returns the number of calls that this client has started. */
+uint64_t kubo_calls(const struct kubo *k);
+
+/* Tests whether Kubo has the block @cid locally (block/stat). The call ends with 0 if so, and with
+ * an error if not. */
 int kubo_block_find(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
 		    struct kubo_call **ret_call);
 
-/* dag/stat without the network: 0, or -ENOENT when Kubo lacks a block of this content. @progress
- * gets the number of blocks that Kubo has read. */
+/* Tests whether Kubo has all blocks below @cid locally (dag/stat). The call ends with 0, or with
+ * -ENOENT if a block is missing. @progress must not be NULL. */
 int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
 		  void *arg, struct kubo_call **ret_call);
 
-/* block/put without pinning, with the codec and hash of @cid. The caller keeps the bytes until
- * @done. -EBADMSG: the bytes do not match the CID (Kubo stores them under their own CID).
- * -EOPNOTSUPP: Kubo has no name for the hash. */
+/* Stores a block without pinning it (block/put), with the codec and hash function of @cid. @data
+ * must stay valid until @done. Fails with -EOPNOTSUPP if Kubo has no name for the hash function, or
+ * with -EBADMSG if the bytes do not match @cid; Kubo then stores them under their true CID. */
 int kubo_block_put(struct kubo *k, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 
-/* resolve: the CID that a path below /ipfs, /ipns or /ipld leads to. */
 typedef void (*kubo_resolve_done)(void *arg, int status, const struct cid *cid,
 				  const struct err *e);
+
+/* Resolves a path below /ipfs, /ipns or /ipld to a CID. */
 int kubo_resolve(struct kubo *k, const char *path, kubo_resolve_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* repo/gc as a stream: calls @each for each removed key or error. */
+/* Receives the CID of a removed block in @key, or an error of the collection in @error. */
 typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
+
+/* Runs Kubo's garbage collection (repo/gc), and calls @each for each removed block or error. */
 int kubo_repo_gc(struct kubo *k, kubo_gc_each each, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Passes the requests of another client on to Kubo unchanged: any method, path and body. Loop's
- * thread. */
+/* ---- proxying ---- */
 
-/* @target: path and query, such as "/api/v0/id"; -EINVAL if it does not begin with a slash.
- * http_cancel cancels it. */
+/* Passes the request of another client on to Kubo unchanged, with any method and body. @target is
+ * its path and query, such as "/api/v0/id". Cancel it with http_cancel. Returns 0, or -errno:
+ * -EINVAL if @target does not begin with a slash. */
 int kubo_forward(struct kubo *k, const char *target, const struct http_forward *f,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);
-/* port of Kubo's RPC; 0: it uses a Unix socket */
+
+/* Returns the TCP port of Kubo's RPC, or 0 if it uses a Unix socket. */
 unsigned kubo_port(const struct kubo *k);
 
 /* ---- content ---- */
 
-#define KUBO_BLOCK_MAX (4 << 20) /* bytes; nodes exchange blocks of at most 2 MiB */
+/* The largest block that is accepted, in bytes. Nodes exchange blocks of at most 2 MiB. */
+#define KUBO_BLOCK_MAX (4 << 20)
 
-/* @data is valid during the callback, which may take its memory. -ENOENT: Kubo does not have it. */
+/* Receives the body of a response. @data is freed after the callback, which may take over its
+ * memory. @status is -ENOENT if Kubo does not have the block. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
-/* block/get. @local: does not ask other nodes. */
+
+/* Reads the block @cid (block/get). With @local, Kubo does not ask other nodes for it. */
 int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
-/* block/stat: Kubo gets the block from other nodes, but does not send it. @done gets its response.
- */
+
+/* Makes Kubo fetch the block @cid from other nodes without sending it here. @done gets the response
+ * of block/stat. */
 int kubo_block_fetch(struct kubo *k, const struct cid *cid, int64_t timeout_ms, kubo_data_done done,
 		     void *arg, struct kubo_call **ret_call);
-/* dag/export: all blocks below this one that Kubo has, as a CAR file, whose parts @part gets. An
- * error of @part ends the call. @idle_ms: timeout between two parts. */
+
+/* Receives the next bytes of a response. A negative result ends the call with that error. */
 typedef int (*kubo_part)(void *arg, const void *p, size_t n);
+
+/* Streams the local blocks below @cid to @part, as a CAR file (dag/export). @idle_ms is the timeout
+ * between two parts. */
 int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo_part part,
 		    kubo_done done, void *arg);

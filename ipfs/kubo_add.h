@@ -1,5 +1,6 @@
 /*
- * Adding content to Kubo: calls whose body has any length, with constant memory. Rules of kubo.h.
+ * Uploads content of any size to Kubo with constant memory. The rules of kubo.h for threads,
+ * results and callbacks apply.
  */
 #pragma once
 
@@ -7,43 +8,52 @@
 
 #include "ipfs/kubo.h"
 
-/* How content is built; the same options and content always have the same CID. */
+/* The options of an upload. The same options and content always give the same CID. */
 struct kubo_add_options {
-	const char *type; /* Content-Type of the body, which is a form of files (multipart) */
-	/* The files are CAR files, for which the options of UnixFS have no effect. */
+	const char *type; /* the Content-Type of the body, a multipart form of files */
+	/* True if the files are CAR archives. The options below @pin are then ignored. */
 	bool car;
-	bool pin; /* pins each entry without a common folder, and each root of a CAR file */
+	bool pin; /* pins each top-level file or folder, or each root of a CAR file */
+	/* The remaining fields are the options of `ipfs add` with the same names. */
 	bool trickle, raw_leaves, nocopy, progress;
 	int cid_version;
 	const char *chunker, *hash;
 };
 
+/* A message from Kubo during an upload: a finished file or folder, or a progress report. */
 struct kubo_added {
-	const char *name; /* path from the added file or folder on; "" for CAR files */
-	struct cid cid;   /* undefined: this is progress */
-	uint64_t bytes;   /* added so far; for CAR files, the size of all blocks */
-	uint64_t size;
+	const char *name; /* the path within the upload, or "" for CAR files */
+	struct cid cid;   /* undefined in a progress report */
+	uint64_t bytes;   /* the bytes added so far; for CAR files, the size of all blocks */
+	uint64_t size;    /* the size of a finished entry in bytes, as Kubo reports it */
 };
 
+/* The callbacks of an upload. */
 struct kubo_add_ops {
-	/* Reads the next bytes of the form. 0: end; -EAGAIN: kubo_add_continue follows; other
-	 * -errno: the call fails. */
+	/* Copies up to @n bytes of the form to @to. Returns their number, 0 at the end, -EAGAIN to
+	 * pause until kubo_add_continue, or another -errno to fail the call. */
 	ssize_t (*read)(void *arg, void *to, size_t n);
-	int (*each)(void *arg, const struct kubo_added *added); /* -errno: the call fails */
+	/* Receives each message from Kubo. A negative result fails the call. */
+	int (*each)(void *arg, const struct kubo_added *added);
 	kubo_done done;
 };
 
-/* Calls add or dag/import, with constant memory. Kubo collects no garbage until it has pinned the
- * roots. A call that fails may have pinned the roots reported so far. */
+/* Starts an upload (add, or dag/import for CAR files). Kubo collects no garbage until it has pinned
+ * the roots. A call that fails may have pinned the roots reported so far. */
 int kubo_add(struct kubo *k, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
+
+/* Resumes an upload whose callback read has returned -EAGAIN. */
 void kubo_add_continue(struct kubo_call *c);
-/* Ends the form before it is complete. Kubo gets a moment to report what it has pinned. */
+
+/* Stops sending the form. Kubo gets a few seconds to report what it has pinned so far. */
 void kubo_add_abort(struct kubo_call *c);
 
-/* files/stat of content that Kubo has: the length of a file, or the size of a folder with all that
- * it contains. -ENOENT: Kubo does not have its first block. */
+/* Receives the length of a file, or the total size of a folder with its contents, in bytes. */
 typedef void (*kubo_size_done)(void *arg, int status, uint64_t size, bool folder,
 			       const struct err *e);
+
+/* Asks for the size of content that Kubo has (files/stat). The call ends with -ENOENT if Kubo lacks
+ * the root block. */
 int kubo_size(struct kubo *k, const struct cid *cid, kubo_size_done done, void *arg,
 	      struct kubo_call **ret_call);

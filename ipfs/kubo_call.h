@@ -1,6 +1,10 @@
 /*
- * The common part of the calls in kubo.h. Private to kubo*.c. Each call is a struct that begins
- * with struct kubo_call, and is freed after its done has returned.
+ * The machinery that the calls of kubo.h share. It is private to ipfs/, and runs on the loop's
+ * thread.
+ *
+ * Each call is a struct whose first member is a struct kubo_call. Create it with kubo_call_new,
+ * complete its path and fields, and pass it to kubo_call_start. It is freed after its callback
+ * done.
  */
 #pragma once
 
@@ -13,13 +17,20 @@
 #include "ipfs/stream.h"
 #include "util/buf.h"
 
-#define KUBO_VALUE_MAX (1 << 20)  /* bytes of a JSON value: "id" of a node with many addresses */
-#define KUBO_PEERS_MAX (4 << 20)  /* bytes of "swarm/peers": about 20 000 connections */
-#define KUBO_LINE_MAX (16 << 10)  /* bytes of a value in a stream, which contains one CID */
-#define KUBO_ERROR_MAX (64 << 10) /* bytes of an error response */
-#define KUBO_PATH_MAX (256 << 10) /* bytes of a request line: KUBO_ADDRESSES_MAX long addresses */
-#define HTTP_TYPE_MAX 512         /* bytes of the Content-Type of an upload */
+/* The largest JSON value in bytes, enough for the "id" of a node with many addresses. */
+#define KUBO_VALUE_MAX (1 << 20)
+/* The largest response of swarm/peers in bytes, enough for about 20 000 connections. */
+#define KUBO_PEERS_MAX (4 << 20)
+/* The largest JSON value in a streamed response, in bytes. Such a value contains one CID. */
+#define KUBO_LINE_MAX (16 << 10)
+/* The largest body of an error response, in bytes. */
+#define KUBO_ERROR_MAX (64 << 10)
+/* The longest path and query in bytes, enough for KUBO_ADDRESSES_MAX long addresses. */
+#define KUBO_PATH_MAX (256 << 10)
+/* The limit for the Content-Type of an upload, in bytes. */
+#define HTTP_TYPE_MAX 512
 
+/* The indexes of the counters that kubo_counts and kubo_calls report. */
 enum kubo_count {
 	KUBO_PINS_ASKED,
 	KUBO_PINS_FAILED,
@@ -34,28 +45,32 @@ enum kubo_count {
 struct kubo {
 	struct http *http;
 	struct kubo_config cfg;
-	char *base; /* "http://host:port/api/v0/" */
+	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
-	/* These are the running requests of kubo_fetch_diff, and the bytes that they expect. */
+	/* The number of running block requests of kubo_fetch_diff, and the bytes that they
+	 * expect. */
 	unsigned diff_requests;
 	uint64_t diff_bytes;
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
 
+/* How one kind of call sends its request and handles its response. */
 struct kubo_call_ops {
-	size_t value_max; /* maximum size of a JSON value in bytes; 0: KUBO_LINE_MAX */
-	/* True: any number of values; false: at least one, with a total size of value_max. */
+	size_t value_max; /* the largest JSON value in bytes; 0 selects KUBO_LINE_MAX */
+	/* True if the response has any number of JSON values. Otherwise it needs at least one, and
+	 * @value_max limits its total size. */
 	bool stream;
-	/* Handles a value of the response. Called by curl. */
+	/* Handles one JSON value of the response. Runs inside curl. Returns 0, or -errno to fail
+	 * the call. */
 	int (*value)(struct kubo_call *c, json_t *v, struct err *e);
 	/* Handles a part of a response that is not JSON, in place of @value. */
 	int (*bytes)(struct kubo_call *c, const void *p, size_t n, struct err *e);
-	/* NULL: kubo_call.done is called. */
+	/* Reports the result to the caller. If it is NULL, kubo_call.done is called directly. */
 	void (*done)(struct kubo_call *c, int status, const struct err *e);
-	/* As in struct http_forward. NULL: the call sends no body, or a file. */
+	/* Supplies a streamed request body, like http_forward.read. NULL for other calls. */
 	ssize_t (*read)(struct kubo_call *c, void *to, size_t n);
-	/* Only a call that consists of other calls has this, and it has no request of its own. */
+	/* Cancels a composite call, which has no HTTP request of its own. NULL for other calls. */
 	void (*cancel)(struct kubo_call *c);
 };
 
@@ -63,31 +78,39 @@ struct kubo_call {
 	struct kubo *k;
 	struct http_req *req;
 	const struct kubo_call_ops *ops;
-	kubo_done done; /* of the caller, like @arg; set between new and start */
+	kubo_done done; /* the callback of the caller; set it before kubo_call_start */
 	void *arg;
-	struct buf path;         /* "pin/rm?arg=..." */
-	bool path_broken;        /* an argument of the path could not be computed */
-	struct http_file file;   /* file to send; set between new and start */
-	const char *upload_type; /* Content-Type of what ops->read returns; set like file */
+	struct buf path;         /* path and query, such as "pin/rm?arg=..." */
+	bool path_broken;        /* Appending to @path has failed. */
+	struct http_file file;   /* an optional file to upload */
+	const char *upload_type; /* the Content-Type of the body that ops->read supplies */
 	struct stream stream;    /* parser for a response with status 200 */
 	struct buf error_body;   /* body of a response with another status */
-	bool answered;           /* set by value when the response reports completion */
+	bool answered;           /* set by ops->value when the response reports completion */
 	struct err error;        /* an error that was sent as a value of the response */
 };
 
+/* Adds @n to a counter. */
 static inline void kubo_count(struct kubo *k, enum kubo_count which, uint64_t n)
 {
 	atomic_fetch_add_explicit(&k->counts[which], n, memory_order_relaxed);
 }
 
-/* NULL: out of memory. @size: size of the struct that begins with the call. @path: its beginning,
- * such as "pin/rm?arg=". */
+/* Allocates a zeroed struct of @size bytes that begins with a struct kubo_call. @path is the start
+ * of its path, such as "pin/rm?arg=". Returns NULL if memory is short. */
 void *kubo_call_new(struct kubo *k, size_t size, const struct kubo_call_ops *ops, const char *path,
 		    void *arg);
-/* Append to the path, escaped except for _raw. kubo_call_start reports failures. */
+
+/* Appends @text to the path unchanged. kubo_call_start reports a failure of any append. */
 void kubo_call_path_raw(struct kubo_call *c, const char *text);
+
+/* Appends @text to the path, with URL escaping. */
 void kubo_call_path_text(struct kubo_call *c, const char *text);
+
+/* Appends the text form of @cid to the path. */
 void kubo_call_path_cid(struct kubo_call *c, const struct cid *cid);
-/* Takes ownership of @c, also on failure. */
+
+/* Sends the request, with the timeouts of struct http_limits. Takes ownership of @c, also on
+ * failure. Returns 0 or -errno. */
 int kubo_call_start(struct kubo_call *c, int64_t total_ms, int64_t idle_ms,
 		    struct kubo_call **ret_call);

@@ -1,8 +1,9 @@
 /*
- * Blocks from the files of Kubo's repository, if this user has it on this machine. That is several
- * times as fast as its RPC (decision 0024), which callers use after any failure here, and it also
- * works while Kubo is stopped.
- * Any thread; the functions wait for the disk.
+ * Reads blocks directly from the files of Kubo's repository, if it is on this machine and readable.
+ * That is several times as fast as the RPC (see docs/decisions/, 0024), and also works while Kubo
+ * is stopped. After any failure, callers fall back to the RPC.
+ *
+ * Any thread may call the functions, which wait for the disk.
  */
 #pragma once
 
@@ -11,22 +12,32 @@
 #include "ipfs/kubo.h"
 #include "util/path.h"
 
+/* Whether a local repository belongs to the Kubo at the configured address. */
 enum kubo_disk {
+	/* No matching repository was found. */
 	KUBO_DISK_NONE,
-	KUBO_DISK_RUNNING, /* its Kubo runs at the configured address */
-	/* Its Kubo would run there. Another one, as in a container, can have that address now. */
+	/* The Kubo of this repository runs at the configured address. */
+	KUBO_DISK_RUNNING,
+	/* The Kubo of this repository would use that address, but is stopped. Another Kubo, for
+	 * example in a container, may be using the address. */
 	KUBO_DISK_STOPPED,
 };
 
-/* Looks at the repository that the command ipfs would use: $IPFS_PATH, or ~/.ipfs. */
+/* Finds the repository that the command ipfs would use ($IPFS_PATH or ~/.ipfs), and returns whether
+ * it belongs to the Kubo that @cfg names. */
 enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository);
-/* Returns a JSON file of a repository, which the caller frees, or NULL if it cannot be read. */
+
+/* Returns the parsed JSON file @name of a repository, which the caller releases, or NULL if it
+ * cannot be read. */
 json_t *kubo_disk_document(const char *repository, const char *name);
-/* Returns the bytes of the block, which the caller frees. NULL: no file has them, or the CID has
- * another hash function than sha2-256. */
+
+/* Returns the bytes of the block @cid, which the caller frees, and their number in *@ret_n. Returns
+ * NULL if no file has the block, or if its hash function is not sha2-256. */
 uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
-/* Whether pinfs-kubo has created the repository. */
+
+/* Returns whether the command pinfs-kubo has created the repository. */
 bool kubo_disk_is_own(const struct path *repository);
-/* Finds the folder with the blocks. False: the repository has other datastores than Kubo's default.
- */
+
+/* Finds the folder with the block files. Returns false if the repository does not use Kubo's
+ * default datastores. */
 bool kubo_disk_blocks(const struct path *repository, struct path *ret);

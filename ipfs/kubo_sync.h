@@ -14,9 +14,10 @@
 #include "ipfs/kubo.h"
 #include "util/path.h"
 
+/* Whether Kubo runs on this machine. */
 enum kubo_place {
 	KUBO_PLACE_UNKNOWN,
-	KUBO_PLACE_HERE, /* it can be on this machine, for example in a container */
+	KUBO_PLACE_HERE, /* Kubo may be on this machine, for example in a container. */
 	KUBO_PLACE_ELSEWHERE,
 };
 
@@ -24,11 +25,14 @@ enum kubo_place {
 struct kubo_sync {
 	struct multiaddr address; /* the address of its RPC */
 	char id[PEERID_TEXT_MAX]; /* its peer ID */
-	struct path ipfs_path;    /* see kubo_ipfs_path; "": unknown */
+	struct path ipfs_path;    /* its IPFS_PATH (see kubo_ipfs_path), or "" if unknown */
 
 	enum kubo_place place; /* determined when it is first needed */
 };
 
+/* Flushes the content of this Kubo to disk as described above, and waits for that. */
 void kubo_sync(struct kubo_sync *kubo);
-/* Finds the repository with which this Kubo runs. Any thread; it reads a few small files. */
+
+/* Finds the repository of this Kubo on this machine, and returns false if there is none. Any thread
+ * may call it; it reads a few small files. */
 bool kubo_sync_find(const struct kubo_sync *kubo, struct path *ret);

@@ -14,21 +14,27 @@
 
 #define STREAM_DEPTH_MAX 16 /* levels of objects and arrays; Kubo's responses have at most 4 */
 
+/* The state of the parser. */
 struct stream {
-	struct buf value; /* bytes of the present value */
-	struct json_place at;
+	struct buf value;     /* the bytes of the value that is being received */
+	struct json_place at; /* the nesting and quoting at the end of @value */
 };
 
-/* @value is borrowed. A negative result ends the feed and is returned. */
+/* Receives one JSON value, which is borrowed. A negative result stops stream_feed, which returns
+ * it. */
 typedef int (*stream_each)(void *arg, json_t *value, struct err *e);
 
+/* Initialises a parser for values of at most @max_value bytes. */
 void stream_init(struct stream *s, size_t max_value);
+
+/* Frees the buffer of the parser. */
 void stream_deinit(struct stream *s);
 
-/* Calls @each for every value that these bytes complete. -EBADMSG: not a sequence of JSON objects
- * and arrays; -EFBIG: a value exceeds the limit. After a failure only stream_deinit may be
- * called. */
+/* Parses the next @n bytes, and calls @each for every value that they complete. Returns 0, -EBADMSG
+ * if the input is not a sequence of JSON objects and arrays, or -EFBIG if a value exceeds the
+ * limit. After a failure, only stream_deinit may be called. */
 int stream_feed(struct stream *s, const void *p, size_t n, stream_each each, void *arg,
 		struct err *e);
-/* No more bytes will arrive. -EBADMSG: a value is incomplete. */
+
+/* Checks the end of the input. Returns 0, or -EBADMSG if the last value is incomplete. */
 int stream_end(const struct stream *s, struct err *e);

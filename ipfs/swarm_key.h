@@ -14,27 +14,35 @@
 #define SWARM_KEY_BYTES 32
 #define SWARM_KEY_DIGITS 16 /* A fingerprint has this many hexadecimal digits. */
 
+/* Whether a Kubo uses a key, and thus a private network. */
 enum swarm_key_state {
 	SWARM_KEY_UNKNOWN,
 	SWARM_KEY_NONE, /* Kubo accepts connections of all nodes. */
 	SWARM_KEY_SET,
 };
 
-/* This is what others may know about the key of a Kubo. */
+/* A description of a key that does not reveal it, and can be shown to other peers. */
 struct swarm_key {
 	enum swarm_key_state state;
-	char fingerprint[SWARM_KEY_DIGITS + 1]; /* It is empty unless the key is set. */
+	char fingerprint[SWARM_KEY_DIGITS + 1]; /* a hash of the key, or "" if none is set */
 };
 
-/* Describes the key that is derived from the cluster secret. */
+/* Returns the description of the key that is derived from the cluster secret. */
 struct swarm_key swarm_key_of_secret(const uint8_t secret[SWARM_KEY_BYTES]);
-/* Describes the key in the text of a file swarm.key. Only the encoding base16 is known. */
+
+/* Returns the description of the key in the text of a swarm.key file. Its state is
+ * SWARM_KEY_UNKNOWN unless the text is valid and uses base16. */
 struct swarm_key swarm_key_parse(const char *text, size_t n);
-/* Describes the key of the Kubo that has started with @repository at @started_ns. That key is
- * unknown if the file has changed since, because Kubo reads it only at its start. */
+
+/* Returns the description of the key of the Kubo that started on @repository at the Unix time
+ * @started_ns. The key is unknown if the file has changed since, because Kubo reads it only at
+ * startup. */
 struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
-/* Writes the key of @secret to SWARM_KEY_FILE in @folder, unless it is there. If @secret is NULL,
- * there is no key, and the file is empty. */
+
+/* Writes the key that is derived from @secret to SWARM_KEY_FILE in @folder, unless the file has it
+ * already. If @secret is NULL, the file is made empty. Returns 0 or -errno. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
-/* Whether a node that announces this multiaddress has no key. */
+
+/* Returns whether a node that announces the multiaddress @address cannot have a key. That holds for
+ * QUIC, which Kubo cannot use in a private network. */
 bool swarm_key_is_excluded_by(const char *address);
