@@ -1,9 +1,11 @@
 /*
- * The parts of the badger reader. Keys and small values are in tables (*.sst), other values in
- * value logs (*.vlog), to which tables have pointers. Changes that are not in tables yet are read
- * from the value logs (version 1), or from logs of their own (*.mem, version 3).
+ * The internals of the reader for Badger stores, versions 1 and 3. Keys and small values are in
+ * tables (*.sst). Larger values are in value logs (*.vlog), to which the tables point. Changes that
+ * are not in tables yet are read from the value logs (version 1) or from write-ahead logs (*.mem,
+ * version 3).
  *
- * All functions return 0, or an error that ends the reading. One thread.
+ * Unless stated otherwise, functions return 0, or an error that ends the reading. One thread uses a
+ * reader. Spans point into its mapped files or buffers.
  */
 #pragma once
 
@@ -17,80 +19,94 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define BADGER_NAME_MAX 32
-#define BADGER_BLOCK_MAX 4194304 /* of a table, decompressed */
+#define BADGER_NAME_MAX 32       /* the size of a buffer for a file name */
+#define BADGER_BLOCK_MAX 4194304 /* the largest decompressed block of a table, in bytes */
 
+/* A value log, with the number in its file name. */
 struct badger_value_log {
 	uint64_t id;
-	struct span file; /* mapped */
+	struct span file; /* the mapped content */
 };
 
+/* The state of one pass over a store. */
 struct badger {
 	struct scan *scan;
 	struct err *e;
-	bool v1;                       /* otherwise version 3 */
-	char name[BADGER_NAME_MAX];    /* of the file that is being read */
+	bool v1;                       /* true for format version 1, false for version 3 */
+	char name[BADGER_NAME_MAX];    /* the name of the file that is being read */
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
-	bool damaged;          /* something was, so far */
-	bool only_values;      /* the log has values for entries that are in tables */
-	struct buf key, block; /* of a table: the current ones */
-	/* Version 1: the tables have everything up to this place in the value logs. */
+	bool damaged; /* Damage has been found in this pass. */
+	/* True while log records are reported only as spare copies (SCAN_COPY) of table entries. */
+	bool only_values;
+	struct buf key, block; /* the current key and block of a table */
+	/* In version 1, the position in the value logs up to which the tables have all changes. */
 	struct {
-		uint64_t version; /* 0: none */
-		uint64_t log, at;
+		uint64_t version; /* the version of the entry with this position, or 0 */
+		uint64_t log, at; /* the ID of a value log, and the offset in it */
 	} head;
 };
 
+/* The flags of an entry, as Badger stores them. */
 enum badger_meta {
 	BADGER_DELETED = 1,
-	BADGER_POINTER = 2, /* the value is the place of a record */
+	BADGER_POINTER = 2, /* The value is the position of a record in a value log. */
 	BADGER_MERGE = 8,
 	BADGER_IN_TRANSACTION = 64,
 	BADGER_END_OF_TRANSACTION = 128,
 };
 
+/* One version of a key, from a table or a log. */
 struct badger_entry {
-	struct span key; /* ends with the version */
+	struct span key; /* the key, followed by its version number */
 	struct span value;
 	uint64_t expiry;
-	uint8_t meta;
-	/* From a log of version 3. If the folder was copied while the Go program was writing, the
-	 * value may have been written after its log was copied. Such a change does not count. */
+	uint8_t meta; /* flags of enum badger_meta */
+	/* True if the entry comes from a *.mem file. In a copy of a running store, the value log
+	 * may lack the value of such an entry; the entry is then ignored. */
 	bool recent;
 };
 
-/* Reports an entry of a table or log to the scan, with the value to which it points. */
+/* Reports an entry to the scan. If its value is a pointer, reads the value from the value log. */
 int badger_report(struct badger *b, const struct badger_entry *x);
-/* scan_damaged for the file that is being read. */
+
+/* Reports damage in the file that is being read. Returns -EBADMSG, or 0 when salvaging. */
 int badger_damaged(struct badger *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* The store has something that is not supported, as @why says. */
+
+/* Reports an unsupported feature of the store, which @why describes. Returns -ENOTSUP, or 0 when
+ * salvaging. */
 int badger_refuse(struct badger *b, const char *why);
 
+/* A table that the manifest adds or removes. */
 struct badger_table {
 	uint64_t id;
-	uint32_t order; /* of changes in the manifest */
+	uint32_t order; /* the position of this change in the manifest */
 	bool removed;
-	bool has_sum; /* version 1 */
+	bool has_sum; /* @sum is the SHA-256 of the file. Only version 1 records it. */
 	uint8_t sum[HASH_SHA256_BYTES];
 };
 
+/* The tables that belong to the store. */
 struct badger_tables {
 	struct badger_table *v; /* sorted by id; the caller frees it */
 	size_t n;
-	bool unfinished; /* the last record of the manifest may have added others */
+	bool unfinished; /* The manifest ends in a partial record, so tables may be missing. */
 };
 
-/* Sets @b->v1, and finds the live tables. */
+/* Parses the manifest @file, sets @b->v1, and lists the tables that are in use. */
 int badger_read_manifest(struct badger *b, struct span file, struct badger_tables *ret);
 
-/* @sum: SHA-256 of the file, or NULL. */
+/* Reports all entries of a table of version 1. @sum is the expected SHA-256 of @file, or NULL. */
 int badger_read_table1(struct badger *b, struct span file, const uint8_t *sum);
+
+/* Reports all entries of a table of version 3. */
 int badger_read_table3(struct badger *b, struct span file);
 
-/* Reads the record at @at of a value log or *.mem file. 1: @ret and @end are set; 0: the log ends
- * there, possibly with an unfinished record; -EBADMSG. */
+/* Parses the record at the offset @at of a value log or *.mem file. Returns 1 with the entry and
+ * the offset of its @end; 0 if the log ends there, possibly in a partial record; or -EBADMSG. */
 int badger_record(const struct badger *b, struct span file, size_t at, struct badger_entry *ret,
 		  size_t *end);
-/* Reports all entries from @at on. @last: it may end with an unfinished change. */
+
+/* Reports all entries of a log from the offset @at on. With @last, the log may end in an unfinished
+ * change; otherwise that is damage. */
 int badger_read_log(struct badger *b, struct span file, size_t at, bool last);

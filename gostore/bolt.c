@@ -187,7 +187,7 @@ static bool is_meta(const uint8_t *p, size_t page_size)
 	       bytes_le32(p + 8) == page_size && bytes_le64(p + META_SUM) == fnv1a(p, META_SUM);
 }
 
-/* Of the two meta pages, the intact one of the latest transaction counts. */
+/* The file has two meta pages. The intact page with the latest transaction counts. */
 static bool open_size(struct bolt *b, size_t page_size)
 {
 	uint64_t latest = 0;

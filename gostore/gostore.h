@@ -1,10 +1,10 @@
 /*
  * Reads the stores that ipfs-cluster-service leaves in its folder: pebble/, leveldb/, badger/,
- * badger3/ and raft/. Never writes there. The caller holds cluster.lock, so that the Go program
- * does not change the files meanwhile. Blocking; any thread.
+ * badger3/ and raft/. It never writes there. A store is read in two passes (scan.h), so that memory
+ * grows only with the number of keys. See docs/go-stores.md.
  *
- * A store is read in two passes (scan.h), so that memory grows only with the number of keys.
- * Source: docs/go-stores.md.
+ * Any thread may call the functions, which wait for the disk. The caller holds the file
+ * cluster.lock, so that ipfs-cluster-service does not change the store meanwhile.
  */
 #pragma once
 
@@ -16,55 +16,63 @@
 #include "types/peerid.h"
 #include "util/err.h"
 
+/* The consensus mode that a store was written in. GOSTORE_NONE means that there is no store. */
 enum gostore_kind {
 	GOSTORE_NONE,
 	GOSTORE_CRDT,
 	GOSTORE_RAFT
 };
 
-/* By the names of the files. */
+/* Returns the kind of store in @folder, judging by the names of its files. */
 enum gostore_kind gostore_kind(const char *folder);
 
+/* Which store to read, and how. The strings are borrowed. */
 struct gostore {
-	const char *folder; /* of the store, for example ~/.ipfs-cluster/pebble */
-	/* datastore_namespace; not for raft. If nothing is there, the only other namespace that has
-	 * pins or blocks counts. */
+	const char *folder; /* for example ~/.ipfs-cluster/pebble */
+	/* The key prefix of a crdt store: its setting datastore_namespace. If that namespace is
+	 * empty and exactly one other has pins or blocks, the other one is read. */
 	const char *prefix;
-	/* Read what is left of a damaged store. Otherwise damage is -EBADMSG, and the message names
-	 * the file. Not for an intact store, whose remains of old changes would count, too. */
+	/* True to read what is left of a damaged store. Otherwise damage fails with -EBADMSG and a
+	 * message that names the file. Do not salvage an intact store: obsolete data would be read
+	 * too. */
 	bool salvage;
-	/* May be NULL. Called now and then with the share that has been read, in percent. */
+	/* Receives the progress in percent from time to time. May be NULL. */
 	void (*progress)(void *arg, unsigned percent);
-	void *arg; /* for @progress */
+	void *arg; /* passed to @progress */
 };
 
+/* The findings of a salvage. */
 struct gostore_found {
-	uint64_t damages; /* places that could not be read; the log names the first of them */
+	uint64_t damages; /* the number of unreadable places; the first ones are logged */
 };
 
-/* Receives one value, which is valid until it returns. A negative result ends the reading. */
+/* Receives a pin as protobuf, valid during the call. A negative result stops the reading. */
 typedef int (*gostore_pin_fn)(void *arg, const struct cid *cid, const uint8_t *value, size_t n);
+
+/* Receives a CRDT block, valid during the call. A negative result stops the reading. */
 typedef int (*gostore_block_fn)(void *arg, const uint8_t *block, size_t n);
 
-/* Reports every pin of the pinset with its protobuf encoding, in any order. */
+/* Calls @fn for every pin of the pinset, in no order. Returns 0 or -errno. */
 int gostore_pins(const struct gostore *g, gostore_pin_fn fn, void *arg, struct gostore_found *ret,
 		 struct err *e);
-/* Reports every block of the CRDT, in any order. Not for raft. */
+
+/* Calls @fn for every block of a crdt store, in no order. Returns 0 or -errno. */
 int gostore_blocks(const struct gostore *g, gostore_block_fn fn, void *arg,
 		   struct gostore_found *ret, struct err *e);
 
 #define GOSTORE_MEMBERS_MAX 64
 
-/* The end of the log of a raft store, and the members of its cluster. */
+/* The term and index of the last log entry of a raft store, and the members of its cluster. */
 struct gostore_raft {
 	uint64_t term, index;
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
-	/* Pins that probably have the expiry of another pin: many expire at the same second. The Go
-	 * program gives pins options of others by mistake, and the log may not say what was
-	 * requested. */
+	/* The number of pins whose expiry is probably wrong, since many expire in the same second.
+	 * A bug of ipfs-cluster-service copies options from one pin to later ones, and the log may
+	 * no longer have the requested values. */
 	uint64_t suspicious;
 };
 
-/* Reads the whole store, so that any damage is found. */
+/* Fills @ret from a raft store. Reads the whole store, so that any damage is found. Returns 0 or
+ * -errno. */
 int gostore_raft(const struct gostore *g, struct gostore_raft *ret, struct err *e);

@@ -1,5 +1,6 @@
 /*
- * What the files of pebble and leveldb have in common: kinds of entries and checksums. Any thread.
+ * The entries and checksums that all files of the LSM stores pebble and leveldb have in common. The
+ * structs borrow their bytes. Any thread may call the functions.
  */
 #pragma once
 
@@ -7,12 +8,14 @@
 
 #include "gostore/scan.h"
 
+/* A mapped file of the store, and the scan that receives its entries. */
 struct lsm_file {
 	struct scan *s;
-	const char *name; /* for messages */
+	const char *name; /* the file name, for error messages */
 	struct span bytes;
 };
 
+/* The operation of an entry, with the numbers that are used on disk. */
 enum lsm_kind {
 	LSM_DELETE = 0,
 	LSM_SET = 1,
@@ -22,27 +25,30 @@ enum lsm_kind {
 	LSM_DELETE_SIZED = 23,
 };
 
+/* One version of a key, from a table or a log. */
 struct lsm_entry {
 	struct span key, value;
-	uint64_t version;
-	uint8_t kind;   /* enum lsm_kind, or another one, which is refused */
-	bool elsewhere; /* the value is not in this place */
+	uint64_t version; /* the sequence number; higher is newer */
+	uint8_t kind;     /* the byte on disk, normally an enum lsm_kind */
+	bool elsewhere;   /* The value is stored out of line, so it counts as unreadable. */
 };
 
-/* Reports an entry to the scan. -ENOTSUP: a kind that the Go program never writes. */
+/* Reports an entry to the scan. Returns 0, or -errno: -ENOTSUP for a kind that ipfs-cluster-service
+ * never writes. */
 int lsm_report(const struct lsm_file *f, const struct lsm_entry *en, struct err *e);
 
-/* The file uses something that this reader does not know: -ENOTSUP or, to salvage, 0 after a
- * warning. */
+/* Reports that the file uses a feature that this reader lacks. Returns -ENOTSUP, or 0 after a
+ * warning when salvaging. */
 int lsm_unsupported(const struct lsm_file *f, struct err *e, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* A CRC-32C as these files store it. */
+/* Returns @crc in the masked form in which leveldb and pebble store checksums. */
 static inline uint32_t lsm_mask(uint32_t crc)
 {
 	return (crc >> 15 | crc << 17) + 0xa282ead8u;
 }
 
+/* Returns the masked CRC-32C of @n bytes. */
 static inline uint32_t lsm_checksum(const uint8_t *p, size_t n)
 {
 	return lsm_mask(bytes_crc32c(0, p, n));

@@ -1,23 +1,24 @@
 /*
- * Logs of pebble and leveldb: records, which may be split into chunks, in blocks of 32 KiB. A
- * manifest has the same format. Any thread.
+ * Reads the write-ahead logs of pebble and leveldb: records, which may be split into chunks, in
+ * blocks of 32 KiB. A manifest has the same format. Any thread may call the functions.
  */
 #pragma once
 
 #include "gostore/lsm_entry.h"
 
+/* Receives a whole record, valid during the call. A negative result stops the reading. */
 typedef int (*lsm_record_fn)(void *arg, struct span record, struct err *e);
 
-/*
- * Passes all records in order. A killed program, or a copy made while it wrote, leaves a log
- * whose last record is incomplete: that is its end, and no error. @number: of the log; 0 for a
- * manifest. pebble writes new logs over old ones, and the rest of the old log has another number.
- */
+/* Calls @fn for each record in order. An incomplete last record, as after a crash, is no error.
+ * @number is the file number of the log, or 0 for a manifest: pebble recycles log files, and chunks
+ * with another number are left over from an old log. Returns 0 or -errno. */
 int lsm_log_records(const struct lsm_file *f, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e);
 
+/* The value of *@first with which lsm_log_read does not check for missing changes. */
 #define LSM_ANY_VERSION UINT64_MAX
 
-/* Reports all entries of a log of changes. If the first change has a higher version than @first,
- * those before it are missing. Sets @first to LSM_ANY_VERSION after the first change. */
+/* Reports all entries of a write-ahead log to the scan. *@first is the highest version that the
+ * first change may have; a higher one means that changes are missing. After that check, *@first is
+ * set to LSM_ANY_VERSION. Returns 0 or -errno. */
 int lsm_log_read(const struct lsm_file *f, uint64_t number, uint64_t *first, struct err *e);

@@ -1,18 +1,20 @@
 /*
- * The manifest of pebble and leveldb: which tables and logs are live. Other files are remains,
- * whose entries may have been deleted since. Any thread.
+ * Reads the manifest of pebble and leveldb, which says which tables and logs are in use. Other
+ * files are obsolete, and may have entries that were deleted since. Any thread may call the
+ * function.
  */
 #pragma once
 
 #include "gostore/lsm_entry.h"
 
+/* The files that are in use, by the numbers in their names. */
 struct lsm_live {
-	uint64_t *tables; /* numbers, ascending */
+	uint64_t *tables; /* in ascending order */
 	size_t n_tables;
-	uint64_t log;      /* the first one that counts */
-	uint64_t previous; /* log that counts, too; 0: none */
-	uint64_t version;  /* of the newest change when the manifest was written */
+	uint64_t log;      /* Logs from this number on are in use. */
+	uint64_t previous; /* an older log that is also in use, or 0 */
+	uint64_t version;  /* the newest sequence number when the manifest was written */
 };
 
-/* The caller frees @ret->tables. */
+/* Parses the manifest @f. Returns 0 or -errno. After a success, the caller frees @ret->tables. */
 int lsm_manifest_read(const struct lsm_file *f, struct lsm_live *ret, struct err *e);

@@ -7,12 +7,20 @@
 
 #include "gostore/bytes.h"
 
-/* Takes one encoded object. */
+/* Consumes one msgpack object, including nested ones, and returns its encoded bytes. */
 struct span object_take(struct cursor *c);
-/* Enters a map or an array. Returns the number of its entries, which may be more than there are. */
+
+/* Consumes the header of a map or an array. Returns the number of entries that it declares, which
+ * is not validated, or 0 for another type. */
 uint64_t object_count(struct cursor *c);
-/* The encoded value of the field @name of a map. Empty: missing, or @map is no map. */
+
+/* Returns the encoded value of the key @name in @map. The span is empty if the key is missing or
+ * @map is not a map. */
 struct span object_field(struct span map, const char *name);
-/* Decode an encoded value. false: it is empty, or has another type. */
+
+/* Decodes an unsigned integer. Returns false if @value is empty or has another type. */
 bool object_number(struct span value, uint64_t *ret);
-bool object_string(struct span value, struct span *ret); /* text or bytes; nil is an empty one */
+
+/* Decodes a string or a byte array; nil gives an empty string. Returns false if @value is empty or
+ * has another type. */
+bool object_string(struct span value, struct span *ret);

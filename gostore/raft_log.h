@@ -7,9 +7,10 @@
 
 #include "gostore/scan.h"
 
+/* The types of log entries that matter here, with the numbers of hashicorp/raft. */
 enum raft_log_type {
-	RAFT_LOG_COMMAND = 0,
-	RAFT_LOG_MEMBERS = 5,
+	RAFT_LOG_COMMAND = 0, /* a change of the pinset */
+	RAFT_LOG_MEMBERS = 5, /* a new list of members */
 };
 
 struct raft_log_entry {
@@ -17,19 +18,25 @@ struct raft_log_entry {
 	struct span data;
 };
 
-/* Zero-initialised: empty. */
+/* A mapped log file and its entries. A zeroed struct is an empty log. */
 struct raft_log {
 	struct span file;
-	struct raft_log_entry *entries; /* by index, without duplicates; can have gaps */
+	struct raft_log_entry *entries; /* sorted by index, without duplicates; gaps are possible */
 	size_t n;
 };
 
 #define RAFT_LOG_FILE "raft.db"
 
-/* On an error, nothing is to be closed. */
+/* Maps the log of the store and reads its entries. Returns 0, or -errno with nothing left to
+ * close. */
 int raft_log_open(struct scan *s, struct raft_log *ret, struct err *e);
+
+/* Frees the entries and unmaps the file. */
 void raft_log_close(struct raft_log *l);
 
-/* Read the entries from l->file, also after an error of the other one. -EBADMSG, -ENOMEM. */
+/* Replaces the entries with those in @l->file. Returns 0, -EBADMSG or -ENOMEM. */
 int raft_log_read(struct raft_log *l, struct err *e);
-int raft_log_salvage(struct raft_log *l); /* the readable entries of a damaged file */
+
+/* Replaces the entries with those that are still readable in a damaged @l->file. It may follow a
+ * failed raft_log_read. Returns 0 or -ENOMEM. */
+int raft_log_salvage(struct raft_log *l);

@@ -1,14 +1,14 @@
 /*
- * A raft store: its latest snapshot, and the entries of the log that belong to it. One thread.
+ * Opens a raft store of ipfs-cluster-service: its latest snapshot, and the log entries to replay on
+ * it. One thread uses a store, which owns its mapped files.
  *
- * The log usually still has thousands of entries from before the snapshot. Applying them again does
- * not change which pins exist, because the last entry about a pin decides, and the snapshot has its
- * result. But it repairs options: the Go program decodes all entries into the same variable, so
- * that a pin gets options of earlier pins where it has none itself. The snapshot has these wrong
- * options, and the log has the requested ones.
+ * The log usually still has thousands of entries from before the snapshot. Replaying them does not
+ * change which pins exist, but it repairs options: ipfs-cluster-service decodes all entries into
+ * the same variable, so a pin inherits options that it lacks from earlier pins. The snapshot has
+ * these wrong options, and the log has the requested ones.
  *
- * This needs every entry up to the snapshot. A peer that was offline for long gets a snapshot from
- * the leader and keeps older entries of its own, with a gap: these do not count.
+ * Old entries are only replayed if they reach the snapshot without a gap. A gap arises when a peer
+ * that was offline for long gets a snapshot from the leader.
  */
 #pragma once
 
@@ -19,18 +19,23 @@
 struct raft_store {
 	struct snapshot snapshot;
 	struct raft_log log;
-	/* Entries that count: from before the snapshot, or the next one, to the last of the log. */
+	/* The entries to replay; @end is exclusive. They start before the snapshot or directly
+	 * after it, and run to the end of the log. */
 	const struct raft_log_entry *first, *end;
 };
 
-/* On an error, nothing is to be closed. */
+/* Opens the snapshot and the log. Returns 0, or -errno with nothing left to close. */
 int raft_store_open(struct scan *s, struct raft_store *ret, struct err *e);
-/* Replaces the snapshot by the oldest one that the entries continue. The result is the same, except
- * after the Go program received a snapshot from the leader: it adds these pins to those it has, so
- * that pins which were removed meanwhile are back, and are in all later snapshots. */
+
+/* Switches to the oldest snapshot from which the log can be replayed. This avoids a bug of
+ * ipfs-cluster-service: it adds a snapshot from the leader to its own pins, so removed pins
+ * reappear in all later snapshots. Returns 0 or -errno. */
 int raft_store_rebase(struct scan *s, struct raft_store *x, struct err *e);
+
+/* Closes the snapshot and the log. */
 void raft_store_close(struct raft_store *x);
 
-/* Decodes an entry that changes a pin. 1; 0: another entry; -EBADMSG, -ENOMEM. */
+/* Decodes a log entry. Returns 1 for a pin or unpin, which *@ret_unpin tells apart; 0 for any other
+ * entry; or -EBADMSG or -ENOMEM. */
 int raft_store_command(const struct raft_log_entry *x, struct pin *ret, bool *ret_unpin,
 		       struct err *e);

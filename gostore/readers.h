@@ -1,14 +1,20 @@
 /*
- * One reader per kind of store. Each reports all versions of all keys, see scan.h.
- * Source: docs/go-stores.md.
+ * The readers for each kind of store. A reader reports all versions of all keys to a scan (scan.h),
+ * on the thread of that scan, and returns 0 or -errno. See docs/go-stores.md.
  */
 #pragma once
 
 #include "gostore/scan.h"
 
-int lsm_read(struct scan *s, struct err *e);    /* pebble and leveldb */
-int badger_read(struct scan *s, struct err *e); /* versions 1 and 3 */
+/* Reads a store of pebble or leveldb. */
+int lsm_read(struct scan *s, struct err *e);
+
+/* Reads a store of Badger, version 1 or 3. */
+int badger_read(struct scan *s, struct err *e);
+
+/* Returns whether @folder contains a Badger store. */
 bool badger_is_store(const char *folder);
-/* raft: reports the pins of the latest snapshot, and those of the log. Keys are as in the crdt
- * stores without a namespace, "/s/k/<PIN>/v", and values are protobuf. */
+
+/* Reads a raft store: the pins of its snapshot and its log. They are reported like those of a crdt
+ * store without a namespace: the key is "/s/k/<PIN>/v", and the value is protobuf. */
 int raft_read(struct scan *s, struct err *e);

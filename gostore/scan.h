@@ -1,10 +1,11 @@
 /*
- * Finds the newest version of each key. The files of a store have many versions in any order. In a
- * first pass, a reader reports every entry, of which the scan remembers only a hash of the key, the
- * version and the number of the entry. Then the numbers of the live entries are known. In a second
- * pass, the reader reports the same entries again, and is asked for the values of the live ones.
+ * Finds the live entry of each key in a store: its newest version, unless that is a deletion. The
+ * files have many versions in any order, so a reader (readers.h) reports all entries twice. In the
+ * first pass, the scan remembers only a hash of each key, its version and the number of the entry.
+ * In the second pass, it asks for the values of the live entries.
  *
- * For the readers of this folder. One thread.
+ * To salvage means to skip damaged data with a warning in place of failing. One thread uses a scan,
+ * which exists only during scan_run or scan_once. Private to gostore/.
  */
 #pragma once
 
@@ -17,22 +18,30 @@
 
 struct scan;
 
+/* Which keys a scan looks for, and who receives them. */
 struct scan_query {
 	const char *folder;
-	const char *prefix, *suffix; /* of the keys to report */
-	/* A key always has the same value, and is never removed. To salvage, any copy counts. */
+	const char *prefix, *suffix; /* Only keys with this prefix and suffix are reported. */
+	/* True if keys never change or get deleted, so that a salvage may use any version. */
 	bool constant;
 	bool salvage;
+	/* Receives the progress in percent. May be NULL. */
 	void (*progress)(void *arg, unsigned percent);
 	void *progress_arg;
+	/* Receives each live key with its value in scan_run. A negative result stops the scan. */
 	int (*fn)(void *arg, struct span key, struct span value);
-	int (*key_fn)(void *arg, struct span key); /* for scan_once */
+	/* Receives each key in scan_once. It must be NULL for scan_run. */
+	int (*key_fn)(void *arg, struct span key);
 	void *arg;
 };
 
-/* Reads all live files of the store, and reports their entries. Called twice. */
+/* Reports all entries of the store with scan_entry, in the same order in each pass. Returns 0 or
+ * -errno. */
 typedef int (*scan_reader)(struct scan *s, struct err *e);
 
+/* Runs both passes with @read, and calls @q->fn for each live key. Adds the number of damaged
+ * places to *@ret_damages. Returns 0, or -errno: -EBADMSG for damage, or -EBUSY if the store has
+ * changed between the passes. */
 int scan_run(const struct scan_query *q, scan_reader read, uint64_t *ret_damages, struct err *e);
 
 /* Calls @read once, and @q->key_fn for every entry that it reports, also for old versions and
@@ -41,34 +50,47 @@ int scan_once(const struct scan_query *q, scan_reader read, struct err *e);
 
 /* ---- for readers ---- */
 
+/* Returns the folder of the store. */
 const char *scan_folder(const struct scan *s);
-void *scan_arg(const struct scan *s); /* of the query */
+
+/* Returns the field arg of the query. */
+void *scan_arg(const struct scan *s);
+
+/* Returns whether damaged data is to be skipped. */
 bool scan_salvages(const struct scan *s);
 
-/* Maps a file of the store. -ENOENT, -EIO and others, with a message. */
+/* Maps the file @name of the store into memory. Returns 0, or -errno with a message. */
 int scan_open(struct scan *s, const char *name, struct span *ret, struct err *e);
+
+/* Unmaps a file of scan_open, and empties the span. Accepts an empty span. */
 void scan_close(struct span *file);
 
+/* The properties of a reported entry. */
 enum scan_flags {
 	SCAN_DELETED = 1, /* from this version on, the key does not exist */
-	/* A copy of a value that has the same version elsewhere. It counts only if that entry is
-	 * live, but its value unreadable. */
+	/* The entry is a spare copy of another entry with the same version. It is used only if that
+	 * entry is live, but its value is unreadable. */
 	SCAN_COPY = 2,
-	SCAN_UNREADABLE = 4,
+	SCAN_UNREADABLE = 4, /* The key is known, but its value cannot be read. */
 };
 
-/* Whether entries of @key are wanted. The others need not be reported. */
+/* Returns whether @key matches the query. Other keys need not be reported. */
 bool scan_wants(const struct scan *s, struct span key);
-/* Reports an entry. Of equal versions, the later report counts. 1: now pass its value to
- * scan_value; 0: not needed. -ENOMEM, or an error of the receiver. @key must be valid until then.
- */
+
+/* Reports an entry; among equal versions, the later report wins. Returns 1 if the reader must call
+ * scan_value next, until when @key must stay valid. Returns 0 if the value is not needed, or
+ * -errno. */
 int scan_entry(struct scan *s, struct span key, uint64_t version, unsigned flags);
+
+/* Passes the value that scan_entry has asked for to the callback of the query, and returns its
+ * result. */
 int scan_value(struct scan *s, struct span value);
-/* Whether the entry just reported is live, and its value unreadable everywhere. Then scan_damaged
- * can name the file that should have the value. */
+
+/* Returns whether the entry just reported is live, but has no readable value anywhere. The reader
+ * can then name the damaged file with scan_damaged. */
 bool scan_is_lost(const struct scan *s);
 
-/* Something is damaged. Returns -EBADMSG with a message that names the file or, to salvage, 0 after
- * a warning: then continue behind it. */
+/* Reports damage in @file. Returns -EBADMSG with a message that names the file. When salvaging,
+ * logs a warning and returns 0, and the reader continues after the damage. */
 int scan_damaged(struct scan *s, struct err *e, const char *file, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));

@@ -10,35 +10,42 @@
 
 #define SNAPSHOT_NAME_MAX 80
 
-/* Zero-initialised: none, the state before the first entry of the log. */
+/* An open snapshot. A zeroed struct stands for the empty state before the first log entry. */
 struct snapshot {
-	char name[SNAPSHOT_NAME_MAX]; /* of the folder, for messages */
-	uint64_t term, index;         /* of the last entry that it contains */
+	char name[SNAPSHOT_NAME_MAX]; /* the name of its folder, for messages */
+	uint64_t term, index;         /* identify the last log entry that it includes */
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
-	struct span state;
+	struct span state; /* the mapped file state.bin */
 };
 
-/* A snapshot that cannot be used. Zero-initialised: none. */
+/* Describes a damaged snapshot that was skipped. It is all zeros if there was none. */
 struct snapshot_damage {
 	char name[SNAPSHOT_NAME_MAX];
 	uint64_t index;
 	struct err why;
 };
 
-/* Opens the newest intact snapshot. @ret_damage: the newest one, if it is damaged. */
+/* Opens the newest intact snapshot, or zeroes @ret if there is none. If the newest snapshot is
+ * damaged, @ret_damage describes it. Returns 0, or -errno if the snapshots cannot be listed. */
 int snapshot_open(struct scan *s, struct snapshot *ret, struct snapshot_damage *ret_damage,
 		  struct err *e);
-/* Replaces @x by the oldest intact snapshot whose index is at least @index, which @x has, too.
- * @ret_damage: an older one that is damaged. */
+
+/* Replaces the open snapshot @x with the oldest intact one whose index is at least @index. Keeps @x
+ * if no older one qualifies. @ret_damage describes a damaged snapshot that was skipped. Returns 0
+ * or -errno. */
 int snapshot_open_oldest(struct scan *s, uint64_t index, struct snapshot *x,
 			 struct snapshot_damage *ret_damage, struct err *e);
+
+/* Unmaps the state of the snapshot. */
 void snapshot_close(struct snapshot *x);
 
+/* One pin of a snapshot. The spans point into the mapped state. */
 struct snapshot_pin {
 	struct span key;   /* the CID in base32 */
-	struct span value; /* protobuf */
+	struct span value; /* the pin as protobuf */
 };
 
-/* Reads the next pin. 1; 0: there are no more; -EBADMSG. @c: at first, cursor_of(x->state). */
+/* Reads the next pin at @c, which starts as cursor_of(snapshot->state). Returns 1, 0 at the end, or
+ * -EBADMSG. */
 int snapshot_next(struct cursor *c, struct snapshot_pin *ret);

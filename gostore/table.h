@@ -1,50 +1,67 @@
 /*
- * Sorted tables of pebble and leveldb: blocks of entries, an index, and a footer. Any thread.
+ * Reads the sorted tables (SSTables) of pebble and leveldb, which consist of data blocks, an index
+ * and a footer. The caller maps the file. Any thread may call the functions.
  */
 #pragma once
 
 #include "gostore/lsm_entry.h"
 #include "util/buf.h"
 
-/* Versions of the format. RocksDB's is the same for this reader as the first one of pebble. */
+/* The versions of the table format. Each keeps the changes of the earlier ones. Tables of RocksDB
+ * are read as TABLE_PEBBLE_1. */
 enum {
 	TABLE_LEVELDB = 0,
 	TABLE_PEBBLE_1 = 1,
-	TABLE_VALUE_PREFIX = 3, /* from here on, values begin with an extra byte */
-	TABLE_COLUMNS = 5,      /* blocks have columns in place of rows */
-	TABLE_COLUMNS_META = 6, /* so has the list of the special blocks */
-	TABLE_COLUMNS_PROPERTIES = 7,
+	TABLE_VALUE_PREFIX = 3,       /* Values begin with an extra byte. */
+	TABLE_COLUMNS = 5,            /* Data and index blocks are stored in columns. */
+	TABLE_COLUMNS_META = 6,       /* The metaindex block is stored in columns. */
+	TABLE_COLUMNS_PROPERTIES = 7, /* The properties block is stored in columns. */
 	TABLE_LAST = 7,
 };
 
-#define TABLE_BLOCK_END 5u /* bytes behind a block: its compression, and a checksum */
+/* The size of the trailer of a block, which has its compression type and a checksum. */
+#define TABLE_BLOCK_END 5u
 
+/* The offset and length of a block in the file, without its trailer. */
 struct table_place {
-	uint64_t at, n; /* without TABLE_BLOCK_END */
+	uint64_t at, n;
 };
 
+/* The state of reading one table. */
 struct table {
 	const struct lsm_file *f;
 	unsigned format;
-	unsigned levels; /* of the index */
+	unsigned levels; /* the depth of the index */
 	struct table_place properties, index;
-	struct buf key;         /* of the present entry */
-	struct buf unpacked[3]; /* a data block, and an index block of each level */
-	uint64_t last[3];       /* position of the last block of each level, + 1 */
+	struct buf key; /* the key of the current entry */
+	/* Buffers for decompression: one for a data block, and one for each level of the index. */
+	struct buf unpacked[3];
+	/* For each level, the offset of the last visited block plus 1, or 0. Offsets must
+	 * increase. */
+	uint64_t last[3];
 };
 
-/* Reports all entries. @format: of a table without a footer, when salvaged. */
+/* Reports all entries of the table @f to its scan. @format is the version to assume when a table
+ * without a footer is salvaged. Returns 0 or -errno. */
 int table_read(const struct lsm_file *f, unsigned format, struct err *e);
 
 /* ---- for the other files of table_* ---- */
 
-/* Whether a block with a correct checksum is at @at. */
+/* Returns whether @file has a block with a correct checksum at @at. */
 bool table_has_block(struct span file, struct table_place at);
-/* Returns 1, or 0 after a warning if the block is damaged and this is a salvage. */
+
+/* Verifies the block at @at, and decompresses it into @unpacked if necessary. Returns 1 with its
+ * content in @ret, 0 if a salvage skips it, or -errno. */
 int table_block(struct table *t, struct table_place at, struct buf *unpacked, struct span *ret,
 		struct err *e);
+
+/* Reports that the block at @at is damaged; @why is a predicate such as "is malformed". Returns
+ * -EBADMSG, or 0 when salvaging. */
 int table_damaged(const struct table *t, struct err *e, struct table_place at, const char *why);
-/* Reports the entries of a data block. */
+
+/* Reports the entries of the data block at @at to the scan. Returns 0 or -errno. */
 int table_data(struct table *t, struct table_place at, struct err *e);
-/* To salvage: finds data blocks without the index, and reports their entries. */
+
+/* Salvages a table without using its index: searches the file for data blocks, and reports their
+ * entries. Returns 0 or -errno. */
 int table_search(struct table *t, struct err *e);

@@ -1,50 +1,68 @@
 /*
- * Blocks in columns, of pebble from table format 5. Each column has one value per row; positions
- * and alignment count from the start of the block. After a malformed column @bad is set and stays
- * set, and all further values are empty. Any thread.
+ * Reads the columnar blocks of pebble's table format 5 and later. Each column has one value per
+ * row. Offsets and alignment count from the start of the block.
+ *
+ * All structs point into the block, which the caller owns. Any thread may call the functions.
  */
 #pragma once
 
 #include "gostore/bytes.h"
 
-/* In a data block, the header follows a number of 4 bytes, and these columns exist. */
+/* The offset of the column header in a data block. */
 #define COLUMNS_DATA 4u
+/* The number of columns in a data block. */
 #define COLUMNS_DATA_N 7u
 
+/* An open columnar block. */
 struct columns {
 	struct span block;
-	size_t header;  /* where it starts */
-	size_t n, rows; /* without rows, the columns have no bytes and must not be read */
+	size_t header; /* the offset of the column header */
+	/* The numbers of columns and rows. If there are no rows, the columns must not be read. */
+	size_t n, rows;
+	/* Set for good once malformed data is found. All further values are then empty. */
 	bool bad;
 };
 
+/* A column of unsigned integers. */
 struct numbers {
 	const uint8_t *p;
-	uint64_t base; /* added to each */
-	unsigned width;
+	uint64_t base;  /* added to each stored number */
+	unsigned width; /* bytes per stored number */
 };
 
+/* A column of byte strings. */
 struct strings {
-	struct numbers ends; /* of the string before; the first one is the start */
+	struct numbers ends; /* offsets in @bytes: string i runs from number i to number i + 1 */
 	struct span bytes;
 };
 
-/* Sorted strings: all begin with @common. Each bundle of rows has a further part in common, which
- * precedes its rows in @parts. */
+/* A column of sorted keys with prefix compression. A key consists of @common, the prefix of its
+ * bundle (a group of consecutive rows), and its own suffix. In @parts, the prefix of each bundle
+ * precedes the suffixes of its rows. */
 struct keys {
 	struct strings parts;
 	struct span common;
 	unsigned shift; /* log2 of the rows per bundle */
 };
 
-/* @header: bytes before the header, which a data block has. */
+/* Opens @block, whose column header is at the offset @header: COLUMNS_DATA in a data block,
+ * otherwise 0. */
 struct columns columns_open(struct span block, size_t header);
 
+/* Returns the column with the index @column, which must contain integers. */
 struct numbers columns_numbers(struct columns *c, size_t column);
+
+/* Returns the column with the index @column, which must contain strings. */
 struct strings columns_strings(struct columns *c, size_t column);
+
+/* Returns the column with the index @column, which must contain prefix-compressed keys. */
 struct keys columns_keys(struct columns *c, size_t column);
 
-/* Only for rows that exist. */
+/* Returns the integer in @row, which must exist. */
 uint64_t columns_number(const struct numbers *n, size_t row);
+
+/* Returns the string in @row, which must exist. */
 struct span columns_string(struct columns *c, const struct strings *s, size_t row);
+
+/* Returns the value of a boolean column in @row, which must exist. */
 bool columns_bit(struct columns *c, size_t column, size_t row);

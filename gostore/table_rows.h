@@ -1,19 +1,23 @@
 /*
- * Blocks in rows, of leveldb, RocksDB and pebble up to table format 4: a key has only the part in
- * which it differs from the previous one. Any thread.
+ * Reads the row-oriented blocks of leveldb, RocksDB, and pebble up to table format 4. Each row
+ * stores only the suffix in which its key differs from the previous key. The caller owns the block.
+ * Any thread may call the functions.
  */
 #pragma once
 
 #include "gostore/bytes.h"
 #include "util/buf.h"
 
+/* An iterator over the rows of a block. */
 struct rows {
 	struct cursor c;
-	struct buf *key; /* NULL: keys are not needed */
+	struct buf *key; /* the current key, or NULL if keys are not needed */
 };
 
-/* @key belongs to the caller and is overwritten. */
+/* Returns an iterator over @block. It assembles keys in the caller's buffer @key, which may be
+ * NULL. */
 struct rows rows_open(struct span block, struct buf *key);
-/* 1; 0: no more rows; -EBADMSG, also if the block as a whole is malformed; -ENOMEM. @key is valid
- * until the next call. */
+
+/* Reads the next row; @key is valid until the next call. Returns 1, 0 at the end, -ENOMEM, or
+ * -EBADMSG if the row or the block is malformed. */
 int rows_next(struct rows *r, struct span *key, struct span *value);

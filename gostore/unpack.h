@@ -7,8 +7,11 @@
 #include "gostore/bytes.h"
 #include "util/buf.h"
 
-/* Replaces the content of @out. -EBADMSG: malformed, or larger than the limit of @out; -ENOMEM. */
+/* Decompresses Snappy data, replacing the content of @out. Returns 0, -ENOMEM, or -EBADMSG if the
+ * data is malformed or exceeds the limit of @out. */
 int unpack_snappy(struct span in, struct buf *out);
-/* The same with libzstd, which is loaded for the rare store that needs it. @size: of the result, or
- * an upper limit. -ENOTSUP: the library is not installed. */
+
+/* Decompresses Zstandard data of at most @size decompressed bytes, replacing the content of @out.
+ * libzstd is loaded on demand, since few stores need it. Returns 0, an error of unpack_snappy, or
+ * -ENOTSUP if the library is not installed. */
 int unpack_zstd(struct span in, size_t size, struct buf *out);
