@@ -10,4 +10,6 @@
 void dumps_text(struct peer *p, struct buf *out);
 /* Returns the number of dumps equal to @text. Every other dump must equal @also, if given. */
 unsigned dumps_of(struct peer *p, const struct buf *text, const struct buf *also);
-unsigned dumps_files(struct peer *p); /* number of files in the folder, whatever their names */
+
+/* Returns the number of files in backups/, whatever their names. */
+unsigned dumps_files(struct peer *p);

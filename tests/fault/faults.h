@@ -1,10 +1,11 @@
 /*
- * Makes chosen allocations and disk calls fail, or end the process.
- * Disk calls are replaced for LMDB too, which is why they are plain system calls inside.
- * Allocations fail in the whole process; in builds with a sanitizer, which has its own allocator,
- * only in our code. The store checks at any time whether the disk accepts writes, and indexes names
- * in the background: these calls are not counted, except that a crash can be chosen among the
- * latter. Include after cmocka.h.
+ * Fault injection: makes a chosen allocation or disk call fail, or crash the process. The state is
+ * global, and affects all threads. Include after cmocka.h.
+ *
+ * The disk functions of libc are replaced, also for LMDB, and make the system calls themselves.
+ * Allocations fail in the whole process, or with a sanitizer only in the code of pinfs. The store's
+ * background work (probing the disk, indexing names) is not counted, except that a crash can hit
+ * the indexing.
  */
 #pragma once
 
@@ -12,27 +13,39 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* calls left until one fails; negative: none fails. Later calls succeed again. */
+/* Countdowns of the allocations and disk calls that succeed before one fails. Later calls succeed
+ * again. A negative value disables the fault. */
 extern atomic_long fault_alloc, fault_disk;
-/* The disk is full: files do not grow, and a write past the end stops there. */
+
+/* Simulates a full disk while it is set: files do not grow, and a write stops at the end of its
+ * file. */
 extern atomic_bool fault_full;
-/* The error of such a write: ENOSPC, or EDQUOT for an exhausted quota. */
+
+/* The errno of a write to the full disk: ENOSPC, or EDQUOT for an exhausted quota. */
 extern atomic_int fault_full_error;
-/* Writes of LMDB's meta pages fail with EIO. */
+
+/* Makes writes of LMDB's meta pages fail with EIO while it is set. */
 extern atomic_bool fault_meta;
 
-/* Makes the @n-th following call of @what fail, counted from 0. */
+/* Makes the @n-th following call fail, counted from 0. @what is &fault_alloc or &fault_disk. */
 void fault_at(atomic_long *what, long n);
-void fault_at_here(atomic_long *what,
-		   long n); /* The same, counting the calls of this thread only. */
-/* The place to test after @n; @what is NULL for crashes. Under a sanitizer, allocations and crashes
- * take ten times as long: there it tests the first places and then every fourth on average, chosen
- * by PINFS_SEED. PINFS_FAULTS=all tests every place. */
+
+/* Works like fault_at, but counts only the calls of the current thread. */
+void fault_at_here(atomic_long *what, long n);
+
+/* Returns the number of the call to fail after call @n has been tested; @what is NULL for crashes.
+ * With a sanitizer, tests of allocations and crashes are ten times as slow, so after the first
+ * calls only about every fourth is chosen, by PINFS_SEED. PINFS_FAULTS=all chooses every call. */
 long fault_next(const atomic_long *what, long n);
-bool fault_end(atomic_long *what); /* Stops injecting faults. True: one was injected. */
+
+/* Disables the countdown @what, and returns whether it has made a call fail. */
+bool fault_end(atomic_long *what);
+
+/* Disables the injected faults. */
 void fault_none(void);
 
-/* In a child: the @n-th following disk call ends the process. */
+/* Makes the @n-th following disk call end the process. Call it in a child process. */
 void fault_crash_at(long n);
-/* Waits for the child, which exits with 0 when no call was chosen. True: a disk call ended it. */
+
+/* Waits for @child. Returns true if the injected crash ended it, or false if it exited with 0. */
 bool fault_crashed(pid_t child);

@@ -7,6 +7,7 @@
  * the spool. On failure it returns the error and leaves nothing behind. */
 int load_spool(struct store *s, unsigned from, unsigned to, const char *name,
 	       struct consensus_loader **ret);
-/* The same, followed by the commit. */
+
+/* Spools pins as load_spool does, and commits them with @method. Returns 0 or -errno. */
 int load_pins(struct store *s, enum consensus_method method, unsigned from, unsigned to,
 	      const char *name);
