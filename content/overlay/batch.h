@@ -1,5 +1,9 @@
 /*
- * The bytes of the log: the head of a segment, batches, and their records. Pure functions.
+ * The on-disk format of the redo log (redo.h). The records file of a segment consists of a header
+ * and batches. A *batch* is one atomic change: a header, and *records* that put or delete items of
+ * the map. File content is in the separate data file of the segment.
+ *
+ * Pure functions, for any thread. Decoded batches and records point into the caller's bytes.
  * Source: "The log of files/" in docs/formats.md.
  */
 #pragma once
@@ -7,61 +11,89 @@
 #include "content/overlay/items.h"
 #include "types/pb_wire.h"
 
+/* The version of the log format that this release writes, and the highest that it reads. */
 #define REDO_FORMAT 1
-#define BATCH_RECORDS_MAX ((size_t)4 << 20)
-#define BATCH_DATA_MAX ((size_t)4 << 20)
-#define SEGMENT_BYTES_MAX                                                                          \
-	((uint64_t)32 << 20) /* the batch that passes this size is the last one                    \
-			      */
 
-/* The numbers of both heads are little-endian. */
+/* The maximum size of all records of one batch, in bytes. */
+#define BATCH_RECORDS_MAX ((size_t)4 << 20)
+
+/* The maximum number of bytes of file content in one batch. */
+#define BATCH_DATA_MAX ((size_t)4 << 20)
+
+/* The largest size limit of a segment. The batch that crosses the limit is still written to that
+ * segment, as its last batch. */
+#define SEGMENT_BYTES_MAX ((uint64_t)32 << 20)
+
+/* The header of a segment's records file. Its numbers are little-endian. */
 struct segment_head {
 	char magic[8];
+	/* The format version, and its bitwise complement, which detects damage. */
 	uint32_t format, inverted_format;
 };
 
+/* The header that precedes the records of a batch. Its numbers are little-endian. */
 struct batch_head {
-	uint64_t sum; /* the checksum of the rest of the head, and of the records */
+	uint64_t sum; /* checksum of the rest of the header and of the records */
 	uint32_t magic;
-	uint32_t records;       /* their bytes, which follow */
-	uint32_t data, data_at; /* the bytes that the batch adds to the segment's data file */
-	uint64_t data_sum;
-	uint64_t seq;    /* 1 above that of the batch before */
-	uint64_t synced; /* all batches up to this one were on disk when the batch was written */
+	uint32_t records; /* size of the records that follow, in bytes */
+	/* The size and the offset of the bytes that the batch adds to the segment's data file. */
+	uint32_t data, data_at;
+	uint64_t data_sum; /* checksum of the bytes in the data file */
+	uint64_t seq;      /* sequence number: 1 above that of the previous batch */
+	/* All batches up to this sequence number were on disk when this batch was written. */
+	uint64_t synced;
 };
 
+/* Returns the header for a new records file. */
 struct segment_head segment_head_new(void);
-/* The format version of the records file that begins with these bytes; 0: its head is unreadable.
- */
+
+/* Returns the format version of the records file that begins with the @n bytes at @file, or 0 if
+ * its header is incomplete or damaged. */
 uint32_t segment_format(const uint8_t *file, size_t n);
 
+/* Returns the checksum of @n bytes, as the header of a batch stores it. */
 uint64_t batch_checksum(const void *p, size_t n);
-/* @batch begins with room for the head, and has the records. Writes @head there, with its magic
- * number and its checksum. */
+
+/* Completes an encoded batch: writes @head, with the magic number and the checksum, to the start of
+ * @batch. The buffer has room for the header there, followed by the records. */
 void batch_seal(uint8_t *batch, struct batch_head head);
 
+/* A batch that was found in a records file. */
 struct batch {
 	struct batch_head head;
 	struct pb_reader records;
-	size_t start, end; /* in the file */
+	size_t start, end; /* byte range of the batch in the file */
 };
-/* Finds the first intact batch that begins at or after @from. Its records are valid. */
+
+/* Searches the @n bytes of a records file for the first intact batch at or after the offset @from.
+ * An intact batch has the right checksum and only valid records. Returns false if there is none. */
 bool batch_find(const uint8_t *file, size_t n, size_t from, struct batch *ret);
 
+/* What a record does to the map. */
 enum record_op {
-	RECORD_PUT = 1, /* an extent also replaces what it overlaps */
-	RECORD_DELETE,
-	RECORD_DROP, /* deletes the items with this kind and id up to the sequence number */
+	/* Adds or replaces an item. An extent also replaces the ranges that it overlaps. */
+	RECORD_PUT = 1,
+	RECORD_DELETE, /* deletes the item with the key */
+	/* Deletes all items with the key's kind and id whose sequence number is at most
+	 * record.seq. */
+	RECORD_DROP,
 };
 
+/* One decoded change of the map. */
 struct record {
 	enum record_op op;
 	struct key key;
-	uint64_t seq; /* in a put, 0 means the batch's sequence number */
-	const uint8_t *value;
+	/* For a put, the sequence number of the new item; 0 stands for that of the batch. For a
+	 * drop, the highest sequence number to delete. */
+	uint64_t seq;
+	const uint8_t *value; /* the encoded value of a put, with @size bytes */
 	size_t size;
-	char name[NAME_MAX + 1]; /* record_next lets the key point to it */
+	char name[NAME_MAX + 1]; /* storage for @key.name, used by record_next */
 };
+
+/* Appends the encoding of @record to @out. Returns 0, or the error of growing @out. */
 int record_append(const struct record *record, struct buf *out);
-/* 1; 0: there are no more; -EBADMSG. The value is not checked. */
+
+/* Decodes the next record, without validating its value. Returns 1, 0 at the end of the records, or
+ * -EBADMSG. */
 int record_next(struct pb_reader *records, struct record *ret);

@@ -9,7 +9,7 @@
 
 /* ---- first blocks ---- */
 
-/* The size of the blocks below this one, as its links state it. */
+/* Returns the total size of the blocks below @block, as its links state it. */
 static uint64_t blocks_below(struct unixfs block)
 {
 	struct unixfs_entry entry;
@@ -20,7 +20,8 @@ static uint64_t blocks_below(struct unixfs block)
 	return size;
 }
 
-/* Links to content as it is. The size of a pin is not known, but a folder has to state it. */
+/* Links to unchanged content. The size of a pin is unknown, so it is read if a parent folder has to
+ * state it (@needs_size). */
 static int link_base(struct build *build, const struct base *base, bool needs_size,
 		     struct link *ret)
 {
@@ -38,8 +39,8 @@ static int link_base(struct build *build, const struct base *base, bool needs_si
 	return r < 0 ? r : build_link(build, &base->cid, blocks, ret);
 }
 
-/* Writes the block that replaces the first one of some content. If that has more bytes than a leaf,
- * it stays below the new one: with the attributes, it could exceed Kubo's limit for a block. */
+/* Writes a first block with new attributes. An old first block that is larger than a leaf becomes a
+ * child of the new one: with the attributes, it could exceed Kubo's block size limit. */
 static int write_first_block(const struct build *build, const struct cid *cid,
 			     const struct buf *old, const struct unixfs *block,
 			     const struct unixfs *attr, struct buf *new, uint64_t *ret_below)
@@ -179,7 +180,7 @@ static int build_leaf(struct build *build, const struct inode *inode, struct lin
 	return r == 1 ? change_attr(build, &base->cid, &attr, 0, ret) : r;
 }
 
-/* Finds the inode whose content the version has for an entry. False: there is none. */
+/* Finds the inode whose content the version has for an entry. Returns false if there is none. */
 static bool find_inode(const struct build *build, const struct visit *visit, struct inode *inode,
 		       struct built *ret)
 {

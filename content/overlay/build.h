@@ -1,7 +1,12 @@
 /*
- * Builds the blocks in which a snapshot differs from its bases. The work grows with the changes,
- * not with the files and folders that they are in. Content that was written here gets the CIDs of
- * "ipfs add". Any thread, without the lock.
+ * Builds the IPFS blocks in which a snapshot of the overlay differs from its bases, the pinned
+ * content below it (overlay.h). The work grows with the changes, not with the size of the changed
+ * files and folders. Content that was written on this peer gets the same CIDs as with "ipfs add".
+ * The *first block* of a file or folder is the root of its tree of blocks.
+ *
+ * A build is used by one thread, without the lock of the overlay. It owns the memory of all links
+ * and blocks that it returns, until build_deinit. Functions that return int return 0 or -errno
+ * unless they say otherwise.
  */
 #pragma once
 
@@ -13,128 +18,176 @@
 #include "types/stamp.h"
 #include "util/bump.h"
 
+/* The maximum number of bytes that one build allocates from its arena. */
 #define BUILD_MEMORY_MAX ((size_t)4 << 30)
-#define BUILD_DEPTH_MAX 16 /* a build follows a file's tree down to this level */
 
-/* A CID, and the size of all blocks below it. */
+/* The number of levels of a file's block tree that a build follows. A changed subtree below that
+ * depth is rebuilt from its bytes. */
+#define BUILD_DEPTH_MAX 16
+
+/* A reference to a tree of blocks. */
 struct link {
-	const uint8_t *cid; /* in the memory of the build; NULL: there is none */
+	const uint8_t *cid; /* binary CID in the memory of the build; NULL: there is no tree */
 	size_t cid_len;
-	uint64_t blocks;
+	uint64_t blocks; /* total size of the tree's blocks, in bytes; 0: unknown */
 };
 
-/* What a version has for an entry of the snapshot. */
+/* The result of building one folder entry of the snapshot. */
 struct built {
-	uint64_t number, content; /* these identify the inode; 0: the entry is absent */
-	uint64_t size;
-	struct link link;
-	/* The same if times that only entries have given to folders do not count. */
+	/* The inode.number and inode.content of the entry's inode; 0 if the version has no inode
+	 * for the entry. */
+	uint64_t number, content;
+	uint64_t size;    /* file size in bytes */
+	struct link link; /* the content of the entry in the new version */
+	/* Equal to @link, except for a folder whose only change is an mtime caused by temporary
+	 * entries. For such a folder, this links to its base. */
 	struct link untouched;
 	bool is_folder;
-	bool keeps_base; /* the version keeps this entry of the folder's base */
+	bool keeps_base; /* the version keeps the entry that the parent folder's base has */
 };
 
+/* The state of one build. The caller zeroes it, and sets the inputs up to @resends. */
 struct build {
-	const struct redo *log;
-	const struct map *map;
+	const struct redo *log; /* has the bytes of changed files */
+	const struct map *map;  /* the snapshot to build */
 	const struct overlay_limits *limits;
 	const struct version_io *io;
-	uint64_t trusted; /* Kubo has the blocks of each inode.built with this sequence number */
+	/* The sequence number of the previous version if Kubo still has its blocks, so that files
+	 * can be built on their inode.built. Otherwise 0. */
+	uint64_t trusted;
 
-	bool stamps; /* the result is going to be stamped or merged */
-	/* Kubo may have lost blocks that are only in the version before, so build_send also puts
-	 * those that build_load has read. */
+	bool stamps; /* the result will be stamped or merged (stamping.h) */
+	/* Makes build_send also upload the blocks that build_load has read, because Kubo may have
+	 * lost blocks that only the previous version has. */
 	bool resends;
-	bool is_one_file; /* the root is a file, whose first block stays in memory too */
+	/* The top-level name is a single file, whose first block is cached like that of a
+	 * folder. */
+	bool is_one_file;
 
-	struct buf early_holds; /* It has those of version_io.take_leaf. */
-	struct bump memory;
-	struct byte_map blocks;                 /* struct known_block, by CID */
-	struct buf results;                     /* struct built, parents before their children */
-	struct link zeros[BUILD_DEPTH_MAX + 1]; /* full trees of zeros, by height */
+	struct buf early_holds; /* array of the struct hold that version_io.take_leaf has added */
+	struct bump memory;     /* arena for CIDs, names and cached blocks */
+	struct byte_map blocks; /* the block cache: struct known_block, by CID */
+	struct buf results;     /* array of struct built, parents before their children */
+	struct link zeros[BUILD_DEPTH_MAX + 1]; /* cached full trees of zeros, by height */
 };
 
 /* ---- build.c ---- */
 
-/* Fills @results. They are empty if the snapshot does not have the name. If the first one is equal
- * to its base apart from those times, they are left out: all links are then the untouched ones, and
- * 1 is returned, since no block that was put is needed. */
+/* Builds the top-level name @name, and fills @build->results, which stays empty if the snapshot
+ * lacks the name. Returns 0 or -errno. Returns 1 if the name equals its base except for folder
+ * mtimes caused by temporary entries: all results then have their @untouched links, and no uploaded
+ * block is needed. */
 int build_name(struct build *build, const char *name);
-/* Gives the root a time that is a nanosecond later, and so another CID. */
+
+/* Gives the root of the build another CID by advancing its mtime by a nanosecond. @untimed_ns is
+ * the mtime to start from if the root block stores none. */
 int build_other_root(struct build *build, int64_t untimed_ns);
-/* Gives the root the stamp of its version, and so a CID of its own. */
+
+/* Adds the @stamp of a version to the first block of @root, so that the version has a unique CID.
+ * Updates @root to link to the new block. */
 int build_stamp_root(struct build *build, struct stamp stamp, struct link *root);
+
+/* Frees the memory of the build. The caller has to release @build->early_holds before. */
 void build_deinit(struct build *build);
 
 /* ---- build_blocks.c ---- */
 
-/* What the first block of a file, folder or symbolic link says. */
+/* The metadata in the first block of a file, folder or symbolic link. */
 struct summary {
-	bool is_folder, opaque;
-	uint32_t mode; /* as in struct unixfs, like the next two */
-	bool has_time;
+	bool is_folder, opaque; /* @opaque: the block is not valid UnixFS */
+	uint32_t mode;          /* permission bits; 0: the block stores none */
+	bool has_time;          /* the block stores @mtime_ns */
 	int64_t mtime_ns;
-	uint64_t digest; /* of a file or link: of the block without mode, time and stamps */
+	/* For a file or symbolic link, a hash of the block without its mode, mtime and stamps.
+	 * Equal digests stand for equal content. */
+	uint64_t digest;
 };
 
-/* A block that the build has made or read. */
+/* An entry of the block cache: a block that the build has created or read. */
 struct known_block {
 	struct link link;
 	struct summary summary;
-	const uint8_t *bytes; /* NULL: they are not kept */
+	const uint8_t *bytes; /* the @n bytes of the block; NULL if only the summary is cached */
 	size_t n;
-	struct unixfs_index *index; /* It is NULL until build_true_name needs it. */
-	bool is_unsent;
-	struct link replacement; /* the same folder with its new stamps, if it has a CID */
+	/* Index for lookups by name; NULL until build_true_name needs it. */
+	struct unixfs_index *index;
+	bool is_unsent; /* build_send has to upload the block if the version uses it */
+	/* The stamped copy that stamp_edit has made of this folder. It has no CID if there is
+	 * none. */
+	struct link replacement;
 };
 
+/* Copies the CID of @link to @ret, which is undefined if the link has no CID. */
 void link_cid(const struct link *link, struct cid *ret);
+
+/* Returns whether @link has the given binary CID. Two absent CIDs are equal. */
 bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len);
+
+/* Creates a link with a copy of @cid, which may be undefined. @blocks is the total size of the tree
+ * in bytes. */
 int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret);
-/* Whether this result of reading a block says that no reachable node has it. */
+
+/* Returns whether the error @result of reading a block means that no reachable IPFS node has the
+ * block. */
 static inline bool block_is_missing(int result)
 {
 	return result == -ETIMEDOUT || result == -ENOENT || result == -EIO;
 }
 
-/* Reads a block into @bytes, to which @ret points. */
+/* Reads a block from the cache or from Kubo into @bytes, and decodes it. @ret points into
+ * @bytes. */
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret);
-/* Reads a block once for the whole build. The bytes of folders and shards are kept. */
+
+/* Sets @ret to the cache entry of a block, and reads the block first if it is not cached. The cache
+ * keeps the bytes of folders and shards, and usually only the summary of other blocks. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
-struct known_block *build_find(const struct build *build, const struct link *link); /* or NULL */
-/* If *@name is the short form of an entry of @folder, replaces it by the true name. */
+
+/* Returns the cache entry of a block, or NULL if the block is not cached. */
+struct known_block *build_find(const struct build *build, const struct link *link);
+
+/* Translates a name that programs see into the name that @folder stores. The two differ only if
+ * Linux cannot hold the stored name (types/unixfs_names.h). Updates *@name and its length *@n in
+ * that case. */
 int build_true_name(struct build *build, const struct cid *folder, const char **name, size_t *n);
-/* Puts a block that has @below bytes of blocks below it. Those of folders stay in memory, since
- * later steps replace many of them. */
+
+/* Adds a new block to the version, and sets @ret to its link. @below is the total size of the
+ * blocks below it. Folder blocks wait in the cache for build_send, since later steps replace many
+ * of them. File blocks are uploaded at once. */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
-/* Puts the blocks in memory that @root needs. */
+
+/* Uploads the cached blocks that are reachable from @root and were not uploaded yet. */
 int build_send(struct build *build, const struct link *root);
 
 /* ---- build_file.c ---- */
 
-/* Builds a file from @base and the extents of @content that are later than @after. 1: they do not
- * change it, and nothing was built. */
+/* Builds a file of @size bytes with the mode and mtime of @attr. Applies to @base the extents with
+ * the id @content whose sequence number is above @after. Returns 0, -errno, or 1 if the bytes are
+ * those of @base and nothing was built. */
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret);
 
 /* ---- build_folder.c ---- */
 
-/* An entry that the overlay sets, or removes if its link has no CID. */
+/* A change of one folder entry: sets the entry, or removes it if @link has no CID. */
 struct folder_edit {
 	const char *name;
 	size_t name_len;
-	struct link link, untouched;
-	uint64_t hash;                     /* build_folder sets it */
-	const struct entry_stamps *stamps; /* for build_stamped_folder; NULL: it inherits them */
+	struct link link, untouched; /* the new content; struct built explains @untouched */
+	uint64_t hash;               /* hash of the name, set by build_folder */
+	/* The stamps that build_stamped_folder writes for the entry; NULL if the entry inherits
+	 * those of the folder. */
+	const struct entry_stamps *stamps;
 };
 
-/* Builds a folder from @base and the @n edits, which it reorders. Their names are those that
- * programs see. @attr NULL: it keeps the mode and the time of its base. *ret_differs: whether the
- * untouched links differ from the entries of the base. */
+/* Builds a folder by applying @n edits to @base, and reorders @edits. The edits have the names that
+ * programs see. @attr has the new mode and mtime, or is NULL to keep those of the base. Sets
+ * *@ret_differs if the @untouched link of any edit differs from the entry in the base. */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
-/* The same for a folder with stamps, and for edits with true names. The other entries keep those
- * that count for @stamps->born. */
+
+/* Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
+ * blocks. The edits have the names that blocks store. Unedited entries keep their stamps if these
+ * were written for the same folder, which @stamps->born identifies. */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
 			 struct link *ret);

@@ -1,4 +1,4 @@
-/* The blocks that a build reads and puts, and those that it keeps in memory. */
+/* The block cache of a build, through which it reads and uploads blocks. */
 #include <errno.h>
 #include <string.h>
 
@@ -167,7 +167,7 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
 
 /* ---- putting ---- */
 
-/* Of the blocks of a file that was built here, only the first one has a time. */
+/* In a file that was built here, only the first block has an mtime, which identifies that block. */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
 {
 	struct known_block *known = NULL;

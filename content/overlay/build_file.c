@@ -19,14 +19,13 @@ struct file {
 	struct build *build;
 	uint64_t content;
 	const struct base *base;
-	const struct extent *extents; /* in order */
+	const struct extent *extents; /* sorted by offset */
 	size_t n_extents;
 	uint64_t size;
 	const struct unixfs *attr;
-	struct buf bytes, block;     /* of a leaf */
-	struct unixfs_cursor cursor; /* It reads the base. */
-	/* The blocks of the base that were read last at each depth, modulo the size of the array.
-	 */
+	struct buf bytes, block;     /* scratch buffers for a leaf */
+	struct unixfs_cursor cursor; /* reads the base */
+	/* The block of the base that was last read at each depth, modulo BUILD_DEPTH_MAX. */
 	struct path_block path[BUILD_DEPTH_MAX];
 };
 
@@ -34,13 +33,13 @@ struct file {
 struct part {
 	struct link link;
 	uint64_t bytes;
-	unsigned height; /* of its right edge; a leaf has 0 */
+	unsigned height; /* height of its right edge; a leaf has 0 */
 };
 
 /* A block above the leaves that is being written. */
 struct parent {
 	struct buf block, sizes;
-	struct part last; /* child */
+	struct part last; /* the last child */
 	uint64_t bytes, below;
 	size_t n;
 };
@@ -50,7 +49,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-/* The bytes of a full tree. */
+/* Returns the number of file bytes in a full tree of this height. */
 static uint64_t span(const struct file *file, unsigned height)
 {
 	uint64_t bytes = file->build->limits->leaf_bytes;
@@ -81,7 +80,7 @@ static int mismatch(const struct file *file)
 
 /* ---- bytes ---- */
 
-/* The index of the first extent that ends after @off. */
+/* Returns the index of the first extent that ends after @off. */
 static size_t extent_at(const struct file *file, uint64_t off)
 {
 	size_t low = 0, high = file->n_extents;
@@ -186,7 +185,8 @@ static int read_bytes(struct file *file, uint64_t off, uint8_t *to, size_t n)
 
 /* ---- new blocks ---- */
 
-/* The deepest block that has all bytes of the file is its root. */
+/* Returns the attributes for a block, or NULL. Only the root has them: the deepest block that spans
+ * the whole file. */
 static const struct unixfs *attr_for(const struct file *file, uint64_t from, uint64_t bytes)
 {
 	return from == 0 && bytes == file->size ? file->attr : NULL;
@@ -205,7 +205,7 @@ static int add_child(struct parent *parent, const struct part *child)
 	return r < 0 ? r : unixfs_write_child(&cid, child->link.blocks, &parent->block);
 }
 
-/* Ends and frees a parent. @r: the result so far. */
+/* Writes @parent unless @r, the result of filling it, is an error. Frees it in any case. */
 static int end_parent(struct file *file, struct parent *parent, uint64_t from, int r,
 		      struct part *ret)
 {

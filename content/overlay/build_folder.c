@@ -1,7 +1,7 @@
 /*
- * Applies edits to a folder. One block is written anew. Of a split folder, only the shards on the
- * paths of the edited names are; if it has shrunk enough, it becomes one block again, as with "ipfs
- * add".
+ * Applies edits to a folder. A folder with one block is rewritten. In a sharded folder (HAMT), only
+ * the shards on the paths of the edited names are rewritten. If it has shrunk enough, it becomes
+ * one block again, as with "ipfs add".
  */
 #include <assert.h>
 #include <errno.h>
@@ -20,9 +20,9 @@ struct folder {
 	const struct block_stamps *stamps; /* NULL: the new blocks have none */
 	const struct folder_edit *edits;   /* sorted */
 	size_t n_edits;
-	size_t n_changed; /* the entries that get another link */
+	size_t n_changed; /* number of entries that get another link */
 	bool differs;     /* see build_folder */
-	int64_t growth;   /* of the bytes that decide whether it is split */
+	int64_t growth;   /* change of the size that decides whether the folder is sharded */
 };
 
 static int compare_edits(const void *a, const void *b)
@@ -106,7 +106,7 @@ static void begin_links(struct folder *folder, const struct unixfs *block, struc
 		stamps_reader_of(block, folder->stamps->born, &ret->stamps);
 }
 
-/* As unixfs_next. */
+/* Reads the next link with its stamps. Returns 1, 0 at the end, or -errno. */
 static int next_link(struct link_reader *reader, struct unixfs_entry *ret)
 {
 	struct bump *memory = &reader->folder->build->memory;
@@ -181,7 +181,7 @@ static int read_slots(struct folder *folder, const struct unixfs_entry *link, st
 		entry.name += 2;
 		entry.name_len -= 2;
 		slot = &slots[16 * high + low];
-		if (slot->cid_len == 0) /* of entries with the same name, the first one counts */
+		if (slot->cid_len == 0) /* among duplicate names, the first entry counts */
 			*slot = entry;
 		else if (bytes_compare(slot->name, slot->name_len, entry.name, entry.name_len) != 0)
 			return -EBADMSG;
@@ -189,7 +189,8 @@ static int read_slots(struct folder *folder, const struct unixfs_entry *link, st
 	return r;
 }
 
-/* Writes the shard into @slot, or what takes its place: nothing, or its only entry. */
+/* Writes a shard, and links @slot to it. A lower shard with at most one entry collapses into
+ * @slot. */
 static int write_slots(struct folder *folder, const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 		       const struct unixfs *attr, struct unixfs_entry *slot)
 {
@@ -218,8 +219,8 @@ static int write_slots(struct folder *folder, const struct unixfs_entry slots[UN
 	return r;
 }
 
-/* Applies the edits that lead to @slot, which is empty, an entry or a shard of this level. @attr:
- * of the first shard, which is always written; otherwise NULL. */
+/* Applies the edits that hash to @slot, which is empty, an entry or a shard of this level. @attr is
+ * set only for the root shard, which is always written. */
 static int update_slot(struct folder *folder, struct unixfs_entry *slot, unsigned level,
 		       const struct folder_edit *edits, size_t n, const struct unixfs *attr)
 {
@@ -289,8 +290,8 @@ static int collect_block(struct folder *folder, const struct unixfs *block, stru
 	return r;
 }
 
-/* Collects all entries of a folder: 1. 0: they have more than @limit bytes, which a few shards
- * show. */
+/* Collects all entries of a folder, and returns 1. Returns 0 as soon as the entries are known to
+ * exceed @limit bytes. */
 static int collect(struct folder *folder, const struct unixfs *root, uint64_t limit,
 		   struct buf *entries)
 {
@@ -316,7 +317,7 @@ static int collect(struct folder *folder, const struct unixfs *root, uint64_t li
 
 /* ---- a folder whose entries are all known ---- */
 
-/* Of entries with the same name, the first one is the one that a lookup finds. */
+/* Keeps duplicate names in the order of their block, since a lookup finds the first one. */
 static int compare_entries(const void *a, const void *b)
 {
 	const struct folder_edit *x = a, *y = b;

@@ -159,7 +159,7 @@ int change_commit(struct overlay *overlay, struct change *change, struct name_st
 	return change_end_batch(overlay, change, state);
 }
 
-/* @base: the pin of a name that enters the overlay; otherwise NULL. */
+/* Marks a name dirty. @base is its pin if the name enters the overlay, and otherwise NULL. */
 static int touch(struct overlay *overlay, struct change *change, const struct cid *base)
 {
 	const bool is_first = change->changed <= change->frozen;
@@ -224,9 +224,9 @@ static void set_at_most(int64_t *time, int64_t limit)
 		*time = limit;
 }
 
-/* The content can belong to any version that @from still needs, or without it to any version. These
- * then have to stay until @to is safe. That also holds within one name: a version that was built
- * before a hard link gives the copy no new base. */
+/* The content can belong to any version that @from still needs, or to any version at all if @from
+ * is NULL. Those versions must not expire until @to is safe. That also holds within one name: a
+ * version that was built before a hard link gives the copy no new base. */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from)
 {
 	const int64_t since = from ? from->safe_s : 0;

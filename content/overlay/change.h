@@ -1,6 +1,10 @@
 /*
- * The top-level names that are in the overlay, and when to store them. What has to survive a
- * restart is in their struct name_state. The caller holds the lock of the overlay.
+ * The table of the top-level names of files/ that have changes in the overlay, and the schedule by
+ * which they are stored. overlay.h defines the terms. This state is in memory only; what has to
+ * survive a restart is in struct name_state.
+ *
+ * The caller holds the lock of the overlay. The overlay owns each struct change, and changes_sweep
+ * frees it.
  */
 #pragma once
 
@@ -13,116 +17,140 @@
 
 struct overlay;
 
+/* The number of users, besides the last one, that are remembered as authors of a version. */
 #define CHANGE_OTHER_UIDS_MAX 7
 
-/* Who has made changes. */
+/* The users and the program that have changed a top-level name. */
 struct change_caller {
-	uid_t uid; /* of the last one, as the next two */
-	pid_t pid;
-	char program[32];
-	char address[64], user[64]; /* These are of an HTTP client, as in struct cluster_who. */
-	uid_t other_uids[CHANGE_OTHER_UIDS_MAX];
+	uid_t uid;        /* the user who made the last change */
+	pid_t pid;        /* the process that made the last change */
+	char program[32]; /* the name of the process @pid */
+	/* The address and user name of the HTTP client, if one made the last change. */
+	char address[64], user[64];
+	uid_t other_uids[CHANGE_OTHER_UIDS_MAX]; /* the users who made earlier changes */
 	unsigned n_other_uids;
 };
 
-/* A name is dirty, then its version is built, pinned and safe, and then the name rests: only drafts
- * and the times of folders can be left. It stays in the table while it has an ITEM_NAME, or while a
- * file there is open for writing. */
+/* The progress of storing one top-level name. A change makes the name *dirty*. Then a version is
+ * built, pinned, and retired when it is safe. Afterwards the name is *idle*: only drafts and folder
+ * mtimes can be left in the overlay. The struct exists while the name has an ITEM_NAME, or a file
+ * below it is open for writing. */
 struct change {
-	struct hash_link by_name; /* in the table */
-	struct list link;
+	struct hash_link by_name; /* in changes.by_name */
+	struct list link;         /* in changes.all */
 
-	/* Sequence numbers. */
-	uint64_t changed; /* of the last change */
-	uint64_t oldest;  /* no change that is not safe is older; 0: all are safe */
-	uint64_t frozen;  /* of the last snapshot */
-	uint64_t covered; /* of the last version that was built */
-	uint64_t wanted;  /* a program waits for a version from this one on */
+	uint64_t changed; /* sequence number of the last change */
+	/* A lower bound for the sequence numbers of changes that are not safe; 0 if all are
+	 * safe. */
+	uint64_t oldest;
+	uint64_t frozen;  /* sequence number of the last snapshot */
+	uint64_t covered; /* sequence number of the last version that was built */
+	uint64_t wanted;  /* a program waits for a version with at least this sequence number */
 
-	/* The version that was built, and is not retired yet. */
+	/* Whether a version is pending (built, but not retired), and whether it is pinned. */
 	bool has_version, pinned;
-	bool trusted; /* Kubo here holds its new blocks, so the next version can build on them */
-	bool rebuild; /* it cannot become safe as it is */
-	struct buf holds;       /* struct hold */
-	unsigned held_versions; /* So many versions have added to @holds. */
-	size_t next_hold;       /* that is checked */
-	struct buf built;       /* the numbers of its inodes, children before their parents */
-	unsigned superseded;    /* versions in a row that were replaced before they were safe */
+	/* The local Kubo holds the new blocks of the pending version, so the next version can reuse
+	 * them. */
+	bool trusted;
+	bool rebuild;     /* the pending version cannot become safe, and has to be built again */
+	struct buf holds; /* array of struct hold, which protect the uploaded blocks */
+	unsigned held_versions; /* number of versions that have added to @holds */
+	size_t next_hold;       /* round-robin counter that selects the next hold to check */
+	struct buf built;       /* inode numbers of the pending version, children before parents */
+	unsigned superseded;    /* number of consecutive versions replaced before they were safe */
 
-	/* Since the last snapshot. */
+	/* The bytes written and the number of changes since the last snapshot. */
 	uint64_t bytes, count;
-	/* By the monotonic clock. */
-	int64_t first_ms, last_ms; /* of the changes since the last snapshot */
-	int64_t pinned_ms;
+	/* The times of the first and the last change since the last snapshot. All times in
+	 * milliseconds are by the monotonic clock. */
+	int64_t first_ms, last_ms;
+	int64_t pinned_ms;  /* when the pending version was pinned, or until then, built */
 	int64_t tried_ms;   /* when the last attempt ended */
-	int64_t asked_ms;   /* when a program last began to wait */
-	int64_t failing_ms; /* since when attempts fail; 0: they do not */
-	int64_t follow_ms;  /* no rebase is tried before this time */
+	int64_t asked_ms;   /* when a program last began to wait for a version */
+	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
+	int64_t follow_ms;  /* earliest time to retry a rebase that has failed */
 
-	bool busy;         /* an attempt is running */
-	int status;        /* of the last attempt */
-	struct err *error; /* of the last attempt that failed; NULL: there is none */
+	bool busy;         /* an attempt to store the name is running */
+	int status;        /* result of the last attempt: 0 or -errno */
+	struct err *error; /* reason of the last failed attempt, or NULL */
 
-	/* For the caller: so many bytes of a version have not fitted into Kubo, while the log had
-	 * @lacked_live bytes. 0: the last upload has not failed for that reason. */
+	/* Set by the caller when an upload fails because Kubo's disk is full: the bytes that the
+	 * upload needs, and redo.live_data at that time. @lacked_bytes is 0 if the last upload did
+	 * not fail for that reason. */
 	uint64_t lacked_bytes, lacked_live;
 
-	/* The name to which, or from which, content was last moved. */
+	/* The other top-level name of the last move of content to or from this name, or NULL. */
 	struct change *partner;
-	uint64_t moved_away; /* the sequence number of that move, if this name was its source */
+	/* Sequence number of the move to @partner; 0 if this name was its target. */
+	uint64_t moved_away;
 
-	int64_t safe_s; /* as in struct name_state, like the next two */
-	bool borrows;
-	uint64_t moved_root;
-	uid_t logged_uid;
+	int64_t safe_s;      /* cached copy of name_state.safe_s */
+	bool borrows;        /* cached copy of name_state.borrows */
+	uint64_t moved_root; /* cached copy of name_state.moved_root */
+	uid_t logged_uid;    /* cached copy of name_state.uid */
 	struct change_caller caller;
-	bool counted; /* for overlay_base.may_remove: its removal counts for the mass-removal limit
-		       */
+	/* Set by overlay_base.may_remove: the removal of this name was counted towards the
+	 * mass-removal limit. */
+	bool counted;
 	char name[];
 };
 
+/* The table of changed top-level names. */
 struct changes {
-	struct list all;
+	struct list all; /* each struct change, oldest first */
 	struct hash_table by_name;
 	size_t n;
 };
 
 /* ---- change.c ---- */
 
-struct change *change_find(const struct overlay *overlay,
-			   const char *name); /* NULL: there is none */
-/* The name that an inode of the overlay is in; NULL: the inode was removed. */
+/* Returns the state of the top-level name @name, or NULL if the table lacks the name. */
+struct change *change_find(const struct overlay *overlay, const char *name);
+
+/* Returns the state of the top-level name that contains @inode, or NULL if the inode is
+ * unlinked. */
 struct change *change_of(const struct overlay *overlay, const struct inode *inode);
-/* Frees the names that are neither in the overlay nor in use. */
+
+/* Frees each idle struct change that has neither an ITEM_NAME nor a file that is open for
+ * writing. */
 void changes_sweep(struct overlay *overlay);
 
+/* Returns whether all changes of the name, except drafts, are safely stored in the cluster. */
 static inline bool change_is_safe(const struct change *change)
 {
 	return change->oldest == 0;
 }
 
-/* Whether no version has its last change. */
+/* Returns whether the name has changed since the snapshot of its last built version. */
 static inline bool change_is_dirty(const struct change *change)
 {
 	return change->changed > change->covered;
 }
 
-/* Whether a program has a file there open for writing. */
+/* Returns whether a program has a file at or below the name open for writing. */
 bool change_is_written(const struct overlay *overlay, const struct change *change);
-/* Whether the name had the pin @cid, and was removed here. */
+
+/* Returns whether the overlay has removed the top-level name @name, and its pin was @cid. */
 bool change_has_removed(const struct overlay *overlay, const char *name, const struct cid *cid);
-/* Whether the cluster lacks something of a name with this state. */
+
+/* Returns whether the name has changes or drafts that are not safely stored in the cluster. */
 bool name_state_is_unstored(const struct name_state *state);
-/* The second before which members have all changes of all names; INT64_MAX: they have all. */
+
+/* Returns the Unix second before which all changes of all names are safely stored, or INT64_MAX if
+ * every change is. */
 int64_t changes_safe_until(const struct overlay *overlay);
 
 /* ---- schedule.c ---- */
 
-/* Returns the name whose attempt is due first, and that time. NULL, and INT64_MAX: there is none.
- */
+/* Returns the name whose attempt is due first, and sets @ret_due_ms to that monotonic time. Returns
+ * NULL, with INT64_MAX, if no attempt is scheduled. */
 struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms);
-/* Whether its next attempt is to build a version. */
+
+/* Returns whether a new version of the name is due, and does not have to wait for the other name of
+ * a move. */
 bool change_may_build(const struct overlay *overlay, const struct change *change);
-/* For a program that began at @began_ms to wait for the changes before the sequence number @seq.
- * 0: they are safe; OVERLAY_WAIT: an attempt is due; or the error of an attempt since then. */
+
+/* Requests that the changes of the name before the sequence number @seq are stored at once, for a
+ * program that has waited since @began_ms. Returns 0 if they are safe, OVERLAY_WAIT if the program
+ * has to wait, or the error of an attempt that has failed since @began_ms. */
 int change_await(struct overlay *overlay, struct change *change, uint64_t seq, int64_t began_ms);

@@ -27,7 +27,8 @@ void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1])
 	sprintf(ret + n, ".partial-%08x", inode->draft.partial);
 }
 
-/* A clock that was set back does not make a draft younger. */
+/* Returns when a draft is old enough to be exposed. A clock that was set back does not delay
+ * that. */
 static int64_t expose_due_ns(const struct overlay *overlay, const struct inode *inode)
 {
 	if (inode->draft.since_ns > overlay->now_ns || inode->draft.since_ns < 0)
@@ -46,7 +47,7 @@ void draft_begin(struct overlay *overlay, struct inode *inode, const struct inod
 		overlay->drafts_due_ns = expose_due_ns(overlay, inode);
 }
 
-/* The name whose versions have the present content of an exposed draft. */
+/* Returns the top-level name whose versions contain the NAME.partial-ID of a draft. */
 static struct change *change_of_partial(const struct overlay *overlay, const struct inode *inode)
 {
 	char name[NAME_MAX + 1];
@@ -183,7 +184,7 @@ int draft_expose_if_due(struct overlay *overlay, struct inode *inode)
 	return can_be_exposed(inode) && is_due ? expose(overlay, inode) : 0;
 }
 
-/* Finds the first draft after the inode @*number, and advances that. */
+/* Finds the first draft after the inode *@number, and sets *@number to the draft's number. */
 static bool next_draft(const struct overlay *overlay, uint64_t *number, struct inode *ret)
 {
 	const struct key key = inode_key(ITEM_DRAFT, *number);

@@ -6,13 +6,13 @@
 
 #include "content/overlay/internal.h"
 
-/* A name in a folder that is in the overlay, and what has that name. */
+/* A name that an operation changes, with its copied-up folder and its present node. */
 struct slot {
 	uint64_t folder;
 	const char *name;
-	struct inode parent; /* unless it is the root */
+	struct inode parent; /* the folder's inode; unset for the root */
 	struct node *node;   /* with a reference; NULL: the name is free */
-	struct inode inode;  /* of the node, after slot_copy_up */
+	struct inode inode;  /* the node's inode, set by slot_prepare */
 	struct change *change;
 };
 
@@ -54,14 +54,14 @@ static int slot_open(struct overlay *overlay, uint64_t folder, const char *name,
 	}
 	if (r != 0)
 		return r;
-	if (ret->node->role == NODE_STORED) { /* any real file hides it */
+	if (ret->node->role == NODE_STORED) { /* a real file may replace the virtual one */
 		slot_close(overlay, ret);
 		ret->node = NULL;
 	}
 	return 0;
 }
 
-/* Brings what has the name into the overlay, and notes that the next batch changes the slot. */
+/* Copies up the slot's node, if it has one, and marks its top-level name dirty. */
 static int slot_prepare(struct overlay *overlay, struct slot *slot)
 {
 	static const struct cid none = { .len = 0 };
@@ -184,7 +184,8 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 
 /* ---- copies ---- */
 
-/* The extents of the copy point to the same bytes. A start deletes them if no inode follows. */
+/* The extents of the copy share the bytes of the original. If a crash precedes the commit of the
+ * inode, the recovery deletes them. */
 static int copy_extents(struct overlay *overlay, uint64_t from, uint64_t to)
 {
 	struct map *map = map_snapshot(overlay->log.map);
@@ -204,7 +205,8 @@ static int copy_extents(struct overlay *overlay, uint64_t from, uint64_t to)
 	return r;
 }
 
-/* @number: of the copy; 0: a new one, whose node is then returned in @ret. */
+/* Copies @source to a free name, with the inode number @number. If that is 0, the copy gets a new
+ * number, and @ret is set to its node. */
 static int copy_inode(struct overlay *overlay, struct node *source, uint64_t folder,
 		      const char *name, uint64_t number, struct node **ret)
 {
@@ -280,7 +282,7 @@ static int has_entry(void *arg, const char *name, mode_t type)
 	return -ENOTEMPTY;
 }
 
-/* Whether what has the name can be removed, or replaced, by a call for a folder or for a file. */
+/* Checks that the slot's node can be removed or replaced. @as_folder: the call expects a folder. */
 static int check_removable(struct overlay *overlay, const struct slot *slot, bool as_folder)
 {
 	struct place place;
@@ -375,7 +377,8 @@ static bool is_within(const struct overlay *overlay, uint64_t folder, const stru
 	return false;
 }
 
-/* A file is moved aside each time an editor saves it, so only a folder ends its name that way. */
+/* Records that a top-level name was renamed. Only for a folder does that count as a removal, since
+ * editors rename a file each time they save it. */
 static int note_moved(struct overlay *overlay, const struct slot *from)
 {
 	struct name_state state;
@@ -473,7 +476,8 @@ static int commit_rename(struct overlay *overlay, struct slot *from, struct slot
 	return 0;
 }
 
-/* The kernel moves its node, so the copy gets the number of the version. */
+/* Copies an earlier version out of NAME~versions. The kernel moves its node, so the copy gets the
+ * inode number of the version. */
 static int restore_version(struct overlay *overlay, uint64_t versions, const char *name,
 			   uint64_t to_folder, const char *to_name)
 {

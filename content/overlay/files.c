@@ -5,8 +5,8 @@
 
 #include "content/overlay/internal.h"
 
-/* Copies the node up, and notes that the next batch changes it. @empties: the file is about to lose
- * its content, so a guessed size does not matter. */
+/* Copies the node up, marks its top-level name dirty, and opens a batch. @empties: the file is
+ * about to lose its content, so a guessed size does not matter. */
 static int begin_edit(struct overlay *overlay, struct node *node, bool empties, struct inode *ret)
 {
 	const bool drops_guess = empties && node->attr.provisional && !node->attr.opaque;
@@ -136,7 +136,8 @@ int overlay_open(struct overlay *overlay, struct node *node, int flags, struct o
 	return r;
 }
 
-/* Finds the draft that @file writes, and follows other members before it ends: 0; -ENOENT. */
+/* Finds the draft that @file writes, and rebases its name before the draft ends. Returns -ENOENT if
+ * there is no draft that @file may end. */
 static int find_draft(struct overlay *overlay, const struct overlay_file *file, struct inode *ret)
 {
 	if (!overlay_file_writes(file) || file->failed ||
@@ -172,8 +173,8 @@ int overlay_fsync(struct overlay *overlay, struct overlay_file *file)
 	return draft_finish(overlay, &inode);
 }
 
-/* If one of these batches fails, the draft stays unfinished, and the next start deletes the inode.
- */
+/* If one of these batches fails, the draft stays unfinished, and the next start deletes the
+ * inode. */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program)
 {
 	struct node *node = file->node;
@@ -279,7 +280,8 @@ int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_
 	return end_edit(overlay, file->node, &inode, NULL, 0);
 }
 
-/* Appends the bytes from @off on that have one source, but at most @n. */
+/* Appends at most @n bytes from @off on, as far as they come from one extent, the base or a
+ * hole. */
 static int read_run(struct overlay *overlay, const struct inode *inode, uint64_t off, size_t n,
 		    overlay_base_reader read_base, void *arg, struct buf *out)
 {
@@ -315,7 +317,7 @@ int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off,
 	int r = 0;
 
 	if (!inode_find(overlay->log.map, ITEM_INODE, node->number, &inode)) {
-		inode.content = 0; /* which has no extents */
+		inode.content = 0; /* no extent has this id */
 		inode.attr.provisional = true;
 		node_cid(node, &inode.base.cid);
 		if (node->cid_len == 0)

@@ -1,4 +1,6 @@
-/* Adds a top-level name whose inodes the caller describes, as for a local copy of 8444df97. */
+/*
+ * Imports a top-level name from a local copy of release 8444df97. The caller supplies its inodes.
+ */
 #include <errno.h>
 #include <string.h>
 

@@ -50,102 +50,175 @@
 
 /* ---- commit.c ---- */
 
+/* Returns 0, or -ENOSPC with a reason if the overlay has reached its memory limit. */
 int overlay_check_memory(struct overlay *overlay);
-/* 0, or -ENOSPC with the reason. @bytes: of data; items are added in any case. */
+
+/* Checks that there is room for more items and for @bytes of file content. Returns 0, or -ENOSPC
+ * with a reason if the disk is full or the memory limit is reached. */
 int overlay_check_room(struct overlay *overlay, uint64_t bytes);
-/* Commits the batch, and explains a failure. */
+
+/* Commits the open batch with @n bytes of file content. Returns 0, or -errno with a reason in
+ * @overlay->error. */
 int overlay_commit(struct overlay *overlay, const void *data, size_t n);
-/* Sets a ctime that differs from the one before. */
+
+/* Sets the ctime of @inode to the present time, and makes it differ from the previous ctime even if
+ * the clock has not advanced. */
 void inode_set_ctime(const struct overlay *overlay, struct inode *inode);
-/* Passes what only the inode knows to its node. @folder: the base of its parent, or NULL. */
+
+/* Copies the attributes and the base of an inode that leaves the overlay to its node, if it has
+ * one. @folder is the CID of its parent folder, or NULL if that is unknown. */
 void inode_save_to_node(struct overlay *overlay, const struct inode *inode,
 			const struct cid *folder);
-/* Adds the records that delete an inode without entries, with its extents. */
+
+/* Adds records to the open batch that delete @inode with its extents or whiteouts. A folder must
+ * have no children. */
 void inode_delete(struct overlay *overlay, const struct inode *inode);
-/* Adds the record that gives @name the inode @child, or none. @in_base: the base has the name. */
+
+/* Adds a record to the open batch that points the entry @name to the inode @child, or removes the
+ * entry if @child is 0. @in_base says that the folder's base has the name, so that a removal needs
+ * a whiteout. */
 void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,
 	       bool in_base);
 
 /* ---- lineages.c ---- */
 
+/* Returns whether the overlay has the lineage @which for the top-level name @name. */
 bool name_has_lineage(const struct overlay *overlay, const char *name, enum lineage_of which);
-/* @ret is empty if there is none. */
+
+/* Replaces @ret by the lineage @which of a top-level name, or empties @ret if there is none.
+ * Returns 0 or -ENOMEM. */
 int name_read_lineage(const struct overlay *overlay, const char *name, enum lineage_of which,
 		      struct lineage *ret);
-/* These five add records to the batch. @lineage can be NULL or empty. */
+
+/* Adds a record to the open batch that sets a lineage of @name, or deletes it if @lineage is NULL
+ * or empty. */
 void name_put_lineage(struct overlay *overlay, const char *name, enum lineage_of which,
 		      const struct lineage *lineage);
+
+/* Adds records to the open batch that move a lineage to another name or role. Does nothing if @from
+ * lacks the lineage. */
 void name_move_lineage(struct overlay *overlay, const char *from, enum lineage_of from_which,
 		       const char *to, enum lineage_of to_which);
+
+/* Adds records to the open batch that delete both lineages of @name. */
 void name_drop_lineages(struct overlay *overlay, const char *name);
-void name_delete(struct overlay *overlay, const char *name); /* its ITEM_NAME too */
-/* The name now shows @pin, which can be undefined. */
+
+/* Adds records to the open batch that delete the ITEM_NAME and the lineages of @name. */
+void name_delete(struct overlay *overlay, const char *name);
+
+/* Adds records to the open batch that make the lineage of @pin the only lineage of @name. If @pin
+ * is undefined, the name gets none. Returns 0, or the error of reading the lineage. */
 int name_put_origin(struct overlay *overlay, const char *name, const struct cid *pin);
 
 /* ---- change.c ---- */
 
-struct change *change_add(struct overlay *overlay, const char *name); /* NULL: out of memory */
+/* Adds a top-level name that the table does not have. Returns its state, or NULL if out of
+ * memory. */
+struct change *change_add(struct overlay *overlay, const char *name);
+
+/* Frees every struct change, and leaves an empty table. */
 void changes_deinit(struct overlay *overlay);
-/* To be called before a top-level name gets an entry in the overlay. @base: its pin, or undefined.
- */
+
+/* Finds or creates the state of a top-level name, and marks it dirty. Call it before the name gets
+ * an entry in the overlay. @base is its pin, or undefined for a new name. Returns 0 or -errno, also
+ * if overlay_base.may_change refuses. */
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
 		 struct change **ret);
-/* To be called before each batch that changes the name. @change may be NULL. */
+
+/* Marks the name dirty, which can commit a batch. Call it before beginning each batch that changes
+ * the name. Does nothing if @change is NULL. Returns 0 or -errno. */
 int change_touch(struct overlay *overlay, struct change *change);
-/* To be called before @to gets content of @from, which is NULL for pinned content. */
+
+/* Records that @to is about to get content of @from, so that the pins with that content do not
+ * expire until @to is safe. @from is NULL for content that is not in the overlay. Returns 0 or
+ * -errno. */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from);
-/* The same if @from loses the content, and is therefore stored after @to. */
+
+/* Records that content is about to move between two names: calls change_borrow, and schedules @from
+ * to be stored after @to. Returns 0 or -errno. */
 int change_note_move(struct overlay *overlay, struct change *to, struct change *from);
+
+/* Reads the ITEM_NAME of the name into @ret, or zeroes @ret if there is none. */
 void change_read_state(const struct overlay *overlay, const struct change *change,
 		       struct name_state *ret);
-/* Commits a batch with this state. */
+
+/* Writes @state as the ITEM_NAME of the name, in a batch of its own. Returns 0 or -errno. */
 int change_commit(struct overlay *overlay, struct change *change, struct name_state *state);
-/* The same for a batch that has begun. */
+
+/* Adds @state as the ITEM_NAME of the name to the open batch, and commits the batch. Returns 0 or
+ * -errno. */
 int change_end_batch(struct overlay *overlay, struct change *change, struct name_state *state);
+
+/* Returns whether all changes of the name are safe, and no attempt is running. */
 bool change_is_idle(const struct change *change);
 
 /* ---- rebase.c ---- */
 
-/* Moves a resting name to the version that the pinset shows, if that is another one. */
+/* Moves an idle top-level name to the version that the pinset has now, if that differs from its
+ * base. Returns 0, OVERLAY_WAIT, -EINTR or -ESHUTDOWN. After a conflict or another error, it
+ * returns 0, and the rebase is retried after a minute. */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
 /* ---- drafts.c ---- */
 
-/* Whether a file that is created or emptied through such a descriptor is a draft. */
+/* Returns whether a file becomes a draft when it is created or emptied through a descriptor with
+ * these open(2) flags. */
 bool draft_begins_with(int flags);
-/* Adds the records that make @inode a draft. @previous: what versions have instead, or NULL. */
+
+/* Makes @inode a draft, and adds its ITEM_DRAFT to the open batch. @previous is the content that
+ * versions get until the draft ends, or NULL for a new file. The caller puts the inode. */
 void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous);
-/* To be called before a batch changes an inode; it calls change_touch if versions have the inode.
- */
+
+/* Calls change_touch for the name whose versions contain @inode, if any do. Call it before
+ * beginning a batch that changes the inode. Returns 0 or -errno. */
 int inode_touch(struct overlay *overlay, const struct inode *inode);
-/* Counts bytes that were written to an inode, for the size of the next version. */
+
+/* Counts @n bytes that were written to @inode towards the size at which the next version is due. */
 void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n);
-/* Like inode_touch, before a batch that can end its draft. */
+
+/* Marks the top-level name of @inode dirty, and also its NAME.partial-ID if that is a top-level
+ * name. Call it before beginning a batch that uses draft_end. Returns 0 or -errno. */
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
-/* Adds the records that end the draft, if @inode is one, except for that of the inode. */
+
+/* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
+ * puts the inode. Does nothing if @inode is no draft. */
 void draft_end(struct overlay *overlay, struct inode *inode);
-/* Ends the draft in a batch of its own. */
+
+/* Turns a draft into an ordinary file, in a batch of its own. Returns 0 or -errno. */
 int draft_finish(struct overlay *overlay, struct inode *inode);
-/* Gives the draft the name NAME.partial-ID if it is old or large. */
+
+/* Adds an old or large draft to future versions as NAME.partial-ID. Does nothing for other inodes.
+ * Returns 0 or -errno. */
 int draft_expose_if_due(struct overlay *overlay, struct inode *inode);
-/* @ret may be the name of the inode. */
+
+/* Writes the name NAME.partial-ID of a draft to @ret, which may be @inode->name itself. */
 void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1]);
 
 /* ---- overlay.c ---- */
 
-/* Where the node is now. Brings its attributes up to date. -ESTALE: something else is there. */
+/* Resolves the path of @node, and refreshes its attributes. Returns 0, OVERLAY_WAIT or -errno;
+ * -ESTALE means that the path no longer leads to this node. */
 int overlay_locate(struct overlay *overlay, struct node *node, struct place *ret);
-/* Makes the node of a new inode, with one reference. Unlike overlay_lookup, it never waits. */
+
+/* Creates the node of a new inode, with one reference. Unlike overlay_lookup, it never waits.
+ * Returns 0 or -ENOMEM. */
 int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct node **ret);
-/* Brings the node and its ancestors into the overlay, without their content. @edits: its content or
- * its attributes are about to change, not only its name. */
+
+/* Creates inodes for @node and its ancestors where they are missing, without copying content, and
+ * sets @ret to the node's inode. @edits says that content or attributes are about to change, not
+ * only the name. Returns 0, OVERLAY_WAIT or -errno. */
 int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret);
-int overlay_refuse_opaque(struct overlay *overlay); /* -EPERM, with the reason */
-/* The inode that a node at the PLACE_BASE @place would have. */
+
+/* Returns -EPERM, with the reason that content which is not UnixFS cannot be changed. */
+int overlay_refuse_opaque(struct overlay *overlay);
+
+/* Fills @ret with the inode that a copy-up would give @node, whose pinned content is at @place. */
 void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
 
 /* ---- files.c ---- */
 
+/* Initialises @ret as an open file of @node, with the flags of open(2), and counts it in the
+ * node. */
 void file_attach(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
 /* ---- retire.c ---- */
@@ -153,9 +226,12 @@ void file_attach(struct overlay *overlay, struct node *node, int flags, struct o
 struct build;
 struct version_io;
 
-/* Gives the inodes what the build with the sequence number @seq has made of them, and lists them in
- * @change->built. @has_times: as opposed to a build that has returned 1. May release the lock. */
+/* Records the CIDs that @build has made in inode.built, and lists these inodes in @change->built.
+ * @seq is the sequence number of the snapshot. @has_times is false if the build has left out folder
+ * mtimes (build_name returned 1). May release the lock. Returns 0 or -errno. */
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
-/* Retires the version of the name, which is safe. May release the lock. */
+
+/* Retires the pending version of the name, which must be safe: its CIDs become the bases, and the
+ * items that it includes leave the overlay. May release the lock. Returns 0 or -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

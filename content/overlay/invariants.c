@@ -1,4 +1,5 @@
-/* Checks the invariants that overlay.h states. Each text begins with the number that it has there.
+/*
+ * Checks the invariants that overlay.h states. Each text begins with the number that it has there.
  */
 #include "content/overlay/internal.h"
 

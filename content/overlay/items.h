@@ -1,6 +1,11 @@
 /*
- * The values of the overlay's items, and their encoding, which is the same in the map and in the
- * log. Pure functions. Source: "The log of files/" in docs/formats.md.
+ * The values of the overlay's items (inodes, folder entries, extents and the states of top-level
+ * names), and their encoding, which is the same in the map and in the redo log. overlay.h defines
+ * the terms.
+ *
+ * Pure functions, for any thread that may read the map. Decoded values are copies; returned items
+ * belong to the map.
+ * Source: "The log of files/" in docs/formats.md.
  */
 #pragma once
 
@@ -12,165 +17,222 @@
 #include "types/lineage.h"
 #include "util/buf.h"
 
-#define OVERLAY_ROOT 1 /* the number of files/ itself, which has entries but no inode */
+/* The inode number of files/ itself, which has entries but no ITEM_INODE. */
+#define OVERLAY_ROOT 1
+
+/* The width of an inode number. */
 #define OVERLAY_NUMBER_BITS 56
+
+/* The maximum size of a file, in bytes. */
 #define OVERLAY_FILE_MAX ((uint64_t)1 << 50)
+
+/* The maximum size of an encoded value, in bytes. */
 #define ITEM_VALUE_MAX LINEAGE_BYTES_MAX
 
-/* Content in IPFS. */
+/* The content of a file, folder or symbolic link in IPFS. */
 struct base {
-	struct cid cid;  /* undefined: there is none */
-	uint64_t blocks; /* the size of all its blocks; 0: unknown */
-	uint64_t size;   /* of a file or link */
-	uint64_t seq;    /* of the snapshot from which it was built; 0: it was not built here */
+	struct cid cid;  /* undefined if there is no content */
+	uint64_t blocks; /* total size of its blocks, in bytes; 0: unknown */
+	uint64_t size;   /* length of a file or of a link's target, in bytes */
+	/* The sequence number of the snapshot from which the content was built; 0 if it was not
+	 * built from this inode. */
+	uint64_t seq;
 };
 
-/* What programs see of a file, folder or symbolic link. */
+/* The attributes that programs see for a file, folder or symbolic link. */
 struct attr {
 	mode_t mode;
 	uint64_t size;
 	int64_t mtime_ns, ctime_ns;
-	bool untimed;     /* its block has no time, so @mtime_ns is that of the pin */
-	bool provisional; /* its first block was not available, so its size or type is a guess */
-	bool opaque;      /* it is no UnixFS, and only looks like a file */
+	bool untimed;     /* the content stores no mtime, so @mtime_ns is the time of the pin */
+	bool provisional; /* the first block was unavailable, so the size or type is a guess */
+	bool opaque;      /* the content is not UnixFS, and is only shown as a file */
 };
 
-/* Why a draft is not complete, as far as that is known. */
+/* The known reason why a draft is incomplete. */
 enum draft_flaw {
-	DRAFT_SOUND,
+	DRAFT_SOUND,   /* no failure is known */
 	DRAFT_CUT,     /* a write has failed */
 	DRAFT_DAMAGED, /* a part of the log could not be read */
 };
 
+/* The state of a draft: a file that a program writes in one go, and that versions omit until it is
+ * complete. */
 struct draft {
-	int64_t since_ns; /* 0: the file is no draft */
-	bool closed;      /* a close followed the last write */
+	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
+	bool closed;      /* a descriptor of the file was closed after the last write */
 	enum draft_flaw flaw;
-	uint32_t partial; /* the ID in NAME.partial-ID; 0: versions do not have this content */
+	/* The ID in the name NAME.partial-ID, under which versions contain the draft; 0 if they do
+	 * not contain it. */
+	uint32_t partial;
 };
 
-/*
- * The value of an ITEM_INODE. An ITEM_DRAFT has the inode as it was before the draft emptied the
- * file, or no value if the file is new.
- */
+/* A file, folder or symbolic link in the overlay: the value of an ITEM_INODE. The value of an
+ * ITEM_DRAFT is the inode as it was before the draft emptied the file, or is empty if the file is
+ * new. */
 struct inode {
-	uint64_t number; /* from the key */
-	uint64_t parent; /* 0: the file was removed, and is still open */
+	uint64_t number; /* the inode number, which is the id in the item's key */
+	uint64_t parent; /* inode number of the folder; 0: the file is unlinked but still open */
 	char name[NAME_MAX + 1];
-	/* The id of its extents. It is the sequence number at which the inode entered the overlay
-	 * or was last emptied, so it also tells an inode from an earlier one with the same number.
-	 */
+	/* The id under which the file's extents are stored. It is the sequence number at which the
+	 * inode entered the overlay or was last emptied, so it also distinguishes the inode from an
+	 * earlier one with the same number. */
 	uint64_t content;
 	struct attr attr;
-	int64_t untimed_ns; /* of a folder: the time of the content below it that has none */
-	/* The sequence numbers of the last changes that the base lacks; 0: there is none. @touched
-	 * is for the time that a folder gets when an entry comes or goes, and @changed for all
-	 * else. */
+	int64_t untimed_ns; /* in a folder: the mtime shown for content below it that stores none */
+	/* The sequence numbers of the last changes that the base lacks, or 0 if there is none.
+	 * @touched is for the mtime that a folder gets when an entry is added or removed, and
+	 * @changed for all other changes. */
 	uint64_t changed, touched;
 	struct draft draft;
-	struct base base;  /* programs see it wherever no extent or entry covers it */
-	struct base built; /* what a version has that is not safe yet; it then becomes the base */
+	struct base base; /* the content that programs see wherever no extent or entry covers it */
+	/* The inode's content in the pending version. It becomes @base when that version is
+	 * safe. */
+	struct base built;
 };
 
+/* A name in a folder: the value of an ITEM_ENTRY. */
 struct entry {
-	uint64_t child; /* 0: this is a whiteout, which hides the entry of the base */
-	bool covers;    /* the base of the folder may have this name */
-	bool partial; /* it is the name under which versions have a draft; programs do not see it */
+	/* Inode number; 0 makes the entry a whiteout, which hides the name in the base. */
+	uint64_t child;
+	bool covers;  /* the folder's base may have this name, so a removal needs a whiteout */
+	bool partial; /* the entry is the NAME.partial-ID of a draft, which only versions contain */
 };
 
+/* A byte range of a file that was written or zeroed: the value of an ITEM_EXTENT. */
 struct extent {
-	uint64_t start, end; /* in the file; @end is from the key */
-	uint32_t segment;    /* whose data file has the bytes; 0: they are zeros */
-	uint32_t at;
+	/* Offsets in the file; @end is exclusive, and part of the item's key. */
+	uint64_t start, end;
+	uint32_t segment; /* the log segment whose data file has the bytes; 0: they are zeros */
+	uint32_t at;      /* offset of the bytes in the data file */
 };
 
-/* The value of an ITEM_NAME: how the overlay of a top-level name relates to the pinset. */
+/* The durable state of a top-level name, which relates its changes to the pinset: the value of an
+ * ITEM_NAME. */
 struct name_state {
-	struct cid base;   /* the pin that the next version replaces; undefined: the name is new */
-	struct cid origin; /* the pin to which the bases of its inodes belong */
+	struct cid base; /* the pin that the next version replaces; undefined if the name is new */
+	struct cid origin; /* the pin to which the bases of the name's inodes belong */
 
-	/* Sequence numbers. @changed is logged for the first change after each snapshot, so it
-	 * shows whether a version has all changes. */
+	/* The sequence number of a recent change. It is updated at least for the first change after
+	 * each snapshot, so it shows whether a version includes all changes. */
 	uint64_t changed;
-	uint64_t stored; /* of the last version that was retired */
-	uint64_t ended;  /* of the last removal that is in no pin yet; 0: there is none */
-	/* The same for the last time that the name has lost the lineage of its base. Its next
-	 * version replaces that pin without including it. */
+	uint64_t stored; /* sequence number of the last retired version */
+	/* The sequence number of the last removal of the name that no pinned version includes yet,
+	 * or 0. */
+	uint64_t ended;
+	/* The sequence number at which the name lost the lineage of @base, or 0. If it is set, the
+	 * next version replaces that pin without claiming to include its edits. */
 	uint64_t abandoned;
 
-	/* The version that was built and is not retired yet. */
-	uint64_t version_seq; /* 0: there is none */
-	struct cid version;   /* undefined: it removes the name */
-	uint64_t version_blocks;
-	struct cid source; /* as in struct version_pin */
-	bool pinned;
-	bool was_earlier; /* its CID was an earlier version of the name when it was built */
+	/* The sequence number of the pending version, which is built but not retired; 0 if there is
+	 * none. */
+	uint64_t version_seq;
+	/* Root of the pending version; undefined if the version removes the name. */
+	struct cid version;
+	uint64_t version_blocks; /* total size of the pending version's blocks, in bytes */
+	struct cid source; /* the pin that the content was moved or restored from, or undefined */
+	bool pinned;       /* the pending version has reached the pinset */
+	/* When the pending version was built, its CID was already pinned as an earlier version of
+	 * the name. */
+	bool was_earlier;
 
-	/* Unix seconds. Members have all changes before @safe_s, and the version all those before
-	 * @version_s. The last snapshot was taken at @frozen_s. */
+	/* Unix seconds. All changes before @safe_s are safely stored, and the pending version
+	 * includes all changes before @version_s. The last snapshot was taken at @frozen_s. */
 	int64_t safe_s, version_s, frozen_s;
-	int64_t first_s; /* no change that is in no pin yet is older */
+	/* A lower bound, in Unix seconds, for the time of the changes that are not pinned yet. */
+	int64_t first_s;
 
-	uint64_t moved_root; /* the inode that mv has last taken away from the name; 0: none */
-	bool moved;          /* if the name is gone, mv has taken it away, not rm */
-	bool borrows;        /* it can have content that was under other names */
-	bool partial;        /* it is the NAME.partial-ID of a draft */
-	bool has_drafts;     /* as of the last retired version */
-	bool converted;      /* from a local copy of 8444df97, which may still exist */
-	uid_t uid;           /* of the last user who changed it */
+	/* Number of the inode that was last renamed away from this name, or 0. */
+	uint64_t moved_root;
+	bool moved;      /* if the name is gone, it was renamed, not removed */
+	bool borrows;    /* the name may have content that came from other top-level names */
+	bool partial;    /* the name is the NAME.partial-ID of a draft */
+	bool has_drafts; /* the name contained drafts when its last version was retired */
+	/* The name was imported from a local copy that release 8444df97 left on disk, and that copy
+	 * may still exist. */
+	bool converted;
+	uid_t uid; /* the last user who changed the name */
 };
 
-/* The id of an ITEM_LINEAGE, whose value is a struct lineage. */
+/* Selects one of the two lineages (version vectors) of a top-level name. It is the id of an
+ * ITEM_LINEAGE, whose value is a struct lineage. */
 enum lineage_of {
-	LINEAGE_OF_ORIGIN,
-	LINEAGE_OF_VERSION, /* the last one that was built, until it is retired */
+	LINEAGE_OF_ORIGIN,  /* the lineage of the pin that the changes are based on */
+	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is retired */
 };
 
-/* These append the value. -ENOMEM. */
+/* Appends the value of an ITEM_INODE or ITEM_DRAFT to @out. Returns 0 or -ENOMEM. */
 int inode_encode(const struct inode *inode, struct buf *out);
+
+/* Appends the value of an ITEM_ENTRY to @out. Returns 0 or -ENOMEM. */
 int entry_encode(const struct entry *entry, struct buf *out);
+
+/* Appends the value of an ITEM_EXTENT to @out. Returns 0 or -ENOMEM. */
 int extent_encode(const struct extent *extent, struct buf *out);
+
+/* Appends the value of an ITEM_NAME to @out. Returns 0 or -ENOMEM. */
 int name_state_encode(const struct name_state *state, struct buf *out);
 
-/* Checks a key from the log, and also the value unless that is NULL. Only checked items enter a
- * map, so the functions that read them cannot fail. */
+/* Returns whether a key and a value from the log are well-formed. Checks only the key if @value is
+ * NULL. Only valid items enter a map, so the decoders below cannot fail. */
 bool item_is_valid(const struct key *key, const uint8_t *value, size_t size);
 
+/* Decodes the valid value of the inode with the given @number. */
 void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct inode *ret);
+
+/* Decodes the valid value of an extent. @end is the end offset from its key. */
 struct extent extent_decode(uint64_t end, const uint8_t *value, size_t size);
 
+/* Decodes an ITEM_INODE, or an ITEM_DRAFT that has a value. */
 static inline void inode_of(const struct item *item, struct inode *ret)
 {
 	inode_decode(item->id, item_value(item), item->size, ret);
 }
 
+/* Decodes an ITEM_EXTENT. */
 static inline struct extent extent_of(const struct item *item)
 {
 	return extent_decode(item->end, item_value(item), item->size);
 }
 
+/* Decodes an ITEM_ENTRY. */
 struct entry entry_of(const struct item *item);
+
+/* Decodes an ITEM_NAME. */
 void name_state_of(const struct item *item, struct name_state *ret);
 
 /* ---- finding items in a map ---- */
 
+/* Returns the key of the ITEM_INODE or ITEM_DRAFT with this inode number. */
 static inline struct key inode_key(enum item_kind kind, uint64_t number)
 {
 	return (struct key){ kind, number, 0, "" };
 }
 
-/* @kind: ITEM_INODE or ITEM_DRAFT. False: there is no such item, or it has no value. */
+/* Finds and decodes the ITEM_INODE or ITEM_DRAFT with this inode number. Returns false if the item
+ * is missing or has no value. */
 bool inode_find(const struct map *map, enum item_kind kind, uint64_t number, struct inode *ret);
+
+/* Returns whether @map has an ITEM_INODE with this number. */
 bool inode_exists(const struct map *map, uint64_t number);
+
+/* Returns the entry @name of the folder with the inode number @folder, or NULL if @map has none.
+ * The entry may be a whiteout. */
 const struct item *entry_find(const struct map *map, uint64_t folder, const char *name);
-bool folder_has_entries(const struct map *map, uint64_t folder); /* whiteouts count */
+
+/* Returns whether @map has any entry or whiteout in the folder with this inode number. */
+bool folder_has_entries(const struct map *map, uint64_t folder);
+
+/* Finds and decodes the ITEM_NAME of a top-level name. Returns false if there is none. */
 bool name_state_find(const struct map *map, const char *name, struct name_state *ret);
 
-/* An entry in a list of a subtree. Parents come before their children. */
+/* One folder entry in the array that subtree_list fills. */
 struct visit {
 	const struct item *item;
 	struct entry entry;
-	size_t first, n; /* its children */
+	size_t first, n; /* array index of the entry's first child, and the number of children */
 };
-/* Appends a struct visit for the entry of a top-level name, if it has one, and for all below it. */
+
+/* Lists the entry of the top-level name @name and all entries below it, breadth first, as struct
+ * visit in the empty buffer @ret. Lists nothing if @map lacks the name. Returns 0 or -ENOMEM. */
 int subtree_list(const struct map *map, const char *name, struct buf *ret);

@@ -1,43 +1,60 @@
-/* What version.c and version_stamps.c share: one version while it is being built. */
+/*
+ * The state of one version of a top-level name while it is being built. Private to version.c, which
+ * owns the job, and version_stamps.c, which has the functions below. Only the thread of the attempt
+ * uses a job. It holds the lock of the overlay unless a function says otherwise.
+ */
 #pragma once
 
 #include "content/overlay/stamping.h"
 
+/* The inputs and results of building one version. */
 struct job {
 	struct overlay *overlay;
 	struct change *change;
 	struct redo_snapshot snapshot;
 	struct build build;
-	struct name_state state; /* at the snapshot */
-	char pin_name[LINEAGE_NAME_MAX + 1];
-	struct cid root;
-	struct cid source; /* as in struct version_pin */
-	uint64_t blocks;
-	bool has_times;  /* the version has the times that entries have given to folders */
-	bool keeps_base; /* the overlay has no content of the name for this version */
-	bool has_hold;
+	struct name_state state;             /* the state of the name at the snapshot */
+	char pin_name[LINEAGE_NAME_MAX + 1]; /* the top-level name as its pin spells it */
+	struct cid root;   /* root of the new version; undefined if the version removes the name */
+	struct cid source; /* the pin that the content was moved or restored from, or undefined */
+	uint64_t blocks;   /* total size of the version's blocks, in bytes; 0: unknown */
+	bool has_times;  /* the version includes folder mtimes caused by added or removed entries */
+	bool keeps_base; /* the snapshot has no content to store, so the name keeps its pin */
+	bool has_hold;   /* blocks were uploaded, and @hold protects them */
 	struct hold hold;
 
-	struct lineage before;  /* of what the user saw */
-	struct lineage lineage; /* of this version, also if it has no stamps */
+	struct lineage before;  /* the lineage of the version that the user has edited */
+	struct lineage lineage; /* the lineage of the new version, even if it gets no stamps */
 	bool follows_removed;   /* @before is the last version of a folder that was removed */
 	bool follows_unsafe;    /* @before is a version that is not retired yet */
-	bool has_lost_before;   /* its blocks cannot be read any more */
-	struct stamp stamp;     /* that is new, and has to be recorded */
+	bool has_lost_before;   /* the blocks of the version @before can no longer be read */
+	/* The new stamp for job_record_stamp; its number is 0 if there is none. */
+	struct stamp stamp;
 };
 
+/* Returns the build result for the top-level name itself. It is valid only if the build has
+ * results. */
 static inline struct built *job_root(const struct job *job)
 {
 	return (struct built *)(void *)job->build.results.data;
 }
 
-/* Before the snapshot of either name of a rename: gives the lineage to the new name. */
+/* Transfers the lineages from the old to the new name if @change is either side of a top-level
+ * rename. Call it before taking the snapshot. Returns 0 or -errno. */
 int change_follow_rename(struct overlay *overlay, struct change *change);
-/* At the snapshot: finds @before. */
+
+/* Sets @job->before, and decides whether the build prepares for stamps. Call it when the snapshot
+ * is taken. Returns 0 or -errno. */
 int job_read_lineage(struct job *job);
-/* These two are called without the lock. The first one stamps the results of the build: 1; 0: this
- * version gets no stamps. */
+
+/* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 if
+ * it has done so, 0 if this version gets no stamps, or -errno. */
 int job_stamp(struct job *job);
+
+/* Records on disk that this peer has used @job->stamp, if there is one. Call it without the lock.
+ * Returns 0 or -errno. */
 int job_record_stamp(struct job *job);
-/* After @has_lost_before: lets the next build follow the last safe version. */
+
+/* Drops the lineage of a previous version whose blocks are lost (@job->has_lost_before), and
+ * schedules a rebuild on the last safe version. Returns 0 or -errno. */
 int job_abandon_before(struct job *job);

@@ -1,27 +1,38 @@
 /*
- * A leaf of a large file, described by where the log has its bytes. The log never changes bytes
- * that an extent has named, so equal descriptions mean equal blocks, and a block can be built
- * before its version. Any thread that may read the map.
+ * Identifies a *leaf*, a data block of a large file, by the position of its bytes in the redo log.
+ * The log never overwrites the bytes of an extent, so equal positions mean equal blocks. This lets
+ * a leaf be uploaded while the file is still being written, and be reused by the next version.
+ *
+ * Any thread that may read the map. A struct leaf is a plain value, and does not keep its bytes in
+ * the log.
  */
 #pragma once
 
 #include "content/overlay/redo.h"
 
-#define LEAF_PIECES 2 /* A leaf that is written in one go can cross the end of a segment. */
+/* The maximum number of log ranges in a leaf. A leaf that is written sequentially can cross the end
+ * of one segment. */
+#define LEAF_PIECES 2
 
-/* It has no padding, and is compared by its bytes. */
+/* The position of a leaf in its file and in the log. The struct has no padding, so memcmp compares
+ * it. */
 struct leaf {
-	uint64_t content, off;
+	uint64_t content, off; /* the file's inode.content, and the leaf's offset in the file */
 	struct {
-		uint32_t segment, at, bytes;
+		uint32_t segment, at, bytes; /* a range of a segment's data file; zeros if unused */
 	} pieces[LEAF_PIECES];
 };
 
-/* Describes @n bytes of the file with this content. False: they are not all in the log, or in too
- * many pieces. */
+/* Describes the @n bytes at @off of the file whose inode.content is @content. Returns false if they
+ * are not all in the log, or are in more than LEAF_PIECES ranges. */
 bool leaf_find(const struct map *map, uint64_t content, uint64_t off, size_t n, struct leaf *ret);
+
+/* Returns the number of file bytes in the leaf. */
 size_t leaf_size(const struct leaf *leaf);
+
+/* Returns whether the file in @map still has the leaf's bytes at the same position of the log. */
 bool leaf_is_present(const struct map *map, const struct leaf *leaf);
-/* Replaces the content of @ret by the block, which has no attributes. @bytes is for its own use. It
- * needs no lock, and fails if the log has dropped the bytes. */
+
+/* Replaces the content of @ret by the UnixFS block of the leaf, without mode or mtime. @bytes is a
+ * scratch buffer. Needs no lock. Returns 0 or -errno; -EIO if the log has dropped the bytes. */
 int leaf_build(const struct redo *log, const struct leaf *leaf, struct buf *bytes, struct buf *ret);

@@ -1,6 +1,7 @@
 /*
- * A persistent ordered map of items. A snapshot is a reference to the root, and a later change
- * copies the shared nodes on its path. NULL is the empty map.
+ * A persistent (copy-on-write) ordered map, which holds the items of the overlay. A snapshot is a
+ * reference to the root, and a later change copies the shared nodes on its path. NULL is the empty
+ * map. The map owns its items.
  *
  * Any thread may read a snapshot without a lock. Changes, map_snapshot and map_release need the
  * lock of the overlay, because they count references.
@@ -11,78 +12,93 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The numbers are part of the format of the log. items.h describes the values. */
+/* The kinds of items, each with its key. items.h describes the values. The numbers are part of the
+ * log format. */
 enum item_kind {
-	ITEM_INODE = 1, /* by its number */
-	ITEM_ENTRY,     /* by the number of its folder, and its name */
-	ITEM_EXTENT,    /* by the number of its content, and the offset of its end */
-	ITEM_DRAFT,     /* by the number of its inode */
-	ITEM_NAME,      /* by a top-level name */
-	ITEM_LINEAGE,   /* by an enum lineage_of, and a top-level name */
+	ITEM_INODE = 1, /* key: the inode number */
+	ITEM_ENTRY,     /* key: the inode number of the folder, and the entry's name */
+	ITEM_EXTENT,    /* key: the file's inode.content, and the extent's end offset */
+	ITEM_DRAFT,     /* key: the inode number */
+	ITEM_NAME,      /* key: a top-level name */
+	ITEM_LINEAGE,   /* key: an enum lineage_of, and a top-level name */
 };
 
-/* Items are ordered by these members. The members that a kind does not use are 0 and "". */
+/* The key of an item. Items are sorted by these fields, in this order. Fields that a kind does not
+ * use are 0 or "". */
 struct key {
 	enum item_kind kind;
 	uint64_t id, end;
 	const char *name;
 };
 
-/* An item never changes once it is in a map. */
+/* A key with its encoded value. Neither changes once the item is in a map. */
 struct item {
 	uint64_t id, end;
-	uint64_t seq;     /* the sequence number of the change that made it */
-	uint32_t segment; /* the oldest segment of the log that it needs */
-	uint32_t references;
-	uint16_t size; /* of the value */
+	uint64_t seq;        /* sequence number of the change that created the item */
+	uint32_t segment;    /* the oldest log segment that has the item's record or data */
+	uint32_t references; /* number of tree nodes that share the item */
+	uint16_t size;       /* size of the value, in bytes */
 	uint8_t kind, name_len;
-	char name[]; /* terminated; the value follows */
+	char name[]; /* the name of the key, NUL-terminated, followed by the value */
 };
 
+/* Returns the encoded value of @item, which has @item->size bytes. */
 static inline const uint8_t *item_value(const struct item *item)
 {
 	return (const uint8_t *)item->name + item->name_len + 1;
 }
 
-/* The key points into @item. */
+/* Returns the key of @item. The key's name points into @item. */
 static inline struct key item_key(const struct item *item)
 {
 	return (struct key){ item->kind, item->id, item->end, item->name };
 }
 
-/* The memory that an item takes in a map. */
+/* Returns the bytes of memory that @item takes in a map, including overhead. */
 size_t item_memory(const struct item *item);
 
 struct map;
 
+/* Returns a snapshot of @map in constant time. The caller releases it with map_release. */
 struct map *map_snapshot(struct map *map);
+
+/* Drops a reference to a map or snapshot, and frees the items that no other one shares. */
 void map_release(struct map *map);
 
-/* After -ENOMEM, the map has the items that it had before. Items that were read from the map are
- * valid until these functions replace or delete them. */
+/* Adds or replaces the item with @key, copying key and value. Pointers to a replaced item become
+ * invalid unless a snapshot has it. Returns 0, or -ENOMEM with the items unchanged. */
 int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
 	    const void *value, size_t size);
+
+/* Deletes the item with @key, if there is one. Pointers to the item become invalid unless a
+ * snapshot has it. Returns 0, or -ENOMEM with the items unchanged. */
 int map_delete(struct map **map, const struct key *key);
 
-/* These return NULL if there is no such item. */
+/* Returns the item with @key, or NULL if there is none. */
 const struct item *map_get(const struct map *map, const struct key *key);
-/* The first item after @key that has the same kind and id. */
+
+/* Returns the first item after @key that has the same kind and id, or NULL if there is none. */
 const struct item *map_next(const struct map *map, const struct key *key);
-/* The first item after @key that has the same kind. */
+
+/* Returns the first item after @key that has the same kind, or NULL if there is none. */
 const struct item *map_next_of_kind(const struct map *map, const struct key *key);
 
-/* These run their body for each item in order. The body must not change @map. */
+/* Loops over the items with this kind and id, in key order. The body must not change @map. */
 #define map_each(item, map, kind_, id_)                                                            \
 	for (const struct item *item = map_next(map, &(struct key){ kind_, id_, 0, "" }); item;    \
 	     item = map_next(map, &(struct key){ kind_, id_, item->end, item->name }))
+
+/* Loops over all items of one kind, in key order. The body must not change @map. */
 #define map_each_of_kind(item, map, kind_)                                                         \
 	for (const struct item *item = map_next_of_kind(map, &(struct key){ kind_, 0, 0, "" });    \
 	     item; item = map_next_of_kind(                                                        \
 		       map, &(struct key){ kind_, item->id, item->end, item->name }))
 
-/* The oldest segment that an item needs. UINT32_MAX: the map is empty. */
+/* Returns the number of the oldest log segment that any item needs, or UINT32_MAX if the map is
+ * empty. */
 uint32_t map_oldest(const struct map *map);
-/* Calls @each in order for the items that need a segment up to @segment. Ends with the first result
- * that is not 0, and returns it. */
+
+/* Calls @each, in key order, for the items that need the log segment @segment or an older one.
+ * Stops at the first nonzero result and returns it; otherwise returns 0. */
 int map_visit(const struct map *map, uint32_t segment,
 	      int (*each)(void *arg, const struct item *item), void *arg);

@@ -1,10 +1,8 @@
 /*
  * Merges two versions without their common ancestor: an entry stays unless the other side has seen
- * it, and no longer has it. docs/merging.md has the rules as a table.
- *
- * Invariant: a version that has seen the stamp entry_stamps.changed of an entry has all that is
- * known about that entry, including what was deleted there. So an entry that a merge has decided on
- * gets the stamp of the merge, even if it stays as it is.
+ * it, and no longer has it. docs/merging.md has the rules as a table, and stamping.h the
+ * invariants. The rules rely on invariant 4: a version that has seen the entry_stamps.changed of an
+ * entry includes every change in and below that entry, also deletions.
  */
 #include "content/overlay/merge.h"
 
@@ -22,16 +20,17 @@ struct merge {
 	const struct stamping *stamping;
 	struct build *build;
 	const struct lineage *sides[SIDES];
-	const struct lineage *result; /* it has seen both sides */
+	const struct lineage *result; /* includes both sides */
 	struct buf *copies; /* gets the paths of the new conflict copies, each terminated */
-	struct buf path;    /* of the folder that is being merged, with a slash at its end */
+	struct buf path;    /* path of the current folder, with a trailing slash */
 	unsigned depth;
 };
 
-/* What becomes of one name. */
+/* The result of merging one name. */
 struct outcome {
 	struct stamped_entry agreed; /* the result, if it does not depend on the rest of its unit */
-	struct stamped_entry surviving[SIDES]; /* otherwise what is left of each side */
+	struct stamped_entry
+	    surviving[SIDES]; /* otherwise, the entry that survives from each side */
 };
 
 struct loser {
@@ -52,7 +51,7 @@ struct level {
 	struct merge *merge;
 	struct stamped_folder sides[SIDES];
 	size_t base;                /* the side whose blocks are edited */
-	struct block_stamps stamps; /* of the result */
+	struct block_stamps stamps; /* the stamps of the merged folder */
 	struct unit_merge unit_merge;
 	struct buf stems, losers;
 	struct buf edits;
@@ -73,9 +72,9 @@ static bool other_has_seen(const struct merge *merge, size_t side, struct stamp 
 	return lineage_has(merge->sides[1 - side], stamp);
 }
 
-/* The side that has all that the other one knows of an entry with these stamps of change; SIDES:
- * each knows something else. Both can claim that only if a member has used a number twice, as after
- * its data folder was restored from a backup. */
+/* Returns the side whose entry includes all changes of the other side's entry, given their
+ * entry_stamps.changed, or SIDES if the changes are concurrent. Both sides dominate only if a peer
+ * has used a number twice, as after its data folder was restored from a backup. */
 static size_t dominant_side(const struct merge *merge, struct stamp left, struct stamp right)
 {
 	const bool left_is_known = other_has_seen(merge, 0, left) && left.number > 0;
@@ -88,7 +87,7 @@ static size_t dominant_side(const struct merge *merge, struct stamp left, struct
 	return SIDES;
 }
 
-/* What is left of an entry that the other side does not have. */
+/* Sets @ret to the part of an entry that survives although the other side lacks the entry. */
 static int merge_one_side(struct merge *merge, struct entry_name name, size_t side,
 			  const struct stamped_entry *entry, struct stamped_entry *ret)
 {
@@ -107,7 +106,7 @@ static int merge_one_side(struct merge *merge, struct entry_name name, size_t si
 	return 0;
 }
 
-/* 1: both are folders that are merged entry by entry. */
+/* Returns 1 if both entries are folders that are merged entry by entry. */
 static int are_folders(struct merge *merge, struct entry_name name,
 		       const struct stamped_entry *left, const struct stamped_entry *right)
 {
@@ -121,7 +120,7 @@ static int are_folders(struct merge *merge, struct entry_name name,
 	return r == 1 ? stamped_is_folder(merge->build, right) : r;
 }
 
-/* The rules for an entry. @before: what the sides have. */
+/* Applies the merge rules to one name. @before has the entries of both sides. */
 static int merge_name(struct merge *merge, struct entry_name name,
 		      const struct stamped_entry before[SIDES], struct outcome *ret)
 {
@@ -198,8 +197,8 @@ static int place_unit(struct unit_merge *unit_merge, const struct unit *unit, bo
 	return 0;
 }
 
-/* Sets @unit_merge->result from @before, for the first @n files, and appends a struct loser for
- * each side that has lost its names. */
+/* Sets @unit_merge->result for the first @n files of a unit, and appends a struct loser for each
+ * side that becomes a conflict copy. */
 static int merge_unit(struct merge *merge, struct unit_merge *unit_merge, size_t n,
 		      struct buf *losers)
 {
@@ -307,7 +306,8 @@ static struct folder_edit *find_edit(const struct level *level, struct entry_nam
 	return index ? edit_at(level, *index) : NULL;
 }
 
-/* Reads the names of a unit into @level->contest, and what the result has there so far. */
+/* Reads the file names of a unit, and the merged folder's entries for them, into
+ * @level->unit_merge. */
 static int read_result(struct level *level, struct entry_name stem)
 {
 	struct unit_merge *unit_merge = &level->unit_merge;
@@ -352,7 +352,8 @@ static int list_conflict(struct merge *merge, struct entry_name name)
 	return r < 0 ? r : buf_byte(merge->copies, 0);
 }
 
-/* Finds names that are free: 0, or that have the same files already: 1. */
+/* Chooses the names of a conflict copy. Returns 0 if they are free, or 1 if they already have the
+ * same files. */
 static int find_copy_names(struct level *level, const struct loser *loser)
 {
 	struct merge *merge = level->merge;
@@ -380,8 +381,8 @@ static int find_copy_names(struct level *level, const struct loser *loser)
 		       (int)loser->stem.n, loser->stem.p, ATTEMPTS_MAX);
 }
 
-/* A copy that exists already is born anew: a member that deletes it meanwhile has not seen the
- * write that it now also stands for. */
+/* An existing conflict copy gets a new entry_stamps.born: a peer that deletes the copy concurrently
+ * has not seen the additional write that it stands for. */
 static int copy_loser(struct level *level, const struct loser *loser)
 {
 	const int exists = find_copy_names(level, loser);
@@ -416,8 +417,8 @@ static int copy_losers(struct level *level)
 
 /* ---- a folder ---- */
 
-/* A folder has the later time. It has the mode that one side has set; otherwise the permissions
- * that both give. */
+/* A merged folder gets the later mtime, and the mode that was set last. Folders that were created
+ * independently get the permissions that both have. */
 static struct unixfs merge_attr(const struct level *level,
 				const struct stamped_entry *const entries[SIDES],
 				struct stamp *touched)
@@ -659,7 +660,7 @@ static int compare_latest_first(const void *a, const void *b)
 	return stamp_compare(unit_born(&y->unit), unit_born(&x->unit));
 }
 
-/* Makes one copy for each content that differs from @root. Members that merge the same heads, in
+/* Makes one copy for each content that differs from @root. Peers that merge the same heads, in
  * any order, give a content the same name. So their copies are merged without further copies. */
 static int add_root_copies(const struct stamping *stamping, const struct own_writers *own,
 			   const struct stamped_entry *root, struct buf *list, struct buf *ret)

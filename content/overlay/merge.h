@@ -1,23 +1,31 @@
-/* What merge.c and merge_copies.c share. */
+/*
+ * Decides whether a merge needs a conflict copy, and names the copy. Private to merge.c and
+ * merge_copies.c. stamped.h defines *unit* and *stem*; stamping.h has the public functions, and the
+ * rules for threads and memory.
+ */
 #pragma once
 
 #include "content/overlay/stamped.h"
 
-/* The files of one side of a unit. An entry is absent if that side lacks the file. */
+/* The files that are merged as one, such as a database and its journal, in one version. */
 struct unit {
+	/* In the order of unit_suffixes; any can be absent. */
 	struct stamped_entry files[UNIT_FILES];
 };
 
-/* The stamp with which the files of the unit were born; no stamp: it has no file. */
+/* Returns the latest entry_stamps.born among the files of @unit. Its number is 0 if the unit has no
+ * file. */
 struct stamp unit_born(const struct unit *unit);
-/* Whether both have the same files with the same bytes: 1 or 0. @names: of the files. */
+
+/* Returns 1 if both units have the same files with the same bytes, 0 if not, or -errno. @names are
+ * the names of the files. */
 int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
 		    const struct unit *a, const struct unit *b);
 
-/* The stem for the conflict copy of @unit, which had @stem. @seen knows the host of its writer.
- * @attempt counts from 1, for names that are taken. The names of the copy have at most @name_max
- * bytes.
- */
+/* Sets @ret to the name for a conflict copy of @unit, such as "a.conflict-HOST-TIME.txt" for the
+ * @true_stem "a.txt". HOST is the peer that wrote the unit, looked up in @seen. @attempt starts at
+ * 1; a higher one is added to the name, to avoid names that are taken. With the unit's suffixes,
+ * the name has at most @name_max bytes. Returns 0 or -errno. */
 int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
 		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret);

@@ -10,7 +10,7 @@
 #include "util/rfc3339.h"
 #include "util/utf8.h"
 
-#define SUFFIX_MAX (sizeof("-journal") - 1) /* of a file of a unit */
+#define SUFFIX_MAX (sizeof("-journal") - 1) /* the longest of unit_suffixes */
 #define MARK_MAX (LINEAGE_HOST_MAX + 64)
 
 struct stamp unit_born(const struct unit *unit)
@@ -36,8 +36,8 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 	return r;
 }
 
-/* The latest time of its files. Without one, it is the number of its stamp, which is usually the
- * second in which it was stored. */
+/* Reads the latest mtime of a unit's files. Falls back to the number of the unit's stamp, which is
+ * usually the second in which it was stored. */
 static int read_time(struct build *build, const struct unit *unit, int64_t *ret_s)
 {
 	int64_t latest = INT64_MIN;
@@ -105,7 +105,7 @@ int conflict_stem(struct build *build, const struct lineage *seen, const struct 
 	return 0;
 }
 
-/* Returns the end of the time, with its leading dash, that begins at @text. NULL: none begins. */
+/* Returns the end of the dash and timestamp at the start of @text, or NULL if they are missing. */
 static const char *skip_time(const char *text)
 {
 	for (const char *form = "-0000-00-00T00-00-00Z"; *form; form++, text++)

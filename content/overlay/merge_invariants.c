@@ -1,4 +1,5 @@
-/* Checks the invariants that stamping.h states. Each text begins with the number that it has there.
+/*
+ * Checks the invariants that stamping.h states. Each text begins with the number that it has there.
  */
 #include <errno.h>
 #include <string.h>

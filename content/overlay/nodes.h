@@ -1,10 +1,13 @@
 /*
- * The files and folders that the kernel knows, by number and by name. The caller holds the lock of
- * the overlay.
+ * The table of *nodes*: the files and folders of files/ that the kernel has looked up, by inode
+ * number and by name. Nodes are in memory only. A changed node also has an inode with the same
+ * number in the overlay.
  *
  * The node of a folder stands for a path, and shows its present content. The node of a file stands
- * for one file: if another member replaces the file, the name gets a new node, so what the kernel
- * has cached stays right. The number of a node is also that of its inode in the overlay.
+ * for one file: if another peer replaces the file, the name gets a new node, so the kernel's cache
+ * stays valid.
+ *
+ * The caller holds the lock of the overlay. The table owns the nodes, and counts their references.
  */
 #pragma once
 
@@ -15,85 +18,124 @@
 #include "util/hash_table.h"
 #include "util/list.h"
 
-/* So many nodes that were changed here stay after the kernel has forgotten them. */
+/* The maximum number of locally changed nodes that stay cached after the kernel has forgotten
+ * them. */
 #define NODES_KEPT_MAX 250000
 
+/* Distinguishes ordinary content from the virtual entries of files/. */
 enum node_role {
-	NODE_PLAIN,
-	NODE_VERSIONS, /* the folder NAME~versions */
-	NODE_STORED,   /* the file NAME~stored */
-	NODE_BY_CID,   /* the folder CONTENT_BY_CID */
+	NODE_PLAIN,    /* an ordinary file, folder or symbolic link */
+	NODE_VERSIONS, /* the folder NAME~versions, which lists earlier versions */
+	NODE_STORED,   /* the virtual file NAME~stored */
+	NODE_BY_CID,   /* the internal folder CONTENT_BY_CID, whose entries are named by CID */
 };
 
+/* A file, folder or symbolic link that was looked up. */
 struct node {
-	struct hash_link by_number, by_name; /* in the tables */
-	struct list kept;                    /* in nodes.kept, while only that list has it */
-	uint64_t number, parent;
+	struct hash_link by_number, by_name; /* links in the two tables of struct nodes */
+	struct list kept;                    /* link in nodes.kept while the node is unreferenced */
+	uint64_t number, parent;             /* the inode numbers of the node and of its folder */
 	char *name;
-	uint64_t references;     /* of the kernel */
-	unsigned opens, writers; /* the open files, and those of them that can write */
+	uint64_t references;     /* the kernel's lookup count, plus temporary references */
+	unsigned opens, writers; /* the number of open files, and how many of them can write */
 	enum node_role role;
-	bool gone;     /* it has no name any more */
-	bool is_local; /* it was changed here, so only this node knows its number and its ctime */
+	bool gone; /* the node was removed or replaced, so no name leads to it */
+	/* The node was changed while this peer ran, so its number and ctime cannot be derived from
+	 * its content. It stays cached when the kernel forgets it. */
+	bool is_local;
 
-	/* The rest of this paragraph counts only while the overlay does not have its inode. */
+	/* The cached attributes. If the overlay has an inode for the node, that inode overrides
+	 * this field and the following ones up to @under. */
 	struct attr attr;
-	bool has_attr; /* @attr is that of @cid */
+	bool has_attr; /* @attr is valid for the content @cid */
 	uint16_t cid_len;
-	uint8_t *cid;    /* binary form; of a folder: when its name was last resolved */
-	uint64_t blocks; /* as in struct base */
-	uint64_t under;  /* node_hash of the folder in which it has this CID; 0: unknown */
+	uint8_t *cid;    /* binary CID of the content; for a folder, as of its last lookup */
+	uint64_t blocks; /* total size of the content's blocks, in bytes; 0: unknown */
+	/* The node_hash of the parent folder's CID when @cid was looked up, or 0 if unknown. While
+	 * the parent has that CID, a lookup reads no block. */
+	uint64_t under;
 
-	/* The overlay does not use these. */
-	uid_t guest;           /* see struct content_node */
-	uint64_t guessed_size; /* Programs have seen this guess since the last open; 0: none. */
-	bool shows_guess;      /* The kernel still has a guess as the size of the file. */
-	pid_t remover; /* This thread of rm -r does without the stored entries of the folder. */
-	/* The kernel last got a lease of its name at this time, see content/leases.h. It is 0 if
-	 * the node has none. */
+	/* The last user, other than root and the user of this process, who created the node or set
+	 * its mode; 0 if there is none. Only the files of content/ use this field and the following
+	 * ones. */
+	uid_t guest;
+	/* The guessed file size that programs saw since the last open, or 0. */
+	uint64_t guessed_size;
+	bool shows_guess; /* the kernel still caches a guessed size for the file */
+	/* The thread of an `rm -r` that skips the pinned entries of this folder, or 0. */
+	pid_t remover;
+	/* The monotonic time at which the kernel was last allowed to cache the node's name
+	 * (content/leases.h); 0 if it has no such lease. */
 	int64_t leased_ms;
-	bool had_lease;
-	bool was_opened;        /* The kernel can have pages of it. */
-	int64_t stays_until_ms; /* of NAME~versions, also if it is empty */
-	/* A program has listed this folder of small files, and now probably reads it: all of its
-	 * blocks are asked for with the lookup that has this number from now. 0: no program has. */
+	bool had_lease;  /* the kernel was allowed to cache the name at some time */
+	bool was_opened; /* the file was opened, so the kernel may cache its pages */
+	/* A folder NAME~versions exists until this monotonic time even if it is empty. */
+	int64_t stays_until_ms;
+	/* Read-ahead for a listed folder of small files: the number of lookups until all its blocks
+	 * are fetched with one request. 0 if none is planned. */
 	uint32_t bulk_after;
-	bool bulk; /* the request for them is running */
-	/* In the block of a folder: the bytes after the last entry that was looked up. */
+	bool bulk; /* the read-ahead request for all blocks of this folder is running */
+	/* The number of bytes in the folder's block after the entry that was last looked up. It
+	 * detects sequential lookups, for read-ahead. */
 	ptrdiff_t after_last;
 };
 
+/* All nodes of one overlay. */
 struct nodes {
 	struct hash_table by_number, by_name;
-	struct list kept; /* the node that was forgotten first is the first */
-	size_t n_kept, kept_max;
+	struct list kept;        /* unreferenced nodes that stay cached, in the order of eviction */
+	size_t n_kept, kept_max; /* the length of @kept, and its limit */
 };
 
+/* Initialises an empty table that caches at most @kept_max unreferenced nodes. */
 void nodes_init(struct nodes *nodes, size_t kept_max);
+
+/* Frees all nodes, whether or not they have references. */
 void nodes_deinit(struct nodes *nodes);
 
-struct node *node_find(const struct nodes *nodes, uint64_t number); /* NULL: unknown, or the root */
+/* Returns the node with this inode number, or NULL if there is none. The root has no node. */
+struct node *node_find(const struct nodes *nodes, uint64_t number);
+
+/* Returns the node called @name in the folder with the number @parent, or NULL if there is none. */
 struct node *node_named(const struct nodes *nodes, uint64_t parent, const char *name);
-/* The entry of the root that @node is, or is in; NULL: that is not there any more. */
+
+/* Returns the node directly in files/ that is or contains @node. Returns NULL if @node or one of
+ * its ancestors was removed. */
 const struct node *node_top(const struct nodes *nodes, const struct node *node);
 
-/* A number for a new node, which neither a node nor an inode of @map has. It is the same after each
- * start, so that backup programs recognise files by it. @cid counts only for a file or link. */
+/* Returns an inode number that no node and no inode of @map has. It is a hash of the parent, the
+ * name, the file type and, except for a folder, @cid. So it is the same after a restart, and backup
+ * programs recognise files by it. */
 uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
 			    const char *name, mode_t mode, const struct cid *cid);
-/* Returns a node with one reference, which takes the name from any other node. NULL: out of memory.
- */
+
+/* Creates a node with one reference, and removes any other node with the same parent and name.
+ * Returns NULL if out of memory. */
 struct node *node_new(struct nodes *nodes, uint64_t number, uint64_t parent, const char *name);
+
+/* Adds a reference to @node. */
 void node_hold(struct nodes *nodes, struct node *node);
-/* Drops references, and frees the node if nothing needs it any more. */
+
+/* Drops @count references. A node that is then neither referenced nor open is freed, or stays
+ * cached if node.is_local is set. */
 void node_release(struct nodes *nodes, struct node *node, uint64_t count);
-/* Takes its name away. That frees a node without references. */
+
+/* Unlinks @node from its name. Frees the node if it is neither referenced nor open. */
 void node_remove(struct nodes *nodes, struct node *node);
-/* Gives a node that has a reference a free name. Takes ownership of @name. */
+
+/* Renames a referenced node, and removes any other node with the new name. Takes ownership of
+ * @name, which comes from malloc. */
 void node_move(struct nodes *nodes, struct node *node, uint64_t parent, char *name);
 
+/* Copies the CID of @node to @ret, which is undefined if the node has none. */
 void node_cid(const struct node *node, struct cid *ret);
+
+/* Returns whether the CID of @node equals @cid. */
 bool node_has_cid(const struct node *node, const struct cid *cid);
-/* After -ENOMEM, the node has no CID. */
+
+/* Sets the CID of @node, and invalidates its cached attributes. Returns 0, or -ENOMEM, after which
+ * the node has no CID. */
 int node_set_cid(struct node *node, const struct cid *cid);
-uint64_t node_hash(const struct cid *cid); /* never 0 */
+
+/* Returns a hash of a folder's CID for node.under. It is never 0. */
+uint64_t node_hash(const struct cid *cid);

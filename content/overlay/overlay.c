@@ -63,7 +63,8 @@ static void enter_inode(const struct inode *inode, struct place *place)
 		place->untimed_ns = inode->untimed_ns;
 }
 
-/* A node remembers in which folder it has its CID, so a known path needs no block. */
+/* A node caches its CID together with a hash of its folder's CID, so a known path needs no
+ * block. */
 static int resolve_in_base(struct overlay *overlay, struct place *place, struct node *folder,
 			   const char *name, struct node *known)
 {
@@ -91,7 +92,7 @@ static int resolve_in_base(struct overlay *overlay, struct place *place, struct 
 	return 0;
 }
 
-/* @known: the node that has this name, or NULL. */
+/* Advances @place from a folder to its entry @name. @known is the entry's node, or NULL. */
 static int resolve_entry(struct overlay *overlay, struct place *place, struct node *folder,
 			 const char *name, struct node *known)
 {
@@ -123,7 +124,7 @@ static void enter_root(struct place *ret)
 	ret->untimed_ns = 0;
 }
 
-/* The nodes from one up to an entry of the root. */
+/* A node and its ancestors, up to the top-level name. */
 struct chain {
 	struct node *nodes[OVERLAY_DEPTH_MAX];
 	size_t n;
@@ -141,7 +142,7 @@ static int find_chain(struct overlay *overlay, uint64_t number, struct chain *re
 	return 0;
 }
 
-/* Goes to the node with this index in the chain, from its parent. */
+/* Advances @place from the parent of the node @i of the chain to that node. */
 static int resolve_node(struct overlay *overlay, struct place *place, const struct chain *chain,
 			size_t i)
 {
@@ -221,7 +222,7 @@ static int attr_of_inode(struct overlay *overlay, const struct inode *inode,
 		return 0;
 	}
 	r = attr_of_base(overlay, place, inode->parent, strict, ret);
-	/* Of a file, only the size was a guess. */
+	/* For a file, only the size was a guess. */
 	if (r == 0 && (inode->changed || S_ISREG(inode->attr.mode))) {
 		ret->mode = (ret->mode & S_IFMT) | (inode->attr.mode & ~(mode_t)S_IFMT);
 		ret->mtime_ns = inode->attr.mtime_ns;
@@ -231,7 +232,7 @@ static int attr_of_inode(struct overlay *overlay, const struct inode *inode,
 	return r;
 }
 
-/* @known: the node that has this name, or NULL. */
+/* Reads the attributes of @place. @known is the node with its name, or NULL. */
 static int attr_at(struct overlay *overlay, const struct place *place, uint64_t parent,
 		   const struct node *known, bool strict, struct attr *ret)
 {
@@ -250,14 +251,14 @@ static int attr_at(struct overlay *overlay, const struct place *place, uint64_t 
 		r = attr_of_inode(overlay, &inode, place, strict, ret);
 	else
 		r = attr_of_base(overlay, place, parent, strict, ret);
-	/* A file may be open, so a guess must not replace what its node has learned. */
+	/* A file may be open, so a guess must not replace the confirmed attributes of its node. */
 	if (r == 0 && ret->provisional && is_same && !known->attr.provisional &&
 	    !S_ISDIR(known->attr.mode))
 		*ret = known->attr;
 	return r;
 }
 
-/* Whether the node still stands for what is at its path. */
+/* Returns whether @node still stands for the content at its path. */
 static bool node_matches(const struct node *node, const struct place *place,
 			 const struct attr *attr)
 {
@@ -342,7 +343,7 @@ int overlay_attr(struct overlay *overlay, struct node *node)
 
 /* ---- looking up ---- */
 
-/* @replaces: the name had another node, so another member has changed it just now. */
+/* @replaces: the name had another node, so another peer has changed it just now. */
 static struct node *new_node(struct overlay *overlay, uint64_t folder, const char *name,
 			     const struct place *place, struct attr attr, bool replaces)
 {

@@ -1,13 +1,29 @@
 /*
- * The changes of files/ that the cluster does not have yet, as a sparse overlay on the pinned
- * trees. docs/writing.md explains the design.
+ * The write path of files/: the changes that the cluster does not have yet, as a sparse overlay on
+ * the pinned trees. A write is one batch in the redo log (redo.h), which updates a map of items
+ * (map.h, items.h). Later, a snapshot of the map is built into IPFS blocks and pinned (version.h).
+ * docs/writing.md explains the design, and internal.h lists the files.
  *
- * This folder has no FUSE, threads, clock or system calls. The caller holds one lock during all
- * functions, sets the time, and supplies the disk (struct redo_disk), the pinned trees (struct
- * overlay_base) and the cluster (struct version_io).
+ * Terms:
+ *   top-level name   an entry directly in files/. Each one is stored as a pin.
+ *   base             the content in IPFS that shows wherever the overlay has no change
+ *   copy-up          giving a pinned file or folder an inode in the overlay, without its content
+ *   whiteout         an entry that hides a name of the base
+ *   sequence number  the number of a batch in the log. It orders changes and snapshots.
+ *   version          the content of a top-level name at one snapshot
+ *   attempt          one run of version_attempt, which builds, pins or checks a version
+ *   safe             A version is safe when a peer that is to keep it has all of its blocks.
+ *   retire           to drop the changes that a safe version includes from the overlay
+ *   pending          A version is pending from its build until it is retired.
+ *   draft            a file that a program writes in one go. Until it is complete, versions have
+ *                    the previous content.
  *
- * Functions return 0, a count or -errno. The functions that can read the base also return
- * OVERLAY_WAIT, and are then called again with the same arguments.
+ * This folder has no FUSE, threads, clock or system calls. The caller owns the struct overlay,
+ * holds one lock during all functions, sets the time, and supplies the disk (struct redo_disk), the
+ * pinned trees (struct overlay_base) and the cluster (struct version_io).
+ *
+ * Functions return 0 or -errno unless they say otherwise. Those that can read the base may also
+ * return OVERLAY_WAIT. A parameter @folder is an inode number.
  *
  * Invariants. overlay_check_invariants checks 1 to 7, which hold whenever the lock is free:
  *   1. Inodes and entries agree: an inode that is not unlinked has the entry with its name in its
@@ -34,92 +50,120 @@
 #include "content/overlay/redo.h"
 #include "types/unixfs.h"
 
+/* A result: the operation has to wait, usually for a block. The caller repeats the call later with
+ * the same arguments. */
 #define OVERLAY_WAIT 1
-#define OVERLAY_DEPTH_MAX 2048 /* folders in a path */
 
+/* The maximum number of folders in a path. */
+#define OVERLAY_DEPTH_MAX 2048
+
+/* What a path resolves to. */
 enum place_kind {
-	PLACE_ROOT,
-	PLACE_BASE,    /* pinned content */
-	PLACE_OVERLAY, /* an inode, whose base is described here */
-	PLACE_VIRTUAL, /* a node with another role than NODE_PLAIN */
+	PLACE_ROOT,    /* files/ itself */
+	PLACE_BASE,    /* pinned content without an inode in the overlay */
+	PLACE_OVERLAY, /* an inode of the overlay */
+	PLACE_VIRTUAL, /* a virtual entry such as NAME~versions; see place.role */
 };
 
-/* Where the present content of a path is. */
+/* The result of resolving a path: where its present content is. */
 struct place {
 	enum place_kind kind;
-	uint64_t number; /* PLACE_ROOT and PLACE_OVERLAY */
+	uint64_t number; /* the inode number, for PLACE_ROOT and PLACE_OVERLAY */
 	enum node_role role;
-	struct cid cid;
-	uint64_t blocks;    /* as in struct base */
-	int64_t untimed_ns; /* the time of content that has none */
+	struct cid cid;     /* the pinned content, or the base of the inode; can be undefined */
+	uint64_t blocks;    /* total size of the blocks of @cid, in bytes; 0: unknown */
+	int64_t untimed_ns; /* the mtime to show for content that stores none */
 };
 
-/* What lies below the overlay. The functions that read can return OVERLAY_WAIT. */
+/* The callbacks through which the overlay reads the pinned trees and asks for permission. They are
+ * called with the lock, and return 0 or -errno. @find, @attr and @check_empty may also return
+ * OVERLAY_WAIT. */
 struct overlay_base {
-	/* Goes from the folder @place to its entry @name, which is the pin of a top-level name for
-	 * PLACE_ROOT. @folder: its node, or NULL. -ENOENT. */
+	/* Looks up @name in the folder @place, and updates @place to that entry. In PLACE_ROOT, it
+	 * finds the pin of a top-level name. @folder is the folder's node, or NULL. Returns -ENOENT
+	 * if there is no such entry. */
 	int (*find)(void *arg, struct place *place, struct node *folder, const char *name);
-	/* The attributes of an entry of the folder with the number @parent, except for its ctime.
-	 * @strict: provisional ones will not do. */
+
+	/* Reads the attributes of @place, except for the ctime. @parent is the inode number of its
+	 * folder. Unless @strict is set, it may guess them if the block is unavailable. */
 	int (*attr)(void *arg, const struct place *place, uint64_t parent, bool strict,
 		    struct attr *ret);
-	/* Whether overlay_hides is true for all entries of the folder @place->cid: 0, or
-	 * -ENOTEMPTY. */
+
+	/* Returns 0 if the overlay hides every entry of the pinned folder @place->cid (see
+	 * overlay_hides), and -ENOTEMPTY otherwise. */
 	int (*check_empty)(void *arg, const struct place *place);
-	/* The lineage of the pin @cid, which has the top-level name @name, or of its origin. It is
-	 * empty if the name only stands for the pin, as NAME~abcd1234 does. */
+
+	/* Reads the lineage of the pin @cid, which has the top-level name @name. A pin without
+	 * stamps gets that of lineage_of_origin. @ret stays empty if @name is only an alias of the
+	 * pin, such as NAME~abcd1234. */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
-	/* Called before a top-level name enters the overlay. It can refuse that. */
+
+	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
+	 * @exists says that the name has a pin. */
 	int (*may_change)(void *arg, const char *name, bool exists);
-	/* Called before content that is stored under the name of @change is removed. It can refuse
-	 * that. @whole: the name itself is removed, and the function may choose another @base. */
+
+	/* Decides whether pinned content below a top-level name may be removed, and returns -errno
+	 * to refuse. @whole says that the name itself is removed; the callback may then set @base
+	 * to another pin that the removal applies to. */
 	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
-	/* Called before each change of a name, to set @change->caller. @is_first: all earlier
-	 * changes are in a version. */
+
+	/* Sets @change->caller before each change of a top-level name. @is_first says that this is
+	 * the first change since the last version. */
 	void (*changed)(void *arg, struct change *change, bool is_first);
 };
 
+/* The size limits and delays of an overlay. */
 struct overlay_limits {
-	uint64_t memory; /* of the items and names */
-	/* A name is stored at once after this many bytes or changes. A draft with this size is also
-	 * stored beside its name, and so is one with the age @busy_ms. */
+	uint64_t memory; /* maximum bytes of memory for items and names */
+	/* A name is stored at once after this many written bytes or changes. A draft that reaches
+	 * @version_bytes is stored as NAME.partial-ID. */
 	uint64_t version_bytes, version_changes;
+	/* A name is stored @quiet_ms after its last change, and at the latest @busy_ms after its
+	 * first. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
 	int64_t quiet_ms, busy_ms;
-	/* The shape of the trees, which only simulations change. */
+	/* The shape of block trees, which only tests change: the bytes in a leaf, the children of
+	 * an inner file block, and the size above which a folder is sharded. */
 	size_t leaf_bytes, file_width, split_bytes;
-	size_t nodes_kept;
+	size_t nodes_kept; /* maximum number of unreferenced nodes that stay cached */
 };
+
+/* The default limits. */
 extern const struct overlay_limits overlay_usual_limits;
 
+/* The unstored changes of files/, with the nodes and open files that refer to them. */
 struct overlay {
-	struct redo log;
+	struct redo log; /* the redo log, and the map of items */
 	struct nodes nodes;
 	struct changes changes;
-	struct list files; /* struct overlay_file */
+	struct list files; /* the open files, each a struct overlay_file */
 	const struct overlay_base *base;
-	void *arg;
+	void *arg; /* first argument of the callbacks in @base */
 	struct overlay_limits limits;
-	bool pinning;          /* a version is being pinned, so that no two names get one CID */
-	int64_t drafts_due_ns; /* when overlay_expose_drafts has work; INT64_MAX: never */
-	bool was_damaged;      /* the log of an earlier process */
-	struct buf damaged;    /* the paths that this has affected, each terminated */
+	/* A version is being pinned. Only one is pinned at a time, so that no two names get the
+	 * same CID. */
+	bool pinning;
+	int64_t drafts_due_ns; /* wall-clock time to call overlay_expose_drafts; INT64_MAX: never */
+	bool was_damaged;      /* the recovery has found damage in the log */
+	struct buf damaged;    /* the paths affected by log damage, each NUL-terminated */
 
-	/* The caller sets these whenever it has taken the lock. */
-	int64_t now_ns, now_ms; /* the wall clock, and a monotonic one */
-	bool is_paused;         /* No name is stored, and none follows the pinset. */
-	struct err *error;      /* gets the reasons; may be NULL */
+	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). The caller sets them, and the
+	 * next two fields, whenever it has taken the lock. */
+	int64_t now_ns, now_ms;
+	bool is_paused;    /* suspends the storing and rebasing of all names */
+	struct err *error; /* receives the reason of a failure; may be NULL */
 };
 
-/* An open file. */
+/* An open file. The caller provides the storage, which must stay valid until overlay_close. */
 struct overlay_file {
-	struct list link;
+	struct list link; /* in overlay.files */
 	struct node *node;
-	int flags; /* of open(2) */
-	/* A write has failed at @failed_at, and was not repeated. */
+	int flags; /* the flags of open(2) */
+	/* A write at the offset @failed_at has failed, and was not repeated successfully. */
 	bool failed;
 	uint64_t failed_at;
 };
 
+/* Returns whether @file is open for writing. */
 static inline bool overlay_file_writes(const struct overlay_file *file)
 {
 	return (file->flags & O_ACCMODE) != O_RDONLY;
@@ -127,98 +171,147 @@ static inline bool overlay_file_writes(const struct overlay_file *file)
 
 /* ---- overlay.c ---- */
 
-/* The overlay is empty, and its log has no files yet. */
+/* Initialises an empty overlay, without accessing the disk. @arg is passed to the callbacks of
+ * @base, and @disk_arg to those of @disk. @segment_bytes is the size at which the log starts a new
+ * segment. It cannot fail. */
 int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
 		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
 		 void *disk_arg, uint64_t segment_bytes);
+
+/* Frees the memory of the overlay. The files of the log stay on disk. */
 void overlay_deinit(struct overlay *overlay);
-/* Empties the overlay after overlay_recover has failed. The log must not be used any more. */
+
+/* Drops all items and names from memory after overlay_recover has failed. The log must not be used
+ * afterwards. */
 void overlay_forget(struct overlay *overlay);
 
-/* The mode that programs see for this one: the owner can always read, as copies need it. */
+/* Returns the mode that programs see for a stored or requested @mode. The owner can always read a
+ * file and enter a folder, so that copying works. */
 mode_t overlay_mode(mode_t mode);
+
+/* Derives the attributes of a file, folder or symbolic link from its first block. @untimed_ns is
+ * the mtime to use if the block stores none. */
 void overlay_attr_of_block(const struct unixfs *block, int64_t untimed_ns, struct attr *ret);
 
-/* Where a folder is now. -ESTALE: it is not there any more. */
+/* Finds the present content of the folder with the inode number @folder. Returns -ESTALE if the
+ * folder no longer exists. */
 int overlay_resolve(struct overlay *overlay, uint64_t folder, struct place *ret);
-/* Returns the node of an entry with one more reference. Its attributes are up to date. */
+
+/* Looks up @name in a folder, and sets @ret to its node, with fresh attributes and one more
+ * reference. Returns -ENOENT if there is no such entry. */
 int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, struct node **ret);
-/* Brings @node->attr up to date. */
+
+/* Refreshes @node->attr. Returns -ESTALE if the path of a folder no longer leads to it. */
 int overlay_attr(struct overlay *overlay, struct node *node);
-/* Replaces the guessed size of a file by the real one. @strict: as in overlay_base.attr. */
+
+/* Replaces the guessed size of a file by the size in its first block. Unless @strict is set, the
+ * guess may stay if the block is unavailable. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
-/* Whether the overlay has the entry @name of the folder @place, or a whiteout for it. */
+
+/* Returns whether the overlay has an entry or a whiteout for @name in the folder @place, which
+ * hides that name in the base. */
 bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name);
-/* Calls @each for the entries that the overlay adds to the folder. @type is 0 if it is not known.
- */
+
+/* Calls @each for the entries that the overlay has in the folder @place. @type has the S_IFMT bits,
+ * or is 0 if unknown. Stops at the first nonzero result and returns it. */
 int overlay_list(const struct overlay *overlay, const struct place *place,
 		 int (*each)(void *arg, const char *name, mode_t type), void *arg);
-/* Appends the path of an inode below files/, terminated. */
+
+/* Appends the NUL-terminated path of @inode, relative to files/, to @out. */
 int overlay_path(const struct overlay *overlay, const struct inode *inode, struct buf *out);
 
 /* ---- entries.c ---- */
 
-/* These three return the new node with one reference. -ENOSPC: the disk or the memory is full. */
-
-/* @target: of a symbolic link; otherwise NULL. */
+/* Creates a folder, file or symbolic link, and sets @ret to its node with one reference. @target is
+ * the target of a link, and otherwise NULL. Returns -EEXIST if the name is taken, or -ENOSPC if the
+ * disk is full or the memory limit is reached. */
 int overlay_make(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		 const char *target, struct node **ret);
-/* Makes a file, and opens it. */
+
+/* Creates a file, and opens it with the @flags of open(2). The new node, @ret->node, has one
+ * reference. Fails like overlay_make. */
 int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		   int flags, struct overlay_file *ret);
-/* Makes a copy of @source, without copying its bytes. -EPERM: it is open for writing, or is a
- * folder outside of the earlier versions. */
+
+/* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
+ * reference. Fails like overlay_make, or returns -EPERM if @source is open for writing, or is a
+ * folder outside of NAME~versions. */
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
+
+/* Removes an entry, like rmdir(2) if @is_folder is set and like unlink(2) otherwise. An open file
+ * stays usable until its last close. */
 int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder);
-/* @flags: of renameat2. An earlier version that is moved out of NAME~versions also stays there. */
+
+/* Renames an entry, like renameat2(2) with these @flags. Moving an earlier version out of
+ * NAME~versions makes a copy, and the version also stays there. */
 int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags);
 
 /* ---- relabel.c ---- */
 
-/* The pins of the top-level name @from are now called @to. Its changes and its node follow them. No
- * attempt is running for @from, and the overlay does not have @to. */
+/* Moves the changes and the node of the top-level name @from to @to, after the cluster has renamed
+ * its pins. No attempt may be running for @from, and @to must not be in the overlay. */
 int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 
 /* ---- files.c ---- */
 
+/* Opens @node with the @flags of open(2), and empties it for O_TRUNC. Returns -ESTALE if the file
+ * was replaced since its lookup, or -EPERM for writing to content that is not UnixFS. */
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
-/* For each close(2) of a descriptor. */
+
+/* Handles each close(2) of a descriptor: marks a draft as closed, so that the recovery after a
+ * crash counts it as complete. */
 int overlay_flush(struct overlay *overlay, struct overlay_file *file);
-/* For fsync(2), before the caller syncs the log. */
+
+/* Handles fsync(2): ends the file's draft, so that the next version includes the file. The caller
+ * syncs the log afterwards. */
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
-/* After the last close. @by_program is false if the peer stops while the file is open. */
+
+/* Releases @file after its last descriptor was closed. The last writer ends a draft, unless one of
+ * its writes has failed. @by_program is false if the peer stops while the file is open; a draft
+ * then stays unfinished. */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program);
 
+/* Writes @n bytes, at most BATCH_DATA_MAX, at the offset @off, as one batch of the log. Does not
+ * sync. Returns 0 if all bytes were written; otherwise none were. */
 int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off, const void *p,
 		  size_t n);
-/* Replaces a range by zeros, and extends the file to its end if @extends. @zeroes is false to do
- * only the latter. */
+
+/* Implements fallocate(2) for @n bytes at @off. With @zeroes, it replaces the range by zeros. With
+ * @extends, it grows the file to the end of the range. */
 int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_t off, uint64_t n,
 		     bool zeroes, bool extends);
 
-/* What overlay_set_attr changes; each pointer can be NULL. */
+/* The attributes that overlay_set_attr sets. A NULL pointer leaves its attribute unchanged. */
 struct attr_change {
 	const uint64_t *size;
 	const mode_t *mode;
 	const int64_t *mtime_ns;
-	const struct overlay_file *file; /* through which the size is set */
+	const struct overlay_file *file; /* the open file through which the size is set, or NULL */
 };
+
+/* Changes the size, the permissions or the mtime of @node atomically. */
 int overlay_set_attr(struct overlay *overlay, struct node *node, const struct attr_change *change);
 
-/* Appends bytes of pinned content, which has all of them. */
+/* A callback that appends @n bytes of the pinned file @base, from the offset @off, to @out. The
+ * range lies within the file. Returns 0, OVERLAY_WAIT or -errno. */
 typedef int (*overlay_base_reader)(void *arg, const struct base *base, uint64_t off, size_t n,
 				   struct buf *out);
-/* Appends @n bytes of a file or of a link's target, or fewer at its end. */
+
+/* Appends @n bytes of a file or of a link's target, from the offset @off, to @out, or fewer at its
+ * end. Calls @read_base for the ranges that are unchanged. */
 int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off, size_t n,
 		 overlay_base_reader read_base, void *arg, struct buf *out);
 
 /* ---- drafts.c ---- */
 
-/* Lets versions have the drafts that are old, or with @all each one, as NAME.partial-ID. */
+/* Adds the drafts that are older than overlay_limits.busy_ms to future versions, as
+ * NAME.partial-ID. With @all, it adds drafts of any age. Empty drafts are skipped. */
 int overlay_expose_drafts(struct overlay *overlay, bool all);
-/* Calls @each for the drafts that no program has open. Ends with the first result that is not 0. */
+
+/* Calls @each for the drafts that no program has open for writing. Stops at the first nonzero
+ * result and returns it. */
 int overlay_each_unfinished(struct overlay *overlay,
 			    int (*each)(void *arg, const struct change *change,
 					const struct inode *draft),
@@ -226,22 +319,33 @@ int overlay_each_unfinished(struct overlay *overlay,
 
 /* ---- recover.c ---- */
 
-/* Replays the log of an earlier process into a new overlay, and repairs what damage has broken. */
+/* Replays the log on disk into a newly initialised overlay, and repairs the effects of damage.
+ * Returns -EPROTONOSUPPORT if a later release has written the log. */
 int overlay_recover(struct overlay *overlay, struct err *e);
-/* If @overlay->log.unchecked is set afterwards, the caller passes each segment to redo_verify, and
- * the result to this function. No version is built before that. */
+
+/* Completes the recovery: zeroes the @n @damaged ranges, and marks their files as damaged drafts.
+ * If overlay_recover leaves @overlay->log.unchecked set, the caller collects the ranges with
+ * redo_verify for each segment. No version is built before this call. */
 int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
-/* Adds a name that the overlay does not have, as removed. It is marked as name_state.converted. */
+/* Begins to import a top-level name from a local copy that an earlier release has left on disk.
+ * Adds the name, which the overlay must lack, as a whiteout with name_state.converted set. */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
-/* Adds an inode after its parent, and sets its number and its content. With a flaw, it is a draft.
- */
+
+/* Adds an imported inode, whose parent must have been added, and sets @inode->number and
+ * @inode->content. If @inode->draft.flaw is set, the file becomes a draft. */
 int overlay_import_inode(struct overlay *overlay, struct inode *inode);
+
+/* Writes @n bytes at the offset @off of an imported file, without changing its attributes. */
 int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
 			 const void *p, size_t n);
-int overlay_import_end(struct overlay *overlay, const char *name); /* clears the mark */
+
+/* Completes the import of @name by clearing name_state.converted. */
+int overlay_import_end(struct overlay *overlay, const char *name);
+
+/* Deletes everything that the import of @name has added. */
 int overlay_import_cancel(struct overlay *overlay, const char *name);
 
 /* ---- invariants.c ---- */

@@ -1,8 +1,8 @@
 /*
- * A resting name has no change that the cluster lacks, so it follows the versions of other members.
- * What is not a draft leaves the overlay. If drafts remain, the folders that lead to them get their
- * bases from the new version, provided that it is equal to the old one at the drafts. Otherwise the
- * name stays on its base, and its next version is merged with the other one, or stays beside it.
+ * Rebases an idle name, which has no unstored change, onto the version of another peer. All items
+ * except drafts leave the overlay. If drafts remain, the folders that lead to them get their bases
+ * from the new version, provided that it equals the old one at the drafts. Otherwise the name keeps
+ * its base, and its next version is merged with the other one, or stays beside it.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -58,7 +58,7 @@ struct step {
 	struct attr attr;
 };
 
-/* An undefined CID stands for a missing entry. */
+/* Looks up @name in a pinned folder. @ret has an undefined CID if the entry is missing. */
 static int find_in(struct overlay *overlay, const struct place *folder, const char *name,
 		   struct place *ret)
 {

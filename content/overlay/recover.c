@@ -1,5 +1,5 @@
 /*
- * Brings the overlay of an earlier process back. What only open files needed is deleted. If the log
+ * Recovers the overlay at startup, and deletes the items that only open files needed. If the log
  * was damaged, the invariants of overlay.h are restored, and the files that may lack changes become
  * unfinished drafts, so that they replace no good file in the cluster.
  */
@@ -11,11 +11,11 @@
 #include "content/overlay/internal.h"
 #include "util/order.h"
 
-#define DAMAGED_BYTES_MAX ((size_t)1 << 20) /* of the list of paths */
+#define DAMAGED_BYTES_MAX ((size_t)1 << 20) /* size limit of overlay.damaged */
 
 struct recovery {
 	struct overlay *overlay;
-	struct buf suspects; /* the numbers of inodes */
+	struct buf suspects; /* numbers of the inodes that damage may have affected */
 	int status;
 };
 
@@ -65,7 +65,7 @@ static void discarded(void *arg, const struct inode *inode)
 	report_damaged(((struct recovery *)arg)->overlay, inode);
 }
 
-/* Names an inode as damaged, and makes a file a draft. */
+/* Reports an inode as damaged. A file also becomes a draft. */
 static int mark_damaged(struct overlay *overlay, uint64_t number)
 {
 	struct inode inode;
@@ -234,7 +234,7 @@ static int repair_lineage(struct overlay *overlay, const struct item *item)
 	return overlay_commit(overlay, NULL, 0);
 }
 
-/* Calls the function for this kind with each item of a snapshot. */
+/* Repairs all items of one kind. For ITEM_NAME, it visits the entries of the root. */
 static int repair_kind(struct recovery *recovery, enum item_kind kind)
 {
 	struct overlay *overlay = recovery->overlay;
@@ -364,7 +364,7 @@ static int load_name(struct overlay *overlay, const struct item *item)
 	return change->has_version ? list_built(overlay, change) : 0;
 }
 
-/* After damage, nothing says what the versions of a name have. */
+/* After damage, it is unknown which changes the versions include, so all names are stored again. */
 static int mark_names_dirty(struct overlay *overlay)
 {
 	int r = 0;
@@ -432,7 +432,8 @@ int overlay_recover(struct overlay *overlay, struct err *e)
 
 /* ---- the data of the earlier process ---- */
 
-/* Replaces the bytes of an extent that are in a damaged range by zeros. 1: there are some. */
+/* Replaces the bytes of an extent that are in a damaged range by zeros. Returns 1 if there were
+ * any. */
 static int zero_damaged(struct overlay *overlay, const struct item *item,
 			const struct redo_range *damaged, size_t n)
 {
@@ -482,7 +483,7 @@ static int mark_owners_damaged(struct overlay *overlay, const struct map *map, e
 		r = mark_damaged(overlay, item->id);
 		if (r < 0 || kind != ITEM_DRAFT)
 			continue;
-		redo_begin(&overlay->log); /* what the draft has replaced is damaged itself */
+		redo_begin(&overlay->log); /* the content before the draft is damaged too */
 		redo_drop(&overlay->log, ITEM_EXTENT, inode.content, UINT64_MAX);
 		redo_put_empty(&overlay->log, inode_key(ITEM_DRAFT, item->id));
 		r = overlay_commit(overlay, NULL, 0);

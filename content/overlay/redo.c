@@ -6,13 +6,14 @@
 #include <string.h>
 
 #define RESERVE_SEGMENTS 2
-#define MEASURES_PER_SEGMENT 64 /* of the free space */
+#define MEASURES_PER_SEGMENT 64 /* how often the free space is measured */
 #define FULL_BYTES (32 << 10)
-/* At most what a record needs beyond its name and value, with a share of a batch's head. */
+/* An upper bound for the bytes of a record beyond its name and value, with a share of a batch
+ * header. */
 #define RECORD_OVERHEAD 40
 
-/* A batch is built behind room for both heads. That of the segment is written with its first batch.
- */
+/* The buffer of a batch begins with room for a segment header and a batch header. The segment
+ * header is written only with the first batch of a segment. */
 #define BATCH_AT sizeof(struct segment_head)
 #define RECORDS_AT (BATCH_AT + sizeof(struct batch_head))
 
@@ -297,8 +298,8 @@ void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, u
 		extent_encode(&extent, new_value(log)));
 }
 
-/* The new extent includes the one before it if their bytes are adjacent in the data file too. It
- * does not include one that a version has: that could then not be retired. */
+/* Coalesces the new extent with the preceding one if their bytes are adjacent in the data file too.
+ * An extent that a snapshot has stays separate, or it could not be retired. */
 void redo_put_data(struct redo *log, uint64_t content, uint64_t off, size_t n)
 {
 	const struct item *item = map_get(log->map, &(struct key){ ITEM_EXTENT, content, off, "" });
@@ -361,7 +362,7 @@ static int write_batch(struct redo *log, struct segment *segment, size_t from, c
 				     log->batch.len - from);
 	if (r < 0) {
 		roll_back(log, segment);
-		log->free_bytes = 0; /* it is measured again */
+		log->free_bytes = 0; /* forces a new measurement */
 	}
 	return r;
 }

@@ -1,15 +1,16 @@
 /*
- * The redo log, which makes the changes of a map durable. Each change is one batch of records,
- * which is applied completely or not at all. There is no checkpoint: a start replays all segments,
- * and the cleaner appends what is still live in the oldest segment, which can then be deleted.
+ * The redo log (write-ahead log), which makes the changes of a map durable. Each change is one
+ * *batch* of records with a sequence number, and is applied completely or not at all. The log is a
+ * series of numbered *segments*. There is no checkpoint: a start replays all segments, and the
+ * *cleaner* appends the live items of the oldest segment again, so that it can be deleted.
  *
  * Invariants:
- *   - Replaying the segments gives the map.
- *   - After a power failure, the map is that after some batch, and has all batches up to @synced.
- *   - A file is deleted only when the batches that made it garbage are on disk, and no snapshot
- * needs it.
+ *   1. Replaying the segments gives the map.
+ *   2. After a power failure, the map is as it was after some batch, not before redo.synced.
+ *   3. A file is deleted only when the batches that made it garbage are on disk, and no snapshot
+ *      needs it.
  *
- * The caller holds the lock of the overlay, unless a function says otherwise.
+ * The caller holds the lock of the overlay, unless a function says otherwise. The log owns the map.
  */
 #pragma once
 
@@ -19,171 +20,249 @@
 #include "util/err.h"
 #include "util/list.h"
 
-/* The two files of a segment. The data has its own file, so that adjacent writes form one extent,
- * and so that it can be deleted before the records. */
+/* The two files of a segment. File content has its own file, so that adjacent writes form one
+ * extent, and so that it can be deleted before the records. */
 enum redo_file {
 	REDO_RECORDS,
 	REDO_DATA,
 };
 
-/* The files of the log. The functions return 0, a count or -errno. */
+/* The callbacks through which the log accesses its files. Those that return int return 0 or
+ * -errno. */
 struct redo_disk {
-	/* Appends the numbers of the segments, each a uint32_t, in any order and perhaps twice. */
+	/* Appends the numbers of all segments to @ret as uint32_t, in any order. Duplicates are
+	 * allowed. */
 	int (*list)(void *arg, struct buf *ret);
-	/* Any thread, without the lock. Reads fewer bytes only at the end of the file. -ENOENT. */
+
+	/* Reads @n bytes at the offset @at. Any thread may call it, without the lock. Returns the
+	 * number of bytes, which is lower only at the end of the file, or -errno; -ENOENT if the
+	 * file is missing. */
 	ssize_t (*read)(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *p,
 			size_t n);
-	/* Creates the file if it does not exist. */
+
+	/* Writes @n bytes at the offset @at, and creates the file if it is missing. */
 	int (*write)(void *arg, uint32_t segment, enum redo_file file, uint64_t at, const void *p,
 		     size_t n);
-	/* A file that does not exist is no error for the next three. */
+
+	/* Cuts a file to @size bytes. A missing file is no error. */
 	int (*truncate)(void *arg, uint32_t segment, enum redo_file file, uint64_t size);
-	/* These two may release the lock while they wait. The first one writes both files and their
-	 * names to disk; the second one is durable for a records file. */
+
+	/* Makes both files of a segment and their directory entries durable. A missing file is no
+	 * error. May release the lock. */
 	int (*sync)(void *arg, uint32_t segment);
+
+	/* Deletes a file, durably if it is a records file. A missing file is no error. May release
+	 * the lock. */
 	int (*remove)(void *arg, uint32_t segment, enum redo_file file);
+
 	/* Saves a copy of a damaged segment. */
 	void (*keep)(void *arg, uint32_t segment);
+
+	/* Returns the free disk space that the log may use. */
 	uint64_t (*free_bytes)(void *arg);
-	/* Frees the space that was set aside for a full disk. False: there is none. */
+
+	/* Deletes the ballast file, which reserves space for the case of a full disk. Returns false
+	 * if there is none. */
 	bool (*drop_ballast)(void *arg);
 };
 
+/* The bookkeeping for one segment of the log. */
 struct segment {
 	uint32_t number;
-	uint64_t size[2];    /* by enum redo_file */
-	bool has_data_file;  /* it may exist */
-	uint64_t live;       /* the bytes of the extents that point into its data file */
-	uint64_t data_seq;   /* the last batch that has added data */
-	uint64_t dead_seq;   /* the batch since which @live is 0 */
-	uint64_t unused_seq; /* a batch since which no item needs its records; 0: not known yet */
+	uint64_t size[2];   /* the sizes of its files in bytes, indexed by enum redo_file */
+	bool has_data_file; /* the data file may exist on disk */
+	uint64_t live;      /* bytes of the data file that extents of the map refer to */
+	uint64_t data_seq;  /* sequence number of the last batch that added data */
+	uint64_t dead_seq;  /* sequence number of the batch at which @live became 0 */
+	/* A sequence number since which no item needs the segment's records; 0 until the cleaner
+	 * has found that. */
+	uint64_t unused_seq;
 };
 
+/* An immutable view of the map. The log keeps the file content that it refers to. */
 struct redo_snapshot {
-	struct list link;
+	struct list link; /* in redo.snapshots */
 	struct map *map;
-	uint64_t seq;
-	uint32_t last_segment;
+	uint64_t seq;          /* sequence number of the last batch that the snapshot includes */
+	uint32_t last_segment; /* the newest segment when the snapshot was taken */
 };
 
+/* A redo log, and the map that results from its batches. */
 struct redo {
 	const struct redo_disk *disk;
-	void *arg;
-	uint64_t segment_bytes;
+	void *arg;              /* first argument of the callbacks in @disk */
+	uint64_t segment_bytes; /* the size at which a new segment is started */
 	struct map *map;
-	uint64_t memory; /* that its items take */
+	uint64_t memory; /* bytes of memory that the items of @map take */
 
-	/* Sequence numbers of batches. */
-	uint64_t seq;     /* the last one */
-	uint64_t changed; /* the last one that has records */
-	uint64_t frozen;  /* no snapshot or version has a later one */
-	uint64_t synced;  /* all up to this one are on disk */
+	uint64_t seq;     /* sequence number of the last batch */
+	uint64_t changed; /* sequence number of the last batch that has records */
+	uint64_t frozen;  /* upper bound for the sequence numbers of all snapshots and versions */
+	uint64_t synced;  /* all batches up to this sequence number are on disk */
 	uint64_t marked;  /* the highest batch_head.synced that was written */
-	uint64_t proven;  /* the highest one that is on disk */
-	int sync_error;   /* after a sync has failed, no later one proves anything */
+	uint64_t proven;  /* the highest batch_head.synced that is itself on disk */
+	/* The error of the first failed sync, or 0. It is permanent, because a later sync would not
+	 * prove that the data is on disk. */
+	int sync_error;
 
-	struct segment *segments; /* by their numbers */
+	struct segment *segments; /* sorted by number */
 	size_t n_segments;
-	uint32_t unsynced; /* the first segment that can have unsynced bytes */
-	uint32_t evacuate; /* the cleaner empties the segments up to this one, which is damaged */
-	bool unchecked;    /* the data of an earlier process has not been verified yet */
+	uint32_t unsynced; /* number of the first segment that can have unsynced bytes */
+	/* After damage, the cleaner empties all segments up to this number. */
+	uint32_t evacuate;
+	bool unchecked; /* the checksums of the replayed file content are not verified yet */
+	/* The bytes of records (an estimate) and of file content that the map still needs. */
 	uint64_t live_records, live_data;
-	struct list snapshots;
+	struct list snapshots; /* each struct redo_snapshot that is in use */
 
-	/* The free space of the disk, and the bytes that were written since it was measured. */
+	/* The free disk space when it was last measured, and the bytes written since then. */
 	uint64_t free_bytes, written;
 
-	struct buf batch, value;
-	int batch_error;
+	struct buf batch, value; /* the open batch, and a scratch buffer for encoding a value */
+	int batch_error;         /* the first error while the open batch was filled, or 0 */
 };
 
+/* Initialises an empty log, without accessing the disk. @segment_bytes is at most
+ * SEGMENT_BYTES_MAX. */
 void redo_init(struct redo *log, const struct redo_disk *disk, void *arg, uint64_t segment_bytes);
+
+/* Frees the map and the memory of the log. All snapshots must have been released. */
 void redo_deinit(struct redo *log);
 
 /* ---- batches ---- */
 
-/* Begins a batch. The functions that add records report their errors through redo_commit. */
+/* Opens a new batch, and discards any uncommitted one. The functions below add records to it, and
+ * redo_commit reports their errors. The map does not change before the commit. */
 void redo_begin(struct redo *log);
-/* The sequence number that the next batch gets. */
+
+/* Returns the sequence number that the next committed batch gets. */
 static inline uint64_t redo_next(const struct redo *log)
 {
 	return log->seq + 1;
 }
-/* @kind: ITEM_INODE or ITEM_DRAFT. */
+
+/* Adds a record that stores @inode as an item of @kind, which is ITEM_INODE or ITEM_DRAFT. */
 void redo_put_inode(struct redo *log, enum item_kind kind, const struct inode *inode);
+
+/* Adds a record that stores an item without a value. */
 void redo_put_empty(struct redo *log, struct key key);
+
+/* Adds a record that stores the entry @name of the folder with the inode number @folder. */
 void redo_put_entry(struct redo *log, uint64_t folder, const char *name, struct entry entry);
+
+/* Adds a record that stores the state of a top-level name. */
 void redo_put_name(struct redo *log, const char *name, const struct name_state *state);
+
+/* Adds a record that stores a lineage, which must not be empty. */
 void redo_put_lineage(struct redo *log, struct key key, const struct lineage *lineage);
-/* @seq 0: that of the batch. */
+
+/* Adds a record that stores an extent of the file whose inode.content is @content. The item gets
+ * the sequence number @seq, or that of the batch if @seq is 0. */
 void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, uint64_t seq);
-/* Puts the extent for the @n bytes that redo_commit will get. */
+
+/* Adds the extent for a write of @n bytes at the file offset @off. The caller passes the bytes
+ * themselves to redo_commit. */
 void redo_put_data(struct redo *log, uint64_t content, uint64_t off, size_t n);
+
+/* Adds a record that deletes the item with @key. */
 void redo_delete(struct redo *log, struct key key);
-/* Deletes the entries of a folder, or the extents of a content, up to the sequence number @seq. */
+
+/* Adds a record that deletes those entries of a folder, or extents of a file, whose sequence number
+ * is at most @seq. @kind and @id select the items. */
 void redo_drop(struct redo *log, enum item_kind kind, uint64_t id, uint64_t seq);
-/* Whether a batch of independent records is large enough to be committed. */
+
+/* Returns whether the open batch is so large that a caller with many independent records should
+ * commit it and begin another. */
 bool redo_is_full(const struct redo *log);
-/* Writes the batch and applies it to the map. After a failure, nothing has changed. */
+
+/* Writes the open batch and @n bytes of file content to the log, without syncing, and applies the
+ * batch to the map. Returns 0, or -errno with nothing changed. */
 int redo_commit(struct redo *log, const void *data, size_t n);
 
-/* Whether @n more bytes leave the reserve of the disk free, which is for removals, for the cleaner
- * and for storing versions. */
+/* Returns whether @n more bytes fit on the disk without using the reserve for removals, the cleaner
+ * and storing versions. */
 bool redo_has_room(struct redo *log, uint64_t n);
-/* Whether the data of the log would not fit on the disk once more, as it must if Kubo uses the same
- * disk. */
+
+/* Returns whether the disk lacks room for a second copy of the log's file content, which Kubo needs
+ * if it uses the same disk. Less than one segment of content never counts as tight. */
 bool redo_is_tight(const struct redo *log);
 
 /* ---- snapshots and durability ---- */
 
+/* Takes a snapshot of the map in constant time. @ret must not move until it is released. */
 void redo_take_snapshot(struct redo *log, struct redo_snapshot *ret);
+
+/* Releases a snapshot, so that the cleaner can delete what only the snapshot needed. */
 void redo_release_snapshot(struct redo_snapshot *snapshot);
-/* Reads the bytes of @extent from the offset @off of its file on. Any thread, without the lock, if
- * a snapshot has the extent. */
+
+/* Reads @n bytes of @extent, starting at the file offset @off. Any thread may call it without the
+ * lock if a snapshot has the extent. Returns 0 or -errno; -EIO if the bytes are missing. */
 int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *p, size_t n);
-/* Writes all batches to disk. May release the lock. */
+
+/* Makes all committed batches durable. May release the lock. Returns 0 or -errno. */
 int redo_sync(struct redo *log);
-/* The same at a stop. A new segment then shows the next start how long the last one has to be. */
+
+/* Syncs the log at shutdown, and starts a new segment, which lets the next replay detect that the
+ * previous one was truncated. May release the lock. Returns 0 or -errno. */
 int redo_seal(struct redo *log);
 
 /* ---- redo_clean.c ---- */
 
-/* Does one step that frees space: 1; 0: there is nothing to do. @idle: no program is writing, so
- * even a little garbage is worth the work. May release the lock. One thread at a time. */
+/* Runs one step of the log's garbage collection. @idle says that no program is writing, so even a
+ * little garbage is collected. One thread at a time may call it, and it may release the lock.
+ * Returns 1 after a step, 0 if there is nothing to do, or -errno. */
 int redo_clean(struct redo *log, bool idle);
 
 /* ---- redo_replay.c ---- */
 
-/* How a replay reports what it could not read. */
+/* The callbacks through which a replay reports damage. */
 struct redo_damage {
-	/* A lost batch probably concerned the inode with this number, if there is one. */
+	/* Reports that a lost batch probably changed the inode @number. The number is a guess, and
+	 * may belong to no inode. */
 	void (*suspect)(void *arg, uint64_t number);
-	/* A batch with this inode was discarded, because unsynced bytes before it were wrong. */
+
+	/* Reports an inode whose batch was discarded because it followed corrupt unsynced bytes. */
 	void (*discarded)(void *arg, const struct inode *inode);
 	void *arg;
-	bool found; /* set by the replay */
+	bool found; /* set by the replay if the log is damaged */
 };
 
-/* Fills the map of a new log from its segments, and cuts off what a power failure has torn. Damage
- * is no error. -EPROTONOSUPPORT: a later release has written the log. May release the lock. */
+/* Fills the map of a newly initialised log from its segments, and cuts off writes that a power
+ * failure has torn. Damage is reported to @damage, and is no error. May release the lock. Returns 0
+ * or -errno; -EPROTONOSUPPORT if a later release has written the log. */
 int redo_replay(struct redo *log, struct redo_damage *damage, struct err *e);
-/* Bytes of a data file. */
+
+/* A range of @n bytes at the offset @at of a segment's data file. */
 struct redo_range {
 	uint32_t segment, at, n;
 };
-/* Appends a struct redo_range for each batch of the segment whose data does not match its checksum.
- * Any thread, without the lock. */
+
+/* Appends a struct redo_range to @ret for each batch of @segment whose file content fails its
+ * checksum. Any thread may call it, without the lock. Returns 0 or -errno. */
 int redo_verify(const struct redo *log, uint32_t segment, struct buf *ret);
-/* Reads only the ITEM_NAMEs of a log, and changes nothing. Another process may be writing it. */
+
+/* Reads only the ITEM_NAME items of a log into a new map, which the caller releases. It writes
+ * nothing, so another process may be using the log. Returns 0 or -errno. */
 int redo_read_names(const struct redo_disk *disk, void *arg, struct map **ret);
 
-/* ---- private to the three files ---- */
+/* ---- private to content/overlay/ ---- */
 
-struct segment *redo_segment(const struct redo *log, uint32_t number); /* NULL: there is none */
+/* Returns the segment with this number, or NULL if the log has none. */
+struct segment *redo_segment(const struct redo *log, uint32_t number);
+
+/* Appends an empty segment to @log->segments, without creating files. Returns 0, -ENOMEM or
+ * -EOVERFLOW. */
 int redo_add_segment(struct redo *log, uint32_t number);
+
+/* Adds @record to the open batch. */
 void redo_add(struct redo *log, const struct record *record);
+
+/* Applies the records of the batch @seq, which is stored in @segment, to the map. Returns 0, or
+ * -ENOMEM with only some of them applied. */
 int redo_apply(struct redo *log, uint32_t segment, uint64_t seq, struct pb_reader records);
-/* Counts the live bytes and the memory anew. */
+
+/* Recomputes the counters of live bytes and of memory from the map. */
 void redo_recount(struct redo *log);
-/* Begins a new segment with an empty batch. */
+
+/* Starts a new segment, and commits an empty batch to it. Returns 0 or -errno. */
 int redo_rotate(struct redo *log);

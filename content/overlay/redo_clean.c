@@ -9,7 +9,7 @@
 #include "content/overlay/redo.h"
 
 #define STEP_DATA_BYTES ((size_t)1 << 20)
-#define IDLE_SLACK_SHARE 128 /* of a segment: the garbage that may stay in an idle log */
+#define IDLE_SLACK_SHARE 128 /* an idle log may keep 1/128 of a segment as garbage */
 
 static bool is_in_snapshot(const struct redo *log, const struct segment *segment)
 {
@@ -93,7 +93,7 @@ static int move_extent(struct move *move, const struct item *item)
 	return 0;
 }
 
-/* 1: the batch is full. */
+/* Adds a live item to the open batch. Returns 1 if the batch is full. */
 static int move_item(void *arg, const struct item *item)
 {
 	struct move *move = arg;

@@ -15,7 +15,7 @@
 #define READ_BYTES ((size_t)1 << 20)
 #define RECORDS_FILE_MAX (SEGMENT_BYTES_MAX + 2 * BATCH_RECORDS_MAX)
 #define SECTOR_BYTES 512
-#define SEARCHED_BYTES_MAX ((size_t)1 << 20) /* of a lost range, for the numbers of inodes */
+#define SEARCHED_BYTES_MAX ((size_t)1 << 20) /* how much of a damaged range is searched */
 
 /* ---- files ---- */
 
@@ -66,7 +66,8 @@ static int read_records(const struct redo *log, uint32_t segment, struct buf *re
 	return segment_format(ret->data, ret->len) > REDO_FORMAT ? -EPROTONOSUPPORT : 0;
 }
 
-/* Whether the data of a batch matches its checksum: 1 or 0. @data gets the bytes that exist. */
+/* Returns 1 if the data of a batch matches its checksum, and 0 if not. @data gets the bytes that
+ * exist. */
 static int check_data(const struct redo *log, uint32_t segment, const struct batch_head *head,
 		      struct buf *data)
 {
@@ -110,14 +111,14 @@ struct replay {
 	struct redo_damage *damage;
 	struct buf file, data;
 	uint64_t synced;      /* all batches up to this one were on disk */
-	uint64_t last_inode;  /* the first one in the last batch that had one */
+	uint64_t last_inode;  /* number of the first inode in the last batch with an inode */
 	uint32_t last_intact; /* the segment of the last batch that was applied */
 	bool has_garbage;     /* unreadable bytes have followed that batch */
-	bool is_wrong;        /* they do not look like the result of a power failure */
+	bool is_wrong;        /* the bad bytes do not look like the result of a power failure */
 };
 
-/* A file system shows zeros in place of a sector that it has not written. @at: of @p in its file.
- */
+/* Returns whether the bytes include a zeroed sector, which is how a file system shows an unwritten
+ * one. @at is the file offset of @p. */
 static bool looks_unwritten(const uint8_t *p, size_t n, size_t at)
 {
 	bool is_zeros = true; /* the present sector so far */
@@ -163,8 +164,8 @@ static uint64_t first_inode(struct pb_reader records)
 	return 0;
 }
 
-/* Each record has the number of its inode in eight bytes, which often survive in a damaged batch.
- */
+/* Each record has the number of its inode in eight bytes, which often survive in a damaged
+ * batch. */
 static void suspect_numbers_in(const struct replay *replay, const uint8_t *p, size_t n)
 {
 	uint64_t number;
@@ -198,7 +199,7 @@ static void note_gap(struct replay *replay, uint32_t segment, const struct batch
 		replay->damage->suspect(replay->damage->arg, replay->last_inode);
 }
 
-/* Decides about the next intact batch. 1: it is applied; 0: the log ends before it. */
+/* Returns 1 if the next intact batch is to be applied, or 0 if the log ends before it. */
 static int accept_batch(struct replay *replay, uint32_t segment, size_t from,
 			const struct batch *batch)
 {
@@ -248,7 +249,7 @@ static int apply_batch(struct replay *replay, struct segment *segment, const str
 	return redo_apply(log, segment->number, head->seq, batch->records);
 }
 
-/* 1: the next segment follows; 0: the log ends here. */
+/* Returns 1 if the replay continues with the next segment, or 0 if the log ends in this one. */
 static int replay_segment(struct replay *replay, struct segment *segment)
 {
 	const struct buf *file = &replay->file;

@@ -10,7 +10,7 @@
 #include "content/overlay/internal.h"
 #include "types/name.h"
 
-/* The origin of a pin without stamps follows from its name, so that members derive the same one. */
+/* The origin of a pin without stamps follows from its name, so that peers derive the same one. */
 static int move_lineage(struct overlay *overlay, const char *from, const char *to,
 			enum lineage_of which)
 {
@@ -56,7 +56,8 @@ static int move_items(struct overlay *overlay, const char *from, const char *to)
 	return r < 0 ? r : overlay_commit(overlay, NULL, 0);
 }
 
-/* @to gets all but the name and the places in the tables. @from then rests, and owns nothing. */
+/* Moves all fields except the name and the table links to @to. @from is then idle, and owns
+ * nothing. */
 static void move_change(struct change *from, struct change *to)
 {
 	const size_t kept = offsetof(struct change, changed);
@@ -77,7 +78,7 @@ static int move_name(struct overlay *overlay, struct change *change, const char 
 	if (r < 0)
 		return r;
 	move_change(change, renamed);
-	/* The entry is now later than any version, so only the next one lets it leave. */
+	/* The entry is newer than any version, so only another version can retire it. */
 	return entry_find(overlay->log.map, OVERLAY_ROOT, to) ? change_touch(overlay, renamed) : 0;
 }
 

@@ -1,7 +1,7 @@
 /*
- * Notes what a version has for each inode, and later drops what it covers. No batch changes what
- * programs see. So both steps let other threads work between two batches, and can fail or crash
- * after any of them.
+ * Records the CIDs of a version in its inodes, and later drops the items that the version includes.
+ * No batch changes what programs see. So both steps release the lock between two batches, and can
+ * fail or crash after any of them.
  */
 #include <assert.h>
 #include <errno.h>

@@ -1,12 +1,11 @@
-/* When the next attempt for a name is due. An attempt builds, pins, checks or retires its version.
- */
+/* Decides when the next attempt to build, pin, check or retire a version is due. */
 #include "content/overlay/internal.h"
 
 #define RETRY_MS 10000
 /* Whether a version is safe is checked at growing intervals. */
 #define CHECK_MIN_MS 20
 #define CHECK_MAX_MS 1000
-#define AWAITED_CHECKS 4 /* There are so many times as many while a program waits. */
+#define AWAITED_CHECKS 4 /* checks are this many times as frequent while a program waits */
 /* Only the last version of a name can be retired. So it gets this time to become safe before
  * another one follows, and twice as long each time that was not enough. */
 #define SUPERSEDE_MS 10000
@@ -33,7 +32,7 @@ static int64_t retry_at(const struct overlay *overlay, const struct change *chan
 	return change->tried_ms + RETRY_MS;
 }
 
-/* When to build its next version; INT64_MAX: none is needed. */
+/* Returns when to build the next version of a name, or INT64_MAX if none is needed. */
 static int64_t build_due(const struct overlay *overlay, const struct change *change)
 {
 	const struct overlay_limits *limits = &overlay->limits;

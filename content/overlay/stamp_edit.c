@@ -11,9 +11,9 @@
 
 enum difference {
 	UNCHANGED,
-	WITHIN,   /* it was a folder and is one, and something in it has changed */
+	WITHIN,   /* a folder in which something has changed */
 	TOUCHED,  /* only its mode or time has changed */
-	REPLACED, /* it has other bytes, or has come or gone */
+	REPLACED, /* the entry has other bytes, or was created or removed */
 };
 
 /* One name, before and after the edit. */
@@ -61,7 +61,7 @@ static int read_unit(struct level *level, struct entry_name stem)
 	return r;
 }
 
-/* 1: the entry is present, and is no folder. */
+/* Returns 1 if the entry exists and is no folder. */
 static int is_file(struct build *build, const struct stamped_entry *entry)
 {
 	const int r = is_present(entry) ? stamped_is_folder(build, entry) : 1;
@@ -69,7 +69,7 @@ static int is_file(struct build *build, const struct stamped_entry *entry)
 	return r < 0 ? r : !r;
 }
 
-/* 1: a file other than @unit[@except] was replaced. */
+/* Returns 1 if a file of the unit, other than the one with the index @except, was replaced. */
 static int has_replaced_file(struct level *level, size_t except)
 {
 	int r = 0;
@@ -84,7 +84,7 @@ static int has_replaced_file(struct level *level, size_t except)
 	return r;
 }
 
-/* If one file of a unit was replaced, all are born anew. */
+/* If one file of a unit was replaced, all of its files are stamped as new. */
 static int stamp_unit(struct level *level, struct entry_name stem)
 {
 	struct build *build = level->stamping->build;
@@ -174,7 +174,7 @@ out:
 
 /* ---- an entry ---- */
 
-/* 1: both are folders whose entries have stamps of their own. */
+/* Returns 1 if the old and the new entry are folders that are stamped entry by entry. */
 static int are_folders(struct build *build, unsigned depth, const struct pair *pair)
 {
 	struct summary new;
@@ -186,7 +186,7 @@ static int are_folders(struct build *build, unsigned depth, const struct pair *p
 	return r < 0 || !new.is_folder ? r : stamped_is_folder(build, &pair->old);
 }
 
-/* Sets @pair->difference, and makes @pair->new what the version has. */
+/* Sets @pair->difference, and turns @pair->new into the stamped entry of the new version. */
 static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pair *pair)
 {
 	const bool has_both = is_present(&pair->old) && is_present(&pair->new);
@@ -216,7 +216,7 @@ static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pa
 
 /* ---- a version ---- */
 
-/* 1: the folders link to the same entries. */
+/* Returns 1 if both folders link to the same entries. */
 static int have_same_entries(struct build *build, const struct pair *pair)
 {
 	struct stamped_folder old, new = { .first = NULL };

@@ -19,7 +19,7 @@
 struct block_link {
 	struct entry_name name; /* in a shard, it begins with the index */
 	struct stamped_entry entry;
-	struct folder_block *shard; /* that it links to, once that has been read */
+	struct folder_block *shard; /* the linked shard, once it has been read */
 };
 
 struct folder_block {
@@ -38,7 +38,7 @@ static int compare_names(const void *a, const void *b)
 
 /* ---- one folder ---- */
 
-/* Of links with the same name, a lookup finds the first one in the block. */
+/* Keeps duplicate names in the order of their block, since a lookup finds the first one. */
 static int compare_links(const void *a, const void *b)
 {
 	const struct block_link *x = a, *y = b;
@@ -130,7 +130,7 @@ static int enter_shard(struct stamped_folder *folder, const struct folder_block 
 			   : read_block(folder, &link->entry.link, block->level + 1, &link->shard);
 }
 
-/* What orders the links of a block: the index in a shard, and otherwise the name. */
+/* Returns the sort key of a link: its index in a shard, and otherwise its name. */
 static struct entry_name key_of(const struct folder_block *block, const struct block_link *link)
 {
 	return (struct entry_name){ link->name.p,
@@ -143,7 +143,7 @@ static struct entry_name name_of(const struct folder_block *block, const struct 
 				    link->name.n - block->prefix_len };
 }
 
-/* The link to which a name leads, or NULL. */
+/* Returns the link to which a name leads, or NULL. */
 static struct block_link *find_link(struct folder_block *block, struct entry_name name)
 {
 	char index[UNIXFS_PREFIX_MAX + 1];
@@ -261,7 +261,7 @@ static bool are_equal(const struct comparison *comparison, const struct folder_b
 static int compare_blocks(struct comparison *comparison, struct folder_block *a,
 			  struct folder_block *b);
 
-/* The links have the same key. */
+/* Compares two links that have the same key. */
 static int compare_pair(struct comparison *comparison, const struct folder_block *a,
 			struct block_link *in_a, const struct folder_block *b,
 			struct block_link *in_b)
@@ -338,7 +338,8 @@ static bool is_named(struct entry_name name, const char *text)
 	return text && bytes_compare(name.p, name.n, text, strlen(text)) == 0;
 }
 
-/* Appends the links of the entries that differ to @pairs. 0: one of the folders lacks an entry. */
+/* Appends the entries that differ to @pairs. Returns 1, or 0 if one of the folders lacks an
+ * entry. */
 static int pair_entries(struct build *build, const struct stamped_entry pair[2], const char *except,
 			struct buf *pairs)
 {
@@ -488,7 +489,7 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 	return 0;
 }
 
-/* 1: the version has an entry with this path. */
+/* Returns 1 if the version has an entry with this path. */
 static int has_path(struct build *build, const struct stamped_entry *root, const char *path)
 {
 	struct stamped_entry entry = *root;
@@ -513,8 +514,8 @@ static int has_path(struct build *build, const struct stamped_entry *root, const
 	return r < 0 ? r : is_present(&entry);
 }
 
-/* A block that cannot be read is no reason to hold up the version, so the rest then stays listed.
- */
+/* An unreadable block must not delay the version, so the remaining conflict copies then stay
+ * listed. */
 static int drop_resolved_conflicts(struct build *build, const struct stamped_entry *root,
 				   struct lineage *lineage)
 {

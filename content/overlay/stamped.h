@@ -1,36 +1,47 @@
 /*
- * Reads folders with the stamps of their entries, and finds where two folders differ. Only the
- * blocks that an answer needs are read, so the work grows with the differences. What stamp_edit.c
- * and merge.c share.
+ * Reads folders with the stamps of their entries (types/stamp.h), and finds where two folders
+ * differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work grows with
+ * the differences.
+ *
+ * A *unit* is a group of files that is merged as one: the database X with X-wal, X-shm and
+ * X-journal. X is the *stem* of the unit. Any other file is a unit with one file.
+ *
+ * The thread of the build calls the functions, without the lock of the overlay. Returned names and
+ * links point into the memory of the build.
  */
 #pragma once
 
 #include "content/overlay/stamping.h"
 #include "types/unixfs_names.h"
 
-/* Bytes in the memory of the build. */
+/* The name of a folder entry: @n borrowed bytes, not NUL-terminated. */
 struct entry_name {
 	const char *p;
 	size_t n;
 };
 
+/* The content and the stamps of a folder entry. */
 struct stamped_entry {
-	struct link link; /* it has no CID if the folder lacks the entry */
+	struct link link; /* has no CID if the folder lacks the entry */
 	struct entry_stamps stamps;
-	bool inherits; /* its block has no stamps for it */
+	/* The folder stores no stamps for the entry, so @stamps are the folder's defaults. */
+	bool inherits;
 };
 
+/* Returns whether the entry exists in its folder. */
 static inline bool is_present(const struct stamped_entry *entry)
 {
 	return entry->link.cid != NULL;
 }
 
+/* Returns whether both entries have the same CID, or both are absent. */
 static inline bool has_same_link(const struct stamped_entry *a, const struct stamped_entry *b)
 {
 	return link_equal(&a->link, b->link.cid, b->link.cid_len);
 }
 
-/* The permissions of a folder whose block has this mode. */
+/* Returns the permissions of a folder whose block has the mode @stored, where 0 stands for the
+ * default. */
 static inline uint32_t folder_mode(uint32_t stored)
 {
 	return stored ? stored : 0755;
@@ -38,70 +49,99 @@ static inline uint32_t folder_mode(uint32_t stored)
 
 /* ---- one folder ---- */
 
+/* A folder that is open for lookups and comparisons. Its shards are read on demand. */
 struct stamped_folder {
 	struct build *build;
-	struct block_stamps stamps;
+	struct block_stamps stamps; /* the stamps that entries inherit if they have none */
 	struct summary summary;
-	struct folder_block *first; /* NULL: the folder is absent, and has no entries */
-	struct bump memory;
+	struct folder_block *first; /* the parsed root block; NULL if the folder is absent */
+	struct bump memory;         /* arena for the parsed blocks */
 };
 
-/* The caller closes the folder in any case. -ENOTDIR. */
+/* Opens the folder that @entry links to. An absent entry gives an empty folder. The caller calls
+ * stamped_close even after a failure. Returns 0 or -errno; -ENOTDIR if the entry is no folder. */
 int stamped_open(struct build *build, const struct stamped_entry *entry,
 		 struct stamped_folder *ret);
+
+/* Frees the parsed blocks of @folder. Entries that were found in it stay valid. */
 void stamped_close(struct stamped_folder *folder);
+
+/* Looks up @name in @folder. If there is no such entry, @ret has no CID. Returns 0, or the error of
+ * reading a shard. */
 int stamped_find(struct stamped_folder *folder, struct entry_name name, struct stamped_entry *ret);
-/* Reads the first block of an entry that is present. */
+
+/* Reads the type, mode and mtime of an existing entry from its first block. Returns 0 or -errno. */
 int stamped_summary(struct build *build, const struct stamped_entry *entry, struct summary *ret);
-/* The same for its type, which its stamps can tell: 1 or 0. */
+
+/* Returns 1 if an existing entry is a folder, 0 if not, or -errno. Reads no block if the stamps
+ * tell the type. */
 int stamped_is_folder(struct build *build, const struct stamped_entry *entry);
 
 /* ---- two folders ---- */
 
-/* Appends a struct entry_name for the entries that can differ, sorted, each once. With @by_stamps,
- * those with equal links and other stamps differ too. */
+/* Appends a struct entry_name to @ret for each entry that may differ between two folders, sorted
+ * and without duplicates. With @by_stamps, entries that differ only in their stamps are included.
+ * Returns 0 or -errno. */
 int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool by_stamps,
 			struct buf *ret);
-/* Whether two entries that are present have the same bytes, or as folders the same files, apart
- * from modes and times: 1 or 0. If @name is that of a repository, its index does not count. */
+
+/* Compares two existing files or folder trees, ignoring modes and mtimes. If their @name is that of
+ * a git repository, its file "index" is ignored too. Returns 1 if they are equal, 0 if not, or
+ * -errno. */
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
 			 const struct stamped_entry *b);
 
 /* ---- units ---- */
 
-/* The files of a database count as one: X, X-wal, X-shm and X-journal. X is their stem. */
+/* The maximum number of files in a unit: X, X-wal, X-shm and X-journal. */
 #define UNIT_FILES 4
-extern const char *const unit_suffixes[UNIT_FILES]; /* The first one is "". */
 
-/* Replaces the names by their stems, sorted, each once. */
+/* The suffixes that turn a stem into the file names of its unit. The first one is "". */
+extern const char *const unit_suffixes[UNIT_FILES];
+
+/* Replaces each struct entry_name in @names by its stem (X for X-wal), sorts them, and removes
+ * duplicates. */
 void units_of_names(struct buf *names);
-/* The name of a file of the unit. 0: the unit cannot have that file. */
+
+/* Sets @ret to @stem followed by unit_suffixes[@file]. Returns 1, 0 if that name belongs to another
+ * unit, or -errno. */
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
-/* Returns the name that programs see. A short form is written to @room. */
+
+/* Returns the name that programs see: @name itself, or, if Linux cannot hold it, a short form that
+ * is written to @room. */
 struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]);
-/* A folder with such a name counts as one file. So does each conflict copy of it. */
+
+/* Returns whether @name is that of a git repository, or of a conflict copy of one. Such a folder is
+ * merged as a whole, like one file. */
 bool is_repository(struct entry_name name);
 
 /* ---- results ---- */
 
-/* The edit that gives the folder with these stamps the entry. */
+/* Fills @ret with the edit that sets @name to @entry, or removes @name if @entry is absent. The
+ * edit omits stamps that the entry inherits from @folder. Returns 0 or -errno. */
 int stamped_edit_of(struct build *build, const struct block_stamps *folder, struct entry_name name,
 		    const struct stamped_entry *entry, struct folder_edit *ret);
-/* Makes the version with the content @root. @lineage has its name, and what it has seen before.
- * Its list of conflict copies can have any length: the first ones that exist stay. */
+
+/* Completes a version with the content @root: adds the new stamp to @lineage and to the root block,
+ * and sets @ret_root. On entry, @lineage has the pin's name and the included versions. Its list of
+ * conflict copies is reduced to those that still exist, up to the limit of the list. Returns 0 or
+ * -errno. */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
 		   struct lineage *lineage, struct link *ret_root);
 
 /* ---- merge_copies.c ---- */
 
+/* The text with which the inserted part of a conflict copy's name begins. */
 #define CONFLICT_MARK ".conflict-"
 
-/* The part of a conflict copy's name that the original lacks. The pointers lead into that name. */
+/* The position of ".conflict-HOST-TIME" in the name of a conflict copy. The pointers point into
+ * that name. */
 struct conflict_mark {
 	const char *start, *end;
-	const char *host; /* This peer has written the copy. */
+	const char *host; /* the name of the peer that wrote the copy's content */
 	size_t host_len;
 };
-/* Finds the last mark in @name. False: there is none. */
+
+/* Finds the last ".conflict-HOST-TIME" in @name. Returns false if there is none. */
 bool conflict_mark_find(const char *name, struct conflict_mark *ret);

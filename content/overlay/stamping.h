@@ -23,26 +23,27 @@
 #include "content/overlay/build.h"
 #include "types/lineage.h"
 
-/* A version that is being made. */
+/* The identity of a new version, and the build that writes its blocks. */
 struct stamping {
 	struct build *build;
-	struct stamp stamp; /* by lineage_next_stamp */
-	const char *host;
+	struct stamp stamp; /* the version's stamp, from lineage_next_stamp or merge_next_stamp */
+	const char *host;   /* this peer's name, for the names of conflict copies */
 };
 
 /* ---- stamp_edit.c ---- */
 
-/* What a user has made of a version. */
+/* The input of stamp_edit: a version, and the content that a user has turned it into. */
 struct edit {
-	const struct lineage *base; /* what the user saw; it is empty for a new folder */
-	struct link root;           /* the new content, whose stamps do not matter */
-	const char *name;           /* of the pin */
-	bool is_anew;   /* it counts as writing every file, as after rm -r or a restore */
-	bool is_forced; /* it gets a version even if it is equal to its base */
+	const struct lineage *base; /* the version that the user saw; empty for a new folder */
+	struct link root;           /* the new content; any stamps in it are ignored */
+	const char *name;           /* the name of the new version's pin */
+	bool is_anew;   /* every file counts as newly written, as after `rm -r` or a restore */
+	bool is_forced; /* a version is made even if the content equals @base */
 };
 
-/* Compares the content with its base, and stamps what differs. Only blocks that differ are read.
- * @ret_root has the same files as @edit->root. 1: nothing differs, and the results are the base. */
+/* Compares the edited content with its base, reading only blocks that differ, and stamps the
+ * changed entries. Sets @ret_root to a stamped tree with the same files as @edit->root, and @ret to
+ * its lineage. Returns 0, -errno, or 1 if nothing differs; both outputs then describe the base. */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret);
 
@@ -54,14 +55,20 @@ struct merged {
 	struct lineage lineage;
 };
 
-/* Merges @n stamped versions, at least two, with a stamp that follows all of them. Appends a struct
- * merged for the result, and one for each conflict copy of a file that is directly in files/. Such
- * a copy is a new folder, whose writer comes from @own. */
+/* Merges @n stamped versions, at least two, with the stamp from merge_next_stamp. Appends a struct
+ * merged for the result to the empty buffer @ret. If the roots themselves conflict, as files
+ * directly in files/ can, it appends one more for each conflict copy, whose new writer ID comes
+ * from @own. The caller calls merged_free_all even after a failure. Returns 0 or -errno. */
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
 		   const struct own_writers *own, struct buf *ret);
-/* The stamp for that: see lineage_next_stamp. */
+
+/* Chooses the stamp for a merge of @heads, which is later than all of theirs. @now_s is the Unix
+ * time. Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of writers or stamp
+ * numbers. */
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
 		     const struct own_writers *own, struct stamp *ret);
+
+/* Frees an array of struct merged with its lineages. */
 void merged_free_all(struct buf *merged);
 
 /* ---- merge_invariants.c ---- */

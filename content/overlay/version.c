@@ -9,9 +9,9 @@
 #include "content/overlay/job.h"
 #include "util/clock.h"
 
-#define GRACE_MS 10000 /* for members that have just learned of the pin, or of their Kubo */
-/* After so many versions of a name that are not safe, the next one sends all their content again.
- */
+#define GRACE_MS 10000 /* time for peers to learn of a new pin, and to reach their Kubo */
+/* After so many versions of a name that are not safe, the next one sends all their content
+ * again. */
 #define HELD_VERSIONS_MAX 1000
 
 /* ---- holds ---- */
@@ -37,7 +37,7 @@ static void release_holds(struct buf *holds, size_t bytes, const struct version_
 		memmove(holds->data, holds->data + bytes, holds->len);
 }
 
-/* Members copy the new blocks from Kubo here. If that has lost some, they are sent again. */
+/* Peers copy the new blocks from the local Kubo. If it has lost a hold, the version is rebuilt. */
 static int check_next_hold(struct change *change, const struct version_io *io)
 {
 	struct hold hold;
@@ -100,7 +100,7 @@ static bool is_taken(struct job *job)
 	return taken;
 }
 
-/* Equal content with two names gets two CIDs, by its time. */
+/* A CID has only one pin. If another name has the root's CID, the root gets another mtime. */
 static int choose_plain_root(struct job *job)
 {
 	const struct built *root = job_root(job);
@@ -145,7 +145,7 @@ static int choose_root(struct job *job)
 	return build_send(&job->build, &root->link);
 }
 
-/* Without the lock. */
+/* Builds, stamps and uploads the snapshot. Runs without the lock. */
 static int upload(struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -183,7 +183,7 @@ static void find_source(struct job *job)
 		cid_copy(&job->source, source);
 }
 
-/* The pinset needs no change if it has the version, or had it until another member replaced it. It
+/* The pinset needs no change if it has the version, or had it until another peer replaced it. It
  * may have been this peer that replaced it, if the pin of the version before was never noted. */
 static bool needs_pin(const struct job *job, const struct name_state *before)
 {
@@ -196,15 +196,15 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 	if (!cid_defined(&job->root))
 		return false;
 	use = io->name_use(io->arg, job->change->name, &job->root);
-	/* Another name has taken the CID since choose_root. pin_version then asks for another root.
-	 */
+	/* If another name has taken the CID since choose_root, pin_version requests a rebuild. */
 	if (use == NAME_TAKEN)
 		return !job->keeps_base;
 	return use == NAME_CAN_GET || /* it was moved away and back */
 	       (is_uncertain && use != NAME_SHOWS);
 }
 
-/* 1: the version is the base, so it is safe already. */
+/* Records the pending version in the log. Returns 1 if it equals the base, and is therefore
+ * safe. */
 static int note_version(struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -272,7 +272,8 @@ static int note(struct job *job)
 	return r;
 }
 
-/* 1: the version is safe already. */
+/* Takes a snapshot, uploads it, and records the version. Returns 1 if the version is already
+ * safe. */
 static int build_version(struct overlay *overlay, struct change *change,
 			 const struct version_io *io)
 {
@@ -304,8 +305,8 @@ static int build_version(struct overlay *overlay, struct change *change,
 
 /* ---- pinning ---- */
 
-/* This has to be on disk before a program hears of it: the pin can be replaced and expire before
- * the next start, which would then pin it again. */
+/* Records that the version is pinned, and syncs the log before any program is told. The pin can be
+ * replaced and expire before the next start, which would otherwise pin it again. */
 static int note_pinned(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	struct name_state state;
@@ -347,7 +348,7 @@ static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 	return 0;
 }
 
-/* @ret is empty unless the version that was noted has stamps. */
+/* Reads the lineage of the pending version. @ret is empty if that version has no stamps. */
 static int read_stamps(const struct overlay *overlay, const struct change *change,
 		       const struct name_state *state, struct lineage *ret)
 {
@@ -363,7 +364,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 	struct version_pin pin = { .name = change->name, .caller = change->caller };
 	struct lineage lineage = { .n_seen = 0 };
 	struct name_state state;
-	int r = io->sync_log(io->arg); /* no version may be ahead of this disk */
+	int r = io->sync_log(io->arg); /* a pinned version must be durable in the log */
 
 	if (r < 0 || overlay->pinning)
 		return r;
@@ -415,7 +416,7 @@ static int retire_and_release(struct overlay *overlay, struct change *change,
 	return 0;
 }
 
-/* A version can refer to files that other members have deleted long ago. It then never becomes
+/* A version can refer to files that other peers have deleted long ago. It then never becomes
  * safe, but its merge does. No change may be left that would be built on it. */
 static bool is_safely_merged(struct overlay *overlay, struct change *change,
 			     const struct version_io *io, const struct name_state *state)
@@ -448,7 +449,7 @@ static int check_version(struct overlay *overlay, struct change *change,
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
 	use = io->name_use(io->arg, change->name, &state.version);
-	/* Another member has given the same content another name at the same time. If it is still
+	/* Another peer has given the same content another name at the same time. If it is still
 	 * the pin of this peer, a user has renamed it. */
 	change->rebuild |= is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version);
 	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
@@ -498,7 +499,7 @@ static void note_result(struct overlay *overlay, struct change *change, const st
 {
 	change->tried_ms = overlay->now_ms;
 	if (change->status == 0) {
-		/* A new version alone proves nothing: the members may fail to copy it as before. */
+		/* A new version alone proves nothing: the peers may fail to copy it as before. */
 		if (got_safe || (change->pinned && overlay->now_ms >= change->pinned_ms + GRACE_MS))
 			change->failing_ms = 0;
 		return;

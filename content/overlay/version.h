@@ -1,14 +1,16 @@
 /*
- * Stores a top-level name in the cluster. A version goes through these steps, each of which can
- * fail and be repeated:
+ * Stores a top-level name of the overlay in the cluster, as a new version. overlay.h defines the
+ * terms. A version goes through these steps, each of which can fail and be retried:
  *
- *   freeze   A snapshot of the overlay is taken. Its sequence number identifies the version.
- *   build    The blocks in which the snapshot differs from its bases go to Kubo, which holds them.
- *   stamp    If the folder can need a merge, what differs from the version before gets its stamp.
- *   note     The inodes get their new CIDs in inode.built, and the log is synced.
- *   pin      The pinset gets the version.
- *   retire   A member has all content: the CIDs become the bases, and the covered items are
- * dropped.
+ *   freeze   Take a snapshot of the overlay. Its sequence number identifies the version.
+ *   build    Upload the blocks in which the snapshot differs from its bases to Kubo.
+ *   stamp    If the folder can need a merge, stamp what differs from the previous version.
+ *   note     Record the new CIDs in inode.built, and sync the log.
+ *   pin      Add the version to the pinset.
+ *   retire   Once the version is safe, make its CIDs the bases, and drop the items it includes.
+ *
+ * Several threads may run attempts, each for another name and with its own struct version_io. The
+ * arguments of callbacks are valid only during the call.
  */
 #pragma once
 
@@ -16,86 +18,122 @@
 #include "content/overlay/leaves.h"
 #include "types/unixfs_write.h"
 
-/* How the pinset has a CID, for a top-level name. */
+/* How a CID is pinned, from the viewpoint of one top-level name. */
 enum name_use {
-	NAME_SHOWS,   /* the CID is a present pin with this name */
-	NAME_HAD,     /* it is an earlier version of this name */
-	NAME_LACKS,   /* it is not pinned */
-	NAME_CAN_GET, /* an earlier version of another name, or that was removed here, as mv does */
-	NAME_TAKEN,   /* another name has it, and keeps it */
+	NAME_SHOWS, /* the CID is a present pin with this name */
+	NAME_HAD,   /* the CID is an earlier version of this name */
+	NAME_LACKS, /* the CID is not pinned */
+	/* This name can take the pin over: the CID is an earlier version of another name, or that
+	 * name was removed or renamed in the overlay. */
+	NAME_CAN_GET,
+	NAME_TAKEN, /* the CID is the present pin of another name, which keeps it */
 };
 
-/* A name has new content, or is gone. */
+/* A request to the cluster to pin a new version of a top-level name, or to remove the name. */
 struct version_pin {
 	const char *name;
-	const struct cid *cid;  /* undefined: the name is gone */
-	const struct cid *base; /* the pin that was changed; undefined: the name is new */
-	bool replaces;          /* @base is still the present version */
-	bool moved;             /* the name is gone because of mv, not rm */
-	bool anew;              /* the name was removed since @base, and made again */
-	bool borrows;           /* it can have content that was under other names */
-	bool partial;           /* the name is the NAME.partial-ID of a draft */
-	uint64_t size;          /* of all blocks; 0: unknown */
-	int64_t age_s;          /* since the first of its changes */
+	const struct cid *cid;  /* the root of the version; undefined to remove the name */
+	const struct cid *base; /* the pin that was edited; undefined if the name is new */
+	bool replaces;          /* @base is still the present version of the name */
+	bool moved;             /* a removal is caused by mv, not by rm */
+	bool anew;              /* the name was removed since @base, and created again */
+	bool borrows;  /* the version may have content that came from other top-level names */
+	bool partial;  /* the name is the NAME.partial-ID of a draft */
+	uint64_t size; /* total size of the version's blocks, in bytes; 0: unknown */
+	int64_t age_s; /* seconds since the version's first change */
 	struct change_caller caller;
 
-	/* The pin that the content was moved or brought back from; undefined: there is none. */
+	/* The pin that the content was moved or restored from, or undefined. */
 	const struct cid *source;
-	const struct lineage *lineage; /* NULL: the version has no stamps */
-	bool abandons;                 /* it replaces @base without including it */
+	const struct lineage *lineage; /* NULL if the version has no stamps */
+	bool abandons; /* the version replaces @base although its lineage does not include @base */
 };
 
-/* The root of an upload, which Kubo here pins until the version is safe. */
+/* A temporary pin in the local Kubo, which protects the blocks of an upload from garbage collection
+ * until their version is safe. */
 struct hold {
-	uint8_t cid[36];
+	uint8_t cid[36]; /* binary CID of the upload's root */
 };
+
+/* Copies the CID that @hold pins to @ret. */
 void hold_cid(const struct hold *hold, struct cid *ret);
 
-/* Kubo, the cluster and the lock, for one attempt at a time. The functions return 0 or -errno, and
- * give their reasons in @error. */
+/* The callbacks through which one attempt uses Kubo, the cluster and the lock of the overlay. Those
+ * from @get_block to @record_stamp are called without the lock, and the later ones with it. They
+ * return 0 or -errno unless they say otherwise. */
 struct version_io {
-	void *arg;
-	struct err *error;
-	const struct own_writers *writers; /* they need no lock */
+	void *arg;         /* first argument of all callbacks */
+	struct err *error; /* receives the reason of a failure */
+	/* This peer's writer IDs for stamps; usable without the lock. */
+	const struct own_writers *writers;
+
+	/* Releases the lock of the overlay. */
 	void (*unlock)(void *arg);
-	void (*lock)(void *arg); /* also sets the time of the overlay */
 
-	/* These are called without the lock. */
+	/* Takes the lock of the overlay, and updates the overlay's clocks. */
+	void (*lock)(void *arg);
 
-	/* Replaces the content of @ret. It may ask other nodes. */
+	/* Replaces the content of @ret by the block @cid, which may be fetched from other IPFS
+	 * nodes. */
 	int (*get_block)(void *arg, const struct cid *cid, struct buf *ret);
-	unixfs_block_fn put_block; /* adds the block to the upload */
-	/* Whether Kubo got the leaf early. If so, @holds has a struct hold that keeps it, which the
-	 * version has to release. The function can be NULL. */
+	/* Adds a block to the current upload. */
+	unixfs_block_fn put_block;
+
+	/* Returns whether @leaf was already uploaded while its file was being written. If so, it
+	 * sets the CID and size of the block, and makes sure that @holds has its struct hold, which
+	 * the version has to release. The callback may be NULL. */
 	bool (*take_leaf)(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 			  size_t *ret_bytes);
-	/* Returns when Kubo holds the blocks, and they are on its disk: 1; 0: there were none. */
+
+	/* Completes the upload, and waits until Kubo has the blocks on disk. Returns 1 with their
+	 * hold in @ret, 0 if the upload was empty, or -errno. */
 	int (*end_upload)(void *arg, struct hold *ret);
+
+	/* Discards the current upload. */
 	void (*cancel_upload)(void *arg);
-	int (*check_hold)(void *arg, const struct hold *hold); /* -ENOENT: Kubo has lost it */
+
+	/* Returns 0 if Kubo still has @hold, -ENOENT if Kubo has lost it, or another -errno. */
+	int (*check_hold)(void *arg, const struct hold *hold);
+
+	/* Applies @pin to the pinset, and waits for the result. After an error, the change may
+	 * still have been committed. */
 	int (*pin)(void *arg, const struct version_pin *pin);
-	/* Whether a member to which the pin is allocated has all content: 1 or 0. It is 1 if the
-	 * pin does not exist. -EIO: a member reports a failure. */
+
+	/* Returns 1 if a peer to which the pin @cid is allocated has all of its blocks, or if the
+	 * pin does not exist. Returns 0 if no such peer has them yet, or -errno; -EIO if a peer
+	 * reports a failure. */
 	int (*is_safe)(void *arg, const struct cid *cid);
-	/* The same for any present version that covers @lineage: 1 or 0. */
+
+	/* Returns 1 if a present version that includes all edits of @lineage is safe, and 0 if none
+	 * is. */
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
-	/* Returns when it is on disk that this member has used the stamp. @last: the number that
-	 * its writer had before. -EBUSY: it has another one by now. */
+
+	/* Records durably that this peer has used @stamp. @last is the number that the stamp's
+	 * writer is expected to have used last. Returns -EBUSY if the writer has used another
+	 * number meanwhile. */
 	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);
 
-	/* These are called with the lock. */
+	/* Makes all committed batches of the log durable. May release the lock. */
+	int (*sync_log)(void *arg);
 
-	int (*sync_log)(void *arg); /* may release the lock */
+	/* Lets Kubo drop the temporary pin @hold. */
 	void (*release_hold)(void *arg, const struct hold *hold);
+
+	/* Returns how @cid is pinned, from the viewpoint of the top-level name @name. */
 	enum name_use (*name_use)(void *arg, const char *name, const struct cid *cid);
-	/* Whether this peer has made the pin, even if it has been renamed since. */
+
+	/* Returns whether this peer has created the pin @cid, even if it was renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);
-	bool (*wants_stamps)(void *arg); /* also for folders that have none yet */
-	/* The last version of the name, if it is stamped, and its folder was removed under all
-	 * names. Otherwise @ret stays empty. */
+
+	/* Returns whether folders that have no stamps yet get them with their next version. */
+	bool (*wants_stamps)(void *arg);
+
+	/* Sets @ret to the lineage of the last version of @name, if that version is stamped, and
+	 * its folder was removed and lives on under no other name. Otherwise @ret stays empty. */
 	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
-/* Takes the steps that are due for a name that change_next has returned. The caller holds the lock,
- * which the function releases while it waits. The result is also in @change->status. */
+/* Runs the steps that are due for a name that change_next has returned. The caller holds the lock,
+ * which the function releases while it waits. Returns 0 or -errno, and also stores that result in
+ * @change->status. */
 int version_attempt(struct overlay *overlay, struct change *change, const struct version_io *io);

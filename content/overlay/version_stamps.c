@@ -1,4 +1,4 @@
-/* Decides whether the next version of a name gets stamps, and what it follows. */
+/* Decides which lineage the next version of a name continues, and whether it gets stamps. */
 #include <errno.h>
 
 #include "content/overlay/internal.h"
@@ -13,9 +13,9 @@ static bool has_any_lineage(const struct overlay *overlay, const char *name)
 	       name_has_lineage(overlay, name, LINEAGE_OF_VERSION);
 }
 
-/* The name to which mv has taken the root of @from, if it is a rename: @from is still gone, and the
- * new name is no folder of its own. Otherwise both are ordinary edits, as when an editor saves a
- * file. */
+/* Returns the new name of @from if mv has renamed it: @from is still gone, and the new name has no
+ * lineage or version of its own. Otherwise returns NULL, and both names count as edited, as when an
+ * editor saves a file. */
 static struct change *find_rename_target(const struct overlay *overlay, const struct change *from)
 {
 	const struct item *left = entry_find(overlay->log.map, OVERLAY_ROOT, from->name);
@@ -30,7 +30,8 @@ static struct change *find_rename_target(const struct overlay *overlay, const st
 	return to && !to->has_version && !has_any_lineage(overlay, to->name) ? to : NULL;
 }
 
-/* The first version of @to can retire the pin of @from. So @from needs a new one if it returns. */
+/* The first version of @to can retire the pin of @from. So @from needs a new pin if it is
+ * recreated. */
 static int transfer_lineages(struct overlay *overlay, struct change *from, const struct change *to)
 {
 	struct name_state state;
@@ -63,7 +64,7 @@ int change_follow_rename(struct overlay *overlay, struct change *change)
 
 /* ---- stamps ---- */
 
-/* 1: the pin has stamps. */
+/* Returns 1 if the pin has stamps. */
 static int is_stamped(struct job *job, const struct cid *pin)
 {
 	struct lineage lineage = { .n_seen = 0 };
@@ -100,8 +101,7 @@ int job_read_lineage(struct job *job)
 	return r < 0 ? r : 0;
 }
 
-/* Content that is a pin keeps its CID if it is only moved or brought back, and no stamps are at
- * stake. */
+/* Pinned content keeps its CID if it is only moved or restored to a name without stamps. */
 static bool needs_stamps(struct job *job, struct edit *edit)
 {
 	const struct version_io *io = job->build.io;
@@ -129,7 +129,7 @@ static bool is_anew(const struct job *job)
 	       !(cid_defined(&root.base.cid) && cid_equal(&root.base.cid, &job->state.origin));
 }
 
-/* 1: the root can have a stamp. Content in another format, such as dag-cbor, cannot. */
+/* Returns 1 if the root can have a stamp. Content in another format, such as dag-cbor, cannot. */
 static int can_be_stamped(struct job *job)
 {
 	struct known_block *first;
@@ -153,7 +153,8 @@ static int choose_stamp(struct job *job, struct stamping *stamping)
 				  &stamping->stamp);
 }
 
-/* The inodes are to get the blocks that the version has as their bases. */
+/* Replaces the folders in the build results by their stamped copies, which become the inodes'
+ * bases. */
 static void take_stamped_folders(struct job *job, struct link root)
 {
 	struct built *results = job_root(job);
@@ -205,8 +206,8 @@ int job_record_stamp(struct job *job)
 	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
 }
 
-/* The next version then has another writer, and does not claim to include the lost one. So it is
- * merged rightly with any version that another member has made of that. */
+/* The next version then has another writer, and does not claim to include the lost version. So it
+ * merges correctly with any version that another peer has based on the lost one. */
 int job_abandon_before(struct job *job)
 {
 	struct name_state state;

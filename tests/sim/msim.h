@@ -3,9 +3,10 @@
  * Include after cmocka.h. One thread.
  *
  * The rules are those of the product, on real blocks: lineage.h, stamping.h, heads.h and restore.h.
- * What connects them to stores, Kubo and the network is modelled here: msim_blocks.c: blocks, the
- * trees of files that they stand for, and the io of a build msim_pinset.c: a crdt pinset and a Kubo
- * for each member msim_users.c: what users do to local copies, to names and to the pinset
+ * What connects them to stores, Kubo and the network is modelled here:
+ *   msim_blocks.c: blocks, the trees of files that they stand for, and the io of a build
+ *   msim_pinset.c: a crdt pinset and a Kubo for each member
+ *   msim_users.c: what users do to local copies, to names and to the pinset
  *   msim_versions.c: how members store edits and merges
  *   msim_parts.c: the files, databases, repositories and folders of a version
  *   msim_judge.c: compares each version with what users saw and did, without reading any stamp
@@ -22,13 +23,13 @@
 #include "util/container.h"
 
 #define MSIM_MEMBERS_MAX 6
-#define MSIM_SET_MAX 2048 /* of deltas, of events, and of the bytes that files can have */
+#define MSIM_SET_MAX 2048 /* limit for deltas, for events, and for distinct file contents */
 #define MSIM_PATH_MAX 1024
 #define MSIM_CID_BYTES 36
 
 #define HOUR ((int64_t)3600)
 #define DAY (24 * HOUR)
-#define MSIM_COPIED_TIME 5 /* of files from cp -p, whose conflict copies can get the same name */
+#define MSIM_COPIED_TIME 5 /* mtime from cp -p, so that names of conflict copies collide */
 
 /* ---- sets and lists ---- */
 
@@ -97,7 +98,7 @@ struct msim_node {
 	struct msim_entry *entries; /* sorted by name */
 	size_t n_entries;
 	struct msim_block *base; /* the block that it was read from, or edited from; or NULL */
-	bool is_changed;         /* since @base */
+	bool is_changed;         /* the node differs from @base */
 };
 
 /* Equal blocks are one object, which also stands for the CID. */
@@ -106,10 +107,10 @@ struct msim_block {
 	uint8_t *bytes;
 	size_t n;
 
-	bool is_linked; /* the next three are set */
+	bool is_linked; /* @children, @size and @data are set */
 	struct msim_list children;
-	uint64_t size; /* of all blocks */
-	unsigned data; /* that the block itself has */
+	uint64_t size; /* total bytes of this block and those below it */
+	unsigned data; /* the msim_node.data stored in this block itself */
 
 	const struct msim_node *node; /* NULL: it has not been read yet */
 	unsigned marks[3];            /* by enum msim_mark */
@@ -117,8 +118,8 @@ struct msim_block {
 
 enum msim_mark {
 	MSIM_READABLE,
-	MSIM_INPUT, /* of the build */
-	MSIM_PUT,   /* by the build */
+	MSIM_INPUT, /* the block belongs to an input of the build */
+	MSIM_PUT,   /* the build has uploaded the block */
 };
 
 /* A build with its io. It reads only blocks that are marked MSIM_READABLE. */
@@ -127,7 +128,7 @@ struct msim_build {
 	struct version_io io;
 	struct err error;
 	struct msim_list put; /* struct msim_block */
-	bool missed;          /* it has asked for another block */
+	bool missed;          /* the build has requested an unreadable block */
 };
 
 /* ---- versions and pins ---- */
@@ -141,9 +142,9 @@ struct msim_version {
 	struct lineage lineage; /* as read from @pin */
 	bool is_stamped;
 
-	/* These belong to the judge. */
+	/* The judge (msim_judge.c) sets the following fields. */
 	struct msim_set past;    /* the events that it includes */
-	struct msim_list parts;  /* what it has */
+	struct msim_list parts;  /* its content, as struct msim_part */
 	struct msim_list copies; /* the paths of the conflict copies that it has to list */
 };
 
@@ -284,7 +285,7 @@ void msim_cid(const struct msim_block *block, struct cid *ret);
 bool msim_is_link(unsigned data);
 const struct msim_node *msim_read(struct msim_block *block);
 const struct msim_node *msim_find(const struct msim_node *root, const char *path); /* or NULL */
-/* Whether they have the same names, bytes, modes and times. */
+/* Returns whether two trees have the same names, bytes, modes and times. */
 bool msim_same_files(const struct msim_node *a, const struct msim_node *b);
 void msim_print(const struct msim_version *version); /* for the trace */
 
@@ -303,8 +304,8 @@ struct msim_block *msim_build_send(struct msim_build *build, const struct link *
 
 /* ---- msim_pinset.c ---- */
 
-/* Its lineage passes through the metadata of a pin. Without @lineage, it has the metadata of @like,
- * if any. */
+/* Creates a version, and passes @lineage through the metadata of its pin. If @lineage is NULL, the
+ * pin gets the metadata of @like, if that is set. */
 struct msim_version *msim_version_new(struct msim_block *root, const char *name,
 				      const struct lineage *lineage,
 				      const struct msim_version *like);
@@ -313,7 +314,7 @@ unsigned msim_any_holders(void);
 struct msim_list msim_present(const struct msim_member *member);
 struct msim_pin *msim_pin_of(const struct msim_list *pins, const struct msim_block *root);
 const struct lineage *msim_stamps(const struct msim_version *version); /* empty if it has none */
-/* Whether both are stamped, and @a has all edits of @b. */
+/* Returns whether both versions are stamped, and @a has all edits of @b. */
 bool msim_covers(const struct msim_version *a, const struct msim_version *b);
 void msim_receive(struct msim_member *member, const struct msim_set *deltas);
 /* One change pins @adds and unpins @removes. Both are lists of struct msim_pin. */
@@ -322,7 +323,7 @@ struct msim_pin *msim_retired(const struct msim_member *member, const struct msi
 bool msim_is_in_step(const struct msim_member *member);
 /* Marks exactly the blocks that the member can fetch as MSIM_READABLE. */
 void msim_mark_available(const struct msim_member *member);
-bool msim_is_complete(const struct msim_block *root); /* by those marks */
+bool msim_is_complete(const struct msim_block *root); /* all blocks are MSIM_READABLE */
 bool msim_is_safe(const struct msim_member *member, const struct msim_pin *pin);
 void msim_pinset_free(void);
 
@@ -335,7 +336,7 @@ void msim_track(struct msim_member *member);
 
 void msim_users_init(void);  /* once */
 void msim_users_begin(void); /* chooses the paths of a seed, and makes its first pins */
-/* The same files, in folders that have no bases. */
+/* Returns a copy of a tree whose folders have no bases, so that they are built from scratch. */
 const struct msim_node *msim_without_bases(const struct msim_node *node);
 
 /* Writes a file with a fixed time, as cp -p does. If @data is 0, it removes the file. */
@@ -351,9 +352,9 @@ void msim_restore(struct msim_member *member);
 
 struct own_writers msim_writers(struct msim_member *member);
 void msim_record_stamp(struct msim_member *member, struct stamp stamp);
-/* The present pins among @pins that no other one supersedes. */
+/* Returns the present pins among @pins that no other one supersedes. */
 struct msim_list msim_heads(const struct msim_list *pins);
-/* The pin that files/ lists under the name itself; NULL: there is none. */
+/* Returns the pin that files/ shows as @name, or NULL if there is none. */
 struct msim_pin *msim_shown(struct msim_member *member, const char *name);
 bool msim_is_busy(const struct msim_member *member); /* it has something to store */
 
@@ -364,15 +365,16 @@ void msim_crash(struct msim_member *member);
 /* ---- msim_judge.c ---- */
 
 void msim_judge_begin(void);
-/* A user who saw the versions @bases has left @version. @beside: as in struct msim_copy, or NULL.
+/* Records that a user has edited the versions @bases into @version. @beside: as in struct
+ * msim_copy, or NULL.
  */
 void msim_judge_edit(struct msim_version *version, const struct msim_list *bases, bool is_anew,
 		     const struct msim_set *beside);
-/* The next delta restores @version, which undoes the versions @undone. */
+/* Records that the next delta restores @version, which undoes the versions @undone. */
 void msim_judge_restore(struct msim_version *version, const struct msim_version *dumped,
 			const struct msim_list *undone);
 void msim_judge_removed(const struct msim_version *version);
-/* A merge is published. Both are lists of struct msim_pin. */
+/* Checks a merge that is being published. Both arguments are lists of struct msim_pin. */
 void msim_judge_merge(const struct msim_list *results, const struct msim_list *inputs);
-/* All members have had the same pinset for a round, and none has changed it. */
+/* Checks the final state, after all members have had the same unchanged pinset for a round. */
 void msim_judge_end(void);

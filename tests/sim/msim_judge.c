@@ -28,7 +28,7 @@ struct fact {
 struct event {
 	struct msim_set past, beside;
 	const struct msim_block *restored; /* NULL: it is no restore */
-	size_t delta;                      /* of a restore */
+	size_t delta;                      /* the delta of a restore */
 };
 
 static struct {
@@ -180,8 +180,8 @@ struct merge {
 	struct msim_version *version;
 	struct msim_list inputs; /* struct msim_version */
 	struct msim_list before; /* the parts of the inputs */
-	struct msim_list parts;  /* of the version, and of the copies that are pins */
-	struct msim_list facts;  /* of its past */
+	struct msim_list parts;  /* in the version, and in the copies that are pins */
+	struct msim_list facts;  /* from the version's past */
 };
 
 static bool is_live(const struct merge *merge, const struct fact *fact)

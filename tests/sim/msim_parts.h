@@ -17,21 +17,21 @@ struct msim_part {
 	const char *path;
 	const char *real; /* the path without the marks of conflict copies */
 	uint64_t content; /* a hash; for attributes, that of their unit */
-	uint64_t value;   /* of attributes */
+	uint64_t value;   /* for PART_ATTRIBUTES, their value */
 	uint64_t place;   /* a hash of the kind, the path and the content */
-	uint64_t subject; /* the same with @real, except for attributes */
+	uint64_t subject; /* like @place, but hashed with @real, except for attributes */
 	struct msim_list nodes;
 };
 
 size_t msim_unit_len(const char *name); /* without "-wal" and the like */
 bool msim_is_copy(const struct msim_part *part);
 bool msim_is_within(const char *path, const char *folder);
-/* Whether @path is at or below one of the names that the files of a unit can have. */
+/* Returns whether @path is at or below one of the names that the files of a unit can have. */
 bool msim_is_within_unit(const char *path, const char *unit);
 /* Appends the parts of the content of @version, as if it were at @path. */
 void msim_add_root(struct msim_list *parts, const char *path, const struct msim_version *version);
 void msim_find_parts(struct msim_version *version);
 bool msim_has_part(const struct msim_list *parts, const struct msim_part *part);
-/* Whether one of the parts is equal to @part, or is a conflict copy with its bytes. */
+/* Returns whether one of the parts is equal to @part, or is a conflict copy with its bytes. */
 bool msim_has_subject(const struct msim_list *parts, const struct msim_part *part);
 struct msim_list msim_parts_of(const struct msim_list *versions);

@@ -16,7 +16,7 @@ struct element {
 	size_t delta;
 	struct msim_set removed_by;
 	struct element *first;  /* with this CID */
-	struct element *winner; /* of the first one, during msim_receive */
+	struct element *winner; /* set in the first element, during msim_receive */
 };
 
 struct msim msim;

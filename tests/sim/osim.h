@@ -26,14 +26,14 @@
 #include "tests/sim/sim_clock.h"
 
 #define OSIM_FILES 48
-#define OSIM_BYTES 700 /* of a file, whose leaves have 32 */
+#define OSIM_BYTES 700 /* maximum file size; a leaf has 32 bytes */
 #define OSIM_NAMES 12
 #define OSIM_NAME_MAX 8
 #define OSIM_WRITERS 2048
 #define OSIM_SEGMENTS 4096
 #define OSIM_SEGMENT_BYTES 16384
 
-/* What each run has to meet. */
+/* The situations that a full run has to reach, each with a counter. */
 #define OSIM_SITUATIONS(X)                                                                         \
 	X(versions)                                                                                \
 	X(superseded)                                                                              \
@@ -65,7 +65,7 @@ extern struct osim_counts osim_counts;
 /* ---- the model ---- */
 
 struct osim_content {
-	mode_t mode; /* 0: there is none */
+	mode_t mode; /* 0: the file does not exist */
 	uint32_t size;
 	int64_t mtime_ns;
 	uint8_t bytes[OSIM_BYTES];
@@ -81,7 +81,7 @@ struct osim_file {
 
 struct osim_model {
 	struct osim_file files[OSIM_FILES];
-	uint64_t seq; /* of the log when the model became this */
+	uint64_t seq; /* sequence number of the log when the model reached this state */
 };
 
 /* ---- the world ---- */
@@ -106,15 +106,15 @@ struct osim_peer {
 struct osim {
 	struct osim_peer here, there;
 	struct osim_model model;
-	struct node *nodes[OSIM_FILES];        /* that the kernel knows, or NULL */
-	struct overlay_file *open[OSIM_FILES]; /* for writing, or NULL */
+	struct node *nodes[OSIM_FILES];        /* the nodes that the kernel knows, or NULL */
+	struct overlay_file *open[OSIM_FILES]; /* the files open for writing, or NULL */
 	char names[OSIM_NAMES][OSIM_NAME_MAX];
 	int64_t now_ms;
 
 	bool calm; /* nothing fails, and nothing happens during an attempt */
 	bool disk_is_full, kubo_is_down, holder_is_away;
 	bool is_dead;         /* the process has crashed: its further calls have no effect */
-	unsigned writes_left; /* until the process crashes; 0: there is no limit */
+	unsigned writes_left; /* disk writes until the process crashes; 0: no limit */
 	bool has_model;
 	bool wants_stamps;
 	bool moves_names; /* most calls move one of a few files between top-level names */
@@ -133,13 +133,13 @@ size_t osim_disk_bytes(const struct osim_disk *disk);
 
 extern const struct overlay_base osim_base_ops;
 void osim_cluster_clear(void);
-/* These two add content as another program does. */
+/* Add a block to Kubo, or a pin to the pinset, bypassing the overlay. */
 void osim_add_block(const struct cid *cid, const void *p, size_t n);
 void osim_add_pin(const char *name, const struct cid *cid);
 void osim_lose_block(const struct cid *cid);
-/* Does to the pinset what the request for a version does. */
+/* Pins a version, and retires the pins that it replaces. */
 void osim_change_pins(const struct version_pin *version);
-const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* it has to exist */
+const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* the block must exist */
 void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);
 /* Calls @each for the entries of a stored folder. */
 void osim_each_entry(const uint8_t *cid, size_t cid_len,
@@ -149,13 +149,13 @@ int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, s
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
 /* Checks that no two present pins would be merged. */
 void osim_check_heads(void);
-unsigned osim_blocks_got(void); /* by attempts, like the next one */
+unsigned osim_blocks_got(void); /* counts the blocks that attempts have read */
 unsigned osim_blocks_put(void);
 unsigned osim_pins_made(void);
 unsigned osim_holds(void);
-/* Runs the attempt that is due first. False: none is due. */
+/* Runs the attempt that is due first. Returns false if none is due. */
 bool osim_attempt(struct osim_peer *peer);
-void osim_hold(struct buf *cids, struct hold *ret); /* It takes the memory of @cids. */
+void osim_hold(struct buf *cids, struct hold *ret); /* takes ownership of @cids */
 void osim_lose_holds(void);
 void osim_collect_garbage(void);
 
@@ -172,14 +172,16 @@ int osim_record_stamp(struct osim_peer *peer, struct stamp stamp, uint64_t last)
 
 /* ---- osim_model.c ---- */
 
-/* What a version has for a top-level name, as a number. 0: it does not have the name. */
+/* Returns a digest of the content that a version of the model has for a top-level name, or 0 if it
+ * lacks the name. */
 uint64_t osim_expected(const char *name);
-/* The same for a pin. Also checks that its blocks are those of "ipfs add". */
+/* Returns the digest of a pin, to compare with osim_expected. Also checks that its blocks are those
+ * of "ipfs add". */
 uint64_t osim_stored(const char *name, const uint8_t *cid, size_t cid_len);
-/* Whether programs see in the overlay what the model has. */
+/* Returns whether the overlay shows the same files as the model. */
 bool osim_shows_model(void);
 void osim_check_invariants(const struct overlay *overlay);
-int osim_child(int folder, const char *name); /* @name NULL: any. 0: there is none */
+int osim_child(int folder, const char *name); /* index, or 0; a NULL @name matches any child */
 
 /* ---- osim_programs.c ---- */
 
@@ -187,20 +189,20 @@ int osim_child(int folder, const char *name); /* @name NULL: any. 0: there is no
 void osim_call(void);
 /* Lets the kernel forget the nodes that no open file needs. */
 void osim_forget(void);
-/* After a crash; or with @by_program, as programs do. */
+/* Closes all open files: as programs do if @by_program is set, and otherwise as a crash does. */
 void osim_close_all(bool by_program);
-/* Another member changes a name that rests here. False: there is no such name. */
+/* Lets the other peer change a name that is idle here. Returns false if there is none. */
 bool osim_change_there(void);
 
 /* ---- test_overlay_sim.c ---- */
 
-void osim_remember(void); /* the model, as a state to which a power failure can return */
+void osim_remember(void); /* saves the model as a state to which a power failure can return */
 /* Called whenever the peer here has released its lock. A unit test defines its own. */
 void osim_interleave(void);
 
 /* ---- osim_early.c ---- */
 
-void osim_build_early(uint64_t number); /* It builds the leaves of a file of this peer. */
+void osim_build_early(uint64_t number); /* uploads the leaves of the file @number */
 bool osim_take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 		    size_t *ret_bytes);
 void osim_forget_early(void);

@@ -12,7 +12,7 @@
 #include "types/unixfs_names.h"
 #include "util/hash_table.h"
 
-#define CID_BYTES 36 /* of version 1, which the overlay writes */
+#define CID_BYTES 36 /* a CID of version 1, which the overlay writes */
 #define MULTIHASH_BYTES 34
 #define PINS_MAX 1024
 #define HOLDS_MAX 1024

@@ -48,7 +48,7 @@ static void begin(uint64_t seed, bool is_plain)
 	static const size_t splits[] = { 1, 80, 80, 160, UNIXFS_SPLIT_BYTES };
 	struct msim_member *first = &msim.members[0];
 
-	end(); /* of a test that has failed */
+	end(); /* cleans up after a failed test */
 	sim_clock_start(seed);
 	msim.now = START;
 	msim.limits = overlay_usual_limits;

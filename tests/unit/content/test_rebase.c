@@ -42,7 +42,7 @@ static void write_file(struct overlay *overlay, const char *name, const char *te
 	overlay_close(overlay, &open, true);
 }
 
-/* @replaces: the draft empties a stored file. The name rests afterwards. */
+/* @replaces: the draft empties a stored file. The name is idle afterwards. */
 static void begin(bool replaces)
 {
 	struct node *node;
