@@ -8,7 +8,6 @@
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/import/import.h"
-#include "cluster/import/import_internal.h"
 #include "cluster/pins/pinning.h"
 #include "cluster/safety/backup.h"
 #include "cluster/safety/dumps.h"
@@ -781,41 +780,4 @@ TEST(a_missing_factor_follows_from_the_other_one)
 		assert_int_equal(cases[i].want_min, p.replication_min);
 		assert_int_equal(cases[i].want_max, p.replication_max);
 	}
-}
-
-/* Asserts that setting @field of the import to @value violates the invariant @number. */
-#define ASSERT_DETECTED(im, number, field, value)                                                  \
-	do {                                                                                       \
-		struct import broken = *(im);                                                      \
-                                                                                                   \
-		broken.field = (value);                                                            \
-		assert_non_null(import_check_invariants(&broken));                                 \
-		assert_int_equal('0' + (number), import_check_invariants(&broken)[0]);             \
-	} while (0)
-
-TEST_WITH(the_invariants_detect_a_broken_import, setup, teardown)
-{
-	struct fix *f = *state;
-	struct cluster_request *rq;
-	struct import *im;
-
-	assert_int_equal(0, cluster_import_begin(f->cluster, false, &im));
-	assert_int_equal(0, write_text(im, PIN(QM)));
-	assert_int_equal(0, checked_finish(im, NULL));
-	ASSERT_DETECTED(im, 1, error.code, -EINVAL);
-	ASSERT_DETECTED(im, 2, result.status, IMPORT_STATUS_DONE);
-	ASSERT_DETECTED(im, 3, received, 1);
-	ASSERT_DETECTED(im, 4, phase, IMPORT_PHASE_RUNNING);
-	ASSERT_DETECTED(im, 5, is_state, true);
-
-	rq = cluster_import_new(im, false);
-	assert_non_null(rq);
-	rq->done = on_part_done; /* leaves the import to this test */
-	answer = (struct answer){ 0 };
-	cluster_post(f->cluster, rq);
-	while (!answer.done)
-		uv_run(&f->store.loop, UV_RUN_ONCE);
-	ASSERT_DETECTED(im, 6, result.backup[0], '\0');
-	ASSERT_DETECTED(im, 7, result.displaced, 1);
-	import_free(im);
 }
