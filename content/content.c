@@ -122,7 +122,7 @@ static int open_parts(struct content *content, const struct content_options *opt
 	return r;
 }
 
-static int init_overlay(struct content *content)
+static void init_overlay(struct content *content)
 {
 	/* The variable is not for users: it lets journeys reach the limit with few files. */
 	const char *test_limit = getenv("PINFS_TEST_FILES_MIB");
@@ -135,8 +135,8 @@ static int init_overlay(struct content *content)
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
 	durable_init(content);
 	content->segments.floor = sync_disk_floor;
-	return overlay_init(&content->overlay, &limits, &base_ops, content, &segments_disk,
-			    &content->segments, segments_size(&content->segments));
+	overlay_init(&content->overlay, &limits, &base_ops, content, &segments_disk,
+		     &content->segments, segments_size(&content->segments));
 }
 
 static void free_parts(struct content *content)
@@ -187,8 +187,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	uv_timer_init(&content->loop, &content->timer);
 	r = mbox_init(&content->mbox, &content->loop);
 	content->mbox.closed = r < 0; /* there is nothing to close */
-	if (init_overlay(content) < 0)
-		r = -ENOMEM;
+	init_overlay(content);
 	if (r < 0)
 		goto fail;
 	r = open_parts(content, opt, e);

@@ -79,7 +79,7 @@ static bool find_changed_name(const struct content_task *task, const char **ret)
 
 	*ret = top ? top->name : NULL;
 	return top ? change_find(overlay, top->name) != NULL
-		   : task->node == CONTENT_ROOT && overlay->changes.n > 0;
+		   : task->node == CONTENT_ROOT && overlay->changes.by_name.n > 0;
 }
 
 static bool caller_is(struct content_task *task, const char *program)

@@ -16,7 +16,7 @@ static uint64_t hash_name(const char *name)
 
 struct change *change_find(const struct overlay *overlay, const char *name)
 {
-	if (overlay->changes.n == 0) /* lookups in an empty overlay need no hash */
+	if (overlay->changes.by_name.n == 0) /* lookups in an empty overlay need no hash */
 		return NULL;
 	hash_table_each_match (struct change, change, &overlay->changes.by_name, hash_name(name),
 			       by_name)
@@ -34,7 +34,6 @@ struct change *change_add(struct overlay *overlay, const char *name)
 	strcpy(change->name, name);
 	hash_table_add(&overlay->changes.by_name, &change->by_name, hash_name(name));
 	list_add_tail(&overlay->changes.all, &change->link);
-	overlay->changes.n++;
 	return change;
 }
 
@@ -49,7 +48,6 @@ static void change_free(struct overlay *overlay, struct change *change)
 {
 	hash_table_remove(&overlay->changes.by_name, &change->by_name);
 	list_del(&change->link);
-	overlay->changes.n--;
 	leave_partner(change);
 	buf_deinit(&change->holds);
 	buf_deinit(&change->built);

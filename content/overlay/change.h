@@ -99,7 +99,6 @@ struct change {
 struct changes {
 	struct list all; /* each struct change, oldest first */
 	struct hash_table by_name;
-	size_t n;
 };
 
 /* ---- change.c ---- */

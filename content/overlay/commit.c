@@ -6,7 +6,7 @@
 
 int overlay_check_memory(struct overlay *overlay)
 {
-	if (overlay->log.memory + overlay->changes.n * sizeof(struct change) <
+	if (overlay->log.memory + overlay->changes.by_name.n * sizeof(struct change) <
 	    overlay->limits.memory)
 		return 0;
 	return err_set(

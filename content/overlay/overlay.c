@@ -19,9 +19,9 @@ const struct overlay_limits overlay_usual_limits = {
 	.nodes_kept = NODES_KEPT_MAX,
 };
 
-int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
-		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
-		 void *disk_arg, uint64_t segment_bytes)
+void overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
+		  const struct overlay_base *base, void *arg, const struct redo_disk *disk,
+		  void *disk_arg, uint64_t segment_bytes)
 {
 	*overlay = (struct overlay){
 		.base = base, .arg = arg, .limits = *limits, .drafts_due_ns = INT64_MAX
@@ -30,7 +30,6 @@ int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
 	list_init(&overlay->changes.all);
 	list_init(&overlay->files);
 	nodes_init(&overlay->nodes, limits->nodes_kept);
-	return 0;
 }
 
 void overlay_deinit(struct overlay *overlay)

@@ -173,10 +173,10 @@ static inline bool overlay_file_writes(const struct overlay_file *file)
 
 /* Initialises an empty overlay, without accessing the disk. @arg is passed to the callbacks of
  * @base, and @disk_arg to those of @disk. @segment_bytes is the size at which the log starts a new
- * segment. It cannot fail. */
-int overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
-		 const struct overlay_base *base, void *arg, const struct redo_disk *disk,
-		 void *disk_arg, uint64_t segment_bytes);
+ * segment. */
+void overlay_init(struct overlay *overlay, const struct overlay_limits *limits,
+		  const struct overlay_base *base, void *arg, const struct redo_disk *disk,
+		  void *disk_arg, uint64_t segment_bytes);
 
 /* Frees the memory of the overlay. The files of the log stay on disk. */
 void overlay_deinit(struct overlay *overlay);

@@ -25,8 +25,8 @@ void osim_start(struct osim_peer *peer)
 	struct buf damaged = BUF_INIT(0);
 	struct err e = { 0 };
 
-	assert_int_equal(0, overlay_init(overlay, &limits, &osim_base_ops, peer, &osim_disk_ops,
-					 &peer->disk, OSIM_SEGMENT_BYTES));
+	overlay_init(overlay, &limits, &osim_base_ops, peer, &osim_disk_ops, &peer->disk,
+		     OSIM_SEGMENT_BYTES);
 	osim_set_time(overlay);
 	if (overlay_recover(overlay, &e) < 0)
 		fail_msg("%s", e.msg);
