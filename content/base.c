@@ -18,11 +18,13 @@
 #include "types/name.h"
 #include "util/clock.h"
 
-#define BIG_CHANGE_WAKES 64 /* publishers look at a large change after so many calls */
+/* A large pending version wakes the publishers once per this many changes. */
+#define BIG_CHANGE_WAKES 64
 
 /* ---- reading ---- */
 
-/* @versions: the folder that the pin is in, or NULL for the root. */
+/* Moves @place to the pin that @name shows in the folder @versions ("NAME~versions"), or in the
+ * root if @versions is NULL. */
 static int find_pin(struct content_task *task, struct place *place, const char *versions,
 		    const char *name)
 {
@@ -40,6 +42,7 @@ static int find_pin(struct content_task *task, struct place *place, const char *
 	return 0;
 }
 
+/* Moves @place to an entry of the folder CONTENT_BY_CID, where each @name is the text of a CID. */
 static int find_by_cid(struct place *place, const char *name)
 {
 	if (cid_parse(name, strlen(name), &place->cid, NULL) < 0)
@@ -51,6 +54,7 @@ static int find_by_cid(struct place *place, const char *name)
 	return 0;
 }
 
+/* Returns whether @file is "~stored", or "NAME~stored" for a NAME that has a pin or changes. */
 static bool is_stored_file(struct content *content, const char *file)
 {
 	char name[NAME_MAX + 1];
@@ -60,6 +64,7 @@ static bool is_stored_file(struct content *content, const char *file)
 					      name_find(content, NULL, name, &pin) == 0);
 }
 
+/* Moves @place to a top-level name. A pin hides a virtual NAME~versions or NAME~stored. */
 static int find_in_root(struct content_task *task, struct place *place, const char *name)
 {
 	const bool is_by_cid = strcmp(name, CONTENT_BY_CID) == 0;
@@ -155,7 +160,7 @@ static int may_change(void *arg, const char *name, bool exists)
 	struct content_task *task = content->running;
 	int r;
 
-	if (!task) /* a local copy is being converted */
+	if (!task) /* Only the conversion of local copies (convert.h) has no task. */
 		return 0;
 	r = startup_open_log(content, &task->error);
 	if (r < 0 || exists)
@@ -177,10 +182,10 @@ static int may_remove(void *arg, struct change *change, bool whole, struct cid *
 	struct named_pin shown, present;
 	int r;
 
-	if (!whole) /* rm -r must not empty a folder that it cannot remove */
+	if (!whole) /* `rm -r` must not empty a folder that it cannot remove. */
 		return content->cluster.check_removal(content->cluster.arg, base,
 						      &content->running->error);
-	/* If the name shows its last complete version, the present one is removed all the same. */
+	/* Remove the present version even if the name has fallen back to its last complete one. */
 	if (name_find(content, NULL, change->name, &shown) == 0 && cid_equal(&shown.cid, base) &&
 	    name_present(content, change->name, &present) == 0 &&
 	    name_use(content, change->name, base) != NAME_SHOWS)
@@ -190,7 +195,8 @@ static int may_remove(void *arg, struct change *change, bool whole, struct cid *
 	return r < 0 ? r : 0;
 }
 
-/* Adds the last user to the others, of whom @next is none. */
+/* Prepares @who for a change by the user @next: adds the previous user to who->other_uids, and
+ * removes @next from that list. */
 static void keep_other_uids(struct change_caller *who, uid_t next)
 {
 	unsigned kept = 0;
@@ -203,7 +209,8 @@ static void keep_other_uids(struct change_caller *who, uid_t next)
 	who->n_other_uids = kept;
 }
 
-/* The next version is a change by the user of the running task. */
+/* Wakes the publishers if a version may be due sooner than they expect, and attributes the next
+ * version of @change to the caller of the running task. */
 static void changed(void *arg, struct change *change, bool is_first)
 {
 	struct content *content = arg;

@@ -81,7 +81,7 @@ struct block *block_find_or_add(struct content *content, const struct cid *cid)
 
 void block_take_data(struct block *block, int status, uint8_t *data, size_t n)
 {
-	assert(!block->index); /* a block that is here never changes */
+	assert(!block->index); /* Only cached blocks have an index, and they never change. */
 	n = data ? n : 0;
 	block->content->blocks.bytes += n - block->n;
 	free(block->data);
@@ -104,7 +104,8 @@ void block_put(struct content *content, const struct cid *cid, const uint8_t *p,
 {
 	struct block *block = block_find_or_add(content, cid);
 
-	/* It is here, or on its way; or it is to be asked for alone, which explains the loss. */
+	/* Empty data means that Kubo has lost the block. Ignore it, so that a request for this
+	 * single block reports the loss. */
 	if (block && block->state == BLOCK_FAILED && n > 0)
 		block_set_data(block, 0, p, n);
 }
@@ -134,6 +135,7 @@ bool block_copy(struct content *content, const struct cid *cid, struct buf *out)
 	return block && block->state == BLOCK_CACHED && buf_append(out, block->data, block->n) == 0;
 }
 
+/* Marks a remote block as needed, and moves it to the front if it is queued. NULL is allowed. */
 static void prioritize(struct block *block)
 {
 	if (!block || !block->remote || block->is_needed)
@@ -145,7 +147,8 @@ static void prioritize(struct block *block)
 	}
 }
 
-/* A task asks ahead either after the block that it needs, or before it. */
+/* A task requests its read-ahead either before or after the block that it needs, so that block is
+ * the first or the last one of the run. */
 void blocks_prioritize(struct content_task *task)
 {
 	prioritize(task->this_run.last_awaited);

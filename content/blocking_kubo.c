@@ -6,10 +6,11 @@
 
 #include "util/container.h"
 
-#define TICK_MS 100                    /* in which a stop is seen */
-#define TICK_BYTES ((uint64_t)8 << 20) /* a fast network brings so many in a tick */
+#define TICK_MS 100                    /* interval of the checks in on_tick */
+#define TICK_BYTES ((uint64_t)8 << 20) /* bytes that a fast network delivers in one tick */
 #define TIMEOUT_MS 60000
 
+/* Cancels the running request at shutdown, or if Kubo runs out of disk space while it pins. */
 static void on_tick(uv_timer_t *t)
 {
 	struct blocking_kubo *kubo = container_of(t, struct blocking_kubo, tick);
@@ -46,12 +47,13 @@ void blocking_kubo_deinit(struct blocking_kubo *kubo)
 	uv_close((uv_handle_t *)&kubo->tick, NULL);
 	if (kubo->client)
 		kubo_close(kubo->client, NULL, NULL);
-	while (uv_run(&kubo->loop, UV_RUN_DEFAULT) != 0) /* on_read may have stopped it */
+	/* uv_run returns early if on_read has called uv_stop. */
+	while (uv_run(&kubo->loop, UV_RUN_DEFAULT) != 0)
 		;
 	uv_loop_close(&kubo->loop);
 }
 
-/* ---- calls ---- */
+/* ---- requests ---- */
 
 static void on_done(void *arg, int status, const struct err *e)
 {
@@ -63,7 +65,8 @@ static void on_done(void *arg, int status, const struct err *e)
 		kubo->error = *e;
 }
 
-/* @r: of the function that started the call. */
+/* Runs the loop until the request has ended, and returns its status. @r is the result of the
+ * function that started the request. */
 static int wait_for(struct blocking_kubo *kubo, int r)
 {
 	if (r < 0)
@@ -94,7 +97,8 @@ int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, s
 					     on_block, kubo, &kubo->call));
 }
 
-/* An update reports no progress, so a large one ends by its timeout. */
+/* Falls back to a plain pin if the update fails. An update reports no progress, so a large one can
+ * time out. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid)
 {
 	int r;
@@ -116,6 +120,8 @@ int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, con
 		   : r;
 }
 
+/* Supplies up to @n bytes of the import's request body. Returns their number, 0 at the end, or
+ * -EAGAIN if the caller has not provided more yet. */
 static ssize_t on_read(void *arg, void *to, size_t n)
 {
 	struct blocking_kubo *kubo = arg;
@@ -127,8 +133,9 @@ static ssize_t on_read(void *arg, void *to, size_t n)
 	kubo->unsent += n;
 	kubo->n_unsent -= n;
 	if (kubo->n_unsent == 0)
-		uv_stop(
-		    &kubo->loop); /* the thread has to build the next blocks, not wait for events */
+		/* Leave the loop without waiting for events, so that this thread can build the next
+		 * blocks. */
+		uv_stop(&kubo->loop);
 	return (ssize_t)n;
 }
 
@@ -176,6 +183,7 @@ int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels)
 	return wait_for(kubo, 0);
 }
 
+/* Forgets the location of the repository if Kubo has a different peer ID than before. */
 static void on_id(void *arg, int status, const struct kubo_id *id, const struct err *e)
 {
 	struct kubo_sync *target = &((struct blocking_kubo *)arg)->sync_target;
@@ -192,7 +200,7 @@ static void on_path(void *arg, int status, const char *path, const struct err *e
 	struct path *ipfs_path = &((struct blocking_kubo *)arg)->sync_target.ipfs_path;
 
 	snprintf(ipfs_path->s, sizeof(ipfs_path->s), "%s", status == 0 ? path : "");
-	on_done(arg, 0, e); /* there are other ways to find the repository */
+	on_done(arg, 0, e); /* Ignore a failure: there are other ways to find the repository. */
 }
 
 int blocking_kubo_sync(struct blocking_kubo *kubo)

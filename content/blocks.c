@@ -15,18 +15,21 @@
 #include "util/clock.h"
 #include "util/container.h"
 
+/* The disk space that Kubo is assumed to need for each remote request. */
 #define USUAL_BLOCK_MAX ((uint64_t)1 << 20)
-/* So many threads read Kubo's files and check their hashes. Each takes some blocks at a time, and
- * ends after a rest. */
+/* Up to READERS threads read blocks from Kubo's files and check their hashes. Each thread takes
+ * READ_BLOCKS blocks at a time, and ends when it has been idle for READER_IDLE_MS. */
 #define READERS 4
 #define READ_BLOCKS 4
 #define READER_IDLE_MS 5000
+/* How long a block counts as missing after other nodes have failed to send it. */
 #define MISSING_MS 60000
-#define STALLED_MS 10000 /* without an answer of other nodes, see name_mark_stalled */
+/* A remote search that takes this long has stalled; see name_mark_stalled. */
+#define STALLED_MS 10000
 
 /* ---- requests ---- */
 
-/* Whether Kubo does not run, so that further requests would fail as well. */
+/* Returns whether @status means that Kubo is down, so that further requests would fail too. */
 static bool is_down(int status)
 {
 	return status == -ECONNREFUSED || status == -ECONNABORTED || status == -EHOSTUNREACH;
@@ -44,6 +47,7 @@ static bool is_missing(const struct block *block)
 	return block->missing_ms && clock_mono_ms() - block->missing_ms < MISSING_MS;
 }
 
+/* Returns whether Kubo seems to hang: local requests are running, and no answer has come lately. */
 static bool is_kubo_silent(const struct blocks *cache)
 {
 	return cache->running[false] > 0 &&
@@ -56,6 +60,7 @@ static int64_t timeout_of(const struct block *block)
 							       : CONTENT_TIMEOUT_MS;
 }
 
+/* Records a failed fetch. Also remembers if Kubo is down, or if no other node has the block. */
 static void block_failed(struct block *block, int status, const struct err *e)
 {
 	struct blocks *cache = &block->content->blocks;
@@ -79,7 +84,7 @@ static void leave_disk(struct block *block)
 	list_del(&block->queue_link);
 	block->is_read_ahead = false;
 	block->in_kubo = block->reach != BLOCK_ON_DISK;
-	if (block->content->stopping) /* No thread may be left to ask Kubo. */
+	if (block->content->stopping) /* No thread may be left to send the request. */
 		block->state = BLOCK_FAILED;
 	else if (block->in_kubo)
 		list_add_tail(&block->content->blocks.queue[false], &block->queue_link);
@@ -87,12 +92,15 @@ static void leave_disk(struct block *block)
 		block_failed(block, -ENOENT, &no_reason);
 }
 
+/* Handles the end of a request to Kubo: caches the block, advances the search to other nodes, or
+ * records the failure. */
 static void block_ended(struct block *block, int status, const struct buf *data,
 			const struct err *e)
 {
 	struct content *content = block->content;
 
-	/* The blocks that wait for their turn would time out too, a few at a time. */
+	/* Kubo hangs. Fail all queued local requests, which would otherwise time out a few at a
+	 * time. */
 	if (status == -ETIMEDOUT && !block->remote && is_kubo_silent(&content->blocks)) {
 		list_each_entry_safe (struct block, queued, &content->blocks.queue[false],
 				      queue_link) {
@@ -152,8 +160,9 @@ static void send_request(struct content *content, struct block *block)
 	}
 }
 
-/* Kubo stores what it fetches. Without room for that, the block waits for the running requests, or
- * for a garbage collection: false. Otherwise it is asked for, or fails. */
+/* Sends, drops or fails a queued remote request, and returns true. Returns false if it stays
+ * queued: too many requests are running, or Kubo lacks the disk space to store the block until they
+ * or a garbage collection have ended. */
 static bool request_remote(struct content *content, struct block *block)
 {
 	const unsigned running = content->blocks.running[true];
@@ -162,7 +171,7 @@ static bool request_remote(struct content *content, struct block *block)
 
 	if (running >= (block->is_needed ? NEEDED_REQUESTS_MAX : REMOTE_REQUESTS_MAX))
 		return false;
-	/* A block that was asked for ahead is dropped if its turn comes too late. */
+	/* Drop a read-ahead request that has been queued for longer than its timeout. */
 	if (!block->is_needed && clock_mono_ms() - block->requested_ms >= timeout_of(block)) {
 		list_del(&block->queue_link);
 		block->state = BLOCK_FAILED;
@@ -198,8 +207,8 @@ void blocks_send_requests(struct content *content)
 
 /* ---- Kubo's files ---- */
 
-/* Reads some blocks from Kubo's files, and releases the lock meanwhile. One that a task wants and
- * that cannot be read is queued for a request to Kubo. */
+/* Reads up to READ_BLOCKS queued blocks from Kubo's files, and releases the lock meanwhile. For a
+ * block that cannot be read, leave_disk continues the search. */
 static void read_from_disk(struct content *content)
 {
 	struct {
@@ -263,6 +272,8 @@ static void run_reader(void *arg)
 	thread_end(content);
 }
 
+/* Queues the block for the reader threads, and wakes or starts one. Skips Kubo's files if there is
+ * no reader thread. */
 static void search_on_disk(struct content *content, struct block *block, bool is_read_ahead)
 {
 	struct blocks *cache = &content->blocks;
@@ -300,8 +311,9 @@ void block_read_ahead(struct content *content, const struct cid *cid)
 	begin_search(content, block, BLOCK_ON_DISK, true);
 }
 
-/* ---- for tasks ---- */
+/* ---- blocks for tasks ---- */
 
+/* Sets task->error to the reason why @block is unavailable, and returns its code. */
 static int explain(struct content_task *task, const struct block *block, const struct cid *cid)
 {
 	const bool is_late = block->state == BLOCK_FETCHING || block->status == -ETIMEDOUT;
@@ -323,8 +335,8 @@ static int explain(struct content_task *task, const struct block *block, const s
 		       (const char *)block->data);
 }
 
-/* Whether the last failure is the answer to this question. A search that did not go as far may have
- * failed for that reason alone. */
+/* Returns whether the block's last failure is also the result of this task, without a retry. A miss
+ * or timeout counts only if that search went at least as far as @reach. */
 static bool is_answer(const struct content_task *task, const struct block *block,
 		      enum block_reach reach)
 {
@@ -332,6 +344,7 @@ static bool is_answer(const struct content_task *task, const struct block *block
 	       (block->reach <= reach || (block->status != -ENOENT && block->status != -ETIMEDOUT));
 }
 
+/* Returns whether other nodes have not sent the block for STALLED_MS, or have just failed to. */
 static bool is_stalled(const struct content_task *task, const struct block *block)
 {
 	if (!block->remote)
@@ -349,7 +362,7 @@ static bool is_overdue(const struct block *block, int64_t wait_ms)
 	return block->in_kubo && is_kubo_silent(&block->content->blocks);
 }
 
-/* Whether a running search has gone further, or taken longer, than @reach allows. */
+/* Returns whether a running search has gone further, or taken longer, than @reach allows. */
 static bool is_out_of_reach(const struct block *block, enum block_reach reach)
 {
 	if (reach == BLOCK_ON_DISK)
@@ -363,7 +376,8 @@ bool block_is_overdue(const struct content_task *task, int64_t wait_ms)
 	return task->this_run.last_awaited && is_overdue(task->this_run.last_awaited, wait_ms);
 }
 
-/* Decoding scans all links, so a block that has some keeps the result, with an index. */
+/* Decodes a cached block. Decoding scans all links, so for a block with links the result is cached,
+ * together with an index. */
 static int decode_once(struct content_task *task, struct block *block, const struct cid *cid,
 		       struct unixfs *ret)
 {
@@ -402,7 +416,8 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 		return err_sys(&task->error, block->status, "reading a block");
 	if (block->state == BLOCK_CACHED)
 		return decode_once(task, block, cid, ret);
-	/* When the task runs again, its name may stand for a version that is complete here. */
+	/* In the task's next run, the top-level name can fall back to a version that the local Kubo
+	 * has completely. */
 	if (task->this_run.incomplete_version && is_stalled(task, block) &&
 	    name_mark_stalled(content, task->this_run.incomplete_version) &&
 	    task_may_wait(task) == 0)
@@ -428,7 +443,7 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 	else if (block->is_read_ahead)
 		search_on_disk(content, block, false);
 	if (block->state == BLOCK_FETCHING) {
-		/* A running request to other nodes keeps its timeout. */
+		/* Widen the search, unless a remote request is already running with its timeout. */
 		if (reach < block->reach && (!block->remote || !list_empty(&block->queue_link)))
 			block->reach = reach;
 		task->this_run.first_awaited =

@@ -10,24 +10,29 @@
 #include "types/car.h"
 #include "util/container.h"
 
+/* The largest total size of a folder that gets a bulk request. */
 #define BULK_BYTES ((uint64_t)16 << 20)
-#define BULK_FILES 8 /* fewer are quicker one by one */
-/* The first block of a larger file has none of its content. */
+#define BULK_FILES 8 /* Fewer files than this are fetched faster one by one. */
+/* The largest average file size for a bulk request. The first block of a larger file, which is all
+ * that a lookup needs, has none of the file's bytes. */
 #define BULK_FILE_BYTES (256 << 10)
+/* The limit of concurrent bulk requests. */
 #define BULK_REQUESTS 4
-/* A program may want only some files of a large folder. So before that request, one lookup for each
- * 256 files asks only for its own file. */
+/* A program may want only a few files of a large folder. So the bulk request is delayed by one
+ * lookup for every BULK_SHARE files. */
 #define BULK_SHARE 256
 
+/* A request that exports a folder from Kubo as a CAR file. */
 struct bulk {
 	struct mbox_msg msg;
 	struct content *content;
-	uint64_t folder; /* its node, which the kernel can forget */
+	uint64_t folder; /* node number; the node may be freed during the request */
 	struct cid cid;
-	struct buf rest; /* of the CAR file: a block that is not complete */
-	uint64_t bytes;
+	struct buf rest; /* received bytes that are not a complete block yet */
+	uint64_t bytes;  /* number of bytes received so far */
 };
 
+/* Receives a part of the CAR file, caches its complete blocks, and resumes the waiting tasks. */
 static int on_part(void *arg, const void *p, size_t n)
 {
 	struct bulk *bulk = arg;
@@ -59,7 +64,8 @@ static void on_end(void *arg, int status, const struct err *e)
 	folder = node_find(&content->overlay.nodes, bulk->folder);
 	if (folder)
 		folder->bulk = false;
-	tasks_resume(content, &content->block_waiters); /* they ask for what is still missing */
+	/* The tasks request any blocks that are still missing one by one. */
+	tasks_resume(content, &content->block_waiters);
 	pthread_mutex_unlock(&content->lock);
 	buf_deinit(&bulk->rest);
 	free(bulk);
@@ -78,7 +84,7 @@ uint32_t bulk_after(const struct folder_listing *listing)
 		   : 0;
 }
 
-/* Requests begin on content's thread. */
+/* Sends the request. This runs on the content thread, which owns the Kubo client. */
 static void on_start(struct mbox_msg *message)
 {
 	struct bulk *bulk = container_of(message, struct bulk, msg);

@@ -64,7 +64,8 @@ void client_deinit(struct client *client)
 
 /* ---- finding ---- */
 
-/* As in the mount, the right to change pins is enough for the names directly in files/. */
+/* The mode of the root is not checked: as in the mount, the right to change pins is enough for
+ * top-level names. */
 bool client_may(const struct client *client, const struct client_entry *entry, unsigned wanted)
 {
 	return !client->allows || entry->node == CONTENT_ROOT ||
@@ -76,7 +77,8 @@ struct lookup {
 	struct client_entry found;
 };
 
-/* Replaces the guess @*node by the real entry. After any other result than 0, it is released. */
+/* Replaces *@node, whose attributes are a guess, by the node with the real attributes. Unless the
+ * result is 0, the caller no longer holds a reference. */
 static int confirm(struct content_task *task, enum client_wait wait, struct node **node)
 {
 	struct unixfs block;
@@ -90,7 +92,8 @@ static int confirm(struct content_task *task, enum client_wait wait, struct node
 	return r != 0 ? r : overlay_lookup(&task->content->overlay, task->node, task->name, node);
 }
 
-/* It avoids content_lookup, which also notes what the kernel is told about the node. */
+/* Looks up the task's entry. It bypasses content_lookup, which would record that the kernel has
+ * seen the node's attributes. */
 static int look_up(struct content_task *task, void *arg)
 {
 	struct overlay *overlay = &task->content->overlay;
@@ -156,7 +159,8 @@ int client_find(struct client *client, const struct cid *root, const char *path,
 			r = client_lookup(client, &at, cid_text(root).s,
 					  *path ? CLIENT_EXACT : wait, &at);
 	}
-	/* The modes of the folders on the way must not be guesses. */
+	/* Intermediate folders are looked up exactly, because the permission check needs their
+	 * modes. */
 	while (r == 0 && *path) {
 		const size_t n = strcspn(path, "/");
 
@@ -234,6 +238,7 @@ struct measuring {
 	uint64_t size;
 };
 
+/* Adds up the sizes that the first block of a folder states for its links, up to INT64_MAX. */
 static int measure(struct content_task *task, void *arg)
 {
 	struct measuring *measuring = arg;
@@ -275,7 +280,8 @@ int client_readlink(struct client *client, const struct client_entry *link, stru
 
 /* ---- files ---- */
 
-/* It avoids content_open_file, which also corrects what the kernel knows about the file. */
+/* Opens the task's file. It bypasses content_open_file, which would also update the record of what
+ * the kernel has cached. */
 static int open_to_read(struct content_task *task, void *ret_open)
 {
 	struct content_open *open = tree_new_open(task);
@@ -357,13 +363,15 @@ int client_describe_top(struct client *client, const char *name, struct client_t
 	return client_run(client, &call);
 }
 
+/* The arguments and results of list_versions. */
 struct version_list {
 	char folder[NAME_MAX + sizeof(NAME_VERSIONS)];
-	size_t room;
+	size_t room; /* number of versions that may still be added */
 	struct buf *out;
 	bool has_more;
 };
 
+/* Appends a struct client_version. Returns 1, which ends the iteration, if the list is full. */
 static int add_version(void *arg, const char *name, const struct named_pin *pin)
 {
 	struct version_list *list = arg;

@@ -7,7 +7,8 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-/* All clients count as one program, so they share one budget of waits for missing content. */
+/* The thread ID of all clients. They count as one program, so they share one budget of waits for
+ * missing content (guess.h). */
 #define CLIENT_THREAD (-1)
 
 static struct client_call *call_of(struct content_task *task)

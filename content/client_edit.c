@@ -1,9 +1,9 @@
 /*
- * The changes of a client.
+ * The operations with which a client changes files/.
  *
- * Invariant: a client never changes the bytes or attributes of a file that has its name. It gives
- * the name to a new file, so the pages that the kernel has of the old one stay right, and only the
- * name has to expire there.
+ * Invariant: a client never changes the bytes or attributes of a file under its final name. It
+ * replaces the file by a new one. So the pages that the kernel has cached for the old file stay
+ * valid, and only the name must expire from the kernel's cache.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,8 +22,10 @@
 #include "content/tree.h"
 #include "util/clock.h"
 
-#define WRITE_BYTES_MAX ((size_t)128 << 10) /* The kernel's requests have the same size. */
+/* The largest write of one task. The kernel's write requests have the same size. */
+#define WRITE_BYTES_MAX ((size_t)128 << 10)
 
+/* Checks that the client may change the entries of @folder. @name is for the error message. */
 static int check_writable(struct client *client, const struct client_entry *folder,
 			  const char *name)
 {
@@ -34,7 +36,7 @@ static int check_writable(struct client *client, const struct client_entry *fold
 	return client_may(client, folder, W_OK | X_OK) ? 0 : client_refuse(client, -EACCES, name);
 }
 
-/* Finds an entry that is about to lose its name. */
+/* Looks up an entry, and checks that the client may remove, move or replace it. */
 static int find_changeable(struct client *client, const struct client_entry *folder,
 			   const char *name, struct client_entry *ret)
 {
@@ -99,7 +101,7 @@ int client_find_parent(struct client *client, const char *path, bool makes,
 		if (r != -ENOENT || !makes)
 			continue;
 		r = client_make_folder(client, ret, name);
-		if (r == 0 || r == -EEXIST) /* Another upload may have been quicker. */
+		if (r == 0 || r == -EEXIST) /* A concurrent upload may have created the folder. */
 			r = client_lookup(client, ret, name, CLIENT_EXACT, ret);
 	}
 	if (r == 0)
@@ -113,6 +115,7 @@ int client_find_parent(struct client *client, const char *path, bool makes,
 
 /* ---- removing ---- */
 
+/* Returns whether the entry has ever had a lease, so that the kernel may still cache its name. */
 static bool has_lease(const struct content_task *task, uint64_t folder, const char *name)
 {
 	const struct node *node = node_named(&task->content->overlay.nodes, folder, name);
@@ -142,7 +145,8 @@ static int remove_one(struct client *client, uint64_t folder, const char *name, 
 	return run_change(client, &call);
 }
 
-/* The stored entries go with the folder, but those of the overlay have to be removed first. */
+/* Removes all entries of the overlay below @folder, depth first. Stored entries need no such step,
+ * because they are removed together with their folder. */
 static int empty_overlay(struct client *client, const struct client_entry *folder)
 {
 	struct client_walk walk = { .only_overlay = true, .wait = CLIENT_GUESS };
@@ -227,7 +231,9 @@ int client_rename(struct client *client, const struct client_entry *folder, cons
 	if (r == 0)
 		r = check_writable(client, to_folder, to_name);
 	if (r == 0 && S_ISDIR(entry.mode) && folder->node != to_folder->node)
-		r = check_writable(client, &entry, name); /* The kernel demands that for "..". */
+		/* As in the kernel, a folder must be writable to get a new parent, because its
+		 * entry ".." changes. */
+		r = check_writable(client, &entry, name);
 	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name, false);
 }
 
@@ -266,7 +272,8 @@ int client_sync(struct client *client)
 	return run_change(client, &call);
 }
 
-/* Unlike sync(1), it does not wait until a peer has the content of the pin. */
+/* Waits until the changes of a top-level name are pinned. Unlike sync(1), it does not wait until a
+ * peer has the content of the pin. */
 static int await_pin(struct content_task *task, void *arg)
 {
 	struct change *change = change_find(&task->content->overlay, task->name);
@@ -289,10 +296,10 @@ int client_store(struct client *client, const char *name, int64_t wait_ms)
 
 struct create_args {
 	mode_t mode;
-	struct content_open *opened; /* the result */
+	struct content_open *opened; /* receives the open file */
 };
 
-/* The open file keeps its node. */
+/* Creates and opens the temporary file of an upload. The open file keeps the node in memory. */
 static int create_file(struct content_task *task, void *arg)
 {
 	struct create_args *args = arg;
@@ -303,7 +310,8 @@ static int create_file(struct content_task *task, void *arg)
 	return forget_created(task, r, &created);
 }
 
-/* Finds the mode of the new file, which is that of the file that it replaces. */
+/* Checks that the upload may take its name, and chooses the mode of the new file. A file that
+ * replaces a regular file inherits its mode. */
 static int check_target(struct client *client, const struct client_upload *upload, mode_t *ret_mode)
 {
 	struct client_entry old;
@@ -385,7 +393,8 @@ static int set_attr(struct content_task *task, void *attr)
 	return content_set_attr(task, attr, &changed);
 }
 
-/* The file is still open, and so a draft, of which no version is made before it has its name. */
+/* The file stays open, and so remains a draft: no version includes it before it has its final
+ * name. */
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns)
 {
@@ -409,8 +418,8 @@ int client_upload_commit(struct client *client, struct client_upload *upload,
 	return r;
 }
 
-/* An upload that was not committed is not closed as a program would close it: that would end the
- * draft, and let versions have the incomplete file. */
+/* Closes the file of an upload. An uncommitted upload is abandoned instead, because a regular close
+ * would end the draft and let versions include the incomplete file. */
 static int close_upload(struct content_task *task, void *arg)
 {
 	const struct client_upload *upload = arg;

@@ -1,8 +1,8 @@
 /*
- * Changes that destroy something, and so come with the paths that undo them: deleting, restoring,
- * and ending a conflict.
+ * The destructive operations of a client: deleting, restoring, and resolving a conflict. Each
+ * returns the paths in earlier versions from which it can be undone.
  *
- * As in a merge, a database inside of a folder counts as one file with its journals.
+ * As in a merge, a database inside a folder and its journal files are treated as one unit.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -14,19 +14,21 @@
 #include "content/names.h"
 #include "content/overlay/stamped.h"
 
-#define STORE_MS 5000       /* A change waits for so long until a version is stored. */
-#define VERSIONS_SEARCHED 8 /* The version before a change is among so many of the newest. */
+#define STORE_MS 5000 /* timeout for storing a version */
+/* The version before an operation is searched among this many of the newest earlier versions. */
+#define VERSIONS_SEARCHED 8
 
 /* ---- undoing ---- */
 
-/* What a change is about to destroy. */
+/* The paths that an operation is about to remove or replace, and the versions that contain them. */
 struct undo {
-	struct buf paths; /* Each is terminated. */
-	struct buf pins;  /* For each path, this has the struct cid of its present version. */
-	bool cannot_store;
+	struct buf paths; /* NUL-terminated paths */
+	/* for each path, the struct cid of its version before the operation */
+	struct buf pins;
+	bool cannot_store; /* Storing a version has failed or timed out. */
 };
 
-/* Copies the first part of @path, and returns the rest, which is "" or begins with a slash. */
+/* Copies the first component of @path. Returns the rest, which is "" or begins with a slash. */
 static const char *split_top(const char *path, char ret_top[NAME_MAX + 1])
 {
 	const size_t n = strcspn(path, "/");
@@ -35,14 +37,16 @@ static const char *split_top(const char *path, char ret_top[NAME_MAX + 1])
 	return path + n;
 }
 
-/* After one failure, the other names are not tried, since each could take as long. */
+/* Stores the top-level name @top, and returns whether that succeeded. After one failure, no further
+ * attempt is made, because each could take STORE_MS. */
 static bool store(struct client *client, struct undo *undo, const char *top)
 {
 	undo->cannot_store = undo->cannot_store || client_store(client, top, STORE_MS) < 0;
 	return !undo->cannot_store;
 }
 
-/* Call it for all paths before the first one is changed. */
+/* Stores the current state of @path, and records that version in @undo. Skips the path if storing
+ * fails. Call it for all paths before the first one is changed. */
 static int undo_add(struct client *client, struct undo *undo, const char *path)
 {
 	char top[NAME_MAX + 1];
@@ -61,6 +65,8 @@ static int undo_add(struct client *client, struct undo *undo, const char *path)
 	return 0;
 }
 
+/* Stores the result of the operation, which makes @pin an earlier version. Then appends
+ * "NAME~versions/TIME/..." for @path to @out, or nothing if that version is not found. */
 static int add_earlier_path(struct client *client, struct undo *undo, const char *path,
 			    const struct cid *pin, struct buf *out)
 {
@@ -79,7 +85,8 @@ static int add_earlier_path(struct client *client, struct undo *undo, const char
 	return r;
 }
 
-/* Ends a change with the @result, and frees @undo. */
+/* Finishes an operation, and frees @undo. If @result is 0, syncs the redo log and appends the undo
+ * paths to @ret. Returns @result, or the error of the sync. */
 static int undo_end(struct client *client, struct undo *undo, int result, struct buf *ret)
 {
 	const struct cid *pin = (const void *)undo->pins.data;
@@ -96,6 +103,7 @@ static int undo_end(struct client *client, struct undo *undo, int result, struct
 
 /* ---- deleting ---- */
 
+/* Adds the entry @name of @folder to @undo, if the entry exists. */
 static int note_deletion(struct client *client, struct undo *undo, const char *folder_path,
 			 const struct client_entry *folder, const char *name)
 {
@@ -143,8 +151,9 @@ struct unit_name {
 	char s[NAME_MAX + 1];
 };
 
-/* Finds the names that are changed together with the entry @name of @folder, its own one first.
- * Returns their number. The names directly in files/ are separate pins. */
+/* Fills @ret with @name, followed by the names that its database journals would have, and returns
+ * their number. Only regular files inside a folder have journals: top-level names are separate
+ * pins. */
 static size_t unit_names(const struct client_entry *folder, const char *name, mode_t mode,
 			 struct unit_name ret[UNIT_FILES])
 {
@@ -162,7 +171,7 @@ static size_t unit_names(const struct client_entry *folder, const char *name, mo
 
 /* ---- restoring ---- */
 
-/* Appends the present path of what @source has in an earlier version, terminated. */
+/* Converts the @source "NAME~versions/TIME/PATH" to "NAME/PATH", and appends that with a NUL. */
 static int present_path(struct client *client, const char *source, struct buf *ret)
 {
 	char folder[NAME_MAX + 1], top[NAME_MAX + 1], time[NAME_MAX + 1];
@@ -178,7 +187,8 @@ static int present_path(struct client *client, const char *source, struct buf *r
 	return 0;
 }
 
-/* Lets @name have what @from_name has in an earlier version, which may be nothing. */
+/* Replaces @name in @folder by a copy of @from_name in @from, a folder of an earlier version. If
+ * @from has no such entry, @name is only removed. */
 static int restore_entry(struct client *client, const struct client_entry *from,
 			 const char *from_name, const struct client_entry *folder, const char *name)
 {
@@ -242,7 +252,8 @@ int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_
 	return r < 0 ? r : buf_terminate(ret);
 }
 
-/* The original goes first, so that no journal of one side ever lies beside the other side. */
+/* Replaces @original and its journals by their conflict @copies. All originals are removed first,
+ * so that a database never lies beside a journal from the other side of the conflict. */
 static int keep_copy(struct client *client, const struct client_entry *folder,
 		     const struct unit_name *copies, size_t n_copies, const char *original,
 		     mode_t mode)

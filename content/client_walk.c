@@ -1,4 +1,4 @@
-/* Visits all that is below a folder, without recursion. */
+/* Visits all entries below a folder, depth first and without recursion. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,10 +10,10 @@
 /* A folder that the walk has entered. */
 struct level {
 	struct client_entry folder;
-	struct buf names;
-	size_t next;     /* This is the offset of the next name in @names. */
-	size_t mark;     /* The references up to this mark lead to the folder. */
-	size_t path_len; /* The path of the folder has this length. */
+	struct buf names; /* the NUL-terminated names of the folder's entries */
+	size_t next;      /* offset of the next name in @names */
+	size_t mark;      /* the client_mark that keeps the folder and its parents referenced */
+	size_t path_len;  /* length of the folder's path */
 };
 
 static struct level *last_level(const struct client_walk *walk)
@@ -43,7 +43,8 @@ int client_walk_enter(struct client *client, struct client_walk *walk,
 	return r;
 }
 
-/* Completes the description of a step in the last level, whose path is set. */
+/* Sets walk->parent and walk->name for an entry of the innermost folder, after the caller has set
+ * walk->path. Returns @step or -ENOMEM. */
 static int end_step(struct client *client, struct client_walk *walk, enum client_step step)
 {
 	const struct level *level = last_level(walk);
@@ -69,7 +70,7 @@ int client_walk_next(struct client *client, struct client_walk *walk)
 			return client_refuse(client, -EINTR, "");
 		level->next += strlen(name) + 1;
 		r = client_lookup(client, &level->folder, name, walk->wait, &walk->entry);
-		if (r == -ENOENT) /* It was removed after the listing. */
+		if (r == -ENOENT) /* The entry was removed after the listing. */
 			continue;
 		if (r < 0)
 			return r;
@@ -94,9 +95,10 @@ void client_walk_end(struct client *client, struct client_walk *walk)
 	buf_deinit(&walk->path);
 }
 
-/* ---- modes ---- */
+/* ---- permissions ---- */
 
-/* Enters a folder, unless one with the same content was entered before. */
+/* Checks that a file is readable, unless the client @removes it. Enters a folder, unless a folder
+ * with the same CID is in @seen. */
 static int check_entry(struct client *client, struct client_walk *walk,
 		       const struct client_entry *entry, bool removes, struct cid_set *seen)
 {

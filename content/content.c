@@ -26,12 +26,13 @@
 #include "util/container.h"
 #include "util/timer.h"
 
+/* The interval at which waiting tasks run again, to notice timeouts and interruptions. */
 #define TICK_MS 100
-#define IDLE_MS 60000 /* without tasks, after which the cache is dropped */
+#define IDLE_MS 60000 /* The block cache is emptied when it has been unused for this long. */
 
 static void on_timer(uv_timer_t *timer);
 
-/* Sets the timer to this time, unless it ends earlier. */
+/* Makes the timer fire in @ms, unless it is already due earlier. */
 static void set_timer(struct content *content, uint64_t ms)
 {
 	if (!uv_is_active((uv_handle_t *)&content->timer) ||
@@ -39,6 +40,7 @@ static void set_timer(struct content *content, uint64_t ms)
 		uv_timer_start(&content->timer, on_timer, ms, 0);
 }
 
+/* Reruns the waiting tasks, and evicts all blocks if the cache is idle. */
 static void on_timer(uv_timer_t *timer)
 {
 	struct content *content = container_of(timer, struct content, timer);
@@ -48,7 +50,8 @@ static void on_timer(uv_timer_t *timer)
 	tasks_resume(content, &content->block_waiters);
 	tasks_resume(content, &content->version_waiters);
 	waits = !list_empty(&content->block_waiters) || !list_empty(&content->version_waiters);
-	/* Unstored changes can mean that Kubo is down, and then the cache is all there is. */
+	/* Keep the cache while changes are unstored: Kubo may be down, and then the cache is the
+	 * only source of blocks. */
 	if (waits || clock_mono_ms() < content->used_ms + IDLE_MS ||
 	    changes_safe_until(&content->overlay) != INT64_MAX)
 		set_timer(content, waits ? TICK_MS : IDLE_MS);
@@ -80,6 +83,7 @@ static void content_run(void *arg)
 	uv_run(&content->loop, UV_RUN_DEFAULT);
 }
 
+/* Fails the waiting tasks, and closes all open files and libuv handles, so that the loop ends. */
 static void on_end(struct mbox_msg *message)
 {
 	struct content *content = container_of(message, struct content, end);
@@ -97,7 +101,8 @@ static void on_end(struct mbox_msg *message)
 	mbox_close(&content->mbox);
 }
 
-/* A large log needs seconds, so the peer starts without it. Tasks follow this message. */
+/* Replays the redo log. That can take seconds, so the start of the peer does not wait for it. Tasks
+ * are queued behind this message. */
 static void on_load(struct mbox_msg *message)
 {
 	struct content *content = container_of(message, struct content, load);
@@ -108,6 +113,7 @@ static void on_load(struct mbox_msg *message)
 	pthread_mutex_unlock(&content->lock);
 }
 
+/* Creates the Kubo client, and schedules the replay of the redo log if files/ was ever changed. */
 static int open_parts(struct content *content, const struct content_options *opt, struct err *e)
 {
 	const int r = opt->kubo ? kubo_new(&content->loop, opt->kubo, &content->kubo, e) : 0;
@@ -115,8 +121,9 @@ static int open_parts(struct content *content, const struct content_options *opt
 	content->used = content->data_folder && path_has(content->data_folder, "files");
 	content->log.is_loaded = !content->used;
 	if (r == 0 && content->used) {
-		content->cluster.keep(content->cluster.arg,
-				      0); /* the changes can need any version */
+		/* Keep all earlier versions: until the log is replayed, it is unknown which ones
+		 * the changes need. */
+		content->cluster.keep(content->cluster.arg, 0);
 		mbox_post(&content->mbox, &content->load);
 	}
 	return r;
@@ -124,7 +131,8 @@ static int open_parts(struct content *content, const struct content_options *opt
 
 static void init_overlay(struct content *content)
 {
-	/* The variable is not for users: it lets journeys reach the limit with few files. */
+	/* This variable is only for tests, which use it to reach the memory limit with few
+	 * files. */
 	const char *test_limit = getenv("PINFS_TEST_FILES_MIB");
 	const uint64_t test_mib = test_limit ? strtoul(test_limit, NULL, 10) : 0;
 	struct overlay_limits limits = overlay_usual_limits;
@@ -186,7 +194,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	uv_cond_init(&content->changed);
 	uv_timer_init(&content->loop, &content->timer);
 	r = mbox_init(&content->mbox, &content->loop);
-	content->mbox.closed = r < 0; /* there is nothing to close */
+	content->mbox.closed = r < 0; /* on_end must not close a mailbox that failed to open. */
 	init_overlay(content);
 	if (r < 0)
 		goto fail;

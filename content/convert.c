@@ -1,20 +1,21 @@
 /*
- * Converts the local copies of 8444df97 into the overlay. The folder "files" of the data folder had
+ * Converts the local copies of release 8444df97 into the overlay. That release kept these entries
+ * in the folder "files" of the data folder:
  *
- *   names/NAME/now    the present file, folder or symbolic link; missing: it was removed;
- *   names/NAME/base   a link to the CID of the pin that this replaces; missing: the name is new;
- *   names/NAME/next   the same, of a new pin: if the pinset has it, it is the base;
- *   names/NAME/moved  a link like base: if the name is gone, mv has taken it away, not rm;
- *   names/NAME/ended  a link like base: since that version, the name was removed or moved away;
- *   names/NAME/user   a link to the ID of the last user who changed it;
- *   tmp/              what was not complete yet, or not needed any more.
+ *   names/NAME/now    the present file, folder or symbolic link; missing if NAME was removed;
+ *   names/NAME/base   a link to the CID of the pin that the copy replaces; missing if NAME is new;
+ *   names/NAME/next   a link to the CID of a new pin, which is the base if the pinset has it;
+ *   names/NAME/moved  a link to a CID; it says that a missing NAME was moved, not removed;
+ *   names/NAME/ended  a link to the CID of the version after which NAME was removed or moved;
+ *   names/NAME/user   a link to the ID of the last user who changed NAME;
+ *   tmp/              incomplete and obsolete files.
  *
  * Unchanged content was a link to "=" and, in base64, the size of its blocks, its CID, and perhaps
- * a new mode and time. The sticky bit marked a file that a full disk had cut, or a read-only
+ * a new mode and time. The sticky bit marked a file that a full disk had truncated, or a read-only
  * folder.
  *
- * A copy is deleted when the log has all of it on disk. Until then the name is marked, so that a
- * start that was interrupted begins it anew.
+ * A copy is deleted when all of it is synced to the redo log. Until then its name is marked as
+ * `converted`, so that the next start repeats an interrupted conversion.
  */
 #include "content/convert.h"
 
@@ -34,12 +35,15 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define MARK '=' /* before a CID; links of users that begin with it have a second one */
+/* The prefix of a link to a CID. If the target of a user's link begins with this character, the
+ * character is doubled. */
+#define MARK '='
 #define STEP_BYTES ((size_t)1 << 20)
 
 /* ---- links to CIDs ---- */
 
-/* Fills the base of @ret, and its mode and time if they are new. */
+/* Parses the base64 @text of a link to unchanged content. Sets the base of @ret, and its mode and
+ * time if the link overrides them. */
 static int parse_unchanged(const char *text, struct inode *ret)
 {
 	uint8_t all[CID_BYTES_MAX + 3 * VARINT_MAX];
@@ -73,12 +77,15 @@ static int read_target(const char *path, char ret[PATH_MAX])
 	return n < 0 ? -errno : 0;
 }
 
+/* Returns whether a link with this @target stands for unchanged content, and is not a user's
+ * link. */
 static bool is_unchanged(const char *target)
 {
 	return target[0] == MARK && target[1] != MARK;
 }
 
-/* Reads one of the links beside "now". False: there is none. */
+/* Reads the CID from the link @which, such as "base", in the folder @copy. Returns false if the
+ * link is missing or invalid. */
 static bool read_pin(const char *copy, const char *which, struct cid *ret)
 {
 	char target[PATH_MAX];
@@ -112,6 +119,7 @@ int convert_each_copy(const char *data_folder,
 
 /* ---- one copy ---- */
 
+/* Imports the bytes of the file at @path into @inode. */
 static int append_file(struct content *content, const struct inode *inode, const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -121,7 +129,7 @@ static int append_file(struct content *content, const struct inode *inode, const
 
 	if (r == 0 && !bytes)
 		r = -ENOMEM;
-	while (r == 0 && (at = lseek(fd, at, SEEK_DATA)) >= 0) { /* holes stay holes */
+	while (r == 0 && (at = lseek(fd, at, SEEK_DATA)) >= 0) { /* Holes are preserved. */
 		const off_t left = lseek(fd, at, SEEK_HOLE) - at;
 		const size_t n = left > 0 && (size_t)left < STEP_BYTES ? (size_t)left : STEP_BYTES;
 
@@ -138,7 +146,8 @@ static int append_file(struct content *content, const struct inode *inode, const
 	return r;
 }
 
-/* @inode has its parent, its name and its untimed_ns. */
+/* Imports one file, folder or symbolic link into the overlay. The caller has set the parent, name
+ * and untimed_ns of @inode. */
 static int convert_entry(struct content *content, const FTSENT *entry, struct inode *inode)
 {
 	const struct stat *st = entry->fts_statp;
@@ -170,6 +179,7 @@ static int convert_entry(struct content *content, const FTSENT *entry, struct in
 	return overlay_import_bytes(&content->overlay, inode, 0, text, strlen(text));
 }
 
+/* Imports the tree "now" of the folder @copy under the top-level @name. */
 static int convert_tree(struct content *content, const char *copy, const char *name,
 			int64_t untimed_ns)
 {
@@ -199,6 +209,7 @@ static int convert_tree(struct content *content, const char *copy, const char *n
 	return r;
 }
 
+/* Builds the state of the top-level @name from the links in the folder @copy. */
 static void read_state(struct content *content, const char *copy, const char *name,
 		       struct name_state *ret)
 {
@@ -216,8 +227,9 @@ static void read_state(struct content *content, const char *copy, const char *na
 		ret->uid = (uid_t)strtoul(user, NULL, 10);
 }
 
-/* Whether the log has changes of a name that exist nowhere else. It has none after an interrupted
- * conversion, whose first batch has neither the mark nor an entry, or if the cluster has them. */
+/* Returns whether the redo log has changes of @name that exist nowhere else. That excludes stored
+ * changes and the remains of an interrupted conversion, whose first batch has neither the mark
+ * `converted` nor an entry. */
 static bool has_own_changes(const struct map *map, const char *name, const struct name_state *state)
 {
 	if (state->converted)
@@ -226,7 +238,8 @@ static bool has_own_changes(const struct map *map, const char *name, const struc
 	       (name_state_is_unstored(state) && entry_find(map, OVERLAY_ROOT, name));
 }
 
-/* If an earlier release has run while the log had changes of the name, both stay. */
+/* Chooses the top-level name for a local copy. If the old release has run while the redo log had
+ * changes of @name, both are kept, and the copy is called "converted-N-NAME". */
 static int choose_name(struct content *content, const char *name, char ret[NAME_MAX + 1])
 {
 	struct name_state state;
@@ -253,7 +266,8 @@ static void remove_tree(struct path path)
 		fts_close(tree);
 }
 
-/* A copy that cannot be converted stays, and health/problems names it. */
+/* Converts one local copy, and deletes it once the redo log is synced. A copy that cannot be
+ * converted stays, and is reported in health/problems. */
 static int convert_copy(void *arg, const char *name, const struct cid *base)
 {
 	struct content *content = arg;

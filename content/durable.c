@@ -16,7 +16,8 @@
 
 /* ---- syncs ---- */
 
-/* 0: the batches up to @seq are on disk; CONTENT_WAIT: the thread has been asked for that. */
+/* Returns 0 if the batches up to @seq are on disk, or the error of a failed sync. Otherwise
+ * requests a sync from the log thread, and returns CONTENT_WAIT. */
 static int request_sync(struct content *content, uint64_t seq, struct err *e)
 {
 	const struct redo *log = &content->overlay.log;
@@ -70,8 +71,9 @@ void durable_note_batches(struct content *content)
 	const struct redo *log = &content->overlay.log;
 	const uint32_t last = log->n_segments > 0 ? log->segments[log->n_segments - 1].number : 0;
 
-	if (last !=
-	    content->log.last_segment) /* so that a version does not wait for all segments */
+	/* Sync each full segment early, so that a version need not wait for all segments at
+	 * once. */
+	if (last != content->log.last_segment)
 		durable_sync_soon(content);
 	content->log.last_segment = last;
 	if (content->log.rests && log->seq != content->log.cleaned) {
@@ -87,7 +89,8 @@ void durable_clean_soon(struct content *content)
 
 /* ---- damage ---- */
 
-/* The list stays beside the kept segments until a user removes them. */
+/* The list of affected files stays beside the copies of the damaged segments until a user removes
+ * that folder. */
 void durable_report_damage(struct content *content)
 {
 	const struct path list = path_in(content->data_folder, DAMAGED_LIST);
@@ -128,7 +131,7 @@ static void end_wait(void *arg)
 
 	content_lock(content, NULL);
 	content->log.waits--;
-	while (content->threads_abandoned) /* until the process ends */
+	while (content->threads_abandoned) /* An abandoned thread blocks until the process ends. */
 		uv_cond_wait(&content->changed, &content->lock);
 }
 

@@ -12,7 +12,8 @@
 #include "content/threads.h"
 #include "util/clock.h"
 
-#define EMPTY_MS 10000 /* for which a folder stays after its last version, until rm removes it */
+/* How long a folder NAME~versions outlives its last version, so that rm can remove the folder. */
+#define EMPTY_MS 10000
 
 bool earlier_is_folder(struct content *content, const char *name)
 {
@@ -50,8 +51,8 @@ int earlier_await_removal(struct content_task *task, const char *folder)
 	return sync_await_name(task, change);
 }
 
-/* Changes take their unchanged files from the version that they were made to, and members copy them
- * from there. Waits until the changes that can refer to this version are safe. */
+/* Waits until all changes that can refer to @version are safe. Changes take their unchanged files
+ * from the version that they are based on, and other peers copy those files from it. */
 static int await_changes(struct content_task *task, const char *name,
 			 const struct named_pin *version)
 {
@@ -82,7 +83,8 @@ struct unpin {
 	int result;
 };
 
-/* The cluster can take long, so a thread of its own waits for it. Then the task runs again. */
+/* Unpins a version, and then resumes the task. It has its own thread because the cluster can be
+ * slow. */
 static void run_unpin_thread(void *arg)
 {
 	struct content_task *task = arg;
@@ -101,6 +103,8 @@ static void run_unpin_thread(void *arg)
 	thread_end(content);
 }
 
+/* Checks that the version may be removed, and starts the thread that unpins it. Returns
+ * CONTENT_WAIT or -errno. */
 static int begin_unpin(struct content_task *task, const struct node *folder, bool is_rmdir)
 {
 	struct named_pin version;

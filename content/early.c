@@ -17,38 +17,47 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define SENDERS 3 /* Kubo reads two batches while it pins another one, or its files are synced. */
+/* The limit of sender threads. Kubo can receive two batches while a third one is pinned or
+ * synced. */
+#define SENDERS 3
+/* The limit of queued and uploaded leaves that no version has claimed. */
 #define LEAVES_MAX 65536
-/* These count leaves, each of which has 256 KiB. After a large batch, Kubo's files are synced,
- * which the version would otherwise wait for. */
+/* The sizes of batches, in leaves of 256 KiB. Kubo's files are synced after a batch of at least
+ * BATCH_LARGE leaves, which shortens the sync that the version waits for. */
 #define BATCH_MIN 16
 #define BATCH_LARGE 64
 #define BATCH_MAX 128
-/* Nothing is sent early unless the disk of the log has room for this, and for more copies of it. */
+/* Early uploads need free space on the disk of the redo log: FREE_BYTES_MIN, plus FREE_COPIES times
+ * the live data of the log. */
 #define FREE_BYTES_MIN ((uint64_t)1 << 30)
 #define FREE_COPIES 4
-#define PAUSE_MS 10000 /* It follows a failure. */
-/* A version waits so long for a batch. Its own request may be what the batch waits for, if Kubo
- * wants to collect garbage. */
+#define PAUSE_MS 10000 /* how long early uploads pause after a failure */
+/* How long a version waits for a batch. The timeout prevents a deadlock: if Kubo wants to collect
+ * garbage, the batch may be waiting for the version's own request. */
 #define WAIT_MS 3000
 #define SWEEP_MS 1000
-#define KEPT_MS (10 * 60 * 1000) /* A version would have taken a leaf in this time. */
+/* A batch expires after this time, within which a version would have claimed its leaves. */
+#define KEPT_MS (10 * 60 * 1000)
 
+/* The leaves that are uploaded with one request, and share one hold. */
 struct early_batch {
 	struct list link;
 	struct list leaves;
-	size_t n_leaves; /* It had so many at first. */
-	bool is_sent;    /* Before that, only its sender removes leaves. */
+	size_t n_leaves; /* initial number of leaves */
+	/* The upload has succeeded. Until then, only the batch's sender thread removes leaves. */
+	bool is_sent;
 	int64_t sent_ms;
 	struct hold hold;
 };
 
+/* A leaf that is queued for upload, or belongs to a batch. */
 struct early_leaf {
-	struct hash_link by_leaf; /* in early.leaves */
-	struct list link;         /* in the queue or in its batch */
-	struct early_batch *batch;
+	struct hash_link by_leaf;  /* entry in early.leaves */
+	struct list link;          /* entry in early.queue, or in batch->leaves */
+	struct early_batch *batch; /* NULL while the leaf is queued */
 	struct leaf leaf;
-	/* These two are known when the batch is sent. @block_bytes is 0 if it was left out. */
+	/* The size and CID of the leaf's block, valid once the batch is sent. The size is 0 if the
+	 * leaf was skipped. */
 	uint32_t block_bytes;
 	uint8_t cid[sizeof(struct hold)];
 };
@@ -80,6 +89,7 @@ static void drop_leaf(struct early *early, struct early_leaf *entry)
 	free(entry);
 }
 
+/* Frees a batch with its leaves, and releases its hold. */
 static void drop_batch(struct content *content, struct early_batch *batch)
 {
 	struct cid held;
@@ -118,7 +128,8 @@ static void sweep(struct content *content)
 
 /* ---- the senders ---- */
 
-/* NULL: the queue has too few leaves that files still have. */
+/* Moves up to BATCH_MAX queued leaves into a new batch, and drops leaves that are no longer part of
+ * a file. Returns NULL if fewer than BATCH_MIN remain, or memory is lacking. */
 static struct early_batch *take_batch(struct content *content)
 {
 	struct early *early = &content->early;
@@ -147,7 +158,8 @@ static struct early_batch *take_batch(struct content *content)
 	return batch;
 }
 
-/* Without the lock. A leaf whose bytes have left the log is left out. */
+/* Builds and uploads the blocks of a batch. Skips a leaf whose bytes are no longer in the redo log.
+ * The caller does not hold the lock. */
 static int send_leaves(struct content *content, struct upload *upload, struct early_batch *batch)
 {
 	struct buf bytes = BUF_INIT(0), block = BUF_INIT(0);
@@ -172,7 +184,8 @@ static int send_leaves(struct content *content, struct upload *upload, struct ea
 	return r;
 }
 
-/* Releases the lock meanwhile. */
+/* Uploads a batch, and releases the lock meanwhile. A failure drops the batch and the queue, and
+ * pauses early uploads. */
 static void send_batch(struct content *content, struct upload *upload, struct early_batch *batch)
 {
 	const bool syncs = batch->n_leaves >= BATCH_LARGE;
@@ -231,7 +244,7 @@ static void run_sender(void *arg)
 	thread_end(content);
 }
 
-/* ---- what programs write ---- */
+/* ---- queueing written leaves ---- */
 
 static bool may_send(const struct content *content)
 {
@@ -243,6 +256,7 @@ static bool may_send(const struct content *content)
 	       log->free_bytes >= FREE_BYTES_MIN + FREE_COPIES * log->live_data;
 }
 
+/* Queues a leaf unless it is known. Wakes or starts a sender once there are enough for a batch. */
 static void add_leaf(struct content *content, const struct leaf *leaf)
 {
 	struct early *early = &content->early;
@@ -279,6 +293,8 @@ void early_note_append(struct content *content, const struct node *file, size_t 
 
 /* ---- versions ---- */
 
+/* Takes another reference to @hold and adds it to @holds, unless it is there. Returns false if
+ * memory is lacking. */
 static bool share_hold(struct content *content, const struct hold *hold, struct buf *holds)
 {
 	struct cid held;

@@ -1,4 +1,4 @@
-/* The functions for tasks that change the tree. Each is one operation of the overlay. */
+/* The operations of operations.h that change the tree. Each wraps one operation of the overlay. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "content/tree.h"
 #include "util/clock.h"
 
-#define LINK_MS 60000 /* see struct recent_link */
+#define LINK_MS 60000 /* lifetime of a struct recent_link */
 
 static struct overlay *overlay_of(const struct content_task *task)
 {
@@ -74,14 +74,15 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 		return r;
 	if (task->caller.is_guest && attr->has_mode)
 		node->guest = task->caller.uid;
-	node->guessed_size = 0;
+	node->guessed_size = 0; /* The answer replaces any size that was shown before. */
 	tree_show(task, node, ret);
 	return 0;
 }
 
 /* ---- names ---- */
 
-/* A top-level name that was removed and exists again has been edited, not removed. */
+/* Takes back the charge to the mass-removal limit if a removed top-level name exists again. Such a
+ * name counts as edited. */
 static void correct_removal_count(struct content_task *task, uint64_t folder, const char *name)
 {
 	struct content *content = task->content;
@@ -96,6 +97,8 @@ static void correct_removal_count(struct content_task *task, uint64_t folder, co
 	}
 }
 
+/* Finishes an operation that creates @node and has the result @r. Fills @ret on success, and waits
+ * for space if the disk or the memory is full. */
 static int show_new(struct content_task *task, int r, struct node *node, struct content_node *ret)
 {
 	if (r != 0)

@@ -13,10 +13,12 @@
 #include "types/byte_map.h"
 #include "types/unixfs_names.h"
 
+/* The number of blocks of a sharded folder that one run of a task reads or requests. */
 #define BLOCKS_AT_ONCE 128
-#define WALK_FILES 32 /* asked for ahead of a program */
+#define WALK_FILES 32 /* number of entries to read ahead of sequential lookups */
 
-/* Asks for the file @entry and those after it, unless it is here. */
+/* Requests the first blocks of @entry and of the next WALK_FILES @entries. There is no read-ahead
+ * unless the task has to wait for @entry. */
 static void request_next_files(struct content_task *task, struct unixfs_entry entry,
 			       struct pb_reader entries)
 {
@@ -26,7 +28,7 @@ static void request_next_files(struct content_task *task, struct unixfs_entry en
 	int r;
 
 	do {
-		/* No other node is asked for the size of a raw block. */
+		/* A raw block is not fetched from other nodes just to learn its size. */
 		r = cid_from_bytes(entry.cid, entry.cid_len, &cid, NULL);
 		if (r == 0 && cid_codec(&cid) != CODEC_RAW)
 			r = block_get(task, &cid, BLOCK_ANYWHERE, &block);
@@ -35,8 +37,8 @@ static void request_next_files(struct content_task *task, struct unixfs_entry en
 	} while (n++ < WALK_FILES && unixfs_next(&entries, &entry) == 1);
 }
 
-/* A program that looks up one file after the other, in the order of the folder, walks through it.
- */
+/* Detects sequential lookups: starts read-ahead if @found directly follows the entry that was last
+ * looked up in @folder. */
 static void follow_walk(struct content_task *task, struct node *folder,
 			const struct unixfs_found *found)
 {
@@ -76,7 +78,8 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
 
 /* ---- listings ---- */
 
-/* @link has no prefix. */
+/* Adds @link to the listing, and shortens its name if that is not valid on Linux. The caller has
+ * removed the shard prefix from the name. */
 static int add_entry(struct folder_listing *listing, const struct unixfs_entry *link,
 		     int64_t pin_ns)
 {
@@ -94,6 +97,8 @@ static int add_entry(struct folder_listing *listing, const struct unixfs_entry *
 	return listing_add(listing, &listing->entries, entry, link->cid, shown);
 }
 
+/* Adds the links of one folder block: child shards to listing->blocks, and all others to
+ * listing->entries. */
 static int add_block(struct folder_listing *listing, struct unixfs *block, int64_t pin_ns)
 {
 	const unsigned prefix = unixfs_prefix_len(block);
@@ -120,7 +125,8 @@ static int add_block(struct folder_listing *listing, struct unixfs *block, int64
 	return r;
 }
 
-/* Gives each shortened name the first form that no other entry has, as unixfs_lookup expects. */
+/* Makes the shortened names unique. Each gets the first short form that no other entry has, as
+ * unixfs_lookup expects. */
 static int separate_short_forms(struct content_task *task, struct folder_listing *listing)
 {
 	struct listing_entry *all = (struct listing_entry *)(void *)listing->entries.data,
@@ -151,7 +157,8 @@ static int separate_short_forms(struct content_task *task, struct folder_listing
 	return r;
 }
 
-/* Reads the blocks of a folder that are here, and asks for the others. */
+/* Adds the entries from the cached blocks of a stored folder, and requests the other blocks.
+ * Returns 0 when the listing is complete, CONTENT_WAIT, or -errno. */
 static int load_content(struct content_task *task, struct folder_listing *listing,
 			const struct cid *folder, int64_t pin_ns)
 {
@@ -179,7 +186,9 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 		}
 		if (r == 0 && block.type != UNIXFS_SHARD && (i > 0 || block.type != UNIXFS_FOLDER))
 			r = i == 0 ? -ENOTDIR : -EBADMSG;
-		all[i] = all[listing->blocks_read++]; /* one that is missing, or the same */
+		/* Mark block i as read. If an earlier block is still missing, it moves to this
+		 * slot. */
+		all[i] = all[listing->blocks_read++];
 		if (r == 0)
 			r = add_block(listing, &block, pin_ns);
 	}
@@ -195,7 +204,7 @@ static int load_content(struct content_task *task, struct folder_listing *listin
 	return listing->has_shortened ? separate_short_forms(task, listing) : 0;
 }
 
-/* @arg: the listing. */
+/* Adds a pin to the listing @arg. */
 static int add_pin(void *arg, const char *name, const struct named_pin *pin)
 {
 	struct folder_listing *listing = arg;
@@ -206,6 +215,7 @@ static int add_pin(void *arg, const char *name, const struct named_pin *pin)
 	return listing_add(listing, &listing->entries, entry, pin->cid.bytes, name);
 }
 
+/* Adds the next page of top-level names, and yields to other tasks if more may follow. */
 static int load_root(struct content_task *task, struct folder_listing *listing)
 {
 	int r = task_may_wait(task);
@@ -215,7 +225,8 @@ static int load_root(struct content_task *task, struct folder_listing *listing)
 	return r == 1 ? task_yield(task) : r;
 }
 
-/* The folder stays for a moment after its last version was removed. */
+/* Lists a folder NAME~versions. An unknown NAME is no error, because the folder briefly outlives
+ * its last version. */
 static int load_versions(struct content *content, struct folder_listing *listing,
 			 const char *folder)
 {
@@ -232,7 +243,7 @@ static int add_overlay_entry(void *arg, const char *name, mode_t type)
 	return listing_add(listing, &listing->entries, entry, NULL, name);
 }
 
-/* Replaces the entries that the overlay covers by its own ones. */
+/* Removes the stored entries that the overlay hides, and adds the entries of the overlay. */
 static int apply_overlay(const struct overlay *overlay, struct folder_listing *listing,
 			 const struct place *place)
 {
@@ -254,7 +265,8 @@ static int apply_overlay(const struct overlay *overlay, struct folder_listing *l
 	return overlay_list(overlay, place, add_overlay_entry, listing);
 }
 
-/* Whether the listing was begun in this folder, and the folder still has the same base. */
+/* Returns whether @listing is unfinished and can be resumed, which requires that the folder at
+ * @place still has the same base. */
 static bool continues(const struct folder_listing *listing, const struct place *place)
 {
 	const struct listing_entry *first = (const void *)listing->blocks.data;

@@ -7,14 +7,15 @@
 #include "content/names.h"
 #include "util/clock.h"
 
-/* After so many misses of one kind, only Kubo's files are searched for a program. */
+/* After this many misses of one kind, blocks are searched only in Kubo's files for that caller. */
 #define MISSES_MAX 128
-/* A program waits in vain so many times, each time half as long as before. */
+/* After this many timeouts, a caller no longer waits for other nodes. Each timeout halves the next
+ * wait. */
 #define WAITS_MAX 4
 
-/* ---- the patience of a program ---- */
+/* ---- miss budgets ---- */
 
-/* Returns NULL if the program has missed nothing lately. */
+/* Returns the budget of the calling thread, or NULL if it has no recent misses. */
 static struct miss_budget *budget_find(const struct content_task *task)
 {
 	struct content *content = task->content;
@@ -26,6 +27,7 @@ static struct miss_budget *budget_find(const struct content_task *task)
 	return NULL;
 }
 
+/* Returns the budget of the calling thread. If it has none, a new budget evicts the oldest one. */
 static struct miss_budget *budget_begin(const struct content_task *task)
 {
 	struct content *content = task->content;
@@ -47,7 +49,7 @@ static int64_t wait_ms_of(const struct miss_budget *budget)
 	return waits < WAITS_MAX ? CONTENT_MOMENT_MS >> waits : 0;
 }
 
-/* Whether @result of block_get means that the program is to do without the block. */
+/* Returns whether the @result of block_get is a miss: the block is unavailable or overdue. */
 static bool is_miss(const struct content_task *task, int result)
 {
 	if (result == CONTENT_WAIT)
@@ -56,6 +58,8 @@ static bool is_miss(const struct content_task *task, int result)
 	       result != -ESTALE && result != -ENOTDIR;
 }
 
+/* Returns the caller's budget. Charges one wait to it, at most once per task, if the task has used
+ * at least half of its timeout. */
 static struct miss_budget *note_miss(struct content_task *task)
 {
 	struct miss_budget *budget = budget_begin(task);
@@ -90,7 +94,8 @@ static bool removes_trees(struct content_task *task)
 	return task->caller.removes_trees && task->caller.removes_trees(task);
 }
 
-/* rm -r removes all that it finds, so it needs no block that is missing. */
+/* Returns whether @result is a miss and the caller is `rm -r`, and then records the miss. That
+ * program removes all that it finds, so it does not need the block. */
 static bool removal_skips_block(struct content_task *task, int result)
 {
 	if (!is_miss(task, result) || !removes_trees(task))
@@ -126,9 +131,10 @@ bool guess_skips_folder(struct content_task *task, struct node *folder, int resu
 
 /* ---- attributes ---- */
 
-/* Only dag-pb can be a folder, and only as a folder can a name wait for its block later, when a
- * path leads through it. Anything else is a file of one block. Its size is the largest possible
- * one, since tar does not open an empty file, and find -empty would remove it. */
+/* Guesses attributes from the codec of the CID, and returns 0. A dag-pb block is shown as a folder,
+ * because only then can a path lead through it and wait for the block later. Any other block is a
+ * file. It gets the largest possible size, because tar does not open an empty file, and `find
+ * -empty -delete` would remove it. */
 static int guess(const struct place *place, struct attr *ret)
 {
 	const uint64_t codec = cid_codec(&place->cid);
@@ -156,7 +162,8 @@ static int read_attr(struct content_task *task, const struct place *place, enum 
 	return r;
 }
 
-/* rm -r would fail if what it has opened as a folder became a file before its rmdir. */
+/* Returns whether the entry must remain a guessed folder even if its block has arrived. `rm -r`
+ * would fail if a folder that it has opened became a file before the rmdir. */
 static bool stays_guessed(struct content_task *task, const struct place *place)
 {
 	const struct node *folder = guess_skipped_folder(task);
@@ -183,7 +190,8 @@ int guess_pin_attr(struct content_task *task, const struct place *place, enum bl
 		reach = wait_ms_of(budget) > 0 ? BLOCK_SOON : BLOCK_IN_KUBO;
 		if (budget->misses[kind] >= MISSES_MAX)
 			reach = BLOCK_ON_DISK;
-		if (task->progress.lists_later_page) /* one budget for a listing of any duration */
+		/* One budget covers a whole listing, however long that takes. */
+		if (task->progress.lists_later_page)
 			budget->until_ms = task->content->overlay.now_ms + CONTENT_TIMEOUT_MS;
 	}
 	r = read_attr(task, place, reach, ret);
@@ -193,7 +201,8 @@ int guess_pin_attr(struct content_task *task, const struct place *place, enum bl
 	return guess(place, ret);
 }
 
-/* A listing is not to transfer the files that it shows, so no other node is asked. */
+/* Gets the attributes of a raw block. If Kubo lacks it, uses the size that its folder states. No
+ * other node is contacted, because a listing must not download the files that it shows. */
 static int hinted_attr(struct content_task *task, const struct place *place, struct attr *ret)
 {
 	const struct miss_budget *budget = budget_find(task);
@@ -231,7 +240,7 @@ void guess_show(struct content_task *task, uint64_t number, struct content_node 
 	if (node->shows_guess)
 		node->guessed_size = node->attr.size;
 	if (node->shows_guess && node->attr.size == KUBO_BLOCK_MAX)
-		shown->st.st_blocks = 0; /* du is not to add up such sizes */
+		shown->st.st_blocks = 0; /* Keep the placeholder size out of the totals of du. */
 	shown->provisional = node->attr.provisional;
 	if (node->attr.provisional)
 		shown->name_timeout = shown->attr_timeout = CONTENT_TTL_GUESS_S;
@@ -252,6 +261,7 @@ int guess_check_open(struct content_task *task, struct node *node, bool empties)
 		    "the file has %llu bytes, but its folder states %llu, which was shown "
 		    "until now and could have cut a copy: repeat the command",
 		    (unsigned long long)node->attr.size, (unsigned long long)guessed);
-	/* The kernel then looks up the name, gets the right size, and repeats the open. */
+	/* After -ESTALE, the kernel looks up the name, gets the right size, and retries the
+	 * open. */
 	return node->shows_guess ? -ESTALE : 0;
 }

@@ -12,7 +12,8 @@
 
 typedef int (*stamped_each)(void *arg, const struct version_info *info, struct lineage *lineage);
 
-/* Calls @each for the stamped pins with this name. Ends if it does not return 0. */
+/* Calls @each for the pins with this @name that have a stamp. Stops at the first result other than
+ * 0. */
 static int each_stamped(struct content *content, const char *name, stamped_each each, void *arg)
 {
 	char folder[NAME_FOLDER_MAX + 1];
@@ -43,7 +44,8 @@ static int each_stamped(struct content *content, const char *name, stamped_each 
 	return r == -ENOENT ? 0 : r;
 }
 
-/* A name can show a version that has left the pinset, as its last complete one. */
+/* Reads the lineage of a version that has left the pinset, which a name can still show as its last
+ * complete version. If the store has no note of it, the version counts as an origin. */
 static int read_kept(const struct store_txn *txn, const char *shown, const struct cid *cid,
 		     struct lineage *ret)
 {
@@ -82,6 +84,7 @@ int heads_read_lineage(struct content *content, const char *shown, const struct 
 
 /* ---- a folder that was removed ---- */
 
+/* The version with the highest stamp that keep_last has seen, and how that version ended. */
 struct last_version {
 	struct lineage *lineage;
 	enum version_end end;

@@ -1,4 +1,4 @@
-/* What a peer that joins a cluster does with its unstored changes. The functions do not wait. */
+/* Lists and renames the unstored changes of a peer that joins a cluster. No function here waits. */
 #include <errno.h>
 
 #include "content/content.h"
@@ -7,7 +7,8 @@
 #include "content/names.h"
 #include "content/threads.h"
 
-/* False: the overlay cannot be used at the moment. Otherwise the caller unlocks it. */
+/* Takes content.lock and returns true. Returns false, without the lock, if the lock is busy, the
+ * redo log is not replayed yet, or a version is being stored. */
 static bool try_lock(struct content *content)
 {
 	bool is_idle;
@@ -47,7 +48,8 @@ int content_each_unstored(struct content *content, content_unstored_each each, v
 	return r;
 }
 
-/* Whether what programs know by the name @from belongs to the pins that are now called @to. */
+/* Returns whether the changes or the node of the top-level name @from belong to the pins that were
+ * renamed to @to. */
 static bool is_renamed(struct content *content, const char *from, const char *to)
 {
 	const struct node *node = node_named(&content->overlay.nodes, OVERLAY_ROOT, from);

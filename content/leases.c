@@ -14,26 +14,28 @@
 #include "util/container.h"
 
 #define GROUPS_MAX 256
-#define LEASES_MAX 400000 /* The kernel can be told about so many within a second. */
-/* A group may hold names that the kernel has forgotten. So at a limit, one of this age ends. */
+#define LEASES_MAX 400000 /* The kernel can process this many expiry notices in a second. */
+/* The age from which a group can be evicted when a limit is reached. An old group may consist of
+ * names that the kernel has forgotten. */
 #define GROUP_STAYS_MS 60000
-/* The kernel may not have stored an answer yet when its name expires. So the name of an answer that
- * is younger than this expires again after this time. */
+/* An expiry notice can overtake the answer that granted the lease. So a lease that is younger than
+ * this gets a second notice after this time. */
 #define IN_FLIGHT_MS 1000
+/* The longest time by which pending expiry notices delay the lookup of a top-level name. */
 #define AWAIT_MS 500
-#define PAUSE_MS 10 /* The thread rests for so long between two rounds. */
+#define PAUSE_MS 10 /* pause of the lease thread between two rounds */
 #define NOTICES_PER_TURN 256
 #define STOP_MS 3000
 
 struct lease_group {
 	struct list link;
-	uint64_t top; /* This is the number of the node of @name. */
-	/* The leases hold for the pin with this node_hash, and for the next version of this peer.
-	 */
+	uint64_t top; /* node number of the top-level @name */
+	/* The leases are valid for two pins, each identified by the node_hash of its CID: the
+	 * present pin, and the version that this peer makes from it (0 if there is none). */
 	uint64_t pin, own_version;
-	int64_t pin_ns; /* It is 0 until the time of the pin is known. */
+	int64_t pin_ns; /* named_pin.time_ns of @pin; 0 until it is known */
 	int64_t began_ms;
-	struct buf numbers; /* It has those of the nodes. */
+	struct buf numbers; /* the numbers of the leased nodes, as uint64_t */
 	char name[];
 };
 
@@ -67,7 +69,8 @@ static void free_group(struct leases *leases, struct lease_group *group)
 	free(group);
 }
 
-/* Without memory, the group stays, but holds for no pin, so that the next check ends it. */
+/* Queues all leases of @group for expiry, and frees the group. If memory is lacking, the group
+ * stays but matches no pin, so that the next check retries. */
 static void end_group(struct leases *leases, struct lease_group *group)
 {
 	if (buf_append(&leases->due, group->numbers.data, group->numbers.len) == 0)
@@ -78,7 +81,7 @@ static void end_group(struct leases *leases, struct lease_group *group)
 	wake_thread(leases);
 }
 
-/* A name that is not pinned has an undefined CID. */
+/* Calls name_present, but returns 0 with an undefined CID if @name has no pin. */
 static int find_present(struct content *content, const char *name, struct named_pin *ret)
 {
 	const int r = name_present(content, name, ret);
@@ -88,6 +91,8 @@ static int find_present(struct content *content, const char *name, struct named_
 	return r == -ENOENT ? 0 : r;
 }
 
+/* Returns whether the group's leases are valid for the pin @present. Advances the group if that pin
+ * is this peer's own version. */
 static bool holds_for(struct lease_group *group, const struct named_pin *present)
 {
 	const uint64_t pin = node_hash(&present->cid);
@@ -101,6 +106,7 @@ static bool holds_for(struct lease_group *group, const struct named_pin *present
 	return pin == group->pin && present->time_ns == group->pin_ns;
 }
 
+/* Ends the group if its top-level name has another node or another pin. */
 static void check_group(struct content *content, struct lease_group *group)
 {
 	const struct node *top = node_named(&content->overlay.nodes, CONTENT_ROOT, group->name);
@@ -113,8 +119,9 @@ static void check_group(struct content *content, struct lease_group *group)
 
 /* ---- the thread ---- */
 
-/* The kernel locks the folder for a notice. While that waits for a request which lacks content, it
- * would hold up all later requests there. */
+/* Returns whether a task waits in @folder, so that notices for it must be deferred. The kernel
+ * locks the folder for a notice, which would then wait for that task and block all later requests
+ * in the folder. */
 static bool is_awaited(const struct content *content, uint64_t folder)
 {
 	const struct list *const lists[] = { &content->block_waiters, &content->version_waiters };
@@ -126,13 +133,15 @@ static bool is_awaited(const struct content *content, uint64_t folder)
 	return false;
 }
 
+/* An expiry notice, which makes the kernel look up @name in @folder again. */
 struct notice {
 	uint64_t folder;
 	char name[NAME_MAX + 1];
-	int64_t due_ms; /* This counts only in leases.bypassed. */
+	int64_t due_ms; /* earliest time to send it; used only in leases.bypassed */
 };
 
-/* Ends the lease of a node that is due. False: no notice is to be sent now. */
+/* Ends the lease of the node @number, and fills @ret with its notice. Returns false if the node is
+ * gone or the notice is deferred. */
 static bool take_notice(struct content *content, uint64_t number, int64_t now_ms,
 			struct notice *ret)
 {
@@ -151,7 +160,7 @@ static bool take_notice(struct content *content, uint64_t number, int64_t now_ms
 	return true;
 }
 
-/* Tells the kernel, and releases the lock meanwhile. */
+/* Sends @n expiry notices to the kernel, and releases the lock meanwhile. */
 static void send_notices(struct content *content, const struct notice *notices, size_t n)
 {
 	struct leases *leases = &content->leases;
@@ -164,6 +173,7 @@ static void send_notices(struct content *content, const struct notice *notices, 
 	pthread_mutex_lock(&content->lock);
 }
 
+/* Expires up to NOTICES_PER_TURN of the leases in leases.due. */
 static void expire_some(struct content *content)
 {
 	struct notice notices[NOTICES_PER_TURN];
@@ -201,12 +211,14 @@ static void expire_bypassed(struct content *content)
 		send_notices(content, due, n_due);
 }
 
+/* Moves the node @numbers to leases.due. If memory is lacking, they stay for the next round. */
 static void make_due(struct leases *leases, struct buf *numbers)
 {
 	if (buf_append(&leases->due, numbers->data, numbers->len) == 0)
 		buf_deinit(numbers);
 }
 
+/* Checks the groups if the pinset has changed, and sends the notices that are due. */
 static void run_round(struct content *content)
 {
 	struct leases *leases = &content->leases;
@@ -221,7 +233,8 @@ static void run_round(struct content *content)
 	while (leases->due.len > 0 && !content->stopping)
 		expire_some(content);
 	buf_deinit(&leases->due);
-	if (leases->is_behind && !content->stopping) { /* Lookups may wait for this. */
+	/* Resume the lookups that wait in leases_await_expiry. */
+	if (leases->is_behind && !content->stopping) {
 		content->arrived = true;
 		content_wake(content);
 	}
@@ -260,8 +273,8 @@ void content_note_pinset(struct content *content)
 
 /* ---- granting ---- */
 
-/* Whether programs see the present pin of the name with the changes of this peer, and nothing but a
- * change of the pinset can end that. */
+/* Returns whether leases can be granted below @name: programs see its @present pin under this
+ * peer's overlay, and only a change of the pinset can replace that base. */
 static bool is_settled(struct content *content, const char *name, const struct named_pin *present)
 {
 	struct name_state state;
@@ -276,7 +289,7 @@ static bool is_settled(struct content *content, const char *name, const struct n
 		cid_equal(&shown.cid, &present->cid));
 }
 
-/* Ends the group that was used least lately if there is no room, and it is old enough. */
+/* Evicts the least recently used group if a limit is reached and the group is old enough. */
 static void make_room(struct leases *leases, int64_t now_ms)
 {
 	struct lease_group *last = container_of(leases->groups.prev, struct lease_group, link);
@@ -286,6 +299,8 @@ static void make_room(struct leases *leases, int64_t now_ms)
 		end_group(leases, last);
 }
 
+/* Creates the group for the top-level node @top, and starts the lease thread if needed. Returns
+ * NULL at the limit of groups, or after a failure. */
 static struct lease_group *begin_group(struct content *content, const struct node *top,
 				       const struct named_pin *present)
 {
@@ -379,8 +394,8 @@ void leases_note_version(struct content *content, const char *name, const struct
 	group->own_version = group->pin == node_hash(base) ? node_hash(version) : 0;
 }
 
-/* A notice that is on its way has the former name of a file, so a file that was moved expires in
- * any case. */
+/* A moved file that has ever had a lease always expires, because a notice that is in flight has its
+ * old name. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name)
 {
@@ -402,7 +417,7 @@ void leases_note_move(struct content *content, uint64_t folder, const char *name
 		end_group(&content->leases, group);
 }
 
-/* The second notice is for an answer that the kernel has not stored yet. */
+/* Two notices are queued, because the first can overtake the answer that granted the lease. */
 void leases_note_bypass(struct content *content, uint64_t folder, const char *name)
 {
 	struct notice notices[2] = { { .folder = folder } };

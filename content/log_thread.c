@@ -9,7 +9,8 @@
 #include "content/threads.h"
 #include "util/clock.h"
 
-#define IDLE_MS 1000 /* without a batch, after which the log is cleaned thoroughly */
+#define IDLE_MS 1000 /* After this time without a new batch, the log is cleaned thoroughly. */
+/* The longest sleep of the log thread. */
 #define REST_MS (5 * 60 * 1000)
 
 static int run_exposure(struct content_task *task)
@@ -23,7 +24,9 @@ static void end_exposure(struct content_task *task)
 	uv_cond_signal(&task->content->log.wake);
 }
 
-/* Returns the time until the next draft is old. That needs a task, which can wait for blocks. */
+/* Has old drafts (files that are still being written) included in versions, if that is due. It
+ * posts a task for this, because blocks may be needed. Returns the milliseconds until the next
+ * check. */
 static int64_t expose_drafts(struct content *content)
 {
 	const int64_t due_ns = content->overlay.drafts_due_ns, now_ns = content->overlay.now_ns;
@@ -40,7 +43,8 @@ static int64_t expose_drafts(struct content *content)
 	return REST_MS;
 }
 
-/* Whether the ballast was created or removed. */
+/* Creates the ballast file (segments.h) while there are unstored changes, and deletes it
+ * afterwards. Returns whether it did either. */
 static bool adjust_ballast(struct content *content)
 {
 	struct redo *log = &content->overlay.log;
@@ -54,7 +58,8 @@ static bool adjust_ballast(struct content *content)
 	return true;
 }
 
-/* Does the most urgent work. False: there is none. */
+/* Does one step of the most urgent work: a requested sync, cleaning, or adjusting the ballast.
+ * Returns false if there was no work. */
 static bool work(struct content *content, bool idle)
 {
 	struct redo *log = &content->overlay.log;

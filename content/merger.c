@@ -1,6 +1,8 @@
 /*
- * The threads that merge the heads of a folder. Kubo here pins all of the result before the pinset
- * hears of it. So a merge that lacks content never retires the versions that it was made of.
+ * The threads that merge the heads (concurrent versions) of a folder.
+ *
+ * The local Kubo pins the whole result before it enters the pinset. So a merge that lacks content
+ * never replaces the versions that it was made from.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,17 +22,20 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define MERGERS_MAX 4 /* so that folders whose content is missing do not delay the others */
+/* The limit of concurrent merges. There are several, so that a folder with missing content does not
+ * delay the others. */
+#define MERGERS_MAX 4
 
+/* A merge job, and the state of its thread. */
 struct merger {
 	struct mbox_msg start;
 	struct publisher publisher;
-	struct kubo_config config; /* with a shorter wait for missing content */
-	struct lineage *heads;
+	struct kubo_config config; /* a copy with a shorter timeout for missing content */
+	struct lineage *heads;     /* the versions to merge, with this peer's version first */
 	size_t n_heads;
 };
 
-/* One attempt, with some of the heads. */
+/* One attempt to merge all or some of the heads of a job. */
 struct merging {
 	struct publisher *publisher;
 	struct version_io io;
@@ -38,8 +43,9 @@ struct merging {
 	const struct lineage *heads;
 	size_t n_heads;
 	struct stamp stamp;
-	struct buf results; /* struct merged */
-	bool is_in_kubo;    /* Kubo has pinned them */
+	/* struct merged: the new version, and conflict copies that are pins */
+	struct buf results;
+	bool is_in_kubo; /* Kubo has pinned all @results. */
 };
 
 static struct merged *result_at(const struct merging *merging, size_t i)
@@ -52,6 +58,8 @@ static size_t count_results(const struct merging *merging)
 	return merging->results.len / sizeof(struct merged);
 }
 
+/* Merges the heads, and uploads the new blocks to Kubo. Returns 1 with their hold in @ret, 0 if
+ * there are no blocks, or -errno. */
 static int send_blocks(struct merging *merging, struct hold *ret)
 {
 	const struct version_io *io = &merging->io;
@@ -74,6 +82,7 @@ static int send_blocks(struct merging *merging, struct hold *ret)
 	return r;
 }
 
+/* Has the local Kubo fetch and pin all content of the results, and syncs its repository. */
 static int pin_in_kubo(struct merging *merging)
 {
 	struct blocking_kubo *kubo = &merging->publisher->kubo;
@@ -89,8 +98,8 @@ static int pin_in_kubo(struct merging *merging)
 	return r;
 }
 
-/* The number goes back if the merge was certainly not published, so that its writer can continue.
- */
+/* Records the stamp of the merge, and commits the results to the pinset. If the merge is cancelled,
+ * and so was certainly not published, the stamp is rolled back so that its writer can continue. */
 static int publish(struct merging *merging)
 {
 	struct content *content = merging->publisher->content;
@@ -114,6 +123,7 @@ static int publish(struct merging *merging)
 	return r;
 }
 
+/* Pins the results in the local Kubo and then in the cluster, and holds them meanwhile. */
 static int pin_results(struct merging *merging)
 {
 	const struct content_cluster *cluster = &merging->publisher->content->cluster;
@@ -130,6 +140,8 @@ static int pin_results(struct merging *merging)
 	return r;
 }
 
+/* Makes one attempt to merge and publish @n heads. Returns 0, or -errno with the reason in
+ * publisher->error. */
 static int merge(struct publisher *publisher, const struct lineage *heads, size_t n)
 {
 	struct merging merging = { publisher, publisher_io(publisher), .heads = heads,
@@ -144,7 +156,8 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 					.stamps = true,
 					.memory.left = BUILD_MEMORY_MAX };
 	publisher->sent = 0;
-	/* The result has the content of all heads, which would be fetched in vain. */
+	/* The result has the content of all heads. Fetch nothing if one head is already too large
+	 * for the disk. */
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = cluster->check_room_of(cluster->arg, &heads[i].cid, &publisher->error);
 	if (r == 0)
@@ -164,7 +177,9 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 	return r;
 }
 
-/* A head whose content is missing must not keep the others apart. */
+/* Merges all heads, and returns the result of that attempt. After a failure, tries this peer's head
+ * with each other head until one merge succeeds, so that a head with missing content does not block
+ * the rest. */
 static int merge_heads(struct merger *merger)
 {
 	struct publisher *publisher = &merger->publisher;
@@ -183,6 +198,7 @@ static int merge_heads(struct merger *merger)
 
 /* ---- the threads ---- */
 
+/* Reports the @result of the job to the cluster, and frees @merger. */
 static void end_merger(struct merger *merger, int result)
 {
 	struct content *content = merger->publisher.content;
@@ -215,10 +231,13 @@ static void merger_run(void *arg)
 	end_merger(merger, r);
 	pthread_mutex_lock(&content->lock);
 	if (!content->stopping)
-		content_wake(content); /* its timer drops the cache */
+		/* Start the timer that evicts the cached blocks. */
+		content_wake(content);
 	thread_end(content);
 }
 
+/* Starts the thread of a job. This runs on the content thread, because content_start_merges must
+ * not wait for the lock. */
 static void on_start(struct mbox_msg *message)
 {
 	struct merger *merger = container_of(message, struct merger, start);

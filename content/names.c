@@ -15,26 +15,29 @@
 #include "util/clock.h"
 #include "util/order.h"
 
+/* The number of characters of a CID in the mark of "NAME~k3q7xyza". */
 #define MARK_LEN 8
 #define PAGE_NAMES 4096
-#define SAME_NAME_MAX 10000 /* pins; further ones with the same name are left out */
-/* So many of the newest pins of a name are compared. An older pin is listed even if it is covered.
- */
+#define SAME_NAME_MAX 10000 /* Further pins with the same name are not shown. */
+/* Only this many of the newest pins of a name have their lineages compared. An older pin is listed
+ * even if another one supersedes it. */
 #define HEADS_COMPARED 64
-#define STALLED_MS (5 * 60 * 1000) /* after which a version that has stalled is tried again */
+#define STALLED_MS (5 * 60 * 1000) /* A stalled version is retried after this time. */
 
 #define STORED "~stored"
 
+/* The fields of a pin that decide its order and its name in files/. */
 struct dated_pin {
-	int64_t timestamp;
-	int64_t untimed; /* as in struct version_info, like the next two */
-	int64_t replaced;
-	bool suffixed;
-	const uint8_t *cid; /* in the transaction */
+	int64_t timestamp;  /* Unix time of the pin, or when an earlier version was stored */
+	int64_t untimed;    /* see version_info.untimed */
+	int64_t replaced;   /* see named_pin.replaced */
+	bool suffixed;      /* The name has a mark even if this is the newest pin. */
+	const uint8_t *cid; /* points into the store's transaction */
 	size_t cid_len;
-	uint64_t serial;
+	uint64_t serial; /* row number in the store */
 };
 
+/* Orders pins by time, newest first, and then by CID. */
 static int compare_pins(const void *a, const void *b)
 {
 	const struct dated_pin *x = a, *y = b;
@@ -44,7 +47,8 @@ static int compare_pins(const void *a, const void *b)
 		   : bytes_compare(x->cid, x->cid_len, y->cid, y->cid_len);
 }
 
-/* Decodes the pin into @pin. False: it is unreadable, or a part of sharded content. */
+/* Decodes @row into @pin, and returns whether files/ shows it. Unreadable pins and the parts of
+ * sharded content are not shown. */
 static bool is_name(const struct pin_row *row, struct pin *pin)
 {
 	pin_reset(pin);
@@ -52,8 +56,8 @@ static bool is_name(const struct pin_row *row, struct pin *pin)
 	       pin->type != PIN_TYPE_SHARD;
 }
 
-/* Lists the pins with this name, the newest first: with @replaced only earlier versions, otherwise
- * only present pins. */
+/* Fills @out with a struct dated_pin for each pin of the name with the number @name, newest first.
+ * Lists the earlier versions if @replaced is set, and otherwise the present pins. */
 static int pins_of(const struct store_txn *txn, uint64_t name, bool replaced, struct buf *out)
 {
 	struct pin_row row;
@@ -105,6 +109,7 @@ static int read_lineages(const struct store_txn *txn, const struct dated_pin *pi
 	return r < 0 ? r : 0;
 }
 
+/* Returns whether one of the @n @lineages supersedes @pin. */
 static bool is_covered(const struct lineage *lineages, size_t n, const struct lineage *pin)
 {
 	for (size_t i = 0; !lineage_is_empty(pin) && i < n; i++)
@@ -113,8 +118,9 @@ static bool is_covered(const struct lineage *lineages, size_t n, const struct li
 	return false;
 }
 
-/* Leaves the heads in a list of present pins. If the first one is stamped, the head with the last
- * edit of this member takes its place, so that programs see what they have written. */
+/* Removes the superseded versions from a @list of present pins, which leaves the heads. If the
+ * first head has a stamp, the head with this peer's last edit moves to the front, so that programs
+ * see what they have written. */
 static int keep_heads(struct content *content, const struct store_txn *txn, struct buf *list)
 {
 	struct dated_pin *pins = (struct dated_pin *)(void *)list->data;
@@ -149,6 +155,7 @@ static int keep_heads(struct content *content, const struct store_txn *txn, stru
 	return r;
 }
 
+/* Appends "~" and the end of @cid to @name, which must have room for them. Returns @name. */
 static char *add_mark(char *name, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];
@@ -157,8 +164,9 @@ static char *add_mark(char *name, const struct cid *cid)
 	return strcat(strcat(name, "~"), text + (n > MARK_LEN ? n - MARK_LEN : 0));
 }
 
-/* Passes on the pins of a name, as files/ shows them: the present ones as @shown, or the earlier
- * versions by their time. Ends if @each does not return 0. */
+/* Calls @each for the pins of the name with this @number. Present pins are named @shown; with
+ * @replaced, earlier versions are named by their time. Duplicate names get a mark. Stops at the
+ * first result other than 0, and returns it. */
 static int each_pin(struct content *content, const struct store_txn *txn, uint64_t number,
 		    bool replaced, const char *shown, name_each each, void *arg)
 {
@@ -193,7 +201,8 @@ static int each_pin(struct content *content, const struct store_txn *txn, uint64
 	return r;
 }
 
-/* The same for the name of the pin that @shown stands for. -ENOENT. */
+/* Calls each_pin for the name that files/ shows as @shown. Returns -ENOENT if no pin has that
+ * name. */
 static int each_shown(struct content *content, const struct store_txn *txn, const char *shown,
 		      bool replaced, name_each each, void *arg)
 {
@@ -229,7 +238,8 @@ int names_page(struct content *content, uint64_t *at, name_each each, void *arg)
 	return r < 0 ? r : more == 0;
 }
 
-/* Removes the end @suffix. False: @name has another one, or nothing else. */
+/* Copies @name without @suffix to @ret. Returns false if @name does not end with the suffix, or
+ * consists only of it. */
 static bool without_suffix(const char *name, const char *suffix, char ret[NAME_MAX + 1])
 {
 	const size_t n = strlen(name), cut = strlen(suffix);
@@ -286,12 +296,14 @@ struct search {
 	struct named_pin *ret;
 };
 
+/* Copies @pin to the struct search @arg and returns 1, if it has the wanted name. */
 static int find_same(void *arg, const char *name, const struct named_pin *pin)
 {
 	char marked[NAME_MAX + 2 * (MARK_LEN + 1) + 1];
 	const struct search *search = arg;
 
-	/* The newest pin also has the name by which it was listed before it was the newest one. */
+	/* Accept the marked name of the newest pin too, because it may have been listed that way
+	 * before it became the newest. */
 	if (strcmp(name, search->name) != 0 &&
 	    strcmp(add_mark(strcpy(marked, name), &pin->cid), search->name) != 0)
 		return 0;
@@ -299,6 +311,8 @@ static int find_same(void *arg, const char *name, const struct named_pin *pin)
 	return 1;
 }
 
+/* Searches the store for the present pin of @name, which may have a mark. A marked name gets no
+ * ret->writer, so that it never falls back to another version. */
 static int search_present(struct content *content, const struct store_txn *txn, const char *name,
 			  struct cached_name *ret)
 {
@@ -328,7 +342,8 @@ static int search_present(struct content *content, const struct store_txn *txn, 
 	return 0;
 }
 
-/* *ret is valid until the next call. */
+/* Finds the present pin of @name, through the cache of lookups. *@ret is valid until the next
+ * call. */
 static int find_present(struct content *content, const struct store_txn *txn, const char *name,
 			const struct cached_name **ret)
 {
@@ -343,7 +358,8 @@ static int find_present(struct content *content, const struct store_txn *txn, co
 		return 0;
 	cached->revision = 0;
 	r = search_present(content, txn, name, cached);
-	/* Names that are indexed later appear without a new revision. */
+	/* Do not cache while the index of names is being built: names then appear without a new
+	 * revision. */
 	if (r == 0 && info->names_after == 0 && strlen(name) < sizeof(cached->name)) {
 		strcpy(cached->name, name);
 		cached->revision = info->revision;
@@ -389,8 +405,9 @@ static void fall_back(const struct store_txn *txn, const char *shown, struct nam
 	history_deinit(&history);
 }
 
-/* A member that is not to hold the version gets it from the holders, whether its writer is up or
- * not. */
+/* Marks the present version @ret as incomplete if the local Kubo has not pinned it. Then falls back
+ * to the last complete version if a block has stalled or the writer is down. A peer to which the
+ * pin is not allocated ignores whether the writer is down, because it reads from the holders. */
 static void choose_version(struct content *content, const struct store_txn *txn, const char *name,
 			   const struct cached_name *present, struct named_pin *ret)
 {

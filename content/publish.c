@@ -24,10 +24,11 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define ROOM_MS 50              /* between two questions whether garbage has been collected */
-#define REST_MS (5 * 60 * 1000) /* of a publisher that has nothing to do */
+#define ROOM_MS 50 /* interval of the checks for disk space while Kubo collects garbage */
+#define REST_MS (5 * 60 * 1000) /* the longest sleep of an idle publisher */
 #define PAUSE_CHECK_MS 100
-/* So many bytes of a version's blocks go to the cache, so that a restart of Kubo disturbs less. */
+/* The first blocks of a version are cached up to this total size, so that a restart of Kubo
+ * disturbs readers less. Blocks that are smaller than a full leaf are always cached. */
 #define CACHED_BYTES ((size_t)8 << 20)
 
 /* ---- Kubo ---- */
@@ -37,7 +38,8 @@ static void note_progress(struct publisher *publisher)
 	atomic_store(&publisher->progress_ms, clock_mono_ms());
 }
 
-/* @r: the result of a call through @kubo. */
+/* Records progress after a call through @kubo, copies its error message if it has failed, and
+ * returns its result @r. */
 static int result_of(struct publisher *publisher, const struct blocking_kubo *kubo, int r)
 {
 	note_progress(publisher);
@@ -46,6 +48,7 @@ static int result_of(struct publisher *publisher, const struct blocking_kubo *ku
 	return r;
 }
 
+/* Reads a block from the cache, from Kubo's files, or with a request to Kubo, in that order. */
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 {
 	struct publisher *publisher = arg;
@@ -71,9 +74,13 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	return result_of(publisher, &publisher->kubo, r);
 }
 
-/* The request of an upload keeps Kubo from collecting garbage, so only its begin can wait for that.
- * An upload that has not fitted is repeated only as far as a small one would go, which Kubo does
- * not get yet, until there is more room. */
+/*
+ * Checks that Kubo has disk space for the next block of @n bytes. Returns 0 or -ENOSPC.
+ *
+ * A running upload blocks Kubo's garbage collection, so this function waits for one only before the
+ * request starts. The retry of an upload that did not fit fails while its blocks are still
+ * buffered, unless there is room for publisher->needed or the version has become small.
+ */
 static int check_room(struct publisher *publisher, size_t n)
 {
 	const struct content_cluster *cluster = &publisher->content->cluster;
@@ -119,7 +126,8 @@ static void cancel_upload(void *arg)
 	upload_reset(&((struct publisher *)arg)->upload);
 }
 
-/* It syncs also if other members get the pin: they copy these blocks, and this peer reads them. */
+/* Commits the upload. It syncs Kubo's repository even if the pin is allocated to other peers,
+ * because they copy these blocks, and this peer reads them. */
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct publisher *publisher = arg;
@@ -145,6 +153,7 @@ static bool take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, str
 	return is_held;
 }
 
+/* Checks that the local Kubo still has the root block of @hold. */
 static int check_hold(void *arg, const struct hold *hold)
 {
 	struct publisher *publisher = arg;
@@ -174,7 +183,8 @@ static int pin(void *arg, const struct version_pin *version)
 	char name[256], present_name[NAME_MAX + 1];
 	struct named_pin present;
 
-	/* After "mv site~k3q7xyza site", the former name still leads to the pin, which stays. */
+	/* After `mv site~k3q7xyza site`, the old name still leads to the same pin, which must not
+	 * be replaced. */
 	pthread_mutex_lock(&content->lock);
 	if (version->replaces && version->moved &&
 	    name_without_mark(version->name, version->base, present_name) &&
@@ -242,7 +252,7 @@ static int has_safe_successor(void *arg, const struct lineage *lineage)
 static void unlock(void *arg)
 {
 	pthread_mutex_unlock(&((struct publisher *)arg)->content->lock);
-	sched_yield(); /* a mutex is not fair */
+	sched_yield(); /* The mutex is not fair, so give waiting threads a chance to take it. */
 }
 
 static void lock(void *arg)
@@ -260,11 +270,13 @@ static int sync_log(void *arg)
 	return durable_sync_thread(publisher->content, &publisher->error);
 }
 
-/* Verifies the data that an earlier process has left. No version is built before that. */
+/* Verifies the data that an earlier process has left in the redo log, and releases the lock
+ * meanwhile. No version is built before that. */
 static void verify_log(struct publisher *publisher)
 {
 	struct overlay *overlay = &publisher->content->overlay;
-	const size_t n = overlay->log.n_segments; /* the cleaner removes none meanwhile */
+	/* The cleaner removes no segment during the verification. */
+	const size_t n = overlay->log.n_segments;
 	struct buf damaged = BUF_INIT(0);
 	int r = 0;
 
@@ -313,6 +325,8 @@ struct version_io publisher_io(struct publisher *publisher)
 
 /* ---- the threads ---- */
 
+/* Makes one attempt to store @change as a version, and resumes the tasks that wait for versions. If
+ * Kubo lacked disk space, records how much the retry needs. */
 static void attempt(struct publisher *publisher, struct change *change)
 {
 	struct content *content = publisher->content;
@@ -324,10 +338,10 @@ static void attempt(struct publisher *publisher, struct change *change)
 	publisher->lacks_room = false;
 	publisher->awaits_batches = true;
 	publisher->expected = change->rebuild || change->bytes > live ? live : change->bytes;
-	/* The user may have removed what was too large. */
+	/* If the log has shrunk, the user may have removed the files that did not fit. */
 	publisher->needed = live < change->lacked_live ? 0 : change->lacked_bytes;
 	note_progress(publisher);
-	publish_wake(content); /* another publisher waits for what is due next */
+	publish_wake(content); /* Another publisher must watch for the next name that is due. */
 	if (version_attempt(&content->overlay, change, &io) < 0 && !change->pinned) {
 		log_warn("files/%s is not stored in the cluster yet: %s", change->name,
 			 publisher->error.msg);
@@ -341,7 +355,7 @@ static void attempt(struct publisher *publisher, struct change *change)
 		change->lacked_live = live;
 	}
 	if (publisher->cached > 0 && !content->stopping)
-		content_wake(content); /* its timer drops the cache */
+		content_wake(content); /* Start the timer that evicts the cached blocks. */
 	tasks_resume(content, &content->version_waiters);
 	changes_sweep(&content->overlay);
 	if (!content->overlay.log.map || content->overlay.log.n_segments > 1)
@@ -362,7 +376,9 @@ static void publisher_run(void *arg)
 		struct change *change;
 
 		content->cluster.keep(content->cluster.arg, changes_safe_until(overlay));
-		if (content->stopping) /* the lock is held from here to the wait */
+		/* The lock is held between the last check of this flag and the wait, so no wakeup
+		 * is lost. */
+		if (content->stopping)
 			break;
 		if (overlay->log.unchecked && publisher == content->publishers) {
 			verify_log(publisher);
@@ -418,7 +434,8 @@ int publish_start(struct content *content)
 	if (r == 0)
 		r = thread_start(content, publisher_run, &content->publishers[0]);
 	for (size_t i = 1; r == 0 && i < PUBLISHERS; i++)
-		thread_start(content, publisher_run, &content->publishers[i]); /* one is enough */
+		/* Failures are ignored, because one publisher is enough. */
+		thread_start(content, publisher_run, &content->publishers[i]);
 	return r;
 }
 

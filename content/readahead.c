@@ -5,15 +5,18 @@
 #include "content/blocks.h"
 #include "content/internal.h"
 
+/* A folder with fewer entries gets no read-ahead. */
 #define ENTRIES_MIN 4
-#define CID_BYTES_KEPT ((size_t)4 << 20) /* for each folder; 100 000 usual CIDs fit */
+#define CID_BYTES_KEPT ((size_t)4 << 20) /* limit per folder; 100 000 typical CIDs fit */
+/* The assumed largest size of the first block of an entry. */
 #define FIRST_BLOCK_BYTES ((uint64_t)256 << 10)
-/* Each lookup but the first asks for so many entries, until those that are ahead have these bytes
- * or this number. */
+/* Each lookup except the first requests ENTRIES_PER_LOOKUP entries, until the read-ahead window has
+ * AHEAD_BYTES or AHEAD_ENTRIES. */
 #define ENTRIES_PER_LOOKUP 32
 #define AHEAD_BYTES ((uint64_t)16 << 20)
 #define AHEAD_ENTRIES 1024
 
+/* Returns the read-ahead state of @folder, or NULL. The folder 0 finds a free slot. */
 static struct readahead *find(struct content *content, uint64_t folder)
 {
 	for (size_t i = 0; i < READAHEADS; i++)

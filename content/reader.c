@@ -1,10 +1,10 @@
 /*
- * The bytes of files. A large file is a tree of blocks, whose leaves have the bytes. While a
- * program reads in order, the blocks that it will read next are asked for; otherwise only those
- * that it reads.
+ * A large file is a tree of blocks, whose leaves have the bytes. Sequential reads cause read-ahead;
+ * other reads request only the blocks that they need.
  *
  * Invariant: the work is linear in the number of blocks. A task runs again whenever a block has
- * arrived, so it keeps what it has read, and each run looks at a limited number of further blocks.
+ * arrived, so it keeps the bytes that it has read, and each run visits a limited number of further
+ * blocks.
  */
 #include "content/reader.h"
 
@@ -15,12 +15,14 @@
 #include "content/internal.h"
 #include "content/task.h"
 
+/* The largest read-ahead window, in bytes. */
 #define AHEAD_MAX ((uint64_t)8 << 20)
-/* Read-ahead asks for at most one block in this many bytes, which limits its memory. */
+/* Read-ahead requests at most one block per this many bytes, which limits its memory. */
 #define AHEAD_STEP_MIN 4096
-/* A read that lacks a block also asks for this many of its next ones. */
+/* A read that lacks a block also requests up to this many further blocks of its range. */
 #define BLOCKS_TOGETHER (2 * REMOTE_REQUESTS_MAX)
-/* The kernel can send two reads in the wrong order. */
+/* A read within this many bytes of the previous one counts as sequential, because the kernel can
+ * reorder reads. */
 #define NEAR ((uint64_t)1 << 20)
 
 void reader_open(struct reader *reader, const struct cid *cid, uint64_t size)
@@ -39,8 +41,8 @@ void reader_deinit(struct reader *reader)
 	unixfs_cursor_deinit(&reader->ahead);
 }
 
-/* Asks for the blocks after @off that a program which reads in order needs next, some MiB at a
- * time. */
+/* Requests the blocks after @off. The window grows with the bytes that were read sequentially, and
+ * is refilled when half of it is used. */
 static void read_ahead(struct reader *reader, const struct unixfs_file *file, uint64_t off)
 {
 	uint64_t ahead = reader->in_order < AHEAD_MAX ? reader->in_order : AHEAD_MAX;
@@ -51,7 +53,8 @@ static void read_ahead(struct reader *reader, const struct unixfs_file *file, ui
 	if (ahead == 0 || reader->requested >= reader->size || reader->requested >= off + ahead / 2)
 		return;
 	while (reader->requested < off + ahead && reader->requested < reader->size) {
-		/* The rest of a part that is too large for a block is known when that has come. */
+		/* A span that exceeds one block is a subtree, whose leaves are unknown until its
+		 * root arrives. */
 		if (unixfs_cursor_seek(&reader->ahead, file, reader->requested, &span) < 0 ||
 		    span.end - span.from > KUBO_BLOCK_MAX)
 			break;
@@ -60,7 +63,8 @@ static void read_ahead(struct reader *reader, const struct unixfs_file *file, ui
 	}
 }
 
-/* Asks for the first blocks of a range. A failure is reported when the read gets there. */
+/* Requests the first blocks of a range. A failure is reported only when the read reaches that
+ * block. */
 static void request_range(struct reader *reader, const struct unixfs_file *file, uint64_t off,
 			  uint64_t end)
 {
@@ -71,7 +75,8 @@ static void request_range(struct reader *reader, const struct unixfs_file *file,
 			break;
 }
 
-/* Appends the bytes of a range up to the first block that is not here, which is then @ret_last. */
+/* Appends the bytes of a range to @out. At the first missing block, returns CONTENT_WAIT with the
+ * span of that block in @ret_last. */
 static int append_range(struct reader *reader, const struct unixfs_file *file, uint64_t off,
 			uint64_t end, struct buf *out, struct unixfs_span *ret_last)
 {
@@ -87,6 +92,7 @@ static int append_range(struct reader *reader, const struct unixfs_file *file, u
 	return r;
 }
 
+/* Returns whether @reading, which may be NULL, is for the same range of the same file. */
 static bool continues(const struct partial_read *reading, const struct reader *reader, uint64_t off,
 		      size_t n)
 {
@@ -94,7 +100,7 @@ static bool continues(const struct partial_read *reading, const struct reader *r
 	       cid_equal(&reading->cid, &reader->cid);
 }
 
-/* The task keeps the first @n_done bytes of a range for its next run. */
+/* Saves the first @n_done bytes of a range for the next run of the task. */
 static int keep_progress(struct content_task *task, const struct reader *reader, uint64_t off,
 			 size_t n, const uint8_t *done, size_t n_done)
 {

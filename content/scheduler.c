@@ -9,6 +9,7 @@
 #include "util/clock.h"
 #include "util/container.h"
 
+/* Performs one run of the task, and ends the task unless it waits. The caller holds the lock. */
 static void run_task(struct content_task *task)
 {
 	struct content *content = task->content;
@@ -27,7 +28,7 @@ static void run_task(struct content_task *task)
 		blocks_prioritize(task);
 		return;
 	}
-	list_del(&task->link); /* it may have asked for what it did not need */
+	list_del(&task->link); /* A read-ahead request may have put the task on a wait list. */
 	task_free_progress(task);
 	task->end(task);
 }
@@ -43,6 +44,7 @@ void tasks_resume(struct content *content, struct list *waiters)
 	blocks_evict(content, CONTENT_CACHE_BYTES);
 }
 
+/* Runs a queued task on the content thread. */
 static void on_post(struct mbox_msg *message)
 {
 	struct content_task *task = container_of(message, struct content_task, msg);
@@ -55,6 +57,8 @@ static void on_post(struct mbox_msg *message)
 	pthread_mutex_unlock(&content->lock);
 }
 
+/* Runs the task on the calling thread, which saves a thread switch. Returns false if the task must
+ * be queued instead. */
 static bool run_at_once(struct content_task *task)
 {
 	struct content *content = task->content;

@@ -75,7 +75,7 @@ int segments_open(struct segments *segments, bool create, struct err *e)
 	}
 	if (r < 0)
 		return err_sys(e, r, "cannot use the folder %s", path.s);
-	segments->has_new_names = true; /* an earlier process may not have synced them */
+	segments->has_new_names = true; /* An earlier process may not have synced the folder. */
 	segments->has_ballast = faccessat(segments->folder, BALLAST, F_OK, 0) == 0;
 	return 0;
 }
@@ -101,6 +101,7 @@ uint64_t segments_size(const struct segments *segments)
 	return bytes < SEGMENT_BYTES_MAX ? bytes : SEGMENT_BYTES_MAX;
 }
 
+/* Returns the free bytes of the disk that the log may use. */
 static uint64_t free_bytes(void *arg)
 {
 	const struct segments *segments = arg;
@@ -110,11 +111,13 @@ static uint64_t free_bytes(void *arg)
 
 	if (!segments->data_folder || statvfs(segments->data_folder, &disk) < 0 ||
 	    disk.f_blocks == 0)
-		return UINT64_MAX / 2; /* only a write can tell */
+		/* The free space is unknown; only a write can tell. */
+		return UINT64_MAX / 2;
 	bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
 	return bytes > floor ? bytes - floor : 0;
 }
 
+/* Appends the segment number of each log file as a uint32_t, unsorted and with duplicates. */
 static int list(void *arg, struct buf *ret)
 {
 	const struct segments *segments = arg;
@@ -196,6 +199,8 @@ static int truncate_file(void *arg, uint32_t segment, enum redo_file file, uint6
 	return r;
 }
 
+/* Syncs the data of a segment, then its records, and then the folder if it has new files. Releases
+ * the lock meanwhile. */
 static int sync_segment(void *arg, uint32_t segment)
 {
 	struct segments *segments = arg;
@@ -236,7 +241,8 @@ static int remove_file(void *arg, uint32_t segment, enum redo_file file)
 	return r;
 }
 
-/* The first copy of a file stays. A copy that fails does not prevent the start. */
+/* Copies the files of a damaged segment to SEGMENTS_DAMAGED, without overwriting earlier copies.
+ * Failures are ignored, so that they do not prevent the start. */
 static void keep(void *arg, uint32_t segment)
 {
 	const struct segments *segments = arg;
@@ -281,7 +287,7 @@ void segments_set_ballast(struct segments *segments, uint64_t bytes)
 	} else {
 		fd = openat(segments->folder, BALLAST, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
 			    0600);
-		if (fd >= 0) { /* some file systems cannot allocate space without writing it */
+		if (fd >= 0) { /* Ignore a failure: some file systems do not support fallocate. */
 			fallocate(fd, 0, 0, (off_t)bytes);
 			close(fd);
 		}

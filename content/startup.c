@@ -39,6 +39,7 @@ int startup_open_log(struct content *content, struct err *e)
 	return start_threads(content, e);
 }
 
+/* Replays the redo log, converts old local copies, and starts the log and publisher threads. */
 static int recover_and_start(struct content *content, struct err *e)
 {
 	int r = segments_open(&content->segments, true, e);

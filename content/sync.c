@@ -12,7 +12,8 @@
 #include "content/unstored.h"
 #include "util/clock.h"
 
-/* Writers wait so long for members to copy a version, and a second more for each MiB of the log. */
+/* How long writers wait for other peers to copy a version. Each MiB of live data in the redo log
+ * adds a second. */
 #define COPY_MS 60000
 
 /* ---- the cluster ---- */
@@ -36,9 +37,10 @@ int sync_await_name(struct content_task *task, struct change *change)
 
 struct unfinished_search {
 	struct content_task *task;
-	const struct change *change; /* NULL: any */
+	const struct change *change; /* NULL matches all top-level names. */
 };
 
+/* Fails the task with an explanation if the unfinished @draft is below the searched name. */
 static int refuse_unfinished(void *arg, const struct change *change, const struct inode *draft)
 {
 	const struct unfinished_search *search = arg;
@@ -48,8 +50,9 @@ static int refuse_unfinished(void *arg, const struct change *change, const struc
 	return unstored_explain_draft(search->task->content, draft, &search->task->error);
 }
 
-/* Waits until the cluster has the changes of a top-level name, or with NULL of all.
- * @spares_written: not for a name in which a file is open for writing. */
+/* Waits until the changes of the top-level @name are safe, or those of all names if it is NULL.
+ * Then fails if an unfinished file was left out. With @spares_written, does not wait for names in
+ * which a file is open for writing. */
 static int await_stored(struct content_task *task, const char *name, bool spares_written)
 {
 	struct overlay *overlay = &task->content->overlay;
@@ -71,7 +74,8 @@ static int await_stored(struct content_task *task, const char *name, bool spares
 	return waits ? CONTENT_WAIT : overlay_each_unfinished(overlay, refuse_unfinished, &search);
 }
 
-/* Finds the top-level name of the task's node; NULL stands for all. False: it has no changes. */
+/* Sets *@ret to the top-level name that contains the task's node, or to NULL for the root, which
+ * stands for all names. Returns whether that name has changes. */
 static bool find_changed_name(const struct content_task *task, const char **ret)
 {
 	const struct overlay *overlay = &task->content->overlay;
@@ -119,8 +123,9 @@ int sync_read_stored(struct content_task *task, const struct node *node, struct 
 	return r;
 }
 
-/* A program in another container has no name here, and may be sync(1). It may also be a database,
- * which has files open for writing. */
+/* Makes the fsync of the root or a top-level name wait for the cluster if the calling program is
+ * unknown, as it is in another container: it may be sync(1). It may also be a database, so names
+ * with files that are open for writing are skipped. */
 static int await_for_unknown_caller(struct content_task *task)
 {
 	const struct node *node = node_find(&task->content->overlay.nodes, task->node);
@@ -136,7 +141,7 @@ int content_fsync(struct content_task *task, struct content_open *open)
 {
 	int r = 0;
 
-	if (task->progress.disk_seq) /* the task has already begun to wait for the disk */
+	if (task->progress.disk_seq) /* An earlier run has begun to wait for the disk. */
 		return durable_sync_task(task);
 	if (open->unstored.code < 0) {
 		task->error = open->unstored;
@@ -149,8 +154,9 @@ int content_fsync(struct content_task *task, struct content_open *open)
 	return r != 0 ? r : durable_sync_task(task);
 }
 
-/* ---- room ---- */
+/* ---- disk space ---- */
 
+/* Returns whether the last version of @change is pinned, but no peer has copied it in time. */
 static bool is_stalled(const struct overlay *overlay, const struct change *change)
 {
 	return change->pinned && !change->busy &&
@@ -206,8 +212,9 @@ uint64_t sync_disk_floor(void *arg)
 	return content->cluster.disk_floor(content->cluster.arg);
 }
 
-/* If Kubo is on the disk of the log, it needs as much room again for the changes. So they are
- * stored before the log has taken a third of the room, also those of drafts. */
+/* Has large changes stored, including drafts, once the redo log takes a third of the available
+ * space. This applies if Kubo shares the disk of the log, because Kubo needs as much space again.
+ * Returns CONTENT_WAIT if the writer must wait for that, and otherwise 0. */
 static int store_early(struct content_task *task)
 {
 	struct content *content = task->content;

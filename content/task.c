@@ -18,7 +18,7 @@ int task_wait(struct content_task *task, struct list *waiters)
 
 int task_yield(struct content_task *task)
 {
-	list_del(&task->link); /* it may have asked for what it did not need */
+	list_del(&task->link); /* A read-ahead request may have put the task on a wait list. */
 	if (task->content->stopping)
 		return task_may_wait(task);
 	mbox_post(&task->content->mbox, &task->msg);

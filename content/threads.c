@@ -6,7 +6,7 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define STOP_MS 3000 /* for the disk */
+#define STOP_MS 3000 /* how long the shutdown waits for threads that are blocked on the disk */
 #define TICK_MS 50
 
 void content_enter(struct content *content, struct err *e)
@@ -34,7 +34,8 @@ void content_wake(struct content *content)
 int thread_start(struct content *content, uv_thread_cb run, void *arg)
 {
 	uv_thread_t thread;
-	const int r = uv_thread_create(&thread, run, arg); /* some C libraries give a small stack */
+	/* Use libuv, because the default stack of pthread_create is small in some C libraries. */
+	const int r = uv_thread_create(&thread, run, arg);
 
 	if (r == 0) {
 		pthread_detach(thread);

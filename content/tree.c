@@ -22,7 +22,7 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-#define PRELOAD_BYTES_MAX (128 << 10) /* The kernel's first read would ask for so many. */
+#define PRELOAD_BYTES_MAX (128 << 10) /* the size of the kernel's first read request */
 
 /* ---- nodes ---- */
 
@@ -31,7 +31,8 @@ static struct node *node_of(const struct content_task *task, uint64_t number)
 	return node_find(&task->content->overlay.nodes, number);
 }
 
-/* NULL: the node is no such link. */
+/* Returns the record of the recent link(2) that created @copy. Returns NULL if there is none, it
+ * has expired, or one of the two files has changed. */
 static const struct recent_link *recent_link_of(const struct content_task *task,
 						const struct node *copy)
 {
@@ -134,6 +135,7 @@ int content_attr(struct content_task *task, struct content_node *ret)
 	return r;
 }
 
+/* Appends the target of a symbolic link that is stored in IPFS. @arg is the task. */
 static int read_stored_target(void *arg, const struct base *base, uint64_t off, size_t n,
 			      struct buf *out)
 {
@@ -159,6 +161,7 @@ int content_readlink(struct content_task *task, struct buf *target)
 	return r == 0 ? buf_terminate(target) : r;
 }
 
+/* content_path shows only this many of the innermost nodes of a path. */
 #define PATH_PARTS 64
 
 int content_path(const struct content_task *task, struct buf *out)
@@ -214,8 +217,8 @@ int tree_end_open(struct content_task *task, struct content_open *open, int resu
 	return result;
 }
 
-/* Sets @out to all bytes of a small file that the cache has. Only a file that was never open
- * qualifies, since the kernel locks the pages for which it has sent a request. */
+/* Sets @out to all bytes of a small file whose only block is cached. The file must never have been
+ * open, because the kernel locks the pages for which a read request is pending. */
 static void preload_bytes(struct content_task *task, const struct node *node, struct buf *out)
 {
 	struct unixfs block;
@@ -269,7 +272,8 @@ int content_open_file(struct content_task *task, int flags, struct content_opene
 	return tree_end_open(task, open, open_file(task, open, flags, ret), &ret->open);
 }
 
-/* The entries are read by content_list, since a program that only syncs the folder needs none. */
+/* Checks that the task's node is a folder. Its entries are left to content_list, because a program
+ * that only syncs the folder does not need them. */
 static int open_folder(struct content_task *task, struct content_open *open)
 {
 	struct node *folder = node_of(task, task->node);
@@ -291,7 +295,7 @@ static int open_folder(struct content_task *task, struct content_open *open)
 	if (guess_skips_folder(task, folder, r))
 		return 0;
 	if (r == 0 && block.type != UNIXFS_FOLDER && block.type != UNIXFS_SHARD)
-		return -ESTALE; /* a pin whose type was not known */
+		return -ESTALE; /* The node was wrongly guessed to be a folder. */
 	return r;
 }
 
@@ -304,7 +308,7 @@ int content_open_folder(struct content_task *task, struct content_open **ret)
 
 int content_close(struct content_task *task, struct content_open *open)
 {
-	/* The kernel does not say who has closed the file. */
+	/* The kernel does not say who closes a file, so attribute the close to its opener. */
 	task->caller.uid = open->uid;
 	task->caller.thread = open->thread;
 	tree_free_open(task->content, open, true);
@@ -330,6 +334,7 @@ struct stored_read {
 	struct content_open *open;
 };
 
+/* Appends a range of an open file that is stored in IPFS, and not in the overlay. */
 static int read_stored_bytes(void *arg, const struct base *base, uint64_t off, size_t n,
 			     struct buf *out)
 {
@@ -365,7 +370,8 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 	struct place place;
 	int r;
 
-	if (first == 0 && !task->progress.has_listed && open->is_listed) { /* rewinddir(3) */
+	/* Reload the folder after rewinddir(3). */
+	if (first == 0 && !task->progress.has_listed && open->is_listed) {
 		listing_deinit(&open->listing);
 		open->is_listed = false;
 		open->prefetched = open->requested = 0;
@@ -379,7 +385,7 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 		return r;
 	if (!guess_skips_folder(task, folder, 0))
 		r = folder_list(task, &open->listing, &place, folder ? folder->name : "");
-	if (guess_skips_folder(task, folder, r)) { /* only the entries of the overlay are left */
+	if (guess_skips_folder(task, folder, r)) { /* List only the entries of the overlay. */
 		place.cid.len = 0;
 		r = folder_list(task, &open->listing, &place, "");
 	}

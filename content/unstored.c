@@ -18,10 +18,10 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define SHOW_MS 100 /* for which status/files waits */
-/* A name that cannot be stored for this time is a problem. */
+#define SHOW_MS 100 /* how long a status query waits for the lock */
+/* A name appears in health/problems when storing it has failed or hung for this long. */
 #define STUCK_MS timer_ms("files_stuck", 60000)
-#define NAMED_MAX 10 /* names in health/problems */
+#define NAMED_MAX 10 /* the largest number of names that health/problems lists */
 
 static int add_line(struct buf *out, const char *line)
 {
@@ -55,7 +55,7 @@ static const char *error_of(const struct change *change)
 	return change->error ? change->error->msg : strerror(-change->status);
 }
 
-/* NULL: there is nothing to say. */
+/* Returns the state of @change for status/files, or NULL if there is nothing to report. */
 static const char *state_of(struct content *content, const struct change *change)
 {
 	if (change_is_safe(change))
@@ -78,10 +78,11 @@ void unstored_describe(struct content *content, const char *name, char *out, siz
 		 state && change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
 }
 
+/* The text of status/files or health/problems while it is built. */
 struct report {
 	struct content *content;
 	struct buf *out;
-	int names;
+	int names; /* number of problems so far, including unlisted ones */
 };
 
 static int add_unfinished(void *arg, const struct change *change, const struct inode *draft)
@@ -144,7 +145,7 @@ bool content_has_unstored(struct content *content, const char *name)
 
 /* ---- health/problems ---- */
 
-/* NULL: the name is stored, or is on its way. */
+/* Returns why @change could not be stored for STUCK_MS, or NULL if it is not stuck. */
 static const char *why_stuck(struct content *content, const struct change *change, int64_t now_ms)
 {
 	if (change_is_safe(change))
@@ -169,6 +170,7 @@ static int add_unfinished_problem(void *arg, const struct change *change, const 
 	return add_line(report->out, line);
 }
 
+/* Appends a line about damage to the redo log, until the user removes SEGMENTS_DAMAGED. */
 static int add_damage(struct content *content, struct buf *out)
 {
 	const struct path folder = path_in(content->data_folder, SEGMENTS_DAMAGED);
@@ -194,6 +196,7 @@ static int add_damage(struct content *content, struct buf *out)
 	return r < 0 ? r : add_line(out, folder.s);
 }
 
+/* Appends all lines for health/problems. Returns the number of affected names, or -errno. */
 static int add_problems(struct content *content, struct buf *out)
 {
 	const struct err *const failures[] = { &content->log.failure, &content->log.unconverted };
@@ -241,7 +244,7 @@ int content_problems(struct content *content, struct buf *out)
 	return r;
 }
 
-/* ---- a stop ---- */
+/* ---- shutdown ---- */
 
 bool content_flush(struct content *content, int64_t began_ms)
 {
@@ -298,8 +301,8 @@ static int add_base(void *arg, const char *name, const struct cid *base)
 	return cid_defined(base) ? buf_append(arg, base, sizeof(*base)) : 0;
 }
 
-/* Calls @each with each unstored name and its base. With @origins, it is called again with the pin
- * to which the inodes refer, if that is another one. */
+/* Calls @each with each unstored top-level name and its base. With @origins, calls it a second time
+ * with the pin to which the name's inodes refer, if that differs from the base. */
 static int each_unstored(const char *data_folder, bool origins,
 			 int (*each)(void *arg, const char *name, const struct cid *base),
 			 void *arg)

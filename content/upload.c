@@ -10,8 +10,10 @@
 #include "util/clock.h"
 
 #define FORM_TYPE "multipart/form-data; boundary="
+/* Once the request runs, the buffer is sent whenever it has this many bytes. */
 #define PART_BYTES ((size_t)128 << 10)
 #define MEMORY_MAX ((size_t)4 << 30)
+/* The space for the name of a block in the final folder, which is its index in decimal. */
 #define NAME_BYTES 24
 
 static const char *boundary(const struct upload *upload)
@@ -19,7 +21,8 @@ static const char *boundary(const struct upload *upload)
 	return upload->type + strlen(FORM_TYPE);
 }
 
-/* Begins a CAR file. The first one has no root, which is known only at the end. */
+/* Begins a part of the form with the header of a CAR file. The first file has the blocks but no
+ * @root, which is known only at the end. The second file names the root. */
 static int put_car(struct upload *upload, const struct cid *root)
 {
 	const int r =
@@ -34,7 +37,8 @@ static int put_car(struct upload *upload, const struct cid *root)
 static int begin(struct upload *upload)
 {
 	static const struct cid none = { .len = 0 };
-	unsigned long long random[2]; /* so that no file contains the boundary */
+	/* The boundary is random, so that no file contains it. */
+	unsigned long long random[2];
 
 	if (getrandom(random, sizeof(random), 0) != sizeof(random))
 		return -EIO;
@@ -44,6 +48,7 @@ static int begin(struct upload *upload)
 	return put_car(upload, &none);
 }
 
+/* Sends the buffered bytes, and first starts the request if it is not running. */
 static int send_out(struct upload *upload)
 {
 	int r = upload->is_running ? 0 : blocking_kubo_import_begin(&upload->kubo, upload->type);
@@ -65,8 +70,8 @@ static int put_in_car(void *arg, const struct cid *cid, const void *p, size_t n)
 	return send_out(upload);
 }
 
-/* In the folder, a block is an entry with raw bytes, so that the pin does not include what the
- * block refers to. */
+/* Adds a link to the block for the final folder. The link has the raw codec, so that the hold does
+ * not include the blocks to which this block refers. */
 static int add_entry(struct upload *upload, const struct cid *cid, size_t n)
 {
 	size_t hash_len;

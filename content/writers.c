@@ -12,10 +12,12 @@
 #include "util/path.h"
 
 #define WRITERS_FILE "files/writers"
+/* The number of slots in the file. The ID of a writer determines its slot. */
 #define PLACES 65536
 #define FREE_PLACE_TRIES 16
 
-/* Its numbers are little-endian. It never spans two sectors, so it is written as a whole. */
+/* A slot of the file, with little-endian numbers. It never spans two sectors, so it is written
+ * atomically. */
 struct place {
 	uint64_t writer, number;
 };
@@ -25,7 +27,7 @@ static off_t offset_of(uint64_t writer)
 	return (off_t)((writer >> 2) % PLACES * sizeof(struct place));
 }
 
-/* With the lock. */
+/* Opens the file unless it is open. The caller holds writers.lock. */
 static int open_file(struct writers *writers, bool creates, struct err *e)
 {
 	struct path path;
@@ -46,7 +48,8 @@ static int open_file(struct writers *writers, bool creates, struct err *e)
 	return 0;
 }
 
-/* With the lock. What cannot be read is free. */
+/* Reads the slot for @writer, which another writer may occupy. An unreadable slot counts as free,
+ * and is returned as zeros. The caller holds writers.lock. */
 static struct place read_place(struct writers *writers, uint64_t writer)
 {
 	struct place place;
@@ -57,6 +60,7 @@ static struct place read_place(struct writers *writers, uint64_t writer)
 	return (struct place){ le64toh(place.writer), le64toh(place.number) };
 }
 
+/* Returns the last number of @writer, or 0 if the file does not have that writer. */
 static uint64_t last_number(void *arg, uint64_t writer)
 {
 	struct writers *writers = arg;
@@ -68,7 +72,7 @@ static uint64_t last_number(void *arg, uint64_t writer)
 	return place.writer == writer ? place.number : 0;
 }
 
-/* It prefers a writer whose place is free. */
+/* Returns a random ID for a new writer, preferably one whose slot is free. */
 static uint64_t random_writer(void *arg)
 {
 	struct writers *writers = arg;
@@ -103,7 +107,8 @@ void writers_deinit(struct writers *writers)
 	pthread_mutex_destroy(&writers->lock);
 }
 
-/* The name of a new file is not synced: if it is lost, so are all numbers. */
+/* The folder is not synced after the file is created. A crash can then lose only the whole file,
+ * which is safe. */
 int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, struct err *e)
 {
 	const struct place new = { htole64(stamp.writer), htole64(stamp.number) };
@@ -113,7 +118,7 @@ int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, s
 	pthread_mutex_lock(&writers->lock);
 	r = open_file(writers, true, e);
 	old = read_place(writers, stamp.writer);
-	errno = ENOSPC; /* for a short write */
+	errno = ENOSPC; /* A short write does not set errno. */
 	if (r == 0 && (old.writer == stamp.writer ? old.number : 0) != last)
 		r = -EBUSY;
 	else if (r == 0 &&

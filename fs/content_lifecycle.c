@@ -7,7 +7,8 @@
 #include "fs/requests.h"
 #include "util/clock.h"
 
-/* For a stop to store what is pending. The rest of it needs some of its ten seconds, too. */
+/* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
+ * seconds. */
 #define FLUSH_MS 4000
 
 static void expire_name(void *fs, uint64_t folder, const char *name)
@@ -32,7 +33,8 @@ int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 	return r;
 }
 
-/* The peer has the last answer, so that health/problems and the metrics never wait for content/. */
+/* Passes the current problems of files/ to cluster/, which caches them so that health/problems and
+ * the metrics never wait for content/. Also starts the merges that are due. */
 void files_tick(struct fs *fs)
 {
 	struct buf problems = BUF_INIT(0);

@@ -28,6 +28,7 @@ static bool needs_reason(int r)
 	return true;
 }
 
+/* Records the reason for the error @r in the file `why`. */
 static void explain(struct content_request *request, int r)
 {
 	/* task.error can be left over from an earlier run of the task. */
@@ -37,7 +38,7 @@ static void explain(struct content_request *request, int r)
 
 	call_who(request->req, &who);
 	if (buf_str(&path, "files") == 0 && content_path(&request->task, &path) == 0) {
-		if (r == -EPERM) /* a refused change is in the audit, as for pins/ */
+		if (r == -EPERM) /* A refused change also goes to the audit log, as in pins/. */
 			fs_record(request->fs, &who, (const char *)path.data, r, reason);
 		else
 			why_add(request->fs->why, who.uid, who.program, (const char *)path.data, r,
@@ -46,6 +47,7 @@ static void explain(struct content_request *request, int r)
 	buf_deinit(&path);
 }
 
+/* Performs one run of the request's task, and answers the kernel if the operation fails. */
 static int run(struct content_task *task)
 {
 	struct content_request *request = container_of(task, struct content_request, task);
@@ -88,6 +90,8 @@ static bool removes_trees(struct content_task *task)
 	return is_rm(task) && caller_is_recursive(task->caller.thread);
 }
 
+/* Returns 0 if the mount accepts changes and the caller has the right to change pins. Otherwise
+ * returns -errno. */
 static int may_change(fuse_req_t req, uint64_t ino, const char *name)
 {
 	CALL(req, ino);

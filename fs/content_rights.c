@@ -14,6 +14,7 @@ bool content_rights_is_guest(const struct fs *fs, struct fuse_req *req)
 	return uid != 0 && uid != fs->uid;
 }
 
+/* Returns the caller's user and groups. The result points into @groups. */
 static struct rights_user user_of(struct fuse_req *req, gid_t groups[CALLER_GROUPS_MAX])
 {
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
@@ -63,14 +64,15 @@ void content_rights_show(const struct fs *fs, struct fuse_req *req, const struct
 	st->st_gid = rights_content_group(rights);
 	if (!rights->is_shared || rights->groups[RIGHT_WRITE] == RIGHTS_NO_GROUP)
 		return;
-	if (node->versions) { /* as in pins/ */
+	if (node->versions) { /* The group may remove earlier versions, as in pins/. */
 		st->st_mode |= S_IWGRP;
 		return;
 	}
 	if (!node->guest && !(st->st_mode & S_IWGRP))
 		return;
-	/* The kernel has one owner for all users, so it has to ask again for each. It does not do
-	 * that for an open file, which therefore stays with its guest. */
+	/* The owner depends on the caller, but the kernel caches one owner for all users, so
+	 * caching is disabled. The kernel does not refresh the owner of an open file, so a file
+	 * that is being written always shows its guest. */
 	entry->entry_timeout = entry->attr_timeout = 0;
 	if (node->guest && (node->written || caller == node->guest))
 		st->st_uid = node->guest;

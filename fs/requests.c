@@ -23,41 +23,47 @@
 #define LOG_AREA "fs"
 #include "util/log.h"
 
-/* The other thread takes over when a task has run for one to two times as long. */
+/* The standby thread checks the FUSE thread at this interval, and takes over if one task has run
+ * for a whole interval. */
 #define RELIEF_NS (5 * NS_PER_MS)
-/* The FUSE thread looks for the next request of a busy program for so long before it sleeps. */
+/* During a burst of requests, the FUSE thread polls this long for the next one before it sleeps. */
 #define POLL_NS (NS_PER_MS / 10)
-/* A task or a poll that takes this long shows that the disk is slow, or that the machine is busy.
- * The thread then does without it for PAUSE_FACTOR times as long. */
+/* A task or a poll that takes longer than SLOW_NS shows that the disk is slow or the machine is
+ * busy. The FUSE thread then stops running changes itself, or stops polling, for PAUSE_FACTOR times
+ * the measured duration. */
 #define SLOW_NS NS_PER_MS
 #define PAUSE_FACTOR 20
-/* A single task is also slow if its thread is preempted. So a slow one adds so many points, any
- * other one takes one away, and only more than SLOW_POINTS_MAX cause a pause. */
+/* A single task can be slow just because its thread was preempted. So a slow task adds SLOW_POINTS
+ * to a score, a fast task subtracts one, and only a score above SLOW_POINTS_MAX causes a pause. */
 #define SLOW_POINTS 8
 #define SLOW_POINTS_MAX 16
 
-/* These are part of version 7.38 of the protocol, which older headers lack. */
+/* The flag EXPIRE_ONLY is part of version 7.38 of the FUSE protocol, which older headers lack. */
 #define EXPIRE_MINOR 38
 #define EXPIRE_ONLY 1
 
+/* The two threads that take turns as the FUSE thread and the standby thread. */
 struct requests {
 	uv_thread_t threads[2];
 	unsigned n_threads;
 
-	uv_mutex_t lock; /* It protects this paragraph, and passes on the state of the mount. */
-	uv_cond_t wake;
+	/* Protects the fields up to @tasks, and hands the state of the mount over from one FUSE
+	 * thread to the next. */
+	uv_mutex_t lock;
+	uv_cond_t wake; /* wakes the standby thread */
 	uv_thread_t fuse_thread;
 	bool has_fuse_thread, has_ended;
 	bool is_in_task;    /* The FUSE thread is posting a task. */
-	bool standby_rests; /* The other thread waits until it is woken. */
-	uint64_t tasks;     /* So many were posted. */
+	bool standby_rests; /* The standby thread sleeps without a timeout. */
+	uint64_t tasks;     /* number of tasks posted so far */
 
-	/* Only the FUSE thread uses the rest. */
-	int64_t task_ended_ns; /* It is 0 if the last request was not for files/. */
-	bool is_in_burst;      /* The last request has followed a task at once. */
+	/* Only the FUSE thread uses the following fields. Their times are monotonic. */
+	int64_t task_ended_ns; /* 0 if the last request was not for files/ */
+	bool is_in_burst;      /* The last request arrived right after a task. */
+	/* the ends of the pauses; see SLOW_NS */
 	int64_t no_polls_until_ns, no_changes_until_ns;
 	unsigned slow_points;
-	bool can_expire;
+	bool can_expire; /* The kernel supports EXPIRE_ONLY. */
 };
 
 static int64_t monotonic_ns(void)
@@ -65,6 +71,7 @@ static int64_t monotonic_ns(void)
 	return (int64_t)uv_hrtime();
 }
 
+/* Sets *@until_ns to the end of a pause if more than SLOW_NS have passed since @began_ns. */
 static void pause_if_slow(int64_t began_ns, int64_t now_ns, int64_t *until_ns)
 {
 	if (now_ns - began_ns > SLOW_NS)
@@ -73,7 +80,7 @@ static void pause_if_slow(int64_t began_ns, int64_t now_ns, int64_t *until_ns)
 
 /* ---- the first request ---- */
 
-/* NULL: @buf is another request. */
+/* Returns the arguments of a FUSE_INIT request, or NULL if @buf is another request. */
 static const struct fuse_init_in *init_of(const struct fuse_buf *buf)
 {
 	const struct fuse_in_header *header = buf->mem;
@@ -83,8 +90,9 @@ static const struct fuse_init_in *init_of(const struct fuse_buf *buf)
 	return (const struct fuse_init_in *)(header + 1);
 }
 
-/* Like dup. ThreadSanitizer does not see libuv close its sockets, so it reports a race if dup or
- * fcntl returns the number of one. It does see that eventfd returns a new descriptor. */
+/* Duplicates @fd as dup(2) does. ThreadSanitizer does not see libuv close its sockets, so it
+ * reports a race if dup or fcntl reuses the number of such a socket. It does see that eventfd
+ * returns a new descriptor. */
 static int duplicate(int fd)
 {
 	const int copy = eventfd(0, EFD_CLOEXEC);
@@ -118,7 +126,8 @@ static void process_init(struct fs *fs, const struct fuse_buf *buf)
 	fuse_session_process_buf(fs->session, buf);
 	dup3(device, fd, O_CLOEXEC);
 	while ((n = read(ends[0], &reply, sizeof(reply))) > 0) {
-		if (reply.header.unique == 0) /* a notice, but the kernel has cached nothing yet */
+		/* Drop notifications: the kernel has cached nothing yet. */
+		if (reply.header.unique == 0)
 			continue;
 		if (reply.header.error == 0)
 			reply.init.flags |= FUSE_PARALLEL_DIROPS;
@@ -134,13 +143,14 @@ out:
 
 /* ---- the two threads ---- */
 
-/* The caller holds the lock. */
+/* Returns whether the calling thread is the FUSE thread. The caller holds requests.lock. */
 static bool is_fuse_thread(const struct requests *requests)
 {
 	return requests->has_fuse_thread && pthread_equal(requests->fuse_thread, pthread_self());
 }
 
-/* Returns when the caller is the FUSE thread: true; false: the mount has ended. */
+/* Blocks until the calling thread is the FUSE thread, and returns true. The standby thread takes
+ * over here when the other thread is stuck in a task. Returns false if the mount has ended. */
 static bool await_turn(struct requests *requests)
 {
 	bool has_turn;
@@ -170,6 +180,8 @@ static bool await_turn(struct requests *requests)
 	return has_turn;
 }
 
+/* Records how long a task took. After several slow tasks, changes are left to the content thread
+ * for a while. */
 static void note_task(struct requests *requests, int64_t began_ns, int64_t now_ns)
 {
 	requests->task_ended_ns = now_ns;
@@ -187,7 +199,9 @@ void requests_post_task(struct fs *fs, struct content_task *task)
 	const int64_t began_ns = monotonic_ns();
 
 	uv_mutex_lock(&requests->lock);
-	if (is_fuse_thread(requests)) { /* One request can forget many nodes. */
+	/* A batch of forgets posts many tasks, and the standby thread may have taken over during an
+	 * earlier one. */
+	if (is_fuse_thread(requests)) {
 		task->changes_at_once = began_ns >= requests->no_changes_until_ns;
 		requests->is_in_task = true;
 		requests->tasks++;
@@ -206,8 +220,8 @@ void requests_post_task(struct fs *fs, struct content_task *task)
 
 /* ---- reading ---- */
 
-/* A program that works through many files sends its next request sooner than a sleeping processor
- * wakes up. Other threads that want this processor get it. */
+/* Polls for the next request for up to POLL_NS. A program that works through many files sends it
+ * sooner than a sleeping processor wakes up. The loop yields the processor to other threads. */
 static void poll_briefly(struct requests *requests, struct pollfd *device)
 {
 	const int64_t began_ns = requests->task_ended_ns;
@@ -221,7 +235,7 @@ static void poll_briefly(struct requests *requests, struct pollfd *device)
 	pause_if_slow(began_ns, now_ns, &requests->no_polls_until_ns);
 }
 
-/* Returns false if the connection has ended. */
+/* Reads and handles one kernel request. Returns false if the connection has ended. */
 static bool serve_request(struct fs *fs, struct pollfd *device, struct fuse_buf *buf)
 {
 	struct requests *requests = fs->requests;
@@ -247,6 +261,8 @@ static bool serve_request(struct fs *fs, struct pollfd *device, struct fuse_buf 
 	return true;
 }
 
+/* Finishes copying renamed drafts, ends both threads, and reports the end of the mount to the
+ * loop. */
 static void end_mount(struct fs *fs)
 {
 	while (!list_empty(&fs->copies))
@@ -259,7 +275,7 @@ static void end_mount(struct fs *fs)
 		mbox_post(fs->opt.mbox, fs->opt.ended);
 }
 
-/* This is like fuse_session_loop, but copies renamed drafts between two requests. */
+/* Serves requests as fuse_session_loop does, but also copies renamed drafts between requests. */
 static void run_thread(void *arg)
 {
 	struct fs *fs = arg;
@@ -294,6 +310,7 @@ int requests_start(struct fs *fs)
 	return r;
 }
 
+/* Does nothing: the signal only serves to interrupt a blocking read. */
 static void on_signal(int number)
 {
 }
@@ -332,7 +349,8 @@ bool requests_can_expire(const struct fs *fs)
 	return fs->requests->can_expire;
 }
 
-/* The function of libfuse for this exists since 3.13, and has other parameters since 3.15. */
+/* This writes the notification directly, because libfuse has a function for it only since 3.13, and
+ * changed its parameters in 3.15. */
 void requests_expire_name(struct fs *fs, uint64_t folder, const char *name)
 {
 	const size_t name_len = strlen(name);
