@@ -1,16 +1,20 @@
 /*
- * Reports why changes are refused: raft_node_blocked (declared in raft_node_internal.h), and disks
- * that cannot be written. Each member sends its disk error to the others. Loop's thread.
+ * Detects when full or failing disks keep the cluster from accepting changes. Each member reports
+ * its disk error to the others. availability.c also implements raft_node_blocked
+ * (raft_node_internal.h). All functions run on the loop thread.
  */
 #pragma once
 
 #include "consensus/raft/raft_node_internal.h"
 
-/* The errno of why this peer can write neither pins nor log; 0: it can. */
+/* Returns a positive errno if this peer's disk is nearly full or cannot be written, and otherwise
+ * 0. */
 uint8_t availability_disk_error(const struct raft_node *r);
-/* -errno with the reason if disks, here or of other voters, keep changes from being committed or
- * applied here. 0: disks are not the reason. */
+
+/* Checks whether disk errors block changes, because this peer cannot apply entries or no quorum of
+ * voters can write. Returns -errno with the reason in @e if so, and otherwise 0. */
 int availability_explain(const struct raft_node *r, struct err *e);
-/* Called by each raft_node_process: proposals that have waited for disks for WAIT_MS fail with that
- * reason. */
+
+/* Updates r->disks_full, and makes the pending proposals time out early if disk errors have blocked
+ * them for WAIT_MS. Call it periodically. */
 void availability_update(struct raft_node *r);

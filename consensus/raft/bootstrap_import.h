@@ -1,6 +1,8 @@
-/* Starts a cluster from an imported pinset, on a peer that belongs to no cluster or is offline, or
- * from the pinset of its former cluster.
- * Worker thread. */
+/*
+ * Bootstraps a raft cluster from an imported pinset, on a peer that has no cluster or runs offline.
+ * The pins can also come from the peer's former cluster of ipfs-cluster-service. Each function
+ * names the thread that may call it.
+ */
 #pragma once
 
 #include "consensus/consensus.h"
@@ -8,17 +10,24 @@
 
 struct raft_node;
 
-/* All or nothing. Keeps the members if @ld asks for it and there are any; otherwise this peer is
- * the only member, and others join it. */
+/* Atomically replaces the pinset with the pins in @b, and bootstraps a cluster from it, on the
+ * worker thread. With CONSENSUS_PEERSET_KEEP in @ld, the members stay the same; otherwise this peer
+ * is the only member. Returns 0, -EINPROGRESS if the pins are stored but the bootstrap must be
+ * retried, or another -errno. */
 int bootstrap_import(struct raft_node *r, struct bulk *b, struct consensus_load *ld, struct err *e);
-/* With libraft stopped: starts a cluster with the pins of the former one. -EINPROGRESS: the pins
- * are in the store, and bootstrap_import_retry completes the rest. */
+
+/* Bootstraps a cluster with the pins of ipfs-cluster-service (r->opt.former). Call it while libraft
+ * is stopped, on the worker thread or before the loop runs. Returns 0, -EINPROGRESS if the pins are
+ * stored but the bootstrap must be retried, or another -errno. */
 int bootstrap_take_over(struct raft_node *r, void *none, struct err *e);
-/* Loop's thread: retries a bootstrap whose pins are in the store but which could not be
- * completed. */
+
+/* Retries an unfinished bootstrap when r->resume_ms is reached, or starts one if the user has
+ * created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
 void bootstrap_import_retry(struct raft_node *r);
-/* Loop's thread, called for each frame: if a member has restarted the cluster from an imported
- * pinset, this peer adopts that lineage. From then on it must not win an election with its own
- * pinset, or the import would be lost. */
+
+/* Checks whether the @lineage of the member @from shows that the cluster was restarted from an
+ * imported pinset. If so, this peer dumps its own pins and adopts the lineage. It does not stand
+ * for election until it has the imported pinset, because its victory would undo the import. Call it
+ * on the loop thread for each received frame. */
 void bootstrap_import_follow(struct raft_node *r, const struct peerid *from,
 			     const uint8_t lineage[16]);

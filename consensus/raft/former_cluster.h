@@ -1,16 +1,17 @@
 /*
- * Waits until the members of a former cluster have found each other, and starts the cluster that
- * replaces it on the one whose log ends last; the others join it. Loop's thread.
+ * Replaces a raft cluster of ipfs-cluster-service, the former cluster, with a cluster of pinfs. The
+ * member with the most recent former log is the founder: it bootstraps the new cluster with its
+ * pins, and the others join. The functions that take a node run on the loop thread.
  *
- * Normal path: the waiting peers tell each other the end of their logs every second. The one whose
- * log ends last starts a cluster as soon as it knows all others (founder_is_self). Meanwhile each
- * of them asks the others to let it join, like any new peer.
+ * Normal path: every second, the waiting peers tell each other where their former logs end, and ask
+ * to join like any new peer. The founder starts the cluster as soon as it has the reports of all
+ * other members (founder_is_self).
  *
  * Failures:
- * - A peer restarts or loses its connection: it reports its log again, because it may have run in
- *   the former cluster meanwhile. Until then no cluster starts.
- * - A peer crashes while it starts the cluster: bootstrap.c completes or discards the attempt.
- * - A peer never returns: the user imports a dump on another one, and the rest join that one.
+ * - A peer restarts or loses its connection: it must report its log again, because it may have run
+ *   ipfs-cluster-service meanwhile. Until then no cluster starts.
+ * - The founder crashes during the bootstrap: bootstrap.c completes or discards the attempt.
+ * - A peer never returns: the user imports a dump on another peer, which the rest then join.
  */
 #pragma once
 
@@ -24,27 +25,39 @@
 
 struct raft_node;
 
+/* A member of the former cluster, which might have to bootstrap the new one. */
 struct founder_candidate {
 	struct peerid peer;
-	uint64_t term, index; /* of the last entry in its former log; 0, 0: it has none */
-	bool known;           /* the peer has reported them, and belongs to no cluster */
+	/* Term and index of the last entry in the peer's former log. Both are 0 if it has no such
+	 * log. */
+	uint64_t term, index;
+	bool known; /* The peer has recently reported @term and @index, and has no cluster yet. */
 };
 
-/* Whether @self starts the cluster. The logs do not change while their owners wait, and each peer
- * needs to know the end of all of them, so no two peers can both get true. */
+/* Returns whether @self must bootstrap the cluster: all @n other members have reported, and @self
+ * has the most recent log. The logs do not change while the peers wait, so at most one peer gets
+ * true. */
 bool founder_is_self(const struct founder_candidate *self, const struct founder_candidate *others,
 		     size_t n);
-/* The known peer whose log ends last; @self counts as known. */
+
+/* Returns the candidate with the most recent log, among @self and the @others that have reported.
+ * The highest term wins, then the highest index, then the lowest peer ID. */
 const struct founder_candidate *founder_latest(const struct founder_candidate *self,
 					       const struct founder_candidate *others, size_t n);
 
-/* After bootstrap_start, before the loop runs. A peer without others takes the pins over at once.
- */
+/* Starts to wait for the other members if the node has a former cluster. A sole member takes over
+ * its pins at once. Call it after bootstrap_start, before the loop runs. Returns 0 or -errno. */
 int former_cluster_start(struct raft_node *r, struct err *e);
-/* Periodically, before peerset_update: a peer must know our log before we ask to join it. */
+
+/* Reports the end of this peer's former log to the other members, and bootstraps the cluster if
+ * this peer is the founder. Call it periodically before peerset_update, so that the report precedes
+ * the request to join. */
 void former_cluster_update(struct raft_node *r);
-/* FRAME_LOG_END arrived from a peer without a cluster. */
+
+/* Handles a FRAME_LOG_END, in which the peer @from reports where its former log ends. */
 void former_cluster_receive(struct raft_node *r, const struct peerid *from, const uint8_t *p,
 			    size_t n);
-/* The peer was connected or disconnected, or has a cluster now. */
+
+/* Discards what @peer has reported about its former log. Call it when the peer connects,
+ * disconnects, or turns out to have a cluster. */
 void former_cluster_forget(struct raft_node *r, const struct peerid *peer);

@@ -367,7 +367,7 @@ static void on_cluster_started(struct raft_node *r, int status)
 			finish_request(r, p, 0, "");
 }
 
-/* When peers wait for each other, the one with the lowest ID starts the cluster. */
+/* Among peers that wait to join each other, the one with the lowest ID starts the cluster. */
 static bool is_mutual_founder(const struct raft_node *r, const struct peerid *peer)
 {
 	const struct peerset *s = &r->peerset;

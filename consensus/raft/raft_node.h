@@ -1,5 +1,9 @@
 /*
- * The raft implementation of consensus.h for one peer. Loop's thread. How it works: docs/raft.md.
+ * Creates the raft node, the consensus engine (consensus/consensus.h) of a peer in raft mode.
+ * docs/raft.md explains how it works.
+ *
+ * Call these functions on the loop thread, or before the loop runs. The caller frees the node with
+ * consensus_ops.close.
  */
 #pragma once
 
@@ -11,53 +15,71 @@
 struct bulk;
 struct host;
 
-/* The raft cluster of ipfs-cluster-service to which a new peer belonged. Its members start one
- * cluster of pinfs with its pins: "Replacing ipfs-cluster-service" in docs/raft.md. */
+/* Describes the raft cluster of ipfs-cluster-service to which this peer belonged before it ran
+ * pinfs. Its members bootstrap one cluster of pinfs with its pins; see "Replacing
+ * ipfs-cluster-service" in docs/raft.md. */
 struct raft_former {
-	uint64_t term, index; /* of the last entry in this peer's log */
+	uint64_t term, index; /* Term and index of the last entry in this peer's former log. */
 	const struct peerid *members;
-	size_t n_members; /* including this peer */
-	/* Adds all pins. Called on a thread that may block. */
+	size_t n_members; /* Number of members, including this peer. */
+	/* Adds all pins of the former cluster to @b. It may block. Returns 0 or -errno. */
 	int (*fill)(void *arg, struct bulk *b, struct err *e);
 	void *arg;
-	const char *name;    /* of the store, for messages */
-	uint64_t suspicious; /* pins whose expiry is probably that of another pin */
+	const char *name; /* Names the store of ipfs-cluster-service in messages. */
+	/* Number of pins to which ipfs-cluster-service has probably given the expiry of another pin
+	 * by mistake. */
+	uint64_t suspicious;
 };
 
-/* An empty file in the configuration folder that lets a peer without a cluster start one, once.
- * `pinfs --init` creates it, or the user does, as health/problems says. Without it, a peer that has
- * no data has lost them, and waits until the members of its cluster readmit it. */
+/* The name of an empty file in the configuration folder that permits the peer to bootstrap a
+ * cluster, once. `pinfs --init` creates it, or the user does as health/problems advises. Without
+ * this file, a peer that has no data assumes that it has lost them, and waits until its cluster
+ * readmits it. */
 #define RAFT_NEW_CLUSTER "new-cluster"
 
-struct raft_node_options { /* pointers stay valid as long as the node */
+/* The settings of a raft node. Everything that they point to must outlive the node. */
+struct raft_node_options {
 	const struct raft_config *config;
 	const char *config_folder;
-	const char *folder; /* raft/ in the configuration folder; its backups are beside it */
+	/* The path of raft/ in the configuration folder. Its backups are beside it. */
+	const char *folder;
 	struct peerid self;
 	struct store *store;
 	uv_loop_t *loop;
 	const struct consensus_events *events;
-	/* The user leaves the pins of ipfs-cluster-service aside: this counts as the file above. */
+	/* The user has chosen to ignore the pins of ipfs-cluster-service (-o fresh). This permits a
+	 * bootstrap, like the file RAFT_NEW_CLUSTER. */
 	bool fresh;
-	bool offline; /* neither network nor libraft: the state can be read, imported and removed */
-	/* --bootstrap: a peer without a cluster joins the cluster of these peers instead of
+	/* Runs without network and libraft. The pinset can only be read, imported or removed as a
+	 * whole. */
+	bool offline;
+	/* The peers given with --bootstrap. A peer without a cluster joins their cluster instead of
 	 * starting one. */
 	const struct peerid *join;
 	size_t n_join;
-	const struct raft_former *former; /* NULL: none. Ignored unless raft_node_is_new */
+	/* The cluster whose pins to take over, or NULL. It is ignored unless raft_node_is_new is
+	 * true. */
+	const struct raft_former *former;
 };
 
-/* Whether a peer with this folder has belonged to no cluster of pinfs yet. */
+/* Returns whether the peer with this raft folder has never belonged to a cluster of pinfs. */
 bool raft_node_is_new(const char *folder);
 
-/* A peer without a cluster starts one if RAFT_NEW_CLUSTER exists, unless it is to join another. */
+/* Creates the node. A peer without a cluster bootstraps one if the file RAFT_NEW_CLUSTER exists,
+ * unless it is configured to join other peers. Returns 0, -ENOTSUP if pinfs was built without
+ * libraft, or another -errno. */
 int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, struct err *e);
-/* Called instead of raft_node_new when the peer runs in another mode now: data that a raft peer has
- * left in the store are moved to a backup of the folder, because they are not part of the other
- * mode's history. Before the loop runs. */
+
+/* Moves any pins and log that raft mode has left to a backup of the raft folder, because they are
+ * not part of a crdt history. A peer in crdt mode calls it in place of raft_node_new, before the
+ * loop runs. Returns 0 or -errno. */
 int raft_node_archive(const struct raft_node_options *opt, struct err *e);
-/* Empties the store of a peer that is to join a cluster, whichever mode it has had, and moves its
- * pins and raft data to a backup of the folder. Before any engine exists. */
+
+/* Prepares a peer of either mode for joining another cluster: moves its pins and raft data to a
+ * backup of the raft folder, and empties its store. Call it before a consensus engine is created.
+ * Returns 0 or -errno. */
 int raft_node_start_over(const struct raft_node_options *opt, struct err *e);
-/* Starts libraft. Called once, before the host connects to any peer. Not offline. */
+
+/* Connects the node to the network, and starts libraft if the peer has a cluster. Call it once,
+ * before @host connects to any peer, and not in offline mode. Returns 0 or -errno. */
 int raft_node_attach(struct consensus *c, struct host *host, struct err *e);

@@ -1,6 +1,18 @@
 /*
- * Shared by the files that make up the node (this folder without its subfolders). Each file calls
- * only files that are listed before it:
+ * The state and functions that the files of the raft node share (this folder without its
+ * subfolders). They belong to the loop thread, unless a comment names another thread, such as the
+ * worker thread (entries/worker.h). Points in time that end in _ms are values of clock_mono_ms.
+ *
+ * Terms:
+ * - The peerset is the list of the cluster's members, which libraft calls the configuration.
+ * - A server ID identifies a member in libraft. A peer gets a new one whenever it loses its log.
+ * - A lineage identifies a cluster and the term in which it last started (storage/folder.h).
+ * - A hello is the first frame of a stream, with the sender's server ID and lineage.
+ * - A load is an import or a large batch that is replicated in parts (entries/entry.h).
+ * - A reset moves the peer's pins, log and identity to a backup, and leaves it without a cluster.
+ * - The former cluster is the cluster of ipfs-cluster-service that pinfs replaces.
+ *
+ * Each file calls only files that are listed before it:
  *
  *   node_base.c         wake-ups, tasks, members, the peer's identity and store
  *   availability.c      why changes are refused
@@ -31,393 +43,608 @@
 #include "util/list.h"
 #include "util/rate.h"
 
-#define REASON_MAX 512
-#define ANSWER_TEXT_MAX 400  /* bytes of the reason in FRAME_ANSWER */
-#define HELLO_AGAIN_MS 20000 /* minimum time between two hellos to a peer of another cluster */
+#define REASON_MAX 512      /* Size of the buffers for error messages. */
+#define ANSWER_TEXT_MAX 400 /* Maximum bytes of text in a FRAME_ANSWER. */
 
-enum frame {               /* frame kinds of transport.h; the numbers never change */
-	FRAME_LIBRAFT = 1, /* a message of libraft (message.h) */
-	FRAME_PROPOSE,     /* an entry, for the leader */
-	FRAME_LOST,        /* u64: number of an entry that the leader did not accept */
-	FRAME_JOIN,        /* u64 request, u64 readmit: the sender asks to become a member; with
-			      @readmit, only if it is one that has lost its log */
-	FRAME_REMOVE,      /* u64 request, peer ID */
-	FRAME_ANSWER,      /* u64 request, i32 -errno, reason or (-EAGAIN) peer ID of the leader */
-	FRAME_ACCEPTED,    /* 16 bytes: lineage of the cluster that the receiver joins */
-	FRAME_REMOVED = 9, /* u64 server ID that was removed */
-	FRAME_STATE,       /* struct peer_state */
-	FRAME_LOG_END,     /* u64 term, u64 index: of the log that the sender has of a former
-			      cluster; zeros: none */
+/* Minimum time between two hello frames to a peer of another cluster. */
+#define HELLO_AGAIN_MS 20000
+
+/* The kinds of frames that raft nodes exchange (messages/transport.h). The numbers are part of the
+ * protocol and never change. */
+enum frame {
+	FRAME_LIBRAFT = 1, /* Carries a message of libraft (libraft/message.h). */
+	FRAME_PROPOSE,     /* Carries an entry that the leader is asked to append. */
+	/* Refuses a proposed entry. The payload is the entry's sequence number (u64). */
+	FRAME_LOST,
+	/* Asks to make the sender a member. The payload is a request number and a flag (u64 each).
+	 * With the flag, the sender has lost its log, and asks to be admitted only if it is still
+	 * listed as a member. */
+	FRAME_JOIN,
+	/* Asks to remove a member. The payload is a request number (u64) and the member's peer
+	 * ID. */
+	FRAME_REMOVE,
+	FRAME_ANSWER, /* Answers FRAME_JOIN or FRAME_REMOVE with a struct answer. */
+	/* Tells a joining peer that the leader has begun to add it. The payload is the cluster's
+	 * lineage (16 bytes). */
+	FRAME_ACCEPTED,
+	/* Tells a peer that it was removed. The payload is its server ID (u64). */
+	FRAME_REMOVED = 9,
+	FRAME_STATE, /* Carries the sender's struct peer_state. */
+	/* Reports where the sender's log of ipfs-cluster-service ends. The payload is a term and an
+	 * index (u64 each), which are 0 if it has no such log. */
+	FRAME_LOG_END,
 };
 
-struct answer { /* of FRAME_ANSWER; @text without its end */
-	uint64_t request;
-	int32_t status;
+/* The payload of FRAME_ANSWER. */
+struct answer {
+	uint64_t request; /* The number of the request that is answered. */
+	int32_t status;   /* 0 or -errno. -EAGAIN tells the receiver to ask the leader. */
+	/* The error message, or with -EAGAIN the leader's peer ID if it is known. The terminating
+	 * NUL is not sent. */
 	char text[ANSWER_TEXT_MAX + 1];
 };
 
-struct peer_state { /* little-endian, as all frames */
+/* The status that each member sends to the others every second. Numbers are little-endian, as in
+ * all frames. */
+struct peer_state {
+	/* The sender's server ID, current term, commit index and applied index. */
 	uint64_t id, term, committed, applied;
-	uint8_t role;
-	uint8_t disk_error; /* errno if the peer cannot write to its disk, else 0 */
+	uint8_t role;       /* The sender's role, such as RAFT_LEADER. */
+	uint8_t disk_error; /* A positive errno if the sender cannot write to its disk, or 0. */
 	uint8_t zero[6];
 };
 
-struct peer_report { /* the last state that a peer has sent */
+/* The last status that was received from a member. */
+struct peer_report {
 	struct peerid peer;
 	struct peer_state state;
 	int64_t received_ms;
 };
 
-struct foreign_peer { /* a connected peer with a cluster, to which this peer does not belong */
+/* A peer that has contacted this peer, but belongs to another raft cluster. */
+struct foreign_peer {
 	struct peerid peer;
+	/* When the first and the latest hello arrived from the foreign peer, and when a hello was
+	 * last sent to it. */
 	int64_t since_ms, received_ms, greeted_ms;
-	unsigned hellos; /* received since we last sent ours */
+	unsigned hellos; /* Number of hellos received from the foreign peer since @greeted_ms. */
 };
 
+/* The consensus engine of a peer in raft mode. */
 struct raft_node;
 
+/* The node's state for joining a cluster, changing its membership, and watching other peers. */
 struct peerset {
-	struct list changes;  /* requested of this leader; the first one is in progress */
-	struct list requests; /* of this peer, to the leader */
-	uint64_t last_request;
+	/* The membership changes that this peer must carry out as the leader. The first one is in
+	 * progress. */
+	struct list changes;
+	/* This peer's pending requests to join or to remove a member (struct consensus_peer). */
+	struct list requests;
+	uint64_t last_request; /* The last number that was given to such a request. */
 	/* Receives the leader's answers to this peer's own requests. */
 	void (*answered)(struct raft_node *r, uint64_t request, int status, const char *text);
 
-	/* while this peer is not a voter: */
-	bool want_join; /* this peer has no cluster and tries to join one */
-	/* Why this peer has lost its cluster; NULL: it has not, or was told what to join. Members
-	 * that still count it among them readmit it, as a new server. */
+	/* ---- joining a cluster ---- */
+	bool want_join; /* This peer is trying to join a cluster. */
+	/* A message that says why this peer has lost its cluster. While it is set, the peer asks
+	 * for readmission as soon as a member contacts it. It is NULL if no cluster was lost, or
+	 * the user has named a cluster to join. */
 	const char *lost;
-	bool migrated;             /* this peer left an empty cluster in order to join */
-	bool yields;               /* @join_target has pins of a former cluster, and starts one */
-	int64_t hello_ms;          /* when to send the next hello to the peers of --bootstrap */
-	struct peerid join_target; /* the peer whose cluster to join; unset: those of --bootstrap */
-	struct peerid admitted_by; /* the peer that last accepted our request to join */
-	struct peerid contact;     /* the leader of that cluster, as far as it is known */
-	size_t contact_turn;       /* round-robin position in @connected */
-	int64_t join_ms;           /* when to send the next request */
-	uint64_t join_request;     /* number of the last request to join */
-	struct rate refusal_lines; /* the request is repeated each second */
+	/* This peer has left its own empty cluster to join the peers of --bootstrap. */
+	bool migrated;
+	/* This peer must not bootstrap a cluster, because @join_target has pins of
+	 * ipfs-cluster-service to start one with. */
+	bool yields;
+	int64_t hello_ms; /* When to send the next hello to the peers of --bootstrap. */
+	/* The peer whose cluster to join. If it is empty, the configured peers are asked, such as
+	 * those of --bootstrap. */
+	struct peerid join_target;
+	struct peerid admitted_by; /* The peer that last accepted this peer's request to join. */
+	struct peerid contact;     /* The presumed leader, which is asked first for admission. */
+	size_t contact_turn;   /* The round-robin position in @connected for requests to join. */
+	int64_t join_ms;       /* When to send the next request to join. */
+	uint64_t join_request; /* The number of the last request to join. */
+	/* Limits the rate of log lines about refusals, because the request to join is repeated each
+	 * second. */
+	struct rate refusal_lines;
 
-	struct peerid connected[CONSENSUS_PEERS_MAX]; /* connected peers that speak raft */
+	/* The connected peers that support the raft protocol. */
+	struct peerid connected[CONSENSUS_PEERS_MAX];
 	size_t n_connected;
 
-	/* One task at a time, on the worker thread: writing peer.json, or resetting the peer. */
+	/* The current task of raft_node_run_task, such as writing peer.json or resetting the
+	 * peer. */
 	struct store_batch batch;
 	int (*task)(struct raft_node *r);
 	void (*task_done)(struct raft_node *r, int status);
+	/* A task writes the identity @to_write to peer.json, provided that the stored identity is
+	 * still @expected. */
 	struct folder_peer expected, to_write;
-	bool only_if_empty; /* reset in order to join, allowed only without pins */
-	/* The task runs while libraft is stopped. @purpose completes "could not ...". */
+	/* The current reset prepares for joining another cluster, and is refused if the peer has
+	 * pins. */
+	bool only_if_empty;
+	/* The function that raft_node_run_stopped runs while libraft is stopped. */
 	int (*stopped_fn)(struct raft_node *r, void *none, struct err *e);
-	const char *purpose;
-	struct err error; /* why the last such task failed */
-	int64_t reset_ms; /* when to retry the reset of a removed peer */
-	int64_t write_ms; /* when to retry writing peer.json; 0: it has not failed */
-	bool busy;
+	const char *purpose; /* Describes @stopped_fn in the log message "could not ...". */
+	struct err error;    /* The error of the last call of @stopped_fn. */
+	int64_t reset_ms;    /* When to retry the failed reset of a removed peer. */
+	int64_t write_ms;    /* When to retry writing peer.json, or 0 if no write has failed. */
+	bool busy;           /* A task of raft_node_run_task is queued or running. */
 
-	int64_t state_ms;   /* when to send our state next */
-	int64_t dial_ms;    /* when to dial offline members next */
-	struct rate losses; /* of connections, after which members are dialled at once */
-	int64_t removal_check_ms;
+	int64_t state_ms;   /* When to send this peer's status to the members next. */
+	int64_t dial_ms;    /* When to dial disconnected members next. */
+	struct rate losses; /* Limits how often a lost connection causes an immediate redial. */
+	int64_t removal_check_ms; /* The earliest time for the next peerset_check_nonmember. */
 	struct peer_report reports[CONSENSUS_PEERS_MAX];
 	size_t n_reports;
 	struct foreign_peer foreign[CONSENSUS_PEERS_MAX];
 	size_t n_foreign;
 };
 
-struct former_cluster { /* of the pins of a former cluster, by this peer or another member */
-	bool waiting;   /* for a cluster to found or to join */
+/* The progress of replacing a cluster of ipfs-cluster-service (former_cluster.h). */
+struct former_cluster {
+	bool waiting; /* This peer still waits to bootstrap or join the new cluster. */
 	struct founder_candidate self, others[CONSENSUS_PEERS_MAX];
-	int64_t received_ms[CONSENSUS_PEERS_MAX]; /* when each of @others last reported its log */
-	size_t n;                                 /* others */
-	uint64_t id;      /* this peer's server ID; a reset, which ends the takeover, changes it */
-	int64_t send_ms;  /* when to report our log next */
-	int64_t retry_ms; /* when to retry after a failure */
-	char error[REASON_MAX]; /* why the last attempt failed; empty: it did not */
+	/* When each peer in @others last reported the end of its log. */
+	int64_t received_ms[CONSENSUS_PEERS_MAX];
+	size_t n; /* Number of peers in @others. */
+	/* This peer's server ID when it began to wait. A reset changes the ID, which ends the
+	 * wait. */
+	uint64_t id;
+	int64_t send_ms;        /* When to report the end of this peer's former log next. */
+	int64_t retry_ms;       /* When to retry a failed takeover of the pins. */
+	char error[REASON_MAX]; /* Why the last takeover failed, or an empty string. */
 };
 
+/* The state of the node's membership. */
 enum phase {
-	PHASE_OFFLINE,
-	PHASE_BLANK,  /* member of no cluster; libraft does not run */
-	PHASE_MEMBER, /* member of a cluster; libraft runs */
-	PHASE_FAILED, /* the data on disk cannot be used */
+	PHASE_OFFLINE, /* The peer was started without network and libraft. */
+	PHASE_BLANK,   /* The peer belongs to no cluster, and libraft does not run. */
+	PHASE_MEMBER,  /* The peer belongs to a cluster, and libraft runs or is restarting. */
+	PHASE_FAILED,  /* The log on disk is damaged, so libraft cannot start. */
 };
 
-struct node_view { /* a snapshot of the node's state for other threads */
+/* A copy of the node's state that other threads read under raft_node.lock. */
+struct node_view {
 	enum phase phase;
 	struct core_state core;
-	uint64_t id;
-	uint8_t cluster[16];
-	char leader[PEERID_TEXT_MAX];
-	bool complete;
-	int blocked; /* 0, or -errno; @why has the reason */
+	uint64_t id;                  /* This peer's server ID. */
+	uint8_t cluster[16];          /* The lineage of this peer's cluster. */
+	char leader[PEERID_TEXT_MAX]; /* The leader's peer ID, or empty if no leader is known. */
+	bool complete;                /* This peer has caught up; see raft_node.complete. */
+	int blocked; /* 0 if changes can be proposed, or -errno with the reason in @why. */
 	char why[REASON_MAX];
 	size_t n_members, n_reports;
-	int64_t started_ms; /* when libraft started; 0: it is not running */
+	int64_t started_ms; /* When libraft started, or 0 if it is not running. */
 	struct member_view {
 		struct peerid peer;
 		uint64_t id;
-		int role;
-		int64_t since_ms; /* when the member got its role */
+		int role;         /* RAFT_VOTER, RAFT_STANDBY or RAFT_SPARE. */
+		int64_t since_ms; /* When this peer first saw the member in this role. */
 	} members[CONSENSUS_PEERS_MAX];
 	struct peer_report reports[CONSENSUS_PEERS_MAX];
-	struct peerid foreign[CONSENSUS_PEERS_MAX];
+	struct peerid foreign[CONSENSUS_PEERS_MAX]; /* The recently seen peers of other clusters. */
 	size_t n_foreign;
-	bool can_found; /* the user can let this peer start a cluster */
+	/* Creating the file RAFT_NEW_CLUSTER would bootstrap a cluster, and health/problems
+	 * suggests it. */
+	bool can_found;
 	struct former_cluster former;
 };
 
-struct staged_load { /* the parts of an unfinished load, as last seen */
-	uint64_t load;
-	uint32_t parts;
-	int64_t since_ms, look_ms;
+/* The last observed progress of an unfinished import or large batch. It is used to detect that the
+ * proposer has abandoned it. */
+struct staged_load {
+	uint64_t load;             /* The ID of the load, or 0 if no load is open. */
+	uint32_t parts;            /* Number of parts that are staged in the store. */
+	int64_t since_ms, look_ms; /* When progress was last seen, and when to check again. */
 };
 
 struct raft_node {
 	struct consensus base;
 	struct raft_node_options opt;
-	char address[PEERID_TEXT_MAX]; /* peer ID as text; libraft's address of this peer */
-	struct folder_peer peer;       /* the loop's copy of peer.json */
+	char address[PEERID_TEXT_MAX]; /* This peer's address for libraft: its peer ID as text. */
+	struct folder_peer peer;       /* The loop thread's copy of the identity in peer.json. */
 	enum phase phase;
-	char why[REASON_MAX]; /* reason of PHASE_FAILED or of @apply_error */
-	int apply_error;      /* -errno if committed entries cannot be applied, else 0 */
+	char why[REASON_MAX]; /* The error message for PHASE_FAILED or @apply_error. */
+	int apply_error; /* The -errno that keeps committed entries from being applied, or 0. */
 
 	struct mbox mbox;
 	struct worker worker;
 	uv_timer_t tick;
 	struct mbox_msg wakeup;
-	bool woken;
+	bool woken; /* @wakeup has been posted and has not run yet. */
 
-	struct transport *transport; /* NULL before raft_node_attach, and offline */
+	/* The connection to other peers. It is NULL before raft_node_attach and in offline mode. */
+	struct transport *transport;
 	struct disk *disk;
-	struct core *core; /* both NULL while libraft is stopped */
-	struct apply *apply;
-	bool core_stopping;
-	void (*on_stopped)(struct raft_node *r); /* called when libraft has stopped */
+	struct core *core;   /* The running libraft, or NULL while it is stopped. */
+	struct apply *apply; /* The queue of committed entries, or NULL while libraft is stopped. */
+	bool core_stopping;  /* raft_node_stop_core has not finished yet. */
+	/* The callback that runs when libraft has stopped. */
+	void (*on_stopped)(struct raft_node *r);
+	/* The worker thread's call that waits for libraft to stop, or NULL. */
 	struct loop_call *stop_call;
-	int64_t started_ms; /* when libraft started */
-	bool complete;      /* the store has every entry that was committed when libraft started */
-	bool disks_full;    /* no quorum can write: proposals are refused */
-	uint64_t applied_at_start; /* last index in the store when libraft started */
-	int64_t restart_ms; /* when to restart libraft after a failure; 0: it has not failed */
+	int64_t started_ms; /* When libraft last started. */
+	/* This peer is a voter, and its store has every entry that was committed when libraft
+	 * started. */
+	bool complete;
+	bool disks_full; /* Changes are refused because no quorum can write to its disks. */
+	uint64_t applied_at_start; /* The store's applied index when libraft started. */
+	/* When to restart libraft after a failure, or 0 if it has not failed. */
+	int64_t restart_ms;
+	/* Number of recent failures of libraft. Each doubles the restart delay. */
 	unsigned failures;
 
 	struct proposals proposals;
 	struct operations operations;
-	int64_t unblocked_ms; /* when changes could last be proposed, or the start */
+	/* When changes could last be proposed. Initially, when the node was created. */
+	int64_t unblocked_ms;
 	struct peerset peerset;
 	struct staged_load staged;
-	_Atomic uint64_t replicating; /* the load that this peer replicates; 0: none */
-	uint64_t load_bytes_max;      /* a snapshot must have room for the parts beside the pins */
+	/* The ID of the import or large batch that this peer is replicating, or 0. */
+	_Atomic uint64_t replicating;
+	/* Maximum size of a replicated import. A snapshot must have room for the staged import as
+	 * well as the pinset. */
+	uint64_t load_bytes_max;
 
-	int64_t resume_ms; /* when to retry bootstrap_resume; 0: not needed */
+	int64_t resume_ms; /* When to retry an unfinished bootstrap, or 0 if there is none. */
 	struct former_cluster former;
 
 	/* The members have restarted from an imported pinset that this peer has not received
 	 * yet. */
 	bool awaits_import;
-	int64_t follow_ms; /* when to retry after a failure */
+	int64_t follow_ms; /* The earliest time at which bootstrap_import_follow may retry. */
 
+	/* Whether consensus_ops.stopping and consensus_ops.close have been called. */
 	bool stopping, closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
 
-	/* The contents of peer.json. Written by the worker thread, and before the loop runs. */
+	/* The contents of peer.json. Once the loop runs, only the worker thread writes this
+	 * field. */
 	struct folder_peer stored;
-	bool log_archived; /* bootstrap has moved the former log to a backup */
+	bool log_archived; /* The current bootstrap has already moved the old log to a backup. */
 
-	pthread_mutex_t lock; /* guards @view, and @stored for other threads */
+	/* Protects @view, and @stored when threads other than the worker read it. */
+	pthread_mutex_t lock;
 	struct node_view view;
 };
 
+/* Returns the node that contains @base. */
 static inline struct raft_node *raft_node_of(struct consensus *base)
 {
 	return container_of(base, struct raft_node, base);
 }
 
-/* node_base.c */
+/* ---- node_base.c ---- */
 
-/* Schedules raft_node_process, which checks everything that may have changed: libraft must not
- * be called from within its own events. Loop's thread. */
+/* Schedules raft_node_process, which reacts to all changes of the node's state. libraft's callbacks
+ * use it to defer work, because they must not call libraft. */
 void raft_node_wake(struct raft_node *r);
-/* Runs @fn on the worker thread, then @done on the loop. Only while not busy. */
+
+/* Runs @fn on the worker thread, and then passes its result to @done on the loop thread.
+ * r->peerset.busy must be false. */
 void raft_node_run_task(struct raft_node *r, int (*fn)(struct raft_node *r),
 			void (*done)(struct raft_node *r, int status));
-/* False: no leader is known. */
+
+/* Stores the leader's peer ID in *ret. Returns false if no leader is known. */
 bool raft_node_leader(const struct raft_node *r, struct peerid *ret);
-/* What this peer tells others about itself; raft_node_announce does so after a change. */
+
+/* Returns this peer's hello: its server ID and the lineage of its cluster. */
 struct transport_hello raft_node_hello(const struct raft_node *r);
+
+/* Sends this peer's new hello to the other peers after its identity has changed. */
 void raft_node_announce(struct raft_node *r);
-/* Writes peer.json, and then sets its copy; the second one does only that. */
+
+/* Writes @p to peer.json, and then to r->stored. Call it on the worker thread, or before the loop
+ * runs. Returns 0 or -errno. */
 int node_identity_write(struct raft_node *r, const struct folder_peer *p, struct err *e);
+
+/* Sets r->stored without writing peer.json. Call it on the worker thread, or before the loop
+ * runs. */
 void node_identity_set(struct raft_node *r, const struct folder_peer *p);
-struct folder_peer node_identity(struct raft_node *r); /* any thread */
-/* How far the log was applied, and how many pins there are. */
+
+/* Returns a copy of the stored identity. Any thread may call it. */
+struct folder_peer node_identity(struct raft_node *r);
+
+/* Reads from the store how far the log was applied, and the number of pins. Any thread may call it.
+ * Returns 0 or -errno. */
 int node_read_applied(const struct raft_node *r, struct store_applied *ret, uint64_t *ret_pins);
+
+/* Writes the applied state @a to the store, and waits for the commit. Call it on the worker thread,
+ * or before the loop runs. Returns 0 or -errno. */
 int node_write_applied(struct raft_node *r, const struct store_applied *a);
-/* Whether this peer, and no other one, would start the cluster to which it is to belong. */
+
+/* Returns whether the configuration selects this peer to bootstrap the cluster: it is online, has
+ * no cluster to join or take over, and no peer in init_peerset has a lower ID. Any thread may call
+ * it. */
 bool node_is_founder(const struct raft_node *r);
-/* The same, and the user has allowed it (RAFT_NEW_CLUSTER). */
+
+/* Returns whether node_is_founder is true and the user has permitted a bootstrap, with the file
+ * RAFT_NEW_CLUSTER or -o fresh. The worker thread may call it too. */
 bool node_may_found(const struct raft_node *r);
 
-/* Whether the sender of @hello is a member, as far as this peer knows. */
+/* Returns whether @peer is a known member of this cluster, with the server ID and lineage that its
+ * @hello states. */
 bool peerset_is_member(const struct raft_node *r, const struct peerid *peer,
 		       const struct transport_hello *hello);
+
+/* Returns the member with the server ID @id, or NULL if there is none or libraft is stopped. */
 const struct raft_server *peerset_find(const struct raft_node *r, uint64_t id);
+
+/* Returns the member whose peer ID is the text @address, or NULL if there is none or libraft is
+ * stopped. */
 const struct raft_server *peerset_find_address(const struct raft_node *r, const char *address);
-/* Whether this peer may ask @peer to let it join. A peer without a cluster asks only the peers that
- * it was told to join: others may belong to another cluster. */
+
+/* Returns whether this peer may send its request to join to @peer. A peer without a cluster asks
+ * only the peers that it was told to join, because others may belong to another cluster. */
 bool peerset_is_join_target(const struct raft_node *r, const struct peerid *peer);
-/* No members are known yet, and @peer is one that this peer asks for them. */
+
+/* Returns whether this peer is joining through @peer and has no list of members yet. Until the list
+ * arrives, the answers of such a peer are trusted. */
 bool peerset_is_contact(const struct raft_node *r, const struct peerid *peer);
 
-/* availability.c */
+/* ---- availability.c ---- */
 
-/* -errno with the reason if nothing can be proposed now. */
+/* Returns 0 if changes can be proposed now, or -errno with the reason in @e, such as -EHOSTUNREACH
+ * if there is no leader. */
 int raft_node_blocked(const struct raft_node *r, struct err *e);
 
-/* node_core.c */
+/* ---- node_core.c ---- */
 
-/* Opens @disk. -EBADMSG: it is damaged, or lacks entries that the store has, so this peer must not
- * vote. */
+/* Opens the stored log as r->disk. Returns 0 or -errno. -EBADMSG means that the log is damaged or
+ * has lost entries, so this peer must not vote. The caller closes r->disk even after an error. */
 int raft_node_open_log(struct raft_node *r, struct err *e);
-/* Starts libraft. Failures are retried later. */
+
+/* Starts libraft, which must be stopped. A failed start is retried later, except that a damaged log
+ * leads to PHASE_FAILED. */
 void raft_node_restart_core(struct raft_node *r);
-/* Stops libraft, then calls @on_stopped. Not from within libraft's events. */
+
+/* Stops libraft, closes the log, and then calls @down. Do not call it from libraft's callbacks. */
 void raft_node_stop_core(struct raft_node *r, void (*down)(struct raft_node *r));
-/* Restarts libraft after a failure when its delay is over. */
+
+/* Restarts a failed libraft once the retry delay has passed. Call it periodically. */
 void raft_node_restart_if_due(struct raft_node *r);
-/* Only while libraft runs. The applied index is that of the store if it is higher: after a start
- * without a quorum libraft does not know what it had applied. */
+
+/* Copies the state of libraft, which must be running, to *ret. The applied index is at least the
+ * one that the store had at the start, because libraft does not know that index until it has a
+ * quorum. */
 void raft_node_state(const struct raft_node *r, struct core_state *ret);
 
-/* peerset_change.c: membership changes on the leader. */
+/* ---- peerset_change.c: membership changes on the leader ---- */
 
+/* Advances the first queued membership change by one step. If this peer is no longer the leader,
+ * answers all queued changes with -EAGAIN. */
 void peerset_change_update(struct raft_node *r);
-/* A membership change was requested; @request and @asker are for the answer. */
+
+/* Queues the removal of @peer, or its addition with the server ID @id. The result goes to the peer
+ * @asker under the number @request. A peer that is not the leader answers -EAGAIN at once. */
 void peerset_request_change(struct raft_node *r, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id);
+
+/* Sends the result of a membership request (see struct answer) to @asker, which may be this
+ * peer. */
 void peerset_send_answer(struct raft_node *r, const struct peerid *asker, uint64_t request,
 			 int status, const char *text);
-/* A server that is not in our configuration has sent a frame that only members send: if it was
- * removed, it is told so. */
+
+/* Checks whether the unknown server @id, which behaves like a member, was removed, and if so sends
+ * FRAME_REMOVED to @from. The check first commits an empty entry, to be sure that the list of
+ * members is current. */
 void peerset_check_nonmember(struct raft_node *r, const struct peerid *from, uint64_t id);
+
+/* Cancels the queued membership changes, and fails this peer's own requests with -EROFS and the
+ * message @why. */
 void peerset_cancel_requests(struct raft_node *r, const char *why);
 
-/* peerset.c: frames about membership. */
+/* ---- peerset.c: frames about membership ---- */
 
+/* Initialises the membership state @s, which must be zeroed. */
 void peerset_init(struct peerset *s);
+
+/* Does all periodic work on membership: the leader's changes, this peer's requests, and the
+ * exchange of statuses. */
 void peerset_update(struct raft_node *r);
-/* Whether a frame of this kind is accepted from this sender: "Raft between peers" in
- * docs/formats.md. */
+
+/* Returns whether @from is allowed to send a frame of this @kind. The rules are in "Raft between
+ * peers" in docs/formats.md. */
 bool peerset_accepts_frame(const struct raft_node *r, const struct peerid *from,
 			   const struct transport_hello *hello, enum frame kind);
+
+/* Passes a membership frame that peerset_accepts_frame has allowed to its handler. Malformed frames
+ * are ignored. */
 void peerset_handle_frame(struct raft_node *r, const struct peerid *from,
 			  const struct transport_hello *hello, enum frame kind, const uint8_t *p,
 			  size_t n);
 
-/* peerset_join.c: this peer's own requests. */
+/* ---- peerset_join.c: this peer's own requests ---- */
 
+/* Implements consensus_ops.join: starts to join the cluster of p->peer. */
 void peerset_join(struct consensus *c, struct consensus_peer *p);
-void peerset_remove(struct consensus *c, struct consensus_peer *p);
-/* Leaves an empty cluster for the cluster of --bootstrap. */
-void peerset_migrate(struct raft_node *r);
-/* @peer waits to take over the pins of a former cluster, to which this peer belonged, too: this
- * peer joins the one that follows, unless it has data of its own. */
-void peerset_yield(struct raft_node *r, const struct peerid *peer);
-void peerset_join_update(struct raft_node *r);
-void peerset_handle_answer(struct raft_node *r, uint64_t request, int status, const char *text);
-void peerset_handle_accepted(struct raft_node *r, const uint8_t cluster[16]);
-void peerset_resolve_mutual_join(struct raft_node *r,
-				 const struct peerid *peer); /* ask to join our cluster */
-/* Asks @member, which counts this peer among the members, if this peer has lost its log. */
-void peerset_ask_readmission(struct raft_node *r, const struct peerid *member);
-/* This peer was removed from its cluster: it moves its data to a backup and resets itself. */
-void peerset_handle_removal(struct raft_node *r);
-void peerset_set_connected(struct raft_node *r, const struct peerid *peer, bool up);
-/* peerset_gossip.c: keeps members connected, and exchanges their states. */
 
-/* A hello of @peer was received; @elsewhere: it belongs to another cluster. */
+/* Implements consensus_ops.remove: asks the leader to remove the member p->peer. */
+void peerset_remove(struct consensus *c, struct consensus_peer *p);
+
+/* Makes this peer leave its cluster and join the peers of --bootstrap, if it is the only member,
+ * has no pins, and has seen one of those peers in another cluster. */
+void peerset_migrate(struct raft_node *r);
+
+/* Makes this peer join @peer, which waits to take over the pins of their former cluster. Does
+ * nothing if this peer has pins or other members of its own. */
+void peerset_yield(struct raft_node *r, const struct peerid *peer);
+
+/* Sends, retries and times out this peer's membership requests, and detects when this peer has
+ * become a voter or was removed. */
+void peerset_join_update(struct raft_node *r);
+
+/* Handles the answer to one of this peer's membership requests. The parameters are the fields of
+ * struct answer. */
+void peerset_handle_answer(struct raft_node *r, uint64_t request, int status, const char *text);
+
+/* Handles FRAME_ACCEPTED on a joining peer: stores the lineage @cluster in peer.json, and then
+ * starts libraft. */
+void peerset_handle_accepted(struct raft_node *r, const uint8_t cluster[16]);
+
+/* Breaks the deadlock in which @peer and this peer have no cluster and ask to join each other: the
+ * peer with the lower ID bootstraps one. Call it when @peer asks to join. */
+void peerset_resolve_mutual_join(struct raft_node *r, const struct peerid *peer);
+
+/* Starts to rejoin through @member if this peer has lost its cluster. Call it when a message of
+ * libraft shows that @member still treats this peer as a member. */
+void peerset_ask_readmission(struct raft_node *r, const struct peerid *member);
+
+/* Resets this peer after its removal from the cluster, which moves its pins and its log to a
+ * backup. */
+void peerset_handle_removal(struct raft_node *r);
+
+/* Records that @peer has connected (@up) or disconnected, and retries a pending request to join at
+ * once. */
+void peerset_set_connected(struct raft_node *r, const struct peerid *peer, bool up);
+
+/* ---- peerset_gossip.c: keeps members connected, and exchanges their statuses ---- */
+
+/* Updates the list of foreign peers after a hello from @peer. @elsewhere tells whether @peer
+ * belongs to another cluster. */
 void peerset_note_peer(struct raft_node *r, const struct peerid *peer, bool elsewhere);
-/* NULL: the peer is not of another cluster, or has been silent for FOREIGN_MS. */
+
+/* Returns the record of @peer if it has sent a hello of another cluster within FOREIGN_MS, and
+ * otherwise NULL. */
 const struct foreign_peer *peerset_find_foreign(const struct raft_node *r,
 						const struct peerid *peer);
-/* Sends an empty state: every stream begins with our hello. */
+
+/* Tells @peer this peer's identity. It sends an empty FRAME_STATE, which opens a stream if needed,
+ * and each stream begins with the hello. */
 void peerset_send_hello(struct raft_node *r, const struct peerid *peer);
+
+/* Sends this peer's status to the members, dials disconnected members, and answers the hellos of
+ * other clusters, each when it is due. */
 void peerset_gossip_update(struct raft_node *r);
+
+/* Stores the status that the member @from has sent in a FRAME_STATE. */
 void peerset_handle_state(struct raft_node *r, const struct peerid *from, const uint8_t *p,
 			  size_t n);
 
-/* load.c */
+/* ---- load.c ---- */
+
+/* Implements consensus_ops.load: creates a loader that collects the pins of an import. Any thread
+ * may call it. Returns 0 or -errno. */
 int load_new(struct consensus *c, struct consensus_loader **ret);
+
+/* Implements consensus_ops.apply_many: replicates a large batch of changes, on the worker thread.
+ * Returns the result of replicate_load. */
 int load_many(struct consensus *c, const struct consensus_many *m, struct err *e);
 
-/* open_load.c */
+/* ---- open_load.c ---- */
 
-/* -EBUSY if a whole pinset or a large batch is being replicated, according to this peer's log;
- * -EHOSTUNREACH if that is unknown, because this peer is still loading a snapshot. */
+/* Checks this peer's log for an unfinished import or large batch. Returns 0 if there is none,
+ * -EBUSY if there is one, or -EHOSTUNREACH if that is unknown because a snapshot is still being
+ * loaded. */
 int load_is_open(const struct raft_node *r, struct err *e);
-/* The same if the entry must not be proposed now: it has changes, or begins a load, and another
- * load is open. */
+
+/* Checks whether the entry @p may be proposed now. During an import or large batch, no entry may
+ * change other pins or begin another load. Returns 0 if the entry is allowed, and otherwise the
+ * error of load_is_open. */
 int load_forbids(const struct raft_node *r, const void *p, size_t n, struct err *e);
-/* Periodically: aborts loads that their peers do not complete. */
+
+/* Aborts an import or large batch that its proposer has abandoned. Call it periodically while
+ * libraft runs. */
 void load_abort_orphans(struct raft_node *r);
 
-/* bootstrap.c: on the worker thread, or before the loop runs. */
+/* ---- bootstrap.c: call these on the worker thread, or before the loop runs ---- */
 
-/* Starts a new cluster with this peer as its only member and the pins in the store. If the store
- * gets other pins, call bootstrap_prepare, fill the store (and write *a in the same transaction),
- * then call bootstrap_finish. */
+/* Bootstraps a cluster that has the pins in the store, and this peer as its only member. Returns 0
+ * or -errno. */
 int bootstrap_cluster(struct raft_node *r, struct err *e);
+
+/* Begins a bootstrap: records a new lineage in peer.json and in *a. @members is an encoded list of
+ * members, or NULL or empty for this peer alone. The caller then stores *a and any new pins in one
+ * transaction, and calls bootstrap_finish. Returns 0 or -errno. */
 int bootstrap_prepare(struct raft_node *r, const struct buf *members, struct store_applied *a,
 		      struct err *e);
+
+/* Completes a bootstrap: replaces the raft log with a snapshot of the store, and records the new
+ * cluster in peer.json. Returns 0 or -errno. */
 int bootstrap_finish(struct raft_node *r, struct err *e);
-/* Completes a bootstrap that was interrupted after the store was filled; repeats or discards it
- * otherwise. */
+
+/* Completes an interrupted bootstrap if its pins have reached the store. Otherwise bootstraps again
+ * if the peer is permitted to, or discards the attempt. Returns 0 or -errno. */
 int bootstrap_resume(struct raft_node *r, void *none, struct err *e);
-/* Resets the peer when its state is removed. The only member of a cluster starts a new one; any
- * other peer belongs to no cluster afterwards. */
+
+/* Implements consensus_ops.clean (rm -r state) by resetting the peer. A sole member then bootstraps
+ * an empty cluster, and any other peer has no cluster. Returns 0 or -errno. */
 int bootstrap_reset(struct consensus *c, struct err *e);
-/* When the peer starts: loads its identity, completes what a crash interrupted, and moves data
- * without a matching identity to a backup. */
+
+/* Loads the peer's identity at the start, and sets r->phase. Also completes an interrupted
+ * bootstrap or reset, and moves data without a matching identity to a backup. Returns 0 or
+ * -errno. */
 int bootstrap_start(struct raft_node *r, struct err *e);
 
-/* reset.c: on the worker thread, or before the loop runs. */
+/* ---- reset.c: by default, call these on the worker thread, or before the loop runs ---- */
 
-/* Stops libraft, calls @fn, and starts libraft again with the identity that is then in
- * peer.json. */
+/* Stops libraft, calls @fn, and restarts libraft if the peer then has a cluster. Only the worker
+ * thread may call it. Returns the result of @fn, or -EBUSY if libraft is already stopping. */
 int raft_node_with_core_stopped(struct raft_node *r,
 				int (*fn)(struct raft_node *r, void *arg, struct err *e), void *arg,
 				struct err *e);
-/* Does so in a task, and logs a failure; @purpose completes "could not ...". */
+
+/* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. A failure
+ * is logged as "could not @purpose". Call it on the loop thread while r->peerset.busy is false. */
 void raft_node_run_stopped(struct raft_node *r,
 			   int (*fn)(struct raft_node *r, void *none, struct err *e),
 			   const char *purpose, void (*done)(struct raft_node *r, int status));
-/* Dumps the store to a file in the folder, replacing one of that name. */
+
+/* Dumps the pinset to the file @name in the raft folder, and replaces any file of that name.
+ * Returns 0 or -errno. */
 int reset_write_dump(struct raft_node *r, const char *name, struct err *e);
+
+/* Moves the log, the vote and the snapshot to a backup of the raft folder. Returns 0 or -errno. */
 int reset_archive_log(const struct raft_node *r, struct err *e);
-/* Moves the pinset, the log and the identity to a backup of the folder. The peer belongs to no
- * cluster afterwards; with @begins it is to start a new one. */
+
+/* Moves the pinset, the log and the identity to a backup, and gives the peer a new identity without
+ * a cluster. @begins records that the peer must then bootstrap a new cluster. Returns 0 or
+ * -errno. */
 int reset_archive(struct raft_node *r, bool begins, struct err *e);
-/* Empties the store, after a dump, unless it has the pins of @cluster. */
+
+/* Dumps and empties the store if its pins do not belong to the cluster with the lineage @cluster.
+ * Returns 0 or -errno. */
 int reset_foreign_pinset(struct raft_node *r, const uint8_t cluster[16], struct err *e);
-/* With libraft stopped. Resets a peer that was removed from its cluster: it never starts one. */
+
+/* Resets a peer that was removed from its cluster, without permission to bootstrap a new one.
+ * libraft must be stopped. Returns 0 or -errno. */
 int reset_removed(struct raft_node *r, void *none, struct err *e);
-/* The same for a peer that was told to join another cluster. -EEXIST: it has pins, and is
- * unchanged. */
+
+/* Resets a peer without pins so that it can join another cluster. libraft must be stopped. Returns
+ * 0, -EEXIST without any change if the peer has pins, or another -errno. */
 int reset_if_empty(struct raft_node *r, void *none, struct err *e);
-int reset_refuse_join(struct err *e); /* sets and returns that error; any thread */
-/* Called before a peer without a cluster joins @cluster: moves what a failed reset or import has
- * left to a backup. */
+
+/* Writes to @e that the peer already belongs to a cluster, and returns -EEXIST. Any thread may call
+ * it. */
+int reset_refuse_join(struct err *e);
+
+/* Prepares a peer without a cluster for joining @cluster: backs up and removes any old log, and any
+ * pins of another cluster. Returns 0 or -errno. */
 int reset_for_join(struct raft_node *r, const uint8_t cluster[16], struct err *e);
 
-/* node_status.c */
+/* ---- node_status.c: any thread may call these, except node_status_update ---- */
+
+/* Copies the node's state to r->view, and reports changes of the leader and the members as
+ * events. */
 void node_status_update(struct raft_node *r);
+
+/* Returns 0 if changes could be proposed at the last node_status_update, or -errno with the reason
+ * in @e. */
 int node_status_blocked(struct consensus *c, struct err *e);
+
+/* Copies the peer IDs of at most @max members to @ret, and returns their number. */
 size_t node_status_members(struct consensus *c, struct peerid *ret, size_t max);
+
+/* Adds the raft status of @peer to the JSON object @into. If @peer is NULL, adds the node's fields
+ * of state/info.json. Returns 0 or -ENOMEM. */
 int node_status_describe(struct consensus *c, const struct peerid *peer, json_t *into);
+
+/* Returns whether this peer is a voter that has caught up with the leader since libraft started. */
 bool node_status_complete(struct consensus *c);
+
+/* Appends raft's lines of health/problems to @out. Members in @away are expected to be down, and
+ * are not reported. Returns 0 or -errno. */
 int node_status_problems(struct consensus *c, const struct peerid *away, size_t n_away,
 			 struct buf *out);

@@ -1,5 +1,10 @@
-/* Replicates a load: opens it (open_load.c), has it decided, proposes its parts, then the entry
- * that applies them. Worker thread. */
+/*
+ * Replicates a load, which is an import or a large batch, through the raft log. A first entry opens
+ * the load, which blocks other changes (open_load.c). Then the load is checked against the current
+ * pinset, its parts are proposed, and a commit entry applies them.
+ *
+ * This runs on the worker thread (entries/worker.h). The caller owns the spool.
+ */
 #pragma once
 
 #include <stdatomic.h>
@@ -10,18 +15,21 @@
 
 struct raft_node;
 
+/* The arguments of replicate_load. */
 struct replication {
-	struct load_spool *spool;
-	bool replace; /* the pins in @spool replace the pinset; otherwise they are changes */
-	const atomic_bool *abort; /* may be NULL */
-	/* Decides the load on the present pins, and fills @spool if it depends on them: after the
-	 * members have stopped accepting other changes. Called again if pins have changed
-	 * nevertheless, because the leader has changed. 1: replicate it; 0: there is nothing to
-	 * do. */
+	struct load_spool *spool; /* The parts to replicate. */
+	/* True if @spool replaces the whole pinset, and false if it has changes to apply. */
+	bool replace;
+	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
+	/* Checks the load against the current pinset, and fills @spool if its contents depend on
+	 * the pinset. It is called once the members refuse other changes, and again if pins have
+	 * still changed, for example under a new leader. Returns 1 to replicate the load, 0 if
+	 * there is nothing to do, or -errno to refuse it. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };
 
-/* 0: applied on this peer, and will be on all members. -ECANCELED: @abort was set, nothing changed.
- * -EHOSTUNREACH: nothing changed. -ETIMEDOUT: the load may still be committed. */
+/* Replicates a load, and blocks until this peer has applied it. Returns 0 or -errno. After
+ * -ETIMEDOUT, the load may still be committed. After -ECANCELED (aborted) or -EHOSTUNREACH (no
+ * stable leader), nothing was changed. */
 int replicate_load(struct raft_node *r, const struct replication *how, struct err *e);

@@ -1,6 +1,8 @@
 /*
- * Applies committed entries to the store: queued on the loop, applied by the writer in order,
- * several per transaction.
+ * A queue that applies committed log entries and snapshots to the store. The store's writer thread
+ * applies them in log order, several entries per transaction.
+ *
+ * All functions except apply_wait run on the loop thread. The store must outlive the queue.
  */
 #pragma once
 
@@ -11,36 +13,54 @@
 
 struct apply;
 
-struct apply_events { /* on the loop, in log order */
-	/* @r is valid during the call. */
+/* The callbacks of the apply queue. They run on the loop thread, in log order. */
+struct apply_events {
+	/* Reports that the entry at @index was applied. The report @r is valid during the call. */
 	void (*applied)(void *arg, uint64_t index, struct fsm_report *r);
-	/* A snapshot was loaded; @changed is false if the store had its entries already. */
+	/* Reports that a snapshot was loaded. @changed is false if the store already had all
+	 * entries of the snapshot. */
 	void (*loaded)(void *arg, bool changed);
-	/* Applying failed with @status and is retried; 0: it works again. A damaged snapshot
-	 * (-EBADMSG) is not retried, and blocks all later entries. */
+	/* Reports that applying has failed with @status and will be retried, or, if @status is 0,
+	 * that a retry has succeeded. A damaged snapshot (-EBADMSG) is not retried, and blocks all
+	 * later entries. */
 	void (*stuck)(void *arg, int status, const char *why);
 	void *arg;
-	uint64_t self; /* the changes of entries by this server are not recorded */
+	/* This peer's server ID. For entries that this peer proposed, fsm_report.record stays
+	 * empty. */
+	uint64_t self;
 };
 
+/* Creates an empty queue, and copies @events. Returns 0 or -ENOMEM. */
 int apply_new(struct store *s, uv_loop_t *loop, const struct apply_events *events,
 	      struct apply **ret);
-/* Copies @p. @here: the entry is in this peer's own log. -ENOMEM. */
+
+/* Queues a copy of the committed entry @p. @here tells whether this peer has already written the
+ * entry to its own log. Returns 0 or -ENOMEM. */
 int apply_entry(struct apply *a, uint64_t index, uint64_t term, bool here, const void *p, size_t n);
-/* Takes ownership of @data, which are from raft_malloc. Does not change a store that has all
- * entries of the snapshot already. -ENOMEM. */
+
+/* Queues the data of a snapshot (image.h), which replace the pinset unless the store already has
+ * all entries of the snapshot. @data must come from raft_malloc. Returns 0 and takes ownership of
+ * @data, or returns -ENOMEM. */
 int apply_image(struct apply *a, void *data, size_t n);
-/* With @may, entries may wait up to BATCH_MS to share a transaction; for when no local operation
- * waits for them. Loop's thread. */
+
+/* Sets whether entries may be delayed briefly (BATCH_MS) so that more of them share a transaction.
+ * Allow this only while no local operation waits for an entry. */
 void apply_allow_batching(struct apply *a, bool may);
-/* Too much is queued, or applying fails: hold back further entries. Loop's thread. */
+
+/* Returns whether the caller should hold back further entries, because too many bytes are queued or
+ * applying has failed. */
 bool apply_is_full(const struct apply *a);
-bool apply_is_idle(const struct apply *a); /* nothing is queued or being applied; loop's thread */
-/* Waits until everything queued so far is in the store. Any thread that may block, except the
- * writer. -ECANCELED: closing. */
+
+/* Returns whether nothing is queued or being applied. */
+bool apply_is_idle(const struct apply *a);
+
+/* Blocks until everything that was queued so far is in the store. Neither the loop thread nor the
+ * writer thread may call it. Returns 0, or -ECANCELED after apply_interrupt. */
 int apply_wait(struct apply *a);
-/* Cancels apply_wait and the loading of a snapshot, before apply_close. */
+
+/* Cancels all calls of apply_wait and the loading of a snapshot, in preparation for apply_close. */
 void apply_interrupt(struct apply *a);
-/* After the last apply_wait has returned. Entries that are not applied yet are read from the log at
- * the next start. */
+
+/* Frees the queue asynchronously, and then calls @closed. No thread may still be in apply_wait.
+ * Queued entries are dropped; the next start reads them from the log. */
 void apply_close(struct apply *a, void (*closed)(void *arg), void *arg);

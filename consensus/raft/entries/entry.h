@@ -1,7 +1,14 @@
 /*
- * The contents of log entries: changes of the pinset, and whole pinsets in parts. Every peer must
- * apply the same bytes alike, so the meaning of a kind never changes; a new meaning gets a new
- * kind. Pure functions. Source: "Entries of the raft log" in docs/formats.md.
+ * Encodes and decodes the contents of raft log entries.
+ *
+ * A change sets or removes one pin. An operation is a list of changes that is applied atomically. A
+ * load is an imported pinset or a large batch of changes that spans several entries: each peer
+ * stages its parts in the store, and a final commit entry applies them.
+ *
+ * Every peer must apply the same bytes in the same way, so the meaning of an entry kind never
+ * changes. The functions have no shared state, and any thread may call them.
+ *
+ * Source: "Entries of the raft log" in docs/formats.md.
  */
 #pragma once
 
@@ -13,74 +20,99 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define ENTRY_BYTES_MAX (3u << 20) /* one pin is up to 1 MiB of JSON */
-/* No further operation is added to an entry of this size. */
+/* Maximum size of an entry. It has room for the largest pin, which has 1 MiB of JSON. */
+#define ENTRY_BYTES_MAX (3u << 20)
+
+/* Once an entry has reached this size, further operations go into the next entry. */
 #define ENTRY_GROUP_BYTES (256u << 10)
-#define ENTRY_ALIGN 8 /* padding of the length, required by libraft */
+
+#define ENTRY_ALIGN 8 /* Entries are padded to a multiple of this size, as libraft requires. */
 
 enum entry_kind {
-	ENTRY_CHANGES = 1, /* operations, each applied completely or not at all */
-	ENTRY_PART,        /* pins of a whole pinset, or changes of a large batch */
-	ENTRY_COMMIT,      /* applies the parts */
-	ENTRY_ABORT,       /* discards the parts */
-			   /* 5 had a meaning that no version has used. */
+	ENTRY_CHANGES = 1, /* Holds operations, each of which is applied atomically. */
+	ENTRY_PART,        /* Stages one part of an imported pinset or of a large batch. */
+	ENTRY_COMMIT,      /* Applies all staged parts to the pinset. */
+	ENTRY_ABORT,       /* Discards the staged parts. */
+			   /* The value 5 was assigned once, but no version of pinfs has used it. */
 };
 
-/*
- * Identifies an entry. An entry is applied only if its number is greater than that of the last
- * applied entry of the same origin. So an entry can be sent again when its result is unknown, and
- * is applied once; after a later entry of the same origin it never is.
- */
+/* Identifies an entry, so that duplicates can be detected. An entry is applied only if its number
+ * is greater than that of the last applied entry from the same proposer. So an entry can be sent
+ * again when its result is unknown, and is applied at most once. */
 struct entry_id {
-	uint64_t origin; /* server ID of the proposer */
-	uint64_t number;
+	uint64_t origin; /* The server ID of the peer that proposed the entry. */
+	uint64_t number; /* A sequence number that grows with each entry of that peer. */
 };
 
+/* The decoded header of an entry. */
 struct entry_head {
 	enum entry_kind kind;
 	struct entry_id id;
-	/* for parts, commit and abort: */
-	uint64_t load; /* identifies the load */
-	uint32_t part; /* ENTRY_PART: position, from 0; ENTRY_COMMIT: number of parts */
-	bool replace;  /* ENTRY_COMMIT: the parts replace the pinset; otherwise they are changes, in
-			  order */
+	/* The ID of the import or large batch that the entry belongs to. It is 0 in
+	 * ENTRY_CHANGES. */
+	uint64_t load;
+	/* In ENTRY_PART, the position of the part, counted from 0. In ENTRY_COMMIT, the number of
+	 * parts. */
+	uint32_t part;
+	/* In ENTRY_COMMIT, true if the parts replace the whole pinset, and false if they are
+	 * changes to apply in order. */
+	bool replace;
 };
 
+/* Sets or removes one pin. */
 struct entry_change {
 	bool unpin;
-	/* entry_base of the value that the change was decided on. If the pin has another value when
-	 * the entry is applied, the operation has no effect. Ignored in parts. */
+	/* The hash (entry_base) of the value that the proposer saw for this pin. If the pin has
+	 * another value when the entry is applied, the whole operation has no effect. ENTRY_PART
+	 * ignores this field. */
 	uint64_t base;
 	struct cid cid;
-	const uint8_t *value; /* canonical protobuf; points into the parsed bytes */
+	/* The new pin as canonical protobuf. After decoding, it points into the entry's bytes. */
+	const uint8_t *value;
 	size_t value_len;
 };
 
-/* Hash of a pin's value; 0 stands for "not pinned". */
+/* Returns the hash of a pin's encoded value. The result is never 0, which stands for "not
+ * pinned". */
 uint64_t entry_base(const uint8_t *value, size_t n);
 
-/* ---- writing: begin, then operations with their changes, then end. -ENOMEM ---- */
+/* ---- encoding. Functions with a result return 0 or -ENOMEM ---- */
 
+/* Starts an entry by writing the header @h to @out, which must be empty. */
 int entry_begin(struct buf *out, const struct entry_head *h);
+
+/* Starts an operation. The caller must then append exactly @n_changes changes. */
 int entry_add_operation(struct buf *out, uint32_t n_changes);
+
+/* Appends one change to the current operation. */
 int entry_add_change(struct buf *out, const struct entry_change *ch);
-/* Adds the padding. The buffer must have been empty before entry_begin. */
+
+/* Completes the entry in @out: records its length and adds the padding. */
 int entry_end(struct buf *out);
-/* Set by the proposer each time. */
+
+/* Overwrites the ID in the header of an encoded entry. */
 void entry_set_id(struct buf *entry, const struct entry_id *id);
 
-/* ---- reading: entry_read checks the whole entry; -EBADMSG ---- */
+/* ---- decoding ---- */
 
+/* A cursor over the operations and changes of an entry. It points into the entry's bytes. */
 struct entry_reader {
 	const uint8_t *p, *end;
-	uint32_t operations; /* not read yet */
-	uint32_t changes;    /* left in the current operation */
+	uint32_t operations; /* Number of operations that have not been read. */
+	uint32_t changes;    /* Number of unread changes in the current operation. */
 };
 
+/* Validates the whole entry @p, decodes its header, and places the cursor *ret_r before its first
+ * operation. Returns 0 or -EBADMSG. */
 int entry_read(const void *p, size_t n, struct entry_head *ret, struct entry_reader *ret_r,
 	       struct err *e);
-/* Reads only the header, of an entry that was checked before. -EBADMSG. */
+
+/* Decodes the header of an entry without validating its operations. Returns 0 or -EBADMSG. */
 int entry_read_head(const void *p, size_t n, struct entry_head *ret);
-/* 1: *ret_changes changes follow; 0: no more operations. A part is one operation. */
+
+/* Advances to the next operation, and stores its number of changes in *ret_changes. An ENTRY_PART
+ * has exactly one operation. Returns 1, or 0 at the end of the entry. */
 int entry_next_operation(struct entry_reader *r, uint32_t *ret_changes);
+
+/* Reads the next change of the current operation. Returns 1, or 0 at the end of the operation. */
 int entry_next_change(struct entry_reader *r, struct entry_change *ret);

@@ -1,8 +1,11 @@
 /*
- * The state machine: applies committed entries to the store, alike on every peer. The applied index
- * is written in the same transaction, so each entry is applied exactly once.
+ * The replicated state machine: applies committed entries (entry.h) to the store, with the same
+ * result on every peer. The applied index is written in the same transaction, so each entry is
+ * applied exactly once.
  *
- * Writer's thread. The report says what happened; callers match it with the operations that wait.
+ * Entries are applied on the store's writer thread. Each one yields a report, which the caller owns
+ * and uses to complete the operations that wait for the entry.
+ *
  * Source: "Entries of the raft log" in docs/formats.md.
  */
 #pragma once
@@ -10,49 +13,69 @@
 #include "consensus/raft/entries/entry.h"
 #include "store/store.h"
 
+/* The result of one operation of an entry. */
 enum fsm_outcome {
 	FSM_APPLIED,
-	FSM_STALE, /* a pin has changed since the operation was decided: nothing was changed */
+	/* A conflict prevented the operation: one of its pins has changed since it was proposed, or
+	 * the entry does not match the staged parts. */
+	FSM_STALE,
 };
 
+/* A pin that an entry has set or removed. */
 struct fsm_change {
 	struct cid cid;
 	bool unpin;
-	uint64_t serial; /* of the pin; after an unpin, its last one */
-	uint32_t operation;
+	/* The pin's serial number in the store. After an unpin, the number that it had. */
+	uint64_t serial;
+	uint32_t operation; /* The position in the entry of the operation that made this change. */
 };
 
-struct fsm_report { /* zeroed by the caller, cleared by fsm_report_clear */
+/* The result of applying one entry. The caller zeroes it first, and frees its contents with
+ * fsm_report_clear. */
+struct fsm_report {
 	struct entry_head head;
-	bool seen;      /* applied before, by a process that was killed; the rest is unset */
-	bool overtaken; /* a later entry of the same origin was applied first: this one never will
-			   be */
-	bool malformed; /* damaged, or of a newer version; every peer skips it */
-	bool unlisted;  /* any pins may have changed, and @changes is empty */
-	uint64_t revision_before;
-	uint8_t *outcomes; /* enum fsm_outcome: one per operation, for other kinds one */
+	/* The entry was skipped because the store already had it, for example before a restart.
+	 * Only @revision_before is set. */
+	bool seen;
+	/* The entry was skipped because the same proposer's entry with an equal or higher number
+	 * was applied before. */
+	bool overtaken;
+	/* Every peer skips the entry, because it is damaged or has a newer format. */
+	bool malformed;
+	/* The entry has committed an import or a large batch. Any pin may have changed, and
+	 * @changes is empty. */
+	bool unlisted;
+	uint64_t revision_before; /* The revision of the pinset before the entry. */
+	/* One enum fsm_outcome for each operation. Kinds other than ENTRY_CHANGES have one outcome
+	 * in total. */
+	uint8_t *outcomes;
 	uint32_t n_outcomes;
-	struct fsm_change *changes; /* changes that were applied */
+	struct fsm_change *changes; /* The changes that were applied. */
 	uint32_t n_changes;
-	struct buf record; /* of these changes, see pinset_record */
+	/* The text that describes the changes for the audit log; see pinset_record. */
+	struct buf record;
 };
 
+/* Frees the contents of the report and zeroes it. */
 void fsm_report_clear(struct fsm_report *r);
 
-/* Applies the entry at @index. On -ENOSPC, -ENOMEM or -EIO the caller must abort @t, and retry this
- * entry before any later one. */
+/* Applies the entry @p, which has @index and @term in the log, within the transaction @t. Returns 0
+ * or -errno. After an error, the caller must abort @t, and retry this entry before any later
+ * one. */
 int fsm_apply(struct store_txn *t, uint64_t index, uint64_t term, const void *p, size_t n,
 	      struct fsm_report *ret);
-/* Whether the entry must be applied by fsm_run: a commit of parts. */
+
+/* Returns whether the entry is an ENTRY_COMMIT, which needs fsm_run in place of fsm_apply. */
 bool fsm_is_job(const void *p, size_t n);
-/* As fsm_apply, in many transactions, of which the last one sets the applied index. After a crash,
- * call it again with the same @index. */
+
+/* Applies an ENTRY_COMMIT in several transactions, of which the last one sets the applied index.
+ * After a crash, call it again with the same @index. Returns 0 or -errno. */
 int fsm_run(struct store *s, uint64_t index, uint64_t term, const void *p, size_t n,
 	    struct fsm_report *ret, struct err *e);
 
-/*
- * Decides @op and appends it to @entry, and applies it to @t so that the next operation is decided
- * on the result. The caller aborts @t afterwards. 1: the operation has changes; 0: none.
- */
 struct consensus_op;
+
+/* Calls op->decide and appends the resulting changes to @entry. Also applies them to @t, so that
+ * the next operation sees them; the caller aborts @t afterwards. Returns 1 if changes were
+ * appended, 0 if there are none or @op was refused (see op->status), or -errno. */
 int fsm_dry_run(struct store_txn *t, struct consensus_op *op, struct buf *entry);

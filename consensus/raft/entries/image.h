@@ -1,6 +1,11 @@
 /*
- * The data of a snapshot: the pinset and everything else that entries have changed. Source:
- * "Snapshots of raft" in docs/formats.md.
+ * Encodes and loads images. An image is the data of a raft snapshot: the pinset, the applied state
+ * (struct store_applied), and the staged parts of an unfinished import or large batch.
+ *
+ * Any thread that may block can call these functions, except image_load. The caller owns the bytes
+ * of an image.
+ *
+ * Source: "Snapshots of raft" in docs/formats.md.
  */
 #pragma once
 
@@ -11,14 +16,19 @@
 #include "util/err.h"
 #include "util/spool.h"
 
-/* Appends the state that @t sees to @ret: pins in dump order, and a checksum at the end. Any thread
- * that may block. After an error, *ret has a part of it. */
+/* Appends an image of the store, as the transaction @t sees it, to @ret. The pins are in the order
+ * of a dump, and a checksum is at the end. Returns 0, or -errno, in which case @ret may hold a
+ * partial image. */
 int image_render(const struct store_txn *t, struct spool *ret);
 
-/* Parses the header. -EBADMSG. */
+/* Reads the applied state and the number of pins from the header of an image. Returns 0 or
+ * -EBADMSG. */
 int image_head(const void *p, size_t n, struct store_applied *ret, uint64_t *ret_pins);
-/* Checks the whole image. */
+
+/* Verifies the checksum and the structure of a whole image. Returns 0 or -EBADMSG. */
 int image_check(const void *p, size_t n, struct err *e);
-/* Writer's thread, as a job: replaces the pinset and the applied state by those of the image, all
- * or nothing. */
+
+/* Atomically replaces the pinset and the applied state with those of the image. Call it in a job of
+ * the writer thread (store_submit_job). @abort may be NULL. Returns 0, -EBADMSG if the image is
+ * damaged, -ECANCELED if *abort was set, or another -errno. */
 int image_load(struct store *s, const void *p, size_t n, const atomic_bool *abort, struct err *e);

@@ -1,6 +1,9 @@
 /*
- * Collects the changes of a load as ready entries in a spool. The first entry is part 1: part 0 has
- * no changes, and opens the load. One thread at a time; blocking.
+ * Splits a load (an imported pinset or a large batch) into log entries of kind ENTRY_PART, and
+ * keeps them in a temporary file until they are proposed. The first stored entry is part 1, because
+ * part 0 only opens the load and has no changes.
+ *
+ * The functions block. One thread at a time may use a spool, whose struct the caller provides.
  */
 #pragma once
 
@@ -11,20 +14,31 @@
 #include "util/spool.h"
 
 struct load_spool {
-	struct spool entries; /* each preceded by its length */
+	struct spool entries; /* The finished entries, each preceded by its length. */
+	/* The proposer's server ID and the load's ID, for the entry headers. */
 	uint64_t origin, load;
-	uint32_t parts;  /* including part 0 */
-	uint32_t n;      /* number of changes in @part */
-	struct buf part; /* changes of the next entry */
+	uint32_t parts;  /* Number of finished parts, including part 0. */
+	uint32_t n;      /* Number of changes in @part. */
+	struct buf part; /* The encoded changes that will form the next entry. */
 };
 
-/* @load must be unique among the loads of this peer. For @folder see util/spool.h. */
+/* Initialises an empty spool, whose temporary file will be in @folder. @origin is this peer's
+ * server ID, and the ID @load must be unique among its loads. */
 void load_spool_init(struct load_spool *s, const char *folder, uint64_t origin, uint64_t load);
+
+/* Frees the spool's memory and its temporary file. */
 void load_spool_deinit(struct load_spool *s);
+
+/* Appends a copy of one change. Returns 0 or -errno. */
 int load_spool_add(struct load_spool *s, const struct entry_change *ch);
-/* After the last change. More can be added, and sealed again. */
+
+/* Turns the buffered changes into an entry, so that all changes can be read. The caller may add
+ * more changes and seal the spool again. Returns 0 or -errno. */
 int load_spool_seal(struct load_spool *s);
-/* Reads the entry at *@offset into *ret and advances the offset. -ENOENT at the end. */
+
+/* Copies the entry at *offset into *ret, and advances the offset, which starts at 0. Returns 0,
+ * -ENOENT after the last entry, or -ENOMEM. */
 int load_spool_next(const struct load_spool *s, uint64_t *offset, struct buf *ret);
+
 /* Discards all changes, also after load_spool_seal. */
 void load_spool_reset(struct load_spool *s);

@@ -1,6 +1,10 @@
 /*
- * Operations on the pinset: queued, decided in groups by the writer, proposed as one entry per
- * group, and completed when that entry is applied on this peer. Loop's thread.
+ * Turns this peer's operations on the pinset (struct consensus_op) into log entries. The writer
+ * thread computes the changes of a group of queued operations, and the group is proposed as one
+ * entry. An operation completes when this peer has applied that entry, and is retried if it
+ * conflicts with another change.
+ *
+ * All functions run on the loop thread. The caller owns the operations.
  */
 #pragma once
 
@@ -11,18 +15,27 @@
 struct operations {
 	struct store *store;
 	struct proposals *proposals;
-	int64_t wait_ms; /* time limit for a leader, and for an entry to be applied */
-	struct consensus_op *queue, **tail;
-	struct group *deciding; /* at most one; further operations wait in @queue */
-	unsigned under_way;     /* groups that are being decided or proposed */
-	/* -errno with the reason why entries are not committed; 0: unknown. May be NULL. */
+	int64_t wait_ms; /* Timeout for finding a leader, and again for applying an entry. */
+	struct consensus_op *queue, **tail; /* The operations that wait for the next group. */
+	/* The group whose changes the writer thread is computing, or NULL. */
+	struct group *deciding;
+	unsigned under_way; /* Number of groups that have left the queue and are not completed. */
+	/* An optional callback that explains a timeout. It returns -errno and fills @e if it knows
+	 * why entries are not committed, and otherwise returns 0. */
 	int (*explain)(void *arg, struct err *e);
 	void *arg;
 };
 
+/* Initialises an empty queue that proposes its entries through @ps. */
 void operations_init(struct operations *os, struct store *s, struct proposals *ps, int64_t wait_ms);
+
+/* Queues @op for a later operations_update. @op must stay valid until its done callback. */
 void operations_add(struct operations *os, struct consensus_op *op);
-/* @why: 0, or -errno if nothing can be proposed now. Then operations wait for up to wait_ms, or
- * fail at once with @final. */
+
+/* Starts the next group of operations if @why is 0 and no group is in progress. A negative @why
+ * means that nothing can be proposed: queued operations then fail with @why and the message @reason
+ * after wait_ms, or at once if @final is true. */
 void operations_update(struct operations *os, int why, const char *reason, bool final);
+
+/* Returns whether no operation is queued or in progress. */
 bool operations_idle(const struct operations *os);

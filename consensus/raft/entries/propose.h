@@ -1,6 +1,9 @@
 /*
- * Proposals: numbers this peer's entries, sends them to the leader, and sends them again until they
- * are applied here or can no longer be. Loop's thread.
+ * Tracks proposals: the entries that this peer asks the leader to append to the log. Each proposal
+ * gets a sequence number, and is sent repeatedly until this peer has applied it, it can no longer
+ * be applied, or it times out.
+ *
+ * All functions run on the loop thread. The caller owns each proposal and its entry.
  */
 #pragma once
 
@@ -11,64 +14,95 @@
 #include "util/buf.h"
 #include "util/list.h"
 
-#define PROPOSALS_MAX 64           /* in flight */
-#define PROPOSALS_BYTES (8u << 20) /* in flight, except for a single larger one */
+#define PROPOSALS_MAX 64 /* Maximum number of pending proposals. */
 
+/* The total size of pending proposals at which proposals_have_room becomes false. */
+#define PROPOSALS_BYTES (8u << 20)
+
+/* The result of a proposal. */
 enum proposal_fate {
-	PROPOSAL_APPLIED,
-	PROPOSAL_DROPPED, /* not applied, and never will be */
-	PROPOSAL_UNKNOWN, /* may have been applied, or may still be */
+	PROPOSAL_APPLIED, /* This peer has applied the entry. */
+	PROPOSAL_DROPPED, /* The entry was not applied, and never will be. */
+	PROPOSAL_UNKNOWN, /* The entry may have been applied, or may be applied later. */
 };
 
 struct proposal {
-	struct buf entry; /* complete except for its number */
-	int64_t until_ms; /* clock_mono_ms: time limit */
-	/* Called once, never from within proposals_add. @report is set for PROPOSAL_APPLIED, and
-	 * valid during the call. */
+	struct buf entry; /* The encoded entry. proposals_add fills in its ID. */
+	int64_t until_ms; /* The deadline, as a value of clock_mono_ms. */
+	/* Receives the result once, never from within proposals_add. Use @report only with
+	 * PROPOSAL_APPLIED, and only during the call. */
 	void (*done)(struct proposal *p, enum proposal_fate fate, const struct fsm_report *report);
 
-	/* private */
+	/* The remaining fields are private to propose.c. */
 	struct list item;
-	uint64_t number;
-	int64_t since_ms;
-	int64_t sent_ms; /* 0: not sent, or known to be lost */
-	unsigned copies; /* that were sent, and that no leader has refused */
+	uint64_t number;  /* The sequence number in the entry's ID. */
+	int64_t since_ms; /* When the proposal was added. */
+	/* When the entry was last sent. It is 0 if the entry is unsent or lost, and INT64_MAX if
+	 * the local libraft has accepted it. */
+	int64_t sent_ms;
+	unsigned copies; /* How often the entry was sent, minus the refusals by a leader. */
 };
 
+/* All pending proposals of this peer. */
 struct proposals {
-	uint64_t origin;
+	uint64_t origin; /* This peer's server ID. */
+	/* @next is the sequence number of the next proposal. It jumps by @skip if an earlier
+	 * process has used higher numbers. */
 	uint64_t next, skip;
-	struct list list; /* in the order of numbers */
-	size_t n, bytes;
-	int64_t again_ms; /* a proposal is sent again after this time */
-	/* Sends an entry to the leader. 0: sent; 1: accepted by the local libraft, which reports a
-	 * loss by proposals_lost; -EAGAIN: there is no leader, or the copy sent at @sent_ms (0:
-	 * none) is still queued for it; -EBUSY: the entry is not to be sent now. */
+	struct list list; /* The pending proposals, ordered by sequence number. */
+	size_t n, bytes;  /* Number and total size of the pending proposals. */
+	int64_t again_ms; /* The interval after which a pending proposal is sent again. */
+	/*
+	 * Sends an entry to the leader. @sent_ms is the time of the previous attempt, or 0.
+	 * Returns:
+	 * 0 if the entry was sent over the network;
+	 * 1 if the local libraft has accepted it, and will report a loss through proposals_lost;
+	 * -EAGAIN if there is no leader, or the previous copy is still in the send queue;
+	 * -EBUSY if the entry is not allowed now, which drops a proposal that no leader has.
+	 */
 	int (*send)(void *arg, const struct buf *entry, uint64_t number, int64_t sent_ms);
 	void *arg;
 };
 
+/* Initialises an empty set of proposals. The parameters set the fields of the same names. */
 void proposals_init(struct proposals *ps, uint64_t origin, int64_t again_ms,
 		    int (*send)(void *arg, const struct buf *entry, uint64_t number,
 				int64_t sent_ms),
 		    void *arg);
-/* Whether another proposal may be added now. */
+
+/* Returns whether the pending proposals are below the limits on their number and size. */
 bool proposals_have_room(const struct proposals *ps);
-/* @p must stay valid until done is called. */
+
+/* Gives @p the next sequence number and tries to send it. @p must stay valid until its done
+ * callback. */
 void proposals_add(struct proposals *ps, struct proposal *p);
-/* The entry with that number was lost and is sent again; 0: all may be. */
+
+/* Marks the proposal @number as lost, so that proposals_update sends it again. The number 0 marks
+ * all proposals. */
 void proposals_lost(struct proposals *ps, uint64_t number);
-/* The leader has refused a copy of the entry, which is sent again. */
+
+/* Records that the leader has refused the proposal @number, so that proposals_update sends it
+ * again. */
 void proposals_refused(struct proposals *ps, uint64_t number);
-/* Sends what needs to be sent, and completes what has timed out. */
+
+/* Completes the proposals that have timed out, and sends those that are due for a retry. Call it
+ * periodically. */
 void proposals_update(struct proposals *ps);
-/* How long the first proposal has waited; 0: there is none. */
+
+/* Returns the age of the oldest pending proposal, or 0 if there is none. */
 int64_t proposals_waited_ms(const struct proposals *ps);
-/* Reduces the remaining time of all proposals to @ms. */
+
+/* Shortens the deadlines of all pending proposals to at most @ms from now. */
 void proposals_limit_wait(struct proposals *ps, int64_t ms);
-/* An entry of this origin was applied or skipped. */
+
+/* Completes the proposal whose entry the report @r describes, and drops earlier proposals, which
+ * can no longer be applied. Ignores the entries of other peers. */
 void proposals_applied(struct proposals *ps, const struct fsm_report *r);
-/* A snapshot replaced the entries up to @number, so their results are unknown. */
+
+/* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received
+ * a snapshot in place of their entries. */
 void proposals_skipped(struct proposals *ps, uint64_t number);
-/* Completes all proposals: PROPOSAL_DROPPED if never sent, otherwise PROPOSAL_UNKNOWN. */
+
+/* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have the entry, and otherwise with
+ * PROPOSAL_DROPPED. */
 void proposals_end(struct proposals *ps);

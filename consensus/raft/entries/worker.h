@@ -1,6 +1,8 @@
 /*
- * Tasks that may wait for other peers (imports, large batches, resets). They run one at a time on a
- * thread of libuv's pool, which is called the worker thread. Loop's thread.
+ * Runs tasks that may block while they wait for other peers: imports, large batches and resets.
+ * They run one at a time on a thread of libuv's pool, which the raft code calls the worker thread.
+ *
+ * Call the worker_* functions on the loop thread. The caller owns the tasks.
  */
 #pragma once
 
@@ -16,25 +18,32 @@ struct worker {
 	struct store_batch *running, *queue, **tail;
 };
 
+/* Initialises a worker without tasks. It needs no cleanup. */
 void worker_init(struct worker *w, uv_loop_t *loop);
-/* Calls @b->fn(NULL, @b) on the worker thread, then @b->done on the loop. */
-void worker_add(struct worker *w, struct store_batch *b);
-bool worker_idle(const struct worker *w); /* nothing is queued or running */
 
-/*
- * A call from the worker thread to the loop. @fn runs on the loop; the worker waits until
- * loop_call_end is called, from any thread.
- */
+/* Queues the task @b. The worker thread calls b->fn(NULL, b), and then the loop thread passes the
+ * result to b->done. */
+void worker_add(struct worker *w, struct store_batch *b);
+
+/* Returns whether no task is queued or running. */
+bool worker_idle(const struct worker *w);
+
+/* A blocking call from the worker thread to the loop thread. */
 struct loop_call {
 	struct mbox_msg msg;
+	/* Runs on the loop thread. It must cause a call of loop_call_end, at once or later. */
 	void (*fn)(struct loop_call *c);
 	void *arg;
-	int status;
-	struct err error;
+	int status;       /* The result that was passed to loop_call_end. */
+	struct err error; /* The reason for a negative @status. */
 
-	/* private */
+	/* The semaphore on which loop_call waits. It is private to worker.c. */
 	uv_sem_t ended;
 };
 
-int loop_call(struct mbox *loop, struct loop_call *c); /* returns the call's status */
+/* Posts c->fn to the mailbox @loop, and blocks until loop_call_end is called. Returns the status
+ * that was passed to loop_call_end. */
+int loop_call(struct mbox *loop, struct loop_call *c);
+
+/* Makes the waiting loop_call return @status. Any thread may call it. */
 void loop_call_end(struct loop_call *c, int status);

@@ -16,7 +16,7 @@
 /* A snapshot is due when the entries since the last one have this size, because libraft keeps them
  * all in memory. */
 #define LOG_BYTES (64u << 20)
-/* Kept after a snapshot, for members that are slightly behind. */
+/* Size of the entries that are kept after a snapshot, for members that are slightly behind. */
 #define TRAILING_BYTES (16u << 20)
 #define TRAILING_MIN 64
 /* A snapshot is at most so many times as large as the entries that it replaces, or these have
@@ -37,7 +37,7 @@ struct core {
 	raft_time again; /* when to retry a failed snapshot; 0: none has failed */
 	struct raft_barrier nudge; /* provides that entry if no other arrives */
 	bool nudging;
-	struct raft_change change; /* of the members, if @changing */
+	struct raft_change change; /* The membership change in progress, if @changing. */
 	bool changing;
 	bool failed;
 	void (*closed)(void *arg);

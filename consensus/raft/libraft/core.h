@@ -1,9 +1,10 @@
 /*
- * Runs libraft: sets it up with the guard and core_io, and reports its events. Only this folder
- * calls libraft's functions; what a committed entry means is up to the caller.
+ * Runs one instance of libraft, together with its I/O backend (io.h) and the guard that works
+ * around its defects (guard.h). The rest of the node drives libraft through this header, and
+ * decides what a committed entry means.
  *
- * Loop's thread. Events are emitted from within libraft, so they must not call functions of this
- * header.
+ * All functions run on the loop thread. The callbacks in struct core_events are called from within
+ * libraft, so they must not call these functions, except core_pause_entries.
  */
 #pragma once
 
@@ -23,99 +24,139 @@
 struct core;
 
 struct core_events {
-	/* Called once per committed entry, in log order; @p is valid during the call. @here: the
-	 * entry is in this peer's log, not only in the logs of others. Returns 1 to request a
-	 * snapshot, because it would be smaller than the log. */
+	/* Receives each committed entry once, in log order. @p is valid during the call. @here
+	 * tells whether this peer has already written the entry to its own log. Returns 0, 1 to
+	 * request a snapshot because it would be smaller than the log, or -ENOMEM. */
 	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *p,
 			 size_t n);
-	/* A snapshot replaces all entries so far: at the start, or because this peer was too far
-	 * behind. @data is from raft_malloc; a return value of 0 takes ownership. @n is 0 if
-	 * @applied says that nothing is missing. */
+	/* Receives a snapshot that replaces all entries so far, at the start or because this peer
+	 * was too far behind. @n is 0 if core_options.applied shows that the data are not needed.
+	 * Returns 0 and takes ownership of @data, which come from raft_malloc, or returns
+	 * -errno. */
 	int (*restored)(void *arg, void *data, size_t n);
-	/* Renders the data of a snapshot, which must include every entry committed so far. Pool's
-	 * thread. */
+	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
+	 * include every entry committed so far. Returns 0 or -errno. */
 	int (*image)(void *arg, struct spool *ret);
-	/* As in io.h. */
+	/* Sends a message to another member, like core_io_options.send in io.h. Report the end of a
+	 * transfer of @data with core_sent. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
-	/* Role, leader or members may have changed, or a change of members has ended. */
+	/* Reports that the role, the leader or the members may have changed, or that a membership
+	 * change has ended. */
 	void (*changed)(void *arg);
-	/* The entry that core_apply got with this number may not be committed, because this peer
-	 * has lost its role or is closing libraft. */
+	/* Reports that the entry that was passed to core_apply with @number might never be
+	 * committed, because this peer has lost leadership or is closing libraft. */
 	void (*lost)(void *arg, uint64_t number);
-	/* libraft cannot continue: close it, and start a new one from disk. */
+	/* Reports that libraft cannot continue. The owner must close it, and start a new instance
+	 * from disk. */
 	void (*failed)(void *arg, const char *why);
 	void *arg;
 };
 
 struct core_options {
 	uv_loop_t *loop;
-	struct disk *disk; /* outlives libraft */
-	uint64_t applied;  /* as in io.h */
-	uint64_t id;
-	const char *address; /* peer ID as text */
+	struct disk *disk; /* The stored log. It must stay open until core_close has finished. */
+	/* Index of the last entry that the store has applied. The start does not read the data of a
+	 * snapshot that has no later entries. */
+	uint64_t applied;
+	uint64_t id;         /* This peer's server ID. */
+	const char *address; /* This peer's address for libraft: its peer ID as text. */
 	const struct raft_config *config;
 	struct core_events events;
 };
 
+/* Loads the stored log and starts libraft. Callbacks may run before it returns. Returns 0, -EBADMSG
+ * if the stored data are damaged, or another -errno. */
 int core_start(const struct core_options *opt, struct core **ret, struct err *e);
+
+/* Stops libraft asynchronously, frees @g, and then calls @closed. */
 void core_close(struct core *g, void (*closed)(void *arg), void *arg);
 
-/* With @full, libraft accepts no entries, neither from the leader nor as the leader. May be
- * called from events. */
+/* Sets backpressure: while @full is true, libraft accepts no new entries, neither as a follower nor
+ * as the leader. Callbacks may call this function. */
 void core_pause_entries(struct core *g, bool full);
-/* Periodically on the leader: takes a snapshot that became due while another one was taken, and
- * extends the time limit of snapshots that are still being sent. */
+
+/* Starts an overdue snapshot, and extends the timeout of snapshots that are still being sent. Call
+ * it periodically on the leader. */
 void core_maintain(struct core *g);
-/* With @waits, libraft votes but does not stand for election. Set it right after the start, or
- * clear it at any time. */
+
+/* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
+ * right after core_start, and false at any time. */
 void core_forbid_candidacy(struct core *g, bool waits);
-/* Hands the leader role to another voter, if one is up to date. */
+
+/* Makes the leader step down as soon as another voter has the whole log. */
 void core_yield_leadership(struct core *g);
 
-/* Handles a message of @from and takes ownership of @data (may be NULL). -EBADMSG: invalid
- * message. */
+/* Passes the encoded message @p from the server @from to libraft. Always takes ownership of @data,
+ * the data of a snapshot or NULL. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM. */
 int core_received(struct core *g, uint64_t from, const char *address, const void *p, size_t n,
 		  void *data, size_t len, struct err *e);
+
+/* Tells libraft that the snapshot transfer with @token has ended. @status is 0 or -errno. */
 void core_sent(struct core *g, void *token, int status);
 
-/* This peer is the leader and accepts entries. */
+/* Returns whether this peer is the leader and accepts entries. */
 bool core_leads(const struct core *g);
-/* Address of the leader, or NULL. Valid until the loop's next iteration. */
+
+/* Returns the leader's peer ID as text, or NULL if no leader is known. The text is valid until the
+ * loop's next iteration. */
 const char *core_leader(const struct core *g);
 
-/* Replicates an entry, unless it is reported as lost. -EAGAIN: not the leader; -ENOMEM. */
+/* Appends a copy of the entry @p to the log and replicates it. If replication fails, the callback
+ * `lost` gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
 int core_apply(struct core *g, const void *p, size_t n, uint64_t number);
 
+/* The steps of a membership change. */
 enum core_change {
-	CORE_ADD,     /* as a spare, which gets no entries */
-	CORE_FOLLOW,  /* spare to standby, which gets the log */
-	CORE_PROMOTE, /* standby to voter */
+	CORE_ADD,     /* Adds a server as a spare, which receives no entries. */
+	CORE_FOLLOW,  /* Turns a spare into a standby, which receives the log but does not vote. */
+	CORE_PROMOTE, /* Turns a standby into a voter. */
 	CORE_REMOVE,
 };
 
-/* Begins to change one member; core_members shows the result. -EBUSY: another change is in
- * progress. The last voter cannot be removed. A leader does not remove itself: it hands over its
- * role and returns -EAGAIN, and the caller asks the next leader. -EEXIST, -ENOENT. */
+/*
+ * Starts a membership change for the server @id; core_members shows the result. The caller must not
+ * remove the last voter. A leader that is asked to remove itself steps down instead. Returns 0 or
+ * -errno, in particular:
+ * -EAGAIN if the caller must ask again, possibly at another leader;
+ * -EBUSY if another change is in progress;
+ * -EEXIST if the server is already a member, or already has the role;
+ * -ENOENT if the server is not a member.
+ */
 int core_change(struct core *g, enum core_change what, uint64_t id, const char *address);
+
+/* Returns whether a membership change that core_change started is still in progress. */
 bool core_is_changing(const struct core *g);
 
-/* Calls @fn for each entry after @index, committed or not. 1: the log begins later, because a
- * snapshot has replaced the first ones; -EAGAIN: and that snapshot has not been restored yet. */
+/* Calls @fn for each entry of pinfs after @index in the log, committed or not. Returns 0, or 1 if
+ * some entries were left out because a snapshot has replaced them. Returns -EAGAIN without calling
+ * @fn if that snapshot has not been restored yet. */
 int core_read_log(struct core *g, uint64_t index, void (*fn)(void *arg, const void *p, size_t n),
 		  void *arg);
 
+/* A copy of libraft's role and its positions in the log. */
 struct core_state {
-	int role; /* RAFT_FOLLOWER and so on */
+	int role; /* RAFT_FOLLOWER, RAFT_CANDIDATE, RAFT_LEADER or RAFT_UNAVAILABLE. */
+	/* The current term, and the indexes of the last entries that are on disk, committed,
+	 * applied, and included in the snapshot. */
 	uint64_t term, last, committed, applied, snapshot;
-	uint64_t configuration, uncommitted; /* indexes of configurations; 0: none */
+	/* The log indexes of the last committed membership change and of an uncommitted one. Each
+	 * is 0 if there is no such change. */
+	uint64_t configuration, uncommitted;
 	struct guard_counts guard;
 };
 
+/* Copies libraft's current state to *ret. */
 void core_state(const struct core *g, struct core_state *ret);
-/* The latest configuration in the log, committed or not. Valid until the loop's next iteration. */
+
+/* Returns the latest list of members in the log, committed or not. It is valid until the loop's
+ * next iteration. */
 const struct raft_configuration *core_members(const struct core *g);
-/* Whether the server was a member and has been removed, as far as the log goes back. */
+
+/* Returns whether the log or the snapshot shows that the server @id was a member and has been
+ * removed. Returns false while any membership change is uncommitted. */
 bool core_has_removed(const struct core *g, uint64_t id);
-/* On the leader: up to which index the member's log is known to match. Otherwise 0. */
+
+/* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
+ * if this peer is not the leader. */
 uint64_t core_match(const struct core *g, uint64_t id);

@@ -1,19 +1,23 @@
 /*
- * Sits between libraft and its raft_io, and makes libraft safe: without it, elections depend on
- * data that are not on disk yet, acknowledgements cover entries that were not compared, and libraft
- * continues after disk errors. The guard delays messages and ticks until libraft handles them
- * correctly, and starts each term with a barrier. libraft.c has the workarounds for a single
- * version.
+ * The guard sits between libraft and its I/O backend (raft_io), and works around defects of
+ * libraft. Without the guard, elections depend on data that are not on disk yet, acknowledgements
+ * cover entries that were not compared, and libraft continues after disk errors. The guard delays
+ * messages and timer ticks until libraft can handle them correctly, and starts each term with a
+ * barrier, which is an empty entry. libraft.c has the workarounds that only one version needs.
  *
- * It runs within the calls of the raft_io, and the owner calls guard_process once after raft_start.
- * The raft_io must perform appends and truncations in order, never call back from within a call,
- * accept every answer, and report lost AppendEntries as sent. Loop's thread. Source:
- * docs/decisions/0017-a-guard-corrects-libraft.md.
+ * All functions run on the loop thread. The owner provides the memory of the guard, of libraft and
+ * of the backend.
  *
- * Rules for the owner: call raft_apply and change members only while guard_accepts_entries is true.
- * Never call raft_transfer. Never demote a voter, and remove neither the last voter nor the leader
- * (use guard_yield_leadership). The state machine's snapshot may fail only with RAFT_BUSY, and its
- * apply never.
+ * The backend must perform appends and truncations in order, never call back from within a call,
+ * accept every reply for sending, and report lost AppendEntries messages as sent.
+ *
+ * Rules for the owner:
+ * - Call raft_apply and change members only while guard_accepts_entries is true.
+ * - Never call raft_transfer, and never demote a voter.
+ * - Remove neither the last voter nor the leader; see guard_yield_leadership.
+ * - The state machine's apply must not fail, and its snapshot may fail only with RAFT_BUSY.
+ *
+ * Source: docs/decisions/0017-a-guard-corrects-libraft.md.
  */
 #pragma once
 
@@ -24,73 +28,96 @@
 #include "consensus/raft/libraft/log_lookup.h"
 #include "consensus/raft/libraft/message_queue.h"
 
+/* Statistics since libraft started, which state/info.json shows. */
 struct guard_counts {
-	uint64_t queued;     /* messages queued since the start */
-	uint64_t queued_max; /* maximum at a time */
-	uint64_t ticks_skipped;
-	uint64_t terms_led;
+	uint64_t queued;        /* Number of received messages that had to be delayed. */
+	uint64_t queued_max;    /* The largest number of messages that were delayed at once. */
+	uint64_t ticks_skipped; /* Number of timer ticks that were withheld from libraft. */
+	uint64_t terms_led;     /* Number of terms in which this peer was the leader. */
 };
 
 struct guard {
 	struct raft *raft;
-	struct raft_io inner; /* the raft_io functions that the guard replaces */
+	struct raft_io inner; /* The backend's original functions, which the guard wraps. */
 	struct guard_counts counts;
-	/* private: */
-	raft_io_tick_cb tick;
-	raft_io_recv_cb recv;
-	struct message_queue queue;
-	struct append *refused;
+	/* The remaining fields are private to the guard. */
+	raft_io_tick_cb tick;       /* libraft's callback for timer ticks. */
+	raft_io_recv_cb recv;       /* libraft's callback for received messages. */
+	struct message_queue queue; /* The delayed messages. */
+	struct append *refused;     /* The appends that could not be started, newest first. */
 	struct snapshot_members members;
-	unsigned appends, installs; /* in progress */
-	raft_time disk_progress;    /* when the disk last finished a write or became idle */
-	raft_time hears[2];         /* start of the last two election timeouts */
-	/* when a leader was last sent a reply that proves that this server is up */
+	unsigned appends, installs; /* Numbers of log appends and snapshot installs in progress. */
+	/* When the disk last finished a write, or got an append while it was idle. */
+	raft_time disk_progress;
+	/* The start times of the previous and the current period of one election timeout.
+	 * libraft_tick treats a member as reachable if it has replied since hears[0]. */
+	raft_time hears[2];
+	/* When guard_send_alive last sent a keep-alive reply to a leader. */
 	raft_time alive_sent;
-	raft_index verified_index; /* up to this index, the last AppendEntries proved our log to
-				      match the leader's */
-	raft_index snapshot_index; /* index of the last snapshot that was written */
-	raft_index last_submitted; /* last entry passed to the disk */
+	/* The index up to which the leader's last message proved that this peer's log matches the
+	 * leader's log. */
+	raft_index verified_index;
+	raft_index snapshot_index; /* Index of the last snapshot that was written. */
+	raft_index last_submitted; /* Index of the last entry that was passed to the disk. */
+	/* The request for the empty entry with which a leader starts its term. */
 	struct raft_barrier barrier;
-	raft_term led_term; /* the term that @barrier started */
+	raft_term led_term; /* The last term in which this peer appended that empty entry. */
 	struct {
 		int state;
 		raft_id leader;
 		bool leads;
-	} reported;
-	bool paused;       /* the owner cannot apply more entries */
-	bool no_candidacy; /* do not stand for election */
-	bool yielding;     /* hand over the leader role as soon as possible */
+	} reported;        /* The state at the last call of @changed. */
+	bool paused;       /* New entries are held back; see guard_pause_entries. */
+	bool no_candidacy; /* This peer must not stand for election. */
+	bool yielding;     /* This leader steps down as soon as another voter has the whole log. */
 	bool failed, closed, processing;
 	void (*changed)(void *arg);
 	void *arg;
 };
 
-/* Call after filling @io and before raft_start. Uses the raft's `data`. @changed (may be NULL)
- * reports that the role, the leader or guard_accepts_entries may have changed, or that libraft
- * failed. It is never called from within libraft, and may call any of its functions but
- * raft_close. */
+/*
+ * Wraps the functions of @io, and stores @g in r->data. Call it after filling @io and before
+ * raft_start.
+ *
+ * The optional callback @changed reports that the role, the leader or guard_accepts_entries may
+ * have changed, or that libraft has failed. It is never called from within libraft, and may call
+ * any function of libraft except raft_close.
+ */
 void guard_install(struct guard *g, struct raft *r, struct raft_io *io, void (*changed)(void *arg),
 		   void *arg);
-/* Replaces raft_close. */
+
+/* Closes libraft, and then calls @cb. Use it in place of raft_close. */
 void guard_close(struct guard *g, raft_close_cb cb);
-/* After libraft is closed. */
+
+/* Frees the guard's buffers and delayed messages. Call it after libraft has closed. */
 void guard_clear(struct guard *g);
-/* Processes queued messages that can be handled now. The guard calls it after every event of the
- * raft_io; the owner calls it once after raft_start. */
+
+/* Delivers the delayed messages that libraft can handle now, and starts a new leader's term. The
+ * guard calls it after every I/O event and tick. The owner may call it after raft_start, to avoid
+ * waiting for the first tick. */
 void guard_process(struct guard *g);
-/* This peer is the leader, knows everything that was committed before, and accepts entries. */
+
+/* Returns whether this peer is the leader and may append entries. That requires that it has
+ * committed an entry in its term, is neither paused nor stepping down, and has a working disk. */
 bool guard_accepts_entries(const struct guard *g);
-/* On the leader: up to which index the member's log is known to match. Otherwise 0. */
+
+/* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
+ * if this peer is not the leader. */
 raft_index guard_match(const struct guard *g, raft_id id);
-/* With @full, entries of a leader are queued, and guard_accepts_entries is false. May be called
- * from events. */
+
+/* Sets backpressure: while @full is true, entries from the leader are queued, and
+ * guard_accepts_entries is false. libraft's callbacks may call this function. */
 void guard_pause_entries(struct guard *g, bool full);
-/* With @waits, this peer votes but does not stand for election. Set it only while it is a
- * follower. */
+
+/* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
+ * while the peer is a follower. */
 void guard_forbid_candidacy(struct guard *g, bool waits);
-/* Hands the leader role to another voter. A leader must not remove itself: if only it had that
- * entry, no other voter could be elected. The owner repeats the removal at the next leader. */
+
+/* Makes the leader step down as soon as another voter has the whole log. A leader that is to be
+ * removed calls this, and then asks the next leader for the removal. If it removed itself, and no
+ * other voter had that entry, no leader could be elected. */
 void guard_yield_leadership(struct guard *g);
-/* libraft gave up or the disk failed, so that the state in memory differs from the disk. libraft
- * gets no more calls; start a new one. */
+
+/* Returns whether libraft or the disk has failed, so that the state in memory may differ from the
+ * disk. libraft then gets no more messages or ticks, and the owner must start a new instance. */
 bool guard_failed(const struct guard *g);

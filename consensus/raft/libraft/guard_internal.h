@@ -1,9 +1,13 @@
-/* Shared by guard*.c and libraft.c. Loop's thread. */
+/*
+ * The functions that the files of the guard (guard*.c and libraft.c) share. They run on the loop
+ * thread.
+ */
 #pragma once
 
 #include "consensus/raft/libraft/guard.h"
 #include "consensus/raft/libraft/message.h"
 
+/* Returns the guard that is installed on @io. */
 static inline struct guard *guard_of(const struct raft_io *io)
 {
 	const struct raft *r = io->data;
@@ -11,6 +15,7 @@ static inline struct guard *guard_of(const struct raft_io *io)
 	return r->data;
 }
 
+/* Returns the time of the backend's clock in milliseconds. */
 static inline raft_time guard_now(const struct guard *g)
 {
 	return g->inner.time(g->raft->io);
@@ -18,34 +23,55 @@ static inline raft_time guard_now(const struct guard *g)
 
 /* ---- guard.c: libraft's state ---- */
 
-/* NULL: it is not a member. */
+/* Returns this server's item in the list of members, or NULL if it is not a member. */
 struct raft_server *guard_self(const struct raft *r);
+
+/* Returns the number of voters among the members. */
 unsigned guard_voters(const struct raft *r);
+
+/* Returns whether this server is the only voter. */
 bool guard_is_sole_voter(const struct raft *r);
-/* libraft is the leader and is not closing; one that is closing has freed its leader's data. */
+
+/* Returns whether this server is the leader and libraft is not closing. Only then is libraft's
+ * leader_state valid. */
 bool guard_is_leader(const struct guard *g);
+
+/* Increments the term and votes for this server, so that a sole voter never leads in a term that
+ * was used before. Returns 0 or an error code of libraft. */
 int guard_start_term_as_sole_voter(struct guard *g);
 
 /* ---- guard_messages.c ---- */
 
-/* On the leader: what it knows of a member's log. Otherwise NULL. */
+/* Returns the replication progress of the member @id, or NULL if there is no such member or this
+ * server is not the leader. */
 struct raft_progress *guard_progress(const struct guard *g, raft_id id);
-/* The term of a message that only a leader sends; otherwise 0. */
+
+/* Returns the term of an AppendEntries or InstallSnapshot message, which only leaders send. Returns
+ * 0 for other messages. */
 raft_term guard_leader_term(const struct raft_message *m);
-/* Passes a message to libraft, which must be ready for it (must_queue). */
+
+/* Applies the workarounds to a received message and passes it to libraft, which takes ownership of
+ * its contents. The caller has checked that the message need not be delayed. */
 void guard_deliver(struct guard *g, struct raft_message *m);
-/* Sends an empty reply to a leader whose message has to wait, so that the leader considers this
- * server up. */
+
+/* Sends a keep-alive reply to the leader whose message @m is delayed, at most once per heartbeat
+ * interval. The reply acknowledges no entries. */
 void guard_send_alive(struct guard *g, const struct raft_message *m);
-/* Sends the commit index to all members if it has grown since @before. */
+
+/* Sends the leader's commit index to the up-to-date members if it is greater than @before, so that
+ * they need not wait for a heartbeat. */
 void guard_send_commit_index(struct guard *g, raft_index before);
-/* replaces raft_io.send */
+
+/* Implements raft_io.send: corrects libraft's replies, and passes each message to the backend.
+ * Returns 0 or an error code of libraft. */
 int guard_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
 	       raft_io_send_cb cb);
 
 /* ---- guard_disk.c ---- */
 
-/* Replaces the functions of @io that write. */
+/* Replaces the functions of @io that load or write data with the guard's wrappers. */
 void guard_disk_install(struct raft_io *io);
-/* Reports refused appends to libraft, when it is closed. */
+
+/* Completes the appends that could not be started with RAFT_CANCELED. Call it when libraft
+ * closes. */
 void guard_disk_close(struct guard *g);

@@ -1,10 +1,11 @@
 /*
- * Memory for raft_malloc: large blocks are unnamed files mapped into memory. The kernel can write
- * these out, so the heap does not grow with snapshots and parts of whole pinsets.
+ * The allocator behind raft_malloc. It backs large blocks with unnamed, memory-mapped files. The
+ * kernel can page these out, so snapshots and imports do not make the heap grow. Once the allocator
+ * is installed, any thread may use it.
  */
 #pragma once
 
-#define HEAP_LARGE (256u << 10) /* bytes; larger blocks are file-backed */
+#define HEAP_LARGE (256u << 10) /* Blocks of at least this many bytes are backed by files. */
 
 /* Installs the allocator for the life of the process; call it before the first raft_malloc. Later
  * calls have no effect. Files are created in @folder; if that fails, for example on a full disk,

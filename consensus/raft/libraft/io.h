@@ -1,8 +1,10 @@
 /*
- * Implements libraft's raft_io with disk.h and a function that sends messages.
+ * The I/O backend of libraft: implements struct raft_io with storage/disk.h and a callback that
+ * sends messages.
  *
- * Loop's thread. Disk jobs run on the pool in order, one at a time; queued appends share one sync.
- * Writing a vote does not block the loop: messages and appends after it wait until it is durable.
+ * All functions run on the loop thread. Disk jobs run on libuv's thread pool, in order and one at a
+ * time, and queued appends share one sync. Writing a vote does not block the loop: later messages
+ * and appends wait until the vote is durable.
  */
 #pragma once
 
@@ -17,38 +19,43 @@ struct core_io;
 
 struct core_io_options {
 	uv_loop_t *loop;
-	struct disk *disk; /* outlives this object */
-	/* The state machine has all entries up to this one, so that libraft is started without the
-	 * data of a snapshot that includes no later ones. */
+	struct disk *disk; /* The stored log. It must outlive the backend. */
+	/* Index of the last entry that the state machine has applied. The start does not read the
+	 * data of a snapshot that has no later entries. */
 	uint64_t applied;
-	/* Sends an encoded message to the member at @address (peer ID as text). @data (may be NULL)
-	 * is a snapshot's and stays valid until core_io_sent. -ENOTCONN, -EAGAIN: the message is
-	 * lost, and libraft retries. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. @data is NULL,
+	 * or the data of a snapshot, which stay valid until core_io_sent is called with @token.
+	 * Returns 0, or -errno if the message is lost, in which case libraft retries. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
-	/* The disk failed, so libraft's state differs from the disk: close libraft. Called
-	 * once. */
+	/* Reports, once, that the disk job described by @what has failed. libraft's state then
+	 * differs from the disk, and the owner must close libraft. */
 	void (*failed)(struct raft_io *io, int status, const char *what);
-	/* Renders the data of a snapshot that this peer takes. Pool's thread. NULL: libraft
-	 * provides the data. */
+	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. Returns 0 or
+	 * -errno. If this callback is NULL, libraft's state machine provides the data. */
 	int (*image)(void *arg, struct spool *ret);
 	void *arg;
 };
 
-/* Fills @io for raft_init. */
+/* Creates a backend, and fills @io with its functions for raft_init. Returns 0 or -ENOMEM. */
 int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct core_io **ret);
-/* After the callback of raft_close. */
+
+/* Frees the backend, which may be NULL. Call it after raft_close has finished. */
 void core_io_free(struct core_io *x);
 
-/* Passes on a message of a member. Takes ownership of @data (from raft_malloc), which a snapshot
- * has. -EBADMSG. */
+/* Decodes the message @p from the server @from, and passes it to libraft. Always takes ownership of
+ * @data, which is NULL or the data of a snapshot from raft_malloc. Returns 0, -EBADMSG if the
+ * message is invalid, or -ENOMEM. */
 int core_io_received(struct core_io *x, raft_id from, const char *address, const uint8_t *p,
 		     size_t n, void *data, size_t len, struct err *e);
-/* The @data given to `send` is no longer used; @status < 0: it was not delivered. Not from within
- * another call. */
+
+/* Reports that the snapshot data that `send` got with @token are no longer used. A negative @status
+ * means that they were not delivered. Do not call it from within `send` or another call of
+ * libraft. */
 void core_io_sent(struct core_io *x, void *token, int status);
 
-/* Length of the data of the newest snapshot; 0: there is none. */
+/* Returns the size of the newest snapshot's data, or 0 if there is no snapshot. */
 uint64_t core_io_snapshot_bytes(const struct core_io *x);
-/* Whether a snapshot is being sent to that member. */
+
+/* Returns whether a snapshot is being sent to the member @to. */
 bool core_io_sends_snapshot(const struct core_io *x, raft_id to);

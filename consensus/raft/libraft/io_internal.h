@@ -1,6 +1,8 @@
 /*
- * Shared by io*.c. Belongs to the loop's thread; jobs on the pool touch only the disk and their own
- * data.
+ * The state and functions that the files of libraft's I/O backend (io*.c) share. The state belongs
+ * to the loop thread. Jobs on libuv's thread pool touch only the disk and their own data.
+ *
+ * The functions that implement a member of struct raft_io return 0 or an error code of libraft.
  */
 #pragma once
 
@@ -18,10 +20,12 @@
 /* A queued disk job. */
 struct job {
 	struct list entry;
-	const char *what;                          /* description for error messages */
-	int status;                                /* -ECANCELED: the job was not run */
-	int (*run)(struct disk *d, struct job *j); /* on the pool */
-	/* On the loop; frees the job. For a failed job, called when libraft is closed. */
+	const char *what; /* Describes the job in error messages, such as "writing the log". */
+	int status;       /* The result of @run, or -ECANCELED if the job was cancelled. */
+	/* Does the work on a thread of the pool. Returns 0 or -errno. */
+	int (*run)(struct disk *d, struct job *j);
+	/* Reports the result and frees the job, on the loop thread. After a failure, it is called
+	 * only when libraft closes. */
 	void (*done)(struct core_io *x, struct job *j);
 };
 
@@ -29,77 +33,118 @@ struct core_io {
 	struct core_io_options opt;
 	struct raft_io *io;
 	uv_timer_t tick;
-	uv_timer_t deferred; /* for callbacks that must not run within a call of libraft */
+	uv_timer_t deferred; /* Runs the callbacks that must not run within a call of libraft. */
 	raft_io_tick_cb on_tick;
 	raft_io_recv_cb on_recv;
 	raft_io_close_cb on_close;
 	bool closing;
-	unsigned handles; /* still to be closed */
-	unsigned works;   /* running on the pool */
-	int failed;       /* -errno of the disk; no new work is accepted */
+	unsigned handles; /* Number of timers whose uv_close has not finished. */
+	unsigned works;   /* Number of unfinished requests on the thread pool. */
+	/* The -errno of a failed disk job, or 0. After a failure, new work is refused. */
+	int failed;
 
-	/* io_disk.c */
-	struct list jobs; /* queued */
+	/* ---- used by io_disk.c ---- */
+	struct list jobs; /* The disk jobs that wait for their turn. */
 	struct job *running;
 	uv_work_t disk_work;
-	uint64_t term;
-	uint64_t votes, votes_done; /* queued so far, and durable so far */
+	uint64_t term; /* The current term, which may not be durable yet. */
+	/* Numbers of the writes of term and vote that were queued, and that are durable. */
+	uint64_t votes, votes_done;
 
-	/* io_send.c */
-	struct list messages; /* to be sent, in order */
-	struct list lent;     /* snapshots whose data are being sent */
+	/* ---- used by io_send.c ---- */
+	struct list messages; /* The messages that wait to be sent, in order. */
+	struct list lent;     /* The InstallSnapshot messages that wait for core_io_sent. */
 
-	/* io_snapshot.c */
-	bool putting;
-	uint64_t snapshot_bytes; /* of data, in the newest one; 0: there is none */
+	/* ---- used by io_snapshot.c and io_load.c ---- */
+	bool putting;            /* A snapshot is being written. */
+	uint64_t snapshot_bytes; /* Size of the newest snapshot's data, or 0 without a snapshot. */
 
-	struct buf loaded; /* pointers to the data of loaded entries, until libraft owns them */
+	/* An array of pointers to the data of the loaded entries, which are freed if libraft fails
+	 * to start. */
+	struct buf loaded;
 };
 
 /* ---- io.c ---- */
 
 /* Converts 0 or -errno to libraft's error code. */
 int io_code(int r);
-/* 0, or libraft's error code if no new work is accepted. */
+
+/* Returns 0 if the backend accepts new work, RAFT_CANCELED if it is closing, or RAFT_IOERR if the
+ * disk has failed. */
 int io_refusal(const struct core_io *x);
-/* Runs io_send_pending in the next iteration of the loop. */
+
+/* Schedules io_send_pending, and the next step of closing, for the next iteration of the loop. */
 void io_defer(struct core_io *x);
-/* As uv_queue_work; closing waits for it. @after must call io_work_done last. */
+
+/* Runs @fn on the thread pool and then @after on the loop, like uv_queue_work. Closing waits for
+ * the work, so @after must end with io_work_done. */
 void io_queue_work(struct core_io *x, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after);
+
+/* Records that work from io_queue_work has ended, and continues a pending close. */
 void io_work_done(struct core_io *x);
+
+/* Records the first disk error, stops libraft's timer, and calls the owner's callback `failed`. */
 void io_fail(struct core_io *x, int status, const char *what);
 
 /* ---- io_disk.c ---- */
 
+/* Queues the disk job @j, and starts it if the disk is idle. */
 void io_disk_add(struct core_io *x, struct job *j);
+
+/* Starts the first queued job, unless a job is running or the disk has failed. */
 void io_disk_next(struct core_io *x);
-/* Completes all queued jobs with -ECANCELED. Only while no job runs. */
+
+/* Completes all queued jobs with -ECANCELED. No job may be running. */
 void io_disk_cancel(struct core_io *x);
+
+/* Implements raft_io.set_term: queues a write that sets the term and clears the vote. */
 int io_set_term(struct raft_io *io, raft_term term);
+
+/* Implements raft_io.set_vote: queues a write of the vote for @server. */
 int io_set_vote(struct raft_io *io, raft_id server);
+
+/* Implements raft_io.append: queues the entries, and calls @cb when they are durable or
+ * cancelled. */
 int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_entry entries[],
 	      unsigned n, raft_io_append_cb cb);
+
+/* Implements raft_io.truncate: queues the removal of the entries from @index on. */
 int io_truncate(struct raft_io *io, raft_index index);
 
 /* ---- io_send.c ---- */
 
+/* Implements raft_io.send: queues the message for io_send_pending. */
 int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
 	    raft_io_send_cb cb);
+
+/* Sends the queued messages in order. Stops at a message that must wait until an earlier write of
+ * term or vote is durable. */
 void io_send_pending(struct core_io *x);
 
 /* ---- io_snapshot.c ---- */
 
+/* Implements raft_io.snapshot_put: stores a snapshot, and keeps the last @trailing of its entries
+ * in the log. If @trailing is 0, the snapshot comes from the leader and replaces the whole log. */
 int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
 		    const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
+
+/* Implements raft_io.snapshot_get: reads the newest snapshot on the thread pool, and passes it to
+ * @cb. */
 int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 		    raft_io_snapshot_get_cb cb);
-/* Makes libraft's form of a snapshot. Takes ownership of @data, which must be from raft_malloc. */
+
+/* Creates a struct raft_snapshot from the metadata @s and from @data. Always takes ownership of
+ * @data, which must come from raft_malloc. Returns 0, -EBADMSG or -ENOMEM. */
 int io_snapshot_make(const struct disk_snapshot *s, void *data, struct raft_snapshot **ret);
 
 /* ---- io_load.c ---- */
 
+/* Implements raft_io.load: reads term, vote, snapshot and log when libraft starts. It blocks the
+ * loop. */
 int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	    struct raft_snapshot **snapshot, raft_index *start_index, struct raft_entry *entries[],
 	    size_t *n_entries);
-/* Forgets the loaded entries, and frees their data with @all, if libraft did not take them. */
+
+/* Clears the list of the entries that io_load has read. If @all is true, also frees their data,
+ * which is needed if libraft has not taken ownership. */
 void io_loaded_clear(struct core_io *x, bool all);

@@ -1,10 +1,11 @@
 /*
- * The differences between libraft 0.15 (Debian 12) and 0.22 (later systems). All other files use
- * the names of 0.15 and the functions below. Both versions exchange the same messages and read the
- * same files. Loop's thread.
+ * Hides the differences between libraft 0.15 (Debian 12) and 0.22 (later systems). All other files
+ * use the names of 0.15 and the functions below, which are documented in the branch for 0.15. Both
+ * versions exchange the same messages and read the same files. Only the loop thread may access a
+ * struct raft.
  *
- * 0.22 hides two structs that the guard needs; they are declared below as in that version. No later
- * version has this interface, so they will not change.
+ * Version 0.22 hides two structs that the guard needs, so this header repeats their declarations.
+ * No later version has this interface, so they will not change.
  */
 #pragma once
 
@@ -15,60 +16,71 @@
 
 #ifndef RAFT_VERSION_NUMBER
 
-#define LIBRAFT_NEW 0
+#define LIBRAFT_NEW 0 /* 0 with libraft 0.15, and 1 with 0.22. */
+
+/* Returns the index of the snapshot that is being sent to the member with the raft_progress @p, or
+ * 0. */
 
 #define libraft_sent_snapshot(p) ((p)->snapshot_index)
+
+/* Names the field of the raft_progress @p that holds the time when a snapshot was last sent. */
 #define libraft_sent_snapshot_at(p) ((p)->snapshot_last_send)
 
+/* Returns libraft's in-memory log. */
 static inline const struct raft_log *libraft_log(const struct raft *r)
 {
 	return &r->log;
 }
 
-/* A snapshot is being taken or installed. */
+/* Returns whether a snapshot is being taken or installed. */
 static inline bool libraft_snapshot_busy(const struct raft *r)
 {
 	return r->snapshot.pending.term != 0 || r->snapshot.put.data;
 }
 
-/* New members get no log until there is a later snapshot. */
+/* Returns whether the leader must take a new snapshot before it can replicate to new members. */
 static inline bool libraft_needs_snapshot(const struct raft *r)
 {
 	return false;
 }
 
+/* Returns the log index of the last committed membership change. */
 static inline raft_index libraft_members_index(const struct raft *r)
 {
 	return r->configuration_index;
 }
 
+/* Sets the log index of the last committed membership change. */
 static inline void libraft_set_members_index(struct raft *r, raft_index index)
 {
 	r->configuration_index = index;
 }
 
-/* The kind of a vote result: 0 unknown, 1 pre-vote, 2 vote. */
+/* Returns 1 if the result @v answers a pre-vote, 2 if it answers a real vote, and 0 if that is
+ * unknown. */
 static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *v)
 {
 	return v->pre_vote;
 }
 
+/* Marks @v as the answer to a pre-vote or a real vote. @kind is as in libraft_vote_kind. */
 static inline void libraft_set_vote_kind(struct raft_request_vote_result *v, unsigned kind)
 {
 	v->pre_vote = (raft_tribool)kind;
 }
 
-/* Declares the disk large enough for any entry. */
+/* Tells libraft that the disk has room for any entry. */
 static inline void libraft_set_capacity(struct raft_io *io)
 {
 }
 
-/* Calls the callbacks of completed requests. Not from within a call of libraft. */
+/* Runs the callbacks of completed requests. Do not call it from within libraft. */
 static inline void libraft_run_callbacks(struct raft *r)
 {
 }
 
-/* After a change that failed, libraft still refers to its request. */
+/* Removes the references to @req that libraft keeps after a membership change has failed to
+ * start. */
 static inline void libraft_forget(struct raft *r, const struct raft_change *req)
 {
 	if (r->leader_state.change == req)
@@ -88,6 +100,9 @@ static inline void libraft_forget(struct raft *r, const struct raft_change *req)
 #define RAFT_IO_REQUEST_VOTE_RESULT RAFT_REQUEST_VOTE_RESULT
 #define RAFT_IO_INSTALL_SNAPSHOT RAFT_INSTALL_SNAPSHOT
 
+/* The in-memory log of libraft 0.22, a ring buffer. The layout must match libraft's private
+ * struct. */
+
 struct raft_log {
 	struct raft_entry *entries;
 	size_t size;
@@ -101,10 +116,14 @@ struct raft_log {
 	} snapshot;
 };
 
+/* The leader's replication state for one member. The layout must match the private struct of
+ * libraft 0.22. */
 struct raft_progress {
 	unsigned short state, catch_up, features, capacity;
 	raft_index next_index, match_index;
-	raft_time last_send, last_recv; /* UINT64_MAX: never */
+	/* When a message was last sent to the member, and last received from it. UINT64_MAX means
+	 * never. */
+	raft_time last_send, last_recv;
 	struct {
 		raft_index index;
 		raft_time last_send;
@@ -125,7 +144,7 @@ static inline void libraft_forget(struct raft *r, const struct raft_change *req)
 
 	if (r->legacy.change == req)
 		r->legacy.change = NULL;
-	if (!next) /* it was not queued */
+	if (!next) /* The request is not in libraft's queue. */
 		return;
 	next[1] = previous;
 	previous[0] = next;
@@ -136,8 +155,8 @@ static inline bool libraft_snapshot_busy(const struct raft *r)
 	return r->legacy.snapshot_taking || r->legacy.snapshot_install;
 }
 
-/* libraft assumes that a log after a snapshot at index 1 has the first entry, and never sends
- * that snapshot. */
+/* Version 0.22 never sends a snapshot at index 1, because it assumes that the log still has the
+ * first entry. */
 static inline bool libraft_needs_snapshot(const struct raft *r)
 {
 	return r->state == RAFT_LEADER && libraft_log(r)->snapshot.last_index == 1;
@@ -166,10 +185,11 @@ static inline void libraft_set_vote_kind(struct raft_request_vote_result *v, uns
 
 static inline void libraft_set_capacity(struct raft_io *io)
 {
-	io->capacity = UINT16_MAX; /* below a certain capacity libraft accepts no entries */
+	io->capacity = UINT16_MAX; /* libraft accepts no entries if the capacity is low. */
 }
 
-/* libraft does this only for its own raft_io. */
+/* Version 0.22 runs the callbacks of completed requests only with its own I/O backend, so this
+ * function drains their queue. */
 static inline void libraft_run_callbacks(struct raft *r)
 {
 	void **head = r->legacy.requests;
@@ -178,12 +198,11 @@ static inline void libraft_run_callbacks(struct raft *r)
 		void **at = head[0];
 		struct raft_apply *a =
 		    (void *)((char *)at -
-			     offsetof(
-				 struct raft_apply,
-				 /* or another request; all structs begin with the same fields */
-				 queue));
+			     offsetof(struct raft_apply,
+				      /* All request types begin with the same fields. */
+				      queue));
 
-		*(void **)at[1] = at[0]; /* removes it from the doubly linked queue */
+		*(void **)at[1] = at[0]; /* Unlink the request from the doubly linked queue. */
 		((void **)at[0])[1] = at[1];
 		if (a->type == RAFT_COMMAND)
 			a->cb(a, a->status, a->result);
@@ -196,13 +215,27 @@ static inline void libraft_run_callbacks(struct raft *r)
 
 #endif
 
-/* The version-specific part of the guard. */
+/* ---- libraft.c: the guard's workarounds for a single version ---- */
+
 struct guard;
 
-/* Replaces further functions of the raft_io that this version needs. */
+/* Wraps raft_io.snapshot_get in version 0.22, which mishandles read errors. Does nothing in
+ * 0.15. */
 void libraft_install(struct raft_io *io);
+
+/* Passes a timer tick to libraft. Keeps version 0.22 from restarting replication to a member that
+ * was silent for less than an election timeout. */
 void libraft_tick(struct guard *g);
+
+/* Passes an AppendEntries message to libraft, and corrects the index that version 0.22 records for
+ * a membership change. */
 void libraft_receive_entries(struct guard *g, struct raft_message *m);
+
+/* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing entries of earlier
+ * terms by counting their copies. */
 void libraft_receive_result(struct guard *g, struct raft_message *m);
+
+/* Passes an outgoing message to the backend. Returns 0 or an error code of libraft. With version
+ * 0.22, errors go to @cb instead. */
 int libraft_send(struct guard *g, struct raft_io_send *req, struct raft_message *m,
 		 raft_io_send_cb cb);

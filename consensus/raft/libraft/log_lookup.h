@@ -1,27 +1,41 @@
-/* Reads libraft's log in memory. Loop's thread. */
+/*
+ * Looks up entries and configurations (lists of members) in libraft's in-memory log. All functions
+ * run on the loop thread, and libraft owns the returned entries.
+ */
 #pragma once
 
 #include "consensus/raft/libraft/libraft.h"
 #include "util/buf.h"
 
+/* Returns the index of the last log entry. For an empty log, that is the index before the next
+ * entry. */
 raft_index log_lookup_last(const struct raft_log *l);
-/* NULL: the log does not have the entry, or no longer. */
+
+/* Returns the entry at @index, or NULL if the log does not contain it. */
 const struct raft_entry *log_lookup_entry(const struct raft_log *l, raft_index index);
-/* Also knows the term of the last snapshot's index; 0: unknown. */
+
+/* Returns the term of the entry at @index, which may also be the last entry of the snapshot.
+ * Returns 0 if the term is unknown. */
 raft_term log_lookup_term(const struct raft_log *l, raft_index index);
 
-/* The configuration as of the last snapshot; all zero if there is none. */
+/* The list of members that the last snapshot has. The struct is zeroed if there is no snapshot. */
 struct snapshot_members {
 	struct buf encoded;
-	raft_index index; /* of the entry with this configuration */
+	raft_index index; /* Index of the log entry that set this list of members. */
 };
 
+/* Stores a copy of the configuration @c and its log index in @p. Returns 0 or -ENOMEM. */
 int snapshot_members_set(struct snapshot_members *p, const struct raft_configuration *c,
 			 raft_index index);
+
+/* Frees the encoded configuration in @p. */
 void snapshot_members_clear(struct snapshot_members *p);
-/* Finds the configuration that was valid at @index, which must not be before the last snapshot's.
- * On 0 the caller owns *ret. -ENOMEM, -EBADMSG. */
+
+/* Finds the configuration that was in effect at @index, and the index of the entry that set it.
+ * @index must not be before the last snapshot. The caller frees *ret with raft_configuration_close.
+ * Returns 0, -ENOMEM or -EBADMSG. */
 int log_lookup_members(const struct snapshot_members *p, const struct raft_log *l, raft_index index,
 		       struct raft_configuration *ret, raft_index *ret_index);
-/* Whether a configuration in the log, or that of the last snapshot, has this server. */
+
+/* Returns whether the server @id is in any configuration of the log or of the last snapshot. */
 bool log_lookup_member(const struct snapshot_members *p, const struct raft_log *l, raft_id id);

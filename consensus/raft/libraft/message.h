@@ -1,6 +1,6 @@
 /*
- * Encodes and decodes libraft's messages between peers. Input comes from other members and is
- * checked completely. Any thread.
+ * Encodes and decodes the messages that libraft exchanges between peers. The decoder validates all
+ * of its input. Any thread may call these functions.
  *
  * A message begins with a byte for the format (1) and one for its type; numbers are little-endian:
  *
@@ -25,25 +25,38 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define MESSAGE_BYTES_MAX (8u << 20)     /* encoded, without a snapshot's data */
-#define MESSAGE_ENTRIES_MAX 4096         /* per message */
-#define MESSAGE_ENTRIES_BYTES (1u << 20) /* per message, except for a single larger entry */
-#define MESSAGE_SERVERS_MAX 64           /* per configuration */
-#define MESSAGE_ADDRESS_MAX 128          /* bytes */
+/* Maximum size of an encoded message, not counting the data of a snapshot. */
+#define MESSAGE_BYTES_MAX (8u << 20)
 
-/* Appends @m to @out. An AppendEntries that is too large is cut: *ret_entries is the number of
- * entries encoded, and the caller sends the rest separately (message_rest). The data of an
- * InstallSnapshot are not included; the caller sends them after the message. -E2BIG, -ENOMEM. */
+#define MESSAGE_ENTRIES_MAX 4096 /* Maximum number of log entries in a message. */
+
+/* Maximum total size of the log entries in a message. A larger entry is sent alone. */
+#define MESSAGE_ENTRIES_BYTES (1u << 20)
+
+#define MESSAGE_SERVERS_MAX 64  /* Maximum number of servers in a configuration. */
+#define MESSAGE_ADDRESS_MAX 128 /* Maximum length of a server's address in bytes. */
+
+/* Encodes @m and appends it to @out. If an AppendEntries is too large, only its first *ret_entries
+ * entries are encoded, and the caller sends the others with the help of message_rest. The caller
+ * also sends the data of an InstallSnapshot separately. Returns 0, -E2BIG, -ENOMEM, or -EINVAL for
+ * an unknown type. */
 int message_encode(const struct raft_message *m, struct buf *out, unsigned *ret_entries);
+
 /* Removes the first @n entries of an AppendEntries, so that the rest can be sent. */
 void message_rest(struct raft_message *m, unsigned n);
-/* On 0, *ret owns memory from raft_malloc, which libraft or message_clear frees. The sender
- * (server_id, server_address) is not part of the message. For an InstallSnapshot, data.len is the
- * number of bytes that follow, and data.base is NULL. -EBADMSG, -ENOMEM. */
+
+/* Decodes a message into *ret, whose contents libraft or message_clear must free. The caller fills
+ * in server_id and server_address. For an InstallSnapshot, data.len is the number of bytes that
+ * follow the message, and data.base is NULL. Returns 0, -EBADMSG or -ENOMEM. */
 int message_decode(const uint8_t *p, size_t n, struct raft_message *ret, struct err *e);
+
+/* Frees the contents of a decoded message that was not passed to libraft. */
 void message_clear(struct raft_message *m);
 
-/* A configuration in libraft's encoding, as in log entries and disk_snapshot. On 0 the caller owns
- * *ret and frees it by raft_configuration_close. */
+/* Appends the list of members @c to @out, in the encoding that log entries and snapshots use.
+ * Returns 0 or -ENOMEM. */
 int message_put_configuration(const struct raft_configuration *c, struct buf *out);
+
+/* Decodes a list of members. The caller frees *ret with raft_configuration_close. Returns 0,
+ * -EBADMSG or -ENOMEM. */
 int message_configuration(const void *p, size_t n, struct raft_configuration *ret);

@@ -1,6 +1,7 @@
 /*
- * Queue of messages that libraft cannot process yet, in order of arrival. The queue owns their
- * contents. Messages over the limits are dropped, as a network may do. Loop's thread.
+ * A queue of received messages that libraft cannot process yet, in order of arrival. The queue owns
+ * their contents. Messages beyond its limits are dropped, which raft tolerates like a loss in the
+ * network. All functions run on the loop thread.
  */
 #pragma once
 
@@ -9,24 +10,33 @@
 #include "consensus/raft/libraft/libraft.h"
 #include "util/list.h"
 
-#define MESSAGE_QUEUE_MAX 1024
-#define MESSAGE_QUEUE_BYTES (64u << 20) /* without snapshots, of which only the last is kept */
+#define MESSAGE_QUEUE_MAX 1024 /* Maximum number of queued messages. */
+
+/* Maximum total size of the queued log entries. Snapshots do not count, because only the newest one
+ * is kept. */
+#define MESSAGE_QUEUE_BYTES (64u << 20)
 
 struct queued_message {
 	struct list item;
 	struct raft_message message;
-	size_t bytes;
-	char address[];
+	size_t bytes;   /* Total size of the log entries in the message. */
+	char address[]; /* The sender's address, to which message.server_address points. */
 };
 
 struct message_queue {
 	struct list messages;
-	size_t n, bytes;
+	size_t n, bytes; /* Number of queued messages, and total size of their log entries. */
 };
 
+/* Initialises an empty queue. */
 void message_queue_init(struct message_queue *h);
+
+/* Frees all queued messages. */
 void message_queue_clear(struct message_queue *h);
-/* Takes ownership of the contents of @m, and copies its address. */
+
+/* Appends @m, or drops it if the queue is full or memory is short. Always takes ownership of the
+ * contents of @m, except for the sender's address, which is copied. */
 void message_queue_add(struct message_queue *h, struct raft_message *m);
-/* Removes a message. The caller frees it and its contents. */
+
+/* Removes @x from the queue. The caller becomes the owner of @x and of its message's contents. */
 void message_queue_take(struct message_queue *h, struct queued_message *x);

@@ -1,6 +1,6 @@
 /*
- * Reads the cluster's members and the last term from libraft's folder while it is stopped.
- * Blocking; the folder belongs to this process.
+ * Reads the members, the term and the last index from the raft log on disk, while libraft is
+ * stopped. Reading blocks. One thread at a time may read, and the process must hold cluster.lock.
  */
 #pragma once
 
@@ -10,13 +10,18 @@
 #include "util/buf.h"
 #include "util/err.h"
 
+/* A summary of the raft log on disk. */
 struct stored_log {
-	struct buf members;  /* last configuration in the log, in libraft's encoding */
-	uint64_t term, last; /* last term and index */
+	struct buf members;  /* The latest list of members in libraft's encoding, or empty. */
+	uint64_t term, last; /* The current term, and the index of the last entry. */
 };
 
-/* @raft is the folder that contains FOLDER_PEER. On an error *ret is empty. */
+/* Reads the summary of the log. @raft is the path of the folder that contains peer.json. Returns 0,
+ * after which the caller must call stored_log_clear, or -errno. */
 int stored_log_read(const char *raft, struct stored_log *ret, struct err *e);
+
+/* Frees the list of members in @f. */
 void stored_log_clear(struct stored_log *f);
-/* Whether the server at @address is the only member. */
+
+/* Returns whether the server at @address is the only member. */
 bool stored_log_is_sole_member(const struct stored_log *f, const char *address);

@@ -1,13 +1,16 @@
 /*
- * Sends and receives frames between raft peers over streams of the host. Each peer writes only to
- * streams that it has opened, and reads only those that others have opened. Loop's thread; the only
- * file in raft/ that uses the network.
+ * Sends and receives frames (frames.h) between raft peers over libp2p streams. No other raft module
+ * uses the network. Each peer writes only to streams that it has opened, and reads only streams
+ * that others have opened.
  *
- * Frames to a peer arrive in order, except for those with data, which have a stream of their own.
- * When a stream breaks, queued frames are lost. Delivery is not acknowledged.
+ * Frames to a peer arrive in order, except that frames with bulk data use a separate stream.
+ * Delivery is not acknowledged, and queued frames are lost when a stream breaks. Each stream begins
+ * with a hello frame, which has the sender's raft identity. The libp2p handshake has already proved
+ * the sender's peer ID.
  *
- * The first frame of a stream is a hello with the sender's identity; the handshake has proved its
- * peer ID. Source: "Raft between peers" in docs/formats.md.
+ * All functions and callbacks run on the loop thread. The host must outlive the transport.
+ *
+ * Source: "Raft between peers" in docs/formats.md.
  */
 #pragma once
 
@@ -21,63 +24,91 @@
 #include "util/err.h"
 
 #define TRANSPORT_PROTOCOL "/pinfs/raft/1.0.0"
-#define TRANSPORT_FRAME_MAX (9u << 20) /* bytes per received frame, without data */
-/* Bytes of data per frame; memory is allocated as they arrive. */
+
+/* Maximum size in bytes of a frame's message, not counting its bulk data. */
+#define TRANSPORT_FRAME_MAX (9u << 20)
+
+/* Maximum size in bytes of a frame's bulk data. Memory is allocated as the data arrive. */
 #define TRANSPORT_DATA_MAX (4ull << 30)
-#define TRANSPORT_UNAFFILIATED_MAX 1024 /* bytes per frame of a peer without a cluster */
-/* Peers whose frames are read; peers without a cluster are evicted first. */
+
+/* Maximum size in bytes of a message from a peer that belongs to no cluster. */
+#define TRANSPORT_UNAFFILIATED_MAX 1024
+
+/* Maximum number of peers whose frames are read. At the limit, a peer without a cluster is evicted
+ * in favour of a peer that has one. */
 #define TRANSPORT_PEERS_MAX 64
-#define TRANSPORT_KIND_HELLO 255 /* reserved for the hello */
+
+#define TRANSPORT_KIND_HELLO 255 /* The frame kind that is reserved for the hello frame. */
 
 struct host;
 struct transport;
 
+/* The raft identity that a peer sends at the start of each stream. */
 struct transport_hello {
-	uint64_t id;         /* server ID of the sender */
-	uint8_t cluster[16]; /* its lineage; zero: the sender belongs to no cluster */
+	uint64_t id; /* The sender's server ID. */
+	/* The lineage (storage/folder.h) of the sender's cluster, or zeroes if it has no
+	 * cluster. */
+	uint8_t cluster[16];
 };
 
 struct transport_events {
-	/* A peer has opened a stream, or its hello has changed. False, with the reason in @e:
-	 * rejects it and resets the stream. The reason is logged at a limited rate. */
+	/* Decides whether to read a stream of @from. It is called for each received hello, and
+	 * again after transport_set_hello. Returning false resets the stream, and logs the reason
+	 * in @e at a limited rate. */
 	bool (*accept)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		       struct err *e);
-	/* A frame arrived. @p is valid during the call; @data (NULL: none) is from raft_malloc, and
-	 * belongs to the callee. May call all functions except transport_close. -errno, with the
-	 * reason in @e: rejects the frame as above. */
+	/* Receives a frame. The message @p is valid during the call. @data is the bulk data or
+	 * NULL, and the callback must free it with raft_free. The callback may call any function
+	 * except transport_close. Returning -errno resets the stream, and logs the reason in @e. */
 	int (*frame)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		     uint8_t kind, const uint8_t *p, size_t n, void *data, size_t len,
 		     struct err *e);
-	/* The data sent with @token can be released; 0: all were written to the stream. Never
-	 * called within another call. */
+	/* Reports that the bulk data that were sent with @token can be freed. @status is 0 if all
+	 * bytes were written to the stream. It is never called from within a transport function. */
 	void (*sent)(void *arg, void *token, int status);
-	/* A peer that speaks TRANSPORT_PROTOCOL was connected (@up) or disconnected. */
+	/* Reports that a peer that supports TRANSPORT_PROTOCOL has connected (@up) or
+	 * disconnected. */
 	void (*connected)(void *arg, const struct peerid *peer, bool up);
 	void *arg;
 };
 
-/* Whether the sender belongs to no cluster. */
+/* Returns whether the sender of @hello belongs to no cluster. */
 bool transport_is_unaffiliated(const struct transport_hello *hello);
 
-/* Before the host connects to any peer. */
+/* Creates a transport on @host that identifies this peer with @hello. Call it before the host
+ * connects to any peer. Returns 0 or -errno. */
 int transport_new(uv_loop_t *loop, struct host *host, const struct transport_hello *hello,
 		  const struct transport_events *ev, struct transport **ret, struct err *e);
-/* Sends the new hello on all open streams, after the frames that are queued. Data that are being
- * sent are cancelled. */
+
+/* Changes this peer's hello, and sends it on all open streams after the queued frames. Transfers of
+ * bulk data are cancelled. */
 void transport_set_hello(struct transport *t, const struct transport_hello *hello);
-/* Queues a frame. On 0 @data (NULL: none) must stay valid until `sent` reports @token. -ENOTCONN:
- * the peer is not connected. -EAGAIN: the queue is full, other data are being
- * sent to the peer, or its stream was reset a moment ago. -EFBIG: larger than the queue of a
- * stream. -ECANCELED: closing. -ENOMEM. */
+
+/*
+ * Queues a frame with a copy of the message @p. The optional bulk data @data are not copied: on
+ * success, they must stay valid until the callback `sent` reports @token. Returns 0, -ENOMEM, or:
+ * -ENOTCONN if the peer is not connected;
+ * -EAGAIN if the queue is full, other bulk data are being sent to the peer, or its stream was reset
+ * a moment ago;
+ * -EFBIG if the frame exceeds the limits above or the queue of a stream;
+ * -ECANCELED if the transport is closing.
+ */
 int transport_send(struct transport *t, const struct peerid *to, uint8_t kind, const void *p,
 		   size_t n, const void *data, size_t len, void *token);
-/* Whether frames without data that were sent at @ms (clock_mono_ms) or before may still be in the
- * queue of the stream. */
+
+/* Returns whether a frame that was queued for @to at or before the time @ms (clock_mono_ms) may
+ * still be unsent. Frames with bulk data do not count. */
 bool transport_has_backlog(const struct transport *t, const struct peerid *to, int64_t ms);
+
+/* Returns whether @peer is connected and supports TRANSPORT_PROTOCOL. */
 bool transport_is_up(const struct transport *t, const struct peerid *peer);
-/* Drops all queued frames and resets the peer's streams. */
+
+/* Resets all streams to and from @peer, and drops the frames that are queued for it. */
 void transport_reset_peer(struct transport *t, const struct peerid *peer);
-/* Keeps a member connected: the host dials it now, if it is not, and again with growing delays. */
+
+/* Keeps @peer connected: while it is disconnected, the host dials it with growing delays. */
 void transport_keep(struct transport *t, const struct peerid *peer);
-/* Reports all unfinished data, then calls @closed. Before the host is closed. */
+
+/* Cancels all transfers and reports them through `sent`, frees the transport, and then calls
+ * @closed. Call it before the host is closed. */
 void transport_close(struct transport *t, void (*closed)(void *arg), void *arg);

@@ -1,10 +1,13 @@
 /*
- * libraft's data on disk: term and vote, log, and newest snapshot. Plain files with checksums;
- * their contents are opaque here.
+ * Stores the persistent state of a raft server: its term and vote, its log, and its newest
+ * snapshot. They are plain files with checksums. This module does not interpret entries or
+ * snapshots.
  *
- * All functions block. One thread at a time, except that disk_snapshot_write and disk_snapshot_read
- * may run in parallel to the others. Everything is durable when a function returns 0. Source:
- * "Raft's files" in docs/formats.md.
+ * All functions block, and a change is durable when its function returns 0. One thread at a time
+ * may call them, except that disk_snapshot_write and disk_snapshot_read may run in parallel with
+ * the others.
+ *
+ * Source: "Raft's files" in docs/formats.md.
  */
 #pragma once
 
@@ -14,65 +17,101 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define DISK_ENTRY_MAX (4u << 20)      /* bytes per entry */
-#define DISK_SEGMENT_BYTES (16u << 20) /* a longer log file is followed by a new one */
-#define DISK_SNAPSHOT_MAX (4ull << 30) /* bytes of data per snapshot */
+#define DISK_ENTRY_MAX (4u << 20) /* Maximum bytes of data in one log entry. */
+
+/* When a log file exceeds this size, the next append starts a new file. */
+#define DISK_SEGMENT_BYTES (16u << 20)
+
+#define DISK_SNAPSHOT_MAX (4ull << 30) /* Maximum bytes of data in a snapshot. */
+
+/* Maximum size in bytes of an encoded raft configuration, the list of members. */
 #define DISK_CONFIGURATION_MAX (64u << 10)
 
+/* An open folder with the files of one raft server. */
 struct disk;
 
+/* One entry of the raft log. The struct does not own @data. */
 struct disk_entry {
 	uint64_t term;
-	uint8_t type; /* set by libraft */
+	uint8_t type; /* libraft's type of the entry, such as RAFT_COMMAND. */
 	const void *data;
 	size_t len;
 };
 
-/* Creates the folder if it is missing; it must belong to this process (cluster.lock). Removes an
- * incomplete write at the end of the log, which was never acknowledged. -EBADMSG: other damage,
- * with file and position in @e; nothing was changed, and libraft must not start from it. Other
- * errors such as -ENOSPC and -EIO are returned as they are. */
+/*
+ * Opens @folder, and creates it if it is missing. The process must hold cluster.lock, so that no
+ * other process uses the folder. An incomplete write at the end of the log is removed, because it
+ * was never acknowledged.
+ *
+ * Returns 0 or -errno. Any other damage gives -EBADMSG, with the file and position in @e. The files
+ * are then unchanged, and libraft must not start from them.
+ */
 int disk_open(const char *folder, struct disk **ret, struct err *e);
+
+/* Closes the files and frees @d, which may be NULL. */
 void disk_close(struct disk *d);
 
 /* ---- term and vote ---- */
 
+/* Returns the current term, as stored by disk_set_vote. */
 uint64_t disk_term(const struct disk *d);
-uint64_t disk_vote(const struct disk *d); /* 0: no vote in this term */
+
+/* Returns the ID of the server that got this peer's vote in the current term, or 0 if the peer has
+ * not voted. */
+uint64_t disk_vote(const struct disk *d);
+
+/* Stores the current term and the vote atomically. Returns 0 or -errno. */
 int disk_set_vote(struct disk *d, uint64_t term, uint64_t vote);
 
 /* ---- the log: entries disk_first to disk_last, without a gap ---- */
 
-uint64_t disk_first(const struct disk *d); /* 1, or the first one after a snapshot */
-uint64_t disk_last(const struct disk *d);  /* disk_first - 1: the log is empty */
-/* Calls @fn for each entry in order; its data are valid during the call. Stops at an error of
- * @fn. */
+/* Returns the index of the first entry in the log. It is 1 until a snapshot replaces entries. */
+uint64_t disk_first(const struct disk *d);
+
+/* Returns the index of the last entry in the log, or disk_first - 1 if the log is empty. */
+uint64_t disk_last(const struct disk *d);
+
+/* Calls @fn for each log entry in order. The entry is valid only during the call. Returns 0, or the
+ * first error of reading or of @fn, which ends the iteration. */
 int disk_each(struct disk *d, int (*fn)(void *arg, uint64_t index, const struct disk_entry *entry),
 	      void *arg, struct err *e);
-/* Appends entries with one sync. On an error none of them is in the log. */
+
+/* Appends the @n entries in @v to the log with one sync. Returns 0, or -errno, in which case none
+ * of the entries is in the log. */
 int disk_append(struct disk *d, const struct disk_entry *v, size_t n);
-/* Removes the entries from @index on. */
+
+/* Removes the entry at @index and all later entries. Returns 0, -EINVAL if the snapshot includes
+ * that entry, or another -errno. */
 int disk_truncate(struct disk *d, uint64_t index);
 
 /* ---- snapshots ---- */
 
+/* The metadata of a snapshot. */
 struct disk_snapshot {
-	uint64_t index, term; /* of the last entry that it includes */
-	uint64_t configuration_index;
-	const void *configuration; /* in libraft's encoding */
+	uint64_t index, term; /* Index and term of the last entry that the snapshot includes. */
+	uint64_t configuration_index; /* Index of the log entry that set @configuration. */
+	const void *configuration;    /* The list of members, in libraft's encoding. */
 	size_t configuration_len;
-	uint64_t len; /* length of the data; disk_snapshot_write sets it */
+	/* Length of the snapshot's data in bytes. disk_snapshot_write ignores this field, and
+	 * stores its own parameter. */
+	uint64_t len;
 };
 
-/* The newest snapshot, or NULL. Valid until the next disk_snapshot_adopt. */
+/* Returns the metadata of the newest snapshot, or NULL if there is none. The result is valid until
+ * the next disk_snapshot_adopt. */
 const struct disk_snapshot *disk_snapshot(const struct disk *d);
-/* Writes a snapshot that is not in use yet. One at a time; in parallel to other functions. */
+
+/* Writes a snapshot file with the metadata @s. The snapshot takes effect only with
+ * disk_snapshot_adopt. Only one snapshot may be written at a time. Returns 0 or -errno. */
 int disk_snapshot_write(struct disk *d, const struct disk_snapshot *s, const void *data, size_t len,
 			struct err *e);
-/* Makes the snapshot written last the newest one, and deletes older ones. The log keeps entries
- * from @first on; 0: it is emptied, and continues after the snapshot. Atomic: a crash leaves the
- * old or the new state. */
+
+/* Atomically makes the result of the last disk_snapshot_write the newest snapshot, and deletes the
+ * previous one. The log keeps its entries from index @first on. If @first is 0, the log is emptied
+ * and continues after the snapshot. Returns 0 or -errno. */
 int disk_snapshot_adopt(struct disk *d, uint64_t first);
-/* Reads and checks the newest snapshot. The caller frees *ret; the data are from raft_malloc. In
- * parallel to other functions. -ENOENT: there is none; -EBADMSG: damaged. */
+
+/* Reads the newest snapshot and verifies its checksums. The caller frees *ret with free, and
+ * *ret_data with raft_free. Returns 0, -ENOENT if there is no snapshot, -EBADMSG if it is damaged,
+ * or another -errno. */
 int disk_snapshot_read(struct disk *d, struct disk_snapshot **ret, void **ret_data, struct err *e);

@@ -1,12 +1,20 @@
 /*
- * The format of the files, and what disk*.c share. Only for these files and a fuzz target.
+ * The file formats and internal functions behind disk.h, whose rules for threads apply. Only a fuzz
+ * target and these files include this header:
  *
- *   disk.c          open, close, leftovers, the file `state`   disk_snapshot.c  snapshots
- *   disk_segment.c  the format of a log file   disk_log.c  the log: append, truncate, replay
+ * disk.c           opens and closes the folder, and writes the file `state`
+ * disk_snapshot.c  writes and reads snapshots
+ * disk_segment.c   encodes and decodes one log file
+ * disk_log.c       appends to the log, truncates it, and replays it
  *
- * `state` names the files that are in use, and is replaced atomically. So any change other than
- * appending to the log takes effect by one rename, and files that `state` does not name are
- * ignored. Source: "Raft's files" in docs/formats.md.
+ * The log is a sequence of numbered files, called segments. A segment is a sequence of batches, and
+ * a batch holds the entries that were written with one sync.
+ *
+ * The file `state` names the files that are in use, and is replaced atomically. So any change other
+ * than writing a batch takes effect by one rename, and files that `state` does not name are
+ * ignored.
+ *
+ * Source: "Raft's files" in docs/formats.md.
  */
 #pragma once
 
@@ -21,38 +29,51 @@
 #include "util/err.h"
 #include "util/path.h"
 
+/* The prefixes of the names of log files and snapshot files, for disk_path. */
 #define DISK_LOG "log"
 #define DISK_SNAPSHOT "snapshot"
 
 /* ---- bytes on disk ---- */
 
+/* The contents of the file `state`. */
 struct disk_state {
 	char magic[8];
-	uint64_t check; /* covers the fields below */
+	uint64_t check; /* Checksum of the fields below. */
 	uint64_t term, vote;
-	uint64_t first;    /* index of the log's first entry; files may begin earlier */
-	uint64_t from, to; /* numbers of the log's first and last file; from = to + 1: none */
-	uint64_t snapshot; /* number of the snapshot's file; 0: none */
+	/* Index of the log's first entry. The files may still contain earlier entries. */
+	uint64_t first;
+	/* Numbers of the first and the last log file. Without log files, @from is @to + 1. */
+	uint64_t from, to;
+	uint64_t snapshot; /* Number of the snapshot file, or 0 if there is no snapshot. */
 };
 
+/* The header at the start of each log file. */
 struct segment_head {
 	char magic[8];
-	uint64_t check; /* covers the fields below */
-	uint64_t number;
-	uint64_t next; /* index after the log's last entry when this file was created */
-	uint64_t salt; /* random, so that no entry's data can look like a batch of this file */
+	uint64_t check;  /* Checksum of the fields below. */
+	uint64_t number; /* The number in the file's name. */
+	/* The index that followed the log's last entry when this file was created. */
+	uint64_t next;
+	/* A random value in the checksums of batches, so that the data of an entry cannot be
+	 * mistaken for a batch. */
+	uint64_t salt;
 };
 
+/* The header of a batch: the log entries that were written with one sync. */
 struct batch_head {
 	uint32_t magic;
-	uint32_t count; /* 0: truncates the log at @first */
-	uint64_t first; /* index of the first entry */
-	uint64_t bytes; /* length of the entries that follow */
-	uint64_t check; /* covers the fields above, the salt and the position */
+	/* Number of entries. A batch without entries truncates the log at @first. */
+	uint32_t count;
+	uint64_t first; /* Index of the batch's first entry. */
+	uint64_t bytes; /* Total size of the entries that follow this header. */
+	uint64_t check; /* Checksum of the fields above, the file's salt and the batch's offset. */
 };
 
-struct entry_head {     /* data follow, padded with zeroes to a multiple of 8 */
-	uint64_t check; /* covers the fields below, the data, the batch and the index */
+/* The header of a log entry. The entry's data follow, padded with zeroes to a multiple of 8
+ * bytes. */
+struct entry_head {
+	/* Checksum of the fields below, the data, the batch header and the entry's index. */
+	uint64_t check;
 	uint64_t term;
 	uint32_t len;
 	uint8_t type;
@@ -61,95 +82,127 @@ struct entry_head {     /* data follow, padded with zeroes to a multiple of 8 */
 
 /* ---- one file of the log ---- */
 
+/* An open log file. */
 struct segment {
-	int fd; /* -1: closed */
-	uint64_t size;
+	int fd;        /* The file descriptor, or -1 if the file is closed. */
+	uint64_t size; /* Size of the file in bytes. */
 	struct segment_head head;
-	struct buf window; /* part of the file, buffered for reading */
-	uint64_t window_at;
+	struct buf window;  /* A read buffer with a part of the file. */
+	uint64_t window_at; /* The file offset at which @window begins. */
 };
 
+/* Receives one log entry, which is valid during the call. Returns 0, or -errno to stop reading. */
 typedef int segment_entry_fn(void *arg, uint64_t index, const struct disk_entry *entry);
 
-/* The file is durable on return. Replaces a file of the same name, which is not part of the log. */
+/* Creates and syncs the log file @number, whose first entry will have the index @next. A leftover
+ * file of that name is replaced. Returns 0 or -errno. */
 int segment_create(const char *folder, uint64_t number, uint64_t next, struct segment *ret);
+
+/* Opens the log file @number. Returns 0, -EBADMSG if the file is missing or its header is damaged,
+ * or another -errno. */
 int segment_open(const char *folder, uint64_t number, struct segment *ret, struct err *e);
+
+/* Closes the log file if it is open, and frees its read buffer. */
 void segment_close(struct segment *s);
-/* Reads the batch at @at, and calls @fn (may be NULL) for each entry after checking it. 1:
- * complete; 0: there is no complete batch; -errno of reading or of @fn. */
+
+/* Reads the batch at offset @at, verifies each entry, and passes it to @fn, which may be NULL.
+ * Returns 1 if the batch is complete, 0 if there is no complete batch, or the -errno of reading or
+ * of @fn. */
 int segment_batch(struct segment *s, uint64_t at, struct batch_head *ret, segment_entry_fn *fn,
 		  void *arg);
-/* Checks the rest of the file after the last complete batch. 1: there is another batch, so the one
- * at @at had been synced and is damaged. 0: there is none; *ret_dirty is false if the rest is all
- * zeroes. */
+
+/* Scans a log file from @at, the end of its last complete batch, to distinguish damage from an
+ * interrupted write. Returns 1 if a later batch exists, which proves that the batch at @at was
+ * synced and is damaged. Otherwise returns 0 or -errno. *ret_dirty tells whether any scanned byte
+ * was not zero. */
 int segment_rest(struct segment *s, uint64_t at, bool *ret_dirty);
-/* Encodes a batch for position @at into @out, replacing its contents. -EFBIG: an entry is too
- * large. */
+
+/* Encodes the @n entries in @v as a batch for the file offset @at, and replaces the contents of
+ * @out with it. @first is the index of the first entry. Returns 0, -EFBIG if an entry is too large,
+ * or -ENOMEM. */
 int segment_render(const struct segment *s, uint64_t at, uint64_t first, const struct disk_entry *v,
 		   size_t n, struct buf *out);
 
 /* ---- the disk ---- */
 
-/* Consecutive valid entries in one file. The log is a sequence of runs; a run ends at a truncation
- * or with its file. */
+/* A range of consecutive valid entries in one log file. The log is a sequence of such runs. A run
+ * ends where the log was truncated, or at the end of its file. */
 struct run {
-	uint64_t segment, at; /* file, and position of its first batch */
-	uint64_t first, end;  /* first index, and the one after the last */
-	bool cut;
+	uint64_t segment, at; /* Number of the log file, and offset of the run's first batch. */
+	uint64_t first, end;  /* Index of the first entry, and the index after the last entry. */
+	bool cut; /* A truncation has ended this run, so the next append starts a new one. */
 };
 
+/* Describes one snapshot file. */
 struct snapshot {
-	struct disk_snapshot s; /* first: disk_snapshot_read returns it as the whole block */
-	uint64_t number;
-	uint64_t check; /* checksum of the header */
-	uint64_t at;    /* position of the data */
+	/* This field must come first, because callers of disk_snapshot_read free the whole struct
+	 * through it. */
+	struct disk_snapshot s;
+	uint64_t number; /* The number in the file's name. */
+	uint64_t check;  /* Checksum of the file's header. */
+	uint64_t at;     /* File offset of the snapshot's data. */
 	uint8_t configuration[];
 };
 
 struct disk {
 	char *folder;
-	struct disk_state state; /* as on disk */
-	bool broken; /* a failed write left the files in an unknown state: no writes until the next
-			disk_open */
+	struct disk_state state; /* A copy of the file `state`. */
+	/* A failed write has left the files in an unknown state. Changes are refused until the next
+	 * disk_open. */
+	bool broken;
 
-	uint64_t next;       /* index of the next entry */
-	struct segment tail; /* the file that is appended to */
-	uint64_t end;        /* position after its last batch; zeroes follow */
-	uint64_t full;       /* size at which the next file is started */
-	bool dirty;          /* there are other bytes than zeroes after @end */
-	bool sealed;         /* the last batch is an empty one (log_close) */
-	struct run *runs;
+	uint64_t next;       /* The index that the next appended entry gets. */
+	struct segment tail; /* The last log file, to which batches are appended. */
+	uint64_t end;        /* The offset after the last batch in @tail. */
+	uint64_t full;       /* The size in bytes above which a new log file is started. */
+	bool dirty;          /* An interrupted write has left non-zero bytes after @end. */
+	bool sealed;         /* The log ends with the empty batch that log_close writes. */
+	struct run *runs;    /* The locations of all log entries, in index order. */
 	size_t n_runs;
-	struct buf out; /* the batch being written */
+	struct buf out; /* A buffer for the batch that is being written. */
 
-	pthread_mutex_t lock;      /* guards the fields below */
-	struct snapshot *snapshot; /* the newest one; NULL: none */
-	struct snapshot *written;  /* not adopted yet */
-	uint64_t last_number;      /* last file number in use */
+	pthread_mutex_t lock;      /* Protects the fields below. */
+	struct snapshot *snapshot; /* The newest snapshot, or NULL. */
+	struct snapshot *written;  /* The snapshot that waits for disk_snapshot_adopt, or NULL. */
+	uint64_t last_number;      /* The highest number given to a snapshot file. */
 };
 
+/* Returns the checksum of the @n bytes at @p. */
 uint64_t disk_check(const void *p, size_t n);
-/* "@folder/@kind-number" */
+
+/* Returns the path of a log file or a snapshot file. @kind is DISK_LOG or DISK_SNAPSHOT. */
 struct path disk_path(const char *folder, const char *kind, uint64_t number);
-/* If it fails, the next start deletes the file. */
+
+/* Deletes a log file or a snapshot file. Errors are ignored, because the next disk_open deletes
+ * unused files. */
 static inline void disk_unlink(const char *folder, const char *kind, uint64_t number)
 {
 	unlink(disk_path(folder, kind, number).s);
 }
 
-/* Replaces the state file. On an error the old one is valid, or the disk is marked as broken. */
+/* Replaces the file `state` and d->state with @s. Returns 0 or -errno. After an error, either the
+ * old state is still valid or d->broken is set. */
 int state_save(struct disk *d, const struct disk_state *s);
 
-/* Reads the files that the state names, without changing them. */
+/* Reads and verifies the log files that d->state names, without changing them. Returns 0, -EBADMSG
+ * if the log is damaged, or another -errno. */
 int log_load(struct disk *d, struct err *e);
-/* Removes an incomplete write at the end of the log. */
+
+/* Removes an incomplete write at the end of the log. Returns 0 or -errno. */
 int log_truncate_tail(struct disk *d);
+
+/* Closes the log. First appends an empty batch, which proves to the next start that all earlier
+ * batches were synced. */
 void log_close(struct disk *d);
-/* Forgets entries before state.first, and deletes files from number @from up to state.from. */
+
+/* Drops the entries before d->state.first, after a snapshot has replaced them. Deletes the log
+ * files with the numbers @from to d->state.from - 1. */
 void log_trim(struct disk *d, uint64_t from);
-/* Number of the first file with an entry from @first on; if there is none, the number after the
- * last file. */
+
+/* Returns the number of the first log file that has an entry with index @first or higher. If no
+ * file has one, returns the number after the last file. */
 uint64_t log_first_segment(const struct disk *d, uint64_t first);
 
-/* Loads and checks the newest snapshot. */
+/* Verifies the snapshot that d->state names, and sets d->snapshot. A damaged snapshot is ignored if
+ * the log still has all entries. Returns 0 or -errno. */
 int snapshot_load(struct disk *d, struct err *e);

@@ -1,8 +1,16 @@
 /*
- * The folder raft/: the peer's identity and cluster, and backups of former ones in raft.old.0,
- * raft.old.1 and so on. Blocking, one thread at a time; the folder belongs to this process
- * (cluster.lock). Source: ipfs-cluster 1.1.6 consensus/raft/data_helper.go; "Raft's files" in
- * docs/formats.md.
+ * Manages the folder raft/, which holds the peer's raft identity and its log, and the backups of
+ * that folder in raft.old.0, raft.old.1 and so on.
+ *
+ * A lineage identifies one history of a cluster. It has 12 random bytes that identify the cluster,
+ * and 4 bytes with the term in which the history started (big-endian). When members restart their
+ * cluster from an imported pinset, they keep the first part, and the new term is above any that a
+ * member can have seen.
+ *
+ * Functions that use files block, and one thread at a time may call them. The process must hold
+ * cluster.lock.
+ *
+ * Source: ipfs-cluster 1.1.6 consensus/raft/data_helper.go; "Raft's files" in docs/formats.md.
  */
 #pragma once
 
@@ -12,59 +20,87 @@
 #include "types/peerid.h"
 #include "util/err.h"
 
-#define FOLDER_PEER "peer.json"
-#define FOLDER_DISK "engine"        /* libraft's data (disk.h) */
-#define FOLDER_MEMBERS "members"    /* members of a cluster that is being started */
-#define FOLDER_PINSET "pinset.json" /* dump of the pinset, written before a reset */
-/* Dump of the pinset that an import replaced, named after its lineage's first term. */
+#define FOLDER_PEER "peer.json" /* The file that stores struct folder_peer. */
+#define FOLDER_DISK "engine"    /* The subfolder with log, vote and snapshot (disk.h). */
+
+/* The file that lists the members while a cluster is being bootstrapped. */
+#define FOLDER_MEMBERS "members"
+
+#define FOLDER_PINSET "pinset.json" /* The dump of the pinset that is written before a reset. */
+
+/* The dump of a pinset that another member's import has replaced. The number is the term in which
+ * the replaced history started. */
 #define FOLDER_FORMER "pinset.%u.json"
 
-/* of ipfs-cluster-service */
+/* The names under which ipfs-cluster-service stores its raft log and its snapshots. */
 #define FOLDER_GO_LOG "raft.db"
 #define FOLDER_GO_SNAPSHOTS "snapshots"
 
-/* A lineage is 12 bytes that identify the cluster, and 4 bytes with the term in which it started
- * (big-endian). When members restart their cluster from an imported pinset, they keep the first
- * part, and the new term is above any that a member can have seen. */
+/* The raft identity of this peer, as stored in peer.json. */
 
 struct folder_peer {
-	/* Server ID for libraft. A new folder gets a new random one, so that a peer that lost
-	 * its votes counts as another server. */
+	/* The server ID for libraft. Each new folder gets a random ID, so that a peer that has lost
+	 * its stored vote counts as another server. */
 	uint64_t id;
-	uint8_t cluster[16]; /* lineage; zero: the peer belongs to no cluster */
-	bool voted; /* the peer has been a voter; if it is no longer a member, it was removed */
-	/* Lineage of a cluster that is being started, or zero. The bootstrap is completed once the
-	 * store has the same lineage. */
+	/* The lineage of the peer's cluster, or zeroes if it has no cluster. */
+	uint8_t cluster[16];
+	/* The peer has been a voter. So if the list of members lacks the peer, it was removed and
+	 * is not still joining. */
+	bool voted;
+	/* The lineage of a cluster that this peer is bootstrapping, or zeroes. An interrupted
+	 * bootstrap is completed if the store already has this lineage. */
 	uint8_t founding[16];
-	/* The peer belongs to no cluster and is to start an empty one, because it has none to
-	 * return to. */
+	/* The peer must bootstrap an empty cluster, because it has no cluster that it could
+	 * rejoin. */
 	bool begins;
 };
 
-/* -ENOENT: there is no identity; -EBADMSG. */
+/* Reads the peer's identity from peer.json. Returns 0, -ENOENT if the file is missing, -EBADMSG if
+ * it is damaged, or another -errno. */
 int folder_read(const char *folder, struct folder_peer *ret, struct err *e);
-/* Creates the folder if needed. Durable on 0. */
+
+/* Writes peer.json atomically and durably, and creates the folder if needed. Returns 0 or
+ * -errno. */
 int folder_write(const char *folder, const struct folder_peer *p, struct err *e);
-/* Makes a new identity that belongs to no cluster. */
+
+/* Fills *ret with a new identity, which has a random server ID and no cluster. */
 void folder_peer_new(const struct peerid *self, struct folder_peer *ret);
+
+/* Returns whether the identity @p belongs to no cluster. */
 bool folder_is_blank(const struct folder_peer *p);
-bool folder_is_none(const uint8_t lineage[16]); /* zero */
+
+/* Returns whether @lineage is all zeroes, which means "no cluster". */
+bool folder_is_none(const uint8_t lineage[16]);
+
+/* Returns whether two lineages have the same cluster and the same first term. */
 bool folder_same_lineage(const uint8_t a[16], const uint8_t b[16]);
+
+/* Returns whether two lineages belong to the same cluster, whatever their first terms are. */
 bool folder_same_cluster(const uint8_t a[16], const uint8_t b[16]);
+
+/* Returns the low 32 bits of the term in which @lineage started. */
 uint32_t folder_first_term(const uint8_t lineage[16]);
-/* Whether both belong to the same cluster, and @a started later. */
+
+/* Returns whether the lineages @a and @b belong to the same cluster, and @a started later. */
 bool folder_is_later(const uint8_t a[16], const uint8_t b[16]);
-/* Makes a lineage of the cluster @of, or with NULL of a new cluster. -EIO: no random numbers
- * available. */
+
+/* Makes a lineage that starts in @term. It belongs to the same cluster as the lineage @of, or to a
+ * new cluster if @of is NULL. Returns 0, or -EIO if no random numbers are available. */
 int folder_make_lineage(const uint8_t *of, uint64_t term, uint8_t ret[16]);
-/* Finds the identity that belonged to this cluster in the backups. -ENOENT. */
+
+/* Searches the backups of @folder for the newest identity with @lineage. Returns 0, or -ENOENT if
+ * there is none. */
 int folder_read_archived(const char *folder, const uint8_t lineage[16], struct folder_peer *ret);
-/* Whether there are backups, which means that the peer had another identity before. */
+
+/* Returns whether @folder has backups, which means that the peer had another identity before. */
 bool folder_has_archives(const char *folder);
-/* Moves the folder to FOLDER.old.0, and increments the numbers of older backups; of @keep, the
- * oldest is deleted. With @part, moves only that part. Durable on 0; after an error it may have
- * been moved nevertheless. */
+
+/* Moves @folder to the backup FOLDER.old.0, and renumbers the older backups. If @keep backups exist
+ * already, the oldest is deleted. If @part is not NULL, only the file or subfolder of that name is
+ * moved. Returns 0 when the move is durable, or -errno, in which case the move may still have
+ * happened. */
 int folder_archive(const char *folder, const char *part, unsigned keep, struct err *e);
-/* Deletes the folder without a backup, except for files of ipfs-cluster-service. Only for one that
- * was never used. */
+
+/* Deletes @folder without a backup, but keeps any files of ipfs-cluster-service. Call it only for a
+ * folder whose log was never used. Returns 0 or -errno. */
 int folder_delete(const char *folder, struct err *e);
