@@ -1,5 +1,7 @@
-/* What the peer does when its engine, its tracker or its members report something: lines in the
- * file events, and calls of the features that are concerned. */
+/*
+ * Handles the reports of the consensus engine, the tracker and the members module: writes them to
+ * the event log, and passes them to the features that need them.
+ */
 #include "cluster/events.h"
 
 #include "cluster/context/context.h"
@@ -70,7 +72,8 @@ static void on_others_changed(void *arg, struct buf *lines)
 		audit_line(c, &other, "merge", NULL, 0, NULL);
 }
 
-/* A new peer merges old removals, of pins that it never had. */
+/* Counts the unpins of other members, but only once the pinset is complete: a new peer merges old
+ * removals of pins that it never had. */
 static int on_removing(void *arg, const struct store_txn *t, uint64_t n)
 {
 	const struct removal_limit_removals rm = { .n = n };
@@ -89,7 +92,7 @@ static void on_happened(void *arg, const char *event, const char *more)
 
 static void on_removed(void *arg, const struct peerid *peer)
 {
-	marks_set(arg, MARK_RETIRED, peer, false); /* it may join again */
+	marks_set(arg, MARK_RETIRED, peer, false); /* The removed peer may join again. */
 }
 
 static bool withholds(void *arg)
@@ -169,8 +172,8 @@ struct tracker_events events_of_tracker(struct cluster *c)
 
 /* ---- the members ---- */
 
-/* Log lines about peers that are not trusted by name are limited, since such peers can be invented
- * in any number: at most one per possible member at once, then one per STRANGER_LINE_MS. */
+/* The rate limit for log lines about peers outside trusted_peers, whose IDs anyone can create in
+ * any number: a burst of STRANGER_LINES, and then one line per STRANGER_LINE_MS. */
 #define STRANGER_LINES MEMBERS_MAX
 #define STRANGER_LINE_MS 1000
 

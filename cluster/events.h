@@ -1,4 +1,8 @@
-/* Which functions the parts of the peer call when something happens. */
+/*
+ * Provides the callbacks through which the consensus engine, the tracker and the members module
+ * report to the peer. cluster.c installs them, and @c must outlive them. The header of each struct
+ * says on which threads its callbacks run.
+ */
 #pragma once
 
 #include "cluster/members/members.h"
@@ -7,6 +11,11 @@
 
 struct cluster;
 
+/* Returns the callbacks that pass changes of the pinset to the tracker, the mount and the logs. */
 struct consensus_events events_of_consensus(struct cluster *c);
+
+/* Returns the callbacks that handle changes of pin statuses and of Kubo's state. */
 struct tracker_events events_of_tracker(struct cluster *c);
+
+/* Returns the callbacks that handle connections, pings and alerts of other peers. */
 struct members_events events_of_members(struct cluster *c);

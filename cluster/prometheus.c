@@ -1,5 +1,6 @@
 /*
- * For health/pinfs.prom and GET /metrics. Metrics that ipfs-cluster-service also has use its names.
+ * Renders the metrics for health/pinfs.prom and GET /metrics. Metrics that ipfs-cluster-service
+ * also has use its names.
  * Source: observations/ of ipfs-cluster 1.1.6 (namespace "ipfscluster").
  */
 #include <string.h>
@@ -203,7 +204,8 @@ static int write_sync(struct cluster *c, struct buf *out)
 			       "CRDT blocks rejected or unavailable", sync.failed);
 }
 
-/* Copies that this peer or a missing one should have. If all peers have 0, all copies exist. */
+/* Counts the copies that are missing on this peer, or on peers that are down without being in
+ * maintenance. If every peer reports 0, all copies exist. */
 static uint64_t count_missing(const struct cluster *c, const uint64_t by_status[STATUS_NR],
 			      const struct cluster_replicas *f)
 {

@@ -43,19 +43,20 @@ json_t *cluster_status_counts(const struct cluster *c, const struct store_txn *t
 struct cluster_statuses {
 	struct status_walk walk;
 	struct peer_texts texts;
-	struct cluster_replies *replies; /* NULL: the status on this peer only */
-	bool others; /* the lists of this peer are complete: now the pins that only others have */
+	struct cluster_replies *replies; /* If it is NULL, only this peer's statuses are listed. */
+	/* This peer's pins are done, and the pins that only @replies have are being listed. */
+	bool others;
 	size_t other;
-	struct buf *peers; /* what describes each peer; filled on first use */
+	struct buf *peers; /* Caches the JSON text that describes each peer. */
 	size_t n_peers;
 
-	/* Of this page. */
+	/* The transaction, size limit in bytes, and output of the current cluster_statuses_next. */
 	const struct store_txn *t;
-	size_t max; /* bytes */
+	size_t max;
 	struct buf *out;
 };
 
-/* @at: the index of the peer in the list of replies. */
+/* Appends one peer's item of peer_map. @at is the peer's index in the replies. */
 static int statuses_write_peer(struct cluster_statuses *s, size_t at,
 			       const struct rpc_pin_info *info, struct buf *out)
 {
@@ -300,7 +301,7 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 	if (r < 0 && r != -ENOENT)
 		return r;
 	if (pin->type != PIN_TYPE_DATA)
-		return 0; /* sharded content has copies of its parts */
+		return 0; /* The copies of sharded content are counted for each shard. */
 	if (replies)
 		replies_of_holders(replies, pin, &others);
 	ret->wanted = replies ? others.n : own;
@@ -311,7 +312,7 @@ int cluster_copies(const struct cluster *c, const struct store_txn *t, const str
 	return 0;
 }
 
-/* A pin that was made without the peers that are down wants them all the same. */
+/* A pin that was allocated while some peers were down still wants copies on those peers. */
 int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 			  const struct pin *pin, struct cluster_replies *replies,
 			  struct cluster_copies *ret)

@@ -1,6 +1,9 @@
 /*
- * The state of the peer and its pins, as the mount and the HTTP interfaces show it. Part of
- * cluster/cluster.h. Any thread.
+ * Computes the statuses of pins, their numbers of copies, and the peer's metrics, as the mount and
+ * the HTTP interfaces show them. The statuses on other members come from the replies to a query
+ * (rpc/query.h).
+ *
+ * Any thread may call these functions, one at a time for each iterator and set of replies.
  */
 #pragma once
 
@@ -17,68 +20,88 @@
 
 struct cluster;
 
-/* The pins in each status on this peer. A pin that is being pinned is queued only in the store. */
+/* Counts this peer's pins by status. Pins that Kubo is fetching count as `pinning`, although the
+ * store lists them as `pin_queued`. */
 void cluster_count_pins(const struct cluster *c, const struct store_txn *t,
 			uint64_t ret[STATUS_NR]);
-/* The same by the name of the status. Returns a new reference. */
+
+/* Returns a new JSON object that maps the name of each status to its number of pins on this peer,
+ * or NULL if memory is short. */
 json_t *cluster_status_counts(const struct cluster *c, const struct store_txn *t);
 
-/* Appends all metrics of the peer in the text format of Prometheus: health/pinfs.prom, and GET
- * /metrics. @t is a view of the peer's store; @ready and @problems are what health/ shows. */
+/* Appends the peer's metrics in Prometheus text format, for health/pinfs.prom and GET /metrics. @t
+ * is a read transaction. @ready and @problems are the contents of health/ready and health/problems.
+ * Returns 0 or -errno. */
 int cluster_write_prometheus(struct cluster *c, struct store_txn *t, bool ready,
 			     const struct buf *problems, struct buf *out);
 
-/*
- * The status of pins in pages of lines in the form of the reference's GlobalPinInfo. Without
- * replies of other members, peer_map has this peer only. One thread at a time.
- */
+/* An iterator that lists the statuses of pins as JSON lines, in the format GlobalPinInfo of
+ * ipfs-cluster-service. Unless it is given replies of other members, each peer_map has only this
+ * peer. */
 struct cluster_statuses;
 struct cluster_replies;
 
-/* @filter: bits of status_bit; 0: all pins. CIDs that have left the pinset are listed only if the
- * filter selects one of their statuses. */
+/* Creates an iterator over the pins whose status is in @filter, a set of status_bit values; 0
+ * selects all pins. CIDs that are being unpinned are listed only if the filter names their status.
+ * Returns 0 or -errno. */
 int cluster_statuses_new(struct cluster *c, uint32_t filter, struct cluster_statuses **ret);
-/* The same with the replies of CLUSTER_STATUSES for this filter, which it takes over. */
+
+/* Makes the iterator include the statuses on other members. Takes ownership of @replies, the result
+ * of a CLUSTER_STATUSES query with the same filter. */
 void cluster_statuses_join(struct cluster_statuses *s, struct cluster_replies *replies);
-/* Only the replies of CLUSTER_RECOVER_ALL. Takes ownership of @replies. */
+
+/* Makes the iterator list only the pins in @replies, the result of a CLUSTER_RECOVER_ALL query.
+ * Takes ownership of @replies. */
 void cluster_statuses_of(struct cluster_statuses *s, struct cluster_replies *replies);
-/* Appends lines of about @max bytes. 1: there may be more; 0: the list is complete; -errno. */
+
+/* Appends the next lines to @out, until it has about @max bytes at most. Returns 1 if more lines
+ * may follow, 0 at the end of the list, or -errno. */
 int cluster_statuses_next(struct cluster_statuses *s, size_t max, struct buf *out, struct err *e);
-void cluster_statuses_free(void *statuses); /* may be NULL */
-/* The line of one CID, which need not be pinned. Takes ownership of @replies, which may be NULL. */
+
+/* Frees a struct cluster_statuses and its replies. @statuses may be NULL. */
+void cluster_statuses_free(void *statuses);
+
+/* Appends the status of one CID, which need not be pinned, as a GlobalPinInfo line. Always takes
+ * ownership of @replies, which may be NULL. Returns 0 or -errno. */
 int cluster_status_line(struct cluster *c, const struct cid *cid, struct cluster_replies *replies,
 			struct buf *out, struct err *e);
 
-/*
- * The status of one pin in the cluster. The replies are those of CLUSTER_STATUSES.
- */
+/* ---- one pin. @pin is the decoded @row, and the caller keeps ownership of @replies ---- */
+
 struct pin;
 struct pin_row;
 struct store_txn;
 
-#define CLUSTER_REASON_MAX 512
+#define CLUSTER_REASON_MAX 512 /* Size of the buffer for the error message of cluster_holders. */
 
-/*
- * The statuses of the pin on the peers that are to hold it, as bits 1 << enum status in
- * *ret_statuses. STATUS_UNDEFINED: the reply of a member does not mention the pin. @replies may be
- * NULL: then this peer's status counts alone. @pin is the value of @row. @reason gets the first
- * error, after the name of its peer, or ""; it may be NULL.
- */
+/* Collects the statuses of a pin on the peers that should hold it, as bits (1 << status) in
+ * *ret_statuses. A member whose reply does not mention the pin contributes STATUS_UNDEFINED. If
+ * @replies is NULL, only this peer counts. The optional @reason receives one holder's error as
+ * "PEER: ERROR", or "". Returns 0 or -errno. */
 int cluster_holders(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 		    const struct pin *pin, struct cluster_replies *replies, uint32_t *ret_statuses,
 		    char reason[CLUSTER_REASON_MAX]);
 
+/* The actual and the wanted number of copies of a pin. */
 struct cluster_copies {
-	unsigned present; /* complete, on members that are up */
-	unsigned wanted;  /* 0: not one number */
-	bool too_few;     /* fewer than replication_factor_min */
+	unsigned present; /* Number of complete copies on members that are up. */
+	/* Number of copies that should exist, or 0 if no single number applies, as for sharded
+	 * content. */
+	unsigned wanted;
+	/* There is no copy, or there are fewer than replication_factor_min. A pin for all peers is
+	 * compared with @wanted. */
+	bool too_few;
 };
-/* @replies: those about this pin, or about the unfinished pins of all members. NULL: this peer
- * counts alone. */
+
+/* Counts the copies of a pin. @replies must cover this pin, or all unfinished pins, because a
+ * holder that does not mention the pin counts as having a copy. If @replies is NULL, only this
+ * peer's copy counts. Returns 0 or -errno. */
 int cluster_copies(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 		   const struct pin *pin, struct cluster_replies *replies,
 		   struct cluster_copies *ret);
-/* The same for a name in files/, whose wanted copies include the peers that are down. */
+
+/* Counts the copies of a pin in files/ like cluster_copies, but also includes the peers that are
+ * down in the wanted number. Returns 0 or -errno. */
 int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const struct pin_row *row,
 			  const struct pin *pin, struct cluster_replies *replies,
 			  struct cluster_copies *ret);

@@ -1,4 +1,4 @@
-/* What requests and the tree read of the peer: its members, its parts and their state. */
+/* Accessors for the peer's members, its pinset and its components. */
 
 #include "cluster/context/context.h"
 #include "net/host/host.h"
@@ -82,7 +82,7 @@ int cluster_read_pin(const struct cluster *c, const struct cid *cid, struct pin 
 	return r;
 }
 
-/* ---- its parts and their state ---- */
+/* ---- components and their state ---- */
 
 struct store *cluster_store(const struct cluster *c)
 {

@@ -1,5 +1,9 @@
 /*
- * The peer: what its features and requests have in common. Private to cluster/.
+ * Defines struct cluster, the state of the peer that all modules of cluster/ share. Only cluster/
+ * may include this header.
+ *
+ * cluster.c creates and frees the struct and its parts. Only the loop thread changes them, and
+ * calls the functions below, unless a comment allows other threads.
  */
 #pragma once
 
@@ -12,28 +16,33 @@
 #include "consensus/crdt_config.h"
 #include "util/rate.h"
 
-/* What carries out the requests of one verb. */
+/* The functions that carry out the requests of one verb. */
 struct request_handler {
-	void (*start)(struct cluster_request *rq); /* loop's thread; ends with request_end */
-	/* -EAGAIN: it has to wait; 0: it can start; other errors end it. NULL: it always can. */
+	/* Starts the request on the loop thread. The work must finish with request_end. */
+	void (*start)(struct cluster_request *rq);
+	/* Returns 0 if the request can start, -EAGAIN if it must wait, or another -errno to fail
+	 * it. If this callback is NULL, requests never wait. */
 	int (*ready)(struct cluster_request *rq);
 };
 
-/* The running requests. Loop's thread. */
+/* Tracks the requests that are waiting or running. */
 struct request_queue {
-	const struct request_handler *handlers; /* by verb, see cluster.c */
-	void (*idle)(struct cluster *c);        /* while closing: nothing is running */
-	struct list held;   /* requests that wait for the end of an import or a large batch */
-	bool starting_held; /* request_start_held is running */
-	unsigned running;   /* requests that have not ended, and other work (work_begin) */
+	const struct request_handler *handlers; /* The table in cluster.c, indexed by verb. */
+	/* Runs whenever a request or other work ends, so that a shutdown can continue once @running
+	 * is 0. */
+	void (*idle)(struct cluster *c);
+	struct list held;   /* The requests that wait, for example for the end of an import. */
+	bool starting_held; /* request_start_held is running, and must not be re-entered. */
+	/* Number of unfinished requests, plus other work that work_begin has registered. */
+	unsigned running;
 };
 
 struct cluster {
 	struct cluster_options opt;
 	struct cluster_events events;
 	struct consensus *consensus;
-	struct tracker *tracker; /* NULL if offline */
-	/* These are NULL if offline, and before cluster_join: */
+	struct tracker *tracker; /* Makes Kubo follow the pinset. It is NULL in offline mode. */
+	/* @host, @rpc, @members and @monitor are NULL in offline mode, and before cluster_join. */
 	struct host *host;
 	struct rpc_server *rpc;
 	struct members *members;
@@ -41,22 +50,30 @@ struct cluster {
 
 	struct journal *audit, *events_log;
 	struct backups *backups;
-	/* Removals by users of this peer; those by other members, without a limit, for dumps. */
+	/* @removal_limit enforces the mass-removal limit on this peer's users. @removals_by_others
+	 * only counts the unpins of other members, so that a mass removal causes a backup. */
 	struct removal_limit *removal_limit, *removals_by_others;
-	struct surveys *surveys;    /* questions to other members */
-	struct list kubo_asks;      /* struct kubo_ask */
-	struct rate stranger_lines; /* limits log lines about peers that are not trusted by name */
-	bool dump_failed;           /* the last dump to backups/ failed; reset each second */
-	uint64_t rescue_ms;         /* when to dump the pins of a replaced store; 0: it is not */
+	struct surveys *surveys; /* The pending remote calls to other members. */
+	struct list kubo_asks;   /* The pending calls to Kubo, as struct kubo_ask. */
+	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
+	struct rate stranger_lines;
+	/* The backup before a mass removal has failed. The next tick clears this flag, which allows
+	 * a retry. */
+	bool dump_failed;
+	/* When (uv_now) to back up the pins because the store's file was replaced while in use. It
+	 * is 0 if the file is in place, and UINT64_MAX once the backup has started. */
+	uint64_t rescue_ms;
 
 	struct request_queue requests;
-	atomic_int large_changes; /* running imports and large batches: other changes wait */
-	uint64_t invalidations;   /* how often any pin may have changed, see pinset_invalidate */
-	bool closing;
-	bool ended;           /* nothing can start any more */
-	pthread_mutex_t lock; /* for what other threads than the loop's read of the features */
+	/* Number of running imports and large batches. Other changes wait while it is not 0. */
+	atomic_int large_changes;
+	/* Number of calls of pinset_invalidate, which reports that any pin may have changed. */
+	uint64_t invalidations;
+	bool closing; /* cluster_close has been called. */
+	bool ended;   /* The shutdown has finished all requests, and no further one can start. */
+	pthread_mutex_t lock; /* Protects the state of the features that other threads read. */
 
-	/* Features. Each struct is private to the module of that name. */
+	/* The state of each feature. Each struct is private to the module that defines it. */
 	struct balance *balance;
 	struct complete *complete;
 	struct expiry *expiry;
@@ -72,7 +89,7 @@ struct cluster {
 	struct peer_adds *peer_adds;
 	struct peer_names *peer_names;
 	struct privacy *privacy;
-	struct removed_parts *removed_parts; /* change.c */
+	struct removed_parts *removed_parts; /* pins/change.c defines this struct. */
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;
@@ -83,27 +100,37 @@ struct cluster {
 	struct uploads *uploads;
 };
 
-/* A call to Kubo that a request waits for; it is cancelled when the peer shuts down. */
+/* A pending call to Kubo that is cancelled when the peer shuts down. */
 struct kubo_ask {
-	struct list item; /* in cluster.kubo_asks */
+	struct list item; /* Links the call into cluster.kubo_asks. */
 	struct kubo_call *call;
 };
 
-/* The peer does not close between these calls. */
+/* Registers asynchronous work. A shutdown waits for the matching work_end. */
 void work_begin(struct cluster *c);
+
+/* Ends the work that work_begin has registered, and lets a waiting shutdown continue. */
 void work_end(struct cluster *c);
 
-/* Members of the peerset, or none where the engine has no peerset. Any thread. */
+/* Copies the IDs of at most @max members of the raft cluster to @ret, and returns their number,
+ * which is 0 in crdt mode. Any thread may call it. */
 size_t cluster_peerset(const struct cluster *c, struct peerid *ret, size_t max);
-/* Whether this peer is in raft mode and belongs to no cluster. Any thread. */
+
+/* Returns whether this peer is in raft mode and belongs to no cluster. Any thread may call it. */
 bool cluster_is_blank(const struct cluster *c);
-/* Whether @peer shares the work on pins: in raft a member, in crdt a trusted peer. Any thread. */
+
+/* Returns whether @peer takes part in the cluster: as a member in raft mode, or as this peer or a
+ * trusted peer in crdt mode. Any thread may call it. */
 bool cluster_is_participant(const struct cluster *c, const struct peerid *peer);
-/* How many other trusted peers have a known address, also before they connect. Loop's thread. */
+
+/* Returns the number of other trusted peers whose address is known, connected or not. */
 size_t cluster_known_others(const struct cluster *c);
-/* Reads the pin of @cid into the initialised @ret, whose texts are not valid. -ENOENT: there is
- * none.
- */
+
+/* Reads the pin of @cid into @ret, which pin_init has initialised. Do not use its strings, such as
+ * the name: they point into a transaction that has ended. Any thread may call it. Returns 0,
+ * -ENOENT if the CID is not pinned, or another -errno. */
 int cluster_read_pin(const struct cluster *c, const struct cid *cid, struct pin *ret);
-/* Pins that are made from now on have this serial or a higher one. 0: the store cannot be read. */
+
+/* Returns the serial number that the store will give to the next new pin, or 0 if the store cannot
+ * be read. Any thread may call it. */
 uint64_t cluster_next_serial(struct cluster *c);

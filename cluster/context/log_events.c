@@ -25,8 +25,8 @@ static bool is_ascii(const struct buf *line)
 	return !other;
 }
 
-/* Ends and appends the line. People read it in a terminal, so characters that control one are
- * escaped, which JSON requires only for those below the space. */
+/* Closes the JSON object and appends it to @j. People read the logs in a terminal, so all control
+ * characters are escaped, not only those that JSON requires. */
 static void log_events_end(struct buf *line, struct journal *j)
 {
 	struct buf quoted = BUF_INIT(0);
@@ -62,7 +62,7 @@ static int add_user(struct buf *line, const struct cluster_who *who)
 static int add_origin(const struct cluster *c, struct buf *line, const struct cluster_who *who)
 {
 	if (who && who->peer.len == 0 && who->uid == CLUSTER_NO_UID && !who->address[0])
-		return 0; /* unknown: another member has made the change */
+		return 0; /* Another member made the change, so its author is unknown. */
 	if (who && who->peer.len == 0)
 		return add_user(line, who);
 	return json_print(line, ",\"peer\":%s", peerid_text(who ? &who->peer : &c->opt.self).s);
@@ -136,8 +136,8 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s)
 	    (left > 6 && memcmp(op, "merge\"", 6) == 0))
 		return false;
 	if (left > 7 && memcmp(op, "change\"", 7) == 0)
-		return true; /* most lines: failed changes are recorded under other names, so there
-				is no need to parse */
+		/* Failed changes have other names, so these frequent lines need no parsing. */
+		return true;
 	return !is_failure(line, n);
 }
 

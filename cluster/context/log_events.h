@@ -1,4 +1,8 @@
-/* Lines of the files audit and events. Any thread. */
+/*
+ * Appends JSON lines to the peer's two logs: `audit` records who changed what, and `events` records
+ * what happened to pins and peers. Any thread may call these functions. They copy their arguments,
+ * and drop a line that cannot be written.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -9,20 +13,33 @@ struct buf;
 struct cluster;
 struct cluster_who;
 
-/* @who NULL: the peer itself. @more: further JSON members, or NULL. */
+/* Records the operation @what in the audit log. @who is its author, or NULL for the peer itself.
+ * @more is the text of further JSON members. A negative @status is recorded as the error, and
+ * @reason explains it. @more and @reason may be NULL. */
 void audit_line(struct cluster *c, const struct cluster_who *who, const char *what,
 		const char *more, int status, const char *reason);
-/* Positions of lines in the audit, and its start at that time (see journal_read). @to 0: none. */
+
+/* The location of consecutive lines in the audit log. */
 struct audit_place {
+	/* The lines occupy the byte positions from @from up to @to, which is 0 if the location is
+	 * unset. @start was the log's first position at that time, which journal_read needs. */
 	uint64_t start, from, to;
 };
-/* The same with a line for each line of @more, which it changes. Returns where they are. */
+
+/* Calls audit_line once for each line of JSON members in @more, whose newlines it overwrites.
+ * Returns the location of the new lines in the audit log. */
 struct audit_place audit_lines(struct cluster *c, const struct cluster_who *who, const char *what,
 			       struct buf *more, int status, const char *reason);
-/* @more: further JSON members as for json_print, or NULL. */
+
+/* Records @event in the event log. @more is a json_print format for further JSON members, or
+ * NULL. */
 void event_line(struct cluster *c, const char *event, const char *more, ...);
-/* Whether a rotation retains this line: changes are retained, refusals and failures are not. */
+
+/* Returns whether a rotation of the audit log keeps @line. It keeps successful operations from the
+ * Unix time @since_s on, and drops refusals, failures, and changes merged from other members. */
 bool audit_keeps(const char *line, size_t n, int64_t since_s);
-/* Records a refused or failed operation in the audit. */
+
+/* Records in the audit log that an operation on @path was refused or failed with the -errno @code,
+ * and flushes the log. */
 void cluster_audit_refusal(struct cluster *c, const struct cluster_who *who, const char *path,
 			   int code, const char *reason);

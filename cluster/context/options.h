@@ -1,5 +1,8 @@
-/* What the peer is made of, and whom it tells of changes; its parts, and the state of its engine.
- * Part of cluster/cluster.h. */
+/*
+ * The options with which the peer (struct cluster) is created, its callbacks to the mount, and
+ * accessors for its components. Any thread may call the accessors. The returned pointers are
+ * borrowed, and stay valid until the peer closes.
+ */
 #pragma once
 
 #include <jansson.h>
@@ -28,24 +31,32 @@ struct store;
 struct tracker;
 struct tracker_config;
 
-/* This is a name in files/ that has changes which the cluster lacks. */
+/* A file or folder directly in files/ whose local changes are not yet stored as a pin. */
 struct unstored_name {
 	char name[NAME_MAX + 1];
-	struct cid base; /* They were made to this pin. It is undefined if the name is new. */
+	/* The CID of the version that was changed, or an undefined CID if the name is new. */
+	struct cid base;
 	bool is_file, is_removed;
 };
 
+/* The callbacks from the peer to the mount. They run on the loop thread. */
 struct cluster_events {
-	/* Loop's thread: cached data of pins in the kernel is outdated. */
+	/* Reports that the pin with @serial has changed, so that the kernel's cache of it is
+	 * stale. */
 	void (*pin_changed)(void *arg, uint64_t serial);
+	/* Reports that any pin may have changed, for example by an import. */
 	void (*all_changed)(void *arg);
-	/* These two are for versions/own_names.h, and may be NULL. -EAGAIN: they are to be called
-	 * again. The first one appends each struct unstored_name. */
+	/* Appends a struct unstored_name to @ret for each name in files/ that has local changes.
+	 * Returns 0, -EAGAIN if the caller must retry later, or another -errno. It may be NULL. */
 	int (*list_unstored)(void *arg, struct buf *ret);
+	/* Moves the local changes of files/@from to files/@to, to resolve a name conflict when this
+	 * peer joins a cluster (versions/own_names.h). Returns 0, -EAGAIN if the caller must retry
+	 * later, or another -errno. It may be NULL. */
 	int (*rename_unstored)(void *arg, const char *from, const char *to);
 	void *arg;
 };
 
+/* The arguments of cluster_new. Everything that they point to must outlive the peer. */
 struct cluster_options {
 	const struct cluster_config *config;
 	const struct tracker_config *tracker;
@@ -54,40 +65,67 @@ struct cluster_options {
 	const struct informer_config *informer;
 	const struct allocator_config *allocator;
 	const struct kubo_config *kubo_config;
-	int64_t max_unpins; /* largest burst of removals; 0: the default rule of pinfs-tree(7), -1:
-			       no limit */
+	/* The mass-removal limit: how many pins may be removed in one burst. 0 selects the default
+	 * rule of pinfs-tree(7), and -1 disables the limit. */
+	int64_t max_unpins;
+	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
-	int32_t versions_days;
-	bool merge;     /* fuse.merge, see versions_are_stamped */
-	bool on_demand; /* This is fuse.on_demand, see members/no_copies.h. */
-	/* Appends the CIDs that the unstored changes of files/ in this folder were made to, each as
-	 * a struct cid. Any thread. May be NULL. */
+	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
+	/* Merge the changes that peers make to one folder concurrently (fuse.merge). See
+	 * versions_are_stamped. */
+	bool merge;
+	/* This peer holds no copies, and fetches content when it is read (fuse.on_demand,
+	 * members/no_copies.h). */
+	bool on_demand;
+	/* Appends a struct cid to @ret for each version on which local, unstored changes of files/
+	 * are based. It reads them from @data_folder, on any thread, and returns 0 or -errno. It
+	 * may be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);
-	const char *config_folder; /* has the file CLUSTER_STORE_ID */
-	const char *data_folder;   /* holds backups, audit, events and spool files */
+	const char *config_folder; /* The configuration folder, with the file CLUSTER_STORE_ID. */
+	const char *data_folder;   /* The folder for backups, audit, events and temporary files. */
 	struct peerid self;
 	struct store *store;
-	struct mbox *mbox;
+	struct mbox *mbox; /* Carries requests from other threads to @loop. */
 	uv_loop_t *loop;
-	struct kubo *kubo; /* NULL: offline */
+	struct kubo *kubo; /* The client of Kubo, or NULL in offline mode. */
 	bool took_over;    /* ipfs-cluster-service has used the folder since the last start. */
-	bool offline;
-	bool read_only; /* the folders are not written */
+	bool offline;      /* The peer runs without network and without Kubo. */
+	bool read_only;    /* The peer must not write to its configuration and data folders. */
 };
 
-/* ---- for any thread ---- */
+/* ---- accessors ---- */
 
+/* Returns the database that holds the pinset. */
 struct store *cluster_store(const struct cluster *c);
+
+/* Returns the manager of the dumps in backups/. */
 struct backups *cluster_backups(const struct cluster *c);
+
+/* Returns the audit log, which records who changed what. */
 struct journal *cluster_audit(const struct cluster *c);
+
+/* Returns the event log, which the mount shows as the file `events`. */
 struct journal *cluster_events_log(const struct cluster *c);
-struct tracker *cluster_tracker(const struct cluster *c); /* NULL offline */
+
+/* Returns the tracker, which makes Kubo follow the pinset, or NULL in offline mode. */
+struct tracker *cluster_tracker(const struct cluster *c);
+
+/* Returns the options with which the peer was created. */
 const struct cluster_options *cluster_options(const struct cluster *c);
+
+/* Returns whether an import or a large batch is running, for which other changes must wait. */
 bool cluster_importing(const struct cluster *c);
-const char *cluster_consensus_name(const struct cluster *c); /* "crdt"; "" before the start */
-bool cluster_has_peerset(const struct cluster *c); /* the engine has a list of members (raft) */
-/* 0, or the error that made changes wait a moment ago, with its reason (-EHOSTUNREACH: no leader).
- */
+
+/* Returns "crdt" or "raft", or "" before cluster_start. */
+const char *cluster_consensus_name(const struct cluster *c);
+
+/* Returns whether the consensus engine keeps a list of members, which only raft does. */
+bool cluster_has_peerset(const struct cluster *c);
+
+/* Returns 0 if the consensus engine accepts changes, or -errno with the reason in @e, such as
+ * -EHOSTUNREACH without a raft leader. The result can be slightly out of date. */
 int cluster_blocked(const struct cluster *c, struct err *e);
-/* Adds the engine's state, or its state of @peer, to @into. */
+
+/* Adds the consensus engine's status to the JSON object @into: that of @peer, or the overall status
+ * if @peer is NULL. Adds nothing in crdt mode. Returns 0 or -ENOMEM. */
 int cluster_describe(const struct cluster *c, const struct peerid *peer, json_t *into);

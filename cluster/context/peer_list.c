@@ -45,7 +45,7 @@ void peer_list_put(struct buf *list, const struct peer_entry *e)
 	buf_append(list, e, sizeof(*e));
 }
 
-/* "PEER NUMBER TIME"; the time may be missing. */
+/* Each line has the form "PEER NUMBER TIME". The time may be missing. */
 void peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 {
 	struct buf text = BUF_INIT(ret->max / sizeof(struct peer_entry) * LINE_MAX_BYTES);

@@ -1,4 +1,10 @@
-/* Lists of peers with a number each. Some are files of the data folder, with a line per entry. */
+/*
+ * Small lists that map peers to a number and a time. A list is an array of struct peer_entry in a
+ * struct buf, whose size limit bounds the list. It can be saved as a text file in the data folder,
+ * with one line per entry.
+ *
+ * The caller owns the list, and locks it if threads share it. Only the loop thread may save lists.
+ */
 #pragma once
 
 #include <stdint.h>
@@ -10,30 +16,41 @@ struct cluster;
 
 struct peer_entry {
 	struct peerid peer;
-	int64_t number;
-	int64_t time_s; /* of a note, or 0 */
+	int64_t number; /* A value whose meaning the owner of the list defines. */
+	int64_t time_s; /* A Unix time whose meaning the owner of the list defines, or 0. */
 };
 
-/* The entries in @list; later changes of the list make the result invalid. */
+/* Returns the entries of @list, and stores their number in *ret_n. The array is valid until the
+ * list changes. */
 static inline struct peer_entry *peer_list(const struct buf *list, size_t *ret_n)
 {
 	*ret_n = list->len / sizeof(struct peer_entry);
 	return (void *)list->data;
 }
-/* The first entry of @peer, or NULL. */
+
+/* Returns the first entry for @peer, or NULL if there is none. */
 struct peer_entry *peer_list_find(const struct buf *list, const struct peerid *peer);
+
+/* Removes the entry @e, which must point into @list. The other entries keep their order. */
 void peer_list_remove(struct buf *list, struct peer_entry *e);
-/* Adds @e in place of the entry of its peer or, if the list is full, of the first one. */
+
+/* Appends a copy of @e, after removing an existing entry for the same peer. If the list is still
+ * full, its first entry is evicted. */
 void peer_list_put(struct buf *list, const struct peer_entry *e);
 
-/* Adds the entries of a file, up to the limit of @ret. Unreadable lines are left out. */
+/* Appends the entries that are saved in @file in the data folder to @ret, up to the size limit of
+ * @ret. Invalid lines are skipped, and a missing file counts as empty. */
 void peer_list_load(const struct cluster *c, const char *file, struct buf *ret);
-/* The same for a peer that does not run. */
+
+/* Loads a saved list like peer_list_load, for callers that have no running peer. */
 void peer_list_read(const char *data_folder, const char *file, struct buf *ret);
-/* Loop's thread, so it does not wait for the disk: after a power failure, the file can be older or
- * empty. */
+
+/* Replaces @file in the data folder with @list, and logs a failure. It does not sync, to avoid
+ * blocking the loop, so a power failure can leave the file outdated or empty. */
 void peer_list_save(const struct cluster *c, const char *file, const struct buf *list);
-/* Does the same for a list with lines of another form. If @status, the result of making @text, is
- * an error, it is only logged. */
+
+/* Replaces @file in the data folder with @text, without a sync, for lists that have their own
+ * format. @status is the result of building @text: if it is negative, the error is logged and
+ * nothing is written. */
 void peer_list_save_text(const struct cluster *c, const char *file, const struct buf *text,
 			 int status);

@@ -239,14 +239,16 @@ int request_begin(struct cluster_request *rq, struct err *e)
 
 /* ---- changes wait while an import or a large batch is running ---- */
 
-/* The second half of an edit that removed the pin: without it the pin would be lost. */
+/* Returns whether the request recreates a pin that an editor has removed while saving it. Refusing
+ * the request would lose the pin. */
 static bool restores_edited_pin(const struct cluster_request *rq)
 {
 	return rq->verb == CLUSTER_CHANGE && rq->n_items == 1 && rq->items[0].touch &&
 	       rq->items[0].returns;
 }
 
-/* -EAGAIN: it has to wait; other errors: it cannot start any more. */
+/* Returns 0 if the request can start, -EAGAIN if it must wait, or another -errno if it must
+ * fail. */
 static int request_ready(struct cluster_request *rq)
 {
 	struct cluster *c = rq->cluster;
@@ -259,12 +261,13 @@ static int request_ready(struct cluster_request *rq)
 	return ready ? ready(rq) : 0;
 }
 
-/* In the order of their arrival: the next large batch can make those behind it wait again. */
+/* Requests start in the order of arrival, so a large batch can make later requests wait again. */
 void request_start_held(struct cluster *c)
 {
 	struct list *at = c->requests.held.next;
 
-	if (c->requests.starting_held) /* a request has ended at once, or the mailbox was drained */
+	/* Re-entered by a request that ended at once, or by draining the mailbox. */
+	if (c->requests.starting_held)
 		return;
 	c->requests.starting_held = true;
 	while (at != &c->requests.held) {
@@ -310,8 +313,8 @@ void request_end(struct cluster_request *rq, int status)
 	struct cluster *c = rq->cluster;
 	struct err why = { 0 };
 
-	/* The store knows why it cannot be written, also where an earlier message only has the
-	 * text of EIO. */
+	/* Prefer the store's explanation of a failed write to a missing message or a generic
+	 * EIO. */
 	if ((status == -EIO || (status < 0 && rq->error.code == 0)) &&
 	    store_explain_refusal(c->opt.store, &why) == status)
 		rq->error = why;
@@ -319,7 +322,7 @@ void request_end(struct cluster_request *rq, int status)
 		err_sys(&rq->error, status, "the request failed");
 	if (rq->kind && rq->kind->ended)
 		rq->kind->ended(rq, status);
-	journal_flush(c->audit); /* before it is answered */
+	journal_flush(c->audit); /* The audit must be readable when the caller gets the result. */
 	rq->done(rq, status);
 	request_start_held(c);
 	work_end(c);

@@ -2,8 +2,9 @@
  * A request asks the peer to carry out one operation, which its verb names (verbs.h).
  *
  * Any thread creates a request, sets @who and @done, and calls cluster_post. The peer's event loop
- * and its worker threads carry the request out. It ends with exactly one call of @done on the
- * loop's thread; until then the caller must not touch it, except to cancel it. The caller frees it.
+ * and its worker threads carry the request out. The request ends with exactly one call of @done on
+ * the loop's thread; until then the caller must not touch it, except to cancel it. The caller frees
+ * it.
  *
  * Three kinds of request are larger structures that begin with a struct cluster_request, and have
  * constructors of their own: changes (pins/change.h), imports (import/import.h) and queries of
@@ -31,12 +32,12 @@ struct cluster_request;
 
 /* The author of a request, as the audit log records it. */
 struct cluster_who {
-	uid_t uid;        /* It is CLUSTER_NO_UID for an HTTP client whose local user is unknown. */
-	pid_t pid;        /* It is 0 for an HTTP client. */
-	char program[32]; /* The name of the calling program, or "" if it is unknown. */
-	char address[64]; /* The network address of an HTTP client; otherwise "". */
-	char user[64];    /* The name with which an HTTP client has authenticated, or "". */
-	struct peerid peer; /* It is set if another peer has made the request, not a user. */
+	uid_t uid; /* The local user, or CLUSTER_NO_UID if unknown, as for a remote HTTP client. */
+	pid_t pid; /* The calling process, or 0 for an HTTP client. */
+	char program[32];   /* The name of the calling program, or "" if it is unknown. */
+	char address[64];   /* The network address of an HTTP client; otherwise "". */
+	char user[64];      /* The name with which an HTTP client has authenticated, or "". */
+	struct peerid peer; /* The peer that has made the request, or empty if a user has. */
 	/* Further authors: one version of a folder in files/ can have changes of several users. */
 	uid_t other_uids[CLUSTER_OTHER_UIDS_MAX];
 	unsigned n_other_uids;
@@ -44,7 +45,7 @@ struct cluster_who {
 
 /* One pin or unpin within a CLUSTER_CHANGE request. */
 struct cluster_item {
-	struct pin pin;            /* The item owns it. An unpin needs only its CID. */
+	struct pin pin; /* The pin to store, which the item owns. An unpin needs only its CID. */
 	struct pin_json_keys keys; /* The keys that the user's JSON document contained. */
 	enum pin_mode mode;        /* The requested mode: recursive or direct. */
 	bool unpin;                /* True removes the pin; false creates or changes it. */
@@ -57,9 +58,9 @@ struct cluster_item {
 	 * change_state of the stored pin must equal @left. */
 	bool reverts;
 	uint64_t left;
-	/* A serial number of the store, or 0 for no condition. With @unpin, it identifies the pin
-	 * that the caller has seen. With @as_it_was, it identifies the removed pin, which is not
-	 * restored if the CID was pinned again after it. */
+	/* A serial number of the store, or 0. With @unpin, it identifies the pin that the caller
+	 * has seen, but the unpin does not depend on it. With @as_it_was, it identifies the removed
+	 * pin, which is not restored if the CID was pinned again after it. */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
@@ -139,7 +140,8 @@ struct cluster_request {
 		struct resolve_args resolve;
 		struct repo_stat_args repo_stat;
 	};
-	/* The size of the dump or batch that the request applies. Callers wait longer for more. */
+	/* The size of the dump or batch that the request applies. The mount extends its timeout for
+	 * a large input. */
 	uint64_t input_bytes;
 
 	struct buf answer; /* The result as JSON text, for the verbs that describe one. */
@@ -147,11 +149,13 @@ struct cluster_request {
 
 	/* ---- private to cluster/ ---- */
 
-	const struct request_kind *kind; /* It is NULL unless a larger structure follows. */
+	/* The callbacks of the enclosing structure, or NULL for a plain request. */
+	const struct request_kind *kind;
 	struct cluster *cluster;
 	struct list held;    /* Links a waiting request into a list, such as request_queue.held. */
 	struct mbox_msg msg; /* Carries the request to the loop's thread. */
-	atomic_int claim;    /* Whether it has begun or was cancelled: enum claim in request.c. */
+	/* Whether the request has begun or was cancelled (enum claim in request.c). */
+	atomic_int claim;
 	struct store_batch batch; /* For a handler that runs on the store's writer thread. */
 	uv_work_t work;           /* For a handler that runs in libuv's thread pool. */
 	int work_status;          /* The result of @work: 0 or -errno. */
@@ -164,6 +168,7 @@ struct cluster_request *cluster_request_new(enum cluster_verb verb);
 
 /* Each of these creates a request with the verb of its name. verbs.h explains the argument. */
 struct cluster_request *cluster_request_recover(const struct cid *cid);
+
 struct cluster_request *cluster_request_backup(const char *name);
 struct cluster_request *cluster_request_backup_remove(const char *name);
 struct cluster_request *cluster_request_allow(uint64_t removals);
@@ -186,9 +191,10 @@ void cluster_request_free(struct cluster_request *rq);
 /* Passes the request to the peer's loop, and returns at once. */
 void cluster_post(struct cluster *c, struct cluster_request *rq);
 
-/* Cancels a posted request whose @done has not been called yet. Returns true if it had not begun;
- * it then ends with -EINTR. Otherwise it continues, except that an import aborts if it has not
- * switched to the new pinset yet. */
+/* Cancels a posted request whose @done has not been called yet. Returns true if request_begin has
+ * not claimed the request; it then ends with -EINTR, unless a handler that never calls
+ * request_begin has already started. Otherwise the request continues, except that an import aborts
+ * if it has not switched to the new pinset yet. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */

@@ -1,4 +1,7 @@
-/* Small JSON documents in the data folder, in which modules keep their state. Any thread. */
+/*
+ * Reads and writes small JSON files in the data folder, in which modules keep their state. The
+ * functions block, and any thread may call them.
+ */
 #pragma once
 
 #include <jansson.h>
@@ -8,7 +11,10 @@
 
 struct cluster;
 
-/* Returns a new reference, or NULL if the file is missing, invalid, or larger than @max bytes. */
+/* Parses the JSON file @name. Returns a new reference, or NULL if the file is missing, invalid, or
+ * larger than @max bytes. */
 json_t *state_file_read(const struct cluster *c, const char *name, size_t max);
-/* Replaces the file durably. A @doc of NULL stands for a lack of memory. */
+
+/* Replaces the file @name with @doc, atomically and durably. Returns 0 or -errno. If @doc is NULL,
+ * as after a failed json_pack, the result is -ENOMEM. */
 int state_file_write(const struct cluster *c, const char *name, const json_t *doc, struct err *e);

@@ -49,13 +49,14 @@ enum cluster_verb {
 	/* Unpins content from Kubo that this peer only keeps until other peers have copied it. */
 	CLUSTER_RELEASE,
 
-	/* The verbs below call other members or Kubo, and leave the pinset as it is. */
+	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
 
 	/* Lists the pins that have failed on other members. The answer has one JSON line for each
-	 * such pin, and one for each member that did not reply. */
+	 * such pin, and one for each member that could not be reached, unless it is in maintenance
+	 * or holds no copies. */
 	CLUSTER_ERRORS,
-	/* Lists the pins that other members have not pinned yet, in the format of CLUSTER_ERRORS.
-	 */
+	/* Lists the pins that other members have not pinned yet. The answer has the same format as
+	 * that of CLUSTER_ERRORS. */
 	CLUSTER_MISSING,
 	/* Fetches the statuses of pins from the other members (rpc/query.h). */
 	CLUSTER_STATUSES,
@@ -145,8 +146,8 @@ struct errors_result {
 struct statuses_args {
 	struct cid *cids;
 	size_t n_cids;
-	/* If @n_cids is 0, the wanted statuses as a set of status_bit values; 0 selects all pins.
-	 */
+	/* The wanted statuses as a set of status_bit values, or 0 for all pins. It applies only if
+	 * @n_cids is 0. */
 	uint32_t filter;
 	/* If @n_cids is 1, also report the peers to which the pin is allocated but that are down or
 	 * no longer members. They get an error as their status. */

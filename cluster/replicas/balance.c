@@ -1,6 +1,6 @@
 /*
- * Balancing: each member whose disk is fuller than those of the cluster together gives the
- * difference away.
+ * Balancing: each member whose disk is fuller than the cluster's average moves its surplus to other
+ * members.
  *
  * Normal path: the command sets a mark, which all members learn (members/marks.h). Each one then
  * plans how much it gives to whom (make_plan), and stores that in a file. It selects one of its
@@ -9,7 +9,7 @@
  * (handover.c); AT_ONCE pins may wait for that. Kubo frees their space when it collects garbage, so
  * the plan is not made again when disks are measured.
  *
- * Go peers have no plan, and keep what they have. Loop's thread unless stated otherwise.
+ * Go peers have no plan, and keep their pins. Loop's thread unless stated otherwise.
  */
 #include "cluster/replicas/balance.h"
 
@@ -38,25 +38,25 @@
 #define BALANCE_FILE "balance"
 #define BALANCE_PEERS_MAX 1024
 #define OLD_S (24 * 3600) /* a member that learns of a command later than this ignores it */
-#define LEARN_S 10        /* after the command, all members have their plans */
-#define AT_ONCE 32        /* pins that move at the same time */
-#define SCANNED_MAX 4096  /* pins that are read at once */
-#define SPARE_SHARE 20    /* this part of the free space stays free */
-#define ENOUGH_SHARE 100  /* less than this part of a disk is not worth another search */
-#define LEFT_METRIC "balance_left" /* bytes that its peer is still to move */
+#define LEARN_S 10        /* Time after the command by which all members have made their plans. */
+#define AT_ONCE 32        /* Maximum number of pins that move at the same time. */
+#define SCANNED_MAX 4096  /* Maximum number of pins that one transaction reads. */
+#define SPARE_SHARE 20    /* A receiver keeps 1/SPARE_SHARE of its free space. */
+#define ENOUGH_SHARE 100  /* A rest below 1/ENOUGH_SHARE of the disk needs no further scan. */
+#define LEFT_METRIC "balance_left" /* The metric for the bytes that a peer has yet to move. */
 
 struct balance {
-	/* struct peer_entry: marks_cluster with the time of the command, then members with the
-	 * bytes that they are still to get. */
+	/* An array of struct peer_entry. The first entry, for marks_cluster, has the time of the
+	 * command. Each other one has a member and the bytes that it has yet to receive. */
 	struct buf plan;
 	uint64_t after; /* serial of the last pin that was read */
-	bool moved;     /* a pin since the first serial */
+	bool moved;     /* The current scan of the pinset has moved a pin. */
 	bool unsaved;   /* the plan has changed since it was saved */
 	/* Serials of pins that have moved, but may still have copies here. */
 	uint64_t kept[AT_ONCE];
 	size_t n_kept;
-	/* The present pin: */
-	struct pin pin; /* after the transaction, without its texts */
+	/* The remaining fields describe the pin that is being moved. */
+	struct pin pin; /* Its strings are invalid once the transaction has ended. */
 	uint64_t serial;
 	struct peer_entry *to;
 	int64_t size;
@@ -69,7 +69,7 @@ struct balance {
 struct disk {
 	struct peerid peer;
 	int64_t total, free; /* bytes */
-	double surplus;      /* bytes above its part of what all disks have */
+	double surplus;      /* Bytes above the cluster's average fill level. */
 };
 
 static void copy_free(void *arg, const struct metric *m)
@@ -88,8 +88,8 @@ static bool add_disk(void *arg, const struct metric *ping)
 	       buf_append(arg, &d, sizeof(d)) == 0;
 }
 
-/* Lists what @from is to give to each member; with NULL, what each member is to get. Returns the
- * sum. A full disk has no metric. */
+/* Lists how many bytes each member should receive from the peer @from, or from all peers if @from
+ * is NULL. Returns their sum. A disk without a freespace metric counts as full. */
 static int64_t make_plan(struct cluster *c, const struct peerid *from, struct buf *ret)
 {
 	struct buf disks = BUF_INIT(BALANCE_PEERS_MAX * sizeof(struct disk));
@@ -174,7 +174,8 @@ static void plan_changed(struct cluster *c)
 	members_publish(c->members, &m);
 }
 
-/* After the last pin, the search begins again if it still moves some. */
+/* Ends a scan of the pinset. Another scan follows if this one has moved pins and enough bytes are
+ * left. */
 static void end_search(struct cluster *c)
 {
 	struct balance *b = c->balance;
@@ -182,7 +183,7 @@ static void end_search(struct cluster *c)
 
 	tracker_kubo(c->tracker, &k);
 	if (!b->moved || bytes_left(b) < (int64_t)(k.repo.storage_max / ENOUGH_SHARE)) {
-		b->plan.len = sizeof(struct peer_entry); /* only the time of the command */
+		b->plan.len = sizeof(struct peer_entry); /* Keep only the time of the command. */
 		plan_changed(c);
 		log_info("the disk of this peer is balanced");
 	}
@@ -190,7 +191,7 @@ static void end_search(struct cluster *c)
 	b->moved = false;
 }
 
-/* Whether the disks of all members are known. */
+/* Returns whether the disk sizes of all members should be known by now. */
 static bool can_plan(const struct cluster *c)
 {
 	struct tracker_kubo k;
@@ -199,7 +200,8 @@ static bool can_plan(const struct cluster *c)
 	return k.repo_known && repin_is_settled(c);
 }
 
-/* 0: after a crash, the mark is learnt again from others. */
+/* Makes a new plan if the balance command has changed. A missing mark (time 0) keeps the plan,
+ * because after a crash the mark has to be learnt again from other members. */
 static void learn_mark(struct cluster *c)
 {
 	struct balance *b = c->balance;
@@ -207,7 +209,7 @@ static void learn_mark(struct cluster *c)
 	const struct peer_entry mark = { .peer = marks_cluster,
 					 .time_s =
 					     marks_time(c->monitor, MARK_BALANCE, &marks_cluster) };
-	/* A new member does not repeat what others have done. */
+	/* Ignore an old command, so that a new member does not repeat a finished balancing. */
 	bool wanted = mark.time_s > 0 && clock_now_s() - mark.time_s < OLD_S;
 
 	if (mark.time_s == 0 || (known && known->time_s == mark.time_s) || (wanted && !can_plan(c)))
@@ -233,8 +235,8 @@ static bool has_room(struct cluster *c, const struct peerid *peer, int64_t size)
 	return share && share->number >= size && free / SPARE_SHARE * (SPARE_SHARE - 1) >= size;
 }
 
-/* Gives the place of this peer to a member with room. The copies stay in as many groups. NULL:
- * there is none. */
+/* Returns a request that moves this peer's allocation of the pin to a member with room, without
+ * spreading the copies over fewer groups. Returns NULL if no member fits. */
 static struct cluster_request *choose_peer(struct cluster *c, const struct candidates_view *all)
 {
 	struct balance *b = c->balance;
@@ -276,7 +278,8 @@ static void on_moved(struct cluster_request *change, int status)
 {
 	struct cluster *c = change->arg;
 	struct balance *b = c->balance;
-	bool moved = cluster_change_of(change)->op.n_changes > 0; /* not if it was just changed */
+	/* The pin does not move if another change has modified it meanwhile. */
+	bool moved = cluster_change_of(change)->op.n_changes > 0;
 
 	if (status < 0 && !c->closing)
 		log_warn("could not move a pin to an emptier disk: %s", change->error.msg);
@@ -325,7 +328,8 @@ static bool may_move(const struct cluster *c, const struct store_txn *t, const s
 	       status_get(t, row->serial, &status) == 0 && status.status == STATUS_PINNED;
 }
 
-/* 1: the next pin was found, 0: not yet, -ENOENT: there is none. */
+/* Searches for the next movable pin. Returns 1 if it found one, 0 if the search must continue
+ * later, or -ENOENT at the end of the pinset. */
 static int select_pin(struct cluster *c, const struct store_txn *t)
 {
 	struct balance *b = c->balance;
@@ -422,7 +426,7 @@ void balance_start(struct cluster_request *rq)
 		r = err_set(&rq->error, -EROFS, "this peer is in follower mode");
 	else
 		marks_set(c, MARK_BALANCE, &marks_cluster, false);
-	if (r == 0 && on) /* also anew */
+	if (r == 0 && on) /* The mark was cleared above, so a repeated command starts again. */
 		marks_set(c, MARK_BALANCE, &marks_cluster, true);
 	request_end_audited(rq, "balance", "order", command, r);
 }

@@ -1,6 +1,6 @@
 /*
- * Moves content to emptier disks, by command (peers/balance), for example after a host was added.
- * Part of cluster/cluster.h.
+ * Reports the progress of balancing, which moves pins from fuller disks to emptier ones. A user
+ * starts it by writing to peers/balance, for example after adding a machine.
  */
 #pragma once
 
@@ -10,10 +10,11 @@
 struct cluster;
 
 struct cluster_balance {
-	bool running; /* the members have been told to balance their disks */
-	/* What the members still have to move. If nothing is running: what they would move. */
+	bool running; /* The members are balancing their disks. */
+	/* The bytes that the members still have to move, or, unless @running, the bytes that
+	 * balancing would move. */
 	int64_t bytes;
 };
 
-/* Any thread. */
+/* Fills *ret with the progress of balancing in the whole cluster. Any thread may call it. */
 void cluster_balance(struct cluster *c, struct cluster_balance *ret);

@@ -39,21 +39,23 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-#define REST_MIN_MS 3000 /* pause between two passes, at least */
+#define REST_MIN_MS 3000 /* Minimum pause between two passes. */
 #define REST_MAX_MS 600000
-#define REST_SHARE 20      /* or this many times the duration of the last pass, up to REST_MAX_MS */
-#define LATE_INTERVALS 120 /* of pin_recover_interval: a day by default */
-#define READ_MAX 4096      /* copies that are read at once */
+/* The pause is this many times the duration of the last pass, within the limits above. */
+#define REST_SHARE 20
+/* A copy is reported after this many times pin_recover_interval, by default a day. */
+#define LATE_INTERVALS 120
+#define READ_MAX 4096 /* Maximum number of kept copies that one transaction reads. */
 
 struct handover {
 	struct cluster *c;
 	uint64_t after; /* serial of the last copy that was read; 0: the next pass starts */
 	int64_t began_ms, next_ms;
-	/* The present group: copies by serial, with the time in ms for which they have been kept.
-	 */
+	/* The copies whose holders are being queried. Each has its serial, and as its time the
+	 * milliseconds for which it has been kept. */
 	struct confirms group;
-	struct cluster_kept found;     /* in the current pass */
-	struct cluster_kept published; /* in the last one; under the lock */
+	struct cluster_kept found;     /* The counts of the current pass. */
+	struct cluster_kept published; /* The counts of the last pass, under cluster.lock. */
 	struct tracker_batch batch;
 	struct pin pin; /* scratch memory, used by one thread at a time */
 };
@@ -65,7 +67,7 @@ static bool is_replaced(const struct confirm *q)
 
 /* ---- writer's thread ---- */
 
-/* Returns whether the pin still has the allocations that were asked. */
+/* Returns whether the pin is still allocated to the peers that were queried. */
 static bool is_as_asked(const struct store_txn *t, const struct confirm *q, struct pin *pin)
 {
 	struct pin_row row;
@@ -153,7 +155,8 @@ static void released(struct tracker_batch *b, int status)
 		handover_tick(h->c);
 }
 
-/* Releases copies after the answers of a group. False: there are none to release. */
+/* Starts to release the copies of the group that enough holders have confirmed. Returns false if
+ * there are none. */
 static bool end_group(struct handover *h)
 {
 	bool any = false;
@@ -182,8 +185,8 @@ static void on_answered(void *arg)
 		handover_tick(h->c);
 }
 
-/* Reads the next kept copy, and adds it to the group if it has enough holders. -ENOENT: there are
- * no more. */
+/* Reads the next kept copy, and adds it to the group if it has enough holders. Returns -ENOENT
+ * after the last copy. */
 static int next_copy(struct handover *h, const struct store_txn *t)
 {
 	struct confirm *q;
@@ -225,11 +228,11 @@ static void ask_some(struct handover *h)
 	if (handover_collect(h) < 0)
 		end_pass(h);
 	if (!confirms_ask(&h->group, h->c, on_answered, h))
-		end_group(h); /* there is nobody to ask: the timer continues */
+		end_group(h); /* No peer has to be queried. The next tick continues the pass. */
 }
 
-/* Whether Kubo unpins at once what is released: later, the answers of the others may not be true
- * any more. A peer that is to leave the cluster does not wait for its Kubo. */
+/* Returns whether copies may be released now. Kubo must be up to unpin them at once, because the
+ * confirmations of other peers can become stale. A retired peer does not wait for its Kubo. */
 static bool can_release(const struct cluster *c)
 {
 	struct tracker_kubo kubo;

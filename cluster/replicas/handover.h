@@ -1,6 +1,6 @@
 /*
- * State of the copies that Kubo keeps here until the peers to which their pins were reallocated
- * have pinned them. handover.c asks those peers.
+ * Reports stalled handovers. When a pin is reallocated away from this peer, Kubo keeps the local
+ * copy until the new holders confirm that they have pinned it. handover.c polls them.
  */
 #pragma once
 
@@ -10,12 +10,15 @@
 
 struct cluster;
 
-/* Retained copies that need attention, as of the last pass. */
+/* Counts the local copies whose handover has stalled, as of the last check. */
 struct cluster_kept {
-	uint64_t refused;       /* too many holders refuse to report the status of their pins */
-	struct peerid refusing; /* one of these holders */
-	uint64_t late;          /* other copies that have been kept for a very long time */
+	/* Number of copies that are kept because too many of the new holders do not trust this
+	 * peer, and refuse to report their status. */
+	uint64_t refused;
+	struct peerid refusing; /* One of the peers that refuse, if @refused is not 0. */
+	/* Number of other copies that have been kept for too long, by default a day. */
+	uint64_t late;
 };
 
-/* Any thread. */
+/* Copies the counts of stalled handovers to *ret. Any thread may call it. */
 void cluster_kept(struct cluster *c, struct cluster_kept *ret);

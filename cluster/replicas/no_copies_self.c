@@ -48,7 +48,8 @@ static bool note_connected(void *arg, const struct member *member)
 	return !*(bool *)arg;
 }
 
-/* The list of members follows the first connections a moment later. */
+/* Returns whether a trusted peer has connected, but is not yet in the list of seen members, which
+ * is updated a moment later. */
 static bool is_meeting_members(struct cluster *c)
 {
 	bool is_connected = false;

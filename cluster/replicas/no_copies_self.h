@@ -1,6 +1,7 @@
 /*
- * What this peer does because it holds no copies (members/no_copies.h). Part of cluster/cluster.h.
- * Any thread unless stated otherwise.
+ * The behaviour of this peer while it holds no copies, because it has fuse.on_demand or was written
+ * to peers/remove (members/no_copies.h). Any thread may call these functions, except
+ * no_copies_tick.
  */
 #pragma once
 
@@ -14,17 +15,22 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* This peer holds no copies, has stored the version @pin for all peers, and reaches no holder. The
- * function lets Kubo keep the version. 1: Kubo has pinned all of it; 0: ask again; -EIO: Kubo lacks
- * parts of it. */
+/* Makes the local Kubo keep @pin, a new version for all peers that was written here while no peer
+ * that holds copies is reachable. @serial is the pin's serial number. Returns 1 once Kubo has
+ * pinned all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
+ * -errno. */
 int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial,
 		   const struct pin *pin, struct err *e);
-/* Whether this peer is no longer meant to take part. In crdt mode, it was written to peers/remove.
- * In raft mode, it belongs to no cluster, so that it does not count for a majority either. */
+
+/* Returns whether this peer has been taken out of service. In crdt mode, that means that it was
+ * written to peers/remove. In raft mode, it means that the peer belongs to no cluster, and so no
+ * longer counts for a quorum. */
 bool no_copies_is_out_of_service(const struct cluster *c);
-/* Appends a line for health/problems if there are pins, but no member that holds copies. */
+
+/* Appends a line for health/problems if this peer has fuse.on_demand and there are pins, but no
+ * known member holds copies. Returns 0 or -errno. */
 int no_copies_problems(struct cluster *c, struct buf *out);
 
-/* Tells the other members and the tracker whether this peer holds copies. Loop's thread; it is
- * called when the peer joins, and each second. */
+/* Tells the other members and the tracker whether this peer holds copies. Call it on the loop
+ * thread, in cluster_join and then every second. */
 void no_copies_tick(struct cluster *c);

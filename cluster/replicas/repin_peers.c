@@ -9,7 +9,7 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-/* Peers that are remembered: untrusted ones can be invented in any number. */
+/* Maximum number of tracked peers. Anyone can create any number of untrusted peer IDs. */
 #define DOWN_PEERS_MAX 1024
 /* After a start, other members get this many grace periods: they may be starting too. */
 #define START_GRACES 3
@@ -18,13 +18,13 @@
 struct down_peer {
 	struct list item;
 	struct peerid peer;
-	uint64_t from_ms; /* until then it is awaited, and its copies count as live */
-	bool was_seen;    /* a pass has started since then */
-	bool is_guess;    /* known from before the start, but not heard since */
+	uint64_t from_ms; /* The end of the grace period, in which its copies count as live. */
+	bool was_seen;    /* A pass has started after @from_ms. */
+	bool is_guess;    /* The peer was known before the start, and has been silent since. */
 };
 
-/* After this time, all members that went down at the same moment are known to be down, and all
- * that are up have been heard. */
+/* Returns the grace period. It is long enough to detect all members that went down at the same
+ * moment, and to get a ping from all members that are up. */
 static uint64_t grace_ms(const struct cluster *c)
 {
 	return (uint64_t)(2 * c->opt.config->monitor_ping_interval_ms +
@@ -66,7 +66,6 @@ static bool expect_known(void *arg, const struct peerid *peer, const struct mult
 	return true;
 }
 
-/* Members that were known before this peer started may be starting too, and are awaited. */
 void repin_expect_members(struct cluster *c)
 {
 	struct peerid set[CONSENSUS_PEERS_MAX];
@@ -115,7 +114,8 @@ static void report_partition(struct cluster *c, unsigned up, unsigned down)
 	event_line(c, "cut_off", "\"alive\":%u,\"silent\":%u", up, down);
 }
 
-/* A peer that was not heard since the start may be gone: it counts only if pins lack its copy. */
+/* A peer that has been silent since the start may have left long ago, so it counts only if pins
+ * lack its copy. */
 static bool counts_as_down(struct cluster *c, const struct down_peer *s)
 {
 	return cluster_may_pin(c, &s->peer) &&

@@ -1,7 +1,12 @@
 /*
- * The state of repin.c, and peers that are down: for a while each is awaited, and its copies count
- * as live. When more members are down than up, this peer is probably cut off. Private to repin.c.
- * Loop's thread.
+ * The state of repinning (repin.c), and the tracking of peers that are down. A pass is one scan of
+ * the pinset that finds and reallocates pins with too few live copies.
+ *
+ * A peer that goes down gets a grace period, in which its copies still count as live. If more
+ * members are down than up, this peer assumes a network partition and reallocates nothing.
+ *
+ * Only cluster/replicas/ uses this header, on the loop thread. Times that end in _ms are values of
+ * uv_now.
  */
 #pragma once
 
@@ -10,53 +15,79 @@
 #include "cluster/replicas/replicas.h"
 #include "util/list.h"
 
-/* Passes over the pinset that search for pins with too few live copies, see repin.c. */
+/* The schedule and the last result of the passes. struct cluster owns it. */
 struct repins {
-	struct list silent;   /* peers that are down */
-	struct list waiting;  /* passes that have not begun */
-	struct list removals; /* requests whose peer is leaving the peerset, see peer_remove.c */
-	struct repin *running;
-	bool is_begun;
-	bool is_due;  /* a pass is needed */
-	bool cut_off; /* more members are down than up: possible network partition, pins are not
-			 reallocated */
-	struct candidates_view *seen; /* snapshot of a second ago */
-	uint64_t generation;          /* of the pinset */
-	uint64_t revision;            /* of the pinset in the last pass */
-	uint64_t seen_revision;       /* of the pinset now */
-	uint64_t settled_ms;          /* no pins are reallocated before */
-	uint64_t rest_ms;             /* no pass begins before */
-	uint64_t settle_ms;           /* no pass asks for pins that leave Go peers before */
-	uint64_t again_ms;            /* the next pass begins if pins changed */
-	bool has_errors;              /* this peer could not pin some pins */
-	uint64_t drain_ms;            /* without other changes, it moves no pins away before */
-	/* Since when other members could have reallocated pins that lack copies, by the monotonic
-	 * clock. 0: there are none. */
+	struct list silent;  /* The peers that are down, as struct down_peer. */
+	struct list waiting; /* The queued passes, as struct repin. */
+	/* The CLUSTER_PEER_REMOVE requests that wait for their member to leave the raft cluster. */
+	struct list removals;
+	struct repin *running; /* The current pass, or NULL. */
+	bool is_begun;         /* repin_expect_members has run. */
+	bool is_due;           /* A new pass should start as soon as @rest_ms allows. */
+	/* More members are down than up. That suggests a network partition, so automatic
+	 * reallocation is suspended. */
+	bool cut_off;
+	struct candidates_view *seen; /* The members at the last tick, for detecting changes. */
+	/* The pinset's generation at the last check. It changes when the whole pinset is
+	 * replaced. */
+	uint64_t generation;
+	uint64_t revision;      /* The pinset's revision when the last automatic pass started. */
+	uint64_t seen_revision; /* The pinset's revision at the last check. */
+	/* The end of the grace period after the start or a partition. No pins are reallocated
+	 * automatically before it. */
+	uint64_t settled_ms;
+	uint64_t rest_ms; /* The earliest start of the next automatic pass. */
+	/* The earliest time at which a pass may again query the new holders of pins that move away
+	 * from ipfs-cluster-service peers. */
+	uint64_t settle_ms;
+	/* When the next periodic pass is due, if pins have changed or still need work. */
+	uint64_t again_ms;
+	bool has_errors;   /* Some pins have the status pin_error on this peer. */
+	uint64_t drain_ms; /* When the next pass is due that moves pins away from this peer. */
+	/* Since when pins with too few copies have waited for the responsible member to reallocate
+	 * them, in seconds of the monotonic clock. It is 0 if no pins wait. */
 	int64_t lacking_s;
 
-	/* Under cluster.lock for other threads than the loop's: */
+	/* Whether a pass has finished and set @found. Other threads read both fields under
+	 * cluster.lock. */
 	bool is_known;
 	struct cluster_replicas found;
 };
 
-/* The peer is down, or no member any more. */
+/* Records that the peer @gone is down or has left the cluster, and starts its grace period. */
 void repin_from(struct cluster *c, const struct peerid *gone);
-/* Awaits the members that were known before the start: they may be starting too. */
+
+/* Gives all members that are known at the start a longer grace period, because they may be starting
+ * too. */
 void repin_expect_members(struct cluster *c);
-/* Forgets the peers of which no pin lacks a copy, according to the last pass. */
+
+/* Stops tracking the down peers whose copies have all been replaced, according to the result @f of
+ * the last pass. */
 void repin_forget_replaced(struct cluster *c, const struct cluster_replicas *f);
+
+/* Frees the list of the peers that are down. */
 void repin_forget_all(struct cluster *c);
-/* Forgets the peers that have returned, and finds out whether this peer is cut off. */
+
+/* Stops tracking the peers that are up or in maintenance in @v, and sets repins.cut_off if more
+ * peers are down than up. */
 void repin_check_partition(struct cluster *c, const struct candidates_view *v);
 
-/* Returns whether the time of a peer has run out since the last pass started. */
+/* Returns whether the grace period of a down peer has ended since the last pass started. */
 bool repin_has_news(const struct cluster *c);
-/* Returns whether members had time to start, and this peer is not cut off. */
+
+/* Returns whether the grace period after the start or a partition is over, and no partition is
+ * suspected now. */
 bool repin_is_settled(const struct cluster *c);
-/* Returns whether @peer was not heard since the start, but may be starting too. */
+
+/* Returns whether @peer has been silent since this peer started, and is still in its grace
+ * period. */
 bool repin_expects(const struct cluster *c, const struct peerid *peer);
-/* Returns whether all members are known to be up or down. */
+
+/* Returns whether each member is known to be up or down: no member is in a grace period, and no
+ * partition is suspected. */
 bool repin_sees_all(const struct cluster *c);
-/* Prepares @v for a new pass. With @any, peers that are down but still awaited are added to the
- * peers that are away. */
+
+/* Records which grace periods have ended at the start of a pass. If @any is true, adds the peers
+ * that are still in their grace period to v->away, so that their copies count as live. Returns 0 or
+ * -ENOMEM. */
 int repin_await(struct cluster *c, bool any, struct candidates_view *v);

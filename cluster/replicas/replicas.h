@@ -1,6 +1,6 @@
 /*
- * The number of pins with fewer live copies than their replication_factor_min. replicas.c searches
- * for them; repin.c decides when, and reallocates them.
+ * Reports under-replicated pins, which have fewer live copies than their replication_factor_min.
+ * replicas.c scans the pinset for them. repin.c schedules the scans, and reallocates the pins.
  */
 #pragma once
 
@@ -12,30 +12,36 @@
 
 struct cluster;
 
-#define REPLICAS_DOWN_MAX 64 /* peers that are counted separately */
+#define REPLICAS_DOWN_MAX 64 /* Maximum number of down peers in each list below. */
 
+/* A peer that is down, and how many pins that affects. */
 struct replicas_down {
 	struct peerid peer;
-	uint64_t pins; /* that lack its copy */
+	uint64_t pins; /* Number of pins that lack this peer's copy. */
 };
 
-/* As of the last pass. */
+/* The result of the last scan for under-replicated pins. */
 struct cluster_replicas {
-	uint64_t lacking; /* pins with too few live copies */
-	uint64_t too_few; /* of these: pins for which there are not enough live peers */
-	uint64_t leaving; /* pins that are to leave Go peers, see pins/go_peers.h */
-	/* Peers that are down, with their pins that have fewer live copies than
-	 * replication_factor_max. */
+	uint64_t lacking; /* Number of pins with too few live copies. */
+	/* How many of the @lacking pins cannot be repaired, because too few peers are up. */
+	uint64_t too_few;
+	/* Number of pins that are moving away from peers that run ipfs-cluster-service
+	 * (pins/go_peers.h). */
+	uint64_t leaving;
+	/* The peers that are down, each with the number of its pins that have fewer than
+	 * replication_factor_max holders up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
-	/* Peers that are down and no longer awaited, with their pins that have too few. A list of
-	 * its own: the other one can be full of peers that no pin needs any more. */
+	/* The peers that are down beyond their grace period, each with the number of its pins that
+	 * are below replication_factor_min. This list is separate because @down can fill up with
+	 * peers that no pin needs. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
-	bool more_gone; /* the list is full */
-	bool automatic; /* pins are reallocated without a command (disable_repinning is false) */
-	bool cut_off;   /* reallocation is suspended: more members are down than up */
+	bool more_gone; /* Some peers did not fit into @gone. */
+	bool automatic; /* Pins are reallocated automatically: disable_repinning is false. */
+	bool cut_off;   /* Reallocation is suspended because more members are down than up. */
 };
 
-/* False: no pass has finished yet, or there are none (offline, or a follower). Any thread. */
+/* Copies the result of the last scan to *ret. Returns false if no scan has finished, which is
+ * always so in offline mode and follower mode. Any thread may call it. */
 bool cluster_replicas(struct cluster *c, struct cluster_replicas *ret);

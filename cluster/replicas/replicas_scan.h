@@ -1,6 +1,9 @@
 /*
- * Scans the pinset for pins with too few live copies, in parts of some thousand pins, each in a
- * store transaction of its own. For a thread that may block. Private to cluster/.
+ * Scans the pinset for pins that must be reallocated, above all those with too few live copies. A
+ * scan proceeds in parts of some thousand pins, each in its own read transaction.
+ *
+ * The caller owns the scan's struct, and one thread at a time may use it. Scanning blocks. Only
+ * cluster/ may include this header.
  */
 #pragma once
 
@@ -10,48 +13,71 @@
 #include "cluster/replicas/replicas.h"
 #include "store/status.h"
 
-#define REPLICAS_PART_PINS 16384 /* pins per part */
-#define REPLICAS_FOUND_MAX 256   /* pins to reallocate per part */
-#define REPLICAS_LEAVING_MAX 16  /* pins to ask for per part */
+#define REPLICAS_PART_PINS 16384 /* Maximum number of pins that one part of a scan reads. */
+#define REPLICAS_FOUND_MAX 256   /* A part ends when it has found this many pins to reallocate. */
+#define REPLICAS_LEAVING_MAX 16  /* A part ends when replicas_scan.leaving has this many pins. */
 
+/* The options, the position and the results of one scan. */
 struct replicas_scan {
 	struct cluster *cluster;
-	/* Owned. Its list of peers that are away also has those that are down but still
-	 * awaited. */
+	/* A snapshot of the members, which the scan owns. Its list `away` also has the down peers
+	 * that are in their grace period. */
 	struct candidates_view *view;
-	/* @collects: lists the pins to reallocate. With @all, that is every pin with too few
-	 * copies, otherwise those for which this peer is responsible, with @lacking_s. */
+	/* With @collects, under-replicated pins are listed in @moves, and not only counted. With
+	 * @all, that includes pins for which another member is responsible, and pins that could get
+	 * more copies up to replication_factor_max. */
 	bool collects, all;
+	/* Since when pins have waited for their responsible member, in monotonic seconds. Other
+	 * members take over after some time (pins/responsible.h). */
 	int64_t lacking_s;
-	struct peerid drained; /* not empty: lists only the pins that are allocated to this peer */
-	/* @gives_all: also lists all pins of this peer, because it holds no copies.
-	 * @gives_failed: also lists the pins that this peer cannot pin and has not moved before. */
+	/* If it is set, the scan lists only the pins that are allocated to this member. */
+	struct peerid drained;
+	/* With @gives_all, the scan also lists all pins that are allocated to this peer, because it
+	 * should hold no copies. With @gives_failed, it also lists those that this peer has failed
+	 * to pin, unless they have moved before. */
 	bool gives_all, gives_failed;
-	bool leaves; /* with @gives_all: this peer is to leave the peerset */
-	bool keeps;  /* with @leaves: this peer still has pins, or content for other peers */
-	/* @settles: also collects the pins that leave Go peers. */
+	/* This peer wants to leave the raft cluster once @gives_all has moved its pins. */
+	bool leaves;
+	/* Result: this peer cannot leave yet, because it still has allocations, or content that
+	 * other peers need. */
+	bool keeps;
+	/* Also collect in @leaving the pins that are moving away from peers that run
+	 * ipfs-cluster-service. */
 	bool settles;
-	/* Of the last part: pins that leave peers when enough of the others have them, see
-	 * pins/go_peers.h. The holders are the allocations that remain, and the time is that of the
-	 * pin. A pin that is everywhere only has to be on one of the holders before this peer may
-	 * leave its cluster. */
+	/*
+	 * The pins of the last part whose copies on other peers must be confirmed. There are two
+	 * cases:
+	 * - A pin is moving away from an ipfs-cluster-service peer (pins/go_peers.h). Its `holders`
+	 *   are the remaining allocations, and its `time` is the pin's timestamp.
+	 * - A pin for all peers (`everywhere`) needs one other copy before this peer may leave its
+	 *   cluster.
+	 */
 	struct confirms leaving;
 
-	uint64_t after; /* serial of the last pin that was scanned */
-	bool end;
-	struct cluster_replicas found; /* of all parts so far */
+	uint64_t after;                /* The serial number of the last scanned pin. */
+	bool end;                      /* The scan has reached the end of the pinset. */
+	struct cluster_replicas found; /* The totals of all parts so far. */
+	/* The pins to reallocate that the last part has found. */
 	struct replicas_move {
 		struct cid cid;
-		bool is_own; /* this peer gives its place to another one */
+		/* The pin moves away from this peer, rather than replacing a lost copy. */
+		bool is_own;
 	} moves[REPLICAS_FOUND_MAX];
-	size_t n_moves; /* in the last part */
-	struct pin pin;
+	size_t n_moves;
+	struct pin pin; /* Scratch memory for the pin that is being examined. */
 };
 
+/* Initialises a scan at the start of the pinset. The caller then sets s->view and the options. */
 void replicas_scan_init(struct replicas_scan *s, struct cluster *c);
+
+/* Frees everything that the scan owns, including s->view. */
 void replicas_scan_clear(struct replicas_scan *s);
-/* Scans the next part. */
+
+/* Scans the next part of the pinset: replaces s->moves, adds to s->leaving and s->found, and sets
+ * s->end after the last pin. Returns 0 or -errno. */
 int replicas_scan(struct replicas_scan *s);
-/* With @gives_failed: marks the pins of the last part that have moved. If one returns, it stays:
- * otherwise it would move without end where no peer can fetch it. Writer's thread. */
+
+/* Marks the failed pins that the last part has moved away, so that this peer moves each of them
+ * only once. Otherwise a pin that no peer can fetch would circulate forever. Call it on the writer
+ * thread, for a scan with @gives_failed. Returns 0 or -errno. */
 int replicas_mark_passed_on(const struct replicas_scan *s, struct store_txn *t);

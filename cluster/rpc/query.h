@@ -14,7 +14,7 @@ struct cluster_replies;
 struct cluster_query {
 	struct cluster_request rq;
 	struct cluster_replies
-	    *replies; /* The result, or NULL after a failure. The query owns it. */
+	    *replies; /* The result, which the query owns, or NULL after a failure. */
 };
 
 /* ---- constructors. They return NULL if memory is short ---- */
@@ -47,10 +47,12 @@ struct cluster_replies *cluster_query_take(struct cluster_request *rq);
 /* Frees @replies, which may be NULL. */
 void cluster_replies_free(struct cluster_replies *replies);
 
-/* Returns whether all members have replied. */
+/* Returns whether no call to a member has failed. A member that refuses to answer because it does
+ * not trust this peer is no failure. */
 bool cluster_replies_complete(const struct cluster_replies *replies);
 
-/* Reads the next CID in the replies to a filtered query. The cursor @at starts at 0. CIDs that were
- * passed to cluster_holders are skipped, and others can appear more than once. Returns 0, or
- * -ENOENT at the end. */
+/* Reads the next CID in the replies to a query with a non-zero filter, or to CLUSTER_RECOVER_ALL.
+ * The cursor @at starts at 0. CIDs that were already looked up, as by cluster_holders or
+ * cluster_copies, are skipped, and others can appear more than once. Returns 0, or -ENOENT at the
+ * end. */
 int cluster_replies_next(struct cluster_replies *replies, size_t *at, struct cid *ret);

@@ -8,9 +8,10 @@
 #include "util/clock.h"
 #include "util/spool.h"
 
-#define PARTS 256 /* of the rows, by the first byte of their keys */
+#define PARTS 256 /* Number of buckets for sorting, one for each first byte of a key. */
 #define NO_TEXT UINT32_MAX
-#define TEXTS_MAX (UINT32_MAX - 2 * UINT16_MAX) /* bytes, of which an offset has 32 bits */
+/* Maximum bytes of all texts, so that an offset fits into 32 bits. */
+#define TEXTS_MAX (UINT32_MAX - 2 * UINT16_MAX)
 
 struct reply {
 	uint64_t key; /* hash of the CID */
@@ -29,7 +30,7 @@ struct reply_peer {
 	struct peerid ipfs;
 	struct multiaddr *addresses;
 	size_t n_addresses;
-	char error[256]; /* "": the peer has replied */
+	char error[256]; /* Why the call to the peer has failed, or "". */
 	bool named, dropped, no_copies;
 };
 
@@ -39,7 +40,7 @@ struct cluster_replies {
 	struct spool rows;  /* struct reply */
 	struct spool texts; /* per CID: its length, the CID, the length of the error, the error */
 	bool cids, sorted;
-	/* the rows of the latest CID that was searched */
+	/* The range of rows that replies_find has found last. */
 	uint64_t key;
 	size_t first, end;
 };
@@ -147,7 +148,7 @@ void replies_no_copies(struct cluster_replies *r, const struct peerid *peer)
 		p->no_copies = true;
 }
 
-/* All values of a peer describe it alike: keeps the first one. */
+/* Stores the peer's name and Kubo addresses from its first reply. Later replies repeat them. */
 static int keep_peer(struct reply_peer *p, const struct rpc_pin_info *i)
 {
 	size_t n = i->peername.n < sizeof(p->peername) ? i->peername.n : sizeof(p->peername) - 1;
@@ -244,7 +245,7 @@ static unsigned replies_part(const struct reply *row)
 	return (unsigned)(row->key >> 56);
 }
 
-/* Moves each row into its part; @begin has where each part begins. */
+/* Moves each row into its bucket. @begin has the first index of each bucket. */
 static void replies_distribute(struct reply *v, const size_t begin[PARTS + 1])
 {
 	size_t next[PARTS];
@@ -264,7 +265,7 @@ static void replies_distribute(struct reply *v, const size_t begin[PARTS + 1])
 	}
 }
 
-/* qsort may need as much memory as what it sorts: it gets a small part at a time. */
+/* qsort may allocate as much memory as its input has, so it sorts one bucket at a time. */
 void replies_sort(struct cluster_replies *r)
 {
 	size_t begin[PARTS + 1] = { 0 }, n;
@@ -374,7 +375,8 @@ int replies_next(struct cluster_replies *r, const struct cid *cid, const struct 
 	return 0;
 }
 
-/* How well the error of a holder explains the status of a pin. `pinned` can have one, too. */
+/* Ranks a holder's error by how well it explains the status of a pin. An error that comes with
+ * `pinned` is ignored. */
 static int explains(const struct rpc_pin_info *info)
 {
 	if (info->error.n == 0 || info->status == STATUS_PINNED)

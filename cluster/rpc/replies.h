@@ -1,49 +1,73 @@
 /*
- * The replies of the members about their pins, with a row of 32 bytes for each pin and peer. Many
- * rows are kept in a file, so that they need no memory. Filled on the loop's thread, then used by
- * one thread at a time. Private to cluster/.
+ * The table of pin statuses that members have reported in reply to a query (query.h). It has one
+ * row of 32 bytes for each pin and peer. A large table is kept in a temporary file, to save memory.
+ *
+ * The table is filled, then sorted, and then read, by one thread at a time. Its owner frees it with
+ * cluster_replies_free. Only cluster/ may include this header.
  */
 #pragma once
 
 #include "cluster/rpc/query.h"
 #include "types/rpc_types.h"
 
-#define REPLIES_MAX (UINT32_C(1) << 24) /* rows, half a GiB; a longer reply is an error */
+#define REPLIES_MAX (UINT32_C(1) << 24) /* Maximum number of rows, which take half a GiB. */
 
-/* @self is one of the peers, which are sorted by the text of their IDs. With @cids, the CIDs
- * are stored as well, for pins that this peer need not have. Files are created in @folder. */
+/* Creates an empty table for the @n @peers, which must include @self. Rows are keyed by a hash of
+ * the CID. With @cids, they also store the CID, so that pins unknown to this peer can be listed.
+ * Temporary files go to @folder. Returns 0 or -ENOMEM. */
 int replies_new(const struct peerid *peers, size_t n, const struct peerid *self, bool cids,
 		const char *folder, struct cluster_replies **ret);
 
-/* Whether a reply has described the peer: of further ones only the CID and the state count. */
+/* Returns whether a reply has already supplied the name and Kubo addresses of @peer, so that the
+ * caller need not decode them again. */
 bool replies_knows(const struct cluster_replies *r, const struct peerid *peer);
+
+/* Adds the status @i that @peer has reported. Returns 0, -ENOENT for an unknown peer, -EFBIG if the
+ * table is full, or another -errno. */
 int replies_add(struct cluster_replies *r, const struct peerid *peer, const struct rpc_pin_info *i);
-/* Adds the reply for a peer that was not asked. */
+
+/* Adds a @status that is known without calling @peer, such as STATUS_REMOTE if the pin is not
+ * allocated to it. Returns 0 or -errno. */
 int replies_assume(struct cluster_replies *r, const struct peerid *peer, const struct cid *cid,
 		   enum status status);
-/* Adds the peer name and the Kubo node from a ping. Call it before the other functions. */
+
+/* Takes the name and the Kubo addresses of @peer from its last @ping, in case the peer does not
+ * reply. Call it before adding rows. */
 void replies_name(struct cluster_replies *r, const struct peerid *peer, const json_t *ping);
+
+/* Records that the call to @peer has failed. Pins that it has not reported get STATUS_CLUSTER_ERROR
+ * with the message @error. */
 void replies_fail(struct cluster_replies *r, const struct peerid *peer, const char *error);
-/* Omits the peer, because it does not trust this one. */
+
+/* Omits @peer from all results, because it does not trust this peer and has refused the call. */
 void replies_drop(struct cluster_replies *r, const struct peerid *peer);
-/* The peer is no holder of pins for all peers. */
+
+/* Records that @peer holds no copies, so that it does not count as a holder of pins that are
+ * replicated to all peers. */
 void replies_no_copies(struct cluster_replies *r, const struct peerid *peer);
-/* Ends the replies. Call it before the functions below; it may take seconds for many rows. */
+
+/* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
+ * seconds for a large table. */
 void replies_sort(struct cluster_replies *r);
 
-/* Iterates over the peers that replied about @cid; @at starts at 0. 1: *ret has the peer's part; 0:
- * no more peers. @own is the reply of this peer; NULL: the one that was added for it. */
+/* Reads the status of @cid on the next peer, in the alphabetical order of peer IDs. The cursor @at
+ * starts at 0. If @own is not NULL, it replaces this peer's row. Returns 1 if *ret was set, or 0
+ * after the last peer. */
 int replies_next(struct cluster_replies *r, const struct cid *cid, const struct rpc_pin_info *own,
 		 size_t *at, struct rpc_pin_info *ret);
-/* The peers that are to hold a pin. */
+
+/* A summary of the replies from a pin's holders, the peers that should have a copy. */
 struct replies_holders {
-	unsigned n;        /* with this one */
-	uint32_t statuses; /* on the others, see cluster_holders */
-	/* Others that have all of the content, if the replies are about unfinished pins. */
+	unsigned n;        /* Number of holders, including this peer if it is one. */
+	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
+	/* Number of other holders that report `pinned` or do not mention the pin. After a query for
+	 * unfinished pins, both mean that the copy is complete. */
 	unsigned finished;
-	/* The reply of the first peer that failed to pin or, if there is none, that is unreachable
-	 * or waits. Its error is empty if all are well. */
+	/* The reply of the first holder that failed to pin, or else of the first one that is
+	 * unreachable or waiting. Its error is empty if no holder has a problem. */
 	struct rpc_pin_info failed;
 };
+
+/* Summarises in *ret what the holders of @pin have reported about it. */
 void replies_of_holders(struct cluster_replies *r, const struct pin *pin,
 			struct replies_holders *ret);

@@ -17,9 +17,9 @@
 #include "cluster/rpc/rpc_internal.h"
 
 #define ANSWER_MEMORY_MAX (256u << 10)
-#define ANSWER_MS 60000 /* timeout for all pins of a peer */
-/* Pins that are asked for by CID at the same time: a member refuses calls of a peer beyond
- * GORPC_CALLS_MAX, and other requests need some. */
+#define ANSWER_MS 60000 /* Timeout for a peer to list all of its pins. */
+/* Maximum number of CIDs that are queried concurrently. A member accepts only GORPC_CALLS_MAX calls
+ * from one peer, and other requests need some of them. */
 #define PINS_AT_ONCE 16
 
 struct replies_ask {
@@ -28,10 +28,10 @@ struct replies_ask {
 	struct cluster_replies *replies;
 	struct buf peers; /* struct peerid: this peer is the first one */
 	int status;
-	struct tracker_recovery recovery; /* of this peer's pins */
+	struct tracker_recovery recovery; /* Retries this peer's failed pins. */
 
-	/* only for some pins */
-	size_t next, open; /* the next item of the request; questions without an answer */
+	/* The remaining fields are used only by a query for given CIDs. */
+	size_t next, open; /* Index of the next CID to query, and number of pending queries. */
 	bool starting;
 };
 
@@ -48,7 +48,7 @@ static void hand_over(struct replies_ask *ask, int status)
 	request_end(rq, status);
 }
 
-static void sort_rows(uv_work_t *w) /* thread pool */
+static void sort_rows(uv_work_t *w) /* Runs in the thread pool. */
 {
 	replies_sort(((struct replies_ask *)w->data)->replies);
 }
@@ -67,7 +67,7 @@ static void finish(struct replies_ask *ask, int status)
 		status = uv_queue_work(ask->rq->cluster->opt.loop, work, sort_rows, on_sorted);
 		if (status == 0)
 			return;
-	} else if (status == 0) { /* the rows of one pin */
+	} else if (status == 0) { /* A query by CID has few enough rows to sort on the loop. */
 		replies_sort(ask->replies);
 	}
 	hand_over(ask, status);
@@ -126,10 +126,10 @@ static void ask_others(struct replies_ask *ask)
 		finish(ask, r);
 }
 
-/* ---- some pins: their holders are asked for each; the status on all other peers is known ---- */
+/* ---- queries by CID: only the holders of each pin need to be called ---- */
 
-/* Adds the peers to which the pin of the request is allocated, and that are no members any more:
- * the questions to them fail, so they are listed with an error. */
+/* Adds the peers to which the queried pin is allocated, but that are down or no longer members. The
+ * calls to them fail, so they are listed with an error. */
 static int add_holders(struct replies_ask *ask)
 {
 	struct pin pin;
@@ -179,14 +179,14 @@ static int ask_for_pin(struct replies_ask *ask, const struct cid *cid)
 
 static void ask_for_pins(struct replies_ask *ask)
 {
-	if (ask->starting) /* a question ended at once */
+	if (ask->starting) /* Re-entered by a call that ended at once. */
 		return;
 	ask->starting = true;
 	while (ask->status == 0 && ask->next < ask->wanted.n_cids && ask->open < PINS_AT_ONCE) {
 		int r = ask_for_pin(ask, &ask->wanted.cids[ask->next]);
 
 		if (r == -EAGAIN && ask->open > 0)
-			break; /* too many surveys: continue after one of these */
+			break; /* Too many surveys are running; on_pin_done retries. */
 		ask->next++;
 		ask->status = r;
 	}
@@ -207,7 +207,7 @@ static void on_pin_done(void *arg, struct survey_peer *peers, size_t n)
 	ask_for_pins(ask);
 }
 
-/* ---- this peer, whose own list of statuses is used unless it recovers pins ---- */
+/* ---- this peer's statuses, which only CLUSTER_RECOVER_ALL adds to the replies ---- */
 
 static int add_own(struct replies_ask *ask, const struct store_txn *t)
 {
@@ -226,7 +226,7 @@ static int add_own(struct replies_ask *ask, const struct store_txn *t)
 	return r == -ENOENT ? 0 : r;
 }
 
-static void list_own(uv_work_t *w) /* thread pool */
+static void list_own(uv_work_t *w) /* Runs in the thread pool. */
 {
 	struct replies_ask *ask = w->data;
 	struct store_txn *t;

@@ -23,7 +23,8 @@
 #define ANSWER_MEMORY_MAX (256u << 10)
 #define GC_MEMORY_MAX (64u << 20)
 #define GRAPH_MEMORY_MAX (16u << 20)
-#define LINES_BYTES_MAX (16u << 20) /* of all lines; further pins are only counted */
+/* Size limit of the answer to CLUSTER_ERRORS. Further pins are only counted. */
+#define LINES_BYTES_MAX (16u << 20)
 
 static bool add_member(void *arg, const struct member *m)
 {
@@ -40,7 +41,8 @@ void ask_add_members(const struct cluster *c, struct buf *peers)
  * as JSON lines, in the order of arrival, and a line without a CID for each member that did not
  * answer ---- */
 
-/* After an import, all pins of all members are missing: some are enough. */
+/* Size limit of the answer to CLUSTER_MISSING. After an import, all pins of all members are
+ * missing, and a sample is enough. */
 #define MISSING_BYTES_MAX (1u << 20)
 
 /* A member's answer lacks the expiry that identifies an earlier version, so this function reads the
@@ -102,7 +104,7 @@ static void errors_on_value(void *arg, struct survey_peer *p, const uint8_t *dat
 		survey_enough(p);
 }
 
-/* {"answered":[ID,...],"silent":[ID,...],"reasons":{ID:why,...}}. NULL: out of memory. */
+/* Returns the text for errors_result.members_json, or NULL if memory is short. */
 static char *describe_members(const struct cluster *c, const struct survey_peer *peers, size_t n)
 {
 	json_t *answered = json_array(), *silent = json_array(), *reasons = json_object(), *all;
@@ -238,7 +240,7 @@ struct gc_ask {
 	struct tracker_gc_watch watch;
 	struct buf peers; /* struct peerid: the other members */
 	size_t at;
-	size_t n_keys; /* of the peer that is being written */
+	size_t n_keys; /* Number of keys written so far for the current peer. */
 	bool failed;   /* out of memory */
 };
 
@@ -285,7 +287,7 @@ static void gc_on_done(void *arg, struct survey_peer *peer, size_t n)
 	struct rpc_repo_gc gc = { 0 };
 	struct err e = { 0 };
 
-	if (peer->end == SURVEY_FORBIDDEN) { /* the reference omits it as well */
+	if (peer->end == SURVEY_FORBIDDEN) { /* ipfs-cluster-service omits such a peer too. */
 		gc_next(ask);
 		return;
 	}
@@ -435,7 +437,7 @@ struct graph_ask {
 	struct kubo_ask kubo;
 	struct cluster_request *rq;
 	json_t *graph;
-	unsigned open; /* questions without an answer */
+	unsigned open; /* A reference count: the request ends when it reaches 0. */
 };
 
 static void graph_close(struct graph_ask *ask)
@@ -515,7 +517,7 @@ void graph_ask_start(struct cluster_request *rq)
 	}
 	ask->rq = rq;
 	ask->graph = cluster_graph_json(c);
-	ask->open = 2; /* the members, and this function */
+	ask->open = 2; /* One reference for the call to the members, and one for this function. */
 	if (c->tracker)
 		tracker_kubo(c->tracker, &k);
 	if (k.up && kubo_swarm_peers(c->opt.kubo, graph_on_own, ask, &ask->kubo.call) == 0) {

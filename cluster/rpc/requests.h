@@ -1,16 +1,34 @@
-/* The requests that other members carry out or answer. Loop's thread. Private to cluster/. */
+/*
+ * The handlers of the requests that make remote calls to other members. context/verbs.h describes
+ * their arguments and results. Each handler runs on the loop thread, and finishes with request_end,
+ * at once or later. Only cluster/ may include this header.
+ */
 #pragma once
 
 struct buf;
 struct cluster;
 struct cluster_request;
 
-void errors_ask_start(struct cluster_request *rq);  /* CLUSTER_ERRORS, CLUSTER_MISSING */
-void recover_ask_start(struct cluster_request *rq); /* CLUSTER_RECOVER */
-void replies_ask_start(struct cluster_request *rq); /* CLUSTER_STATUSES, CLUSTER_RECOVER_ALL */
-void gc_ask_start(struct cluster_request *rq);      /* CLUSTER_GC_ALL */
-void repo_ask_start(struct cluster_request *rq);    /* CLUSTER_REPO_STAT */
-void graph_ask_start(struct cluster_request *rq);   /* CLUSTER_GRAPH */
+/* Starts CLUSTER_ERRORS or CLUSTER_MISSING, which list the failed or unfinished pins of the other
+ * members. */
+void errors_ask_start(struct cluster_request *rq);
 
-/* Appends the IDs of the present members to survey_call.peers. */
+/* Starts CLUSTER_RECOVER, which retries one pin on all peers that should hold it. */
+void recover_ask_start(struct cluster_request *rq);
+
+/* Starts CLUSTER_STATUSES or CLUSTER_RECOVER_ALL, which collect pin statuses from the members. @rq
+ * must come from a constructor in query.h. */
+void replies_ask_start(struct cluster_request *rq);
+
+/* Starts CLUSTER_GC_ALL, which runs Kubo's garbage collection on one member after the other. */
+void gc_ask_start(struct cluster_request *rq);
+
+/* Starts CLUSTER_REPO_STAT, which fetches the sizes of the other members' Kubo repositories. */
+void repo_ask_start(struct cluster_request *rq);
+
+/* Starts CLUSTER_GRAPH, which finds out how the members and their Kubos are connected. */
+void graph_ask_start(struct cluster_request *rq);
+
+/* Appends a struct peerid to @peers for each other current member, as the recipients of a remote
+ * call (survey_call.peers). */
 void ask_add_members(const struct cluster *c, struct buf *peers);

@@ -1,10 +1,12 @@
 /*
- * Shared by the files rpc_*.c; private to them. Loop's thread.
+ * The RPC methods that this peer serves, and their helpers. They run on the loop thread, except for
+ * the functions of rpc_status.c, which any thread may call with its own state. Only cluster/ may
+ * include this header.
  *
- * A method receives an argument, and answers or fails the call, at once or later. Where it has to
- * wait (for a commit, Kubo, or another peer), its state is a struct that embeds a rpc_wait. If the
+ * A method receives an argument, and answers or fails the call, at once or later. If it has to wait
+ * for a commit, Kubo or another peer, it allocates a struct that embeds a struct rpc_wait. If the
  * caller disconnects before the result arrives, rpc_wait.call becomes NULL, and the function that
- * receives the result frees the state without answering.
+ * receives the result frees the struct without answering.
  */
 #pragma once
 
@@ -16,7 +18,7 @@
 #include "store/pinset.h"
 #include "types/rpc_types.h"
 
-/* Limit for a value that is composed of many parts. */
+/* Maximum bytes of a list within a reply. It leaves room for the reply's other fields. */
 #define RPC_REPLY_MAX (GORPC_VALUE_MAX - 65536)
 
 struct rpc_server {
@@ -24,115 +26,185 @@ struct rpc_server {
 	struct host *host;
 	struct gorpc *gorpc;
 	struct gorpc_config config;
-	struct list going; /* lists of pins that can be continued at once, see rpc_tracker.c */
-	uv_idle_t idle; /* active while @going is not empty; a timer would starve other callbacks */
+	/* The streams of pin statuses that are ready to send their next page (rpc_tracker.c). */
+	struct list going;
+	/* Sends the pages while @going is not empty. A timer would starve the loop's other
+	 * callbacks. */
+	uv_idle_t idle;
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
 
-/* Who may call a method. Source: ipfs-cluster 1.1.6 rpc_policy.go; "Methods" in docs/network.md. */
+/* Says which peers may call a method. Source: ipfs-cluster 1.1.6 rpc_policy.go; "Methods" in
+ * docs/network.md. */
 enum rpc_access {
-	RPC_OPEN,    /* every peer of the network */
-	RPC_TRUSTED, /* trusted peers */
-	RPC_MEMBERS, /* trusted peers in raft mode; closed in the reference */
+	RPC_OPEN,    /* Any connected peer may call the method. */
+	RPC_TRUSTED, /* Only trusted peers may call the method. */
+	/* Trusted peers may call the method, but only in raft mode. ipfs-cluster-service allows no
+	 * remote caller. */
+	RPC_MEMBERS,
 };
 
-/* All methods that are served. */
+/* Returns the table of all served methods, and stores its length in *ret_n. */
 const struct gorpc_method *rpc_methods(size_t *ret_n);
 
 /* ---- answers ---- */
 
-/* Ends the call with the value in @out, or with @r if that is an error. Empties @out. */
+/* Ends the call with the encoded value in @out, or with an error if @r, the result of encoding, is
+ * negative. Frees the contents of @out. */
 void rpc_answer(struct gorpc_call *call, int r, struct buf *out);
-/* Ends the call with an error that the method reports. */
+
+/* Ends the call with an error message that is formatted as by printf. */
 void rpc_fail(struct gorpc_call *call, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
 /* Ends the call because its argument is malformed. */
 void rpc_bad_argument(struct gorpc_call *call, const struct err *e);
 
 /* ---- delayed answers ---- */
 
+/* Connects a call to the state of a method that answers later. */
 struct rpc_wait {
-	struct gorpc_call *call; /* NULL: the caller has disconnected */
-	/* Called when the caller disconnects; may be NULL, may free the struct that embeds @w. */
+	struct gorpc_call *call; /* The pending call, or NULL if the caller has disconnected. */
+	/* An optional callback that runs when the caller disconnects. It may free the struct that
+	 * embeds @w. */
 	void (*gone)(struct rpc_wait *w);
 };
 
-/* Zeroed memory for the state of a call. NULL: none is left, and the call has failed. */
+/* Allocates @size zeroed bytes for the state of a call, which the method frees. If memory is short,
+ * fails the call and returns NULL. */
 void *rpc_new(struct gorpc_call *call, size_t size);
-/* The `cancelled` function of all methods. */
+
+/* Handles the disconnection of a caller, for all methods: clears rpc_wait.call and runs
+ * rpc_wait.gone. */
 void rpc_cancelled(void *arg, struct gorpc_call *call);
+
+/* Attaches @w to @call, so that the method learns when the caller disconnects. @gone may be
+ * NULL. */
 void rpc_wait_begin(struct rpc_wait *w, struct gorpc_call *call, void (*gone)(struct rpc_wait *w));
 
-/* ---- the state of a pin: rpc_status.c ---- */
+/* ---- rpc_status.c: the status of one pin on this peer ---- */
 
-#define RPC_IPFS_ADDRESSES_MAX 16
+#define RPC_IPFS_ADDRESSES_MAX 16 /* Maximum number of Kubo addresses in a pin status. */
 
-/* Memory for the parts of one answer; the next answer overwrites it. */
+/* Scratch memory into which the resulting struct rpc_pin_info of a status lookup points. The next
+ * lookup overwrites it. */
 struct rpc_status {
 	struct cluster *c;
 	struct pin pin;
 	struct unpin_row unpin;
 	char error[STATUS_ERROR_MAX];
-	struct peerid ipfs; /* the Kubo node, as of rpc_status_init */
+	struct peerid ipfs; /* Kubo's peer ID as of rpc_status_init. */
 	struct multiaddr *ipfs_addresses;
 	size_t n_ipfs_addresses;
 };
 
+/* Prepares @x for status lookups, and copies Kubo's ID and addresses into it. Returns 0 or
+ * -errno. */
 int rpc_status_init(struct rpc_status *x, struct cluster *c);
+
+/* Frees the contents of @x, which invalidates the result of the last lookup. */
 void rpc_status_deinit(struct rpc_status *x);
-/* The status of a pin. -EBADMSG: the stored pin is malformed. */
+
+/* Fills *ret with this peer's status of the pin in @row. Returns 0, -EBADMSG if the stored pin is
+ * malformed, or another -errno. */
 int rpc_status_of_pin(struct rpc_status *x, const struct store_txn *t, const struct pin_row *row,
 		      struct rpc_pin_info *ret);
-/* The status of a CID that was removed from the pinset and is being unpinned in Kubo. */
+
+/* Fills *ret with the status of a CID that was removed from the pinset, but that Kubo has not
+ * unpinned yet. */
 void rpc_status_of_unpin(struct rpc_status *x, const struct unpin_row *row,
 			 struct rpc_pin_info *ret);
-/* The status of any CID. One that is neither pinned nor being unpinned has STATUS_UNPINNED. */
+
+/* Fills *ret with this peer's status of any CID, which is STATUS_UNPINNED if the CID is neither in
+ * the pinset nor being unpinned. Returns 0 or -errno. */
 int rpc_status_of(struct rpc_status *x, const struct store_txn *t, const struct cid *cid,
 		  struct rpc_pin_info *ret);
 
-/* ---- the status of many pins ---- */
+/* ---- rpc_status.c: the statuses of many pins ---- */
 
 /*
- * Without a filter, visits every pin once, in the order of arrival. With a filter (bits of
- * status_bit), visits the lists of the selected statuses one after the other, in the order in which
- * pins pass through them: a pin that changes its status meanwhile may be visited twice, but is not
- * missed. CIDs that have left the pinset are visited only if the filter selects a status of
- * unpinning.
+ * An iterator over the statuses of this peer's pins. Each step may use a new transaction.
+ *
+ * Without a filter, it visits every pin once, in the order of arrival. With a filter, it visits one
+ * status after the other, in the order in which pins pass through them. So a pin that advances
+ * meanwhile may be visited twice, but is not missed. CIDs that are being unpinned are visited only
+ * if the filter names their status.
  */
 struct status_walk {
-	struct rpc_status status; /* status_walk_next overwrites it */
-	uint32_t filter;          /* 0: all pins */
+	struct rpc_status status; /* The memory behind the last result of status_walk_next. */
+	uint32_t filter;          /* The wanted statuses as status_bit values, or 0 for all pins. */
+	/* The status that is being visited, as an index into `lists` in rpc_status.c. */
 	unsigned list;
-	struct status_place place; /* position in that list */
+	struct status_place place; /* The position of the last visited pin. */
 };
 
-/* The pins that a request to recover all retries, as a filter. The answer describes them as queued.
- */
+/* The filter that selects the failed pins, which CLUSTER_RECOVER_ALL retries. */
 #define RPC_STATUS_FAILED (status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_UNEXPECTEDLY_UNPINNED))
+
+/* Changes @info to `pin_queued` without an error, to describe a pin that is about to be retried. */
 void rpc_status_recovered(struct rpc_pin_info *info);
 
-/* rpc_status_deinit(&w->status) releases it. */
+/* Starts an iteration over the pins that match @filter. Free it with rpc_status_deinit(&w->status).
+ * Returns 0 or -errno. */
 int status_walk_init(struct status_walk *w, struct cluster *c, uint32_t filter);
-/* 1: *ret is set; 0: call again; -ENOENT: no more pins. */
+
+/* Advances the iterator. Returns 1 if *ret has the next status, 0 if this step found none and the
+ * caller must call again, -ENOENT at the end, or another -errno. */
 int status_walk_next(struct status_walk *w, const struct store_txn *t, struct rpc_pin_info *ret);
 
-/* ---- methods ---- */
+/* The functions below implement gorpc_method.argument. @arg is the struct rpc_server, and @p is the
+ * call's msgpack argument, or NULL at the end of a stream of arguments. */
 
-/* rpc_cluster.c */
+/* ---- rpc_cluster.c ---- */
+
+/* Serves Cluster.ID: replies with this peer's description, as GET /id shows it. */
 void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves Cluster.IDStream: replies with this peer's description as a stream of one value. */
 void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves Cluster.Join: makes this peer join the caller's raft cluster, and then replies with this
+ * peer's description. */
 void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves Cluster.PeerAdd, with which a joining peer announces itself. It only echoes the peer ID,
+ * because the connection has already made that peer known. */
 void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves Cluster.Peers: streams this peer's description and the IDs of the other members. */
 void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves Cluster.Version: replies with the version of pinfs. */
 void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
-/* rpc_ipfs.c */
+
+/* ---- rpc_ipfs.c ---- */
+
+/* Serves Cluster.RepoGCLocal: runs Kubo's garbage collection, and replies with the removed CIDs. */
 void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves IPFSConnector.BlockStream: stores the received blocks in Kubo, without pinning them. */
 void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves IPFSConnector.RepoStat: replies with the last known size and limit of Kubo's
+ * repository. */
 void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves IPFSConnector.SwarmPeers: replies with the IPFS nodes to which Kubo is connected. */
 void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
-/* rpc_tracker.c */
+
+/* ---- rpc_tracker.c ---- */
+
+/* Serves Cluster.RecoverAllLocal: streams this peer's failed pins, and queues them for a retry. */
 void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. */
 void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves PinTracker.Recover: retries one pin on this peer, and replies with its status. */
 void rpc_tracker_recover(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves PinTracker.Status: replies with the status of one CID on this peer. */
 void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+
+/* Serves PinTracker.StatusAll: streams the statuses of this peer's pins that match a filter. */
 void rpc_tracker_status_all(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);

@@ -1,4 +1,7 @@
-/* What others do with this peer's Kubo: RepoStat, SwarmPeers, BlockStream and RepoGCLocal. */
+/*
+ * The RPC methods through which other peers use this peer's Kubo: RepoStat, SwarmPeers, BlockStream
+ * and RepoGCLocal.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,16 +73,17 @@ void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *p, 
 
 /* ---- BlockStream: a peer that adds content sends the blocks that are allocated to this peer. They
  * are stored in Kubo one by one, in their order. They are not pinned here: a pin for the whole
- * content follows. While Kubo stores a block, the caller gets no credit for further ones ---- */
+ * content follows. While Kubo stores a block, flow control holds back further ones ---- */
 
 struct blocks {
 	struct rpc_wait wait;
 	struct cluster *c;
-	struct kubo_call *putting; /* NULL: Kubo is storing no block */
-	uint8_t *data;             /* of that block */
+	struct kubo_call *putting; /* The call that stores a block in Kubo, or NULL. */
+	uint8_t *data;             /* The bytes of the block that is being stored. */
 };
 
-/* Called once. If Kubo is still reading a block, the end of that call frees @x. */
+/* Ends the stream and frees @x. If Kubo is still storing a block, rpc_blocks_on_put frees @x
+ * instead. */
 static void blocks_end(struct blocks *x)
 {
 	x->wait.call = NULL;

@@ -1,7 +1,9 @@
 /*
- * The RPC methods that other peers call. rpc_server.c lists them with their permissions; the
- * other files rpc_*.c implement them. Loop's thread. Source: ipfs-cluster 1.1.6 rpc_api.go,
- * rpc_policy.go; "Methods" in docs/network.md.
+ * The server for the remote procedure calls (RPC) of other peers. rpc_server.c lists the methods
+ * with their permissions, and the other files rpc_*.c implement them. All functions run on the loop
+ * thread.
+ *
+ * Source: ipfs-cluster 1.1.6 rpc_api.go, rpc_policy.go; "Methods" in docs/network.md.
  */
 #pragma once
 
@@ -11,9 +13,13 @@
 struct cluster;
 struct rpc_server;
 
-/* Serves /ipfscluster/1.0/rpc. To be called before the host connects. @c and @host outlive it. */
+/* Creates a server for the protocol /ipfscluster/1.0/rpc. Call it before @host connects to any
+ * peer. @c and @host must outlive the server. Returns 0 or -errno. */
 int rpc_server_new(struct cluster *c, struct host *host, struct rpc_server **ret, struct err *e);
-/* For the calls that this peer makes. */
+
+/* Returns the server's RPC endpoint, through which this peer also makes its own calls. */
 struct gorpc *rpc_server_gorpc(struct rpc_server *s);
-/* Ends all calls, then calls @closed. What they have started in Kubo or the store continues. */
+
+/* Cancels all calls, frees the server, and then calls @closed. Work that the calls have started in
+ * Kubo or in the store may continue. */
 void rpc_server_close(struct rpc_server *s, void (*closed)(void *arg), void *arg);

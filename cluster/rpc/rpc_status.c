@@ -1,5 +1,7 @@
-/* The status of a pin on this peer, as the reference's PinInfo. Source: "RPC types" in
- * docs/formats.md; ipfs-cluster 1.1.6 pintracker/stateless. */
+/*
+ * Describes the status of a pin on this peer, in the format PinInfo of ipfs-cluster-service.
+ * Source: "RPC types" in docs/formats.md; ipfs-cluster 1.1.6 pintracker/stateless.
+ */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -59,7 +61,8 @@ static void rpc_status_begin(const struct rpc_status *x, struct rpc_pin_info *re
 		ret->peername = rpc_text(opt->config->peername);
 }
 
-/* For these states, the reference reports when the pin was created: it stores no other time. */
+/* For these statuses, ipfs-cluster-service reports the pin's creation time, because it stores no
+ * other time. */
 static bool has_creation_time(enum status status)
 {
 	return status == STATUS_PINNED || status == STATUS_REMOTE || status == STATUS_SHARDED ||
@@ -73,8 +76,8 @@ static void status_add_pin(const struct pin *p, struct rpc_pin_info *ret)
 
 	cid_copy(&ret->cid, &p->cid);
 	ret->name = (struct pin_text){ p->name.p ? p->name.p : "", p->name.n };
-	ret->allocations =
-	    p->n_allocations ? p->allocations : &nobody; /* encoded as an empty list, not as nil */
+	/* A non-NULL pointer is encoded as an empty list, not as nil. */
+	ret->allocations = p->n_allocations ? p->allocations : &nobody;
 	ret->n_allocations = p->n_allocations;
 	ret->origins = p->n_origins ? p->origins : &nowhere;
 	ret->n_origins = p->n_origins;
@@ -150,10 +153,9 @@ void rpc_status_recovered(struct rpc_pin_info *info)
 	info->error = (struct pin_text){ 0 };
 }
 
-/* ---- Walks over the pins of this peer by status, for other peers and for this peer's own
- * interfaces ---- */
+/* ---- iterating over this peer's pins by status ---- */
 
-/* The last list is that of the unpins. */
+/* The order in which statuses are visited. The last item stands for all statuses of unpinning. */
 static const enum status lists[] = {
 	STATUS_PIN_ERROR,  STATUS_UNEXPECTEDLY_UNPINNED,
 	STATUS_PIN_QUEUED, STATUS_PINNING,
@@ -182,7 +184,8 @@ static bool status_walk_needs_list(const struct status_walk *w)
 	return status_walk_selects(w, lists[w->list]);
 }
 
-/* 0: the CID has been pinned again, so that its status is that of the pin. */
+/* Reads the next pending unpin. Returns 1, -errno, or 0 to skip a CID that has been pinned
+ * again. */
 static int status_walk_unpins(struct status_walk *w, const struct store_txn *t,
 			      struct rpc_pin_info *ret)
 {
@@ -257,7 +260,7 @@ int status_walk_next(struct status_walk *w, const struct store_txn *t, struct rp
 {
 	int r = w->filter ? status_walk_lists(w, t, ret) : status_walk_all(w, t, ret);
 
-	if (r == -EBADMSG) /* an unreadable pin */
+	if (r == -EBADMSG) /* Skip an unreadable pin. */
 		return 0;
 	return r == 1 && !status_walk_selects(w, ret->status) ? 0 : r;
 }

@@ -1,4 +1,7 @@
-/* PinTracker.Status and StatusAll. Source: ipfs-cluster 1.1.6 pintracker/stateless. */
+/*
+ * The RPC methods that report and retry this peer's pins.
+ * Source: ipfs-cluster 1.1.6 pintracker/stateless.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +15,8 @@
 
 /* ---- Status ---- */
 
-/* Other peers release their copies of what is `pinned` here, unless the answer has an error. */
+/* Other peers release their copies when this peer reports `pinned` without an error. So a status
+ * that Kubo has not confirmed gets an error. */
 static int encode_status(struct rpc_server *s, const struct cid *cid, struct buf *out)
 {
 	struct rpc_status st;
@@ -61,9 +65,9 @@ void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *p, si
 		answer_status(arg, call, &cid);
 }
 
-/* ---- StatusAll; RecoverAllLocal, which retries the pins that it lists, when it has listed them,
- * and ends when they are queued. A page is sent in each turn of the loop, as fast as the caller
- * reads them ---- */
+/* ---- StatusAll and RecoverAllLocal send one page of statuses per iteration of the loop, as fast
+ * as the caller reads them. RecoverAllLocal then queues the listed pins for a retry, and ends when
+ * they are queued ---- */
 
 #define PAGE_VALUES 256
 #define PAGE_BYTES (256u << 10)
@@ -73,8 +77,8 @@ struct status_feed {
 	struct rpc_server *s;
 	struct list link; /* in rpc_server.going, or in no list */
 	struct status_walk walk;
-	struct buf value;         /* the caller has not taken it yet */
-	struct tracker *recovers; /* NULL: StatusAll */
+	struct buf value;         /* An encoded status that waits for room in the stream. */
+	struct tracker *recovers; /* The tracker for RecoverAllLocal, or NULL for StatusAll. */
 	struct tracker_recovery recovery;
 };
 
@@ -91,7 +95,8 @@ static void feed_gone(struct rpc_wait *w)
 	feed_free(container_of(w, struct status_feed, wait));
 }
 
-/* Returns as status_walk_next; also -EAGAIN if the caller reads too slowly. */
+/* Sends the next status. Returns the result of status_walk_next, or -EAGAIN if the stream is
+ * full. */
 static int feed_send_next(struct status_feed *f, const struct store_txn *t, size_t *bytes)
 {
 	struct rpc_pin_info info;
@@ -139,7 +144,7 @@ static int feed_recover(struct status_feed *f)
 	return 0;
 }
 
-/* False: the list is complete, or has failed. */
+/* Sends one page of statuses. Returns false if the call has ended, and @f must be freed. */
 static bool feed_send_page(struct status_feed *f, const struct store_txn *t)
 {
 	size_t bytes = 0;
@@ -147,7 +152,7 @@ static bool feed_send_page(struct status_feed *f, const struct store_txn *t)
 
 	for (unsigned n = 0; r >= 0 && n < PAGE_VALUES && bytes < PAGE_BYTES; n++)
 		r = feed_send_next(f, t, &bytes);
-	if (r >= 0) /* the other callers first */
+	if (r >= 0) /* Let the other streams send a page first. */
 		list_add_tail(&f->s->going, &f->link);
 	else if (r == -ENOENT && f->recovers)
 		r = feed_recover(f);
@@ -222,7 +227,7 @@ void rpc_tracker_status_all(void *arg, struct gorpc_call *call, const uint8_t *p
 	struct err e = { 0 };
 	uint32_t filter = 0;
 
-	if (gorpc_call_arg(call)) /* the first filter is used */
+	if (gorpc_call_arg(call)) /* Arguments after the first filter are ignored. */
 		return;
 	if (cluster_complete(s->c, &e) < 0)
 		rpc_fail(call, "%s", e.msg);
