@@ -73,8 +73,8 @@ void bitswap_progress(struct bitswap *b, const struct peerid *from, uint64_t now
 
 /* ---- sending ---- */
 
-/* Sends one message: our wantlist, then answers. Returns 1 if it was sent, so that more may follow,
- * or 0 if there was nothing to send. After -errno, a later call builds the message again. */
+/* Sends one message with local wants and answers. Returns 1 if it was sent, 0 if there was nothing
+ * to send, or -errno if the message must be rebuilt and retried later. */
 static int send_message(struct bitswap *bitswap, struct bpeer *peer)
 {
 	struct buf wantlist = BUF_INIT(0), message = BUF_INIT(BITSWAP_MESSAGE_MAX);

@@ -1,12 +1,17 @@
 /*
- * Bitswap 1.2: requests blocks by CID from connected peers, and serves theirs. A state machine
- * without I/O: received messages go into bitswap_feed, messages to send come out through `send`,
- * and the caller passes the time. It does not interpret the contents of blocks. One thread at a
- * time.
+ * Implements Bitswap 1.2: requests blocks by CID from connected peers, and serves their requests.
+ * It does not interpret the content of blocks. A "want" is a request that stays open until the
+ * block arrives or is cancelled. A want-block asks for the data, a want-have only whether the peer
+ * has it.
  *
- * Functions that request something never send from within: changes are collected, the deadline
- * becomes 0 ("at once"), and bitswap_tick, the end of bitswap_feed or bitswap_writable sends them,
- * as much as possible in one message per peer.
+ * The module does no I/O: received messages go into bitswap_feed, the `send` callback gets outgoing
+ * messages, and the caller passes the time. Only bitswap_tick, bitswap_feed and bitswap_writable
+ * send, in as few messages as possible. The other functions only queue their changes, after which
+ * bitswap_deadline returns 0.
+ *
+ * Threads: one thread at a time.
+ * Ownership: the caller stores the blocks. Pointers passed to callbacks are valid during the call.
+ *
  * Source: libp2p specs, bitswap; boxo 0.39 as ipfs-cluster 1.1.6 runs it; "Bitswap" in
  * docs/network.md, vectors/bitswap.json.
  */
@@ -21,79 +26,108 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define BITSWAP_MESSAGE_MAX (4u << 20) /* bytes of one frame */
-#define BITSWAP_BLOCK_MAX (2u << 20)
-#define BITSWAP_CID_MAX 168
+#define BITSWAP_MESSAGE_MAX (4u << 20) /* Maximum bytes of one message. */
+#define BITSWAP_BLOCK_MAX (2u << 20)   /* Blocks with more bytes are neither sent nor accepted. */
+#define BITSWAP_CID_MAX 168            /* Received CIDs with more bytes are ignored. */
 #define BITSWAP_PEERS_MAX 512
-/* Wants per peer, kept until the block arrives or the peer cancels. */
+/* Maximum number of open block requests that are stored for one remote peer. */
 #define BITSWAP_PEER_WANTS_MAX 1024
-#define BITSWAP_DEMANDS_MAX 65536 /* wants of all peers together */
-#define BITSWAP_WANTS_MAX 64      /* our own concurrent wants, a bit each; more: -EAGAIN */
-/* Bytes of a block up to which a want-have is answered with the block itself. */
+/* Maximum number of open block requests that are stored for all remote peers together. */
+#define BITSWAP_DEMANDS_MAX 65536
+/* Maximum number of blocks that the local peer requests at a time. Each needs one bit of a
+ * uint64_t. */
+#define BITSWAP_WANTS_MAX 64
+/* If a peer only asks whether a block exists (want-have), a block of up to this many bytes is sent
+ * anyway. */
 #define BITSWAP_INLINE_MAX 1024
-/* Bytes of answers in one message; a larger block is sent alone. */
+/* Answers are batched into messages of about this many bytes. A larger block is sent alone. */
 #define BITSWAP_REPLY_TARGET 16384
-/* Without a byte from the peer that was asked, the others are asked. */
+/* If the peer that was asked for a block sends nothing for this time, other peers are asked. */
 #define BITSWAP_ASK_MS 5000
-#define BITSWAP_ASK_MAX_MS 60000 /* timeout even if bytes keep arriving */
-#define BITSWAP_AGAIN_MS 30000   /* after all peers were asked, the search starts over */
-/* After `send` failed or messages were lost, unless bitswap_writable is called earlier. */
+/* The longest wait for a block from one peer, even if that peer keeps sending data. */
+#define BITSWAP_ASK_MAX_MS 60000
+/* If no peer has delivered a block, all peers are asked again after this time. */
+#define BITSWAP_AGAIN_MS 30000
+/* The delay before a failed or lost message is retried. bitswap_writable ends the delay early. */
 #define BITSWAP_RETRY_MS 1000
 
 struct bitswap;
 
 struct bitswap_config {
-	/* Reads a local block. Returns 1, sets *ret_size and appends the bytes to @out (NULL: only
-	 * checks whether the block exists); 0: no such block; -errno counts as 0. Must not block
-	 * for long. */
+	/* Looks up a local block, without blocking for long. If the block exists, it sets
+	 * *ret_size, appends the data to @out unless @out is NULL, and returns 1. A result of 0 or
+	 * -errno means that the block is missing. */
 	int (*get)(void *arg, const struct cid *cid, struct buf *out, size_t *ret_size);
-	/* A requested block has arrived; its bytes match @cid, and the want has ended. May call
-	 * every function here but bitswap_feed and bitswap_free. */
+	/* Receives a requested block, whose data was verified against @cid. The request has ended.
+	 * The callback may call any function of this header except bitswap_feed and
+	 * bitswap_free. */
 	void (*block)(void *arg, const struct cid *cid, const struct peerid *from, const uint8_t *p,
 		      size_t n);
-	/* Queues a message (without its length prefix) for a peer. False: not possible now; the
-	 * message is created anew after bitswap_writable. Must not call functions of this
-	 * header. */
+	/* Queues a message, which has no length prefix yet, for the peer @to. Returns false if that
+	 * is not possible; the message is then rebuilt and retried later. The callback must not
+	 * call functions of this header. */
 	bool (*send)(void *arg, const struct peerid *to, const uint8_t *message, size_t n);
-	void *arg;      /* for get and block */
-	void *send_arg; /* for send */
+	void *arg;      /* The first argument of `get` and `block`. */
+	void *send_arg; /* The first argument of `send`. */
 };
 
+/* Statistics since bitswap_new. */
 struct bitswap_counts {
-	uint64_t wanted;    /* blocks that we requested */
-	uint64_t received;  /* wanted blocks that arrived */
-	uint64_t unwanted;  /* blocks that arrived although we did not want them, or no longer */
-	uint64_t malformed; /* messages */
-	uint64_t served, served_bytes;
+	uint64_t wanted;               /* Blocks that the local peer has requested. */
+	uint64_t received;             /* Requested blocks that have arrived. */
+	uint64_t unwanted;             /* Blocks that arrived without an open request. */
+	uint64_t malformed;            /* Received messages that could not be parsed. */
+	uint64_t served, served_bytes; /* Blocks sent to peers, and their total size. */
 };
 
+/* Creates a bitswap instance with a copy of @cfg. Returns 0 or -ENOMEM. */
 int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret);
-void bitswap_free(struct bitswap *b); /* sends nothing */
 
-/* A peer that supports bitswap has connected: it is asked for every block for which no other peer
- * is being asked. Does nothing if the peer is known. -ENOSPC: too many. */
+/* Frees the instance without sending any message. @b may be NULL. */
+void bitswap_free(struct bitswap *b);
+
+/* Adds a connected peer that supports bitswap, and asks it for each wanted block that is not being
+ * requested from another peer. Does nothing if the peer was already added. Returns 0, -ENOSPC if
+ * there are too many peers, or -ENOMEM. */
 int bitswap_peer_up(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
+
+/* Removes a peer and its requests. Blocks that were expected from it are requested elsewhere. */
 void bitswap_peer_down(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
-/* -EBADMSG: malformed (an entry without CID, an invalid prefix): the whole message is ignored,
- * reset that stream. Messages of peers that are not up are ignored. */
+
+/* Processes one message from a peer, and sends the answers. It ignores peers that bitswap_peer_up
+ * has not added. Returns 0, or -EBADMSG if the message is malformed; it then has no effect, and the
+ * caller should reset the stream. */
 int bitswap_feed(struct bitswap *b, const struct peerid *from, const uint8_t *message, size_t n,
 		 uint64_t now_ms, struct err *e);
-/* Part of a message of this peer has arrived: extends the time it has to answer. */
+
+/* Reports that part of a message has arrived from a peer, which extends the timeout of the requests
+ * to that peer. */
 void bitswap_progress(struct bitswap *b, const struct peerid *from, uint64_t now_ms);
-/* The queue to a peer has room again. */
+
+/* Sends the pending messages for @peer. Call it when the peer's send queue has room again. */
 void bitswap_writable(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
-/* Messages to a peer may have been lost: sends it our wantlist again after a moment. */
+
+/* Reports that messages to @peer may have been lost. The full wantlist is sent to it again after
+ * BITSWAP_RETRY_MS. */
 void bitswap_lost(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
 
-/* Requests a block until it arrives or the want is cancelled: first from @hint (may be NULL), then
- * from the others. Does nothing if the block is wanted already. -EAGAIN: too many wants; -EINVAL:
- * the CID's hash is not sha2-256. */
+/* Requests a block until it arrives or bitswap_cancel is called. @hint is the peer to ask first, or
+ * NULL. Does nothing if the block is already requested. Returns 0, -EAGAIN if BITSWAP_WANTS_MAX
+ * requests are open, -EINVAL if the CID's hash is not sha2-256, or -ENOMEM. */
 int bitswap_want(struct bitswap *b, const struct cid *cid, const struct peerid *hint,
 		 uint64_t now_ms);
+
+/* Cancels the request for a block, if there is one, also at the peers that were asked. */
 void bitswap_cancel(struct bitswap *b, const struct cid *cid);
-/* A new local block: sends it to the peers that want it. */
+
+/* Reports a newly stored local block, so that peers that wait for it get an answer. */
 void bitswap_have(struct bitswap *b, const struct cid *cid, uint64_t now_ms);
 
-uint64_t bitswap_deadline(const struct bitswap *b); /* ms; 0: at once; UINT64_MAX: none */
+/* Returns the time in ms at which to call bitswap_tick. 0 means at once, and UINT64_MAX never. */
+uint64_t bitswap_deadline(const struct bitswap *b);
+
+/* Handles expired timeouts, and sends the pending messages. */
 void bitswap_tick(struct bitswap *b, uint64_t now_ms);
+
+/* Copies the current statistics to @ret. */
 void bitswap_counts(const struct bitswap *b, struct bitswap_counts *ret);

@@ -1,6 +1,7 @@
 /*
- * Shared by the files of bitswap, and private to them and their tests: bitswap.c (peers, messages,
- * time), bitswap_wants.c (our wants) and bitswap_ledger.c (the wants of peers).
+ * The private state of bitswap, for its files and their tests. bitswap.c handles peers, messages
+ * and time. bitswap_wants.c handles the local peer's block requests ("wants"), and bitswap_ledger.c
+ * the requests of remote peers ("demands"). bitswap.h describes threads and ownership.
  */
 #pragma once
 
@@ -9,82 +10,120 @@
 #include "util/hash_table.h"
 #include "util/list.h"
 
+/* A remote peer that takes part in bitswap. */
 struct bpeer {
-	struct list item; /* in bitswap->peers */
+	struct list item; /* The entry in bitswap.peers. */
 	struct peerid id;
-	uint64_t moved_ms; /* when its last bytes arrived */
-	bool unsaid;       /* there may be something to send to it */
-	bool blocked;      /* nothing is sent before @retry_ms */
-	uint64_t retry_ms; /* valid while blocked */
+	uint64_t moved_ms; /* The time at which data last arrived from the peer. */
+	bool unsaid;       /* True if wants or answers may be waiting to be sent to the peer. */
+	bool blocked;      /* True if sending has failed, and pauses until @retry_ms. */
+	uint64_t retry_ms;
 
-	/* What we want from it: sets of wants, each with the bits of its members. */
-	uint64_t told;      /* in the wantlist that it has */
-	uint64_t owed;      /* to be sent, for the first time or again */
-	uint64_t tried;     /* it was asked for the block in this round */
-	uint64_t has;       /* it sent HAVE */
-	struct buf cancels; /* encoded cancels, to be sent */
-	/* It may have wants that have ended: the next wantlist must be a full one. */
+	/* The wants that were sent to the peer. Like @owed, @tried and @has, it is a mask of
+	 * want.bit values. */
+	uint64_t told;
+	/* The wants that must be sent to the peer, for the first time or again. */
+	uint64_t owed;
+	/* The wants whose block the peer was asked to send in the current round of the search. */
+	uint64_t tried;
+	uint64_t has;       /* The wants that the peer has answered with HAVE. */
+	struct buf cancels; /* Encoded cancel entries that have yet to be sent. */
+	/* True if the peer's copy of the local wantlist may be outdated, so the full list must be
+	 * sent next. */
 	bool stale;
 
-	/* What it wants from us. */
-	struct list due;     /* to be answered; oldest first */
-	struct list waiting; /* for blocks that we do not have; oldest first */
-	size_t n_demands;
-	size_t n_answered; /* the first of @due, which are in the message being written */
+	struct list due;     /* The peer's requests that need an answer, oldest first. */
+	struct list waiting; /* The peer's requests for locally missing blocks, oldest first. */
+	size_t n_demands;    /* The number of requests in @due and @waiting. */
+	/* The number of requests at the start of @due that the message being built answers. */
+	size_t n_answered;
 };
 
+/* The local peer's request for one block. */
 struct want {
-	struct list item; /* in bitswap->wants */
+	struct list item; /* The entry in bitswap.wants. */
+	/* The single bit that stands for this want in the masks of struct bpeer. */
 	uint64_t bit;
 	struct cid cid;
-	int32_t priority;    /* the oldest want has the highest */
-	struct peerid hint;  /* len 0: none */
-	struct bpeer *asked; /* the peer that was asked for the block; NULL: none now */
-	uint64_t asked_ms;
-	bool spread; /* the other peers were asked whether they have it */
-	uint64_t due_ms;
+	int32_t priority;    /* The priority sent to peers. Older wants have higher values. */
+	struct peerid hint;  /* The peer to ask first. Its length is 0 if there is none. */
+	struct bpeer *asked; /* The peer from which the block is currently expected, or NULL. */
+	uint64_t asked_ms;   /* The time of the request to @asked. */
+	bool spread;     /* True if the remaining peers were asked whether they have the block. */
+	uint64_t due_ms; /* The time at which to ask another peer, or to restart the search. */
 };
 
 struct bitswap {
 	struct bitswap_config cfg;
-	uint64_t now_ms; /* set by each call */
-	uint64_t due_ms; /* the next deadline; UINT64_MAX: none */
-	bool unsaid;     /* there may be something to send to a peer that is not blocked */
+	uint64_t now_ms; /* The time that the caller has passed most recently. */
+	uint64_t due_ms; /* The time of the next timeout, or UINT64_MAX if there is none. */
+	bool unsaid;     /* True if a message may be ready for a peer that is not blocked. */
 	struct list peers;
 	size_t n_peers;
 
 	struct list wants;
 	size_t n_wants;
-	uint64_t bits;       /* of all wants */
-	struct bpeer *giver; /* the peer that sent the last block */
+	uint64_t bits;       /* The want.bit values that are in use. */
+	struct bpeer *giver; /* The peer that has delivered the latest block, or NULL. */
 
-	struct hash_table demands; /* the wants of all peers, by CID */
+	struct hash_table demands; /* The open requests of all remote peers, by CID. */
 	struct bitswap_counts counts;
 };
 
-/* bitswap.c */
-/* Marks that something is to be sent to the peer. */
+/* ---- bitswap.c ---- */
+
+/* Records that wants or answers are waiting to be sent to @p. */
 void bpeer_mark_pending(struct bitswap *b, struct bpeer *p);
+
+/* Makes bitswap_deadline return the time @ms or an earlier one. */
 void bitswap_due(struct bitswap *b, uint64_t ms);
 
-/* bitswap_wants.c */
+/* ---- bitswap_wants.c ---- */
+
+/* Frees all local wants without sending cancel messages. */
 void wants_free(struct bitswap *b);
+
+/* Includes the new peer @p in the search for the wanted blocks. */
 void wants_peer_up(struct bitswap *b, struct bpeer *p);
-/* @p must have been removed from b->peers. */
+
+/* Asks other peers for the blocks that were expected from @p. The caller must have removed @p from
+ * b->peers. */
 void wants_peer_down(struct bitswap *b, struct bpeer *p);
+
+/* Schedules sending the full wantlist to @p, because earlier messages may have been lost. */
 void wants_peer_lost(struct bitswap *b, struct bpeer *p);
-/* A block has arrived. False: it was not wanted. */
+
+/* Ends the want for a block that @p has delivered. Returns false if the block was not wanted. */
 bool wants_block(struct bitswap *b, struct bpeer *p, const struct cid *cid);
+
+/* Records a HAVE or DONT_HAVE answer from @p, and chooses the next peer to ask if necessary. */
 void wants_presence(struct bitswap *b, struct bpeer *p, const struct cid *cid, bool have);
+
+/* Asks the next peer, or restarts the search, for each want that has timed out. */
 void wants_tick(struct bitswap *b);
-/* Writes the wantlist of the next message to @p; call wants_sent once that is sent. */
+
+/* Appends the entries for the next message to @p to @wantlist. Call wants_sent after sending the
+ * message. Returns 0 or -errno. */
 int wants_write(const struct bitswap *b, const struct bpeer *p, struct buf *wantlist);
+
+/* Records that the entries from wants_write were sent to @p. */
 void wants_sent(struct bitswap *b, struct bpeer *p);
 
-/* bitswap_ledger.c */
+/* ---- bitswap_ledger.c ---- */
+
+/* Adds, updates or cancels a block request of @p, as the received wantlist entry @en says. */
 void ledger_apply(struct bitswap *b, struct bpeer *p, const struct bitswap_entry *en);
-void ledger_clear(struct bitswap *b, struct bpeer *p); /* removes all its wants */
+
+/* Removes all block requests of the peer @p. */
+void ledger_clear(struct bitswap *b, struct bpeer *p);
+
+/* Schedules an answer to each request that waits for the block @cid. */
 void ledger_have(struct bitswap *b, const struct cid *cid);
-/* Appends as many answers to a message as fit; call ledger_sent once it is sent. */
+
+/* Appends as many answers to the requests of @p as fit into @message. Call ledger_sent after
+ * sending the message. Returns 0 or -errno. */
 int ledger_write(struct bitswap *b, struct bpeer *p, struct buf *message);
+
+/* Removes the requests that ledger_write has answered. A request that was answered with DONT_HAVE
+ * stays, and waits for the block. */
 void ledger_sent(struct bitswap *b, struct bpeer *p);

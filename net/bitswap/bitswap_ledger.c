@@ -15,6 +15,7 @@
 #include "net/bitswap/bitswap_internal.h"
 #include "types/hash.h"
 
+/* The possible answers to a demand. */
 enum answer {
 	ANSWER_NONE, /* no such block, and the peer did not request DONT_HAVE */
 	ANSWER_DONT_HAVE,
@@ -27,8 +28,8 @@ struct demand {
 	struct list item;        /* in peer->due or peer->waiting */
 	struct bpeer *peer;
 	bool due, want_have, send_dont_have;
-	enum answer answer; /* the answer in the message being written */
-	size_t size;        /* size of the block that @answer sends */
+	enum answer answer; /* The answer in the message being built. */
+	size_t size;        /* The size of the requested block in bytes. */
 	uint16_t len;
 	uint8_t cid[];
 };
@@ -63,7 +64,8 @@ static void demand_free(struct bitswap *bitswap, struct demand *demand)
 	free(demand);
 }
 
-/* Peers give their wants descending priorities, which is the order in which they arrive. */
+/* Queues the demand for an answer. The order of arrival suffices, because peers send their wants by
+ * descending priority. */
 static void make_due(struct bitswap *bitswap, struct demand *demand)
 {
 	list_del(&demand->item);
@@ -81,7 +83,8 @@ static void set_waiting(struct demand *demand)
 
 /* ---- limits ---- */
 
-/* Drops the oldest demand that waits for a block, else the last one that is due. */
+/* If a limit is reached, evicts a demand of @peer or of the peer with the most demands: the oldest
+ * that waits for a block, or else the newest that is due. */
 static void make_room(struct bitswap *bitswap, struct bpeer *peer)
 {
 	struct bpeer *most = peer;
@@ -167,7 +170,7 @@ static enum answer choose_answer(const struct bitswap *bitswap, const struct cid
 	return demand->want_have && demand->size > BITSWAP_INLINE_MAX ? ANSWER_HAVE : ANSWER_BLOCK;
 }
 
-/* Appends a block to @message. Returns 1, 0 if the block can no longer be read, or -errno. */
+/* Appends a block to @message. Returns 1, 0 if the block could not be read, or -errno. */
 static int put_block(const struct bitswap *bitswap, const struct cid *cid, size_t size,
 		     struct buf *message)
 {
@@ -186,8 +189,8 @@ static int put_block(const struct bitswap *bitswap, const struct cid *cid, size_
 	return 0;
 }
 
-/* Appends the answer to @demand, if it needs one. Returns 0, 1 if the message is full and the
- * answer must wait for the next one, or -errno. */
+/* Appends the answer to @demand, if it needs one. Returns 0, 1 if the answer does not fit into this
+ * message, or -errno. */
 static int write_answer(const struct bitswap *bitswap, struct demand *demand, size_t begin,
 			struct buf *message)
 {

@@ -1,6 +1,9 @@
 /*
- * Writes and parses the messages of bitswap 1.2, field by field without building a tree, so that a
- * message needs no memory beyond its own bytes. Pure functions.
+ * Writes and parses the messages of Bitswap 1.2. It works field by field, so a message needs no
+ * memory beyond its own bytes.
+ *
+ * The functions keep no state, and any thread may call them. The caller owns all buffers.
+ *
  * Source: libp2p specs, bitswap; vectors/bitswap.json.
  */
 #pragma once
@@ -13,38 +16,50 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define BITSWAP_DIGEST 32         /* bytes of sha2-256, the only supported hash */
-#define BITSWAP_BLOCK_HEAD_MAX 64 /* bytes of a block's encoding before its data */
+#define BITSWAP_DIGEST 32 /* The size in bytes of a sha2-256 digest, the only supported hash. */
+#define BITSWAP_BLOCK_HEAD_MAX 64 /* Maximum bytes that bitswap_put_block_head appends. */
 
-struct bitswap_entry { /* an entry of a wantlist */
+/* An entry of a wantlist: the request for one block. */
+struct bitswap_entry {
 	struct cid cid;
 	int32_t priority;
+	/* @cancel withdraws the request. @want_have only asks whether the receiver has the block.
+	 * @send_dont_have asks for an answer even if the block is missing. */
 	bool cancel, want_have, send_dont_have;
 };
 
 /* ---- writing ---- */
 
-/* Appends an entry to a wantlist. */
+/* Appends an encoded entry to @wantlist. Returns 0, or -errno if the buffer cannot grow. */
 int bitswap_put_entry(struct buf *wantlist, const struct bitswap_entry *en);
-/* Begins a message with this wantlist, which may be empty; the functions below append answers. */
+
+/* Begins a message with the entries in @wantlist, which may be empty. If @full is true, they
+ * replace all entries that were sent before. Returns 0, or -errno if the buffer cannot grow. */
 int bitswap_put_wantlist(struct buf *message, const struct buf *wantlist, bool full);
-/* Appends the encoding of a block without its @n bytes of data, which the caller appends. -EINVAL:
- * the CID has no valid multihash. */
+
+/* Appends the header of a block to @message. The caller then appends the block's @n bytes. Returns
+ * 0, -EINVAL if the CID has no valid multihash, or -errno if the buffer cannot grow. */
 int bitswap_put_block_head(struct buf *message, const struct cid *cid, size_t n);
+
+/* Appends a HAVE or DONT_HAVE answer for @cid to @message. Returns 0, or -errno if the buffer
+ * cannot grow. */
 int bitswap_put_presence(struct buf *message, const struct cid *cid, bool have);
 
 /* ---- reading ---- */
 
-struct bitswap_visitor { /* each may be NULL; called in the order of the message */
-	/* The wantlist replaces the previous one; called before its entries. */
+/* Callbacks that receive the parts of a message in order. Each callback may be NULL. */
+struct bitswap_visitor {
+	/* Called before the entries of a wantlist that replaces the sender's previous wantlist. */
 	void (*full)(void *arg);
 	void (*entry)(void *arg, const struct bitswap_entry *en);
+	/* Receives a block, with the CID that was computed from its data. */
 	void (*block)(void *arg, const struct cid *cid, const uint8_t *p, size_t n);
+	/* Receives a HAVE or DONT_HAVE answer. */
 	void (*presence)(void *arg, const struct cid *cid, bool have);
 	void *arg;
 };
 
-/* Validates the whole message first: nothing is called for a malformed one (-EBADMSG: invalid
- * protobuf, an entry without CID, an invalid prefix). Skips CIDs over BITSWAP_CID_MAX, identity
- * CIDs, and blocks with an unsupported hash. */
+/* Parses a message, and passes its parts to @v. It skips CIDs longer than BITSWAP_CID_MAX, identity
+ * CIDs, and blocks that are too large or have an unsupported hash. Returns 0, or -EBADMSG without
+ * any callback if the message has invalid protobuf, a missing CID or an invalid CID prefix. */
 int bitswap_read(const uint8_t *p, size_t n, const struct bitswap_visitor *v, struct err *e);

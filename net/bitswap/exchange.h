@@ -1,7 +1,11 @@
 /*
- * Runs bitswap over the host's streams: one outgoing stream per peer for wants and answers, opened
- * when there is something to send, and the peers' streams to us, which are only read. A peer takes
- * part if it supports the protocol, or opens a stream for it. Loop's thread.
+ * The exchange runs bitswap (bitswap.h) over the host's streams. It opens one stream to a peer when
+ * it has requests or answers to send, and only reads the streams that peers open. A peer takes part
+ * if it reports that it supports the protocol, or opens a stream for it.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the exchange owns its streams and its bitswap instance. exchange_close frees it.
+ *
  * Source: "Bitswap" in docs/network.md.
  */
 #pragma once
@@ -10,19 +14,31 @@
 #include "net/host/host.h"
 
 #define EXCHANGE_PROTOCOL "/ipfs/bitswap/1.2.0"
-/* Memory for incomplete messages of all peers; beyond it, a stream of the peer with the most is
- * reset. */
+/* Maximum bytes for the incomplete messages of all peers. Above it, a stream of the peer that uses
+ * the most memory is reset. */
 #define EXCHANGE_PARTIAL_MAX (32u << 20)
 
 struct exchange;
 
-/* Sets `send` and `send_arg` of @cfg; its other functions get @arg and may not close the exchange.
- * Registers its protocol with @h, so call it before @h connects. */
+/* Creates an exchange and registers its protocol with @h, which must not have connections yet. It
+ * uses only the callbacks `get` and `block` of @cfg; they receive @arg, and must not close the
+ * exchange. Returns 0 or -errno. */
 int exchange_new(struct host *h, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
 		 struct exchange **ret, struct err *e);
-/* To be called before the host is closed; no other function may be called afterwards. */
+
+/* Resets all streams of the exchange. The loop then frees it and calls @closed. Call it before
+ * host_close, and do not use @x afterwards. */
 void exchange_close(struct exchange *x, void (*closed)(void *arg), void *arg);
+
+/* Requests a block, which the `block` callback receives. @hint is the peer to ask first, or NULL.
+ * Returns 0 or an error of bitswap_want. */
 int exchange_want(struct exchange *x, const struct cid *cid, const struct peerid *hint);
+
+/* Cancels the request for a block, if there is one. */
 void exchange_cancel(struct exchange *x, const struct cid *cid);
+
+/* Reports a newly stored local block, so that peers that wait for it get an answer. */
 void exchange_have(struct exchange *x, const struct cid *cid);
-struct bitswap *exchange_bitswap(struct exchange *x); /* for statistics */
+
+/* Returns the exchange's bitswap instance, for reading its statistics. */
+struct bitswap *exchange_bitswap(struct exchange *x);

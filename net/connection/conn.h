@@ -1,11 +1,14 @@
 /*
- * One connection to a peer: a TCP socket, its upgrade (private network, multistream-select, Noise,
- * muxer) and then a yamux session. Streams (net/connection/stream.h) are built on it.
+ * One connection to a peer. It begins as a TCP socket, and is then upgraded: it gets the encryption
+ * of the private network, negotiates Noise by multistream-select, and runs the Noise handshake.
+ * After the upgrade the connection is open, and carries streams (stream.h) in a yamux session.
  *
- * Loop's thread; SIGPIPE is ignored. A connection frees itself, in a later turn of the loop than
- * its `closed` callback. After a failed upgrade nothing more is sent to the peer. The socket is
- * always read, however slowly the owners of streams consume their data: backpressure is yamux
- * credit.
+ * After a failed upgrade, nothing more is sent to the peer. The socket is always read, however
+ * slowly the owners of streams consume their data: yamux's flow control provides the backpressure.
+ *
+ * Threads: only the event loop's thread. The process must ignore SIGPIPE.
+ * Ownership: a connection frees itself after its `closed` callback has returned.
+ *
  * Source: libp2p's connection upgrade as go-libp2p 0.48 does it; "Connections and streams" in
  * docs/network.md.
  */
@@ -21,67 +24,99 @@
 #include "types/peerid.h"
 #include "util/err.h"
 
-#define CONN_UPGRADE_IN_MS 15000 /* from accept to the muxer */
-/* time without progress after which a write fails the connection */
+#define CONN_UPGRADE_IN_MS 15000 /* Timeout for the upgrade of an accepted connection. */
+/* The connection fails if a write to its socket makes no progress for this time. */
 #define CONN_WRITE_STALL_MS 10000
-/* bytes of one write to the socket; the next write waits for its end */
+/* Maximum bytes of yamux frames in one write to the socket. Only one write runs at a time. */
 #define CONN_SEND_MAX (1u << 20)
 
 struct conn;
 struct stream;
 
-/* Shared by all connections of a host; outlives them. */
+/* The settings and callbacks that all connections of a host share. The context must outlive the
+ * connections. */
 struct conn_context {
 	uv_loop_t *loop;
-	const struct identity *self;
-	const uint8_t *psk; /* 32 bytes in guarded memory; NULL: no private network */
-	/* The upgrade is complete: conn_peer is known, streams can be opened. */
+	const struct identity *self; /* The local peer's ID and keys. */
+	/* The pre-shared key of the private network (32 bytes in guarded memory), or NULL to use no
+	 * private network. */
+	const uint8_t *psk;
+	/* Called when the upgrade is complete. The remote peer's ID is then known, and streams can
+	 * be opened. */
 	void (*open)(void *arg, struct conn *c);
-	/* The peer opened a stream, on which no protocol is negotiated yet: call stream_accept on
-	 * it. */
+	/* Called when the peer has opened a stream. The callback calls stream_accept to negotiate
+	 * the stream's protocol. */
 	void (*inbound)(void *arg, struct conn *c, struct stream *s);
-	/* The connection has ended; if it was never open, conn_opened_ms is 0. The owners of its
-	 * streams have been notified before. @why is never NULL; its code:
-	 * -ENONET      the first bytes are not valid: another private network or secret
-	 * -EPROTO      protocol error in the upgrade or the connection
-	 * -EACCES      the remote peer is not the expected one
-	 * -ETIMEDOUT   upgrade, keepalive or write     -ECANCELED  conn_close
-	 * -ECONNRESET  closed by the peer              others      errors of the socket */
+	/*
+	 * Called when the connection has ended, after the owners of its streams were notified.
+	 * conn_opened_ms returns 0 if the connection was never open. @why is never NULL, and its
+	 * code is an error of the socket or one of these:
+	 *   -ENONET      the peer's first bytes are invalid: it uses another secret, or none
+	 *   -EPROTO      the peer has violated a protocol, during or after the upgrade
+	 *   -EACCES      the remote peer does not have the expected ID
+	 *   -ETIMEDOUT   the upgrade, a keepalive ping or a write has timed out
+	 *   -ECANCELED   conn_close was called
+	 *   -ECONNRESET  the peer has closed the connection
+	 */
 	void (*closed)(void *arg, struct conn *c, const struct err *why);
 	void *arg;
 };
 
-/* Dials @to, where the peer @expected must answer. @timeout_ms covers connect and upgrade together.
- * After a return of 0 either `open` or `closed` follows, in a later turn; after a failure neither
- * does. */
+/* Starts connecting to the address @to, where the peer must have the ID @expected. @timeout_ms
+ * covers the TCP connect and the upgrade together. Returns 0, and the loop later calls `open` or
+ * `closed`; or returns -errno, and no callback follows. */
 int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 	      const struct peerid *expected, uint64_t timeout_ms, struct conn **ret, struct err *e);
-/* Accepts a connection from @listener; to be called from its uv_connection_cb. Callbacks as for
- * conn_dial. -EAGAIN: none is pending. After any other error the connection may still be pending,
- * and the listener reports no other one until it is accepted: call again later. */
+
+/* Accepts a connection from @listener, after libuv has reported it to the uv_connection_cb. Returns
+ * 0, and the loop later calls `open` or `closed`; or -EAGAIN if no connection is pending. After any
+ * other error, retry later: the connection may still be pending, and libuv reports no further
+ * connection until it is accepted. */
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e);
-/* Sends go-away if the connection is open, ends its streams with -ECANCELED (before it returns),
- * and closes the socket: data still queued in streams is lost. `closed` follows in a later turn.
- * Does nothing if the connection is closing already. */
+
+/* Closes the connection, and sends a yamux go-away frame if it was open. Its streams end with
+ * -ECANCELED before this function returns, and their queued data is lost. The loop calls `closed`
+ * later. Does nothing if the connection is already closing. */
 void conn_close(struct conn *c);
 
-/* Sends a keepalive at once: an open connection ends if the peer does not answer within 10 s. */
+/* Sends a keepalive ping on an open connection at once. The connection ends if the peer then stays
+ * silent for 10 s. */
 void conn_check(struct conn *c);
 
-/* A pointer for the user of the connection, valid until `closed`. */
+/* Stores a pointer of the caller in the connection. conn_arg can read it until the `closed`
+ * callback returns. */
 void conn_set_arg(struct conn *c, void *arg);
+
+/* Returns the pointer that conn_set_arg has stored, or NULL. */
 void *conn_arg(const struct conn *c);
 
+/* Returns true if the local peer has dialled the connection, and false if it has accepted it. */
 bool conn_is_dialer(const struct conn *c);
+
+/* Returns true if the upgrade is complete and the connection is not closing. */
 bool conn_is_open(const struct conn *c);
-const struct peerid *conn_peer(const struct conn *c); /* NULL until the connection is open */
-/* The remote address. */
+
+/* Returns the authenticated ID of the remote peer, or NULL before the upgrade is complete. */
+const struct peerid *conn_peer(const struct conn *c);
+
+/* Returns the remote address of the socket. */
 const struct sockaddr *conn_remote(const struct conn *c);
-const struct sockaddr *conn_local(const struct conn *c); /* of accepted connections only */
+
+/* Returns the local address of the socket. It is only set for accepted connections. */
+const struct sockaddr *conn_local(const struct conn *c);
+
+/* Returns the current number of streams, whichever side has opened them. */
 size_t conn_streams(const struct conn *c);
-uint64_t conn_opened_ms(const struct conn *c); /* uv_now when it opened, or 0 */
+
+/* Returns the loop's time (uv_now) at which the upgrade was completed, or 0 if it was not. */
+uint64_t conn_opened_ms(const struct conn *c);
+
+/* Returns the total number of bytes read from the socket. */
 uint64_t conn_bytes_in(const struct conn *c);
+
+/* Returns the total number of bytes written to the socket. */
 uint64_t conn_bytes_out(const struct conn *c);
-/* Round-trip time of the last keepalive in ms; 0: not measured yet. */
+
+/* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
 uint64_t conn_rtt_ms(const struct conn *c);

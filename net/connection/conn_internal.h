@@ -1,11 +1,13 @@
 /*
- * Shared by the files of a connection, and private to them: conn.c creates and closes connections,
- * conn_turn.c handles socket and timer events, conn_layers.c passes bytes through the layers;
- * stream.c, stream_send.c and stream_dialogue.c implement streams on top of yamux.
+ * The private state of connections and their streams. conn.c creates and closes connections,
+ * conn_turn.c handles socket and timer events, and conn_layers.c passes bytes through the protocol
+ * layers. stream.c, stream_send.c and stream_dialogue.c implement streams on top of yamux.
  *
- * Each callback of libuv is one turn of a connection. Functions called between turns (stream_write,
- * conn_close...) only change state and start the timer, whose turn sends data and closes: so an
- * owner is never called back from within its own call, except by conn_close.
+ * A turn is the handling of one libuv callback for a connection. Functions such as stream_write
+ * only change state and start the timer, whose turn then sends the data or closes the socket. So
+ * the owner of a stream gets no callback from within its own call, except from conn_close.
+ *
+ * conn.h and stream.h describe threads and ownership. Times are in ms of the loop's clock (uv_now).
  */
 #pragma once
 
@@ -19,142 +21,210 @@
 #include "util/buf.h"
 #include "util/list.h"
 
+/* The states of a connection in their order. A failure leads directly to CONN_CLOSING. */
 enum conn_phase {
-	CONN_CONNECTING,
-	CONN_SECURITY,  /* multistream-select negotiates Noise */
-	CONN_HANDSHAKE, /* Noise handshake */
-	CONN_OPEN,
-	CONN_CLOSING
+	CONN_CONNECTING, /* The TCP connect is in progress. */
+	CONN_SECURITY,   /* The peers agree on Noise, using multistream-select. */
+	CONN_HANDSHAKE,  /* The Noise handshake is in progress. */
+	CONN_OPEN,       /* The connection can carry streams. */
+	CONN_CLOSING     /* The streams have ended, and the socket is being closed. */
 };
 
 struct conn {
 	const struct conn_context *ctx;
-	void *arg;
-	bool dialer;
+	void *arg;   /* The pointer that conn_set_arg has stored. */
+	bool dialer; /* True if the local peer has dialled the connection. */
 	enum conn_phase phase;
-	struct err why;    /* valid in CONN_CLOSING */
-	bool setup_failed; /* conn_dial or conn_accept failed: `closed` is not called */
+	struct err why; /* In CONN_CLOSING, the reason why the connection has ended. */
+	/* True if conn_dial or conn_accept has returned an error, so the `closed` callback is
+	 * skipped. */
+	bool setup_failed;
 	struct sockaddr_storage remote, local;
 	uint64_t opened_ms, bytes_in, bytes_out;
 
-	/* conn_turn.c */
+	/* ---- conn_turn.c ---- */
+
 	uv_tcp_t tcp;
 	uv_timer_t timer;
 	uv_connect_t connect;
 	uv_write_t write;
-	bool awake; /* the timer is set to fire at once */
-	uint64_t upgrade_deadline;
-	struct buf sending; /* data of @write, until its callback */
-	bool writing;
-	size_t unsent;           /* bytes of @write that were unsent at the last check */
-	unsigned stalled_checks; /* consecutive checks without progress */
-	uint64_t check_ms;       /* when the next check is due */
+	bool awake;                /* True if the timer is set to fire at once. */
+	uint64_t upgrade_deadline; /* The connection fails unless it is open by this time. */
+	struct buf sending;        /* The bytes of the socket write that is in progress. */
+	bool writing;              /* True while a socket write is in progress. */
+	/* The bytes of @sending that were still unsent at the last check for a stalled write. */
+	size_t unsent;
+	/* The number of consecutive checks at which the write had made no progress. */
+	unsigned stalled_checks;
+	uint64_t check_ms; /* The time of the next check for a stalled write. */
 
-	/* conn_layers.c */
-	struct peerid expected; /* len 0: any peer */
+	/* ---- conn_layers.c ---- */
+
+	/* The ID that the remote peer must have. A length of 0 accepts any peer. */
+	struct peerid expected;
 	struct pnet pnet;
-	struct mss *mss; /* in CONN_SECURITY */
+	struct mss *mss; /* The negotiation of Noise. It is freed when the handshake begins. */
 	struct noise *noise;
-	struct yamux *yamux; /* NULL until CONN_OPEN */
-	struct buf wire;     /* to be sent; not yet encrypted for the private network */
-	size_t wire_clear;   /* bytes at the front of @wire that are sent in clear: our nonce */
+	struct yamux *yamux; /* The stream multiplexer, or NULL before CONN_OPEN. */
+	/* Outgoing bytes that are not yet encrypted for the private network. */
+	struct buf wire;
+	/* The number of bytes at the start of @wire that stay unencrypted, because they are the
+	 * nonce of the private network. */
+	size_t wire_clear;
 
-	/* stream.c */
+	/* ---- stream.c ---- */
+
 	struct list streams;
-	struct list relieved; /* streams whose owner is due a `drained` callback */
-	size_t n_opened;      /* streams that we opened */
+	struct list relieved; /* The streams whose `drained` callback is pending. */
+	size_t n_opened;      /* The number of current streams that the local peer has opened. */
 };
 
-/* conn.c */
-/* Ends the connection, in order or after an error, and notifies the owners of its streams. Only the
- * first reason is recorded. */
+/* ---- conn.c ---- */
+
+/* Moves the connection to CONN_CLOSING, records @why, and notifies the owners of its streams. It
+ * also serves for a regular close. Does nothing if the connection is already closing. */
 void conn_fail(struct conn *c, const struct err *why);
-/* Closes socket and timer; then `closed` is called and @c is freed. */
+
+/* Starts closing the socket and the timer. The loop then calls `closed` and frees @c. */
 void conn_close_handles(struct conn *c);
 
-/* conn_turn.c */
-/* Schedules a turn as soon as possible. */
-void conn_wake(struct conn *c);
-/* Ends each turn: runs callbacks that are due, sends data and sets the timer; or closes a
- * connection that has failed. */
-void conn_end_turn(struct conn *c);
-void conn_set_timer(struct conn *c);
-/* The socket reached EOF, or failed with the libuv error @r. */
-void conn_lost(struct conn *c, int r);
-int conn_read(struct conn *c); /* starts reading */
+/* ---- conn_turn.c ---- */
 
-/* conn_layers.c */
-/* Starts the upgrade once the socket is connected. */
+/* Makes the connection's timer fire as soon as possible, so that conn_end_turn runs. */
+void conn_wake(struct conn *c);
+
+/* Finishes the handling of a libuv callback: checks the deadlines, calls pending `drained`
+ * callbacks, sends data and sets the timer. In CONN_CLOSING it closes the socket instead. */
+void conn_end_turn(struct conn *c);
+
+/* Sets the timer to the earliest deadline of the connection and its streams. */
+void conn_set_timer(struct conn *c);
+
+/* Ends the connection because its socket has reported the libuv error @r, which may be UV_EOF. */
+void conn_lost(struct conn *c, int r);
+
+/* Starts reading from the socket. Returns 0 or a libuv error. */
+int conn_read(struct conn *c);
+
+/* ---- conn_layers.c ---- */
+
+/* Starts the upgrade of a connected socket by queueing the first bytes. Returns 0 or -ENOMEM. */
 int layers_start(struct conn *c, struct err *e);
-/* Processes bytes from the socket, decrypting them in place. A failure is final. */
+
+/* Passes @n bytes from the socket through the protocol layers, overwriting them. Returns 0, or
+ * -errno if the connection must be closed. */
 int layers_in(struct conn *c, uint8_t *p, size_t n, struct err *e);
-/* Moves all data that can be sent now to @out, which must be empty. */
+
+/* Encrypts all data that is ready to be sent, and moves it to the empty buffer @out. Returns 0 or
+ * -errno. */
 int layers_out(struct conn *c, struct buf *out, struct err *e);
+
+/* Frees the state of all protocol layers, and wipes their keys. */
 void layers_clear(struct conn *c);
 
-/* stream.c */
-struct dialogue; /* defined in stream_dialogue.c */
+/* ---- stream.c ---- */
+
+/* The negotiation of a stream's protocol by multistream-select (stream_dialogue.c). */
+struct dialogue;
 
 struct stream {
 	struct conn *conn;
-	struct yamux_stream *y;       /* NULL: ended, but one of its callbacks is still running */
-	const struct stream_ops *ops; /* NULL: no owner, yet or any more */
+	/* The underlying yamux stream. It is NULL if the stream has ended while one of its
+	 * callbacks is still running. */
+	struct yamux_stream *y;
+	/* The owner's callbacks, or NULL while the stream has no owner. */
+	const struct stream_ops *ops;
 	void *arg;
-	const char *protocol;      /* NULL until negotiated */
-	struct dialogue *dialogue; /* the negotiation; NULL when it is complete */
+	const char *protocol;      /* The name of the protocol, or NULL until it is negotiated. */
+	struct dialogue *dialogue; /* The running protocol negotiation, or NULL. */
+	/* @opener is true if the local peer has opened the stream. @lazy allows sending the owner's
+	 * data before the protocol is negotiated. */
 	bool opener, lazy;
-	struct fifo tokens; /* negotiation data, which is sent first */
-	struct fifo queue;  /* the owner's data; sent before the negotiation ends only if @lazy */
-	bool spoke;         /* some of the owner's data was sent */
+	struct fifo tokens; /* Unsent bytes of the negotiation. They precede @queue. */
+	struct fifo queue;  /* Unsent bytes that the owner has passed to stream_write. */
+	bool spoke;         /* True once any byte of @queue was sent. */
+	/* @shut is set when the owner has finished writing, @sent_fin when the FIN was passed to
+	 * yamux, and @got_eof when the peer's FIN has arrived. */
 	bool shut, sent_fin, got_eof;
-	bool let_go; /* by stream_close: nobody owns it */
-	bool held;
-	size_t n_held; /* received bytes for which no credit was returned yet */
-	unsigned busy; /* callbacks that are running */
-	/* Loop times, or UINT64_MAX: the deadline of the negotiation or for progress, and the one
-	 * that the owner has set. */
+	bool let_go; /* True after the owner has released the stream with stream_close. */
+	bool held;   /* True between stream_hold and stream_unhold. */
+	/* Bytes received while @held, for which the peer has not got new flow-control credit
+	 * yet. */
+	size_t n_held;
+	/* The number of running callbacks. The stream is not freed while it is above 0. */
+	unsigned busy;
+	/* The stream is reset at the earlier of these times; UINT64_MAX means never. @deadline
+	 * limits the negotiation or the wait for progress. stream_end_within sets
+	 * @owner_deadline. */
 	uint64_t deadline, owner_deadline;
-	struct list all; /* in conn->streams */
-	/* after a rejected write: in the list of all such streams, or in conn->relieved */
+	struct list all; /* Links the stream into conn.streams. */
+	/* After stream_write has returned -EAGAIN, links the stream into the global list of blocked
+	 * streams, and then into conn.relieved when there is room again. */
 	struct list refused;
-	/* in the list of all streams with more than STREAM_QUEUE_SMALL bytes queued */
+	/* Links the stream into the global list of streams that have more than STREAM_QUEUE_SMALL
+	 * bytes queued. */
 	struct list loaded;
 };
 
+/* Fills @ret with the callbacks that pass yamux's events to the streams of @c. */
 void stream_events(struct conn *c, struct yamux_events *ret);
-/* The earliest deadline of a stream; UINT64_MAX: none. */
+
+/* Returns the earliest deadline of the connection's streams, or UINT64_MAX if there is none. */
 uint64_t streams_deadline(const struct conn *c);
+
+/* Resets the streams whose deadline has passed, and reports -ETIMEDOUT to their owners. */
 void streams_expire(struct conn *c, uint64_t now_ms);
-/* Ends all streams. */
+
+/* Ends all streams of the connection, and reports the error @why to their owners. */
 void streams_end(struct conn *c, int why);
 
-/* Enclose each callback: between the two calls @s is not freed. stream_leave returns whether the
- * stream is still alive. */
+/* Keeps @s allocated until the matching stream_leave. Call it before a callback, which may end the
+ * stream. */
 void stream_enter(struct stream *s);
+
+/* Undoes stream_enter. Returns false if the stream has ended; @s may then have been freed. */
 bool stream_leave(struct stream *s);
-/* Frees a stream that has no owner any more. */
+
+/* Ends a stream without a callback, and frees it as soon as no stream_enter protects it. */
 void stream_drop(struct stream *s);
+
+/* Sets the timeout for the stream's negotiation or progress. The owner's timeout is separate. */
 void stream_set_deadline(struct stream *s, uint64_t ms_from_now);
+
+/* Cancels the timeout that stream_set_deadline has set. */
 void stream_no_deadline(struct stream *s);
-/* Ends the stream with an error: the peer gets a reset with @code, the owner gets @why. */
+
+/* Ends the stream: sends the peer a reset with @code, and reports the error @why to the owner. */
 void stream_fail(struct stream *s, uint32_t code, int why);
 
-/* stream_send.c */
-/* Sends as much queued data as credit allows. Frees a stream released by its owner once it is
- * complete. */
+/* ---- stream_send.c ---- */
+
+/* Passes as much queued data to yamux as flow control allows. After stream_close, it frees the
+ * stream once both directions are closed. */
 void stream_pump(struct stream *s);
-/* Accounts for @n bytes that left a stream's queue. */
+
+/* Subtracts @n bytes from the total of all send queues, and schedules the `drained` callback of
+ * blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
-/* True if the deadline was only set because the queues of all streams were full, and they no longer
- * are. */
+
+/* Returns true if the stream only has a deadline because the send queues had reached their total
+ * limit, and there is room again. */
 bool stream_deadline_is_obsolete(const struct stream *s);
-/* Calls `drained` where it is due. */
+
+/* Calls the pending `drained` callbacks of the connection's streams. */
 void streams_call_drained(struct conn *c);
 
-/* stream_dialogue.c */
-/* @s->dialogue must exist, and @s be protected by stream_enter. Returns how many bytes of @p
- * belonged to the negotiation; ends the stream, hands it to its owner or continues. */
+/* ---- stream_dialogue.c ---- */
+
+/* Passes received bytes to the running protocol negotiation of @s, and returns how many it has
+ * consumed. This can end the stream or call its owner, so protect @s with stream_enter. */
 size_t dialogue_feed(struct stream *s, const uint8_t *p, size_t n);
+
+/* Starts negotiating by proposing @protocols to the peer, in order. Returns 0 or -errno. */
 int dialogue_open(struct stream *s, const char *const *protocols, size_t n);
+
+/* Starts negotiating by waiting for the peer to propose one of @offers. Returns 0 or -ENOMEM. */
 int dialogue_accept(struct stream *s, const struct stream_protocol *offers, size_t n);
+
+/* Frees the stream's negotiation state, if it has any. */
 void dialogue_free(struct stream *s);

@@ -1,6 +1,8 @@
 /*
- * A FIFO of bytes, which arrive at the end of a buffer and are taken from its front. One thread at
- * a time. Zeroed memory is an empty one.
+ * A first-in, first-out queue of bytes. A zeroed struct is an empty FIFO.
+ *
+ * Threads: one thread at a time.
+ * Ownership: the FIFO owns its buffer, which fifo_clear frees.
  */
 #pragma once
 
@@ -11,25 +13,30 @@
 
 struct fifo {
 	struct buf in;
-	size_t taken; /* bytes at the front of @in */
+	size_t taken; /* The number of bytes at the start of @in that were already removed. */
 };
 
+/* Copies @n bytes to the end of the FIFO. Returns 0 or -ENOMEM. */
 static inline int fifo_append(struct fifo *f, const void *p, size_t n)
 {
 	return buf_append(&f->in, p, n);
 }
 
+/* Returns the number of queued bytes. */
 static inline size_t fifo_len(const struct fifo *f)
 {
 	return f->in.len - f->taken;
 }
 
-/* The bytes, unless there are none. */
+/* Returns the address of the queued bytes, which is valid until the FIFO changes. The FIFO must not
+ * be empty. */
 static inline const uint8_t *fifo_front(const struct fifo *f)
 {
 	return f->in.data + f->taken;
 }
 
-/* Removes the first @n bytes. */
+/* Removes the first @n bytes. @n must not exceed fifo_len. */
 void fifo_take(struct fifo *f, size_t n);
+
+/* Frees the buffer and leaves an empty FIFO. */
 void fifo_clear(struct fifo *f);

@@ -1,6 +1,9 @@
 /*
- * Frames of a uvarint length and a payload, as identify, gossip and bitswap use them, read from a
- * stream in pieces of any size. One thread at a time.
+ * Reads and writes length-prefixed frames, as identify, gossip and bitswap use them. A frame is an
+ * unsigned varint with the length of the payload, followed by the payload.
+ *
+ * Threads: one thread at a time for each reader.
+ * Ownership: a reader owns the buffer of its incomplete frame, which frame_reader_clear frees.
  */
 #pragma once
 
@@ -10,17 +13,26 @@
 #include "util/buf.h"
 #include "util/err.h"
 
+/* Reassembles frames from bytes that arrive in pieces of any size. */
 struct frame_reader {
-	size_t max; /* bytes of one frame */
-	struct buf body;
-	uint8_t head[4];
+	size_t max;      /* The largest accepted payload, in bytes. */
+	struct buf body; /* The part of the current payload that has arrived. */
+	uint8_t head[4]; /* The length prefix of the current frame. */
+	/* @n_head counts the bytes in @head. @want is the payload length that they encode. */
 	size_t n_head, want;
 };
 
+/* Initialises a reader that accepts payloads of up to @max bytes. */
 void frame_reader_init(struct frame_reader *r, size_t max);
+
+/* Discards an incomplete frame and frees its buffer. The reader can be used again. */
 void frame_reader_clear(struct frame_reader *r);
-/* Calls @fn for each complete frame; its negative return value ends the call. -EFBIG and -EPROTO
- * (the length has more than 4 bytes or is not minimal) are final. */
+
+/* Consumes @n received bytes, and calls @fn with the payload of each complete frame. Returns 0, the
+ * first negative result of @fn, -ENOMEM, -EFBIG if a payload is too large, or -EPROTO if a length
+ * prefix has more than 4 bytes or is not minimal. Do not feed more bytes after an error. */
 int frame_feed(struct frame_reader *r, const uint8_t *p, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
+
+/* Appends a frame with the payload @p of @n bytes to @out. Returns 0, -EFBIG or -ENOMEM. */
 int frame_write(const void *p, size_t n, struct buf *out);

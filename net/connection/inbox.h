@@ -1,6 +1,10 @@
 /*
- * The streams of a protocol on which peers only send frames: reads them, and limits the memory for
- * incomplete frames. Loop's thread.
+ * An inbox reads the incoming streams of a one-way protocol, such as gossip or bitswap. It splits
+ * their data into frames (frame.h), and limits the memory for incomplete frames.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the caller owns the struct, sets its limits and callbacks, and calls list_init on
+ * @streams. The inbox owns the streams that it has accepted.
  */
 #pragma once
 
@@ -9,25 +13,29 @@
 #include "util/list.h"
 
 struct inbox {
-	size_t frame_max; /* bytes of one frame */
-	/* Memory for incomplete frames of all peers; beyond it, a stream of the peer with the most
-	 * is reset. */
+	size_t frame_max; /* The largest accepted frame, in bytes. */
+	/* Maximum bytes for the incomplete frames of all peers. Above it, the inbox resets a stream
+	 * of the peer that uses the most memory. */
 	size_t partial_max;
-	/* An error resets the stream. */
+	/* Receives each complete frame. Returns 0, or -errno to have the stream reset. */
 	int (*frame)(void *arg, const struct peerid *from, const uint8_t *p, size_t n,
 		     struct err *e);
-	/* After each piece of data, even of an incomplete frame; may be NULL. */
+	/* Called whenever data has arrived, even if it completes no frame. May be NULL. */
 	void (*progress)(void *arg, const struct peerid *from);
-	/* A stream has ended or was reset. @r < 0: because of invalid data, as @e says. Never
-	 * within `frame`. */
+	/* Called when a stream has ended, but never during the `frame` callback of that stream. If
+	 * its data could not be processed, @r is -errno and @e has the reason; otherwise @r is
+	 * 0. */
 	void (*ended)(void *arg, const struct peerid *from, int r, const struct err *e);
 	void *arg;
 
-	struct list streams; /* private; those of one peer follow each other */
-	size_t partial;      /* private */
+	struct list streams; /* Private: the accepted streams, grouped by peer. */
+	size_t partial;      /* Private: the bytes allocated for incomplete frames. */
 };
 
-/* Takes over a stream from within `accepted`. False: out of memory; it was reset. */
+/* Takes ownership of @s; call it from the protocol's `accepted` callback. If memory is short, it
+ * resets the stream and returns false. */
 bool inbox_accept(struct inbox *b, struct stream *s);
-/* Resets the streams of a peer, or of all if @from is NULL. */
+
+/* Resets the streams of the peer @from, or all streams if @from is NULL. @code is a value of enum
+ * yamux_reset. */
 void inbox_reset(struct inbox *b, const struct peerid *from, uint32_t code);

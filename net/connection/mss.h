@@ -1,7 +1,11 @@
 /*
- * multistream-select: both ends of a connection or stream negotiate a protocol. A state machine
- * without I/O: received bytes go into mss_feed, bytes to send are appended to a buffer. Bytes that
- * follow the negotiation belong to the protocol and are left to the caller.
+ * Implements multistream-select, by which the two ends of a connection or stream agree on a
+ * protocol. Both send a header. The opener then proposes protocols until the acceptor confirms one.
+ * Each message is a token: a length prefix, a text and a newline.
+ *
+ * The module does no I/O: received bytes go into mss_feed, and bytes to send are appended to a
+ * buffer. One thread at a time may use a struct mss, which owns no memory.
+ *
  * Source: multistream-select 1.0; "Connections and streams" in docs/network.md,
  * vectors/multistream.json.
  */
@@ -14,39 +18,48 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define MSS_TOKEN_MAX 1024   /* encoded length, including the newline */
-#define MSS_PROPOSALS_MAX 16 /* by one opener; then the negotiation fails */
+#define MSS_TOKEN_MAX 1024   /* Maximum bytes of a token's text, including the newline. */
+#define MSS_PROPOSALS_MAX 16 /* The negotiation fails if the opener proposes more protocols. */
 
 enum mss_state {
 	MSS_RUNNING,
 	MSS_AGREED,
-	MSS_REFUSED /* opener: the peer rejected every proposal */
+	MSS_REFUSED /* The remote peer has rejected every proposed protocol. */
 };
 
 struct mss {
-	bool opener;
+	bool opener; /* True on the side that proposes protocols. */
 	enum mss_state state;
-	/* opener: in order of preference; acceptor: all that it supports */
+	/* The names of the supported protocols. An opener proposes them in this order. */
 	const char *const *protocols;
 	size_t n_protocols;
-	const char *agreed; /* one of @protocols, in MSS_AGREED */
+	const char *agreed; /* In MSS_AGREED, the element of @protocols that was chosen. */
 
-	bool header_seen; /* the peer supports multistream-select */
+	bool header_seen; /* True once the peer's multistream-select header has arrived. */
 
-	/* private */
-	/* opener: index of the current proposal; acceptor: number of proposals received */
+	/* ---- private to net/connection/ ---- */
+	/* For an opener, the index of the current proposal in @protocols. For an acceptor, the
+	 * number of proposals received. */
 	size_t proposal;
+	/* The token being received, with its length prefix. */
 	uint8_t token[MSS_TOKEN_MAX + 2];
 	size_t token_len;
 };
 
-/* @protocols must outlive the negotiation. Appends to @out the opener's header and first proposal,
- * or the acceptor's header. */
+/* Starts a negotiation as the opener, and appends the header and the first proposal to @out.
+ * @protocols must outlive the negotiation. Returns 0 or -errno. */
 int mss_init_opener(struct mss *m, const char *const *protocols, size_t n, struct buf *out);
+
+/* Starts a negotiation as the acceptor, and appends the header to @out. @protocols must outlive the
+ * negotiation. Returns 0 or -errno. */
 int mss_init_acceptor(struct mss *m, const char *const *protocols, size_t n, struct buf *out);
-/* Processes received bytes and sets *ret_used to how many belonged to the negotiation. -EPROTO: a
- * malformed token, or a first one that cannot become the header; close the connection. */
+
+/* Processes received bytes, and appends the replies to @out. Sets *ret_used to the number of bytes
+ * consumed; the rest belongs to the agreed protocol. Returns 0, -ENOMEM, or -EPROTO if the peer's
+ * header or a token is invalid. After an error, close the connection or stream. */
 int mss_feed(struct mss *m, const uint8_t *p, size_t n, size_t *ret_used, struct buf *out,
 	     struct err *e);
-/* Appends @text as one token. */
+
+/* Appends @text to @out with a length prefix and a newline. Returns 0, -EINVAL if the text is too
+ * long, or -errno if the buffer cannot grow. */
 int mss_token(const char *text, struct buf *out);

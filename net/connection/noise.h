@@ -1,6 +1,11 @@
 /*
- * Noise_XX_25519_ChaChaPoly_SHA256 as libp2p uses it: authenticates the peer, encrypts all further
- * data, and agrees on yamux as the muxer. A state machine without I/O.
+ * The secure channel of a connection: Noise_XX_25519_ChaChaPoly_SHA256 as libp2p uses it. Its
+ * handshake authenticates the peer and selects yamux as the stream multiplexer. All further data is
+ * encrypted. The module does no I/O.
+ *
+ * Threads: one thread at a time for each channel.
+ * Ownership: the caller owns the channel and all buffers that it passes.
+ *
  * Source: noiseprotocol.org, libp2p noise; "Connections and streams" in docs/network.md,
  * vectors/noise.json.
  */
@@ -15,10 +20,12 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define NOISE_MESSAGE_MAX 65535 /* ciphertext after the two bytes of length */
-#define NOISE_PLAIN_MAX 65519
+/* Maximum bytes of ciphertext in one message, without its two-byte length prefix. */
+#define NOISE_MESSAGE_MAX 65535
+#define NOISE_PLAIN_MAX 65519 /* Maximum bytes of plaintext in one message. */
 
-struct noise; /* keeps its keys in guarded memory */
+/* A secure channel. It keeps its keys in guarded memory (sodium_malloc). */
+struct noise;
 
 enum noise_state {
 	NOISE_HANDSHAKE,
@@ -26,19 +33,27 @@ enum noise_state {
 	NOISE_FAILED
 };
 
-/* @expected: the dialled peer, or NULL for any. @self must outlive the channel. The dialer's first
- * message is appended to @out. */
+/* Creates a channel. If @dialer is true, it appends the first handshake message to @out. @expected
+ * is the ID that the remote peer must have, or NULL to accept any peer. @self must outlive the
+ * channel. Returns 0 or -errno. */
 int noise_new(const struct identity *self, bool dialer, const struct peerid *expected,
 	      struct buf *out, struct noise **ret);
+
+/* Wipes the keys and frees the channel. @n may be NULL. */
 void noise_free(struct noise *n);
+
+/* Returns whether the channel is in its handshake, is open, or has failed. */
 enum noise_state noise_state(const struct noise *n);
 
-/* Processes ciphertext in pieces of any size: answers of the handshake are appended to @out,
- * plaintext to @plain. Every failure (-EPROTO; -EACCES: not the expected peer) is final: close, and
- * send nothing more. */
+/* Processes received bytes, in pieces of any size. Appends handshake replies to @out, and decrypted
+ * data to @plain. Returns 0, -EPROTO for an invalid message, -EACCES if the peer does not have the
+ * expected ID, or -ENOMEM. After an error, close the connection and send nothing more. */
 int noise_feed(struct noise *n, const uint8_t *p, size_t len, struct buf *out, struct buf *plain,
 	       struct err *e);
-/* Encrypts @len bytes into as many messages as it takes. Only when NOISE_OPEN. */
+
+/* Encrypts @len bytes into as many messages as needed, and appends them to @out. Returns 0, -EPROTO
+ * if the channel is not open, or -errno if the buffer cannot grow. */
 int noise_seal(struct noise *n, const void *p, size_t len, struct buf *out);
 
-const struct peerid *noise_peer(const struct noise *n); /* when NOISE_OPEN */
+/* Returns the authenticated ID of the remote peer. The channel must be open. */
+const struct peerid *noise_peer(const struct noise *n);

@@ -25,7 +25,7 @@ enum {
 	KEY_DATA = 2,
 };
 
-/* The bytes that the identity key signs. */
+/* Builds the bytes that the identity key signs. */
 static void signed_text(const uint8_t static_key[32], uint8_t out[PREFIX_LEN + 32])
 {
 	memcpy(out, PREFIX, PREFIX_LEN);
@@ -81,7 +81,7 @@ static int check_signature(const struct pb_field *signature, const uint8_t key[3
 	return 0;
 }
 
-/* 1: the peer supports yamux; 0: it does not say so; -EBADMSG. */
+/* Returns 1 if the peer lists yamux as a multiplexer, 0 if it does not, or -EBADMSG. */
 static int find_yamux(const struct pb_field *extensions)
 {
 	struct pb_reader r = pb_reader_of(extensions->p, extensions->n);
@@ -154,7 +154,8 @@ static int mix_ephemerals(struct noise_handshake *h, struct err *e)
 	return 0;
 }
 
-/* Our static key, encrypted, then the DH of it with the peer's ephemeral key, and the payload. */
+/* Appends the encrypted local static key, mixes in its Diffie-Hellman secret with the peer's
+ * ephemeral key, and appends the encrypted payload. */
 static int write_identity(struct noise_handshake *h, struct buf *out)
 {
 	struct buf payload = BUF_INIT(0);
@@ -220,7 +221,8 @@ int noise_read_1(struct noise_handshake *h, const uint8_t *p, size_t n, struct e
 		return err_set(e, -EPROTO, "first handshake message has %zu bytes", n);
 	read_ephemeral(h, p);
 	noise_mix_hash(symmetric(h), NULL, 0);
-	/* The first step of message 2, done here because nothing comes between. */
+	/* This step belongs to message 2. It can run here because no other key is mixed in before
+	 * it. */
 	return mix_ephemerals(h, e);
 }
 

@@ -1,6 +1,9 @@
 /*
- * The three messages of the XX pattern, without the lengths that precede them on the wire. Private
- * to noise.c. A failure is final.
+ * Writes and reads the three messages of the Noise XX handshake, without their length prefixes. The
+ * dialer sends messages 1 and 3, and the listener sends message 2. A handshake cannot continue
+ * after an error.
+ *
+ * The module is private to noise.c, which owns the structs. One thread at a time may use them.
  */
 #pragma once
 
@@ -14,45 +17,62 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define NOISE_MESSAGE_1 32     /* bytes of the first message */
-#define NOISE_MESSAGE_2_MIN 96 /* bytes of the others with an empty payload */
-#define NOISE_MESSAGE_3_MIN 64
+#define NOISE_MESSAGE_1 32     /* The size of handshake message 1 in bytes. */
+#define NOISE_MESSAGE_2_MIN 96 /* The size of message 2 in bytes if its payload is empty. */
+#define NOISE_MESSAGE_3_MIN 64 /* The size of message 3 in bytes if its payload is empty. */
 
-/* In guarded memory. */
+/* The secret keys of one connection. They belong in guarded memory (sodium_malloc). */
 struct noise_secrets {
 	struct {
 		struct noise_symmetric symmetric;
+		/* The local private keys. @fixed is what Noise calls the static key. */
 		uint8_t ephemeral[NOISE_KEY], fixed[NOISE_KEY];
-	} handshake; /* wiped when the handshake is complete */
-	struct noise_cipher send, receive;
+	} handshake; /* These secrets are wiped when the handshake is complete. */
+	struct noise_cipher send, receive; /* The ciphers for the data after the handshake. */
 };
 
 struct noise_handshake {
 	const struct identity *self;
 	struct noise_secrets *secrets;
-	/* our public keys; `fixed` is Noise's static key */
+	/* The local public keys. @fixed is what Noise calls the static key. */
 	uint8_t ephemeral[NOISE_KEY], fixed[NOISE_KEY];
-	uint8_t peer_ephemeral[NOISE_KEY], peer_fixed[NOISE_KEY]; /* the peer's public keys */
-	struct peerid peer;
+	/* The remote peer's ephemeral and static public keys. */
+	uint8_t peer_ephemeral[NOISE_KEY], peer_fixed[NOISE_KEY];
+	struct peerid peer; /* The remote peer's ID, once its signature is verified. */
 };
 
-/* Generates the keys of this connection. */
+/* Starts a handshake with newly generated keys. @self and @secrets must outlive @h. */
 void noise_handshake_init(struct noise_handshake *h, const struct identity *self,
 			  struct noise_secrets *secrets);
-/* The dialer sends messages 1 and 3. */
+
+/* Appends message 1, the dialer's ephemeral key, to @out. Returns 0 or -errno. */
 int noise_write_1(struct noise_handshake *h, struct buf *out);
+
+/* Appends message 2, the listener's keys and signed identity, to @out. Returns 0 or -errno. */
 int noise_write_2(struct noise_handshake *h, struct buf *out);
+
+/* Appends message 3, the dialer's static key and signed identity, to @out. Returns 0 or -errno. */
 int noise_write_3(struct noise_handshake *h, struct buf *out);
+
+/* Reads the dialer's ephemeral key from message 1. Returns 0, or -EPROTO if it is invalid. */
 int noise_read_1(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
+
+/* Verifies message 2, and sets h->peer to the listener's ID. Returns 0, -EPROTO or -ENOMEM. */
 int noise_read_2(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
+
+/* Verifies message 3, and sets h->peer to the dialer's ID. Returns 0, -EPROTO or -ENOMEM. */
 int noise_read_3(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
-/* Derives the keys of the channel and wipes those of the handshake. */
+
+/* Derives the keys for sending and receiving data, and wipes the secrets of the handshake. */
 void noise_handshake_finish(struct noise_handshake *h, bool dialer);
 
-/* The payload of the Noise handshake: a peer's identity key, its signature of the handshake's
- * static key, and the muxers it supports. Any thread. Source: libp2p noise; vectors/noise.json. */
-
-/* -EPROTO: malformed, without yamux, or without a valid signature of @static_key by the identity
- * key. */
+/*
+ * Verifies the decrypted payload of message 2 or 3, and stores the sender's ID in @ret_peer. The
+ * payload contains the sender's identity key, its signature of @static_key, and the stream
+ * multiplexers that it supports. Any thread may call this function. Returns 0, or -EPROTO if the
+ * payload is malformed, its signature is invalid, or it does not list yamux.
+ *
+ * Source: libp2p noise; vectors/noise.json.
+ */
 int noise_payload_read(const uint8_t *p, size_t n, const uint8_t static_key[32],
 		       struct peerid *ret_peer, struct err *e);

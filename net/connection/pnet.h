@@ -1,7 +1,9 @@
 /*
- * libp2p's private network: all bytes of a TCP connection are encrypted with XSalsa20, one
- * keystream in each direction, keyed by cluster.secret. It has no framing and no authentication. No
- * I/O; one thread at a time.
+ * Implements libp2p's private network: all bytes of a TCP connection are encrypted with XSalsa20,
+ * with cluster.secret as the key. There is no framing and no authentication.
+ *
+ * The module does no I/O. One thread at a time may use a struct pnet, which owns no memory.
+ *
  * Source: libp2p pnet; "Connections and streams" in docs/network.md, vectors/pnet.json.
  */
 #pragma once
@@ -9,26 +11,33 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PNET_NONCE 24
-#define PNET_KEY 32
+#define PNET_NONCE 24 /* The size of a nonce in bytes. */
+#define PNET_KEY 32   /* The size of the key in bytes. */
 
+/* The keystream for one direction of a connection. */
 struct pnet_stream {
 	uint8_t nonce[PNET_NONCE];
-	uint64_t at; /* bytes processed so far */
+	uint64_t at; /* The position in the keystream, in bytes. */
 };
 
-/* @key is in guarded memory of the caller and outlives the connection. */
+/* The encryption state of one connection. */
 struct pnet {
+	/* The caller keeps the key in guarded memory for as long as the connection exists. */
 	const uint8_t *key;
 	struct pnet_stream out, in;
-	size_t in_nonce; /* bytes of the peer's nonce received so far */
+	size_t in_nonce; /* The number of bytes of the peer's nonce that have arrived. */
 };
 
-/* Generates our nonce, which the caller sends in clear before any other byte. */
+/* Initialises @p and generates p->out.nonce, which the caller must send unencrypted before any
+ * other byte. */
 void pnet_init(struct pnet *p, const uint8_t key[PNET_KEY]);
-/* Encrypts bytes to be sent in place, in pieces of any size. */
+
+/* Encrypts the next @n outgoing bytes in place. @n may have any value. */
 void pnet_encrypt(struct pnet *p, uint8_t *data, size_t n);
-/* Reads the peer's nonce, then decrypts in place. Returns how many bytes of @data belonged to the
- * nonce; the rest is plaintext. */
+
+/* Decrypts the next @n received bytes in place. A connection begins with the peer's nonce, so the
+ * function returns how many bytes at the start of @data were nonce; the rest is plaintext. */
 size_t pnet_decrypt(struct pnet *p, uint8_t *data, size_t n);
+
+/* Wipes @p, but not the caller's key. */
 void pnet_clear(struct pnet *p);

@@ -1,9 +1,12 @@
 /*
- * A stream to a peer: a yamux stream, on which multistream-select negotiates the protocol, with a
- * bounded send queue. Loop's thread.
+ * A stream is a two-way byte channel to a peer for one protocol. It adds protocol negotiation
+ * (multistream-select) and a bounded send queue to a yamux stream.
  *
- * Whoever opens or accepts a stream owns it until `ended` was called, or until the owner closes or
- * resets it; then no callback follows and the pointer is invalid.
+ * Threads: only the event loop's thread.
+ * Ownership: the module that opens or accepts a stream is its owner, until it gets the `ended`
+ * callback or calls stream_close or stream_reset. After that, no callback follows and the pointer
+ * is invalid.
+ *
  * Source: multistream-select 1.0; "Connections and streams" in docs/network.md.
  */
 #pragma once
@@ -15,82 +18,113 @@
 #include "types/peerid.h"
 #include "util/err.h"
 
-#define STREAM_NEGOTIATE_MS 10000
-#define STREAM_LINGER_MS 10000 /* time without progress after which a closed stream is reset */
-/* streams that we open in one connection; peers accept no more */
+#define STREAM_NEGOTIATE_MS 10000 /* Timeout for negotiating a stream's protocol. */
+/* After stream_close, a stream is reset if it makes no progress for this time. */
+#define STREAM_LINGER_MS 10000
+/* Maximum number of locally opened streams in a connection. Peers would not accept more. */
 #define STREAM_OPENED_MAX 256
-/* bytes waiting for credit in one stream; larger writes are rejected */
-#define STREAM_QUEUE_MAX (4u << 20)
-#define STREAM_QUEUE_TOTAL_MAX (64u << 20) /* the same in all streams of the process */
-/* Additional room for streams with few bytes queued, so that peers that do not read cannot block
- * them. */
+#define STREAM_QUEUE_MAX (4u << 20) /* Maximum bytes in the send queue of one stream. */
+/* Maximum bytes in the send queues of all streams of the process together. */
+#define STREAM_QUEUE_TOTAL_MAX (64u << 20)
+/* Streams with a small send queue may exceed STREAM_QUEUE_TOTAL_MAX by this many bytes, so that
+ * peers that do not read cannot block all other streams. */
 #define STREAM_QUEUE_RESERVE (32u << 20)
-#define STREAM_QUEUE_SMALL (64u << 10)
-/* While a write is rejected for lack of room in all queues together, a stream that has more than
- * STREAM_QUEUE_SMALL queued is reset after so long without progress. */
+#define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
+/* While STREAM_QUEUE_TOTAL_MAX blocks writes, a stream with more than STREAM_QUEUE_SMALL bytes
+ * queued is reset if it makes no progress for this time. */
 #define STREAM_STUCK_MS 30000
 
 struct conn;
 struct stream;
 
+/* The callbacks of a stream's owner. */
 struct stream_ops {
-	/* For the opener; may be NULL. The peer accepted @protocol, one of those proposed. */
+	/* Called when the peer has accepted @protocol, one of the protocols passed to stream_open.
+	 * May be NULL. */
 	void (*agreed)(void *arg, struct stream *s, const char *protocol);
-	/* Received data. It counts as consumed when this returns, and credit is returned to the
-	 * peer, unless the stream is held. May close or reset @s. */
+	/* Receives data from the peer, and may close or reset @s. When it returns, the bytes count
+	 * as consumed for flow control, unless stream_hold is in effect. */
 	void (*data)(void *arg, struct stream *s, const uint8_t *p, size_t n);
-	/* The peer has closed its direction. May be NULL. */
+	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *s);
-	/* After stream_write returned -EAGAIN: at least half of the queue is free again. Never
-	 * called from within stream_write. May be NULL. */
+	/* Called after stream_write has returned -EAGAIN, when at least half of the send queue is
+	 * free again. It is never called from within stream_write. May be NULL. */
 	void (*drained)(void *arg, struct stream *s);
-	/* The stream ended, but not by its owner: -ECONNRESET (reset by the peer, or the connection
-	 * ended), -EPROTONOSUPPORT (the peer supports none of the protocols), -EPROTO (negotiation
-	 * failed), -ETIMEDOUT (negotiation took longer than STREAM_NEGOTIATE_MS, or
-	 * stream_end_within), -ECANCELED (conn_close), -ENOMEM. @s is freed when this returns. */
+	/*
+	 * Called when the stream has ended, unless its owner has closed or reset it. @s is freed
+	 * afterwards. @why is -ENOMEM or one of these:
+	 *   -ECONNRESET       the peer has reset the stream, or the connection has ended
+	 *   -EPROTONOSUPPORT  the peer supports none of the proposed protocols
+	 *   -EPROTO           the peer has violated multistream-select
+	 *   -ETIMEDOUT        STREAM_NEGOTIATE_MS, STREAM_STUCK_MS or stream_end_within expired
+	 *   -ECANCELED        conn_close was called
+	 */
 	void (*ended)(void *arg, struct stream *s, int why);
 };
 
-/* A protocol that is served. */
+/* A protocol for which the local peer accepts streams, with its handler. */
 struct stream_protocol {
-	const char *name; /* for example "/ipfs/ping/1.0.0" */
-	/* A peer opened a stream for this protocol. Must call stream_own or stream_reset on @s;
-	 * otherwise the stream is reset. */
+	const char *name; /* The protocol ID, for example "/ipfs/ping/1.0.0". */
+	/* Called when a peer has opened a stream for this protocol. The stream is reset unless the
+	 * callback takes it with stream_own. */
 	void (*accepted)(void *arg, struct stream *s);
 	void *arg;
 };
 
-/* Opens a stream; no callback comes before it returns. @protocols (1 to MSS_PROPOSALS_MAX, in order
- * of preference) must outlive the negotiation, the names in it the stream. Data written before the
- * negotiation is complete is sent at once if @lazy, and queued otherwise. Use @lazy only if the
- * peer is known to support the first protocol: if it does not, the stream ends with
- * -EPROTONOSUPPORT. -ENOTCONN: @c is not open; -EMFILE: too many streams; -ENOMEM. */
+/*
+ * Opens a stream and proposes @protocols (1 to MSS_PROPOSALS_MAX) in order. The array must outlive
+ * the negotiation, and its strings must outlive the stream. No callback runs during the call.
+ *
+ * Written data normally waits for the end of the negotiation. With @lazy it is sent at once, and
+ * the stream ends with -EPROTONOSUPPORT if the peer rejects the first protocol. So set @lazy only
+ * if the peer is known to support that protocol.
+ *
+ * Returns 0, -ENOTCONN if @c is not open, -EMFILE if it has too many streams, or -ENOMEM.
+ */
 int stream_open(struct conn *c, const char *const *protocols, size_t n, bool lazy,
 		const struct stream_ops *ops, void *arg, struct stream **ret);
-/* For the host, from within `inbound`: negotiates one of @offers, which must outlive the
- * connection. A stream that is not accepted is reset. -ENOMEM. */
+
+/* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
+ * must outlive the connection. Call it from the connection's `inbound` callback, or the stream is
+ * reset. Returns 0 or -ENOMEM. */
 int stream_accept(struct stream *s, const struct stream_protocol *offers, size_t n);
-/* Takes ownership of @s, from within `accepted`. */
+
+/* Takes ownership of @s and sets its callbacks. Call it from the protocol's `accepted` callback. */
 void stream_own(struct stream *s, const struct stream_ops *ops, void *arg);
 
-/* Queues all bytes or none. -EAGAIN: the queue is full, `drained` follows; -EFBIG: larger than the
- * queue; -EPIPE: after stream_shut; -ENOMEM. */
+/* Copies all @n bytes to the send queue, or none of them. Returns 0, -EAGAIN if the queue is full
+ * (the `drained` callback follows), -EFBIG if @n exceeds STREAM_QUEUE_MAX, -EPIPE after
+ * stream_shut, or -ENOMEM. */
 int stream_write(struct stream *s, const void *p, size_t n);
+
+/* Returns the number of bytes in the stream's send queue. */
 size_t stream_queued(const struct stream *s);
-/* Closes our direction once all queued data is sent. Data is still received. */
+
+/* Half-closes the stream: sends a FIN after the queued data. The stream still receives data. */
 void stream_shut(struct stream *s);
-/* Closes both directions: queued data is still sent, received data is dropped. The caller gives up
- * ownership. Reset when the peer takes no data, or does not close its direction, for
- * STREAM_LINGER_MS. */
+
+/* Closes the stream and ends the caller's ownership. Queued data is still sent, and received data
+ * is dropped. The stream is reset if the peer takes longer than STREAM_LINGER_MS to accept more
+ * data or to close its side. */
 void stream_close(struct stream *s);
-/* Ends the stream at once with a code of enum yamux_reset. The caller gives up ownership. */
+
+/* Aborts the stream at once and ends the caller's ownership. The peer receives @code, a value of
+ * enum yamux_reset. */
 void stream_reset(struct stream *s, uint32_t code);
-/* Resets the stream @ms from now, unless this is called again before; 0: no such time. */
+
+/* Sets a timeout: @ms from now, the stream is reset and ends with -ETIMEDOUT. Each call replaces
+ * the previous timeout, and 0 cancels it. */
 void stream_end_within(struct stream *s, uint64_t ms);
-/* Stops returning credit to the peer until stream_unhold. When called from within `data`, this
- * includes the bytes being handled. */
+
+/* Applies backpressure: until stream_unhold, the peer gets no new flow-control credit for received
+ * data. If the `data` callback calls it, this includes the bytes of that callback. */
 void stream_hold(struct stream *s);
+
+/* Ends the backpressure of stream_hold, so that the peer can continue to send. */
 void stream_unhold(struct stream *s);
 
+/* Returns the connection that carries the stream. */
 struct conn *stream_conn(const struct stream *s);
+
+/* Returns the ID of the remote peer. */
 const struct peerid *stream_peer(const struct stream *s);

@@ -14,9 +14,9 @@
 #include "net/connection/conn_internal.h"
 #include "net/connection/traffic.h"
 
-/* Accounts for the send queues of all streams of the process; only the loop's thread uses it.
- * @refused lists the streams whose write was rejected, until there is room again. @loaded lists the
- * streams that have queued more than STREAM_QUEUE_SMALL bytes. */
+/* The totals of all send queues of the process; only the loop's thread uses them. @refused lists
+ * the streams that wait for room after a rejected write, and @loaded the streams with more than
+ * STREAM_QUEUE_SMALL bytes queued. */
 static struct {
 	size_t bytes;
 	struct list refused, loaded;

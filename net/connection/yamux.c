@@ -118,7 +118,7 @@ size_t yamux_room(const struct yamux *y)
 	return used < YAMUX_QUEUE_MAX ? YAMUX_QUEUE_MAX - used : 0;
 }
 
-/* Protocol violation: only a go-away is still sent to the peer. */
+/* Fails the session, and replaces all queued frames by a go-away frame. */
 static int protocol_violation(struct yamux *y, const char *why, uint32_t detail)
 {
 	if (y->failed)
@@ -129,7 +129,7 @@ static int protocol_violation(struct yamux *y, const char *why, uint32_t detail)
 	return yamux_fail(y, -EPROTO, why, detail);
 }
 
-/* Accepts the stream that a frame opens; NULL if it is rejected. */
+/* Accepts a stream that the peer opens. Returns it, or NULL if it was rejected. */
 static struct yamux_stream *accept_stream(struct yamux *y, uint32_t id)
 {
 	struct yamux_stream *s = NULL;

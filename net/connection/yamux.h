@@ -1,6 +1,11 @@
 /*
- * Yamux: many streams over one connection. A state machine without I/O: received bytes go into
- * yamux_feed, which calls the event functions; yamux_drain returns the bytes to send, pings first.
+ * Implements yamux, which multiplexes many streams over one connection (a session). Each stream has
+ * flow control: a side may only send as many bytes as the receiver has granted as credit. The
+ * module does no I/O: received bytes go into yamux_feed, and yamux_drain returns the bytes to send.
+ *
+ * Threads: one thread at a time for each session.
+ * Ownership: the caller frees the session, and releases each stream, also one that has ended.
+ *
  * Source: the yamux specification, as go-yamux 5 implements it; "Connections and streams" in
  * docs/network.md, vectors/yamux.json.
  */
@@ -13,20 +18,28 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define YAMUX_HEADER 12
-#define YAMUX_WINDOW (256u * 1024)         /* per stream and direction; ours never grows */
-#define YAMUX_CREDIT_AT (YAMUX_WINDOW / 2) /* consumed bytes after which credit is returned */
-#define YAMUX_FRAME_MAX 65524              /* payload of one frame that we send */
-#define YAMUX_INBOUND_MAX 256              /* streams the peer may have open */
-#define YAMUX_BUFFERED_MAX (16u << 20)     /* received bytes not yet consumed, of all streams */
-#define YAMUX_PINGS_MAX 100                /* pongs waiting to be sent; further pings are ignored */
-/* bytes of queued frames; beyond it yamux_write takes nothing */
+#define YAMUX_HEADER 12 /* The size of a frame header in bytes. */
+/* The initial flow-control window of a stream in each direction, in bytes. The local receive window
+ * never grows. */
+#define YAMUX_WINDOW (256u * 1024)
+/* A stream sends a window update when its owner has consumed this many bytes. */
+#define YAMUX_CREDIT_AT (YAMUX_WINDOW / 2)
+#define YAMUX_FRAME_MAX 65524 /* Maximum payload of an outgoing frame, in bytes. */
+#define YAMUX_INBOUND_MAX 256 /* Maximum number of concurrent streams opened by the peer. */
+/* Maximum received but unconsumed bytes in a session. A stream that exceeds it is reset. */
+#define YAMUX_BUFFERED_MAX (16u << 20)
+/* Maximum number of unsent ping replies. Further pings are ignored. */
+#define YAMUX_PINGS_MAX 100
+/* yamux_write accepts no data while the send queue has this many bytes. */
 #define YAMUX_QUEUE_MAX (256u * 1024)
-#define YAMUX_CONTROL_MAX (256u * 1024) /* additional room for frames without data */
-#define YAMUX_KEEPALIVE_MS 30000
+/* Additional bytes in the send queue that are reserved for frames without payload. */
+#define YAMUX_CONTROL_MAX (256u * 1024)
+#define YAMUX_KEEPALIVE_MS 30000 /* The interval between keepalive pings. */
+/* The session fails if the peer sends nothing for this time while a ping is unanswered. */
 #define YAMUX_PONG_MS 10000
 
-enum yamux_reset { /* error codes in RST frames */
+/* The error codes in RST frames, which tell the peer why a stream was reset. */
+enum yamux_reset {
 	YAMUX_RESET_NONE = 0,
 	YAMUX_RESET_NEGOTIATION = 0x1001,
 	YAMUX_RESET_LIMIT = 0x1002,
@@ -36,54 +49,85 @@ enum yamux_reset { /* error codes in RST frames */
 };
 
 struct yamux;
-struct yamux_stream; /* valid until yamux_stream_release */
 
+/* One stream of a session. It stays allocated until yamux_stream_release or yamux_free. */
+struct yamux_stream;
+
+/* The callbacks of a session. They may open, write, close, reset and release streams. */
 struct yamux_events {
-	/* The peer opened a stream. */
+	/* Called when the peer has opened a stream. */
 	void (*opened)(void *arg, struct yamux_stream *s);
-	/* Received data; it counts as consumed only when yamux_consumed is called. */
+	/* Receives data. The peer gets new credit for it only after yamux_consumed. */
 	void (*data)(void *arg, struct yamux_stream *s, const uint8_t *p, size_t n);
-	/* The peer has closed its direction. */
+	/* Called when the peer has finished sending on the stream (FIN). */
 	void (*eof)(void *arg, struct yamux_stream *s);
-	/* The stream ended in both directions. */
+	/* Called when the peer has reset the stream, or the session has reset it because the peer
+	 * violated the protocol or a limit. */
 	void (*reset)(void *arg, struct yamux_stream *s, uint32_t code);
-	/* After a yamux_write that took less than it was given: there is credit and room again. */
+	/* Called after a short yamux_write, when the stream can accept data again. */
 	void (*writable)(void *arg, struct yamux_stream *s);
 	void *arg;
 };
 
+/* Creates a session with a copy of @ev. @dialer is true on the side that has dialled the
+ * connection. Returns 0 or -ENOMEM. */
 int yamux_new(bool dialer, const struct yamux_events *ev, uint64_t now_ms, struct yamux **ret);
-void yamux_free(struct yamux *y); /* releases all streams too */
 
-/* Processes received bytes. -EPROTO: the peer violated the protocol; -ECONNRESET: it sent go-away.
- * Drain once more and send that (a go-away, where one is due), then close. The event functions may
- * open, write, close, reset and release streams. */
+/* Frees the session and all its streams, without callbacks. @y may be NULL. */
+void yamux_free(struct yamux *y);
+
+/* Processes received bytes, and calls the callbacks. Returns 0, -EPROTO if the peer has violated
+ * the protocol, -ECONNRESET if it has ended the session, or another -errno. After an error, send
+ * the output of one more yamux_drain, which may be a go-away frame, and close the connection. */
 int yamux_feed(struct yamux *y, const uint8_t *p, size_t n, uint64_t now_ms, struct err *e);
-/* Moves all bytes to send to @out, then calls `writable` for streams that waited for room: so call
- * it again once those bytes are sent. Not from an event function. On an error nothing was moved. */
+
+/* Moves all queued frames to @out, pings first. It then calls `writable` for streams that waited
+ * for room, which may queue more, so call it again after sending @out. Callbacks must not call it.
+ * Returns 0, or -errno if the buffer cannot grow; nothing is moved then. */
 int yamux_drain(struct yamux *y, struct buf *out);
-/* When to call yamux_tick next (ms). It returns -ETIMEDOUT if the peer did not answer a keepalive
- * and sent nothing else for YAMUX_PONG_MS. */
+
+/* Returns the time in ms at which to call yamux_tick, or UINT64_MAX if the session has ended. */
 uint64_t yamux_deadline(const struct yamux *y);
+
+/* Queues a keepalive ping if one is due. Returns 0, -ETIMEDOUT if a ping is unanswered and the peer
+ * has sent nothing for YAMUX_PONG_MS, or another error that has ended the session. */
 int yamux_tick(struct yamux *y, uint64_t now_ms);
-/* Makes a keepalive ping due at once, unless one is unanswered. */
+
+/* Makes the next yamux_tick send a keepalive ping, unless an earlier ping is still unanswered. */
 void yamux_hurry(struct yamux *y);
 
-/* Ends the connection: the queued frames and a go-away are the last to be sent. */
+/* Ends the session. It queues a go-away frame with @code, after which nothing more is sent. */
 void yamux_end(struct yamux *y, uint32_t code);
-/* Round-trip time of the last keepalive; 0: not measured yet. */
+
+/* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
 uint64_t yamux_rtt_ms(const struct yamux *y);
 
+/* Opens a stream. Returns 0, -EMFILE if the stream IDs are used up, -ENOMEM, or the error that has
+ * ended the session. */
 int yamux_open(struct yamux *y, struct yamux_stream **ret);
+
+/* Stores a pointer of the caller in the stream. */
 void yamux_stream_set_arg(struct yamux_stream *s, void *arg);
+
+/* Returns the pointer that yamux_stream_set_arg has stored, or NULL. */
 void *yamux_stream_arg(const struct yamux_stream *s);
-/* Queues as many bytes as credit and room allow, possibly 0, and returns their number; `writable`
- * is called when there is room for the rest. */
+
+/* Queues as many of the @n bytes as flow control and the send queue allow, and returns their
+ * number, which may be 0. After a short write, the `writable` callback tells when to continue. */
 size_t yamux_write(struct yamux_stream *s, const void *p, size_t n);
+
+/* Reports that the caller has processed @n received bytes, so that the peer may send more. */
 void yamux_consumed(struct yamux_stream *s, size_t n);
-void yamux_shut(struct yamux_stream *s); /* closes our direction (FIN) */
+
+/* Half-closes the stream by queueing a FIN. The stream still receives data. */
+void yamux_shut(struct yamux_stream *s);
+
+/* Aborts the stream, and sends the peer @code (enum yamux_reset). The caller must still release the
+ * stream. */
 void yamux_reset(struct yamux_stream *s, uint32_t code);
-/* The owner gives up the stream: it is reset unless both directions were closed, and no event
- * follows. */
+
+/* Frees the stream, and resets it first unless both directions are closed. No callback follows. */
 void yamux_stream_release(struct yamux_stream *s);
+
+/* Returns the number of streams that have not been released. */
 size_t yamux_streams(const struct yamux *y);

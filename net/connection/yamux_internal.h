@@ -1,6 +1,6 @@
 /*
- * Shared by the two files of yamux, and private to them: yamux.c handles the connection (received
- * frames, pings, the send queue), yamux_stream.c the streams.
+ * The private state of yamux. yamux.c handles the session (received frames, pings, the send queue),
+ * and yamux_stream.c its streams. yamux.h describes threads and ownership.
  */
 #pragma once
 
@@ -26,71 +26,90 @@ struct yamux_stream {
 	struct yamux *y;
 	void *arg;
 	uint32_t id;
-	uint32_t send_credit; /* bytes we may still send */
-	uint32_t recv_credit; /* bytes the peer may still send */
-	uint32_t unconsumed;  /* received bytes the owner has not consumed */
-	uint32_t consumed;    /* bytes consumed since credit was last returned */
+	uint32_t send_credit; /* The number of bytes that the local side may still send. */
+	uint32_t recv_credit; /* The number of bytes that the peer may still send. */
+	uint32_t unconsumed;  /* Received bytes not yet reported to yamux_consumed. */
+	uint32_t consumed;    /* Bytes consumed since the last window update was sent. */
 	bool got_fin, sent_fin;
-	/* ended in both directions: frames with its id are ignored from now on */
+	/* True if the stream has ended in both directions. Frames with its ID are then ignored. */
 	bool gone;
-	bool short_credit; /* the last write was cut short for lack of credit */
-	struct list all;
-	struct hash_link by_id; /* in y->by_id until the stream is @gone */
-	struct list waiting;    /* in y->waiting while a write was cut short for lack of room */
+	bool short_credit;      /* True if a write waits for a window update from the peer. */
+	struct list all;        /* Links the stream into yamux.streams. */
+	struct hash_link by_id; /* Links the stream into yamux.by_id until it has ended. */
+	/* Links the stream into yamux.waiting while a write waits for room in the send queue. */
+	struct list waiting;
 };
 
 struct yamux {
 	struct yamux_events ev;
 	bool dialer;
-	uint32_t next_id; /* id of the next stream we open; 0: ids are used up */
+	uint32_t next_id; /* The ID for the next yamux_open, or 0 if the IDs are used up. */
 	struct list streams, waiting;
-	struct hash_table by_id;     /* the streams that have not ended; the ID is the hash */
-	size_t n_streams, n_inbound; /* not yet released */
-	size_t buffered;             /* unconsumed bytes of all streams */
+	struct hash_table by_id; /* The streams that have not ended, by their ID. */
+	/* The number of unreleased streams, and how many of them the peer has opened. */
+	size_t n_streams, n_inbound;
+	size_t buffered; /* The received but unconsumed bytes of all streams. */
 
-	/* The frame being received; @current is NULL if its payload is to be dropped. */
-	uint8_t head[YAMUX_HEADER];
-	size_t n_head;
-	uint32_t payload_left;
-	bool payload_fin;
+	uint8_t head[YAMUX_HEADER]; /* The header of the frame that is being received. */
+	size_t n_head;              /* The number of bytes in @head. */
+	uint32_t payload_left;      /* The bytes of the frame's payload that have yet to arrive. */
+	bool payload_fin; /* True if the frame has a FIN, which applies after its payload. */
+	/* The stream that receives the frame's payload, or NULL to drop the payload. */
 	struct yamux_stream *current;
 
+	/* The send queues. @urgent has pings and their replies, and is sent before @out. */
 	struct buf urgent, out;
-	unsigned pongs; /* in @urgent */
+	unsigned pongs; /* The number of ping replies in @urgent. */
 
 	bool awaiting_pong;
-	uint32_t ping_value;
-	uint64_t pinged;   /* when the ping was sent */
-	uint64_t deadline; /* for the pong, or of the next ping */
-	uint64_t rtt;
+	uint32_t ping_value; /* The value in the last ping, which the reply must repeat. */
+	uint64_t pinged;     /* The time in ms at which the last ping was queued. */
+	/* The time in ms at which the unanswered ping times out, or else the next ping is due. */
+	uint64_t deadline;
+	uint64_t rtt; /* The last round-trip time in ms, or 0 if none was measured. */
 
-	int failed; /* -errno of the first failure: only what is queued is still sent */
-	const char *why;
-	uint32_t detail;
+	/* The -errno that has ended the session, or 0. Once it is set, no frame is queued. */
+	int failed;
+	const char *why; /* A static text that explains @failed. */
+	uint32_t detail; /* A number for the error message, such as the invalid value. */
 };
 
+/* A decoded frame header. */
 struct yamux_frame {
 	uint8_t version, type;
 	uint16_t flags;
 	uint32_t id, length;
 };
 
+/* Encodes a frame header in network byte order. */
 void yamux_frame_put(const struct yamux_frame *f, uint8_t out[YAMUX_HEADER]);
+
+/* Decodes a frame header without validating it. */
 void yamux_frame_get(const uint8_t in[YAMUX_HEADER], struct yamux_frame *ret);
 
-/* Records the first failure only; @why must be a static string. */
+/* Ends the session with the error @code, unless it has already ended. @why must be a static string.
+ * Returns the session's first error. */
 int yamux_fail(struct yamux *y, int code, const char *why, uint32_t detail);
-/* Queues a frame without payload. If that is not possible, the connection fails. */
+
+/* Queues a frame without payload. If the queue is full or memory is short, the session fails. */
 void yamux_queue(struct yamux *y, enum yamux_type type, unsigned flags, uint32_t id,
 		 uint32_t length);
-/* Bytes of payload that yamux_write can still queue. */
+
+/* Returns how many bytes of payload still fit into the send queue. */
 size_t yamux_room(const struct yamux *y);
 
+/* Returns the stream with this ID, or NULL if it is unknown or has ended. */
 struct yamux_stream *yamux_stream_find(struct yamux *y, uint32_t id);
-struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id); /* NULL: out of memory */
-/* The peer closed its direction. */
+
+/* Adds a stream with this ID to the session. Returns it, or NULL if memory is short. */
+struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id);
+
+/* Handles a FIN from the peer by calling the `eof` callback. A repeated FIN is ignored. */
 void yamux_stream_got_fin(struct yamux_stream *s);
+
+/* Handles an RST from the peer: ends the stream and calls the `reset` callback. */
 void yamux_stream_got_reset(struct yamux_stream *s, uint32_t code);
-/* The peer violated the protocol or exceeded a limit on this stream: resets it and notifies its
- * owner. */
+
+/* Resets a stream on which the peer has violated the protocol or a limit, and calls the `reset`
+ * callback. */
 void yamux_stream_refuse(struct yamux_stream *s, uint32_t code);

@@ -36,8 +36,8 @@ struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id)
 	return stream;
 }
 
-/* The stream ended in both directions. Bytes the owner has not consumed still count until it
- * consumes them or releases the stream. */
+/* Marks the stream as ended in both directions. Its unconsumed bytes still count for
+ * YAMUX_BUFFERED_MAX until the owner consumes them or releases the stream. */
 static void yamux_stream_forget(struct yamux_stream *stream)
 {
 	stream->gone = true;

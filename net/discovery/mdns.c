@@ -12,8 +12,8 @@
 #define LOG_AREA "mdns"
 #include "util/log.h"
 
-#define HOPS 255   /* of sent packets: RFC 6762, section 11 */
-#define OWN_MAX 64 /* tracked addresses of this machine */
+#define HOPS 255   /* The hop limit of sent packets (RFC 6762, section 11). */
+#define OWN_MAX 64 /* Maximum number of this machine's addresses that are tracked. */
 
 #ifndef IPV6_MULTICAST_ALL
 #define IPV6_MULTICAST_ALL 29
@@ -23,9 +23,10 @@ struct port {
 	struct list item;
 	struct mdns *m;
 	uv_udp_t udp;
-	struct sockaddr_storage group; /* for IPv6 with the interface */
-	unsigned index;                /* of the interface */
-	bool seen;                     /* found by the current check */
+	/* The multicast address. For IPv6, it includes the interface as its scope. */
+	struct sockaddr_storage group;
+	unsigned index; /* The index of the network interface. */
+	bool seen;      /* True if the current check has found the interface. */
 	struct mdns_link link;
 };
 
@@ -34,7 +35,7 @@ struct mdns {
 	struct mdns_self self;
 	struct mdns_peers peers;
 	struct list ports;
-	size_t n_ports;   /* in @ports */
+	size_t n_ports;
 	size_t n_handles; /* open handles: sockets and the timer */
 	uv_timer_t timer;
 	uint64_t check_at;
@@ -132,7 +133,7 @@ static int set_option(uv_os_fd_t fd, int level, int name, const void *v, size_t 
 	return setsockopt(fd, level, name, v, (socklen_t)n) < 0 ? -errno : 0;
 }
 
-/* Receives and sends on this interface only, regardless of routes. */
+/* Joins the multicast group, and restricts the socket to its interface, regardless of routes. */
 static int mdns_join(struct port *port)
 {
 	const int no = 0, index = (int)port->index;
@@ -254,7 +255,8 @@ static struct port *port_find(const struct mdns *m, unsigned index, sa_family_t 
 	return NULL;
 }
 
-/* Opens a socket on a new interface. False if that failed. */
+/* Records an address of an interface, and opens a socket if the interface is new. Returns false if
+ * opening has failed. */
 static bool check_interface(struct mdns *m, const struct ifaddrs *face)
 {
 	const unsigned usable = IFF_UP | IFF_MULTICAST;

@@ -1,10 +1,13 @@
 /*
- * Multicast DNS: discovers peers on the local network. Uses one socket per link (an interface and
- * an address family), bound to the multicast group, so that no packet from outside the network
- * arrives; the port is shared with other responders. Checks periodically for new interfaces. A
- * socket that cannot be opened is logged, and the other links continue.
+ * Discovers peers on the local network by multicast DNS, and announces the local peer.
  *
- * Loop's thread.
+ * A link is a network interface with one address family. Each link has a socket that is bound to
+ * the multicast group, so that no packet from outside the network arrives. The port is shared with
+ * other responders. If a socket cannot be opened, the error is logged and the other links continue.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the object owns its sockets. mdns_close frees it.
+ *
  * Source: RFC 6762; go-libp2p 0.48 p2p/discovery/mdns; "mDNS" in docs/network.md.
  */
 #pragma once
@@ -19,22 +22,25 @@
 #define MDNS_PORT 5353
 #define MDNS_GROUP4 "224.0.0.251"
 #define MDNS_GROUP6 "ff02::fb"
-#define MDNS_LINKS_MAX 32 /* further links are ignored */
-/* The interval for checking the interfaces and our addresses. */
+#define MDNS_LINKS_MAX 32 /* Maximum number of sockets. Further interfaces are ignored. */
+/* The interval for checking whether the network interfaces or the host's addresses have changed. */
 #define MDNS_CHECK_MS timer_ms("mdns_check", 10000)
 
 struct mdns;
 
 struct mdns_options {
 	uv_loop_t *loop;
-	const struct host *host; /* its addresses are announced; must outlive this object */
-	/* A peer was discovered; called again for the same peer at growing intervals. False: not
-	 * accepted now; it is called again when the peer is next heard. May not call mdns_close. */
+	/* The host whose addresses are announced. It must outlive the mdns object. */
+	const struct host *host;
+	/* Receives a discovered peer, and the same peer again at growing intervals. If it returns
+	 * false, it is called again with the peer's next announcement. It must not call
+	 * mdns_close. */
 	bool (*found)(void *arg, const struct mdns_found *f);
 	void *arg;
 };
 
-/* Starts discovery; @found is called in later turns of the loop. */
+/* Starts discovery with a copy of @opt. No callback runs during the call. Returns 0 or -ENOMEM. */
 int mdns_new(const struct mdns_options *opt, struct mdns **ret, struct err *e);
-/* Closes all sockets, then calls @closed. Only once. */
+
+/* Closes all sockets. The loop then frees @m and calls @closed. Call it only once. */
 void mdns_close(struct mdns *m, void (*closed)(void *arg), void *arg);

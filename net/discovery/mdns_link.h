@@ -1,7 +1,11 @@
 /*
- * Multicast DNS on one link (an interface and an address family): when to send a query or a
- * response, and how to handle received messages. No I/O; one thread at a time; times are in ms of
- * any monotonic clock.
+ * The logic of multicast DNS on one link, which is a network interface with one address family. It
+ * decides when to send queries and responses, extracts peers from received messages, and limits how
+ * often a peer is reported. Any machine on the network can send anything, so all state is bounded.
+ *
+ * The module does no I/O. Times are in ms of any monotonic clock. The caller owns all structs, and
+ * one thread at a time may use them.
+ *
  * Source: RFC 6762 sections 5.2, 6, 8.3; zeroconf 2.2 as ipfs-cluster 1.1.6 uses it; "mDNS" in
  * docs/network.md.
  */
@@ -16,95 +20,125 @@
 #include "types/peerid.h"
 #include "util/rate.h"
 
-#define MDNS_LABEL_LEN 40 /* length of our random instance name */
-/* Between the first two queries; then 1.5 to 2.5 times as long each time, up to the second one. */
+#define MDNS_LABEL_LEN 40 /* The length of the local peer's random instance name. */
+/* The interval between the first two queries. Each further interval is 1.5 to 2.5 times as long, up
+ * to MDNS_ASK_MOST_MS. */
 #define MDNS_ASK_FIRST_MS 4000
 #define MDNS_ASK_MOST_MS 60000
-#define MDNS_DELAY_LEAST_MS 20 /* random delay of a response or the first query... */
-#define MDNS_DELAY_MOST_MS 120 /* ...so that not all peers send at once */
-#define MDNS_ANSWER_MS 1000    /* between two responses on a link */
-#define MDNS_ANNOUNCEMENTS 2   /* unsolicited responses after our addresses have changed */
-#define MDNS_HEARD_BURST 256   /* received messages that are processed in a burst... */
-#define MDNS_HEARD_RATE_MS 16  /* ...then one per interval; the others are dropped */
+/* Responses and the first query are delayed by a random time between these bounds, so that not all
+ * peers send at once. */
+#define MDNS_DELAY_LEAST_MS 20
+#define MDNS_DELAY_MOST_MS 120
+#define MDNS_ANSWER_MS 1000 /* The minimum interval between two responses on a link. */
+/* The number of unsolicited responses that are sent when the local addresses have changed. */
+#define MDNS_ANNOUNCEMENTS 2
+/* A link processes a burst of this many received messages, and then one message per
+ * MDNS_HEARD_RATE_MS. It drops the rest. */
+#define MDNS_HEARD_BURST 256
+#define MDNS_HEARD_RATE_MS 16
 
-/* Evaluates what peers on the local network announce, and limits how often a peer is reported.
- * Everybody on the network can send anything, so everything is bounded. No I/O; one thread at a
- * time; times are in ms of any monotonic clock. Source: go-libp2p 0.48 p2p/discovery/mdns; "mDNS"
- * in docs/network.md. */
+/* ---- discovered peers. Source: go-libp2p 0.48 p2p/discovery/mdns ---- */
 
-#define MDNS_ADDRESSES_MAX 16     /* per peer; further ones are ignored */
-#define MDNS_PEERS_MAX 256        /* peers remembered; new ones are ignored until one expires */
-#define MDNS_AGAIN_FIRST_MS 60000 /* first interval between two reports of a peer... */
-#define MDNS_AGAIN_MOST_MS (60 * 60 * 1000) /* ...which doubles up to this */
-#define MDNS_FORGET_MS (2 * 60 * 60 * 1000) /* after a peer was last heard */
+#define MDNS_ADDRESSES_MAX 16 /* Maximum number of addresses of a peer. The rest is ignored. */
+/* Maximum number of remembered peers. Further peers are ignored until an entry expires. */
+#define MDNS_PEERS_MAX 256
+/* The minimum interval before a discovered peer is reported to the caller again. It doubles with
+ * each report, up to MDNS_AGAIN_MOST_MS. */
+#define MDNS_AGAIN_FIRST_MS 60000
+#define MDNS_AGAIN_MOST_MS (60 * 60 * 1000)
+/* A remembered peer expires this long after its last announcement. */
+#define MDNS_FORGET_MS (2 * 60 * 60 * 1000)
 
+/* A discovered peer with at least one address. Each address includes /p2p. */
 struct mdns_found {
 	struct peerid peer;
-	struct multiaddr v[MDNS_ADDRESSES_MAX]; /* with /p2p; at least one */
+	struct multiaddr v[MDNS_ADDRESSES_MAX];
 	size_t n;
 };
 
-/* Whether an address is useful on the local network: a TCP port at an IP address or a name below
- * .local. With or without a trailing peer ID. */
+/* Returns true if @a can be used with mDNS: it has an IP address or a name below .local, a TCP
+ * port, and optionally a peer ID. */
 bool mdns_is_suitable(const struct multiaddr *a);
 
-/* Parses the addresses in a TXT record: those of the first peer named in it. @near: sent by this
- * machine, so loopback addresses are valid. False: there are none. */
+/* Reads the first peer in a TXT record, with its usable addresses, into @ret. @near means that this
+ * machine has sent the record, so loopback addresses are usable. Returns false if there is no
+ * usable address. */
 bool mdns_found_read(const struct mdns_entry *txt, bool near, struct mdns_found *ret);
 
-/* Zero-initialised: empty. */
+/* Remembers discovered peers, to limit how often each is reported. A zeroed struct is empty. */
 struct mdns_peers {
 	size_t n;
 	struct {
 		struct peerid id;
+		/* @heard_at is the time of the peer's last announcement, @again_at the earliest
+		 * time of its next report, and @wait the interval after that report. */
 		uint64_t heard_at, again_at, wait;
 	} v[MDNS_PEERS_MAX];
 };
 
-/* Records that a peer was heard; returns whether to report it now, until mdns_peers_reported is
- * called. */
+/* Records an announcement of the peer @id. Returns true if the peer should be reported, and keeps
+ * doing so until mdns_peers_reported is called. */
 bool mdns_peers_is_due(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms);
+
+/* Records that the peer @id was reported, and starts the interval until its next report. */
 void mdns_peers_reported(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms);
 
-/* Our messages, which are the same on every link. */
+/* The local peer's messages, which are the same on every link. */
 struct mdns_self {
 	struct peerid id;
-	char label[MDNS_LABEL_LEN + 1];
-	/* Complete messages; @answer is empty if we have no suitable address. */
+	char label[MDNS_LABEL_LEN + 1]; /* The random name of the local service instance. */
+	/* The encoded query and response. @answer is empty if there is no address to announce. */
 	struct buf question, answer;
 };
 
-/* After sodium_init. -ENOMEM: nothing to deinit. */
+/* Chooses a random instance name and encodes the query. sodium_init must have run. Returns 0, or
+ * -ENOMEM, after which mdns_self_deinit is not needed. */
 int mdns_self_init(struct mdns_self *s, const struct peerid *id);
+
+/* Frees the encoded messages. */
 void mdns_self_deinit(struct mdns_self *s);
-/* Sets our addresses, without /p2p. 1: they have changed; 0: unchanged. -ENOMEM: nothing was
- * changed. */
+
+/* Rebuilds the response from the @n local addresses @v, which have no /p2p. Returns 1 if the
+ * response has changed, 0 if it has not, or -ENOMEM, which keeps the old response. */
 int mdns_self_set(struct mdns_self *s, const struct multiaddr *v, size_t n);
 
+/* The schedule of queries and responses on one link. */
 struct mdns_link {
-	uint64_t ask_at, ask_wait;
-	uint64_t answer_at, answered_at; /* UINT64_MAX: none scheduled; 0: never sent */
-	unsigned announcements;          /* remaining ones */
-	struct rate heard;
+	uint64_t ask_at, ask_wait; /* The time of the next query, and the interval after it. */
+	/* @answer_at is the time of the next response, or UINT64_MAX if none is scheduled.
+	 * @answered_at is the time of the last response, or 0 if none was sent. */
+	uint64_t answer_at, answered_at;
+	unsigned announcements; /* The number of unsolicited responses still to send. */
+	struct rate heard;      /* The rate limiter for received messages. */
 };
 
+/* Initialises a link, and schedules its first query and announcements. */
 void mdns_link_init(struct mdns_link *l, uint64_t now_ms);
-/* Our addresses have changed: schedules unsolicited responses. */
+
+/* Schedules unsolicited responses. Call it when the local addresses have changed. */
 void mdns_link_announce(struct mdns_link *l, uint64_t now_ms);
-/* When to call the two functions below. */
+
+/* Returns the time at which the next query or response is due. */
 uint64_t mdns_link_deadline(const struct mdns_link *l);
-/* Whether to send the query, or the response, now; if so it counts as sent. */
+
+/* Returns true if the caller must send the query now, and then schedules the next query. */
 bool mdns_link_query_due(struct mdns_link *l, uint64_t now_ms);
+
+/* Returns true if the caller must send the response now, and then counts it as sent. */
 bool mdns_link_response_due(struct mdns_link *l, uint64_t now_ms);
 
+/* The shared state and the callback that mdns_link_receive uses. */
 struct mdns_listener {
 	const struct mdns_self *self;
 	struct mdns_peers *peers;
-	/* A peer was discovered. False: not accepted now; reported again later. */
+	/* Receives a discovered peer. If it returns false, it is called again with the peer's next
+	 * announcement. */
 	bool (*found)(void *arg, const struct mdns_found *f);
 	void *arg;
 };
-/* Processes a message received from the mDNS port. @near: sent by this machine. -EBADMSG:
- * malformed, ignored; -EBUSY: over the rate limit. */
+
+/* Processes a message from the mDNS port: schedules the response to a query, or reports the peers
+ * in a response. @near means that this machine has sent it. Returns 0, -EBADMSG if the message is
+ * malformed, or -EBUSY if it was dropped by the rate limit. */
 int mdns_link_receive(struct mdns_link *l, const struct mdns_listener *to, const uint8_t *p,
 		      size_t n, bool near, uint64_t now_ms);

@@ -281,8 +281,7 @@ static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr
 	return 0;
 }
 
-/* Appends @address as one string of a TXT record. Returns 0, -ENOMEM, or -EFBIG if it does not
- * fit. */
+/* Appends a TXT string with @address. Returns 0, -EFBIG if it does not fit, or -ENOMEM. */
 static int put_text(struct buf *out, const struct multiaddr *address)
 {
 	struct buf text = BUF_INIT(TEXT_MAX);

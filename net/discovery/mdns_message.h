@@ -1,6 +1,10 @@
 /*
- * Parses and writes the messages of multicast DNS that peer discovery needs: parses any message;
- * writes queries for our service and responses to them. Pure functions.
+ * Parses multicast DNS messages, and writes the queries and responses for the discovery service,
+ * _ipfs-cluster-discovery._udp.local. Each peer is an instance of this service.
+ *
+ * The functions keep no state, and any thread may call them. Parsed records point into the caller's
+ * message.
+ *
  * Source: RFC 1035 section 4, RFC 6762 section 18, RFC 6763; libp2p specs, mdns; vectors/mdns.json;
  * "mDNS" in docs/network.md.
  */
@@ -13,20 +17,21 @@
 #include "types/multiaddr.h"
 #include "util/buf.h"
 
-#define MDNS_MESSAGE_MAX 9000 /* bytes of a received message */
-#define MDNS_SENT_MAX 1440    /* bytes of our messages, which fit into one Ethernet packet */
-#define MDNS_ENTRIES_MAX 128  /* questions and records of a message; with more it is malformed */
-#define MDNS_NAME_MAX 255     /* bytes of a name, with length bytes and final zero */
+#define MDNS_MESSAGE_MAX 9000 /* Maximum bytes of a received message. */
+#define MDNS_SENT_MAX 1440    /* Maximum bytes of a sent message, to fit one Ethernet packet. */
+#define MDNS_ENTRIES_MAX 128  /* A message with more questions and records is rejected. */
+#define MDNS_NAME_MAX 255     /* Maximum bytes of a name, including length bytes and final zero. */
 #define MDNS_LABEL_MAX 63
-#define MDNS_JUMPS_MAX 16 /* compression pointers followed in one name */
+#define MDNS_JUMPS_MAX 16 /* Maximum number of compression pointers in one name. */
 
-/* Of our records. A Go peer dials a peer that it hears of once in this time. The reference has
- * 3200: after a failure, the two would be apart for an hour. It is so short that the records need
- * not be withdrawn at the end. */
+/* The TTL of the records that pinfs sends. ipfs-cluster-service dials a discovered peer only once
+ * per TTL, so with its own value, 3200, a failed dial would not be retried for almost an hour. The
+ * short TTL also makes it unnecessary to withdraw the records at shutdown. */
 #define MDNS_TTL_S 20
-#define MDNS_SRV_PORT 4001 /* not used by anyone; same value as in the reference */
+/* The port in the SRV record. Peers ignore it; ipfs-cluster-service sends the same value. */
+#define MDNS_SRV_PORT 4001
 
-#define MDNS_TEXT "dnsaddr=" /* prefix of a string with an address */
+#define MDNS_TEXT "dnsaddr=" /* The prefix of a TXT string that contains a multiaddr. */
 
 enum mdns_type {
 	MDNS_A = 1,
@@ -37,12 +42,14 @@ enum mdns_type {
 	MDNS_ANY = 255,
 };
 
-/* Labels with their length bytes, and a final zero. ASCII letters are in lower case. */
+/* An uncompressed DNS name in lower case: each label follows its length byte, and a zero ends the
+ * name. */
 struct mdns_name {
 	uint8_t len;
 	uint8_t bytes[MDNS_NAME_MAX];
 };
 
+/* The sections of a DNS message, in their order. */
 enum mdns_part {
 	MDNS_QUESTIONS,
 	MDNS_ANSWERS,
@@ -51,40 +58,50 @@ enum mdns_part {
 	MDNS_PARTS
 };
 
-/* A question or a record. */
+/* A question or a resource record of a DNS message. */
 struct mdns_entry {
 	enum mdns_part part;
 	struct mdns_name name;
 	uint16_t type;
-	uint32_t ttl;        /* seconds */
-	const uint8_t *data; /* in the message, @n bytes; NULL for a question */
+	uint32_t ttl; /* The record's lifetime in seconds, or 0 for a question. */
+	/* The record's @n bytes within the message, or NULL for a question. */
+	const uint8_t *data;
 	size_t n;
 };
 
 struct mdns_reader {
-	const uint8_t *p; /* the message, which must outlive the reader */
-	size_t n, at;
-	bool response;
-	uint16_t left[MDNS_PARTS];
+	const uint8_t *p;          /* The message, which must outlive the reader. */
+	size_t n, at;              /* The size of the message, and the offset of the next entry. */
+	bool response;             /* True for a response, false for a query. */
+	uint16_t left[MDNS_PARTS]; /* The number of unread entries in each section. */
 };
 
-/* Starts parsing a message. -EBADMSG: not a valid message, or one to be ignored. */
+/* Parses the header of a message, and prepares @ret for mdns_next. Returns 0, or -EBADMSG if the
+ * message is too short, exceeds a limit, or has a nonzero opcode or response code. */
 int mdns_read(const uint8_t *p, size_t n, struct mdns_reader *ret);
-/* 1: the next entry of class IN; 0: no more. -EBADMSG. */
+
+/* Reads the next question or record of the DNS class IN into @ret. Returns 1, 0 at the end of the
+ * message, or -EBADMSG if it is malformed. */
 int mdns_next(struct mdns_reader *r, struct mdns_entry *ret);
-/* The next string of a TXT record, starting at *@at (0 for the first one); false: no more. The rest
- * of a malformed record is ignored. */
+
+/* Finds the string at offset *at of a TXT record, and advances *at, which starts at 0. Returns
+ * false at the end of the record, or if the rest is malformed. */
 bool mdns_text(const struct mdns_entry *en, size_t *at, const char **ret, size_t *ret_n);
 
-/* Whether @name is that of our service, of any instance of it, or of the instance @label. */
+/* Returns true if @name is the name of the discovery service. */
 bool mdns_is_service(const struct mdns_name *name);
+
+/* Returns true if @name is any single label followed by the name of the discovery service. */
 bool mdns_is_instance(const struct mdns_name *name);
+
+/* Returns true if @name is @label followed by the name of the discovery service. */
 bool mdns_is_instance_of(const struct mdns_name *name, const char *label);
 
-/* Both functions write to an empty @out with a capacity of MDNS_SENT_MAX. @label: 1 to
- * MDNS_LABEL_MAX lower-case letters and digits. -ENOMEM. */
+/* Writes a query for peers to @out, which must be empty and allow MDNS_SENT_MAX bytes. Returns 0 or
+ * -ENOMEM. */
+int mdns_write_question(struct buf *out);
 
-int mdns_write_question(struct buf *out); /* a query for peers */
-/* A response that the peer @label has these addresses, which end in its /p2p; as many as fit.
- * Returns how many were written. */
+/* Writes a response that announces as many of the @n addresses @v as fit. Each address must end in
+ * /p2p. @label is the instance name: 1 to MDNS_LABEL_MAX lower-case letters and digits. @out must
+ * be empty and allow MDNS_SENT_MAX bytes. Returns the number of addresses written, or -ENOMEM. */
 int mdns_write_answer(const char *label, const struct multiaddr *v, size_t n, struct buf *out);

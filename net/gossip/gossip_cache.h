@@ -1,6 +1,9 @@
 /*
- * The message cache: frames of messages from the last heartbeats, for peers that send IWANT.
- * Limited in bytes; the oldest are evicted. One thread at a time; needs hash_init.
+ * Caches the messages of the last few heartbeats, for peers that request them with IWANT. Above
+ * GOSSIP_CACHE_BYTES_MAX, the oldest messages are evicted. hash_init must have run.
+ *
+ * Threads: one thread at a time.
+ * Ownership: the cache owns copies of the messages.
  */
 #pragma once
 
@@ -13,31 +16,40 @@
 #include "util/list.h"
 
 struct gossip_cached {
-	struct list item;       /* in gossip_cache.all */
-	struct hash_link by_id; /* in gossip_cache.by_id */
+	struct list item;       /* The entry in gossip_cache.all. */
+	struct hash_link by_id; /* The entry in gossip_cache.by_id. */
 	struct gossip_id id;
-	unsigned topic;
-	uint64_t heartbeat; /* when the message arrived */
+	unsigned topic; /* The index of the message's topic. */
+	/* The value of gossip_cache.heartbeat when the message was added. */
+	uint64_t heartbeat;
 	size_t n;
-	uint8_t frame[];
+	uint8_t frame[]; /* The message, encoded as a frame of @n bytes. */
 };
 
 struct gossip_cache {
-	struct list all; /* oldest first */
+	struct list all; /* The cached messages, oldest first. */
 	struct hash_table by_id;
-	uint64_t heartbeat;
-	size_t bytes;
+	uint64_t heartbeat; /* The number of heartbeats so far. */
+	size_t bytes;       /* The memory that the cached messages use. */
 };
 
+/* Initialises an empty cache. */
 void gossip_cache_init(struct gossip_cache *cache);
+
+/* Frees all cached messages and the index. */
 void gossip_cache_deinit(struct gossip_cache *cache);
-/* Adds a copy; does nothing if there is no memory. */
+
+/* Adds a copy of the encoded message @frame. Does nothing if memory is short. */
 void gossip_cache_add(struct gossip_cache *cache, const struct gossip_id *id, unsigned topic,
 		      const uint8_t *frame, size_t n);
+
+/* Returns the message with this ID, which is valid until the cache changes, or NULL. */
 struct gossip_cached *gossip_cache_find(struct gossip_cache *cache, const struct gossip_id *id);
-/* Appends the ids of messages on @topic from the last @heartbeats, the current one included: newest
- * first, as many as there is memory for. */
+
+/* Appends to @out the IDs of the messages on @topic that are less than @heartbeats heartbeats old,
+ * newest first. It stops early if @out cannot grow. */
 void gossip_cache_ids(struct gossip_cache *cache, unsigned topic, unsigned heartbeats,
 		      struct buf *out);
+
 /* Starts a new heartbeat and evicts messages that are @length heartbeats old. */
 void gossip_cache_shift(struct gossip_cache *cache, unsigned length);

@@ -1,6 +1,9 @@
 /*
- * Shared by the files of gossip, and private to them: gossip.c has topics and messages,
- * gossip_peer.c the peers, gossip_control.c control messages, gossip_mesh.c the heartbeat.
+ * The private state of gossip. gossip.c handles topics and messages, gossip_peer.c the peers,
+ * gossip_control.c the control messages, and gossip_mesh.c the heartbeat.
+ *
+ * A topic is identified by its index in gossip.topics. A set of topics is a bit mask in which bit 0
+ * is the first topic. gossip.h describes the terms, threads and ownership.
  */
 #pragma once
 
@@ -14,101 +17,149 @@
 
 #define GOSSIP_ALL_TOPICS ((1u << GOSSIP_TOPICS_MAX) - 1)
 
-/* A set of our topics is a bit mask: bit 0 is the first topic. */
+/* The state of one directly connected peer. */
 struct gossip_peer {
 	struct peerid id;
-	bool used;     /* this slot holds a peer */
-	bool up;       /* our stream to it is open */
-	bool heard;    /* its stream to us is open */
-	bool told;     /* the peer has sent its subscriptions */
-	bool outbound; /* we dialled it */
-	/* the peer sends its latest messages to all neighbours directly */
+	bool used;     /* True if this slot of gossip.peers holds a peer. */
+	bool up;       /* True while the outgoing stream to the peer is open. */
+	bool heard;    /* True while the incoming stream from the peer is open. */
+	bool told;     /* True once the peer has sent its subscriptions. */
+	bool outbound; /* True if the local peer has dialled the connection. */
+	/* True if the peer sends its gossip_publish_latest messages directly to all its neighbours,
+	 * so copies that arrive through other peers need no forwarding. */
 	bool direct;
+	/* Bit masks of the topics that the peer subscribes to, and in whose mesh it is. */
 	uint32_t subscribed, mesh;
-	uint32_t greeted;                       /* topics whose latest messages it was sent */
-	uint64_t backoff_ms[GOSSIP_TOPICS_MAX]; /* neither side may send GRAFT before */
-	/* Counts since the last heartbeat. */
+	/* Bit mask of the topics for which gossip_peer_send_latest has served the peer. */
+	uint32_t greeted;
+	/* For each topic, the time before which neither side may send GRAFT, or 0. */
+	uint64_t backoff_ms[GOSSIP_TOPICS_MAX];
+	/* Counts since the last heartbeat: the peer's frames with IHAVE, its messages with invalid
+	 * signatures, and the messages that were requested from it. */
 	unsigned ihave_rpcs, bad_signatures, asked;
-	size_t given; /* bytes of messages that it has requested */
+	size_t given; /* Bytes sent in reply to the peer's IWANT since the last heartbeat. */
 };
 
-/* Our last message on a topic. */
+/* The local peer's last message on a topic, which gossip_greet reuses for equal data. */
 struct gossip_said {
-	uint64_t hash;    /* of its data */
-	struct buf frame; /* empty on topics without `greet` */
+	uint64_t hash; /* The hash of the message's data. */
+	/* The encoded message. It is empty if the topic has no `greet` callback. */
+	struct buf frame;
 };
 
 struct gossip {
 	struct gossip_config cfg;
+	/* The mesh parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification. */
 	unsigned d, d_low, d_high, d_out, d_lazy;
 	struct gossip_topic topics[GOSSIP_TOPICS_MAX];
-	char *names[GOSSIP_TOPICS_MAX]; /* allocated names of @topics */
+	/* The owned strings that the names in @topics point to. */
+	char *names[GOSSIP_TOPICS_MAX];
 	unsigned n_topics;
 	struct gossip_peer peers[GOSSIP_PEERS_MAX];
 	struct gossip_seen seen;
 	struct gossip_past past;
-	struct gossip_latest latest; /* sent to peers that arrive */
+	struct gossip_latest latest; /* The messages that are retained for later subscribers. */
 	struct gossip_twins twins;
 	struct gossip_cache cache;
 	struct gossip_counts counts;
-	uint64_t seqno; /* of the next message */
+	uint64_t seqno; /* The sequence number of the next published message. */
 	struct gossip_said said[GOSSIP_TOPICS_MAX];
-	uint64_t heard[GOSSIP_TOPICS_MAX]; /* hashes of the last data of other authors */
-	uint64_t deadline;                 /* of the heartbeat */
+	/* For each topic, the hash of the data of the last delivered message. */
+	uint64_t heard[GOSSIP_TOPICS_MAX];
+	uint64_t deadline; /* The time in ms of the next heartbeat. */
 };
 
-/* State while one frame of a peer is processed, with the answer that is being collected. */
+/* The state during the processing of one received frame, including the reply being collected. */
 struct gossip_turn {
 	struct gossip *g;
 	struct gossip_peer *peer;
 	uint64_t now_ms;
-	bool subscribed, ihave;   /* which kinds the frame contained */
-	uint32_t graft, prune;    /* topics */
-	struct buf iwant, answer; /* ids to request; frames of requested messages */
+	bool subscribed, ihave; /* Whether the frame contained subscriptions, and IHAVE. */
+	/* Bit masks of the topics for which the reply has GRAFT and PRUNE. */
+	uint32_t graft, prune;
+	/* @iwant has the message IDs to request from the peer. @answer has the encoded messages
+	 * that the peer has requested. */
+	struct buf iwant, answer;
 };
 
 /* ---- gossip.c ---- */
+
+/* Returns the name of the topic with the index @topic. */
 struct gossip_bytes gossip_topic_name(const struct gossip *g, unsigned topic);
-/* -1: not subscribed. */
+
+/* Returns the index of the topic @name, or -1 if the local peer has not subscribed to it. */
 int gossip_topic_find(const struct gossip *g, struct gossip_bytes name);
-/* Counts the frame as dropped if the queue is full. */
+
+/* Queues @frame for @p. If the queue is full, it counts the frame as dropped and returns false. */
 bool gossip_send(struct gossip *g, const struct gossip_peer *p, const struct buf *frame);
-/* Appends the message with which a topic greets @peer, if any. The same data is sent in the same
- * message each time, so that peers that have it drop it by its id. */
+
+/* Appends to @out a message with the data that the topic's `greet` callback provides for @peer, if
+ * any. Unchanged data reuses the previous message, so that peers recognise the duplicate by its
+ * ID. */
 void gossip_greet(struct gossip *g, unsigned topic, const struct peerid *peer, uint64_t now_ms,
 		  struct buf *out);
 
 /* ---- gossip_peer.c ---- */
+
+/* Returns the state of the peer @id, or NULL if the peer is unknown. */
 struct gossip_peer *gossip_peer_find(struct gossip *g, const struct peerid *id);
-/* Adds the peer if it is new. NULL: too many peers. */
+
+/* Returns the state of the peer @id, adding it if necessary, or NULL if all slots are in use. */
 struct gossip_peer *gossip_peer_get(struct gossip *g, const struct peerid *id);
-/* True while we may not send GRAFT to the peer. */
+
+/* Returns true while the backoff after a PRUNE forbids sending GRAFT for @topic to the peer. */
 bool gossip_peer_backs_off(const struct gossip_peer *p, unsigned topic, uint64_t now_ms);
+
+/* Records that @p has subscribed to @topic, or has unsubscribed. Unknown topics are ignored. */
 void gossip_peer_subscription(struct gossip *g, struct gossip_peer *p, struct gossip_bytes topic,
 			      bool subscribe);
-/* Greets the peer on the topics to which it has newly subscribed, and sends the latest messages. */
+
+/* Sends @p the retained messages (gossip_latest.h) and the `greet` message of each topic to which
+ * it has newly subscribed. */
 void gossip_peer_send_latest(struct gossip *g, struct gossip_peer *p, uint64_t now_ms);
-/* Start of a heartbeat: resets counters and frees slots of disconnected peers. */
+
+/* Resets the peers' per-heartbeat counters, and frees the slots of disconnected peers whose backoff
+ * has expired. */
 void gossip_peers_shift(struct gossip *g, uint64_t now_ms);
 
 /* ---- gossip_control.c ---- */
+
+/* Handles one ID of a received IHAVE: adds an IWANT to the reply if the message is unknown. */
 void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct gossip_id *id);
+
+/* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */
 void gossip_control_iwant(void *turn, const struct gossip_id *id);
+
+/* Handles a received GRAFT: adds the peer to the mesh, or replies with PRUNE if a backoff is
+ * running or the mesh is full. */
 void gossip_control_graft(void *turn, struct gossip_bytes topic);
+
+/* Handles a received PRUNE: removes the peer from the mesh, and starts a backoff of @backoff_s
+ * seconds, or of the default length if that is 0. */
 void gossip_control_prune(void *turn, struct gossip_bytes topic, uint64_t backoff_s);
-/* After the new message @id: requests the earlier messages of @author from the peer, once. */
+
+/* Adds an IWANT for the earlier messages of @author to the reply, if a topic's `wants_past` asks
+ * for them. @id is the message that has just arrived. This happens once for each author. */
 void gossip_control_past(struct gossip_turn *turn, const struct peerid *author,
 			 const struct gossip_id *id);
-/* Sends the collected answer. */
+
+/* Sends the reply that was collected in @turn, if the stream to the peer is open. */
 void gossip_control_answer(struct gossip_turn *turn);
 
 /* ---- gossip_mesh.c ---- */
+
+/* Returns the number of peers in the mesh of @topic. */
 size_t gossip_mesh_size(const struct gossip *g, unsigned topic);
-/* Adds @p to the meshes of those @topics that have too few peers, unless a backoff forbids it.
- * Returns the topics for which a GRAFT is to be sent. */
+
+/* Adds @p to the mesh of each topic in the mask @topics that has too few peers, unless a backoff
+ * forbids it. Returns the mask of the topics for which the caller must send GRAFT. */
 uint32_t gossip_mesh_join(struct gossip *g, struct gossip_peer *p, uint32_t topics,
 			  uint64_t now_ms);
+
+/* Removes @p from the mesh of @topic, and keeps it out at least until the time @until_ms. */
 void gossip_mesh_leave(struct gossip_peer *p, unsigned topic, uint64_t until_ms);
-/* Sends GRAFT and PRUNE together with the rest of @c. If that fails, the GRAFT is undone. */
+
+/* Adds GRAFT and PRUNE for the topic masks @graft and @prune to @c, and sends @c to the peer. If
+ * sending fails, the peer is removed from the meshes of @graft again. */
 void gossip_mesh_send_control(struct gossip *g, struct gossip_peer *p, uint32_t graft,
 			      uint32_t prune, struct gossip_rpc_control *c);

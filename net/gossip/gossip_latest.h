@@ -1,7 +1,10 @@
 /*
- * Messages that replace one another, such as our metrics: the latest message of each key is kept
- * and sent to each peer that subscribes later, so nothing needs to be published to all peers when
- * one arrives. One thread at a time.
+ * Retains the latest published message for each topic and key, such as the current value of a
+ * metric. A peer that subscribes later gets these messages directly, so they need not be published
+ * to all peers again.
+ *
+ * Threads: one thread at a time.
+ * Ownership: the struct owns copies of the messages and keys.
  */
 #pragma once
 
@@ -11,21 +14,30 @@
 #include "util/buf.h"
 #include "util/list.h"
 
-#define GOSSIP_LATEST_MAX 512 /* messages; the one published first is evicted */
+#define GOSSIP_LATEST_MAX 512 /* Maximum number of retained messages. The oldest is evicted. */
 
 struct gossip_latest {
-	struct list all; /* oldest first */
+	struct list all; /* The retained messages, oldest first. */
 	size_t n;
 };
 
+/* Initialises an empty set of retained messages. */
 void gossip_latest_init(struct gossip_latest *l);
+
+/* Frees all retained messages. */
 void gossip_latest_deinit(struct gossip_latest *l);
-/* Stores a copy of the frame until @until_ms, replacing the one with the same topic and key.
- * @reached: it was sent to some peer. Stores nothing if there is no memory. */
+
+/* Retains a copy of @frame until the time @until_ms, replacing the message with the same topic and
+ * key. @reached tells whether the message was already sent to any peer. Stores nothing if memory is
+ * short. */
 void gossip_latest_put(struct gossip_latest *l, unsigned topic, const char *key, uint64_t until_ms,
 		       const struct buf *frame, bool reached);
-/* Appends the unexpired frames of @topics whose `reached` flag equals @reached. */
+
+/* Appends unexpired messages of the topics in the mask @topics to @out. If @reached is true, it
+ * selects the messages that were already sent to a peer, otherwise the unsent messages. Returns 0,
+ * or -errno if the buffer cannot grow. */
 int gossip_latest_get(struct gossip_latest *l, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
-/* Sets the `reached` flag of all messages of @topics. */
+
+/* Marks all messages of the topics in the mask @topics as sent to a peer. */
 void gossip_latest_reached(struct gossip_latest *l, uint32_t topics);

@@ -1,26 +1,35 @@
 /*
- * Requests the recent messages of authors that this peer has not heard before, because a reference
- * peer cannot be asked for its heads: it announces them every one or two minutes, and keeps its
- * messages for one. The numbers of an author increase by one over all topics, so its first message,
- * usually a metric within 15 s, reveals the ids before it; IWANT is answered even without an IHAVE.
- * One thread at a time. Source: go-libp2p-pubsub 0.16, where seqnos are assigned and IWANT is
- * answered.
+ * Computes the IDs of the recent messages of a newly seen author, so that they can be requested.
+ *
+ * This speeds up the first sync with ipfs-cluster-service, which cannot be asked for its CRDT
+ * heads. It announces them every one or two minutes, and caches its messages for one minute. An
+ * author numbers its messages consecutively across all topics. So the first message that arrives,
+ * usually a metric within 15 s, reveals the earlier IDs, and peers answer IWANT even without an
+ * IHAVE.
+ *
+ * One thread at a time may use the struct, which starts zeroed and owns no memory.
+ *
+ * Source: go-libp2p-pubsub 0.16, where seqnos are assigned and IWANT is answered.
  */
 #pragma once
 
 #include "net/gossip/gossip_rpc.h"
 
-#define GOSSIP_PAST_IDS 64         /* a member publishes about 16 a minute, and one per pin */
-#define GOSSIP_PAST_AUTHORS_MAX 64 /* authors tracked */
+/* The number of earlier messages to request. A cluster member publishes about 16 messages a minute,
+ * and one for each pin. */
+#define GOSSIP_PAST_IDS 64
+/* Maximum number of authors whose earlier messages are requested. */
+#define GOSSIP_PAST_AUTHORS_MAX 64
 
 struct gossip_past {
-	/* The first id received from each author. */
+	/* The ID of the first message that was received from each author. */
 	struct gossip_id first[GOSSIP_PAST_AUTHORS_MAX];
 	size_t n;
 };
 
-/* Whether @id is one of those that were requested. */
+/* Returns true if @id is one of the earlier message IDs that gossip_past_ask has produced. */
 bool gossip_past_has(const struct gossip_past *past, const struct gossip_id *id);
-/* Records @id as the first one of its author and appends the previous ids to @out, latest first.
- * Does nothing if the author is known, or over the limit. */
+
+/* Records @id as the first message received from its author, and appends the preceding IDs to @out,
+ * newest first. Does nothing if the author is already recorded or the table is full. */
 void gossip_past_ask(struct gossip_past *past, const struct gossip_id *id, struct buf *out);

@@ -1,5 +1,9 @@
 /*
- * Parses and writes the frames (RPCs) of gossipsub, and signs their messages. Any thread.
+ * Parses and writes the frames (RPCs) of gossipsub, and signs and verifies their messages.
+ *
+ * The functions keep no state, and any thread may call them. The structs only point to memory of
+ * the caller.
+ *
  * Source: libp2p specs, pubsub (strict signing); ipfs-cluster defines the ids of messages;
  * vectors/gossipsub.json.
  */
@@ -16,7 +20,7 @@
 #include "util/err.h"
 
 struct gossip_bytes {
-	const uint8_t *p; /* NULL: field not present */
+	const uint8_t *p; /* The bytes of a field, or NULL if the field is absent. */
 	size_t n;
 };
 
@@ -24,37 +28,42 @@ struct gossip_id {
 	uint8_t bytes[GOSSIP_ID_BYTES];
 };
 
+/* A published message. @from is the author's peer ID, and @key its optional public key. */
 struct gossip_message {
 	struct gossip_bytes from, data, seqno, topic, signature, key;
 };
 
-/* Called for the contents of a frame. Ids of another length than ours are skipped. All pointers are
- * invalid after the call. */
+/* Callbacks that receive the parts of a frame. Their pointer arguments are only valid during the
+ * call. Message IDs whose length is not GOSSIP_ID_BYTES are skipped. */
 struct gossip_rpc_events {
 	void (*subscription)(void *arg, struct gossip_bytes topic, bool subscribe);
 	void (*message)(void *arg, const struct gossip_message *m);
 	void (*ihave)(void *arg, struct gossip_bytes topic, const struct gossip_id *id);
 	void (*iwant)(void *arg, const struct gossip_id *id);
 	void (*graft)(void *arg, struct gossip_bytes topic);
-	/* 0: not present. */
+	/* Receives a PRUNE. @backoff_s is 0 if the peer has not specified a backoff. */
 	void (*prune)(void *arg, struct gossip_bytes topic, uint64_t backoff_s);
 };
 
-/* Calls nothing for a malformed frame: -EBADMSG. */
+/* Parses a frame, and passes its parts to @ev. Returns 0, or -EBADMSG without any callback if the
+ * frame is malformed or too large. */
 int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *ev, void *arg,
 		    struct err *e);
 
-/* The functions below append one frame, or nothing: -ENOMEM, -EFBIG (over the limit of @out).
- * Concatenated frames are one frame with the contents of both. */
+/* The functions that write a frame return 0, -ENOMEM, or -EFBIG if it exceeds the limit of @out.
+ * After an error, @out is unchanged. Two concatenated frames form one valid frame. */
 
-/* At most GOSSIP_TOPICS_MAX topics. */
+/* Appends a frame that subscribes to @n topics, at most GOSSIP_TOPICS_MAX. Returns 0 or -errno. */
 int gossip_rpc_subscriptions(const struct gossip_bytes *topics, size_t n, struct buf *out);
+
+/* Appends a frame that contains the message @m. Returns 0 or -errno. */
 int gossip_rpc_message(const struct gossip_message *m, struct buf *out);
 
+/* The control messages for one outgoing frame. @graft and @prune hold names of topics. */
 struct gossip_rpc_control {
 	struct gossip_bytes graft[GOSSIP_TOPICS_MAX], prune[GOSSIP_TOPICS_MAX];
 	size_t n_graft, n_prune;
-	uint64_t backoff_s; /* of each prune */
+	uint64_t backoff_s; /* The backoff in seconds that each PRUNE requests. */
 	struct {
 		struct gossip_bytes topic;
 		const struct gossip_id *ids;
@@ -64,17 +73,24 @@ struct gossip_rpc_control {
 	const struct gossip_id *iwant;
 	size_t n_iwant;
 };
+
+/* Appends a frame that contains the control messages @c. Returns 0 or -errno. */
 int gossip_rpc_control(const struct gossip_rpc_control *c, struct buf *out);
 
 /* ---- one message: its author, id and signature ---- */
 
-/* -EBADMSG: the author or seqno has an invalid length. To be checked first. */
+/* Parses the author's peer ID into @ret. Call it first for a received message. Returns 0, or
+ * -EBADMSG if the author or the length of the sequence number is invalid. */
 int gossip_message_author(const struct gossip_message *m, struct peerid *ret);
-/* The first 16 bytes of the author and the seqno. The author must be valid. */
+
+/* Computes the message ID: the first 16 bytes of the author, then the sequence number. Both fields
+ * must be valid, which gossip_message_author checks. */
 void gossip_message_id(const struct gossip_message *m, struct gossip_id *ret);
-/* -EBADMSG: no valid signature of the author. -ENOMEM. */
+
+/* Verifies the author's signature. Returns 0, -EBADMSG if it is missing or invalid, or -ENOMEM. */
 int gossip_message_verify(const struct gossip_message *m);
-/* Signs @m, whose from, data, seqno and topic must be set, with the key of @self, and points its
- * signature to @signature, which must outlive @m. -ENOMEM. */
+
+/* Signs the fields from, data, seqno and topic of @m with the key of @self. m->signature then
+ * points to the buffer @signature, which must outlive @m. Returns 0 or -ENOMEM. */
 int gossip_message_sign(struct gossip_message *m, const struct identity *self,
 			uint8_t signature[64]);

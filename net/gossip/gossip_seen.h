@@ -1,6 +1,8 @@
 /*
- * The message ids of the last half hour: in two sets, of which the older one is dropped when the
- * newer one covers that time. One thread at a time; after sodium_init.
+ * Remembers the IDs of recent messages, to detect duplicates. New IDs go into the newer of two
+ * sets. When that set is GOSSIP_SEEN_MS old or full, it replaces the older set.
+ *
+ * One thread at a time may use the struct, which owns both sets. sodium_init must have run.
  */
 #pragma once
 
@@ -12,11 +14,17 @@
 
 struct gossip_seen {
 	struct cid_set newer, older;
-	uint64_t since_ms; /* when @newer was begun */
+	uint64_t since_ms; /* The time at which the set @newer was started. */
 };
 
+/* Initialises @s without any message IDs. */
 void gossip_seen_init(struct gossip_seen *s, uint64_t now_ms);
+
+/* Frees both sets of message IDs. */
 void gossip_seen_deinit(struct gossip_seen *s);
+
+/* Returns true if @id was added and has not been evicted yet. */
 bool gossip_seen_has(const struct gossip_seen *s, const struct gossip_id *id);
-/* If there is no memory for another id, the older ones are dropped. */
+
+/* Remembers @id. If memory is short, it evicts the older set of IDs to make room. */
 void gossip_seen_add(struct gossip_seen *s, const struct gossip_id *id, uint64_t now_ms);

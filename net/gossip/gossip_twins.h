@@ -1,8 +1,11 @@
 /*
- * Detects two peers with the same identity, for example after a machine was cloned. Each process
- * numbers its messages by one, beginning with its start time in ns, so the messages of one process
- * form a series, and a restart begins a new one. If an earlier series continues long after a later
- * one began, two processes use the identity. One thread at a time.
+ * Detects twins: two processes with the same peer ID, for example after a machine was cloned.
+ *
+ * A process numbers its messages consecutively, beginning with its start time in ns. So its
+ * sequence numbers form a series, and a restart begins a new series. If an earlier series continues
+ * long after a later one began, two processes use the ID.
+ *
+ * One thread at a time may use the struct, which starts zeroed and owns no memory.
  */
 #pragma once
 
@@ -11,32 +14,41 @@
 
 #include "types/peerid.h"
 
-#define GOSSIP_TWINS_AUTHORS_MAX 512 /* the one silent for longest is evicted */
-/* A greater difference means two series: of processes started at least a millisecond apart. No peer
- * loses so many messages in a row. */
+/* Maximum number of tracked authors. The author that has been silent longest is evicted. */
+#define GOSSIP_TWINS_AUTHORS_MAX 512
+/* Sequence numbers that differ by this much come from different processes, because no peer loses so
+ * many messages in a row. The value equals one millisecond between the start times. */
 #define GOSSIP_TWINS_GAP 1000000ull
-/* Messages are cached and forwarded for a minute or two: late messages from before a restart arrive
- * within this time. */
+/* Messages of two processes must overlap for this time to prove that both are running. A shorter
+ * overlap can follow a restart, because old messages are cached and forwarded for a minute or
+ * two. */
 #define GOSSIP_TWINS_MS (3 * 60 * 1000)
-#define GOSSIP_TWINS_SILENT_MS 60000 /* a process silent for longer has ended */
+/* A process counts as stopped if no message of it has arrived for this time. */
+#define GOSSIP_TWINS_SILENT_MS 60000
 
+/* The consecutively numbered messages of one process. */
 struct gossip_series {
-	uint64_t number;             /* the last one received */
-	uint64_t began_ms, heard_ms; /* heard_ms 0: no series */
+	uint64_t number; /* The sequence number of the last received message. */
+	/* The arrival times of the first and the last message. @heard_ms is 0 if the series is
+	 * unused. */
+	uint64_t began_ms, heard_ms;
 };
 
 struct gossip_twins {
 	struct gossip_twin {
 		struct peerid author;
 		struct gossip_series one, other;
-		uint64_t proved_ms; /* when both series were last active; 0: never */
+		/* The last time at which both series were found active, or 0 for never. */
+		uint64_t proved_ms;
 	} v[GOSSIP_TWINS_AUTHORS_MAX];
 	size_t n;
 };
 
-/* Records a message of @author with a valid signature. */
+/* Records the sequence number of a message from @author. Its signature must have been verified. */
 void gossip_twins_note(struct gossip_twins *t, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms);
-/* Copies at most @cap identities that two peers used within the last GOSSIP_TWINS_MS. */
+
+/* Copies to @ret at most @cap peer IDs that two processes have used within the last
+ * GOSSIP_TWINS_MS. Returns their number. */
 size_t gossip_twins_get(const struct gossip_twins *t, uint64_t now_ms, struct peerid *ret,
 			size_t cap);

@@ -1,6 +1,10 @@
 /*
- * Runs gossip over the host's streams: one outgoing stream to each peer that supports it, on which
- * only we write, and the peers' streams to us, which are only read. Loop's thread.
+ * Runs gossip (gossip.h) over the host's streams. It writes to one outgoing stream for each peer
+ * that supports the protocol, and only reads the streams that peers open.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the object owns its streams and its gossip instance. pubsub_close frees it.
+ *
  * Source: "Gossip" in docs/network.md.
  */
 #pragma once
@@ -8,39 +12,55 @@
 #include "net/gossip/gossip.h"
 #include "net/host/host.h"
 
-/* All peers of a cluster support this version: the reference, also newer ones, and every release
- * of this program. */
+/* The only protocol version that is offered. ipfs-cluster-service and every release of pinfs
+ * support it. */
 #define PUBSUB_PROTOCOL "/meshsub/1.1.0"
-/* Bytes queued for one peer; further frames are dropped, as in the reference. */
+/* Maximum bytes queued for one peer. Further frames are dropped, as ipfs-cluster-service does. */
 #define PUBSUB_QUEUE_MAX (1u << 20)
-/* Memory for incomplete frames of all peers: beyond it, the stream of the peer with the most is
- * reset. */
+/* Maximum bytes for the incomplete frames of all peers. Above it, the stream of the peer that uses
+ * the most memory is reset. */
 #define PUBSUB_PARTIAL_MAX (48u << 20)
-/* After this many malformed frames within the time below, a peer's streams are rejected until that
- * time has passed. */
+/* A peer's streams are rejected while it has sent this many malformed frames within the last
+ * PUBSUB_STRIKES_MS. */
 #define PUBSUB_STRIKES_MAX 4
 #define PUBSUB_STRIKES_MS (10 * 60 * 1000)
-/* A broken outgoing stream is reopened at a random time within this one. Two peers with the same
- * identity replace each other's streams: after a fixed delay, the regular messages of one of them
- * could be lost every time. */
+/* A broken outgoing stream is reopened after a random delay of up to this time. The delay is random
+ * because two processes with the same peer ID displace each other's streams: with a fixed delay,
+ * the periodic messages of one process could be lost every time. */
 #define PUBSUB_REOPEN_MS 1000
 
 struct pubsub;
 
-/* Sets `send` and `arg` of @cfg. Registers its protocols with @h, so call it before @h connects.
- * After an error, close @h before the loop runs. */
+/* Creates the object and registers its protocol with @h, which must not have connections yet.
+ * cfg->send and cfg->arg are ignored. Returns 0 or -errno. After an error, close @h before the loop
+ * runs. */
 int pubsub_new(struct host *h, uv_loop_t *loop, const struct gossip_config *cfg,
 	       struct pubsub **ret, struct err *e);
-/* To be called after host_close has ended, which still uses this object while it ends the streams.
- * Calls @closed when the object is freed. */
+
+/* Lets the loop free @p and then call @closed. Call it only after host_close has completed, because
+ * the host uses @p while it ends the streams. */
 void pubsub_close(struct pubsub *p, void (*closed)(void *arg), void *arg);
+
+/* Subscribes to a topic, before the first peer connects. Returns 0 or an error of
+ * gossip_subscribe. */
 int pubsub_subscribe(struct pubsub *p, const struct gossip_topic *t);
-void pubsub_leave(struct pubsub *p, const char *topic); /* see gossip_leave */
+
+/* Stops delivering and forwarding the messages of @topic at shutdown. Peers are not notified. */
+void pubsub_leave(struct pubsub *p, const char *topic);
+
+/* Publishes a message on @topic. Unless @ret_reached is NULL, it gets the number of peers for which
+ * the message was queued. Returns 0 or an error of gossip_publish. */
 int pubsub_publish(struct pubsub *p, const char *topic, const void *data, size_t n,
 		   size_t *ret_reached);
-/* See gossip_publish_latest; the message expires after @valid_ms. */
+
+/* Publishes a message like pubsub_publish, and retains it for peers that subscribe within
+ * @valid_ms. It replaces the retained message with the same @key (see gossip_publish_latest). */
 int pubsub_publish_latest(struct pubsub *p, const char *topic, const char *key, uint64_t valid_ms,
 			  const void *data, size_t n, size_t *ret_reached);
-size_t pubsub_cloned(const struct pubsub *p, struct peerid *ret,
-		     size_t cap);               /* see gossip_cloned */
-struct gossip *pubsub_gossip(struct pubsub *p); /* for statistics */
+
+/* Copies to @ret at most @cap peer IDs that two processes are using at the same time. Returns their
+ * number. */
+size_t pubsub_cloned(const struct pubsub *p, struct peerid *ret, size_t cap);
+
+/* Returns the gossip instance, for reading its statistics. */
+struct gossip *pubsub_gossip(struct pubsub *p);

@@ -1,6 +1,10 @@
 /*
- * The address book: the known addresses of peers, each with its expiry. No I/O; one thread at a
- * time. Times are in ms of any monotonic clock.
+ * The address book stores the known addresses of peers, each with an expiry that depends on its
+ * source. It does no I/O. Times are in ms of any monotonic clock.
+ *
+ * Threads: one thread at a time.
+ * Ownership: the book stores copies of addresses, and returns copies.
+ *
  * Source: go-libp2p 0.48 peerstore; "Dialling" in docs/network.md.
  */
 #pragma once
@@ -13,47 +17,62 @@
 #include "types/peerid.h"
 
 #define ADDRBOOK_PEERS_MAX 4096
-#define ADDRBOOK_PER_PEER_MAX 32
-#define ADDRBOOK_HOUR_MS (60 * 60 * 1000)
+#define ADDRBOOK_PER_PEER_MAX 32          /* Maximum number of addresses of one peer. */
+#define ADDRBOOK_HOUR_MS (60 * 60 * 1000) /* The lifetime of an ADDRBOOK_REPORTED address. */
+/* The lifetime of an ADDRBOOK_DISCOVERED address. */
 #define ADDRBOOK_DISCOVERED_MS (5 * 60 * 1000)
-/* For what a peer announced, after it disconnected. */
+/* The addresses that a peer has announced stay valid for this time after it disconnects. */
 #define ADDRBOOK_AFTERWARDS_MS (15 * 60 * 1000)
 
 enum addrbook_source {
-	ADDRBOOK_ANNOUNCED, /* announced by the peer itself: while connected, then 15 minutes */
-	ADDRBOOK_REPORTED,  /* from a file or from another peer: an hour */
-	/* From mDNS, which has no authentication, or from a user before the first connection:
-	 * 5 minutes; used for dialling, never passed on. */
+	/* The peer itself has announced the address. It expires 15 minutes after the peer
+	 * disconnects. */
+	ADDRBOOK_ANNOUNCED,
+	/* The address comes from a file or from another peer. It expires after an hour. */
+	ADDRBOOK_REPORTED,
+	/* The address is unverified: it comes from mDNS, or from a user before the first
+	 * connection. It is dialled but never passed on, and expires after 5 minutes. */
 	ADDRBOOK_DISCOVERED,
-	ADDRBOOK_CONFIGURED, /* from the configuration: never expires */
+	ADDRBOOK_CONFIGURED, /* The address comes from the configuration, and never expires. */
 };
 
 struct addrbook;
 
+/* Creates an empty address book. Returns 0 or -ENOMEM. */
 int addrbook_new(struct addrbook **ret);
+
+/* Frees the book and its addresses. @b may be NULL. */
 void addrbook_free(struct addrbook *b);
 
-/* Stored without a trailing /p2p/@peer, in order of arrival. An address from several sources lives
- * until the last of them expires. -EINVAL: it names another peer, or is empty; -ENOSPC: over a
- * limit. If there are too many peers, one known from ADDRBOOK_REPORTED alone is evicted for a new
- * one with a better source. */
+/* Appends @a, without a trailing /p2p part, to the addresses of @peer. An address with several
+ * sources gets the latest of their expiries. If the book is full and @source is not
+ * ADDRBOOK_REPORTED, a peer that has only reported or discovered addresses is evicted. Returns 0,
+ * -EINVAL if @a is empty or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
 int addrbook_add(struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
 		 enum addrbook_source source, uint64_t now_ms);
-/* The peer announces its addresses anew: what it announced before expires at @until, or before. */
+
+/* Lets the addresses that @peer has announced so far expire at the time @until at the latest. Call
+ * it before adding the addresses of a new announcement. */
 void addrbook_expire_announced(struct addrbook *b, const struct peerid *peer, uint64_t until);
-/* The peer disconnected: what it announced expires in 15 minutes. */
+
+/* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */
 void addrbook_disconnected(struct addrbook *b, const struct peerid *peer, uint64_t now_ms);
-/* While a peer is @kept, its addresses are removed only to make room. */
+
+/* Sets whether the book keeps the expired addresses of @peer. If @kept is true, they are only
+ * removed to make room for new addresses. Returns 0, -ENOSPC or -ENOMEM. */
 int addrbook_keep(struct addrbook *b, const struct peerid *peer, bool kept, uint64_t now_ms);
 
-/* Whether this address is known and has not expired. */
+/* Returns true if @a is a known address of @peer and has not expired. */
 bool addrbook_has(const struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
 		  uint64_t now_ms);
-/* Copies at most @cap addresses, those not expired first; returns their number. */
+
+/* Copies at most @cap addresses of @peer to @ret, unexpired ones first. Returns their number. */
 size_t addrbook_get(struct addrbook *b, const struct peerid *peer, uint64_t now_ms,
 		    struct multiaddr *ret, size_t cap);
-/* Calls @fn for each peer with an address from a source better than ADDRBOOK_DISCOVERED, until it
- * returns false. @fn may not change the book. */
+
+/* Calls @fn with each peer and its addresses, until @fn returns false. Leaves out addresses whose
+ * only source is ADDRBOOK_DISCOVERED, and peers without other addresses. @fn must not change the
+ * book. */
 void addrbook_each(struct addrbook *b, uint64_t now_ms,
 		   bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
 			      size_t n),

@@ -1,7 +1,10 @@
 /*
- * Rate and connection limits per remote IP address. An IPv6 address counts as its /56, which is
- * what one customer gets. Loopback is not limited. No I/O; one thread at a time; times are in ms of
- * any monotonic clock.
+ * Limits the number and the rate of incoming connections from each IP address. IPv6 addresses are
+ * grouped by their /56 prefix, which is what one customer of a provider gets. Loopback is not
+ * limited. Times are in ms of any monotonic clock.
+ *
+ * The module does no I/O. One thread at a time may use a struct flood, which owns no memory.
+ *
  * Source: go-libp2p 0.48 resource manager; "Dialling" in docs/network.md.
  */
 #pragma once
@@ -13,18 +16,21 @@
 
 #include "util/rate.h"
 
-#define FLOOD_AT_ONCE_MAX 8 /* open connections per address */
-#define FLOOD_BURST 16      /* new connections of one address in a burst... */
-#define FLOOD_RATE_MS 5000  /* ...then one per interval */
-/* Addresses tracked; the one with the most left of its burst is evicted. */
+#define FLOOD_AT_ONCE_MAX 8 /* Maximum number of concurrent connections from one address. */
+#define FLOOD_BURST 16      /* An address may open this many connections in a burst. */
+/* After a burst, an address may open one connection per this interval. */
+#define FLOOD_RATE_MS 5000
+/* Maximum number of tracked addresses. A new address evicts the address that is furthest from its
+ * rate limit. */
 #define FLOOD_KNOWN_MAX 256
 
-/* The address or network that a connection counts for. */
+/* The IPv4 address or IPv6 prefix to whose limits a connection counts. */
 struct flood_key {
-	uint8_t n; /* bytes in @ip; 0: not limited */
+	uint8_t n; /* The number of bytes in @ip, or 0 if no limit applies. */
 	uint8_t ip[16];
 };
 
+/* The rate limiters of recently seen addresses. A zeroed struct is ready for use. */
 struct flood {
 	struct {
 		struct flood_key key;
@@ -32,9 +38,15 @@ struct flood {
 	} known[FLOOD_KNOWN_MAX];
 };
 
+/* Computes the key under which connections from the remote address @a are counted. */
 void flood_key(const struct sockaddr *a, struct flood_key *ret);
+
+/* Returns true if both keys stand for the same address or prefix. */
 bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
-/* Decides on a new connection from an address that has @n already. False: reject it. */
+
+/* Counts a new connection from the address @key, which already has @n connections. Returns false if
+ * the connection exceeds a limit and must be rejected. */
 bool flood_admit(struct flood *f, const struct flood_key *key, size_t n, uint64_t now_ms);
-/* An admitted connection does not count for the rate after all. */
+
+/* Undoes the effect of one successful flood_admit on the rate limit of the address @key. */
 void flood_excuse(struct flood *f, const struct flood_key *key);

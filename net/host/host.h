@@ -1,9 +1,14 @@
 /*
- * The host: this peer on the libp2p network. It listens, dials, keeps connections, knows which
- * peers are connected and which protocols they support (identify), and selects the connection for
- * each stream. Other modules register their protocols; the host itself serves identify and ping.
+ * The host is the local peer's endpoint on the libp2p network. It listens, dials, maintains
+ * connections, and selects the connection for each stream. It serves the identify and ping
+ * protocols, and other modules register further protocols.
  *
- * Loop's thread.
+ * A peer is "connected" while it has an open connection, and "up" once it has also reported its
+ * protocols through identify. A "kept" peer is redialled whenever it is not connected (host_keep).
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the host owns its listeners, connections and address book. host_close frees it.
+ *
  * Source: go-libp2p 0.48 as ipfs-cluster 1.1.6 configures it; "Dialling" in docs/network.md.
  */
 #pragma once
@@ -22,140 +27,187 @@
 #include "util/err.h"
 #include "util/list.h"
 
-/* Connections beyond these limits are closed at accept, as are floods (flood.h). */
-#define HOST_CONNECTIONS_MAX 512 /* in total */
-#define HOST_UPGRADING_MAX 64    /* inbound ones before the end of their upgrade */
-#define HOST_PER_PEER_MAX 4      /* connections of one peer */
-#define HOST_KEPT_MAX 1024       /* peers of host_keep */
+/* Incoming connections are rejected while the host has this many connections. flood.h has further
+ * limits for each IP address. */
+#define HOST_CONNECTIONS_MAX 512
+/* Maximum number of incoming connections that have not completed their handshake. */
+#define HOST_UPGRADING_MAX 64
+#define HOST_PER_PEER_MAX 4 /* Maximum number of connections with one peer. */
+#define HOST_KEPT_MAX 1024  /* Maximum number of peers that host_keep keeps connected. */
+/* When two peers discover each other, the peer with the greater ID delays its dial by this time. */
 #define HOST_YIELD_MS 2000
-#define HOST_DIALS_MAX 16 /* peers dialled concurrently; others are queued */
+#define HOST_DIALS_MAX 16 /* Maximum number of concurrent dials. Further dials are queued. */
 
 struct host;
 
 struct host_options {
 	uv_loop_t *loop;
 	const struct identity *self;
-	const uint8_t *psk; /* NULL: no private network */
+	/* The 32-byte pre-shared key of the private network, or NULL to use no private network. */
+	const uint8_t *psk;
 	const struct multiaddr *listen;
 	size_t n_listen;
-	const struct multiaddr *announce; /* replaces the listen addresses if not empty */
+	/* The addresses to announce to peers. If there are none, the listen addresses are
+	 * announced. */
+	const struct multiaddr *announce;
 	size_t n_announce;
+	/* Addresses and networks that are never announced. */
 	const struct multiaddr *no_announce;
 	size_t n_no_announce;
-	const char *agent; /* for example "pinfs/1.0" */
+	const char *agent; /* The agent version sent to peers, for example "pinfs/1.0". */
+	/* Timeout for connecting to one address, including the handshake. */
 	uint64_t dial_timeout_ms;
+	/* With more than @high_water open connections, the host closes the least used ones until
+	 * @low_water remain. A @high_water of 0 disables this. */
 	uint32_t low_water, high_water;
-	uint64_t grace_ms; /* younger connections are not closed by the connection limits */
+	/* Connections younger than this are not closed because of @high_water. */
+	uint64_t grace_ms;
 };
 
-/* Notifies a module of connected peers. Embedded in that module; valid until host_unwatch. The
- * functions may call everything in this header. */
+/* Callbacks that notify a module when peers connect and disconnect. The module owns the struct,
+ * which must stay valid until host_unwatch. The callbacks may call any function of this header. */
 struct host_watch {
-	/* The first connection to @peer is open, and the peer has sent its protocols. */
+	/* Called when @peer has become connected and has reported its protocols. */
 	void (*up)(struct host_watch *w, const struct peerid *peer);
-	/* The peer's protocols have changed (identify push). May be NULL. */
+	/* Called when @peer has reported a different list of protocols. May be NULL. */
 	void (*changed)(struct host_watch *w, const struct peerid *peer);
-	/* The last connection to @peer has ended. */
+	/* Called when the last connection to a peer that was up has ended. */
 	void (*down)(struct host_watch *w, const struct peerid *peer);
-	struct list item;
+	struct list item; /* Private: links the watch into the host's list. */
 };
 
-/* Starts listening. Succeeds if at least one address can be listened on (each failure is logged),
- * or if there is none to listen on. Addresses of unsupported transports (udp, quic) are skipped.
- * @opt is copied, but what it points to must outlive the host. After a failure the loop must run
- * until its handles are closed. */
+/* Creates a host and starts listening. Addresses of unsupported transports (udp, quic) are skipped,
+ * and each address that fails is logged. @opt is copied, but the data that it points to must
+ * outlive the host. Returns 0, -ENOMEM, or the socket's error if every attempt to listen has
+ * failed. After an error, the loop must still run to close the host's handles. */
 int host_new(const struct host_options *opt, struct host **ret, struct err *e);
-/* Closes all connections and listeners, then calls @closed; watches, owners of streams and callers
- * of host_connect are notified before. Only once. */
+
+/* Closes all connections and listeners, and notifies watches, owners of streams and callers of
+ * host_connect. The loop then frees the host and calls @closed. Call it only once. */
 void host_close(struct host *h, void (*closed)(void *arg), void *arg);
 
-/* Registers a protocol, or replaces one of the same name. Before the first connection. @name and
- * @arg must outlive the host. */
+/* Registers the handler of a protocol, replacing any with the same name. Call it before the first
+ * connection. @p is copied, but p->name and p->arg must outlive the host. Returns 0, or -ENOSPC if
+ * there are too many protocols. */
 int host_serve(struct host *h, const struct stream_protocol *p);
-/* The server of @name is about to end: its arg is no longer used, and new streams are reset. */
+
+/* Removes the handler of the protocol @name, so that its `arg` may be freed. New streams for the
+ * protocol are reset. */
 void host_unserve(struct host *h, const char *name);
-/* @w is notified of events from now on, not of peers that are connected already. */
+
+/* Registers @w for future events. Peers that are already up are not reported. */
 void host_watch(struct host *h, struct host_watch *w);
+
+/* Unregisters @w, which then gets no more callbacks. */
 void host_unwatch(struct host *h, struct host_watch *w);
 
+/* Returns the ID of the local peer. */
 const struct peerid *host_self(const struct host *h);
-/* The addresses we announce, without /p2p; valid until the loop's next turn. */
+
+/* Returns the addresses that the host announces, without /p2p, and sets *ret_n to their number.
+ * They are valid until the caller returns to the event loop. */
 const struct multiaddr *host_addresses(const struct host *h, size_t *ret_n);
 
 /* ---- the address book ---- */
 
-/* Adds an address, with or without the matching /p2p; also one that cannot be dialled. -EINVAL: the
- * address of another peer; -ENOSPC (ADDRBOOK_PEERS_MAX, ADDRBOOK_PER_PEER_MAX); -ENOMEM. */
+/* Adds an address of @peer to the address book, even if it cannot be dialled. @a may end in /p2p.
+ * Returns 0, -EINVAL if @a names another peer, -ENOSPC if a limit of the address book is reached,
+ * or -ENOMEM. */
 int host_learn(struct host *h, const struct peerid *peer, const struct multiaddr *a,
 	       enum addrbook_source source);
-/* Calls @fn for each peer with a known address, unless that comes from mDNS alone, until @fn
- * returns false. @fn may not call the host. */
+
+/* Calls @fn with each peer of the address book and its addresses, until @fn returns false.
+ * Unverified addresses (ADDRBOOK_DISCOVERED) are left out. @fn must not call the host. */
 void host_each_known(struct host *h,
 		     bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
 				size_t n),
 		     void *arg);
-/* Copies at most @cap addresses at which @peer is dialled, and returns their number. */
+
+/* Copies at most @cap known addresses of @peer to @ret, and returns their number. */
 size_t host_addresses_of(struct host *h, const struct peerid *peer, struct multiaddr *ret,
 			 size_t cap);
 
 /* ---- connecting ---- */
 
-/* Dials a peer at its known addresses, unless it is connected. @done (may be NULL) is called once,
- * in a later turn of the loop. 0: the peer is up; otherwise @why has the reason, and the code is
- * -EHOSTUNREACH  no address could be connected to
- * -ECANCELED     host_close
- * -EPROTO        connected, but identify failed (streams can be opened)
- * -ECONNRESET    disconnected before identify was complete
- * -ENOMEM
- * If this returns an error, @done is not called: -EINVAL: @peer is this peer; -ECANCELED: the host
- * is closing; -ENOMEM. */
+/*
+ * Receives the result of host_connect. @status is 0 if the peer is connected and has reported its
+ * protocols. Otherwise @why has the reason, and @status is -ENOMEM or one of these:
+ *   -EHOSTUNREACH  no address of the peer could be reached
+ *   -ECANCELED     host_close was called
+ *   -EPROTO        identify has failed, but the peer is connected and streams can be opened
+ *   -ECONNRESET    the peer disconnected before identify was complete
+ */
 typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int status,
 				  const struct err *why);
+
+/* Dials @peer at its known addresses, unless it is connected. Returns 0, and the loop later calls
+ * @done once, unless it is NULL. Otherwise no callback follows, and the result is -EINVAL if @peer
+ * is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
 int host_connect(struct host *h, const struct peerid *peer, host_connect_done done, void *arg);
-/* From now on the peer is dialled whenever it is not connected: at once, then after 5 s, doubling
- * to 5 minutes, with jitter. Its connections are exempt from connection limits, and its addresses
- * do not expire. Beyond HOST_KEPT_MAX, the most recently added peer that is not connected is
- * dropped. */
+
+/* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
+ * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are exempt from the
+ * high-water mark, and its addresses do not expire. At HOST_KEPT_MAX, the peer replaces the newest
+ * kept peer that is not connected. */
 void host_keep(struct host *h, const struct peerid *peer);
-/* The same for a peer that discovers us at the same time: of the two, the one with the greater ID
- * waits HOST_YIELD_MS for the other to dial, so that there is one connection between them. If the
- * peer is kept already, it is dialled without further backoff. */
+
+/* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
+ * two connections, the peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is
+ * already kept, its backoff is reset. */
 void host_keep_mutual(struct host *h, const struct peerid *peer);
 
+/* Returns true if a connection to @peer is open, even if identify is not complete. */
 bool host_is_connected(const struct host *h, const struct peerid *peer);
-/* True if the peer is connected and identified, and supports @protocol. */
-bool host_speaks(const struct host *h, const struct peerid *peer, const char *protocol);
-/* Calls @fn for each peer that is up, until it returns false. @fn may not connect or disconnect. */
-void host_each(struct host *h, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
-/* The agent version that the peer sent, "" while unknown: untrusted bytes. Valid until the loop's
- * next turn. */
-const char *host_agent(const struct host *h, const struct peerid *peer);
-/* The public IP address from which @peer sees our connection come. Returns its length; 0:
- * unknown. */
-size_t host_seen_from(const struct host *h, const struct peerid *peer, uint8_t ret[16]);
-/* Finds the address at the other end of the connection to @peer. False: there is none. */
-bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret);
-/* True if a peer has connected to us from a public address since the start. */
-bool host_is_reached(const struct host *h);
-/* True if @peer is connected, and this host has opened the connection. */
-bool host_has_dialled(const struct host *h, const struct peerid *peer);
-/* True if @peer is connected from this machine. */
-bool host_is_here(const struct host *h, const struct peerid *peer);
-/* Bytes received on the peer's open connections. */
-uint64_t host_bytes_from(const struct host *h, const struct peerid *peer);
-uint64_t host_rtt_ms(const struct host *h, const struct peerid *peer); /* 0: unknown */
 
-/* Opens a stream to a connected peer, identified or not. -ENOTCONN. See stream_open; lazy if the
- * peer is known to support the first protocol. */
+/* Returns true if @peer is connected and has reported that it supports @protocol. */
+bool host_speaks(const struct host *h, const struct peerid *peer, const char *protocol);
+
+/* Calls @fn for each peer that is connected and identified, until @fn returns false. @fn must not
+ * connect or disconnect peers. */
+void host_each(struct host *h, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
+
+/* Returns the agent version that @peer has sent, or "" if it is unknown. The text is untrusted, and
+ * is valid until the caller returns to the event loop. */
+const char *host_agent(const struct host *h, const struct peerid *peer);
+
+/* Copies the local peer's public IP address, as @peer has observed it, to @ret. Returns its length
+ * in bytes, or 0 if it is unknown. */
+size_t host_seen_from(const struct host *h, const struct peerid *peer, uint8_t ret[16]);
+
+/* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not
+ * connected. */
+bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret);
+
+/* Returns true if the host has ever accepted a peer's connection from a public IP address. */
+bool host_is_reached(const struct host *h);
+
+/* Returns true if @peer is connected, and the local peer has dialled that connection. */
+bool host_has_dialled(const struct host *h, const struct peerid *peer);
+
+/* Returns true if @peer is connected and its IP address belongs to this machine. */
+bool host_is_here(const struct host *h, const struct peerid *peer);
+
+/* Returns the number of bytes received on the current connections to @peer. */
+uint64_t host_bytes_from(const struct host *h, const struct peerid *peer);
+
+/* Returns the last measured round-trip time to @peer, or 0 if it is unknown. */
+uint64_t host_rtt_ms(const struct host *h, const struct peerid *peer);
+
+/* Calls stream_open on a connection to @peer, which need not be identified yet. If the peer is
+ * known to support the first protocol, data is sent without waiting for the negotiation. Returns 0,
+ * -ENOTCONN if the peer is not connected, or another error of stream_open. */
 int host_open(struct host *h, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 
-/* Counters since the start, for health. */
+/* Statistics on connections since the host was created, for health reports. */
 struct host_counts {
 	uint64_t accepted, dialled, dial_failures;
-	uint64_t refused;         /* over a limit */
-	uint64_t bad_first_token; /* other networks; a wrong cluster secret looks like this */
-	uint64_t bad_handshake;
+	uint64_t refused; /* Connections that were rejected, normally because of a limit. */
+	/* Connections whose first bytes were invalid, as with a wrong cluster secret. */
+	uint64_t bad_first_token;
+	uint64_t bad_handshake; /* Handshakes with a protocol error or an unexpected peer ID. */
 	uint64_t bytes_in, bytes_out;
 };
+
+/* Copies the current statistics to @ret. */
 void host_counts(const struct host *h, struct host_counts *ret);

@@ -1,13 +1,16 @@
 /*
- * Shared by the files of the host, and private to them and their tests: host.c has the public
- * functions, host_peer.c the peers and the callers of host_connect, host_link.c the connections;
- * host_dial.c dials, host_listen.c accepts and collects our addresses, host_identify.c and
- * host_ping.c serve the host's own protocols.
+ * The private state of the host, for its files and their tests. host.c has the public functions,
+ * host_peer.c tracks peers and pending host_connect calls, and host_link.c tracks connections.
+ * host_dial.c dials, and host_listen.c accepts connections and collects the local addresses.
+ * host_identify.c and host_ping.c serve the host's own protocols.
  *
- * Every callback may call any function of host.h. Watches and owners of streams are called from
- * within turns of connections, `done` of host_connect only from the host's timer. Therefore nothing
- * may be used after a call of a watch, of conn_close or of waiters_run unless it cannot have been
- * freed: connections and their peers, which end in later turns, and a peer that is `held`.
+ * Watches and owners of streams are called while a connection handles an event; the callback of
+ * host_connect is only called from the host's timer. Each callback may call any function of host.h,
+ * and can thereby free objects. So after calling a watch, conn_close or waiters_run, use only:
+ * - connections and their peers, which the loop frees later;
+ * - a peer whose `held` flag is set.
+ *
+ * host.h describes threads and ownership. Times are in ms of the loop's clock (host_now).
  */
 #pragma once
 
@@ -23,156 +26,244 @@
 #include "net/host/targets.h"
 #include "util/buf.h"
 
-#define HOST_PROTOCOLS_MAX 16 /* registered protocols */
+#define HOST_PROTOCOLS_MAX 16 /* Maximum number of protocols registered with host_serve. */
 #define HOST_LISTENERS_MAX 16
-#define HOST_ANNOUNCED_MAX 64
-#define HOST_SPOKEN_BYTES_MAX 65536 /* protocol names stored per peer */
+#define HOST_ANNOUNCED_MAX 64       /* Maximum number of addresses that the host announces. */
+#define HOST_SPOKEN_BYTES_MAX 65536 /* Maximum bytes of protocol names stored for a peer. */
 #define HOST_AGENT_BYTES_MAX 128
-#define HOST_STAGGER_MS 250 /* delay before the next address is dialled in parallel */
-#define HOST_LOOKUPS_MAX 2  /* threads of libuv's pool that resolve names */
-#define HOST_PUSHES_MAX 2   /* concurrent pushes of one peer */
-#define HOST_CHECK_MS 60000 /* interval for checking our addresses and the connection limits */
-#define HOST_IDENTIFY_RETRY_MS 60000 /* delay before identify is tried again */
+/* If a connection attempt takes longer than this, the peer's next address is tried in parallel. */
+#define HOST_STAGGER_MS 250
+#define HOST_LOOKUPS_MAX 2 /* Maximum number of concurrent DNS lookups in libuv's thread pool. */
+#define HOST_PUSHES_MAX 2  /* Maximum number of concurrent identify push streams from a peer. */
+/* The interval for checking the local addresses and the connection limits. */
+#define HOST_CHECK_MS 60000
+#define HOST_IDENTIFY_RETRY_MS 60000 /* The delay before a failed identify request is retried. */
 
+/* An attempt to connect to one peer, at any of its addresses. */
 struct dial;
+
+/* The DNS lookup of one address for a dial. */
 struct lookup;
 
-/* A connection, from dial or accept until it has ended. */
+/* The host's record of one connection, from the dial or accept until the connection has ended. */
 struct link {
-	struct list item; /* in host->links */
+	struct list item; /* The entry in host.links. */
 	struct host *host;
 	struct conn *conn;
-	struct peer *peer;     /* once open, unless rejected */
-	struct list of_peer;   /* in peer->links */
-	struct flood_key from; /* counts for this address or network (flood.h) */
-	struct dial *dial;     /* the dial that made it, while it is not open */
+	/* The remote peer, or NULL if the connection is not open yet or was rejected. */
+	struct peer *peer;
+	struct list of_peer; /* The entry in peer.links. */
+	/* The remote address to whose limits an incoming connection counts (flood.h). */
+	struct flood_key from;
+	/* The dial that has started the connection, or NULL once it is open. */
+	struct dial *dial;
 };
 
+/* A remote peer that is connected, is being dialled, or was passed to host_keep. */
 struct peer {
-	struct list item; /* in host->peers */
+	struct list item; /* The entry in host.peers. */
 	struct peerid id;
-	struct list links; /* connections that were opened, oldest first */
+	struct list links; /* The connections to the peer, oldest first. */
 	size_t n_links;
-	bool up;              /* watches were notified */
-	struct buf protocols; /* names, each with a terminating zero */
+	bool up; /* True from the watches' `up` callback until their `down` callback. */
+	/* The names of the peer's protocols, each ending in a zero byte. */
+	struct buf protocols;
 	char agent[HOST_AGENT_BYTES_MAX];
-	uint8_t seen_ip[16]; /* see host_seen_from */
-	size_t seen_len;
-	unsigned asks; /* pending identify requests to it */
-	/* Ms; when to send identify again: while connected but not up, and no request is
-	 * pending. */
+	uint8_t seen_ip[16]; /* The local public IP address, as this peer has observed it. */
+	size_t seen_len;     /* The number of bytes in @seen_ip, or 0 if it is unknown. */
+	unsigned asks;       /* The number of unanswered identify requests to the peer. */
+	/* The time at which to retry identify, if the peer is connected but not identified, and no
+	 * request is pending. */
 	uint64_t ask_at;
 
-	bool kept;
-	uint64_t next_dial, backoff; /* ms; while kept and not connected */
-	struct dial *dial;           /* the dial in progress */
-	struct list waiters;
-	bool held; /* must not be freed */
+	bool kept; /* True if the peer is redialled whenever it is not connected (host_keep). */
+	/* While a kept peer is not connected, @next_dial is the time of the next dial, and @backoff
+	 * is the delay in ms after the next failure. */
+	uint64_t next_dial, backoff;
+	struct dial *dial;   /* The dial in progress, or NULL. */
+	struct list waiters; /* The host_connect calls that wait for this peer. */
+	bool held;           /* Prevents the peer from being freed while watches are called. */
 };
 
 struct listener {
 	uv_tcp_t tcp;
 	struct host *host;
-	struct sockaddr_storage at; /* the listen address with its actual port */
-	bool again;                 /* accepting failed; the connection is still pending */
+	/* The listen address, with the port that was actually bound. */
+	struct sockaddr_storage at;
+	bool again; /* True if accepting a connection has failed and must be retried. */
 };
 
 struct host {
 	struct host_options opt;
 	struct conn_context ctx;
 	struct addrbook *book;
+	/* The protocols that were registered with host_serve. */
 	struct stream_protocol offers[HOST_PROTOCOLS_MAX];
 	size_t n_offers;
 	struct listener *listeners[HOST_LISTENERS_MAX];
 	size_t n_listeners;
+	/* The local addresses that are announced to peers. */
 	struct multiaddr addresses[HOST_ANNOUNCED_MAX];
 	size_t n_addresses;
 	struct list links, peers;
-	size_t n_links, n_upgrading; /* n_upgrading: inbound ones in their upgrade */
+	/* @n_links counts all connections, and @n_upgrading the incoming connections that have not
+	 * completed their handshake. */
+	size_t n_links, n_upgrading;
+	/* The registered watches, and the next watch to call during a notification. */
 	struct list watches, *next_watch;
-	struct list told; /* callers of host_connect that are due their callback */
+	struct list told; /* The finished host_connect calls whose callback has yet to run. */
+	/* The dials, DNS lookups, incoming identify messages and ping streams in progress. */
 	struct list dials, lookups, queries, pings;
-	size_t n_dials, n_lookups; /* n_lookups: those that have started */
+	/* @n_dials includes queued dials, but @n_lookups counts only lookups that have started. */
+	size_t n_dials, n_lookups;
 	struct flood flood;
 	uv_timer_t timer;
+	/* @wake_at is the time at which the timer fires, or UINT64_MAX. @look_at is the time of the
+	 * next periodic check (HOST_CHECK_MS). */
 	uint64_t wake_at, look_at;
-	bool reached; /* by a peer from a public address */
+	bool reached; /* True once a peer has connected from a public IP address. */
 	struct host_counts counts;
+	/* The initial and the maximum delay before a peer is redialled. */
 	uint64_t backoff_first_ms, backoff_most_ms;
 
 	bool closing, timer_closing;
-	size_t n_conns;   /* connections that have not ended, rejected ones included */
-	size_t n_handles; /* handles of listeners, open or closing */
+	/* The number of connections that have not ended, including rejected ones. */
+	size_t n_conns;
+	size_t n_handles; /* The number of listening sockets that are open or still closing. */
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
 
-/* host.c */
+/* ---- host.c ---- */
+
+/* Returns the loop's current time in ms (uv_now). */
 uint64_t host_now(const struct host *h);
-/* Makes the timer fire at @ms or before. */
+
+/* Makes the host's timer fire no later than at the time @ms. */
 void host_wake(struct host *h, uint64_t ms);
-/* Frees the host if it is closing and all its parts have ended. */
+
+/* Lets the loop free the host if it is closing, and all its connections, listeners, dials and
+ * callbacks have ended. */
 void host_check_closed(struct host *h);
 
-/* host_peer.c */
+/* ---- host_peer.c ---- */
+
+/* Returns the peer with this ID, or NULL if the host has no record of it. */
 struct peer *peer_find(const struct host *h, const struct peerid *id);
+
+/* Finds or creates the record of the peer @id. Returns 0 or -ENOMEM. */
 int peer_make(struct host *h, const struct peerid *id, struct peer **ret);
-/* Frees @p if nothing uses it. */
+
+/* Frees @p unless it has a connection, a dial or a pending host_connect call, or its `kept` or
+ * `held` flag is set. */
 void peer_free_if_unused(struct host *h, struct peer *p);
-/* The peer's oldest open connection, or NULL. @p may be NULL. */
+
+/* Returns the peer's oldest open connection, or NULL if there is none or @p is NULL. */
 struct link *peer_link(const struct peer *p);
+
+/* Returns true if the peer's last identify message listed @protocol. */
 bool peer_speaks(const struct peer *p, const char *protocol);
-/* identify is complete; @changed: the peer's protocols differ from before. Calls watches. */
+
+/* Notifies the watches and completes pending host_connect calls after an identify message from @p.
+ * @changed tells whether the peer's protocols differ from before. */
 void peer_identified(struct host *h, struct peer *p, bool changed);
-/* One of the peer's connections has ended. Calls watches; may free @p. */
+
+/* Handles the end of a connection to @p. If it was the last connection, it notifies the watches,
+ * and may free @p. */
 void peer_lost(struct host *h, struct peer *p);
-/* Sets the time of the next dial of a kept peer that is not connected. */
+
+/* Schedules the next dial and doubles the backoff, if @p was passed to host_keep and is neither
+ * connected nor being dialled. */
 void peer_schedule_dial(struct host *h, struct peer *p);
-/* Does the next step for callers of host_connect: dials, sends identify, or calls them back. */
+
+/* Advances the pending host_connect calls for @p: dials the peer, sends an identify request, or
+ * completes the calls. */
 void peer_serve_waiters(struct host *h, struct peer *p);
+
+/* Adds the callback of a host_connect call to the peer's waiters. Returns 0 or -ENOMEM. */
 int peer_wait(struct host *h, struct peer *p, host_connect_done done, void *arg);
-/* Schedules the callbacks of host_connect for this peer. @why may be NULL. */
+
+/* Completes all pending host_connect calls for @p with @status and @why, which may be NULL. The
+ * host's timer runs their callbacks later. */
 void peer_finish_waiters(struct host *h, struct peer *p, int status, const struct err *why);
+
+/* Dials the disconnected peers of host_keep whose backoff has expired. */
 void peers_tick(struct host *h, uint64_t now);
-/* Calls the scheduled callbacks of host_connect. */
+
+/* Calls the callbacks of the completed host_connect calls. */
 void waiters_run(struct host *h);
 
-/* host_link.c */
+/* ---- host_link.c ---- */
+
+/* Initialises the host's list of connections and their shared conn_context. */
 void links_init(struct host *h);
-/* Tracks a connection that was just dialled or accepted. */
+
+/* Adds a connection that was just dialled or accepted to the host. Returns 0 or -ENOMEM. */
 int link_make(struct host *h, struct conn *c, struct link **ret);
-/* Closes connections beyond the high-water mark. Calls owners of streams. */
+
+/* Closes the least used connections if there are more than the high-water mark. The owners of their
+ * streams get callbacks during the call. */
 void links_trim(struct host *h);
 
-/* host_dial.c */
-/* If the dial cannot start, callers of host_connect get the error. */
+/* ---- host_dial.c ---- */
+
+/* Starts or queues a dial of @p. If memory is short, the peer's host_connect calls fail. */
 void dial_start(struct host *h, struct peer *p);
-/* A connection of the dial ended before it was open (dial_lost), or is open (dial_won). */
+
+/* Records that the connection attempt @l has failed. The dial continues with its other addresses,
+ * or fails if none is left. */
 void dial_lost(struct dial *d, const struct link *l, const struct err *why);
+
+/* Ends the dial because one of its connections has opened, and closes its other attempts. */
 void dial_won(struct dial *d);
+
+/* Aborts the dial. The peer's host_connect calls fail with -ECANCELED and the message @why. */
 void dial_cancel(struct dial *d, const char *why);
-/* A lookup has ended. @t is NULL if it failed. */
+
+/* Continues the dial with the addresses @t from a DNS lookup. If the lookup has failed, @t is NULL
+ * and @why has the reason. */
 void dial_found(struct dial *d, const struct targets *t, const struct err *why);
+
+/* Starts queued dials, and lets running dials try their next address when it is due. */
 void dial_tick(struct host *h, uint64_t now);
 
-/* host_listen.c */
+/* ---- host_listen.c ---- */
+
+/* Listens on the configured addresses. Returns 0, or -errno if every attempt has failed. */
 int listen_start(struct host *h, struct err *e);
+
+/* Starts closing all listening sockets. */
 void listen_close(struct host *h);
+
+/* Retries accepting a connection on each listener where that has failed. */
 void listen_tick(struct host *h, uint64_t now);
+
+/* Converts an IPv4 or IPv6 socket address to a TCP multiaddr. */
 void announce_address_of(const struct sockaddr *a, struct multiaddr *ret);
-/* Updates the addresses we announce; true if they have changed. */
+
+/* Recomputes the addresses that the host announces. Returns true if they have changed. */
 bool announce_update(struct host *h);
 
-/* host_identify.c */
-int identify_serve(struct host *h); /* registers identify and identify push */
+/* ---- host_identify.c ---- */
+
+/* Registers the handlers of identify and identify push. Returns 0 or -ENOSPC. */
+int identify_serve(struct host *h);
+
+/* Sends an identify request on the open connection @l. */
 void identify_request(struct link *l);
+
+/* Sends the local addresses and protocols to all peers that support identify push. */
 void identify_push_all(struct host *h);
+
+/* Retries the failed identify requests whose delay has expired. */
 void identify_tick(struct host *h, uint64_t now);
 
-/* host_ping.c */
+/* ---- host_ping.c ---- */
+
+/* Registers the handler of the ping protocol, which echoes all data. Returns 0 or -ENOSPC. */
 int ping_serve(struct host *h);
 
 #define PING_PROTOCOL "/ipfs/ping/1.0.0"
-#define PING_BYTES 32       /* what the opener sends at once */
-#define PING_TOTAL_MS 30000 /* time limit for an accepted stream */
-#define PING_ACCEPTED_MAX 2 /* concurrent streams of one peer */
+#define PING_BYTES 32       /* The size of one ping message. */
+#define PING_TOTAL_MS 30000 /* An incoming ping stream is reset after this time. */
+#define PING_ACCEPTED_MAX 2 /* Maximum number of concurrent ping streams from one peer. */

@@ -1,8 +1,12 @@
 /*
- * identify: a peer sends its protocols, addresses and agent on each new connection (/ipfs/id/1.0.0,
- * sent by the acceptor of the stream) and when they change (/ipfs/id/push/1.0.0, sent by its
- * opener). A message consists of frames with a uvarint length and ends with FIN. No I/O; one thread
- * at a time.
+ * Encodes and decodes the messages of libp2p's identify protocol, in which a peer reports its
+ * protocols, addresses and agent version. On a new connection, each side opens an identify stream,
+ * and the other side answers. After a change, a peer opens a push stream and sends the message by
+ * itself. A message consists of length-prefixed frames, and ends with the stream.
+ *
+ * The module does no I/O. One thread at a time may use a reader. The caller owns readers and
+ * decoded messages, and clears them.
+ *
  * Source: libp2p specs, identify; "Connections and streams" in docs/network.md,
  * vectors/identify.json.
  */
@@ -18,46 +22,61 @@
 
 #define IDENTIFY_PROTOCOL "/ipfs/id/1.0.0"
 #define IDENTIFY_PUSH_PROTOCOL "/ipfs/id/push/1.0.0"
-#define IDENTIFY_TIMEOUT_MS 5000 /* for the whole message */
-#define IDENTIFY_FRAME_MAX 8192
-#define IDENTIFY_FRAMES_MAX 10
-#define IDENTIFY_OURS_MAX 4096 /* our own message, which is one frame */
-#define IDENTIFY_ADDRS_MAX 500 /* per peer; further and malformed ones are ignored */
+#define IDENTIFY_TIMEOUT_MS 5000 /* Timeout for receiving a whole message. */
+#define IDENTIFY_FRAME_MAX 8192  /* Maximum bytes of a received frame. */
+#define IDENTIFY_FRAMES_MAX 10   /* Maximum number of frames in a received message. */
+#define IDENTIFY_OURS_MAX 4096   /* Maximum bytes of an outgoing message, which is one frame. */
+/* Maximum number of addresses read from a message. Further and malformed addresses are ignored. */
+#define IDENTIFY_ADDRS_MAX 500
 #define IDENTIFY_PROTOCOLS_MAX 1000
-#define IDENTIFY_TEXT_MAX 256 /* bytes of one protocol or version; longer ones are ignored */
+#define IDENTIFY_TEXT_MAX 256 /* Protocol names and versions with more bytes are ignored. */
 
 struct identify_bytes {
-	const uint8_t *p; /* NULL: not sent */
+	const uint8_t *p; /* The bytes of a field, or NULL if the message lacks the field. */
 	size_t n;
 };
 
 struct identify {
-	struct identify_bytes public_key; /* protobuf PublicKey, as in a peer ID */
-	/* Binary multiaddr: the receiver's address as the sender sees it. */
+	/* The sender's key, as the protobuf message PublicKey that is also part of its peer ID. */
+	struct identify_bytes public_key;
+	/* The receiver's address as the sender sees it, as a binary multiaddr. */
 	struct identify_bytes observed;
 	struct identify_bytes protocol_version, agent;
-	const struct identify_bytes *addrs, *protocols; /* @addrs: binary multiaddrs */
+	/* The sender's listen addresses as binary multiaddrs, and the names of its protocols. */
+	const struct identify_bytes *addrs, *protocols;
 	size_t n_addrs, n_protocols;
-	/* Of a decoded message: what the pointers refer to. */
+	/* In a decoded message, @items and @message own the memory that the other fields point
+	 * to. */
 	struct identify_bytes *items;
 	struct buf message;
 };
 
-/* Writes one frame. -EFBIG: over IDENTIFY_OURS_MAX. */
+/* Appends the message to @out as one frame. Returns 0, -EFBIG if it exceeds IDENTIFY_OURS_MAX, or
+ * -ENOMEM. */
 int identify_write(const struct identify *id, struct buf *out);
-void identify_clear(struct identify *id); /* frees a decoded message */
 
+/* Frees the memory of a message that identify_finish has decoded. */
+void identify_clear(struct identify *id);
+
+/* Collects the frames of one incoming message. */
 struct identify_reader {
 	struct frame_reader frames;
-	/* The frames joined: later ones add to repeated fields and replace others. */
+	/* The concatenated payloads. As usual in protobuf, a later frame extends repeated fields
+	 * and replaces other fields. */
 	struct buf message;
 	unsigned n_frames;
 };
 
+/* Prepares a reader for one message. */
 void identify_reader_init(struct identify_reader *r);
+
+/* Frees the reader's buffers. */
 void identify_reader_clear(struct identify_reader *r);
-/* -EFBIG, -EPROTO, -EBADMSG and -ENOMEM are final; reset the stream. */
+
+/* Consumes @n bytes from the stream. Returns 0, -EFBIG if a limit is exceeded, -EPROTO or -EBADMSG
+ * for malformed data, or -ENOMEM. After an error, reset the stream. */
 int identify_feed(struct identify_reader *r, const uint8_t *p, size_t n, struct err *e);
-/* At the end of the stream. On success the caller owns @ret. -EBADMSG: the message is truncated or
- * empty. */
+
+/* Decodes the message after the stream has ended. The caller frees @ret with identify_clear.
+ * Returns 0, -EBADMSG if the message is missing or truncated, or -ENOMEM. */
 int identify_finish(struct identify_reader *r, struct identify *ret, struct err *e);

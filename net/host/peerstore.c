@@ -55,7 +55,8 @@ static void trim(const char **s, size_t *n)
 		--*n;
 }
 
-/* Returns the address of a line. -ENOENT: a comment; -EINVAL: it is meant as an address. */
+/* Parses the address of a line. Returns 0, -ENOENT for a comment, or -EINVAL if the line looks like
+ * an address but is invalid. */
 static int line_read(const char *s, size_t n, struct multiaddr *ret, struct err *e)
 {
 	trim(&s, &n);
@@ -68,7 +69,8 @@ static int line_read(const char *s, size_t n, struct multiaddr *ret, struct err 
 	return -ENOENT;
 }
 
-/* UTF-16 with an odd length, or a binary file. A power failure can leave zero bytes in text. */
+/* Returns true if undecodable data is truncated UTF-16 or binary. Zero bytes alone do not prove
+ * that, because a power failure can leave them in text. */
 static bool is_binary(const char *text, size_t len)
 {
 	return (len >= 2 && (!text[0] || !text[1] || memcmp(text, "\xff\xfe", 2) == 0 ||
@@ -76,8 +78,8 @@ static bool is_binary(const char *text, size_t len)
 	       (memchr(text, 0, len) && !utf8_valid((const uint8_t *)text, len));
 }
 
-/* Decodes the text. If a comment has an encoding of its own, returns the original bytes: each line
- * is then checked by itself. */
+/* Converts the file to UTF-8. If that fails for a text file, as with a comment in another encoding,
+ * @out gets the original bytes, and each line is later checked by itself. */
 static int peerstore_decode(const char *text, size_t len, struct buf *out, struct err *e)
 {
 	size_t marks = 0;
@@ -94,7 +96,7 @@ static int peerstore_decode(const char *text, size_t len, struct buf *out, struc
 	return r;
 }
 
-/* Returns the next line without its end. */
+/* Finds the next line, without its line ending. Returns false at the end of the text. */
 static bool next_line(const char **s, const char *end, const char **ret, size_t *ret_n)
 {
 	const char *nl;
@@ -218,7 +220,8 @@ static int keep_line(struct pieces *p, struct buf *out, const char *line, size_t
 	return r;
 }
 
-/* Lines that users wrote inside the block are kept, and moved behind it. */
+/* Collects the users' lines before and after the block of pinfs. Lines inside the block that are
+ * not addresses are moved after it. */
 static int peerstore_cut(const struct buf *text, struct pieces *p)
 {
 	const char *s = (const char *)text->data, *end = s + text->len, *line;

@@ -1,9 +1,14 @@
 /*
- * The peerstore file: addresses of known peers, one multiaddr with /p2p per line. Lines that do not
- * begin with '/' are comments. Users edit this file, in any encoding that util/plain_text.h reads:
- * their lines stay, in the same order. Addresses added by this program are in a block of their own
- * between two comments, and are replaced there. Blocking file access: before the loop runs, or in
- * libuv's thread pool.
+ * Reads and writes the peerstore file, which lists the addresses of known peers: one multiaddr with
+ * /p2p per line. Lines that do not begin with '/' are comments.
+ *
+ * Users may edit the file, in any encoding that util/plain_text.h reads, and their lines are
+ * preserved in order. pinfs only replaces the addresses in its own block, between two marker
+ * comments.
+ *
+ * Threads: file access blocks, so do it before the event loop runs, or in libuv's thread pool.
+ * Ownership: the caller frees a struct peerstore with peerstore_clear.
+ *
  * Source: ipfs-cluster 1.1.6 pstoremgr/pstoremgr.go.
  */
 #pragma once
@@ -17,28 +22,40 @@
 #define PEERSTORE_BYTES_MAX (4 * 1024 * 1024)
 #define PEERSTORE_ENTRIES_MAX 16384
 
+/* The addresses of a peerstore file, in the order of its lines. */
 struct peerstore {
 	struct multiaddr *v;
 	size_t n;
 };
 
-/* Called for each invalid line with its number (from 1) and the reason; the line is skipped. */
+/* Receives the number (from 1) of an invalid line, which is skipped, and the reason. */
 typedef void (*peerstore_bad)(void *arg, size_t line, const struct err *why);
 
-/* A missing file is an empty one. On success the caller owns *ret (peerstore_clear). @bad may be
- * NULL. -EFBIG. */
+/* Reads the addresses of the file @path into @ret. A missing file counts as empty. @bad is called
+ * for each invalid line, and may be NULL. Returns 0, -EFBIG if the file has too many bytes or
+ * addresses, or another -errno. */
 int peerstore_read(const char *path, peerstore_bad bad, void *arg, struct peerstore *ret,
 		   struct err *e);
-/* The same for text in memory. */
+
+/* Parses @text, the content of a peerstore file, into @ret. @bad is called for each invalid line,
+ * and may be NULL. Returns 0, -EINVAL for binary data, -EFBIG for too many addresses, or
+ * -ENOMEM. */
 int peerstore_parse(const char *text, size_t len, peerstore_bad bad, void *arg,
 		    struct peerstore *ret, struct err *e);
+
+/* Frees the addresses and leaves an empty list. */
 void peerstore_clear(struct peerstore *p);
-/* Appends one line. -EINVAL: the address contains a control character or is not UTF-8. */
+
+/* Appends the address @a and a newline to @out. Returns 0, -EINVAL if the address contains a
+ * control character or invalid UTF-8, or -errno if the buffer cannot grow. */
 int peerstore_line(const struct multiaddr *a, struct buf *out);
-/* Appends the file @text with these addresses in the program's block. Addresses that a user's line
- * has already, or that cannot be written as a line, are left out. -EINVAL: not a text file. */
+
+/* Appends to @out a copy of the file content @text, in which the block that pinfs maintains has the
+ * @n addresses @v. It leaves out addresses that a user's line already has, or that peerstore_line
+ * rejects. Returns 0, -EINVAL if @text is binary data, or another -errno. */
 int peerstore_merge(const char *text, size_t len, const struct multiaddr *v, size_t n,
 		    struct buf *out, struct err *e);
-/* Updates the file itself, and does not write to it if nothing changes. A new file gets mode
- * 0644. */
+
+/* Applies peerstore_merge to the file @path, and rewrites the file if its content changes. A
+ * missing file is created with mode 0644. Returns 0 or -errno. */
 int peerstore_write(const char *path, const struct multiaddr *v, size_t n, struct err *e);

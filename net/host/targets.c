@@ -126,7 +126,7 @@ static void trail_add(struct trail *tr, const struct multiaddr *a, unsigned dept
 	tr->v[tr->n++].depth = depth;
 }
 
-/* Looks up a dnsaddr name; the addresses found are processed in their turn. */
+/* Looks up the dnsaddr name at index @i of the trail, and appends the results to the trail. */
 static int look_up_dnsaddr(struct trail *tr, size_t i, const struct peerid *peer, struct err *e)
 {
 	char name[NAME_MAX_BYTES], full[NAME_MAX_BYTES + sizeof("_dnsaddr.")];
@@ -195,7 +195,8 @@ int targets_look_up(struct targets *t, const struct multiaddr *a, const struct p
 
 #define PREFIX "dnsaddr="
 
-/* Joins the strings of a TXT record. Returns the length; 0: too long, or malformed. */
+/* Joins the strings of a TXT record. Returns the length, or 0 if the record is too long or
+ * malformed. */
 static size_t dnsaddr_join(const uint8_t *p, size_t n, char text[DNSADDR_TEXT_MAX])
 {
 	size_t len = 0;

@@ -1,6 +1,9 @@
 /*
- * Resolves a peer's multiaddrs to socket addresses for a dial. IP addresses are converted; names
- * are looked up, which blocks and belongs in libuv's thread pool.
+ * Resolves a peer's multiaddrs to targets: the socket addresses that a dial tries.
+ *
+ * Threads: any thread, but targets_look_up blocks and belongs in libuv's thread pool.
+ * Ownership: all results are stored in memory of the caller.
+ *
  * Source: go-multiaddr-dns 0.4; "Dialling" in docs/network.md.
  */
 #pragma once
@@ -15,33 +18,39 @@
 #include "util/err.h"
 
 #define TARGETS_MAX 64
-#define TARGETS_DEPTH_MAX 4       /* nested /dnsaddr records */
-#define TARGETS_QUERIES_MAX 16    /* DNS queries per address */
-#define TARGETS_ADDRESSES_MAX 100 /* results per address */
+#define TARGETS_DEPTH_MAX 4    /* Maximum depth of /dnsaddr records that refer to each other. */
+#define TARGETS_QUERIES_MAX 16 /* Maximum number of DNS queries to resolve one multiaddr. */
+/* Maximum number of multiaddrs that are examined to resolve one /dnsaddr name. */
+#define TARGETS_ADDRESSES_MAX 100
 
+/* A list of distinct socket addresses. A zeroed struct is an empty list. */
 struct targets {
 	struct sockaddr_storage v[TARGETS_MAX];
 	size_t n;
 };
 
-/* Adds an IPv4 or IPv6 address with its port. Skips duplicates, and everything over the limit. Any
- * thread. */
+/* Adds an IPv4 or IPv6 socket address, unless the list already has it or is full. */
 void targets_add(struct targets *t, const struct sockaddr *a);
-/* Adds an IP address with a TCP port and perhaps a peer. -EINVAL: any other address. Any thread. */
+
+/* Adds a multiaddr that consists of an IP address, a TCP port and optionally a peer ID. Returns 0,
+ * or -EINVAL for any other multiaddr. */
 int targets_add_ip(struct targets *t, const struct multiaddr *a);
-/* Whether the address needs a name lookup. Any thread. */
+
+/* Returns true if @a contains a DNS name that targets_look_up can resolve. */
 bool targets_is_name(const struct multiaddr *a);
-/* Looks up such an address of @peer, within seconds. -ENOENT with the reason, -ENOMEM: nothing was
- * added. Blocks. */
+
+/* Resolves the DNS name in @a, an address of @peer, and adds the results to @t. It can block for
+ * seconds. Returns 0, -ENOENT if no address was added, or -ENOMEM. */
 int targets_look_up(struct targets *t, const struct multiaddr *a, const struct peerid *peer,
 		    struct err *e);
 
-/* DNSADDR: the TXT records of _dnsaddr.NAME hold "dnsaddr=" and a multiaddr each. Pure functions.
- * Source: multiformats/multiaddr, DNSADDR; RFC 1035 3.3.14. */
+/* A /dnsaddr/NAME address is resolved through the TXT records of _dnsaddr.NAME. Each record holds
+ * "dnsaddr=" and a multiaddr. Source: multiformats/multiaddr, DNSADDR; RFC 1035 3.3.14. */
 
-#define DNSADDR_TEXT_MAX 1024 /* bytes of one record; longer ones are skipped */
+#define DNSADDR_TEXT_MAX 1024 /* TXT records with more bytes are skipped. */
 
-/* Parses the answer of a DNS server: at most @cap addresses that end in /p2p/@peer; malformed
- * records are skipped. Returns their number; -EBADMSG: not a DNS answer. */
+/* Parses a DNS response, and copies at most @cap multiaddrs that end in the ID of @peer from its
+ * TXT records to @ret. Malformed records are skipped. Returns the number of addresses, or -EBADMSG
+ * if @answer is not a DNS message. */
 int dnsaddr_read(const uint8_t *answer, size_t n, const struct peerid *peer, struct multiaddr *ret,
 		 size_t cap);

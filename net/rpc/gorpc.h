@@ -1,7 +1,12 @@
 /*
- * Remote procedure calls, compatible with go-libp2p-gorpc 0.6: one stream per call, on which
- * msgpack objects follow one another. Handles frames, errors and cancellation; services and the
- * meaning of arguments are defined by the caller's table of methods. Loop's thread.
+ * Remote procedure calls between peers, compatible with go-libp2p-gorpc 0.6. Each call has its own
+ * stream, which carries msgpack objects. A unary call has one argument and one result value; a
+ * streaming call has any number of both. This module handles framing, errors and cancellation, and
+ * its user provides the table of methods.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the module owns incoming and outgoing calls, and frees each call when it ends.
+ *
  * Source: "RPC" in docs/network.md; vectors/cluster-rpc-streams.json.
  */
 #pragma once
@@ -16,110 +21,153 @@
 #include "util/err.h"
 
 #define GORPC_PROTOCOL "/ipfscluster/1.0/rpc"
-#define GORPC_NAME_MAX 64          /* of a service or method */
-#define GORPC_HEADER_MAX 4096      /* bytes of a ServiceID or response header */
-#define GORPC_VALUE_MAX (4u << 20) /* bytes of one argument or value */
-#define GORPC_DEPTH_MAX 16         /* nesting of a value */
-#define GORPC_CALLS_MAX 64         /* concurrent calls of one peer; more are rejected */
-#define GORPC_ERROR_TEXT_MAX 1024  /* longer error texts of peers are cut */
-/* Buffered arguments of one peer; beyond it the call is rejected. */
+#define GORPC_NAME_MAX 64          /* Maximum bytes of the name of a service or method. */
+#define GORPC_HEADER_MAX 4096      /* Maximum bytes of a request or response header. */
+#define GORPC_VALUE_MAX (4u << 20) /* Maximum bytes of one argument or result value. */
+#define GORPC_DEPTH_MAX 16         /* Maximum nesting depth of a msgpack object. */
+/* Maximum number of concurrent calls from one peer. Further calls are rejected. */
+#define GORPC_CALLS_MAX 64
+#define GORPC_ERROR_TEXT_MAX 1024 /* Error messages are truncated to this many bytes. */
+/* Maximum bytes of buffered arguments from one peer. A call that exceeds it is rejected. */
 #define GORPC_CALLER_BYTES_MAX (16u << 20)
-/* The same for all peers; beyond it the largest call of the peer with the most is rejected. */
+/* Maximum bytes of buffered arguments from all peers. Above it, the largest call of the peer that
+ * uses the most memory is rejected. */
 #define GORPC_BYTES_MAX (64u << 20)
-#define GORPC_ARGUMENT_MS 30000 /* time for a caller to send method and argument */
-#define GORPC_IDLE_MS 30000     /* without a byte of a streaming call that has no timeout */
+/* Timeout for receiving the method name of an incoming call, and the argument of a unary call. */
+#define GORPC_ARGUMENT_MS 30000
+/* An outgoing streaming call without its own timeout fails if no data arrives for this time. */
+#define GORPC_IDLE_MS 30000
 
-enum gorpc_error {        /* ErrType on the wire */
-	GORPC_METHOD = 0, /* returned by the method */
-	GORPC_SERVER = 1, /* no such service or method, or an invalid argument */
+/* The kind of error in a response, which is sent in the field ErrType. */
+enum gorpc_error {
+	GORPC_METHOD = 0, /* The method itself has returned an error. */
+	GORPC_SERVER = 1, /* The service or method is unknown, or an argument is invalid. */
 	GORPC_CLIENT = 2,
-	GORPC_FORBIDDEN = 3,
+	GORPC_FORBIDDEN = 3, /* The peer is not allowed to call the method. */
 };
 
 struct gorpc;
-struct gorpc_call;    /* an incoming call */
-struct gorpc_request; /* an outgoing call */
+
+/* An incoming call, which the local peer serves. */
+struct gorpc_call;
+
+/* An outgoing call to another peer. */
+struct gorpc_request;
 
 /* ---- serving ---- */
 
+/* A method that other peers can call. */
 struct gorpc_method {
 	const char *service, *name;
 	bool streaming;
 	/*
-	 * @p: the argument, one complete msgpack object, valid until this returns. Unary: called
-	 * once; streaming: called for each argument, and with NULL after the last one. The method
-	 * answers now or later with the functions below, and ends each call once with gorpc_finish
-	 * or gorpc_fail. If the argument cannot be decoded, use gorpc_fail with GORPC_SERVER.
+	 * Receives an argument: one msgpack object, which is valid until the callback returns. A
+	 * unary method is called once. A streaming method is called for each argument, and finally
+	 * with @p set to NULL.
+	 *
+	 * The method answers at once or later with gorpc_reply, and ends each call exactly once
+	 * with gorpc_finish or gorpc_fail. It reports an undecodable argument as GORPC_SERVER.
 	 */
 	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
-	/* The caller has disconnected or cancelled: no answer is possible, and @call is freed when
-	 * this returns; until then its peer and arg are valid. May be NULL only if the method
-	 * always answers from within `argument`. */
+	/* Called if the call is aborted, as when the remote peer cancels it or disconnects. The
+	 * callback may only use gorpc_call_peer and gorpc_call_arg, and @call is freed afterwards.
+	 * It may be NULL if the method always ends its calls within `argument`. */
 	void (*cancelled)(void *arg, struct gorpc_call *call);
-	int access; /* for gorpc_config.allowed */
+	int access; /* The method's access level, which only gorpc_config.allowed interprets. */
 };
 
 struct gorpc_config {
 	const struct gorpc_method *methods;
 	size_t n_methods;
-	/* Whether @peer may call the method. */
+	/* Returns true if @peer may call the method @m. */
 	bool (*allowed)(void *arg, const struct peerid *peer, const struct gorpc_method *m);
-	void *arg; /* for all functions above */
+	void *arg; /* The first argument of `allowed` and of the methods' callbacks. */
 };
 
+/* Returns the ID of the peer that has made the call. */
 const struct peerid *gorpc_call_peer(const struct gorpc_call *c);
-void gorpc_call_set_arg(struct gorpc_call *c, void *arg); /* for the method's own use */
+
+/* Stores a pointer in the call, for the method's own use. */
+void gorpc_call_set_arg(struct gorpc_call *c, void *arg);
+
+/* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
 void *gorpc_call_arg(const struct gorpc_call *c);
-/* Sends a value, one complete msgpack object; a unary call sends exactly one, before gorpc_finish.
- * On an error nothing was sent, and a unary call is reset by gorpc_finish. -EAGAIN: the stream is
- * full, the function set by gorpc_on_writable is called when there is room; -EFBIG: value and
- * header exceed STREAM_QUEUE_MAX; -ENOMEM. */
+
+/* Sends a result value, which must be one complete msgpack object. A unary method calls it only
+ * once; if that fails, gorpc_finish resets the stream. Returns 0, or an error without sending
+ * anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if the value and its
+ * header exceed STREAM_QUEUE_MAX, or -ENOMEM. */
 int gorpc_reply(struct gorpc_call *c, const void *value, size_t n);
+
+/* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
+ * -EAGAIN. */
 void gorpc_on_writable(struct gorpc_call *c, void (*fn)(void *arg, struct gorpc_call *c));
-/* Backpressure for streaming calls: no `argument` is called until gorpc_unhold, which calls it at
- * once for objects that have arrived. The end of the arguments is reported after them, `cancelled`
- * immediately. */
+
+/* Applies backpressure to a streaming call: neither its arguments nor their end are delivered until
+ * gorpc_unhold. The `cancelled` callback is not delayed. */
 void gorpc_hold(struct gorpc_call *c);
+
+/* Resumes the delivery of arguments. Buffered arguments can be delivered before it returns. */
 void gorpc_unhold(struct gorpc_call *c);
-/* End the call; @c is invalid afterwards. A unary call must have sent its value before
- * gorpc_finish, and none before gorpc_fail. An empty @text becomes "unknown error"; a long one is
- * cut. */
+
+/* Ends the call successfully, and frees @c. A unary method must have called gorpc_reply. */
 void gorpc_finish(struct gorpc_call *c);
+
+/* Ends the call with an error, and frees @c. A unary method must not have called gorpc_reply. An
+ * empty @text is sent as "unknown error", and a long text is truncated. */
 void gorpc_fail(struct gorpc_call *c, enum gorpc_error type, const char *text);
 
 /* ---- calling ---- */
 
 struct gorpc_result {
-	/* 0: success; -EREMOTEIO: error returned by the peer; -EPROTONOSUPPORT; -ECONNRESET (also:
-	 * the call ended without an answer); -ETIMEDOUT; -EBADMSG (malformed, truncated or too
-	 * large); -ENOMEM; -ECANCELED (gorpc_close). */
+	/*
+	 * The outcome of the call: 0, -ETIMEDOUT, -ENOMEM, or one of these:
+	 *   -EREMOTEIO        the peer has answered with an error
+	 *   -EPROTONOSUPPORT  the peer does not support the RPC protocol
+	 *   -ECONNRESET       the stream was reset, or has ended without an answer
+	 *   -EBADMSG          the answer is malformed, truncated or too large
+	 *   -ECANCELED        gorpc_close was called
+	 */
 	int status;
-	enum gorpc_error type; /* for -EREMOTEIO */
-	const char *text;      /* the error message, never NULL; valid during the call */
+	enum gorpc_error type; /* The kind of the peer's error, if @status is -EREMOTEIO. */
+	/* The error message, or "" on success. It is valid during the `done` callback. */
+	const char *text;
 };
 
+/* The callbacks of an outgoing call. */
 struct gorpc_handler {
-	/* Called for each value, one complete msgpack object, valid during the call: exactly once
-	 * for a successful unary call, never after an error. May cancel the request. */
+	/* Receives a result value: one msgpack object, which is valid until the callback returns. A
+	 * successful unary call has exactly one value, and no value follows an error. The callback
+	 * may call gorpc_cancel. */
 	void (*value)(void *arg, const uint8_t *p, size_t n);
-	/* Called once, as the last. The request is invalid by then. */
+	/* Receives the outcome, as the last callback. The request must no longer be used. */
 	void (*done)(void *arg, const struct gorpc_result *r);
 	void *arg;
 };
 
-/* Registers its protocol with @h, so call it before @h connects. @cfg and everything it points to
- * must outlive this object. */
+/* Creates the RPC endpoint and registers its protocol with @h, which must not have connections yet.
+ * @cfg and all that it points to must outlive the endpoint. Returns 0 or -errno. */
 int gorpc_new(struct host *h, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e);
-/* Ends all calls before it returns: incoming ones are cancelled, outgoing ones get `done` with
- * -ECANCELED. New ones are refused. To be called before the host is closed. */
+
+/* Ends all calls before it returns, and refuses new calls. Incoming calls get `cancelled`, and
+ * outgoing calls get `done` with -ECANCELED. Call it before host_close. */
 void gorpc_close(struct gorpc *g);
-void gorpc_free(struct gorpc *g); /* in a later turn of the loop */
-/* Calls a method of a connected peer. @argument: one msgpack object; NULL: a streaming method
- * without arguments. @timeout_ms limits the whole call; 0: no limit, but a streaming call ends
- * after GORPC_IDLE_MS without data. On success `done` is called later, never before this returns;
- * after an error it is not called. -ENOTCONN; -EFBIG: over GORPC_VALUE_MAX; -EAGAIN: the stream's
- * queue is full; -EMFILE: too many streams; -ENOMEM; -ECANCELED: closing. */
+
+/* Frees the endpoint. Call it after gorpc_close, in a later iteration of the event loop. */
+void gorpc_free(struct gorpc *g);
+
+/*
+ * Calls a method of a connected peer. @argument is one msgpack object of @n bytes, and may be NULL
+ * for a streaming method. @timeout_ms limits the whole call. With 0 there is no limit, but a
+ * streaming call fails after GORPC_IDLE_MS without data.
+ *
+ * Returns 0, and the loop later calls `done`. Otherwise no callback follows, and the result is
+ * -ENOTCONN, -EFBIG if @n exceeds GORPC_VALUE_MAX, -EAGAIN if the send queue is full, -EMFILE if
+ * there are too many streams, -ECANCELED after gorpc_close, or -ENOMEM.
+ */
 int gorpc_call(struct gorpc *g, const struct peerid *peer, const char *service, const char *method,
 	       bool streaming, const void *argument, size_t n, uint64_t timeout_ms,
 	       const struct gorpc_handler *handler, struct gorpc_request **ret);
-void gorpc_cancel(struct gorpc_request *r); /* `done` is not called */
+
+/* Aborts an outgoing call and frees @r, without calling `done`. */
+void gorpc_cancel(struct gorpc_request *r);

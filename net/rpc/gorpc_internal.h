@@ -1,5 +1,7 @@
-/* Shared by gorpc_serve.c (incoming calls) and gorpc_request.c (outgoing calls), and private to
- * them. */
+/*
+ * The private state of the RPC endpoint, for gorpc.c, gorpc_serve.c (incoming calls) and
+ * gorpc_request.c (outgoing calls). gorpc.h describes threads and ownership.
+ */
 #pragma once
 
 #include "net/rpc/gorpc_frames.h"
@@ -8,15 +10,20 @@
 struct gorpc {
 	struct host *host;
 	const struct gorpc_config *cfg;
-	struct list callers;  /* peers with incoming calls */
-	size_t waiting;       /* bytes buffered in all of them */
-	struct list requests; /* outgoing calls */
+	struct list callers;  /* The peers whose calls are being served. */
+	size_t waiting;       /* The total bytes buffered for incoming calls. */
+	struct list requests; /* The outgoing calls in progress. */
 	bool closing;
 };
 
+/* GORPC_PROTOCOL as the list of protocols that host_open takes. */
 extern const char *const gorpc_protocol[1];
 
-/* A peer opened a stream for a call. */
+/* Starts serving a call on a stream that a peer has opened. @arg is the struct gorpc. */
 void serve_accepted(void *arg, struct stream *s);
+
+/* Cancels all incoming calls, and resets their streams. */
 void serve_end_all(struct gorpc *g);
+
+/* Ends all outgoing calls with -ECANCELED. */
 void requests_end_all(struct gorpc *g);

@@ -235,8 +235,8 @@ static void take_eof(struct gorpc_call *c)
 		take_argument(c, NULL, 0);
 }
 
-/* Of the caller with the most buffered data, the call with the most; never one in use by another
- * function than the current one. */
+/* Returns the largest call of the peer that has the most buffered data, or NULL. It skips busy
+ * calls other than @mine. */
 static struct gorpc_call *find_largest_call(const struct gorpc *g, const struct gorpc_call *mine)
 {
 	struct gorpc_call *call = NULL;
