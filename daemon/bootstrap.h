@@ -1,4 +1,8 @@
-/* The peers that this one is to join: those of --bootstrap, or else the member that has invited it.
+/*
+ * Determines the bootstrap peers, through which the local peer joins a cluster: the peers of
+ * --bootstrap, or else the member whose invitation was given to --join.
+ *
+ * Call it on the main thread, before the event loop runs. The caller owns the result.
  */
 #pragma once
 
@@ -11,13 +15,16 @@
 #include "util/err.h"
 
 struct bootstrap {
-	struct peerid *peers; /* This peer is not among them. */
+	struct peerid *peers; /* The bootstrap peers. The local peer is never among them. */
 	size_t n;
-	bool is_invited;         /* --join has named the only one. */
-	size_t n_trusted_before; /* The configuration itself trusts this many peers. */
+	bool is_invited; /* True if the only bootstrap peer comes from an invitation. */
+	/* The number of trusted peers in the configuration before --bootstrap has added any. */
+	size_t n_trusted_before;
 };
 
-/* For this run, it adds the addresses of --bootstrap to @config, and also the trust in them, as
- * ipfs-cluster-service does. The caller frees ret->peers, also after an error. */
+/* Fills @ret, which must be zeroed. Like ipfs-cluster-service, it adds the peers of --bootstrap to
+ * the addresses in @config, and to its trusted peers unless o->no_trust is set. No file changes.
+ * The caller frees ret->peers, also after an error. Returns 0, -EINVAL for an invalid address, or
+ * -ENOMEM. */
 int bootstrap_read(const struct options *o, struct config *config, struct bootstrap *ret,
 		   struct err *e);

@@ -1,11 +1,14 @@
 /*
- * The pins that a peer brings along when it joins. A CRDT merges two histories by itself, but a
- * raft peer begins with the pinset of its cluster. So if the old or the new mode is raft, the pins
- * are set aside in NEWCOMER_PINS_FILE, and added to those of the cluster when the peer has joined.
+ * Carries a peer's existing pins over into a cluster that it joins. A CRDT merges two histories by
+ * itself, but a raft peer begins with the pinset of its cluster. So if the old or the new mode is
+ * raft, the pins are dumped to NEWCOMER_PINS_FILE, and added to the cluster after the join.
  *
- * --join creates that file empty. The next start writes the dump beside it, empties the store, and
- * then renames the dump. So the pins are always in the store or in a complete dump, and each step
- * can be repeated after a crash. Loop's thread.
+ * --join requests this by creating an empty NEWCOMER_PINS_FILE. The next start writes the dump
+ * under a temporary name, empties the store, and then renames the dump. So the pins are always in
+ * the store or in a complete dump, and each step can be repeated after a crash.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the caller owns the struct. brought_stop frees its contents.
  */
 #pragma once
 
@@ -20,21 +23,26 @@
 
 struct cluster;
 
-/* Zeros are a peer that brings nothing. */
+/* The progress of adding the dumped pins to the cluster. A zeroed struct has nothing to add. */
 struct brought {
 	struct cluster *cluster;
 	uv_timer_t timer;
-	bool is_running; /* The timer and the reader exist. */
-	bool is_pending; /* The file exists. */
-	bool has_failed; /* A failure was logged. */
-	int fd;
-	uint64_t offset; /* The reader has got so many bytes of the file. */
+	bool is_running; /* True while @timer, @fd and @reader are initialised. */
+	bool is_pending; /* True until all pins are added and the dump is deleted. */
+	bool has_failed; /* True once a failure was logged, so that retries are silent. */
+	int fd;          /* The open dump file. */
+	uint64_t offset; /* The number of bytes of the dump that were passed to @reader. */
 	struct pin_reader reader;
-	struct buf items; /* These are the struct cluster_item of the next request. */
+	struct buf items; /* An array of struct cluster_item: the pins for the next request. */
 };
 
-/* Call it before the cluster and its engine exist. */
+/* Moves the peer's pins from the store to NEWCOMER_PINS_FILE, if --join has requested that. Call it
+ * before the cluster and the consensus engine are created. Returns 0 or -errno. */
 int brought_set_aside(const struct raft_node_options *peer, struct err *e);
-/* @brought must outlive the loop. */
+
+/* Starts a timer that adds the pins in NEWCOMER_PINS_FILE to the cluster once the peer has joined.
+ * Does nothing without that file. @brought must outlive the event loop. Returns 0 or -errno. */
 int brought_start(struct brought *brought, struct cluster *cluster, struct err *e);
+
+/* Stops adding pins. An unfinished dump stays on disk for the next start. */
 void brought_stop(struct brought *brought);

@@ -1,9 +1,12 @@
 /*
- * The configuration in force: service.json and identity.json, overridden by the CLUSTER_*
- * variables. Loaded once before any thread exists, and immutable afterwards.
+ * Loads the effective configuration: service.json and identity.json, overridden by the CLUSTER_*
+ * environment variables.
  *
- * Every error that a person has to correct in these files or variables is -EINVAL (exit status
- * 78), including a missing file. System errors such as -EACCES and -EIO are returned unchanged.
+ * Every error that a user must correct in these files or variables is -EINVAL (exit status 78),
+ * including a missing file. System errors such as -EACCES and -EIO are returned unchanged.
+ *
+ * Threads: load the configuration before any thread exists. It does not change after startup.
+ * Ownership: a struct config owns all that it points to. The caller frees it with config_free.
  */
 #pragma once
 
@@ -24,7 +27,7 @@
 #define CONFIG_FILE "service.json"
 #define CONFIG_IDENTITY_FILE "identity.json"
 #define CONFIG_PEERSTORE_FILE "peerstore"
-#define CONFIG_BYTES_MAX (1024 * 1024) /* limit for each file */
+#define CONFIG_BYTES_MAX (1024 * 1024) /* The maximum size of a configuration file. */
 
 enum config_consensus {
 	CONFIG_CRDT,
@@ -32,9 +35,10 @@ enum config_consensus {
 };
 
 struct config {
-	char *folder;
-	char *peerstore;                 /* path of the file */
-	enum config_consensus consensus; /* the struct of the other engine has its defaults */
+	char *folder;    /* The path of the configuration folder. */
+	char *peerstore; /* The path of the file with the addresses of known peers. */
+	/* Selects @crdt or @raft. The struct of the unused engine has default values. */
+	enum config_consensus consensus;
 	struct identity identity;
 	struct cluster_config cluster;
 	struct crdt_config crdt;
@@ -48,42 +52,52 @@ struct config {
 	struct fs_config fs;
 	struct http_config restapi, pinsvcapi, ipfsproxy;
 	struct http_metrics_config metrics;
-	/* all values in force, including secrets, in the order of ipfs-cluster-service */
+	/* All effective values as JSON, including secrets, in the order in which
+	 * ipfs-cluster-service writes them. */
 	json_t *doc;
 };
 
-/* Loads the configuration in @folder. Requires hash_init. Warnings (unknown keys, doubtful
- * values) go to the log. On success the caller owns *ret. */
+/* Loads the configuration from @folder, and logs warnings about unknown keys and doubtful values.
+ * hash_init must have run. Returns 0, -EINVAL if it is missing or invalid, or another -errno. */
 int config_load(const char *folder, struct config **ret, struct err *e);
-/* Parses the text of service.json, without the identity. @src may omit the environment. */
+
+/* Parses the text of service.json into a configuration without identity and folder. Environment
+ * variables apply only if src->getenv is set. Returns 0, -EINVAL, or another -errno. */
 int config_parse(const void *data, size_t len, const struct conf_source *src, struct config **ret,
 		 struct err *e);
+
+/* Wipes the private key and frees the configuration. @c may be NULL. */
 void config_free(struct config *c);
 
-/* Appends service.json with all values in force and a final newline. Secrets, passwords and private
- * keys are replaced by "XXX_hidden_XXX", so that it may be shown. */
+/* Appends the effective service.json and a newline to @out, for display: secrets, passwords and
+ * private keys are replaced by "XXX_hidden_XXX". Returns 0 or -errno. */
 int config_json_public(const struct config *c, struct buf *out);
-/* Appends identity.json without the private key, with a final newline. */
+
+/* Appends identity.json without the private key, and a newline, to @out. Returns 0 or -errno. */
 int config_identity_public(const struct config *c, struct buf *out);
 
-/* "$IPFS_CLUSTER_PATH", or "$HOME/.ipfs-cluster". The caller frees it; NULL: neither is set. */
+/* Returns the default configuration folder, which the caller frees: $IPFS_CLUSTER_PATH, or else
+ * $HOME/.ipfs-cluster. Returns NULL if neither variable is set, or memory is short. */
 char *config_default_folder(void);
 
 #define CONFIG_OPTION_MAX (QUOTE_WORD_MAX + 16)
-/* " -o config=FOLDER" for a command in a message; empty for ~/.ipfs-cluster. Returns @out. */
+/* Writes " -o config=FOLDER" to @out, for a command that a message suggests. Writes "" if @folder
+ * is ~/.ipfs-cluster and IPFS_CLUSTER_PATH is not set. Returns @out. */
 const char *config_option(const char *folder, char out[CONFIG_OPTION_MAX]);
 
-/* @path, if relative from the configuration folder. The caller frees it; NULL: out of memory. */
+/* Returns a copy of @path, prefixed with the configuration folder if @path is relative. The caller
+ * frees it. Returns NULL if memory is short. */
 char *config_resolve_folder(const struct config *c, const char *path);
 
-/* Reads only service.json, without warnings, to find the folders of a peer. If that file is missing
- * or invalid, its valid parts are used, and defaults; then @why is set, although the result is 0.
- */
+/* Loads service.json leniently, without the identity and without warnings, to find a peer's
+ * folders. If the file is missing or invalid, defaults replace the unusable parts, and @why gets
+ * the reason although the call succeeds. Returns 0 or -errno. */
 int config_peek(const char *folder, struct config **ret, struct err *why);
-/* The data folder of the peer in @folder, by service.json and the environment; the default one if
- * that file is missing or invalid. The caller frees it; NULL: out of memory. */
+
+/* Returns the path of the data folder for the configuration in @folder, or the default path if
+ * service.json is unusable. The caller frees it. Returns NULL if memory is short. */
 char *config_data_folder(const char *folder);
 
-/* The folder of ipfs-cluster-service in raft mode, without slashes at the end. The caller frees it;
- * NULL: out of memory. */
+/* Returns the path of ipfs-cluster-service's raft folder, without trailing slashes. The caller
+ * frees it. Returns NULL if memory is short. */
 char *go_folder_raft(const struct config *c);

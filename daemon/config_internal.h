@@ -1,5 +1,6 @@
 /*
- * Shared by config*.c and init*.c, and private to them.
+ * Helpers for the JSON documents of the configuration, private to config*.c and init*.c. They keep
+ * no state, and the caller owns the documents. config.h describes the threads.
  */
 #pragma once
 
@@ -10,19 +11,29 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* The section at "group.name" or "name", borrowed; NULL: missing. Not case-sensitive. */
+/* Returns a borrowed reference to the section @path of @doc, such as "cluster" or "consensus.crdt",
+ * or NULL if it is missing. Names are not case-sensitive. */
 json_t *config_doc_get(json_t *doc, const char *path);
-/* Parses JSON from a file that people edit, in any encoding of util/plain_text.h. Copies of the
- * text are wiped. -EINVAL with @file, line and column. */
+
+/* Parses JSON text in any encoding that util/plain_text.h reads, and wipes its temporary copy. The
+ * caller owns *ret. Returns 0, -ENOMEM, or -EINVAL with a message that names @file, the line and
+ * the column. */
 int config_text_load(const char *file, const void *data, size_t len, json_t **ret, struct err *e);
-/* Stores @section (borrowed) at "group.name" or "name". -ENOMEM. */
+
+/* Sets the section @path of @doc, such as "consensus.crdt", to @section. The caller keeps its own
+ * reference. Returns 0 or -ENOMEM. */
 int config_doc_put(json_t *doc, const char *path, json_t *section);
-/* Sets peername in a normalized section cluster to the host's name if it is empty. */
+
+/* Sets an empty "peername" to the machine's host name. @cluster is the section "cluster" after
+ * conf_normalize. Returns 0 or -errno. */
 int config_doc_peername(json_t *cluster);
-/* Appends @doc in the format of ipfs-cluster-service, without a final newline. */
+
+/* Appends @doc to @out, formatted as ipfs-cluster-service does, without a final newline. Returns 0
+ * or -ENOMEM. */
 int config_doc_text(const json_t *doc, struct buf *out);
 
-/* Loads the identity from identity.json, overridden by CLUSTER_ID and CLUSTER_PRIVATEKEY. If the
- * file is missing, the variables must be complete, or the keys id and private_key of section
- * @cluster (may be NULL) are used, where ipfs-cluster-service kept them before 0.11. */
+/* Loads identity.json from @folder; CLUSTER_ID and CLUSTER_PRIVATEKEY override its values. If the
+ * file is missing, it reads "id" and "private_key" from the section @cluster (may be NULL), where
+ * ipfs-cluster-service kept them before 0.11. Returns 0, -EINVAL if the identity is missing or
+ * invalid, or another -errno. */
 int config_identity_load(const char *folder, json_t *cluster, struct identity *ret, struct err *e);

@@ -1,27 +1,37 @@
 /*
- * The process: creates the objects from the lowest layer to the highest, gives each its
- * dependencies, runs the loop, and closes them in reverse order.
+ * The commands that run or inspect a peer. To run a peer, the daemon creates its objects from the
+ * lowest layer to the highest, connects them, runs the event loop, and closes them in reverse
+ * order.
+ *
+ * Call these functions on the main thread. Each frees its objects before it returns.
  */
 #pragma once
 
 #include "daemon/options.h"
 #include "util/err.h"
 
-/* Exit codes; 75 and 78 are those of sysexits.h. */
+/* The exit codes of pinfs. 75 and 78 are EX_TEMPFAIL and EX_CONFIG of sysexits.h. */
 enum exit_code {
 	EXIT_OK = 0,
 	EXIT_RUNTIME = 1,
 	EXIT_USAGE = 2,
-	EXIT_LOCKED = 75,
+	EXIT_LOCKED = 75, /* Another process uses the configuration folder. */
 	EXIT_CONFIG = 78
 };
 
-/* Returns the exit code for the result of a function that reads or writes the configuration. */
+/* Returns the exit code for @r, the result (0 or -errno) of reading or writing the
+ * configuration. */
 int daemon_code_of(int r);
-/* Runs the peer until it is told to stop. @ready (may be NULL) is called once, when the mount
- * exists and the caller has its answer (welcome.h). Returns an exit code, with the reason in @e. */
+
+/* Runs the peer until a signal, an unmount or a failure stops it. Unless @ready is NULL, it is
+ * called once, when the mount exists and the wait for joining a cluster is over (welcome.h).
+ * Returns an exit code, with the reason for a failed start in @e. */
 int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, struct err *e);
-/* --check: prints one line for everything that a start needs. Returns an exit code. */
+
+/* Implements --check: tests each requirement for starting the peer, and prints one line about it.
+ * Returns an exit code. */
 int daemon_check(const struct options *o, struct err *e);
-/* --export: prints the pinset of a stopped peer, also of ipfs-cluster-service. */
+
+/* Implements --export: prints the pinset of a stopped peer of pinfs or ipfs-cluster-service.
+ * Returns an exit code. */
 int daemon_export(const struct options *o, struct err *e);

@@ -21,6 +21,7 @@
 struct daemon {
 	const struct options *opt;
 	struct config *config;
+	/* The section "fuse", with overrides from the command line. */
 	struct fs_config fs_config;
 	struct rights rights;
 	struct lockfile lock;
@@ -31,33 +32,40 @@ struct daemon {
 	struct welcome welcome;
 	struct mountpoint mountpoint;
 	uv_loop_t loop;
-	uv_work_t first_job;
+	uv_work_t first_job; /* An empty job that makes libuv start its thread pool. */
 	struct mbox mbox;
 	struct store *store;
 	struct kubo *kubo;
 	struct cluster *cluster;
 	struct consensus *consensus;
-	struct network *network; /* NULL: offline */
+	struct network *network; /* The libp2p network, or NULL with -o offline. */
 	struct fs *fs;
-	struct content *content;  /* It belongs to @fs. */
-	struct http_front *front; /* NULL: no interface is in service.json */
+	struct content *content;  /* The tree below files/, which @fs owns. */
+	struct http_front *front; /* The HTTP servers, or NULL if none is configured. */
 	uv_signal_t signals[3];
 	unsigned n_signals;
-	pthread_t watchdog; /* runs while the peer stops */
-	atomic_bool stopped;
+	pthread_t watchdog;  /* The thread that ends the process if the shutdown times out. */
+	atomic_bool stopped; /* Tells the watchdog that the shutdown is complete. */
 	atomic_bool mounted;
-	int mounts; /* readable when any mount has changed; -1: there is no mount, or no /proc */
+	/* A descriptor of /proc/self/mountinfo, which is polled to detect an unmount. It is -1
+	 * without a mount or without /proc. */
+	int mounts;
 	uv_timer_t tick;
 	unsigned ticks;
 	struct spare spare;
 	struct go_start go;
-	bool no_writing; /* the folders are read-only, and need not be written (-o offline,ro) */
+	/* True if the peer's folders are read-only, which only -o offline,ro accepts. */
+	bool no_writing;
+	/* Messages to the event loop: the mount has ended, the store has failed, and the store asks
+	 * for its read views to be released. */
 	struct mbox_msg ended, broken, costly;
+	/* @watched is true if the watchdog thread was started. */
 	bool loop_open, stopping, watched;
-	bool failed; /* the store failed: exit with an error */
+	bool failed; /* True if the store has failed, so the process exits with an error. */
 };
 
-/* Whether this run leaves the changes of files/ alone that an earlier one has not stored. */
+/* Returns true if the peer is offline or read-only, and so does not commit changes in files/ that
+ * an earlier run has left. */
 static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
 	return daemon->opt->offline || daemon->opt->read_only;

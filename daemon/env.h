@@ -1,12 +1,16 @@
 /*
- * Cleans up the CLUSTER_* variables. Docker Compose passes an unset variable as an empty one, an
- * env file with Windows line endings leaves a carriage return at the end of each value, and a
- * misspelt name would have no effect.
+ * Guards against common mistakes in the CLUSTER_* environment variables. Docker Compose passes an
+ * unset variable as an empty one, an env file with Windows line endings leaves a carriage return in
+ * each value, and a misspelt name would silently have no effect.
+ *
+ * Call these functions before any thread exists.
  */
 #pragma once
 
-/* Removes white space and byte-order marks around the values of all CLUSTER_* variables and of
- * IPFS_CLUSTER_PATH, and unsets those that are then empty. Before any thread exists. */
+/* Strips white space, byte-order marks and enclosing quotes from all CLUSTER_* variables and
+ * IPFS_CLUSTER_PATH, and unsets empty variables. A value of only spaces stays: it means an empty
+ * list. */
 void env_clean(void);
-/* Warns about each unknown CLUSTER_* variable, with the most similar known name. */
+
+/* Calls @warn for each unknown CLUSTER_* variable, and suggests the most similar known name. */
 void env_check_names(void (*warn)(void *arg, const char *msg), void *arg);

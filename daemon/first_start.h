@@ -1,7 +1,9 @@
 /*
- * Help for a person who starts pinfs at a terminal or by ./run: a missing configuration is created,
- * and a missing Kubo is explained. Services, mount(8) and scripts get errors instead: if they find
- * no configuration, a disk may not be mounted.
+ * Helps with an interactive start, at a terminal or by ./run: creates a missing configuration, and
+ * explains what to do without Kubo. For services, mount(8) and scripts, a missing configuration
+ * stays an error, because its disk may just not be mounted.
+ *
+ * Call these functions on the main thread during startup. They keep no state.
  */
 #pragma once
 
@@ -10,18 +12,26 @@
 #include "daemon/init.h"
 #include "daemon/options.h"
 
-/* Creates a configuration in the default folder at the first start at a terminal, and reports
- * it. To be called before options_make_absolute. Errors are those of config_init.
+/*
+ * Creates and reports a configuration if an interactive start finds none. Call it before
+ * options_make_absolute. Returns 0 or an error of config_init.
  *
- * With the variable PINFS_TELL_KUBO, which ./run sets, it writes nothing and ends the process after
- * it has printed the Kubo node of the configuration: "up" or "down", "new" (this start would create
- * the configuration) or "kept", the address, and with --join the number of arguments that the
- * invitation has. If the value is "key", it does create the configuration, and ends the process
- * after kubo_key_tell. */
+ * ./run sets PINFS_TELL_KUBO to query the configuration, and the function then exits the process.
+ * With the value "key", it creates the configuration as usual and calls kubo_key_tell. With any
+ * other value, it writes no file and prints one line with these words:
+ * - "up" if Kubo answers, otherwise "down";
+ * - "new" if a start would create the configuration, otherwise "kept";
+ * - Kubo's address;
+ * - with --join, the number of arguments that make up the invitation.
+ */
 int first_start_init(const struct options *o, struct err *e);
-/* Prints on standard error what to do if no Kubo answers. */
+
+/* Probes Kubo during an interactive start, and prints advice to standard error if it is down. */
 void first_start_check_kubo(const struct options *o, const struct config *c);
-/* Prints what config_init has created, replaced and kept. */
+
+/* Prints to @f which files config_init has created, replaced and kept in @folder. */
 void first_start_report(FILE *f, const char *folder, const struct init_result *res);
-/* Whether PINFS_CREATE is set, as by ./run, which always creates a missing configuration. */
+
+/* Returns true if PINFS_CREATE is set, by which ./run asks for a missing configuration to be
+ * created. Any thread may call it. */
 bool first_start_is_by_run(void);

@@ -1,6 +1,9 @@
 /*
- * Finds the stores that ipfs-cluster-service has left in a configuration folder, also those that
- * service.json does not name: it may be new, because the old one is lost.
+ * Finds the datastores that ipfs-cluster-service, the Go implementation, has left in a
+ * configuration folder. It also finds stores that service.json does not name, because that file may
+ * have been lost and created again.
+ *
+ * The functions block, so call them before the event loop runs. The caller owns the result.
  */
 #pragma once
 
@@ -10,19 +13,23 @@
 
 #include "daemon/config.h"
 
-#define GO_FIND_MAX 5
+#define GO_FIND_MAX 5 /* There can be four kinds of CRDT datastore, and one raft store. */
 
 struct go_found {
 	struct go_found_store {
 		char *folder;
 		bool is_raft;
-		int64_t time; /* of its latest change, in nanoseconds */
-	} v[GO_FIND_MAX];     /* those for the consensus in service.json first */
+		int64_t time; /* The store's modification time, in ns since the epoch. */
+	} v[GO_FIND_MAX];     /* The stores for the configured consensus mode come first. */
 	size_t n;
-	/* ipfs-cluster-service would open the first one with this service.json. Otherwise all of
-	 * them may be remains. */
+	/* True if ipfs-cluster-service would open v[0] with the current service.json. Otherwise all
+	 * stores may be unused leftovers. */
 	bool named;
 };
 
+/* Lists the stores of ipfs-cluster-service for the configuration @c. Free the result with
+ * go_found_clear. */
 void go_find(const struct config *c, struct go_found *ret);
+
+/* Frees the paths in @f and leaves an empty list. */
 void go_found_clear(struct go_found *f);

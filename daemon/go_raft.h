@@ -1,6 +1,10 @@
 /*
- * Replaces a peer of ipfs-cluster-service in raft mode: hands the end of its log, its members and
- * its pins to the raft node (struct raft_former). Its store is only read, so that it can return.
+ * Migrates a raft peer from ipfs-cluster-service: provides its last log position, its members and
+ * its pins to the raft node of pinfs, as a struct raft_former. The old store is only read, so the
+ * user can switch back to ipfs-cluster-service.
+ *
+ * The functions block, so call them while the event loop is not running. The caller owns the
+ * struct.
  */
 #pragma once
 
@@ -14,16 +18,25 @@
 struct go_raft {
 	char *folder;
 	struct gostore store;
-	struct gostore_raft found;
+	struct gostore_raft found; /* The log position and the members in the old store. */
+	/* The description for the raft node, which points into this struct. */
 	struct raft_former former;
 };
 
-/* The folder for raft's files of pinfs, which is not that of ipfs-cluster-service, except in
- * configurations that pinfs 0.1 has used. The caller frees it; NULL: out of memory. */
+/* Returns the folder for the raft files of pinfs. It is the configured raft folder, with the suffix
+ * ".pinfs" if ipfs-cluster-service has a store there, unless pinfs 0.1 already shared that folder.
+ * The caller frees the path. Returns NULL if memory is short. */
 char *go_raft_own_folder(const struct config *c);
-/* Whether there is a raft store of ipfs-cluster-service whose pins this peer, which is new, has not
- * taken over yet. */
+
+/* Returns true if a raft store of ipfs-cluster-service awaits migration: it exists, and pinfs has
+ * had neither raft state nor pins here. */
 bool go_raft_is_due(const struct config *c);
-/* Fills @ret, which must stay in its place as long as the raft node uses @ret->former. */
+
+/* Reads the raft store of ipfs-cluster-service into @ret, which must not move while the raft node
+ * uses ret->former. With @salvage, it accepts the readable part of a damaged store. Returns 0,
+ * -EBADMSG if the store is damaged, -EINVAL if the local peer is not a member, or another
+ * -errno. */
 int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, struct err *e);
+
+/* Frees the contents of @g. Call it also after go_raft_open has failed. */
 void go_raft_close(struct go_raft *g);

@@ -1,17 +1,16 @@
 /*
- * The store of ipfs-cluster-service in the configuration folder, and what a start does with it.
+ * Decides at startup whether to import ("take over") a Go store: a datastore that
+ * ipfs-cluster-service has left in the configuration folder.
  *
- * A start takes it over if pinfs has never had pins here, or if the present history of pinfs
- * contains it already: then only what the Go program has added since is new. Otherwise, removed
- * pins could return, so the user chooses: -o fresh ignores the store, -o salvage takes it over.
+ * The import is automatic if pinfs has never had pins here, or if its CRDT history already includes
+ * an earlier import of that store, so that only newer changes are added. In other cases an import
+ * could bring back removed pins, so the user chooses: -o fresh ignores the store, and -o salvage
+ * imports it.
  *
- * Which store that is: the one that service.json names. If that has no pins and pinfs has never had
- * any, the only other one that has.
+ * service.json selects the Go store. If neither that store nor pinfs has had pins, and exactly one
+ * other Go store has pins, that other store is used.
  *
- * GO_STORE_STAMP in the configuration folder has the time of the latest change of that store that
- * pinfs has used, and a name of the history that contains it.
- *
- * Before the loop runs.
+ * Call these functions before the event loop runs. The caller owns their results.
  */
 #pragma once
 
@@ -21,37 +20,45 @@
 #include "store/store.h"
 #include "util/err.h"
 
+/* A file in the configuration folder. It records the modification time of the Go store that pinfs
+ * has last handled, and identifies the history of pinfs into which it was imported. */
 #define GO_STORE_STAMP "go-store"
 
 enum go_store_plan {
-	GO_STORE_KNOWN,  /* there is no store, or it has not changed, or it is not in use */
-	GO_STORE_IGNORE, /* -o fresh */
-	GO_STORE_TAKE,
+	GO_STORE_KNOWN,  /* Nothing to do: the Go store is missing, unchanged or unused. */
+	GO_STORE_IGNORE, /* Start without the pins of the Go store, as with -o fresh. */
+	GO_STORE_TAKE,   /* Import the pins of the Go store. */
 };
 
 struct go_plan {
-	char *folder; /* of the store; NULL: there is none */
-	int64_t time; /* of the latest change that the plan considers */
-	bool first;   /* no takeover has been completed */
+	char *folder; /* The path of the chosen Go store, or NULL if there is none. */
+	int64_t time; /* The latest modification time of the considered stores, in ns. */
+	bool first;   /* True if no import has been completed yet. */
 };
 
-/* @s: the store of pinfs; NULL: there is none yet. -EEXIST: the user must choose, as @e says.
- * Free @ret->folder in any case. For --export, a store for the other consensus counts, too. */
+/* Decides whether to import a store of ipfs-cluster-service. @s is the store of pinfs, or NULL if
+ * it does not exist yet. For --export, a store of the other consensus mode is accepted too. The
+ * caller frees ret->folder, also after an error. Returns an enum go_store_plan, -EEXIST if the user
+ * must decide (@e explains how), or another -errno. */
 int go_store_plan(const struct config *c, const struct options *o, struct store *s,
 		  struct go_plan *ret, struct err *e);
 
 struct go_start {
-	bool has_run; /* ipfs-cluster-service has run since the last start of pinfs */
-	/* This peer lacks its pins: it ignores them, or other members may have later ones. */
+	bool has_run; /* True if ipfs-cluster-service has run since pinfs last started. */
+	/* True if the local pinset may be incomplete, because the Go store was ignored, or other
+	 * raft members may have newer pins. */
 	bool lacks_pins;
-	/* raft: the cluster whose pins its members have to take over; NULL: none */
+	/* In raft mode, the cluster of ipfs-cluster-service that is being migrated, or NULL. */
 	const struct raft_former *former;
-	struct go_raft raft; /* private; see go_raft_close */
+	struct go_raft raft; /* Private storage for @former. Free it with go_raft_close. */
 };
 
-/* To be called before go_start if @s is an earlier copy of the pinset, which can lack pins that
- * were taken over later: they are taken over again. */
+/* Makes the next go_start repeat its import. Call it if @s was restored from an older copy, which
+ * may lack the imported pins. Returns 0 or -errno. */
 int go_store_take_again(const struct config *c, struct store *s, struct err *e);
-/* Carries out the plan. In crdt mode, @s gets the pins at once. @ret must stay in its place. */
+
+/* Carries out the decision of go_store_plan. In crdt mode, it imports the pins into @s at once. In
+ * raft mode, it only sets ret->former, so @ret must not move afterwards. Returns 0, -EROFS if
+ * @read_only prevents a necessary import, or another -errno. */
 int go_start(const struct config *c, const struct options *o, struct store *s, bool read_only,
 	     struct go_start *ret, struct err *e);

@@ -1,5 +1,7 @@
 /*
- * Takes over the pins of a store of ipfs-cluster-service. Before the loop runs.
+ * Imports the pins from a datastore of ipfs-cluster-service, which is only read.
+ *
+ * The functions block, so do not call them on a running event loop. They keep no state.
  */
 #pragma once
 
@@ -8,18 +10,23 @@
 #include "store/store.h"
 #include "util/err.h"
 
-/* crdt: merges the history of that store into @s, so this peer has the same pins and heads, and its
- * place in the cluster. raft: replaces the pins of @s. 1; 0: that store has no pins and no history.
- * -EBADMSG: it is damaged; with @from->salvage, what is left of it was taken, and the log says what
- * is missing. */
+/* Imports the store @from into @s. A CRDT store's history is merged, so the peer continues with the
+ * same pins and heads. A raft store's pins replace those of @s. With from->salvage, the readable
+ * part of a damaged store is imported, and the losses are logged. Returns 1, 0 if @from has neither
+ * pins nor history, -EBADMSG if it is damaged, or another -errno. */
 int go_take(const struct gostore *from, struct store *s, struct err *e);
-/* Reads the store completely, with the same result, but takes nothing. */
+
+/* Reads the whole store @from without importing it. Returns 1 if it has pins or history, 0 if it is
+ * empty, -EBADMSG if it is damaged, or another -errno. */
 int go_take_look(const struct gostore *from, struct err *e);
-/* Adds all pins to @b. */
+
+/* Adds all pins of the store @from to the bulk load @b. Returns 0 or -errno. */
 int go_take_pins(const struct gostore *from, struct bulk *b, struct err *e);
-/* Whether to read the store again to salvage it, because @r says that it is damaged. Then the
- * reason in @e is logged and cleared. A store is first read as if it were intact, because only that
- * gives its exact pinset. */
+
+/* Returns true if a read with the result @r should be retried in salvage mode: @r is -EBADMSG and
+ * @salvage is set. It then logs and clears @e. Callers try a normal read first, because only that
+ * yields the exact pinset. */
 bool go_take_salvages(int r, bool salvage, struct err *e);
-/* Adds what helps to the message about a store that cannot be read. Returns @r. */
+
+/* Adds advice for the user to @e if @r reports a damaged or unsupported store. Returns @r. */
 int go_take_explain(int r, const struct gostore *from, struct err *e);

@@ -1,7 +1,9 @@
 /*
- * The first contact of --join with the member that has invited this peer. It proves that the
- * invitation works before any file is changed. It has an event loop of its own, and can start the
- * threads of libuv's pool.
+ * Makes a test connection for --join to the member that has issued the invitation. This proves that
+ * the invitation works before any file is changed.
+ *
+ * handshake_run blocks while it runs its own event loop, and can start libuv's thread pool. Its
+ * result owns no memory.
  */
 #pragma once
 
@@ -14,17 +16,22 @@
 
 #define HANDSHAKE_TEXT_MAX 256
 
+/* What the test connection has found out about the inviting member. */
 struct handshake {
-	char name[HANDSHAKE_TEXT_MAX]; /* This is the member's peername, or else its ID. */
-	char host[HANDSHAKE_TEXT_MAX]; /* The member has answered at this IP address and port. */
+	char name[HANDSHAKE_TEXT_MAX]; /* The member's peername, or its ID if it has none. */
+	char host[HANDSHAKE_TEXT_MAX]; /* The IP address at which the member has answered. */
 	uint16_t port;
-	uint16_t kubo_port; /* It is 0 if the member has no Kubo that listens on TCP. */
-	bool reaches_kubo;
-	bool kubo_lacks_key; /* The addresses of its Kubo show that it is in no private network. */
+	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if it has none. */
+	bool reaches_kubo;  /* True if a TCP connection to the member's Kubo has succeeded. */
+	/* True if the addresses of the member's Kubo show that it is not in a private network. */
+	bool kubo_lacks_key;
 };
 
-/* Takes a few seconds at most. -EHOSTUNREACH: @e names each address that failed, and why. */
+/* Connects to the inviting member, asks for its name, and probes its Kubo. This can take several
+ * seconds. Returns 0, -EHOSTUNREACH with the error of each address in @e, or another -errno. */
 int handshake_run(const struct invitation *invitation, const struct identity *self,
 		  struct handshake *ret, struct err *e);
-/* Returns what to do about the failed dial @why. */
+
+/* Returns a static text that advises the user on the dial error @why. @is_invited tells whether the
+ * peer's address came from an invitation. */
 const char *handshake_advice(const struct err *why, bool is_invited);

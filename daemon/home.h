@@ -1,11 +1,14 @@
-/* Expands a "~" or "$HOME" at the start of a path that no shell has expanded: in service.json,
- * fstab, units, files of variables and -o config=~/x. */
+/*
+ * Expands "~" and "$HOME" at the start of paths that no shell has processed, as in service.json,
+ * fstab, systemd units, environment files and -o config=~/x. It uses getpwnam, which is not
+ * thread-safe.
+ */
 #pragma once
 
 #include "util/err.h"
 
-/* "~", "$HOME" and "${HOME}", alone or before a slash, give $HOME, or the home folder of the user
- * who runs this process; "~name/x" gives that of @name. If only a folder literally named "~" or
- * "$HOME" exists, that one is used. Other paths are copied unchanged. The caller frees *ret.
- * -EINVAL: unknown user. */
+/* Copies @path to *ret, which the caller frees. A first component "~", "$HOME" or "${HOME}" becomes
+ * $HOME, or else the current user's home folder; "~name" becomes that user's home folder. The path
+ * stays unchanged if it exists literally and its expansion does not. Returns 0, -EINVAL for an
+ * unknown user, or -ENOMEM. */
 int home_expand(const char *path, char **ret, struct err *e);

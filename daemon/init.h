@@ -1,8 +1,10 @@
 /*
- * --init: creates a configuration folder, or the missing half of one. Files and defaults are
- * those of `ipfs-cluster-service init`, so that both programs can use the folder; service.json
- * also gets our own sections, and a raft peer RAFT_NEW_CLUSTER. Requires hash_init; before any
- * thread exists.
+ * Implements --init: creates a configuration folder, or completes an existing one. The files and
+ * defaults match `ipfs-cluster-service init`, so both programs can use the folder. In addition,
+ * service.json gets the sections of pinfs, and a raft peer gets the marker file RAFT_NEW_CLUSTER.
+ *
+ * Call these functions after hash_init and before any thread exists. They only borrow their
+ * arguments.
  */
 #pragma once
 
@@ -11,22 +13,28 @@
 #include "daemon/config.h"
 #include "types/invitation.h"
 
-/* bytes of an entered secret, valid or not, with the terminating zero */
+/* The buffer size for a secret that the user enters, including the terminating zero. */
 #define INIT_SECRET_MAX 128
-#define INIT_KEPT_MAX 300 /* bytes of the name of a kept file, with the terminating zero */
+/* The buffer size for the name of a backup file, including the terminating zero. */
+#define INIT_KEPT_MAX 300
 
+/* The peer's relation to the cluster that has invited it. */
 enum init_join_state {
 	INIT_JOIN_IS_NEW,     /* The peer has never been in this cluster. */
-	INIT_JOIN_WAS_MEMBER, /* The cluster has another secret now. */
-	INIT_JOIN_IS_MEMBER,  /* The peer only learns the addresses. */
+	INIT_JOIN_WAS_MEMBER, /* The peer was a member, but the cluster's secret has changed. */
+	/* The peer is a member, and only stores the invitation's addresses. */
+	INIT_JOIN_IS_MEMBER,
 };
 
-/* This is what --join has found out. */
+/* The additional input of config_init for --join. */
 struct init_join {
 	const struct invitation *invitation;
-	const struct identity *identity; /* It is the result of init_find_identity. */
+	/* The local peer's identity, from init_find_identity. */
+	const struct identity *identity;
 	enum init_join_state state;
-	bool sets_pins_aside; /* The engine cannot take the peer's pins along: see brought.h. */
+	/* True if the peer's pins must be dumped before the join, and added to the cluster
+	 * afterwards (brought.h). */
+	bool sets_pins_aside;
 };
 
 struct init_options {
@@ -36,38 +44,47 @@ struct init_options {
 	 * and their IDs become the trusted peers (crdt) or the first peerset (raft). */
 	const char *const *peers;
 	size_t n_peers;
-	bool force;                   /* replaces existing files */
-	bool random_ports;            /* chooses free ports instead of the default ones */
-	const char *http_rights;      /* a value for fuse.http_rights; NULL: "mount" in new files */
-	bool on_demand;               /* It sets fuse.on_demand. */
-	const struct init_join *join; /* It is NULL without --join. */
-	/* --custom-secret: reads a secret. NULL: a new one is created. */
+	bool force;        /* Replace existing files, and keep dated backups of them. */
+	bool random_ports; /* Choose free ports instead of the default ports. */
+	/* The value for the setting fuse.http_rights. With NULL, a new file gets "mount". */
+	const char *http_rights;
+	bool on_demand;               /* Enable the setting fuse.on_demand. */
+	const struct init_join *join; /* The cluster to join, or NULL without --join. */
+	/* Reads the cluster secret for --custom-secret. With NULL, a new configuration gets
+	 * CLUSTER_SECRET or a random secret. */
 	int (*ask_secret)(char ret[INIT_SECRET_MAX], struct err *e);
 };
 
-/* What was done, to be reported to the user. */
+/* Describes what config_init has done, for the report to the user. */
 struct init_result {
-	bool new_identity; /* false: the existing identity was kept */
-	bool kept_config;  /* only the missing identity was created */
+	bool new_identity; /* True if an identity was created, false if one existed. */
+	bool kept_config;  /* True if an existing service.json was left unchanged. */
 	bool new_peerstore;
-	size_t n_peers;
+	size_t n_peers; /* The number of addresses written to the peerstore. */
 	char id[PEERID_TEXT_MAX];
-	/* Names of the copies of replaced files; "": nothing was replaced. */
+	/* The file names of the backups of service.json and the peerstore. A name is "" if that
+	 * file was not replaced. */
 	char kept_service[INIT_KEPT_MAX], kept_peerstore[INIT_KEPT_MAX];
 };
 
 /*
- * Creates the files, all or nothing: everything is checked first, service.json is written last,
- * and a failure undoes what was written. CLUSTER_* variables are written into the files. The
- * identity and the data are never replaced. Without force, a missing identity is created, and
- * @random_ports, @http_rights, @on_demand, @join or @ask_secret changes an existing service.json.
+ * Writes the configuration files, including the values of CLUSTER_* variables. All checks come
+ * first, service.json is written after the files that it needs, and a failure rolls back all
+ * writes. An existing identity and the peer's data are never replaced.
  *
- * -EEXIST: there is a service.json, or a peerstore that the peers would replace, and force is
- * not set. -EBUSY: a peer is running in the folder. -EINVAL: invalid options or variables.
+ * If service.json exists and o->force is not set, it only creates a missing identity, and applies
+ * the options random_ports, http_rights, on_demand, join and ask_secret to that file.
+ *
+ * Returns 0, -EEXIST if service.json or the peerstore would be replaced without o->force, -EBUSY if
+ * a peer is running in the folder, -EINVAL for invalid options or variables, or another -errno.
  */
 int config_init(const struct init_options *o, struct init_result *ret, struct err *e);
-/* Returns the identity of the peer in @folder, or that of the environment, or else a new one, which
- * is not stored. The caller clears it. @ret_is_new may be NULL. */
+
+/* Loads the peer's identity from @folder or the environment, or else generates one without storing
+ * it. The caller wipes @ret with identity_clear. Unless @ret_is_new is NULL, it is set to true if
+ * the folder had no identity. Returns 0 or -errno. */
 int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_new, struct err *e);
-/* -EINVAL: a CLUSTER_* variable would override what the invitation says. */
+
+/* Checks that no CLUSTER_* variable would override the invitation's secret or cluster name with a
+ * different value. Returns 0 or -EINVAL. */
 int init_check_variables(const struct invitation *invitation, struct err *e);

@@ -1,5 +1,6 @@
 /*
- * Creates the text of a new service.json. Private to --init.
+ * Creates and edits the content of service.json for --init and --join. It is private to init.c,
+ * writes no files, and keeps no state. The caller owns the JSON documents.
  */
 #pragma once
 
@@ -13,22 +14,34 @@
 
 struct invitation;
 
+/* The choices for a new service.json. */
 struct init_service {
 	enum config_consensus consensus;
-	json_t *peers;      /* IDs, borrowed; if there are any, only they are trusted */
-	const char *secret; /* "": use CLUSTER_SECRET, or create one */
+	/* A borrowed array of peer IDs. Unless it is empty, it becomes trusted_peers (crdt) or
+	 * init_peerset (raft). */
+	json_t *peers;
+	/* The cluster secret in hexadecimal, or "" to use CLUSTER_SECRET or a random secret. */
+	const char *secret;
 	bool random_ports;
-	const char *http_rights; /* NULL: that of the environment, or "mount" */
+	/* The value for fuse.http_rights, or NULL for the environment's value or else "mount". */
+	const char *http_rights;
 	bool on_demand;
-	const struct invitation *invitation; /* It is NULL without --join. */
+	const struct invitation *invitation; /* The invitation of --join, or NULL. */
 };
 
-/* Appends the text. -EINVAL: invalid variables. */
+/* Appends the text of a new service.json to @out. Returns 0, -EINVAL if a CLUSTER_* variable is
+ * invalid, or another -errno. */
 int init_service_text(const struct init_service *sv, struct buf *out, struct err *e);
-/* --randomports: replaces the ports of all listen addresses in a service.json by free ones. */
+
+/* Replaces the ports of the IPv4 listen addresses in @doc by free ports, for --randomports. Returns
+ * 0 or -errno. */
 int init_service_ports(json_t *doc, struct err *e);
-/* Sets a key of the section fuse in a service.json. It takes over @value, which may be NULL. */
+
+/* Sets @key in the section "fuse" of @doc, and steals the reference to @value. Returns 0, or
+ * -ENOMEM, also if @value is NULL. */
 int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct err *e);
-/* --join: sets the secret of the invitation in a service.json. A peer that @is_new in the cluster
- * also gets the other values that all members share. */
+
+/* Copies the invitation's secret into the service.json document @doc. If @is_new is true, the peer
+ * was never a member, and also gets the other cluster-wide settings, such as the consensus mode.
+ * Returns 0 or -errno. */
 int init_service_join(json_t *doc, const struct invitation *invitation, bool is_new, struct err *e);

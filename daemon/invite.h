@@ -1,4 +1,7 @@
-/* The text of peers/invite. Any thread. */
+/*
+ * Renders the file peers/invite of the mount, which contains the cluster secret. Any thread may
+ * call it. The caller owns the output buffer.
+ */
 #pragma once
 
 #include <stddef.h>
@@ -9,7 +12,9 @@
 
 struct cluster;
 
-/* Appends a comment, and the command that joins another machine. Only the first @n_trusted peers of
- * the configuration are passed on, since --bootstrap adds others for this run alone. */
+/* Appends to @out a comment and the --join command with which another machine joins the cluster. It
+ * includes only the first @n_trusted trusted peers of @config, because --bootstrap adds temporary
+ * ones. Returns 0, -EHOSTUNREACH if the peer has no usable address, -EFBIG if the settings do not
+ * fit into an invitation, or another -errno. */
 int invite_render(const struct config *config, size_t n_trusted, struct cluster *cluster,
 		  struct buf *out, struct err *e);

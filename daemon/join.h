@@ -1,12 +1,14 @@
 /*
- * --join: turns the configuration folder into that of a member of the cluster that an invitation
- * names. The peer joins at its next start (welcome.h). Call it before any thread exists.
+ * Implements --join: configures the peer as a member of the cluster that an invitation describes.
+ * The peer then joins when it starts (welcome.h). The work runs in a child process, so call it
+ * before any thread exists.
  */
 #pragma once
 
 #include "daemon/options.h"
 #include "util/err.h"
 
-/* Changes nothing unless the inviting member has answered, or this peer is a member already. It
- * prints what it has found out, and also errors. @o has absolute paths. Returns an exit code. */
+/* Reads the invitation and writes the configuration, printing progress and errors. It changes
+ * nothing unless the inviting member answers or the peer is already a member. The paths in @o must
+ * be absolute. Returns an exit code. */
 int join_configure(const struct options *o);

@@ -19,15 +19,21 @@
 
 struct lockfile {
 	int fd;
-	char *path;
+	char *path; /* The owned path of the lock file, or NULL while the lock is not held. */
 };
 
-/* Takes the lock of @folder, which must exist. -EBUSY: another process holds it, whose PID is in
- * the message, or this process does. -EINVAL: the file is not empty, so it is not a lock file. */
+/* Locks the existing configuration @folder, without waiting. Returns 0, -EBUSY if this or another
+ * process holds the lock (@e names the process), -EINVAL if the lock file is not empty, or another
+ * -errno. */
 int lockfile_take(const char *folder, struct lockfile *ret, struct err *e);
-/* Only checks the lock. Must not be called while this process holds it. */
+
+/* Returns -EBUSY if another process has locked @folder, otherwise 0. Do not call it while this
+ * process holds the lock, because that would release the lock. */
 int lockfile_check(const char *folder, struct err *e);
-/* The same; returns the process that holds it. 0: none; -1: one in another PID namespace. */
+
+/* Returns the PID of the process that has locked @folder, 0 if there is none, or -1 if it is in
+ * another PID namespace. Do not call it while this process holds the lock. */
 pid_t lockfile_holder(const char *folder);
-/* Removes the file and releases the lock. Does nothing if the lock is not held. */
+
+/* Removes the lock file and releases the lock. Does nothing if the lock is not held. */
 void lockfile_release(struct lockfile *l);

@@ -1,7 +1,13 @@
 /*
- * The folder on which a peer is mounted. A missing one is created just before the mount, and
- * removed after the unmount; one that was there is not changed. Below the mount, the former has no
- * permissions. Loop's thread, if nothing else is said.
+ * Manages the folder on which the peer is mounted. An existing folder is not changed. A missing
+ * folder is created just before the mount, and removed after the unmount. It gets mode 0, so that
+ * after a crash no program mistakes it for an empty pinset.
+ *
+ * The file "mounted" in the data folder records the mount point, for the cleanup after a crash and
+ * for processes that find the configuration locked.
+ *
+ * Threads: the main thread, unless a function says otherwise.
+ * Ownership: the caller owns the struct, and frees its path.
  */
 #pragma once
 
@@ -11,31 +17,41 @@
 #include "util/err.h"
 
 struct mountpoint {
-	char *path; /* without links, or /dev/fd/N; NULL: no mount */
-	/* What pinfs has created of it: the number of its last folders, and the identity of the
-	 * last one. 0: nothing. */
+	/* The path with symbolic links resolved, /dev/fd/N for an inherited FUSE connection, or
+	 * NULL without a mount. */
+	char *path;
+	/* The number of folders at the end of @path that pinfs has created, and must remove. */
 	unsigned created;
+	/* The inode number of the mount point, if pinfs has created it. */
 	unsigned long long inode;
-	long long born_ns; /* 0: the file system does not tell */
-	bool closed;       /* private: a former version may have left it without permissions */
+	/* The creation time of the mount point, or 0 if the file system does not report it. */
+	long long born_ns;
+	/* Private: true if an older release has used the mount point, and may have left it with
+	 * mode 0. */
+	bool closed;
 };
 
-/* Finds the mount point of the command line, and detaches a dead mount there. The caller frees
- * the path. */
+/* Sets ret->path to the mount point of the command line, or to ~/pinfs, and detaches a dead mount
+ * there. The caller frees the path. Returns 0 or -errno. */
 int mountpoint_find(const struct options *o, struct mountpoint *ret, struct err *e);
-/* Writes @path without links to @ret. Returns the number of its last folders that are missing and
- * can be created, or -errno. */
+
+/* Writes the absolute @path to @ret, with symbolic links resolved. Returns the number of missing
+ * folders at its end, or -errno if it is invalid or those folders could not be created. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
-/* Creates the folder if it is missing. Also removes the mount and the folder that a killed process
- * has left elsewhere. @data_folder: of the note; NULL: write nothing there. */
+
+/* Creates the mount point if it is missing, and records it in @data_folder. It also removes another
+ * mount point that a killed process had created and recorded. If @data_folder is NULL, no record is
+ * read or written. Returns 0 or -errno. */
 int mountpoint_create(struct mountpoint *m, const char *data_folder, struct err *e);
-/* Removes what was created, if it is still the same folder, and empty. After the unmount; any
- * thread. */
+
+/* Removes the folders that mountpoint_create has created, if they are empty and the mount point was
+ * not replaced. Any thread may call it after the unmount. */
 void mountpoint_remove(const struct mountpoint *m);
 
-/* The data folder has a note with the mount point, for a process that finds the configuration
- * folder locked. Waits while the peer that holds the lock has been unmounted, so that it is about
- * to exit. */
+/* Waits up to 10 s while another process still holds the lock of @config_folder although it has
+ * been unmounted, which means that it is about to exit. */
 void mountpoint_wait_for_end(const char *config_folder, const char *data_folder);
-/* The mount point in the note, which the caller frees; NULL: nothing is mounted there. */
+
+/* Returns the mount point that is recorded in @data_folder, which the caller frees, or NULL if
+ * nothing is mounted there. */
 char *mountpoint_in_use(const char *data_folder);

@@ -1,7 +1,12 @@
 /*
- * The peer's network: host, gossip and the crdt topic; which peers to connect to; and the file
- * that stores their addresses. Loop's thread. Source: ipfs-cluster
- * 1.1.6 cmdutils, pstoremgr; "Dialling" in docs/network.md.
+ * Assembles the peer's network: creates the libp2p host, gossip and mDNS discovery, and attaches
+ * the consensus engine and the cluster to them. It also chooses the peers to connect to, and saves
+ * their addresses in the peerstore file.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the network owns the objects that it creates, and borrows those in its options.
+ *
+ * Source: ipfs-cluster 1.1.6 cmdutils, pstoremgr; "Dialling" in docs/network.md.
  */
 #pragma once
 
@@ -17,21 +22,32 @@ struct network;
 struct network_options {
 	uv_loop_t *loop;
 	const struct config *config;
-	struct consensus *engine; /* the configured consensus engine */
-	struct cluster *cluster;  /* gets its network by cluster_join */
+	struct consensus *engine; /* The consensus engine, crdt or raft as @config says. */
+	/* network_new attaches the cluster to the network with cluster_join. */
+	struct cluster *cluster;
 };
 
-/* Whether the configuration or the peerstore names another trusted peer. */
+/* Returns true if the configuration or the peerstore names a trusted peer besides the local one. */
 bool network_knows_others(const struct config *c);
 
-/* Listens, subscribes to the topics and serves calls, but connects to no peer yet. */
+/* Creates the network, which listens, subscribes to topics and serves calls, but dials no peer yet.
+ * Returns 0 or -errno. *ret can be set even after an error, and then needs network_close. */
 int network_new(const struct network_options *opt, struct network **ret, struct err *e);
-/* Connects to all known peers, and stays connected. Call it when all protocols are registered. */
+
+/* Dials all known peers, keeps them connected, and starts mDNS if it is enabled. Call it when all
+ * protocols are registered. */
 void network_start(struct network *n);
-/* To be called every few seconds until the peer stops: writes the peerstore if it has changed. */
+
+/* Saves the known addresses to the peerstore file in the background, if they have changed. Call it
+ * every few seconds until the shutdown. */
 void network_tick(struct network *n);
-/* Stops delivering messages to the consensus engine, which is about to close. */
+
+/* Stops delivering messages to the CRDT engine, before that closes. Does nothing in raft mode. */
 void network_quiesce(struct network *n);
-/* Writes the peerstore, closes everything, then calls @closed. Call it after cluster_close. */
+
+/* Saves the peerstore file, closes and frees the network, and then calls @closed. Call it after
+ * cluster_close. */
 void network_close(struct network *n, void (*closed)(void *arg), void *arg);
+
+/* Returns the libp2p host, which the network owns. */
 struct host *network_host(struct network *n);

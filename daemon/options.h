@@ -1,4 +1,9 @@
-/* The command line: the usual options of FUSE programs, and our own commands. */
+/*
+ * Parses the command line: the usual options of FUSE programs, and the commands of pinfs(1).
+ *
+ * Threads: parse before any thread exists.
+ * Ownership: most strings point into argv. options_clear frees the rest.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -19,35 +24,46 @@ enum command {
 
 struct options {
 	enum command command;
-	const char *mountpoint; /* NULL: the default, ~/pinfs; with --export, a peer's folder */
-	const char *config;     /* NULL: the default folder */
+	/* The mount point, or NULL for ~/pinfs. With --export, it is the folder to export. */
+	const char *mountpoint;
+	const char *config; /* The configuration folder, or NULL for the default folder. */
 	enum config_consensus consensus;
-	const char *bootstrap[64]; /* addresses of --bootstrap and --peers */
+	const char *bootstrap[64]; /* The addresses given with --bootstrap and --peers. */
 	size_t n_bootstrap;
 	bool force, random_ports, custom_secret;
-	const char *http_rights; /* of --init; NULL: not given */
-	const char *for_init; /* the last option given that is valid only with --init; NULL: none */
-	/* This has the words of --join, which are wiped in argv. It is empty without that option.
-	 */
+	const char *http_rights; /* The value of --http-rights, or NULL if it was not given. */
+	/* The name of the last given option that requires --init, for an error message; or NULL. */
+	const char *for_init;
+	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
 	struct buf invitation;
-	unsigned invitation_words; /* The invitation was given in so many arguments. */
+	unsigned invitation_words; /* The number of arguments that made up the invitation. */
 	bool on_demand;
-	bool no_trust; /* bootstrap peers are not trusted automatically */
+	bool no_trust; /* Do not add the bootstrap peers to the trusted peers. */
 	bool foreground, debug, offline, read_only, fresh, salvage;
-	bool no_mount;                 /* the HTTP interfaces alone */
-	bool by_mount;                 /* called by mount(8), as the options or arguments show */
-	char *access, *write, *backup; /* groups; NULL: those of the configuration */
-	struct buf fuse;               /* options for libfuse, separated by commas */
-	char *expanded_config, *expanded_mountpoint; /* storage for the paths above */
+	bool no_mount; /* Serve only the HTTP interfaces, without a FUSE mount. */
+	bool by_mount; /* True if the arguments show that mount(8) has started pinfs. */
+	/* The Unix groups that override the settings fuse.access, fuse.write and fuse.backup. NULL
+	 * keeps the configured group. */
+	char *access, *write, *backup;
+	struct buf fuse; /* The options to pass to libfuse, separated by commas. */
+	/* The owned strings that @config and @mountpoint point to. */
+	char *expanded_config, *expanded_mountpoint;
 };
 
-/* Parses the command line. -EINVAL: wrong usage, with the reason in @e. Most strings point into
- * @argv, where lists are split in place. Call options_clear also after a failure. */
+/* Parses the command line, and splits lists in @argv in place. Call options_clear afterwards, also
+ * after an error. Returns 0, -EINVAL for wrong usage, or another -errno. */
 int options_parse(int argc, char **argv, struct options *ret, struct err *e);
-/* Makes the paths of the configuration folder and the mount point absolute. -EINVAL: no folder is
- * given, and there is no default one. */
+
+/* Fills in the default configuration folder if necessary, and makes its path and the mount point
+ * absolute. Returns 0, -EINVAL if there is no configuration folder, or another -errno. */
 int options_make_absolute(struct options *o, struct err *e);
+
+/* Frees the memory that @o owns, and wipes the invitation. */
 void options_clear(struct options *o);
-/* Section fuse of @c, overridden by the command line, where both have a value. */
+
+/* Returns the section "fuse" of @c, with the groups that the command line overrides. Its strings
+ * are borrowed from @o and @c. */
 struct fs_config options_fs_config(const struct options *o, const struct config *c);
+
+/* The text that --help prints. */
 extern const char options_help[];

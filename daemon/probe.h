@@ -1,4 +1,7 @@
-/* Checks what a start needs outside of its folders: free ports, and Kubo. */
+/*
+ * Checks whether the peer's ports are free and Kubo is running. The functions block, so call them
+ * before the event loop runs. They keep no state.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -6,15 +9,18 @@
 #include "daemon/config.h"
 #include "util/err.h"
 
-/* -EADDRINUSE and others: a start could listen on no address of cluster.listen_multiaddress. */
+/* Tries to listen on the TCP addresses of cluster.listen_multiaddress. Returns 0 if one works or
+ * none is configured, otherwise the last error, such as -EADDRINUSE. */
 int probe_ports(const struct config *c, struct err *e);
-/* If @r is -EADDRINUSE, adds to @e what to do. Returns @r. */
+
+/* Adds advice on choosing free ports to the message in @e if @r is -EADDRINUSE. Returns @r. */
 int probe_explain_port(const struct config *c, int r, struct err *e);
 
 struct kubo_answer {
 	bool up;
-	char text[512]; /* Kubo's version, or the reason why it does not answer */
+	char text[512]; /* Kubo's version if @up is true, otherwise the error message. */
 };
 
-/* Has its own event loop, at most for ipfs_request_timeout. Requires kubo_global_init. */
+/* Asks Kubo for its version, and blocks for at most the configured ipfs_request_timeout. It runs
+ * its own event loop. kubo_global_init must have run. */
 void probe_kubo(const struct kubo_config *c, struct kubo_answer *ret);

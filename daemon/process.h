@@ -1,4 +1,7 @@
-/* What the process needs from the system, and reports to it. */
+/*
+ * Process-wide services: the SIGBUS handler, libuv's thread pool, trimming of the heap, and
+ * notifications to systemd. Call these functions on the main thread, which runs the event loop.
+ */
 #pragma once
 
 #include <stdbool.h>
@@ -6,31 +9,34 @@
 
 #include "util/err.h"
 
-/* Explains the end of the process when a file that is mapped into memory cannot be read: data.mdb,
- * or the store of ipfs-cluster-service. The file is truncated, or its disk fails. The kernel
- * reports that only by SIGBUS, to the thread that reads. To be called before a store is opened. */
+/* Installs a SIGBUS handler that logs which memory-mapped file is unreadable, and exits. The kernel
+ * sends SIGBUS if such a file (data.mdb, or a store of ipfs-cluster-service) is truncated or its
+ * disk fails. Call it before opening a store. */
 void process_explain_bus_errors(void);
-/* Starts libuv's pool of threads, which would start with the first job, and abort the process if a
- * limit on threads or address space prevents that. Uses @job until the loop has run once. -EAGAIN:
- * too few threads are permitted. */
+
+/* Checks that enough threads can be created, and starts libuv's thread pool. Without the check,
+ * libuv would abort at a limit on threads or address space. @job must stay valid until the loop has
+ * run. Returns 0, -EAGAIN if the limits are too low, or another -errno. */
 int process_start_pool(uv_loop_t *loop, uv_work_t *job, struct err *e);
 
-#define PROCESS_SPARE_BYTES (16u << 20) /* free memory that the allocator may keep */
-/* To be called periodically on the loop's thread: returns freed memory to the system, if enough has
- * been freed since the last call. The allocator keeps free blocks that lie between used ones, which
- * is most of the memory after a flood of connections. */
+#define PROCESS_SPARE_BYTES (16u << 20) /* The heap is trimmed when this much memory was freed. */
+/* Returns free heap pages to the kernel if PROCESS_SPARE_BYTES were freed since it last did. Call
+ * it periodically: malloc keeps free blocks between used ones, which after a flood of connections
+ * can be most of the heap. */
 void process_return_memory(void);
 
-/* One hour for the start, in place of TimeoutStartSec, which is 90 s by default: verifying a data
- * file, or taking over the pins of ipfs-cluster-service, can take longer. */
+/* A message for process_notify that extends systemd's start timeout to one hour. Verifying the data
+ * file or importing the pins of ipfs-cluster-service can exceed the default of 90 s. */
 #define PROCESS_STARTS "EXTEND_TIMEOUT_USEC=3600000000"
-/* Reports the state of the service to systemd; does nothing without it. */
+/* Sends @state, such as "READY=1", to systemd with sd_notify. Does nothing without systemd. */
 void process_notify(const char *state);
-/* Whether the log goes to journald. */
+
+/* Returns true if standard error is connected to journald. */
 bool process_logs_to_journal(void);
 
 struct fs;
 struct store;
-/* Reports the line that `systemctl status` shows, "ready, 1234 pins, 2 problems", if it has
- * changed. Loop's thread. */
+
+/* Updates the line that `systemctl status` shows, such as "ready, 1234 pins, 2 problems", if it has
+ * changed. */
 void process_notify_status(struct fs *fs, struct store *store);

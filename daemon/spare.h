@@ -1,10 +1,11 @@
 /*
- * The spare store: a copy of the data file in the configuration folder, for a data file that is
- * damaged, deleted, or part of a copy of the folder that another program made while pins changed.
- * The copy is an older state of the same peer, so no other member loses anything by it: this peer
- * catches up with them, as after a pause.
+ * Maintains the spare store: a periodic copy of the data file in the configuration folder. It
+ * replaces a data file that was deleted or damaged, for example because a backup program copied the
+ * file while pins changed. The copy is an older state of the same peer, so no other member loses
+ * data: the peer catches up as after being offline.
  *
- * Loop's thread, or before the loop runs.
+ * Threads: the main thread, unless a function says otherwise. Copying runs in libuv's thread pool.
+ * Ownership: the caller owns the struct, which starts zeroed. spare_deinit frees its contents.
  */
 #pragma once
 
@@ -15,28 +16,43 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define SPARE_FOLDER "store-copy" /* in the configuration folder */
+/* The subfolder of the configuration folder that holds the copy. */
+#define SPARE_FOLDER "store-copy"
 
 struct spare {
-	char *folder;
-	const char *data_folder; /* owned by the caller */
-	bool recovered;          /* the store was damaged or missing at this start */
-	bool in_use;             /* nothing may be written: open the copy in place of the store */
+	char *folder;            /* The path of the folder with the copy. */
+	const char *data_folder; /* The folder of the main store. The caller owns the string. */
+	bool recovered; /* True if this start has found the main store damaged or missing. */
+	/* True if the caller must open the copy itself, because the main store is unusable and on a
+	 * read-only disk. */
+	bool in_use;
 	struct store *store;
 	uv_work_t work;
-	bool busy;
-	int64_t next_ms;     /* when the next copy may begin */
-	int64_t copied_ns;   /* changed_ns of the copied pinset; 0: the copy failed */
-	uint64_t generation; /* of the last attempt */
-	int status;          /* the same */
+	bool busy;       /* True while a copy is being written. */
+	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
+	/* The store_info.changed_ns of the copied state, or 0 if copying has failed or there is no
+	 * copy. */
+	int64_t copied_ns;
+	uint64_t generation; /* The store_info.generation at the last attempt to copy. */
+	int status;          /* The result of the last attempt to copy: 0 or -errno. */
 };
 
-/* Verifies the store that @so names, and puts the copy in the place of a damaged or deleted one. */
+/* Initialises @s, and verifies the store that @so describes. A damaged or deleted store is replaced
+ * by the copy; without a copy, a damaged store is replaced by an empty one. Call it before any
+ * thread exists. Returns 0 or -errno. */
 int spare_recover(struct spare *s, const char *config_folder, const struct store_options *so,
 		  struct err *e);
-/* To be called periodically while the pinset is complete: updates the copy when it is due. */
+
+/* Starts updating the copy if the store has changed and an update is due. Call it periodically, but
+ * only while the pinset is complete. */
 void spare_tick(struct spare *s, struct store *store, uv_loop_t *loop);
-void spare_stop(struct spare *s);   /* cancels a running update; the present copy stays */
-void spare_deinit(struct spare *s); /* after the loop has ended */
-/* Appends a line while a damaged file is in the data folder. Any thread. */
+
+/* Cancels a running update of the copy. The previous copy stays intact. */
+void spare_stop(struct spare *s);
+
+/* Frees the contents of @s. Call it after the event loop has ended. */
+void spare_deinit(struct spare *s);
+
+/* Appends a line for health/problems to @out while data.mdb.damaged exists in the data folder. Any
+ * thread may call it. Returns 0 or -errno. */
 int spare_problem(const struct spare *s, struct buf *out);

@@ -1,14 +1,22 @@
-/* Names what a peer has of files/ that the cluster does not have. Any thread. */
+/*
+ * Warns about data in files/ that exists only on this machine: changes that are not committed yet,
+ * and versions that no other member has copied. Any thread may call these functions. They keep no
+ * state.
+ */
 #pragma once
 
 struct cluster;
 struct store;
 
-/* Calls @say with a sentence for each name that has changes in @data_folder, and for each one that
- * the pinset in @store has stored, but that no other member has yet. Both may be NULL. */
+/* Calls @say with a warning for each entry of files/ that has uncommitted changes in @data_folder,
+ * and for each entry whose last version in @store is on no other member. A NULL @data_folder or
+ * @store skips that check. */
 void unstored_each(const char *data_folder, struct store *store,
 		   void (*say)(void *arg, const char *sentence), void *arg);
-/* The same, as warnings in the log. */
+
+/* Writes the warnings of unstored_each to the log. */
 void unstored_log(const char *data_folder, struct store *store);
-/* For a peer that will not store the changes in @data_folder: adds them to health/problems. */
+
+/* Lists the uncommitted changes in @data_folder in health/problems. It is meant for an offline or
+ * read-only peer, which will not commit them. */
 void unstored_report(const char *data_folder, struct cluster *cluster);

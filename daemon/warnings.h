@@ -1,13 +1,14 @@
 /*
- * What is unsafe in the configuration, although the peer can start: the log has it at the start,
- * and pinfs --check. health/problems has none of it, so that an upgrade causes no alarm on a peer
- * that works as before.
+ * Finds unsafe settings that do not prevent a start. They are logged at startup and printed by
+ * pinfs --check. They do not appear in health/problems, so that an upgrade raises no alarm on a
+ * peer that works as before. Call it on the main thread.
  */
 #pragma once
 
 #include "daemon/options.h"
 
-/* Calls @each for each warning: its subject, and a sentence with what to do. Ends at the first
- * negative result, and returns it. */
+/* Calls @each for each unsafe setting, with a short subject in @what and advice in @text. The
+ * strings are only valid during the callback. Returns 0, or stops at the first negative result of
+ * @each and returns it. */
 int warnings_each(const struct options *o, const struct config *c,
 		  int (*each)(void *arg, const char *what, const char *text), void *arg);

@@ -1,7 +1,9 @@
 /*
- * Answers on the terminal what the command line has asked for: where the files are, whether the
- * peers of --bootstrap can be reached, and when this peer has joined. Failures also go to the log.
- * Loop's thread.
+ * Prints the messages that follow a start: where the user's files are, whether the bootstrap peers
+ * are reachable, and when the peer has joined the cluster. Failures also go to the log.
+ *
+ * Threads: only the event loop's thread.
+ * Ownership: the caller owns the struct. welcome_stop frees its contents.
  */
 #pragma once
 
@@ -18,32 +20,36 @@ struct cluster;
 struct fs;
 struct network;
 
-/* The pointers stay valid until welcome_stop. */
+/* The objects that these options point to must stay valid until welcome_stop. */
 struct welcome_options {
 	uv_loop_t *loop;
 	const struct config *config;
 	struct cluster *cluster;
-	struct network *network; /* It is NULL for a peer that is offline. */
+	struct network *network; /* The peer's network, or NULL with -o offline. */
 	struct fs *fs;
 	const struct brought *brought;
-	const char *mountpoint; /* It is NULL with --no-mount. */
+	const char *mountpoint; /* The path of the mount, or NULL with --no-mount. */
 	const struct bootstrap *bootstrap;
-	/* This is called once, when the caller has its answer, or has waited long enough for it. It
-	 * may be NULL. */
+	/* Called once, when the peer has joined, all bootstrap dials have failed, or 5 s have
+	 * passed. If there is nothing to join, welcome_start calls it at once. May be NULL. */
 	void (*answered)(void *arg);
 	void *arg;
 };
 
-/* Zeros are a welcome that has not started. */
+/* The state of the startup messages. A zeroed struct may be passed to welcome_stop. */
 struct welcome {
 	struct welcome_options opt;
 	uv_timer_t timer;
+	/* @has_explained is true once the reasons for a slow join were logged. */
 	bool is_running, has_joined, has_explained;
-	size_t n_failed; /* So many of the peers could not be dialled. */
+	size_t n_failed; /* The number of bootstrap peers whose dial has failed. */
 	uint64_t start_ms, joined_ms;
-	struct buf said; /* These problems were printed. */
+	struct buf said; /* The lines that were already printed, to avoid repeating them. */
 };
 
-/* @welcome must outlive the loop. */
+/* Prints the first messages, dials the bootstrap peers, and starts watching the progress of the
+ * join. @welcome must outlive the event loop. */
 void welcome_start(struct welcome *welcome, const struct welcome_options *opt);
+
+/* Stops watching the join, without calling `answered`. Does nothing if it is not being watched. */
 void welcome_stop(struct welcome *welcome);
