@@ -30,19 +30,19 @@
 
 /* ---- the engine ---- */
 
-static void on_pin(struct cluster *c, const struct cid *cid, uint64_t serial, bool removed)
+static void on_pin(struct cluster *cluster, const struct cid *cid, uint64_t serial, bool removed)
 {
-	event_line(c, removed ? "unpin" : "pin", "\"cid\":%s", cid_text(cid).s);
-	latest_note(c->latest, cid, serial);
-	if (c->tracker && removed)
-		tracker_pin_del(c->tracker, cid, serial);
-	else if (c->tracker)
-		tracker_pin_put(c->tracker, serial);
-	sweep_note_pin(c, serial, removed);
+	event_line(cluster, removed ? "unpin" : "pin", "\"cid\":%s", cid_text(cid).s);
+	latest_note(cluster->latest, cid, serial);
+	if (cluster->tracker && removed)
+		tracker_pin_del(cluster->tracker, cid, serial);
+	else if (cluster->tracker)
+		tracker_pin_put(cluster->tracker, serial);
+	sweep_note_pin(cluster, serial, removed);
 	if (removed)
-		last_copy_tick(c);
-	if (c->events.pin_changed)
-		c->events.pin_changed(c->events.arg, serial);
+		last_copy_tick(cluster);
+	if (cluster->events.pin_changed)
+		cluster->events.pin_changed(cluster->events.arg, serial);
 }
 
 static void on_pin_put(void *arg, const struct cid *cid, uint64_t serial)
@@ -64,25 +64,25 @@ static void on_all_changed(void *arg)
 static void on_others_changed(void *arg, struct buf *lines)
 {
 	static const struct cluster_who other = { .uid = CLUSTER_NO_UID };
-	struct cluster *c = arg;
+	struct cluster *cluster = arg;
 
 	if (lines)
-		audit_lines(c, &other, "merge", lines, 0, NULL);
+		audit_lines(cluster, &other, "merge", lines, 0, NULL);
 	else
-		audit_line(c, &other, "merge", NULL, 0, NULL);
+		audit_line(cluster, &other, "merge", NULL, 0, NULL);
 }
 
 /* Counts the unpins of other members, but only once the pinset is complete: a new peer merges old
  * removals of pins that it never had. */
-static int on_removing(void *arg, const struct store_txn *t, uint64_t n)
+static int on_removing(void *arg, const struct store_txn *txn, uint64_t n)
 {
-	const struct removal_limit_removals rm = { .n = n };
-	struct cluster *c = arg;
+	const struct removal_limit_removals removals = { .n = n };
+	struct cluster *cluster = arg;
 	uint64_t spent;
 
-	if (cluster_complete(c, NULL) < 0)
+	if (cluster_complete(cluster, NULL) < 0)
 		return 0;
-	return removal_limit_count(c->removals_by_others, t, &rm, &spent, NULL);
+	return removal_limit_count(cluster->removals_by_others, txn, &removals, &spent, NULL);
 }
 
 static void on_happened(void *arg, const char *event, const char *more)
@@ -100,7 +100,7 @@ static bool withholds(void *arg)
 	return newcomer_withholds(arg);
 }
 
-struct consensus_events events_of_consensus(struct cluster *c)
+struct consensus_events events_of_consensus(struct cluster *cluster)
 {
 	return (struct consensus_events){ .pin_put = on_pin_put,
 					  .pin_del = on_pin_del,
@@ -110,7 +110,7 @@ struct consensus_events events_of_consensus(struct cluster *c)
 					  .happened = on_happened,
 					  .removed = on_removed,
 					  .withholds = withholds,
-					  .arg = c };
+					  .arg = cluster };
 }
 
 /* ---- the tracker ---- */
@@ -124,10 +124,10 @@ static void on_status(void *arg, const struct cid *cid, uint64_t serial, enum st
 
 static void on_kubo(void *arg, bool up, const char *error)
 {
-	struct cluster *c = arg;
+	struct cluster *cluster = arg;
 
-	event_line(c, up ? "kubo_up" : "kubo_down", "\"error\":%s", error ? error : "");
-	links_note_kubo(c, up);
+	event_line(cluster, up ? "kubo_up" : "kubo_down", "\"error\":%s", error ? error : "");
+	links_note_kubo(cluster, up);
 }
 
 static void on_worked(void *arg)
@@ -137,10 +137,10 @@ static void on_worked(void *arg)
 
 static void on_repo(void *arg)
 {
-	const struct cluster *c = arg;
+	const struct cluster *cluster = arg;
 
-	if (c->members)
-		members_publish_disk(c->members);
+	if (cluster->members)
+		members_publish_disk(cluster->members);
 }
 
 static bool on_unpin(void *arg, const struct cid *cid)
@@ -158,7 +158,7 @@ static bool is_private(void *arg)
 	return privacy_has_key(arg);
 }
 
-struct tracker_events events_of_tracker(struct cluster *c)
+struct tracker_events events_of_tracker(struct cluster *cluster)
 {
 	return (struct tracker_events){ .changed = on_status,
 					.kubo = on_kubo,
@@ -167,7 +167,7 @@ struct tracker_events events_of_tracker(struct cluster *c)
 					.is_uploading = on_unpin,
 					.is_behind = is_behind,
 					.is_private = is_private,
-					.arg = c };
+					.arg = cluster };
 }
 
 /* ---- the members ---- */
@@ -177,13 +177,13 @@ struct tracker_events events_of_tracker(struct cluster *c)
 #define STRANGER_LINES MEMBERS_MAX
 #define STRANGER_LINE_MS 1000
 
-static bool is_reported(struct cluster *c, const struct peerid *peer)
+static bool is_reported(struct cluster *cluster, const struct peerid *peer)
 {
-	const struct crdt_config *crdt = c->opt.crdt;
+	const struct crdt_config *crdt = cluster->opt.crdt;
 
 	if (peerid_is_among(crdt->trusted_peers.v, crdt->trusted_peers.n, peer))
 		return true;
-	return rate_take(&c->stranger_lines, STRANGER_LINES, STRANGER_LINE_MS,
+	return rate_take(&cluster->stranger_lines, STRANGER_LINES, STRANGER_LINE_MS,
 			 (uint64_t)clock_mono_ms());
 }
 
@@ -199,15 +199,15 @@ static void on_alive(void *arg, const struct peerid *peer, bool alive)
 	log_info("peer %s is %s", peerid_text(peer).s, alive ? "up" : "down");
 }
 
-static void on_alert(void *arg, const struct monitor_alert *a)
+static void on_alert(void *arg, const struct monitor_alert *alert)
 {
 	char name[PEER_NAME_MAX];
 
-	if (!is_reported(arg, &a->peer))
+	if (!is_reported(arg, &alert->peer))
 		return;
-	cluster_peer_name(arg, &a->peer, name);
+	cluster_peer_name(arg, &alert->peer, name);
 	event_line(arg, "alert", "\"peer\":%s,\"peername\":%s,\"metric\":%s",
-		   peerid_text(&a->peer).s, name, a->name);
+		   peerid_text(&alert->peer).s, name, alert->name);
 }
 
 /* ---- connections, also between Kubos ---- */
@@ -221,10 +221,10 @@ static void on_connected(void *arg, const struct peerid *peer, const char *agent
 
 static void on_id(void *arg, const struct rpc_id *id)
 {
-	struct cluster *c = arg;
+	struct cluster *cluster = arg;
 
-	trust_ask(c, &id->peer);
-	links_note_id(c, id);
+	trust_ask(cluster, &id->peer);
+	links_note_id(cluster, id);
 }
 
 static void on_ping(void *arg, const struct metric *ping)
@@ -249,7 +249,7 @@ static void on_gone(void *arg, const struct peerid *peer)
 	trust_forget(arg, peer);
 }
 
-struct members_events events_of_members(struct cluster *c)
+struct members_events events_of_members(struct cluster *cluster)
 {
 	return (struct members_events){ .alive = on_alive,
 					.alert = on_alert,
@@ -258,5 +258,5 @@ struct members_events events_of_members(struct cluster *c)
 					.ping = on_ping,
 					.add_to_ping = add_to_ping,
 					.gone = on_gone,
-					.arg = c };
+					.arg = cluster };
 }

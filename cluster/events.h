@@ -1,7 +1,7 @@
 /*
  * Provides the callbacks through which the consensus engine, the tracker and the members module
- * report to the peer. cluster.c installs them, and @c must outlive them. The header of each struct
- * says on which threads its callbacks run.
+ * report to the peer. cluster.c installs them, and @cluster must outlive them. The header of each
+ * struct says on which threads its callbacks run.
  */
 #pragma once
 
@@ -12,10 +12,10 @@
 struct cluster;
 
 /* Returns the callbacks that pass changes of the pinset to the tracker, the mount and the logs. */
-struct consensus_events events_of_consensus(struct cluster *c);
+struct consensus_events events_of_consensus(struct cluster *cluster);
 
 /* Returns the callbacks that handle changes of pin statuses and of Kubo's state. */
-struct tracker_events events_of_tracker(struct cluster *c);
+struct tracker_events events_of_tracker(struct cluster *cluster);
 
 /* Returns the callbacks that handle connections, pings and alerts of other peers. */
-struct members_events events_of_members(struct cluster *c);
+struct members_events events_of_members(struct cluster *cluster);

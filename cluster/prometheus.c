@@ -60,39 +60,41 @@ static int write_reference(uint64_t pins, const uint64_t by_status[STATUS_NR], s
 	return write_rows(out, rows, sizeof(rows) / sizeof(*rows), false);
 }
 
-static int write_kubo_counts(const struct cluster *c, struct buf *out)
+static int write_kubo_counts(const struct cluster *cluster, struct buf *out)
 {
-	struct kubo_counts n = { 0 };
-	struct kubo *k = cluster_options(c)->kubo;
+	struct kubo_counts counts = { 0 };
+	struct kubo *kubo = cluster_options(cluster)->kubo;
 
-	if (k)
-		kubo_counts(k, &n);
+	if (kubo)
+		kubo_counts(kubo, &counts);
 	const struct row rows[] = {
-		{ "ipfscluster_pins_pin_add", "Total number of IPFS pin requests", n.pins_asked },
+		{ "ipfscluster_pins_pin_add", "Total number of IPFS pin requests",
+		  counts.pins_asked },
 		{ "ipfscluster_pins_pin_add_errors", "Total number of failed pin requests",
-		  n.pins_failed },
-		{ "ipfscluster_blocks_put", "Total number of blocks/put requests", n.blocks_asked },
+		  counts.pins_failed },
+		{ "ipfscluster_blocks_put", "Total number of blocks/put requests",
+		  counts.blocks_asked },
 		{ "ipfscluster_blocks_added_size", "Total size of blocks added in bytes",
-		  n.block_bytes },
-		{ "ipfscluster_blocks_added", "Total number of blocks added", n.blocks_put },
+		  counts.block_bytes },
+		{ "ipfscluster_blocks_added", "Total number of blocks added", counts.blocks_put },
 		{ "ipfscluster_blocks_put_errors", "Total number of block/put errors",
-		  n.blocks_failed },
+		  counts.blocks_failed },
 	};
 	return write_rows(out, rows, sizeof(rows) / sizeof(*rows), true);
 }
 
-static int write_disk(struct cluster *c, const struct tracker_kubo *k, struct buf *out)
+static int write_disk(struct cluster *cluster, const struct tracker_kubo *kubo, struct buf *out)
 {
-	bool size = strcmp(cluster_options(c)->informer->disk_metric, "reposize") == 0;
-	int64_t free_bytes = (int64_t)(k->repo.storage_max - k->repo.repo_size);
+	bool size = strcmp(cluster_options(cluster)->informer->disk_metric, "reposize") == 0;
+	int64_t free_bytes = (int64_t)(kubo->repo.storage_max - kubo->repo.repo_size);
 
-	if (k->repo_ns == 0)
+	if (kubo->repo_ns == 0)
 		return 0;
-	if (k->repo.repo_size > k->repo.storage_max)
+	if (kubo->repo.repo_size > kubo->repo.storage_max)
 		free_bytes = 0;
 	return gauge(out, "ipfscluster_informer_disk",
 		     "The metric value weight issued by disk informer",
-		     size ? -(int64_t)k->repo.repo_size : free_bytes);
+		     size ? -(int64_t)kubo->repo.repo_size : free_bytes);
 }
 
 static int write_statuses(const uint64_t by_status[STATUS_NR], struct buf *out)
@@ -100,25 +102,26 @@ static int write_statuses(const uint64_t by_status[STATUS_NR], struct buf *out)
 	int r = buf_str(out, "# HELP pinfs_status_pins Pins by status on this peer\n# TYPE "
 			     "pinfs_status_pins gauge\n");
 
-	for (unsigned s = STATUS_CLUSTER_ERROR; r == 0 && s < STATUS_NR; s++)
+	for (unsigned status = STATUS_CLUSTER_ERROR; r == 0 && status < STATUS_NR; status++)
 		r = buf_printf(out, "pinfs_status_pins{status=\"%s\"} %llu\n",
-			       status_name((enum status)s), (unsigned long long)by_status[s]);
+			       status_name((enum status)status),
+			       (unsigned long long)by_status[status]);
 	return r;
 }
 
-static int write_ours(struct cluster *c, struct store_txn *t, bool up, struct buf *out)
+static int write_ours(struct cluster *cluster, struct store_txn *txn, bool up, struct buf *out)
 {
-	const struct store_info *info = store_info(t);
+	const struct store_info *info = store_info(txn);
 	uint64_t unpins = 0, free_bytes = 0, used = 0;
-	int r = unpin_count(t, &unpins);
+	int r = unpin_count(txn, &unpins);
 
-	store_space(cluster_store(c), &free_bytes, &used);
+	store_space(cluster_store(cluster), &free_bytes, &used);
 	const struct row rows[] = {
 		{ "pinfs_unpins_waiting", "CIDs waiting to be unpinned in Kubo", unpins },
 		{ "pinfs_files_unstored", "Names in files/ that could not be stored for a minute",
-		  versions_unstored(c) },
+		  versions_unstored(cluster) },
 		{ "pinfs_files_unshared", "Names in files/ whose last version no other peer has",
-		  versions_unshared(t) },
+		  versions_unshared(txn) },
 		{ "pinfs_kubo_up", "1 if Kubo answers, else 0", up },
 		{ "pinfs_revision", "Revision of the pinset: the number of committed changes",
 		  info->revision },
@@ -129,66 +132,69 @@ static int write_ours(struct cluster *c, struct store_txn *t, bool up, struct bu
 	return r < 0 ? r : write_rows(out, rows, sizeof(rows) / sizeof(*rows), false);
 }
 
-static bool count_alive(void *arg, const struct member *m)
+static bool count_alive(void *arg, const struct member *member)
 {
-	*(uint64_t *)arg += m->alive;
+	*(uint64_t *)arg += member->alive;
 	return true;
 }
 
-static bool count_alert(void *arg, const struct monitor_alert *a)
+static bool count_alert(void *arg, const struct monitor_alert *alert)
 {
 	++*(uint64_t *)arg;
 	return true;
 }
 
-static int write_network(struct cluster *c, struct buf *out)
+static int write_network(struct cluster *cluster, struct buf *out)
 {
-	struct cluster_network n;
+	struct cluster_network network;
 	uint64_t alive = 1, alerts = 0;
 	int r;
 
-	if (!cluster_network(c, &n))
+	if (!cluster_network(cluster, &network))
 		return 0;
-	cluster_each_member(c, count_alive, &alive);
-	cluster_each_alert(c, count_alert, &alerts);
+	cluster_each_member(cluster, count_alive, &alive);
+	cluster_each_alert(cluster, count_alert, &alerts);
 	const struct row now[] = {
 		{ "pinfs_peers", "Cluster peers that are up, including this peer", alive },
-		{ "pinfs_peers_connected", "Connected peers", n.connected },
+		{ "pinfs_peers_connected", "Connected peers", network.connected },
 		{ "pinfs_alerts", "Alerts (expired metrics) that are still recorded", alerts },
 	};
 	const struct row since[] = {
-		{ "pinfs_net_accepted_total", "Connections accepted", n.host.accepted },
+		{ "pinfs_net_accepted_total", "Connections accepted", network.host.accepted },
 		{ "pinfs_net_refused_total", "Connections closed because of a limit",
-		  n.host.refused },
-		{ "pinfs_net_dialled_total", "Addresses dialled", n.host.dialled },
-		{ "pinfs_net_dial_failures_total", "Dials that failed", n.host.dial_failures },
+		  network.host.refused },
+		{ "pinfs_net_dialled_total", "Addresses dialled", network.host.dialled },
+		{ "pinfs_net_dial_failures_total", "Dials that failed",
+		  network.host.dial_failures },
 		{ "pinfs_net_other_secret_total",
-		  "Connections that failed as with a different secret", n.host.bad_first_token },
-		{ "pinfs_net_bad_handshake_total", "Handshakes that failed", n.host.bad_handshake },
-		{ "pinfs_net_in_bytes_total", "Bytes received", n.host.bytes_in },
-		{ "pinfs_net_out_bytes_total", "Bytes sent", n.host.bytes_out },
-		{ "pinfs_gossip_delivered_total", "Messages delivered", n.gossip.delivered },
-		{ "pinfs_gossip_published_total", "Messages published", n.gossip.published },
+		  "Connections that failed as with a different secret",
+		  network.host.bad_first_token },
+		{ "pinfs_net_bad_handshake_total", "Handshakes that failed",
+		  network.host.bad_handshake },
+		{ "pinfs_net_in_bytes_total", "Bytes received", network.host.bytes_in },
+		{ "pinfs_net_out_bytes_total", "Bytes sent", network.host.bytes_out },
+		{ "pinfs_gossip_delivered_total", "Messages delivered", network.gossip.delivered },
+		{ "pinfs_gossip_published_total", "Messages published", network.gossip.published },
 		{ "pinfs_gossip_duplicates_total", "Messages received more than once",
-		  n.gossip.duplicates },
-		{ "pinfs_gossip_rejected_total", "Messages rejected", n.gossip.rejected },
+		  network.gossip.duplicates },
+		{ "pinfs_gossip_rejected_total", "Messages rejected", network.gossip.rejected },
 		{ "pinfs_gossip_bad_signature_total", "Messages with an invalid signature",
-		  n.gossip.bad_signature },
+		  network.gossip.bad_signature },
 		{ "pinfs_gossip_malformed_total", "Malformed frames and messages",
-		  n.gossip.malformed },
+		  network.gossip.malformed },
 		{ "pinfs_gossip_dropped_total", "Messages dropped because a queue was full",
-		  n.gossip.dropped },
+		  network.gossip.dropped },
 	};
 	r = write_rows(out, now, sizeof(now) / sizeof(*now), false);
 	return r < 0 ? r : write_rows(out, since, sizeof(since) / sizeof(*since), true);
 }
 
-static int write_sync(struct cluster *c, struct buf *out)
+static int write_sync(struct cluster *cluster, struct buf *out)
 {
 	struct consensus_sync sync;
 	int r;
 
-	if (!cluster_sync(c, &sync))
+	if (!cluster_sync(cluster, &sync))
 		return 0;
 	r = gauge(out, "pinfs_crdt_wanted_blocks",
 		  "CRDT blocks that are known but not yet received", (int64_t)sync.wanted);
@@ -206,23 +212,23 @@ static int write_sync(struct cluster *c, struct buf *out)
 
 /* Counts the copies that are missing on this peer, or on peers that are down without being in
  * maintenance. If every peer reports 0, all copies exist. */
-static uint64_t count_missing(const struct cluster *c, const uint64_t by_status[STATUS_NR],
-			      const struct cluster_replicas *f)
+static uint64_t count_missing(const struct cluster *cluster, const uint64_t by_status[STATUS_NR],
+			      const struct cluster_replicas *found)
 {
 	uint64_t n = by_status[STATUS_PIN_QUEUED] + by_status[STATUS_PINNING] +
 		     by_status[STATUS_PIN_ERROR] + by_status[STATUS_UNEXPECTEDLY_UNPINNED];
 
-	for (size_t i = 0; i < f->n_down; i++)
-		n += cluster_away_until(c, &f->down[i].peer) ? 0 : f->down[i].pins;
+	for (size_t i = 0; i < found->n_down; i++)
+		n += cluster_away_until(cluster, &found->down[i].peer) ? 0 : found->down[i].pins;
 	return n;
 }
 
-static int write_health(struct cluster *c, bool ready, const struct buf *problems,
+static int write_health(struct cluster *cluster, bool ready, const struct buf *problems,
 			const uint64_t by_status[STATUS_NR], struct buf *out)
 {
 	struct cluster_replicas copies;
 	struct cluster_space space;
-	bool known = cluster_replicas(c, &copies);
+	bool known = cluster_replicas(cluster, &copies);
 	uint64_t lines = 0;
 	int r = gauge(out, "pinfs_ready", "1 if health/ready is 1, else 0", ready);
 
@@ -233,8 +239,8 @@ static int write_health(struct cluster *c, bool ready, const struct buf *problem
 	if (r == 0)
 		r = gauge(out, "pinfs_missing_copies",
 			  "Copies that do not exist on this peer and on those that are down",
-			  (int64_t)count_missing(c, by_status, &copies));
-	cluster_space(c, &space);
+			  (int64_t)count_missing(cluster, by_status, &copies));
+	cluster_space(cluster, &space);
 	if (r == 0 && space.full_s > 0)
 		r = gauge(out, "pinfs_space_lasts_seconds",
 			  "Time until the disks of the cluster are full at the present growth",
@@ -246,37 +252,37 @@ static int write_health(struct cluster *c, bool ready, const struct buf *problem
 		     (int64_t)copies.lacking);
 }
 
-int cluster_write_prometheus(struct cluster *c, struct store_txn *t, bool ready,
+int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, bool ready,
 			     const struct buf *problems, struct buf *out)
 {
-	struct tracker *tracker = cluster_tracker(c);
-	struct tracker_kubo k = { 0 };
+	struct tracker *tracker = cluster_tracker(cluster);
+	struct tracker_kubo kubo = { 0 };
 	uint64_t by_status[STATUS_NR];
 	int r;
 
-	cluster_count_pins(c, t, by_status);
+	cluster_count_pins(cluster, txn, by_status);
 	if (tracker)
-		tracker_kubo(tracker, &k);
-	r = write_reference(store_info(t)->pins, by_status, out);
+		tracker_kubo(tracker, &kubo);
+	r = write_reference(store_info(txn)->pins, by_status, out);
 	if (r < 0)
 		return r;
-	r = write_health(c, ready, problems, by_status, out);
+	r = write_health(cluster, ready, problems, by_status, out);
 	if (r < 0)
 		return r;
-	r = write_kubo_counts(c, out);
+	r = write_kubo_counts(cluster, out);
 	if (r < 0)
 		return r;
-	r = write_disk(c, &k, out);
+	r = write_disk(cluster, &kubo, out);
 	if (r < 0)
 		return r;
 	r = write_statuses(by_status, out);
 	if (r < 0)
 		return r;
-	r = write_ours(c, t, k.up, out);
+	r = write_ours(cluster, txn, kubo.up, out);
 	if (r < 0)
 		return r;
-	r = write_network(c, out);
+	r = write_network(cluster, out);
 	if (r < 0)
 		return r;
-	return write_sync(c, out);
+	return write_sync(cluster, out);
 }

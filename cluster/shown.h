@@ -22,17 +22,17 @@ struct cluster;
 
 /* Counts this peer's pins by status. Pins that Kubo is fetching count as `pinning`, although the
  * store lists them as `pin_queued`. */
-void cluster_count_pins(const struct cluster *c, const struct store_txn *t,
+void cluster_count_pins(const struct cluster *cluster, const struct store_txn *txn,
 			uint64_t ret[STATUS_NR]);
 
 /* Returns a new JSON object that maps the name of each status to its number of pins on this peer,
  * or NULL if memory is short. */
-json_t *cluster_status_counts(const struct cluster *c, const struct store_txn *t);
+json_t *cluster_status_counts(const struct cluster *cluster, const struct store_txn *txn);
 
-/* Appends the peer's metrics in Prometheus text format, for health/pinfs.prom and GET /metrics. @t
- * is a read transaction. @ready and @problems are the contents of health/ready and health/problems.
- * Returns 0 or -errno. */
-int cluster_write_prometheus(struct cluster *c, struct store_txn *t, bool ready,
+/* Appends the peer's metrics in Prometheus text format, for health/pinfs.prom and GET /metrics.
+ * @txn is a read transaction. @ready and @problems are the contents of health/ready and
+ * health/problems. Returns 0 or -errno. */
+int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, bool ready,
 			     const struct buf *problems, struct buf *out);
 
 /* An iterator that lists the statuses of pins as JSON lines, in the format GlobalPinInfo of
@@ -44,27 +44,28 @@ struct cluster_replies;
 /* Creates an iterator over the pins whose status is in @filter, a set of status_bit values; 0
  * selects all pins. CIDs that are being unpinned are listed only if the filter names their status.
  * Returns 0 or -errno. */
-int cluster_statuses_new(struct cluster *c, uint32_t filter, struct cluster_statuses **ret);
+int cluster_statuses_new(struct cluster *cluster, uint32_t filter, struct cluster_statuses **ret);
 
 /* Makes the iterator include the statuses on other members. Takes ownership of @replies, the result
  * of a CLUSTER_STATUSES query with the same filter. */
-void cluster_statuses_join(struct cluster_statuses *s, struct cluster_replies *replies);
+void cluster_statuses_join(struct cluster_statuses *statuses, struct cluster_replies *replies);
 
 /* Makes the iterator list only the pins in @replies, the result of a CLUSTER_RECOVER_ALL query.
  * Takes ownership of @replies. */
-void cluster_statuses_of(struct cluster_statuses *s, struct cluster_replies *replies);
+void cluster_statuses_of(struct cluster_statuses *statuses, struct cluster_replies *replies);
 
 /* Appends the next lines to @out, until it has about @max bytes at most. Returns 1 if more lines
  * may follow, 0 at the end of the list, or -errno. */
-int cluster_statuses_next(struct cluster_statuses *s, size_t max, struct buf *out, struct err *e);
+int cluster_statuses_next(struct cluster_statuses *statuses, size_t max, struct buf *out,
+			  struct err *e);
 
 /* Frees a struct cluster_statuses and its replies. @statuses may be NULL. */
 void cluster_statuses_free(void *statuses);
 
 /* Appends the status of one CID, which need not be pinned, as a GlobalPinInfo line. Always takes
  * ownership of @replies, which may be NULL. Returns 0 or -errno. */
-int cluster_status_line(struct cluster *c, const struct cid *cid, struct cluster_replies *replies,
-			struct buf *out, struct err *e);
+int cluster_status_line(struct cluster *cluster, const struct cid *cid,
+			struct cluster_replies *replies, struct buf *out, struct err *e);
 
 /* ---- one pin. @pin is the decoded @row, and the caller keeps ownership of @replies ---- */
 
@@ -78,8 +79,9 @@ struct store_txn;
  * *ret_statuses. A member whose reply does not mention the pin contributes STATUS_UNDEFINED. If
  * @replies is NULL, only this peer counts. The optional @reason receives one holder's error as
  * "PEER: ERROR", or "". Returns 0 or -errno. */
-int cluster_holders(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
-		    const struct pin *pin, struct cluster_replies *replies, uint32_t *ret_statuses,
+int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
+		    const struct pin_row *row, const struct pin *pin,
+		    struct cluster_replies *replies, uint32_t *ret_statuses,
 		    char reason[CLUSTER_REASON_MAX]);
 
 /* The actual and the wanted number of copies of a pin. */
@@ -96,12 +98,12 @@ struct cluster_copies {
 /* Counts the copies of a pin. @replies must cover this pin, or all unfinished pins, because a
  * holder that does not mention the pin counts as having a copy. If @replies is NULL, only this
  * peer's copy counts. Returns 0 or -errno. */
-int cluster_copies(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
-		   const struct pin *pin, struct cluster_replies *replies,
-		   struct cluster_copies *ret);
+int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
+		   const struct pin_row *row, const struct pin *pin,
+		   struct cluster_replies *replies, struct cluster_copies *ret);
 
 /* Counts the copies of a pin in files/ like cluster_copies, but also includes the peers that are
  * down in the wanted number. Returns 0 or -errno. */
-int cluster_folder_copies(struct cluster *c, const struct store_txn *t, const struct pin_row *row,
-			  const struct pin *pin, struct cluster_replies *replies,
-			  struct cluster_copies *ret);
+int cluster_folder_copies(struct cluster *cluster, const struct store_txn *txn,
+			  const struct pin_row *row, const struct pin *pin,
+			  struct cluster_replies *replies, struct cluster_copies *ret);

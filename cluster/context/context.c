@@ -6,32 +6,35 @@
 
 /* ---- the peerset ---- */
 
-bool cluster_has_peerset(const struct cluster *c)
+bool cluster_has_peerset(const struct cluster *cluster)
 {
-	return c->consensus && c->consensus->ops->remove;
+	return cluster->consensus && cluster->consensus->ops->remove;
 }
 
-size_t cluster_peerset(const struct cluster *c, struct peerid *ret, size_t max)
+size_t cluster_peerset(const struct cluster *cluster, struct peerid *ret, size_t max)
 {
-	return cluster_has_peerset(c) ? c->consensus->ops->members(c->consensus, ret, max) : 0;
+	return cluster_has_peerset(cluster)
+		   ? cluster->consensus->ops->members(cluster->consensus, ret, max)
+		   : 0;
 }
 
-bool cluster_is_blank(const struct cluster *c)
+bool cluster_is_blank(const struct cluster *cluster)
 {
 	struct peerid member;
 
-	return cluster_has_peerset(c) && cluster_peerset(c, &member, 1) == 0;
+	return cluster_has_peerset(cluster) && cluster_peerset(cluster, &member, 1) == 0;
 }
 
-bool cluster_is_participant(const struct cluster *c, const struct peerid *peer)
+bool cluster_is_participant(const struct cluster *cluster, const struct peerid *peer)
 {
-	struct peerid v[CONSENSUS_PEERS_MAX];
+	struct peerid peerset[CONSENSUS_PEERS_MAX];
 	size_t n;
 
-	if (!cluster_has_peerset(c))
-		return peerid_equal(peer, &c->opt.self) || consensus_trusts(c->consensus, peer);
-	n = cluster_peerset(c, v, CONSENSUS_PEERS_MAX);
-	return peerid_is_among(v, n, peer);
+	if (!cluster_has_peerset(cluster))
+		return peerid_equal(peer, &cluster->opt.self) ||
+		       consensus_trusts(cluster->consensus, peer);
+	n = cluster_peerset(cluster, peerset, CONSENSUS_PEERS_MAX);
+	return peerid_is_among(peerset, n, peer);
 }
 
 struct others {
@@ -39,96 +42,98 @@ struct others {
 	size_t n;
 };
 
-static bool count_other(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool count_other(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+			size_t n)
 {
-	struct others *o = arg;
+	struct others *others = arg;
 
-	o->n += !peerid_equal(peer, &o->c->opt.self) && consensus_trusts(o->c->consensus, peer);
+	others->n += !peerid_equal(peer, &others->c->opt.self) &&
+		     consensus_trusts(others->c->consensus, peer);
 	return true;
 }
 
-size_t cluster_known_others(const struct cluster *c)
+size_t cluster_known_others(const struct cluster *cluster)
 {
-	struct others o = { .c = c };
+	struct others others = { .c = cluster };
 
-	if (c->host)
-		host_each_known(c->host, count_other, &o);
-	return o.n;
+	if (cluster->host)
+		host_each_known(cluster->host, count_other, &others);
+	return others.n;
 }
 
 /* ---- the pinset ---- */
 
-bool cluster_importing(const struct cluster *c)
+bool cluster_importing(const struct cluster *cluster)
 {
-	return atomic_load(&c->large_changes) > 0;
+	return atomic_load(&cluster->large_changes) > 0;
 }
 
-uint64_t cluster_next_serial(struct cluster *c)
+uint64_t cluster_next_serial(struct cluster *cluster)
 {
 	struct store_info info;
 
-	return store_info_read(c->opt.store, &info) == 0 ? info.next_serial : 0;
+	return store_info_read(cluster->opt.store, &info) == 0 ? info.next_serial : 0;
 }
 
-int cluster_read_pin(const struct cluster *c, const struct cid *cid, struct pin *ret)
+int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struct pin *ret)
 {
-	struct store_txn *t;
-	int r = store_read(c->opt.store, &t);
+	struct store_txn *txn;
+	int r = store_read(cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
-	r = pinset_read(t, cid, ret, NULL);
-	store_read_end(t);
+	r = pinset_read(txn, cid, ret, NULL);
+	store_read_end(txn);
 	return r;
 }
 
 /* ---- components and their state ---- */
 
-struct store *cluster_store(const struct cluster *c)
+struct store *cluster_store(const struct cluster *cluster)
 {
-	return c->opt.store;
+	return cluster->opt.store;
 }
 
-struct backups *cluster_backups(const struct cluster *c)
+struct backups *cluster_backups(const struct cluster *cluster)
 {
-	return c->backups;
+	return cluster->backups;
 }
 
-struct journal *cluster_audit(const struct cluster *c)
+struct journal *cluster_audit(const struct cluster *cluster)
 {
-	return c->audit;
+	return cluster->audit;
 }
 
-struct journal *cluster_events_log(const struct cluster *c)
+struct journal *cluster_events_log(const struct cluster *cluster)
 {
-	return c->events_log;
+	return cluster->events_log;
 }
 
-struct tracker *cluster_tracker(const struct cluster *c)
+struct tracker *cluster_tracker(const struct cluster *cluster)
 {
-	return c->tracker;
+	return cluster->tracker;
 }
 
-const struct cluster_options *cluster_options(const struct cluster *c)
+const struct cluster_options *cluster_options(const struct cluster *cluster)
 {
-	return &c->opt;
+	return &cluster->opt;
 }
 
-const char *cluster_consensus_name(const struct cluster *c)
+const char *cluster_consensus_name(const struct cluster *cluster)
 {
-	return c->consensus ? c->consensus->ops->name : "";
+	return cluster->consensus ? cluster->consensus->ops->name : "";
 }
 
-int cluster_blocked(const struct cluster *c, struct err *e)
+int cluster_blocked(const struct cluster *cluster, struct err *e)
 {
-	const struct consensus_ops *ops = c->consensus ? c->consensus->ops : NULL;
+	const struct consensus_ops *ops = cluster->consensus ? cluster->consensus->ops : NULL;
 
-	return ops && ops->blocked ? ops->blocked(c->consensus, e) : 0;
+	return ops && ops->blocked ? ops->blocked(cluster->consensus, e) : 0;
 }
 
-int cluster_describe(const struct cluster *c, const struct peerid *peer, json_t *into)
+int cluster_describe(const struct cluster *cluster, const struct peerid *peer, json_t *into)
 {
-	const struct consensus_ops *ops = c->consensus ? c->consensus->ops : NULL;
+	const struct consensus_ops *ops = cluster->consensus ? cluster->consensus->ops : NULL;
 
-	return ops && ops->describe ? ops->describe(c->consensus, peer, into) : 0;
+	return ops && ops->describe ? ops->describe(cluster->consensus, peer, into) : 0;
 }

@@ -30,7 +30,7 @@ struct request_queue {
 	const struct request_handler *handlers; /* The table in cluster.c, indexed by verb. */
 	/* Runs whenever a request or other work ends, so that a shutdown can continue once @running
 	 * is 0. */
-	void (*idle)(struct cluster *c);
+	void (*idle)(struct cluster *cluster);
 	struct list held;   /* The requests that wait, for example for the end of an import. */
 	bool starting_held; /* request_start_held is running, and must not be re-entered. */
 	/* Number of unfinished requests, plus other work that work_begin has registered. */
@@ -107,30 +107,30 @@ struct kubo_ask {
 };
 
 /* Registers asynchronous work. A shutdown waits for the matching work_end. */
-void work_begin(struct cluster *c);
+void work_begin(struct cluster *cluster);
 
 /* Ends the work that work_begin has registered, and lets a waiting shutdown continue. */
-void work_end(struct cluster *c);
+void work_end(struct cluster *cluster);
 
 /* Copies the IDs of at most @max members of the raft cluster to @ret, and returns their number,
  * which is 0 in crdt mode. Any thread may call it. */
-size_t cluster_peerset(const struct cluster *c, struct peerid *ret, size_t max);
+size_t cluster_peerset(const struct cluster *cluster, struct peerid *ret, size_t max);
 
 /* Returns whether this peer is in raft mode and belongs to no cluster. Any thread may call it. */
-bool cluster_is_blank(const struct cluster *c);
+bool cluster_is_blank(const struct cluster *cluster);
 
 /* Returns whether @peer takes part in the cluster: as a member in raft mode, or as this peer or a
  * trusted peer in crdt mode. Any thread may call it. */
-bool cluster_is_participant(const struct cluster *c, const struct peerid *peer);
+bool cluster_is_participant(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns the number of other trusted peers whose address is known, connected or not. */
-size_t cluster_known_others(const struct cluster *c);
+size_t cluster_known_others(const struct cluster *cluster);
 
 /* Reads the pin of @cid into @ret, which pin_init has initialised. Do not use its strings, such as
  * the name: they point into a transaction that has ended. Any thread may call it. Returns 0,
  * -ENOENT if the CID is not pinned, or another -errno. */
-int cluster_read_pin(const struct cluster *c, const struct cid *cid, struct pin *ret);
+int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struct pin *ret);
 
 /* Returns the serial number that the store will give to the next new pin, or 0 if the store cannot
  * be read. Any thread may call it. */
-uint64_t cluster_next_serial(struct cluster *c);
+uint64_t cluster_next_serial(struct cluster *cluster);

@@ -25,20 +25,20 @@ static bool is_ascii(const struct buf *line)
 	return !other;
 }
 
-/* Closes the JSON object and appends it to @j. People read the logs in a terminal, so all control
- * characters are escaped, not only those that JSON requires. */
-static void log_events_end(struct buf *line, struct journal *j)
+/* Closes the JSON object and appends it to @journal. People read the logs in a terminal, so all
+ * control characters are escaped, not only those that JSON requires. */
+static void log_events_end(struct buf *line, struct journal *journal)
 {
 	struct buf quoted = BUF_INIT(0);
 
 	if (buf_byte(line, '}') < 0)
 		return;
 	if (is_ascii(line)) {
-		journal_append(j, (const char *)line->data, line->len);
+		journal_append(journal, (const char *)line->data, line->len);
 		return;
 	}
 	if (buf_terminate(line) == 0 && quote_append(&quoted, (const char *)line->data) == 0)
-		journal_append(j, (const char *)quoted.data, quoted.len);
+		journal_append(journal, (const char *)quoted.data, quoted.len);
 	buf_deinit(&quoted);
 }
 
@@ -59,22 +59,24 @@ static int add_user(struct buf *line, const struct cluster_who *who)
 	return r < 0 ? r : json_print(line, ",\"program\":%s", who->program);
 }
 
-static int add_origin(const struct cluster *c, struct buf *line, const struct cluster_who *who)
+static int add_origin(const struct cluster *cluster, struct buf *line,
+		      const struct cluster_who *who)
 {
 	if (who && who->peer.len == 0 && who->uid == CLUSTER_NO_UID && !who->address[0])
 		return 0; /* Another member made the change, so its author is unknown. */
 	if (who && who->peer.len == 0)
 		return add_user(line, who);
-	return json_print(line, ",\"peer\":%s", peerid_text(who ? &who->peer : &c->opt.self).s);
+	return json_print(line, ",\"peer\":%s",
+			  peerid_text(who ? &who->peer : &cluster->opt.self).s);
 }
 
-void audit_line(struct cluster *c, const struct cluster_who *who, const char *what,
+void audit_line(struct cluster *cluster, const struct cluster_who *who, const char *what,
 		const char *more, int status, const char *reason)
 {
 	struct buf line = BUF_INIT(0);
 
 	if (log_events_begin(&line) < 0 || json_print(&line, ",\"op\":%s", what) < 0 ||
-	    add_origin(c, &line, who) < 0)
+	    add_origin(cluster, &line, who) < 0)
 		goto out;
 	if (more && buf_printf(&line, ",%s", more) < 0)
 		goto out;
@@ -82,24 +84,24 @@ void audit_line(struct cluster *c, const struct cluster_who *who, const char *wh
 		goto out;
 	if (reason && json_print(&line, ",\"reason\":%s", reason) < 0)
 		goto out;
-	log_events_end(&line, c->audit);
+	log_events_end(&line, cluster->audit);
 out:
 	buf_deinit(&line);
 }
 
-struct audit_place audit_lines(struct cluster *c, const struct cluster_who *who, const char *what,
-			       struct buf *more, int status, const char *reason)
+struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
+			       const char *what, struct buf *more, int status, const char *reason)
 {
-	char *p = (char *)more->data, *end = p + more->len, *next;
+	char *line = (char *)more->data, *end = line + more->len, *next;
 	struct audit_place ret;
 	int64_t mtime_ns;
 
-	journal_range(c->audit, &ret.start, &ret.from, &mtime_ns);
-	for (; p < end && (next = memchr(p, '\n', (size_t)(end - p))); p = next + 1) {
+	journal_range(cluster->audit, &ret.start, &ret.from, &mtime_ns);
+	for (; line < end && (next = memchr(line, '\n', (size_t)(end - line))); line = next + 1) {
 		*next = '\0';
-		audit_line(c, who, what, p, status, reason);
+		audit_line(cluster, who, what, line, status, reason);
 	}
-	journal_range(c->audit, &ret.start, &ret.to, &mtime_ns);
+	journal_range(cluster->audit, &ret.start, &ret.to, &mtime_ns);
 	return ret;
 }
 
@@ -141,7 +143,7 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s)
 	return !is_failure(line, n);
 }
 
-void event_line(struct cluster *c, const char *event, const char *more, ...)
+void event_line(struct cluster *cluster, const char *event, const char *more, ...)
 {
 	struct buf line = BUF_INIT(0);
 	int r = log_events_begin(&line);
@@ -155,17 +157,17 @@ void event_line(struct cluster *c, const char *event, const char *more, ...)
 		va_end(ap);
 	}
 	if (r == 0)
-		log_events_end(&line, c->events_log);
+		log_events_end(&line, cluster->events_log);
 	buf_deinit(&line);
 }
 
-void cluster_audit_refusal(struct cluster *c, const struct cluster_who *who, const char *path,
+void cluster_audit_refusal(struct cluster *cluster, const struct cluster_who *who, const char *path,
 			   int code, const char *reason)
 {
 	struct buf more = BUF_INIT(0);
 
 	if (json_write_member(&more, "path", path, strlen(path)) == 0 && buf_terminate(&more) == 0)
-		audit_line(c, who, "refused", (const char *)more.data, code, reason);
-	journal_flush(c->audit);
+		audit_line(cluster, who, "refused", (const char *)more.data, code, reason);
+	journal_flush(cluster->audit);
 	buf_deinit(&more);
 }

@@ -16,7 +16,7 @@ struct cluster_who;
 /* Records the operation @what in the audit log. @who is its author, or NULL for the peer itself.
  * @more is the text of further JSON members. A negative @status is recorded as the error, and
  * @reason explains it. @more and @reason may be NULL. */
-void audit_line(struct cluster *c, const struct cluster_who *who, const char *what,
+void audit_line(struct cluster *cluster, const struct cluster_who *who, const char *what,
 		const char *more, int status, const char *reason);
 
 /* The location of consecutive lines in the audit log. */
@@ -28,12 +28,12 @@ struct audit_place {
 
 /* Calls audit_line once for each line of JSON members in @more, whose newlines it overwrites.
  * Returns the location of the new lines in the audit log. */
-struct audit_place audit_lines(struct cluster *c, const struct cluster_who *who, const char *what,
-			       struct buf *more, int status, const char *reason);
+struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
+			       const char *what, struct buf *more, int status, const char *reason);
 
 /* Records @event in the event log. @more is a json_print format for further JSON members, or
  * NULL. */
-void event_line(struct cluster *c, const char *event, const char *more, ...);
+void event_line(struct cluster *cluster, const char *event, const char *more, ...);
 
 /* Returns whether a rotation of the audit log keeps @line. It keeps successful operations from the
  * Unix time @since_s on, and drops refusals, failures, and changes merged from other members. */
@@ -41,5 +41,5 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s);
 
 /* Records in the audit log that an operation on @path was refused or failed with the -errno @code,
  * and flushes the log. */
-void cluster_audit_refusal(struct cluster *c, const struct cluster_who *who, const char *path,
+void cluster_audit_refusal(struct cluster *cluster, const struct cluster_who *who, const char *path,
 			   int code, const char *reason);

@@ -96,36 +96,36 @@ struct cluster_options {
 /* ---- accessors ---- */
 
 /* Returns the database that holds the pinset. */
-struct store *cluster_store(const struct cluster *c);
+struct store *cluster_store(const struct cluster *cluster);
 
 /* Returns the manager of the dumps in backups/. */
-struct backups *cluster_backups(const struct cluster *c);
+struct backups *cluster_backups(const struct cluster *cluster);
 
 /* Returns the audit log, which records who changed what. */
-struct journal *cluster_audit(const struct cluster *c);
+struct journal *cluster_audit(const struct cluster *cluster);
 
 /* Returns the event log, which the mount shows as the file `events`. */
-struct journal *cluster_events_log(const struct cluster *c);
+struct journal *cluster_events_log(const struct cluster *cluster);
 
 /* Returns the tracker, which makes Kubo follow the pinset, or NULL in offline mode. */
-struct tracker *cluster_tracker(const struct cluster *c);
+struct tracker *cluster_tracker(const struct cluster *cluster);
 
 /* Returns the options with which the peer was created. */
-const struct cluster_options *cluster_options(const struct cluster *c);
+const struct cluster_options *cluster_options(const struct cluster *cluster);
 
 /* Returns whether an import or a large batch is running, for which other changes must wait. */
-bool cluster_importing(const struct cluster *c);
+bool cluster_importing(const struct cluster *cluster);
 
 /* Returns "crdt" or "raft", or "" before cluster_start. */
-const char *cluster_consensus_name(const struct cluster *c);
+const char *cluster_consensus_name(const struct cluster *cluster);
 
 /* Returns whether the consensus engine keeps a list of members, which only raft does. */
-bool cluster_has_peerset(const struct cluster *c);
+bool cluster_has_peerset(const struct cluster *cluster);
 
 /* Returns 0 if the consensus engine accepts changes, or -errno with the reason in @e, such as
  * -EHOSTUNREACH without a raft leader. The result can be slightly out of date. */
-int cluster_blocked(const struct cluster *c, struct err *e);
+int cluster_blocked(const struct cluster *cluster, struct err *e);
 
 /* Adds the consensus engine's status to the JSON object @into: that of @peer, or the overall status
  * if @peer is NULL. Adds nothing in crdt mode. Returns 0 or -ENOMEM. */
-int cluster_describe(const struct cluster *c, const struct peerid *peer, json_t *into);
+int cluster_describe(const struct cluster *cluster, const struct peerid *peer, json_t *into);

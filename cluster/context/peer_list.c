@@ -20,29 +20,29 @@
 struct peer_entry *peer_list_find(const struct buf *list, const struct peerid *peer)
 {
 	size_t n;
-	struct peer_entry *v = peer_list(list, &n);
+	struct peer_entry *entries = peer_list(list, &n);
 
 	for (size_t i = 0; i < n; i++)
-		if (peerid_equal(&v[i].peer, peer))
-			return &v[i];
+		if (peerid_equal(&entries[i].peer, peer))
+			return &entries[i];
 	return NULL;
 }
 
-void peer_list_remove(struct buf *list, struct peer_entry *e)
+void peer_list_remove(struct buf *list, struct peer_entry *entry)
 {
-	list->len -= sizeof(*e);
-	memmove(e, e + 1, (size_t)(list->data + list->len - (uint8_t *)e));
+	list->len -= sizeof(*entry);
+	memmove(entry, entry + 1, (size_t)(list->data + list->len - (uint8_t *)entry));
 }
 
-void peer_list_put(struct buf *list, const struct peer_entry *e)
+void peer_list_put(struct buf *list, const struct peer_entry *entry)
 {
-	struct peer_entry *old = peer_list_find(list, &e->peer);
+	struct peer_entry *old = peer_list_find(list, &entry->peer);
 
 	if (!old && list->len == list->max)
 		old = (void *)list->data;
 	if (old)
 		peer_list_remove(list, old);
-	buf_append(list, e, sizeof(*e));
+	buf_append(list, entry, sizeof(*entry));
 }
 
 /* Each line has the form "PEER NUMBER TIME". The time may be missing. */
@@ -58,20 +58,20 @@ void peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 		line = strtok_r((char *)text.data, "\n", &rest);
 	for (; line; line = strtok_r(NULL, "\n", &rest)) {
 		size_t n = strcspn(line, " ");
-		struct peer_entry e = { .number = strtoll(line + n, &end, 10) };
+		struct peer_entry entry = { .number = strtoll(line + n, &end, 10) };
 
-		e.time_s = strtoll(end, NULL, 10);
-		if (peerid_parse(line, n, &e.peer, NULL) == 0)
-			buf_append(ret, &e, sizeof(e));
+		entry.time_s = strtoll(end, NULL, 10);
+		if (peerid_parse(line, n, &entry.peer, NULL) == 0)
+			buf_append(ret, &entry, sizeof(entry));
 	}
 	if (r < 0 && r != -ENOENT)
 		log_warn("could not read %s/%s: %s", data_folder, file, strerror(-r));
 	buf_deinit(&text);
 }
 
-void peer_list_load(const struct cluster *c, const char *file, struct buf *ret)
+void peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret)
 {
-	peer_list_read(c->opt.data_folder, file, ret);
+	peer_list_read(cluster->opt.data_folder, file, ret);
 }
 
 static int replace_file(const char *folder, const char *file, const struct buf *text)
@@ -91,25 +91,26 @@ static int replace_file(const char *folder, const char *file, const struct buf *
 	return r;
 }
 
-void peer_list_save_text(const struct cluster *c, const char *file, const struct buf *text,
+void peer_list_save_text(const struct cluster *cluster, const char *file, const struct buf *text,
 			 int status)
 {
-	int r = status < 0 ? status : replace_file(c->opt.data_folder, file, text);
+	int r = status < 0 ? status : replace_file(cluster->opt.data_folder, file, text);
 
 	if (r < 0)
-		log_warn("could not write %s/%s: %s", c->opt.data_folder, file, strerror(-r));
+		log_warn("could not write %s/%s: %s", cluster->opt.data_folder, file, strerror(-r));
 }
 
-void peer_list_save(const struct cluster *c, const char *file, const struct buf *list)
+void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list)
 {
 	struct buf text = BUF_INIT(0);
 	size_t n;
-	const struct peer_entry *v = peer_list(list, &n);
+	const struct peer_entry *entries = peer_list(list, &n);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = buf_printf(&text, "%s %" PRId64 " %" PRId64 "\n", peerid_text(&v[i].peer).s,
-			       v[i].number, v[i].time_s);
-	peer_list_save_text(c, file, &text, r);
+		r = buf_printf(&text, "%s %" PRId64 " %" PRId64 "\n",
+			       peerid_text(&entries[i].peer).s, entries[i].number,
+			       entries[i].time_s);
+	peer_list_save_text(cluster, file, &text, r);
 	buf_deinit(&text);
 }

@@ -31,26 +31,26 @@ static inline struct peer_entry *peer_list(const struct buf *list, size_t *ret_n
 /* Returns the first entry for @peer, or NULL if there is none. */
 struct peer_entry *peer_list_find(const struct buf *list, const struct peerid *peer);
 
-/* Removes the entry @e, which must point into @list. The other entries keep their order. */
-void peer_list_remove(struct buf *list, struct peer_entry *e);
+/* Removes the entry @entry, which must point into @list. The other entries keep their order. */
+void peer_list_remove(struct buf *list, struct peer_entry *entry);
 
-/* Appends a copy of @e, after removing an existing entry for the same peer. If the list is still
- * full, its first entry is evicted. */
-void peer_list_put(struct buf *list, const struct peer_entry *e);
+/* Appends a copy of @entry, after removing an existing entry for the same peer. If the list is
+ * still full, its first entry is evicted. */
+void peer_list_put(struct buf *list, const struct peer_entry *entry);
 
 /* Appends the entries that are saved in @file in the data folder to @ret, up to the size limit of
  * @ret. Invalid lines are skipped, and a missing file counts as empty. */
-void peer_list_load(const struct cluster *c, const char *file, struct buf *ret);
+void peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret);
 
 /* Loads a saved list like peer_list_load, for callers that have no running peer. */
 void peer_list_read(const char *data_folder, const char *file, struct buf *ret);
 
 /* Replaces @file in the data folder with @list, and logs a failure. It does not sync, to avoid
  * blocking the loop, so a power failure can leave the file outdated or empty. */
-void peer_list_save(const struct cluster *c, const char *file, const struct buf *list);
+void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list);
 
 /* Replaces @file in the data folder with @text, without a sync, for lists that have their own
  * format. @status is the result of building @text: if it is negative, the error is logged and
  * nothing is written. */
-void peer_list_save_text(const struct cluster *c, const char *file, const struct buf *text,
+void peer_list_save_text(const struct cluster *cluster, const char *file, const struct buf *text,
 			 int status);

@@ -251,10 +251,10 @@ static bool restores_edited_pin(const struct cluster_request *rq)
  * fail. */
 static int request_ready(struct cluster_request *rq)
 {
-	struct cluster *c = rq->cluster;
-	int (*ready)(struct cluster_request * rq) = c->requests.handlers[rq->verb].ready;
+	struct cluster *cluster = rq->cluster;
+	int (*ready)(struct cluster_request * rq) = cluster->requests.handlers[rq->verb].ready;
 
-	if (c->closing && (c->ended || !restores_edited_pin(rq)))
+	if (cluster->closing && (cluster->ended || !restores_edited_pin(rq)))
 		return err_set(&rq->error, -EROFS, "the peer is shutting down");
 	if (atomic_load(&rq->claim) == CLAIM_CANCELLED)
 		return request_begin(rq, &rq->error);
@@ -262,15 +262,15 @@ static int request_ready(struct cluster_request *rq)
 }
 
 /* Requests start in the order of arrival, so a large batch can make later requests wait again. */
-void request_start_held(struct cluster *c)
+void request_start_held(struct cluster *cluster)
 {
-	struct list *at = c->requests.held.next;
+	struct list *at = cluster->requests.held.next;
 
 	/* Re-entered by a request that ended at once, or by draining the mailbox. */
-	if (c->requests.starting_held)
+	if (cluster->requests.starting_held)
 		return;
-	c->requests.starting_held = true;
-	while (at != &c->requests.held) {
+	cluster->requests.starting_held = true;
+	while (at != &cluster->requests.held) {
 		struct cluster_request *rq = container_of(at, struct cluster_request, held);
 		struct list *before = at->prev;
 		int r = request_ready(rq);
@@ -283,49 +283,50 @@ void request_start_held(struct cluster *c)
 		if (r < 0)
 			request_end(rq, r);
 		else
-			c->requests.handlers[rq->verb].start(rq);
+			cluster->requests.handlers[rq->verb].start(rq);
 		at = before->next;
 	}
-	c->requests.starting_held = false;
+	cluster->requests.starting_held = false;
 }
 
-void request_start_own(struct cluster *c, struct cluster_request *rq)
+void request_start_own(struct cluster *cluster, struct cluster_request *rq)
 {
-	rq->cluster = c;
-	work_begin(c);
-	c->requests.handlers[rq->verb].start(rq);
+	rq->cluster = cluster;
+	work_begin(cluster);
+	cluster->requests.handlers[rq->verb].start(rq);
 }
 
-void work_begin(struct cluster *c)
+void work_begin(struct cluster *cluster)
 {
-	c->requests.running++;
+	cluster->requests.running++;
 }
 
-void work_end(struct cluster *c)
+void work_end(struct cluster *cluster)
 {
-	assert(c->requests.running > 0);
-	c->requests.running--;
-	c->requests.idle(c);
+	assert(cluster->requests.running > 0);
+	cluster->requests.running--;
+	cluster->requests.idle(cluster);
 }
 
 void request_end(struct cluster_request *rq, int status)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 	struct err why = { 0 };
 
 	/* Prefer the store's explanation of a failed write to a missing message or a generic
 	 * EIO. */
 	if ((status == -EIO || (status < 0 && rq->error.code == 0)) &&
-	    store_explain_refusal(c->opt.store, &why) == status)
+	    store_explain_refusal(cluster->opt.store, &why) == status)
 		rq->error = why;
 	if (status < 0 && rq->error.code == 0)
 		err_sys(&rq->error, status, "the request failed");
 	if (rq->kind && rq->kind->ended)
 		rq->kind->ended(rq, status);
-	journal_flush(c->audit); /* The audit must be readable when the caller gets the result. */
+	/* The audit must be readable when the caller gets the result. */
+	journal_flush(cluster->audit);
 	rq->done(rq, status);
-	request_start_held(c);
-	work_end(c);
+	request_start_held(cluster);
+	work_end(cluster);
 }
 
 void request_end_audited(struct cluster_request *rq, const char *operation, const char *key,
@@ -340,19 +341,19 @@ void request_end_audited(struct cluster_request *rq, const char *operation, cons
 	request_end(rq, status);
 }
 
-static void request_start(struct mbox_msg *m)
+static void request_start(struct mbox_msg *msg)
 {
-	struct cluster_request *rq = container_of(m, struct cluster_request, msg);
-	struct cluster *c = rq->cluster;
+	struct cluster_request *rq = container_of(msg, struct cluster_request, msg);
+	struct cluster *cluster = rq->cluster;
 
-	work_begin(c);
-	list_add_tail(&c->requests.held, &rq->held);
-	request_start_held(c);
+	work_begin(cluster);
+	list_add_tail(&cluster->requests.held, &rq->held);
+	request_start_held(cluster);
 }
 
-void cluster_post(struct cluster *c, struct cluster_request *rq)
+void cluster_post(struct cluster *cluster, struct cluster_request *rq)
 {
-	rq->cluster = c;
+	rq->cluster = cluster;
 	rq->msg.fn = request_start;
-	mbox_post(c->opt.mbox, &rq->msg);
+	mbox_post(cluster->opt.mbox, &rq->msg);
 }

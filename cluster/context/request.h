@@ -189,7 +189,7 @@ struct cluster_request *cluster_request_for_peer(enum cluster_verb verb, const s
 void cluster_request_free(struct cluster_request *rq);
 
 /* Passes the request to the peer's loop, and returns at once. */
-void cluster_post(struct cluster *c, struct cluster_request *rq);
+void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
 /* Cancels a posted request whose @done has not been called yet. Returns true if request_begin has
  * not claimed the request; it then ends with -EINTR, unless a handler that never calls
@@ -211,10 +211,10 @@ int request_begin(struct cluster_request *rq, struct err *e);
 /* ---- private to cluster/, and only for the loop's thread ---- */
 
 /* Starts a request that this peer makes by itself, without letting it wait in the queue. */
-void request_start_own(struct cluster *c, struct cluster_request *rq);
+void request_start_own(struct cluster *cluster, struct cluster_request *rq);
 
 /* Starts the waiting requests that may start now, and ends those that were cancelled. */
-void request_start_held(struct cluster *c);
+void request_start_held(struct cluster *cluster);
 
 /* Ends the request by calling its @done. A failure without a message gets a general one. */
 void request_end(struct cluster_request *rq, int status);

@@ -7,20 +7,21 @@
 #include "cluster/context/context.h"
 #include "util/path.h"
 
-json_t *state_file_read(const struct cluster *c, const char *name, size_t max)
+json_t *state_file_read(const struct cluster *cluster, const char *name, size_t max)
 {
 	struct buf text = BUF_INIT(0);
 	json_t *doc = NULL;
 
-	if (path_read(path_in(c->opt.data_folder, name).s, max, &text, NULL) == 0)
+	if (path_read(path_in(cluster->opt.data_folder, name).s, max, &text, NULL) == 0)
 		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
 	buf_deinit(&text);
 	return doc;
 }
 
-int state_file_write(const struct cluster *c, const char *name, const json_t *doc, struct err *e)
+int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,
+		     struct err *e)
 {
-	const struct path path = path_in(c->opt.data_folder, name);
+	const struct path path = path_in(cluster->opt.data_folder, name);
 	char *text = doc ? json_dumps(doc, JSON_COMPACT) : NULL;
 	int r;
 

@@ -13,8 +13,9 @@ struct cluster;
 
 /* Parses the JSON file @name. Returns a new reference, or NULL if the file is missing, invalid, or
  * larger than @max bytes. */
-json_t *state_file_read(const struct cluster *c, const char *name, size_t max);
+json_t *state_file_read(const struct cluster *cluster, const char *name, size_t max);
 
 /* Replaces the file @name with @doc, atomically and durably. Returns 0 or -errno. If @doc is NULL,
  * as after a failed json_pack, the result is -ENOMEM. */
-int state_file_write(const struct cluster *c, const char *name, const json_t *doc, struct err *e);
+int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,
+		     struct err *e);

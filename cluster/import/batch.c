@@ -98,11 +98,11 @@ static int compare_with_earlier(struct batch *batch, const struct pin *pin, stru
 	struct pin same = *pin;
 	int r;
 
-	if (batch->reader.keys
-		.expire_in_ns) /* equal durations are equal, whenever they were read */
+	/* Equal durations are equal, whenever they were read. */
+	if (batch->reader.keys.expire_in_ns)
 		same.expire_at = batch->reader.keys.expire_in_ns / NS_PER_S;
-	if (!(batch->reader.keys.given &
-	      PIN_KEY_NAME)) /* links to a CID may differ in the file name */
+	/* Links to a CID may differ in the file name. */
+	if (!(batch->reader.keys.given & PIN_KEY_NAME))
 		same.name.n = 0;
 	r = pin_pb_encode(&same, &value);
 
@@ -218,7 +218,7 @@ static int refuse_options(const struct batch *batch, struct err *e)
 		       "a batch cannot have import options: write this dump to state/import");
 }
 
-int batch_feed(struct batch *batch, const void *p, size_t n, struct err *e)
+int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e)
 {
 	int r;
 
@@ -228,12 +228,12 @@ int batch_feed(struct batch *batch, const void *p, size_t n, struct err *e)
 			       "the batch is too large: the limit is %u MiB; for more, write a "
 			       "dump to state/import",
 			       BATCH_BYTES_MAX >> 20);
-	r = pin_reader_feed(&batch->reader, p, n, take_entry, batch, e);
+	r = pin_reader_feed(&batch->reader, data, n, take_entry, batch, e);
 	if (r == 0)
 		r = refuse_options(batch, e);
 	if (r < 0)
 		return r;
-	r = spool_append(&batch->text, p, n);
+	r = spool_append(&batch->text, data, n);
 	return r < 0 ? err_sys(e, r, "cannot store the batch") : 0;
 }
 

@@ -38,7 +38,7 @@ void batch_set_page(struct batch *batch, struct cluster_item *defaults);
 /* Appends @n bytes to the text and parses them. Returns 0, or -errno: -EINVAL with a message that
  * names the invalid line, or -EFBIG at the limits. After an error, only batch_free may be
  * called. */
-int batch_feed(struct batch *batch, const void *p, size_t n, struct err *e);
+int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e);
 
 /* Validates the last line, whose newline has not arrived yet, without adding it to the batch.
  * Returns 0 or -errno. */

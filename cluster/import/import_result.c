@@ -64,8 +64,8 @@ static json_t *names_json(const struct import_names *list)
 {
 	json_t *ret = json_array();
 
-	for (const char *p = list->names, *end; ret && (end = strchr(p, '/')); p = end + 1)
-		json_array_append_new(ret, json_stringn(p, (size_t)(end - p)));
+	for (const char *name = list->names, *end; ret && (end = strchr(name, '/')); name = end + 1)
+		json_array_append_new(ret, json_stringn(name, (size_t)(end - name)));
 	return ret;
 }
 
@@ -78,8 +78,9 @@ static void warn_of_expired(const struct import_names *list, struct buf *out)
 		   "%sthe dump has versions of folders in files/ that have expired or were "
 		   "removed, so their content may be gone",
 		   out->len > 0 ? "; " : "");
-	for (const char *p = list->names, *end; (end = strchr(p, '/')); p = end + 1, named++) {
-		buf_printf(out, "%s%.*s", separator, (int)(end - p), p);
+	for (const char *name = list->names, *end; (end = strchr(name, '/'));
+	     name = end + 1, named++) {
+		buf_printf(out, "%s%.*s", separator, (int)(end - name), name);
 		separator = ", ";
 	}
 	if (named < list->n)
@@ -172,7 +173,8 @@ struct trusted_list {
 	struct buf peers;
 };
 
-static bool note_peer(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool note_peer(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+		      size_t n)
 {
 	struct trusted_list *list = arg;
 

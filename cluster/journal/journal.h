@@ -28,22 +28,22 @@ struct journal;
 int journal_open(const char *folder, const char *name, size_t half, unsigned days,
 		 journal_keeps keeps, struct journal **ret, struct err *e);
 
-/* Writes the buffered lines, and frees @j, which may be NULL. */
-void journal_close(struct journal *j);
+/* Writes the buffered lines, and frees @journal, which may be NULL. */
+void journal_close(struct journal *journal);
 
 /* Appends @line, which is one JSON value without a newline. Returns 0, -EINVAL if the line is empty
  * or contains a newline, -EFBIG if it does not fit into a file, or -ENOMEM. */
-int journal_append(struct journal *j, const char *line, size_t n);
+int journal_append(struct journal *journal, const char *line, size_t n);
 
 /* Writes buffered lines to the file; on a full disk they are dropped. */
-void journal_flush(struct journal *j);
+void journal_flush(struct journal *journal);
 
 /* Reports the byte positions at which the readable text starts and ends, and the Unix time of the
  * last write. Neither position ever decreases, even after a rotation. */
-void journal_range(struct journal *j, uint64_t *ret_start, uint64_t *ret_end,
+void journal_range(struct journal *journal, uint64_t *ret_start, uint64_t *ret_end,
 		   int64_t *ret_mtime_ns);
 
 /* Reads up to @n bytes at the position @base + @off. @base is the start that journal_range reported
  * when the reader began. Returns the number of bytes, which is less than @n at the end, -ESTALE if
  * a rotation has moved or dropped them, or another negative errno. */
-ssize_t journal_read(struct journal *j, uint64_t base, uint64_t off, void *out, size_t n);
+ssize_t journal_read(struct journal *journal, uint64_t base, uint64_t off, void *out, size_t n);

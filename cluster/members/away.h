@@ -18,14 +18,14 @@ struct cluster_request;
 
 /* Loads the maintenances and marks (marks.h) that away_save has stored, and starts the wait of
  * AWAY_PINGS. Called once at the start. */
-void away_begin(struct members *m);
+void away_begin(struct members *members);
 
 /* Ends this peer's maintenance from before its start, once the wait of AWAY_PINGS is over. Called
  * each second. */
-void away_tick(struct members *m);
+void away_tick(struct members *members);
 
 /* Writes the known maintenances and marks (marks.h) to a file. A failure is only logged. */
-void away_save(const struct members *m);
+void away_save(const struct members *members);
 
 /* Handles CLUSTER_MAINTENANCE: announces or ends the maintenance of a peer, and ends @rq. */
 void maintenance_start(struct cluster_request *rq);

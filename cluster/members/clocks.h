@@ -40,20 +40,21 @@ struct clocks {
 };
 
 /* Forgets all clocks, and frees their memory. */
-void clocks_clear(struct clocks *c);
+void clocks_clear(struct clocks *clocks);
 
 /* Records a ping of @peer that expires at @expire_ns, unless it is recorded already. */
-void clocks_heard(struct clocks *c, const struct peerid *peer, int64_t expire_ns, int64_t boot_ms);
+void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expire_ns,
+		  int64_t boot_ms);
 
 /* Returns how far our wall clock is ahead of cluster time, or 0 if it is not. Cluster time is the
  * median clock; with an even number of clocks, it is the earlier of the two middle ones. */
-int64_t clocks_ahead_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms);
+int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms);
 
 /* Returns the median clock minus our wall clock, or 0 within the tolerance. With an even number of
  * clocks, the later of the two middle ones is used, so a retention period that is counted from the
  * result is never too short. @ping_ms is the lifetime of a ping. */
-int64_t clocks_late_median_ns(const struct clocks *c, int64_t wall_ns, int64_t boot_ms,
+int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);
 
 /* Returns the time since the last ping of any member, or INT64_MAX if no ping has arrived. */
-int64_t clocks_silent_ms(const struct clocks *c, int64_t boot_ms);
+int64_t clocks_silent_ms(const struct clocks *clocks, int64_t boot_ms);

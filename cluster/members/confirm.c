@@ -18,36 +18,37 @@
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed)
 {
-	struct confirm *q = &all->v[all->n];
+	struct confirm *question = &all->v[all->n];
 
 	assert(all->n < CONFIRMS_MAX);
-	*q = (struct confirm){ .all = all, .n_holders = n, .needed = needed };
-	cid_copy(&q->cid, cid);
-	q->holders = malloc((n + 1) * sizeof(*holders));
-	if (!q->holders)
+	*question = (struct confirm){ .all = all, .n_holders = n, .needed = needed };
+	cid_copy(&question->cid, cid);
+	question->holders = malloc((n + 1) * sizeof(*holders));
+	if (!question->holders)
 		return NULL;
-	memcpy(q->holders, holders, n * sizeof(*holders));
+	memcpy(question->holders, holders, n * sizeof(*holders));
 	all->n++;
-	return q;
+	return question;
 }
 
-struct confirm *confirms_add_pin(struct confirms *all, struct cluster *c, const struct pin *pin)
+struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
+				 const struct pin *pin)
 {
 	struct buf up = BUF_INIT(0);
-	struct confirm *q = NULL;
+	struct confirm *question = NULL;
 
 	if (pin->replication_min > 0 && pin->n_allocations > 0)
 		return confirms_add(all, &pin->cid, pin->allocations, pin->n_allocations,
 				    pin->replication_min);
 	if (pin_is_for_all(pin))
-		seen_holders(c, &up, NULL);
+		seen_holders(cluster, &up, NULL);
 	if (up.len > 0)
-		q = confirms_add(all, &pin->cid, (const void *)up.data,
-				 up.len / sizeof(struct peerid), 1);
-	if (q)
-		q->everywhere = true;
+		question = confirms_add(all, &pin->cid, (const void *)up.data,
+					up.len / sizeof(struct peerid), 1);
+	if (question)
+		question->everywhere = true;
 	buf_deinit(&up);
-	return q;
+	return question;
 }
 
 void confirms_clear(struct confirms *all)
@@ -58,62 +59,65 @@ void confirms_clear(struct confirms *all)
 }
 
 /* A peer adds an error to `pinned` while its Kubo is unavailable or has not been compared. */
-static void take_answer(struct confirm *q, const struct survey_peer *holder)
+static void take_answer(struct confirm *question, const struct survey_peer *holder)
 {
 	struct bump bump = { .left = CONFIRM_ANSWER_MAX };
 	const struct buf *answer = &holder->answer;
-	struct cluster *c = q->all->cluster;
+	struct cluster *cluster = question->all->cluster;
 	struct rpc_pin_info info;
 	bool known = rpc_pin_info_decode(answer->data, answer->len, &bump, &info, NULL) == 0 &&
-		     cid_equal(&info.cid, &q->cid);
+		     cid_equal(&info.cid, &question->cid);
 
 	bump_free_all(bump.chunks); /* the texts of @info are not valid any more */
 	if (known && info.status == STATUS_PINNED && info.error.n == 0) {
-		q->pinned++;
-		q->shared |= info.ipfs_peer.len > 0 && peerid_equal(&info.ipfs_peer, &q->all->kubo);
+		question->pinned++;
+		question->shared |=
+		    info.ipfs_peer.len > 0 && peerid_equal(&info.ipfs_peer, &question->all->kubo);
 	} else if (holder->end == SURVEY_FORBIDDEN) {
-		q->refused++;
-		q->refusing = holder->peer;
+		question->refused++;
+		question->refusing = holder->peer;
 	} else if (!(known && info.status == STATUS_PIN_ERROR &&
 		     info.attempts >= CONFIRM_ATTEMPTS)) {
-		q->missing +=
+		question->missing +=
 		    holder->end == SURVEY_ANSWERED ||
-		    (c->monitor && monitor_is_alive(c->monitor, &holder->peer, clock_now_ns()));
+		    (cluster->monitor &&
+		     monitor_is_alive(cluster->monitor, &holder->peer, clock_now_ns()));
 	}
 }
 
 static void on_answers(void *arg, struct survey_peer *peers, size_t n)
 {
-	struct confirm *q = arg;
-	struct confirms *all = q->all;
+	struct confirm *question = arg;
+	struct confirms *all = question->all;
 
 	for (size_t i = 0; i < n; i++)
-		take_answer(q, &peers[i]);
+		take_answer(question, &peers[i]);
 	assert(all->open > 0);
 	if (--all->open == 0)
 		all->done(all->arg);
 }
 
-static int ask(struct confirm *q)
+static int ask(struct confirm *question)
 {
-	struct survey_call call = { "PinTracker", "Status", .done = on_answers, .arg = q };
-	struct cluster *c = q->all->cluster;
-	int r = rpc_cid_encode(&q->cid, &call.argument);
+	struct survey_call call = { "PinTracker", "Status", .done = on_answers, .arg = question };
+	struct cluster *cluster = question->all->cluster;
+	int r = rpc_cid_encode(&question->cid, &call.argument);
 
-	for (size_t i = 0; r == 0 && i < q->n_holders; i++)
-		if (!peerid_equal(&q->holders[i], &c->opt.self))
-			r = buf_append(&call.peers, &q->holders[i], sizeof(q->holders[i]));
-	return survey_start(c->surveys, &call, r);
+	for (size_t i = 0; r == 0 && i < question->n_holders; i++)
+		if (!peerid_equal(&question->holders[i], &cluster->opt.self))
+			r = buf_append(&call.peers, &question->holders[i],
+				       sizeof(question->holders[i]));
+	return survey_start(cluster->surveys, &call, r);
 }
 
-bool confirms_ask(struct confirms *all, struct cluster *c, void (*done)(void *arg), void *arg)
+bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(void *arg), void *arg)
 {
 	struct tracker_kubo kubo = { 0 };
 
-	if (c->tracker)
-		tracker_kubo(c->tracker, &kubo);
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
 	kubo_self_peer(&kubo, &all->kubo);
-	all->cluster = c;
+	all->cluster = cluster;
 	all->done = done;
 	all->arg = arg;
 	all->open = 1; /* answers may arrive before all are asked */

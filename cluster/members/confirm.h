@@ -67,12 +67,14 @@ struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 /* Adds a query for the peers to which @pin is allocated; replication_factor_min of them must
  * confirm. If the pin is replicated on all peers, the holders that are up are asked, and one must
  * confirm. Returns the query, or NULL if there is no holder or no memory. */
-struct confirm *confirms_add_pin(struct confirms *all, struct cluster *c, const struct pin *pin);
+struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
+				 const struct pin *pin);
 
 /* Sends each query that lacks confirmations to its holders, except this peer. Returns true if @done
  * will be called later, when all have answered or failed. Returns false, without calling @done, if
  * no answer is awaited. */
-bool confirms_ask(struct confirms *all, struct cluster *c, void (*done)(void *arg), void *arg);
+bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(void *arg),
+		  void *arg);
 
 /* Frees the queries, and leaves an empty batch. Any thread may call it. */
 void confirms_clear(struct confirms *all);

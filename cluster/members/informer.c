@@ -64,21 +64,21 @@ int64_t informer_ping_end_ns(const struct cluster_config *cfg)
 	return in_ms(ping_ttl_ms(cfg));
 }
 
-static int informer_publish(struct informer *i, struct metric m, int64_t ttl_ms)
+static int informer_publish(struct informer *informer, struct metric metric, int64_t ttl_ms)
 {
-	m.peer = i->self;
-	m.expire_ns = in_ms(ttl_ms);
-	m.valid = true;
-	return i->source.publish(i->source.arg, &m);
+	metric.peer = informer->self;
+	metric.expire_ns = in_ms(ttl_ms);
+	metric.valid = true;
+	return informer->source.publish(informer->source.arg, &metric);
 }
 
-static int publish_number(struct informer *i, const char *name, uint64_t value, int64_t weight,
-			  int64_t ttl_ms)
+static int publish_number(struct informer *informer, const char *name, uint64_t value,
+			  int64_t weight, int64_t ttl_ms)
 {
 	char text[24];
 	int n = snprintf(text, sizeof(text), "%" PRIu64, value);
 
-	return informer_publish(i,
+	return informer_publish(informer,
 				(struct metric){ .name = name,
 						 .name_len = strlen(name),
 						 .value = text,
@@ -87,14 +87,14 @@ static int publish_number(struct informer *i, const char *name, uint64_t value, 
 				ttl_ms);
 }
 
-static int publish_ping(struct informer *i, int64_t ttl_ms)
+static int publish_ping(struct informer *informer, int64_t ttl_ms)
 {
 	struct buf value = BUF_INIT(METRIC_VALUE_MAX);
 	int r;
 
-	if (i->source.ping(i->source.arg, &value) < 0)
+	if (informer->source.ping(informer->source.arg, &value) < 0)
 		buf_reset(&value); /* without a ping, this peer would count as down */
-	r = informer_publish(i,
+	r = informer_publish(informer,
 			     (struct metric){ .name = "ping",
 					      .name_len = strlen("ping"),
 					      .value = (const char *)value.data,
@@ -106,28 +106,28 @@ static int publish_ping(struct informer *i, int64_t ttl_ms)
 
 /* As in the reference, a higher weight is preferred: the smaller repository, or the larger free
  * space. A full peer publishes nothing, so that it gets no pins. */
-static int publish_disk(struct informer *i, int64_t ttl_ms)
+static int publish_disk(struct informer *informer, int64_t ttl_ms)
 {
-	const char *name = i->icfg->disk_metric;
+	const char *name = informer->icfg->disk_metric;
 	uint64_t size, max;
 
-	if (!i->source.repo(i->source.arg, &size, &max))
+	if (!informer->source.repo(informer->source.arg, &size, &max))
 		return 0;
 	if (strcmp(name, "reposize") == 0)
-		return publish_number(i, name, size, (int64_t)(0 - size), ttl_ms);
+		return publish_number(informer, name, size, (int64_t)(0 - size), ttl_ms);
 	if (size >= max)
 		return 0;
-	return publish_number(i, name, max - size, (int64_t)(max - size), ttl_ms);
+	return publish_number(informer, name, max - size, (int64_t)(max - size), ttl_ms);
 }
 
-static int publish_tag(struct informer *i, const struct conf_pair *tag, int64_t ttl_ms)
+static int publish_tag(struct informer *informer, const struct conf_pair *tag, int64_t ttl_ms)
 {
 	char name[METRIC_NAME_MAX + 1];
 	int n = snprintf(name, sizeof(name), "tag:%s", tag->key);
 
 	if (n > METRIC_NAME_MAX)
 		return -EFBIG;
-	return informer_publish(i,
+	return informer_publish(informer,
 				(struct metric){ .name = name,
 						 .name_len = (size_t)n,
 						 .value = tag->value,
@@ -136,30 +136,31 @@ static int publish_tag(struct informer *i, const struct conf_pair *tag, int64_t 
 				ttl_ms);
 }
 
-static int publish_tags(struct informer *i, int64_t ttl_ms)
+static int publish_tags(struct informer *informer, int64_t ttl_ms)
 {
 	int r = 0;
 
-	for (size_t k = 0; k < i->icfg->tags.n; k++) {
-		int failed = publish_tag(i, &i->icfg->tags.v[k], ttl_ms);
+	for (size_t i = 0; i < informer->icfg->tags.n; i++) {
+		int failed = publish_tag(informer, &informer->icfg->tags.v[i], ttl_ms);
 
 		r = failed < 0 ? failed : r;
 	}
 	return r;
 }
 
-static int publish_pinqueue(struct informer *i, int64_t ttl_ms)
+static int publish_pinqueue(struct informer *informer, int64_t ttl_ms)
 {
-	int64_t queued = (int64_t)i->source.count(i->source.arg, STATUS_PIN_QUEUED);
-	int32_t bucket = i->icfg->pinqueue_bucket_size;
+	int64_t queued = (int64_t)informer->source.count(informer->source.arg, STATUS_PIN_QUEUED);
+	int32_t bucket = informer->icfg->pinqueue_bucket_size;
 
-	return publish_number(i, "pinqueue", (uint64_t)queued,
+	return publish_number(informer, "pinqueue", (uint64_t)queued,
 			      bucket > 0 ? -queued / bucket : -queued, ttl_ms);
 }
 
-static int publish_numpin(struct informer *i, int64_t ttl_ms)
+static int publish_numpin(struct informer *informer, int64_t ttl_ms)
 {
-	return publish_number(i, "numpin", i->source.count(i->source.arg, STATUS_PINNED), 0,
+	return publish_number(informer, "numpin",
+			      informer->source.count(informer->source.arg, STATUS_PINNED), 0,
 			      ttl_ms);
 }
 
@@ -167,7 +168,7 @@ static int publish_numpin(struct informer *i, int64_t ttl_ms)
 
 static const struct {
 	const char *name;
-	int (*publish)(struct informer *i, int64_t ttl_ms);
+	int (*publish)(struct informer *informer, int64_t ttl_ms);
 	size_t ttl; /* offset in the configuration */
 } topics[] = {
 	[PING] = { "ping", publish_ping },
@@ -179,11 +180,11 @@ static const struct {
 };
 
 /* 0: the metric is not published. */
-static int64_t ttl_ms(const struct informer *i, enum informer_topic topic)
+static int64_t ttl_ms(const struct informer *informer, enum informer_topic topic)
 {
-	const char *config = (const void *)i->icfg;
+	const char *config = (const void *)informer->icfg;
 
-	return topic == PING ? ping_ttl_ms(i->cfg)
+	return topic == PING ? ping_ttl_ms(informer->cfg)
 			     : *(const int64_t *)(const void *)(config + topics[topic].ttl);
 }
 
@@ -191,13 +192,13 @@ static void on_timer(uv_timer_t *timer);
 
 static void publish_topic(struct schedule *schedule)
 {
-	struct informer *i = schedule->informer;
-	int64_t ttl = ttl_ms(i, schedule->topic), next;
+	struct informer *informer = schedule->informer;
+	int64_t ttl = ttl_ms(informer, schedule->topic), next;
 	int r;
 
 	if (ttl <= 0)
 		return;
-	r = topics[schedule->topic].publish(i, ttl);
+	r = topics[schedule->topic].publish(informer, ttl);
 	if (r < 0 && !schedule->failing)
 		log_warn("could not publish the %s metric: %s; retrying",
 			 topics[schedule->topic].name, strerror(-r));
@@ -211,35 +212,35 @@ static void on_timer(uv_timer_t *timer)
 	publish_topic(container_of(timer, struct schedule, timer));
 }
 
-void informer_start(struct informer *i)
+void informer_start(struct informer *informer)
 {
-	for (size_t k = 0; k < TOPICS_NR && !i->closing; k++)
-		publish_topic(&i->schedules[k]);
+	for (size_t i = 0; i < TOPICS_NR && !informer->closing; i++)
+		publish_topic(&informer->schedules[i]);
 }
 
-void informer_publish_disk(struct informer *i)
+void informer_publish_disk(struct informer *informer)
 {
-	if (i->closing)
+	if (informer->closing)
 		return;
-	publish_topic(&i->schedules[DISK]);
-	publish_topic(&i->schedules[PING]);
+	publish_topic(&informer->schedules[DISK]);
+	publish_topic(&informer->schedules[PING]);
 }
 
-void informer_publish_ping(struct informer *i)
+void informer_publish_ping(struct informer *informer)
 {
-	if (!i->closing)
-		publish_topic(&i->schedules[PING]);
+	if (!informer->closing)
+		publish_topic(&informer->schedules[PING]);
 }
 
-void informer_trigger(struct informer *i, int32_t interval)
+void informer_trigger(struct informer *informer, int32_t interval)
 {
-	if (interval <= 0 || i->closing || ++i->triggers < interval)
+	if (interval <= 0 || informer->closing || ++informer->triggers < interval)
 		return;
-	i->triggers = 0;
-	for (size_t k = 0; k < TOPICS_NR; k++)
-		if (k != PING && k != DISK)
-			publish_topic(&i->schedules[k]);
-	i->source.ask_repo(i->source.arg);
+	informer->triggers = 0;
+	for (size_t i = 0; i < TOPICS_NR; i++)
+		if (i != PING && i != DISK)
+			publish_topic(&informer->schedules[i]);
+	informer->source.ask_repo(informer->source.arg);
 }
 
 /* ---- start and stop ---- */
@@ -248,43 +249,43 @@ int informer_new(uv_loop_t *loop, const struct cluster_config *cfg,
 		 const struct informer_config *icfg, const struct peerid *self,
 		 const struct informer_source *source, struct informer **ret, struct err *e)
 {
-	struct informer *i = calloc(1, sizeof(*i));
+	struct informer *informer = calloc(1, sizeof(*informer));
 
-	if (!i)
+	if (!informer)
 		return err_sys(e, -ENOMEM, "starting the publication of metrics");
-	i->cfg = cfg;
-	i->icfg = icfg;
-	i->self = *self;
-	i->source = *source;
-	for (; i->open < TOPICS_NR; i->open++) {
-		struct schedule *schedule = &i->schedules[i->open];
+	informer->cfg = cfg;
+	informer->icfg = icfg;
+	informer->self = *self;
+	informer->source = *source;
+	for (; informer->open < TOPICS_NR; informer->open++) {
+		struct schedule *schedule = &informer->schedules[informer->open];
 
-		schedule->informer = i;
-		schedule->topic = (enum informer_topic)i->open;
+		schedule->informer = informer;
+		schedule->topic = (enum informer_topic)informer->open;
 		uv_timer_init(loop, &schedule->timer);
 	}
-	*ret = i;
+	*ret = informer;
 	return 0;
 }
 
-static void timer_closed(uv_handle_t *h)
+static void timer_closed(uv_handle_t *handle)
 {
-	struct schedule *schedule = container_of(h, struct schedule, timer);
-	struct informer *i = schedule->informer;
-	void (*closed)(void *) = i->closed;
-	void *arg = i->closed_arg;
+	struct schedule *schedule = container_of(handle, struct schedule, timer);
+	struct informer *informer = schedule->informer;
+	void (*closed)(void *) = informer->closed;
+	void *arg = informer->closed_arg;
 
-	if (--i->open > 0)
+	if (--informer->open > 0)
 		return;
-	free(i);
+	free(informer);
 	closed(arg);
 }
 
-void informer_close(struct informer *i, void (*closed)(void *arg), void *arg)
+void informer_close(struct informer *informer, void (*closed)(void *arg), void *arg)
 {
-	i->closing = true;
-	i->closed = closed;
-	i->closed_arg = arg;
-	for (size_t k = 0; k < TOPICS_NR; k++)
-		uv_close((uv_handle_t *)&i->schedules[k].timer, timer_closed);
+	informer->closing = true;
+	informer->closed = closed;
+	informer->closed_arg = arg;
+	for (size_t i = 0; i < TOPICS_NR; i++)
+		uv_close((uv_handle_t *)&informer->schedules[i].timer, timer_closed);
 }

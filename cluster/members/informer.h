@@ -35,8 +35,8 @@ struct informer_source {
 	 * {"peer_name":..,"ipfs_id":..,"ipfs_folders":..,"ipfs_addresses":[..]}. After an error the
 	 * ping has no value. */
 	int (*ping)(void *arg, struct buf *out);
-	/* Publishes @m to the other peers, and stores it in our own monitor. */
-	int (*publish)(void *arg, const struct metric *m);
+	/* Publishes @metric to the other peers, and stores it in our own monitor. */
+	int (*publish)(void *arg, const struct metric *metric);
 	void *arg;
 };
 
@@ -47,23 +47,23 @@ int informer_new(uv_loop_t *loop, const struct cluster_config *cfg,
 		 const struct informer_source *source, struct informer **ret, struct err *e);
 
 /* Publishes all metrics, and starts their timers. */
-void informer_start(struct informer *i);
+void informer_start(struct informer *informer);
 
 /* Publishes the disk metric and the ping at once. Both contain values from Kubo, so this is called
  * when Kubo has reported new ones. */
-void informer_publish_disk(struct informer *i);
+void informer_publish_disk(struct informer *informer);
 
 /* Publishes the ping at once, without waiting for its timer. */
-void informer_publish_ping(struct informer *i);
+void informer_publish_ping(struct informer *informer);
 
 /* Counts one event in Kubo: the start or end of a pin, a garbage collection or a transfer of
  * blocks. Every @interval-th event publishes all metrics except the ping; free space follows when
  * Kubo has answered. @interval is informer_trigger_interval, where 0 means never. Source:
  * ipfshttp.go, updateInformerMetric. */
-void informer_trigger(struct informer *i, int32_t interval);
+void informer_trigger(struct informer *informer, int32_t interval);
 
 /* Returns the Unix time at which a ping that is sent now expires: in two monitor_ping_intervals. */
 int64_t informer_ping_end_ns(const struct cluster_config *cfg);
 
 /* Stops publishing. In a later turn of the loop, frees the informer and calls @closed. */
-void informer_close(struct informer *i, void (*closed)(void *arg), void *arg);
+void informer_close(struct informer *informer, void (*closed)(void *arg), void *arg);

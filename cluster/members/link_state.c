@@ -16,22 +16,23 @@
 
 /* ---- times ---- */
 
-void outage_set(struct outage *o, bool is_missing, int64_t now_ms)
+void outage_set(struct outage *outage, bool is_missing, int64_t now_ms)
 {
-	if (is_missing != o->is_open)
-		*o = (struct outage){ .is_open = is_missing, .from_ms = is_missing ? now_ms : 0 };
+	if (is_missing != outage->is_open)
+		*outage =
+		    (struct outage){ .is_open = is_missing, .from_ms = is_missing ? now_ms : 0 };
 }
 
-void outage_note_sign(struct outage *o, int64_t now_ms, int64_t grace_ms)
+void outage_note_sign(struct outage *outage, int64_t now_ms, int64_t grace_ms)
 {
-	assert(o->is_open || !o->is_blamed);
-	if (!o->is_open || now_ms - o->from_ms < IN_FLIGHT_MS)
+	assert(outage->is_open || !outage->is_blamed);
+	if (!outage->is_open || now_ms - outage->from_ms < IN_FLIGHT_MS)
 		return;
-	if (!o->has_sign)
-		o->sign_ms = now_ms;
-	else if (now_ms - o->sign_ms >= grace_ms)
-		o->is_blamed = true;
-	o->has_sign = true;
+	if (!outage->has_sign)
+		outage->sign_ms = now_ms;
+	else if (now_ms - outage->sign_ms >= grace_ms)
+		outage->is_blamed = true;
+	outage->has_sign = true;
 }
 
 int64_t link_pause_ms(int64_t failing_ms, int64_t most_ms)
@@ -54,15 +55,16 @@ int64_t link_poll_ms(size_t connections)
 
 /* ---- addresses ---- */
 
-void link_add_address(struct buf *list, const struct multiaddr *a, const struct peerid *node)
+void link_add_address(struct buf *list, const struct multiaddr *address, const struct peerid *node)
 {
 	const struct multiaddr *listed = (const void *)list->data;
-	struct multiaddr whole = { .len = a->len };
+	struct multiaddr whole = { .len = address->len };
 	struct peerid named;
 
-	memcpy(whole.bytes, a->bytes, a->len);
+	memcpy(whole.bytes, address->bytes, address->len);
 	multiaddr_cut_peerid(&whole);
-	if (whole.len != a->len && (multiaddr_peerid(a, &named) < 0 || !peerid_equal(&named, node)))
+	if (whole.len != address->len &&
+	    (multiaddr_peerid(address, &named) < 0 || !peerid_equal(&named, node)))
 		return;
 	if (whole.len == 0 || multiaddr_add_peerid(&whole, node) < 0)
 		return;
@@ -72,7 +74,7 @@ void link_add_address(struct buf *list, const struct multiaddr *a, const struct 
 	buf_append(list, &whole, sizeof(whole));
 }
 
-bool link_guess_address(const struct multiaddr *v, size_t n, const struct multiaddr *from,
+bool link_guess_address(const struct multiaddr *addresses, size_t n, const struct multiaddr *from,
 			struct multiaddr *ret)
 {
 	uint16_t port = LINK_KUBO_PORT;
@@ -83,8 +85,8 @@ bool link_guess_address(const struct multiaddr *v, size_t n, const struct multia
 	if (ip_len == 0)
 		return false;
 	for (size_t i = 0; i < n; i++)
-		if (multiaddr_is_plain_tcp(&v[i]) &&
-		    multiaddr_tcp(&v[i], host, sizeof(host), &port, NULL) == 0)
+		if (multiaddr_is_plain_tcp(&addresses[i]) &&
+		    multiaddr_tcp(&addresses[i], host, sizeof(host), &port, NULL) == 0)
 			break;
 	multiaddr_from_tcp(ip, ip_len, port, ret);
 	return true;
@@ -92,35 +94,35 @@ bool link_guess_address(const struct multiaddr *v, size_t n, const struct multia
 
 /* Public addresses rank highest, followed by addresses near those of this machine. An address that
  * this machine also has, such as that of Docker's bridge, ranks lowest. */
-static unsigned rank_of(const struct multiaddr *a, const struct multiaddr *own, size_t n_own)
+static unsigned rank_of(const struct multiaddr *address, const struct multiaddr *own, size_t n_own)
 {
 	uint8_t ip[16], own_ip[16];
-	const size_t ip_len = multiaddr_ip(a, ip);
+	const size_t ip_len = multiaddr_ip(address, ip);
 	unsigned closest = 0;
 
 	for (size_t i = 0; i < n_own; i++) {
 		if (ip_len > 0 && multiaddr_ip(&own[i], own_ip) == ip_len &&
 		    memcmp(ip, own_ip, ip_len) == 0)
 			return 1;
-		if (reach_closeness(a, &own[i]) > closest)
-			closest = reach_closeness(a, &own[i]);
+		if (reach_closeness(address, &own[i]) > closest)
+			closest = reach_closeness(address, &own[i]);
 	}
-	return reach_of(a) << 16 | closest;
+	return reach_of(address) << 16 | closest;
 }
 
-bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own, size_t n_own,
-		char ret[LINK_PLACE_MAX])
+bool link_place(const struct multiaddr *addresses, size_t n, const struct multiaddr *own,
+		size_t n_own, char ret[LINK_PLACE_MAX])
 {
 	char host[LINK_PLACE_MAX - sizeof("[]:65535") + 1], place[LINK_PLACE_MAX];
 	unsigned best = 0;
 	uint16_t port;
 
 	for (size_t i = 0; i < n; i++) {
-		const unsigned rank = rank_of(&v[i], own, n_own);
+		const unsigned rank = rank_of(&addresses[i], own, n_own);
 
-		if (rank <= best || reach_of(&v[i]) == REACH_NOWHERE ||
-		    !multiaddr_is_plain_tcp(&v[i]) ||
-		    multiaddr_tcp(&v[i], host, sizeof(host), &port, NULL) < 0)
+		if (rank <= best || reach_of(&addresses[i]) == REACH_NOWHERE ||
+		    !multiaddr_is_plain_tcp(&addresses[i]) ||
+		    multiaddr_tcp(&addresses[i], host, sizeof(host), &port, NULL) < 0)
 			continue;
 		snprintf(place, sizeof(place), strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, port);
 		if (!link_is_place(place))

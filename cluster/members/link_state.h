@@ -31,12 +31,12 @@ struct outage {
 
 /* Begins an outage if @is_missing, and ends it otherwise. Does nothing if the state is
  * unchanged. */
-void outage_set(struct outage *o, bool is_missing, int64_t now_ms);
+void outage_set(struct outage *outage, bool is_missing, int64_t now_ms);
 
 /* Records a sign of life from the other end of the missing connection. The port counts as closed if
  * the first sign is at least @grace_ms old, the time that a program may need to connect after its
  * start. */
-void outage_note_sign(struct outage *o, int64_t now_ms, int64_t grace_ms);
+void outage_note_sign(struct outage *outage, int64_t now_ms, int64_t grace_ms);
 
 /* Returns the backoff before the next dial, when dials have failed for @failing_ms. It grows from
  * LINK_PAUSE_MIN_MS to @most_ms. */
@@ -46,24 +46,25 @@ int64_t link_pause_ms(int64_t failing_ms, int64_t most_ms);
  * number of @connections. */
 int64_t link_poll_ms(size_t connections);
 
-/* Appends the address @a, ending in the ID of the Kubo @node, to @list, an array of struct
- * multiaddr. Does nothing if the list has the address already or is full, or if @a names another
- * node. */
-void link_add_address(struct buf *list, const struct multiaddr *a, const struct peerid *node);
+/* Appends the address @address, ending in the ID of the Kubo @node, to @list, an array of struct
+ * multiaddr. Does nothing if the list has the address already or is full, or if @address names
+ * another node. */
+void link_add_address(struct buf *list, const struct multiaddr *address, const struct peerid *node);
 
 /* Guesses an address for a member's Kubo whose port is forwarded, or that does not announce its
  * address. The guess combines the IP address of @from, where the member's peer connected from, with
- * the TCP port of Kubo's @n announced addresses @v. Returns false if @from has no IP address. */
-bool link_guess_address(const struct multiaddr *v, size_t n, const struct multiaddr *from,
+ * the TCP port of Kubo's @n announced addresses @addresses. Returns false if @from has no IP
+ * address. */
+bool link_guess_address(const struct multiaddr *addresses, size_t n, const struct multiaddr *from,
 			struct multiaddr *ret);
 
 /* Size of a buffer for a place, which is a text "host:port", including the final zero. */
 #define LINK_PLACE_MAX 80
-/* Selects the TCP address in @v that other machines are most likely to reach, and writes it as
- * "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Returns false if @v
- * has no usable address. */
-bool link_place(const struct multiaddr *v, size_t n, const struct multiaddr *own, size_t n_own,
-		char ret[LINK_PLACE_MAX]);
+/* Selects the TCP address in @addresses that other machines are most likely to reach, and writes it
+ * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Returns false if
+ * @addresses has no usable address. */
+bool link_place(const struct multiaddr *addresses, size_t n, const struct multiaddr *own,
+		size_t n_own, char ret[LINK_PLACE_MAX]);
 
 /* Returns whether @text has the form "host:port" that link_place writes. */
 bool link_is_place(const char *text);

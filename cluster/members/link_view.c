@@ -26,10 +26,10 @@ static bool add_sender(void *arg, const struct metric *ping)
 	return buf_append(arg, &sender, sizeof(sender)) == 0;
 }
 
-void link_view_init(struct link_view *view, const struct cluster *c)
+void link_view_init(struct link_view *view, const struct cluster *cluster)
 {
-	*view = (struct link_view){ .c = c, .senders = BUF_INIT(0) };
-	cluster_each_metric(c, MONITOR_PING, false, add_sender, &view->senders);
+	*view = (struct link_view){ .c = cluster, .senders = BUF_INIT(0) };
+	cluster_each_metric(cluster, MONITOR_PING, false, add_sender, &view->senders);
 }
 
 void link_view_deinit(struct link_view *view)
@@ -133,11 +133,11 @@ struct problems {
 	int r;
 };
 
-static int add_peer(const struct problems *x, const char *before, const struct peerid *peer)
+static int add_peer(const struct problems *problems, const char *before, const struct peerid *peer)
 {
-	if (peerid_equal(peer, x->self))
-		return buf_printf(x->out, "%sthis peer", before);
-	return buf_printf(x->out, "%speer %s", before, peerid_text(peer).s);
+	if (peerid_equal(peer, problems->self))
+		return buf_printf(problems->out, "%sthis peer", before);
+	return buf_printf(problems->out, "%speer %s", before, peerid_text(peer).s);
 }
 
 static void add_problem(void *arg, const struct link_fault *fault)
@@ -156,32 +156,34 @@ static void add_problem(void *arg, const struct link_fault *fault)
 				"and check that Addresses.Swarm of that Kubo has it; one direction "
 				"is enough" },
 	};
-	struct problems *x = arg;
-	const bool is_own = peerid_equal(fault->from, x->self) || peerid_equal(fault->to, x->self);
+	struct problems *problems = arg;
+	const bool is_own =
+	    peerid_equal(fault->from, problems->self) || peerid_equal(fault->to, problems->self);
 
-	if (x->r < 0 || is_own != x->are_own || ++x->n > PROBLEM_LINES_MAX)
+	if (problems->r < 0 || is_own != problems->are_own || ++problems->n > PROBLEM_LINES_MAX)
 		return;
-	x->r = add_peer(x, texts[fault->kind].program, fault->from);
-	if (x->r == 0)
-		x->r = add_peer(x, texts[fault->kind].verb, fault->to);
-	if (x->r == 0)
-		x->r = buf_printf(x->out, " at %s, %s\n", fault->place, texts[fault->kind].advice);
+	problems->r = add_peer(problems, texts[fault->kind].program, fault->from);
+	if (problems->r == 0)
+		problems->r = add_peer(problems, texts[fault->kind].verb, fault->to);
+	if (problems->r == 0)
+		problems->r = buf_printf(problems->out, " at %s, %s\n", fault->place,
+					 texts[fault->kind].advice);
 }
 
-int link_view_problems(const struct cluster *c, struct buf *out)
+int link_view_problems(const struct cluster *cluster, struct buf *out)
 {
-	struct problems x = { .self = &c->opt.self, .are_own = true, .out = out };
+	struct problems problems = { .self = &cluster->opt.self, .are_own = true, .out = out };
 	struct link_view view;
 
-	link_view_init(&view, c);
-	link_view_each_fault(&view, add_problem, &x);
-	x.are_own = false;
-	link_view_each_fault(&view, add_problem, &x);
+	link_view_init(&view, cluster);
+	link_view_each_fault(&view, add_problem, &problems);
+	problems.are_own = false;
+	link_view_each_fault(&view, add_problem, &problems);
 	link_view_deinit(&view);
-	if (x.r == 0 && x.n > PROBLEM_LINES_MAX)
-		x.r = buf_printf(out,
-				 "further connections between peers that fail: %zu; see "
-				 "peers/list\n",
-				 x.n - PROBLEM_LINES_MAX);
-	return x.r;
+	if (problems.r == 0 && problems.n > PROBLEM_LINES_MAX)
+		problems.r = buf_printf(out,
+					"further connections between peers that fail: %zu; see "
+					"peers/list\n",
+					problems.n - PROBLEM_LINES_MAX);
+	return problems.r;
 }

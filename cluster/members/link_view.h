@@ -24,7 +24,7 @@ struct link_fault {
 };
 
 /* Takes a snapshot of the link reports. If memory runs out, some reports are left out. */
-void link_view_init(struct link_view *view, const struct cluster *c);
+void link_view_init(struct link_view *view, const struct cluster *cluster);
 
 /* Frees the memory of the snapshot. */
 void link_view_deinit(struct link_view *view);
@@ -44,4 +44,4 @@ json_t *link_view_connected(const struct link_view *view, const struct peerid *m
 			    const json_t *peers);
 
 /* Appends lines about unreachable ports for health/problems. Returns 0 or a negative errno. */
-int link_view_problems(const struct cluster *c, struct buf *out);
+int link_view_problems(const struct cluster *cluster, struct buf *out);

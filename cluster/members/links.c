@@ -56,17 +56,17 @@ static struct member_link *find(const struct links *links, const struct peerid *
 	return NULL;
 }
 
-bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer)
+bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid *peer)
 {
-	const struct member_link *link = find(c->links, peer);
+	const struct member_link *link = find(cluster->links, peer);
 
 	return link && link->is_connected;
 }
 
 /* Returns the link of a peer that was just heard. NULL: there is no memory. */
-static struct member_link *note_heard(struct cluster *c, const struct peerid *peer)
+static struct member_link *note_heard(struct cluster *cluster, const struct peerid *peer)
 {
-	struct member_link *link = find(c->links, peer);
+	struct member_link *link = find(cluster->links, peer);
 
 	if (link) {
 		list_del(&link->item);
@@ -74,14 +74,14 @@ static struct member_link *note_heard(struct cluster *c, const struct peerid *pe
 		link = calloc(1, sizeof(*link));
 		if (!link)
 			return NULL;
-		if (c->links->n == LINKS_MAX)
-			make_room(c->links);
+		if (cluster->links->n == LINKS_MAX)
+			make_room(cluster->links);
 		link->peer = *peer;
-		c->links->n++;
+		cluster->links->n++;
 	}
-	list_add_tail(&c->links->all, &link->item);
+	list_add_tail(&cluster->links->all, &link->item);
 	link->heard_ms = clock_mono_ms();
-	link->is_trusted = consensus_trusts(c->consensus, peer);
+	link->is_trusted = consensus_trusts(cluster->consensus, peer);
 	return link;
 }
 
@@ -91,11 +91,11 @@ static void note_news(struct member_link *link)
 	link->failing_ms = link->again_ms = 0;
 }
 
-static void set_node(struct cluster *c, struct member_link *link, const struct peerid *node)
+static void set_node(struct cluster *cluster, struct member_link *link, const struct peerid *node)
 {
 	struct multiaddr from;
 
-	if (host_remote_address(c->host, &link->peer, &from)) {
+	if (host_remote_address(cluster->host, &link->peer, &from)) {
 		uint8_t ip[16], old_ip[16];
 		const size_t n = multiaddr_ip(&from, ip);
 
@@ -114,9 +114,9 @@ static void set_node(struct cluster *c, struct member_link *link, const struct p
 	note_news(link);
 }
 
-static bool is_same(const struct buf *a, const void *data, size_t len)
+static bool is_same(const struct buf *buf, const void *data, size_t len)
 {
-	return a->len == len && (len == 0 || memcmp(a->data, data, len) == 0);
+	return buf->len == len && (len == 0 || memcmp(buf->data, data, len) == 0);
 }
 
 /* Replaces @list by @found, which it takes over. */
@@ -145,26 +145,26 @@ static void set_up(struct member_link *link, bool is_up)
 
 /* ---- what members say ---- */
 
-void links_note_id(struct cluster *c, const struct rpc_id *id)
+void links_note_id(struct cluster *cluster, const struct rpc_id *id)
 {
 	struct buf found = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
-	struct member_link *link = note_heard(c, &id->peer);
+	struct member_link *link = note_heard(cluster, &id->peer);
 	const bool is_up = id->ipfs.error.n == 0 && id->ipfs.peer.len > 0;
 
 	if (!link)
 		return;
 	if (is_up) {
-		set_node(c, link, &id->ipfs.peer);
+		set_node(cluster, link, &id->ipfs.peer);
 		for (size_t i = 0; i < id->ipfs.n_addresses && i < KUBO_ADDRESSES_MAX; i++)
 			link_add_address(&found, &id->ipfs.addresses[i], &link->node);
 		set_addresses(link, &link->of_id, &found);
 	}
 	if (!link->gives_reports) /* An ID can be older than the last ping. */
 		set_up(link, is_up);
-	links_call_kubo(c);
+	links_call_kubo(cluster);
 }
 
-static void read_node(struct cluster *c, struct member_link *link, const json_t *ping)
+static void read_node(struct cluster *cluster, struct member_link *link, const json_t *ping)
 {
 	const char *id = json_string_value(json_object_get(ping, "ipfs_id"));
 	struct buf found = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
@@ -175,7 +175,7 @@ static void read_node(struct cluster *c, struct member_link *link, const json_t 
 
 	if (!id || peerid_parse(id, strlen(id), &node, NULL) < 0)
 		return;
-	set_node(c, link, &node);
+	set_node(cluster, link, &node);
 	json_array_foreach (json_object_get(ping, "ipfs_addresses"), i, text)
 		if (json_is_string(text) &&
 		    multiaddr_parse(json_string_value(text), json_string_length(text), &address,
@@ -184,9 +184,9 @@ static void read_node(struct cluster *c, struct member_link *link, const json_t 
 	set_addresses(link, &link->of_ping, &found);
 }
 
-void links_note_ping(struct cluster *c, const struct metric *ping)
+void links_note_ping(struct cluster *cluster, const struct metric *ping)
 {
-	struct member_link *link = note_heard(c, &ping->peer);
+	struct member_link *link = note_heard(cluster, &ping->peer);
 	const struct link_gap *about_us;
 	struct link_report report;
 	json_t *doc;
@@ -195,7 +195,7 @@ void links_note_ping(struct cluster *c, const struct metric *ping)
 		return;
 	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
 	link_report_read(doc, &report);
-	read_node(c, link, doc);
+	read_node(cluster, link, doc);
 	json_decref(doc);
 	link->gives_reports = report.is_given;
 	if (report.is_given)
@@ -203,37 +203,38 @@ void links_note_ping(struct cluster *c, const struct metric *ping)
 	outage_note_sign(&link->outages[LINK_CLUSTER], link->heard_ms,
 			 report.is_given ? GRACE_MS : SLOW_GRACE_MS);
 	/* The member may be unable to dial, and our Kubo may not know that its Kubo restarted. */
-	about_us = link_report_find(&report, &c->opt.self);
+	about_us = link_report_find(&report, &cluster->opt.self);
 	link->is_doubted = about_us && about_us->is_missing[LINK_KUBO];
 	if (!link->is_down || link->is_doubted)
 		link->again_ms = 0;
-	links_call_kubo(c);
+	links_call_kubo(cluster);
 }
 
-void links_note_kubo(struct cluster *c, bool is_up)
+void links_note_kubo(struct cluster *cluster, bool is_up)
 {
 	/* The early connections are listed at once, so that those of new members are not among
 	 * them. */
-	c->links->is_poll_wanted = is_up && c->opt.kubo_config->connect_swarms_delay_ms > 0;
-	c->links->has_answered = c->links->has_answered && is_up;
-	c->links->poll_ms = 0;
-	list_each_entry (struct member_link, link, &c->links->all, item)
+	cluster->links->is_poll_wanted =
+	    is_up && cluster->opt.kubo_config->connect_swarms_delay_ms > 0;
+	cluster->links->has_answered = cluster->links->has_answered && is_up;
+	cluster->links->poll_ms = 0;
+	list_each_entry (struct member_link, link, &cluster->links->all, item)
 		outage_set(&link->outages[LINK_KUBO], false, 0);
-	links_call_kubo(c);
+	links_call_kubo(cluster);
 }
 
 /* ---- the report of this peer ---- */
 
-static void find_place(const struct cluster *c, const struct multiaddr *v, size_t n,
+static void find_place(const struct cluster *cluster, const struct multiaddr *addresses, size_t n,
 		       char ret[LINK_PLACE_MAX])
 {
 	size_t n_own;
-	const struct multiaddr *own = host_addresses(c->host, &n_own);
+	const struct multiaddr *own = host_addresses(cluster->host, &n_own);
 
-	link_place(v, n, own, n_own, ret);
+	link_place(addresses, n, own, n_own, ret);
 }
 
-static void find_kubo_place(const struct cluster *c, const struct member_link *link,
+static void find_kubo_place(const struct cluster *cluster, const struct member_link *link,
 			    char ret[LINK_PLACE_MAX])
 {
 	struct buf all = BUF_INIT(KUBO_ADDRESSES_MAX * sizeof(struct multiaddr));
@@ -244,11 +245,11 @@ static void find_kubo_place(const struct cluster *c, const struct member_link *l
 	/* The first candidate is at the address of its peer, which is known to lead there. */
 	if (n > 0 && link->from.len > 0)
 		n = 1;
-	find_place(c, (const void *)all.data, n, ret);
+	find_place(cluster, (const void *)all.data, n, ret);
 	buf_deinit(&all);
 }
 
-static void find_places(const struct cluster *c, const struct member_link *link,
+static void find_places(const struct cluster *cluster, const struct member_link *link,
 			struct link_gap *gap)
 {
 	struct multiaddr known[ADDRBOOK_PER_PEER_MAX];
@@ -256,11 +257,11 @@ static void find_places(const struct cluster *c, const struct member_link *link,
 	if (!link->is_trusted)
 		return;
 	if (link->outages[LINK_CLUSTER].is_blamed)
-		find_place(c, known,
-			   host_addresses_of(c->host, &link->peer, known, ARRAY_LEN(known)),
+		find_place(cluster, known,
+			   host_addresses_of(cluster->host, &link->peer, known, ARRAY_LEN(known)),
 			   gap->place[LINK_CLUSTER]);
 	if (link->outages[LINK_KUBO].is_blamed)
-		find_kubo_place(c, link, gap->place[LINK_KUBO]);
+		find_kubo_place(cluster, link, gap->place[LINK_KUBO]);
 }
 
 /* Members with a lower rank come first in the report. */
@@ -288,11 +289,11 @@ struct reporting {
 
 static bool report_member(void *arg, const struct member *member)
 {
-	const struct reporting *x = arg;
-	const struct member_link *link = find(x->c->links, &member->peer);
+	const struct reporting *reporting = arg;
+	const struct member_link *link = find(reporting->c->links, &member->peer);
 	struct link_gap gap = { .peer = member->peer };
 
-	if (!member->alive || (link ? rank_of(link) : RANK_OTHER) != x->rank)
+	if (!member->alive || (link ? rank_of(link) : RANK_OTHER) != reporting->rank)
 		return true;
 	for (size_t kind = 0; link && kind < LINK_KINDS; kind++)
 		gap.is_missing[kind] = link->outages[kind].is_open &&
@@ -301,29 +302,29 @@ static bool report_member(void *arg, const struct member *member)
 		gap.is_missing[LINK_CLUSTER] = !member->connected;
 	if (!gap.is_missing[LINK_CLUSTER] && !gap.is_missing[LINK_KUBO])
 		return true;
-	if (link && x->report->n < LINK_REPORT_MAX)
-		find_places(x->c, link, &gap);
-	link_report_add(x->report, &gap);
-	return !x->report->has_more;
+	if (link && reporting->report->n < LINK_REPORT_MAX)
+		find_places(reporting->c, link, &gap);
+	link_report_add(reporting->report, &gap);
+	return !reporting->report->has_more;
 }
 
 /* The order of the members is that of their IDs, so the report changes only with the facts. */
-static void make_report(const struct cluster *c, struct link_report *ret)
+static void make_report(const struct cluster *cluster, struct link_report *ret)
 {
-	struct reporting x = { .c = c, .report = ret };
+	struct reporting reporting = { .c = cluster, .report = ret };
 
 	*ret = (struct link_report){ .is_given = true };
-	for (x.rank = 0; x.rank < RANKS && !ret->has_more; x.rank++)
-		cluster_each_member(c, report_member, &x);
+	for (reporting.rank = 0; reporting.rank < RANKS && !ret->has_more; reporting.rank++)
+		cluster_each_member(cluster, report_member, &reporting);
 }
 
-int links_add_to_ping(struct cluster *c, json_t *ping)
+int links_add_to_ping(struct cluster *cluster, json_t *ping)
 {
-	struct links *links = c->links;
+	struct links *links = cluster->links;
 	struct tracker_kubo kubo;
 
-	tracker_kubo(c->tracker, &kubo);
-	make_report(c, &links->published);
+	tracker_kubo(cluster->tracker, &kubo);
+	make_report(cluster, &links->published);
 	links->published.is_kubo_up = kubo.up;
 	links->published_ms = clock_mono_ms();
 	links->is_ping_due = false;
@@ -332,13 +333,13 @@ int links_add_to_ping(struct cluster *c, json_t *ping)
 
 /* ---- each second ---- */
 
-static void watch_own_kubo(struct cluster *c)
+static void watch_own_kubo(struct cluster *cluster)
 {
-	struct links *links = c->links;
+	struct links *links = cluster->links;
 	struct tracker_kubo kubo;
 	size_t len;
 
-	tracker_kubo(c->tracker, &kubo);
+	tracker_kubo(cluster->tracker, &kubo);
 	kubo_self_peer(&kubo, &links->node);
 	len = strlen(kubo.addresses);
 	if (kubo.up != links->published.is_kubo_up)
@@ -351,21 +352,22 @@ static void watch_own_kubo(struct cluster *c)
 }
 
 /* Returns whether the member has an outage that is new and not explained. */
-static bool watch_member(struct cluster *c, struct member_link *link, int64_t now)
+static bool watch_member(struct cluster *cluster, struct member_link *link, int64_t now)
 {
-	const bool is_alive = monitor_is_alive(c->monitor, &link->peer, clock_now_ns());
-	const bool is_connected = host_is_connected(c->host, &link->peer);
+	const bool is_alive = monitor_is_alive(cluster->monitor, &link->peer, clock_now_ns());
+	const bool is_connected = host_is_connected(cluster->host, &link->peer);
 	bool is_new = false;
 
 	outage_set(&link->outages[LINK_CLUSTER], is_alive && !is_connected, now);
 	/* Nodes with different keys cannot connect even if their ports are open. That case is
 	 * reported by privacy.h. */
 	outage_set(&link->outages[LINK_KUBO],
-		   is_alive && links_is_dialled(c, link) && !c->links->is_silent &&
-		       !link->is_down && !link->is_connected && !privacy_separates(c, &link->peer),
+		   is_alive && links_is_dialled(cluster, link) && !cluster->links->is_silent &&
+		       !link->is_down && !link->is_connected &&
+		       !privacy_separates(cluster, &link->peer),
 		   now);
 	if (link->peer_dials > 0 && !is_connected)
-		host_connect(c->host, &link->peer, NULL, NULL);
+		host_connect(cluster->host, &link->peer, NULL, NULL);
 	link->peer_dials -= link->peer_dials > 0;
 	for (size_t kind = 0; kind < LINK_KINDS; kind++) {
 		const struct outage *outage = &link->outages[kind];
@@ -376,12 +378,12 @@ static bool watch_member(struct cluster *c, struct member_link *link, int64_t no
 	return is_new && link->is_trusted;
 }
 
-static bool has_changed(const struct cluster *c)
+static bool has_changed(const struct cluster *cluster)
 {
-	const struct link_report *old = &c->links->published;
+	const struct link_report *old = &cluster->links->published;
 	struct link_report report;
 
-	make_report(c, &report);
+	make_report(cluster, &report);
 	if (report.n != old->n)
 		return true;
 	for (size_t i = 0; i < report.n; i++)
@@ -393,44 +395,44 @@ static bool has_changed(const struct cluster *c)
 	return false;
 }
 
-void links_tick(struct cluster *c)
+void links_tick(struct cluster *cluster)
 {
-	struct links *links = c->links;
+	struct links *links = cluster->links;
 	const int64_t now = clock_mono_ms(), quiet_ms = now - links->published_ms;
 	bool wants_signs = false;
 
-	if (!c->members || !c->tracker)
+	if (!cluster->members || !cluster->tracker)
 		return;
-	watch_own_kubo(c);
+	watch_own_kubo(cluster);
 	list_each_entry_safe (struct member_link, link, &links->all, item)
 		if (now - link->heard_ms > REMEMBERED_MS)
 			forget(links, link);
-		else if (watch_member(c, link, now))
+		else if (watch_member(cluster, link, now))
 			wants_signs = true;
-	links_call_kubo(c);
+	links_call_kubo(cluster);
 	if (links->is_ping_due || (quiet_ms >= (int64_t)links->n * PING_PACE_MS &&
-				   ((wants_signs && quiet_ms >= SIGN_MS) || has_changed(c))))
-		members_publish_ping(c->members);
+				   ((wants_signs && quiet_ms >= SIGN_MS) || has_changed(cluster))))
+		members_publish_ping(cluster->members);
 }
 
 /* ---- start and end ---- */
 
-int links_new(struct cluster *c)
+int links_new(struct cluster *cluster)
 {
-	c->links = calloc(1, sizeof(*c->links));
-	if (!c->links)
+	cluster->links = calloc(1, sizeof(*cluster->links));
+	if (!cluster->links)
 		return -ENOMEM;
-	list_init(&c->links->all);
+	list_init(&cluster->links->all);
 	return 0;
 }
 
-void links_free(struct cluster *c)
+void links_free(struct cluster *cluster)
 {
-	if (!c->links)
+	if (!cluster->links)
 		return;
-	list_each_entry_safe (struct member_link, link, &c->links->all, item)
-		forget(c->links, link);
-	buf_deinit(&c->links->addresses);
-	free(c->links->early);
-	free(c->links);
+	list_each_entry_safe (struct member_link, link, &cluster->links->all, item)
+		forget(cluster->links, link);
+	buf_deinit(&cluster->links->addresses);
+	free(cluster->links->early);
+	free(cluster->links);
 }

@@ -16,29 +16,29 @@
 struct cluster;
 
 /* Allocates cluster.links, the state of the connections to the members. Returns 0 or -ENOMEM. */
-int links_new(struct cluster *c);
+int links_new(struct cluster *cluster);
 
 /* Checks the connections, starts the dials that are due, and publishes a ping early if the missing
  * connections have changed. Called each second. */
-void links_tick(struct cluster *c);
+void links_tick(struct cluster *cluster);
 
 /* Frees cluster.links, which may be NULL. */
-void links_free(struct cluster *c);
+void links_free(struct cluster *cluster);
 
 /* Learns the Kubo node of a trusted or connected peer from its @ping, and dials the node if
  * necessary. The ping also counts as a sign of life. */
-void links_note_ping(struct cluster *c, const struct metric *ping);
+void links_note_ping(struct cluster *cluster, const struct metric *ping);
 
 /* Learns the Kubo node of a peer from its ID document @id, and dials the node if necessary. */
-void links_note_id(struct cluster *c, const struct rpc_id *id);
+void links_note_id(struct cluster *cluster, const struct rpc_id *id);
 
 /* Returns whether this peer's Kubo is connected to the Kubo of @peer. */
-bool links_is_kubo_connected(const struct cluster *c, const struct peerid *peer);
+bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid *peer);
 
 /* Records that this peer's Kubo has become available or unavailable, and checks its connections
  * again. */
-void links_note_kubo(struct cluster *c, bool is_up);
+void links_note_kubo(struct cluster *cluster, bool is_up);
 
 /* Adds this peer's link report to @ping. The report is cut to the remaining space, so the other
  * keys must be added first. Returns 0 or -ENOMEM. */
-int links_add_to_ping(struct cluster *c, json_t *ping);
+int links_add_to_ping(struct cluster *cluster, json_t *ping);

@@ -78,13 +78,13 @@ struct links {
 };
 
 /* Returns whether this peer should keep its Kubo connected to the Kubo node of @link. */
-bool links_is_dialled(const struct cluster *c, const struct member_link *link);
+bool links_is_dialled(const struct cluster *cluster, const struct member_link *link);
 
 /* Appends the addresses at which the node of @link is dialled, as struct multiaddr. */
 void links_candidates(const struct member_link *link, struct buf *out);
 
 /* Starts the polls, dials and connection tests that are due. */
-void links_call_kubo(struct cluster *c);
+void links_call_kubo(struct cluster *cluster);
 
 /* Cancels the running dial or connection test of @link, if any. Its result is ignored. */
 void links_cancel(struct member_link *link);

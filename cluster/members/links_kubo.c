@@ -28,10 +28,10 @@ struct link_call {
 	struct member_link *link; /* It is NULL after links_cancel. */
 };
 
-bool links_is_dialled(const struct cluster *c, const struct member_link *link)
+bool links_is_dialled(const struct cluster *cluster, const struct member_link *link)
 {
-	return c->opt.kubo && c->opt.kubo_config->connect_swarms_delay_ms > 0 &&
-	       link->node.len > 0 && !peerid_equal(&link->node, &c->links->node);
+	return cluster->opt.kubo && cluster->opt.kubo_config->connect_swarms_delay_ms > 0 &&
+	       link->node.len > 0 && !peerid_equal(&link->node, &cluster->links->node);
 }
 
 /* Removes @node from the nodes with an early connection, and returns whether it was one of them. */
@@ -86,15 +86,15 @@ void links_cancel(struct member_link *link)
 
 static void end_call(struct link_call *call)
 {
-	struct cluster *c = call->c;
+	struct cluster *cluster = call->c;
 
 	assert(!call->link || call->link->call == call);
 	if (call->link)
 		call->link->call = NULL;
 	list_del(&call->ask.item);
 	free(call);
-	c->links->calls--;
-	work_end(c);
+	cluster->links->calls--;
+	work_end(cluster);
 }
 
 static void on_dialled(void *arg, int status, const struct err *e)
@@ -157,7 +157,7 @@ static int start_dial(struct link_call *call)
 }
 
 /* Dials the node, or tests the connection to it. */
-static void start_call(struct cluster *c, struct member_link *link, int64_t now)
+static void start_call(struct cluster *cluster, struct member_link *link, int64_t now)
 {
 	struct link_call *call = calloc(1, sizeof(*call));
 	int r;
@@ -168,13 +168,13 @@ static void start_call(struct cluster *c, struct member_link *link, int64_t now)
 	link->again_ms = now + LINK_PAUSE_MIN_MS;
 	if (!call)
 		return;
-	*call = (struct link_call){ .c = c, .link = link };
+	*call = (struct link_call){ .c = cluster, .link = link };
 	if (needs_early_check(link)) {
 		link->is_early = false;
-		r = kubo_has_received(c->opt.kubo, &link->node, on_early_checked, call,
+		r = kubo_has_received(cluster->opt.kubo, &link->node, on_early_checked, call,
 				      &call->ask.call);
 	} else if (link->is_connected) {
-		r = kubo_ping(c->opt.kubo, &link->node, on_tested, call, &call->ask.call);
+		r = kubo_ping(cluster->opt.kubo, &link->node, on_tested, call, &call->ask.call);
 	} else {
 		r = start_dial(call);
 	}
@@ -183,9 +183,9 @@ static void start_call(struct cluster *c, struct member_link *link, int64_t now)
 		return;
 	}
 	link->call = call;
-	list_add_tail(&c->kubo_asks, &call->ask.item);
-	c->links->calls++;
-	work_begin(c);
+	list_add_tail(&cluster->kubo_asks, &call->ask.item);
+	cluster->links->calls++;
+	work_begin(cluster);
 }
 
 /* Ticks are a second apart, but not exactly. */
@@ -207,15 +207,15 @@ static bool is_due(const struct member_link *link, int64_t now)
 }
 
 /* Returns the link that has been due for the longest time and has a place, or NULL. */
-static struct member_link *next_due(const struct cluster *c, int64_t now)
+static struct member_link *next_due(const struct cluster *cluster, int64_t now)
 {
 	struct member_link *next = NULL;
 
-	list_each_entry (struct member_link, link, &c->links->all, item) {
+	list_each_entry (struct member_link, link, &cluster->links->all, item) {
 		const bool is_retry = link->failing_ms > 0 && !link->has_news;
 
-		if (c->links->calls < (is_retry ? RETRIES_MAX : CALLS_MAX) &&
-		    links_is_dialled(c, link) && is_due(link, now) &&
+		if (cluster->links->calls < (is_retry ? RETRIES_MAX : CALLS_MAX) &&
+		    links_is_dialled(cluster, link) && is_due(link, now) &&
 		    (!next || link->again_ms < next->again_ms))
 			next = link;
 	}
@@ -237,8 +237,8 @@ static void note_early(struct links *links, const struct peerid *peers, size_t n
 static void on_peers(void *arg, int status, const struct peerid *peers, size_t n,
 		     const struct err *e)
 {
-	struct cluster *c = arg;
-	struct links *links = c->links;
+	struct cluster *cluster = arg;
+	struct links *links = cluster->links;
 
 	list_del(&links->poll.item);
 	links->poll.call = NULL;
@@ -253,34 +253,34 @@ static void on_peers(void *arg, int status, const struct peerid *peers, size_t n
 			link->failing_ms = link->again_ms = 0;
 	}
 	links->is_silent = status < 0;
-	links_call_kubo(c);
-	work_end(c);
+	links_call_kubo(cluster);
+	work_end(cluster);
 }
 
-static void poll_if_due(struct cluster *c, int64_t now)
+static void poll_if_due(struct cluster *cluster, int64_t now)
 {
-	struct links *links = c->links;
+	struct links *links = cluster->links;
 	bool is_needed = links->is_poll_wanted;
 
 	list_each_entry (const struct member_link, link, &links->all, item)
-		is_needed = is_needed || links_is_dialled(c, link);
+		is_needed = is_needed || links_is_dialled(cluster, link);
 	if (!is_needed || links->poll.call || !has_come(links->poll_ms, now) ||
-	    kubo_swarm_peers(c->opt.kubo, on_peers, c, &links->poll.call) < 0)
+	    kubo_swarm_peers(cluster->opt.kubo, on_peers, cluster, &links->poll.call) < 0)
 		return;
 	links->poll_ms = now;
 	links->is_poll_wanted = false;
-	list_add_tail(&c->kubo_asks, &links->poll.item);
-	work_begin(c);
+	list_add_tail(&cluster->kubo_asks, &links->poll.item);
+	work_begin(cluster);
 }
 
-void links_call_kubo(struct cluster *c)
+void links_call_kubo(struct cluster *cluster)
 {
 	const int64_t now = clock_mono_ms();
 	struct member_link *link;
 
-	if (c->closing)
+	if (cluster->closing)
 		return;
-	poll_if_due(c, now);
-	while (!c->links->is_silent && (link = next_due(c, now)))
-		start_call(c, link, now);
+	poll_if_due(cluster, now);
+	while (!cluster->links->is_silent && (link = next_due(cluster, now)))
+		start_call(cluster, link, now);
 }

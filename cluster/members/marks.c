@@ -28,17 +28,18 @@ static void copy_value(void *arg, const struct metric *metric)
 		*(int64_t *)arg = metric->weight;
 }
 
-int64_t marks_time(struct monitor *m, const char *kind, const struct peerid *peer)
+int64_t marks_time(struct monitor *monitor, const char *kind, const struct peerid *peer)
 {
 	int64_t mark = 0;
 
-	if (m)
-		monitor_find(m, kind, peer, copy_value, &mark);
+	if (monitor)
+		monitor_find(monitor, kind, peer, copy_value, &mark);
 	return mark;
 }
 
 /* Other commands are metrics that are never valid, so they cause no alert when they expire. */
-static int put_mark(struct monitor *m, const char *kind, const struct peerid *peer, int64_t mark)
+static int put_mark(struct monitor *monitor, const char *kind, const struct peerid *peer,
+		    int64_t mark)
 {
 	bool expires = is_maintenance(kind);
 	int64_t now_ns = clock_now_ns();
@@ -50,34 +51,34 @@ static int put_mark(struct monitor *m, const char *kind, const struct peerid *pe
 				       .valid = expires && mark > 0,
 				       .kept = !expires };
 
-	return monitor_put(m, &metric, now_ns);
+	return monitor_put(monitor, &metric, now_ns);
 }
 
-bool marks_has(struct monitor *m, const char *kind, const struct peerid *peer)
+bool marks_has(struct monitor *monitor, const char *kind, const struct peerid *peer)
 {
-	return marks_time(m, kind, peer) > 0;
+	return marks_time(monitor, kind, peer) > 0;
 }
 
-int marks_put(struct members *m, const char *kind, const struct peerid *peer, int64_t mark)
+int marks_put(struct members *members, const char *kind, const struct peerid *peer, int64_t mark)
 {
-	int r = put_mark(members_monitor(m), kind, peer, mark);
+	int r = put_mark(members_monitor(members), kind, peer, mark);
 
 	if (r == 0) {
-		away_save(m);
-		members_publish_disk(m); /* and the ping, which has changed */
+		away_save(members);
+		members_publish_disk(members); /* and the ping, which has changed */
 	}
 	return r;
 }
 
-void marks_set(struct cluster *c, const char *kind, const struct peerid *peer, bool on)
+void marks_set(struct cluster *cluster, const char *kind, const struct peerid *peer, bool on)
 {
 	int64_t now = clock_now_s(), last;
 
-	if (!c->members || marks_has(c->monitor, kind, peer) == on)
+	if (!cluster->members || marks_has(cluster->monitor, kind, peer) == on)
 		return;
-	last = llabs(marks_time(c->monitor, kind, peer));
+	last = llabs(marks_time(cluster->monitor, kind, peer));
 	now = now > last ? now : last + 1;
-	marks_put(c->members, kind, peer, on ? now : -now);
+	marks_put(cluster->members, kind, peer, on ? now : -now);
 }
 
 /* ---- what others repeat ---- */
@@ -105,47 +106,48 @@ static void drop_oldest(json_t *list)
 
 static bool add_mark(void *arg, const struct metric *metric)
 {
-	const struct marks *x = arg;
+	const struct marks *marks = arg;
 	int64_t mark;
 
 	copy_value(&mark, metric);
-	if (llabs(mark) <= x->after)
+	if (llabs(mark) <= marks->after)
 		return true;
-	json_object_set_new(x->list, peerid_text(&metric->peer).s, json_integer(mark));
-	if (json_object_size(x->list) > x->max)
-		drop_oldest(x->list);
+	json_object_set_new(marks->list, peerid_text(&metric->peer).s, json_integer(mark));
+	if (json_object_size(marks->list) > marks->max)
+		drop_oldest(marks->list);
 	return true;
 }
 
-int marks_add(struct monitor *m, size_t max, json_t *doc)
+int marks_add(struct monitor *monitor, size_t max, json_t *doc)
 {
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(kinds); i++) {
-		struct marks x = { .list = json_object(),
-				   .max = max,
-				   .after = is_maintenance(kinds[i]) ? clock_now_ns() : 0 };
+		struct marks marks = { .list = json_object(),
+				       .max = max,
+				       .after = is_maintenance(kinds[i]) ? clock_now_ns() : 0 };
 
-		monitor_each(m, kinds[i], 0, add_mark, &x);
-		if (json_object_size(x.list) > 0)
-			r = json_object_set(doc, kinds[i], x.list);
-		json_decref(x.list);
+		monitor_each(monitor, kinds[i], 0, add_mark, &marks);
+		if (json_object_size(marks.list) > 0)
+			r = json_object_set(doc, kinds[i], marks.list);
+		json_decref(marks.list);
 	}
 	return r;
 }
 
-int marks_add_one(struct monitor *m, const char *kind, const struct peerid *peer, json_t *doc)
+int marks_add_one(struct monitor *monitor, const char *kind, const struct peerid *peer, json_t *doc)
 {
-	const int64_t mark = marks_time(m, kind, peer);
+	const int64_t mark = marks_time(monitor, kind, peer);
 
 	return mark == 0 ? 0
 			 : json_object_set_new(json_object_get(doc, kind), peerid_text(peer).s,
 					       json_integer(mark));
 }
 
-bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *peer, int64_t mark)
+bool marks_is_news(struct monitor *monitor, const char *kind, const struct peerid *peer,
+		   int64_t mark)
 {
-	int64_t known = marks_time(m, kind, peer), now_ns = clock_now_ns();
+	int64_t known = marks_time(monitor, kind, peer), now_ns = clock_now_ns();
 	int64_t new = llabs(mark), old = llabs(known);
 
 	if (is_maintenance(kind) && (new <= now_ns || old <= now_ns))
@@ -155,7 +157,7 @@ bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *pee
 	return new > old || (mark < known && new == old);
 }
 
-static bool learn_kind(struct monitor *m, const char *kind, json_t *marks)
+static bool learn_kind(struct monitor *monitor, const char *kind, json_t *marks)
 {
 	bool learned = false;
 	struct peerid peer;
@@ -164,27 +166,27 @@ static bool learn_kind(struct monitor *m, const char *kind, json_t *marks)
 
 	json_object_foreach (marks, id, mark)
 		if (peerid_parse(id, strlen(id), &peer, NULL) == 0 &&
-		    marks_is_news(m, kind, &peer, json_integer_value(mark)))
-			learned |= put_mark(m, kind, &peer, json_integer_value(mark)) == 0;
+		    marks_is_news(monitor, kind, &peer, json_integer_value(mark)))
+			learned |= put_mark(monitor, kind, &peer, json_integer_value(mark)) == 0;
 	return learned;
 }
 
-int64_t marks_end(struct monitor *m, const struct peerid *peer, int64_t end_s)
+int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s)
 {
-	int64_t last = llabs(marks_time(m, MONITOR_AWAY, peer));
+	int64_t last = llabs(marks_time(monitor, MONITOR_AWAY, peer));
 
 	if (last <= clock_now_ns())
 		return end_s * NS_PER_S;
 	return end_s > 0 ? end_s * NS_PER_S + last % NS_PER_S + 1 : -last - 1;
 }
 
-bool marks_learn(struct monitor *m, const char *text, size_t n)
+bool marks_learn(struct monitor *monitor, const char *text, size_t n)
 {
 	json_t *doc = json_loadb(text, n, 0, NULL);
 	bool learned = false;
 
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		learned |= learn_kind(m, kinds[i], json_object_get(doc, kinds[i]));
+		learned |= learn_kind(monitor, kinds[i], json_object_get(doc, kinds[i]));
 	json_decref(doc);
 	return learned;
 }

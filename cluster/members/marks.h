@@ -34,38 +34,40 @@ struct members;
 extern const struct peerid marks_cluster;
 
 /* Returns the value of the mark @kind of @peer: positive if the mark is set, negative if it was
- * cleared, and 0 if it is unknown or @m is NULL. */
-int64_t marks_time(struct monitor *m, const char *kind, const struct peerid *peer);
+ * cleared, and 0 if it is unknown or @monitor is NULL. */
+int64_t marks_time(struct monitor *monitor, const char *kind, const struct peerid *peer);
 
-/* Returns whether the mark @kind of @peer is set. @m may be NULL. */
-bool marks_has(struct monitor *m, const char *kind, const struct peerid *peer);
+/* Returns whether the mark @kind of @peer is set. @monitor may be NULL. */
+bool marks_has(struct monitor *monitor, const char *kind, const struct peerid *peer);
 
 /* Sets or clears the mark @kind of @peer, and publishes the change. Does nothing if this peer is
  * offline. */
-void marks_set(struct cluster *c, const char *kind, const struct peerid *peer, bool on);
+void marks_set(struct cluster *cluster, const char *kind, const struct peerid *peer, bool on);
 
 /* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
  * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none. The
  * nanoseconds of the value are a sequence number, so that a later command wins even if it shortens
  * the maintenance. */
-int64_t marks_end(struct monitor *m, const struct peerid *peer, int64_t end_s);
+int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s);
 
 /* Returns whether the value @mark supersedes the stored mark @kind of @peer: it is from a later
  * command, or it clears a mark that was set at the same time. */
-bool marks_is_news(struct monitor *m, const char *kind, const struct peerid *peer, int64_t mark);
+bool marks_is_news(struct monitor *monitor, const char *kind, const struct peerid *peer,
+		   int64_t mark);
 
 /* Stores the value @mark for the mark @kind of @peer, saves it to the file, and publishes it in a
  * ping. Returns 0, or an error of monitor_put. */
-int marks_put(struct members *m, const char *kind, const struct peerid *peer, int64_t mark);
+int marks_put(struct members *members, const char *kind, const struct peerid *peer, int64_t mark);
 
 /* Adds the latest marks, at most @max of each kind, to @doc, the JSON object of a ping or of the
  * file. Returns 0, or -1 if out of memory. */
-int marks_add(struct monitor *m, size_t max, json_t *doc);
+int marks_add(struct monitor *monitor, size_t max, json_t *doc);
 
 /* Adds the mark @kind of @peer to a @doc that marks_add has filled, even if the mark is not among
  * the latest ones. Returns 0, or -1 if that fails. */
-int marks_add_one(struct monitor *m, const char *kind, const struct peerid *peer, json_t *doc);
+int marks_add_one(struct monitor *monitor, const char *kind, const struct peerid *peer,
+		  json_t *doc);
 
 /* Parses @text, the JSON of a ping or of the file, and stores the marks that supersede the known
  * ones. Returns whether any mark was stored. */
-bool marks_learn(struct monitor *m, const char *text, size_t n);
+bool marks_learn(struct monitor *monitor, const char *text, size_t n);

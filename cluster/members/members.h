@@ -61,7 +61,7 @@ struct members_events {
 	/* Reports that @peer has come up or gone down, according to its pings. */
 	void (*alive)(void *arg, const struct peerid *peer, bool alive);
 	/* Reports that a metric of a peer has expired. */
-	void (*alert)(void *arg, const struct monitor_alert *a);
+	void (*alert)(void *arg, const struct monitor_alert *alert);
 	/* Reports that @peer has connected. @agent is the name and version of its program. */
 	void (*connected)(void *arg, const struct peerid *peer, const char *agent);
 	/* Reports the answer of a peer to an ID request. */
@@ -98,36 +98,37 @@ struct members_options {
  * errno. If *ret has been set, the caller must call members_close, even after an error. */
 int members_new(const struct members_options *opt, struct members **ret, struct err *e);
 
-/* Stops all activity, and later frees @m and calls @closed. Must be called before the host, the
- * pubsub and the RPC client are closed. */
-void members_close(struct members *m, void (*closed)(void *arg), void *arg);
+/* Stops all activity, and later frees @members and calls @closed. Must be called before the host,
+ * the pubsub and the RPC client are closed. */
+void members_close(struct members *members, void (*closed)(void *arg), void *arg);
 
-/* Returns the monitor that stores the metrics of all peers. @m owns it. */
-struct monitor *members_monitor(struct members *m);
+/* Returns the monitor that stores the metrics of all peers. @members owns it. */
+struct monitor *members_monitor(struct members *members);
 
 /* Publishes a metric of this peer to all connected peers, and to each that connects while it is
- * valid. @m is the struct members. Returns 0 or a negative errno. */
-int members_publish(void *m, const struct metric *metric);
+ * valid. @members is the struct members. Returns 0 or a negative errno. */
+int members_publish(void *members, const struct metric *metric);
 
 /* Publishes Kubo's free space and the ping at once. */
-void members_publish_disk(struct members *m);
+void members_publish_disk(struct members *members);
 
 /* Publishes the ping now. */
-void members_publish_ping(struct members *m);
+void members_publish_ping(struct members *members);
 
 /* Counts the start or end of an operation in Kubo. Every @interval-th call publishes the metrics
  * early (see informer_trigger). */
-void members_kubo_worked(struct members *m, int32_t interval);
+void members_kubo_worked(struct members *members, int32_t interval);
 
 /* ---- for the mount; any thread ---- */
 
 /* Calls @fn for each tracked peer, in the order of the peer IDs, until @fn returns false. A lock is
  * held, so @fn must not call this module. */
-void members_each(struct members *m, bool (*fn)(void *arg, const struct member *member), void *arg);
+void members_each(struct members *members, bool (*fn)(void *arg, const struct member *member),
+		  void *arg);
 
 /* Calls @fn for @peer, with the same lock as members_each. Returns false if the peer is unknown. */
-bool members_find(struct members *m, const struct peerid *peer,
+bool members_find(struct members *members, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct member *member), void *arg);
 
-/* Returns the snapshot of the network's addresses and counters. @m owns it. */
-struct net_state *members_net(struct members *m);
+/* Returns the snapshot of the network's addresses and counters. @members owns it. */
+struct net_state *members_net(struct members *members);

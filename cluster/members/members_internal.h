@@ -61,38 +61,38 @@ struct members {
 };
 
 /* Returns the monotonic time of the loop. */
-static inline uint64_t members_now_ms(const struct members *m)
+static inline uint64_t members_now_ms(const struct members *members)
 {
-	return uv_now(m->opt.loop);
+	return uv_now(members->opt.loop);
 }
 
 /* Returns the entry of @peer, or NULL. Threads other than the loop's must hold members.lock. */
-static inline struct entry *members_entry(const struct members *m, const struct peerid *peer)
+static inline struct entry *members_entry(const struct members *members, const struct peerid *peer)
 {
 	struct list *it;
 
-	list_each (it, &m->entries) {
-		struct entry *en = container_of(it, struct entry, item);
+	list_each (it, &members->entries) {
+		struct entry *entry = container_of(it, struct entry, item);
 
-		if (peerid_equal(&en->peer, peer))
-			return en;
+		if (peerid_equal(&entry->peer, peer))
+			return entry;
 	}
 	return NULL;
 }
 
 /* ---- members_ask.c ---- */
 
-/* Sends an ID request to the peer of @en, if it is connected and has none running, and schedules
+/* Sends an ID request to the peer of @entry, if it is connected and has none running, and schedules
  * the next one. Does nothing before entry.first_ask. */
-void members_ask_entry(struct members *m, struct entry *en);
+void members_ask_entry(struct members *members, struct entry *entry);
 
 /* Requests the ID document of a peer that has just connected: at once if it runs pinfs, and
  * otherwise after MEMBERS_FIRST_ASK_MS. */
-void members_ask_first(struct members *m, struct entry *en);
+void members_ask_first(struct members *members, struct entry *entry);
 
-/* Returns whether @en is alive and trusted, but not connected. */
-bool members_is_missing(const struct entry *en);
+/* Returns whether @entry is alive and trusted, but not connected. */
+bool members_is_missing(const struct entry *entry);
 
 /* Dials the members that are alive but not connected, and asks other members for their addresses,
  * with exponential backoff. @missing says whether there is such a member. Called each second. */
-void members_search(struct members *m, bool missing, uint64_t now);
+void members_search(struct members *members, bool missing, uint64_t now);

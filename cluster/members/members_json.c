@@ -18,18 +18,18 @@
 #include "util/rfc3339.h"
 #include "util/utf8.h"
 
-static json_t *shown_part(const char *s, size_t n)
+static json_t *shown_part(const char *text, size_t n)
 {
 	char *clean = malloc(3 * n + 1); /* U+FFFD has three bytes */
-	json_t *j = clean ? json_stringn(clean, utf8_clean(s, n, clean, 3 * n)) : NULL;
+	json_t *j = clean ? json_stringn(clean, utf8_clean(text, n, clean, 3 * n)) : NULL;
 
 	free(clean);
 	return j;
 }
 
-json_t *shown_text(const char *s)
+json_t *shown_text(const char *text)
 {
-	return shown_part(s, strlen(s));
+	return shown_part(text, strlen(text));
 }
 
 json_t *shown_lines(const char *lines)
@@ -47,13 +47,14 @@ json_t *shown_lines(const char *lines)
 }
 
 /* Lists the members, or without a peerset the live ones, at most as many as other peers accept. */
-static int list_members(const struct cluster *c, struct peerid **ret, size_t *ret_n)
+static int list_members(const struct cluster *cluster, struct peerid **ret, size_t *ret_n)
 {
 	int r;
 
-	if (!cluster_has_peerset(c) && c->members) {
-		r = monitor_members(members_monitor(c->members), c->opt.crdt->peerset_metric,
-				    &c->opt.self, clock_now_ns(), ret, ret_n);
+	if (!cluster_has_peerset(cluster) && cluster->members) {
+		r = monitor_members(members_monitor(cluster->members),
+				    cluster->opt.crdt->peerset_metric, &cluster->opt.self,
+				    clock_now_ns(), ret, ret_n);
 		if (r == 0 && *ret_n > RPC_LIST_MAX)
 			*ret_n = RPC_LIST_MAX;
 		return r;
@@ -61,38 +62,38 @@ static int list_members(const struct cluster *c, struct peerid **ret, size_t *re
 	*ret = calloc(CONSENSUS_PEERS_MAX, sizeof(**ret));
 	if (!*ret)
 		return -ENOMEM;
-	*ret_n = cluster_peerset(c, *ret, CONSENSUS_PEERS_MAX);
+	*ret_n = cluster_peerset(cluster, *ret, CONSENSUS_PEERS_MAX);
 	if (*ret_n == 0)
-		(*ret)[(*ret_n)++] = c->opt.self;
+		(*ret)[(*ret_n)++] = cluster->opt.self;
 	return 0;
 }
 
 /* Lists without entries are encoded as such, not as nil. */
-static const struct multiaddr *addresses_in(const struct buf *b, size_t *ret_n)
+static const struct multiaddr *addresses_in(const struct buf *buf, size_t *ret_n)
 {
 	static const struct multiaddr nowhere;
 
-	*ret_n = b->len / sizeof(struct multiaddr);
-	return b->len > 0 ? (const void *)b->data : &nowhere;
+	*ret_n = buf->len / sizeof(struct multiaddr);
+	return buf->len > 0 ? (const void *)buf->data : &nowhere;
 }
 
-int cluster_self_id(const struct cluster *c, struct buf *out)
+int cluster_self_id(const struct cluster *cluster, struct buf *out)
 {
 	struct buf own = BUF_INIT(0), others = BUF_INIT(0);
-	const char *name = c->opt.config->peername;
-	struct tracker_kubo kubo = { .asked = !c->tracker, .error = "offline" };
+	const char *name = cluster->opt.config->peername;
+	struct tracker_kubo kubo = { .asked = !cluster->tracker, .error = "offline" };
 	struct multiaddr *ipfs = NULL;
 	struct peerid *members = NULL;
-	struct rpc_id id = { .peer = c->opt.self,
+	struct rpc_id id = { .peer = cluster->opt.self,
 			     .version = rpc_text(PINFS_VERSION),
 			     .rpc_protocol = rpc_text(GORPC_PROTOCOL),
 			     .peername = rpc_text(name ? name : "") };
-	int r = list_members(c, &members, &id.n_cluster_peers);
+	int r = list_members(cluster, &members, &id.n_cluster_peers);
 
-	if (r == 0 && c->members)
-		r = net_state_addresses(members_net(c->members), &own, &others);
-	if (c->tracker)
-		tracker_kubo(c->tracker, &kubo);
+	if (r == 0 && cluster->members)
+		r = net_state_addresses(members_net(cluster->members), &own, &others);
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
 	kubo_self_peer(&kubo, &id.ipfs.peer);
 	if (r == 0)
 		r = kubo_self_addresses(&kubo, false, KUBO_ADDRESSES_MAX, &ipfs,
@@ -114,10 +115,10 @@ int cluster_self_id(const struct cluster *c, struct buf *out)
 	return r;
 }
 
-json_t *cluster_id_json(const struct cluster *c)
+json_t *cluster_id_json(const struct cluster *cluster)
 {
 	struct buf id = BUF_INIT(0);
-	json_t *j = cluster_self_id(c, &id) == 0 ? rpc_id_json_of(id.data, id.len) : NULL;
+	json_t *j = cluster_self_id(cluster, &id) == 0 ? rpc_id_json_of(id.data, id.len) : NULL;
 
 	buf_deinit(&id);
 	return j;
@@ -132,87 +133,87 @@ struct graph {
 	json_t *names, *ipfs_links, *links, *trust, *to_ipfs;
 };
 
-static bool add_own_link(void *arg, const struct member *m)
+static bool add_own_link(void *arg, const struct member *member)
 {
-	if (m->alive && m->connected)
-		json_array_append_new(arg, json_string(peerid_text(&m->peer).s));
+	if (member->alive && member->connected)
+		json_array_append_new(arg, json_string(peerid_text(&member->peer).s));
 	return true;
 }
 
-static void add_ipfs(struct graph *g, const char *id, const char *ipfs)
+static void add_ipfs(struct graph *graph, const char *id, const char *ipfs)
 {
 	if (!ipfs[0])
 		return;
-	json_object_set_new(g->to_ipfs, id, shown_text(ipfs));
-	json_object_set_new(g->ipfs_links, ipfs, json_array());
+	json_object_set_new(graph->to_ipfs, id, shown_text(ipfs));
+	json_object_set_new(graph->ipfs_links, ipfs, json_array());
 }
 
 /* The links of this peer were added before: the members must not be walked twice at once. */
-static void add_self(struct graph *g)
+static void add_self(struct graph *graph)
 {
-	struct tracker_kubo k = { 0 };
+	struct tracker_kubo kubo = { 0 };
 
-	g->self_done = true;
-	json_object_set_new(g->trust, g->self, json_true());
+	graph->self_done = true;
+	json_object_set_new(graph->trust, graph->self, json_true());
 	json_object_set_new(
-	    g->names, g->self,
-	    shown_text(g->c->opt.config->peername ? g->c->opt.config->peername : ""));
-	if (g->c->tracker && (tracker_kubo(g->c->tracker, &k), k.up))
-		add_ipfs(g, g->self, k.id);
+	    graph->names, graph->self,
+	    shown_text(graph->c->opt.config->peername ? graph->c->opt.config->peername : ""));
+	if (graph->c->tracker && (tracker_kubo(graph->c->tracker, &kubo), kubo.up))
+		add_ipfs(graph, graph->self, kubo.id);
 }
 
 static const char *text_in(const json_t *object, const char *key)
 {
-	const char *s = json_string_value(json_object_get(object, key));
+	const char *text = json_string_value(json_object_get(object, key));
 
-	return s ? s : "";
+	return text ? text : "";
 }
 
-static void graph_add_member(void *arg, const struct member *m)
+static void graph_add_member(void *arg, const struct member *member)
 {
-	struct graph *g = arg;
+	struct graph *graph = arg;
 	char id[PEERID_TEXT_MAX];
 	const json_t *ipfs;
 	json_t *said;
 
-	peerid_format(&m->peer, id);
-	if (!g->self_done && strcmp(g->self, id) < 0)
-		add_self(g);
-	if (!m->alive)
+	peerid_format(&member->peer, id);
+	if (!graph->self_done && strcmp(graph->self, id) < 0)
+		add_self(graph);
+	if (!member->alive)
 		return;
-	said = m->error[0] ? NULL : rpc_id_json_of(m->id, m->id_len);
-	json_object_set_new(g->trust, id, json_boolean(m->trusted));
-	json_object_set_new(g->links, id, json_array());
+	said = member->error[0] ? NULL : rpc_id_json_of(member->id, member->id_len);
+	json_object_set_new(graph->trust, id, json_boolean(member->trusted));
+	json_object_set_new(graph->links, id, json_array());
 	if (!said)
 		return;
-	json_object_set(g->links, id, json_object_get(said, "cluster_peers"));
-	json_object_set_new(g->names, id, shown_text(text_in(said, "peername")));
+	json_object_set(graph->links, id, json_object_get(said, "cluster_peers"));
+	json_object_set_new(graph->names, id, shown_text(text_in(said, "peername")));
 	ipfs = json_object_get(said, "ipfs");
 	if (!text_in(ipfs, "error")[0])
-		add_ipfs(g, id, text_in(ipfs, "id"));
+		add_ipfs(graph, id, text_in(ipfs, "id"));
 	json_decref(said);
 }
 
-static bool graph_note_peer(void *arg, const struct member *m)
+static bool graph_note_peer(void *arg, const struct member *member)
 {
-	return buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	return buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
 }
 
 /* One member at a time: decoding all answers at once would block the loop. */
-static void graph_add_members(struct graph *g)
+static void graph_add_members(struct graph *graph)
 {
 	struct buf peers = BUF_INIT(0);
 
-	cluster_each_member(g->c, graph_note_peer, &peers);
+	cluster_each_member(graph->c, graph_note_peer, &peers);
 	for (size_t at = 0; at < peers.len; at += sizeof(struct peerid))
-		cluster_find_member(g->c, (const struct peerid *)(peers.data + at),
-				    graph_add_member, g);
+		cluster_find_member(graph->c, (const struct peerid *)(peers.data + at),
+				    graph_add_member, graph);
 	buf_deinit(&peers);
 }
 
 /* An ID lists the members that are alive, even if its sender hears them only through others.
  * Such a member cannot be asked for its own ID, but its ping has its name. */
-static void graph_complete_member(struct graph *g, const struct link_view *view, const char *id)
+static void graph_complete_member(struct graph *graph, const struct link_view *view, const char *id)
 {
 	char name[PEER_NAME_MAX];
 	struct peerid member;
@@ -221,70 +222,72 @@ static void graph_complete_member(struct graph *g, const struct link_view *view,
 
 	if (peerid_parse(id, strlen(id), &member, NULL) < 0)
 		return;
-	links = link_view_connected(view, &member, json_object_get(g->links, id));
+	links = link_view_connected(view, &member, json_object_get(graph->links, id));
 	json_array_foreach (links, i, peer)
 		if (strcmp(json_string_value(peer), id) == 0)
 			json_array_remove(links, i--);
-	json_object_set_new(g->links, id, links);
-	if (json_object_get(g->names, id))
+	json_object_set_new(graph->links, id, links);
+	if (json_object_get(graph->names, id))
 		return;
-	cluster_peer_name(g->c, &member, name);
+	cluster_peer_name(graph->c, &member, name);
 	if (name[0])
-		json_object_set_new(g->names, id, shown_text(name));
+		json_object_set_new(graph->names, id, shown_text(name));
 }
 
-json_t *cluster_graph_json(const struct cluster *c)
+json_t *cluster_graph_json(const struct cluster *cluster)
 {
-	struct graph g = { .c = c,
-			   .names = json_object(),
-			   .ipfs_links = json_object(),
-			   .links = json_object(),
-			   .trust = json_object(),
-			   .to_ipfs = json_object() };
+	struct graph graph = { .c = cluster,
+			       .names = json_object(),
+			       .ipfs_links = json_object(),
+			       .links = json_object(),
+			       .trust = json_object(),
+			       .to_ipfs = json_object() };
 	json_t *own = json_array(), *links;
 	struct link_view view;
 	const char *id;
 
-	peerid_format(&c->opt.self, g.self);
-	cluster_each_member(c, add_own_link, own);
-	json_object_set_new(g.links, g.self, own);
-	graph_add_members(&g);
-	if (!g.self_done)
-		add_self(&g);
-	link_view_init(&view, c);
-	json_object_foreach (g.links, id, links)
-		graph_complete_member(&g, &view, id);
+	peerid_format(&cluster->opt.self, graph.self);
+	cluster_each_member(cluster, add_own_link, own);
+	json_object_set_new(graph.links, graph.self, own);
+	graph_add_members(&graph);
+	if (!graph.self_done)
+		add_self(&graph);
+	link_view_init(&view, cluster);
+	json_object_foreach (graph.links, id, links)
+		graph_complete_member(&graph, &view, id);
 	link_view_deinit(&view);
-	return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o}", "cluster_id", g.self, "id_to_peername",
-			 g.names, "ipfs_links", g.ipfs_links, "cluster_links", g.links,
-			 "cluster_trust_links", g.trust, "cluster_to_ipfs", g.to_ipfs);
+	return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o}", "cluster_id", graph.self, "id_to_peername",
+			 graph.names, "ipfs_links", graph.ipfs_links, "cluster_links", graph.links,
+			 "cluster_trust_links", graph.trust, "cluster_to_ipfs", graph.to_ipfs);
 }
 
 /* ---- traffic ---- */
 
 json_t *cluster_bandwidth_json(void)
 {
-	struct traffic v[TRAFFIC_PROTOCOLS_MAX];
-	size_t n = traffic_read(v);
+	struct traffic traffic[TRAFFIC_PROTOCOLS_MAX];
+	size_t n = traffic_read(traffic);
 	json_t *all = json_object();
 
 	for (size_t i = 0; i < n; i++)
-		json_object_set_new(all, v[i].protocol,
-				    json_pack("{s:I,s:I,s:f,s:f}", "total_in", (json_int_t)v[i].in,
-					      "total_out", (json_int_t)v[i].out, "rate_in",
-					      v[i].in_rate, "rate_out", v[i].out_rate));
+		json_object_set_new(all, traffic[i].protocol,
+				    json_pack("{s:I,s:I,s:f,s:f}", "total_in",
+					      (json_int_t)traffic[i].in, "total_out",
+					      (json_int_t)traffic[i].out, "rate_in",
+					      traffic[i].in_rate, "rate_out", traffic[i].out_rate));
 	return all;
 }
 
 /* ---- one metric ---- */
 
-json_t *cluster_metric_json(const struct metric *m)
+json_t *cluster_metric_json(const struct metric *metric)
 {
-	return json_pack("{s:o,s:s,s:o,s:I,s:b,s:I,s:b,s:I}", "name",
-			 shown_part(m->name, m->name_len), "peer", peerid_text(&m->peer).s, "value",
-			 shown_part(m->value, m->value_len), "expire", (json_int_t)m->expire_ns,
-			 "valid", m->valid, "weight", (json_int_t)m->weight, "partitionable",
-			 m->partitionable, "received_at", (json_int_t)m->received_ns);
+	return json_pack(
+	    "{s:o,s:s,s:o,s:I,s:b,s:I,s:b,s:I}", "name", shown_part(metric->name, metric->name_len),
+	    "peer", peerid_text(&metric->peer).s, "value",
+	    shown_part(metric->value, metric->value_len), "expire", (json_int_t)metric->expire_ns,
+	    "valid", metric->valid, "weight", (json_int_t)metric->weight, "partitionable",
+	    metric->partitionable, "received_at", (json_int_t)metric->received_ns);
 }
 
 /* ---- alerts ---- */
@@ -294,25 +297,25 @@ struct alerts {
 	int64_t newest_ns;
 };
 
-static bool metrics_add_alert(void *arg, const struct monitor_alert *a)
+static bool metrics_add_alert(void *arg, const struct monitor_alert *alert)
 {
-	struct alerts *l = arg;
-	const struct metric m = { .name = a->name,
-				  .name_len = strlen(a->name),
-				  .value = "",
-				  .peer = a->peer,
-				  .expire_ns = a->expire_ns,
-				  .valid = true };
-	json_t *j = cluster_metric_json(&m);
+	struct alerts *alerts = arg;
+	const struct metric metric = { .name = alert->name,
+				       .name_len = strlen(alert->name),
+				       .value = "",
+				       .peer = alert->peer,
+				       .expire_ns = alert->expire_ns,
+				       .valid = true };
+	json_t *j = cluster_metric_json(&metric);
 	struct buf time = BUF_INIT(0);
 
-	if (rfc3339_format_ns(&time, a->triggered_ns) == 0)
+	if (rfc3339_format_ns(&time, alert->triggered_ns) == 0)
 		json_object_set_new(j, "triggered_at",
 				    json_stringn((const char *)time.data, time.len));
 	buf_deinit(&time);
-	if (a->triggered_ns > l->newest_ns)
-		l->newest_ns = a->triggered_ns;
-	return json_array_append_new(l->list, j) == 0;
+	if (alert->triggered_ns > alerts->newest_ns)
+		alerts->newest_ns = alert->triggered_ns;
+	return json_array_append_new(alerts->list, j) == 0;
 }
 
 /* Value and weight come from the latest metric, unless it is newer than the alert. */
@@ -321,67 +324,68 @@ struct filling {
 	json_int_t expire;
 };
 
-static void fill_from(void *arg, const struct metric *m)
+static void fill_from(void *arg, const struct metric *metric)
 {
 	static const char *const keys[] = { "value", "weight", "partitionable", "received_at" };
-	struct filling *f = arg;
+	struct filling *filling = arg;
 	json_t *j;
 
-	if (m->expire_ns != f->expire)
+	if (metric->expire_ns != filling->expire)
 		return;
-	j = cluster_metric_json(m);
+	j = cluster_metric_json(metric);
 	for (size_t i = 0; i < 4; i++)
-		json_object_set(f->alert, keys[i], json_object_get(j, keys[i]));
+		json_object_set(filling->alert, keys[i], json_object_get(j, keys[i]));
 	json_decref(j);
 }
 
-static void fill_alert(const struct cluster *c, json_t *alert)
+static void fill_alert(const struct cluster *cluster, json_t *alert)
 {
 	const char *name = json_string_value(json_object_get(alert, "name"));
 	const char *text = json_string_value(json_object_get(alert, "peer"));
-	struct filling f = { .alert = alert,
-			     .expire = json_integer_value(json_object_get(alert, "expire")) };
+	struct filling filling = { .alert = alert,
+				   .expire = json_integer_value(json_object_get(alert, "expire")) };
 	struct peerid peer;
 
 	if (name && text && peerid_parse(text, strlen(text), &peer, NULL) == 0)
-		cluster_find_metric(c, name, &peer, fill_from, &f);
+		cluster_find_metric(cluster, name, &peer, fill_from, &filling);
 }
 
-json_t *cluster_alerts_json(const struct cluster *c, int64_t *ret_newest_ns)
+json_t *cluster_alerts_json(const struct cluster *cluster, int64_t *ret_newest_ns)
 {
-	struct alerts l = { .list = json_array() };
+	struct alerts alerts = { .list = json_array() };
 	json_t *alert;
 	size_t i;
 
-	cluster_each_alert(c, metrics_add_alert, &l);
-	json_array_foreach (l.list, i, alert)
-		fill_alert(c, alert);
-	*ret_newest_ns = l.newest_ns;
-	return l.list;
+	cluster_each_alert(cluster, metrics_add_alert, &alerts);
+	json_array_foreach (alerts.list, i, alert)
+		fill_alert(cluster, alert);
+	*ret_newest_ns = alerts.newest_ns;
+	return alerts.list;
 }
 
 /* ---- the members ---- */
 
-static void shown_take_member(void *arg, const struct member *m)
+static void shown_take_member(void *arg, const struct member *member)
 {
-	json_t **ret = arg, *j = rpc_id_json_of(m->id, m->id_len);
+	json_t **ret = arg, *j = rpc_id_json_of(member->id, member->id_len);
 
 	if (!j)
-		j = rpc_id_json(&(struct rpc_id){
-		    .peer = m->peer, .error = rpc_text(m->error[0] ? "" : SHOWN_NOT_ASKED) });
-	if (!m->connected) /* its last ID, and m->error, can be old */
+		j = rpc_id_json(
+		    &(struct rpc_id){ .peer = member->peer,
+				      .error = rpc_text(member->error[0] ? "" : SHOWN_NOT_ASKED) });
+	if (!member->connected) /* its last ID, and member->error, can be old */
 		json_object_set_new(j, "error", json_string("not connected"));
-	else if (m->error[0])
-		json_object_set_new(j, "error", shown_text(m->error));
+	else if (member->error[0])
+		json_object_set_new(j, "error", shown_text(member->error));
 	*ret = j;
 }
 
-json_t *cluster_member_json(const struct cluster *c, const struct peerid *peer)
+json_t *cluster_member_json(const struct cluster *cluster, const struct peerid *peer)
 {
 	json_t *j = NULL;
 
-	if (peerid_equal(peer, &c->opt.self))
-		return cluster_id_json(c);
-	cluster_find_member(c, peer, shown_take_member, &j);
+	if (peerid_equal(peer, &cluster->opt.self))
+		return cluster_id_json(cluster);
+	cluster_find_member(cluster, peer, shown_take_member, &j);
 	return j;
 }

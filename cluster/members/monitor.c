@@ -26,7 +26,7 @@ struct latest {
 };
 
 struct monitor {
-	void (*alert)(void *arg, const struct monitor_alert *a);
+	void (*alert)(void *arg, const struct monitor_alert *alert);
 	void *alert_arg;
 	struct rate skew_lines; /* loop's thread */
 
@@ -39,29 +39,29 @@ struct monitor {
 	size_t n_alerts; /* alerts so far; modulo MONITOR_ALERTS_MAX, the place of the next one */
 };
 
-int monitor_new(void (*alert)(void *arg, const struct monitor_alert *a), void *arg,
+int monitor_new(void (*alert)(void *arg, const struct monitor_alert *alert), void *arg,
 		struct monitor **ret)
 {
-	struct monitor *m = calloc(1, sizeof(*m));
+	struct monitor *monitor = calloc(1, sizeof(*monitor));
 
-	if (!m)
+	if (!monitor)
 		return -ENOMEM;
-	m->alert = alert;
-	m->alert_arg = arg;
-	pthread_mutex_init(&m->lock, NULL);
-	*ret = m;
+	monitor->alert = alert;
+	monitor->alert_arg = arg;
+	pthread_mutex_init(&monitor->lock, NULL);
+	*ret = monitor;
 	return 0;
 }
 
-void monitor_free(struct monitor *m)
+void monitor_free(struct monitor *monitor)
 {
-	if (!m)
+	if (!monitor)
 		return;
-	for (size_t i = 0; i < m->n; i++)
-		free(m->v[i]);
-	free(m->v);
-	pthread_mutex_destroy(&m->lock);
-	free(m);
+	for (size_t i = 0; i < monitor->n; i++)
+		free(monitor->v[i]);
+	free(monitor->v);
+	pthread_mutex_destroy(&monitor->lock);
+	free(monitor);
 }
 
 static bool is_over(const struct metric *metric, int64_t now_ns)
@@ -89,14 +89,14 @@ static int compare(const struct latest *entry, const char *name, const struct pe
 
 /* Binary search: the index of the metric, or its insertion point. @peer NULL: the end of the
  * metrics with this name. */
-static size_t place_of(const struct monitor *m, const char *name, const struct peerid *peer)
+static size_t place_of(const struct monitor *monitor, const char *name, const struct peerid *peer)
 {
-	size_t from = 0, to = m->n;
+	size_t from = 0, to = monitor->n;
 
 	while (from < to) {
 		size_t mid = (from + to) / 2;
 
-		if (compare(m->v[mid], name, peer) < 0)
+		if (compare(monitor->v[mid], name, peer) < 0)
 			from = mid + 1;
 		else
 			to = mid;
@@ -104,34 +104,35 @@ static size_t place_of(const struct monitor *m, const char *name, const struct p
 	return from;
 }
 
-static struct latest *find(const struct monitor *m, const char *name, const struct peerid *peer)
+static struct latest *find(const struct monitor *monitor, const char *name,
+			   const struct peerid *peer)
 {
-	size_t i = place_of(m, name, peer);
+	size_t i = place_of(monitor, name, peer);
 
-	return i < m->n && compare(m->v[i], name, peer) == 0 ? m->v[i] : NULL;
+	return i < monitor->n && compare(monitor->v[i], name, peer) == 0 ? monitor->v[i] : NULL;
 }
 
 /* The index of the first metric with the next name. */
-static size_t next_name(const struct monitor *m, size_t i)
+static size_t next_name(const struct monitor *monitor, size_t i)
 {
-	return place_of(m, m->v[i]->metric.name, NULL);
+	return place_of(monitor, monitor->v[i]->metric.name, NULL);
 }
 
-static size_t count_names(const struct monitor *m)
+static size_t count_names(const struct monitor *monitor)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < m->n; i = next_name(m, i))
+	for (size_t i = 0; i < monitor->n; i = next_name(monitor, i))
 		n++;
 	return n;
 }
 
-static bool has_valid(const struct monitor *m, const char *name, const struct peerid *peer,
+static bool has_valid(const struct monitor *monitor, const char *name, const struct peerid *peer,
 		      int64_t now_ns)
 {
-	const struct latest *e = find(m, name, peer);
+	const struct latest *latest = find(monitor, name, peer);
 
-	return e && is_valid(&e->metric, now_ns);
+	return latest && is_valid(&latest->metric, now_ns);
 }
 
 /* ---- putting; the lock is held ---- */
@@ -142,14 +143,14 @@ static size_t limit_divisor(const struct metric *metric)
 	return metric->stranger ? 2 : 1;
 }
 
-static size_t size_of_all(const struct monitor *m, const struct peerid *peer)
+static size_t size_of_all(const struct monitor *monitor, const struct peerid *peer)
 {
 	size_t size = 0;
 
-	for (size_t i = 0; i < m->n; i = next_name(m, i)) {
-		const struct latest *e = find(m, m->v[i]->metric.name, peer);
+	for (size_t i = 0; i < monitor->n; i = next_name(monitor, i)) {
+		const struct latest *latest = find(monitor, monitor->v[i]->metric.name, peer);
 
-		size += e ? MONITOR_METRIC_SIZE + e->metric.value_len : 0;
+		size += latest ? MONITOR_METRIC_SIZE + latest->metric.value_len : 0;
 	}
 	return size;
 }
@@ -160,38 +161,42 @@ static bool is_mark(const struct metric *metric)
 	return metric->kept || strcmp(metric->name, MONITOR_AWAY) == 0;
 }
 
-static bool has_room(const struct monitor *m, const struct metric *metric, const struct latest *old)
+static bool has_room(const struct monitor *monitor, const struct metric *metric,
+		     const struct latest *old)
 {
 	size_t freed = old ? old->metric.value_len : 0, n = metric->value_len;
 
-	if (!old && m->n >= MONITOR_METRICS_MAX / limit_divisor(metric))
+	if (!old && monitor->n >= MONITOR_METRICS_MAX / limit_divisor(metric))
 		return false;
 	if (!is_mark(metric) &&
-	    place_of(m, metric->name, &lowest) == place_of(m, metric->name, NULL) &&
-	    count_names(m) >= MONITOR_NAMES_MAX / limit_divisor(metric))
+	    place_of(monitor, metric->name, &lowest) == place_of(monitor, metric->name, NULL) &&
+	    count_names(monitor) >= MONITOR_NAMES_MAX / limit_divisor(metric))
 		return false;
-	if (metric->stranger && size_of_all(m, &metric->peer) - freed + n > MONITOR_STRANGER_MAX)
+	if (metric->stranger &&
+	    size_of_all(monitor, &metric->peer) - freed + n > MONITOR_STRANGER_MAX)
 		return false;
-	return m->values - freed + n <= MONITOR_VALUES_MAX / limit_divisor(metric);
+	return monitor->values - freed + n <= MONITOR_VALUES_MAX / limit_divisor(metric);
 }
 
 static struct latest *copy_of(const struct metric *metric, int64_t now_ns)
 {
-	struct latest *e = calloc(1, sizeof(*e) + metric->name_len + 1 + metric->value_len);
+	struct latest *latest =
+	    calloc(1, sizeof(*latest) + metric->name_len + 1 + metric->value_len);
 	int64_t last_ns = now_ns + MONITOR_TTL_MAX_NS;
 
-	if (!e)
+	if (!latest)
 		return NULL;
-	e->metric = *metric;
-	e->metric.name = memcpy(e->text, metric->name, metric->name_len);
-	e->metric.value = e->text + metric->name_len + 1;
+	latest->metric = *metric;
+	latest->metric.name = memcpy(latest->text, metric->name, metric->name_len);
+	latest->metric.value = latest->text + metric->name_len + 1;
 	if (metric->value_len > 0)
-		memcpy(e->text + metric->name_len + 1, metric->value, metric->value_len);
-	e->metric.received_ns = now_ns;
+		memcpy(latest->text + metric->name_len + 1, metric->value, metric->value_len);
+	latest->metric.received_ns = now_ns;
 	if (metric->expire_ns > last_ns) /* by whole seconds, see marks_end */
-		e->metric.expire_ns -= ((metric->expire_ns - last_ns) / NS_PER_S + 1) * NS_PER_S;
-	e->skewed = metric->expire_ns < now_ns - MONITOR_SKEW_WARN_NS;
-	return e;
+		latest->metric.expire_ns -=
+		    ((metric->expire_ns - last_ns) / NS_PER_S + 1) * NS_PER_S;
+	latest->skewed = metric->expire_ns < now_ns - MONITOR_SKEW_WARN_NS;
+	return latest;
 }
 
 /* Stores a copy of @metric. Returns 0, a negative errno, or 1 if the caller is to warn of clock
@@ -237,7 +242,7 @@ static void warn_of_skew(const struct metric *metric, int64_t now_ns)
 		 (long long)(now_ns / NS_PER_S - metric->expire_ns / NS_PER_S));
 }
 
-int monitor_put(struct monitor *m, const struct metric *metric, int64_t now_ns)
+int monitor_put(struct monitor *monitor, const struct metric *metric, int64_t now_ns)
 {
 	int r;
 
@@ -247,16 +252,16 @@ int monitor_put(struct monitor *m, const struct metric *metric, int64_t now_ns)
 		return -EFBIG;
 	if (memchr(metric->name, 0, metric->name_len))
 		return -EINVAL;
-	pthread_mutex_lock(&m->lock);
-	r = monitor_put_metric(m, metric, now_ns);
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_lock(&monitor->lock);
+	r = monitor_put_metric(monitor, metric, now_ns);
+	pthread_mutex_unlock(&monitor->lock);
 	if (r == 1 &&
-	    rate_take(&m->skew_lines, SKEW_LINES, SKEW_LINE_MS, (uint64_t)clock_mono_ms()))
+	    rate_take(&monitor->skew_lines, SKEW_LINES, SKEW_LINE_MS, (uint64_t)clock_mono_ms()))
 		warn_of_skew(metric, now_ns);
 	return r < 0 ? r : 0;
 }
 
-void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_t now_ns,
+void monitor_note_connected(struct monitor *monitor, const struct peerid *peer, int64_t now_ns,
 			    int64_t expire_ns)
 {
 	struct metric seen = {
@@ -270,8 +275,8 @@ void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_
 	const struct latest *ping;
 	int r;
 
-	pthread_mutex_lock(&m->lock);
-	ping = find(m, MONITOR_PING, peer);
+	pthread_mutex_lock(&monitor->lock);
+	ping = find(monitor, MONITOR_PING, peer);
 	if (ping && is_valid(&ping->metric, now_ns)) {
 		seen.value = ping->metric.value;
 		seen.value_len = ping->metric.value_len;
@@ -279,82 +284,83 @@ void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_
 		if (ping->metric.expire_ns > seen.expire_ns)
 			seen.expire_ns = ping->metric.expire_ns;
 	}
-	r = monitor_put_metric(m, &seen, now_ns);
-	pthread_mutex_unlock(&m->lock);
+	r = monitor_put_metric(monitor, &seen, now_ns);
+	pthread_mutex_unlock(&monitor->lock);
 	if (r < 0)
 		log_dbg("no room for the ping of a connected peer");
 }
 
 /* Removes the metrics for which @gone returns true, which may search for others. The lock is held.
  */
-static void monitor_drop(struct monitor *m, bool (*gone)(const struct latest *e, const void *arg),
+static void monitor_drop(struct monitor *monitor,
+			 bool (*gone)(const struct latest *latest, const void *arg),
 			 const void *arg)
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; i < m->n; i++)
-		m->v[i]->dropped = gone(m->v[i], arg);
-	for (size_t i = 0; i < m->n; i++) {
-		if (!m->v[i]->dropped) {
-			m->v[kept++] = m->v[i];
+	for (size_t i = 0; i < monitor->n; i++)
+		monitor->v[i]->dropped = gone(monitor->v[i], arg);
+	for (size_t i = 0; i < monitor->n; i++) {
+		if (!monitor->v[i]->dropped) {
+			monitor->v[kept++] = monitor->v[i];
 			continue;
 		}
-		m->values -= m->v[i]->metric.value_len;
-		free(m->v[i]);
+		monitor->values -= monitor->v[i]->metric.value_len;
+		free(monitor->v[i]);
 	}
-	m->n = kept;
-	m->version++;
+	monitor->n = kept;
+	monitor->version++;
 }
 
-static bool is_metric_of(const struct latest *e, const void *peer)
+static bool is_metric_of(const struct latest *latest, const void *peer)
 {
-	return peerid_equal(&e->metric.peer, peer);
+	return peerid_equal(&latest->metric.peer, peer);
 }
 
-void monitor_forget(struct monitor *m, const struct peerid *peer)
+void monitor_forget(struct monitor *monitor, const struct peerid *peer)
 {
-	pthread_mutex_lock(&m->lock);
-	monitor_drop(m, is_metric_of, peer);
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_lock(&monitor->lock);
+	monitor_drop(monitor, is_metric_of, peer);
+	pthread_mutex_unlock(&monitor->lock);
 }
 
-uint64_t monitor_version(struct monitor *m)
+uint64_t monitor_version(struct monitor *monitor)
 {
 	uint64_t version;
 
-	pthread_mutex_lock(&m->lock);
-	version = m->version;
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_lock(&monitor->lock);
+	version = monitor->version;
+	pthread_mutex_unlock(&monitor->lock);
 	return version;
 }
 
 /* ---- alerts ---- */
 
-static void add_alert(struct monitor *m, const struct metric *metric, int64_t now_ns)
+static void add_alert(struct monitor *monitor, const struct metric *metric, int64_t now_ns)
 {
-	struct monitor_alert *a = &m->alerts[m->n_alerts++ % MONITOR_ALERTS_MAX];
+	struct monitor_alert *alert = &monitor->alerts[monitor->n_alerts++ % MONITOR_ALERTS_MAX];
 
-	*a = (struct monitor_alert){ .peer = metric->peer,
-				     .expire_ns = metric->expire_ns,
-				     .triggered_ns = now_ns };
-	strcpy(a->name, metric->name);
+	*alert = (struct monitor_alert){ .peer = metric->peer,
+					 .expire_ns = metric->expire_ns,
+					 .triggered_ns = now_ns };
+	strcpy(alert->name, metric->name);
 }
 
 /* Records alerts for expired metrics, at most as many as the ring holds. The lock is held. */
-static size_t find_alerts(struct monitor *m, int64_t now_ns)
+static size_t find_alerts(struct monitor *monitor, int64_t now_ns)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < m->n && n < MONITOR_ALERTS_MAX; i++) {
-		struct latest *e = m->v[i];
+	for (size_t i = 0; i < monitor->n && n < MONITOR_ALERTS_MAX; i++) {
+		struct latest *latest = monitor->v[i];
 
-		if (e->alerted || !e->metric.valid || !is_over(&e->metric, now_ns) ||
-		    has_valid(m, MONITOR_AWAY, &e->metric.peer, now_ns))
+		if (latest->alerted || !latest->metric.valid || !is_over(&latest->metric, now_ns) ||
+		    has_valid(monitor, MONITOR_AWAY, &latest->metric.peer, now_ns))
 			continue;
-		e->alerted = true;
-		if (strcmp(e->metric.name, MONITOR_AWAY) == 0)
+		latest->alerted = true;
+		if (strcmp(latest->metric.name, MONITOR_AWAY) == 0)
 			continue;
-		add_alert(m, &e->metric, now_ns);
+		add_alert(monitor, &latest->metric, now_ns);
 		n++;
 	}
 	return n;
@@ -367,128 +373,131 @@ struct disposal {
 
 /* Metrics that can be removed: expired ones, and those of an untrusted peer that is no longer
  * alive. */
-static bool is_disposable(const struct latest *e, const void *arg)
+static bool is_disposable(const struct latest *latest, const void *arg)
 {
-	const struct disposal *t = arg;
+	const struct disposal *disposal = arg;
 
-	if (is_over(&e->metric, t->now_ns))
-		return !e->metric.kept && (e->alerted || !e->metric.valid);
-	return e->metric.stranger && !has_valid(t->m, MONITOR_PING, &e->metric.peer, t->now_ns);
+	if (is_over(&latest->metric, disposal->now_ns))
+		return !latest->metric.kept && (latest->alerted || !latest->metric.valid);
+	return latest->metric.stranger &&
+	       !has_valid(disposal->m, MONITOR_PING, &latest->metric.peer, disposal->now_ns);
 }
 
 /* From here on, metrics of untrusted peers are refused. */
-static bool is_half_full(const struct monitor *m)
+static bool is_half_full(const struct monitor *monitor)
 {
-	return m->n >= MONITOR_METRICS_MAX / 2 || count_names(m) >= MONITOR_NAMES_MAX / 2 ||
-	       m->values > MONITOR_VALUES_MAX / 2 - METRIC_VALUE_MAX;
+	return monitor->n >= MONITOR_METRICS_MAX / 2 ||
+	       count_names(monitor) >= MONITOR_NAMES_MAX / 2 ||
+	       monitor->values > MONITOR_VALUES_MAX / 2 - METRIC_VALUE_MAX;
 }
 
-void monitor_check(struct monitor *m, int64_t now_ns)
+void monitor_check(struct monitor *monitor, int64_t now_ns)
 {
-	const struct disposal disposal = { .m = m, .now_ns = now_ns };
-	struct monitor_alert a;
+	const struct disposal disposal = { .m = monitor, .now_ns = now_ns };
+	struct monitor_alert alert;
 	size_t n, first;
 
-	pthread_mutex_lock(&m->lock);
-	n = find_alerts(m, now_ns);
-	first = m->n_alerts - n;
-	if (is_half_full(m))
-		monitor_drop(m, is_disposable, &disposal);
-	pthread_mutex_unlock(&m->lock);
-	for (size_t i = 0; m->alert && i < n; i++) {
-		pthread_mutex_lock(&m->lock);
-		a = m->alerts[(first + i) % MONITOR_ALERTS_MAX];
-		pthread_mutex_unlock(&m->lock);
-		m->alert(m->alert_arg, &a);
+	pthread_mutex_lock(&monitor->lock);
+	n = find_alerts(monitor, now_ns);
+	first = monitor->n_alerts - n;
+	if (is_half_full(monitor))
+		monitor_drop(monitor, is_disposable, &disposal);
+	pthread_mutex_unlock(&monitor->lock);
+	for (size_t i = 0; monitor->alert && i < n; i++) {
+		pthread_mutex_lock(&monitor->lock);
+		alert = monitor->alerts[(first + i) % MONITOR_ALERTS_MAX];
+		pthread_mutex_unlock(&monitor->lock);
+		monitor->alert(monitor->alert_arg, &alert);
 	}
 }
 
-void monitor_alerts(struct monitor *m, bool (*fn)(void *arg, const struct monitor_alert *a),
-		    void *arg)
+void monitor_alerts(struct monitor *monitor,
+		    bool (*fn)(void *arg, const struct monitor_alert *alert), void *arg)
 {
 	size_t kept;
 
-	pthread_mutex_lock(&m->lock);
-	kept = m->n_alerts < MONITOR_ALERTS_MAX ? m->n_alerts : MONITOR_ALERTS_MAX;
+	pthread_mutex_lock(&monitor->lock);
+	kept = monitor->n_alerts < MONITOR_ALERTS_MAX ? monitor->n_alerts : MONITOR_ALERTS_MAX;
 	for (size_t i = 1; i <= kept; i++)
-		if (!fn(arg, &m->alerts[(m->n_alerts - i) % MONITOR_ALERTS_MAX]))
+		if (!fn(arg, &monitor->alerts[(monitor->n_alerts - i) % MONITOR_ALERTS_MAX]))
 			break;
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_unlock(&monitor->lock);
 }
 
 /* ---- reading ---- */
 
-void monitor_each(struct monitor *m, const char *name, int64_t now_ns,
+void monitor_each(struct monitor *monitor, const char *name, int64_t now_ns,
 		  bool (*fn)(void *arg, const struct metric *metric), void *arg)
 {
 	size_t i, end;
 
-	pthread_mutex_lock(&m->lock);
-	end = place_of(m, name, NULL);
-	for (i = place_of(m, name, &lowest); i < end; i++)
-		if ((!now_ns || is_valid(&m->v[i]->metric, now_ns)) && !fn(arg, &m->v[i]->metric))
+	pthread_mutex_lock(&monitor->lock);
+	end = place_of(monitor, name, NULL);
+	for (i = place_of(monitor, name, &lowest); i < end; i++)
+		if ((!now_ns || is_valid(&monitor->v[i]->metric, now_ns)) &&
+		    !fn(arg, &monitor->v[i]->metric))
 			break;
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_unlock(&monitor->lock);
 }
 
-bool monitor_find(struct monitor *m, const char *name, const struct peerid *peer,
+bool monitor_find(struct monitor *monitor, const char *name, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct metric *metric), void *arg)
 {
-	const struct latest *e;
+	const struct latest *latest;
 
-	pthread_mutex_lock(&m->lock);
-	e = find(m, name, peer);
-	if (e)
-		fn(arg, &e->metric);
-	pthread_mutex_unlock(&m->lock);
-	return e;
+	pthread_mutex_lock(&monitor->lock);
+	latest = find(monitor, name, peer);
+	if (latest)
+		fn(arg, &latest->metric);
+	pthread_mutex_unlock(&monitor->lock);
+	return latest;
 }
 
-void monitor_names(struct monitor *m, bool (*fn)(void *arg, const char *name), void *arg)
+void monitor_names(struct monitor *monitor, bool (*fn)(void *arg, const char *name), void *arg)
 {
-	pthread_mutex_lock(&m->lock);
-	for (size_t i = 0; i < m->n && fn(arg, m->v[i]->metric.name);)
-		i = next_name(m, i);
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_lock(&monitor->lock);
+	for (size_t i = 0; i < monitor->n && fn(arg, monitor->v[i]->metric.name);)
+		i = next_name(monitor, i);
+	pthread_mutex_unlock(&monitor->lock);
 }
 
-int monitor_members(struct monitor *m, const char *name, const struct peerid *self, int64_t now_ns,
-		    struct peerid **ret, size_t *ret_n)
+int monitor_members(struct monitor *monitor, const char *name, const struct peerid *self,
+		    int64_t now_ns, struct peerid **ret, size_t *ret_n)
 {
-	struct peerid *v;
+	struct peerid *peers;
 	bool has_self = false;
 	size_t n = 0, i, end;
 
-	pthread_mutex_lock(&m->lock);
-	i = place_of(m, name, &lowest);
-	end = place_of(m, name, NULL);
-	v = calloc(end - i + 1, sizeof(*v));
-	for (; v && i < end; i++) {
-		const struct metric *metric = &m->v[i]->metric;
+	pthread_mutex_lock(&monitor->lock);
+	i = place_of(monitor, name, &lowest);
+	end = place_of(monitor, name, NULL);
+	peers = calloc(end - i + 1, sizeof(*peers));
+	for (; peers && i < end; i++) {
+		const struct metric *metric = &monitor->v[i]->metric;
 		int r = peerid_compare(&metric->peer, self);
 
 		if (r > 0 && !has_self)
-			v[n++] = *self;
+			peers[n++] = *self;
 		has_self = has_self || r >= 0;
 		if (r == 0 || is_valid(metric, now_ns))
-			v[n++] = metric->peer;
+			peers[n++] = metric->peer;
 	}
-	pthread_mutex_unlock(&m->lock);
-	if (!v)
+	pthread_mutex_unlock(&monitor->lock);
+	if (!peers)
 		return -ENOMEM;
 	if (!has_self)
-		v[n++] = *self;
-	*ret = v;
+		peers[n++] = *self;
+	*ret = peers;
 	*ret_n = n;
 	return 0;
 }
 
-bool monitor_is_alive(struct monitor *m, const struct peerid *peer, int64_t now_ns)
+bool monitor_is_alive(struct monitor *monitor, const struct peerid *peer, int64_t now_ns)
 {
 	bool alive;
 
-	pthread_mutex_lock(&m->lock);
-	alive = has_valid(m, MONITOR_PING, peer, now_ns);
-	pthread_mutex_unlock(&m->lock);
+	pthread_mutex_lock(&monitor->lock);
+	alive = has_valid(monitor, MONITOR_PING, peer, now_ns);
+	pthread_mutex_unlock(&monitor->lock);
 	return alive;
 }

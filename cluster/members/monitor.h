@@ -54,56 +54,56 @@ struct monitor_alert {
 
 /* Creates an empty monitor. monitor_check calls @alert, which may be NULL, for each new alert,
  * without holding the lock. Returns 0 or -ENOMEM. */
-int monitor_new(void (*alert)(void *arg, const struct monitor_alert *a), void *arg,
+int monitor_new(void (*alert)(void *arg, const struct monitor_alert *alert), void *arg,
 		struct monitor **ret);
 
-/* Frees @m, which may be NULL, and its metrics. */
-void monitor_free(struct monitor *m);
+/* Frees @monitor, which may be NULL, and its metrics. */
+void monitor_free(struct monitor *monitor);
 
 /* Stores a copy of @metric, received at @now_ns. Returns 0, -ENOSPC if a limit is reached, -EFBIG
  * if the name or value is too long, -EINVAL if the peer or name is empty or the name contains a
  * zero byte, or -ENOMEM. */
-int monitor_put(struct monitor *m, const struct metric *metric, int64_t now_ns);
+int monitor_put(struct monitor *monitor, const struct metric *metric, int64_t now_ns);
 
 /* Makes @peer, which has just connected, count as alive until @expire_ns, by storing a ping without
  * a value. ipfs-cluster-service does the same. If the peer has a valid ping, its value and the
  * later of the two expiries remain. */
-void monitor_note_connected(struct monitor *m, const struct peerid *peer, int64_t now_ns,
+void monitor_note_connected(struct monitor *monitor, const struct peerid *peer, int64_t now_ns,
 			    int64_t expire_ns);
 
 /* Removes all metrics of @peer. */
-void monitor_forget(struct monitor *m, const struct peerid *peer);
+void monitor_forget(struct monitor *monitor, const struct peerid *peer);
 
 /* Raises one alert for each metric that has newly expired. Unlike ipfs-cluster-service, it does not
  * repeat the alert after 300 checks. Alerts for a peer in maintenance are deferred until the
  * maintenance ends. Called each check_interval. */
-void monitor_check(struct monitor *m, int64_t now_ns);
+void monitor_check(struct monitor *monitor, int64_t now_ns);
 
 /* Returns a counter that changes whenever a metric is stored or removed. */
-uint64_t monitor_version(struct monitor *m);
+uint64_t monitor_version(struct monitor *monitor);
 
 /* Calls @fn for each metric @name that is valid at @now_ns, in the byte order of the peer IDs,
  * until @fn returns false. If @now_ns is 0, invalid metrics are included. The lock is held, so @fn
  * must not call this module. */
-void monitor_each(struct monitor *m, const char *name, int64_t now_ns,
+void monitor_each(struct monitor *monitor, const char *name, int64_t now_ns,
 		  bool (*fn)(void *arg, const struct metric *metric), void *arg);
 
 /* Calls @fn, with the lock held, for the metric @name of @peer, whether it is valid or not. Returns
  * false if there is no such metric. */
-bool monitor_find(struct monitor *m, const char *name, const struct peerid *peer,
+bool monitor_find(struct monitor *monitor, const char *name, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct metric *metric), void *arg);
 
 /* Calls @fn for each metric name, in byte order, until @fn returns false. The lock is held. */
-void monitor_names(struct monitor *m, bool (*fn)(void *arg, const char *name), void *arg);
+void monitor_names(struct monitor *monitor, bool (*fn)(void *arg, const char *name), void *arg);
 
 /* Lists @self and the peers that have a valid metric @name, such as crdt.peerset_metric, in the
  * byte order of their IDs. The caller frees *ret. Returns 0 or -ENOMEM. */
-int monitor_members(struct monitor *m, const char *name, const struct peerid *self, int64_t now_ns,
-		    struct peerid **ret, size_t *ret_n);
+int monitor_members(struct monitor *monitor, const char *name, const struct peerid *self,
+		    int64_t now_ns, struct peerid **ret, size_t *ret_n);
 
 /* Returns whether @peer has a ping that is valid at the Unix time @now_ns. */
-bool monitor_is_alive(struct monitor *m, const struct peerid *peer, int64_t now_ns);
+bool monitor_is_alive(struct monitor *monitor, const struct peerid *peer, int64_t now_ns);
 
 /* Calls @fn for each alert, newest first, until it returns false. */
-void monitor_alerts(struct monitor *m, bool (*fn)(void *arg, const struct monitor_alert *a),
-		    void *arg);
+void monitor_alerts(struct monitor *monitor,
+		    bool (*fn)(void *arg, const struct monitor_alert *alert), void *arg);

@@ -39,66 +39,69 @@ void net_state_deinit(struct net_state *ns)
 }
 
 /* Without @peer's ID at the end twice; not at all if the list is full. */
-static void add_address(struct buf *out, const struct peerid *peer, struct multiaddr a)
+static void add_address(struct buf *out, const struct peerid *peer, struct multiaddr address)
 {
-	multiaddr_cut_peerid(&a);
-	if (multiaddr_add_peerid(&a, peer) == 0)
-		buf_append(out, &a, sizeof(a));
+	multiaddr_cut_peerid(&address);
+	if (multiaddr_add_peerid(&address, peer) == 0)
+		buf_append(out, &address, sizeof(address));
 }
 
-static bool can_be_dialled(const struct multiaddr *a)
+static bool can_be_dialled(const struct multiaddr *address)
 {
 	char name[256];
 
-	return multiaddr_is_plain_tcp(a) || multiaddr_dnsaddr(a, name, sizeof(name)) == 0;
+	return multiaddr_is_plain_tcp(address) ||
+	       multiaddr_dnsaddr(address, name, sizeof(name)) == 0;
 }
 
 /* Notes a peer whose addresses all use unsupported transports, such as websocket or QUIC. */
-static void check_transports(struct inspection *l, const struct peerid *peer,
-			     const struct multiaddr *v, size_t n)
+static void check_transports(struct inspection *inspection, const struct peerid *peer,
+			     const struct multiaddr *addresses, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (can_be_dialled(&v[i]))
+		if (can_be_dialled(&addresses[i]))
 			return;
-	if (n > 0 && l->n_unspoken < CLUSTER_NAMED_MAX)
-		l->unspoken[l->n_unspoken++] = *peer;
+	if (n > 0 && inspection->n_unspoken < CLUSTER_NAMED_MAX)
+		inspection->unspoken[inspection->n_unspoken++] = *peer;
 }
 
-static bool inspect_known(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool inspect_known(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+			  size_t n)
 {
-	struct inspection *l = arg;
-	struct net_state *ns = l->ns;
+	struct inspection *inspection = arg;
+	struct net_state *ns = inspection->ns;
 
 	if (peerid_equal(peer, &ns->opt->self))
 		return true;
 	if (consensus_trusts(ns->opt->consensus, peer)) {
 		struct cluster_unreached unreached = { .peer = *peer };
 
-		l->net.trusted_known += !ns->is_removed(ns->arg, peer);
+		inspection->net.trusted_known += !ns->is_removed(ns->arg, peer);
 		if (!host_is_connected(ns->opt->host, peer) &&
-		    link_place(v, n, l->announced, l->net.announced, unreached.place))
-			buf_append(&l->unreached, &unreached, sizeof(unreached));
+		    link_place(addresses, n, inspection->announced, inspection->net.announced,
+			       unreached.place))
+			buf_append(&inspection->unreached, &unreached, sizeof(unreached));
 	}
 	if (!ns->is_member(ns->arg, peer))
 		return true;
 	for (size_t i = 0; i < n; i++)
-		add_address(&l->others, peer, v[i]);
-	check_transports(l, peer, v, n);
+		add_address(&inspection->others, peer, addresses[i]);
+	check_transports(inspection, peer, addresses, n);
 	return true;
 }
 
-static void count_observed_address(struct inspection *l, const struct peerid *peer)
+static void count_observed_address(struct inspection *inspection, const struct peerid *peer)
 {
 	struct seen now = { .peers = 1 };
 
-	now.n = host_seen_from(l->ns->opt->host, peer, now.ip);
+	now.n = host_seen_from(inspection->ns->opt->host, peer, now.ip);
 	for (size_t i = 0; now.n > 0 && i < SEEN_MAX; i++) {
-		struct seen *s = &l->seen[i];
+		struct seen *seen = &inspection->seen[i];
 
-		if (s->peers == 0)
-			*s = now;
-		else if (s->n == now.n && memcmp(s->ip, now.ip, now.n) == 0)
-			s->peers++;
+		if (seen->peers == 0)
+			*seen = now;
+		else if (seen->n == now.n && memcmp(seen->ip, now.ip, now.n) == 0)
+			seen->peers++;
 		else
 			continue;
 		return;
@@ -107,31 +110,31 @@ static void count_observed_address(struct inspection *l, const struct peerid *pe
 
 static bool inspect_connected(void *arg, const struct peerid *peer)
 {
-	struct inspection *l = arg;
+	struct inspection *inspection = arg;
 
-	l->net.connected++;
-	if (consensus_trusts(l->ns->opt->consensus, peer)) {
-		l->net.trusted_connected++;
-		count_observed_address(l, peer);
+	inspection->net.connected++;
+	if (consensus_trusts(inspection->ns->opt->consensus, peer)) {
+		inspection->net.trusted_connected++;
+		count_observed_address(inspection, peer);
 	}
 	return true;
 }
 
-static int add_quoted(struct buf *out, const struct multiaddr *a)
+static int add_quoted(struct buf *out, const struct multiaddr *address)
 {
 	int r = buf_str(out, out->len == 0 ? "[\"" : ", \"");
 
 	if (r == 0)
-		r = multiaddr_format(a, out);
+		r = multiaddr_format(address, out);
 	return r < 0 ? r : buf_str(out, "\"");
 }
 
 /* This peer is behind NAT if it has no public address, others see its connections come from one,
  * and no peer has ever connected to it from outside. */
-static void detect_nat(struct inspection *l, const struct multiaddr *own, size_t n)
+static void detect_nat(struct inspection *inspection, const struct multiaddr *own, size_t n)
 {
-	struct buf text = BUF_INIT(sizeof(l->net.behind_nat) - 2);
-	const struct seen *most = &l->seen[0];
+	struct buf text = BUF_INIT(sizeof(inspection->net.behind_nat) - 2);
+	const struct seen *most = &inspection->seen[0];
 	struct multiaddr outside;
 	char host[64];
 	uint16_t port;
@@ -141,8 +144,8 @@ static void detect_nat(struct inspection *l, const struct multiaddr *own, size_t
 		if (reach_of(&own[i]) == REACH_WORLD)
 			return;
 	for (size_t i = 1; i < SEEN_MAX; i++)
-		most = l->seen[i].peers > most->peers ? &l->seen[i] : most;
-	if (most->peers == 0 || n == 0 || host_is_reached(l->ns->opt->host) ||
+		most = inspection->seen[i].peers > most->peers ? &inspection->seen[i] : most;
+	if (most->peers == 0 || n == 0 || host_is_reached(inspection->ns->opt->host) ||
 	    multiaddr_tcp(&own[0], host, sizeof(host), &port, NULL) < 0)
 		return;
 	multiaddr_from_tcp(most->ip, most->n, port, &outside);
@@ -151,17 +154,18 @@ static void detect_nat(struct inspection *l, const struct multiaddr *own, size_t
 		if (reach_of(&own[i]) == REACH_NETWORK)
 			r = add_quoted(&text, &own[i]);
 	if (r == 0)
-		snprintf(l->net.behind_nat, sizeof(l->net.behind_nat), "%.*s]", (int)text.len,
-			 (const char *)text.data);
+		snprintf(inspection->net.behind_nat, sizeof(inspection->net.behind_nat), "%.*s]",
+			 (int)text.len, (const char *)text.data);
 	buf_deinit(&text);
 }
 
 /* A peer that is connected has dialled us, so its addresses do not matter. */
-static void report_unsupported(struct inspection *l)
+static void report_unsupported(struct inspection *inspection)
 {
-	for (size_t i = 0; i < l->n_unspoken; i++)
-		if (!host_is_connected(l->ns->opt->host, &l->unspoken[i]))
-			l->net.unspoken[l->net.n_unspoken++] = l->unspoken[i];
+	for (size_t i = 0; i < inspection->n_unspoken; i++)
+		if (!host_is_connected(inspection->ns->opt->host, &inspection->unspoken[i]))
+			inspection->net.unspoken[inspection->net.n_unspoken++] =
+			    inspection->unspoken[i];
 }
 
 /* Peers in trusted_peers count even if no address of them is known. */
@@ -179,8 +183,8 @@ static size_t trusted_by_name(const struct net_state *ns)
 
 static bool has_no_listeners(const struct net_state *ns, const struct cluster_network *net)
 {
-	struct consensus *c = ns->opt->consensus;
-	const char *topic = c->ops->topic ? c->ops->topic(c) : NULL;
+	struct consensus *consensus = ns->opt->consensus;
+	const char *topic = consensus->ops->topic ? consensus->ops->topic(consensus) : NULL;
 
 	return topic && net->trusted_connected > 0 &&
 	       gossip_subscribers(pubsub_gossip(ns->opt->pubsub), topic) == 0;
@@ -188,40 +192,44 @@ static bool has_no_listeners(const struct net_state *ns, const struct cluster_ne
 
 void net_state_take(struct net_state *ns)
 {
-	struct inspection l = { .ns = ns,
-				.others = BUF_INIT(RPC_LIST_MAX * sizeof(struct multiaddr)),
-				.unreached =
-				    BUF_INIT(MEMBERS_MAX * sizeof(struct cluster_unreached)) };
+	struct inspection inspection = {
+		.ns = ns,
+		.others = BUF_INIT(RPC_LIST_MAX * sizeof(struct multiaddr)),
+		.unreached = BUF_INIT(MEMBERS_MAX * sizeof(struct cluster_unreached))
+	};
 	size_t n, named = trusted_by_name(ns);
 	const struct multiaddr *own = host_addresses(ns->opt->host, &n);
 
-	l.net.announced = n;
-	l.announced = own;
+	inspection.net.announced = n;
+	inspection.announced = own;
 	for (size_t i = 0; i < n; i++)
-		add_address(&l.own, &ns->opt->self, own[i]);
-	host_each_known(ns->opt->host, inspect_known, &l);
-	host_each(ns->opt->host, inspect_connected, &l);
-	detect_nat(&l, own, n);
-	report_unsupported(&l);
-	l.net.n_cloned = pubsub_cloned(ns->opt->pubsub, l.net.cloned, CLUSTER_NAMED_MAX);
-	if (l.net.trusted_known < named)
-		l.net.trusted_known = named;
-	host_counts(ns->opt->host, &l.net.host);
-	gossip_counts(pubsub_gossip(ns->opt->pubsub), &l.net.gossip);
+		add_address(&inspection.own, &ns->opt->self, own[i]);
+	host_each_known(ns->opt->host, inspect_known, &inspection);
+	host_each(ns->opt->host, inspect_connected, &inspection);
+	detect_nat(&inspection, own, n);
+	report_unsupported(&inspection);
+	inspection.net.n_cloned =
+	    pubsub_cloned(ns->opt->pubsub, inspection.net.cloned, CLUSTER_NAMED_MAX);
+	if (inspection.net.trusted_known < named)
+		inspection.net.trusted_known = named;
+	host_counts(ns->opt->host, &inspection.net.host);
+	gossip_counts(pubsub_gossip(ns->opt->pubsub), &inspection.net.gossip);
 
 	pthread_mutex_lock(&ns->lock);
-	l.net.other_secret_ns = l.net.host.bad_first_token > ns->now.host.bad_first_token
-				    ? clock_now_ns()
-				    : ns->now.other_secret_ns;
-	if (has_no_listeners(ns, &l.net))
-		l.net.unheard_ns = ns->now.unheard_ns ? ns->now.unheard_ns : clock_now_ns();
+	inspection.net.other_secret_ns =
+	    inspection.net.host.bad_first_token > ns->now.host.bad_first_token
+		? clock_now_ns()
+		: ns->now.other_secret_ns;
+	if (has_no_listeners(ns, &inspection.net))
+		inspection.net.unheard_ns =
+		    ns->now.unheard_ns ? ns->now.unheard_ns : clock_now_ns();
 	buf_deinit(&ns->own);
 	buf_deinit(&ns->others);
 	buf_deinit(&ns->unreached);
-	ns->now = l.net;
-	ns->own = l.own;
-	ns->others = l.others;
-	ns->unreached = l.unreached;
+	ns->now = inspection.net;
+	ns->own = inspection.own;
+	ns->others = inspection.others;
+	ns->unreached = inspection.unreached;
 	pthread_mutex_unlock(&ns->lock);
 }
 

@@ -12,64 +12,64 @@ struct newcomer {
 	atomic_int state; /* This is an enum newcomer_state. */
 };
 
-int newcomer_new(struct cluster *c)
+int newcomer_new(struct cluster *cluster)
 {
-	c->newcomer = calloc(1, sizeof(*c->newcomer));
-	if (!c->newcomer)
+	cluster->newcomer = calloc(1, sizeof(*cluster->newcomer));
+	if (!cluster->newcomer)
 		return -ENOMEM;
-	c->newcomer->claim.peer = c->opt.self;
-	newcomer_set_state(c, NEWCOMER_MEMBER);
+	cluster->newcomer->claim.peer = cluster->opt.self;
+	newcomer_set_state(cluster, NEWCOMER_MEMBER);
 	return 0;
 }
 
-void newcomer_free(struct cluster *c)
+void newcomer_free(struct cluster *cluster)
 {
-	free(c->newcomer);
+	free(cluster->newcomer);
 }
 
-enum newcomer_state newcomer_state(struct cluster *c)
+enum newcomer_state newcomer_state(struct cluster *cluster)
 {
-	return atomic_load(&c->newcomer->state);
+	return atomic_load(&cluster->newcomer->state);
 }
 
-struct newcomer_claim *newcomer_own_claim(const struct cluster *c)
+struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster)
 {
-	return &c->newcomer->claim;
+	return &cluster->newcomer->claim;
 }
 
-void newcomer_set_state(struct cluster *c, enum newcomer_state state)
+void newcomer_set_state(struct cluster *cluster, enum newcomer_state state)
 {
 	static const enum claim_stage stages[] = { [NEWCOMER_ALONE] = CLAIM_ALONE,
 						   [NEWCOMER_JOINING] = CLAIM_JOINING,
 						   [NEWCOMER_JOINED] = CLAIM_MEMBER,
 						   [NEWCOMER_MEMBER] = CLAIM_MEMBER };
 
-	c->newcomer->claim.stage = stages[state];
-	atomic_store(&c->newcomer->state, state);
+	cluster->newcomer->claim.stage = stages[state];
+	atomic_store(&cluster->newcomer->state, state);
 }
 
-void newcomer_publish(struct cluster *c)
+void newcomer_publish(struct cluster *cluster)
 {
-	if (c->members)
-		members_publish_disk(c->members); /* The ping follows. */
+	if (cluster->members)
+		members_publish_disk(cluster->members); /* The ping follows. */
 }
 
-int newcomer_add_to_ping(struct cluster *c, json_t *ping)
+int newcomer_add_to_ping(struct cluster *cluster, json_t *ping)
 {
-	return newcomer_claim_write(&c->newcomer->claim, ping);
+	return newcomer_claim_write(&cluster->newcomer->claim, ping);
 }
 
-void newcomer_note_address(struct cluster *c)
+void newcomer_note_address(struct cluster *cluster)
 {
-	if (newcomer_state(c) != NEWCOMER_ALONE || c->newcomer->claim.has_address)
+	if (newcomer_state(cluster) != NEWCOMER_ALONE || cluster->newcomer->claim.has_address)
 		return;
-	c->newcomer->claim.has_address = true;
-	newcomer_publish(c);
+	cluster->newcomer->claim.has_address = true;
+	newcomer_publish(cluster);
 }
 
-bool newcomer_withholds(struct cluster *c)
+bool newcomer_withholds(struct cluster *cluster)
 {
-	const enum newcomer_state state = newcomer_state(c);
+	const enum newcomer_state state = newcomer_state(cluster);
 
 	return state == NEWCOMER_ALONE || state == NEWCOMER_JOINING;
 }

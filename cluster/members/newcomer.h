@@ -35,33 +35,33 @@ enum newcomer_state {
 };
 
 /* Returns how far this peer has come in joining. Any thread may call it. */
-enum newcomer_state newcomer_state(struct cluster *c);
+enum newcomer_state newcomer_state(struct cluster *cluster);
 
 /* ---- private to cluster/; loop's thread ---- */
 
 /* Allocates cluster.newcomer, with the state NEWCOMER_MEMBER. Returns 0 or -ENOMEM. */
-int newcomer_new(struct cluster *c);
+int newcomer_new(struct cluster *cluster);
 
 /* Frees cluster.newcomer, which may be NULL. */
-void newcomer_free(struct cluster *c);
+void newcomer_free(struct cluster *cluster);
 
 /* Returns the claim (newcomer_rule.h) that this peer sends in its pings. The caller may change any
  * field except the stage. */
-struct newcomer_claim *newcomer_own_claim(const struct cluster *c);
+struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster);
 
 /* Sets the state, and the matching stage of this peer's claim. Sends no ping. */
-void newcomer_set_state(struct cluster *c, enum newcomer_state state);
+void newcomer_set_state(struct cluster *cluster, enum newcomer_state state);
 
 /* Sends a ping at once, so that the other peers learn of a changed claim. */
-void newcomer_publish(struct cluster *c);
+void newcomer_publish(struct cluster *cluster);
 
 /* Adds this peer's claim to @ping. Returns 0 or -ENOMEM. */
-int newcomer_add_to_ping(struct cluster *c, json_t *ping);
+int newcomer_add_to_ping(struct cluster *cluster, json_t *ping);
 
 /* Records in the claim that a user has given this peer the address of another one, which it is
  * about to dial. Does nothing unless the state is NEWCOMER_ALONE. */
-void newcomer_note_address(struct cluster *c);
+void newcomer_note_address(struct cluster *cluster);
 
 /* Returns whether this peer must not announce the history of its pinset yet, because it is alone or
  * still joining. */
-bool newcomer_withholds(struct cluster *c);
+bool newcomer_withholds(struct cluster *cluster);

@@ -4,18 +4,22 @@
 #include "cluster/members/marks.h"
 #include "types/pin.h"
 
-bool cluster_is_on_demand(const struct cluster *c, const struct peerid *member)
+bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *member)
 {
-	return peerid_equal(member, &c->opt.self) ? c->opt.on_demand
-						  : marks_has(c->monitor, MARK_ON_DEMAND, member);
+	return peerid_equal(member, &cluster->opt.self)
+		   ? cluster->opt.on_demand
+		   : marks_has(cluster->monitor, MARK_ON_DEMAND, member);
 }
 
-bool cluster_holds_no_copies(const struct cluster *c, const struct peerid *member)
+bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member)
 {
-	return cluster_is_on_demand(c, member) || marks_has(c->monitor, MARK_RETIRED, member);
+	return cluster_is_on_demand(cluster, member) ||
+	       marks_has(cluster->monitor, MARK_RETIRED, member);
 }
 
-bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const struct peerid *member)
+bool cluster_is_holder(const struct cluster *cluster, const struct pin *pin,
+		       const struct peerid *member)
 {
-	return pin_is_for_all(pin) ? !cluster_holds_no_copies(c, member) : pin_is_for(pin, member);
+	return pin_is_for_all(pin) ? !cluster_holds_no_copies(cluster, member)
+				   : pin_is_for(pin, member);
 }

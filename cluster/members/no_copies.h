@@ -21,10 +21,11 @@ struct pin;
 
 /* Returns whether @member has fuse.on_demand. @member may be this peer, or a member that is
  * down. */
-bool cluster_is_on_demand(const struct cluster *c, const struct peerid *member);
+bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *member);
 
 /* Returns whether @member has fuse.on_demand, or was written to peers/remove. */
-bool cluster_holds_no_copies(const struct cluster *c, const struct peerid *member);
+bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member);
 
 /* Returns whether @member should hold a copy of @pin, whether or not it has the content yet. */
-bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const struct peerid *member);
+bool cluster_is_holder(const struct cluster *cluster, const struct pin *pin,
+		       const struct peerid *member);

@@ -41,20 +41,20 @@ struct member {
 };
 
 /* Returns whether the member is known to run a program other than pinfs. */
-static inline bool member_runs_another(const struct member *m)
+static inline bool member_runs_another(const struct member *member)
 {
-	return m->agent[0] && strncmp(m->agent, OWN_AGENT, strlen(OWN_AGENT)) != 0;
+	return member->agent[0] && strncmp(member->agent, OWN_AGENT, strlen(OWN_AGENT)) != 0;
 }
 
 /* Calls @fn for each other peer that is alive, connected or in the raft peerset, in the byte order
  * of the IDs, until @fn returns false. A lock is held, so @fn must not call the functions of this
  * header. */
-void cluster_each_member(const struct cluster *c,
+void cluster_each_member(const struct cluster *cluster,
 			 bool (*fn)(void *arg, const struct member *member), void *arg);
 
 /* Calls @fn for @peer, with the same lock as cluster_each_member. Returns false if the peer is
  * unknown. */
-bool cluster_find_member(const struct cluster *c, const struct peerid *peer,
+bool cluster_find_member(const struct cluster *cluster, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct member *member), void *arg);
 
 /* Maximum number of peers that one message in health/problems lists. */
@@ -87,7 +87,7 @@ struct cluster_network {
 
 /* Copies the latest snapshot of the network state to @ret. Returns false if this peer is
  * offline. */
-bool cluster_network(const struct cluster *c, struct cluster_network *ret);
+bool cluster_network(const struct cluster *cluster, struct cluster_network *ret);
 
 /* A trusted peer whose address is known, and to which there is no connection. */
 struct cluster_unreached {
@@ -97,43 +97,43 @@ struct cluster_unreached {
 
 /* Appends a struct cluster_unreached for each unconnected trusted peer in the latest snapshot,
  * except for removed peers. Returns 0 or -ENOMEM. */
-int cluster_list_unreached(const struct cluster *c, struct buf *out);
+int cluster_list_unreached(const struct cluster *cluster, struct buf *out);
 
 /* Calls @fn for each peer's valid metric @name, until @fn returns false. With @any, expired and
  * invalid metrics are included. The monitor's lock is held (see monitor_each). */
-void cluster_each_metric(const struct cluster *c, const char *name, bool any,
+void cluster_each_metric(const struct cluster *cluster, const char *name, bool any,
 			 bool (*fn)(void *arg, const struct metric *metric), void *arg);
 
 /* Calls @fn with the latest metric @name of @peer, whether it is valid or not. Returns false if
  * there is no such metric. */
-bool cluster_find_metric(const struct cluster *c, const char *name, const struct peerid *peer,
+bool cluster_find_metric(const struct cluster *cluster, const char *name, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct metric *metric), void *arg);
 
 /* Returns the Unix time in nanoseconds at which the maintenance of @peer ends, or 0 if the peer is
  * not in maintenance. */
-int64_t cluster_away_until(const struct cluster *c, const struct peerid *peer);
+int64_t cluster_away_until(const struct cluster *cluster, const struct peerid *peer);
 
 /* Calls @fn for each known metric name, in byte order, until @fn returns false. */
-void cluster_each_metric_name(const struct cluster *c, bool (*fn)(void *arg, const char *name),
-			      void *arg);
+void cluster_each_metric_name(const struct cluster *cluster,
+			      bool (*fn)(void *arg, const char *name), void *arg);
 
 /* Calls @fn for each alert about an expired metric, newest first, until @fn returns false. */
-void cluster_each_alert(const struct cluster *c,
-			bool (*fn)(void *arg, const struct monitor_alert *a), void *arg);
+void cluster_each_alert(const struct cluster *cluster,
+			bool (*fn)(void *arg, const struct monitor_alert *alert), void *arg);
 
 /* Gets the CRDT heads that @peer has last announced. *ret_in_step says whether this peer's history
  * contains them all. Returns false if no announcement is known. */
-bool cluster_heads_of(const struct cluster *c, const struct peerid *peer,
+bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
 		      struct consensus_heads *ret, bool *ret_in_step);
 
 /* Reports how far this peer has synchronised its CRDT with the other peers. Returns false in raft
  * mode, or if this peer is offline. */
-bool cluster_sync(const struct cluster *c, struct consensus_sync *ret);
+bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
 /* Appends lines for health/problems: in raft mode about the members of the peerset, and in crdt
  * mode about trust (trust.h). Returns 0 or a negative errno. */
-int cluster_member_problems(struct cluster *c, struct buf *out);
+int cluster_member_problems(struct cluster *cluster, struct buf *out);
 
 /* Counts the start or end of an operation in Kubo, which may publish this peer's metrics early (see
  * informer_trigger). Private to cluster/; runs on the loop's thread. */
-void kubo_activity_changed(struct cluster *c);
+void kubo_activity_changed(struct cluster *cluster);

@@ -24,18 +24,18 @@ struct peer_adds {
 	struct list list; /* struct peer_add */
 };
 
-int peer_adds_new(struct cluster *c)
+int peer_adds_new(struct cluster *cluster)
 {
-	c->peer_adds = calloc(1, sizeof(*c->peer_adds));
-	if (!c->peer_adds)
+	cluster->peer_adds = calloc(1, sizeof(*cluster->peer_adds));
+	if (!cluster->peer_adds)
 		return -ENOMEM;
-	list_init(&c->peer_adds->list);
+	list_init(&cluster->peer_adds->list);
 	return 0;
 }
 
-void peer_adds_free(struct cluster *c)
+void peer_adds_free(struct cluster *cluster)
 {
-	free(c->peer_adds);
+	free(cluster->peer_adds);
 }
 
 /* Freed after the answer and the end of the dial, which may be after the end of the cluster. */
@@ -52,11 +52,11 @@ struct peer_add {
 
 /* ---- CLUSTER_PEER_INVITE, once the peer is connected ---- */
 
-static int peer_invite_check(const struct cluster *c, struct err *e)
+static int peer_invite_check(const struct cluster *cluster, struct err *e)
 {
-	if (!cluster_has_peerset(c))
+	if (!cluster_has_peerset(cluster))
 		return err_set(e, -EOPNOTSUPP, "only clusters in raft mode have a list of peers");
-	if (cluster_is_blank(c))
+	if (cluster_is_blank(cluster))
 		return err_set(e, -EHOSTUNREACH,
 			       "this peer belongs to no cluster yet that another one could join");
 	return 0;
@@ -117,112 +117,113 @@ static void peer_invite(struct cluster_request *rq, const struct peerid *peer)
 
 /* ---- dialling ---- */
 
-static void peer_add_answer(struct peer_add *pa, int status)
+static void peer_add_answer(struct peer_add *add, int status)
 {
-	struct cluster_request *rq = pa->rq;
+	struct cluster_request *rq = add->rq;
 
-	pa->rq = NULL;
-	if (!pa->dialling)
-		free(pa);
+	add->rq = NULL;
+	if (!add->dialling)
+		free(add);
 	request_end_audited(rq, "peer_add", "address", rq->peer_add.address, status);
 }
 
-static void on_joined(struct consensus_peer *p, int status)
+static void on_joined(struct consensus_peer *change, int status)
 {
-	struct peer_add *pa = container_of(p, struct peer_add, join);
+	struct peer_add *add = container_of(change, struct peer_add, join);
 
-	pa->rq->error = p->error;
-	peer_add_answer(pa, status);
+	add->rq->error = change->error;
+	peer_add_answer(add, status);
 }
 
-/* @status < 0: the peer could not be reached; the reason is in pa->why. */
-static void peer_add_finish(struct peer_add *pa, int status)
+/* @status < 0: the peer could not be reached; the reason is in add->why. */
+static void peer_add_finish(struct peer_add *add, int status)
 {
-	struct cluster_request *rq = pa->rq;
-	struct cluster *c = rq->cluster;
-	const struct peerid peer = pa->peer;
+	struct cluster_request *rq = add->rq;
+	struct cluster *cluster = rq->cluster;
+	const struct peerid peer = add->peer;
 
-	list_del(&pa->item);
+	list_del(&add->item);
 	if (status < 0)
-		err_set(&rq->error, status, "could not connect to the peer: %s", pa->why.msg);
+		err_set(&rq->error, status, "could not connect to the peer: %s", add->why.msg);
 	else
 		status = request_begin(
 		    rq, &rq->error); /* fails if the caller has cancelled the request */
 	if (status == 0) {
-		if (pa->address.len > 0)
-			host_learn(c->host, &peer, &pa->address, ADDRBOOK_CONFIGURED);
-		host_keep(c->host, &peer);
-		marks_set(c, MARK_RETIRED, &peer, false);
-		marks_set(c, MARK_RETIRED, &c->opt.self, false);
+		if (add->address.len > 0)
+			host_learn(cluster->host, &peer, &add->address, ADDRBOOK_CONFIGURED);
+		host_keep(cluster->host, &peer);
+		marks_set(cluster, MARK_RETIRED, &peer, false);
+		marks_set(cluster, MARK_RETIRED, &cluster->opt.self, false);
 	}
 	if (status == 0 && rq->verb == CLUSTER_PEER_INVITE) {
-		pa->rq = NULL;
-		if (!pa->dialling)
-			free(pa);
+		add->rq = NULL;
+		if (!add->dialling)
+			free(add);
 		peer_invite(rq, &peer);
 		return;
 	}
-	if (status < 0 || !cluster_has_peerset(c)) {
-		peer_add_answer(pa, status);
+	if (status < 0 || !cluster_has_peerset(cluster)) {
+		peer_add_answer(add, status);
 		return;
 	}
-	pa->join = (struct consensus_peer){ .peer = peer, .done = on_joined };
-	c->consensus->ops->join(c->consensus, &pa->join);
+	add->join = (struct consensus_peer){ .peer = peer, .done = on_joined };
+	cluster->consensus->ops->join(cluster->consensus, &add->join);
 }
 
 static void on_dialled(void *arg, const struct peerid *peer, int status, const struct err *why)
 {
-	struct peer_add *pa = arg;
+	struct peer_add *add = arg;
 
-	pa->dialling = false;
-	if (!pa->rq) {
-		free(pa);
+	add->dialling = false;
+	if (!add->rq) {
+		free(add);
 	} else if (status == 0) {
-		peer_add_finish(pa, 0);
+		peer_add_finish(add, 0);
 	} else {
-		pa->why = *why;
+		add->why = *why;
 		/* A dial that was in progress before did not know this address: tries again. */
-		if (pa->dialled_twice)
-			peer_add_finish(pa, -EHOSTUNREACH);
+		if (add->dialled_twice)
+			peer_add_finish(add, -EHOSTUNREACH);
 	}
 }
 
-static int dial(struct peer_add *pa)
+static int dial(struct peer_add *add)
 {
-	int r = host_connect(pa->rq->cluster->host, &pa->peer, on_dialled, pa);
+	int r = host_connect(add->rq->cluster->host, &add->peer, on_dialled, add);
 
-	pa->dialling = r == 0;
+	add->dialling = r == 0;
 	return r;
 }
 
-void peer_adds_tick(struct cluster *c)
+void peer_adds_tick(struct cluster *cluster)
 {
-	list_each_entry_safe (struct peer_add, pa, &c->peer_adds->list, item) {
-		if (clock_mono_ms() >= pa->until_ms) {
-			if (pa->why.code == 0)
-				err_set(&pa->why, -EHOSTUNREACH, "no answer within %d s",
+	list_each_entry_safe (struct peer_add, add, &cluster->peer_adds->list, item) {
+		if (clock_mono_ms() >= add->until_ms) {
+			if (add->why.code == 0)
+				err_set(&add->why, -EHOSTUNREACH, "no answer within %d s",
 					PEER_ADD_MS / 1000);
-			peer_add_finish(pa, -EHOSTUNREACH);
-		} else if (!pa->dialling) {
-			pa->dialled_twice = true;
-			if (dial(pa) < 0)
-				peer_add_finish(pa, -EHOSTUNREACH);
+			peer_add_finish(add, -EHOSTUNREACH);
+		} else if (!add->dialling) {
+			add->dialled_twice = true;
+			if (dial(add) < 0)
+				peer_add_finish(add, -EHOSTUNREACH);
 		}
 	}
 }
 
-void peer_adds_abort(struct cluster *c)
+void peer_adds_abort(struct cluster *cluster)
 {
-	while (!list_empty(&c->peer_adds->list)) {
-		struct peer_add *pa = container_of(c->peer_adds->list.next, struct peer_add, item);
+	while (!list_empty(&cluster->peer_adds->list)) {
+		struct peer_add *add =
+		    container_of(cluster->peer_adds->list.next, struct peer_add, item);
 
-		err_set(&pa->why, -EROFS, "the peer is shutting down");
-		peer_add_finish(pa, -EROFS);
+		err_set(&add->why, -EROFS, "the peer is shutting down");
+		peer_add_finish(add, -EROFS);
 	}
 }
 
 /* Reads an address that may end in the name of a member. A name or an ID alone means /p2p/ID. */
-static int read_address(const struct cluster *c, const char *text, struct multiaddr *ret,
+static int read_address(const struct cluster *cluster, const char *text, struct multiaddr *ret,
 			struct err *e)
 {
 	const char *key = "/p2p/", *slash = strrchr(text, '/'), *word = slash ? slash + 1 : text;
@@ -236,7 +237,7 @@ static int read_address(const struct cluster *c, const char *text, struct multia
 		return 0;
 	if (slash && (before < strlen(key) || strncmp(word - strlen(key), key, strlen(key)) != 0))
 		return err_set(e, r, "%s", as_address.msg);
-	r = cluster_resolve_peer(c, word, strlen(word), PEER_PREFER_UP, &peer, e);
+	r = cluster_resolve_peer(cluster, word, strlen(word), PEER_PREFER_UP, &peer, e);
 	if (r < 0)
 		return slash ? r : err_wrap(e, r, "%s", as_address.msg);
 	r = buf_printf(&with_id, "%.*s%s%s", (int)before, text, slash ? "" : key,
@@ -247,31 +248,31 @@ static int read_address(const struct cluster *c, const char *text, struct multia
 	return r;
 }
 
-static int peer_add_parse(const struct cluster *c, struct peer_add *pa, const char *text,
+static int peer_add_parse(const struct cluster *cluster, struct peer_add *add, const char *text,
 			  struct err *e)
 {
-	int r = read_address(c, text, &pa->address, e);
+	int r = read_address(cluster, text, &add->address, e);
 
 	if (r < 0)
 		return r;
-	if (multiaddr_peerid(&pa->address, &pa->peer) < 0)
+	if (multiaddr_peerid(&add->address, &add->peer) < 0)
 		return err_set(e, -EINVAL, "the address must end in /p2p/ and the peer's ID");
-	if (multiaddr_first(&pa->address) == MULTIADDR_P2P)
-		pa->address.len = 0;
-	else if (!multiaddr_is_plain_tcp(&pa->address))
+	if (multiaddr_first(&add->address) == MULTIADDR_P2P)
+		add->address.len = 0;
+	else if (!multiaddr_is_plain_tcp(&add->address))
 		return err_set(e, -EINVAL,
 			       "unsupported transport: only TCP addresses can be dialled");
 	return 0;
 }
 
-static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
+static int peer_add_begin(struct cluster_request *rq, struct peer_add *add)
 {
 	struct cluster *cluster = rq->cluster;
-	int r = peer_add_parse(cluster, pa, rq->peer_add.address, &rq->error);
+	int r = peer_add_parse(cluster, add, rq->peer_add.address, &rq->error);
 
 	if (r < 0)
 		return r;
-	if (peerid_equal(&pa->peer, &cluster->opt.self))
+	if (peerid_equal(&add->peer, &cluster->opt.self))
 		return err_set(&rq->error, -EINVAL, "the address is that of this peer itself");
 	if (!cluster->host)
 		return err_set(&rq->error, -EROFS,
@@ -283,24 +284,24 @@ static int peer_add_begin(struct cluster_request *rq, struct peer_add *pa)
 	}
 	if (rq->verb == CLUSTER_PEER_ADD)
 		newcomer_note_address(cluster);
-	pa->rq = rq;
-	pa->until_ms = clock_mono_ms() + PEER_ADD_MS;
-	if (pa->address.len > 0) /* not yet the address of a member */
-		r = host_learn(cluster->host, &pa->peer, &pa->address, ADDRBOOK_DISCOVERED);
+	add->rq = rq;
+	add->until_ms = clock_mono_ms() + PEER_ADD_MS;
+	if (add->address.len > 0) /* not yet the address of a member */
+		r = host_learn(cluster->host, &add->peer, &add->address, ADDRBOOK_DISCOVERED);
 	if (r == 0)
-		r = dial(pa);
+		r = dial(add);
 	return r < 0 ? err_sys(&rq->error, r, "dialling") : 0;
 }
 
 void peer_add_start(struct cluster_request *rq)
 {
-	struct peer_add *pa = calloc(1, sizeof(*pa));
-	int r = pa ? peer_add_begin(rq, pa) : -ENOMEM;
+	struct peer_add *add = calloc(1, sizeof(*add));
+	int r = add ? peer_add_begin(rq, add) : -ENOMEM;
 
 	if (r == 0) {
-		list_add_tail(&rq->cluster->peer_adds->list, &pa->item);
+		list_add_tail(&rq->cluster->peer_adds->list, &add->item);
 		return;
 	}
-	free(pa);
+	free(add);
 	request_end(rq, r);
 }

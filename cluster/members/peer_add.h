@@ -15,13 +15,13 @@ void peer_add_start(struct cluster_request *rq);
 
 /* Allocates cluster.peer_adds, the list of requests that wait for a connection. Returns 0 or
  * -ENOMEM. */
-int peer_adds_new(struct cluster *c);
+int peer_adds_new(struct cluster *cluster);
 
 /* Frees cluster.peer_adds, which may be NULL. */
-void peer_adds_free(struct cluster *c);
+void peer_adds_free(struct cluster *cluster);
 
 /* Retries failed dials, and fails the requests that have timed out. Called each second. */
-void peer_adds_tick(struct cluster *c);
+void peer_adds_tick(struct cluster *cluster);
 
 /* Fails the requests that still wait for a connection with -EROFS. Called at shutdown. */
-void peer_adds_abort(struct cluster *c);
+void peer_adds_abort(struct cluster *cluster);

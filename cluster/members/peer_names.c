@@ -87,10 +87,10 @@ static void name_of_ping(const struct metric *ping, struct named_peer *ret)
 	take_name(json_loadb(ping->value, ping->value_len, 0, NULL), "peer_name", ret->name);
 }
 
-static struct named_peer own_name(const struct cluster *c)
+static struct named_peer own_name(const struct cluster *cluster)
 {
-	struct named_peer own = { .peer = c->opt.self };
-	const char *name = c->opt.config->peername;
+	struct named_peer own = { .peer = cluster->opt.self };
+	const char *name = cluster->opt.config->peername;
 
 	if (name)
 		quote_line(name, strlen(name), own.name, sizeof(own.name));
@@ -115,52 +115,52 @@ static bool add_ping(void *arg, const struct metric *ping)
 }
 
 /* Puts the names in the last pings of trusted peers into @list, also if the pings have expired. */
-static int add_pings(const struct cluster *c, struct buf *list)
+static int add_pings(const struct cluster *cluster, struct buf *list)
 {
 	struct pings pings = { .list = list };
 
-	if (c->monitor)
-		monitor_each(c->monitor, MONITOR_PING, 0, add_ping, &pings);
+	if (cluster->monitor)
+		monitor_each(cluster->monitor, MONITOR_PING, 0, add_ping, &pings);
 	return pings.status;
 }
 
-static bool is_trusted(const struct cluster *c, const struct peerid *peer)
+static bool is_trusted(const struct cluster *cluster, const struct peerid *peer)
 {
-	return !c->consensus || consensus_trusts(c->consensus, peer);
+	return !cluster->consensus || consensus_trusts(cluster->consensus, peer);
 }
 
 /* Lists the names that stand for an ID. A remembered peer may have lost the trust since. */
-static int list_trusted(const struct cluster *c, struct buf *ret)
+static int list_trusted(const struct cluster *cluster, struct buf *ret)
 {
-	const struct named_peer own = own_name(c);
+	const struct named_peer own = own_name(cluster);
 	struct named_peer *all;
 	size_t n, kept = 0;
 	int r = 0;
 
-	if (c->peer_names) {
-		pthread_mutex_lock(&c->peer_names->lock);
-		r = buf_append(ret, c->peer_names->list.data, c->peer_names->list.len);
-		pthread_mutex_unlock(&c->peer_names->lock);
+	if (cluster->peer_names) {
+		pthread_mutex_lock(&cluster->peer_names->lock);
+		r = buf_append(ret, cluster->peer_names->list.data, cluster->peer_names->list.len);
+		pthread_mutex_unlock(&cluster->peer_names->lock);
 	}
 	all = entries(ret, &n);
 	for (size_t i = 0; i < n; i++)
-		if (is_trusted(c, &all[i].peer))
+		if (is_trusted(cluster, &all[i].peer))
 			all[kept++] = all[i];
 	ret->len = kept * sizeof(*all);
 	if (r == 0)
-		r = add_pings(c, ret);
+		r = add_pings(cluster, ret);
 	return r == 0 && put(ret, &own) >= 0 ? 0 : -ENOMEM;
 }
 
 /* ---- the file, which has a line "ID NAME" for each peer ---- */
 
-static void load(const struct cluster *c, struct buf *list)
+static void load(const struct cluster *cluster, struct buf *list)
 {
 	struct buf text = BUF_INIT(0);
 	char *rest = NULL, *line = NULL;
 
-	if (path_read(path_in(c->opt.data_folder, NAMES_FILE).s, FILE_BYTES_MAX, &text, NULL) ==
-		0 &&
+	if (path_read(path_in(cluster->opt.data_folder, NAMES_FILE).s, FILE_BYTES_MAX, &text,
+		      NULL) == 0 &&
 	    buf_terminate(&text) == 0)
 		line = strtok_r((char *)text.data, "\n", &rest);
 	for (; line; line = strtok_r(NULL, "\n", &rest)) {
@@ -175,7 +175,7 @@ static void load(const struct cluster *c, struct buf *list)
 	buf_deinit(&text);
 }
 
-static void save(const struct cluster *c, const struct buf *list)
+static void save(const struct cluster *cluster, const struct buf *list)
 {
 	struct buf text = BUF_INIT(0);
 	size_t n;
@@ -184,60 +184,63 @@ static void save(const struct cluster *c, const struct buf *list)
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = buf_printf(&text, "%s %s\n", peerid_text(&all[i].peer).s, all[i].name);
-	peer_list_save_text(c, NAMES_FILE, &text, r);
+	peer_list_save_text(cluster, NAMES_FILE, &text, r);
 	buf_deinit(&text);
 }
 
-int peer_names_new(struct cluster *c)
+int peer_names_new(struct cluster *cluster)
 {
-	c->peer_names = calloc(1, sizeof(*c->peer_names));
-	if (!c->peer_names)
+	cluster->peer_names = calloc(1, sizeof(*cluster->peer_names));
+	if (!cluster->peer_names)
 		return -ENOMEM;
-	pthread_mutex_init(&c->peer_names->lock, NULL);
-	load(c, &c->peer_names->list);
+	pthread_mutex_init(&cluster->peer_names->lock, NULL);
+	load(cluster, &cluster->peer_names->list);
 	return 0;
 }
 
-void peer_names_tick(struct cluster *c)
+void peer_names_tick(struct cluster *cluster)
 {
-	struct peer_names *names = c->peer_names;
+	struct peer_names *names = cluster->peer_names;
 	struct buf heard = BUF_INIT(0);
 	const struct named_peer *all;
 	bool changed = false;
 	size_t n;
 
-	if (!c->monitor || monitor_version(c->monitor) == names->version)
+	if (!cluster->monitor || monitor_version(cluster->monitor) == names->version)
 		return;
-	names->version = monitor_version(c->monitor);
-	add_pings(c, &heard); /* Without memory, later pings bring the other names. */
+	names->version = monitor_version(cluster->monitor);
+	add_pings(cluster, &heard); /* Without memory, later pings bring the other names. */
 	all = entries(&heard, &n);
 	pthread_mutex_lock(&names->lock);
 	for (size_t i = 0; i < n; i++)
-		if (!peerid_equal(&all[i].peer, &c->opt.self) && put(&names->list, &all[i]) > 0)
+		if (!peerid_equal(&all[i].peer, &cluster->opt.self) &&
+		    put(&names->list, &all[i]) > 0)
 			changed = true;
 	pthread_mutex_unlock(&names->lock);
-	if (changed && !c->opt.read_only)
-		save(c, &names->list);
+	if (changed && !cluster->opt.read_only)
+		save(cluster, &names->list);
 	buf_deinit(&heard);
 }
 
-void peer_names_free(struct cluster *c)
+void peer_names_free(struct cluster *cluster)
 {
-	if (!c->peer_names)
+	if (!cluster->peer_names)
 		return;
-	pthread_mutex_destroy(&c->peer_names->lock);
-	buf_deinit(&c->peer_names->list);
-	free(c->peer_names);
+	pthread_mutex_destroy(&cluster->peer_names->lock);
+	buf_deinit(&cluster->peer_names->list);
+	free(cluster->peer_names);
 }
 
 /* ---- names to IDs ---- */
 
 /* If several peers have one name, the highest rank wins. The result is at least 1. */
-static int rank_of(const struct cluster *c, const struct peerid *peer, enum peer_choice choice)
+static int rank_of(const struct cluster *cluster, const struct peerid *peer,
+		   enum peer_choice choice)
 {
-	const bool has_left = cluster_has_peerset(c) && !cluster_is_participant(c, peer);
-	const bool is_retired = marks_has(c->monitor, MARK_RETIRED, peer);
-	const bool is_preferred = choice == PEER_PREFER_UP && seen_is_up(c, peer);
+	const bool has_left =
+	    cluster_has_peerset(cluster) && !cluster_is_participant(cluster, peer);
+	const bool is_retired = marks_has(cluster->monitor, MARK_RETIRED, peer);
+	const bool is_preferred = choice == PEER_PREFER_UP && seen_is_up(cluster, peer);
 
 	return 1 + 4 * !has_left + 2 * !is_retired + is_preferred;
 }
@@ -269,7 +272,7 @@ static int refuse_unknown(const struct buf *list, const char *name, struct err *
 		       PEERID_TEXT_MAX, name, n > 0 ? "; the known names are: " : "", known);
 }
 
-static int choose(const struct cluster *c, const struct buf *list, const char *name,
+static int choose(const struct cluster *cluster, const struct buf *list, const char *name,
 		  enum peer_choice choice, struct peerid *ret, struct err *e)
 {
 	char candidates[LISTED_BYTES_MAX] = "";
@@ -284,7 +287,7 @@ static int choose(const struct cluster *c, const struct buf *list, const char *n
 
 		if (strcmp(all[i].name, name) != 0)
 			continue;
-		rank = rank_of(c, peer, choice);
+		rank = rank_of(cluster, peer, choice);
 		if (rank < best_rank)
 			continue;
 		if (rank > best_rank) {
@@ -295,7 +298,7 @@ static int choose(const struct cluster *c, const struct buf *list, const char *n
 		}
 		n_best++;
 		list_item(candidates, peerid_text(peer).s,
-			  seen_is_up(c, peer) ? " (up)" : " (down)");
+			  seen_is_up(cluster, peer) ? " (up)" : " (down)");
 	}
 	if (!best)
 		return refuse_unknown(list, name, e);
@@ -306,7 +309,7 @@ static int choose(const struct cluster *c, const struct buf *list, const char *n
 	return 0;
 }
 
-int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
+int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t n,
 			 enum peer_choice choice, struct peerid *ret, struct err *e)
 {
 	struct buf list = BUF_INIT(0);
@@ -316,16 +319,17 @@ int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
 	if (peerid_parse(text, n, ret, NULL) == 0)
 		return 0;
 	quote_line(text, n, name, sizeof(name));
-	r = list_trusted(c, &list);
+	r = list_trusted(cluster, &list);
 	if (r == 0)
-		r = choose(c, &list, name, choice, ret, e);
+		r = choose(cluster, &list, name, choice, ret, e);
 	else
 		err_sys(e, r, "looking for a peer by its name");
 	buf_deinit(&list);
 	return r;
 }
 
-static int replace_names(const struct cluster *c, struct peerid *peers, size_t n, struct err *e)
+static int replace_names(const struct cluster *cluster, struct peerid *peers, size_t n,
+			 struct err *e)
 {
 	int r = 0;
 
@@ -335,16 +339,16 @@ static int replace_names(const struct cluster *c, struct peerid *peers, size_t n
 		const char *name = peerid_name(&written, &len);
 
 		if (name)
-			r = cluster_resolve_peer(c, name, len, PEER_PREFER_UP, &peers[i], e);
+			r = cluster_resolve_peer(cluster, name, len, PEER_PREFER_UP, &peers[i], e);
 	}
 	return r;
 }
 
-int cluster_find_named(const struct cluster *c, const struct pin *p, struct err *e)
+int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e)
 {
-	int r = replace_names(c, p->user_allocations, p->n_user_allocations, e);
+	int r = replace_names(cluster, pin->user_allocations, pin->n_user_allocations, e);
 
-	return r < 0 ? r : replace_names(c, p->allocations, p->n_allocations, e);
+	return r < 0 ? r : replace_names(cluster, pin->allocations, pin->n_allocations, e);
 }
 
 /* ---- IDs to names ---- */
@@ -354,9 +358,9 @@ static void read_ping(void *arg, const struct metric *ping)
 	name_of_ping(ping, arg);
 }
 
-static void read_id(void *arg, const struct member *m)
+static void read_id(void *arg, const struct member *member)
 {
-	take_name(rpc_id_json_of(m->id, m->id_len), "peername", arg);
+	take_name(rpc_id_json_of(member->id, member->id_len), "peername", arg);
 }
 
 static void read_remembered(struct peer_names *names, struct named_peer *named)
@@ -372,10 +376,10 @@ static void read_remembered(struct peer_names *names, struct named_peer *named)
 	pthread_mutex_unlock(&names->lock);
 }
 
-static bool is_taken(const struct cluster *c, const char *name)
+static bool is_taken(const struct cluster *cluster, const char *name)
 {
 	struct buf list = BUF_INIT(0);
-	bool taken = list_trusted(c, &list) < 0;
+	bool taken = list_trusted(cluster, &list) < 0;
 	size_t n;
 	const struct named_peer *all = entries(&list, &n);
 
@@ -385,36 +389,37 @@ static bool is_taken(const struct cluster *c, const char *name)
 	return taken;
 }
 
-void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char ret[PEER_NAME_MAX])
+void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
+		       char ret[PEER_NAME_MAX])
 {
 	struct named_peer named = { .peer = *peer };
 
-	if (peerid_equal(peer, &c->opt.self)) {
-		named = own_name(c);
+	if (peerid_equal(peer, &cluster->opt.self)) {
+		named = own_name(cluster);
 	} else {
-		cluster_find_metric(c, MONITOR_PING, peer, read_ping, &named);
+		cluster_find_metric(cluster, MONITOR_PING, peer, read_ping, &named);
 		if (!named.name[0]) /* The peer has not sent a ping since the start. */
-			cluster_find_member(c, peer, read_id, named.name);
+			cluster_find_member(cluster, peer, read_id, named.name);
 		if (!named.name[0])
-			read_remembered(c->peer_names, &named);
-		if (named.name[0] && !is_trusted(c, peer) && is_taken(c, named.name))
+			read_remembered(cluster->peer_names, &named);
+		if (named.name[0] && !is_trusted(cluster, peer) && is_taken(cluster, named.name))
 			named.name[0] = '\0';
 	}
 	memcpy(ret, named.name, PEER_NAME_MAX);
 }
 
-static int add_name(const struct cluster *c, const char *word, size_t n, struct buf *out)
+static int add_name(const struct cluster *cluster, const char *word, size_t n, struct buf *out)
 {
 	char name[PEER_NAME_MAX];
 	struct peerid peer;
 
 	if (n >= PEERID_TEXT_MAX || peerid_parse(word, n, &peer, NULL) < 0)
 		return 0;
-	cluster_peer_name(c, &peer, name);
+	cluster_peer_name(cluster, &peer, name);
 	return name[0] ? buf_printf(out, " (%s)", name) : 0;
 }
 
-int cluster_add_peer_names(const struct cluster *c, const struct buf *text, struct buf *out)
+int cluster_add_peer_names(const struct cluster *cluster, const struct buf *text, struct buf *out)
 {
 	const char *at = (const char *)text->data, *end = at + text->len;
 	int r = 0;
@@ -426,7 +431,7 @@ int cluster_add_peer_names(const struct cluster *c, const struct buf *text, stru
 			at++;
 		r = buf_append(out, word, (size_t)(at - word));
 		if (r == 0)
-			r = add_name(c, word, (size_t)(at - word), out);
+			r = add_name(cluster, word, (size_t)(at - word), out);
 		if (r == 0 && at < end)
 			r = buf_byte(out, (uint8_t)*at++);
 	}

@@ -18,7 +18,8 @@ struct cluster;
 
 /* Writes the last known name of @peer, escaped by quote_line. The result is "" if the name is
  * unknown, or if an untrusted peer has taken the name of a trusted one. */
-void cluster_peer_name(const struct cluster *c, const struct peerid *peer, char ret[PEER_NAME_MAX]);
+void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
+		       char ret[PEER_NAME_MAX]);
 
 /* How to resolve a name that several peers have, such as a host and its earlier installation. In
  * both modes, members are preferred to peers that were removed. */
@@ -32,23 +33,23 @@ enum peer_choice {
 
 /* Resolves @text, a peer ID or name that a user has written. Any valid ID is accepted. Returns 0,
  * -ENOMEM, or -EINVAL if the name is unknown or ambiguous; @e then lists the candidates. */
-int cluster_resolve_peer(const struct cluster *c, const char *text, size_t n,
+int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t n,
 			 enum peer_choice choice, struct peerid *ret, struct err *e);
 
-/* Replaces the peer names in the allocations and user_allocations of @p by IDs, in place. Returns
+/* Replaces the peer names in the allocations and user_allocations of @pin by IDs, in place. Returns
  * 0, or an error of cluster_resolve_peer. */
-int cluster_find_named(const struct cluster *c, const struct pin *p, struct err *e);
+int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e);
 
 /* Appends @text with the known names behind the IDs in it: "12D3KooW... (alice)". IDs in addresses
  * and paths stay as they are, so that commands can be pasted. Returns 0 or a negative errno. */
-int cluster_add_peer_names(const struct cluster *c, const struct buf *text, struct buf *out);
+int cluster_add_peer_names(const struct cluster *cluster, const struct buf *text, struct buf *out);
 
 /* Allocates cluster.peer_names, and loads the saved names. Returns 0 or -ENOMEM. Runs on the loop's
  * thread. */
-int peer_names_new(struct cluster *c);
+int peer_names_new(struct cluster *cluster);
 
 /* Learns names from new pings, and saves them. Called each second on the loop's thread. */
-void peer_names_tick(struct cluster *c);
+void peer_names_tick(struct cluster *cluster);
 
 /* Frees cluster.peer_names, which may be NULL. Runs on the loop's thread. */
-void peer_names_free(struct cluster *c);
+void peer_names_free(struct cluster *cluster);

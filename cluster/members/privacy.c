@@ -72,10 +72,10 @@ static struct suspect *suspects_in(const struct buf *list, size_t *ret_n)
 	return (void *)list->data;
 }
 
-static const struct suspect *find_suspect(const struct privacy *p, const struct peerid *peer)
+static const struct suspect *find_suspect(const struct privacy *privacy, const struct peerid *peer)
 {
 	size_t n;
-	const struct suspect *all = suspects_in(&p->suspects, &n);
+	const struct suspect *all = suspects_in(&privacy->suspects, &n);
 
 	for (size_t i = 0; i < n; i++)
 		if (peerid_equal(&all[i].peer, peer))
@@ -85,72 +85,73 @@ static const struct suspect *find_suspect(const struct privacy *p, const struct 
 
 /* ---- files ---- */
 
-static enum privacy_mode read_mode(const struct cluster *c)
+static enum privacy_mode read_mode(const struct cluster *cluster)
 {
 	struct buf text = BUF_INIT(2 * MODE_BYTES_MAX);
 	enum privacy_mode mode = PRIVACY_UNSAID;
 
-	if (path_read(path_in(c->opt.config_folder, PRIVACY_FILE).s, MODE_BYTES_MAX, &text, NULL) ==
-	    0)
+	if (path_read(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, MODE_BYTES_MAX, &text,
+		      NULL) == 0)
 		mode = privacy_mode_parse((const char *)text.data, text.len);
 	buf_deinit(&text);
 	return mode == PRIVACY_UNDECIDED ? PRIVACY_UNSAID : mode;
 }
 
 /* A failed write is repeated each second, so only the first failure is logged. */
-static bool is_written(struct privacy *p, int status, const struct err *e)
+static bool is_written(struct privacy *privacy, int status, const struct err *e)
 {
-	if (status < 0 && !p->write_failed)
+	if (status < 0 && !privacy->write_failed)
 		log_warn("Kubo may keep its present network and key: %s; retrying", e->msg);
-	p->write_failed = status < 0;
+	privacy->write_failed = status < 0;
 	return status == 0;
 }
 
-static bool store_mode(struct cluster *c, enum privacy_mode mode)
+static bool store_mode(struct cluster *cluster, enum privacy_mode mode)
 {
-	struct privacy *p = c->privacy;
+	struct privacy *privacy = cluster->privacy;
 	struct err e = { 0 };
 	char line[MODE_BYTES_MAX];
 	const int n = snprintf(line, sizeof(line), "%s\n", privacy_mode_name(mode));
 
-	if (p->stored != mode &&
-	    !is_written(p,
-			path_write_atomic(path_in(c->opt.config_folder, PRIVACY_FILE).s, line,
+	if (privacy->stored != mode &&
+	    !is_written(privacy,
+			path_write_atomic(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, line,
 					  (size_t)n, 0600, &e),
 			&e))
 		return false;
-	p->stored = mode;
+	privacy->stored = mode;
 	return true;
 }
 
 /* Only this process knows the secret for certain, because a variable can set it. */
-static void store_key(struct cluster *c, bool is_own)
+static void store_key(struct cluster *cluster, bool is_own)
 {
-	const struct cluster_config *config = c->opt.config;
-	struct privacy *p = c->privacy;
+	const struct cluster_config *config = cluster->opt.config;
+	struct privacy *privacy = cluster->privacy;
 	struct err e = { 0 };
 
-	if (p->key_written || (p->stored != PRIVACY_PRIVATE && !is_own))
+	if (privacy->key_written || (privacy->stored != PRIVACY_PRIVATE && !is_own))
 		return;
-	p->key_written = is_written(
-	    p,
-	    swarm_key_write(c->opt.config_folder, config->has_secret ? config->secret : NULL, &e),
-	    &e);
+	privacy->key_written =
+	    is_written(privacy,
+		       swarm_key_write(cluster->opt.config_folder,
+				       config->has_secret ? config->secret : NULL, &e),
+		       &e);
 }
 
 /* Kubo reads its key at the start, and then writes the file "api". */
-static void read_repository(struct cluster *c, struct shown *next)
+static void read_repository(struct cluster *cluster, struct shown *next)
 {
-	struct privacy *p = c->privacy;
-	const enum kubo_disk disk = kubo_disk_find(c->opt.kubo_config, &next->repository);
+	struct privacy *privacy = cluster->privacy;
+	const enum kubo_disk disk = kubo_disk_find(cluster->opt.kubo_config, &next->repository);
 	const size_t n = strlen(next->repository.s);
 	int64_t started_ns = INT64_MAX;
 	struct stat api;
 
 	if (disk == KUBO_DISK_NONE) {
 		next->repository.s[0] = '\0';
-		p->key = (struct swarm_key){ .state = SWARM_KEY_UNKNOWN };
-		p->kubo_started_ns = 0;
+		privacy->key = (struct swarm_key){ .state = SWARM_KEY_UNKNOWN };
+		privacy->kubo_started_ns = 0;
 		return;
 	}
 	if (n > 2 && strcmp(next->repository.s + n - 2, "/.") == 0)
@@ -158,9 +159,9 @@ static void read_repository(struct cluster *c, struct shown *next)
 	next->is_own = kubo_disk_is_own(&next->repository);
 	if (stat(path_in(next->repository.s, "api").s, &api) == 0)
 		started_ns = api.st_mtim.tv_sec * NS_PER_S + api.st_mtim.tv_nsec;
-	if (started_ns != p->kubo_started_ns || started_ns == INT64_MAX)
-		p->key = swarm_key_read(next->repository.s, started_ns);
-	p->kubo_started_ns = started_ns;
+	if (started_ns != privacy->kubo_started_ns || started_ns == INT64_MAX)
+		privacy->key = swarm_key_read(next->repository.s, started_ns);
+	privacy->kubo_started_ns = started_ns;
 }
 
 /* ---- the members ---- */
@@ -175,81 +176,85 @@ struct hearing {
 
 static bool hear_ping(void *arg, const struct metric *ping)
 {
-	struct hearing *h = arg;
-	struct privacy *p = h->c->privacy;
-	const struct suspect *before = find_suspect(p, &ping->peer);
-	struct suspect s = { .peer = ping->peer, .since_ms = clock_mono_ms() };
+	struct hearing *hearing = arg;
+	struct privacy *privacy = hearing->c->privacy;
+	const struct suspect *before = find_suspect(privacy, &ping->peer);
+	struct suspect suspect = { .peer = ping->peer, .since_ms = clock_mono_ms() };
 	json_t *value;
 
-	if (ping->stranger || peerid_equal(&ping->peer, &h->c->opt.self))
+	if (ping->stranger || peerid_equal(&ping->peer, &hearing->c->opt.self))
 		return true;
-	if (p->heard_ms == 0)
-		p->heard_ms = s.since_ms;
+	if (privacy->heard_ms == 0)
+		privacy->heard_ms = suspect.since_ms;
 	if (ping->value_len == 0) /* The peer has connected, and has sent no ping yet. */
 		return true;
 	value = json_loadb(ping->value, ping->value_len, 0, NULL);
-	s.claim = privacy_claim_read(value);
-	if (h->own->kubo_runs && s.claim.kubo_runs &&
-	    privacy_keys_may_differ(&h->own->key, &s.claim.key)) {
-		s.connected = links_is_kubo_connected(h->c, &ping->peer);
-		if (before && !s.connected && s.claim.mode != PRIVACY_UNDECIDED)
-			s.since_ms = before->since_ms;
-		buf_append(&h->suspects, &s, sizeof(s));
+	suspect.claim = privacy_claim_read(value);
+	if (hearing->own->kubo_runs && suspect.claim.kubo_runs &&
+	    privacy_keys_may_differ(&hearing->own->key, &suspect.claim.key)) {
+		suspect.connected = links_is_kubo_connected(hearing->c, &ping->peer);
+		if (before && !suspect.connected && suspect.claim.mode != PRIVACY_UNDECIDED)
+			suspect.since_ms = before->since_ms;
+		buf_append(&hearing->suspects, &suspect, sizeof(suspect));
 	}
 	json_decref(value);
-	h->tally
-	    .members[s.connected && s.claim.mode == PRIVACY_UNSAID ? h->tally.own : s.claim.mode]++;
-	h->counted++;
+	hearing->tally.members[suspect.connected && suspect.claim.mode == PRIVACY_UNSAID
+				   ? hearing->tally.own
+				   : suspect.claim.mode]++;
+	hearing->counted++;
 	return true;
 }
 
 /* ---- the mode ---- */
 
-static enum privacy_mode present_mode(const struct privacy *p)
+static enum privacy_mode present_mode(const struct privacy *privacy)
 {
-	if (p->stored != PRIVACY_UNSAID)
-		return p->stored;
-	return p->key.state == SWARM_KEY_SET ? PRIVACY_PRIVATE : PRIVACY_OPEN;
+	if (privacy->stored != PRIVACY_UNSAID)
+		return privacy->stored;
+	return privacy->key.state == SWARM_KEY_SET ? PRIVACY_PRIVATE : PRIVACY_OPEN;
 }
 
 /* Usually the user has put such a key there, and then pinfs-kubo leaves it alone in every mode. */
-static bool has_foreign_key(const struct privacy *p)
+static bool has_foreign_key(const struct privacy *privacy)
 {
-	return p->key.state == SWARM_KEY_SET && privacy_keys_differ(&p->key, &p->derived);
+	return privacy->key.state == SWARM_KEY_SET &&
+	       privacy_keys_differ(&privacy->key, &privacy->derived);
 }
 
 /* pinfs-kubo gives a new repository a key, and leaves the decision on the mode to this module. */
-static bool is_new_repository(const struct privacy *p, const struct shown *s)
+static bool is_new_repository(const struct privacy *privacy, const struct shown *shown)
 {
-	return s->is_own && p->stored == PRIVACY_UNSAID && p->key.state == SWARM_KEY_SET;
+	return shown->is_own && privacy->stored == PRIVACY_UNSAID &&
+	       privacy->key.state == SWARM_KEY_SET;
 }
 
 /* Only a peer that joins follows the members, or one with a new repository in an old cluster. It
  * does so once, so that nobody who joins later can open its Kubo. */
-static bool is_following(struct cluster *c, const struct shown *s)
+static bool is_following(struct cluster *cluster, const struct shown *shown)
 {
-	const enum newcomer_state state = newcomer_state(c);
-	const struct privacy *p = c->privacy;
+	const enum newcomer_state state = newcomer_state(cluster);
+	const struct privacy *privacy = cluster->privacy;
 
-	return s->is_own && !p->has_followed && c->opt.config->has_secret && !has_foreign_key(p) &&
+	return shown->is_own && !privacy->has_followed && cluster->opt.config->has_secret &&
+	       !has_foreign_key(privacy) &&
 	       (state == NEWCOMER_JOINING || state == NEWCOMER_JOINED ||
-		(p->had_members && is_new_repository(p, s)));
+		(privacy->had_members && is_new_repository(privacy, shown)));
 }
 
-static void follow(struct cluster *c, struct hearing *h)
+static void follow(struct cluster *cluster, struct hearing *hearing)
 {
-	struct privacy *p = c->privacy;
-	const int64_t waited_ms = clock_mono_ms() - p->heard_ms;
+	struct privacy *privacy = cluster->privacy;
+	const int64_t waited_ms = clock_mono_ms() - privacy->heard_ms;
 	enum privacy_mode mode;
 
-	h->tally.invited = p->invited;
-	h->tally.short_wait_over = waited_ms >= SHORT_WAIT_MS;
-	h->tally.long_wait_over = waited_ms >= LONG_WAIT_MS;
-	mode = h->counted > 0 ? privacy_decide(&h->tally) : PRIVACY_UNDECIDED;
-	if (mode == PRIVACY_UNDECIDED || !store_mode(c, mode))
+	hearing->tally.invited = privacy->invited;
+	hearing->tally.short_wait_over = waited_ms >= SHORT_WAIT_MS;
+	hearing->tally.long_wait_over = waited_ms >= LONG_WAIT_MS;
+	mode = hearing->counted > 0 ? privacy_decide(&hearing->tally) : PRIVACY_UNDECIDED;
+	if (mode == PRIVACY_UNDECIDED || !store_mode(cluster, mode))
 		return;
-	p->has_followed = true;
-	if (mode == h->tally.own)
+	privacy->has_followed = true;
+	if (mode == hearing->tally.own)
 		return;
 	if (mode == PRIVACY_PRIVATE)
 		log_warn("the cluster is private, so Kubo is restarted with its key, and then "
@@ -261,35 +266,37 @@ static void follow(struct cluster *c, struct hearing *h)
 			 program_private_command());
 }
 
-static void decide_mode(struct cluster *c, const struct shown *s, struct hearing *h)
+static void decide_mode(struct cluster *cluster, const struct shown *shown, struct hearing *hearing)
 {
-	struct privacy *p = c->privacy;
+	struct privacy *privacy = cluster->privacy;
 
-	if (!s->is_own)
-		p->had_members = p->had_members || seen_had_member(c);
-	else if (!seen_had_member(c) && clock_mono_ms() - p->started_ms > LONG_WAIT_MS &&
-		 cluster_known_others(c) == 0)
-		p->had_members = false;
-	if (is_following(c, s))
-		follow(c, h);
-	else if (is_new_repository(p, s) && !p->had_members)
-		store_mode(c, PRIVACY_PRIVATE);
+	if (!shown->is_own)
+		privacy->had_members = privacy->had_members || seen_had_member(cluster);
+	else if (!seen_had_member(cluster) &&
+		 clock_mono_ms() - privacy->started_ms > LONG_WAIT_MS &&
+		 cluster_known_others(cluster) == 0)
+		privacy->had_members = false;
+	if (is_following(cluster, shown))
+		follow(cluster, hearing);
+	else if (is_new_repository(privacy, shown) && !privacy->had_members)
+		store_mode(cluster, PRIVACY_PRIVATE);
 }
 
-static void describe_mode(struct cluster *c, struct shown *next)
+static void describe_mode(struct cluster *cluster, struct shown *next)
 {
-	const struct privacy *p = c->privacy;
+	const struct privacy *privacy = cluster->privacy;
 	const bool may_join =
-	    next->is_own && !p->has_followed && newcomer_state(c) == NEWCOMER_ALONE;
+	    next->is_own && !privacy->has_followed && newcomer_state(cluster) == NEWCOMER_ALONE;
 
-	next->is_private =
-	    has_foreign_key(p) || (present_mode(p) == PRIVACY_PRIVATE && c->opt.config->has_secret);
+	next->is_private = has_foreign_key(privacy) || (present_mode(privacy) == PRIVACY_PRIVATE &&
+							cluster->opt.config->has_secret);
 	next->claim.mode = next->is_private ? PRIVACY_PRIVATE : PRIVACY_OPEN;
-	if (may_join || is_following(c, next))
+	if (may_join || is_following(cluster, next))
 		next->claim.mode = PRIVACY_UNDECIDED;
 	if (next->is_private && next->claim.key.state == SWARM_KEY_NONE)
-		next->keyless_since_ms =
-		    p->shown.keyless_since_ms > 0 ? p->shown.keyless_since_ms : clock_mono_ms();
+		next->keyless_since_ms = privacy->shown.keyless_since_ms > 0
+					     ? privacy->shown.keyless_since_ms
+					     : clock_mono_ms();
 }
 
 static bool claims_equal(const struct privacy_claim *a, const struct privacy_claim *b)
@@ -298,110 +305,113 @@ static bool claims_equal(const struct privacy_claim *a, const struct privacy_cla
 	       !privacy_keys_may_differ(&a->key, &b->key);
 }
 
-void privacy_tick(struct cluster *c)
+void privacy_tick(struct cluster *cluster)
 {
-	struct privacy *p = c->privacy;
+	struct privacy *privacy = cluster->privacy;
 	struct shown next = { 0 };
-	struct hearing h = { .c = c, .own = &next.claim, .suspects = BUF_INIT(0) };
+	struct hearing hearing = { .c = cluster, .own = &next.claim, .suspects = BUF_INIT(0) };
 	struct tracker_kubo kubo;
 	bool changed;
 
-	if (!c->tracker || !c->members)
+	if (!cluster->tracker || !cluster->members)
 		return;
-	tracker_kubo(c->tracker, &kubo);
-	p->stored = read_mode(c);
-	read_repository(c, &next);
+	tracker_kubo(cluster->tracker, &kubo);
+	privacy->stored = read_mode(cluster);
+	read_repository(cluster, &next);
 	next.claim.kubo_runs = kubo.up;
 	/* Without the file "api", another Kubo answers at the address of the repository. */
-	if (kubo.up && p->kubo_started_ns != INT64_MAX)
-		next.claim.key = p->key;
-	next.pins_wait = next.claim.key.state == SWARM_KEY_SET && tracker_pins_wait(c->tracker);
-	h.tally.own = present_mode(p);
-	monitor_each(c->monitor, MONITOR_PING, clock_now_ns(), hear_ping, &h);
-	decide_mode(c, &next, &h);
-	store_key(c, next.is_own);
-	describe_mode(c, &next);
+	if (kubo.up && privacy->kubo_started_ns != INT64_MAX)
+		next.claim.key = privacy->key;
+	next.pins_wait =
+	    next.claim.key.state == SWARM_KEY_SET && tracker_pins_wait(cluster->tracker);
+	hearing.tally.own = present_mode(privacy);
+	monitor_each(cluster->monitor, MONITOR_PING, clock_now_ns(), hear_ping, &hearing);
+	decide_mode(cluster, &next, &hearing);
+	store_key(cluster, next.is_own);
+	describe_mode(cluster, &next);
 
-	changed = !claims_equal(&next.claim, &p->shown.claim);
-	pthread_mutex_lock(&c->lock);
-	p->shown = next;
-	buf_deinit(&p->suspects);
-	p->suspects = h.suspects;
-	pthread_mutex_unlock(&c->lock);
+	changed = !claims_equal(&next.claim, &privacy->shown.claim);
+	pthread_mutex_lock(&cluster->lock);
+	privacy->shown = next;
+	buf_deinit(&privacy->suspects);
+	privacy->suspects = hearing.suspects;
+	pthread_mutex_unlock(&cluster->lock);
 	if (changed)
-		members_publish_ping(c->members);
+		members_publish_ping(cluster->members);
 }
 
-int privacy_add_to_ping(struct cluster *c, json_t *ping)
+int privacy_add_to_ping(struct cluster *cluster, json_t *ping)
 {
-	return privacy_claim_write(&c->privacy->shown.claim, ping);
+	return privacy_claim_write(&cluster->privacy->shown.claim, ping);
 }
 
 /* ---- start and end ---- */
 
-int privacy_new(struct cluster *c)
+int privacy_new(struct cluster *cluster)
 {
-	struct privacy *p = c->privacy = calloc(1, sizeof(*p));
+	struct privacy *privacy = cluster->privacy = calloc(1, sizeof(*privacy));
 	struct store_info info;
 
-	if (!p)
+	if (!privacy)
 		return -ENOMEM;
-	buf_init(&p->suspects, 0);
-	p->shown.claim.mode = PRIVACY_UNDECIDED;
-	if (!c->opt.config_folder)
+	buf_init(&privacy->suspects, 0);
+	privacy->shown.claim.mode = PRIVACY_UNDECIDED;
+	if (!cluster->opt.config_folder)
 		return 0;
-	p->started_ms = clock_mono_ms();
-	p->stored = read_mode(c);
-	p->invited = p->stored != PRIVACY_UNSAID && path_has(c->opt.config_folder, NEWCOMER_FILE);
-	p->had_members = seen_had_member(c) || c->opt.took_over ||
-			 (store_info_read(c->opt.store, &info) == 0 && info.pins > 0);
-	if (c->opt.config->has_secret)
-		p->derived = swarm_key_of_secret(c->opt.config->secret);
-	if (c->opt.kubo && c->opt.kubo_config)
-		read_repository(c, &p->shown);
-	p->shown.is_private = present_mode(p) == PRIVACY_PRIVATE && c->opt.config->has_secret;
+	privacy->started_ms = clock_mono_ms();
+	privacy->stored = read_mode(cluster);
+	privacy->invited = privacy->stored != PRIVACY_UNSAID &&
+			   path_has(cluster->opt.config_folder, NEWCOMER_FILE);
+	privacy->had_members = seen_had_member(cluster) || cluster->opt.took_over ||
+			       (store_info_read(cluster->opt.store, &info) == 0 && info.pins > 0);
+	if (cluster->opt.config->has_secret)
+		privacy->derived = swarm_key_of_secret(cluster->opt.config->secret);
+	if (cluster->opt.kubo && cluster->opt.kubo_config)
+		read_repository(cluster, &privacy->shown);
+	privacy->shown.is_private =
+	    present_mode(privacy) == PRIVACY_PRIVATE && cluster->opt.config->has_secret;
 	return 0;
 }
 
-void privacy_free(struct cluster *c)
+void privacy_free(struct cluster *cluster)
 {
-	if (c->privacy)
-		buf_deinit(&c->privacy->suspects);
-	free(c->privacy);
+	if (cluster->privacy)
+		buf_deinit(&cluster->privacy->suspects);
+	free(cluster->privacy);
 }
 
 /* ---- for other threads ---- */
 
-bool privacy_is_private(struct cluster *c)
+bool privacy_is_private(struct cluster *cluster)
 {
 	bool is_private;
 
-	pthread_mutex_lock(&c->lock);
-	is_private = c->privacy->shown.is_private;
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	is_private = cluster->privacy->shown.is_private;
+	pthread_mutex_unlock(&cluster->lock);
 	return is_private;
 }
 
-bool privacy_has_key(struct cluster *c)
+bool privacy_has_key(struct cluster *cluster)
 {
 	bool has_key;
 
-	pthread_mutex_lock(&c->lock);
-	has_key = c->privacy->shown.claim.key.state == SWARM_KEY_SET;
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	has_key = cluster->privacy->shown.claim.key.state == SWARM_KEY_SET;
+	pthread_mutex_unlock(&cluster->lock);
 	return has_key;
 }
 
-bool privacy_separates(struct cluster *c, const struct peerid *member)
+bool privacy_separates(struct cluster *cluster, const struct peerid *member)
 {
-	const struct suspect *s;
+	const struct suspect *suspect;
 	bool separates;
 
-	pthread_mutex_lock(&c->lock);
-	s = find_suspect(c->privacy, member);
-	separates =
-	    s && !s->connected && privacy_keys_differ(&c->privacy->shown.claim.key, &s->claim.key);
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	suspect = find_suspect(cluster->privacy, member);
+	separates = suspect && !suspect->connected &&
+		    privacy_keys_differ(&cluster->privacy->shown.claim.key, &suspect->claim.key);
+	pthread_mutex_unlock(&cluster->lock);
 	return separates;
 }
 
@@ -423,7 +433,8 @@ static struct quoted_path key_file_in(const char *folder)
 	return quoted;
 }
 
-static int report_lacking_member(const struct shown *own, const struct suspect *s, struct buf *out)
+static int report_lacking_member(const struct shown *own, const struct suspect *suspect,
+				 struct buf *out)
 {
 	static const char *const faults[] = {
 		[SWARM_KEY_UNKNOWN] = "does not connect, and probably lacks the key",
@@ -434,21 +445,22 @@ static int report_lacking_member(const struct shown *own, const struct suspect *
 			   "the Kubo of peer %s %s of this private cluster, so the two exchange no "
 			   "content: copy %s to its repository (usually as ~/.ipfs/" SWARM_KEY_FILE
 			   "), " OTHER_KUBO_STEPS,
-			   peerid_text(&s->peer).s, faults[s->claim.key.state],
+			   peerid_text(&suspect->peer).s, faults[suspect->claim.key.state],
 			   key_file_in(own->repository.s).s);
 
-	if (r == 0 && s->claim.mode != PRIVACY_UNSAID)
+	if (r == 0 && suspect->claim.mode != PRIVACY_UNSAID)
 		r = buf_printf(out, "; if pinfs has created that repository, run there instead: %s",
 			       program_private_command());
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
-static int report_private_member(const struct shown *own, const struct suspect *s, struct buf *out)
+static int report_private_member(const struct shown *own, const struct suspect *suspect,
+				 struct buf *out)
 {
 	int r = buf_printf(out,
 			   "the Kubo of peer %s is in a private network, and that of this peer %s "
 			   "the key, so the two exchange no content: ",
-			   peerid_text(&s->peer).s,
+			   peerid_text(&suspect->peer).s,
 			   own->claim.key.state == SWARM_KEY_NONE ? "lacks" : "probably lacks");
 
 	if (r == 0 && own->is_own)
@@ -461,19 +473,20 @@ static int report_private_member(const struct shown *own, const struct suspect *
 				  program_public_command());
 }
 
-static int report_suspect(const struct shown *own, const struct suspect *s, struct buf *out)
+static int report_suspect(const struct shown *own, const struct suspect *suspect, struct buf *out)
 {
-	const int64_t patience_ms =
-	    privacy_keys_differ(&own->claim.key, &s->claim.key) ? DIFFERENT_MS : UNCONNECTED_MS;
+	const int64_t patience_ms = privacy_keys_differ(&own->claim.key, &suspect->claim.key)
+					? DIFFERENT_MS
+					: UNCONNECTED_MS;
 
-	if (s->connected || clock_mono_ms() - s->since_ms < patience_ms)
+	if (suspect->connected || clock_mono_ms() - suspect->since_ms < patience_ms)
 		return 0;
 	if (own->claim.key.state == SWARM_KEY_SET)
-		return report_lacking_member(own, s, out);
-	return report_private_member(own, s, out);
+		return report_lacking_member(own, suspect, out);
+	return report_private_member(own, suspect, out);
 }
 
-static int report_own_kubo(const struct cluster *c, const struct shown *own, struct buf *out)
+static int report_own_kubo(const struct cluster *cluster, const struct shown *own, struct buf *out)
 {
 	int r = buf_str(out, "the cluster is private, but the Kubo of this peer runs without the "
 			     "key, so any IPFS node can read its content: ");
@@ -483,21 +496,21 @@ static int report_own_kubo(const struct cluster *c, const struct shown *own, str
 				  program_kubo_command());
 	return r < 0 ? r
 		     : buf_printf(out, "copy %s to %s, " OTHER_KUBO_STEPS "\n",
-				  key_file_in(c->opt.config_folder).s,
+				  key_file_in(cluster->opt.config_folder).s,
 				  key_file_in(own->repository.s).s);
 }
 
-int privacy_problems(struct cluster *c, struct buf *out)
+int privacy_problems(struct cluster *cluster, struct buf *out)
 {
-	const struct shown *own = &c->privacy->shown;
+	const struct shown *own = &cluster->privacy->shown;
 	const struct suspect *all;
 	size_t n;
 	int r = 0;
 
-	pthread_mutex_lock(&c->lock);
-	all = suspects_in(&c->privacy->suspects, &n);
+	pthread_mutex_lock(&cluster->lock);
+	all = suspects_in(&cluster->privacy->suspects, &n);
 	if (own->keyless_since_ms > 0 && clock_mono_ms() - own->keyless_since_ms >= DIFFERENT_MS)
-		r = report_own_kubo(c, own, out);
+		r = report_own_kubo(cluster, own, out);
 	else if (own->claim.mode != PRIVACY_UNDECIDED)
 		for (size_t i = 0; r == 0 && i < n; i++)
 			r = report_suspect(own, &all[i], out);
@@ -506,6 +519,6 @@ int privacy_problems(struct cluster *c, struct buf *out)
 			       "pins wait for content that no peer sends (see "
 			       "status/by/pinning); " TRACKER_PRIVATE_HELP "\n",
 			       program_public_command());
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&cluster->lock);
 	return r;
 }

@@ -21,31 +21,31 @@ struct cluster;
 #define PRIVACY_FILE "kubo-network"
 
 /* Returns whether the cluster is private, so that the Kubo of a new member needs the swarm key. */
-bool privacy_is_private(struct cluster *c);
+bool privacy_is_private(struct cluster *cluster);
 
 /* Returns whether the Kubo of @member is known to have a different swarm key than this peer's
  * Kubo. */
-bool privacy_separates(struct cluster *c, const struct peerid *member);
+bool privacy_separates(struct cluster *cluster, const struct peerid *member);
 
 /* Returns whether the running Kubo is known to have a swarm key, so that it cannot reach public
  * IPFS nodes. */
-bool privacy_has_key(struct cluster *c);
+bool privacy_has_key(struct cluster *cluster);
 
 /* Appends lines for health/problems about missing or different swarm keys, and about pins whose
  * content the private network lacks. Returns 0 or a negative errno. */
-int privacy_problems(struct cluster *c, struct buf *out);
+int privacy_problems(struct cluster *cluster, struct buf *out);
 
 /* ---- loop's thread ---- */
 
 /* Allocates cluster.privacy, and reads the stored mode. Returns 0 or -ENOMEM. */
-int privacy_new(struct cluster *c);
+int privacy_new(struct cluster *cluster);
 
 /* Compares Kubo's swarm key with those in the members' pings, decides the mode, and stores and
  * publishes any change. Called each second. */
-void privacy_tick(struct cluster *c);
+void privacy_tick(struct cluster *cluster);
 
 /* Frees cluster.privacy, which may be NULL. */
-void privacy_free(struct cluster *c);
+void privacy_free(struct cluster *cluster);
 
 /* Adds this peer's mode and the fingerprint of its swarm key to @ping. Returns 0 or -ENOMEM. */
-int privacy_add_to_ping(struct cluster *c, json_t *ping);
+int privacy_add_to_ping(struct cluster *cluster, json_t *ping);

@@ -20,14 +20,14 @@ struct seen {
 	atomic_bool had_member; /* the list is not empty */
 };
 
-int seen_new(struct cluster *c)
+int seen_new(struct cluster *cluster)
 {
-	c->seen = calloc(1, sizeof(*c->seen));
-	if (!c->seen)
+	cluster->seen = calloc(1, sizeof(*cluster->seen));
+	if (!cluster->seen)
 		return -ENOMEM;
-	buf_init(&c->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
-	peer_list_load(c, SEEN_FILE, &c->seen->list);
-	atomic_init(&c->seen->had_member, c->seen->list.len > 0);
+	buf_init(&cluster->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
+	atomic_init(&cluster->seen->had_member, cluster->seen->list.len > 0);
 	return 0;
 }
 
@@ -45,11 +45,11 @@ size_t seen_read(const char *data_folder, struct buf *out)
 	return n;
 }
 
-void seen_free(struct cluster *c)
+void seen_free(struct cluster *cluster)
 {
-	if (c->seen)
-		buf_deinit(&c->seen->list);
-	free(c->seen);
+	if (cluster->seen)
+		buf_deinit(&cluster->seen->list);
+	free(cluster->seen);
 }
 
 struct noting {
@@ -59,15 +59,15 @@ struct noting {
 
 static bool note_ping(void *arg, const struct metric *ping)
 {
-	struct noting *x = arg;
+	struct noting *update = arg;
 	const struct peer_entry heard = { .peer = ping->peer,
 					  .time_s = ping->received_ns / NS_PER_S };
-	const struct peer_entry *known = peer_list_find(&x->c->seen->list, &ping->peer);
+	const struct peer_entry *known = peer_list_find(&update->c->seen->list, &ping->peer);
 
-	if (ping->stranger || ping->noted || peerid_equal(&ping->peer, &x->c->opt.self) ||
+	if (ping->stranger || ping->noted || peerid_equal(&ping->peer, &update->c->opt.self) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
-	return buf_append(&x->news, &heard, sizeof(heard)) == 0;
+	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
 
 struct search {
@@ -77,79 +77,80 @@ struct search {
 
 static bool check_ping(void *arg, const struct metric *ping)
 {
-	struct search *x = arg;
+	struct search *search = arg;
 
-	if (peerid_equal(&ping->peer, &x->c->opt.self) ||
-	    !consensus_trusts(x->c->consensus, &ping->peer))
+	if (peerid_equal(&ping->peer, &search->c->opt.self) ||
+	    !consensus_trusts(search->c->consensus, &ping->peer))
 		return true;
-	x->found = ping->peer;
+	search->found = ping->peer;
 	return false;
 }
 
 /* Finds another member, also one that has sent no ping yet: a peer of the peerset or, in crdt mode,
  * a trusted peer that has connected. */
-static bool find_member(const struct cluster *c, struct peerid *ret)
+static bool find_member(const struct cluster *cluster, struct peerid *ret)
 {
-	struct search x = { .c = c };
+	struct search search = { .c = cluster };
 	struct peerid peerset[CONSENSUS_PEERS_MAX];
-	const size_t n = cluster_peerset(c, peerset, CONSENSUS_PEERS_MAX);
+	const size_t n = cluster_peerset(cluster, peerset, CONSENSUS_PEERS_MAX);
 
 	for (size_t i = 0; i < n; i++)
-		if (!peerid_equal(&peerset[i], &c->opt.self))
-			x.found = peerset[i];
-	if (!cluster_has_peerset(c) && c->monitor)
-		monitor_each(c->monitor, MONITOR_PING, 0, check_ping, &x);
-	if (x.found.len > 0)
-		*ret = x.found;
-	return x.found.len > 0;
+		if (!peerid_equal(&peerset[i], &cluster->opt.self))
+			search.found = peerset[i];
+	if (!cluster_has_peerset(cluster) && cluster->monitor)
+		monitor_each(cluster->monitor, MONITOR_PING, 0, check_ping, &search);
+	if (search.found.len > 0)
+		*ret = search.found;
+	return search.found.len > 0;
 }
 
-bool seen_had_member(const struct cluster *c)
+bool seen_had_member(const struct cluster *cluster)
 {
 	struct peerid member;
 
-	return atomic_load(&c->seen->had_member) || find_member(c, &member);
+	return atomic_load(&cluster->seen->had_member) || find_member(cluster, &member);
 }
 
-void seen_tick(struct cluster *c)
+void seen_tick(struct cluster *cluster)
 {
-	struct noting x = { .c = c, .news = BUF_INIT(0) };
+	struct noting update = { .c = cluster, .news = BUF_INIT(0) };
 	struct peer_entry first = { .time_s = 0 }; /* it was not heard yet */
 	const struct peer_entry *news;
 	size_t n;
 
-	if (c->seen->list.len == 0 && !c->opt.read_only && find_member(c, &first.peer))
-		buf_append(&x.news, &first, sizeof(first));
-	if (c->monitor && monitor_version(c->monitor) != c->seen->version) {
-		c->seen->version = monitor_version(c->monitor);
-		monitor_each(c->monitor, MONITOR_PING, 0, note_ping, &x);
+	if (cluster->seen->list.len == 0 && !cluster->opt.read_only &&
+	    find_member(cluster, &first.peer))
+		buf_append(&update.news, &first, sizeof(first));
+	if (cluster->monitor && monitor_version(cluster->monitor) != cluster->seen->version) {
+		cluster->seen->version = monitor_version(cluster->monitor);
+		monitor_each(cluster->monitor, MONITOR_PING, 0, note_ping, &update);
 	}
-	news = peer_list(&x.news, &n);
-	pthread_mutex_lock(&c->lock);
+	news = peer_list(&update.news, &n);
+	pthread_mutex_lock(&cluster->lock);
 	for (size_t i = 0; i < n; i++)
-		peer_list_put(&c->seen->list, &news[i]);
-	pthread_mutex_unlock(&c->lock);
+		peer_list_put(&cluster->seen->list, &news[i]);
+	pthread_mutex_unlock(&cluster->lock);
 	if (n > 0) {
-		atomic_store(&c->seen->had_member, true);
-		peer_list_save(c, SEEN_FILE, &c->seen->list);
+		atomic_store(&cluster->seen->had_member, true);
+		peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
 	}
-	buf_deinit(&x.news);
+	buf_deinit(&update.news);
 }
 
-bool seen_is_up(const struct cluster *c, const struct peerid *peer)
+bool seen_is_up(const struct cluster *cluster, const struct peerid *peer)
 {
-	return peerid_equal(peer, &c->opt.self) ||
-	       (c->monitor && monitor_is_alive(c->monitor, peer, clock_now_ns()));
+	return peerid_equal(peer, &cluster->opt.self) ||
+	       (cluster->monitor && monitor_is_alive(cluster->monitor, peer, clock_now_ns()));
 }
 
-bool seen_is_removed(const struct cluster *c, const struct peerid *peer)
+bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer)
 {
-	return marks_has(c->monitor, MARK_RETIRED, peer);
+	return marks_has(cluster->monitor, MARK_RETIRED, peer);
 }
 
-bool seen_takes_part(const struct cluster *c, const struct peerid *peer)
+bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer)
 {
-	return cluster_is_participant(c, peer);
+	return cluster_is_participant(cluster, peer);
 }
 
 static void note_received(void *arg, const struct metric *ping)
@@ -157,40 +158,43 @@ static void note_received(void *arg, const struct metric *ping)
 	*(int64_t *)arg = ping->received_ns / NS_PER_S;
 }
 
-int64_t seen_last_s(struct cluster *c, const struct peerid *peer)
+int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer)
 {
 	const struct peer_entry *known;
 	int64_t time_s = 0;
 
-	if (c->monitor && monitor_find(c->monitor, MONITOR_PING, peer, note_received, &time_s))
+	if (cluster->monitor &&
+	    monitor_find(cluster->monitor, MONITOR_PING, peer, note_received, &time_s))
 		return time_s;
-	pthread_mutex_lock(&c->lock);
-	known = peer_list_find(&c->seen->list, peer);
+	pthread_mutex_lock(&cluster->lock);
+	known = peer_list_find(&cluster->seen->list, peer);
 	time_s = known ? known->time_s : 0;
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&cluster->lock);
 	return time_s;
 }
 
-static size_t list_members(struct cluster *c, bool only_holders, struct buf *up, struct buf *down)
+static size_t list_members(struct cluster *cluster, bool only_holders, struct buf *up,
+			   struct buf *down)
 {
 	const int64_t now_s = clock_now_s();
 	struct buf copy = BUF_INIT(0);
 	const struct peer_entry *all;
 	size_t n, members = 0;
 
-	pthread_mutex_lock(&c->lock);
-	buf_append(&copy, c->seen->list.data, c->seen->list.len);
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	buf_append(&copy, cluster->seen->list.data, cluster->seen->list.len);
+	pthread_mutex_unlock(&cluster->lock);
 	all = peer_list(&copy, &n);
 	for (size_t i = 0; i < n; i++) {
 		const struct peerid *peer = &all[i].peer;
 		struct buf *to;
 
-		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(c, peer) ||
-		    seen_is_removed(c, peer) || (only_holders && cluster_holds_no_copies(c, peer)))
+		if (now_s - all[i].time_s > SEEN_S || !cluster_is_participant(cluster, peer) ||
+		    seen_is_removed(cluster, peer) ||
+		    (only_holders && cluster_holds_no_copies(cluster, peer)))
 			continue;
 		members++;
-		to = seen_is_up(c, peer) ? up : down;
+		to = seen_is_up(cluster, peer) ? up : down;
 		if (to)
 			buf_append(to, peer, sizeof(*peer));
 	}
@@ -198,12 +202,12 @@ static size_t list_members(struct cluster *c, bool only_holders, struct buf *up,
 	return members;
 }
 
-size_t seen_members(struct cluster *c, struct buf *up, struct buf *down)
+size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down)
 {
-	return list_members(c, false, up, down);
+	return list_members(cluster, false, up, down);
 }
 
-size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down)
+size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down)
 {
-	return list_members(c, true, up, down);
+	return list_members(cluster, true, up, down);
 }

@@ -28,36 +28,36 @@ size_t seen_read(const char *data_folder, struct buf *out);
 
 /* Returns the number of other members, and appends each as a struct peerid to @up or to @down.
  * Either buffer may be NULL. */
-size_t seen_members(struct cluster *c, struct buf *up, struct buf *down);
+size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
 
 /* Counts and lists the other members like seen_members, but leaves out those that hold no copies
  * (no_copies.h). */
-size_t seen_holders(struct cluster *c, struct buf *up, struct buf *down);
+size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down);
 
 /* Returns whether this peer has ever known another member, including one that has not sent a ping
  * yet. */
-bool seen_had_member(const struct cluster *c);
+bool seen_had_member(const struct cluster *cluster);
 
 /* Returns whether @peer is this peer, or has a valid ping. */
-bool seen_is_up(const struct cluster *c, const struct peerid *peer);
+bool seen_is_up(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns whether @peer was written to peers/remove. */
-bool seen_is_removed(const struct cluster *c, const struct peerid *peer);
+bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns whether @peer is in the peerset or, in crdt mode, trusted. */
-bool seen_takes_part(const struct cluster *c, const struct peerid *peer);
+bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns the Unix time of the last ping of @peer, or 0 if none is known. The time is saved only
  * hourly, so after a restart it can be up to an hour too early. */
-int64_t seen_last_s(struct cluster *c, const struct peerid *peer);
+int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer);
 
 /* ---- loop's thread ---- */
 
 /* Allocates cluster.seen, and loads SEEN_FILE. Returns 0 or -ENOMEM. */
-int seen_new(struct cluster *c);
+int seen_new(struct cluster *cluster);
 
 /* Records the senders of new pings, and saves the list if it has changed. Called each second. */
-void seen_tick(struct cluster *c);
+void seen_tick(struct cluster *cluster);
 
 /* Frees cluster.seen, which may be NULL. */
-void seen_free(struct cluster *c);
+void seen_free(struct cluster *cluster);

@@ -23,21 +23,21 @@ struct space {
 	int64_t next_ms;
 };
 
-int space_new(struct cluster *c)
+int space_new(struct cluster *cluster)
 {
-	c->space = calloc(1, sizeof(*c->space));
-	if (!c->space)
+	cluster->space = calloc(1, sizeof(*cluster->space));
+	if (!cluster->space)
 		return -ENOMEM;
-	buf_init(&c->space->notes, SPACE_NOTES_MAX * sizeof(struct peer_entry));
-	peer_list_load(c, SPACE_FILE, &c->space->notes);
+	buf_init(&cluster->space->notes, SPACE_NOTES_MAX * sizeof(struct peer_entry));
+	peer_list_load(cluster, SPACE_FILE, &cluster->space->notes);
 	return 0;
 }
 
-void space_free(struct cluster *c)
+void space_free(struct cluster *cluster)
 {
-	if (c->space)
-		buf_deinit(&c->space->notes);
-	free(c->space);
+	if (cluster->space)
+		buf_deinit(&cluster->space->notes);
+	free(cluster->space);
 }
 
 /* ---- once a day ---- */
@@ -49,48 +49,48 @@ struct noting {
 	struct buf new;
 };
 
-static bool add_note(void *arg, const struct metric *m)
+static bool add_note(void *arg, const struct metric *metric)
 {
-	struct noting *x = arg;
-	const struct peer_entry note = { m->peer, m->weight, x->now_s };
-	size_t i = x->n;
+	struct noting *update = arg;
+	const struct peer_entry note = { metric->peer, metric->weight, update->now_s };
+	size_t i = update->n;
 
-	while (i > 0 && !peerid_equal(&x->v[i - 1].peer, &m->peer))
+	while (i > 0 && !peerid_equal(&update->v[i - 1].peer, &metric->peer))
 		i--;
-	if (m->stranger || (i > 0 && llabs(x->now_s - x->v[i - 1].time_s) < DAY_S))
+	if (metric->stranger || (i > 0 && llabs(update->now_s - update->v[i - 1].time_s) < DAY_S))
 		return true;
-	return buf_append(&x->new, &note, sizeof(note)) == 0;
+	return buf_append(&update->new, &note, sizeof(note)) == 0;
 }
 
-static void replace_notes(struct cluster *c, const struct noting *x)
+static void replace_notes(struct cluster *cluster, const struct noting *update)
 {
-	struct buf *notes = &c->space->notes;
+	struct buf *notes = &cluster->space->notes;
 	size_t old = 0;
 
-	while (old < x->n && llabs(x->now_s - x->v[old].time_s) > SPACE_DAYS * DAY_S)
+	while (old < update->n && llabs(update->now_s - update->v[old].time_s) > SPACE_DAYS * DAY_S)
 		old++;
-	pthread_mutex_lock(&c->lock);
-	notes->len -= old * sizeof(*x->v);
+	pthread_mutex_lock(&cluster->lock);
+	notes->len -= old * sizeof(*update->v);
 	if (old > 0)
-		memmove(notes->data, notes->data + old * sizeof(*x->v), notes->len);
-	buf_append(notes, x->new.data, x->new.len);
-	pthread_mutex_unlock(&c->lock);
-	peer_list_save(c, SPACE_FILE, notes);
+		memmove(notes->data, notes->data + old * sizeof(*update->v), notes->len);
+	buf_append(notes, update->new.data, update->new.len);
+	pthread_mutex_unlock(&cluster->lock);
+	peer_list_save(cluster, SPACE_FILE, notes);
 }
 
-void space_tick(struct cluster *c)
+void space_tick(struct cluster *cluster)
 {
-	struct noting x = { .now_s = clock_now_s(),
-			    .new = BUF_INIT(SPACE_PEERS_MAX * sizeof(struct peer_entry)) };
+	struct noting update = { .now_s = clock_now_s(),
+				 .new = BUF_INIT(SPACE_PEERS_MAX * sizeof(struct peer_entry)) };
 
-	if (!c->monitor || clock_mono_ms() < c->space->next_ms)
+	if (!cluster->monitor || clock_mono_ms() < cluster->space->next_ms)
 		return;
-	c->space->next_ms = clock_mono_ms() + CHECK_MS;
-	x.v = peer_list(&c->space->notes, &x.n);
-	monitor_each(c->monitor, SPACE_METRIC, clock_now_ns(), add_note, &x);
-	if (x.new.len > 0)
-		replace_notes(c, &x);
-	buf_deinit(&x.new);
+	cluster->space->next_ms = clock_mono_ms() + CHECK_MS;
+	update.v = peer_list(&cluster->space->notes, &update.n);
+	monitor_each(cluster->monitor, SPACE_METRIC, clock_now_ns(), add_note, &update);
+	if (update.new.len > 0)
+		replace_notes(cluster, &update);
+	buf_deinit(&update.new);
 }
 
 /* ---- the forecast ---- */
@@ -113,48 +113,49 @@ static int64_t time_when_full(int64_t now_s, double free, double growth)
 }
 
 /* Compares the free space with that of the first day. */
-static bool add_member(void *arg, const struct metric *m)
+static bool add_member(void *arg, const struct metric *metric)
 {
-	struct forecast *f = arg;
-	struct cluster_space *ret = f->ret;
+	struct forecast *forecast = arg;
+	struct cluster_space *ret = forecast->ret;
 	double growth;
 	int64_t full_s;
 	size_t i = 0;
 
-	if (m->stranger || (f->only && !peerid_equal(f->only, &m->peer)))
+	if (metric->stranger || (forecast->only && !peerid_equal(forecast->only, &metric->peer)))
 		return true;
-	ret->free += m->weight;
-	while (i < f->n && !peerid_equal(&f->v[i].peer, &m->peer))
+	ret->free += metric->weight;
+	while (i < forecast->n && !peerid_equal(&forecast->v[i].peer, &metric->peer))
 		i++;
-	if (i == f->n || f->now_s - f->v[i].time_s < AGE_MIN_S)
+	if (i == forecast->n || forecast->now_s - forecast->v[i].time_s < AGE_MIN_S)
 		return true;
-	growth = (double)(f->v[i].number - m->weight) / (double)(f->now_s - f->v[i].time_s);
-	full_s = time_when_full(f->now_s, (double)m->weight, growth);
-	f->growth += growth;
-	if (ret->since_s == 0 || f->v[i].time_s < ret->since_s)
-		ret->since_s = f->v[i].time_s;
+	growth = (double)(forecast->v[i].number - metric->weight) /
+		 (double)(forecast->now_s - forecast->v[i].time_s);
+	full_s = time_when_full(forecast->now_s, (double)metric->weight, growth);
+	forecast->growth += growth;
+	if (ret->since_s == 0 || forecast->v[i].time_s < ret->since_s)
+		ret->since_s = forecast->v[i].time_s;
 	if (full_s > 0 && (ret->first_full_s == 0 || full_s < ret->first_full_s)) {
-		ret->first = m->peer;
+		ret->first = metric->peer;
 		ret->first_full_s = full_s;
 	}
 	return true;
 }
 
-void cluster_space(struct cluster *c, struct cluster_space *ret)
+void cluster_space(struct cluster *cluster, struct cluster_space *ret)
 {
-	cluster_space_of(c, NULL, ret);
+	cluster_space_of(cluster, NULL, ret);
 }
 
-void cluster_space_of(struct cluster *c, const struct peerid *peer, struct cluster_space *ret)
+void cluster_space_of(struct cluster *cluster, const struct peerid *peer, struct cluster_space *ret)
 {
-	struct forecast f = { .now_s = clock_now_s(), .ret = ret, .only = peer };
+	struct forecast forecast = { .now_s = clock_now_s(), .ret = ret, .only = peer };
 
 	*ret = (struct cluster_space){ 0 };
-	pthread_mutex_lock(&c->lock);
-	f.v = peer_list(&c->space->notes, &f.n);
-	if (c->monitor)
-		monitor_each(c->monitor, SPACE_METRIC, clock_now_ns(), add_member, &f);
-	pthread_mutex_unlock(&c->lock);
-	ret->growth = (int64_t)(f.growth * (double)DAY_S);
-	ret->full_s = time_when_full(f.now_s, (double)ret->free, f.growth);
+	pthread_mutex_lock(&cluster->lock);
+	forecast.v = peer_list(&cluster->space->notes, &forecast.n);
+	if (cluster->monitor)
+		monitor_each(cluster->monitor, SPACE_METRIC, clock_now_ns(), add_member, &forecast);
+	pthread_mutex_unlock(&cluster->lock);
+	ret->growth = (int64_t)(forecast.growth * (double)DAY_S);
+	ret->full_s = time_when_full(forecast.now_s, (double)ret->free, forecast.growth);
 }

@@ -32,19 +32,20 @@ struct cluster_space {
 };
 
 /* Computes the forecast for all trusted members that currently report free space. */
-void cluster_space(struct cluster *c, struct cluster_space *ret);
+void cluster_space(struct cluster *cluster, struct cluster_space *ret);
 
 /* Computes the forecast for the disk of @peer alone. */
-void cluster_space_of(struct cluster *c, const struct peerid *peer, struct cluster_space *ret);
+void cluster_space_of(struct cluster *cluster, const struct peerid *peer,
+		      struct cluster_space *ret);
 
 /* ---- loop's thread ---- */
 
 /* Allocates cluster.space, and loads the saved samples. Returns 0 or -ENOMEM. */
-int space_new(struct cluster *c);
+int space_new(struct cluster *cluster);
 
 /* Samples the free space of each member that has no sample from the last day. Called each
  * second. */
-void space_tick(struct cluster *c);
+void space_tick(struct cluster *cluster);
 
 /* Frees cluster.space, which may be NULL. */
-void space_free(struct cluster *c);
+void space_free(struct cluster *cluster);

@@ -46,135 +46,138 @@ static void remember_unresponsive(struct surveys *all, const struct peerid *peer
 
 /* ---- results ---- */
 
-static void survey_finish(struct survey *s)
+static void survey_finish(struct survey *survey)
 {
-	list_del(&s->item);
-	s->all->n--;
-	s->call.done(s->call.arg, s->peers, s->n);
-	for (size_t i = 0; i < s->n; i++)
-		buf_deinit(&s->peers[i].answer);
-	free(s);
+	list_del(&survey->item);
+	survey->all->n--;
+	survey->call.done(survey->call.arg, survey->peers, survey->n);
+	for (size_t i = 0; i < survey->n; i++)
+		buf_deinit(&survey->peers[i].answer);
+	free(survey);
 }
 
-static void survey_fail(struct survey_peer *p, enum survey_end end, const char *why)
+static void survey_fail(struct survey_peer *peer, enum survey_end end, const char *why)
 {
-	p->end = end;
-	snprintf(p->error, sizeof(p->error), "%s", why);
+	peer->end = end;
+	snprintf(peer->error, sizeof(peer->error), "%s", why);
 }
 
-static void on_value(void *arg, const uint8_t *p, size_t n)
+static void on_value(void *arg, const uint8_t *data, size_t n)
 {
 	struct survey_peer *peer = arg;
 	const struct survey_call *call = &peer->survey->call;
 
 	if (call->value)
-		call->value(call->arg, peer, p, n);
-	else if (buf_append(&peer->answer, p, n) < 0)
+		call->value(call->arg, peer, data, n);
+	else if (buf_append(&peer->answer, data, n) < 0)
 		survey_fail(peer, SURVEY_FAILED, "out of memory");
 }
 
-static void survey_on_done(void *arg, const struct gorpc_result *r)
+static void survey_on_done(void *arg, const struct gorpc_result *result)
 {
-	struct survey_peer *p = arg;
-	struct survey *s = p->survey;
+	struct survey_peer *peer = arg;
+	struct survey *survey = peer->survey;
 
-	assert(s->open > 0);
-	p->request = NULL;
-	if (r->status == -EREMOTEIO && r->type == GORPC_FORBIDDEN)
-		survey_fail(p, SURVEY_FORBIDDEN,
+	assert(survey->open > 0);
+	peer->request = NULL;
+	if (result->status == -EREMOTEIO && result->type == GORPC_FORBIDDEN)
+		survey_fail(peer, SURVEY_FORBIDDEN,
 			    "the peer does not trust this one and refuses to answer");
-	else if (r->status < 0)
-		survey_fail(p, SURVEY_FAILED, r->text);
+	else if (result->status < 0)
+		survey_fail(peer, SURVEY_FAILED, result->text);
 	/* A short time says nothing about the next call. */
-	if (r->status == -ETIMEDOUT && (!s->call.ms || s->call.ms >= SURVEY_MS))
-		remember_unresponsive(s->all, &p->peer);
-	if (--s->open == 0)
-		survey_finish(s);
+	if (result->status == -ETIMEDOUT && (!survey->call.ms || survey->call.ms >= SURVEY_MS))
+		remember_unresponsive(survey->all, &peer->peer);
+	if (--survey->open == 0)
+		survey_finish(survey);
 }
 
 void survey_enough(struct survey_peer *peer)
 {
-	struct survey *s = peer->survey;
+	struct survey *survey = peer->survey;
 
 	gorpc_cancel(peer->request);
 	peer->request = NULL;
-	if (--s->open == 0)
-		survey_finish(s);
+	if (--survey->open == 0)
+		survey_finish(survey);
 }
 
 /* ---- calls ---- */
 
-static void survey_ask(struct survey_peer *p, const struct buf *argument)
+static void survey_ask(struct survey_peer *peer, const struct buf *argument)
 {
-	const struct gorpc_handler h = { .value = on_value, .done = survey_on_done, .arg = p };
-	const struct survey_call *call = &p->survey->call;
-	struct surveys *all = p->survey->all;
+	const struct gorpc_handler handler = { .value = on_value,
+					       .done = survey_on_done,
+					       .arg = peer };
+	const struct survey_call *call = &peer->survey->call;
+	struct surveys *all = peer->survey->all;
 	int r = -ENOTCONN;
 
-	if (is_unresponsive(all, &p->peer)) {
-		survey_fail(p, SURVEY_FAILED, "timed out less than 30 s ago; not asked again yet");
+	if (is_unresponsive(all, &peer->peer)) {
+		survey_fail(peer, SURVEY_FAILED,
+			    "timed out less than 30 s ago; not asked again yet");
 		return;
 	}
 	if (all->rpc)
-		r = gorpc_call(all->rpc, &p->peer, call->service, call->method, call->value != NULL,
-			       argument->data, argument->len, call->ms ? call->ms : SURVEY_MS, &h,
-			       &p->request);
+		r = gorpc_call(all->rpc, &peer->peer, call->service, call->method,
+			       call->value != NULL, argument->data, argument->len,
+			       call->ms ? call->ms : SURVEY_MS, &handler, &peer->request);
 	if (r == 0)
-		p->survey->open++;
+		peer->survey->open++;
 	else
-		survey_fail(p, SURVEY_FAILED, r == -ENOTCONN ? "not connected" : strerror(-r));
+		survey_fail(peer, SURVEY_FAILED, r == -ENOTCONN ? "not connected" : strerror(-r));
 }
 
 static struct survey *survey_new(struct surveys *all, const struct survey_call *call)
 {
 	const struct peerid *peers = (const void *)call->peers.data;
 	size_t n = call->peers.len / sizeof(*peers);
-	struct survey *s = calloc(1, sizeof(*s) + n * sizeof(s->peers[0]));
+	struct survey *survey = calloc(1, sizeof(*survey) + n * sizeof(survey->peers[0]));
 
-	if (!s)
+	if (!survey)
 		return NULL;
-	s->all = all;
-	s->call = *call;
-	s->n = n;
+	survey->all = all;
+	survey->call = *call;
+	survey->n = n;
 	for (size_t i = 0; i < n; i++) {
-		s->peers[i].peer = peers[i];
-		s->peers[i].survey = s;
+		survey->peers[i].peer = peers[i];
+		survey->peers[i].survey = survey;
 	}
-	list_add_tail(&all->list, &s->item);
+	list_add_tail(&all->list, &survey->item);
 	all->n++;
-	return s;
+	return survey;
 }
 
 int survey_start(struct surveys *all, struct survey_call *call, int r)
 {
-	struct survey *s = NULL;
+	struct survey *survey = NULL;
 
 	if (r == 0 && all->n == SURVEYS_MAX)
 		r = -EAGAIN;
 	if (r == 0) {
-		s = survey_new(all, call);
-		r = s ? 0 : -ENOMEM;
+		survey = survey_new(all, call);
+		r = survey ? 0 : -ENOMEM;
 	}
-	for (size_t i = 0; s && i < s->n; i++)
-		survey_ask(&s->peers[i], &call->argument);
+	for (size_t i = 0; survey && i < survey->n; i++)
+		survey_ask(&survey->peers[i], &call->argument);
 	buf_deinit(&call->argument);
 	buf_deinit(&call->peers);
-	if (s && s->open == 0)
-		survey_finish(s);
+	if (survey && survey->open == 0)
+		survey_finish(survey);
 	return r;
 }
 
 void surveys_abort(struct surveys *all)
 {
 	while (!list_empty(&all->list)) {
-		struct survey *s = container_of(all->list.next, struct survey, item);
+		struct survey *survey = container_of(all->list.next, struct survey, item);
 
-		for (size_t i = 0; i < s->n; i++) {
-			if (!s->peers[i].request)
+		for (size_t i = 0; i < survey->n; i++) {
+			if (!survey->peers[i].request)
 				continue;
-			gorpc_cancel(s->peers[i].request);
-			survey_fail(&s->peers[i], SURVEY_FAILED, "this peer is shutting down");
+			gorpc_cancel(survey->peers[i].request);
+			survey_fail(&survey->peers[i], SURVEY_FAILED, "this peer is shutting down");
 		}
-		survey_finish(s);
+		survey_finish(survey);
 	}
 }

@@ -56,9 +56,9 @@ struct survey_call {
 	/* Receives the @n results when all members have answered or failed, possibly before
 	 * survey_start returns. @peers is freed afterwards. */
 	void (*done)(void *arg, struct survey_peer *peers, size_t n);
-	/* Receives each value that a member sends for a streaming method. The @n bytes at @p are
+	/* Receives each value that a member sends for a streaming method. The @n bytes at @data are
 	 * valid only during the call. NULL for a method that does not stream. */
-	void (*value)(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n);
+	void (*value)(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n);
 	void *arg;
 };
 

@@ -24,23 +24,23 @@ struct trust {
 };
 
 /* Allocates cluster.trust, with empty lists. Returns 0 or -ENOMEM. */
-int trust_new(struct cluster *c);
+int trust_new(struct cluster *cluster);
 
 /* Frees cluster.trust, which may be NULL. */
-void trust_free(struct cluster *c);
+void trust_free(struct cluster *cluster);
 
 /* Forgets whether @peer trusts this peer. Called when @peer has connected, or is neither alive nor
  * connected any more. */
-void trust_forget(struct cluster *c, const struct peerid *peer);
+void trust_forget(struct cluster *cluster, const struct peerid *peer);
 
 /* Probes whether the trusted @peer trusts this peer in turn, unless it has been probed already.
  * Called when @peer is connected and ready for calls. */
-void trust_ask(struct cluster *c, const struct peerid *peer);
+void trust_ask(struct cluster *cluster, const struct peerid *peer);
 
 /* Records that a user has removed @peer and that its pins have been reallocated, so that
  * trust_problems can warn if it is still trusted. */
-void trust_note_removed(struct cluster *c, const struct peerid *peer);
+void trust_note_removed(struct cluster *cluster, const struct peerid *peer);
 
 /* Appends a line for health/problems for each problem of trust. Returns 0 or a negative errno. Any
  * thread may call it. */
-int trust_problems(struct cluster *c, struct buf *out);
+int trust_problems(struct cluster *cluster, struct buf *out);

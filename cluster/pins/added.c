@@ -4,11 +4,11 @@
 #include "util/container.h"
 #include "util/rfc3339.h"
 
-static bool is_better(const struct pin_field *f, int64_t a, int64_t b)
+static bool is_better(const struct pin_field *field, int64_t a, int64_t b)
 {
-	if (f->value.kind == MP_SECONDS) /* a later time, or none */
+	if (field->value.kind == MP_SECONDS) /* a later time, or none */
 		return b != PIN_TIME_UNSET && (a == PIN_TIME_UNSET || a > b);
-	if (f->value.kind == MP_INT32) /* more copies; -1 means all peers */
+	if (field->value.kind == MP_INT32) /* more copies; -1 means all peers */
 		return b != -1 && (a == -1 || a > b);
 	return b == 0 && a != 0;
 }
@@ -17,11 +17,11 @@ unsigned added_improves(const struct cluster_item *item, const struct pin *store
 {
 	unsigned ret = 0;
 
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if ((f->option.flags & PIN_OPTION_IMPROVES) &&
-		    is_better(f, (int64_t)pin_number(&item->pin, f),
-			      (int64_t)pin_number(stored, f)))
-			ret |= f->option.key;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if ((field->option.flags & PIN_OPTION_IMPROVES) &&
+		    is_better(field, (int64_t)pin_number(&item->pin, field),
+			      (int64_t)pin_number(stored, field)))
+			ret |= field->option.key;
 	if (item->mode == PIN_MODE_RECURSIVE && stored->max_depth != PIN_DEPTH_RECURSIVE)
 		ret |= PIN_KEY_MODE;
 	return ret;
@@ -31,13 +31,14 @@ unsigned added_refused(const struct cluster_item *item, const struct pin *pin)
 {
 	unsigned ret = item->mode == pin_mode(pin) ? 0 : PIN_KEY_MODE;
 
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++) {
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
 		struct pin as_asked = *pin; /* borrows its memory */
 
-		if (!(f->option.flags & PIN_OPTION_IMPROVES) || pin_number(&item->pin, f) == 0)
+		if (!(field->option.flags & PIN_OPTION_IMPROVES) ||
+		    pin_number(&item->pin, field) == 0)
 			continue;
-		pin_take(&as_asked, &item->pin, f);
-		ret |= pin_equal_but_time(pin, &as_asked) ? 0 : f->option.key;
+		pin_take(&as_asked, &item->pin, field);
+		ret |= pin_equal_but_time(pin, &as_asked) ? 0 : field->option.key;
 	}
 	return ret;
 }

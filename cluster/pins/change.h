@@ -35,10 +35,10 @@ struct change_plan {
 	size_t items_max; /* maximum number of items that @fill adds */
 	/* Called on the loop's thread when the request starts. */
 	void (*start)(struct change_plan *plan, struct cluster_request *rq);
-	/* Adds the items to the empty @rq, given the pinset @t. Runs inside consensus_op.decide, so
-	 * it can be called again for the same request. Returns 0 or a negative errno. */
-	int (*fill)(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
-		    struct err *e);
+	/* Adds the items to the empty @rq, given the pinset @txn. Runs inside consensus_op.decide,
+	 * so it can be called again for the same request. Returns 0 or a negative errno. */
+	int (*fill)(struct change_plan *plan, struct cluster_request *rq,
+		    const struct store_txn *txn, struct err *e);
 	/* Called on the loop's thread before the request ends, if it has changed any pin. */
 	void (*committed)(struct change_plan *plan, struct cluster_request *rq);
 	/* Called on the loop's thread before a successful request ends, even if no pin has changed.
@@ -133,11 +133,11 @@ uint64_t change_state(const struct pin *pin);
 
 /* Handles a replacement of the whole pinset: tells the tracker to compare all pins with Kubo, and
  * the mount to drop the kernel's caches. */
-void pinset_invalidate(struct cluster *c);
+void pinset_invalidate(struct cluster *cluster);
 
 /* Calls pinset_invalidate, and has the consensus engine tell the other peers about the new pinset.
  * Called after an import, a large batch or a cleanup on this peer. */
-void pinset_announce(struct cluster *c);
+void pinset_announce(struct cluster *cluster);
 
 /* Finishes an import or a large batch: writes the operation @what with the JSON members @more to
  * the audit and the events, and calls pinset_announce. @status is 0 if the change is committed, or

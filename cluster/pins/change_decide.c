@@ -180,9 +180,10 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e)
 {
-	const struct removal_limit_removals rm = { removals, change->op.changes,
-						   change->op.n_changes, change->allowed };
-	int r = removal_limit_count(change->rq.cluster->removal_limit, txn, &rm, &change->spent, e);
+	const struct removal_limit_removals request = { removals, change->op.changes,
+							change->op.n_changes, change->allowed };
+	int r = removal_limit_count(change->rq.cluster->removal_limit, txn, &request,
+				    &change->spent, e);
 
 	change->counted = r < 0 ? 0 : removals;
 	return r;

@@ -24,27 +24,28 @@ int change_ready(struct cluster_request *rq);
 
 /* Submits a change whose items come from a struct cluster_source, because they do not fit in
  * memory. Defined in change_many.c. */
-void change_many_start(struct cluster_change *x);
+void change_many_start(struct cluster_change *change);
 
 /* Allocates cluster.removed_parts, which remembers the parts of recently unpinned sharded content.
  * An edit that removes a meta-pin and writes it again restores the parts from there. Returns 0 or
  * -ENOMEM. */
-int removed_parts_new(struct cluster *c);
+int removed_parts_new(struct cluster *cluster);
 
 /* Frees cluster.removed_parts, which may be NULL. */
-void removed_parts_free(struct cluster *c);
+void removed_parts_free(struct cluster *cluster);
 
-/* Compares @item with the pin stored in @t, and updates the counters of @x. Returns 1 if it has
- * filled @ch with a change, 0 if there is nothing to do, or a negative errno. Runs on the thread on
- * which the consensus engine decides changes. */
-int change_decide_item(const struct store_txn *t, struct cluster_change *x,
-		       const struct cluster_item *item, struct consensus_change *ch, struct err *e);
+/* Compares @item with the pin stored in @txn, and updates the counters of @change. Returns 1 if it
+ * has filled @out with a change, 0 if there is nothing to do, or a negative errno. Runs on the
+ * thread on which the consensus engine decides changes. */
+int change_decide_item(const struct store_txn *txn, struct cluster_change *change,
+		       const struct cluster_item *item, struct consensus_change *out,
+		       struct err *e);
 
 /* Counts @removals towards the mass-removal limit. Returns 0, or -EPERM if the limit refuses them.
  * Runs on the thread of change_decide_item. */
-int change_count_removals(struct cluster_change *x, const struct store_txn *t, uint64_t removals,
-			  struct err *e);
+int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
+			  uint64_t removals, struct err *e);
 
 /* Undoes change_count_removals, for a request that has failed, is a dry run or is decided again.
  * May also run on the thread of change_decide_item. */
-void change_uncount_removals(struct cluster_change *x);
+void change_uncount_removals(struct cluster_change *change);

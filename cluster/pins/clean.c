@@ -10,50 +10,50 @@
 #include "cluster/safety/dumps.h"
 #include "util/container.h"
 
-static int clean_job(struct store_txn *none, struct store_batch *b) /* run of the engine */
+static int clean_job(struct store_txn *none, struct store_batch *batch) /* run of the engine */
 {
-	struct cluster_request *rq = container_of(b, struct cluster_request, batch);
-	struct cluster *c = rq->cluster;
-	uint64_t next = cluster_next_serial(c);
+	struct cluster_request *rq = container_of(batch, struct cluster_request, batch);
+	struct cluster *cluster = rq->cluster;
+	uint64_t next = cluster_next_serial(cluster);
 	struct backup before;
 	int r = request_begin(rq, &rq->error);
 
 	if (r == 0)
-		r = dump_before_change(c, "cleanup", &before, &rq->error);
+		r = dump_before_change(cluster, "cleanup", &before, &rq->error);
 	if (r == 0)
-		r = c->consensus->ops->clean(c->consensus, &rq->error);
+		r = cluster->consensus->ops->clean(cluster->consensus, &rq->error);
 	if (r == 0) {
-		latest_note_emptied(c->latest, next);
+		latest_note_emptied(cluster->latest, next);
 		rq->clean.backup_name = strdup(before.name);
 	}
 	return r;
 }
 
-static void clean_done(struct store_batch *b, int status) /* loop's thread */
+static void clean_done(struct store_batch *batch, int status) /* loop's thread */
 {
-	struct cluster_request *rq = container_of(b, struct cluster_request, batch);
-	struct cluster *c = rq->cluster;
+	struct cluster_request *rq = container_of(batch, struct cluster_request, batch);
+	struct cluster *cluster = rq->cluster;
 	char more[16 + BACKUP_NAME_MAX];
 
 	if (status == 0) {
 		snprintf(more, sizeof(more), "\"backup\":\"%s\"",
 			 rq->clean.backup_name ? rq->clean.backup_name : "");
-		audit_line(c, &rq->who, "cleanup", more, 0, NULL);
-		event_line(c, "cleanup", NULL);
-		complete_reset(c);
-		pinset_announce(c);
+		audit_line(cluster, &rq->who, "cleanup", more, 0, NULL);
+		event_line(cluster, "cleanup", NULL);
+		complete_reset(cluster);
+		pinset_announce(cluster);
 	}
 	request_end(rq, status);
 }
 
 void clean_start(struct cluster_request *rq)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 
-	if (cluster_refuses_removals(c, &rq->error) < 0) {
+	if (cluster_refuses_removals(cluster, &rq->error) < 0) {
 		request_end(rq, err_wrap(&rq->error, -EPERM, "the pinset cannot be emptied"));
 		return;
 	}
 	rq->batch = (struct store_batch){ .fn = clean_job, .done = clean_done };
-	c->consensus->ops->run(c->consensus, &rq->batch);
+	cluster->consensus->ops->run(cluster->consensus, &rq->batch);
 }

@@ -20,11 +20,11 @@ struct copies;
 /* Collects the members' filters, and passes the snapshot to @done, possibly before returning. The
  * snapshot is NULL if out of memory; the caller frees it with copies_free. Runs on the loop's
  * thread. */
-void copies_ask(struct cluster *c, void (*done)(void *arg, struct copies *ret), void *arg);
+void copies_ask(struct cluster *cluster, void (*done)(void *arg, struct copies *ret), void *arg);
 
-/* Frees the snapshot @x, which may be NULL. */
-void copies_free(struct copies *x);
+/* Frees the snapshot @copies, which may be NULL. */
+void copies_free(struct copies *copies);
 
 /* Writes the members that probably have @cid to @ret, which needs room for COPIES_PEERS_MAX, and
- * returns their number. @x may be NULL. Any thread may call it. */
-size_t copies_of(const struct copies *x, const struct cid *cid, struct peerid *ret);
+ * returns their number. @copies may be NULL. Any thread may call it. */
+size_t copies_of(const struct copies *copies, const struct cid *cid, struct peerid *ret);

@@ -41,49 +41,50 @@
 
 /* ---- the cluster's time ---- */
 
-static bool on_ping(void *arg, const struct metric *m)
+static bool on_ping(void *arg, const struct metric *metric)
 {
-	struct cluster *c = arg;
+	struct cluster *cluster = arg;
 
-	if (!m->stranger && !m->noted && !peerid_equal(&m->peer, &c->opt.self))
-		clocks_heard(&c->expiry->clocks, &m->peer, m->expire_ns, clock_boot_ms());
+	if (!metric->stranger && !metric->noted && !peerid_equal(&metric->peer, &cluster->opt.self))
+		clocks_heard(&cluster->expiry->clocks, &metric->peer, metric->expire_ns,
+			     clock_boot_ms());
 	return true;
 }
 
-static void update_clocks(struct cluster *c)
+static void update_clocks(struct cluster *cluster)
 {
-	uint64_t version = c->monitor ? monitor_version(c->monitor) : 0;
+	uint64_t version = cluster->monitor ? monitor_version(cluster->monitor) : 0;
 
-	if (version == c->expiry->version)
+	if (version == cluster->expiry->version)
 		return;
-	c->expiry->version = version;
-	monitor_each(c->monitor, MONITOR_PING, 0, on_ping, c);
+	cluster->expiry->version = version;
+	monitor_each(cluster->monitor, MONITOR_PING, 0, on_ping, cluster);
 }
 
 /* Not from cluster_network, which knows the peerstore only some time after the start. */
-static bool knows_others(const struct cluster *c)
+static bool knows_others(const struct cluster *cluster)
 {
 	struct peerid members[2];
 
-	if (cluster_has_peerset(c))
-		return cluster_peerset(c, members, 2) > 1;
-	if (!c->host)
+	if (cluster_has_peerset(cluster))
+		return cluster_peerset(cluster, members, 2) > 1;
+	if (!cluster->host)
 		return false;
-	for (size_t i = 0; i < c->opt.crdt->trusted_peers.n; i++)
-		if (!peerid_equal(&c->opt.crdt->trusted_peers.v[i], &c->opt.self))
+	for (size_t i = 0; i < cluster->opt.crdt->trusted_peers.n; i++)
+		if (!peerid_equal(&cluster->opt.crdt->trusted_peers.v[i], &cluster->opt.self))
 			return true;
-	return cluster_known_others(c) > 0;
+	return cluster_known_others(cluster) > 0;
 }
 
 /* Returns the saved time for which this peer has been cut off. If the file is lost, the count
  * restarts, which does no harm. */
-static int64_t unheard_load(const struct cluster *c)
+static int64_t unheard_load(const struct cluster *cluster)
 {
 	const int64_t max = CLOCKS_UNHEARD_NS / NS_PER_MS;
 	struct buf text = BUF_INIT(0);
 	int64_t ms = 0;
 
-	if (path_read(path_in(c->opt.data_folder, UNHEARD_FILE).s, 32, &text, NULL) == 0 &&
+	if (path_read(path_in(cluster->opt.data_folder, UNHEARD_FILE).s, 32, &text, NULL) == 0 &&
 	    buf_terminate(&text) == 0)
 		ms = strtoll((const char *)text.data, NULL, 10);
 	buf_deinit(&text);
@@ -92,38 +93,40 @@ static int64_t unheard_load(const struct cluster *c)
 	return ms < max ? ms : max;
 }
 
-static void unheard_save(struct cluster *c, int64_t ms)
+static void unheard_save(struct cluster *cluster, int64_t ms)
 {
 	char text[32];
 	int n = snprintf(text, sizeof(text), "%" PRId64 "\n", ms);
 
-	path_write_atomic(path_in(c->opt.data_folder, UNHEARD_FILE).s, text, (size_t)n, 0600, NULL);
-	c->expiry->unheard_saved_ms = ms;
+	path_write_atomic(path_in(cluster->opt.data_folder, UNHEARD_FILE).s, text, (size_t)n, 0600,
+			  NULL);
+	cluster->expiry->unheard_saved_ms = ms;
 }
 
-static void unheard_end(struct cluster *c)
+static void unheard_end(struct cluster *cluster)
 {
-	if (!c->expiry->unheard_ended)
-		c->expiry->unheard_ended =
-		    unlink(path_in(c->opt.data_folder, UNHEARD_FILE).s) == 0 || errno == ENOENT;
+	if (!cluster->expiry->unheard_ended)
+		cluster->expiry->unheard_ended =
+		    unlink(path_in(cluster->opt.data_folder, UNHEARD_FILE).s) == 0 ||
+		    errno == ENOENT;
 }
 
 /* How long this peer has run without hearing a member, also before its last starts: many computers
  * never run for a day at a time. */
-static int64_t unheard_total_ms(struct cluster *c, int64_t mono_ms)
+static int64_t unheard_total_ms(struct cluster *cluster, int64_t mono_ms)
 {
-	struct expiry *x = c->expiry;
+	struct expiry *expiry = cluster->expiry;
 	int64_t total;
 
-	if (x->unheard_ms == 0) {
-		x->unheard_ms = mono_ms;
-		x->unheard_before_ms = x->unheard_saved_ms = unheard_load(c);
-		x->unheard_ended = false;
+	if (expiry->unheard_ms == 0) {
+		expiry->unheard_ms = mono_ms;
+		expiry->unheard_before_ms = expiry->unheard_saved_ms = unheard_load(cluster);
+		expiry->unheard_ended = false;
 	}
-	total = x->unheard_before_ms + mono_ms - x->unheard_ms;
-	if (x->unheard_saved_ms < CLOCKS_UNHEARD_NS / NS_PER_MS &&
-	    total - x->unheard_saved_ms >= UNHEARD_SAVE_MS)
-		unheard_save(c, total);
+	total = expiry->unheard_before_ms + mono_ms - expiry->unheard_ms;
+	if (expiry->unheard_saved_ms < CLOCKS_UNHEARD_NS / NS_PER_MS &&
+	    total - expiry->unheard_saved_ms >= UNHEARD_SAVE_MS)
+		unheard_save(cluster, total);
 	return total;
 }
 
@@ -131,181 +134,183 @@ static int64_t unheard_total_ms(struct cluster *c, int64_t mono_ms)
  * first seconds or in a partition, nothing can confirm its clock, and it does not learn of pins
  * that are extended. So no pin expires for CLOCKS_UNHEARD_NS, and later pins expire so much later.
  * They can wait: connected members remove them. */
-static int64_t unheard_time_ns(struct cluster *c, int64_t now_ns)
+static int64_t unheard_time_ns(struct cluster *cluster, int64_t now_ns)
 {
 	int64_t mono_ms = clock_mono_ms();
-	int64_t total_ms = unheard_total_ms(c, mono_ms);
+	int64_t total_ms = unheard_total_ms(cluster, mono_ms);
 
 	if (total_ms < CLOCKS_UNHEARD_NS / NS_PER_MS ||
-	    mono_ms - c->expiry->unheard_ms < UNHEARD_START_MS)
+	    mono_ms - cluster->expiry->unheard_ms < UNHEARD_START_MS)
 		return INT64_MIN;
 	return now_ns - CLOCKS_UNHEARD_NS;
 }
 
 /* A member that is cut off for longer misses changes: the others may extend pins meanwhile. */
-static bool is_heard(const struct cluster *c, int64_t now_ns)
+static bool is_heard(const struct cluster *cluster, int64_t now_ns)
 {
-	int64_t ping_ms = (informer_ping_end_ns(c->opt.config) - now_ns) / NS_PER_MS;
+	int64_t ping_ms = (informer_ping_end_ns(cluster->opt.config) - now_ns) / NS_PER_MS;
 
-	return clocks_silent_ms(&c->expiry->clocks, clock_boot_ms()) < SILENT_MS + ping_ms;
+	return clocks_silent_ms(&cluster->expiry->clocks, clock_boot_ms()) < SILENT_MS + ping_ms;
 }
 
-static int64_t cluster_time_s(struct cluster *c)
+static int64_t cluster_time_s(struct cluster *cluster)
 {
 	int64_t now = clock_now_ns(), ahead, ahead_s, now_s;
 	bool heard;
 
-	update_clocks(c);
-	heard = is_heard(c, now);
-	ahead = clocks_ahead_ns(&c->expiry->clocks, now, clock_boot_ms());
+	update_clocks(cluster);
+	heard = is_heard(cluster, now);
+	ahead = clocks_ahead_ns(&cluster->expiry->clocks, now, clock_boot_ms());
 	ahead_s = ahead / NS_PER_S;
-	if (ahead_s > 0 && atomic_load(&c->expiry->ahead_s) == 0)
+	if (ahead_s > 0 && atomic_load(&cluster->expiry->ahead_s) == 0)
 		log_warn("this peer's clock is %" PRId64
 			 " s ahead of the other peers' clocks, which "
 			 "decide when pins expire; correct the clock that is wrong",
 			 ahead_s);
-	atomic_store(&c->expiry->ahead_s, ahead_s);
-	if (!heard && knows_others(c))
-		return unheard_time_ns(c, now) / NS_PER_S;
+	atomic_store(&cluster->expiry->ahead_s, ahead_s);
+	if (!heard && knows_others(cluster))
+		return unheard_time_ns(cluster, now) / NS_PER_S;
 	now_s = (now - ahead) / NS_PER_S;
 	if (heard) {
-		unheard_end(c);
-		if (now_s > atomic_load(&c->expiry->now_s) + HEARD_GAP_S ||
-		    now_s < c->expiry->heard_s) /* the clocks were set back */
-			c->expiry->heard_s = now_s;
+		unheard_end(cluster);
+		if (now_s > atomic_load(&cluster->expiry->now_s) + HEARD_GAP_S ||
+		    now_s < cluster->expiry->heard_s) /* the clocks were set back */
+			cluster->expiry->heard_s = now_s;
 	}
-	c->expiry->unheard_ms = 0;
+	cluster->expiry->unheard_ms = 0;
 	return now_s;
 }
 
-static int64_t ping_lifetime_ms(const struct cluster *c)
+static int64_t ping_lifetime_ms(const struct cluster *cluster)
 {
-	const int64_t ping_ns = informer_ping_end_ns(c->opt.config) - clock_now_ns();
+	const int64_t ping_ns = informer_ping_end_ns(cluster->opt.config) - clock_now_ns();
 
 	return (ping_ns < MONITOR_TTL_MAX_NS ? ping_ns : MONITOR_TTL_MAX_NS) / NS_PER_MS;
 }
 
-static bool has_valid_ping(struct cluster *c)
+static bool has_valid_ping(struct cluster *cluster)
 {
-	update_clocks(c);
-	return clocks_silent_ms(&c->expiry->clocks, clock_boot_ms()) <= ping_lifetime_ms(c);
+	update_clocks(cluster);
+	return clocks_silent_ms(&cluster->expiry->clocks, clock_boot_ms()) <=
+	       ping_lifetime_ms(cluster);
 }
 
-bool expiry_is_cut_off(struct cluster *c)
+bool expiry_is_cut_off(struct cluster *cluster)
 {
-	return !has_valid_ping(c) && knows_others(c);
+	return !has_valid_ping(cluster) && knows_others(cluster);
 }
 
 /* Pings show a clock that is far ahead only as "more than a day". So a large difference is not
  * corrected: this peer then leaves the counting to the others. */
-bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s)
+bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s)
 {
 	const int64_t now_ns = clock_now_ns();
 	int64_t difference_ns;
 
 	*ret_now_s = now_ns / NS_PER_S;
-	if (!has_valid_ping(c))
-		return !knows_others(c);
-	difference_ns =
-	    clocks_late_median_ns(&c->expiry->clocks, now_ns, clock_boot_ms(), ping_lifetime_ms(c));
+	if (!has_valid_ping(cluster))
+		return !knows_others(cluster);
+	difference_ns = clocks_late_median_ns(&cluster->expiry->clocks, now_ns, clock_boot_ms(),
+					      ping_lifetime_ms(cluster));
 	if (llabs(difference_ns) > CORRECTED_NS)
 		return false;
 	*ret_now_s = (now_ns + difference_ns) / NS_PER_S;
 	return true;
 }
 
-uint64_t expiry_clock_run(struct cluster *c)
+uint64_t expiry_clock_run(struct cluster *cluster)
 {
 	const int64_t offset_ms = clock_now_ns() / NS_PER_MS - clock_boot_ms();
-	struct expiry *x = c->expiry;
+	struct expiry *expiry = cluster->expiry;
 
-	if (x->run == 0 || llabs(offset_ms - x->run_offset_ms) > JUMP_MS) {
-		x->run = 1 + (uint32_t)hash_short(&offset_ms,
-						  sizeof(offset_ms)); /* it has a random key */
-		x->run_offset_ms = offset_ms;
+	if (expiry->run == 0 || llabs(offset_ms - expiry->run_offset_ms) > JUMP_MS) {
+		/* It has a random key. */
+		expiry->run = 1 + (uint32_t)hash_short(&offset_ms, sizeof(offset_ms));
+		expiry->run_offset_ms = offset_ms;
 	}
-	return x->run;
+	return expiry->run;
 }
 
-int64_t expiry_now_s(const struct cluster *c)
+int64_t expiry_now_s(const struct cluster *cluster)
 {
-	return atomic_load(&c->expiry->now_s);
+	return atomic_load(&cluster->expiry->now_s);
 }
 
-int64_t cluster_clock_ahead_s(const struct cluster *c)
+int64_t cluster_clock_ahead_s(const struct cluster *cluster)
 {
-	return atomic_load(&c->expiry->ahead_s);
+	return atomic_load(&cluster->expiry->ahead_s);
 }
 
 /* ---- expired pins ---- */
 
 static void expiry_removed(struct cluster_request *rq, int status)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 
-	c->expiry->removing = false;
+	cluster->expiry->removing = false;
 	if (status < 0) {
-		if (status != c->expiry->failure)
+		if (status != cluster->expiry->failure)
 			log_warn("could not remove expired pins: %s; retrying", rq->error.msg);
-		c->expiry->again_ms = 0;
+		cluster->expiry->again_ms = 0;
 	}
-	c->expiry->failure = status < 0 ? status : 0;
+	cluster->expiry->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
-	if (status == 0 && !c->closing)
-		expiry_tick(c); /* until no expired pin is left */
+	if (status == 0 && !cluster->closing)
+		expiry_tick(cluster); /* until no expired pin is left */
 }
 
 /* When a pin that expires at @second and was last changed at @changed_s is to be removed. Before
  * this peer heard the others again, they may have extended the pins that it had. */
-static int64_t expiry_due(const struct expiry *x, int64_t second, int64_t changed_s)
+static int64_t expiry_due(const struct expiry *expiry, int64_t second, int64_t changed_s)
 {
-	int64_t due = x->heard_s + HEARD_WAIT_S;
-	bool is_old = second < x->heard_s || changed_s < x->heard_s - HEARD_GAP_S;
+	int64_t due = expiry->heard_s + HEARD_WAIT_S;
+	bool is_old = second < expiry->heard_s || changed_s < expiry->heard_s - HEARD_GAP_S;
 
 	return is_old && second < due ? due : second;
 }
 
-void expiry_set_guard(struct cluster *c, bool (*is_overdue)(const struct pin *pin, int64_t now))
+void expiry_set_guard(struct cluster *cluster,
+		      bool (*is_overdue)(const struct pin *pin, int64_t now))
 {
-	c->expiry->is_overdue = is_overdue;
+	cluster->expiry->is_overdue = is_overdue;
 }
 
-static bool is_spared(const struct expiry *x, const struct pin_row *row, int64_t now)
+static bool is_spared(const struct expiry *expiry, const struct pin_row *row, int64_t now)
 {
 	struct pin pin;
 	bool spared;
 
-	if (x->unheard_ms == 0 || !x->is_overdue)
+	if (expiry->unheard_ms == 0 || !expiry->is_overdue)
 		return false;
 	pin_init(&pin);
-	spared = pinset_decode(row, &pin, NULL) == 0 && !x->is_overdue(&pin, now);
+	spared = pinset_decode(row, &pin, NULL) == 0 && !expiry->is_overdue(&pin, now);
 	pin_deinit(&pin);
 	return spared;
 }
 
 /* Continues where the last call stopped. Returns the number of items, at most one operation's. */
-static size_t expiry_collect(struct cluster *c, const struct store_txn *t,
-			     const struct candidates_view *v, struct cluster_item *items)
+static size_t expiry_collect(struct cluster *cluster, const struct store_txn *txn,
+			     const struct candidates_view *view, struct cluster_item *items)
 {
-	struct expiry *x = c->expiry;
-	int64_t now = atomic_load(&x->now_s), second = x->second, due;
-	uint64_t serial = x->serial;
+	struct expiry *expiry = cluster->expiry;
+	int64_t now = atomic_load(&expiry->now_s), second = expiry->second, due;
+	uint64_t serial = expiry->serial;
 	struct pin_row row;
 	size_t n = 0;
 
 	for (unsigned i = 0; n < EXPIRY_AT_ONCE && i < EXPIRY_LOOK; i++) {
 		struct cid *cid = &items[n].pin.cid;
 
-		if (due_next(t, DUE_EXPIRY, &second, &serial) < 0 || second > now)
+		if (due_next(txn, DUE_EXPIRY, &second, &serial) < 0 || second > now)
 			break;
-		x->second = second;
-		x->serial = serial;
-		if (pinset_row(t, serial, &row) < 0 ||
+		expiry->second = second;
+		expiry->serial = serial;
+		if (pinset_row(txn, serial, &row) < 0 ||
 		    cid_from_bytes(row.cid, row.cid_len, cid, NULL) < 0)
 			continue;
-		due = expiry_due(x, second, row.timestamp);
-		if (due > now || !responsible_is_self(c, v, false, cid, due, now) ||
-		    is_spared(x, &row, now))
+		due = expiry_due(expiry, second, row.timestamp);
+		if (due > now || !responsible_is_self(cluster, view, false, cid, due, now) ||
+		    is_spared(expiry, &row, now))
 			continue;
 		items[n].unpin = items[n].if_pinned = true; /* another member may be faster */
 		n++;
@@ -313,68 +318,70 @@ static size_t expiry_collect(struct cluster *c, const struct store_txn *t,
 	return n;
 }
 
-static void expiry_post(struct cluster *c, const struct store_txn *t,
-			const struct candidates_view *v)
+static void expiry_post(struct cluster *cluster, const struct store_txn *txn,
+			const struct candidates_view *view)
 {
 	struct cluster_request *rq = cluster_change_new(EXPIRY_AT_ONCE);
 
 	if (!rq)
 		return;
-	rq->n_items = expiry_collect(c, t, v, rq->items);
+	rq->n_items = expiry_collect(cluster, txn, view, rq->items);
 	if (rq->n_items == 0) {
 		cluster_request_free(rq);
 		return;
 	}
 	cluster_change_of(rq)->kind = CHANGE_EXPIRY;
 	rq->done = expiry_removed;
-	c->expiry->removing = true;
-	cluster_post(c, rq);
+	cluster->expiry->removing = true;
+	cluster_post(cluster, rq);
 }
 
 /* Cheap, unlike a request for EXPIRY_AT_ONCE pins: each second there is mostly none. */
-static bool has_expired_pins(const struct expiry *x, const struct store_txn *t)
+static bool has_expired_pins(const struct expiry *expiry, const struct store_txn *txn)
 {
-	int64_t second = x->second;
-	uint64_t serial = x->serial;
+	int64_t second = expiry->second;
+	uint64_t serial = expiry->serial;
 
-	return due_next(t, DUE_EXPIRY, &second, &serial) == 0 && second <= atomic_load(&x->now_s);
+	return due_next(txn, DUE_EXPIRY, &second, &serial) == 0 &&
+	       second <= atomic_load(&expiry->now_s);
 }
 
-void expiry_tick(struct cluster *c)
+void expiry_tick(struct cluster *cluster)
 {
-	uint64_t now = uv_now(c->opt.loop);
-	struct candidates_view *v;
-	struct store_txn *t;
+	uint64_t now = uv_now(cluster->opt.loop);
+	struct candidates_view *view;
+	struct store_txn *txn;
 
-	if (c->opt.offline || c->opt.config->follower_mode)
+	if (cluster->opt.offline || cluster->opt.config->follower_mode)
 		return;
-	atomic_store(&c->expiry->now_s, cluster_time_s(c));
+	atomic_store(&cluster->expiry->now_s, cluster_time_s(cluster));
 	/* The expiry of a newcomer's pin must not remove a pin of the cluster with that CID. */
-	if (c->expiry->removing || newcomer_state(c) == NEWCOMER_JOINING)
+	if (cluster->expiry->removing || newcomer_state(cluster) == NEWCOMER_JOINING)
 		return;
-	if (now >= c->expiry->again_ms) {
-		c->expiry->second = 0;
-		c->expiry->serial = 0;
-		c->expiry->again_ms = now + (uint64_t)c->opt.config->state_sync_interval_ms;
+	if (now >= cluster->expiry->again_ms) {
+		cluster->expiry->second = 0;
+		cluster->expiry->serial = 0;
+		cluster->expiry->again_ms =
+		    now + (uint64_t)cluster->opt.config->state_sync_interval_ms;
 	}
-	if (store_read(c->opt.store, &t) < 0)
+	if (store_read(cluster->opt.store, &txn) < 0)
 		return;
-	if (has_expired_pins(c->expiry, t) && cluster_candidates(c, &v) == 0) {
-		expiry_post(c, t, v);
-		candidates_view_free(v);
+	if (has_expired_pins(cluster->expiry, txn) && cluster_candidates(cluster, &view) == 0) {
+		expiry_post(cluster, txn, view);
+		candidates_view_free(view);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 }
 
-int expiry_new(struct cluster *c)
+int expiry_new(struct cluster *cluster)
 {
-	c->expiry = calloc(1, sizeof(*c->expiry));
-	return c->expiry ? 0 : -ENOMEM;
+	cluster->expiry = calloc(1, sizeof(*cluster->expiry));
+	return cluster->expiry ? 0 : -ENOMEM;
 }
 
-void expiry_free(struct cluster *c)
+void expiry_free(struct cluster *cluster)
 {
-	if (c->expiry)
-		clocks_clear(&c->expiry->clocks);
-	free(c->expiry);
+	if (cluster->expiry)
+		clocks_clear(&cluster->expiry->clocks);
+	free(cluster->expiry);
 }

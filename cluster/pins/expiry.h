@@ -46,34 +46,35 @@ struct expiry {
 };
 
 /* Allocates cluster.expiry, the state of this module. Returns 0 or -ENOMEM. */
-int expiry_new(struct cluster *c);
+int expiry_new(struct cluster *cluster);
 
 /* Frees cluster.expiry, which may be NULL. */
-void expiry_free(struct cluster *c);
+void expiry_free(struct cluster *cluster);
 
 /* Updates the cluster time, and starts removing the expired pins for which this peer is
  * responsible. Called each second. */
-void expiry_tick(struct cluster *c);
+void expiry_tick(struct cluster *cluster);
 
 /* Installs a veto: while this peer is cut off, it removes an expired pin only if @is_overdue
  * returns true for it. The callback gets the time of expiry_now_s as @now. */
-void expiry_set_guard(struct cluster *c, bool (*is_overdue)(const struct pin *pin, int64_t now));
+void expiry_set_guard(struct cluster *cluster,
+		      bool (*is_overdue)(const struct pin *pin, int64_t now));
 
 /* Returns whether this peer knows the cluster time well enough to set an expiry: it has no other
  * members, or their pings roughly agree with its clock. *ret_now_s gets the cluster time if so, and
  * otherwise the time of this peer's clock. */
-bool expiry_confirms_clock(struct cluster *c, int64_t *ret_now_s);
+bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s);
 
 /* Returns whether this peer knows other members, but has no valid ping from any of them. */
-bool expiry_is_cut_off(struct cluster *c);
+bool expiry_is_cut_off(struct cluster *cluster);
 
 /* Returns a random number from 1 to 2^32 that identifies an uninterrupted run of this peer's clock.
  * It changes when the peer starts, and when its clock is set. */
-uint64_t expiry_clock_run(struct cluster *c);
+uint64_t expiry_clock_run(struct cluster *cluster);
 
 /* Returns the Unix time by which pins expire, as of the last tick. Any thread may call it. */
-int64_t expiry_now_s(const struct cluster *c);
+int64_t expiry_now_s(const struct cluster *cluster);
 
 /* Returns how far this peer's clock is ahead of cluster time, or 0 if it is not. Any thread may
  * call it. */
-int64_t cluster_clock_ahead_s(const struct cluster *c);
+int64_t cluster_clock_ahead_s(const struct cluster *cluster);

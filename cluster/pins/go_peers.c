@@ -15,50 +15,50 @@
 #define PINFS (-1)     /* earlier versions also listed Go peers, with other numbers */
 #define PINFS_MAX 1024 /* a later peer replaces the first one, which then counts as a Go peer */
 
-bool go_peers_has(struct cluster *c, const struct peerid *peer)
+bool go_peers_has(struct cluster *cluster, const struct peerid *peer)
 {
-	const struct peer_entry *e;
+	const struct peer_entry *entry;
 
-	pthread_mutex_lock(&c->lock);
-	e = peer_list_find(&c->go_peers->list, peer);
-	pthread_mutex_unlock(&c->lock);
-	return !(e && e->number == PINFS) && !cluster_has_peerset(c) &&
-	       !peerid_equal(peer, &c->opt.self);
+	pthread_mutex_lock(&cluster->lock);
+	entry = peer_list_find(&cluster->go_peers->list, peer);
+	pthread_mutex_unlock(&cluster->lock);
+	return !(entry && entry->number == PINFS) && !cluster_has_peerset(cluster) &&
+	       !peerid_equal(peer, &cluster->opt.self);
 }
 
-int go_peers_new(struct cluster *c)
+int go_peers_new(struct cluster *cluster)
 {
-	c->go_peers = calloc(1, sizeof(*c->go_peers));
-	if (!c->go_peers)
+	cluster->go_peers = calloc(1, sizeof(*cluster->go_peers));
+	if (!cluster->go_peers)
 		return -ENOMEM;
-	buf_init(&c->go_peers->list, PINFS_MAX * sizeof(struct peer_entry));
-	peer_list_load(c, GO_PEERS_FILE, &c->go_peers->list);
+	buf_init(&cluster->go_peers->list, PINFS_MAX * sizeof(struct peer_entry));
+	peer_list_load(cluster, GO_PEERS_FILE, &cluster->go_peers->list);
 	return 0;
 }
 
-void go_peers_free(struct cluster *c)
+void go_peers_free(struct cluster *cluster)
 {
-	if (c->go_peers)
-		buf_deinit(&c->go_peers->list);
-	free(c->go_peers);
+	if (cluster->go_peers)
+		buf_deinit(&cluster->go_peers->list);
+	free(cluster->go_peers);
 }
 
-void go_peers_note(struct cluster *c, const struct peerid *peer, const char *agent)
+void go_peers_note(struct cluster *cluster, const struct peerid *peer, const char *agent)
 {
 	bool is_pinfs = strncmp(agent, OWN_AGENT, strlen(OWN_AGENT)) == 0;
 	const struct peer_entry new = { .peer = *peer, .number = PINFS };
-	struct buf *list = &c->go_peers->list;
-	struct peer_entry *e = peer_list_find(list, peer);
+	struct buf *list = &cluster->go_peers->list;
+	struct peer_entry *entry = peer_list_find(list, peer);
 
-	if (!agent[0] || is_pinfs == (e && e->number == PINFS))
+	if (!agent[0] || is_pinfs == (entry && entry->number == PINFS))
 		return;
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
 	if (is_pinfs)
 		peer_list_put(list, &new);
 	else
-		peer_list_remove(list, e);
-	pthread_mutex_unlock(&c->lock);
-	peer_list_save(c, GO_PEERS_FILE, list);
+		peer_list_remove(list, entry);
+	pthread_mutex_unlock(&cluster->lock);
+	peer_list_save(cluster, GO_PEERS_FILE, list);
 }
 
 /* ---- pins that leave Go peers ---- */
@@ -69,13 +69,13 @@ static bool add_member(void *arg, const struct metric *ping)
 }
 
 /* It was removed, and switched off. */
-static bool is_gone(const struct cluster *c, const struct peerid *peer)
+static bool is_gone(const struct cluster *cluster, const struct peerid *peer)
 {
-	return marks_has(c->monitor, MARK_RETIRED, peer) &&
-	       !monitor_is_alive(c->monitor, peer, clock_now_ns());
+	return marks_has(cluster->monitor, MARK_RETIRED, peer) &&
+	       !monitor_is_alive(cluster->monitor, peer, clock_now_ns());
 }
 
-int go_peers_keep(struct cluster *c, const struct pin *stored, struct pin *next)
+int go_peers_keep(struct cluster *cluster, const struct pin *stored, struct pin *next)
 {
 	bool everywhere = cid_defined(&stored->cid) && stored->replication_min < 0;
 	size_t n = next->n_allocations, n_before = stored->n_allocations;
@@ -85,8 +85,8 @@ int go_peers_keep(struct cluster *c, const struct pin *stored, struct pin *next)
 
 	if (!pinning_has_copies(next))
 		return 0;
-	if (everywhere && c->monitor) {
-		monitor_each(c->monitor, MONITOR_PING, 0, add_member, &members);
+	if (everywhere && cluster->monitor) {
+		monitor_each(cluster->monitor, MONITOR_PING, 0, add_member, &members);
 		before = (const void *)members.data;
 		n_before = members.len / sizeof(*before);
 	}
@@ -94,8 +94,8 @@ int go_peers_keep(struct cluster *c, const struct pin *stored, struct pin *next)
 	if (list && n > 0)
 		memcpy(list, next->allocations, sizeof(*list) * n);
 	for (size_t i = 0; list && i < n_before; i++)
-		if (!peerid_is_among(list, n, &before[i]) && go_peers_has(c, &before[i]) &&
-		    !(everywhere && is_gone(c, &before[i])))
+		if (!peerid_is_among(list, n, &before[i]) && go_peers_has(cluster, &before[i]) &&
+		    !(everywhere && is_gone(cluster, &before[i])))
 			list[n++] = before[i];
 	buf_deinit(&members);
 	if (!list)

@@ -31,18 +31,18 @@ struct go_peers {
 };
 
 /* Allocates cluster.go_peers, and loads the list of peers that run pinfs. Returns 0 or -ENOMEM. */
-int go_peers_new(struct cluster *c);
+int go_peers_new(struct cluster *cluster);
 
 /* Frees cluster.go_peers, which may be NULL. */
-void go_peers_free(struct cluster *c);
+void go_peers_free(struct cluster *cluster);
 
 /* Records whether @peer, which has just connected, runs pinfs, according to its libp2p @agent
  * string. */
-void go_peers_note(struct cluster *c, const struct peerid *peer, const char *agent);
+void go_peers_note(struct cluster *cluster, const struct peerid *peer, const char *agent);
 
 /* Returns whether @peer counts as a Go peer. No peer does in raft mode. Any thread may call it. */
-bool go_peers_has(struct cluster *c, const struct peerid *peer);
+bool go_peers_has(struct cluster *cluster, const struct peerid *peer);
 
 /* Appends to the allocations of @next, the new value of the pin @stored, each Go peer that would
  * otherwise lose its allocation. Returns 0 or -ENOMEM. Any thread may call it. */
-int go_peers_keep(struct cluster *c, const struct pin *stored, struct pin *next);
+int go_peers_keep(struct cluster *cluster, const struct pin *stored, struct pin *next);

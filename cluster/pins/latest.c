@@ -9,49 +9,49 @@
 #define SERIAL_BITS 36
 #define SERIAL_MAX ((1ULL << SERIAL_BITS) - 1)
 
-int latest_new(struct cluster *c)
+int latest_new(struct cluster *cluster)
 {
-	c->latest = calloc(1, sizeof(*c->latest));
-	return c->latest ? 0 : -ENOMEM;
+	cluster->latest = calloc(1, sizeof(*cluster->latest));
+	return cluster->latest ? 0 : -ENOMEM;
 }
 
-void latest_free(struct cluster *c)
+void latest_free(struct cluster *cluster)
 {
-	free(c->latest);
+	free(cluster->latest);
 }
 
-static uint64_t place_of(const struct cid *cid, atomic_uint_fast64_t **ret, struct latest *l)
+static uint64_t place_of(const struct cid *cid, atomic_uint_fast64_t **ret, struct latest *latest)
 {
 	uint64_t hash = hash_short(cid->bytes, cid->len);
 
-	*ret = &l->places[hash % LATEST_PLACES];
+	*ret = &latest->places[hash % LATEST_PLACES];
 	return hash & ~SERIAL_MAX;
 }
 
-void latest_note(struct latest *l, const struct cid *cid, uint64_t serial)
+void latest_note(struct latest *latest, const struct cid *cid, uint64_t serial)
 {
 	atomic_uint_fast64_t *place;
-	uint64_t hash = place_of(cid, &place, l);
+	uint64_t hash = place_of(cid, &place, latest);
 
 	atomic_store(place, hash | (serial & SERIAL_MAX));
 }
 
-void latest_note_unwanted(struct latest *l, const struct cid *cid)
+void latest_note_unwanted(struct latest *latest, const struct cid *cid)
 {
-	latest_note(l, cid, SERIAL_MAX);
+	latest_note(latest, cid, SERIAL_MAX);
 }
 
-void latest_note_emptied(struct latest *l, uint64_t next_serial)
+void latest_note_emptied(struct latest *latest, uint64_t next_serial)
 {
-	atomic_store(&l->emptied, next_serial);
+	atomic_store(&latest->emptied, next_serial);
 }
 
-bool latest_may_return(struct latest *l, const struct cid *cid, uint64_t serial)
+bool latest_may_return(struct latest *latest, const struct cid *cid, uint64_t serial)
 {
 	atomic_uint_fast64_t *place;
-	uint64_t hash = place_of(cid, &place, l), latest = atomic_load(place);
+	uint64_t hash = place_of(cid, &place, latest), slot = atomic_load(place);
 
-	if (serial < atomic_load(&l->emptied))
+	if (serial < atomic_load(&latest->emptied))
 		return false;
-	return (latest & ~SERIAL_MAX) != hash || (latest & SERIAL_MAX) <= serial;
+	return (slot & ~SERIAL_MAX) != hash || (slot & SERIAL_MAX) <= serial;
 }

@@ -31,22 +31,22 @@ struct latest {
 };
 
 /* Allocates cluster.latest, an empty cache. Returns 0 or -ENOMEM. */
-int latest_new(struct cluster *c);
+int latest_new(struct cluster *cluster);
 
 /* Frees cluster.latest, which may be NULL. */
-void latest_free(struct cluster *c);
+void latest_free(struct cluster *cluster);
 
 /* Records that the pin of @cid with this @serial was written or removed. */
-void latest_note(struct latest *l, const struct cid *cid, uint64_t serial);
+void latest_note(struct latest *latest, const struct cid *cid, uint64_t serial);
 
 /* Records an attempt to remove @cid while it was not pinned, so that no earlier pin of @cid is
  * restored. */
-void latest_note_unwanted(struct latest *l, const struct cid *cid);
+void latest_note_unwanted(struct latest *latest, const struct cid *cid);
 
 /* Records that the pinset was emptied, so that no pin with a serial below @next_serial is
  * restored. */
-void latest_note_emptied(struct latest *l, uint64_t next_serial);
+void latest_note_emptied(struct latest *latest, uint64_t next_serial);
 
 /* Returns whether the removed pin of @cid with this @serial may be restored, because no later
  * change is known. */
-bool latest_may_return(struct latest *l, const struct cid *cid, uint64_t serial);
+bool latest_may_return(struct latest *latest, const struct cid *cid, uint64_t serial);

@@ -7,65 +7,66 @@
 #include "cluster/tracker/tracker.h"
 #include "store/status.h"
 
-int cluster_pin_status(const struct cluster *c, const struct store_txn *t, uint64_t serial,
+int cluster_pin_status(const struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		       struct status_row *row)
 {
-	int r = status_get(t, serial, row);
+	int r = status_get(txn, serial, row);
 
-	if (r == 0 && row->status == STATUS_PIN_QUEUED && c->tracker &&
-	    tracker_pinning(c->tracker, serial))
+	if (r == 0 && row->status == STATUS_PIN_QUEUED && cluster->tracker &&
+	    tracker_pinning(cluster->tracker, serial))
 		row->status = STATUS_PINNING;
 	return r;
 }
 
-int cluster_next_pinning(const struct cluster *c, const struct store_txn *t, uint64_t after,
+int cluster_next_pinning(const struct cluster *cluster, const struct store_txn *txn, uint64_t after,
 			 uint64_t *ret_serial)
 {
 	struct status_row row = { 0 };
 	int r;
 
-	if (!c->tracker)
+	if (!cluster->tracker)
 		return -ENOENT;
 	do {
-		r = tracker_next_pinning(c->tracker, after, &after);
+		r = tracker_next_pinning(cluster->tracker, after, &after);
 		if (r < 0)
 			return r;
-		r = status_get(t, after, &row);
+		r = status_get(txn, after, &row);
 	} while (r == -ENOENT || (r == 0 && row.status != STATUS_PIN_QUEUED));
 	*ret_serial = after;
 	return r;
 }
 
-bool cluster_pin_waits(const struct cluster *c, enum status status, char out[STATUS_ERROR_MAX])
+bool cluster_pin_waits(const struct cluster *cluster, enum status status,
+		       char out[STATUS_ERROR_MAX])
 {
 	struct tracker_kubo kubo;
 
-	if (status != STATUS_PIN_QUEUED || !c->tracker)
+	if (status != STATUS_PIN_QUEUED || !cluster->tracker)
 		return false;
-	tracker_kubo(c->tracker, &kubo);
+	tracker_kubo(cluster->tracker, &kubo);
 	if (!kubo.asked || kubo.up)
 		return false;
 	snprintf(out, STATUS_ERROR_MAX, "waiting for Kubo: %.400s", kubo.error);
 	return true;
 }
 
-bool cluster_confirms_pinned(const struct cluster *c)
+bool cluster_confirms_pinned(const struct cluster *cluster)
 {
 	struct tracker_kubo kubo;
 
-	if (!c->tracker)
+	if (!cluster->tracker)
 		return true;
-	tracker_kubo(c->tracker, &kubo);
+	tracker_kubo(cluster->tracker, &kubo);
 	return kubo.compared;
 }
 
-enum status cluster_unpin_status(const struct cluster *c, const struct unpin_row *row,
+enum status cluster_unpin_status(const struct cluster *cluster, const struct unpin_row *row,
 				 const char **ret_error)
 {
-	const char *refusal = c->tracker ? tracker_unpin_refusal(c->tracker) : NULL;
+	const char *refusal = cluster->tracker ? tracker_unpin_refusal(cluster->tracker) : NULL;
 
 	*ret_error = refusal ? refusal : row->error;
-	if (c->tracker && tracker_unpinning(c->tracker, &row->cid))
+	if (cluster->tracker && tracker_unpinning(cluster->tracker, &row->cid))
 		return STATUS_UNPINNING;
 	return (*ret_error)[0] ? STATUS_UNPIN_ERROR : STATUS_UNPIN_QUEUED;
 }

@@ -11,25 +11,26 @@
 struct cluster;
 
 /* Reads the status of the pin @serial into @row. A queued pin that Kubo is working on is reported
- * as STATUS_PINNING. The error text in @row is valid as long as @t. Returns 0, or an error of
+ * as STATUS_PINNING. The error text in @row is valid as long as @txn. Returns 0, or an error of
  * status_get. */
-int cluster_pin_status(const struct cluster *c, const struct store_txn *t, uint64_t serial,
+int cluster_pin_status(const struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		       struct status_row *row);
 
 /* Finds the lowest serial above @after whose pin has the status `pinning`. Returns 0, -ENOENT if
  * there is none, or an error of the store. */
-int cluster_next_pinning(const struct cluster *c, const struct store_txn *t, uint64_t after,
+int cluster_next_pinning(const struct cluster *cluster, const struct store_txn *txn, uint64_t after,
 			 uint64_t *ret_serial);
 
 /* Returns whether a pin with @status is waiting because Kubo is unavailable. If so, @out gets the
  * reason. */
-bool cluster_pin_waits(const struct cluster *c, enum status status, char out[STATUS_ERROR_MAX]);
+bool cluster_pin_waits(const struct cluster *cluster, enum status status,
+		       char out[STATUS_ERROR_MAX]);
 
 /* Returns whether the stored status `pinned` can be relied on. It cannot while Kubo is unavailable,
  * and until Kubo's pins have been compared with the pinset afterwards. */
-bool cluster_confirms_pinned(const struct cluster *c);
+bool cluster_confirms_pinned(const struct cluster *cluster);
 
 /* Returns the status of the queued unpin @row. *ret_error gets its error text, or "", which is
  * valid as long as @row. */
-enum status cluster_unpin_status(const struct cluster *c, const struct unpin_row *row,
+enum status cluster_unpin_status(const struct cluster *cluster, const struct unpin_row *row,
 				 const char **ret_error);

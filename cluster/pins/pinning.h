@@ -22,27 +22,27 @@ struct cluster_item;
 /* Computes the pin that @item asks for, with allocations from @candidates. @stored gets the current
  * pin, whose CID is undefined if there is none. Returns 1 if @ret is to be stored, 0 if nothing
  * changes, or a negative errno with the reason in @e. */
-int pinning_decide(const struct store_txn *t, const struct cluster_config *cfg,
+int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg,
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
 
-/* Replaces each replication factor of @p that is 0 by the configured default, or by the pin's other
- * factor if the default contradicts that one. @given is the mask of PIN_KEY_* that the user has
- * specified. If the two factors of @p contradict each other and only one is given, the other one is
- * treated as 0. */
-void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *p);
+/* Replaces each replication factor of @pin that is 0 by the configured default, or by the pin's
+ * other factor if the default contradicts that one. @given is the mask of PIN_KEY_* that the user
+ * has specified. If the two factors of @pin contradict each other and only one is given, the other
+ * one is treated as 0. */
+void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *pin);
 
 /* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
  * maximum. If @drained is not NULL, only replaces that peer, even if it is up. Peers that have the
  * content according to @copies are preferred. Returns 1 if @ret is to replace @stored, 0 if nothing
  * changes, -ENOSPC if there are too few candidates, or another negative errno. */
-int pinning_repin(const struct store_txn *t, const struct candidates_view *candidates,
+int pinning_repin(const struct store_txn *txn, const struct candidates_view *candidates,
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
 
 /* Makes @ret a copy of the stored pin with the allocations of @item. Returns 1, 0 if the pin was
  * removed or no longer has the timestamp of @item, or a negative errno. */
-int pinning_leave(const struct store_txn *t, const struct cluster_item *item, struct pin *stored,
+int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 
 /* Fills @ret, the pin of an item for pinning_leave: the pin of @cid is to be allocated to the @n
@@ -58,7 +58,7 @@ int pinning_place(const struct candidates_view *candidates, const struct copies 
 
 /* Reads the stored pin of @cid into @ret, whose CID stays undefined if there is none. Returns 0,
  * even for a missing or corrupt pin, or a negative errno. */
-int pinning_stored(const struct store_txn *t, const struct cid *cid, struct pin *ret);
+int pinning_stored(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
 
 /* Returns whether @pin needs a list of allocations: it is neither replicated on all peers nor a
  * meta-pin. */

@@ -35,19 +35,19 @@ struct sharded {
 };
 
 /* The NAME of "NAME-clusterDAG", "NAME-shard" and "NAME-shard-7". */
-static uint64_t upload_of(const struct pin *p)
+static uint64_t upload_of(const struct pin *pin)
 {
-	const char *suffix = p->type == PIN_TYPE_CLUSTERDAG ? DAG_SUFFIX : SHARD_SUFFIX;
-	size_t n = p->name.n, len = strlen(suffix);
+	const char *suffix = pin->type == PIN_TYPE_CLUSTERDAG ? DAG_SUFFIX : SHARD_SUFFIX;
+	size_t n = pin->name.n, len = strlen(suffix);
 
-	while (p->type == PIN_TYPE_SHARD && n > 0 && p->name.p[n - 1] >= '0' &&
-	       p->name.p[n - 1] <= '9')
+	while (pin->type == PIN_TYPE_SHARD && n > 0 && pin->name.p[n - 1] >= '0' &&
+	       pin->name.p[n - 1] <= '9')
 		n--;
-	if (n > 0 && n < p->name.n && p->name.p[n - 1] == '-')
+	if (n > 0 && n < pin->name.n && pin->name.p[n - 1] == '-')
 		n--;
-	if (n < len || memcmp(p->name.p + n - len, suffix, len) != 0)
+	if (n < len || memcmp(pin->name.p + n - len, suffix, len) != 0)
 		return 0;
-	return hash_short(p->name.p, n - len) | 1;
+	return hash_short(pin->name.p, n - len) | 1;
 }
 
 static uint64_t key_of(const struct cid *cid)
@@ -65,215 +65,222 @@ static int compare_parts(const void *a, const void *b)
 }
 
 /* If several uploads have the same name, the result is always the same one of them. */
-static struct part *find_part(const struct sharded *s, uint64_t key, enum pin_type type)
+static struct part *find_part(const struct sharded *sharded, uint64_t key, enum pin_type type)
 {
 	const struct part wanted = { .key = key, .type = type };
 
-	return s->n > 0 ? bsearch(&wanted, s->v, s->n, sizeof(wanted), compare_parts) : NULL;
+	return sharded->n > 0
+		   ? bsearch(&wanted, sharded->v, sharded->n, sizeof(wanted), compare_parts)
+		   : NULL;
 }
 
-static const struct cid *copy_cid(const struct sharded *s, const struct part *x, struct cid *ret)
+static const struct cid *copy_cid(const struct sharded *sharded, const struct part *part,
+				  struct cid *ret)
 {
-	ret->len = (uint16_t)x->cid_len;
-	memcpy(ret->bytes, s->cids.data + x->cid, x->cid_len);
+	ret->len = (uint16_t)part->cid_len;
+	memcpy(ret->bytes, sharded->cids.data + part->cid, part->cid_len);
 	return ret;
 }
 
 /* Adds @n to the meta-pins of a cluster DAG and its upload. */
-static void count_meta(const struct sharded *s, const struct part *meta, int n)
+static void count_meta(const struct sharded *sharded, const struct part *meta, int n)
 {
-	struct part *x = find_part(s, meta->owner, PIN_TYPE_CLUSTERDAG);
+	struct part *part = find_part(sharded, meta->owner, PIN_TYPE_CLUSTERDAG);
 
-	for (; x; x = find_part(s, x->owner, TYPE_UPLOAD)) {
-		x->metas += n;
-		x->lost |= n < 0;
+	for (; part; part = find_part(sharded, part->owner, TYPE_UPLOAD)) {
+		part->metas += n;
+		part->lost |= n < 0;
 	}
 }
 
-static void note_gone(const struct sharded *s, struct part *x)
+static void note_gone(const struct sharded *sharded, struct part *part)
 {
-	if (x->type == PIN_TYPE_META && !x->gone)
-		count_meta(s, x, -1);
-	x->gone = true;
+	if (part->type == PIN_TYPE_META && !part->gone)
+		count_meta(sharded, part, -1);
+	part->gone = true;
 }
 
-/* Returns where the meta-pins of the cluster DAG or shard @x are counted. NULL: it has none. */
-static const struct part *counter_of(const struct sharded *s, const struct part *x)
+/* Returns where the meta-pins of the cluster DAG or shard @part are counted. NULL: it has none. */
+static const struct part *counter_of(const struct sharded *sharded, const struct part *part)
 {
-	if (x->type == PIN_TYPE_SHARD)
-		x = find_part(s, x->owner, TYPE_UPLOAD);
-	else if (x->type != PIN_TYPE_CLUSTERDAG)
+	if (part->type == PIN_TYPE_SHARD)
+		part = find_part(sharded, part->owner, TYPE_UPLOAD);
+	else if (part->type != PIN_TYPE_CLUSTERDAG)
 		return NULL;
-	return x && (x->metas > 0 || x->lost) ? x : NULL;
+	return part && (part->metas > 0 || part->lost) ? part : NULL;
 }
 
-static bool is_orphan(const struct sharded *s, const struct part *x)
+static bool is_orphan(const struct sharded *sharded, const struct part *part)
 {
-	const struct part *counter = x->gone ? NULL : counter_of(s, x);
+	const struct part *counter = part->gone ? NULL : counter_of(sharded, part);
 
 	return counter && counter->metas == 0;
 }
 
 /* ---- reading the pinset ---- */
 
-static bool is_part(const struct pin *p)
+static bool is_part(const struct pin *pin)
 {
-	return p->type == PIN_TYPE_META || p->type == PIN_TYPE_CLUSTERDAG ||
-	       p->type == PIN_TYPE_SHARD;
+	return pin->type == PIN_TYPE_META || pin->type == PIN_TYPE_CLUSTERDAG ||
+	       pin->type == PIN_TYPE_SHARD;
 }
 
-static int add_part(struct sharded *s, const struct part *x)
+static int add_part(struct sharded *sharded, const struct part *part)
 {
-	if (array_room(s->v, s->n) < 0)
+	if (array_room(sharded->v, sharded->n) < 0)
 		return -ENOMEM;
-	s->v[s->n++] = *x;
+	sharded->v[sharded->n++] = *part;
 	return 0;
 }
 
-static int add_pin(struct sharded *s, const struct pin *p)
+static int add_pin(struct sharded *sharded, const struct pin *pin)
 {
-	bool is_meta = p->type == PIN_TYPE_META;
-	const struct part x = { .key = key_of(&p->cid),
-				.owner = is_meta ? key_of(&p->reference) : upload_of(p),
-				.type = p->type,
-				.cid = s->cids.len,
-				.cid_len = p->cid.len };
-	int r = buf_append(&s->cids, p->cid.bytes, p->cid.len);
+	bool is_meta = pin->type == PIN_TYPE_META;
+	const struct part part = { .key = key_of(&pin->cid),
+				   .owner = is_meta ? key_of(&pin->reference) : upload_of(pin),
+				   .type = pin->type,
+				   .cid = sharded->cids.len,
+				   .cid_len = pin->cid.len };
+	int r = buf_append(&sharded->cids, pin->cid.bytes, pin->cid.len);
 
 	if (r == 0)
-		r = add_part(s, &x);
-	if (r == 0 && p->type == PIN_TYPE_CLUSTERDAG && x.owner)
-		r = add_part(s, &(struct part){ .key = x.owner, .type = TYPE_UPLOAD });
+		r = add_part(sharded, &part);
+	if (r == 0 && pin->type == PIN_TYPE_CLUSTERDAG && part.owner)
+		r = add_part(sharded, &(struct part){ .key = part.owner, .type = TYPE_UPLOAD });
 	return r;
 }
 
-static int add_pins(const struct store_txn *t, struct sharded *s)
+static int add_pins(const struct store_txn *txn, struct sharded *sharded)
 {
-	struct pinset_iter it;
+	struct pinset_iter iter;
 	struct pin_row row;
-	struct pin p;
-	int r = pinset_iter_serials(t, 0, &it);
+	struct pin pin;
+	int r = pinset_iter_serials(txn, 0, &iter);
 
 	if (r < 0)
 		return r;
-	pin_init(&p);
-	while (r == 0 && (r = pinset_next(&it, &row)) == 0)
-		if (pinset_decode(&row, &p, NULL) == 0 && is_part(&p))
-			r = add_pin(s, &p);
-	pin_deinit(&p);
-	pinset_iter_end(&it);
+	pin_init(&pin);
+	while (r == 0 && (r = pinset_next(&iter, &row)) == 0)
+		if (pinset_decode(&row, &pin, NULL) == 0 && is_part(&pin))
+			r = add_pin(sharded, &pin);
+	pin_deinit(&pin);
+	pinset_iter_end(&iter);
 	return r == -ENOENT ? 0 : r;
 }
 
-static int sharded_load(const struct store_txn *t, struct sharded **ret)
+static int sharded_load(const struct store_txn *txn, struct sharded **ret)
 {
-	struct sharded *s = calloc(1, sizeof(*s));
-	int r = s ? add_pins(t, s) : -ENOMEM;
+	struct sharded *sharded = calloc(1, sizeof(*sharded));
+	int r = sharded ? add_pins(txn, sharded) : -ENOMEM;
 
 	if (r < 0) {
-		sharded_free(s);
+		sharded_free(sharded);
 		return r;
 	}
-	if (s->n > 0)
-		qsort(s->v, s->n, sizeof(*s->v), compare_parts);
-	for (size_t i = 0; i < s->n; i++)
-		if (s->v[i].type == PIN_TYPE_META)
-			count_meta(s, &s->v[i], 1);
-	*ret = s;
+	if (sharded->n > 0)
+		qsort(sharded->v, sharded->n, sizeof(*sharded->v), compare_parts);
+	for (size_t i = 0; i < sharded->n; i++)
+		if (sharded->v[i].type == PIN_TYPE_META)
+			count_meta(sharded, &sharded->v[i], 1);
+	*ret = sharded;
 	return 0;
 }
 
 /* ---- for unpins ---- */
 
-int sharded_unpin(const struct store_txn *t, struct sharded **p, const struct pin *stored)
+int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored)
 {
-	struct part *x;
+	struct part *part;
 	int r = 0;
 
 	if (!is_part(stored))
 		return 1;
-	if (!*p)
-		r = sharded_load(t, p);
-	x = r == 0 ? find_part(*p, key_of(&stored->cid), stored->type) : NULL;
-	if (!x)
+	if (!*sharded)
+		r = sharded_load(txn, sharded);
+	part = r == 0 ? find_part(*sharded, key_of(&stored->cid), stored->type) : NULL;
+	if (!part)
 		return r < 0 ? r : 1;
-	if (x->type == PIN_TYPE_META)
-		note_gone(*p, x);
+	if (part->type == PIN_TYPE_META)
+		note_gone(*sharded, part);
 	else /* without a meta-pin, a remaining part can be unpinned alone */
-		x->asked = counter_of(*p, x) != NULL;
-	return !x->asked;
+		part->asked = counter_of(*sharded, part) != NULL;
+	return !part->asked;
 }
 
-const struct cid *sharded_next(struct sharded *p)
+const struct cid *sharded_next(struct sharded *sharded)
 {
-	while (p && p->next < p->n)
-		if (is_orphan(p, &p->v[p->next++]))
-			return copy_cid(p, &p->v[p->next - 1], &p->found);
+	while (sharded && sharded->next < sharded->n)
+		if (is_orphan(sharded, &sharded->v[sharded->next++]))
+			return copy_cid(sharded, &sharded->v[sharded->next - 1], &sharded->found);
 	return NULL;
 }
 
 /* Returns a remaining meta-pin that @counter counts. */
-static const struct part *find_meta(const struct sharded *s, const struct part *counter)
+static const struct part *find_meta(const struct sharded *sharded, const struct part *counter)
 {
-	const struct part *x = s->v, *dag;
+	const struct part *part = sharded->v, *dag;
 
-	for (;; x++) {
-		dag = x->type == PIN_TYPE_META && !x->gone
-			  ? find_part(s, x->owner, PIN_TYPE_CLUSTERDAG)
+	for (;; part++) {
+		dag = part->type == PIN_TYPE_META && !part->gone
+			  ? find_part(sharded, part->owner, PIN_TYPE_CLUSTERDAG)
 			  : NULL;
-		if (dag && (dag == counter || find_part(s, dag->owner, TYPE_UPLOAD) == counter))
-			return x;
+		if (dag &&
+		    (dag == counter || find_part(sharded, dag->owner, TYPE_UPLOAD) == counter))
+			return part;
 	}
 }
 
-int sharded_check(const struct sharded *p, struct err *e)
+int sharded_check(const struct sharded *sharded, struct err *e)
 {
-	struct cid part, meta;
+	struct cid part_cid, meta_cid;
 
-	for (size_t i = 0; p && i < p->n; i++) {
-		const struct part *x = &p->v[i], *counter = x->asked ? counter_of(p, x) : NULL;
+	for (size_t i = 0; sharded && i < sharded->n; i++) {
+		const struct part *part = &sharded->v[i],
+				  *counter = part->asked ? counter_of(sharded, part) : NULL;
 
 		if (counter && counter->metas > 0)
-			return err_set(e, -EBUSY,
-				       "%.80s is a part of sharded content, which is removed as a "
-				       "whole: unpin %.80s",
-				       cid_text(copy_cid(p, x, &part)).s,
-				       cid_text(copy_cid(p, find_meta(p, counter), &meta)).s);
+			return err_set(
+			    e, -EBUSY,
+			    "%.80s is a part of sharded content, which is removed as a "
+			    "whole: unpin %.80s",
+			    cid_text(copy_cid(sharded, part, &part_cid)).s,
+			    cid_text(copy_cid(sharded, find_meta(sharded, counter), &meta_cid)).s);
 	}
 	return 0;
 }
 
 /* ---- for imports ---- */
 
-int sharded_note(const struct store_txn *t, struct sharded **p)
+int sharded_note(const struct store_txn *txn, struct sharded **sharded)
 {
 	struct status_place first = { 0 };
 
-	return status_next(t, STATUS_SHARDED, &first) == 0 ? sharded_load(t, p) : 0;
+	return status_next(txn, STATUS_SHARDED, &first) == 0 ? sharded_load(txn, sharded) : 0;
 }
 
-int sharded_select_orphans(const struct store_txn *t, struct sharded *s)
+int sharded_select_orphans(const struct store_txn *txn, struct sharded *sharded)
 {
 	struct cid cid;
-	struct pin p;
+	struct pin pin;
 	int n = 0;
 
-	pin_init(&p);
-	for (struct part *x = s->v; x < s->v + s->n; x++)
-		if (x->type != TYPE_UPLOAD &&
-		    (pinset_read(t, copy_cid(s, x, &cid), &p, NULL) < 0 || p.type != x->type))
-			note_gone(s, x);
-	pin_deinit(&p);
-	for (size_t i = 0; i < s->n; i++)
-		n += is_orphan(s, &s->v[i]);
+	pin_init(&pin);
+	for (struct part *part = sharded->v; part < sharded->v + sharded->n; part++)
+		if (part->type != TYPE_UPLOAD &&
+		    (pinset_read(txn, copy_cid(sharded, part, &cid), &pin, NULL) < 0 ||
+		     pin.type != part->type))
+			note_gone(sharded, part);
+	pin_deinit(&pin);
+	for (size_t i = 0; i < sharded->n; i++)
+		n += is_orphan(sharded, &sharded->v[i]);
 	return n;
 }
 
-void sharded_free(struct sharded *p)
+void sharded_free(struct sharded *sharded)
 {
-	if (!p)
+	if (!sharded)
 		return;
-	buf_deinit(&p->cids);
-	free(p->v);
-	free(p);
+	buf_deinit(&sharded->cids);
+	free(sharded->v);
+	free(sharded);
 }

@@ -18,26 +18,26 @@
 
 struct sharded;
 
-/* Records that a change asks to unpin @stored. *p starts as NULL, and is allocated when needed.
- * Returns 1 if the caller is to unpin @stored, 0 if it is a part that can only go with its
+/* Records that a change asks to unpin @stored. *sharded starts as NULL, and is allocated when
+ * needed. Returns 1 if the caller is to unpin @stored, 0 if it is a part that can only go with its
  * meta-pin, or a negative errno. After a meta-pin, sharded_next returns its parts. */
-int sharded_unpin(const struct store_txn *t, struct sharded **p, const struct pin *stored);
+int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored);
 
 /* Returns the next part that has lost its meta-pin and must be unpinned, or NULL if none is left or
- * @p is NULL. The CID is valid until the next call. */
-const struct cid *sharded_next(struct sharded *p);
+ * @sharded is NULL. The CID is valid until the next call. */
+const struct cid *sharded_next(struct sharded *sharded);
 
 /* Checks a change after its last call of sharded_unpin. Returns 0, or -EBUSY if it asks to unpin a
- * part without the meta-pin. @p may be NULL. */
-int sharded_check(const struct sharded *p, struct err *e);
+ * part without the meta-pin. @sharded may be NULL. */
+int sharded_check(const struct sharded *sharded, struct err *e);
 
-/* Records all sharded content of the pinset in *p, before an import. Leaves *p unchanged if there
- * is none. Returns 0 or a negative errno. */
-int sharded_note(const struct store_txn *t, struct sharded **p);
+/* Records all sharded content of the pinset in *sharded, before an import. Leaves *sharded
+ * unchanged if there is none. Returns 0 or a negative errno. */
+int sharded_note(const struct store_txn *txn, struct sharded **sharded);
 
-/* Finds the parts that are still pinned after an import has removed their meta-pin. @p comes from
- * sharded_note. Returns their number; sharded_next then lists them. */
-int sharded_select_orphans(const struct store_txn *t, struct sharded *p);
+/* Finds the parts that are still pinned after an import has removed their meta-pin. @sharded comes
+ * from sharded_note. Returns their number; sharded_next then lists them. */
+int sharded_select_orphans(const struct store_txn *txn, struct sharded *sharded);
 
-/* Frees @p, which may be NULL. */
-void sharded_free(struct sharded *p);
+/* Frees @sharded, which may be NULL. */
+void sharded_free(struct sharded *sharded);

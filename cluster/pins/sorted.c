@@ -24,64 +24,66 @@ struct sorted {
 
 int sorted_new(const char *folder, struct sorted **ret)
 {
-	struct sorted *s = calloc(1, sizeof(*s));
+	struct sorted *sorted = calloc(1, sizeof(*sorted));
 
-	if (!s)
+	if (!sorted)
 		return -ENOMEM;
-	s->changes.folder = folder;
-	sorter_init(&s->keys, folder, SORT_BYTES);
-	*ret = s;
+	sorted->changes.folder = folder;
+	sorter_init(&sorted->keys, folder, SORT_BYTES);
+	*ret = sorted;
 	return 0;
 }
 
-void sorted_free(struct sorted *s)
+void sorted_free(struct sorted *sorted)
 {
-	if (!s)
+	if (!sorted)
 		return;
-	sort_merge_close(&s->merge);
-	sorter_deinit(&s->keys);
-	spool_deinit(&s->changes);
-	free(s);
+	sort_merge_close(&sorted->merge);
+	sorter_deinit(&sorted->keys);
+	spool_deinit(&sorted->changes);
+	free(sorted);
 }
 
-int sorted_add(struct sorted *s, const struct consensus_change *ch)
+int sorted_add(struct sorted *sorted, const struct consensus_change *change)
 {
-	struct sorted_head h = { .value_len = (uint32_t)ch->value.len,
-				 .cid_len = ch->cid.len,
-				 .unpin = ch->unpin };
-	uint64_t offset = s->changes.len;
+	struct sorted_head head = { .value_len = (uint32_t)change->value.len,
+				    .cid_len = change->cid.len,
+				    .unpin = change->unpin };
+	uint64_t offset = sorted->changes.len;
 	struct sortkey key;
-	int r = spool_append(&s->changes, &h, sizeof(h));
+	int r = spool_append(&sorted->changes, &head, sizeof(head));
 
 	if (r == 0)
-		r = spool_append(&s->changes, ch->cid.bytes, h.cid_len);
-	if (r == 0 && h.value_len > 0)
-		r = spool_append(&s->changes, ch->value.data, h.value_len);
-	sortkey_of_cid(ch->cid.bytes, ch->cid.len, &key);
-	return r < 0 ? r : sorter_add(&s->keys, key.bytes, key.len, offset);
+		r = spool_append(&sorted->changes, change->cid.bytes, head.cid_len);
+	if (r == 0 && head.value_len > 0)
+		r = spool_append(&sorted->changes, change->value.data, head.value_len);
+	sortkey_of_cid(change->cid.bytes, change->cid.len, &key);
+	return r < 0 ? r : sorter_add(&sorted->keys, key.bytes, key.len, offset);
 }
 
-int sorted_seal(struct sorted *s)
+int sorted_seal(struct sorted *sorted)
 {
-	int r = sorter_seal(&s->keys);
+	int r = sorter_seal(&sorted->keys);
 
-	return r < 0 ? r : sort_merge_open(&s->keys, &s->merge);
+	return r < 0 ? r : sort_merge_open(&sorted->keys, &sorted->merge);
 }
 
-int sorted_next(struct sorted *s, struct consensus_change *ret)
+int sorted_next(struct sorted *sorted, struct consensus_change *ret)
 {
 	struct sort_item item;
-	struct sorted_head h;
-	const uint8_t *p;
+	struct sorted_head head;
+	const uint8_t *record;
 
-	if (!sort_merge_next(&s->merge, &item))
+	if (!sort_merge_next(&sorted->merge, &item))
 		return 0;
-	p = s->changes.data + item.value;
-	memcpy(&h, p, sizeof(h));
-	p += sizeof(h);
-	ret->unpin = h.unpin;
-	ret->cid.len = h.cid_len;
-	memcpy(ret->cid.bytes, p, h.cid_len);
-	return h.value_len > 0 && buf_append(&ret->value, p + h.cid_len, h.value_len) < 0 ? -ENOMEM
-											  : 1;
+	record = sorted->changes.data + item.value;
+	memcpy(&head, record, sizeof(head));
+	record += sizeof(head);
+	ret->unpin = head.unpin;
+	ret->cid.len = head.cid_len;
+	memcpy(ret->cid.bytes, record, head.cid_len);
+	return head.value_len > 0 &&
+		       buf_append(&ret->value, record + head.cid_len, head.value_len) < 0
+		   ? -ENOMEM
+		   : 1;
 }

@@ -15,16 +15,16 @@ struct sorted;
  * Returns 0 or -ENOMEM. */
 int sorted_new(const char *folder, struct sorted **ret);
 
-/* Frees @s, which may be NULL, and its temporary files. */
-void sorted_free(struct sorted *s);
+/* Frees @sorted, which may be NULL, and its temporary files. */
+void sorted_free(struct sorted *sorted);
 
-/* Adds a copy of the change @ch. Returns 0 or a negative errno. */
-int sorted_add(struct sorted *s, const struct consensus_change *ch);
+/* Adds a copy of the change @change. Returns 0 or a negative errno. */
+int sorted_add(struct sorted *sorted, const struct consensus_change *change);
 
 /* Finishes the sort after the last sorted_add, so that sorted_next can be called. Returns 0 or a
  * negative errno. */
-int sorted_seal(struct sorted *s);
+int sorted_seal(struct sorted *sorted);
 
 /* Reads the next change into @ret, whose value must be empty. Returns 1, 0 after the last change,
  * or -ENOMEM. */
-int sorted_next(struct sorted *s, struct consensus_change *ret);
+int sorted_next(struct sorted *sorted, struct consensus_change *ret);

@@ -95,9 +95,9 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	return r < 0 ? r : unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
 }
 
-static int uploads_write(struct store_txn *txn, struct tracker_batch *b)
+static int uploads_write(struct store_txn *txn, struct tracker_batch *write)
 {
-	const struct upload_batch *batch = container_of(b, struct upload_batch, write);
+	const struct upload_batch *batch = container_of(write, struct upload_batch, write);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < batch->n; i++) {
@@ -201,9 +201,9 @@ static void uploads_count(struct upload_batch *batch)
 	batch->n = n;
 }
 
-static void uploads_done(struct tracker_batch *b, int status)
+static void uploads_done(struct tracker_batch *write, int status)
 {
-	struct upload_batch *batch = container_of(b, struct upload_batch, write);
+	struct upload_batch *batch = container_of(write, struct upload_batch, write);
 	struct cluster *cluster = batch->cluster;
 
 	if (status < 0)
@@ -214,9 +214,9 @@ static void uploads_done(struct tracker_batch *b, int status)
 	work_end(cluster);
 }
 
-static void uploads_start(struct mbox_msg *m)
+static void uploads_start(struct mbox_msg *msg)
 {
-	struct upload_batch *batch = container_of(m, struct upload_batch, msg);
+	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
 
 	uploads_count(batch);
 	if (!batch->cluster->tracker || batch->cluster->closing || batch->n == 0) {

@@ -25,17 +25,17 @@ struct cluster_request;
  * allocated with the options of @item. For a pin on all peers, these are the live members that hold
  * copies. An undefined CID stands for any new one. The caller frees *ret. Returns 0, or a negative
  * errno such as the one that pinning @item would cause. */
-int uploads_peers(struct cluster *c, const struct cluster_item *item, struct peerid **ret,
+int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 
 /* Records that Kubo pins these CIDs, now or soon. Each call needs a call of uploads_end with the
  * same CIDs. */
-void uploads_begin(struct cluster *c, const struct cid *cids, size_t n);
+void uploads_begin(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Ends the uploads of @cids, and hands Kubo's pins over to the tracker. A CID that is allocated to
  * this peer stays pinned, a CID that is allocated to other peers stays until they have it, and the
  * rest is unpinned. */
-void uploads_end(struct cluster *c, const struct cid *cids, size_t n);
+void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Ends the uploads of the items of @rq that have cluster_item.uploaded, whatever @status is. Every
  * CLUSTER_CHANGE calls this at its end, on the loop's thread. */
@@ -43,17 +43,17 @@ void uploads_end_request(struct cluster_request *rq, int status);
 
 /* Ends the uploads of @cids without queuing an unpin. Use it in place of uploads_end if Kubo no
  * longer pins them. */
-void uploads_forget(struct cluster *c, const struct cid *cids, size_t n);
+void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Returns whether Kubo's pin of @cid is in this peer's list of unpins, so that this peer will
  * remove it unless it is needed. Pins that other users of Kubo have made are not in that list. */
-bool uploads_owns(struct cluster *c, const struct cid *cid);
+bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */
-bool uploads_is_running(const struct cluster *c, const struct cid *cid);
+bool uploads_is_running(const struct cluster *cluster, const struct cid *cid);
 
 /* Allocates cluster.uploads, the table of running uploads. Returns 0 or -ENOMEM. */
-int uploads_new(struct cluster *c);
+int uploads_new(struct cluster *cluster);
 
 /* Frees cluster.uploads, which may be NULL. */
-void uploads_free(struct cluster *c);
+void uploads_free(struct cluster *cluster);

@@ -72,197 +72,205 @@ struct disk {
 	double surplus;      /* Bytes above the cluster's average fill level. */
 };
 
-static void copy_free(void *arg, const struct metric *m)
+static void copy_free(void *arg, const struct metric *metric)
 {
-	*(int64_t *)arg = m->valid && m->expire_ns > clock_now_ns() ? m->weight : 0;
+	*(int64_t *)arg = metric->valid && metric->expire_ns > clock_now_ns() ? metric->weight : 0;
 }
 
 static bool add_disk(void *arg, const struct metric *ping)
 {
 	json_t *doc = ping->stranger ? NULL : json_loadb(ping->value, ping->value_len, 0, NULL);
 	json_int_t total = json_integer_value(json_object_get(doc, "ipfs_storage_max"));
-	const struct disk d = { .peer = ping->peer, .total = total };
+	const struct disk disk = { .peer = ping->peer, .total = total };
 
 	json_decref(doc);
 	return total <= 0 || total >= INT64_MAX / BALANCE_PEERS_MAX ||
-	       buf_append(arg, &d, sizeof(d)) == 0;
+	       buf_append(arg, &disk, sizeof(disk)) == 0;
 }
 
 /* Lists how many bytes each member should receive from the peer @from, or from all peers if @from
  * is NULL. Returns their sum. A disk without a freespace metric counts as full. */
-static int64_t make_plan(struct cluster *c, const struct peerid *from, struct buf *ret)
+static int64_t make_plan(struct cluster *cluster, const struct peerid *from, struct buf *ret)
 {
-	struct buf disks = BUF_INIT(BALANCE_PEERS_MAX * sizeof(struct disk));
+	struct buf list = BUF_INIT(BALANCE_PEERS_MAX * sizeof(struct disk));
 	double used = 0, total = 0, given = 0, part = from ? 0 : 1;
 	int64_t sum = 0;
-	struct disk *v;
+	struct disk *disks;
 	size_t n;
 
-	if (c->monitor)
-		monitor_each(c->monitor, MONITOR_PING, clock_now_ns(), add_disk, &disks);
-	v = (void *)disks.data;
-	n = disks.len / sizeof(*v);
+	if (cluster->monitor)
+		monitor_each(cluster->monitor, MONITOR_PING, clock_now_ns(), add_disk, &list);
+	disks = (void *)list.data;
+	n = list.len / sizeof(*disks);
 	for (size_t i = 0; i < n; i++) {
-		monitor_find(c->monitor, "freespace", &v[i].peer, copy_free, &v[i].free);
-		v[i].free = v[i].free < v[i].total ? v[i].free : v[i].total;
-		used += (double)(v[i].total - v[i].free);
-		total += (double)v[i].total;
+		monitor_find(cluster->monitor, "freespace", &disks[i].peer, copy_free,
+			     &disks[i].free);
+		disks[i].free = disks[i].free < disks[i].total ? disks[i].free : disks[i].total;
+		used += (double)(disks[i].total - disks[i].free);
+		total += (double)disks[i].total;
 	}
 	for (size_t i = 0; i < n; i++) {
-		v[i].surplus = (double)(v[i].total - v[i].free) - used / total * (double)v[i].total;
-		given += v[i].surplus > 0 ? v[i].surplus : 0;
+		disks[i].surplus = (double)(disks[i].total - disks[i].free) -
+				   used / total * (double)disks[i].total;
+		given += disks[i].surplus > 0 ? disks[i].surplus : 0;
 	}
 	for (size_t i = 0; i < n; i++)
-		if (from && v[i].surplus > 0 && peerid_equal(from, &v[i].peer))
-			part = v[i].surplus / given;
+		if (from && disks[i].surplus > 0 && peerid_equal(from, &disks[i].peer))
+			part = disks[i].surplus / given;
 	for (size_t i = 0; i < n; i++) {
-		const struct peer_entry share = { v[i].peer, (int64_t)(-v[i].surplus * part), 0 };
+		const struct peer_entry share = { disks[i].peer,
+						  (int64_t)(-disks[i].surplus * part), 0 };
 
 		if (share.number > 0 && buf_append(ret, &share, sizeof(share)) == 0)
 			sum += share.number;
 	}
-	buf_deinit(&disks);
+	buf_deinit(&list);
 	return sum;
 }
 
-static bool add_left(void *arg, const struct metric *m)
+static bool add_left(void *arg, const struct metric *metric)
 {
-	*(int64_t *)arg += m->stranger ? 0 : m->weight;
+	*(int64_t *)arg += metric->stranger ? 0 : metric->weight;
 	return true;
 }
 
-void cluster_balance(struct cluster *c, struct cluster_balance *ret)
+void cluster_balance(struct cluster *cluster, struct cluster_balance *ret)
 {
 	struct buf shares = BUF_INIT(BALANCE_PEERS_MAX * sizeof(struct peer_entry));
-	int64_t mark = marks_time(c->monitor, MARK_BALANCE, &marks_cluster);
+	int64_t mark = marks_time(cluster->monitor, MARK_BALANCE, &marks_cluster);
 
 	*ret = (struct cluster_balance){ 0 };
 	if (mark > 0)
-		monitor_each(c->monitor, LEFT_METRIC, clock_now_ns(), add_left, &ret->bytes);
+		monitor_each(cluster->monitor, LEFT_METRIC, clock_now_ns(), add_left, &ret->bytes);
 	ret->running = ret->bytes > 0 || (mark > 0 && clock_now_s() - mark < LEARN_S);
 	if (!ret->running)
-		ret->bytes = make_plan(c, NULL, &shares);
+		ret->bytes = make_plan(cluster, NULL, &shares);
 	buf_deinit(&shares);
 }
 
 /* ---- the plan of this peer ---- */
 
-static int64_t bytes_left(const struct balance *b)
+static int64_t bytes_left(const struct balance *balance)
 {
 	int64_t sum = 0;
 	size_t n;
-	const struct peer_entry *v = peer_list(&b->plan, &n);
+	const struct peer_entry *entries = peer_list(&balance->plan, &n);
 
 	for (size_t i = 0; i < n; i++)
-		sum += v[i].number;
+		sum += entries[i].number;
 	return sum;
 }
 
 /* Saves the plan, and tells the others how much is left. */
-static void plan_changed(struct cluster *c)
+static void plan_changed(struct cluster *cluster)
 {
-	int64_t left = bytes_left(c->balance);
-	const struct metric m = { .name = LEFT_METRIC,
-				  .name_len = strlen(LEFT_METRIC),
-				  .peer = c->opt.self,
-				  .weight = left,
-				  .expire_ns = clock_now_ns() + MONITOR_TTL_MAX_NS,
-				  .valid = left > 0 };
+	int64_t left = bytes_left(cluster->balance);
+	const struct metric metric = { .name = LEFT_METRIC,
+				       .name_len = strlen(LEFT_METRIC),
+				       .peer = cluster->opt.self,
+				       .weight = left,
+				       .expire_ns = clock_now_ns() + MONITOR_TTL_MAX_NS,
+				       .valid = left > 0 };
 
-	peer_list_save(c, BALANCE_FILE, &c->balance->plan);
-	c->balance->unsaved = false;
-	members_publish(c->members, &m);
+	peer_list_save(cluster, BALANCE_FILE, &cluster->balance->plan);
+	cluster->balance->unsaved = false;
+	members_publish(cluster->members, &metric);
 }
 
 /* Ends a scan of the pinset. Another scan follows if this one has moved pins and enough bytes are
  * left. */
-static void end_search(struct cluster *c)
+static void end_search(struct cluster *cluster)
 {
-	struct balance *b = c->balance;
-	struct tracker_kubo k;
+	struct balance *balance = cluster->balance;
+	struct tracker_kubo kubo;
 
-	tracker_kubo(c->tracker, &k);
-	if (!b->moved || bytes_left(b) < (int64_t)(k.repo.storage_max / ENOUGH_SHARE)) {
-		b->plan.len = sizeof(struct peer_entry); /* Keep only the time of the command. */
-		plan_changed(c);
+	tracker_kubo(cluster->tracker, &kubo);
+	if (!balance->moved ||
+	    bytes_left(balance) < (int64_t)(kubo.repo.storage_max / ENOUGH_SHARE)) {
+		/* Keep only the time of the command. */
+		balance->plan.len = sizeof(struct peer_entry);
+		plan_changed(cluster);
 		log_info("the disk of this peer is balanced");
 	}
-	b->after = 0;
-	b->moved = false;
+	balance->after = 0;
+	balance->moved = false;
 }
 
 /* Returns whether the disk sizes of all members should be known by now. */
-static bool can_plan(const struct cluster *c)
+static bool can_plan(const struct cluster *cluster)
 {
-	struct tracker_kubo k;
+	struct tracker_kubo kubo;
 
-	tracker_kubo(c->tracker, &k);
-	return k.repo_known && repin_is_settled(c);
+	tracker_kubo(cluster->tracker, &kubo);
+	return kubo.repo_known && repin_is_settled(cluster);
 }
 
 /* Makes a new plan if the balance command has changed. A missing mark (time 0) keeps the plan,
  * because after a crash the mark has to be learnt again from other members. */
-static void learn_mark(struct cluster *c)
+static void learn_mark(struct cluster *cluster)
 {
-	struct balance *b = c->balance;
-	const struct peer_entry *known = peer_list_find(&b->plan, &marks_cluster);
+	struct balance *balance = cluster->balance;
+	const struct peer_entry *known = peer_list_find(&balance->plan, &marks_cluster);
 	const struct peer_entry mark = { .peer = marks_cluster,
-					 .time_s =
-					     marks_time(c->monitor, MARK_BALANCE, &marks_cluster) };
+					 .time_s = marks_time(cluster->monitor, MARK_BALANCE,
+							      &marks_cluster) };
 	/* Ignore an old command, so that a new member does not repeat a finished balancing. */
 	bool wanted = mark.time_s > 0 && clock_now_s() - mark.time_s < OLD_S;
 
-	if (mark.time_s == 0 || (known && known->time_s == mark.time_s) || (wanted && !can_plan(c)))
+	if (mark.time_s == 0 || (known && known->time_s == mark.time_s) ||
+	    (wanted && !can_plan(cluster)))
 		return;
-	buf_reset(&b->plan);
-	buf_append(&b->plan, &mark, sizeof(mark));
+	buf_reset(&balance->plan);
+	buf_append(&balance->plan, &mark, sizeof(mark));
 	if (wanted)
 		log_info("%" PRId64 " bytes are to move to emptier disks",
-			 make_plan(c, &c->opt.self, &b->plan));
-	b->after = 0;
-	b->moved = false;
-	plan_changed(c);
+			 make_plan(cluster, &cluster->opt.self, &balance->plan));
+	balance->after = 0;
+	balance->moved = false;
+	plan_changed(cluster);
 }
 
 /* ---- pins that move ---- */
 
-static bool has_room(struct cluster *c, const struct peerid *peer, int64_t size)
+static bool has_room(struct cluster *cluster, const struct peerid *peer, int64_t size)
 {
-	const struct peer_entry *share = peer_list_find(&c->balance->plan, peer);
+	const struct peer_entry *share = peer_list_find(&cluster->balance->plan, peer);
 	int64_t free = 0;
 
-	monitor_find(c->monitor, "freespace", peer, copy_free, &free);
+	monitor_find(cluster->monitor, "freespace", peer, copy_free, &free);
 	return share && share->number >= size && free / SPARE_SHARE * (SPARE_SHARE - 1) >= size;
 }
 
 /* Returns a request that moves this peer's allocation of the pin to a member with room, without
  * spreading the copies over fewer groups. Returns NULL if no member fits. */
-static struct cluster_request *choose_peer(struct cluster *c, const struct candidates_view *all)
+static struct cluster_request *choose_peer(struct cluster *cluster,
+					   const struct candidates_view *all)
 {
-	struct balance *b = c->balance;
-	const struct pin *p = &b->pin;
+	struct balance *balance = cluster->balance;
+	const struct pin *pin = &balance->pin;
 	struct peerid *others = calloc(all->n_members + 1, sizeof(*others)), *chosen = NULL;
-	struct alloc_request rq = { .cid = &p->cid,
-				    .max = (int32_t)p->n_allocations,
-				    .holders = p->allocations,
-				    .n_holders = p->n_allocations,
+	struct alloc_request rq = { .cid = &pin->cid,
+				    .max = (int32_t)pin->n_allocations,
+				    .holders = pin->allocations,
+				    .n_holders = pin->n_allocations,
 				    .excluded = others };
 	struct cluster_request *change = NULL;
 	size_t n = 0;
 
 	if (!others)
 		return NULL;
-	others[rq.n_excluded++] = c->opt.self;
+	others[rq.n_excluded++] = cluster->opt.self;
 	for (size_t i = 0; i < all->n_peers; i++)
-		if (!peerid_is_among(p->allocations, p->n_allocations, &all->peers[i].peer) &&
-		    !has_room(c, &all->peers[i].peer, b->size))
+		if (!peerid_is_among(pin->allocations, pin->n_allocations, &all->peers[i].peer) &&
+		    !has_room(cluster, &all->peers[i].peer, balance->size))
 			others[rq.n_excluded++] = all->peers[i].peer;
-	if (alloc_pick(all, &rq, &chosen, &n, NULL) == 0 && n == p->n_allocations &&
-	    alloc_groups(all, chosen, n) >= alloc_groups(all, p->allocations, n))
+	if (alloc_pick(all, &rq, &chosen, &n, NULL) == 0 && n == pin->n_allocations &&
+	    alloc_groups(all, chosen, n) >= alloc_groups(all, pin->allocations, n))
 		change = cluster_change_new(1);
 	if (change) {
-		b->to = peer_list_find(&b->plan, &chosen[n - 1]);
-		if (pinning_leave_to(&change->items[0].pin, &p->cid, p->timestamp, chosen, n) < 0) {
+		balance->to = peer_list_find(&balance->plan, &chosen[n - 1]);
+		if (pinning_leave_to(&change->items[0].pin, &pin->cid, pin->timestamp, chosen, n) <
+		    0) {
 			cluster_request_free(change);
 			change = NULL;
 		}
@@ -272,144 +280,148 @@ static struct cluster_request *choose_peer(struct cluster *c, const struct candi
 	return change;
 }
 
-static void move_next(struct cluster *c);
+static void move_next(struct cluster *cluster);
 
 static void on_moved(struct cluster_request *change, int status)
 {
-	struct cluster *c = change->arg;
-	struct balance *b = c->balance;
+	struct cluster *cluster = change->arg;
+	struct balance *balance = cluster->balance;
 	/* The pin does not move if another change has modified it meanwhile. */
 	bool moved = cluster_change_of(change)->op.n_changes > 0;
 
-	if (status < 0 && !c->closing)
+	if (status < 0 && !cluster->closing)
 		log_warn("could not move a pin to an emptier disk: %s", change->error.msg);
 	cluster_request_free(change);
-	b->change = NULL;
+	balance->change = NULL;
 	if (status == 0 && moved) {
-		b->to->number -= b->size;
-		b->kept[b->n_kept++] = b->serial;
-		b->moved = b->unsaved = true;
+		balance->to->number -= balance->size;
+		balance->kept[balance->n_kept++] = balance->serial;
+		balance->moved = balance->unsaved = true;
 	}
 	if (status == 0)
-		move_next(c);
+		move_next(cluster);
 }
 
 static void on_size(void *arg, int status, uint64_t size, bool folder, const struct err *e)
 {
-	struct cluster *c = arg;
-	struct balance *b = c->balance;
+	struct cluster *cluster = arg;
+	struct balance *balance = cluster->balance;
 	struct candidates_view *view;
 
-	list_del(&b->ask.item);
-	b->ask.call = NULL;
-	if (status == 0 && size < INT64_MAX && !c->closing && cluster_candidates(c, &view) == 0) {
-		b->size = (int64_t)size;
-		b->change = choose_peer(c, view);
+	list_del(&balance->ask.item);
+	balance->ask.call = NULL;
+	if (status == 0 && size < INT64_MAX && !cluster->closing &&
+	    cluster_candidates(cluster, &view) == 0) {
+		balance->size = (int64_t)size;
+		balance->change = choose_peer(cluster, view);
 		candidates_view_free(view);
 	}
-	if (b->change) {
-		cluster_change_of(b->change)->kind = CHANGE_REPIN;
-		b->change->done = on_moved;
-		b->change->arg = c;
-		cluster_post(c, b->change);
+	if (balance->change) {
+		cluster_change_of(balance->change)->kind = CHANGE_REPIN;
+		balance->change->done = on_moved;
+		balance->change->arg = cluster;
+		cluster_post(cluster, balance->change);
 	} else {
-		move_next(c);
+		move_next(cluster);
 	}
-	work_end(c);
+	work_end(cluster);
 }
 
-static bool may_move(const struct cluster *c, const struct store_txn *t, const struct pin_row *row,
-		     const struct pin *p)
+static bool may_move(const struct cluster *cluster, const struct store_txn *txn,
+		     const struct pin_row *row, const struct pin *pin)
 {
 	struct status_row status;
 
-	return pinning_has_copies(p) && p->type == PIN_TYPE_DATA &&
-	       peerid_is_among(p->allocations, p->n_allocations, &c->opt.self) &&
-	       status_get(t, row->serial, &status) == 0 && status.status == STATUS_PINNED;
+	return pinning_has_copies(pin) && pin->type == PIN_TYPE_DATA &&
+	       peerid_is_among(pin->allocations, pin->n_allocations, &cluster->opt.self) &&
+	       status_get(txn, row->serial, &status) == 0 && status.status == STATUS_PINNED;
 }
 
 /* Searches for the next movable pin. Returns 1 if it found one, 0 if the search must continue
  * later, or -ENOENT at the end of the pinset. */
-static int select_pin(struct cluster *c, const struct store_txn *t)
+static int select_pin(struct cluster *cluster, const struct store_txn *txn)
 {
-	struct balance *b = c->balance;
-	struct pinset_iter it;
+	struct balance *balance = cluster->balance;
+	struct pinset_iter iter;
 	struct pin_row row;
-	int r = pinset_iter_serials(t, b->after, &it);
+	int r = pinset_iter_serials(txn, balance->after, &iter);
 
 	if (r < 0)
 		return r;
 	for (int i = 0; r == 0 && i < SCANNED_MAX; i++) {
-		r = pinset_next(&it, &row);
+		r = pinset_next(&iter, &row);
 		if (r < 0)
 			break;
-		b->after = b->serial = row.serial;
-		r = pinset_decode(&row, &b->pin, NULL) == 0 && may_move(c, t, &row, &b->pin);
+		balance->after = balance->serial = row.serial;
+		r = pinset_decode(&row, &balance->pin, NULL) == 0 &&
+		    may_move(cluster, txn, &row, &balance->pin);
 	}
-	pinset_iter_end(&it);
+	pinset_iter_end(&iter);
 	return r;
 }
 
 /* Forgets the pins that have moved and whose copies here were released. */
-static void forget_released(struct cluster *c, const struct store_txn *t)
+static void forget_released(struct cluster *cluster, const struct store_txn *txn)
 {
-	struct balance *b = c->balance;
+	struct balance *balance = cluster->balance;
 	size_t n = 0;
 
-	for (size_t i = 0; i < b->n_kept; i++) {
+	for (size_t i = 0; i < balance->n_kept; i++) {
 		struct status_row status;
 		struct pin_row row;
 
-		if (pinset_row(t, b->kept[i], &row) == 0 &&
-		    status_get(t, b->kept[i], &status) == 0 &&
-		    pinset_decode(&row, &b->pin, NULL) == 0 && !pin_is_for(&b->pin, &c->opt.self) &&
+		if (pinset_row(txn, balance->kept[i], &row) == 0 &&
+		    status_get(txn, balance->kept[i], &status) == 0 &&
+		    pinset_decode(&row, &balance->pin, NULL) == 0 &&
+		    !pin_is_for(&balance->pin, &cluster->opt.self) &&
 		    (status.held || status.status == STATUS_PINNED))
-			b->kept[n++] = b->kept[i];
+			balance->kept[n++] = balance->kept[i];
 	}
-	b->n_kept = n;
+	balance->n_kept = n;
 }
 
 /* Asks Kubo for the size of the next pin that can move, unless the command has been withdrawn. */
-static void move_next(struct cluster *c)
+static void move_next(struct cluster *cluster)
 {
-	struct balance *b = c->balance;
-	struct store_txn *t;
+	struct balance *balance = cluster->balance;
+	struct store_txn *txn;
 	int r = 0;
 
-	if (c->closing)
+	if (cluster->closing)
 		return;
-	learn_mark(c);
-	if (bytes_left(b) == 0 || store_read(c->opt.store, &t) < 0)
+	learn_mark(cluster);
+	if (bytes_left(balance) == 0 || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	forget_released(c, t);
-	if (b->n_kept < AT_ONCE)
-		r = select_pin(c, t);
-	store_read_end(t);
+	forget_released(cluster, txn);
+	if (balance->n_kept < AT_ONCE)
+		r = select_pin(cluster, txn);
+	store_read_end(txn);
 	if (r == -ENOENT)
-		end_search(c);
-	if (r == 1 && kubo_size(c->opt.kubo, &b->pin.cid, on_size, c, &b->ask.call) == 0) {
-		work_begin(c);
-		list_add_tail(&c->kubo_asks, &b->ask.item);
+		end_search(cluster);
+	if (r == 1 && kubo_size(cluster->opt.kubo, &balance->pin.cid, on_size, cluster,
+				&balance->ask.call) == 0) {
+		work_begin(cluster);
+		list_add_tail(&cluster->kubo_asks, &balance->ask.item);
 	}
 }
 
 /* ---- the command ---- */
 
-void balance_tick(struct cluster *c)
+void balance_tick(struct cluster *cluster)
 {
-	struct balance *b = c->balance;
+	struct balance *balance = cluster->balance;
 
-	if (!c->members || !c->tracker || c->opt.config->follower_mode)
+	if (!cluster->members || !cluster->tracker || cluster->opt.config->follower_mode)
 		return;
-	if (b->unsaved)
-		plan_changed(c);
-	if (!b->change && !b->ask.call)
-		move_next(c);
+	if (balance->unsaved)
+		plan_changed(cluster);
+	if (!balance->change && !balance->ask.call)
+		move_next(cluster);
 }
 
 void balance_start(struct cluster_request *rq)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 	const char *command = rq->balance.command;
 	bool on = strcmp(command, "1") == 0;
 	int r = 0;
@@ -420,35 +432,35 @@ void balance_start(struct cluster_request *rq)
 	}
 	if (!on && strcmp(command, "0") != 0)
 		r = err_set(&rq->error, -EINVAL, "write 1 to balance the disks, or 0 to stop");
-	else if (!c->members)
+	else if (!cluster->members)
 		r = err_set(&rq->error, -EROFS, "this peer is not connected to others");
-	else if (c->opt.config->follower_mode)
+	else if (cluster->opt.config->follower_mode)
 		r = err_set(&rq->error, -EROFS, "this peer is in follower mode");
 	else
-		marks_set(c, MARK_BALANCE, &marks_cluster, false);
+		marks_set(cluster, MARK_BALANCE, &marks_cluster, false);
 	if (r == 0 && on) /* The mark was cleared above, so a repeated command starts again. */
-		marks_set(c, MARK_BALANCE, &marks_cluster, true);
+		marks_set(cluster, MARK_BALANCE, &marks_cluster, true);
 	request_end_audited(rq, "balance", "order", command, r);
 }
 
-int balance_new(struct cluster *c)
+int balance_new(struct cluster *cluster)
 {
-	c->balance = calloc(1, sizeof(*c->balance));
-	if (!c->balance)
+	cluster->balance = calloc(1, sizeof(*cluster->balance));
+	if (!cluster->balance)
 		return -ENOMEM;
-	pin_init(&c->balance->pin);
-	buf_init(&c->balance->plan, (BALANCE_PEERS_MAX + 1) * sizeof(struct peer_entry));
-	peer_list_load(c, BALANCE_FILE, &c->balance->plan);
+	pin_init(&cluster->balance->pin);
+	buf_init(&cluster->balance->plan, (BALANCE_PEERS_MAX + 1) * sizeof(struct peer_entry));
+	peer_list_load(cluster, BALANCE_FILE, &cluster->balance->plan);
 	return 0;
 }
 
-void balance_free(struct cluster *c)
+void balance_free(struct cluster *cluster)
 {
-	if (c->balance) {
-		if (c->balance->unsaved)
-			peer_list_save(c, BALANCE_FILE, &c->balance->plan);
-		pin_deinit(&c->balance->pin);
-		buf_deinit(&c->balance->plan);
+	if (cluster->balance) {
+		if (cluster->balance->unsaved)
+			peer_list_save(cluster, BALANCE_FILE, &cluster->balance->plan);
+		pin_deinit(&cluster->balance->pin);
+		buf_deinit(&cluster->balance->plan);
 	}
-	free(c->balance);
+	free(cluster->balance);
 }

@@ -17,4 +17,4 @@ struct cluster_balance {
 };
 
 /* Fills *ret with the progress of balancing in the whole cluster. Any thread may call it. */
-void cluster_balance(struct cluster *c, struct cluster_balance *ret);
+void cluster_balance(struct cluster *cluster, struct cluster_balance *ret);

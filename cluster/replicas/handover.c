@@ -60,216 +60,219 @@ struct handover {
 	struct pin pin; /* scratch memory, used by one thread at a time */
 };
 
-static bool is_replaced(const struct confirm *q)
+static bool is_replaced(const struct confirm *question)
 {
-	return q->pinned >= q->needed && q->missing == 0;
+	return question->pinned >= question->needed && question->missing == 0;
 }
 
 /* ---- writer's thread ---- */
 
 /* Returns whether the pin is still allocated to the peers that were queried. */
-static bool is_as_asked(const struct store_txn *t, const struct confirm *q, struct pin *pin)
+static bool is_as_asked(const struct store_txn *txn, const struct confirm *question,
+			struct pin *pin)
 {
 	struct pin_row row;
 
-	if (pinset_row(t, q->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0)
+	if (pinset_row(txn, question->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0)
 		return false;
-	if (q->everywhere)
+	if (question->everywhere)
 		return pin_is_for_all(pin);
-	if (pin->replication_min > q->needed || pin->n_allocations != q->n_holders)
+	if (pin->replication_min > question->needed || pin->n_allocations != question->n_holders)
 		return false;
-	for (size_t i = 0; i < q->n_holders; i++)
-		if (!peerid_equal(&pin->allocations[i], &q->holders[i]))
+	for (size_t i = 0; i < question->n_holders; i++)
+		if (!peerid_equal(&pin->allocations[i], &question->holders[i]))
 			return false;
 	return true;
 }
 
-static int handover_release(struct store_txn *t, struct tracker_batch *b)
+static int handover_release(struct store_txn *txn, struct tracker_batch *batch)
 {
-	struct handover *h = container_of(b, struct handover, batch);
+	struct handover *handover = container_of(batch, struct handover, batch);
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < h->group.n; i++) {
-		const struct confirm *q = &h->group.v[i];
+	for (size_t i = 0; r == 0 && i < handover->group.n; i++) {
+		const struct confirm *question = &handover->group.v[i];
 
-		if (is_replaced(q) && is_as_asked(t, q, &h->pin))
-			r = tracker_release(t, q->serial, &q->cid, !q->shared);
+		if (is_replaced(question) && is_as_asked(txn, question, &handover->pin))
+			r = tracker_release(txn, question->serial, &question->cid,
+					    !question->shared);
 	}
 	return r;
 }
 
 /* ---- loop's thread ---- */
 
-void cluster_kept(struct cluster *c, struct cluster_kept *ret)
+void cluster_kept(struct cluster *cluster, struct cluster_kept *ret)
 {
-	pthread_mutex_lock(&c->lock);
-	*ret = c->handover->published;
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	*ret = cluster->handover->published;
+	pthread_mutex_unlock(&cluster->lock);
 }
 
-static void handover_count(struct handover *h, const struct confirm *q)
+static void handover_count(struct handover *handover, const struct confirm *question)
 {
-	int64_t interval_ms = h->c->opt.config->pin_recover_interval_ms;
-	struct cluster_kept *f = &h->found;
+	int64_t interval_ms = handover->c->opt.config->pin_recover_interval_ms;
+	struct cluster_kept *found = &handover->found;
 
-	if (is_replaced(q))
+	if (is_replaced(question))
 		return;
-	if ((int64_t)(q->n_holders - q->refused) < q->needed) {
-		if (q->time < interval_ms)
+	if ((int64_t)(question->n_holders - question->refused) < question->needed) {
+		if (question->time < interval_ms)
 			return;
-		f->refused++;
-		f->refusing = q->refusing;
-	} else if (q->time >= LATE_INTERVALS * interval_ms && interval_ms > 0) {
-		f->late++;
+		found->refused++;
+		found->refusing = question->refusing;
+	} else if (question->time >= LATE_INTERVALS * interval_ms && interval_ms > 0) {
+		found->late++;
 	}
 }
 
 /* Publishes the result of a pass for health/problems. */
-static void handover_publish(struct handover *h)
+static void handover_publish(struct handover *handover)
 {
-	pthread_mutex_lock(&h->c->lock);
-	h->published = h->found;
-	pthread_mutex_unlock(&h->c->lock);
-	h->found = (struct cluster_kept){ 0 };
+	pthread_mutex_lock(&handover->c->lock);
+	handover->published = handover->found;
+	pthread_mutex_unlock(&handover->c->lock);
+	handover->found = (struct cluster_kept){ 0 };
 }
 
-static void end_pass(struct handover *h)
+static void end_pass(struct handover *handover)
 {
-	int64_t now = clock_mono_ms(), rest = REST_SHARE * (now - h->began_ms);
+	int64_t now = clock_mono_ms(), rest = REST_SHARE * (now - handover->began_ms);
 
 	if (rest < REST_MIN_MS)
 		rest = REST_MIN_MS;
-	h->next_ms = now + (rest < REST_MAX_MS ? rest : REST_MAX_MS);
-	h->after = 0;
+	handover->next_ms = now + (rest < REST_MAX_MS ? rest : REST_MAX_MS);
+	handover->after = 0;
 }
 
-static void released(struct tracker_batch *b, int status)
+static void released(struct tracker_batch *batch, int status)
 {
-	struct handover *h = container_of(b, struct handover, batch);
+	struct handover *handover = container_of(batch, struct handover, batch);
 
 	if (status < 0)
 		log_warn("could not release copies of reallocated pins: %s; retrying",
 			 strerror(-status));
-	confirms_clear(&h->group);
+	confirms_clear(&handover->group);
 	if (status == 0)
-		handover_tick(h->c);
+		handover_tick(handover->c);
 }
 
 /* Starts to release the copies of the group that enough holders have confirmed. Returns false if
  * there are none. */
-static bool end_group(struct handover *h)
+static bool end_group(struct handover *handover)
 {
 	bool any = false;
 
-	for (size_t i = 0; i < h->group.n; i++) {
-		any |= is_replaced(&h->group.v[i]);
-		handover_count(h, &h->group.v[i]);
+	for (size_t i = 0; i < handover->group.n; i++) {
+		any |= is_replaced(&handover->group.v[i]);
+		handover_count(handover, &handover->group.v[i]);
 	}
-	if (h->after == 0) /* this was the last group of the pass */
-		handover_publish(h);
-	if (any && !h->c->closing) {
-		h->batch.fn = handover_release;
-		h->batch.done = released;
-		tracker_submit(h->c->tracker, &h->batch);
+	if (handover->after == 0) /* this was the last group of the pass */
+		handover_publish(handover);
+	if (any && !handover->c->closing) {
+		handover->batch.fn = handover_release;
+		handover->batch.done = released;
+		tracker_submit(handover->c->tracker, &handover->batch);
 		return true;
 	}
-	confirms_clear(&h->group);
+	confirms_clear(&handover->group);
 	return false;
 }
 
 static void on_answered(void *arg)
 {
-	struct handover *h = arg;
+	struct handover *handover = arg;
 
-	if (!end_group(h))
-		handover_tick(h->c);
+	if (!end_group(handover))
+		handover_tick(handover->c);
 }
 
 /* Reads the next kept copy, and adds it to the group if it has enough holders. Returns -ENOENT
  * after the last copy. */
-static int next_copy(struct handover *h, const struct store_txn *t)
+static int next_copy(struct handover *handover, const struct store_txn *txn)
 {
-	struct confirm *q;
-	struct pin *pin = &h->pin;
+	struct confirm *question;
+	struct pin *pin = &handover->pin;
 	struct status_row status;
 	struct pin_row row;
-	int r = tracker_next_kept(t, h->after, &h->after);
+	int r = tracker_next_kept(txn, handover->after, &handover->after);
 
 	if (r < 0)
 		return r;
-	if (pinset_row(t, h->after, &row) < 0 || status_get(t, h->after, &status) < 0 ||
-	    pinset_decode(&row, pin, NULL) < 0 ||
+	if (pinset_row(txn, handover->after, &row) < 0 ||
+	    status_get(txn, handover->after, &status) < 0 || pinset_decode(&row, pin, NULL) < 0 ||
 	    pin->replication_min > (int64_t)pin->n_allocations)
 		return 0;
-	q = confirms_add_pin(&h->group, h->c, pin);
-	if (!q)
+	question = confirms_add_pin(&handover->group, handover->c, pin);
+	if (!question)
 		return 0; /* the next pass tries again */
-	q->serial = row.serial;
-	q->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
+	question->serial = row.serial;
+	question->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
 	return 0;
 }
 
-static int handover_collect(struct handover *h)
+static int handover_collect(struct handover *handover)
 {
-	struct store_txn *t;
-	int r = store_read(h->c->opt.store, &t);
+	struct store_txn *txn;
+	int r = store_read(handover->c->opt.store, &txn);
 
 	if (r < 0)
 		return r;
-	for (int n = 0; r == 0 && n < READ_MAX && h->group.n < CONFIRMS_MAX; n++)
-		r = next_copy(h, t);
-	store_read_end(t);
+	for (int n = 0; r == 0 && n < READ_MAX && handover->group.n < CONFIRMS_MAX; n++)
+		r = next_copy(handover, txn);
+	store_read_end(txn);
 	return r;
 }
 
-static void ask_some(struct handover *h)
+static void ask_some(struct handover *handover)
 {
-	assert(h->group.n == 0);
-	if (handover_collect(h) < 0)
-		end_pass(h);
-	if (!confirms_ask(&h->group, h->c, on_answered, h))
-		end_group(h); /* No peer has to be queried. The next tick continues the pass. */
+	assert(handover->group.n == 0);
+	if (handover_collect(handover) < 0)
+		end_pass(handover);
+	if (!confirms_ask(&handover->group, handover->c, on_answered, handover))
+		/* No peer has to be queried. The next tick continues the pass. */
+		end_group(handover);
 }
 
 /* Returns whether copies may be released now. Kubo must be up to unpin them at once, because the
  * confirmations of other peers can become stale. A retired peer does not wait for its Kubo. */
-static bool can_release(const struct cluster *c)
+static bool can_release(const struct cluster *cluster)
 {
 	struct tracker_kubo kubo;
 
-	tracker_kubo(c->tracker, &kubo);
-	return kubo.up || marks_has(c->monitor, MARK_RETIRED, &c->opt.self);
+	tracker_kubo(cluster->tracker, &kubo);
+	return kubo.up || marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self);
 }
 
-void handover_tick(struct cluster *c)
+void handover_tick(struct cluster *cluster)
 {
-	struct handover *h = c->handover;
+	struct handover *handover = cluster->handover;
 
-	if (!c->tracker || !c->rpc || c->closing || h->group.n > 0 ||
-	    clock_mono_ms() < h->next_ms || !can_release(c))
+	if (!cluster->tracker || !cluster->rpc || cluster->closing || handover->group.n > 0 ||
+	    clock_mono_ms() < handover->next_ms || !can_release(cluster))
 		return;
-	if (h->after == 0)
-		h->began_ms = clock_mono_ms();
-	ask_some(h);
+	if (handover->after == 0)
+		handover->began_ms = clock_mono_ms();
+	ask_some(handover);
 }
 
-int handover_new(struct cluster *c)
+int handover_new(struct cluster *cluster)
 {
-	c->handover = calloc(1, sizeof(*c->handover));
-	if (!c->handover)
+	cluster->handover = calloc(1, sizeof(*cluster->handover));
+	if (!cluster->handover)
 		return -ENOMEM;
-	c->handover->c = c;
-	pin_init(&c->handover->pin);
+	cluster->handover->c = cluster;
+	pin_init(&cluster->handover->pin);
 	return 0;
 }
 
-void handover_free(struct cluster *c)
+void handover_free(struct cluster *cluster)
 {
-	if (!c->handover)
+	if (!cluster->handover)
 		return;
-	confirms_clear(&c->handover->group);
-	pin_deinit(&c->handover->pin);
-	free(c->handover);
+	confirms_clear(&cluster->handover->group);
+	pin_deinit(&cluster->handover->pin);
+	free(cluster->handover);
 }
 
 /* ---- release by an operator ---- */
@@ -280,52 +283,52 @@ struct release {
 	struct cid cid;
 };
 
-static int release_one(struct store_txn *t, struct tracker_batch *b)
+static int release_one(struct store_txn *txn, struct tracker_batch *batch)
 {
-	const struct release *x = container_of(b, struct release, batch);
+	const struct release *release = container_of(batch, struct release, batch);
 	uint64_t kept = 0;
 	struct pin_row row;
-	int r = pinset_find(t, &x->cid, &row);
+	int r = pinset_find(txn, &release->cid, &row);
 
 	if (r == 0)
-		r = tracker_next_kept(t, row.serial - 1, &kept);
+		r = tracker_next_kept(txn, row.serial - 1, &kept);
 	if (r == 0 && kept != row.serial)
 		r = -ENOENT;
 	if (r == -ENOENT)
-		return notes_release(t, &x->cid);
-	return r < 0 ? r : tracker_release(t, row.serial, &x->cid, true);
+		return notes_release(txn, &release->cid);
+	return r < 0 ? r : tracker_release(txn, row.serial, &release->cid, true);
 }
 
-static void release_done(struct tracker_batch *b, int status)
+static void release_done(struct tracker_batch *batch, int status)
 {
-	struct release *x = container_of(b, struct release, batch);
-	struct cluster_request *rq = x->rq;
+	struct release *release = container_of(batch, struct release, batch);
+	struct cluster_request *rq = release->rq;
 
 	if (status == -ENOENT)
 		err_set(&rq->error, status,
 			"no copy of %s is kept here for other peers; ipfs/kept lists those "
 			"that are",
 			rq->release.cid_text);
-	free(x);
+	free(release);
 	request_end_audited(rq, "release", "cid", rq->release.cid_text, status);
 }
 
 void release_start(struct cluster_request *rq)
 {
-	struct cluster *c = rq->cluster;
-	struct release *x = calloc(1, sizeof(*x));
+	struct cluster *cluster = rq->cluster;
+	struct release *release = calloc(1, sizeof(*release));
 	const char *text = rq->release.cid_text;
-	int r = x ? cid_text_parse(text, strlen(text), &x->cid, &rq->error) : -ENOMEM;
+	int r = release ? cid_text_parse(text, strlen(text), &release->cid, &rq->error) : -ENOMEM;
 
-	if (r == 0 && !c->tracker)
+	if (r == 0 && !cluster->tracker)
 		r = err_set(&rq->error, -EROFS, "this peer is offline and does not use Kubo");
 	if (r < 0) {
-		free(x);
+		free(release);
 		request_end(rq, r);
 		return;
 	}
-	x->rq = rq;
-	x->batch.fn = release_one;
-	x->batch.done = release_done;
-	tracker_submit(c->tracker, &x->batch);
+	release->rq = rq;
+	release->batch.fn = release_one;
+	release->batch.done = release_done;
+	tracker_submit(cluster->tracker, &release->batch);
 }

@@ -21,4 +21,4 @@ struct cluster_kept {
 };
 
 /* Copies the counts of stalled handovers to *ret. Any thread may call it. */
-void cluster_kept(struct cluster *c, struct cluster_kept *ret);
+void cluster_kept(struct cluster *cluster, struct cluster_kept *ret);

@@ -11,17 +11,17 @@
 #include "cluster/tracker/tracker.h"
 #include "types/pin.h"
 
-int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial,
+int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e)
 {
 	struct status_row status;
-	const int r = status_get(t, serial, &status);
+	const int r = status_get(txn, serial, &status);
 
 	if (r < 0 || status.status != STATUS_REMOTE)
 		return r;
 	switch (tracker_kept_state(&status)) {
 	case KEPT_NEVER:
-		uploads_end(c, &pin->cid, 1); /* the tracker keeps it like added content */
+		uploads_end(cluster, &pin->cid, 1); /* the tracker keeps it like added content */
 		return 0;
 	case KEPT_UNCHECKED:
 		return 0;
@@ -35,11 +35,11 @@ int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial
 		       "changes wait here until a peer that holds copies is up");
 }
 
-bool no_copies_is_out_of_service(const struct cluster *c)
+bool no_copies_is_out_of_service(const struct cluster *cluster)
 {
-	if (cluster_has_peerset(c))
-		return cluster_is_blank(c);
-	return marks_has(c->monitor, MARK_RETIRED, &c->opt.self);
+	if (cluster_has_peerset(cluster))
+		return cluster_is_blank(cluster);
+	return marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self);
 }
 
 static bool note_connected(void *arg, const struct member *member)
@@ -50,30 +50,31 @@ static bool note_connected(void *arg, const struct member *member)
 
 /* Returns whether a trusted peer has connected, but is not yet in the list of seen members, which
  * is updated a moment later. */
-static bool is_meeting_members(struct cluster *c)
+static bool is_meeting_members(struct cluster *cluster)
 {
 	bool is_connected = false;
 
-	cluster_each_member(c, note_connected, &is_connected);
-	return is_connected && seen_members(c, NULL, NULL) == 0;
+	cluster_each_member(cluster, note_connected, &is_connected);
+	return is_connected && seen_members(cluster, NULL, NULL) == 0;
 }
 
-int no_copies_problems(struct cluster *c, struct buf *out)
+int no_copies_problems(struct cluster *cluster, struct buf *out)
 {
 	struct store_info info;
 
-	if (!c->opt.on_demand || c->opt.offline || seen_holders(c, NULL, NULL) > 0 ||
-	    is_meeting_members(c) || store_info_read(c->opt.store, &info) < 0 ||
-	    info.by_status[STATUS_REMOTE] == 0)
+	if (!cluster->opt.on_demand || cluster->opt.offline ||
+	    seen_holders(cluster, NULL, NULL) > 0 || is_meeting_members(cluster) ||
+	    store_info_read(cluster->opt.store, &info) < 0 || info.by_status[STATUS_REMOTE] == 0)
 		return 0;
 	return buf_str(out, "this peer holds no copies, and knows no peer that does, so it "
 			    "keeps only what was written here: add a machine, or set "
 			    "fuse.on_demand to false in service.json and restart\n");
 }
 
-void no_copies_tick(struct cluster *c)
+void no_copies_tick(struct cluster *cluster)
 {
-	marks_set(c, MARK_ON_DEMAND, &c->opt.self, c->opt.on_demand);
-	if (c->tracker)
-		tracker_set_no_copies(c->tracker, cluster_holds_no_copies(c, &c->opt.self));
+	marks_set(cluster, MARK_ON_DEMAND, &cluster->opt.self, cluster->opt.on_demand);
+	if (cluster->tracker)
+		tracker_set_no_copies(cluster->tracker,
+				      cluster_holds_no_copies(cluster, &cluster->opt.self));
 }

@@ -19,18 +19,18 @@ struct store_txn;
  * that holds copies is reachable. @serial is the pin's serial number. Returns 1 once Kubo has
  * pinned all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
  * -errno. */
-int no_copies_keep(struct cluster *c, const struct store_txn *t, uint64_t serial,
+int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 
 /* Returns whether this peer has been taken out of service. In crdt mode, that means that it was
  * written to peers/remove. In raft mode, it means that the peer belongs to no cluster, and so no
  * longer counts for a quorum. */
-bool no_copies_is_out_of_service(const struct cluster *c);
+bool no_copies_is_out_of_service(const struct cluster *cluster);
 
 /* Appends a line for health/problems if this peer has fuse.on_demand and there are pins, but no
  * known member holds copies. Returns 0 or -errno. */
-int no_copies_problems(struct cluster *c, struct buf *out);
+int no_copies_problems(struct cluster *cluster, struct buf *out);
 
 /* Tells the other members and the tracker whether this peer holds copies. Call it on the loop
  * thread, in cluster_join and then every second. */
-void no_copies_tick(struct cluster *c);
+void no_copies_tick(struct cluster *cluster);

@@ -25,180 +25,188 @@ struct down_peer {
 
 /* Returns the grace period. It is long enough to detect all members that went down at the same
  * moment, and to get a ping from all members that are up. */
-static uint64_t grace_ms(const struct cluster *c)
+static uint64_t grace_ms(const struct cluster *cluster)
 {
-	return (uint64_t)(2 * c->opt.config->monitor_ping_interval_ms +
-			  c->opt.monitor->check_interval_ms);
+	return (uint64_t)(2 * cluster->opt.config->monitor_ping_interval_ms +
+			  cluster->opt.monitor->check_interval_ms);
 }
 
-static void repin_peers_remember(struct cluster *c, const struct peerid *peer, uint64_t from_ms,
-				 bool is_guess)
+static void repin_peers_remember(struct cluster *cluster, const struct peerid *peer,
+				 uint64_t from_ms, bool is_guess)
 {
-	struct down_peer *s;
+	struct down_peer *down;
 	unsigned n = 0;
 
-	list_each_entry (struct down_peer, p, &c->repins->silent, item) {
-		if (peerid_equal(&p->peer, peer)) {
-			p->is_guess &= is_guess;
+	list_each_entry (struct down_peer, other, &cluster->repins->silent, item) {
+		if (peerid_equal(&other->peer, peer)) {
+			other->is_guess &= is_guess;
 			return;
 		}
 		n++;
 	}
-	s = n < DOWN_PEERS_MAX && !peerid_equal(peer, &c->opt.self) ? calloc(1, sizeof(*s)) : NULL;
-	if (!s)
+	down = n < DOWN_PEERS_MAX && !peerid_equal(peer, &cluster->opt.self)
+		   ? calloc(1, sizeof(*down))
+		   : NULL;
+	if (!down)
 		return;
-	*s = (struct down_peer){ .peer = *peer, .from_ms = from_ms, .is_guess = is_guess };
-	list_add_tail(&c->repins->silent, &s->item);
+	*down = (struct down_peer){ .peer = *peer, .from_ms = from_ms, .is_guess = is_guess };
+	list_add_tail(&cluster->repins->silent, &down->item);
 }
 
-void repin_from(struct cluster *c, const struct peerid *gone)
+void repin_from(struct cluster *cluster, const struct peerid *gone)
 {
-	if (!c->closing)
-		repin_peers_remember(c, gone, uv_now(c->opt.loop) + grace_ms(c), false);
+	if (!cluster->closing)
+		repin_peers_remember(cluster, gone, uv_now(cluster->opt.loop) + grace_ms(cluster),
+				     false);
 }
 
-static bool expect_known(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool expect_known(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+			 size_t n)
 {
-	struct cluster *c = arg;
+	struct cluster *cluster = arg;
 
-	if (cluster_is_participant(c, peer))
-		repin_peers_remember(c, peer, c->repins->settled_ms, true);
+	if (cluster_is_participant(cluster, peer))
+		repin_peers_remember(cluster, peer, cluster->repins->settled_ms, true);
 	return true;
 }
 
-void repin_expect_members(struct cluster *c)
+void repin_expect_members(struct cluster *cluster)
 {
 	struct peerid set[CONSENSUS_PEERS_MAX];
-	size_t n = cluster_peerset(c, set, CONSENSUS_PEERS_MAX);
+	size_t n = cluster_peerset(cluster, set, CONSENSUS_PEERS_MAX);
 
-	c->repins->settled_ms = uv_now(c->opt.loop) + START_GRACES * grace_ms(c);
+	cluster->repins->settled_ms = uv_now(cluster->opt.loop) + START_GRACES * grace_ms(cluster);
 	for (size_t i = 0; i < n; i++)
-		repin_peers_remember(c, &set[i], c->repins->settled_ms, true);
-	for (size_t i = 0; !cluster_has_peerset(c) && i < c->opt.crdt->trusted_peers.n; i++)
-		repin_peers_remember(c, &c->opt.crdt->trusted_peers.v[i], c->repins->settled_ms,
-				     true);
-	if (c->host)
-		host_each_known(c->host, expect_known, c);
+		repin_peers_remember(cluster, &set[i], cluster->repins->settled_ms, true);
+	for (size_t i = 0; !cluster_has_peerset(cluster) && i < cluster->opt.crdt->trusted_peers.n;
+	     i++)
+		repin_peers_remember(cluster, &cluster->opt.crdt->trusted_peers.v[i],
+				     cluster->repins->settled_ms, true);
+	if (cluster->host)
+		host_each_known(cluster->host, expect_known, cluster);
 }
 
-static void repin_peers_forget(struct down_peer *s)
+static void repin_peers_forget(struct down_peer *down)
 {
-	list_del(&s->item);
-	free(s);
+	list_del(&down->item);
+	free(down);
 }
 
-static bool has_missing_copies(const struct cluster_replicas *f, const struct peerid *peer)
+static bool has_missing_copies(const struct cluster_replicas *found, const struct peerid *peer)
 {
-	bool missed = f->more_gone;
+	bool missed = found->more_gone;
 
-	for (size_t i = 0; !missed && i < f->n_gone; i++)
-		missed = peerid_equal(&f->gone[i].peer, peer);
+	for (size_t i = 0; !missed && i < found->n_gone; i++)
+		missed = peerid_equal(&found->gone[i].peer, peer);
 	return missed;
 }
 
 /* Forgets peers whose copies have all been replaced. Until then they count as down. */
-void repin_forget_replaced(struct cluster *c, const struct cluster_replicas *f)
+void repin_forget_replaced(struct cluster *cluster, const struct cluster_replicas *found)
 {
-	list_each_entry_safe (struct down_peer, s, &c->repins->silent, item)
-		if (s->was_seen && !has_missing_copies(f, &s->peer) &&
-		    (!c->repins->cut_off || s->is_guess))
-			repin_peers_forget(s);
+	list_each_entry_safe (struct down_peer, down, &cluster->repins->silent, item)
+		if (down->was_seen && !has_missing_copies(found, &down->peer) &&
+		    (!cluster->repins->cut_off || down->is_guess))
+			repin_peers_forget(down);
 }
 
 /* ---- partitions ---- */
 
-static void report_partition(struct cluster *c, unsigned up, unsigned down)
+static void report_partition(struct cluster *cluster, unsigned up, unsigned down)
 {
 	log_warn("%u peers down, %u up: possible network partition, re-pinning suspended", down,
 		 up);
-	event_line(c, "cut_off", "\"alive\":%u,\"silent\":%u", up, down);
+	event_line(cluster, "cut_off", "\"alive\":%u,\"silent\":%u", up, down);
 }
 
 /* A peer that has been silent since the start may have left long ago, so it counts only if pins
  * lack its copy. */
-static bool counts_as_down(struct cluster *c, const struct down_peer *s)
+static bool counts_as_down(struct cluster *cluster, const struct down_peer *down)
 {
-	return cluster_may_pin(c, &s->peer) &&
-	       (!s->is_guess || (s->was_seen && has_missing_copies(&c->repins->found, &s->peer)));
+	return cluster_may_pin(cluster, &down->peer) &&
+	       (!down->is_guess ||
+		(down->was_seen && has_missing_copies(&cluster->repins->found, &down->peer)));
 }
 
 /* If more of the peers that can hold pins are down than up, this peer is probably cut off. */
-void repin_check_partition(struct cluster *c, const struct candidates_view *v)
+void repin_check_partition(struct cluster *cluster, const struct candidates_view *view)
 {
-	bool was = c->repins->cut_off;
+	bool was = cluster->repins->cut_off;
 	unsigned up = 0, down = 0;
 
-	for (size_t i = 0; i < v->n_members; i++)
-		up += cluster_may_pin(c, &v->members[i]);
-	list_each_entry_safe (struct down_peer, p, &c->repins->silent, item)
-		if (candidates_keeps(v, &p->peer))
-			repin_peers_forget(p);
+	for (size_t i = 0; i < view->n_members; i++)
+		up += cluster_may_pin(cluster, &view->members[i]);
+	list_each_entry_safe (struct down_peer, other, &cluster->repins->silent, item)
+		if (candidates_keeps(view, &other->peer))
+			repin_peers_forget(other);
 		else
-			down += counts_as_down(c, p);
-	c->repins->cut_off = down > up;
-	if (c->repins->cut_off)
-		c->repins->settled_ms = uv_now(c->opt.loop) + grace_ms(c);
-	if (c->repins->cut_off && !was)
-		report_partition(c, up, down);
+			down += counts_as_down(cluster, other);
+	cluster->repins->cut_off = down > up;
+	if (cluster->repins->cut_off)
+		cluster->repins->settled_ms = uv_now(cluster->opt.loop) + grace_ms(cluster);
+	if (cluster->repins->cut_off && !was)
+		report_partition(cluster, up, down);
 }
 
 /* ---- for a pass ---- */
 
-bool repin_has_news(const struct cluster *c)
+bool repin_has_news(const struct cluster *cluster)
 {
-	uint64_t now = uv_now(c->opt.loop);
+	uint64_t now = uv_now(cluster->opt.loop);
 
-	list_each_entry (const struct down_peer, s, &c->repins->silent, item)
+	list_each_entry (const struct down_peer, s, &cluster->repins->silent, item)
 		if (!s->was_seen && now >= s->from_ms)
 			return true;
 	return false;
 }
 
-bool repin_expects(const struct cluster *c, const struct peerid *peer)
+bool repin_expects(const struct cluster *cluster, const struct peerid *peer)
 {
-	list_each_entry (const struct down_peer, s, &c->repins->silent, item)
+	list_each_entry (const struct down_peer, s, &cluster->repins->silent, item)
 		if (peerid_equal(&s->peer, peer))
-			return s->is_guess && uv_now(c->opt.loop) < s->from_ms;
+			return s->is_guess && uv_now(cluster->opt.loop) < s->from_ms;
 	return false;
 }
 
-bool repin_is_settled(const struct cluster *c)
+bool repin_is_settled(const struct cluster *cluster)
 {
-	const struct repins *x = c->repins;
+	const struct repins *repins = cluster->repins;
 
-	return x->is_begun && !x->cut_off && uv_now(c->opt.loop) >= x->settled_ms;
+	return repins->is_begun && !repins->cut_off &&
+	       uv_now(cluster->opt.loop) >= repins->settled_ms;
 }
 
-bool repin_sees_all(const struct cluster *c)
+bool repin_sees_all(const struct cluster *cluster)
 {
-	uint64_t now = uv_now(c->opt.loop);
+	uint64_t now = uv_now(cluster->opt.loop);
 
-	if (c->repins->cut_off)
+	if (cluster->repins->cut_off)
 		return false;
-	list_each_entry (const struct down_peer, s, &c->repins->silent, item)
-		if (now < s->from_ms || !repin_is_settled(c))
+	list_each_entry (const struct down_peer, s, &cluster->repins->silent, item)
+		if (now < s->from_ms || !repin_is_settled(cluster))
 			return false;
 	return true;
 }
 
-int repin_await(struct cluster *c, bool any, struct candidates_view *v)
+int repin_await(struct cluster *cluster, bool any, struct candidates_view *view)
 {
-	size_t max = v->n_away + DOWN_PEERS_MAX;
-	struct peerid *away = reallocarray(v->away, max, sizeof(*away));
+	size_t max = view->n_away + DOWN_PEERS_MAX;
+	struct peerid *away = reallocarray(view->away, max, sizeof(*away));
 
 	if (!away)
 		return -ENOMEM;
-	v->away = away;
-	list_each_entry (struct down_peer, s, &c->repins->silent, item) {
-		s->was_seen = uv_now(c->opt.loop) >= s->from_ms;
-		if (!s->was_seen && any)
-			away[v->n_away++] = s->peer;
+	view->away = away;
+	list_each_entry (struct down_peer, down, &cluster->repins->silent, item) {
+		down->was_seen = uv_now(cluster->opt.loop) >= down->from_ms;
+		if (!down->was_seen && any)
+			away[view->n_away++] = down->peer;
 	}
 	return 0;
 }
 
-void repin_forget_all(struct cluster *c)
+void repin_forget_all(struct cluster *cluster)
 {
-	while (!list_empty(&c->repins->silent))
-		repin_peers_forget(container_of(c->repins->silent.next, struct down_peer, item));
+	while (!list_empty(&cluster->repins->silent))
+		repin_peers_forget(
+		    container_of(cluster->repins->silent.next, struct down_peer, item));
 }

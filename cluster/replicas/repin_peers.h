@@ -55,39 +55,39 @@ struct repins {
 };
 
 /* Records that the peer @gone is down or has left the cluster, and starts its grace period. */
-void repin_from(struct cluster *c, const struct peerid *gone);
+void repin_from(struct cluster *cluster, const struct peerid *gone);
 
 /* Gives all members that are known at the start a longer grace period, because they may be starting
  * too. */
-void repin_expect_members(struct cluster *c);
+void repin_expect_members(struct cluster *cluster);
 
-/* Stops tracking the down peers whose copies have all been replaced, according to the result @f of
- * the last pass. */
-void repin_forget_replaced(struct cluster *c, const struct cluster_replicas *f);
+/* Stops tracking the down peers whose copies have all been replaced, according to the result @found
+ * of the last pass. */
+void repin_forget_replaced(struct cluster *cluster, const struct cluster_replicas *found);
 
 /* Frees the list of the peers that are down. */
-void repin_forget_all(struct cluster *c);
+void repin_forget_all(struct cluster *cluster);
 
-/* Stops tracking the peers that are up or in maintenance in @v, and sets repins.cut_off if more
+/* Stops tracking the peers that are up or in maintenance in @view, and sets repins.cut_off if more
  * peers are down than up. */
-void repin_check_partition(struct cluster *c, const struct candidates_view *v);
+void repin_check_partition(struct cluster *cluster, const struct candidates_view *view);
 
 /* Returns whether the grace period of a down peer has ended since the last pass started. */
-bool repin_has_news(const struct cluster *c);
+bool repin_has_news(const struct cluster *cluster);
 
 /* Returns whether the grace period after the start or a partition is over, and no partition is
  * suspected now. */
-bool repin_is_settled(const struct cluster *c);
+bool repin_is_settled(const struct cluster *cluster);
 
 /* Returns whether @peer has been silent since this peer started, and is still in its grace
  * period. */
-bool repin_expects(const struct cluster *c, const struct peerid *peer);
+bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns whether each member is known to be up or down: no member is in a grace period, and no
  * partition is suspected. */
-bool repin_sees_all(const struct cluster *c);
+bool repin_sees_all(const struct cluster *cluster);
 
 /* Records which grace periods have ended at the start of a pass. If @any is true, adds the peers
- * that are still in their grace period to v->away, so that their copies count as live. Returns 0 or
- * -ENOMEM. */
-int repin_await(struct cluster *c, bool any, struct candidates_view *v);
+ * that are still in their grace period to view->away, so that their copies count as live. Returns 0
+ * or -ENOMEM. */
+int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);

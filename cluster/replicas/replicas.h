@@ -44,4 +44,4 @@ struct cluster_replicas {
 
 /* Copies the result of the last scan to *ret. Returns false if no scan has finished, which is
  * always so in offline mode and follower mode. Any thread may call it. */
-bool cluster_replicas(struct cluster *c, struct cluster_replicas *ret);
+bool cluster_replicas(struct cluster *cluster, struct cluster_replicas *ret);

@@ -67,17 +67,18 @@ struct replicas_scan {
 	struct pin pin; /* Scratch memory for the pin that is being examined. */
 };
 
-/* Initialises a scan at the start of the pinset. The caller then sets s->view and the options. */
-void replicas_scan_init(struct replicas_scan *s, struct cluster *c);
+/* Initialises a scan at the start of the pinset. The caller then sets scan->view and the
+ * options. */
+void replicas_scan_init(struct replicas_scan *scan, struct cluster *cluster);
 
-/* Frees everything that the scan owns, including s->view. */
-void replicas_scan_clear(struct replicas_scan *s);
+/* Frees everything that the scan owns, including scan->view. */
+void replicas_scan_clear(struct replicas_scan *scan);
 
-/* Scans the next part of the pinset: replaces s->moves, adds to s->leaving and s->found, and sets
- * s->end after the last pin. Returns 0 or -errno. */
-int replicas_scan(struct replicas_scan *s);
+/* Scans the next part of the pinset: replaces scan->moves, adds to scan->leaving and scan->found,
+ * and sets scan->end after the last pin. Returns 0 or -errno. */
+int replicas_scan(struct replicas_scan *scan);
 
 /* Marks the failed pins that the last part has moved away, so that this peer moves each of them
  * only once. Otherwise a pin that no peer can fetch would circulate forever. Call it on the writer
  * thread, for a scan with @gives_failed. Returns 0 or -errno. */
-int replicas_mark_passed_on(const struct replicas_scan *s, struct store_txn *t);
+int replicas_mark_passed_on(const struct replicas_scan *scan, struct store_txn *txn);

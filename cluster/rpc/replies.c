@@ -45,10 +45,10 @@ struct cluster_replies {
 	size_t first, end;
 };
 
-static struct reply *replies_rows(const struct cluster_replies *r, size_t *ret_n)
+static struct reply *replies_rows(const struct cluster_replies *replies, size_t *ret_n)
 {
-	*ret_n = r->rows.len / sizeof(struct reply);
-	return (struct reply *)(void *)r->rows.data;
+	*ret_n = replies->rows.len / sizeof(struct reply);
+	return (struct reply *)(void *)replies->rows.data;
 }
 
 static int by_text(const void *a, const void *b)
@@ -59,176 +59,181 @@ static int by_text(const void *a, const void *b)
 int replies_new(const struct peerid *peers, size_t n, const struct peerid *self, bool cids,
 		const char *folder, struct cluster_replies **ret)
 {
-	struct cluster_replies *r = calloc(1, sizeof(*r));
+	struct cluster_replies *replies = calloc(1, sizeof(*replies));
 
-	if (r)
-		r->peers = calloc(n + 1, sizeof(*r->peers));
-	if (!r || !r->peers) {
-		free(r);
+	if (replies)
+		replies->peers = calloc(n + 1, sizeof(*replies->peers));
+	if (!replies || !replies->peers) {
+		free(replies);
 		return -ENOMEM;
 	}
 	for (size_t i = 0; i < n; i++) {
-		r->peers[i].id = peers[i];
-		peerid_format(&peers[i], r->peers[i].text);
+		replies->peers[i].id = peers[i];
+		peerid_format(&peers[i], replies->peers[i].text);
 	}
-	r->n_peers = n;
-	qsort(r->peers, n, sizeof(*r->peers), by_text);
+	replies->n_peers = n;
+	qsort(replies->peers, n, sizeof(*replies->peers), by_text);
 	for (size_t i = 0; i < n; i++)
-		if (peerid_equal(&r->peers[i].id, self))
-			r->self = i;
-	r->rows.folder = r->texts.folder = folder;
-	r->cids = cids;
-	*ret = r;
+		if (peerid_equal(&replies->peers[i].id, self))
+			replies->self = i;
+	replies->rows.folder = replies->texts.folder = folder;
+	replies->cids = cids;
+	*ret = replies;
 	return 0;
 }
 
-void cluster_replies_free(struct cluster_replies *r)
+void cluster_replies_free(struct cluster_replies *replies)
 {
-	if (!r)
+	if (!replies)
 		return;
-	for (size_t i = 0; i < r->n_peers; i++)
-		free(r->peers[i].addresses);
-	free(r->peers);
-	spool_deinit(&r->rows);
-	spool_deinit(&r->texts);
-	free(r);
+	for (size_t i = 0; i < replies->n_peers; i++)
+		free(replies->peers[i].addresses);
+	free(replies->peers);
+	spool_deinit(&replies->rows);
+	spool_deinit(&replies->texts);
+	free(replies);
 }
 
-static struct reply_peer *replies_peer(const struct cluster_replies *r, const struct peerid *peer)
+static struct reply_peer *replies_peer(const struct cluster_replies *replies,
+				       const struct peerid *peer)
 {
-	for (size_t i = 0; i < r->n_peers; i++)
-		if (peerid_equal(&r->peers[i].id, peer))
-			return &r->peers[i];
+	for (size_t i = 0; i < replies->n_peers; i++)
+		if (peerid_equal(&replies->peers[i].id, peer))
+			return &replies->peers[i];
 	return NULL;
 }
 
-void replies_name(struct cluster_replies *r, const struct peerid *peer, const json_t *ping)
+void replies_name(struct cluster_replies *replies, const struct peerid *peer, const json_t *ping)
 {
 	const char *name = json_string_value(json_object_get(ping, "peer_name"));
 	const char *id = json_string_value(json_object_get(ping, "ipfs_id"));
 	const json_t *list = json_object_get(ping, "ipfs_addresses");
-	struct reply_peer *p = replies_peer(r, peer);
+	struct reply_peer *entry = replies_peer(replies, peer);
 
-	if (!p || p->addresses)
+	if (!entry || entry->addresses)
 		return;
-	snprintf(p->peername, sizeof(p->peername), "%s", name ? name : "");
-	if (id && peerid_parse(id, strlen(id), &p->ipfs, NULL) < 0)
-		p->ipfs.len = 0;
-	p->addresses = calloc(json_array_size(list) + 1, sizeof(*p->addresses));
-	for (size_t i = 0; p->addresses && i < json_array_size(list); i++) {
+	snprintf(entry->peername, sizeof(entry->peername), "%s", name ? name : "");
+	if (id && peerid_parse(id, strlen(id), &entry->ipfs, NULL) < 0)
+		entry->ipfs.len = 0;
+	entry->addresses = calloc(json_array_size(list) + 1, sizeof(*entry->addresses));
+	for (size_t i = 0; entry->addresses && i < json_array_size(list); i++) {
 		const char *text = json_string_value(json_array_get(list, i));
 
-		if (text &&
-		    multiaddr_parse(text, strlen(text), &p->addresses[p->n_addresses], NULL) == 0)
-			p->n_addresses++;
+		if (text && multiaddr_parse(text, strlen(text),
+					    &entry->addresses[entry->n_addresses], NULL) == 0)
+			entry->n_addresses++;
 	}
 }
 
-void replies_fail(struct cluster_replies *r, const struct peerid *peer, const char *error)
+void replies_fail(struct cluster_replies *replies, const struct peerid *peer, const char *error)
 {
-	struct reply_peer *p = replies_peer(r, peer);
+	struct reply_peer *entry = replies_peer(replies, peer);
 
-	if (p)
-		snprintf(p->error, sizeof(p->error), "%s", error);
+	if (entry)
+		snprintf(entry->error, sizeof(entry->error), "%s", error);
 }
 
-void replies_drop(struct cluster_replies *r, const struct peerid *peer)
+void replies_drop(struct cluster_replies *replies, const struct peerid *peer)
 {
-	struct reply_peer *p = replies_peer(r, peer);
+	struct reply_peer *entry = replies_peer(replies, peer);
 
-	if (p)
-		p->dropped = true;
+	if (entry)
+		entry->dropped = true;
 }
 
-void replies_no_copies(struct cluster_replies *r, const struct peerid *peer)
+void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer)
 {
-	struct reply_peer *p = replies_peer(r, peer);
+	struct reply_peer *entry = replies_peer(replies, peer);
 
-	if (p)
-		p->no_copies = true;
+	if (entry)
+		entry->no_copies = true;
 }
 
 /* Stores the peer's name and Kubo addresses from its first reply. Later replies repeat them. */
-static int keep_peer(struct reply_peer *p, const struct rpc_pin_info *i)
+static int keep_peer(struct reply_peer *entry, const struct rpc_pin_info *info)
 {
-	size_t n = i->peername.n < sizeof(p->peername) ? i->peername.n : sizeof(p->peername) - 1;
+	size_t n = info->peername.n < sizeof(entry->peername) ? info->peername.n
+							      : sizeof(entry->peername) - 1;
 
-	if (p->named)
+	if (entry->named)
 		return 0;
-	free(p->addresses);
-	p->n_addresses = 0;
-	p->addresses = calloc(i->n_ipfs_addresses + 1, sizeof(*p->addresses));
-	if (!p->addresses)
+	free(entry->addresses);
+	entry->n_addresses = 0;
+	entry->addresses = calloc(info->n_ipfs_addresses + 1, sizeof(*entry->addresses));
+	if (!entry->addresses)
 		return -ENOMEM;
-	if (i->n_ipfs_addresses)
-		memcpy(p->addresses, i->ipfs_addresses,
-		       i->n_ipfs_addresses * sizeof(*p->addresses));
-	p->n_addresses = i->n_ipfs_addresses;
-	p->ipfs = i->ipfs_peer;
+	if (info->n_ipfs_addresses)
+		memcpy(entry->addresses, info->ipfs_addresses,
+		       info->n_ipfs_addresses * sizeof(*entry->addresses));
+	entry->n_addresses = info->n_ipfs_addresses;
+	entry->ipfs = info->ipfs_peer;
 	if (n)
-		memcpy(p->peername, i->peername.p, n);
-	p->peername[n] = '\0';
-	p->named = true;
+		memcpy(entry->peername, info->peername.p, n);
+	entry->peername[n] = '\0';
+	entry->named = true;
 	return 0;
 }
 
-static int keep_text(struct cluster_replies *r, const void *p, size_t n)
+static int keep_text(struct cluster_replies *replies, const void *data, size_t n)
 {
 	uint16_t len = n < UINT16_MAX ? (uint16_t)n : UINT16_MAX;
-	int e = r->texts.len < TEXTS_MAX ? spool_append(&r->texts, &len, sizeof(len)) : -EFBIG;
+	int e = replies->texts.len < TEXTS_MAX ? spool_append(&replies->texts, &len, sizeof(len))
+					       : -EFBIG;
 
-	return e < 0 ? e : spool_append(&r->texts, p, len);
+	return e < 0 ? e : spool_append(&replies->texts, data, len);
 }
 
-static int add_row(struct cluster_replies *r, const struct reply_peer *p,
-		   const struct rpc_pin_info *i)
+static int add_row(struct cluster_replies *replies, const struct reply_peer *entry,
+		   const struct rpc_pin_info *info)
 {
-	struct reply row = { .key = hash_short(i->cid.bytes, i->cid.len),
-			     .since_ns = rpc_time_ns(&i->since),
+	struct reply row = { .key = hash_short(info->cid.bytes, info->cid.len),
+			     .since_ns = rpc_time_ns(&info->since),
 			     .text = NO_TEXT,
-			     .attempts = i->attempts,
-			     .status = (uint8_t)i->status,
-			     .priority = i->priority };
+			     .attempts = info->attempts,
+			     .status = (uint8_t)info->status,
+			     .priority = info->priority };
 	int e = 0;
 
-	if (r->rows.len >= REPLIES_MAX * sizeof(row))
+	if (replies->rows.len >= REPLIES_MAX * sizeof(row))
 		return -EFBIG;
-	if (r->cids || i->error.n > 0) {
-		row.text = (uint32_t)r->texts.len;
-		e = keep_text(r, i->cid.bytes, r->cids ? i->cid.len : 0);
+	if (replies->cids || info->error.n > 0) {
+		row.text = (uint32_t)replies->texts.len;
+		e = keep_text(replies, info->cid.bytes, replies->cids ? info->cid.len : 0);
 		if (e == 0)
-			e = keep_text(r, i->error.p, i->error.n);
+			e = keep_text(replies, info->error.p, info->error.n);
 	}
 	if (e < 0)
 		return e;
-	row.peer = (uint16_t)(p - r->peers);
-	r->sorted = false;
-	return spool_append(&r->rows, &row, sizeof(row));
+	row.peer = (uint16_t)(entry - replies->peers);
+	replies->sorted = false;
+	return spool_append(&replies->rows, &row, sizeof(row));
 }
 
-bool replies_knows(const struct cluster_replies *r, const struct peerid *peer)
+bool replies_knows(const struct cluster_replies *replies, const struct peerid *peer)
 {
-	const struct reply_peer *p = replies_peer(r, peer);
+	const struct reply_peer *entry = replies_peer(replies, peer);
 
-	return p && p->named;
+	return entry && entry->named;
 }
 
-int replies_add(struct cluster_replies *r, const struct peerid *peer, const struct rpc_pin_info *i)
+int replies_add(struct cluster_replies *replies, const struct peerid *peer,
+		const struct rpc_pin_info *info)
 {
-	struct reply_peer *p = replies_peer(r, peer);
-	int e = p ? keep_peer(p, i) : -ENOENT;
+	struct reply_peer *entry = replies_peer(replies, peer);
+	int e = entry ? keep_peer(entry, info) : -ENOENT;
 
-	return e < 0 ? e : add_row(r, p, i);
+	return e < 0 ? e : add_row(replies, entry, info);
 }
 
-int replies_assume(struct cluster_replies *r, const struct peerid *peer, const struct cid *cid,
-		   enum status status)
+int replies_assume(struct cluster_replies *replies, const struct peerid *peer,
+		   const struct cid *cid, enum status status)
 {
-	const struct reply_peer *p = replies_peer(r, peer);
-	struct rpc_pin_info i = { .status = status, .since = { .set = true, .s = clock_now_s() } };
+	const struct reply_peer *entry = replies_peer(replies, peer);
+	struct rpc_pin_info info = { .status = status,
+				     .since = { .set = true, .s = clock_now_s() } };
 
-	cid_copy(&i.cid, cid);
-	return p ? add_row(r, p, &i) : -ENOENT;
+	cid_copy(&info.cid, cid);
+	return entry ? add_row(replies, entry, &info) : -ENOENT;
 }
 
 static int replies_compare(const void *a, const void *b)
@@ -246,19 +251,19 @@ static unsigned replies_part(const struct reply *row)
 }
 
 /* Moves each row into its bucket. @begin has the first index of each bucket. */
-static void replies_distribute(struct reply *v, const size_t begin[PARTS + 1])
+static void replies_distribute(struct reply *rows, const size_t begin[PARTS + 1])
 {
 	size_t next[PARTS];
 
 	memcpy(next, begin, sizeof(next));
 	for (unsigned part = 0; part < PARTS; part++) {
 		while (next[part] < begin[part + 1]) {
-			struct reply row = v[next[part]];
+			struct reply row = rows[next[part]];
 			unsigned its = replies_part(&row);
 
 			if (its != part) {
-				v[next[part]] = v[next[its]];
-				v[next[its]] = row;
+				rows[next[part]] = rows[next[its]];
+				rows[next[its]] = row;
 			}
 			next[its]++;
 		}
@@ -266,55 +271,56 @@ static void replies_distribute(struct reply *v, const size_t begin[PARTS + 1])
 }
 
 /* qsort may allocate as much memory as its input has, so it sorts one bucket at a time. */
-void replies_sort(struct cluster_replies *r)
+void replies_sort(struct cluster_replies *replies)
 {
 	size_t begin[PARTS + 1] = { 0 }, n;
-	struct reply *v = replies_rows(r, &n);
+	struct reply *rows = replies_rows(replies, &n);
 
-	if (r->sorted)
+	if (replies->sorted)
 		return;
-	r->sorted = true;
+	replies->sorted = true;
 	for (size_t i = 0; i < n; i++)
-		begin[replies_part(&v[i]) + 1]++;
+		begin[replies_part(&rows[i]) + 1]++;
 	for (unsigned part = 0; part < PARTS; part++)
 		begin[part + 1] += begin[part];
-	replies_distribute(v, begin);
+	replies_distribute(rows, begin);
 	for (unsigned part = 0; part < PARTS; part++)
 		if (begin[part + 1] > begin[part])
-			qsort(v + begin[part], begin[part + 1] - begin[part], sizeof(*v),
+			qsort(rows + begin[part], begin[part + 1] - begin[part], sizeof(*rows),
 			      replies_compare);
 }
 
-static void replies_find(struct cluster_replies *r, const struct cid *cid)
+static void replies_find(struct cluster_replies *replies, const struct cid *cid)
 {
 	uint64_t key = hash_short(cid->bytes, cid->len);
 	size_t low = 0, high, n;
-	struct reply *v = replies_rows(r, &n);
+	struct reply *rows = replies_rows(replies, &n);
 
 	high = n;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (v[middle].key < key)
+		if (rows[middle].key < key)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	r->first = r->end = low;
-	while (r->end < n && v[r->end].key == key)
-		v[r->end++].used = true;
+	replies->first = replies->end = low;
+	while (replies->end < n && rows[replies->end].key == key)
+		rows[replies->end++].used = true;
 }
 
-static struct pin_text replies_text(const struct cluster_replies *r, size_t at, size_t *ret_end)
+static struct pin_text replies_text(const struct cluster_replies *replies, size_t at,
+				    size_t *ret_end)
 {
 	uint16_t len;
 
-	memcpy(&len, r->texts.data + at, sizeof(len));
+	memcpy(&len, replies->texts.data + at, sizeof(len));
 	*ret_end = at + sizeof(len) + len;
-	return (struct pin_text){ (const char *)r->texts.data + at + sizeof(len), len };
+	return (struct pin_text){ (const char *)replies->texts.data + at + sizeof(len), len };
 }
 
-static void replies_fill(const struct cluster_replies *r, const struct reply *row,
+static void replies_fill(const struct cluster_replies *replies, const struct reply *row,
 			 struct rpc_pin_info *ret)
 {
 	size_t at;
@@ -327,49 +333,49 @@ static void replies_fill(const struct cluster_replies *r, const struct reply *ro
 	ret->priority = row->priority;
 	if (row->text == NO_TEXT)
 		return;
-	replies_text(r, row->text, &at);
-	ret->error = replies_text(r, at, &at);
+	replies_text(replies, row->text, &at);
+	ret->error = replies_text(replies, at, &at);
 }
 
-static bool of_peer(struct cluster_replies *r, size_t peer, struct rpc_pin_info *ret)
+static bool of_peer(struct cluster_replies *replies, size_t peer, struct rpc_pin_info *ret)
 {
-	const struct reply_peer *p = &r->peers[peer];
+	const struct reply_peer *entry = &replies->peers[peer];
 	size_t n;
-	const struct reply *v = replies_rows(r, &n);
+	const struct reply *rows = replies_rows(replies, &n);
 
-	*ret = (struct rpc_pin_info){ .peer = p->id,
-				      .peername = { p->peername, strlen(p->peername) },
-				      .ipfs_peer = p->ipfs,
-				      .ipfs_addresses = p->addresses,
-				      .n_ipfs_addresses = p->n_addresses };
-	if (p->dropped)
+	*ret = (struct rpc_pin_info){ .peer = entry->id,
+				      .peername = { entry->peername, strlen(entry->peername) },
+				      .ipfs_peer = entry->ipfs,
+				      .ipfs_addresses = entry->addresses,
+				      .n_ipfs_addresses = entry->n_addresses };
+	if (entry->dropped)
 		return false;
-	for (size_t i = r->first; i < r->end; i++)
-		if (v[i].peer == peer) {
-			replies_fill(r, &v[i], ret);
+	for (size_t i = replies->first; i < replies->end; i++)
+		if (rows[i].peer == peer) {
+			replies_fill(replies, &rows[i], ret);
 			return true;
 		}
-	if (p->error[0]) {
+	if (entry->error[0]) {
 		ret->status = STATUS_CLUSTER_ERROR;
-		ret->error = (struct pin_text){ p->error, strlen(p->error) };
+		ret->error = (struct pin_text){ entry->error, strlen(entry->error) };
 		ret->since = (struct rpc_time){ .set = true, .s = clock_now_s() };
 	}
-	return p->error[0] != '\0';
+	return entry->error[0] != '\0';
 }
 
-int replies_next(struct cluster_replies *r, const struct cid *cid, const struct rpc_pin_info *own,
-		 size_t *at, struct rpc_pin_info *ret)
+int replies_next(struct cluster_replies *replies, const struct cid *cid,
+		 const struct rpc_pin_info *own, size_t *at, struct rpc_pin_info *ret)
 {
 	if (*at == 0)
-		replies_find(r, cid);
-	while (*at < r->n_peers) {
+		replies_find(replies, cid);
+	while (*at < replies->n_peers) {
 		size_t peer = (*at)++;
 
-		if (peer == r->self && own) {
+		if (peer == replies->self && own) {
 			*ret = *own;
 			return 1;
 		}
-		if (of_peer(r, peer, ret))
+		if (of_peer(replies, peer, ret))
 			return 1;
 	}
 	return 0;
@@ -384,21 +390,21 @@ static int explains(const struct rpc_pin_info *info)
 	return info->status == STATUS_PIN_ERROR ? 2 : 1;
 }
 
-void replies_of_holders(struct cluster_replies *r, const struct pin *pin,
+void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
 			struct replies_holders *ret)
 {
 	*ret = (struct replies_holders){ 0 };
-	replies_find(r, &pin->cid);
-	for (size_t i = 0; i < r->n_peers; i++) {
+	replies_find(replies, &pin->cid);
+	for (size_t i = 0; i < replies->n_peers; i++) {
 		struct rpc_pin_info info;
 
-		if (r->peers[i].dropped || !pin_is_for(pin, &r->peers[i].id) ||
-		    (r->peers[i].no_copies && pin_is_for_all(pin)))
+		if (replies->peers[i].dropped || !pin_is_for(pin, &replies->peers[i].id) ||
+		    (replies->peers[i].no_copies && pin_is_for_all(pin)))
 			continue;
 		ret->n++;
-		if (i == r->self)
+		if (i == replies->self)
 			continue;
-		if (!of_peer(r, i, &info))
+		if (!of_peer(replies, i, &info))
 			info.status = STATUS_UNDEFINED;
 		ret->statuses |= 1u << info.status;
 		ret->finished += info.status == STATUS_UNDEFINED || info.status == STATUS_PINNED;
@@ -407,27 +413,27 @@ void replies_of_holders(struct cluster_replies *r, const struct pin *pin,
 	}
 }
 
-bool cluster_replies_complete(const struct cluster_replies *r)
+bool cluster_replies_complete(const struct cluster_replies *replies)
 {
-	for (size_t i = 0; i < r->n_peers; i++)
-		if (r->peers[i].error[0])
+	for (size_t i = 0; i < replies->n_peers; i++)
+		if (replies->peers[i].error[0])
 			return false;
 	return true;
 }
 
-int cluster_replies_next(struct cluster_replies *r, size_t *row, struct cid *ret)
+int cluster_replies_next(struct cluster_replies *replies, size_t *row, struct cid *ret)
 {
 	size_t n;
-	const struct reply *v = replies_rows(r, &n);
+	const struct reply *rows = replies_rows(replies, &n);
 
 	while (*row < n) {
-		const struct reply *one = &v[(*row)++];
+		const struct reply *one = &rows[(*row)++];
 		struct pin_text cid;
 		size_t end;
 
 		if (one->used || one->text == NO_TEXT)
 			continue;
-		cid = replies_text(r, one->text, &end);
+		cid = replies_text(replies, one->text, &end);
 		if (cid.n > 0 && cid_from_bytes((const uint8_t *)cid.p, cid.n, ret, NULL) == 0)
 			return 0;
 	}

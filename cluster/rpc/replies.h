@@ -20,41 +20,42 @@ int replies_new(const struct peerid *peers, size_t n, const struct peerid *self,
 
 /* Returns whether a reply has already supplied the name and Kubo addresses of @peer, so that the
  * caller need not decode them again. */
-bool replies_knows(const struct cluster_replies *r, const struct peerid *peer);
+bool replies_knows(const struct cluster_replies *replies, const struct peerid *peer);
 
-/* Adds the status @i that @peer has reported. Returns 0, -ENOENT for an unknown peer, -EFBIG if the
- * table is full, or another -errno. */
-int replies_add(struct cluster_replies *r, const struct peerid *peer, const struct rpc_pin_info *i);
+/* Adds the status @info that @peer has reported. Returns 0, -ENOENT for an unknown peer, -EFBIG if
+ * the table is full, or another -errno. */
+int replies_add(struct cluster_replies *replies, const struct peerid *peer,
+		const struct rpc_pin_info *info);
 
 /* Adds a @status that is known without calling @peer, such as STATUS_REMOTE if the pin is not
  * allocated to it. Returns 0 or -errno. */
-int replies_assume(struct cluster_replies *r, const struct peerid *peer, const struct cid *cid,
-		   enum status status);
+int replies_assume(struct cluster_replies *replies, const struct peerid *peer,
+		   const struct cid *cid, enum status status);
 
 /* Takes the name and the Kubo addresses of @peer from its last @ping, in case the peer does not
  * reply. Call it before adding rows. */
-void replies_name(struct cluster_replies *r, const struct peerid *peer, const json_t *ping);
+void replies_name(struct cluster_replies *replies, const struct peerid *peer, const json_t *ping);
 
 /* Records that the call to @peer has failed. Pins that it has not reported get STATUS_CLUSTER_ERROR
  * with the message @error. */
-void replies_fail(struct cluster_replies *r, const struct peerid *peer, const char *error);
+void replies_fail(struct cluster_replies *replies, const struct peerid *peer, const char *error);
 
 /* Omits @peer from all results, because it does not trust this peer and has refused the call. */
-void replies_drop(struct cluster_replies *r, const struct peerid *peer);
+void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
 
 /* Records that @peer holds no copies, so that it does not count as a holder of pins that are
  * replicated to all peers. */
-void replies_no_copies(struct cluster_replies *r, const struct peerid *peer);
+void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
 
 /* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
  * seconds for a large table. */
-void replies_sort(struct cluster_replies *r);
+void replies_sort(struct cluster_replies *replies);
 
 /* Reads the status of @cid on the next peer, in the alphabetical order of peer IDs. The cursor @at
  * starts at 0. If @own is not NULL, it replaces this peer's row. Returns 1 if *ret was set, or 0
  * after the last peer. */
-int replies_next(struct cluster_replies *r, const struct cid *cid, const struct rpc_pin_info *own,
-		 size_t *at, struct rpc_pin_info *ret);
+int replies_next(struct cluster_replies *replies, const struct cid *cid,
+		 const struct rpc_pin_info *own, size_t *at, struct rpc_pin_info *ret);
 
 /* A summary of the replies from a pin's holders, the peers that should have a copy. */
 struct replies_holders {
@@ -69,5 +70,5 @@ struct replies_holders {
 };
 
 /* Summarises in *ret what the holders of @pin have reported about it. */
-void replies_of_holders(struct cluster_replies *r, const struct pin *pin,
+void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
 			struct replies_holders *ret);

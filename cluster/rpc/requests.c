@@ -26,15 +26,15 @@
 /* Size limit of the answer to CLUSTER_ERRORS. Further pins are only counted. */
 #define LINES_BYTES_MAX (16u << 20)
 
-static bool add_member(void *arg, const struct member *m)
+static bool add_member(void *arg, const struct member *member)
 {
-	return !m->present || buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	return !member->present || buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
 }
 
-void ask_add_members(const struct cluster *c, struct buf *peers)
+void ask_add_members(const struct cluster *cluster, struct buf *peers)
 {
-	if (c->members)
-		members_each(c->members, add_member, peers);
+	if (cluster->members)
+		members_each(cluster->members, add_member, peers);
 }
 
 /* ---- CLUSTER_ERRORS, CLUSTER_MISSING: the pins in error, or not pinned yet, of the other members
@@ -47,13 +47,13 @@ void ask_add_members(const struct cluster *c, struct buf *peers)
 
 /* A member's answer lacks the expiry that identifies an earlier version, so this function reads the
  * pin from the local pinset. */
-static bool is_earlier_version(const struct cluster *c, const struct cid *cid)
+static bool is_earlier_version(const struct cluster *cluster, const struct cid *cid)
 {
 	struct store_txn *txn;
 	struct pin pin;
 	bool is_earlier;
 
-	if (store_read(c->opt.store, &txn) < 0)
+	if (store_read(cluster->opt.store, &txn) < 0)
 		return false;
 	pin_init(&pin);
 	is_earlier = pinset_read(txn, cid, &pin, NULL) == 0 && version_pin_is_earlier(&pin);
@@ -63,29 +63,29 @@ static bool is_earlier_version(const struct cluster *c, const struct cid *cid)
 }
 
 static int put_error(struct cluster_request *rq, const struct peerid *peer,
-		     const struct rpc_pin_info *i)
+		     const struct rpc_pin_info *info)
 {
 	struct buf since = BUF_INIT(0);
 	char cid[CID_TEXT_MAX + 1] = "";
-	int r = rfc3339_format_ns(&since, rpc_time_ns(&i->since));
+	int r = rfc3339_format_ns(&since, rpc_time_ns(&info->since));
 
-	if (cid_defined(&i->cid))
-		cid_format(&i->cid, cid);
+	if (cid_defined(&info->cid))
+		cid_format(&info->cid, cid);
 	if (r == 0)
 		r = json_print(&rq->answer,
 			       "{\"cid\":%s,\"peer\":%s,\"peername\":%t,\"status\":%s,\"error\":%t,"
 			       "\"since\":%t,\"attempts\":%u,\"next_retry\":\"\",\"name\":%t,"
 			       "\"earlier_version\":%r}\n",
-			       cid, peerid_text(peer).s, i->peername.p, i->peername.n,
-			       status_name(i->status), i->error.p, i->error.n,
-			       (const char *)since.data, since.len, i->attempts, i->name.p,
-			       i->name.n,
-			       is_earlier_version(rq->cluster, &i->cid) ? "true" : "false");
+			       cid, peerid_text(peer).s, info->peername.p, info->peername.n,
+			       status_name(info->status), info->error.p, info->error.n,
+			       (const char *)since.data, since.len, info->attempts, info->name.p,
+			       info->name.n,
+			       is_earlier_version(rq->cluster, &info->cid) ? "true" : "false");
 	buf_deinit(&since);
 	return r;
 }
 
-static void errors_on_value(void *arg, struct survey_peer *p, const uint8_t *data, size_t n)
+static void errors_on_value(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = ANSWER_MEMORY_MAX };
 	struct cluster_request *rq = arg;
@@ -95,22 +95,23 @@ static void errors_on_value(void *arg, struct survey_peer *p, const uint8_t *dat
 	struct rpc_pin_info info;
 
 	if (full || rpc_pin_info_decode(data, n, &bump, &info, NULL) < 0 ||
-	    put_error(rq, &p->peer, &info) < 0) {
+	    put_error(rq, &peer->peer, &info) < 0) {
 		rq->answer.len = before;
 		rq->errors.n_unlisted++;
 	}
 	bump_free_all(bump.chunks);
 	if (missing && full)
-		survey_enough(p);
+		survey_enough(peer);
 }
 
 /* Returns the text for errors_result.members_json, or NULL if memory is short. */
-static char *describe_members(const struct cluster *c, const struct survey_peer *peers, size_t n)
+static char *describe_members(const struct cluster *cluster, const struct survey_peer *peers,
+			      size_t n)
 {
 	json_t *answered = json_array(), *silent = json_array(), *reasons = json_object(), *all;
 	char *ret;
 
-	json_array_append_new(answered, json_string(peerid_text(&c->opt.self).s));
+	json_array_append_new(answered, json_string(peerid_text(&cluster->opt.self).s));
 	for (size_t i = 0; i < n; i++) {
 		const char *why = peers[i].end == SURVEY_FORBIDDEN
 				      ? "the peer does not trust this one and refuses to answer"
@@ -197,25 +198,25 @@ static void recover_on_done(void *arg, struct survey_peer *peers, size_t n)
 static int recover_here(struct cluster_request *rq, struct survey_call *call)
 {
 	const struct cid *cid = &rq->recover.cid;
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 	struct pin pin;
 	int r;
 
 	pin_init(&pin);
-	r = cluster_read_pin(c, cid, &pin);
+	r = cluster_read_pin(cluster, cid, &pin);
 	if (r == -ENOENT)
 		err_set(&rq->error, r, "pin is not part of the pinset");
-	else if (r == 0 && !c->tracker)
+	else if (r == 0 && !cluster->tracker)
 		r = err_set(&rq->error, -EROFS, "this peer is offline and does not use Kubo");
 	if (r == 0 && pin.replication_min == -1)
-		ask_add_members(c, &call->peers);
+		ask_add_members(cluster, &call->peers);
 	for (size_t i = 0; r == 0 && pin.replication_min != -1 && i < pin.n_allocations; i++)
-		if (!peerid_equal(&pin.allocations[i], &c->opt.self))
+		if (!peerid_equal(&pin.allocations[i], &cluster->opt.self))
 			r = buf_append(&call->peers, &pin.allocations[i], sizeof(struct peerid));
-	rq->recover.is_retried = cluster_is_holder(c, &pin, &c->opt.self);
+	rq->recover.is_retried = cluster_is_holder(cluster, &pin, &cluster->opt.self);
 	pin_deinit(&pin);
 	if (r == 0)
-		tracker_recover(c->tracker, cid);
+		tracker_recover(cluster->tracker, cid);
 	return r;
 }
 
@@ -235,7 +236,7 @@ void recover_ask_start(struct cluster_request *rq)
  * after the other, so that the content stays available. The answer is the reference's GlobalRepoGC.
  * Source: ipfs-cluster 1.1.6 cluster.go, RepoGC; api/types.go ---- */
 
-struct gc_ask {
+struct global_gc {
 	struct cluster_request *rq;
 	struct tracker_gc_watch watch;
 	struct buf peers; /* struct peerid: the other members */
@@ -244,16 +245,16 @@ struct gc_ask {
 	bool failed;   /* out of memory */
 };
 
-static void gc_begin_peer(struct gc_ask *ask, const struct peerid *peer,
+static void gc_begin_peer(struct global_gc *collection, const struct peerid *peer,
 			  const struct pin_text *name)
 {
-	struct buf *out = &ask->rq->answer;
+	struct buf *out = &collection->rq->answer;
 	const struct peerid_text id = peerid_text(peer);
 
-	ask->failed |=
+	collection->failed |=
 	    json_print(out, "%r%s:{\"peer\":%s,\"peername\":%t,\"keys\":[",
 		       out->data[out->len - 1] == '{' ? "" : ",", id.s, id.s, name->p, name->n) < 0;
-	ask->n_keys = 0;
+	collection->n_keys = 0;
 }
 
 static int put_gc_error(struct buf *out, const struct pin_text *error)
@@ -261,128 +262,131 @@ static int put_gc_error(struct buf *out, const struct pin_text *error)
 	return error->n > 0 ? json_print(out, ",\"error\":%t", error->p, error->n) : 0;
 }
 
-static void gc_add_key(struct gc_ask *ask, const char *key, const struct pin_text *error)
+static void gc_add_key(struct global_gc *collection, const char *key, const struct pin_text *error)
 {
-	struct buf *out = &ask->rq->answer;
+	struct buf *out = &collection->rq->answer;
 
-	ask->failed |= json_print(out, key && *key ? "%r{\"key\":%s" : "%r{\"key\":null",
-				  ask->n_keys++ ? "," : "", key) < 0 ||
-		       put_gc_error(out, error) < 0 || buf_byte(out, '}') < 0;
+	collection->failed |= json_print(out, key && *key ? "%r{\"key\":%s" : "%r{\"key\":null",
+					 collection->n_keys++ ? "," : "", key) < 0 ||
+			      put_gc_error(out, error) < 0 || buf_byte(out, '}') < 0;
 }
 
-static void gc_end_peer(struct gc_ask *ask, const struct pin_text *error)
+static void gc_end_peer(struct global_gc *collection, const struct pin_text *error)
 {
-	struct buf *out = &ask->rq->answer;
+	struct buf *out = &collection->rq->answer;
 
-	ask->failed |=
+	collection->failed |=
 	    buf_byte(out, ']') < 0 || put_gc_error(out, error) < 0 || buf_byte(out, '}') < 0;
 }
 
-static void gc_next(struct gc_ask *ask);
+static void gc_next(struct global_gc *collection);
 
 static void gc_on_done(void *arg, struct survey_peer *peer, size_t n)
 {
 	struct bump bump = { .left = GC_MEMORY_MAX };
-	struct gc_ask *ask = arg;
-	struct rpc_repo_gc gc = { 0 };
+	struct global_gc *collection = arg;
+	struct rpc_repo_gc result = { 0 };
 	struct err e = { 0 };
 
 	if (peer->end == SURVEY_FORBIDDEN) { /* ipfs-cluster-service omits such a peer too. */
-		gc_next(ask);
+		gc_next(collection);
 		return;
 	}
 	if (peer->end == SURVEY_FAILED)
-		gc.error = (struct pin_text){ peer->error, strlen(peer->error) };
-	else if (rpc_repo_gc_decode(peer->answer.data, peer->answer.len, &bump, &gc, &e) < 0)
-		gc = (struct rpc_repo_gc){ .error = { e.msg, strlen(e.msg) } };
-	gc_begin_peer(ask, &peer->peer, &gc.peername);
-	for (size_t i = 0; i < gc.n_keys; i++) {
+		result.error = (struct pin_text){ peer->error, strlen(peer->error) };
+	else if (rpc_repo_gc_decode(peer->answer.data, peer->answer.len, &bump, &result, &e) < 0)
+		result = (struct rpc_repo_gc){ .error = { e.msg, strlen(e.msg) } };
+	gc_begin_peer(collection, &peer->peer, &result.peername);
+	for (size_t i = 0; i < result.n_keys; i++) {
 		char cid[CID_TEXT_MAX + 1] = "";
 
-		if (cid_defined(&gc.keys[i].cid))
-			cid_format(&gc.keys[i].cid, cid);
-		gc_add_key(ask, cid, &gc.keys[i].error);
+		if (cid_defined(&result.keys[i].cid))
+			cid_format(&result.keys[i].cid, cid);
+		gc_add_key(collection, cid, &result.keys[i].error);
 	}
-	gc_end_peer(ask, &gc.error);
+	gc_end_peer(collection, &result.error);
 	bump_free_all(bump.chunks);
-	gc_next(ask);
+	gc_next(collection);
 }
 
-static void gc_end(struct gc_ask *ask, int status)
+static void gc_end(struct global_gc *collection, int status)
 {
-	struct cluster_request *rq = ask->rq;
+	struct cluster_request *rq = collection->rq;
 
-	buf_deinit(&ask->peers);
-	free(ask);
+	buf_deinit(&collection->peers);
+	free(collection);
 	request_end(rq, status);
 }
 
-/* If this succeeds, @ask may be freed already: the call to the last member can fail at once. */
-static int gc_call_next_member(struct gc_ask *ask)
+/* If this succeeds, @collection may be freed already: the call to the last member can fail
+ * at once. */
+static int gc_call_next_member(struct global_gc *collection)
 {
-	struct cluster *c = ask->rq->cluster;
+	struct cluster *cluster = collection->rq->cluster;
 	struct survey_call call = { "Cluster", "RepoGCLocal",
-				    .ms = (uint64_t)c->opt.kubo_config->repogc_timeout_ms,
-				    .done = gc_on_done, .arg = ask };
-	int r = buf_append(&call.peers, ask->peers.data + ask->at, sizeof(struct peerid));
+				    .ms = (uint64_t)cluster->opt.kubo_config->repogc_timeout_ms,
+				    .done = gc_on_done, .arg = collection };
+	int r =
+	    buf_append(&call.peers, collection->peers.data + collection->at, sizeof(struct peerid));
 
-	ask->at += sizeof(struct peerid);
+	collection->at += sizeof(struct peerid);
 	if (r == 0)
 		r = rpc_empty_encode(&call.argument);
-	return survey_start(c->surveys, &call, r);
+	return survey_start(cluster->surveys, &call, r);
 }
 
-static void gc_next(struct gc_ask *ask)
+static void gc_next(struct global_gc *collection)
 {
 	int r;
 
-	if (ask->failed) {
-		gc_end(ask, -ENOMEM);
+	if (collection->failed) {
+		gc_end(collection, -ENOMEM);
 		return;
 	}
-	if (ask->at >= ask->peers.len || ask->rq->cluster->closing) {
-		gc_end(ask, buf_str(&ask->rq->answer, "}}\n"));
+	if (collection->at >= collection->peers.len || collection->rq->cluster->closing) {
+		gc_end(collection, buf_str(&collection->rq->answer, "}}\n"));
 		return;
 	}
-	r = gc_call_next_member(ask);
+	r = gc_call_next_member(collection);
 	if (r < 0)
-		gc_end(ask, r);
+		gc_end(collection, r);
 }
 
-static void gc_on_own_key(struct tracker_gc_watch *w, const char *key, const char *error)
+static void gc_on_own_key(struct tracker_gc_watch *watch, const char *key, const char *error)
 {
-	gc_add_key(container_of(w, struct gc_ask, watch), key,
+	gc_add_key(container_of(watch, struct global_gc, watch), key,
 		   &(struct pin_text){ error, error ? strlen(error) : 0 });
 }
 
-static void gc_on_own_done(struct tracker_gc_watch *w, int status, const struct err *e)
+static void gc_on_own_done(struct tracker_gc_watch *watch, int status, const struct err *e)
 {
-	struct gc_ask *ask = container_of(w, struct gc_ask, watch);
+	struct global_gc *collection = container_of(watch, struct global_gc, watch);
 
-	gc_end_peer(ask, &(struct pin_text){ e ? e->msg : "", e ? strlen(e->msg) : 0 });
-	gc_next(ask);
+	gc_end_peer(collection, &(struct pin_text){ e ? e->msg : "", e ? strlen(e->msg) : 0 });
+	gc_next(collection);
 }
 
 void gc_ask_start(struct cluster_request *rq)
 {
-	struct cluster *c = rq->cluster;
-	const char *name = c->opt.config->peername ? c->opt.config->peername : "";
-	struct gc_ask *ask = calloc(1, sizeof(*ask));
-	int r = ask ? buf_str(&rq->answer, "{\"peer_map\":{") : -ENOMEM;
+	struct cluster *cluster = rq->cluster;
+	const char *name = cluster->opt.config->peername ? cluster->opt.config->peername : "";
+	struct global_gc *collection = calloc(1, sizeof(*collection));
+	int r = collection ? buf_str(&rq->answer, "{\"peer_map\":{") : -ENOMEM;
 
 	if (r == 0) {
-		ask->rq = rq;
-		ask->watch =
+		collection->rq = rq;
+		collection->watch =
 		    (struct tracker_gc_watch){ .each = gc_on_own_key, .done = gc_on_own_done };
-		gc_begin_peer(ask, &c->opt.self, &(struct pin_text){ name, strlen(name) });
-		r = c->tracker ? tracker_gc(c->tracker, &ask->watch) : -EROFS;
-		audit_line(c, &rq->who, "gc", NULL, r, NULL);
+		gc_begin_peer(collection, &cluster->opt.self,
+			      &(struct pin_text){ name, strlen(name) });
+		r = cluster->tracker ? tracker_gc(cluster->tracker, &collection->watch) : -EROFS;
+		audit_line(cluster, &rq->who, "gc", NULL, r, NULL);
 	}
 	if (r < 0) {
-		free(ask);
+		free(collection);
 		request_end(rq, r);
 	} else if (!rq->gc_all.local_only) {
-		ask_add_members(c, &ask->peers);
+		ask_add_members(cluster, &collection->peers);
 	}
 }
 
@@ -433,33 +437,33 @@ void repo_ask_start(struct cluster_request *rq)
  * to, and adds that to the graph of the members. Source: ipfs-cluster 1.1.6 connect_graph.go ----
  */
 
-struct graph_ask {
+struct graph_query {
 	struct kubo_ask kubo;
 	struct cluster_request *rq;
 	json_t *graph;
 	unsigned open; /* A reference count: the request ends when it reaches 0. */
 };
 
-static void graph_close(struct graph_ask *ask)
+static void graph_close(struct graph_query *query)
 {
-	struct cluster_request *rq = ask->rq;
+	struct cluster_request *rq = query->rq;
 	char *text;
 	int r;
 
-	if (--ask->open > 0)
+	if (--query->open > 0)
 		return;
-	text = json_dumps(ask->graph, JSON_COMPACT);
+	text = json_dumps(query->graph, JSON_COMPACT);
 	r = text ? buf_printf(&rq->answer, "%s\n", text) : -ENOMEM;
 	free(text);
-	json_decref(ask->graph);
-	free(ask);
+	json_decref(query->graph);
+	free(query);
 	request_end(rq, r);
 }
 
-static void graph_add(struct graph_ask *ask, const struct peerid *member,
+static void graph_add(struct graph_query *query, const struct peerid *member,
 		      const struct peerid *nodes, size_t n)
 {
-	json_t *list = json_array(), *kubos = json_object_get(ask->graph, "cluster_to_ipfs");
+	json_t *list = json_array(), *kubos = json_object_get(query->graph, "cluster_to_ipfs");
 	char id[PEERID_TEXT_MAX];
 	const char *kubo;
 
@@ -470,7 +474,7 @@ static void graph_add(struct graph_ask *ask, const struct peerid *member,
 		json_array_append_new(list, json_string(id));
 	}
 	if (kubo)
-		json_object_set(json_object_get(ask->graph, "ipfs_links"), kubo, list);
+		json_object_set(json_object_get(query->graph, "ipfs_links"), kubo, list);
 	json_decref(list);
 }
 
@@ -493,45 +497,46 @@ static void graph_on_done(void *arg, struct survey_peer *peers, size_t n)
 static void graph_on_own(void *arg, int status, const struct peerid *nodes, size_t n,
 			 const struct err *e)
 {
-	struct graph_ask *ask = arg;
+	struct graph_query *query = arg;
 
-	list_del(&ask->kubo.item);
+	list_del(&query->kubo.item);
 	if (status == 0)
-		graph_add(ask, &ask->rq->cluster->opt.self, nodes, n);
-	graph_close(ask);
+		graph_add(query, &query->rq->cluster->opt.self, nodes, n);
+	graph_close(query);
 }
 
 void graph_ask_start(struct cluster_request *rq)
 {
-	struct graph_ask *ask = calloc(1, sizeof(*ask));
+	struct graph_query *query = calloc(1, sizeof(*query));
 	struct survey_call call = { "IPFSConnector", "SwarmPeers", .done = graph_on_done,
-				    .arg = ask };
-	struct cluster *c = rq->cluster;
-	struct tracker_kubo k = { 0 };
+				    .arg = query };
+	struct cluster *cluster = rq->cluster;
+	struct tracker_kubo kubo = { 0 };
 	const char *id;
 	json_t *node;
 
-	if (!ask) {
+	if (!query) {
 		request_end(rq, -ENOMEM);
 		return;
 	}
-	ask->rq = rq;
-	ask->graph = cluster_graph_json(c);
-	ask->open = 2; /* One reference for the call to the members, and one for this function. */
-	if (c->tracker)
-		tracker_kubo(c->tracker, &k);
-	if (k.up && kubo_swarm_peers(c->opt.kubo, graph_on_own, ask, &ask->kubo.call) == 0) {
-		ask->open++;
-		list_add_tail(&c->kubo_asks, &ask->kubo.item);
+	query->rq = rq;
+	query->graph = cluster_graph_json(cluster);
+	query->open = 2; /* One reference for the call to the members, and one for this function. */
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
+	if (kubo.up &&
+	    kubo_swarm_peers(cluster->opt.kubo, graph_on_own, query, &query->kubo.call) == 0) {
+		query->open++;
+		list_add_tail(&cluster->kubo_asks, &query->kubo.item);
 	}
-	json_object_foreach (json_object_get(ask->graph, "cluster_to_ipfs"), id, node) {
+	json_object_foreach (json_object_get(query->graph, "cluster_to_ipfs"), id, node) {
 		struct peerid member;
 
 		if (peerid_parse(id, strlen(id), &member, NULL) == 0 &&
-		    !peerid_equal(&member, &c->opt.self))
+		    !peerid_equal(&member, &cluster->opt.self))
 			buf_append(&call.peers, &member, sizeof(member));
 	}
-	if (survey_start(c->surveys, &call, rpc_empty_encode(&call.argument)) < 0)
-		graph_close(ask);
-	graph_close(ask);
+	if (survey_start(cluster->surveys, &call, rpc_empty_encode(&call.argument)) < 0)
+		graph_close(query);
+	graph_close(query);
 }

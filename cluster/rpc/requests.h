@@ -31,4 +31,4 @@ void graph_ask_start(struct cluster_request *rq);
 
 /* Appends a struct peerid to @peers for each other current member, as the recipients of a remote
  * call (survey_call.peers). */
-void ask_add_members(const struct cluster *c, struct buf *peers);
+void ask_add_members(const struct cluster *cluster, struct buf *peers);

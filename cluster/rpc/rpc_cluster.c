@@ -7,23 +7,23 @@
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
 
-void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	const struct rpc_server *s = arg;
+	const struct rpc_server *server = arg;
 	struct buf out = BUF_INIT(0);
 
-	if (s->c->members) /* a new peer learns from this answer where the others are */
-		net_state_take(members_net(s->c->members));
-	rpc_answer(call, cluster_self_id(s->c, &out), &out);
+	if (server->c->members) /* a new peer learns from this answer where the others are */
+		net_state_take(members_net(server->c->members));
+	rpc_answer(call, cluster_self_id(server->c, &out), &out);
 }
 
-void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	if (!p) /* wait for the end of the arguments, which this method does not need */
-		rpc_cluster_id(arg, call, p, n);
+	if (!data) /* wait for the end of the arguments, which this method does not need */
+		rpc_cluster_id(arg, call, data, n);
 }
 
-void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
 	struct buf out = BUF_INIT(0);
 
@@ -33,26 +33,27 @@ void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *p, s
 /* ---- Peers: this peer as it describes itself, and the IDs of the members. The reference draws its
  * graph of the cluster from these IDs, and leaves out members whose ID has an error. ---- */
 
-static bool add_id(void *arg, const struct member *m)
+static bool add_id(void *arg, const struct member *member)
 {
-	const struct rpc_id id = { .peer = m->peer,
-				   .error = rpc_text(
-				       m->id_len > 0 ? "" : "the peer has not sent its ID yet") };
+	const struct rpc_id id = {
+		.peer = member->peer,
+		.error = rpc_text(member->id_len > 0 ? "" : "the peer has not sent its ID yet")
+	};
 
-	return !m->present || buf_append(arg, &id, sizeof(id)) == 0;
+	return !member->present || buf_append(arg, &id, sizeof(id)) == 0;
 }
 
-void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
 	struct buf ids = BUF_INIT(0), out = BUF_INIT(0);
-	const struct rpc_server *s = arg;
+	const struct rpc_server *server = arg;
 	int r;
 
-	if (p)
+	if (data)
 		return;
-	if (s->c->members)
-		members_each(s->c->members, add_id, &ids);
-	r = cluster_self_id(s->c, &out);
+	if (server->c->members)
+		members_each(server->c->members, add_id, &ids);
+	r = cluster_self_id(server->c, &out);
 	for (size_t at = 0; r == 0 && at < ids.len; at += sizeof(struct rpc_id)) {
 		r = gorpc_reply(call, out.data, out.len);
 		buf_reset(&out);
@@ -67,12 +68,12 @@ void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *p, siz
  * reads nothing of the answer. This peer has noticed it by its connection, and requests its ID
  * (members_ask.c) ---- */
 
-void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
 	struct buf out = BUF_INIT(0);
 	struct rpc_id id = { 0 };
 	struct err e = { 0 };
-	int r = rpc_peerid_decode(p, n, &id.peer, &e);
+	int r = rpc_peerid_decode(data, n, &id.peer, &e);
 
 	if (r == 0 && id.peer.len == 0)
 		r = err_set(&e, -EBADMSG, "the argument contains no peer ID");
@@ -93,42 +94,42 @@ struct join {
 };
 
 /* The caller no longer waits: the request is cancelled unless it has already begun. */
-static void on_gone(struct rpc_wait *w)
+static void on_gone(struct rpc_wait *wait)
 {
-	cluster_request_cancel(container_of(w, struct join, wait)->rq);
+	cluster_request_cancel(container_of(wait, struct join, wait)->rq);
 }
 
 static void on_joined(struct cluster_request *rq, int status)
 {
-	struct join *x = rq->arg;
-	struct gorpc_call *call = x->wait.call;
+	struct join *join = rq->arg;
+	struct gorpc_call *call = join->wait.call;
 	struct buf out = BUF_INIT(0);
 
 	if (call && status < 0)
 		rpc_fail(call, "%s", rq->error.msg);
 	else if (call)
-		rpc_answer(call, cluster_self_id(x->c, &out), &out);
+		rpc_answer(call, cluster_self_id(join->c, &out), &out);
 	cluster_request_free(rq);
-	free(x);
+	free(join);
 }
 
-void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	const struct rpc_server *s = arg;
+	const struct rpc_server *server = arg;
 	struct cluster_request *rq =
 	    cluster_request_for_peer(CLUSTER_PEER_ADD, gorpc_call_peer(call));
-	struct join *x = rq && !s->c->closing ? calloc(1, sizeof(*x)) : NULL;
+	struct join *join = rq && !server->c->closing ? calloc(1, sizeof(*join)) : NULL;
 
-	if (!x) {
-		rpc_fail(call, s->c->closing ? "the peer is shutting down" : "out of memory");
+	if (!join) {
+		rpc_fail(call, server->c->closing ? "the peer is shutting down" : "out of memory");
 		cluster_request_free(rq);
 		return;
 	}
-	x->c = s->c;
-	x->rq = rq;
+	join->c = server->c;
+	join->rq = rq;
 	rq->who.peer = *gorpc_call_peer(call);
 	rq->done = on_joined;
-	rq->arg = x;
-	rpc_wait_begin(&x->wait, call, on_gone);
-	cluster_post(s->c, rq);
+	rq->arg = join;
+	rpc_wait_begin(&join->wait, call, on_gone);
+	cluster_post(server->c, rq);
 }

@@ -66,8 +66,8 @@ void rpc_bad_argument(struct gorpc_call *call, const struct err *e);
 struct rpc_wait {
 	struct gorpc_call *call; /* The pending call, or NULL if the caller has disconnected. */
 	/* An optional callback that runs when the caller disconnects. It may free the struct that
-	 * embeds @w. */
-	void (*gone)(struct rpc_wait *w);
+	 * embeds @wait. */
+	void (*gone)(struct rpc_wait *wait);
 };
 
 /* Allocates @size zeroed bytes for the state of a call, which the method frees. If memory is short,
@@ -78,9 +78,10 @@ void *rpc_new(struct gorpc_call *call, size_t size);
  * rpc_wait.gone. */
 void rpc_cancelled(void *arg, struct gorpc_call *call);
 
-/* Attaches @w to @call, so that the method learns when the caller disconnects. @gone may be
+/* Attaches @wait to @call, so that the method learns when the caller disconnects. @gone may be
  * NULL. */
-void rpc_wait_begin(struct rpc_wait *w, struct gorpc_call *call, void (*gone)(struct rpc_wait *w));
+void rpc_wait_begin(struct rpc_wait *wait, struct gorpc_call *call,
+		    void (*gone)(struct rpc_wait *wait));
 
 /* ---- rpc_status.c: the status of one pin on this peer ---- */
 
@@ -98,26 +99,26 @@ struct rpc_status {
 	size_t n_ipfs_addresses;
 };
 
-/* Prepares @x for status lookups, and copies Kubo's ID and addresses into it. Returns 0 or
+/* Prepares @lookup for status lookups, and copies Kubo's ID and addresses into it. Returns 0 or
  * -errno. */
-int rpc_status_init(struct rpc_status *x, struct cluster *c);
+int rpc_status_init(struct rpc_status *lookup, struct cluster *cluster);
 
-/* Frees the contents of @x, which invalidates the result of the last lookup. */
-void rpc_status_deinit(struct rpc_status *x);
+/* Frees the contents of @lookup, which invalidates the result of the last lookup. */
+void rpc_status_deinit(struct rpc_status *lookup);
 
 /* Fills *ret with this peer's status of the pin in @row. Returns 0, -EBADMSG if the stored pin is
  * malformed, or another -errno. */
-int rpc_status_of_pin(struct rpc_status *x, const struct store_txn *t, const struct pin_row *row,
-		      struct rpc_pin_info *ret);
+int rpc_status_of_pin(struct rpc_status *lookup, const struct store_txn *txn,
+		      const struct pin_row *row, struct rpc_pin_info *ret);
 
 /* Fills *ret with the status of a CID that was removed from the pinset, but that Kubo has not
  * unpinned yet. */
-void rpc_status_of_unpin(struct rpc_status *x, const struct unpin_row *row,
+void rpc_status_of_unpin(struct rpc_status *lookup, const struct unpin_row *row,
 			 struct rpc_pin_info *ret);
 
 /* Fills *ret with this peer's status of any CID, which is STATUS_UNPINNED if the CID is neither in
  * the pinset nor being unpinned. Returns 0 or -errno. */
-int rpc_status_of(struct rpc_status *x, const struct store_txn *t, const struct cid *cid,
+int rpc_status_of(struct rpc_status *lookup, const struct store_txn *txn, const struct cid *cid,
 		  struct rpc_pin_info *ret);
 
 /* ---- rpc_status.c: the statuses of many pins ---- */
@@ -144,67 +145,69 @@ struct status_walk {
 /* Changes @info to `pin_queued` without an error, to describe a pin that is about to be retried. */
 void rpc_status_recovered(struct rpc_pin_info *info);
 
-/* Starts an iteration over the pins that match @filter. Free it with rpc_status_deinit(&w->status).
- * Returns 0 or -errno. */
-int status_walk_init(struct status_walk *w, struct cluster *c, uint32_t filter);
+/* Starts an iteration over the pins that match @filter. Free it with
+ * rpc_status_deinit(&walk->status). Returns 0 or -errno. */
+int status_walk_init(struct status_walk *walk, struct cluster *cluster, uint32_t filter);
 
 /* Advances the iterator. Returns 1 if *ret has the next status, 0 if this step found none and the
  * caller must call again, -ENOENT at the end, or another -errno. */
-int status_walk_next(struct status_walk *w, const struct store_txn *t, struct rpc_pin_info *ret);
+int status_walk_next(struct status_walk *walk, const struct store_txn *txn,
+		     struct rpc_pin_info *ret);
 
-/* The functions below implement gorpc_method.argument. @arg is the struct rpc_server, and @p is the
- * call's msgpack argument, or NULL at the end of a stream of arguments. */
+/* The functions below implement gorpc_method.argument. @arg is the struct rpc_server, and @data is
+ * the call's msgpack argument, or NULL at the end of a stream of arguments. */
 
 /* ---- rpc_cluster.c ---- */
 
 /* Serves Cluster.ID: replies with this peer's description, as GET /id shows it. */
-void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.IDStream: replies with this peer's description as a stream of one value. */
-void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.Join: makes this peer join the caller's raft cluster, and then replies with this
  * peer's description. */
-void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.PeerAdd, with which a joining peer announces itself. It only echoes the peer ID,
  * because the connection has already made that peer known. */
-void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.Peers: streams this peer's description and the IDs of the other members. */
-void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.Version: replies with the version of pinfs. */
-void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* ---- rpc_ipfs.c ---- */
 
 /* Serves Cluster.RepoGCLocal: runs Kubo's garbage collection, and replies with the removed CIDs. */
-void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves IPFSConnector.BlockStream: stores the received blocks in Kubo, without pinning them. */
-void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves IPFSConnector.RepoStat: replies with the last known size and limit of Kubo's
  * repository. */
-void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves IPFSConnector.SwarmPeers: replies with the IPFS nodes to which Kubo is connected. */
-void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* ---- rpc_tracker.c ---- */
 
 /* Serves Cluster.RecoverAllLocal: streams this peer's failed pins, and queues them for a retry. */
-void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uint8_t *data,
+				   size_t n);
 
 /* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. */
-void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves PinTracker.Recover: retries one pin on this peer, and replies with its status. */
-void rpc_tracker_recover(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_tracker_recover(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves PinTracker.Status: replies with the status of one CID on this peer. */
-void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves PinTracker.StatusAll: streams the statuses of this peer's pins that match a filter. */
-void rpc_tracker_status_all(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+void rpc_tracker_status_all(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);

@@ -13,15 +13,15 @@
 
 /* ---- RepoStat, as of Kubo's last answer ---- */
 
-void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	const struct rpc_server *s = arg;
+	const struct rpc_server *server = arg;
 	struct tracker_kubo kubo = { 0 };
 	struct buf out = BUF_INIT(0);
 	struct rpc_repo_stat stat;
 
-	if (s->c->tracker)
-		tracker_kubo(s->c->tracker, &kubo);
+	if (server->c->tracker)
+		tracker_kubo(server->c->tracker, &kubo);
 	if (!kubo.up || kubo.repo_ns == 0) {
 		rpc_fail(call, "%s", kubo.error[0] ? kubo.error : "Kubo has not answered yet");
 		return;
@@ -37,36 +37,36 @@ struct swarm {
 	struct kubo_call *asking;
 };
 
-static void swarm_gone(struct rpc_wait *w)
+static void swarm_gone(struct rpc_wait *wait)
 {
-	kubo_cancel(container_of(w, struct swarm, wait)->asking);
+	kubo_cancel(container_of(wait, struct swarm, wait)->asking);
 }
 
 static void on_peers(void *arg, int status, const struct peerid *peers, size_t n,
 		     const struct err *e)
 {
-	struct swarm *x = arg;
+	struct swarm *query = arg;
 	struct buf out = BUF_INIT(0);
 
-	if (x->wait.call && status < 0)
-		rpc_fail(x->wait.call, "%s", e->msg);
-	else if (x->wait.call)
-		rpc_answer(x->wait.call, rpc_peerids_encode(peers, n, &out), &out);
-	free(x);
+	if (query->wait.call && status < 0)
+		rpc_fail(query->wait.call, "%s", e->msg);
+	else if (query->wait.call)
+		rpc_answer(query->wait.call, rpc_peerids_encode(peers, n, &out), &out);
+	free(query);
 }
 
-void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	const struct rpc_server *s = arg;
-	struct swarm *x = calloc(1, sizeof(*x));
-	int r = x ? 0 : -ENOMEM;
+	const struct rpc_server *server = arg;
+	struct swarm *query = calloc(1, sizeof(*query));
+	int r = query ? 0 : -ENOMEM;
 
 	if (r == 0) {
-		rpc_wait_begin(&x->wait, call, swarm_gone);
-		r = kubo_swarm_peers(s->c->opt.kubo, on_peers, x, &x->asking);
+		rpc_wait_begin(&query->wait, call, swarm_gone);
+		r = kubo_swarm_peers(server->c->opt.kubo, on_peers, query, &query->asking);
 	}
 	if (r < 0) {
-		free(x);
+		free(query);
 		rpc_fail(call, "could not ask Kubo for its peers: %s", strerror(-r));
 	}
 }
@@ -82,88 +82,88 @@ struct blocks {
 	uint8_t *data;             /* The bytes of the block that is being stored. */
 };
 
-/* Ends the stream and frees @x. If Kubo is still storing a block, rpc_blocks_on_put frees @x
- * instead. */
-static void blocks_end(struct blocks *x)
+/* Ends the stream and frees @upload. If Kubo is still storing a block, rpc_blocks_on_put frees
+ * @upload instead. */
+static void blocks_end(struct blocks *upload)
 {
-	x->wait.call = NULL;
-	kubo_activity_changed(x->c);
-	if (x->putting)
-		kubo_cancel(x->putting);
+	upload->wait.call = NULL;
+	kubo_activity_changed(upload->c);
+	if (upload->putting)
+		kubo_cancel(upload->putting);
 	else
-		free(x);
+		free(upload);
 }
 
-static void blocks_gone(struct rpc_wait *w)
+static void blocks_gone(struct rpc_wait *wait)
 {
-	blocks_end(container_of(w, struct blocks, wait));
+	blocks_end(container_of(wait, struct blocks, wait));
 }
 
-static void blocks_fail(struct blocks *x, const char *why)
+static void blocks_fail(struct blocks *upload, const char *why)
 {
-	rpc_fail(x->wait.call, "could not store a block in Kubo: %s", why);
-	blocks_end(x);
+	rpc_fail(upload->wait.call, "could not store a block in Kubo: %s", why);
+	blocks_end(upload);
 }
 
 static void rpc_blocks_on_put(void *arg, int status, const struct err *e)
 {
-	struct blocks *x = arg;
+	struct blocks *upload = arg;
 
-	free(x->data);
-	x->putting = NULL;
-	if (!x->wait.call)
-		free(x);
+	free(upload->data);
+	upload->putting = NULL;
+	if (!upload->wait.call)
+		free(upload);
 	else if (status < 0)
-		blocks_fail(x, e->msg);
+		blocks_fail(upload, e->msg);
 	else
-		gorpc_unhold(x->wait.call); /* may deliver the next block, or the end */
+		gorpc_unhold(upload->wait.call); /* may deliver the next block, or the end */
 }
 
-static int put_block(struct blocks *x, const uint8_t *p, size_t n, struct err *e)
+static int put_block(struct blocks *upload, const uint8_t *data, size_t n, struct err *e)
 {
 	struct rpc_node node;
-	int r = rpc_node_decode(p, n, &node, e);
+	int r = rpc_node_decode(data, n, &node, e);
 
 	if (r == 0 && !cid_defined(&node.cid))
 		r = err_set(e, -EBADMSG, "the block has no CID");
 	if (r < 0)
 		return r;
-	x->data = malloc(node.len + 1);
-	if (!x->data)
+	upload->data = malloc(node.len + 1);
+	if (!upload->data)
 		return -ENOMEM;
 	if (node.len > 0)
-		memcpy(x->data, node.data, node.len);
-	r = kubo_block_put(x->c->opt.kubo, &node.cid, x->data, node.len, rpc_blocks_on_put, x,
-			   &x->putting);
+		memcpy(upload->data, node.data, node.len);
+	r = kubo_block_put(upload->c->opt.kubo, &node.cid, upload->data, node.len,
+			   rpc_blocks_on_put, upload, &upload->putting);
 	if (r < 0)
-		free(x->data);
+		free(upload->data);
 	return r != -EOPNOTSUPP
 		   ? r
 		   : err_set(e, r, "Kubo does not support the hash function of the CID");
 }
 
-void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	struct blocks *x = gorpc_call_arg(call);
-	const struct rpc_server *s = arg;
+	struct blocks *upload = gorpc_call_arg(call);
+	const struct rpc_server *server = arg;
 	struct err e = { 0 };
 	int r;
 
-	if (!x) {
-		x = rpc_new(call, sizeof(*x));
-		if (!x)
+	if (!upload) {
+		upload = rpc_new(call, sizeof(*upload));
+		if (!upload)
 			return;
-		x->c = s->c;
-		rpc_wait_begin(&x->wait, call, blocks_gone);
+		upload->c = server->c;
+		rpc_wait_begin(&upload->wait, call, blocks_gone);
 	}
-	if (!p) {
+	if (!data) {
 		gorpc_finish(call);
-		blocks_end(x);
+		blocks_end(upload);
 		return;
 	}
-	r = put_block(x, p, n, &e);
+	r = put_block(upload, data, n, &e);
 	if (r < 0)
-		blocks_fail(x, e.code ? e.msg : strerror(-r));
+		blocks_fail(upload, e.code ? e.msg : strerror(-r));
 	else
 		gorpc_hold(call);
 }
@@ -178,68 +178,68 @@ struct gc {
 	size_t n_keys, left_out;
 };
 
-static void on_key(struct tracker_gc_watch *w, const char *key, const char *error)
+static void on_key(struct tracker_gc_watch *watch, const char *key, const char *error)
 {
-	struct gc *x = container_of(w, struct gc, watch);
-	struct rpc_gc_key k = { 0 };
+	struct gc *collection = container_of(watch, struct gc, watch);
+	struct rpc_gc_key entry = { 0 };
 
-	if (!x->wait.call)
+	if (!collection->wait.call)
 		return;
-	if (key && cid_parse(key, strlen(key), &k.cid, NULL) < 0)
-		k.cid.len = 0;
+	if (key && cid_parse(key, strlen(key), &entry.cid, NULL) < 0)
+		entry.cid.len = 0;
 	if (error)
-		k.error = rpc_text(error);
-	if (rpc_gc_key_encode(&k, &x->keys) == 0)
-		x->n_keys++;
+		entry.error = rpc_text(error);
+	if (rpc_gc_key_encode(&entry, &collection->keys) == 0)
+		collection->n_keys++;
 	else
-		x->left_out++;
+		collection->left_out++;
 }
 
-static void answer_gc(const struct gc *x, const struct err *e)
+static void answer_gc(const struct gc *collection, const struct err *e)
 {
-	const struct cluster_options *opt = &x->s->c->opt;
+	const struct cluster_options *opt = &collection->s->c->opt;
 	const char *name = opt->config->peername ? opt->config->peername : "";
-	struct rpc_repo_gc gc = { .peer = opt->self,
-				  .peername = rpc_text(name),
-				  .n_keys = x->n_keys,
-				  .encoded = &x->keys };
+	struct rpc_repo_gc result = { .peer = opt->self,
+				      .peername = rpc_text(name),
+				      .n_keys = collection->n_keys,
+				      .encoded = &collection->keys };
 	struct buf out = BUF_INIT(GORPC_VALUE_MAX);
 
-	if (x->left_out > 0)
+	if (collection->left_out > 0)
 		log_info("the answer omits %zu of %zu collected blocks: it would be too large",
-			 x->left_out, x->n_keys + x->left_out);
+			 collection->left_out, collection->n_keys + collection->left_out);
 	if (e)
-		gc.error = rpc_text(e->msg);
-	rpc_answer(x->wait.call, rpc_repo_gc_encode(&gc, &out), &out);
+		result.error = rpc_text(e->msg);
+	rpc_answer(collection->wait.call, rpc_repo_gc_encode(&result, &out), &out);
 }
 
-static void on_collected(struct tracker_gc_watch *w, int status, const struct err *e)
+static void on_collected(struct tracker_gc_watch *watch, int status, const struct err *e)
 {
-	struct gc *x = container_of(w, struct gc, watch);
+	struct gc *collection = container_of(watch, struct gc, watch);
 
-	if (x->wait.call)
-		answer_gc(x, e);
-	buf_deinit(&x->keys);
-	free(x);
+	if (collection->wait.call)
+		answer_gc(collection, e);
+	buf_deinit(&collection->keys);
+	free(collection);
 }
 
-void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n)
+void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
 {
 	const struct cluster_who who = { .peer = *gorpc_call_peer(call) };
-	struct rpc_server *s = arg;
-	struct gc *x = rpc_new(call, sizeof(*x));
+	struct rpc_server *server = arg;
+	struct gc *collection = rpc_new(call, sizeof(*collection));
 	int r;
 
-	if (!x)
+	if (!collection)
 		return;
-	x->s = s;
-	x->watch = (struct tracker_gc_watch){ .each = on_key, .done = on_collected };
-	buf_init(&x->keys, RPC_REPLY_MAX);
-	rpc_wait_begin(&x->wait, call, NULL);
-	r = s->c->tracker ? tracker_gc(s->c->tracker, &x->watch) : -EROFS;
-	audit_line(s->c, &who, "gc", NULL, r, NULL);
+	collection->s = server;
+	collection->watch = (struct tracker_gc_watch){ .each = on_key, .done = on_collected };
+	buf_init(&collection->keys, RPC_REPLY_MAX);
+	rpc_wait_begin(&collection->wait, call, NULL);
+	r = server->c->tracker ? tracker_gc(server->c->tracker, &collection->watch) : -EROFS;
+	audit_line(server->c, &who, "gc", NULL, r, NULL);
 	if (r == 0)
 		return;
-	free(x);
+	free(collection);
 	rpc_fail(call, "garbage collection: %s", strerror(-r));
 }

@@ -44,59 +44,62 @@ const struct gorpc_method *rpc_methods(size_t *ret_n)
 
 /* ---- start and stop ---- */
 
-static bool allowed(void *arg, const struct peerid *peer, const struct gorpc_method *m)
+static bool allowed(void *arg, const struct peerid *peer, const struct gorpc_method *method)
 {
-	const struct rpc_server *s = arg;
+	const struct rpc_server *server = arg;
 
-	return m->access == RPC_OPEN || (consensus_trusts(s->c->consensus, peer) &&
-					 (m->access == RPC_TRUSTED || cluster_has_peerset(s->c)));
+	return method->access == RPC_OPEN ||
+	       (consensus_trusts(server->c->consensus, peer) &&
+		(method->access == RPC_TRUSTED || cluster_has_peerset(server->c)));
 }
 
-int rpc_server_new(struct cluster *c, struct host *host, struct rpc_server **ret, struct err *e)
+int rpc_server_new(struct cluster *cluster, struct host *host, struct rpc_server **ret,
+		   struct err *e)
 {
-	struct rpc_server *s = calloc(1, sizeof(*s));
+	struct rpc_server *server = calloc(1, sizeof(*server));
 	int r;
 
-	if (!s)
+	if (!server)
 		return err_sys(e, -ENOMEM, "starting the RPC server");
-	s->c = c;
-	s->host = host;
-	s->config = (struct gorpc_config){
-		.methods = methods, .n_methods = ARRAY_LEN(methods), .allowed = allowed, .arg = s
-	};
-	list_init(&s->going);
-	r = gorpc_new(host, &s->config, &s->gorpc, e);
+	server->c = cluster;
+	server->host = host;
+	server->config = (struct gorpc_config){ .methods = methods,
+						.n_methods = ARRAY_LEN(methods),
+						.allowed = allowed,
+						.arg = server };
+	list_init(&server->going);
+	r = gorpc_new(host, &server->config, &server->gorpc, e);
 	if (r < 0) {
-		free(s);
+		free(server);
 		return r;
 	}
-	uv_idle_init(c->opt.loop, &s->idle);
-	*ret = s;
+	uv_idle_init(cluster->opt.loop, &server->idle);
+	*ret = server;
 	return 0;
 }
 
-struct gorpc *rpc_server_gorpc(struct rpc_server *s)
+struct gorpc *rpc_server_gorpc(struct rpc_server *server)
 {
-	return s->gorpc;
+	return server->gorpc;
 }
 
-static void idle_closed(uv_handle_t *h)
+static void idle_closed(uv_handle_t *handle)
 {
-	struct rpc_server *s = container_of((uv_idle_t *)h, struct rpc_server, idle);
-	void (*closed)(void *) = s->closed;
-	void *arg = s->closed_arg;
+	struct rpc_server *server = container_of((uv_idle_t *)handle, struct rpc_server, idle);
+	void (*closed)(void *) = server->closed;
+	void *arg = server->closed_arg;
 
-	gorpc_free(s->gorpc);
-	free(s);
+	gorpc_free(server->gorpc);
+	free(server);
 	closed(arg);
 }
 
-void rpc_server_close(struct rpc_server *s, void (*closed)(void *arg), void *arg)
+void rpc_server_close(struct rpc_server *server, void (*closed)(void *arg), void *arg)
 {
-	s->closed = closed;
-	s->closed_arg = arg;
-	gorpc_close(s->gorpc);
-	uv_close((uv_handle_t *)&s->idle, idle_closed);
+	server->closed = closed;
+	server->closed_arg = arg;
+	gorpc_close(server->gorpc);
+	uv_close((uv_handle_t *)&server->idle, idle_closed);
 }
 
 /* ---- answers ---- */
@@ -130,27 +133,28 @@ void rpc_answer(struct gorpc_call *call, int r, struct buf *out)
 
 void *rpc_new(struct gorpc_call *call, size_t size)
 {
-	void *x = calloc(1, size);
+	void *state = calloc(1, size);
 
-	if (!x)
+	if (!state)
 		rpc_fail(call, "out of memory");
-	return x;
+	return state;
 }
 
-void rpc_wait_begin(struct rpc_wait *w, struct gorpc_call *call, void (*gone)(struct rpc_wait *w))
+void rpc_wait_begin(struct rpc_wait *wait, struct gorpc_call *call,
+		    void (*gone)(struct rpc_wait *wait))
 {
-	w->call = call;
-	w->gone = gone;
-	gorpc_call_set_arg(call, w);
+	wait->call = call;
+	wait->gone = gone;
+	gorpc_call_set_arg(call, wait);
 }
 
 void rpc_cancelled(void *arg, struct gorpc_call *call)
 {
-	struct rpc_wait *w = gorpc_call_arg(call);
+	struct rpc_wait *wait = gorpc_call_arg(call);
 
-	if (!w) /* the method has not started to wait */
+	if (!wait) /* the method has not started to wait */
 		return;
-	w->call = NULL;
-	if (w->gone)
-		w->gone(w);
+	wait->call = NULL;
+	if (wait->gone)
+		wait->gone(wait);
 }

@@ -69,12 +69,12 @@ static int64_t ns_of(struct timespec ts)
 	return ts.tv_sec * NS_PER_S + ts.tv_nsec;
 }
 
-static bool is_name(const char *s)
+static bool is_name(const char *text)
 {
-	size_t n = strlen(s);
+	size_t n = strlen(text);
 
-	return n < BACKUP_NAME_MAX && n > 5 && s[0] != '.' && strspn(s, NAME_CHARS) == n &&
-	       strcmp(s + n - 5, ".json") == 0;
+	return n < BACKUP_NAME_MAX && n > 5 && text[0] != '.' && strspn(text, NAME_CHARS) == n &&
+	       strcmp(text + n - 5, ".json") == 0;
 }
 
 /* False: the file was not made by pinfs. */
@@ -99,12 +99,12 @@ static bool parse_file_name(const char *file, struct entry *ret)
 	return true;
 }
 
-static bool read_entry(struct backups *b, const char *file, struct entry *ret)
+static bool read_entry(struct backups *backups, const char *file, struct entry *ret)
 {
 	struct stat st;
 
-	if (!parse_file_name(file, ret) || fstatat(b->fd, file, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-	    !S_ISREG(st.st_mode))
+	if (!parse_file_name(file, ret) ||
+	    fstatat(backups->fd, file, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
 		return false;
 	ret->b.size = (uint64_t)st.st_size;
 	ret->b.time_ns = ns_of(st.st_ctim);
@@ -114,18 +114,18 @@ static bool read_entry(struct backups *b, const char *file, struct entry *ret)
 
 /* ---- the list ---- */
 
-static void forget_list(struct backups *b)
+static void forget_list(struct backups *backups)
 {
-	pthread_mutex_lock(&b->list_lock);
-	b->listed = false;
-	pthread_mutex_unlock(&b->list_lock);
+	pthread_mutex_lock(&backups->list_lock);
+	backups->listed = false;
+	pthread_mutex_unlock(&backups->list_lock);
 }
 
-static int add_entry(struct backups *b, const char *file)
+static int add_entry(struct backups *backups, const char *file)
 {
-	if (array_room(b->list, b->n_list) < 0)
+	if (array_room(backups->list, backups->n_list) < 0)
 		return -ENOMEM;
-	b->n_list += read_entry(b, file, &b->list[b->n_list]);
+	backups->n_list += read_entry(backups, file, &backups->list[backups->n_list]);
 	return 0;
 }
 
@@ -136,11 +136,11 @@ static int compare_serials(const void *a, const void *b)
 	return (x->b.serial > y->b.serial) - (x->b.serial < y->b.serial);
 }
 
-static int read_folder(struct backups *b)
+static int read_folder(struct backups *backups)
 {
-	int fd = openat(b->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), r = 0;
+	int fd = openat(backups->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), r = 0;
 	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	struct dirent *d;
+	struct dirent *dirent;
 
 	if (!dir) {
 		r = -errno;
@@ -148,40 +148,40 @@ static int read_folder(struct backups *b)
 			close(fd);
 		return r;
 	}
-	b->n_list = 0;
-	while (r == 0 && (d = readdir(dir)))
-		r = add_entry(b, d->d_name);
+	backups->n_list = 0;
+	while (r == 0 && (dirent = readdir(dir)))
+		r = add_entry(backups, dirent->d_name);
 	closedir(dir);
-	if (b->n_list > 0)
-		qsort(b->list, b->n_list, sizeof(*b->list), compare_serials);
+	if (backups->n_list > 0)
+		qsort(backups->list, backups->n_list, sizeof(*backups->list), compare_serials);
 	return r;
 }
 
 /* Locks the list, and reads the folder again if it has changed. After a failure unlock it, too. */
-static int list_lock(struct backups *b)
+static int list_lock(struct backups *backups)
 {
 	struct stat st = { 0 };
 	int r = 0;
 
-	pthread_mutex_lock(&b->list_lock);
-	if (b->fd >= 0 && fstat(b->fd, &st) < 0)
+	pthread_mutex_lock(&backups->list_lock);
+	if (backups->fd >= 0 && fstat(backups->fd, &st) < 0)
 		return -errno;
-	if (b->fd < 0 || (b->listed && b->folder_ns == ns_of(st.st_mtim)))
+	if (backups->fd < 0 || (backups->listed && backups->folder_ns == ns_of(st.st_mtim)))
 		return 0;
-	r = read_folder(b);
-	b->listed = r == 0;
-	b->folder_ns = ns_of(st.st_mtim);
+	r = read_folder(backups);
+	backups->listed = r == 0;
+	backups->folder_ns = ns_of(st.st_mtim);
 	return r;
 }
 
-static size_t first_after(const struct backups *b, uint64_t after)
+static size_t first_after(const struct backups *backups, uint64_t after)
 {
-	size_t low = 0, high = b->n_list;
+	size_t low = 0, high = backups->n_list;
 
 	while (low < high) {
 		size_t middle = (low + high) / 2;
 
-		if (b->list[middle].b.serial > after)
+		if (backups->list[middle].b.serial > after)
 			high = middle;
 		else
 			low = middle + 1;
@@ -190,53 +190,53 @@ static size_t first_after(const struct backups *b, uint64_t after)
 }
 
 /* Finds the first dump with a serial above @after and, unless NULL, with this name. */
-static int find_entry(struct backups *b, uint64_t after, const char *name, struct entry *ret)
+static int find_entry(struct backups *backups, uint64_t after, const char *name, struct entry *ret)
 {
-	int r = list_lock(b);
-	size_t i = first_after(b, after);
+	int r = list_lock(backups);
+	size_t i = first_after(backups, after);
 
-	while (r == 0 && name && i < b->n_list && strcmp(b->list[i].b.name, name) != 0)
+	while (r == 0 && name && i < backups->n_list && strcmp(backups->list[i].b.name, name) != 0)
 		i++;
-	if (r == 0 && i == b->n_list)
+	if (r == 0 && i == backups->n_list)
 		r = -ENOENT;
 	if (r == 0)
-		*ret = b->list[i];
-	pthread_mutex_unlock(&b->list_lock);
+		*ret = backups->list[i];
+	pthread_mutex_unlock(&backups->list_lock);
 	return r;
 }
 
-int backups_next(struct backups *b, uint64_t after, struct backup *ret)
+int backups_next(struct backups *backups, uint64_t after, struct backup *ret)
 {
-	struct entry x;
-	int r = find_entry(b, after, NULL, &x);
+	struct entry entry;
+	int r = find_entry(backups, after, NULL, &entry);
 
 	if (r == 0)
-		*ret = x.b;
+		*ret = entry.b;
 	return r;
 }
 
-int backups_find(struct backups *b, const char *name, struct backup *ret)
+int backups_find(struct backups *backups, const char *name, struct backup *ret)
 {
-	struct entry x;
-	int r = find_entry(b, 0, name, &x);
+	struct entry entry;
+	int r = find_entry(backups, 0, name, &entry);
 
 	if (r == 0)
-		*ret = x.b;
+		*ret = entry.b;
 	return r;
 }
 
-static int find_serial(struct backups *b, uint64_t serial, struct entry *ret)
+static int find_serial(struct backups *backups, uint64_t serial, struct entry *ret)
 {
-	int r = serial ? find_entry(b, serial - 1, NULL, ret) : -ENOENT;
+	int r = serial ? find_entry(backups, serial - 1, NULL, ret) : -ENOENT;
 
 	return r == 0 && ret->b.serial != serial ? -ENOENT : r;
 }
 
-static int remove_file(struct backups *b, const char *file)
+static int remove_file(struct backups *backups, const char *file)
 {
-	int r = unlinkat(b->fd, file, 0) < 0 ? -errno : 0;
+	int r = unlinkat(backups->fd, file, 0) < 0 ? -errno : 0;
 
-	forget_list(b);
+	forget_list(backups);
 	return r;
 }
 
@@ -244,40 +244,41 @@ static int remove_file(struct backups *b, const char *file)
 
 /* Creates the folder again if another program has deleted it, also with the data folder that it is
  * in, but not if the whole peer was deleted. */
-static int find_folder(struct backups *b, struct err *e)
+static int find_folder(struct backups *backups, struct err *e)
 {
 	struct stat st = { 0 };
-	char *end = strrchr(b->folder, '/');
+	char *end = strrchr(backups->folder, '/');
 	int r, fd;
 
-	if (b->fd < 0 || fstat(b->fd, &st) < 0 || st.st_nlink > 0)
+	if (backups->fd < 0 || fstat(backups->fd, &st) < 0 || st.st_nlink > 0)
 		return 0;
 	*end = '\0';
-	mkdir(b->folder, 0700);
+	mkdir(backups->folder, 0700);
 	*end = '/';
-	mkdir(b->folder, 0700);
-	fd = open(b->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	mkdir(backups->folder, 0700);
+	fd = open(backups->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
-		return err_sys(e, -errno, "could not open %s", b->folder);
-	pthread_mutex_lock(&b->list_lock);
-	r = dup3(fd, b->fd, O_CLOEXEC) < 0 ? -errno : 0;
-	pthread_mutex_unlock(&b->list_lock);
+		return err_sys(e, -errno, "could not open %s", backups->folder);
+	pthread_mutex_lock(&backups->list_lock);
+	r = dup3(fd, backups->fd, O_CLOEXEC) < 0 ? -errno : 0;
+	pthread_mutex_unlock(&backups->list_lock);
 	close(fd);
-	return r < 0 ? err_sys(e, r, "could not open %s", b->folder) : 0;
+	return r < 0 ? err_sys(e, r, "could not open %s", backups->folder) : 0;
 }
 
-static int write_temporary(struct backups *b, const struct content *c)
+static int write_temporary(struct backups *backups, const struct content *content)
 {
 	int fd, r;
 
-	unlinkat(b->fd, TEMPORARY, 0);
-	fd = openat(b->fd, TEMPORARY, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	unlinkat(backups->fd, TEMPORARY, 0);
+	fd = openat(backups->fd, TEMPORARY, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	fsetxattr(fd, PINS, &c->is.pins, sizeof(c->is.pins), 0);
-	r = c->removed ? removed_write(c->removed, c->t, fd, NULL) : export_write(c->t, fd, NULL);
+	fsetxattr(fd, PINS, &content->is.pins, sizeof(content->is.pins), 0);
+	r = content->removed ? removed_write(content->removed, content->t, fd, NULL)
+			     : export_write(content->t, fd, NULL);
 	if (r == 0)
-		r = path_set_mtime(fd, c->is.changed_ns);
+		r = path_set_mtime(fd, content->is.changed_ns);
 	if (r == 0 && (fchmod(fd, 0400) < 0 || fsync(fd) < 0))
 		r = -errno;
 	if (close(fd) < 0 && r == 0)
@@ -299,63 +300,64 @@ static int file_name(uint64_t serial, const char *name, char out[FILE_NAME_MAX])
 	return r;
 }
 
-static int write_new(struct backups *b, const struct content *c, const char *name,
+static int write_new(struct backups *backups, const struct content *content, const char *name,
 		     struct backup *ret)
 {
 	char file[FILE_NAME_MAX];
-	struct entry x;
-	int r = write_temporary(b, c);
+	struct entry entry;
+	int r = write_temporary(backups, content);
 
 	if (r == 0)
-		r = file_name(b->next, name, file);
-	if (r == 0 && renameat(b->fd, TEMPORARY, b->fd, file) < 0)
+		r = file_name(backups->next, name, file);
+	if (r == 0 && renameat(backups->fd, TEMPORARY, backups->fd, file) < 0)
 		r = -errno;
 	if (r < 0) {
-		unlinkat(b->fd, TEMPORARY, 0);
+		unlinkat(backups->fd, TEMPORARY, 0);
 		return r;
 	}
-	b->next++;
-	forget_list(b);
-	if (fsync(b->fd) < 0 || !read_entry(b, file, &x)) {
-		remove_file(b, file);
+	backups->next++;
+	forget_list(backups);
+	if (fsync(backups->fd) < 0 || !read_entry(backups, file, &entry)) {
+		remove_file(backups, file);
 		return -EIO;
 	}
-	*ret = x.b;
+	*ret = entry.b;
 	return 0;
 }
 
 /* Spares the newest dump that is a day old, and the next one, which will take its place: with many
  * dumps per day, no other one would become a day old. */
-void backups_rotate(struct backups *b)
+void backups_rotate(struct backups *backups)
 {
 	int64_t aged_ns = clock_now_ns() - BACKUP_KEEP_S * NS_PER_S;
 	uint64_t spared = 0, next = 0;
 	size_t ours = 0;
-	int r = list_lock(b);
+	int r = list_lock(backups);
 
-	for (size_t i = 0; r == 0 && i < b->n_list; i++) {
-		const struct entry *x = &b->list[i];
+	for (size_t i = 0; r == 0 && i < backups->n_list; i++) {
+		const struct entry *entry = &backups->list[i];
 
-		ours += !x->named;
-		if (x->b.time_ns <= aged_ns) {
-			spared = x->b.serial;
+		ours += !entry->named;
+		if (entry->b.time_ns <= aged_ns) {
+			spared = entry->b.serial;
 			next = 0;
-		} else if (next == 0 && !x->named) {
-			next = x->b.serial;
+		} else if (next == 0 && !entry->named) {
+			next = entry->b.serial;
 		}
 	}
-	for (size_t i = 0; r == 0 && i < b->n_list && ours > b->rotate; i++) {
-		const struct entry *x = &b->list[i];
+	for (size_t i = 0; r == 0 && i < backups->n_list && ours > backups->rotate; i++) {
+		const struct entry *entry = &backups->list[i];
 
-		ours -= !x->named;
-		if (x->named || x->b.serial == spared || x->b.serial == next)
+		ours -= !entry->named;
+		if (entry->named || entry->b.serial == spared || entry->b.serial == next)
 			continue;
-		b->listed = false;
-		r = unlinkat(b->fd, x->file, 0) < 0 ? -errno : 0;
+		backups->listed = false;
+		r = unlinkat(backups->fd, entry->file, 0) < 0 ? -errno : 0;
 		if (r < 0)
-			log_warn("could not remove the old backup %s: %s", x->file, strerror(-r));
+			log_warn("could not remove the old backup %s: %s", entry->file,
+				 strerror(-r));
 	}
-	pthread_mutex_unlock(&b->list_lock);
+	pthread_mutex_unlock(&backups->list_lock);
 }
 
 static int find_content(struct backups *backups, const struct removed_dump *dump,
@@ -377,27 +379,28 @@ static int find_content(struct backups *backups, const struct removed_dump *dump
 	return r == 1 ? 0 : -ENOENT;
 }
 
-static int backup_make(struct backups *b, const struct content *c, const char *name,
+static int backup_make(struct backups *backups, const struct content *content, const char *name,
 		       struct backup *ret)
 {
 	int r;
 
 	/* Some disks count the folder's time in seconds: a dump that was deleted a moment ago may
 	 * still be listed, and would make this one unnecessary. */
-	forget_list(b);
-	r = name ? backups_find(b, name, ret) : find_content(b, &c->is, ret);
+	forget_list(backups);
+	r = name ? backups_find(backups, name, ret) : find_content(backups, &content->is, ret);
 	if (r == 0 && name)
 		return -EEXIST;
 	if (r != -ENOENT)
 		return r;
-	return write_new(b, c, name, ret);
+	return write_new(backups, content, name, ret);
 }
 
-int backups_make(struct backups *b, const struct store_txn *t, const struct removed *removed,
-		 const char *name, struct backup *ret, struct err *e)
+int backups_make(struct backups *backups, const struct store_txn *txn,
+		 const struct removed *removed, const char *name, struct backup *ret, struct err *e)
 {
 	static const struct removed none;
-	struct content c = { .t = t, .removed = removed && removed->n > 0 ? removed : NULL };
+	struct content content = { .t = txn,
+				   .removed = removed && removed->n > 0 ? removed : NULL };
 	int r;
 
 	if (name && !*name)
@@ -407,12 +410,12 @@ int backups_make(struct backups *b, const struct store_txn *t, const struct remo
 			       "the name of a backup ends in .json and has at most %d letters, "
 			       "digits and . _ : -",
 			       BACKUP_NAME_MAX - 1);
-	removed_measure(c.removed ? c.removed : &none, t, &c.is);
-	pthread_mutex_lock(&b->lock);
-	r = find_folder(b, e);
-	if (r == 0 && (r = backup_make(b, &c, name, ret)) < 0)
+	removed_measure(content.removed ? content.removed : &none, txn, &content.is);
+	pthread_mutex_lock(&backups->lock);
+	r = find_folder(backups, e);
+	if (r == 0 && (r = backup_make(backups, &content, name, ret)) < 0)
 		err_sys(e, r, "could not write the backup");
-	pthread_mutex_unlock(&b->lock);
+	pthread_mutex_unlock(&backups->lock);
 	return r;
 }
 
@@ -453,33 +456,33 @@ int backups_open(const char *folder, unsigned rotate_at, struct backups **ret, s
 	return 0;
 }
 
-void backups_close(struct backups *b)
+void backups_close(struct backups *backups)
 {
-	if (!b)
+	if (!backups)
 		return;
-	if (b->fd >= 0)
-		close(b->fd);
-	pthread_mutex_destroy(&b->lock);
-	pthread_mutex_destroy(&b->list_lock);
-	free(b->list);
-	free(b->folder);
-	free(b);
+	if (backups->fd >= 0)
+		close(backups->fd);
+	pthread_mutex_destroy(&backups->lock);
+	pthread_mutex_destroy(&backups->list_lock);
+	free(backups->list);
+	free(backups->folder);
+	free(backups);
 }
 
-int backups_open_file(struct backups *b, uint64_t serial)
+int backups_open_file(struct backups *backups, uint64_t serial)
 {
-	struct entry x;
-	int fd, r = find_serial(b, serial, &x);
+	struct entry entry;
+	int fd, r = find_serial(backups, serial, &entry);
 
 	if (r < 0)
 		return r;
-	fd = openat(b->fd, x.file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	fd = openat(backups->fd, entry.file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	return fd < 0 ? -errno : fd;
 }
 
-int64_t backups_pins(struct backups *b, uint64_t serial)
+int64_t backups_pins(struct backups *backups, uint64_t serial)
 {
-	int fd = backups_open_file(b, serial);
+	int fd = backups_open_file(backups, serial);
 	int64_t n;
 	ssize_t r = fd < 0 ? -1 : fgetxattr(fd, PINS, &n, sizeof(n));
 
@@ -488,11 +491,11 @@ int64_t backups_pins(struct backups *b, uint64_t serial)
 	return r == sizeof(n) ? n : -ENODATA;
 }
 
-int64_t backups_changed_ns(const struct backups *b)
+int64_t backups_changed_ns(const struct backups *backups)
 {
 	struct stat st;
 
-	return fstat(b->fd, &st) < 0 ? 0 : ns_of(st.st_mtim);
+	return fstat(backups->fd, &st) < 0 ? 0 : ns_of(st.st_mtim);
 }
 
 static bool same_bytes(int a, uint64_t from, int b, uint64_t size)
@@ -510,39 +513,39 @@ static bool same_bytes(int a, uint64_t from, int b, uint64_t size)
 	return true;
 }
 
-bool backups_have(struct backups *b, int fd, uint64_t from)
+bool backups_have(struct backups *backups, int fd, uint64_t from)
 {
-	struct backup x = { 0 };
+	struct backup backup = { 0 };
 	struct stat st;
 	bool same = false;
 
 	if (fstat(fd, &st) < 0)
 		return false;
-	while (!same && backups_next(b, x.serial, &x) == 0) {
-		int file = x.size > 0 && from + x.size == (uint64_t)st.st_size
-			       ? backups_open_file(b, x.serial)
+	while (!same && backups_next(backups, backup.serial, &backup) == 0) {
+		int file = backup.size > 0 && from + backup.size == (uint64_t)st.st_size
+			       ? backups_open_file(backups, backup.serial)
 			       : -1;
 
-		same = file >= 0 && same_bytes(fd, from, file, x.size);
+		same = file >= 0 && same_bytes(fd, from, file, backup.size);
 		if (file >= 0)
 			close(file);
 	}
 	return same;
 }
 
-int backups_remove(struct backups *b, uint64_t serial, struct err *e)
+int backups_remove(struct backups *backups, uint64_t serial, struct err *e)
 {
-	struct entry x;
-	int r = find_serial(b, serial, &x);
+	struct entry entry;
+	int r = find_serial(backups, serial, &entry);
 
-	if (r == 0 && clock_now_ns() - x.b.time_ns < BACKUP_KEEP_S * NS_PER_S)
+	if (r == 0 && clock_now_ns() - entry.b.time_ns < BACKUP_KEEP_S * NS_PER_S)
 		r = -EPERM;
 	if (r == 0)
-		r = remove_file(b, x.file);
-	if (r == 0 && fsync(b->fd) < 0)
+		r = remove_file(backups, entry.file);
+	if (r == 0 && fsync(backups->fd) < 0)
 		r = -errno;
 	if (r == -EPERM)
 		return err_set(e, r, "%s is less than 24 hours old: it can be removed later",
-			       x.b.name);
+			       entry.b.name);
 	return r < 0 ? err_sys(e, r, "could not remove the backup") : 0;
 }

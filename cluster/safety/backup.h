@@ -34,37 +34,38 @@ struct backup {
 int backups_open(const char *folder, unsigned rotate, struct backups **ret, struct err *e);
 
 /* Frees the handle. Accepts NULL. */
-void backups_close(struct backups *b);
+void backups_close(struct backups *backups);
 
-/* Writes a dump of the pinset in @t and syncs it. The dump also includes the pins in @removed,
+/* Writes a dump of the pinset in @txn and syncs it. The dump also includes the pins in @removed,
  * which may be NULL. If @name is "" or NULL, the name consists of serial and time, and an existing
  * dump of the same pinset is reused. Returns 0, -EEXIST if @name is taken, or an error such as
  * -ENOSPC, which leaves no file behind. */
-int backups_make(struct backups *b, const struct store_txn *t, const struct removed *removed,
-		 const char *name, struct backup *ret, struct err *e);
+int backups_make(struct backups *backups, const struct store_txn *txn,
+		 const struct removed *removed, const char *name, struct backup *ret,
+		 struct err *e);
 
 /* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, the
  * newest dump that is over 24 hours old, and its successor. */
-void backups_rotate(struct backups *b);
+void backups_rotate(struct backups *backups);
 
 /* Finds the dump with the lowest serial above @after. Returns 0, or -ENOENT if there is none. */
-int backups_next(struct backups *b, uint64_t after, struct backup *ret);
+int backups_next(struct backups *backups, uint64_t after, struct backup *ret);
 
 /* Finds the dump called @name. Returns 0, or -ENOENT if there is none. */
-int backups_find(struct backups *b, const char *name, struct backup *ret);
+int backups_find(struct backups *backups, const char *name, struct backup *ret);
 
 /* Returns whether the content of @fd, from the offset @from on, equals one of the dumps. */
-bool backups_have(struct backups *b, int fd, uint64_t from);
+bool backups_have(struct backups *backups, int fd, uint64_t from);
 
 /* Opens a dump for reading. Returns a descriptor that the caller closes, or -errno. */
-int backups_open_file(struct backups *b, uint64_t serial);
+int backups_open_file(struct backups *backups, uint64_t serial);
 
 /* Returns the number of pins in a dump, or -ENODATA if that was not recorded, because the file was
  * copied or an old version of pinfs made it. */
-int64_t backups_pins(struct backups *b, uint64_t serial);
+int64_t backups_pins(struct backups *backups, uint64_t serial);
 
 /* Returns the Unix time when a dump was last added or removed, or 0 if it is unknown. */
-int64_t backups_changed_ns(const struct backups *b);
+int64_t backups_changed_ns(const struct backups *backups);
 
 /* Deletes a dump. Returns 0, -EPERM if it is younger than 24 hours, or another -errno. */
-int backups_remove(struct backups *b, uint64_t serial, struct err *e);
+int backups_remove(struct backups *backups, uint64_t serial, struct err *e);

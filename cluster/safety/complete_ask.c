@@ -80,15 +80,15 @@ static void set_answer(struct complete *complete, struct survey_peer *peer,
 
 /* Receives one pin of a list. The first pin shows that the list is not empty. The rest is only
  * needed while the heads of the peer are unknown. */
-static void on_pin(void *arg, struct survey_peer *peer, const uint8_t *p, size_t n)
+static void on_pin(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = PIN_MEMORY_MAX };
 	const struct cluster *cluster = arg;
 	struct rpc_pin_info info;
 	bool is_known;
 
-	is_known =
-	    rpc_pin_info_decode_state(p, n, &bump, &info, NULL) == 0 && has_pin(cluster, &info.cid);
+	is_known = rpc_pin_info_decode_state(data, n, &bump, &info, NULL) == 0 &&
+		   has_pin(cluster, &info.cid);
 	bump_free_all(bump.chunks);
 	set_answer(cluster->complete, peer,
 		   is_known ? COMPLETE_ANSWER_KNOWN_PINS : COMPLETE_ANSWER_UNKNOWN_PIN);

@@ -17,29 +17,30 @@
 #define RESCUE_AGAIN_MS 60000
 
 /* While the pinset is missing, old dumps may have the only copy of it, and are not removed. */
-static int write_dump(struct cluster *c, const struct store_txn *t, const struct removed *removed,
-		      const char *name, struct backup *ret, struct err *e)
+static int write_dump(struct cluster *cluster, const struct store_txn *txn,
+		      const struct removed *removed, const char *name, struct backup *ret,
+		      struct err *e)
 {
-	int r = backups_make(c->backups, t, removed, name, ret, e);
+	int r = backups_make(cluster->backups, txn, removed, name, ret, e);
 
-	if (r == 0 && cluster_complete(c, NULL) == 0)
-		backups_rotate(c->backups);
+	if (r == 0 && cluster_complete(cluster, NULL) == 0)
+		backups_rotate(cluster->backups);
 	return r;
 }
 
 /* @before NULL: dumps the present pinset. */
-static int dump(struct cluster *c, const struct burst_snapshot *before, const char *name,
+static int dump(struct cluster *cluster, const struct burst_snapshot *before, const char *name,
 		struct err *e)
 {
-	struct store_txn *t = before ? before->view : NULL;
-	struct backup b;
-	int r = t ? 0 : store_read(c->opt.store, &t);
+	struct store_txn *txn = before ? before->view : NULL;
+	struct backup backup;
+	int r = txn ? 0 : store_read(cluster->opt.store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "could not read the pinset");
-	r = write_dump(c, t, before ? &before->removed : NULL, name, &b, e);
-	if (!before || t != before->view)
-		store_read_end(t);
+	r = write_dump(cluster, txn, before ? &before->removed : NULL, name, &backup, e);
+	if (!before || txn != before->view)
+		store_read_end(txn);
 	return r;
 }
 
@@ -50,9 +51,9 @@ static struct backup_args *backup_args_of(struct cluster_request *rq)
 	return rq->verb == CLUSTER_ALLOW ? &rq->allow.backup : &rq->backup;
 }
 
-static void backup_work(uv_work_t *w)
+static void backup_work(uv_work_t *work)
 {
-	struct cluster_request *rq = container_of(w, struct cluster_request, work);
+	struct cluster_request *rq = container_of(work, struct cluster_request, work);
 	const struct backup_args *args = backup_args_of(rq);
 
 	rq->work_status = request_begin(rq, &rq->error);
@@ -72,9 +73,9 @@ static void release_before(struct cluster_request *rq, int status)
 	args->snapshot = NULL;
 }
 
-static void backup_after(uv_work_t *w, int cancelled)
+static void backup_after(uv_work_t *work, int cancelled)
 {
-	struct cluster_request *rq = container_of(w, struct cluster_request, work);
+	struct cluster_request *rq = container_of(work, struct cluster_request, work);
 	char more[48];
 
 	release_before(rq, cancelled ? -ECANCELED : rq->work_status);
@@ -87,17 +88,17 @@ static void backup_after(uv_work_t *w, int cancelled)
 	request_end(rq, cancelled ? -ECANCELED : rq->work_status);
 }
 
-static void remove_work(uv_work_t *w)
+static void remove_work(uv_work_t *work)
 {
-	struct cluster_request *rq = container_of(w, struct cluster_request, work);
+	struct cluster_request *rq = container_of(work, struct cluster_request, work);
 	struct backups *all = rq->cluster->backups;
-	struct backup b;
+	struct backup backup;
 
 	rq->work_status = request_begin(rq, &rq->error);
 	if (rq->work_status == 0)
-		rq->work_status = backups_find(all, rq->backup.name, &b);
+		rq->work_status = backups_find(all, rq->backup.name, &backup);
 	if (rq->work_status == 0)
-		rq->work_status = backups_remove(all, b.serial, &rq->error);
+		rq->work_status = backups_remove(all, backup.serial, &rq->error);
 }
 
 static void queue(struct cluster_request *rq, uv_work_cb work, const char *what)
@@ -145,77 +146,77 @@ static void kept(struct cluster_request *rq, int status)
 	cluster_request_free(rq);
 }
 
-static void dump_before_burst_of(struct cluster *c, struct removal_limit *b)
+static void dump_before_burst_of(struct cluster *cluster, struct removal_limit *limit)
 {
 	struct cluster_request *rq;
 
-	if (c->dump_failed || !removal_limit_wants_dump(b))
+	if (cluster->dump_failed || !removal_limit_wants_dump(limit))
 		return;
 	rq = cluster_request_new(CLUSTER_BACKUP);
 	if (!rq)
 		return; /* the next tick tries again */
-	rq->backup.snapshot = removal_limit_take_snapshot(b);
+	rq->backup.snapshot = removal_limit_take_snapshot(limit);
 	rq->done = kept;
-	request_start_own(c, rq);
+	request_start_own(cluster, rq);
 }
 
-void dump_before_burst(struct cluster *c)
+void dump_before_burst(struct cluster *cluster)
 {
-	dump_before_burst_of(c, c->removal_limit);
-	dump_before_burst_of(c, c->removals_by_others);
+	dump_before_burst_of(cluster, cluster->removal_limit);
+	dump_before_burst_of(cluster, cluster->removals_by_others);
 }
 
 static void rescued(struct cluster_request *rq, int status)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 
 	if (status < 0) {
 		log_err("could not dump the pins to backups/: %s. To keep them, copy state/export "
 			"to another folder before pinfs is stopped",
 			rq->error.msg);
-		c->rescue_ms = uv_now(c->opt.loop) + RESCUE_AGAIN_MS;
+		cluster->rescue_ms = uv_now(cluster->opt.loop) + RESCUE_AGAIN_MS;
 	} else {
 		log_warn("the pins were dumped to backups/");
 	}
 	cluster_request_free(rq);
 }
 
-void dump_of_replaced_store(struct cluster *c)
+void dump_of_replaced_store(struct cluster *cluster)
 {
-	uint64_t now = uv_now(c->opt.loop);
+	uint64_t now = uv_now(cluster->opt.loop);
 	struct cluster_request *rq;
 
-	if (!store_is_replaced(c->opt.store))
-		c->rescue_ms = 0;
-	else if (c->rescue_ms == 0)
-		c->rescue_ms = now + RESCUE_AFTER_MS;
-	else if (now >= c->rescue_ms && (rq = cluster_request_new(CLUSTER_BACKUP))) {
-		c->rescue_ms = UINT64_MAX;
+	if (!store_is_replaced(cluster->opt.store))
+		cluster->rescue_ms = 0;
+	else if (cluster->rescue_ms == 0)
+		cluster->rescue_ms = now + RESCUE_AFTER_MS;
+	else if (now >= cluster->rescue_ms && (rq = cluster_request_new(CLUSTER_BACKUP))) {
+		cluster->rescue_ms = UINT64_MAX;
 		rq->done = rescued;
-		request_start_own(c, rq);
+		request_start_own(cluster, rq);
 	}
 }
 
-int dump_before_change(struct cluster *c, const char *what, struct backup *ret, struct err *e)
+int dump_before_change(struct cluster *cluster, const char *what, struct backup *ret, struct err *e)
 {
-	struct store_txn *t;
-	int r = store_read(c->opt.store, &t);
+	struct store_txn *txn;
+	int r = store_read(cluster->opt.store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "could not read the pinset");
-	r = write_dump(c, t, NULL, NULL, ret, e);
-	store_read_end(t);
+	r = write_dump(cluster, txn, NULL, NULL, ret, e);
+	store_read_end(txn);
 	if (r < 0)
 		err_wrap(e, r, "the dump before the %s failed, nothing was changed", what);
 	return r;
 }
 
-uint64_t cluster_allowance(const struct cluster *c)
+uint64_t cluster_allowance(const struct cluster *cluster)
 {
-	return removal_limit_allowance(c->removal_limit);
+	return removal_limit_allowance(cluster->removal_limit);
 }
 
-int cluster_refuses_removals(const struct cluster *c, struct err *e)
+int cluster_refuses_removals(const struct cluster *cluster, struct err *e)
 {
-	return removal_limit_refusal(c->removal_limit, e);
+	return removal_limit_refusal(cluster->removal_limit, e);
 }

@@ -19,11 +19,11 @@ struct cluster_request;
 /* ---- any thread ---- */
 
 /* Returns how many removals beyond the mass-removal limit the user still allows. */
-uint64_t cluster_allowance(const struct cluster *c);
+uint64_t cluster_allowance(const struct cluster *cluster);
 
 /* Returns -EPERM if the mass-removal limit is refusing removals, with a message that says how to
  * allow them. Returns 0 otherwise. */
-int cluster_refuses_removals(const struct cluster *c, struct err *e);
+int cluster_refuses_removals(const struct cluster *cluster, struct err *e);
 
 /* ---- private to cluster/ ---- */
 
@@ -38,13 +38,14 @@ void allow_start(struct cluster_request *rq);
 
 /* Starts to dump the pinset from before a burst of removals, if the mass-removal limit asks for
  * that. */
-void dump_before_burst(struct cluster *c);
+void dump_before_burst(struct cluster *cluster);
 
 /* Dumps the pins if another program has replaced the files of the open store, because these pins
  * would be lost when pinfs stops. Call it each second. */
-void dump_of_replaced_store(struct cluster *c);
+void dump_of_replaced_store(struct cluster *cluster);
 
 /* Dumps the current pinset before a destructive change. @what names the change in the error
  * message, such as "import". Waits for the disk, so call it in a job of the consensus engine.
  * Returns 0 or -errno. */
-int dump_before_change(struct cluster *c, const char *what, struct backup *ret, struct err *e);
+int dump_before_change(struct cluster *cluster, const char *what, struct backup *ret,
+		       struct err *e);

@@ -15,16 +15,16 @@ static const struct {
 
 static int find_group(const char *name, gid_t *ret, struct err *e)
 {
-	struct group *g;
+	struct group *group;
 	char *end;
 	unsigned long n;
 
 	*ret = RIGHTS_NO_GROUP;
 	if (!name || !*name)
 		return 0;
-	g = getgrnam(name);
-	if (g) {
-		*ret = g->gr_gid;
+	group = getgrnam(name);
+	if (group) {
+		*ret = group->gr_gid;
 		return 0;
 	}
 	n = strtoul(name, &end, 10);
@@ -46,18 +46,18 @@ int rights_init(const char *const names[RIGHT_NR], bool is_shared, struct rights
 	return r;
 }
 
-static bool has_all(const struct rights *r, uid_t uid)
+static bool has_all(const struct rights *rights, uid_t uid)
 {
-	return uid == 0 || uid == r->owner;
+	return uid == 0 || uid == rights->owner;
 }
 
-bool rights_need_groups(const struct rights *r, uid_t uid)
+bool rights_need_groups(const struct rights *rights, uid_t uid)
 {
 	bool any = false;
 
 	for (int i = 0; i < RIGHT_NR; i++)
-		any |= r->groups[i] != RIGHTS_NO_GROUP;
-	return any && r->is_shared && !has_all(r, uid);
+		any |= rights->groups[i] != RIGHTS_NO_GROUP;
+	return any && rights->is_shared && !has_all(rights, uid);
 }
 
 static bool is_in(const struct rights_user *user, gid_t group)
@@ -68,53 +68,54 @@ static bool is_in(const struct rights_user *user, gid_t group)
 	return false;
 }
 
-static bool holds(const struct rights *r, enum right what, const struct rights_user *user)
+static bool holds(const struct rights *rights, enum right what, const struct rights_user *user)
 {
-	if (has_all(r, user->uid))
+	if (has_all(rights, user->uid))
 		return true;
-	if (!r->is_shared)
+	if (!rights->is_shared)
 		return false;
-	if (r->groups[what] == RIGHTS_NO_GROUP)
+	if (rights->groups[what] == RIGHTS_NO_GROUP)
 		return what == RIGHT_READ;
-	return is_in(user, r->groups[what]);
+	return is_in(user, rights->groups[what]);
 }
 
-bool rights_hold(const struct rights *r, enum right what, const struct rights_user *user)
+bool rights_hold(const struct rights *rights, enum right what, const struct rights_user *user)
 {
-	return holds(r, RIGHT_READ, user) && holds(r, what, user);
+	return holds(rights, RIGHT_READ, user) && holds(rights, what, user);
 }
 
-gid_t rights_content_group(const struct rights *r)
+gid_t rights_content_group(const struct rights *rights)
 {
-	return r->groups[RIGHT_WRITE] != RIGHTS_NO_GROUP ? r->groups[RIGHT_WRITE] : r->owner_group;
+	return rights->groups[RIGHT_WRITE] != RIGHTS_NO_GROUP ? rights->groups[RIGHT_WRITE]
+							      : rights->owner_group;
 }
 
-bool rights_mode_allows(const struct rights *r, const struct rights_user *user, mode_t mode,
+bool rights_mode_allows(const struct rights *rights, const struct rights_user *user, mode_t mode,
 			unsigned wanted)
 {
-	const mode_t granted = is_in(user, rights_content_group(r)) ? mode >> 3 : mode;
+	const mode_t granted = is_in(user, rights_content_group(rights)) ? mode >> 3 : mode;
 
-	return has_all(r, user->uid) || (granted & wanted) == wanted;
+	return has_all(rights, user->uid) || (granted & wanted) == wanted;
 }
 
-int rights_explain(const struct rights *r, enum right what, const struct rights_user *user,
+int rights_explain(const struct rights *rights, enum right what, const struct rights_user *user,
 		   struct buf *out)
 {
-	if (!holds(r, RIGHT_READ, user))
+	if (!holds(rights, RIGHT_READ, user))
 		what = RIGHT_READ;
-	else if (holds(r, what, user))
+	else if (holds(rights, what, user))
 		return 0;
-	if (!r->is_shared)
+	if (!rights->is_shared)
 		return buf_printf(out,
 				  "user %u may not %s: only user %u may; the mount options -o "
 				  "allow_other,%s=GROUP allow a group",
-				  user->uid, table[what].action, r->owner, table[what].option);
-	if (r->groups[what] == RIGHTS_NO_GROUP)
+				  user->uid, table[what].action, rights->owner, table[what].option);
+	if (rights->groups[what] == RIGHTS_NO_GROUP)
 		return buf_printf(out,
 				  "user %u may not %s: only user %u may; the mount option -o "
 				  "%s=GROUP allows a group",
-				  user->uid, table[what].action, r->owner, table[what].option);
+				  user->uid, table[what].action, rights->owner, table[what].option);
 	return buf_printf(
 	    out, "user %u may not %s: only user %u and group %u (mount option -o %s) may",
-	    user->uid, table[what].action, r->owner, r->groups[what], table[what].option);
+	    user->uid, table[what].action, rights->owner, rights->groups[what], table[what].option);
 }

@@ -51,21 +51,21 @@ int rights_init(const char *const names[RIGHT_NR], bool is_shared, struct rights
 
 /* Returns whether the rights of @uid depend on group membership, so that the caller has to look the
  * groups up. */
-bool rights_need_groups(const struct rights *r, uid_t uid);
+bool rights_need_groups(const struct rights *rights, uid_t uid);
 
 /* Returns whether @user has the right @what. */
-bool rights_hold(const struct rights *r, enum right what, const struct rights_user *user);
+bool rights_hold(const struct rights *rights, enum right what, const struct rights_user *user);
 
 /* Returns the group that owns everything in files/: the group with RIGHT_WRITE, or else the group
  * of the owner. */
-gid_t rights_content_group(const struct rights *r);
+gid_t rights_content_group(const struct rights *rights);
 
 /* Returns whether a file in files/ with @mode grants @user all bits of @wanted (R_OK, X_OK), as the
  * kernel would decide it. Root and the owner can read everything. */
-bool rights_mode_allows(const struct rights *r, const struct rights_user *user, mode_t mode,
+bool rights_mode_allows(const struct rights *rights, const struct rights_user *user, mode_t mode,
 			unsigned wanted);
 
 /* Appends to @out why @user lacks the right @what, and which mount option grants it. Appends
  * nothing if the user has the right. Returns 0, or -errno if @out cannot grow. */
-int rights_explain(const struct rights *r, enum right what, const struct rights_user *user,
+int rights_explain(const struct rights *rights, enum right what, const struct rights_user *user,
 		   struct buf *out);

@@ -3,7 +3,7 @@
 #include "cluster/members/seen.h"
 #include "cluster/versions/versions.h"
 
-bool versions_are_stamped(struct cluster *c)
+bool versions_are_stamped(struct cluster *cluster)
 {
-	return c->opt.merge && seen_had_member(c);
+	return cluster->opt.merge && seen_had_member(cluster);
 }

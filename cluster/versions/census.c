@@ -65,25 +65,25 @@ struct reading {
 };
 
 /* Decodes the pin into reading.pin. 1: it exists. */
-static int read_pin(struct reading *x, uint64_t serial)
+static int read_pin(struct reading *reading, uint64_t serial)
 {
 	struct pin_row row;
-	int r = pinset_row(x->t, serial, &row);
+	int r = pinset_row(reading->t, serial, &row);
 
-	pin_reset(&x->pin);
+	pin_reset(&reading->pin);
 	if (r == 0)
-		r = pinset_decode(&row, &x->pin, NULL);
+		r = pinset_decode(&row, &reading->pin, NULL);
 	return r == -ENOMEM ? r : r == 0;
 }
 
 /* Skips a pin that was retired or removed after the index was made. */
-static int add_pin(struct census *census, struct reading *x, uint64_t serial)
+static int add_pin(struct census *census, struct reading *reading, uint64_t serial)
 {
 	struct census_pin *ret = &census->pins[census->n_pins];
-	const struct pin *pin = &x->pin;
+	const struct pin *pin = &reading->pin;
 	struct version_info info;
 	struct status_row status;
-	int r = read_pin(x, serial);
+	int r = read_pin(reading, serial);
 
 	if (r <= 0)
 		return r;
@@ -97,9 +97,9 @@ static int add_pin(struct census *census, struct reading *x, uint64_t serial)
 		.is_version = present_is_version(pin, &info),
 		.is_update = cid_defined(&pin->pin_update),
 		.suffixed = info.suffixed,
-		.is_allocated = cluster_is_holder(x->c, pin, &x->c->opt.self),
+		.is_allocated = cluster_is_holder(reading->c, pin, &reading->c->opt.self),
 		.is_complete =
-		    status_get(x->t, serial, &status) == 0 && status.status == STATUS_PINNED,
+		    status_get(reading->t, serial, &status) == 0 && status.status == STATUS_PINNED,
 	};
 	census->n_pins++;
 	r = lineage_read(pin, &ret->lineage);
@@ -210,35 +210,35 @@ static void describe_heads(struct split *split)
 }
 
 /* The holders have the order of responsible.h, for a CID that consists of the folder's writer. */
-static int rank_holders(struct split *split, struct reading *x)
+static int rank_holders(struct split *split, struct reading *reading)
 {
 	struct cid key = { 12, { 1, CODEC_RAW, MULTIHASH_IDENTITY, sizeof(split->writer) } };
-	const size_t n = x->members->n_members;
+	const size_t n = reading->members->n_members;
 	struct candidates_view holders = { .members = calloc(n + 1, sizeof(struct peerid)) };
 	int r = holders.members ? 0 : -ENOMEM;
 
 	for (size_t i = 0; i < sizeof(split->writer); i++)
 		key.bytes[4 + i] = (uint8_t)(split->writer >> 8 * i);
 	for (size_t i = 0; r >= 0 && i < split->n_heads && holders.n_members < n; i++) {
-		r = read_pin(x, split->pins[i]->serial);
+		r = read_pin(reading, split->pins[i]->serial);
 		for (size_t k = 0; r == 1 && k < n; k++) {
-			const struct peerid *member = &x->members->members[k];
+			const struct peerid *member = &reading->members->members[k];
 
-			if (cluster_is_holder(x->c, &x->pin, member) &&
+			if (cluster_is_holder(reading->c, &reading->pin, member) &&
 			    !peerid_is_among(holders.members, holders.n_members, member))
 				holders.members[holders.n_members++] = *member;
 		}
 	}
 	if (r >= 0)
-		split->rank = responsible_rank(x->c, &holders, true, &key);
+		split->rank = responsible_rank(reading->c, &holders, true, &key);
 	free(holders.members);
 	return r < 0 ? r : 0;
 }
 
-int census_take(struct census *census, struct cluster *c, const struct candidates_view *members,
-		bool is_in_step)
+int census_take(struct census *census, struct cluster *cluster,
+		const struct candidates_view *members, bool is_in_step)
 {
-	struct reading x = { .c = c, .members = members };
+	struct reading reading = { .c = cluster, .members = members };
 	struct buf notable = BUF_INIT(0);
 	int r = present_notable(&census->index, &notable);
 	const uint64_t *serials = (const uint64_t *)(const void *)notable.data;
@@ -247,20 +247,20 @@ int census_take(struct census *census, struct cluster *c, const struct candidate
 	if (r < 0 || n == 0)
 		goto out;
 	census->pins = calloc(n, sizeof(*census->pins));
-	r = census->pins ? store_read(c->opt.store, &x.t) : -ENOMEM;
+	r = census->pins ? store_read(cluster->opt.store, &reading.t) : -ENOMEM;
 	if (r < 0)
 		goto out;
-	pin_init(&x.pin);
+	pin_init(&reading.pin);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_pin(census, &x, serials[i]);
+		r = add_pin(census, &reading, serials[i]);
 	if (r == 0)
 		r = find_splits(census, is_in_step);
 	for (size_t i = 0; r == 0 && i < census->n_splits; i++) {
 		describe_heads(&census->splits[i]);
-		r = rank_holders(&census->splits[i], &x);
+		r = rank_holders(&census->splits[i], &reading);
 	}
-	pin_deinit(&x.pin);
-	store_read_end(x.t);
+	pin_deinit(&reading.pin);
+	store_read_end(reading.t);
 out:
 	buf_deinit(&notable);
 	return r;

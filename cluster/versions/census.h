@@ -81,8 +81,8 @@ struct census {
 /* Reads the pins and finds the splits of @census, in which only the index is set. @is_in_step says
  * that this peer has all announced changes (see heads_find). Returns 0 or a negative errno. The
  * caller calls census_deinit in either case. */
-int census_take(struct census *census, struct cluster *c, const struct candidates_view *members,
-		bool is_in_step);
+int census_take(struct census *census, struct cluster *cluster,
+		const struct candidates_view *members, bool is_in_step);
 
 /* Frees the index, the pins and the splits, and leaves an empty census. */
 void census_deinit(struct census *census);

@@ -197,7 +197,7 @@ int census_conflict_paths(const struct census *census, struct buf *out)
 	return r < 0 ? r : has_more;
 }
 
-void census_announce_conflicts(struct cluster *c, const struct census *old,
+void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial)
 {
 	struct buf known = BUF_INIT(0), path = BUF_INIT(0);
@@ -213,7 +213,7 @@ void census_announce_conflicts(struct cluster *c, const struct census *old,
 
 			if (!is_among(&known, &id) && !is_listed_before(pin, copy) &&
 			    path_of_copy(pin, copy, &path) == 0)
-				event_line(c, "conflict", "\"cid\":%s,\"path\":%s",
+				event_line(cluster, "conflict", "\"cid\":%s,\"path\":%s",
 					   cid_text(&pin->lineage.cid).s, (const char *)path.data);
 		}
 	}

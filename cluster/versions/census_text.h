@@ -16,7 +16,7 @@ int census_conflict_paths(const struct census *census, struct buf *out);
 
 /* Writes an event for each conflict copy that @census lists and @old does not. Pins with a serial
  * below @first_serial are left out. */
-void census_announce_conflicts(struct cluster *c, const struct census *old,
+void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
 
 /* Appends a line for health/problems for each name whose versions cannot be merged, or are overdue.

@@ -75,47 +75,47 @@ static struct setting setting_of(const json_t *value)
 	return (struct setting){ (int32_t)copies, time_s };
 }
 
-static struct command *commands_of(const struct folder_copies *x, size_t *ret_n)
+static struct command *commands_of(const struct folder_copies *copies, size_t *ret_n)
 {
-	*ret_n = x->commands.len / sizeof(struct command);
-	return (void *)x->commands.data;
+	*ret_n = copies->commands.len / sizeof(struct command);
+	return (void *)copies->commands.data;
 }
 
-static int save(const struct cluster *c, struct err *e)
+static int save(const struct cluster *cluster, struct err *e)
 {
-	const struct folder_copies *x = c->folder_copies;
+	const struct folder_copies *copies = cluster->folder_copies;
 	json_t *list = json_array();
-	json_t *doc = json_pack("{sosbso}", DEFAULT_KEY, setting_json(x->fallback), "provisional",
-				x->is_provisional, "folders", list);
+	json_t *doc = json_pack("{sosbso}", DEFAULT_KEY, setting_json(copies->fallback),
+				"provisional", copies->is_provisional, "folders", list);
 	size_t n;
-	const struct command *all = commands_of(x, &n);
+	const struct command *all = commands_of(copies, &n);
 	int r = doc ? 0 : -ENOMEM;
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = json_array_append_new(
 		    list,
 		    json_pack("[sob]", all[i].name, setting_json(all[i].setting), all[i].had_pin));
-	r = state_file_write(c, STATE_FILE, r == 0 ? doc : NULL, e);
+	r = state_file_write(cluster, STATE_FILE, r == 0 ? doc : NULL, e);
 	json_decref(doc);
 	return r;
 }
 
-static void save_or_warn(const struct cluster *c)
+static void save_or_warn(const struct cluster *cluster)
 {
 	struct err e = { 0 };
 
-	if (save(c, &e) < 0)
+	if (save(cluster, &e) < 0)
 		log_warn("could not save the numbers of copies: %s", e.msg);
 }
 
-static void load(struct cluster *c)
+static void load(struct cluster *cluster)
 {
-	struct folder_copies *x = c->folder_copies;
-	json_t *doc = state_file_read(c, STATE_FILE, STATE_BYTES_MAX), *entry;
+	struct folder_copies *copies = cluster->folder_copies;
+	json_t *doc = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX), *entry;
 	size_t i;
 
-	x->fallback = setting_of(json_object_get(doc, DEFAULT_KEY));
-	x->is_provisional = json_is_true(json_object_get(doc, "provisional"));
+	copies->fallback = setting_of(json_object_get(doc, DEFAULT_KEY));
+	copies->is_provisional = json_is_true(json_object_get(doc, "provisional"));
 	json_array_foreach (json_object_get(doc, "folders"), i, entry) {
 		const char *name = json_string_value(json_array_get(entry, 0));
 		struct command command = { .setting = setting_of(json_array_get(entry, 1)),
@@ -123,85 +123,88 @@ static void load(struct cluster *c)
 
 		snprintf(command.name, sizeof(command.name), "%s", name ? name : "");
 		if (name && command.setting.copies != 0)
-			buf_append(&x->commands, &command, sizeof(command));
+			buf_append(&copies->commands, &command, sizeof(command));
 	}
 	json_decref(doc);
 }
 
-static void set_default(struct cluster *c, struct setting setting, bool is_provisional)
+static void set_default(struct cluster *cluster, struct setting setting, bool is_provisional)
 {
-	pthread_mutex_lock(&c->lock);
-	c->folder_copies->fallback = setting;
-	pthread_mutex_unlock(&c->lock);
-	c->folder_copies->is_provisional = is_provisional;
+	pthread_mutex_lock(&cluster->lock);
+	cluster->folder_copies->fallback = setting;
+	pthread_mutex_unlock(&cluster->lock);
+	cluster->folder_copies->is_provisional = is_provisional;
 }
 
 /* A newcomer takes the settings of the cluster. Its commands may name folders of the cluster. */
-static void end_provisional(struct cluster *c)
+static void end_provisional(struct cluster *cluster)
 {
-	struct folder_copies *x = c->folder_copies;
-	const enum newcomer_state state = newcomer_state(c);
+	struct folder_copies *copies = cluster->folder_copies;
+	const enum newcomer_state state = newcomer_state(cluster);
 
-	if (state == NEWCOMER_ALONE || !x->is_provisional || c->opt.offline)
+	if (state == NEWCOMER_ALONE || !copies->is_provisional || cluster->opt.offline)
 		return;
-	x->is_provisional = false;
+	copies->is_provisional = false;
 	if (state != NEWCOMER_MEMBER) {
-		set_default(c, (struct setting){ 0 }, false);
-		pthread_mutex_lock(&c->lock);
-		buf_reset(&x->commands);
-		pthread_mutex_unlock(&c->lock);
+		set_default(cluster, (struct setting){ 0 }, false);
+		pthread_mutex_lock(&cluster->lock);
+		buf_reset(&copies->commands);
+		pthread_mutex_unlock(&cluster->lock);
 	}
-	save_or_warn(c);
+	save_or_warn(cluster);
 }
 
-int folder_copies_add_to_ping(struct cluster *c, json_t *ping)
+int folder_copies_add_to_ping(struct cluster *cluster, json_t *ping)
 {
-	const struct folder_copies *x = c->folder_copies;
+	const struct folder_copies *copies = cluster->folder_copies;
 
-	if (x->fallback.copies == 0 || (x->is_provisional && newcomer_state(c) != NEWCOMER_MEMBER))
+	if (copies->fallback.copies == 0 ||
+	    (copies->is_provisional && newcomer_state(cluster) != NEWCOMER_MEMBER))
 		return 0;
-	return json_object_set_new(ping, DEFAULT_KEY, setting_json(x->fallback)) == 0 ? 0 : -ENOMEM;
+	return json_object_set_new(ping, DEFAULT_KEY, setting_json(copies->fallback)) == 0
+		   ? 0
+		   : -ENOMEM;
 }
 
-void folder_copies_note_ping(struct cluster *c, const struct metric *ping)
+void folder_copies_note_ping(struct cluster *cluster, const struct metric *ping)
 {
-	const struct folder_copies *x = c->folder_copies;
+	const struct folder_copies *copies = cluster->folder_copies;
 	struct setting heard;
 	json_t *doc;
 
 	if (ping->value_len == 0 ||
 	    !memmem(ping->value, ping->value_len, DEFAULT_KEY, strlen(DEFAULT_KEY)) ||
-	    !cluster_is_participant(c, &ping->peer))
+	    !cluster_is_participant(cluster, &ping->peer))
 		return;
 	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
 	heard = setting_of(json_object_get(doc, DEFAULT_KEY));
 	json_decref(doc);
-	end_provisional(c);
+	end_provisional(cluster);
 	/* The larger number decides a tie. Without its sign, COPIES_ALL is the largest one. */
-	if (x->is_provisional || heard.time_s < x->fallback.time_s ||
-	    (heard.time_s == x->fallback.time_s &&
-	     (uint32_t)heard.copies <= (uint32_t)x->fallback.copies))
+	if (copies->is_provisional || heard.time_s < copies->fallback.time_s ||
+	    (heard.time_s == copies->fallback.time_s &&
+	     (uint32_t)heard.copies <= (uint32_t)copies->fallback.copies))
 		return;
-	set_default(c, heard, false);
-	save_or_warn(c);
+	set_default(cluster, heard, false);
+	save_or_warn(cluster);
 }
 
-int32_t folder_copies_default(struct cluster *c)
+int32_t folder_copies_default(struct cluster *cluster)
 {
 	int32_t copies;
 
-	pthread_mutex_lock(&c->lock);
-	copies = c->folder_copies->fallback.copies;
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
+	copies = cluster->folder_copies->fallback.copies;
+	pthread_mutex_unlock(&cluster->lock);
 	return copies;
 }
 
 /* ---- the list of commands ---- */
 
-static struct command *find_command(const struct folder_copies *x, const char *name)
+static struct command *find_command(const struct folder_copies *copies, const char *name)
 {
 	size_t n;
-	struct command *all = commands_of(x, &n);
+	struct command *all = commands_of(copies, &n);
 
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(all[i].name, name) == 0)
@@ -209,48 +212,48 @@ static struct command *find_command(const struct folder_copies *x, const char *n
 	return NULL;
 }
 
-static void forget(struct cluster *c, struct command *command)
+static void forget(struct cluster *cluster, struct command *command)
 {
-	struct buf *list = &c->folder_copies->commands;
+	struct buf *list = &cluster->folder_copies->commands;
 
-	pthread_mutex_lock(&c->lock);
+	pthread_mutex_lock(&cluster->lock);
 	list->len -= sizeof(*command);
 	memmove(command, command + 1, (size_t)(list->data + list->len - (uint8_t *)command));
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&cluster->lock);
 }
 
-static int remember(struct cluster *c, const struct command *command)
+static int remember(struct cluster *cluster, const struct command *command)
 {
-	struct folder_copies *x = c->folder_copies;
-	struct command *old = find_command(x, command->name);
+	struct folder_copies *copies = cluster->folder_copies;
+	struct command *old = find_command(copies, command->name);
 	int r;
 
-	if (!old && x->commands.len == x->commands.max)
-		old = (void *)x->commands.data;
+	if (!old && copies->commands.len == copies->commands.max)
+		old = (void *)copies->commands.data;
 	if (old)
-		forget(c, old);
-	pthread_mutex_lock(&c->lock);
-	r = buf_append(&x->commands, command, sizeof(*command));
-	pthread_mutex_unlock(&c->lock);
+		forget(cluster, old);
+	pthread_mutex_lock(&cluster->lock);
+	r = buf_append(&copies->commands, command, sizeof(*command));
+	pthread_mutex_unlock(&cluster->lock);
 	return r;
 }
 
 /* ---- pins ---- */
 
 /* Reads the pin that has the name in files/. It does not exist if there is none. */
-static int read_present(const struct store_txn *t, const char *shown, struct found *ret,
+static int read_present(const struct store_txn *txn, const char *shown, struct found *ret,
 			struct err *e)
 {
 	struct history history = { 0 };
 	char name[NAME_MAX + 1];
 	struct cid cid = { .len = 0 };
-	int r = history_read_name(t, name, name_of_shown(shown, name), &history);
+	int r = history_read_name(txn, name, name_of_shown(shown, name), &history);
 	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
 
 	if (newest && !newest->suffixed)
 		history_cid(&history, newest, &cid);
 	history_deinit(&history);
-	return r < 0 ? r : found_read(t, &cid, ret, e);
+	return r < 0 ? r : found_read(txn, &cid, ret, e);
 }
 
 /* Makes @item the pin @from with this number of copies, on as many members as there are. Members
@@ -276,19 +279,19 @@ static int place(struct cluster_request *rq, const struct pin *from, struct sett
 
 int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e)
 {
-	struct cluster *c = rq->cluster;
+	struct cluster *cluster = rq->cluster;
 	char shown[NAME_FOLDER_MAX + 1];
 	const struct command *command;
 	struct setting setting;
 
 	own_pins_shown_name(&item->pin, shown);
-	pthread_mutex_lock(&c->lock);
-	command = find_command(c->folder_copies, shown);
+	pthread_mutex_lock(&cluster->lock);
+	command = find_command(cluster->folder_copies, shown);
 	if (command && !command->had_pin)
 		setting = command->setting;
 	else
-		setting = (struct setting){ .copies = c->folder_copies->fallback.copies };
-	pthread_mutex_unlock(&c->lock);
+		setting = (struct setting){ .copies = cluster->folder_copies->fallback.copies };
+	pthread_mutex_unlock(&cluster->lock);
 	if (setting.copies == 0)
 		return 0;
 	if (setting.copies > 0 && cluster_change_of(rq)->candidates->n_peers == 0)
@@ -359,24 +362,25 @@ static bool lacks_command(const struct found *present, const struct command *com
 	       version_info_copies_time(&present->pin) < command->setting.time_s;
 }
 
-static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
+static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *txn,
 		struct err *e)
 {
-	struct copies_change *x = container_of(plan, struct copies_change, plan);
+	struct copies_change *change = container_of(plan, struct copies_change, plan);
 	struct found present;
 	int r = 0;
 
 	if (rq->cluster->opt.config->follower_mode)
 		return err_set(e, -EROFS, CHANGE_FOLLOWER);
 	found_init(&present);
-	for (struct order *order = x->orders; r == 0 && order < x->orders + x->n; order++) {
+	for (struct order *order = change->orders; r == 0 && order < change->orders + change->n;
+	     order++) {
 		if (!order->command.name[0])
 			continue;
-		r = read_present(t, order->command.name, &present, e);
-		if (r == 0 && !x->repeats)
+		r = read_present(txn, order->command.name, &present, e);
+		if (r == 0 && !change->repeats)
 			r = check_order(rq, order, &present, e);
 		if (r < 0 || !found_exists(&present) ||
-		    (x->repeats && !lacks_command(&present, &order->command)))
+		    (change->repeats && !lacks_command(&present, &order->command)))
 			continue;
 		/* As for any change of options, the time advances, and the pin stays the newest. */
 		if (present.pin.timestamp < clock_now_s())
@@ -402,68 +406,69 @@ static void audit_order(struct cluster_request *rq, const struct command *comman
 
 static int succeeded(struct change_plan *plan, struct cluster_request *rq)
 {
-	struct copies_change *x = container_of(plan, struct copies_change, plan);
-	struct cluster *c = rq->cluster;
-	struct folder_copies *state = c->folder_copies;
+	struct copies_change *change = container_of(plan, struct copies_change, plan);
+	struct cluster *cluster = rq->cluster;
+	struct folder_copies *state = cluster->folder_copies;
 	int r = 0;
 
-	end_provisional(c);
-	state->is_provisional |= newcomer_state(c) == NEWCOMER_ALONE;
-	for (struct order *order = x->orders; r == 0 && order < x->orders + x->n; order++) {
+	end_provisional(cluster);
+	state->is_provisional |= newcomer_state(cluster) == NEWCOMER_ALONE;
+	for (struct order *order = change->orders; r == 0 && order < change->orders + change->n;
+	     order++) {
 		struct setting *setting = &order->command.setting;
 
 		audit_order(rq, &order->command);
 		if (order->command.name[0]) {
-			r = order->lasts ? remember(c, &order->command) : 0;
+			r = order->lasts ? remember(cluster, &order->command) : 0;
 			continue;
 		}
 		if (setting->time_s <= state->fallback.time_s)
 			setting->time_s = state->fallback.time_s + 1;
-		set_default(c, *setting, state->is_provisional);
-		if (c->members)
-			members_publish_disk(c->members); /* The ping follows. */
+		set_default(cluster, *setting, state->is_provisional);
+		if (cluster->members)
+			members_publish_disk(cluster->members); /* The ping follows. */
 	}
 	state->revision = 0;
 	return r < 0 ? err_sys(&rq->error, r, "cannot note the number of copies")
-		     : save(c, &rq->error);
+		     : save(cluster, &rq->error);
 }
 
 static struct copies_change *change_new(size_t n)
 {
-	struct copies_change *x = calloc(1, sizeof(*x) + n * sizeof(struct order));
+	struct copies_change *change = calloc(1, sizeof(*change) + n * sizeof(struct order));
 
-	if (x)
-		x->plan = (struct change_plan){ .items_max = n, .fill = fill };
-	return x;
+	if (change)
+		change->plan = (struct change_plan){ .items_max = n, .fill = fill };
+	return change;
 }
 
 struct cluster_request *folder_copies_change_new(const struct copies_line *lines, size_t n)
 {
-	struct copies_change *x = change_new(n);
+	struct copies_change *change = change_new(n);
 
-	if (!x)
+	if (!change)
 		return NULL;
-	x->plan.succeeded = succeeded;
-	for (; x->n < n; x->n++) {
-		struct order *order = &x->orders[x->n];
+	change->plan.succeeded = succeeded;
+	for (; change->n < n; change->n++) {
+		struct order *order = &change->orders[change->n];
 
-		strcpy(order->command.name, lines[x->n].name);
-		order->command.setting = (struct setting){ lines[x->n].copies, clock_now_s() };
-		order->is_unstored = lines[x->n].is_unstored;
+		strcpy(order->command.name, lines[change->n].name);
+		order->command.setting = (struct setting){ lines[change->n].copies, clock_now_s() };
+		order->is_unstored = lines[change->n].is_unstored;
 	}
-	return cluster_change_planned(&x->plan);
+	return cluster_change_planned(&change->plan);
 }
 
 /* ---- repeating commands ---- */
 
 static void repeated(struct cluster_request *rq, int status)
 {
-	struct folder_copies *x = rq->cluster->folder_copies;
+	struct folder_copies *copies = rq->cluster->folder_copies;
 
-	x->is_repeating = false;
+	copies->is_repeating = false;
 	if (status < 0) {
-		x->revision = 0;
-		x->retry_ms = clock_mono_ms() + RETRY_MS;
+		copies->revision = 0;
+		copies->retry_ms = clock_mono_ms() + RETRY_MS;
 	}
 	cluster_request_free(rq);
 }
@@ -478,54 +483,55 @@ static bool has_ended(const struct command *command, const struct found *present
 }
 
 /* Forgets the commands that have ended, and adds those to @due that have to be repeated. */
-static void compare(struct cluster *c, const struct store_txn *t, struct copies_change *due)
+static void compare(struct cluster *cluster, const struct store_txn *txn, struct copies_change *due)
 {
 	struct found present;
 	bool has_changed = false;
 	size_t n;
-	struct command *all = commands_of(c->folder_copies, &n);
+	struct command *all = commands_of(cluster->folder_copies, &n);
 
 	found_init(&present);
 	for (size_t i = n; i-- > 0;) {
-		if (read_present(t, all[i].name, &present, NULL) < 0)
+		if (read_present(txn, all[i].name, &present, NULL) < 0)
 			continue;
 		if (has_ended(&all[i], &present)) {
-			forget(c, &all[i]);
+			forget(cluster, &all[i]);
 			has_changed = true;
 			continue;
 		}
 		has_changed |= found_exists(&present) && !all[i].had_pin;
-		pthread_mutex_lock(&c->lock);
+		pthread_mutex_lock(&cluster->lock);
 		all[i].had_pin = found_exists(&present);
-		pthread_mutex_unlock(&c->lock);
+		pthread_mutex_unlock(&cluster->lock);
 		if (lacks_command(&present, &all[i]))
 			due->orders[due->n++].command = all[i];
 	}
 	found_deinit(&present);
 	if (has_changed)
-		save_or_warn(c);
+		save_or_warn(cluster);
 }
 
-void folder_copies_tick(struct cluster *c)
+void folder_copies_tick(struct cluster *cluster)
 {
-	struct folder_copies *x = c->folder_copies;
+	struct folder_copies *copies = cluster->folder_copies;
 	struct copies_change *due = NULL;
 	struct cluster_request *rq;
-	struct store_txn *t;
+	struct store_txn *txn;
 
-	end_provisional(c);
-	if (x->commands.len == 0 || x->is_repeating || clock_mono_ms() < x->retry_ms ||
-	    c->opt.offline || cluster_importing(c) || !cluster_caught_up(c) ||
-	    store_read(c->opt.store, &t) < 0)
+	end_provisional(cluster);
+	if (copies->commands.len == 0 || copies->is_repeating ||
+	    clock_mono_ms() < copies->retry_ms || cluster->opt.offline ||
+	    cluster_importing(cluster) || !cluster_caught_up(cluster) ||
+	    store_read(cluster->opt.store, &txn) < 0)
 		return;
-	if (store_info(t)->revision != x->revision && store_info(t)->names_after == 0)
-		due = change_new(x->commands.len / sizeof(struct command));
+	if (store_info(txn)->revision != copies->revision && store_info(txn)->names_after == 0)
+		due = change_new(copies->commands.len / sizeof(struct command));
 	if (due) {
-		x->revision = store_info(t)->revision;
+		copies->revision = store_info(txn)->revision;
 		due->repeats = true;
-		compare(c, t, due);
+		compare(cluster, txn, due);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	if (!due || due->n == 0) {
 		free(due);
 		return;
@@ -533,25 +539,25 @@ void folder_copies_tick(struct cluster *c)
 	rq = cluster_change_planned(&due->plan);
 	if (!rq)
 		return;
-	rq->who.peer = c->opt.self;
+	rq->who.peer = cluster->opt.self;
 	rq->done = repeated;
-	x->is_repeating = true;
-	request_start_own(c, rq);
+	copies->is_repeating = true;
+	request_start_own(cluster, rq);
 }
 
-int folder_copies_new(struct cluster *c)
+int folder_copies_new(struct cluster *cluster)
 {
-	c->folder_copies = calloc(1, sizeof(*c->folder_copies));
-	if (!c->folder_copies)
+	cluster->folder_copies = calloc(1, sizeof(*cluster->folder_copies));
+	if (!cluster->folder_copies)
 		return -ENOMEM;
-	buf_init(&c->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
-	load(c);
+	buf_init(&cluster->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
+	load(cluster);
 	return 0;
 }
 
-void folder_copies_free(struct cluster *c)
+void folder_copies_free(struct cluster *cluster)
 {
-	if (c->folder_copies)
-		buf_deinit(&c->folder_copies->commands);
-	free(c->folder_copies);
+	if (cluster->folder_copies)
+		buf_deinit(&cluster->folder_copies->commands);
+	free(cluster->folder_copies);
 }

@@ -27,7 +27,7 @@ struct cluster_request *folder_copies_change_new(const struct copies_line *lines
 
 /* Returns the number of copies for new folders, or 0 if the configured replication factors
  * apply. */
-int32_t folder_copies_default(struct cluster *c);
+int32_t folder_copies_default(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
 
@@ -40,19 +40,19 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
 
 /* Allocates cluster.folder_copies, and loads the saved commands and the default. Returns 0 or
  * -ENOMEM. */
-int folder_copies_new(struct cluster *c);
+int folder_copies_new(struct cluster *cluster);
 
 /* Repeats the commands that a folder's present version lacks, and forgets obsolete ones. Called
  * each second. */
-void folder_copies_tick(struct cluster *c);
+void folder_copies_tick(struct cluster *cluster);
 
 /* Frees cluster.folder_copies, which may be NULL. */
-void folder_copies_free(struct cluster *c);
+void folder_copies_free(struct cluster *cluster);
 
 /* Adds the default number of copies to @ping, if one is set for the cluster. Returns 0 or
  * -ENOMEM. */
-int folder_copies_add_to_ping(struct cluster *c, json_t *ping);
+int folder_copies_add_to_ping(struct cluster *cluster, json_t *ping);
 
 /* Adopts the default number of copies in a trusted member's @ping, if it is newer than the known
  * one. */
-void folder_copies_note_ping(struct cluster *c, const struct metric *ping);
+void folder_copies_note_ping(struct cluster *cluster, const struct metric *ping);

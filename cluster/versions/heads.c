@@ -146,28 +146,28 @@ static int compare_namesakes(const void *a, const void *b)
 /* A folder with several heads waits for their merge, which can change its name. */
 static int join_namesakes(struct head *pins, size_t n)
 {
-	struct namesake *v = calloc(n + 1, sizeof(*v));
+	struct namesake *namesakes = calloc(n + 1, sizeof(*namesakes));
 	size_t kept = 0;
 
-	if (!v)
+	if (!namesakes)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		const size_t first = folder_of(pins, i);
 
 		if (first != i)
-			v[first].name = NULL;
+			namesakes[first].name = NULL;
 		else if (!heads_is_covered(pins, i) && !pins[i].suffixed &&
 			 !lineage_has_origin(pins[i].lineage))
-			v[i] = (struct namesake){ pins[i].lineage->name, i };
+			namesakes[i] = (struct namesake){ pins[i].lineage->name, i };
 	}
 	for (size_t i = 0; i < n; i++)
-		if (v[i].name)
-			v[kept++] = v[i];
-	qsort(v, kept, sizeof(*v), compare_namesakes);
+		if (namesakes[i].name)
+			namesakes[kept++] = namesakes[i];
+	qsort(namesakes, kept, sizeof(*namesakes), compare_namesakes);
 	for (size_t i = 1; i < kept; i++)
-		if (compare_namesakes(&v[i - 1], &v[i]) == 0)
-			join(pins, v[i - 1].pin, v[i].pin);
-	free(v);
+		if (compare_namesakes(&namesakes[i - 1], &namesakes[i]) == 0)
+			join(pins, namesakes[i - 1].pin, namesakes[i].pin);
+	free(namesakes);
 	return 0;
 }
 

@@ -52,24 +52,25 @@ struct reading {
 	int64_t awaited_move;
 };
 
-static int read_fate(const struct store_txn *t, const struct note *note, struct reading *x,
+static int read_fate(const struct store_txn *txn, const struct note *note, struct reading *reading,
 		     enum history_fate *ret)
 {
 	struct cid cid;
 
-	if (strcmp(x->folder, note->folder) != 0) {
-		int r = history_read(t, note->folder, &x->history);
+	if (strcmp(reading->folder, note->folder) != 0) {
+		int r = history_read(txn, note->folder, &reading->history);
 
 		if (r < 0)
 			return r;
-		strcpy(x->folder, note->folder);
-		x->rows += x->history.n;
-		x->history.awaited_move = x->awaited_move;
+		strcpy(reading->folder, note->folder);
+		reading->rows += reading->history.n;
+		reading->history.awaited_move = reading->awaited_move;
 	}
-	for (size_t i = x->history.n; i-- > 0 && x->history.entries[i].state == HISTORY_KEPT;) {
-		history_cid(&x->history, &x->history.entries[i], &cid);
+	for (size_t i = reading->history.n;
+	     i-- > 0 && reading->history.entries[i].state == HISTORY_KEPT;) {
+		history_cid(&reading->history, &reading->history.entries[i], &cid);
 		if (cid_equal(&cid, &note->cid)) {
-			*ret = history_fate(&x->history, &x->history.entries[i]);
+			*ret = history_fate(&reading->history, &reading->history.entries[i]);
 			return 0;
 		}
 	}
@@ -77,40 +78,40 @@ static int read_fate(const struct store_txn *t, const struct note *note, struct 
 }
 
 /* While an import is applied, or names are being indexed, a name can seem to be gone. */
-static bool has_all_names(const struct store_txn *t)
+static bool has_all_names(const struct store_txn *txn)
 {
 	struct bulk_mark mark;
 
-	return store_info(t)->names_after == 0 && bulk_mark_get(t, &mark) == -ENOENT;
+	return store_info(txn)->names_after == 0 && bulk_mark_get(txn, &mark) == -ENOENT;
 }
 
 /* ---- writer's thread ---- */
 
 static bool is_handed_over(const struct ending *ending, const struct history *history)
 {
-	const struct confirm *q = ending->question;
+	const struct confirm *question = ending->question;
 	struct cid present;
 
-	if (!q || q->pinned < q->needed)
+	if (!question || question->pinned < question->needed)
 		return false;
 	history_cid(history, history_newest(history, NULL), &present);
-	return cid_equal(&present, &q->cid);
+	return cid_equal(&present, &question->cid);
 }
 
-static int end_notes(struct store_txn *t, struct tracker_batch *b)
+static int end_notes(struct store_txn *txn, struct tracker_batch *batch)
 {
-	const struct last_copy *x = container_of(b, struct last_copy, batch);
-	struct reading reading = { .awaited_move = x->awaited_move };
+	const struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
+	struct reading reading = { .awaited_move = last_copy->awaited_move };
 	enum history_fate fate;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < x->n && has_all_names(t); i++) {
-		const struct ending *ending = &x->endings[i];
+	for (size_t i = 0; r == 0 && i < last_copy->n && has_all_names(txn); i++) {
+		const struct ending *ending = &last_copy->endings[i];
 
-		r = read_fate(t, &ending->note, &reading, &fate);
+		r = read_fate(txn, &ending->note, &reading, &fate);
 		if (r == 0 && (fate == HISTORY_UNPIN || (fate == HISTORY_HAND_OVER &&
 							 is_handed_over(ending, &reading.history))))
-			r = notes_unpin(t, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
+			r = notes_unpin(txn, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
 		r = r == -ENOENT ? 0 : r; /* a user has released it */
 	}
 	history_deinit(&reading.history);
@@ -119,155 +120,160 @@ static int end_notes(struct store_txn *t, struct tracker_batch *b)
 
 /* ---- loop's thread ---- */
 
-static void end_step(struct last_copy *x)
+static void end_step(struct last_copy *last_copy)
 {
-	confirms_clear(&x->questions);
-	free(x->endings);
-	x->endings = NULL;
-	x->n = 0;
-	x->running = false;
+	confirms_clear(&last_copy->questions);
+	free(last_copy->endings);
+	last_copy->endings = NULL;
+	last_copy->n = 0;
+	last_copy->running = false;
 }
 
-static void on_ended(struct tracker_batch *b, int status)
+static void on_ended(struct tracker_batch *batch, int status)
 {
-	struct last_copy *x = container_of(b, struct last_copy, batch);
-	struct cluster *c = x->c;
+	struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
+	struct cluster *cluster = last_copy->c;
 
 	if (status < 0)
 		log_warn("could not queue earlier versions to be unpinned: %s; retrying",
 			 strerror(-status));
-	end_step(x);
-	if (status == 0 && x->again)
-		last_copy_tick(c);
-	work_end(c);
+	end_step(last_copy);
+	if (status == 0 && last_copy->again)
+		last_copy_tick(cluster);
+	work_end(cluster);
 }
 
 static void on_answered(void *arg)
 {
-	struct last_copy *x = arg;
+	struct last_copy *last_copy = arg;
 	bool any = false;
 
-	for (size_t i = 0; i < x->n; i++) {
-		const struct confirm *q = x->endings[i].question;
+	for (size_t i = 0; i < last_copy->n; i++) {
+		const struct confirm *question = last_copy->endings[i].question;
 
-		any |= !q || q->pinned >= q->needed;
+		any |= !question || question->pinned >= question->needed;
 	}
-	if (!any || x->c->closing) {
-		x->again = false;
-		on_ended(&x->batch, 0);
+	if (!any || last_copy->c->closing) {
+		last_copy->again = false;
+		on_ended(&last_copy->batch, 0);
 		return;
 	}
-	x->batch.fn = end_notes;
-	x->batch.done = on_ended;
-	tracker_submit(x->c->tracker, &x->batch);
+	last_copy->batch.fn = end_notes;
+	last_copy->batch.done = on_ended;
+	tracker_submit(last_copy->c->tracker, &last_copy->batch);
 }
 
 /* Adds the question whether the holders have the present version. NULL: not now. */
-static const struct confirm *add_question(struct last_copy *x, const struct store_txn *t,
+static const struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
 					  const struct history *history)
 {
-	const struct confirm *q = NULL;
+	const struct confirm *question = NULL;
 	struct cid cid;
 	struct pin pin;
 
-	if (!x->c->rpc || x->questions.n == CONFIRMS_MAX || clock_mono_ms() < x->next_ask_ms)
+	if (!last_copy->c->rpc || last_copy->questions.n == CONFIRMS_MAX ||
+	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
 	history_cid(history, history_newest(history, NULL), &cid);
 	pin_init(&pin);
-	if (pinset_read(t, &cid, &pin, NULL) == 0)
-		q = confirms_add_pin(&x->questions, x->c, &pin);
+	if (pinset_read(txn, &cid, &pin, NULL) == 0)
+		question = confirms_add_pin(&last_copy->questions, last_copy->c, &pin);
 	pin_deinit(&pin);
-	return q;
+	return question;
 }
 
 /* Changes on this disk take their unchanged files from the version that they were made to. */
-static void spare_bases(struct last_copy *x)
+static void spare_bases(struct last_copy *last_copy)
 {
 	struct buf bases = BUF_INIT(0);
-	const int r = versions_unstored_bases(x->c, &bases);
+	const int r = versions_unstored_bases(last_copy->c, &bases);
 	const struct cid *cids = (const void *)bases.data;
 	size_t kept = 0;
 
-	for (size_t i = 0; r == 0 && i < x->n; i++) {
+	for (size_t i = 0; r == 0 && i < last_copy->n; i++) {
 		bool is_base = false;
 
 		for (size_t k = 0; !is_base && k < bases.len / sizeof(*cids); k++)
-			is_base = cid_equal(&cids[k], &x->endings[i].note.cid);
+			is_base = cid_equal(&cids[k], &last_copy->endings[i].note.cid);
 		if (!is_base)
-			x->endings[kept++] = x->endings[i];
+			last_copy->endings[kept++] = last_copy->endings[i];
 	}
-	x->n = kept;
+	last_copy->n = kept;
 	buf_deinit(&bases);
 }
 
-static void collect(struct last_copy *x, const struct store_txn *t)
+static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 {
-	struct reading reading = { .awaited_move = x->awaited_move };
+	struct reading reading = { .awaited_move = last_copy->awaited_move };
 	enum history_fate fate;
 	struct note note;
 	int r = 0;
 
-	while (r == 0 && x->n < NOTES_AT_ONCE && reading.rows < ROWS_AT_ONCE &&
-	       (r = notes_next(t, NOTE_KEPT, NULL, &x->place, &note)) == 0) {
+	while (r == 0 && last_copy->n < NOTES_AT_ONCE && reading.rows < ROWS_AT_ONCE &&
+	       (r = notes_next(txn, NOTE_KEPT, NULL, &last_copy->place, &note)) == 0) {
 		const struct confirm *question;
 
-		if (read_fate(t, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
+		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
 			continue;
-		question = fate == HISTORY_HAND_OVER ? add_question(x, t, &reading.history) : NULL;
+		question = fate == HISTORY_HAND_OVER
+			       ? add_question(last_copy, txn, &reading.history)
+			       : NULL;
 		if (fate == HISTORY_HAND_OVER && !question)
 			continue;
-		if (!x->endings)
-			x->endings = calloc(NOTES_AT_ONCE, sizeof(*x->endings));
-		if (x->endings)
-			x->endings[x->n++] = (struct ending){ note, question };
+		if (!last_copy->endings)
+			last_copy->endings = calloc(NOTES_AT_ONCE, sizeof(*last_copy->endings));
+		if (last_copy->endings)
+			last_copy->endings[last_copy->n++] = (struct ending){ note, question };
 	}
-	x->again = r == 0;
+	last_copy->again = r == 0;
 	if (r == -ENOENT)
-		x->place = (struct note_place){ 0 };
+		last_copy->place = (struct note_place){ 0 };
 	history_deinit(&reading.history);
 }
 
-void last_copy_tick(struct cluster *c)
+void last_copy_tick(struct cluster *cluster)
 {
-	struct last_copy *x = c->last_copy;
-	struct store_txn *t;
+	struct last_copy *last_copy = cluster->last_copy;
+	struct store_txn *txn;
 
-	x->again = true;
-	if (x->running || !c->tracker || c->closing || cluster_importing(c) ||
-	    store_read(c->opt.store, &t) < 0)
+	last_copy->again = true;
+	if (last_copy->running || !cluster->tracker || cluster->closing ||
+	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	x->awaited_move = sweep_awaited_move(c);
-	if (has_all_names(t))
-		collect(x, t);
-	store_read_end(t);
+	last_copy->awaited_move = sweep_awaited_move(cluster);
+	if (has_all_names(txn))
+		collect(last_copy, txn);
+	store_read_end(txn);
 	/* The changes that this peer lacks can bring the name back. */
-	if (x->n > 0 && cluster_is_behind(c, clock_mono_ms() - x->started_ms < TRACKER_BEHIND_MS))
-		x->n = 0;
-	if (x->n > 0)
-		spare_bases(x);
-	if (x->n == 0) {
-		end_step(x);
+	if (last_copy->n > 0 &&
+	    cluster_is_behind(cluster, clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS))
+		last_copy->n = 0;
+	if (last_copy->n > 0)
+		spare_bases(last_copy);
+	if (last_copy->n == 0) {
+		end_step(last_copy);
 		return;
 	}
-	x->running = true;
-	work_begin(c);
-	if (x->questions.n > 0)
-		x->next_ask_ms = clock_mono_ms() + ASK_MS;
-	if (x->questions.n == 0 || !confirms_ask(&x->questions, c, on_answered, x))
-		on_answered(x);
+	last_copy->running = true;
+	work_begin(cluster);
+	if (last_copy->questions.n > 0)
+		last_copy->next_ask_ms = clock_mono_ms() + ASK_MS;
+	if (last_copy->questions.n == 0 ||
+	    !confirms_ask(&last_copy->questions, cluster, on_answered, last_copy))
+		on_answered(last_copy);
 }
 
-int last_copy_new(struct cluster *c)
+int last_copy_new(struct cluster *cluster)
 {
-	c->last_copy = calloc(1, sizeof(*c->last_copy));
-	if (!c->last_copy)
+	cluster->last_copy = calloc(1, sizeof(*cluster->last_copy));
+	if (!cluster->last_copy)
 		return -ENOMEM;
-	c->last_copy->c = c;
-	c->last_copy->started_ms = clock_mono_ms();
+	cluster->last_copy->c = cluster;
+	cluster->last_copy->started_ms = clock_mono_ms();
 	return 0;
 }
 
-void last_copy_free(struct cluster *c)
+void last_copy_free(struct cluster *cluster)
 {
-	free(c->last_copy);
+	free(cluster->last_copy);
 }

@@ -11,11 +11,11 @@
 struct cluster;
 
 /* Allocates cluster.last_copy, the state of this module. Returns 0 or -ENOMEM. */
-int last_copy_new(struct cluster *c);
+int last_copy_new(struct cluster *cluster);
 
 /* Frees cluster.last_copy, which may be NULL. */
-void last_copy_free(struct cluster *c);
+void last_copy_free(struct cluster *cluster);
 
 /* Checks the next batch of kept versions, and queues unpins for those that are no longer needed.
  * Called each second, and after a pin was removed. */
-void last_copy_tick(struct cluster *c);
+void last_copy_tick(struct cluster *cluster);

@@ -104,7 +104,7 @@ static int take_options(const struct version_change *change, const struct found 
 static int write_keys(const struct version_build *build, struct pin *pin)
 {
 	const struct found *same = &build->same;
-	const struct cluster *c = build->retiring.rq->cluster;
+	const struct cluster *cluster = build->retiring.rq->cluster;
 	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
@@ -114,7 +114,7 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 		r = retention_mark(pin, found_exists(&build->base) ? &build->base.info : NULL,
 				   &build->edit, build->retiring.clock);
 		if (r == 0)
-			r = version_info_set_host(pin, c->opt.config->peername);
+			r = version_info_set_host(pin, cluster->opt.config->peername);
 		if (r == 0)
 			r = version_info_set_copies_time(pin, copies_time);
 	}
@@ -369,10 +369,10 @@ static void version_start(struct change_plan *plan, struct cluster_request *rq)
 	container_of(plan, struct new_version, plan)->clock = versions_clock(rq->cluster);
 }
 
-static void note_stored(struct cluster *c, const struct cid *cid)
+static void note_stored(struct cluster *cluster, const struct cid *cid)
 {
-	sweep_note_new_version(c);
-	unshared_note(c, cid);
+	sweep_note_new_version(cluster);
+	unshared_note(cluster, cid);
 }
 
 static void version_committed(struct change_plan *plan, struct cluster_request *rq)

@@ -19,40 +19,40 @@ struct cluster;
 
 /* Appends a line for each folder of this peer that was renamed when it joined the cluster. Returns
  * 0 or a negative errno. */
-int newcomer_renamed(struct cluster *c, struct buf *out);
+int newcomer_renamed(struct cluster *cluster, struct buf *out);
 
 /* Prepares a @pin from NEWCOMER_PINS_FILE for its import, in the state NEWCOMER_JOINED. If the
  * cluster has another folder of that name, the pin gets a free name, which newcomer_renamed then
  * reports. Reads the disk. Returns 1 if the pin is to be added, 0 if the cluster has its CID
  * already, or a negative errno. */
-int newcomer_fit_pin(struct cluster *c, struct pin *pin);
+int newcomer_fit_pin(struct cluster *cluster, struct pin *pin);
 
 /* Returns whether files/ must not store versions at the moment, because joining may be about to
  * rename their folders. After joining, the pause ends when NEWCOMER_PINS_FILE is removed, or after
  * a timeout. */
-bool newcomer_pauses_files(struct cluster *c);
+bool newcomer_pauses_files(struct cluster *cluster);
 
 /* ---- loop's thread ---- */
 
 /* Loads the saved state, and decides whether this peer is alone, joining or a member. Call it after
  * the network has got the configured addresses, and before it runs. Returns 0 or -ENOMEM. */
-int newcomer_start(struct cluster *c);
+int newcomer_start(struct cluster *cluster);
 
 /* ---- private to cluster/; loop's thread ---- */
 
 /* Allocates cluster.newcomer_steps, the state of this module. Returns 0 or -ENOMEM. */
-int newcomer_steps_new(struct cluster *c);
+int newcomer_steps_new(struct cluster *cluster);
 
 /* Decides who joins whom once another peer is connected, and takes the next step of joining. Called
  * each second. */
-void newcomer_steps_tick(struct cluster *c);
+void newcomer_steps_tick(struct cluster *cluster);
 
 /* Stops taking steps, and closes the module's timer. Called at shutdown. */
-void newcomer_steps_abort(struct cluster *c);
+void newcomer_steps_abort(struct cluster *cluster);
 
 /* Frees cluster.newcomer_steps, which may be NULL. */
-void newcomer_steps_free(struct cluster *c);
+void newcomer_steps_free(struct cluster *cluster);
 
 /* Handles a new connection while this peer is alone or joining: records which pins are its own, and
  * takes the next steps without waiting for the tick. */
-void newcomer_note_connected(struct cluster *c);
+void newcomer_note_connected(struct cluster *cluster);

@@ -45,7 +45,7 @@ enum stage {
 
 struct own_names {
 	struct cluster *c;
-	int (*save)(void *c);
+	int (*save)(void *cluster);
 	struct own_limits limits;
 	bool is_marked;
 
@@ -64,41 +64,41 @@ struct own_names {
 /* ---- the list of renames ---- */
 
 /* False: there are only @i renames. */
-static bool rename_at(struct own_names *x, size_t i, struct rename *ret)
+static bool rename_at(struct own_names *names, size_t i, struct rename *ret)
 {
 	bool exists;
 
-	pthread_mutex_lock(&x->lock);
-	exists = i < x->renames.len / sizeof(*ret);
+	pthread_mutex_lock(&names->lock);
+	exists = i < names->renames.len / sizeof(*ret);
 	if (exists)
-		memcpy(ret, x->renames.data + i * sizeof(*ret), sizeof(*ret));
-	pthread_mutex_unlock(&x->lock);
+		memcpy(ret, names->renames.data + i * sizeof(*ret), sizeof(*ret));
+	pthread_mutex_unlock(&names->lock);
 	return exists;
 }
 
-static int add_rename(struct own_names *x, const struct rename *rename)
+static int add_rename(struct own_names *names, const struct rename *rename)
 {
 	int r;
 
-	pthread_mutex_lock(&x->lock);
-	r = buf_append(&x->renames, rename, sizeof(*rename));
-	pthread_mutex_unlock(&x->lock);
+	pthread_mutex_lock(&names->lock);
+	r = buf_append(&names->renames, rename, sizeof(*rename));
+	pthread_mutex_unlock(&names->lock);
 	return r;
 }
 
-static bool find_rename(struct own_names *x, const char *from, struct rename *ret)
+static bool find_rename(struct own_names *names, const char *from, struct rename *ret)
 {
-	for (size_t i = 0; rename_at(x, i, ret); i++)
+	for (size_t i = 0; rename_at(names, i, ret); i++)
 		if (ret->kind != RENAME_SAME && strcmp(ret->from, from) == 0)
 			return true;
 	return false;
 }
 
-static bool is_new_name(struct own_names *x, const char *name)
+static bool is_new_name(struct own_names *names, const char *name)
 {
 	struct rename rename;
 
-	for (size_t i = 0; rename_at(x, i, &rename); i++)
+	for (size_t i = 0; rename_at(names, i, &rename); i++)
 		if (rename.kind != RENAME_SAME && strcmp(rename.to, name) == 0)
 			return true;
 	return false;
@@ -122,7 +122,7 @@ static int describe(const struct rename *rename, struct buf *out)
 			  rename->kind == RENAME_FILE ? "file" : "folder", from, to);
 }
 
-static void log_rename(struct cluster *c, const struct rename *rename)
+static void log_rename(struct cluster *cluster, const struct rename *rename)
 {
 	json_t *doc = json_pack("{ssss}", "name", rename->from, "new_name", rename->to);
 	char *members = doc ? json_dumps(doc, JSON_COMPACT | JSON_EMBED) : NULL;
@@ -131,8 +131,8 @@ static void log_rename(struct cluster *c, const struct rename *rename)
 	if (describe(rename, &line) == 0)
 		log_info("%.*s", (int)line.len, (const char *)line.data);
 	if (members) {
-		event_line(c, "rename", "%r", members);
-		audit_line(c, NULL, "rename", members, 0, NULL);
+		event_line(cluster, "rename", "%r", members);
+		audit_line(cluster, NULL, "rename", members, 0, NULL);
 	}
 	buf_deinit(&line);
 	free(members);
@@ -141,18 +141,18 @@ static void log_rename(struct cluster *c, const struct rename *rename)
 
 /* ---- choosing names ---- */
 
-static const struct unstored_name *find_unstored(const struct own_names *x, const char *name)
+static const struct unstored_name *find_unstored(const struct own_names *names, const char *name)
 {
-	const struct unstored_name *all = (const void *)x->unstored.data;
+	const struct unstored_name *all = (const void *)names->unstored.data;
 
-	for (size_t i = 0; i < x->unstored.len / sizeof(*all); i++)
+	for (size_t i = 0; i < names->unstored.len / sizeof(*all); i++)
 		if (strcmp(all[i].name, name) == 0)
 			return &all[i];
 	return NULL;
 }
 
 /* Content that is not in the files of Kubo here counts as a folder. */
-static bool is_file(const struct cluster *c, const struct cid *cid)
+static bool is_file(const struct cluster *cluster, const struct cid *cid)
 {
 	struct path repository;
 	struct unixfs block;
@@ -160,7 +160,8 @@ static bool is_file(const struct cluster *c, const struct cid *cid)
 	bool ret;
 	size_t n;
 
-	if (cid_defined(cid) && kubo_disk_find(c->opt.kubo_config, &repository) != KUBO_DISK_NONE)
+	if (cid_defined(cid) &&
+	    kubo_disk_find(cluster->opt.kubo_config, &repository) != KUBO_DISK_NONE)
 		data = kubo_disk_read(&repository, cid, &n);
 	ret = data && unixfs_decode(cid, data, n, &block) == 0 && block.type == UNIXFS_FILE;
 	free(data);
@@ -168,17 +169,17 @@ static bool is_file(const struct cluster *c, const struct cid *cid)
 }
 
 /* Adds the rename of @from to the list. */
-static int choose_name(struct own_names *x, const struct store_txn *t, const char *from,
+static int choose_name(struct own_names *names, const struct store_txn *txn, const char *from,
 		       const struct name_sides *sides, struct rename *ret)
 {
-	const struct unstored_name *unstored = find_unstored(x, from);
-	const bool as_file = unstored ? unstored->is_file : is_file(x->c, &sides->sample);
-	const char *host = x->c->opt.config->peername;
+	const struct unstored_name *unstored = find_unstored(names, from);
+	const bool as_file = unstored ? unstored->is_file : is_file(names->c, &sides->sample);
+	const char *host = names->c->opt.config->peername;
 	char id[PEERID_TEXT_MAX];
 	uint64_t taken;
 	int r = 0;
 
-	peerid_format(&x->c->opt.self, id);
+	peerid_format(&names->c->opt.self, id);
 	if (!host || !host[0])
 		host = id + strlen(id) - ID_END_LEN;
 	*ret = (struct rename){ .kind = as_file ? RENAME_FILE : RENAME_FOLDER };
@@ -187,15 +188,15 @@ static int choose_name(struct own_names *x, const struct store_txn *t, const cha
 	snprintf(ret->from, sizeof(ret->from), "%s", from);
 	for (unsigned number = 1; r == 0; number++) {
 		own_pins_new_name(from, as_file, host, number, ret->to);
-		if (!is_new_name(x, ret->to) && !find_unstored(x, ret->to))
-			r = own_pins_find_name(t, ret->to, &taken);
+		if (!is_new_name(names, ret->to) && !find_unstored(names, ret->to))
+			r = own_pins_find_name(txn, ret->to, &taken);
 	}
-	return r == -ENOENT ? add_rename(x, ret) : r;
+	return r == -ENOENT ? add_rename(names, ret) : r;
 }
 
 /* Notes that an own folder is no longer shown by its name, since the cluster has its CID. 1: that
  * is so, and @ret is new in the list. */
-static int note_same(struct own_names *x, const struct pin *own, const struct pin *theirs,
+static int note_same(struct own_names *names, const struct pin *own, const struct pin *theirs,
 		     struct rename *ret)
 {
 	struct version_info info;
@@ -208,10 +209,10 @@ static int note_same(struct own_names *x, const struct pin *own, const struct pi
 	*ret = (struct rename){ .kind = RENAME_SAME };
 	own_pins_shown_name(own, ret->from);
 	own_pins_shown_name(theirs, ret->to);
-	for (size_t i = 0; rename_at(x, i, &known); i++)
+	for (size_t i = 0; rename_at(names, i, &known); i++)
 		if (strcmp(known.from, ret->from) == 0 && strcmp(known.to, ret->to) == 0)
 			return 0;
-	return add_rename(x, ret) < 0 ? -ENOMEM : 1;
+	return add_rename(names, ret) < 0 ? -ENOMEM : 1;
 }
 
 /* The cluster's pin keeps its options, but takes the own name if it has none. */
@@ -224,7 +225,7 @@ static int lend_name(const struct pin *own, struct pin *theirs)
 
 /* ---- searching, on a thread of the pool ---- */
 
-static int search_shared(struct own_names *x, const struct own_view *view)
+static int search_shared(struct own_names *names, const struct own_view *view)
 {
 	struct pinset_iter iter;
 	struct pin_sides sides;
@@ -235,14 +236,14 @@ static int search_shared(struct own_names *x, const struct own_view *view)
 	if (r < 0)
 		return r;
 	pin_sides_init(&sides);
-	while (r == 0 && (r = pinset_next(&iter, &row)) == 0 && row.serial < x->limits.serial) {
+	while (r == 0 && (r = pinset_next(&iter, &row)) == 0 && row.serial < names->limits.serial) {
 		r = own_pins_read(view, &row, &sides);
 		if (r < 0 || !cid_defined(&sides.own.cid) || !cid_defined(&sides.theirs.cid))
 			continue;
 		if (own_pins_choose(&sides) == &sides.theirs)
-			r = note_same(x, &sides.own, &sides.theirs, &same);
+			r = note_same(names, &sides.own, &sides.theirs, &same);
 		if (r >= 0)
-			r = buf_append(&x->serials, &row.serial, sizeof(row.serial));
+			r = buf_append(&names->serials, &row.serial, sizeof(row.serial));
 	}
 	pin_sides_deinit(&sides);
 	pinset_iter_end(&iter);
@@ -274,33 +275,33 @@ static int add_unstored(const struct own_view *view, const struct unstored_name 
 	return r == -ENOENT ? 0 : r;
 }
 
-static int search_name(struct own_names *x, const struct own_view *view, const char *name)
+static int search_name(struct own_names *names, const struct own_view *view, const char *name)
 {
-	const struct unstored_name *unstored = find_unstored(x, name);
+	const struct unstored_name *unstored = find_unstored(names, name);
 	struct name_sides sides;
 	struct rename rename;
 	int r;
 
-	if (find_rename(x, name, &rename) || is_new_name(x, name))
+	if (find_rename(names, name, &rename) || is_new_name(names, name))
 		return 0;
 	r = own_pins_of_name(view, name, &sides);
 	if (r == 0 && unstored)
 		r = add_unstored(view, unstored, &sides);
-	return r == 0 && own_pins_clash(&sides) ? choose_name(x, view->t, name, &sides, &rename)
+	return r == 0 && own_pins_clash(&sides) ? choose_name(names, view->t, name, &sides, &rename)
 						: r;
 }
 
-static int list_pins_of(struct own_names *x, const struct store_txn *t, const char *name)
+static int list_pins_of(struct own_names *names, const struct store_txn *txn, const char *name)
 {
 	uint64_t number, serial = 0;
-	int r = own_pins_find_name(t, name, &number);
+	int r = own_pins_find_name(txn, name, &number);
 
-	while (r == 0 && (r = names_next_pin(t, number, serial, &serial)) == 0)
-		r = buf_append(&x->serials, &serial, sizeof(serial));
+	while (r == 0 && (r = names_next_pin(txn, number, serial, &serial)) == 0)
+		r = buf_append(&names->serials, &serial, sizeof(serial));
 	return r == -ENOENT ? 0 : r;
 }
 
-static int search_names(struct own_names *x, const struct own_view *view)
+static int search_names(struct own_names *names, const struct own_view *view)
 {
 	char shown[NAME_FOLDER_MAX + 1];
 	uint64_t number = 0, count;
@@ -313,54 +314,56 @@ static int search_names(struct own_names *x, const struct own_view *view)
 		if (n == strlen(NAME_UNNAMED) && memcmp(folder, NAME_UNNAMED, n) == 0)
 			continue;
 		name_shown(folder, n, shown);
-		if (count > 1 || find_unstored(x, shown))
-			r = search_name(x, view, shown);
+		if (count > 1 || find_unstored(names, shown))
+			r = search_name(names, view, shown);
 	}
 	if (r == -ENOENT)
 		r = 0;
-	for (size_t i = 0; r == 0 && rename_at(x, i, &rename); i++)
+	for (size_t i = 0; r == 0 && rename_at(names, i, &rename); i++)
 		if (rename.kind != RENAME_SAME)
-			r = list_pins_of(x, view->t, rename.from);
+			r = list_pins_of(names, view->t, rename.from);
 	return r;
 }
 
 static void search(uv_work_t *work)
 {
-	struct own_names *x = container_of(work, struct own_names, work);
-	struct store_txn *t;
-	int r = store_read(x->c->opt.store, &t);
+	struct own_names *names = container_of(work, struct own_names, work);
+	struct store_txn *txn;
+	int r = store_read(names->c->opt.store, &txn);
 
 	if (r == 0) {
-		const struct own_view view = { x->c, t, x->limits };
+		const struct own_view view = { names->c, txn, names->limits };
 
-		r = x->stage == STAGE_SHARED ? search_shared(x, &view) : search_names(x, &view);
-		store_read_end(t);
+		r = names->stage == STAGE_SHARED ? search_shared(names, &view)
+						 : search_names(names, &view);
+		store_read_end(txn);
 	}
 	if (r < 0)
-		err_sys(&x->error, r, "cannot read the pinset");
+		err_sys(&names->error, r, "cannot read the pinset");
 }
 
 static void searched(uv_work_t *work, int status)
 {
-	struct own_names *x = container_of(work, struct own_names, work);
-	const int r = x->error.code == 0 && own_names_have_begun(x) ? x->save(x->c) : 0;
+	struct own_names *names = container_of(work, struct own_names, work);
+	const int r =
+	    names->error.code == 0 && own_names_have_begun(names) ? names->save(names->c) : 0;
 
 	if (r < 0)
-		err_sys(&x->error, r, "cannot save the new names");
-	x->is_busy = false;
-	x->has_searched = x->error.code == 0;
-	work_end(x->c);
+		err_sys(&names->error, r, "cannot save the new names");
+	names->is_busy = false;
+	names->has_searched = names->error.code == 0;
+	work_end(names->c);
 }
 
 /* Whether the peer has brought any pin. */
-static bool has_own_pins(const struct own_names *x, const struct store_txn *t)
+static bool has_own_pins(const struct own_names *names, const struct store_txn *txn)
 {
 	struct pinset_iter iter;
 	struct pin_row row;
 	bool ret = true;
 
-	if (pinset_iter_serials(t, 0, &iter) == 0) {
-		ret = pinset_next(&iter, &row) == 0 && row.serial < x->limits.serial;
+	if (pinset_iter_serials(txn, 0, &iter) == 0) {
+		ret = pinset_next(&iter, &row) == 0 && row.serial < names->limits.serial;
 		pinset_iter_end(&iter);
 	}
 	return ret;
@@ -368,37 +371,38 @@ static bool has_own_pins(const struct own_names *x, const struct store_txn *t)
 
 /* The search for names needs their index, which follows a large merge a little later. A peer that
  * has brought nothing does not wait for it. */
-static int prepare_names(struct own_names *x, struct err *e)
+static int prepare_names(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &x->c->events;
-	struct store_txn *t;
+	const struct cluster_events *events = &names->c->events;
+	struct store_txn *txn;
 	int r = 0;
 
-	buf_reset(&x->unstored);
+	buf_reset(&names->unstored);
 	if (events->list_unstored)
-		r = events->list_unstored(events->arg, &x->unstored);
+		r = events->list_unstored(events->arg, &names->unstored);
 	if (r == 0)
-		r = store_read(x->c->opt.store, &t);
+		r = store_read(names->c->opt.store, &txn);
 	if (r < 0)
 		return r == -EAGAIN ? -EINPROGRESS : err_sys(e, r, "cannot list the own folders");
-	if (store_info(t)->names_after > 0 && (x->unstored.len > 0 || has_own_pins(x, t)))
+	if (store_info(txn)->names_after > 0 &&
+	    (names->unstored.len > 0 || has_own_pins(names, txn)))
 		r = -EINPROGRESS;
-	store_read_end(t);
+	store_read_end(txn);
 	return r;
 }
 
-static int begin_search(struct own_names *x, struct err *e)
+static int begin_search(struct own_names *names, struct err *e)
 {
-	int r = x->stage == STAGE_NAMES ? prepare_names(x, e) : 0;
+	int r = names->stage == STAGE_NAMES ? prepare_names(names, e) : 0;
 
 	if (r < 0)
 		return r;
-	buf_reset(&x->serials);
-	r = uv_queue_work(x->c->opt.loop, &x->work, search, searched);
+	buf_reset(&names->serials);
+	r = uv_queue_work(names->c->opt.loop, &names->work, search, searched);
 	if (r < 0)
 		return err_sys(e, r, "cannot search the pinset");
-	x->is_busy = true;
-	work_begin(x->c);
+	names->is_busy = true;
+	work_begin(names->c);
 	return -EINPROGRESS;
 }
 
@@ -411,42 +415,42 @@ struct fitting {
 };
 
 /* Returns the value that the pin is to have in this stage, or NULL if it stays. */
-static int fit_sides(struct own_names *x, struct pin_sides *sides, struct pin **ret)
+static int fit_sides(struct own_names *names, struct pin_sides *sides, struct pin **ret)
 {
 	struct pin *pin = own_pins_choose(sides);
 	char shown[NAME_FOLDER_MAX + 1];
 	struct rename rename;
 
 	*ret = cid_defined(&pin->cid) ? pin : NULL;
-	if (x->stage == STAGE_SHARED)
+	if (names->stage == STAGE_SHARED)
 		return pin == &sides->theirs ? lend_name(&sides->own, pin) : 0;
 	own_pins_shown_name(pin, shown);
-	if (pin == &sides->own && find_rename(x, shown, &rename))
+	if (pin == &sides->own && find_rename(names, shown, &rename))
 		return own_pins_rename(pin, rename.to);
 	*ret = NULL;
 	return 0;
 }
 
-static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *t,
+static int fill(struct change_plan *plan, struct cluster_request *rq, const struct store_txn *txn,
 		struct err *e)
 {
 	const struct fitting *fitting = container_of(plan, struct fitting, plan);
-	struct own_names *x = fitting->names;
-	const struct own_view view = { x->c, t, x->limits };
-	const uint64_t *serials = (const void *)x->serials.data;
+	struct own_names *names = fitting->names;
+	const struct own_view view = { names->c, txn, names->limits };
+	const uint64_t *serials = (const void *)names->serials.data;
 	struct pin_sides sides;
 	int r = 0;
 
 	pin_sides_init(&sides);
-	for (size_t i = fitting->first; r == 0 && i < x->serials.len / sizeof(*serials); i++) {
+	for (size_t i = fitting->first; r == 0 && i < names->serials.len / sizeof(*serials); i++) {
 		struct pin *pin = NULL;
 		struct pin_row row;
 
-		if (pinset_row(t, serials[i], &row) < 0)
+		if (pinset_row(txn, serials[i], &row) < 0)
 			continue;
 		r = own_pins_read(&view, &row, &sides);
 		if (r == 0)
-			r = fit_sides(x, &sides, &pin);
+			r = fit_sides(names, &sides, &pin);
 		if (r == 0 && pin) {
 			rq->items[rq->n_items].as_it_was = true;
 			r = pin_copy(&rq->items[rq->n_items++].pin, pin);
@@ -460,24 +464,24 @@ static void changed(struct cluster_request *rq, int status)
 {
 	const struct fitting *fitting =
 	    container_of(cluster_change_of(rq)->plan, struct fitting, plan);
-	struct own_names *x = fitting->names;
+	struct own_names *names = fitting->names;
 
 	if (status < 0)
-		err_set(&x->error, status, "%s", rq->error.msg);
+		err_set(&names->error, status, "%s", rq->error.msg);
 	else
-		x->serials.len = fitting->first * sizeof(uint64_t);
-	x->is_busy = false;
+		names->serials.len = fitting->first * sizeof(uint64_t);
+	names->is_busy = false;
 	cluster_request_free(rq);
 }
 
-static int begin_change(struct own_names *x, struct err *e)
+static int begin_change(struct own_names *names, struct err *e)
 {
-	const size_t n = x->serials.len / sizeof(uint64_t);
+	const size_t n = names->serials.len / sizeof(uint64_t);
 	struct fitting *fitting = calloc(1, sizeof(*fitting));
 	struct cluster_request *rq = NULL;
 
 	if (fitting) {
-		fitting->names = x;
+		fitting->names = names;
 		fitting->first = n > PINS_PER_REQUEST ? n - PINS_PER_REQUEST : 0;
 		fitting->plan =
 		    (struct change_plan){ .items_max = n - fitting->first, .fill = fill };
@@ -485,75 +489,75 @@ static int begin_change(struct own_names *x, struct err *e)
 	}
 	if (!rq)
 		return err_sys(e, -ENOMEM, "cannot change the own pins");
-	rq->who.peer = x->c->opt.self;
+	rq->who.peer = names->c->opt.self;
 	rq->done = changed;
-	x->is_busy = true;
-	request_start_own(x->c, rq);
+	names->is_busy = true;
+	request_start_own(names->c, rq);
 	return -EINPROGRESS;
 }
 
 /* ---- the stages ---- */
 
-static int rename_unstored(struct own_names *x, struct err *e)
+static int rename_unstored(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &x->c->events;
+	const struct cluster_events *events = &names->c->events;
 	struct rename rename;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && events->rename_unstored && rename_at(x, i, &rename); i++)
+	for (size_t i = 0; r == 0 && events->rename_unstored && rename_at(names, i, &rename); i++)
 		if (rename.kind != RENAME_SAME)
 			r = events->rename_unstored(events->arg, rename.from, rename.to);
 	if (r < 0)
 		return r == -EAGAIN ? -EINPROGRESS
 				    : err_sys(e, r, "cannot rename unstored changes");
-	for (size_t i = 0; rename_at(x, i, &rename); i++)
-		log_rename(x->c, &rename);
-	x->stage = STAGE_DONE;
+	for (size_t i = 0; rename_at(names, i, &rename); i++)
+		log_rename(names->c, &rename);
+	names->stage = STAGE_DONE;
 	return 0;
 }
 
-int own_names_fit(struct own_names *x, struct err *e)
+int own_names_fit(struct own_names *names, struct err *e)
 {
-	if (x->c->opt.config->follower_mode) /* It changes no pin. */
+	if (names->c->opt.config->follower_mode) /* It changes no pin. */
 		return 0;
-	if (x->is_busy)
+	if (names->is_busy)
 		return -EINPROGRESS;
-	if (x->error.code < 0) {
-		*e = x->error;
-		x->error = (struct err){ 0 };
+	if (names->error.code < 0) {
+		*e = names->error;
+		names->error = (struct err){ 0 };
 		return e->code;
 	}
-	if (x->has_searched && x->serials.len == 0) {
-		x->has_searched = false;
-		x->stage++;
+	if (names->has_searched && names->serials.len == 0) {
+		names->has_searched = false;
+		names->stage++;
 	}
-	if (x->stage < STAGE_UNSTORED)
-		return x->has_searched ? begin_change(x, e) : begin_search(x, e);
-	return x->stage == STAGE_UNSTORED ? rename_unstored(x, e) : 0;
+	if (names->stage < STAGE_UNSTORED)
+		return names->has_searched ? begin_change(names, e) : begin_search(names, e);
+	return names->stage == STAGE_UNSTORED ? rename_unstored(names, e) : 0;
 }
 
-static void set_limits(struct own_names *x, struct own_limits limits)
+static void set_limits(struct own_names *names, struct own_limits limits)
 {
-	x->is_marked = true;
-	x->limits = limits;
-	if (cluster_has_peerset(x->c))
-		x->limits.serial = x->limits.block = 0;
+	names->is_marked = true;
+	names->limits = limits;
+	if (cluster_has_peerset(names->c))
+		names->limits.serial = names->limits.block = 0;
 }
 
-bool own_names_mark(struct own_names *x)
+bool own_names_mark(struct own_names *names)
 {
 	struct store_info info;
 
-	if (x->is_marked || store_info_read(x->c->opt.store, &info) < 0)
+	if (names->is_marked || store_info_read(names->c->opt.store, &info) < 0)
 		return false;
-	set_limits(x, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
+	set_limits(names, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
 	return true;
 }
 
 /* ---- pins that were set aside ---- */
 
 /* Gives @pin the new name of its folder. 1: @ret is new in the list. */
-static int fit_name(struct own_names *x, const struct own_view *view, struct pin *pin,
+static int fit_name(struct own_names *names, const struct own_view *view, struct pin *pin,
 		    struct rename *ret)
 {
 	char shown[NAME_FOLDER_MAX + 1];
@@ -561,7 +565,7 @@ static int fit_name(struct own_names *x, const struct own_view *view, struct pin
 	int r;
 
 	own_pins_shown_name(pin, shown);
-	if (find_rename(x, shown, ret))
+	if (find_rename(names, shown, ret))
 		return own_pins_rename(pin, ret->to);
 	r = own_pins_of_name(view, shown, &sides);
 	name_side_add(&sides.own, pin);
@@ -569,54 +573,55 @@ static int fit_name(struct own_names *x, const struct own_view *view, struct pin
 	cid_copy(&sides.sample, &pin->cid);
 	if (r < 0 || !own_pins_clash(&sides))
 		return r;
-	r = choose_name(x, view->t, shown, &sides, ret);
+	r = choose_name(names, view->t, shown, &sides, ret);
 	if (r == 0)
 		r = own_pins_rename(pin, ret->to);
 	return r < 0 ? r : 1;
 }
 
-int own_names_fit_pin(struct own_names *x, struct pin *pin)
+int own_names_fit_pin(struct own_names *names, struct pin *pin)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct rename rename;
 	struct pin stored;
 	bool is_added = true;
-	int r = store_read(x->c->opt.store, &t);
+	int r = store_read(names->c->opt.store, &txn);
 
 	if (r < 0)
 		return r;
 	pin_init(&stored);
-	r = pinset_read(t, &pin->cid, &stored, NULL);
+	r = pinset_read(txn, &pin->cid, &stored, NULL);
 	if (r == 0)
 		is_added = version_pin_is_earlier(&stored) && !version_pin_is_earlier(pin);
 	else if (r == -ENOENT)
 		r = 0;
 	if (!is_added)
-		r = note_same(x, pin, &stored, &rename);
+		r = note_same(names, pin, &stored, &rename);
 	else if (r == 0 && pin->name.n > 0)
-		r = fit_name(x, &(struct own_view){ x->c, t, x->limits }, pin, &rename);
+		r = fit_name(names, &(struct own_view){ names->c, txn, names->limits }, pin,
+			     &rename);
 	pin_deinit(&stored);
-	store_read_end(t);
+	store_read_end(txn);
 	if (r == 1)
-		log_rename(x->c, &rename);
+		log_rename(names->c, &rename);
 	return r < 0 ? r : is_added;
 }
 
 /* ---- the state ---- */
 
-bool own_names_have_begun(struct own_names *x)
+bool own_names_have_begun(struct own_names *names)
 {
 	struct rename first;
 
-	return rename_at(x, 0, &first);
+	return rename_at(names, 0, &first);
 }
 
-int own_names_report(struct own_names *x, struct buf *out)
+int own_names_report(struct own_names *names, struct buf *out)
 {
 	struct rename rename;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && rename_at(x, i, &rename); i++) {
+	for (size_t i = 0; r == 0 && rename_at(names, i, &rename); i++) {
 		r = describe(&rename, out);
 		if (r == 0)
 			r = buf_byte(out, '\n');
@@ -624,24 +629,24 @@ int own_names_report(struct own_names *x, struct buf *out)
 	return r;
 }
 
-int own_names_write(struct own_names *x, json_t *doc)
+int own_names_write(struct own_names *names, json_t *doc)
 {
 	json_t *list = json_array();
 	struct rename rename;
 	int r = json_object_set_new(doc, "renames", list);
 
-	for (size_t i = 0; r == 0 && rename_at(x, i, &rename); i++)
+	for (size_t i = 0; r == 0 && rename_at(names, i, &rename); i++)
 		r = json_array_append_new(list,
 					  json_pack("[iss]", rename.kind, rename.from, rename.to));
-	if (r == 0 && x->is_marked)
+	if (r == 0 && names->is_marked)
 		r = json_object_set_new(doc, "own",
-					json_pack("[III]", (json_int_t)x->limits.serial,
-						  (json_int_t)x->limits.block,
-						  (json_int_t)x->limits.time_s));
+					json_pack("[III]", (json_int_t)names->limits.serial,
+						  (json_int_t)names->limits.block,
+						  (json_int_t)names->limits.time_s));
 	return r == 0 ? 0 : -ENOMEM;
 }
 
-int own_names_read(struct own_names *x, const json_t *doc)
+int own_names_read(struct own_names *names, const json_t *doc)
 {
 	json_int_t serial, block, time_s;
 	json_t *entry;
@@ -649,7 +654,7 @@ int own_names_read(struct own_names *x, const json_t *doc)
 	int r = 0;
 
 	if (json_unpack(json_object_get(doc, "own"), "[III]", &serial, &block, &time_s) == 0)
-		set_limits(x, (struct own_limits){ (uint64_t)serial, (uint64_t)block, time_s });
+		set_limits(names, (struct own_limits){ (uint64_t)serial, (uint64_t)block, time_s });
 	json_array_foreach (json_object_get(doc, "renames"), i, entry) {
 		struct rename rename;
 		const char *from, *to;
@@ -661,34 +666,34 @@ int own_names_read(struct own_names *x, const json_t *doc)
 		rename = (struct rename){ .kind = (enum rename_kind)kind };
 		snprintf(rename.from, sizeof(rename.from), "%s", from);
 		snprintf(rename.to, sizeof(rename.to), "%s", to);
-		r = add_rename(x, &rename);
+		r = add_rename(names, &rename);
 	}
 	return r;
 }
 
-int own_names_new(struct cluster *c, int (*save)(void *c), struct own_names **ret)
+int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret)
 {
-	struct own_names *x = calloc(1, sizeof(*x));
+	struct own_names *names = calloc(1, sizeof(*names));
 
-	if (!x)
+	if (!names)
 		return -ENOMEM;
-	x->c = c;
-	x->save = save;
-	buf_init(&x->unstored, 0);
-	buf_init(&x->serials, 0);
-	buf_init(&x->renames, 0);
-	pthread_mutex_init(&x->lock, NULL);
-	*ret = x;
+	names->c = cluster;
+	names->save = save;
+	buf_init(&names->unstored, 0);
+	buf_init(&names->serials, 0);
+	buf_init(&names->renames, 0);
+	pthread_mutex_init(&names->lock, NULL);
+	*ret = names;
 	return 0;
 }
 
-void own_names_free(struct own_names *x)
+void own_names_free(struct own_names *names)
 {
-	if (!x)
+	if (!names)
 		return;
-	buf_deinit(&x->unstored);
-	buf_deinit(&x->serials);
-	buf_deinit(&x->renames);
-	pthread_mutex_destroy(&x->lock);
-	free(x);
+	buf_deinit(&names->unstored);
+	buf_deinit(&names->serials);
+	buf_deinit(&names->renames);
+	pthread_mutex_destroy(&names->lock);
+	free(names);
 }

@@ -25,40 +25,41 @@
 struct cluster;
 struct own_names;
 
-/* Creates the state, without any renames. The module calls @save with @c to persist the state:
+/* Creates the state, without any renames. The module calls @save with @cluster to persist the
+ * state:
  * @save must put the output of own_names_write on disk before it returns 0. Returns 0 or
  * -ENOMEM. */
-int own_names_new(struct cluster *c, int (*save)(void *c), struct own_names **ret);
+int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret);
 
-/* Frees @x, which may be NULL. */
-void own_names_free(struct own_names *x);
+/* Frees @names, which may be NULL. */
+void own_names_free(struct own_names *names);
 
 /* Adds the renames, and what own_names_mark has recorded, to the JSON object @doc. Returns 0 or
  * -ENOMEM. */
-int own_names_write(struct own_names *x, json_t *doc);
+int own_names_write(struct own_names *names, json_t *doc);
 
 /* Restores the state that own_names_write has added to @doc. Invalid entries are skipped. Returns 0
  * or -ENOMEM. */
-int own_names_read(struct own_names *x, const json_t *doc);
+int own_names_read(struct own_names *names, const json_t *doc);
 
 /* Records that all pins stored so far are this peer's own. Returns false if that was recorded
  * before, or if the store cannot be read. */
-bool own_names_mark(struct own_names *x);
+bool own_names_mark(struct own_names *names);
 
 /* Takes the next step of resolving the conflicts. The pins of the cluster must have arrived, and
  * files/ must be paused. Returns 0 when all steps are done, -EINPROGRESS if it has to be called
  * again, or another negative errno, after which it may be retried. */
-int own_names_fit(struct own_names *x, struct err *e);
+int own_names_fit(struct own_names *names, struct err *e);
 
 /* ---- any thread ---- */
 
 /* Returns whether any folder has been assigned a new name. */
-bool own_names_have_begun(struct own_names *x);
+bool own_names_have_begun(struct own_names *names);
 
 /* Appends a line for each renamed folder, with its old and its new name. Returns 0 or a negative
  * errno. */
-int own_names_report(struct own_names *x, struct buf *out);
+int own_names_report(struct own_names *names, struct buf *out);
 
 /* Renames @pin if the cluster has another folder of its name (see newcomer_fit_pin). Returns 1 if
  * the pin is to be added, 0 if the cluster has its CID already, or a negative errno. */
-int own_names_fit_pin(struct own_names *x, struct pin *pin);
+int own_names_fit_pin(struct own_names *names, struct pin *pin);

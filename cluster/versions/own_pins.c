@@ -121,12 +121,12 @@ void name_side_add(struct name_side *side, const struct pin *pin)
 	side->is_of_files |= version_is_of_files(&info);
 }
 
-int own_pins_find_name(const struct store_txn *t, const char *shown, uint64_t *ret_number)
+int own_pins_find_name(const struct store_txn *txn, const char *shown, uint64_t *ret_number)
 {
 	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
 	const size_t n = name_of_shown(shown, name);
 
-	return names_find(t, folder, name_folder(name, n, folder), ret_number);
+	return names_find(txn, folder, name_folder(name, n, folder), ret_number);
 }
 
 void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1])

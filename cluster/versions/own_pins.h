@@ -74,7 +74,7 @@ int own_pins_of_name(const struct own_view *view, const char *shown, struct name
 
 /* Looks up the number of @shown, a name as files/ shows it, in the store's index of names. Returns
  * 0, -ENOENT if no pin has the name, or another negative errno. */
-int own_pins_find_name(const struct store_txn *t, const char *shown, uint64_t *ret_number);
+int own_pins_find_name(const struct store_txn *txn, const char *shown, uint64_t *ret_number);
 
 /* Writes the name under which files/ shows @pin. */
 void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1]);

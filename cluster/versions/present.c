@@ -26,15 +26,15 @@ static int add_number(struct buf *set, uint64_t number)
 
 static void sort_unique(struct buf *set)
 {
-	uint64_t *v = numbers_of(set);
+	uint64_t *numbers = numbers_of(set);
 	size_t kept = 0;
 
 	if (count_of(set) > 1)
-		qsort(v, count_of(set), sizeof(*v), uint64_compare);
+		qsort(numbers, count_of(set), sizeof(*numbers), uint64_compare);
 	for (size_t i = 0; i < count_of(set); i++)
-		if (kept == 0 || v[kept - 1] != v[i])
-			v[kept++] = v[i];
-	set->len = kept * sizeof(*v);
+		if (kept == 0 || numbers[kept - 1] != numbers[i])
+			numbers[kept++] = numbers[i];
+	set->len = kept * sizeof(*numbers);
 }
 
 static bool has_number(const struct buf *sorted, uint64_t number)
@@ -102,9 +102,10 @@ int present_notable(const struct present_index *index, struct buf *ret)
 	return r;
 }
 
-bool present_is_version(const struct pin *pin, const struct version_info *v)
+bool present_is_version(const struct pin *pin, const struct version_info *info)
 {
-	return version_is_made(v) || (v->marked && pin_find_metadata(pin, VERSION_LINEAGE_KEY));
+	return version_is_made(info) ||
+	       (info->marked && pin_find_metadata(pin, VERSION_LINEAGE_KEY));
 }
 
 void present_deinit(struct present_index *index)
@@ -123,158 +124,161 @@ struct update {
 	struct lineage lineage;
 };
 
-static int add_key(struct update *u, enum present_kind kind, uint64_t value, uint64_t serial)
+static int add_key(struct update *update, enum present_kind kind, uint64_t value, uint64_t serial)
 {
-	if (array_room(u->added.keys, u->added.n) < 0)
+	if (array_room(update->added.keys, update->added.n) < 0)
 		return -ENOMEM;
-	u->added.keys[u->added.n++] = (struct present_key){ kind, value, serial };
+	update->added.keys[update->added.n++] = (struct present_key){ kind, value, serial };
 	return 0;
 }
 
 /* Decodes the row into update.pin. 1: it is a present pin that files/ lists. */
-static int read_present(struct update *u, const struct pin_row *row, struct version_info *ret)
+static int read_present(struct update *update, const struct pin_row *row, struct version_info *ret)
 {
 	int r;
 
-	pin_reset(&u->pin);
-	r = pinset_decode(row, &u->pin, NULL);
+	pin_reset(&update->pin);
+	r = pinset_decode(row, &update->pin, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	version_info_read(&u->pin, ret);
-	return !version_is_earlier(ret) && u->pin.name.n > 0 &&
-	       u->pin.type != PIN_TYPE_CLUSTERDAG && u->pin.type != PIN_TYPE_SHARD;
+	version_info_read(&update->pin, ret);
+	return !version_is_earlier(ret) && update->pin.name.n > 0 &&
+	       update->pin.type != PIN_TYPE_CLUSTERDAG && update->pin.type != PIN_TYPE_SHARD;
 }
 
 /* Adds the name of the row to those that are read again. With @if_known, it must have a version in
  * the old index. A name that the store has not indexed yet is left to the next update. */
-static int add_name(struct update *u, const struct store_txn *t, const struct pin_row *row,
+static int add_name(struct update *update, const struct store_txn *txn, const struct pin_row *row,
 		    bool if_known)
 {
 	uint64_t name;
-	const int r = if_known && u->old->n == 0 ? -ENOENT : pinset_name_number(t, row, &name);
+	const int r =
+	    if_known && update->old->n == 0 ? -ENOENT : pinset_name_number(txn, row, &name);
 
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	return if_known && !present_find(u->old, PRESENT_NAME, name) ? 0
-								     : add_number(&u->names, name);
+	return if_known && !present_find(update->old, PRESENT_NAME, name)
+		   ? 0
+		   : add_number(&update->names, name);
 }
 
-static int read_changed(struct update *u, const struct store_txn *t, uint64_t serial)
+static int read_changed(struct update *update, const struct store_txn *txn, uint64_t serial)
 {
 	struct version_info info;
 	struct pin_row row;
 	int r;
 
-	if (pinset_row(t, serial, &row) < 0)
+	if (pinset_row(txn, serial, &row) < 0)
 		return 0;
-	r = add_name(u, t, &row, true);
+	r = add_name(update, txn, &row, true);
 	if (r == 0 && version_info_may_be_in(row.value, row.value_len))
-		r = read_present(u, &row, &info);
-	if (r <= 0 || !present_is_version(&u->pin, &info))
+		r = read_present(update, &row, &info);
+	if (r <= 0 || !present_is_version(&update->pin, &info))
 		return r < 0 ? r : 0;
-	r = add_name(u, t, &row, false);
+	r = add_name(update, txn, &row, false);
 	if (r == 0)
-		r = lineage_read(&u->pin, &u->lineage);
-	for (size_t i = 0; r >= 0 && i < u->lineage.n_seen; i++)
-		r = add_key(u, PRESENT_WRITER, u->lineage.seen[i].last.writer, serial);
-	if (r >= 0 && (u->lineage.conflicts.len > 0 || u->lineage.has_more_conflicts))
-		r = add_key(u, PRESENT_CONFLICTS, 0, serial);
+		r = lineage_read(&update->pin, &update->lineage);
+	for (size_t i = 0; r >= 0 && i < update->lineage.n_seen; i++)
+		r = add_key(update, PRESENT_WRITER, update->lineage.seen[i].last.writer, serial);
+	if (r >= 0 && (update->lineage.conflicts.len > 0 || update->lineage.has_more_conflicts))
+		r = add_key(update, PRESENT_CONFLICTS, 0, serial);
 	return r < 0 ? r : 0;
 }
 
-static int read_name(struct update *u, const struct store_txn *t, uint64_t name)
+static int read_name(struct update *update, const struct store_txn *txn, uint64_t name)
 {
-	const size_t before = u->added.n;
+	const size_t before = update->added.n;
 	size_t versions = 0, foreign = 0;
 	struct version_info info;
 	struct pin_row row;
 	int r = 0;
 
-	for (uint64_t serial = 0; r >= 0 && names_next_pin(t, name, serial, &serial) == 0;) {
-		r = pinset_row(t, serial, &row) == 0 ? read_present(u, &row, &info) : 0;
+	for (uint64_t serial = 0; r >= 0 && names_next_pin(txn, name, serial, &serial) == 0;) {
+		r = pinset_row(txn, serial, &row) == 0 ? read_present(update, &row, &info) : 0;
 		if (r <= 0 || info.suffixed)
 			continue;
-		if (present_is_version(&u->pin, &info))
+		if (present_is_version(&update->pin, &info))
 			versions++;
 		else if (++foreign > PRESENT_FOREIGN_MAX)
 			continue;
-		r = add_key(u, PRESENT_NAME, name, serial);
+		r = add_key(update, PRESENT_NAME, name, serial);
 	}
 	if (versions == 0)
-		u->added.n = before;
+		update->added.n = before;
 	return r < 0 ? r : 0;
 }
 
 /* Sorts @set, and calls @each for its numbers, in transactions of a limited length. */
-static int read_each(struct update *u, struct store *store, struct buf *set,
-		     int (*each)(struct update *u, const struct store_txn *t, uint64_t number))
+static int read_each(struct update *update, struct store *store, struct buf *set,
+		     int (*each)(struct update *update, const struct store_txn *txn,
+				 uint64_t number))
 {
 	int r = 0;
 
 	sort_unique(set);
 	for (size_t i = 0; r == 0 && i < count_of(set);) {
 		const size_t end = i + PINSET_TURN_ROWS;
-		struct store_txn *t;
+		struct store_txn *txn;
 
-		r = store_read(store, &t);
+		r = store_read(store, &txn);
 		if (r < 0)
 			break;
-		u->added.lacks_names |= store_info(t)->names_after > 0;
+		update->added.lacks_names |= store_info(txn)->names_after > 0;
 		for (; r == 0 && i < count_of(set) && i < end; i++)
-			r = each(u, t, numbers_of(set)[i]);
-		store_read_end(t);
+			r = each(update, txn, numbers_of(set)[i]);
+		store_read_end(txn);
 	}
 	return r;
 }
 
 /* Merges the added keys with the old ones that are still valid. */
-static int merge_keys(struct update *u, const struct buf *changed, struct present_index *ret)
+static int merge_keys(struct update *update, const struct buf *changed, struct present_index *ret)
 {
-	struct present_key *keys = calloc(u->old->n + u->added.n + 1, sizeof(*keys));
+	struct present_key *keys = calloc(update->old->n + update->added.n + 1, sizeof(*keys));
 	size_t n = 0, next = 0;
 
 	if (!keys)
 		return -ENOMEM;
-	if (u->added.n > 1)
-		qsort(u->added.keys, u->added.n, sizeof(*keys), compare_keys);
-	for (size_t i = 0; i < u->old->n; i++) {
-		const struct present_key *key = &u->old->keys[i];
+	if (update->added.n > 1)
+		qsort(update->added.keys, update->added.n, sizeof(*keys), compare_keys);
+	for (size_t i = 0; i < update->old->n; i++) {
+		const struct present_key *key = &update->old->keys[i];
 
-		if (key->kind == PRESENT_NAME ? has_number(&u->names, key->value)
+		if (key->kind == PRESENT_NAME ? has_number(&update->names, key->value)
 					      : has_number(changed, key->serial))
 			continue;
-		while (next < u->added.n && compare_keys(&u->added.keys[next], key) < 0)
-			keys[n++] = u->added.keys[next++];
+		while (next < update->added.n && compare_keys(&update->added.keys[next], key) < 0)
+			keys[n++] = update->added.keys[next++];
 		keys[n++] = *key;
 	}
-	while (next < u->added.n)
-		keys[n++] = u->added.keys[next++];
-	*ret = (struct present_index){ keys, n, u->added.lacks_names };
+	while (next < update->added.n)
+		keys[n++] = update->added.keys[next++];
+	*ret = (struct present_index){ keys, n, update->added.lacks_names };
 	return 0;
 }
 
 int present_update(const struct present_index *old, struct buf *changed, bool rereads,
 		   struct store *store, struct present_index *ret)
 {
-	struct update u = { .old = old };
+	struct update update = { .old = old };
 	int r = 0;
 
-	pin_init(&u.pin);
+	pin_init(&update.pin);
 	for (size_t i = 0; r == 0 && (rereads || old->lacks_names) && i < old->n; i++)
 		r = add_number(changed, old->keys[i].serial);
 	if (r == 0)
-		r = read_each(&u, store, changed, read_changed);
+		r = read_each(&update, store, changed, read_changed);
 	/* The pins can have left these names. */
 	for (size_t i = 0; r == 0 && i < old->n; i++)
 		if (old->keys[i].kind == PRESENT_NAME && has_number(changed, old->keys[i].serial))
-			r = add_number(&u.names, old->keys[i].value);
+			r = add_number(&update.names, old->keys[i].value);
 	if (r == 0)
-		r = read_each(&u, store, &u.names, read_name);
+		r = read_each(&update, store, &update.names, read_name);
 	if (r == 0)
-		r = merge_keys(&u, changed, ret);
-	pin_deinit(&u.pin);
-	lineage_deinit(&u.lineage);
-	buf_deinit(&u.names);
-	present_deinit(&u.added);
+		r = merge_keys(&update, changed, ret);
+	pin_deinit(&update.pin);
+	lineage_deinit(&update.lineage);
+	buf_deinit(&update.names);
+	present_deinit(&update.added);
 	return r;
 }

@@ -43,9 +43,9 @@ struct present_index {
 	bool lacks_names; /* the store had not indexed all names, so an update is needed later */
 };
 
-/* Returns whether files/ has made @pin, or an import has stamped it. @v is the version_info of the
- * pin. */
-bool present_is_version(const struct pin *pin, const struct version_info *v);
+/* Returns whether files/ has made @pin, or an import has stamped it. @info is the version_info of
+ * the pin. */
+bool present_is_version(const struct pin *pin, const struct version_info *info);
 
 /* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the
  * serials of the pins that were changed or removed since; the function sorts it, and may add to it.

@@ -22,10 +22,10 @@
 _Static_assert(sizeof(((struct removed_names *)0)->folder) > NAME_FOLDER_MAX, "a name fits");
 
 /* 1: a pin has the name now. */
-static int is_present(const struct store_txn *t, const char *folder)
+static int is_present(const struct store_txn *txn, const char *folder)
 {
 	struct history history = { 0 };
-	int r = history_read(t, folder, &history);
+	int r = history_read(txn, folder, &history);
 	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
 
 	if (r == 0)
@@ -40,76 +40,76 @@ static bool is_temporary(const struct pin_text *name)
 	return name->n == 0 || name->p[0] == '.' || name->p[name->n - 1] == '~';
 }
 
-int removed_names_add(struct removed_names *x, const struct store_txn *t, const struct pin *pin,
-		      const struct version_info *v, int64_t now)
+int removed_names_add(struct removed_names *names, const struct store_txn *txn,
+		      const struct pin *pin, const struct version_info *info, int64_t now)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 
-	if (v->end != VERSION_REMOVED || now - version_earlier_since(v) >= RETENTION_DAY_S ||
+	if (info->end != VERSION_REMOVED || now - version_earlier_since(info) >= RETENTION_DAY_S ||
 	    is_temporary(&pin->name))
 		return 0;
 	name_folder(pin->name.p, pin->name.n, folder);
-	if (strcmp(folder, x->folder) != 0) {
-		int r = is_present(t, folder);
+	if (strcmp(folder, names->folder) != 0) {
+		int r = is_present(txn, folder);
 
 		if (r < 0)
 			return r;
-		strcpy(x->folder, folder);
-		x->has_returned = r == 1;
+		strcpy(names->folder, folder);
+		names->has_returned = r == 1;
 	}
-	if (x->has_returned)
+	if (names->has_returned)
 		return 0;
-	if (array_room(x->times, x->n) < 0)
+	if (array_room(names->times, names->n) < 0)
 		return -ENOMEM;
-	x->times[x->n++] = v->replaced;
+	names->times[names->n++] = info->replaced;
 	return 0;
 }
 
-int removed_names_count(struct removed_names *x, struct store *store)
+int removed_names_count(struct removed_names *names, struct store *store)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	uint64_t at = 0, pins;
-	struct store_txn *t;
+	struct store_txn *txn;
 	const char *name;
 	size_t len;
 	int r;
 
-	if (x->n <= FEW)
+	if (names->n <= FEW)
 		return 0;
-	qsort(x->times, x->n, sizeof(*x->times), int64_compare);
-	r = store_read(store, &t);
+	qsort(names->times, names->n, sizeof(*names->times), int64_compare);
+	r = store_read(store, &txn);
 	if (r < 0)
 		return r;
-	while (r >= 0 && x->present < ALWAYS_MANY * MANY_PART &&
-	       (r = names_next(t, at, &at, &name, &len, &pins)) == 0) {
+	while (r >= 0 && names->present < ALWAYS_MANY * MANY_PART &&
+	       (r = names_next(txn, at, &at, &name, &len, &pins)) == 0) {
 		memcpy(folder, name, len);
 		folder[len] = '\0';
-		r = strcmp(folder, NAME_UNNAMED) == 0 ? 0 : is_present(t, folder);
-		x->present += r == 1;
+		r = strcmp(folder, NAME_UNNAMED) == 0 ? 0 : is_present(txn, folder);
+		names->present += r == 1;
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	return r < 0 && r != -ENOENT ? r : 0;
 }
 
-static bool is_many(const struct removed_names *x, size_t n)
+static bool is_many(const struct removed_names *names, size_t n)
 {
-	return n > ALWAYS_MANY || (n > FEW && n > (x->present + n) / MANY_PART);
+	return n > ALWAYS_MANY || (n > FEW && n > (names->present + n) / MANY_PART);
 }
 
-int removed_names_explain(const struct removed_names *x, struct buf *out)
+int removed_names_explain(const struct removed_names *names, struct buf *out)
 {
 	char since[RFC3339_LEN + 1] = "";
 	size_t first = 0, end = 0;
 
 	/* Finds the first burst that has many. */
-	for (; x->n > FEW && first < x->n; first = end) {
+	for (; names->n > FEW && first < names->n; first = end) {
 		for (end = first + 1;
-		     end < x->n && x->times[end] - x->times[end - 1] < BURST_GAP_S;)
+		     end < names->n && names->times[end] - names->times[end - 1] < BURST_GAP_S;)
 			end++;
-		if (is_many(x, end - first))
+		if (is_many(names, end - first))
 			break;
 	}
-	if (first == end || rfc3339_format(x->times[first], since) < 0)
+	if (first == end || rfc3339_format(names->times[first], since) < 0)
 		return 0;
 	return buf_printf(out,
 			  "%zu names were removed in files/ since %s, and can be brought back "
@@ -118,11 +118,11 @@ int removed_names_explain(const struct removed_names *x, struct buf *out)
 			  "jq -c 'select(.metadata[\"pinfs.end\"] == \"removed\" and "
 			  ".metadata.replaced >= \"%s\") "
 			  "| del(.metadata.replaced, .expire_at)' state/export | cat > batch\n",
-			  x->n - first, since, since);
+			  names->n - first, since, since);
 }
 
-void removed_names_deinit(struct removed_names *x)
+void removed_names_deinit(struct removed_names *names)
 {
-	free(x->times);
-	*x = (struct removed_names){ 0 };
+	free(names->times);
+	*names = (struct removed_names){ 0 };
 }

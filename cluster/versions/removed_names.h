@@ -27,18 +27,18 @@ struct removed_names {
 };
 
 /* Records the earlier version @pin if its name was removed within a day before @now, and does not
- * exist again. Temporary files of editors are ignored. @v is the version_info of the pin. Returns 0
- * or a negative errno. */
-int removed_names_add(struct removed_names *x, const struct store_txn *t, const struct pin *pin,
-		      const struct version_info *v, int64_t now);
+ * exist again. Temporary files of editors are ignored. @info is the version_info of the pin.
+ * Returns 0 or a negative errno. */
+int removed_names_add(struct removed_names *names, const struct store_txn *txn,
+		      const struct pin *pin, const struct version_info *info, int64_t now);
 
 /* Counts the names that still exist in @store, to compare them with the removed ones. Call it after
  * the last removed_names_add. Returns 0 or a negative errno. */
-int removed_names_count(struct removed_names *x, struct store *store);
+int removed_names_count(struct removed_names *names, struct store *store);
 
 /* Appends a warning for health/problems if many names were removed in a burst. Call it after
  * removed_names_count. Returns 0 or a negative errno. */
-int removed_names_explain(const struct removed_names *x, struct buf *out);
+int removed_names_explain(const struct removed_names *names, struct buf *out);
 
-/* Frees the recorded removals, and zeroes @x. */
-void removed_names_deinit(struct removed_names *x);
+/* Frees the recorded removals, and zeroes @names. */
+void removed_names_deinit(struct removed_names *names);

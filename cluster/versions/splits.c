@@ -70,39 +70,40 @@ struct splits {
 	size_t n_attempts;
 };
 
-int splits_new(struct cluster *c)
+int splits_new(struct cluster *cluster)
 {
-	struct splits *s = calloc(1, sizeof(*s));
+	struct splits *splits = calloc(1, sizeof(*splits));
 
-	if (!s)
+	if (!splits)
 		return -ENOMEM;
-	s->c = c;
-	s->first_new_serial = cluster_next_serial(c);
-	atomic_store(&s->due_ms, INT64_MAX);
-	pthread_mutex_init(&s->lock, NULL);
-	c->splits = s;
+	splits->c = cluster;
+	splits->first_new_serial = cluster_next_serial(cluster);
+	atomic_store(&splits->due_ms, INT64_MAX);
+	pthread_mutex_init(&splits->lock, NULL);
+	cluster->splits = splits;
 	return 0;
 }
 
-void splits_free(struct cluster *c)
+void splits_free(struct cluster *cluster)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 
-	if (!s)
+	if (!splits)
 		return;
-	census_deinit(&s->census);
-	buf_deinit(&s->pass.changed);
-	buf_deinit(&s->changed);
-	pthread_mutex_destroy(&s->lock);
-	free(s->attempts);
-	free(s);
+	census_deinit(&splits->census);
+	buf_deinit(&splits->pass.changed);
+	buf_deinit(&splits->changed);
+	pthread_mutex_destroy(&splits->lock);
+	free(splits->attempts);
+	free(splits);
 }
 
 /* ---- whose turn it is: under the lock ---- */
 
-static bool may_change_pins(const struct cluster *c)
+static bool may_change_pins(const struct cluster *cluster)
 {
-	return c->opt.kubo && !c->opt.offline && !c->opt.read_only && !c->opt.config->follower_mode;
+	return cluster->opt.kubo && !cluster->opt.offline && !cluster->opt.read_only &&
+	       !cluster->opt.config->follower_mode;
 }
 
 /* INT64_MAX: this peer holds none of the heads. */
@@ -112,42 +113,43 @@ static int64_t turn_of(const struct split *split)
 					    : INT64_MAX;
 }
 
-static bool is_being_merged(const struct splits *s, const struct split *split)
+static bool is_being_merged(const struct splits *splits, const struct split *split)
 {
-	for (size_t i = 0; i < s->n_attempts; i++)
+	for (size_t i = 0; i < splits->n_attempts; i++)
 		for (size_t k = 0; k < split->n_heads; k++)
-			if (lineage_find(&split->pins[k]->lineage, s->attempts[i].writer))
+			if (lineage_find(&split->pins[k]->lineage, splits->attempts[i].writer))
 				return true;
 	return false;
 }
 
 /* When this peer is to merge the heads. INT64_MAX: not as long as nothing changes. */
-static int64_t merge_time(const struct splits *s, const struct split *split)
+static int64_t merge_time(const struct splits *splits, const struct split *split)
 {
 	const int64_t turn_ms = turn_of(split);
 
-	if (split->n_heads < 2 || !s->is_kubo_up || s->census_pass < split->progress.first_pass ||
-	    is_being_merged(s, split))
+	if (split->n_heads < 2 || !splits->is_kubo_up ||
+	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split))
 		return INT64_MAX;
 	return turn_ms > split->progress.retry_ms ? turn_ms : split->progress.retry_ms;
 }
 
 /* Sets splits.due_ms, and returns the split that is due then, or NULL. */
-static struct split *schedule(struct splits *s)
+static struct split *schedule(struct splits *splits)
 {
-	const size_t n = s->c->opt.merge && may_change_pins(s->c) ? s->census.n_splits : 0;
+	const size_t n =
+	    splits->c->opt.merge && may_change_pins(splits->c) ? splits->census.n_splits : 0;
 	int64_t first_ms = INT64_MAX;
 	struct split *first = NULL;
 
 	for (size_t i = 0; i < n; i++) {
-		const int64_t time = merge_time(s, &s->census.splits[i]);
+		const int64_t time = merge_time(splits, &splits->census.splits[i]);
 
 		if (time < first_ms) {
 			first_ms = time;
-			first = &s->census.splits[i];
+			first = &splits->census.splits[i];
 		}
 	}
-	atomic_store(&s->due_ms, first_ms);
+	atomic_store(&splits->due_ms, first_ms);
 	return first;
 }
 
@@ -155,23 +157,23 @@ static struct split *schedule(struct splits *s)
 
 static void on_retired(struct cluster_request *rq, int status)
 {
-	struct splits *s = rq->arg;
+	struct splits *splits = rq->arg;
 
-	s->retiring = false;
-	s->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
-	if (status < 0 && status != s->failure && !s->c->closing)
+	splits->retiring = false;
+	splits->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
+	if (status < 0 && status != splits->failure && !splits->c->closing)
 		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
-	s->failure = status < 0 ? status : 0;
+	splits->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
 }
 
-static size_t list_covered(struct splits *s, struct covered_pin ret[RETIRE_PINS_MAX])
+static size_t list_covered(struct splits *splits, struct covered_pin ret[RETIRE_PINS_MAX])
 {
 	const int64_t now_ms = clock_mono_ms();
 	size_t n = 0;
 
-	for (size_t i = 0; i < s->census.n_splits; i++) {
-		const struct split *split = &s->census.splits[i];
+	for (size_t i = 0; i < splits->census.n_splits; i++) {
+		const struct split *split = &splits->census.splits[i];
 
 		if (turn_of(split) > now_ms)
 			continue;
@@ -183,44 +185,46 @@ static size_t list_covered(struct splits *s, struct covered_pin ret[RETIRE_PINS_
 	return n;
 }
 
-static void retire_covered(struct splits *s)
+static void retire_covered(struct splits *splits)
 {
 	struct cluster_request *rq = NULL;
 	struct retention_clock clock;
 	struct covered_pin *pins;
 	size_t n;
 
-	if (s->census.n_splits == 0 || s->retiring || clock_mono_ms() < s->retire_again_ms ||
-	    !may_change_pins(s->c) || cluster_importing(s->c))
+	if (splits->census.n_splits == 0 || splits->retiring ||
+	    clock_mono_ms() < splits->retire_again_ms || !may_change_pins(splits->c) ||
+	    cluster_importing(splits->c))
 		return;
 	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
-	n = pins ? list_covered(s, pins) : 0;
+	n = pins ? list_covered(splits, pins) : 0;
 	if (n > 0) {
-		clock = versions_clock(s->c);
+		clock = versions_clock(splits->c);
 		rq = retire_covered_new(pins, n, &clock);
 	}
 	free(pins);
 	if (!rq)
 		return; /* the next pass tries again */
 	rq->done = on_retired;
-	rq->arg = s;
-	s->retiring = true;
-	cluster_post(s->c, rq);
+	rq->arg = splits;
+	splits->retiring = true;
+	cluster_post(splits->c, rq);
 }
 
 /* ---- passes ---- */
 
 static void pass_work(uv_work_t *work)
 {
-	struct splits *s = container_of(work, struct splits, pass.work);
+	struct splits *splits = container_of(work, struct splits, pass.work);
 	const int64_t began_ms = clock_mono_ms();
-	struct pass *p = &s->pass;
+	struct pass *pass = &splits->pass;
 
-	p->status = present_update(&s->census.index, &p->changed, p->restarts, s->c->opt.store,
-				   &p->census.index);
-	if (p->status == 0)
-		p->status = census_take(&p->census, s->c, p->members, p->is_in_step);
-	p->took_ms = clock_mono_ms() - began_ms;
+	pass->status = present_update(&splits->census.index, &pass->changed, pass->restarts,
+				      splits->c->opt.store, &pass->census.index);
+	if (pass->status == 0)
+		pass->status =
+		    census_take(&pass->census, splits->c, pass->members, pass->is_in_step);
+	pass->took_ms = clock_mono_ms() - began_ms;
 }
 
 /* Copies the timers and errors of the census @old to @census. */
@@ -252,123 +256,124 @@ static void carry_over(const struct census *old, struct census *census)
 	}
 }
 
-static bool is_kubo_up(struct cluster *c)
+static bool is_kubo_up(struct cluster *cluster)
 {
 	struct tracker_kubo kubo = { .up = true };
 
-	if (c->tracker)
-		tracker_kubo(c->tracker, &kubo);
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
 	return kubo.up;
 }
 
 /* Exchanges the census of the pass for the present one. */
-static void use_pass(struct splits *s, struct pass *p)
+static void use_pass(struct splits *splits, struct pass *pass)
 {
-	const bool is_up = is_kubo_up(s->c);
+	const bool is_up = is_kubo_up(splits->c);
 	struct census old;
 
-	census_announce_conflicts(s->c, &s->census, &p->census,
-				  s->census_pass == 0 ? s->first_new_serial : 0);
-	pthread_mutex_lock(&s->lock);
-	carry_over(&s->census, &p->census);
-	old = s->census;
-	s->census = p->census;
-	s->census_pass = atomic_load(&s->passes);
-	s->is_kubo_up = is_up;
-	schedule(s);
-	pthread_mutex_unlock(&s->lock);
-	p->census = old;
-	p->restarts = false;
-	buf_deinit(&p->changed);
-	retire_covered(s);
+	census_announce_conflicts(splits->c, &splits->census, &pass->census,
+				  splits->census_pass == 0 ? splits->first_new_serial : 0);
+	pthread_mutex_lock(&splits->lock);
+	carry_over(&splits->census, &pass->census);
+	old = splits->census;
+	splits->census = pass->census;
+	splits->census_pass = atomic_load(&splits->passes);
+	splits->is_kubo_up = is_up;
+	schedule(splits);
+	pthread_mutex_unlock(&splits->lock);
+	pass->census = old;
+	pass->restarts = false;
+	buf_deinit(&pass->changed);
+	retire_covered(splits);
 }
 
-static void begin_pass(struct splits *s);
+static void begin_pass(struct splits *splits);
 
 static void pass_done(uv_work_t *work, int cancelled)
 {
-	struct splits *s = container_of(work, struct splits, pass.work);
+	struct splits *splits = container_of(work, struct splits, pass.work);
 	const int64_t now_ms = clock_mono_ms();
-	struct pass *p = &s->pass;
+	struct pass *pass = &splits->pass;
 
-	s->running = false;
-	if (s->rest_until_ms < now_ms - CREDIT_MS)
-		s->rest_until_ms = now_ms - CREDIT_MS;
-	s->rest_until_ms += p->restarts ? 0 : REST_SHARE * p->took_ms;
-	if (cancelled || p->status < 0) {
-		s->is_due = true;
-		s->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!s->c->closing) {
-		use_pass(s, p);
+	splits->running = false;
+	if (splits->rest_until_ms < now_ms - CREDIT_MS)
+		splits->rest_until_ms = now_ms - CREDIT_MS;
+	splits->rest_until_ms += pass->restarts ? 0 : REST_SHARE * pass->took_ms;
+	if (cancelled || pass->status < 0) {
+		splits->is_due = true;
+		splits->rest_until_ms = now_ms + RETRY_MS;
+	} else if (!splits->c->closing) {
+		use_pass(splits, pass);
 	}
-	census_deinit(&p->census);
-	candidates_view_free(p->members);
-	begin_pass(s);
-	work_end(s->c);
+	census_deinit(&pass->census);
+	candidates_view_free(pass->members);
+	begin_pass(splits);
+	work_end(splits->c);
 }
 
-static bool is_in_step(const struct cluster *c)
+static bool is_in_step(const struct cluster *cluster)
 {
-	return cluster_caught_up(c) && !cluster_is_behind(c, false);
+	return cluster_caught_up(cluster) && !cluster_is_behind(cluster, false);
 }
 
 /* If a pass is due but cannot begin, the next tick tries again. */
-static void begin_pass(struct splits *s)
+static void begin_pass(struct splits *splits)
 {
-	struct cluster *c = s->c;
-	struct pass *p = &s->pass;
+	struct cluster *cluster = splits->c;
+	struct pass *pass = &splits->pass;
 
-	if (!s->is_due || !s->has_searched || s->running || c->closing ||
-	    clock_mono_ms() < s->rest_until_ms ||
-	    buf_append(&p->changed, s->changed.data, s->changed.len) < 0)
+	if (!splits->is_due || !splits->has_searched || splits->running || cluster->closing ||
+	    clock_mono_ms() < splits->rest_until_ms ||
+	    buf_append(&pass->changed, splits->changed.data, splits->changed.len) < 0)
 		return;
-	buf_deinit(&s->changed);
-	p->restarts |= s->restart_due;
-	p->is_in_step = is_in_step(c);
-	if (cluster_candidates(c, &p->members) < 0)
+	buf_deinit(&splits->changed);
+	pass->restarts |= splits->restart_due;
+	pass->is_in_step = is_in_step(cluster);
+	if (cluster_candidates(cluster, &pass->members) < 0)
 		return;
-	atomic_fetch_add(&s->passes, 1);
-	if (uv_queue_work(c->opt.loop, &p->work, pass_work, pass_done) < 0) {
-		candidates_view_free(p->members);
+	atomic_fetch_add(&splits->passes, 1);
+	if (uv_queue_work(cluster->opt.loop, &pass->work, pass_work, pass_done) < 0) {
+		candidates_view_free(pass->members);
 		return;
 	}
-	s->is_due = s->restart_due = false;
-	s->running = true;
-	work_begin(c);
+	splits->is_due = splits->restart_due = false;
+	splits->running = true;
+	work_begin(cluster);
 }
 
-void splits_tick(struct cluster *c)
+void splits_tick(struct cluster *cluster)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 
-	s->is_due |= s->census.n_splits > 0 || s->census.index.lacks_names ||
-		     (s->census.n_pins > 0 && s->pass.is_in_step != is_in_step(c));
-	begin_pass(s);
+	splits->is_due |=
+	    splits->census.n_splits > 0 || splits->census.index.lacks_names ||
+	    (splits->census.n_pins > 0 && splits->pass.is_in_step != is_in_step(cluster));
+	begin_pass(splits);
 }
 
-int splits_restart(struct cluster *c, const struct buf *serials)
+int splits_restart(struct cluster *cluster, const struct buf *serials)
 {
-	struct splits *s = c->splits;
-	const int r = buf_append(&s->changed, serials->data, serials->len);
+	struct splits *splits = cluster->splits;
+	const int r = buf_append(&splits->changed, serials->data, serials->len);
 
 	if (r < 0)
 		return r;
-	s->has_searched = s->restart_due = s->is_due = true;
-	begin_pass(s);
+	splits->has_searched = splits->restart_due = splits->is_due = true;
+	begin_pass(splits);
 	return 0;
 }
 
-int splits_note_pin(struct cluster *c, uint64_t serial, bool may_be_version)
+int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 	int r;
 
 	/* Any pin can have the name of a version, but many clusters have no versions. */
-	if (!may_be_version && s->census.index.n == 0 && !s->running)
+	if (!may_be_version && splits->census.index.n == 0 && !splits->running)
 		return 0;
-	r = buf_append(&s->changed, &serial, sizeof(serial));
-	s->is_due = true;
-	begin_pass(s);
+	r = buf_append(&splits->changed, &serial, sizeof(serial));
+	splits->is_due = true;
+	begin_pass(splits);
 	return r;
 }
 
@@ -391,32 +396,33 @@ static int copy_heads(const struct split *split, struct lineage **ret)
 	return r;
 }
 
-bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n)
+bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 	const int64_t now_ms = clock_mono_ms();
 	const struct split *split;
 	bool is_taken;
 
-	if (now_ms < atomic_load(&s->due_ms) || cluster_importing(c))
+	if (now_ms < atomic_load(&splits->due_ms) || cluster_importing(cluster))
 		return false;
-	pthread_mutex_lock(&s->lock);
-	split = schedule(s);
-	is_taken = split && atomic_load(&s->due_ms) <= now_ms &&
-		   array_room(s->attempts, s->n_attempts) == 0 && copy_heads(split, ret) == 0;
+	pthread_mutex_lock(&splits->lock);
+	split = schedule(splits);
+	is_taken = split && atomic_load(&splits->due_ms) <= now_ms &&
+		   array_room(splits->attempts, splits->n_attempts) == 0 &&
+		   copy_heads(split, ret) == 0;
 	if (is_taken) {
 		*ret_n = split->n_heads;
-		s->attempts[s->n_attempts++] =
+		splits->attempts[splits->n_attempts++] =
 		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state };
 	}
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_unlock(&splits->lock);
 	return is_taken;
 }
 
 /* The pause counts only for the same heads: carry_over ends it when they change. */
-static void note_result(struct splits *s, const struct attempt *attempt, const struct err *e)
+static void note_result(struct splits *splits, const struct attempt *attempt, const struct err *e)
 {
-	struct split *split = census_find_split(&s->census, attempt->writer);
+	struct split *split = census_find_split(&splits->census, attempt->writer);
 	const bool has_failed = e && e->code != -ECANCELED;
 	const int64_t least_ms = has_failed ? RETRY_MS : UNCHANGED_MS;
 	struct split_progress *progress;
@@ -424,7 +430,7 @@ static void note_result(struct splits *s, const struct attempt *attempt, const s
 	if (!split)
 		return;
 	progress = &split->progress;
-	progress->first_pass = atomic_load(&s->passes) + 1;
+	progress->first_pass = atomic_load(&splits->passes) + 1;
 	progress->error = has_failed ? *e : (struct err){ 0 };
 	if (split->state != attempt->state)
 		return;
@@ -435,90 +441,91 @@ static void note_result(struct splits *s, const struct attempt *attempt, const s
 	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
 }
 
-void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e)
+void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 
-	pthread_mutex_lock(&s->lock);
-	for (size_t i = 0; i < s->n_attempts; i++) {
-		if (s->attempts[i].writer != census_writer_of(own))
+	pthread_mutex_lock(&splits->lock);
+	for (size_t i = 0; i < splits->n_attempts; i++) {
+		if (splits->attempts[i].writer != census_writer_of(own))
 			continue;
-		note_result(s, &s->attempts[i], e);
-		s->attempts[i] = s->attempts[--s->n_attempts];
+		note_result(splits, &splits->attempts[i], e);
+		splits->attempts[i] = splits->attempts[--splits->n_attempts];
 		break;
 	}
-	schedule(s);
-	pthread_mutex_unlock(&s->lock);
+	schedule(splits);
+	pthread_mutex_unlock(&splits->lock);
 }
 
 /* The index can still have a pin that was retired a moment ago, as by "rm -r site; mkdir site". */
 static bool is_still_present(struct store *store, uint64_t serial)
 {
 	bool is_present;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	struct pin pin;
 
-	if (store_read(store, &t) < 0)
+	if (store_read(store, &txn) < 0)
 		return true;
 	pin_init(&pin);
-	is_present = pinset_row(t, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
+	is_present = pinset_row(txn, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
 		     !version_pin_is_earlier(&pin);
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return is_present;
 }
 
-bool versions_have_relative(struct cluster *c, const struct lineage *lineage)
+bool versions_have_relative(struct cluster *cluster, const struct lineage *lineage)
 {
-	struct splits *s = c->splits;
-	const struct present_index *index = &s->census.index;
+	struct splits *splits = cluster->splits;
+	const struct present_index *index = &splits->census.index;
 	struct buf serials = BUF_INIT(0);
 	bool found;
 
-	pthread_mutex_lock(&s->lock);
-	found = s->census_pass == 0;
+	pthread_mutex_lock(&splits->lock);
+	found = splits->census_pass == 0;
 	for (size_t i = 0; i < lineage->n_seen; i++)
 		for (const struct present_key *key =
 			 present_find(index, PRESENT_WRITER, lineage->seen[i].last.writer);
 		     !found && key; key = present_next(index, key))
 			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_unlock(&splits->lock);
 	for (size_t i = 0; !found && i < serials.len / sizeof(uint64_t); i++)
-		found = is_still_present(c->opt.store, ((uint64_t *)(void *)serials.data)[i]);
+		found = is_still_present(cluster->opt.store, ((uint64_t *)(void *)serials.data)[i]);
 	buf_deinit(&serials);
 	return found;
 }
 
-int versions_conflicts(struct cluster *c, struct buf *out)
+int versions_conflicts(struct cluster *cluster, struct buf *out)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 	int r;
 
-	pthread_mutex_lock(&s->lock);
-	r = census_list_conflicts(&s->census, out);
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&splits->lock);
+	r = census_list_conflicts(&splits->census, out);
+	pthread_mutex_unlock(&splits->lock);
 	return r;
 }
 
-int versions_conflict_paths(struct cluster *c, struct buf *out)
+int versions_conflict_paths(struct cluster *cluster, struct buf *out)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 	int r;
 
-	pthread_mutex_lock(&s->lock);
-	r = census_conflict_paths(&s->census, out);
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&splits->lock);
+	r = census_conflict_paths(&splits->census, out);
+	pthread_mutex_unlock(&splits->lock);
 	return r;
 }
 
-int splits_problems(struct cluster *c, struct buf *out)
+int splits_problems(struct cluster *cluster, struct buf *out)
 {
-	struct splits *s = c->splits;
+	struct splits *splits = cluster->splits;
 	int r;
 
-	pthread_mutex_lock(&s->lock);
-	r = census_explain(&s->census, c->opt.merge ? NULL : c->opt.config_folder, out);
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&splits->lock);
+	r = census_explain(&splits->census, cluster->opt.merge ? NULL : cluster->opt.config_folder,
+			   out);
+	pthread_mutex_unlock(&splits->lock);
 	return r;
 }

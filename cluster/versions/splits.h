@@ -16,24 +16,24 @@ struct buf;
 struct cluster;
 
 /* Allocates cluster.splits, the state of this module. Returns 0 or -ENOMEM. */
-int splits_new(struct cluster *c);
+int splits_new(struct cluster *cluster);
 
 /* Frees cluster.splits, which may be NULL. */
-void splits_free(struct cluster *c);
+void splits_free(struct cluster *cluster);
 
 /* Starts a new search for splits on the thread pool, if one is due. Called each second. */
-void splits_tick(struct cluster *c);
+void splits_tick(struct cluster *cluster);
 
 /* Schedules a rebuild of the index of versions after a scan of the whole pinset. @serials is an
  * array of uint64_t with the serials of all versions. Returns 0, or -ENOMEM, after which the caller
  * has to repeat the scan. */
-int splits_restart(struct cluster *c, const struct buf *serials);
+int splits_restart(struct cluster *cluster, const struct buf *serials);
 
 /* Records that the pin @serial was changed or removed. @may_be_version says that the pin exists,
  * and that version_info_may_be_in is true for it. Returns 0, or -ENOMEM, after which the caller has
  * to scan the pinset and call splits_restart. */
-int splits_note_pin(struct cluster *c, uint64_t serial, bool may_be_version);
+int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version);
 
 /* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a
  * negative errno. Any thread may call it. */
-int splits_problems(struct cluster *c, struct buf *out);
+int splits_problems(struct cluster *cluster, struct buf *out);

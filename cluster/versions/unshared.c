@@ -38,13 +38,13 @@ struct unshared {
 };
 
 /* Reads the pin of a note. -ENOENT: it is no present version of that name for several members. */
-static int read_pin(const struct store_txn *t, const struct note *note, struct pin *ret)
+static int read_pin(const struct store_txn *txn, const struct note *note, struct pin *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	int r;
 
 	pin_reset(ret);
-	r = pinset_read(t, &note->cid, ret, NULL);
+	r = pinset_read(txn, &note->cid, ret, NULL);
 	if (r < 0)
 		return r;
 	name_folder(ret->name.p, ret->name.n, folder);
@@ -55,7 +55,7 @@ static int read_pin(const struct store_txn *t, const struct note *note, struct p
 
 /* ---- any thread ---- */
 
-int versions_each_unshared(const struct store_txn *t, int (*each)(void *arg, const char *folder),
+int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
 			   void *arg)
 {
 	struct note_place place = { 0 };
@@ -64,8 +64,8 @@ int versions_each_unshared(const struct store_txn *t, int (*each)(void *arg, con
 	int r = 0;
 
 	pin_init(&pin);
-	while (r == 0 && notes_next(t, NOTE_UNSHARED, NULL, &place, &note) == 0)
-		if (read_pin(t, &note, &pin) == 0)
+	while (r == 0 && notes_next(txn, NOTE_UNSHARED, NULL, &place, &note) == 0)
+		if (read_pin(txn, &note, &pin) == 0)
 			r = each(arg, note.folder);
 	pin_deinit(&pin);
 	return r;
@@ -77,11 +77,11 @@ static int count_one(void *arg, const char *folder)
 	return 0;
 }
 
-uint64_t versions_unshared(const struct store_txn *t)
+uint64_t versions_unshared(const struct store_txn *txn)
 {
 	uint64_t n = 0;
 
-	versions_each_unshared(t, count_one, &n);
+	versions_each_unshared(txn, count_one, &n);
 	return n;
 }
 
@@ -93,126 +93,129 @@ struct addition {
 	struct note note;
 };
 
-static int add_note(struct store_txn *t, struct tracker_batch *b)
+static int add_note(struct store_txn *txn, struct tracker_batch *batch)
 {
-	return notes_put(t, &container_of(b, struct addition, batch)->note);
+	return notes_put(txn, &container_of(batch, struct addition, batch)->note);
 }
 
-static void on_added(struct tracker_batch *b, int status)
+static void on_added(struct tracker_batch *batch, int status)
 {
-	struct addition *x = container_of(b, struct addition, batch);
-	struct cluster *c = x->c;
+	struct addition *addition = container_of(batch, struct addition, batch);
+	struct cluster *cluster = addition->c;
 
 	if (status < 0)
-		log_warn("could not note that no other peer has files/%s yet: %s", x->note.folder,
-			 strerror(-status));
-	c->unshared->adding--;
-	free(x);
-	work_end(c);
+		log_warn("could not note that no other peer has files/%s yet: %s",
+			 addition->note.folder, strerror(-status));
+	cluster->unshared->adding--;
+	free(addition);
+	work_end(cluster);
 }
 
 /* If this peer is no holder, the version does not count as stored before another member has it. */
-static bool needs_note(struct cluster *c, const struct cid *cid, struct note *ret)
+static bool needs_note(struct cluster *cluster, const struct cid *cid, struct note *ret)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
 	bool needs;
 
-	if (store_read(c->opt.store, &t) < 0)
+	if (store_read(cluster->opt.store, &txn) < 0)
 		return false;
 	pin_init(&pin);
-	needs = pinset_read(t, cid, &pin, NULL) == 0 && pin.type == PIN_TYPE_DATA &&
-		pin.replication_max != 1 && pin_is_for(&pin, &c->opt.self);
+	needs = pinset_read(txn, cid, &pin, NULL) == 0 && pin.type == PIN_TYPE_DATA &&
+		pin.replication_max != 1 && pin_is_for(&pin, &cluster->opt.self);
 	if (needs) {
 		ret->kind = NOTE_UNSHARED;
 		name_folder(pin.name.p, pin.name.n, ret->folder);
 		cid_copy(&ret->cid, cid);
 	}
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return needs;
 }
 
-void unshared_note(struct cluster *c, const struct cid *cid)
+void unshared_note(struct cluster *cluster, const struct cid *cid)
 {
-	struct addition *x;
+	struct addition *addition;
 
-	seen_tick(c); /* a member may have joined within this second */
-	if (!c->tracker || seen_holders(c, NULL, NULL) == 0)
+	seen_tick(cluster); /* a member may have joined within this second */
+	if (!cluster->tracker || seen_holders(cluster, NULL, NULL) == 0)
 		return;
-	x = calloc(1, sizeof(*x));
-	if (!x || !needs_note(c, cid, &x->note)) {
-		free(x);
+	addition = calloc(1, sizeof(*addition));
+	if (!addition || !needs_note(cluster, cid, &addition->note)) {
+		free(addition);
 		return;
 	}
-	x->c = c;
-	x->batch.fn = add_note;
-	x->batch.done = on_added;
-	c->unshared->adding++;
-	work_begin(c);
-	tracker_submit(c->tracker, &x->batch);
+	addition->c = cluster;
+	addition->batch.fn = add_note;
+	addition->batch.done = on_added;
+	cluster->unshared->adding++;
+	work_begin(cluster);
+	tracker_submit(cluster->tracker, &addition->batch);
 }
 
 /* ---- steps ---- */
 
-static int delete_notes(struct store_txn *t, struct tracker_batch *b)
+static int delete_notes(struct store_txn *txn, struct tracker_batch *batch)
 {
-	const struct unshared *x = container_of(b, struct unshared, batch);
-	const struct note *notes = (const void *)x->ended.data;
+	const struct unshared *unshared = container_of(batch, struct unshared, batch);
+	const struct note *notes = (const void *)unshared->ended.data;
 	int r = 0;
 
-	for (size_t i = 0; (r == 0 || r == -ENOENT) && i < x->ended.len / sizeof(*notes); i++)
-		r = notes_del(t, &notes[i]);
+	for (size_t i = 0; (r == 0 || r == -ENOENT) && i < unshared->ended.len / sizeof(*notes);
+	     i++)
+		r = notes_del(txn, &notes[i]);
 	return r == -ENOENT ? 0 : r;
 }
 
-static void end_step(struct tracker_batch *b, int status)
+static void end_step(struct tracker_batch *batch, int status)
 {
-	struct unshared *x = container_of(b, struct unshared, batch);
-	const bool continues = status == 0 && x->again && x->ended.len > 0;
-	struct cluster *c = x->c;
+	struct unshared *unshared = container_of(batch, struct unshared, batch);
+	const bool continues = status == 0 && unshared->again && unshared->ended.len > 0;
+	struct cluster *cluster = unshared->c;
 
-	buf_deinit(&x->ended);
-	x->running = false;
+	buf_deinit(&unshared->ended);
+	unshared->running = false;
 	if (continues)
-		unshared_tick(c);
-	work_end(c);
+		unshared_tick(cluster);
+	work_end(cluster);
 }
 
 static void on_answered(void *arg)
 {
-	struct unshared *x = arg;
+	struct unshared *unshared = arg;
 
-	for (size_t i = 0; i < x->questions.n; i++) {
-		const struct confirm *q = &x->questions.v[i];
+	for (size_t i = 0; i < unshared->questions.n; i++) {
+		const struct confirm *question = &unshared->questions.v[i];
 
 		/* A peer that uses the same Kubo adds no copy. */
-		if (q->pinned > q->shared)
-			buf_append(&x->ended, &x->asked[i], sizeof(x->asked[i]));
+		if (question->pinned > question->shared)
+			buf_append(&unshared->ended, &unshared->asked[i],
+				   sizeof(unshared->asked[i]));
 	}
-	confirms_clear(&x->questions);
-	if (x->ended.len == 0 || x->c->closing) {
-		end_step(&x->batch, 0);
+	confirms_clear(&unshared->questions);
+	if (unshared->ended.len == 0 || unshared->c->closing) {
+		end_step(&unshared->batch, 0);
 		return;
 	}
-	x->batch.fn = delete_notes;
-	x->batch.done = end_step;
-	tracker_submit(x->c->tracker, &x->batch);
+	unshared->batch.fn = delete_notes;
+	unshared->batch.done = end_step;
+	tracker_submit(unshared->c->tracker, &unshared->batch);
 }
 
 static void on_allocated(struct cluster_request *rq, int status)
 {
-	struct unshared *x = rq->arg;
+	struct unshared *unshared = rq->arg;
 
-	x->allocating = false;
+	unshared->allocating = false;
 	if (status < 0 || cluster_change_of(rq)->pinned == 0)
-		x->next_allocate_ms = clock_mono_ms() + ALLOCATE_MS;
+		unshared->next_allocate_ms = clock_mono_ms() + ALLOCATE_MS;
 	cluster_request_free(rq);
 }
 
-static void add_to_allocate(struct unshared *x, const struct cid *cid, struct cluster_request **rq)
+static void add_to_allocate(struct unshared *unshared, const struct cid *cid,
+			    struct cluster_request **rq)
 {
-	if (x->allocating || clock_mono_ms() < x->next_allocate_ms)
+	if (unshared->allocating || clock_mono_ms() < unshared->next_allocate_ms)
 		return;
 	if (!*rq) {
 		*rq = cluster_change_new(CONFIRMS_MAX);
@@ -225,7 +228,7 @@ static void add_to_allocate(struct unshared *x, const struct cid *cid, struct cl
 }
 
 /* Asks those of the members @up that are to hold the pin. */
-static void add_question(struct unshared *x, const struct note *note, const struct pin *pin,
+static void add_question(struct unshared *unshared, const struct note *note, const struct pin *pin,
 			 const struct buf *up, struct cluster_request **allocate)
 {
 	const struct peerid *peers = (const void *)up->data;
@@ -235,94 +238,95 @@ static void add_question(struct unshared *x, const struct note *note, const stru
 		if (pin_is_for(pin, &peers[i]))
 			buf_append(&holders, &peers[i], sizeof(*peers));
 	if (holders.len > 0) {
-		x->asked[x->questions.n] = *note;
-		confirms_add(&x->questions, &note->cid, (const void *)holders.data,
+		unshared->asked[unshared->questions.n] = *note;
+		confirms_add(&unshared->questions, &note->cid, (const void *)holders.data,
 			     holders.len / sizeof(*peers), 1);
 	} else if (up->len > 0 && (int64_t)pin->n_allocations < pin->replication_max &&
 		   pin->n_allocations == 1) {
-		add_to_allocate(x, &note->cid, allocate);
+		add_to_allocate(unshared, &note->cid, allocate);
 	}
 	buf_deinit(&holders);
 }
 
-static void collect(struct unshared *x, const struct store_txn *t,
+static void collect(struct unshared *unshared, const struct store_txn *txn,
 		    struct cluster_request **allocate)
 {
 	struct buf up = BUF_INIT(0);
-	const bool is_alone = seen_holders(x->c, &up, NULL) == 0;
+	const bool is_alone = seen_holders(unshared->c, &up, NULL) == 0;
 	struct note note;
 	struct pin pin;
 	int r = 0;
 
 	pin_init(&pin);
-	for (unsigned i = 0; i < READ_MAX && x->questions.n < CONFIRMS_MAX; i++) {
-		r = notes_next(t, NOTE_UNSHARED, NULL, &x->place, &note);
+	for (unsigned i = 0; i < READ_MAX && unshared->questions.n < CONFIRMS_MAX; i++) {
+		r = notes_next(txn, NOTE_UNSHARED, NULL, &unshared->place, &note);
 		if (r < 0)
 			break;
-		r = is_alone ? -ENOENT : read_pin(t, &note, &pin);
+		r = is_alone ? -ENOENT : read_pin(txn, &note, &pin);
 		if (r == 0)
-			add_question(x, &note, &pin, &up, allocate);
+			add_question(unshared, &note, &pin, &up, allocate);
 		else if (r == -ENOENT)
-			buf_append(&x->ended, &note, sizeof(note));
+			buf_append(&unshared->ended, &note, sizeof(note));
 		r = 0;
 	}
-	x->again = r == 0;
+	unshared->again = r == 0;
 	if (r == -ENOENT)
-		x->place = (struct note_place){ 0 };
+		unshared->place = (struct note_place){ 0 };
 	pin_deinit(&pin);
 	buf_deinit(&up);
 }
 
-void unshared_tick(struct cluster *c)
+void unshared_tick(struct cluster *cluster)
 {
-	struct unshared *x = c->unshared;
+	struct unshared *unshared = cluster->unshared;
 	struct cluster_request *allocate = NULL;
-	struct store_txn *t;
+	struct store_txn *txn;
 
-	if (x->running || !c->tracker || !c->rpc || c->closing || cluster_importing(c) ||
-	    store_read(c->opt.store, &t) < 0)
+	if (unshared->running || !cluster->tracker || !cluster->rpc || cluster->closing ||
+	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	collect(x, t, &allocate);
-	store_read_end(t);
+	collect(unshared, txn, &allocate);
+	store_read_end(txn);
 	if (allocate) {
 		cluster_change_of(allocate)->kind = CHANGE_REPIN;
 		allocate->done = on_allocated;
-		allocate->arg = x;
-		x->allocating = true;
-		cluster_post(c, allocate);
+		allocate->arg = unshared;
+		unshared->allocating = true;
+		cluster_post(cluster, allocate);
 	}
-	x->running = true;
-	work_begin(c);
-	if (x->questions.n == 0 || !confirms_ask(&x->questions, c, on_answered, x))
-		on_answered(x);
+	unshared->running = true;
+	work_begin(cluster);
+	if (unshared->questions.n == 0 ||
+	    !confirms_ask(&unshared->questions, cluster, on_answered, unshared))
+		on_answered(unshared);
 }
 
-bool versions_are_being_shared(struct cluster *c)
+bool versions_are_being_shared(struct cluster *cluster)
 {
 	struct buf up = BUF_INIT(0);
-	struct store_txn *t;
-	bool waits = c->unshared->adding > 0;
+	struct store_txn *txn;
+	bool waits = cluster->unshared->adding > 0;
 
-	seen_holders(c, &up, NULL);
-	if (!waits && up.len > 0 && store_read(c->opt.store, &t) == 0) {
-		waits = versions_unshared(t) > 0;
-		store_read_end(t);
-		unshared_tick(c);
+	seen_holders(cluster, &up, NULL);
+	if (!waits && up.len > 0 && store_read(cluster->opt.store, &txn) == 0) {
+		waits = versions_unshared(txn) > 0;
+		store_read_end(txn);
+		unshared_tick(cluster);
 	}
 	buf_deinit(&up);
 	return waits;
 }
 
-int unshared_new(struct cluster *c)
+int unshared_new(struct cluster *cluster)
 {
-	c->unshared = calloc(1, sizeof(*c->unshared));
-	if (!c->unshared)
+	cluster->unshared = calloc(1, sizeof(*cluster->unshared));
+	if (!cluster->unshared)
 		return -ENOMEM;
-	c->unshared->c = c;
+	cluster->unshared->c = cluster;
 	return 0;
 }
 
-void unshared_free(struct cluster *c)
+void unshared_free(struct cluster *cluster)
 {
-	free(c->unshared);
+	free(cluster->unshared);
 }

@@ -16,15 +16,15 @@
 struct cluster;
 
 /* Allocates cluster.unshared, the state of this module. Returns 0 or -ENOMEM. */
-int unshared_new(struct cluster *c);
+int unshared_new(struct cluster *cluster);
 
 /* Frees cluster.unshared, which may be NULL. */
-void unshared_free(struct cluster *c);
+void unshared_free(struct cluster *cluster);
 
 /* Asks the other holders whether they have the unshared versions, and deletes the obsolete notes.
  * Also allocates further holders to a version that has only one. Called each second. */
-void unshared_tick(struct cluster *c);
+void unshared_tick(struct cluster *cluster);
 
 /* Records the version @cid, which this peer has just stored, as unshared, if both this peer and
  * other members are to hold it. */
-void unshared_note(struct cluster *c, const struct cid *cid);
+void unshared_note(struct cluster *cluster, const struct cid *cid);

@@ -11,19 +11,22 @@
 #include "cluster/versions/retire.h"
 #include "util/container.h"
 
-struct retention_clock versions_clock(struct cluster *c)
+struct retention_clock versions_clock(struct cluster *cluster)
 {
-	struct retention_clock clock = { .days = c->opt.versions_days, .self = c->opt.self };
+	struct retention_clock clock = { .days = cluster->opt.versions_days,
+					 .self = cluster->opt.self };
 
-	clock.confirmed = expiry_confirms_clock(c, &clock.now);
-	clock.cut_off = !clock.confirmed && expiry_is_cut_off(c);
-	clock.run = expiry_clock_run(c);
+	clock.confirmed = expiry_confirms_clock(cluster, &clock.now);
+	clock.cut_off = !clock.confirmed && expiry_is_cut_off(cluster);
+	clock.run = expiry_clock_run(cluster);
 	return clock;
 }
 
-int versions_unstored_bases(const struct cluster *c, struct buf *ret)
+int versions_unstored_bases(const struct cluster *cluster, struct buf *ret)
 {
-	return c->opt.unstored_bases ? c->opt.unstored_bases(c->opt.data_folder, ret) : 0;
+	return cluster->opt.unstored_bases
+		   ? cluster->opt.unstored_bases(cluster->opt.data_folder, ret)
+		   : 0;
 }
 
 /* ---- removing an earlier version ---- */
@@ -34,14 +37,14 @@ struct removal {
 };
 
 static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
-			const struct store_txn *t, struct err *e)
+			const struct store_txn *txn, struct err *e)
 {
-	const struct removal *x = container_of(plan, struct removal, plan);
+	const struct removal *removal = container_of(plan, struct removal, plan);
 	struct found version;
 	int r;
 
 	found_init(&version);
-	r = found_read(t, &x->cid, &version, e);
+	r = found_read(txn, &removal->cid, &version, e);
 	if (r == 0 && found_exists(&version) && !version_is_earlier(&version.info))
 		r = err_set(e, -EBUSY, "this version has been brought back meanwhile");
 	if (r == 0 && found_exists(&version)) {
@@ -49,7 +52,7 @@ static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
 		/* A folder has more than a hundred versions after a week. */
 		rq->items[0].unlimited = version_is_made(&version.info) ||
 					 (!version.info.marked && version.info.dated > 0);
-		cid_copy(&rq->items[rq->n_items++].pin.cid, &x->cid);
+		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
 	}
 	found_deinit(&version);
 	return r;
@@ -57,59 +60,62 @@ static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
 
 struct cluster_request *versions_removal_new(const struct cid *cid)
 {
-	struct removal *x = calloc(1, sizeof(*x));
+	struct removal *removal = calloc(1, sizeof(*removal));
 
-	if (!x)
+	if (!removal)
 		return NULL;
-	x->plan = (struct change_plan){ .items_max = 1, .fill = removal_fill };
-	cid_copy(&x->cid, cid);
-	return cluster_change_planned(&x->plan);
+	removal->plan = (struct change_plan){ .items_max = 1, .fill = removal_fill };
+	cid_copy(&removal->cid, cid);
+	return cluster_change_planned(&removal->plan);
 }
 
 /* ---- the mass-removal limit ---- */
 
 /* 1: @cid is a present pin that files/ did not make. */
-static int is_limited(const struct store_txn *t, const struct cid *cid, struct err *e)
+static int is_limited(const struct store_txn *txn, const struct cid *cid, struct err *e)
 {
-	struct found x;
+	struct found found;
 	int r;
 
-	found_init(&x);
-	r = found_read(t, cid, &x, e);
+	found_init(&found);
+	r = found_read(txn, cid, &found, e);
 	if (r == 0)
-		r = found_exists(&x) && !version_is_made(&x.info) && !version_is_earlier(&x.info);
-	found_deinit(&x);
+		r = found_exists(&found) && !version_is_made(&found.info) &&
+		    !version_is_earlier(&found.info);
+	found_deinit(&found);
 	return r;
 }
 
-int versions_count_removal(struct cluster *c, const struct cid *cid, struct err *e)
+int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
 {
 	/* Without a list of changes, the limit retains the whole pinset for its dump. That has the
 	 * pin as it is now, before it gets an expiry. */
 	const struct removal_limit_removals one = { .n = 1 };
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t spent;
-	int limited, r = store_read(c->opt.store, &t);
+	int limited, r = store_read(cluster->opt.store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "cannot read the pinset");
-	limited = is_limited(t, cid, e);
+	limited = is_limited(txn, cid, e);
 	if (limited == 1)
-		r = removal_limit_count(c->removal_limit, t, &one, &spent, e);
-	store_read_end(t);
+		r = removal_limit_count(cluster->removal_limit, txn, &one, &spent, e);
+	store_read_end(txn);
 	return r < 0 ? r : limited;
 }
 
-void versions_uncount_removal(struct cluster *c)
+void versions_uncount_removal(struct cluster *cluster)
 {
-	removal_limit_uncount(c->removal_limit, 1, 0);
+	removal_limit_uncount(cluster->removal_limit, 1, 0);
 }
 
-int versions_check_removal(struct cluster *c, const struct cid *cid, struct err *e)
+int versions_check_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
 {
-	int r = removal_limit_is_reached(c->removal_limit) ? versions_count_removal(c, cid, e) : 0;
+	int r = removal_limit_is_reached(cluster->removal_limit)
+		    ? versions_count_removal(cluster, cid, e)
+		    : 0;
 
 	if (r == 1) /* the burst has just ended */
-		versions_uncount_removal(c);
+		versions_uncount_removal(cluster);
 	return r < 0 ? r : 0;
 }

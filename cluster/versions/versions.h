@@ -94,80 +94,80 @@ struct cluster_request *versions_removal_new(const struct cid *cid);
 /* Counts the removal of the name of the pin @cid towards the mass-removal limit. Only present pins
  * that files/ has not made count. Returns 1 if the removal was counted, 0 if it is exempt, -EPERM
  * if the limit refuses it, or another negative errno. */
-int versions_count_removal(struct cluster *c, const struct cid *cid, struct err *e);
+int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
 /* Undoes one versions_count_removal that returned 1, because the removal has failed or the name has
  * got new content. */
-void versions_uncount_removal(struct cluster *c);
+void versions_uncount_removal(struct cluster *cluster);
 
 /* Checks, without counting it, whether the mass-removal limit allows removing the name of @cid, so
  * that rm -r can fail before it empties the folder. Returns 0, -EPERM, or another negative
  * errno. */
-int versions_check_removal(struct cluster *c, const struct cid *cid, struct err *e);
+int versions_check_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
 /* Returns whether new versions get the stamps that merging needs: fuse.merge is true, and this peer
  * has known another member at some time. */
-bool versions_are_stamped(struct cluster *c);
+bool versions_are_stamped(struct cluster *cluster);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
  * gets the lineages of at least two heads, starting with one that this peer holds. The caller frees
  * each lineage and the array. The folder is not returned again before versions_end_merge. */
-bool versions_take_merge(struct cluster *c, struct lineage **ret, size_t *ret_n);
+bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n);
 
 /* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the heads
  * remain. @own is the first of its heads. @e says why not all heads were merged, or is NULL;
  * -ECANCELED does not count as a failure. */
-void versions_end_merge(struct cluster *c, const struct lineage *own, const struct err *e);
+void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
 /* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
  * arrived can be missed. Until the first scan of the pinset has ended, the result is always
  * true. */
-bool versions_have_relative(struct cluster *c, const struct lineage *lineage);
+bool versions_have_relative(struct cluster *cluster, const struct lineage *lineage);
 
 /* Appends the text of status/conflicts: a line for each conflict copy. Returns 0 or a negative
  * errno. */
-int versions_conflicts(struct cluster *c, struct buf *out);
+int versions_conflicts(struct cluster *cluster, struct buf *out);
 
 /* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
  * if some folder has more copies than its pin lists, or a negative errno. */
-int versions_conflict_paths(struct cluster *c, struct buf *out);
+int versions_conflict_paths(struct cluster *cluster, struct buf *out);
 
 /* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
  * unstored changes may need their blocks. INT64_MAX ends the protection. */
-void versions_set_needed(struct cluster *c, int64_t since);
+void versions_set_needed(struct cluster *cluster, int64_t since);
 
 /* Records the number of @names whose changes cannot be stored, and copies their lines for
  * health/problems from @problems. */
-void versions_set_unstored(struct cluster *c, uint64_t names, const struct buf *problems);
+void versions_set_unstored(struct cluster *cluster, uint64_t names, const struct buf *problems);
 
 /* Returns the number of names whose changes cannot be stored, as set by versions_set_unstored. */
-uint64_t versions_unstored(struct cluster *c);
+uint64_t versions_unstored(struct cluster *cluster);
 
 /* Appends a line for health/problems for each problem of files/. Returns 0 or a negative errno. */
-int versions_problems(struct cluster *c, struct buf *out);
+int versions_problems(struct cluster *cluster, struct buf *out);
 
-/* Returns whether the pinset @t has a pin that files/ has made or replaced. */
-bool versions_are_in(struct cluster *c, const struct store_txn *t);
+/* Returns whether the pinset @txn has a pin that files/ has made or replaced. */
+bool versions_are_in(struct cluster *cluster, const struct store_txn *txn);
 
 /* Calls @each for every present version of this peer that should have several copies, but that no
  * other member has yet. @folder is its name as in by-name/. Stops at the first result that is not
  * 0, and returns it. Reads only the store, so the peer need not be running. */
-int versions_each_unshared(const struct store_txn *t, int (*each)(void *arg, const char *folder),
+int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
 			   void *arg);
 
 /* Returns the number of versions that versions_each_unshared lists. */
-uint64_t versions_unshared(const struct store_txn *t);
+uint64_t versions_unshared(const struct store_txn *txn);
 
 /* Returns whether a version exists only on this peer while a member that can copy it is up. Runs on
  * the loop's thread. */
-bool versions_are_being_shared(struct cluster *c);
+bool versions_are_being_shared(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
 
 /* Returns the current time and the settings for the functions of retention.h. Runs on the loop's
  * thread. */
-struct retention_clock versions_clock(struct cluster *c);
+struct retention_clock versions_clock(struct cluster *cluster);
 
 /* Appends a struct cid for each version on which this peer's unstored changes are based. Reads the
  * disk. Returns 0 or a negative errno. */
-int versions_unstored_bases(const struct cluster *c, struct buf *ret);
+int versions_unstored_bases(const struct cluster *cluster, struct buf *ret);
