@@ -21,7 +21,7 @@ static bool is_ascii(const struct buf *line)
 	bool other = false;
 
 	for (size_t i = 0; i < line->len; i++)
-		other |= line->data[i] >= 0x7f; /* without a branch, since most lines are ASCII */
+		other |= line->data[i] >= 0x7f; /* no early exit: most lines are ASCII */
 	return !other;
 }
 

@@ -10,7 +10,7 @@
 #include "util/clock.h"
 #include "util/spool.h"
 
-#define PIECE_BYTES (64u << 10) /* read at once from the text of a large batch */
+#define PIECE_BYTES (64u << 10) /* bytes of a large batch that are parsed at once */
 
 struct batch {
 	bool from_page; /* see batch_set_page */
@@ -131,8 +131,8 @@ static void add_defaults(const struct cluster_item *defaults, struct cluster_ite
 	item->keys.given |= added;
 }
 
-/* Whether the entry is a direct pin as `ipfs pin ls` prints it, perhaps with a name, and gets no
- * other options. It describes another node, and a recursive pin includes it. */
+/* Returns whether the entry is a direct pin as `ipfs pin ls` prints it, perhaps with a name, and
+ * gets no other options. Such an entry describes another node, and a recursive pin satisfies it. */
 static bool is_listed_as_direct(const struct batch *batch)
 {
 	const struct pin_reader *reader = &batch->reader;
@@ -157,7 +157,7 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 				     .keeps_expiry = part,
 				     .keys = batch->reader.keys,
 				     .mode = batch->reader.mode };
-	struct pin whole = *pin; /* borrows its texts */
+	struct pin whole = *pin; /* a shallow copy */
 	int r;
 
 	if (part) { /* the cluster decides the keys that describe its state */
@@ -165,7 +165,8 @@ static int keep_item(struct batch *batch, const struct pin *pin)
 		if (pin->name.n == 0 && batch->reader.is_listed)
 			item.keys.given &= ~(unsigned)PIN_KEY_NAME;
 		whole.timestamp = PIN_TIME_UNSET;
-		if (batch->reader.is_listed) /* its allocations are peers of another cluster */
+		/* The pin's allocations are peers of another cluster. */
+		if (batch->reader.is_listed)
 			whole.n_allocations = 0;
 	}
 	if (!item.unpin)
@@ -320,7 +321,7 @@ static int source_next(void *arg, struct cluster_item *ret, struct err *e)
 	return 1;
 }
 
-/* Returns a batch that reads the text of @batch, which it takes, from its start. */
+/* Returns a new batch that takes ownership of the text of @batch, and reads it from the start. */
 static struct batch *begin_again(struct batch *batch)
 {
 	struct batch *again = batch_new(batch->text.folder);

@@ -136,7 +136,7 @@ static int read_audit(struct folder_scan *scan)
 		const char *line = (const char *)text.data, *next;
 		size_t left;
 
-		if (got <= 0) /* as after a rotation */
+		if (got <= 0) /* for example, the log was rotated */
 			break;
 		at += (uint64_t)got;
 		left = text.len + (size_t)got;
@@ -260,7 +260,8 @@ static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bo
 		return 0;
 	addition.how = retention_import(&scan->stored, gone ? NULL : &scan->dumped, scan->merges,
 					import->folders.clock.now);
-	/* A merge sets no folder back. It would only put an old version beside the present one. */
+	/* A merge never rolls a folder back: it would only put an old version beside the present
+	 * one. */
 	if (addition.how == RETENTION_AS_DUMPED && scan->merges && version_is_earlier(&version) &&
 	    version_is_made(&version)) {
 		r = is_in_use(txn, &scan->stored);
@@ -275,7 +276,7 @@ static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bo
 			   ? 0
 			   : report_set_back(import, &scan->stored.name);
 	r = cid_set_add(&import->folders.staying, &scan->stored.cid);
-	if (r != 0) /* an earlier call has added it */
+	if (r != 0) /* an earlier call has added the CID */
 		return r < 0 ? r : 0;
 	import->folders.missing += gone;
 	import->result.displaced += addition.how == RETENTION_DISPLACED;

@@ -15,7 +15,7 @@
 #define DUMP_FILE "import.json"
 #define MARK_FILE "import.state"
 #define MARK_BYTES_MAX 64
-#define PIECE_BYTES (1u << 30) /* of a copy */
+#define PIECE_BYTES (1u << 30) /* bytes that one system call copies */
 
 /* ---- the mark ---- */
 

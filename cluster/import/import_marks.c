@@ -1,7 +1,5 @@
-/*
- * Gives the pins with which an import sets a folder back the mark of a restore (restore.h). The
- * marked pins are added to the dump, so they are committed and replicated with it.
- */
+/* When an import rolls a folder back, marks the imported pin as a restore (restore.h). The marked
+ * pins are added to the dump, so they are committed and replicated with it. */
 #include <errno.h>
 #include <sys/random.h>
 
@@ -130,7 +128,7 @@ int import_marks_note_difference(struct import_marks *marks, const struct pin *s
 	return dumped ? mark_if_needed(marks, dumped) : 0;
 }
 
-/* The import can also set a folder back whose dumped version is still present: it displaces the
+/* The import can also roll back a folder whose dumped version is still present: it displaces the
  * other heads, which may have been merged with that version elsewhere. */
 static int mark_unchanged(struct import_marks *marks, struct pin *pin)
 {

@@ -1,6 +1,6 @@
 #include "cluster/import/restore.h"
 
-/* Whether another present pin of the dump takes the place of the pin. */
+/* Returns whether another present pin of the dump replaces the imported pin. */
 static bool is_superseded(const struct restore *restore)
 {
 	for (size_t i = 0; i < restore->dumped.n; i++)
@@ -56,7 +56,8 @@ static int mark(const struct restore *restore, struct lineage *seen)
 	struct stamp stamp;
 	int r = lineage_next_stamp(seen, WRITER_EDIT, restore->now_s, &own, &stamp);
 
-	buf_reset(&seen->conflicts); /* the restored content lacks those of the undone versions */
+	/* The restored content lacks the conflict copies of the undone versions. */
+	buf_reset(&seen->conflicts);
 	seen->has_more_conflicts = restore->pin->has_more_conflicts;
 	lineage_each_conflict (path, restore->pin)
 		if (r == 0)

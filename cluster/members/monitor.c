@@ -12,15 +12,16 @@
 #define LOG_AREA "monitor"
 #include "util/log.h"
 
-/* Warnings about wrong clocks, at once and then per interval: a peer can send any expiry time. */
+/* The rate limit for warnings about clock skew, as a burst and an interval. It is needed because a
+ * peer can send any expiry time. */
 #define SKEW_LINES 10
 #define SKEW_LINE_MS 60000
 
 /* The latest metric with one name, of one peer. */
 struct latest {
 	struct metric metric; /* its name and value are in text */
-	bool alerted; /* an alert was given for its expiry, and no valid one has arrived since */
-	bool skewed;  /* it arrived long after its expiry */
+	bool alerted; /* The expiry raised an alert, and no valid metric has arrived since. */
+	bool skewed;  /* The metric arrived long after its expiry. */
 	bool dropped; /* see monitor_drop */
 	char text[];  /* the name, a zero byte, the value */
 };
@@ -87,8 +88,8 @@ static int compare(const struct latest *entry, const char *name, const struct pe
 	return peer ? peerid_compare(&entry->metric.peer, peer) : -1;
 }
 
-/* Binary search: the index of the metric, or its insertion point. @peer NULL: the end of the
- * metrics with this name. */
+/* Returns the index of the metric, or its insertion point, by binary search. If @peer is NULL,
+ * returns the index after the last metric with this name. */
 static size_t place_of(const struct monitor *monitor, const char *name, const struct peerid *peer)
 {
 	size_t from = 0, to = monitor->n;
@@ -155,7 +156,8 @@ static size_t size_of_all(const struct monitor *monitor, const struct peerid *pe
 	return size;
 }
 
-/* Marks (marks.h) have a few names of their own, and commands must not fail for want of room. */
+/* Returns whether @metric is a mark (marks.h). Marks have a few names of their own, and a command
+ * that sets a mark must not fail because the monitor is full. */
 static bool is_mark(const struct metric *metric)
 {
 	return metric->kept || strcmp(metric->name, MONITOR_AWAY) == 0;
@@ -192,7 +194,7 @@ static struct latest *copy_of(const struct metric *metric, int64_t now_ns)
 	if (metric->value_len > 0)
 		memcpy(latest->text + metric->name_len + 1, metric->value, metric->value_len);
 	latest->metric.received_ns = now_ns;
-	if (metric->expire_ns > last_ns) /* by whole seconds, see marks_end */
+	if (metric->expire_ns > last_ns) /* Shorten by whole seconds; see marks_end. */
 		latest->metric.expire_ns -=
 		    ((metric->expire_ns - last_ns) / NS_PER_S + 1) * NS_PER_S;
 	latest->skewed = metric->expire_ns < now_ns - MONITOR_SKEW_WARN_NS;
@@ -383,7 +385,7 @@ static bool is_disposable(const struct latest *latest, const void *arg)
 	       !has_valid(disposal->m, MONITOR_PING, &latest->metric.peer, disposal->now_ns);
 }
 
-/* From here on, metrics of untrusted peers are refused. */
+/* Returns whether the monitor is so full that it refuses metrics of untrusted peers. */
 static bool is_half_full(const struct monitor *monitor)
 {
 	return monitor->n >= MONITOR_METRICS_MAX / 2 ||

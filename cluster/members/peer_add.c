@@ -18,7 +18,7 @@
 #include "util/container.h"
 
 #define PEER_ADD_MS 4000           /* timeout; checked each second */
-#define INVITE_MS (10 * 60 * 1000) /* it receives all pins before it has a vote */
+#define INVITE_MS (10 * 60 * 1000) /* an invited peer receives all pins before it can vote */
 
 struct peer_adds {
 	struct list list; /* struct peer_add */
@@ -38,11 +38,12 @@ void peer_adds_free(struct cluster *cluster)
 	free(cluster->peer_adds);
 }
 
-/* Freed after the answer and the end of the dial, which may be after the end of the cluster. */
+/* The state of one request. It is freed when both the request and the dial have ended, which may be
+ * after the cluster has closed. */
 struct peer_add {
 	struct list item;           /* in peer_adds while rq is set */
-	struct cluster_request *rq; /* NULL: it was answered */
-	struct multiaddr address;   /* empty: the known ones are dialled */
+	struct cluster_request *rq; /* NULL once the request has been answered */
+	struct multiaddr address;   /* if empty, the peer's known addresses are dialled */
 	struct peerid peer;
 	int64_t until_ms;
 	bool dialling, dialled_twice;
@@ -62,7 +63,7 @@ static int peer_invite_check(const struct cluster *cluster, struct err *e)
 	return 0;
 }
 
-/* The answer is the ID of the peer. Takes over @id; NULL: there is none. */
+/* Answers the request with @id, the ID of the peer. Takes ownership of @id, which may be NULL. */
 static void peer_invite_answer(struct cluster_request *rq, json_t *id)
 {
 	char *text = id ? json_dumps(id, JSON_COMPACT) : NULL;
@@ -135,7 +136,7 @@ static void on_joined(struct consensus_peer *change, int status)
 	peer_add_answer(add, status);
 }
 
-/* @status < 0: the peer could not be reached; the reason is in add->why. */
+/* A negative @status means that the peer was unreachable, for the reason in add->why. */
 static void peer_add_finish(struct peer_add *add, int status)
 {
 	struct cluster_request *rq = add->rq;
@@ -181,7 +182,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 		peer_add_finish(add, 0);
 	} else {
 		add->why = *why;
-		/* A dial that was in progress before did not know this address: tries again. */
+		/* Retry once: a dial that was already in progress did not know this address. */
 		if (add->dialled_twice)
 			peer_add_finish(add, -EHOSTUNREACH);
 	}

@@ -32,7 +32,7 @@ unsigned added_refused(const struct cluster_item *item, const struct pin *pin)
 	unsigned ret = item->mode == pin_mode(pin) ? 0 : PIN_KEY_MODE;
 
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
-		struct pin as_asked = *pin; /* borrows its memory */
+		struct pin as_asked = *pin; /* a shallow copy */
 
 		if (!(field->option.flags & PIN_OPTION_IMPROVES) ||
 		    pin_number(&item->pin, field) == 0)

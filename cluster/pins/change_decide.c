@@ -56,7 +56,8 @@ static int decide_unpin(const struct store_txn *txn, struct cluster_change *chan
 	return r < 0 ? r : 1;
 }
 
-/* What the pin was before this change or, for the second half of an edit, before its first half. */
+/* Returns the pin as it was before this change or, for the second half of an edit, before the first
+ * half. */
 static const struct pin *pin_before(const struct cluster_item *item, const struct pin *stored)
 {
 	return item->removed && !cid_defined(&stored->cid) ? item->removed : stored;
@@ -123,8 +124,8 @@ uint64_t change_state(const struct pin *pin)
 	return ret;
 }
 
-/* Whether somebody has removed the pin that is to be edited, or has changed it since the change
- * that is to be undone: -errno, 0 or 1. */
+/* Returns 1 if the pin to edit has been removed, or if the pin has changed since the change that is
+ * to be undone. Otherwise returns 0 or -errno. */
 static int changed_since(const struct store_txn *txn, const struct cluster_item *item)
 {
 	struct pin_row row;

@@ -10,7 +10,8 @@
 #include "cluster/safety/dumps.h"
 #include "util/container.h"
 
-static int clean_job(struct store_txn *none, struct store_batch *batch) /* run of the engine */
+/* Runs in a job of the consensus engine. */
+static int clean_job(struct store_txn *none, struct store_batch *batch)
 {
 	struct cluster_request *rq = container_of(batch, struct cluster_request, batch);
 	struct cluster *cluster = rq->cluster;
@@ -29,7 +30,8 @@ static int clean_job(struct store_txn *none, struct store_batch *batch) /* run o
 	return r;
 }
 
-static void clean_done(struct store_batch *batch, int status) /* loop's thread */
+/* Runs on the loop's thread. */
+static void clean_done(struct store_batch *batch, int status)
 {
 	struct cluster_request *rq = container_of(batch, struct cluster_request, batch);
 	struct cluster *cluster = rq->cluster;

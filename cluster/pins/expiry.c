@@ -29,11 +29,11 @@
 
 #define EXPIRY_AT_ONCE 256 /* pins per operation */
 #define EXPIRY_LOOK 4096   /* expired pins that are checked per tick */
-#define HEARD_GAP_S 60     /* a longer jump of the cluster's time: this peer was away */
+#define HEARD_GAP_S 60     /* a longer jump in cluster time means that this peer was offline */
 /* Time to receive what the others have changed meanwhile. Go peers announce it each minute. */
 #define HEARD_WAIT_S (10 * 60)
 #define UNHEARD_FILE "unheard"
-#define UNHEARD_SAVE_MS (10 * 60 * 1000)  /* interval between two writes of it */
+#define UNHEARD_SAVE_MS (10 * 60 * 1000)  /* interval between writes of UNHEARD_FILE */
 #define UNHEARD_START_MS (10 * 60 * 1000) /* time for the members to be heard after a start */
 #define SILENT_MS (10 * 60 * 1000)        /* after this time, all members count as unheard */
 #define JUMP_MS 60000                     /* a clock that moves by more has been set */
@@ -61,7 +61,8 @@ static void update_clocks(struct cluster *cluster)
 	monitor_each(cluster->monitor, MONITOR_PING, 0, on_ping, cluster);
 }
 
-/* Not from cluster_network, which knows the peerstore only some time after the start. */
+/* Returns whether this peer knows other members. It does not use cluster_network, which includes
+ * the peerstore only some time after the start. */
 static bool knows_others(const struct cluster *cluster)
 {
 	struct peerid members[2];
@@ -111,8 +112,8 @@ static void unheard_end(struct cluster *cluster)
 		    errno == ENOENT;
 }
 
-/* How long this peer has run without hearing a member, also before its last starts: many computers
- * never run for a day at a time. */
+/* Returns how long this peer has run without contact with a member. The count continues across
+ * restarts, because many computers never run for a day at a time. */
 static int64_t unheard_total_ms(struct cluster *cluster, int64_t mono_ms)
 {
 	struct expiry *expiry = cluster->expiry;
@@ -130,10 +131,10 @@ static int64_t unheard_total_ms(struct cluster *cluster, int64_t mono_ms)
 	return total;
 }
 
-/* This peer's clock may be wrong by any time. While it hears none of the known members, as in the
- * first seconds or in a partition, nothing can confirm its clock, and it does not learn of pins
- * that are extended. So no pin expires for CLOCKS_UNHEARD_NS, and later pins expire so much later.
- * They can wait: connected members remove them. */
+/* Returns the time by which pins expire while no known member is reachable, as just after the start
+ * or in a partition. Nothing can then confirm this peer's clock, and it does not learn of extended
+ * pins. So no pin expires during the first CLOCKS_UNHEARD_NS, and afterwards each expiry is delayed
+ * by that time. The delay is harmless: connected members remove the pins. */
 static int64_t unheard_time_ns(struct cluster *cluster, int64_t now_ns)
 {
 	int64_t mono_ms = clock_mono_ms();
@@ -224,7 +225,7 @@ uint64_t expiry_clock_run(struct cluster *cluster)
 	struct expiry *expiry = cluster->expiry;
 
 	if (expiry->run == 0 || llabs(offset_ms - expiry->run_offset_ms) > JUMP_MS) {
-		/* It has a random key. */
+		/* hash_short has a random key. */
 		expiry->run = 1 + (uint32_t)hash_short(&offset_ms, sizeof(offset_ms));
 		expiry->run_offset_ms = offset_ms;
 	}
@@ -256,11 +257,11 @@ static void expiry_removed(struct cluster_request *rq, int status)
 	cluster->expiry->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
 	if (status == 0 && !cluster->closing)
-		expiry_tick(cluster); /* until no expired pin is left */
+		expiry_tick(cluster); /* repeat until no expired pin is left */
 }
 
-/* When a pin that expires at @second and was last changed at @changed_s is to be removed. Before
- * this peer heard the others again, they may have extended the pins that it had. */
+/* Returns when to remove a pin that expires at @second and was last changed at @changed_s. Other
+ * members may have extended the pin while this peer had no contact with them. */
 static int64_t expiry_due(const struct expiry *expiry, int64_t second, int64_t changed_s)
 {
 	int64_t due = expiry->heard_s + HEARD_WAIT_S;
@@ -336,7 +337,7 @@ static void expiry_post(struct cluster *cluster, const struct store_txn *txn,
 	cluster_post(cluster, rq);
 }
 
-/* Cheap, unlike a request for EXPIRY_AT_ONCE pins: each second there is mostly none. */
+/* This check is cheaper than a request for EXPIRY_AT_ONCE pins, and most ticks find no pin. */
 static bool has_expired_pins(const struct expiry *expiry, const struct store_txn *txn)
 {
 	int64_t second = expiry->second;

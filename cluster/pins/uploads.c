@@ -266,7 +266,7 @@ static int copy_peers(const struct cluster *cluster, const struct candidates_vie
 int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e)
 {
-	static const uint8_t placeholder[34] = { 0x12, 0x20 }; /* SHA2-256 of nothing known */
+	static const uint8_t placeholder[34] = { 0x12, 0x20 }; /* an all-zero SHA2-256 digest */
 	struct cluster_item any = *item;
 	struct candidates_view *view;
 	struct store_txn *txn;

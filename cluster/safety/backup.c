@@ -37,30 +37,30 @@
 /* The contents of a dump. */
 struct content {
 	const struct store_txn *t;
-	const struct removed *removed; /* NULL: none */
+	const struct removed *removed; /* may be NULL */
 	struct removed_dump is;
 };
 
 struct backups {
 	pthread_mutex_t lock; /* held while a dump is made */
 	char *folder;
-	int fd; /* of the folder */
+	int fd; /* the open folder */
 	unsigned rotate;
-	uint64_t next; /* serial */
+	uint64_t next; /* serial of the next dump */
 
 	/* The dumps in the order of their serials, as last read from the folder. */
 	pthread_mutex_t list_lock;
 	struct entry *list;
 	size_t n_list;
 	bool listed;       /* the list is valid while the folder has the mtime folder_ns */
-	int64_t folder_ns; /* two changes by others within a tick of the clock can have the same */
+	int64_t folder_ns; /* two external changes within a clock tick can have the same mtime */
 };
 
 /* A file in the folder. */
 struct entry {
 	struct backup b;
 	char file[FILE_NAME_MAX];
-	int64_t change_ns; /* of the last change of the pinset */
+	int64_t change_ns; /* time of the last change of the pinset */
 	bool named;        /* named by a user: never rotated */
 };
 
@@ -77,7 +77,7 @@ static bool is_name(const char *text)
 	       strcmp(text + n - 5, ".json") == 0;
 }
 
-/* False: the file was not made by pinfs. */
+/* Returns false if the file was not made by pinfs. */
 static bool parse_file_name(const char *file, struct entry *ret)
 {
 	const char *shown = file;
@@ -157,7 +157,8 @@ static int read_folder(struct backups *backups)
 	return r;
 }
 
-/* Locks the list, and reads the folder again if it has changed. After a failure unlock it, too. */
+/* Locks the list, and reads the folder again if it has changed. The caller must unlock the list
+ * even after a failure. */
 static int list_lock(struct backups *backups)
 {
 	struct stat st = { 0 };

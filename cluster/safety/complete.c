@@ -19,8 +19,8 @@
 #include "util/log.h"
 
 #define ID_TEXT (2 * STORE_ID_BYTES)
-#define DISCOVERY_MS 60000 /* within this time, the other peers would have found a new one */
-#define CONNECT_MS 3000    /* within this time, running peers with known addresses are connected */
+#define DISCOVERY_MS 60000 /* time that other peers need to discover a new peer */
+#define CONNECT_MS 3000    /* time needed to connect to running peers with known addresses */
 
 /* The ID in store-id in the state COMPLETE_NEW: no store of this peer has had the pinset yet. */
 static const char no_id[] = "00000000000000000000000000000000";
@@ -370,7 +370,7 @@ bool cluster_is_behind(const struct cluster *cluster, bool started)
 	struct consensus *engine = cluster->consensus;
 	struct consensus_sync sync = { 0 };
 
-	if (!engine) /* closing */
+	if (!engine) /* the peer is closing */
 		return false;
 	if (cluster_sync(cluster, &sync) && started && sync.last_heard_s == 0 &&
 	    cluster_known_others(cluster) > 0)

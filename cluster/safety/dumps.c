@@ -13,7 +13,7 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-#define RESCUE_AFTER_MS 3000 /* the other program has probably finished */
+#define RESCUE_AFTER_MS 3000 /* after this time, the other program has probably finished */
 #define RESCUE_AGAIN_MS 60000
 
 /* While the pinset is missing, old dumps may have the only copy of it, and are not removed. */
@@ -28,7 +28,7 @@ static int write_dump(struct cluster *cluster, const struct store_txn *txn,
 	return r;
 }
 
-/* @before NULL: dumps the present pinset. */
+/* If @before is NULL, dumps the present pinset. */
 static int dump(struct cluster *cluster, const struct burst_snapshot *before, const char *name,
 		struct err *e)
 {
@@ -61,7 +61,7 @@ static void backup_work(uv_work_t *work)
 		rq->work_status = dump(rq->cluster, args->snapshot, args->name, &rq->error);
 }
 
-/* If the dump failed, the retained pinset is returned. */
+/* Frees the request's snapshot. If the dump failed, gives it back to the removal limit instead. */
 static void release_before(struct cluster_request *rq, int status)
 {
 	struct backup_args *args = backup_args_of(rq);

@@ -21,7 +21,7 @@
 struct recent_removal {
 	uint64_t cid_hash;
 	int64_t at_ms;
-	bool spent;     /* it used the allowance */
+	bool spent;     /* the removal used the allowance */
 	bool uncounted; /* the pin has been written again */
 };
 
@@ -170,7 +170,7 @@ static bool is_burst_over(const struct removal_limit *limit, int64_t now)
 	       (limit->max_unpins < 0 && now - limit->begun_ms >= UNLIMITED_BURST_MS);
 }
 
-/* A burst whose removals were all taken back begins anew, unless a removal was refused. */
+/* A burst whose removals were all undone restarts, unless a removal was refused. */
 static bool is_in_burst(const struct removal_limit *limit)
 {
 	return limit->n_removed > 0 || limit->refusal.code != 0;
@@ -441,7 +441,8 @@ void removal_limit_allow(struct removal_limit *limit, uint64_t n)
 {
 	pthread_mutex_lock(&limit->lock);
 	limit->allowance = n;
-	for (size_t i = 0; i < REMOVAL_LIMIT_RECENT; i++) /* these used an earlier allowance */
+	/* These removals used an earlier allowance. */
+	for (size_t i = 0; i < REMOVAL_LIMIT_RECENT; i++)
 		limit->recent[i].spent = false;
 	limit->allowance_until_ms = clock_mono_ms() + ALLOWANCE_MS;
 	limit->refusal.code = 0;

@@ -56,7 +56,7 @@ struct lines {
 	size_t n;
 };
 
-/* Quotes the text that @line has, and adds it. */
+/* Quotes @line and appends it to @lines. */
 static int add_line(struct lines *lines, struct buf *line)
 {
 	struct buf quoted = BUF_INIT(0);
@@ -123,8 +123,8 @@ int census_list_conflicts(const struct census *census, struct buf *out)
 
 /* ---- events ---- */
 
-/* A copy is recognised by its path and either the name or the writer of its folder, since a rename
- * changes the first, and a merge of namesakes the second. */
+/* A conflict copy is identified by its path and either the name or the writer of its folder: a
+ * rename changes the name, and a merge of namesakes changes the writer. */
 struct copy_id {
 	uint64_t hashes[2];
 };
@@ -226,10 +226,11 @@ void census_announce_conflicts(struct cluster *cluster, const struct census *old
 struct problem_report {
 	struct buf *out;
 	const char *config_folder;
-	size_t lines; /* also those beyond PROBLEM_LINES_MAX */
+	size_t lines; /* number of lines, including those beyond PROBLEM_LINES_MAX */
 };
 
-/* The file has the secret of the cluster, so the command keeps its mode and owner. */
+/* The configuration file contains the cluster secret, so the suggested command preserves the file's
+ * mode and owner. */
 static int add_setting(const char *config_folder, struct buf *out)
 {
 	char path[PATH_MAX], word[QUOTE_WORD_MAX];
@@ -265,7 +266,7 @@ static int add_problem(struct problem_report *report, const struct census_pin *o
 		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
 	if (r < 0)
 		goto out;
-	if (may_lack_blocks) /* rm -r has to read them */
+	if (may_lack_blocks) /* rm -r would have to read the missing blocks */
 		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
 	else
 		r = buf_printf(&line, "rm -r %s", from);
@@ -347,7 +348,7 @@ static int64_t time_of_origin(const struct census *census, const struct present_
 	return time;
 }
 
-/* @first: the first key of the name. */
+/* @first is the first key of the name. */
 static int explain_name(struct problem_report *report, const struct census *census,
 			const struct present_key *first)
 {
@@ -386,7 +387,7 @@ static int explain_name(struct problem_report *report, const struct census *cens
 	return add_problem(report, oldest, folders, why);
 }
 
-/* Whether the key @i is the first one of a name that has several. */
+/* Returns whether the key @i is the first of several keys with the same name. */
 static bool begins_shared_name(const struct present_index *index, size_t i)
 {
 	const struct present_key *key = &index->keys[i];

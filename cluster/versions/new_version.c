@@ -25,9 +25,8 @@ struct version_build {
 	const struct lineage *lineage; /* empty: the version has no stamps */
 	struct found base, source;
 	struct found same; /* the pin that has the new CID already, as after mv */
-	/* A present pin of the name that is related. It is read only if the three above are
-	 * missing.
-	 */
+	/* A related present pin with this name. It is read only if @base, @source and @same are all
+	 * missing. */
 	struct found relative;
 	struct retention_edit edit;
 };
@@ -100,7 +99,7 @@ static int take_options(const struct version_change *change, const struct found 
 	return 0;
 }
 
-/* A pin that has the new CID already stays what it is: one of files/, or of another program. */
+/* An existing pin with the new CID keeps its origin: files/, or another program. */
 static int write_keys(const struct version_build *build, struct pin *pin)
 {
 	const struct found *same = &build->same;
@@ -142,7 +141,7 @@ static int add_present(const struct version_build *build)
 					      : folder_copies_apply(rq, item, build->retiring.e);
 }
 
-/* Content without a time keeps the one that files/ has shown for it in the pin @from. */
+/* Content without a time keeps the time that files/ has shown for the pin @from. */
 static int64_t untimed_of(const struct found *from)
 {
 	if (from->info.untimed || !found_exists(from))
@@ -185,7 +184,7 @@ static int build_init(struct version_build *build, const struct retiring *retiri
 		r = found_read(txn, &change->source, &build->source, retiring->e);
 	if (r == 0)
 		r = found_read(txn, &change->cid, &build->same, retiring->e);
-	/* The base expires while a member is away for long, but the folder keeps its options. */
+	/* The base can expire while a member is offline, but the folder keeps its options. */
 	if (r == 0 && change->lineage && !found_exists(options_of(build)))
 		r = found_each_present(txn, &name, take_relative, build, retiring->e);
 	build->edit = (struct retention_edit){
@@ -208,7 +207,7 @@ static void build_deinit(struct version_build *build)
 	found_deinit(&build->relative);
 }
 
-/* ---- the pins that it retires ---- */
+/* ---- the pins that the new version retires ---- */
 
 static bool is_retired(const struct version_build *build, const struct found *pin)
 {
@@ -420,7 +419,7 @@ struct merge_part {
 	char name[LINEAGE_NAME_MAX + 1];
 	/* Only a result has the following members. */
 	uint64_t size;
-	size_t lineage_at, lineage_len; /* among the bytes that follow the parts */
+	size_t lineage_at, lineage_len; /* a range of the bytes that follow the parts */
 };
 
 struct new_merge {

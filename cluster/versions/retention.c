@@ -93,8 +93,8 @@ int retention_retire(struct pin *pin, enum version_end end, const struct retenti
 int retention_mark(struct pin *pin, const struct version_info *before,
 		   const struct retention_edit *edit, const struct retention_clock *clock)
 {
-	/* Changes wait for some time until they are stored. Those from before a full hour were in
-	 * the folder then, so their version counts as present at that time. */
+	/* Changes are stored after a delay. Changes made before a full hour were already in the
+	 * folder at that hour, so their version counts as present then. */
 	struct version_info info = { .stored = pin->timestamp,
 				     .writer = clock->self,
 				     .since = edit->returns ? 0 : clock->now - edit->age_s,
