@@ -91,28 +91,28 @@ void block_take_data(struct block *block, int status, uint8_t *data, size_t n)
 	block->state = block->status == 0 ? BLOCK_CACHED : BLOCK_FAILED;
 }
 
-void block_set_data(struct block *block, int status, const void *p, size_t n)
+void block_set_data(struct block *block, int status, const void *bytes, size_t n)
 {
 	uint8_t *data = malloc(n + 1);
 
 	if (data)
-		memcpy(data, p, n);
+		memcpy(data, bytes, n);
 	block_take_data(block, status, data, n);
 }
 
-void block_put(struct content *content, const struct cid *cid, const uint8_t *p, size_t n)
+void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n)
 {
 	struct block *block = block_find_or_add(content, cid);
 
 	/* Empty data means that Kubo has lost the block. Ignore it, so that a request for this
 	 * single block reports the loss. */
 	if (block && block->state == BLOCK_FAILED && n > 0)
-		block_set_data(block, 0, p, n);
+		block_set_data(block, 0, data, n);
 }
 
-void block_put_built(struct content *content, const struct cid *cid, const uint8_t *p, size_t n)
+void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n)
 {
-	block_put(content, cid, p, n);
+	block_put(content, cid, data, n);
 	blocks_evict(content, CONTENT_CACHE_BYTES);
 	content->used_ms = clock_mono_ms();
 }

@@ -96,15 +96,15 @@ struct block *block_find_or_add(struct content *content, const struct cid *cid);
  * @status is 0, and otherwise the error message. NULL records the failure -ENOMEM. */
 void block_take_data(struct block *block, int status, uint8_t *data, size_t n);
 
-/* Stores the result of a fetch as block_take_data does, but copies the @n bytes at @p. */
-void block_set_data(struct block *block, int status, const void *p, size_t n);
+/* Stores the result of a fetch as block_take_data does, but copies the @n bytes at @bytes. */
+void block_set_data(struct block *block, int status, const void *bytes, size_t n);
 
 /* Copies a block into the cache, unless it is empty, already cached, or being fetched. */
-void block_put(struct content *content, const struct cid *cid, const uint8_t *p, size_t n);
+void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Copies a block of a newly built version into the cache, and evicts other blocks if the cache is
  * too large. Do not call it from a task. */
-void block_put_built(struct content *content, const struct cid *cid, const uint8_t *p, size_t n);
+void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Returns whether the bytes of the block are in the cache, so that block_get will not wait. */
 bool block_is_cached(struct content *content, const struct cid *cid);

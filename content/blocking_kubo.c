@@ -11,9 +11,9 @@
 #define TIMEOUT_MS 60000
 
 /* Cancels the running request at shutdown, or if Kubo runs out of disk space while it pins. */
-static void on_tick(uv_timer_t *t)
+static void on_tick(uv_timer_t *timer)
 {
-	struct blocking_kubo *kubo = container_of(t, struct blocking_kubo, tick);
+	struct blocking_kubo *kubo = container_of(timer, struct blocking_kubo, tick);
 
 	if (!kubo->call || kubo->ended)
 		return;
@@ -157,9 +157,9 @@ int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type)
 	return r < 0 ? err_sys(&kubo->error, r, "cannot ask Kubo") : 0;
 }
 
-int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *p, size_t n)
+int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size_t n)
 {
-	kubo->unsent = p;
+	kubo->unsent = data;
 	kubo->n_unsent = n;
 	if (!kubo->ended)
 		kubo_add_continue(kubo->call);

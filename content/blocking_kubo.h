@@ -59,7 +59,7 @@ int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, s
 int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type);
 
 /* Sends the next @n bytes of the import's request body. */
-int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *p, size_t n);
+int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size_t n);
 
 /* Completes the import, or aborts it if @cancels is set, and waits for its result. */
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);

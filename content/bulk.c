@@ -33,11 +33,11 @@ struct bulk {
 };
 
 /* Receives a part of the CAR file, caches its complete blocks, and resumes the waiting tasks. */
-static int on_part(void *arg, const void *p, size_t n)
+static int on_part(void *arg, const void *data, size_t n)
 {
 	struct bulk *bulk = arg;
 	struct content *content = bulk->content;
-	int r = (bulk->bytes += n) > 2 * BULK_BYTES ? -EFBIG : buf_append(&bulk->rest, p, n);
+	int r = (bulk->bytes += n) > 2 * BULK_BYTES ? -EFBIG : buf_append(&bulk->rest, data, n);
 	struct pb_reader car = pb_reader_of(bulk->rest.data, bulk->rest.len);
 	struct car_block block;
 

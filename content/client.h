@@ -199,8 +199,8 @@ struct client_upload {
 /* Checks that the upload's name may be written, and creates the temporary file. */
 int client_upload_begin(struct client *client, struct client_upload *upload);
 
-/* Appends the @n bytes at @p to the temporary file. */
-int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
+/* Appends the @n bytes at @data to the temporary file. */
+int client_upload_append(struct client *client, struct client_upload *upload, const void *data,
 			 size_t n);
 
 /* Sets the file's modification time unless @mtime_ns is NULL, and gives the file its final name. */

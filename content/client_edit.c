@@ -364,14 +364,14 @@ static int write_bytes(struct content_task *task, void *arg)
 	return content_write(task, args->open, args->offset, args->data, args->size);
 }
 
-int client_upload_append(struct client *client, struct client_upload *upload, const void *p,
+int client_upload_append(struct client *client, struct client_upload *upload, const void *data,
 			 size_t n)
 {
 	for (size_t done = 0; done < n;) {
 		const size_t part = n - done < WRITE_BYTES_MAX ? n - done : WRITE_BYTES_MAX;
 		struct write_args args = { .open = upload->open,
 					   .offset = upload->size,
-					   .data = (const uint8_t *)p + done,
+					   .data = (const uint8_t *)data + done,
 					   .size = part };
 		struct client_call call = { .task.node = upload->open->node,
 					    .work = write_bytes,

@@ -144,7 +144,7 @@ static int list(void *arg, struct buf *ret)
 /* ---- segments ---- */
 
 /* A log can have thousands of files, and several threads read them. So each read opens its file. */
-static ssize_t read_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *p,
+static ssize_t read_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *data,
 			 size_t n)
 {
 	const int fd = open_file(arg, segment, file, O_RDONLY);
@@ -153,15 +153,15 @@ static ssize_t read_file(void *arg, uint32_t segment, enum redo_file file, uint6
 	if (fd < 0)
 		return fd;
 	while (part > 0 && (size_t)done < n) {
-		part = pread(fd, (char *)p + done, n - (size_t)done, (off_t)at + done);
+		part = pread(fd, (char *)data + done, n - (size_t)done, (off_t)at + done);
 		done = part < 0 ? -errno : done + part;
 	}
 	close(fd);
 	return done;
 }
 
-static int write_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at, const void *p,
-		      size_t n)
+static int write_file(void *arg, uint32_t segment, enum redo_file file, uint64_t at,
+		      const void *data, size_t n)
 {
 	struct segments *segments = arg;
 
@@ -177,8 +177,8 @@ static int write_file(void *arg, uint32_t segment, enum redo_file file, uint64_t
 		segments->has_new_names = true;
 	}
 	for (size_t done = 0; done < n;) {
-		const ssize_t part = pwrite(segments->fds[file], (const char *)p + done, n - done,
-					    (off_t)(at + done));
+		const ssize_t part = pwrite(segments->fds[file], (const char *)data + done,
+					    n - done, (off_t)(at + done));
 
 		if (part <= 0)
 			return part < 0 ? -errno : -ENOSPC;

@@ -60,10 +60,10 @@ static int send_out(struct upload *upload)
 	return r;
 }
 
-static int put_in_car(void *arg, const struct cid *cid, const void *p, size_t n)
+static int put_in_car(void *arg, const struct cid *cid, const void *data, size_t n)
 {
 	struct upload *upload = arg;
-	const int r = car_put_block(&upload->out, cid, p, n);
+	const int r = car_put_block(&upload->out, cid, data, n);
 
 	if (r < 0 || upload->out.len < (upload->is_running ? PART_BYTES : UPLOAD_FIRST_BYTES))
 		return r;
@@ -91,13 +91,13 @@ static int add_entry(struct upload *upload, const struct cid *cid, size_t n)
 	return buf_append(&upload->entries, &entry, sizeof(entry));
 }
 
-int upload_block(struct upload *upload, const struct cid *cid, const void *p, size_t n)
+int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n)
 {
 	int r = upload->entries.len == 0 ? begin(upload) : 0;
 
 	if (r == 0)
 		r = add_entry(upload, cid, n);
-	return r < 0 ? r : put_in_car(upload, cid, p, n);
+	return r < 0 ? r : put_in_car(upload, cid, data, n);
 }
 
 /* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. Returns 1

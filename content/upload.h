@@ -26,7 +26,7 @@ struct upload {
 };
 
 /* Adds the block @cid with its @n bytes to the upload. Returns 0 or -errno. */
-int upload_block(struct upload *upload, const struct cid *cid, const void *p, size_t n);
+int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
 /* Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
  * they are on Kubo's disk. Returns 1 with the hold in @ret, which the caller must release through

@@ -42,11 +42,11 @@ static bool has_name(enum item_kind kind)
 	return kind == ITEM_ENTRY || kind == ITEM_NAME || kind == ITEM_LINEAGE;
 }
 
-static uint8_t *put_bytes(uint8_t *to, const void *p, size_t n)
+static uint8_t *put_bytes(uint8_t *to, const void *data, size_t n)
 {
 	to += varint_put(to, n);
 	if (n > 0)
-		memcpy(to, p, n);
+		memcpy(to, data, n);
 	return to + n;
 }
 
@@ -136,9 +136,9 @@ int record_next(struct pb_reader *records, struct record *ret)
 
 /* ---- batches ---- */
 
-uint64_t batch_checksum(const void *p, size_t n)
+uint64_t batch_checksum(const void *data, size_t n)
 {
-	return unixfs_hash(p, n);
+	return unixfs_hash(data, n);
 }
 
 static uint64_t checksum_of_batch(const uint8_t *batch, size_t records)

@@ -52,7 +52,7 @@ struct segment_head segment_head_new(void);
 uint32_t segment_format(const uint8_t *file, size_t n);
 
 /* Returns the checksum of @n bytes, as the header of a batch stores it. */
-uint64_t batch_checksum(const void *p, size_t n);
+uint64_t batch_checksum(const void *data, size_t n);
 
 /* Completes an encoded batch: writes @head, with the magic number and the checksum, to the start of
  * @batch. The buffer has room for the header there, followed by the records. */

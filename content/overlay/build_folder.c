@@ -331,15 +331,15 @@ static int merge(struct folder *folder, struct buf *entries, struct buf *merged)
 {
 	struct folder_edit *old = (struct folder_edit *)(void *)entries->data;
 	const size_t n_old = entries->len / sizeof(*old);
-	size_t i = 0, k = 0;
+	size_t i = 0, j = 0;
 	int r = 0;
 
 	if (n_old > 1)
 		qsort(old, n_old, sizeof(*old), compare_entries);
-	while (r == 0 && (i < n_old || k < folder->n_edits)) {
-		const bool is_edit = k < folder->n_edits &&
-				     (i == n_old || compare_edits(&folder->edits[k], &old[i]) <= 0);
-		const struct folder_edit *next = is_edit ? &folder->edits[k++] : &old[i];
+	while (r == 0 && (i < n_old || j < folder->n_edits)) {
+		const bool is_edit = j < folder->n_edits &&
+				     (i == n_old || compare_edits(&folder->edits[j], &old[i]) <= 0);
+		const struct folder_edit *next = is_edit ? &folder->edits[j++] : &old[i];
 		struct unixfs_entry was = { .cid_len = 0 };
 
 		if (i < n_old && compare_edits(next, &old[i]) == 0)

@@ -217,8 +217,8 @@ static void note_failure(struct overlay *overlay, struct overlay_file *file, uin
 	redo_commit(&overlay->log, NULL, 0);
 }
 
-int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off, const void *p,
-		  size_t n)
+int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off,
+		  const void *data, size_t n)
 {
 	const bool repairs = file->failed && file->failed_at - off < n;
 	struct inode inode;
@@ -242,7 +242,7 @@ int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t o
 	note_new_bytes(overlay, &inode);
 	if (repairs && inode.draft.flaw == DRAFT_CUT)
 		inode.draft.flaw = DRAFT_SOUND;
-	r = end_edit(overlay, file->node, &inode, p, n);
+	r = end_edit(overlay, file->node, &inode, data, n);
 	if (r < 0)
 		goto fail;
 

@@ -43,11 +43,11 @@ int overlay_import_inode(struct overlay *overlay, struct inode *inode)
 }
 
 int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
-			 const void *p, size_t n)
+			 const void *data, size_t n)
 {
 	redo_begin(&overlay->log);
 	redo_put_data(&overlay->log, inode->content, off, n);
-	return overlay_commit(overlay, p, n);
+	return overlay_commit(overlay, data, n);
 }
 
 int overlay_import_end(struct overlay *overlay, const char *name)

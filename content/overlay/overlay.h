@@ -275,8 +275,8 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 
 /* Writes @n bytes, at most BATCH_DATA_MAX, at the offset @off, as one batch of the log. Does not
  * sync. Returns 0 if all bytes were written; otherwise none were. */
-int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off, const void *p,
-		  size_t n);
+int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off,
+		  const void *data, size_t n);
 
 /* Implements fallocate(2) for @n bytes at @off. With @zeroes, it replaces the range by zeros. With
  * @extends, it grows the file to the end of the range. */
@@ -340,7 +340,7 @@ int overlay_import_inode(struct overlay *overlay, struct inode *inode);
 
 /* Writes @n bytes at the offset @off of an imported file, without changing its attributes. */
 int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
-			 const void *p, size_t n);
+			 const void *data, size_t n);
 
 /* Completes the import of @name by clearing name_state.converted. */
 int overlay_import_end(struct overlay *overlay, const char *name);

@@ -93,19 +93,19 @@ static int add_step(struct overlay *overlay, uint64_t number, const struct cid *
 
 static int compare_entries(struct overlay *overlay, struct step folder, struct buf *steps)
 {
-	struct place old = folder.to, was, is;
+	struct place old = folder.to, before, after;
 	struct inode inode;
 
 	if (!inode_find(overlay->log.map, ITEM_INODE, folder.number, &inode))
 		return CONFLICT;
 	cid_copy(&old.cid, &inode.base.cid);
 	map_each (item, overlay->log.map, ITEM_ENTRY, folder.number) {
-		int r = find_in(overlay, &old, item->name, &was);
+		int r = find_in(overlay, &old, item->name, &before);
 
 		if (r == 0)
-			r = find_in(overlay, &folder.to, item->name, &is);
-		if (r == 0 && !cid_equal(&was.cid, &is.cid))
-			r = add_step(overlay, entry_of(item).child, &was.cid, &is, steps);
+			r = find_in(overlay, &folder.to, item->name, &after);
+		if (r == 0 && !cid_equal(&before.cid, &after.cid))
+			r = add_step(overlay, entry_of(item).child, &before.cid, &after, steps);
 		if (r != 0)
 			return r;
 	}

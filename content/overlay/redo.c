@@ -466,17 +466,18 @@ void redo_release_snapshot(struct redo_snapshot *snapshot)
 	snapshot->map = NULL;
 }
 
-int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *p, size_t n)
+int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *data,
+	      size_t n)
 {
 	ssize_t found;
 
 	assert(off >= extent->start && n <= extent->end - off);
 	if (extent->segment == 0) {
-		memset(p, 0, n);
+		memset(data, 0, n);
 		return 0;
 	}
 	found = log->disk->read(log->arg, extent->segment, REDO_DATA,
-				extent->at + (off - extent->start), p, n);
+				extent->at + (off - extent->start), data, n);
 	if (found < 0 && found != -ENOENT)
 		return (int)found;
 	return found == (ssize_t)n ? 0 : -EIO;

@@ -37,12 +37,12 @@ struct redo_disk {
 	/* Reads @n bytes at the offset @at. Any thread may call it, without the lock. Returns the
 	 * number of bytes, which is lower only at the end of the file, or -errno; -ENOENT if the
 	 * file is missing. */
-	ssize_t (*read)(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *p,
+	ssize_t (*read)(void *arg, uint32_t segment, enum redo_file file, uint64_t at, void *data,
 			size_t n);
 
 	/* Writes @n bytes at the offset @at, and creates the file if it is missing. */
-	int (*write)(void *arg, uint32_t segment, enum redo_file file, uint64_t at, const void *p,
-		     size_t n);
+	int (*write)(void *arg, uint32_t segment, enum redo_file file, uint64_t at,
+		     const void *data, size_t n);
 
 	/* Cuts a file to @size bytes. A missing file is no error. */
 	int (*truncate)(void *arg, uint32_t segment, enum redo_file file, uint64_t size);
@@ -197,7 +197,8 @@ void redo_release_snapshot(struct redo_snapshot *snapshot);
 
 /* Reads @n bytes of @extent, starting at the file offset @off. Any thread may call it without the
  * lock if a snapshot has the extent. Returns 0 or -errno; -EIO if the bytes are missing. */
-int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *p, size_t n);
+int redo_read(const struct redo *log, const struct extent *extent, uint64_t off, void *data,
+	      size_t n);
 
 /* Makes all committed batches durable. May release the lock. Returns 0 or -errno. */
 int redo_sync(struct redo *log);

@@ -118,8 +118,8 @@ struct replay {
 };
 
 /* Returns whether the bytes include a zeroed sector, which is how a file system shows an unwritten
- * one. @at is the file offset of @p. */
-static bool looks_unwritten(const uint8_t *p, size_t n, size_t at)
+ * one. @at is the file offset of @data. */
+static bool looks_unwritten(const uint8_t *data, size_t n, size_t at)
 {
 	bool is_zeros = true; /* the present sector so far */
 
@@ -129,7 +129,7 @@ static bool looks_unwritten(const uint8_t *p, size_t n, size_t at)
 				return true;
 			is_zeros = true;
 		}
-		is_zeros &= p[i] == 0;
+		is_zeros &= data[i] == 0;
 	}
 	return is_zeros;
 }
@@ -166,14 +166,14 @@ static uint64_t first_inode(struct pb_reader records)
 
 /* Each record has the number of its inode in eight bytes, which often survive in a damaged
  * batch. */
-static void suspect_numbers_in(const struct replay *replay, const uint8_t *p, size_t n)
+static void suspect_numbers_in(const struct replay *replay, const uint8_t *data, size_t n)
 {
 	uint64_t number;
 
 	for (size_t i = 1; i + sizeof(number) <= n && i < SEARCHED_BYTES_MAX; i++) {
-		if (p[i - 1] != ITEM_INODE)
+		if (data[i - 1] != ITEM_INODE)
 			continue;
-		memcpy(&number, p + i, sizeof(number));
+		memcpy(&number, data + i, sizeof(number));
 		replay->damage->suspect(replay->damage->arg, number);
 	}
 }

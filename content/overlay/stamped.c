@@ -283,28 +283,28 @@ static int compare_pair(struct comparison *comparison, const struct folder_block
 static int compare_blocks(struct comparison *comparison, struct folder_block *a,
 			  struct folder_block *b)
 {
-	size_t i = 0, k = 0;
+	size_t i = 0, j = 0;
 	int r = 0;
 
 	if (!a || !b || a->shard_bits != b->shard_bits) {
 		r = list_block(comparison, 0, a);
 		return r < 0 ? r : list_block(comparison, 1, b);
 	}
-	while (r == 0 && (i < a->n || k < b->n)) {
-		int order = (i == a->n) - (k == b->n);
+	while (r == 0 && (i < a->n || j < b->n)) {
+		int order = (i == a->n) - (j == b->n);
 
 		if (order == 0) {
 			const struct entry_name key_a = key_of(a, &a->links[i]);
-			const struct entry_name key_b = key_of(b, &b->links[k]);
+			const struct entry_name key_b = key_of(b, &b->links[j]);
 
 			order = compare_names(&key_a, &key_b);
 		}
 		if (order < 0)
 			r = list_link(comparison, 0, a, &a->links[i++]);
 		else if (order > 0)
-			r = list_link(comparison, 1, b, &b->links[k++]);
+			r = list_link(comparison, 1, b, &b->links[j++]);
 		else
-			r = compare_pair(comparison, a, &a->links[i++], b, &b->links[k++]);
+			r = compare_pair(comparison, a, &a->links[i++], b, &b->links[j++]);
 	}
 	return r;
 }
