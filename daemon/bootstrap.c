@@ -7,25 +7,27 @@
 #include "cluster/members/newcomer.h"
 #include "util/path.h"
 
-static int read_addresses(const struct options *o, struct config *config, struct bootstrap *ret,
-			  struct err *e)
+static int read_addresses(const struct options *options, struct config *config,
+			  struct bootstrap *ret, struct err *e)
 {
 	struct multiaddrs *known = &config->cluster.peer_addresses;
-	struct multiaddr *v = reallocarray(known->v, known->n + o->n_bootstrap + 1, sizeof(*v));
+	struct multiaddr *addresses =
+	    reallocarray(known->v, known->n + options->n_bootstrap + 1, sizeof(*addresses));
 
-	if (v)
-		known->v = v;
-	ret->peers = calloc(o->n_bootstrap + 1, sizeof(*ret->peers)); /* One is for the inviter. */
-	if (!v || !ret->peers)
+	if (addresses)
+		known->v = addresses;
+	/* The extra element is for the inviter. */
+	ret->peers = calloc(options->n_bootstrap + 1, sizeof(*ret->peers));
+	if (!addresses || !ret->peers)
 		return err_sys(e, -ENOMEM, "--bootstrap");
-	for (size_t i = 0; i < o->n_bootstrap; i++) {
-		const char *text = o->bootstrap[i];
-		struct multiaddr *a = &known->v[known->n];
+	for (size_t i = 0; i < options->n_bootstrap; i++) {
+		const char *text = options->bootstrap[i];
+		struct multiaddr *address = &known->v[known->n];
 
-		if (multiaddr_parse(text, strlen(text), a, e) < 0)
+		if (multiaddr_parse(text, strlen(text), address, e) < 0)
 			return err_wrap(e, -EINVAL, "--bootstrap");
 		known->n++;
-		if (multiaddr_peerid(a, &ret->peers[ret->n]) < 0)
+		if (multiaddr_peerid(address, &ret->peers[ret->n]) < 0)
 			return err_set(e, -EINVAL,
 				       "--bootstrap %s: must end in /p2p/ and the peer's ID", text);
 		/* All peers may be started with the same address, also the peer that has it. */
@@ -61,14 +63,14 @@ static bool find_inviter(const char *config_folder, struct peerid *ret)
 	return found;
 }
 
-int bootstrap_read(const struct options *o, struct config *config, struct bootstrap *ret,
+int bootstrap_read(const struct options *options, struct config *config, struct bootstrap *ret,
 		   struct err *e)
 {
-	int r = read_addresses(o, config, ret, e);
+	int r = read_addresses(options, config, ret, e);
 
 	ret->n_trusted_before = config->crdt.trusted_peers.n;
 	if (r == 0)
-		r = trust(&config->crdt, ret->peers, o->no_trust ? 0 : ret->n, e);
+		r = trust(&config->crdt, ret->peers, options->no_trust ? 0 : ret->n, e);
 	if (r < 0)
 		return r;
 	ret->is_invited = ret->n == 0 && find_inviter(config->folder, ret->peers);

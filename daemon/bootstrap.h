@@ -23,8 +23,8 @@ struct bootstrap {
 };
 
 /* Fills @ret, which must be zeroed. Like ipfs-cluster-service, it adds the peers of --bootstrap to
- * the addresses in @config, and to its trusted peers unless o->no_trust is set. No file changes.
- * The caller frees ret->peers, also after an error. Returns 0, -EINVAL for an invalid address, or
- * -ENOMEM. */
-int bootstrap_read(const struct options *o, struct config *config, struct bootstrap *ret,
+ * the addresses in @config, and to its trusted peers unless options->no_trust is set. No file
+ * changes. The caller frees ret->peers, also after an error. Returns 0, -EINVAL for an invalid
+ * address, or -ENOMEM. */
+int bootstrap_read(const struct options *options, struct config *config, struct bootstrap *ret,
 		   struct err *e);

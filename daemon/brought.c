@@ -37,12 +37,12 @@ static int rename_durably(const char *folder, const char *from, const char *to)
 static int write_dump(struct store *store, const char *folder)
 {
 	const int fd = path_open_new(path_in(folder, PARTIAL_DUMP).s, O_WRONLY, 0600);
-	struct store_txn *t;
-	int r = fd < 0 ? fd : store_read(store, &t);
+	struct store_txn *txn;
+	int r = fd < 0 ? fd : store_read(store, &txn);
 
 	if (r == 0) {
-		r = export_write(t, fd, NULL);
-		store_read_end(t);
+		r = export_write(txn, fd, NULL);
+		store_read_end(txn);
 	}
 	if (r == 0 && fsync(fd) < 0)
 		r = -errno;

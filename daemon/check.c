@@ -121,58 +121,59 @@ static int check_files(const char *config, const char *data, struct err *e)
 }
 
 /* In the order of a start, which writes also with -o ro, except offline in read-only folders. */
-static int check_data(const struct options *o, const struct config *c, const char *data,
+static int check_data(const struct options *options, const struct config *config, const char *data,
 		      const char *raft, struct err *e)
 {
 	const struct path store = path_in(data, "data.mdb");
-	int r = o->read_only ? 0 : folders_check(c->folder, data, raft, e);
+	int r = options->read_only ? 0 : folders_check(config->folder, data, raft, e);
 
 #ifdef WITHOUT_RAFT
-	if (r == 0 && c->consensus == CONFIG_RAFT)
+	if (r == 0 && config->consensus == CONFIG_RAFT)
 		r = err_set(e, -ENOTSUP,
 			    "this pinfs was built without raft: replace consensus.raft by "
 			    "consensus.crdt in service.json");
 #endif
 	if (r < 0)
 		return r;
-	r = can_make(c->folder, e);
+	r = can_make(config->folder, e);
 	if (r == 0)
 		r = can_make(data, e);
-	if (o->read_only && o->offline && (r == -EROFS || r == -EACCES || r == -EPERM))
+	if (options->read_only && options->offline && (r == -EROFS || r == -EACCES || r == -EPERM))
 		return access(store.s, R_OK) < 0 ? err_sys(e, -errno, "%s", store.s) : 0;
 	if (r == 0)
-		r = check_files(c->folder, data, e);
-	return r == 0 && c->consensus == CONFIG_RAFT ? can_make(raft, e) : r;
+		r = check_files(config->folder, data, e);
+	return r == 0 && config->consensus == CONFIG_RAFT ? can_make(raft, e) : r;
 }
 
 /* Reads a store of ipfs-cluster-service as a start does that takes it over. 1; 0: it has no pins.
  */
-static int look(const struct options *o, const struct config *c, const char *folder, struct err *e)
+static int look(const struct options *options, const struct config *config, const char *folder,
+		struct err *e)
 {
 	const struct gostore from = { .folder = folder,
-				      .prefix = c->crdt.datastore_namespace,
-				      .salvage = o->salvage };
+				      .prefix = config->crdt.datastore_namespace,
+				      .salvage = options->salvage };
 	struct go_raft raft;
 	int r;
 
-	if (c->consensus != CONFIG_RAFT)
+	if (config->consensus != CONFIG_RAFT)
 		return go_take_look(&from, e);
-	r = go_raft_open(c, o->salvage, &raft, e);
+	r = go_raft_open(config, options->salvage, &raft, e);
 	go_raft_close(&raft);
 	return r < 0 ? r : 1;
 }
 
-/* Says what a start does with a store of ipfs-cluster-service. @s: NULL: a start creates it. */
-static bool check_go_store(const struct options *o, const struct config *c, struct store *s,
-			   struct err *e)
+/* Says what a start does with a store of ipfs-cluster-service. @store: NULL: a start creates it. */
+static bool check_go_store(const struct options *options, const struct config *config,
+			   struct store *store, struct err *e)
 {
 	char text[PATH_MAX + 32] = "";
 	struct go_plan plan;
-	int r = go_store_plan(c, o, s, &plan, e);
+	int r = go_store_plan(config, options, store, &plan, e);
 	bool good = true;
 
 	if (r == GO_STORE_TAKE) {
-		r = look(o, c, plan.folder, e);
+		r = look(options, config, plan.folder, e);
 		snprintf(text, sizeof(text), r > 0 ? "a start takes over %s" : "%s has no pins",
 			 plan.folder);
 	}
@@ -184,22 +185,23 @@ static bool check_go_store(const struct options *o, const struct config *c, stru
 
 /* Opens the store as a start does, but writes nothing. A start creates an empty one. *ret_old:
  * whether that of ipfs-cluster-service prevents no start. */
-static int check_store(const struct options *o, const struct config *c, const char *data,
+static int check_store(const struct options *options, const struct config *config, const char *data,
 		       bool *ret_old, struct err *e)
 {
-	const struct store_options so = {
-		.folder = data, .map_size = c->store.map_size, .max_readers = 1, .read_only = true
-	};
+	const struct store_options store_options = { .folder = data,
+						     .map_size = config->store.map_size,
+						     .max_readers = 1,
+						     .read_only = true };
 	struct store *store = NULL;
 	struct stat st;
 	bool empty = stat(path_in(data, "data.mdb").s, &st) == 0 && st.st_size == 0;
 	int r;
 
 	fflush(stdout); /* a disk that fails ends the process here */
-	r = empty ? 0 : store_open(&so, NULL, &store, e);
+	r = empty ? 0 : store_open(&store_options, NULL, &store, e);
 	if (r == 0 || r == -ENOENT) {
 		*e = (struct err){ 0 };
-		*ret_old = check_go_store(o, c, store, e);
+		*ret_old = check_go_store(options, config, store, e);
 		r = 0;
 	}
 	unstored_each(data, store, warn_of_files, NULL);
@@ -209,22 +211,22 @@ static int check_store(const struct options *o, const struct config *c, const ch
 
 /* ---- the mount ---- */
 
-static int check_mount(const struct options *o, const struct config *c, struct err *e)
+static int check_mount(const struct options *options, const struct config *config, struct err *e)
 {
-	const struct fs_config fc = options_fs_config(o, c);
-	const struct fs_options fo = { .config = &fc,
-				       .fuse_options = (const char *)o->fuse.data,
-				       .peername = c->cluster.peername };
+	const struct fs_config fs_config = options_fs_config(options, config);
+	const struct fs_options fs_options = { .config = &fs_config,
+					       .fuse_options = (const char *)options->fuse.data,
+					       .peername = config->cluster.peername };
 	struct rights rights;
-	int r = fs_check_options(&fo, e);
+	int r = fs_check_options(&fs_options, e);
 
 	if (r == 0)
-		r = fs_check_allow_other(&fo, e);
-	return r == 0 ? fs_find_rights(&fo, &rights, e) : r;
+		r = fs_check_allow_other(&fs_options, e);
+	return r == 0 ? fs_find_rights(&fs_options, &rights, e) : r;
 }
 
 /* Checks the mount point, which a start creates if it is missing. */
-static int check_mountpoint(const char *path, const struct config *c, const char *data,
+static int check_mountpoint(const char *path, const struct config *config, const char *data,
 			    const char *raft, struct err *e)
 {
 	char absolute[PATH_MAX];
@@ -233,7 +235,7 @@ static int check_mountpoint(const char *path, const struct config *c, const char
 
 	if (stat(path, &st) < 0 && errno == ENOENT) {
 		r = mountpoint_resolve(path, absolute, e);
-		return r < 0 ? r : folders_check_apart(absolute, c->folder, data, raft, e);
+		return r < 0 ? r : folders_check_apart(absolute, config->folder, data, raft, e);
 	}
 	r = fs_check_mountpoint(path, e);
 	if (r != 0 || !realpath(path, absolute))
@@ -243,17 +245,17 @@ static int check_mountpoint(const char *path, const struct config *c, const char
 	/* fusermount3 requires write permission, which a start gives to the owner */
 	if (access(path, W_OK) < 0 && (errno != EACCES || st.st_uid != geteuid()))
 		return err_sys(e, -errno, "%s", path);
-	return folders_check_apart(absolute, c->folder, data, raft, e);
+	return folders_check_apart(absolute, config->folder, data, raft, e);
 }
 
-static bool check_where(const struct options *o, const struct config *c, const char *data,
-			const char *raft, struct err *e)
+static bool check_where(const struct options *options, const struct config *config,
+			const char *data, const char *raft, struct err *e)
 {
-	const char *home = getenv("HOME"), *given = o->mountpoint;
+	const char *home = getenv("HOME"), *given = options->mountpoint;
 	char *by_default = given || !home ? NULL : path_join(home, "pinfs");
 	const char *path = given ? given : by_default;
 	bool good =
-	    !path || verdict(check_mountpoint(path, c, data, raft, e), "mount point", path, e);
+	    !path || verdict(check_mountpoint(path, config, data, raft, e), "mount point", path, e);
 
 	free(by_default);
 	return good;
@@ -261,62 +263,63 @@ static bool check_where(const struct options *o, const struct config *c, const c
 
 /* ---- all checks ---- */
 
-static bool check_start(const struct options *o, const struct config *c, const char *data,
-			const char *raft, struct err *e)
+static bool check_start(const struct options *options, const struct config *config,
+			const char *data, const char *raft, struct err *e)
 {
-	pid_t pid = lockfile_holder(c->folder);
+	pid_t pid = lockfile_holder(config->folder);
 	char text[64] = "running";
-	int r = check_data(o, c, data, raft, e);
+	int r = check_data(options, config, data, raft, e);
 	bool good, old = true;
 
 	if (r == 0 && pid == 0)
-		r = check_store(o, c, data, &old, e);
+		r = check_store(options, config, data, &old, e);
 	good = verdict(r, "data folder", data, e) && old;
 	if (pid > 0)
 		snprintf(text, sizeof(text), "the peer is running as process %ld", (long)pid);
 	if (pid != 0)
 		line("ok", "in use", text);
-	else if (!o->offline)
-		good &= verdict(probe_ports(c, e), "ports", "", e);
-	if (!o->no_mount)
-		good &= verdict(check_mount(o, c, e), "mount options", "", e);
-	if (pid == 0 && !o->no_mount)
-		good &= check_where(o, c, data, raft, e);
+	else if (!options->offline)
+		good &= verdict(probe_ports(config, e), "ports", "", e);
+	if (!options->no_mount)
+		good &= verdict(check_mount(options, config, e), "mount options", "", e);
+	if (pid == 0 && !options->no_mount)
+		good &= check_where(options, config, data, raft, e);
 	return good;
 }
 
-static bool check_all(const struct options *o, const struct config *c, struct err *e)
+static bool check_all(const struct options *options, const struct config *config, struct err *e)
 {
-	char *data = config_resolve_folder(c, c->store.folder), *raft = go_raft_own_folder(c);
+	char *data = config_resolve_folder(config, config->store.folder),
+	     *raft = go_raft_own_folder(config);
 	struct kubo_answer kubo;
 	bool good = data && raft;
 
-	line("ok", "configuration", c->folder);
-	line("ok", "identity", peerid_text(&c->identity.id).s);
-	warnings_each(o, c, warn, NULL);
-	good &= o->no_mount || check_fuse();
+	line("ok", "configuration", config->folder);
+	line("ok", "identity", peerid_text(&config->identity.id).s);
+	warnings_each(options, config, warn, NULL);
+	good &= options->no_mount || check_fuse();
 	if (data && raft)
-		good &= check_start(o, c, data, raft, e);
-	probe_kubo(&c->kubo, &kubo);
+		good &= check_start(options, config, data, raft, e);
+	probe_kubo(&config->kubo, &kubo);
 	line(kubo.up ? "ok" : "BAD", "Kubo", kubo.text);
 	free(data);
 	free(raft);
 	return good && kubo.up;
 }
 
-int daemon_check(const struct options *o, struct err *e)
+int daemon_check(const struct options *options, struct err *e)
 {
-	struct config *c;
+	struct config *config;
 	bool good;
 	int r;
 
-	r = config_load(o->config, &c, e);
+	r = config_load(options->config, &config, e);
 	if (r < 0) {
 		line("BAD", "configuration", e->msg);
 		return r == -EINVAL ? EXIT_CONFIG : EXIT_RUNTIME;
 	}
-	good = check_all(o, c, e);
-	config_free(c);
+	good = check_all(options, config, e);
+	config_free(config);
 	e->code = 0;
 	return good ? EXIT_OK : EXIT_RUNTIME;
 }

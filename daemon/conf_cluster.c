@@ -86,10 +86,10 @@ static const struct conf_key keys[] = {
 
 static int conf_cluster_check(void *conf, struct err *e)
 {
-	struct cluster_config *c = conf;
-	int32_t min = c->replication_factor_min, max = c->replication_factor_max;
+	struct cluster_config *config = conf;
+	int32_t min = config->replication_factor_min, max = config->replication_factor_max;
 
-	if (c->connmgr.low_water > c->connmgr.high_water)
+	if (config->connmgr.low_water > config->connmgr.high_water)
 		return err_set(e, -EINVAL,
 			       "connection_manager.low_water: must not be greater than "
 			       "high_water");
@@ -101,7 +101,7 @@ static int conf_cluster_check(void *conf, struct err *e)
 		return err_set(e, -EINVAL,
 			       "replication_factor_min: must not be larger than "
 			       "replication_factor_max");
-	if (c->pin_only_on_trusted_peers && c->pin_only_on_untrusted_peers)
+	if (config->pin_only_on_trusted_peers && config->pin_only_on_untrusted_peers)
 		return err_set(e, -EINVAL,
 			       "pin_only_on_trusted_peers: must be false when "
 			       "pin_only_on_untrusted_peers is true");

@@ -36,15 +36,15 @@ static const struct conf_key crdt_keys[] = {
 
 static int crdt_check(void *conf, struct err *e)
 {
-	struct crdt_config *c = conf;
+	struct crdt_config *config = conf;
 	size_t i;
 
-	for (i = 0; i < c->trusted_peers.n; i++) {
-		if (c->trusted_peers.v[i].len == 0)
-			c->trust_all = true;
+	for (i = 0; i < config->trusted_peers.n; i++) {
+		if (config->trusted_peers.v[i].len == 0)
+			config->trust_all = true;
 	}
-	if (c->trust_all)
-		c->trusted_peers.n = 0;
+	if (config->trust_all)
+		config->trusted_peers.n = 0;
 	return 0;
 }
 
@@ -89,18 +89,18 @@ static const struct conf_key raft_keys[] = {
 
 static int raft_check(void *conf, struct err *e)
 {
-	struct raft_config *c = conf;
+	struct raft_config *config = conf;
 	size_t i, n = 0;
 
-	for (i = 0; i < c->init_peerset.n; i++) { /* "*" is not a peer */
-		if (c->init_peerset.v[i].len > 0)
-			c->init_peerset.v[n++] = c->init_peerset.v[i];
+	for (i = 0; i < config->init_peerset.n; i++) { /* "*" is not a peer */
+		if (config->init_peerset.v[i].len > 0)
+			config->init_peerset.v[n++] = config->init_peerset.v[i];
 	}
-	c->init_peerset.n = n;
-	if (c->leader_lease_timeout_ms > c->heartbeat_timeout_ms)
+	config->init_peerset.n = n;
+	if (config->leader_lease_timeout_ms > config->heartbeat_timeout_ms)
 		return err_set(e, -EINVAL,
 			       "leader_lease_timeout: must not be longer than heartbeat_timeout");
-	if (c->election_timeout_ms < c->heartbeat_timeout_ms)
+	if (config->election_timeout_ms < config->heartbeat_timeout_ms)
 		return err_set(e, -EINVAL,
 			       "election_timeout: must not be shorter than heartbeat_timeout");
 	return 0;

@@ -6,20 +6,20 @@
 const struct conf_range conf_positive = { 1, INT64_MAX, "above 0" };
 const struct conf_range conf_not_negative = { 0, INT64_MAX, ">= 0" };
 
-static int parse_multiaddr(const char *s, void *ret, struct err *e)
+static int parse_multiaddr(const char *text, void *ret, struct err *e)
 {
-	return multiaddr_parse(s, strlen(s), ret, e);
+	return multiaddr_parse(text, strlen(text), ret, e);
 }
 
-static int parse_peerid(const char *s, void *ret, struct err *e)
+static int parse_peerid(const char *text, void *ret, struct err *e)
 {
 	struct err why = { 0 };
 
-	if (strcmp(s, "*") == 0) {
+	if (strcmp(text, "*") == 0) {
 		memset(ret, 0, sizeof(struct peerid));
 		return 0;
 	}
-	if (peerid_parse(s, strlen(s), ret, &why) == 0)
+	if (peerid_parse(text, strlen(text), ret, &why) == 0)
 		return 0;
 	return err_set(e, why.code,
 		       "%s. A name does not work here, because any peer can choose it: write the "
@@ -61,11 +61,11 @@ const struct conf_table conf_tables[] = {
 
 const struct conf_table *conf_table_find(const char *path)
 {
-	const struct conf_table *t;
+	const struct conf_table *table;
 
-	for (t = conf_tables; t->section; t++) {
-		if (strcmp(t->section->path, path) == 0)
-			return t;
+	for (table = conf_tables; table->section; table++) {
+		if (strcmp(table->section->path, path) == 0)
+			return table;
 	}
 	return NULL;
 }

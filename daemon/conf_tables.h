@@ -40,17 +40,16 @@ extern const struct conf_codec conf_multiaddr;
 extern const struct conf_codec conf_peerid;
 extern const struct conf_range conf_positive, conf_not_negative;
 
-/* Describes a key with the name @n, the type @t and the flags @f. Its value is validated, and only
- * kept in the JSON document. */
-#define KEY(n, t, f, ...)                                                                          \
+/* Describes the key named @key. Its value is validated, and only kept in the JSON document. */
+#define KEY(key, key_type, key_flags, ...)                                                         \
 	{                                                                                          \
-		.name = n, .type = t, .flags = (f), __VA_ARGS__                                    \
+		.name = key, .type = key_type, .flags = (key_flags), __VA_ARGS__                   \
 	}
-/* Describes a key like KEY, whose value is also stored in the member @m of struct @s. */
-#define FIELD(n, t, f, s, m, ...)                                                                  \
+/* Describes a key like KEY, whose value is also stored in @member of struct @owner. */
+#define FIELD(key, key_type, key_flags, owner, member, ...)                                        \
 	{                                                                                          \
-		.name = n, .type = t, .flags = CONF_STORED | (f), .offset = offsetof(struct s, m), \
-		__VA_ARGS__                                                                        \
+		.name = key, .type = key_type, .flags = CONF_STORED | (key_flags),                 \
+		.offset = offsetof(struct owner, member), __VA_ARGS__                              \
 	}
 /* Ends a table of keys. */
 #define NO_MORE_KEYS                                                                               \

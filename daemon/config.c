@@ -20,8 +20,9 @@ static bool is_group(const char *name)
 {
 	size_t n = strlen(name);
 
-	for (const struct conf_table *t = conf_tables; t->section; t++)
-		if (strncasecmp(t->section->path, name, n) == 0 && t->section->path[n] == '.')
+	for (const struct conf_table *table = conf_tables; table->section; table++)
+		if (strncasecmp(table->section->path, name, n) == 0 &&
+		    table->section->path[n] == '.')
 			return true;
 	return false;
 }
@@ -29,10 +30,10 @@ static bool is_group(const char *name)
 static int check_groups(json_t *in, const struct conf_source *src, struct err *e)
 {
 	const char *key;
-	json_t *v;
+	json_t *value;
 
-	json_object_foreach (in, key, v)
-		if (is_group(key) && !json_is_object(v) && !json_is_null(v))
+	json_object_foreach (in, key, value)
+		if (is_group(key) && !json_is_object(value) && !json_is_null(value))
 			return err_set(e, -EINVAL, "%s: %s: must be an object", src->file, key);
 	return 0;
 }
@@ -51,12 +52,12 @@ static void warn_of_unknown(json_t *in, const struct conf_source *src)
 {
 	static const char *const alone[] = { "source", "cluster", "fuse", "state" };
 	const char *key, *name;
-	json_t *v, *component;
+	json_t *value, *component;
 
-	json_object_foreach (in, key, v) {
+	json_object_foreach (in, key, value) {
 		bool known = is_group(key);
 
-		json_object_foreach (known ? v : NULL, name, component) {
+		json_object_foreach (known ? value : NULL, name, component) {
 			char path[CONF_NAME_MAX];
 
 			snprintf(path, sizeof(path), "%.32s.%.64s", key, name);
@@ -70,70 +71,70 @@ static void warn_of_unknown(json_t *in, const struct conf_source *src)
 	}
 }
 
-static int section_load(const struct conf_table *t, json_t *in, const struct conf_source *src,
-			struct config *c, struct err *e)
+static int section_load(const struct conf_table *table, json_t *in, const struct conf_source *src,
+			struct config *config, struct err *e)
 {
-	const struct conf_section *s = t->section;
-	json_t *section = config_doc_get(in, s->path), *doc = NULL;
+	const struct conf_section *schema = table->section;
+	json_t *section = config_doc_get(in, schema->path), *doc = NULL;
 	bool by_env = false, shown;
 	int r;
 
-	r = conf_normalize(s, section, src, &doc, &by_env, e);
+	r = conf_normalize(schema, section, src, &doc, &by_env, e);
 	if (r < 0)
 		return r;
-	if (s == &conf_cluster)
+	if (schema == &conf_cluster)
 		r = config_doc_peername(doc);
 	/* An HTTP interface runs only where the file has its section. */
-	shown = section || (by_env && t->base != CONF_NO_STRUCT && s != &conf_crdt &&
-			    s != &conf_raft && strncmp(s->path, "api.", 4) != 0);
+	shown = section || (by_env && table->base != CONF_NO_STRUCT && schema != &conf_crdt &&
+			    schema != &conf_raft && strncmp(schema->path, "api.", 4) != 0);
 	if (r == 0 && shown)
-		r = config_doc_put(c->doc, s->path, doc);
-	else if (r == 0 && s == &conf_balanced && /* older than tags, which its peers lack */
+		r = config_doc_put(config->doc, schema->path, doc);
+	else if (r == 0 && schema == &conf_balanced && /* older than tags, which its peers lack */
 		 json_object_set_new(doc, "allocate_by", json_pack("[s]", "freespace")) < 0)
 		r = -ENOMEM;
 	if (r < 0)
-		err_sys(e, r, "%s: %s", src->file, s->path);
-	else if (t->base != CONF_NO_STRUCT && (shown || s != &conf_numpin))
-		r = conf_store(s, doc, src, (char *)c + t->base, e);
+		err_sys(e, r, "%s: %s", src->file, schema->path);
+	else if (table->base != CONF_NO_STRUCT && (shown || schema != &conf_numpin))
+		r = conf_store(schema, doc, src, (char *)config + table->base, e);
 	json_decref(doc);
 	return r;
 }
 
-static int peerstore_path(struct config *c)
+static int peerstore_path(struct config *config)
 {
-	const char *name =
-	    *c->cluster.peerstore_file ? c->cluster.peerstore_file : CONFIG_PEERSTORE_FILE;
+	const char *name = *config->cluster.peerstore_file ? config->cluster.peerstore_file
+							   : CONFIG_PEERSTORE_FILE;
 
-	int r = home_expand(name, &c->peerstore, NULL);
+	int r = home_expand(name, &config->peerstore, NULL);
 
-	if (r < 0 || strcmp(c->peerstore, name) != 0)
+	if (r < 0 || strcmp(config->peerstore, name) != 0)
 		return r;
-	free(c->peerstore);
-	c->peerstore = path_join(c->folder ? c->folder : ".", name);
-	return c->peerstore ? 0 : -ENOMEM;
+	free(config->peerstore);
+	config->peerstore = path_join(config->folder ? config->folder : ".", name);
+	return config->peerstore ? 0 : -ENOMEM;
 }
 
 /* What follows from the presence of sections, and from several of them. */
-static void set_derived(json_t *in, struct config *c)
+static void set_derived(json_t *in, struct config *config)
 {
-	json_t *secret = json_object_get(json_object_get(c->doc, "cluster"), "secret");
+	json_t *secret = json_object_get(json_object_get(config->doc, "cluster"), "secret");
 
 	/* As in ipfs-cluster-service, an informer runs only if the file has its section. */
 	if (!config_doc_get(in, conf_disk.path))
-		c->informer.disk_ttl_ms = 0;
+		config->informer.disk_ttl_ms = 0;
 	if (!config_doc_get(in, conf_pinqueue.path))
-		c->informer.pinqueue_ttl_ms = 0;
+		config->informer.pinqueue_ttl_ms = 0;
 	if (!config_doc_get(in, conf_tags.path))
-		c->informer.tags_ttl_ms = 0;
-	c->restapi.enabled = config_doc_get(c->doc, conf_restapi.path);
-	c->pinsvcapi.enabled = config_doc_get(c->doc, conf_pinsvcapi.path);
-	c->ipfsproxy.enabled = config_doc_get(c->doc, conf_ipfsproxy.path);
+		config->informer.tags_ttl_ms = 0;
+	config->restapi.enabled = config_doc_get(config->doc, conf_restapi.path);
+	config->pinsvcapi.enabled = config_doc_get(config->doc, conf_pinsvcapi.path);
+	config->ipfsproxy.enabled = config_doc_get(config->doc, conf_ipfsproxy.path);
 	/* Look at the text, because 32 zero bytes are a valid secret. */
-	c->cluster.has_secret = json_string_length(secret) > 0;
-	if (c->consensus == CONFIG_RAFT) {
-		c->fs.backups_rotate = c->raft.backups_rotate;
+	config->cluster.has_secret = json_string_length(secret) > 0;
+	if (config->consensus == CONFIG_RAFT) {
+		config->fs.backups_rotate = config->raft.backups_rotate;
 		/* in raft mode, every peer that has the secret is trusted */
-		c->crdt.trust_all = true;
+		config->crdt.trust_all = true;
 	}
 }
 
@@ -164,16 +165,17 @@ static int check_whole(json_t *in, const struct conf_source *src, struct err *e)
 	return 0;
 }
 
-static int sections_load(json_t *in, const struct conf_source *src, struct config *c, struct err *e)
+static int sections_load(json_t *in, const struct conf_source *src, struct config *config,
+			 struct err *e)
 {
 	int r = src->lenient ? 0 : check_whole(in, src, e);
 
-	c->consensus = config_doc_get(in, conf_raft.path) ? CONFIG_RAFT : CONFIG_CRDT;
-	for (const struct conf_table *t = conf_tables; t->section && r == 0; t++)
-		r = section_load(t, in, src, c, e);
+	config->consensus = config_doc_get(in, conf_raft.path) ? CONFIG_RAFT : CONFIG_CRDT;
+	for (const struct conf_table *table = conf_tables; table->section && r == 0; table++)
+		r = section_load(table, in, src, config, e);
 	if (r < 0)
 		return r;
-	set_derived(in, c);
+	set_derived(in, config);
 	if (src->warn)
 		warn_of_unknown(in, src);
 	return 0;
@@ -182,29 +184,29 @@ static int sections_load(json_t *in, const struct conf_source *src, struct confi
 int config_parse(const void *data, size_t len, const struct conf_source *src, struct config **ret,
 		 struct err *e)
 {
-	struct config *c = calloc(1, sizeof(*c));
+	struct config *config = calloc(1, sizeof(*config));
 	json_t *in = NULL;
 	int r;
 
-	if (!c)
+	if (!config)
 		return err_sys(e, -ENOMEM, "%s", src->file);
-	c->doc = json_object();
-	r = c->doc ? 0 : -ENOMEM;
+	config->doc = json_object();
+	r = config->doc ? 0 : -ENOMEM;
 	if (len > CONFIG_BYTES_MAX)
 		r = err_set(e, -EINVAL, "%s: too large: the limit is %d bytes", src->file,
 			    CONFIG_BYTES_MAX);
 	if (r == 0)
 		r = config_text_load(src->file, data, len, &in, e);
 	if (r == 0 || (r == -EINVAL && src->lenient))
-		r = sections_load(in, src, c, e);
+		r = sections_load(in, src, config, e);
 	json_decref(in);
 	if (r < 0) {
 		if (e && e->code == 0)
 			err_sys(e, r, "%s", src->file);
-		config_free(c);
+		config_free(config);
 		return r;
 	}
-	*ret = c;
+	*ret = config;
 	return 0;
 }
 
@@ -253,13 +255,13 @@ static int expand(const char *folder, const char *content, char **path, struct e
 	return 0;
 }
 
-static int set_folder(struct config *c, const char *folder, struct err *e)
+static int set_folder(struct config *config, const char *folder, struct err *e)
 {
 	int r;
 
-	c->folder = strdup(folder);
-	r = c->folder ? expand(folder, "data.mdb", &c->store.folder, e) : -ENOMEM;
-	return r < 0 ? r : expand(folder, "peer.json", &c->raft.data_folder, e);
+	config->folder = strdup(folder);
+	r = config->folder ? expand(folder, "data.mdb", &config->store.folder, e) : -ENOMEM;
+	return r < 0 ? r : expand(folder, "peer.json", &config->raft.data_folder, e);
 }
 
 /* ---- what a start logs: missing secrets, and settings without effect ---- */
@@ -273,32 +275,32 @@ static void idle_add(void *arg, const char *name)
 
 /* Adds listen addresses that are not plain TCP, such as WebSocket. QUIC, which the default has, is
  * not worth a note: the reference does not use it in a private network either. */
-static void idle_addresses(const struct config *c, struct buf *idle)
+static void idle_addresses(const struct config *config, struct buf *idle)
 {
-	for (size_t i = 0; i < c->cluster.listen.n; i++) {
-		const struct multiaddr *a = &c->cluster.listen.v[i];
+	for (size_t i = 0; i < config->cluster.listen.n; i++) {
+		const struct multiaddr *address = &config->cluster.listen.v[i];
 		struct buf text = BUF_INIT(0);
 
-		if (!multiaddr_is_plain_tcp(a) &&
+		if (!multiaddr_is_plain_tcp(address) &&
 		    buf_str(&text, "cluster.listen_multiaddress ") == 0 &&
-		    multiaddr_format(a, &text) == 0 && buf_terminate(&text) == 0 &&
+		    multiaddr_format(address, &text) == 0 && buf_terminate(&text) == 0 &&
 		    !strstr((const char *)text.data, "/quic"))
 			idle_add(idle, (const char *)text.data);
 		buf_deinit(&text);
 	}
 }
 
-static void note_idle(const struct config *c)
+static void note_idle(const struct config *config)
 {
 	struct buf idle = BUF_INIT(0);
 
-	for (const struct conf_table *t = conf_tables; t->section; t++) {
-		json_t *section = config_doc_get(c->doc, t->section->path);
+	for (const struct conf_table *table = conf_tables; table->section; table++) {
+		json_t *section = config_doc_get(config->doc, table->section->path);
 
 		if (section)
-			conf_each_idle(t->section, section, idle_add, &idle);
+			conf_each_idle(table->section, section, idle_add, &idle);
 	}
-	idle_addresses(c, &idle);
+	idle_addresses(config, &idle);
 	if (buf_terminate(&idle) == 0 && idle.len > 0)
 		log_info("settings without effect in pinfs, see pinfs.json(5): %s",
 			 (const char *)idle.data);
@@ -320,16 +322,16 @@ static void note_empty_passwords(const char *section, const struct conf_map *use
 	}
 }
 
-static void note_settings(const struct config *c)
+static void note_settings(const struct config *config)
 {
-	if (!c->cluster.has_secret)
+	if (!config->cluster.has_secret)
 		log_warn(
 		    "cluster.secret is empty: any machine that can reach this peer can join the "
 		    "cluster; to prevent that, set the same secret on all peers, such as the "
 		    "output of: openssl rand -hex 32");
-	note_empty_passwords("api.restapi", &c->restapi.credentials);
-	note_empty_passwords("api.pinsvcapi", &c->pinsvcapi.credentials);
-	note_idle(c);
+	note_empty_passwords("api.restapi", &config->restapi.credentials);
+	note_empty_passwords("api.pinsvcapi", &config->pinsvcapi.credentials);
+	note_idle(config);
 }
 
 /* ---- loading ---- */
@@ -342,25 +344,25 @@ static void log_warning(void *arg, const char *msg)
 int config_load(const char *folder, struct config **ret, struct err *e)
 {
 	const struct conf_source src = { CONFIG_FILE, getenv, log_warning, NULL };
-	struct config *c;
-	int r = load_file(folder, &src, &c, e);
+	struct config *config;
+	int r = load_file(folder, &src, &config, e);
 
 	if (r < 0)
 		return r;
-	r = set_folder(c, folder, e);
+	r = set_folder(config, folder, e);
 	if (r == 0)
-		r = peerstore_path(c);
+		r = peerstore_path(config);
 	if (r < 0 && e && e->code == 0)
 		err_sys(e, r, "%s", folder);
 	if (r == 0)
-		r = config_identity_load(folder, json_object_get(c->doc, "cluster"), &c->identity,
-					 e);
+		r = config_identity_load(folder, json_object_get(config->doc, "cluster"),
+					 &config->identity, e);
 	if (r < 0) {
-		config_free(c);
+		config_free(config);
 		return r;
 	}
-	note_settings(c);
-	*ret = c;
+	note_settings(config);
+	*ret = config;
 	return 0;
 }
 
@@ -369,51 +371,51 @@ int config_load(const char *folder, struct config **ret, struct err *e)
 int config_peek(const char *folder, struct config **ret, struct err *why)
 {
 	struct conf_source src = { .file = CONFIG_FILE, .getenv = getenv };
-	struct config *c = NULL;
-	int r = load_file(folder, &src, &c, why);
+	struct config *config = NULL;
+	int r = load_file(folder, &src, &config, why);
 
 	if (r == 0)
-		r = set_folder(c, folder, why);
+		r = set_folder(config, folder, why);
 	if (r < 0) {
-		config_free(c);
-		c = NULL;
+		config_free(config);
+		config = NULL;
 		src.lenient = true;
-		r = load_file(folder, &src, &c, NULL);
-		if (r == 0 && set_folder(c, folder, NULL) == -ENOMEM)
+		r = load_file(folder, &src, &config, NULL);
+		if (r == 0 && set_folder(config, folder, NULL) == -ENOMEM)
 			r = -ENOMEM;
 	}
 	if (r == 0)
-		*ret = c;
+		*ret = config;
 	else
-		config_free(c);
+		config_free(config);
 	return r;
 }
 
 char *config_data_folder(const char *folder)
 {
-	struct config *c;
+	struct config *config;
 	char *data = NULL;
 
-	if (config_peek(folder, &c, NULL) == 0) {
-		data = config_resolve_folder(c, c->store.folder);
-		config_free(c);
+	if (config_peek(folder, &config, NULL) == 0) {
+		data = config_resolve_folder(config, config->store.folder);
+		config_free(config);
 	}
 	return data ? data : path_join(folder, "lmdb");
 }
 
-void config_free(struct config *c)
+void config_free(struct config *config)
 {
-	const struct conf_table *t;
+	const struct conf_table *table;
 
-	if (!c)
+	if (!config)
 		return;
-	for (t = conf_tables; t->section; t++) {
-		if (t->base != CONF_NO_STRUCT)
-			conf_clear(t->section, (char *)c + t->base);
+	for (table = conf_tables; table->section; table++) {
+		if (table->base != CONF_NO_STRUCT)
+			conf_clear(table->section, (char *)config + table->base);
 	}
-	identity_clear(&c->identity);
-	json_decref(c->doc);
-	free(c->peerstore);
-	free(c->folder);
-	free(c);
+	identity_clear(&config->identity);
+	json_decref(config->doc);
+	free(config->peerstore);
+	free(config->folder);
+	free(config);
 }

@@ -66,15 +66,15 @@ int config_load(const char *folder, struct config **ret, struct err *e);
 int config_parse(const void *data, size_t len, const struct conf_source *src, struct config **ret,
 		 struct err *e);
 
-/* Wipes the private key and frees the configuration. @c may be NULL. */
-void config_free(struct config *c);
+/* Wipes the private key and frees the configuration. @config may be NULL. */
+void config_free(struct config *config);
 
 /* Appends the effective service.json and a newline to @out, for display: secrets, passwords and
  * private keys are replaced by "XXX_hidden_XXX". Returns 0 or -errno. */
-int config_json_public(const struct config *c, struct buf *out);
+int config_json_public(const struct config *config, struct buf *out);
 
 /* Appends identity.json without the private key, and a newline, to @out. Returns 0 or -errno. */
-int config_identity_public(const struct config *c, struct buf *out);
+int config_identity_public(const struct config *config, struct buf *out);
 
 /* Returns the default configuration folder, which the caller frees: $IPFS_CLUSTER_PATH, or else
  * $HOME/.ipfs-cluster. Returns NULL if neither variable is set, or memory is short. */
@@ -87,7 +87,7 @@ const char *config_option(const char *folder, char out[CONFIG_OPTION_MAX]);
 
 /* Returns a copy of @path, prefixed with the configuration folder if @path is relative. The caller
  * frees it. Returns NULL if memory is short. */
-char *config_resolve_folder(const struct config *c, const char *path);
+char *config_resolve_folder(const struct config *config, const char *path);
 
 /* Loads service.json leniently, without the identity and without warnings, to find a peer's
  * folders. If the file is missing or invalid, defaults replace the unusable parts, and @why gets
@@ -100,4 +100,4 @@ char *config_data_folder(const char *folder);
 
 /* Returns the path of ipfs-cluster-service's raft folder, without trailing slashes. The caller
  * frees it. Returns NULL if memory is short. */
-char *go_folder_raft(const struct config *c);
+char *go_folder_raft(const struct config *config);

@@ -21,41 +21,41 @@ static const char *variable(const char *name)
 static int get_text(json_t *doc, const char *key, const char *in_env, const char **ret,
 		    struct err *e)
 {
-	json_t *v = conf_get(doc, key);
+	json_t *value = conf_get(doc, key);
 
-	if (v && !json_is_string(v))
+	if (value && !json_is_string(value))
 		return err_set(e, -EINVAL, "%s: %s: must be a string", CONFIG_IDENTITY_FILE, key);
-	*ret = in_env ? in_env : json_string_value(v);
+	*ret = in_env ? in_env : json_string_value(value);
 	return 0;
 }
 
 int config_text_load(const char *file, const void *data, size_t len, json_t **ret, struct err *e)
 {
 	struct buf plain = BUF_INIT(4 * CONFIG_BYTES_MAX);
-	struct scan s = { .text = "", .line = 1, .column = 1, .e = e };
-	json_error_t je;
+	struct scan scan = { .text = "", .line = 1, .column = 1, .e = e };
+	json_error_t json_error;
 	int r = plain_text_decode(data ? data : "", len, &plain, e);
 
 	if (plain.len > 0) {
-		s.text = (char *)plain.data;
-		s.n = plain.len;
+		scan.text = (char *)plain.data;
+		scan.n = plain.len;
 	}
-	if (r == 0 && scan_value_at(&s) == s.n)
+	if (r == 0 && scan_value_at(&scan) == scan.n)
 		r = err_set(e, -EINVAL,
 			    "the file is empty: restore it from a backup, or delete it and create "
 			    "it with %s --init",
 			    program_command());
 	if (r == 0)
-		r = scan_skip(&s); /* names the mistakes of people */
+		r = scan_skip(&scan); /* names the mistakes of people */
 	if (r == 0)
-		r = scan_finish(&s);
+		r = scan_finish(&scan);
 	if (r < 0) {
 		err_wrap(e, r, "%s", file);
 	} else {
-		*ret = json_loadb(s.text, s.n, 0, &je);
+		*ret = json_loadb(scan.text, scan.n, 0, &json_error);
 		if (!*ret)
-			r = err_set(e, -EINVAL, "%s: line %d, column %d: %s", file, je.line,
-				    je.column, je.text);
+			r = err_set(e, -EINVAL, "%s: line %d, column %d: %s", file, json_error.line,
+				    json_error.column, json_error.text);
 	}
 	buf_wipe(&plain);
 	return r;

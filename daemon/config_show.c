@@ -40,18 +40,18 @@ int config_doc_put(json_t *doc, const char *path, json_t *section)
 {
 	const char *dot = strchr(path, '.');
 	char group[CONF_NAME_MAX];
-	json_t *v;
+	json_t *value;
 
 	if (!dot)
 		return json_object_set(doc, path, section) < 0 ? -ENOMEM : 0;
 	snprintf(group, sizeof(group), "%.*s", (int)(dot - path), path);
-	v = json_object_get(doc, group);
-	if (!v) {
-		v = json_object();
-		if (json_object_set_new(doc, group, v) < 0)
+	value = json_object_get(doc, group);
+	if (!value) {
+		value = json_object();
+		if (json_object_set_new(doc, group, value) < 0)
 			return -ENOMEM;
 	}
-	return json_object_set(v, dot + 1, section) < 0 ? -ENOMEM : 0;
+	return json_object_set(value, dot + 1, section) < 0 ? -ENOMEM : 0;
 }
 
 int config_doc_peername(json_t *cluster)
@@ -65,18 +65,18 @@ int config_doc_peername(json_t *cluster)
 	return json_object_set_new(cluster, "peername", json_string(host)) < 0 ? -ENOMEM : 0;
 }
 
-int config_json_public(const struct config *c, struct buf *out)
+int config_json_public(const struct config *config, struct buf *out)
 {
 	json_t *doc = json_object(), *section, *shown;
-	const struct conf_table *t;
+	const struct conf_table *table;
 	int r = doc ? 0 : -ENOMEM;
 
-	for (t = conf_tables; t->section && r == 0; t++) {
-		section = config_doc_get(c->doc, t->section->path);
+	for (table = conf_tables; table->section && r == 0; table++) {
+		section = config_doc_get(config->doc, table->section->path);
 		if (!section)
 			continue;
-		shown = conf_public(t->section, section);
-		r = shown ? config_doc_put(doc, t->section->path, shown) : -ENOMEM;
+		shown = conf_public(table->section, section);
+		r = shown ? config_doc_put(doc, table->section->path, shown) : -ENOMEM;
 		json_decref(shown);
 	}
 	if (r == 0)
@@ -87,9 +87,9 @@ int config_json_public(const struct config *c, struct buf *out)
 	return r;
 }
 
-int config_identity_public(const struct config *c, struct buf *out)
+int config_identity_public(const struct config *config, struct buf *out)
 {
-	return buf_printf(out, "{\n    \"id\": \"%s\"\n}\n", peerid_text(&c->identity.id).s);
+	return buf_printf(out, "{\n    \"id\": \"%s\"\n}\n", peerid_text(&config->identity.id).s);
 }
 
 char *config_default_folder(void)
@@ -116,14 +116,15 @@ const char *config_option(const char *folder, char out[CONFIG_OPTION_MAX])
 	return out;
 }
 
-char *config_resolve_folder(const struct config *c, const char *path)
+char *config_resolve_folder(const struct config *config, const char *path)
 {
-	return path[0] == '/' ? strdup(path) : path_join(c->folder, path);
+	return path[0] == '/' ? strdup(path) : path_join(config->folder, path);
 }
 
-char *go_folder_raft(const struct config *c)
+char *go_folder_raft(const struct config *config)
 {
-	char *path = config_resolve_folder(c, *c->raft.data_folder ? c->raft.data_folder : "raft");
+	char *path = config_resolve_folder(
+	    config, *config->raft.data_folder ? config->raft.data_folder : "raft");
 	size_t n = path ? strlen(path) : 0;
 
 	while (n > 1 && path[n - 1] == '/')

@@ -74,14 +74,14 @@ static void unmounted(struct daemon *daemon)
 	daemon_stop(daemon);
 }
 
-static void on_unmounted(struct mbox_msg *m)
+static void on_unmounted(struct mbox_msg *msg)
 {
-	unmounted(container_of(m, struct daemon, ended));
+	unmounted(container_of(msg, struct daemon, ended));
 }
 
-static void on_broken(struct mbox_msg *m)
+static void on_broken(struct mbox_msg *msg)
 {
-	struct daemon *daemon = container_of(m, struct daemon, broken);
+	struct daemon *daemon = container_of(msg, struct daemon, broken);
 
 	daemon->failed = true;
 	if (!daemon->stopping)
@@ -89,9 +89,9 @@ static void on_broken(struct mbox_msg *m)
 	daemon_stop(daemon);
 }
 
-static void on_blocking_views(struct mbox_msg *m)
+static void on_blocking_views(struct mbox_msg *msg)
 {
-	struct daemon *daemon = container_of(m, struct daemon, costly);
+	struct daemon *daemon = container_of(msg, struct daemon, costly);
 
 	if (!daemon->stopping)
 		store_release_views(daemon->store);
@@ -225,9 +225,9 @@ static struct store_options store_options(struct daemon *daemon)
 				       .costly = &daemon->costly };
 }
 
-static void on_tick(uv_timer_t *t)
+static void on_tick(uv_timer_t *timer)
 {
-	struct daemon *daemon = container_of(t, struct daemon, tick);
+	struct daemon *daemon = container_of(timer, struct daemon, tick);
 	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
 
 	/* An incomplete pinset must not replace the copy. */

@@ -26,12 +26,12 @@ int daemon_code_of(int r);
 /* Runs the peer until a signal, an unmount or a failure stops it. Unless @ready is NULL, it is
  * called once, when the mount exists and the wait for joining a cluster is over (welcome.h).
  * Returns an exit code, with the reason for a failed start in @e. */
-int daemon_run(const struct options *o, void (*ready)(void *arg), void *arg, struct err *e);
+int daemon_run(const struct options *options, void (*ready)(void *arg), void *arg, struct err *e);
 
 /* Implements --check: tests each requirement for starting the peer, and prints one line about it.
  * Returns an exit code. */
-int daemon_check(const struct options *o, struct err *e);
+int daemon_check(const struct options *options, struct err *e);
 
 /* Implements --export: prints the pinset of a stopped peer of pinfs or ipfs-cluster-service.
  * Returns an exit code. */
-int daemon_export(const struct options *o, struct err *e);
+int daemon_export(const struct options *options, struct err *e);

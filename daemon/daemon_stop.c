@@ -78,9 +78,9 @@ static void *watchdog(void *arg)
 }
 
 /* The peer keeps running until files/ is stored. */
-static void on_flush_check(uv_timer_t *t)
+static void on_flush_check(uv_timer_t *timer)
 {
-	struct daemon *daemon = container_of(t, struct daemon, tick);
+	struct daemon *daemon = container_of(timer, struct daemon, tick);
 
 	if (daemon->fs && !fs_flush(daemon->fs)) {
 		uv_timer_start(&daemon->tick, on_flush_check, FLUSH_CHECK_MS, 0);

@@ -13,14 +13,14 @@
 
 #define PREFIX "CLUSTER_"
 
-static size_t skip_blank(const char *s)
+static size_t skip_blank(const char *text)
 {
 	size_t n = 0;
 
 	for (;;) {
-		if (isspace((unsigned char)s[n]))
+		if (isspace((unsigned char)text[n]))
 			n++;
-		else if (strncmp(s + n, "\xef\xbb\xbf", 3) == 0)
+		else if (strncmp(text + n, "\xef\xbb\xbf", 3) == 0)
 			n += 3;
 		else
 			return n;
@@ -78,31 +78,31 @@ struct search {
 
 static void compare(void *arg, const char *known)
 {
-	struct search *s = arg;
-	size_t d, n = strlen(known);
+	struct search *search = arg;
+	size_t edits, n = strlen(known);
 	bool is_prefix = known[n - 1] == '_'; /* see conf_each_env */
 
-	s->known |= strncmp(s->name, known, is_prefix ? n : n + 1) == 0;
-	d = spelled_distance(s->name, strlen(s->name), known);
-	if (s->known || is_prefix || d >= s->distance)
+	search->known |= strncmp(search->name, known, is_prefix ? n : n + 1) == 0;
+	edits = spelled_distance(search->name, strlen(search->name), known);
+	if (search->known || is_prefix || edits >= search->distance)
 		return;
-	s->distance = d;
-	snprintf(s->closest, sizeof(s->closest), "%s", known);
+	search->distance = edits;
+	snprintf(search->closest, sizeof(search->closest), "%s", known);
 }
 
-static void search_known(struct search *s)
+static void search_known(struct search *search)
 {
 	/* The variables of the identity, and one of ipfs-cluster-ctl. */
 	static const char *const others[] = { "CLUSTER_ID", "CLUSTER_PRIVATEKEY",
 					      "CLUSTER_CREDENTIALS" };
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		compare(s, others[i]);
+		compare(search, others[i]);
 	/* first the sections with an effect: of equally similar names, the first wins */
 	for (int idle = 0; idle < 2; idle++)
-		for (const struct conf_table *t = conf_tables; t->section; t++)
-			if ((t->base == CONF_NO_STRUCT) == idle)
-				conf_each_env(t->section, compare, s);
+		for (const struct conf_table *table = conf_tables; table->section; table++)
+			if ((table->base == CONF_NO_STRUCT) == idle)
+				conf_each_env(table->section, compare, search);
 }
 
 /* Kubernetes sets variables with the addresses of each service in every container. For a service
@@ -115,21 +115,21 @@ static bool is_service_link(const char *name, const char *value)
 
 static void check_name(const char *entry, void (*warn)(void *arg, const char *msg), void *arg)
 {
-	struct search s = { .distance = SIZE_MAX };
+	struct search search = { .distance = SIZE_MAX };
 	const char *value = strchr(entry, '=');
 	char name[CONF_NAME_MAX], shown[CONF_NAME_MAX + 8], msg[3 * CONF_NAME_MAX];
 
 	if (!value || strncmp(entry, PREFIX, strlen(PREFIX)) != 0)
 		return;
 	snprintf(name, sizeof(name), "%.*s", (int)(value - entry), entry);
-	s.name = name;
-	search_known(&s);
-	if (s.known || is_service_link(name, value + 1))
+	search.name = name;
+	search_known(&search);
+	if (search.known || is_service_link(name, value + 1))
 		return;
 	log_quote(name, strlen(name), shown, sizeof(shown));
-	if (s.closest[0])
+	if (search.closest[0])
 		snprintf(msg, sizeof(msg), "unknown variable %s, ignored; did you mean %s?", shown,
-			 s.closest);
+			 search.closest);
 	else
 		snprintf(msg, sizeof(msg), "unknown variable %s, ignored", shown);
 	warn(arg, msg);

@@ -24,14 +24,14 @@
 #include "util/log.h"
 #include "util/program.h"
 
-static int print(struct store *s, struct err *e)
+static int print(struct store *store, struct err *e)
 {
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	if (r == 0) {
-		r = export_write(t, STDOUT_FILENO, NULL);
-		store_read_end(t);
+		r = export_write(txn, STDOUT_FILENO, NULL);
+		store_read_end(txn);
 	}
 	return r < 0 ? err_sys(e, r, "writing the dump") : 0;
 }
@@ -86,29 +86,30 @@ static int check_unused(const char *data, struct err *e)
 	return used ? err_set(e, -EBUSY, "%s is in use by process %ld", data, (long)lock.l_pid) : 0;
 }
 
-static bool is_empty(struct store *s)
+static bool is_empty(struct store *store)
 {
 	struct store_info info;
 
-	return store_info_read(s, &info) == 0 && info.pins == 0;
+	return store_info_read(store, &info) == 0 && info.pins == 0;
 }
 
 /* Opens the store in @data, or if that is damaged, its copy. */
-static int open_in(const struct config *c, const char *data, struct store **ret, struct err *e)
+static int open_in(const struct config *config, const char *data, struct store **ret, struct err *e)
 {
-	struct store_options so = {
-		.folder = data, .map_size = c->store.map_size, .max_readers = 1, .read_only = true
-	};
+	struct store_options store_options = { .folder = data,
+					       .map_size = config->store.map_size,
+					       .max_readers = 1,
+					       .read_only = true };
 	struct spare spare = { 0 };
 	int r = check_unused(data, e);
 
 	if (r < 0)
 		return r;
-	r = spare_recover(&spare, c->folder, &so, e);
+	r = spare_recover(&spare, config->folder, &store_options, e);
 	if (spare.in_use)
-		so.folder = spare.folder;
+		store_options.folder = spare.folder;
 	if (r == 0)
-		r = store_open(&so, NULL, ret, e);
+		r = store_open(&store_options, NULL, ret, e);
 	if (r == -EBADMSG || (r == 0 && spare.in_use && is_empty(*ret)))
 		r = err_set(e, -EBADMSG,
 			    "%s/data.mdb is damaged, and there is no copy with its pins. "
@@ -122,12 +123,12 @@ static int open_in(const struct config *c, const char *data, struct store **ret,
  * instead, and an empty store elsewhere is older than the first pins. @known: service.json says
  * where the pinset is. Otherwise the place of the last start comes first, because the default one
  * can have an older pinset. NULL in *ret: there is none. */
-static int open_own(const struct config *c, bool known, struct store **ret, struct err *e)
+static int open_own(const struct config *config, bool known, struct store **ret, struct err *e)
 {
-	char *configured = config_resolve_folder(c, c->store.folder),
-	     *noted = read_noted(c->folder);
+	char *configured = config_resolve_folder(config, config->store.folder),
+	     *noted = read_noted(config->folder);
 	char *places[] = { known ? configured : noted, known ? noted : configured,
-			   strdup(c->folder), path_join(c->folder, SPARE_FOLDER) };
+			   strdup(config->folder), path_join(config->folder, SPARE_FOLDER) };
 	const size_t n = sizeof(places) / sizeof(places[0]);
 	const char *found = NULL;
 	size_t i = 0;
@@ -136,8 +137,9 @@ static int open_own(const struct config *c, bool known, struct store **ret, stru
 	for (; r == 0 && !found && i < n; i++) {
 		if (!places[i] || !has_data(places[i]))
 			continue;
-		r = open_in(c, places[i], ret, e);
-		if (r == 0 && !cluster_had_pins(c->folder, i > 0 && is_empty(*ret) ? NULL : *ret)) {
+		r = open_in(config, places[i], ret, e);
+		if (r == 0 &&
+		    !cluster_had_pins(config->folder, i > 0 && is_empty(*ret) ? NULL : *ret)) {
 			found = places[i];
 		} else if (r == 0) {
 			store_close(*ret);
@@ -165,13 +167,14 @@ static int open_own(const struct config *c, bool known, struct store **ret, stru
 
 /* ---- the store of ipfs-cluster-service ---- */
 
-static int take_and_print(const struct gostore *from, const struct config *c, const char *folder,
-			  bool *ret_printed, struct err *e)
+static int take_and_print(const struct gostore *from, const struct config *config,
+			  const char *folder, bool *ret_printed, struct err *e)
 {
-	const struct store_options so = {
-		.folder = folder, .map_size = c->store.map_size, .max_readers = 8, .temporary = true
-	};
-	struct store *s = NULL;
+	const struct store_options store_options = { .folder = folder,
+						     .map_size = config->store.map_size,
+						     .max_readers = 8,
+						     .temporary = true };
+	struct store *store = NULL;
 	struct mbox mbox;
 	uv_loop_t loop;
 	int r = uv_loop_init(&loop);
@@ -180,13 +183,13 @@ static int take_and_print(const struct gostore *from, const struct config *c, co
 		r = mbox_init(&mbox, &loop);
 	if (r < 0)
 		return err_sys(e, r, "cannot start the event loop");
-	r = store_open(&so, &mbox, &s, e);
+	r = store_open(&store_options, &mbox, &store, e);
 	if (r == 0)
-		r = go_take(from, s, e);
+		r = go_take(from, store, e);
 	*ret_printed = r >= 0;
 	if (r >= 0)
-		r = print(s, e);
-	store_close(s);
+		r = print(store, e);
+	store_close(store);
 	mbox_drain(&mbox);
 	mbox_close(&mbox);
 	uv_run(&loop, UV_RUN_DEFAULT);
@@ -196,12 +199,12 @@ static int take_and_print(const struct gostore *from, const struct config *c, co
 
 /* Does what a start would do, in a temporary copy of @own, which may be NULL. *ret_printed: not
  * changed if this fails before anything is printed. */
-static int print_taken(const struct options *o, const struct config *c, const char *store,
-		       struct store *own, bool *ret_printed, struct err *e)
+static int print_taken(const struct options *options, const struct config *config,
+		       const char *store, struct store *own, bool *ret_printed, struct err *e)
 {
 	const struct gostore from = { .folder = store,
-				      .prefix = c->crdt.datastore_namespace,
-				      .salvage = o->salvage };
+				      .prefix = config->crdt.datastore_namespace,
+				      .salvage = options->salvage };
 	const char *place = getenv("TMPDIR");
 	char folder[PATH_MAX];
 	int r;
@@ -211,7 +214,7 @@ static int print_taken(const struct options *o, const struct config *c, const ch
 		return err_sys(e, -errno, "%s (set TMPDIR to another folder)", folder);
 	r = own ? store_copy(own, folder, e) : 0;
 	if (r == 0)
-		r = take_and_print(&from, c, folder, ret_printed, e);
+		r = take_and_print(&from, config, folder, ret_printed, e);
 	rmdir(folder);
 	return r;
 }
@@ -219,29 +222,29 @@ static int print_taken(const struct options *o, const struct config *c, const ch
 /* ---- which one ---- */
 
 /* @other: a store of ipfs-cluster-service that is older than the missing pinset; NULL: none. */
-static int explain_nothing(const struct config *c, const struct err *damaged, const char *other,
-			   struct err *e)
+static int explain_nothing(const struct config *config, const struct err *damaged,
+			   const char *other, struct err *e)
 {
 	char word[QUOTE_WORD_MAX / 2];
 
-	if (access(path_in(c->folder, ".").s, R_OK | X_OK) < 0)
-		return err_sys(e, -errno, "%s", c->folder);
+	if (access(path_in(config->folder, ".").s, R_OK | X_OK) < 0)
+		return err_sys(e, -errno, "%s", config->folder);
 	if (damaged->code)
 		return err_set(e, -EINVAL,
 			       "no pinset found, and %s. If that file names a data folder, run: "
 			       "%s --export FOLDER",
 			       damaged->msg, program_command());
-	if (cluster_had_pins(c->folder, NULL))
+	if (cluster_had_pins(config->folder, NULL))
 		return err_set(e, -ENOENT,
 			       "the pinset of %s is missing: mount the disk with its data folder, "
 			       "or give that folder: %s --export FOLDER%s%s%s%s",
-			       c->folder, program_command(), other ? ". Older pins: " : "",
+			       config->folder, program_command(), other ? ". Older pins: " : "",
 			       other ? program_command() : "", other ? " --export " : "",
 			       other ? quote_shell(other, word, sizeof(word)) : "");
 	return err_set(e, -ENOENT,
 		       "%s has no pinset: give the folder of a peer of pinfs or "
 		       "ipfs-cluster-service, or a copy of it",
-		       c->folder);
+		       config->folder);
 }
 
 static void note_other(struct store *own, const char *other)
@@ -256,25 +259,26 @@ static void note_other(struct store *own, const char *other)
 
 /* Prints the pins of @own, which may be NULL, and those of a store of ipfs-cluster-service that a
  * start would take over. If that fails, the former are better than nothing. */
-static int print_both(const struct options *o, const struct config *c, struct store *own,
+static int print_both(const struct options *options, const struct config *config, struct store *own,
 		      const struct err *damaged, struct err *e)
 {
 	bool printed = false;
 	struct go_plan plan;
-	int r = go_store_plan(c, o, own, &plan, e);
+	int r = go_store_plan(config, options, own, &plan, e);
 
-	if (!own && !o->salvage && cluster_had_pins(c->folder, NULL)) {
-		r = explain_nothing(c, damaged, plan.folder, e);
-	} else if (!own && !plan.folder && gostore_kind(c->folder) != GOSTORE_NONE) {
-		r = print_taken(o, c, c->folder, NULL, &printed, e); /* the store itself */
+	if (!own && !options->salvage && cluster_had_pins(config->folder, NULL)) {
+		r = explain_nothing(config, damaged, plan.folder, e);
+	} else if (!own && !plan.folder && gostore_kind(config->folder) != GOSTORE_NONE) {
+		/* The given folder is itself a store of ipfs-cluster-service. */
+		r = print_taken(options, config, config->folder, NULL, &printed, e);
 	} else if (r == GO_STORE_TAKE) {
-		r = print_taken(o, c, plan.folder, own, &printed, e);
+		r = print_taken(options, config, plan.folder, own, &printed, e);
 	} else if (r >= 0 && own) {
 		note_other(own, plan.folder);
 		r = print(own, e);
 		printed = true;
 	} else if (r >= 0) {
-		r = explain_nothing(c, damaged, NULL, e);
+		r = explain_nothing(config, damaged, NULL, e);
 	}
 	if (r < 0 && own && !printed && !is_empty(own)) {
 		log_warn("printing only the pins of pinfs");

@@ -21,9 +21,9 @@ bool first_start_is_by_run(void)
 	return getenv("PINFS_CREATE") != NULL;
 }
 
-static bool has_reader(const struct options *o)
+static bool has_reader(const struct options *options)
 {
-	return !o->by_mount && !getenv("NOTIFY_SOCKET") &&
+	return !options->by_mount && !getenv("NOTIFY_SOCKET") &&
 	       (first_start_is_by_run() || (isatty(STDIN_FILENO) && isatty(STDERR_FILENO)));
 }
 
@@ -38,20 +38,21 @@ static bool is_vacant(const char *folder)
 
 /* Whether a missing configuration is an error, because the peer or its cluster must exist already,
  * and a disk may not be mounted. */
-static bool is_for_existing(const struct options *o)
+static bool is_for_existing(const struct options *options)
 {
 	const char *named = getenv("IPFS_CLUSTER_PATH");
 
 	if (first_start_is_by_run())
-		return o->n_bootstrap > 0 && !getenv("CLUSTER_SECRET");
-	return o->config || (named && *named) || o->offline || o->read_only || o->fresh ||
-	       o->salvage || o->n_bootstrap > 0 || !has_reader(o);
+		return options->n_bootstrap > 0 && !getenv("CLUSTER_SECRET");
+	return options->config || (named && *named) || options->offline || options->read_only ||
+	       options->fresh || options->salvage || options->n_bootstrap > 0 ||
+	       !has_reader(options);
 }
 
 /* Probes the Kubo node of the configuration, for at most @ms. */
-static void probe_briefly(const struct config *c, int32_t ms, struct kubo_answer *ret)
+static void probe_briefly(const struct config *config, int32_t ms, struct kubo_answer *ret)
 {
-	struct kubo_config kc = c->kubo;
+	struct kubo_config kc = config->kubo;
 
 	if (kc.ipfs_request_timeout_ms <= 0 || kc.ipfs_request_timeout_ms > ms)
 		kc.ipfs_request_timeout_ms = ms;
@@ -63,12 +64,12 @@ static void tell_kubo(const char *folder, bool is_new, unsigned invitation_words
 {
 	struct buf address = BUF_INIT(0);
 	struct kubo_answer answer;
-	struct config *c;
+	struct config *config;
 
-	if (config_peek(folder, &c, NULL) < 0)
+	if (config_peek(folder, &config, NULL) < 0)
 		return;
-	probe_briefly(c, TELL_MS, &answer);
-	if (multiaddr_format(&c->kubo.node_multiaddress, &address) == 0 &&
+	probe_briefly(config, TELL_MS, &answer);
+	if (multiaddr_format(&config->kubo.node_multiaddress, &address) == 0 &&
 	    buf_terminate(&address) == 0) {
 		printf("%s %s %s", answer.up ? "up" : "down", is_new ? "new" : "kept",
 		       (const char *)address.data);
@@ -77,25 +78,25 @@ static void tell_kubo(const char *folder, bool is_new, unsigned invitation_words
 		putchar('\n');
 	}
 	buf_deinit(&address);
-	config_free(c);
+	config_free(config);
 }
 
-int first_start_init(const struct options *o, struct err *e)
+int first_start_init(const struct options *options, struct err *e)
 {
-	char *by_default = o->config ? NULL : config_default_folder();
-	struct init_options io = { .folder = o->config ? o->config : by_default,
-				   .on_demand = o->on_demand };
+	char *by_default = options->config ? NULL : config_default_folder();
+	struct init_options io = { .folder = options->config ? options->config : by_default,
+				   .on_demand = options->on_demand };
 	const char *question = getenv("PINFS_TELL_KUBO");
 	struct init_result res;
 	bool is_new;
 	int r = 0;
 
 	is_new =
-	    io.folder && !is_for_existing(o) &&
+	    io.folder && !is_for_existing(options) &&
 	    (first_start_is_by_run() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
-		if (io.folder && !o->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
-			tell_kubo(io.folder, is_new, o->invitation_words);
+		if (io.folder && !options->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
+			tell_kubo(io.folder, is_new, options->invitation_words);
 		free(by_default);
 		exit(EXIT_SUCCESS);
 	}
@@ -105,7 +106,7 @@ int first_start_init(const struct options *o, struct err *e)
 			fputs("First start: no configuration found, created a new peer\n", stderr);
 			first_start_report(stderr, io.folder, &res);
 		}
-	} else if (o->on_demand && io.folder && path_has(io.folder, CONFIG_FILE)) {
+	} else if (options->on_demand && io.folder && path_has(io.folder, CONFIG_FILE)) {
 		r = config_init(&io, &res, e);
 		if (r == 0 && !res.kept_config)
 			first_start_report(stderr, io.folder, &res);
@@ -118,13 +119,13 @@ int first_start_init(const struct options *o, struct err *e)
 	return r;
 }
 
-void first_start_check_kubo(const struct options *o, const struct config *c)
+void first_start_check_kubo(const struct options *options, const struct config *config)
 {
 	struct kubo_answer answer;
 
-	if (o->offline || !has_reader(o))
+	if (options->offline || !has_reader(options))
 		return;
-	probe_briefly(c, SHOW_MS, &answer);
+	probe_briefly(config, SHOW_MS, &answer);
 	if (answer.up)
 		return;
 	quote_print(stderr, "No Kubo node found: %s", answer.text);
@@ -134,21 +135,22 @@ void first_start_check_kubo(const struct options *o, const struct config *c)
 		program_kubo_command());
 	quote_print(stderr,
 		    "For a node at another address, set node_multiaddress in %s/" CONFIG_FILE,
-		    c->folder);
+		    config->folder);
 }
 
-void first_start_report(FILE *f, const char *folder, const struct init_result *res)
+void first_start_report(FILE *out, const char *folder, const struct init_result *res)
 {
-	quote_print(f, "configuration %s %s/service.json",
+	quote_print(out, "configuration %s %s/service.json",
 		    res->kept_config ? "kept:" : "written to", folder);
 	if (res->kept_service[0])
-		quote_print(f, "the previous version is kept as %s/%s", folder, res->kept_service);
+		quote_print(out, "the previous version is kept as %s/%s", folder,
+			    res->kept_service);
 	if (res->n_peers > 0)
-		quote_print(f, "peerstore written with %zu entries", res->n_peers);
+		quote_print(out, "peerstore written with %zu entries", res->n_peers);
 	if (res->kept_peerstore[0])
-		quote_print(f, "the previous version is kept as %s/%s", folder,
+		quote_print(out, "the previous version is kept as %s/%s", folder,
 			    res->kept_peerstore);
 	if (res->id[0])
-		quote_print(f, "peer ID %s (%s identity)", res->id,
+		quote_print(out, "peer ID %s (%s identity)", res->id,
 			    res->new_identity ? "new" : "present");
 }

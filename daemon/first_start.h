@@ -24,13 +24,13 @@
  * - Kubo's address;
  * - with --join, the number of arguments that make up the invitation.
  */
-int first_start_init(const struct options *o, struct err *e);
+int first_start_init(const struct options *options, struct err *e);
 
 /* Probes Kubo during an interactive start, and prints advice to standard error if it is down. */
-void first_start_check_kubo(const struct options *o, const struct config *c);
+void first_start_check_kubo(const struct options *options, const struct config *config);
 
-/* Prints to @f which files config_init has created, replaced and kept in @folder. */
-void first_start_report(FILE *f, const char *folder, const struct init_result *res);
+/* Prints to @out which files config_init has created, replaced and kept in @folder. */
+void first_start_report(FILE *out, const char *folder, const struct init_result *res);
 
 /* Returns true if PINFS_CREATE is set, by which ./run asks for a missing configuration to be
  * created. Any thread may call it. */

@@ -73,16 +73,16 @@ static bool is_volume(const char *path, const struct stat *st)
 static int check_links(const char *path, uid_t config_owner, struct err *e)
 {
 	DIR *dir = opendir(path);
-	const struct dirent *d;
+	const struct dirent *entry;
 	struct stat st;
 	int r = 0;
 
-	while (dir && r == 0 && (d = readdir(dir)))
-		if (fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	while (dir && r == 0 && (entry = readdir(dir)))
+		if (fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 		    S_ISLNK(st.st_mode) && !trusted(st.st_uid, config_owner))
 			r = err_set(e, -EINVAL,
 				    "%s/%.100s is a symbolic link of another user (%u): remove it",
-				    path, d->d_name, (unsigned)st.st_uid);
+				    path, entry->d_name, (unsigned)st.st_uid);
 	if (dir)
 		closedir(dir);
 	return r;
@@ -92,11 +92,12 @@ static int check_links(const char *path, uid_t config_owner, struct err *e)
 static bool is_shared_by_group(const struct stat *st)
 {
 	struct group *g = st->st_mode & S_IWGRP ? getgrgid(st->st_gid) : NULL;
-	struct passwd *pw;
+	struct passwd *account;
 
 	for (char **member = g ? g->gr_mem : NULL; member && *member; member++) {
-		pw = getpwnam(*member);
-		if (pw && !trusted(pw->pw_uid, st->st_uid) && pw->pw_uid != st->st_uid)
+		account = getpwnam(*member);
+		if (account && !trusted(account->pw_uid, st->st_uid) &&
+		    account->pw_uid != st->st_uid)
 			return true;
 	}
 	return false;

@@ -17,26 +17,26 @@ static int64_t time_of(const struct stat *st)
 /* 0: no store. In raft mode, pinfs 0.1 had files in the same folder. */
 static int64_t latest(const char *folder, bool is_raft)
 {
-	DIR *d = opendir(folder);
-	int64_t best = d || errno == ENOENT || errno == ENOTDIR ? 0 : UNREADABLE;
+	DIR *dir = opendir(folder);
+	int64_t best = dir || errno == ENOENT || errno == ENOTDIR ? 0 : UNREADABLE;
 	struct dirent *ent;
 	struct stat st;
 
-	if (d && is_raft &&
-	    (fstatat(dirfd(d), "raft.db", &st, 0) == 0 ||
-	     fstatat(dirfd(d), "snapshots", &st, 0) == 0))
+	if (dir && is_raft &&
+	    (fstatat(dirfd(dir), "raft.db", &st, 0) == 0 ||
+	     fstatat(dirfd(dir), "snapshots", &st, 0) == 0))
 		best = time_of(&st);
-	while (d && !is_raft && (ent = readdir(d)))
-		if (fstatat(dirfd(d), ent->d_name, &st, 0) == 0 && S_ISREG(st.st_mode) &&
+	while (dir && !is_raft && (ent = readdir(dir)))
+		if (fstatat(dirfd(dir), ent->d_name, &st, 0) == 0 && S_ISREG(st.st_mode) &&
 		    time_of(&st) > best)
 			best = time_of(&st);
-	if (d)
-		closedir(d);
+	if (dir)
+		closedir(dir);
 	return best;
 }
 
 /* Takes @folder, if it has a store. */
-static bool add(struct go_found *f, char *folder, bool is_raft)
+static bool add(struct go_found *found, char *folder, bool is_raft)
 {
 	int64_t time = folder ? latest(folder, is_raft) : 0;
 
@@ -44,15 +44,15 @@ static bool add(struct go_found *f, char *folder, bool is_raft)
 		free(folder);
 		return false;
 	}
-	f->v[f->n++] = (struct go_found_store){ folder, is_raft, time };
+	found->v[found->n++] = (struct go_found_store){ folder, is_raft, time };
 	return true;
 }
 
 /* The Go program opens the store whose section exists; the newest kind comes first. */
-static void add_crdt(const struct config *c, struct go_found *f)
+static void add_crdt(const struct config *config, struct go_found *found)
 {
 	static const char *const names[] = { "pebble", "badger3", "badger", "leveldb" };
-	const json_t *sections = json_object_get(c->doc, "datastore"), *section;
+	const json_t *sections = json_object_get(config->doc, "datastore"), *section;
 	const size_t n = sizeof(names) / sizeof(names[0]);
 	size_t configured = 0;
 
@@ -66,26 +66,28 @@ static void add_crdt(const struct config *c, struct go_found *f)
 			if ((configured == 0 || section) != named)
 				continue;
 			folder = json_string_value(json_object_get(section, "folder"));
-			if (add(f, config_resolve_folder(c, folder && *folder ? folder : names[i]),
+			if (add(found,
+				config_resolve_folder(config,
+						      folder && *folder ? folder : names[i]),
 				false) &&
-			    c->consensus == CONFIG_CRDT)
-				f->named |= named;
+			    config->consensus == CONFIG_CRDT)
+				found->named |= named;
 		}
 }
 
-void go_find(const struct config *c, struct go_found *ret)
+void go_find(const struct config *config, struct go_found *ret)
 {
 	*ret = (struct go_found){ 0 };
-	if (c->consensus == CONFIG_CRDT)
-		add_crdt(c, ret);
-	if (add(ret, go_folder_raft(c), true) && c->consensus == CONFIG_RAFT)
+	if (config->consensus == CONFIG_CRDT)
+		add_crdt(config, ret);
+	if (add(ret, go_folder_raft(config), true) && config->consensus == CONFIG_RAFT)
 		ret->named = true;
-	if (c->consensus == CONFIG_RAFT)
-		add_crdt(c, ret);
+	if (config->consensus == CONFIG_RAFT)
+		add_crdt(config, ret);
 }
 
-void go_found_clear(struct go_found *f)
+void go_found_clear(struct go_found *found)
 {
-	while (f->n > 0)
-		free(f->v[--f->n].folder);
+	while (found->n > 0)
+		free(found->v[--found->n].folder);
 }

@@ -27,9 +27,9 @@ struct go_found {
 	bool named;
 };
 
-/* Lists the stores of ipfs-cluster-service for the configuration @c. Free the result with
+/* Lists the stores of ipfs-cluster-service for @config. Free the result with
  * go_found_clear. */
-void go_find(const struct config *c, struct go_found *ret);
+void go_find(const struct config *config, struct go_found *ret);
 
-/* Frees the paths in @f and leaves an empty list. */
-void go_found_clear(struct go_found *f);
+/* Frees the paths in @found and leaves an empty list. */
+void go_found_clear(struct go_found *found);

@@ -14,9 +14,9 @@
 
 /* ---- folders ---- */
 
-char *go_raft_own_folder(const struct config *c)
+char *go_raft_own_folder(const struct config *config)
 {
-	char *theirs = go_folder_raft(c), *own;
+	char *theirs = go_folder_raft(config), *own;
 
 	if (!theirs || asprintf(&own, "%s" OWN_SUFFIX, theirs) < 0) {
 		free(theirs);
@@ -31,11 +31,11 @@ char *go_raft_own_folder(const struct config *c)
 	return own;
 }
 
-bool go_raft_is_due(const struct config *c)
+bool go_raft_is_due(const struct config *config)
 {
-	char *theirs = go_folder_raft(c), *own = go_raft_own_folder(c);
+	char *theirs = go_folder_raft(config), *own = go_raft_own_folder(config);
 	bool due = theirs && own && gostore_kind(theirs) == GOSTORE_RAFT && raft_node_is_new(own) &&
-		   !cluster_had_pins(c->folder, NULL);
+		   !cluster_had_pins(config->folder, NULL);
 
 	free(theirs);
 	free(own);
@@ -44,20 +44,20 @@ bool go_raft_is_due(const struct config *c)
 
 /* ---- the former cluster ---- */
 
-static int fill(void *arg, struct bulk *b, struct err *e)
+static int fill(void *arg, struct bulk *bulk, struct err *e)
 {
-	const struct go_raft *g = arg;
-	int r = go_take_pins(&g->store, b, e);
+	const struct go_raft *raft = arg;
+	int r = go_take_pins(&raft->store, bulk, e);
 
-	return r < 0 ? err_wrap(e, r, "reading %s", g->folder) : 0;
+	return r < 0 ? err_wrap(e, r, "reading %s", raft->folder) : 0;
 }
 
 /* Before the mount, because a damaged store has to be reported. */
-int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, struct err *e)
+int go_raft_open(const struct config *config, bool salvage, struct go_raft *ret, struct err *e)
 {
 	int r;
 
-	*ret = (struct go_raft){ .folder = go_folder_raft(c) };
+	*ret = (struct go_raft){ .folder = go_folder_raft(config) };
 	if (!ret->folder)
 		return err_sys(e, -ENOMEM, "starting");
 	ret->store = (struct gostore){ .folder = ret->folder };
@@ -68,8 +68,10 @@ int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, stru
 	}
 	r = go_take_explain(r, &ret->store, e);
 	if (r == 0 && ret->found.n_members == 1)
-		ret->found.members[0] = c->identity.id; /* perhaps a new one, after a restore */
-	if (r == 0 && !peerid_is_among(ret->found.members, ret->found.n_members, &c->identity.id))
+		/* After a restore, this peer may have a new ID. */
+		ret->found.members[0] = config->identity.id;
+	if (r == 0 &&
+	    !peerid_is_among(ret->found.members, ret->found.n_members, &config->identity.id))
 		r = err_set(
 		    e, -EINVAL,
 		    "the peer in identity.json does not belong to the cluster in %s: copy the "
@@ -87,8 +89,8 @@ int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, stru
 	return r;
 }
 
-void go_raft_close(struct go_raft *g)
+void go_raft_close(struct go_raft *raft)
 {
-	free(g->folder);
-	g->folder = NULL;
+	free(raft->folder);
+	raft->folder = NULL;
 }

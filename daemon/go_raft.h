@@ -26,17 +26,17 @@ struct go_raft {
 /* Returns the folder for the raft files of pinfs. It is the configured raft folder, with the suffix
  * ".pinfs" if ipfs-cluster-service has a store there, unless pinfs 0.1 already shared that folder.
  * The caller frees the path. Returns NULL if memory is short. */
-char *go_raft_own_folder(const struct config *c);
+char *go_raft_own_folder(const struct config *config);
 
 /* Returns true if a raft store of ipfs-cluster-service awaits migration: it exists, and pinfs has
  * had neither raft state nor pins here. */
-bool go_raft_is_due(const struct config *c);
+bool go_raft_is_due(const struct config *config);
 
 /* Reads the raft store of ipfs-cluster-service into @ret, which must not move while the raft node
  * uses ret->former. With @salvage, it accepts the readable part of a damaged store. Returns 0,
  * -EBADMSG if the store is damaged, -EINVAL if the local peer is not a member, or another
  * -errno. */
-int go_raft_open(const struct config *c, bool salvage, struct go_raft *ret, struct err *e);
+int go_raft_open(const struct config *config, bool salvage, struct go_raft *ret, struct err *e);
 
-/* Frees the contents of @g. Call it also after go_raft_open has failed. */
-void go_raft_close(struct go_raft *g);
+/* Frees the contents of @raft. Call it also after go_raft_open has failed. */
+void go_raft_close(struct go_raft *raft);

@@ -36,11 +36,11 @@ struct go_plan {
 	bool first;   /* True if no import has been completed yet. */
 };
 
-/* Decides whether to import a store of ipfs-cluster-service. @s is the store of pinfs, or NULL if
- * it does not exist yet. For --export, a store of the other consensus mode is accepted too. The
+/* Decides whether to import a store of ipfs-cluster-service. @store is the store of pinfs, or NULL
+ * if it does not exist yet. For --export, a store of the other consensus mode is accepted too. The
  * caller frees ret->folder, also after an error. Returns an enum go_store_plan, -EEXIST if the user
  * must decide (@e explains how), or another -errno. */
-int go_store_plan(const struct config *c, const struct options *o, struct store *s,
+int go_store_plan(const struct config *config, const struct options *options, struct store *store,
 		  struct go_plan *ret, struct err *e);
 
 struct go_start {
@@ -53,12 +53,12 @@ struct go_start {
 	struct go_raft raft; /* Private storage for @former. Free it with go_raft_close. */
 };
 
-/* Makes the next go_start repeat its import. Call it if @s was restored from an older copy, which
- * may lack the imported pins. Returns 0 or -errno. */
-int go_store_take_again(const struct config *c, struct store *s, struct err *e);
+/* Makes the next go_start repeat its import. Call it if @store was restored from an older copy,
+ * which may lack the imported pins. Returns 0 or -errno. */
+int go_store_take_again(const struct config *config, struct store *store, struct err *e);
 
-/* Carries out the decision of go_store_plan. In crdt mode, it imports the pins into @s at once. In
- * raft mode, it only sets ret->former, so @ret must not move afterwards. Returns 0, -EROFS if
+/* Carries out the decision of go_store_plan. In crdt mode, it imports the pins into @store at once.
+ * In raft mode, it only sets ret->former, so @ret must not move afterwards. Returns 0, -EROFS if
  * @read_only prevents a necessary import, or another -errno. */
-int go_start(const struct config *c, const struct options *o, struct store *s, bool read_only,
-	     struct go_start *ret, struct err *e);
+int go_start(const struct config *config, const struct options *options, struct store *store,
+	     bool read_only, struct go_start *ret, struct err *e);

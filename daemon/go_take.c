@@ -27,64 +27,64 @@ struct taking {
 
 static void show_progress(void *arg, unsigned percent)
 {
-	struct taking *x = arg;
+	struct taking *taking = arg;
 	int64_t now = clock_mono_ms();
 
-	if (now - x->shown_ms < PROGRESS_MS)
+	if (now - taking->shown_ms < PROGRESS_MS)
 		return;
-	x->shown_ms = now;
-	log_info("reading %s: %u %%", x->from.folder, percent);
+	taking->shown_ms = now;
+	log_info("reading %s: %u %%", taking->from.folder, percent);
 }
 
 static int take_block(void *arg, const uint8_t *block, size_t n)
 {
-	struct taking *x = arg;
-	int r = merge_many_add(x->merge, block, n, x->e);
+	struct taking *taking = arg;
+	int r = merge_many_add(taking->merge, block, n, taking->e);
 
-	x->seen++;
-	x->blocks += r > 0;
+	taking->seen++;
+	taking->blocks += r > 0;
 	return r < 0 ? r : 0;
 }
 
-static uint64_t count_missing(struct store *s)
+static uint64_t count_missing(struct store *store)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t n = 0;
 
-	if (store_read(s, &t) < 0)
+	if (store_read(store, &txn) < 0)
 		return 0;
-	wanted_count(t, &n);
-	store_read_end(t);
+	wanted_count(txn, &n);
+	store_read_end(txn);
 	return n;
 }
 
 static int take_pin(void *arg, const struct cid *cid, const uint8_t *value, size_t n)
 {
-	struct taking *x = arg;
-	int r = merge_many_pin(x->merge, cid, value, n, x->e);
+	struct taking *taking = arg;
+	int r = merge_many_pin(taking->merge, cid, value, n, taking->e);
 
-	x->seen++;
-	x->restored += r > 0;
+	taking->seen++;
+	taking->restored += r > 0;
 	return r < 0 ? r : 0;
 }
 
-static int take_history(struct taking *x)
+static int take_history(struct taking *taking)
 {
 	struct gostore_found found;
-	int r = merge_many_new(x->to, &x->merge);
+	int r = merge_many_new(taking->to, &taking->merge);
 
 	if (r < 0)
-		return err_sys(x->e, r, "starting");
-	r = gostore_blocks(&x->from, take_block, x, &found, x->e);
+		return err_sys(taking->e, r, "starting");
+	r = gostore_blocks(&taking->from, take_block, taking, &found, taking->e);
 	if (r == 0)
-		r = merge_many_finish(x->merge, x->e);
+		r = merge_many_finish(taking->merge, taking->e);
 	/* Pins whose blocks are lost. Other peers may no longer have them. */
-	if (r == 0 && (x->from.salvage || x->seen == 0)) {
-		r = gostore_pins(&x->from, take_pin, x, &found, x->e);
+	if (r == 0 && (taking->from.salvage || taking->seen == 0)) {
+		r = gostore_pins(&taking->from, take_pin, taking, &found, taking->e);
 		if (r == 0)
-			r = merge_many_finish(x->merge, x->e);
+			r = merge_many_finish(taking->merge, taking->e);
 	}
-	merge_many_free(x->merge);
+	merge_many_free(taking->merge);
 	return r;
 }
 
@@ -93,68 +93,69 @@ static int add_to_bulk(void *arg, const struct cid *cid, const uint8_t *value, s
 	return bulk_add_value(arg, cid, value, n, 0);
 }
 
-int go_take_pins(const struct gostore *from, struct bulk *b, struct err *e)
+int go_take_pins(const struct gostore *from, struct bulk *bulk, struct err *e)
 {
 	struct gostore_found found;
 
-	return gostore_pins(from, add_to_bulk, b, &found, e);
+	return gostore_pins(from, add_to_bulk, bulk, &found, e);
 }
 
-static int take_pinset(struct taking *x)
+static int take_pinset(struct taking *taking)
 {
 	const struct bulk_check all = { 0 };
 	struct bulk_counts counts;
-	struct bulk *b;
-	int r = bulk_new(store_folder(x->to), &b);
+	struct bulk *bulk;
+	int r = bulk_new(store_folder(taking->to), &bulk);
 
 	if (r < 0)
-		return err_sys(x->e, r, "%s", store_folder(x->to));
-	r = go_take_pins(&x->from, b, x->e);
+		return err_sys(taking->e, r, "%s", store_folder(taking->to));
+	r = go_take_pins(&taking->from, bulk, taking->e);
 	if (r == 0)
-		r = bulk_seal(b);
+		r = bulk_seal(bulk);
 	if (r == 0)
-		r = bulk_load(x->to, b, &all, &counts, x->e);
-	x->seen = r == 0 ? counts.pins : 0;
-	bulk_free(b);
+		r = bulk_load(taking->to, bulk, &all, &counts, taking->e);
+	taking->seen = r == 0 ? counts.pins : 0;
+	bulk_free(bulk);
 	return r;
 }
 
 /* Writer's thread. */
 static int take(void *arg)
 {
-	struct taking *x = arg;
+	struct taking *taking = arg;
 
-	return gostore_kind(x->from.folder) == GOSTORE_RAFT ? take_pinset(x) : take_history(x);
+	return gostore_kind(taking->from.folder) == GOSTORE_RAFT ? take_pinset(taking)
+								 : take_history(taking);
 }
 
-static void report(const struct taking *x, uint64_t before)
+static void report(const struct taking *taking, uint64_t before)
 {
-	uint64_t missing = count_missing(x->to);
+	uint64_t missing = count_missing(taking->to);
 	char word[QUOTE_WORD_MAX];
 	struct store_info after;
 
-	store_info_read(x->to, &after);
+	store_info_read(taking->to, &after);
 
 	if (before == 0)
 		log_info("took over %llu pins from %s", (unsigned long long)after.pins,
-			 x->from.folder);
-	else if (x->blocks > 0)
+			 taking->from.folder);
+	else if (taking->blocks > 0)
 		log_info("ipfs-cluster-service has run since: changes taken over from %s: %llu",
-			 x->from.folder, (unsigned long long)x->blocks);
-	if (before > 0 && x->blocks > 0 && x->blocks == x->seen)
+			 taking->from.folder, (unsigned long long)taking->blocks);
+	if (before > 0 && taking->blocks > 0 && taking->blocks == taking->seen)
 		log_warn("the history in %s is a new one, as after \"ipfs-cluster-service state "
 			 "import\": pins that were removed there remain here. To have exactly its "
 			 "pins, import what this prints: %s --export %s",
-			 x->from.folder, program_command(),
-			 quote_shell(x->from.folder, word, sizeof(word)));
+			 taking->from.folder, program_command(),
+			 quote_shell(taking->from.folder, word, sizeof(word)));
 	if (missing > 0)
 		log_warn("blocks that are missing in its history, and that other peers of the "
 			 "cluster may have: %llu",
 			 (unsigned long long)missing);
-	if (x->restored > 0)
+	if (taking->restored > 0)
 		log_warn("pins that were restored without their history, so that some may have "
 			 "been removed before: %llu",
-			 (unsigned long long)x->restored);
+			 (unsigned long long)taking->restored);
 }
 
 bool go_take_salvages(int r, bool salvage, struct err *e)
@@ -209,26 +210,26 @@ int go_take_look(const struct gostore *from, struct err *e)
 	return n > 0;
 }
 
-int go_take(const struct gostore *from, struct store *s, struct err *e)
+int go_take(const struct gostore *from, struct store *store, struct err *e)
 {
-	struct taking x = { .from = *from, .to = s, .shown_ms = clock_mono_ms(), .e = e };
+	struct taking taking = { .from = *from, .to = store, .shown_ms = clock_mono_ms(), .e = e };
 	struct store_info before;
 	int r;
 
-	store_info_read(s, &before);
-	x.from.salvage = false;
-	x.from.progress = show_progress;
-	x.from.arg = &x;
-	r = store_run(s, take, &x);
+	store_info_read(store, &before);
+	taking.from.salvage = false;
+	taking.from.progress = show_progress;
+	taking.from.arg = &taking;
+	r = store_run(store, take, &taking);
 	if (go_take_salvages(r, from->salvage, e)) {
-		x.from.salvage = true;
-		r = store_run(s, take, &x);
+		taking.from.salvage = true;
+		r = store_run(store, take, &taking);
 	}
 	if (r < 0)
 		return go_take_explain(r, from, e);
-	if (x.seen == 0)
+	if (taking.seen == 0)
 		log_info("%s has no pins", from->folder);
 	else
-		report(&x, before.pins);
-	return x.seen > 0;
+		report(&taking, before.pins);
+	return taking.seen > 0;
 }

@@ -144,7 +144,7 @@ static void finish(struct attempt *attempt)
 	uv_timer_start(&attempt->closing, close_all, 0, 0);
 }
 
-static void on_id(void *arg, const uint8_t *p, size_t n)
+static void on_id(void *arg, const uint8_t *data, size_t n)
 {
 	struct attempt *attempt = arg;
 	struct handshake *result = attempt->result;
@@ -152,7 +152,7 @@ static void on_id(void *arg, const uint8_t *p, size_t n)
 	struct multiaddr remote;
 	struct rpc_id id;
 
-	if (rpc_id_decode(p, n, &memory, &id, NULL) < 0 ||
+	if (rpc_id_decode(data, n, &memory, &id, NULL) < 0 ||
 	    !host_remote_address(attempt->host, &attempt->invitation->peer, &remote) ||
 	    multiaddr_tcp(&remote, result->host, sizeof(result->host), &result->port, NULL) < 0) {
 		err_set(&attempt->error, -EPROTO, "the peer has sent an invalid answer");

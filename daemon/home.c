@@ -13,7 +13,7 @@
 static const char *home_of(const char *user, size_t n)
 {
 	const char *home = getenv("HOME");
-	struct passwd *pw;
+	struct passwd *account;
 	char name[256];
 
 	if (n == 0 && home && *home)
@@ -22,8 +22,8 @@ static const char *home_of(const char *user, size_t n)
 		return NULL;
 	memcpy(name, user, n);
 	name[n] = '\0';
-	pw = n == 0 ? getpwuid(getuid()) : getpwnam(name);
-	return pw ? pw->pw_dir : NULL;
+	account = n == 0 ? getpwuid(getuid()) : getpwnam(name);
+	return account ? account->pw_dir : NULL;
 }
 
 /* The length of the first part of @path if it stands for a home folder, otherwise 0. */

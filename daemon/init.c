@@ -48,7 +48,7 @@ static bool has_content(const char *folder, const char *name)
 	return lstat(path_in(folder, name).s, &st) == 0 && st.st_size > 0;
 }
 
-/* Copies a file under the dated name f->kept. -EEXIST: the name is taken. */
+/* Copies a file under the dated name file->kept. -EEXIST: the name is taken. */
 static int copy(const char *folder, const struct init_file *file, mode_t mode)
 {
 	struct buf text = BUF_INIT(0);
@@ -189,28 +189,29 @@ static int peers_parse(const struct init_options *options, struct plan *plan, st
 static int service_check(const struct buf *text, struct plan *plan, struct err *e)
 {
 	const struct conf_source src = { .file = CONFIG_FILE };
-	struct config *c;
-	int r = config_parse(text->data, text->len, &src, &c, e);
+	struct config *config;
+	int r = config_parse(text->data, text->len, &src, &config, e);
 
 	if (r < 0)
 		return r;
-	plan->peerstore =
-	    strdup(*c->cluster.peerstore_file ? c->cluster.peerstore_file : CONFIG_PEERSTORE_FILE);
-	config_free(c);
+	plan->peerstore = strdup(*config->cluster.peerstore_file ? config->cluster.peerstore_file
+								 : CONFIG_PEERSTORE_FILE);
+	config_free(config);
 	return plan->peerstore ? 0 : err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 }
 
 static int service_make(const struct init_options *options, struct plan *plan, struct err *e)
 {
-	const struct init_service s = { .consensus = options->consensus,
-					.peers = plan->ids,
-					.secret = plan->secret,
-					.random_ports = options->random_ports,
-					.http_rights = options->http_rights,
-					.on_demand = options->on_demand,
-					.invitation =
-					    options->join ? options->join->invitation : NULL };
-	int r = init_service_text(&s, &plan->service, e);
+	const struct init_service service = { .consensus = options->consensus,
+					      .peers = plan->ids,
+					      .secret = plan->secret,
+					      .random_ports = options->random_ports,
+					      .http_rights = options->http_rights,
+					      .on_demand = options->on_demand,
+					      .invitation = options->join
+								? options->join->invitation
+								: NULL };
+	int r = init_service_text(&service, &plan->service, e);
 
 	return r < 0 ? r : service_check(&plan->service, plan, e);
 }
@@ -240,14 +241,14 @@ static json_t *service_load(const char *folder, bool valid)
 {
 	struct conf_source src = { .file = CONFIG_FILE };
 	struct buf text = BUF_INIT(TEXT_MAX);
-	struct config *c = NULL;
+	struct config *config = NULL;
 	json_t *doc = NULL;
 
 	if (path_read(path_in(folder, CONFIG_FILE).s, CONFIG_BYTES_MAX, &text, NULL) == 0 &&
-	    (!valid || config_parse(text.data, text.len, &src, &c, NULL) == 0))
+	    (!valid || config_parse(text.data, text.len, &src, &config, NULL) == 0))
 		config_text_load(CONFIG_FILE, text.data, text.len, &doc, NULL);
 	buf_wipe(&text);
-	config_free(c);
+	config_free(config);
 	return doc;
 }
 

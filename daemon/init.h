@@ -72,13 +72,14 @@ struct init_result {
  * first, service.json is written after the files that it needs, and a failure rolls back all
  * writes. An existing identity and the peer's data are never replaced.
  *
- * If service.json exists and o->force is not set, it only creates a missing identity, and applies
- * the options random_ports, http_rights, on_demand, join and ask_secret to that file.
+ * If service.json exists and options->force is not set, it only creates a missing identity, and
+ * applies the options random_ports, http_rights, on_demand, join and ask_secret to that file.
  *
- * Returns 0, -EEXIST if service.json or the peerstore would be replaced without o->force, -EBUSY if
- * a peer is running in the folder, -EINVAL for invalid options or variables, or another -errno.
+ * Returns 0, -EEXIST if service.json or the peerstore would be replaced without options->force,
+ * -EBUSY if a peer is running in the folder, -EINVAL for invalid options or variables, or another
+ * -errno.
  */
-int config_init(const struct init_options *o, struct init_result *ret, struct err *e);
+int config_init(const struct init_options *options, struct init_result *ret, struct err *e);
 
 /* Loads the peer's identity from @folder or the environment, or else generates one without storing
  * it. The caller wipes @ret with identity_clear. Unless @ret_is_new is NULL, it is set to true if

@@ -25,34 +25,34 @@ struct ports {
 };
 
 /* Finds a free port of @ip, which stays bound until ports_close. */
-static int find_port(struct ports *p, const char *ip, bool udp)
+static int find_port(struct ports *ports, const char *ip, bool udp)
 {
 	struct sockaddr_in at = { .sin_family = AF_INET };
 	socklen_t len = sizeof(at);
 	int fd, r;
 
-	if (p->n == PORTS_MAX)
+	if (ports->n == PORTS_MAX)
 		return -EMFILE;
 	if (inet_pton(AF_INET, ip, &at.sin_addr) != 1)
 		return -EINVAL;
 	fd = socket(AF_INET, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return -errno;
-	p->fds[p->n++] = fd;
+	ports->fds[ports->n++] = fd;
 	r = bind(fd, (struct sockaddr *)&at, sizeof(at));
 	if (r == 0)
 		r = getsockname(fd, (struct sockaddr *)&at, &len);
 	return r < 0 ? -errno : ntohs(at.sin_port);
 }
 
-static void ports_close(struct ports *p)
+static void ports_close(struct ports *ports)
 {
-	while (p->n > 0)
-		close(p->fds[--p->n]);
+	while (ports->n > 0)
+		close(ports->fds[--ports->n]);
 }
 
 /* An address in another form, set by the user, stays unchanged. */
-static int replace_port(struct ports *p, json_t *address, struct err *e)
+static int replace_port(struct ports *ports, json_t *address, struct err *e)
 {
 	const char *text = json_string_value(address);
 	char ip[16], transport[4], *other;
@@ -61,7 +61,7 @@ static int replace_port(struct ports *p, json_t *address, struct err *e)
 
 	if (!text || sscanf(text, "/ip4/%15[0-9.]/%3[a-z]/%5u%n", ip, transport, &old, &rest) != 3)
 		return 0;
-	port = find_port(p, ip, strcmp(transport, "udp") == 0);
+	port = find_port(ports, ip, strcmp(transport, "udp") == 0);
 	if (port < 0)
 		return err_sys(e, port, "cannot find a free port on %s", ip);
 	if (asprintf(&other, "/ip4/%s/%s/%d%s", ip, transport, port, text + rest) < 0)
@@ -71,23 +71,24 @@ static int replace_port(struct ports *p, json_t *address, struct err *e)
 	return 0;
 }
 
-static const char *listen_key(const struct conf_section *s)
+static const char *listen_key(const struct conf_section *schema)
 {
-	if (s == &conf_cluster || s == &conf_ipfsproxy)
+	if (schema == &conf_cluster || schema == &conf_ipfsproxy)
 		return "listen_multiaddress";
-	return s == &conf_restapi || s == &conf_pinsvcapi ? "http_listen_multiaddress" : NULL;
+	return schema == &conf_restapi || schema == &conf_pinsvcapi ? "http_listen_multiaddress"
+								    : NULL;
 }
 
 /* Replaces the ports in the listen addresses of @section: one string, or a list. */
-static int replace_ports(struct ports *p, const struct conf_section *s, json_t *section,
+static int replace_ports(struct ports *ports, const struct conf_section *schema, json_t *section,
 			 struct err *e)
 {
-	json_t *addresses = conf_get(section, listen_key(s)), *address;
-	int r = json_is_string(addresses) ? replace_port(p, addresses, e) : 0;
+	json_t *addresses = conf_get(section, listen_key(schema)), *address;
+	int r = json_is_string(addresses) ? replace_port(ports, addresses, e) : 0;
 	size_t i;
 
 	json_array_foreach (addresses, i, address)
-		r = r < 0 ? r : replace_port(p, address, e);
+		r = r < 0 ? r : replace_port(ports, address, e);
 	return r;
 }
 
@@ -96,10 +97,10 @@ int init_service_ports(json_t *doc, struct err *e)
 	struct ports ports = { .n = 0 };
 	int r = 0;
 
-	for (const struct conf_table *t = conf_tables; t->section && r == 0; t++)
-		if (listen_key(t->section))
-			r = replace_ports(&ports, t->section, config_doc_get(doc, t->section->path),
-					  e);
+	for (const struct conf_table *table = conf_tables; table->section && r == 0; table++)
+		if (listen_key(table->section))
+			r = replace_ports(&ports, table->section,
+					  config_doc_get(doc, table->section->path), e);
 	ports_close(&ports);
 	return r;
 }
@@ -107,16 +108,16 @@ int init_service_ports(json_t *doc, struct err *e)
 /* ---- single keys ---- */
 
 /* Takes over @value. The key keeps its spelling, since keys are not case-sensitive. */
-static int set_key(json_t *doc, const struct conf_section *s, const char *key, json_t *value,
+static int set_key(json_t *doc, const struct conf_section *schema, const char *key, json_t *value,
 		   struct err *e)
 {
-	json_t *section = json_incref(config_doc_get(doc, s->path)), *old;
+	json_t *section = json_incref(config_doc_get(doc, schema->path)), *old;
 	const char *spelled;
 	int r = 0;
 
 	if (!section) { /* as fuse in files of ipfs-cluster-service */
 		section = json_object();
-		r = config_doc_put(doc, s->path, section);
+		r = config_doc_put(doc, schema->path, section);
 	}
 	json_object_foreach (section, spelled, old)
 		if (strcasecmp(spelled, key) == 0)
@@ -125,7 +126,7 @@ static int set_key(json_t *doc, const struct conf_section *s, const char *key, j
 		r = json_object_set(section, key, value);
 	json_decref(value);
 	json_decref(section);
-	return r < 0 ? err_sys(e, -ENOMEM, "%s", s->path) : 0;
+	return r < 0 ? err_sys(e, -ENOMEM, "%s", schema->path) : 0;
 }
 
 int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct err *e)
@@ -193,22 +194,23 @@ int init_service_join(json_t *doc, const struct invitation *invitation, bool is_
 /* ---- a new file ---- */
 
 /* Not informers that are not started, and not stores of another mode. */
-static bool is_written(const struct conf_section *s, enum config_consensus consensus)
+static bool is_written(const struct conf_section *schema, enum config_consensus consensus)
 {
-	if (s == &conf_crdt || s == &conf_pebble)
+	if (schema == &conf_crdt || schema == &conf_pebble)
 		return consensus == CONFIG_CRDT;
-	if (s == &conf_raft)
+	if (schema == &conf_raft)
 		return consensus == CONFIG_RAFT;
-	return s != &conf_numpin && s != &conf_badger && s != &conf_badger3 && s != &conf_leveldb;
+	return schema != &conf_numpin && schema != &conf_badger && schema != &conf_badger3 &&
+	       schema != &conf_leveldb;
 }
 
-static int set_secret(const struct init_service *sv, json_t *cluster)
+static int set_secret(const struct init_service *service, json_t *cluster)
 {
 	char text[SECRET_TEXT];
 	int r;
 
-	if (*sv->secret)
-		return json_object_set_new(cluster, "secret", json_string(sv->secret));
+	if (*service->secret)
+		return json_object_set_new(cluster, "secret", json_string(service->secret));
 	if (json_string_length(json_object_get(cluster, "secret")) > 0) /* CLUSTER_SECRET */
 		return 0;
 	r = secret_make(text);
@@ -218,28 +220,30 @@ static int set_secret(const struct init_service *sv, json_t *cluster)
 	return r;
 }
 
-static int adjust_section(const struct init_service *sv, const struct conf_section *s, json_t *doc)
+static int adjust_section(const struct init_service *service, const struct conf_section *schema,
+			  json_t *doc)
 {
-	bool peers = json_array_size(sv->peers) > 0;
+	bool peers = json_array_size(service->peers) > 0;
 	int r = 0;
 
-	if (s == &conf_cluster) {
+	if (schema == &conf_cluster) {
 		r = config_doc_peername(doc);
 		if (r == 0)
-			r = set_secret(sv, doc);
-	} else if (s == &conf_crdt && peers) {
-		r = json_object_set(doc, "trusted_peers", sv->peers);
-	} else if (s == &conf_raft && peers) {
-		r = json_object_set(doc, "init_peerset", sv->peers);
-	} else if (s == &conf_fuse &&
-		   (sv->http_rights || !json_object_get(doc, INIT_HTTP_RIGHTS))) {
-		r = json_object_set_new(doc, INIT_HTTP_RIGHTS,
-					json_string(sv->http_rights ? sv->http_rights : "mount"));
+			r = set_secret(service, doc);
+	} else if (schema == &conf_crdt && peers) {
+		r = json_object_set(doc, "trusted_peers", service->peers);
+	} else if (schema == &conf_raft && peers) {
+		r = json_object_set(doc, "init_peerset", service->peers);
+	} else if (schema == &conf_fuse &&
+		   (service->http_rights || !json_object_get(doc, INIT_HTTP_RIGHTS))) {
+		r = json_object_set_new(
+		    doc, INIT_HTTP_RIGHTS,
+		    json_string(service->http_rights ? service->http_rights : "mount"));
 	}
 	return r == -1 ? -ENOMEM : r;
 }
 
-static int make_section(const struct init_service *sv, const struct conf_section *s,
+static int make_section(const struct init_service *service, const struct conf_section *schema,
 			struct ports *ports, json_t *doc, struct err *e)
 {
 	const struct conf_source defaults = { .file = CONFIG_FILE };
@@ -247,43 +251,43 @@ static int make_section(const struct init_service *sv, const struct conf_section
 	json_t *section, *in = NULL;
 	int r = 0;
 
-	if (s == &conf_pebble)
+	if (schema == &conf_pebble)
 		in = json_loads(conf_pebble_default, 0, NULL);
-	if (s == &conf_fuse) { /* an input, so that the variable overrides it */
+	if (schema == &conf_fuse) { /* an input, so that the variable overrides it */
 		in = json_pack("{sb}", "merge", true);
-		r = in ? 0 : err_sys(e, -ENOMEM, "%s", s->path);
+		r = in ? 0 : err_sys(e, -ENOMEM, "%s", schema->path);
 	}
-	if (sv->random_ports && listen_key(s)) {
-		r = conf_normalize(s, NULL, &defaults, &in, NULL, e);
+	if (service->random_ports && listen_key(schema)) {
+		r = conf_normalize(schema, NULL, &defaults, &in, NULL, e);
 		if (r == 0)
-			r = replace_ports(ports, s, in, e);
+			r = replace_ports(ports, schema, in, e);
 	}
 	if (r == 0)
-		r = conf_normalize(s, in, &with_env, &section, NULL, e);
+		r = conf_normalize(schema, in, &with_env, &section, NULL, e);
 	json_decref(in);
 	if (r < 0)
 		return r;
-	r = adjust_section(sv, s, section);
+	r = adjust_section(service, schema, section);
 	if (r == 0)
-		r = config_doc_put(doc, s->path, section);
+		r = config_doc_put(doc, schema->path, section);
 	json_decref(section);
-	return r < 0 ? err_sys(e, r, "%s", s->path) : 0;
+	return r < 0 ? err_sys(e, r, "%s", schema->path) : 0;
 }
 
-int init_service_text(const struct init_service *sv, struct buf *out, struct err *e)
+int init_service_text(const struct init_service *service, struct buf *out, struct err *e)
 {
 	struct ports ports = { .n = 0 };
 	json_t *doc = json_object();
 	int r = doc ? 0 : err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 
-	for (const struct conf_table *t = conf_tables; t->section && r == 0; t++)
-		if (is_written(t->section, sv->consensus))
-			r = make_section(sv, t->section, &ports, doc, e);
+	for (const struct conf_table *table = conf_tables; table->section && r == 0; table++)
+		if (is_written(table->section, service->consensus))
+			r = make_section(service, table->section, &ports, doc, e);
 	ports_close(&ports);
-	if (r == 0 && sv->on_demand)
+	if (r == 0 && service->on_demand)
 		r = init_service_set_fuse(doc, INIT_ON_DEMAND, json_true(), e);
-	if (r == 0 && sv->invitation)
-		r = init_service_join(doc, sv->invitation, true, e);
+	if (r == 0 && service->invitation)
+		r = init_service_join(doc, service->invitation, true, e);
 	if (r == 0 && config_doc_text(doc, out) < 0)
 		r = err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 	json_decref(doc);

@@ -31,7 +31,7 @@ struct init_service {
 
 /* Appends the text of a new service.json to @out. Returns 0, -EINVAL if a CLUSTER_* variable is
  * invalid, or another -errno. */
-int init_service_text(const struct init_service *sv, struct buf *out, struct err *e);
+int init_service_text(const struct init_service *service, struct buf *out, struct err *e);
 
 /* Replaces the ports of the IPv4 listen addresses in @doc by free ports, for --randomports. Returns
  * 0 or -errno. */

@@ -298,15 +298,15 @@ static int join_cluster(struct join *join, struct err *e)
 	return 0;
 }
 
-static int run_child(const struct options *o)
+static int run_child(const struct options *options)
 {
-	struct join join = { .options = o };
+	struct join join = { .options = options };
 	struct err e = { 0 };
 	int code = EXIT_USAGE;
 
 	join.plan =
 	    (struct init_join){ .invitation = &join.invitation, .identity = &join.identity };
-	if (read_invitation(&o->invitation, &join.invitation, &e) == 0)
+	if (read_invitation(&options->invitation, &join.invitation, &e) == 0)
 		code = daemon_code_of(join_cluster(&join, &e));
 	if (code != EXIT_OK) {
 		quote_print(stderr, "pinfs: --join: %s", e.msg);
@@ -322,14 +322,14 @@ static int run_child(const struct options *o)
 
 /* The work has a process of its own, since a name lookup leaves threads behind, and the start of a
  * peer needs a process without any. */
-int join_configure(const struct options *o)
+int join_configure(const struct options *options)
 {
 	const pid_t child = fork();
 	int status;
 
 	if (child == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
-		exit(run_child(o));
+		exit(run_child(options));
 	}
 	if (child < 0 || waitpid(child, &status, 0) < 0) {
 		quote_print(stderr, "pinfs: --join: cannot run a process: %s", strerror(errno));

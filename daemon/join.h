@@ -9,6 +9,6 @@
 #include "util/err.h"
 
 /* Reads the invitation and writes the configuration, printing progress and errors. It changes
- * nothing unless the inviting member answers or the peer is already a member. The paths in @o must
- * be absolute. Returns an exit code. */
-int join_configure(const struct options *o);
+ * nothing unless the inviting member answers or the peer is already a member. The paths in @options
+ * must be absolute. Returns an exit code. */
+int join_configure(const struct options *options);

@@ -113,15 +113,15 @@ int lockfile_check(const char *folder, struct err *e)
 	return holder ? explain_busy(holder, path_in(folder, LOCKFILE_NAME).s, e) : 0;
 }
 
-void lockfile_release(struct lockfile *l)
+void lockfile_release(struct lockfile *lock)
 {
-	if (!l->path)
+	if (!lock->path)
 		return;
 	/* first the file, so that no other process locks one that is about to disappear */
-	unlink(l->path);
-	close(l->fd);
-	free(l->path);
-	l->path = NULL;
-	l->fd = -1;
+	unlink(lock->path);
+	close(lock->fd);
+	free(lock->path);
+	lock->path = NULL;
+	lock->fd = -1;
 	atomic_store(&held, false);
 }

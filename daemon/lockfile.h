@@ -36,4 +36,4 @@ int lockfile_check(const char *folder, struct err *e);
 pid_t lockfile_holder(const char *folder);
 
 /* Removes the lock file and releases the lock. Does nothing if the lock is not held. */
-void lockfile_release(struct lockfile *l);
+void lockfile_release(struct lockfile *lock);

@@ -28,18 +28,18 @@
 #include "util/quote.h"
 #include "util/timer.h"
 
-static int command_init(const struct options *o, struct err *e)
+static int command_init(const struct options *options, struct err *e)
 {
-	char *by_default = o->config ? NULL : config_default_folder(), *data;
-	struct init_options io = { .folder = o->config ? o->config : by_default,
-				   .consensus = o->consensus,
-				   .peers = o->bootstrap,
-				   .n_peers = o->n_bootstrap,
-				   .force = o->force,
-				   .random_ports = o->random_ports,
-				   .http_rights = o->http_rights,
-				   .on_demand = o->on_demand,
-				   .ask_secret = o->custom_secret ? secret_read : NULL };
+	char *by_default = options->config ? NULL : config_default_folder(), *data;
+	struct init_options io = { .folder = options->config ? options->config : by_default,
+				   .consensus = options->consensus,
+				   .peers = options->bootstrap,
+				   .n_peers = options->n_bootstrap,
+				   .force = options->force,
+				   .random_ports = options->random_ports,
+				   .http_rights = options->http_rights,
+				   .on_demand = options->on_demand,
+				   .ask_secret = options->custom_secret ? secret_read : NULL };
 	struct init_result res;
 	int r;
 
@@ -101,10 +101,10 @@ static int wait_for_child(int pipe_end, pid_t pid)
 static void close_inherited(int kept)
 {
 	DIR *dir = opendir("/proc/self/fd");
-	struct dirent *d;
+	struct dirent *entry;
 
-	while (dir && (d = readdir(dir))) {
-		int fd = atoi(d->d_name);
+	while (dir && (entry = readdir(dir))) {
+		int fd = atoi(entry->d_name);
 
 		if (fd > STDERR_FILENO && fd != dirfd(dir) && fd != kept)
 			close(fd);
@@ -113,7 +113,7 @@ static void close_inherited(int kept)
 		closedir(dir);
 }
 
-static int run_in_background(const struct options *o)
+static int run_in_background(const struct options *options)
 {
 	struct err e = { 0 };
 	int ends[2], code;
@@ -134,25 +134,25 @@ static int run_in_background(const struct options *o)
 	if (chdir("/") < 0)               /* the paths in the options are absolute */
 		log_warn("cannot change to the folder /, so the working directory stays in use: %s",
 			 strerror(errno));
-	code = daemon_run(o, report_ready, &ends[1], &e);
+	code = daemon_run(options, report_ready, &ends[1], &e);
 	folders_return();
 	if (e.code)
 		quote_print(stderr, "pinfs: %s", e.msg);
 	return code;
 }
 
-static int command_mount(struct options *o, struct err *e)
+static int command_mount(struct options *options, struct err *e)
 {
-	int code = daemon_code_of(first_start_init(o, e));
+	int code = daemon_code_of(first_start_init(options, e));
 
 	if (code != EXIT_OK)
 		return code;
-	code = daemon_code_of(options_make_absolute(o, e));
+	code = daemon_code_of(options_make_absolute(options, e));
 	if (code != EXIT_OK)
 		return code;
-	if (!o->foreground)
-		return run_in_background(o);
-	code = daemon_run(o, NULL, NULL, e);
+	if (!options->foreground)
+		return run_in_background(options);
+	code = daemon_run(options, NULL, NULL, e);
 	folders_return();
 	return code;
 }
@@ -162,29 +162,30 @@ static void log_warning(void *arg, const char *msg)
 	log_warn("%s", msg);
 }
 
-static int run(struct options *o, struct err *e)
+static int run(struct options *options, struct err *e)
 {
 	int code;
 
-	if (o->command != COMMAND_HELP && o->command != COMMAND_VERSION)
+	if (options->command != COMMAND_HELP && options->command != COMMAND_VERSION)
 		env_check_names(log_warning, NULL);
 	/* Disables core files, which would contain the secret and the private key, also when they
 	 * are piped to a program. With -d, debuggers and core files work. */
-	if (!o->debug && prctl(PR_SET_DUMPABLE, 0) < 0)
+	if (!options->debug && prctl(PR_SET_DUMPABLE, 0) < 0)
 		log_warn("cannot disable core files, which may contain secrets: %s",
 			 strerror(errno));
 	/* packages/pinfs-kubo asks for Kubo's address first, and then joins before it starts Kubo.
 	 */
-	if (o->invitation.len > 0 && !getenv("PINFS_TELL_KUBO") &&
-	    (o->command == COMMAND_MOUNT || o->command == COMMAND_INIT)) {
-		code = daemon_code_of(options_make_absolute(o, e));
+	if (options->invitation.len > 0 && !getenv("PINFS_TELL_KUBO") &&
+	    (options->command == COMMAND_MOUNT || options->command == COMMAND_INIT)) {
+		code = daemon_code_of(options_make_absolute(options, e));
 		if (code == EXIT_OK)
-			code = join_configure(o);
-		buf_wipe(&o->invitation);
-		if (code != EXIT_OK || o->command == COMMAND_INIT || getenv("PINFS_JOIN_ONLY"))
+			code = join_configure(options);
+		buf_wipe(&options->invitation);
+		if (code != EXIT_OK || options->command == COMMAND_INIT ||
+		    getenv("PINFS_JOIN_ONLY"))
 			return code;
 	}
-	switch (o->command) {
+	switch (options->command) {
 	case COMMAND_HELP:
 		fputs(options_help, stdout);
 		return EXIT_OK;
@@ -196,15 +197,16 @@ static int run(struct options *o, struct err *e)
 #endif
 		return EXIT_OK;
 	case COMMAND_INIT:
-		return command_init(o, e);
+		return command_init(options, e);
 	case COMMAND_CHECK:
 	case COMMAND_EXPORT:
-		code = daemon_code_of(options_make_absolute(o, e));
+		code = daemon_code_of(options_make_absolute(options, e));
 		if (code != EXIT_OK)
 			return code;
-		return o->command == COMMAND_CHECK ? daemon_check(o, e) : daemon_export(o, e);
+		return options->command == COMMAND_CHECK ? daemon_check(options, e)
+							 : daemon_export(options, e);
 	case COMMAND_MOUNT:
-		return command_mount(o, e);
+		return command_mount(options, e);
 	}
 	return EXIT_USAGE;
 }
@@ -223,7 +225,7 @@ static void open_standard_streams(void)
 
 int main(int argc, char **argv)
 {
-	struct options o;
+	struct options options;
 	struct err e = { 0 };
 	int code;
 
@@ -233,25 +235,25 @@ int main(int argc, char **argv)
 		quote_print(stderr, "pinfs: %s", e.msg);
 		return EXIT_USAGE;
 	}
-	if (options_parse(argc, argv, &o, &e) < 0) {
+	if (options_parse(argc, argv, &options, &e) < 0) {
 		quote_print(stderr, "pinfs: %s", e.msg);
 		fprintf(stderr, "Try '%s --help' for the options.\n", program_command());
-		options_clear(&o);
+		options_clear(&options);
 		return EXIT_USAGE;
 	}
-	if (o.command == COMMAND_MOUNT && !o.foreground)
-		close_inherited(o.mountpoint ? fs_connection(o.mountpoint) : -1);
+	if (options.command == COMMAND_MOUNT && !options.foreground)
+		close_inherited(options.mountpoint ? fs_connection(options.mountpoint) : -1);
 	signal(SIGPIPE, SIG_IGN);
 	process_explain_bus_errors();
-	log_init(o.debug ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, process_logs_to_journal());
+	log_init(options.debug ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, process_logs_to_journal());
 	if (hash_init() < 0 || kubo_global_init() < 0) {
 		fprintf(stderr, "pinfs: cannot initialise the libraries libsodium and libcurl\n");
 		return EXIT_RUNTIME;
 	}
-	code = run(&o, &e);
+	code = run(&options, &e);
 	if (code != EXIT_OK && e.code)
 		quote_print(stderr, "pinfs: %s", e.msg);
-	options_clear(&o);
+	options_clear(&options);
 	kubo_global_cleanup();
 	return code;
 }

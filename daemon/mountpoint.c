@@ -107,14 +107,14 @@ int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e)
 	return access(parent, W_OK | X_OK) < 0 ? refuse_folder(path, parent, -errno, e) : missing;
 }
 
-int mountpoint_find(const struct options *o, struct mountpoint *ret, struct err *e)
+int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e)
 {
 	const struct path by_default = default_path();
-	const char *path = o->mountpoint ? o->mountpoint : by_default.s;
+	const char *path = options->mountpoint ? options->mountpoint : by_default.s;
 	char absolute[PATH_MAX];
 	int r = 0;
 
-	if (!o->mountpoint && !*path)
+	if (!options->mountpoint && !*path)
 		return err_set(e, -EINVAL, "no mount point given, and HOME is not set");
 	if (access(path, F_OK) == 0 || errno != ENOENT)
 		r = fs_recover_mountpoint(path, e);
@@ -130,18 +130,18 @@ int mountpoint_find(const struct options *o, struct mountpoint *ret, struct err 
 
 /* ---- the note for the next start, in case this process is killed ---- */
 
-static void write_note(const char *data_folder, const struct mountpoint *m)
+static void write_note(const char *data_folder, const struct mountpoint *mountpoint)
 {
 	const struct path path = path_in(data_folder, NOTE);
 	char text[NOTE_MAX];
 	int n;
 
-	if (!m) {
+	if (!mountpoint) {
 		unlink(path.s);
 		return;
 	}
-	n = snprintf(text, sizeof(text), "%s%c%u %llu %lld\n", m->path, '\0', m->created, m->inode,
-		     m->born_ns);
+	n = snprintf(text, sizeof(text), "%s%c%u %llu %lld\n", mountpoint->path, '\0',
+		     mountpoint->created, mountpoint->inode, mountpoint->born_ns);
 	if (path_write_atomic(path.s, text, (size_t)n, 0644, NULL) < 0)
 		log_warn("cannot write %s", path.s);
 }
@@ -168,23 +168,23 @@ static void read_note(const char *data_folder, struct mountpoint *ret)
 void mountpoint_wait_for_end(const char *config_folder, const char *data_folder)
 {
 	const int64_t until = clock_mono_ms() + END_MS;
-	struct mountpoint m;
+	struct mountpoint mountpoint;
 
-	read_note(data_folder, &m);
-	while (m.path && lockfile_holder(config_folder) != 0 && !fs_is_mounted(m.path) &&
-	       clock_mono_ms() < until)
+	read_note(data_folder, &mountpoint);
+	while (mountpoint.path && lockfile_holder(config_folder) != 0 &&
+	       !fs_is_mounted(mountpoint.path) && clock_mono_ms() < until)
 		usleep(END_CHECK_US);
-	free(m.path);
+	free(mountpoint.path);
 }
 
 char *mountpoint_in_use(const char *data_folder)
 {
-	struct mountpoint m;
+	struct mountpoint mountpoint;
 
-	read_note(data_folder, &m);
-	if (m.path && fs_is_mounted(m.path))
-		return m.path;
-	free(m.path);
+	read_note(data_folder, &mountpoint);
+	if (mountpoint.path && fs_is_mounted(mountpoint.path))
+		return mountpoint.path;
+	free(mountpoint.path);
 	return NULL;
 }
 
@@ -215,43 +215,45 @@ static bool identify(const char *path, struct mountpoint *ret)
 	return true;
 }
 
-void mountpoint_remove(const struct mountpoint *m)
+void mountpoint_remove(const struct mountpoint *mountpoint)
 {
 	struct mountpoint now;
 
-	if (m->created > 0 && identify(m->path, &now) && now.inode == m->inode &&
-	    now.born_ns == m->born_ns)
-		remove_folders(m->path, m->created);
+	if (mountpoint->created > 0 && identify(mountpoint->path, &now) &&
+	    now.inode == mountpoint->inode && now.born_ns == mountpoint->born_ns)
+		remove_folders(mountpoint->path, mountpoint->created);
 }
 
 /* Restores the mode of an empty mount point that a former version has left without permissions.
  * That version created only the default one. */
-static void reopen(struct mountpoint *m)
+static void reopen(struct mountpoint *mountpoint)
 {
 	struct stat st;
 	char by_default[PATH_MAX];
 
-	if (fs_is_mounted(m->path) || stat(m->path, &st) < 0 || !S_ISDIR(st.st_mode) ||
-	    st.st_mode & 07777 || (geteuid() != 0 && geteuid() != st.st_uid) ||
-	    chmod(m->path, MODE) < 0)
+	if (fs_is_mounted(mountpoint->path) || stat(mountpoint->path, &st) < 0 ||
+	    !S_ISDIR(st.st_mode) || st.st_mode & 07777 ||
+	    (geteuid() != 0 && geteuid() != st.st_uid) || chmod(mountpoint->path, MODE) < 0)
 		return;
-	if (!path_is_empty(m->path))
-		chmod(m->path, 0);
-	else if (realpath(default_path().s, by_default) && strcmp(m->path, by_default) == 0)
-		m->created = identify(m->path, m);
+	if (!path_is_empty(mountpoint->path))
+		chmod(mountpoint->path, 0);
+	else if (realpath(default_path().s, by_default) &&
+		 strcmp(mountpoint->path, by_default) == 0)
+		mountpoint->created = identify(mountpoint->path, mountpoint);
 }
 
 /* Removes what a killed process has left at another mount point. */
-static void leave(const struct mountpoint *m)
+static void leave(const struct mountpoint *mountpoint)
 {
-	if (m->created > 0 && fs_recover_mountpoint(m->path, NULL) == 0 && !fs_is_mounted(m->path))
-		mountpoint_remove(m);
+	if (mountpoint->created > 0 && fs_recover_mountpoint(mountpoint->path, NULL) == 0 &&
+	    !fs_is_mounted(mountpoint->path))
+		mountpoint_remove(mountpoint);
 }
 
-static int create(struct mountpoint *m, struct err *e)
+static int create(struct mountpoint *mountpoint, struct err *e)
 {
 	char path[PATH_MAX];
-	int missing = resolve(m->path, path, e);
+	int missing = resolve(mountpoint->path, path, e);
 	int r = missing > 0 ? path_mkdirs(path, MODE, e) : missing;
 	char *real = r < 0 ? NULL : realpath(path, NULL);
 
@@ -262,10 +264,10 @@ static int create(struct mountpoint *m, struct err *e)
 			remove_folders(path, (unsigned)missing);
 		return r;
 	}
-	free(m->path);
-	m->path = real;
+	free(mountpoint->path);
+	mountpoint->path = real;
 	if (missing > 0) {
-		m->created = identify(real, m) ? (unsigned)missing : 0;
+		mountpoint->created = identify(real, mountpoint) ? (unsigned)missing : 0;
 		/* After a crash, no program must take the empty folder for an empty pinset. The
 		 * mount lifts this. */
 		chmod(real, 0);
@@ -273,9 +275,9 @@ static int create(struct mountpoint *m, struct err *e)
 	return 0;
 }
 
-int mountpoint_create(struct mountpoint *m, const char *data_folder, struct err *e)
+int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e)
 {
-	bool is_folder = m->path && fs_connection(m->path) < 0;
+	bool is_folder = mountpoint->path && fs_connection(mountpoint->path) < 0;
 	struct mountpoint former = { 0 };
 	int r = 0;
 
@@ -283,17 +285,17 @@ int mountpoint_create(struct mountpoint *m, const char *data_folder, struct err 
 		read_note(data_folder, &former);
 	if (former.path && former.closed)
 		reopen(&former);
-	if (former.path && is_folder && strcmp(former.path, m->path) == 0) {
-		m->created = former.created; /* by a process that was killed */
-		m->inode = former.inode;
-		m->born_ns = former.born_ns;
+	if (former.path && is_folder && strcmp(former.path, mountpoint->path) == 0) {
+		mountpoint->created = former.created; /* by a process that was killed */
+		mountpoint->inode = former.inode;
+		mountpoint->born_ns = former.born_ns;
 	} else if (former.path) {
 		leave(&former);
 	}
 	free(former.path);
 	if (is_folder)
-		r = create(m, e);
+		r = create(mountpoint, e);
 	if (data_folder && r == 0)
-		write_note(data_folder, is_folder ? m : NULL);
+		write_note(data_folder, is_folder ? mountpoint : NULL);
 	return r;
 }

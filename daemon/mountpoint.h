@@ -33,7 +33,7 @@ struct mountpoint {
 
 /* Sets ret->path to the mount point of the command line, or to ~/pinfs, and detaches a dead mount
  * there. The caller frees the path. Returns 0 or -errno. */
-int mountpoint_find(const struct options *o, struct mountpoint *ret, struct err *e);
+int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e);
 
 /* Writes the absolute @path to @ret, with symbolic links resolved. Returns the number of missing
  * folders at its end, or -errno if it is invalid or those folders could not be created. */
@@ -42,11 +42,11 @@ int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 /* Creates the mount point if it is missing, and records it in @data_folder. It also removes another
  * mount point that a killed process had created and recorded. If @data_folder is NULL, no record is
  * read or written. Returns 0 or -errno. */
-int mountpoint_create(struct mountpoint *m, const char *data_folder, struct err *e);
+int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e);
 
 /* Removes the folders that mountpoint_create has created, if they are empty and the mount point was
  * not replaced. Any thread may call it after the unmount. */
-void mountpoint_remove(const struct mountpoint *m);
+void mountpoint_remove(const struct mountpoint *mountpoint);
 
 /* Waits up to 10 s while another process still holds the lock of @config_folder although it has
  * been unmounted, which means that it is about to exit. */

@@ -44,254 +44,263 @@ struct network {
 
 /* ---- the peerstore ---- */
 
-static bool is_dns(const struct multiaddr *a)
+static bool is_dns(const struct multiaddr *address)
 {
-	uint32_t first = multiaddr_first(a);
+	uint32_t first = multiaddr_first(address);
 
 	return first >= MULTIADDR_DNS && first <= MULTIADDR_DNSADDR;
 }
 
-static int keep_line(struct peerstore *ps, const struct peerid *peer, const struct multiaddr *a)
+static int keep_line(struct peerstore *peerstore, const struct peerid *peer,
+		     const struct multiaddr *address)
 {
-	struct multiaddr *v;
+	struct multiaddr *addresses;
 	struct peerid named;
 	int r;
 
-	if (ps->n == PEERSTORE_ENTRIES_MAX)
+	if (peerstore->n == PEERSTORE_ENTRIES_MAX)
 		return 0;
-	v = realloc(ps->v, (ps->n + 1) * sizeof(*v));
-	if (!v) {
-		peerstore_clear(ps); /* an incomplete list must not replace the file */
+	addresses = realloc(peerstore->v, (peerstore->n + 1) * sizeof(*addresses));
+	if (!addresses) {
+		peerstore_clear(peerstore); /* an incomplete list must not replace the file */
 		return -ENOMEM;
 	}
-	ps->v = v;
-	v[ps->n] = *a;
-	r = multiaddr_peerid(a, &named) == 0 ? 0 : multiaddr_add_peerid(&v[ps->n], peer);
+	peerstore->v = addresses;
+	addresses[peerstore->n] = *address;
+	r = multiaddr_peerid(address, &named) == 0
+		? 0
+		: multiaddr_add_peerid(&addresses[peerstore->n], peer);
 	if (r == 0)
-		ps->n++;
+		peerstore->n++;
 	return 0;
 }
 
 /* Keeps only the DNS addresses of a peer that has any, because IP addresses change more often. */
-static bool keep_peer(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool keep_peer(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+		      size_t n)
 {
-	struct peerstore *ps = arg;
+	struct peerstore *peerstore = arg;
 	bool dns = false;
 	int r = 0;
 
 	for (size_t i = 0; i < n; i++)
-		dns = dns || is_dns(&v[i]);
+		dns = dns || is_dns(&addresses[i]);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		if (!dns || is_dns(&v[i]))
-			r = keep_line(ps, peer, &v[i]);
+		if (!dns || is_dns(&addresses[i]))
+			r = keep_line(peerstore, peer, &addresses[i]);
 	return r == 0;
 }
 
-static bool sum_up(void *arg, const struct peerid *peer, const struct multiaddr *v, size_t n)
+static bool sum_up(void *arg, const struct peerid *peer, const struct multiaddr *addresses,
+		   size_t n)
 {
 	uint64_t *sum = arg;
 
 	*sum = *sum * 31 + hash_short(peer->bytes, peer->len);
 	for (size_t i = 0; i < n; i++)
-		*sum = *sum * 31 + hash_short(v[i].bytes, v[i].len);
+		*sum = *sum * 31 + hash_short(addresses[i].bytes, addresses[i].len);
 	return true;
 }
 
-static void save_work(uv_work_t *w)
+static void save_work(uv_work_t *work)
 {
-	struct network *n = container_of(w, struct network, save);
+	struct network *network = container_of(work, struct network, save);
 
-	n->save_error.code = 0;
-	peerstore_write(n->opt.config->peerstore, n->to_save.v, n->to_save.n, &n->save_error);
+	network->save_error.code = 0;
+	peerstore_write(network->opt.config->peerstore, network->to_save.v, network->to_save.n,
+			&network->save_error);
 }
 
 static void close_next(void *arg);
-static bool save_peers(struct network *n);
+static bool save_peers(struct network *network);
 
 /* A failed write is retried at the next tick, but not during shutdown. */
-static void save_done(uv_work_t *w, int status)
+static void save_done(uv_work_t *work, int status)
 {
-	struct network *n = container_of(w, struct network, save);
-	bool failed = n->save_error.code < 0;
+	struct network *network = container_of(work, struct network, save);
+	bool failed = network->save_error.code < 0;
 
-	if (failed && !n->failing)
-		log_warn("cannot write the peerstore: %s", n->save_error.msg);
+	if (failed && !network->failing)
+		log_warn("cannot write the peerstore: %s", network->save_error.msg);
 	if (!failed)
-		n->saved = n->known;
-	n->failing = failed;
-	n->saving = false;
-	peerstore_clear(&n->to_save);
-	if (n->closing && (failed || !save_peers(n)))
-		close_next(n);
+		network->saved = network->known;
+	network->failing = failed;
+	network->saving = false;
+	peerstore_clear(&network->to_save);
+	if (network->closing && (failed || !save_peers(network)))
+		close_next(network);
 }
 
 /* Writes the addresses if they have changed, but no empty list. True: a write is in progress. */
-static bool save_peers(struct network *n)
+static bool save_peers(struct network *network)
 {
-	if (n->saving)
+	if (network->saving)
 		return true;
-	n->known = 0;
-	host_each_known(n->host, sum_up, &n->known);
-	if (n->known == n->saved)
+	network->known = 0;
+	host_each_known(network->host, sum_up, &network->known);
+	if (network->known == network->saved)
 		return false;
-	host_each_known(n->host, keep_peer, &n->to_save);
-	n->saving =
-	    n->to_save.n > 0 && uv_queue_work(n->opt.loop, &n->save, save_work, save_done) == 0;
-	if (!n->saving)
-		peerstore_clear(&n->to_save);
-	return n->saving;
+	host_each_known(network->host, keep_peer, &network->to_save);
+	network->saving = network->to_save.n > 0 && uv_queue_work(network->opt.loop, &network->save,
+								  save_work, save_done) == 0;
+	if (!network->saving)
+		peerstore_clear(&network->to_save);
+	return network->saving;
 }
 
-void network_tick(struct network *n)
+void network_tick(struct network *network)
 {
-	save_peers(n);
+	save_peers(network);
 }
 
 /* ---- peers to connect to ---- */
 
-static void network_learn(struct network *n, const struct multiaddr *a, enum addrbook_source source,
-			  bool keep)
+static void network_learn(struct network *network, const struct multiaddr *address,
+			  enum addrbook_source source, bool keep)
 {
 	struct peerid peer;
 
-	if (multiaddr_peerid(a, &peer) < 0 || peerid_equal(&peer, host_self(n->host)))
+	if (multiaddr_peerid(address, &peer) < 0 || peerid_equal(&peer, host_self(network->host)))
 		return;
-	host_learn(n->host, &peer, a, source);
+	host_learn(network->host, &peer, address, source);
 	if (keep)
-		host_keep(n->host, &peer);
+		host_keep(network->host, &peer);
 }
 
 static void bad_line(void *arg, size_t line, const struct err *why)
 {
-	const struct network *n = arg;
+	const struct network *network = arg;
 
-	log_warn("%s, line %zu: %s, skipping", n->opt.config->peerstore, line, why->msg);
+	log_warn("%s, line %zu: %s, skipping", network->opt.config->peerstore, line, why->msg);
 }
 
 /* The peer has the same secret, so the connection is kept and restored from now on. */
 static void found_dialled(void *arg, const struct peerid *peer, int status, const struct err *why)
 {
-	struct network *n = arg;
+	struct network *network = arg;
 
-	n->n_found_dials--;
+	network->n_found_dials--;
 	if (status == 0) {
-		host_keep(n->host, peer);
+		host_keep(network->host, peer);
 		return;
 	}
 	log_dbg("%s, found by mDNS: %s", peerid_text(peer).s, why->msg);
 }
 
-static bool network_found(void *arg, const struct mdns_found *f)
+static bool network_found(void *arg, const struct mdns_found *found)
 {
-	struct network *n = arg;
+	struct network *network = arg;
 
-	if (host_is_connected(n->host, &f->peer)) {
-		host_keep(n->host, &f->peer);
+	if (host_is_connected(network->host, &found->peer)) {
+		host_keep(network->host, &found->peer);
 		return true;
 	}
-	if (n->closing || n->n_found_dials == FOUND_DIALS_MAX)
+	if (network->closing || network->n_found_dials == FOUND_DIALS_MAX)
 		return false;
-	for (size_t i = 0; i < f->n; i++)
-		host_learn(n->host, &f->peer, &f->v[i], ADDRBOOK_DISCOVERED);
-	if (host_connect(n->host, &f->peer, found_dialled, n) < 0)
+	for (size_t i = 0; i < found->n; i++)
+		host_learn(network->host, &found->peer, &found->v[i], ADDRBOOK_DISCOVERED);
+	if (host_connect(network->host, &found->peer, found_dialled, network) < 0)
 		return false;
-	n->n_found_dials++;
+	network->n_found_dials++;
 	return true;
 }
 
-static void start_mdns(struct network *n)
+static void start_mdns(struct network *network)
 {
-	const struct mdns_options o = {
-		.loop = n->opt.loop, .host = n->host, .found = network_found, .arg = n
-	};
+	const struct mdns_options options = { .loop = network->opt.loop,
+					      .host = network->host,
+					      .found = network_found,
+					      .arg = network };
 	struct err e = { 0 };
 
-	if (n->opt.config->cluster.mdns_interval_ms > 0 && mdns_new(&o, &n->mdns, &e) < 0)
+	if (network->opt.config->cluster.mdns_interval_ms > 0 &&
+	    mdns_new(&options, &network->mdns, &e) < 0)
 		log_warn("mDNS is disabled, so peers in the local network are not discovered: %s",
 			 e.msg);
 }
 
-void network_start(struct network *n)
+void network_start(struct network *network)
 {
-	const struct multiaddrs *configured = &n->opt.config->cluster.peer_addresses;
-	struct peerstore ps = { 0 };
+	const struct multiaddrs *configured = &network->opt.config->cluster.peer_addresses;
+	struct peerstore peerstore = { 0 };
 	struct err e = { 0 };
 
 	for (size_t i = 0; i < configured->n; i++)
-		network_learn(n, &configured->v[i], ADDRBOOK_CONFIGURED, true);
-	if (peerstore_read(n->opt.config->peerstore, bad_line, n, &ps, &e) < 0)
+		network_learn(network, &configured->v[i], ADDRBOOK_CONFIGURED, true);
+	if (peerstore_read(network->opt.config->peerstore, bad_line, network, &peerstore, &e) < 0)
 		log_warn("cannot read the peerstore: %s", e.msg);
-	for (size_t i = 0; i < ps.n; i++)
-		network_learn(n, &ps.v[i], ADDRBOOK_REPORTED, true);
-	peerstore_clear(&ps);
+	for (size_t i = 0; i < peerstore.n; i++)
+		network_learn(network, &peerstore.v[i], ADDRBOOK_REPORTED, true);
+	peerstore_clear(&peerstore);
 	/* so that the addresses of --bootstrap are known even if this process is killed soon */
-	save_peers(n);
-	start_mdns(n);
+	save_peers(network);
+	start_mdns(network);
 }
 
-static bool is_other(const struct config *c, const struct multiaddr *a)
+static bool is_other(const struct config *config, const struct multiaddr *address)
 {
 	struct peerid peer;
 
-	return multiaddr_peerid(a, &peer) == 0 && !peerid_equal(&peer, &c->identity.id) &&
-	       crdt_trusts(&c->crdt, NULL, &peer);
+	return multiaddr_peerid(address, &peer) == 0 &&
+	       !peerid_equal(&peer, &config->identity.id) &&
+	       crdt_trusts(&config->crdt, NULL, &peer);
 }
 
-bool network_knows_others(const struct config *c)
+bool network_knows_others(const struct config *config)
 {
-	struct peerstore ps = { 0 };
+	struct peerstore peerstore = { 0 };
 	bool others = false;
 
-	for (size_t i = 0; i < c->crdt.trusted_peers.n; i++)
-		others |= !peerid_equal(&c->crdt.trusted_peers.v[i], &c->identity.id);
-	for (size_t i = 0; i < c->cluster.peer_addresses.n; i++)
-		others |= is_other(c, &c->cluster.peer_addresses.v[i]);
-	if (peerstore_read(c->peerstore, NULL, NULL, &ps, NULL) == 0)
-		for (size_t i = 0; i < ps.n; i++)
-			others |= is_other(c, &ps.v[i]);
-	peerstore_clear(&ps);
+	for (size_t i = 0; i < config->crdt.trusted_peers.n; i++)
+		others |= !peerid_equal(&config->crdt.trusted_peers.v[i], &config->identity.id);
+	for (size_t i = 0; i < config->cluster.peer_addresses.n; i++)
+		others |= is_other(config, &config->cluster.peer_addresses.v[i]);
+	if (peerstore_read(config->peerstore, NULL, NULL, &peerstore, NULL) == 0)
+		for (size_t i = 0; i < peerstore.n; i++)
+			others |= is_other(config, &peerstore.v[i]);
+	peerstore_clear(&peerstore);
 	return others;
 }
 
 /* ---- start and stop ---- */
 
-static int make_host(struct network *n, struct err *e)
+static int make_host(struct network *network, struct err *e)
 {
-	const struct cluster_config *c = &n->opt.config->cluster;
-	const struct host_options ho = {
-		.loop = n->opt.loop,
-		.self = &n->opt.config->identity,
-		.psk = c->has_secret ? c->secret : NULL,
-		.listen = c->listen.v,
-		.n_listen = c->listen.n,
-		.announce = c->announce.v,
-		.n_announce = c->announce.n,
-		.no_announce = c->no_announce.v,
-		.n_no_announce = c->no_announce.n,
+	const struct cluster_config *config = &network->opt.config->cluster;
+	const struct host_options options = {
+		.loop = network->opt.loop,
+		.self = &network->opt.config->identity,
+		.psk = config->has_secret ? config->secret : NULL,
+		.listen = config->listen.v,
+		.n_listen = config->listen.n,
+		.announce = config->announce.v,
+		.n_announce = config->announce.n,
+		.no_announce = config->no_announce.v,
+		.n_no_announce = config->no_announce.n,
 		.agent = "pinfs/" PINFS_VERSION,
-		.dial_timeout_ms = (uint64_t)c->dial_peer_timeout_ms,
-		.low_water = (uint32_t)c->connmgr.low_water,
-		.high_water = (uint32_t)c->connmgr.high_water,
-		.grace_ms = (uint64_t)c->connmgr.grace_period_ms,
+		.dial_timeout_ms = (uint64_t)config->dial_peer_timeout_ms,
+		.low_water = (uint32_t)config->connmgr.low_water,
+		.high_water = (uint32_t)config->connmgr.high_water,
+		.grace_ms = (uint64_t)config->connmgr.grace_period_ms,
 	};
 
-	return probe_explain_port(n->opt.config, host_new(&ho, &n->host, e), e);
+	return probe_explain_port(network->opt.config, host_new(&options, &network->host, e), e);
 }
 
-static int make_pubsub(struct network *n, struct err *e)
+static int make_pubsub(struct network *network, struct err *e)
 {
-	const struct pubsub_config *p = &n->opt.config->cluster.pubsub;
-	const struct gossip_config gc = {
-		.self = &n->opt.config->identity,
+	const struct pubsub_config *config = &network->opt.config->cluster.pubsub;
+	const struct gossip_config gossip = {
+		.self = &network->opt.config->identity,
 		.seqno = (uint64_t)clock_now_ns(),
-		.heartbeat_ms = (uint64_t)p->heartbeat_interval_ms,
-		.d_factor = (unsigned)p->d_factor,
-		.history_length = (unsigned)p->history_length,
-		.history_gossip = (unsigned)p->history_gossip,
-		.flood_publish = p->flood_publish,
+		.heartbeat_ms = (uint64_t)config->heartbeat_interval_ms,
+		.d_factor = (unsigned)config->d_factor,
+		.history_length = (unsigned)config->history_length,
+		.history_gossip = (unsigned)config->history_gossip,
+		.flood_publish = config->flood_publish,
 	};
 
-	return pubsub_new(n->host, n->opt.loop, &gc, &n->pubsub, e);
+	return pubsub_new(network->host, network->opt.loop, &gossip, &network->pubsub, e);
 }
 
 int network_new(const struct network_options *opt, struct network **ret, struct err *e)
@@ -319,51 +328,51 @@ int network_new(const struct network_options *opt, struct network **ret, struct 
 	return cluster_join(opt->cluster, network->host, network->pubsub, e);
 }
 
-struct host *network_host(struct network *n)
+struct host *network_host(struct network *network)
 {
-	return n->host;
+	return network->host;
 }
 
-void network_quiesce(struct network *n)
+void network_quiesce(struct network *network)
 {
-	if (n->crdt)
-		crdt_host_quiesce(n->crdt);
+	if (network->crdt)
+		crdt_host_quiesce(network->crdt);
 }
 
 /* Closes one part after the other; each calls this function again when it is closed. */
 static void close_next(void *arg)
 {
-	struct network *n = arg;
-	struct mdns *mdns = n->mdns;
-	struct crdt_host *crdt = n->crdt;
-	struct host *host = n->host;
-	struct pubsub *pubsub = n->pubsub;
-	void (*closed)(void *) = n->closed;
+	struct network *network = arg;
+	struct mdns *mdns = network->mdns;
+	struct crdt_host *crdt = network->crdt;
+	struct host *host = network->host;
+	struct pubsub *pubsub = network->pubsub;
+	void (*closed)(void *) = network->closed;
 
 	if (mdns) {
-		n->mdns = NULL;
-		mdns_close(mdns, close_next, n);
+		network->mdns = NULL;
+		mdns_close(mdns, close_next, network);
 	} else if (crdt) {
-		n->crdt = NULL;
-		crdt_host_close(crdt, close_next, n);
+		network->crdt = NULL;
+		crdt_host_close(crdt, close_next, network);
 	} else if (host) {
-		n->host = NULL;
-		host_close(host, close_next, n);
+		network->host = NULL;
+		host_close(host, close_next, network);
 	} else if (pubsub) { /* the host has closed its streams */
-		n->pubsub = NULL;
-		pubsub_close(pubsub, close_next, n);
+		network->pubsub = NULL;
+		pubsub_close(pubsub, close_next, network);
 	} else {
-		arg = n->closed_arg;
-		free(n);
+		arg = network->closed_arg;
+		free(network);
 		closed(arg);
 	}
 }
 
-void network_close(struct network *n, void (*closed)(void *arg), void *arg)
+void network_close(struct network *network, void (*closed)(void *arg), void *arg)
 {
-	n->closing = true;
-	n->closed = closed;
-	n->closed_arg = arg;
-	if (!n->host || !save_peers(n))
-		close_next(n);
+	network->closing = true;
+	network->closed = closed;
+	network->closed_arg = arg;
+	if (!network->host || !save_peers(network))
+		close_next(network);
 }

@@ -28,7 +28,7 @@ struct network_options {
 };
 
 /* Returns true if the configuration or the peerstore names a trusted peer besides the local one. */
-bool network_knows_others(const struct config *c);
+bool network_knows_others(const struct config *config);
 
 /* Creates the network, which listens, subscribes to topics and serves calls, but dials no peer yet.
  * Returns 0 or -errno. *ret can be set even after an error, and then needs network_close. */
@@ -36,18 +36,18 @@ int network_new(const struct network_options *opt, struct network **ret, struct 
 
 /* Dials all known peers, keeps them connected, and starts mDNS if it is enabled. Call it when all
  * protocols are registered. */
-void network_start(struct network *n);
+void network_start(struct network *network);
 
 /* Saves the known addresses to the peerstore file in the background, if they have changed. Call it
  * every few seconds until the shutdown. */
-void network_tick(struct network *n);
+void network_tick(struct network *network);
 
 /* Stops delivering messages to the CRDT engine, before that closes. Does nothing in raft mode. */
-void network_quiesce(struct network *n);
+void network_quiesce(struct network *network);
 
 /* Saves the peerstore file, closes and frees the network, and then calls @closed. Call it after
  * cluster_close. */
-void network_close(struct network *n, void (*closed)(void *arg), void *arg);
+void network_close(struct network *network, void (*closed)(void *arg), void *arg);
 
 /* Returns the libp2p host, which the network owns. */
-struct host *network_host(struct network *n);
+struct host *network_host(struct network *network);

@@ -125,74 +125,74 @@ static char *value_of(char *opt, const char *key)
 	return strncmp(opt, key, n) == 0 && opt[n] == '=' ? opt + n + 1 : NULL;
 }
 
-static int take_config(struct options *o, const char *folder, struct err *e)
+static int take_config(struct options *options, const char *folder, struct err *e)
 {
 	int r;
 
 	if (!*folder)
 		return err_set(e, -EINVAL, "-o config= requires a folder");
-	free(o->expanded_config);
-	o->expanded_config = NULL;
-	r = home_expand(folder, &o->expanded_config, e);
-	o->config = o->expanded_config;
+	free(options->expanded_config);
+	options->expanded_config = NULL;
+	r = home_expand(folder, &options->expanded_config, e);
+	options->config = options->expanded_config;
 	return r;
 }
 
-static int take_option(struct options *o, char *opt, struct err *e)
+static int take_option(struct options *options, char *opt, struct err *e)
 {
-	char *v;
+	char *value;
 	int r = 0;
 
-	if ((v = value_of(opt, "config")))
-		r = take_config(o, v, e);
-	else if ((v = value_of(opt, "access")))
-		o->access = v;
-	else if ((v = value_of(opt, "write")))
-		o->write = v;
-	else if ((v = value_of(opt, "backup")))
-		o->backup = v;
+	if ((value = value_of(opt, "config")))
+		r = take_config(options, value, e);
+	else if ((value = value_of(opt, "access")))
+		options->access = value;
+	else if ((value = value_of(opt, "write")))
+		options->write = value;
+	else if ((value = value_of(opt, "backup")))
+		options->backup = value;
 	else if (strcmp(opt, "offline") == 0)
-		o->offline = true;
+		options->offline = true;
 	else if (strcmp(opt, "ro") == 0)
-		o->read_only = true;
+		options->read_only = true;
 	else if (strcmp(opt, "fresh") == 0)
-		o->fresh = true;
+		options->fresh = true;
 	else if (strcmp(opt, "salvage") == 0)
-		o->salvage = true;
+		options->salvage = true;
 	else if (is_for_mount_only(opt))
-		o->by_mount = true;
+		options->by_mount = true;
 	else if (*opt)
-		r = buf_printf(&o->fuse, "%s%s", o->fuse.len ? "," : "", opt);
+		r = buf_printf(&options->fuse, "%s%s", options->fuse.len ? "," : "", opt);
 	return r;
 }
 
-static int take_consensus(struct options *o, const char *name, struct err *e)
+static int take_consensus(struct options *options, const char *name, struct err *e)
 {
 	if (strcmp(name, "crdt") == 0)
-		o->consensus = CONFIG_CRDT;
+		options->consensus = CONFIG_CRDT;
 #ifdef WITHOUT_RAFT
 	else if (strcmp(name, "raft") == 0)
 		return err_set(e, -ENOTSUP,
 			       "this pinfs was built without raft: use --consensus crdt");
 #endif
 	else if (strcmp(name, "raft") == 0)
-		o->consensus = CONFIG_RAFT;
+		options->consensus = CONFIG_RAFT;
 	else
 		return err_set(e, -EINVAL, "--consensus must be crdt or raft, not \"%s\"", name);
 	return 0;
 }
 
-static int take_bootstrap(struct options *o, const char *addr, struct err *e)
+static int take_bootstrap(struct options *options, const char *addr, struct err *e)
 {
-	if (o->n_bootstrap == sizeof(o->bootstrap) / sizeof(*o->bootstrap))
+	if (options->n_bootstrap == sizeof(options->bootstrap) / sizeof(*options->bootstrap))
 		return err_set(e, -EINVAL, "too many peer addresses: the limit is %zu",
-			       sizeof(o->bootstrap) / sizeof(*o->bootstrap));
-	o->bootstrap[o->n_bootstrap++] = addr;
+			       sizeof(options->bootstrap) / sizeof(*options->bootstrap));
+	options->bootstrap[options->n_bootstrap++] = addr;
 	return 0;
 }
 
 /* Splits the list in place: at commas, and the addresses between two commas at spaces. */
-static int take_peers(struct options *o, char *list, struct err *e)
+static int take_peers(struct options *options, char *list, struct err *e)
 {
 	char *part, *one;
 	int r = 0;
@@ -204,47 +204,52 @@ static int take_peers(struct options *o, char *list, struct err *e)
 
 		one = strtok_r(part, " \t\r\n", &save);
 		if (!one) /* an empty address, which its user reports */
-			r = take_bootstrap(o, "", e);
+			r = take_bootstrap(options, "", e);
 		for (; r == 0 && one; one = strtok_r(NULL, " \t\r\n", &save))
-			r = take_bootstrap(o, one, e);
+			r = take_bootstrap(options, one, e);
 	}
 	return r;
 }
 
 /* Chats break long words, so the arguments that follow count too, until the invitation is complete.
  * Each is overwritten, because ps shows the arguments. */
-static int take_invitation(struct options *o, int argc, char **argv, struct err *e)
+static int take_invitation(struct options *options, int argc, char **argv, struct err *e)
 {
-	int r = o->invitation.data ? -EEXIST : buf_reserve(&o->invitation, INVITATION_INPUT_MAX);
+	int r = options->invitation.data ? -EEXIST
+					 : buf_reserve(&options->invitation, INVITATION_INPUT_MAX);
 
 	if (r == -EEXIST)
 		return err_set(e, -EINVAL, "option --join can be given only once");
 	for (char *word = optarg; r == 0; word = argv[optind++]) {
-		r = buf_str(&o->invitation, word);
-		o->invitation_words++;
+		r = buf_str(&options->invitation, word);
+		options->invitation_words++;
 		memset(word, 'x', strlen(word));
 		if (optind == argc || argv[optind][0] == '-' || strchr(argv[optind], '/') ||
-		    !invitation_is_cut((const char *)o->invitation.data, o->invitation.len))
+		    !invitation_is_cut((const char *)options->invitation.data,
+				       options->invitation.len))
 			break;
 	}
 	if (r < 0)
 		return err_sys(e, r, "option --join");
-	return o->invitation.len > 0 ? 0
-				     : err_set(e, -EINVAL, "option --join requires an invitation");
+	return options->invitation.len > 0
+		   ? 0
+		   : err_set(e, -EINVAL, "option --join requires an invitation");
 }
 
 /* The invitation decides what these options would. */
-static int check_joining(const struct options *o, struct err *e)
+static int check_joining(const struct options *options, struct err *e)
 {
-	const bool configures = o->command == COMMAND_MOUNT || o->command == COMMAND_INIT;
+	const bool configures =
+	    options->command == COMMAND_MOUNT || options->command == COMMAND_INIT;
 
-	if (o->command == COMMAND_HELP || o->command == COMMAND_VERSION)
+	if (options->command == COMMAND_HELP || options->command == COMMAND_VERSION)
 		return 0;
-	if (!configures && (o->invitation.len > 0 || o->on_demand))
+	if (!configures && (options->invitation.len > 0 || options->on_demand))
 		return err_set(e, -EINVAL, "option %s is valid only for a start, or with --init",
-			       o->on_demand ? "--on-demand" : "--join");
-	if (o->invitation.len > 0 && (o->n_bootstrap > 0 || o->custom_secret || o->force ||
-				      o->consensus == CONFIG_RAFT || o->offline || o->read_only))
+			       options->on_demand ? "--on-demand" : "--join");
+	if (options->invitation.len > 0 &&
+	    (options->n_bootstrap > 0 || options->custom_secret || options->force ||
+	     options->consensus == CONFIG_RAFT || options->offline || options->read_only))
 		return err_set(
 		    e, -EINVAL,
 		    "option --join cannot be used with --bootstrap, --peers, --consensus, "
@@ -252,17 +257,17 @@ static int check_joining(const struct options *o, struct err *e)
 	return 0;
 }
 
-static int take_flag(struct options *o, int flag, struct err *e)
+static int take_flag(struct options *options, int flag, struct err *e)
 {
 	char *save = NULL, *opt;
 	int r = 0;
 
 	switch (flag) {
 	case 'f':
-		o->foreground = true;
+		options->foreground = true;
 		return 0;
 	case 'd':
-		o->foreground = o->debug = true;
+		options->foreground = options->debug = true;
 		return 0;
 	case 's': /* single-threaded mode of libfuse, the only one here */
 		return 0;
@@ -270,51 +275,51 @@ static int take_flag(struct options *o, int flag, struct err *e)
 		/* splits the list in place; it lives as long as argv */
 		for (opt = strtok_r(optarg, ",", &save); r == 0 && opt;
 		     opt = strtok_r(NULL, ",", &save))
-			r = take_option(o, opt, e);
+			r = take_option(options, opt, e);
 		return r;
 	case 'h':
-		o->command = COMMAND_HELP;
+		options->command = COMMAND_HELP;
 		return 0;
 	case 'V':
-		o->command = COMMAND_VERSION;
+		options->command = COMMAND_VERSION;
 		return 0;
 	case OPT_BOOTSTRAP: /* also valid with --init */
-		return take_peers(o, optarg, e);
+		return take_peers(options, optarg, e);
 	case OPT_NO_TRUST:
-		o->no_trust = true;
+		options->no_trust = true;
 		return 0;
 	case OPT_NO_MOUNT:
-		o->no_mount = true;
+		options->no_mount = true;
 		return 0;
 	case OPT_ON_DEMAND:
-		o->on_demand = true;
+		options->on_demand = true;
 		return 0;
 	case OPT_CONSENSUS:
-		o->for_init = "--consensus";
-		return take_consensus(o, optarg, e);
+		options->for_init = "--consensus";
+		return take_consensus(options, optarg, e);
 	case OPT_PEERS:
-		o->for_init = "--peers";
-		return take_peers(o, optarg, e);
+		options->for_init = "--peers";
+		return take_peers(options, optarg, e);
 	case OPT_FORCE:
-		o->for_init = "--force";
-		o->force = true;
+		options->for_init = "--force";
+		options->force = true;
 		return 0;
 	case OPT_RANDOM_PORTS:
-		o->for_init = "--randomports";
-		o->random_ports = true;
+		options->for_init = "--randomports";
+		options->random_ports = true;
 		return 0;
 	case OPT_CUSTOM_SECRET:
-		o->for_init = "--custom-secret";
-		o->custom_secret = true;
+		options->for_init = "--custom-secret";
+		options->custom_secret = true;
 		return 0;
 	case OPT_HTTP_RIGHTS:
-		o->for_init = "--http-rights";
-		o->http_rights = optarg;
+		options->for_init = "--http-rights";
+		options->http_rights = optarg;
 		return strcmp(optarg, "mount") == 0 || strcmp(optarg, "all") == 0
 			   ? 0
 			   : err_set(e, -EINVAL, "--http-rights: must be mount or all");
 	default:
-		o->command = (enum command)(flag - OPT_COMMAND);
+		options->command = (enum command)(flag - OPT_COMMAND);
 		return 0;
 	}
 }
@@ -337,13 +342,14 @@ static int refuse_flag(int flag, const char *word, struct err *e)
 
 /* Two names without a slash are a command of ipfs-cluster-service or ipfs-cluster-ctl, unless the
  * first one is a configuration folder. mount(8) passes any name before an absolute mount point. */
-static int take_source(struct options *o, const char *source, const char *mountpoint, struct err *e)
+static int take_source(struct options *options, const char *source, const char *mountpoint,
+		       struct err *e)
 {
 	char command[256];
 
 	if (strpbrk(source, "/~") || access(path_in(source, CONFIG_FILE).s, F_OK) == 0 ||
 	    errno == EACCES)
-		return o->config ? 0 : take_config(o, source, e);
+		return options->config ? 0 : take_config(options, source, e);
 	if (strpbrk(mountpoint, "/~"))
 		return 0;
 	log_quote(source, strlen(source), command, sizeof(command));
@@ -375,29 +381,30 @@ static int check_word(const char *word, struct err *e)
 }
 
 /* One argument is the mount point; two are a source and the mount point. */
-static int take_arguments(struct options *o, int argc, char **argv, struct err *e)
+static int take_arguments(struct options *options, int argc, char **argv, struct err *e)
 {
-	bool mounts = o->command == COMMAND_MOUNT || o->command == COMMAND_CHECK;
-	int n = argc - optind, most = mounts ? 2 : o->command == COMMAND_EXPORT, r = 0;
+	bool mounts = options->command == COMMAND_MOUNT || options->command == COMMAND_CHECK;
+	int n = argc - optind, most = mounts ? 2 : options->command == COMMAND_EXPORT, r = 0;
 	char surplus[256];
 
-	if (o->for_init && o->command != COMMAND_INIT)
-		return err_set(e, -EINVAL, "option %s is valid only with --init", o->for_init);
-	if (o->no_mount && (n > 0 || o->offline))
+	if (options->for_init && options->command != COMMAND_INIT)
+		return err_set(e, -EINVAL, "option %s is valid only with --init",
+			       options->for_init);
+	if (options->no_mount && (n > 0 || options->offline))
 		return err_set(e, -EINVAL,
 			       "--no-mount leaves only HTTP, so it cannot be used with %s",
 			       n > 0 ? "a mount point" : "-o offline");
 	if (mounts && n > 1)
-		r = take_source(o, argv[optind], argv[optind + 1], e);
+		r = take_source(options, argv[optind], argv[optind + 1], e);
 	if (r == 0 && n > most)
 		return err_set(e, -EINVAL, "unexpected argument %s",
 			       log_quote(argv[optind + most], strlen(argv[optind + most]), surplus,
 					 sizeof(surplus)));
-	o->by_mount |= n == 2;
+	options->by_mount |= n == 2;
 	if (r == 0 && n > 0)
-		r = home_expand(argv[argc - 1], &o->expanded_mountpoint, e);
-	o->mountpoint = o->expanded_mountpoint;
-	return r == 0 && mounts && n > 0 ? check_word(o->mountpoint, e) : r;
+		r = home_expand(argv[argc - 1], &options->expanded_mountpoint, e);
+	options->mountpoint = options->expanded_mountpoint;
+	return r == 0 && mounts && n > 0 ? check_word(options->mountpoint, e) : r;
 }
 
 int options_parse(int argc, char **argv, struct options *ret, struct err *e)
@@ -441,37 +448,38 @@ static int make_absolute(char **path, struct err *e)
 	return 0;
 }
 
-int options_make_absolute(struct options *o, struct err *e)
+int options_make_absolute(struct options *options, struct err *e)
 {
 	int r;
 
-	if (!o->expanded_config)
-		o->expanded_config = config_default_folder();
-	if (!o->expanded_config && o->command != COMMAND_EXPORT) /* which takes another folder */
+	if (!options->expanded_config)
+		options->expanded_config = config_default_folder();
+	/* --export can be given another folder. */
+	if (!options->expanded_config && options->command != COMMAND_EXPORT)
 		return err_set(e, -EINVAL,
 			       "neither IPFS_CLUSTER_PATH nor HOME is set: give -o config=DIR");
-	r = make_absolute(&o->expanded_config, e);
+	r = make_absolute(&options->expanded_config, e);
 	if (r == 0)
-		r = make_absolute(&o->expanded_mountpoint, e);
-	o->config = o->expanded_config;
-	o->mountpoint = o->expanded_mountpoint;
+		r = make_absolute(&options->expanded_mountpoint, e);
+	options->config = options->expanded_config;
+	options->mountpoint = options->expanded_mountpoint;
 	return r;
 }
 
-struct fs_config options_fs_config(const struct options *o, const struct config *c)
+struct fs_config options_fs_config(const struct options *options, const struct config *config)
 {
-	struct fs_config fs = c->fs;
+	struct fs_config fs = config->fs;
 
-	fs.access = o->access ? o->access : fs.access;
-	fs.write = o->write ? o->write : fs.write;
-	fs.backup = o->backup ? o->backup : fs.backup;
+	fs.access = options->access ? options->access : fs.access;
+	fs.write = options->write ? options->write : fs.write;
+	fs.backup = options->backup ? options->backup : fs.backup;
 	return fs;
 }
 
-void options_clear(struct options *o)
+void options_clear(struct options *options)
 {
-	free(o->expanded_config);
-	free(o->expanded_mountpoint);
-	buf_deinit(&o->fuse);
-	buf_wipe(&o->invitation);
+	free(options->expanded_config);
+	free(options->expanded_mountpoint);
+	buf_deinit(&options->fuse);
+	buf_wipe(&options->invitation);
 }

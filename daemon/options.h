@@ -56,14 +56,14 @@ int options_parse(int argc, char **argv, struct options *ret, struct err *e);
 
 /* Fills in the default configuration folder if necessary, and makes its path and the mount point
  * absolute. Returns 0, -EINVAL if there is no configuration folder, or another -errno. */
-int options_make_absolute(struct options *o, struct err *e);
+int options_make_absolute(struct options *options, struct err *e);
 
-/* Frees the memory that @o owns, and wipes the invitation. */
-void options_clear(struct options *o);
+/* Frees the memory that @options owns, and wipes the invitation. */
+void options_clear(struct options *options);
 
-/* Returns the section "fuse" of @c, with the groups that the command line overrides. Its strings
- * are borrowed from @o and @c. */
-struct fs_config options_fs_config(const struct options *o, const struct config *c);
+/* Returns the section "fuse" of @config, with the groups that the command line overrides. Its
+ * strings are borrowed from @options and @config. */
+struct fs_config options_fs_config(const struct options *options, const struct config *config);
 
 /* The text that --help prints. */
 extern const char options_help[];

@@ -31,33 +31,33 @@ static int try_bind(const struct sockaddr *at)
 	return r;
 }
 
-int probe_ports(const struct config *c, struct err *e)
+int probe_ports(const struct config *config, struct err *e)
 {
 	const struct multiaddr *failed = NULL;
 	struct buf text = BUF_INIT(0);
 	int r = 0, status = 0;
 
-	for (size_t i = 0; i < c->cluster.listen.n; i++) {
-		const struct multiaddr *a = &c->cluster.listen.v[i];
+	for (size_t i = 0; i < config->cluster.listen.n; i++) {
+		const struct multiaddr *address = &config->cluster.listen.v[i];
 		struct targets t = { 0 };
 
-		if (targets_add_ip(&t, a) < 0)
+		if (targets_add_ip(&t, address) < 0)
 			continue;
 		r = try_bind((const struct sockaddr *)&t.v[0]);
 		if (r == 0)
 			return 0;
 		status = r;
-		failed = a;
+		failed = address;
 	}
 	if (!failed)
 		return 0;
 	if (multiaddr_format(failed, &text) == 0 && buf_terminate(&text) == 0)
 		err_sys(e, status, "cannot listen on %s", (const char *)text.data);
 	buf_deinit(&text);
-	return probe_explain_port(c, status, e);
+	return probe_explain_port(config, status, e);
 }
 
-int probe_explain_port(const struct config *c, int r, struct err *e)
+int probe_explain_port(const struct config *config, int r, struct err *e)
 {
 	char option[CONFIG_OPTION_MAX];
 	size_t n;
@@ -68,7 +68,7 @@ int probe_explain_port(const struct config *c, int r, struct err *e)
 	snprintf(e->msg + n, sizeof(e->msg) - n,
 		 "; another peer may run on this machine: %s --init --randomports%s chooses "
 		 "free ports and keeps the rest of the configuration",
-		 program_command(), config_option(c->folder, option));
+		 program_command(), config_option(config->folder, option));
 	return r;
 }
 
@@ -94,9 +94,9 @@ static void on_answer(void *arg, int status, const struct kubo_id *id, const str
 	kubo_close(question->kubo, closed, NULL);
 }
 
-void probe_kubo(const struct kubo_config *c, struct kubo_answer *ret)
+void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret)
 {
-	struct question q = { .answer = ret };
+	struct question question = { .answer = ret };
 	struct err e = { 0 };
 	uv_loop_t loop;
 	int r = uv_loop_init(&loop);
@@ -106,10 +106,10 @@ void probe_kubo(const struct kubo_config *c, struct kubo_answer *ret)
 		snprintf(ret->text, sizeof(ret->text), "%s", strerror(-r));
 		return;
 	}
-	if (kubo_new(&loop, c, &q.kubo, &e) < 0)
+	if (kubo_new(&loop, config, &question.kubo, &e) < 0)
 		snprintf(ret->text, sizeof(ret->text), "%s", e.msg);
-	else if (kubo_id(q.kubo, on_answer, &q, NULL) < 0)
-		kubo_close(q.kubo, closed, NULL);
+	else if (kubo_id(question.kubo, on_answer, &question, NULL) < 0)
+		kubo_close(question.kubo, closed, NULL);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	uv_loop_close(&loop);
 }

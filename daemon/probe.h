@@ -11,10 +11,10 @@
 
 /* Tries to listen on the TCP addresses of cluster.listen_multiaddress. Returns 0 if one works or
  * none is configured, otherwise the last error, such as -EADDRINUSE. */
-int probe_ports(const struct config *c, struct err *e);
+int probe_ports(const struct config *config, struct err *e);
 
 /* Adds advice on choosing free ports to the message in @e if @r is -EADDRINUSE. Returns @r. */
-int probe_explain_port(const struct config *c, int r, struct err *e);
+int probe_explain_port(const struct config *config, int r, struct err *e);
 
 struct kubo_answer {
 	bool up;
@@ -23,4 +23,4 @@ struct kubo_answer {
 
 /* Asks Kubo for its version, and blocks for at most the configured ipfs_request_timeout. It runs
  * its own event loop. kubo_global_init must have run. */
-void probe_kubo(const struct kubo_config *c, struct kubo_answer *ret);
+void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret);

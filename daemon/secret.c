@@ -64,19 +64,19 @@ int secret_ask(int (*ask)(char ret[INIT_SECRET_MAX], struct err *e), char ret[SE
  * input follows, so the newline may be missing. */
 static bool find_line(const struct buf *text, bool last, char ret[INIT_SECRET_MAX])
 {
-	const char *s = (const char *)text->data, *end = s + text->len, *newline;
+	const char *start = (const char *)text->data, *end = start + text->len, *newline;
 
-	while (s < end && isspace((unsigned char)*s))
-		s++;
-	newline = s < end ? memchr(s, '\n', (size_t)(end - s)) : NULL;
+	while (start < end && isspace((unsigned char)*start))
+		start++;
+	newline = start < end ? memchr(start, '\n', (size_t)(end - start)) : NULL;
 	if (!newline && !last)
 		return false;
 	end = newline ? newline : end;
-	while (end > s && isspace((unsigned char)end[-1]))
+	while (end > start && isspace((unsigned char)end[-1]))
 		end--;
-	if (end == s || end - s >= INIT_SECRET_MAX)
+	if (end == start || end - start >= INIT_SECRET_MAX)
 		return false;
-	snprintf(ret, INIT_SECRET_MAX, "%.*s", (int)(end - s), s);
+	snprintf(ret, INIT_SECRET_MAX, "%.*s", (int)(end - start), start);
 	return true;
 }
 

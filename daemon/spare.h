@@ -37,22 +37,22 @@ struct spare {
 	int status;          /* The result of the last attempt to copy: 0 or -errno. */
 };
 
-/* Initialises @s, and verifies the store that @so describes. A damaged or deleted store is replaced
- * by the copy; without a copy, a damaged store is replaced by an empty one. Call it before any
- * thread exists. Returns 0 or -errno. */
-int spare_recover(struct spare *s, const char *config_folder, const struct store_options *so,
-		  struct err *e);
+/* Initialises @spare, and verifies the store that @store_options describes. A damaged or deleted
+ * store is replaced by the copy; without a copy, a damaged store is replaced by an empty one. Call
+ * it before any thread exists. Returns 0 or -errno. */
+int spare_recover(struct spare *spare, const char *config_folder,
+		  const struct store_options *store_options, struct err *e);
 
 /* Starts updating the copy if the store has changed and an update is due. Call it periodically, but
  * only while the pinset is complete. */
-void spare_tick(struct spare *s, struct store *store, uv_loop_t *loop);
+void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop);
 
 /* Cancels a running update of the copy. The previous copy stays intact. */
-void spare_stop(struct spare *s);
+void spare_stop(struct spare *spare);
 
-/* Frees the contents of @s. Call it after the event loop has ended. */
-void spare_deinit(struct spare *s);
+/* Frees the contents of @spare. Call it after the event loop has ended. */
+void spare_deinit(struct spare *spare);
 
 /* Appends a line for health/problems to @out while data.mdb.damaged exists in the data folder. Any
  * thread may call it. Returns 0 or -errno. */
-int spare_problem(const struct spare *s, struct buf *out);
+int spare_problem(const struct spare *spare, struct buf *out);

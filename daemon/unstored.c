@@ -62,14 +62,14 @@ void unstored_each(const char *data_folder, struct store *store,
 		   void (*say)(void *arg, const char *sentence), void *arg)
 {
 	struct listener to = { say, arg };
-	struct store_txn *t;
+	struct store_txn *txn;
 
 	if (data_folder)
 		each_change(data_folder, &to);
-	if (!store || store_read(store, &t) < 0)
+	if (!store || store_read(store, &txn) < 0)
 		return;
-	versions_each_unshared(t, say_unshared, &to);
-	store_read_end(t);
+	versions_each_unshared(txn, say_unshared, &to);
+	store_read_end(txn);
 }
 
 static void log_sentence(void *arg, const char *sentence)

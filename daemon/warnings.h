@@ -10,5 +10,5 @@
 /* Calls @each for each unsafe setting, with a short subject in @what and advice in @text. The
  * strings are only valid during the callback. Returns 0, or stops at the first negative result of
  * @each and returns it. */
-int warnings_each(const struct options *o, const struct config *c,
+int warnings_each(const struct options *options, const struct config *config,
 		  int (*each)(void *arg, const char *what, const char *text), void *arg);

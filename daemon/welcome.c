@@ -113,19 +113,19 @@ static size_t count_folders(struct store *store)
 {
 	struct history history = { 0 };
 	char folder[NAME_FOLDER_MAX + 1];
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t number = 0, n_pins;
 	const char *name;
 	size_t len, n = 0;
 
-	if (store_read(store, &t) < 0)
+	if (store_read(store, &txn) < 0)
 		return 0;
-	while (n < NAMES_COUNTED && names_next(t, number, &number, &name, &len, &n_pins) == 0) {
+	while (n < NAMES_COUNTED && names_next(txn, number, &number, &name, &len, &n_pins) == 0) {
 		snprintf(folder, sizeof(folder), "%.*s", (int)len, name);
-		n += strcmp(folder, NAME_UNNAMED) != 0 && history_read(t, folder, &history) == 0 &&
-		     history_newest(&history, NULL);
+		n += strcmp(folder, NAME_UNNAMED) != 0 &&
+		     history_read(txn, folder, &history) == 0 && history_newest(&history, NULL);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	history_deinit(&history);
 	return n;
 }
