@@ -90,14 +90,14 @@ extern const struct fixed_file fixed_files[FIXED_NR];
 #define FIXED_MASK 0xffULL
 
 /* Returns the node ID that the fixed file has when the mount starts. */
-static inline uint64_t fixed_id(enum fixed f)
+static inline uint64_t fixed_id(enum fixed fixed)
 {
-	return node_id(KIND_FIXED, f);
+	return node_id(KIND_FIXED, fixed);
 }
 
 /* Returns the current node ID of the fixed file. state/ gets a new ID after each `rm -r state`,
  * because the kernel refuses access to a removed folder while a process is still inside it. */
-uint64_t fixed_id_now(struct fs *fs, enum fixed f);
+uint64_t fixed_id_now(struct fs *fs, enum fixed fixed);
 
 /* Returns the fixed file with the node ID @ino, or FIXED_NONE for the root and all other nodes. */
 static inline enum fixed fixed_of(uint64_t ino)
@@ -109,15 +109,15 @@ static inline enum fixed fixed_of(uint64_t ino)
 
 /* Implements node_ops.lookup for the fixed files in the folder @dir. Returns 0, -ENOENT if none is
  * called @name, or another -errno. Folders that also have other files call it first. */
-int fixed_lookup(struct call *c, uint64_t dir, const char *name, struct node_entry *ret);
+int fixed_lookup(struct call *call, uint64_t dir, const char *name, struct node_entry *ret);
 
 /* Implements node_ops.next for the fixed files in the folder @dir. Returns 0, -ENOENT after the
  * last one, or another -errno. */
-int fixed_next(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret);
+int fixed_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
 /* Implements node_ops.attr for a fixed folder or a write-only file, whose size is 0. Returns 0, or
  * -EMFILE if the store cannot be read. */
-int fixed_attr(struct call *c, uint64_t ino, struct stat *st);
+int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
 
 /* The folder in which rsync --delay-updates collects finished files, to rename them at the end. If
  * rsync cannot create it, rsync drops the files and still exits with 0. So lookups in pins/ and

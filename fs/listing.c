@@ -23,55 +23,56 @@ struct listing {
 	bool read;
 };
 
-void listing_set_init(struct listing_set *s)
+void listing_set_init(struct listing_set *set)
 {
-	pthread_mutex_init(&s->lock, NULL);
-	list_init(&s->list);
-	list_init(&s->views);
+	pthread_mutex_init(&set->lock, NULL);
+	list_init(&set->list);
+	list_init(&set->views);
 }
 
 /* Some shells keep the working folder open without reading it. */
-static bool has_reader(const struct listing *l)
+static bool has_reader(const struct listing *listing)
 {
-	return l->read || clock_mono_ms() - l->used_ms < IDLE_MS;
+	return listing->read || clock_mono_ms() - listing->used_ms < IDLE_MS;
 }
 
 static struct listing *listing_of(const struct fs *fs, uint64_t folder)
 {
-	list_each_entry (struct listing, l, &fs->listings.list, link)
-		if (l->folder == folder && has_reader(l))
-			return l;
+	list_each_entry (struct listing, listing, &fs->listings.list, link)
+		if (listing->folder == folder && has_reader(listing))
+			return listing;
 	return NULL;
 }
 
-int listing_open(struct call *c, uint64_t folder, struct listing **ret)
+int listing_open(struct call *call, uint64_t folder, struct listing **ret)
 {
-	struct listing *other = listing_of(c->fs, folder), *l;
+	struct listing *other = listing_of(call->fs, folder), *listing;
 	struct stat st;
-	int r = other ? 0 : node_ops(folder)->attr(c, folder, &st);
+	int r = other ? 0 : node_ops(folder)->attr(call, folder, &st);
 
 	if (r < 0)
 		return r;
-	l = calloc(1, sizeof(*l));
-	if (!l)
+	listing = calloc(1, sizeof(*listing));
+	if (!listing)
 		return -ENOMEM;
-	list_init(&l->viewing);
-	l->folder = folder;
-	l->reader = call_group(c);
-	l->used_ms = clock_mono_ms();
-	l->told = other ? other->told : st.st_mtim;
-	list_add(&c->fs->listings.list, &l->link);
+	list_init(&listing->viewing);
+	listing->folder = folder;
+	listing->reader = call_group(call);
+	listing->used_ms = clock_mono_ms();
+	listing->told = other ? other->told : st.st_mtim;
+	list_add(&call->fs->listings.list, &listing->link);
 	/* The kernel may have an earlier time: the reader must ask here. */
-	fs_invalidate(c->fs, folder);
-	*ret = l;
+	fs_invalidate(call->fs, folder);
+	*ret = listing;
 	return 0;
 }
 
-void listing_keep_times(struct call *c, uint64_t folder, struct stat *st)
+void listing_keep_times(struct call *call, uint64_t folder, struct stat *st)
 {
-	list_each_entry (struct listing, l, &c->fs->listings.list, link) {
-		if (l->folder == folder && has_reader(l) && l->reader == call_group(c)) {
-			st->st_atim = st->st_ctim = st->st_mtim = l->told;
+	list_each_entry (struct listing, listing, &call->fs->listings.list, link) {
+		if (listing->folder == folder && has_reader(listing) &&
+		    listing->reader == call_group(call)) {
+			st->st_atim = st->st_ctim = st->st_mtim = listing->told;
 			return;
 		}
 	}
@@ -79,94 +80,96 @@ void listing_keep_times(struct call *c, uint64_t folder, struct stat *st)
 
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st)
 {
-	const struct listing *l = listing_of(fs, folder);
+	const struct listing *listing = listing_of(fs, folder);
 
-	return !l ||
-	       (l->told.tv_sec == st->st_mtim.tv_sec && l->told.tv_nsec == st->st_mtim.tv_nsec);
+	return !listing || (listing->told.tv_sec == st->st_mtim.tv_sec &&
+			    listing->told.tv_nsec == st->st_mtim.tv_nsec);
 }
 
-static void close_view(struct listing_set *s, struct listing *l)
+static void close_view(struct listing_set *set, struct listing *listing)
 {
-	if (!l->view)
+	if (!listing->view)
 		return;
-	store_read_end(l->view);
-	l->view = NULL;
-	list_del(&l->viewing);
-	s->n_views--;
+	store_read_end(listing->view);
+	listing->view = NULL;
+	list_del(&listing->viewing);
+	set->n_views--;
 }
 
 /* Opens a view for the listing, closing the least recently used one if there are too many.
  * Without a view the listing shows the present pinset. */
-static void open_view(struct fs *fs, struct listing *l)
+static void open_view(struct fs *fs, struct listing *listing)
 {
-	struct listing_set *s = &fs->listings;
+	struct listing_set *set = &fs->listings;
 
-	close_view(s, l);
-	if (s->n_views == VIEWS_MAX)
-		close_view(s, container_of(s->views.next, struct listing, viewing));
-	if (store_read(fs->store, &l->view) < 0) {
-		l->view = NULL;
+	close_view(set, listing);
+	if (set->n_views == VIEWS_MAX)
+		close_view(set, container_of(set->views.next, struct listing, viewing));
+	if (store_read(fs->store, &listing->view) < 0) {
+		listing->view = NULL;
 		return;
 	}
-	list_add_tail(&s->views, &l->viewing);
-	s->n_views++;
+	list_add_tail(&set->views, &listing->viewing);
+	set->n_views++;
 }
 
-void listing_close(struct fs *fs, struct listing *l)
+void listing_close(struct fs *fs, struct listing *listing)
 {
-	list_del(&l->link);
+	list_del(&listing->link);
 	pthread_mutex_lock(&fs->listings.lock);
-	close_view(&fs->listings, l);
+	close_view(&fs->listings, listing);
 	pthread_mutex_unlock(&fs->listings.lock);
-	free(l);
+	free(listing);
 }
 
-int listing_begin(struct call *c, struct listing *l, uint64_t off)
+int listing_begin(struct call *call, struct listing *listing, uint64_t off)
 {
-	int r = store_read(c->fs->store, &l->present);
+	int r = store_read(call->fs->store, &listing->present);
 
 	if (r < 0) {
-		l->present = NULL;
-		return call_refuse(c, r, "cannot read the pinset");
+		listing->present = NULL;
+		return call_refuse(call, r, "cannot read the pinset");
 	}
-	pthread_mutex_lock(&c->fs->listings.lock);
+	pthread_mutex_lock(&call->fs->listings.lock);
 	if (off == 0)
-		open_view(c->fs, l);
+		open_view(call->fs, listing);
 	if (off == 0)
-		l->generation = store_info(l->view ? l->view : l->present)->generation;
-	if (!l->view && l->generation != store_info(l->present)->generation)
+		listing->generation =
+		    store_info(listing->view ? listing->view : listing->present)->generation;
+	if (!listing->view && listing->generation != store_info(listing->present)->generation)
 		return call_refuse(
-		    c, -ESTALE,
+		    call, -ESTALE,
 		    "the pinset was replaced while this folder was being listed: list it again");
-	c->txn = l->view ? l->view : l->present;
+	call->txn = listing->view ? listing->view : listing->present;
 	return 0;
 }
 
-void listing_end(struct call *c, struct listing *l)
+void listing_end(struct call *call, struct listing *listing)
 {
-	if (!l->present)
+	if (!listing->present)
 		return;
-	c->txn = NULL;
-	l->used_ms = clock_mono_ms();
-	l->read = true;
-	if (l->view) { /* keep the list ordered by last use */
-		list_del(&l->viewing);
-		list_add_tail(&c->fs->listings.views, &l->viewing);
+	call->txn = NULL;
+	listing->used_ms = clock_mono_ms();
+	listing->read = true;
+	if (listing->view) { /* keep the list ordered by last use */
+		list_del(&listing->viewing);
+		list_add_tail(&call->fs->listings.views, &listing->viewing);
 	}
-	pthread_mutex_unlock(&c->fs->listings.lock);
-	store_read_end(l->present);
-	l->present = NULL;
+	pthread_mutex_unlock(&call->fs->listings.lock);
+	store_read_end(listing->present);
+	listing->present = NULL;
 }
 
-bool listing_is_present(struct call *c, const struct listing *l, const struct node_entry *en)
+bool listing_is_present(struct call *call, const struct listing *listing,
+			const struct node_entry *entry)
 {
 	struct pin_row row;
 
-	if (c->txn == l->present || node_kind(en->node) != KIND_PIN ||
-	    store_info(c->txn)->revision == store_info(l->present)->revision)
+	if (call->txn == listing->present || node_kind(entry->node) != KIND_PIN ||
+	    store_info(call->txn)->revision == store_info(listing->present)->revision)
 		return true;
-	return pinset_row(l->present, node_serial(en->node), &row) == 0 &&
-	       pin_row_node(&row) == en->node;
+	return pinset_row(listing->present, node_serial(entry->node), &row) == 0 &&
+	       pin_row_node(&row) == entry->node;
 }
 
 void listing_forget(struct fs *fs)
@@ -177,12 +180,13 @@ void listing_forget(struct fs *fs)
 
 void listing_close_idle(struct fs *fs, int64_t now_ms)
 {
-	struct listing_set *s = &fs->listings;
+	struct listing_set *set = &fs->listings;
 
-	if (pthread_mutex_trylock(&s->lock) != 0)
+	if (pthread_mutex_trylock(&set->lock) != 0)
 		return; /* a request is using the views right now */
-	list_each_entry_safe (struct listing, l, &s->views, viewing)
-		if (now_ms - l->used_ms > IDLE_MS || store_need(l->view) != STORE_NEED_NONE)
-			close_view(s, l);
-	pthread_mutex_unlock(&s->lock);
+	list_each_entry_safe (struct listing, listing, &set->views, viewing)
+		if (now_ms - listing->used_ms > IDLE_MS ||
+		    store_need(listing->view) != STORE_NEED_NONE)
+			close_view(set, listing);
+	pthread_mutex_unlock(&set->lock);
 }

@@ -33,29 +33,30 @@ struct listing_set {
 };
 
 /* Initialises an empty set in zeroed memory. */
-void listing_set_init(struct listing_set *s);
+void listing_set_init(struct listing_set *set);
 
 /* Creates a listing of the folder with the node ID @folder. Returns 0 or -errno. */
-int listing_open(struct call *c, uint64_t folder, struct listing **ret);
+int listing_open(struct call *call, uint64_t folder, struct listing **ret);
 
 /* Closes the view of the listing, and frees the listing. */
-void listing_close(struct fs *fs, struct listing *l);
+void listing_close(struct fs *fs, struct listing *listing);
 
-/* Begins a READDIR request at the cookie @off, and sets @c->txn to the transaction to list from.
+/* Begins a READDIR request at the cookie @off, and sets @call->txn to the transaction to list from.
  * Cookie 0 takes a new snapshot. Returns 0, -ESTALE if an import has invalidated the cookie, or
  * another -errno. Call listing_end even after a failure. */
-int listing_begin(struct call *c, struct listing *l, uint64_t off);
+int listing_begin(struct call *call, struct listing *listing, uint64_t off);
 
 /* Ends a READDIR request: releases the lock and the transaction that listing_begin took. */
-void listing_end(struct call *c, struct listing *l);
+void listing_end(struct call *call, struct listing *listing);
 
-/* Returns whether the entry @en, which was read from the listing's snapshot, is still up to date,
- * so that the kernel may cache its attributes. */
-bool listing_is_present(struct call *c, const struct listing *l, const struct node_entry *en);
+/* Returns whether @entry, which was read from the listing's snapshot, is still up to
+ * date, so that the kernel may cache its attributes. */
+bool listing_is_present(struct call *call, const struct listing *listing,
+			const struct node_entry *entry);
 
 /* Replaces the times in @st by the folder's frozen time, if the calling process has @folder
  * open. */
-void listing_keep_times(struct call *c, uint64_t folder, struct stat *st);
+void listing_keep_times(struct call *call, uint64_t folder, struct stat *st);
 
 /* Returns whether the kernel may cache the attributes @st of @folder, and so give them to all
  * programs. It may not while a reader must see a different, frozen time. The kernel then asks for

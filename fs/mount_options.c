@@ -159,13 +159,13 @@ int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err 
 static bool may_allow(void)
 {
 	bool allowed = geteuid() == 0;
-	FILE *f = allowed ? NULL : fopen("/etc/fuse.conf", "re");
+	FILE *file = allowed ? NULL : fopen("/etc/fuse.conf", "re");
 	char line[256];
 
-	while (f && fgets(line, sizeof(line), f))
+	while (file && fgets(line, sizeof(line), file))
 		allowed |= strncmp(line, "user_allow_other", strlen("user_allow_other")) == 0;
-	if (f)
-		fclose(f);
+	if (file)
+		fclose(file);
 	return allowed;
 }
 

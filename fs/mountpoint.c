@@ -30,18 +30,18 @@ static int mounted_type(const char *path, char *out, size_t cap)
 {
 	char line[8192];
 	struct mntent ent;
-	FILE *f = setmntent("/proc/self/mounts", "re");
+	FILE *file = setmntent("/proc/self/mounts", "re");
 	int r = -ENOENT;
 
-	if (!f)
+	if (!file)
 		return -errno;
-	while (getmntent_r(f, &ent, line, sizeof(line))) {
+	while (getmntent_r(file, &ent, line, sizeof(line))) {
 		if (strcmp(ent.mnt_dir, path) != 0)
 			continue;
 		snprintf(out, cap, "%s", ent.mnt_type);
 		r = 0; /* continue: the last entry is the top mount */
 	}
-	endmntent(f);
+	endmntent(file);
 	return r;
 }
 

@@ -34,23 +34,23 @@ struct retries {
 };
 
 /* Returns a new private node of @file, for a program that writes. */
-uint64_t retry_private_node(struct retries *r, uint64_t file);
+uint64_t retry_private_node(struct retries *retries, uint64_t file);
 
 /* Reserves @node for the thread: its lookups of that file return @node until it opens the node, or
  * the reservation expires. */
-void retry_expect(struct retries *r, pid_t thread, uid_t uid, uint64_t node);
+void retry_expect(struct retries *retries, pid_t thread, uid_t uid, uint64_t node);
 
 /* Returns the node of @file that is reserved for the thread, or 0 if there is none. */
-uint64_t retry_find(struct retries *r, pid_t thread, uid_t uid, uint64_t file);
+uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /* Returns whether a node of @file is reserved for the thread, in which case its lookup is a retry
  * and need not query other peers again. A reserved revision then stays for at most 100 ms, since
  * the kernel may look up the name twice. */
-bool retry_repeats(struct retries *r, pid_t thread, uid_t uid, uint64_t file);
+bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /* Drops the revisions that are reserved for the thread, but not its private nodes. Call it when a
  * lookup by the thread has failed. */
-void retry_forget(struct retries *r, pid_t thread);
+void retry_forget(struct retries *retries, pid_t thread);
 
 /* Drops the reservation of @node, which the thread is opening. Returns whether there was one. */
-bool retry_done(struct retries *r, pid_t thread, uint64_t node);
+bool retry_done(struct retries *retries, pid_t thread, uint64_t node);

@@ -13,21 +13,21 @@
 #define TEXT_MAX (64u << 20) /* size limit of a generated text in bytes; far above real sizes */
 
 /* Implements node_ops.attr. Renders the text if necessary, so that the size is exact, and stores
- * the revision's node ID in @c->node. Returns 0, -ESTALE if @ino is an outdated revision that was
- * evicted, or another -errno. */
-int text_attr(struct call *c, uint64_t ino, struct stat *st);
+ * the revision's node ID in @call->node. Returns 0, -ESTALE if @ino is an outdated revision that
+ * was evicted, or another -errno. */
+int text_attr(struct call *call, uint64_t ino, struct stat *st);
 
-/* Implements node_ops.open: attaches the file's text to @h. Returns 0, CALL_LATER if other peers
- * are queried for the text first, or -errno. */
-int text_open(struct call *c, uint64_t ino, struct handle *h);
+/* Implements node_ops.open: attaches the file's text to @handle. Returns 0, CALL_LATER if other
+ * peers are queried for the text first, or -errno. */
+int text_open(struct call *call, uint64_t ino, struct handle *handle);
 
 /* Implements node_ops.read: copies from the text that text_open attached. Returns the number of
  * bytes. */
-ssize_t text_read(struct call *c, struct handle *h, void *out, size_t n, uint64_t off);
+ssize_t text_read(struct call *call, struct handle *handle, void *out, size_t n, uint64_t off);
 
-/* Appends @j as indented JSON with a final newline, and releases @j. Returns 0 or -errno; a NULL @j
- * gives -ENOMEM. */
-int text_json_new(struct buf *out, json_t *j);
+/* Appends @json as indented JSON with a final newline, and releases @json. Returns 0 or -errno; a
+ * NULL @json gives -ENOMEM. */
+int text_json_new(struct buf *out, json_t *json);
 
 /* Defines the handler table of a generated file: TEXT_OPS(readme) defines ops_readme, which uses
  * render_readme. Further arguments are initialisers of struct node_ops. */

@@ -273,16 +273,16 @@ static uint64_t disk_floor(void *arg)
 static int check_room_of(void *arg, const struct cid *cid, struct err *e)
 {
 	struct status_row status;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	int r = 0;
 
-	if (store_read(((struct fs *)arg)->store, &t) < 0)
+	if (store_read(((struct fs *)arg)->store, &txn) < 0)
 		return 0;
-	if (pinset_find(t, cid, &row) == 0 && status_get(t, row.serial, &status) == 0 &&
+	if (pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 	    tracker_lacks_room(&status))
 		r = err_set(e, -ENOSPC, "%.*s", (int)status.error_len, status.error);
-	store_read_end(t);
+	store_read_end(txn);
 	return r;
 }
 

@@ -72,97 +72,97 @@ void waiting_set_free(struct waiting_set *set)
 
 static struct waiting *waiting_new(struct fs *fs, const struct call_after *after, const char *path)
 {
-	struct waiting *w = calloc(1, sizeof(*w));
+	struct waiting *waiting = calloc(1, sizeof(*waiting));
 
-	if (!w)
+	if (!waiting)
 		return NULL;
-	w->fs = fs;
-	w->after = *after;
-	snprintf(w->path, sizeof(w->path), "%s", path);
+	waiting->fs = fs;
+	waiting->after = *after;
+	snprintf(waiting->path, sizeof(waiting->path), "%s", path);
 	if (after->handle)
 		handle_ref(after->handle);
 	if (after->busy)
 		atomic_store(after->busy, true);
-	return w;
+	return waiting;
 }
 
-static void end_busy(struct waiting *w)
+static void end_busy(struct waiting *waiting)
 {
-	if (w->after.busy)
-		atomic_store(w->after.busy, false);
-	w->after.busy = NULL;
+	if (waiting->after.busy)
+		atomic_store(waiting->after.busy, false);
+	waiting->after.busy = NULL;
 }
 
-static void waiting_free(struct waiting *w)
+static void waiting_free(struct waiting *waiting)
 {
-	end_busy(w);
-	handle_unref(w->after.handle);
-	free(w);
+	end_busy(waiting);
+	handle_unref(waiting->after.handle);
+	free(waiting);
 }
 
-static void waiting_add(struct waiting *w)
+static void waiting_add(struct waiting *waiting)
 {
-	struct waiting_set *set = w->fs->waiting;
+	struct waiting_set *set = waiting->fs->waiting;
 
 	pthread_mutex_lock(&set->lock);
-	list_add_tail(&set->list, &w->link);
+	list_add_tail(&set->list, &waiting->link);
 	pthread_mutex_unlock(&set->lock);
 }
 
-static void waiting_remove(struct waiting *w)
+static void waiting_remove(struct waiting *waiting)
 {
-	struct waiting_set *set = w->fs->waiting;
+	struct waiting_set *set = waiting->fs->waiting;
 
 	pthread_mutex_lock(&set->lock);
-	list_del(&w->link);
+	list_del(&waiting->link);
 	pthread_mutex_unlock(&set->lock);
 }
 
 static void request_done(struct cluster_request *rq, int status);
 
 /* From here on, the loop's thread has the request, and may answer the kernel. */
-static void waiting_post(struct waiting *w, struct cluster_request *rq)
+static void waiting_post(struct waiting *waiting, struct cluster_request *rq)
 {
-	rq->arg = w;
+	rq->arg = waiting;
 	rq->done = request_done;
-	w->rq = rq;
-	waiting_add(w);
-	cluster_post(w->fs->cluster, rq);
+	waiting->rq = rq;
+	waiting_add(waiting);
+	cluster_post(waiting->fs->cluster, rq);
 }
 
 /* ---- the answer ---- */
 
 /* A failed open gets no RELEASE from the kernel: marks its handle for the FUSE thread to free. */
-static void answer_error(struct waiting *w, int code)
+static void answer_error(struct waiting *waiting, int code)
 {
-	if (w->after.reply == REPLY_OPEN)
-		atomic_store(&w->after.handle->abandoned, true);
-	else if (w->after.handle)
-		atomic_store(&w->after.handle->failed, code);
-	fuse_reply_err(w->req, -code);
+	if (waiting->after.reply == REPLY_OPEN)
+		atomic_store(&waiting->after.handle->abandoned, true);
+	else if (waiting->after.handle)
+		atomic_store(&waiting->after.handle->failed, code);
+	fuse_reply_err(waiting->req, -code);
 }
 
-static void waiting_answer(struct waiting *w, int status)
+static void waiting_answer(struct waiting *waiting, int status)
 {
 	if (status < 0) {
-		answer_error(w, status);
+		answer_error(waiting, status);
 		return;
 	}
-	switch (w->after.reply) {
+	switch (waiting->after.reply) {
 	case REPLY_NOTHING:
-		fuse_reply_err(w->req, 0);
+		fuse_reply_err(waiting->req, 0);
 		break;
 	case REPLY_WRITTEN:
-		fuse_reply_write(w->req, w->after.written);
+		fuse_reply_write(waiting->req, waiting->after.written);
 		break;
 	case REPLY_ATTR:
-		fuse_reply_attr(w->req, &w->attr, 0);
+		fuse_reply_attr(waiting->req, &waiting->attr, 0);
 		break;
 	case REPLY_OPEN:
 		/* The kernel knows the size of another text: it looks up the name again, and
 		 * files_publish_prepared has made a revision of this text. */
-		if (fuse_reply_err(w->req, ESTALE) < 0)
-			atomic_store(&w->after.handle->abandoned, true);
+		if (fuse_reply_err(waiting->req, ESTALE) < 0)
+			atomic_store(&waiting->after.handle->abandoned, true);
 		break;
 	}
 }
@@ -170,115 +170,117 @@ static void waiting_answer(struct waiting *w, int status)
 /* ---- pins that return, because the program that removed them has not written them again ---- */
 
 /* False: out of memory. */
-static bool restore(struct waiting *w)
+static bool restore(struct waiting *waiting)
 {
-	const struct handle *h = w->after.handle;
-	struct cluster_request *rq = previous_request(h, h->old_serial);
+	const struct handle *handle = waiting->after.handle;
+	struct cluster_request *rq = previous_request(handle, handle->old_serial);
 
 	if (!rq)
 		return false;
-	w->restores = true;
-	w->recorded = false;
-	rq->who = h->who;
-	waiting_post(w, rq);
+	waiting->restores = true;
+	waiting->recorded = false;
+	rq->who = handle->who;
+	waiting_post(waiting, rq);
 	return true;
 }
 
 /* Without the pin, its content would be lost on all peers: a running import or a full disk must not
  * prevent its return for ever. */
-static bool will_repeat(const struct waiting *w, int status)
+static bool will_repeat(const struct waiting *waiting, int status)
 {
-	return w->restores && status < 0 && w->fs->waiting->timer_open && status != -EROFS &&
-	       status != -EINVAL;
+	return waiting->restores && status < 0 && waiting->fs->waiting->timer_open &&
+	       status != -EROFS && status != -EINVAL;
 }
 
-static void repeat_later(struct waiting *w)
+static void repeat_later(struct waiting *waiting)
 {
-	w->rq = NULL;
-	w->pause_ms = w->pause_ms ? 2 * w->pause_ms : CHECK_MS;
-	if (w->pause_ms > RESTORE_MS_MAX)
-		w->pause_ms = RESTORE_MS_MAX;
-	w->until_ms = clock_mono_ms() + w->pause_ms;
-	waiting_add(w);
+	waiting->rq = NULL;
+	waiting->pause_ms = waiting->pause_ms ? 2 * waiting->pause_ms : CHECK_MS;
+	if (waiting->pause_ms > RESTORE_MS_MAX)
+		waiting->pause_ms = RESTORE_MS_MAX;
+	waiting->until_ms = clock_mono_ms() + waiting->pause_ms;
+	waiting_add(waiting);
 }
 
 /* An edit is undone if its second half was refused, or if the program cannot make it after the
  * first one, because it or the mount is ending. */
-static bool must_restore(const struct waiting *w, int status)
+static bool must_restore(const struct waiting *waiting, int status)
 {
-	const struct handle *h = w->after.handle;
+	const struct handle *handle = waiting->after.handle;
 
-	if (!w->after.returns || w->restores || h->old.len == 0)
+	if (!waiting->after.returns || waiting->restores || handle->old.len == 0)
 		return false;
-	if (!w->rq->items[0].unpin)
-		return status < 0 && !atomic_load(&h->committed) && previous_was_edit(h, status);
-	return status == 0 && w->req &&
-	       (atomic_load(&w->fs->frozen) || caller_is_dying(fuse_req_ctx(w->req)->pid));
+	if (!waiting->rq->items[0].unpin)
+		return status < 0 && !atomic_load(&handle->committed) &&
+		       previous_was_edit(handle, status);
+	return status == 0 && waiting->req &&
+	       (atomic_load(&waiting->fs->frozen) ||
+		caller_is_dying(fuse_req_ctx(waiting->req)->pid));
 }
 
 /* ---- the result ---- */
 
-static void record_refusal(struct waiting *w, int status, bool repeats)
+static void record_refusal(struct waiting *waiting, int status, bool repeats)
 {
-	char reason[sizeof(w->rq->error.msg) + 128];
+	char reason[sizeof(waiting->rq->error.msg) + 128];
 
-	if (status >= 0 || w->recorded || (repeats && w->pause_ms > 0))
+	if (status >= 0 || waiting->recorded || (repeats && waiting->pause_ms > 0))
 		return;
-	snprintf(reason, sizeof(reason), "%s%s", w->rq->error.msg,
+	snprintf(reason, sizeof(reason), "%s%s", waiting->rq->error.msg,
 		 repeats ? " (the previous pin returns as soon as possible: to unpin, remove it "
 			   "then)"
 			 : "");
-	fs_record(w->fs, &w->rq->who, w->path, status, reason);
+	fs_record(waiting->fs, &waiting->rq->who, waiting->path, status, reason);
 }
 
-static void note_result(struct waiting *w, int status)
+static void note_result(struct waiting *waiting, int status)
 {
-	struct handle *h = w->after.handle;
+	struct handle *handle = waiting->after.handle;
 
-	if (h && status == 0) {
+	if (handle && status == 0) {
 		/* the request may succeed although a timeout was reported before */
-		atomic_store(&h->failed, 0);
-		atomic_store(&h->committed, true);
+		atomic_store(&handle->failed, 0);
+		atomic_store(&handle->committed, true);
 	}
-	if (h && status < 0 && !w->req) /* it was cancelled, or failed later */
-		atomic_store(&h->failed, status);
-	if (status < 0 &&
-	    w->after.reply == REPLY_OPEN) /* before the FUSE thread can read the text */
-		atomic_store(&h->abandoned, true);
-	if (status == 0 && w->rq->verb == CLUSTER_CLEAN) /* state/ gets a new node */
-		atomic_fetch_add(&w->fs->state_removed, 1);
-	if (h && w->rq->verb == CLUSTER_CHANGE)
-		atomic_store(&h->refused, cluster_change_of(w->rq)->refused);
-	if (w->after.then)
-		w->after.then(h, w->rq, status);
+	if (handle && status < 0 && !waiting->req) /* it was cancelled, or failed later */
+		atomic_store(&handle->failed, status);
+	/* Mark a failed open before the FUSE thread can read its text. */
+	if (status < 0 && waiting->after.reply == REPLY_OPEN)
+		atomic_store(&handle->abandoned, true);
+	if (status == 0 && waiting->rq->verb == CLUSTER_CLEAN) /* state/ gets a new node */
+		atomic_fetch_add(&waiting->fs->state_removed, 1);
+	if (handle && waiting->rq->verb == CLUSTER_CHANGE)
+		atomic_store(&handle->refused, cluster_change_of(waiting->rq)->refused);
+	if (waiting->after.then)
+		waiting->after.then(handle, waiting->rq, status);
 }
 
 static void request_done(struct cluster_request *rq, int status) /* loop's thread */
 {
-	struct waiting *w = rq->arg;
-	bool repeats = will_repeat(w, status), restores;
+	struct waiting *waiting = rq->arg;
+	bool repeats = will_repeat(waiting, status), restores;
 
-	waiting_remove(w);
-	record_refusal(w, status, repeats);
-	if (!w->restores)
-		note_result(w, status);
-	restores = must_restore(w, status) && restore(w);
-	if (restores && status == 0 && atomic_load(&w->fs->frozen))
+	waiting_remove(waiting);
+	record_refusal(waiting, status, repeats);
+	if (!waiting->restores)
+		note_result(waiting, status);
+	restores = must_restore(waiting, status) && restore(waiting);
+	if (restores && status == 0 && atomic_load(&waiting->fs->frozen))
 		status = -EROFS;
 	/* From here on, the FUSE thread can change the handle, and previous_take the document of a
 	 * removal, which is needed until the pin is back. */
-	if (!restores && !(repeats && w->after.then))
-		end_busy(w);
-	if (w->req && w->after.reply != REPLY_OPEN)
-		call_forget_seen(w->fs, fuse_req_ctx(w->req)->pid);
-	if (w->req)
-		waiting_answer(w, status);
-	w->req = NULL;
+	if (!restores && !(repeats && waiting->after.then))
+		end_busy(waiting);
+	if (waiting->req && waiting->after.reply != REPLY_OPEN)
+		call_forget_seen(waiting->fs, fuse_req_ctx(waiting->req)->pid);
+	if (waiting->req)
+		waiting_answer(waiting, status);
+	waiting->req = NULL;
 	cluster_request_free(rq);
 	if (repeats)
-		repeat_later(w);
+		repeat_later(waiting);
 	else if (!restores)
-		waiting_free(w);
+		waiting_free(waiting);
 }
 
 /* ---- deadlines ---- */
@@ -292,68 +294,73 @@ int64_t waiting_deadline(int64_t configured_ms, bool folder, uint64_t bytes)
 	return folder && configured_ms > FOLDER_MS ? FOLDER_MS : configured_ms;
 }
 
-static void set_deadline(struct call *c, struct waiting *w, const struct cluster_request *rq)
+static void set_deadline(struct call *call, struct waiting *waiting,
+			 const struct cluster_request *rq)
 {
 	bool dumps = rq->verb == CLUSTER_IMPORT || rq->verb == CLUSTER_CLEAN ||
 		     rq->verb == CLUSTER_BACKUP || rq->verb == CLUSTER_ALLOW;
-	const struct store_info *info = dumps ? call_info(c) : NULL;
+	const struct store_info *info = dumps ? call_info(call) : NULL;
 	uint64_t bytes = rq->input_bytes + (info ? info->export_bytes + 1 : 0);
 
-	w->large = bytes > 0;
-	w->began_ms = clock_mono_ms();
-	w->until_ms =
-	    w->began_ms + waiting_deadline(c->fs->waiting->deadline_ms, c->holds_folder, bytes);
+	waiting->large = bytes > 0;
+	waiting->began_ms = clock_mono_ms();
+	waiting->until_ms = waiting->began_ms + waiting_deadline(call->fs->waiting->deadline_ms,
+								 call->holds_folder, bytes);
 }
 
-static void answer_early(struct waiting *w, int code, const char *reason)
+static void answer_early(struct waiting *waiting, int code, const char *reason)
 {
-	w->recorded = true;
-	fs_record(w->fs, &w->rq->who, w->path, code, reason);
-	answer_error(w, code);
-	w->req = NULL;
+	waiting->recorded = true;
+	fs_record(waiting->fs, &waiting->rq->who, waiting->path, code, reason);
+	answer_error(waiting, code);
+	waiting->req = NULL;
 }
 
 /* Answers a request whose deadline has passed. One that has not started is cancelled: no change
  * is better than one that is made after its error was reported. */
-static void waiting_time_out(struct waiting *w)
+static void waiting_time_out(struct waiting *waiting)
 {
-	bool never = cluster_request_cancel(w->rq);
+	bool never = cluster_request_cancel(waiting->rq);
 	struct err e = { 0 };
-	bool blocked = cluster_blocked(w->fs->cluster, &e) < 0;
+	bool blocked = cluster_blocked(waiting->fs->cluster, &e) < 0;
 	char reason[sizeof(e.msg) + 128];
 
 	/* These requests need the agreement of other peers. */
-	if (never && blocked && (w->rq->verb == CLUSTER_CHANGE || w->rq->verb == CLUSTER_IMPORT)) {
+	if (never && blocked &&
+	    (waiting->rq->verb == CLUSTER_CHANGE || waiting->rq->verb == CLUSTER_IMPORT)) {
 		snprintf(reason, sizeof(reason), "%s (nothing was changed)", e.msg);
-		answer_early(w, e.code, reason);
+		answer_early(waiting, e.code, reason);
 		return;
 	}
 	snprintf(reason, sizeof(reason), "timed out after %" PRId64 ".%" PRId64 " s: %s; %s",
-		 (w->until_ms - w->began_ms) / 1000, (w->until_ms - w->began_ms) % 1000 / 100,
+		 (waiting->until_ms - waiting->began_ms) / 1000,
+		 (waiting->until_ms - waiting->began_ms) % 1000 / 100,
 		 blocked ? e.msg : "the disk is slow, or a long operation is running",
 		 never ? "cancelled before it started, nothing was changed"
 		       : "the change may still be committed, check before retrying");
-	answer_early(w, -ETIMEDOUT, reason);
+	answer_early(waiting, -ETIMEDOUT, reason);
 }
 
 /* The kernel reports every signal; SIGCHLD or SIGWINCH must not cancel anything. */
-static bool cancel_interrupted(struct waiting *w)
+static bool cancel_interrupted(struct waiting *waiting)
 {
-	return fuse_req_interrupted(w->req) && caller_is_stopping(fuse_req_ctx(w->req)->pid) &&
-	       cluster_request_cancel(w->rq);
+	return fuse_req_interrupted(waiting->req) &&
+	       caller_is_stopping(fuse_req_ctx(waiting->req)->pid) &&
+	       cluster_request_cancel(waiting->rq);
 }
 
-static bool is_due(struct waiting *w, int64_t now)
+static bool is_due(struct waiting *waiting, int64_t now)
 {
-	if (!w->req)
-		return !w->rq && w->until_ms <= now;
-	w->interrupted = cancel_interrupted(w);
-	if (w->large) {
-		int64_t until = store_progress_ms(w->fs->store) + w->fs->waiting->deadline_ms;
+	if (!waiting->req)
+		return !waiting->rq && waiting->until_ms <= now;
+	waiting->interrupted = cancel_interrupted(waiting);
+	if (waiting->large) {
+		int64_t until =
+		    store_progress_ms(waiting->fs->store) + waiting->fs->waiting->deadline_ms;
 
-		w->until_ms = until > w->until_ms ? until : w->until_ms;
+		waiting->until_ms = until > waiting->until_ms ? until : waiting->until_ms;
 	}
-	return w->interrupted || w->until_ms <= now;
+	return waiting->interrupted || waiting->until_ms <= now;
 }
 
 static struct waiting *next_due(struct waiting_set *set, int64_t now)
@@ -361,9 +368,9 @@ static struct waiting *next_due(struct waiting_set *set, int64_t now)
 	struct waiting *due = NULL;
 
 	pthread_mutex_lock(&set->lock);
-	list_each_entry (struct waiting, w, &set->list, link) {
-		if (is_due(w, now)) {
-			due = w;
+	list_each_entry (struct waiting, waiting, &set->list, link) {
+		if (is_due(waiting, now)) {
+			due = waiting;
 			break;
 		}
 	}
@@ -373,20 +380,20 @@ static struct waiting *next_due(struct waiting_set *set, int64_t now)
 
 static void waiting_check(struct waiting_set *set, int64_t now)
 {
-	struct waiting *w;
+	struct waiting *waiting;
 
-	/* Only this thread removes requests, so @w stays valid. */
-	while ((w = next_due(set, now))) {
-		if (!w->rq) {
-			waiting_remove(w);
-			if (!restore(w))
-				waiting_free(w);
-		} else if (w->interrupted) {
-			answer_early(w, -EINTR,
+	/* Only this thread removes requests, so @waiting stays valid. */
+	while ((waiting = next_due(set, now))) {
+		if (!waiting->rq) {
+			waiting_remove(waiting);
+			if (!restore(waiting))
+				waiting_free(waiting);
+		} else if (waiting->interrupted) {
+			answer_early(waiting, -EINTR,
 				     "cancelled before it started, because the calling program was "
 				     "interrupted");
 		} else {
-			waiting_time_out(w);
+			waiting_time_out(waiting);
 		}
 	}
 }
@@ -452,33 +459,37 @@ int call_post(struct call *call, struct cluster_request *rq, const struct call_a
 #define LATE_CHECK_US 1000
 
 /* No deadlock: the loop waits for the FUSE thread only at the end, after setting frozen. */
-static void wait_for_end(const struct handle *h)
+static void wait_for_end(const struct handle *handle)
 {
 	int64_t until = clock_mono_ms() + LATE_MS;
 
-	while (atomic_load(&h->busy) && !atomic_load(&h->fs->frozen) && clock_mono_ms() < until)
+	while (atomic_load(&handle->busy) && !atomic_load(&handle->fs->frozen) &&
+	       clock_mono_ms() < until)
 		usleep(LATE_CHECK_US);
 }
 
-void waiting_post_late(struct handle *h, struct cluster_request *rq)
+void waiting_post_late(struct handle *handle, struct cluster_request *rq)
 {
-	const struct call_after after = { .handle = h, .busy = &h->busy, .returns = true };
-	struct waiting *w;
+	const struct call_after after = { .handle = handle,
+					  .busy = &handle->busy,
+					  .returns = true };
+	struct waiting *waiting;
 	char path[CALL_PATH_MAX];
 
-	handle_path(h, path);
-	w = waiting_new(h->fs, &after, path);
-	if (w && rq) {
-		rq->who = h->who;
-		waiting_post(w, rq);
-	} else if (!w || !restore(w)) {
-		fs_record(h->fs, &h->who, path, -ENOMEM, "out of memory: nothing was changed");
+	handle_path(handle, path);
+	waiting = waiting_new(handle->fs, &after, path);
+	if (waiting && rq) {
+		rq->who = handle->who;
+		waiting_post(waiting, rq);
+	} else if (!waiting || !restore(waiting)) {
+		fs_record(handle->fs, &handle->who, path, -ENOMEM,
+			  "out of memory: nothing was changed");
 		cluster_request_free(rq);
-		if (w)
-			waiting_free(w);
+		if (waiting)
+			waiting_free(waiting);
 		return;
 	}
-	if (cluster_blocked(h->fs->cluster, NULL) == 0)
-		wait_for_end(h);
-	call_forget_seen(h->fs, h->opener);
+	if (cluster_blocked(handle->fs->cluster, NULL) == 0)
+		wait_for_end(handle);
+	call_forget_seen(handle->fs, handle->opener);
 }

@@ -37,11 +37,11 @@ void waiting_set_free(struct waiting_set *set);
  * program continues, and this thread answers in order, so the program's next command sees the
  * change.
  *
- * If @rq fails or is NULL, and the program had removed the pin before (@h->old), that pin is
+ * If @rq fails or is NULL, and the program had removed the pin before (@handle->old), that pin is
  * restored. A running import or a full disk can prevent this, so it is retried until it succeeds or
  * the peer stops.
  */
-void waiting_post_late(struct handle *h, struct cluster_request *rq);
+void waiting_post_late(struct handle *handle, struct cluster_request *rq);
 
 /* Returns the timeout of a request in milliseconds, starting from @configured_ms. It grows with
  * @bytes, the size of the dump that the request reads or writes. If @bytes is 0 and the kernel

@@ -31,30 +31,30 @@ struct why {
 
 struct why *why_new(void)
 {
-	struct why *w = calloc(1, sizeof(*w));
+	struct why *why = calloc(1, sizeof(*why));
 
-	if (!w)
+	if (!why)
 		return NULL;
-	pthread_mutex_init(&w->lock, NULL);
-	list_init(&w->list);
-	return w;
+	pthread_mutex_init(&why->lock, NULL);
+	list_init(&why->list);
+	return why;
 }
 
-static void drop(struct why *w, struct refusal *f)
+static void drop(struct why *why, struct refusal *refusal)
 {
-	list_del(&f->link);
-	free(f);
-	w->n--;
+	list_del(&refusal->link);
+	free(refusal);
+	why->n--;
 }
 
-void why_free(struct why *w)
+void why_free(struct why *why)
 {
-	if (!w)
+	if (!why)
 		return;
-	list_each_entry_safe (struct refusal, f, &w->list, link)
-		drop(w, f);
-	pthread_mutex_destroy(&w->lock);
-	free(w);
+	list_each_entry_safe (struct refusal, refusal, &why->list, link)
+		drop(why, refusal);
+	pthread_mutex_destroy(&why->lock);
+	free(why);
 }
 
 /* ---- adding ---- */
@@ -65,49 +65,49 @@ static bool is_same(const struct refusal *a, const struct refusal *b)
 	       strcmp(a->reason, b->reason) == 0;
 }
 
-/* Drops repetitions of @f, which counts them, and what is too much. Another user can have many IDs
- * (subuid(5)), and must not push out the refusals of root or the owner. */
-static void make_room(struct why *w, struct refusal *f)
+/* Drops repetitions of @refusal, which counts them, and what is too much. Another user can have
+ * many IDs (subuid(5)), and must not push out the refusals of root or the owner. */
+static void make_room(struct why *why, struct refusal *refusal)
 {
 	struct refusal *own = NULL, *other = NULL; /* the oldest ones */
 	unsigned n_own = 0;
 
-	list_each_entry_safe (struct refusal, x, &w->list, link) {
-		if (x->uid == f->uid && is_same(x, f)) {
-			f->count += x->count;
-			drop(w, x);
-		} else if (x->uid == f->uid) {
-			own = x;
+	list_each_entry_safe (struct refusal, entry, &why->list, link) {
+		if (entry->uid == refusal->uid && is_same(entry, refusal)) {
+			refusal->count += entry->count;
+			drop(why, entry);
+		} else if (entry->uid == refusal->uid) {
+			own = entry;
 			n_own++;
-		} else if (x->uid != 0 && x->uid != getuid()) {
-			other = x;
+		} else if (entry->uid != 0 && entry->uid != getuid()) {
+			other = entry;
 		}
 	}
 	if (own && n_own == WHY_KEPT)
-		drop(w, own);
-	else if (other && w->n == WHY_KEPT_ALL)
-		drop(w, other);
+		drop(why, own);
+	else if (other && why->n == WHY_KEPT_ALL)
+		drop(why, other);
 }
 
-void why_add(struct why *w, uid_t uid, const char *program, const char *path, int code,
+void why_add(struct why *why, uid_t uid, const char *program, const char *path, int code,
 	     const char *reason)
 {
-	struct refusal *f = calloc(1, sizeof(*f));
+	struct refusal *refusal = calloc(1, sizeof(*refusal));
 
-	if (!f)
+	if (!refusal)
 		return;
-	f->uid = uid;
-	f->time_ns = clock_now_ns();
-	f->code = code;
-	f->count = 1;
-	quote_line(program, strlen(program), f->program, sizeof(f->program));
-	quote_line(path, strlen(path), f->path, sizeof(f->path));
-	quote_line(reason, strlen(reason), f->reason, sizeof(f->reason));
-	pthread_mutex_lock(&w->lock);
-	make_room(w, f);
-	list_add(&w->list, &f->link);
-	w->n++;
-	pthread_mutex_unlock(&w->lock);
+	refusal->uid = uid;
+	refusal->time_ns = clock_now_ns();
+	refusal->code = code;
+	refusal->count = 1;
+	quote_line(program, strlen(program), refusal->program, sizeof(refusal->program));
+	quote_line(path, strlen(path), refusal->path, sizeof(refusal->path));
+	quote_line(reason, strlen(reason), refusal->reason, sizeof(refusal->reason));
+	pthread_mutex_lock(&why->lock);
+	make_room(why, refusal);
+	list_add(&why->list, &refusal->link);
+	why->n++;
+	pthread_mutex_unlock(&why->lock);
 }
 
 /* ---- reading ---- */
@@ -126,15 +126,15 @@ int why_line(int64_t time_ns, const char *program, const char *path, int code, c
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
-int why_render(struct why *w, uid_t uid, struct buf *out)
+int why_render(struct why *why, uid_t uid, struct buf *out)
 {
 	int r = 0;
 
-	pthread_mutex_lock(&w->lock);
-	list_each_entry (const struct refusal, f, &w->list, link)
+	pthread_mutex_lock(&why->lock);
+	list_each_entry (const struct refusal, f, &why->list, link)
 		if (r == 0 && (uid == 0 || f->uid == uid))
 			r = why_line(f->time_ns, f->program, f->path, f->code, f->reason, f->count,
 				     out);
-	pthread_mutex_unlock(&w->lock);
+	pthread_mutex_unlock(&why->lock);
 	return r;
 }

@@ -20,17 +20,17 @@ struct why;
 /* Returns an empty log, or NULL if out of memory. */
 struct why *why_new(void);
 
-/* Frees the log. @w may be NULL. */
-void why_free(struct why *w);
+/* Frees the log. @why may be NULL. */
+void why_free(struct why *why);
 
 /* Records that an access to @path by @program of the user @uid failed with the -errno @code.
  * Repetitions become one entry with a count. Does nothing if out of memory. */
-void why_add(struct why *w, uid_t uid, const char *program, const char *path, int code,
+void why_add(struct why *why, uid_t uid, const char *program, const char *path, int code,
 	     const char *reason);
 
 /* Appends a line for each entry of the user @uid, newest first. Root gets the entries of all users.
  * Returns 0 or -errno. */
-int why_render(struct why *w, uid_t uid, struct buf *out);
+int why_render(struct why *why, uid_t uid, struct buf *out);
 
 /* Appends one line in the format of the file `why`, without adding it to the log. @count is how
  * often the error occurred. Returns 0 or -errno. */

@@ -36,23 +36,23 @@ static uint32_t by_set(uint64_t by)
 
 /* ---- the folder status/by ---- */
 
-static int by_entry(struct call *c, uint64_t by, struct node_entry *ret)
+static int by_entry(struct call *call, uint64_t by, struct node_entry *ret)
 {
 	node_entry_set(ret, by_name(by), by + 1, 1.0);
-	return fixed_attr(c, node_id(KIND_BY_STATUS, by), &ret->st);
+	return fixed_attr(call, node_id(KIND_BY_STATUS, by), &ret->st);
 }
 
-static int lookup_by(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_by(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
 	for (uint64_t by = 0; by < BY_NR; by++)
 		if (strcmp(name, by_name(by)) == 0)
-			return by_entry(c, by, ret);
+			return by_entry(call, by, ret);
 	return -ENOENT;
 }
 
-static int next_by(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_by(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret)
 {
-	return l->cookie < BY_NR ? by_entry(c, l->cookie, ret) : -ENOENT;
+	return list->cookie < BY_NR ? by_entry(call, list->cookie, ret) : -ENOENT;
 }
 
 const struct node_ops ops_by = {
@@ -63,9 +63,9 @@ const struct node_ops ops_by = {
 
 /* ---- a folder of one status ---- */
 
-static void path_by_status(struct call *c, uint64_t dir)
+static void path_by_status(struct call *call, uint64_t dir)
 {
-	call_set_path(c, fixed_id(FIXED_BY), by_name(node_serial(dir)));
+	call_set_path(call, fixed_id(FIXED_BY), by_name(node_serial(dir)));
 }
 
 /*
@@ -82,59 +82,61 @@ static uint64_t make_cookie(unsigned list, uint8_t rank, uint64_t serial)
 	return (uint64_t)(list + 1) << LIST_SHIFT | (uint64_t)rank << RANK_SHIFT | serial;
 }
 
-static int link_entry(struct call *c, const struct view_row *row, uint64_t cookie,
+static int link_entry(struct call *call, const struct view_row *row, uint64_t cookie,
 		      struct node_entry *ret)
 {
-	view_link(c, node_id(KIND_STATUS_LINK, row->serial), &row->cid, row->since_ns, ret);
+	view_link(call, node_id(KIND_STATUS_LINK, row->serial), &row->cid, row->since_ns, ret);
 	ret->cookie = cookie;
 	return 0;
 }
 
-static int next_unpin(struct call *c, uint32_t set, uint64_t after, uint64_t *end,
+static int next_unpin(struct call *call, uint32_t set, uint64_t after, uint64_t *end,
 		      struct view_row *ret)
 {
 	int r;
 
 	do {
-		r = view_next_unpin(c, after, end, ret);
+		r = view_next_unpin(call, after, end, ret);
 		if (r == 0)
 			after = ret->serial;
 	} while (r == 0 && !(set & 1u << ret->status));
 	return r;
 }
 
-static int next_by_status(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_by_status(struct call *call, uint64_t dir, struct node_list *listing,
+			  struct node_entry *ret)
 {
 	uint32_t set = by_set(node_serial(dir));
-	unsigned list = l->cookie ? (unsigned)(l->cookie >> LIST_SHIFT) - 1 : 0;
-	struct status_place place = { .rank = l->cookie >> RANK_SHIFT & RANK_MASK,
-				      .serial = l->cookie & ((1ULL << RANK_SHIFT) - 1) };
+	unsigned list = listing->cookie ? (unsigned)(listing->cookie >> LIST_SHIFT) - 1 : 0;
+	struct status_place place = { .rank = listing->cookie >> RANK_SHIFT & RANK_MASK,
+				      .serial = listing->cookie & ((1ULL << RANK_SHIFT) - 1) };
 	struct view_row row;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	for (; r == 0 && list < LIST_UNPINS; list++) {
 		if (set & 1u << list) {
-			r = view_next_pin(c, (enum status)list, &place, &row);
+			r = view_next_pin(call, (enum status)list, &place, &row);
 			if (r == 0)
-				return link_entry(c, &row,
+				return link_entry(call, &row,
 						  make_cookie(list, place.rank, row.serial), ret);
 			r = r == -ENOENT ? 0 : r;
 		}
 		place = (struct status_place){ 0 };
 	}
 	if (r == 0)
-		r = next_unpin(c, set, place.serial, &l->u[0], &row);
-	return r < 0 ? r : link_entry(c, &row, make_cookie(LIST_UNPINS, 0, row.serial), ret);
+		r = next_unpin(call, set, place.serial, &listing->u[0], &row);
+	return r < 0 ? r : link_entry(call, &row, make_cookie(LIST_UNPINS, 0, row.serial), ret);
 }
 
-static int lookup_by_status(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_by_status(struct call *call, uint64_t dir, const char *name,
+			    struct node_entry *ret)
 {
 	struct view_row row;
-	int r = view_find(c, name, &row);
+	int r = view_find(call, name, &row);
 
 	if (r == 0 && !(by_set(node_serial(dir)) & 1u << row.status))
 		r = -ENOENT;
-	return r < 0 ? r : link_entry(c, &row, 0, ret);
+	return r < 0 ? r : link_entry(call, &row, 0, ret);
 }
 
 const struct node_ops ops_by_status = {

@@ -42,36 +42,39 @@ static struct cluster_request *allow_request(const char *text, size_t n, struct 
 	return NULL;
 }
 
-static struct cluster_request *take_line(struct handle *h, bool late, struct err *e)
+static struct cluster_request *take_line(struct handle *handle, bool late, struct err *e)
 {
 	char line[LINE_MAX_BYTES + 1] = "";
-	const char *text = (const char *)h->text.data;
-	size_t n = h->text.len;
+	const char *text = (const char *)handle->text.data;
+	size_t n = handle->text.len;
 
 	while (n > 0 && strchr(" \t\r\n", text[n - 1]))
 		n--;
-	h->text.len = 0;
-	if (fixed_of(h->ino) == FIXED_ALLOW)
+	handle->text.len = 0;
+	if (fixed_of(handle->ino) == FIXED_ALLOW)
 		return allow_request(text, n, e);
 	if (n > 0)
 		snprintf(line, sizeof(line), "%.*s", (int)n, text);
-	return handle_request(constructors[fixed_of(h->ino)](line), e);
+	return handle_request(constructors[fixed_of(handle->ino)](line), e);
 }
 
 /* A complete line takes effect at once, so that the shell reports its error. */
-static int write_command(struct call *c, struct handle *h, const void *p, size_t n, uint64_t off)
+static int write_command(struct call *call, struct handle *handle, const void *data, size_t n,
+			 uint64_t off)
 {
 	int r;
 
-	if (h->aborted || n > LINE_MAX_BYTES - h->text.len)
-		return call_refuse(c, handle_abort(h, -EINVAL),
+	if (handle->aborted || n > LINE_MAX_BYTES - handle->text.len)
+		return call_refuse(call, handle_abort(handle, -EINVAL),
 				   "invalid input: write one line of at most %d bytes",
 				   LINE_MAX_BYTES);
-	r = buf_append(&h->text, p, n);
+	r = buf_append(&handle->text, data, n);
 	if (r < 0)
 		return r;
-	h->dirty = true;
-	return memchr(h->text.data, '\n', h->text.len) ? handle_commit(c, h, REPLY_WRITTEN, n) : 0;
+	handle->dirty = true;
+	return memchr(handle->text.data, '\n', handle->text.len)
+		   ? handle_commit(call, handle, REPLY_WRITTEN, n)
+		   : 0;
 }
 
 const struct node_ops ops_command = {
@@ -83,26 +86,26 @@ const struct node_ops ops_command = {
 
 /* ---- state/allow, peers/maintenance and peers/balance can also be read ---- */
 
-static int render_setting(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_setting(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct cluster *cluster = c->fs->cluster;
-	struct cluster_balance b;
+	struct cluster *cluster = call->fs->cluster;
+	struct cluster_balance balance;
 	int64_t end_ns;
 
 	if (fixed_of(ino) == FIXED_ALLOW)
 		return buf_printf(out, "%llu\n", (unsigned long long)cluster_allowance(cluster));
 	if (fixed_of(ino) == FIXED_PEER_BALANCE) {
-		cluster_balance(cluster, &b);
+		cluster_balance(cluster, &balance);
 		return buf_printf(out, "{\"running\":%s,\"bytes\":%lld}\n",
-				  b.running ? "true" : "false", (long long)b.bytes);
+				  balance.running ? "true" : "false", (long long)balance.bytes);
 	}
 	end_ns = cluster_away_until(cluster, &cluster_options(cluster)->self);
 	return buf_printf(out, "%s\n", end_ns ? view_time(end_ns).s : "0");
 }
 
-static int open_setting(struct call *c, uint64_t ino, struct handle *h)
+static int open_setting(struct call *call, uint64_t ino, struct handle *handle)
 {
-	return open_writes(h->flags) ? 0 : text_open(c, ino, h);
+	return open_writes(handle->flags) ? 0 : text_open(call, ino, handle);
 }
 
 const struct node_ops ops_setting = {
@@ -118,11 +121,11 @@ const struct node_ops ops_setting = {
 
 /* ---- ipfs/gc and peers/repin ---- */
 
-static struct cluster_request *take_order(struct handle *h, bool late, struct err *e)
+static struct cluster_request *take_order(struct handle *handle, bool late, struct err *e)
 {
-	bool repins = fixed_of(h->ino) == FIXED_PEER_REPIN;
+	bool repins = fixed_of(handle->ino) == FIXED_PEER_REPIN;
 
-	if (repins && cluster_options(h->fs->cluster)->offline) {
+	if (repins && cluster_options(handle->fs->cluster)->offline) {
 		err_set(e, -EROFS,
 			"pins cannot be reallocated offline: the live peers are unknown");
 		return NULL;

@@ -1,9 +1,9 @@
 /* config/: the files of the configuration folder without secrets. */
 #include "fs/text.h"
 
-static int render_config(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_config(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	const struct fs_source *from = &c->fs->opt.source;
+	const struct fs_source *from = &call->fs->opt.source;
 
 	return from->config(from->arg, fixed_files[fixed_of(ino)].name, out);
 }

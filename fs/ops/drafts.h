@@ -11,23 +11,23 @@
 
 /* Finds the fixed file or the draft called @name. A fixed file that the calling process has removed
  * is not found. */
-int drafts_lookup(struct call *c, uint64_t dir, const char *name, struct node_entry *ret);
+int drafts_lookup(struct call *call, uint64_t dir, const char *name, struct node_entry *ret);
 
 /* Fills @ret with the next entry of the folder: first the fixed files, then the drafts. */
-int drafts_next(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret);
+int drafts_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
 /* Creates a draft, or reopens batch, import or check after the calling process has removed it.
  * Refuses other names that do not look temporary. */
-int drafts_create(struct call *c, uint64_t dir, const char *name, struct handle *h,
+int drafts_create(struct call *call, uint64_t dir, const char *name, struct handle *handle,
 		  struct node_entry *ret);
 
 /* Deletes a draft. The file batch and the fixed files in state/ are only hidden from the calling
  * process (last_seen.h). Other files cannot be deleted. */
-int drafts_unlink(struct call *c, uint64_t dir, const char *name);
+int drafts_unlink(struct call *call, uint64_t dir, const char *name);
 
 /* Renames a draft. If @newname is batch, import or check, queues the draft for drafts_copy and
  * returns CALL_LATER. */
-int drafts_rename(struct call *c, uint64_t dir, const char *name, const char *newname);
+int drafts_rename(struct call *call, uint64_t dir, const char *name, const char *newname);
 
 /* Copies the next chunk of a renamed draft to its target, and commits after the last chunk. Call it
  * between FUSE requests. If @ending is true, the rename fails with EROFS instead. */

@@ -22,7 +22,8 @@
 #define ERRORS_SHOWN 20000 /* lines of this peer */
 #define MISSING_SHOWN 1000 /* fewer, since after an import all pins are missing */
 
-static int write_line(struct call *c, const char *self, const struct view_row *row, struct buf *out)
+static int write_line(struct call *call, const char *self, const struct view_row *row,
+		      struct buf *out)
 {
 	char cid[CID_TEXT_MAX + 1];
 	struct pin pin;
@@ -36,7 +37,7 @@ static int write_line(struct call *c, const char *self, const struct view_row *r
 		       "{\"cid\":%s,\"peer\":%s,\"peername\":%s,\"status\":%s,\"error\":%t,"
 		       "\"since\":%s,\"attempts\":%u,\"next_retry\":%s,\"name\":%t,"
 		       "\"earlier_version\":%r}\n",
-		       cid, self, view_peername(c->fs), status_name(row->status), row->error,
+		       cid, self, view_peername(call->fs), status_name(row->status), row->error,
 		       row->error_len, view_time(row->since_ns).s, row->attempts,
 		       view_time(row->retry_s * NS_PER_S).s, pin.name.p, pin.name.n,
 		       version_pin_is_earlier(&pin) ? "true" : "false");
@@ -44,7 +45,7 @@ static int write_line(struct call *c, const char *self, const struct view_row *r
 	return r;
 }
 
-static int write_pins(struct call *c, const char *self, enum status status, uint64_t max,
+static int write_pins(struct call *call, const char *self, enum status status, uint64_t max,
 		      uint64_t *shown, struct buf *out)
 {
 	struct status_place place = { 0 };
@@ -52,25 +53,25 @@ static int write_pins(struct call *c, const char *self, enum status status, uint
 	int r = 0;
 
 	while (r == 0 && *shown < max) {
-		r = view_next_pin(c, status, &place, &row);
+		r = view_next_pin(call, status, &place, &row);
 		if (r == 0)
-			r = write_line(c, self, &row, out);
+			r = write_line(call, self, &row, out);
 		*shown += r == 0;
 	}
 	return r == -ENOENT ? 0 : r;
 }
 
-static int write_unpins(struct call *c, const char *self, struct buf *out)
+static int write_unpins(struct call *call, const char *self, struct buf *out)
 {
 	uint64_t after = 0, end = 0;
 	struct view_row row;
 	int r;
 
-	while ((r = view_next_unpin(c, after, &end, &row)) == 0) {
+	while ((r = view_next_unpin(call, after, &end, &row)) == 0) {
 		after = row.serial;
 		if (row.status != STATUS_UNPIN_ERROR)
 			continue;
-		r = write_line(c, self, &row, out);
+		r = write_line(call, self, &row, out);
 		if (r < 0)
 			return r;
 	}
@@ -78,51 +79,51 @@ static int write_unpins(struct call *c, const char *self, struct buf *out)
 }
 
 /* The peers that are down or unknown, and to which pins are allocated. */
-static int write_down(struct call *c, struct buf *out)
+static int write_down(struct call *call, struct buf *out)
 {
-	struct cluster_replicas f;
+	struct cluster_replicas replicas;
 	int r = 0;
 
-	if (!cluster_replicas(c->fs->cluster, &f))
+	if (!cluster_replicas(call->fs->cluster, &replicas))
 		return 0;
-	for (size_t i = 0; r == 0 && i < f.n_down; i++) {
-		int64_t end_ns = cluster_away_until(c->fs->cluster, &f.down[i].peer);
+	for (size_t i = 0; r == 0 && i < replicas.n_down; i++) {
+		int64_t end_ns = cluster_away_until(call->fs->cluster, &replicas.down[i].peer);
 		char name[PEER_NAME_MAX], error[120];
 
-		cluster_peer_name(c->fs->cluster, &f.down[i].peer, name);
+		cluster_peer_name(call->fs->cluster, &replicas.down[i].peer, name);
 		snprintf(error, sizeof(error), "%s%s; pins allocated to it: %llu",
 			 end_ns ? "in maintenance until " : "down or unknown", view_time(end_ns).s,
-			 (unsigned long long)f.down[i].pins);
+			 (unsigned long long)replicas.down[i].pins);
 		r = json_print(out,
 			       "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\","
 			       "\"error\":%s}\n",
-			       peerid_text(&f.down[i].peer).s, name, error);
+			       peerid_text(&replicas.down[i].peer).s, name, error);
 	}
 	return r;
 }
 
 /* Renders the lines about this peer's pins. Sets *ret_rest to the number of affected pins that were
  * not listed. */
-static int render_own(struct call *c, bool missing, struct buf *out, uint64_t *ret_rest)
+static int render_own(struct call *call, bool missing, struct buf *out, uint64_t *ret_rest)
 {
 	const uint32_t set = status_set("error", strlen("error")) |
 			     (missing ? 1u << STATUS_PIN_QUEUED | 1u << STATUS_PINNING : 0);
-	const struct store_info *info = call_info(c);
+	const struct store_info *info = call_info(call);
 	uint64_t max = missing ? MISSING_SHOWN : ERRORS_SHOWN, shown = 0, total = 0;
 	char self[PEERID_TEXT_MAX];
 	int r = info ? 0 : -EMFILE;
 
-	peerid_format(&cluster_options(c->fs->cluster)->self, self);
+	peerid_format(&cluster_options(call->fs->cluster)->self, self);
 	for (unsigned s = 0; r == 0 && s < STATUS_NR; s++) {
 		if (!(set & 1u << s))
 			continue;
 		total += info->by_status[s];
-		r = write_pins(c, self, (enum status)s, max, &shown, out);
+		r = write_pins(call, self, (enum status)s, max, &shown, out);
 	}
 	*ret_rest = shown < max ? 0 : total - shown;
 	if (r < 0)
 		return r;
-	return missing ? write_down(c, out) : write_unpins(c, self, out);
+	return missing ? write_down(call, out) : write_unpins(call, self, out);
 }
 
 static int write_rest(struct buf *out, bool missing, uint64_t n)
@@ -169,30 +170,30 @@ static bool is_missing(uint64_t ino)
 	return fixed_of(ino) == FIXED_MISSING;
 }
 
-static int render_errors(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_errors(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	uint64_t rest;
-	int r = render_own(c, is_missing(ino), out, &rest);
+	int r = render_own(call, is_missing(ino), out, &rest);
 
-	return r < 0 ? r : write_end(c->fs, is_missing(ino), NULL, rest, out);
+	return r < 0 ? r : write_end(call->fs, is_missing(ino), NULL, rest, out);
 }
 
 /* Loop's thread. */
-static void others_answered(struct handle *h, struct cluster_request *rq, int status)
+static void others_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
-	if (status == 0 && buf_append(&h->text, rq->answer.data, rq->answer.len) == 0)
-		write_end(h->fs, rq->verb == CLUSTER_MISSING, rq->errors.members_json,
-			  rq->errors.n_unlisted, &h->text);
+	if (status == 0 && buf_append(&handle->text, rq->answer.data, rq->answer.len) == 0)
+		write_end(handle->fs, rq->verb == CLUSTER_MISSING, rq->errors.members_json,
+			  rq->errors.n_unlisted, &handle->text);
 }
 
-static struct cluster_request *ask_errors(struct call *c, struct handle *h)
+static struct cluster_request *ask_errors(struct call *call, struct handle *handle)
 {
-	bool missing = is_missing(h->ino);
+	bool missing = is_missing(handle->ino);
 	struct cluster_request *rq =
 	    cluster_request_new(missing ? CLUSTER_MISSING : CLUSTER_ERRORS);
 
-	h->mtime_ns = clock_now_ns();
-	if (rq && render_own(c, missing, &h->text, &rq->errors.n_unlisted) == 0)
+	handle->mtime_ns = clock_now_ns();
+	if (rq && render_own(call, missing, &handle->text, &rq->errors.n_unlisted) == 0)
 		return rq;
 	cluster_request_free(rq);
 	return NULL;

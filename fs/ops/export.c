@@ -84,27 +84,27 @@ struct export_set {
 /* ---- programs that copy the tree ---- */
 
 /* The caller's place in the ring, or NULL. */
-static pid_t *copier(struct call *c)
+static pid_t *copier(struct call *call)
 {
-	struct export_set *set = c->fs->exports;
+	struct export_set *set = call->fs->exports;
 
 	for (size_t i = 0; i < set->n_copiers && i < COPIERS_MAX; i++)
-		if (set->copiers[i] == call_group(c))
+		if (set->copiers[i] == call_group(call))
 			return &set->copiers[i];
 	return NULL;
 }
 
-void export_note_copier(struct call *c)
+void export_note_copier(struct call *call)
 {
-	struct export_set *set = c->fs->exports;
+	struct export_set *set = call->fs->exports;
 
-	if (!copier(c))
-		set->copiers[set->n_copiers++ % COPIERS_MAX] = call_group(c);
+	if (!copier(call))
+		set->copiers[set->n_copiers++ % COPIERS_MAX] = call_group(call);
 }
 
-void export_forget_copier(struct call *c)
+void export_forget_copier(struct call *call)
 {
-	pid_t *p = copier(c);
+	pid_t *p = copier(call);
 
 	if (p)
 		*p = -1;
@@ -113,62 +113,62 @@ void export_forget_copier(struct call *c)
 /* ---- revisions ---- */
 
 /* To be called under the dump's lock. */
-static void end_view(struct dump *d)
+static void end_view(struct dump *dump)
 {
-	export_free(d->cursor);
-	d->cursor = NULL;
-	if (d->view)
-		store_read_end(d->view);
-	d->view = NULL;
+	export_free(dump->cursor);
+	dump->cursor = NULL;
+	if (dump->view)
+		store_read_end(dump->view);
+	dump->view = NULL;
 }
 
-static void dump_unref(struct dump *d)
+static void dump_unref(struct dump *dump)
 {
-	if (atomic_fetch_sub(&d->refs, 1) > 1)
+	if (atomic_fetch_sub(&dump->refs, 1) > 1)
 		return;
-	end_view(d);
-	if (d->fd >= 0)
-		close(d->fd);
-	pthread_mutex_destroy(&d->lock);
-	free(d);
+	end_view(dump);
+	if (dump->fd >= 0)
+		close(dump->fd);
+	pthread_mutex_destroy(&dump->lock);
+	free(dump);
 }
 
 /* False: the loop has closed the view, because the revision was not opened for too long. */
-static bool has_content(struct dump *d)
+static bool has_content(struct dump *dump)
 {
 	bool ret;
 
-	pthread_mutex_lock(&d->lock);
-	ret = d->view || d->fd >= 0;
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&dump->lock);
+	ret = dump->view || dump->fd >= 0;
+	pthread_mutex_unlock(&dump->lock);
 	return ret;
 }
 
 /* Only this thread changes the list. */
 static struct dump *dump_find(struct export_set *set, uint64_t node)
 {
-	list_each_entry (struct dump, d, &set->dumps, link)
-		if (d->node == node && has_content(d))
-			return d;
+	list_each_entry (struct dump, dump, &set->dumps, link)
+		if (dump->node == node && has_content(dump))
+			return dump;
 	return NULL;
 }
 
 /* A copy in progress notices that the view is closed. */
-static void dump_drop(struct export_set *set, struct dump *d)
+static void dump_drop(struct export_set *set, struct dump *dump)
 {
 	pthread_mutex_lock(&set->lock);
-	list_del(&d->link);
+	list_del(&dump->link);
 	pthread_mutex_unlock(&set->lock);
-	pthread_mutex_lock(&d->lock);
-	end_view(d);
-	pthread_mutex_unlock(&d->lock);
-	dump_unref(d);
+	pthread_mutex_lock(&dump->lock);
+	end_view(dump);
+	pthread_mutex_unlock(&dump->lock);
+	dump_unref(dump);
 }
 
 void export_forget(struct fs *fs)
 {
-	list_each_entry_safe (struct dump, d, &fs->exports->dumps, link)
-		dump_drop(fs->exports, d);
+	list_each_entry_safe (struct dump, dump, &fs->exports->dumps, link)
+		dump_drop(fs->exports, dump);
 }
 
 /* Drops revisions that no program has open or was told of a moment ago, and then unopened ones
@@ -179,18 +179,18 @@ static unsigned drop_unused(struct fs *fs)
 	int64_t now = clock_mono_ms();
 	unsigned left = 0;
 
-	list_each_entry_safe (struct dump, d, &set->dumps, link) {
-		if (d->files == 0 && !last_seen_keeps(&fs->last_seen, d->node, now))
-			dump_drop(set, d);
+	list_each_entry_safe (struct dump, dump, &set->dumps, link) {
+		if (dump->files == 0 && !last_seen_keeps(&fs->last_seen, dump->node, now))
+			dump_drop(set, dump);
 		else
 			left++;
 	}
-	list_each_entry_safe (struct dump, d, &set->dumps, link) {
+	list_each_entry_safe (struct dump, dump, &set->dumps, link) {
 		if (left < EXPORTS_MAX)
 			break;
-		if (d->files > 0)
+		if (dump->files > 0)
 			continue;
-		dump_drop(set, d);
+		dump_drop(set, dump);
 		left--;
 	}
 	return left;
@@ -204,15 +204,15 @@ struct source {
 	struct stat disk;
 };
 
-static struct source source_of(struct call *c, enum fixed f, const struct store_info *info)
+static struct source source_of(struct call *call, enum fixed fixed, const struct store_info *info)
 {
-	struct cluster *cluster = c->fs->cluster;
-	struct source src = { .merges = f == FIXED_IMPORT && copier(c), .fd = -1 };
+	struct cluster *cluster = call->fs->cluster;
+	struct source src = { .merges = fixed == FIXED_IMPORT && copier(call), .fd = -1 };
 	uint64_t parts[6] = { info->revision, src.merges };
 
 	/* never 0, which means no revision */
-	src.node = node_with_revision(fixed_id(f), info->revision % NODE_CONTENT_MASK + 1);
-	if (f != FIXED_IMPORT)
+	src.node = node_with_revision(fixed_id(fixed), info->revision % NODE_CONTENT_MASK + 1);
+	if (fixed != FIXED_IMPORT)
 		return src;
 	if (!src.merges && cluster_import_is_state(cluster, info))
 		src.fd = cluster_import_file(cluster);
@@ -223,59 +223,59 @@ static struct source source_of(struct call *c, enum fixed f, const struct store_
 		parts[4] = (uint64_t)clock_ns_of(src.disk.st_mtim.tv_sec, src.disk.st_mtim.tv_nsec);
 		parts[5] = (uint64_t)clock_ns_of(src.disk.st_ctim.tv_sec, src.disk.st_ctim.tv_nsec);
 	}
-	src.node = revision_node(fixed_id(f), parts, sizeof(parts));
+	src.node = revision_node(fixed_id(fixed), parts, sizeof(parts));
 	return src;
 }
 
 /* Creates the revision. It takes over the descriptor, or the view of the call. */
-static struct dump *dump_new(struct call *c, struct source *src)
+static struct dump *dump_new(struct call *call, struct source *src)
 {
-	struct export_set *set = c->fs->exports;
-	struct dump *d = calloc(1, sizeof(*d));
+	struct export_set *set = call->fs->exports;
+	struct dump *dump = calloc(1, sizeof(*dump));
 
-	if (!d)
+	if (!dump)
 		return NULL;
-	d->node = src->node;
-	d->fd = src->fd;
-	d->read_ms = clock_mono_ms();
+	dump->node = src->node;
+	dump->fd = src->fd;
+	dump->read_ms = clock_mono_ms();
 	src->fd = -1;
-	if (d->fd >= 0) {
-		d->size = (uint64_t)src->disk.st_size;
-		d->mtime_ns = clock_ns_of(src->disk.st_mtim.tv_sec, src->disk.st_mtim.tv_nsec);
+	if (dump->fd >= 0) {
+		dump->size = (uint64_t)src->disk.st_size;
+		dump->mtime_ns = clock_ns_of(src->disk.st_mtim.tv_sec, src->disk.st_mtim.tv_nsec);
 	} else {
-		d->view = c->txn;
-		c->txn = NULL;
-		d->size = store_info(d->view)->export_bytes;
-		d->head = src->merges && d->size > 0 ? sizeof(merge_option) - 1 : 0;
-		d->size += d->head;
-		d->mtime_ns = store_info(d->view)->changed_ns;
+		dump->view = call->txn;
+		call->txn = NULL;
+		dump->size = store_info(dump->view)->export_bytes;
+		dump->head = src->merges && dump->size > 0 ? sizeof(merge_option) - 1 : 0;
+		dump->size += dump->head;
+		dump->mtime_ns = store_info(dump->view)->changed_ns;
 	}
-	atomic_init(&d->refs, 1);
-	pthread_mutex_init(&d->lock, NULL);
+	atomic_init(&dump->refs, 1);
+	pthread_mutex_init(&dump->lock, NULL);
 	pthread_mutex_lock(&set->lock);
-	list_add_tail(&set->dumps, &d->link);
+	list_add_tail(&set->dumps, &dump->link);
 	pthread_mutex_unlock(&set->lock);
-	return d;
+	return dump;
 }
 
 /* Finds the present revision of the file, or creates it. */
-static int dump_present(struct call *c, enum fixed f, struct dump **ret)
+static int dump_present(struct call *call, enum fixed fixed, struct dump **ret)
 {
-	const struct store_info *info = call_info(c);
+	const struct store_info *info = call_info(call);
 	struct source src;
 	int r = 0;
 
 	if (!info)
 		return -EMFILE;
-	src = source_of(c, f, info);
-	*ret = dump_find(c->fs->exports, src.node);
-	if (!*ret && drop_unused(c->fs) >= EXPORTS_MAX)
+	src = source_of(call, fixed, info);
+	*ret = dump_find(call->fs->exports, src.node);
+	if (!*ret && drop_unused(call->fs) >= EXPORTS_MAX)
 		r = call_refuse(
-		    c, -EBUSY,
+		    call, -EBUSY,
 		    "too many revisions of the dump are open: the limit is %d; close some first",
 		    EXPORTS_MAX);
 	else if (!*ret)
-		*ret = dump_new(c, &src);
+		*ret = dump_new(call, &src);
 	if (src.fd >= 0)
 		close(src.fd);
 	return *ret || r < 0 ? r : -ENOMEM;
@@ -284,103 +284,104 @@ static int dump_present(struct call *c, enum fixed f, struct dump **ret)
 /* ---- the file ---- */
 
 /* A lookup keeps the view whose size it returns, so that this revision can be opened. */
-static int attr_export(struct call *c, uint64_t ino, struct stat *st)
+static int attr_export(struct call *call, uint64_t ino, struct stat *st)
 {
-	struct dump *d = node_is_revision(ino) ? dump_find(c->fs->exports, ino) : NULL;
-	int r = d ? 0 : dump_present(c, fixed_of(ino), &d);
+	struct dump *dump = node_is_revision(ino) ? dump_find(call->fs->exports, ino) : NULL;
+	int r = dump ? 0 : dump_present(call, fixed_of(ino), &dump);
 
-	if (r == 0 && node_is_revision(ino) && d->node != ino)
+	if (r == 0 && node_is_revision(ino) && dump->node != ino)
 		r = -ESTALE;
 	if (r < 0)
 		return r;
-	pthread_mutex_lock(&d->lock);
-	d->read_ms = clock_mono_ms();
-	pthread_mutex_unlock(&d->lock);
-	node_stat(c->fs, ino, fixed_files[fixed_of(ino)].class, d->size, d->mtime_ns, st);
-	c->node = d->node;
+	pthread_mutex_lock(&dump->lock);
+	dump->read_ms = clock_mono_ms();
+	pthread_mutex_unlock(&dump->lock);
+	node_stat(call->fs, ino, fixed_files[fixed_of(ino)].class, dump->size, dump->mtime_ns, st);
+	call->node = dump->node;
 	return 0;
 }
 
-static int open_export(struct call *c, uint64_t ino, struct handle *h)
+static int open_export(struct call *call, uint64_t ino, struct handle *handle)
 {
-	struct dump *d = dump_find(c->fs->exports, ino);
+	struct dump *dump = dump_find(call->fs->exports, ino);
 	struct stat st;
 	int r = 0;
 
-	if (!d) /* dropped, but possibly still the present revision */
-		r = attr_export(c, ino, &st);
-	if (r == 0 && !d)
-		d = dump_find(c->fs->exports, ino);
-	if (!d)
+	if (!dump) /* dropped, but possibly still the present revision */
+		r = attr_export(call, ino, &st);
+	if (r == 0 && !dump)
+		dump = dump_find(call->fs->exports, ino);
+	if (!dump)
 		return r < 0 ? r : -ESTALE;
-	pthread_mutex_lock(&d->lock);
-	if (d->view || d->fd >= 0) {
-		d->files++;
-		h->dump = d;
+	pthread_mutex_lock(&dump->lock);
+	if (dump->view || dump->fd >= 0) {
+		dump->files++;
+		handle->dump = dump;
 	}
-	pthread_mutex_unlock(&d->lock);
-	return h->dump ? 0 : -ESTALE;
+	pthread_mutex_unlock(&dump->lock);
+	return handle->dump ? 0 : -ESTALE;
 }
 
 /* To be called under the dump's lock, like the next one. */
-static ssize_t read_view(struct dump *d, void *out, size_t n, uint64_t off)
+static ssize_t read_view(struct dump *dump, void *out, size_t n, uint64_t off)
 {
-	int r = d->cursor ? 0 : export_new(d->view, &d->cursor);
+	int r = dump->cursor ? 0 : export_new(dump->view, &dump->cursor);
 
-	return r < 0 ? r : export_read(d->cursor, off, out, n);
+	return r < 0 ? r : export_read(dump->cursor, off, out, n);
 }
 
-static ssize_t read_source(struct dump *d, void *out, size_t n, uint64_t off)
+static ssize_t read_source(struct dump *dump, void *out, size_t n, uint64_t off)
 {
 	ssize_t r;
 
-	if (d->view)
-		return read_view(d, out, n, off);
-	if (d->fd < 0) /* the view was closed because the disk was full */
+	if (dump->view)
+		return read_view(dump, out, n, off);
+	if (dump->fd < 0) /* the view was closed because the disk was full */
 		return -ENOSPC;
-	r = pread(d->fd, out, n, (off_t)off);
+	r = pread(dump->fd, out, n, (off_t)off);
 	return r < 0 ? -errno : r;
 }
 
 /* The kernel takes a short answer for the end of the file: the error of the rest would be lost. */
-static ssize_t read_dump(struct dump *d, void *out, size_t n, uint64_t off)
+static ssize_t read_dump(struct dump *dump, void *out, size_t n, uint64_t off)
 {
-	uint64_t head = off < d->head ? d->head - off : 0;
+	uint64_t head = off < dump->head ? dump->head - off : 0;
 	ssize_t r = 0;
 
 	if (head > n)
 		head = n;
 	memcpy(out, &merge_option[head > 0 ? off : 0], head);
 	if (n > head)
-		r = read_source(d, (char *)out + head, n - head, off + head - d->head);
+		r = read_source(dump, (char *)out + head, n - head, off + head - dump->head);
 	if (r >= 0)
 		r += (ssize_t)head;
-	return r >= 0 && (size_t)r < n && off + (uint64_t)r < d->size ? -EIO : r;
+	return r >= 0 && (size_t)r < n && off + (uint64_t)r < dump->size ? -EIO : r;
 }
 
-static ssize_t read_export(struct call *c, struct handle *h, void *out, size_t n, uint64_t off)
+static ssize_t read_export(struct call *call, struct handle *handle, void *out, size_t n,
+			   uint64_t off)
 {
 	ssize_t r;
 
-	pthread_mutex_lock(&h->dump->lock);
-	h->dump->read_ms = clock_mono_ms();
-	r = read_dump(h->dump, out, n, off);
-	pthread_mutex_unlock(&h->dump->lock);
+	pthread_mutex_lock(&handle->dump->lock);
+	handle->dump->read_ms = clock_mono_ms();
+	r = read_dump(handle->dump, out, n, off);
+	pthread_mutex_unlock(&handle->dump->lock);
 	return r;
 }
 
-static void release_export(struct handle *h)
+static void release_export(struct handle *handle)
 {
-	struct dump *d = h->dump;
+	struct dump *dump = handle->dump;
 
-	if (!d)
+	if (!dump)
 		return;
-	pthread_mutex_lock(&d->lock);
-	d->files--;
-	pthread_mutex_unlock(&d->lock);
-	h->dump = NULL;
-	if (d->files == 0)
-		drop_unused(h->fs);
+	pthread_mutex_lock(&dump->lock);
+	dump->files--;
+	pthread_mutex_unlock(&dump->lock);
+	handle->dump = NULL;
+	if (dump->files == 0)
+		drop_unused(handle->fs);
 }
 
 const struct node_ops ops_export = {
@@ -394,18 +395,18 @@ const struct node_ops ops_export = {
 /* ---- copying a dump to a file; worker thread ---- */
 
 /* The lock is released between pieces for readers. -ECANCELED: the view was closed. */
-static ssize_t copy_piece(struct dump *d, uint64_t off, void *out)
+static ssize_t copy_piece(struct dump *dump, uint64_t off, void *out)
 {
 	ssize_t n = -ECANCELED;
 
-	pthread_mutex_lock(&d->lock);
-	if (d->view)
-		n = read_view(d, out, CHUNK_BYTES, off);
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&dump->lock);
+	if (dump->view)
+		n = read_view(dump, out, CHUNK_BYTES, off);
+	pthread_mutex_unlock(&dump->lock);
 	return n;
 }
 
-static int copy_dump(struct export_set *set, struct dump *d, int fd)
+static int copy_dump(struct export_set *set, struct dump *dump, int fd)
 {
 	char *piece = malloc(CHUNK_BYTES);
 	ssize_t n = piece ? 1 : -ENOMEM;
@@ -413,7 +414,7 @@ static int copy_dump(struct export_set *set, struct dump *d, int fd)
 	int r = 0;
 
 	while (n > 0 && r == 0) {
-		n = atomic_load(&set->stopping) ? -ECANCELED : copy_piece(d, off, piece);
+		n = atomic_load(&set->stopping) ? -ECANCELED : copy_piece(dump, off, piece);
 		if (n > 0)
 			r = path_write_all(fd, piece, (size_t)n);
 		if (n > 0)
@@ -424,40 +425,40 @@ static int copy_dump(struct export_set *set, struct dump *d, int fd)
 }
 
 /* Copies the dump to @fd, which it takes over, and reads from there afterwards. */
-static int copy_to_file(struct export_set *set, struct dump *d, int fd)
+static int copy_to_file(struct export_set *set, struct dump *dump, int fd)
 {
-	int r = fd < 0 ? fd : copy_dump(set, d, fd);
+	int r = fd < 0 ? fd : copy_dump(set, dump, fd);
 
-	pthread_mutex_lock(&d->lock);
-	if (r == 0 && d->view) {
-		end_view(d);
-		d->fd = fd;
+	pthread_mutex_lock(&dump->lock);
+	if (r == 0 && dump->view) {
+		end_view(dump);
+		dump->fd = fd;
 		fd = -1;
 	}
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_unlock(&dump->lock);
 	if (fd >= 0)
 		close(fd);
 	return r;
 }
 
-static void move_work(uv_work_t *w)
+static void move_work(uv_work_t *work)
 {
-	struct export_set *set = container_of(w, struct export_set, work);
-	struct dump *d = set->moving;
-	int r = copy_to_file(set, d, path_unnamed(set->folder)), fd;
+	struct export_set *set = container_of(work, struct export_set, work);
+	struct dump *dump = set->moving;
+	int r = copy_to_file(set, dump, path_unnamed(set->folder)), fd;
 
-	if (r < 0 && r != -ECANCELED && d->size <= MEMORY_MAX) {
+	if (r < 0 && r != -ECANCELED && dump->size <= MEMORY_MAX) {
 		fd = memfd_create("export", MFD_CLOEXEC);
-		r = copy_to_file(set, d, fd < 0 ? -errno : fd);
+		r = copy_to_file(set, dump, fd < 0 ? -errno : fd);
 	}
 	set->moving_status = r;
 }
 
 /* ---- loop's thread ---- */
 
-static void move_after(uv_work_t *w, int cancelled)
+static void move_after(uv_work_t *work, int cancelled)
 {
-	struct export_set *set = container_of(w, struct export_set, work);
+	struct export_set *set = container_of(work, struct export_set, work);
 	int r = cancelled ? -ECANCELED : set->moving_status;
 
 	if (r < 0 && r != -ECANCELED) {
@@ -472,19 +473,19 @@ static void move_after(uv_work_t *w, int cancelled)
 
 /* Whether the dump has to be copied. If the disk is full and dumps cannot be copied, changes are
  * more important than readers. */
-static bool blocks_store(struct dump *d, int64_t now, bool can_copy)
+static bool blocks_store(struct dump *dump, int64_t now, bool can_copy)
 {
 	bool blocks = false;
 
-	pthread_mutex_lock(&d->lock);
-	if ((d->files == 0 && now - d->read_ms > 2 * LAST_SEEN_MS) ||
-	    (d->view && !can_copy && store_need(d->view) == STORE_NEED_NOW))
-		end_view(d);
-	if (d->view && now - d->read_ms >= IDLE_MS)
-		blocks = store_commits_since(d->view) > 0;
-	else if (d->view)
-		blocks = store_need(d->view) != STORE_NEED_NONE;
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&dump->lock);
+	if ((dump->files == 0 && now - dump->read_ms > 2 * LAST_SEEN_MS) ||
+	    (dump->view && !can_copy && store_need(dump->view) == STORE_NEED_NOW))
+		end_view(dump);
+	if (dump->view && now - dump->read_ms >= IDLE_MS)
+		blocks = store_commits_since(dump->view) > 0;
+	else if (dump->view)
+		blocks = store_need(dump->view) != STORE_NEED_NONE;
+	pthread_mutex_unlock(&dump->lock);
 	return blocks && can_copy;
 }
 
@@ -494,10 +495,10 @@ static struct dump *find_blocking_dump(struct export_set *set)
 	struct dump *found = NULL;
 
 	pthread_mutex_lock(&set->lock);
-	list_each_entry (struct dump, d, &set->dumps, link) {
-		if (blocks_store(d, now, now >= set->retry_ms)) {
-			atomic_fetch_add(&d->refs, 1);
-			found = d;
+	list_each_entry (struct dump, dump, &set->dumps, link) {
+		if (blocks_store(dump, now, now >= set->retry_ms)) {
+			atomic_fetch_add(&dump->refs, 1);
+			found = dump;
 			break;
 		}
 	}

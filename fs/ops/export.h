@@ -35,8 +35,8 @@ void export_set_free(struct export_set *set);
 /* Marks the calling process, which is listing state/, as one that copies the whole mount. When it
  * reads state/import, the dump has the option merge, so that writing the copy back cannot remove
  * newer pins. */
-void export_note_copier(struct call *c);
+void export_note_copier(struct call *call);
 
 /* Removes the mark of export_note_copier from the calling process. Call it when the process writes
  * a dump, which it may read back to compare. */
-void export_forget_copier(struct call *c);
+void export_forget_copier(struct call *call);

@@ -21,45 +21,45 @@
 #define TARGET ".files"
 
 /* rsync follows a link only if it belongs to its own user or to root. */
-static int attr_files_link(struct call *c, uint64_t ino, struct stat *st)
+static int attr_files_link(struct call *call, uint64_t ino, struct stat *st)
 {
-	node_stat(c->fs, ino, CLASS_LINK, strlen(TARGET), c->fs->started_ns, st);
-	if (c->fs->admits_others)
+	node_stat(call->fs, ino, CLASS_LINK, strlen(TARGET), call->fs->started_ns, st);
+	if (call->fs->admits_others)
 		st->st_uid = 0;
 	return 0;
 }
 
-static int readlink_files_link(struct call *c, uint64_t ino, struct buf *out)
+static int readlink_files_link(struct call *call, uint64_t ino, struct buf *out)
 {
 	return buf_str(out, TARGET);
 }
 
 const struct node_ops ops_files_link = { .attr = attr_files_link, .readlink = readlink_files_link };
 
-static bool has_named_pins(const struct store_txn *t)
+static bool has_named_pins(const struct store_txn *txn)
 {
 	uint64_t number = 0, pins;
 	const char *name;
 	size_t n;
 
-	while (names_next(t, number, &number, &name, &n, &pins) == 0)
+	while (names_next(txn, number, &number, &name, &n, &pins) == 0)
 		if (n != strlen(NAME_UNNAMED) || memcmp(name, NAME_UNNAMED, n) != 0)
 			return true;
-	return store_info(t)->names_after > 0; /* some are not indexed yet */
+	return store_info(txn)->names_after > 0; /* some are not indexed yet */
 }
 
 /* Some programs follow links. On a peer that only has pins of other programs, such as a pinning
  * service, a backup of the mount by one of them would fetch the content of all. */
-bool files_is_listed(struct call *c)
+bool files_is_listed(struct call *call)
 {
-	return content_is_used(c->fs->content) ||
-	       (call_view(c) == 0 &&
-		(!has_named_pins(c->txn) || versions_are_in(c->fs->cluster, c->txn)));
+	return content_is_used(call->fs->content) ||
+	       (call_view(call) == 0 &&
+		(!has_named_pins(call->txn) || versions_are_in(call->fs->cluster, call->txn)));
 }
 
-static int attr_files(struct call *c, uint64_t ino, struct stat *st)
+static int attr_files(struct call *call, uint64_t ino, struct stat *st)
 {
-	int r = fixed_attr(c, fixed_id(FIXED_FILES), st);
+	int r = fixed_attr(call, fixed_id(FIXED_FILES), st);
 
 	st->st_ino = FILES_ROOT;
 	return r;
@@ -88,7 +88,7 @@ static bool has_line(const uint8_t *text, size_t n, const struct buf *start)
 
 static int add_unshared(void *arg, const char *folder)
 {
-	const struct unshared_lines *x = arg;
+	const struct unshared_lines *lines = arg;
 	char name[NAME_FOLDER_MAX + 1];
 	struct buf start = BUF_INIT(0);
 	int r;
@@ -97,8 +97,9 @@ static int add_unshared(void *arg, const char *folder)
 	r = quote_append(&start, name);
 	if (r == 0)
 		r = buf_str(&start, ": ");
-	if (r == 0 && !has_line(x->out->data, x->changes_len, &start))
-		r = buf_printf(x->out, "%.*sstored on this peer, but no other peer has it yet\n",
+	if (r == 0 && !has_line(lines->out->data, lines->changes_len, &start))
+		r = buf_printf(lines->out,
+			       "%.*sstored on this peer, but no other peer has it yet\n",
 			       (int)start.len, (const char *)start.data);
 	buf_deinit(&start);
 	return r;
@@ -107,32 +108,33 @@ static int add_unshared(void *arg, const char *folder)
 /* A version has its note before its changes are retired, so the store is read afterwards. */
 int files_status(struct fs *fs, struct buf *out)
 {
-	struct unshared_lines x = { .out = out };
-	struct store_txn *t;
+	struct unshared_lines lines = { .out = out };
+	struct store_txn *txn;
 	int r = content_progress(fs->content, out);
 
 	if (r == 0)
-		r = store_read(fs->store, &t);
+		r = store_read(fs->store, &txn);
 	if (r < 0)
 		return r;
-	x.changes_len = out->len;
-	r = versions_each_unshared(t, add_unshared, &x);
-	store_read_end(t);
+	lines.changes_len = out->len;
+	r = versions_each_unshared(txn, add_unshared, &lines);
+	store_read_end(txn);
 	return r;
 }
 
-static int render_files_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_files_status(struct call *call, uint64_t ino, struct buf *out,
+			       int64_t *ret_mtime_ns)
 {
-	return files_status(c->fs, out);
+	return files_status(call->fs, out);
 }
 TEXT_OPS(files_status);
 
 /* ---- status/conflicts ---- */
 
-static int render_files_conflicts(struct call *c, uint64_t ino, struct buf *out,
+static int render_files_conflicts(struct call *call, uint64_t ino, struct buf *out,
 				  int64_t *ret_mtime_ns)
 {
-	return versions_conflicts(c->fs->cluster, out);
+	return versions_conflicts(call->fs->cluster, out);
 }
 TEXT_OPS(files_conflicts);
 
@@ -156,7 +158,7 @@ static int add_present(void *arg, const struct pin_row *row)
 }
 
 /* The question for the newest pins. NULL: there are none, or they cannot be read. */
-static struct cluster_request *ask_copies(struct call *c, struct handle *h)
+static struct cluster_request *ask_copies(struct call *call, struct handle *handle)
 {
 	struct cluster_request *rq = cluster_query_pins(COPIES_SHOWN);
 	uint64_t at = 0;
@@ -164,14 +166,14 @@ static struct cluster_request *ask_copies(struct call *c, struct handle *h)
 	if (!rq)
 		return NULL;
 	rq->statuses.n_cids = 0;
-	if (call_view(c) == 0 && pinset_turn(c->txn, true, &at, add_present, rq) >= 0 &&
+	if (call_view(call) == 0 && pinset_turn(call->txn, true, &at, add_present, rq) >= 0 &&
 	    rq->statuses.n_cids > 0)
 		return rq;
 	cluster_request_free(rq);
 	return NULL;
 }
 
-static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster_request *rq,
+static int write_copies(struct fs *fs, const struct store_txn *txn, struct cluster_request *rq,
 			struct buf *out)
 {
 	struct cluster_replies *replies = cluster_query_take(rq);
@@ -184,11 +186,11 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 	pin_init(&pin);
 	for (size_t i = 0; r == 0 && i < rq->statuses.n_cids; i++) {
 		pin_reset(&pin);
-		if (pinset_find(t, &rq->statuses.cids[i], &row) < 0 ||
+		if (pinset_find(txn, &rq->statuses.cids[i], &row) < 0 ||
 		    pinset_decode(&row, &pin, NULL) < 0)
 			continue; /* it was removed meanwhile */
 		name_shown(folder, name_folder(pin.name.p, pin.name.n, folder), name);
-		r = cluster_folder_copies(fs->cluster, t, &row, &pin, replies, &copies);
+		r = cluster_folder_copies(fs->cluster, txn, &row, &pin, replies, &copies);
 		if (r == 0)
 			r = buf_printf(out, "%u/%u %s ", copies.present, copies.wanted,
 				       cid_text(&pin.cid).s);
@@ -203,38 +205,40 @@ static int write_copies(struct fs *fs, const struct store_txn *t, struct cluster
 }
 
 /* Without other members. */
-static int render_files_copies(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_files_copies(struct call *call, uint64_t ino, struct buf *out,
+			       int64_t *ret_mtime_ns)
 {
-	struct cluster_request *rq = ask_copies(c, NULL);
-	int r = rq ? write_copies(c->fs, c->txn, rq, out) : call_view(c);
+	struct cluster_request *rq = ask_copies(call, NULL);
+	int r = rq ? write_copies(call->fs, call->txn, rq, out) : call_view(call);
 
 	cluster_request_free(rq);
 	return r;
 }
 
 /* Loop's thread. */
-static void copies_answered(struct handle *h, struct cluster_request *rq, int status)
+static void copies_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 
-	h->mtime_ns = clock_now_ns();
-	if (store_read(h->fs->store, &t) < 0)
+	handle->mtime_ns = clock_now_ns();
+	if (store_read(handle->fs->store, &txn) < 0)
 		return;
-	write_copies(h->fs, t, rq, &h->text);
-	store_read_end(t);
+	write_copies(handle->fs, txn, rq, &handle->text);
+	store_read_end(txn);
 }
 
-static struct cluster_request *take_copies(struct handle *h, bool late, struct err *e)
+static struct cluster_request *take_copies(struct handle *handle, bool late, struct err *e)
 {
 	struct cluster_request *rq = NULL;
 	struct buf lines = BUF_INIT(0);
-	const int r = copies_lines_parse((const char *)h->text.data, h->text.len, &lines, e);
+	const int r =
+	    copies_lines_parse((const char *)handle->text.data, handle->text.len, &lines, e);
 	struct copies_line *all = (void *)lines.data;
 	const size_t n = r == 0 ? lines.len / sizeof(*all) : 0;
 
-	h->text.len = 0;
+	handle->text.len = 0;
 	for (size_t i = 0; i < n; i++)
-		all[i].is_unstored = content_has_unstored(h->fs->content, all[i].name);
+		all[i].is_unstored = content_has_unstored(handle->fs->content, all[i].name);
 	if (n > 0)
 		rq = handle_request(folder_copies_change_new(all, n), e);
 	buf_deinit(&lines);
@@ -242,22 +246,24 @@ static struct cluster_request *take_copies(struct handle *h, bool late, struct e
 }
 
 /* Complete lines take effect at once, so that the shell reports their error. */
-static int write_copies_lines(struct call *c, struct handle *h, const void *p, size_t n,
+static int write_copies_lines(struct call *call, struct handle *handle, const void *data, size_t n,
 			      uint64_t off)
 {
 	int r;
 
-	if (h->aborted)
-		return call_refuse(c, h->abort_code, "an earlier line was refused");
-	if (n > COPIES_INPUT_MAX - h->text.len)
-		return call_refuse(c, handle_abort(h, -EFBIG),
+	if (handle->aborted)
+		return call_refuse(call, handle->abort_code, "an earlier line was refused");
+	if (n > COPIES_INPUT_MAX - handle->text.len)
+		return call_refuse(call, handle_abort(handle, -EFBIG),
 				   "too much input: write at most %d lines at a time",
 				   COPIES_LINES_MAX);
-	r = buf_append(&h->text, p, n);
+	r = buf_append(&handle->text, data, n);
 	if (r < 0 || n == 0)
 		return r;
-	h->dirty = true;
-	return h->text.data[h->text.len - 1] == '\n' ? handle_commit(c, h, REPLY_WRITTEN, n) : 0;
+	handle->dirty = true;
+	return handle->text.data[handle->text.len - 1] == '\n'
+		   ? handle_commit(call, handle, REPLY_WRITTEN, n)
+		   : 0;
 }
 
 /* A writer gets no private node (retry.h): the kernel repeats a call only once, and the lookup that

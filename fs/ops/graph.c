@@ -13,9 +13,10 @@
 #include "types/rpc_types.h"
 #include "util/quote.h"
 
-static int render_graph_json(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_graph_json(struct call *call, uint64_t ino, struct buf *out,
+			     int64_t *ret_mtime_ns)
 {
-	return text_json_new(out, cluster_graph_json(c->fs->cluster));
+	return text_json_new(out, cluster_graph_json(call->fs->cluster));
 }
 TEXT_OPS(graph_json);
 
@@ -119,10 +120,10 @@ static int add_node(struct buf *out, const char *kind, size_t number, const char
 static bool number_of(json_t *object, const char *key, size_t *ret)
 {
 	const char *k;
-	json_t *v;
+	json_t *value;
 
 	*ret = 0;
-	json_object_foreach (object, k, v) {
+	json_object_foreach (object, k, value) {
 		if (strcmp(k, key) == 0)
 			return true;
 		++*ret;
@@ -206,9 +207,9 @@ static int add_ipfs_edges(json_t *graph, struct buf *out)
 	return r < 0 ? r : buf_str(out, "}\n");
 }
 
-static int render_graph_dot(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_graph_dot(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	json_t *graph = cluster_graph_json(c->fs->cluster);
+	json_t *graph = cluster_graph_json(call->fs->cluster);
 	int r = graph ? add_cluster_nodes(graph, out) : -ENOMEM;
 
 	if (r == 0)

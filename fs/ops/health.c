@@ -46,9 +46,9 @@ static bool is_ready(struct fs *fs)
 	       cluster_blocked(fs->cluster, NULL) == 0;
 }
 
-static int render_ready(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_ready(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	return buf_str(out, is_ready(c->fs) ? "1\n" : "0\n");
+	return buf_str(out, is_ready(call->fs) ? "1\n" : "0\n");
 }
 TEXT_OPS(ready);
 
@@ -66,26 +66,28 @@ static int add_line(struct buf *out, const char *before, const char *words)
 
 static int kubo_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	struct tracker_kubo k = { 0 };
+	struct tracker_kubo kubo = { 0 };
 	char line[STATUS_ERROR_MAX + 192 + PROGRAM_COMMAND_MAX];
 
-	if (!view_kubo(fs, &k) || !k.asked)
+	if (!view_kubo(fs, &kubo) || !kubo.asked)
 		return 0;
-	if (!k.up) {
+	if (!kubo.up) {
 		snprintf(
 		    line, sizeof(line),
 		    "%s (since %s). Kubo is the IPFS node that stores the content: to start or "
 		    "install it, run %s%s",
-		    k.error, view_time(k.since_ns).s, program_kubo_command(),
+		    kubo.error, view_time(kubo.since_ns).s, program_kubo_command(),
 		    program_started_by_run() ? "" : ", or start pinfs with ./run");
 		return add_line(out, "Kubo does not answer, pins stay queued: ", line);
 	}
-	if (k.repo_ns && k.repo.storage_max > 0 && k.repo.repo_size >= k.repo.storage_max)
+	if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
+	    kubo.repo.repo_size >= kubo.repo.storage_max)
 		return buf_printf(
 		    out,
 		    "Kubo's repository is full: %llu of %llu bytes; write to ipfs/gc, "
 		    "or raise Datastore.StorageMax\n",
-		    (unsigned long long)k.repo.repo_size, (unsigned long long)k.repo.storage_max);
+		    (unsigned long long)kubo.repo.repo_size,
+		    (unsigned long long)kubo.repo.storage_max);
 	return 0;
 }
 
@@ -124,14 +126,14 @@ static int secret_problems(struct fs *fs, struct buf *out)
 
 static int process_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	const struct fs_source *s = &fs->opt.source;
+	const struct fs_source *source = &fs->opt.source;
 	struct err why = { 0 };
 	int r;
 
 	cluster_complete(fs->cluster, &why);
 	r = why.code ? buf_printf(out, "%s\n", why.msg) : 0;
-	if (r == 0 && s->problems)
-		r = s->problems(s->arg, out);
+	if (r == 0 && source->problems)
+		r = source->problems(source->arg, out);
 	return r < 0 ? r : secret_problems(fs, out);
 }
 
@@ -149,17 +151,17 @@ static bool is_kubo_full(struct fs *fs)
 {
 	struct status_place place = { 0 };
 	struct status_row row;
-	struct store_txn *t;
+	struct store_txn *txn;
 	bool found = false;
 
-	if (store_read(fs->store, &t) < 0)
+	if (store_read(fs->store, &txn) < 0)
 		return false;
 	for (int i = 0; !found && i < ERRORS_SEARCHED; i++) {
-		if (status_next(t, STATUS_PIN_ERROR, &place) < 0)
+		if (status_next(txn, STATUS_PIN_ERROR, &place) < 0)
 			break;
-		found = status_get(t, place.serial, &row) == 0 && is_disk_full(&row);
+		found = status_get(txn, place.serial, &row) == 0 && is_disk_full(&row);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	return found;
 }
 
@@ -186,65 +188,65 @@ static int pin_problems(struct fs *fs, const struct store_info *info, struct buf
 /* ---- copies ---- */
 
 /* Adds the missing peers: "; down or unknown: 12D3... and 2 more". */
-static int add_missing_peers(const struct cluster_replicas *f, struct buf *out)
+static int add_missing_peers(const struct cluster_replicas *replicas, struct buf *out)
 {
 	int r;
 
-	if (f->n_gone == 0)
+	if (replicas->n_gone == 0)
 		return 0;
-	r = buf_printf(out, "; down or unknown: %s", peerid_text(&f->gone[0].peer).s);
-	if (r == 0 && f->more_gone)
+	r = buf_printf(out, "; down or unknown: %s", peerid_text(&replicas->gone[0].peer).s);
+	if (r == 0 && replicas->more_gone)
 		r = buf_str(out, " and many more");
-	else if (r == 0 && f->n_gone > 1)
-		r = buf_printf(out, " and %zu more", f->n_gone - 1);
+	else if (r == 0 && replicas->n_gone > 1)
+		r = buf_printf(out, " and %zu more", replicas->n_gone - 1);
 	return r;
 }
 
 /* Reports pins whose content may be lost with the next failures of peers. */
 static int replica_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	struct cluster_replicas f;
+	struct cluster_replicas replicas;
 	const char *way = "start these peers, or reallocate the pins: echo 1 > peers/repin";
 	int r;
 
-	if (!cluster_replicas(fs->cluster, &f) || f.lacking == 0)
+	if (!cluster_replicas(fs->cluster, &replicas) || replicas.lacking == 0)
 		return 0;
-	if (f.too_few == f.lacking)
+	if (replicas.too_few == replicas.lacking)
 		way = "there are not enough live peers to pin them: start or add peers";
-	else if (f.automatic && !f.cut_off)
+	else if (replicas.automatic && !replicas.cut_off)
 		way = "they are being reallocated";
-	else if (f.n_gone == 0)
+	else if (replicas.n_gone == 0)
 		way = "to reallocate them: echo 1 > peers/repin";
 	r = buf_printf(out, "pins with fewer live copies than replication_factor_min: %" PRIu64,
-		       f.lacking);
+		       replicas.lacking);
 	if (r == 0)
-		r = add_missing_peers(&f, out);
+		r = add_missing_peers(&replicas, out);
 	return r < 0 ? r : buf_printf(out, "; %s\n", way);
 }
 
 /* Reports copies kept for other peers that did not pin them in the expected time. */
 static int kept_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	struct cluster_kept k;
+	struct cluster_kept kept;
 	int r = no_copies_problems(fs->cluster, out);
 
-	cluster_kept(fs->cluster, &k);
-	if (r == 0 && k.refused > 0) {
+	cluster_kept(fs->cluster, &kept);
+	if (r == 0 && kept.refused > 0) {
 		r = buf_printf(
 		    out,
 		    "copies kept in Kubo because the peers they are allocated to do not trust this "
 		    "peer, and refuse to report whether they have pinned them: %" PRIu64
 		    ", for instance by %s; add %s to trusted_peers there, or check ipfs/kept and "
 		    "write its CIDs to ipfs/release\n",
-		    k.refused, peerid_text(&k.refusing).s,
+		    kept.refused, peerid_text(&kept.refusing).s,
 		    peerid_text(&cluster_options(fs->cluster)->self).s);
 	}
-	if (r == 0 && k.late > 0)
+	if (r == 0 && kept.late > 0)
 		r = buf_printf(out,
 			       "copies kept in Kubo for a long time because the peers they are "
 			       "allocated to have not pinned them yet: %" PRIu64
 			       "; see ipfs/kept, and status/<cid>.json for the reason\n",
-			       k.late);
+			       kept.late);
 	return r;
 }
 
@@ -277,20 +279,20 @@ static int import_problems(struct fs *fs, const struct store_info *info, struct 
 	int r = 0;
 
 	for (int check = 0; check < 2 && r == 0; check++) {
-		struct import_result x;
+		struct import_result result;
 
-		if (!cluster_import_problem(fs->cluster, check, &x))
+		if (!cluster_import_problem(fs->cluster, check, &result))
 			continue;
 		snprintf(before, sizeof(before),
 			 "the dump written to state/%s at %s was refused, but the command may have "
 			 "ended without an error; repeat it when this is corrected: ",
-			 check ? "check" : "import", view_time(x.ended_ns).s);
-		r = add_line(out, before, x.error);
+			 check ? "check" : "import", view_time(result.ended_ns).s);
+		r = add_line(out, before, result.error);
 	}
 	return r;
 }
 
-static bool count_away(void *arg, const struct metric *m)
+static bool count_away(void *arg, const struct metric *metric)
 {
 	++*(size_t *)arg;
 	return true;
@@ -301,12 +303,12 @@ static int add_unreached(struct fs *fs, struct buf *out)
 {
 	struct buf all = BUF_INIT(0);
 	int r = cluster_list_unreached(fs->cluster, &all);
-	const struct cluster_unreached *v = (const void *)all.data;
-	const size_t n = all.len / sizeof(*v);
+	const struct cluster_unreached *entries = (const void *)all.data;
+	const size_t n = all.len / sizeof(*entries);
 
 	for (size_t i = 0; r == 0 && i < n && i < CLUSTER_NAMED_MAX; i++)
 		r = buf_printf(out, "%s %s at %s", i == 0 ? ", and that no firewall blocks" : ",",
-			       peerid_text(&v[i].peer).s, v[i].place);
+			       peerid_text(&entries[i].peer).s, entries[i].place);
 	if (r == 0 && n > CLUSTER_NAMED_MAX)
 		r = buf_str(out, " and the others in peers/list");
 	buf_deinit(&all);
@@ -432,49 +434,49 @@ struct nodes {
 	int r;
 };
 
-static int report_other_folders(const struct nodes *s, const char *peer, const char *folders)
+static int report_other_folders(const struct nodes *nodes, const char *peer, const char *folders)
 {
 	char theirs[KUBO_FOLDERS_MAX];
 
 	quote_line(folders, strlen(folders), theirs, sizeof(theirs));
-	return buf_printf(s->out,
+	return buf_printf(nodes->out,
 			  "the Kubo of peer %s gives large folders other CIDs than that of this "
 			  "peer; set Import.UnixFSHAMTDirectorySizeThreshold and "
 			  "UnixFSHAMTDirectorySizeEstimation alike (there: %s; here: %s)\n",
-			  peer, theirs, s->kubo.folders);
+			  peer, theirs, nodes->kubo.folders);
 }
 
 /* The ping metric describes the peer's Kubo. */
-static bool report_node(void *arg, const struct metric *m)
+static bool report_node(void *arg, const struct metric *metric)
 {
-	struct nodes *s = arg;
-	json_t *v = json_loadb(m->value, m->value_len, 0, NULL);
-	const char *id = json_string_value(json_object_get(v, "ipfs_id"));
-	const char *folders = json_string_value(json_object_get(v, "ipfs_folders"));
+	struct nodes *nodes = arg;
+	json_t *value = json_loadb(metric->value, metric->value_len, 0, NULL);
+	const char *id = json_string_value(json_object_get(value, "ipfs_id"));
+	const char *folders = json_string_value(json_object_get(value, "ipfs_folders"));
 	char peer[PEERID_TEXT_MAX];
 
-	peerid_format(&m->peer, peer);
-	if (peerid_equal(&m->peer, s->self))
+	peerid_format(&metric->peer, peer);
+	if (peerid_equal(&metric->peer, nodes->self))
 		;
-	else if (id && strcmp(id, s->kubo.id) == 0)
-		s->r = buf_printf(
-		    s->out,
+	else if (id && strcmp(id, nodes->kubo.id) == 0)
+		nodes->r = buf_printf(
+		    nodes->out,
 		    "peer %s uses the same Kubo as this peer, so what both pin is stored only "
 		    "once; give each peer its own Kubo (node_multiaddress)\n",
 		    peer);
-	else if (folders && s->kubo.folders[0] && strcmp(folders, s->kubo.folders) != 0)
-		s->r = report_other_folders(s, peer, folders);
-	json_decref(v);
-	return s->r == 0;
+	else if (folders && nodes->kubo.folders[0] && strcmp(folders, nodes->kubo.folders) != 0)
+		nodes->r = report_other_folders(nodes, peer, folders);
+	json_decref(value);
+	return nodes->r == 0;
 }
 
 static int node_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	struct nodes s = { .out = out, .self = &cluster_options(fs->cluster)->self };
+	struct nodes nodes = { .out = out, .self = &cluster_options(fs->cluster)->self };
 
-	if (view_kubo(fs, &s.kubo) && s.kubo.up && s.kubo.id[0])
-		cluster_each_metric(fs->cluster, MONITOR_PING, false, report_node, &s);
-	return s.r < 0 ? s.r : privacy_problems(fs->cluster, out);
+	if (view_kubo(fs, &nodes.kubo) && nodes.kubo.up && nodes.kubo.id[0])
+		cluster_each_metric(fs->cluster, MONITOR_PING, false, report_node, &nodes);
+	return nodes.r < 0 ? nodes.r : privacy_problems(fs->cluster, out);
 }
 
 /* ---- clocks ---- */
@@ -489,9 +491,9 @@ struct skew {
  * for two monitor_ping_interval of its sender. That value is unknown here, but mostly the same
  * as ours, and by default 15 s. A ping that is valid for minutes, and for four times as long as
  * ours, probably has another cause. */
-static bool is_valid_too_long(const struct skew *s, int64_t left_ns)
+static bool is_valid_too_long(const struct skew *skew, int64_t left_ns)
 {
-	int64_t interval_ms = s->opt->config->monitor_ping_interval_ms;
+	int64_t interval_ms = skew->opt->config->monitor_ping_interval_ms;
 
 	return left_ns >= PING_LONG_NS && left_ns / NS_PER_MS / PING_LONG_INTERVALS >= interval_ms;
 }
@@ -499,46 +501,46 @@ static bool is_valid_too_long(const struct skew *s, int64_t left_ns)
 /* A metric contains its expiry time by the clock of its sender. If it has expired on arrival,
  * the sender's clock is behind, or the message was delayed by a partition. If it is valid for
  * very long, the sender's clock is ahead. */
-static bool report_clock(void *arg, const struct metric *m)
+static bool report_clock(void *arg, const struct metric *metric)
 {
-	struct skew *s = arg;
-	int64_t left_ns = m->expire_ns - m->received_ns;
+	struct skew *skew = arg;
+	int64_t left_ns = metric->expire_ns - metric->received_ns;
 	char id[PEERID_TEXT_MAX];
 
-	if (peerid_equal(&m->peer, &s->opt->self) ||
-	    m->received_ns < clock_now_ns() - SKEW_RECENT_NS)
+	if (peerid_equal(&metric->peer, &skew->opt->self) ||
+	    metric->received_ns < clock_now_ns() - SKEW_RECENT_NS)
 		return true;
-	peerid_format(&m->peer, id);
+	peerid_format(&metric->peer, id);
 	if (left_ns < -MONITOR_SKEW_WARN_NS)
-		s->r = buf_printf(
-		    s->out,
+		skew->r = buf_printf(
+		    skew->out,
 		    "peer %s counts as down: its ping received at %s had expired %" PRId64
 		    " s earlier, because it was delayed or that peer's clock is behind\n",
-		    id, view_time(m->received_ns).s, (int64_t)(-left_ns / NS_PER_S));
-	else if (is_valid_too_long(s, left_ns))
-		s->r = buf_printf(s->out,
-				  "a failure of peer %s would be noticed late: its ping received "
-				  "at %s is valid for %" PRId64
-				  " s, because that peer's clock is ahead or its "
-				  "monitor_ping_interval is much longer than here\n",
-				  id, view_time(m->received_ns).s, (int64_t)(left_ns / NS_PER_S));
-	return s->r == 0;
+		    id, view_time(metric->received_ns).s, (int64_t)(-left_ns / NS_PER_S));
+	else if (is_valid_too_long(skew, left_ns))
+		skew->r = buf_printf(
+		    skew->out,
+		    "a failure of peer %s would be noticed late: its ping received "
+		    "at %s is valid for %" PRId64 " s, because that peer's clock is ahead or its "
+		    "monitor_ping_interval is much longer than here\n",
+		    id, view_time(metric->received_ns).s, (int64_t)(left_ns / NS_PER_S));
+	return skew->r == 0;
 }
 
 static int clock_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	struct skew s = { .out = out, .opt = cluster_options(fs->cluster) };
+	struct skew skew = { .out = out, .opt = cluster_options(fs->cluster) };
 
 	int64_t ahead = cluster_clock_ahead_s(fs->cluster);
 
-	cluster_each_metric(fs->cluster, MONITOR_PING, true, report_clock, &s);
-	if (s.r == 0 && ahead > 0)
-		s.r = buf_printf(out,
-				 "this peer's clock is %" PRId64
-				 " s ahead of the other peers' clocks, which decide when pins "
-				 "expire; correct the clock that is wrong\n",
-				 ahead);
-	return s.r;
+	cluster_each_metric(fs->cluster, MONITOR_PING, true, report_clock, &skew);
+	if (skew.r == 0 && ahead > 0)
+		skew.r = buf_printf(out,
+				    "this peer's clock is %" PRId64
+				    " s ahead of the other peers' clocks, which decide when pins "
+				    "expire; correct the clock that is wrong\n",
+				    ahead);
+	return skew.r;
 }
 
 #define SPACE_WARN_S (30 * 24 * 3600LL)
@@ -547,20 +549,21 @@ static int clock_problems(struct fs *fs, const struct store_info *info, struct b
 static int space_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	int64_t now = clock_now_s();
-	struct cluster_space s;
+	struct cluster_space space;
 
-	cluster_space(fs->cluster, &s);
-	if (s.full_s == 0 || s.full_s - now > SPACE_WARN_S || now - s.since_s < 24 * 3600)
+	cluster_space(fs->cluster, &space);
+	if (space.full_s == 0 || space.full_s - now > SPACE_WARN_S ||
+	    now - space.since_s < 24 * 3600)
 		return 0;
 	return buf_printf(
 	    out,
 	    "the disks of the cluster are full in %" PRId64
 	    " days at the present growth, first that of %s: add a machine or a larger "
 	    "disk, or remove pins; see status/summary\n",
-	    (s.full_s - now) / (24 * 3600), peerid_text(&s.first).s);
+	    (space.full_s - now) / (24 * 3600), peerid_text(&space.first).s);
 }
 
-static int render_problems(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_problems(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	static int (*const checks[])(struct fs * fs, const struct store_info *info,
 				     struct buf *out) = {
@@ -569,14 +572,14 @@ static int render_problems(struct call *c, uint64_t ino, struct buf *out, int64_
 		sync_problems,    kubo_problems,  disk_problems,   pin_problems,     space_problems,
 		files_problems,   link_problems,
 	};
-	const struct store_info *info = call_info(c);
+	const struct store_info *info = call_info(call);
 	struct buf text = BUF_INIT(0);
 	int r = info ? 0 : -EMFILE;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(checks); i++)
-		r = checks[i](c->fs, info, &text);
+		r = checks[i](call->fs, info, &text);
 	if (r == 0)
-		r = cluster_add_peer_names(c->fs->cluster, &text, out);
+		r = cluster_add_peer_names(call->fs->cluster, &text, out);
 	buf_deinit(&text);
 	return r;
 }
@@ -584,14 +587,14 @@ TEXT_OPS(problems);
 
 int fs_health(struct fs *fs, bool *ret_ready, struct buf *problems)
 {
-	struct call c = { .fs = fs };
+	struct call call = { .fs = fs };
 	int64_t mtime_ns = 0;
-	int r = store_read(fs->store, &c.txn);
+	int r = store_read(fs->store, &call.txn);
 
 	if (r < 0)
 		return r;
 	*ret_ready = is_ready(fs);
-	r = render_problems(&c, 0, problems, &mtime_ns);
-	store_read_end(c.txn);
+	r = render_problems(&call, 0, problems, &mtime_ns);
+	store_read_end(call.txn);
 	return r;
 }

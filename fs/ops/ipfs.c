@@ -8,16 +8,16 @@
 #include "fs/ops/views.h"
 #include "store/notes.h"
 
-static int render_ipfs_id(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_ipfs_id(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct tracker_kubo k = { 0 };
-	bool known = view_kubo(c->fs, &k);
+	struct tracker_kubo kubo = { 0 };
+	bool known = view_kubo(call->fs, &kubo);
 
-	return text_json_new(out, json_pack("{s:o,s:o,s:o,s:b,s:s,s:o}", "id", shown_text(k.id),
-					    "addresses", shown_lines(k.addresses), "agent",
-					    shown_text(k.agent), "up", k.up, "since",
-					    view_time(k.since_ns).s, "error",
-					    shown_text(known ? k.error : "offline")));
+	return text_json_new(out, json_pack("{s:o,s:o,s:o,s:b,s:s,s:o}", "id", shown_text(kubo.id),
+					    "addresses", shown_lines(kubo.addresses), "agent",
+					    shown_text(kubo.agent), "up", kubo.up, "since",
+					    view_time(kubo.since_ns).s, "error",
+					    shown_text(known ? kubo.error : "offline")));
 }
 TEXT_OPS(ipfs_id);
 
@@ -36,11 +36,11 @@ static int render_ipfs_repo(struct call *call, uint64_t ino, struct buf *out, in
 }
 TEXT_OPS(ipfs_repo);
 
-static int render_gc_result(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_gc_result(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct tracker *t = cluster_tracker(c->fs->cluster);
+	struct tracker *tracker = cluster_tracker(call->fs->cluster);
 
-	return t ? tracker_gc_result(t, out) : buf_str(out, "{\"peer_map\":{}}\n");
+	return tracker ? tracker_gc_result(tracker, out) : buf_str(out, "{\"peer_map\":{}}\n");
 }
 TEXT_OPS(gc_result);
 
@@ -48,22 +48,22 @@ TEXT_OPS(gc_result);
 
 /* Pins that Kubo keeps until the peers they are allocated to have pinned them, and versions of
  * files/ that it keeps until it has a later one. */
-static int render_kept(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_kept(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	struct note_place place = { 0 };
 	uint64_t serial = 0;
 	struct pin_row row;
 	struct note note;
 	struct cid cid;
-	int i = 0, r = call_info(c) ? 0 : -EMFILE;
+	int i = 0, r = call_info(call) ? 0 : -EMFILE;
 
-	for (; r == 0 && i < KEPT_MAX && notes_next(c->txn, NOTE_KEPT, NULL, &place, &note) == 0;
+	for (; r == 0 && i < KEPT_MAX && notes_next(call->txn, NOTE_KEPT, NULL, &place, &note) == 0;
 	     i++)
 		r = buf_printf(out, "%s\n", cid_text(&note.cid).s);
 	for (; r == 0 && i < KEPT_MAX; i++) {
-		if (tracker_next_kept(c->txn, serial, &serial) < 0)
+		if (tracker_next_kept(call->txn, serial, &serial) < 0)
 			break;
-		if (pinset_row(c->txn, serial, &row) < 0 ||
+		if (pinset_row(call->txn, serial, &row) < 0 ||
 		    cid_from_bytes(row.cid, row.cid_len, &cid, NULL) < 0)
 			continue;
 		r = buf_printf(out, "%s\n", cid_text(&cid).s);

@@ -32,36 +32,37 @@ static uint64_t start_of(uint64_t node)
 	return (node & (NODE_PRIVATE - 1)) >> START_SHIFT;
 }
 
-static int attr_journal(struct call *c, uint64_t ino, struct stat *st)
+static int attr_journal(struct call *call, uint64_t ino, struct stat *st)
 {
 	uint64_t start, end;
 	int64_t mtime_ns;
 
-	journal_range(journal_of(c->fs, ino), &start, &end, &mtime_ns);
+	journal_range(journal_of(call->fs, ino), &start, &end, &mtime_ns);
 	if (ino & NODE_PRIVATE)
 		start = start_of(ino);
 	if (start > end)
 		return -ESTALE;
-	node_stat(c->fs, fixed_id(fixed_of(ino)), fixed_files[fixed_of(ino)].class, end - start,
-		  mtime_ns ? mtime_ns : c->fs->started_ns, st);
-	c->node = node_from(ino, start);
+	node_stat(call->fs, fixed_id(fixed_of(ino)), fixed_files[fixed_of(ino)].class, end - start,
+		  mtime_ns ? mtime_ns : call->fs->started_ns, st);
+	call->node = node_from(ino, start);
 	return 0;
 }
 
-static int open_journal(struct call *c, uint64_t ino, struct handle *h)
+static int open_journal(struct call *call, uint64_t ino, struct handle *handle)
 {
 	uint64_t start, end;
 
-	journal_range(journal_of(c->fs, ino), &start, &end, &h->mtime_ns);
+	journal_range(journal_of(call->fs, ino), &start, &end, &handle->mtime_ns);
 	if (ino != node_from(ino, start))
 		return -ESTALE;
-	h->base = start;
+	handle->base = start;
 	return 0;
 }
 
-static ssize_t read_journal(struct call *c, struct handle *h, void *out, size_t n, uint64_t off)
+static ssize_t read_journal(struct call *call, struct handle *handle, void *out, size_t n,
+			    uint64_t off)
 {
-	return journal_read(journal_of(c->fs, h->ino), h->base, off, out, n);
+	return journal_read(journal_of(call->fs, handle->ino), handle->base, off, out, n);
 }
 
 const struct node_ops ops_journal = {

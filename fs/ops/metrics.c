@@ -53,7 +53,7 @@ struct search {
 
 static bool visit(void *arg, const char *name)
 {
-	struct search *s = arg;
+	struct search *search = arg;
 	char file[256];
 	uint64_t serial;
 
@@ -62,73 +62,75 @@ static bool visit(void *arg, const char *name)
 		if (*p == '/' || (unsigned char)*p < ' ')
 			*p = '_';
 	serial = serial_of(file);
-	if (s->next ? serial <= s->serial || (s->found && serial >= s->found) : serial != s->serial)
+	if (search->next ? serial <= search->serial || (search->found && serial >= search->found)
+			 : serial != search->serial)
 		return true;
-	s->found = serial;
-	memcpy(s->file, file, sizeof(file));
+	search->found = serial;
+	memcpy(search->file, file, sizeof(file));
 	/* A name that this peer publishes appears a second time, from the monitor. */
-	if (s->next || (s->names.len > 0 && strcmp((const char *)s->names.data, name) == 0))
+	if (search->next ||
+	    (search->names.len > 0 && strcmp((const char *)search->names.data, name) == 0))
 		return true;
-	return buf_append(&s->names, name, strlen(name) + 1) == 0;
+	return buf_append(&search->names, name, strlen(name) + 1) == 0;
 }
 
 /* ---- the files ---- */
 
-static bool add_metric(void *arg, const struct metric *m)
+static bool add_metric(void *arg, const struct metric *metric)
 {
-	return json_array_append_new(arg, cluster_metric_json(m)) == 0;
+	return json_array_append_new(arg, cluster_metric_json(metric)) == 0;
 }
 
-static int render_metric(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_metric(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct search s = { .serial = node_serial(ino) };
+	struct search search = { .serial = node_serial(ino) };
 	json_t *list = json_array();
 
-	each_name(c->fs, visit, &s);
-	for (size_t at = 0; at < s.names.len;) {
-		const char *name = (const char *)s.names.data + at;
+	each_name(call->fs, visit, &search);
+	for (size_t at = 0; at < search.names.len;) {
+		const char *name = (const char *)search.names.data + at;
 
-		cluster_each_metric(c->fs->cluster, name, false, add_metric, list);
+		cluster_each_metric(call->fs->cluster, name, false, add_metric, list);
 		at += strlen(name) + 1;
 	}
-	buf_deinit(&s.names);
-	if (s.found == 0) {
+	buf_deinit(&search.names);
+	if (search.found == 0) {
 		json_decref(list);
 		return -ESTALE;
 	}
 	return text_json_new(out, list);
 }
 
-static void path_metric(struct call *c, uint64_t ino)
+static void path_metric(struct call *call, uint64_t ino)
 {
-	struct search s = { .serial = node_serial(ino) };
+	struct search search = { .serial = node_serial(ino) };
 
-	each_name(c->fs, visit, &s);
-	buf_deinit(&s.names);
-	call_set_path(c, fixed_id(FIXED_METRICS), s.file);
+	each_name(call->fs, visit, &search);
+	buf_deinit(&search.names);
+	call_set_path(call, fixed_id(FIXED_METRICS), search.file);
 }
 TEXT_OPS(metric, .path = path_metric);
 
 /* ---- alerts ---- */
 
-static int render_alerts(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_alerts(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	return text_json_new(out, cluster_alerts_json(c->fs->cluster, ret_mtime_ns));
+	return text_json_new(out, cluster_alerts_json(call->fs->cluster, ret_mtime_ns));
 }
 TEXT_OPS(alerts);
 
 /* ---- health/pinfs.prom, for the textfile collector of node_exporter ---- */
 
-static int render_prom(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_prom(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	struct buf problems = BUF_INIT(0);
 	bool ready;
-	int r = fs_health(c->fs, &ready, &problems);
+	int r = fs_health(call->fs, &ready, &problems);
 
 	if (r == 0)
-		r = call_view(c);
+		r = call_view(call);
 	if (r == 0)
-		r = cluster_write_prometheus(c->fs->cluster, c->txn, ready, &problems, out);
+		r = cluster_write_prometheus(call->fs->cluster, call->txn, ready, &problems, out);
 	buf_deinit(&problems);
 	return r;
 }
@@ -136,29 +138,31 @@ TEXT_OPS(prom);
 
 /* ---- the folder ---- */
 
-static int metric_entry(struct call *c, const char *file, struct node_entry *ret)
+static int metric_entry(struct call *call, const char *file, struct node_entry *ret)
 {
 	uint64_t serial = serial_of(file);
 
 	node_entry_set(ret, file, serial, 0);
-	return text_attr(c, node_id(KIND_METRIC, serial), &ret->st);
+	return text_attr(call, node_id(KIND_METRIC, serial), &ret->st);
 }
 
-static int lookup_metrics(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_metrics(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
-	struct search s = { .serial = serial_of(name) };
+	struct search search = { .serial = serial_of(name) };
 
-	each_name(c->fs, visit, &s);
-	buf_deinit(&s.names);
-	return s.found && strcmp(s.file, name) == 0 ? metric_entry(c, name, ret) : -ENOENT;
+	each_name(call->fs, visit, &search);
+	buf_deinit(&search.names);
+	return search.found && strcmp(search.file, name) == 0 ? metric_entry(call, name, ret)
+							      : -ENOENT;
 }
 
-static int next_metrics(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_metrics(struct call *call, uint64_t dir, struct node_list *list,
+			struct node_entry *ret)
 {
-	struct search s = { .serial = l->cookie, .next = true };
+	struct search search = { .serial = list->cookie, .next = true };
 
-	each_name(c->fs, visit, &s);
-	return s.found ? metric_entry(c, s.file, ret) : -ENOENT;
+	each_name(call->fs, visit, &search);
+	return search.found ? metric_entry(call, search.file, ret) : -ENOENT;
 }
 
 const struct node_ops ops_metrics = {

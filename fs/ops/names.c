@@ -7,7 +7,7 @@
 
 /* ---- the folder of names ---- */
 
-static int name_entry(struct call *c, uint64_t number, const char *name, size_t n,
+static int name_entry(struct call *call, uint64_t number, const char *name, size_t n,
 		      struct node_entry *ret)
 {
 	if (n >= sizeof(ret->name))
@@ -16,29 +16,30 @@ static int name_entry(struct call *c, uint64_t number, const char *name, size_t 
 	ret->name[n] = '\0';
 	ret->cookie = number;
 	ret->timeout = 0;
-	return fixed_attr(c, node_id(KIND_NAME, number), &ret->st);
+	return fixed_attr(call, node_id(KIND_NAME, number), &ret->st);
 }
 
-static int lookup_by_name(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_by_name(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
 	uint64_t number;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0)
-		r = names_find(c->txn, name, strlen(name), &number);
-	return r < 0 ? r : name_entry(c, number, name, strlen(name), ret);
+		r = names_find(call->txn, name, strlen(name), &number);
+	return r < 0 ? r : name_entry(call, number, name, strlen(name), ret);
 }
 
-static int next_by_name(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_by_name(struct call *call, uint64_t dir, struct node_list *list,
+			struct node_entry *ret)
 {
 	uint64_t number, count;
 	const char *name;
 	size_t n;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0)
-		r = names_next(c->txn, l->cookie, &number, &name, &n, &count);
-	return r < 0 ? r : name_entry(c, number, name, n, ret);
+		r = names_next(call->txn, list->cookie, &number, &name, &n, &count);
+	return r < 0 ? r : name_entry(call, number, name, n, ret);
 }
 
 const struct node_ops ops_by_name = {
@@ -50,40 +51,40 @@ const struct node_ops ops_by_name = {
 
 /* ---- one name ---- */
 
-static void path_name(struct call *c, uint64_t dir)
+static void path_name(struct call *call, uint64_t dir)
 {
 	char shown[96]; /* leaves room for the name of a pin */
 	const char *name;
 	uint64_t count;
 	size_t n;
 
-	if (call_view(c) < 0 || names_get(c->txn, node_serial(dir), &name, &n, &count) < 0)
+	if (call_view(call) < 0 || names_get(call->txn, node_serial(dir), &name, &n, &count) < 0)
 		return;
 	snprintf(shown, sizeof(shown), "%.*s", (int)n, name);
-	call_set_path(c, fixed_id(FIXED_BY_NAME), shown);
+	call_set_path(call, fixed_id(FIXED_BY_NAME), shown);
 }
 
-static int attr_name(struct call *c, uint64_t ino, struct stat *st)
+static int attr_name(struct call *call, uint64_t ino, struct stat *st)
 {
 	const char *name;
 	uint64_t count;
 	size_t n;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0)
-		r = names_get(c->txn, node_serial(ino), &name, &n, &count);
+		r = names_get(call->txn, node_serial(ino), &name, &n, &count);
 	if (r < 0)
 		return r == -ENOENT ? -ESTALE : r;
-	return fixed_attr(c, ino, st);
+	return fixed_attr(call, ino, st);
 }
 
-static int link_entry(struct call *c, const struct pin_row *row, struct node_entry *ret)
+static int link_entry(struct call *call, const struct pin_row *row, struct node_entry *ret)
 {
 	struct cid cid;
 	int r = cid_from_bytes(row->cid, row->cid_len, &cid, NULL);
 
 	if (r == 0)
-		view_link(c, node_id(KIND_NAME_LINK, row->serial), &cid, row->modified_ns, ret);
+		view_link(call, node_id(KIND_NAME_LINK, row->serial), &cid, row->modified_ns, ret);
 	ret->cookie = row->serial;
 	return r;
 }
@@ -107,17 +108,18 @@ static int lookup_name(struct call *call, uint64_t dir, const char *name, struct
 	return link_entry(call, &row, ret);
 }
 
-static int next_name(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_name(struct call *call, uint64_t dir, struct node_list *list,
+		     struct node_entry *ret)
 {
 	struct pin_row row;
 	uint64_t serial;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0)
-		r = names_next_pin(c->txn, node_serial(dir), l->cookie, &serial);
+		r = names_next_pin(call->txn, node_serial(dir), list->cookie, &serial);
 	if (r == 0)
-		r = pinset_row(c->txn, serial, &row);
-	return r < 0 ? r : link_entry(c, &row, ret);
+		r = pinset_row(call->txn, serial, &row);
+	return r < 0 ? r : link_entry(call, &row, ret);
 }
 
 const struct node_ops ops_name = {

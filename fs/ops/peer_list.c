@@ -60,7 +60,7 @@ static bool has_item(const struct buf *field, const char *item)
 	return false;
 }
 
-static void add_item(struct table *t, struct row *row, enum column column, const char *item)
+static void add_item(struct table *table, struct row *row, enum column column, const char *item)
 {
 	struct buf *field = &row->fields[column];
 
@@ -68,21 +68,21 @@ static void add_item(struct table *t, struct row *row, enum column column, const
 		return;
 	if (buf_printf(field, "%s%s", field->len > 0 ? "," : "",
 		       ++row->items[column] > ITEMS_MAX ? "..." : item) < 0)
-		t->error = -ENOMEM;
+		table->error = -ENOMEM;
 }
 
 /* Spaces and commas get the escapes that quote_line has for other characters. */
-static void add_name(struct table *t, struct row *row, enum column column,
+static void add_name(struct table *table, struct row *row, enum column column,
 		     const struct peerid *peer)
 {
 	char name[PEER_NAME_MAX], word[4 * PEER_NAME_MAX] = "";
 	size_t n = 0;
 
-	cluster_peer_name(t->cluster, peer, name);
+	cluster_peer_name(table->cluster, peer, name);
 	for (const char *at = name; *at; at++)
 		n += (size_t)snprintf(word + n, sizeof(word) - n,
 				      strchr(" ,", *at) ? "\\x%02x" : "%c", *at);
-	add_item(t, row, column, n == 0 && column == COLUMN_FROM ? peerid_text(peer).s : word);
+	add_item(table, row, column, n == 0 && column == COLUMN_FROM ? peerid_text(peer).s : word);
 }
 
 static void note_metric(void *arg, const struct metric *metric)
@@ -90,7 +90,7 @@ static void note_metric(void *arg, const struct metric *metric)
 	*(struct metric *)arg = *metric;
 }
 
-static void add_free_space(struct table *t, struct row *row)
+static void add_free_space(struct table *table, struct row *row)
 {
 	static const char *const units[] = { "B", "KB", "MB", "GB", "TB", "PB", "EB" };
 	struct metric metric = { 0 };
@@ -98,45 +98,45 @@ static void add_free_space(struct table *t, struct row *row)
 	char text[32];
 	double size;
 
-	cluster_find_metric(t->cluster, "freespace", &row->peer, note_metric, &metric);
+	cluster_find_metric(table->cluster, "freespace", &row->peer, note_metric, &metric);
 	if (!metric.valid || metric.expire_ns < clock_now_ns() || metric.weight < 0)
 		return;
 	for (size = (double)metric.weight; size >= 999.5; unit++)
 		size /= 1000;
 	snprintf(text, sizeof(text), "%.*f%s", unit > 0 && size < 9.95, size, units[unit]);
-	add_item(t, row, COLUMN_FREE, text);
+	add_item(table, row, COLUMN_FREE, text);
 }
 
-static void add_state(struct table *t, struct row *row, bool is_up)
+static void add_state(struct table *table, struct row *row, bool is_up)
 {
 	const struct peerid *peer = &row->peer;
 
-	add_item(t, row, COLUMN_STATE, is_up ? "up" : "down");
-	if (cluster_away_until(t->cluster, peer) > 0)
-		add_item(t, row, COLUMN_STATE, "maintenance");
-	if (seen_is_removed(t->cluster, peer))
-		add_item(t, row, COLUMN_STATE, "removed");
-	else if (cluster_holds_no_copies(t->cluster, peer))
-		add_item(t, row, COLUMN_STATE, "on-demand");
-	if (!row->is_self && !seen_takes_part(t->cluster, peer))
-		add_item(t, row, COLUMN_STATE,
-			 cluster_has_peerset(t->cluster) ? "no-member" : "untrusted");
-	if (link_view_lacks_kubo(&t->links, peer))
-		add_item(t, row, COLUMN_STATE, "no-kubo");
+	add_item(table, row, COLUMN_STATE, is_up ? "up" : "down");
+	if (cluster_away_until(table->cluster, peer) > 0)
+		add_item(table, row, COLUMN_STATE, "maintenance");
+	if (seen_is_removed(table->cluster, peer))
+		add_item(table, row, COLUMN_STATE, "removed");
+	else if (cluster_holds_no_copies(table->cluster, peer))
+		add_item(table, row, COLUMN_STATE, "on-demand");
+	if (!row->is_self && !seen_takes_part(table->cluster, peer))
+		add_item(table, row, COLUMN_STATE,
+			 cluster_has_peerset(table->cluster) ? "no-member" : "untrusted");
+	if (link_view_lacks_kubo(&table->links, peer))
+		add_item(table, row, COLUMN_STATE, "no-kubo");
 }
 
 /* ---- rows ---- */
 
-static struct row *rows_of(const struct table *t, size_t *ret_n)
+static struct row *rows_of(const struct table *table, size_t *ret_n)
 {
-	*ret_n = t->rows.len / sizeof(struct row);
-	return (void *)t->rows.data;
+	*ret_n = table->rows.len / sizeof(struct row);
+	return (void *)table->rows.data;
 }
 
-static struct row *find_row(const struct table *t, const struct peerid *peer)
+static struct row *find_row(const struct table *table, const struct peerid *peer)
 {
 	size_t n;
-	struct row *rows = rows_of(t, &n);
+	struct row *rows = rows_of(table, &n);
 
 	for (size_t i = 0; i < n; i++)
 		if (peerid_equal(&rows[i].peer, peer))
@@ -144,14 +144,14 @@ static struct row *find_row(const struct table *t, const struct peerid *peer)
 	return NULL;
 }
 
-static void add_row(struct table *t, const struct peerid *peer)
+static void add_row(struct table *table, const struct peerid *peer)
 {
 	const struct row row = { .peer = *peer,
 				 .is_self =
-				     peerid_equal(peer, &cluster_options(t->cluster)->self) };
+				     peerid_equal(peer, &cluster_options(table->cluster)->self) };
 
-	if (!find_row(t, peer) && buf_append(&t->rows, &row, sizeof(row)) < 0)
-		t->error = -ENOMEM;
+	if (!find_row(table, peer) && buf_append(&table->rows, &row, sizeof(row)) < 0)
+		table->error = -ENOMEM;
 }
 
 static bool add_member(void *arg, const struct member *member)
@@ -162,40 +162,41 @@ static bool add_member(void *arg, const struct member *member)
 }
 
 /* A peer that has no connection at all also lists the peers that it tries to meet. */
-static void add_rows(struct table *t, const struct buf *unreached)
+static void add_rows(struct table *table, const struct buf *unreached)
 {
 	struct buf seen = BUF_INIT(0);
 	struct cluster_network net;
 
-	add_row(t, &(struct peerid){ 0 });
-	add_row(t, &cluster_options(t->cluster)->self);
-	cluster_each_member(t->cluster, add_member, t);
-	seen_members(t->cluster, &seen, &seen);
+	add_row(table, &(struct peerid){ 0 });
+	add_row(table, &cluster_options(table->cluster)->self);
+	cluster_each_member(table->cluster, add_member, table);
+	seen_members(table->cluster, &seen, &seen);
 	for (size_t at = 0; at < seen.len; at += sizeof(struct peerid))
-		add_row(t, (const void *)(seen.data + at));
+		add_row(table, (const void *)(seen.data + at));
 	buf_deinit(&seen);
-	if (!cluster_network(t->cluster, &net) || net.trusted_connected > 0)
+	if (!cluster_network(table->cluster, &net) || net.trusted_connected > 0)
 		return;
 	for (size_t at = 0; at < unreached->len; at += sizeof(struct cluster_unreached))
-		add_row(t, &((const struct cluster_unreached *)(unreached->data + at))->peer);
+		add_row(table, &((const struct cluster_unreached *)(unreached->data + at))->peer);
 }
 
-static void fill_row(struct table *t, struct row *row, const struct buf *unreached)
+static void fill_row(struct table *table, struct row *row, const struct buf *unreached)
 {
-	const struct cluster_unreached *v = (const void *)unreached->data;
-	const bool is_up = seen_is_up(t->cluster, &row->peer);
+	const struct cluster_unreached *entries = (const void *)unreached->data;
+	const bool is_up = seen_is_up(table->cluster, &row->peer);
 
-	add_name(t, row, COLUMN_NAME, &row->peer);
-	add_state(t, row, is_up);
-	add_free_space(t, row);
-	add_item(t, row, COLUMN_ID, peerid_text(&row->peer).s);
+	add_name(table, row, COLUMN_NAME, &row->peer);
+	add_state(table, row, is_up);
+	add_free_space(table, row);
+	add_item(table, row, COLUMN_ID, peerid_text(&row->peer).s);
 	if (is_up)
 		return;
-	add_item(t, row, COLUMN_SINCE, view_time(seen_last_s(t->cluster, &row->peer) * NS_PER_S).s);
-	for (size_t i = 0; i < unreached->len / sizeof(*v); i++)
-		if (peerid_equal(&v[i].peer, &row->peer)) {
-			add_item(t, row, COLUMN_PLACES, v[i].place);
-			add_name(t, row, COLUMN_FROM, &cluster_options(t->cluster)->self);
+	add_item(table, row, COLUMN_SINCE,
+		 view_time(seen_last_s(table->cluster, &row->peer) * NS_PER_S).s);
+	for (size_t i = 0; i < unreached->len / sizeof(*entries); i++)
+		if (peerid_equal(&entries[i].peer, &row->peer)) {
+			add_item(table, row, COLUMN_PLACES, entries[i].place);
+			add_name(table, row, COLUMN_FROM, &cluster_options(table->cluster)->self);
 		}
 }
 
@@ -259,33 +260,33 @@ static int print_rows(const struct row *rows, size_t n, struct buf *out)
 	return r;
 }
 
-static int render_peer_list(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_peer_list(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct table t = { .cluster = c->fs->cluster, .rows = BUF_INIT(0) };
+	struct table table = { .cluster = call->fs->cluster, .rows = BUF_INIT(0) };
 	struct buf unreached = BUF_INIT(0);
 	struct row *rows;
 	size_t n;
 
-	link_view_init(&t.links, t.cluster);
-	t.error = cluster_list_unreached(t.cluster, &unreached);
-	add_rows(&t, &unreached);
-	rows = rows_of(&t, &n);
-	if (t.error == 0) {
+	link_view_init(&table.links, table.cluster);
+	table.error = cluster_list_unreached(table.cluster, &unreached);
+	add_rows(&table, &unreached);
+	rows = rows_of(&table, &n);
+	if (table.error == 0) {
 		for (enum column column = 0; column < COLUMNS; column++)
-			add_item(&t, &rows[0], column, headings[column]);
+			add_item(&table, &rows[0], column, headings[column]);
 		for (size_t i = 1; i < n; i++)
-			fill_row(&t, &rows[i], &unreached);
-		link_view_each_fault(&t.links, add_fault, &t);
+			fill_row(&table, &rows[i], &unreached);
+		link_view_each_fault(&table.links, add_fault, &table);
 		qsort(rows + 1, n - 1, sizeof(*rows), by_name);
 	}
-	if (t.error == 0)
-		t.error = print_rows(rows, n, out);
+	if (table.error == 0)
+		table.error = print_rows(rows, n, out);
 	for (size_t i = 0; i < n; i++)
 		for (size_t column = 0; column < COLUMNS; column++)
 			buf_deinit(&rows[i].fields[column]);
-	buf_deinit(&t.rows);
+	buf_deinit(&table.rows);
 	buf_deinit(&unreached);
-	link_view_deinit(&t.links);
-	return t.error;
+	link_view_deinit(&table.links);
+	return table.error;
 }
 TEXT_OPS(peer_list);

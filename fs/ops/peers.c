@@ -44,39 +44,41 @@ struct search {
 	struct peerid found;
 };
 
-static bool visit(void *arg, const struct member *m)
+static bool visit(void *arg, const struct member *member)
 {
-	struct search *s = arg;
-	uint64_t its = serial_of(&m->peer);
+	struct search *search = arg;
+	uint64_t its = serial_of(&member->peer);
 
-	if (s->next ? its > s->serial && (s->found.len == 0 || its < serial_of(&s->found))
-		    : its == s->serial)
-		s->found = m->peer;
+	if (search->next ? its > search->serial &&
+			       (search->found.len == 0 || its < serial_of(&search->found))
+			 : its == search->serial)
+		search->found = member->peer;
 	return true;
 }
 
 static bool find_serial(struct fs *fs, uint64_t serial, bool next, struct peerid *ret)
 {
-	struct search s = { .serial = serial, .next = next };
+	struct search search = { .serial = serial, .next = next };
 
-	visit(&s, &(struct member){ .peer = *self_of(fs) });
-	cluster_each_member(fs->cluster, visit, &s);
-	*ret = s.found;
+	visit(&search, &(struct member){ .peer = *self_of(fs) });
+	cluster_each_member(fs->cluster, visit, &search);
+	*ret = search.found;
 	return ret->len > 0;
 }
 
 /* ---- the text ---- */
 
-static void add_connection(void *arg, const struct member *m)
+static void add_connection(void *arg, const struct member *member)
 {
-	json_object_update_new(
-	    arg, json_pack("{s:b,s:b,s:b,s:I,s:o,s:s}", "alive", m->alive, "connected",
-			   m->connected, "trusted", m->trusted, "rtt_ms", (json_int_t)m->rtt_ms,
-			   "agent", shown_text(m->agent), "asked", view_time(m->id_ns).s));
+	json_object_update_new(arg, json_pack("{s:b,s:b,s:b,s:I,s:o,s:s}", "alive", member->alive,
+					      "connected", member->connected, "trusted",
+					      member->trusted, "rtt_ms", (json_int_t)member->rtt_ms,
+					      "agent", shown_text(member->agent), "asked",
+					      view_time(member->id_ns).s));
 }
 
 /* Adds the heads that the member announced last, which need not be all of its heads. */
-static void add_heads(struct fs *fs, const struct peerid *peer, json_t *j)
+static void add_heads(struct fs *fs, const struct peerid *peer, json_t *json)
 {
 	struct consensus_heads heads = { 0 };
 	json_t *list = json_array();
@@ -90,77 +92,78 @@ static void add_heads(struct fs *fs, const struct peerid *peer, json_t *j)
 			continue;
 		json_array_append_new(list, json_string(cid_text(&cid).s));
 	}
-	json_object_set_new(j, "heads", list);
-	json_object_set_new(j, "heads_heard", json_string(view_time(heads.heard_s * NS_PER_S).s));
-	json_object_set_new(j, "in_step", heard ? json_boolean(in_step) : json_null());
+	json_object_set_new(json, "heads", list);
+	json_object_set_new(json, "heads_heard",
+			    json_string(view_time(heads.heard_s * NS_PER_S).s));
+	json_object_set_new(json, "in_step", heard ? json_boolean(in_step) : json_null());
 }
 
 /* ---- the files ---- */
 
 /* Somebody who has not been asked yet has no error in this file. */
-static void clear_error(json_t *j, const char *error)
+static void clear_error(json_t *json, const char *error)
 {
-	const char *text = json_string_value(json_object_get(j, "error"));
+	const char *text = json_string_value(json_object_get(json, "error"));
 
 	if (text && strcmp(text, error) == 0)
-		json_object_set_new(j, "error", json_string(""));
+		json_object_set_new(json, "error", json_string(""));
 }
 
-static int render_peer(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_peer(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	struct member self = {
 		.alive = true, .connected = true, .trusted = true, .agent = "pinfs/" PINFS_VERSION
 	};
-	struct cluster *cluster = c->fs->cluster;
+	struct cluster *cluster = call->fs->cluster;
 	struct peerid peer;
-	json_t *j;
+	json_t *json;
 
-	if (!find_serial(c->fs, node_serial(ino), false, &peer))
+	if (!find_serial(call->fs, node_serial(ino), false, &peer))
 		return -ESTALE;
-	j = cluster_member_json(cluster, &peer);
-	clear_error(j, SHOWN_NOT_ASKED);
-	clear_error(json_object_get(j, "ipfs"), SHOWN_KUBO_NOT_ASKED);
-	if (peerid_equal(&peer, self_of(c->fs))) {
-		add_connection(j, &self);
-	} else if (!cluster_find_member(cluster, &peer, add_connection, j)) {
-		json_decref(j);
+	json = cluster_member_json(cluster, &peer);
+	clear_error(json, SHOWN_NOT_ASKED);
+	clear_error(json_object_get(json, "ipfs"), SHOWN_KUBO_NOT_ASKED);
+	if (peerid_equal(&peer, self_of(call->fs))) {
+		add_connection(json, &self);
+	} else if (!cluster_find_member(cluster, &peer, add_connection, json)) {
+		json_decref(json);
 		return -ESTALE;
 	}
-	json_object_set_new(j, "maintenance",
+	json_object_set_new(json, "maintenance",
 			    json_string(view_time(cluster_away_until(cluster, &peer)).s));
-	if (peerid_equal(&peer, self_of(c->fs)) || cluster_has_peerset(cluster))
-		cluster_describe(cluster, &peer, j);
+	if (peerid_equal(&peer, self_of(call->fs)) || cluster_has_peerset(cluster))
+		cluster_describe(cluster, &peer, json);
 	else
-		add_heads(c->fs, &peer, j);
-	return text_json_new(out, j);
+		add_heads(call->fs, &peer, json);
+	return text_json_new(out, json);
 }
 
-static void path_peer(struct call *c, uint64_t ino)
+static void path_peer(struct call *call, uint64_t ino)
 {
 	struct peerid peer;
 	char name[256];
 
-	if (!find_serial(c->fs, node_serial(ino), false, &peer))
+	if (!find_serial(call->fs, node_serial(ino), false, &peer))
 		return;
 	file_name(&peer, name);
-	call_set_path(c, fixed_id(FIXED_PEERS), name);
+	call_set_path(call, fixed_id(FIXED_PEERS), name);
 }
 TEXT_OPS(peer, .path = path_peer);
 
-static int attr_self(struct call *c, uint64_t ino, struct stat *st)
+static int attr_self(struct call *call, uint64_t ino, struct stat *st)
 {
 	char name[256];
 
-	file_name(self_of(c->fs), name);
-	node_stat(c->fs, ino, CLASS_LINK, strlen(name), c->fs->started_ns, st);
+	file_name(self_of(call->fs), name);
+	node_stat(call->fs, ino, CLASS_LINK, strlen(name), call->fs->started_ns, st);
 	return 0;
 }
 
-static int readlink_self(struct call *c, uint64_t ino, struct buf *out)
+static int readlink_self(struct call *call, uint64_t ino, struct buf *out)
 {
 	char name[256];
 
-	file_name(self_of(c->fs), name);
+	file_name(self_of(call->fs), name);
 	return buf_str(out, name);
 }
 
@@ -171,28 +174,28 @@ const struct node_ops ops_self = {
 
 /* ---- the folder ---- */
 
-static int peer_entry(struct call *c, const struct peerid *peer, struct node_entry *ret)
+static int peer_entry(struct call *call, const struct peerid *peer, struct node_entry *ret)
 {
 	uint64_t serial = serial_of(peer);
 
 	file_name(peer, ret->name);
 	ret->cookie = FIXED_COOKIES + serial;
 	ret->timeout = 0;
-	return text_attr(c, node_id(KIND_PEER, serial), &ret->st);
+	return text_attr(call, node_id(KIND_PEER, serial), &ret->st);
 }
 
 /* Writes the reason to `why` alone, because a lookup is no change for the audit. */
-static int explain_absence(struct call *c, const struct err *e)
+static int explain_absence(struct call *call, const struct err *e)
 {
 	struct cluster_who who;
 
-	call_who(c->req, &who);
-	why_add(c->fs->why, who.uid, who.program, call_path(c), -ENOENT, e->msg);
+	call_who(call->req, &who);
+	why_add(call->fs->why, who.uid, who.program, call_path(call), -ENOENT, e->msg);
 	return -ENOENT;
 }
 
 /* Finds ID.json, and also NAME.json, which is not listed. Each ID has only one spelling here. */
-static int find_peer(struct call *c, const char *name, struct node_entry *ret)
+static int find_peer(struct call *call, const char *name, struct node_entry *ret)
 {
 	const char *suffix = ".json";
 	size_t n = strlen(name);
@@ -207,74 +210,76 @@ static int find_peer(struct call *c, const char *name, struct node_entry *ret)
 		file_name(&peer, canonical);
 		if (strcmp(name, canonical) != 0)
 			return -ENOENT;
-	} else if (cluster_resolve_peer(c->fs->cluster, name, n, PEER_PREFER_UP, &peer, &e) < 0) {
-		return e.code == -EINVAL ? explain_absence(c, &e) : e.code;
+	} else if (cluster_resolve_peer(call->fs->cluster, name, n, PEER_PREFER_UP, &peer, &e) <
+		   0) {
+		return e.code == -EINVAL ? explain_absence(call, &e) : e.code;
 	}
-	if (!find_serial(c->fs, serial_of(&peer), false, &found) || !peerid_equal(&peer, &found))
+	if (!find_serial(call->fs, serial_of(&peer), false, &found) || !peerid_equal(&peer, &found))
 		return -ENOENT;
-	return peer_entry(c, &peer, ret);
+	return peer_entry(call, &peer, ret);
 }
 
-static int lookup_peers(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_peers(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
-	int r = fixed_lookup(c, dir, name, ret);
+	int r = fixed_lookup(call, dir, name, ret);
 
 	if (r == -ENOENT)
-		r = find_peer(c, name, ret);
+		r = find_peer(call, name, ret);
 	return r == -ESTALE ? -ENOENT : r;
 }
 
-static int next_peers(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_peers(struct call *call, uint64_t dir, struct node_list *list,
+		      struct node_entry *ret)
 {
-	int r = l->cookie < FIXED_NR ? fixed_next(c, dir, l, ret) : -ENOENT;
-	uint64_t after = l->cookie > FIXED_COOKIES ? l->cookie - FIXED_COOKIES : 0;
+	int r = list->cookie < FIXED_NR ? fixed_next(call, dir, list, ret) : -ENOENT;
+	uint64_t after = list->cookie > FIXED_COOKIES ? list->cookie - FIXED_COOKIES : 0;
 	struct peerid peer;
 
 	if (r != -ENOENT)
 		return r;
 	/* A member that disappears at this moment is skipped. */
 	do {
-		if (!find_serial(c->fs, after, true, &peer))
+		if (!find_serial(call->fs, after, true, &peer))
 			return -ENOENT;
 		after = serial_of(&peer);
-		r = peer_entry(c, &peer, ret);
+		r = peer_entry(call, &peer, ret);
 	} while (r == -ESTALE);
 	return r;
 }
 
-static void note_alive(void *arg, const struct member *m)
+static void note_alive(void *arg, const struct member *member)
 {
-	*(bool *)arg = m->alive || m->connected;
+	*(bool *)arg = member->alive || member->connected;
 }
 
 /* rm removes only members that are down, so that a live member cannot be removed by accident. */
-static int unlink_peers(struct call *c, uint64_t dir, const char *name)
+static int unlink_peers(struct call *call, uint64_t dir, const char *name)
 {
 	struct call_after after = { .reply = REPLY_NOTHING };
-	struct node_entry en;
+	struct node_entry entry;
 	struct peerid peer;
 	char id[PEERID_TEXT_MAX];
 	bool alive = true;
-	int r = lookup_peers(c, dir, name, &en);
+	int r = lookup_peers(call, dir, name, &entry);
 
 	if (r < 0)
 		return r;
-	if (!cluster_has_peerset(c->fs->cluster))
-		return call_refuse(c, -EPERM,
+	if (!cluster_has_peerset(call->fs->cluster))
+		return call_refuse(call, -EPERM,
 				   "%s consensus component cannot remove peers; to reallocate the "
 				   "pins of this peer, write its name or ID to peers/remove",
-				   cluster_consensus_name(c->fs->cluster));
-	if (node_kind(en.st.st_ino) != KIND_PEER)
+				   cluster_consensus_name(call->fs->cluster));
+	if (node_kind(entry.st.st_ino) != KIND_PEER)
 		return -EPERM;
-	if (!find_serial(c->fs, node_serial(en.st.st_ino), false, &peer))
+	if (!find_serial(call->fs, node_serial(entry.st.st_ino), false, &peer))
 		return -ENOENT;
-	cluster_find_member(c->fs->cluster, &peer, note_alive, &alive);
+	cluster_find_member(call->fs->cluster, &peer, note_alive, &alive);
 	if (alive)
 		return call_refuse(
-		    c, -EBUSY,
+		    call, -EBUSY,
 		    "this peer is up: to remove it anyway, write its name or ID to peers/remove");
 	peerid_format(&peer, id);
-	return call_post(c, cluster_request_peer_remove(id), &after);
+	return call_post(call, cluster_request_peer_remove(id), &after);
 }
 
 const struct node_ops ops_peers = {

@@ -142,10 +142,10 @@ typedef void found_fn(struct plain_files *all, int dir, const char *name);
 static void each_in(struct plain_files *all, const char *folder, found_fn *found)
 {
 	DIR *dir = opendir(path_in(all->folder, folder).s);
-	const struct dirent *d;
+	const struct dirent *entry;
 
-	while (dir && (d = path_next_entry(dir)))
-		found(all, dirfd(dir), d->d_name);
+	while (dir && (entry = path_next_entry(dir)))
+		found(all, dirfd(dir), entry->d_name);
 	if (dir)
 		closedir(dir);
 }
@@ -335,11 +335,11 @@ static int set_size(struct call *call, struct plain_file *file, int fd, uint64_t
 	return 0;
 }
 
-static int write_file(struct call *call, struct plain_file *file, int fd, const void *p, size_t n,
-		      uint64_t off)
+static int write_file(struct call *call, struct plain_file *file, int fd, const void *data,
+		      size_t n, uint64_t off)
 {
 	int r = off + n > file->size ? set_size(call, file, fd, off + n) : 0;
-	ssize_t w = r == 0 ? pwrite(fd, p, n, (off_t)off) : 0;
+	ssize_t w = r == 0 ? pwrite(fd, data, n, (off_t)off) : 0;
 
 	if (r < 0)
 		return r;
@@ -534,7 +534,7 @@ static int open_plain(struct call *call, uint64_t ino, struct handle *handle)
 	return handle->flags & O_TRUNC ? set_size(call, file, fd, 0) : 0;
 }
 
-static int write_plain(struct call *call, struct handle *handle, const void *p, size_t n,
+static int write_plain(struct call *call, struct handle *handle, const void *data, size_t n,
 		       uint64_t off)
 {
 	struct plain_file *file = plain_by_serial(call->fs, node_serial(handle->ino));
@@ -543,7 +543,7 @@ static int write_plain(struct call *call, struct handle *handle, const void *p, 
 		return call_refuse(call, -ESTALE,
 				   "the file was renamed to a pin, batch or import before this "
 				   "write: write a new file");
-	return write_file(call, file, handle->fd, p, n, off);
+	return write_file(call, file, handle->fd, data, n, off);
 }
 
 static int truncate_plain(struct call *call, uint64_t ino, struct handle *handle, uint64_t size)

@@ -52,7 +52,7 @@ static const char readme[] =
     "  is it healthy      cat health/ready health/problems\n"
     "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n";
 
-static int render_readme(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_readme(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	int r = buf_printf(
 	    out,

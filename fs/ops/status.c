@@ -30,63 +30,64 @@ static int write_status(struct fs *fs, const struct cid *cid, struct cluster_rep
 	return r;
 }
 
-static int render_pin_status(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_pin_status(struct call *call, uint64_t ino, struct buf *out,
+			     int64_t *ret_mtime_ns)
 {
 	struct view_row row;
-	int r = view_row(c, node_serial(ino), &row);
+	int r = view_row(call, node_serial(ino), &row);
 
 	if (r < 0)
 		return r;
 	*ret_mtime_ns = row.since_ns;
-	return write_status(c->fs, &row.cid, NULL, out);
+	return write_status(call->fs, &row.cid, NULL, out);
 }
 
 /* Loop's thread. If the other peers could not be asked, the text has only this peer's status. */
-static void peers_answered(struct handle *h, struct cluster_request *rq, int status)
+static void peers_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
-	write_status(h->fs, &h->cid, cluster_query_take(rq), &h->text);
+	write_status(handle->fs, &handle->cid, cluster_query_take(rq), &handle->text);
 }
 
-static struct cluster_request *ask_peers(struct call *c, struct handle *h)
+static struct cluster_request *ask_peers(struct call *call, struct handle *handle)
 {
-	return cluster_query_pin(&h->cid, true);
+	return cluster_query_pin(&handle->cid, true);
 }
 
-static void path_pin_status(struct call *c, uint64_t ino)
+static void path_pin_status(struct call *call, uint64_t ino)
 {
 	struct view_row row;
 	char name[256];
 
-	if (view_row(c, node_serial(ino), &row) < 0)
+	if (view_row(call, node_serial(ino), &row) < 0)
 		return;
 	pin_name_format(row.cid.bytes, row.cid.len, name);
-	call_set_path(c, fixed_id(FIXED_STATUS), name);
+	call_set_path(call, fixed_id(FIXED_STATUS), name);
 }
 
-static int open_pin_status(struct call *c, uint64_t ino, struct handle *h)
+static int open_pin_status(struct call *call, uint64_t ino, struct handle *handle)
 {
 	struct view_row row;
-	int r = view_row(c, node_serial(ino), &row);
+	int r = view_row(call, node_serial(ino), &row);
 
 	if (r < 0)
 		return r;
-	cid_copy(&h->cid, &row.cid);
-	h->mtime_ns = row.since_ns;
-	return text_open(c, ino, h);
+	cid_copy(&handle->cid, &row.cid);
+	handle->mtime_ns = row.since_ns;
+	return text_open(call, ino, handle);
 }
 
-static int touch_pin_status(struct call *c, uint64_t ino, struct handle *h)
+static int touch_pin_status(struct call *call, uint64_t ino, struct handle *handle)
 {
 	struct call_after after = { .reply = REPLY_ATTR };
 	struct view_row row;
-	int r = view_row(c, node_serial(ino), &row);
+	int r = view_row(call, node_serial(ino), &row);
 
-	return r < 0 ? r : call_post(c, cluster_request_recover(&row.cid), &after);
+	return r < 0 ? r : call_post(call, cluster_request_recover(&row.cid), &after);
 }
 
-static struct cluster_request *take_recovery(struct handle *h, bool late, struct err *e)
+static struct cluster_request *take_recovery(struct handle *handle, bool late, struct err *e)
 {
-	return handle_request(cluster_request_recover(&h->cid), e);
+	return handle_request(cluster_request_recover(&handle->cid), e);
 }
 
 const struct node_ops ops_pin_status = {
@@ -105,7 +106,7 @@ const struct node_ops ops_pin_status = {
 
 /* ---- the folder ---- */
 
-static int entry_of(struct call *c, const struct view_row *row, uint64_t cookies,
+static int entry_of(struct call *call, const struct view_row *row, uint64_t cookies,
 		    struct node_entry *ret)
 {
 	uint64_t ino = node_id(KIND_PIN_STATUS, row->serial);
@@ -113,65 +114,67 @@ static int entry_of(struct call *c, const struct view_row *row, uint64_t cookies
 	pin_name_format(row->cid.bytes, row->cid.len, ret->name);
 	ret->cookie = cookies + row->serial;
 	ret->timeout = 0;
-	node_stat(c->fs, ino, CLASS_WRITABLE, 0, row->since_ns, &ret->st);
+	node_stat(call->fs, ino, CLASS_WRITABLE, 0, row->since_ns, &ret->st);
 	return 0;
 }
 
-static int lookup_status(struct call *c, uint64_t dir, const char *name, struct node_entry *ret)
+static int lookup_status(struct call *call, uint64_t dir, const char *name, struct node_entry *ret)
 {
 	struct view_row row;
-	int r = fixed_lookup(c, dir, name, ret);
+	int r = fixed_lookup(call, dir, name, ret);
 
 	if (r != -ENOENT)
 		return r;
-	r = view_find(c, name, &row);
+	r = view_find(call, name, &row);
 	if (r < 0)
 		return r;
-	entry_of(c, &row, FIXED_COOKIES, ret);
-	return text_attr(c, ret->st.st_ino, &ret->st);
+	entry_of(call, &row, FIXED_COOKIES, ret);
+	return text_attr(call, ret->st.st_ino, &ret->st);
 }
 
-static int next_pin(struct call *c, struct node_list *l, struct node_entry *ret)
+static int next_pin(struct call *call, struct node_list *list, struct node_entry *ret)
 {
 	struct view_row row;
 	struct pin_row pin;
 	int r = 0;
 
-	if (!l->iter_open) {
-		r = call_view(c);
+	if (!list->iter_open) {
+		r = call_view(call);
 		if (r == 0)
 			r = pinset_iter_serials(
-			    c->txn, l->cookie > FIXED_COOKIES ? l->cookie - FIXED_COOKIES : 0,
-			    &l->iter);
-		l->iter_open = r == 0;
+			    call->txn,
+			    list->cookie > FIXED_COOKIES ? list->cookie - FIXED_COOKIES : 0,
+			    &list->iter);
+		list->iter_open = r == 0;
 	}
 	if (r == 0)
-		r = pinset_next(&l->iter, &pin);
+		r = pinset_next(&list->iter, &pin);
 	if (r == 0)
-		r = view_of_pin(c, &pin, &row);
-	return r < 0 ? r : entry_of(c, &row, FIXED_COOKIES, ret);
+		r = view_of_pin(call, &pin, &row);
+	return r < 0 ? r : entry_of(call, &row, FIXED_COOKIES, ret);
 }
 
-static int next_status(struct call *c, uint64_t dir, struct node_list *l, struct node_entry *ret)
+static int next_status(struct call *call, uint64_t dir, struct node_list *list,
+		       struct node_entry *ret)
 {
 	struct view_row row;
 	int r = -ENOENT;
 
-	if (l->cookie < FIXED_NR)
-		r = fixed_next(c, dir, l, ret);
-	if (r == -ENOENT && l->cookie < UNPIN_COOKIES)
-		r = next_pin(c, l, ret);
+	if (list->cookie < FIXED_NR)
+		r = fixed_next(call, dir, list, ret);
+	if (r == -ENOENT && list->cookie < UNPIN_COOKIES)
+		r = next_pin(call, list, ret);
 	if (r != -ENOENT)
 		return r;
-	r = view_next_unpin(c, l->cookie >= UNPIN_COOKIES ? l->cookie - UNPIN_COOKIES : 0, &l->u[0],
-			    &row);
-	return r < 0 ? r : entry_of(c, &row, UNPIN_COOKIES, ret);
+	r = view_next_unpin(call, list->cookie >= UNPIN_COOKIES ? list->cookie - UNPIN_COOKIES : 0,
+			    &list->u[0], &row);
+	return r < 0 ? r : entry_of(call, &row, UNPIN_COOKIES, ret);
 }
 
-static int create_status(struct call *c, uint64_t dir, const char *name, struct handle *h,
+static int create_status(struct call *call, uint64_t dir, const char *name, struct handle *handle,
 			 struct node_entry *ret)
 {
-	return call_refuse(c, -ENOENT, "pin is not part of the pinset");
+	return call_refuse(call, -ENOENT, "pin is not part of the pinset");
 }
 
 const struct node_ops ops_status = {

@@ -61,19 +61,19 @@ static void count_line(const char *line, size_t n, int64_t since_s, struct rates
 		ret->errors++;
 }
 
-/* @whole: @p begins at the start of a line. */
-static void count_lines(const char *p, size_t n, bool whole, int64_t since_s, struct rates *ret)
+/* @whole: @text begins at the start of a line. */
+static void count_lines(const char *text, size_t n, bool whole, int64_t since_s, struct rates *ret)
 {
 	while (n > 0) {
-		const char *end = memchr(p, '\n', n);
+		const char *end = memchr(text, '\n', n);
 
 		if (!end)
 			return;
 		if (whole)
-			count_line(p, (size_t)(end - p), since_s, ret);
+			count_line(text, (size_t)(end - text), since_s, ret);
 		whole = true;
-		n -= (size_t)(end + 1 - p);
-		p = end + 1;
+		n -= (size_t)(end + 1 - text);
+		text = end + 1;
 	}
 }
 
@@ -122,14 +122,15 @@ static json_t *time_or_null(int64_t unix_s)
 
 static json_t *space_object(struct fs *fs)
 {
-	struct cluster_space s;
+	struct cluster_space space;
 
-	cluster_space(fs->cluster, &s);
-	return json_pack("{s:I,s:o,s:o,s:o,s:o}", "free", (json_int_t)s.free, "growth_per_day",
-			 s.since_s > 0 ? json_integer(s.growth) : json_null(), "full_at",
-			 time_or_null(s.full_s), "first_full",
-			 s.first.len > 0 ? json_string(peerid_text(&s.first).s) : json_null(),
-			 "first_full_at", time_or_null(s.first_full_s));
+	cluster_space(fs->cluster, &space);
+	return json_pack("{s:I,s:o,s:o,s:o,s:o}", "free", (json_int_t)space.free, "growth_per_day",
+			 space.since_s > 0 ? json_integer(space.growth) : json_null(), "full_at",
+			 time_or_null(space.full_s), "first_full",
+			 space.first.len > 0 ? json_string(peerid_text(&space.first).s)
+					     : json_null(),
+			 "first_full_at", time_or_null(space.first_full_s));
 }
 
 /* ---- the file ---- */
@@ -149,31 +150,31 @@ static bool has_handed_over(struct fs *fs, const struct store_info *info, json_i
 	return has_no_changes;
 }
 
-static int render_summary(struct call *c, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
+static int render_summary(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	const struct store_info *info = call_info(c);
-	const int32_t copies = folder_copies_default(c->fs->cluster);
+	const struct store_info *info = call_info(call);
+	const int32_t copies = folder_copies_default(call->fs->cluster);
 	char self[PEERID_TEXT_MAX];
 	uint64_t unpins = 0, serial = 0;
 	struct note_place place = { 0 };
 	struct note note;
 	json_int_t kept = 0;
-	int r = info ? unpin_count(c->txn, &unpins) : -EMFILE;
+	int r = info ? unpin_count(call->txn, &unpins) : -EMFILE;
 
 	if (r < 0)
 		return r;
-	while (kept < KEPT_MAX && tracker_next_kept(c->txn, serial, &serial) == 0)
+	while (kept < KEPT_MAX && tracker_next_kept(call->txn, serial, &serial) == 0)
 		kept++;
-	while (kept < KEPT_MAX && notes_next(c->txn, NOTE_KEPT, NULL, &place, &note) == 0)
+	while (kept < KEPT_MAX && notes_next(call->txn, NOTE_KEPT, NULL, &place, &note) == 0)
 		kept++;
-	peerid_format(&cluster_options(c->fs->cluster)->self, self);
+	peerid_format(&cluster_options(call->fs->cluster)->self, self);
 	return text_json_new(
-	    out,
-	    json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o,s:b}", "peer", self, "peername",
-		      shown_text(view_peername(c->fs)), "pins", (json_int_t)info->pins, "status",
-		      cluster_status_counts(c->fs->cluster, c->txn), "unpins", (json_int_t)unpins,
-		      "kept", kept, "rates", rates_object(c->fs), "space", space_object(c->fs),
-		      "default_copies", copies != 0 ? json_integer(copies) : json_null(),
-		      "handed_over", has_handed_over(c->fs, info, kept)));
+	    out, json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o,s:b}", "peer", self, "peername",
+			   shown_text(view_peername(call->fs)), "pins", (json_int_t)info->pins,
+			   "status", cluster_status_counts(call->fs->cluster, call->txn), "unpins",
+			   (json_int_t)unpins, "kept", kept, "rates", rates_object(call->fs),
+			   "space", space_object(call->fs), "default_copies",
+			   copies != 0 ? json_integer(copies) : json_null(), "handed_over",
+			   has_handed_over(call->fs, info, kept)));
 }
 TEXT_OPS(summary);

@@ -16,10 +16,10 @@
 
 /* ---- rows ---- */
 
-int view_of_pin(struct call *c, const struct pin_row *pin, struct view_row *ret)
+int view_of_pin(struct call *call, const struct pin_row *pin, struct view_row *ret)
 {
 	struct status_row st = { .status = STATUS_UNDEFINED, .error = "" };
-	int r = cluster_pin_status(c->fs->cluster, c->txn, pin->serial, &st);
+	int r = cluster_pin_status(call->fs->cluster, call->txn, pin->serial, &st);
 
 	if (r < 0 && r != -ENOENT)
 		return r;
@@ -32,7 +32,7 @@ int view_of_pin(struct call *c, const struct pin_row *pin, struct view_row *ret)
 	ret->since_ns = st.since_ns ? st.since_ns : clock_ns_of(pin->timestamp, 0);
 	ret->retry_s = st.retry_s;
 	ret->attempts = st.attempts;
-	if (st.error_len == 0 && cluster_pin_waits(c->fs->cluster, st.status, ret->text)) {
+	if (st.error_len == 0 && cluster_pin_waits(call->fs->cluster, st.status, ret->text)) {
 		ret->error = ret->text;
 		ret->error_len = strlen(ret->text);
 	}
@@ -40,32 +40,32 @@ int view_of_pin(struct call *c, const struct pin_row *pin, struct view_row *ret)
 }
 
 /* The store lists a pin that is being pinned as queued, and one that is being retried in error. */
-int view_next_pin(struct call *c, enum status status, struct status_place *place,
+int view_next_pin(struct call *call, enum status status, struct status_place *place,
 		  struct view_row *ret)
 {
 	struct pin_row pin;
 	int r;
 
 	do {
-		r = status == STATUS_PINNING ? cluster_next_pinning(c->fs->cluster, c->txn,
+		r = status == STATUS_PINNING ? cluster_next_pinning(call->fs->cluster, call->txn,
 								    place->serial, &place->serial)
-					     : status_next(c->txn, status, place);
+					     : status_next(call->txn, status, place);
 		if (r == 0)
-			r = pinset_row(c->txn, place->serial, &pin);
+			r = pinset_row(call->txn, place->serial, &pin);
 		if (r == 0)
-			r = view_of_pin(c, &pin, ret);
+			r = view_of_pin(call, &pin, ret);
 	} while (r == 0 && ret->status != status);
 	return r;
 }
 
-static void of_unpin(struct call *c, const struct unpin_row *row, struct view_row *ret)
+static void of_unpin(struct call *call, const struct unpin_row *row, struct view_row *ret)
 {
 	const char *error;
 
 	ret->serial = row->sequence;
 	ret->pinned = false;
 	cid_copy(&ret->cid, &row->cid);
-	ret->status = cluster_unpin_status(c->fs->cluster, row, &error);
+	ret->status = cluster_unpin_status(call->fs->cluster, row, &error);
 	snprintf(ret->text, sizeof(ret->text), "%s", error);
 	ret->error = ret->text;
 	ret->error_len = strlen(ret->text);
@@ -74,81 +74,81 @@ static void of_unpin(struct call *c, const struct unpin_row *row, struct view_ro
 	ret->attempts = row->attempts;
 }
 
-static int shown_end(struct call *c, uint64_t *ret)
+static int shown_end(struct call *call, uint64_t *ret)
 {
 	struct unpin_row row = { 0 };
 	int r = 0;
 
 	for (unsigned i = 0; r == 0 && i < UNPINS_SHOWN; i++)
-		r = unpin_next(c->txn, row.sequence, &row);
+		r = unpin_next(call->txn, row.sequence, &row);
 	*ret = row.sequence;
 	return r == -ENOENT ? 0 : r;
 }
 
 /* Skips CIDs that have been pinned again. */
-static int next_unpin(struct call *c, uint64_t after, uint64_t end, struct unpin_row *ret)
+static int next_unpin(struct call *call, uint64_t after, uint64_t end, struct unpin_row *ret)
 {
 	struct pin_row pin;
 	int r;
 
 	do {
-		r = after < end ? unpin_next(c->txn, after, ret) : -ENOENT;
+		r = after < end ? unpin_next(call->txn, after, ret) : -ENOENT;
 		if (r == 0)
 			after = ret->sequence;
-	} while (r == 0 && pinset_find(c->txn, &ret->cid, &pin) == 0);
+	} while (r == 0 && pinset_find(call->txn, &ret->cid, &pin) == 0);
 	return r;
 }
 
-int view_next_unpin(struct call *c, uint64_t after, uint64_t *end, struct view_row *ret)
+int view_next_unpin(struct call *call, uint64_t after, uint64_t *end, struct view_row *ret)
 {
 	struct unpin_row row;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0 && *end == 0)
-		r = shown_end(c, end);
+		r = shown_end(call, end);
 	if (r == 0)
-		r = next_unpin(c, after, *end, &row);
+		r = next_unpin(call, after, *end, &row);
 	if (r == 0)
-		of_unpin(c, &row, ret);
+		of_unpin(call, &row, ret);
 	return r;
 }
 
-int view_row(struct call *c, uint64_t serial, struct view_row *ret)
+int view_row(struct call *call, uint64_t serial, struct view_row *ret)
 {
 	struct pin_row pin;
 	struct unpin_row row;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r < 0)
 		return r;
-	r = pinset_row(c->txn, serial, &pin);
+	r = pinset_row(call->txn, serial, &pin);
 	if (r == 0)
-		return view_of_pin(c, &pin, ret);
+		return view_of_pin(call, &pin, ret);
 	if (r == -ENOENT && serial > 0)
-		r = unpin_next(c->txn, serial - 1, &row);
+		r = unpin_next(call->txn, serial - 1, &row);
 	if (r == 0 && row.sequence == serial) {
-		of_unpin(c, &row, ret);
+		of_unpin(call, &row, ret);
 		return 0;
 	}
 	return r == 0 || r == -ENOENT ? -ESTALE : r;
 }
 
-int view_find(struct call *c, const char *name, struct view_row *ret)
+int view_find(struct call *call, const char *name, struct view_row *ret)
 {
 	struct unpin_row row;
 	struct pin_row pin;
 	struct cid cid;
-	int r = call_view(c);
+	int r = call_view(call);
 
 	if (r == 0)
-		r = pin_name_find(c->txn, name, &pin);
+		r = pin_name_find(call->txn, name, &pin);
 	if (r == 0)
-		return view_of_pin(c, &pin, ret);
+		return view_of_pin(call, &pin, ret);
 	if (r != -ENOENT || pin_name_parse(name, &cid, NULL) != PIN_NAME_CID)
 		return r;
-	r = unpin_find(c->txn, &cid, &row);
+	r = unpin_find(call->txn, &cid, &row);
 	if (r == 0)
-		of_unpin(c, &row, ret);
+		of_unpin(call, &row, ret);
 	return r;
 }
 
@@ -159,44 +159,44 @@ static const char *folder_of_pins(uint64_t link)
 	return node_kind(link) == KIND_STATUS_LINK ? "../../../pins/" : "../../pins/";
 }
 
-void view_link(struct call *c, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
+void view_link(struct call *call, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
 	       struct node_entry *ret)
 {
 	pin_name_format(cid->bytes, cid->len, ret->name);
 	ret->timeout = 0;
-	node_stat(c->fs, ino, CLASS_LINK, strlen(folder_of_pins(ino)) + strlen(ret->name), mtime_ns,
-		  &ret->st);
+	node_stat(call->fs, ino, CLASS_LINK, strlen(folder_of_pins(ino)) + strlen(ret->name),
+		  mtime_ns, &ret->st);
 }
 
-static int find_link(struct call *c, uint64_t ino, struct node_entry *ret)
+static int find_link(struct call *call, uint64_t ino, struct node_entry *ret)
 {
 	bool by_status = node_kind(ino) == KIND_STATUS_LINK;
 	struct view_row row;
-	int r = view_row(c, node_serial(ino), &row);
+	int r = view_row(call, node_serial(ino), &row);
 
 	if (r == 0 && !row.pinned && !by_status)
 		r = -ESTALE;
 	if (r == 0)
-		view_link(c, ino, &row.cid, by_status ? row.since_ns : row.pin.modified_ns, ret);
+		view_link(call, ino, &row.cid, by_status ? row.since_ns : row.pin.modified_ns, ret);
 	return r;
 }
 
-static int attr_link(struct call *c, uint64_t ino, struct stat *st)
+static int attr_link(struct call *call, uint64_t ino, struct stat *st)
 {
-	struct node_entry en;
-	int r = find_link(c, ino, &en);
+	struct node_entry entry;
+	int r = find_link(call, ino, &entry);
 
 	if (r == 0)
-		*st = en.st;
+		*st = entry.st;
 	return r;
 }
 
-static int readlink_link(struct call *c, uint64_t ino, struct buf *out)
+static int readlink_link(struct call *call, uint64_t ino, struct buf *out)
 {
-	struct node_entry en;
-	int r = find_link(c, ino, &en);
+	struct node_entry entry;
+	int r = find_link(call, ino, &entry);
 
-	return r < 0 ? r : buf_printf(out, "%s%s", folder_of_pins(ino), en.name);
+	return r < 0 ? r : buf_printf(out, "%s%s", folder_of_pins(ino), entry.name);
 }
 
 const struct node_ops ops_link = {
@@ -213,17 +213,17 @@ const char *view_peername(struct fs *fs)
 
 bool view_kubo(struct fs *fs, struct tracker_kubo *ret)
 {
-	struct tracker *t = cluster_tracker(fs->cluster);
+	struct tracker *tracker = cluster_tracker(fs->cluster);
 
-	if (t)
-		tracker_kubo(t, ret);
-	return t;
+	if (tracker)
+		tracker_kubo(tracker, ret);
+	return tracker;
 }
 
-static bool stop_at_present(void *arg, const struct member *m)
+static bool stop_at_present(void *arg, const struct member *member)
 {
-	*(bool *)arg = m->present;
-	return !m->present;
+	*(bool *)arg = member->present;
+	return !member->present;
 }
 
 bool view_others(struct fs *fs)

@@ -30,31 +30,31 @@ struct view_row {
 
 /* Finds the pin or pending unpin with this serial. Returns 0, -ESTALE if it no longer exists, or
  * another -errno. */
-int view_row(struct call *c, uint64_t serial, struct view_row *ret);
+int view_row(struct call *call, uint64_t serial, struct view_row *ret);
 
 /* Finds the pin or pending unpin with the file name "<cid>.json". Returns 0, -ENOENT if there is
  * none, or another -errno. */
-int view_find(struct call *c, const char *name, struct view_row *ret);
+int view_find(struct call *call, const char *name, struct view_row *ret);
 
-/* Fills @ret with @pin and its status on this peer. @c->txn must be open. Returns 0 or -errno. */
-int view_of_pin(struct call *c, const struct pin_row *pin, struct view_row *ret);
+/* Fills @ret with @pin and its local status. @call->txn must be open. Returns 0 or -errno. */
+int view_of_pin(struct call *call, const struct pin_row *pin, struct view_row *ret);
 
 /* Finds the next pin with @status after the cursor @place, in the order of the store, and advances
  * @place. Returns 0, -ENOENT after the last pin, or another -errno. */
-int view_next_pin(struct call *c, enum status status, struct status_place *place,
+int view_next_pin(struct call *call, enum status status, struct status_place *place,
 		  struct view_row *ret);
 
 /* Finds the next pending unpin after the serial @after. Only the first 1024 unpins are listed; *end
  * caches the serial of the last of them, and must be 0 at first. Returns 0, -ENOENT after the last
  * unpin, or another -errno. */
-int view_next_unpin(struct call *c, uint64_t after, uint64_t *end, struct view_row *ret);
+int view_next_unpin(struct call *call, uint64_t after, uint64_t *end, struct view_row *ret);
 
 /* The message for an attempt to delete a symbolic link to a pin. */
 #define VIEW_LINKS_KEPT "links to pins cannot be deleted: to unpin, delete the file in pins/"
 
 /* Fills @ret with the name and attributes of a symbolic link to the pin @cid. @ino is the link's
  * node, of KIND_STATUS_LINK or KIND_NAME_LINK. */
-void view_link(struct call *c, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
+void view_link(struct call *call, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
 	       struct node_entry *ret);
 
 /* Returns the name of this peer, or "" if it has none. */
