@@ -17,7 +17,8 @@ static const char *variable(const char *name)
 	return value && *value ? value : NULL;
 }
 
-/* Reads a value as text, borrowed from the document or the environment; NULL: there is none. */
+/* Reads a value as text, which is borrowed from the document or the environment. The text is NULL
+ * if neither has the value. */
 static int get_text(json_t *doc, const char *key, const char *in_env, const char **ret,
 		    struct err *e)
 {
@@ -46,7 +47,7 @@ int config_text_load(const char *file, const void *data, size_t len, json_t **re
 			    "it with %s --init",
 			    program_command());
 	if (r == 0)
-		r = scan_skip(&scan); /* names the mistakes of people */
+		r = scan_skip(&scan); /* The scanner explains typical syntax errors. */
 	if (r == 0)
 		r = scan_finish(&scan);
 	if (r < 0) {

@@ -170,8 +170,8 @@ static bool is_refused(int r)
 	return r == -EROFS || r == -EACCES || r == -EPERM;
 }
 
-/* Whether root has left @folder in the user's own configuration folder. Elsewhere, root may own a
- * folder for good reasons, and changing its owner could break the system. */
+/* Returns whether root has left @folder in the user's own configuration folder. Elsewhere, root may
+ * own a folder for good reasons, and changing its owner could break the system. */
 static bool is_left_by_root(const char *config, const char *folder)
 {
 	size_t n = strlen(config);
@@ -230,7 +230,7 @@ static void on_tick(uv_timer_t *timer)
 	struct daemon *daemon = container_of(timer, struct daemon, tick);
 	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
 
-	/* An incomplete pinset must not replace the copy. */
+	/* An incomplete pinset must not replace the spare copy of the store. */
 	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0)
 		spare_tick(&daemon->spare, daemon->store, &daemon->loop);
 	fs_tick(daemon->fs);
@@ -246,7 +246,8 @@ static void on_tick(uv_timer_t *timer)
 		unmounted(daemon);
 }
 
-/* On hosts with many containers, the list is long and changes often: it is read in on_tick. */
+/* Watches the mount table. On hosts with many containers, the table is long and changes often, so
+ * only on_tick reads it. */
 static void watch_mount(struct daemon *daemon)
 {
 	if (daemon->mountpoint.path)
@@ -489,8 +490,8 @@ static int open_loop(struct daemon *daemon, struct err *e)
 	return process_start_pool(&daemon->loop, &daemon->first_job, e);
 }
 
-/* Until there is a mount, a start can be killed at any point, so signals end it at once, unless
- * folders_borrow has blocked them. */
+/* Installs the signal handlers. Before the mount exists, it is safe to kill the process at any
+ * point, so signals end it at once, unless folders_borrow has blocked them. */
 static void catch_signals(struct daemon *daemon)
 {
 	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
@@ -511,7 +512,8 @@ static void catch_signals(struct daemon *daemon)
 	pthread_sigmask(SIG_UNBLOCK, &caught, NULL);
 }
 
-/* The mount and HTTP show each other's problems: both exist before either runs. */
+/* The mount and the HTTP server report each other's problems, so both are created before either is
+ * started. */
 static int start_front_ends(struct daemon *daemon, struct err *e)
 {
 	int r;

@@ -35,7 +35,7 @@ static void cluster_drained(void *arg)
 	mountpoint_remove(&daemon->mountpoint);
 }
 
-/* Closes one part after the other; each calls this function again when it is closed. */
+/* Closes the next part of the peer. Each part calls this function again when it is closed. */
 static void close_next(void *arg)
 {
 	struct daemon *daemon = arg;

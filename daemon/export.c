@@ -1,4 +1,4 @@
-/* pinfs --export. */
+/* Implements pinfs --export, which prints the pinset of a stopped peer. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -38,7 +38,7 @@ static int print(struct store *store, struct err *e)
 
 /* ---- the store of pinfs ---- */
 
-/* An inaccessible file may have pins. */
+/* Returns whether @folder has a store. An inaccessible store counts, since it may have pins. */
 static bool has_data(const char *folder)
 {
 	struct stat st;
@@ -47,8 +47,9 @@ static bool has_data(const char *folder)
 							     : errno != ENOENT && errno != ENOTDIR;
 }
 
-/* The data folder of the last start, which is in a file behind the ID of the pinset. NULL: it was
- * in a configuration folder, of which this one may be a copy. */
+/* Returns the data folder of the last start, which follows the pinset's ID in CLUSTER_STORE_ID.
+ * Returns NULL if it is unknown, or if it was inside a configuration folder, because @config_folder
+ * may be a copy of that folder. The caller frees the result. */
 static char *read_noted(const char *config_folder)
 {
 	struct buf text = BUF_INIT(0);
@@ -74,7 +75,8 @@ static char *read_noted(const char *config_folder)
 	return folder;
 }
 
-/* A peer that runs with another configuration folder, or that was given by its data folder. */
+/* Returns -EBUSY if a process uses the store in @data. This detects a running peer that has another
+ * configuration folder, or whose data folder was given as the argument. */
 static int check_unused(const char *data, struct err *e)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
@@ -93,7 +95,7 @@ static bool is_empty(struct store *store)
 	return store_info_read(store, &info) == 0 && info.pins == 0;
 }
 
-/* Opens the store in @data, or if that is damaged, its copy. */
+/* Opens the store in @data, or its spare copy if the store is damaged. */
 static int open_in(const struct config *config, const char *data, struct store **ret, struct err *e)
 {
 	struct store_options store_options = { .folder = data,
@@ -119,10 +121,11 @@ static int open_in(const struct config *config, const char *data, struct store *
 	return r;
 }
 
-/* Opens the pinset, wherever it is. A data folder whose disk is not mounted can have a new store
- * instead, and an empty store elsewhere is older than the first pins. @known: service.json says
- * where the pinset is. Otherwise the place of the last start comes first, because the default one
- * can have an older pinset. NULL in *ret: there is none. */
+/* Searches for the pinset and opens it. Leaves NULL in *ret if there is none. Two kinds of store
+ * are skipped: a new one in a data folder whose disk is not mounted, and an empty one elsewhere
+ * that is older than the first pins. @known is true if service.json says where the pinset is.
+ * Otherwise the data folder of the last start is tried first, because the default folder can have
+ * an older pinset. */
 static int open_own(const struct config *config, bool known, struct store **ret, struct err *e)
 {
 	char *configured = config_resolve_folder(config, config->store.folder),
@@ -197,8 +200,8 @@ static int take_and_print(const struct gostore *from, const struct config *confi
 	return r;
 }
 
-/* Does what a start would do, in a temporary copy of @own, which may be NULL. *ret_printed: not
- * changed if this fails before anything is printed. */
+/* Imports @store into a temporary copy of @own, as a start would, and prints the result. @own may
+ * be NULL. *ret_printed stays false after a failure that precedes all output. */
 static int print_taken(const struct options *options, const struct config *config,
 		       const char *store, struct store *own, bool *ret_printed, struct err *e)
 {
@@ -219,9 +222,10 @@ static int print_taken(const struct options *options, const struct config *confi
 	return r;
 }
 
-/* ---- which one ---- */
+/* ---- choosing the store ---- */
 
-/* @other: a store of ipfs-cluster-service that is older than the missing pinset; NULL: none. */
+/* Explains in @e why no pinset was found. @other is a store of ipfs-cluster-service that is older
+ * than the missing pinset, or NULL. */
 static int explain_nothing(const struct config *config, const struct err *damaged,
 			   const char *other, struct err *e)
 {
@@ -258,7 +262,7 @@ static void note_other(struct store *own, const char *other)
 }
 
 /* Prints the pins of @own, which may be NULL, and those of a store of ipfs-cluster-service that a
- * start would take over. If that fails, the former are better than nothing. */
+ * start would import. If the import fails, prints only the pins of @own. */
 static int print_both(const struct options *options, const struct config *config, struct store *own,
 		      const struct err *damaged, struct err *e)
 {
@@ -307,7 +311,7 @@ int daemon_export(const struct options *options, struct err *e)
 		return EXIT_RUNTIME;
 	}
 	known = damaged.code == 0;
-	if (!path_has(folder, CONFIG_FILE)) /* as in a copy */
+	if (!path_has(folder, CONFIG_FILE)) /* A copied folder may lack the file. */
 		damaged.code = 0;
 	if (damaged.code)
 		log_warn("%s", damaged.msg);

@@ -9,7 +9,8 @@
 
 #include "util/log.h"
 
-/* The home folder of a user, borrowed from the environment or the user database; NULL: unknown. */
+/* Returns the home folder of a user, or NULL if it is unknown. The string is borrowed from the
+ * environment or the user database. */
 static const char *home_of(const char *user, size_t n)
 {
 	const char *home = getenv("HOME");
@@ -26,7 +27,7 @@ static const char *home_of(const char *user, size_t n)
 	return account ? account->pw_dir : NULL;
 }
 
-/* The length of the first part of @path if it stands for a home folder, otherwise 0. */
+/* Returns the length of the first part of @path if it stands for a home folder, otherwise 0. */
 static size_t prefix_len(const char *path)
 {
 	static const char *const names[] = { "$HOME", "${HOME}" };

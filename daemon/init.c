@@ -20,7 +20,7 @@
 #include "util/path.h"
 #include "util/rfc3339.h"
 
-#define KEPT_AT_ONCE 100 /* copies with the same time in their names */
+#define KEPT_AT_ONCE 100 /* limit of copies with the same time in their names */
 #define KEPT_BYTES_MAX (64u << 20)
 #define TEXT_MAX (2 * CONFIG_BYTES_MAX)
 
@@ -30,7 +30,7 @@ struct init_file {
 	const char *name;
 	const struct buf *text;
 	mode_t mode;
-	/* result: name of the copy of the replaced file; "": nothing was replaced */
+	/* Receives the name of the replaced file's copy, or "" if no file was replaced. */
 	char kept[INIT_KEPT_MAX];
 };
 
@@ -48,7 +48,7 @@ static bool has_content(const char *folder, const char *name)
 	return lstat(path_in(folder, name).s, &st) == 0 && st.st_size > 0;
 }
 
-/* Copies a file under the dated name file->kept. -EEXIST: the name is taken. */
+/* Copies a file to the dated name file->kept. Returns -EEXIST if that name is taken. */
 static int copy(const char *folder, const struct init_file *file, mode_t mode)
 {
 	struct buf text = BUF_INIT(0);
@@ -99,7 +99,7 @@ static void undo(const char *folder, const struct init_file *file)
 	if (!file->kept[0]) {
 		if (!is_link)
 			unlink(path.s);
-	} else if (is_link || rename(kept.s, path.s) < 0) { /* or a mount point */
+	} else if (is_link || rename(kept.s, path.s) < 0) { /* rename fails on a mount point. */
 		if (path_read(kept.s, KEPT_BYTES_MAX, &text, NULL) == 0)
 			path_rewrite(path.s, text.data, text.len, 0600, NULL);
 		buf_wipe(&text);
@@ -107,7 +107,8 @@ static void undo(const char *folder, const struct init_file *file)
 	}
 }
 
-/* In order. After a failure the folder is unchanged, except that empty files may be missing. */
+/* Writes the files in order. After a failure the folder is unchanged, except that empty files may
+ * be missing. */
 static int write_files(const char *folder, struct init_file *files, size_t n, struct err *e)
 {
 	size_t i;
@@ -139,9 +140,9 @@ struct plan {
 	struct there there;
 	struct buf peerstore_text;
 	json_t *ids;              /* IDs of the peers, without duplicates */
-	char secret[SECRET_TEXT]; /* "": none was requested */
-	struct buf service;       /* new text; empty: the file stays unchanged */
-	struct buf identity;      /* new text; empty: the folder has an identity */
+	char secret[SECRET_TEXT]; /* empty if no secret was requested */
+	struct buf service;       /* new text, or empty if the file stays unchanged */
+	struct buf identity;      /* new text, or empty if the folder has an identity */
 	char *peerstore;          /* file name */
 	bool write_peerstore;
 	bool founds; /* a new raft peer, which may start a cluster */
@@ -236,7 +237,8 @@ static bool is_set(const char *variable)
 	return value && *value;
 }
 
-/* Loads service.json unchanged; NULL: missing, or no JSON, or with @valid unless it is valid. */
+/* Loads service.json unchanged. Returns NULL if the file is missing or is not JSON. With @valid,
+ * also returns NULL if the configuration is invalid. */
 static json_t *service_load(const char *folder, bool valid)
 {
 	struct conf_source src = { .file = CONFIG_FILE };
@@ -488,8 +490,9 @@ static int plan_join(const struct init_options *options, struct plan *plan, stru
 	return r < 0 ? err_sys(e, r, "%s", options->folder) : plan_peerstore(options, plan, e);
 }
 
-/* Without service.json the folder counts as empty, so that file follows all that a peer needs. Only
- * the files that make the next start join come later: they must never meet the old secret. */
+/* Writes the planned files. Without service.json the folder counts as empty, so that file is
+ * written after all others that a peer needs. Only the files that make the next start join come
+ * later, because they must never be used with the old secret. */
 static int plan_write(const struct init_options *options, const struct plan *plan,
 		      struct init_result *ret, struct err *e)
 {
@@ -524,7 +527,7 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 		files[n++] = (struct init_file){ .name = NEWCOMER_FILE,
 						 .text = &plan->inviter,
 						 .mode = 0600 };
-	/* A dump that an unfinished join has left there is still to be brought along. */
+	/* Keep a dump that an unfinished join has left: its pins must still be imported. */
 	if (options->join && options->join->sets_pins_aside &&
 	    !exists(options->folder, NEWCOMER_PINS_FILE))
 		files[n++] =

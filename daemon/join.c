@@ -27,7 +27,8 @@
 struct join {
 	const struct options *options;
 	struct invitation invitation;
-	struct config *config; /* It is NULL on a new machine, like the next member. */
+	/* On a new machine, config and data_folder are NULL. */
+	struct config *config;
 	char *data_folder;
 	struct identity identity;
 	struct init_join plan;
@@ -78,7 +79,7 @@ static int read_invitation(const struct buf *argument, struct invitation *ret, s
 	return invitation_parse((const char *)argument->data, argument->len, ret, e);
 }
 
-/* ---- what this peer is now ---- */
+/* ---- the current membership of this peer ---- */
 
 static bool has_same_secret(const struct cluster_config *own, const struct invitation *invitation)
 {
@@ -126,7 +127,7 @@ static void print_ways_out(const struct join *join)
 		    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
 }
 
-/* A cluster is known by its members too, because its secret can change. */
+/* A cluster is also recognised by its members, because its secret can change. */
 static int find_membership(struct join *join, struct err *e)
 {
 	const struct invitation *invitation = &join->invitation;
@@ -190,7 +191,7 @@ static int inspect_peer(struct join *join, struct err *e)
 	join->plan.sets_pins_aside =
 	    join->plan.state == INIT_JOIN_IS_NEW &&
 	    (join->invitation.is_raft || join->config->consensus == CONFIG_RAFT);
-	/* Those changes refer to versions that would be set aside. */
+	/* Unstored changes of files/ refer to versions that would be set aside. */
 	if (r == 0 && join->plan.sets_pins_aside)
 		unstored_each(join->data_folder, NULL, note_unstored, e);
 	return e->code;
@@ -320,8 +321,8 @@ static int run_child(const struct options *options)
 	return code;
 }
 
-/* The work has a process of its own, since a name lookup leaves threads behind, and the start of a
- * peer needs a process without any. */
+/* Runs in a child process, because a DNS lookup leaves threads behind, and a peer must start in a
+ * process without other threads. */
 int join_configure(const struct options *options)
 {
 	const pid_t child = fork();

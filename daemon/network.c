@@ -26,7 +26,7 @@ struct network {
 	struct host *host;
 	struct pubsub *pubsub;
 	struct crdt_host *crdt; /* NULL in raft mode, which uses the host directly */
-	struct mdns *mdns;      /* NULL: disabled */
+	struct mdns *mdns;      /* NULL if mDNS is disabled */
 	size_t n_found_dials;
 	bool closing;
 
@@ -131,7 +131,8 @@ static void save_done(uv_work_t *work, int status)
 		close_next(network);
 }
 
-/* Writes the addresses if they have changed, but no empty list. True: a write is in progress. */
+/* Saves the addresses to the peerstore if they have changed and the list is not empty. Returns true
+ * if a write is in progress. */
 static bool save_peers(struct network *network)
 {
 	if (network->saving)
@@ -232,7 +233,7 @@ void network_start(struct network *network)
 	for (size_t i = 0; i < peerstore.n; i++)
 		network_learn(network, &peerstore.v[i], ADDRBOOK_REPORTED, true);
 	peerstore_clear(&peerstore);
-	/* so that the addresses of --bootstrap are known even if this process is killed soon */
+	/* Save the addresses of --bootstrap at once, in case this process is killed soon. */
 	save_peers(network);
 	start_mdns(network);
 }
@@ -339,7 +340,7 @@ void network_quiesce(struct network *network)
 		crdt_host_quiesce(network->crdt);
 }
 
-/* Closes one part after the other; each calls this function again when it is closed. */
+/* Closes the next part of the network. Each part calls this function again when it is closed. */
 static void close_next(void *arg)
 {
 	struct network *network = arg;

@@ -74,9 +74,10 @@ void process_explain_bus_errors(void)
 #define THREADS 4 /* libuv's default */
 /* With more threads, jobs that wait for a slow disk or an upload do not delay others. */
 #define THREADS_WANTED 12
-#define THREADS_MIN 2 /* an import in raft mode occupies one, and waits for raft's log */
+/* An import in raft mode occupies one thread while it waits for raft's log. */
+#define THREADS_MIN 2
 #define THREADS_MAX 1024
-#define STACK_BYTES (8u << 20) /* as libuv uses, also with other C libraries */
+#define STACK_BYTES (8u << 20) /* libuv's stack size, with any C library */
 
 static void wait_at(void *gate)
 {
