@@ -21,7 +21,8 @@ static void reply_attr(struct call *call, int r, const struct stat *st, double t
 		fuse_reply_attr(call->req, st, timeout);
 }
 
-/* Folders have one too, because the kernel reads their attributes before each change there. */
+/* Returns how many seconds the kernel may cache the attributes. Folders are cached too, because the
+ * kernel reads a folder's attributes before each change in it. */
 static double attr_timeout(struct fs *fs, uint64_t ino, const struct stat *st)
 {
 	if (node_is_revision(ino))
@@ -41,7 +42,7 @@ void do_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	if (r == -ESTALE && !fi && node_kind(ino) == KIND_PIN)
 		call_expect(&call, retry_private_node(&call.fs->retries, node_file(ino)));
 	if (r == -ESTALE && node_kind(ino) == KIND_FIXED) {
-		/* No program has this revision open: use the attributes of the present one. */
+		/* No program has this revision open: use the current revision's attributes. */
 		r = attr_of(&call, ops, node_file(ino), &st);
 		call.later = true;
 	}

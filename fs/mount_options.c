@@ -109,7 +109,7 @@ static int mount_args(const struct fs_options *opt, struct fuse_args *args)
 	return opt->debug ? add_arg(args, "", "-d") : 0;
 }
 
-/* ---- who may enter ---- */
+/* ---- access by other users ---- */
 
 struct allowed {
 	int other, root; /* whether the options include allow_other, or allow_root */
@@ -139,7 +139,7 @@ bool fs_admits_others(const struct fs_options *opt)
 	return find_allowed(opt, &allowed, NULL) == 0 && (allowed.other || allowed.root);
 }
 
-/* Without a mount, no kernel refuses the group of the option access. */
+/* Without a mount, the option access needs no allow_other, which only the kernel enforces. */
 int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err *e)
 {
 	const char *const groups[RIGHT_NR] = { [RIGHT_READ] = opt->config->access,

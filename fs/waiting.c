@@ -17,7 +17,7 @@
 #include "util/clock.h"
 
 #define CHECK_MS 250 /* interval between two checks of the deadlines */
-/* deadline while the kernel holds a folder's lock; with CHECK_MS at most 2 s */
+/* The timeout while the kernel holds a folder's lock. Together with CHECK_MS, it is below 2 s. */
 #define FOLDER_MS 1700
 /* assumed speed of reading or writing a dump on a very slow disk */
 #define BULK_BYTES_PER_S (4u << 20)
@@ -31,20 +31,22 @@ struct waiting_set {
 	struct list list;
 };
 
-/* A request to the peer, and what follows its result. Loop's thread, once it is posted. */
+/* A pending cluster request, and the actions that follow its result. After the request is posted,
+ * only the loop thread uses this struct. */
 struct waiting {
-	struct list link; /* in waiting_set.list, under its lock */
+	struct list link; /* entry in waiting_set.list, protected by its lock */
 	struct fs *fs;
-	struct fuse_req *req;       /* NULL: it was answered, or no program waits for its result */
-	struct cluster_request *rq; /* NULL: a pause until the next attempt to restore a pin */
+	/* The kernel's request, or NULL if it was answered or no program waits for the result. */
+	struct fuse_req *req;
+	struct cluster_request *rq; /* NULL between two attempts to restore a pin */
 	struct call_after after;
-	struct stat attr; /* REPLY_ATTR */
+	struct stat attr; /* the attributes for REPLY_ATTR */
 	int64_t began_ms, until_ms;
-	int64_t pause_ms; /* the last pause; 0: none yet */
-	bool large;       /* reads or writes many pins: it may take longer while it commits */
-	bool interrupted; /* cancelled before it started */
-	bool recorded;    /* the reason of its refusal, before the peer had finished */
-	bool restores;    /* the request pins again what the program has removed */
+	int64_t pause_ms; /* the last retry delay, or 0 before the first retry */
+	bool large;       /* the request is a bulk operation: commits extend its deadline */
+	bool interrupted; /* the request was cancelled before it started */
+	bool recorded;    /* an error was recorded before the request had finished */
+	bool restores;    /* the request restores a pin that the program has removed */
 	char path[CALL_PATH_MAX];
 };
 
@@ -120,7 +122,7 @@ static void waiting_remove(struct waiting *waiting)
 
 static void request_done(struct cluster_request *rq, int status);
 
-/* From here on, the loop's thread has the request, and may answer the kernel. */
+/* Posts @rq. The loop thread then owns @waiting, and may answer the kernel at any time. */
 static void waiting_post(struct waiting *waiting, struct cluster_request *rq)
 {
 	rq->arg = waiting;
@@ -132,7 +134,8 @@ static void waiting_post(struct waiting *waiting, struct cluster_request *rq)
 
 /* ---- the answer ---- */
 
-/* A failed open gets no RELEASE from the kernel: marks its handle for the FUSE thread to free. */
+/* Answers with an error. The kernel sends no RELEASE after a failed open, so the handle of an open
+ * is marked for the FUSE thread to free. */
 static void answer_error(struct waiting *waiting, int code)
 {
 	if (waiting->after.reply == REPLY_OPEN)
@@ -159,17 +162,17 @@ static void waiting_answer(struct waiting *waiting, int status)
 		fuse_reply_attr(waiting->req, &waiting->attr, 0);
 		break;
 	case REPLY_OPEN:
-		/* The kernel knows the size of another text: it looks up the name again, and
-		 * files_publish_prepared has made a revision of this text. */
+		/* The kernel has cached the size of another text. ESTALE makes it look up the name
+		 * again, and find the revision that files_publish_prepared makes of this text. */
 		if (fuse_reply_err(waiting->req, ESTALE) < 0)
 			atomic_store(&waiting->after.handle->abandoned, true);
 		break;
 	}
 }
 
-/* ---- pins that return, because the program that removed them has not written them again ---- */
+/* ---- restoring pins that a program has removed and not written again ---- */
 
-/* False: out of memory. */
+/* Posts a request that restores the removed pin. Returns false if out of memory. */
 static bool restore(struct waiting *waiting)
 {
 	const struct handle *handle = waiting->after.handle;
@@ -184,8 +187,8 @@ static bool restore(struct waiting *waiting)
 	return true;
 }
 
-/* Without the pin, its content would be lost on all peers: a running import or a full disk must not
- * prevent its return for ever. */
+/* Returns whether a failed restore is retried. Without the pin, all peers would lose its content,
+ * so a running import or a full disk must only delay the restore. */
 static bool will_repeat(const struct waiting *waiting, int status)
 {
 	return waiting->restores && status < 0 && waiting->fs->waiting->timer_open &&
@@ -202,8 +205,8 @@ static void repeat_later(struct waiting *waiting)
 	waiting_add(waiting);
 }
 
-/* An edit is undone if its second half was refused, or if the program cannot make it after the
- * first one, because it or the mount is ending. */
+/* Returns whether to roll back an edit, which is an unpin followed by a pin. That is necessary if
+ * the pin was refused, or if the program or the mount is ending after the unpin. */
 static bool must_restore(const struct waiting *waiting, int status)
 {
 	const struct handle *handle = waiting->after.handle;
@@ -242,7 +245,8 @@ static void note_result(struct waiting *waiting, int status)
 		atomic_store(&handle->failed, 0);
 		atomic_store(&handle->committed, true);
 	}
-	if (handle && status < 0 && !waiting->req) /* it was cancelled, or failed later */
+	/* The kernel was answered early, and the request was cancelled or has failed since. */
+	if (handle && status < 0 && !waiting->req)
 		atomic_store(&handle->failed, status);
 	/* Mark a failed open before the FUSE thread can read its text. */
 	if (status < 0 && waiting->after.reply == REPLY_OPEN)
@@ -267,8 +271,8 @@ static void request_done(struct cluster_request *rq, int status) /* loop's threa
 	restores = must_restore(waiting, status) && restore(waiting);
 	if (restores && status == 0 && atomic_load(&waiting->fs->frozen))
 		status = -EROFS;
-	/* From here on, the FUSE thread can change the handle, and previous_take the document of a
-	 * removal, which is needed until the pin is back. */
+	/* After end_busy, the FUSE thread can change the handle, and previous_take can take the
+	 * removed pin's document, which is needed until the pin is restored. */
 	if (!restores && !(repeats && waiting->after.then))
 		end_busy(waiting);
 	if (waiting->req && waiting->after.reply != REPLY_OPEN)
@@ -316,8 +320,8 @@ static void answer_early(struct waiting *waiting, int code, const char *reason)
 	waiting->req = NULL;
 }
 
-/* Answers a request whose deadline has passed. One that has not started is cancelled: no change
- * is better than one that is made after its error was reported. */
+/* Answers a request whose deadline has passed. Cancels the request if it has not started, so that
+ * the change is not made after its error was reported. */
 static void waiting_time_out(struct waiting *waiting)
 {
 	bool never = cluster_request_cancel(waiting->rq);
@@ -415,7 +419,7 @@ void waiting_set_stop(struct waiting_set *set)
 	if (set->timer_open)
 		uv_close((uv_handle_t *)&set->timer, NULL);
 	set->timer_open = false;
-	waiting_check(set, INT64_MAX); /* the last attempts */
+	waiting_check(set, INT64_MAX); /* This makes a last attempt to restore pins. */
 }
 
 /* ---- posting ---- */
@@ -455,10 +459,12 @@ int call_post(struct call *call, struct cluster_request *rq, const struct call_a
 
 /* ---- changes that no kernel request waits for ---- */
 
-#define LATE_MS 1500 /* other users' requests wait for this thread too */
+/* The wait is short, because it blocks the FUSE thread for all users. */
+#define LATE_MS 1500
 #define LATE_CHECK_US 1000
 
-/* No deadlock: the loop waits for the FUSE thread only at the end, after setting frozen. */
+/* This wait cannot deadlock: the loop waits for the FUSE thread only during the shutdown, after it
+ * has set fs->frozen. */
 static void wait_for_end(const struct handle *handle)
 {
 	int64_t until = clock_mono_ms() + LATE_MS;

@@ -20,7 +20,8 @@
 #define LINE_MAX_BYTES 1024
 #define ALLOW_DIGITS 18 /* fits an int64_t */
 
-/* The request that each file makes of its line. The peer parses the line, and reports mistakes. */
+/* For each file, the function that creates a request from the written line. The peer parses the
+ * line, and reports errors. */
 static struct cluster_request *(*const constructors[FIXED_NR])(const char *line) = {
 	[FIXED_PEER_ADD] = cluster_request_peer_add,
 	[FIXED_PEER_REMOVE] = cluster_request_peer_remove,

@@ -19,8 +19,8 @@
 #include "util/clock.h"
 #include "util/json_write.h"
 
-#define ERRORS_SHOWN 20000 /* lines of this peer */
-#define MISSING_SHOWN 1000 /* fewer, since after an import all pins are missing */
+#define ERRORS_SHOWN 20000 /* limit of the lines about this peer's pins */
+#define MISSING_SHOWN 1000 /* a lower limit, since after an import all pins are missing */
 
 static int write_line(struct call *call, const char *self, const struct view_row *row,
 		      struct buf *out)
@@ -78,7 +78,7 @@ static int write_unpins(struct call *call, const char *self, struct buf *out)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* The peers that are down or unknown, and to which pins are allocated. */
+/* Lists the peers that have pins allocated to them, but are down or unknown. */
 static int write_down(struct call *call, struct buf *out)
 {
 	struct cluster_replicas replicas;
@@ -136,8 +136,8 @@ static int write_rest(struct buf *out, bool missing, uint64_t n)
 			  (unsigned long long)n);
 }
 
-/* Writes the last line of status/errors. @members: an object that says who answered, or NULL if
- * only this peer did. @rest: the number of pins in error that have no line. */
+/* Writes the last line of status/errors. @members is a JSON object that says which members
+ * answered, or NULL if only this peer did. @rest counts the failed pins that were not listed. */
 static int write_count(struct fs *fs, const char *members, uint64_t rest, struct buf *out)
 {
 	static const char pin[] = "{\"cid\":"; /* begins the lines of pins */
@@ -156,7 +156,7 @@ static int write_count(struct fs *fs, const char *members, uint64_t rest, struct
 				  shown, shown + rest);
 }
 
-/* Without errors, the file stays empty. */
+/* Writes the closing lines. If there are no errors, the file stays empty. */
 static int write_end(struct fs *fs, bool missing, const char *members, uint64_t rest,
 		     struct buf *out)
 {
@@ -178,7 +178,7 @@ static int render_errors(struct call *call, uint64_t ino, struct buf *out, int64
 	return r < 0 ? r : write_end(call->fs, is_missing(ino), NULL, rest, out);
 }
 
-/* Loop's thread. */
+/* Appends the other members' lines to the text. Runs on the loop thread. */
 static void others_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
 	if (status == 0 && buf_append(&handle->text, rq->answer.data, rq->answer.len) == 0)

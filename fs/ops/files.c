@@ -1,7 +1,7 @@
-/* files: a link to the folder .files, so that most programs that copy or search the whole mount
- * read no content (fixed.c). The folder is the root of the nodes of content.c. status/files and
- * status/copies say how far its names are stored, and status/conflicts lists its conflict copies.
- */
+/* files is a link to the folder .files, so that most programs that copy or search the whole mount
+ * read no content (fixed.c). That folder is the root of the nodes of dispatch_content.c.
+ * status/files and status/copies show the progress of storing its names, and status/conflicts lists
+ * its conflict copies. */
 #include <errno.h>
 #include <string.h>
 
@@ -45,11 +45,11 @@ static bool has_named_pins(const struct store_txn *txn)
 	while (names_next(txn, number, &number, &name, &n, &pins) == 0)
 		if (n != strlen(NAME_UNNAMED) || memcmp(name, NAME_UNNAMED, n) != 0)
 			return true;
-	return store_info(txn)->names_after > 0; /* some are not indexed yet */
+	return store_info(txn)->names_after > 0; /* Some names are not indexed yet. */
 }
 
-/* Some programs follow links. On a peer that only has pins of other programs, such as a pinning
- * service, a backup of the mount by one of them would fetch the content of all. */
+/* The link is hidden on a peer that only has pins of other programs, such as a pinning service.
+ * There, a backup program that follows links would fetch the content of all pins. */
 bool files_is_listed(struct call *call)
 {
 	return content_is_used(call->fs->content) ||
@@ -74,7 +74,7 @@ struct unshared_lines {
 	size_t changes_len; /* @out begins with this many bytes about unstored changes */
 };
 
-/* Whether one of the lines @text begins with @start. */
+/* Returns whether a line of @text begins with @start. */
 static bool has_line(const uint8_t *text, size_t n, const struct buf *start)
 {
 	for (const uint8_t *line = text, *end; n >= start->len; line = end + 1) {
@@ -105,7 +105,8 @@ static int add_unshared(void *arg, const char *folder)
 	return r;
 }
 
-/* A version has its note before its changes are retired, so the store is read afterwards. */
+/* A version is recorded as unshared before its changes leave the overlay. The store is therefore
+ * read after the overlay, so that no name is missed. */
 int files_status(struct fs *fs, struct buf *out)
 {
 	struct unshared_lines lines = { .out = out };
@@ -140,7 +141,7 @@ TEXT_OPS(files_conflicts);
 
 /* ---- status/copies ---- */
 
-#define COPIES_SHOWN 100 /* the members are asked for each pin */
+#define COPIES_SHOWN 100 /* limit of the pins about which the members are queried */
 #define COPIES_INPUT_MAX (128u << 10)
 
 /* Adds the pin to the request, if it is the present version of a name, and is not sharded. */
@@ -157,7 +158,7 @@ static int add_present(void *arg, const struct pin_row *row)
 	return rq->statuses.n_cids == COPIES_SHOWN;
 }
 
-/* The question for the newest pins. NULL: there are none, or they cannot be read. */
+/* Returns a status query for the newest pins, or NULL if there are none or after an error. */
 static struct cluster_request *ask_copies(struct call *call, struct handle *handle)
 {
 	struct cluster_request *rq = cluster_query_pins(COPIES_SHOWN);
@@ -188,7 +189,7 @@ static int write_copies(struct fs *fs, const struct store_txn *txn, struct clust
 		pin_reset(&pin);
 		if (pinset_find(txn, &rq->statuses.cids[i], &row) < 0 ||
 		    pinset_decode(&row, &pin, NULL) < 0)
-			continue; /* it was removed meanwhile */
+			continue; /* The pin was removed meanwhile. */
 		name_shown(folder, name_folder(pin.name.p, pin.name.n, folder), name);
 		r = cluster_folder_copies(fs->cluster, txn, &row, &pin, replies, &copies);
 		if (r == 0)
@@ -204,7 +205,7 @@ static int write_copies(struct fs *fs, const struct store_txn *txn, struct clust
 	return r;
 }
 
-/* Without other members. */
+/* Renders status/copies without querying other members. */
 static int render_files_copies(struct call *call, uint64_t ino, struct buf *out,
 			       int64_t *ret_mtime_ns)
 {
@@ -215,7 +216,7 @@ static int render_files_copies(struct call *call, uint64_t ino, struct buf *out,
 	return r;
 }
 
-/* Loop's thread. */
+/* Renders status/copies from the members' replies. Runs on the loop thread. */
 static void copies_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
 	struct store_txn *txn;
@@ -266,7 +267,7 @@ static int write_copies_lines(struct call *call, struct handle *handle, const vo
 		   : 0;
 }
 
-/* A writer gets no private node (retry.h): the kernel repeats a call only once, and the lookup that
- * asks the members needs that. */
+/* A writer gets no private node (retry.h): the kernel retries a call only once, and the lookup that
+ * queries the members uses up that retry. */
 TEXT_OPS(files_copies, .asks = true, .ask = ask_copies, .answered = copies_answered,
 	 .write = write_copies_lines, .flush = handle_flush_line, .take = take_copies);

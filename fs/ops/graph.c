@@ -116,7 +116,8 @@ static int add_node(struct buf *out, const char *kind, size_t number, const char
 			  style);
 }
 
-/* The position of a key, which is the number of its node. False: no such key. */
+/* Sets *ret to the position of @key, which is the number of its node. Returns false if @object
+ * lacks the key. */
 static bool number_of(json_t *object, const char *key, size_t *ret)
 {
 	const char *k;
@@ -153,7 +154,7 @@ static int add_cluster_nodes(json_t *graph, struct buf *out)
 	return r < 0 ? r : buf_str(out, "}\n");
 }
 
-/* First the known Kubo nodes, then an error node for each peer without one. */
+/* Adds the known Kubo nodes, and then an error node for each peer whose Kubo is unknown. */
 static int add_ipfs_nodes(json_t *graph, struct buf *out)
 {
 	json_t *ipfs = json_object_get(graph, "ipfs_links"), *links;

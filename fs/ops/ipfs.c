@@ -44,10 +44,10 @@ static int render_gc_result(struct call *call, uint64_t ino, struct buf *out, in
 }
 TEXT_OPS(gc_result);
 
-#define KEPT_MAX 100000 /* lines of ipfs/kept */
+#define KEPT_MAX 100000 /* limit of the lines in ipfs/kept */
 
-/* Pins that Kubo keeps until the peers they are allocated to have pinned them, and versions of
- * files/ that it keeps until it has a later one. */
+/* Lists the pins that Kubo keeps until their allocated peers have pinned them, and the versions of
+ * files/ that Kubo keeps until it has a later version. */
 static int render_kept(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	struct note_place place = { 0 };

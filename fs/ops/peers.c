@@ -18,7 +18,8 @@
 
 /* ---- names and numbers ---- */
 
-/* The last bytes of the ID, which belong to the key or its hash, so they never change. */
+/* Returns the last bytes of the ID as the serial. They belong to the key or its hash, so they never
+ * change. */
 static uint64_t serial_of(const struct peerid *id)
 {
 	uint64_t serial = 0;
@@ -100,7 +101,8 @@ static void add_heads(struct fs *fs, const struct peerid *peer, json_t *json)
 
 /* ---- the files ---- */
 
-/* Somebody who has not been asked yet has no error in this file. */
+/* Clears the field "error" if it equals @error. This file shows no error for a peer or a Kubo that
+ * has not been queried yet. */
 static void clear_error(json_t *json, const char *error)
 {
 	const char *text = json_string_value(json_object_get(json, "error"));
@@ -184,7 +186,7 @@ static int peer_entry(struct call *call, const struct peerid *peer, struct node_
 	return text_attr(call, node_id(KIND_PEER, serial), &ret->st);
 }
 
-/* Writes the reason to `why` alone, because a lookup is no change for the audit. */
+/* Writes the reason only to `why`. A lookup changes nothing, so the audit log omits it. */
 static int explain_absence(struct call *call, const struct err *e)
 {
 	struct cluster_who who;

@@ -17,7 +17,8 @@
 
 /* ---- the files ---- */
 
-/* Without @replies, which it takes over, peer_map has this peer only. */
+/* Renders the status of @cid, and takes ownership of @replies. If @replies is NULL, peer_map has
+ * only this peer. */
 static int write_status(struct fs *fs, const struct cid *cid, struct cluster_replies *replies,
 			struct buf *out)
 {
@@ -42,7 +43,7 @@ static int render_pin_status(struct call *call, uint64_t ino, struct buf *out,
 	return write_status(call->fs, &row.cid, NULL, out);
 }
 
-/* Loop's thread. If the other peers could not be asked, the text has only this peer's status. */
+/* Runs on the loop thread. If the query failed, the text has only this peer's status. */
 static void peers_answered(struct handle *handle, struct cluster_request *rq, int status)
 {
 	write_status(handle->fs, &handle->cid, cluster_query_take(rq), &handle->text);
