@@ -13,125 +13,126 @@
 struct http_asked {
 	struct http_front *front;
 	void *arg; /* NULL: the HTTP request has ended, and the result is discarded */
-	void (*done)(void *arg, struct cluster_request *cr, int status);
-	struct cluster_request *cr;
+	void (*done)(void *arg, struct cluster_request *peer_rq, int status);
+	struct cluster_request *peer_rq;
 	int status;
 	struct mbox_msg msg;
 };
 
 /* HTTP thread; or the main thread, after the HTTP thread has ended. */
-static void on_result(struct mbox_msg *m)
+static void on_result(struct mbox_msg *msg)
 {
-	struct http_asked *a = container_of(m, struct http_asked, msg);
+	struct http_asked *asked = container_of(msg, struct http_asked, msg);
 
-	if (a->arg)
-		a->done(a->arg, a->cr, a->status);
-	cluster_request_free(a->cr);
-	free(a);
+	if (asked->arg)
+		asked->done(asked->arg, asked->peer_rq, asked->status);
+	cluster_request_free(asked->peer_rq);
+	free(asked);
 }
 
-static void ask_on_done(struct cluster_request *cr, int status) /* the peer's loop */
+static void ask_on_done(struct cluster_request *peer_rq, int status) /* the peer's loop */
 {
-	struct http_asked *a = cr->arg;
+	struct http_asked *asked = peer_rq->arg;
 
 	/* not later: the cluster may be gone when the mailbox is read */
-	import_free(cluster_import_take(cr));
-	a->status = status;
-	mbox_post(&a->front->mbox, &a->msg);
+	import_free(cluster_import_take(peer_rq));
+	asked->status = status;
+	mbox_post(&asked->front->mbox, &asked->msg);
 }
 
-struct http_asked *http_ask_for(struct http_front *front, struct cluster_request *cr,
-				void (*done)(void *arg, struct cluster_request *cr, int status),
-				void *arg)
+struct http_asked *
+http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
+	     void (*done)(void *arg, struct cluster_request *peer_rq, int status), void *arg)
 {
-	struct http_asked *a = calloc(1, sizeof(*a));
+	struct http_asked *asked = calloc(1, sizeof(*asked));
 
-	if (!a || !cr) {
-		free(a);
-		cluster_request_free(cr);
+	if (!asked || !peer_rq) {
+		free(asked);
+		cluster_request_free(peer_rq);
 		return NULL;
 	}
-	*a = (struct http_asked){
-		.front = front, .arg = arg, .done = done, .cr = cr, .msg.fn = on_result
+	*asked = (struct http_asked){
+		.front = front, .arg = arg, .done = done, .peer_rq = peer_rq, .msg.fn = on_result
 	};
-	cr->done = ask_on_done;
-	cr->arg = a;
-	cluster_post(front->opt.cluster, cr);
-	return a;
+	peer_rq->done = ask_on_done;
+	peer_rq->arg = asked;
+	cluster_post(front->opt.cluster, peer_rq);
+	return asked;
 }
 
-void http_ask_forget(struct http_asked *a)
+void http_ask_forget(struct http_asked *asked)
 {
-	if (a)
-		a->arg = NULL;
+	if (asked)
+		asked->arg = NULL;
 }
 
-static void ask_on_answer(void *arg, struct cluster_request *cr, int status)
+static void ask_on_answer(void *arg, struct cluster_request *peer_rq, int status)
 {
 	struct http_request *rq = arg;
 
 	rq->asked = NULL;
-	rq->on_answer(rq, cr, status);
+	rq->on_answer(rq, peer_rq, status);
 }
 
-void http_ask(struct http_request *rq, struct cluster_request *cr,
-	      void (*done)(struct http_request *rq, struct cluster_request *cr, int status))
+void http_ask(struct http_request *rq, struct cluster_request *peer_rq,
+	      void (*done)(struct http_request *rq, struct cluster_request *peer_rq, int status))
 {
 	const char *agent = http_request_header(rq, "User-Agent");
 
-	if (cr) {
-		http_client_address(rq, cr->who.address, sizeof(cr->who.address));
-		cr->who.uid = rq->uid;
-		snprintf(cr->who.user, sizeof(cr->who.user), "%s", rq->user);
-		snprintf(cr->who.program, sizeof(cr->who.program), "%s", agent ? agent : "HTTP");
+	if (peer_rq) {
+		http_client_address(rq, peer_rq->who.address, sizeof(peer_rq->who.address));
+		peer_rq->who.uid = rq->uid;
+		snprintf(peer_rq->who.user, sizeof(peer_rq->who.user), "%s", rq->user);
+		snprintf(peer_rq->who.program, sizeof(peer_rq->who.program), "%s",
+			 agent ? agent : "HTTP");
 	}
 	rq->on_answer = done;
-	rq->asked = http_ask_for(rq->front, cr, ask_on_answer, rq);
+	rq->asked = http_ask_for(rq->front, peer_rq, ask_on_answer, rq);
 	if (!rq->asked)
 		http_fail_with(rq, -ENOMEM, NULL);
 }
 
-static void on_old_removed(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_old_removed(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	struct err why = cr->error;
+	struct err why = peer_rq->error;
 
 	if (status < 0)
-		err_set(&cr->error, status,
+		err_set(&peer_rq->error, status,
 			"the new pin exists, but the old one could not be removed: %s",
 			why.code ? why.msg : strerror(-status));
-	rq->on_replaced(rq, cr, status);
+	rq->on_replaced(rq, peer_rq, status);
 }
 
 /* Go peers of a crdt cluster apply the removals of a block first, and the latest block first. Their
  * Kubo would read all of the new content, not only the differences, if the old pin were gone. So it
  * is removed only after the new pin has been announced. */
-static void on_new_pinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_new_pinned(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	struct cluster_request *removal;
 
 	if (status < 0) {
-		rq->on_replaced(rq, cr, status);
+		rq->on_replaced(rq, peer_rq, status);
 		return;
 	}
 	removal = cluster_change_new(1);
 	if (removal) {
-		cid_copy(&removal->items[0].pin.cid, &cr->items[0].pin.pin_update);
+		cid_copy(&removal->items[0].pin.cid, &peer_rq->items[0].pin.pin_update);
 		removal->items[0].unpin = removal->items[0].if_pinned = true;
 	}
 	http_ask(rq, removal, on_old_removed);
 }
 
-void http_ask_replacement(struct http_request *rq, struct cluster_request *cr,
-			  void (*done)(struct http_request *rq, struct cluster_request *cr,
+void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_rq,
+			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,
 				       int status))
 {
 	rq->on_replaced = done;
-	http_ask(rq, cr, on_new_pinned);
+	http_ask(rq, peer_rq, on_new_pinned);
 }
 
-void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int status)
+void http_reply_answer(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	http_reply_result(rq, status, &cr->answer, &cr->error);
+	http_reply_result(rq, status, &peer_rq->answer, &peer_rq->error);
 }
 
 /* Long requests in steps. Each turn of the loop runs one step of one request, and then serves the
@@ -140,14 +141,14 @@ void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int 
 
 static void turns_run(uv_idle_t *i)
 {
-	struct http_front *h = container_of(i, struct http_front, turns);
+	struct http_front *front = container_of(i, struct http_front, turns);
 	struct http_request *rq;
 
-	if (list_empty(&h->in_turn)) {
+	if (list_empty(&front->in_turn)) {
 		uv_idle_stop(i);
 		return;
 	}
-	rq = container_of(h->in_turn.next, struct http_request, turn);
+	rq = container_of(front->in_turn.next, struct http_request, turn);
 	list_del(&rq->turn);
 	rq->on_turn(rq);
 }
@@ -160,13 +161,13 @@ void http_next_turn(struct http_request *rq, void (*fn)(struct http_request *rq)
 	uv_idle_start(&rq->front->turns, turns_run);
 }
 
-void http_turns_start(struct http_front *h)
+void http_turns_start(struct http_front *front)
 {
-	list_init(&h->in_turn);
-	uv_idle_init(&h->loop, &h->turns);
+	list_init(&front->in_turn);
+	uv_idle_init(&front->loop, &front->turns);
 }
 
-void http_turns_stop(struct http_front *h)
+void http_turns_stop(struct http_front *front)
 {
-	uv_close((uv_handle_t *)&h->turns, NULL);
+	uv_close((uv_handle_t *)&front->turns, NULL);
 }

@@ -33,13 +33,13 @@ struct http_client {
 	int64_t until_ms; /* deadline of the current phase; 0: none */
 };
 
-static void expect_head(struct http_client *c, const struct http_config *cfg, bool first)
+static void expect_head(struct http_client *client, const struct http_config *cfg, bool first)
 {
 	const int64_t idle_ms = first ? 0 : cfg->idle_timeout_ms;
 	const int64_t head_ms =
 	    cfg->read_header_timeout_ms ? cfg->read_header_timeout_ms : cfg->read_timeout_ms;
 
-	c->until_ms = head_ms && (first || idle_ms) ? clock_mono_ms() + idle_ms + head_ms : 0;
+	client->until_ms = head_ms && (first || idle_ms) ? clock_mono_ms() + idle_ms + head_ms : 0;
 }
 
 /* A response may begin before the end of the body, so write_timeout limits both phases. */
@@ -55,26 +55,27 @@ int64_t http_client_deadline(const struct http_config *cfg, enum http_phase phas
 void http_on_connection(void *cls, struct MHD_Connection *connection, void **context,
 			enum MHD_ConnectionNotificationCode what)
 {
-	struct http_listener *l = cls;
-	struct http_client *c = *context;
+	struct http_listener *listener = cls;
+	struct http_client *client = *context;
 
 	if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
-		if (c) {
-			list_del(&c->link);
-			l->n_clients--;
+		if (client) {
+			list_del(&client->link);
+			listener->n_clients--;
 		}
-		free(c);
+		free(client);
 		*context = NULL;
 		return;
 	}
-	c = calloc(1, sizeof(*c));
-	if (!c)
+	client = calloc(1, sizeof(*client));
+	if (!client)
 		return;
-	c->fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-	expect_head(c, l->server->config, true);
-	list_add_tail(&l->clients, &c->link);
-	l->n_clients++;
-	*context = c;
+	client->fd =
+	    MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	expect_head(client, listener->server->config, true);
+	list_add_tail(&listener->clients, &client->link);
+	listener->n_clients++;
+	*context = client;
 }
 
 /* Applies idle_timeout, except to long bodies and in the proxy, since their source or Kubo may be
@@ -97,30 +98,30 @@ static void limit_idle(const struct http_request *rq, int fd, enum http_phase ph
 
 void http_client_enter_phase(struct http_request *rq, enum http_phase phase)
 {
-	struct http_client *c =
+	struct http_client *client =
 	    MHD_get_connection_info(rq->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
 		->socket_context;
 
-	if (!c)
+	if (!client)
 		return;
-	limit_idle(rq, c->fd, phase);
+	limit_idle(rq, client->fd, phase);
 	if (phase == HTTP_PHASE_HEAD) {
-		expect_head(c, rq->server->config, false);
+		expect_head(client, rq->server->config, false);
 		return;
 	}
 	if (phase == HTTP_PHASE_BODY)
-		c->head_ms = clock_mono_ms();
-	c->until_ms = http_client_deadline(rq->server->config, phase, c->head_ms);
+		client->head_ms = clock_mono_ms();
+	client->until_ms = http_client_deadline(rq->server->config, phase, client->head_ms);
 }
 
 /* libmicrohttpd does not watch suspended connections. As in the reference, a client that has shut
  * down its sending side counts as disconnected. */
-static void drop_disconnected(struct http_listener *l)
+static void drop_disconnected(struct http_listener *listener)
 {
-	list_each_entry (struct http_request, rq, &l->server->requests, link) {
+	list_each_entry (struct http_request, rq, &listener->server->requests, link) {
 		struct pollfd p = { .fd = http_socket(rq), .events = POLLRDHUP };
 
-		if (rq->listener != l || !rq->suspended || poll(&p, 1, 0) <= 0)
+		if (rq->listener != listener || !rq->suspended || poll(&p, 1, 0) <= 0)
 			continue;
 		rq->must_close = true;
 		http_stream_abort(rq, "the client has disconnected");
@@ -128,58 +129,59 @@ static void drop_disconnected(struct http_listener *l)
 }
 
 /* Shuts down expired connections, which makes libmicrohttpd close them. */
-static void on_check(uv_timer_t *t)
+static void on_check(uv_timer_t *timer)
 {
-	struct http_listener *l = container_of(t, struct http_listener, check);
+	struct http_listener *listener = container_of(timer, struct http_listener, check);
 	int64_t now = clock_mono_ms();
 
-	list_each_entry (const struct http_client, c, &l->clients, link)
+	list_each_entry (const struct http_client, c, &listener->clients, link)
 		if (c->until_ms && now >= c->until_ms)
 			shutdown(c->fd, SHUT_RDWR);
-	drop_disconnected(l);
+	drop_disconnected(listener);
 }
 
-void http_clients_start(struct http_listener *l)
+void http_clients_start(struct http_listener *listener)
 {
-	list_init(&l->clients);
-	uv_timer_init(&l->server->front->loop, &l->check);
-	uv_timer_start(&l->check, on_check, CHECK_MS, CHECK_MS);
+	list_init(&listener->clients);
+	uv_timer_init(&listener->server->front->loop, &listener->check);
+	uv_timer_start(&listener->check, on_check, CHECK_MS, CHECK_MS);
 }
 
 void http_client_address(const struct http_request *rq, char *out, size_t cap)
 {
 	const union MHD_ConnectionInfo *info =
 	    MHD_get_connection_info(rq->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-	const struct sockaddr *a = info ? info->client_addr : NULL;
+	const struct sockaddr *address = info ? info->client_addr : NULL;
 
-	if (!a || uv_ip_name(a, out, cap) < 0)
+	if (!address || uv_ip_name(address, out, cap) < 0)
 		snprintf(out, cap, "unix");
 }
 
 /* One line per request in the Common Log Format: in http_log_file, or in the log at level debug. */
 
-void http_access_log_open(struct http_server *s)
+void http_access_log_open(struct http_server *server)
 {
-	const char *name = s->config->log_file;
+	const char *name = server->config->log_file;
 	struct err e = { 0 };
 	char *path;
 
-	s->log = -1;
+	server->log = -1;
 	if (!name || !*name)
 		return;
-	path = name[0] == '/' ? strdup(name) : path_join(s->front->opt.folder, name);
+	path = name[0] == '/' ? strdup(name) : path_join(server->front->opt.folder, name);
 	if (path)
-		s->log = path_open_own(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600, &e);
-	if (s->log < 0)
-		log_warn("%s.http_log_file: %s", s->interface->section,
+		server->log =
+		    path_open_own(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600, &e);
+	if (server->log < 0)
+		log_warn("%s.http_log_file: %s", server->interface->section,
 			 e.code ? e.msg : strerror(ENOMEM));
 	free(path);
 }
 
 /* Replaces the characters that would end a field of the line. */
-static void access_log_quote(const char *s, char *out, size_t cap)
+static void access_log_quote(const char *text, char *out, size_t cap)
 {
-	quote_line(s, strlen(s), out, cap);
+	quote_line(text, strlen(text), out, cap);
 	for (; *out; out++)
 		if (*out == '"' || *out == ' ')
 			*out = '_';

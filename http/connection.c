@@ -12,32 +12,32 @@
 #include "types/cid_text.h"
 #include "types/pin.h"
 
-void *http_on_target(void *cls, const char *target, struct MHD_Connection *c)
+void *http_on_target(void *cls, const char *target, struct MHD_Connection *connection)
 {
-	struct http_listener *l = cls;
-	struct http_server *s = l->server;
+	struct http_listener *listener = cls;
+	struct http_server *server = listener->server;
 	struct http_request *rq = calloc(1, sizeof(*rq));
 
 	if (!rq)
 		return NULL;
-	rq->text = http_uri_clean(target, s->interface->otherwise);
+	rq->text = http_uri_clean(target, server->interface->otherwise);
 	if (!rq->text) {
 		free(rq);
 		return NULL;
 	}
-	rq->listener = l;
-	rq->server = s;
-	rq->front = s->front;
-	rq->cluster = s->front->opt.cluster;
-	rq->connection = c;
+	rq->listener = listener;
+	rq->server = server;
+	rq->front = server->front;
+	rq->cluster = server->front->opt.cluster;
+	rq->connection = connection;
 	rq->user = "";
 	rq->uid = CLUSTER_NO_UID;
 	list_init(&rq->turn);
-	list_add_tail(&s->requests, &rq->link);
+	list_add_tail(&server->requests, &rq->link);
 	return rq;
 }
 
-void http_on_completed(void *cls, struct MHD_Connection *c, void **con_cls,
+void http_on_completed(void *cls, struct MHD_Connection *connection, void **con_cls,
 		       enum MHD_RequestTerminationCode why)
 {
 	struct http_request *rq = *con_cls;
@@ -297,7 +297,7 @@ static bool has_body(struct http_request *rq)
 	       MHD_lookup_connection_value(rq->connection, MHD_HEADER_KIND, "Content-Length");
 }
 
-enum MHD_Result http_on_request(void *cls, struct MHD_Connection *c, const char *url,
+enum MHD_Result http_on_request(void *cls, struct MHD_Connection *connection, const char *url,
 				const char *method, const char *version, const char *data,
 				size_t *size, void **con_cls)
 {
@@ -408,11 +408,11 @@ const struct http_route *http_route_find(const struct http_route *routes, const 
 					 const char *vars[HTTP_VARS_MAX], bool *ret_other)
 {
 	*ret_other = false;
-	for (const struct http_route *r = routes; r->method; r++) {
-		if (!http_route_matches(r->pattern, path, storage, vars))
+	for (const struct http_route *route = routes; route->method; route++) {
+		if (!http_route_matches(route->pattern, path, storage, vars))
 			continue;
-		if (strcmp(r->method, method) == 0)
-			return r;
+		if (strcmp(route->method, method) == 0)
+			return route;
 		*ret_other = true;
 	}
 	return NULL;

@@ -27,13 +27,13 @@ static void early_free(uv_handle_t *t)
 	free(container_of((uv_timer_t *)(void *)t, struct linger_socket, timer));
 }
 
-static void early_close(uv_timer_t *t)
+static void early_close(uv_timer_t *timer)
 {
-	struct linger_socket *s = container_of(t, struct linger_socket, timer);
+	struct linger_socket *lingering = container_of(timer, struct linger_socket, timer);
 
-	close(s->fd);
-	s->front->lingering--;
-	uv_close((uv_handle_t *)t, early_free);
+	close(lingering->fd);
+	lingering->front->lingering--;
+	uv_close((uv_handle_t *)timer, early_free);
 }
 
 int http_socket(const struct http_request *rq)
@@ -46,20 +46,21 @@ int http_socket(const struct http_request *rq)
 
 void http_linger(struct http_request *rq)
 {
-	struct http_front *h = rq->front;
-	struct linger_socket *s = h->lingering < LINGERING_MAX ? calloc(1, sizeof(*s)) : NULL;
+	struct http_front *front = rq->front;
+	struct linger_socket *lingering =
+	    front->lingering < LINGERING_MAX ? calloc(1, sizeof(*lingering)) : NULL;
 
-	if (!s)
+	if (!lingering)
 		return;
-	s->front = h;
-	s->fd = dup(http_socket(rq));
-	if (s->fd < 0) {
-		free(s);
+	lingering->front = front;
+	lingering->fd = dup(http_socket(rq));
+	if (lingering->fd < 0) {
+		free(lingering);
 		return;
 	}
-	h->lingering++;
-	uv_timer_init(&h->loop, &s->timer);
-	uv_timer_start(&s->timer, early_close, LINGER_MS, 0);
+	front->lingering++;
+	uv_timer_init(&front->loop, &lingering->timer);
+	uv_timer_start(&lingering->timer, early_close, LINGER_MS, 0);
 }
 
 static bool is_secure(const struct http_request *rq)
@@ -69,11 +70,11 @@ static bool is_secure(const struct http_request *rq)
 	return key && *key;
 }
 
-static ssize_t send_secure(const struct http_request *rq, const void *p, size_t n)
+static ssize_t send_secure(const struct http_request *rq, const void *data, size_t n)
 {
 	const union MHD_ConnectionInfo *info =
 	    MHD_get_connection_info(rq->connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
-	ssize_t r = info && info->tls_session ? gnutls_record_send(info->tls_session, p, n)
+	ssize_t r = info && info->tls_session ? gnutls_record_send(info->tls_session, data, n)
 					      : GNUTLS_E_INVALID_SESSION;
 
 	if (r == GNUTLS_E_AGAIN || r == GNUTLS_E_INTERRUPTED)
@@ -81,13 +82,13 @@ static ssize_t send_secure(const struct http_request *rq, const void *p, size_t 
 	return r < 0 ? -EIO : r;
 }
 
-ssize_t http_send(const struct http_request *rq, const void *p, size_t n)
+ssize_t http_send(const struct http_request *rq, const void *data, size_t n)
 {
 	ssize_t r;
 
 	if (is_secure(rq))
-		return send_secure(rq, p, n);
-	r = send(http_socket(rq), p, n, MSG_NOSIGNAL | MSG_DONTWAIT);
+		return send_secure(rq, data, n);
+	r = send(http_socket(rq), data, n, MSG_NOSIGNAL | MSG_DONTWAIT);
 	return r < 0 ? -errno : r;
 }
 

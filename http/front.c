@@ -11,29 +11,30 @@
 
 /* ---- thread ---- */
 
-static void http_front_each_listener(struct http_front *h, void (*fn)(struct http_listener *l))
+static void http_front_each_listener(struct http_front *front,
+				     void (*fn)(struct http_listener *listener))
 {
-	for (size_t i = 0; i < h->n_servers; i++)
-		for (size_t k = 0; k < h->servers[i].n_listeners; k++)
-			fn(&h->servers[i].listeners[k]);
+	for (size_t i = 0; i < front->n_servers; i++)
+		for (size_t k = 0; k < front->servers[i].n_listeners; k++)
+			fn(&front->servers[i].listeners[k]);
 }
 
 static void http_front_run(void *arg)
 {
-	struct http_front *h = arg;
+	struct http_front *front = arg;
 
-	http_turns_start(h);
-	for (size_t i = 0; i < h->n_servers; i++)
-		if (h->servers[i].interface->start)
-			h->servers[i].interface->start(&h->servers[i]);
-	http_front_each_listener(h, http_listener_start);
-	uv_sem_post(&h->started);
-	uv_run(&h->loop, UV_RUN_DEFAULT);
+	http_turns_start(front);
+	for (size_t i = 0; i < front->n_servers; i++)
+		if (front->servers[i].interface->start)
+			front->servers[i].interface->start(&front->servers[i]);
+	http_front_each_listener(front, http_listener_start);
+	uv_sem_post(&front->started);
+	uv_run(&front->loop, UV_RUN_DEFAULT);
 }
 
-static void http_front_refuse_waiting(struct http_server *s)
+static void http_front_refuse_waiting(struct http_server *server)
 {
-	list_each_entry_safe (struct http_request, rq, &s->requests, link) {
+	list_each_entry_safe (struct http_request, rq, &server->requests, link) {
 		http_ask_forget(rq->asked);
 		rq->asked = NULL;
 		http_groups_detach(rq);
@@ -44,82 +45,82 @@ static void http_front_refuse_waiting(struct http_server *s)
 	}
 }
 
-static void http_front_on_stop(struct mbox_msg *m)
+static void http_front_on_stop(struct mbox_msg *msg)
 {
-	struct http_front *h = container_of(m, struct http_front, stop);
+	struct http_front *front = container_of(msg, struct http_front, stop);
 
-	h->stopping = true;
-	for (size_t i = 0; i < h->n_servers; i++)
-		http_front_refuse_waiting(&h->servers[i]);
-	http_lookups_stop(h);
+	front->stopping = true;
+	for (size_t i = 0; i < front->n_servers; i++)
+		http_front_refuse_waiting(&front->servers[i]);
+	http_lookups_stop(front);
 	for (unsigned i = 0; i < STOP_ROUNDS; i++)
-		http_front_each_listener(h, http_listener_run);
-	http_front_each_listener(h, http_listener_stop);
-	for (size_t i = 0; i < h->n_servers; i++)
-		if (h->servers[i].interface->stop)
-			h->servers[i].interface->stop(&h->servers[i]);
-	http_turns_stop(h);
-	mbox_close(&h->mbox);
+		http_front_each_listener(front, http_listener_run);
+	http_front_each_listener(front, http_listener_stop);
+	for (size_t i = 0; i < front->n_servers; i++)
+		if (front->servers[i].interface->stop)
+			front->servers[i].interface->stop(&front->servers[i]);
+	http_turns_stop(front);
+	mbox_close(&front->mbox);
 }
 
 /* ---- start and stop ---- */
 
-static int http_front_add_server(struct http_front *h, const struct http_interface *interface,
+static int http_front_add_server(struct http_front *front, const struct http_interface *interface,
 				 const struct http_config *config)
 {
-	struct http_server *s = &h->servers[h->n_servers];
+	struct http_server *server = &front->servers[front->n_servers];
 
 	if (!config || !config->enabled)
 		return 0;
-	*s = (struct http_server){ .front = h, .interface = interface, .config = config };
-	list_init(&s->requests);
-	http_access_log_open(s);
-	s->listeners = calloc(config->listen.n + 1, sizeof(*s->listeners));
-	if (!s->listeners)
+	*server = (struct http_server){ .front = front, .interface = interface, .config = config };
+	list_init(&server->requests);
+	http_access_log_open(server);
+	server->listeners = calloc(config->listen.n + 1, sizeof(*server->listeners));
+	if (!server->listeners)
 		return -ENOMEM;
-	s->n_listeners = config->listen.n;
-	for (size_t i = 0; i < s->n_listeners; i++) {
-		s->listeners[i].server = s;
-		s->listeners[i].address = &config->listen.v[i];
+	server->n_listeners = config->listen.n;
+	for (size_t i = 0; i < server->n_listeners; i++) {
+		server->listeners[i].server = server;
+		server->listeners[i].address = &config->listen.v[i];
 	}
-	h->n_servers++;
+	front->n_servers++;
 	return 0;
 }
 
 /* When this returns, clients can connect to all addresses that are not names. */
-static int http_front_start_thread(struct http_front *h)
+static int http_front_start_thread(struct http_front *front)
 {
-	int r = uv_loop_init(&h->loop);
+	int r = uv_loop_init(&front->loop);
 
 	if (r < 0)
 		return r;
-	r = mbox_init(&h->mbox, &h->loop);
-	h->stop.fn = http_front_on_stop;
+	r = mbox_init(&front->mbox, &front->loop);
+	front->stop.fn = http_front_on_stop;
 	if (r == 0)
-		r = uv_sem_init(&h->started, 0);
+		r = uv_sem_init(&front->started, 0);
 	if (r == 0) {
-		r = uv_thread_create(&h->thread, http_front_run, h);
+		r = uv_thread_create(&front->thread, http_front_run, front);
 		if (r == 0)
-			uv_sem_wait(&h->started);
-		uv_sem_destroy(&h->started);
+			uv_sem_wait(&front->started);
+		uv_sem_destroy(&front->started);
 	}
 	if (r < 0) {
-		mbox_close(&h->mbox);
-		uv_run(&h->loop, UV_RUN_DEFAULT);
-		uv_loop_close(&h->loop);
+		mbox_close(&front->mbox);
+		uv_run(&front->loop, UV_RUN_DEFAULT);
+		uv_loop_close(&front->loop);
 	}
 	return r;
 }
 
-static void http_front_clear(struct http_front *h)
+static void http_front_clear(struct http_front *front)
 {
-	for (size_t i = 0; i < h->n_servers; i++) {
-		if (h->servers[i].log >= 0)
-			close(h->servers[i].log);
-		free(h->servers[i].listeners);
+	for (size_t i = 0; i < front->n_servers; i++) {
+		if (front->servers[i].log >= 0)
+			close(front->servers[i].log);
+		free(front->servers[i].listeners);
 	}
-	pthread_mutex_destroy(&h->lock);
-	free(h);
+	pthread_mutex_destroy(&front->lock);
+	free(front);
 }
 
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e)
@@ -162,37 +163,37 @@ fail:
 	return err_sys(e, r, "starting the HTTP interfaces");
 }
 
-void http_front_stop(struct http_front *h)
+void http_front_stop(struct http_front *front)
 {
-	mbox_post(&h->mbox, &h->stop);
-	uv_thread_join(&h->thread);
+	mbox_post(&front->mbox, &front->stop);
+	uv_thread_join(&front->thread);
 }
 
-void http_front_free(struct http_front *h)
+void http_front_free(struct http_front *front)
 {
-	if (!h)
+	if (!front)
 		return;
-	mbox_drain(&h->mbox); /* frees the results of requests that have ended */
-	uv_loop_close(&h->loop);
-	http_front_clear(h);
+	mbox_drain(&front->mbox); /* frees the results of requests that have ended */
+	uv_loop_close(&front->loop);
+	http_front_clear(front);
 }
 
 /* ---- problems ---- */
 
-int http_front_problems(struct http_front *h, struct buf *out)
+int http_front_problems(struct http_front *front, struct buf *out)
 {
 	int r = 0;
 
-	if (!h)
+	if (!front)
 		return 0;
-	pthread_mutex_lock(&h->lock);
-	for (size_t i = 0; i < h->n_servers; i++)
-		for (size_t k = 0; r == 0 && k < h->servers[i].n_listeners; k++) {
-			const char *problem = h->servers[i].listeners[k].problem;
+	pthread_mutex_lock(&front->lock);
+	for (size_t i = 0; i < front->n_servers; i++)
+		for (size_t k = 0; r == 0 && k < front->servers[i].n_listeners; k++) {
+			const char *problem = front->servers[i].listeners[k].problem;
 
 			if (problem[0])
 				r = buf_printf(out, "%s\n", problem);
 		}
-	pthread_mutex_unlock(&h->lock);
+	pthread_mutex_unlock(&front->lock);
 	return r;
 }

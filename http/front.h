@@ -46,12 +46,12 @@ int http_front_new(const struct http_front_options *opt, struct http_front **ret
 
 /* Replies to waiting requests with an error, and ends the thread. Call it after the peer has
  * drained its requests, and before the peer is freed. */
-void http_front_stop(struct http_front *h);
+void http_front_stop(struct http_front *front);
 
-/* Frees the stopped front end. Call it after the cluster has run its last callback. @h may be
+/* Frees the stopped front end. Call it after the cluster has run its last callback. @front may be
  * NULL. */
-void http_front_free(struct http_front *h);
+void http_front_free(struct http_front *front);
 
-/* Appends a line for each listen address that is unavailable or unsafe. Returns 0 or -errno. @h may
- * be NULL. Any thread may call it. */
-int http_front_problems(struct http_front *h, struct buf *out);
+/* Appends a line for each listen address that is unavailable or unsafe. Returns 0 or -errno. @front
+ * may be NULL. Any thread may call it. */
+int http_front_problems(struct http_front *front, struct buf *out);

@@ -22,41 +22,43 @@ struct http_groups {
 };
 
 /* The same groups as after a login. */
-static void groups_find(struct http_lookup *q)
+static void groups_find(struct http_lookup *lookup)
 {
-	struct http_groups *g = container_of(q, struct http_groups, lookup);
+	struct http_groups *groups = container_of(lookup, struct http_groups, lookup);
 	struct passwd entry, *found = NULL;
 	char text[PASSWD_BYTES];
 	int n = GROUPS_MAX;
 
-	if (getpwuid_r(g->uid, &entry, text, sizeof(text), &found) != 0 || !found)
+	if (getpwuid_r(groups->uid, &entry, text, sizeof(text), &found) != 0 || !found)
 		return;
-	g->n = getgrouplist(found->pw_name, found->pw_gid, g->v, &n) < 0 ? GROUPS_MAX : (size_t)n;
+	groups->n =
+	    getgrouplist(found->pw_name, found->pw_gid, groups->v, &n) < 0 ? GROUPS_MAX : (size_t)n;
 }
 
 /* Without a thread, the user has no groups. */
-static void groups_found(struct http_lookup *q)
+static void groups_found(struct http_lookup *lookup)
 {
-	struct http_groups *g = container_of(q, struct http_groups, lookup);
+	struct http_groups *groups = container_of(lookup, struct http_groups, lookup);
 
-	g->done = true;
-	if (g->rq)
-		http_resume(g->rq);
+	groups->done = true;
+	if (groups->rq)
+		http_resume(groups->rq);
 	else
-		free(g);
+		free(groups);
 }
 
 bool http_groups_ask(struct http_request *rq)
 {
-	struct http_groups *g = rq->groups || rq->front->stopping ? NULL : calloc(1, sizeof(*g));
+	struct http_groups *groups =
+	    rq->groups || rq->front->stopping ? NULL : calloc(1, sizeof(*groups));
 
-	if (!g)
+	if (!groups)
 		return false;
-	g->lookup = (struct http_lookup){ .find = groups_find, .found = groups_found };
-	g->rq = rq;
-	g->uid = rq->uid;
-	rq->groups = g;
-	http_lookup_start(rq->front, &g->lookup);
+	groups->lookup = (struct http_lookup){ .find = groups_find, .found = groups_found };
+	groups->rq = rq;
+	groups->uid = rq->uid;
+	rq->groups = groups;
+	http_lookup_start(rq->front, &groups->lookup);
 	http_pause(rq);
 	return true;
 }
@@ -69,11 +71,11 @@ size_t http_groups_of(const struct http_request *rq, const gid_t **ret)
 
 void http_groups_detach(struct http_request *rq)
 {
-	struct http_groups *g = rq->groups;
+	struct http_groups *groups = rq->groups;
 
 	rq->groups = NULL;
-	if (!g || g->done || http_lookup_cancel(&g->lookup))
-		free(g);
+	if (!groups || groups->done || http_lookup_cancel(&groups->lookup))
+		free(groups);
 	else
-		g->rq = NULL;
+		groups->rq = NULL;
 }

@@ -42,12 +42,12 @@ static enum http_auth check_basic(const struct http_config *cfg, const char *tex
 	pair[len] = '\0';
 	*password++ = '\0';
 	for (size_t i = 0; i < cfg->credentials.n; i++) {
-		const struct conf_pair *c = &cfg->credentials.v[i];
-		bool user = equals_secret(c->key, pair);
-		bool secret = equals_secret(c->value, password);
+		const struct conf_pair *credential = &cfg->credentials.v[i];
+		bool user = equals_secret(credential->key, pair);
+		bool secret = equals_secret(credential->value, password);
 
 		if (user && secret) {
-			*ret_user = c->key;
+			*ret_user = credential->key;
 			ret = HTTP_AUTH_OK;
 		}
 	}
@@ -75,11 +75,11 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
 
 /* ---- pages of other sites ---- */
 
-bool http_guard_lists(const struct http_names *list, const char *s, size_t n)
+bool http_guard_lists(const struct http_names *list, const char *text, size_t n)
 {
 	for (size_t i = 0; i < list->n; i++)
 		if (strcmp(list->v[i], "*") == 0 ||
-		    (strlen(list->v[i]) == n && strncasecmp(list->v[i], s, n) == 0))
+		    (strlen(list->v[i]) == n && strncasecmp(list->v[i], text, n) == 0))
 			return true;
 	return false;
 }
@@ -222,10 +222,10 @@ bool http_guard_headers(const struct http_config *cfg, const char *wanted)
 /* ---- access tokens ---- */
 
 /* Base64url (RFC 7515): with - and _ in place of + and /, and without padding. */
-static int token_encode(struct buf *out, const void *p, size_t n)
+static int token_encode(struct buf *out, const void *data, size_t n)
 {
 	size_t start = out->len;
-	int r = base64_encode(out, p, n);
+	int r = base64_encode(out, data, n);
 
 	if (r < 0)
 		return r;
@@ -240,13 +240,13 @@ static int token_encode(struct buf *out, const void *p, size_t n)
 }
 
 /* Returns the number of bytes, or a negative value. */
-static int token_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+static int token_decode(const char *encoded, size_t n, uint8_t *out, size_t cap)
 {
 	char text[HTTP_TOKEN_MAX + 1] = "u"; /* the multibase prefix of base64url */
 
 	if (n >= HTTP_TOKEN_MAX)
 		return -1;
-	memcpy(text + 1, s, n);
+	memcpy(text + 1, encoded, n);
 	return multibase_decode(text, n + 1, out, cap);
 }
 
@@ -272,10 +272,10 @@ int http_token_make(const char *user, const char *password, struct buf *out)
 	return r < 0 ? r : token_encode(out, mac, 32);
 }
 
-static json_t *token_json(const char *s, size_t n)
+static json_t *token_json(const char *encoded, size_t n)
 {
 	uint8_t text[HTTP_TOKEN_MAX];
-	int len = token_decode(s, n, text, sizeof(text));
+	int len = token_decode(encoded, n, text, sizeof(text));
 
 	return len > 0 ? json_loadb((const char *)text, (size_t)len, 0, NULL) : NULL;
 }
@@ -298,14 +298,14 @@ static unsigned token_bits(const json_t *header)
 /* Whether the time @key is absent, or has passed (@past) or not passed yet. */
 static bool token_time_fits(const json_t *claims, const char *key, bool past)
 {
-	const json_t *v = json_object_get(claims, key);
+	const json_t *value = json_object_get(claims, key);
 	double now = (double)clock_now_s();
 
-	if (!v || json_is_null(v))
+	if (!value || json_is_null(value))
 		return true;
-	if (!json_is_number(v))
+	if (!json_is_number(value))
 		return false;
-	return past ? json_number_value(v) <= now : json_number_value(v) > now;
+	return past ? json_number_value(value) <= now : json_number_value(value) > now;
 }
 
 /* Tokens are signed with the password: everybody could make those of an empty one. */

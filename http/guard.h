@@ -51,8 +51,8 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
  * wildcard "*". */
 bool http_guard_origin(const struct http_config *cfg, const char *origin);
 
-/* Returns whether @list contains "*" or the @n bytes at @s, ignoring case. */
-bool http_guard_lists(const struct http_names *list, const char *s, size_t n);
+/* Returns whether @list contains "*" or the @n bytes at @text, ignoring case. */
+bool http_guard_lists(const struct http_names *list, const char *text, size_t n);
 
 /* Returns whether the CORS settings allow all header names in the comma-separated list @wanted. */
 bool http_guard_headers(const struct http_config *cfg, const char *wanted);

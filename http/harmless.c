@@ -102,21 +102,21 @@ static bool has_name(const char *list, const char *name)
 	return true;
 }
 
-static bool is_number(const char *s)
+static bool is_number(const char *text)
 {
-	return isdigit((unsigned char)*s) && !s[strspn(s, "0123456789.")];
+	return isdigit((unsigned char)*text) && !text[strspn(text, "0123456789.")];
 }
 
-static bool is_reversed(const struct rule *rule, const struct http_query *q)
+static bool is_reversed(const struct rule *rule, const struct http_query *query)
 {
 	const char *wanted = rule->opposite.value;
-	const char *given = wanted ? http_query_get(q, rule->opposite.name) : NULL;
+	const char *given = wanted ? http_query_get(query, rule->opposite.name) : NULL;
 
 	return given && (strcasecmp(given, wanted) == 0 ||
 			 (spelled_bool(given) > 0 && spelled_bool(wanted) > 0));
 }
 
-static bool permits(const struct rule *rule, const struct http_query *q, const char *value)
+static bool permits(const struct rule *rule, const struct http_query *query, const char *value)
 {
 	switch (rule->values) {
 	case ANY:
@@ -129,7 +129,7 @@ static bool permits(const struct rule *rule, const struct http_query *q, const c
 		return !*value || strcasecmp(value, rule->text) == 0;
 	default:
 		return (*value ? spelled_bool(value) : 1) ==
-		       ((rule->values == ON) != is_reversed(rule, q));
+		       ((rule->values == ON) != is_reversed(rule, query));
 	}
 }
 
@@ -141,7 +141,7 @@ static bool describes_pin(const char *name)
 	return option && option->key != PIN_KEY_CID;
 }
 
-enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *q,
+enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *query,
 				     const struct http_param *param, struct http_param *ret_instead)
 {
 	if (is_number(param->name) && !*param->value) /* a cache buster without a name */
@@ -151,7 +151,7 @@ enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_quer
 	for (const struct rule *rule = rules; rule < rules + ARRAY_LEN(rules); rule++) {
 		if (!(rule->kinds & kind) || !has_name(rule->names, param->name))
 			continue;
-		if (permits(rule, q, param->value))
+		if (permits(rule, query, param->value))
 			return HARMLESS_YES;
 		if (rule->values == EMPTY || rule->values == NUMBER)
 			return HARMLESS_NOT_NAME;

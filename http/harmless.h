@@ -25,9 +25,9 @@ enum harmless_verdict {
 	HARMLESS_NOT_VALUE, /* the parameter could be ignored only with a different value */
 };
 
-/* Decides whether a route of @kind may ignore @param. @q has all parameters of the request. For
+/* Decides whether a route of @kind may ignore @param. @query has all parameters of the request. For
  * HARMLESS_NOT_VALUE, *ret_instead is set to an equivalent to suggest, such as mode=direct for
  * recursive=false; its name is NULL if there is none. @ret_instead may be NULL. */
-enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *q,
+enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *query,
 				     const struct http_param *param,
 				     struct http_param *ret_instead);

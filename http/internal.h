@@ -40,9 +40,9 @@ struct http_interface {
 	 * fallback, paths keep their trailing slash. */
 	const struct http_route *otherwise;
 	/* Optional hook that runs on the HTTP thread before the server listens. */
-	void (*start)(struct http_server *s);
+	void (*start)(struct http_server *server);
 	/* Optional hook that runs at shutdown, after all requests have ended. */
-	void (*stop)(struct http_server *s);
+	void (*stop)(struct http_server *server);
 };
 
 extern const struct http_interface http_metrics, http_pinsvc, http_proxy, http_rest;
@@ -103,32 +103,33 @@ struct http_front {
 /* Returns the maximum size in bytes of a request line with its headers. */
 size_t http_head_max(const struct http_config *cfg);
 
-/* Starts listening on the address. After a failure, sets @l->problem and retries periodically. */
-void http_listener_start(struct http_listener *l);
+/* Starts listening on the address. After a failure, sets @listener->problem and retries
+ * periodically. */
+void http_listener_start(struct http_listener *listener);
 
 /* Lets libmicrohttpd process the pending events of the listener's connections. */
-void http_listener_run(struct http_listener *l);
+void http_listener_run(struct http_listener *listener);
 
 /* Schedules http_listener_run on the loop. A resumed connection needs this to make progress. */
-void http_listener_wake(struct http_listener *l);
+void http_listener_wake(struct http_listener *listener);
 
 /* Closes the listener's socket, connections and timers. */
-void http_listener_stop(struct http_listener *l);
+void http_listener_stop(struct http_listener *listener);
 
 /* ---- connection.c: callbacks of libmicrohttpd, whose @cls is the listener ---- */
 
 /* Advances a request when its head, a piece of its body, or its end has arrived: checks access,
  * calls the route, and queues the reply. Returns MHD_NO to close the connection. */
-enum MHD_Result http_on_request(void *cls, struct MHD_Connection *c, const char *url,
+enum MHD_Result http_on_request(void *cls, struct MHD_Connection *connection, const char *url,
 				const char *method, const char *version, const char *data,
 				size_t *size, void **con_cls);
 
 /* Creates the struct http_request when a request line has arrived. Returns it, or NULL if out of
  * memory. */
-void *http_on_target(void *cls, const char *target, struct MHD_Connection *c);
+void *http_on_target(void *cls, const char *target, struct MHD_Connection *connection);
 
 /* Logs and frees a request that has finished or was aborted, and cancels its pending callbacks. */
-void http_on_completed(void *cls, struct MHD_Connection *c, void **con_cls,
+void http_on_completed(void *cls, struct MHD_Connection *connection, void **con_cls,
 		       enum MHD_RequestTerminationCode why);
 
 /* ---- reply.c ---- */
@@ -149,7 +150,7 @@ enum http_phase {
 };
 
 /* Starts the timer that closes the listener's timed-out and disconnected connections. */
-void http_clients_start(struct http_listener *l);
+void http_clients_start(struct http_listener *listener);
 
 /* Adds a connection to the listener @cls, or removes it. libmicrohttpd calls it when a connection
  * opens or closes. */
@@ -184,13 +185,13 @@ int http_socket(const struct http_request *rq);
 
 /* Writes directly to the connection, bypassing libmicrohttpd. Returns the number of bytes sent,
  * -EAGAIN if the socket is not writable, or another -errno. */
-ssize_t http_send(const struct http_request *rq, const void *p, size_t n);
+ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
 
 /* ---- permit.c ---- */
 
 /* Returns whether the server authorises clients by the rights of their Unix user. A server that has
  * passwords, or is public, does not. */
-bool http_uses_rights(const struct http_server *s);
+bool http_uses_rights(const struct http_server *server);
 
 /* Determines the client's Unix user and groups, for http_permit and http_may. Returns true when
  * done, or false if it has suspended the request to look up the groups. */
@@ -203,9 +204,9 @@ bool http_identify(struct http_request *rq);
  * owns until it calls @found. */
 struct http_lookup {
 	/* Does the lookup on the helper thread. It is skipped if no thread can be created. */
-	void (*find)(struct http_lookup *q);
+	void (*find)(struct http_lookup *lookup);
 	/* Reports completion on the HTTP thread. It is not called after http_lookups_stop. */
-	void (*found)(struct http_lookup *q);
+	void (*found)(struct http_lookup *lookup);
 
 	/* private */
 	struct http_front *front; /* NULL once the front end has stopped */
@@ -214,16 +215,16 @@ struct http_lookup {
 	bool runs;
 };
 
-/* Queues the lookup @q, whose callbacks the caller has set. */
-void http_lookup_start(struct http_front *h, struct http_lookup *q);
+/* Queues @lookup, whose callbacks the caller has set. */
+void http_lookup_start(struct http_front *front, struct http_lookup *lookup);
 
 /* Tries to cancel a lookup whose @found has not been called yet. Returns true if it had not
- * started; the caller then owns @q again. Returns false if it keeps running. */
-bool http_lookup_cancel(struct http_lookup *q);
+ * started; the caller then owns @lookup again. Returns false if it keeps running. */
+bool http_lookup_cancel(struct http_lookup *lookup);
 
 /* Frees the queued lookups, and abandons the running ones, which free themselves when they
  * finish. */
-void http_lookups_stop(struct http_front *h);
+void http_lookups_stop(struct http_front *front);
 
 /* ---- groups.c ---- */
 
@@ -241,15 +242,15 @@ void http_groups_detach(struct http_request *rq);
 /* ---- scheduling (ask.c) ---- */
 
 /* Initialises the queue and the idle handle that http_next_turn uses. */
-void http_turns_start(struct http_front *h);
+void http_turns_start(struct http_front *front);
 
 /* Closes the idle handle that http_next_turn uses. */
-void http_turns_stop(struct http_front *h);
+void http_turns_stop(struct http_front *front);
 
 /* ---- the access log (clients.c) ---- */
 
 /* Opens the server's access log, if one is configured. A failure causes only a warning. */
-void http_access_log_open(struct http_server *s);
+void http_access_log_open(struct http_server *server);
 
 /* Writes a line in the Common Log Format about a finished request, to the access log or else to the
  * debug log. */
@@ -268,9 +269,9 @@ bool http_cors_preflight(struct http_request *rq);
 /* Ends the streamed reply with the error message @why. */
 void http_stream_abort(struct http_request *rq, const char *why);
 
-/* Frees the state of a live reply, one that began while the request body was still arriving. @l may
- * be NULL. */
-void http_live_free(struct http_live *l);
+/* Frees the state of a live reply, one that began while the request body was still arriving. @live
+ * may be NULL. */
+void http_live_free(struct http_live *live);
 
 /* Starts a reply with the raw bytes that @next produces, even if the request body is still
  * arriving. Sends rq->headers first and rq->trailer last. @length is the size of the reply's body,
@@ -283,15 +284,16 @@ void http_refuse_rest(struct http_request *rq, unsigned status, const char *type
 
 /* ---- cluster requests (ask.c) ---- */
 
-/* Posts @cr to the cluster without tying it to one HTTP request. Calls @done with @arg, which must
- * not be NULL, on the HTTP thread, and then frees @cr. Returns a handle that is valid until then.
- * If out of memory, frees @cr and returns NULL. */
-struct http_asked *http_ask_for(struct http_front *front, struct cluster_request *cr,
-				void (*done)(void *arg, struct cluster_request *cr, int status),
-				void *arg);
+/* Posts @peer_rq to the cluster without tying it to one HTTP request. Calls @done with @arg, which
+ * must not be NULL, on the HTTP thread, and then frees @peer_rq. Returns a handle that is valid
+ * until then. If out of memory, frees @peer_rq and returns NULL. */
+struct http_asked *
+http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
+	     void (*done)(void *arg, struct cluster_request *peer_rq, int status), void *arg);
 
-/* Cancels the callback of http_ask_for; the cluster request itself continues. @a may be NULL. */
-void http_ask_forget(struct http_asked *a);
+/* Cancels the callback of http_ask_for; the cluster request itself continues. @asked may be NULL.
+ */
+void http_ask_forget(struct http_asked *asked);
 
 /* ---- parameters.c ---- */
 
@@ -303,9 +305,9 @@ bool http_check_parameters(struct http_request *rq);
  * false after replying with an error if they are invalid or contradict those in the URL. */
 bool http_read_body(struct http_request *rq);
 
-/* Converts the request body of @n bytes at @p to query syntax, and appends "&NAME=VALUE...".
+/* Converts the request body of @n bytes at @body to query syntax, and appends "&NAME=VALUE...".
  * Returns 0, -EINVAL if the body is neither a JSON object nor a form, or another -errno. */
-int http_write_parameters(struct buf *out, const char *p, size_t n);
+int http_write_parameters(struct buf *out, const char *body, size_t n);
 
 /* ---- routing ---- */
 

@@ -35,17 +35,18 @@
 
 /* ---- sockets ---- */
 
-static int listener_bind(const struct sockaddr *a, socklen_t len)
+static int listener_bind(const struct sockaddr *address, socklen_t len)
 {
-	int fd = socket(a->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), one = 1, r;
+	int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), one = 1,
+	    r;
 
 	if (fd < 0)
 		return -errno;
-	if (a->sa_family != AF_UNIX)
+	if (address->sa_family != AF_UNIX)
 		setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
-	if (a->sa_family == AF_INET6)
+	if (address->sa_family == AF_INET6)
 		setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one));
-	if (bind(fd, a, len) == 0 && listen(fd, BACKLOG) == 0)
+	if (bind(fd, address, len) == 0 && listen(fd, BACKLOG) == 0)
 		return fd;
 	r = -errno;
 	close(fd);
@@ -53,7 +54,7 @@ static int listener_bind(const struct sockaddr *a, socklen_t len)
 }
 
 /* Whether the path is a socket that refuses connections, because its process was killed. */
-static bool is_stale_socket(const struct sockaddr_un *a)
+static bool is_stale_socket(const struct sockaddr_un *address)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	struct stat st;
@@ -61,24 +62,25 @@ static bool is_stale_socket(const struct sockaddr_un *a)
 
 	if (fd < 0)
 		return false;
-	refused = connect(fd, (const struct sockaddr *)a, sizeof(*a)) < 0 && errno == ECONNREFUSED;
+	refused = connect(fd, (const struct sockaddr *)address, sizeof(*address)) < 0 &&
+		  errno == ECONNREFUSED;
 	close(fd);
-	return refused && lstat(a->sun_path, &st) == 0 && S_ISSOCK(st.st_mode);
+	return refused && lstat(address->sun_path, &st) == 0 && S_ISSOCK(st.st_mode);
 }
 
-static int open_unix(struct http_listener *l, const char *path)
+static int open_unix(struct http_listener *listener, const char *path)
 {
-	struct sockaddr_un a = { .sun_family = AF_UNIX };
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int fd;
 
-	if (strlen(path) >= sizeof(a.sun_path))
+	if (strlen(path) >= sizeof(address.sun_path))
 		return -ENAMETOOLONG;
-	memcpy(a.sun_path, path, strlen(path) + 1);
-	fd = listener_bind((const struct sockaddr *)&a, sizeof(a));
-	if (fd == -EADDRINUSE && is_stale_socket(&a) && unlink(path) == 0)
-		fd = listener_bind((const struct sockaddr *)&a, sizeof(a));
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	fd = listener_bind((const struct sockaddr *)&address, sizeof(address));
+	if (fd == -EADDRINUSE && is_stale_socket(&address) && unlink(path) == 0)
+		fd = listener_bind((const struct sockaddr *)&address, sizeof(address));
 	if (fd >= 0)
-		memcpy(l->socket, path, strlen(path) + 1);
+		memcpy(listener->socket, path, strlen(path) + 1);
 	return fd;
 }
 
@@ -121,28 +123,28 @@ __attribute__((format(printf, 2, 0))) static void listener_log(void *arg, const 
 	log_dbg("libmicrohttpd: %s", text);
 }
 
-static void on_timeout(uv_timer_t *t)
+static void on_timeout(uv_timer_t *timer)
 {
-	http_listener_run(container_of(t, struct http_listener, timer));
+	http_listener_run(container_of(timer, struct http_listener, timer));
 }
 
-void http_listener_run(struct http_listener *l)
+void http_listener_run(struct http_listener *listener)
 {
 	MHD_UNSIGNED_LONG_LONG ms;
 
-	if (!l->daemon)
+	if (!listener->daemon)
 		return;
-	MHD_run(l->daemon);
-	if (MHD_get_timeout(l->daemon, &ms) == MHD_YES)
-		uv_timer_start(&l->timer, on_timeout, ms, 0);
+	MHD_run(listener->daemon);
+	if (MHD_get_timeout(listener->daemon, &ms) == MHD_YES)
+		uv_timer_start(&listener->timer, on_timeout, ms, 0);
 	else
-		uv_timer_stop(&l->timer);
+		uv_timer_stop(&listener->timer);
 }
 
 /* Needed after a connection was resumed, because the daemon does not wake the loop then. */
-void http_listener_wake(struct http_listener *l)
+void http_listener_wake(struct http_listener *listener)
 {
-	uv_timer_start(&l->timer, on_timeout, 0, 0);
+	uv_timer_start(&listener->timer, on_timeout, 0, 0);
 }
 
 static void on_ready(uv_poll_t *p, int status, int events)
@@ -150,10 +152,10 @@ static void on_ready(uv_poll_t *p, int status, int events)
 	http_listener_run(container_of(p, struct http_listener, poll));
 }
 
-static int listener_read(const struct http_listener *l, const char *name, struct buf *out,
+static int listener_read(const struct http_listener *listener, const char *name, struct buf *out,
 			 struct err *e)
 {
-	const char *folder = l->server->front->opt.folder;
+	const char *folder = listener->server->front->opt.folder;
 	char *path = name[0] == '/' ? strdup(name) : path_join(folder, name);
 	int r = path ? path_read(path, PEM_BYTES_MAX, out, e) : -ENOMEM;
 
@@ -161,7 +163,7 @@ static int listener_read(const struct http_listener *l, const char *name, struct
 	return r < 0 ? r : buf_terminate(out);
 }
 
-static struct MHD_Daemon *listener_serve(struct http_listener *l, int fd, char *key,
+static struct MHD_Daemon *listener_serve(struct http_listener *listener, int fd, char *key,
 					 char *certificate)
 {
 	char priorities[] = "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1";
@@ -173,42 +175,43 @@ static struct MHD_Daemon *listener_serve(struct http_listener *l, int fd, char *
 	};
 	const unsigned flags =
 	    MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG | (key ? MHD_USE_TLS : 0);
-	const int64_t idle_s = (l->server->config->idle_timeout_ms + 999) / 1000;
+	const int64_t idle_s = (listener->server->config->idle_timeout_ms + 999) / 1000;
 	const unsigned connections = connections_max();
 
 	return MHD_start_daemon(
-	    flags, 0, NULL, NULL, http_on_request, l, MHD_OPTION_EXTERNAL_LOGGER, listener_log,
-	    NULL, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_URI_LOG_CALLBACK, http_on_target, l,
-	    MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, l, MHD_OPTION_NOTIFY_CONNECTION,
-	    http_on_connection, l, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-	    pool_bytes(l->server->config), MHD_OPTION_CONNECTION_LIMIT, connections,
-	    MHD_OPTION_PER_IP_CONNECTION_LIMIT, connections / 2 + 1, MHD_OPTION_CONNECTION_TIMEOUT,
-	    (unsigned)idle_s, MHD_OPTION_ARRAY, key ? tls : tls + 3, MHD_OPTION_END);
+	    flags, 0, NULL, NULL, http_on_request, listener, MHD_OPTION_EXTERNAL_LOGGER,
+	    listener_log, NULL, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_URI_LOG_CALLBACK,
+	    http_on_target, listener, MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, listener,
+	    MHD_OPTION_NOTIFY_CONNECTION, http_on_connection, listener,
+	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, pool_bytes(listener->server->config),
+	    MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+	    connections / 2 + 1, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)idle_s, MHD_OPTION_ARRAY,
+	    key ? tls : tls + 3, MHD_OPTION_END);
 }
 
 /* Takes ownership of @fd, also on failure. */
-static struct MHD_Daemon *listener_begin(struct http_listener *l, int fd, struct err *e)
+static struct MHD_Daemon *listener_begin(struct http_listener *listener, int fd, struct err *e)
 {
-	const struct http_config *cfg = l->server->config;
+	const struct http_config *cfg = listener->server->config;
 	const char *key_file = cfg->ssl_key_file ? cfg->ssl_key_file : "",
 		   *certificate_file = cfg->ssl_cert_file ? cfg->ssl_cert_file : "";
 	struct buf key = BUF_INIT(0), certificate = BUF_INIT(0);
 	bool secure = *key_file || *certificate_file;
-	struct MHD_Daemon *d = NULL;
+	struct MHD_Daemon *mhd = NULL;
 	int r = 0;
 
 	if (!*key_file != !*certificate_file)
 		r = err_set(e, -EINVAL, "%s is not set, which TLS requires",
 			    *key_file ? "ssl_cert_file" : "ssl_key_file");
 	if (r == 0 && secure)
-		r = listener_read(l, key_file, &key, e);
+		r = listener_read(listener, key_file, &key, e);
 	if (r == 0 && secure)
-		r = listener_read(l, certificate_file, &certificate, e);
+		r = listener_read(listener, certificate_file, &certificate, e);
 	if (r == 0)
-		d = listener_serve(l, fd, (char *)key.data, (char *)certificate.data);
-	if (!d && (r < 0 || !secure))
+		mhd = listener_serve(listener, fd, (char *)key.data, (char *)certificate.data);
+	if (!mhd && (r < 0 || !secure))
 		close(fd); /* if TLS failed, libmicrohttpd has closed it */
-	if (!d && e->code == 0)
+	if (!mhd && e->code == 0)
 		err_set(
 		    e, -EIO, "%s",
 		    secure
@@ -218,31 +221,31 @@ static struct MHD_Daemon *listener_begin(struct http_listener *l, int fd, struct
 		explicit_bzero(key.data, key.len);
 	buf_deinit(&key);
 	buf_deinit(&certificate);
-	return d;
+	return mhd;
 }
 
 /* ---- start and stop ---- */
 
 static bool is_reachable(int fd)
 {
-	struct sockaddr_storage a = { 0 };
-	socklen_t len = sizeof(a);
+	struct sockaddr_storage address = { 0 };
+	socklen_t len = sizeof(address);
 	char ip[INET6_ADDRSTRLEN];
 
-	return getsockname(fd, (struct sockaddr *)&a, &len) == 0 &&
-	       uv_ip_name((struct sockaddr *)&a, ip, sizeof(ip)) == 0 &&
+	return getsockname(fd, (struct sockaddr *)&address, &len) == 0 &&
+	       uv_ip_name((struct sockaddr *)&address, ip, sizeof(ip)) == 0 &&
 	       strncmp(ip, "127.", 4) != 0 && strcmp(ip, "::1") != 0;
 }
 
 /* What is unsafe if other hosts can reach the address, and what to do; NULL: nothing. */
-static const char *find_risk(const struct http_listener *l)
+static const char *find_risk(const struct http_listener *listener)
 {
-	const struct http_config *cfg = l->server->config;
+	const struct http_config *cfg = listener->server->config;
 
-	if (l->server->interface->is_public ||
-	    http_uses_rights(l->server)) /* refuses other hosts */
+	/* A server that uses rights refuses clients on other hosts. */
+	if (listener->server->interface->is_public || http_uses_rights(listener->server))
 		return NULL;
-	if (l->server->interface->is_proxy)
+	if (listener->server->interface->is_proxy)
 		return "asks for no password: listen on 127.0.0.1";
 	if (cfg->credentials.n == 0)
 		return "asks for no password: set basic_auth_credentials, or listen on 127.0.0.1";
@@ -252,57 +255,57 @@ static const char *find_risk(const struct http_listener *l)
 	return NULL;
 }
 
-static void listener_report(struct http_listener *l, const struct err *e)
+static void listener_report(struct http_listener *listener, const struct err *e)
 {
-	struct http_front *h = l->server->front;
-	bool is_new = !l->problem[0];
+	struct http_front *front = listener->server->front;
+	bool is_new = !listener->problem[0];
 
-	pthread_mutex_lock(&h->lock);
-	snprintf(l->problem, sizeof(l->problem),
+	pthread_mutex_lock(&front->lock);
+	snprintf(listener->problem, sizeof(listener->problem),
 		 "%s cannot listen on %s: %.100s; retrying every %d seconds",
-		 l->server->interface->section, l->text, e->msg, RETRY_MS / 1000);
-	pthread_mutex_unlock(&h->lock);
+		 listener->server->interface->section, listener->text, e->msg, RETRY_MS / 1000);
+	pthread_mutex_unlock(&front->lock);
 	if (is_new)
-		log_warn("%s", l->problem);
+		log_warn("%s", listener->problem);
 }
 
-static void listener_try(uv_timer_t *t);
+static void listener_try(uv_timer_t *timer);
 
 /* @fd: its socket, or why there is none. */
-static void listener_listen(struct http_listener *l, int fd, struct err *e)
+static void listener_listen(struct http_listener *listener, int fd, struct err *e)
 {
 	const char *risk;
 
 	if (fd >= 0)
-		l->daemon = listener_begin(l, fd, e);
+		listener->daemon = listener_begin(listener, fd, e);
 	else if (e->code == 0)
 		err_set(e, fd, "%s", strerror(-fd));
-	if (!l->daemon) {
-		listener_report(l, e);
-		uv_timer_start(&l->timer, listener_try, RETRY_MS, 0);
+	if (!listener->daemon) {
+		listener_report(listener, e);
+		uv_timer_start(&listener->timer, listener_try, RETRY_MS, 0);
 		return;
 	}
-	risk = is_reachable(fd) ? find_risk(l) : NULL;
-	pthread_mutex_lock(&l->server->front->lock);
-	l->problem[0] = '\0';
+	risk = is_reachable(fd) ? find_risk(listener) : NULL;
+	pthread_mutex_lock(&listener->server->front->lock);
+	listener->problem[0] = '\0';
 	if (risk)
-		snprintf(l->problem, sizeof(l->problem),
+		snprintf(listener->problem, sizeof(listener->problem),
 			 "%s listens on %s, which other machines can reach, and %s",
-			 l->server->interface->section, l->text, risk);
-	else if (http_uses_rights(l->server) && !l->server->interface->is_for_kubo &&
+			 listener->server->interface->section, listener->text, risk);
+	else if (http_uses_rights(listener->server) && !listener->server->interface->is_for_kubo &&
 		 !socket_users_are_known(fd))
-		snprintf(l->problem, sizeof(l->problem),
+		snprintf(listener->problem, sizeof(listener->problem),
 			 "%s refuses clients without a password, because the kernel does not tell "
 			 "who they are: load its module tcp_diag, or set basic_auth_credentials",
-			 l->server->interface->section);
-	pthread_mutex_unlock(&l->server->front->lock);
-	if (l->problem[0])
-		log_warn("%s", l->problem);
-	log_info("%s listens on %s", l->server->interface->section, l->text);
-	uv_poll_init(&l->server->front->loop, &l->poll,
-		     MHD_get_daemon_info(l->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
-	uv_poll_start(&l->poll, UV_READABLE, on_ready);
-	http_listener_run(l);
+			 listener->server->interface->section);
+	pthread_mutex_unlock(&listener->server->front->lock);
+	if (listener->problem[0])
+		log_warn("%s", listener->problem);
+	log_info("%s listens on %s", listener->server->interface->section, listener->text);
+	uv_poll_init(&listener->server->front->loop, &listener->poll,
+		     MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
+	uv_poll_start(&listener->poll, UV_READABLE, on_ready);
+	http_listener_run(listener);
 }
 
 struct listener_host {
@@ -315,90 +318,93 @@ struct listener_host {
 	socklen_t len;
 };
 
-static void host_find(struct http_lookup *q)
+static void host_find(struct http_lookup *lookup)
 {
-	struct listener_host *x = container_of(q, struct listener_host, lookup);
-	const bool six = x->kind == MULTIADDR_IP6 || x->kind == MULTIADDR_DNS6;
+	struct listener_host *host = container_of(lookup, struct listener_host, lookup);
+	const bool six = host->kind == MULTIADDR_IP6 || host->kind == MULTIADDR_DNS6;
 	struct addrinfo hints = { .ai_family = six ? AF_INET6 : AF_INET,
 				  .ai_socktype = SOCK_STREAM,
 				  .ai_flags = AI_PASSIVE },
 			*found;
 
-	x->status = getaddrinfo(x->name, x->service, &hints, &found);
-	if (x->status != 0 && x->kind == MULTIADDR_DNS) {
+	host->status = getaddrinfo(host->name, host->service, &hints, &found);
+	if (host->status != 0 && host->kind == MULTIADDR_DNS) {
 		hints.ai_family = AF_INET6; /* IPv4 is preferred, as in the reference */
-		x->status = getaddrinfo(x->name, x->service, &hints, &found);
+		host->status = getaddrinfo(host->name, host->service, &hints, &found);
 	}
-	if (x->status != 0)
+	if (host->status != 0)
 		return;
-	x->len = found->ai_addrlen;
-	memcpy(&x->address, found->ai_addr, x->len);
+	host->len = found->ai_addrlen;
+	memcpy(&host->address, found->ai_addr, host->len);
 	freeaddrinfo(found);
 }
 
-static void host_found(struct http_lookup *q)
+static void host_found(struct http_lookup *lookup)
 {
-	struct listener_host *x = container_of(q, struct listener_host, lookup);
+	struct listener_host *host = container_of(lookup, struct listener_host, lookup);
 	struct err e = { 0 };
-	int fd = x->status == 0 ? listener_bind((const struct sockaddr *)&x->address, x->len)
-				: err_set(&e, -EADDRNOTAVAIL, "%s", gai_strerror(x->status));
+	int fd = host->status == 0
+		     ? listener_bind((const struct sockaddr *)&host->address, host->len)
+		     : err_set(&e, -EADDRNOTAVAIL, "%s", gai_strerror(host->status));
 
-	listener_listen(x->listener, fd, &e);
-	free(x);
+	listener_listen(host->listener, fd, &e);
+	free(host);
 }
 
-static void listener_try(uv_timer_t *t)
+static void listener_try(uv_timer_t *timer)
 {
-	struct http_listener *l = container_of(t, struct http_listener, timer);
-	const bool is_unix = strncmp(l->text, UNIX_PREFIX "/", strlen(UNIX_PREFIX) + 1) == 0;
-	struct listener_host *x = is_unix ? NULL : calloc(1, sizeof(*x));
+	struct http_listener *listener = container_of(timer, struct http_listener, timer);
+	const bool is_unix = strncmp(listener->text, UNIX_PREFIX "/", strlen(UNIX_PREFIX) + 1) == 0;
+	struct listener_host *host = is_unix ? NULL : calloc(1, sizeof(*host));
 	struct err e = { 0 };
 	uint16_t port;
 	int fd;
 
 	if (is_unix)
-		fd = open_unix(l, l->text + strlen(UNIX_PREFIX));
+		fd = open_unix(listener, listener->text + strlen(UNIX_PREFIX));
 	else
-		fd = x ? multiaddr_tcp(l->address, x->name, sizeof(x->name), &port, &e) : -ENOMEM;
+		fd = host ? multiaddr_tcp(listener->address, host->name, sizeof(host->name), &port,
+					  &e)
+			  : -ENOMEM;
 	if (is_unix || fd < 0) {
-		free(x);
-		listener_listen(l, fd, &e);
+		free(host);
+		listener_listen(listener, fd, &e);
 		return;
 	}
-	x->lookup = (struct http_lookup){ .find = host_find, .found = host_found };
-	x->listener = l;
-	x->kind = multiaddr_first(l->address);
-	x->status = EAI_AGAIN;
-	snprintf(x->service, sizeof(x->service), "%u", port);
-	if (x->kind == MULTIADDR_IP4 || x->kind == MULTIADDR_IP6) {
-		host_find(&x->lookup);
-		host_found(&x->lookup);
+	host->lookup = (struct http_lookup){ .find = host_find, .found = host_found };
+	host->listener = listener;
+	host->kind = multiaddr_first(listener->address);
+	host->status = EAI_AGAIN;
+	snprintf(host->service, sizeof(host->service), "%u", port);
+	if (host->kind == MULTIADDR_IP4 || host->kind == MULTIADDR_IP6) {
+		host_find(&host->lookup);
+		host_found(&host->lookup);
 	} else {
-		http_lookup_start(l->server->front, &x->lookup);
+		http_lookup_start(listener->server->front, &host->lookup);
 	}
 }
 
-void http_listener_start(struct http_listener *l)
+void http_listener_start(struct http_listener *listener)
 {
-	struct buf text = BUF_INIT(sizeof(l->text) - 1);
+	struct buf text = BUF_INIT(sizeof(listener->text) - 1);
 
-	if (multiaddr_format(l->address, &text) == 0)
-		memcpy(l->text, text.data, text.len);
+	if (multiaddr_format(listener->address, &text) == 0)
+		memcpy(listener->text, text.data, text.len);
 	buf_deinit(&text);
-	uv_timer_init(&l->server->front->loop, &l->timer);
-	http_clients_start(l);
-	listener_try(&l->timer);
+	uv_timer_init(&listener->server->front->loop, &listener->timer);
+	http_clients_start(listener);
+	listener_try(&listener->timer);
 }
 
-void http_listener_stop(struct http_listener *l)
+void http_listener_stop(struct http_listener *listener)
 {
-	uv_close((uv_handle_t *)&l->timer, NULL);
-	uv_close((uv_handle_t *)&l->check, NULL);
-	if (!l->daemon)
+	uv_close((uv_handle_t *)&listener->timer, NULL);
+	uv_close((uv_handle_t *)&listener->check, NULL);
+	if (!listener->daemon)
 		return;
-	uv_close((uv_handle_t *)&l->poll, NULL); /* stops polling immediately */
-	MHD_stop_daemon(l->daemon);
-	l->daemon = NULL;
-	if (l->socket[0])
-		unlink(l->socket);
+	uv_close((uv_handle_t *)&listener->poll, NULL); /* stops polling immediately */
+	MHD_stop_daemon(listener->daemon);
+	listener->daemon = NULL;
+	if (listener->socket[0])
+		unlink(listener->socket);
 }

@@ -12,80 +12,81 @@ static pthread_mutex_t front_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void *lookup_main(void *arg)
 {
-	struct http_lookup *q = arg;
+	struct http_lookup *lookup = arg;
 
-	q->find(q);
+	lookup->find(lookup);
 	pthread_mutex_lock(&front_lock);
-	if (q->front)
-		mbox_post(&q->front->mbox, &q->msg);
+	if (lookup->front)
+		mbox_post(&lookup->front->mbox, &lookup->msg);
 	else
-		free(q);
+		free(lookup);
 	pthread_mutex_unlock(&front_lock);
 	return NULL;
 }
 
-static void lookup_run(struct http_lookup *q)
+static void lookup_run(struct http_lookup *lookup)
 {
 	pthread_t thread;
 
-	q->runs = true;
-	if (pthread_create(&thread, NULL, lookup_main, q) == 0)
+	lookup->runs = true;
+	if (pthread_create(&thread, NULL, lookup_main, lookup) == 0)
 		pthread_detach(thread);
 	else
-		mbox_post(&q->front->mbox, &q->msg);
+		mbox_post(&lookup->front->mbox, &lookup->msg);
 }
 
-static struct http_lookup *lookup_next(struct http_front *h, void (*find)(struct http_lookup *q))
+static struct http_lookup *lookup_next(struct http_front *front,
+				       void (*find)(struct http_lookup *lookup))
 {
-	list_each_entry (struct http_lookup, q, &h->lookups, link)
-		if (q->find == find)
-			return q;
+	list_each_entry (struct http_lookup, lookup, &front->lookups, link)
+		if (lookup->find == find)
+			return lookup;
 	return NULL;
 }
 
-static void lookup_on_found(struct mbox_msg *m)
+static void lookup_on_found(struct mbox_msg *msg)
 {
-	struct http_lookup *q = container_of(m, struct http_lookup, msg), *next;
+	struct http_lookup *lookup = container_of(msg, struct http_lookup, msg), *next;
 
-	if (!q->front) {
-		free(q);
+	if (!lookup->front) {
+		free(lookup);
 		return;
 	}
-	list_del(&q->link);
-	next = lookup_next(q->front, q->find);
+	list_del(&lookup->link);
+	next = lookup_next(lookup->front, lookup->find);
 	if (next)
 		lookup_run(next);
-	q->found(q);
+	lookup->found(lookup);
 }
 
-void http_lookup_start(struct http_front *h, struct http_lookup *q)
+void http_lookup_start(struct http_front *front, struct http_lookup *lookup)
 {
-	const bool is_first = !lookup_next(h, q->find);
+	const bool is_first = !lookup_next(front, lookup->find);
 
-	q->front = h;
-	q->msg.fn = lookup_on_found;
-	list_add_tail(&h->lookups, &q->link);
+	lookup->front = front;
+	lookup->msg.fn = lookup_on_found;
+	list_add_tail(&front->lookups, &lookup->link);
 	if (is_first)
-		lookup_run(q);
+		lookup_run(lookup);
 }
 
-bool http_lookup_cancel(struct http_lookup *q)
+bool http_lookup_cancel(struct http_lookup *lookup)
 {
-	if (!q->runs)
-		list_del(&q->link);
-	return !q->runs;
+	if (!lookup->runs)
+		list_del(&lookup->link);
+	return !lookup->runs;
 }
 
-void http_lookups_stop(struct http_front *h)
+void http_lookups_stop(struct http_front *front)
 {
-	list_each_entry_safe (struct http_lookup, q, &h->lookups, link) {
-		list_del(&q->link);
-		if (!q->runs) {
-			free(q);
+	list_each_entry_safe (struct http_lookup, lookup, &front->lookups, link) {
+		list_del(&lookup->link);
+		if (!lookup->runs) {
+			free(lookup);
 			continue;
 		}
 		pthread_mutex_lock(&front_lock);
-		q->front = NULL;
+		lookup->front = NULL;
 		pthread_mutex_unlock(&front_lock);
 	}
 }

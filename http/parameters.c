@@ -135,17 +135,17 @@ static bool check_unknown(struct http_request *rq, const struct http_param *para
 
 bool http_check_parameters(struct http_request *rq)
 {
-	struct http_query *q = &rq->query;
+	struct http_query *query = &rq->query;
 	size_t n = 0;
 
-	for (size_t i = 0; i < q->n; i++)
-		if (!parameters_know(rq, q->v[i].name) && !check_unknown(rq, &q->v[i]))
+	for (size_t i = 0; i < query->n; i++)
+		if (!parameters_know(rq, query->v[i].name) && !check_unknown(rq, &query->v[i]))
 			return false;
 	/* The route must not take an ignored parameter, such as "timestamp", for a pin's key. */
-	for (size_t i = 0; i < q->n; i++)
-		if (parameters_know(rq, q->v[i].name))
-			q->v[n++] = q->v[i];
-	q->n = n;
+	for (size_t i = 0; i < query->n; i++)
+		if (parameters_know(rq, query->v[i].name))
+			query->v[n++] = query->v[i];
+	query->n = n;
 	return true;
 }
 
@@ -214,16 +214,16 @@ static int write_object(struct buf *out, json_t *object)
 	return r;
 }
 
-int http_write_parameters(struct buf *out, const char *p, size_t n)
+int http_write_parameters(struct buf *out, const char *body, size_t n)
 {
 	json_t *value;
 	int r;
 
-	for (; n > 0 && strchr(" \t\r\n", *p); n--)
-		p++;
+	for (; n > 0 && strchr(" \t\r\n", *body); n--)
+		body++;
 	if (n == 0)
 		return 0;
-	value = json_loadb(p, n, JSON_DECODE_ANY, NULL);
+	value = json_loadb(body, n, JSON_DECODE_ANY, NULL);
 	if (json_is_object(value)) {
 		r = write_object(out, value);
 	} else if (value) { /* libraries write null, [] or "" if a request has no body */
@@ -231,11 +231,11 @@ int http_write_parameters(struct buf *out, const char *p, size_t n)
 			    (json_is_string(value) && !json_string_length(value))
 			? 0
 			: -EINVAL;
-	} else if (memchr(p, 0, n) || strchr("{[\"-<", *p)) { /* a multipart form, XML, cut JSON */
-		r = -EINVAL;
+	} else if (memchr(body, 0, n) || strchr("{[\"-<", *body)) {
+		r = -EINVAL; /* a multipart form, XML or truncated JSON */
 	} else {
 		r = buf_byte(out, '&');
-		r = r < 0 ? r : buf_append(out, p, n);
+		r = r < 0 ? r : buf_append(out, body, n);
 	}
 	json_decref(value);
 	return r;
@@ -244,20 +244,20 @@ int http_write_parameters(struct buf *out, const char *p, size_t n)
 /* Whether none of the first @n parameters, which are in the address, has another value later. */
 static bool check_contradictions(struct http_request *rq, size_t n)
 {
-	const struct http_param *v = rq->query.v;
+	const struct http_param *params = rq->query.v;
 
-	for (size_t k = n; k < rq->query.n; k++) {
+	for (size_t j = n; j < rq->query.n; j++) {
 		/* Several entries of the metadata have different names. */
-		unsigned option = parameters_option(v[k].name) & ~(unsigned)PIN_KEY_METADATA;
+		unsigned option = parameters_option(params[j].name) & ~(unsigned)PIN_KEY_METADATA;
 
 		for (size_t i = 0; i < n; i++) {
-			if (!*v[i].value || strcmp(v[i].value, v[k].value) == 0 ||
-			    (strcmp(v[i].name, v[k].name) != 0 &&
-			     !(option & parameters_option(v[i].name))))
+			if (!*params[i].value || strcmp(params[i].value, params[j].value) == 0 ||
+			    (strcmp(params[i].name, params[j].name) != 0 &&
+			     !(option & parameters_option(params[i].name))))
 				continue;
 			http_fail(rq, 400,
 				  "%.60s is \"%.60s\" in the address, but \"%.60s\" in the body",
-				  v[i].name, v[i].value, v[k].value);
+				  params[i].name, params[i].value, params[j].value);
 			return false;
 		}
 	}

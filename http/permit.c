@@ -22,9 +22,10 @@ static bool is_forwarded(const struct http_request *rq)
 	return false;
 }
 
-bool http_uses_rights(const struct http_server *s)
+bool http_uses_rights(const struct http_server *server)
 {
-	return s->front->opt.rights && s->config->credentials.n == 0 && !s->interface->is_public;
+	return server->front->opt.rights && server->config->credentials.n == 0 &&
+	       !server->interface->is_public;
 }
 
 /* Appends why the client lacks the right; nothing: it has it. */

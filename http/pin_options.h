@@ -14,14 +14,14 @@
 #include "ipfs/kubo_add.h"
 #include "util/err.h"
 
-/* Parses the pin options in @q into the members pin, keys, mode and adds of @item. Copies the
+/* Parses the pin options in @query into the members pin, keys, mode and adds of @item. Copies the
  * strings, and leaves the CID to the caller. Returns 0, -ENOMEM, or -EINVAL if an option is
  * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
-int rest_pin_options(const struct http_query *q, struct cluster_item *item, struct err *e);
+int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Appends a warning for the client if content that @cr has added was already pinned, and its pins
- * have kept options other than the requested ones. Otherwise appends nothing. */
-void rest_explain_added(const struct http_request *rq, const struct cluster_request *cr,
+/* Appends a warning for the client if content that @change has added was already pinned, and its
+ * pins have kept options other than the requested ones. Otherwise appends nothing. */
+void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 
 /* ---- filters: comma-separated lists, in which unknown entries are ignored ---- */
@@ -48,4 +48,4 @@ struct add_options {
 
 /* Parses the parameters of POST /add. Returns 0, -EINVAL for an invalid value, or -EOPNOTSUPP for
  * an unknown CID version, which ipfs-cluster-service reports only once it adds the content. */
-int add_options_read(const struct http_query *q, struct add_options *ret, struct err *e);
+int add_options_read(const struct http_query *query, struct add_options *ret, struct err *e);

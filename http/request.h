@@ -102,7 +102,7 @@ struct http_route {
 	/* Consumes a piece of a streamed request body, and returns the number of bytes accepted.
 	 * For backpressure, it calls http_pause and returns 0; it gets the rest after http_resume.
 	 * @handle runs after the last piece. */
-	size_t (*take)(struct http_request *rq, const void *p, size_t n);
+	size_t (*take)(struct http_request *rq, const void *data, size_t n);
 };
 
 /*
@@ -147,8 +147,8 @@ struct http_request {
 	struct list turn; /* entry in the queue of http_next_turn */
 	void (*on_turn)(struct http_request *rq);
 	struct http_asked *asked; /* the pending cluster request of http_ask, or NULL */
-	void (*on_answer)(struct http_request *rq, struct cluster_request *cr, int status);
-	void (*on_replaced)(struct http_request *rq, struct cluster_request *cr, int status);
+	void (*on_answer)(struct http_request *rq, struct cluster_request *peer_rq, int status);
+	void (*on_replaced)(struct http_request *rq, struct cluster_request *peer_rq, int status);
 	struct http_groups *groups; /* the groups of @uid; NULL if they were not looked up */
 	http_next next;             /* the producer of a streamed reply */
 	struct http_live *live; /* state of a reply that began during the request body, or NULL */
@@ -264,22 +264,23 @@ bool http_reply_live(struct http_request *rq, http_next next);
 
 /* ---- the peer ---- */
 
-/* Posts @cr to the cluster on behalf of the client, calls @done on the HTTP thread with the result,
- * and frees @cr. @done is not called if @rq ends first, as during a shutdown. If @cr is NULL or
- * memory is lacking, replies 500 instead. Each @rq can have one cluster request at a time. */
-void http_ask(struct http_request *rq, struct cluster_request *cr,
-	      void (*done)(struct http_request *rq, struct cluster_request *cr, int status));
+/* Posts @peer_rq to the cluster on behalf of the client, calls @done on the HTTP thread with the
+ * result, and frees @peer_rq. @done is not called if @rq ends first, as during a shutdown. If
+ * @peer_rq is NULL or memory is lacking, replies 500 instead. Each @rq can have one cluster request
+ * at a time. */
+void http_ask(struct http_request *rq, struct cluster_request *peer_rq,
+	      void (*done)(struct http_request *rq, struct cluster_request *peer_rq, int status));
 
-/* Replaces a pin with two cluster requests: pins the only item of @cr, and then unpins the CID in
- * that item's pin_update. @done gets the first request if that failed, and otherwise the second
+/* Replaces a pin with two cluster requests: pins the only item of @peer_rq, and then unpins the CID
+ * in that item's pin_update. @done gets the first request if that failed, and otherwise the second
  * one. */
-void http_ask_replacement(struct http_request *rq, struct cluster_request *cr,
-			  void (*done)(struct http_request *rq, struct cluster_request *cr,
+void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_rq,
+			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,
 				       int status));
 
-/* Replies with the JSON in @cr->answer, or with the request's error. Pass it to http_ask as
+/* Replies with the JSON in @peer_rq->answer, or with the request's error. Pass it to http_ask as
  * @done. */
-void http_reply_answer(struct http_request *rq, struct cluster_request *cr, int status);
+void http_reply_answer(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* ---- bodies of any length ---- */
 

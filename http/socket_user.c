@@ -22,14 +22,14 @@ union address {
 	struct sockaddr_storage room;
 };
 
-static void set_end(const union address *a, __be32 *ip, __be16 *port)
+static void set_end(const union address *address, __be32 *ip, __be16 *port)
 {
-	if (a->any.sa_family == AF_INET) {
-		memcpy(ip, &a->v4.sin_addr, sizeof(a->v4.sin_addr));
-		*port = a->v4.sin_port;
+	if (address->any.sa_family == AF_INET) {
+		memcpy(ip, &address->v4.sin_addr, sizeof(address->v4.sin_addr));
+		*port = address->v4.sin_port;
 	} else {
-		memcpy(ip, &a->v6.sin6_addr, sizeof(a->v6.sin6_addr));
-		*port = a->v6.sin6_port;
+		memcpy(ip, &address->v6.sin6_addr, sizeof(address->v6.sin6_addr));
+		*port = address->v6.sin6_port;
 	}
 }
 
@@ -89,16 +89,16 @@ static int tcp_user(int fd, const union address *client, uid_t *ret)
 {
 	union address server = { 0 };
 	socklen_t len = sizeof(server);
-	struct inet_diag_msg m;
-	int r = getsockname(fd, &server.any, &len) < 0 ? -errno : ask_kernel(client, &server, &m);
+	struct inet_diag_msg msg;
+	int r = getsockname(fd, &server.any, &len) < 0 ? -errno : ask_kernel(client, &server, &msg);
 
 	/* Another program can listen on the client's port, or be about to connect with it after the
 	 * client has closed its socket. Closed sockets appear to belong to root. */
-	if (r == 0 &&
-	    (m.idiag_state == TCP_LISTEN || m.idiag_state == TCP_SYN_SENT || m.idiag_inode == 0))
+	if (r == 0 && (msg.idiag_state == TCP_LISTEN || msg.idiag_state == TCP_SYN_SENT ||
+		       msg.idiag_inode == 0))
 		r = -ENOENT;
 	if (r == 0)
-		*ret = m.idiag_uid;
+		*ret = msg.idiag_uid;
 	return r;
 }
 

@@ -106,45 +106,46 @@ struct http_live {
 };
 
 /* Sends the buffered bytes. -EAGAIN: the client has to read first. */
-static int live_flush(struct http_live *l)
+static int live_flush(struct http_live *live)
 {
-	while (l->at < l->out.len) {
-		ssize_t n = http_send(l->rq, l->out.data + l->at, l->out.len - l->at);
+	while (live->at < live->out.len) {
+		ssize_t n =
+		    http_send(live->rq, live->out.data + live->at, live->out.len - live->at);
 
 		if (n < 0 && n != -EINTR)
 			return (int)n;
-		l->at += n > 0 ? (size_t)n : 0;
+		live->at += n > 0 ? (size_t)n : 0;
 	}
-	buf_reset(&l->out);
-	l->at = 0;
+	buf_reset(&live->out);
+	live->at = 0;
 	return 0;
 }
 
 /* 1: call again; 0: no bytes yet, or the end; -errno. */
-static int live_fill(struct http_live *l)
+static int live_fill(struct http_live *live)
 {
 	char block[BLOCK_BYTES];
-	ssize_t n = stream_take(l->rq, block, sizeof(block));
+	ssize_t n = stream_take(live->rq, block, sizeof(block));
 	const char *name, *value;
 	size_t at = 0;
 	int r = 0;
 
 	if (n < 0)
 		return n == -EAGAIN ? 0 : (int)n;
-	l->complete = n == 0;
-	if (l->chunked)
-		r = buf_printf(&l->out, "%zx\r\n", (size_t)n);
+	live->complete = n == 0;
+	if (live->chunked)
+		r = buf_printf(&live->out, "%zx\r\n", (size_t)n);
 	if (r == 0 && n > 0)
-		r = buf_append(&l->out, block, (size_t)n);
-	while (r == 0 && l->complete && l->chunked &&
-	       headers_next(&l->rq->trailer, &at, &name, &value))
-		r = buf_printf(&l->out, "%s: %s\r\n", name, value);
-	if (r == 0 && l->chunked)
-		r = buf_str(&l->out, "\r\n");
+		r = buf_append(&live->out, block, (size_t)n);
+	while (r == 0 && live->complete && live->chunked &&
+	       headers_next(&live->rq->trailer, &at, &name, &value))
+		r = buf_printf(&live->out, "%s: %s\r\n", name, value);
+	if (r == 0 && live->chunked)
+		r = buf_str(&live->out, "\r\n");
 	return r < 0 ? r : 1;
 }
 
-static void live_continue(struct http_live *l);
+static void live_continue(struct http_live *live);
 
 static void on_writable(uv_poll_t *p, int status, int events)
 {
@@ -152,64 +153,64 @@ static void on_writable(uv_poll_t *p, int status, int events)
 	live_continue(container_of(p, struct http_live, poll));
 }
 
-static void live_continue(struct http_live *l)
+static void live_continue(struct http_live *live)
 {
 	int r = 1;
 
-	while (r > 0 && !l->over) {
-		r = live_flush(l);
-		if (r == 0 && l->complete)
+	while (r > 0 && !live->over) {
+		r = live_flush(live);
+		if (r == 0 && live->complete)
 			break;
 		if (r == 0)
-			r = live_fill(l);
+			r = live_fill(live);
 	}
 	if (r == -EAGAIN) {
-		uv_poll_start(&l->poll, UV_WRITABLE, on_writable);
-	} else if (!l->over && (r < 0 || l->complete)) {
-		l->over = true;
-		http_end_early(l->rq);
+		uv_poll_start(&live->poll, UV_WRITABLE, on_writable);
+	} else if (!live->over && (r < 0 || live->complete)) {
+		live->over = true;
+		http_end_early(live->rq);
 	}
 }
 
-static void live_on_closed(uv_handle_t *h)
+static void live_on_closed(uv_handle_t *handle)
 {
-	free(container_of((uv_poll_t *)(void *)h, struct http_live, poll));
+	free(container_of((uv_poll_t *)(void *)handle, struct http_live, poll));
 }
 
-void http_live_free(struct http_live *l)
+void http_live_free(struct http_live *live)
 {
-	if (!l)
+	if (!live)
 		return;
-	uv_close((uv_handle_t *)&l->poll, live_on_closed);
-	close(l->fd);
-	buf_deinit(&l->out);
+	uv_close((uv_handle_t *)&live->poll, live_on_closed);
+	close(live->fd);
+	buf_deinit(&live->out);
 }
 
 /* Sends the head of rq->response, and then the stream. */
 static int live_begin(struct http_request *rq, uint64_t length)
 {
-	struct http_live *l = calloc(1, sizeof(*l));
-	int r = l ? http_write_head(rq, length, &l->out) : -ENOMEM;
+	struct http_live *live = calloc(1, sizeof(*live));
+	int r = live ? http_write_head(rq, length, &live->out) : -ENOMEM;
 
 	MHD_destroy_response(rq->response);
 	rq->response = NULL;
-	if (!l)
+	if (!live)
 		return r;
-	l->fd = r < 0 ? r : dup(http_socket(rq));
+	live->fd = r < 0 ? r : dup(http_socket(rq));
 	if (r == 0)
-		r = l->fd < 0 ? -errno : uv_poll_init(&rq->front->loop, &l->poll, l->fd);
+		r = live->fd < 0 ? -errno : uv_poll_init(&rq->front->loop, &live->poll, live->fd);
 	if (r < 0) {
-		if (l->fd >= 0)
-			close(l->fd);
-		buf_deinit(&l->out);
-		free(l);
+		if (live->fd >= 0)
+			close(live->fd);
+		buf_deinit(&live->out);
+		free(live);
 		return r;
 	}
-	l->rq = rq;
-	l->chunked = length == MHD_SIZE_UNKNOWN && !rq->is_http10;
-	rq->live = l;
+	live->rq = rq;
+	live->chunked = length == MHD_SIZE_UNKNOWN && !rq->is_http10;
+	rq->live = live;
 	rq->sent = true;
-	live_continue(l);
+	live_continue(live);
 	return 0;
 }
 

@@ -13,23 +13,23 @@ static int uri_digit(char c)
 	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-char *http_uri_decode(const char *s, size_t n, bool plus, char *to)
+char *http_uri_decode(const char *text, size_t n, bool plus, char *to)
 {
 	for (size_t i = 0; i < n; i++) {
-		int c = (unsigned char)s[i];
+		int byte = (unsigned char)text[i];
 
-		bool escape =
-		    c == '%' && n - i >= 3 && uri_digit(s[i + 1]) >= 0 && uri_digit(s[i + 2]) >= 0;
+		bool escape = byte == '%' && n - i >= 3 && uri_digit(text[i + 1]) >= 0 &&
+			      uri_digit(text[i + 2]) >= 0;
 
-		if (c == '%' && !escape && !plus)
+		if (byte == '%' && !escape && !plus)
 			return NULL;
 		if (escape) {
-			c = uri_digit(s[i + 1]) << 4 | uri_digit(s[i + 2]);
+			byte = uri_digit(text[i + 1]) << 4 | uri_digit(text[i + 2]);
 			i += 2;
-		} else if (c == '+' && plus) {
-			c = ' ';
+		} else if (byte == '+' && plus) {
+			byte = ' ';
 		}
-		*to++ = (char)c;
+		*to++ = (char)byte;
 	}
 	*to = '\0';
 	return to;
@@ -69,15 +69,15 @@ static void flatten_name(char *name)
 	}
 }
 
-static char *read_param(const char *s, size_t n, char *to, struct http_param *ret)
+static char *read_param(const char *text, size_t n, char *to, struct http_param *ret)
 {
-	const char *equals = memchr(s, '=', n);
-	size_t name = equals ? (size_t)(equals - s) : n;
-	char *value = http_uri_decode(s, name, true, to) + 1;
+	const char *equals = memchr(text, '=', n);
+	size_t name = equals ? (size_t)(equals - text) : n;
+	char *value = http_uri_decode(text, name, true, to) + 1;
 
 	flatten_name(to);
 	*ret = (struct http_param){ to, value };
-	return http_uri_decode(s + name + (equals != NULL), n - name - (equals != NULL), true,
+	return http_uri_decode(text + name + (equals != NULL), n - name - (equals != NULL), true,
 			       value) +
 	       1;
 }
@@ -85,49 +85,50 @@ static char *read_param(const char *s, size_t n, char *to, struct http_param *re
 int http_query_parse(const char *text, struct http_query *ret)
 {
 	size_t max = 1, len = strlen(text);
-	struct http_query q = { 0 };
+	struct http_query query = { 0 };
 	char *at;
 
-	for (const char *s = text; *s; s++)
-		max += *s == '&';
+	for (const char *cursor = text; *cursor; cursor++)
+		max += *cursor == '&';
 	if (max > HTTP_QUERY_MAX)
 		return -EFBIG;
-	q.v = calloc(max, sizeof(*q.v));
-	q.text = malloc(len + 2 * max + 1); /* each pair has two terminating zeros */
-	if (!q.v || !q.text) {
-		http_query_clear(&q);
+	query.v = calloc(max, sizeof(*query.v));
+	query.text = malloc(len + 2 * max + 1); /* each pair has two terminating zeros */
+	if (!query.v || !query.text) {
+		http_query_clear(&query);
 		return -ENOMEM;
 	}
-	at = q.text;
-	for (const char *s = text; *s;) {
-		size_t n = strcspn(s, "&");
+	at = query.text;
+	for (const char *cursor = text; *cursor;) {
+		size_t n = strcspn(cursor, "&");
 
 		if (n > 0)
-			at = read_param(s, n, at, &q.v[q.n++]);
-		s += n + (s[n] == '&');
+			at = read_param(cursor, n, at, &query.v[query.n++]);
+		cursor += n + (cursor[n] == '&');
 	}
-	*ret = q;
+	*ret = query;
 	return 0;
 }
 
-void http_query_clear(struct http_query *q)
+void http_query_clear(struct http_query *query)
 {
-	free(q->v);
-	free(q->text);
-	*q = (struct http_query){ 0 };
+	free(query->v);
+	free(query->text);
+	*query = (struct http_query){ 0 };
 }
 
-const char *http_query_get(const struct http_query *q, const char *name)
+const char *http_query_get(const struct http_query *query, const char *name)
 {
-	for (size_t i = 0; i < q->n; i++)
-		if (strcmp(q->v[i].name, name) == 0)
-			return q->v[i].value;
+	for (size_t i = 0; i < query->n; i++)
+		if (strcmp(query->v[i].name, name) == 0)
+			return query->v[i].value;
 	return NULL;
 }
 
-const char *http_query_given(const struct http_query *q, const char *name, const char *otherwise)
+const char *http_query_given(const struct http_query *query, const char *name,
+			     const char *otherwise)
 {
-	const char *value = http_query_get(q, name);
+	const char *value = http_query_get(query, name);
 
 	return value && *value ? value : otherwise;
 }

@@ -20,10 +20,10 @@ struct http_query {
 	char *text; /* the buffer that the names and values point into */
 };
 
-/* Percent-decodes the @n bytes at @s into @to, which needs @n + 1 bytes. Returns a pointer to the
- * terminating zero, or NULL for an invalid escape. With @plus, the rules for queries apply: "+" is
- * a space, and invalid escapes are copied unchanged. */
-char *http_uri_decode(const char *s, size_t n, bool plus, char *to);
+/* Percent-decodes the @n bytes at @text into @to, which needs @n + 1 bytes. Returns a pointer to
+ * the terminating zero, or NULL for an invalid escape. With @plus, the rules for queries apply: "+"
+ * is a space, and invalid escapes are copied unchanged. */
+char *http_uri_decode(const char *text, size_t n, bool plus, char *to);
 
 /* Sets *ret to the decoded path of @target, without the query; the caller frees it. Returns 0,
  * -ENOMEM, or -EINVAL for an invalid escape or a zero byte. */
@@ -37,14 +37,15 @@ const char *http_uri_query(const char *target);
  * Returns 0, -ENOMEM, or -EFBIG if there are too many parameters. */
 int http_query_parse(const char *text, struct http_query *ret);
 
-/* Frees the parameters, and leaves @q empty. */
-void http_query_clear(struct http_query *q);
+/* Frees the parameters, and leaves @query empty. */
+void http_query_clear(struct http_query *query);
 
 /* Returns the value of the first parameter called @name, or NULL if there is none. */
-const char *http_query_get(const struct http_query *q, const char *name);
+const char *http_query_get(const struct http_query *query, const char *name);
 
 /* Returns the value of the first parameter called @name, or @otherwise if it is absent or empty. */
-const char *http_query_given(const struct http_query *q, const char *name, const char *otherwise);
+const char *http_query_given(const struct http_query *query, const char *name,
+			     const char *otherwise);
 
 /* Points *ret to the next non-empty entry of the comma-separated *list, sets *ret_n to its length,
  * and advances *list. Returns false at the end, or if *list is NULL. */

@@ -55,13 +55,13 @@ static int parse_tcp(const char *text, const char *host, unsigned port, struct k
 	return 0;
 }
 
-int kubo_address_parse(const struct multiaddr *a, struct kubo_address *ret, struct err *e)
+int kubo_address_parse(const struct multiaddr *address, struct kubo_address *ret, struct err *e)
 {
 	struct buf text = BUF_INIT(0);
 	char host[ADDRESS_HOST_MAX];
-	const char *s;
+	const char *formatted;
 	uint16_t port;
-	int r = multiaddr_format(a, &text);
+	int r = multiaddr_format(address, &text);
 
 	*ret = (struct kubo_address){ 0 };
 	if (r == 0)
@@ -70,13 +70,13 @@ int kubo_address_parse(const struct multiaddr *a, struct kubo_address *ret, stru
 		buf_deinit(&text);
 		return err_sys(e, r, "parsing the address of Kubo");
 	}
-	s = (const char *)text.data;
-	if (strncmp(s, UNIX "/", strlen(UNIX "/")) == 0)
-		r = parse_unix(s, ret, e);
-	else if (multiaddr_tcp(a, host, sizeof(host), &port, NULL) < 0)
-		r = address_refuse(s, e);
+	formatted = (const char *)text.data;
+	if (strncmp(formatted, UNIX "/", strlen(UNIX "/")) == 0)
+		r = parse_unix(formatted, ret, e);
+	else if (multiaddr_tcp(address, host, sizeof(host), &port, NULL) < 0)
+		r = address_refuse(formatted, e);
 	else
-		r = parse_tcp(s, host, port, ret, e);
+		r = parse_tcp(formatted, host, port, ret, e);
 	buf_deinit(&text);
 	return r;
 }

@@ -19,7 +19,7 @@ struct kubo_address {
 	char connect_to[ADDRESS_HOST_MAX + 32];
 };
 
-/* Converts @a, which is either /unix/PATH, or a host (ip4, ip6, dns, dns4, dns6) with a TCP port
- * and optionally /http, /https, /tls/http or /tls/sni/NAME/http. Returns 0, or -EINVAL with a
+/* Converts @address, which is either /unix/PATH, or a host (ip4, ip6, dns, dns4, dns6) with a TCP
+ * port and optionally /http, /https, /tls/http or /tls/sni/NAME/http. Returns 0, or -EINVAL with a
  * message that names the address. */
-int kubo_address_parse(const struct multiaddr *a, struct kubo_address *ret, struct err *e);
+int kubo_address_parse(const struct multiaddr *address, struct kubo_address *ret, struct err *e);

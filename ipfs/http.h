@@ -38,11 +38,11 @@ struct http_answer {
 struct http_ops {
 	/* Receives the next bytes of the response body; @code is the HTTP status. Runs inside curl.
 	 * A negative result ends the request with that status, and with @e if it was set. */
-	int (*body)(void *arg, int code, const void *p, size_t n, struct err *e);
+	int (*body)(void *arg, int code, const void *data, size_t n, struct err *e);
 	/* Reports the end of the request. @status is 0 for a complete response with any HTTP
 	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error of
 	 * the callback body, or the reason why the connection failed. */
-	void (*done)(void *arg, int status, const struct http_answer *a, const struct err *e);
+	void (*done)(void *arg, int status, const struct http_answer *answer, const struct err *e);
 };
 
 /* The limits of a request. 0 means no limit. */
@@ -59,7 +59,7 @@ int http_new(uv_loop_t *loop, const char *socket, const char *connect_to, const 
 	     struct http **ret);
 /* Cancels all requests, calls their callbacks, closes all handles, frees the client, and calls
  * @closed. */
-void http_close(struct http *h, void (*closed)(void *arg), void *arg);
+void http_close(struct http *http, void (*closed)(void *arg), void *arg);
 
 /* The content of a file to upload as a multipart form. The bytes must stay valid until the request
  * ends. */
@@ -70,7 +70,7 @@ struct http_file {
 
 /* Starts a POST request that uploads @file, or has an empty body if @file is NULL. Returns 0, or
  * -errno: -ECANCELED after http_close. */
-int http_post(struct http *h, const char *url, const struct http_file *file,
+int http_post(struct http *http, const char *url, const struct http_file *file,
 	      const struct http_limits *limits, const struct http_ops *ops, void *arg,
 	      struct http_req **ret);
 
@@ -92,25 +92,25 @@ struct http_forward {
 	void (*header)(void *arg, int code, const char *line, size_t n);
 };
 
-/* Starts the streamed request @f, and copies its strings. Returns 0, or -errno: -ECANCELED after
- * http_close. */
-int http_forward(struct http *h, const char *url, const struct http_forward *f,
+/* Starts the streamed request @forward, and copies its strings. Returns 0, or -errno: -ECANCELED
+ * after http_close. */
+int http_forward(struct http *http, const char *url, const struct http_forward *forward,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);
 
 /* Resumes a request that a callback has paused with -EAGAIN. That callback runs again later. Does
  * nothing if the request is not paused. */
-void http_continue(struct http_req *r);
+void http_continue(struct http_req *req);
 
 /* Makes the request end with -ECANCELED, unless it has ended already. */
-void http_cancel(struct http_req *r);
+void http_cancel(struct http_req *req);
 
 /* Returns whether the request was cancelled or has ended. Its callback done may still be
  * pending. */
-bool http_is_over(const struct http_req *r);
+bool http_is_over(const struct http_req *req);
 
 /* Restarts the idle timeout of the request. */
-void http_touch(struct http_req *r);
+void http_touch(struct http_req *req);
 
 /* Replaces the total timeout of the request with one that expires in @ms milliseconds. */
-void http_end_within(struct http_req *r, int64_t ms);
+void http_end_within(struct http_req *req, int64_t ms);

@@ -14,47 +14,47 @@
 #define UPLOAD_BUFFER (256L << 10) /* bytes of a body that curl sends at a time */
 
 /* The idle timeout limits the server. It stops while this side delays the transfer. */
-static void http_pause_req(struct http_req *r)
+static void http_pause_req(struct http_req *req)
 {
-	r->paused = true;
-	r->idle_due = HTTP_NEVER;
+	req->paused = true;
+	req->idle_due = HTTP_NEVER;
 }
 
 static size_t http_on_body(char *data, size_t size, size_t n, void *arg)
 {
-	struct http_req *r = arg;
+	struct http_req *req = arg;
 	long code = 0;
 	int ret;
 
-	if (r->decided)
+	if (req->decided)
 		return 0;
-	if (n > r->body_left) {
-		http_decide(r, -EFBIG);
+	if (n > req->body_left) {
+		http_decide(req, -EFBIG);
 		return 0;
 	}
-	r->body_left -= n;
-	curl_easy_getinfo(r->easy, CURLINFO_RESPONSE_CODE, &code);
-	ret = r->ops->body(r->arg, (int)code, data, n, &r->err);
-	if (ret == -EAGAIN && r->forward.method) {
-		r->body_left += n;
-		http_pause_req(r);
+	req->body_left -= n;
+	curl_easy_getinfo(req->easy, CURLINFO_RESPONSE_CODE, &code);
+	ret = req->ops->body(req->arg, (int)code, data, n, &req->err);
+	if (ret == -EAGAIN && req->forward.method) {
+		req->body_left += n;
+		http_pause_req(req);
 		return CURL_WRITEFUNC_PAUSE;
 	}
 	if (ret < 0)
-		http_decide(r, ret);
-	return r->decided ? 0 : n;
+		http_decide(req, ret);
+	return req->decided ? 0 : n;
 }
 
 static size_t transfer_on_header_line(char *line, size_t size, size_t n, void *arg)
 {
 	const size_t skip = sizeof(STREAM_ERROR_HEADER) - 1;
-	struct http_req *r = arg;
+	struct http_req *req = arg;
 	size_t from = skip, to = n;
 	long code = 0;
 
-	if (r->forward.header && !r->decided) {
-		curl_easy_getinfo(r->easy, CURLINFO_RESPONSE_CODE, &code);
-		r->forward.header(r->arg, (int)code, line, n);
+	if (req->forward.header && !req->decided) {
+		curl_easy_getinfo(req->easy, CURLINFO_RESPONSE_CODE, &code);
+		req->forward.header(req->arg, (int)code, line, n);
 	}
 	if (n < skip || strncasecmp(line, STREAM_ERROR_HEADER, skip) != 0)
 		return n;
@@ -62,105 +62,109 @@ static size_t transfer_on_header_line(char *line, size_t size, size_t n, void *a
 		from++;
 	while (to > from && isspace((unsigned char)line[to - 1]))
 		to--;
-	snprintf(r->stream_error, sizeof(r->stream_error), "%.*s", (int)(to - from), line + from);
+	snprintf(req->stream_error, sizeof(req->stream_error), "%.*s", (int)(to - from),
+		 line + from);
 	return n;
 }
 
-static bool transfer_set_protocols(CURL *c)
+static bool transfer_set_protocols(CURL *easy)
 {
 #if LIBCURL_VERSION_NUM >= 0x075500
-	return curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK;
 #else
-	return curl_easy_setopt(c, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS)) ==
-	       CURLE_OK;
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS,
+				(long)(CURLPROTO_HTTP | CURLPROTO_HTTPS)) == CURLE_OK;
 #endif
 }
 
 static size_t http_on_send(char *to, size_t size, size_t n, void *arg)
 {
-	struct http_req *r = arg;
-	size_t left = r->file.n - r->sent;
+	struct http_req *req = arg;
+	size_t left = req->file.n - req->sent;
 
 	n = n < left ? n : left;
-	memcpy(to, (const char *)r->file.p + r->sent, n);
-	r->sent += n;
+	memcpy(to, (const char *)req->file.p + req->sent, n);
+	req->sent += n;
 	return n;
 }
 
 /* Called when curl resends a request because a reused connection was closed. */
 static int transfer_on_seek(void *arg, curl_off_t offset, int origin)
 {
-	struct http_req *r = arg;
+	struct http_req *req = arg;
 
-	if (origin != SEEK_SET || offset < 0 || (size_t)offset > r->file.n)
+	if (origin != SEEK_SET || offset < 0 || (size_t)offset > req->file.n)
 		return CURL_SEEKFUNC_FAIL;
-	r->sent = (size_t)offset;
+	req->sent = (size_t)offset;
 	return CURL_SEEKFUNC_OK;
 }
 
-static bool transfer_set_form(struct http_req *r)
+static bool transfer_set_form(struct http_req *req)
 {
 	curl_mimepart *part;
 
-	r->form = curl_mime_init(r->easy);
-	part = r->form ? curl_mime_addpart(r->form) : NULL;
+	req->form = curl_mime_init(req->easy);
+	part = req->form ? curl_mime_addpart(req->form) : NULL;
 	return part && curl_mime_name(part, "file") == CURLE_OK &&
 	       curl_mime_filename(part, "file") == CURLE_OK &&
 	       curl_mime_type(part, "application/octet-stream") == CURLE_OK &&
-	       curl_mime_data_cb(part, (curl_off_t)r->file.n, http_on_send, transfer_on_seek, NULL,
-				 r) == CURLE_OK &&
-	       curl_easy_setopt(r->easy, CURLOPT_MIMEPOST, r->form) == CURLE_OK;
+	       curl_mime_data_cb(part, (curl_off_t)req->file.n, http_on_send, transfer_on_seek,
+				 NULL, req) == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_MIMEPOST, req->form) == CURLE_OK;
 }
 
 static size_t http_on_read(char *to, size_t size, size_t n, void *arg)
 {
-	struct http_req *r = arg;
-	ssize_t got = r->decided ? -ECANCELED : r->forward.read(r->arg, to, size * n);
+	struct http_req *req = arg;
+	ssize_t got = req->decided ? -ECANCELED : req->forward.read(req->arg, to, size * n);
 
 	if (got >= 0) {
-		http_touch(r);
+		http_touch(req);
 		return (size_t)got;
 	}
 	if (got == -EAGAIN) {
-		http_pause_req(r);
+		http_pause_req(req);
 		return CURL_READFUNC_PAUSE;
 	}
-	http_decide(r, (int)got);
+	http_decide(req, (int)got);
 	return CURL_READFUNC_ABORT;
 }
 
-static bool transfer_set_headers(struct http_req *r)
+static bool transfer_set_headers(struct http_req *req)
 {
 	/* Removes the headers that curl would add. After Expect, it would wait for a response. */
 	static const char *const none[] = { "Expect:", "Accept:", "User-Agent:", NULL };
-	const char *const own[] = { *r->h->authorization ? r->h->authorization : NULL, NULL };
-	const char *const *lists[] = { r->forward.method ? none : NULL, r->forward.headers, own };
+	const char *const own[] = { *req->http->authorization ? req->http->authorization : NULL,
+				    NULL };
+	const char *const *lists[] = { req->forward.method ? none : NULL, req->forward.headers,
+				       own };
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
 		for (const char *const *line = lists[i]; line && *line; line++) {
-			struct curl_slist *longer = curl_slist_append(r->headers, *line);
+			struct curl_slist *longer = curl_slist_append(req->headers, *line);
 
 			if (!longer)
 				return false;
-			r->headers = longer;
+			req->headers = longer;
 		}
-	return !r->headers || curl_easy_setopt(r->easy, CURLOPT_HTTPHEADER, r->headers) == CURLE_OK;
+	return !req->headers ||
+	       curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->headers) == CURLE_OK;
 }
 
 /* Uses a new connection: if a reused one turned out to be closed, curl would repeat the request,
  * but the body can be read only once. */
-static bool transfer_set_upload(struct http_req *r)
+static bool transfer_set_upload(struct http_req *req)
 {
-	CURL *c = r->easy;
+	CURL *easy = req->easy;
 
-	return curl_easy_setopt(c, CURLOPT_UPLOAD, 1L) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_INFILESIZE_LARGE, (curl_off_t)r->forward.length) ==
+	return curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)req->forward.length) ==
 		   CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_READFUNCTION, http_on_read) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_READDATA, r) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK;
+	       curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, UPLOAD_BUFFER) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_READFUNCTION, http_on_read) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_READDATA, req) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L) == CURLE_OK;
 }
 
 static bool transfer_set_forward(struct http_req *req)
@@ -177,63 +181,65 @@ static bool transfer_set_forward(struct http_req *req)
 	       curl_easy_setopt(req->easy, CURLOPT_CUSTOMREQUEST, req->forward.method) == CURLE_OK;
 }
 
-static bool transfer_set_body(struct http_req *r)
+static bool transfer_set_body(struct http_req *req)
 {
-	if (r->forward.method)
-		return transfer_set_forward(r);
-	if (r->file.p)
-		return transfer_set_form(r);
-	return curl_easy_setopt(r->easy, CURLOPT_POST, 1L) == CURLE_OK &&
-	       curl_easy_setopt(r->easy, CURLOPT_POSTFIELDS, "") == CURLE_OK &&
-	       curl_easy_setopt(r->easy, CURLOPT_POSTFIELDSIZE, 0L) == CURLE_OK;
+	if (req->forward.method)
+		return transfer_set_forward(req);
+	if (req->file.p)
+		return transfer_set_form(req);
+	return curl_easy_setopt(req->easy, CURLOPT_POST, 1L) == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_POSTFIELDS, "") == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_POSTFIELDSIZE, 0L) == CURLE_OK;
 }
 
-static bool transfer_set_route(const struct http_req *r)
+static bool transfer_set_route(const struct http_req *req)
 {
-	const struct http *h = r->h;
+	const struct http *http = req->http;
 
-	return (!h->socket ||
-		curl_easy_setopt(r->easy, CURLOPT_UNIX_SOCKET_PATH, h->socket) == CURLE_OK) &&
-	       (!h->connect_to ||
-		curl_easy_setopt(r->easy, CURLOPT_CONNECT_TO, h->connect_to) == CURLE_OK);
+	return (!http->socket ||
+		curl_easy_setopt(req->easy, CURLOPT_UNIX_SOCKET_PATH, http->socket) == CURLE_OK) &&
+	       (!http->connect_to ||
+		curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, http->connect_to) == CURLE_OK);
 }
 
 /* The variables of Go programs, such as the reference, and of curl; libcurl does not read them. */
-static bool transfer_set_authorities(CURL *c)
+static bool transfer_set_authorities(CURL *easy)
 {
 	const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
 
-	return (!file || !*file || curl_easy_setopt(c, CURLOPT_CAINFO, file) == CURLE_OK) &&
-	       (!folder || !*folder || curl_easy_setopt(c, CURLOPT_CAPATH, folder) == CURLE_OK);
+	return (!file || !*file || curl_easy_setopt(easy, CURLOPT_CAINFO, file) == CURLE_OK) &&
+	       (!folder || !*folder || curl_easy_setopt(easy, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
-bool http_transfer_set(struct http_req *r)
+bool http_transfer_set(struct http_req *req)
 {
-	CURL *c = r->easy;
+	CURL *easy = req->easy;
 
 #if LIBCURL_VERSION_NUM >= 0x075700 /* so that a cancelled name lookup does not block */
-	if (curl_easy_setopt(c, CURLOPT_QUICK_EXIT, 1L) != CURLE_OK)
+	if (curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L) != CURLE_OK)
 		return false;
 #endif
-	return transfer_set_protocols(c) && transfer_set_authorities(c) &&
-	       curl_easy_setopt(c, CURLOPT_URL, r->url) == CURLE_OK && transfer_set_route(r) &&
-	       transfer_set_body(r) && transfer_set_headers(r) &&
-	       curl_easy_setopt(c, CURLOPT_USERAGENT, "pinfs/" PINFS_VERSION) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_HTTP09_ALLOWED, 0L) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_BUFFERSIZE, RECEIVE_BUFFER) == CURLE_OK &&
+	return transfer_set_protocols(easy) && transfer_set_authorities(easy) &&
+	       curl_easy_setopt(easy, CURLOPT_URL, req->url) == CURLE_OK &&
+	       transfer_set_route(req) && transfer_set_body(req) && transfer_set_headers(req) &&
+	       curl_easy_setopt(easy, CURLOPT_USERAGENT, "pinfs/" PINFS_VERSION) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) ==
+		   CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_HTTP09_ALLOWED, 0L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, RECEIVE_BUFFER) == CURLE_OK &&
 	       /* Some calls wait for hours, and the other host may disappear meanwhile. */
-	       curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
 	       /* Ignores the proxy in the environment. */
-	       curl_easy_setopt(c, CURLOPT_PROXY, "") == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_ERRORBUFFER, r->curl_error) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, http_on_body) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_WRITEDATA, r) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, transfer_on_header_line) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_HEADERDATA, r) == CURLE_OK &&
-	       curl_easy_setopt(c, CURLOPT_PRIVATE, r) == CURLE_OK;
+	       curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, req->curl_error) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, http_on_body) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_WRITEDATA, req) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, transfer_on_header_line) ==
+		   CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_HEADERDATA, req) == CURLE_OK &&
+	       curl_easy_setopt(easy, CURLOPT_PRIVATE, req) == CURLE_OK;
 }
 
 /* ---- errors ---- */
@@ -265,16 +271,16 @@ static int http_error_no_connection(CURL *easy, const char *url, struct err *e)
 	const char *host;
 	int n = http_error_authority(url, &host);
 	char why[128];
-	long os = 0;
+	long os_error = 0;
 
-	curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &os);
-	if (os == 0)
-		os = EHOSTUNREACH;
-	snprintf(why, sizeof(why), "%s", strerror((int)os));
+	curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &os_error);
+	if (os_error == 0)
+		os_error = EHOSTUNREACH;
+	snprintf(why, sizeof(why), "%s", strerror((int)os_error));
 	if (isupper((unsigned char)why[0]) && !isupper((unsigned char)why[1])) /* as in Go */
 		why[0] = (char)tolower((unsigned char)why[0]);
-	return err_set(e, -(int)os, "Post \"%.*s\": dial tcp %.*s: connect: %s", URL_SHOWN, url, n,
-		       host, why);
+	return err_set(e, -(int)os_error, "Post \"%.*s\": dial tcp %.*s: connect: %s", URL_SHOWN,
+		       url, n, host, why);
 }
 
 static int http_error_post(const char *url, int code, const char *why, struct err *e)
@@ -285,7 +291,7 @@ static int http_error_post(const char *url, int code, const char *why, struct er
 int http_error_curl(CURL *easy, CURLcode rc, const char *url, const char *detail, struct err *e)
 {
 	const char *why = detail[0] ? detail : curl_easy_strerror(rc);
-	long os = 0;
+	long os_error = 0;
 
 	switch (rc) {
 	case CURLE_OK:
@@ -304,11 +310,12 @@ int http_error_curl(CURL *easy, CURLcode rc, const char *url, const char *detail
 		return http_error_post(url, -ECONNRESET, "unexpected EOF", e);
 	case CURLE_SEND_ERROR:
 	case CURLE_RECV_ERROR:
-		curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &os);
-		if (os == 0 &&
+		curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &os_error);
+		if (os_error == 0 &&
 		    strstr(why, "chunk")) /* the connection works, but its data is invalid */
 			return http_error_post(url, -EBADMSG, why, e);
-		return http_error_post(url, -ECONNRESET, os ? "connection reset by peer" : why, e);
+		return http_error_post(url, -ECONNRESET,
+				       os_error ? "connection reset by peer" : why, e);
 	case CURLE_SSL_CONNECT_ERROR:
 	case CURLE_SSL_CERTPROBLEM:
 	case CURLE_SSL_CIPHER:

@@ -35,8 +35,8 @@ struct http {
 };
 
 struct http_req {
-	struct list link; /* in one of the lists of @h */
-	struct http *h;
+	struct list link; /* in one of the lists of @http */
+	struct http *http;
 	CURL *easy;
 	bool with_curl;  /* @easy has been added to the multi handle. */
 	curl_mime *form; /* the multipart form with @file, or NULL */
@@ -60,11 +60,11 @@ struct http_req {
 };
 
 /* Sets the curl options and callbacks of the request. Returns false if memory is short. */
-bool http_transfer_set(struct http_req *r);
+bool http_transfer_set(struct http_req *req);
 
 /* Records the result of a request, unless it has one already. Its callback done runs later, from
  * the timer or a poll callback. */
-void http_decide(struct http_req *r, int status);
+void http_decide(struct http_req *req, int status);
 
 /* Converts the result @rc of the transfer @easy to 0 or -errno, and sets the message. @detail is
  * the text in its CURLOPT_ERRORBUFFER. */

@@ -38,63 +38,63 @@ static int write_authorization(const char *secret, struct buf *out, struct err *
 
 int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, struct err *e)
 {
-	struct kubo *k = calloc(1, sizeof(*k));
+	struct kubo *kubo = calloc(1, sizeof(*kubo));
 	struct buf authorization = BUF_INIT(0);
 	struct kubo_address at;
 	int r;
 
-	if (!k)
+	if (!kubo)
 		return err_set(e, -ENOMEM, "out of memory");
-	k->cfg = *cfg;
+	kubo->cfg = *cfg;
 	r = kubo_address_parse(&cfg->node_multiaddress, &at, e);
 	if (r == 0 && cfg->auth_secret && *cfg->auth_secret)
 		r = write_authorization(cfg->auth_secret, &authorization, e);
 	if (r < 0)
 		goto out_free;
-	k->base = strdup(at.base);
-	r = k->base ? buf_terminate(&authorization) : -ENOMEM;
+	kubo->base = strdup(at.base);
+	r = kubo->base ? buf_terminate(&authorization) : -ENOMEM;
 	if (r == 0)
 		r = http_new(loop, at.socket, at.connect_to, (const char *)authorization.data,
-			     &k->http);
+			     &kubo->http);
 	if (r < 0) {
 		err_set(e, r, "out of memory");
 		goto out_free;
 	}
 	buf_deinit(&authorization);
-	*ret = k;
+	*ret = kubo;
 	return 0;
 out_free:
 	buf_deinit(&authorization);
-	free(k->base);
-	free(k);
+	free(kubo->base);
+	free(kubo);
 	return r;
 }
 
 static void on_http_closed(void *arg)
 {
-	struct kubo *k = arg;
-	void (*closed)(void *arg) = k->closed;
-	void *closed_arg = k->closed_arg;
+	struct kubo *kubo = arg;
+	void (*closed)(void *arg) = kubo->closed;
+	void *closed_arg = kubo->closed_arg;
 
-	free(k->base);
-	free(k);
+	free(kubo->base);
+	free(kubo);
 	if (closed)
 		closed(closed_arg);
 }
 
-void kubo_close(struct kubo *k, void (*closed)(void *arg), void *arg)
+void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg)
 {
-	k->closed = closed;
-	k->closed_arg = arg;
-	http_close(k->http, on_http_closed, k);
+	kubo->closed = closed;
+	kubo->closed_arg = arg;
+	http_close(kubo->http, on_http_closed, kubo);
 }
 
-void kubo_cancel(struct kubo_call *c)
+void kubo_cancel(struct kubo_call *call)
 {
-	if (c->ops->cancel)
-		c->ops->cancel(c);
+	if (call->ops->cancel)
+		call->ops->cancel(call);
 	else
-		http_cancel(c->req);
+		http_cancel(call->req);
 }
 
 /* --- id --- */
@@ -108,77 +108,77 @@ struct id_call {
 };
 
 /* An AgentVersion can have a long suffix, which is truncated. */
-static int id_names(struct id_call *x, struct err *e)
+static int id_names(struct id_call *id_call, struct err *e)
 {
-	const char *id = json_string_value(json_object_get(x->answer, "ID"));
-	const char *agent = json_string_value(json_object_get(x->answer, "AgentVersion"));
+	const char *id = json_string_value(json_object_get(id_call->answer, "ID"));
+	const char *agent = json_string_value(json_object_get(id_call->answer, "AgentVersion"));
 	size_t n;
 
-	if (!id || strlen(id) >= sizeof(x->id.id))
+	if (!id || strlen(id) >= sizeof(id_call->id.id))
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"ID\"");
 	if (!agent)
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"AgentVersion\"");
-	memcpy(x->id.id, id, strlen(id) + 1);
-	n = utf8_clean(agent, strlen(agent), x->id.agent, sizeof(x->id.agent) - 1);
-	x->id.agent[n] = '\0';
+	memcpy(id_call->id.id, id, strlen(id) + 1);
+	n = utf8_clean(agent, strlen(agent), id_call->id.agent, sizeof(id_call->id.agent) - 1);
+	id_call->id.agent[n] = '\0';
 	return 0;
 }
 
 /* An offline node returns null. */
-static int id_addresses(struct id_call *x, struct err *e)
+static int id_addresses(struct id_call *id_call, struct err *e)
 {
-	json_t *list = json_object_get(x->answer, "Addresses"), *item;
+	json_t *list = json_object_get(id_call->answer, "Addresses"), *item;
 	size_t i, n = json_array_size(list);
 
-	x->addresses = calloc(n ? n : 1, sizeof(*x->addresses));
-	if (!x->addresses)
+	id_call->addresses = calloc(n ? n : 1, sizeof(*id_call->addresses));
+	if (!id_call->addresses)
 		return err_set(e, -ENOMEM, "out of memory");
 	json_array_foreach (list, i, item) {
-		x->addresses[i] = json_string_value(item);
-		if (!x->addresses[i])
+		id_call->addresses[i] = json_string_value(item);
+		if (!id_call->addresses[i])
 			return err_set(e, -EBADMSG, "Kubo's response has no valid \"Addresses\"");
 	}
-	x->id.addresses = x->addresses;
-	x->id.n_addresses = n;
+	id_call->id.addresses = id_call->addresses;
+	id_call->id.n_addresses = n;
 	return 0;
 }
 
-static int id_value(struct kubo_call *c, json_t *v, struct err *e)
+static int id_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct id_call *x = container_of(c, struct id_call, call);
+	struct id_call *id_call = container_of(call, struct id_call, call);
 	int r;
 
-	if (x->answer)
+	if (id_call->answer)
 		return err_set(e, -EBADMSG, "Kubo's response to \"id\" has more than one value");
-	x->answer = json_incref(v);
-	r = id_names(x, e);
+	id_call->answer = json_incref(value);
+	r = id_names(id_call, e);
 	if (r < 0)
 		return r;
-	c->answered = true;
-	return id_addresses(x, e);
+	call->answered = true;
+	return id_addresses(id_call, e);
 }
 
-static void id_done(struct kubo_call *c, int status, const struct err *e)
+static void id_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct id_call *x = container_of(c, struct id_call, call);
+	struct id_call *id_call = container_of(call, struct id_call, call);
 
-	x->done(x->call.arg, status, status < 0 ? NULL : &x->id, e);
-	free(x->addresses);
-	json_decref(x->answer);
+	id_call->done(id_call->call.arg, status, status < 0 ? NULL : &id_call->id, e);
+	free(id_call->addresses);
+	json_decref(id_call->answer);
 }
 
 static const struct kubo_call_ops id_ops = { .value_max = KUBO_VALUE_MAX,
 					     .value = id_value,
 					     .done = id_done };
 
-int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret_call)
+int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct id_call *x = kubo_call_new(k, sizeof(*x), &id_ops, "id", arg);
+	struct id_call *id_call = kubo_call_new(kubo, sizeof(*id_call), &id_ops, "id", arg);
 
-	if (!x)
+	if (!id_call)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	id_call->done = done;
+	return kubo_call_start(&id_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* --- config: the settings for splitting large folders --- */
@@ -190,10 +190,10 @@ struct folders_call {
 };
 
 /* {"Key":"Import","Value":{"UnixFSHAMTDirectorySizeThreshold":null,...}}; null is the default. */
-static int folders_value(struct kubo_call *c, json_t *v, struct err *e)
+static int folders_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct folders_call *x = container_of(c, struct folders_call, call);
-	json_t *import = json_object_get(v, "Value");
+	struct folders_call *folders = container_of(call, struct folders_call, call);
+	json_t *import = json_object_get(value, "Value");
 	const char *size =
 	    json_string_value(json_object_get(import, "UnixFSHAMTDirectorySizeThreshold"));
 	const char *estimation =
@@ -201,30 +201,30 @@ static int folders_value(struct kubo_call *c, json_t *v, struct err *e)
 
 	if (!json_is_object(import))
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Value\"");
-	snprintf(x->settings, sizeof(x->settings), "%s %s", size ? size : "256KiB",
+	snprintf(folders->settings, sizeof(folders->settings), "%s %s", size ? size : "256KiB",
 		 estimation ? estimation : "links");
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
-static void folders_done(struct kubo_call *c, int status, const struct err *e)
+static void folders_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct folders_call *x = container_of(c, struct folders_call, call);
+	struct folders_call *folders = container_of(call, struct folders_call, call);
 
-	x->done(x->call.arg, status, status < 0 ? NULL : x->settings, e);
+	folders->done(folders->call.arg, status, status < 0 ? NULL : folders->settings, e);
 }
 
 static const struct kubo_call_ops folders_ops = { .value = folders_value, .done = folders_done };
 
-int kubo_folders(struct kubo *k, kubo_folders_done done, void *arg, struct kubo_call **ret_call)
+int kubo_folders(struct kubo *kubo, kubo_folders_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct folders_call *x =
-	    kubo_call_new(k, sizeof(*x), &folders_ops, "config?arg=Import", arg);
+	struct folders_call *folders =
+	    kubo_call_new(kubo, sizeof(*folders), &folders_ops, "config?arg=Import", arg);
 
-	if (!x)
+	if (!folders)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	folders->done = done;
+	return kubo_call_start(&folders->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* --- config: how content is announced --- */
@@ -236,54 +236,54 @@ struct routing_call {
 };
 
 /* {"Key":"Routing","Value":{"Type":"none",...}} */
-static int routing_value(struct kubo_call *c, json_t *v, struct err *e)
+static int routing_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct routing_call *x = container_of(c, struct routing_call, call);
-	json_t *routing = json_object_get(v, "Value");
+	struct routing_call *routing_call = container_of(call, struct routing_call, call);
+	json_t *routing = json_object_get(value, "Value");
 	const char *type = json_string_value(json_object_get(routing, "Type"));
 
 	if (!json_is_object(routing))
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Value\"");
-	snprintf(x->type, sizeof(x->type), "%s", type ? type : "");
-	c->answered = true;
+	snprintf(routing_call->type, sizeof(routing_call->type), "%s", type ? type : "");
+	call->answered = true;
 	return 0;
 }
 
-static void routing_done(struct kubo_call *c, int status, const struct err *e)
+static void routing_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct routing_call *x = container_of(c, struct routing_call, call);
+	struct routing_call *routing = container_of(call, struct routing_call, call);
 
-	x->done(x->call.arg, status, status < 0 ? NULL : x->type, e);
+	routing->done(routing->call.arg, status, status < 0 ? NULL : routing->type, e);
 }
 
 static const struct kubo_call_ops routing_ops = { .value = routing_value, .done = routing_done };
 
-int kubo_routing(struct kubo *k, kubo_routing_done done, void *arg, struct kubo_call **ret_call)
+int kubo_routing(struct kubo *kubo, kubo_routing_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct routing_call *x =
-	    kubo_call_new(k, sizeof(*x), &routing_ops, "config?arg=Routing", arg);
+	struct routing_call *routing =
+	    kubo_call_new(kubo, sizeof(*routing), &routing_ops, "config?arg=Routing", arg);
 
-	if (!x)
+	if (!routing)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	routing->done = done;
+	return kubo_call_start(&routing->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* --- requests of other clients --- */
 
-static size_t origin_len(const struct kubo *k)
+static size_t origin_len(const struct kubo *kubo)
 {
-	return strlen(k->base) - strlen("/api/v0/");
+	return strlen(kubo->base) - strlen("/api/v0/");
 }
 
-unsigned kubo_port(const struct kubo *k)
+unsigned kubo_port(const struct kubo *kubo)
 {
-	const char *colon = memrchr(k->base, ':', origin_len(k));
+	const char *colon = memrchr(kubo->base, ':', origin_len(kubo));
 
 	return colon ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
 }
 
-int kubo_forward(struct kubo *k, const char *target, const struct http_forward *f,
+int kubo_forward(struct kubo *kubo, const char *target, const struct http_forward *forward,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret)
 {
@@ -292,13 +292,13 @@ int kubo_forward(struct kubo *k, const char *target, const struct http_forward *
 
 	if (target[0] != '/')
 		return -EINVAL;
-	r = buf_printf(&url, "%.*s%s", (int)origin_len(k), k->base, target);
+	r = buf_printf(&url, "%.*s%s", (int)origin_len(kubo), kubo->base, target);
 	if (r < 0)
 		goto out;
 	r = buf_terminate(&url);
 	if (r < 0)
 		goto out;
-	r = http_forward(k->http, (const char *)url.data, f, limits, ops, arg, ret);
+	r = http_forward(kubo->http, (const char *)url.data, forward, limits, ops, arg, ret);
 out:
 	buf_deinit(&url);
 	return r;
@@ -313,73 +313,75 @@ struct commands_call {
 	kubo_commands_done done;
 };
 
-static int report_command(struct commands_call *x, json_t *v, struct err *e)
+static int report_command(struct commands_call *commands, json_t *value, struct err *e)
 {
-	json_t *id = json_object_get(v, "ID"), *args = json_object_get(v, "Args"), *text;
-	struct kubo_command c = { .name = json_string_value(json_object_get(v, "Command")) };
+	json_t *id = json_object_get(value, "ID"), *args = json_object_get(value, "Args"), *text;
+	struct kubo_command command = { .name =
+					    json_string_value(json_object_get(value, "Command")) };
 	size_t i;
 
-	if (!c.name || !json_is_integer(id) || json_integer_value(id) < 0)
+	if (!command.name || !json_is_integer(id) || json_integer_value(id) < 0)
 		return err_set(e, -EBADMSG, "a command in Kubo's response has no valid \"ID\"");
-	c.id = (uint64_t)json_integer_value(id);
-	c.started = json_string_value(json_object_get(v, "StartTime"));
-	if (!c.started)
-		c.started = "";
-	c.active = json_is_true(json_object_get(v, "Active"));
-	x->last = c.id > x->last ? c.id : x->last;
+	command.id = (uint64_t)json_integer_value(id);
+	command.started = json_string_value(json_object_get(value, "StartTime"));
+	if (!command.started)
+		command.started = "";
+	command.active = json_is_true(json_object_get(value, "Active"));
+	commands->last = command.id > commands->last ? command.id : commands->last;
 	if (json_array_size(args) == 0)
-		x->each(x->call.arg, &c);
+		commands->each(commands->call.arg, &command);
 	json_array_foreach (args, i, text) {
-		c.argument = json_string_value(text);
-		x->each(x->call.arg, &c);
+		command.argument = json_string_value(text);
+		commands->each(commands->call.arg, &command);
 	}
 	return 0;
 }
 
 /* [{"ID":7,"Active":false,"Command":"pin/rm","Args":["Qm..."],"Options":{},...}]; the last entry is
  * this request. */
-static int commands_value(struct kubo_call *c, json_t *v, struct err *e)
+static int commands_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct commands_call *x = container_of(c, struct commands_call, call);
+	struct commands_call *commands = container_of(call, struct commands_call, call);
 	json_t *command;
 	size_t i;
 	int r = 0;
 
-	if (c->answered || json_array_size(v) == 0)
+	if (call->answered || json_array_size(value) == 0)
 		return err_set(e, -EBADMSG, "Kubo's response is not a list of commands");
-	json_array_foreach (v, i, command) {
-		r = report_command(x, command, e);
+	json_array_foreach (value, i, command) {
+		r = report_command(commands, command, e);
 		if (r < 0)
 			return r;
 	}
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
-static void commands_done(struct kubo_call *c, int status, const struct err *e)
+static void commands_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct commands_call *x = container_of(c, struct commands_call, call);
+	struct commands_call *commands = container_of(call, struct commands_call, call);
 
-	x->done(x->call.arg, status, x->last, e);
+	commands->done(commands->call.arg, status, commands->last, e);
 }
 
 static const struct kubo_call_ops commands_ops = { .value_max = KUBO_VALUE_MAX,
 						   .value = commands_value,
 						   .done = commands_done };
 
-int kubo_commands(struct kubo *k, kubo_command_each each, kubo_commands_done done, void *arg,
+int kubo_commands(struct kubo *kubo, kubo_command_each each, kubo_commands_done done, void *arg,
 		  struct kubo_call **ret_call)
 {
-	struct commands_call *x = kubo_call_new(k, sizeof(*x), &commands_ops, "diag/cmds", arg);
+	struct commands_call *commands =
+	    kubo_call_new(kubo, sizeof(*commands), &commands_ops, "diag/cmds", arg);
 
-	if (!x)
+	if (!commands)
 		return -ENOMEM;
-	x->each = each;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	commands->each = each;
+	commands->done = done;
+	return kubo_call_start(&commands->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
-uint64_t kubo_calls(const struct kubo *k)
+uint64_t kubo_calls(const struct kubo *kubo)
 {
-	return atomic_load(&k->counts[KUBO_CALLS]);
+	return atomic_load(&kubo->counts[KUBO_CALLS]);
 }

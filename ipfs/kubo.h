@@ -62,10 +62,10 @@ void kubo_global_cleanup(void);
 int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, struct err *e);
 
 /* Cancels all calls, runs their callbacks, frees the client, and calls @closed. */
-void kubo_close(struct kubo *k, void (*closed)(void *arg), void *arg);
+void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg);
 
 /* Cancels a call, which then ends with -ECANCELED. */
-void kubo_cancel(struct kubo_call *c);
+void kubo_cancel(struct kubo_call *call);
 
 /* Statistics since the client was created. */
 struct kubo_counts {
@@ -76,7 +76,7 @@ struct kubo_counts {
 };
 
 /* Copies the statistics to @ret. Any thread may call it. */
-void kubo_counts(const struct kubo *k, struct kubo_counts *ret);
+void kubo_counts(const struct kubo *kubo, struct kubo_counts *ret);
 
 /* ---- calls ---- */
 
@@ -90,7 +90,7 @@ struct kubo_id {
 typedef void (*kubo_id_done)(void *arg, int status, const struct kubo_id *id, const struct err *e);
 
 /* Asks Kubo for its identity ("id"). */
-int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret_call);
+int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **ret_call);
 
 /* The upper bound of reported repository sizes. It also stands for the storage_max of a Kubo
  * without a limit, which reports 2^64 - 1. Smaller numbers are exact as doubles, and a thousand of
@@ -101,19 +101,19 @@ int kubo_id(struct kubo *k, kubo_id_done done, void *arg, struct kubo_call **ret
 struct kubo_repo {
 	uint64_t repo_size, storage_max, num_objects;
 };
-typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *r,
+typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *repo,
 			       const struct err *e);
 
 /* Asks for the size of the repository (repo/stat with size-only, which is fast even if it is
  * large). */
-int kubo_repo_stat(struct kubo *k, kubo_repo_done done, void *arg, struct kubo_call **ret_call);
+int kubo_repo_stat(struct kubo *kubo, kubo_repo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the value of IPFS_PATH, or "" if it is not set. */
 typedef void (*kubo_path_done)(void *arg, int status, const char *path, const struct err *e);
 
 /* Asks for the variable IPFS_PATH in Kubo's environment (diag/sys). repo/stat names the repository
  * too, but only after it has counted all blocks. */
-int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call);
+int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the number of blocks that a call has fetched or read so far. */
 typedef void (*kubo_progress)(void *arg, uint64_t nodes);
@@ -121,22 +121,23 @@ typedef void (*kubo_progress)(void *arg, uint64_t nodes);
 /* Pins @cid (pin/add): recursively if @depth is -1, or directly if it is 0. With @local, Kubo does
  * not use the network, and the call ends with -ENOENT if it lacks the root block. Each progress
  * restarts pin_timeout. @name and @progress may be NULL. */
-int kubo_pin_add(struct kubo *k, const struct cid *cid, int32_t depth, bool local, const char *name,
-		 kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
+int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
+		 const char *name, kubo_progress progress, kubo_done done, void *arg,
+		 struct kubo_call **ret_call);
 
 /* Pins @to, reusing the recursive pin @from, which stays pinned (pin/update with unpin=false). Kubo
  * reports no progress, so pin_timeout limits the whole call. */
-int kubo_pin_update(struct kubo *k, const struct cid *from, const struct cid *to, kubo_done done,
+int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
 /* Makes Kubo fetch the blocks of @to that differ from those of @from, many at the same time, and
  * pins nothing. pin/update would fetch one after the other, and need 40 ms for each. The call
  * follows only the links of UnixFS, and ends with -EFBIG at its limits of memory. pin_timeout
  * limits the time for each block. @progress can be NULL. */
-int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
+int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Unpins @cid (pin/rm). Returns -EPERM if unpin_disable is set. */
-int kubo_pin_rm(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
+int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
 /* The CID of the empty inline block, which the two probes below use as a harmless argument. */
@@ -145,11 +146,11 @@ int kubo_pin_rm(struct kubo *k, const struct cid *cid, kubo_done done, void *arg
 /* Waits until Kubo can change pins, and then calls @done. Kubo cannot while a garbage collection
  * runs or waits to run. The probe is a pin/update from KUBO_LOCK_CID to the same CID, which needs
  * Kubo's pin lock but changes nothing. */
-int kubo_pin_lock(struct kubo *k, kubo_done done, void *arg, struct kubo_call **ret_call);
+int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
  * down, which can take hours during which it still answers calls such as "id". */
-int kubo_pins_ready(struct kubo *k, kubo_done done, void *arg, struct kubo_call **ret_call);
+int kubo_pins_ready(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* How Kubo pins a CID: not at all, only its root block, or with all linked blocks. */
 enum kubo_pin_kind {
@@ -163,7 +164,7 @@ typedef void (*kubo_pin_kind_done)(void *arg, int status, enum kubo_pin_kind kin
 /* Asks whether @cid has a pin of this @kind (pin/ls). @done gets @kind or KUBO_UNPINNED. The kind
  * is required, since Kubo would otherwise search all recursive pins for a CID that is not
  * pinned. */
-int kubo_pin_ls_one(struct kubo *k, const struct cid *cid, enum kubo_pin_kind kind,
+int kubo_pin_ls_one(struct kubo *kubo, const struct cid *cid, enum kubo_pin_kind kind,
 		    kubo_pin_kind_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives one pinned CID. It must return quickly. */
@@ -171,25 +172,26 @@ typedef void (*kubo_pin_each)(void *arg, const struct cid *cid);
 
 /* Lists all pins of one kind (pin/ls), and calls @each for each of them in Kubo's order. The
  * response is streamed, so memory use is constant. */
-int kubo_pin_ls(struct kubo *k, enum kubo_pin_kind kind, kubo_pin_each each, kubo_done done,
+int kubo_pin_ls(struct kubo *kubo, enum kubo_pin_kind kind, kubo_pin_each each, kubo_done done,
 		void *arg, struct kubo_call **ret_call);
 
-/* Connects Kubo to the node of the address @v[0], which must end with /p2p/ID. Kubo tries all
- * addresses of that node in @v at the same time; addresses of other nodes are skipped. */
-int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo_done done,
-		       void *arg, struct kubo_call **ret_call);
+/* Connects Kubo to the node of @addresses[0], which must end with /p2p/ID. Kubo tries
+ * all addresses of that node in @addresses at the same time; addresses of other nodes are skipped.
+ */
+int kubo_swarm_connect(struct kubo *kubo, const struct multiaddr *addresses, size_t n,
+		       kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Closes all connections to @node. */
-int kubo_swarm_disconnect(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 			  struct kubo_call **ret_call);
 
 /* Asks whether Kubo has received a block from @node since they connected. The status is 0 if it
  * has, and -ENODATA if it has not. */
-int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_has_received(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 		      struct kubo_call **ret_call);
 
 /* Sends one ping to @node. The status does not tell whether it was answered. */
-int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_ping(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);
 
 /* Receives one peer ID per connection. The array is valid during the callback. */
@@ -197,7 +199,8 @@ typedef void (*kubo_peers_done)(void *arg, int status, const struct peerid *peer
 				const struct err *e);
 
 /* Lists the nodes that are connected to Kubo (swarm/peers). */
-int kubo_swarm_peers(struct kubo *k, kubo_peers_done done, void *arg, struct kubo_call **ret_call);
+int kubo_swarm_peers(struct kubo *kubo, kubo_peers_done done, void *arg,
+		     struct kubo_call **ret_call);
 
 /* The size of a buffer for the text that kubo_folders reports. */
 #define KUBO_FOLDERS_MAX 64
@@ -206,13 +209,13 @@ typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, c
 /* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links". The
  * parameters of "add" cannot override them, so nodes with different settings give the same folder
  * different CIDs. */
-int kubo_folders(struct kubo *k, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
+int kubo_folders(struct kubo *kubo, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
 
 /* Reads Kubo's setting Routing.Type, which is "none" if Kubo announces no content, and "" by
  * default. */
-int kubo_routing(struct kubo *k, kubo_routing_done done, void *arg, struct kubo_call **ret_call);
+int kubo_routing(struct kubo *kubo, kubo_routing_done done, void *arg, struct kubo_call **ret_call);
 
 /* A command that Kubo is running or has run. */
 struct kubo_command {
@@ -224,47 +227,47 @@ struct kubo_command {
 };
 
 /* Receives a command once for each of its arguments, or once if it has none. */
-typedef void (*kubo_command_each)(void *arg, const struct kubo_command *c);
+typedef void (*kubo_command_each)(void *arg, const struct kubo_command *command);
 
 /* Reports the end of kubo_commands. @last is the sequence number of that call itself. */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
 
 /* Lists the commands that Kubo is running for any client, and about ten finished ones
  * (diag/cmds). */
-int kubo_commands(struct kubo *k, kubo_command_each each, kubo_commands_done done, void *arg,
+int kubo_commands(struct kubo *kubo, kubo_command_each each, kubo_commands_done done, void *arg,
 		  struct kubo_call **ret_call);
 
 /* Returns the number of calls that this client has started. */
-uint64_t kubo_calls(const struct kubo *k);
+uint64_t kubo_calls(const struct kubo *kubo);
 
 /* Tests whether Kubo has the block @cid locally (block/stat). The call ends with 0 if so, and with
  * an error if not. */
-int kubo_block_find(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
+int kubo_block_find(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		    struct kubo_call **ret_call);
 
 /* Tests whether Kubo has all blocks below @cid locally (dag/stat). The call ends with 0, or with
  * -ENOENT if a block is missing. @progress must not be NULL. */
-int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
+int kubo_dag_find(struct kubo *kubo, const struct cid *cid, kubo_progress progress, kubo_done done,
 		  void *arg, struct kubo_call **ret_call);
 
 /* Stores a block without pinning it (block/put), with the codec and hash function of @cid. @data
  * must stay valid until @done. Fails with -EOPNOTSUPP if Kubo has no name for the hash function, or
  * with -EBADMSG if the bytes do not match @cid; Kubo then stores them under their true CID. */
-int kubo_block_put(struct kubo *k, const struct cid *cid, const void *data, size_t n,
+int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_resolve_done)(void *arg, int status, const struct cid *cid,
 				  const struct err *e);
 
 /* Resolves a path below /ipfs, /ipns or /ipld to a CID. */
-int kubo_resolve(struct kubo *k, const char *path, kubo_resolve_done done, void *arg,
+int kubo_resolve(struct kubo *kubo, const char *path, kubo_resolve_done done, void *arg,
 		 struct kubo_call **ret_call);
 
 /* Receives the CID of a removed block in @key, or an error of the collection in @error. */
 typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
 
 /* Runs Kubo's garbage collection (repo/gc), and calls @each for each removed block or error. */
-int kubo_repo_gc(struct kubo *k, kubo_gc_each each, kubo_done done, void *arg,
+int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
 /* ---- proxying ---- */
@@ -272,12 +275,12 @@ int kubo_repo_gc(struct kubo *k, kubo_gc_each each, kubo_done done, void *arg,
 /* Passes the request of another client on to Kubo unchanged, with any method and body. @target is
  * its path and query, such as "/api/v0/id". Cancel it with http_cancel. Returns 0, or -errno:
  * -EINVAL if @target does not begin with a slash. */
-int kubo_forward(struct kubo *k, const char *target, const struct http_forward *f,
+int kubo_forward(struct kubo *kubo, const char *target, const struct http_forward *forward,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);
 
 /* Returns the TCP port of Kubo's RPC, or 0 if it uses a Unix socket. */
-unsigned kubo_port(const struct kubo *k);
+unsigned kubo_port(const struct kubo *kubo);
 
 /* ---- content ---- */
 
@@ -289,18 +292,18 @@ unsigned kubo_port(const struct kubo *k);
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
 /* Reads the block @cid (block/get). With @local, Kubo does not ask other nodes for it. */
-int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
+int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
 /* Makes Kubo fetch the block @cid from other nodes without sending it here. @done gets the response
  * of block/stat. */
-int kubo_block_fetch(struct kubo *k, const struct cid *cid, int64_t timeout_ms, kubo_data_done done,
-		     void *arg, struct kubo_call **ret_call);
+int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
+		     kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the next bytes of a response. A negative result ends the call with that error. */
-typedef int (*kubo_part)(void *arg, const void *p, size_t n);
+typedef int (*kubo_part)(void *arg, const void *data, size_t n);
 
 /* Streams the local blocks below @cid to @part, as a CAR file (dag/export). @idle_ms is the timeout
  * between two parts. */
-int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo_part part,
+int kubo_dag_export(struct kubo *kubo, const struct cid *cid, int64_t idle_ms, kubo_part part,
 		    kubo_done done, void *arg);

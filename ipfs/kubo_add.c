@@ -20,11 +20,11 @@ struct add_call {
 	bool cut;
 };
 
-static ssize_t add_read_body(struct kubo_call *c, void *to, size_t n)
+static ssize_t add_read_body(struct kubo_call *call, void *to, size_t n)
 {
-	struct add_call *x = container_of(c, struct add_call, call);
+	struct add_call *add = container_of(call, struct add_call, call);
 
-	return x->cut ? 0 : x->ops.read(x->call.arg, to, n);
+	return add->cut ? 0 : add->ops.read(add->call.arg, to, n);
 }
 
 /* One of these, the last two for CAR files:
@@ -32,37 +32,38 @@ static ssize_t add_read_body(struct kubo_call *c, void *to, size_t n)
  *   {"Name":"a","Hash":"Qm...","Size":"262158"}
  *   {"Root":{"Cid":{"/":"bafy..."},"PinErrorMsg":""}}
  *   {"Stats":{"BlockCount":3,"BlockBytesCount":1234}} */
-static int add_value(struct kubo_call *c, json_t *v, struct err *e)
+static int add_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct add_call *x = container_of(c, struct add_call, call);
-	json_t *root = json_object_get(v, "Root"), *stats = json_object_get(v, "Stats");
+	struct add_call *add = container_of(call, struct add_call, call);
+	json_t *root = json_object_get(value, "Root"), *stats = json_object_get(value, "Stats");
 	json_t *hash =
-	    json_object_get(root ? json_object_get(root, "Cid") : v, root ? "/" : "Hash");
+	    json_object_get(root ? json_object_get(root, "Cid") : value, root ? "/" : "Hash");
 	json_int_t bytes = json_integer_value(stats ? json_object_get(stats, "BlockBytesCount")
-						    : json_object_get(v, "Bytes"));
+						    : json_object_get(value, "Bytes"));
 	const char *error = json_string_value(json_object_get(root, "PinErrorMsg"));
-	const char *name = json_string_value(json_object_get(v, "Name"));
-	const char *size = json_string_value(json_object_get(v, "Size"));
+	const char *name = json_string_value(json_object_get(value, "Name"));
+	const char *size = json_string_value(json_object_get(value, "Size"));
 	const char *cid = json_string_value(hash);
-	struct kubo_added a = { .name = name ? name : "",
-				.bytes = bytes > 0 ? (uint64_t)bytes : 0,
-				.size = size ? strtoull(size, NULL, 10) : 0 };
+	struct kubo_added added = { .name = name ? name : "",
+				    .bytes = bytes > 0 ? (uint64_t)bytes : 0,
+				    .size = size ? strtoull(size, NULL, 10) : 0 };
 	int r;
 
 	if (error && *error)
 		return err_set(e, -EREMOTEIO, "%.256s", error);
-	if ((root || hash) && (!cid || cid_parse(cid, strlen(cid), &a.cid, NULL) < 0))
+	if ((root || hash) && (!cid || cid_parse(cid, strlen(cid), &added.cid, NULL) < 0))
 		return err_set(e, -EBADMSG, "Kubo's response has no valid CID");
-	r = x->ops.each(x->call.arg, &a);
+	r = add->ops.each(add->call.arg, &added);
 	return r < 0 ? err_sys(e, r, "adding content") : 0;
 }
 
-static void add_done(struct kubo_call *c, int status, const struct err *e)
+static void add_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct add_call *x = container_of(c, struct add_call, call);
+	struct add_call *add = container_of(call, struct add_call, call);
 
 	/* The error contains only Kubo's message, not the long path of the call. */
-	x->ops.done(x->call.arg, status, status == -EREMOTEIO && c->error.code ? &c->error : e);
+	add->ops.done(add->call.arg, status,
+		      status == -EREMOTEIO && call->error.code ? &call->error : e);
 }
 
 static const struct kubo_call_ops add_ops = { .value_max = ADDED_MAX,
@@ -77,12 +78,12 @@ static const char *add_bool(bool b)
 }
 
 /* Sends all options, because Kubo's configuration (Import) can change the defaults. */
-static void add_set_path(struct kubo_call *c, const struct kubo_add_options *opt)
+static void add_set_path(struct kubo_call *call, const struct kubo_add_options *opt)
 {
 	char path[384];
 
 	if (opt->car) {
-		kubo_call_path_raw(c, add_bool(opt->pin));
+		kubo_call_path_raw(call, add_bool(opt->pin));
 		return;
 	}
 	snprintf(path, sizeof(path),
@@ -91,40 +92,40 @@ static void add_set_path(struct kubo_call *c, const struct kubo_add_options *opt
 		 "&max-hamt-fanout=256",
 		 add_bool(opt->pin), add_bool(opt->trickle), add_bool(opt->raw_leaves),
 		 add_bool(opt->nocopy), add_bool(opt->progress), opt->cid_version);
-	kubo_call_path_raw(c, path);
-	kubo_call_path_raw(c, "&chunker=");
-	kubo_call_path_text(c, opt->chunker);
-	kubo_call_path_raw(c, "&hash=");
-	kubo_call_path_text(c, opt->hash);
+	kubo_call_path_raw(call, path);
+	kubo_call_path_raw(call, "&chunker=");
+	kubo_call_path_text(call, opt->chunker);
+	kubo_call_path_raw(call, "&hash=");
+	kubo_call_path_text(call, opt->hash);
 }
 
-int kubo_add(struct kubo *k, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
+int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call)
 {
-	struct add_call *x =
-	    kubo_call_new(k, sizeof(*x), &add_ops,
+	struct add_call *add =
+	    kubo_call_new(kubo, sizeof(*add), &add_ops,
 			  opt->car ? "dag/import?stats=true&pin-roots=" : "add?pin=", arg);
 
-	if (!x)
+	if (!add)
 		return -ENOMEM;
-	x->ops = *ops;
-	x->call.upload_type = opt->type;
-	add_set_path(&x->call, opt);
-	return kubo_call_start(&x->call, 0, IDLE_MS, ret_call);
+	add->ops = *ops;
+	add->call.upload_type = opt->type;
+	add_set_path(&add->call, opt);
+	return kubo_call_start(&add->call, 0, IDLE_MS, ret_call);
 }
 
-void kubo_add_continue(struct kubo_call *c)
+void kubo_add_continue(struct kubo_call *call)
 {
-	http_continue(c->req);
+	http_continue(call->req);
 }
 
-void kubo_add_abort(struct kubo_call *c)
+void kubo_add_abort(struct kubo_call *call)
 {
-	struct add_call *x = container_of(c, struct add_call, call);
+	struct add_call *add = container_of(call, struct add_call, call);
 
-	x->cut = true;
-	http_end_within(c->req, CUT_MS);
-	http_continue(c->req);
+	add->cut = true;
+	http_end_within(call->req, CUT_MS);
+	http_continue(call->req);
 }
 
 /* --- files/stat --- */
@@ -136,37 +137,38 @@ struct size_call {
 	kubo_size_done done;
 };
 
-static int size_value(struct kubo_call *c, json_t *v, struct err *e)
+static int size_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct size_call *x = container_of(c, struct size_call, call);
-	const char *type = json_string_value(json_object_get(v, "Type"));
+	struct size_call *size_call = container_of(call, struct size_call, call);
+	const char *type = json_string_value(json_object_get(value, "Type"));
 	json_int_t size;
 
-	x->folder = type && strcmp(type, "directory") == 0;
-	size = json_integer_value(json_object_get(v, x->folder ? "CumulativeSize" : "Size"));
-	x->size = size > 0 ? (uint64_t)size : 0;
-	c->answered = true;
+	size_call->folder = type && strcmp(type, "directory") == 0;
+	size = json_integer_value(
+	    json_object_get(value, size_call->folder ? "CumulativeSize" : "Size"));
+	size_call->size = size > 0 ? (uint64_t)size : 0;
+	call->answered = true;
 	return 0;
 }
 
-static void size_done(struct kubo_call *c, int status, const struct err *e)
+static void size_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct size_call *x = container_of(c, struct size_call, call);
+	struct size_call *size_call = container_of(call, struct size_call, call);
 
-	x->done(x->call.arg, status, x->size, x->folder, e);
+	size_call->done(size_call->call.arg, status, size_call->size, size_call->folder, e);
 }
 
 static const struct kubo_call_ops size_ops = { .value = size_value, .done = size_done };
 
-int kubo_size(struct kubo *k, const struct cid *cid, kubo_size_done done, void *arg,
+int kubo_size(struct kubo *kubo, const struct cid *cid, kubo_size_done done, void *arg,
 	      struct kubo_call **ret_call)
 {
-	struct size_call *x =
-	    kubo_call_new(k, sizeof(*x), &size_ops, "files/stat?timeout=4s&arg=/ipfs/", arg);
+	struct size_call *size_call = kubo_call_new(kubo, sizeof(*size_call), &size_ops,
+						    "files/stat?timeout=4s&arg=/ipfs/", arg);
 
-	if (!x)
+	if (!size_call)
 		return -ENOMEM;
-	x->done = done;
-	kubo_call_path_cid(&x->call, cid);
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	size_call->done = done;
+	kubo_call_path_cid(&size_call->call, cid);
+	return kubo_call_start(&size_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }

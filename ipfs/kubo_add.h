@@ -40,14 +40,14 @@ struct kubo_add_ops {
 
 /* Starts an upload (add, or dag/import for CAR files). Kubo collects no garbage until it has pinned
  * the roots. A call that fails may have pinned the roots reported so far. */
-int kubo_add(struct kubo *k, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
+int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 
 /* Resumes an upload whose callback read has returned -EAGAIN. */
-void kubo_add_continue(struct kubo_call *c);
+void kubo_add_continue(struct kubo_call *call);
 
 /* Stops sending the form. Kubo gets a few seconds to report what it has pinned so far. */
-void kubo_add_abort(struct kubo_call *c);
+void kubo_add_abort(struct kubo_call *call);
 
 /* Receives the length of a file, or the total size of a folder with its contents, in bytes. */
 typedef void (*kubo_size_done)(void *arg, int status, uint64_t size, bool folder,
@@ -55,5 +55,5 @@ typedef void (*kubo_size_done)(void *arg, int status, uint64_t size, bool folder
 
 /* Asks for the size of content that Kubo has (files/stat). The call ends with -ENOENT if Kubo lacks
  * the root block. */
-int kubo_size(struct kubo *k, const struct cid *cid, kubo_size_done done, void *arg,
+int kubo_size(struct kubo *kubo, const struct cid *cid, kubo_size_done done, void *arg,
 	      struct kubo_call **ret_call);

@@ -11,125 +11,128 @@
 
 #define PATH_SHOWN 200 /* bytes of a path in error texts */
 
-void *kubo_call_new(struct kubo *k, size_t size, const struct kubo_call_ops *ops, const char *path,
-		    void *arg)
+void *kubo_call_new(struct kubo *kubo, size_t size, const struct kubo_call_ops *ops,
+		    const char *path, void *arg)
 {
-	struct kubo_call *c = calloc(1, size);
+	struct kubo_call *call = calloc(1, size);
 
-	if (!c)
+	if (!call)
 		return NULL;
-	c->k = k;
-	c->ops = ops;
-	buf_init(&c->path, KUBO_PATH_MAX);
-	buf_init(&c->error_body, KUBO_ERROR_MAX);
-	stream_init(&c->stream, ops->value_max ? ops->value_max : KUBO_LINE_MAX);
-	c->arg = arg;
-	kubo_call_path_raw(c, path);
-	return c;
+	call->kubo = kubo;
+	call->ops = ops;
+	buf_init(&call->path, KUBO_PATH_MAX);
+	buf_init(&call->error_body, KUBO_ERROR_MAX);
+	stream_init(&call->stream, ops->value_max ? ops->value_max : KUBO_LINE_MAX);
+	call->arg = arg;
+	kubo_call_path_raw(call, path);
+	return call;
 }
 
-static void kubo_call_free(struct kubo_call *c)
+static void kubo_call_free(struct kubo_call *call)
 {
-	buf_deinit(&c->path);
-	buf_deinit(&c->error_body);
-	stream_deinit(&c->stream);
-	free(c);
+	buf_deinit(&call->path);
+	buf_deinit(&call->error_body);
+	stream_deinit(&call->stream);
+	free(call);
 }
 
-void kubo_call_path_raw(struct kubo_call *c, const char *text)
+void kubo_call_path_raw(struct kubo_call *call, const char *text)
 {
-	if (buf_str(&c->path, text) < 0)
-		c->path_broken = true;
+	if (buf_str(&call->path, text) < 0)
+		call->path_broken = true;
 }
 
-void kubo_call_path_text(struct kubo_call *c, const char *text)
+void kubo_call_path_text(struct kubo_call *call, const char *text)
 {
-	if (percent_encode(&c->path, text, strlen(text), "~") < 0)
-		c->path_broken = true;
+	if (percent_encode(&call->path, text, strlen(text), "~") < 0)
+		call->path_broken = true;
 }
 
-void kubo_call_path_cid(struct kubo_call *c, const struct cid *cid)
+void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];
 
 	cid_format(cid, text);
-	kubo_call_path_text(c, text);
+	kubo_call_path_text(call, text);
 }
 
 /* {"Message":...,"Code":...,"Type":"error"}, which may also follow a successful beginning of a
  * response. */
-static bool read_error_value(struct kubo_call *c, json_t *v)
+static bool read_error_value(struct kubo_call *call, json_t *value)
 {
-	const char *type = json_string_value(json_object_get(v, "Type"));
-	const char *message = json_string_value(json_object_get(v, "Message"));
+	const char *type = json_string_value(json_object_get(value, "Type"));
+	const char *message = json_string_value(json_object_get(value, "Message"));
 
 	if (!type || !message || strcmp(type, "error") != 0)
 		return false;
-	err_set(&c->error, -EREMOTEIO, "%s", message);
+	err_set(&call->error, -EREMOTEIO, "%s", message);
 	return true;
 }
 
-static int on_value(void *arg, json_t *v, struct err *e)
+static int on_value(void *arg, json_t *value, struct err *e)
 {
-	struct kubo_call *c = arg;
+	struct kubo_call *call = arg;
 	int r;
 
-	if (c->error.code || read_error_value(c, v))
+	if (call->error.code || read_error_value(call, value))
 		return 0;
-	r = c->ops->value(c, v, e);
+	r = call->ops->value(call, value, e);
 	if (r < 0)
 		return r;
-	return http_is_over(c->req) ? -ECANCELED : 0; /* values after an error are not reported */
+	/* Values after an error are not reported. */
+	return http_is_over(call->req) ? -ECANCELED : 0;
 }
 
-static int on_body(void *arg, int code, const void *p, size_t n, struct err *e)
+static int on_body(void *arg, int code, const void *data, size_t n, struct err *e)
 {
-	struct kubo_call *c = arg;
+	struct kubo_call *call = arg;
 	int r;
 
-	if (code == 200 && c->ops->bytes)
-		return c->ops->bytes(c, p, n, e);
+	if (code == 200 && call->ops->bytes)
+		return call->ops->bytes(call, data, n, e);
 	if (code == 200)
-		return stream_feed(&c->stream, p, n, on_value, c, e);
-	r = buf_append(&c->error_body, p, n);
+		return stream_feed(&call->stream, data, n, on_value, call, e);
+	r = buf_append(&call->error_body, data, n);
 	if (r < 0)
 		return err_set(e, r, "IPFS error (%.*s). Code: %d. The response is too long",
-			       PATH_SHOWN, (const char *)c->path.data, code);
+			       PATH_SHOWN, (const char *)call->path.data, code);
 	return 0;
 }
 
 /* The error text of a response without status 200: Kubo's message, or else the body itself ("404
  * page not found"). */
-static void read_error_body(struct kubo_call *c)
+static void read_error_body(struct kubo_call *call)
 {
-	json_t *v = json_loadb((const char *)c->error_body.data, c->error_body.len, 0, NULL);
-	bool parsed = v && read_error_value(c, v);
-	size_t n = c->error_body.len;
+	json_t *value =
+	    json_loadb((const char *)call->error_body.data, call->error_body.len, 0, NULL);
+	bool parsed = value && read_error_value(call, value);
+	size_t n = call->error_body.len;
 	char text[257];
 
-	json_decref(v);
+	json_decref(value);
 	if (parsed)
 		return;
-	while (n > 0 && isspace(c->error_body.data[n - 1]))
+	while (n > 0 && isspace(call->error_body.data[n - 1]))
 		n--;
-	quote_line(c->error_body.data, n, text, sizeof(text));
-	err_set(&c->error, -EREMOTEIO, "%s", text);
+	quote_line(call->error_body.data, n, text, sizeof(text));
+	err_set(&call->error, -EREMOTEIO, "%s", text);
 }
 
-static bool says_missing(const struct kubo_call *c)
+static bool says_missing(const struct kubo_call *call)
 {
-	return strstr(c->error.msg, "not found locally") || strstr(c->error.msg, "is not pinned") ||
-	       strstr(c->error.msg, "not pinned or pinned indirectly");
+	return strstr(call->error.msg, "not found locally") ||
+	       strstr(call->error.msg, "is not pinned") ||
+	       strstr(call->error.msg, "not pinned or pinned indirectly");
 }
 
 /* Kubo returns these for any CID while it stops, and a proxy returns them when Kubo is unavailable.
  * They say nothing about the content. */
-static bool is_unavailable(const struct kubo_call *c, int code)
+static bool is_unavailable(const struct kubo_call *call, int code)
 {
 	return code == 502 || code == 503 || code == 504 ||
-	       strcmp(c->error.msg, "context canceled") == 0 ||
-	       strstr(c->error.msg, "promise channel was closed") ||
-	       strstr(c->error.msg, "pinner closed");
+	       strcmp(call->error.msg, "context canceled") == 0 ||
+	       strstr(call->error.msg, "promise channel was closed") ||
+	       strstr(call->error.msg, "pinner closed");
 }
 
 /* Converts a complete response to the result of the call. */
@@ -162,90 +165,93 @@ static int read_result(struct kubo_call *call, const struct http_answer *answer,
 	return 0;
 }
 
-static void kubo_call_on_done(void *arg, int status, const struct http_answer *a,
+static void kubo_call_on_done(void *arg, int status, const struct http_answer *answer,
 			      const struct err *e)
 {
-	struct kubo_call *c = arg;
+	struct kubo_call *call = arg;
 	struct err why = { 0 };
 
 	if (status == 0)
-		status = read_result(c, a, &why);
+		status = read_result(call, answer, &why);
 	else
 		why = *e;
-	if (c->ops->done)
-		c->ops->done(c, status, status < 0 ? &why : NULL);
+	if (call->ops->done)
+		call->ops->done(call, status, status < 0 ? &why : NULL);
 	else
-		c->done(c->arg, status, status < 0 ? &why : NULL);
-	kubo_call_free(c);
+		call->done(call->arg, status, status < 0 ? &why : NULL);
+	kubo_call_free(call);
 }
 
 static const struct http_ops call_http_ops = { .body = on_body, .done = kubo_call_on_done };
 
-void kubo_counts(const struct kubo *k, struct kubo_counts *ret)
+void kubo_counts(const struct kubo *kubo, struct kubo_counts *ret)
 {
 	*ret = (struct kubo_counts){
-		.pins_asked = atomic_load(&k->counts[KUBO_PINS_ASKED]),
-		.pins_failed = atomic_load(&k->counts[KUBO_PINS_FAILED]),
-		.blocks_asked = atomic_load(&k->counts[KUBO_BLOCKS_ASKED]),
-		.blocks_failed = atomic_load(&k->counts[KUBO_BLOCKS_FAILED]),
-		.blocks_put = atomic_load(&k->counts[KUBO_BLOCKS_PUT]),
-		.block_bytes = atomic_load(&k->counts[KUBO_BLOCK_BYTES]),
+		.pins_asked = atomic_load(&kubo->counts[KUBO_PINS_ASKED]),
+		.pins_failed = atomic_load(&kubo->counts[KUBO_PINS_FAILED]),
+		.blocks_asked = atomic_load(&kubo->counts[KUBO_BLOCKS_ASKED]),
+		.blocks_failed = atomic_load(&kubo->counts[KUBO_BLOCKS_FAILED]),
+		.blocks_put = atomic_load(&kubo->counts[KUBO_BLOCKS_PUT]),
+		.block_bytes = atomic_load(&kubo->counts[KUBO_BLOCK_BYTES]),
 	};
 }
 
 static ssize_t on_read(void *arg, void *to, size_t n)
 {
-	struct kubo_call *c = arg;
+	struct kubo_call *call = arg;
 
-	return c->ops->read(c, to, n);
+	return call->ops->read(call, to, n);
 }
 
-static int kubo_call_upload(struct kubo_call *c, const char *url, const struct http_limits *limits)
+static int kubo_call_upload(struct kubo_call *call, const char *url,
+			    const struct http_limits *limits)
 {
 	char type[HTTP_TYPE_MAX + 16];
 	const char *const headers[] = { type, NULL };
-	const struct http_forward f = {
+	const struct http_forward forward = {
 		.method = "POST", .headers = headers, .length = -1, .read = on_read
 	};
 
-	if (strlen(c->upload_type) >= HTTP_TYPE_MAX)
+	if (strlen(call->upload_type) >= HTTP_TYPE_MAX)
 		return -EINVAL;
-	snprintf(type, sizeof(type), "Content-Type: %s", c->upload_type);
-	return http_forward(c->k->http, url, &f, limits, &call_http_ops, c, &c->req);
+	snprintf(type, sizeof(type), "Content-Type: %s", call->upload_type);
+	return http_forward(call->kubo->http, url, &forward, limits, &call_http_ops, call,
+			    &call->req);
 }
 
-int kubo_call_start(struct kubo_call *c, int64_t total_ms, int64_t idle_ms,
+int kubo_call_start(struct kubo_call *call, int64_t total_ms, int64_t idle_ms,
 		    struct kubo_call **ret_call)
 {
 	const struct http_limits limits = {
 		.total_ms = total_ms,
 		.idle_ms = idle_ms,
-		.body_max = c->ops->stream ? 0 : c->stream.value.max,
+		.body_max = call->ops->stream ? 0 : call->stream.value.max,
 	};
 	struct buf url = BUF_INIT(0);
-	int r = c->path_broken ? -ENOMEM : buf_terminate(&c->path);
+	int r = call->path_broken ? -ENOMEM : buf_terminate(&call->path);
 
 	if (r < 0)
 		goto out;
-	r = buf_printf(&url, "%s%s", c->k->base, (const char *)c->path.data);
+	r = buf_printf(&url, "%s%s", call->kubo->base, (const char *)call->path.data);
 	if (r < 0)
 		goto out;
 	r = buf_terminate(&url);
 	if (r < 0)
 		goto out;
-	if (c->ops->read)
-		r = kubo_call_upload(c, (const char *)url.data, &limits);
+	if (call->ops->read)
+		r = kubo_call_upload(call, (const char *)url.data, &limits);
 	else
-		r = http_post(c->k->http, (const char *)url.data, c->file.p ? &c->file : NULL,
-			      &limits, &call_http_ops, c, &c->req);
+		r = http_post(call->kubo->http, (const char *)url.data,
+			      call->file.p ? &call->file : NULL, &limits, &call_http_ops, call,
+			      &call->req);
 out:
 	buf_deinit(&url);
 	if (r < 0) {
-		kubo_call_free(c);
+		kubo_call_free(call);
 		return r;
 	}
-	kubo_count(c->k, KUBO_CALLS, 1);
+	kubo_count(call->kubo, KUBO_CALLS, 1);
 	if (ret_call)
-		*ret_call = c;
+		*ret_call = call;
 	return 0;
 }

@@ -63,19 +63,19 @@ struct kubo_call_ops {
 	bool stream;
 	/* Handles one JSON value of the response. Runs inside curl. Returns 0, or -errno to fail
 	 * the call. */
-	int (*value)(struct kubo_call *c, json_t *v, struct err *e);
+	int (*value)(struct kubo_call *call, json_t *value, struct err *e);
 	/* Handles a part of a response that is not JSON, in place of @value. */
-	int (*bytes)(struct kubo_call *c, const void *p, size_t n, struct err *e);
+	int (*bytes)(struct kubo_call *call, const void *data, size_t n, struct err *e);
 	/* Reports the result to the caller. If it is NULL, kubo_call.done is called directly. */
-	void (*done)(struct kubo_call *c, int status, const struct err *e);
+	void (*done)(struct kubo_call *call, int status, const struct err *e);
 	/* Supplies a streamed request body, like http_forward.read. NULL for other calls. */
-	ssize_t (*read)(struct kubo_call *c, void *to, size_t n);
+	ssize_t (*read)(struct kubo_call *call, void *to, size_t n);
 	/* Cancels a composite call, which has no HTTP request of its own. NULL for other calls. */
-	void (*cancel)(struct kubo_call *c);
+	void (*cancel)(struct kubo_call *call);
 };
 
 struct kubo_call {
-	struct kubo *k;
+	struct kubo *kubo;
 	struct http_req *req;
 	const struct kubo_call_ops *ops;
 	kubo_done done; /* the callback of the caller; set it before kubo_call_start */
@@ -91,26 +91,26 @@ struct kubo_call {
 };
 
 /* Adds @n to a counter. */
-static inline void kubo_count(struct kubo *k, enum kubo_count which, uint64_t n)
+static inline void kubo_count(struct kubo *kubo, enum kubo_count which, uint64_t n)
 {
-	atomic_fetch_add_explicit(&k->counts[which], n, memory_order_relaxed);
+	atomic_fetch_add_explicit(&kubo->counts[which], n, memory_order_relaxed);
 }
 
 /* Allocates a zeroed struct of @size bytes that begins with a struct kubo_call. @path is the start
  * of its path, such as "pin/rm?arg=". Returns NULL if memory is short. */
-void *kubo_call_new(struct kubo *k, size_t size, const struct kubo_call_ops *ops, const char *path,
-		    void *arg);
+void *kubo_call_new(struct kubo *kubo, size_t size, const struct kubo_call_ops *ops,
+		    const char *path, void *arg);
 
 /* Appends @text to the path unchanged. kubo_call_start reports a failure of any append. */
-void kubo_call_path_raw(struct kubo_call *c, const char *text);
+void kubo_call_path_raw(struct kubo_call *call, const char *text);
 
 /* Appends @text to the path, with URL escaping. */
-void kubo_call_path_text(struct kubo_call *c, const char *text);
+void kubo_call_path_text(struct kubo_call *call, const char *text);
 
 /* Appends the text form of @cid to the path. */
-void kubo_call_path_cid(struct kubo_call *c, const struct cid *cid);
+void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid);
 
-/* Sends the request, with the timeouts of struct http_limits. Takes ownership of @c, also on
+/* Sends the request, with the timeouts of struct http_limits. Takes ownership of @call, also on
  * failure. Returns 0 or -errno. */
-int kubo_call_start(struct kubo_call *c, int64_t total_ms, int64_t idle_ms,
+int kubo_call_start(struct kubo_call *call, int64_t total_ms, int64_t idle_ms,
 		    struct kubo_call **ret_call);

@@ -238,32 +238,33 @@ static void on_new_block(void *arg, int status, struct buf *data, const struct e
 static int start_step(struct step *step)
 {
 	struct diff *diff = step->diff;
-	struct kubo *k = diff->call.k;
-	const int64_t timeout_ms = k->cfg.pin_timeout_ms;
+	struct kubo *kubo = diff->call.kubo;
+	const int64_t timeout_ms = kubo->cfg.pin_timeout_ms;
 	struct cid cid;
 	int r = new_cid(step, &cid);
 
 	if (r == 0 && step->is_leaf)
-		r = kubo_block_fetch(k, &cid, timeout_ms, on_new_block, step, &step->request);
+		r = kubo_block_fetch(kubo, &cid, timeout_ms, on_new_block, step, &step->request);
 	else if (r == 0)
-		r = kubo_block_get(k, &cid, false, timeout_ms, on_new_block, step, &step->request);
+		r = kubo_block_get(kubo, &cid, false, timeout_ms, on_new_block, step,
+				   &step->request);
 	if (r < 0)
 		return r;
 	list_del(&step->link);
 	list_add_tail(&diff->running, &step->link);
 	diff->n_waiting--;
-	k->diff_requests++;
-	k->diff_bytes += step->bytes;
+	kubo->diff_requests++;
+	kubo->diff_bytes += step->bytes;
 	return 0;
 }
 
 static void start_steps(struct diff *diff)
 {
-	const struct kubo *k = diff->call.k;
+	const struct kubo *kubo = diff->call.kubo;
 
 	while (diff->status == 0 && !list_empty(&diff->waiting) &&
 	       (list_empty(&diff->running) ||
-		(k->diff_requests < REQUESTS_MAX && k->diff_bytes < BYTES_MAX))) {
+		(kubo->diff_requests < REQUESTS_MAX && kubo->diff_bytes < BYTES_MAX))) {
 		const int r = start_step(container_of(diff->waiting.next, struct step, link));
 
 		if (r < 0)
@@ -275,8 +276,8 @@ static void end_step(struct step *step)
 {
 	struct diff *diff = step->diff;
 
-	diff->call.k->diff_requests--;
-	diff->call.k->diff_bytes -= step->bytes;
+	diff->call.kubo->diff_requests--;
+	diff->call.kubo->diff_bytes -= step->bytes;
 	free_step(step);
 	start_steps(diff);
 	if (!list_empty(&diff->running))
@@ -328,8 +329,9 @@ static void on_new_block(void *arg, int status, struct buf *data, const struct e
 	}
 	if (diff->status < 0 || !decode_parent(step, &block) || step->old_len == 0 ||
 	    old_cid(step, &old) < 0 ||
-	    kubo_block_get(diff->call.k, &old, true, diff->call.k->cfg.ipfs_request_timeout_ms,
-			   on_old_block, step, &step->request) < 0)
+	    kubo_block_get(diff->call.kubo, &old, true,
+			   diff->call.kubo->cfg.ipfs_request_timeout_ms, on_old_block, step,
+			   &step->request) < 0)
 		on_old_block(step, -ENOENT, NULL, NULL);
 }
 
@@ -338,7 +340,7 @@ static void cancel(struct kubo_call *call)
 	fail(container_of(call, struct diff, call), -ECANCELED, NULL);
 }
 
-int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
+int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	static const struct kubo_call_ops ops = { .cancel = cancel };
@@ -349,7 +351,7 @@ int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to
 
 	if (!diff)
 		return -ENOMEM;
-	diff->call = (struct kubo_call){ .k = k, .ops = &ops, .done = done, .arg = arg };
+	diff->call = (struct kubo_call){ .kubo = kubo, .ops = &ops, .done = done, .arg = arg };
 	diff->progress = progress;
 	diff->reported_ms = clock_mono_ms();
 	diff->memory.left = SEEN_BYTES_MAX;

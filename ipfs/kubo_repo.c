@@ -17,9 +17,9 @@ struct stat_call {
 	kubo_repo_done done;
 };
 
-static int stat_number(json_t *v, const char *key, uint64_t *ret, struct err *e)
+static int stat_number(json_t *value, const char *key, uint64_t *ret, struct err *e)
 {
-	json_t *n = json_object_get(v, key);
+	json_t *n = json_object_get(value, key);
 
 	if (!json_is_number(n) || json_number_value(n) < 0)
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"%s\"", key);
@@ -28,37 +28,37 @@ static int stat_number(json_t *v, const char *key, uint64_t *ret, struct err *e)
 	return 0;
 }
 
-static int stat_value(struct kubo_call *c, json_t *v, struct err *e)
+static int stat_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct stat_call *x = container_of(c, struct stat_call, call);
-	int r = stat_number(v, "RepoSize", &x->repo.repo_size, e);
+	struct stat_call *stat_call = container_of(call, struct stat_call, call);
+	int r = stat_number(value, "RepoSize", &stat_call->repo.repo_size, e);
 
 	if (r == 0)
-		r = stat_number(v, "StorageMax", &x->repo.storage_max, e);
+		r = stat_number(value, "StorageMax", &stat_call->repo.storage_max, e);
 	if (r == 0)
-		r = stat_number(v, "NumObjects", &x->repo.num_objects, e);
-	c->answered = r == 0;
+		r = stat_number(value, "NumObjects", &stat_call->repo.num_objects, e);
+	call->answered = r == 0;
 	return r;
 }
 
-static void stat_done(struct kubo_call *c, int status, const struct err *e)
+static void stat_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct stat_call *x = container_of(c, struct stat_call, call);
+	struct stat_call *stat_call = container_of(call, struct stat_call, call);
 
-	x->done(x->call.arg, status, status < 0 ? NULL : &x->repo, e);
+	stat_call->done(stat_call->call.arg, status, status < 0 ? NULL : &stat_call->repo, e);
 }
 
 static const struct kubo_call_ops stat_ops = { .value = stat_value, .done = stat_done };
 
-int kubo_repo_stat(struct kubo *k, kubo_repo_done done, void *arg, struct kubo_call **ret_call)
+int kubo_repo_stat(struct kubo *kubo, kubo_repo_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct stat_call *x =
-	    kubo_call_new(k, sizeof(*x), &stat_ops, "repo/stat?size-only=true", arg);
+	struct stat_call *stat_call =
+	    kubo_call_new(kubo, sizeof(*stat_call), &stat_ops, "repo/stat?size-only=true", arg);
 
-	if (!x)
+	if (!stat_call)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	stat_call->done = done;
+	return kubo_call_start(&stat_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* --- diag/sys --- */
@@ -72,34 +72,35 @@ struct path_call {
 };
 
 /* {"environment":{"GOPATH":"","IPFS_PATH":"/srv/ipfs"},...} */
-static int path_value(struct kubo_call *c, json_t *v, struct err *e)
+static int path_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct path_call *x = container_of(c, struct path_call, call);
+	struct path_call *path_call = container_of(call, struct path_call, call);
 	const char *path =
-	    json_string_value(json_object_get(json_object_get(v, "environment"), "IPFS_PATH"));
+	    json_string_value(json_object_get(json_object_get(value, "environment"), "IPFS_PATH"));
 
-	snprintf(x->path.s, sizeof(x->path.s), "%s", path ? path : "");
-	c->answered = true;
+	snprintf(path_call->path.s, sizeof(path_call->path.s), "%s", path ? path : "");
+	call->answered = true;
 	return 0;
 }
 
-static void path_done(struct kubo_call *c, int status, const struct err *e)
+static void path_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct path_call *x = container_of(c, struct path_call, call);
+	struct path_call *path_call = container_of(call, struct path_call, call);
 
-	x->done(x->call.arg, status, status < 0 ? NULL : x->path.s, e);
+	path_call->done(path_call->call.arg, status, status < 0 ? NULL : path_call->path.s, e);
 }
 
 static const struct kubo_call_ops path_ops = { .value = path_value, .done = path_done };
 
-int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_call **ret_call)
+int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct path_call *x = kubo_call_new(k, sizeof(*x), &path_ops, "diag/sys", arg);
+	struct path_call *path_call =
+	    kubo_call_new(kubo, sizeof(*path_call), &path_ops, "diag/sys", arg);
 
-	if (!x)
+	if (!path_call)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, PATH_TIMEOUT_MS, 0, ret_call);
+	path_call->done = done;
+	return kubo_call_start(&path_call->call, PATH_TIMEOUT_MS, 0, ret_call);
 }
 
 /* --- repo/gc --- */
@@ -111,32 +112,32 @@ struct gc_call {
 
 /* {"Key":{"/":"bafk..."}} or {"Error":"..."}. Keys are CIDs v1 of raw blocks, whatever CID was used
  * to store the block. */
-static int gc_value(struct kubo_call *c, json_t *v, struct err *e)
+static int gc_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct gc_call *x = container_of(c, struct gc_call, call);
-	const char *key = json_string_value(json_object_get(json_object_get(v, "Key"), "/"));
-	const char *error = json_string_value(json_object_get(v, "Error"));
+	struct gc_call *gc_call = container_of(call, struct gc_call, call);
+	const char *key = json_string_value(json_object_get(json_object_get(value, "Key"), "/"));
+	const char *error = json_string_value(json_object_get(value, "Error"));
 
 	if (!key && !error)
 		return err_set(e, -EBADMSG, "Kubo's response has neither \"Key\" nor \"Error\"");
-	if (x->each)
-		x->each(x->call.arg, key, error);
+	if (gc_call->each)
+		gc_call->each(gc_call->call.arg, key, error);
 	return 0;
 }
 
 static const struct kubo_call_ops gc_ops = { .stream = true, .value = gc_value };
 
-int kubo_repo_gc(struct kubo *k, kubo_gc_each each, kubo_done done, void *arg,
+int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg,
 		 struct kubo_call **ret_call)
 {
-	struct gc_call *x =
-	    kubo_call_new(k, sizeof(*x), &gc_ops, "repo/gc?stream-errors=true", arg);
+	struct gc_call *gc_call =
+	    kubo_call_new(kubo, sizeof(*gc_call), &gc_ops, "repo/gc?stream-errors=true", arg);
 
-	if (!x)
+	if (!gc_call)
 		return -ENOMEM;
-	x->each = each;
-	x->call.done = done;
-	return kubo_call_start(&x->call, k->cfg.repogc_timeout_ms, 0, ret_call);
+	gc_call->each = each;
+	gc_call->call.done = done;
+	return kubo_call_start(&gc_call->call, kubo->cfg.repogc_timeout_ms, 0, ret_call);
 }
 
 /* --- block/put, block/stat --- */
@@ -168,10 +169,10 @@ static const char *hash_name(uint64_t code)
 }
 
 /* {"Key":"bafk...","Size":9}; the key of a put block is always a CIDv1. */
-static int block_value(struct kubo_call *c, json_t *v, struct err *e)
+static int block_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct block_call *x = container_of(c, struct block_call, call);
-	const char *text = json_string_value(json_object_get(v, "Key"));
+	struct block_call *block_call = container_of(call, struct block_call, call);
+	const char *text = json_string_value(json_object_get(value, "Key"));
 	const uint8_t *got, *want;
 	size_t n_got, n_want;
 	struct cid key;
@@ -179,30 +180,30 @@ static int block_value(struct kubo_call *c, json_t *v, struct err *e)
 	if (!text || cid_parse(text, strlen(text), &key, NULL) < 0)
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Key\"");
 	got = cid_multihash(&key, &n_got);
-	want = cid_multihash(&x->cid, &n_want);
+	want = cid_multihash(&block_call->cid, &n_want);
 	if (n_got != n_want || memcmp(got, want, n_got) != 0)
 		return err_set(e, -EBADMSG,
 			       "the bytes do not match the CID of the block; their CID is %.200s",
 			       text);
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
-static void put_done(struct kubo_call *c, int status, const struct err *e)
+static void put_done(struct kubo_call *call, int status, const struct err *e)
 {
-	kubo_count(c->k, status < 0 ? KUBO_BLOCKS_FAILED : KUBO_BLOCKS_PUT, 1);
+	kubo_count(call->kubo, status < 0 ? KUBO_BLOCKS_FAILED : KUBO_BLOCKS_PUT, 1);
 	if (status == 0)
-		kubo_count(c->k, KUBO_BLOCK_BYTES, c->file.n);
-	c->done(c->arg, status, e);
+		kubo_count(call->kubo, KUBO_BLOCK_BYTES, call->file.n);
+	call->done(call->arg, status, e);
 }
 
 static const struct kubo_call_ops put_ops = { .value = block_value, .done = put_done };
 
-int kubo_block_put(struct kubo *k, const struct cid *cid, const void *data, size_t n,
+int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	const uint8_t *hash;
-	struct block_call *x;
+	struct block_call *block_call;
 	uint64_t code, len;
 	size_t n_hash;
 	int r, n_len;
@@ -216,30 +217,30 @@ int kubo_block_put(struct kubo *k, const struct cid *cid, const void *data, size
 	snprintf(path, sizeof(path),
 		 "block/put?cid-codec=%" PRIu64 "&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true",
 		 cid_codec(cid), hash_name(code), len);
-	x = kubo_call_new(k, sizeof(*x), &put_ops, path, arg);
-	if (!x)
+	block_call = kubo_call_new(kubo, sizeof(*block_call), &put_ops, path, arg);
+	if (!block_call)
 		return -ENOMEM;
-	cid_copy(&x->cid, cid);
-	x->call.done = done;
-	x->call.file = (struct http_file){ n ? data : "", n };
-	r = kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	cid_copy(&block_call->cid, cid);
+	block_call->call.done = done;
+	block_call->call.file = (struct http_file){ n ? data : "", n };
+	r = kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 	if (r == 0)
-		kubo_count(k, KUBO_BLOCKS_ASKED, 1);
+		kubo_count(kubo, KUBO_BLOCKS_ASKED, 1);
 	return r;
 }
 
 static const struct kubo_call_ops find_ops = { .value = block_value };
 
-int kubo_block_find(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
+int kubo_block_find(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		    struct kubo_call **ret_call)
 {
-	struct block_call *x =
-	    kubo_call_new(k, sizeof(*x), &find_ops, "block/stat?offline=true&arg=", arg);
+	struct block_call *block_call = kubo_call_new(kubo, sizeof(*block_call), &find_ops,
+						      "block/stat?offline=true&arg=", arg);
 
-	if (!x)
+	if (!block_call)
 		return -ENOMEM;
-	cid_copy(&x->cid, cid);
-	x->call.done = done;
-	kubo_call_path_cid(&x->call, cid);
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	cid_copy(&block_call->cid, cid);
+	block_call->call.done = done;
+	kubo_call_path_cid(&block_call->call, cid);
+	return kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }

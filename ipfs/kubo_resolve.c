@@ -15,10 +15,10 @@ struct resolve_call {
 
 /* {"Path":"/ipfs/CID"}. If the path continues after the CID, it names a field of an IPLD object,
  * which has no CID. */
-static int resolve_value(struct kubo_call *c, json_t *v, struct err *e)
+static int resolve_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct resolve_call *x = container_of(c, struct resolve_call, call);
-	const char *path = json_string_value(json_object_get(v, "Path"));
+	struct resolve_call *resolve = container_of(call, struct resolve_call, call);
+	const char *path = json_string_value(json_object_get(value, "Path"));
 	struct err why = { 0 };
 
 	if (!path || (strncmp(path, "/ipfs/", 6) != 0 && strncmp(path, "/ipld/", 6) != 0))
@@ -27,31 +27,32 @@ static int resolve_value(struct kubo_call *c, json_t *v, struct err *e)
 		return err_set(e, -EINVAL,
 			       "the path leads into an IPLD object, which has no CID: %.200s",
 			       path);
-	if (cid_parse(path + 6, strlen(path + 6), &x->cid, &why) < 0)
+	if (cid_parse(path + 6, strlen(path + 6), &resolve->cid, &why) < 0)
 		return err_set(e, -EBADMSG, "invalid CID in Kubo's response: %.200s", why.msg);
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
-static void resolve_done(struct kubo_call *c, int status, const struct err *e)
+static void resolve_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct resolve_call *x = container_of(c, struct resolve_call, call);
+	struct resolve_call *resolve = container_of(call, struct resolve_call, call);
 
-	x->done(x->call.arg, status, &x->cid, e);
+	resolve->done(resolve->call.arg, status, &resolve->cid, e);
 }
 
 static const struct kubo_call_ops resolve_ops = { .value_max = KUBO_PATH_MAX + 64,
 						  .value = resolve_value,
 						  .done = resolve_done };
 
-int kubo_resolve(struct kubo *k, const char *path, kubo_resolve_done done, void *arg,
+int kubo_resolve(struct kubo *kubo, const char *path, kubo_resolve_done done, void *arg,
 		 struct kubo_call **ret_call)
 {
-	struct resolve_call *x = kubo_call_new(k, sizeof(*x), &resolve_ops, "resolve?arg=", arg);
+	struct resolve_call *resolve =
+	    kubo_call_new(kubo, sizeof(*resolve), &resolve_ops, "resolve?arg=", arg);
 
-	if (!x)
+	if (!resolve)
 		return -ENOMEM;
-	x->done = done;
-	kubo_call_path_text(&x->call, path);
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	resolve->done = done;
+	kubo_call_path_text(&resolve->call, path);
+	return kubo_call_start(&resolve->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }

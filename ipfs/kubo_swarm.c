@@ -9,84 +9,86 @@
 
 /* --- swarm/connect and swarm/disconnect --- */
 
-static int connect_value(struct kubo_call *c, json_t *v, struct err *e)
+static int connect_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	if (!json_is_array(json_object_get(v, "Strings")))
+	if (!json_is_array(json_object_get(value, "Strings")))
 		return err_set(e, -EBADMSG, "Kubo's response has no \"Strings\"");
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
 static const struct kubo_call_ops connect_ops = { .value = connect_value };
 
-int kubo_swarm_connect(struct kubo *k, const struct multiaddr *v, size_t n, kubo_done done,
-		       void *arg, struct kubo_call **ret_call)
+int kubo_swarm_connect(struct kubo *kubo, const struct multiaddr *addresses, size_t n,
+		       kubo_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct kubo_call *c = kubo_call_new(k, sizeof(*c), &connect_ops, "swarm/connect", arg);
+	struct kubo_call *call =
+	    kubo_call_new(kubo, sizeof(*call), &connect_ops, "swarm/connect", arg);
 	struct peerid node = { 0 }, peer;
 	struct buf text = BUF_INIT(0);
 
-	if (!c)
+	if (!call)
 		return -ENOMEM;
-	c->done = done;
-	multiaddr_peerid(v, &node);
+	call->done = done;
+	multiaddr_peerid(addresses, &node);
 	for (size_t i = 0; i < n; i++) {
-		if (i > 0 && (multiaddr_peerid(&v[i], &peer) < 0 || !peerid_equal(&peer, &node)))
+		if (i > 0 &&
+		    (multiaddr_peerid(&addresses[i], &peer) < 0 || !peerid_equal(&peer, &node)))
 			continue;
 		buf_reset(&text);
-		kubo_call_path_raw(c, i == 0 ? "?arg=" : "&arg=");
-		if (multiaddr_format(&v[i], &text) < 0 || buf_terminate(&text) < 0)
-			c->path_broken = true;
+		kubo_call_path_raw(call, i == 0 ? "?arg=" : "&arg=");
+		if (multiaddr_format(&addresses[i], &text) < 0 || buf_terminate(&text) < 0)
+			call->path_broken = true;
 		else
-			kubo_call_path_text(c, (const char *)text.data);
+			kubo_call_path_text(call, (const char *)text.data);
 	}
 	buf_deinit(&text);
-	return kubo_call_start(c, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	return kubo_call_start(call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 /* Starts a call whose @path is followed by the ID of @node. */
-static int call_about_node(struct kubo *k, const struct kubo_call_ops *ops, const char *path,
+static int call_about_node(struct kubo *kubo, const struct kubo_call_ops *ops, const char *path,
 			   const struct peerid *node, int64_t timeout_ms, kubo_done done, void *arg,
 			   struct kubo_call **ret_call)
 {
-	struct kubo_call *c = kubo_call_new(k, sizeof(*c), ops, path, arg);
+	struct kubo_call *call = kubo_call_new(kubo, sizeof(*call), ops, path, arg);
 
-	if (!c)
+	if (!call)
 		return -ENOMEM;
-	c->done = done;
-	kubo_call_path_text(c, peerid_text(node).s);
-	return kubo_call_start(c, timeout_ms, 0, ret_call);
+	call->done = done;
+	kubo_call_path_text(call, peerid_text(node).s);
+	return kubo_call_start(call, timeout_ms, 0, ret_call);
 }
 
-int kubo_swarm_disconnect(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 			  struct kubo_call **ret_call)
 {
-	return call_about_node(k, &connect_ops, "swarm/disconnect?arg=/p2p/", node,
-			       k->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
+	return call_about_node(kubo, &connect_ops, "swarm/disconnect?arg=/p2p/", node,
+			       kubo->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
 }
 
 /* --- bitswap/ledger --- */
 
 /* {"Peer":"12D3...","Value":0,"Sent":0,"Recv":1024,"Exchanged":1} */
-static int ledger_value(struct kubo_call *c, json_t *v, struct err *e)
+static int ledger_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	const json_t *bytes = json_object_get(v, "Recv");
+	const json_t *bytes = json_object_get(value, "Recv");
 
 	if (!json_is_number(bytes))
 		return err_set(e, -EBADMSG, "Kubo's response has no \"Recv\"");
 	if (json_number_value(bytes) <= 0)
 		return err_set(e, -ENODATA, "Kubo has received no block from this node");
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
 static const struct kubo_call_ops ledger_ops = { .value = ledger_value };
 
-int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_has_received(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 		      struct kubo_call **ret_call)
 {
-	return call_about_node(k, &ledger_ops, "bitswap/ledger?arg=", node,
-			       k->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
+	return call_about_node(kubo, &ledger_ops, "bitswap/ledger?arg=", node,
+			       kubo->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
 }
 
 /* --- ping --- */
@@ -94,19 +96,19 @@ int kubo_has_received(struct kubo *k, const struct peerid *node, kubo_done done,
 /* Kubo waits for 10 s, and sleeps for a second after the answer. */
 #define PING_TIMEOUT_MS 15000
 
-static int ping_value(struct kubo_call *c, json_t *v, struct err *e)
+static int ping_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
 static const struct kubo_call_ops ping_ops = { .value = ping_value };
 
-int kubo_ping(struct kubo *k, const struct peerid *node, kubo_done done, void *arg,
+int kubo_ping(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call)
 {
-	return call_about_node(k, &ping_ops, "ping?count=1&arg=", node, PING_TIMEOUT_MS, done, arg,
-			       ret_call);
+	return call_about_node(kubo, &ping_ops, "ping?count=1&arg=", node, PING_TIMEOUT_MS, done,
+			       arg, ret_call);
 }
 
 /* --- swarm/peers --- */
@@ -118,60 +120,63 @@ struct peers_call {
 	kubo_peers_done done;
 };
 
-static int peers_entry(struct peers_call *x, json_t *entry, struct err *e)
+static int peers_entry(struct peers_call *peers_call, json_t *entry, struct err *e)
 {
 	const char *text = json_string_value(json_object_get(entry, "Peer"));
 	struct err why = { 0 };
 
 	if (!text)
 		return err_set(e, -EBADMSG, "a peer in Kubo's response has no \"Peer\"");
-	if (peerid_parse(text, strlen(text), &x->peers[x->n], &why) < 0)
+	if (peerid_parse(text, strlen(text), &peers_call->peers[peers_call->n], &why) < 0)
 		return err_set(e, -EBADMSG, "invalid \"Peer\" in Kubo's response: %.256s", why.msg);
-	x->n++;
+	peers_call->n++;
 	return 0;
 }
 
 /* {"Peers":[{"Addr":"/ip4/...","Peer":"12D3...",...}]}, one entry per connection; null when there
  * are none. */
-static int peers_value(struct kubo_call *c, json_t *v, struct err *e)
+static int peers_value(struct kubo_call *call, json_t *value, struct err *e)
 {
-	struct peers_call *x = container_of(c, struct peers_call, call);
-	json_t *list = json_object_get(v, "Peers"), *entry;
+	struct peers_call *peers_call = container_of(call, struct peers_call, call);
+	json_t *list = json_object_get(value, "Peers"), *entry;
 	size_t i, n = json_array_size(list);
 	int r = 0;
 
-	if (c->answered || (!json_is_array(list) && !json_is_null(list)))
+	if (call->answered || (!json_is_array(list) && !json_is_null(list)))
 		return err_set(e, -EBADMSG, "Kubo's response has no valid \"Peers\"");
-	x->peers = calloc(n + 1, sizeof(*x->peers));
-	if (!x->peers)
+	peers_call->peers = calloc(n + 1, sizeof(*peers_call->peers));
+	if (!peers_call->peers)
 		return err_set(e, -ENOMEM, "out of memory");
 	json_array_foreach (list, i, entry) {
-		r = peers_entry(x, entry, e);
+		r = peers_entry(peers_call, entry, e);
 		if (r < 0)
 			return r;
 	}
-	c->answered = true;
+	call->answered = true;
 	return 0;
 }
 
-static void peers_done(struct kubo_call *c, int status, const struct err *e)
+static void peers_done(struct kubo_call *call, int status, const struct err *e)
 {
-	struct peers_call *x = container_of(c, struct peers_call, call);
+	struct peers_call *peers_call = container_of(call, struct peers_call, call);
 
-	x->done(x->call.arg, status, x->peers, status < 0 ? 0 : x->n, e);
-	free(x->peers);
+	peers_call->done(peers_call->call.arg, status, peers_call->peers,
+			 status < 0 ? 0 : peers_call->n, e);
+	free(peers_call->peers);
 }
 
 static const struct kubo_call_ops peers_ops = { .value_max = KUBO_PEERS_MAX,
 						.value = peers_value,
 						.done = peers_done };
 
-int kubo_swarm_peers(struct kubo *k, kubo_peers_done done, void *arg, struct kubo_call **ret_call)
+int kubo_swarm_peers(struct kubo *kubo, kubo_peers_done done, void *arg,
+		     struct kubo_call **ret_call)
 {
-	struct peers_call *x = kubo_call_new(k, sizeof(*x), &peers_ops, "swarm/peers", arg);
+	struct peers_call *peers_call =
+	    kubo_call_new(kubo, sizeof(*peers_call), &peers_ops, "swarm/peers", arg);
 
-	if (!x)
+	if (!peers_call)
 		return -ENOMEM;
-	x->done = done;
-	return kubo_call_start(&x->call, k->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	peers_call->done = done;
+	return kubo_call_start(&peers_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }

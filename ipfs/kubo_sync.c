@@ -164,14 +164,15 @@ static bool leaves_machine(const struct addrinfo *target, const struct ifaddrs *
 	if (connect(fd, target->ai_addr, target->ai_addrlen) < 0 ||
 	    getsockname(fd, source, &length) < 0)
 		goto out;
-	for (const struct ifaddrs *i = interfaces; i; i = i->ifa_next) {
-		if (is_same_ip(i->ifa_addr, target->ai_addr)) {
+	for (const struct ifaddrs *interface = interfaces; interface;
+	     interface = interface->ifa_next) {
+		if (is_same_ip(interface->ifa_addr, target->ai_addr)) {
 			leaves = false;
 			break;
 		}
-		if (is_same_ip(i->ifa_addr, source))
-			leaves =
-			    (i->ifa_flags & IFF_POINTOPOINT) || is_network_card(fd, i->ifa_name);
+		if (is_same_ip(interface->ifa_addr, source))
+			leaves = (interface->ifa_flags & IFF_POINTOPOINT) ||
+				 is_network_card(fd, interface->ifa_name);
 	}
 out:
 	close(fd);

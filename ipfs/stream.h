@@ -25,16 +25,16 @@ struct stream {
 typedef int (*stream_each)(void *arg, json_t *value, struct err *e);
 
 /* Initialises a parser for values of at most @max_value bytes. */
-void stream_init(struct stream *s, size_t max_value);
+void stream_init(struct stream *stream, size_t max_value);
 
 /* Frees the buffer of the parser. */
-void stream_deinit(struct stream *s);
+void stream_deinit(struct stream *stream);
 
 /* Parses the next @n bytes, and calls @each for every value that they complete. Returns 0, -EBADMSG
  * if the input is not a sequence of JSON objects and arrays, or -EFBIG if a value exceeds the
  * limit. After a failure, only stream_deinit may be called. */
-int stream_feed(struct stream *s, const void *p, size_t n, stream_each each, void *arg,
+int stream_feed(struct stream *stream, const void *bytes, size_t n, stream_each each, void *arg,
 		struct err *e);
 
 /* Checks the end of the input. Returns 0, or -EBADMSG if the last value is incomplete. */
-int stream_end(const struct stream *s, struct err *e);
+int stream_end(const struct stream *stream, struct err *e);

@@ -13,15 +13,15 @@ static int metrics_write(struct http_request *rq, struct buf *out)
 {
 	const struct http_front_options *opt = &rq->front->opt;
 	struct buf problems = BUF_INIT(0);
-	struct store_txn *t;
+	struct store_txn *txn;
 	bool ready;
 	int r = opt->health(opt->arg, &ready, &problems);
 
 	if (r == 0)
-		r = store_read(cluster_store(rq->cluster), &t);
+		r = store_read(cluster_store(rq->cluster), &txn);
 	if (r == 0) {
-		r = cluster_write_prometheus(rq->cluster, t, ready, &problems, out);
-		store_read_end(t);
+		r = cluster_write_prometheus(rq->cluster, txn, ready, &problems, out);
+		store_read_end(txn);
 	}
 	buf_deinit(&problems);
 	return r;

@@ -18,21 +18,22 @@
 #include "types/reach.h"
 #include "util/json_write.h"
 
-static bool add_peer(void *arg, const struct member *m)
+static bool add_peer(void *arg, const struct member *member)
 {
-	return !m->present || !m->alive || buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	return !member->present || !member->alive ||
+	       buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
 }
 
 /* Empty for a client of a Unix socket. */
 static struct multiaddr client_of(const struct http_request *rq)
 {
 	char ip[INET6_ADDRSTRLEN], text[INET6_ADDRSTRLEN + 8];
-	struct multiaddr a = { 0 };
+	struct multiaddr address = { 0 };
 
 	http_client_address(rq, ip, sizeof(ip));
 	snprintf(text, sizeof(text), "/ip%c/%s", strchr(ip, ':') ? '6' : '4', ip);
-	multiaddr_parse(text, strlen(text), &a, NULL);
-	return a;
+	multiaddr_parse(text, strlen(text), &address, NULL);
+	return address;
 }
 
 static json_t *sort_by_closeness(json_t *all, const struct multiaddr *client)
@@ -43,27 +44,27 @@ static json_t *sort_by_closeness(json_t *all, const struct multiaddr *client)
 
 	json_array_foreach (all, i, one) {
 		const char *text = json_string_value(one);
-		struct multiaddr a;
-		unsigned c;
+		struct multiaddr address;
+		unsigned score;
 		size_t at;
 
-		if (!text || multiaddr_parse(text, strlen(text), &a, NULL) < 0)
+		if (!text || multiaddr_parse(text, strlen(text), &address, NULL) < 0)
 			continue;
-		c = reach_closeness(&a, client);
-		for (at = n; at > 0 && closeness[at - 1] < c; at--)
+		score = reach_closeness(&address, client);
+		for (at = n; at > 0 && closeness[at - 1] < score; at--)
 			closeness[at] = closeness[at - 1];
-		closeness[at] = c;
+		closeness[at] = score;
 		json_array_insert(sorted, at, one);
 		n += n < PINSVC_DELEGATES_MAX;
 	}
 	return sorted;
 }
 
-static json_t *read_addresses(const struct cluster *c, const struct peerid *peer,
+static json_t *read_addresses(const struct cluster *cluster, const struct peerid *peer,
 			      const struct multiaddr *client)
 {
-	bool self = peerid_equal(peer, &cluster_options(c)->self);
-	json_t *id = self ? cluster_id_json(c) : cluster_member_json(c, peer);
+	bool self = peerid_equal(peer, &cluster_options(cluster)->self);
+	json_t *id = self ? cluster_id_json(cluster) : cluster_member_json(cluster, peer);
 	json_t *all = json_object_get(json_object_get(id, "ipfs"), "addresses");
 	json_t *sorted = sort_by_closeness(all, client);
 
@@ -84,33 +85,34 @@ int pinsvc_delegates_read(const struct http_request *rq, struct pinsvc_delegates
 		ret->v = calloc(peers.len / sizeof(*self), sizeof(*ret->v));
 	}
 	for (size_t at = 0; ret->v && at < peers.len; at += sizeof(*self)) {
-		struct pinsvc_delegate *d = &ret->v[ret->n++];
+		struct pinsvc_delegate *delegate = &ret->v[ret->n++];
 
-		memcpy(&d->peer, peers.data + at, sizeof(d->peer));
-		d->addresses = read_addresses(rq->cluster, &d->peer, &client);
+		memcpy(&delegate->peer, peers.data + at, sizeof(delegate->peer));
+		delegate->addresses = read_addresses(rq->cluster, &delegate->peer, &client);
 	}
 	buf_deinit(&peers);
 	return ret->v ? 0 : -ENOMEM;
 }
 
-void pinsvc_delegates_clear(struct pinsvc_delegates *d)
+void pinsvc_delegates_clear(struct pinsvc_delegates *delegates)
 {
-	for (size_t i = 0; i < d->n; i++)
-		json_decref(d->v[i].addresses);
-	free(d->v);
-	*d = (struct pinsvc_delegates){ 0 };
+	for (size_t i = 0; i < delegates->n; i++)
+		json_decref(delegates->v[i].addresses);
+	free(delegates->v);
+	*delegates = (struct pinsvc_delegates){ 0 };
 }
 
-int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *d, struct buf *out)
+int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *delegates,
+			   struct buf *out)
 {
 	int r = buf_str(out, ",\"delegates\":[");
 	unsigned n = 0;
 
 	for (size_t rank = 0; rank < PINSVC_DELEGATES_MAX; rank++) {
-		for (size_t i = 0; i < d->n && r == 0 && n < PINSVC_DELEGATES_MAX; i++) {
-			const json_t *one = json_array_get(d->v[i].addresses, rank);
+		for (size_t i = 0; i < delegates->n && r == 0 && n < PINSVC_DELEGATES_MAX; i++) {
+			const json_t *one = json_array_get(delegates->v[i].addresses, rank);
 
-			if (one && pin_is_for(pin, &d->v[i].peer))
+			if (one && pin_is_for(pin, &delegates->v[i].peer))
 				r = json_print(out, n++ > 0 ? ",%s" : "%s", json_string_value(one));
 		}
 	}

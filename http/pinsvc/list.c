@@ -34,148 +34,152 @@ struct listing {
 
 static void listing_free(void *arg)
 {
-	struct listing *x = arg;
+	struct listing *listing = arg;
 
-	pinsvc_select_deinit(&x->selection);
-	cluster_replies_free(x->selection.replies);
-	pinsvc_query_clear(&x->query);
-	pinsvc_delegates_clear(&x->delegates);
-	pin_deinit(&x->pin);
-	buf_deinit(&x->results);
-	free(x);
+	pinsvc_select_deinit(&listing->selection);
+	cluster_replies_free(listing->selection.replies);
+	pinsvc_query_clear(&listing->query);
+	pinsvc_delegates_clear(&listing->delegates);
+	pin_deinit(&listing->pin);
+	buf_deinit(&listing->results);
+	free(listing);
 }
 
-static void listing_reply(struct listing *x)
+static void listing_reply(struct listing *listing)
 {
 	struct buf body = BUF_INIT(0);
-	int r = buf_printf(&body, "{\"count\":%" PRIu64 ",\"results\":[", x->selection.count);
+	int r = buf_printf(&body, "{\"count\":%" PRIu64 ",\"results\":[", listing->selection.count);
 
-	if (r == 0 && x->results.len > 0)
-		r = buf_append(&body, x->results.data, x->results.len);
+	if (r == 0 && listing->results.len > 0)
+		r = buf_append(&body, listing->results.data, listing->results.len);
 	if (r == 0)
 		r = buf_str(&body, "]}\n");
-	http_reply_result(x->rq, r, &body, NULL);
+	http_reply_result(listing->rq, r, &body, NULL);
 }
 
 /* ---- the selected pins ---- */
 
 /* 1: written; 0: the status does not match, or the pin was removed. */
-static int listing_write(struct listing *x, const struct store_txn *t, uint64_t serial,
+static int listing_write(struct listing *listing, const struct store_txn *txn, uint64_t serial,
 			 struct cluster_replies *replies)
 {
 	char reason[CLUSTER_REASON_MAX];
 	uint32_t holders;
 	enum pinsvc_status status;
 	struct pin_row row;
-	int r = pinset_row(t, serial, &row);
+	int r = pinset_row(txn, serial, &row);
 
 	if (r == 0)
-		r = pinset_decode(&row, &x->pin, NULL);
+		r = pinset_decode(&row, &listing->pin, NULL);
 	if (r == 0)
-		r = cluster_holders(x->rq->cluster, t, &row, &x->pin, replies, &holders, reason);
+		r = cluster_holders(listing->rq->cluster, txn, &row, &listing->pin, replies,
+				    &holders, reason);
 	if (r < 0)
 		return r == -ENOENT || r == -EBADMSG ? 0 : r;
 	status = pinsvc_status_of(holders);
-	if (!(x->query.statuses & 1u << status))
+	if (!(listing->query.statuses & 1u << status))
 		return 0;
-	r = x->n_results > 0 ? buf_byte(&x->results, ',') : 0;
+	r = listing->n_results > 0 ? buf_byte(&listing->results, ',') : 0;
 	if (r == 0)
-		r = pinsvc_write_status(t, &row, &x->pin, status, reason, &x->delegates,
-					&x->results);
+		r = pinsvc_write_status(txn, &row, &listing->pin, status, reason,
+					&listing->delegates, &listing->results);
 	return r < 0 ? r : 1;
 }
 
-static int listing_write_page(struct listing *x, struct cluster_replies *replies)
+static int listing_write_page(struct listing *listing, struct cluster_replies *replies)
 {
-	const struct pinsvc_selection *s = &x->selection;
+	const struct pinsvc_selection *selection = &listing->selection;
 	unsigned omitted = 0;
-	struct store_txn *t;
-	int r = store_read(cluster_store(x->rq->cluster), &t);
+	struct store_txn *txn;
+	int r = store_read(cluster_store(listing->rq->cluster), &txn);
 
 	if (r < 0)
 		return r;
-	for (unsigned i = 0; r >= 0 && i < s->n_page && x->results.len < RESULTS_BYTES; i++) {
-		r = listing_write(x, t, s->page[i], replies);
-		x->n_results += r > 0;
+	for (unsigned i = 0;
+	     r >= 0 && i < selection->n_page && listing->results.len < RESULTS_BYTES; i++) {
+		r = listing_write(listing, txn, selection->page[i], replies);
+		listing->n_results += r > 0;
 		omitted += r == 0;
 	}
-	store_read_end(t);
-	x->selection.count -= omitted;
+	store_read_end(txn);
+	listing->selection.count -= omitted;
 	return r < 0 ? r : 0;
 }
 
 static void listing_run(struct http_request *rq);
 
-static void listing_on_statuses(struct http_request *rq, struct cluster_request *cr, int status)
+static void listing_on_statuses(struct http_request *rq, struct cluster_request *peer_rq,
+				int status)
 {
-	struct listing *x = rq->arg;
-	const bool more = x->selection.count > x->selection.n_page;
+	struct listing *listing = rq->arg;
+	const bool more = listing->selection.count > listing->selection.n_page;
 	int r = status;
 
 	if (r == 0)
-		r = listing_write_page(x, cluster_query_of(cr)->replies);
+		r = listing_write_page(listing, cluster_query_of(peer_rq)->replies);
 	if (r < 0) {
-		http_fail_with(rq, r, &cr->error);
-	} else if (x->n_results == 0 && more) {
-		pinsvc_select_next_page(
-		    &x->selection); /* clients treat an empty page as an error */
+		http_fail_with(rq, r, &peer_rq->error);
+	} else if (listing->n_results == 0 && more) {
+		/* Clients treat an empty page as an error. */
+		pinsvc_select_next_page(&listing->selection);
 		listing_run(rq);
 	} else {
-		listing_reply(x);
+		listing_reply(listing);
 	}
 }
 
-static struct cluster_request *listing_ask_statuses(const struct pinsvc_selection *s,
-						    const struct store_txn *t)
+static struct cluster_request *listing_ask_statuses(const struct pinsvc_selection *selection,
+						    const struct store_txn *txn)
 {
-	struct cluster_request *cr = cluster_query_pins(s->n_page);
+	struct cluster_request *peer_rq = cluster_query_pins(selection->n_page);
 
-	for (unsigned i = 0; cr && i < s->n_page; i++) {
+	for (unsigned i = 0; peer_rq && i < selection->n_page; i++) {
 		struct pin_row row;
 
-		if (pinset_row(t, s->page[i], &row) == 0)
-			cid_from_bytes(row.cid, row.cid_len, &cr->statuses.cids[i], NULL);
+		if (pinset_row(txn, selection->page[i], &row) == 0)
+			cid_from_bytes(row.cid, row.cid_len, &peer_rq->statuses.cids[i], NULL);
 	}
-	return cr;
+	return peer_rq;
 }
 
 /* ---- selection ---- */
 
 static void listing_run(struct http_request *rq)
 {
-	struct listing *x = rq->arg;
-	struct cluster_request *cr = NULL;
+	struct listing *listing = rq->arg;
+	struct cluster_request *peer_rq = NULL;
 	struct err e = { 0 };
-	struct store_txn *t;
-	int r = store_read(cluster_store(x->rq->cluster), &t);
+	struct store_txn *txn;
+	int r = store_read(cluster_store(listing->rq->cluster), &txn);
 
 	if (r == 0) {
-		r = pinsvc_select(&x->selection, t, &e);
-		if (r == 0 && x->selection.n_page > 0)
-			cr = listing_ask_statuses(&x->selection, t);
-		store_read_end(t);
+		r = pinsvc_select(&listing->selection, txn, &e);
+		if (r == 0 && listing->selection.n_page > 0)
+			peer_rq = listing_ask_statuses(&listing->selection, txn);
+		store_read_end(txn);
 	}
 	if (r == 1)
 		http_next_turn(rq, listing_run);
-	else if (r == 0 && x->selection.n_page > 0)
-		http_ask(x->rq, cr, listing_on_statuses);
+	else if (r == 0 && listing->selection.n_page > 0)
+		http_ask(listing->rq, peer_rq, listing_on_statuses);
 	else if (r == 0)
-		listing_reply(x);
+		listing_reply(listing);
 	if (r == -EINVAL)
-		http_fail(x->rq, 400, "%s", e.msg);
+		http_fail(listing->rq, 400, "%s", e.msg);
 	else if (r < 0)
-		http_fail_with(x->rq, r, NULL);
+		http_fail_with(listing->rq, r, NULL);
 }
 
-static void listing_on_unfinished(struct http_request *rq, struct cluster_request *cr, int status)
+static void listing_on_unfinished(struct http_request *rq, struct cluster_request *peer_rq,
+				  int status)
 {
-	struct listing *x = rq->arg;
+	struct listing *listing = rq->arg;
 
 	if (status < 0) {
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 		return;
 	}
-	x->selection.replies = cluster_query_take(cr);
+	listing->selection.replies = cluster_query_take(peer_rq);
 	listing_run(rq);
 }
 
@@ -183,37 +187,37 @@ static void listing_ask_unfinished(struct http_request *rq)
 {
 	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
 	 * Kubo. */
-	struct cluster_request *cr =
+	struct cluster_request *peer_rq =
 	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
 				   status_bit(STATUS_PINNING));
 
-	http_ask(rq, cr, listing_on_unfinished);
+	http_ask(rq, peer_rq, listing_on_unfinished);
 }
 
 void pinsvc_get_pins(struct http_request *rq)
 {
-	struct listing *x = http_arg_new(rq, sizeof(*x), listing_free);
+	struct listing *listing = http_arg_new(rq, sizeof(*listing), listing_free);
 	struct err e = { 0 };
 	int r;
 
-	if (!x)
+	if (!listing)
 		return;
-	x->rq = rq;
-	x->selection.cluster = rq->cluster;
-	x->selection.query = &x->query;
-	pin_init(&x->pin);
-	r = pinsvc_query_read(&rq->query, &x->query, &e);
+	listing->rq = rq;
+	listing->selection.cluster = rq->cluster;
+	listing->selection.query = &listing->query;
+	pin_init(&listing->pin);
+	r = pinsvc_query_read(&rq->query, &listing->query, &e);
 	if (r == -EINVAL) {
 		http_fail(rq, 400, "%s", e.msg);
 		return;
 	}
 	if (r == 0)
-		r = pinsvc_select_init(&x->selection);
+		r = pinsvc_select_init(&listing->selection);
 	if (r == 0)
-		r = pinsvc_delegates_read(rq, &x->delegates);
+		r = pinsvc_delegates_read(rq, &listing->delegates);
 	if (r < 0)
 		http_fail_with(rq, r, &e);
-	else if (x->query.statuses == PINSVC_ALL)
+	else if (listing->query.statuses == PINSVC_ALL)
 		listing_run(rq);
 	else
 		listing_ask_unfinished(rq);

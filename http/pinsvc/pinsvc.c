@@ -56,12 +56,12 @@ static void change_reply_pin(struct http_request *rq, const struct cid *cid,
 			     struct cluster_replies *replies, bool is_new)
 {
 	struct buf body = BUF_INIT(0);
-	struct store_txn *t;
-	int r = store_read(cluster_store(rq->cluster), &t);
+	struct store_txn *txn;
+	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r == 0) {
-		r = change_write_pin(rq, t, cid, replies, is_new, &body);
-		store_read_end(t);
+		r = change_write_pin(rq, txn, cid, replies, is_new, &body);
+		store_read_end(txn);
 	}
 	if (r == -ENOENT)
 		http_fail(rq, 404, PINSVC_NOT_FOUND);
@@ -72,13 +72,13 @@ static void change_reply_pin(struct http_request *rq, const struct cid *cid,
 	buf_deinit(&body);
 }
 
-static void change_on_status(struct http_request *rq, struct cluster_request *cr, int status)
+static void change_on_status(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0) {
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 		return;
 	}
-	change_reply_pin(rq, &cr->statuses.cids[0], cluster_query_of(cr)->replies, false);
+	change_reply_pin(rq, &peer_rq->statuses.cids[0], cluster_query_of(peer_rq)->replies, false);
 }
 
 static void pinsvc_get_pin(struct http_request *rq)
@@ -91,28 +91,30 @@ static void pinsvc_get_pin(struct http_request *rq)
 
 /* ---- creating and replacing ---- */
 
-static void change_on_pinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void change_on_pinned(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	if (status == -ESTALE || (status == -ENOENT && cid_defined(&cr->items[0].pin.pin_update)))
+	if (status == -ESTALE ||
+	    (status == -ENOENT && cid_defined(&peer_rq->items[0].pin.pin_update)))
 		http_fail(rq, 404, PINSVC_NOT_FOUND); /* the pin to be replaced does not exist */
 	else if (status < 0)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else
-		change_reply_pin(rq, &cr->items[0].pin.cid, NULL, true);
+		change_reply_pin(rq, &peer_rq->items[0].pin.cid, NULL, true);
 }
 
 /* Returns a request that pins what the body describes. NULL: an error was replied. */
 static struct cluster_request *change_parse_body(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_change_new(1);
+	struct cluster_request *peer_rq = cluster_change_new(1);
 	struct err e = { 0 };
-	int r = cr ? pinsvc_pin_read(rq->body.data, rq->body.len, &cr->items[0], &e) : -ENOMEM;
+	int r = peer_rq ? pinsvc_pin_read(rq->body.data, rq->body.len, &peer_rq->items[0], &e)
+			: -ENOMEM;
 
 	if (r == 0) {
-		cr->items[0].partial = true;
-		return cr;
+		peer_rq->items[0].partial = true;
+		return peer_rq;
 	}
-	cluster_request_free(cr);
+	cluster_request_free(peer_rq);
 	if (r == -ENOMEM)
 		http_fail_with(rq, r, NULL);
 	else
@@ -122,17 +124,17 @@ static struct cluster_request *change_parse_body(struct http_request *rq)
 
 static void post_pin(struct http_request *rq)
 {
-	struct cluster_request *cr = change_parse_body(rq);
+	struct cluster_request *peer_rq = change_parse_body(rq);
 
-	if (cr)
-		http_ask(rq, cr, change_on_pinned);
+	if (peer_rq)
+		http_ask(rq, peer_rq, change_on_pinned);
 }
 
 /* @arg: the CID of the new pin. */
-static void change_on_replaced(struct http_request *rq, struct cluster_request *cr, int status)
+static void change_on_replaced(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0)
-		change_on_pinned(rq, cr, status);
+		change_on_pinned(rq, peer_rq, status);
 	else
 		change_reply_pin(rq, rq->arg, NULL, true);
 }
@@ -140,56 +142,56 @@ static void change_on_replaced(struct http_request *rq, struct cluster_request *
 /* The new pin inherits the options of the old one that this API does not have. */
 static void replace_pin(struct http_request *rq)
 {
-	struct cluster_request *cr;
+	struct cluster_request *peer_rq;
 	struct cluster_item *item;
 	struct cid id, *new;
 
 	if (!http_parse_cid(rq, "requestid", &id))
 		return;
-	cr = change_parse_body(rq);
-	if (!cr)
+	peer_rq = change_parse_body(rq);
+	if (!peer_rq)
 		return;
-	item = &cr->items[0];
+	item = &peer_rq->items[0];
 	item->keys.given |= PIN_KEY_NAME | PIN_KEY_ORIGINS | PIN_KEY_METADATA;
 	if (cid_equal(&id, &item->pin.cid)) {
 		item->replaces = true;
-		http_ask(rq, cr, change_on_pinned);
+		http_ask(rq, peer_rq, change_on_pinned);
 		return;
 	}
 	new = http_arg_new(rq, sizeof(*new), free);
 	if (!new) {
-		cluster_request_free(cr);
+		cluster_request_free(peer_rq);
 		return;
 	}
 	cid_copy(new, &item->pin.cid);
 	cid_copy(&item->pin.pin_update, &id);
 	item->keys.given |= PIN_KEY_PIN_UPDATE;
-	http_ask_replacement(rq, cr, change_on_replaced);
+	http_ask_replacement(rq, peer_rq, change_on_replaced);
 }
 
 /* ---- removal ---- */
 
-static void change_on_unpinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void change_on_unpinned(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else
 		http_reply_empty(rq, 202);
 }
 
 static void delete_pin(struct http_request *rq)
 {
-	struct cluster_request *cr;
+	struct cluster_request *peer_rq;
 	struct cid cid;
 
 	if (!http_parse_cid(rq, "requestid", &cid))
 		return;
-	cr = cluster_change_new(1);
-	if (cr) {
-		cid_copy(&cr->items[0].pin.cid, &cid);
-		cr->items[0].unpin = true;
+	peer_rq = cluster_change_new(1);
+	if (peer_rq) {
+		cid_copy(&peer_rq->items[0].pin.cid, &cid);
+		peer_rq->items[0].unpin = true;
 	}
-	http_ask(rq, cr, change_on_unpinned);
+	http_ask(rq, peer_rq, change_on_unpinned);
 }
 
 static const struct http_route routes[] = {

@@ -26,12 +26,12 @@ struct pinsvc_delegates {
 /* Collects the Kubo addresses of this peer and of all live members. Returns 0 or -ENOMEM. */
 int pinsvc_delegates_read(const struct http_request *rq, struct pinsvc_delegates *ret);
 
-/* Frees the addresses, and leaves @d empty. */
-void pinsvc_delegates_clear(struct pinsvc_delegates *d);
+/* Frees the addresses, and leaves @delegates empty. */
+void pinsvc_delegates_clear(struct pinsvc_delegates *delegates);
 
 /* Appends a comma and the JSON member "delegates", with the addresses of the peers to which @pin is
  * allocated. Returns 0 or -errno. */
-int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *d,
+int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *delegates,
 			   struct buf *out);
 
 /* Returns the overall status of a pin. @holders has the bit 1 << enum status for the status of each
@@ -40,8 +40,8 @@ enum pinsvc_status pinsvc_status_of(uint32_t holders);
 
 /* Appends the specification's PinStatus object for @pin, without a newline. @why explains why the
  * content is not pinned yet, or is "". Returns 0 or -errno. */
-int pinsvc_write_status(const struct store_txn *t, const struct pin_row *row, const struct pin *pin,
-			enum pinsvc_status status, const char *why,
+int pinsvc_write_status(const struct store_txn *txn, const struct pin_row *row,
+			const struct pin *pin, enum pinsvc_status status, const char *why,
 			const struct pinsvc_delegates *delegates, struct buf *out);
 
 /* Handles GET /pins: replies with one page of the pins that match the query. */

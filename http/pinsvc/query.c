@@ -29,108 +29,110 @@ static const char *const match_names[] = {
 
 /* ---- parameters ---- */
 
-static int find_name(const char *const *names, size_t n_names, const char *s, size_t n)
+static int find_name(const char *const *names, size_t n_names, const char *text, size_t n)
 {
 	for (size_t i = 0; i < n_names; i++)
-		if (strlen(names[i]) == n && memcmp(names[i], s, n) == 0)
+		if (strlen(names[i]) == n && memcmp(names[i], text, n) == 0)
 			return (int)i;
 	return -1;
 }
 
 /* Calls @read for each entry of a list: separated by commas, or in repeated parameters. */
-static int query_each(const struct http_query *q, const char *name, struct pinsvc_query *x,
-		      int (*read)(struct pinsvc_query *x, const char *s, size_t n, struct err *e),
+static int query_each(const struct http_query *params, const char *name, struct pinsvc_query *query,
+		      int (*read)(struct pinsvc_query *query, const char *text, size_t n,
+				  struct err *e),
 		      struct err *e)
 {
 	int r = 0;
 
-	for (size_t i = 0; i < q->n; i++) {
-		const char *list = q->v[i].value, *entry;
+	for (size_t i = 0; i < params->n; i++) {
+		const char *list = params->v[i].value, *entry;
 		size_t n;
 
-		while (r == 0 && strcmp(q->v[i].name, name) == 0 &&
+		while (r == 0 && strcmp(params->v[i].name, name) == 0 &&
 		       http_list_next(&list, &entry, &n))
-			r = read(x, entry, n, e);
+			r = read(query, entry, n, e);
 	}
 	return r;
 }
 
-static int add_status(struct pinsvc_query *x, const char *s, size_t n, struct err *e)
+static int add_status(struct pinsvc_query *query, const char *text, size_t n, struct err *e)
 {
-	int i = find_name(pinsvc_status_names, PINSVC_STATUS_NR, s, n);
+	int i = find_name(pinsvc_status_names, PINSVC_STATUS_NR, text, n);
 
 	if (i < 0)
 		return err_set(e, -EINVAL,
 			       "invalid status %.*s: must be queued, pinning, pinned or failed",
-			       (int)(n < 40 ? n : 40), s);
-	x->statuses |= 1u << i;
+			       (int)(n < 40 ? n : 40), text);
+	query->statuses |= 1u << i;
 	return 0;
 }
 
-static int add_cid(struct pinsvc_query *x, const char *s, size_t n, struct err *e)
+static int add_cid(struct pinsvc_query *query, const char *text, size_t n, struct err *e)
 {
-	struct cid *v = realloc(x->cids, (x->n_cids + 1) * sizeof(*v));
+	struct cid *cids = realloc(query->cids, (query->n_cids + 1) * sizeof(*cids));
 	struct err why = { 0 };
 
-	if (!v)
+	if (!cids)
 		return err_sys(e, -ENOMEM, "reading cid");
-	x->cids = v;
-	if (cid_text_parse(s, n, &v[x->n_cids], &why) < 0)
+	query->cids = cids;
+	if (cid_text_parse(text, n, &cids[query->n_cids], &why) < 0)
 		return err_set(e, -EINVAL, "invalid cid: %s", why.msg);
-	x->n_cids++;
+	query->n_cids++;
 	return 0;
 }
 
-static int read_match(const char *s, enum pinsvc_match *ret, struct err *e)
+static int read_match(const char *text, enum pinsvc_match *ret, struct err *e)
 {
-	int i = s ? find_name(match_names, ARRAY_LEN(match_names), s, strlen(s)) : 0;
+	int i = text ? find_name(match_names, ARRAY_LEN(match_names), text, strlen(text)) : 0;
 
 	if (i < 0)
 		return err_set(e, -EINVAL,
 			       "invalid match %.40s: must be exact, iexact, partial or ipartial",
-			       s);
+			       text);
 	*ret = (enum pinsvc_match)i;
 	return 0;
 }
 
-static int read_limit(const char *s, unsigned *ret, struct err *e)
+static int read_limit(const char *text, unsigned *ret, struct err *e)
 {
-	size_t n = s ? strspn(s, "0123456789") : 0;
+	size_t n = text ? strspn(text, "0123456789") : 0;
 	unsigned long value;
 
 	*ret = PINSVC_LIMIT_DEFAULT;
-	if (!s)
+	if (!text)
 		return 0;
-	value = n > 9 ? PINSVC_LIMIT_MAX : strtoul(s, NULL, 10);
-	if (n == 0 || s[n] || value == 0)
-		return err_set(e, -EINVAL, "invalid limit %.40s: must be a number from 1 to %d", s,
-			       PINSVC_LIMIT_MAX);
+	value = n > 9 ? PINSVC_LIMIT_MAX : strtoul(text, NULL, 10);
+	if (n == 0 || text[n] || value == 0)
+		return err_set(e, -EINVAL, "invalid limit %.40s: must be a number from 1 to %d",
+			       text, PINSVC_LIMIT_MAX);
 	*ret = value < PINSVC_LIMIT_MAX ? (unsigned)value : PINSVC_LIMIT_MAX;
 	return 0;
 }
 
-static int read_time(const struct http_query *q, const char *name, struct pinsvc_time *ret,
+static int read_time(const struct http_query *params, const char *name, struct pinsvc_time *ret,
 		     struct err *e)
 {
-	const char *s = http_query_given(q, name, NULL);
+	const char *text = http_query_given(params, name, NULL);
 
-	if (!s || pinsvc_time_parse(s, ret) == 0)
+	if (!text || pinsvc_time_parse(text, ret) == 0)
 		return 0;
-	return err_set(e, -EINVAL, "invalid %s: %.60s is not an RFC 3339 time", name, s);
+	return err_set(e, -EINVAL, "invalid %s: %.60s is not an RFC 3339 time", name, text);
 }
 
 /* The official JavaScript client sends meta[KEY]=VALUE, which is meta-KEY here, not an object. */
-static int read_meta(const struct http_query *q, json_t **ret, struct err *e)
+static int read_meta(const struct http_query *params, json_t **ret, struct err *e)
 {
-	const char *s = http_query_given(q, "meta", "{}"), *key;
+	const char *text = http_query_given(params, "meta", "{}"), *key;
 	json_t *value;
 
-	*ret = json_loads(s, 0, NULL);
+	*ret = json_loads(text, 0, NULL);
 	if (!json_is_object(*ret))
 		return err_set(e, -EINVAL, "invalid meta: must be a JSON object");
-	for (size_t i = 0; i < q->n; i++)
-		if (strncmp(q->v[i].name, "meta-", 5) == 0 &&
-		    json_object_set_new(*ret, q->v[i].name + 5, json_string(q->v[i].value)) < 0)
+	for (size_t i = 0; i < params->n; i++)
+		if (strncmp(params->v[i].name, "meta-", 5) == 0 &&
+		    json_object_set_new(*ret, params->v[i].name + 5,
+					json_string(params->v[i].value)) < 0)
 			return err_set(e, -EINVAL, "invalid meta: must be UTF-8");
 	if (json_object_size(*ret) == 0) { /* matches all pins, without reading them */
 		json_decref(*ret);
@@ -179,52 +181,52 @@ int pinsvc_query_read(const struct http_query *query, struct pinsvc_query *ret, 
 	return 0;
 }
 
-void pinsvc_query_clear(struct pinsvc_query *q)
+void pinsvc_query_clear(struct pinsvc_query *query)
 {
-	free(q->cids);
-	json_decref(q->meta);
-	buf_deinit(&q->folded);
-	buf_deinit(&q->other);
-	*q = (struct pinsvc_query){ 0 };
+	free(query->cids);
+	json_decref(query->meta);
+	buf_deinit(&query->folded);
+	buf_deinit(&query->other);
+	*query = (struct pinsvc_query){ 0 };
 }
 
 /* ---- matching ---- */
 
-static bool match_name(struct pinsvc_query *q, const struct pin_text *pin)
+static bool match_name(struct pinsvc_query *query, const struct pin_text *pin)
 {
-	struct pin_text name = *pin, wanted = { q->name, strlen(q->name) };
+	struct pin_text name = *pin, wanted = { query->name, strlen(query->name) };
 
-	if (q->any_case) {
-		buf_reset(&q->other);
-		if (fold_case(&q->other, pin->p, pin->n) < 0)
+	if (query->any_case) {
+		buf_reset(&query->other);
+		if (fold_case(&query->other, pin->p, pin->n) < 0)
 			return false;
-		name = (struct pin_text){ (const char *)q->other.data, q->other.len };
-		wanted = (struct pin_text){ (const char *)q->folded.data, q->folded.len };
+		name = (struct pin_text){ (const char *)query->other.data, query->other.len };
+		wanted = (struct pin_text){ (const char *)query->folded.data, query->folded.len };
 	}
 	if (name.n < wanted.n)
 		return false;
-	if (q->match == PINSVC_PARTIAL || q->match == PINSVC_IPARTIAL)
+	if (query->match == PINSVC_PARTIAL || query->match == PINSVC_IPARTIAL)
 		return memmem(name.p, name.n, wanted.p, wanted.n) != NULL;
 	return name.n == wanted.n && memcmp(name.p, wanted.p, name.n) == 0;
 }
 
 static bool match_meta(const char *key, const json_t *value, const struct pin *pin)
 {
-	const struct pin_meta *m = pin_find_metadata(pin, key);
+	const struct pin_meta *meta = pin_find_metadata(pin, key);
 	size_t len = json_string_length(value);
 
-	return m && m->value.n == len &&
-	       (len == 0 || memcmp(m->value.p, json_string_value(value), len) == 0);
+	return meta && meta->value.n == len &&
+	       (len == 0 || memcmp(meta->value.p, json_string_value(value), len) == 0);
 }
 
-bool pinsvc_query_match(struct pinsvc_query *q, const struct pin *pin)
+bool pinsvc_query_match(struct pinsvc_query *query, const struct pin *pin)
 {
 	const char *key;
 	json_t *value;
 
-	if (q->name && !match_name(q, &pin->name))
+	if (query->name && !match_name(query, &pin->name))
 		return false;
-	json_object_foreach (q->meta, key, value)
+	json_object_foreach (query->meta, key, value)
 		if (!match_meta(key, value, pin))
 			return false;
 	return true;
@@ -234,67 +236,67 @@ bool pinsvc_query_match(struct pinsvc_query *q, const struct pin *pin)
 
 #define BASE 999
 
-int pinsvc_time_parse(const char *s, struct pinsvc_time *ret)
+int pinsvc_time_parse(const char *text, struct pinsvc_time *ret)
 {
 	uint32_t unit = NS_PER_S / 10;
 
 	*ret = (struct pinsvc_time){ .given = true };
-	if (rfc3339_parse(s, strlen(s), &ret->s) < 0)
+	if (rfc3339_parse(text, strlen(text), &ret->s) < 0)
 		return -EINVAL;
-	if (s[19] != '.' && s[19] != ',')
+	if (text[19] != '.' && text[19] != ',')
 		return 0;
-	for (const char *c = s + 20; *c >= '0' && *c <= '9'; c++, unit /= 10)
+	for (const char *c = text + 20; *c >= '0' && *c <= '9'; c++, unit /= 10)
 		ret->ns += (uint32_t)(*c - '0') * unit;
 	return 0;
 }
 
-static int last_before(const struct store_txn *t, uint64_t serial, struct pin_row *ret)
+static int last_before(const struct store_txn *txn, uint64_t serial, struct pin_row *ret)
 {
-	struct pinset_iter it;
-	int r = pinset_iter_back(t, serial, &it);
+	struct pinset_iter iter;
+	int r = pinset_iter_back(txn, serial, &iter);
 
 	if (r < 0)
 		return r;
-	r = pinset_next(&it, ret);
-	pinset_iter_end(&it);
+	r = pinset_next(&iter, ret);
+	pinset_iter_end(&iter);
 	return r;
 }
 
 /* At least one second later than the pins with the previous 999 serials, if they are recent. */
-static int64_t second_of(const struct store_txn *t, const struct pin_row *row)
+static int64_t second_of(const struct store_txn *txn, const struct pin_row *row)
 {
 	uint64_t end = row->serial - row->serial % BASE;
-	int64_t s = row->timestamp;
+	int64_t second = row->timestamp;
 	struct pin_row older;
 
 	for (int64_t ahead = 1; ahead <= PINSVC_AHEAD_MAX_S && end > 0; ahead++, end -= BASE) {
-		if (s > RFC3339_MAX || last_before(t, end, &older) < 0)
+		if (second > RFC3339_MAX || last_before(txn, end, &older) < 0)
 			break;
 		if (older.timestamp > row->timestamp) /* it was changed later */
 			continue;
 		if (older.timestamp + PINSVC_AHEAD_MAX_S < row->timestamp)
 			break;
-		if (older.timestamp + ahead > s)
-			s = older.timestamp + ahead;
+		if (older.timestamp + ahead > second)
+			second = older.timestamp + ahead;
 	}
-	return s;
+	return second;
 }
 
-struct pinsvc_time pinsvc_time_of(const struct store_txn *t, const struct pin_row *row)
+struct pinsvc_time pinsvc_time_of(const struct store_txn *txn, const struct pin_row *row)
 {
 	uint64_t low = row->serial % BASE, middle = row->serial / BASE % BASE,
 		 high = row->serial / BASE / BASE % BASE;
 
 	return (
-	    struct pinsvc_time){ true, second_of(t, row),
+	    struct pinsvc_time){ true, second_of(txn, row),
 				 (uint32_t)((low + 1) * 1000000 + (middle + 1) * 1000 + high + 1) };
 }
 
-int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, uint64_t *next,
+int pinsvc_time_find(const struct store_txn *txn, const struct pinsvc_time *at, uint64_t *next,
 		     uint64_t *ret, struct err *e)
 {
 	const unsigned digits[] = { at->ns / 1000000, at->ns / 1000 % 1000, at->ns % 1000 };
-	uint64_t step = 1, serial = 0, end = store_info(t)->next_serial;
+	uint64_t step = 1, serial = 0, end = store_info(txn)->next_serial;
 
 	for (unsigned i = 0; i < 3 && digits[i] > 0; i++) {
 		serial += step * (digits[i] - 1);
@@ -311,8 +313,8 @@ int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, ui
 			*next = serial;
 			return 1;
 		}
-		if (pinset_row(t, serial, &row) < 0 || row.timestamp > at->s ||
-		    row.timestamp < at->s - PINSVC_AHEAD_MAX_S || second_of(t, &row) != at->s)
+		if (pinset_row(txn, serial, &row) < 0 || row.timestamp > at->s ||
+		    row.timestamp < at->s - PINSVC_AHEAD_MAX_S || second_of(txn, &row) != at->s)
 			continue;
 		if (*ret)
 			return err_set(e, -EINVAL,
@@ -327,11 +329,11 @@ int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, ui
 /* ---- the Pin object that a client sends: {"cid", "name", "origins", "meta"} ---- */
 
 /* Counts the unknown keys of the object again, and leaves out the harmless keys. */
-static void forget_harmless_keys(const void *p, size_t n, struct cluster_item *item)
+static void forget_harmless_keys(const void *data, size_t n, struct cluster_item *item)
 {
 	struct http_param option = { "mode", pin_mode_name(item->mode) };
 	const struct http_query options = { &option, 1 };
-	json_t *object = json_loadb(p, n, 0, NULL), *value;
+	json_t *object = json_loadb(data, n, 0, NULL), *value;
 	const char *key;
 
 	if (!object)
@@ -354,14 +356,14 @@ static void forget_harmless_keys(const void *p, size_t n, struct cluster_item *i
 	json_decref(object);
 }
 
-int pinsvc_pin_read(const void *p, size_t n, struct cluster_item *item, struct err *e)
+int pinsvc_pin_read(const void *data, size_t n, struct cluster_item *item, struct err *e)
 {
 	struct pin *pin = &item->pin;
 	size_t characters = 0;
-	int r = pin_json_decode(p, n, pin, &item->mode, &item->keys, e);
+	int r = pin_json_decode(data, n, pin, &item->mode, &item->keys, e);
 
 	if (r == 0 && item->keys.unknown > 0)
-		forget_harmless_keys(p, n, item);
+		forget_harmless_keys(data, n, item);
 	if (r == 0)
 		r = pin_option_check_request(&item->keys, true, e);
 	if (r < 0)

@@ -56,15 +56,15 @@ struct pinsvc_time {
 };
 
 /* Parses an RFC 3339 time, including its fraction. Returns 0 or -EINVAL. */
-int pinsvc_time_parse(const char *s, struct pinsvc_time *ret);
+int pinsvc_time_parse(const char *text, struct pinsvc_time *ret);
 
 /* Returns the creation time that the API reports for the pin in @row. */
-struct pinsvc_time pinsvc_time_of(const struct store_txn *t, const struct pin_row *row);
+struct pinsvc_time pinsvc_time_of(const struct store_txn *txn, const struct pin_row *row);
 
 /* Searches for the pin with the creation time @at, and sets *ret to its serial if there is one.
  * *ret and the cursor *next must be 0 at first. Returns 0 when done, 1 to be called again with a
  * new transaction, or -EINVAL if the time was rounded and matches several pins. */
-int pinsvc_time_find(const struct store_txn *t, const struct pinsvc_time *at, uint64_t *next,
+int pinsvc_time_find(const struct store_txn *txn, const struct pinsvc_time *at, uint64_t *next,
 		     uint64_t *ret, struct err *e);
 
 /* The filters of GET /pins. */
@@ -83,17 +83,17 @@ struct pinsvc_query {
 	struct buf folded, other; /* case-folded copies of @name and of the current pin's name */
 };
 
-/* Parses the parameters of GET /pins. @ret borrows strings from @q. Returns 0, -EINVAL or -ENOMEM.
- * Call pinsvc_query_clear even after a failure. */
-int pinsvc_query_read(const struct http_query *q, struct pinsvc_query *ret, struct err *e);
+/* Parses the parameters of GET /pins. @ret borrows strings from @params. Returns 0, -EINVAL or
+ * -ENOMEM. Call pinsvc_query_clear even after a failure. */
+int pinsvc_query_read(const struct http_query *params, struct pinsvc_query *ret, struct err *e);
 
 /* Frees the memory that the query owns. */
-void pinsvc_query_clear(struct pinsvc_query *q);
+void pinsvc_query_clear(struct pinsvc_query *query);
 
 /* Returns whether the name and metadata of @pin match the query. Does not apply the other
  * filters. */
-bool pinsvc_query_match(struct pinsvc_query *q, const struct pin *pin);
+bool pinsvc_query_match(struct pinsvc_query *query, const struct pin *pin);
 
-/* Parses the JSON Pin object of @n bytes at @p into @item, whose pin the caller has initialised.
+/* Parses the JSON Pin object of @n bytes at @data into @item, whose pin the caller has initialised.
  * Returns 0, -EINVAL or -ENOMEM. */
-int pinsvc_pin_read(const void *p, size_t n, struct cluster_item *item, struct err *e);
+int pinsvc_pin_read(const void *data, size_t n, struct cluster_item *item, struct err *e);

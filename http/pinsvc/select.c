@@ -130,14 +130,14 @@ static int select_compare(const void *a, const void *b)
 /* Sorts the candidates, and removes duplicates. */
 static void sort_candidates(struct pinsvc_selection *selection)
 {
-	uint64_t *v = (uint64_t *)(void *)selection->candidates.data;
-	size_t n = selection->candidates.len / sizeof(*v), kept = 0;
+	uint64_t *serials = (uint64_t *)(void *)selection->candidates.data;
+	size_t n = selection->candidates.len / sizeof(*serials), kept = 0;
 
 	if (n > 0)
-		qsort(v, n, sizeof(*v), select_compare);
+		qsort(serials, n, sizeof(*serials), select_compare);
 	for (size_t i = 0; i < n; i++)
-		if (kept == 0 || v[i] != v[kept - 1])
-			v[kept++] = v[i];
+		if (kept == 0 || serials[i] != serials[kept - 1])
+			serials[kept++] = serials[i];
 	selection->n_candidates = selection->left = kept;
 }
 
@@ -210,7 +210,7 @@ static int read_one(void *arg, const struct pin_row *row)
 {
 	struct pinsvc_selection *selection = arg;
 	int r =
-	    row->serial > selection->after ? select_match(selection, selection->t, row) : -ENOENT;
+	    row->serial > selection->after ? select_match(selection, selection->txn, row) : -ENOENT;
 
 	if (r <= 0)
 		return r;
@@ -244,7 +244,7 @@ static int select_read(struct pinsvc_selection *selection, const struct store_tx
 {
 	int r;
 
-	selection->t = txn;
+	selection->txn = txn;
 	r = selection->whole ? pinset_turn(txn, true, &selection->at, read_one, selection)
 			     : read_candidates(selection, txn);
 	/* Clients request another page while the count exceeds the number of results. */

@@ -31,7 +31,7 @@ struct pinsvc_selection {
 	uint64_t count;
 
 	/* private */
-	const struct store_txn *t; /* read transaction of the current step */
+	const struct store_txn *txn; /* read transaction of the current step */
 	unsigned stage;
 	/* Serials of the pins whose creation times the query gives as "before" and "after". 0 if
 	 * the time is absent or belongs to no pin. */
@@ -47,15 +47,15 @@ struct pinsvc_selection {
 };
 
 /* Prepares a zeroed selection in which the caller has set the query. Returns 0 or -ENOMEM. */
-int pinsvc_select_init(struct pinsvc_selection *x);
+int pinsvc_select_init(struct pinsvc_selection *selection);
 
 /* Frees the memory of the selection, but not its query or replies. */
-void pinsvc_select_deinit(struct pinsvc_selection *x);
+void pinsvc_select_deinit(struct pinsvc_selection *selection);
 
 /* Does one step of the selection. Returns 1 to be called again with a new transaction, 0 when the
  * page is complete, -EINVAL if a time in the query is ambiguous, or another -errno. */
-int pinsvc_select(struct pinsvc_selection *x, const struct store_txn *t, struct err *e);
+int pinsvc_select(struct pinsvc_selection *selection, const struct store_txn *txn, struct err *e);
 
 /* Empties the page, so that pinsvc_select continues after its last pin. The page must have at least
  * one pin. */
-void pinsvc_select_next_page(struct pinsvc_selection *x);
+void pinsvc_select_next_page(struct pinsvc_selection *selection);

@@ -17,7 +17,7 @@ struct added_command {
 	const char *path, *option;
 	bool by_default;
 	/* Returns the CID in a value of the response; NULL: it was not pinned. */
-	const char *(*cid)(struct added *a, json_t *value);
+	const char *(*cid)(struct added *added, json_t *value);
 };
 
 struct added {
@@ -38,25 +38,25 @@ static const char *added_link(json_t *value)
 }
 
 /* Only roots are pinned. The names of files in an added folder contain a slash. */
-static const char *added_file(struct added *a, json_t *value)
+static const char *added_file(struct added *added, json_t *value)
 {
 	const char *name = json_string_value(json_object_get(value, "Name"));
-	bool is_root = name && (a->wrapped ? !*name : !strchr(name, '/'));
+	bool is_root = name && (added->wrapped ? !*name : !strchr(name, '/'));
 
 	return is_root ? json_string_value(json_object_get(value, "Hash")) : NULL;
 }
 
-static const char *added_block(struct added *a, json_t *value)
+static const char *added_block(struct added *added, json_t *value)
 {
 	return json_string_value(json_object_get(value, "Key"));
 }
 
-static const char *added_node(struct added *a, json_t *value)
+static const char *added_node(struct added *added, json_t *value)
 {
 	return added_link(json_object_get(value, "Cid"));
 }
 
-static const char *added_root(struct added *a, json_t *value)
+static const char *added_root(struct added *added, json_t *value)
 {
 	const json_t *root = json_object_get(value, "Root");
 	const char *error = json_string_value(json_object_get(root, "PinErrorMsg"));
@@ -74,56 +74,56 @@ static const struct added_command commands[] = {
 static bool is_set(const struct http_request *rq, const char *name, const char *alias,
 		   bool by_default)
 {
-	const char *s = proxy_option(&rq->query, name, alias);
+	const char *text = proxy_option(&rq->query, name, alias);
 
-	return s ? proxy_parse_bool(s) > 0 : by_default; /* Kubo rejects other values */
+	return text ? proxy_parse_bool(text) > 0 : by_default; /* Kubo rejects other values */
 }
 
 struct added *added_new(const struct http_request *rq, int *ret_failed)
 {
-	const struct added_command *c = NULL;
-	struct added *a;
+	const struct added_command *command = NULL;
+	struct added *added;
 
 	*ret_failed = 0;
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		if (strcmp(rq->method, "POST") == 0 && strcmp(rq->path, commands[i].path) == 0)
-			c = &commands[i];
-	if (!c || !is_set(rq, c->option, NULL, c->by_default) ||
+			command = &commands[i];
+	if (!command || !is_set(rq, command->option, NULL, command->by_default) ||
 	    is_set(rq, "only-hash", "n", false))
 		return NULL;
-	a = calloc(1, sizeof(*a));
-	if (!a) {
+	added = calloc(1, sizeof(*added));
+	if (!added) {
 		*ret_failed = -ENOMEM;
 		return NULL;
 	}
-	a->command = c;
-	a->wrapped = is_set(rq, "wrap-with-directory", "w", false);
-	a->silent = c->cid == added_file && is_set(rq, "silent", NULL, false);
-	a->name = proxy_option(&rq->query, "pin-name", NULL);
-	cid_set_init(&a->seen);
-	stream_init(&a->stream, LINE_BYTES_MAX);
-	return a;
+	added->command = command;
+	added->wrapped = is_set(rq, "wrap-with-directory", "w", false);
+	added->silent = command->cid == added_file && is_set(rq, "silent", NULL, false);
+	added->name = proxy_option(&rq->query, "pin-name", NULL);
+	cid_set_init(&added->seen);
+	stream_init(&added->stream, LINE_BYTES_MAX);
+	return added;
 }
 
-bool added_is_silent(const struct added *a)
+bool added_is_silent(const struct added *added)
 {
-	return a && a->silent;
+	return added && added->silent;
 }
 
-void added_free(struct added *a)
+void added_free(struct added *added)
 {
-	if (!a)
+	if (!added)
 		return;
-	stream_deinit(&a->stream);
-	cid_set_deinit(&a->seen);
-	buf_deinit(&a->cids);
-	free(a);
+	stream_deinit(&added->stream);
+	cid_set_deinit(&added->seen);
+	buf_deinit(&added->cids);
+	free(added);
 }
 
 static int on_value(void *arg, json_t *value, struct err *e)
 {
-	struct added *a = arg;
-	const char *text = a->command->cid(a, value);
+	struct added *added = arg;
+	const char *text = added->command->cid(added, value);
 	struct cid cid;
 	int r;
 
@@ -131,54 +131,54 @@ static int on_value(void *arg, json_t *value, struct err *e)
 		return 0;
 	if (cid_parse(text, strlen(text), &cid, e) < 0)
 		return -EBADMSG;
-	r = cid_set_add(&a->seen, &cid);
+	r = cid_set_add(&added->seen, &cid);
 	if (r != 0)
 		return r < 0 ? r : 0;
-	r = buf_append(&a->cids, text, strlen(text) + 1);
-	a->n += r == 0;
+	r = buf_append(&added->cids, text, strlen(text) + 1);
+	added->n += r == 0;
 	return r;
 }
 
-void added_feed(struct added *a, const void *p, size_t n)
+void added_feed(struct added *added, const void *data, size_t n)
 {
 	struct err e = { 0 };
 
-	if (a->failed == 0)
-		a->failed = stream_feed(&a->stream, p, n, on_value, a, &e);
+	if (added->failed == 0)
+		added->failed = stream_feed(&added->stream, data, n, on_value, added, &e);
 }
 
-bool added_take(struct added *a, struct cid *ret)
+bool added_take(struct added *added, struct cid *ret)
 {
 	const char *text;
 
-	if (a->n == 0)
+	if (added->n == 0)
 		return false;
-	text = (const char *)a->cids.data + a->at;
-	a->n--;
-	a->at += strlen(text) + 1;
+	text = (const char *)added->cids.data + added->at;
+	added->n--;
+	added->at += strlen(text) + 1;
 	return cid_parse(text, strlen(text), ret, NULL) == 0;
 }
 
-int added_next(struct added *a, struct cluster_request **ret)
+int added_next(struct added *added, struct cluster_request **ret)
 {
-	size_t n = a->n < BATCH_MAX ? a->n : BATCH_MAX;
-	struct cluster_request *cr;
+	size_t n = added->n < BATCH_MAX ? added->n : BATCH_MAX;
+	struct cluster_request *change;
 	int r;
 
-	if (a->failed < 0 || n == 0)
-		return a->failed;
-	cr = cluster_change_new(n);
-	if (!cr)
+	if (added->failed < 0 || n == 0)
+		return added->failed;
+	change = cluster_change_new(n);
+	if (!change)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		added_take(a, &cr->items[i].pin.cid);
+		added_take(added, &change->items[i].pin.cid);
 	for (size_t i = 0; i < n; i++)
-		cr->items[i].adds = true;
-	r = proxy_fill_pins(cr, PIN_MODE_RECURSIVE, a->name);
+		change->items[i].adds = true;
+	r = proxy_fill_pins(change, PIN_MODE_RECURSIVE, added->name);
 	if (r < 0) {
-		cluster_request_free(cr);
+		cluster_request_free(change);
 		return r;
 	}
-	*ret = cr;
+	*ret = change;
 	return 1;
 }

@@ -21,7 +21,8 @@ static int form_each_line(char *text, char *end, int (*each)(void *arg, const ch
 	int r = 0;
 
 	while (r >= 0 && text < end) {
-		char *lf = memchr(text, '\n', (size_t)(end - text)), *stop = lf ? lf : end;
+		char *newline = memchr(text, '\n', (size_t)(end - text)),
+		     *stop = newline ? newline : end;
 		char *next = stop + 1;
 
 		while (stop > text && strchr(" \t\r", stop[-1]))
@@ -37,16 +38,16 @@ static int form_each_line(char *text, char *end, int (*each)(void *arg, const ch
 int arguments_each_line(const char *type, char *form, size_t n,
 			int (*each)(void *arg, const char *line), void *arg)
 {
-	char delimiter[HEADERS_BOUNDARY_MAX + 3] = "--", *end = form + n, *p;
+	char delimiter[HEADERS_BOUNDARY_MAX + 3] = "--", *end = form + n, *part;
 	size_t len;
 	int r = 0;
 
 	if (headers_boundary(type, delimiter + 2) < 0)
 		return -EBADMSG;
 	len = strlen(delimiter);
-	p = memmem(form, n, delimiter, len);
-	while (r == 0 && p) {
-		char *head = p + len, *body, *next;
+	part = memmem(form, n, delimiter, len);
+	while (r == 0 && part) {
+		char *head = part + len, *body, *next;
 
 		if (end - head >= 2 && memcmp(head, "--", 2) == 0)
 			return 0;
@@ -55,103 +56,104 @@ int arguments_each_line(const char *type, char *form, size_t n,
 		if (!next)
 			return -EBADMSG;
 		r = form_each_line(body + 4, next - 2, each, arg);
-		p = next;
+		part = next;
 	}
-	return p || r < 0 ? r : -EBADMSG;
+	return part || r < 0 ? r : -EBADMSG;
 }
 
 /* ---- arguments ---- */
 
 void arguments_free(void *arg)
 {
-	struct arguments *a = arg;
+	struct arguments *args = arg;
 
-	for (size_t i = 0; i < a->n; i++)
-		free(a->texts[i]);
-	free(a->texts);
-	free(a->cids);
-	free(a);
+	for (size_t i = 0; i < args->n; i++)
+		free(args->texts[i]);
+	free(args->texts);
+	free(args->cids);
+	free(args);
 }
 
 static int arguments_add(void *arg, const char *text)
 {
-	struct arguments *a = arg;
+	struct arguments *args = arg;
 
-	if (a->n == ARGUMENTS_MAX)
+	if (args->n == ARGUMENTS_MAX)
 		return -E2BIG;
-	a->texts[a->n] = strdup(text);
-	if (!a->texts[a->n])
+	args->texts[args->n] = strdup(text);
+	if (!args->texts[args->n])
 		return -ENOMEM;
-	a->n++;
+	args->n++;
 	return 0;
 }
 
-static int arguments_collect(struct http_request *rq, struct arguments *a)
+static int arguments_collect(struct http_request *rq, struct arguments *args)
 {
-	int r = rq->vars[0] ? arguments_add(a, rq->vars[0]) : 0;
+	int r = rq->vars[0] ? arguments_add(args, rq->vars[0]) : 0;
 
 	for (size_t i = 0; r == 0 && i < rq->query.n; i++)
 		if (strcmp(rq->query.v[i].name, "arg") == 0)
-			r = arguments_add(a, rq->query.v[i].value);
+			r = arguments_add(args, rq->query.v[i].value);
 	if (r == 0 && rq->body.len > 0)
 		r = arguments_each_line(http_request_header(rq, "Content-Type"),
-					(char *)rq->body.data, rq->body.len, arguments_add, a);
+					(char *)rq->body.data, rq->body.len, arguments_add, args);
 	return r;
 }
 
 static void arguments_resolve(struct http_request *rq);
 
-static void on_resolved(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_resolved(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	struct arguments *a = rq->arg;
+	struct arguments *args = rq->arg;
 
 	if (status < 0) {
-		const char *text = cr->error.code ? cr->error.msg : strerror(-status);
+		const char *text = peer_rq->error.code ? peer_rq->error.msg : strerror(-status);
 		const char *kubo = strstr(text, KUBO_SAYS); /* the part that ipfs prints */
 
 		http_fail(rq, 500, "%s", kubo ? kubo + strlen(KUBO_SAYS) : text);
 		return;
 	}
-	cid_copy(&a->cids[a->at++], &cr->resolve.cid);
+	cid_copy(&args->cids[args->at++], &peer_rq->resolve.cid);
 	arguments_resolve(rq);
 }
 
 static void arguments_resolve(struct http_request *rq)
 {
-	struct arguments *a = rq->arg;
+	struct arguments *args = rq->arg;
 
 	/* Kubo resolves what is not a CID, such as a path. */
-	while (a->at < a->n &&
-	       cid_text_parse(a->texts[a->at], strlen(a->texts[a->at]), &a->cids[a->at], NULL) == 0)
-		a->at++;
-	if (a->at == a->n) {
-		a->done(rq, a);
+	while (args->at < args->n &&
+	       cid_text_parse(args->texts[args->at], strlen(args->texts[args->at]),
+			      &args->cids[args->at], NULL) == 0)
+		args->at++;
+	if (args->at == args->n) {
+		args->done(rq, args);
 		return;
 	}
-	if (!a->may_resolve) {
-		a->may_resolve = true;
+	if (!args->may_resolve) {
+		args->may_resolve = true;
 		site_check_password(rq, arguments_resolve);
 		return;
 	}
-	http_ask(rq, cluster_request_resolve(a->texts[a->at]), on_resolved);
+	http_ask(rq, cluster_request_resolve(args->texts[args->at]), on_resolved);
 }
 
 void arguments_take(struct http_request *rq,
-		    void (*done)(struct http_request *rq, const struct arguments *a))
+		    void (*done)(struct http_request *rq, const struct arguments *args))
 {
-	struct arguments *a = calloc(1, sizeof(*a));
+	struct arguments *args = calloc(1, sizeof(*args));
 	int r = -ENOMEM;
 
-	rq->arg = a;
-	rq->free_arg = a ? arguments_free : NULL;
-	if (a)
-		a->texts = calloc(ARGUMENTS_MAX, sizeof(*a->texts));
-	if (a && a->texts)
-		r = arguments_collect(rq, a);
+	rq->arg = args;
+	rq->free_arg = args ? arguments_free : NULL;
+	if (args)
+		args->texts = calloc(ARGUMENTS_MAX, sizeof(*args->texts));
+	if (args && args->texts)
+		r = arguments_collect(rq, args);
 	if (r == 0)
-		a->cids = calloc(a->n + 1, sizeof(*a->cids));
-	if (r == 0 && a->cids) {
-		a->done = done;
+		args->cids = calloc(args->n + 1, sizeof(*args->cids));
+	if (r == 0 && args->cids) {
+		args->done = done;
 		arguments_resolve(rq);
 	} else if (r == -E2BIG) {
 		http_fail(rq, 400,
@@ -168,26 +170,27 @@ void arguments_take(struct http_request *rq,
 
 /* ---- options ---- */
 
-const char *proxy_option(const struct http_query *q, const char *name, const char *alias)
+const char *proxy_option(const struct http_query *query, const char *name, const char *alias)
 {
-	const char *value = http_query_get(q, name);
+	const char *value = http_query_get(query, name);
 
-	return value || !alias ? value : http_query_get(q, alias);
+	return value || !alias ? value : http_query_get(query, alias);
 }
 
-int proxy_parse_bool(const char *s)
+int proxy_parse_bool(const char *text)
 {
-	return *s ? spelled_bool(s) : 1;
+	return *text ? spelled_bool(text) : 1;
 }
 
 bool proxy_bool_option(struct http_request *rq, const char *name, const char *alias,
 		       bool by_default, bool *ret)
 {
-	const char *s = proxy_option(&rq->query, name, alias);
-	int value = s ? proxy_parse_bool(s) : by_default;
+	const char *text = proxy_option(&rq->query, name, alias);
+	int value = text ? proxy_parse_bool(text) : by_default;
 
 	if (value < 0)
-		http_fail(rq, 400, "option \"%s\" must be true or false, not \"%.100s\"", name, s);
+		http_fail(rq, 400, "option \"%s\" must be true or false, not \"%.100s\"", name,
+			  text);
 	*ret = value > 0;
 	return value >= 0;
 }

@@ -9,7 +9,7 @@
 static const struct cid_base {
 	const char *name;
 	char prefix;
-	int (*encode)(struct buf *out, const uint8_t *p, size_t n);
+	int (*encode)(struct buf *out, const uint8_t *data, size_t n);
 } bases[] = {
 	{ "base32", 'b', base32_lower_encode }, { "base32upper", 'B', base32_upper_encode },
 	{ "base36", 'k', base36_encode },       { "base58btc", 'z', base58_encode },
@@ -17,20 +17,20 @@ static const struct cid_base {
 };
 
 /* The option has the name or the prefix of an encoding. NULL: it is unknown. */
-static const struct cid_base *find_base(const char *s)
+static const struct cid_base *find_base(const char *text)
 {
 	for (size_t i = 0; i < ARRAY_LEN(bases); i++)
-		if (strcmp(s, bases[i].name) == 0 || (s[0] == bases[i].prefix && !s[1]))
+		if (strcmp(text, bases[i].name) == 0 || (text[0] == bases[i].prefix && !text[1]))
 			return &bases[i];
 	return NULL;
 }
 
 bool proxy_check_cid_base(struct http_request *rq)
 {
-	const char *s = http_query_given(&rq->query, "cid-base", "base32");
+	const char *text = http_query_given(&rq->query, "cid-base", "base32");
 
-	if (!find_base(s))
-		http_fail(rq, 500, "unsupported multibase encoding: %.100s", s);
+	if (!find_base(text))
+		http_fail(rq, 500, "unsupported multibase encoding: %.100s", text);
 	return !rq->response;
 }
 

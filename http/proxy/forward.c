@@ -42,64 +42,64 @@ struct forward {
 	bool response_waits; /* Kubo is paused until @down has room */
 };
 
-static void forward_free(struct forward *f)
+static void forward_free(struct forward *forward)
 {
-	added_free(f->added);
-	buf_deinit(&f->headers);
-	buf_deinit(&f->down);
-	free(f);
+	added_free(forward->added);
+	buf_deinit(&forward->headers);
+	buf_deinit(&forward->down);
+	free(forward);
 }
 
 /* The request has ended, possibly before Kubo's response. */
 static void forward_detach(void *arg)
 {
-	struct forward *f = arg;
+	struct forward *forward = arg;
 
-	f->rq = NULL;
-	if (f->call)
-		http_cancel(f->call); /* forward_on_done frees @f */
+	forward->rq = NULL;
+	if (forward->call)
+		http_cancel(forward->call); /* forward_on_done frees @forward */
 	else
-		forward_free(f);
+		forward_free(forward);
 }
 
-static void forward_reply(struct forward *f);
+static void forward_reply(struct forward *forward);
 
 /* ---- the request's body ---- */
 
-size_t forward_take(struct http_request *rq, const void *p, size_t n)
+size_t forward_take(struct http_request *rq, const void *data, size_t n)
 {
-	struct forward *f = rq->arg;
-	size_t room = sizeof(f->up) - f->up_len;
+	struct forward *forward = rq->arg;
+	size_t room = sizeof(forward->up) - forward->up_len;
 
-	f->begun = true;
-	forward_reply(f);
-	if (!f->call) /* Kubo has responded and reads no more */
+	forward->begun = true;
+	forward_reply(forward);
+	if (!forward->call) /* Kubo has responded and reads no more */
 		return n;
 	if (n > room) { /* on_read resumes */
 		http_pause(rq);
 		n = room;
 	}
-	memcpy(f->up + f->up_len, p, n);
-	f->up_len += n;
-	http_continue(f->call);
+	memcpy(forward->up + forward->up_len, data, n);
+	forward->up_len += n;
+	http_continue(forward->call);
 	return n;
 }
 
 static ssize_t on_read(void *arg, void *to, size_t n)
 {
-	struct forward *f = arg;
-	size_t left = f->up_len - f->up_at;
+	struct forward *forward = arg;
+	size_t left = forward->up_len - forward->up_at;
 
 	if (left == 0)
-		return f->uploaded ? 0 : -EAGAIN;
+		return forward->uploaded ? 0 : -EAGAIN;
 	n = n < left ? n : left;
-	memcpy(to, f->up + f->up_at, n);
-	f->up_at += n;
-	if (f->up_at < f->up_len)
+	memcpy(to, forward->up + forward->up_at, n);
+	forward->up_at += n;
+	if (forward->up_at < forward->up_len)
 		return (ssize_t)n;
-	f->up_at = f->up_len = 0;
-	if (f->rq)
-		http_resume(f->rq);
+	forward->up_at = forward->up_len = 0;
+	if (forward->rq)
+		http_resume(forward->rq);
 	return (ssize_t)n;
 }
 
@@ -122,165 +122,168 @@ static int forward_next(struct http_request *rq, struct buf *out, struct err *e)
 }
 
 /* Begins the response as soon as its head is known and the client reads. */
-static void forward_reply(struct forward *f)
+static void forward_reply(struct forward *forward)
 {
-	struct http_request *rq = f->rq;
+	struct http_request *rq = forward->rq;
 	uint64_t length = MHD_SIZE_UNKNOWN;
 	const char *name, *value;
 	size_t at = 0;
 	int r;
 
-	if (!f->has_head || !(f->uploaded || f->begun) || rq->response || rq->sent)
+	if (!forward->has_head || !(forward->uploaded || forward->begun) || rq->response ||
+	    rq->sent)
 		return;
-	if (f->uploaded && f->added && !f->ended && !f->response_waits)
+	if (forward->uploaded && forward->added && !forward->ended && !forward->response_waits)
 		return;
-	while (headers_next(&f->headers, &at, &name, &value)) {
+	while (headers_next(&forward->headers, &at, &name, &value)) {
 		if (strcasecmp(name, "Content-Length") == 0)
 			length = strtoull(value, NULL, 10);
 		if (!headers_is_local(name))
 			headers_add(&rq->headers, name, value);
 	}
-	r = http_reply_bytes(rq, forward_next, (unsigned)f->code, length);
+	r = http_reply_bytes(rq, forward_next, (unsigned)forward->code, length);
 	if (r < 0)
 		http_fail_with(rq, r, NULL);
 }
 
 /* Called when there are more bytes for the client, or the end. */
-static void forward_continue(struct forward *f)
+static void forward_continue(struct forward *forward)
 {
-	forward_reply(f);
-	if (f->rq->next)
-		http_stream_ready(f->rq);
+	forward_reply(forward);
+	if (forward->rq->next)
+		http_stream_ready(forward->rq);
 }
 
 static void on_header(void *arg, int code, const char *line, size_t n)
 {
-	struct forward *f = arg;
+	struct forward *forward = arg;
 
-	if (!f->rq)
+	if (!forward->rq)
 		return;
-	if (f->has_head) {
-		headers_add_line(&f->rq->trailer, line, n);
+	if (forward->has_head) {
+		headers_add_line(&forward->rq->trailer, line, n);
 	} else if (n > 5 && memcmp(line, "HTTP/", 5) == 0) {
-		buf_reset(&f->headers);
+		buf_reset(&forward->headers);
 	} else if (n > 2) {
-		headers_add_line(&f->headers, line, n);
+		headers_add_line(&forward->headers, line, n);
 	} else if (code >= 200) { /* skips 100 Continue */
-		f->code = code;
-		f->has_head = true;
-		forward_reply(f);
+		forward->code = code;
+		forward->has_head = true;
+		forward_reply(forward);
 	}
 }
 
 /* ---- the response's body ---- */
 
-static int on_body(void *arg, int code, const void *p, size_t n, struct err *e)
+static int on_body(void *arg, int code, const void *data, size_t n, struct err *e)
 {
-	struct forward *f = arg;
-	bool silent = added_is_silent(f->added) && code == 200;
+	struct forward *forward = arg;
+	bool silent = added_is_silent(forward->added) && code == 200;
 	int r;
 
-	if (!f->rq)
+	if (!forward->rq)
 		return -ECANCELED;
-	if (!silent && f->down.len >= BUFFER_BYTES) { /* forward_next continues */
-		f->response_waits = true;
-		forward_continue(f);
-		if (f->response_waits)
+	if (!silent && forward->down.len >= BUFFER_BYTES) { /* forward_next continues */
+		forward->response_waits = true;
+		forward_continue(forward);
+		if (forward->response_waits)
 			return -EAGAIN;
 	}
-	if (f->added && code == 200)
-		added_feed(f->added, p, n);
+	if (forward->added && code == 200)
+		added_feed(forward->added, data, n);
 	if (silent)
 		return 0;
-	r = buf_append(&f->down, p, n);
-	forward_continue(f);
+	r = buf_append(&forward->down, data, n);
+	forward_continue(forward);
 	return r;
 }
 
 /* ---- pinning, and the end ---- */
 
-static void forward_end(struct forward *f)
+static void forward_end(struct forward *forward)
 {
-	f->ended = true;
-	forward_continue(f);
+	forward->ended = true;
+	forward_continue(forward);
 }
 
 /* Kubo's own pin remains, because it may be older than the request. */
-static void forward_refuse(struct forward *f, const char *why)
+static void forward_refuse(struct forward *forward, const char *why)
 {
 	char line[512];
 
-	if (!f->rq->sent && !f->rq->response) {
-		http_fail(f->rq, 500, STORED_ONLY "%s", why);
+	if (!forward->rq->sent && !forward->rq->response) {
+		http_fail(forward->rq, 500, STORED_ONLY "%s", why);
 		return;
 	}
 	snprintf(line, sizeof(line), "X-Stream-Error: " STORED_ONLY "%s", why);
-	headers_add_line(&f->rq->trailer, line, strlen(line));
-	forward_end(f);
+	headers_add_line(&forward->rq->trailer, line, strlen(line));
+	forward_end(forward);
 }
 
-static void forward_pin(struct forward *f);
+static void forward_pin(struct forward *forward);
 
 /* In the header Warning of RFC 7234, or in the trailer, since the body is that of Kubo. */
-static void warn(struct forward *f, const struct cluster_request *cr)
+static void warn(struct forward *forward, const struct cluster_request *change)
 {
 	struct buf text = BUF_INIT(0), line = BUF_INIT(0);
 
-	rest_explain_added(f->rq, cr, &text);
+	rest_explain_added(forward->rq, change, &text);
 	if (text.len > 0 &&
 	    json_print(&line, "Warning: 299 pinfs %t\r\n", text.data, text.len) == 0)
-		headers_add_line(f->rq->sent || f->rq->response ? &f->rq->trailer : &f->headers,
+		headers_add_line(forward->rq->sent || forward->rq->response ? &forward->rq->trailer
+									    : &forward->headers,
 				 (const char *)line.data, line.len);
 	buf_deinit(&line);
 	buf_deinit(&text);
 }
 
-static void on_pinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_pinned(struct http_request *rq, struct cluster_request *change, int status)
 {
 	if (status < 0) {
-		forward_refuse(rq->arg, cr->error.code ? cr->error.msg : strerror(-status));
+		forward_refuse(rq->arg, change->error.code ? change->error.msg : strerror(-status));
 		return;
 	}
-	for (size_t i = 0; i < cr->n_items; i++) {
-		uploads_begin(rq->cluster, &cr->items[i].pin.cid, 1);
-		uploads_end(rq->cluster, &cr->items[i].pin.cid, 1);
+	for (size_t i = 0; i < change->n_items; i++) {
+		uploads_begin(rq->cluster, &change->items[i].pin.cid, 1);
+		uploads_end(rq->cluster, &change->items[i].pin.cid, 1);
 	}
-	warn(rq->arg, cr);
+	warn(rq->arg, change);
 	forward_pin(rq->arg);
 }
 
 /* Pins the content that Kubo has stored in the cluster, and then ends the response. */
-static void forward_pin(struct forward *f)
+static void forward_pin(struct forward *forward)
 {
-	struct cluster_request *cr;
-	int r = added_next(f->added, &cr);
+	struct cluster_request *change;
+	int r = added_next(forward->added, &change);
 
 	if (r < 0)
-		forward_refuse(f, strerror(-r));
+		forward_refuse(forward, strerror(-r));
 	else if (r == 0)
-		forward_end(f);
+		forward_end(forward);
 	else
-		http_ask(f->rq, cr, on_pinned);
+		http_ask(forward->rq, change, on_pinned);
 }
 
-static void forward_on_done(void *arg, int status, const struct http_answer *a, const struct err *e)
+static void forward_on_done(void *arg, int status, const struct http_answer *answer,
+			    const struct err *e)
 {
-	struct forward *f = arg;
+	struct forward *forward = arg;
 
-	f->call = NULL;
-	if (!f->rq) {
-		forward_free(f);
+	forward->call = NULL;
+	if (!forward->rq) {
+		forward_free(forward);
 		return;
 	}
-	f->broken = status < 0;
-	f->response_waits = false;
-	http_resume(f->rq);
-	if (status < 0 && !f->rq->sent && !f->rq->response)
-		http_fail(f->rq, 502, "%s", e->msg);
-	else if (!f->added || f->code != 200)
-		forward_end(f);
+	forward->broken = status < 0;
+	forward->response_waits = false;
+	http_resume(forward->rq);
+	if (status < 0 && !forward->rq->sent && !forward->rq->response)
+		http_fail(forward->rq, 502, "%s", e->msg);
+	else if (!forward->added || forward->code != 200)
+		forward_end(forward);
 	else
-		forward_pin(f);
+		forward_pin(forward);
 }
 
 /* ---- start ---- */
@@ -302,23 +305,23 @@ static int write_target(const struct http_request *rq, bool is_silent, struct bu
 	const char *mark = "?";
 
 	for (size_t i = 0; is_silent && r == 0 && i < rq->query.n; i++) {
-		const struct http_param *p = &rq->query.v[i];
+		const struct http_param *param = &rq->query.v[i];
 
-		if (strcmp(p->name, "silent") == 0)
+		if (strcmp(param->name, "silent") == 0)
 			continue;
 		r = buf_str(out, mark);
 		if (r == 0)
-			r = percent_encode(out, p->name, strlen(p->name), "");
+			r = percent_encode(out, param->name, strlen(param->name), "");
 		if (r == 0)
 			r = buf_byte(out, '=');
 		if (r == 0)
-			r = percent_encode(out, p->value, strlen(p->value), "");
+			r = percent_encode(out, param->value, strlen(param->value), "");
 		mark = "&";
 	}
 	return r < 0 ? r : buf_terminate(out);
 }
 
-static int forward_start(struct http_request *rq, struct forward *f)
+static int forward_start(struct http_request *rq, struct forward *forward)
 {
 	static const struct http_ops ops = { .body = on_body, .done = forward_on_done };
 	static const struct http_limits none;
@@ -329,14 +332,14 @@ static int forward_start(struct http_request *rq, struct forward *f)
 	struct buf target = BUF_INIT(0), lines;
 	const char **headers = NULL;
 	/* This peer reads the response if it pins the content. */
-	int r = site_headers(rq, true, f->added, &lines, &headers);
+	int r = site_headers(rq, true, forward->added, &lines, &headers);
 
 	request.headers = headers;
 	if (r == 0)
-		r = write_target(rq, added_is_silent(f->added), &target);
+		r = write_target(rq, added_is_silent(forward->added), &target);
 	if (r == 0)
 		r = kubo_forward(rq->server->state, (const char *)target.data, &request, &none,
-				 &ops, f, &f->call);
+				 &ops, forward, &forward->call);
 	buf_deinit(&target);
 	free(headers);
 	buf_deinit(&lines);
@@ -345,7 +348,7 @@ static int forward_start(struct http_request *rq, struct forward *f)
 
 void forward_begin(struct http_request *rq)
 {
-	struct forward *f;
+	struct forward *forward;
 	int r;
 
 	if (!rq->server->state) {
@@ -353,29 +356,29 @@ void forward_begin(struct http_request *rq)
 			  "invalid address of Kubo: correct api.ipfsproxy.node_multiaddress");
 		return;
 	}
-	f = http_arg_new(rq, sizeof(*f), forward_detach);
-	if (!f)
+	forward = http_arg_new(rq, sizeof(*forward), forward_detach);
+	if (!forward)
 		return;
-	f->rq = rq;
-	buf_init(&f->headers, HEADERS_BYTES_MAX);
+	forward->rq = rq;
+	buf_init(&forward->headers, HEADERS_BYTES_MAX);
 	buf_init(&rq->trailer, HEADERS_BYTES_MAX);
-	f->added = added_new(rq, &r);
-	if (f->added && cluster_options(rq->cluster)->config->follower_mode) {
+	forward->added = added_new(rq, &r);
+	if (forward->added && cluster_options(rq->cluster)->config->follower_mode) {
 		http_fail(rq, 500, HTTP_FOLLOWER);
 		return;
 	}
 	if (r == 0)
-		r = forward_start(rq, f);
+		r = forward_start(rq, forward);
 	if (r < 0)
 		http_fail(rq, r == -EINVAL ? 400 : 500, "%s", strerror(-r));
 }
 
 void forward_handle(struct http_request *rq)
 {
-	struct forward *f = rq->arg;
+	struct forward *forward = rq->arg;
 
-	f->uploaded = true;
-	if (f->call)
-		http_continue(f->call);
-	forward_reply(f);
+	forward->uploaded = true;
+	if (forward->call)
+		http_continue(forward->call);
+	forward_reply(forward);
 }

@@ -15,31 +15,31 @@
 /* Returns a request with an item per CID, without duplicates. NULL: out of memory. */
 static struct cluster_request *proxy_new_change(const struct cid *cids, size_t n)
 {
-	struct cluster_request *cr = cluster_change_new(n);
+	struct cluster_request *change = cluster_change_new(n);
 	struct cid_set seen;
-	int r = cr ? 0 : -ENOMEM;
+	int r = change ? 0 : -ENOMEM;
 
 	cid_set_init(&seen);
-	if (cr)
-		cr->n_items = 0;
+	if (change)
+		change->n_items = 0;
 	for (size_t i = 0; r >= 0 && i < n; i++) {
 		r = cid_set_add(&seen, &cids[i]);
 		if (r == 0)
-			cid_copy(&cr->items[cr->n_items++].pin.cid, &cids[i]);
+			cid_copy(&change->items[change->n_items++].pin.cid, &cids[i]);
 	}
 	cid_set_deinit(&seen);
 	if (r >= 0)
-		return cr;
-	cluster_request_free(cr);
+		return change;
+	cluster_request_free(change);
 	return NULL;
 }
 
-int proxy_fill_pins(struct cluster_request *cr, enum pin_mode mode, const char *name)
+int proxy_fill_pins(struct cluster_request *change, enum pin_mode mode, const char *name)
 {
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < cr->n_items; i++) {
-		struct cluster_item *item = &cr->items[i];
+	for (size_t i = 0; r == 0 && i < change->n_items; i++) {
+		struct cluster_item *item = &change->items[i];
 
 		item->partial = true;
 		item->pin.type = PIN_TYPE_DATA;
@@ -55,13 +55,13 @@ int proxy_fill_pins(struct cluster_request *cr, enum pin_mode mode, const char *
 	return r;
 }
 
-int proxy_find_mode(const struct store_txn *t, const struct cid *cid, enum pin_mode *ret)
+int proxy_find_mode(const struct store_txn *txn, const struct cid *cid, enum pin_mode *ret)
 {
 	struct pin pin;
 	int r;
 
 	pin_init(&pin);
-	r = pinset_read(t, cid, &pin, NULL);
+	r = pinset_read(txn, cid, &pin, NULL);
 	if (r == 0)
 		*ret = pin_mode(&pin);
 	pin_deinit(&pin);
@@ -73,33 +73,34 @@ int proxy_find_mode(const struct store_txn *t, const struct cid *cid, enum pin_m
 /* Replies {"Pins":["CID",...]}, in the order of the arguments. */
 static void pins_reply(struct http_request *rq)
 {
-	const struct arguments *a = rq->arg;
+	const struct arguments *args = rq->arg;
 	struct buf body = BUF_INIT(0);
 	int r = buf_str(&body, "{\"Pins\":[");
 
-	for (size_t i = 0; r == 0 && i < a->n; i++) {
+	for (size_t i = 0; r == 0 && i < args->n; i++) {
 		r = buf_str(&body, i ? "," : "");
 		if (r == 0)
-			r = proxy_write_cid(rq, &a->cids[i], &body);
+			r = proxy_write_cid(rq, &args->cids[i], &body);
 	}
 	if (r == 0)
 		r = buf_str(&body, "]}\n");
 	http_reply_result(rq, r, &body, NULL);
 }
 
-static void on_changed(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_changed(struct http_request *rq, struct cluster_request *change, int status)
 {
 	if (status < 0)
-		http_fail(rq, 500, "%s", cr->error.code ? cr->error.msg : strerror(-status));
+		http_fail(rq, 500, "%s",
+			  change->error.code ? change->error.msg : strerror(-status));
 	else
 		pins_reply(rq);
 }
 
-static bool check_arguments(struct http_request *rq, const struct arguments *a)
+static bool check_arguments(struct http_request *rq, const struct arguments *args)
 {
-	if (a->n == 0)
+	if (args->n == 0)
 		http_fail(rq, 400, "argument \"ipfs-path\" is required");
-	return a->n > 0 && proxy_check_cid_base(rq);
+	return args->n > 0 && proxy_check_cid_base(rq);
 }
 
 /* ---- pin/add ---- */
@@ -120,21 +121,21 @@ static bool read_mode(struct http_request *rq, enum pin_mode *ret)
 	return false;
 }
 
-static void pins_add(struct http_request *rq, const struct arguments *a)
+static void pins_add(struct http_request *rq, const struct arguments *args)
 {
-	struct cluster_request *cr;
+	struct cluster_request *change;
 	enum pin_mode mode;
 	int r;
 
-	if (!check_arguments(rq, a) || !read_mode(rq, &mode))
+	if (!check_arguments(rq, args) || !read_mode(rq, &mode))
 		return;
-	cr = proxy_new_change(a->cids, a->n);
-	r = cr ? proxy_fill_pins(cr, mode, proxy_option(&rq->query, "name", "n")) : -ENOMEM;
+	change = proxy_new_change(args->cids, args->n);
+	r = change ? proxy_fill_pins(change, mode, proxy_option(&rq->query, "name", "n")) : -ENOMEM;
 	if (r == 0) {
-		http_ask(rq, cr, on_changed);
+		http_ask(rq, change, on_changed);
 		return;
 	}
-	cluster_request_free(cr);
+	cluster_request_free(change);
 	http_fail_with(rq, r, NULL);
 }
 
@@ -146,12 +147,12 @@ void proxy_pin_add(struct http_request *rq)
 /* ---- pin/rm ---- */
 
 /* The message names the CID if there are several; Kubo's does not. */
-static int check_one(struct http_request *rq, const struct store_txn *t, const struct cid *cid,
+static int check_one(struct http_request *rq, const struct store_txn *txn, const struct cid *cid,
 		     bool recursive, bool alone)
 {
 	enum pin_mode mode = PIN_MODE_RECURSIVE;
 	char text[CID_TEXT_MAX + 1];
-	int r = proxy_find_mode(t, cid, &mode);
+	int r = proxy_find_mode(txn, cid, &mode);
 
 	cid_format(cid, text);
 	if (r == -ENOENT)
@@ -164,29 +165,30 @@ static int check_one(struct http_request *rq, const struct store_txn *t, const s
 }
 
 /* If one of the pins cannot be removed, none is. */
-static void pins_remove(struct http_request *rq, const struct arguments *a)
+static void pins_remove(struct http_request *rq, const struct arguments *args)
 {
-	struct cluster_request *cr;
-	struct store_txn *t;
+	struct cluster_request *change;
+	struct store_txn *txn;
 	bool recursive;
 	int r;
 
-	if (!check_arguments(rq, a) || !proxy_bool_option(rq, "recursive", "r", true, &recursive))
+	if (!check_arguments(rq, args) ||
+	    !proxy_bool_option(rq, "recursive", "r", true, &recursive))
 		return;
-	r = store_read(cluster_store(rq->cluster), &t);
+	r = store_read(cluster_store(rq->cluster), &txn);
 	if (r < 0) {
 		http_fail_with(rq, r, NULL);
 		return;
 	}
-	for (size_t i = 0; r == 0 && i < a->n; i++)
-		r = check_one(rq, t, &a->cids[i], recursive, a->n == 1);
-	store_read_end(t);
+	for (size_t i = 0; r == 0 && i < args->n; i++)
+		r = check_one(rq, txn, &args->cids[i], recursive, args->n == 1);
+	store_read_end(txn);
 	if (r < 0)
 		return;
-	cr = proxy_new_change(a->cids, a->n);
-	for (size_t i = 0; cr && i < cr->n_items; i++)
-		cr->items[i].unpin = true;
-	http_ask(rq, cr, on_changed);
+	change = proxy_new_change(args->cids, args->n);
+	for (size_t i = 0; change && i < change->n_items; i++)
+		change->items[i].unpin = true;
+	http_ask(rq, change, on_changed);
 }
 
 void proxy_pin_rm(struct http_request *rq)
@@ -196,33 +198,33 @@ void proxy_pin_rm(struct http_request *rq)
 
 /* ---- pin/update ---- */
 
-static void pins_update(struct http_request *rq, const struct arguments *a)
+static void pins_update(struct http_request *rq, const struct arguments *args)
 {
-	struct cluster_request *cr;
+	struct cluster_request *change;
 	bool unpin;
 
-	if (a->n != 2) {
+	if (args->n != 2) {
 		http_fail(rq, 400,
-			  a->n < 2 ? "argument \"%s\" is required" : "more than two arguments",
-			  a->n == 0 ? "from-path" : "to-path");
+			  args->n < 2 ? "argument \"%s\" is required" : "more than two arguments",
+			  args->n == 0 ? "from-path" : "to-path");
 		return;
 	}
 	if (!proxy_check_cid_base(rq) || !proxy_bool_option(rq, "unpin", NULL, true, &unpin))
 		return;
-	if (cid_equal(&a->cids[0], &a->cids[1])) { /* there is no old pin to remove */
+	if (cid_equal(&args->cids[0], &args->cids[1])) { /* there is no old pin to remove */
 		pins_reply(rq);
 		return;
 	}
-	cr = proxy_new_change(&a->cids[1], 1);
-	if (cr) {
-		cid_copy(&cr->items[0].pin.pin_update, &a->cids[0]);
-		cr->items[0].pin.type = PIN_TYPE_DATA;
-		cr->items[0].keys.given = PIN_KEY_PIN_UPDATE;
+	change = proxy_new_change(&args->cids[1], 1);
+	if (change) {
+		cid_copy(&change->items[0].pin.pin_update, &args->cids[0]);
+		change->items[0].pin.type = PIN_TYPE_DATA;
+		change->items[0].keys.given = PIN_KEY_PIN_UPDATE;
 	}
 	if (unpin)
-		http_ask_replacement(rq, cr, on_changed);
+		http_ask_replacement(rq, change, on_changed);
 	else
-		http_ask(rq, cr, on_changed);
+		http_ask(rq, change, on_changed);
 }
 
 void proxy_pin_update(struct http_request *rq)

@@ -172,7 +172,7 @@ static bool parse_options(struct http_request *rq, struct pins_ls *listing)
 	return true;
 }
 
-static void pins_ls(struct http_request *rq, const struct arguments *a)
+static void pins_ls(struct http_request *rq, const struct arguments *args)
 {
 	struct arguments *given = rq->arg;
 	struct pins_ls *listing = http_arg_new(rq, sizeof(*listing), pins_ls_free);

@@ -70,23 +70,23 @@ static int proxy_node(const struct http_config *cfg, struct multiaddr *ret, stru
 	return r;
 }
 
-static void proxy_start(struct http_server *s)
+static void proxy_start(struct http_server *server)
 {
 	struct kubo_config cfg = { 0 };
 	struct kubo *kubo = NULL;
 	struct err e = { 0 };
 
-	if (proxy_node(s->config, &cfg.node_multiaddress, &e) < 0 ||
-	    kubo_new(&s->front->loop, &cfg, &kubo, &e) < 0)
+	if (proxy_node(server->config, &cfg.node_multiaddress, &e) < 0 ||
+	    kubo_new(&server->front->loop, &cfg, &kubo, &e) < 0)
 		log_err("api.ipfsproxy: %s", e.msg);
-	s->state = kubo;
+	server->state = kubo;
 }
 
-static void proxy_stop(struct http_server *s)
+static void proxy_stop(struct http_server *server)
 {
-	if (s->state)
-		kubo_close(s->state, NULL, NULL);
-	s->state = NULL;
+	if (server->state)
+		kubo_close(server->state, NULL, NULL);
+	server->state = NULL;
 }
 
 const struct http_interface http_proxy = {

@@ -23,7 +23,7 @@ void forward_begin(struct http_request *rq);
 
 /* Passes a piece of the request body on to Kubo, and returns the number of bytes accepted.
  * Implements http_route.take. */
-size_t forward_take(struct http_request *rq, const void *p, size_t n);
+size_t forward_take(struct http_request *rq, const void *data, size_t n);
 
 /* Ends the forwarded request body, and relays Kubo's response. Implements http_route.handle. */
 void forward_handle(struct http_request *rq);
@@ -38,23 +38,23 @@ struct added;
  * is 0), or if out of memory (*ret_failed is -ENOMEM). */
 struct added *added_new(const struct http_request *rq, int *ret_failed);
 
-/* Frees the parser. @a may be NULL. */
-void added_free(struct added *a);
+/* Frees the parser. @added may be NULL. */
+void added_free(struct added *added);
 
 /* Returns whether the client has set the option "silent". The proxy must then drop the output
- * itself, because it needs Kubo's output to learn the CIDs. @a may be NULL. */
-bool added_is_silent(const struct added *a);
+ * itself, because it needs Kubo's output to learn the CIDs. @added may be NULL. */
+bool added_is_silent(const struct added *added);
 
 /* Parses the next @n bytes of a successful response from Kubo. added_next reports any error. */
-void added_feed(struct added *a, const void *p, size_t n);
+void added_feed(struct added *added, const void *data, size_t n);
 
 /* Removes the next collected CID and writes it to @ret. Each CID appears once. Returns false if
  * none is left. */
-bool added_take(struct added *a, struct cid *ret);
+bool added_take(struct added *added, struct cid *ret);
 
 /* Sets *ret to a new cluster request that pins the next batch of collected CIDs, and returns 1.
  * Returns 0 if none is left, or -errno. */
-int added_next(struct added *a, struct cluster_request **ret);
+int added_next(struct added *added, struct cluster_request **ret);
 
 /* ---- site.c ---- */
 
@@ -71,8 +71,8 @@ struct proxy_answer {
  * HTTP response, or with -errno; @done finds @next in the answer. If the request cannot be started,
  * replies to @rq with an error instead. Each @rq can have one such call at a time. */
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
-		    void (*done)(struct http_request *rq, int status, const struct proxy_answer *a,
-				 const struct err *e),
+		    void (*done)(struct http_request *rq, int status,
+				 const struct proxy_answer *answer, const struct err *e),
 		    void (*next)(struct http_request *rq));
 
 /* Calls @next, unless the client is a web page that Kubo's CORS settings do not allow; then replies
@@ -84,7 +84,7 @@ void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
 void site_check_password(struct http_request *rq, void (*next)(struct http_request *rq));
 
 /* Returns whether Kubo, or a reverse proxy in front of it, has answered 401 or 403. */
-bool site_is_denial(const struct proxy_answer *a);
+bool site_is_denial(const struct proxy_answer *answer);
 
 /* Replies 403 with a message that asks for one of Kubo's passwords. */
 void site_refuse_password(struct http_request *rq);
@@ -111,14 +111,14 @@ struct arguments {
 	/* private */
 	bool may_resolve;
 	size_t at; /* index of the next argument to resolve */
-	void (*done)(struct http_request *rq, const struct arguments *a);
+	void (*done)(struct http_request *rq, const struct arguments *args);
 };
 
 /* Collects the command's arguments, if any, lets Kubo resolve IPFS paths to CIDs, and calls @done.
  * Replies with an error instead if that fails, or if resolving needs a password of Kubo that the
  * client has not given. The arguments are stored in rq->arg, and live as long as the request. */
 void arguments_take(struct http_request *rq,
-		    void (*done)(struct http_request *rq, const struct arguments *a));
+		    void (*done)(struct http_request *rq, const struct arguments *args));
 
 /* Frees a struct arguments. */
 void arguments_free(void *arg);
@@ -131,13 +131,13 @@ int arguments_each_line(const char *type, char *form, size_t n,
 
 /* ---- pins.c ---- */
 
-/* Turns the items of @cr, whose CIDs are set, into pins with @mode and @name. Existing pins keep
- * their other options, and also their name if @name is NULL or "". Returns 0 or -errno. */
-int proxy_fill_pins(struct cluster_request *cr, enum pin_mode mode, const char *name);
+/* Turns the items of @change, whose CIDs are set, into pins with @mode and @name. Existing pins
+ * keep their other options, and also their name if @name is NULL or "". Returns 0 or -errno. */
+int proxy_fill_pins(struct cluster_request *change, enum pin_mode mode, const char *name);
 
 /* Reads whether @cid is pinned directly or recursively. Returns 0, -ENOENT if it is not pinned, or
  * another -errno. */
-int proxy_find_mode(const struct store_txn *t, const struct cid *cid, enum pin_mode *ret);
+int proxy_find_mode(const struct store_txn *txn, const struct cid *cid, enum pin_mode *ret);
 
 /* ---- cid_base.c ---- */
 
@@ -179,7 +179,7 @@ bool proxy_bool_option(struct http_request *rq, const char *name, const char *al
 
 /* Returns the value of the option @name or of its short form @alias, or NULL if both are absent.
  * @alias may be NULL. */
-const char *proxy_option(const struct http_query *q, const char *name, const char *alias);
+const char *proxy_option(const struct http_query *query, const char *name, const char *alias);
 
 /* Parses a boolean as Kubo does, where an empty value means true. Returns 1, 0 or -EINVAL. */
-int proxy_parse_bool(const char *s);
+int proxy_parse_bool(const char *text);

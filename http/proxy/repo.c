@@ -35,32 +35,33 @@ static int write_stat(json_t *mine, const json_t *others, struct buf *out)
 	return r < 0 ? r : buf_str(out, "}\n");
 }
 
-static void on_others(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_others(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	json_t *others = json_loadb((const char *)cr->answer.data, cr->answer.len, 0, NULL);
+	json_t *others =
+	    json_loadb((const char *)peer_rq->answer.data, peer_rq->answer.len, 0, NULL);
 	struct buf body = BUF_INIT(0);
 	int r = status;
 
 	if (status >= 0)
 		r = others ? write_stat(rq->arg, others, &body) : -ENOMEM;
 	json_decref(others);
-	http_reply_result(rq, r, &body, &cr->error);
+	http_reply_result(rq, r, &body, &peer_rq->error);
 }
 
-static void on_stat(struct http_request *rq, int status, const struct proxy_answer *a,
+static void on_stat(struct http_request *rq, int status, const struct proxy_answer *answer,
 		    const struct err *e)
 {
-	json_t *mine =
-	    json_loadb((const char *)a->body.data, a->body.len, JSON_DECODE_INT_AS_REAL, NULL);
+	json_t *mine = json_loadb((const char *)answer->body.data, answer->body.len,
+				  JSON_DECODE_INT_AS_REAL, NULL);
 	const char *message = json_string_value(json_object_get(mine, "Message"));
 
 	rq->arg = mine;
 	rq->free_arg = free_json;
 	if (status < 0)
 		http_fail(rq, 502, "%s", e->msg);
-	else if (site_is_denial(a))
+	else if (site_is_denial(answer))
 		site_refuse_password(rq);
-	else if (a->code == 200 && json_is_object(mine))
+	else if (answer->code == 200 && json_is_object(mine))
 		http_ask(rq, cluster_request_new(CLUSTER_REPO_STAT), on_others);
 	else
 		http_fail(rq, 500, "%s",
@@ -82,21 +83,21 @@ struct repo_lines {
 	int failed;
 };
 
-static void add_error(struct repo_lines *x, const char *peer, const char *text)
+static void add_error(struct repo_lines *lines, const char *peer, const char *text)
 {
 	char line[512];
 
 	if (!text || !*text)
 		return;
 	snprintf(line, sizeof(line), "%s: %s", peer, text);
-	if (x->first.code == 0)
-		err_set(&x->first, -EREMOTEIO, "%s", line);
-	if (!x->with_errors || x->failed < 0)
+	if (lines->first.code == 0)
+		err_set(&lines->first, -EREMOTEIO, "%s", line);
+	if (!lines->with_errors || lines->failed < 0)
 		return;
-	x->failed = json_print(&x->out, "{\"Error\":%s}\n", line);
+	lines->failed = json_print(&lines->out, "{\"Error\":%s}\n", line);
 }
 
-static void add_keys(struct repo_lines *x, const char *peer, json_t *keys)
+static void add_keys(struct repo_lines *lines, const char *peer, json_t *keys)
 {
 	json_t *item;
 	size_t i;
@@ -104,35 +105,35 @@ static void add_keys(struct repo_lines *x, const char *peer, json_t *keys)
 	json_array_foreach (keys, i, item) {
 		const char *key = json_string_value(json_object_get(item, "key"));
 
-		add_error(x, peer, json_string_value(json_object_get(item, "error")));
-		if (key && *key && x->failed == 0)
-			x->failed = buf_printf(&x->out, "{\"Key\":{\"/\":\"%s\"}}\n", key);
+		add_error(lines, peer, json_string_value(json_object_get(item, "error")));
+		if (key && *key && lines->failed == 0)
+			lines->failed = buf_printf(&lines->out, "{\"Key\":{\"/\":\"%s\"}}\n", key);
 	}
 }
 
-static void on_collected(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_collected(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	struct repo_lines x = { .out = BUF_INIT(0), .with_errors = rq->arg };
+	struct repo_lines lines = { .out = BUF_INIT(0), .with_errors = rq->arg };
 	json_t *all, *peer;
 	const char *id;
 
 	if (status < 0) {
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 		return;
 	}
-	all = json_loadb((const char *)cr->answer.data, cr->answer.len, 0, NULL);
+	all = json_loadb((const char *)peer_rq->answer.data, peer_rq->answer.len, 0, NULL);
 	json_object_foreach (json_object_get(all, "peer_map"), id, peer) {
-		add_keys(&x, id, json_object_get(peer, "keys"));
-		add_error(&x, id, json_string_value(json_object_get(peer, "error")));
+		add_keys(&lines, id, json_object_get(peer, "keys"));
+		add_error(&lines, id, json_string_value(json_object_get(peer, "error")));
 	}
-	if (!all || x.failed < 0)
+	if (!all || lines.failed < 0)
 		http_fail_with(rq, -ENOMEM, NULL);
-	else if (x.first.code && !x.with_errors)
-		http_fail_with(rq, -EIO, &x.first);
+	else if (lines.first.code && !lines.with_errors)
+		http_fail_with(rq, -EIO, &lines.first);
 	else
-		http_reply_json(rq, 200, &x.out);
+		http_reply_json(rq, 200, &lines.out);
 	json_decref(all);
-	buf_deinit(&x.out);
+	buf_deinit(&lines.out);
 }
 
 static void collect(struct http_request *rq)

@@ -52,22 +52,22 @@ static enum MHD_Result add_header(void *arg, enum MHD_ValueKind kind, const char
 				  const char *value)
 {
 	bool is_site = strcasecmp(name, "Origin") == 0 || strcasecmp(name, "Referer") == 0;
-	struct client_head *h = arg;
+	struct client_head *head = arg;
 	int r;
 
-	if (headers_is_local(name) || (h->plain && strcasecmp(name, "Accept-Encoding") == 0) ||
-	    (!h->has_body && strncasecmp(name, "Content-", 8) == 0))
+	if (headers_is_local(name) || (head->plain && strcasecmp(name, "Accept-Encoding") == 0) ||
+	    (!head->has_body && strncasecmp(name, "Content-", 8) == 0))
 		return MHD_YES;
 	if (!value || !*value)
-		r = buf_printf(h->lines, "%s;", name);
-	else if (is_site && is_own_url(h->rq, value))
-		r = buf_printf(h->lines, "%s: http://127.0.0.1:%u", name,
-			       kubo_port(h->rq->server->state));
+		r = buf_printf(head->lines, "%s;", name);
+	else if (is_site && is_own_url(head->rq, value))
+		r = buf_printf(head->lines, "%s: http://127.0.0.1:%u", name,
+			       kubo_port(head->rq->server->state));
 	else
-		r = buf_printf(h->lines, "%s: %s", name, value);
-	h->failed = r < 0 ? r : buf_byte(h->lines, 0);
-	h->n++;
-	return h->failed < 0 ? MHD_NO : MHD_YES;
+		r = buf_printf(head->lines, "%s: %s", name, value);
+	head->failed = r < 0 ? r : buf_byte(head->lines, 0);
+	head->n++;
+	return head->failed < 0 ? MHD_NO : MHD_YES;
 }
 
 int site_headers(const struct http_request *rq, bool has_body, bool plain, struct buf *lines,
@@ -76,16 +76,16 @@ int site_headers(const struct http_request *rq, bool has_body, bool plain, struc
 	struct client_head head = {
 		.rq = rq, .has_body = has_body, .plain = plain, .lines = lines
 	};
-	const char **list, *p;
+	const char **list, *line;
 
 	buf_init(lines, HEADERS_BYTES_MAX);
 	MHD_get_connection_values(rq->connection, MHD_HEADER_KIND, add_header, &head);
 	if (head.failed < 0)
 		return head.failed;
 	list = calloc(head.n + 1, sizeof(*list));
-	p = (const char *)lines->data;
-	for (size_t i = 0; list && i < head.n; i++, p += strlen(p) + 1)
-		list[i] = p;
+	line = (const char *)lines->data;
+	for (size_t i = 0; list && i < head.n; i++, line += strlen(line) + 1)
+		list[i] = line;
 	*ret = list;
 	return list ? 0 : -ENOMEM;
 }
@@ -102,18 +102,18 @@ static bool is_page(const struct http_request *rq)
 
 /* ---- extract_headers_extra ---- */
 
-static void on_extra(struct http_request *rq, int status, const struct proxy_answer *a,
+static void on_extra(struct http_request *rq, int status, const struct proxy_answer *answer,
 		     const struct err *e)
 {
 	const struct http_names *wanted = &rq->server->config->extract_headers;
 	const char *name, *value;
 	size_t at = 0;
 
-	while (status == 0 && headers_next(&a->headers, &at, &name, &value))
+	while (status == 0 && headers_next(&answer->headers, &at, &name, &value))
 		for (size_t i = 0; i < wanted->n; i++)
 			if (strcasecmp(wanted->v[i], name) == 0)
 				headers_add(&rq->headers, name, value);
-	a->next(rq);
+	answer->next(rq);
 }
 
 static void add_extra(struct http_request *rq, void (*next)(struct http_request *rq))
@@ -128,7 +128,7 @@ static void add_extra(struct http_request *rq, void (*next)(struct http_request 
 
 /* ---- permission ---- */
 
-static void on_permission(struct http_request *rq, int status, const struct proxy_answer *a,
+static void on_permission(struct http_request *rq, int status, const struct proxy_answer *answer,
 			  const struct err *e)
 {
 	const char *name, *value;
@@ -139,21 +139,21 @@ static void on_permission(struct http_request *rq, int status, const struct prox
 			  e->msg);
 		return;
 	}
-	if (site_is_denial(a) && a->body.len > 0 &&
-	    memmem(a->body.data, a->body.len, NO_PASSWORD, strlen(NO_PASSWORD))) {
+	if (site_is_denial(answer) && answer->body.len > 0 &&
+	    memmem(answer->body.data, answer->body.len, NO_PASSWORD, strlen(NO_PASSWORD))) {
 		site_refuse_password(rq);
 		return;
 	}
-	if (a->code != 200) {
+	if (answer->code != 200) {
 		http_fail(rq, 403,
 			  "Kubo does not allow this web page: see API.HTTPHeaders in its "
 			  "configuration");
 		return;
 	}
-	while (headers_next(&a->headers, &at, &name, &value))
+	while (headers_next(&answer->headers, &at, &name, &value))
 		if (strncasecmp(name, "Access-Control-", 15) == 0 || strcasecmp(name, "Vary") == 0)
 			headers_add(&rq->headers, name, value);
-	add_extra(rq, a->next);
+	add_extra(rq, answer->next);
 }
 
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq))
@@ -166,9 +166,9 @@ void site_admit(struct http_request *rq, void (*next)(struct http_request *rq))
 
 /* ---- Kubo's passwords ---- */
 
-bool site_is_denial(const struct proxy_answer *a)
+bool site_is_denial(const struct proxy_answer *answer)
 {
-	return a->code == 401 || a->code == 403;
+	return answer->code == 401 || answer->code == 403;
 }
 
 void site_refuse_password(struct http_request *rq)
@@ -178,22 +178,22 @@ void site_refuse_password(struct http_request *rq)
 		  "configuration allows for this command (ipfs --api-auth)");
 }
 
-static void on_password(struct http_request *rq, int status, const struct proxy_answer *a,
+static void on_password(struct http_request *rq, int status, const struct proxy_answer *answer,
 			const struct err *e)
 {
 	if (status < 0)
 		http_fail(rq, 502, "could not ask Kubo whether this client may use the command: %s",
 			  e->msg);
-	else if (site_is_denial(a))
+	else if (site_is_denial(answer))
 		site_refuse_password(rq);
-	else if (a->code != 405)
+	else if (answer->code != 405)
 		http_fail(
 		    rq, 502,
 		    "could not ask Kubo whether this client may use the command: a GET request "
 		    "got status %d instead of 405; check that node_multiaddress leads to Kubo",
-		    a->code);
+		    answer->code);
 	else
-		a->next(rq);
+		answer->next(rq);
 }
 
 /* Kubo first checks the password for the path, and then refuses any method but POST with 405. */
@@ -223,84 +223,85 @@ struct proxy_question {
 	void *arg; /* the saved rq->arg, which is restored together with @free_arg */
 	void (*free_arg)(void *arg);
 	struct proxy_answer answer;
-	void (*done)(struct http_request *rq, int status, const struct proxy_answer *a,
+	void (*done)(struct http_request *rq, int status, const struct proxy_answer *answer,
 		     const struct err *e);
 };
 
 static void question_detach(void *arg)
 {
-	struct proxy_question *q = arg;
+	struct proxy_question *question = arg;
 
-	q->rq = NULL;
-	if (q->free_arg)
-		q->free_arg(q->arg);
-	http_cancel(q->call); /* question_on_done frees @q */
+	question->rq = NULL;
+	if (question->free_arg)
+		question->free_arg(question->arg);
+	http_cancel(question->call); /* question_on_done frees @question */
 }
 
 static void question_on_header(void *arg, int code, const char *line, size_t n)
 {
-	struct proxy_question *q = arg;
+	struct proxy_question *question = arg;
 
-	headers_add_line(&q->answer.headers, line, n);
+	headers_add_line(&question->answer.headers, line, n);
 }
 
-static int question_on_body(void *arg, int code, const void *p, size_t n, struct err *e)
+static int question_on_body(void *arg, int code, const void *data, size_t n, struct err *e)
 {
-	struct proxy_question *q = arg;
+	struct proxy_question *question = arg;
 
-	return buf_append(&q->answer.body, p, n);
+	return buf_append(&question->answer.body, data, n);
 }
 
-static void question_on_done(void *arg, int status, const struct http_answer *a,
+static void question_on_done(void *arg, int status, const struct http_answer *answer,
 			     const struct err *e)
 {
-	struct proxy_question *q = arg;
-	struct http_request *rq = q->rq;
+	struct proxy_question *question = arg;
+	struct http_request *rq = question->rq;
 
-	q->answer.code = a->code;
+	question->answer.code = answer->code;
 	if (rq) {
-		rq->arg = q->arg;
-		rq->free_arg = q->free_arg;
-		q->done(rq, status, &q->answer, e);
+		rq->arg = question->arg;
+		rq->free_arg = question->free_arg;
+		question->done(rq, status, &question->answer, e);
 	}
-	buf_deinit(&q->answer.headers);
-	buf_deinit(&q->answer.body);
-	free(q);
+	buf_deinit(&question->answer.headers);
+	buf_deinit(&question->answer.body);
+	free(question);
 }
 
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
-		    void (*done)(struct http_request *rq, int status, const struct proxy_answer *a,
-				 const struct err *e),
+		    void (*done)(struct http_request *rq, int status,
+				 const struct proxy_answer *answer, const struct err *e),
 		    void (*next)(struct http_request *rq))
 {
 	static const struct http_ops ops = { .body = question_on_body, .done = question_on_done };
 	const struct http_limits limits = { .total_ms = ASK_MS };
-	struct http_forward question = { .method = method, .header = question_on_header };
-	struct proxy_question *q = rq->server->state ? calloc(1, sizeof(*q)) : NULL;
+	struct http_forward forward = { .method = method, .header = question_on_header };
+	struct proxy_question *question = rq->server->state ? calloc(1, sizeof(*question)) : NULL;
 	const char **headers = NULL;
 	struct buf lines;
 	int r = site_headers(rq, false, true, &lines, &headers);
 
-	if (r == 0 && !q)
+	if (r == 0 && !question)
 		r = -ENOMEM;
 	if (r == 0) {
-		question.headers = headers;
-		q->rq = rq;
-		q->done = done;
-		q->arg = rq->arg;
-		q->free_arg = rq->free_arg;
-		q->answer.next = next;
-		buf_init(&q->answer.headers, ANSWER_BYTES_MAX);
-		buf_init(&q->answer.body, ANSWER_BYTES_MAX);
-		r = kubo_forward(rq->server->state, target, &question, &limits, &ops, q, &q->call);
+		forward.headers = headers;
+		question->rq = rq;
+		question->done = done;
+		question->arg = rq->arg;
+		question->free_arg = rq->free_arg;
+		question->answer.next = next;
+		buf_init(&question->answer.headers, ANSWER_BYTES_MAX);
+		buf_init(&question->answer.body, ANSWER_BYTES_MAX);
+		r = kubo_forward(rq->server->state, target, &forward, &limits, &ops, question,
+				 &question->call);
 	}
 	free(headers);
 	buf_deinit(&lines);
 	if (r < 0) {
-		free(q);
+		free(question);
 		http_fail_with(rq, r, NULL);
 		return;
 	}
-	rq->arg = q;
+	rq->arg = question;
 	rq->free_arg = question_detach;
 }

@@ -55,98 +55,98 @@ struct add {
 };
 
 /* Passes the roots to the tracker, which unpins those that the cluster has not pinned. */
-static void hand_over(struct add *x)
+static void hand_over(struct add *add)
 {
-	if (!x->front->stopping)
-		add_pins_end(&x->pins);
+	if (!add->front->stopping)
+		add_pins_end(&add->pins);
 }
 
-static void on_timer_closed(uv_handle_t *h)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	struct add *x = container_of((uv_timer_t *)h, struct add, again);
+	struct add *add = container_of((uv_timer_t *)handle, struct add, again);
 
-	add_pins_deinit(&x->pins);
-	add_form_deinit(&x->form);
-	buf_deinit(&x->body);
-	add_lines_deinit(&x->lines);
-	free(x);
+	add_pins_deinit(&add->pins);
+	add_form_deinit(&add->form);
+	buf_deinit(&add->body);
+	add_lines_deinit(&add->lines);
+	free(add);
 }
 
 static void add_free(void *arg)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	uv_close((uv_handle_t *)&x->again, on_timer_closed);
+	uv_close((uv_handle_t *)&add->again, on_timer_closed);
 }
 
 /* After the last call of Kubo. */
 static void add_on_closed(void *arg)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	hand_over(x);
-	add_pins_end_guards(&x->pins, x->front, add_free, x);
+	hand_over(add);
+	add_pins_end_guards(&add->pins, add->front, add_free, add);
 }
 
 /* ---- the reply ---- */
 
 static int next_lines(struct http_request *rq, struct buf *out, struct err *e)
 {
-	struct add *x = rq->arg;
-	int r = add_lines_next(&x->lines, out);
+	struct add *add = rq->arg;
+	int r = add_lines_next(&add->lines, out);
 
 	if (r != 0)
 		return r;
-	if (!x->ended)
+	if (!add->ended)
 		return -EAGAIN;
-	*e = x->error;
-	return x->error.code;
+	*e = add->error;
+	return add->error.code;
 }
 
-static void add_fail(struct add *x, int status, const struct err *e)
+static void add_fail(struct add *add, int status, const struct err *e)
 {
-	if (x->error.code)
+	if (add->error.code)
 		return;
 	if (e && e->code)
-		x->error = *e;
+		add->error = *e;
 	else
-		err_sys(&x->error, status, "adding content");
-	rest_set_reason(&x->error);
+		err_sys(&add->error, status, "adding content");
+	rest_set_reason(&add->error);
 }
 
-static void add_reply(struct add *x)
+static void add_reply(struct add *add)
 {
-	struct http_request *rq = x->rq;
-	int r = add_lines_end(&x->lines);
+	struct http_request *rq = add->rq;
+	int r = add_lines_end(&add->lines);
 
 	if (r < 0)
-		add_fail(x, r, NULL);
-	x->ended = true;
-	if (x->lines.live) {
+		add_fail(add, r, NULL);
+	add->ended = true;
+	if (add->lines.live) {
 		http_stream_ready(rq);
 		return;
 	}
-	if (x->error.code) {
-		http_fail(rq, 500, "%s", x->error.msg);
+	if (add->error.code) {
+		http_fail(rq, 500, "%s", add->error.msg);
 		return;
 	}
 	http_reply_stream(rq, next_lines, false);
 	http_header(rq, "Cache-Control", "no-cache");
-	if (x->opt.stream)
+	if (add->opt.stream)
 		http_header(rq, "X-Chunked-Output", "1");
 }
 
 /* Progress is sent at once if the client asked for it. */
-static int add_report(struct add *x, const struct kubo_added *a)
+static int add_report(struct add *add, const struct kubo_added *added)
 {
-	int r = add_lines_report(&x->lines, a);
+	int r = add_lines_report(&add->lines, added);
 
-	if (r < 0 || !x->rq || !x->opt.stream || !x->opt.kubo.progress)
+	if (r < 0 || !add->rq || !add->opt.stream || !add->opt.kubo.progress)
 		return r;
-	if (x->lines.live)
-		http_stream_ready(x->rq);
+	if (add->lines.live)
+		http_stream_ready(add->rq);
 	else
-		x->lines.live = http_reply_live(x->rq, next_lines);
+		add->lines.live = http_reply_live(add->rq, next_lines);
 	return 0;
 }
 
@@ -155,49 +155,49 @@ static int add_report(struct add *x, const struct kubo_added *a)
 static int read_item(const struct http_request *rq, const struct add_options *opt,
 		     struct cluster_item *item, struct err *e)
 {
-	struct pin *p = &item->pin;
+	struct pin *pin = &item->pin;
 	int r = rest_pin_options(&rq->query, item, e);
 
 	if (r == 0)
-		r = cluster_find_named(rq->cluster, p, e);
+		r = cluster_find_named(rq->cluster, pin, e);
 	item->adds = true;
-	p->pin_update = (struct cid){ 0 };
+	pin->pin_update = (struct cid){ 0 };
 	item->keys.given &= ~(unsigned)PIN_KEY_PIN_UPDATE;
-	if (r < 0 || !opt->local || p->n_user_allocations > 0)
+	if (r < 0 || !opt->local || pin->n_user_allocations > 0)
 		return r;
-	p->user_allocations = pin_grow(p, NULL, 0, sizeof(*p->user_allocations));
-	if (!p->user_allocations)
+	pin->user_allocations = pin_grow(pin, NULL, 0, sizeof(*pin->user_allocations));
+	if (!pin->user_allocations)
 		return -ENOMEM;
-	p->user_allocations[0] = cluster_options(rq->cluster)->self;
-	p->n_user_allocations = 1;
+	pin->user_allocations[0] = cluster_options(rq->cluster)->self;
+	pin->n_user_allocations = 1;
 	item->keys.given |= PIN_KEY_USER_ALLOCATIONS;
 	return 0;
 }
 
 /* Determines the allocations of @item for the reply, or the reason why it cannot be pinned. */
-static int add_plan(struct add *x, const struct cluster_item *item)
+static int add_plan(struct add *add, const struct cluster_item *item)
 {
 	struct peerid *peers = NULL;
 	size_t n = 0;
-	int r = uploads_peers(x->pins.cluster, item, &peers, &n, &x->error);
+	int r = uploads_peers(add->pins.cluster, item, &peers, &n, &add->error);
 
 	if (r == 0)
-		r = add_lines_set_peers(&x->lines, peers, n);
+		r = add_lines_set_peers(&add->lines, peers, n);
 	free(peers);
 	if (r < 0)
-		rest_set_reason(&x->error);
+		rest_set_reason(&add->error);
 	return r;
 }
 
-static void end_with(struct add *x, int status, const struct err *e)
+static void end_with(struct add *add, int status, const struct err *e)
 {
 	if (status < 0)
-		add_fail(x, status, e);
-	hand_over(x);
-	add_reply(x);
+		add_fail(add, status, e);
+	hand_over(add);
+	add_reply(add);
 }
 
-static void on_again(uv_timer_t *t);
+static void on_again(uv_timer_t *timer);
 static void on_secured(void *arg, int status, const struct err *e);
 
 /* The cluster accepts no changes during an import or a large batch, or while this peer receives the
@@ -208,202 +208,202 @@ static bool may_wait(const struct http_request *rq, int status)
 				    cluster_blocked(rq->cluster, NULL) == 0);
 }
 
-static void on_pinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_pinned(struct http_request *rq, struct cluster_request *change, int status)
 {
-	struct add *x = rq->arg;
+	struct add *add = rq->arg;
 
 	if (may_wait(rq, status)) {
-		uv_timer_start(&x->again, on_again, BUSY_MS, 0);
+		uv_timer_start(&add->again, on_again, BUSY_MS, 0);
 		return;
 	}
 	if (status == 0)
-		status = add_plan(x, &cr->items[0]);
+		status = add_plan(add, &change->items[0]);
 	if (status == 0)
-		rest_explain_added(rq, cr, &x->lines.warning);
-	end_with(x, status, &cr->error);
+		rest_explain_added(rq, change, &add->lines.warning);
+	end_with(add, status, &change->error);
 }
 
-static int add_pin(struct add *x)
+static int add_pin(struct add *add)
 {
 	const struct add_root *roots;
-	size_t n = add_pins_roots(&x->pins, &roots);
-	struct cluster_request *cr = cluster_change_new(n);
-	int r = cr ? 0 : -ENOMEM;
+	size_t n = add_pins_roots(&add->pins, &roots);
+	struct cluster_request *change = cluster_change_new(n);
+	int r = change ? 0 : -ENOMEM;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		cid_copy(&cr->items[i].pin.cid, &roots[i].cid);
-		r = read_item(x->rq, &x->opt, &cr->items[i], &x->error);
+		cid_copy(&change->items[i].pin.cid, &roots[i].cid);
+		r = read_item(add->rq, &add->opt, &change->items[i], &add->error);
 	}
 	if (r < 0) {
-		cluster_request_free(cr);
+		cluster_request_free(change);
 		return r;
 	}
 	/* The client can disconnect before the request ends, which therefore uses them, too. */
 	for (size_t i = 0; i < n; i++)
-		cr->items[i].uploaded = roots[i].ours;
-	add_pins_lend(&x->pins);
-	http_ask(x->rq, cr, on_pinned);
+		change->items[i].uploaded = roots[i].ours;
+	add_pins_lend(&add->pins);
+	http_ask(add->rq, change, on_pinned);
 	return 0;
 }
 
-static void on_again(uv_timer_t *t)
+static void on_again(uv_timer_t *timer)
 {
-	struct add *x = container_of(t, struct add, again);
+	struct add *add = container_of(timer, struct add, again);
 
 	/* what Kubo had pinned before can have been unpinned by the import */
-	if (!x->front->stopping)
-		add_pins_secure(&x->pins, on_secured, x);
+	if (!add->front->stopping)
+		add_pins_secure(&add->pins, on_secured, add);
 }
 
 /* ---- Kubo ---- */
 
-static void take_more(struct add *x)
+static void take_more(struct add *add)
 {
-	if (x->rq)
-		http_resume(x->rq);
+	if (add->rq)
+		http_resume(add->rq);
 }
 
-static int add_root(struct add *x, const struct cid *cid)
+static int add_root(struct add *add, const struct cid *cid)
 {
-	if (x->pins.roots.len >= ROOTS_MAX * sizeof(struct add_root))
+	if (add->pins.roots.len >= ROOTS_MAX * sizeof(struct add_root))
 		return -E2BIG;
-	return add_pins_add_root(&x->pins, cid);
+	return add_pins_add_root(&add->pins, cid);
 }
 
-static int add_guard(struct add *x, const struct cid *cid)
+static int add_guard(struct add *add, const struct cid *cid)
 {
-	return x->opt.no_pin || x->front->stopping ? 0 : add_pins_guard(&x->pins, cid);
+	return add->opt.no_pin || add->front->stopping ? 0 : add_pins_guard(&add->pins, cid);
 }
 
-static int on_added(void *arg, const struct kubo_added *a)
+static int on_added(void *arg, const struct kubo_added *added)
 {
-	struct add *x = arg;
-	struct kubo_added sent = *a;
+	struct add *add = arg;
+	struct kubo_added sent = *added;
 	enum add_form_kind kind;
 	int r = 0;
 
-	if (x->opt.kubo.car) {
-		x->car.bytes += a->bytes;
+	if (add->opt.kubo.car) {
+		add->car.bytes += added->bytes;
 		return 0;
 	}
-	kind = add_form_find(&x->form, a->name, &sent.name);
+	kind = add_form_find(&add->form, added->name, &sent.name);
 	if (kind == ADD_FORM_GUARD)
-		return add_guard(x, &a->cid);
+		return add_guard(add, &added->cid);
 	if (kind == ADD_FORM_IGNORED)
 		return 0;
-	if (kind == ADD_FORM_ROOT && cid_defined(&a->cid))
-		r = add_root(x, &a->cid);
-	return r < 0 ? r : add_report(x, &sent);
+	if (kind == ADD_FORM_ROOT && cid_defined(&added->cid))
+		r = add_root(add, &added->cid);
+	return r < 0 ? r : add_report(add, &sent);
 }
 
 static void on_secured(void *arg, int status, const struct err *e)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	if (!x->rq)
+	if (!add->rq)
 		return;
 	if (status == 0)
-		status = add_pin(x);
+		status = add_pin(add);
 	if (status < 0)
-		end_with(x, status, e);
+		end_with(add, status, e);
 }
 
 /* Called when Kubo has stored everything. */
-static void add_finish(struct add *x)
+static void add_finish(struct add *add)
 {
 	int r = 0;
 
-	if (x->pins.roots.len == 0)
-		r = err_set(&x->error, -EINVAL, "the request contains nothing to add");
-	if (r < 0 || x->opt.no_pin)
-		end_with(x, r, NULL);
+	if (add->pins.roots.len == 0)
+		r = err_set(&add->error, -EINVAL, "the request contains nothing to add");
+	if (r < 0 || add->opt.no_pin)
+		end_with(add, r, NULL);
 	else
-		add_pins_secure(&x->pins, on_secured, x);
+		add_pins_secure(&add->pins, on_secured, add);
 }
 
-static void finish_cars(struct add *x)
+static void finish_cars(struct add *add)
 {
 	const struct add_root *roots;
-	size_t n = add_pins_roots(&x->pins, &roots);
+	size_t n = add_pins_roots(&add->pins, &roots);
 	int r = 0;
 
-	x->car.name = x->form.name;
+	add->car.name = add->form.name;
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		cid_copy(&x->car.cid, &roots[i].cid);
-		r = add_lines_report(&x->lines, &x->car);
+		cid_copy(&add->car.cid, &roots[i].cid);
+		r = add_lines_report(&add->lines, &add->car);
 	}
 	if (r < 0)
-		end_with(x, r, NULL);
+		end_with(add, r, NULL);
 	else
-		add_finish(x);
+		add_finish(add);
 }
 
 static void on_size(void *arg, int status, uint64_t size, bool folder, const struct err *e)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	if (!x->rq) /* the request has ended */
+	if (!add->rq) /* the request has ended */
 		return;
-	x->car.size = folder ? 0 : size;
-	finish_cars(x);
+	add->car.size = folder ? 0 : size;
+	finish_cars(add);
 }
 
-static int read_cars(struct add *x)
+static int read_cars(struct add *add)
 {
-	const struct add_car *cars = (const void *)x->form.cars.data;
-	size_t n = x->form.cars.len / sizeof(*cars);
+	const struct add_car *cars = (const void *)add->form.cars.data;
+	size_t n = add->form.cars.len / sizeof(*cars);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		x->car.bytes -= cars[i].added;
-		r = add_root(x, &cars[i].root);
+		add->car.bytes -= cars[i].added;
+		r = add_root(add, &cars[i].root);
 	}
 	/* Like the reference, reports the size only for a UnixFS file. */
 	if (r < 0 || n != 1 || cid_codec(&cars[0].root) == CODEC_RAW)
 		return r;
-	return kubo_size(x->kubo, &cars[0].root, on_size, x, NULL) < 0 ? 0 : 1;
+	return kubo_size(add->kubo, &cars[0].root, on_size, add, NULL) < 0 ? 0 : 1;
 }
 
 static void on_kubo_done(void *arg, int status, const struct err *e)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	x->call = NULL;
-	take_more(x);
-	if (!x->rq) {
-		kubo_close(x->kubo, add_on_closed, x);
+	add->call = NULL;
+	take_more(add);
+	if (!add->rq) {
+		kubo_close(add->kubo, add_on_closed, add);
 		return;
 	}
-	if (status == 0 && x->opt.kubo.car)
-		status = read_cars(x);
+	if (status == 0 && add->opt.kubo.car)
+		status = read_cars(add);
 	if (status < 0)
-		end_with(x, status, e);
-	else if (!x->opt.kubo.car)
-		add_finish(x);
+		end_with(add, status, e);
+	else if (!add->opt.kubo.car)
+		add_finish(add);
 	else if (status == 0)
-		finish_cars(x);
+		finish_cars(add);
 }
 
 static ssize_t add_read(void *arg, void *to, size_t n)
 {
-	struct add *x = arg;
-	struct tracker *tracker = cluster_tracker(x->pins.cluster);
-	size_t left = x->body.len - x->body_at;
+	struct add *add = arg;
+	struct tracker *tracker = cluster_tracker(add->pins.cluster);
+	size_t left = add->body.len - add->body_at;
 	struct err full = { 0 };
 
 	if (left == 0)
-		return x->body_ended ? 0 : -EAGAIN;
+		return add->body_ended ? 0 : -EAGAIN;
 	n = n < left ? n : left;
 	/* Kubo collects no garbage during the call, so waiting for that would not help. */
 	if (tracker && tracker_room_ask(tracker, n, &full) < 0) {
 		full.code = -ENOSPC;
-		add_fail(x, full.code, &full);
+		add_fail(add, full.code, &full);
 		return full.code;
 	}
-	memcpy(to, x->body.data + x->body_at, n);
-	x->body_at += n;
+	memcpy(to, add->body.data + add->body_at, n);
+	add->body_at += n;
 	if (left - n < BODY_WAITING_MAX / 2)
-		take_more(x);
+		take_more(add);
 	return (ssize_t)n;
 }
 
@@ -412,36 +412,36 @@ static ssize_t add_read(void *arg, void *to, size_t n)
 /* If the client has disconnected, the call ends first, which tells what Kubo has pinned. */
 static void add_detach(void *arg)
 {
-	struct add *x = arg;
+	struct add *add = arg;
 
-	x->rq = NULL;
-	uv_timer_stop(&x->again);
-	if (x->call && !x->front->stopping)
-		kubo_add_abort(x->call);
+	add->rq = NULL;
+	uv_timer_stop(&add->again);
+	if (add->call && !add->front->stopping)
+		kubo_add_abort(add->call);
 	else
-		kubo_close(x->kubo, add_on_closed, x); /* cancels the running calls */
+		kubo_close(add->kubo, add_on_closed, add); /* cancels the running calls */
 }
 
 static int add_start(struct http_request *rq, const struct add_options *opt, struct add_form *form,
 		     struct err *e)
 {
 	const struct cluster_options *cluster = cluster_options(rq->cluster);
-	struct add *x = calloc(1, sizeof(*x));
-	int r = x ? kubo_new(&rq->front->loop, cluster->kubo_config, &x->kubo, e) : -ENOMEM;
+	struct add *add = calloc(1, sizeof(*add));
+	int r = add ? kubo_new(&rq->front->loop, cluster->kubo_config, &add->kubo, e) : -ENOMEM;
 
 	if (r < 0) {
-		free(x);
+		free(add);
 		return r;
 	}
-	x->rq = rq;
-	x->front = rq->front;
-	uv_timer_init(&x->front->loop, &x->again);
-	x->opt = *opt;
-	x->form = *form;
+	add->rq = rq;
+	add->front = rq->front;
+	uv_timer_init(&add->front->loop, &add->again);
+	add->opt = *opt;
+	add->form = *form;
 	*form = (struct add_form){ 0 };
-	x->pins = (struct add_pins){ .cluster = rq->cluster, .kubo = x->kubo };
-	add_lines_init(&x->lines, cluster->data_folder, !opt->stream);
-	rq->arg = x;
+	add->pins = (struct add_pins){ .cluster = rq->cluster, .kubo = add->kubo };
+	add_lines_init(&add->lines, cluster->data_folder, !opt->stream);
+	rq->arg = add;
 	rq->free_arg = add_detach;
 	return 0;
 }
@@ -453,14 +453,14 @@ static void add_begin(struct http_request *rq, const struct add_options *opt, st
 	static const struct kubo_add_ops ops = { add_read, on_added, on_kubo_done };
 	struct err e = { 0 };
 	int r = add_start(rq, opt, form, &e);
-	struct add *x = rq->arg;
+	struct add *add = rq->arg;
 
 	if (r == 0) {
-		r = add_plan(x, item);
-		e = x->error;
+		r = add_plan(add, item);
+		e = add->error;
 	}
 	if (r == 0)
-		r = kubo_add(x->kubo, &opt->kubo, &ops, x, &x->call);
+		r = kubo_add(add->kubo, &opt->kubo, &ops, add, &add->call);
 	if (r < 0)
 		http_fail_with(rq, r, &e);
 }
@@ -498,63 +498,63 @@ void rest_begin_add(struct http_request *rq)
 }
 
 /* Records the guards of CAR files before Kubo can have pinned them. */
-static int guard_cars(struct add *x, size_t known)
+static int guard_cars(struct add *add, size_t known)
 {
-	const struct add_car *cars = (const void *)x->form.cars.data;
-	size_t n = x->form.cars.len / sizeof(*cars);
+	const struct add_car *cars = (const void *)add->form.cars.data;
+	size_t n = add->form.cars.len / sizeof(*cars);
 	int r = 0;
 
 	for (size_t i = known; r == 0 && i < n; i++)
-		r = add_guard(x, &cars[i].guard);
+		r = add_guard(add, &cars[i].guard);
 	return r;
 }
 
-static int add_keep(struct add *x, const void *p, size_t n)
+static int add_keep(struct add *add, const void *data, size_t n)
 {
-	size_t waiting = x->body.len - x->body_at;
-	size_t cars = x->form.cars.len / sizeof(struct add_car);
+	size_t waiting = add->body.len - add->body_at;
+	size_t cars = add->form.cars.len / sizeof(struct add_car);
 	int r;
 
 	/* Makes room by removing the bytes that were sent. */
-	if (x->body_at > 0 && x->body_at >= waiting) {
-		memmove(x->body.data, x->body.data + x->body_at, waiting);
-		x->body.len = waiting;
-		x->body_at = 0;
+	if (add->body_at > 0 && add->body_at >= waiting) {
+		memmove(add->body.data, add->body.data + add->body_at, waiting);
+		add->body.len = waiting;
+		add->body_at = 0;
 	}
-	r = add_form_feed(&x->form, p, n, &x->body, &x->error);
-	return r < 0 ? r : guard_cars(x, cars);
+	r = add_form_feed(&add->form, data, n, &add->body, &add->error);
+	return r < 0 ? r : guard_cars(add, cars);
 }
 
-size_t rest_take_add(struct http_request *rq, const void *p, size_t n)
+size_t rest_take_add(struct http_request *rq, const void *data, size_t n)
 {
-	struct add *x = rq->arg;
+	struct add *add = rq->arg;
 	int r;
 
-	if (!x->call || x->error.code)
+	if (!add->call || add->error.code)
 		return n;
-	if (x->body.len - x->body_at >= BODY_WAITING_MAX) {
+	if (add->body.len - add->body_at >= BODY_WAITING_MAX) {
 		http_pause(rq);
 		return 0;
 	}
-	r = add_keep(x, p, n);
+	r = add_keep(add, data, n);
 	if (r < 0) {
-		add_fail(x, r, NULL);
-		kubo_cancel(x->call);
+		add_fail(add, r, NULL);
+		kubo_cancel(add->call);
 	} else {
-		kubo_add_continue(x->call);
+		kubo_add_continue(add->call);
 	}
 	return n;
 }
 
 void rest_post_add(struct http_request *rq)
 {
-	struct add *x = rq->arg;
+	struct add *add = rq->arg;
 
-	x->body_ended = true;
-	if (!x->call)
+	add->body_ended = true;
+	if (!add->call)
 		return;
-	if (add_form_end(&x->form, &x->body) < 0)
-		kubo_cancel(x->call);
+	if (add_form_end(&add->form, &add->body) < 0)
+		kubo_cancel(add->call);
 	else
-		kubo_add_continue(x->call);
+		kubo_add_continue(add->call);
 }

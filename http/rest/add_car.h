@@ -19,17 +19,17 @@ struct add_car {
 /* Reads the root from a CARv1 header, given without its length prefix. Returns 0, or -EINVAL unless
  * there is exactly one root. For a malformed header, returns -EBADMSG without setting @e, because
  * Kubo has a better message. */
-int add_car_read(const uint8_t *p, size_t n, struct cid *ret_root, struct err *e);
+int add_car_read(const uint8_t *data, size_t n, struct cid *ret_root, struct err *e);
 
 /* Creates a guard folder that contains @car->root under the random name @secret, and sets the other
  * members of @car. Appends a CARv1 header with the guard as its root, and the guard's block.
  * Returns 0 or -errno. */
 int add_car_write(struct add_car *car, const char *secret, struct buf *out);
 
-/* Returns whether the @n bytes at @p can be the beginning of a CARv2 file, which wraps a CARv1
+/* Returns whether the @n bytes at @data can be the beginning of a CARv2 file, which wraps a CARv1
  * file. */
-bool add_car_is_v2(const uint8_t *p, size_t n);
+bool add_car_is_v2(const uint8_t *data, size_t n);
 
 /* Reads the offset and length of the wrapped CARv1 file from a CARv2 header. Returns 0, or -EBADMSG
  * if the offset is invalid. */
-int add_car_find_v1(const uint8_t p[ADD_CAR_V2_BYTES], uint64_t *ret_at, uint64_t *ret_len);
+int add_car_find_v1(const uint8_t data[ADD_CAR_V2_BYTES], uint64_t *ret_at, uint64_t *ret_len);

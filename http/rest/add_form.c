@@ -27,73 +27,74 @@ static const char *name_find_line(const char *head)
 	return head;
 }
 
-/* Reads the value at @p, which can be quoted. Returns its end. */
-static const char *name_read_value(const char *p, struct buf *ret)
+/* Reads the value at @cursor, which can be quoted. Returns its end. */
+static const char *name_read_value(const char *cursor, struct buf *ret)
 {
 	static const char special[] = "()<>@,;:\\\"/[]?=";
-	size_t n = strcspn(p, "; \t\r\n");
+	size_t n = strcspn(cursor, "; \t\r\n");
 
 	buf_reset(ret);
-	if (*p != '"')
-		return buf_append(ret, p, n) < 0 ? NULL : p + n;
-	for (p++; *p && *p != '"' && *p != '\r' && *p != '\n'; p++) {
-		p += *p == '\\' && p[1] && strchr(special, p[1]);
-		if (buf_byte(ret, (uint8_t)*p) < 0)
+	if (*cursor != '"')
+		return buf_append(ret, cursor, n) < 0 ? NULL : cursor + n;
+	for (cursor++; *cursor && *cursor != '"' && *cursor != '\r' && *cursor != '\n'; cursor++) {
+		cursor += *cursor == '\\' && cursor[1] && strchr(special, cursor[1]);
+		if (buf_byte(ret, (uint8_t)*cursor) < 0)
 			return NULL;
 	}
-	return p + (*p == '"');
+	return cursor + (*cursor == '"');
 }
 
 /* Decodes %20, and + if @form. An invalid text stays as it is. */
-static int name_unescape(struct buf *b, size_t from, bool form)
+static int name_unescape(struct buf *name, size_t from, bool form)
 {
-	size_t n = b->len - from;
+	size_t n = name->len - from;
 	char *text = malloc(n + 1), *end;
 
 	if (!text)
 		return -ENOMEM;
-	end = http_uri_decode((const char *)b->data + from, n, form, text);
+	end = http_uri_decode((const char *)name->data + from, n, form, text);
 	if (end) {
-		b->len = (size_t)(end - text);
-		memcpy(b->data, text, b->len);
+		name->len = (size_t)(end - text);
+		memcpy(name->data, text, name->len);
 	}
 	free(text);
 	return 0;
 }
 
 /* Resolves "." and "..", and removes the slashes at both ends. */
-static int name_clean(struct buf *b)
+static int name_clean(struct buf *name)
 {
-	char *path = buf_terminate(b) < 0 ? NULL : http_path_clean((const char *)b->data);
+	char *path = buf_terminate(name) < 0 ? NULL : http_path_clean((const char *)name->data);
 	size_t n;
 
 	if (!path)
 		return -ENOMEM;
 	n = strlen(path) - 1;
 	n -= n > 0 && path[n] == '/';
-	memcpy(b->data, path + 1, n);
-	b->len = n;
+	memcpy(name->data, path + 1, n);
+	name->len = n;
 	free(path);
 	return 0;
 }
 
 int add_name_read(const char *head, struct buf *ret)
 {
-	const char *line = name_find_line(head), *p;
+	const char *line = name_find_line(head), *cursor;
 	struct buf value = BUF_INIT(0);
 	bool extended = false;
 	int r = 0;
 
 	buf_reset(ret);
-	for (p = line + strcspn(line, ";\r\n"); r == 0 && *p == ';'; p += strcspn(p, ";\r\n")) {
-		const char *key = p + 1 + strspn(p + 1, " \t");
+	for (cursor = line + strcspn(line, ";\r\n"); r == 0 && *cursor == ';';
+	     cursor += strcspn(cursor, ";\r\n")) {
+		const char *key = cursor + 1 + strspn(cursor + 1, " \t");
 		size_t n = strcspn(key, "=;\r\n");
 
-		p = key + n;
-		if (*p != '=')
+		cursor = key + n;
+		if (*cursor != '=')
 			continue;
-		p = name_read_value(p + 1, &value);
-		if (!p) {
+		cursor = name_read_value(cursor + 1, &value);
+		if (!cursor) {
 			r = -ENOMEM;
 			break;
 		}
@@ -143,96 +144,97 @@ static int add_name_write(const char *head, const char *folder, const struct buf
 
 /* ---- start and end ---- */
 
-int add_form_init(struct add_form *f, const char *type, bool car, bool wrap, struct err *e)
+int add_form_init(struct add_form *form, const char *type, bool car, bool wrap, struct err *e)
 {
 	char boundary[HEADERS_BOUNDARY_MAX + 1];
 	uint8_t random[ADD_FORM_SECRET / 2];
 
-	*f = (struct add_form){ .car = car, .wrapped = wrap ? 1 : UINT_MAX, .left = NO_LIMIT };
+	*form = (struct add_form){ .car = car, .wrapped = wrap ? 1 : UINT_MAX, .left = NO_LIMIT };
 	if (headers_boundary(type, boundary) < 0)
 		return err_set(e, -EINVAL, "no multipart boundary param in Content-Type");
-	snprintf(f->delimiter, sizeof(f->delimiter), "\r\n--%s", boundary);
+	snprintf(form->delimiter, sizeof(form->delimiter), "\r\n--%s", boundary);
 	if (getrandom(random, sizeof(random), 0) != sizeof(random))
 		return err_sys(e, -EIO, "getting random bytes");
 	for (size_t i = 0; i < sizeof(random); i++)
-		snprintf(f->secret + 2 * i, 3, "%02x", random[i]);
+		snprintf(form->secret + 2 * i, 3, "%02x", random[i]);
 	/* The first delimiter is at the beginning of a line, too. */
-	return buf_str(&f->in, "\r\n");
+	return buf_str(&form->in, "\r\n");
 }
 
-void add_form_deinit(struct add_form *f)
+void add_form_deinit(struct add_form *form)
 {
-	buf_deinit(&f->in);
-	buf_deinit(&f->cars);
-	buf_deinit(&f->path);
-	buf_deinit(&f->folder);
+	buf_deinit(&form->in);
+	buf_deinit(&form->cars);
+	buf_deinit(&form->path);
+	buf_deinit(&form->folder);
 }
 
-static void form_consume(struct add_form *f, size_t n)
+static void form_consume(struct add_form *form, size_t n)
 {
-	f->in.len -= n;
-	memmove(f->in.data, f->in.data + n, f->in.len);
+	form->in.len -= n;
+	memmove(form->in.data, form->in.data + n, form->in.len);
 }
 
-static const uint8_t *form_find_delimiter(const struct add_form *f)
+static const uint8_t *form_find_delimiter(const struct add_form *form)
 {
-	return memmem(f->in.data, f->in.len, f->delimiter, strlen(f->delimiter));
+	return memmem(form->in.data, form->in.len, form->delimiter, strlen(form->delimiter));
 }
 
 /* ---- content ---- */
 
-static int form_pass(struct add_form *f, size_t n, struct buf *out)
+static int form_pass(struct add_form *form, size_t n, struct buf *out)
 {
-	size_t passed = n < f->left ? n : (size_t)f->left;
-	int r = buf_append(out, f->in.data, passed);
+	size_t passed = n < form->left ? n : (size_t)form->left;
+	int r = buf_append(out, form->in.data, passed);
 
-	if (f->left != NO_LIMIT)
-		f->left -= passed;
-	form_consume(f, n);
+	if (form->left != NO_LIMIT)
+		form->left -= passed;
+	form_consume(form, n);
 	return r;
 }
 
 /* The functions of the states return 1 if there is more to do, and 0 if they need more bytes. */
-static int form_content(struct add_form *f, struct buf *out, struct err *e)
+static int form_content(struct add_form *form, struct buf *out, struct err *e)
 {
-	const uint8_t *at = form_find_delimiter(f);
-	size_t n = strlen(f->delimiter), kept = f->in.len < n ? f->in.len : n - 1;
+	const uint8_t *at = form_find_delimiter(form);
+	size_t n = strlen(form->delimiter), kept = form->in.len < n ? form->in.len : n - 1;
 	int r;
 
 	if (!at)
-		return form_pass(f, f->in.len - kept, out);
-	r = form_pass(f, (size_t)(at - f->in.data), out);
-	f->left = NO_LIMIT;
+		return form_pass(form, form->in.len - kept, out);
+	r = form_pass(form, (size_t)(at - form->in.data), out);
+	form->left = NO_LIMIT;
 	if (r == 0)
-		r = form_pass(f, n, out);
-	f->state = ADD_FORM_HEAD;
+		r = form_pass(form, n, out);
+	form->state = ADD_FORM_HEAD;
 	return r < 0 ? r : 1;
 }
 
 /* ---- the header of a file ---- */
 
 /* Whether the file belongs to the same entry as the one before it. */
-static bool form_continues(struct add_form *f, size_t top, bool in_folder)
+static bool form_continues(struct add_form *form, size_t top, bool in_folder)
 {
-	if (f->entry >= f->wrapped)
+	if (form->entry >= form->wrapped)
 		return true;
-	return in_folder && f->folder.len == top && memcmp(f->folder.data, f->path.data, top) == 0;
+	return in_folder && form->folder.len == top &&
+	       memcmp(form->folder.data, form->path.data, top) == 0;
 }
 
-static int form_number(struct add_form *f, bool is_folder)
+static int form_number(struct add_form *form, bool is_folder)
 {
-	const uint8_t *p = f->path.data;
-	const uint8_t *slash = f->path.len ? memchr(p, '/', f->path.len) : NULL;
-	size_t top = slash ? (size_t)(slash - p) : f->path.len;
+	const uint8_t *path = form->path.data;
+	const uint8_t *slash = form->path.len ? memchr(path, '/', form->path.len) : NULL;
+	size_t top = slash ? (size_t)(slash - path) : form->path.len;
 	bool in_folder = is_folder || slash;
 
-	if (form_continues(f, top, in_folder && top > 0))
+	if (form_continues(form, top, in_folder && top > 0))
 		return 0;
-	f->entry++;
+	form->entry++;
 	if (is_folder && top == 0) /* "..", which contains everything behind it */
-		f->wrapped = f->entry < f->wrapped ? f->entry : f->wrapped;
-	buf_reset(&f->folder);
-	return in_folder ? buf_append(&f->folder, p, top) : 0;
+		form->wrapped = form->entry < form->wrapped ? form->entry : form->wrapped;
+	buf_reset(&form->folder);
+	return in_folder ? buf_append(&form->folder, path, top) : 0;
 }
 
 static int form_write_head(struct add_form *form, const char *head, struct buf *out, struct err *e)
@@ -265,150 +267,150 @@ static int form_write_head(struct add_form *form, const char *head, struct buf *
 	return add_name_write(head, folder, &form->path, out);
 }
 
-static int form_head(struct add_form *f, struct buf *out, struct err *e)
+static int form_head(struct add_form *form, struct buf *out, struct err *e)
 {
-	const uint8_t *end = memmem(f->in.data, f->in.len, "\r\n\r\n", 4);
+	const uint8_t *end = memmem(form->in.data, form->in.len, "\r\n\r\n", 4);
 	struct buf head = BUF_INIT(0);
 	size_t n;
 	int r;
 
-	if (f->in.len >= 2 && memcmp(f->in.data, "--", 2) == 0) {
-		f->state = ADD_FORM_END;
+	if (form->in.len >= 2 && memcmp(form->in.data, "--", 2) == 0) {
+		form->state = ADD_FORM_END;
 		return 1;
 	}
 	if (!end)
-		return f->in.len > HEAD_MAX
+		return form->in.len > HEAD_MAX
 			   ? err_set(e, -EINVAL, "a header of the form is too long")
 			   : 0;
 	/* The last line end can belong to the delimiter, if the file is empty. */
-	n = (size_t)(end - f->in.data) + 2;
-	r = buf_append(&head, f->in.data, n);
+	n = (size_t)(end - form->in.data) + 2;
+	r = buf_append(&head, form->in.data, n);
 	if (r == 0)
 		r = buf_terminate(&head);
 	if (r == 0)
-		r = form_write_head(f, (const char *)head.data, out, e);
+		r = form_write_head(form, (const char *)head.data, out, e);
 	buf_deinit(&head);
-	form_consume(f, n);
-	if (r == 0 && f->car)
-		r = form_pass(f, 2, out);
-	f->state = f->car ? ADD_FORM_CAR : ADD_FORM_CONTENT;
-	f->is_v2 = false;
-	f->skip = 0;
+	form_consume(form, n);
+	if (r == 0 && form->car)
+		r = form_pass(form, 2, out);
+	form->state = form->car ? ADD_FORM_CAR : ADD_FORM_CONTENT;
+	form->is_v2 = false;
+	form->skip = 0;
 	return r < 0 ? r : 1;
 }
 
 /* ---- CAR files ---- */
 
 /* Kubo gets only the header, so that it reports the reason and pins nothing. */
-static int form_reject_car(struct add_form *f, uint64_t header)
+static int form_reject_car(struct add_form *form, uint64_t header)
 {
-	f->left = header;
-	f->state = ADD_FORM_CONTENT;
+	form->left = header;
+	form->state = ADD_FORM_CONTENT;
 	return 1;
 }
 
 /* Replaces the header in the first @n bytes. @complete: the file has no more. */
-static int form_replace_root(struct add_form *f, size_t n, bool complete, struct buf *out,
+static int form_replace_root(struct add_form *form, size_t n, bool complete, struct buf *out,
 			     struct err *e)
 {
 	struct add_car car;
 	uint64_t len = 0;
-	int head = varint_get(f->in.data, n, 0, &len), r;
+	int head = varint_get(form->in.data, n, 0, &len), r;
 
 	if (head < 0 && n < VARINT_MAX && !complete)
 		return 0;
 	if (head < 0 || len > HEAD_MAX)
-		return form_reject_car(f, HEAD_MAX);
+		return form_reject_car(form, HEAD_MAX);
 	len += (uint64_t)head;
 	if (len > n)
-		return complete ? form_reject_car(f, len) : 0;
-	r = add_car_read(f->in.data + head, (size_t)len - (size_t)head, &car.root, e);
-	if (r == -EBADMSG || (r == 0 && f->left < len))
-		return form_reject_car(f, len);
+		return complete ? form_reject_car(form, len) : 0;
+	r = add_car_read(form->in.data + head, (size_t)len - (size_t)head, &car.root, e);
+	if (r == -EBADMSG || (r == 0 && form->left < len))
+		return form_reject_car(form, len);
 	if (r == 0)
-		r = add_car_write(&car, f->secret, out);
+		r = add_car_write(&car, form->secret, out);
 	if (r == 0)
-		r = buf_append(&f->cars, &car, sizeof(car));
+		r = buf_append(&form->cars, &car, sizeof(car));
 	if (r < 0)
 		return r;
-	f->left -= f->left == NO_LIMIT ? 0 : len;
-	form_consume(f, (size_t)len);
-	f->state = ADD_FORM_CONTENT;
+	form->left -= form->left == NO_LIMIT ? 0 : len;
+	form_consume(form, (size_t)len);
+	form->state = ADD_FORM_CONTENT;
 	return 1;
 }
 
 /* Leaves out what is around the CARv1 file in a CARv2 file. */
-static int form_unwrap_car(struct add_form *f, size_t n, bool complete)
+static int form_unwrap_car(struct add_form *form, size_t n, bool complete)
 {
 	if (n < ADD_CAR_V2_BYTES)
-		return complete ? form_reject_car(f, n) : 0;
-	if (add_car_find_v1(f->in.data, &f->skip, &f->left) < 0)
-		return form_reject_car(f, ADD_CAR_V2_BYTES);
-	f->is_v2 = true;
+		return complete ? form_reject_car(form, n) : 0;
+	if (add_car_find_v1(form->in.data, &form->skip, &form->left) < 0)
+		return form_reject_car(form, ADD_CAR_V2_BYTES);
+	form->is_v2 = true;
 	return 1;
 }
 
-static int form_car(struct add_form *f, struct buf *out, struct err *e)
+static int form_car(struct add_form *form, struct buf *out, struct err *e)
 {
-	const uint8_t *end = form_find_delimiter(f);
-	size_t n_delimiter = strlen(f->delimiter), n, skipped;
+	const uint8_t *end = form_find_delimiter(form);
+	size_t n_delimiter = strlen(form->delimiter), n, skipped;
 
 	if (end)
-		n = (size_t)(end - f->in.data);
+		n = (size_t)(end - form->in.data);
 	else
-		n = f->in.len < n_delimiter ? 0 : f->in.len - n_delimiter + 1;
-	skipped = n < f->skip ? n : (size_t)f->skip;
-	form_consume(f, skipped);
-	f->skip -= skipped;
+		n = form->in.len < n_delimiter ? 0 : form->in.len - n_delimiter + 1;
+	skipped = n < form->skip ? n : (size_t)form->skip;
+	form_consume(form, skipped);
+	form->skip -= skipped;
 	n -= skipped;
 	if (n == 0 && end)
 		return err_set(e, -EINVAL, "EOF"); /* the text of the reference */
 	if (n == 0)
 		return 0;
-	if (!f->is_v2 && add_car_is_v2(f->in.data, n))
-		return form_unwrap_car(f, n, end);
-	return form_replace_root(f, n, end, out, e);
+	if (!form->is_v2 && add_car_is_v2(form->in.data, n))
+		return form_unwrap_car(form, n, end);
+	return form_replace_root(form, n, end, out, e);
 }
 
 /* ---- the form ---- */
 
-int add_form_feed(struct add_form *f, const void *p, size_t n, struct buf *out, struct err *e)
+int add_form_feed(struct add_form *form, const void *data, size_t n, struct buf *out, struct err *e)
 {
-	int r = buf_append(&f->in, p, n);
+	int r = buf_append(&form->in, data, n);
 
 	r = r < 0 ? r : 1;
 	while (r == 1) {
-		if (f->state == ADD_FORM_CONTENT)
-			r = form_content(f, out, e);
-		else if (f->state == ADD_FORM_HEAD)
-			r = form_head(f, out, e);
-		else if (f->state == ADD_FORM_CAR)
-			r = form_car(f, out, e);
+		if (form->state == ADD_FORM_CONTENT)
+			r = form_content(form, out, e);
+		else if (form->state == ADD_FORM_HEAD)
+			r = form_head(form, out, e);
+		else if (form->state == ADD_FORM_CAR)
+			r = form_car(form, out, e);
 		else
-			r = form_pass(f, f->in.len, out);
+			r = form_pass(form, form->in.len, out);
 	}
 	return r;
 }
 
-int add_form_end(struct add_form *f, struct buf *out)
+int add_form_end(struct add_form *form, struct buf *out)
 {
-	return form_pass(f, f->in.len, out);
+	return form_pass(form, form->in.len, out);
 }
 
-enum add_form_kind add_form_find(const struct add_form *f, const char *path, const char **ret)
+enum add_form_kind add_form_find(const struct add_form *form, const char *path, const char **ret)
 {
 	char *at;
 	unsigned long entry = strtoul(path, &at, 10);
-	bool wrapped = entry >= f->wrapped;
+	bool wrapped = entry >= form->wrapped;
 
 	*ret = "";
 	if (at > path && !*at)
 		return ADD_FORM_GUARD;
-	if (*at != '/' || strncmp(at + 1, f->secret, ADD_FORM_SECRET) != 0)
+	if (*at != '/' || strncmp(at + 1, form->secret, ADD_FORM_SECRET) != 0)
 		return ADD_FORM_IGNORED;
 	at += 1 + ADD_FORM_SECRET;
 	if (!*at)
 		return wrapped ? ADD_FORM_ROOT : ADD_FORM_IGNORED;
-	*ret = strcmp(at + 1, f->secret) == 0 ? "" : at + 1;
+	*ret = strcmp(at + 1, form->secret) == 0 ? "" : at + 1;
 	return wrapped || strchr(*ret, '/') ? ADD_FORM_PART : ADD_FORM_ROOT;
 }

@@ -47,17 +47,18 @@ struct add_form {
 /* Prepares to rewrite a form with the Content-Type @type. @car says that its files are CAR files,
  * and @wrap that a new folder is to contain all files. Returns 0, -EINVAL if @type has no multipart
  * boundary, or another -errno. */
-int add_form_init(struct add_form *f, const char *type, bool car, bool wrap, struct err *e);
+int add_form_init(struct add_form *form, const char *type, bool car, bool wrap, struct err *e);
 
-/* Frees the buffers of @f. */
-void add_form_deinit(struct add_form *f);
+/* Frees the buffers of @form. */
+void add_form_deinit(struct add_form *form);
 
 /* Consumes the next @n bytes of the form, and appends the rewritten bytes for Kubo to @out. Returns
  * 0, -EINVAL if the form or a CAR file in it is not supported, or another -errno. */
-int add_form_feed(struct add_form *f, const void *p, size_t n, struct buf *out, struct err *e);
+int add_form_feed(struct add_form *form, const void *data, size_t n, struct buf *out,
+		  struct err *e);
 
 /* Appends the bytes that are still buffered at the end of the form. Returns 0 or -errno. */
-int add_form_end(struct add_form *f, struct buf *out);
+int add_form_end(struct add_form *form, struct buf *out);
 
 enum add_form_kind {
 	ADD_FORM_GUARD,
@@ -68,7 +69,7 @@ enum add_form_kind {
 
 /* Classifies a @path from Kubo's response. Points *ret to the path as the client sent it, without
  * the guard's prefix. */
-enum add_form_kind add_form_find(const struct add_form *f, const char *path, const char **ret);
+enum add_form_kind add_form_find(const struct add_form *form, const char *path, const char **ret);
 
 /* Extracts the file name from @head, the headers of one part of a form, as Kubo does (boxo,
  * files/multipartfile.go). Sets @ret to the path without outer slashes, "." and ".."; it is empty

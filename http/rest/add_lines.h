@@ -28,22 +28,22 @@ struct add_lines {
 
 /* Initialises an empty reply, which is a JSON array if @array is set. A large reply spills to a
  * temporary file in @folder. */
-void add_lines_init(struct add_lines *l, const char *folder, bool array);
+void add_lines_init(struct add_lines *lines, const char *folder, bool array);
 
 /* Frees the buffers and the temporary file. */
-void add_lines_deinit(struct add_lines *l);
+void add_lines_deinit(struct add_lines *lines);
 
 /* Adds Kubo's report about a complete file, or about progress. Only the latest progress of each
  * file is kept, unless the client is reading live. Returns 0 or -errno. */
-int add_lines_report(struct add_lines *l, const struct kubo_added *a);
+int add_lines_report(struct add_lines *lines, const struct kubo_added *added);
 
 /* Sets the @n peers that the reply lists as the allocations of each file. Call it before the first
  * add_lines_next. Returns 0 or -errno. */
-int add_lines_set_peers(struct add_lines *l, const struct peerid *v, size_t n);
+int add_lines_set_peers(struct add_lines *lines, const struct peerid *peers, size_t n);
 
 /* Completes the reply: adds the final value with the warning, and closes the array. Returns 0 or
  * -errno. */
-int add_lines_end(struct add_lines *l);
+int add_lines_end(struct add_lines *lines);
 
 /* Moves the next chunk of the reply to @out. Returns 1 if more is buffered, 0 if not, or -errno. */
-int add_lines_next(struct add_lines *l, struct buf *out);
+int add_lines_next(struct add_lines *lines, struct buf *out);

@@ -32,31 +32,31 @@ struct add_pins {
 
 /* Registers a guard that Kubo has pinned or is about to pin, so that it is unpinned later. Returns
  * 0 or -errno. */
-int add_pins_guard(struct add_pins *p, const struct cid *guard);
+int add_pins_guard(struct add_pins *pins, const struct cid *guard);
 
 /* Adds @root to the CIDs that add_pins_secure pins. Returns 0 or -errno. */
-int add_pins_add_root(struct add_pins *p, const struct cid *root);
+int add_pins_add_root(struct add_pins *pins, const struct cid *root);
 
 /* Points *ret to the array of roots, and returns their number. */
-size_t add_pins_roots(const struct add_pins *p, const struct add_root **ret);
+size_t add_pins_roots(const struct add_pins *pins, const struct add_root **ret);
 
 /* Pins all roots recursively in Kubo. Calls @done, possibly before it returns, with 0 or the first
  * error. */
-void add_pins_secure(struct add_pins *p, kubo_done done, void *arg);
+void add_pins_secure(struct add_pins *pins, kubo_done done, void *arg);
 
 /* Takes an extra reference to the roots' temporary pins, for the cluster request that is about to
  * pin them. That request drops the reference itself, so the content stays protected if the client
  * disconnects. */
-void add_pins_lend(const struct add_pins *p);
+void add_pins_lend(const struct add_pins *pins);
 
 /* Drops the upload's references to the roots. The tracker then unpins from Kubo those that the
  * cluster does not need. */
-void add_pins_end(struct add_pins *p);
+void add_pins_end(struct add_pins *pins);
 
 /* Unpins the guards, or leaves that to the tracker, and calls @ended, possibly before it returns.
- * Call it at the end of the upload, after closing @p->kubo. */
-void add_pins_end_guards(struct add_pins *p, struct http_front *front, void (*ended)(void *arg),
+ * Call it at the end of the upload, after closing @pins->kubo. */
+void add_pins_end_guards(struct add_pins *pins, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);
 
-/* Frees the arrays of @p. Does not unpin anything. */
-void add_pins_deinit(struct add_pins *p);
+/* Frees the arrays of @pins. Does not unpin anything. */
+void add_pins_deinit(struct add_pins *pins);

@@ -18,9 +18,9 @@
 
 /* ---- /peers ---- */
 
-static bool add_peer(void *arg, const struct member *m)
+static bool add_peer(void *arg, const struct member *member)
 {
-	return !m->present || buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	return !member->present || buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
 }
 
 /* Removes an empty ID of Kubo, which clients cannot parse. */
@@ -56,10 +56,10 @@ void rest_get_id(struct http_request *rq)
 	http_reply_value(rq, without_empty_id(cluster_id_json(rq->cluster)));
 }
 
-static void on_removed(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_removed(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else if (!cluster_has_peerset(rq->cluster))
 		http_fail(rq, 500, "%s consensus component cannot remove peers",
 			  cluster_consensus_name(rq->cluster));
@@ -87,18 +87,18 @@ void rest_delete_peer(struct http_request *rq)
 	http_ask(rq, cluster_request_peer_remove(peerid_text(&peer).s), on_removed);
 }
 
-static void note_presence(void *arg, const struct member *m)
+static void note_presence(void *arg, const struct member *member)
 {
-	*(bool *)arg = m->present;
+	*(bool *)arg = member->present;
 }
 
-static void add_self(const struct cluster *c, json_t *peer)
+static void add_self(const struct cluster *cluster, json_t *peer)
 {
 	json_t *list = json_object_get(peer, "cluster_peers"), *one;
 	char self[PEERID_TEXT_MAX];
 	size_t i;
 
-	peerid_format(&cluster_options(c)->self, self);
+	peerid_format(&cluster_options(cluster)->self, self);
 	json_array_foreach (list, i, one)
 		if (strcmp(json_string_value(one), self) == 0)
 			return;
@@ -120,15 +120,16 @@ static void reply_added(struct http_request *rq, json_t *peer)
 	http_reply_value(rq, without_empty_id(peer));
 }
 
-static void on_added(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_added(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0)
 		http_fail(rq, 500,
 			  "%s. A peer that cannot be added from here joins with --bootstrap and "
 			  "the address of this peer",
-			  cr->error.code ? cr->error.msg : strerror(-status));
+			  peer_rq->error.code ? peer_rq->error.msg : strerror(-status));
 	else
-		reply_added(rq, json_loadb((const char *)cr->answer.data, cr->answer.len, 0, NULL));
+		reply_added(rq, json_loadb((const char *)peer_rq->answer.data, peer_rq->answer.len,
+					   0, NULL));
 }
 
 /* In raft mode, the peer joins this cluster. In crdt mode, nothing changes, because peers are
@@ -179,9 +180,9 @@ void rest_get_alerts(struct http_request *rq)
 
 /* ---- /monitor/metrics ---- */
 
-static bool add_metric(void *arg, const struct metric *m)
+static bool add_metric(void *arg, const struct metric *metric)
 {
-	return json_array_append_new(arg, cluster_metric_json(m)) == 0;
+	return json_array_append_new(arg, cluster_metric_json(metric)) == 0;
 }
 
 void rest_get_metric(struct http_request *rq)
@@ -209,22 +210,22 @@ void rest_get_metric_names(struct http_request *rq)
 
 void rest_post_gc(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_request_new(CLUSTER_GC_ALL);
+	struct cluster_request *peer_rq = cluster_request_new(CLUSTER_GC_ALL);
 
-	if (cr)
-		cr->gc_all.local_only = rest_is_local(rq);
-	http_ask(rq, cr, http_reply_answer);
+	if (peer_rq)
+		peer_rq->gc_all.local_only = rest_is_local(rq);
+	http_ask(rq, peer_rq, http_reply_answer);
 }
 
 /* ---- what files of the mount do: state/allow, and in peers/ balance, maintenance, remove, repin
  * ---- */
 
-static void on_started(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_started(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status == -EINVAL)
-		http_fail(rq, 400, "%s", cr->error.msg);
+		http_fail(rq, 400, "%s", peer_rq->error.msg);
 	else if (status < 0)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else
 		http_reply_empty(rq, 204);
 }

@@ -17,21 +17,21 @@
 /* ---- one pin ---- */
 
 /* Appends the status of the pin in the request as a line. */
-static int write_status(struct http_request *rq, struct cluster_request *cr, int status,
+static int write_status(struct http_request *rq, struct cluster_request *peer_rq, int status,
 			struct buf *out)
 {
 	if (status < 0)
 		return status;
-	return cluster_status_line(rq->cluster, &cr->statuses.cids[0], cluster_query_take(cr), out,
-				   &cr->error);
+	return cluster_status_line(rq->cluster, &peer_rq->statuses.cids[0],
+				   cluster_query_take(peer_rq), out, &peer_rq->error);
 }
 
-static void on_status(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_status(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	struct buf line = BUF_INIT(0);
-	int r = write_status(rq, cr, status, &line);
+	int r = write_status(rq, peer_rq, status, &line);
 
-	http_reply_result(rq, r, &line, &cr->error);
+	http_reply_result(rq, r, &line, &peer_rq->error);
 }
 
 static void reply_status(struct http_request *rq, const struct cid *cid)
@@ -56,14 +56,14 @@ void rest_get_pin(struct http_request *rq)
 		reply_status(rq, &cid);
 }
 
-static void on_recovered(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_recovered(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0 && status != -ENOENT)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else if (status == -ENOENT && rest_is_local(rq))
 		http_fail(rq, 404, REST_NOT_PINNED);
 	else
-		reply_status(rq, &cr->recover.cid);
+		reply_status(rq, &peer_rq->recover.cid);
 }
 
 void rest_recover_pin(struct http_request *rq)
@@ -84,14 +84,15 @@ struct pins_selected {
 	bool asking;
 };
 
-static void on_one(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_one(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	struct pins_selected *x = rq->arg;
-	int r = write_status(rq, cr, status, &x->line);
+	struct pins_selected *selected = rq->arg;
+	int r = write_status(rq, peer_rq, status, &selected->line);
 
-	x->asking = false;
-	if (r < 0 && x->failed.code == 0)
-		err_set(&x->failed, r, "%s", cr->error.code ? cr->error.msg : strerror(-r));
+	selected->asking = false;
+	if (r < 0 && selected->failed.code == 0)
+		err_set(&selected->failed, r, "%s",
+			peer_rq->error.code ? peer_rq->error.msg : strerror(-r));
 	http_stream_ready(rq);
 }
 
@@ -113,48 +114,49 @@ static bool has_status(const struct buf *line, uint32_t filter)
 
 static int next_selected(struct http_request *rq, struct buf *out, struct err *e)
 {
-	struct pins_selected *x = rq->arg;
+	struct pins_selected *selected = rq->arg;
 	const char *text;
 	struct cid cid;
 	size_t n;
 	int r;
 
-	if (x->asking)
+	if (selected->asking)
 		return -EAGAIN;
-	if (x->line.len > 0) {
-		r = x->filter == 0 || has_status(&x->line, x->filter)
-			? buf_append(out, x->line.data, x->line.len)
+	if (selected->line.len > 0) {
+		r = selected->filter == 0 || has_status(&selected->line, selected->filter)
+			? buf_append(out, selected->line.data, selected->line.len)
 			: 0;
-		buf_reset(&x->line);
+		buf_reset(&selected->line);
 		return r < 0 ? r : 1;
 	}
-	if (!http_list_next(&x->cids, &text, &n)) {
-		if (x->failed.code)
-			*e = x->failed;
-		return x->failed.code;
+	if (!http_list_next(&selected->cids, &text, &n)) {
+		if (selected->failed.code)
+			*e = selected->failed;
+		return selected->failed.code;
 	}
 	r = cid_text_parse(text, n, &cid, NULL); /* parsed successfully before */
 	if (r == 0 && rest_is_local(rq))
-		return cluster_status_line(rq->cluster, &cid, NULL, &x->line, e) < 0 ? -EIO : 1;
+		return cluster_status_line(rq->cluster, &cid, NULL, &selected->line, e) < 0 ? -EIO
+											    : 1;
 	if (r < 0)
 		return r;
-	x->asking = true;
+	selected->asking = true;
 	http_ask(rq, cluster_query_pin(&cid, true), on_one);
 	return -EAGAIN;
 }
 
 static void free_selected(void *arg)
 {
-	struct pins_selected *x = arg;
+	struct pins_selected *selected = arg;
 
-	buf_deinit(&x->line);
-	free(x);
+	buf_deinit(&selected->line);
+	free(selected);
 }
 
 static void get_each(struct http_request *rq, const char *cids, uint32_t filter)
 {
 	const char *rest = cids, *text;
-	struct pins_selected *x;
+	struct pins_selected *selected;
 	struct err e = { 0 };
 	struct cid cid;
 	size_t n;
@@ -164,11 +166,11 @@ static void get_each(struct http_request *rq, const char *cids, uint32_t filter)
 			http_fail(rq, 400, "error decoding Cid: %s", e.msg);
 			return;
 		}
-	x = http_arg_new(rq, sizeof(*x), free_selected);
-	if (!x)
+	selected = http_arg_new(rq, sizeof(*selected), free_selected);
+	if (!selected)
 		return;
-	x->cids = cids;
-	x->filter = filter;
+	selected->cids = cids;
+	selected->filter = filter;
 	http_reply_stream(rq, next_selected, false);
 }
 
@@ -182,8 +184,8 @@ static int pins_next(struct http_request *rq, struct buf *out, struct err *e)
 static void reply_list(struct http_request *rq, uint32_t filter, struct cluster_replies *replies,
 		       bool replies_only)
 {
-	struct cluster_statuses *s;
-	int r = cluster_statuses_new(rq->cluster, filter, &s);
+	struct cluster_statuses *statuses;
+	int r = cluster_statuses_new(rq->cluster, filter, &statuses);
 
 	if (r < 0) {
 		cluster_replies_free(replies);
@@ -191,24 +193,24 @@ static void reply_list(struct http_request *rq, uint32_t filter, struct cluster_
 		return;
 	}
 	if (replies_only)
-		cluster_statuses_of(s, replies);
+		cluster_statuses_of(statuses, replies);
 	else if (replies)
-		cluster_statuses_join(s, replies);
-	rq->arg = s;
+		cluster_statuses_join(statuses, replies);
+	rq->arg = statuses;
 	rq->free_arg = cluster_statuses_free;
 	http_reply_stream(rq, pins_next, false);
 }
 
-static void on_replies(struct http_request *rq, struct cluster_request *cr, int status)
+static void on_replies(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	struct cluster_replies *replies = cluster_query_take(cr);
+	struct cluster_replies *replies = cluster_query_take(peer_rq);
 
 	if (status < 0)
-		http_fail_with(rq, status, &cr->error);
-	else if (cr->verb == CLUSTER_RECOVER_ALL)
+		http_fail_with(rq, status, &peer_rq->error);
+	else if (peer_rq->verb == CLUSTER_RECOVER_ALL)
 		reply_list(rq, 0, replies, true);
 	else
-		reply_list(rq, cr->statuses.filter, replies, false);
+		reply_list(rq, peer_rq->statuses.filter, replies, false);
 }
 
 void rest_get_pins(struct http_request *rq)
@@ -246,16 +248,17 @@ void rest_get_allocation(struct http_request *rq)
 	http_reply_result(rq, r, &body, &e);
 }
 
-int rest_write_stored(struct cluster *c, const struct cid *cid, struct buf *out, struct err *e)
+int rest_write_stored(struct cluster *cluster, const struct cid *cid, struct buf *out,
+		      struct err *e)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
-	int r = store_read(cluster_store(c), &t);
+	int r = store_read(cluster_store(cluster), &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "reading the pinset");
 	pin_init(&pin);
-	r = pinset_read(t, cid, &pin, e);
+	r = pinset_read(txn, cid, &pin, e);
 	if (r == -ENOENT)
 		err_set(e, r, REST_NOT_PINNED);
 	if (r == 0)
@@ -263,7 +266,7 @@ int rest_write_stored(struct cluster *c, const struct cid *cid, struct buf *out,
 	if (r == 0)
 		r = buf_byte(out, '\n');
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return r;
 }
 
@@ -280,53 +283,53 @@ struct allocations {
 
 static int allocations_write(void *arg, const struct pin_row *row)
 {
-	struct allocations *x = arg;
-	int r = pinset_decode(row, &x->pin, x->e);
+	struct allocations *listing = arg;
+	int r = pinset_decode(row, &listing->pin, listing->e);
 
-	if (r < 0 || !(x->types & 1u << x->pin.type))
+	if (r < 0 || !(listing->types & 1u << listing->pin.type))
 		return r;
-	r = pin_json_line_with(&x->pin, &x->texts, x->out);
+	r = pin_json_line_with(&listing->pin, &listing->texts, listing->out);
 	if (r == 0)
-		r = buf_byte(x->out, '\n');
-	return r < 0 ? r : x->out->len >= HTTP_PAGE_BYTES;
+		r = buf_byte(listing->out, '\n');
+	return r < 0 ? r : listing->out->len >= HTTP_PAGE_BYTES;
 }
 
 static int allocations_next(struct http_request *rq, struct buf *out, struct err *e)
 {
-	struct allocations *x = rq->arg;
-	struct store_txn *t;
-	int r = store_read(cluster_store(rq->cluster), &t);
+	struct allocations *listing = rq->arg;
+	struct store_txn *txn;
+	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r < 0)
 		return r;
-	x->out = out;
-	x->e = e;
-	r = pinset_turn(t, false, &x->after, allocations_write, x);
-	store_read_end(t);
+	listing->out = out;
+	listing->e = e;
+	r = pinset_turn(txn, false, &listing->after, allocations_write, listing);
+	store_read_end(txn);
 	return r;
 }
 
 static void allocations_free(void *arg)
 {
-	struct allocations *x = arg;
+	struct allocations *listing = arg;
 
-	pin_deinit(&x->pin);
-	free(x);
+	pin_deinit(&listing->pin);
+	free(listing);
 }
 
 void rest_get_allocations(struct http_request *rq)
 {
 	unsigned types = rest_read_types(http_query_get(&rq->query, "filter"));
-	struct allocations *x;
+	struct allocations *listing;
 
 	if (!types) {
 		http_fail(rq, 400, "invalid filter value");
 		return;
 	}
-	x = http_arg_new(rq, sizeof(*x), allocations_free);
-	if (!x)
+	listing = http_arg_new(rq, sizeof(*listing), allocations_free);
+	if (!listing)
 		return;
-	x->types = types;
-	pin_init(&x->pin);
+	listing->types = types;
+	pin_init(&listing->pin);
 	http_reply_stream(rq, allocations_next, false);
 }

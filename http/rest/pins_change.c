@@ -47,22 +47,22 @@ static void pins_refuse(struct http_request *rq, int r, struct err *e)
 		http_fail_with(rq, r, e);
 }
 
-static void pins_on_pinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void pins_on_pinned(struct http_request *rq, struct cluster_request *change, int status)
 {
-	const struct pin *asked = &cr->items[0].pin;
+	const struct pin *asked = &change->items[0].pin;
 	struct buf body = BUF_INIT(0), warning = BUF_INIT(0);
 	int r = status;
 	json_t *pin;
 
 	if (r == 0)
-		r = rest_write_stored(rq->cluster, &asked->cid, &body, &cr->error);
+		r = rest_write_stored(rq->cluster, &asked->cid, &body, &change->error);
 	if (r < 0) {
-		pins_refuse(rq, r, &cr->error);
-	} else if (cr->items[0].keys.given & PIN_KEY_PIN_UPDATE) {
+		pins_refuse(rq, r, &change->error);
+	} else if (change->items[0].keys.given & PIN_KEY_PIN_UPDATE) {
 		http_reply_json(rq, 200, &body);
 	} else {
 		pin = pins_as_requested(&body, asked);
-		rest_explain_added(rq, cr, &warning);
+		rest_explain_added(rq, change, &warning);
 		if (warning.len > 0)
 			json_object_set_new(pin, "warning",
 					    json_stringn((const char *)warning.data, warning.len));
@@ -75,13 +75,13 @@ static void pins_on_pinned(struct http_request *rq, struct cluster_request *cr, 
 /* ---- unpinning ---- */
 
 /* Replies with the pin as it was before. */
-static void pins_on_unpinned(struct http_request *rq, struct cluster_request *cr, int status)
+static void pins_on_unpinned(struct http_request *rq, struct cluster_request *change, int status)
 {
-	struct buf *before =
-	    &cluster_change_of(cr)->removed; /* parts of sharded content follow it */
+	/* The first line is the pin. The parts of sharded content follow it. */
+	struct buf *before = &cluster_change_of(change)->removed;
 
 	if (status < 0) {
-		pins_refuse(rq, status, &cr->error);
+		pins_refuse(rq, status, &change->error);
 		return;
 	}
 	before->len =
@@ -109,16 +109,16 @@ static void pins_free_change(void *arg)
 	cluster_request_free(arg);
 }
 
-static void pins_on_resolved(struct http_request *rq, struct cluster_request *cr, int status)
+static void pins_on_resolved(struct http_request *rq, struct cluster_request *query, int status)
 {
 	struct cluster_request *change = rq->arg;
 
 	if (status < 0) {
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &query->error);
 		return;
 	}
 	rq->arg = NULL;
-	pins_ask(rq, change, &cr->resolve.cid);
+	pins_ask(rq, change, &query->resolve.cid);
 }
 
 /* 1: *ret is the CID; 0: Kubo has to resolve the path; -EINVAL: an error was replied. */
@@ -162,28 +162,28 @@ static void pins_change(struct http_request *rq, struct cluster_request *change)
 
 void rest_post_pin(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_change_new(1);
+	struct cluster_request *change = cluster_change_new(1);
 	struct err e = { 0 };
-	int r = cr ? rest_pin_options(&rq->query, &cr->items[0], &e) : -ENOMEM;
+	int r = change ? rest_pin_options(&rq->query, &change->items[0], &e) : -ENOMEM;
 
 	if (r == 0)
-		r = cluster_find_named(rq->cluster, &cr->items[0].pin, &e);
+		r = cluster_find_named(rq->cluster, &change->items[0].pin, &e);
 	if (r == 0) {
-		pins_change(rq, cr);
+		pins_change(rq, change);
 		return;
 	}
-	cluster_request_free(cr);
+	cluster_request_free(change);
 	http_fail(rq, r == -ENOMEM ? 500 : 400, "%s", e.code ? e.msg : strerror(-r));
 }
 
 void rest_delete_pin(struct http_request *rq)
 {
-	struct cluster_request *cr = cluster_change_new(1);
+	struct cluster_request *change = cluster_change_new(1);
 
-	if (!cr) {
+	if (!change) {
 		http_fail_with(rq, -ENOMEM, NULL);
 		return;
 	}
-	cr->items[0].unpin = true;
-	pins_change(rq, cr);
+	change->items[0].unpin = true;
+	pins_change(rq, change);
 }

@@ -19,7 +19,8 @@ bool rest_is_local(const struct http_request *rq);
 
 /* Appends the pin of @cid as JSON with a newline. Returns 0, -ENOENT if the CID is not pinned, or
  * another -errno. */
-int rest_write_stored(struct cluster *c, const struct cid *cid, struct buf *out, struct err *e);
+int rest_write_stored(struct cluster *cluster, const struct cid *cid, struct buf *out,
+		      struct err *e);
 
 /* Handles GET /allocations/{cid}: replies with the pin as the pinset stores it. */
 void rest_get_allocation(struct http_request *rq);
@@ -105,7 +106,7 @@ void rest_begin_add(struct http_request *rq);
 
 /* Passes a piece of the upload on to Kubo, and returns the number of bytes accepted. Implements
  * http_route.take. */
-size_t rest_take_add(struct http_request *rq, const void *p, size_t n);
+size_t rest_take_add(struct http_request *rq, const void *data, size_t n);
 
 /* Finishes POST /add after the last piece of the body. Implements http_route.handle. */
 void rest_post_add(struct http_request *rq);

@@ -30,11 +30,11 @@
 static int web_open_backup(struct http_request *rq, const char *name)
 {
 	struct backups *all = cluster_backups(rq->cluster);
-	struct backup b;
-	int r = backups_find(all, name, &b);
+	struct backup backup;
+	int r = backups_find(all, name, &backup);
 
 	if (r == 0)
-		r = backups_open_file(all, b.serial);
+		r = backups_open_file(all, backup.serial);
 	if (r == -ENOENT)
 		http_fail(rq, 404, "the backup \"%s\" does not exist any more", name);
 	else if (r < 0)
@@ -44,38 +44,39 @@ static int web_open_backup(struct http_request *rq, const char *name)
 
 /* ---- the list, and new backups ---- */
 
-static json_t *web_backup_json(struct backups *all, const struct backup *b)
+static json_t *web_backup_json(struct backups *all, const struct backup *backup)
 {
-	int64_t pins = backups_pins(all, b->serial);
+	int64_t pins = backups_pins(all, backup->serial);
 	char time[RFC3339_LEN + 1] = "";
 
-	rfc3339_format(b->time_ns / NS_PER_S, time);
-	return json_pack("{s:s,s:s,s:I,s:o}", "name", b->name, "time", time, "size",
-			 (json_int_t)b->size, "pins", pins < 0 ? json_null() : json_integer(pins));
+	rfc3339_format(backup->time_ns / NS_PER_S, time);
+	return json_pack("{s:s,s:s,s:I,s:o}", "name", backup->name, "time", time, "size",
+			 (json_int_t)backup->size, "pins",
+			 pins < 0 ? json_null() : json_integer(pins));
 }
 
 void web_get_backups(struct http_request *rq)
 {
 	struct backups *all = cluster_backups(rq->cluster);
 	json_t *list = json_array();
-	struct backup b = { 0 };
+	struct backup backup = { 0 };
 
-	while (backups_next(all, b.serial, &b) == 0)
-		json_array_insert_new(list, 0, web_backup_json(all, &b));
+	while (backups_next(all, backup.serial, &backup) == 0)
+		json_array_insert_new(list, 0, web_backup_json(all, &backup));
 	http_reply_value(rq, list);
 }
 
-static void web_on_backup(struct http_request *rq, struct cluster_request *cr, int status)
+static void web_on_backup(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	struct backups *all = cluster_backups(rq->cluster);
-	struct backup b;
+	struct backup backup;
 
 	if (status == 0 || status == -EEXIST) /* made a moment ago */
-		status = backups_find(all, cr->backup.name, &b);
+		status = backups_find(all, peer_rq->backup.name, &backup);
 	if (status < 0)
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 	else
-		http_reply_value(rq, web_backup_json(all, &b));
+		http_reply_value(rq, web_backup_json(all, &backup));
 }
 
 /* Backups with a name of their own are kept. */
@@ -97,61 +98,62 @@ struct web_dump {
 	struct store *store;
 	atomic_bool left; /* the request has ended: so does the work, for which a stop waits */
 	bool working;
-	void (*done)(struct web_dump *d); /* unless the request has ended */
-	int fd;                           /* the dump's file; -1: the client sends it */
-	struct import *import;            /* NULL: the client gets the dump */
+	void (*done)(struct web_dump *dump); /* unless the request has ended */
+	int fd;                              /* the dump's file; -1: the client sends it */
+	struct import *import;               /* NULL: the client gets the dump */
 	int status;
 	struct err error;
 };
 
-static void web_dump_free(struct web_dump *d)
+static void web_dump_free(struct web_dump *dump)
 {
-	import_free(d->import);
-	if (d->fd >= 0)
-		close(d->fd);
-	free(d);
+	import_free(dump->import);
+	if (dump->fd >= 0)
+		close(dump->fd);
+	free(dump);
 }
 
 static void web_dump_detach(void *arg)
 {
-	struct web_dump *d = arg;
+	struct web_dump *dump = arg;
 
-	d->left = true;
-	if (!d->working)
-		web_dump_free(d);
+	dump->left = true;
+	if (!dump->working)
+		web_dump_free(dump);
 }
 
 /* Takes over @fd. NULL: out of memory, and an error was replied. */
 static struct web_dump *web_dump_new(struct http_request *rq, int fd)
 {
-	struct web_dump *d = http_arg_new(rq, sizeof(*d), web_dump_detach);
+	struct web_dump *dump = http_arg_new(rq, sizeof(*dump), web_dump_detach);
 
-	if (d) {
-		d->rq = rq;
-		d->store = cluster_store(rq->cluster);
-		d->fd = fd;
+	if (dump) {
+		dump->rq = rq;
+		dump->store = cluster_store(rq->cluster);
+		dump->fd = fd;
 	} else if (fd >= 0) {
 		close(fd);
 	}
-	return d;
+	return dump;
 }
 
-static void web_dump_after(uv_work_t *w, int status)
+static void web_dump_after(uv_work_t *work, int status)
 {
-	struct web_dump *d = container_of(w, struct web_dump, work);
+	struct web_dump *dump = container_of(work, struct web_dump, work);
 
-	d->working = false;
-	if (d->left)
-		web_dump_free(d);
+	dump->working = false;
+	if (dump->left)
+		web_dump_free(dump);
 	else
-		d->done(d);
+		dump->done(dump);
 }
 
-static void web_dump_work(struct web_dump *d, uv_work_cb work, void (*done)(struct web_dump *d))
+static void web_dump_work(struct web_dump *dump, uv_work_cb work,
+			  void (*done)(struct web_dump *dump))
 {
-	d->working = true;
-	d->done = done;
-	uv_queue_work(&d->rq->front->loop, &d->work, work, web_dump_after);
+	dump->working = true;
+	dump->done = done;
+	uv_queue_work(&dump->rq->front->loop, &dump->work, work, web_dump_after);
 }
 
 /* ---- download ---- */
@@ -160,7 +162,7 @@ static void web_dump_work(struct web_dump *d, uv_work_cb work, void (*done)(stru
 static void web_dump_reply(struct http_request *rq, int fd, const char *name)
 {
 	char now[64], header[128];
-	time_t t = time(NULL);
+	time_t now_s = time(NULL);
 	struct stat st;
 	struct tm tm;
 
@@ -169,7 +171,7 @@ static void web_dump_reply(struct http_request *rq, int fd, const char *name)
 		close(fd);
 		return;
 	}
-	strftime(now, sizeof(now), "pins-%Y-%m-%dT%H%M%SZ.json", gmtime_r(&t, &tm));
+	strftime(now, sizeof(now), "pins-%Y-%m-%dT%H%M%SZ.json", gmtime_r(&now_s, &tm));
 	snprintf(header, sizeof(header), "attachment; filename=\"%s\"", name ? name : now);
 	http_reply_with(rq, 200, "application/json",
 			MHD_create_response_from_fd64((uint64_t)st.st_size, fd));
@@ -177,29 +179,29 @@ static void web_dump_reply(struct http_request *rq, int fd, const char *name)
 }
 
 /* First written to a file, so that a slow client does not keep a store transaction open. */
-static void web_dump_write(uv_work_t *w) /* pool */
+static void web_dump_write(uv_work_t *work) /* pool */
 {
-	struct web_dump *d = container_of(w, struct web_dump, work);
-	struct store_txn *t;
+	struct web_dump *dump = container_of(work, struct web_dump, work);
+	struct store_txn *txn;
 
-	d->fd = path_unnamed(store_folder(d->store));
-	d->status = d->fd < 0 ? d->fd : store_read(d->store, &t);
-	if (d->status == 0) {
-		d->status = export_write(t, d->fd, &d->left);
-		store_read_end(t);
+	dump->fd = path_unnamed(store_folder(dump->store));
+	dump->status = dump->fd < 0 ? dump->fd : store_read(dump->store, &txn);
+	if (dump->status == 0) {
+		dump->status = export_write(txn, dump->fd, &dump->left);
+		store_read_end(txn);
 	}
 }
 
-static void web_dump_written(struct web_dump *d)
+static void web_dump_written(struct web_dump *dump)
 {
-	int fd = d->fd;
+	int fd = dump->fd;
 
-	if (d->status < 0) {
-		http_fail_with(d->rq, d->status, NULL);
+	if (dump->status < 0) {
+		http_fail_with(dump->rq, dump->status, NULL);
 		return;
 	}
-	d->fd = -1;
-	web_dump_reply(d->rq, fd, NULL);
+	dump->fd = -1;
+	web_dump_reply(dump->rq, fd, NULL);
 }
 
 /* Refuses pages of other sites, even if they may read: they could request dump after dump. */
@@ -221,12 +223,12 @@ void web_get_backup(struct http_request *rq)
 {
 	const char *name = http_query_get(&rq->query, "name");
 	int fd = name ? web_open_backup(rq, name) : -1;
-	struct web_dump *d = name || !web_may_dump(rq) ? NULL : web_dump_new(rq, -1);
+	struct web_dump *dump = name || !web_may_dump(rq) ? NULL : web_dump_new(rq, -1);
 
 	if (fd >= 0)
 		web_dump_reply(rq, fd, name);
-	else if (d)
-		web_dump_work(d, web_dump_write, web_dump_written);
+	else if (dump)
+		web_dump_work(dump, web_dump_write, web_dump_written);
 }
 
 /* ---- check and restore ---- */
@@ -238,56 +240,56 @@ void web_begin_dump(struct http_request *rq)
 	const char *name = http_query_get(&rq->query, "backup");
 	bool check = strcmp(rq->path, "/web/check") == 0;
 	int fd = name ? web_open_backup(rq, name) : -1, r;
-	struct web_dump *d = name && fd < 0 ? NULL : web_dump_new(rq, fd);
+	struct web_dump *dump = name && fd < 0 ? NULL : web_dump_new(rq, fd);
 
-	if (!d)
+	if (!dump)
 		return;
-	r = cluster_import_begin(rq->cluster, check, &d->import);
+	r = cluster_import_begin(rq->cluster, check, &dump->import);
 	if (r < 0) {
 		http_fail_with(rq, r, NULL);
 		return;
 	}
-	import_allow(d->import, check ? UINT64_MAX : web_number(rq, "allow"));
-	import_set_opened(d->import, web_number(rq, "since"));
+	import_allow(dump->import, check ? UINT64_MAX : web_number(rq, "allow"));
+	import_set_opened(dump->import, web_number(rq, "since"));
 }
 
-size_t web_take_dump(struct http_request *rq, const void *p, size_t n)
+size_t web_take_dump(struct http_request *rq, const void *data, size_t n)
 {
-	const struct web_dump *d = rq->arg;
+	const struct web_dump *dump = rq->arg;
 	struct err e = { 0 };
 
-	if (d->fd < 0 && import_feed(d->import, p, n, &e) < 0)
+	if (dump->fd < 0 && import_feed(dump->import, data, n, &e) < 0)
 		http_fail(rq, 400, "%s", e.msg);
 	return n;
 }
 
-static void web_dump_end(uv_work_t *w) /* pool */
+static void web_dump_end(uv_work_t *work) /* pool */
 {
-	struct web_dump *d = container_of(w, struct web_dump, work);
+	struct web_dump *dump = container_of(work, struct web_dump, work);
 	char text[PIECE_BYTES];
 	ssize_t n = 0;
 
-	while (d->fd >= 0 && !d->left && d->status == 0 &&
-	       (n = read(d->fd, text, sizeof(text))) > 0)
-		d->status = import_feed(d->import, text, (size_t)n, &d->error);
+	while (dump->fd >= 0 && !dump->left && dump->status == 0 &&
+	       (n = read(dump->fd, text, sizeof(text))) > 0)
+		dump->status = import_feed(dump->import, text, (size_t)n, &dump->error);
 	if (n < 0)
-		d->status = err_sys(&d->error, -errno, "could not read the backup");
-	if (d->status == 0 && !d->left)
-		d->status = import_finish(d->import, &d->error);
+		dump->status = err_sys(&dump->error, -errno, "could not read the backup");
+	if (dump->status == 0 && !dump->left)
+		dump->status = import_finish(dump->import, &dump->error);
 }
 
-static void web_dump_ended(struct web_dump *d)
+static void web_dump_ended(struct web_dump *dump)
 {
-	struct cluster_request *cr;
+	struct cluster_request *peer_rq;
 
-	if (d->status < 0) {
-		http_fail(d->rq, 400, "%s", d->error.msg);
+	if (dump->status < 0) {
+		http_fail(dump->rq, 400, "%s", dump->error.msg);
 		return;
 	}
-	cr = cluster_import_new(d->import, false);
-	if (cr)
-		d->import = NULL;
-	http_ask(d->rq, cr, http_reply_answer);
+	peer_rq = cluster_import_new(dump->import, false);
+	if (peer_rq)
+		dump->import = NULL;
+	http_ask(dump->rq, peer_rq, http_reply_answer);
 }
 
 void web_post_dump(struct http_request *rq)

@@ -21,7 +21,7 @@ enum {
 static bool may_see(struct http_request *rq)
 {
 	struct err e = { 0 };
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin_row row;
 	struct cid cid;
 	int r = cid_text_parse(rq->vars[0], strlen(rq->vars[0]), &cid, &e);
@@ -30,10 +30,10 @@ static bool may_see(struct http_request *rq)
 		http_fail(rq, 400, "%s", e.msg);
 		return false;
 	}
-	r = store_read(cluster_store(rq->cluster), &t);
+	r = store_read(cluster_store(rq->cluster), &txn);
 	if (r == 0) {
-		r = pinset_find(t, &cid, &row);
-		store_read_end(t);
+		r = pinset_find(txn, &cid, &row);
+		store_read_end(txn);
 	}
 	if (r < 0 && r != -ENOENT)
 		http_fail_with(rq, r, NULL);

@@ -23,29 +23,29 @@ bool web_may_allow(struct http_request *rq)
 void web_begin_batch(struct http_request *rq)
 {
 	struct cluster_item defaults = { 0 };
-	struct batch *b = batch_new(cluster_options(rq->cluster)->data_folder);
+	struct batch *batch = batch_new(cluster_options(rq->cluster)->data_folder);
 	struct err e = { 0 };
 	int r;
 
-	rq->arg = b;
+	rq->arg = batch;
 	rq->free_arg = batch_free;
 	if (!web_may_allow(rq))
 		return;
 	pin_init(&defaults.pin);
-	r = b ? rest_pin_options(&rq->query, &defaults, &e) : -ENOMEM;
+	r = batch ? rest_pin_options(&rq->query, &defaults, &e) : -ENOMEM;
 	defaults.replaces = http_query_get(&rq->query, "edit") != NULL;
 	if (r == 0)
-		batch_set_page(b, &defaults);
+		batch_set_page(batch, &defaults);
 	else
-		http_fail(rq, r == -ENOMEM ? 500 : 400, "%s", b ? e.msg : strerror(ENOMEM));
+		http_fail(rq, r == -ENOMEM ? 500 : 400, "%s", batch ? e.msg : strerror(ENOMEM));
 	pin_deinit(&defaults.pin);
 }
 
-size_t web_take_batch(struct http_request *rq, const void *p, size_t n)
+size_t web_take_batch(struct http_request *rq, const void *data, size_t n)
 {
 	struct err e = { 0 };
 
-	if (batch_feed(rq->arg, p, n, &e) < 0)
+	if (batch_feed(rq->arg, data, n, &e) < 0)
 		http_fail(rq, 400, "%s", e.msg);
 	return n;
 }
@@ -65,28 +65,29 @@ static void ask_user(struct http_request *rq, uint64_t removals)
 	http_reply_json(rq, 403, &body);
 }
 
-void web_on_changed(struct http_request *rq, struct cluster_request *cr, int status)
+void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
-	const struct cluster_change *x = cluster_change_of(cr);
+	const struct cluster_change *change = cluster_change_of(peer_rq);
 	json_t *j;
 
-	if (status == -EPERM && x->unpinned > x->allowed) {
-		ask_user(rq, x->unpinned);
+	if (status == -EPERM && change->unpinned > change->allowed) {
+		ask_user(rq, change->unpinned);
 		return;
 	}
 	if (status < 0) {
-		http_fail_with(rq, status, &cr->error);
+		http_fail_with(rq, status, &peer_rq->error);
 		return;
 	}
-	j = json_pack("{s:I,s:I,s:I,s:I,s:I}", "pinned", (json_int_t)x->pinned, "unpinned",
-		      (json_int_t)x->unpinned, "unchanged", (json_int_t)x->unchanged, "skipped",
-		      (json_int_t)x->skipped, "kept", (json_int_t)x->kept);
-	if (x->source.next)
-		json_object_set_new(j, "backup", json_string(x->before.name));
-	else if (x->audited.to > 0)
+	j = json_pack("{s:I,s:I,s:I,s:I,s:I}", "pinned", (json_int_t)change->pinned, "unpinned",
+		      (json_int_t)change->unpinned, "unchanged", (json_int_t)change->unchanged,
+		      "skipped", (json_int_t)change->skipped, "kept", (json_int_t)change->kept);
+	if (change->source.next)
+		json_object_set_new(j, "backup", json_string(change->before.name));
+	else if (change->audited.to > 0)
 		json_object_set_new(j, "change",
 				    json_sprintf("%" PRIu64 "-%" PRIu64 "-%" PRIu64,
-						 x->audited.start, x->audited.from, x->audited.to));
+						 change->audited.start, change->audited.from,
+						 change->audited.to));
 	http_reply_value(rq, j);
 }
 
@@ -99,7 +100,7 @@ uint64_t web_number(const struct http_request *rq, const char *option)
 
 void web_post_batch(struct http_request *rq)
 {
-	struct cluster_request *cr;
+	struct cluster_request *peer_rq;
 	struct err e = { 0 };
 
 	if (batch_finish(rq->arg, &e) < 0) {
@@ -107,9 +108,9 @@ void web_post_batch(struct http_request *rq)
 	} else if (batch_changes(rq->arg) == 0) {
 		http_fail(rq, 400, "there is no CID in the text");
 	} else {
-		cr = batch_take(rq->arg);
-		if (cr)
-			cluster_change_of(cr)->allowed = web_number(rq, "allow");
-		http_ask(rq, cr, web_on_changed);
+		peer_rq = batch_take(rq->arg);
+		if (peer_rq)
+			cluster_change_of(peer_rq)->allowed = web_number(rq, "allow");
+		http_ask(rq, peer_rq, web_on_changed);
 	}
 }

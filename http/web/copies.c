@@ -82,10 +82,10 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)
 	const struct cid *cids = (const void *)pins->data;
 	const size_t n = pins->len / sizeof(*cids);
 	struct cluster_replies *replies = n > 0 ? ask_peers(job, cids, n) : NULL;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
 
-	if (!replies || store_read(cluster_store(job->cluster), &t) < 0) {
+	if (!replies || store_read(cluster_store(job->cluster), &txn) < 0) {
 		cluster_replies_free(replies);
 		return;
 	}
@@ -96,15 +96,15 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)
 		struct pin_row row;
 
 		pin_reset(&pin);
-		if (pinset_find(t, &cids[i], &row) < 0 || pinset_decode(&row, &pin, NULL) < 0 ||
+		if (pinset_find(txn, &cids[i], &row) < 0 || pinset_decode(&row, &pin, NULL) < 0 ||
 		    pin.type != PIN_TYPE_DATA ||
-		    cluster_folder_copies(job->cluster, t, &row, &pin, replies, &copies) < 0)
+		    cluster_folder_copies(job->cluster, txn, &row, &pin, replies, &copies) < 0)
 			continue;
 		json_object_set_new(object, "copies",
 				    json_pack("[ii]", (int)copies.present, (int)copies.wanted));
 		json_object_set_new(object, "too_few", json_boolean(copies.too_few));
 	}
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	cluster_replies_free(replies);
 }

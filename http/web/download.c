@@ -26,7 +26,7 @@
 
 /* Browsers recognise images and PDF by themselves, but not the encoding of a text; and for films
  * and sounds they ask for parts, which do not show the type. */
-static const char *media_type(const char *p, size_t n)
+static const char *media_type(const char *data, size_t n)
 {
 	static const struct {
 		size_t at;
@@ -40,7 +40,7 @@ static const char *media_type(const char *p, size_t n)
 
 	for (size_t i = 0; i < ARRAY_LEN(starts); i++)
 		if (n > starts[i].at + strlen(starts[i].text) &&
-		    memcmp(p + starts[i].at, starts[i].text, strlen(starts[i].text)) == 0)
+		    memcmp(data + starts[i].at, starts[i].text, strlen(starts[i].text)) == 0)
 			return starts[i].type;
 	return "";
 }
@@ -48,18 +48,18 @@ static const char *media_type(const char *p, size_t n)
 static const char *type_of(const struct buf *start)
 {
 	size_t n = start->len, valid = utf8_span(start->data, n);
-	const char *p = (const char *)start->data;
+	const char *data = (const char *)start->data;
 
-	if ((n > 0 && memchr(p, 0, n)) ||
+	if ((n > 0 && memchr(data, 0, n)) ||
 	    (valid < n && !utf8_is_start(start->data + valid, n - valid)))
-		return media_type(p, n);
-	while (n > 0 && strchr(" \t\r\n", *p))
-		p++, n--;
+		return media_type(data, n);
+	while (n > 0 && strchr(" \t\r\n", *data))
+		data++, n--;
 	if (n > 14 &&
-	    (strncasecmp(p, "<!doctype html", 14) == 0 || strncasecmp(p, "<html", 5) == 0))
+	    (strncasecmp(data, "<!doctype html", 14) == 0 || strncasecmp(data, "<html", 5) == 0))
 		return "text/html; charset=utf-8";
-	return n > 0 && *p == '<' && memmem(p, n, "<svg", 4) ? "image/svg+xml"
-							     : "text/plain; charset=utf-8";
+	return n > 0 && *data == '<' && memmem(data, n, "<svg", 4) ? "image/svg+xml"
+								   : "text/plain; charset=utf-8";
 }
 
 /* ---- files ---- */

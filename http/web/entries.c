@@ -59,14 +59,14 @@ json_t *files_describe(struct job *job, const struct client_entry *entry)
 
 int files_read_version(struct job *job, const struct cid *cid, struct files_version *ret)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
-	int r = store_read(cluster_store(job->cluster), &t);
+	int r = store_read(cluster_store(job->cluster), &txn);
 
 	if (r < 0)
 		return r;
 	pin_init(&pin);
-	r = pinset_read(t, cid, &pin, NULL);
+	r = pinset_read(txn, cid, &pin, NULL);
 	if (r == 0) {
 		version_info_read(&pin, &ret->info);
 		version_info_host(&pin, ret->machine, sizeof(ret->machine));
@@ -74,7 +74,7 @@ int files_read_version(struct job *job, const struct cid *cid, struct files_vers
 		ret->expires = pin.expire_at == PIN_TIME_UNSET ? INT64_MAX : pin.expire_at;
 	}
 	pin_deinit(&pin);
-	store_read_end(t);
+	store_read_end(txn);
 	return r;
 }
 

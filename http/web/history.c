@@ -211,13 +211,13 @@ static int compare_endings(const void *a, const void *b)
 /* Finds the endings in the pinset, the latest one first. */
 static int find_endings(struct job *job, struct search *search)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t at = 0;
 	int r = 1;
 
-	while (r == 1 && (r = store_read(cluster_store(job->cluster), &t)) == 0) {
-		r = pinset_turn(t, true, &at, note_ending, search);
-		store_read_end(t);
+	while (r == 1 && (r = store_read(cluster_store(job->cluster), &txn)) == 0) {
+		r = pinset_turn(txn, true, &at, note_ending, search);
+		store_read_end(txn);
 	}
 	if (search->endings.len > 0)
 		qsort(search->endings.data, search->endings.len / sizeof(struct ending),

@@ -215,9 +215,9 @@ static void join(struct job *job)
 }
 
 /* It runs on the HTTP thread, or on the main thread after that one has ended. */
-static void on_news(struct mbox_msg *m)
+static void on_news(struct mbox_msg *msg)
 {
-	struct job *job = container_of(m, struct job, news);
+	struct job *job = container_of(msg, struct job, news);
 	bool has_sent;
 
 	pthread_mutex_lock(&job->lock);
@@ -341,7 +341,7 @@ void job_start(struct http_request *rq, job_work work)
 	rq->free_arg = on_request_end;
 }
 
-size_t job_take(struct http_request *rq, const void *p, size_t n)
+size_t job_take(struct http_request *rq, const void *data, size_t n)
 {
 	struct job *job = rq->arg;
 	bool is_full;
@@ -350,7 +350,7 @@ size_t job_take(struct http_request *rq, const void *p, size_t n)
 	pthread_mutex_lock(&job->lock);
 	is_full = job->in.len >= BUFFER_BYTES;
 	if (!is_full)
-		r = buf_append(&job->in, p, n);
+		r = buf_append(&job->in, data, n);
 	pthread_cond_signal(&job->changed);
 	pthread_mutex_unlock(&job->lock);
 	if (r < 0)

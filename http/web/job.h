@@ -69,7 +69,7 @@ void job_start(struct http_request *rq, job_work work);
 
 /* Passes a piece of the request body to the job. Returns @n, or pauses the connection and returns 0
  * if the buffer is full. Implements http_route.take. */
-size_t job_take(struct http_request *rq, const void *p, size_t n);
+size_t job_take(struct http_request *rq, const void *data, size_t n);
 
 /* Tells the job that the request body is complete. Implements http_route.handle. */
 void job_end_body(struct http_request *rq);

@@ -34,7 +34,7 @@
 
 struct latest {
 	struct http_request *rq;
-	struct store_txn *t; /* read transaction of this turn */
+	struct store_txn *txn; /* read transaction of this turn */
 	size_t limit;
 	json_t *changes;
 	struct cluster_request *undo; /* undoes the change; NULL: the changes are listed */
@@ -68,36 +68,39 @@ static bool is_bulk(const char *op)
 	       strncmp(op, "cleanup\"", 8) == 0 || strncmp(op, "merge\"", 6) == 0;
 }
 
-static int end_change(struct latest *x)
+static int end_change(struct latest *latest)
 {
-	const char *backup = json_string_value(json_object_get(x->change, "backup"));
-	json_t *j = x->change;
+	const char *backup = json_string_value(json_object_get(latest->change, "backup"));
+	json_t *j = latest->change;
 	struct backup found;
 
 	if (!j)
 		return 0;
-	if (backup && backups_find(cluster_backups(x->rq->cluster), backup, &found) < 0)
+	if (backup && backups_find(cluster_backups(latest->rq->cluster), backup, &found) < 0)
 		json_object_del(j, "backup");
-	if (x->expired > 0 && x->expired == x->added + x->changed + x->removed)
+	if (latest->expired > 0 &&
+	    latest->expired == latest->added + latest->changed + latest->removed)
 		json_object_set_new(j, "op", json_string("expire"));
-	x->change = NULL;
-	if (json_array_size(json_object_get(j, "names")) == 0 && x->seen.n > 0) {
+	latest->change = NULL;
+	if (json_array_size(json_object_get(j, "names")) == 0 && latest->seen.n > 0) {
 		json_decref(j); /* only parts of sharded content, or of allocations */
 		return 0;
 	}
-	json_object_set_new(
-	    j, "id", json_sprintf("%" PRIu64 "-%" PRIu64 "-%" PRIu64, x->audit, x->first, x->at));
-	json_object_set_new(
-	    j, "can_undo",
-	    json_boolean(x->left_as_is > 0 && (!x->whole || x->left_as_is == x->seen.n)));
-	if (x->seen.n > 0)
-		json_object_update_new(j, json_pack("{sI,sI,sI}", "added", x->added, "changed",
-						    x->changed, "removed", x->removed));
-	return json_array_append_new(x->changes, j) < 0 ? -ENOMEM : 0;
+	json_object_set_new(j, "id",
+			    json_sprintf("%" PRIu64 "-%" PRIu64 "-%" PRIu64, latest->audit,
+					 latest->first, latest->at));
+	json_object_set_new(j, "can_undo",
+			    json_boolean(latest->left_as_is > 0 &&
+					 (!latest->whole || latest->left_as_is == latest->seen.n)));
+	if (latest->seen.n > 0)
+		json_object_update_new(j, json_pack("{sI,sI,sI}", "added", latest->added, "changed",
+						    latest->changed, "removed", latest->removed));
+	return json_array_append_new(latest->changes, j) < 0 ? -ENOMEM : 0;
 }
 
 /* Reads who made the change, and what is known of a change without single pins. */
-static int begin_change(struct latest *x, const char *line, size_t n, const char *op, uint64_t end)
+static int begin_change(struct latest *latest, const char *line, size_t n, const char *op,
+			uint64_t end)
 {
 	struct buf head = BUF_INIT(0);
 	struct peerid id;
@@ -108,70 +111,72 @@ static int begin_change(struct latest *x, const char *line, size_t n, const char
 	if (r == 0 && head.data[n - 1] != '}')
 		r = buf_byte(&head, '}');
 	if (r == 0)
-		x->change = json_loadb((const char *)head.data, head.len, 0, NULL);
+		latest->change = json_loadb((const char *)head.data, head.len, 0, NULL);
 	buf_deinit(&head);
-	if (!x->change)
+	if (!latest->change)
 		return r;
-	peer = json_string_value(json_object_get(x->change, "peer"));
+	peer = json_string_value(json_object_get(latest->change, "peer"));
 	if (peer && peerid_parse(peer, strlen(peer), &id, NULL) == 0) {
-		cluster_peer_name(x->rq->cluster, &id, name);
+		cluster_peer_name(latest->rq->cluster, &id, name);
 		if (name[0])
-			json_object_set_new(x->change, "peer", json_string(name));
+			json_object_set_new(latest->change, "peer", json_string(name));
 	}
-	program = json_string_value(json_object_get(x->change, "program"));
-	x->whole = program && strcmp(program, "files") == 0;
-	json_object_set_new(x->change, "names", json_array());
-	x->at = end;
-	x->added = x->changed = x->removed = x->expired = x->left_as_is = 0;
-	cid_set_deinit(&x->seen);
-	cid_set_init(&x->seen);
-	buf_reset(&x->who);
-	return buf_append(&x->who, op, n - (size_t)(op - line));
+	program = json_string_value(json_object_get(latest->change, "program"));
+	latest->whole = program && strcmp(program, "files") == 0;
+	json_object_set_new(latest->change, "names", json_array());
+	latest->at = end;
+	latest->added = latest->changed = latest->removed = latest->expired = latest->left_as_is =
+	    0;
+	cid_set_deinit(&latest->seen);
+	cid_set_init(&latest->seen);
+	buf_reset(&latest->who);
+	return buf_append(&latest->who, op, n - (size_t)(op - line));
 }
 
-/* Reads a pin or null at the start of @s, and what follows it. 1: a pin; 0: null; -errno. */
-static int read_pin(struct scan *s, struct pin *ret, struct pin_json_keys *ret_keys,
+/* Reads a pin or null at the start of @scan, and what follows it. 1: a pin; 0: null; -errno. */
+static int read_pin(struct scan *scan, struct pin *ret, struct pin_json_keys *ret_keys,
 		    enum pin_mode *ret_mode)
 {
-	size_t from = s->at;
+	size_t from = scan->at;
 
-	if (scan_peek(s) == SCAN_NULL)
-		return scan_null(s);
-	if (scan_skip(s) < 0)
+	if (scan_peek(scan) == SCAN_NULL)
+		return scan_null(scan);
+	if (scan_skip(scan) < 0)
 		return -EINVAL;
-	return pin_json_decode(s->text + from, s->at - from, ret, ret_mode, ret_keys, NULL) < 0
+	return pin_json_decode(scan->text + from, scan->at - from, ret, ret_mode, ret_keys, NULL) <
+		       0
 		   ? -EINVAL
 		   : 1;
 }
 
 /* Whether the pin is still as the change left it: -errno, 0 or 1. */
-static int is_present(struct latest *x, const struct cid *cid, const struct pin *after)
+static int is_present(struct latest *latest, const struct cid *cid, const struct pin *after)
 {
 	struct pin_row row;
-	int r = pinset_find(x->t, cid, &row);
+	int r = pinset_find(latest->txn, cid, &row);
 
 	if (r < 0 || !after)
 		return r == -ENOENT ? !after : r;
-	r = pinset_decode(&row, &x->stored, NULL);
-	return r < 0 ? r : change_state(&x->stored) == change_state(after);
+	r = pinset_decode(&row, &latest->stored, NULL);
+	return r < 0 ? r : change_state(&latest->stored) == change_state(after);
 }
 
 /* One of the pins is NULL if the CID was not pinned. */
-static int add_undo(struct latest *x, const struct cid *cid, struct pin *before,
+static int add_undo(struct latest *latest, const struct cid *cid, struct pin *before,
 		    const struct pin *after)
 {
-	struct cluster_request *rq = x->undo;
+	struct cluster_request *undo = latest->undo;
 	struct cluster_item *item;
 
-	if (array_room(rq->items, rq->n_items) < 0)
+	if (array_room(undo->items, undo->n_items) < 0)
 		return -ENOMEM;
-	item = &rq->items[rq->n_items++];
+	item = &undo->items[undo->n_items++];
 	*item = (struct cluster_item){ .unpin = !before,
 				       .if_pinned = true,
 				       .reverts = true,
 				       .left = change_state(after),
-				       .keys = x->keys,
-				       .mode = x->mode };
+				       .keys = latest->keys,
+				       .mode = latest->mode };
 	pin_init(&item->pin);
 	cid_copy(&item->pin.cid, cid);
 	if (!before)
@@ -183,78 +188,82 @@ static int add_undo(struct latest *x, const struct cid *cid, struct pin *before,
 }
 
 /* Members move copies all the time: this is no change for a user. */
-static bool is_move(const struct latest *x, const struct pin *before, const struct pin *after)
+static bool is_move(const struct latest *latest, const struct pin *before, const struct pin *after)
 {
 	struct pin moved = *before;
 
 	moved.allocations = after->allocations;
 	moved.n_allocations = after->n_allocations;
-	return *x->who.data == 'm' && pin_equal_but_time(&moved, after);
+	return *latest->who.data == 'm' && pin_equal_but_time(&moved, after);
 }
 
-static void add_name(struct latest *x, const struct cid *cid, const struct pin *p, bool was,
-		     bool is)
+static void add_name(struct latest *latest, const struct cid *cid, const struct pin *pin,
+		     bool was_pinned, bool is_pinned)
 {
-	json_t *names = json_object_get(x->change, "names");
+	json_t *names = json_object_get(latest->change, "names");
 
-	x->added += !was;
-	x->changed += was && is;
-	x->removed += !is;
-	x->expired += !is && p->expire_at != PIN_TIME_UNSET && p->expire_at <= x->time_s;
+	latest->added += !was_pinned;
+	latest->changed += was_pinned && is_pinned;
+	latest->removed += !is_pinned;
+	latest->expired +=
+	    !is_pinned && pin->expire_at != PIN_TIME_UNSET && pin->expire_at <= latest->time_s;
 	if (json_array_size(names) < NAMES_MAX)
-		json_array_append_new(names, p->name.n ? json_stringn(p->name.p, p->name.n)
-						       : json_string(cid_text(cid).s));
-	json_object_set_new(x->change, "cid", json_string(cid_text(cid).s));
+		json_array_append_new(names, pin->name.n ? json_stringn(pin->name.p, pin->name.n)
+							 : json_string(cid_text(cid).s));
+	json_object_set_new(latest->change, "cid", json_string(cid_text(cid).s));
 }
 
 /* @text: ,"cid":"...","before":PIN,"after":PIN, in which one can be null. */
-static int add_pin(struct latest *x, const char *text, size_t n, const struct cid *cid)
+static int add_pin(struct latest *latest, const char *text, size_t n, const struct cid *cid)
 {
 	static const char before[] = "\"before\":", after[] = ",\"after\":";
 	const char *from = memmem(text, n, before, strlen(before));
-	struct scan s = { .text = text, .n = n };
+	struct scan scan = { .text = text, .n = n };
 	struct pin_json_keys keys;
 	enum pin_mode mode;
 	struct version_info version = { 0 };
-	const struct pin *p;
-	int was, is, r;
+	const struct pin *pin;
+	int was_pinned, is_pinned, r;
 
 	if (!from)
 		return 0;
-	s.at = (size_t)(from - text) + strlen(before);
-	was = read_pin(&s, &x->before, &x->keys, &x->mode);
-	s.at += strlen(after);
-	is = was < 0 || s.at >= n ? -EINVAL : read_pin(&s, &x->after, &keys, &mode);
-	if (is < 0)
+	scan.at = (size_t)(from - text) + strlen(before);
+	was_pinned = read_pin(&scan, &latest->before, &latest->keys, &latest->mode);
+	scan.at += strlen(after);
+	is_pinned = was_pinned < 0 || scan.at >= n ? -EINVAL
+						   : read_pin(&scan, &latest->after, &keys, &mode);
+	if (is_pinned < 0)
 		return 0;
-	if (is)
-		version_info_read(&x->after, &version);
-	x->whole |= version.marked || version_is_earlier(&version);
-	if (x->undo)
-		return add_undo(x, cid, was ? &x->before : NULL, is ? &x->after : NULL);
-	r = is_present(x, cid, is ? &x->after : NULL);
-	x->left_as_is += r == 1;
-	p = is ? &x->after : &x->before;
-	if (r >= 0 && (p->type == PIN_TYPE_DATA || p->type == PIN_TYPE_META) && /* with its parts */
-	    !(was && is && is_move(x, &x->before, &x->after)))
-		add_name(x, cid, p, was, is);
+	if (is_pinned)
+		version_info_read(&latest->after, &version);
+	latest->whole |= version.marked || version_is_earlier(&version);
+	if (latest->undo)
+		return add_undo(latest, cid, was_pinned ? &latest->before : NULL,
+				is_pinned ? &latest->after : NULL);
+	r = is_present(latest, cid, is_pinned ? &latest->after : NULL);
+	latest->left_as_is += r == 1;
+	pin = is_pinned ? &latest->after : &latest->before;
+	/* The meta pin of sharded content stands for all its parts. */
+	if (r >= 0 && (pin->type == PIN_TYPE_DATA || pin->type == PIN_TYPE_META) &&
+	    !(was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
+		add_name(latest, cid, pin, was_pinned, is_pinned);
 	return r < 0 ? r : 0;
 }
 
 /* ---- the audit ---- */
 
 /* Whether a line belongs to the change that is being read. Each pin is there once. */
-static bool continues(struct latest *x, const char *op, size_t n, int64_t time_s,
+static bool continues(struct latest *latest, const char *op, size_t n, int64_t time_s,
 		      const struct cid *cid)
 {
-	if (!x->change || n != x->who.len || memcmp(op, x->who.data, n) != 0)
+	if (!latest->change || n != latest->who.len || memcmp(op, latest->who.data, n) != 0)
 		return false;
-	return cid_defined(cid) ? x->time_s - time_s <= 1 && !cid_set_has(&x->seen, cid)
-				: *op == 'm' && x->time_s - time_s <= MERGE_S;
+	return cid_defined(cid) ? latest->time_s - time_s <= 1 && !cid_set_has(&latest->seen, cid)
+				: *op == 'm' && latest->time_s - time_s <= MERGE_S;
 }
 
 /* 1: the reply is complete. */
-static int examine(struct latest *x, const char *line, size_t n, uint64_t end)
+static int examine(struct latest *latest, const char *line, size_t n, uint64_t end)
 {
 	static const char time[] = "{\"time\":\"", op_key[] = "\"op\":\"",
 			  cid_key[] = ",\"cid\":\"";
@@ -276,19 +285,19 @@ static int examine(struct latest *x, const char *line, size_t n, uint64_t end)
 	if (pin ? *op == 'r' || !quote || cid_parse(pin, (size_t)(quote - pin), &cid, NULL) < 0
 		: !is_bulk(op))
 		return 0; /* a copy that moved, or no change of pins */
-	if (!continues(x, op, head - (size_t)(op - line), time_s, &cid)) {
-		r = end_change(x);
-		if (r == 0 && json_array_size(x->changes) == x->limit)
+	if (!continues(latest, op, head - (size_t)(op - line), time_s, &cid)) {
+		r = end_change(latest);
+		if (r == 0 && json_array_size(latest->changes) == latest->limit)
 			return 1;
 		if (r == 0)
-			r = begin_change(x, line, head, op, end);
+			r = begin_change(latest, line, head, op, end);
 	}
-	x->time_s = time_s;
-	x->first = end - n - 1;
-	if (r < 0 || !pin || !x->change)
+	latest->time_s = time_s;
+	latest->first = end - n - 1;
+	if (r < 0 || !pin || !latest->change)
 		return r;
-	r = cid_set_add(&x->seen, &cid);
-	return r < 0 ? r : add_pin(x, pin, n - (size_t)(pin - line), &cid);
+	r = cid_set_add(&latest->seen, &cid);
+	return r < 0 ? r : add_pin(latest, pin, n - (size_t)(pin - line), &cid);
 }
 
 /* Examines the last lines that are left. 1: there are more; 0: the reply is complete, or the rest
@@ -346,129 +355,130 @@ static int next_item(void *arg, struct cluster_item *ret, struct err *e)
 	return 1;
 }
 
-static void send_undo(struct latest *x)
+static void send_undo(struct latest *latest)
 {
-	struct cluster_request *rq = x->undo;
-	struct cluster_change *change = cluster_change_of(rq);
+	struct cluster_request *undo = latest->undo;
+	struct cluster_change *change = cluster_change_of(undo);
 
-	if (rq->n_items == 0 || x->end > x->start) {
-		http_fail(x->rq, 409, "This cannot be undone any more.");
+	if (undo->n_items == 0 || latest->end > latest->start) {
+		http_fail(latest->rq, 409, "This cannot be undone any more.");
 		return;
 	}
-	change->whole = x->whole;
-	change->allowed = web_number(x->rq, "allow");
-	if (rq->n_items > BATCH_HELD_CHANGES || x->from - x->start > BATCH_HELD_BYTES) {
+	change->whole = latest->whole;
+	change->allowed = web_number(latest->rq, "allow");
+	if (undo->n_items > BATCH_HELD_CHANGES || latest->from - latest->start > BATCH_HELD_BYTES) {
 		struct item_cursor *cursor = malloc(sizeof(*cursor));
 
 		if (!cursor) {
-			http_fail_with(x->rq, -ENOMEM, NULL);
+			http_fail_with(latest->rq, -ENOMEM, NULL);
 			return;
 		}
-		*cursor = (struct item_cursor){ rq->items, rq->items + rq->n_items };
+		*cursor = (struct item_cursor){ undo->items, undo->items + undo->n_items };
 		change->source =
 		    (struct cluster_source){ .next = next_item, .free = free, .arg = cursor };
 	}
-	x->undo = NULL;
-	http_ask(x->rq, rq, web_on_changed);
+	latest->undo = NULL;
+	http_ask(latest->rq, undo, web_on_changed);
 }
 
 static void run(struct http_request *rq)
 {
-	struct latest *x = rq->arg;
-	int r = store_read(cluster_store(rq->cluster), &x->t);
+	struct latest *latest = rq->arg;
+	int r = store_read(cluster_store(rq->cluster), &latest->txn);
 
 	if (r == 0) {
-		r = read_piece(x);
-		store_read_end(x->t);
+		r = read_piece(latest);
+		store_read_end(latest->txn);
 	}
 	if (r == 1) {
 		http_next_turn(rq, run);
 		return;
 	}
-	if (r == 0 && x->undo) {
-		send_undo(x);
+	if (r == 0 && latest->undo) {
+		send_undo(latest);
 		return;
 	}
-	if (x->change && x->end > x->start) {
-		json_decref(x->change); /* incomplete: the next page begins with it */
-		x->change = NULL;
-		x->end = x->at;
+	if (latest->change && latest->end > latest->start) {
+		json_decref(latest->change); /* incomplete: the next page begins with it */
+		latest->change = NULL;
+		latest->end = latest->at;
 	}
 	if (r == 0)
-		r = end_change(x);
+		r = end_change(latest);
 	if (r < 0)
 		http_fail_with(rq, r, NULL);
 	else
-		http_reply_value(rq, json_pack("{s:O,s:o}", "changes", x->changes, "next",
-					       x->end > x->start ? json_sprintf("%" PRIu64, x->end)
-								 : json_null()));
+		http_reply_value(rq, json_pack("{s:O,s:o}", "changes", latest->changes, "next",
+					       latest->end > latest->start
+						   ? json_sprintf("%" PRIu64, latest->end)
+						   : json_null()));
 }
 
 static void latest_free(void *arg)
 {
-	struct latest *x = arg;
+	struct latest *latest = arg;
 
-	json_decref(x->change);
-	buf_deinit(&x->who);
-	cluster_request_free(x->undo);
-	buf_deinit(&x->text);
-	json_decref(x->changes);
-	cid_set_deinit(&x->seen);
-	pin_deinit(&x->before);
-	pin_deinit(&x->after);
-	pin_deinit(&x->stored);
-	free(x);
+	json_decref(latest->change);
+	buf_deinit(&latest->who);
+	cluster_request_free(latest->undo);
+	buf_deinit(&latest->text);
+	json_decref(latest->changes);
+	cid_set_deinit(&latest->seen);
+	pin_deinit(&latest->before);
+	pin_deinit(&latest->after);
+	pin_deinit(&latest->stored);
+	free(latest);
 }
 
 static struct latest *latest_new(struct http_request *rq)
 {
-	struct latest *x = http_arg_new(rq, sizeof(*x), latest_free);
+	struct latest *latest = http_arg_new(rq, sizeof(*latest), latest_free);
 
-	if (!x)
+	if (!latest)
 		return NULL;
-	x->rq = rq;
-	x->piece = PIECE_BYTES;
-	x->limit = web_limit(rq, 10, CHANGES_MAX);
-	x->changes = json_array();
-	pin_init(&x->before);
-	pin_init(&x->after);
-	pin_init(&x->stored);
-	cid_set_init(&x->seen);
-	return x;
+	latest->rq = rq;
+	latest->piece = PIECE_BYTES;
+	latest->limit = web_limit(rq, 10, CHANGES_MAX);
+	latest->changes = json_array();
+	pin_init(&latest->before);
+	pin_init(&latest->after);
+	pin_init(&latest->stored);
+	cid_set_init(&latest->seen);
+	return latest;
 }
 
 void web_get_changes(struct http_request *rq)
 {
-	struct latest *x = latest_new(rq);
+	struct latest *latest = latest_new(rq);
 	uint64_t before = web_number(rq, "before");
 	int64_t mtime_ns;
 
-	if (!x)
+	if (!latest)
 		return;
-	journal_range(cluster_audit(rq->cluster), &x->audit, &x->end, &mtime_ns);
-	x->start = x->audit;
-	if (before > 0 && before < x->end)
-		x->end = before > x->start ? before : x->start;
-	x->from = x->end;
+	journal_range(cluster_audit(rq->cluster), &latest->audit, &latest->end, &mtime_ns);
+	latest->start = latest->audit;
+	if (before > 0 && before < latest->end)
+		latest->end = before > latest->start ? before : latest->start;
+	latest->from = latest->end;
 	run(rq);
 }
 
 void web_post_undo(struct http_request *rq)
 {
 	const char *change = http_query_given(&rq->query, "change", "");
-	struct latest *x = web_may_allow(rq) ? latest_new(rq) : NULL;
+	struct latest *latest = web_may_allow(rq) ? latest_new(rq) : NULL;
 
-	if (!x)
+	if (!latest)
 		return;
-	if (sscanf(change, "%" SCNu64 "-%" SCNu64 "-%" SCNu64, &x->audit, &x->start, &x->end) !=
-		3 ||
-	    x->start < x->audit || x->end < x->start) {
+	if (sscanf(change, "%" SCNu64 "-%" SCNu64 "-%" SCNu64, &latest->audit, &latest->start,
+		   &latest->end) != 3 ||
+	    latest->start < latest->audit || latest->end < latest->start) {
 		http_fail(rq, 400, "\"%s\" is no change", change);
 		return;
 	}
-	x->from = x->end;
-	x->undo = cluster_change_new(0);
-	if (x->undo)
+	latest->from = latest->end;
+	latest->undo = cluster_change_new(0);
+	if (latest->undo)
 		run(rq);
 	else
 		http_fail_with(rq, -ENOMEM, NULL);

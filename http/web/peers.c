@@ -35,34 +35,34 @@ struct web_peers {
 
 static void web_peers_free(void *arg)
 {
-	struct web_peers *x = arg;
+	struct web_peers *peers = arg;
 
-	json_decref(x->known);
-	json_decref(x->removed);
-	json_decref(x->list);
-	free(x);
+	json_decref(peers->known);
+	json_decref(peers->removed);
+	json_decref(peers->list);
+	free(peers);
 }
 
 /* Returns the entry of a peer, which is new if the peer was unknown. */
-static json_t *web_peer(struct web_peers *x, const char *id)
+static json_t *web_peer(struct web_peers *peers, const char *id)
 {
-	json_t *j = json_object_get(x->known, id);
+	json_t *j = json_object_get(peers->known, id);
 
 	if (j)
 		return j;
 	j = json_pack("{s:s,s:s,s:b,s:s,s:b,s:s,s:s,s:[],s:n,s:n}", "id", id, "name", "", "self", 0,
 		      "version", "", "up", 0, "since", "", "error", "", "connected", "used",
 		      "total");
-	json_object_set_new(x->known, id, j);
+	json_object_set_new(peers->known, id, j);
 	return j;
 }
 
 /* ---- the members ---- */
 
-static void web_note_state(void *arg, const struct member *m)
+static void web_note_state(void *arg, const struct member *member)
 {
-	json_object_set_new(arg, "up", json_boolean(m->alive));
-	json_object_set_new(arg, "other_program", json_boolean(member_runs_another(m)));
+	json_object_set_new(arg, "up", json_boolean(member->alive));
+	json_object_set_new(arg, "other_program", json_boolean(member_runs_another(member)));
 }
 
 /* Why the member does not work: its own error, or that of its Kubo, which may have answered since.
@@ -76,17 +76,17 @@ static json_t *web_error_of(const json_t *member, bool kubo_answers)
 		   : json_object_get(json_object_get(member, "ipfs"), "error");
 }
 
-static void web_add_member(struct cluster *c, struct web_peers *x, const struct link_view *links,
-			   const struct peerid *peer)
+static void web_add_member(struct cluster *cluster, struct web_peers *peers,
+			   const struct link_view *links, const struct peerid *peer)
 {
-	bool self = peerid_equal(peer, &cluster_options(c)->self);
-	json_t *member = cluster_member_json(c, peer), *j;
+	bool self = peerid_equal(peer, &cluster_options(cluster)->self);
+	json_t *member = cluster_member_json(cluster, peer), *j;
 	struct cluster_space space;
 	char full[RFC3339_LEN];
 
-	j = web_peer(x, peerid_text(peer).s);
+	j = web_peer(peers, peerid_text(peer).s);
 	json_object_set_new(j, "up", json_boolean(self));
-	cluster_find_member(c, peer, web_note_state, j);
+	cluster_find_member(cluster, peer, web_note_state, j);
 	if (json_string_length(json_object_get(member, "peername")) > 0)
 		json_object_set(j, "name", json_object_get(member, "peername"));
 	json_object_set(j, "version", json_object_get(member, "version"));
@@ -99,45 +99,48 @@ static void web_add_member(struct cluster *c, struct web_peers *x, const struct 
 		    j, "connected",
 		    link_view_connected(links, peer, json_object_get(member, "cluster_peers")));
 	}
-	cluster_space_of(c, peer, &space);
+	cluster_space_of(cluster, peer, &space);
 	if (space.full_s > 0 && rfc3339_format(space.full_s, full) == 0)
 		json_object_set_new(j, "full", json_stringn(full, sizeof(full)));
-	json_array_append(x->list, j);
-	json_object_del(x->known, peerid_text(peer).s);
+	json_array_append(peers->list, j);
+	json_object_del(peers->known, peerid_text(peer).s);
 	json_decref(member);
 }
 
 /* ---- what is known about the peers ---- */
 
-static bool web_note_member(void *arg, const struct member *m)
+static bool web_note_member(void *arg, const struct member *member)
 {
-	return !m->present || buf_append(arg, &m->peer, sizeof(m->peer)) == 0;
+	return !member->present || buf_append(arg, &member->peer, sizeof(member->peer)) == 0;
 }
 
-static void web_note_space(struct web_peers *x, const char *id, json_int_t used, json_int_t total)
+static void web_note_space(struct web_peers *peers, const char *id, json_int_t used,
+			   json_int_t total)
 {
-	json_t *j = web_peer(x, id);
+	json_t *j = web_peer(peers, id);
 
 	json_object_set_new(j, "used", json_integer(used));
 	if (total < (json_int_t)KUBO_NO_LIMIT)
 		json_object_set_new(j, "total", json_integer(total));
 }
 
-static bool web_note_maintenance(void *arg, const struct metric *m)
+static bool web_note_maintenance(void *arg, const struct metric *metric)
 {
 	char end[RFC3339_LEN];
 
-	if (!m->stranger && rfc3339_format(m->expire_ns / NS_PER_S, end) == 0)
-		json_object_set_new(web_peer(arg, peerid_text(&m->peer).s), "maintenance",
+	if (!metric->stranger && rfc3339_format(metric->expire_ns / NS_PER_S, end) == 0)
+		json_object_set_new(web_peer(arg, peerid_text(&metric->peer).s), "maintenance",
 				    json_stringn(end, sizeof(end)));
 	return true;
 }
 
-static void web_on_spaces(struct http_request *rq, struct cluster_request *cr, int status)
+static void web_on_spaces(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	const struct peerid *self = &cluster_options(rq->cluster)->self;
-	json_t *spaces = json_loadb((const char *)cr->answer.data, cr->answer.len, 0, NULL), *space;
-	struct web_peers *x = rq->arg;
+	json_t *spaces =
+		   json_loadb((const char *)peer_rq->answer.data, peer_rq->answer.len, 0, NULL),
+	       *space;
+	struct web_peers *peers = rq->arg;
 	struct buf members = BUF_INIT(0);
 	struct cluster_replicas found;
 	struct link_view links;
@@ -146,29 +149,29 @@ static void web_on_spaces(struct http_request *rq, struct cluster_request *cr, i
 	json_t *lost;
 
 	json_object_foreach (json_object_get(spaces, "peers"), id, space)
-		web_note_space(x, id, json_integer_value(json_object_get(space, "used")),
+		web_note_space(peers, id, json_integer_value(json_object_get(space, "used")),
 			       json_integer_value(json_object_get(space, "total")));
 	json_decref(spaces);
 	if (web_own_space(rq, &used, &total))
-		web_note_space(x, peerid_text(self).s, used, total);
+		web_note_space(peers, peerid_text(self).s, used, total);
 	for (size_t i = 0; cluster_replicas(rq->cluster, &found) && i < found.n_down; i++)
-		web_peer(x, peerid_text(&found.down[i].peer).s);
-	cluster_each_metric(rq->cluster, MONITOR_AWAY, false, web_note_maintenance, x);
+		web_peer(peers, peerid_text(&found.down[i].peer).s);
+	cluster_each_metric(rq->cluster, MONITOR_AWAY, false, web_note_maintenance, peers);
 	if (buf_append(&members, self, sizeof(*self)) == 0)
 		cluster_each_member(rq->cluster, web_note_member, &members);
 	link_view_init(&links, rq->cluster);
 	for (size_t at = 0; at < members.len; at += sizeof(*self))
-		web_add_member(rq->cluster, x, &links, (const void *)(members.data + at));
+		web_add_member(rq->cluster, peers, &links, (const void *)(members.data + at));
 	link_view_deinit(&links);
 	buf_deinit(&members);
-	json_object_foreach (x->known, id, lost)
-		if (!cluster_has_peerset(rq->cluster) && !json_object_get(x->removed, id))
-			json_array_append(x->list, lost);
-	http_reply_value(rq, json_incref(x->list));
+	json_object_foreach (peers->known, id, lost)
+		if (!cluster_has_peerset(rq->cluster) && !json_object_get(peers->removed, id))
+			json_array_append(peers->list, lost);
+	http_reply_value(rq, json_incref(peers->list));
 }
 
 /* Takes the JSON object at the begin of @text. */
-static void web_take_event(struct web_peers *x, const char *text, size_t n)
+static void web_take_event(struct web_peers *peers, const char *text, size_t n)
 {
 	json_t *j = json_loadb(text, n, JSON_DISABLE_EOF_CHECK, NULL), *peer;
 	const char *time, *event, *id, *name = NULL;
@@ -179,10 +182,10 @@ static void web_take_event(struct web_peers *x, const char *text, size_t n)
 			"peername", &name) == 0 &&
 	    rfc3339_parse(time, strlen(time), &at) == 0 && at >= clock_now_s() - LATELY_S) {
 		if (strcmp(event, "peer_removed") == 0)
-			json_object_set_new(x->removed, id, json_true());
+			json_object_set_new(peers->removed, id, json_true());
 		else if (strcmp(event, "peer_up") == 0)
-			json_object_del(x->removed, id);
-		peer = web_peer(x, id);
+			json_object_del(peers->removed, id);
+		peer = web_peer(peers, id);
 		if (name)
 			json_object_set_new(peer, "name", json_string(name));
 		json_object_set_new(peer, "since",
@@ -195,40 +198,42 @@ static void web_read_events(struct http_request *rq)
 {
 	static const char key[] = "\"event\":\"peer_";
 	struct journal *log = cluster_events_log(rq->cluster);
-	struct web_peers *x = rq->arg;
-	ssize_t n = journal_read(log, x->start, x->next - x->start, x->text, STEP_BYTES);
-	const char *end = n > 0 ? memrchr(x->text, '\n', (size_t)n) : NULL, *at = x->text, *line;
-	struct cluster_request *cr;
+	struct web_peers *peers = rq->arg;
+	ssize_t n =
+	    journal_read(log, peers->start, peers->next - peers->start, peers->text, STEP_BYTES);
+	const char *end = n > 0 ? memrchr(peers->text, '\n', (size_t)n) : NULL, *at = peers->text,
+		   *line;
+	struct cluster_request *peer_rq;
 
 	while (end && (at = memmem(at, (size_t)(end - at), key, strlen(key)))) {
-		line = memrchr(x->text, '{', (size_t)(at - x->text));
+		line = memrchr(peers->text, '{', (size_t)(at - peers->text));
 		if (line)
-			web_take_event(x, line, (size_t)(end - line));
+			web_take_event(peers, line, (size_t)(end - line));
 		at += strlen(key);
 	}
 	if (end) {
-		x->next += (uint64_t)(end + 1 - x->text);
+		peers->next += (uint64_t)(end + 1 - peers->text);
 		http_next_turn(rq, web_read_events);
 		return;
 	}
-	cr = cluster_request_new(CLUSTER_REPO_STAT);
-	if (cr)
-		cr->repo_stat.timeout_ms = ANSWER_MS;
-	http_ask(rq, cr, web_on_spaces);
+	peer_rq = cluster_request_new(CLUSTER_REPO_STAT);
+	if (peer_rq)
+		peer_rq->repo_stat.timeout_ms = ANSWER_MS;
+	http_ask(rq, peer_rq, web_on_spaces);
 }
 
 void web_get_peers(struct http_request *rq)
 {
-	struct web_peers *x = http_arg_new(rq, sizeof(*x), web_peers_free);
+	struct web_peers *peers = http_arg_new(rq, sizeof(*peers), web_peers_free);
 	uint64_t end;
 	int64_t mtime_ns;
 
-	if (!x)
+	if (!peers)
 		return;
-	x->known = json_object();
-	x->removed = json_object();
-	x->list = json_array();
-	journal_range(cluster_events_log(rq->cluster), &x->start, &end, &mtime_ns);
-	x->next = x->start;
+	peers->known = json_object();
+	peers->removed = json_object();
+	peers->list = json_array();
+	journal_range(cluster_events_log(rq->cluster), &peers->start, &end, &mtime_ns);
+	peers->next = peers->start;
 	web_read_events(rq);
 }

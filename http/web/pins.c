@@ -59,8 +59,8 @@ struct view {
 struct listing {
 	struct http_request *rq;
 	struct view *view;
-	struct list link;          /* in the view's list of waiting ones */
-	const struct store_txn *t; /* read transaction of this turn */
+	struct list link;            /* in the view's list of waiting ones */
+	const struct store_txn *txn; /* read transaction of this turn */
 
 	/* The query. */
 	struct web_search search;
@@ -90,7 +90,7 @@ static int status_of(struct listing *listing, const struct pin_row *row,
 		     char reason[CLUSTER_REASON_MAX])
 {
 	uint32_t holders;
-	int r = cluster_holders(listing->rq->cluster, listing->t, row, &listing->pin,
+	int r = cluster_holders(listing->rq->cluster, listing->txn, row, &listing->pin,
 				listing->view->unfinished, &holders, reason);
 
 	if (r < 0)
@@ -110,7 +110,7 @@ static int find_copies(struct listing *listing, const struct pin_row *row,
 	*ret = (struct cluster_copies){ 0 };
 	if (!listing->view->unfinished)
 		return 0; /* no member has replied yet */
-	return cluster_copies(listing->rq->cluster, listing->t, row, &listing->pin,
+	return cluster_copies(listing->rq->cluster, listing->txn, row, &listing->pin,
 			      listing->view->unfinished, ret);
 }
 
@@ -300,7 +300,7 @@ static int write_row(struct listing *listing, const struct pin_row *row)
 static int write_totals(struct listing *listing)
 {
 	int r = buf_printf(&listing->out, "],\"matches\":%" PRIu64 ",\"of\":%" PRIu64,
-			   listing->matches, store_info(listing->t)->pins);
+			   listing->matches, store_info(listing->txn)->pins);
 
 	if (r < 0)
 		return r;
@@ -330,7 +330,7 @@ static int write_rows(struct listing *listing)
 {
 	for (unsigned i = 0; listing->n_written < listing->n && i < PINSET_TURN_ROWS; i++) {
 		struct pin_row row;
-		int r = pinset_row(listing->t, listing->rows[listing->n_written++].serial, &row);
+		int r = pinset_row(listing->txn, listing->rows[listing->n_written++].serial, &row);
 
 		if (r == -ENOENT) /* The pin was removed since the scan. */
 			continue;
@@ -351,7 +351,7 @@ static int scan_and_write(struct listing *listing)
 
 		if (listing->serial == 0)
 			listing->known = listing->view->next_ms > 0;
-		r = pinset_turn(listing->t, true, &listing->serial, examine, listing);
+		r = pinset_turn(listing->txn, true, &listing->serial, examine, listing);
 		if (r != 0)
 			return r;
 		listing->scanned = true;
@@ -367,7 +367,7 @@ static void run(struct http_request *rq)
 	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r == 0) {
-		listing->t = txn;
+		listing->txn = txn;
 		r = scan_and_write(listing);
 		store_read_end(txn);
 	}
@@ -397,14 +397,14 @@ static int read_query(struct listing *listing)
 	static const char *const orders[] = {
 		[BY_TIME] = "time", [BY_NAME] = "name", [BY_STATUS] = "status"
 	};
-	const struct http_query *q = &listing->rq->query;
-	const char *status = http_query_given(q, "status", "");
-	const char *sort = http_query_given(q, "sort", "-time");
+	const struct http_query *query = &listing->rq->query;
+	const char *status = http_query_given(query, "status", "");
+	const char *sort = http_query_given(query, "sort", "-time");
 
-	listing->only_cids = strcmp(http_query_given(q, "cids", ""), "true") == 0;
+	listing->only_cids = strcmp(http_query_given(query, "cids", ""), "true") == 0;
 	listing->limit = listing->only_cids ? web_limit(listing->rq, CIDS_MAX, CIDS_MAX)
 					    : web_limit(listing->rq, 100, ROWS_MAX);
-	listing->hides_versions = strcmp(http_query_given(q, "versions", ""), "hide") == 0;
+	listing->hides_versions = strcmp(http_query_given(query, "versions", ""), "hide") == 0;
 	listing->reverse = *sort == '-';
 	listing->too_few = strcmp(status, "too_few") == 0;
 	while (listing->order < ARRAY_LEN(orders) &&
@@ -435,14 +435,14 @@ static void run_waiting(uv_timer_t *patience)
 	}
 }
 
-static void on_answer(void *arg, struct cluster_request *cr, int status)
+static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 {
 	struct view *view = arg;
 	int64_t now = clock_mono_ms();
 
 	if (status == 0) { /* otherwise, the former replies count */
 		cluster_replies_free(view->unfinished);
-		view->unfinished = cluster_query_take(cr);
+		view->unfinished = cluster_query_take(peer_rq);
 	}
 	view->asked = NULL;
 	view->next_ms = now + ASK_EVERY_MS + 3 * (now - view->asked_ms);
@@ -454,12 +454,12 @@ static int ask_unfinished(struct http_request *rq, struct view *view)
 {
 	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
 	 * Kubo. */
-	struct cluster_request *cr =
+	struct cluster_request *peer_rq =
 	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
 				   status_bit(STATUS_PINNING));
 
 	view->asked_ms = clock_mono_ms();
-	view->asked = http_ask_for(rq->front, cr, on_answer, view);
+	view->asked = http_ask_for(rq->front, peer_rq, on_answer, view);
 	if (!view->asked)
 		return -ENOMEM;
 	uv_timer_start(&view->patience, run_waiting, PATIENCE_MS, 0);

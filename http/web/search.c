@@ -43,31 +43,31 @@ static bool is_cid(const char *word, const struct cid *cid)
 	return strncasecmp(word, text, 7) == 0 && strcasecmp(word + 10, text + n - 6) == 0;
 }
 
-int web_search_finds(struct web_search *s, const struct pin *pin)
+int web_search_finds(struct web_search *search, const struct pin *pin)
 {
-	const char *word = (const char *)s->text.data, *end = word + s->text.len;
+	const char *word = (const char *)search->text.data, *end = word + search->text.len;
 	const uint8_t *hash, *wanted;
 	size_t n, n_wanted;
 	int r;
 
-	buf_reset(&s->name);
-	r = fold_text(&s->name, pin->name.p, pin->name.n);
+	buf_reset(&search->name);
+	r = fold_text(&search->name, pin->name.p, pin->name.n);
 	if (r == 0)
-		r = buf_terminate(&s->name);
+		r = buf_terminate(&search->name);
 	if (r < 0)
 		return r;
-	while (word < end && (memmem(s->name.data, s->name.len, word, strlen(word)) ||
-			      (s->cid.len == 0 && is_cid(word, &pin->cid))))
+	while (word < end && (memmem(search->name.data, search->name.len, word, strlen(word)) ||
+			      (search->cid.len == 0 && is_cid(word, &pin->cid))))
 		word += strlen(word) + 1;
-	if (word >= end || s->cid.len == 0)
+	if (word >= end || search->cid.len == 0)
 		return word >= end;
 	hash = cid_multihash(&pin->cid, &n);
-	wanted = cid_multihash(&s->cid, &n_wanted);
+	wanted = cid_multihash(&search->cid, &n_wanted);
 	return n == n_wanted && memcmp(hash, wanted, n) == 0;
 }
 
-void web_search_deinit(struct web_search *s)
+void web_search_deinit(struct web_search *search)
 {
-	buf_deinit(&s->text);
-	buf_deinit(&s->name);
+	buf_deinit(&search->text);
+	buf_deinit(&search->name);
 }

@@ -35,20 +35,20 @@ static void web_add_policy(struct http_request *rq)
 
 /* Browsers keep the files, and get them again only if their hashes have changed: libmicrohttpd
  * sends only the headers with the status 304. */
-static void web_reply_file(struct http_request *rq, const struct web_file *f)
+static void web_reply_file(struct http_request *rq, const struct web_file *file)
 {
 	const char *known = http_request_header(rq, "If-None-Match");
 	const char *accepted = http_request_header(rq, "Accept-Encoding");
 	bool zip = accepted && strstr(accepted, "gzip") && !strstr(accepted, "gzip;q=0");
-	size_t len = zip ? f->gzip_len : f->len;
-	bool is_known = known && strstr(known, f->hash);
+	size_t len = zip ? file->gzip_len : file->len;
+	bool is_known = known && strstr(known, file->hash);
 	char tag[32];
 
 	rq->bytes = is_known ? 0 : len;
-	http_reply_with(
-	    rq, is_known ? 304 : 200, f->type,
-	    MHD_create_response_from_buffer(len, zip ? f->gzip : f->data, MHD_RESPMEM_PERSISTENT));
-	snprintf(tag, sizeof(tag), "W/\"%s\"", f->hash);
+	http_reply_with(rq, is_known ? 304 : 200, file->type,
+			MHD_create_response_from_buffer(len, zip ? file->gzip : file->data,
+							MHD_RESPMEM_PERSISTENT));
+	snprintf(tag, sizeof(tag), "W/\"%s\"", file->hash);
 	http_header(rq, "ETag", tag);
 	http_header(rq, "Vary", "Accept-Encoding");
 	if (zip)
@@ -58,19 +58,19 @@ static void web_reply_file(struct http_request *rq, const struct web_file *f)
 /* NULL: there is none with this name. */
 static const struct web_file *web_find_file(const char *name)
 {
-	const struct web_file *f = web_files;
+	const struct web_file *file = web_files;
 
-	while (f->name && strcmp(f->name, name) != 0)
-		f++;
-	return f->name ? f : NULL;
+	while (file->name && strcmp(file->name, name) != 0)
+		file++;
+	return file->name ? file : NULL;
 }
 
 void web_get_file(struct http_request *rq)
 {
-	const struct web_file *f = web_find_file(rq->vars[0] ? rq->vars[0] : "index.html");
+	const struct web_file *file = web_find_file(rq->vars[0] ? rq->vars[0] : "index.html");
 
-	if (f)
-		web_reply_file(rq, f);
+	if (file)
+		web_reply_file(rq, file);
 	else
 		http_fail(rq, 404, "not found");
 	web_add_policy(rq);
@@ -81,14 +81,15 @@ void web_get_file(struct http_request *rq)
 void web_refuse_page(struct http_request *rq)
 {
 	static const char mark[] = { 'H', 'O', 'S', 'T' };
-	const struct web_file *f = web_find_file("refused.html");
+	const struct web_file *file = web_find_file("refused.html");
 	const char *host = http_request_header(rq, "Host");
 	struct buf body = BUF_INIT(0);
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < f->len; i++) {
-		if (f->len - i < sizeof(mark) || memcmp(f->data + i, mark, sizeof(mark)) != 0) {
-			r = buf_byte(&body, f->data[i]);
+	for (size_t i = 0; r == 0 && i < file->len; i++) {
+		if (file->len - i < sizeof(mark) ||
+		    memcmp(file->data + i, mark, sizeof(mark)) != 0) {
+			r = buf_byte(&body, file->data[i]);
 			continue;
 		}
 		i += sizeof(mark) - 1;
@@ -109,13 +110,13 @@ void web_refuse_page(struct http_request *rq)
 bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total)
 {
 	struct tracker *tracker = cluster_tracker(rq->cluster);
-	struct tracker_kubo k = { 0 };
+	struct tracker_kubo kubo = { 0 };
 
 	if (tracker)
-		tracker_kubo(tracker, &k);
-	*ret_used = (json_int_t)k.repo.repo_size;
-	*ret_total = (json_int_t)k.repo.storage_max;
-	return k.repo_known;
+		tracker_kubo(tracker, &kubo);
+	*ret_used = (json_int_t)kubo.repo.repo_size;
+	*ret_total = (json_int_t)kubo.repo.storage_max;
+	return kubo.repo_known;
 }
 
 bool web_is_read_only(const struct http_request *rq)
@@ -127,14 +128,14 @@ bool web_is_read_only(const struct http_request *rq)
 /* The pins by their status on this peer, which is known at once. */
 static json_t *web_own_pins(struct http_request *rq)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	json_t *j;
 
-	if (store_read(cluster_store(rq->cluster), &t) < 0)
+	if (store_read(cluster_store(rq->cluster), &txn) < 0)
 		return NULL;
-	j = cluster_status_counts(rq->cluster, t);
-	json_object_set_new(j, "of", json_integer((json_int_t)store_info(t)->pins));
-	store_read_end(t);
+	j = cluster_status_counts(rq->cluster, txn);
+	json_object_set_new(j, "of", json_integer((json_int_t)store_info(txn)->pins));
+	store_read_end(txn);
 	return j;
 }
 
@@ -142,11 +143,11 @@ static json_t *web_own_pins(struct http_request *rq)
 static bool web_has_files(struct http_request *rq)
 {
 	bool found = content_is_used(rq->front->opt.content);
-	struct store_txn *t;
+	struct store_txn *txn;
 
-	if (!found && store_read(cluster_store(rq->cluster), &t) == 0) {
-		found = versions_are_in(rq->cluster, t);
-		store_read_end(t);
+	if (!found && store_read(cluster_store(rq->cluster), &txn) == 0) {
+		found = versions_are_in(rq->cluster, txn);
+		store_read_end(txn);
 	}
 	return found;
 }
@@ -175,7 +176,7 @@ void web_get_state(struct http_request *rq)
 /* ---- events ---- */
 
 /* Adds the name of the event's pin, which the log does not have. */
-static void web_name_event(json_t *event, const struct store_txn *t)
+static void web_name_event(json_t *event, const struct store_txn *txn)
 {
 	const char *text = json_string_value(json_object_get(event, "cid"));
 	struct cid cid;
@@ -183,7 +184,7 @@ static void web_name_event(json_t *event, const struct store_txn *t)
 
 	pin_init(&pin);
 	if (text && cid_parse(text, strlen(text), &cid, NULL) == 0 &&
-	    pinset_read(t, &cid, &pin, NULL) == 0 && pin.name.n > 0)
+	    pinset_read(txn, &cid, &pin, NULL) == 0 && pin.name.n > 0)
 		json_object_set_new(event, "name", json_stringn(pin.name.p, pin.name.n));
 	pin_deinit(&pin);
 }
@@ -193,13 +194,13 @@ void web_get_events(struct http_request *rq)
 	const char *after = http_query_given(&rq->query, "after", NULL);
 	struct journal *log = cluster_events_log(rq->cluster);
 	uint64_t start, end, from = after ? strtoull(after, NULL, 10) : 0;
-	char text[EVENTS_BYTES], *at = text, *lf;
+	char text[EVENTS_BYTES], *at = text, *newline;
 	json_t *list = json_array(), *event;
-	struct store_txn *t;
+	struct store_txn *txn;
 	bool whole;
 	int64_t mtime;
 	ssize_t n;
-	int r = store_read(cluster_store(rq->cluster), &t);
+	int r = store_read(cluster_store(rq->cluster), &txn);
 
 	if (r < 0) {
 		json_decref(list);
@@ -212,14 +213,14 @@ void web_get_events(struct http_request *rq)
 		from = end - start > sizeof(text) ? end - sizeof(text) : start;
 	whole = whole || from == start;
 	n = journal_read(log, start, from - start, text, sizeof(text));
-	for (; n > 0 && (lf = memchr(at, '\n', (size_t)(text + n - at))); at = lf + 1) {
-		event = whole ? json_loadb(at, (size_t)(lf - at), 0, NULL) : NULL;
+	for (; n > 0 && (newline = memchr(at, '\n', (size_t)(text + n - at))); at = newline + 1) {
+		event = whole ? json_loadb(at, (size_t)(newline - at), 0, NULL) : NULL;
 		whole = true;
 		if (event)
-			web_name_event(event, t);
+			web_name_event(event, txn);
 		json_array_append_new(list, event);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	http_reply_value(rq, json_pack("{s:o,s:o}", "events", list, "next",
 				       json_sprintf("%" PRIu64, from + (uint64_t)(at - text))));
 }

@@ -32,10 +32,10 @@ struct web_search {
 int web_search_read(const struct http_request *rq, struct web_search *ret);
 
 /* Returns 1 if @pin matches the search, 0 if it does not, or -errno. */
-int web_search_finds(struct web_search *s, const struct pin *pin);
+int web_search_finds(struct web_search *search, const struct pin *pin);
 
 /* Frees the buffers of the search. */
-void web_search_deinit(struct web_search *s);
+void web_search_deinit(struct web_search *search);
 
 /* Returns the query parameter "limit", or @by_default if it is absent, clamped to the range from 1
  * to @max. */
@@ -148,7 +148,7 @@ void web_get_backup(struct http_request *rq);
 void web_begin_dump(struct http_request *rq);
 
 /* Passes a piece of an uploaded dump to the import. Returns the number of bytes accepted. */
-size_t web_take_dump(struct http_request *rq, const void *p, size_t n);
+size_t web_take_dump(struct http_request *rq, const void *data, size_t n);
 
 /* Runs the check or restore once the request body is complete, and replies with the result. */
 void web_post_dump(struct http_request *rq);
@@ -164,7 +164,7 @@ bool web_may_allow(struct http_request *rq);
 
 /* Replies with the result of a change of pins; pass it to http_ask as @done. The reply's key
  * "change" identifies the change for POST /web/undo. */
-void web_on_changed(struct http_request *rq, struct cluster_request *cr, int status);
+void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* Handles GET /web/changes: lists the latest changes of pins from the audit log. The parameter
  * "before" is the log position for paging. */
@@ -178,7 +178,7 @@ void web_post_undo(struct http_request *rq);
 void web_begin_batch(struct http_request *rq);
 
 /* Parses a piece of the body of POST /web/batch. Returns the number of bytes accepted. */
-size_t web_take_batch(struct http_request *rq, const void *p, size_t n);
+size_t web_take_batch(struct http_request *rq, const void *data, size_t n);
 
 /* Commits the batch once the request body is complete, and replies with the result. */
 void web_post_batch(struct http_request *rq);
