@@ -19,7 +19,7 @@ struct http_asked {
 	struct mbox_msg msg;
 };
 
-/* HTTP thread; or the main thread, after the HTTP thread has ended. */
+/* Runs on the HTTP thread, or on the main thread after the HTTP thread has ended. */
 static void on_result(struct mbox_msg *msg)
 {
 	struct http_asked *asked = container_of(msg, struct http_asked, msg);
@@ -30,11 +30,12 @@ static void on_result(struct mbox_msg *msg)
 	free(asked);
 }
 
-static void ask_on_done(struct cluster_request *peer_rq, int status) /* the peer's loop */
+/* Runs on the peer's loop. */
+static void ask_on_done(struct cluster_request *peer_rq, int status)
 {
 	struct http_asked *asked = peer_rq->arg;
 
-	/* not later: the cluster may be gone when the mailbox is read */
+	/* Frees the import here, because the cluster may be gone when the mailbox is read. */
 	import_free(cluster_import_take(peer_rq));
 	asked->status = status;
 	mbox_post(&asked->front->mbox, &asked->msg);
@@ -135,9 +136,9 @@ void http_reply_answer(struct http_request *rq, struct cluster_request *peer_rq,
 	http_reply_result(rq, status, &peer_rq->answer, &peer_rq->error);
 }
 
-/* Long requests in steps. Each turn of the loop runs one step of one request, and then serves the
- * other clients. An idle handle runs once in each turn; a timer without delay would not do: libuv
- * 1.44 runs it again before it looks at the sockets. */
+/* Long requests run in steps. Each turn of the loop runs one step of one request, and then serves
+ * the other clients. An idle handle runs once in each turn. A timer without delay would starve the
+ * clients: libuv 1.44 runs it again before it polls the sockets. */
 
 static void turns_run(uv_idle_t *i)
 {

@@ -139,7 +139,7 @@ static bool is_public(const struct http_request *rq)
 		(strcmp(rq->method, "GET") == 0 && strcmp(rq->text, "/health") == 0));
 }
 
-/* Checks the password and the origin of the request. False: it was refused. */
+/* Checks the password and the origin of the request. Returns false if the request was refused. */
 static bool connection_admit(struct http_request *rq)
 {
 	const struct http_config *cfg = rq->server->config;
@@ -180,7 +180,8 @@ static enum right connection_right(const struct http_route *route)
 	return route->flags & (HTTP_CHANGES | HTTP_WRITERS) ? RIGHT_WRITE : RIGHT_READ;
 }
 
-/* False: the head is too long; 431 was replied as plain text, and the connection closes. */
+/* Returns false if the request head is too long. The reply is then 431, as plain text, and the
+ * connection closes. */
 static bool check_head(struct http_request *rq)
 {
 	static const char text[] = "431 Request Header Fields Too Large";
@@ -249,7 +250,7 @@ static void connection_take(struct http_request *rq, const char *data, size_t *s
 		*size -= route->take(rq, data, *size);
 		return;
 	}
-	/* The rest of a refused body is skipped, and all of one that needs no password. */
+	/* The body is discarded if the request was refused or needs no password. */
 	if (!is_refused(rq) && !rq->is_public) {
 		size_t max = route->body_max ? route->body_max : PIN_BYTES_MAX;
 
@@ -365,7 +366,8 @@ static bool route_is_named(const char *names, size_t n, const char *segment, siz
 	return false;
 }
 
-/* Matches one segment. -1: no match; 0: match; 1: it matches the rest of the path. */
+/* Matches one segment of the pattern. Returns -1 if it does not match, 0 if it matches one segment
+ * of the path, and 1 if it matches the rest of the path. */
 static int route_match_segment(const char *pattern, size_t n, const char *segment, size_t len,
 			       bool *ret_variable)
 {

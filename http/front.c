@@ -87,7 +87,7 @@ static int http_front_add_server(struct http_front *front, const struct http_int
 	return 0;
 }
 
-/* When this returns, clients can connect to all addresses that are not names. */
+/* Starts the thread. On return, clients can connect to all addresses except host names. */
 static int http_front_start_thread(struct http_front *front)
 {
 	int r = uv_loop_init(&front->loop);

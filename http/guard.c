@@ -102,7 +102,8 @@ bool http_guard_origin(const struct http_config *cfg, const char *origin)
 	return false;
 }
 
-/* An IP address, or a name that is not in public DNS: nobody else can point it at this peer. */
+/* Returns whether @host is an IP address or a name that is not in public DNS. Nobody else can point
+ * such a host at this peer. */
 static bool is_local(const char *host)
 {
 	static const char *const local[] = { ".localhost", ".local", ".lan", ".internal",
@@ -128,7 +129,7 @@ static bool is_local(const char *host)
 	return !strchr(name, '.') || inet_pton(AF_INET, name, ip) == 1;
 }
 
-/* Whether the name is local, or cors_allowed_origins contains it, not as "*". */
+/* Returns whether @host is local or is listed in cors_allowed_origins. "*" does not count. */
 static bool is_trusted(const struct http_config *cfg, const char *host)
 {
 	for (size_t i = 0; i < cfg->cors_origins.n; i++) {
@@ -295,7 +296,8 @@ static unsigned token_bits(const json_t *header)
 	return 0;
 }
 
-/* Whether the time @key is absent, or has passed (@past) or not passed yet. */
+/* Checks the time in the claim @key. It must be in the past if @past is true, and in the future
+ * otherwise. An absent claim is accepted. */
 static bool token_time_fits(const json_t *claims, const char *key, bool past)
 {
 	const json_t *value = json_object_get(claims, key);
@@ -308,7 +310,7 @@ static bool token_time_fits(const json_t *claims, const char *key, bool past)
 	return past ? json_number_value(value) <= now : json_number_value(value) > now;
 }
 
-/* Tokens are signed with the password: everybody could make those of an empty one. */
+/* Tokens are signed with the password, so anybody could forge them for an empty password. */
 static const struct conf_pair *token_user(const struct conf_map *credentials, const json_t *claims)
 {
 	const char *user = json_string_value(json_object_get(claims, "iss"));

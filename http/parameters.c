@@ -16,7 +16,7 @@
 /* The name of a parameter in a pattern fits into this size, with its terminating zero. */
 #define NAME_BYTES 32
 
-/* Returns the keys of the option of a pin with this name, or 0. */
+/* Returns the PIN_KEY_* bits of the pin option @name, or 0 if there is no such option. */
 static unsigned parameters_option(const char *name)
 {
 	const struct pin_option *option = pin_option_find(name, strlen(name));
@@ -24,7 +24,7 @@ static unsigned parameters_option(const char *name)
 	return option ? option->key : 0;
 }
 
-/* @list: names with | between them; "meta-*" stands for all that begin with "meta-". */
+/* The names in @list are separated by '|'. "meta-*" matches all names that begin with "meta-". */
 static bool parameters_include(const char *list, const char *name)
 {
 	for (size_t n; list && *list; list += n + (list[n] == '|')) {
@@ -68,7 +68,7 @@ static bool parameters_know(const struct http_request *rq, const char *name)
 	       (option && !(option->key & (PIN_KEY_CID | PIN_KEY_STATE)));
 }
 
-/* Copies the name in @list of which @name is a misspelling to @ret. False: there is none. */
+/* If @name is a misspelling of a name in @list, copies that name to @ret and returns true. */
 static bool find_similar(const char *list, const char *name, char ret[NAME_BYTES])
 {
 	for (size_t n; *list; list += n + (list[n] == '|')) {
@@ -109,7 +109,8 @@ static void refuse_value(struct http_request *rq, const struct http_param *param
 		  param->name, *param->value ? "=" : "", param->value, advice);
 }
 
-/* Whether a parameter that the route does not know may be ignored. False: 400 was replied. */
+/* Returns true if a parameter that the route does not know may be ignored. Otherwise replies
+ * 400. */
 static bool check_unknown(struct http_request *rq, const struct http_param *param)
 {
 	struct http_param instead = { 0 };
@@ -141,7 +142,7 @@ bool http_check_parameters(struct http_request *rq)
 	for (size_t i = 0; i < query->n; i++)
 		if (!parameters_know(rq, query->v[i].name) && !check_unknown(rq, &query->v[i]))
 			return false;
-	/* The route must not take an ignored parameter, such as "timestamp", for a pin's key. */
+	/* The route must not mistake an ignored parameter, such as "timestamp", for a pin key. */
 	for (size_t i = 0; i < query->n; i++)
 		if (parameters_know(rq, query->v[i].name))
 			query->v[n++] = query->v[i];
@@ -165,7 +166,7 @@ static int write_text(struct buf *out, const json_t *value)
 	return r;
 }
 
-/* Appends "&NAME=VALUE". Lists have commas, as in an address. */
+/* Appends "&NAME=VALUE". The entries of a list are separated by commas, as in a URL. */
 static int write_member(struct buf *out, const char *prefix, const char *name, const json_t *value)
 {
 	bool is_list = json_is_array(value) && !*prefix;
@@ -241,13 +242,14 @@ int http_write_parameters(struct buf *out, const char *body, size_t n)
 	return r;
 }
 
-/* Whether none of the first @n parameters, which are in the address, has another value later. */
+/* Replies 400 and returns false if a parameter has different values in the URL and in the body. The
+ * first @n parameters are from the URL. */
 static bool check_contradictions(struct http_request *rq, size_t n)
 {
 	const struct http_param *params = rq->query.v;
 
 	for (size_t j = n; j < rq->query.n; j++) {
-		/* Several entries of the metadata have different names. */
+		/* Metadata entries share one key bit, so they are compared only by name. */
 		unsigned option = parameters_option(params[j].name) & ~(unsigned)PIN_KEY_METADATA;
 
 		for (size_t i = 0; i < n; i++) {

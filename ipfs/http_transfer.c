@@ -10,10 +10,10 @@
 #include "util/container.h"
 
 #define STREAM_ERROR_HEADER "X-Stream-Error:"
-#define RECEIVE_BUFFER 131072L     /* a block in a few reads */
+#define RECEIVE_BUFFER 131072L     /* large enough to receive a block in a few reads */
 #define UPLOAD_BUFFER (256L << 10) /* bytes of a body that curl sends at a time */
 
-/* The idle timeout limits the server. It stops while this side delays the transfer. */
+/* The idle timeout applies only to the server, so it is suspended while the transfer is paused. */
 static void http_pause_req(struct http_req *req)
 {
 	req->paused = true;
@@ -202,7 +202,8 @@ static bool transfer_set_route(const struct http_req *req)
 		curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, http->connect_to) == CURLE_OK);
 }
 
-/* The variables of Go programs, such as the reference, and of curl; libcurl does not read them. */
+/* Applies the environment variables for CA certificates. Go programs, such as the reference, and
+ * the curl program read them, but libcurl does not. */
 static bool transfer_set_authorities(CURL *easy)
 {
 	const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");

@@ -101,7 +101,7 @@ void kubo_cancel(struct kubo_call *call)
 
 struct id_call {
 	struct kubo_call call;
-	json_t *answer; /* memory of @addresses */
+	json_t *answer; /* owns the strings of @addresses */
 	struct kubo_id id;
 	const char **addresses;
 	kubo_id_done done;

@@ -56,8 +56,8 @@ void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid)
 	kubo_call_path_text(call, text);
 }
 
-/* {"Message":...,"Code":...,"Type":"error"}, which may also follow a successful beginning of a
- * response. */
+/* Recognises {"Message":...,"Code":...,"Type":"error"}, which Kubo may also send after a response
+ * has begun successfully. */
 static bool read_error_value(struct kubo_call *call, json_t *value)
 {
 	const char *type = json_string_value(json_object_get(value, "Type"));
@@ -125,8 +125,8 @@ static bool says_missing(const struct kubo_call *call)
 	       strstr(call->error.msg, "not pinned or pinned indirectly");
 }
 
-/* Kubo returns these for any CID while it stops, and a proxy returns them when Kubo is unavailable.
- * They say nothing about the content. */
+/* Recognises the errors that Kubo returns for any CID while it stops, and that a proxy returns when
+ * Kubo is unavailable. These errors say nothing about the content. */
 static bool is_unavailable(const struct kubo_call *call, int code)
 {
 	return code == 502 || code == 503 || code == 504 ||

@@ -59,7 +59,7 @@ static void listing_reply(struct listing *listing)
 
 /* ---- the selected pins ---- */
 
-/* 1: written; 0: the status does not match, or the pin was removed. */
+/* Returns 1 if the pin was written, and 0 if its status does not match or it was removed. */
 static int listing_write(struct listing *listing, const struct store_txn *txn, uint64_t serial,
 			 struct cluster_replies *replies)
 {

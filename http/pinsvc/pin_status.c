@@ -6,8 +6,9 @@
 
 /* ---- status ---- */
 
-/* The first matching rule counts, as in the reference. Unlike there, an unreachable member is no
- * failure: the status of the others counts, and a pin that none of them has is queued. */
+/* The first matching rule applies, as in the reference. Unlike in the reference, an unreachable
+ * member is not a failure: the other members determine the status, and a pin that none of them has
+ * is queued. */
 enum pinsvc_status pinsvc_status_of(uint32_t holders)
 {
 	const uint32_t failed = 1u << STATUS_PIN_ERROR | 1u << STATUS_UNPIN_ERROR;

@@ -102,7 +102,7 @@ static void change_on_pinned(struct http_request *rq, struct cluster_request *pe
 		change_reply_pin(rq, &peer_rq->items[0].pin.cid, NULL, true);
 }
 
-/* Returns a request that pins what the body describes. NULL: an error was replied. */
+/* Returns a request that pins what the body describes, or NULL after replying with an error. */
 static struct cluster_request *change_parse_body(struct http_request *rq)
 {
 	struct cluster_request *peer_rq = cluster_change_new(1);
@@ -130,7 +130,7 @@ static void post_pin(struct http_request *rq)
 		http_ask(rq, peer_rq, change_on_pinned);
 }
 
-/* @arg: the CID of the new pin. */
+/* @rq->arg is the CID of the new pin. */
 static void change_on_replaced(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	if (status < 0)
@@ -139,7 +139,7 @@ static void change_on_replaced(struct http_request *rq, struct cluster_request *
 		change_reply_pin(rq, rq->arg, NULL, true);
 }
 
-/* The new pin inherits the options of the old one that this API does not have. */
+/* The new pin inherits from the old pin all options that this API cannot express. */
 static void replace_pin(struct http_request *rq)
 {
 	struct cluster_request *peer_rq;

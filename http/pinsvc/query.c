@@ -120,7 +120,8 @@ static int read_time(const struct http_query *params, const char *name, struct p
 	return err_set(e, -EINVAL, "invalid %s: %.60s is not an RFC 3339 time", name, text);
 }
 
-/* The official JavaScript client sends meta[KEY]=VALUE, which is meta-KEY here, not an object. */
+/* The official JavaScript client sends meta[KEY]=VALUE instead of a JSON object. That parameter
+ * arrives here as meta-KEY. */
 static int read_meta(const struct http_query *params, json_t **ret, struct err *e)
 {
 	const char *text = http_query_given(params, "meta", "{}"), *key;
@@ -262,7 +263,8 @@ static int last_before(const struct store_txn *txn, uint64_t serial, struct pin_
 	return r;
 }
 
-/* At least one second later than the pins with the previous 999 serials, if they are recent. */
+/* Returns the second of the pin's creation time. Serials form groups of 999, and a pin is at least
+ * one second later than the pins of the previous group, if those are recent. */
 static int64_t second_of(const struct store_txn *txn, const struct pin_row *row)
 {
 	uint64_t end = row->serial - row->serial % BASE;
@@ -272,7 +274,7 @@ static int64_t second_of(const struct store_txn *txn, const struct pin_row *row)
 	for (int64_t ahead = 1; ahead <= PINSVC_AHEAD_MAX_S && end > 0; ahead++, end -= BASE) {
 		if (second > RFC3339_MAX || last_before(txn, end, &older) < 0)
 			break;
-		if (older.timestamp > row->timestamp) /* it was changed later */
+		if (older.timestamp > row->timestamp) /* the older pin was changed later */
 			continue;
 		if (older.timestamp + PINSVC_AHEAD_MAX_S < row->timestamp)
 			break;

@@ -15,14 +15,14 @@
 
 enum stage {
 	STAGE_BEFORE, /* finds the pin with the time "before" */
-	STAGE_AFTER,  /* the same for "after" */
+	STAGE_AFTER,  /* finds the pin with the time "after" */
 	STAGE_BEGIN,  /* finds the candidates */
 	STAGE_READ,
 };
 
 /* ---- matching ---- */
 
-/* Times that are not those of a pin are compared with the second in which the pin was created. */
+/* A time limit that identifies no pin is compared with the second in which the pin was created. */
 static bool in_time(const struct pinsvc_selection *selection, const struct pin_row *row)
 {
 	const struct pinsvc_time *before = &selection->query->before,
@@ -36,7 +36,7 @@ static bool in_time(const struct pinsvc_selection *selection, const struct pin_r
 				: !after->given || row->timestamp >= after->s;
 }
 
-/* 1: the status matches; 0: it does not. */
+/* Returns 1 if the pin's status matches the query, and 0 if it does not. */
 static int match_status(struct pinsvc_selection *selection, const struct store_txn *txn,
 			const struct pin_row *row)
 {
@@ -148,7 +148,8 @@ static int read_candidate(const struct pinsvc_selection *selection, const struct
 			  ret);
 }
 
-/* Whether all other pins are pinned: every member has replied, and no pin lacks copies. */
+/* Returns whether all pins outside the lists of unfinished pins are pinned. That holds if every
+ * member has replied and no pin lacks copies. */
 static bool can_use_lists(const struct pinsvc_selection *selection)
 {
 	struct cluster_replicas found;
@@ -157,7 +158,7 @@ static bool can_use_lists(const struct pinsvc_selection *selection)
 	       !(cluster_replicas(selection->cluster, &found) && found.lacking > 0);
 }
 
-/* Counts the matching pins, which are all but some candidates. */
+/* Counts the matching pins when only candidates can fail to match. */
 static int count_all(struct pinsvc_selection *selection, const struct store_txn *txn)
 {
 	int r = 0;
@@ -184,7 +185,7 @@ static int select_begin(struct pinsvc_selection *selection, const struct store_t
 		   pinned = query->statuses & 1u << PINSVC_PINNED;
 	const bool is_given = query->n_cids > 0 || (query->name && query->match == PINSVC_EXACT &&
 						    info->names_after == 0);
-	/* Only the status filters the pins, and the store knows their number. */
+	/* If only the status filters the pins, the store's count of pins can be used. */
 	const bool is_plain = !query->name && !query->meta && !query->before.given &&
 			      !query->after.given && info->by_status[STATUS_SHARDED] == 0;
 	const bool is_known =

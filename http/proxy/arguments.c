@@ -121,7 +121,7 @@ static void arguments_resolve(struct http_request *rq)
 {
 	struct arguments *args = rq->arg;
 
-	/* Kubo resolves what is not a CID, such as a path. */
+	/* Kubo resolves arguments that are not CIDs, such as paths. */
 	while (args->at < args->n &&
 	       cid_text_parse(args->texts[args->at], strlen(args->texts[args->at]),
 			      &args->cids[args->at], NULL) == 0)

@@ -50,7 +50,7 @@ static void forward_free(struct forward *forward)
 	free(forward);
 }
 
-/* The request has ended, possibly before Kubo's response. */
+/* Called when the client's request has ended, possibly before Kubo has responded. */
 static void forward_detach(void *arg)
 {
 	struct forward *forward = arg;
@@ -75,7 +75,7 @@ size_t forward_take(struct http_request *rq, const void *data, size_t n)
 	forward_reply(forward);
 	if (!forward->call) /* Kubo has responded and reads no more */
 		return n;
-	if (n > room) { /* on_read resumes */
+	if (n > room) { /* on_read resumes the client */
 		http_pause(rq);
 		n = room;
 	}
@@ -146,7 +146,7 @@ static void forward_reply(struct forward *forward)
 		http_fail_with(rq, r, NULL);
 }
 
-/* Called when there are more bytes for the client, or the end. */
+/* Called when there are more bytes for the client, or when the response has ended. */
 static void forward_continue(struct forward *forward)
 {
 	forward_reply(forward);
@@ -183,7 +183,7 @@ static int on_body(void *arg, int code, const void *data, size_t n, struct err *
 
 	if (!forward->rq)
 		return -ECANCELED;
-	if (!silent && forward->down.len >= BUFFER_BYTES) { /* forward_next continues */
+	if (!silent && forward->down.len >= BUFFER_BYTES) { /* forward_next resumes Kubo */
 		forward->response_waits = true;
 		forward_continue(forward);
 		if (forward->response_waits)
@@ -222,7 +222,8 @@ static void forward_refuse(struct forward *forward, const char *why)
 
 static void forward_pin(struct forward *forward);
 
-/* In the header Warning of RFC 7234, or in the trailer, since the body is that of Kubo. */
+/* Sends the warning in the header Warning of RFC 7234, or in the trailer, because the body comes
+ * from Kubo. */
 static void warn(struct forward *forward, const struct cluster_request *change)
 {
 	struct buf text = BUF_INIT(0), line = BUF_INIT(0);

@@ -21,7 +21,7 @@ struct pins_ls {
 	unsigned modes;
 	const char *name; /* part of the name; NULL: any name */
 	bool names, lines, begun, ended, any;
-	struct arguments *given; /* none: all pins */
+	struct arguments *given; /* without arguments, all pins are listed */
 	size_t at;
 	struct buf *out; /* @out and @e are valid during one turn */
 	struct err *e;

@@ -193,7 +193,7 @@ static int form_pass(struct add_form *form, size_t n, struct buf *out)
 	return r;
 }
 
-/* The functions of the states return 1 if there is more to do, and 0 if they need more bytes. */
+/* The handler of each state returns 1 if there is more to do, and 0 if it needs more bytes. */
 static int form_content(struct add_form *form, struct buf *out, struct err *e)
 {
 	const uint8_t *at = form_find_delimiter(form);
@@ -231,7 +231,7 @@ static int form_number(struct add_form *form, bool is_folder)
 	if (form_continues(form, top, in_folder && top > 0))
 		return 0;
 	form->entry++;
-	if (is_folder && top == 0) /* "..", which contains everything behind it */
+	if (is_folder && top == 0) /* "..", which contains all following files */
 		form->wrapped = form->entry < form->wrapped ? form->entry : form->wrapped;
 	buf_reset(&form->folder);
 	return in_folder ? buf_append(&form->folder, path, top) : 0;
@@ -250,7 +250,7 @@ static int form_write_head(struct add_form *form, const char *head, struct buf *
 		return r;
 	if (form->car && is_folder)
 		return err_set(e, -EINVAL, "expected CAR file is not of type file");
-	if (form->car) /* Kubo accepts no folders then */
+	if (form->car) /* Kubo accepts no folders when it imports CAR files */
 		return buf_str(out, head);
 	r = form_number(form, is_folder);
 	if (r < 0)
@@ -309,7 +309,7 @@ static int form_reject_car(struct add_form *form, uint64_t header)
 	return 1;
 }
 
-/* Replaces the header in the first @n bytes. @complete: the file has no more. */
+/* Replaces the CAR header in the first @n bytes. @complete is true if the file ends there. */
 static int form_replace_root(struct add_form *form, size_t n, bool complete, struct buf *out,
 			     struct err *e)
 {
@@ -339,7 +339,7 @@ static int form_replace_root(struct add_form *form, size_t n, bool complete, str
 	return 1;
 }
 
-/* Leaves out what is around the CARv1 file in a CARv2 file. */
+/* Strips the CARv2 wrapper from the CARv1 file inside it. */
 static int form_unwrap_car(struct add_form *form, size_t n, bool complete)
 {
 	if (n < ADD_CAR_V2_BYTES)
@@ -364,7 +364,7 @@ static int form_car(struct add_form *form, struct buf *out, struct err *e)
 	form->skip -= skipped;
 	n -= skipped;
 	if (n == 0 && end)
-		return err_set(e, -EINVAL, "EOF"); /* the text of the reference */
+		return err_set(e, -EINVAL, "EOF"); /* the reference's error text */
 	if (n == 0)
 		return 0;
 	if (!form->is_v2 && add_car_is_v2(form->in.data, n))

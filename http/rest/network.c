@@ -105,7 +105,7 @@ static void add_self(const struct cluster *cluster, json_t *peer)
 	json_array_append_new(list, json_string(self));
 }
 
-/* Takes over @peer, an ID as JSON; NULL: there is none. */
+/* Takes ownership of @peer, which is the peer's ID object, or NULL if there is none. */
 static void reply_added(struct http_request *rq, json_t *peer)
 {
 	const char *error = json_string_value(json_object_get(peer, "error"));
@@ -217,8 +217,7 @@ void rest_post_gc(struct http_request *rq)
 	http_ask(rq, peer_rq, http_reply_answer);
 }
 
-/* ---- what files of the mount do: state/allow, and in peers/ balance, maintenance, remove, repin
- * ---- */
+/* ---- equivalents of state/allow and peers/{balance,maintenance,remove,repin} ---- */
 
 static void on_started(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {

@@ -35,11 +35,11 @@ static json_t *pins_as_requested(const struct buf *stored, const struct pin *ask
 	return j;
 }
 
-/* The same message as in the reference. */
+/* Replies with the same error message as the reference. */
 static void pins_refuse(struct http_request *rq, int r, struct err *e)
 {
 	rest_set_reason(e);
-	if (r == -ENOENT) /* the pin, or that of pin-update */
+	if (r == -ENOENT) /* the pin, or the source of pin-update, does not exist */
 		http_fail(rq, 404, REST_NOT_PINNED);
 	else if (r == -EROFS && cluster_options(rq->cluster)->config->follower_mode)
 		http_fail(rq, 500, HTTP_FOLLOWER);
@@ -93,7 +93,7 @@ static void pins_on_unpinned(struct http_request *rq, struct cluster_request *ch
 
 static void pins_ask(struct http_request *rq, struct cluster_request *change, const struct cid *cid)
 {
-	struct cid *given = &change->items[0].pin.cid; /* the parameter, as in a document */
+	struct cid *given = &change->items[0].pin.cid; /* from the parameter "cid", if any */
 
 	if (cid_defined(given) && !cid_equal(given, cid)) {
 		cluster_request_free(change);
@@ -121,7 +121,8 @@ static void pins_on_resolved(struct http_request *rq, struct cluster_request *qu
 	pins_ask(rq, change, &query->resolve.cid);
 }
 
-/* 1: *ret is the CID; 0: Kubo has to resolve the path; -EINVAL: an error was replied. */
+/* Returns 1 if *ret is the CID, 0 if Kubo has to resolve the path, or -EINVAL after replying with
+ * an error. */
 static int pins_parse_target(struct http_request *rq, struct cid *ret)
 {
 	const char *path = rq->vars[1];

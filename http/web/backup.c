@@ -1,7 +1,5 @@
-/*
- * Backups on the web page: the files in backups/, and new ones; downloads; and checking or
- * restoring such a file or an uploaded one, as if it were written to state/check or state/import.
- */
+/* Backups on the web page: lists, creates and downloads the files in backups/. Also checks or
+ * restores such a file or an uploaded one, as if it were written to state/check or state/import. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -26,7 +24,7 @@
 
 #define PIECE_BYTES 65536
 
-/* Returns the descriptor of a file in backups/, or -1 after the reply with an error. */
+/* Returns the descriptor of a file in backups/, or -1 after replying with an error. */
 static int web_open_backup(struct http_request *rq, const char *name)
 {
 	struct backups *all = cluster_backups(rq->cluster);
@@ -71,7 +69,7 @@ static void web_on_backup(struct http_request *rq, struct cluster_request *peer_
 	struct backups *all = cluster_backups(rq->cluster);
 	struct backup backup;
 
-	if (status == 0 || status == -EEXIST) /* made a moment ago */
+	if (status == 0 || status == -EEXIST) /* -EEXIST: the backup was made a moment ago */
 		status = backups_find(all, peer_rq->backup.name, &backup);
 	if (status < 0)
 		http_fail_with(rq, status, &peer_rq->error);
@@ -79,7 +77,7 @@ static void web_on_backup(struct http_request *rq, struct cluster_request *peer_
 		http_reply_value(rq, web_backup_json(all, &backup));
 }
 
-/* Backups with a name of their own are kept. */
+/* Creates a backup with a custom name, so that it is not deleted automatically. */
 void web_post_backup(struct http_request *rq)
 {
 	char time[RFC3339_LEN + 1] = "", name[BACKUP_NAME_MAX];
@@ -89,16 +87,17 @@ void web_post_backup(struct http_request *rq)
 	http_ask(rq, cluster_request_backup(name), web_on_backup);
 }
 
-/* ---- work for which the HTTP thread does not wait ---- */
+/* ---- work in the thread pool ---- */
 
-/* Writes a dump for a client, or ends one that it sends or that is in backups/. */
+/* A job for the thread pool. It writes a dump for download, or finishes reading a dump that was
+ * uploaded or is in backups/. */
 struct web_dump {
 	uv_work_t work;
 	struct http_request *rq;
 	struct store *store;
-	atomic_bool left; /* the request has ended: so does the work, for which a stop waits */
+	atomic_bool left; /* the request has ended; cancels the work, which delays a shutdown */
 	bool working;
-	void (*done)(struct web_dump *dump); /* unless the request has ended */
+	void (*done)(struct web_dump *dump); /* not called if the request has ended */
 	int fd;                              /* the dump's file; -1: the client sends it */
 	struct import *import;               /* NULL: the client gets the dump */
 	int status;
@@ -122,7 +121,7 @@ static void web_dump_detach(void *arg)
 		web_dump_free(dump);
 }
 
-/* Takes over @fd. NULL: out of memory, and an error was replied. */
+/* Takes ownership of @fd. If out of memory, replies with an error and returns NULL. */
 static struct web_dump *web_dump_new(struct http_request *rq, int fd)
 {
 	struct web_dump *dump = http_arg_new(rq, sizeof(*dump), web_dump_detach);
@@ -158,7 +157,7 @@ static void web_dump_work(struct web_dump *dump, uv_work_cb work,
 
 /* ---- download ---- */
 
-/* @name: NULL for a new dump. Takes over @fd. */
+/* Takes ownership of @fd. @name is NULL for a new dump. */
 static void web_dump_reply(struct http_request *rq, int fd, const char *name)
 {
 	char now[64], header[128];
@@ -178,8 +177,8 @@ static void web_dump_reply(struct http_request *rq, int fd, const char *name)
 	http_header(rq, "Content-Disposition", header);
 }
 
-/* First written to a file, so that a slow client does not keep a store transaction open. */
-static void web_dump_write(uv_work_t *work) /* pool */
+/* Writes the dump to a file, so that a slow client does not keep a store transaction open. */
+static void web_dump_write(uv_work_t *work) /* runs in the thread pool */
 {
 	struct web_dump *dump = container_of(work, struct web_dump, work);
 	struct store_txn *txn;
@@ -233,8 +232,9 @@ void web_get_backup(struct http_request *rq)
 
 /* ---- check and restore ---- */
 
-/* The HTTP thread receives the dump. The thread pool ends it, which waits for the disk, or reads
- * all of it from a file in backups/; and then the peer imports or compares it. */
+/* The HTTP thread receives an uploaded dump. The thread pool does the disk I/O: it finishes the
+ * upload, or reads the whole dump from a file in backups/. Then the peer imports or compares the
+ * dump. */
 void web_begin_dump(struct http_request *rq)
 {
 	const char *name = http_query_get(&rq->query, "backup");
@@ -263,7 +263,7 @@ size_t web_take_dump(struct http_request *rq, const void *data, size_t n)
 	return n;
 }
 
-static void web_dump_end(uv_work_t *work) /* pool */
+static void web_dump_end(uv_work_t *work) /* runs in the thread pool */
 {
 	struct web_dump *dump = container_of(work, struct web_dump, work);
 	char text[PIECE_BYTES];

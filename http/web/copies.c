@@ -1,4 +1,4 @@
-/* How many copies the names of the view "Files" have. The peers are asked as for status/copies. */
+/* Counts the copies of the names in the view "Files". The peers are asked as for status/copies. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -10,10 +10,11 @@
 #include "store/pinset.h"
 #include "util/clock.h"
 
-#define PATIENCE_MS 2000 /* A listing waits for so long until the peers have replied. */
+#define PATIENCE_MS 2000 /* how long a listing waits for the replies of the peers */
 #define CHECK_NS (100 * NS_PER_MS)
 
-/* The peer can answer after the job has ended, so the later one of the two frees this. */
+/* A query that the job and the peer's loop share. The answer can arrive after the job has ended, so
+ * the side that finishes last frees the struct. */
 struct question {
 	uv_mutex_t lock;
 	uv_cond_t answered;

@@ -19,13 +19,13 @@
 #include "util/tar.h"
 #include "util/utf8.h"
 
-#define START_BYTES 1024 /* These determine the type. */
+#define START_BYTES 1024 /* the first bytes of a file, which determine its media type */
 #define READ_BYTES ((size_t)256 << 10)
 
 /* ---- types ---- */
 
-/* Browsers recognise images and PDF by themselves, but not the encoding of a text; and for films
- * and sounds they ask for parts, which do not show the type. */
+/* Detects the media type where browsers cannot. They recognise images and PDF, but not the encoding
+ * of a text. For video and audio they request ranges, which do not reveal the type. */
 static const char *media_type(const char *data, size_t n)
 {
 	static const struct {
@@ -84,8 +84,8 @@ static int send_range(struct job *job, struct content_open *open, uint64_t offse
 	return 0;
 }
 
-/* Reads the header Range: "bytes=FIRST-LAST", "bytes=FIRST-" or "bytes=-LENGTH". Others are
- * ignored, as in RFC 9110. Players need parts to seek, and those of iPhones to play at all. */
+/* Reads the header Range: "bytes=FIRST-LAST", "bytes=FIRST-" or "bytes=-LENGTH". Other forms are
+ * ignored, as in RFC 9110. Media players need ranges to seek, and on iPhones to play at all. */
 static int choose_part(struct job *job, uint64_t size, uint64_t *ret_first)
 {
 	const char *range = job->range;
@@ -228,7 +228,7 @@ out:
 	return r < 0 ? r : job_send(job, bytes);
 }
 
-/* ---- both ---- */
+/* ---- files and archives ---- */
 
 static int add_headers(struct job *job, const char *name, bool is_folder)
 {

@@ -88,9 +88,9 @@ void files_set_version(json_t *object, const struct files_version *version)
 
 /* ---- the names directly in files/ ---- */
 
-/* The stored ones of a reply, whose copies are counted together. */
+/* The stored top-level entries of a reply. Their copies are counted together. */
 struct tops {
-	struct buf pins; /* It has a struct cid for each of the @objects. */
+	struct buf pins; /* a struct cid for each of the @objects */
 	json_t *objects;
 };
 
@@ -120,7 +120,7 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 
 /* ---- POST /web/files/entries ---- */
 
-/* One entry without content does not keep the others from being shown. */
+/* An entry whose content is missing must not make the whole listing fail. */
 static bool is_missing_content(int error)
 {
 	return error == -ETIMEDOUT || error == -ENODATA || error == -EIO || error == -EBADMSG;

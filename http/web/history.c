@@ -1,4 +1,4 @@
-/* What can be brought back: the states that a path has had, and the names that were removed. */
+/* Lists what can be restored: the earlier states of a path, and the names that were removed. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,20 +13,20 @@
 #include "types/version_info.h"
 #include "util/clock.h"
 
-#define VERSIONS_MAX 1000 /* So many earlier versions are searched for the states of a path. */
+#define VERSIONS_MAX 1000 /* limit of earlier versions that are searched for a path */
 #define REMOVED_NAMES_MAX 1000
-/* After this time, versions whose content is missing are not waited for any more. */
+/* After this time, the search stops waiting for versions whose content is missing. */
 #define SEARCH_MS 20000
 
 /* ---- GET /web/files/history ---- */
 
-/* The versions are visited from the newest to the oldest. Neighbours in which the path has the same
- * CID are one state. */
+/* The versions are visited from the newest to the oldest. Consecutive versions in which the path
+ * has the same CID form one state. */
 struct history {
 	json_t *states;
-	json_t *last;    /* This is the state in the last version. NULL: that lacks the path. */
-	struct cid cid;  /* This is the CID of @last, if it has one. */
-	int64_t expires; /* No version with @last stays longer. */
+	json_t *last;    /* state in the version visited last; NULL if the path is absent there */
+	struct cid cid;  /* CID of @last, if it has one */
+	int64_t expires; /* latest expiry time of the versions that contain @last */
 	bool last_is_present;
 };
 
@@ -66,7 +66,7 @@ static int add_present(struct job *job, struct history *history, const char *pat
 	return 0;
 }
 
-/* @path: in that version. @is_top: it is the whole version. */
+/* @path is the path in the earlier version. @is_top is true if it names the whole version. */
 static int add_earlier(struct job *job, struct history *history, const char *path, bool is_top,
 		       const struct files_version *version)
 {
@@ -116,7 +116,7 @@ static int add_versions(struct job *job, struct history *history, const char *to
 			break;
 		}
 		if (files_read_version(job, &versions[i].pin, &version) < 0)
-			continue; /* It has just expired. */
+			continue; /* The version has just expired. */
 		buf_reset(&path);
 		r = buf_printf(&path, "%s%s%c", versions[i].path, rest, 0);
 		if (r == 0)

@@ -28,9 +28,9 @@
 #include "util/rfc3339.h"
 
 #define PIECE_BYTES (256u << 10)
-#define MERGE_S 10 /* many pins that arrive with such pauses are one change */
+#define MERGE_S 10 /* bulk merges at most this far apart count as one change */
 #define CHANGES_MAX 1000
-#define NAMES_MAX 3 /* that are listed of a change of many pins */
+#define NAMES_MAX 3 /* how many pin names are listed for one change */
 
 struct latest {
 	struct http_request *rq;
@@ -39,7 +39,7 @@ struct latest {
 	json_t *changes;
 	struct cluster_request *undo; /* undoes the change; NULL: the changes are listed */
 	uint64_t audit;               /* the start of the audit */
-	uint64_t start, end;          /* what is left to read of it */
+	uint64_t start, end;          /* the range of the audit that is still unread */
 	uint64_t from;                /* where reading began */
 	size_t piece;                 /* bytes to read; more than usual for a long line */
 	struct buf text;
@@ -50,12 +50,12 @@ struct latest {
 	/* The change whose lines are being read: those of one request, the last one first. */
 	json_t *change;     /* NULL: none */
 	struct buf who;     /* the members of its lines from "op" on, before the pin */
-	uint64_t first, at; /* position of its first line, and behind its last one */
+	uint64_t first, at; /* start of its first line, and end of its last line */
 	int64_t time_s;     /* time of the line that was read last */
 	struct cid_set seen;
 	json_int_t added, changed, removed;
 	json_int_t expired; /* how many of the removed pins had expired */
-	size_t left_as_is;  /* pins that are as it left them, so that they can be undone */
+	size_t left_as_is;  /* pins that have not changed since, and so can be reverted */
 	bool whole;         /* undone as a whole or not at all */
 };
 
@@ -83,7 +83,7 @@ static int end_change(struct latest *latest)
 		json_object_set_new(j, "op", json_string("expire"));
 	latest->change = NULL;
 	if (json_array_size(json_object_get(j, "names")) == 0 && latest->seen.n > 0) {
-		json_decref(j); /* only parts of sharded content, or of allocations */
+		json_decref(j); /* only parts of sharded content or allocations have changed */
 		return 0;
 	}
 	json_object_set_new(j, "id",
@@ -98,7 +98,7 @@ static int end_change(struct latest *latest)
 	return json_array_append_new(latest->changes, j) < 0 ? -ENOMEM : 0;
 }
 
-/* Reads who made the change, and what is known of a change without single pins. */
+/* Starts a change from the fields of @line that describe no single pin, such as the author. */
 static int begin_change(struct latest *latest, const char *line, size_t n, const char *op,
 			uint64_t end)
 {
@@ -133,7 +133,7 @@ static int begin_change(struct latest *latest, const char *line, size_t n, const
 	return buf_append(&latest->who, op, n - (size_t)(op - line));
 }
 
-/* Reads a pin or null at the start of @scan, and what follows it. 1: a pin; 0: null; -errno. */
+/* Reads a pin or null at the position of @scan. Returns 1 for a pin, 0 for null, or -errno. */
 static int read_pin(struct scan *scan, struct pin *ret, struct pin_json_keys *ret_keys,
 		    enum pin_mode *ret_mode)
 {
@@ -149,7 +149,7 @@ static int read_pin(struct scan *scan, struct pin *ret, struct pin_json_keys *re
 		   : 1;
 }
 
-/* Whether the pin is still as the change left it: -errno, 0 or 1. */
+/* Returns 1 if the pin is still as the change left it, 0 if it is not, or -errno. */
 static int is_present(struct latest *latest, const struct cid *cid, const struct pin *after)
 {
 	struct pin_row row;
@@ -161,7 +161,7 @@ static int is_present(struct latest *latest, const struct cid *cid, const struct
 	return r < 0 ? r : change_state(&latest->stored) == change_state(after);
 }
 
-/* One of the pins is NULL if the CID was not pinned. */
+/* Adds an item that reverts one pin. @before or @after is NULL if the CID was not pinned then. */
 static int add_undo(struct latest *latest, const struct cid *cid, struct pin *before,
 		    const struct pin *after)
 {
@@ -187,7 +187,8 @@ static int add_undo(struct latest *latest, const struct cid *cid, struct pin *be
 	return pin_copy(&item->pin, before);
 }
 
-/* Members move copies all the time: this is no change for a user. */
+/* Returns whether a merge changed only the allocations. Members move copies all the time, so such
+ * changes are not shown. */
 static bool is_move(const struct latest *latest, const struct pin *before, const struct pin *after)
 {
 	struct pin moved = *before;
@@ -213,7 +214,8 @@ static void add_name(struct latest *latest, const struct cid *cid, const struct 
 	json_object_set_new(latest->change, "cid", json_string(cid_text(cid).s));
 }
 
-/* @text: ,"cid":"...","before":PIN,"after":PIN, in which one can be null. */
+/* Adds a pin to the current change. @text contains "before":PIN,"after":PIN, where one PIN can be
+ * null. */
 static int add_pin(struct latest *latest, const char *text, size_t n, const struct cid *cid)
 {
 	static const char before[] = "\"before\":", after[] = ",\"after\":";
@@ -252,7 +254,7 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 
 /* ---- the audit ---- */
 
-/* Whether a line belongs to the change that is being read. Each pin is there once. */
+/* Returns whether a line belongs to the current change. A change contains each pin only once. */
 static bool continues(struct latest *latest, const char *op, size_t n, int64_t time_s,
 		      const struct cid *cid)
 {
@@ -262,7 +264,7 @@ static bool continues(struct latest *latest, const char *op, size_t n, int64_t t
 				: *op == 'm' && latest->time_s - time_s <= MERGE_S;
 }
 
-/* 1: the reply is complete. */
+/* Processes one line of the audit. Returns 1 if the reply is complete, otherwise 0 or -errno. */
 static int examine(struct latest *latest, const char *line, size_t n, uint64_t end)
 {
 	static const char time[] = "{\"time\":\"", op_key[] = "\"op\":\"",
@@ -300,8 +302,8 @@ static int examine(struct latest *latest, const char *line, size_t n, uint64_t e
 	return r < 0 ? r : add_pin(latest, pin, n - (size_t)(pin - line), &cid);
 }
 
-/* Examines the last lines that are left. 1: there are more; 0: the reply is complete, or the rest
- * was deleted meanwhile. */
+/* Examines the last unread lines. Returns 1 if more lines remain, 0 if the reply is complete or the
+ * rest of the audit was deleted meanwhile, or -errno. */
 static int read_piece(struct latest *latest)
 {
 	uint64_t from = latest->end - latest->start > latest->piece ? latest->end - latest->piece
@@ -399,7 +401,7 @@ static void run(struct http_request *rq)
 		return;
 	}
 	if (latest->change && latest->end > latest->start) {
-		json_decref(latest->change); /* incomplete: the next page begins with it */
+		json_decref(latest->change); /* the next page begins with this incomplete change */
 		latest->change = NULL;
 		latest->end = latest->at;
 	}

@@ -1,7 +1,6 @@
-/*
- * The members of the cluster for the web page, with those that are down. Without a peerset (crdt),
- * these are the peers that were up lately, as the log of events says, or that have allocations.
- */
+/* The members of the cluster for the web page, including members that are down. In crdt mode, which
+ * has no peerset, a peer is listed if it has allocations or the event log shows that it was up
+ * recently. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,11 +22,11 @@
 
 #define LATELY_S (7 * 24 * 3600)
 #define STEP_BYTES (128u << 10) /* bytes of the log that one turn reads */
-#define ANSWER_MS 1000          /* for the space in the members' Kubos */
+#define ANSWER_MS 1000          /* timeout of the query for the space in the members' Kubos */
 
 struct web_peers {
 	uint64_t start, next; /* positions in the log */
-	json_t *known;        /* ID to entry of each peer that is not in the list yet */
+	json_t *known;        /* maps IDs to the entries of peers that are not listed yet */
 	json_t *removed; /* its keys are the IDs of the peers that were removed, and not up since */
 	json_t *list;    /* the reply */
 	char text[STEP_BYTES];
@@ -65,8 +64,8 @@ static void web_note_state(void *arg, const struct member *member)
 	json_object_set_new(arg, "other_program", json_boolean(member_runs_another(member)));
 }
 
-/* Why the member does not work: its own error, or that of its Kubo, which may have answered since.
- */
+/* Returns the member's own error, or else the error of its Kubo, unless that Kubo has answered
+ * since. */
 static json_t *web_error_of(const json_t *member, bool kubo_answers)
 {
 	json_t *error = json_object_get(member, "error");
@@ -170,7 +169,7 @@ static void web_on_spaces(struct http_request *rq, struct cluster_request *peer_
 	http_reply_value(rq, json_incref(peers->list));
 }
 
-/* Takes the JSON object at the begin of @text. */
+/* Applies the event in the JSON object at the start of @text. */
 static void web_take_event(struct web_peers *peers, const char *text, size_t n)
 {
 	json_t *j = json_loadb(text, n, JSON_DISABLE_EOF_CHECK, NULL), *peer;

@@ -24,8 +24,10 @@
 #include "util/json_write.h"
 #include "util/rfc3339.h"
 
-#define ASK_EVERY_MS 5000 /* at least; and three times as long as the answer took */
-#define PATIENCE_MS 2000  /* how long listings wait for the answer */
+/* The pause between queries to the members is this time plus three times the duration of the last
+ * query. */
+#define ASK_EVERY_MS 5000
+#define PATIENCE_MS 2000 /* how long listings wait for the answer */
 #define ROWS_MAX 10000
 #define CIDS_MAX 100000
 
@@ -35,8 +37,8 @@ enum order {
 	BY_STATUS,
 };
 
-/* The most urgent first. The status of a pin is the first one that a peer with the pin has; the
- * last one if no such peer is up. */
+/* The statuses, the most urgent first. A pin gets the most urgent status that any of its peers
+ * reports, or the last status in this list if none of its peers is up. */
 static const enum status urgency[] = { STATUS_PIN_ERROR, STATUS_PIN_QUEUED, STATUS_PINNING,
 				       STATUS_PINNED,    STATUS_SHARDED,    STATUS_CLUSTER_ERROR };
 
@@ -44,10 +46,10 @@ struct found {
 	uint64_t serial;
 	int64_t time;
 	int urgency; /* index of its status */
-	char *name;  /* folded; NULL: not needed */
+	char *name;  /* case-folded; NULL if not needed */
 };
 
-/* What the listings share. */
+/* The state that all listings share. */
 struct view {
 	struct cluster_replies *unfinished; /* the other members' unfinished pins */
 	int64_t asked_ms, next_ms;
@@ -59,7 +61,7 @@ struct view {
 struct listing {
 	struct http_request *rq;
 	struct view *view;
-	struct list link;            /* in the view's list of waiting ones */
+	struct list link;            /* entry in view.waiting */
 	const struct store_txn *txn; /* read transaction of this turn */
 
 	/* The query. */
@@ -71,13 +73,14 @@ struct listing {
 	size_t limit;
 
 	/* The scan. */
-	bool known; /* the other members had answered: before that, their pins seem lost */
+	bool known; /* the other members have answered; until then, their pins seem lost */
 	bool scanned;
 	uint64_t serial; /* serial of the last pin that was examined */
 	uint64_t matches;
-	uint64_t hidden; /* These earlier versions would match, too. */
-	uint64_t by_urgency[ARRAY_LEN(urgency)], with_too_few; /* with BY_STATUS */
-	struct found *rows; /* the first ones of the wanted order; twice the limit at most */
+	uint64_t hidden; /* number of hidden earlier versions that would match */
+	/* Counters for BY_STATUS. */
+	uint64_t by_urgency[ARRAY_LEN(urgency)], with_too_few;
+	struct found *rows; /* the first rows in the requested order; at most twice the limit */
 	size_t n, n_sorted, n_written;
 	struct pin pin;
 	struct buf out;
@@ -440,7 +443,7 @@ static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 	struct view *view = arg;
 	int64_t now = clock_mono_ms();
 
-	if (status == 0) { /* otherwise, the former replies count */
+	if (status == 0) { /* after a failure, the previous replies stay in use */
 		cluster_replies_free(view->unfinished);
 		view->unfinished = cluster_query_take(peer_rq);
 	}
@@ -449,7 +452,7 @@ static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 	run_waiting(&view->patience);
 }
 
-/* The answer outlives the listing, since later ones use it. */
+/* The answer outlives the listing, because later listings reuse it. */
 static int ask_unfinished(struct http_request *rq, struct view *view)
 {
 	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its

@@ -1,4 +1,4 @@
-/* What people search for on the web page, and how much of it is shown. */
+/* The search terms of the web page, and the limit of results. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,8 +31,8 @@ int web_search_read(const struct http_request *rq, struct web_search *ret)
 	return r < 0 ? r : buf_terminate(&ret->text);
 }
 
-/* A whole CID, or as the page shortens it: 7 letters, "...", 6 letters. Parts of it would find pins
- * for reasons that nobody sees. */
+/* Returns whether @word is the whole CID, or the CID as the page shortens it: 7 letters, "...", 6
+ * letters. Matching any substring would find pins for no visible reason. */
 static bool is_cid(const char *word, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];
