@@ -54,14 +54,14 @@ struct consensus_change {
 /* A request to change some pins atomically. The caller sets @decide and @done. */
 struct consensus_op {
 	/*
-	 * Reads the current state from @t, and fills op->changes. Runs on the writer thread, and
+	 * Reads the current state from @txn, and fills op->changes. Runs on the writer thread, and
 	 * must not write to the store. Returns 1 to apply the changes, 0 if there is nothing to do,
 	 * or -errno to refuse the operation.
 	 *
 	 * The engine calls it again if other changes were committed before the operation took
 	 * effect. Each call must start from scratch, and only the last one counts.
 	 */
-	int (*decide)(struct store_txn *t, struct consensus_op *op);
+	int (*decide)(struct store_txn *txn, struct consensus_op *op);
 	/* Reports the result, exactly once. @status is 0 if the operation is durable, or -errno
 	 * with a message in op->error. After -ETIMEDOUT, the operation may still be committed. */
 	void (*done)(struct consensus_op *op, int status);
@@ -93,10 +93,10 @@ struct consensus_events {
 	 * them. @lines has one line of pin_json_change per pin, or is NULL if too many pins changed
 	 * to list them. The callback may be NULL. */
 	void (*others_changed)(void *arg, struct buf *lines);
-	/* Warns, on the writer thread, that @t is about to apply a mass removal of about @n pins
+	/* Warns, on the writer thread, that @txn is about to apply a mass removal of about @n pins
 	 * that other members requested. Returns 0, or -errno to postpone the removal. The callback
 	 * may be NULL. */
-	int (*removing)(void *arg, const struct store_txn *t, uint64_t n);
+	int (*removing)(void *arg, const struct store_txn *txn, uint64_t n);
 	/* Adds a JSON object to the event log. @event is the name of the event, and @more is JSON
 	 * text with further members of the object. */
 	void (*happened)(void *arg, const char *event, const char *more);
@@ -118,7 +118,7 @@ struct consensus_peer {
 	/* The member to remove, or a connected peer whose cluster this peer is to join. */
 	struct peerid peer;
 	/* Reports the result, exactly once. @status is 0, or -errno with a message in @error. */
-	void (*done)(struct consensus_peer *p, int status);
+	void (*done)(struct consensus_peer *request, int status);
 	struct err error;
 
 	/* The remaining fields are private to the engine. */
@@ -204,12 +204,12 @@ struct consensus_load {
 	 * adds any, it must seal the loader again. During a commit, the engine accepts no other
 	 * change at that point. Returns 0, or -errno to cancel the import. */
 	int (*complete)(void *arg, struct err *e);
-	/* Approves the counted differences @c before a commit changes anything. Returns 0, or
+	/* Approves the counted differences @counts before a commit changes anything. Returns 0, or
 	 * -errno to cancel the import. */
-	int (*allow)(void *arg, const struct bulk_counts *c, struct err *e);
+	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
 	/* Receives each difference that consensus_loader_ops.compare finds. This includes pins that
 	 * are missing from the import, although CONSENSUS_MERGE would keep them. */
-	int (*differs)(void *arg, const struct bulk_change *ch);
+	int (*differs)(void *arg, const struct bulk_change *change);
 	void *arg;
 	/* Setting this flag cancels the import, unless the pinset has already begun to change. */
 	const atomic_bool *abort;
@@ -230,22 +230,22 @@ struct consensus_loader_ops {
 	/* Adds the next pin of the dump. Any thread that may block can call it. Returns 0 or
 	 * -errno. Pins can be processed asynchronously, so an error may belong to an earlier
 	 * pin. */
-	int (*add)(struct consensus_loader *l, const struct bulk_pin *p);
+	int (*add)(struct consensus_loader *loader, const struct bulk_pin *pin);
 	/* Finishes processing the added pins, which compare and commit require. Any thread that may
 	 * block can call it. Returns 0 or -errno. */
-	int (*seal)(struct consensus_loader *l);
-	/* Performs a dry run: counts in ld->counts what a commit would change, based on a snapshot
-	 * of the store. Does not call ld->allow. Any thread that may block can call it. Returns 0
-	 * or -errno. */
-	int (*compare)(struct consensus_loader *l, struct consensus_load *ld, struct err *e);
+	int (*seal)(struct consensus_loader *loader);
+	/* Performs a dry run: counts in load->counts what a commit would change, based on a
+	 * snapshot of the store. Does not call load->allow. Any thread that may block can call it.
+	 * Returns 0 or -errno. */
+	int (*compare)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
 	/* Imports the collected pinset, all or nothing. Call it only inside consensus_ops.run.
 	 * Returns 0 or -errno. After -EINPROGRESS, the import is durable but not fully applied, and
 	 * the caller must call consensus_ops.resume. After -ETIMEDOUT, it may still be
 	 * committed. */
-	int (*commit)(struct consensus_loader *l, struct consensus_load *ld, struct err *e);
+	int (*commit)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
 	/* Frees the loader, and discards a pinset that was not committed. Any thread may call it,
 	 * at any stage of the import. */
-	void (*free)(struct consensus_loader *l);
+	void (*free)(struct consensus_loader *loader);
 };
 
 /* Collects a pinset in temporary files for an import. consensus_ops.load creates it. */
@@ -256,14 +256,14 @@ struct consensus_loader {
 /* The source of a large batch of changes, which consensus_ops.apply_many applies all or nothing.
  * apply_many calls the callbacks before it returns. */
 struct consensus_many {
-	/* Fills @ch with the next change, based on the current state in @t. ch->value is empty on
-	 * entry. Each CID may occur only once, and changes in key order are the fastest. Returns 1
-	 * for a change, 0 if there are no more, or -errno. */
-	int (*next)(void *arg, const struct store_txn *t, struct consensus_change *ch,
+	/* Fills @change with the next change, based on the current state in @txn. change->value is
+	 * empty on entry. Each CID may occur only once, and changes in key order are the fastest.
+	 * Returns 1 for a change, 0 if there are no more, or -errno. */
+	int (*next)(void *arg, const struct store_txn *txn, struct consensus_change *change,
 		    struct err *e);
 	/* Approves the batch after its last change was produced, and before anything is applied.
 	 * Returns 0, or -errno to cancel the batch. */
-	int (*allow)(void *arg, const struct store_txn *t, struct err *e);
+	int (*allow)(void *arg, const struct store_txn *txn, struct err *e);
 	void *arg;
 };
 
@@ -271,67 +271,70 @@ struct consensus_many {
 struct consensus_ops {
 	const char *name; /* "crdt" or "raft" */
 	/* Queues the operation @op. Never calls op->done before it returns. */
-	void (*submit)(struct consensus *c, struct consensus_op *op);
+	void (*submit)(struct consensus *consensus, struct consensus_op *op);
 	/* Creates a loader for an import, which the caller must free. Any thread may call it.
 	 * Returns 0 or -errno. */
-	int (*load)(struct consensus *c, struct consensus_loader **ret);
-	/* Calls b->fn on another thread with a NULL transaction, and then b->done on the loop
-	 * thread. b->fn may take long and wait for other peers. Only one run executes at a time. */
-	void (*run)(struct consensus *c, struct store_batch *b);
-	/* Applies the large batch @m. Call it only inside a run. Readers may see a part of the
+	int (*load)(struct consensus *consensus, struct consensus_loader **ret);
+	/* Calls batch->fn on another thread with a NULL transaction, and then batch->done on the
+	 * loop thread. batch->fn may take long and wait for other peers. Only one run executes at a
+	 * time. */
+	void (*run)(struct consensus *consensus, struct store_batch *batch);
+	/* Applies the large batch @many. Call it only inside a run. Readers may see a part of the
 	 * changes before the rest; after a crash, the next start applies the rest. Returns 0 or
 	 * -errno. After -EINPROGRESS, the batch is durable but not fully applied, and the caller
 	 * must call @resume. After -ETIMEDOUT, it may still be committed. */
-	int (*apply_many)(struct consensus *c, const struct consensus_many *m, struct err *e);
+	int (*apply_many)(struct consensus *consensus, const struct consensus_many *many,
+			  struct err *e);
 	/* Deletes the pinset and its history on this peer. Call it only inside a run. Returns 0 or
 	 * -errno. */
-	int (*clean)(struct consensus *c, struct err *e);
+	int (*clean)(struct consensus *consensus, struct err *e);
 	/* Retries an import or a large batch that returned -EINPROGRESS until it is fully applied,
 	 * and then reports all_changed. Meanwhile, operations fail with -EBUSY, because the
 	 * unapplied part could undo them. */
-	void (*resume)(struct consensus *c);
+	void (*resume)(struct consensus *consensus);
 	/* Announces this peer's heads to the other peers. Call it after an import, @apply_many or
 	 * @clean. NULL in raft mode, where the log informs the other peers. */
-	void (*announce)(struct consensus *c);
+	void (*announce)(struct consensus *consensus);
 	/* Tells the engine that the peer is about to stop, so that operations which wait for other
 	 * peers end soon. */
-	void (*stopping)(struct consensus *c);
+	void (*stopping)(struct consensus *consensus);
 	/* Returns 0 if operations can proceed. Otherwise sets @e and returns -errno, such as
 	 * -EHOSTUNREACH if there is no leader. Any thread may call it. NULL in crdt mode, where no
 	 * peer depends on another. */
-	int (*blocked)(struct consensus *c, struct err *e);
+	int (*blocked)(struct consensus *consensus, struct err *e);
 	/* Adds fields to the JSON object @into: the state of the member @peer, or if @peer is NULL,
 	 * the state of the engine for state/info.json. Returns 0 or -errno. Any thread may call it.
 	 * NULL in crdt mode. */
-	int (*describe)(struct consensus *c, const struct peerid *peer, json_t *into);
+	int (*describe)(struct consensus *consensus, const struct peerid *peer, json_t *into);
 	/* Returns true if the setting trusted_peers allows changes and calls from @peer. Any thread
 	 * may call it. NULL in raft mode, which trusts every peer that has the cluster's secret, as
 	 * ipfs-cluster-service does. */
-	bool (*trusts)(struct consensus *c, const struct peerid *peer);
+	bool (*trusts)(struct consensus *consensus, const struct peerid *peer);
 
 	/* Returns true if this peer has caught up with the cluster. In crdt mode, it must have
 	 * merged all announced changes that other peers can provide. In raft mode, it must have all
 	 * changes that were committed when it joined or started. Any thread may call it. */
-	bool (*caught_up)(struct consensus *c);
+	bool (*caught_up)(struct consensus *consensus);
 
 	/* The methods from @topic to @each_value are NULL in raft mode. Any thread may call
 	 * them. */
 
 	/* Returns the gossip topic of the cluster, or NULL if the engine is not attached to the
 	 * network yet. */
-	const char *(*topic)(struct consensus *c);
+	const char *(*topic)(struct consensus *consensus);
 	/* Copies the progress of fetching other peers' blocks to *ret. */
-	void (*sync)(struct consensus *c, struct consensus_sync *ret);
+	void (*sync)(struct consensus *consensus, struct consensus_sync *ret);
 	/* Copies the heads that @peer announced last to *ret. Returns false if no announcement of
 	 * @peer is known. */
-	bool (*heads_of)(struct consensus *c, const struct peerid *peer,
+	bool (*heads_of)(struct consensus *consensus, const struct peerid *peer,
 			 struct consensus_heads *ret);
 	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
-	int (*has_heads)(struct consensus *c, const struct consensus_heads *heads);
+	int (*has_heads)(struct consensus *consensus, const struct consensus_heads *heads);
 	/* Calls @each for every value of the pin @row that no unpin has removed, including values
 	 * that a higher priority overrides. Does nothing if all values are in blocks with numbers
 	 * below @from_block. Returns 0 or -errno, and stops when @each fails. */
-	int (*each_value)(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+	int (*each_value)(const struct store_txn *txn, const struct pin_row *row,
+			  uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);
 
 	/* The methods from @problems to @remove are NULL in crdt mode, which has no peerset. */
@@ -339,19 +342,19 @@ struct consensus_ops {
 	/* Appends a line of text to @out for each problem of the peerset, such as an unreachable
 	 * voter. The members in @away are expected to be offline. Returns 0 or -errno. Any thread
 	 * may call it. */
-	int (*problems)(struct consensus *c, const struct peerid *away, size_t n_away,
+	int (*problems)(struct consensus *consensus, const struct peerid *away, size_t n_away,
 			struct buf *out);
 	/* Copies the IDs of at most @max known members, including this peer, to @ret. Returns their
 	 * number, which is 0 if this peer belongs to no cluster. Any thread may call it. */
-	size_t (*members)(struct consensus *c, struct peerid *ret, size_t max);
-	/* Starts to join the cluster of p->peer, and reports the result to p->done. After a
-	 * failure, p->error says whether the change may still be committed. */
-	void (*join)(struct consensus *c, struct consensus_peer *p);
-	/* Starts to remove the member p->peer, and reports the result to p->done. After a failure,
-	 * p->error says whether the change may still be committed. */
-	void (*remove)(struct consensus *c, struct consensus_peer *p);
+	size_t (*members)(struct consensus *consensus, struct peerid *ret, size_t max);
+	/* Starts to join the cluster of request->peer, and reports the result to request->done.
+	 * After a failure, request->error says whether the change may still be committed. */
+	void (*join)(struct consensus *consensus, struct consensus_peer *request);
+	/* Starts to remove the member request->peer, and reports the result to request->done. After
+	 * a failure, request->error says whether the change may still be committed. */
+	void (*remove)(struct consensus *consensus, struct consensus_peer *request);
 	/* Finishes the queued operations, frees the engine, and calls @closed. */
-	void (*close)(struct consensus *c, void (*closed)(void *arg), void *arg);
+	void (*close)(struct consensus *consensus, void (*closed)(void *arg), void *arg);
 };
 
 /* A consensus engine. Each implementation embeds this struct in its own state. */
@@ -360,7 +363,7 @@ struct consensus {
 };
 
 /* Returns true if this peer accepts changes and calls from @peer. Any thread may call it. */
-static inline bool consensus_trusts(struct consensus *c, const struct peerid *peer)
+static inline bool consensus_trusts(struct consensus *consensus, const struct peerid *peer)
 {
-	return !c->ops->trusts || c->ops->trusts(c, peer);
+	return !consensus->ops->trusts || consensus->ops->trusts(consensus, peer);
 }

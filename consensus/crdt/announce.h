@@ -33,22 +33,22 @@ struct announce;
 
 /* Creates the announcer and starts its periodic timer. The arguments must outlive it. Returns 0 or
  * -ENOMEM. */
-int announce_new(struct store *s, uv_loop_t *loop, const struct crdt_config *cfg,
+int announce_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg,
 		 const struct crdt_net *net, struct announce **ret);
 
-/* Stops the timer, frees @a asynchronously, and then calls @closed. */
-void announce_close(struct announce *a, void (*closed)(void *arg), void *arg);
+/* Stops the timer, frees @announce asynchronously, and then calls @closed. */
+void announce_close(struct announce *announce, void (*closed)(void *arg), void *arg);
 
 /* Announces all heads at once. Call it after a local change. A failure is only logged. */
-void announce_now(struct announce *a);
+void announce_now(struct announce *announce);
 
 /* Appends to @out an announcement of all heads, for a peer that has just connected. Appends nothing
  * if there are no heads. Returns 0 or -errno. */
-int announce_greet(struct announce *a, struct buf *out);
+int announce_greet(struct announce *announce, struct buf *out);
 
 /* Records that another peer has announced @heads, so that the next periodic announcement can omit
  * them. */
-void announce_note_heads(struct announce *a, const struct cid *heads, size_t n);
+void announce_note_heads(struct announce *announce, const struct cid *heads, size_t n);
 
 /* Maximum number of peers in struct heard. Beyond it, the peer with the oldest announcement is
  * evicted. */
@@ -67,16 +67,16 @@ struct heard {
 };
 
 /* Initializes an empty table of announcements. */
-void heard_init(struct heard *h);
+void heard_init(struct heard *heard);
 
 /* Frees the memory of the table of announcements. */
-void heard_deinit(struct heard *h);
+void heard_deinit(struct heard *heard);
 
 /* Records @heads as the latest announcement of @peer, received at the Unix time @now_s. Does
  * nothing if memory cannot be allocated. */
-void heard_note(struct heard *h, const struct peerid *peer, const struct cid *heads, size_t n,
+void heard_note(struct heard *heard, const struct peerid *peer, const struct cid *heads, size_t n,
 		int64_t now_s);
 
 /* Copies the latest announcement of @peer to *ret. Returns false if none is known. Any thread may
  * call it. */
-bool heard_get(struct heard *h, const struct peerid *peer, struct consensus_heads *ret);
+bool heard_get(struct heard *heard, const struct peerid *peer, struct consensus_heads *ret);

@@ -28,41 +28,42 @@
 #define RESUME_MS 1000
 #define RESUME_MS_MAX 64000
 
-static void crdt_step(struct crdt *c);
+static void crdt_step(struct crdt *crdt);
 
-static bool batching(const struct crdt *c)
+static bool batching(const struct crdt *crdt)
 {
-	return c->cfg->max_batch_size > 0 && c->cfg->max_batch_age_ms > 0;
+	return crdt->cfg->max_batch_size > 0 && crdt->cfg->max_batch_age_ms > 0;
 }
 
 /* ---- writer's thread ---- */
 
-static int apply_change(struct local_delta *d, struct consensus_change *ch)
+static int apply_change(struct local_delta *local, struct consensus_change *change)
 {
-	int r = local_full(d) || local_has(d, &ch->cid) ? local_cut(d) : 0;
+	int r = local_full(local) || local_has(local, &change->cid) ? local_cut(local) : 0;
 
 	if (r < 0)
 		return r;
-	if (ch->unpin) {
-		r = local_del(d, &ch->cid, NULL, &ch->serial);
-		ch->applied = r == 1;
+	if (change->unpin) {
+		r = local_del(local, &change->cid, NULL, &change->serial);
+		change->applied = r == 1;
 	} else {
-		r = local_put(d, &ch->cid, ch->value.data, ch->value.len, 0, &ch->serial);
-		ch->applied = r == 0;
+		r = local_put(local, &change->cid, change->value.data, change->value.len, 0,
+			      &change->serial);
+		change->applied = r == 0;
 	}
 	return r < 0 ? r : 0;
 }
 
 /* Decides each operation on the state that the previous ones left, and applies it. */
-static int apply_group(struct store_txn *t, struct crdt *c, struct local_delta *d)
+static int apply_group(struct store_txn *txn, struct crdt *crdt, struct local_delta *local)
 {
-	for (struct consensus_op *op = c->group; op; op = op->next) {
-		int r = op->decide(t, op);
+	for (struct consensus_op *op = crdt->group; op; op = op->next) {
+		int r = op->decide(txn, op);
 
 		op->status = r < 0 ? r : 0;
 		for (size_t i = 0; r == 1 && i < op->n_changes; i++) {
-			int a = d ? apply_change(d, &op->changes[i])
-				  : pending_apply(t, &op->changes[i]);
+			int a = local ? apply_change(local, &op->changes[i])
+				      : pending_apply(txn, &op->changes[i]);
 
 			if (a < 0)
 				return a;
@@ -73,123 +74,124 @@ static int apply_group(struct store_txn *t, struct crdt *c, struct local_delta *
 
 /* Pending operations are visible already. Cutting the delta can change what is visible, when
  * another peer has changed the same pin in the meantime. */
-static int cut_pending(struct store_txn *t, struct crdt *c)
+static int cut_pending(struct store_txn *txn, struct crdt *crdt)
 {
-	uint64_t revision = store_info(t)->revision;
-	int r = pending_cut(t);
+	uint64_t revision = store_info(txn)->revision;
+	int r = pending_cut(txn);
 
-	c->cut_changed = store_info(t)->revision != revision;
+	crdt->cut_changed = store_info(txn)->revision != revision;
 	return r;
 }
 
-static int group_pending(struct store_txn *t, struct crdt *c)
+static int group_pending(struct store_txn *txn, struct crdt *crdt)
 {
-	int r = apply_group(t, c, NULL);
+	int r = apply_group(txn, crdt, NULL);
 
-	if (r == 0 && (c->cut || store_info(t)->pending >= (uint64_t)c->cfg->max_batch_size))
-		r = cut_pending(t, c);
-	c->pending_after = store_info(t)->pending;
+	if (r == 0 &&
+	    (crdt->cut || store_info(txn)->pending >= (uint64_t)crdt->cfg->max_batch_size))
+		r = cut_pending(txn, crdt);
+	crdt->pending_after = store_info(txn)->pending;
 	return r;
 }
 
-static int group_delta(struct store_txn *t, struct crdt *c)
+static int group_delta(struct store_txn *txn, struct crdt *crdt)
 {
-	struct local_delta d;
+	struct local_delta local;
 	struct cid head;
 	int r = 0;
 
 	/* Batching was switched off: pending operations come first. */
-	if (store_info(t)->pending > 0)
-		r = cut_pending(t, c);
-	c->pending_after = 0;
+	if (store_info(txn)->pending > 0)
+		r = cut_pending(txn, crdt);
+	crdt->pending_after = 0;
 	if (r == 0)
-		r = local_begin(&d, t);
+		r = local_begin(&local, txn);
 	if (r < 0)
 		return r;
-	r = apply_group(t, c, &d);
+	r = apply_group(txn, crdt, &local);
 	if (r == 0)
-		r = local_finish(&d, &head);
-	local_clear(&d);
+		r = local_finish(&local, &head);
+	local_clear(&local);
 	return r;
 }
 
 /* An unfinished import has to be completed first, or its rest would undo this change. */
-static bool refuse_group(struct store_txn *t, struct crdt *c)
+static bool refuse_group(struct store_txn *txn, struct crdt *crdt)
 {
 	struct bulk_mark mark;
 
-	if (bulk_mark_get(t, &mark) < 0)
+	if (bulk_mark_get(txn, &mark) < 0)
 		return false;
-	for (struct consensus_op *op = c->group; op; op = op->next)
+	for (struct consensus_op *op = crdt->group; op; op = op->next)
 		op->status = err_set(&op->error, -EBUSY,
 				     "an earlier import or large batch must be finished first; it "
 				     "failed and is being retried");
-	c->pending_after = store_info(t)->pending;
+	crdt->pending_after = store_info(txn)->pending;
 	return true;
 }
 
-static int run_batch(struct store_txn *t, struct store_batch *b)
+static int run_batch(struct store_txn *txn, struct store_batch *batch)
 {
-	struct crdt *c = container_of(b, struct crdt, batch);
-	uint64_t next = store_info(t)->next_block;
+	struct crdt *crdt = container_of(batch, struct crdt, batch);
+	uint64_t next = store_info(txn)->next_block;
 	int r;
 
-	if (refuse_group(t, c))
+	if (refuse_group(txn, crdt))
 		return 0;
-	r = batching(c) ? group_pending(t, c) : group_delta(t, c);
-	c->new_heads = store_info(t)->next_block != next;
+	r = batching(crdt) ? group_pending(txn, crdt) : group_delta(txn, crdt);
+	crdt->new_heads = store_info(txn)->next_block != next;
 	return r;
 }
 
 /* ---- loop's thread ---- */
 
-static void report_changes(struct crdt *c, const struct consensus_op *op)
+static void report_changes(struct crdt *crdt, const struct consensus_op *op)
 {
-	const struct consensus_events *ev = c->events;
+	const struct consensus_events *events = crdt->events;
 
 	for (size_t i = 0; i < op->n_changes; i++) {
-		const struct consensus_change *ch = &op->changes[i];
+		const struct consensus_change *change = &op->changes[i];
 
-		if (!ch->applied || ch->serial == 0)
+		if (!change->applied || change->serial == 0)
 			continue;
-		if (ch->unpin)
-			ev->pin_del(ev->arg, &ch->cid, ch->serial);
+		if (change->unpin)
+			events->pin_del(events->arg, &change->cid, change->serial);
 		else
-			ev->pin_put(ev->arg, &ch->cid, ch->serial);
+			events->pin_put(events->arg, &change->cid, change->serial);
 	}
 }
 
 static void cut_timer_fired(uv_timer_t *timer)
 {
-	struct crdt *c = container_of(timer, struct crdt, cut_timer);
+	struct crdt *crdt = container_of(timer, struct crdt, cut_timer);
 
-	c->cut_due = true;
-	crdt_step(c);
+	crdt->cut_due = true;
+	crdt_step(crdt);
 }
 
 /* Schedules the next delta of pending operations after a batch. */
-static void schedule_cut(struct crdt *c, int status)
+static void schedule_cut(struct crdt *crdt, int status)
 {
-	bool again = status < 0 ? c->cut : c->pending_after > 0;
-	int64_t age = batching(c) ? c->cfg->max_batch_age_ms : CUT_AGAIN_MS;
+	bool again = status < 0 ? crdt->cut : crdt->pending_after > 0;
+	int64_t age = batching(crdt) ? crdt->cfg->max_batch_age_ms : CUT_AGAIN_MS;
 
-	if (c->closing)
-		c->cut_due = status >= 0 && again;
-	else if (again && !uv_is_active((uv_handle_t *)&c->cut_timer))
-		uv_timer_start(&c->cut_timer, cut_timer_fired, (uint64_t)age, 0);
+	if (crdt->closing)
+		crdt->cut_due = status >= 0 && again;
+	else if (again && !uv_is_active((uv_handle_t *)&crdt->cut_timer))
+		uv_timer_start(&crdt->cut_timer, cut_timer_fired, (uint64_t)age, 0);
 	else if (status >= 0 && !again)
-		uv_timer_stop(&c->cut_timer);
+		uv_timer_stop(&crdt->cut_timer);
 }
 
-static void batch_done(struct store_batch *b, int status)
+static void batch_done(struct store_batch *batch, int status)
 {
-	struct crdt *c = container_of(b, struct crdt, batch);
-	struct consensus_op *op = c->group, *next;
-	bool heads = status >= 0 && c->new_heads, all = status >= 0 && c->cut_changed;
+	struct crdt *crdt = container_of(batch, struct crdt, batch);
+	struct consensus_op *op = crdt->group, *next;
+	bool heads = status >= 0 && crdt->new_heads, all = status >= 0 && crdt->cut_changed;
 
-	c->busy = false;
-	c->group = NULL;
-	schedule_cut(c, status);
+	crdt->busy = false;
+	crdt->group = NULL;
+	schedule_cut(crdt, status);
 	if (status < 0)
 		log_err("the pinset could not be changed: %s", strerror(-status));
 	for (; op; op = next) {
@@ -199,65 +201,65 @@ static void batch_done(struct store_batch *b, int status)
 			err_sys(&op->error, status, "writing the change to disk");
 		}
 		if (op->status == 0)
-			report_changes(c, op);
+			report_changes(crdt, op);
 		op->done(op, op->status);
 	}
 	if (all)
-		c->events->all_changed(c->events->arg);
-	if (heads && c->announce)
-		announce_now(c->announce);
-	crdt_step(c);
+		crdt->events->all_changed(crdt->events->arg);
+	if (heads && crdt->announce)
+		announce_now(crdt->announce);
+	crdt_step(crdt);
 }
 
 /* Takes as many operations off the queue as fit into one transaction. */
-static struct consensus_op *take_group(struct crdt *c)
+static struct consensus_op *take_group(struct crdt *crdt)
 {
-	struct consensus_op *first = c->queue, **end = &first;
+	struct consensus_op *first = crdt->queue, **end = &first;
 	unsigned n = 0;
 
 	/* The number of changes of an operation is unknown before it is decided, so this counts
 	 * operations. */
 	while (*end && n++ < GROUP_CHANGES_MAX)
 		end = &(*end)->next;
-	c->queue = *end;
-	if (!c->queue)
-		c->queue_tail = &c->queue;
+	crdt->queue = *end;
+	if (!crdt->queue)
+		crdt->queue_tail = &crdt->queue;
 	*end = NULL;
 	return first;
 }
 
 /* ---- closing ---- */
 
-static void timer_closed(uv_handle_t *h)
+static void timer_closed(uv_handle_t *handle)
 {
-	struct crdt *c = h->data;
-	void (*closed)(void *) = c->closed;
-	void *arg = c->closed_arg;
+	struct crdt *crdt = handle->data;
+	void (*closed)(void *) = crdt->closed;
+	void *arg = crdt->closed_arg;
 
-	if (--c->open_timers > 0)
+	if (--crdt->open_timers > 0)
 		return;
-	heard_deinit(&c->heard);
-	free(c);
+	heard_deinit(&crdt->heard);
+	free(crdt);
 	closed(arg);
 }
 
 /* Closes one part after the other; each calls this function again when it is closed. */
 static void close_next(void *arg)
 {
-	struct crdt *c = arg;
-	struct announce *announce = c->announce;
-	struct dag *dag = c->dag;
+	struct crdt *crdt = arg;
+	struct announce *announce = crdt->announce;
+	struct dag *dag = crdt->dag;
 
 	if (announce) {
-		c->announce = NULL;
-		announce_close(announce, close_next, c);
+		crdt->announce = NULL;
+		announce_close(announce, close_next, crdt);
 	} else if (dag) {
-		c->dag = NULL;
-		dag_close(dag, close_next, c);
+		crdt->dag = NULL;
+		dag_close(dag, close_next, crdt);
 	} else {
-		uv_close((uv_handle_t *)&c->cut_timer, timer_closed);
-		uv_close((uv_handle_t *)&c->resume_timer, timer_closed);
-		uv_close((uv_handle_t *)&c->repair_timer, timer_closed);
+		uv_close((uv_handle_t *)&crdt->cut_timer, timer_closed);
+		uv_close((uv_handle_t *)&crdt->resume_timer, timer_closed);
+		uv_close((uv_handle_t *)&crdt->repair_timer, timer_closed);
 	}
 }
 
@@ -265,128 +267,128 @@ static void close_next(void *arg)
  * history. */
 static void crdt_announce(struct consensus *base)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
-	if (c->ending)
+	if (crdt->ending)
 		return;
-	if (c->announce)
-		announce_now(c->announce);
-	if (c->dag)
-		dag_restart(c->dag);
+	if (crdt->announce)
+		announce_now(crdt->announce);
+	if (crdt->dag)
+		dag_restart(crdt->dag);
 }
 
 /* ---- resuming an import or a large batch after a failure or a crash ---- */
 
-static int resume_job(struct store_txn *none, struct store_batch *b)
+static int resume_job(struct store_txn *none, struct store_batch *batch)
 {
-	return crdt_load_resume(container_of(b, struct crdt, batch)->store);
+	return crdt_load_resume(container_of(batch, struct crdt, batch)->store);
 }
 
 static void resume_again(uv_timer_t *timer)
 {
-	struct crdt *c = container_of(timer, struct crdt, resume_timer);
+	struct crdt *crdt = container_of(timer, struct crdt, resume_timer);
 
-	c->resume_due = true;
-	crdt_step(c);
+	crdt->resume_due = true;
+	crdt_step(crdt);
 }
 
-static void resume_done(struct store_batch *b, int status)
+static void resume_done(struct store_batch *batch, int status)
 {
-	struct crdt *c = container_of(b, struct crdt, batch);
+	struct crdt *crdt = container_of(batch, struct crdt, batch);
 
-	c->busy = false;
+	crdt->busy = false;
 	if (status < 0) {
-		c->resume_ms = c->resume_ms ? 2 * c->resume_ms : RESUME_MS;
-		if (c->resume_ms > RESUME_MS_MAX)
-			c->resume_ms = RESUME_MS_MAX;
+		crdt->resume_ms = crdt->resume_ms ? 2 * crdt->resume_ms : RESUME_MS;
+		if (crdt->resume_ms > RESUME_MS_MAX)
+			crdt->resume_ms = RESUME_MS_MAX;
 		log_err("could not resume an import or a large batch: %s; retrying in %u s",
-			strerror(-status), c->resume_ms / 1000);
-		uv_timer_start(&c->resume_timer, resume_again, c->resume_ms, 0);
+			strerror(-status), crdt->resume_ms / 1000);
+		uv_timer_start(&crdt->resume_timer, resume_again, crdt->resume_ms, 0);
 	} else {
-		c->resume_ms = 0;
-		c->events->all_changed(c->events->arg);
-		crdt_announce(&c->base);
+		crdt->resume_ms = 0;
+		crdt->events->all_changed(crdt->events->arg);
+		crdt_announce(&crdt->base);
 	}
-	crdt_step(c);
+	crdt_step(crdt);
 }
 
 static void crdt_resume(struct consensus *base)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
-	c->resume_due = true;
-	crdt_step(c);
+	crdt->resume_due = true;
+	crdt_step(crdt);
 }
 
 /* ---- the queue ---- */
 
-static void crdt_step(struct crdt *c)
+static void crdt_step(struct crdt *crdt)
 {
-	if (c->busy)
+	if (crdt->busy)
 		return;
-	if (c->resume_due && !c->closing) { /* before any queued operation */
-		c->busy = true;
-		c->resume_due = false;
-		c->batch = (struct store_batch){ .fn = resume_job, .done = resume_done };
-		store_submit_job(c->store, &c->batch);
+	if (crdt->resume_due && !crdt->closing) { /* before any queued operation */
+		crdt->busy = true;
+		crdt->resume_due = false;
+		crdt->batch = (struct store_batch){ .fn = resume_job, .done = resume_done };
+		store_submit_job(crdt->store, &crdt->batch);
 		return;
 	}
-	if (!c->queue && !c->cut_due) {
-		if (c->closing && !c->ending) {
-			c->ending = true;
-			close_next(c);
+	if (!crdt->queue && !crdt->cut_due) {
+		if (crdt->closing && !crdt->ending) {
+			crdt->ending = true;
+			close_next(crdt);
 		}
 		return;
 	}
-	c->busy = true;
-	c->cut = c->cut_due;
-	c->cut_due = false;
-	c->group = take_group(c);
-	c->new_heads = c->cut_changed = false;
-	c->batch = (struct store_batch){ .fn = run_batch, .done = batch_done };
-	store_submit(c->store, &c->batch);
+	crdt->busy = true;
+	crdt->cut = crdt->cut_due;
+	crdt->cut_due = false;
+	crdt->group = take_group(crdt);
+	crdt->new_heads = crdt->cut_changed = false;
+	crdt->batch = (struct store_batch){ .fn = run_batch, .done = batch_done };
+	store_submit(crdt->store, &crdt->batch);
 }
 
 static void crdt_submit(struct consensus *base, struct consensus_op *op)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
 	op->next = NULL;
 	op->status = 0;
-	*c->queue_tail = op;
-	c->queue_tail = &op->next;
-	crdt_step(c);
+	*crdt->queue_tail = op;
+	crdt->queue_tail = &op->next;
+	crdt_step(crdt);
 }
 
 static void crdt_close(struct consensus *base, void (*closed)(void *arg), void *arg)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
-	c->closing = true;
-	c->closed = closed;
-	c->closed_arg = arg;
+	crdt->closing = true;
+	crdt->closed = closed;
+	crdt->closed_arg = arg;
 	/* Pending operations become a delta before the engine closes, as in the reference. */
-	c->cut_due = c->cut_due || uv_is_active((uv_handle_t *)&c->cut_timer);
-	crdt_step(c);
+	crdt->cut_due = crdt->cut_due || uv_is_active((uv_handle_t *)&crdt->cut_timer);
+	crdt_step(crdt);
 }
 
 static int crdt_load(struct consensus *base, struct consensus_loader **ret)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
-	return crdt_load_new(c->store, &c->others_known, ret);
+	return crdt_load_new(crdt->store, &crdt->others_known, ret);
 }
 
 /* Runs are jobs of the writer: no other transaction comes in between, and none of them waits for
  * other peers. */
-static void crdt_run(struct consensus *base, struct store_batch *b)
+static void crdt_run(struct consensus *base, struct store_batch *batch)
 {
-	store_submit_job(crdt_of(base)->store, b);
+	store_submit_job(crdt_of(base)->store, batch);
 }
 
-static int crdt_apply_many(struct consensus *base, const struct consensus_many *m, struct err *e)
+static int crdt_apply_many(struct consensus *base, const struct consensus_many *many, struct err *e)
 {
-	return crdt_load_many(crdt_of(base)->store, m, e);
+	return crdt_load_many(crdt_of(base)->store, many, e);
 }
 
 static int crdt_clean(struct consensus *base, struct err *e)
@@ -441,37 +443,37 @@ static const struct consensus_ops crdt_ops = {
 	.close = crdt_close,
 };
 
-int crdt_new(struct store *s, uv_loop_t *loop, const struct crdt_config *cfg,
+int crdt_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg,
 	     const struct consensus_events *events, struct consensus **ret, struct err *e)
 {
-	struct crdt *c = calloc(1, sizeof(*c));
+	struct crdt *crdt = calloc(1, sizeof(*crdt));
 	struct bulk_mark mark;
-	struct store_txn *t;
+	struct store_txn *txn;
 	int r;
 
-	if (!c)
+	if (!crdt)
 		return err_sys(e, -ENOMEM, "starting the crdt engine");
-	c->base.ops = &crdt_ops;
-	c->store = s;
-	c->cfg = cfg;
-	c->events = events;
-	c->queue_tail = &c->queue;
-	r = store_read(s, &t);
+	crdt->base.ops = &crdt_ops;
+	crdt->store = store;
+	crdt->cfg = cfg;
+	crdt->events = events;
+	crdt->queue_tail = &crdt->queue;
+	r = store_read(store, &txn);
 	if (r < 0) {
-		free(c);
+		free(crdt);
 		return err_sys(e, r, "reading the pinset");
 	}
-	heard_init(&c->heard);
-	uv_timer_init(loop, &c->cut_timer);
-	uv_timer_init(loop, &c->resume_timer);
-	uv_timer_init(loop, &c->repair_timer);
-	c->cut_timer.data = c->resume_timer.data = c->repair_timer.data = c;
-	c->open_timers = 3;
+	heard_init(&crdt->heard);
+	uv_timer_init(loop, &crdt->cut_timer);
+	uv_timer_init(loop, &crdt->resume_timer);
+	uv_timer_init(loop, &crdt->repair_timer);
+	crdt->cut_timer.data = crdt->resume_timer.data = crdt->repair_timer.data = crdt;
+	crdt->open_timers = 3;
 	/* Pending operations of the last run are due now. */
-	c->cut_due = store_info(t)->pending > 0;
-	c->resume_due = bulk_mark_get(t, &mark) == 0;
-	store_read_end(t);
-	*ret = &c->base;
-	crdt_step(c);
+	crdt->cut_due = store_info(txn)->pending > 0;
+	crdt->resume_due = bulk_mark_get(txn, &mark) == 0;
+	store_read_end(txn);
+	*ret = &crdt->base;
+	crdt_step(crdt);
 	return 0;
 }

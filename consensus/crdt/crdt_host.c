@@ -29,24 +29,24 @@ struct crdt_host {
 	void *closed_arg;
 };
 
-static void allow_farewell(struct crdt_host *c)
+static void allow_farewell(struct crdt_host *crdt_host)
 {
-	c->farewell_ms = uv_now(c->farewell.loop) + FAREWELL_MS;
+	crdt_host->farewell_ms = uv_now(crdt_host->farewell.loop) + FAREWELL_MS;
 }
 
 /* ---- requests of the engine ---- */
 
-static int net_publish(void *arg, const void *p, size_t n)
+static int net_publish(void *arg, const void *data, size_t n)
 {
-	struct crdt_host *c = arg;
+	struct crdt_host *crdt_host = arg;
 	size_t reached = 0;
 	int r;
 
-	if (crdt_withholds(c->engine))
+	if (crdt_withholds(crdt_host->engine))
 		return 0;
-	r = pubsub_publish(c->pubsub, c->topic, p, n, &reached);
+	r = pubsub_publish(crdt_host->pubsub, crdt_host->topic, data, n, &reached);
 	if (reached > 0)
-		allow_farewell(c);
+		allow_farewell(crdt_host);
 	return r;
 }
 
@@ -73,48 +73,48 @@ static int block_get(void *arg, const struct cid *cid, struct buf *out, size_t *
 }
 
 static void block_received(void *arg, const struct cid *cid, const struct peerid *from,
-			   const uint8_t *p, size_t n)
+			   const uint8_t *data, size_t n)
 {
-	struct crdt_host *c = arg;
+	struct crdt_host *crdt_host = arg;
 
-	if (!c->closing)
-		crdt_receive_block(c->engine, cid, from, p, n);
+	if (!crdt_host->closing)
+		crdt_receive_block(crdt_host->engine, cid, from, data, n);
 }
 
 /* A peer of the reference announces its heads only every one or two minutes; without past messages
  * a new peer would have to wait for the next announcement. */
 static bool wants_past(void *arg, const struct peerid *author)
 {
-	const struct crdt_host *c = arg;
+	const struct crdt_host *crdt_host = arg;
 
-	return crdt_trusts(c->cfg, host_self(c->host), author);
+	return crdt_trusts(crdt_host->cfg, host_self(crdt_host->host), author);
 }
 
 /* The author of a message must be trusted, not the neighbour that forwarded it. */
-static enum gossip_verdict validate(void *arg, const struct peerid *author, const uint8_t *p,
+static enum gossip_verdict validate(void *arg, const struct peerid *author, const uint8_t *data,
 				    size_t n)
 {
 	return wants_past(arg, author) ? GOSSIP_ACCEPT : GOSSIP_REJECT;
 }
 
 static void message(void *arg, const struct peerid *author, const struct peerid *from,
-		    const uint8_t *p, size_t n)
+		    const uint8_t *data, size_t n)
 {
-	struct crdt_host *c = arg;
+	struct crdt_host *crdt_host = arg;
 
-	if (!c->closing)
-		crdt_receive_heads(c->engine, author, from, p, n);
+	if (!crdt_host->closing)
+		crdt_receive_heads(crdt_host->engine, author, from, data, n);
 }
 
 static void greet(void *arg, const struct peerid *peer, struct buf *out)
 {
-	struct crdt_host *c = arg;
+	struct crdt_host *crdt_host = arg;
 
-	if (c->closing)
+	if (crdt_host->closing)
 		return;
-	crdt_greet(c->engine, peer, out);
+	crdt_greet(crdt_host->engine, peer, out);
 	if (out->len > 0)
-		allow_farewell(c);
+		allow_farewell(crdt_host);
 }
 
 /* ---- setup and closing ---- */
@@ -124,51 +124,52 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 		  struct err *e)
 {
 	const struct bitswap_config blocks = { .get = block_get, .block = block_received };
-	struct crdt_host *c = calloc(1, sizeof(*c));
+	struct crdt_host *crdt_host = calloc(1, sizeof(*crdt_host));
 	struct gossip_topic topic = {
 		.validate = validate,
 		.wants_past = wants_past,
 		.message = message,
 		.greet = greet,
-		.arg = c,
+		.arg = crdt_host,
 	};
 	int r;
 
-	if (!c)
+	if (!crdt_host)
 		return err_sys(e, -ENOMEM, "joining the crdt topic");
-	c->engine = engine;
-	c->store = store;
-	c->cfg = cfg;
-	c->host = host;
-	c->pubsub = pubsub;
-	broadcast_topic(cfg->cluster_name, c->topic);
-	topic.name = c->topic;
-	r = exchange_new(host, loop, &blocks, c, &c->exchange, e);
+	crdt_host->engine = engine;
+	crdt_host->store = store;
+	crdt_host->cfg = cfg;
+	crdt_host->host = host;
+	crdt_host->pubsub = pubsub;
+	broadcast_topic(cfg->cluster_name, crdt_host->topic);
+	topic.name = crdt_host->topic;
+	r = exchange_new(host, loop, &blocks, crdt_host, &crdt_host->exchange, e);
 	if (r < 0) {
-		free(c);
+		free(crdt_host);
 		return r;
 	}
-	uv_timer_init(loop, &c->farewell);
-	c->net = (struct crdt_net){ .topic = c->topic,
-				    .publish = net_publish,
-				    .want = net_want,
-				    .cancel = net_cancel,
-				    .have = net_have,
-				    .arg = c };
-	*ret = c;
+	uv_timer_init(loop, &crdt_host->farewell);
+	crdt_host->net = (struct crdt_net){ .topic = crdt_host->topic,
+					    .publish = net_publish,
+					    .want = net_want,
+					    .cancel = net_cancel,
+					    .have = net_have,
+					    .arg = crdt_host };
+	*ret = crdt_host;
 	r = pubsub_subscribe(pubsub, &topic);
 	if (r == 0)
-		r = crdt_attach(engine, &c->net);
+		r = crdt_attach(engine, &crdt_host->net);
 	return r < 0 ? err_sys(e, r, "joining the crdt topic") : 0;
 }
 
-static void farewell_closed(uv_handle_t *h)
+static void farewell_closed(uv_handle_t *handle)
 {
-	struct crdt_host *c = container_of((uv_timer_t *)h, struct crdt_host, farewell);
-	void (*closed)(void *) = c->closed;
-	void *closed_arg = c->closed_arg;
+	struct crdt_host *crdt_host =
+	    container_of((uv_timer_t *)handle, struct crdt_host, farewell);
+	void (*closed)(void *) = crdt_host->closed;
+	void *closed_arg = crdt_host->closed_arg;
 
-	free(c);
+	free(crdt_host);
 	closed(closed_arg);
 }
 
@@ -177,28 +178,28 @@ static void exchange_closed(void *arg)
 	uv_close((uv_handle_t *)&((struct crdt_host *)arg)->farewell, farewell_closed);
 }
 
-static void crdt_host_leave(uv_timer_t *t)
+static void crdt_host_leave(uv_timer_t *timer)
 {
-	struct crdt_host *c = container_of(t, struct crdt_host, farewell);
+	struct crdt_host *crdt_host = container_of(timer, struct crdt_host, farewell);
 
-	pubsub_leave(c->pubsub, c->topic);
-	exchange_close(c->exchange, exchange_closed, c);
+	pubsub_leave(crdt_host->pubsub, crdt_host->topic);
+	exchange_close(crdt_host->exchange, exchange_closed, crdt_host);
 }
 
-void crdt_host_quiesce(struct crdt_host *c)
+void crdt_host_quiesce(struct crdt_host *crdt_host)
 {
-	c->closing = true;
+	crdt_host->closing = true;
 }
 
-void crdt_host_close(struct crdt_host *c, void (*closed)(void *arg), void *arg)
+void crdt_host_close(struct crdt_host *crdt_host, void (*closed)(void *arg), void *arg)
 {
-	uint64_t now = uv_now(c->farewell.loop);
+	uint64_t now = uv_now(crdt_host->farewell.loop);
 
-	c->closing = true;
-	c->closed = closed;
-	c->closed_arg = arg;
-	uv_timer_start(&c->farewell, crdt_host_leave,
-		       c->farewell_ms > now ? c->farewell_ms - now : 0, 0);
+	crdt_host->closing = true;
+	crdt_host->closed = closed;
+	crdt_host->closed_arg = arg;
+	uv_timer_start(&crdt_host->farewell, crdt_host_leave,
+		       crdt_host->farewell_ms > now ? crdt_host->farewell_ms - now : 0, 0);
 }
 
 /* ---- the messages of a topic ---- */
@@ -222,48 +223,48 @@ void broadcast_topic(const char *cluster_name, char out[TOPIC_TEXT_MAX])
 
 int broadcast_encode(struct cid *heads, size_t n, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
 	qsort(heads, n, sizeof(*heads), cid_compare);
 	for (size_t i = 0; i < n; i++) {
 		size_t from = out->len;
 
-		pb_put_bytes(&w, FIELD_CID, heads[i].bytes, heads[i].len);
-		pb_embed(&w, FIELD_HEADS, from);
+		pb_put_bytes(&writer, FIELD_CID, heads[i].bytes, heads[i].len);
+		pb_embed(&writer, FIELD_HEADS, from);
 	}
-	return pb_end(&w);
+	return pb_end(&writer);
 }
 
 static int broadcast_read_head(const struct pb_field *head, struct cid *ret, struct err *e)
 {
-	struct pb_field f[FIELD_CID + 1] = { 0 };
+	struct pb_field field[FIELD_CID + 1] = { 0 };
 
-	if (pb_last(head->p, head->n, f, FIELD_CID + 1) < 0)
+	if (pb_last(head->p, head->n, field, FIELD_CID + 1) < 0)
 		return err_set(e, -EBADMSG, "malformed head in a broadcast");
-	if (!f[FIELD_CID].p)
+	if (!field[FIELD_CID].p)
 		return err_set(e, -EBADMSG, "head without a CID in a broadcast");
-	return cid_from_bytes(f[FIELD_CID].p, f[FIELD_CID].n, ret, e);
+	return cid_from_bytes(field[FIELD_CID].p, field[FIELD_CID].n, ret, e);
 }
 
 /* Scans the heads, and counts the other fields. */
-static int broadcast_read_heads(const uint8_t *p, size_t n, struct cid *heads, size_t *ret_n,
+static int broadcast_read_heads(const uint8_t *data, size_t n, struct cid *heads, size_t *ret_n,
 				size_t *ret_unknown, struct err *e)
 {
-	struct pb_reader r = pb_reader_of(p, n);
-	struct pb_field f;
+	struct pb_reader reader = pb_reader_of(data, n);
+	struct pb_field field;
 	size_t count = 0, unknown = 0;
 	int more;
 
-	while ((more = pb_next(&r, &f)) == 1) {
+	while ((more = pb_next(&reader, &field)) == 1) {
 		int bad = 0;
 
-		if (f.number != FIELD_HEADS || f.wire != PB_BYTES)
+		if (field.number != FIELD_HEADS || field.wire != PB_BYTES)
 			unknown++;
 		else if (count == BROADCAST_HEADS_MAX)
 			bad = err_set(e, -EFBIG, "broadcast with more than %d heads",
 				      BROADCAST_HEADS_MAX);
 		else if (heads)
-			bad = broadcast_read_head(&f, &heads[count++], e);
+			bad = broadcast_read_head(&field, &heads[count++], e);
 		else
 			count++;
 		if (bad < 0)
@@ -276,11 +277,11 @@ static int broadcast_read_heads(const uint8_t *p, size_t n, struct cid *heads, s
 	return 0;
 }
 
-int broadcast_decode(const uint8_t *p, size_t n, struct cid **ret, size_t *ret_n, struct err *e)
+int broadcast_decode(const uint8_t *data, size_t n, struct cid **ret, size_t *ret_n, struct err *e)
 {
 	size_t count = 0, unknown = 0;
 	struct cid *heads;
-	int r = broadcast_read_heads(p, n, NULL, &count, &unknown, e);
+	int r = broadcast_read_heads(data, n, NULL, &count, &unknown, e);
 
 	if (r < 0)
 		return r;
@@ -289,9 +290,9 @@ int broadcast_decode(const uint8_t *p, size_t n, struct cid **ret, size_t *ret_n
 		return err_sys(e, -ENOMEM, "reading a broadcast");
 	if (unknown > 0) {
 		count = 1;
-		r = cid_from_bytes(p, n, &heads[0], e);
+		r = cid_from_bytes(data, n, &heads[0], e);
 	} else {
-		r = broadcast_read_heads(p, n, heads, &count, &unknown, e);
+		r = broadcast_read_heads(data, n, heads, &count, &unknown, e);
 	}
 	if (r < 0) {
 		free(heads);

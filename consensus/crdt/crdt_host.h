@@ -32,12 +32,12 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 
 /* Stops passing received messages and blocks to the engine. Call it before closing the engine. The
  * engine can still publish, and other peers can still fetch its blocks. */
-void crdt_host_quiesce(struct crdt_host *c);
+void crdt_host_quiesce(struct crdt_host *crdt_host);
 
 /* Leaves the gossip topic, frees the adapter, and calls @closed. First waits until the last
  * announcement is one second old, so that other peers can fetch its blocks. Call it after closing
  * the engine, and before closing the libp2p host. */
-void crdt_host_close(struct crdt_host *c, void (*closed)(void *arg), void *arg);
+void crdt_host_close(struct crdt_host *crdt_host, void (*closed)(void *arg), void *arg);
 
 /* ---- the format of broadcasts ---- */
 
@@ -57,4 +57,4 @@ int broadcast_encode(struct cid *heads, size_t n, struct buf *out);
  * top-level fields is read as one raw CID, the format before 2021. As in ipfs-cluster-service, one
  * invalid CID invalidates the whole message. Returns 0, -EBADMSG if the message is malformed,
  * -EFBIG if it has too many heads, or another -errno. */
-int broadcast_decode(const uint8_t *p, size_t n, struct cid **ret, size_t *ret_n, struct err *e);
+int broadcast_decode(const uint8_t *data, size_t n, struct cid **ret, size_t *ret_n, struct err *e);

@@ -12,9 +12,9 @@
 #define LOG_AREA "crdt"
 #include "util/log.h"
 
-static bool is_attached(const struct crdt *c)
+static bool is_attached(const struct crdt *crdt)
 {
-	return c->dag && c->announce && !c->ending;
+	return crdt->dag && crdt->announce && !crdt->ending;
 }
 
 bool crdt_trusts(const struct crdt_config *cfg, const struct peerid *self,
@@ -31,32 +31,32 @@ void crdt_note_others(struct consensus *base)
 }
 
 void crdt_receive_heads(struct consensus *base, const struct peerid *author,
-			const struct peerid *from, const uint8_t *p, size_t n)
+			const struct peerid *from, const uint8_t *data, size_t n)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 	struct err e = { 0 };
 	struct cid *heads;
 	size_t count;
 
-	if (!is_attached(c))
+	if (!is_attached(crdt))
 		return;
-	if (broadcast_decode(p, n, &heads, &count, &e) < 0) {
+	if (broadcast_decode(data, n, &heads, &count, &e) < 0) {
 		log_dbg("dropping a broadcast: %s", e.msg);
 		return;
 	}
-	heard_note(&c->heard, author, heads, count, clock_now_s());
-	announce_note_heads(c->announce, heads, count);
-	dag_receive_heads(c->dag, heads, count, author, from);
+	heard_note(&crdt->heard, author, heads, count, clock_now_s());
+	announce_note_heads(crdt->announce, heads, count);
+	dag_receive_heads(crdt->dag, heads, count, author, from);
 	free(heads);
 }
 
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
-			const uint8_t *p, size_t n)
+			const uint8_t *data, size_t n)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
-	if (is_attached(c))
-		dag_receive_block(c->dag, cid, p, n);
+	if (is_attached(crdt))
+		dag_receive_block(crdt->dag, cid, data, n);
 }
 
 bool crdt_withholds(struct consensus *base)
@@ -68,34 +68,34 @@ bool crdt_withholds(struct consensus *base)
 
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 	int r;
 
-	if (crdt_trusts(c->cfg, NULL, peer))
-		atomic_store(&c->others_known, true);
-	if (!is_attached(c))
+	if (crdt_trusts(crdt->cfg, NULL, peer))
+		atomic_store(&crdt->others_known, true);
+	if (!is_attached(crdt))
 		return;
-	r = crdt_withholds(base) ? 0 : announce_greet(c->announce, out);
+	r = crdt_withholds(base) ? 0 : announce_greet(crdt->announce, out);
 	if (r < 0)
 		log_warn("could not announce the heads to a new peer: %s", strerror(-r));
-	dag_retry(c->dag);
+	dag_retry(crdt->dag);
 }
 
-int crdt_block_get(struct store *s, const struct cid *cid, struct buf *out, size_t *ret_size)
+int crdt_block_get(struct store *store, const struct cid *cid, struct buf *out, size_t *ret_size)
 {
 	struct block_row row;
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	if (r < 0)
 		return r;
-	r = blocks_get(t, cid, &row);
+	r = blocks_get(txn, cid, &row);
 	if (r == 0) {
 		*ret_size = row.len;
 		r = out ? buf_append(out, row.data, row.len) : 0;
 		r = r < 0 ? r : 1;
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	return r == -ENOENT ? 0 : r;
 }
 
@@ -107,48 +107,49 @@ bool crdt_heads_of(struct consensus *base, const struct peerid *peer, struct con
 int crdt_has_heads(struct consensus *base, const struct consensus_heads *heads)
 {
 	struct block_row row;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct cid cid;
-	int r = store_read(crdt_of(base)->store, &t);
+	int r = store_read(crdt_of(base)->store, &txn);
 
 	if (r < 0)
 		return r;
 	r = 1;
 	for (size_t i = 0; r == 1 && i < heads->n; i++) {
 		r = cid_from_bytes(heads->v[i], CONSENSUS_HEAD_BYTES, &cid, NULL);
-		r = r < 0 ? r : merge_was_done(t, &cid, &row);
+		r = r < 0 ? r : merge_was_done(txn, &cid, &row);
 	}
-	store_read_end(t);
+	store_read_end(txn);
 	return r;
 }
 
 void crdt_sync_state(struct consensus *base, struct consensus_sync *ret)
 {
-	struct crdt *c = crdt_of(base);
+	struct crdt *crdt = crdt_of(base);
 
 	*ret = (struct consensus_sync){ 0 };
-	if (c->dag)
-		dag_state(c->dag, ret);
+	if (crdt->dag)
+		dag_state(crdt->dag, ret);
 }
 
-static void repair(uv_timer_t *t)
+static void repair(uv_timer_t *timer)
 {
-	struct crdt *c = container_of(t, struct crdt, repair_timer);
+	struct crdt *crdt = container_of(timer, struct crdt, repair_timer);
 
-	if (is_attached(c))
-		dag_retry(c->dag);
+	if (is_attached(crdt))
+		dag_retry(crdt->dag);
 }
 
 int crdt_attach(struct consensus *base, const struct crdt_net *net)
 {
-	struct crdt *c = crdt_of(base);
-	uint64_t interval = (uint64_t)c->cfg->repair_interval_ms;
-	int r = dag_new(c->store, c->cut_timer.loop, c->events, net, &c->dag);
+	struct crdt *crdt = crdt_of(base);
+	uint64_t interval = (uint64_t)crdt->cfg->repair_interval_ms;
+	int r = dag_new(crdt->store, crdt->cut_timer.loop, crdt->events, net, &crdt->dag);
 
-	c->net = net;
+	crdt->net = net;
 	if (r == 0)
-		r = announce_new(c->store, c->cut_timer.loop, c->cfg, net, &c->announce);
+		r = announce_new(crdt->store, crdt->cut_timer.loop, crdt->cfg, net,
+				 &crdt->announce);
 	if (r == 0 && interval > 0)
-		uv_timer_start(&c->repair_timer, repair, interval, interval);
+		uv_timer_start(&crdt->repair_timer, repair, interval, interval);
 	return r;
 }

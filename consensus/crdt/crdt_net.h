@@ -15,7 +15,7 @@
 struct crdt_net {
 	const char *topic; /* the gossip topic that publish sends to */
 	/* Sends a message to all subscribers of the topic. Returns 0 or -errno. */
-	int (*publish)(void *arg, const void *p, size_t n);
+	int (*publish)(void *arg, const void *data, size_t n);
 	/* Requests the block @cid until it is delivered to crdt_receive_block or cancelled. @hint
 	 * is a peer that may have the block, or NULL. Returns 0, -EAGAIN if too many requests are
 	 * open, or another -errno. */
@@ -31,11 +31,11 @@ struct crdt_net {
 /* Connects the engine to @net, which must outlive it, and resumes fetching the blocks that were
  * missing at the last stop. Call it before passing any message to the engine. Returns 0 or
  * -ENOMEM. */
-int crdt_attach(struct consensus *c, const struct crdt_net *net);
+int crdt_attach(struct consensus *base, const struct crdt_net *net);
 
 /* Tells the engine that other trusted peers exist. Imports then default to CONSENSUS_UPDATE,
  * because merging those peers' history would undo a CONSENSUS_REPLACE. Any thread may call it. */
-void crdt_note_others(struct consensus *c);
+void crdt_note_others(struct consensus *base);
 
 /* Returns true if @cfg trusts @peer, or if @peer equals @self. @self may be NULL. Any thread may
  * call it. */
@@ -45,31 +45,31 @@ bool crdt_trusts(const struct crdt_config *cfg, const struct peerid *self,
 /* Decodes an announcement of heads, and fetches the unknown ones. Drops a malformed message. The
  * caller has checked that @author is trusted. @from is the connected peer that forwarded the
  * message. */
-void crdt_receive_heads(struct consensus *c, const struct peerid *author, const struct peerid *from,
-			const uint8_t *p, size_t n);
+void crdt_receive_heads(struct consensus *base, const struct peerid *author,
+			const struct peerid *from, const uint8_t *data, size_t n);
 
 /* Queues a requested block to be merged. The caller has checked that its bytes match @cid. */
-void crdt_receive_block(struct consensus *c, const struct cid *cid, const struct peerid *from,
-			const uint8_t *p, size_t n);
+void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
+			const uint8_t *data, size_t n);
 
 /* Handles a newly connected subscriber @peer: appends an announcement of the heads to @out, unless
  * there are none or crdt_withholds is true, and requests unavailable blocks again. */
-void crdt_greet(struct consensus *c, const struct peerid *peer, struct buf *out);
+void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
 /* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out
  * is NULL. Works even after the engine has closed. Returns 1, 0 if the block is not stored, or
  * -errno. */
-int crdt_block_get(struct store *s, const struct cid *cid, struct buf *out, size_t *ret_size);
+int crdt_block_get(struct store *store, const struct cid *cid, struct buf *out, size_t *ret_size);
 
 /* Copies the heads that @peer announced last to *ret. Returns false if no announcement of @peer is
  * known. Any thread may call it. */
-bool crdt_heads_of(struct consensus *c, const struct peerid *peer, struct consensus_heads *ret);
+bool crdt_heads_of(struct consensus *base, const struct peerid *peer, struct consensus_heads *ret);
 
 /* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. Any thread may call it. */
-int crdt_has_heads(struct consensus *c, const struct consensus_heads *heads);
+int crdt_has_heads(struct consensus *base, const struct consensus_heads *heads);
 
 /* Copies the progress of fetching other peers' blocks to *ret. Any thread may call it. */
-void crdt_sync_state(struct consensus *c, struct consensus_sync *ret);
+void crdt_sync_state(struct consensus *base, struct consensus_sync *ret);
 
 /* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). */
-bool crdt_withholds(struct consensus *c);
+bool crdt_withholds(struct consensus *base);

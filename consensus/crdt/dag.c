@@ -13,59 +13,59 @@
 
 /* ---- state shown to users ---- */
 
-static void count_missing(const struct dag *d, struct consensus_sync *ret)
+static void count_missing(const struct dag *dag, struct consensus_sync *ret)
 {
-	const struct fetches *fs = &d->fetches;
+	const struct fetches *fs = &dag->fetches;
 	const struct list *requested = &fs->of[FETCH_REQUESTED];
 	size_t coming = fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] + fs->n[FETCH_RECEIVED] +
 			fs->n[FETCH_MERGING];
 	size_t lost = fs->n[FETCH_FAILED], known = coming + lost;
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t n = 0;
 
-	if (store_read(d->store, &t) == 0) {
-		wanted_count(t, &n);
-		store_read_end(t);
+	if (store_read(dag->store, &txn) == 0) {
+		wanted_count(txn, &n);
+		store_read_end(txn);
 	}
-	list_each_entry (struct fetch, f, requested, item) {
-		lost += f->again;
-		coming -= f->again;
+	list_each_entry (struct fetch, fetch, requested, item) {
+		lost += fetch->again;
+		coming -= fetch->again;
 	}
 	ret->wanted = n > known ? n : known;
 	ret->coming = coming + (n > fs->n_linked ? n - fs->n_linked : 0);
 	ret->lost = lost;
 }
 
-void dag_count(struct dag *d, unsigned merged, unsigned failed)
+void dag_count(struct dag *dag, unsigned merged, unsigned failed)
 {
 	struct consensus_sync now;
 
-	count_missing(d, &now);
-	pthread_mutex_lock(&d->lock);
-	d->state.merged += merged;
-	d->state.failed += failed;
+	count_missing(dag, &now);
+	pthread_mutex_lock(&dag->lock);
+	dag->state.merged += merged;
+	dag->state.failed += failed;
 	if (merged)
-		d->state.last_merge_s = clock_now_s();
-	d->state.wanted = now.wanted;
-	d->state.coming = now.coming;
-	if (now.lost > d->state.lost)
-		d->state.lost_ms = clock_mono_ms();
-	d->state.lost = now.lost;
-	pthread_mutex_unlock(&d->lock);
+		dag->state.last_merge_s = clock_now_s();
+	dag->state.wanted = now.wanted;
+	dag->state.coming = now.coming;
+	if (now.lost > dag->state.lost)
+		dag->state.lost_ms = clock_mono_ms();
+	dag->state.lost = now.lost;
+	pthread_mutex_unlock(&dag->lock);
 }
 
-void dag_state(struct dag *d, struct consensus_sync *ret)
+void dag_state(struct dag *dag, struct consensus_sync *ret)
 {
-	pthread_mutex_lock(&d->lock);
-	*ret = d->state;
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&dag->lock);
+	*ret = dag->state;
+	pthread_mutex_unlock(&dag->lock);
 }
 
 /* ---- requesting blocks ---- */
 
-static bool can_request(const struct dag *d, size_t max)
+static bool can_request(const struct dag *dag, size_t max)
 {
-	const struct fetches *fs = &d->fetches;
+	const struct fetches *fs = &dag->fetches;
 
 	return fs->n[FETCH_REQUESTED] < max && fs->n[FETCH_RECEIVED] < DAG_HERE_MAX &&
 	       fs->held < DAG_HELD_MAX;
@@ -73,154 +73,156 @@ static bool can_request(const struct dag *d, size_t max)
 
 /* Requests a block, unless its bytes are in the store since before a crash. -EAGAIN: too many
  * requests. */
-static int dag_request(struct dag *d, const struct store_txn *t, struct fetch *f)
+static int dag_request(struct dag *dag, const struct store_txn *txn, struct fetch *fetch)
 {
 	struct block_row row;
-	int r = merge_was_done(t, &f->cid, &row);
+	int r = merge_was_done(txn, &fetch->cid, &row);
 
 	if (r < 0)
 		return r;
 	if (r == 1) {
-		fetch_free(&d->fetches, f);
+		fetch_free(&dag->fetches, fetch);
 		return 0;
 	}
 	if (row.stored)
-		return fetch_take(&d->fetches, f, row.data, row.len);
-	r = d->net->want(d->net->arg, &f->cid, f->from.len ? &f->from : NULL);
+		return fetch_take(&dag->fetches, fetch, row.data, row.len);
+	r = dag->net->want(dag->net->arg, &fetch->cid, fetch->from.len ? &fetch->from : NULL);
 	if (r == 0)
-		fetch_enter(&d->fetches, f, FETCH_REQUESTED);
+		fetch_enter(&dag->fetches, fetch, FETCH_REQUESTED);
 	return r;
 }
 
 /* Requests announced blocks, the oldest first, but limits the requests for blocks of one author. */
-static int request_announced(struct dag *d, const struct store_txn *t)
+static int request_announced(struct dag *dag, const struct store_txn *txn)
 {
-	const struct list *waiting = &d->fetches.of[FETCH_WAITING];
+	const struct list *waiting = &dag->fetches.of[FETCH_WAITING];
 	struct peerid full = { 0 }; /* the last author that has reached its limit */
 	int r = 0;
 
-	list_each_entry_safe (struct fetch, f, waiting, item) {
-		if (r < 0 || !can_request(d, DAG_FLIGHT_MAX))
+	list_each_entry_safe (struct fetch, fetch, waiting, item) {
+		if (r < 0 || !can_request(dag, DAG_FLIGHT_MAX))
 			break;
-		if (full.len > 0 && peerid_equal(&full, &f->author))
+		if (full.len > 0 && peerid_equal(&full, &fetch->author))
 			continue;
-		if (f->author.len > 0 && fetch_count_of(&d->fetches, FETCH_REQUESTED, &f->author) >=
-					     DAG_FLIGHT_OF_ONE_MAX)
-			full = f->author;
+		if (fetch->author.len > 0 &&
+		    fetch_count_of(&dag->fetches, FETCH_REQUESTED, &fetch->author) >=
+			DAG_FLIGHT_OF_ONE_MAX)
+			full = fetch->author;
 		else
-			r = dag_request(d, t, f);
+			r = dag_request(dag, txn, fetch);
 	}
 	return r;
 }
 
 /* Requests one block that a merged block links to. */
-static int request_linked(struct dag *d, const struct store_txn *t, uint64_t number)
+static int request_linked(struct dag *dag, const struct store_txn *txn, uint64_t number)
 {
 	struct block_row row;
-	struct fetch *f;
-	int r = blocks_row(t, number, &row);
+	struct fetch *fetch;
+	int r = blocks_row(txn, number, &row);
 
 	if (r < 0)
 		return r;
-	f = fetch_find(&d->fetches, &row.cid);
-	if (f) {
-		fetch_mark_linked(&d->fetches, f);
+	fetch = fetch_find(&dag->fetches, &row.cid);
+	if (fetch) {
+		fetch_mark_linked(&dag->fetches, fetch);
 		return 0;
 	}
-	f = fetch_new(&d->fetches, &row.cid, NULL, NULL);
-	if (!f)
+	fetch = fetch_new(&dag->fetches, &row.cid, NULL, NULL);
+	if (!fetch)
 		return -EAGAIN;
-	fetch_mark_linked(&d->fetches, f);
-	return dag_request(d, t, f);
+	fetch_mark_linked(&dag->fetches, fetch);
+	return dag_request(dag, txn, fetch);
 }
 
 /* Walks through the list of missing blocks, at most once. Blocks that failed are remembered and
  * skipped; when there are too many to remember, all of them take turns. */
-static int request_missing(struct dag *d, const struct store_txn *t)
+static int request_missing(struct dag *dag, const struct store_txn *txn)
 {
-	uint64_t n, stop = d->place;
+	uint64_t n, stop = dag->place;
 	bool around = false;
-	int r = wanted_count(t, &n);
+	int r = wanted_count(txn, &n);
 
-	while (r == 0 && n > d->fetches.n_linked && can_request(d, DAG_FLIGHT_LINKED_MAX)) {
-		r = wanted_next(t, &d->place);
+	while (r == 0 && n > dag->fetches.n_linked && can_request(dag, DAG_FLIGHT_LINKED_MAX)) {
+		r = wanted_next(txn, &dag->place);
 		if (r == -ENOENT && !around && stop > 0) {
 			around = true;
-			d->place = 0;
+			dag->place = 0;
 			r = 0;
 			continue;
 		}
 		if (r == -ENOENT)
-			d->place = 0;
-		if (r < 0 || (around && d->place > stop))
+			dag->place = 0;
+		if (r < 0 || (around && dag->place > stop))
 			break;
-		r = request_linked(d, t, d->place);
+		r = request_linked(dag, txn, dag->place);
 	}
 	return r == -ENOENT ? 0 : r;
 }
 
 /* Blocks that were not requested before have priority. */
-static int request_again(struct dag *d, const struct store_txn *t)
+static int request_again(struct dag *dag, const struct store_txn *txn)
 {
-	struct fetch *f;
+	struct fetch *fetch;
 	int r = 0;
 
-	while (r == 0 && (f = fetch_first(&d->fetches, FETCH_FAILED)) && f->again &&
-	       can_request(d, DAG_FLIGHT_LINKED_MAX))
-		r = dag_request(d, t, f);
+	while (r == 0 && (fetch = fetch_first(&dag->fetches, FETCH_FAILED)) && fetch->again &&
+	       can_request(dag, DAG_FLIGHT_LINKED_MAX))
+		r = dag_request(dag, txn, fetch);
 	return r;
 }
 
-void dag_refill(struct dag *d)
+void dag_refill(struct dag *dag)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	int r;
 
-	if (d->closing)
+	if (dag->closing)
 		return;
-	r = store_read(d->store, &t);
+	r = store_read(dag->store, &txn);
 	if (r == 0) {
-		r = request_announced(d, t);
+		r = request_announced(dag, txn);
 		if (r == 0)
-			r = request_missing(d, t);
+			r = request_missing(dag, txn);
 		if (r == 0)
-			r = request_again(d, t);
-		store_read_end(t);
+			r = request_again(dag, txn);
+		store_read_end(txn);
 	}
 	if (r < 0 && r != -EAGAIN)
 		log_warn("could not request missing blocks (%s); retrying later", strerror(-r));
-	dag_merge(d);
-	dag_count(d, 0, 0);
+	dag_merge(dag);
+	dag_count(dag, 0, 0);
 }
 
 /* ---- announcements ---- */
 
 /* True: the block was unknown before and is recorded now. */
-static bool add_announced(struct dag *d, const struct store_txn *t, const struct cid *cid,
+static bool add_announced(struct dag *dag, const struct store_txn *txn, const struct cid *cid,
 			  const struct peerid *author, const struct peerid *from)
 {
 	struct block_row row;
 	struct cid plain;
 
-	return fetch_normalise(cid, &plain) == 0 && !fetch_find(&d->fetches, &plain) &&
-	       merge_was_done(t, &plain, &row) == 0 && fetch_new(&d->fetches, &plain, author, from);
+	return fetch_normalise(cid, &plain) == 0 && !fetch_find(&dag->fetches, &plain) &&
+	       merge_was_done(txn, &plain, &row) == 0 &&
+	       fetch_new(&dag->fetches, &plain, author, from);
 }
 
-static void add_heads(struct dag *d, const struct cid *heads, size_t n, const struct peerid *author,
-		      const struct peerid *from)
+static void add_heads(struct dag *dag, const struct cid *heads, size_t n,
+		      const struct peerid *author, const struct peerid *from)
 {
-	size_t waiting = author ? fetch_count_of(&d->fetches, FETCH_WAITING, author) : 0;
-	struct store_txn *t;
+	size_t waiting = author ? fetch_count_of(&dag->fetches, FETCH_WAITING, author) : 0;
+	struct store_txn *txn;
 
-	if (store_read(d->store, &t) == 0) {
+	if (store_read(dag->store, &txn) == 0) {
 		for (size_t i = 0; i < n && waiting < FETCH_WAITING_OF_ONE_MAX; i++)
-			waiting += add_announced(d, t, &heads[i], author, from);
-		store_read_end(t);
+			waiting += add_announced(dag, txn, &heads[i], author, from);
+		store_read_end(txn);
 	}
-	dag_refill(d);
+	dag_refill(dag);
 }
 
-static void remember_last(struct dag *d, const struct cid *heads, size_t n)
+static void remember_last(struct dag *dag, const struct cid *heads, size_t n)
 {
 	struct cid *copy = malloc((n + 1) * sizeof(*copy));
 
@@ -228,198 +230,200 @@ static void remember_last(struct dag *d, const struct cid *heads, size_t n)
 		return;
 	for (size_t i = 0; i < n; i++)
 		cid_copy(&copy[i], &heads[i]);
-	free(d->last);
-	d->last = copy;
-	d->n_last = n;
+	free(dag->last);
+	dag->last = copy;
+	dag->n_last = n;
 }
 
 /* Retries blocks that have been unavailable for at least @ms. */
-static void retry_unavailable(struct dag *d, int64_t ms)
+static void retry_unavailable(struct dag *dag, int64_t ms)
 {
-	const struct list *failed = &d->fetches.of[FETCH_FAILED];
+	const struct list *failed = &dag->fetches.of[FETCH_FAILED];
 	int64_t now = clock_mono_ms();
 
-	list_each_entry (struct fetch, f, failed, item)
-		f->again |= now - f->since_ms >= ms;
+	list_each_entry (struct fetch, fetch, failed, item)
+		fetch->again |= now - fetch->since_ms >= ms;
 }
 
-void dag_receive_heads(struct dag *d, const struct cid *heads, size_t n,
+void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
 		       const struct peerid *author, const struct peerid *from)
 {
-	if (d->closing)
+	if (dag->closing)
 		return;
-	pthread_mutex_lock(&d->lock);
-	d->state.last_heard_s = clock_now_s();
-	pthread_mutex_unlock(&d->lock);
+	pthread_mutex_lock(&dag->lock);
+	dag->state.last_heard_s = clock_now_s();
+	pthread_mutex_unlock(&dag->lock);
 	if (n > 0)
-		remember_last(d, heads, n);
-	retry_unavailable(d, DAG_FETCH_MS);
-	add_heads(d, heads, n, author, from);
+		remember_last(dag, heads, n);
+	retry_unavailable(dag, DAG_FETCH_MS);
+	add_heads(dag, heads, n, author, from);
 }
 
-void dag_retry(struct dag *d)
+void dag_retry(struct dag *dag)
 {
-	retry_unavailable(d, 0);
-	dag_refill(d);
+	retry_unavailable(dag, 0);
+	dag_refill(dag);
 }
 
-static void forget_all(struct dag *d, enum fetch_state state)
+static void forget_all(struct dag *dag, enum fetch_state state)
 {
-	struct fetch *f;
+	struct fetch *fetch;
 
-	while ((f = fetch_first(&d->fetches, state))) {
+	while ((fetch = fetch_first(&dag->fetches, state))) {
 		if (state == FETCH_REQUESTED)
-			d->net->cancel(d->net->arg, &f->cid);
-		fetch_free(&d->fetches, f);
+			dag->net->cancel(dag->net->arg, &fetch->cid);
+		fetch_free(&dag->fetches, fetch);
 	}
 }
 
-void dag_restart(struct dag *d)
+void dag_restart(struct dag *dag)
 {
 	struct store_info info;
 
-	if (store_info_read(d->store, &info) < 0 || info.generation == d->generation) {
-		dag_refill(d);
+	if (store_info_read(dag->store, &info) < 0 || info.generation == dag->generation) {
+		dag_refill(dag);
 		return;
 	}
-	d->generation = info.generation;
-	d->place = 0;
-	forget_all(d, FETCH_WAITING);
-	forget_all(d, FETCH_REQUESTED);
-	forget_all(d, FETCH_FAILED);
-	forget_all(d, FETCH_BAD);
-	add_heads(d, d->last, d->n_last, NULL, NULL);
+	dag->generation = info.generation;
+	dag->place = 0;
+	forget_all(dag, FETCH_WAITING);
+	forget_all(dag, FETCH_REQUESTED);
+	forget_all(dag, FETCH_FAILED);
+	forget_all(dag, FETCH_BAD);
+	add_heads(dag, dag->last, dag->n_last, NULL, NULL);
 }
 
 /* ---- received blocks ---- */
 
 struct arrival {
-	struct dag *d;
-	struct store_txn *t;
-	const struct fetch *f;
+	struct dag *dag;
+	struct store_txn *txn;
+	const struct fetch *fetch;
 };
 
 /* Requests the blocks that a received one links to before it is merged, as far as the limits allow.
  * Merging finds the others. */
 static void add_link(void *arg, const struct cid *link)
 {
-	struct arrival *a = arg;
-	const struct fetches *fs = &a->d->fetches;
+	struct arrival *arrival = arg;
+	const struct fetches *fs = &arrival->dag->fetches;
 
-	if (a->t && fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] < DAG_FLIGHT_LINKED_MAX)
-		add_announced(a->d, a->t, link, NULL, a->f->from.len ? &a->f->from : NULL);
+	if (arrival->txn && fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] < DAG_FLIGHT_LINKED_MAX)
+		add_announced(arrival->dag, arrival->txn, link, NULL,
+			      arrival->fetch->from.len ? &arrival->fetch->from : NULL);
 }
 
-static int add_links(struct dag *d, const struct fetch *f, struct err *e)
+static int add_links(struct dag *dag, const struct fetch *fetch, struct err *e)
 {
-	struct arrival a = { .d = d, .f = f };
+	struct arrival arrival = { .dag = dag, .fetch = fetch };
 	int r;
 
-	if (store_read(d->store, &a.t) < 0)
-		a.t = NULL;
-	r = block_links(f->bytes, f->len, add_link, &a, e);
-	if (a.t)
-		store_read_end(a.t);
+	if (store_read(dag->store, &arrival.txn) < 0)
+		arrival.txn = NULL;
+	r = block_links(fetch->bytes, fetch->len, add_link, &arrival, e);
+	if (arrival.txn)
+		store_read_end(arrival.txn);
 	return r;
 }
 
-void dag_bad(struct dag *d, struct fetch *f, const struct err *why)
+void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why)
 {
-	log_warn("skipping block %s: invalid delta (%s)", cid_text(&f->cid).s, why->msg);
-	fetch_enter(&d->fetches, f, FETCH_BAD);
+	log_warn("skipping block %s: invalid delta (%s)", cid_text(&fetch->cid).s, why->msg);
+	fetch_enter(&dag->fetches, fetch, FETCH_BAD);
 }
 
 /* No peer can provide it now. */
-static void mark_unavailable(struct dag *d, struct fetch *f)
+static void mark_unavailable(struct dag *dag, struct fetch *fetch)
 {
-	f->again = false;
-	if (f->linked)
-		fetch_enter(&d->fetches, f, FETCH_FAILED);
+	fetch->again = false;
+	if (fetch->linked)
+		fetch_enter(&dag->fetches, fetch, FETCH_FAILED);
 	else
-		fetch_free(&d->fetches, f);
+		fetch_free(&dag->fetches, fetch);
 }
 
-void dag_receive_block(struct dag *d, const struct cid *cid, const uint8_t *p, size_t n)
+void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *bytes, size_t n)
 {
-	struct fetch *f = fetch_find(&d->fetches, cid);
+	struct fetch *fetch = fetch_find(&dag->fetches, cid);
 	struct err e = { 0 };
 
-	if (d->closing || !f || (f->state != FETCH_REQUESTED && f->state != FETCH_WAITING))
+	if (dag->closing || !fetch ||
+	    (fetch->state != FETCH_REQUESTED && fetch->state != FETCH_WAITING))
 		return;
-	f->again = false;
-	if (d->fetches.held >= DAG_HELD_MAX) {
-		fetch_enter(&d->fetches, f, FETCH_WAITING);
-	} else if (fetch_take(&d->fetches, f, p, n) < 0) {
-		mark_unavailable(d, f);
-	} else if (add_links(d, f, &e) < 0) {
-		dag_bad(d, f, &e);
-		dag_count(d, 0, 1);
+	fetch->again = false;
+	if (dag->fetches.held >= DAG_HELD_MAX) {
+		fetch_enter(&dag->fetches, fetch, FETCH_WAITING);
+	} else if (fetch_take(&dag->fetches, fetch, bytes, n) < 0) {
+		mark_unavailable(dag, fetch);
+	} else if (add_links(dag, fetch, &e) < 0) {
+		dag_bad(dag, fetch, &e);
+		dag_count(dag, 0, 1);
 	}
-	dag_refill(d);
+	dag_refill(dag);
 }
 
 /* ---- timer, opening and closing ---- */
 
-static void dag_tick(uv_timer_t *t)
+static void dag_tick(uv_timer_t *timer)
 {
-	struct dag *d = container_of(t, struct dag, timer);
+	struct dag *dag = container_of(timer, struct dag, timer);
 	int64_t now = clock_mono_ms();
-	struct fetch *f;
+	struct fetch *fetch;
 
-	while ((f = fetch_first(&d->fetches, FETCH_REQUESTED)) &&
-	       now - f->since_ms >= DAG_FETCH_MS) {
-		d->net->cancel(d->net->arg, &f->cid);
-		mark_unavailable(d, f);
+	while ((fetch = fetch_first(&dag->fetches, FETCH_REQUESTED)) &&
+	       now - fetch->since_ms >= DAG_FETCH_MS) {
+		dag->net->cancel(dag->net->arg, &fetch->cid);
+		mark_unavailable(dag, fetch);
 	}
-	dag_refill(d);
+	dag_refill(dag);
 }
 
-int dag_new(struct store *s, uv_loop_t *loop, const struct consensus_events *events,
+int dag_new(struct store *store, uv_loop_t *loop, const struct consensus_events *events,
 	    const struct crdt_net *net, struct dag **ret)
 {
-	struct dag *d = calloc(1, sizeof(*d));
+	struct dag *dag = calloc(1, sizeof(*dag));
 	struct store_info info;
 
-	if (!d)
+	if (!dag)
 		return -ENOMEM;
-	store_info_read(s, &info);
-	d->store = s;
-	d->events = events;
-	d->net = net;
-	d->generation = info.generation;
-	fetches_init(&d->fetches);
-	pthread_mutex_init(&d->lock, NULL);
-	uv_timer_init(loop, &d->timer);
-	uv_timer_start(&d->timer, dag_tick, 0, TICK_MS);
-	dag_count(d, 0, 0); /* users may read the state before the first tick */
-	*ret = d;
+	store_info_read(store, &info);
+	dag->store = store;
+	dag->events = events;
+	dag->net = net;
+	dag->generation = info.generation;
+	fetches_init(&dag->fetches);
+	pthread_mutex_init(&dag->lock, NULL);
+	uv_timer_init(loop, &dag->timer);
+	uv_timer_start(&dag->timer, dag_tick, 0, TICK_MS);
+	dag_count(dag, 0, 0); /* users may read the state before the first tick */
+	*ret = dag;
 	return 0;
 }
 
 static void on_timer_closed(uv_handle_t *t)
 {
-	struct dag *d = container_of(t, struct dag, timer);
-	void (*closed)(void *) = d->closed;
-	void *arg = d->closed_arg;
+	struct dag *dag = container_of(t, struct dag, timer);
+	void (*closed)(void *) = dag->closed;
+	void *arg = dag->closed_arg;
 
-	fetches_clear(&d->fetches);
-	free(d->last);
-	pthread_mutex_destroy(&d->lock);
-	buf_deinit(&d->record);
-	free(d);
+	fetches_clear(&dag->fetches);
+	free(dag->last);
+	pthread_mutex_destroy(&dag->lock);
+	buf_deinit(&dag->record);
+	free(dag);
 	closed(arg);
 }
 
-void dag_idle(struct dag *d)
+void dag_idle(struct dag *dag)
 {
-	if (d->closing && !d->busy && !uv_is_closing((uv_handle_t *)&d->timer))
-		uv_close((uv_handle_t *)&d->timer, on_timer_closed);
+	if (dag->closing && !dag->busy && !uv_is_closing((uv_handle_t *)&dag->timer))
+		uv_close((uv_handle_t *)&dag->timer, on_timer_closed);
 }
 
-void dag_close(struct dag *d, void (*closed)(void *arg), void *arg)
+void dag_close(struct dag *dag, void (*closed)(void *arg), void *arg)
 {
-	d->closing = true;
-	d->closed = closed;
-	d->closed_arg = arg;
-	dag_idle(d);
+	dag->closing = true;
+	dag->closed = closed;
+	dag->closed_arg = arg;
+	dag_idle(dag);
 }

@@ -64,28 +64,28 @@ struct dag;
 
 /* Creates the fetcher, which starts with the blocks that the store lists as missing. The arguments
  * must outlive it. Returns 0 or -ENOMEM. */
-int dag_new(struct store *s, uv_loop_t *loop, const struct consensus_events *events,
+int dag_new(struct store *store, uv_loop_t *loop, const struct consensus_events *events,
 	    const struct crdt_net *net, struct dag **ret);
 
-/* Lets a running merge transaction finish, frees @d asynchronously, and then calls @closed. */
-void dag_close(struct dag *d, void (*closed)(void *arg), void *arg);
+/* Lets a running merge transaction finish, frees @dag asynchronously, and then calls @closed. */
+void dag_close(struct dag *dag, void (*closed)(void *arg), void *arg);
 
 /* Requests the unknown blocks among @heads, which the trusted peer @author has announced. @from is
  * the connected peer that forwarded the announcement. */
-void dag_receive_heads(struct dag *d, const struct cid *heads, size_t n,
+void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
 		       const struct peerid *author, const struct peerid *from);
 
 /* Copies a requested block and queues it to be merged. Ignores a block that is not awaited. The
  * caller has checked that the bytes match @cid. */
-void dag_receive_block(struct dag *d, const struct cid *cid, const uint8_t *p, size_t n);
+void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *bytes, size_t n);
 
 /* Requests all unavailable blocks again. It is called when a peer connects, and at each
  * repair_interval. */
-void dag_retry(struct dag *d);
+void dag_retry(struct dag *dag);
 
 /* Resumes fetching after an import or a deletion of the pinset. If that has replaced the local
  * history, cancels all requests and fetches the most recently announced heads again. */
-void dag_restart(struct dag *d);
+void dag_restart(struct dag *dag);
 
 /* Copies the progress of fetching and merging to *ret. Any thread may call it. */
-void dag_state(struct dag *d, struct consensus_sync *ret);
+void dag_state(struct dag *dag, struct consensus_sync *ret);

@@ -57,17 +57,18 @@ struct dag {
 };
 
 /* Requests as many missing blocks as the limits allow, and starts merging the received ones. */
-void dag_refill(struct dag *d);
+void dag_refill(struct dag *dag);
 
-/* Logs that the block @f is malformed for the reason @why, and moves it to FETCH_BAD. */
-void dag_bad(struct dag *d, struct fetch *f, const struct err *why);
+/* Logs that the block @fetch is malformed for the reason @why, and moves it to FETCH_BAD. */
+void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why);
 
-/* Adds @merged and @failed blocks to the counters in d->state, and recounts the missing blocks. */
-void dag_count(struct dag *d, unsigned merged, unsigned failed);
+/* Adds @merged and @failed blocks to the counters in dag->state, and recounts the missing blocks.
+ */
+void dag_count(struct dag *dag, unsigned merged, unsigned failed);
 
-/* Continues closing @d, if dag_close was called and no batch is running. */
-void dag_idle(struct dag *d);
+/* Continues closing @dag, if dag_close was called and no batch is running. */
+void dag_idle(struct dag *dag);
 
 /* Submits a batch that merges received blocks. Does nothing while a batch is running, during the
  * delay after a failure, or after dag_close. */
-void dag_merge(struct dag *d);
+void dag_merge(struct dag *dag);

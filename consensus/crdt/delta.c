@@ -16,9 +16,10 @@ static size_t bytes_size(size_t n)
 	return n ? 1 + varint_len(n) + n : 0;
 }
 
-size_t delta_entry_size(const struct delta_entry *en)
+size_t delta_entry_size(const struct delta_entry *entry)
 {
-	size_t n = bytes_size(en->key_len) + bytes_size(en->id_len) + bytes_size(en->value_len);
+	size_t n =
+	    bytes_size(entry->key_len) + bytes_size(entry->id_len) + bytes_size(entry->value_len);
 
 	return 1 + varint_len(n) + n;
 }
@@ -46,75 +47,75 @@ struct delta_part { /* offsets into text; @rest: the value or the id */
 	bool tombstone;
 };
 
-static struct delta_entry resolve(const struct delta_draft *d, const struct delta_part *p)
+static struct delta_entry resolve(const struct delta_draft *draft, const struct delta_part *part)
 {
-	const uint8_t *rest = d->text.data + p->rest;
-	size_t len = p->end - p->rest;
+	const uint8_t *rest = draft->text.data + part->rest;
+	size_t len = part->end - part->rest;
 
 	return (struct delta_entry){
-		.key = (const char *)d->text.data + p->key,
-		.key_len = p->rest - p->key,
-		.id = p->tombstone ? (const char *)rest : NULL,
-		.id_len = p->tombstone ? len : 0,
-		.value = p->tombstone ? NULL : rest,
-		.value_len = p->tombstone ? 0 : len,
+		.key = (const char *)draft->text.data + part->key,
+		.key_len = part->rest - part->key,
+		.id = part->tombstone ? (const char *)rest : NULL,
+		.id_len = part->tombstone ? len : 0,
+		.value = part->tombstone ? NULL : rest,
+		.value_len = part->tombstone ? 0 : len,
 	};
 }
 
-int delta_draft_add(struct delta_draft *d, const struct cid *pin, bool tombstone, const void *p,
-		    size_t n)
+int delta_draft_add(struct delta_draft *draft, const struct cid *pin, bool tombstone,
+		    const void *value, size_t n)
 {
-	struct delta_part part = { .key = d->text.len, .tombstone = tombstone };
-	struct delta_entry en;
+	struct delta_part part = { .key = draft->text.len, .tombstone = tombstone };
+	struct delta_entry entry;
 	int r;
 
-	if (array_room(d->parts, d->n) < 0)
+	if (array_room(draft->parts, draft->n) < 0)
 		return -ENOMEM;
-	r = delta_pin_key(pin, &d->text);
-	part.rest = d->text.len;
+	r = delta_pin_key(pin, &draft->text);
+	part.rest = draft->text.len;
 	if (r == 0)
-		r = buf_append(&d->text, p, n);
+		r = buf_append(&draft->text, value, n);
 	if (r < 0)
 		return r;
-	part.end = d->text.len;
-	d->parts[d->n++] = part;
-	en = resolve(d, &part);
-	d->size += delta_entry_size(&en);
+	part.end = draft->text.len;
+	draft->parts[draft->n++] = part;
+	entry = resolve(draft, &part);
+	draft->size += delta_entry_size(&entry);
 	return 0;
 }
 
-int delta_draft_read(const struct delta_draft *d, uint64_t priority, struct delta *ret)
+int delta_draft_read(const struct delta_draft *draft, uint64_t priority, struct delta *ret)
 {
-	struct delta_entry *list = calloc(d->n + 1, sizeof(*list));
+	struct delta_entry *list = calloc(draft->n + 1, sizeof(*list));
 	size_t n = 0;
 
 	if (!list)
 		return -ENOMEM;
-	for (size_t i = 0; i < d->n; i++)
-		if (!d->parts[i].tombstone)
-			list[n++] = resolve(d, &d->parts[i]);
+	for (size_t i = 0; i < draft->n; i++)
+		if (!draft->parts[i].tombstone)
+			list[n++] = resolve(draft, &draft->parts[i]);
 	*ret = (struct delta){ .elements = list,
 			       .n_elements = n,
 			       .tombstones = list + n,
-			       .n_tombstones = d->n - n,
+			       .n_tombstones = draft->n - n,
 			       .priority = priority };
-	for (size_t i = 0; i < d->n; i++)
-		if (d->parts[i].tombstone)
-			list[n++] = resolve(d, &d->parts[i]);
+	for (size_t i = 0; i < draft->n; i++)
+		if (draft->parts[i].tombstone)
+			list[n++] = resolve(draft, &draft->parts[i]);
 	return 0;
 }
 
-void delta_draft_reset(struct delta_draft *d)
+void delta_draft_reset(struct delta_draft *draft)
 {
-	d->n = d->size = 0;
-	buf_reset(&d->text);
+	draft->n = draft->size = 0;
+	buf_reset(&draft->text);
 }
 
-void delta_draft_deinit(struct delta_draft *d)
+void delta_draft_deinit(struct delta_draft *draft)
 {
-	free(d->parts);
-	buf_deinit(&d->text);
-	*d = (struct delta_draft){ 0 };
+	free(draft->parts);
+	buf_deinit(&draft->text);
+	*draft = (struct delta_draft){ 0 };
 }
 
 /* ---- blocks ---- */
@@ -150,21 +151,25 @@ enum {
 #define MEMORY_FACTOR 16
 #define MEMORY_BASE 65536
 
-static void put_entries(struct pb_writer *w, unsigned field, const struct delta_entry *v, size_t n)
+static void put_entries(struct pb_writer *writer, unsigned field, const struct delta_entry *entries,
+			size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		const size_t from = w->out->len;
+		const size_t from = writer->out->len;
 
-		pb_put_bytes(w, ELEMENT_KEY, v[i].key_len ? v[i].key : NULL, v[i].key_len);
-		pb_put_bytes(w, ELEMENT_ID, v[i].id_len ? v[i].id : NULL, v[i].id_len);
-		pb_put_bytes(w, ELEMENT_VALUE, v[i].value_len ? v[i].value : NULL, v[i].value_len);
-		pb_embed(w, field, from);
+		pb_put_bytes(writer, ELEMENT_KEY, entries[i].key_len ? entries[i].key : NULL,
+			     entries[i].key_len);
+		pb_put_bytes(writer, ELEMENT_ID, entries[i].id_len ? entries[i].id : NULL,
+			     entries[i].id_len);
+		pb_put_bytes(writer, ELEMENT_VALUE, entries[i].value_len ? entries[i].value : NULL,
+			     entries[i].value_len);
+		pb_embed(writer, field, from);
 	}
 }
 
-int block_encode(const struct delta *d, struct cid *links, size_t n_links, struct buf *out)
+int block_encode(const struct delta *delta, struct cid *links, size_t n_links, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 	size_t from;
 
 	if (n_links > BLOCK_LINKS_MAX)
@@ -173,27 +178,27 @@ int block_encode(const struct delta *d, struct cid *links, size_t n_links, struc
 		qsort(links, n_links, sizeof(*links), cid_compare);
 	for (size_t i = 0; i < n_links; i++) {
 		from = out->len;
-		pb_put_bytes(&w, LINK_HASH, links[i].bytes, links[i].len);
-		pb_put_bytes(&w, LINK_NAME, "", 0);
-		pb_put_uint(&w, LINK_SIZE, 0);
-		pb_embed(&w, NODE_LINKS, from);
+		pb_put_bytes(&writer, LINK_HASH, links[i].bytes, links[i].len);
+		pb_put_bytes(&writer, LINK_NAME, "", 0);
+		pb_put_uint(&writer, LINK_SIZE, 0);
+		pb_embed(&writer, NODE_LINKS, from);
 	}
 	from = out->len;
-	put_entries(&w, DELTA_ELEMENTS, d->elements, d->n_elements);
-	put_entries(&w, DELTA_TOMBSTONES, d->tombstones, d->n_tombstones);
-	if (d->priority > 0)
-		pb_put_uint(&w, DELTA_PRIORITY, d->priority);
-	if (d->nonce > 0)
-		pb_put_uint(&w, DELTA_NONCE, d->nonce);
-	pb_embed(&w, NODE_DATA, from);
-	if (w.error == 0 && out->len - w.before > BLOCK_BYTES_MAX)
-		w.error = -EFBIG;
-	return pb_end(&w);
+	put_entries(&writer, DELTA_ELEMENTS, delta->elements, delta->n_elements);
+	put_entries(&writer, DELTA_TOMBSTONES, delta->tombstones, delta->n_tombstones);
+	if (delta->priority > 0)
+		pb_put_uint(&writer, DELTA_PRIORITY, delta->priority);
+	if (delta->nonce > 0)
+		pb_put_uint(&writer, DELTA_NONCE, delta->nonce);
+	pb_embed(&writer, NODE_DATA, from);
+	if (writer.error == 0 && out->len - writer.before > BLOCK_BYTES_MAX)
+		writer.error = -EFBIG;
+	return pb_end(&writer);
 }
 
-void block_cid(const uint8_t *p, size_t n, struct cid *ret)
+void block_cid(const uint8_t *bytes, size_t n, struct cid *ret)
 {
-	cid_of_block(CODEC_DAG_PB, p, n, ret);
+	cid_of_block(CODEC_DAG_PB, bytes, n, ret);
 }
 
 /* The positions of data and links in a node. Either may come first, but all links are
@@ -209,25 +214,25 @@ static int malformed(struct err *e, const char *what)
 	return err_set(e, -EBADMSG, "dag-pb: %s", what);
 }
 
-static int scan_node(const uint8_t *p, size_t n, struct node *ret, struct err *e)
+static int scan_node(const uint8_t *bytes, size_t n, struct node *ret, struct err *e)
 {
-	struct pb_reader r = pb_reader_of(p, n);
+	struct pb_reader reader = pb_reader_of(bytes, n);
 	bool links_ended = false;
-	struct pb_field f;
+	struct pb_field field;
 	int more;
 
 	if (n > BLOCK_BYTES_MAX)
 		return err_set(e, -EFBIG, "block of %zu bytes exceeds the limit", n);
-	while ((more = pb_next(&r, &f)) > 0) {
-		if (f.wire != PB_BYTES)
+	while ((more = pb_next(&reader, &field)) > 0) {
+		if (field.wire != PB_BYTES)
 			return malformed(e, "wrong wire type");
-		if (f.number == NODE_DATA) {
+		if (field.number == NODE_DATA) {
 			if (ret->has_data)
 				return malformed(e, "more than one data field");
-			ret->data = f;
+			ret->data = field;
 			ret->has_data = true;
 			links_ended = ret->n_links > 0;
-		} else if (f.number == NODE_LINKS) {
+		} else if (field.number == NODE_LINKS) {
 			if (links_ended)
 				return malformed(e, "links before and after the data");
 			ret->n_links++;
@@ -244,22 +249,22 @@ static int scan_node(const uint8_t *p, size_t n, struct node *ret, struct err *e
 
 static int decode_link(const struct pb_field *link, struct cid *ret, struct err *e)
 {
-	struct pb_reader r = { link->p, link->p + link->n };
+	struct pb_reader reader = { link->p, link->p + link->n };
 	unsigned last = 0;
-	struct pb_field f;
+	struct pb_field field;
 	int more, n;
 
 	ret->len = 0;
-	while ((more = pb_next(&r, &f)) > 0) {
-		enum pb_wire wire = f.number == LINK_SIZE ? PB_VARINT : PB_BYTES;
+	while ((more = pb_next(&reader, &field)) > 0) {
+		enum pb_wire wire = field.number == LINK_SIZE ? PB_VARINT : PB_BYTES;
 
-		if (f.number > LINK_SIZE || f.number <= last || f.wire != wire)
+		if (field.number > LINK_SIZE || field.number <= last || field.wire != wire)
 			return malformed(e, "link with unknown, repeated or unordered fields");
-		last = f.number;
-		if (f.number != LINK_HASH)
+		last = field.number;
+		if (field.number != LINK_HASH)
 			continue;
-		n = cid_prefix_len(f.p, f.n, e);
-		if (n < 0 || cid_from_bytes(f.p, (size_t)n, ret, e) < 0)
+		n = cid_prefix_len(field.p, field.n, e);
+		if (n < 0 || cid_from_bytes(field.p, (size_t)n, ret, e) < 0)
 			return err_wrap(e, -EBADMSG, "dag-pb link");
 	}
 	if (more < 0)
@@ -268,19 +273,19 @@ static int decode_link(const struct pb_field *link, struct cid *ret, struct err 
 }
 
 /* Decodes the @n_links links of a scanned node. */
-static int each_link(const uint8_t *p, size_t n, size_t n_links, block_link_fn fn, void *arg,
+static int each_link(const uint8_t *bytes, size_t n, size_t n_links, block_link_fn fn, void *arg,
 		     struct err *e)
 {
-	struct pb_reader r = pb_reader_of(p, n);
-	struct pb_field f;
+	struct pb_reader reader = pb_reader_of(bytes, n);
+	struct pb_field field;
 	struct cid link;
 
-	while (n_links > 0 && pb_next(&r, &f) > 0) {
+	while (n_links > 0 && pb_next(&reader, &field) > 0) {
 		int err;
 
-		if (f.number != NODE_LINKS)
+		if (field.number != NODE_LINKS)
 			continue;
-		err = decode_link(&f, &link, e);
+		err = decode_link(&field, &link, e);
 		if (err < 0)
 			return err;
 		fn(arg, &link);
@@ -289,47 +294,48 @@ static int each_link(const uint8_t *p, size_t n, size_t n_links, block_link_fn f
 	return 0;
 }
 
-int block_links(const uint8_t *p, size_t n, block_link_fn fn, void *arg, struct err *e)
+int block_links(const uint8_t *bytes, size_t n, block_link_fn fn, void *arg, struct err *e)
 {
 	struct node node = { 0 };
-	int r = scan_node(p, n, &node, e);
+	int r = scan_node(bytes, n, &node, e);
 
-	return r < 0 ? r : each_link(p, n, node.n_links, fn, arg, e);
+	return r < 0 ? r : each_link(bytes, n, node.n_links, fn, arg, e);
 }
 
 static void take_link(void *arg, const struct cid *link)
 {
-	struct block *b = arg;
+	struct block *block = arg;
 
-	cid_copy(&b->links[b->n_links++], link);
+	cid_copy(&block->links[block->n_links++], link);
 }
 
 /* Reads the elements or the tombstones of a delta. */
-static int take_entries(const struct pb_field *delta, unsigned field, struct bump *b,
+static int take_entries(const struct pb_field *delta, unsigned field, struct bump *bump,
 			struct delta_entry **ret, size_t *ret_n, struct err *e)
 {
-	struct pb_reader r = pb_reader_of(delta->p, delta->n);
-	struct pb_field f;
+	struct pb_reader reader = pb_reader_of(delta->p, delta->n);
+	struct pb_field entry_field;
 	size_t n = 0;
 	int more;
 
-	while ((more = pb_next(&r, &f)) > 0)
-		n += f.number == field;
+	while ((more = pb_next(&reader, &entry_field)) > 0)
+		n += entry_field.number == field;
 	if (more < 0)
 		return err_set(e, -EBADMSG, "truncated or malformed delta");
 	if (n == 0)
 		return 0;
-	*ret = bump_alloc(b, n * sizeof(**ret));
+	*ret = bump_alloc(bump, n * sizeof(**ret));
 	if (!*ret)
-		return err_set(e, b->err, "the delta needs too much memory");
-	r = pb_reader_of(delta->p, delta->n);
-	while (pb_next(&r, &f) > 0) {
+		return err_set(e, bump->err, "the delta needs too much memory");
+	reader = pb_reader_of(delta->p, delta->n);
+	while (pb_next(&reader, &entry_field) > 0) {
 		struct pb_field part[ELEMENT_VALUE + 1] = { 0 };
 		const struct pb_field *key = &part[ELEMENT_KEY], *id = &part[ELEMENT_ID];
 
-		if (f.number != field)
+		if (entry_field.number != field)
 			continue;
-		if (f.wire != PB_BYTES || pb_last(f.p, f.n, part, ELEMENT_VALUE + 1) < 0)
+		if (entry_field.wire != PB_BYTES ||
+		    pb_last(entry_field.p, entry_field.n, part, ELEMENT_VALUE + 1) < 0)
 			return err_set(e, -EBADMSG, "malformed entry in the delta");
 		if (!utf8_valid(key->p, key->n) || !utf8_valid(id->p, id->n))
 			return err_set(e, -EBADMSG, "key or id in the delta is not valid UTF-8");
@@ -345,60 +351,60 @@ static int take_entries(const struct pb_field *delta, unsigned field, struct bum
 	return 0;
 }
 
-/* Copies the input, to which the entries point, into memory of @b. */
-static int decode_delta(const struct pb_field *data, struct bump *b, struct delta *ret,
+/* Copies the input, to which the entries point, into memory of @bump. */
+static int decode_delta(const struct pb_field *data, struct bump *bump, struct delta *ret,
 			struct err *e)
 {
-	uint8_t *copy = bump_alloc(b, data->n);
+	uint8_t *copy = bump_alloc(bump, data->n);
 	struct pb_field delta = { .p = copy, .n = data->n }, last[DELTA_PRIORITY + 1] = { 0 };
 	int r;
 
 	if (!copy)
-		return err_set(e, b->err, "out of memory");
+		return err_set(e, bump->err, "out of memory");
 	if (data->n > 0)
 		memcpy(copy, data->p, data->n);
-	r = take_entries(&delta, DELTA_ELEMENTS, b, &ret->elements, &ret->n_elements, e);
+	r = take_entries(&delta, DELTA_ELEMENTS, bump, &ret->elements, &ret->n_elements, e);
 	if (r == 0)
-		r = take_entries(&delta, DELTA_TOMBSTONES, b, &ret->tombstones, &ret->n_tombstones,
-				 e);
+		r = take_entries(&delta, DELTA_TOMBSTONES, bump, &ret->tombstones,
+				 &ret->n_tombstones, e);
 	pb_last(delta.p, delta.n, last, DELTA_PRIORITY + 1);
 	ret->priority = last[DELTA_PRIORITY].value;
 	return r;
 }
 
-int block_decode(const uint8_t *p, size_t n, struct block *ret, struct err *e)
+int block_decode(const uint8_t *bytes, size_t n, struct block *ret, struct err *e)
 {
 	struct node node = { 0 };
-	struct bump b = { 0 };
+	struct bump bump = { 0 };
 	struct block block = { 0 };
 	size_t max;
-	int r = scan_node(p, n, &node, e);
+	int r = scan_node(bytes, n, &node, e);
 
 	if (r < 0)
 		return r;
 	max = MEMORY_BASE + MEMORY_FACTOR * n + node.n_links * sizeof(struct cid);
-	b.left = max;
+	bump.left = max;
 	if (node.n_links > 0) {
-		block.links = bump_alloc(&b, node.n_links * sizeof(*block.links));
-		r = block.links ? each_link(p, n, node.n_links, take_link, &block, e)
-				: err_set(e, b.err, "out of memory");
+		block.links = bump_alloc(&bump, node.n_links * sizeof(*block.links));
+		r = block.links ? each_link(bytes, n, node.n_links, take_link, &block, e)
+				: err_set(e, bump.err, "out of memory");
 	}
 	if (r == 0)
-		r = decode_delta(&node.data, &b, &block.delta, e);
+		r = decode_delta(&node.data, &bump, &block.delta, e);
 	if (r < 0) {
-		bump_free_all(b.chunks);
+		bump_free_all(bump.chunks);
 		return r;
 	}
-	block.memory = b.chunks;
-	block.memory_bytes = max - b.left;
+	block.memory = bump.chunks;
+	block.memory_bytes = max - bump.left;
 	*ret = block;
 	return 0;
 }
 
-void block_clear(struct block *b)
+void block_clear(struct block *block)
 {
-	bump_free_all(b->memory);
-	*b = (struct block){ 0 };
+	bump_free_all(block->memory);
+	*block = (struct block){ 0 };
 }
 
 /* ---- one key ---- */
@@ -407,34 +413,34 @@ void block_clear(struct block *b)
 static int element_value(const struct pb_field *element, const char *key, size_t key_len,
 			 block_value_fn fn, void *arg)
 {
-	struct pb_reader r = { element->p, element->p + element->n };
-	struct pb_field f, found = { 0 }, value = { 0 };
+	struct pb_reader reader = { element->p, element->p + element->n };
+	struct pb_field field, found = { 0 }, value = { 0 };
 
-	while (pb_next(&r, &f) > 0) {
-		if (f.number == ELEMENT_KEY)
-			found = f;
-		else if (f.number == ELEMENT_VALUE)
-			value = f;
+	while (pb_next(&reader, &field) > 0) {
+		if (field.number == ELEMENT_KEY)
+			found = field;
+		else if (field.number == ELEMENT_VALUE)
+			value = field;
 	}
 	if (found.n != key_len || (key_len > 0 && memcmp(found.p, key, key_len) != 0))
 		return 0;
 	return fn(arg, value.p, value.n);
 }
 
-int block_values(const uint8_t *p, size_t n, const char *key, size_t key_len, block_value_fn fn,
+int block_values(const uint8_t *bytes, size_t n, const char *key, size_t key_len, block_value_fn fn,
 		 void *arg)
 {
-	struct pb_reader r = { p, p + n };
-	struct pb_field f = { 0 };
+	struct pb_reader reader = { bytes, bytes + n };
+	struct pb_field field = { 0 };
 	int err = 0;
 
-	while (pb_next(&r, &f) > 0 && f.number != NODE_DATA)
+	while (pb_next(&reader, &field) > 0 && field.number != NODE_DATA)
 		;
-	if (f.number != NODE_DATA)
+	if (field.number != NODE_DATA)
 		return 0;
-	r = (struct pb_reader){ f.p, f.p + f.n };
-	while (err == 0 && pb_next(&r, &f) > 0)
-		if (f.number == DELTA_ELEMENTS)
-			err = element_value(&f, key, key_len, fn, arg);
+	reader = (struct pb_reader){ field.p, field.p + field.n };
+	while (err == 0 && pb_next(&reader, &field) > 0)
+		if (field.number == DELTA_ELEMENTS)
+			err = element_value(&field, key, key_len, fn, arg);
 	return err;
 }

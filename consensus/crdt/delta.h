@@ -59,8 +59,8 @@ struct delta {
 	uint64_t nonce;
 };
 
-/* Returns the encoded size of @en within a delta, including its protobuf tag and length. */
-size_t delta_entry_size(const struct delta_entry *en);
+/* Returns the encoded size of @entry within a delta, including its protobuf tag and length. */
+size_t delta_entry_size(const struct delta_entry *entry);
 
 /* Collects copies of the entries for a new delta. A zeroed struct is an empty draft. */
 struct delta_draft {
@@ -70,28 +70,28 @@ struct delta_draft {
 	size_t size; /* encoded bytes of all entries, to be compared with DELTA_BATCH_MAX */
 };
 
-/* Adds an entry for the CID @pin. The @n bytes at @p are the value of an element or, if @tombstone
- * is set, the ID of the element to remove. Returns 0 or -errno. */
-int delta_draft_add(struct delta_draft *d, const struct cid *pin, bool tombstone, const void *p,
-		    size_t n);
+/* Adds an entry for the CID @pin. The @n bytes at @value are the value of an element or, if
+ * @tombstone is set, the ID of the element to remove. Returns 0 or -errno. */
+int delta_draft_add(struct delta_draft *draft, const struct cid *pin, bool tombstone,
+		    const void *value, size_t n);
 
 /* Fills *ret with the entries of the draft, in the order in which they were added. They point into
  * the draft. The caller frees only ret->elements, whose allocation includes the tombstones. Returns
  * 0 or -ENOMEM. */
-int delta_draft_read(const struct delta_draft *d, uint64_t priority, struct delta *ret);
+int delta_draft_read(const struct delta_draft *draft, uint64_t priority, struct delta *ret);
 
 /* Empties the draft, but keeps its memory for reuse. */
-void delta_draft_reset(struct delta_draft *d);
+void delta_draft_reset(struct delta_draft *draft);
 
 /* Frees the memory of the draft and leaves it empty. */
-void delta_draft_deinit(struct delta_draft *d);
+void delta_draft_deinit(struct delta_draft *draft);
 
-/* Appends a block with @links and the delta @d to @out. Sorts @links in place by their bytes.
+/* Appends a block with @links and the delta @delta to @out. Sorts @links in place by their bytes.
  * Returns 0, -EFBIG if the block exceeds BLOCK_BYTES_MAX or BLOCK_LINKS_MAX, or -ENOMEM. */
-int block_encode(const struct delta *d, struct cid *links, size_t n_links, struct buf *out);
+int block_encode(const struct delta *delta, struct cid *links, size_t n_links, struct buf *out);
 
 /* Computes the CID of a block's bytes (v1, dag-pb, sha2-256). */
-void block_cid(const uint8_t *p, size_t n, struct cid *ret);
+void block_cid(const uint8_t *bytes, size_t n, struct cid *ret);
 
 /* A decoded block. It owns its entries and links, and does not point into the encoded bytes. */
 struct block {
@@ -105,25 +105,25 @@ struct block {
 /* Decodes a block into *ret, which the caller frees with block_clear. Allocates at most a small
  * multiple of @n. Returns 0, -EBADMSG if the block is malformed or has a key or ID that is not
  * UTF-8, -EFBIG if it exceeds a limit, or -ENOMEM. */
-int block_decode(const uint8_t *p, size_t n, struct block *ret, struct err *e);
+int block_decode(const uint8_t *bytes, size_t n, struct block *ret, struct err *e);
 
 /* Frees the memory of a decoded block. */
-void block_clear(struct block *b);
+void block_clear(struct block *block);
 
 /* Receives one link of a block. @link is valid until the callback returns. */
 typedef void (*block_link_fn)(void *arg, const struct cid *link);
 
-/* Calls @fn for each link of the encoded block at @p, without allocating memory or decoding the
+/* Calls @fn for each link of the encoded block at @bytes, without allocating memory or decoding the
  * delta. Returns 0, -EBADMSG if the dag-pb node is malformed, or -EFBIG if it exceeds a limit. @fn
  * may have been called before an error is found. */
-int block_links(const uint8_t *p, size_t n, block_link_fn fn, void *arg, struct err *e);
+int block_links(const uint8_t *bytes, size_t n, block_link_fn fn, void *arg, struct err *e);
 
 /* Receives one value from block_values. Returns 0 to continue, or -errno to stop. */
 typedef int (*block_value_fn)(void *arg, const uint8_t *value, size_t len);
 
-/* Calls @fn, in order, for each value that the encoded block at @p has for @key. The block must be
- * known to be valid. Allocates no memory. Returns 0, or the first nonzero result of @fn. */
-int block_values(const uint8_t *p, size_t n, const char *key, size_t key_len, block_value_fn fn,
+/* Calls @fn, in order, for each value that the encoded block at @bytes has for @key. The block must
+ * be known to be valid. Allocates no memory. Returns 0, or the first nonzero result of @fn. */
+int block_values(const uint8_t *bytes, size_t n, const char *key, size_t key_len, block_value_fn fn,
 		 void *arg);
 
 /* Appends the ID by which tombstones refer to the elements of @block: "/" and the upper-case base32

@@ -27,15 +27,15 @@ void fetches_clear(struct fetches *fs)
 
 int fetch_normalise(const struct cid *cid, struct cid *ret)
 {
-	static const uint8_t v1[2] = { 1, CODEC_DAG_PB };
+	static const uint8_t prefix[2] = { 1, CODEC_DAG_PB };
 	size_t n;
 	const uint8_t *hash = cid_multihash(cid, &n);
 
-	if (n != BLOCK_CID_BYTES - sizeof(v1) || hash[0] != MULTIHASH_SHA2_256 ||
+	if (n != BLOCK_CID_BYTES - sizeof(prefix) || hash[0] != MULTIHASH_SHA2_256 ||
 	    cid_codec(cid) != CODEC_DAG_PB)
 		return -EINVAL;
-	memcpy(ret->bytes, v1, sizeof(v1));
-	memmove(ret->bytes + sizeof(v1), hash, n);
+	memcpy(ret->bytes, prefix, sizeof(prefix));
+	memmove(ret->bytes + sizeof(prefix), hash, n);
 	ret->len = BLOCK_CID_BYTES;
 	return 0;
 }
@@ -47,9 +47,9 @@ static uint64_t hash_of(const struct cid *cid)
 
 struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid)
 {
-	hash_table_each_match (struct fetch, f, &fs->by_cid, hash_of(cid), by_cid)
-		if (cid_equal(&f->cid, cid))
-			return f;
+	hash_table_each_match (struct fetch, fetch, &fs->by_cid, hash_of(cid), by_cid)
+		if (cid_equal(&fetch->cid, cid))
+			return fetch;
 	return NULL;
 }
 
@@ -65,102 +65,102 @@ size_t fetch_count_of(const struct fetches *fs, enum fetch_state state, const st
 	const struct list *head = &fs->of[state];
 	size_t n = 0;
 
-	list_each_entry (struct fetch, f, head, item)
-		n += peerid_equal(&f->author, author);
+	list_each_entry (struct fetch, fetch, head, item)
+		n += peerid_equal(&fetch->author, author);
 	return n;
 }
 
 struct fetch *fetch_new(struct fetches *fs, const struct cid *cid, const struct peerid *author,
 			const struct peerid *from)
 {
-	struct fetch *f = NULL;
+	struct fetch *fetch = NULL;
 
 	if (fs->n[FETCH_WAITING] < FETCH_WAITING_MAX)
-		f = calloc(1, sizeof(*f));
-	if (!f)
+		fetch = calloc(1, sizeof(*fetch));
+	if (!fetch)
 		return NULL;
-	cid_copy(&f->cid, cid);
+	cid_copy(&fetch->cid, cid);
 	if (author)
-		f->author = *author;
+		fetch->author = *author;
 	if (from)
-		f->from = *from;
-	f->since_ms = clock_mono_ms();
-	list_add_tail(&fs->of[FETCH_WAITING], &f->item);
-	hash_table_add(&fs->by_cid, &f->by_cid, hash_of(cid));
+		fetch->from = *from;
+	fetch->since_ms = clock_mono_ms();
+	list_add_tail(&fs->of[FETCH_WAITING], &fetch->item);
+	hash_table_add(&fs->by_cid, &fetch->by_cid, hash_of(cid));
 	fs->n[FETCH_WAITING]++;
-	return f;
+	return fetch;
 }
 
-static void drop_bytes(struct fetches *fs, struct fetch *f)
+static void drop_bytes(struct fetches *fs, struct fetch *fetch)
 {
-	if (f->open)
-		merge_close(&f->merge);
-	f->open = false;
-	assert(fs->held >= f->len);
-	fs->held -= f->len;
-	f->len = 0;
-	free(f->bytes);
-	f->bytes = NULL;
+	if (fetch->open)
+		merge_close(&fetch->merge);
+	fetch->open = false;
+	assert(fs->held >= fetch->len);
+	fs->held -= fetch->len;
+	fetch->len = 0;
+	free(fetch->bytes);
+	fetch->bytes = NULL;
 }
 
-void fetch_free(struct fetches *fs, struct fetch *f)
+void fetch_free(struct fetches *fs, struct fetch *fetch)
 {
-	drop_bytes(fs, f);
-	fs->n[f->state]--;
-	fs->n_linked -= f->linked;
-	list_del(&f->item);
-	hash_table_remove(&fs->by_cid, &f->by_cid);
-	free(f);
+	drop_bytes(fs, fetch);
+	fs->n[fetch->state]--;
+	fs->n_linked -= fetch->linked;
+	list_del(&fetch->item);
+	hash_table_remove(&fs->by_cid, &fetch->by_cid);
+	free(fetch);
 }
 
-static void fetch_leave(struct fetches *fs, struct fetch *f, enum fetch_state state)
+static void fetch_leave(struct fetches *fs, struct fetch *fetch, enum fetch_state state)
 {
-	assert(fs->n[f->state] > 0);
-	list_del(&f->item);
-	fs->n[f->state]--;
+	assert(fs->n[fetch->state] > 0);
+	list_del(&fetch->item);
+	fs->n[fetch->state]--;
 	fs->n[state]++;
-	f->state = state;
-	f->since_ms = clock_mono_ms();
+	fetch->state = state;
+	fetch->since_ms = clock_mono_ms();
 }
 
-void fetch_enter(struct fetches *fs, struct fetch *f, enum fetch_state state)
+void fetch_enter(struct fetches *fs, struct fetch *fetch, enum fetch_state state)
 {
 	struct fetch *failed = fetch_first(fs, FETCH_FAILED), *bad = fetch_first(fs, FETCH_BAD);
 	bool lost = state == FETCH_FAILED || state == FETCH_BAD;
 
 	if (lost && fs->n[FETCH_FAILED] + fs->n[FETCH_BAD] >= FETCH_LOST_MAX)
 		fetch_free(fs, !failed || (bad && bad->since_ms < failed->since_ms) ? bad : failed);
-	fetch_leave(fs, f, state);
-	list_add_tail(&fs->of[state], &f->item);
+	fetch_leave(fs, fetch, state);
+	list_add_tail(&fs->of[state], &fetch->item);
 	if (state != FETCH_RECEIVED && state != FETCH_MERGING)
-		drop_bytes(fs, f);
+		drop_bytes(fs, fetch);
 }
 
-void fetch_return(struct fetches *fs, struct fetch *f, enum fetch_state state)
+void fetch_return(struct fetches *fs, struct fetch *fetch, enum fetch_state state)
 {
-	fetch_leave(fs, f, state);
-	list_add(&fs->of[state], &f->item);
+	fetch_leave(fs, fetch, state);
+	list_add(&fs->of[state], &fetch->item);
 }
 
-void fetch_mark_linked(struct fetches *fs, struct fetch *f)
+void fetch_mark_linked(struct fetches *fs, struct fetch *fetch)
 {
-	fs->n_linked += !f->linked;
-	f->linked = true;
+	fs->n_linked += !fetch->linked;
+	fetch->linked = true;
 }
 
-int fetch_take(struct fetches *fs, struct fetch *f, const uint8_t *p, size_t n)
+int fetch_take(struct fetches *fs, struct fetch *fetch, const uint8_t *bytes, size_t n)
 {
 	uint8_t *copy = malloc(n + 1);
 
 	if (!copy)
 		return -ENOMEM;
-	memcpy(copy, p, n);
-	drop_bytes(fs, f);
-	f->bytes = copy;
-	f->len = n;
+	memcpy(copy, bytes, n);
+	drop_bytes(fs, fetch);
+	fetch->bytes = copy;
+	fetch->len = n;
 	fs->held += n;
-	f->merge.place = (struct merge_place){ 0 };
-	f->merged = f->bad = false;
-	fetch_enter(fs, f, FETCH_RECEIVED);
+	fetch->merge.place = (struct merge_place){ 0 };
+	fetch->merged = fetch->bad = false;
+	fetch_enter(fs, fetch, FETCH_RECEIVED);
 	return 0;
 }

@@ -95,8 +95,8 @@ struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid);
 struct fetch *fetch_new(struct fetches *fs, const struct cid *cid, const struct peerid *author,
 			const struct peerid *from);
 
-/* Removes @f from the set and frees it. Does not cancel its network request. */
-void fetch_free(struct fetches *fs, struct fetch *f);
+/* Removes @fetch from the set and frees it. Does not cancel its network request. */
+void fetch_free(struct fetches *fs, struct fetch *fetch);
 
 /* Returns the first fetch in the queue of @state, or NULL if that queue is empty. */
 struct fetch *fetch_first(const struct fetches *fs, enum fetch_state state);
@@ -105,16 +105,17 @@ struct fetch *fetch_first(const struct fetches *fs, enum fetch_state state);
 size_t fetch_count_of(const struct fetches *fs, enum fetch_state state,
 		      const struct peerid *author);
 
-/* Moves @f to the end of the queue of @state. Frees its bytes, unless @state is FETCH_RECEIVED or
- * FETCH_MERGING. May evict another fetch to stay within FETCH_LOST_MAX. */
-void fetch_enter(struct fetches *fs, struct fetch *f, enum fetch_state state);
+/* Moves @fetch to the end of the queue of @state. Frees its bytes, unless @state is FETCH_RECEIVED
+ * or FETCH_MERGING. May evict another fetch to stay within FETCH_LOST_MAX. */
+void fetch_enter(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
-/* Moves @f to the front of the queue of @state, and keeps its bytes. */
-void fetch_return(struct fetches *fs, struct fetch *f, enum fetch_state state);
+/* Moves @fetch to the front of the queue of @state, and keeps its bytes. */
+void fetch_return(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
-/* Records that the store lists the block of @f as missing: sets f->linked, and updates
+/* Records that the store lists the block of @fetch as missing: sets fetch->linked, and updates
  * fs->n_linked. */
-void fetch_mark_linked(struct fetches *fs, struct fetch *f);
+void fetch_mark_linked(struct fetches *fs, struct fetch *fetch);
 
-/* Copies the received block into @f, and moves @f to FETCH_RECEIVED. Returns 0 or -ENOMEM. */
-int fetch_take(struct fetches *fs, struct fetch *f, const uint8_t *p, size_t n);
+/* Copies the received block into @fetch, and moves @fetch to FETCH_RECEIVED. Returns 0 or -ENOMEM.
+ */
+int fetch_take(struct fetches *fs, struct fetch *fetch, const uint8_t *bytes, size_t n);

@@ -44,37 +44,37 @@ struct loader {
 static int take_block(void *arg, const struct cid *cid, const void *data, size_t len,
 		      uint64_t height)
 {
-	struct loader *l = arg;
+	struct loader *loader = arg;
 
-	return bulk_add_block(l->bulk, cid, data, len, height);
+	return bulk_add_block(loader->bulk, cid, data, len, height);
 }
 
-/* Reads one pin at @p; returns its size. */
-static int take_pin(struct loader *l, const uint8_t *p)
+/* Reads one pin at @record; returns its size. */
+static int take_pin(struct loader *loader, const uint8_t *record)
 {
-	struct packet_pin h;
-	struct bulk_pin *pin = &h.pin;
+	struct packet_pin head;
+	struct bulk_pin *pin = &head.pin;
 	struct cid cid;
 	int r;
 
-	memcpy(&h, p, sizeof(h));
-	p += sizeof(h);
-	cid.len = h.cid_len;
-	memcpy(cid.bytes, p, h.cid_len);
+	memcpy(&head, record, sizeof(head));
+	record += sizeof(head);
+	cid.len = head.cid_len;
+	memcpy(cid.bytes, record, head.cid_len);
 	pin->cid = &cid;
-	pin->value = p + h.cid_len;
+	pin->value = record + head.cid_len;
 	pin->name = (const char *)pin->value + pin->value_len;
-	r = chain_add(l->chain, &cid, pin->value, pin->value_len, &pin->block);
+	r = chain_add(loader->chain, &cid, pin->value, pin->value_len, &pin->block);
 	pin->height = pin->block + 1;
 	if (r == 0)
-		r = bulk_add(l->bulk, pin);
-	return r < 0 ? r : (int)(sizeof(h) + h.cid_len + pin->value_len + pin->name_len);
+		r = bulk_add(loader->bulk, pin);
+	return r < 0 ? r : (int)(sizeof(head) + head.cid_len + pin->value_len + pin->name_len);
 }
 
-static int take_packet(struct loader *l, const struct buf *packet)
+static int take_packet(struct loader *loader, const struct buf *packet)
 {
 	for (size_t at = 0; at < packet->len;) {
-		int n = take_pin(l, packet->data + at);
+		int n = take_pin(loader, packet->data + at);
 
 		if (n < 0)
 			return n;
@@ -85,179 +85,180 @@ static int take_packet(struct loader *l, const struct buf *packet)
 
 static void *loader_main(void *arg)
 {
-	struct loader *l = arg;
+	struct loader *loader = arg;
 
-	pthread_mutex_lock(&l->lock);
+	pthread_mutex_lock(&loader->lock);
 	for (;;) {
-		struct buf *packet = &l->packets[l->done % PACKETS];
+		struct buf *packet = &loader->packets[loader->done % PACKETS];
 		int r;
 
-		while (l->done == l->filled && !l->ending)
-			pthread_cond_wait(&l->changed, &l->lock);
-		if (l->done == l->filled || l->error < 0)
+		while (loader->done == loader->filled && !loader->ending)
+			pthread_cond_wait(&loader->changed, &loader->lock);
+		if (loader->done == loader->filled || loader->error < 0)
 			break;
-		pthread_mutex_unlock(&l->lock);
-		r = take_packet(l, packet);
-		pthread_mutex_lock(&l->lock);
+		pthread_mutex_unlock(&loader->lock);
+		r = take_packet(loader, packet);
+		pthread_mutex_lock(&loader->lock);
 		if (r < 0)
-			l->error = r;
-		l->done++;
-		pthread_cond_signal(&l->changed);
+			loader->error = r;
+		loader->done++;
+		pthread_cond_signal(&loader->changed);
 	}
-	pthread_mutex_unlock(&l->lock);
+	pthread_mutex_unlock(&loader->lock);
 	return NULL;
 }
 
 /* ---- the caller ---- */
 
 /* The thread ends at each seal. */
-static int start_thread(struct loader *l)
+static int start_thread(struct loader *loader)
 {
 	int r;
 
-	if (l->started)
+	if (loader->started)
 		return 0;
-	l->ending = false;
-	r = -pthread_create(&l->thread, NULL, loader_main, l);
-	l->started = r == 0;
+	loader->ending = false;
+	r = -pthread_create(&loader->thread, NULL, loader_main, loader);
+	loader->started = r == 0;
 	if (r == 0)
-		pthread_setname_np(l->thread, "import");
+		pthread_setname_np(loader->thread, "import");
 	return r;
 }
 
 /* Hands the packet to the thread and waits for a free one. */
-static int next_packet(struct loader *l)
+static int next_packet(struct loader *loader)
 {
-	int r = start_thread(l);
+	int r = start_thread(loader);
 
 	if (r < 0)
 		return r;
-	pthread_mutex_lock(&l->lock);
-	l->filled++;
-	pthread_cond_signal(&l->changed);
-	while (l->filled - l->done == PACKETS && l->error == 0)
-		pthread_cond_wait(&l->changed, &l->lock);
-	r = l->error;
-	pthread_mutex_unlock(&l->lock);
+	pthread_mutex_lock(&loader->lock);
+	loader->filled++;
+	pthread_cond_signal(&loader->changed);
+	while (loader->filled - loader->done == PACKETS && loader->error == 0)
+		pthread_cond_wait(&loader->changed, &loader->lock);
+	r = loader->error;
+	pthread_mutex_unlock(&loader->lock);
 	if (r == 0)
-		buf_reset(&l->packets[l->filled % PACKETS]);
+		buf_reset(&loader->packets[loader->filled % PACKETS]);
 	return r;
 }
 
-static int loader_add(struct consensus_loader *base, const struct bulk_pin *p)
+static int loader_add(struct consensus_loader *base, const struct bulk_pin *pin)
 {
-	struct loader *l = container_of(base, struct loader, base);
-	struct buf *b = &l->packets[l->filled % PACKETS];
-	const struct packet_pin h = { .pin = *p, .cid_len = p->cid->len };
-	size_t start = b->len;
-	int r = buf_append(b, &h, sizeof(h));
+	struct loader *loader = container_of(base, struct loader, base);
+	struct buf *packet = &loader->packets[loader->filled % PACKETS];
+	const struct packet_pin head = { .pin = *pin, .cid_len = pin->cid->len };
+	size_t start = packet->len;
+	int r = buf_append(packet, &head, sizeof(head));
 
 	if (r == 0)
-		r = buf_append(b, p->cid->bytes, p->cid->len);
+		r = buf_append(packet, pin->cid->bytes, pin->cid->len);
 	if (r == 0)
-		r = buf_append(b, p->value, p->value_len);
+		r = buf_append(packet, pin->value, pin->value_len);
 	if (r == 0)
-		r = buf_append(b, p->name, p->name_len);
+		r = buf_append(packet, pin->name, pin->name_len);
 	if (r < 0) {
-		b->len = start;
+		packet->len = start;
 		return r;
 	}
-	return b->len >= PACKET_BYTES ? next_packet(l) : 0;
+	return packet->len >= PACKET_BYTES ? next_packet(loader) : 0;
 }
 
-static void stop_thread(struct loader *l)
+static void stop_thread(struct loader *loader)
 {
-	if (!l->started)
+	if (!loader->started)
 		return;
-	pthread_mutex_lock(&l->lock);
-	l->ending = true;
-	pthread_cond_signal(&l->changed);
-	pthread_mutex_unlock(&l->lock);
-	pthread_join(l->thread, NULL);
-	l->started = false;
+	pthread_mutex_lock(&loader->lock);
+	loader->ending = true;
+	pthread_cond_signal(&loader->changed);
+	pthread_mutex_unlock(&loader->lock);
+	pthread_join(loader->thread, NULL);
+	loader->started = false;
 }
 
 static int loader_seal(struct consensus_loader *base)
 {
-	struct loader *l = container_of(base, struct loader, base);
-	int r = next_packet(l);
+	struct loader *loader = container_of(base, struct loader, base);
+	int r = next_packet(loader);
 
-	stop_thread(l);
+	stop_thread(loader);
 	if (r == 0)
-		r = l->error;
+		r = loader->error;
 	if (r == 0)
-		r = chain_finish(l->chain, &l->head, &l->height);
+		r = chain_finish(loader->chain, &loader->head, &loader->height);
 	if (r == 0)
-		r = bulk_seal(l->bulk);
+		r = bulk_seal(loader->bulk);
 	for (unsigned i = 0; i < PACKETS; i++)
-		buf_deinit(&l->packets[i]);
-	l->sealed = r == 0;
+		buf_deinit(&loader->packets[i]);
+	loader->sealed = r == 0;
 	return r;
 }
 
 static void loader_free(struct consensus_loader *base)
 {
-	struct loader *l = container_of(base, struct loader, base);
+	struct loader *loader = container_of(base, struct loader, base);
 
-	if (l->started) {
-		pthread_mutex_lock(&l->lock);
-		l->error = -ECANCELED; /* discard packets that are still queued */
-		pthread_mutex_unlock(&l->lock);
+	if (loader->started) {
+		pthread_mutex_lock(&loader->lock);
+		loader->error = -ECANCELED; /* discard packets that are still queued */
+		pthread_mutex_unlock(&loader->lock);
 	}
-	stop_thread(l);
-	chain_free(l->chain);
-	bulk_free(l->bulk);
+	stop_thread(loader);
+	chain_free(loader->chain);
+	bulk_free(loader->bulk);
 	for (unsigned i = 0; i < PACKETS; i++)
-		buf_deinit(&l->packets[i]);
-	pthread_cond_destroy(&l->changed);
-	pthread_mutex_destroy(&l->lock);
-	free(l);
+		buf_deinit(&loader->packets[i]);
+	pthread_cond_destroy(&loader->changed);
+	pthread_mutex_destroy(&loader->lock);
+	free(loader);
 }
 
 /* ---- committing ---- */
 
 /* Completes the pinset and chooses the method, which follows from known peers alone. */
-static int prepare(const struct loader *l, struct consensus_load *ld, struct err *e)
+static int prepare(const struct loader *loader, struct consensus_load *load, struct err *e)
 {
-	int r = ld->complete ? ld->complete(ld->arg, e) : 0;
+	int r = load->complete ? load->complete(load->arg, e) : 0;
 
 	if (r < 0)
 		return r;
-	if (!l->sealed)
+	if (!loader->sealed)
 		return err_set(e, -EINVAL, "the dump is incomplete");
-	ld->used = ld->method;
-	if (ld->used == CONSENSUS_DEFAULT)
-		ld->used = l->others_known && atomic_load(l->others_known) ? CONSENSUS_UPDATE
-									   : CONSENSUS_REPLACE;
-	if (ld->used == CONSENSUS_REPLACE) {
-		cid_copy(&ld->head, &l->head);
-		ld->height = l->height;
+	load->used = load->method;
+	if (load->used == CONSENSUS_DEFAULT)
+		load->used = loader->others_known && atomic_load(loader->others_known)
+				 ? CONSENSUS_UPDATE
+				 : CONSENSUS_REPLACE;
+	if (load->used == CONSENSUS_REPLACE) {
+		cid_copy(&load->head, &loader->head);
+		load->height = loader->height;
 	}
 	return 0;
 }
 
-static int loader_compare(struct consensus_loader *base, struct consensus_load *ld, struct err *e)
+static int loader_compare(struct consensus_loader *base, struct consensus_load *load, struct err *e)
 {
-	struct loader *l = container_of(base, struct loader, base);
-	int r = prepare(l, ld, e);
+	struct loader *loader = container_of(base, struct loader, base);
+	int r = prepare(loader, load, e);
 
 	if (r < 0)
 		return r;
-	r = crdt_load_compare(l->store, l->bulk, ld);
+	r = crdt_load_compare(loader->store, loader->bulk, load);
 	return r < 0 ? err_sys(e, r, "comparing the dump with the pinset") : 0;
 }
 
-static int loader_commit(struct consensus_loader *base, struct consensus_load *ld, struct err *e)
+static int loader_commit(struct consensus_loader *base, struct consensus_load *load, struct err *e)
 {
-	struct loader *l = container_of(base, struct loader, base);
-	struct bulk_check check = { .allow = ld->allow, .arg = ld->arg, .abort = ld->abort };
-	int r = prepare(l, ld, e);
+	struct loader *loader = container_of(base, struct loader, base);
+	struct bulk_check check = { .allow = load->allow, .arg = load->arg, .abort = load->abort };
+	int r = prepare(loader, load, e);
 
 	if (r < 0)
 		return r;
-	if (ld->used != CONSENSUS_REPLACE)
-		return crdt_load_update(l->store, l->bulk, ld, e);
-	return bulk_load(l->store, l->bulk, &check, &ld->counts, e);
+	if (load->used != CONSENSUS_REPLACE)
+		return crdt_load_update(loader->store, loader->bulk, load, e);
+	return bulk_load(loader->store, loader->bulk, &check, &load->counts, e);
 }
 
 static const struct consensus_loader_ops loader_ops = {
@@ -268,26 +269,27 @@ static const struct consensus_loader_ops loader_ops = {
 	.free = loader_free,
 };
 
-int crdt_load_new(struct store *s, const atomic_bool *others_known, struct consensus_loader **ret)
+int crdt_load_new(struct store *store, const atomic_bool *others_known,
+		  struct consensus_loader **ret)
 {
-	struct loader *l = calloc(1, sizeof(*l));
+	struct loader *loader = calloc(1, sizeof(*loader));
 	int r;
 
-	if (!l)
+	if (!loader)
 		return -ENOMEM;
-	l->base.ops = &loader_ops;
-	l->store = s;
-	l->others_known = others_known;
-	pthread_mutex_init(&l->lock, NULL);
-	pthread_cond_init(&l->changed, NULL);
-	r = bulk_new(store_folder(s), &l->bulk);
+	loader->base.ops = &loader_ops;
+	loader->store = store;
+	loader->others_known = others_known;
+	pthread_mutex_init(&loader->lock, NULL);
+	pthread_cond_init(&loader->changed, NULL);
+	r = bulk_new(store_folder(store), &loader->bulk);
 	if (r == 0)
-		r = chain_new(take_block, l, &l->chain);
+		r = chain_new(take_block, loader, &loader->chain);
 	if (r < 0) {
-		loader_free(&l->base);
+		loader_free(&loader->base);
 		return r;
 	}
-	*ret = &l->base;
+	*ret = &loader->base;
 	return 0;
 }
 
@@ -304,59 +306,60 @@ struct chain {
 
 int chain_new(chain_block_fn fn, void *arg, struct chain **ret)
 {
-	struct chain *c = calloc(1, sizeof(*c));
+	struct chain *chain = calloc(1, sizeof(*chain));
 
-	if (!c)
+	if (!chain)
 		return -ENOMEM;
-	c->fn = fn;
-	c->arg = arg;
-	*ret = c;
+	chain->fn = fn;
+	chain->arg = arg;
+	*ret = chain;
 	return 0;
 }
 
-void chain_free(struct chain *c)
+void chain_free(struct chain *chain)
 {
-	if (!c)
+	if (!chain)
 		return;
-	delta_draft_deinit(&c->draft);
-	buf_deinit(&c->block);
-	free(c);
+	delta_draft_deinit(&chain->draft);
+	buf_deinit(&chain->block);
+	free(chain);
 }
 
-static int chain_cut(struct chain *c)
+static int chain_cut(struct chain *chain)
 {
-	struct delta d;
-	int r = delta_draft_read(&c->draft, c->n_blocks + 1, &d);
+	struct delta delta;
+	int r = delta_draft_read(&chain->draft, chain->n_blocks + 1, &delta);
 
 	if (r < 0)
 		return r;
-	buf_reset(&c->block);
-	r = block_encode(&d, &c->head, c->n_blocks > 0, &c->block);
-	free(d.elements);
+	buf_reset(&chain->block);
+	r = block_encode(&delta, &chain->head, chain->n_blocks > 0, &chain->block);
+	free(delta.elements);
 	if (r < 0)
 		return r;
-	block_cid(c->block.data, c->block.len, &c->head);
-	c->n_blocks++;
-	delta_draft_reset(&c->draft);
-	return c->fn(c->arg, &c->head, c->block.data, c->block.len, c->n_blocks);
+	block_cid(chain->block.data, chain->block.len, &chain->head);
+	chain->n_blocks++;
+	delta_draft_reset(&chain->draft);
+	return chain->fn(chain->arg, &chain->head, chain->block.data, chain->block.len,
+			 chain->n_blocks);
 }
 
-int chain_add(struct chain *c, const struct cid *pin, const void *value, size_t len,
+int chain_add(struct chain *chain, const struct cid *pin, const void *value, size_t len,
 	      uint64_t *ret_block)
 {
-	int r = delta_draft_add(&c->draft, pin, false, value, len);
+	int r = delta_draft_add(&chain->draft, pin, false, value, len);
 
 	if (r < 0)
 		return r;
-	*ret_block = c->n_blocks;
-	return c->draft.size > DELTA_BATCH_MAX ? chain_cut(c) : 0;
+	*ret_block = chain->n_blocks;
+	return chain->draft.size > DELTA_BATCH_MAX ? chain_cut(chain) : 0;
 }
 
-int chain_finish(struct chain *c, struct cid *ret_head, uint64_t *ret_height)
+int chain_finish(struct chain *chain, struct cid *ret_head, uint64_t *ret_height)
 {
-	int r = c->draft.n > 0 ? chain_cut(c) : 0;
+	int r = chain->draft.n > 0 ? chain_cut(chain) : 0;
 
-	cid_copy(ret_head, &c->head);
-	*ret_height = c->n_blocks;
+	cid_copy(ret_head, &chain->head);
+	*ret_height = chain->n_blocks;
 	return r;
 }

@@ -24,27 +24,29 @@
 /* Creates a loader. If *others_known is true at the commit, the default method is CONSENSUS_UPDATE,
  * because the history of other peers would undo a replacement. @others_known is NULL, or must
  * outlive the loader. Returns 0 or -ENOMEM. */
-int crdt_load_new(struct store *s, const atomic_bool *others_known, struct consensus_loader **ret);
+int crdt_load_new(struct store *store, const atomic_bool *others_known,
+		  struct consensus_loader **ret);
 
 /* ---- applying differences: load_update.c ---- */
 
-/* Counts in ld->counts what importing the sealed @bulk with the method ld->used would change. Any
- * thread that may block can call it. Returns 0 or -errno. */
-int crdt_load_compare(struct store *s, struct bulk *bulk, struct consensus_load *ld);
+/* Counts in load->counts what importing the sealed @bulk with the method load->used would change.
+ * Any thread that may block can call it. Returns 0 or -errno. */
+int crdt_load_compare(struct store *store, struct bulk *bulk, struct consensus_load *load);
 
 /* Imports the sealed @bulk by applying its differences from the pinset as deltas. Call it from a
  * job on the writer thread. Returns 0, -EINPROGRESS if crdt_load_resume has to finish the import,
  * or another -errno if nothing was imported. */
-int crdt_load_update(struct store *s, struct bulk *bulk, struct consensus_load *ld, struct err *e);
+int crdt_load_update(struct store *store, struct bulk *bulk, struct consensus_load *load,
+		     struct err *e);
 
-/* Applies the changes that @m produces, all or nothing. Call it from a job on the writer thread.
+/* Applies the changes that @many produces, all or nothing. Call it from a job on the writer thread.
  * Returns 0, -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if no
  * change was applied. */
-int crdt_load_many(struct store *s, const struct consensus_many *m, struct err *e);
+int crdt_load_many(struct store *store, const struct consensus_many *many, struct err *e);
 
 /* Finishes the import or large batch that a failure or a crash interrupted, if there is one. Call
  * it from a job on the writer thread. Returns 0 or -errno. */
-int crdt_load_resume(struct store *s);
+int crdt_load_resume(struct store *store);
 
 /* ---- chains of blocks ---- */
 
@@ -62,14 +64,14 @@ typedef int (*chain_block_fn)(void *arg, const struct cid *cid, const void *data
 int chain_new(chain_block_fn fn, void *arg, struct chain **ret);
 
 /* Frees the chain, and discards its unfinished block. Accepts NULL. */
-void chain_free(struct chain *c);
+void chain_free(struct chain *chain);
 
 /* Adds the CID @pin with the protobuf @value to the chain. Sets *ret_block to the index (from 0) of
  * the block that contains the pin; the height of that block is its index plus one. Returns 0 or
  * -errno. */
-int chain_add(struct chain *c, const struct cid *pin, const void *value, size_t len,
+int chain_add(struct chain *chain, const struct cid *pin, const void *value, size_t len,
 	      uint64_t *ret_block);
 
 /* Finishes the last block, and sets *ret_head and *ret_height to its CID and height. If no pin was
  * added, the CID is undefined and the height is 0. Returns 0 or -errno. */
-int chain_finish(struct chain *c, struct cid *ret_head, uint64_t *ret_height);
+int chain_finish(struct chain *chain, struct cid *ret_head, uint64_t *ret_height);

@@ -41,243 +41,246 @@ struct writing {
 	uint64_t size;
 };
 
-static int flush(struct writing *w)
+static int flush(struct writing *writing)
 {
-	int r = path_write_all(w->fd, w->tail.data, w->tail.len);
+	int r = path_write_all(writing->fd, writing->tail.data, writing->tail.len);
 
-	buf_reset(&w->tail);
+	buf_reset(&writing->tail);
 	return r;
 }
 
-static int put_op(struct writing *w, const struct cid *cid, bool unpin, const void *value,
+static int put_op(struct writing *writing, const struct cid *cid, bool unpin, const void *value,
 		  size_t len)
 {
-	struct op_head h = { .value_len = (uint32_t)len, .cid_len = cid->len, .unpin = unpin };
-	int r = buf_append(&w->tail, &h, sizeof(h));
+	struct op_head head = { .value_len = (uint32_t)len, .cid_len = cid->len, .unpin = unpin };
+	int r = buf_append(&writing->tail, &head, sizeof(head));
 
 	if (r == 0)
-		r = buf_append(&w->tail, cid->bytes, cid->len);
+		r = buf_append(&writing->tail, cid->bytes, cid->len);
 	if (r == 0 && len > 0)
-		r = buf_append(&w->tail, value, len);
-	w->size += sizeof(h) + cid->len + len;
-	return r == 0 && w->tail.len >= WRITE_BYTES ? flush(w) : r;
+		r = buf_append(&writing->tail, value, len);
+	writing->size += sizeof(head) + cid->len + len;
+	return r == 0 && writing->tail.len >= WRITE_BYTES ? flush(writing) : r;
 }
 
-static int put_removal(struct writing *w, const struct store_txn *t, const struct cid *cid)
+static int put_removal(struct writing *writing, const struct store_txn *txn, const struct cid *cid)
 {
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	int r;
 
-	sortkey_of_cid(cid->bytes, cid->len, &sk);
-	r = pinset_key(t, &sk, &row);
+	sortkey_of_cid(cid->bytes, cid->len, &sortkey);
+	r = pinset_key(txn, &sortkey, &row);
 	if (r < 0) /* there is nothing to remove */
 		return r == -ENOENT ? 0 : r;
-	buf_reset(&w->seen);
-	r = local_seen(t, row.kid, &w->seen);
-	return r < 0 ? r : put_op(w, cid, true, w->seen.data, w->seen.len);
+	buf_reset(&writing->seen);
+	r = local_seen(txn, row.kid, &writing->seen);
+	return r < 0 ? r : put_op(writing, cid, true, writing->seen.data, writing->seen.len);
 }
 
-static int write_op(void *arg, const struct bulk_change *ch)
+static int write_op(void *arg, const struct bulk_change *change)
 {
-	struct writing *w = arg;
+	struct writing *writing = arg;
 
-	if (!ch->gone)
-		return put_op(w, &ch->cid, false, ch->value, ch->value_len);
-	return w->merge ? 0 : put_removal(w, ch->t, &ch->cid);
+	if (!change->gone)
+		return put_op(writing, &change->cid, false, change->value, change->value_len);
+	return writing->merge ? 0 : put_removal(writing, change->t, &change->cid);
 }
 
 /* Syncs the list to disk, if @r says that it was written completely. */
-static int close_ops(struct writing *w, struct store *s, int r)
+static int close_ops(struct writing *writing, struct store *store, int r)
 {
 	if (r == 0)
-		r = flush(w);
-	if (r == 0 && fsync(w->fd) < 0)
+		r = flush(writing);
+	if (r == 0 && fsync(writing->fd) < 0)
 		r = -errno;
-	buf_deinit(&w->tail);
-	buf_deinit(&w->seen);
-	close(w->fd);
-	return r == 0 ? path_fsync_dir(store_folder(s)) : r;
+	buf_deinit(&writing->tail);
+	buf_deinit(&writing->seen);
+	close(writing->fd);
+	return r == 0 ? path_fsync_dir(store_folder(store)) : r;
 }
 
 /* A merge retains pins that are missing in the dump. */
-static void count_retained(struct consensus_load *ld)
+static void count_retained(struct consensus_load *load)
 {
-	if (ld->used != CONSENSUS_MERGE)
+	if (load->used != CONSENSUS_MERGE)
 		return;
-	ld->counts.pins += ld->counts.removed;
-	ld->counts.removed = 0;
+	load->counts.pins += load->counts.removed;
+	load->counts.removed = 0;
 }
 
-int crdt_load_compare(struct store *s, struct bulk *bulk, struct consensus_load *ld)
+int crdt_load_compare(struct store *store, struct bulk *bulk, struct consensus_load *load)
 {
-	int r = bulk_diff(s, bulk, ld->abort, ld->differs, ld->arg, &ld->counts);
+	int r = bulk_diff(store, bulk, load->abort, load->differs, load->arg, &load->counts);
 
-	count_retained(ld);
+	count_retained(load);
 	return r;
 }
 
-static int write_changes(const struct store_txn *t, const struct consensus_many *m,
-			 struct writing *w, struct err *e)
+static int write_changes(const struct store_txn *txn, const struct consensus_many *many,
+			 struct writing *writing, struct err *e)
 {
-	struct consensus_change ch = { 0 };
+	struct consensus_change change = { 0 };
 	int r;
 
 	for (;;) {
-		buf_reset(&ch.value);
-		r = m->next(m->arg, t, &ch, e);
+		buf_reset(&change.value);
+		r = many->next(many->arg, txn, &change, e);
 		if (r <= 0)
 			break;
-		r = ch.unpin ? put_removal(w, t, &ch.cid)
-			     : put_op(w, &ch.cid, false, ch.value.data, ch.value.len);
+		r = change.unpin
+			? put_removal(writing, txn, &change.cid)
+			: put_op(writing, &change.cid, false, change.value.data, change.value.len);
 		if (r < 0) {
 			err_sys(e, r, "writing the list of changes");
 			break;
 		}
 	}
-	buf_deinit(&ch.value);
-	return r < 0 ? r : m->allow(m->arg, t, e);
+	buf_deinit(&change.value);
+	return r < 0 ? r : many->allow(many->arg, txn, e);
 }
 
 /* ---- applying the list ---- */
 
-static int apply_removal(struct local_delta *d, const struct cid *cid, const void *what, size_t n,
-			 uint64_t *ret_serial)
+static int apply_removal(struct local_delta *local, const struct cid *cid, const void *what,
+			 size_t n, uint64_t *ret_serial)
 {
 	struct buf seen = BUF_INIT(0);
 	int r = buf_append(&seen, what, n);
 
 	if (r == 0)
-		r = local_del(d, cid, &seen, ret_serial);
+		r = local_del(local, cid, &seen, ret_serial);
 	buf_deinit(&seen);
 	return r;
 }
 
-/* Reads one operation at @p, of at most @n bytes; returns its size. */
-static int apply_op(struct local_delta *d, const uint8_t *p, size_t n, struct page_budget *pages)
+/* Reads one operation at @record, of at most @n bytes; returns its size. */
+static int apply_op(struct local_delta *local, const uint8_t *record, size_t n,
+		    struct page_budget *pages)
 {
 	uint64_t serial = pages->last;
 	const uint8_t *value;
-	struct op_head h;
+	struct op_head head;
 	struct cid cid;
 	size_t len;
 	int r;
 
-	if (n < sizeof(h))
+	if (n < sizeof(head))
 		return -EBADMSG;
-	memcpy(&h, p, sizeof(h));
-	len = sizeof(h) + h.cid_len + (size_t)h.value_len;
+	memcpy(&head, record, sizeof(head));
+	len = sizeof(head) + head.cid_len + (size_t)head.value_len;
 	if (len > n || len > INT32_MAX)
 		return -EBADMSG;
-	r = cid_from_bytes(p + sizeof(h), h.cid_len, &cid, NULL);
-	value = p + sizeof(h) + h.cid_len;
+	r = cid_from_bytes(record + sizeof(head), head.cid_len, &cid, NULL);
+	value = record + sizeof(head) + head.cid_len;
 	if (r == 0)
-		r = h.unpin ? apply_removal(d, &cid, value, h.value_len, &serial)
-			    : local_put(d, &cid, value, h.value_len, 1, &serial);
-	page_budget_spend(pages, d->t, serial, len);
+		r = head.unpin ? apply_removal(local, &cid, value, head.value_len, &serial)
+			       : local_put(local, &cid, value, head.value_len, 1, &serial);
+	page_budget_spend(pages, local->t, serial, len);
 	return r < 0 ? r : (int)len;
 }
 
 /* Applies the operations of one transaction and advances the mark. */
-static int apply_some(struct store_txn *t, const uint8_t *ops, struct bulk_mark *m)
+static int apply_some(struct store_txn *txn, const uint8_t *ops, struct bulk_mark *mark)
 {
-	struct bulk_mark next = *m;
+	struct bulk_mark next = *mark;
 	struct page_budget pages;
-	struct local_delta d;
+	struct local_delta local;
 	struct cid head;
-	int r = local_begin(&d, t);
+	int r = local_begin(&local, txn);
 
 	if (r < 0)
 		return r;
 	/* A dump can be imported again on the same heads, such as none after a reset. The pins of
 	 * an equal block would stay removed if the cluster has removed them since. */
-	d.nonce = (uint64_t)clock_now_ns();
-	page_budget_begin(&pages, t);
-	while (pages.left > 0 && next.offset < next.end && !local_full(&d)) {
-		r = apply_op(&d, ops + next.offset, next.end - next.offset, &pages);
+	local.nonce = (uint64_t)clock_now_ns();
+	page_budget_begin(&pages, txn);
+	while (pages.left > 0 && next.offset < next.end && !local_full(&local)) {
+		r = apply_op(&local, ops + next.offset, next.end - next.offset, &pages);
 		if (r < 0)
 			goto out_clear;
 		next.offset += (uint64_t)r;
 	}
-	r = local_finish(&d, &head);
+	r = local_finish(&local, &head);
 	if (r == 0)
-		r = next.offset < next.end ? bulk_mark_set(t, &next) : bulk_mark_clear(t);
+		r = next.offset < next.end ? bulk_mark_set(txn, &next) : bulk_mark_clear(txn);
 	if (r == 0)
-		*m = next;
+		*mark = next;
 out_clear:
-	local_clear(&d);
+	local_clear(&local);
 	return r;
 }
 
-static int apply_all(struct store *s, const uint8_t *ops, struct bulk_mark *m)
+static int apply_all(struct store *store, const uint8_t *ops, struct bulk_mark *mark)
 {
 	int r = 0;
 
-	while (r == 0 && m->offset < m->end) {
-		struct store_txn *t;
+	while (r == 0 && mark->offset < mark->end) {
+		struct store_txn *txn;
 
-		r = store_write(s, &t);
+		r = store_write(store, &txn);
 		if (r < 0)
 			return r;
-		names_later(t);
-		r = store_write_end(t, apply_some(t, ops, m));
+		names_later(txn);
+		r = store_write_end(txn, apply_some(txn, ops, mark));
 	}
-	while (r == 0 && names_step(s))
+	while (r == 0 && names_step(store))
 		;
 	return r;
 }
 
 /* The list is missing, incomplete or another one: drop the mark, since it would block all changes
  * for ever. */
-static int forget_mark(struct store *s, const struct bulk_mark *m)
+static int forget_mark(struct store *store, const struct bulk_mark *mark)
 {
-	struct store_txn *t;
-	int r = store_write(s, &t);
+	struct store_txn *txn;
+	int r = store_write(store, &txn);
 
 	if (r < 0)
 		return r;
 	log_err("the list of changes of an import or a large batch is lost (%s/" OPS_FILE
 		"): only %llu of %llu bytes were applied; the previous pinset is in backups/",
-		store_folder(s), (unsigned long long)m->offset, (unsigned long long)m->end);
-	return store_write_end(t, bulk_mark_clear(t));
+		store_folder(store), (unsigned long long)mark->offset,
+		(unsigned long long)mark->end);
+	return store_write_end(txn, bulk_mark_clear(txn));
 }
 
-static int apply_file(struct store *s, const char *path, struct bulk_mark *m)
+static int apply_file(struct store *store, const char *path, struct bulk_mark *mark)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r;
 	off_t size;
-	void *p;
+	void *record;
 
 	if (fd < 0)
-		return errno == ENOENT ? forget_mark(s, m) : -errno;
+		return errno == ENOENT ? forget_mark(store, mark) : -errno;
 	size = lseek(fd, 0, SEEK_END);
-	if (size < 0 || (uint64_t)size != m->end) {
+	if (size < 0 || (uint64_t)size != mark->end) {
 		close(fd);
-		return forget_mark(s, m);
+		return forget_mark(store, mark);
 	}
-	p = mmap(NULL, m->end, PROT_READ, MAP_PRIVATE, fd, 0);
-	r = p == MAP_FAILED ? -errno : 0;
+	record = mmap(NULL, mark->end, PROT_READ, MAP_PRIVATE, fd, 0);
+	r = record == MAP_FAILED ? -errno : 0;
 	close(fd);
 	if (r < 0)
 		return r;
-	r = apply_all(s, p, m);
-	munmap(p, m->end);
+	r = apply_all(store, record, mark);
+	munmap(record, mark->end);
 	return r;
 }
 
-int crdt_load_resume(struct store *s)
+int crdt_load_resume(struct store *store)
 {
-	const struct path path = path_in(store_folder(s), OPS_FILE);
-	struct bulk_mark m;
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	const struct path path = path_in(store_folder(store), OPS_FILE);
+	struct bulk_mark mark;
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	if (r == 0) {
-		r = bulk_mark_get(t, &m);
-		store_read_end(t);
+		r = bulk_mark_get(txn, &mark);
+		store_read_end(txn);
 	}
 	if (r == 0)
-		r = apply_file(s, path.s, &m);
+		r = apply_file(store, path.s, &mark);
 	else if (r == -ENOENT)
 		r = 0;
 	if (r == 0)
@@ -288,43 +291,43 @@ int crdt_load_resume(struct store *s)
 /* ---- an import, or a large batch ---- */
 
 /* Completes earlier work before the differences are computed, and begins the list. */
-static int begin(struct store *s, struct writing *w, struct err *e)
+static int begin(struct store *store, struct writing *writing, struct err *e)
 {
-	struct store_txn *t;
-	int r = crdt_load_resume(s);
+	struct store_txn *txn;
+	int r = crdt_load_resume(store);
 
 	if (r < 0)
 		return err_sys(e, r, "completing the previous import");
 	/* Turns pending operations into deltas first, because removals name the blocks that they
 	 * remove. */
-	r = store_write(s, &t);
+	r = store_write(store, &txn);
 	if (r == 0)
-		r = store_write_end(t, store_info(t)->pending > 0 ? pending_cut(t) : 1);
+		r = store_write_end(txn, store_info(txn)->pending > 0 ? pending_cut(txn) : 1);
 	if (r < 0)
 		return err_sys(e, r, "writing pending changes");
-	w->fd = path_open_new(path_in(store_folder(s), OPS_FILE).s, O_WRONLY, 0600);
-	return w->fd < 0 ? err_sys(e, w->fd, "writing the list of changes") : 0;
+	writing->fd = path_open_new(path_in(store_folder(store), OPS_FILE).s, O_WRONLY, 0600);
+	return writing->fd < 0 ? err_sys(e, writing->fd, "writing the list of changes") : 0;
 }
 
 /* Sets the mark and applies the list of @size bytes, unless @r is an error. From the mark on, the
  * change will be completed, and a failure only delays it. */
-static int carry_out(struct store *s, int r, uint64_t size, const char *what, struct err *e)
+static int carry_out(struct store *store, int r, uint64_t size, const char *what, struct err *e)
 {
-	const struct bulk_mark m = { .end = size };
-	struct store_txn *t;
+	const struct bulk_mark mark = { .end = size };
+	struct store_txn *txn;
 
 	if (r == 0 && size > 0) {
-		r = store_write(s, &t);
+		r = store_write(store, &txn);
 		if (r == 0)
-			r = store_write_end(t, bulk_mark_set(t, &m));
+			r = store_write_end(txn, bulk_mark_set(txn, &mark));
 		if (r < 0)
 			err_sys(e, r, "%s", what);
 	}
 	if (r < 0) {
-		unlink(path_in(store_folder(s), OPS_FILE).s);
+		unlink(path_in(store_folder(store), OPS_FILE).s);
 		return r;
 	}
-	r = crdt_load_resume(s);
+	r = crdt_load_resume(store);
 	return r == 0
 		   ? 0
 		   : err_set(
@@ -334,60 +337,62 @@ static int carry_out(struct store *s, int r, uint64_t size, const char *what, st
 }
 
 /* The head and its height after the import. */
-static void report(struct store *s, struct consensus_load *ld)
+static void report(struct store *store, struct consensus_load *load)
 {
 	uint64_t number = 0, height;
 	struct block_row row;
-	struct store_txn *t;
+	struct store_txn *txn;
 
-	ld->height = 0;
-	if (store_read(s, &t) < 0)
+	load->height = 0;
+	if (store_read(store, &txn) < 0)
 		return;
-	while (heads_next(t, &number, &height) == 0) {
-		if (height <= ld->height)
+	while (heads_next(txn, &number, &height) == 0) {
+		if (height <= load->height)
 			continue;
-		ld->height = height;
-		if (blocks_row(t, number, &row) == 0)
-			cid_copy(&ld->head, &row.cid);
+		load->height = height;
+		if (blocks_row(txn, number, &row) == 0)
+			cid_copy(&load->head, &row.cid);
 	}
-	ld->counts.revision_after = store_info(t)->revision;
-	store_read_end(t);
+	load->counts.revision_after = store_info(txn)->revision;
+	store_read_end(txn);
 }
 
-int crdt_load_update(struct store *s, struct bulk *bulk, struct consensus_load *ld, struct err *e)
+int crdt_load_update(struct store *store, struct bulk *bulk, struct consensus_load *load,
+		     struct err *e)
 {
-	struct writing w = { .merge = ld->used == CONSENSUS_MERGE };
-	int r = begin(s, &w, e);
+	struct writing writing = { .merge = load->used == CONSENSUS_MERGE };
+	int r = begin(store, &writing, e);
 
 	if (r < 0)
 		return r;
-	r = close_ops(&w, s, bulk_diff(s, bulk, ld->abort, write_op, &w, &ld->counts));
-	count_retained(ld);
+	r = close_ops(&writing, store,
+		      bulk_diff(store, bulk, load->abort, write_op, &writing, &load->counts));
+	count_retained(load);
 	if (r < 0)
 		err_sys(e, r, "comparing the dump with the pinset");
-	else if (ld->allow)
-		r = ld->allow(ld->arg, &ld->counts, e);
-	r = carry_out(s, r, w.size, "applying the import", e);
+	else if (load->allow)
+		r = load->allow(load->arg, &load->counts, e);
+	r = carry_out(store, r, writing.size, "applying the import", e);
 	if (r == 0)
-		report(s, ld);
+		report(store, load);
 	return r;
 }
 
-int crdt_load_many(struct store *s, const struct consensus_many *m, struct err *e)
+int crdt_load_many(struct store *store, const struct consensus_many *many, struct err *e)
 {
-	struct writing w = { 0 };
-	struct store_txn *t;
-	int r = begin(s, &w, e);
+	struct writing writing = { 0 };
+	struct store_txn *txn;
+	int r = begin(store, &writing, e);
 
 	if (r < 0)
 		return r;
-	r = store_read(s, &t);
+	r = store_read(store, &txn);
 	if (r == 0) {
-		r = write_changes(t, m, &w, e);
-		store_read_end(t);
+		r = write_changes(txn, many, &writing, e);
+		store_read_end(txn);
 	}
-	r = close_ops(&w, s, r);
+	r = close_ops(&writing, store, r);
 	if (r < 0 && e->code == 0)
 		err_sys(e, r, "writing the list of changes");
-	return carry_out(s, r, w.size, "applying the changes", e);
+	return carry_out(store, r, writing.size, "applying the changes", e);
 }

@@ -17,81 +17,82 @@ static uint64_t next_height(uint64_t height)
 	return height < UINT64_MAX ? height + 1 : height;
 }
 
-int local_begin(struct local_delta *d, struct store_txn *t)
+int local_begin(struct local_delta *local, struct store_txn *txn)
 {
 	uint64_t number = 0, height, n;
 	struct block_row row;
-	int r = heads_count(t, &n);
+	int r = heads_count(txn, &n);
 
-	*d = (struct local_delta){ .t = t, .height = 1 };
-	cid_set_init(&d->seen);
+	*local = (struct local_delta){ .t = txn, .height = 1 };
+	cid_set_init(&local->seen);
 	if (r < 0)
 		return r;
-	d->links = calloc((n < BLOCK_LINKS_MAX ? n : BLOCK_LINKS_MAX) + 1, sizeof(*d->links));
-	if (!d->links)
+	local->links =
+	    calloc((n < BLOCK_LINKS_MAX ? n : BLOCK_LINKS_MAX) + 1, sizeof(*local->links));
+	if (!local->links)
 		return -ENOMEM;
-	while ((r = heads_next(t, &number, &height)) == 0) {
-		if (next_height(height) > d->height)
-			d->height = next_height(height);
+	while ((r = heads_next(txn, &number, &height)) == 0) {
+		if (next_height(height) > local->height)
+			local->height = next_height(height);
 		/* Heads beyond the limit remain heads, and a later block links to them. */
-		if (d->n_links == BLOCK_LINKS_MAX)
+		if (local->n_links == BLOCK_LINKS_MAX)
 			continue;
-		r = blocks_row(t, number, &row);
+		r = blocks_row(txn, number, &row);
 		if (r < 0)
 			break;
-		cid_copy(&d->links[d->n_links++], &row.cid);
-		d->last_link = number;
+		cid_copy(&local->links[local->n_links++], &row.cid);
+		local->last_link = number;
 	}
 	if (r != -ENOENT) {
-		local_clear(d);
+		local_clear(local);
 		return r;
 	}
 	return 0;
 }
 
-void local_clear(struct local_delta *d)
+void local_clear(struct local_delta *local)
 {
-	free(d->links);
-	cid_set_deinit(&d->seen);
-	delta_draft_deinit(&d->draft);
-	*d = (struct local_delta){ 0 };
+	free(local->links);
+	cid_set_deinit(&local->seen);
+	delta_draft_deinit(&local->draft);
+	*local = (struct local_delta){ 0 };
 }
 
-bool local_full(const struct local_delta *d)
+bool local_full(const struct local_delta *local)
 {
-	return d->draft.size > DELTA_BATCH_MAX;
+	return local->draft.size > DELTA_BATCH_MAX;
 }
 
-bool local_has(const struct local_delta *d, const struct cid *cid)
+bool local_has(const struct local_delta *local, const struct cid *cid)
 {
-	return cid_set_has(&d->seen, cid);
+	return cid_set_has(&local->seen, cid);
 }
 
-static int add_entry(struct local_delta *d, const struct cid *cid, bool tombstone, const void *p,
-		     size_t n)
+static int add_entry(struct local_delta *local, const struct cid *cid, bool tombstone,
+		     const void *value, size_t n)
 {
-	int r = delta_draft_add(&d->draft, cid, tombstone, p, n);
+	int r = delta_draft_add(&local->draft, cid, tombstone, value, n);
 
 	if (r < 0)
 		return r;
 	/* The number is reserved with the first entry, so that an empty delta changes nothing. */
-	if (d->draft.n == 1)
-		d->number = blocks_reserve(d->t);
-	r = cid_set_add(&d->seen, cid);
+	if (local->draft.n == 1)
+		local->number = blocks_reserve(local->t);
+	r = cid_set_add(&local->seen, cid);
 	return r < 0 ? r : 0;
 }
 
 /* The highest block that has a living element of the key. */
-static int living_height(const struct store_txn *t, uint64_t kid, uint64_t *ret)
+static int living_height(const struct store_txn *txn, uint64_t kid, uint64_t *ret)
 {
 	uint64_t number = 0;
 	int r;
 
 	*ret = 0;
-	while ((r = living_next(t, kid, &number)) == 0) {
+	while ((r = living_next(txn, kid, &number)) == 0) {
 		struct block_row block;
 
-		r = blocks_row(t, number, &block);
+		r = blocks_row(txn, number, &block);
 		if (r < 0)
 			return r;
 		if (block.height > *ret)
@@ -102,18 +103,18 @@ static int living_height(const struct store_txn *t, uint64_t kid, uint64_t *ret)
 
 /* Finds the priority of the value that other peers have for the key. They do not know a pending
  * value. */
-static int height_of(const struct store_txn *t, const struct sortkey *sk, uint64_t *ret)
+static int height_of(const struct store_txn *txn, const struct sortkey *sortkey, uint64_t *ret)
 {
 	struct key_row key;
 	struct pin_row row;
-	int r = pinset_key(t, sk, &key);
+	int r = pinset_key(txn, sortkey, &key);
 
 	*ret = 0;
 	if (r < 0 || key.serial == 0)
 		return r == -ENOENT ? 0 : r;
-	r = pinset_raw(t, key.serial, &row);
+	r = pinset_raw(txn, key.serial, &row);
 	if (r == 0 && row.flags & PIN_ROW_PENDING)
-		return living_height(t, key.kid, ret);
+		return living_height(txn, key.kid, ret);
 	*ret = row.priority;
 	return r;
 }
@@ -121,50 +122,50 @@ static int height_of(const struct store_txn *t, const struct sortkey *sk, uint64
 /* The priority of a delta must be above that of the present value, or other peers would retain the
  * old value. Only two things prevent this: a block that is partly merged and so no head yet, and
  * heights that a malicious peer invented. Returns 1 when no higher priority exists. */
-static int raise_height(struct local_delta *d, const struct sortkey *sk)
+static int raise_height(struct local_delta *local, const struct sortkey *sortkey)
 {
 	uint64_t height;
-	int r = height_of(d->t, sk, &height);
+	int r = height_of(local->t, sortkey, &height);
 
-	if (r < 0 || height < d->height)
+	if (r < 0 || height < local->height)
 		return r;
-	if (d->draft.n > 0)
-		r = local_cut(d);
-	if (r == 0 && height >= d->height)
-		d->height = next_height(height);
+	if (local->draft.n > 0)
+		r = local_cut(local);
+	if (r == 0 && height >= local->height)
+		local->height = next_height(height);
 	return r < 0 ? r : height == UINT64_MAX;
 }
 
-int local_put(struct local_delta *d, const struct cid *cid, const void *value, size_t len,
+int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial)
 {
 	struct sortkey key;
 	struct key_row row;
 	uint64_t serial;
-	size_t overhead = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + d->n_links * LINK_BYTES_MAX;
+	size_t overhead = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + local->n_links * LINK_BYTES_MAX;
 	int r;
 
 	sortkey_of_cid(cid->bytes, cid->len, &key);
-	if (d->draft.n > 0 && d->draft.size + len + overhead > BLOCK_BYTES_MAX) {
-		r = local_cut(d);
+	if (local->draft.n > 0 && local->draft.size + len + overhead > BLOCK_BYTES_MAX) {
+		r = local_cut(local);
 		if (r < 0)
 			return r;
 	}
-	r = raise_height(d, &key);
+	r = raise_height(local, &key);
 	if (r == 1) /* No priority can beat the present value, so tombstones remove it first. */
-		r = local_del(d, cid, NULL, &serial);
+		r = local_del(local, cid, NULL, &serial);
 	if (r < 0)
 		return r;
-	r = add_entry(d, cid, false, value, len);
+	r = add_entry(local, cid, false, value, len);
 	if (r < 0)
 		return r;
-	r = pinset_key_make(d->t, &key, &row);
+	r = pinset_key_make(local->t, &key, &row);
 	if (r < 0)
 		return r;
-	r = elements_add(d->t, row.kid, d->number);
+	r = elements_add(local->t, row.kid, local->number);
 	if (r < 0)
 		return r;
-	r = pinset_set(d->t, &key, &row, cid, value, len, d->height, 0, rank);
+	r = pinset_set(local->t, &key, &row, cid, value, len, local->height, 0, rank);
 	if (r < 0)
 		return r;
 	*ret_serial = row.serial;
@@ -187,29 +188,29 @@ static int by_id(const void *a, const void *b)
 	return c ? c : (x->id.len > y->id.len) - (x->id.len < y->id.len);
 }
 
-static int living_add(struct local_delta *d, uint64_t number, struct living **list, size_t *n)
+static int living_add(struct local_delta *local, uint64_t number, struct living **list, size_t *n)
 {
 	struct block_row block;
-	struct living *p;
+	struct living *elements;
 	int r;
 
 	if (array_room(*list, *n) < 0)
 		return -ENOMEM;
-	p = *list;
-	p[*n] = (struct living){ .number = number };
-	r = blocks_row(d->t, number, &block);
+	elements = *list;
+	elements[*n] = (struct living){ .number = number };
+	r = blocks_row(local->t, number, &block);
 	if (r == 0)
-		r = block_element_id(&block.cid, &p[*n].id);
+		r = block_element_id(&block.cid, &elements[*n].id);
 	(*n)++;
 	return r;
 }
 
-int local_seen(const struct store_txn *t, uint64_t kid, struct buf *ret)
+int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret)
 {
 	uint64_t number = 0;
 	int r;
 
-	while ((r = living_next(t, kid, &number)) == 0) {
+	while ((r = living_next(txn, kid, &number)) == 0) {
 		r = buf_append(ret, &number, sizeof(number));
 		if (r < 0)
 			return r;
@@ -218,7 +219,7 @@ int local_seen(const struct store_txn *t, uint64_t kid, struct buf *ret)
 }
 
 /* The elements of the key in the blocks @seen that have no tombstone. */
-static int living_of(struct local_delta *d, uint64_t kid, const struct buf *seen,
+static int living_of(struct local_delta *local, uint64_t kid, const struct buf *seen,
 		     struct living **list, size_t *n)
 {
 	uint64_t number;
@@ -227,68 +228,68 @@ static int living_of(struct local_delta *d, uint64_t kid, const struct buf *seen
 		int r;
 
 		memcpy(&number, seen->data + at, sizeof(number));
-		r = tombstones_has(d->t, kid, number);
+		r = tombstones_has(local->t, kid, number);
 		if (r == 0)
-			r = living_add(d, number, list, n);
+			r = living_add(local, number, list, n);
 		if (r < 0)
 			return r;
 	}
 	return 0;
 }
 
-static int tombstone_put(struct local_delta *d, const struct cid *cid, uint64_t kid,
-			 const struct living *el)
+static int tombstone_put(struct local_delta *local, const struct cid *cid, uint64_t kid,
+			 const struct living *element)
 {
 	/* A pin that was changed thousands of times has more elements than one block can hold
 	 * tombstones. */
-	int r = local_full(d) ? local_cut(d) : 0;
+	int r = local_full(local) ? local_cut(local) : 0;
 
 	if (r == 0)
-		r = add_entry(d, cid, true, el->id.data, el->id.len);
-	return r < 0 ? r : tombstones_add(d->t, kid, el->number);
+		r = add_entry(local, cid, true, element->id.data, element->id.len);
+	return r < 0 ? r : tombstones_add(local->t, kid, element->number);
 }
 
 /* Recomputes the value of the key from the remaining elements. */
-static int recompute(struct store_txn *t, const struct cid *cid)
+static int recompute(struct store_txn *txn, const struct cid *cid)
 {
-	struct delta_entry en = { 0 };
+	struct delta_entry entry = { 0 };
 	struct buf key = BUF_INIT(0);
 	size_t read;
 	int r = delta_pin_key(cid, &key);
 
-	en.key = (const char *)key.data;
-	en.key_len = key.len;
+	entry.key = (const char *)key.data;
+	entry.key_len = key.len;
 	if (r == 0)
-		r = set_recompute(t, &en, NULL, &read);
+		r = set_recompute(txn, &entry, NULL, &read);
 	buf_deinit(&key);
 	return r;
 }
 
-int local_del(struct local_delta *d, const struct cid *cid, const struct buf *only,
+int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial)
 {
 	struct living *list = NULL;
 	struct buf all = BUF_INIT(0);
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	size_t n = 0;
 	int r;
 
-	sortkey_of_cid(cid->bytes, cid->len, &sk);
-	r = pinset_key(d->t, &sk, &row);
+	sortkey_of_cid(cid->bytes, cid->len, &sortkey);
+	r = pinset_key(local->t, &sortkey, &row);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = only ? 0 : local_seen(d->t, row.kid, &all);
+	r = only ? 0 : local_seen(local->t, row.kid, &all);
 	if (r == 0)
-		r = living_of(d, row.kid, only ? only : &all, &list, &n);
+		r = living_of(local, row.kid, only ? only : &all, &list, &n);
 	buf_deinit(&all);
 	if (r == 0 && n > 1)
 		qsort(list, n, sizeof(*list), by_id);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = tombstone_put(d, cid, row.kid, &list[i]);
+		r = tombstone_put(local, cid, row.kid, &list[i]);
 	*ret_serial = row.serial;
 	if (r == 0)
-		r = only ? recompute(d->t, cid) : pinset_unset(d->t, &sk, &row);
+		r = only ? recompute(local->t, cid) : pinset_unset(local->t, &sortkey, &row);
 	for (size_t i = 0; i < n; i++)
 		buf_deinit(&list[i].id);
 	free(list);
@@ -299,48 +300,48 @@ int local_del(struct local_delta *d, const struct cid *cid, const struct buf *on
 
 /* Add the new head first: a table that becomes empty and is filled again needs another page each
  * time. */
-static int heads_replace(struct local_delta *d)
+static int heads_replace(struct local_delta *local)
 {
 	uint64_t number = 0, height;
-	int r = heads_put(d->t, d->number, d->height);
+	int r = heads_put(local->t, local->number, local->height);
 
-	while (r == 0 && (r = heads_next(d->t, &number, &height)) == 0)
-		if (number != d->number && number <= d->last_link)
-			r = heads_del(d->t, number);
+	while (r == 0 && (r = heads_next(local->t, &number, &height)) == 0)
+		if (number != local->number && number <= local->last_link)
+			r = heads_del(local->t, number);
 	return r == -ENOENT ? 0 : r;
 }
 
-static int element_move(struct local_delta *d, const struct delta_entry *en)
+static int element_move(struct local_delta *local, const struct delta_entry *entry)
 {
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	struct cid cid;
 	int r;
 
-	sortkey_of_delta_key(en->key, en->key_len, &sk, &cid);
-	r = pinset_key(d->t, &sk, &row);
-	return r < 0 ? r : elements_del(d->t, row.kid, d->number);
+	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
+	r = pinset_key(local->t, &sortkey, &row);
+	return r < 0 ? r : elements_del(local->t, row.kid, local->number);
 }
 
 /* Another peer has created the identical block: the same change on the same heads. It already has a
  * number, because a block links to it or its elements are known, and its state is stored under that
  * number. So it is merged like a block of another peer. */
-static int finish_known(struct local_delta *d, const struct delta *delta, const struct cid *cid,
+static int finish_known(struct local_delta *local, const struct delta *delta, const struct cid *cid,
 			const struct buf *block)
 {
 	size_t read;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < delta->n_elements; i++)
-		r = element_move(d, &delta->elements[i]);
+		r = element_move(local, &delta->elements[i]);
 	if (r == 0)
-		r = merge_block(d->t, cid, block->data, block->len, NULL, NULL);
+		r = merge_block(local->t, cid, block->data, block->len, NULL, NULL);
 	for (size_t i = 0; r >= 0 && i < delta->n_elements; i++)
-		r = set_recompute(d->t, &delta->elements[i], NULL, &read);
+		r = set_recompute(local->t, &delta->elements[i], NULL, &read);
 	return r < 0 ? r : 0;
 }
 
-int local_finish(struct local_delta *d, struct cid *ret_head)
+int local_finish(struct local_delta *local, struct cid *ret_head)
 {
 	struct buf block = BUF_INIT(BLOCK_BYTES_MAX);
 	struct block_row row;
@@ -348,25 +349,25 @@ int local_finish(struct local_delta *d, struct cid *ret_head)
 	struct delta delta;
 	int r;
 
-	if (d->draft.n == 0)
+	if (local->draft.n == 0)
 		return 0;
-	r = delta_draft_read(&d->draft, d->height, &delta);
+	r = delta_draft_read(&local->draft, local->height, &delta);
 	if (r < 0)
 		return r;
-	delta.nonce = d->nonce;
-	r = block_encode(&delta, d->links, d->n_links, &block);
+	delta.nonce = local->nonce;
+	r = block_encode(&delta, local->links, local->n_links, &block);
 	if (r < 0)
 		goto out_free;
 	block_cid(block.data, block.len, ret_head);
 	block_id_of_cid(ret_head, &id);
-	r = blocks_find(d->t, &id, &row);
+	r = blocks_find(local->t, &id, &row);
 	if (r == 0) {
-		r = finish_known(d, &delta, ret_head, &block);
+		r = finish_known(local, &delta, ret_head, &block);
 	} else if (r == -ENOENT) {
-		r = blocks_put_reserved(d->t, d->number, ret_head, block.data, block.len,
-					d->height);
+		r = blocks_put_reserved(local->t, local->number, ret_head, block.data, block.len,
+					local->height);
 		if (r == 0)
-			r = heads_replace(d);
+			r = heads_replace(local);
 	}
 out_free:
 	free(delta.elements);
@@ -374,16 +375,16 @@ out_free:
 	return r;
 }
 
-int local_cut(struct local_delta *d)
+int local_cut(struct local_delta *local)
 {
-	struct store_txn *t = d->t;
-	const uint64_t nonce = d->nonce;
+	struct store_txn *txn = local->t;
+	const uint64_t nonce = local->nonce;
 	struct cid head;
-	int r = local_finish(d, &head);
+	int r = local_finish(local, &head);
 
-	local_clear(d);
+	local_clear(local);
 	if (r == 0)
-		r = local_begin(d, t);
-	d->nonce = nonce;
+		r = local_begin(local, txn);
+	local->nonce = nonce;
 	return r;
 }

@@ -32,39 +32,39 @@ struct local_delta {
 
 /* Starts an empty delta whose block will link to the current heads. The caller frees it with
  * local_clear. Returns 0 or -errno. */
-int local_begin(struct local_delta *d, struct store_txn *t);
+int local_begin(struct local_delta *local, struct store_txn *txn);
 
 /* Returns true if the delta already changes @cid. A rare false positive is harmless, because it
  * only makes the caller start another delta. */
-bool local_has(const struct local_delta *d, const struct cid *cid);
+bool local_has(const struct local_delta *local, const struct cid *cid);
 
 /* Returns true if the delta exceeds DELTA_BATCH_MAX, so that the caller should start another
  * one. */
-bool local_full(const struct local_delta *d);
+bool local_full(const struct local_delta *local);
 
-/* Stores the delta as a block, and starts a new empty delta in @d. Returns 0 or -errno. */
-int local_cut(struct local_delta *d);
+/* Stores the delta as a block, and starts a new empty delta in @local. Returns 0 or -errno. */
+int local_cut(struct local_delta *local);
 
 /* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is its priority in the
  * pin queue (store/status.h). Sets *ret_serial to the serial of its row. Returns 0 or -errno. */
-int local_put(struct local_delta *d, const struct cid *cid, const void *value, size_t len,
+int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
 
 /* Appends to @ret, as uint64_t values, the numbers of the blocks that have an element without a
  * tombstone for the key number @kid. A deferred unpin passes this list to local_del, so that it
  * does not remove pins that arrive in between. Returns 0 or -errno. */
-int local_seen(const struct store_txn *t, uint64_t kid, struct buf *ret);
+int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
  * from local_seen, and only those elements are removed. If the store knows the CID, sets
  * *ret_serial to the serial that its row had. Returns 1 if a tombstone was added, 0 if there was no
  * element to remove, or -errno. */
-int local_del(struct local_delta *d, const struct cid *cid, const struct buf *only,
+int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);
 
 /* Stores the delta as a block that becomes the new head, and sets *ret_head to its CID. Does
  * nothing if the delta is empty. Returns 0 or -errno. */
-int local_finish(struct local_delta *d, struct cid *ret_head);
+int local_finish(struct local_delta *local, struct cid *ret_head);
 
-/* Frees the memory of @d. Does not end its transaction. */
-void local_clear(struct local_delta *d);
+/* Frees the memory of @local. Does not end its transaction. */
+void local_clear(struct local_delta *local);

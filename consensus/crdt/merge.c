@@ -6,35 +6,35 @@
 
 #include "store/pages.h"
 
-static int merge_find(struct store_txn *t, const struct cid *cid, struct block_row *ret)
+static int merge_find(struct store_txn *txn, const struct cid *cid, struct block_row *ret)
 {
 	struct block_id id;
 	uint64_t number;
 	int r;
 
 	block_id_of_cid(cid, &id);
-	r = blocks_number(t, &id, &number);
-	return r < 0 ? r : blocks_row(t, number, ret);
+	r = blocks_number(txn, &id, &number);
+	return r < 0 ? r : blocks_row(txn, number, ret);
 }
 
-static int link_child(struct store_txn *t, const struct cid *child)
+static int link_child(struct store_txn *txn, const struct cid *child)
 {
 	struct block_row row;
-	int r = merge_find(t, child, &row);
+	int r = merge_find(txn, child, &row);
 
 	if (r < 0)
 		return r;
 	if (row.merged)
-		return heads_del(t, row.number);
+		return heads_del(txn, row.number);
 	/* Only dag-pb blocks with sha2-256 can be fetched. */
-	return cid_defined(&row.cid) ? wanted_put(t, row.number, true) : 0;
+	return cid_defined(&row.cid) ? wanted_put(txn, row.number, true) : 0;
 }
 
 /* ---- the stages of a merge; each subtracts its work from the budget ---- */
 
-static bool spend(const struct store_txn *t, size_t *budget, size_t bytes)
+static bool spend(const struct store_txn *txn, size_t *budget, size_t bytes)
 {
-	size_t n = 1 + bytes / store_page_bytes(t);
+	size_t n = 1 + bytes / store_page_bytes(txn);
 
 	if (*budget == 0)
 		return false;
@@ -42,87 +42,91 @@ static bool spend(const struct store_txn *t, size_t *budget, size_t bytes)
 	return true;
 }
 
-static void enter(struct merge *m, enum merge_stage stage)
+static void enter(struct merge *merge, enum merge_stage stage)
 {
-	m->place = (struct merge_place){ .stage = stage };
+	merge->place = (struct merge_place){ .stage = stage };
 }
 
 /* Store the bytes first, because the value of a key is looked up in the stored blocks between two
  * transactions. The block stays in the list of missing blocks until it is merged completely, since
  * blocks merged at the same time may link to it. */
-static int stage_begin(struct merge *m, struct store_txn *t, size_t *budget)
+static int stage_begin(struct merge *merge, struct store_txn *txn, size_t *budget)
 {
 	struct block_row row;
-	int r = spend(t, budget, 0) ? merge_find(t, m->cid, &row) : 1;
+	int r = spend(txn, budget, 0) ? merge_find(txn, merge->cid, &row) : 1;
 
 	if (r != 0)
 		return r;
-	m->number = row.number;
+	merge->number = row.number;
 	if (row.merged) {
-		enter(m, MERGE_DONE);
+		enter(merge, MERGE_DONE);
 		return 0;
 	}
 	if (!row.stored) {
-		spend(t, budget, m->n);
-		r = blocks_put(t, m->cid, m->p, m->n, m->block.delta.priority, &m->number);
+		spend(txn, budget, merge->n);
+		r = blocks_put(txn, merge->cid, merge->p, merge->n, merge->block.delta.priority,
+			       &merge->number);
 	}
 	if (r == 0)
-		r = wanted_put(t, m->number, false);
-	enter(m, MERGE_TOMBSTONES);
+		r = wanted_put(txn, merge->number, false);
+	enter(merge, MERGE_TOMBSTONES);
 	return r;
 }
 
-static int stage_tombstones(struct merge *m, struct store_txn *t, size_t *budget)
+static int stage_tombstones(struct merge *merge, struct store_txn *txn, size_t *budget)
 {
-	const struct delta *d = &m->block.delta;
+	const struct delta *delta = &merge->block.delta;
 
-	while (m->place.at < d->n_tombstones) {
-		int r = spend(t, budget, 0) ? set_tombstone(t, &d->tombstones[m->place.at]) : 1;
+	while (merge->place.at < delta->n_tombstones) {
+		int r = spend(txn, budget, 0)
+			    ? set_tombstone(txn, &delta->tombstones[merge->place.at])
+			    : 1;
 
 		if (r != 0)
 			return r;
-		m->place.at++;
+		merge->place.at++;
 	}
-	enter(m, MERGE_RECOMPUTE);
+	enter(merge, MERGE_RECOMPUTE);
 	return 0;
 }
 
-static int stage_recompute(struct merge *m, struct store_txn *t, size_t *budget)
+static int stage_recompute(struct merge *merge, struct store_txn *txn, size_t *budget)
 {
-	const struct delta *d = &m->block.delta;
+	const struct delta *delta = &merge->block.delta;
 
-	for (; m->place.at < d->n_tombstones; m->place.at++) {
-		const struct delta_entry *en = &d->tombstones[m->place.at];
+	for (; merge->place.at < delta->n_tombstones; merge->place.at++) {
+		const struct delta_entry *entry = &delta->tombstones[merge->place.at];
 		size_t read = 0;
 		int r;
 
-		if (m->place.at + 1 < d->n_tombstones && set_same_key(en, en + 1))
+		if (merge->place.at + 1 < delta->n_tombstones && set_same_key(entry, entry + 1))
 			continue;
-		r = spend(t, budget, 0) ? set_recompute(t, en, m->observer, &read) : 1;
+		r = spend(txn, budget, 0) ? set_recompute(txn, entry, merge->observer, &read) : 1;
 		if (r != 0)
 			return r;
-		spend(t, budget, read); /* reading costs time as well */
+		spend(txn, budget, read); /* reading costs time as well */
 	}
-	enter(m, MERGE_ELEMENTS);
+	enter(merge, MERGE_ELEMENTS);
 	return 0;
 }
 
 static void swap(struct merge **set, size_t i, size_t k)
 {
-	struct merge *m = set[i];
+	struct merge *merge = set[i];
 
 	set[i] = set[k];
-	set[k] = m;
+	set[k] = merge;
 }
 
-static const struct delta_entry *lowest_key(const struct merge *m)
+static const struct delta_entry *lowest_key(const struct merge *merge)
 {
-	return m->order[m->place.at];
+	return merge->order[merge->place.at];
 }
 
-static bool has_elements(const struct merge *m)
+static bool has_elements(const struct merge *merge)
 {
-	return m->place.stage == MERGE_ELEMENTS && m->place.at < m->block.delta.n_elements;
+	return merge->place.stage == MERGE_ELEMENTS &&
+	       merge->place.at < merge->block.delta.n_elements;
 }
 
 /* @set is a heap: no merge has a lower next key than the one at (i - 1) / 2. Restores this below
@@ -155,40 +159,40 @@ static size_t make_heap(struct merge **set, size_t n)
 	return with;
 }
 
-static int next_key(struct merge *m, struct store_txn *t, size_t *budget)
+static int next_key(struct merge *merge, struct store_txn *txn, size_t *budget)
 {
-	const struct delta_entry *const *group = m->order + m->place.at;
-	size_t n = m->block.delta.n_elements - m->place.at, same = 1;
+	const struct delta_entry *const *group = merge->order + merge->place.at;
+	size_t n = merge->block.delta.n_elements - merge->place.at, same = 1;
 	int r;
 
 	while (same < n && set_same_key(group[0], group[same]))
 		same++;
-	if (!spend(t, budget, group[0]->value_len))
+	if (!spend(txn, budget, group[0]->value_len))
 		return 1;
-	r = set_key(t, m->number, m->block.delta.priority, group, same, m->observer);
+	r = set_key(txn, merge->number, merge->block.delta.priority, group, same, merge->observer);
 	if (r == 0)
-		m->place.at += same;
+		merge->place.at += same;
 	return r;
 }
 
-static int stage_end(struct merge *m, struct store_txn *t)
+static int stage_end(struct merge *merge, struct store_txn *txn)
 {
 	struct block_row row;
-	int r = blocks_row(t, m->number, &row);
+	int r = blocks_row(txn, merge->number, &row);
 
-	enter(m, MERGE_DONE);
+	enter(merge, MERGE_DONE);
 	/* A local change created the same block between two transactions. */
 	if (r < 0 || row.merged)
 		return r;
-	r = wanted_del(t, m->number);
+	r = wanted_del(txn, merge->number);
 	if (r == 0) /* no block links to it */
-		r = heads_put(t, m->number, m->block.delta.priority);
-	for (size_t i = 0; r >= 0 && i < m->block.n_links; i++)
-		r = link_child(t, &m->block.links[i]);
+		r = heads_put(txn, merge->number, merge->block.delta.priority);
+	for (size_t i = 0; r >= 0 && i < merge->block.n_links; i++)
+		r = link_child(txn, &merge->block.links[i]);
 	return r < 0 ? r : 0;
 }
 
-int merge_step(struct merge **set, size_t n, struct store_txn *t, size_t *budget,
+int merge_step(struct merge **set, size_t n, struct store_txn *txn, size_t *budget,
 	       struct merge **ret_culprit)
 {
 	size_t left;
@@ -198,16 +202,16 @@ int merge_step(struct merge **set, size_t n, struct store_txn *t, size_t *budget
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		*ret_culprit = set[i];
 		if (set[i]->place.stage == MERGE_BEGIN)
-			r = stage_begin(set[i], t, budget);
+			r = stage_begin(set[i], txn, budget);
 		if (r == 0 && set[i]->place.stage == MERGE_TOMBSTONES)
-			r = stage_tombstones(set[i], t, budget);
+			r = stage_tombstones(set[i], txn, budget);
 		if (r == 0 && set[i]->place.stage == MERGE_RECOMPUTE)
-			r = stage_recompute(set[i], t, budget);
+			r = stage_recompute(set[i], txn, budget);
 	}
 	left = r == 0 ? make_heap(set, n) : 0;
 	while (r == 0 && left > 0) {
 		*ret_culprit = set[0];
-		r = next_key(set[0], t, budget);
+		r = next_key(set[0], txn, budget);
 		if (!has_elements(set[0]))
 			swap(set, 0, --left);
 		sink(set, left, 0);
@@ -216,51 +220,52 @@ int merge_step(struct merge **set, size_t n, struct store_txn *t, size_t *budget
 		*ret_culprit = set[i];
 		if (set[i]->place.stage != MERGE_ELEMENTS)
 			continue;
-		if (!spend(t, budget, set[i]->block.n_links * store_page_bytes(t)))
+		if (!spend(txn, budget, set[i]->block.n_links * store_page_bytes(txn)))
 			break;
-		r = stage_end(set[i], t);
+		r = stage_end(set[i], txn);
 	}
 	return r < 0 ? r : 0;
 }
 
-size_t merge_entries(const struct merge *m)
+size_t merge_entries(const struct merge *merge)
 {
-	return m->block.delta.n_elements + m->block.delta.n_tombstones;
+	return merge->block.delta.n_elements + merge->block.delta.n_tombstones;
 }
 
-size_t merge_bytes(const struct merge *m)
+size_t merge_bytes(const struct merge *merge)
 {
-	return m->block.memory_bytes + m->block.delta.n_elements * sizeof(*m->order);
+	return merge->block.memory_bytes + merge->block.delta.n_elements * sizeof(*merge->order);
 }
 
-bool merge_is_done(const struct merge *m)
+bool merge_is_done(const struct merge *merge)
 {
-	return m->place.stage == MERGE_DONE;
+	return merge->place.stage == MERGE_DONE;
 }
 
-int merge_open(struct merge *m, const struct cid *cid, const uint8_t *p, size_t n, struct err *e)
+int merge_open(struct merge *merge, const struct cid *cid, const uint8_t *bytes, size_t n,
+	       struct err *e)
 {
 	int r;
 
-	*m = (struct merge){ .cid = cid, .p = p, .n = n };
-	r = block_decode(p, n, &m->block, e);
+	*merge = (struct merge){ .cid = cid, .p = bytes, .n = n };
+	r = block_decode(bytes, n, &merge->block, e);
 	if (r < 0)
 		return r;
-	r = set_order(&m->block.delta, &m->order);
+	r = set_order(&merge->block.delta, &merge->order);
 	if (r < 0)
-		block_clear(&m->block);
+		block_clear(&merge->block);
 	return r < 0 ? err_sys(e, r, "merging a block") : 0;
 }
 
-void merge_close(struct merge *m)
+void merge_close(struct merge *merge)
 {
-	free(m->order);
-	block_clear(&m->block);
+	free(merge->order);
+	block_clear(&merge->block);
 }
 
-int merge_was_done(const struct store_txn *t, const struct cid *cid, struct block_row *ret)
+int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct block_row *ret)
 {
-	int r = blocks_get(t, cid, ret);
+	int r = blocks_get(txn, cid, ret);
 
 	ret->stored = r == 0;
 	if (r < 0)
@@ -268,26 +273,26 @@ int merge_was_done(const struct store_txn *t, const struct cid *cid, struct bloc
 	return ret->merged;
 }
 
-int merge_block(struct store_txn *t, const struct cid *cid, const uint8_t *p, size_t n,
-		const struct set_observer *o, struct err *e)
+int merge_block(struct store_txn *txn, const struct cid *cid, const uint8_t *bytes, size_t n,
+		const struct set_observer *observer, struct err *e)
 {
-	struct merge m, *set = &m, *culprit;
+	struct merge merge, *set = &merge, *culprit;
 	size_t budget = SIZE_MAX;
 	struct block_row row;
 	struct cid actual;
 	int r;
 
-	block_cid(p, n, &actual);
+	block_cid(bytes, n, &actual);
 	if (!cid_equal(cid, &actual))
 		return err_set(e, -EBADMSG, "the block's bytes do not match its CID");
-	r = merge_find(t, cid, &row);
+	r = merge_find(txn, cid, &row);
 	if (r < 0 || row.merged)
 		return r < 0 ? r : 0;
-	r = merge_open(&m, cid, p, n, e);
+	r = merge_open(&merge, cid, bytes, n, e);
 	if (r < 0)
 		return r;
-	m.observer = o;
-	r = merge_step(&set, 1, t, &budget, &culprit);
-	merge_close(&m);
+	merge.observer = observer;
+	r = merge_step(&set, 1, txn, &budget, &culprit);
+	merge_close(&merge);
 	return r < 0 ? r : 1;
 }

@@ -47,36 +47,38 @@ struct merge {
 	struct merge_place place;
 };
 
-/* Decodes the block @cid from the @n bytes at @p, and prepares @m for merging it. @cid and @p must
- * stay valid until merge_close. Returns 0, -EBADMSG or -EFBIG if the block is invalid, or
- * -ENOMEM. */
-int merge_open(struct merge *m, const struct cid *cid, const uint8_t *p, size_t n, struct err *e);
+/* Decodes the block @cid from the @n bytes at @bytes, and prepares @merge for merging it. @cid and
+ * @bytes must stay valid until merge_close. Returns 0, -EBADMSG or -EFBIG if the block is invalid,
+ * or -ENOMEM. */
+int merge_open(struct merge *merge, const struct cid *cid, const uint8_t *bytes, size_t n,
+	       struct err *e);
 
 /* Advances the @n merges in @set until they are complete or *budget, an estimate of the pages that
- * @t may still dirty, is used up. Reorders @set. Returns 0 in both cases; merge_is_done tells
+ * @txn may still dirty, is used up. Reorders @set. Returns 0 in both cases; merge_is_done tells
  * whether another transaction is needed. On failure, returns -errno and sets *ret_culprit to the
  * merge that failed. */
-int merge_step(struct merge **set, size_t n, struct store_txn *t, size_t *budget,
+int merge_step(struct merge **set, size_t n, struct store_txn *txn, size_t *budget,
 	       struct merge **ret_culprit);
 
 /* Returns the number of elements and tombstones in the block. */
-size_t merge_entries(const struct merge *m);
+size_t merge_entries(const struct merge *merge);
 
 /* Returns the bytes of memory that the decoded block occupies. */
-size_t merge_bytes(const struct merge *m);
+size_t merge_bytes(const struct merge *merge);
 
 /* Returns true if merge_step has merged the whole block, or has found it merged already. */
-bool merge_is_done(const struct merge *m);
+bool merge_is_done(const struct merge *merge);
 
 /* Frees the memory that merge_open allocated. */
-void merge_close(struct merge *m);
+void merge_close(struct merge *merge);
 
 /* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. Always sets ret->stored;
  * the rest of *ret is valid only if the block's bytes are stored. */
-int merge_was_done(const struct store_txn *t, const struct cid *cid, struct block_row *ret);
+int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct block_row *ret);
 
-/* Merges a whole block in the one transaction @t, and reports changed pins to @o, which may be
- * NULL. Returns 1, 0 if the block was merged before, -EBADMSG if it is malformed or does not match
+/* Merges a whole block in the one transaction @txn, and reports changed pins to @observer, which
+ * may be NULL. Returns 1, 0 if the block was merged before, -EBADMSG if it is malformed or does not
+ * match
  * @cid, or another -errno. */
-int merge_block(struct store_txn *t, const struct cid *cid, const uint8_t *p, size_t n,
-		const struct set_observer *o, struct err *e);
+int merge_block(struct store_txn *txn, const struct cid *cid, const uint8_t *bytes, size_t n,
+		const struct set_observer *observer, struct err *e);

@@ -33,97 +33,98 @@ struct own_block {
 	uint8_t bytes[];
 };
 
-static void drop_group(struct merge_many *m)
+static void drop_group(struct merge_many *many)
 {
-	for (size_t i = 0; i < m->n; i++) {
-		merge_close(m->set[i]);
-		free(container_of(m->set[i], struct own_block, merge));
+	for (size_t i = 0; i < many->n; i++) {
+		merge_close(many->set[i]);
+		free(container_of(many->set[i], struct own_block, merge));
 	}
-	m->n = m->bytes = 0;
+	many->n = many->bytes = 0;
 }
 
-static int merge_group(struct merge_many *m, struct err *e)
+static int merge_group(struct merge_many *many, struct err *e)
 {
 	struct merge *culprit;
-	struct store_txn *t;
+	struct store_txn *txn;
 	size_t done = 0, budget;
 	int r = 0;
 
-	while (r == 0 && done < m->n) {
-		r = store_write(m->store, &t);
+	while (r == 0 && done < many->n) {
+		r = store_write(many->store, &txn);
 		if (r < 0)
 			break;
-		names_later(t);
-		budget = PART_BYTES / store_page_bytes(t);
-		r = store_write_end(t, merge_step(m->set, m->n, t, &budget, &culprit));
-		for (done = 0; done < m->n && merge_is_done(m->set[done]); done++)
+		names_later(txn);
+		budget = PART_BYTES / store_page_bytes(txn);
+		r = store_write_end(txn, merge_step(many->set, many->n, txn, &budget, &culprit));
+		for (done = 0; done < many->n && merge_is_done(many->set[done]); done++)
 			;
 	}
-	drop_group(m);
+	drop_group(many);
 	return r < 0 ? err_sys(e, r, "merging the history") : 0;
 }
 
-int merge_many_new(struct store *s, struct merge_many **ret)
+int merge_many_new(struct store *store, struct merge_many **ret)
 {
-	struct merge_many *m = calloc(1, sizeof(*m));
+	struct merge_many *many = calloc(1, sizeof(*many));
 
-	if (!m)
+	if (!many)
 		return -ENOMEM;
-	m->store = s;
-	*ret = m;
+	many->store = store;
+	*ret = many;
 	return 0;
 }
 
-int merge_many_add(struct merge_many *m, const uint8_t *p, size_t n, struct err *e)
+int merge_many_add(struct merge_many *many, const uint8_t *bytes, size_t n, struct err *e)
 {
 	struct err why = { 0 };
-	struct own_block *b;
+	struct own_block *block;
 	struct block_row row;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct cid cid;
-	int r = store_read(m->store, &t);
+	int r = store_read(many->store, &txn);
 
-	block_cid(p, n, &cid);
+	block_cid(bytes, n, &cid);
 	if (r == 0) {
-		r = merge_was_done(t, &cid, &row);
-		store_read_end(t);
+		r = merge_was_done(txn, &cid, &row);
+		store_read_end(txn);
 	}
 	if (r != 0)
 		return r < 0 ? err_sys(e, r, "reading the store") : 0;
-	b = malloc(sizeof(*b) + n);
-	if (!b)
+	block = malloc(sizeof(*block) + n);
+	if (!block)
 		return err_sys(e, -ENOMEM, "merging a block");
-	cid_copy(&b->cid, &cid);
-	memcpy(b->bytes, p, n);
-	r = merge_open(&b->merge, &b->cid, b->bytes, n, &why);
+	cid_copy(&block->cid, &cid);
+	memcpy(block->bytes, bytes, n);
+	r = merge_open(&block->merge, &block->cid, block->bytes, n, &why);
 	if (r < 0)
-		free(b);
+		free(block);
 	if (r == -EBADMSG || r == -EFBIG) {
 		log_warn("a block of the history is left out: %s", why.msg);
 		return 0;
 	}
 	if (r < 0)
 		return err_set(e, r, "%s", why.msg);
-	m->bytes += sizeof(*b) + n + merge_bytes(&b->merge);
-	m->set[m->n++] = &b->merge;
-	r = m->n == GROUP_BLOCKS_MAX || m->bytes >= GROUP_BYTES_MAX ? merge_group(m, e) : 0;
+	many->bytes += sizeof(*block) + n + merge_bytes(&block->merge);
+	many->set[many->n++] = &block->merge;
+	r = many->n == GROUP_BLOCKS_MAX || many->bytes >= GROUP_BYTES_MAX ? merge_group(many, e)
+									  : 0;
 	return r < 0 ? r : 1;
 }
 
-static int end_pins(struct merge_many *m, int r, struct err *e)
+static int end_pins(struct merge_many *many, int r, struct err *e)
 {
 	struct cid head;
 
 	if (r == 0)
-		r = local_finish(&m->delta, &head);
-	local_clear(&m->delta);
-	r = store_write_end(m->t, r);
-	m->t = NULL;
-	m->pins = 0;
+		r = local_finish(&many->delta, &head);
+	local_clear(&many->delta);
+	r = store_write_end(many->t, r);
+	many->t = NULL;
+	many->pins = 0;
 	return r < 0 ? err_sys(e, r, "restoring pins") : 0;
 }
 
-int merge_many_pin(struct merge_many *m, const struct cid *cid, const void *value, size_t n,
+int merge_many_pin(struct merge_many *many, const struct cid *cid, const void *value, size_t n,
 		   struct err *e)
 {
 	struct sortkey key;
@@ -131,37 +132,37 @@ int merge_many_pin(struct merge_many *m, const struct cid *cid, const void *valu
 	uint64_t serial;
 	int r = 0;
 
-	if (!m->t) {
-		r = store_write(m->store, &m->t);
+	if (!many->t) {
+		r = store_write(many->store, &many->t);
 		if (r < 0)
 			return err_sys(e, r, "restoring pins");
-		r = local_begin(&m->delta, m->t);
+		r = local_begin(&many->delta, many->t);
 		if (r < 0)
-			return end_pins(m, r, e);
+			return end_pins(many, r, e);
 	}
 	sortkey_of_cid(cid->bytes, cid->len, &key);
-	r = pinset_key(m->t, &key, &row);
+	r = pinset_key(many->t, &key, &row);
 	if (r != -ENOENT)
-		return r < 0 ? end_pins(m, r, e) : 0;
-	r = local_put(&m->delta, cid, value, n, 0, &serial);
-	if (r < 0 || ++m->pins == GROUP_PINS_MAX || local_full(&m->delta))
-		r = end_pins(m, r, e);
+		return r < 0 ? end_pins(many, r, e) : 0;
+	r = local_put(&many->delta, cid, value, n, 0, &serial);
+	if (r < 0 || ++many->pins == GROUP_PINS_MAX || local_full(&many->delta))
+		r = end_pins(many, r, e);
 	return r < 0 ? r : 1;
 }
 
-int merge_many_finish(struct merge_many *m, struct err *e)
+int merge_many_finish(struct merge_many *many, struct err *e)
 {
-	int r = merge_group(m, e);
+	int r = merge_group(many, e);
 
-	return r < 0 || !m->t ? r : end_pins(m, 0, e);
+	return r < 0 || !many->t ? r : end_pins(many, 0, e);
 }
 
-void merge_many_free(struct merge_many *m)
+void merge_many_free(struct merge_many *many)
 {
-	if (m) {
-		drop_group(m);
-		if (m->t)
-			end_pins(m, -ECANCELED, NULL);
+	if (many) {
+		drop_group(many);
+		if (many->t)
+			end_pins(many, -ECANCELED, NULL);
 	}
-	free(m);
+	free(many);
 }

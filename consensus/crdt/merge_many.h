@@ -16,23 +16,23 @@
 
 struct merge_many;
 
-/* Creates the state for merging blocks into @s. Returns 0 or -ENOMEM. */
-int merge_many_new(struct store *s, struct merge_many **ret);
+/* Creates the state for merging blocks into @store. Returns 0 or -ENOMEM. */
+int merge_many_new(struct store *store, struct merge_many **ret);
 
 /* Adds a copy of a block to the current group, and merges the group if it is full. An invalid block
  * is skipped with a warning. Returns 1 if the block was added, 0 if it is invalid or was merged
  * before, or -errno. */
-int merge_many_add(struct merge_many *m, const uint8_t *p, size_t n, struct err *e);
+int merge_many_add(struct merge_many *many, const uint8_t *bytes, size_t n, struct err *e);
 
 /* Restores a pin whose block is missing from the history: pins @cid with the protobuf @value,
  * unless a merged block has pinned or unpinned that CID. Call it only after all blocks are merged.
  * Returns 1 if the pin was added, 0 if the CID was known, or -errno. */
-int merge_many_pin(struct merge_many *m, const struct cid *cid, const void *value, size_t n,
+int merge_many_pin(struct merge_many *many, const struct cid *cid, const void *value, size_t n,
 		   struct err *e);
 
 /* Commits the remaining blocks and pins. Returns 0 if everything that was added is durable, or
  * -errno. */
-int merge_many_finish(struct merge_many *m, struct err *e);
+int merge_many_finish(struct merge_many *many, struct err *e);
 
-/* Frees @m, and discards the blocks and pins that are not committed. Accepts NULL. */
-void merge_many_free(struct merge_many *m);
+/* Frees @many, and discards the blocks and pins that are not committed. Accepts NULL. */
+void merge_many_free(struct merge_many *many);

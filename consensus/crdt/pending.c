@@ -17,60 +17,64 @@ struct pending_head {
 	uint8_t seen; /* 1: a removal lists its blocks; 0 (older releases): it removes all */
 };
 
-static int record(struct store_txn *t, const struct consensus_change *ch, const struct buf *rest)
+static int record(struct store_txn *txn, const struct consensus_change *change,
+		  const struct buf *rest)
 {
-	struct pending_head h = { .cid_len = ch->cid.len, .unpin = ch->unpin, .seen = ch->unpin };
-	struct buf b = BUF_INIT(0);
-	int r = buf_append(&b, &h, sizeof(h));
+	struct pending_head head = { .cid_len = change->cid.len,
+				     .unpin = change->unpin,
+				     .seen = change->unpin };
+	struct buf encoded = BUF_INIT(0);
+	int r = buf_append(&encoded, &head, sizeof(head));
 
 	if (r == 0)
-		r = buf_append(&b, ch->cid.bytes, ch->cid.len);
+		r = buf_append(&encoded, change->cid.bytes, change->cid.len);
 	if (r == 0)
-		r = buf_append(&b, rest->data, rest->len);
+		r = buf_append(&encoded, rest->data, rest->len);
 	if (r == 0)
-		r = pending_add(t, b.data, b.len);
-	buf_deinit(&b);
+		r = pending_add(txn, encoded.data, encoded.len);
+	buf_deinit(&encoded);
 	return r;
 }
 
 /* Names the present elements, so that pins which other peers add before the delta is created are
  * retained. */
-static int record_removal(struct store_txn *t, const struct consensus_change *ch, uint64_t kid)
+static int record_removal(struct store_txn *txn, const struct consensus_change *change,
+			  uint64_t kid)
 {
 	struct buf seen = BUF_INIT(0);
-	int r = local_seen(t, kid, &seen);
+	int r = local_seen(txn, kid, &seen);
 
 	if (r == 0)
-		r = record(t, ch, &seen);
+		r = record(txn, change, &seen);
 	buf_deinit(&seen);
 	return r;
 }
 
-int pending_apply(struct store_txn *t, struct consensus_change *ch)
+int pending_apply(struct store_txn *txn, struct consensus_change *change)
 {
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	int r;
 
-	sortkey_of_cid(ch->cid.bytes, ch->cid.len, &sk);
-	r = pinset_key_make(t, &sk, &row);
+	sortkey_of_cid(change->cid.bytes, change->cid.len, &sortkey);
+	r = pinset_key_make(txn, &sortkey, &row);
 	if (r < 0)
 		return r;
-	ch->serial = row.serial;
-	ch->applied = !ch->unpin || row.serial != 0;
-	if (!ch->applied)
+	change->serial = row.serial;
+	change->applied = !change->unpin || row.serial != 0;
+	if (!change->applied)
 		return 0;
-	if (ch->unpin)
-		r = pinset_unset(t, &sk, &row);
+	if (change->unpin)
+		r = pinset_unset(txn, &sortkey, &row);
 	else /* the priority stays 0 until the pin is written to a block */
-		r = pinset_set(t, &sk, &row, &ch->cid, ch->value.data, ch->value.len, 0,
-			       PIN_ROW_PENDING, 0);
+		r = pinset_set(txn, &sortkey, &row, &change->cid, change->value.data,
+			       change->value.len, 0, PIN_ROW_PENDING, 0);
 	if (r < 0)
 		return r;
-	if (ch->unpin)
-		return record_removal(t, ch, row.kid);
-	ch->serial = row.serial;
-	return record(t, ch, &ch->value);
+	if (change->unpin)
+		return record_removal(txn, change, row.kid);
+	change->serial = row.serial;
+	return record(txn, change, &change->value);
 }
 
 struct pending_ref {
@@ -93,47 +97,48 @@ static int by_cid(const void *a, const void *b)
 	return c ? c : by_seq(a, b);
 }
 
-/* @ch's value holds what follows the CID, also for a removal. */
-static int pending_parse(const void *p, size_t n, struct pending_head *ret,
-			 struct consensus_change *ch)
+/* @change's value holds what follows the CID, also for a removal. */
+static int pending_parse(const void *data, size_t n, struct pending_head *ret,
+			 struct consensus_change *change)
 {
-	struct pending_head h;
+	struct pending_head head;
 
-	if (n < sizeof(h))
+	if (n < sizeof(head))
 		return -EBADMSG;
-	memcpy(&h, p, sizeof(h));
-	if (n - sizeof(h) < h.cid_len)
+	memcpy(&head, data, sizeof(head));
+	if (n - sizeof(head) < head.cid_len)
 		return -EBADMSG;
-	*ret = h;
-	buf_reset(&ch->value);
-	if (buf_append(&ch->value, (const uint8_t *)p + sizeof(h) + h.cid_len,
-		       n - sizeof(h) - h.cid_len) < 0)
+	*ret = head;
+	buf_reset(&change->value);
+	if (buf_append(&change->value, (const uint8_t *)data + sizeof(head) + head.cid_len,
+		       n - sizeof(head) - head.cid_len) < 0)
 		return -ENOMEM;
-	return cid_from_bytes((const uint8_t *)p + sizeof(h), h.cid_len, &ch->cid, NULL);
+	return cid_from_bytes((const uint8_t *)data + sizeof(head), head.cid_len, &change->cid,
+			      NULL);
 }
 
 /* Reads all pending operations, and returns the last one of each CID, in order. */
-static int pending_collect(struct store_txn *t, struct pending_ref **ret, size_t *ret_n)
+static int pending_collect(struct store_txn *txn, struct pending_ref **ret, size_t *ret_n)
 {
-	size_t cap = (size_t)store_info(t)->pending + 1, n = 0, keep = 0;
+	size_t cap = (size_t)store_info(txn)->pending + 1, n = 0, keep = 0;
 	struct pending_ref *list = calloc(cap, sizeof(*list));
-	struct consensus_change ch = { 0 };
-	struct pending_head h;
+	struct consensus_change change = { 0 };
+	struct pending_head head;
 	uint64_t seq = 0;
-	const void *p;
+	const void *data;
 	size_t len;
 	int r = 0;
 
 	if (!list)
 		return -ENOMEM;
-	while (n < cap && (r = pending_next(t, seq, &seq, &p, &len)) == 0) {
-		r = pending_parse(p, len, &h, &ch);
+	while (n < cap && (r = pending_next(txn, seq, &seq, &data, &len)) == 0) {
+		r = pending_parse(data, len, &head, &change);
 		if (r < 0)
 			break;
 		list[n].seq = seq;
-		hash_blake2b(list[n++].cid, 16, ch.cid.bytes, ch.cid.len);
+		hash_blake2b(list[n++].cid, 16, change.cid.bytes, change.cid.len);
 	}
-	buf_deinit(&ch.value);
+	buf_deinit(&change.value);
 	if (r < 0 && r != -ENOENT) {
 		free(list);
 		return r;
@@ -177,22 +182,22 @@ out_value:
 	return r < 0 ? r : 0;
 }
 
-int pending_cut(struct store_txn *t)
+int pending_cut(struct store_txn *txn)
 {
 	struct pending_ref *list;
-	struct local_delta d;
+	struct local_delta local;
 	struct cid head;
 	size_t n;
-	int r = pending_collect(t, &list, &n);
+	int r = pending_collect(txn, &list, &n);
 
 	if (r < 0)
 		return r;
-	r = local_begin(&d, t);
+	r = local_begin(&local, txn);
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = cut_one(&d, list[i].seq);
+		r = cut_one(&local, list[i].seq);
 	if (r == 0)
-		r = local_finish(&d, &head);
-	local_clear(&d);
+		r = local_finish(&local, &head);
+	local_clear(&local);
 	free(list);
-	return r < 0 ? r : pending_clear(t);
+	return r < 0 ? r : pending_clear(txn);
 }

@@ -10,10 +10,10 @@
 #include "consensus/consensus.h"
 #include "store/store.h"
 
-/* Applies @ch to the local pinset, and stores it as a pending operation. Sets ch->serial and
- * ch->applied. Returns 0 or -errno. */
-int pending_apply(struct store_txn *t, struct consensus_change *ch);
+/* Applies @change to the local pinset, and stores it as a pending operation. Sets change->serial
+ * and change->applied. Returns 0 or -errno. */
+int pending_apply(struct store_txn *txn, struct consensus_change *change);
 
 /* Writes the last pending operation of each CID to new blocks, and empties the list of pending
  * operations. Returns 0 or -errno. */
-int pending_cut(struct store_txn *t);
+int pending_cut(struct store_txn *txn);

@@ -31,11 +31,11 @@ static int best_offer(void *arg, const uint8_t *value, size_t len)
 }
 
 /* Compares the value that block @number has for the key with the best one so far. */
-static int best_of_block(const struct store_txn *t, uint64_t number, const char *key,
+static int best_of_block(const struct store_txn *txn, uint64_t number, const char *key,
 			 size_t key_len, struct best *best)
 {
 	struct block_row row;
-	int r = blocks_row(t, number, &row);
+	int r = blocks_row(txn, number, &row);
 
 	if (r < 0 || !row.stored)
 		return r;
@@ -45,40 +45,41 @@ static int best_of_block(const struct store_txn *t, uint64_t number, const char 
 }
 
 /* Examines all elements of the key that have no tombstone. */
-static int best_value(const struct store_txn *t, uint64_t kid, const char *key, size_t key_len,
+static int best_value(const struct store_txn *txn, uint64_t kid, const char *key, size_t key_len,
 		      struct best *best)
 {
 	uint64_t block = 0;
 	int r;
 
-	while ((r = living_next(t, kid, &block)) == 0) {
-		r = best_of_block(t, block, key, key_len, best);
+	while ((r = living_next(txn, kid, &block)) == 0) {
+		r = best_of_block(txn, block, key, key_len, best);
 		if (r < 0)
 			return r;
 	}
 	return r == -ENOENT ? 0 : r;
 }
 
-static void observe(const struct set_observer *o, bool put, const struct cid *cid, uint64_t serial)
+static void observe(const struct set_observer *observer, bool put, const struct cid *cid,
+		    uint64_t serial)
 {
-	if (!o || !cid_defined(cid) || serial == 0)
+	if (!observer || !cid_defined(cid) || serial == 0)
 		return;
 	if (put)
-		o->put(o->arg, cid, serial);
+		observer->put(observer->arg, cid, serial);
 	else
-		o->del(o->arg, cid, serial);
+		observer->del(observer->arg, cid, serial);
 }
 
 /* Whether the row can stay: it has this value and priority, or a pending value, whose delta will
  * have a higher priority than all others. */
-static int row_stays(const struct store_txn *t, uint64_t serial, const struct best *best)
+static int row_stays(const struct store_txn *txn, uint64_t serial, const struct best *best)
 {
 	struct pin_row row;
 	int r;
 
 	if (serial == 0)
 		return 0;
-	r = pinset_raw(t, serial, &row);
+	r = pinset_raw(txn, serial, &row);
 	if (r < 0)
 		return r;
 	return row.flags & PIN_ROW_PENDING ||
@@ -86,12 +87,12 @@ static int row_stays(const struct store_txn *t, uint64_t serial, const struct be
 		bytes_compare(row.value, row.value_len, best->value.data, best->value.len) == 0);
 }
 
-static int set_settle(struct store_txn *t, const struct sortkey *key, struct key_row *row,
+static int set_settle(struct store_txn *txn, const struct sortkey *key, struct key_row *row,
 		      const struct cid *cid, const struct best *best,
 		      const struct set_observer *observer)
 {
 	uint64_t before = row->serial;
-	int r = row_stays(t, row->serial, best);
+	int r = row_stays(txn, row->serial, best);
 
 	if (r != 0)
 		return r < 0 ? r : 0;
@@ -99,10 +100,10 @@ static int set_settle(struct store_txn *t, const struct sortkey *key, struct key
 	if (before == 0)
 		return 0;
 	if (best->found)
-		r = pinset_set(t, key, row, cid, best->value.data, best->value.len, best->priority,
-			       0, 1);
+		r = pinset_set(txn, key, row, cid, best->value.data, best->value.len,
+			       best->priority, 0, 1);
 	else
-		r = pinset_unset(t, key, row);
+		r = pinset_unset(txn, key, row);
 	if (r < 0)
 		return r;
 	observe(observer, best->found, cid, best->found ? row->serial : before);
@@ -119,38 +120,38 @@ bool set_same_key(const struct delta_entry *a, const struct delta_entry *b)
 	return a->key_len == b->key_len && memcmp(a->key, b->key, a->key_len) == 0;
 }
 
-int set_tombstone(struct store_txn *t, const struct delta_entry *en)
+int set_tombstone(struct store_txn *txn, const struct delta_entry *entry)
 {
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	struct cid cid;
 	struct block_id id;
 	uint64_t number;
 	int r;
 
-	sortkey_of_delta_key(en->key, en->key_len, &sk, &cid);
-	block_id_of_text(en->id, en->id_len, &id);
-	r = pinset_key_make(t, &sk, &row);
+	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
+	block_id_of_text(entry->id, entry->id_len, &id);
+	r = pinset_key_make(txn, &sortkey, &row);
 	if (r == 0)
-		r = blocks_number(t, &id, &number);
-	return r < 0 ? r : tombstones_add(t, row.kid, number);
+		r = blocks_number(txn, &id, &number);
+	return r < 0 ? r : tombstones_add(txn, row.kid, number);
 }
 
-int set_recompute(struct store_txn *t, const struct delta_entry *en, const struct set_observer *o,
-		  size_t *ret_read)
+int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
+		  const struct set_observer *observer, size_t *ret_read)
 {
 	struct best best = { 0 };
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	struct cid cid;
 	int r;
 
-	sortkey_of_delta_key(en->key, en->key_len, &sk, &cid);
-	r = pinset_key(t, &sk, &row);
+	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
+	r = pinset_key(txn, &sortkey, &row);
 	if (r == 0)
-		r = best_value(t, row.kid, en->key, en->key_len, &best);
+		r = best_value(txn, row.kid, entry->key, entry->key_len, &best);
 	if (r == 0)
-		r = set_settle(t, &sk, &row, &cid, &best, o);
+		r = set_settle(txn, &sortkey, &row, &cid, &best, observer);
 	buf_deinit(&best.value);
 	*ret_read = best.read;
 	return r;
@@ -165,32 +166,32 @@ static int by_key_then_place(const void *a, const void *b)
 	return c ? c : (x > y) - (x < y);
 }
 
-int set_key(struct store_txn *t, uint64_t number, uint64_t priority,
-	    const struct delta_entry *const *group, size_t n, const struct set_observer *o)
+int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
+	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer)
 {
 	const struct delta_entry *winner = NULL;
 	struct pin_row cur = { 0 };
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row row;
 	struct cid cid;
 	bool is_new;
 	int r;
 
-	sortkey_of_delta_key(group[0]->key, group[0]->key_len, &sk, &cid);
-	r = pinset_key(t, &sk, &row);
+	sortkey_of_delta_key(group[0]->key, group[0]->key_len, &sortkey, &cid);
+	r = pinset_key(txn, &sortkey, &row);
 	is_new = r == -ENOENT; /* then the block has no elements of it either */
 	if (is_new)
-		pinset_key_new(t, &row);
+		pinset_key_new(txn, &row);
 	else if (r == 0)
-		r = elements_has(t, row.kid, number);
+		r = elements_has(txn, row.kid, number);
 	if (r == 0 || is_new)
-		r = elements_add(t, row.kid, number);
+		r = elements_add(txn, row.kid, number);
 	if (r == 0 && !is_new)
-		r = tombstones_has(t, row.kid, number);
+		r = tombstones_has(txn, row.kid, number);
 	if (r != 0)
 		return r < 0 ? r : 0;
 	if (row.serial)
-		r = pinset_raw(t, row.serial, &cur);
+		r = pinset_raw(txn, row.serial, &cur);
 	if (r < 0 || cur.flags & PIN_ROW_PENDING) /* as for row_stays */
 		return r;
 	for (size_t i = 0; i < n; i++) {
@@ -203,22 +204,22 @@ int set_key(struct store_txn *t, uint64_t number, uint64_t priority,
 		winner = group[i];
 	}
 	if (!winner)
-		return is_new ? pinset_key_save(t, &sk, &row) : 0;
-	r = pinset_set(t, &sk, &row, &cid, winner->value, winner->value_len, priority, 0, 1);
+		return is_new ? pinset_key_save(txn, &sortkey, &row) : 0;
+	r = pinset_set(txn, &sortkey, &row, &cid, winner->value, winner->value_len, priority, 0, 1);
 	if (r == 0)
-		observe(o, true, &cid, row.serial);
+		observe(observer, true, &cid, row.serial);
 	return r;
 }
 
-int set_order(const struct delta *d, const struct delta_entry ***ret)
+int set_order(const struct delta *delta, const struct delta_entry ***ret)
 {
-	const struct delta_entry **order = malloc((d->n_elements + 1) * sizeof(*order));
+	const struct delta_entry **order = malloc((delta->n_elements + 1) * sizeof(*order));
 
 	if (!order)
 		return -ENOMEM;
-	for (size_t i = 0; i < d->n_elements; i++)
-		order[i] = &d->elements[i];
-	qsort(order, d->n_elements, sizeof(*order), by_key_then_place);
+	for (size_t i = 0; i < delta->n_elements; i++)
+		order[i] = &delta->elements[i];
+	qsort(order, delta->n_elements, sizeof(*order), by_key_then_place);
 	*ret = order;
 	return 0;
 }
@@ -238,21 +239,21 @@ static int pass_value(void *arg, const uint8_t *value, size_t len)
 	return len > 0 ? walk->each(walk->arg, &passed) : 0;
 }
 
-int set_each_value(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+int set_each_value(const struct store_txn *txn, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg)
 {
 	struct value_walk walk = { .each = each, .arg = arg };
 	struct buf key = BUF_INIT(0);
 	uint64_t number = 0, later = from_block > 0 ? from_block - 1 : 0;
 	struct cid cid;
-	int r = living_next(t, row->kid, &later);
+	int r = living_next(txn, row->kid, &later);
 
 	if (r == 0)
 		r = cid_from_bytes(row->cid, row->cid_len, &cid, NULL);
 	if (r == 0)
 		r = delta_pin_key(&cid, &key);
-	while (r == 0 && (r = living_next(t, row->kid, &number)) == 0) {
-		r = blocks_row(t, number, &walk.block);
+	while (r == 0 && (r = living_next(txn, row->kid, &number)) == 0) {
+		r = blocks_row(txn, number, &walk.block);
 		if (r == 0 && walk.block.stored)
 			r = block_values(walk.block.data, walk.block.len, (const char *)key.data,
 					 key.len, pass_value, &walk);

@@ -31,29 +31,31 @@ struct set_observer {
 	void *arg;
 };
 
-/* Stores the tombstone @en, even if its element has not arrived. The visible pin stays unchanged
+/* Stores the tombstone @entry, even if its element has not arrived. The visible pin stays unchanged
  * until set_recompute. Returns 0 or -errno. */
-int set_tombstone(struct store_txn *t, const struct delta_entry *en);
+int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
-/* Sets the pin of en->key to the winning value among its elements without a tombstone, or removes
- * the pin if there is none. A pending local change (pending.h) is not overwritten. @o may be NULL.
- * Sets *ret_read to the bytes of blocks that were read. Returns 0 or -errno. */
-int set_recompute(struct store_txn *t, const struct delta_entry *en, const struct set_observer *o,
-		  size_t *ret_read);
+/* Sets the pin of entry->key to the winning value among its elements without a tombstone, or
+ * removes the pin if there is none. A pending local change (pending.h) is not overwritten.
+ * @observer may be NULL. Sets *ret_read to the bytes of blocks that were read. Returns 0 or -errno.
+ */
+int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
+		  const struct set_observer *observer, size_t *ret_read);
 
 /*
  * Merges the @n elements in @group, which all have the same key and come from the block @number
- * with @priority. They must be in the order of the delta. @o may be NULL. Returns 0 or -errno.
+ * with @priority. They must be in the order of the delta. @observer may be NULL. Returns 0 or
+ * -errno.
  *
  * Each element is compared with the value from before the delta, and the last one that beats that
  * value becomes the pin. A repeated call does nothing, so a merge can be restarted.
  */
-int set_key(struct store_txn *t, uint64_t number, uint64_t priority,
-	    const struct delta_entry *const *group, size_t n, const struct set_observer *o);
+int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
+	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer);
 
-/* Sets *ret to an array of pointers to the elements of @d, sorted by key and then by position in
- * the delta. The caller frees the array. Returns 0 or -ENOMEM. */
-int set_order(const struct delta *d, const struct delta_entry ***ret);
+/* Sets *ret to an array of pointers to the elements of @delta, sorted by key and then by position
+ * in the delta. The caller frees the array. Returns 0 or -ENOMEM. */
+int set_order(const struct delta *delta, const struct delta_entry ***ret);
 
 /* Compares the keys of two entries bytewise. Returns a negative number, 0 or a positive number,
  * like memcmp. */
@@ -65,5 +67,5 @@ bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
 /* Implements consensus_ops.each_value: calls @each for every value of the pin @row that has no
  * tombstone. Does nothing if all values are in blocks with numbers below @from_block. It only
  * reads, so any thread may call it. Returns 0 or -errno. */
-int set_each_value(const struct store_txn *t, const struct pin_row *row, uint64_t from_block,
+int set_each_value(const struct store_txn *txn, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

@@ -9,12 +9,12 @@
 
 /* Returns a positive errno if this peer's disk is nearly full or cannot be written, and otherwise
  * 0. */
-uint8_t availability_disk_error(const struct raft_node *r);
+uint8_t availability_disk_error(const struct raft_node *node);
 
 /* Checks whether disk errors block changes, because this peer cannot apply entries or no quorum of
  * voters can write. Returns -errno with the reason in @e if so, and otherwise 0. */
-int availability_explain(const struct raft_node *r, struct err *e);
+int availability_explain(const struct raft_node *node, struct err *e);
 
-/* Updates r->disks_full, and makes the pending proposals time out early if disk errors have blocked
- * them for WAIT_MS. Call it periodically. */
-void availability_update(struct raft_node *r);
+/* Updates node->disks_full, and makes the pending proposals time out early if disk errors have
+ * blocked them for WAIT_MS. Call it periodically. */
+void availability_update(struct raft_node *node);

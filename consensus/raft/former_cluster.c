@@ -49,138 +49,141 @@ bool founder_is_self(const struct founder_candidate *self, const struct founder_
 /* ---- the start ---- */
 
 /* With a full disk, the rest is completed later, as after an import. */
-static int take_over_at_once(struct raft_node *r, struct err *e)
+static int take_over_at_once(struct raft_node *node, struct err *e)
 {
-	int status = bootstrap_take_over(r, NULL, e);
+	int status = bootstrap_take_over(node, NULL, e);
 
 	if (status == -EINPROGRESS) {
 		log_warn("%s", e->msg);
 		*e = (struct err){ 0 };
-		r->resume_ms = clock_mono_ms();
+		node->resume_ms = clock_mono_ms();
 		status = 0;
 	}
-	r->peer = r->stored;
-	if (!folder_is_blank(&r->peer))
-		r->phase = PHASE_MEMBER;
+	node->peer = node->stored;
+	if (!folder_is_blank(&node->peer))
+		node->phase = PHASE_MEMBER;
 	return status;
 }
 
-int former_cluster_start(struct raft_node *r, struct err *e)
+int former_cluster_start(struct raft_node *node, struct err *e)
 {
-	const struct raft_former *f = r->opt.former;
-	struct former_cluster *t = &r->former;
+	const struct raft_former *former = node->opt.former;
+	struct former_cluster *takeover = &node->former;
 
-	if (!f)
+	if (!former)
 		return 0;
-	t->self = (struct founder_candidate){
-		.peer = r->opt.self, .term = f->term, .index = f->index, .known = true
+	takeover->self = (struct founder_candidate){
+		.peer = node->opt.self, .term = former->term, .index = former->index, .known = true
 	};
-	for (size_t i = 0; i < f->n_members && t->n < CONSENSUS_PEERS_MAX; i++)
-		if (!peerid_equal(&f->members[i], &r->opt.self))
-			t->others[t->n++].peer = f->members[i];
-	if (t->n == 0)
-		return take_over_at_once(r, e);
-	t->id = r->peer.id;
-	t->waiting = r->peerset.want_join = true;
+	for (size_t i = 0; i < former->n_members && takeover->n < CONSENSUS_PEERS_MAX; i++)
+		if (!peerid_equal(&former->members[i], &node->opt.self))
+			takeover->others[takeover->n++].peer = former->members[i];
+	if (takeover->n == 0)
+		return take_over_at_once(node, e);
+	takeover->id = node->peer.id;
+	takeover->waiting = node->peerset.want_join = true;
 	return 0;
 }
 
 /* ---- reports ---- */
 
-static void send_log_end(struct raft_node *r, const struct peerid *to, uint64_t term,
+static void send_log_end(struct raft_node *node, const struct peerid *to, uint64_t term,
 			 uint64_t index)
 {
 	const uint64_t frame[2] = { term, index };
 
-	transport_send(r->transport, to, FRAME_LOG_END, frame, sizeof(frame), NULL, 0, NULL);
+	transport_send(node->transport, to, FRAME_LOG_END, frame, sizeof(frame), NULL, 0, NULL);
 }
 
-void former_cluster_receive(struct raft_node *r, const struct peerid *from, const uint8_t *p,
+void former_cluster_receive(struct raft_node *node, const struct peerid *from, const uint8_t *body,
 			    size_t n)
 {
-	struct former_cluster *t = &r->former;
+	struct former_cluster *takeover = &node->former;
 	uint64_t frame[2];
 
 	if (n != sizeof(frame))
 		return;
-	if (!t->waiting) {
+	if (!takeover->waiting) {
 		/* A peer that was told to join another one, or that has no former log, never starts
 		 * the cluster, and only answers. Peers that belonged to a cluster of pinfs do not
 		 * answer: it may still exist. */
-		if (r->phase == PHASE_BLANK && r->peerset.want_join && !r->peerset.lost)
-			send_log_end(r, from, 0, 0);
+		if (node->phase == PHASE_BLANK && node->peerset.want_join && !node->peerset.lost)
+			send_log_end(node, from, 0, 0);
 		return;
 	}
-	memcpy(frame, p, sizeof(frame));
-	for (size_t i = 0; i < t->n; i++) {
-		struct founder_candidate *c = &t->others[i];
+	memcpy(frame, body, sizeof(frame));
+	for (size_t i = 0; i < takeover->n; i++) {
+		struct founder_candidate *c = &takeover->others[i];
 
 		if (!peerid_equal(&c->peer, from))
 			continue;
 		c->term = frame[0];
 		c->index = frame[1];
 		c->known = true;
-		t->received_ms[i] = clock_mono_ms();
+		takeover->received_ms[i] = clock_mono_ms();
 	}
 }
 
-void former_cluster_forget(struct raft_node *r, const struct peerid *peer)
+void former_cluster_forget(struct raft_node *node, const struct peerid *peer)
 {
-	struct former_cluster *t = &r->former;
+	struct former_cluster *takeover = &node->former;
 
-	for (size_t i = 0; i < t->n; i++)
-		if (peerid_equal(&t->others[i].peer, peer))
-			t->others[i].known = false;
-	t->send_ms = 0;
+	for (size_t i = 0; i < takeover->n; i++)
+		if (peerid_equal(&takeover->others[i].peer, peer))
+			takeover->others[i].known = false;
+	takeover->send_ms = 0;
 }
 
-static void exchange_reports(struct raft_node *r)
+static void exchange_reports(struct raft_node *node)
 {
-	struct former_cluster *t = &r->former;
+	struct former_cluster *takeover = &node->former;
 	int64_t now = clock_mono_ms();
 
-	for (size_t i = 0; i < t->n; i++)
-		t->others[i].known &= now - t->received_ms[i] < VALID_MS;
-	if (now < t->send_ms)
+	for (size_t i = 0; i < takeover->n; i++)
+		takeover->others[i].known &= now - takeover->received_ms[i] < VALID_MS;
+	if (now < takeover->send_ms)
 		return;
-	t->send_ms = now + SEND_MS;
-	for (size_t i = 0; i < t->n; i++)
-		if (transport_is_up(r->transport, &t->others[i].peer))
-			send_log_end(r, &t->others[i].peer, t->self.term, t->self.index);
+	takeover->send_ms = now + SEND_MS;
+	for (size_t i = 0; i < takeover->n; i++)
+		if (transport_is_up(node->transport, &takeover->others[i].peer))
+			send_log_end(node, &takeover->others[i].peer, takeover->self.term,
+				     takeover->self.index);
 }
 
 /* ---- starting the cluster ---- */
 
-static void on_taken_over(struct raft_node *r, int status)
+static void on_taken_over(struct raft_node *node, int status)
 {
 	if (status == 0)
-		r->opt.events->all_changed(r->opt.events->arg);
+		node->opt.events->all_changed(node->opt.events->arg);
 	else if (status == -EINPROGRESS)
-		r->resume_ms = clock_mono_ms();
+		node->resume_ms = clock_mono_ms();
 	else
-		r->former.retry_ms = clock_mono_ms() + RETRY_MS;
-	snprintf(r->former.error, sizeof(r->former.error), "%s",
-		 status < 0 ? r->peerset.error.msg : "");
+		node->former.retry_ms = clock_mono_ms() + RETRY_MS;
+	snprintf(node->former.error, sizeof(node->former.error), "%s",
+		 status < 0 ? node->peerset.error.msg : "");
 }
 
 /* Ends when the peer has a cluster, was told to join another one, or was reset by its user. */
-static bool is_over(const struct raft_node *r)
+static bool is_over(const struct raft_node *node)
 {
-	return r->phase != PHASE_BLANK || r->peer.id != r->former.id || r->resume_ms != 0 ||
-	       r->peerset.join_target.len > 0;
+	return node->phase != PHASE_BLANK || node->peer.id != node->former.id ||
+	       node->resume_ms != 0 || node->peerset.join_target.len > 0;
 }
 
-void former_cluster_update(struct raft_node *r)
+void former_cluster_update(struct raft_node *node)
 {
-	struct former_cluster *t = &r->former;
+	struct former_cluster *takeover = &node->former;
 
-	if (!t->waiting || !r->transport || r->peerset.busy || r->stopping)
+	if (!takeover->waiting || !node->transport || node->peerset.busy || node->stopping)
 		return;
-	t->waiting = !is_over(r);
-	if (!t->waiting)
+	takeover->waiting = !is_over(node);
+	if (!takeover->waiting)
 		return;
-	r->peerset.want_join = true; /* also after an import that failed */
-	exchange_reports(r);
-	if (clock_mono_ms() >= t->retry_ms && founder_is_self(&t->self, t->others, t->n))
-		raft_node_run_stopped(r, bootstrap_take_over, "take over the pins", on_taken_over);
+	node->peerset.want_join = true; /* also after an import that failed */
+	exchange_reports(node);
+	if (clock_mono_ms() >= takeover->retry_ms &&
+	    founder_is_self(&takeover->self, takeover->others, takeover->n))
+		raft_node_run_stopped(node, bootstrap_take_over, "take over the pins",
+				      on_taken_over);
 }

@@ -47,17 +47,17 @@ const struct founder_candidate *founder_latest(const struct founder_candidate *s
 
 /* Starts to wait for the other members if the node has a former cluster. A sole member takes over
  * its pins at once. Call it after bootstrap_start, before the loop runs. Returns 0 or -errno. */
-int former_cluster_start(struct raft_node *r, struct err *e);
+int former_cluster_start(struct raft_node *node, struct err *e);
 
 /* Reports the end of this peer's former log to the other members, and bootstraps the cluster if
  * this peer is the founder. Call it periodically before peerset_update, so that the report precedes
  * the request to join. */
-void former_cluster_update(struct raft_node *r);
+void former_cluster_update(struct raft_node *node);
 
 /* Handles a FRAME_LOG_END, in which the peer @from reports where its former log ends. */
-void former_cluster_receive(struct raft_node *r, const struct peerid *from, const uint8_t *p,
+void former_cluster_receive(struct raft_node *node, const struct peerid *from, const uint8_t *body,
 			    size_t n);
 
 /* Discards what @peer has reported about its former log. Call it when the peer connects,
  * disconnects, or turns out to have a cluster. */
-void former_cluster_forget(struct raft_node *r, const struct peerid *peer);
+void former_cluster_forget(struct raft_node *node, const struct peerid *peer);

@@ -30,98 +30,98 @@
 
 /* ---- committed entries ---- */
 
-static int on_committed(void *arg, uint64_t index, uint64_t term, bool here, const void *p,
+static int on_committed(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			size_t n)
 {
-	struct raft_node *r = arg;
-	struct entry_head h;
-	int status = apply_entry(r->apply, index, term, here, p, n);
+	struct raft_node *node = arg;
+	struct entry_head head;
+	int status = apply_entry(node->apply, index, term, here, entry, n);
 
-	if (r->core && apply_is_full(r->apply)) /* until raft_node_process finds room again */
-		core_pause_entries(r->core, true);
+	if (node->core && apply_is_full(node->apply)) /* until raft_node_process finds room again */
+		core_pause_entries(node->core, true);
 	if (status < 0)
 		return status;
 	/* A new pinset makes a snapshot due: the log repeats all pins. */
-	return fsm_is_job(p, n) && entry_read_head(p, n, &h) == 0 && h.replace;
+	return fsm_is_job(entry, n) && entry_read_head(entry, n, &head) == 0 && head.replace;
 }
 
 static int on_restored(void *arg, void *data, size_t n)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	return apply_image(r->apply, data, n);
+	return apply_image(node->apply, data, n);
 }
 
 static void raft_node_on_applied(void *arg, uint64_t index, struct fsm_report *report)
 {
-	struct raft_node *r = arg;
-	const struct consensus_events *ev = r->opt.events;
-	bool own = report->head.id.origin == r->peer.id;
-	bool awaited = own && atomic_load(&r->replicating) == report->head.load;
+	struct raft_node *node = arg;
+	const struct consensus_events *events = node->opt.events;
+	bool own = report->head.id.origin == node->peer.id;
+	bool awaited = own && atomic_load(&node->replicating) == report->head.load;
 
 	for (uint32_t i = 0; i < report->n_changes; i++) {
-		const struct fsm_change *ch = &report->changes[i];
+		const struct fsm_change *change = &report->changes[i];
 
-		if (ch->serial == 0)
+		if (change->serial == 0)
 			continue;
-		if (ch->unpin)
-			ev->pin_del(ev->arg, &ch->cid, ch->serial);
+		if (change->unpin)
+			events->pin_del(events->arg, &change->cid, change->serial);
 		else
-			ev->pin_put(ev->arg, &ch->cid, ch->serial);
+			events->pin_put(events->arg, &change->cid, change->serial);
 	}
 	if (report->unlisted && !awaited) /* the loader reports its own change */
-		ev->all_changed(ev->arg);
-	if (!own && ev->others_changed && (report->unlisted || report->record.len > 0))
-		ev->others_changed(ev->arg, report->unlisted ? NULL : &report->record);
-	proposals_applied(&r->proposals, report);
-	raft_node_wake(r);
+		events->all_changed(events->arg);
+	if (!own && events->others_changed && (report->unlisted || report->record.len > 0))
+		events->others_changed(events->arg, report->unlisted ? NULL : &report->record);
+	proposals_applied(&node->proposals, report);
+	raft_node_wake(node);
 }
 
 /* The snapshot may include entries that this peer proposed. */
 static void on_loaded(void *arg, bool changed)
 {
-	struct raft_node *r = arg;
-	struct store_applied a;
+	struct raft_node *node = arg;
+	struct store_applied applied;
 
-	if (store_applied_read(r->opt.store, &a) == 0) {
-		for (uint32_t i = 0; i < a.n_origins; i++)
-			if (a.origins[i].origin == r->peer.id)
-				proposals_skipped(&r->proposals, a.origins[i].number);
-		r->awaits_import = folder_is_later(r->peer.cluster, a.lineage);
+	if (store_applied_read(node->opt.store, &applied) == 0) {
+		for (uint32_t i = 0; i < applied.n_origins; i++)
+			if (applied.origins[i].origin == node->peer.id)
+				proposals_skipped(&node->proposals, applied.origins[i].number);
+		node->awaits_import = folder_is_later(node->peer.cluster, applied.lineage);
 	}
-	if (r->core)
-		core_forbid_candidacy(r->core, r->awaits_import);
+	if (node->core)
+		core_forbid_candidacy(node->core, node->awaits_import);
 	if (changed)
-		r->opt.events->all_changed(r->opt.events->arg);
-	raft_node_wake(r);
+		node->opt.events->all_changed(node->opt.events->arg);
+	raft_node_wake(node);
 }
 
 static void on_apply_failed(void *arg, int status, const char *why)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	r->apply_error = status;
-	snprintf(r->why, sizeof(r->why), "%s", why);
+	node->apply_error = status;
+	snprintf(node->why, sizeof(node->why), "%s", why);
 	if (status <
 	    0) /* operations that wait for an entry to be applied here would time out anyway */
-		proposals_limit_wait(&r->proposals, 0);
-	raft_node_wake(r);
+		proposals_limit_wait(&node->proposals, 0);
+	raft_node_wake(node);
 }
 
 /* Pool's thread. */
 static int on_image(void *arg, struct spool *ret)
 {
-	struct raft_node *r = arg;
-	struct store_txn *t;
-	int status = apply_wait(r->apply);
+	struct raft_node *node = arg;
+	struct store_txn *txn;
+	int status = apply_wait(node->apply);
 
 	if (status == 0)
-		status = store_read(r->opt.store, &t);
+		status = store_read(node->opt.store, &txn);
 	if (status < 0)
 		return status;
-	ret->folder = store_folder(r->opt.store);
-	status = image_render(t, ret);
-	store_read_end(t);
+	ret->folder = store_folder(node->opt.store);
+	status = image_render(txn, ret);
+	store_read_end(txn);
 	return status;
 }
 
@@ -130,13 +130,13 @@ static int on_image(void *arg, struct spool *ret)
 static int raft_node_on_send(void *arg, const char *address, const struct buf *message,
 			     const void *data, size_t len, void *token)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 	struct peerid to;
 
 	if (peerid_parse(address, strlen(address), &to, NULL) < 0)
 		return -ENOTCONN;
-	return transport_send(r->transport, &to, FRAME_LIBRAFT, message->data, message->len, data,
-			      len, token);
+	return transport_send(node->transport, &to, FRAME_LIBRAFT, message->data, message->len,
+			      data, len, token);
 }
 
 static void raft_node_on_changed(void *arg)
@@ -146,19 +146,19 @@ static void raft_node_on_changed(void *arg)
 
 static void raft_node_on_lost(void *arg, uint64_t number)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	proposals_lost(&r->proposals, number);
-	raft_node_wake(r);
+	proposals_lost(&node->proposals, number);
+	raft_node_wake(node);
 }
 
 /* Restarts libraft after a delay that grows with the number of failures. */
-static void schedule_restart(struct raft_node *r, const char *why)
+static void schedule_restart(struct raft_node *node, const char *why)
 {
-	snprintf(r->why, sizeof(r->why), "%s", why);
-	r->failures += r->failures < FAILURES_MAX;
-	r->restart_ms = clock_mono_ms() + (RESTART_MS << r->failures);
-	raft_node_wake(r);
+	snprintf(node->why, sizeof(node->why), "%s", why);
+	node->failures += node->failures < FAILURES_MAX;
+	node->restart_ms = clock_mono_ms() + (RESTART_MS << node->failures);
+	raft_node_wake(node);
 }
 
 static void on_failed(void *arg, const char *why)
@@ -168,139 +168,140 @@ static void on_failed(void *arg, const char *why)
 }
 
 /* A peer that waits for an imported pinset votes, but does not stand for election. */
-int raft_node_open_log(struct raft_node *r, struct err *e)
+int raft_node_open_log(struct raft_node *node, struct err *e)
 {
-	struct store_applied a;
-	int status = disk_open(path_in(r->opt.folder, FOLDER_DISK).s, &r->disk, e);
+	struct store_applied applied;
+	int status = disk_open(path_in(node->opt.folder, FOLDER_DISK).s, &node->disk, e);
 
 	if (status < 0)
 		return status;
-	status = store_applied_read(r->opt.store, &a);
+	status = store_applied_read(node->opt.store, &applied);
 	if (status < 0)
 		return err_sys(e, status, "reading the applied index");
-	r->awaits_import = folder_is_later(r->peer.cluster, a.lineage);
-	r->applied_at_start = a.index;
-	if (a.logged <= disk_last(r->disk))
+	node->awaits_import = folder_is_later(node->peer.cluster, applied.lineage);
+	node->applied_at_start = applied.index;
+	if (applied.logged <= disk_last(node->disk))
 		return 0;
-	return err_set(
-	    e, -EBADMSG, "the log in %s/" FOLDER_DISK " ends with entry %llu instead of %llu",
-	    r->opt.folder, (unsigned long long)disk_last(r->disk), (unsigned long long)a.logged);
+	return err_set(e, -EBADMSG,
+		       "the log in %s/" FOLDER_DISK " ends with entry %llu instead of %llu",
+		       node->opt.folder, (unsigned long long)disk_last(node->disk),
+		       (unsigned long long)applied.logged);
 }
 
 /* Starts libraft with the data in the folder. */
-static int raft_node_start_core(struct raft_node *r, struct err *e)
+static int raft_node_start_core(struct raft_node *node, struct err *e)
 {
-	const struct apply_events ae = { .applied = raft_node_on_applied,
-					 .loaded = on_loaded,
-					 .stuck = on_apply_failed,
-					 .arg = r,
-					 .self = r->peer.id };
-	struct core_options eo = { .loop = r->opt.loop,
-				   .id = r->peer.id,
-				   .address = r->address,
-				   .config = r->opt.config,
-				   .events = { .committed = on_committed,
-					       .restored = on_restored,
-					       .image = on_image,
-					       .send = raft_node_on_send,
-					       .changed = raft_node_on_changed,
-					       .lost = raft_node_on_lost,
-					       .failed = on_failed,
-					       .arg = r } };
+	const struct apply_events apply_events = { .applied = raft_node_on_applied,
+						   .loaded = on_loaded,
+						   .stuck = on_apply_failed,
+						   .arg = node,
+						   .self = node->peer.id };
+	struct core_options core_options = { .loop = node->opt.loop,
+					     .id = node->peer.id,
+					     .address = node->address,
+					     .config = node->opt.config,
+					     .events = { .committed = on_committed,
+							 .restored = on_restored,
+							 .image = on_image,
+							 .send = raft_node_on_send,
+							 .changed = raft_node_on_changed,
+							 .lost = raft_node_on_lost,
+							 .failed = on_failed,
+							 .arg = node } };
 	int status;
 
-	assert(!r->core && !r->apply && !r->disk);
-	status = raft_node_open_log(r, e);
+	assert(!node->core && !node->apply && !node->disk);
+	status = raft_node_open_log(node, e);
 	if (status == 0) {
-		status = apply_new(r->opt.store, r->opt.loop, &ae, &r->apply);
+		status = apply_new(node->opt.store, node->opt.loop, &apply_events, &node->apply);
 		if (status < 0)
 			err_sys(e, status, "starting raft");
 	}
-	r->apply_error = 0;
-	r->restart_ms = 0;
-	r->complete = false;
-	r->started_ms = clock_mono_ms();
-	eo.applied = r->awaits_import ? 0 : r->applied_at_start;
-	eo.disk = r->disk;
+	node->apply_error = 0;
+	node->restart_ms = 0;
+	node->complete = false;
+	node->started_ms = clock_mono_ms();
+	core_options.applied = node->awaits_import ? 0 : node->applied_at_start;
+	core_options.disk = node->disk;
 	if (status == 0)
-		status = core_start(&eo, &r->core, e);
+		status = core_start(&core_options, &node->core, e);
 	if (status == 0)
-		core_forbid_candidacy(r->core, r->awaits_import);
-	raft_node_wake(r);
+		core_forbid_candidacy(node->core, node->awaits_import);
+	raft_node_wake(node);
 	return status;
 }
 
-void raft_node_state(const struct raft_node *r, struct core_state *ret)
+void raft_node_state(const struct raft_node *node, struct core_state *ret)
 {
-	core_state(r->core, ret);
-	if (ret->applied < r->applied_at_start)
-		ret->applied = r->applied_at_start;
+	core_state(node->core, ret);
+	if (ret->applied < node->applied_at_start)
+		ret->applied = node->applied_at_start;
 }
 
 static void apply_closed(void *arg)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	r->apply = NULL;
-	disk_close(r->disk);
-	r->disk = NULL;
-	r->core_stopping = false;
-	proposals_lost(&r->proposals, 0);
-	raft_node_wake(r);
-	r->on_stopped(r);
+	node->apply = NULL;
+	disk_close(node->disk);
+	node->disk = NULL;
+	node->core_stopping = false;
+	proposals_lost(&node->proposals, 0);
+	raft_node_wake(node);
+	node->on_stopped(node);
 }
 
 static void core_closed(void *arg)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	r->core = NULL;
-	if (r->apply)
-		apply_close(r->apply, apply_closed, r);
+	node->core = NULL;
+	if (node->apply)
+		apply_close(node->apply, apply_closed, node);
 	else
-		apply_closed(r);
+		apply_closed(node);
 }
 
-void raft_node_stop_core(struct raft_node *r, void (*down)(struct raft_node *r))
+void raft_node_stop_core(struct raft_node *node, void (*down)(struct raft_node *node))
 {
-	assert(!r->core_stopping);
-	r->on_stopped = down;
-	r->core_stopping = true;
-	if (r->apply)
-		apply_interrupt(r->apply);
+	assert(!node->core_stopping);
+	node->on_stopped = down;
+	node->core_stopping = true;
+	if (node->apply)
+		apply_interrupt(node->apply);
 	/* libraft cannot close while a snapshot is being sent. */
-	for (size_t i = 0; r->transport && i < r->peerset.n_connected; i++)
-		transport_reset_peer(r->transport, &r->peerset.connected[i]);
-	if (r->core)
-		core_close(r->core, core_closed, r);
+	for (size_t i = 0; node->transport && i < node->peerset.n_connected; i++)
+		transport_reset_peer(node->transport, &node->peerset.connected[i]);
+	if (node->core)
+		core_close(node->core, core_closed, node);
 	else
-		core_closed(r);
+		core_closed(node);
 }
 
-void raft_node_restart_core(struct raft_node *r)
+void raft_node_restart_core(struct raft_node *node)
 {
 	struct err e = { 0 };
-	int status = r->closing ? 0 : raft_node_start_core(r, &e);
+	int status = node->closing ? 0 : raft_node_start_core(node, &e);
 
 	if (status == 0)
 		return;
 	log_err("could not start raft: %s", e.msg);
-	schedule_restart(r, e.msg);
+	schedule_restart(node, e.msg);
 	if (status == -EBADMSG) { /* the damage is permanent */
-		r->phase = PHASE_FAILED;
-		r->restart_ms = 0;
+		node->phase = PHASE_FAILED;
+		node->restart_ms = 0;
 	}
 }
 
 /* Restarts libraft after a failure from disk. */
-void raft_node_restart_if_due(struct raft_node *r)
+void raft_node_restart_if_due(struct raft_node *node)
 {
 	int64_t now = clock_mono_ms();
 
-	if (r->core && r->restart_ms == 0 && now - r->started_ms > STEADY_MS)
-		r->failures = 0;
-	if (r->restart_ms == 0 || r->core_stopping || now < r->restart_ms)
+	if (node->core && node->restart_ms == 0 && now - node->started_ms > STEADY_MS)
+		node->failures = 0;
+	if (node->restart_ms == 0 || node->core_stopping || now < node->restart_ms)
 		return;
-	r->restart_ms = 0;
-	raft_node_stop_core(r, raft_node_restart_core);
+	node->restart_ms = 0;
+	raft_node_stop_core(node, raft_node_restart_core);
 }

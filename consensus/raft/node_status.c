@@ -42,155 +42,161 @@ static const char *member_name(int role)
 }
 
 /* Called before the view changes, on the loop, which alone writes it. */
-static void report_leader(const struct raft_node *r, const char *leader)
+static void report_leader(const struct raft_node *node, const char *leader)
 {
 	struct core_state now = { 0 };
 	char more[PEERID_TEXT_MAX + 64];
 
-	if (strcmp(leader, r->view.leader) == 0)
+	if (strcmp(leader, node->view.leader) == 0)
 		return;
-	if (r->core)
-		core_state(r->core, &now);
+	if (node->core)
+		core_state(node->core, &now);
 	snprintf(more, sizeof(more), "\"peer\":\"%s\",\"term\":%llu", leader,
 		 (unsigned long long)now.term);
-	r->opt.events->happened(r->opt.events->arg, leader[0] ? "leader" : "no_leader", more);
+	node->opt.events->happened(node->opt.events->arg, leader[0] ? "leader" : "no_leader", more);
 }
 
-static size_t list_members(const struct raft_node *r, struct member_view *ret)
+static size_t list_members(const struct raft_node *node, struct member_view *ret)
 {
-	const struct raft_configuration *c = r->core ? core_members(r->core) : NULL;
+	const struct raft_configuration *configuration =
+	    node->core ? core_members(node->core) : NULL;
 	size_t n = 0;
 
-	for (unsigned i = 0; c && i < c->n && n < CONSENSUS_PEERS_MAX; i++) {
-		const char *address = c->servers[i].address;
+	for (unsigned i = 0; configuration && i < configuration->n && n < CONSENSUS_PEERS_MAX;
+	     i++) {
+		const char *address = configuration->servers[i].address;
 
 		if (peerid_parse(address, strlen(address), &ret[n].peer, NULL) < 0)
 			continue;
-		ret[n].id = c->servers[i].id;
-		ret[n++].role = c->servers[i].role;
+		ret[n].id = configuration->servers[i].id;
+		ret[n++].role = configuration->servers[i].role;
 	}
 	return n;
 }
 
-static const struct member_view *member_of(const struct member_view *v, size_t n, uint64_t id)
+static const struct member_view *member_of(const struct member_view *members, size_t n, uint64_t id)
 {
 	for (size_t i = 0; i < n; i++)
-		if (v[i].id == id)
-			return &v[i];
+		if (members[i].id == id)
+			return &members[i];
 	return NULL;
 }
 
-static void report_member(const struct raft_node *r, const char *event, const struct member_view *m)
+static void report_member(const struct raft_node *node, const char *event,
+			  const struct member_view *member)
 {
 	char more[PEERID_TEXT_MAX + 64];
 
-	snprintf(more, sizeof(more), "\"peer\":\"%s\",\"member\":\"%s\"", peerid_text(&m->peer).s,
-		 member_name(m->role));
-	r->opt.events->happened(r->opt.events->arg, event, more);
+	snprintf(more, sizeof(more), "\"peer\":\"%s\",\"member\":\"%s\"",
+		 peerid_text(&member->peer).s, member_name(member->role));
+	node->opt.events->happened(node->opt.events->arg, event, more);
 }
 
 /* An empty list means that this peer left the cluster, not that the members were removed. */
-static void report_member_changes(const struct raft_node *r, const struct member_view *v, size_t n)
+static void report_member_changes(const struct raft_node *node, const struct member_view *members,
+				  size_t n)
 {
-	const struct node_view *s = &r->view;
+	const struct node_view *view = &node->view;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct member_view *old = member_of(s->members, s->n_members, v[i].id);
+		const struct member_view *old =
+		    member_of(view->members, view->n_members, members[i].id);
 
-		if (!old || old->role != v[i].role)
-			report_member(r, "member", &v[i]);
+		if (!old || old->role != members[i].role)
+			report_member(node, "member", &members[i]);
 	}
-	for (size_t i = 0; n > 0 && i < s->n_members; i++) {
-		if (member_of(v, n, s->members[i].id))
+	for (size_t i = 0; n > 0 && i < view->n_members; i++) {
+		if (member_of(members, n, view->members[i].id))
 			continue;
-		report_member(r, "member_removed", &s->members[i]);
-		r->opt.events->removed(r->opt.events->arg, &s->members[i].peer);
+		report_member(node, "member_removed", &view->members[i]);
+		node->opt.events->removed(node->opt.events->arg, &view->members[i].peer);
 	}
 }
 
 /* The commit index in the leader's last state; 0: unknown. */
-static uint64_t leader_commit_index(const struct raft_node *r)
+static uint64_t leader_commit_index(const struct raft_node *node)
 {
 	struct peerid leader;
 
-	for (size_t i = 0; raft_node_leader(r, &leader) && i < r->peerset.n_reports; i++) {
-		const struct peer_report *h = &r->peerset.reports[i];
+	for (size_t i = 0; raft_node_leader(node, &leader) && i < node->peerset.n_reports; i++) {
+		const struct peer_report *report = &node->peerset.reports[i];
 
-		if (peerid_equal(&h->peer, &leader) && h->received_ms >= r->started_ms)
-			return h->state.committed;
+		if (peerid_equal(&report->peer, &leader) && report->received_ms >= node->started_ms)
+			return report->state.committed;
 	}
 	return 0;
 }
 
 /* Whether this peer has all pins: a new member becomes a voter before it has applied all
  * entries. */
-static bool is_complete(const struct raft_node *r)
+static bool is_complete(const struct raft_node *node)
 {
-	const struct raft_server *self = peerset_find(r, r->peer.id);
-	struct core_state s;
+	const struct raft_server *self = peerset_find(node, node->peer.id);
+	struct core_state core;
 	uint64_t there;
 
-	if (r->phase != PHASE_MEMBER || !r->core || r->core_stopping || r->awaits_import || !self ||
-	    self->role != RAFT_VOTER)
+	if (node->phase != PHASE_MEMBER || !node->core || node->core_stopping ||
+	    node->awaits_import || !self || self->role != RAFT_VOTER)
 		return false;
-	if (r->complete || !apply_is_idle(r->apply))
-		return r->complete;
-	raft_node_state(r, &s);
-	there = core_leads(r->core) ? s.committed : leader_commit_index(r);
-	return there > 0 && s.applied >= there;
+	if (node->complete || !apply_is_idle(node->apply))
+		return node->complete;
+	raft_node_state(node, &core);
+	there = core_leads(node->core) ? core.committed : leader_commit_index(node);
+	return there > 0 && core.applied >= there;
 }
 
 /* Not while a member could readmit this peer, or one that it is to join may still come. */
-static bool can_found(const struct raft_node *r, const struct node_view *s)
+static bool can_found(const struct raft_node *node, const struct node_view *view)
 {
-	return r->phase == PHASE_BLANK && node_is_founder(r) && s->n_foreign == 0 &&
-	       (r->peerset.lost || r->peerset.join_target.len == 0);
+	return node->phase == PHASE_BLANK && node_is_founder(node) && view->n_foreign == 0 &&
+	       (node->peerset.lost || node->peerset.join_target.len == 0);
 }
 
-void node_status_update(struct raft_node *r)
+void node_status_update(struct raft_node *node)
 {
-	struct node_view *s = &r->view;
-	const char *leader = r->core ? core_leader(r->core) : NULL;
+	struct node_view *view = &node->view;
+	const char *leader = node->core ? core_leader(node->core) : NULL;
 	struct member_view members[CONSENSUS_PEERS_MAX];
 	struct err e = { 0 };
-	size_t n = list_members(r, members);
+	size_t n = list_members(node, members);
 	/* While libraft is stopped, the last known members stay. */
-	bool known = n > 0 || r->phase == PHASE_BLANK;
+	bool known = n > 0 || node->phase == PHASE_BLANK;
 
-	report_leader(r, leader ? leader : "");
+	report_leader(node, leader ? leader : "");
 	if (known)
-		report_member_changes(r, members, n);
+		report_member_changes(node, members, n);
 	for (size_t i = 0; i < n; i++) {
-		const struct member_view *old = member_of(s->members, s->n_members, members[i].id);
+		const struct member_view *old =
+		    member_of(view->members, view->n_members, members[i].id);
 		bool same = old && old->role == members[i].role;
 
 		members[i].since_ms = same ? old->since_ms : clock_mono_ms();
 	}
-	r->complete = is_complete(r);
-	pthread_mutex_lock(&r->lock);
-	s->complete = r->complete;
-	s->blocked = raft_node_blocked(r, &e);
-	s->phase = r->phase;
-	s->id = r->peer.id;
-	memcpy(s->cluster, r->peer.cluster, sizeof(s->cluster));
-	snprintf(s->why, sizeof(s->why), "%s", e.msg);
-	snprintf(s->leader, sizeof(s->leader), "%s", leader ? leader : "");
-	if (r->core)
-		raft_node_state(r, &s->core);
+	node->complete = is_complete(node);
+	pthread_mutex_lock(&node->lock);
+	view->complete = node->complete;
+	view->blocked = raft_node_blocked(node, &e);
+	view->phase = node->phase;
+	view->id = node->peer.id;
+	memcpy(view->cluster, node->peer.cluster, sizeof(view->cluster));
+	snprintf(view->why, sizeof(view->why), "%s", e.msg);
+	snprintf(view->leader, sizeof(view->leader), "%s", leader ? leader : "");
+	if (node->core)
+		raft_node_state(node, &view->core);
 	if (known) {
-		s->n_members = n;
-		memcpy(s->members, members, n * sizeof(members[0]));
+		view->n_members = n;
+		memcpy(view->members, members, n * sizeof(members[0]));
 	}
-	s->started_ms = r->core && !r->core_stopping ? r->started_ms : 0;
-	s->n_foreign = 0;
-	for (size_t i = 0; i < r->peerset.n_foreign; i++)
-		if (peerset_find_foreign(r, &r->peerset.foreign[i].peer))
-			s->foreign[s->n_foreign++] = r->peerset.foreign[i].peer;
-	s->can_found = can_found(r, s);
-	s->former = r->former;
-	s->n_reports = r->peerset.n_reports;
-	memcpy(s->reports, r->peerset.reports, s->n_reports * sizeof(s->reports[0]));
-	pthread_mutex_unlock(&r->lock);
+	view->started_ms = node->core && !node->core_stopping ? node->started_ms : 0;
+	view->n_foreign = 0;
+	for (size_t i = 0; i < node->peerset.n_foreign; i++)
+		if (peerset_find_foreign(node, &node->peerset.foreign[i].peer))
+			view->foreign[view->n_foreign++] = node->peerset.foreign[i].peer;
+	view->can_found = can_found(node, view);
+	view->former = node->former;
+	view->n_reports = node->peerset.n_reports;
+	memcpy(view->reports, node->peerset.reports, view->n_reports * sizeof(view->reports[0]));
+	pthread_mutex_unlock(&node->lock);
 }
 
 static json_t *json_number(uint64_t n)
@@ -201,51 +207,52 @@ static json_t *json_number(uint64_t n)
 /* ---- one peer ---- */
 
 /* NULL: the peer has sent none for so long. */
-static const struct peer_report *recent_report(const struct node_view *s, const struct peerid *peer,
-					       int64_t ms)
+static const struct peer_report *recent_report(const struct node_view *view,
+					       const struct peerid *peer, int64_t ms)
 {
-	for (size_t i = 0; i < s->n_reports; i++)
-		if (peerid_equal(&s->reports[i].peer, peer) &&
-		    clock_mono_ms() - s->reports[i].received_ms < ms)
-			return &s->reports[i];
+	for (size_t i = 0; i < view->n_reports; i++)
+		if (peerid_equal(&view->reports[i].peer, peer) &&
+		    clock_mono_ms() - view->reports[i].received_ms < ms)
+			return &view->reports[i];
 	return NULL;
 }
 
-static int describe_peer(const struct node_view *s, const struct peerid *peer,
+static int describe_peer(const struct node_view *view, const struct peerid *peer,
 			 const struct peerid *self, json_t *into)
 {
-	const struct peer_report *h = recent_report(s, peer, HEARD_MS);
+	const struct peer_report *report = recent_report(view, peer, HEARD_MS);
 	bool own = peerid_equal(peer, self);
 	json_t *raft = json_object();
 	int r = 0;
 
-	for (size_t i = 0; i < s->n_members; i++)
-		if (peerid_equal(&s->members[i].peer, peer))
+	for (size_t i = 0; i < view->n_members; i++)
+		if (peerid_equal(&view->members[i].peer, peer))
 			r |= json_object_set_new(raft, "member",
-						 json_string(member_name(s->members[i].role)));
-	if (own || h) {
-		uint64_t applied = own ? s->core.applied : h->state.applied;
-		int role = own ? s->core.role : h->state.role;
+						 json_string(member_name(view->members[i].role)));
+	if (own || report) {
+		uint64_t applied = own ? view->core.applied : report->state.applied;
+		int role = own ? view->core.role : report->state.role;
 
 		r |= json_object_set_new(raft, "role", json_string(role_name(role)));
 		r |= json_object_set_new(raft, "applied", json_number(applied));
-		r |= json_object_set_new(
-		    raft, "lag",
-		    json_number(s->core.committed > applied ? s->core.committed - applied : 0));
+		r |= json_object_set_new(raft, "lag",
+					 json_number(view->core.committed > applied
+							 ? view->core.committed - applied
+							 : 0));
 	}
 	return r | json_object_set_new(into, "raft", raft);
 }
 
 /* ---- state/info.json ---- */
 
-static json_t *members_of(const struct node_view *s)
+static json_t *members_of(const struct node_view *view)
 {
 	json_t *all = json_array();
 
-	for (size_t i = 0; i < s->n_members; i++) {
+	for (size_t i = 0; i < view->n_members; i++) {
 		json_array_append_new(all, json_pack("{s:s,s:s}", "peer",
-						     peerid_text(&s->members[i].peer).s, "member",
-						     member_name(s->members[i].role)));
+						     peerid_text(&view->members[i].peer).s,
+						     "member", member_name(view->members[i].role)));
 	}
 	return all;
 }
@@ -255,126 +262,129 @@ static const char *const phase_names[] = { [PHASE_OFFLINE] = "offline",
 					   [PHASE_MEMBER] = "member",
 					   [PHASE_FAILED] = "failed" };
 
-static int describe_self(const struct node_view *s, json_t *into)
+static int describe_self(const struct node_view *view, json_t *into)
 {
-	const struct core_state *e = &s->core;
+	const struct core_state *core = &view->core;
 	char cluster[33];
 	int r;
 
 	for (unsigned i = 0; i < 16; i++)
-		snprintf(cluster + 2 * i, 3, "%02x", s->cluster[i]);
-	r = json_object_set_new(into, "raft", json_string(phase_names[s->phase]));
-	r |= json_object_set_new(into, "complete", json_boolean(s->complete));
-	r |= json_object_set_new(into, "why", json_string(s->why));
-	if (s->phase != PHASE_MEMBER)
+		snprintf(cluster + 2 * i, 3, "%02x", view->cluster[i]);
+	r = json_object_set_new(into, "raft", json_string(phase_names[view->phase]));
+	r |= json_object_set_new(into, "complete", json_boolean(view->complete));
+	r |= json_object_set_new(into, "why", json_string(view->why));
+	if (view->phase != PHASE_MEMBER)
 		return r;
-	r |= json_object_set_new(into, "role", json_string(role_name(e->role)));
-	r |= json_object_set_new(into, "leader", json_string(s->leader));
-	r |= json_object_set_new(into, "term", json_number(e->term));
-	r |= json_object_set_new(into, "last_index", json_number(e->last));
-	r |= json_object_set_new(into, "commit_index", json_number(e->committed));
-	r |= json_object_set_new(into, "applied_index", json_number(e->applied));
-	r |= json_object_set_new(into, "snapshot_index", json_number(e->snapshot));
-	r |= json_object_set_new(into, "peerset", members_of(s));
+	r |= json_object_set_new(into, "role", json_string(role_name(core->role)));
+	r |= json_object_set_new(into, "leader", json_string(view->leader));
+	r |= json_object_set_new(into, "term", json_number(core->term));
+	r |= json_object_set_new(into, "last_index", json_number(core->last));
+	r |= json_object_set_new(into, "commit_index", json_number(core->committed));
+	r |= json_object_set_new(into, "applied_index", json_number(core->applied));
+	r |= json_object_set_new(into, "snapshot_index", json_number(core->snapshot));
+	r |= json_object_set_new(into, "peerset", members_of(view));
 	r |= json_object_set_new(into, "lineage", json_string(cluster));
 	r |= json_object_set_new(into, "guard",
-				 json_pack("{s:I,s:I,s:I,s:I}", "held", (json_int_t)e->guard.queued,
-					   "held_max", (json_int_t)e->guard.queued_max,
-					   "ticks_skipped", (json_int_t)e->guard.ticks_skipped,
-					   "terms_led", (json_int_t)e->guard.terms_led));
+				 json_pack("{s:I,s:I,s:I,s:I}", "held",
+					   (json_int_t)core->guard.queued, "held_max",
+					   (json_int_t)core->guard.queued_max, "ticks_skipped",
+					   (json_int_t)core->guard.ticks_skipped, "terms_led",
+					   (json_int_t)core->guard.terms_led));
 	return r;
 }
 
-int node_status_blocked(struct consensus *c, struct err *e)
+int node_status_blocked(struct consensus *consensus, struct err *e)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 	int status;
 
-	pthread_mutex_lock(&r->lock);
-	status = r->view.blocked;
+	pthread_mutex_lock(&node->lock);
+	status = node->view.blocked;
 	if (status < 0)
-		err_set(e, status, "%s", r->view.why);
-	pthread_mutex_unlock(&r->lock);
+		err_set(e, status, "%s", node->view.why);
+	pthread_mutex_unlock(&node->lock);
 	return status;
 }
 
-bool node_status_complete(struct consensus *c)
+bool node_status_complete(struct consensus *consensus)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 	bool complete;
 
-	pthread_mutex_lock(&r->lock);
-	complete = r->view.complete;
-	pthread_mutex_unlock(&r->lock);
+	pthread_mutex_lock(&node->lock);
+	complete = node->view.complete;
+	pthread_mutex_unlock(&node->lock);
 	return complete;
 }
 
-size_t node_status_members(struct consensus *c, struct peerid *ret, size_t max)
+size_t node_status_members(struct consensus *consensus, struct peerid *ret, size_t max)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 	size_t n = 0;
 
-	pthread_mutex_lock(&r->lock);
-	for (; n < r->view.n_members && n < max; n++)
-		ret[n] = r->view.members[n].peer;
-	pthread_mutex_unlock(&r->lock);
+	pthread_mutex_lock(&node->lock);
+	for (; n < node->view.n_members && n < max; n++)
+		ret[n] = node->view.members[n].peer;
+	pthread_mutex_unlock(&node->lock);
 	return n;
 }
 
-int node_status_describe(struct consensus *c, const struct peerid *peer, json_t *into)
+int node_status_describe(struct consensus *consensus, const struct peerid *peer, json_t *into)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 	int status;
 
-	pthread_mutex_lock(&r->lock);
-	status = peer ? describe_peer(&r->view, peer, &r->opt.self, into)
-		      : describe_self(&r->view, into);
-	pthread_mutex_unlock(&r->lock);
+	pthread_mutex_lock(&node->lock);
+	status = peer ? describe_peer(&node->view, peer, &node->opt.self, into)
+		      : describe_self(&node->view, into);
+	pthread_mutex_unlock(&node->lock);
 	return status < 0 ? -ENOMEM : 0;
 }
 
 /* ---- health/problems ---- */
 
 /* Counts from when the member got its role or libraft started, whichever was later. */
-static int64_t silent_ms(const struct node_view *s, const struct member_view *m)
+static int64_t silent_ms(const struct node_view *view, const struct member_view *member)
 {
-	const struct peer_report *h = recent_report(s, &m->peer, INT64_MAX);
-	int64_t last = s->started_ms > m->since_ms ? s->started_ms : m->since_ms;
+	const struct peer_report *report = recent_report(view, &member->peer, INT64_MAX);
+	int64_t last = view->started_ms > member->since_ms ? view->started_ms : member->since_ms;
 
-	if (h && h->received_ms > last)
-		last = h->received_ms;
-	return s->started_ms > 0 ? clock_mono_ms() - last : 0;
+	if (report && report->received_ms > last)
+		last = report->received_ms;
+	return view->started_ms > 0 ? clock_mono_ms() - last : 0;
 }
 
 /* A lost voter still counts towards the quorum, and can be removed only while there is one. */
-static bool has_lost_quorum(const struct node_view *s)
+static bool has_lost_quorum(const struct node_view *view)
 {
 	unsigned voters = 0, silent = 0;
 
-	for (size_t i = 0; i < s->n_members; i++) {
-		const struct member_view *m = &s->members[i];
+	for (size_t i = 0; i < view->n_members; i++) {
+		const struct member_view *member = &view->members[i];
 
-		voters += m->role == RAFT_VOTER;
-		silent += m->role == RAFT_VOTER && m->id != s->id && silent_ms(s, m) >= SILENT_MS;
+		voters += member->role == RAFT_VOTER;
+		silent += member->role == RAFT_VOTER && member->id != view->id &&
+			  silent_ms(view, member) >= SILENT_MS;
 	}
-	return !s->leader[0] && silent > 0 && silent * 2 >= voters;
+	return !view->leader[0] && silent > 0 && silent * 2 >= voters;
 }
 
-static int member_problem(const struct node_view *s, const struct member_view *m, struct buf *out)
+static int member_problem(const struct node_view *view, const struct member_view *member,
+			  struct buf *out)
 {
-	const struct peer_report *h = recent_report(s, &m->peer, SILENT_MS);
-	int64_t ms = silent_ms(s, m);
+	const struct peer_report *report = recent_report(view, &member->peer, SILENT_MS);
+	int64_t ms = silent_ms(view, member);
 	char id[PEERID_TEXT_MAX];
 
-	peerid_format(&m->peer, id);
-	if (h && h->state.disk_error)
+	peerid_format(&member->peer, id);
+	if (report && report->state.disk_error)
 		return buf_printf(out, "peer %s cannot write to its disk: %s\n", id,
-				  strerror(h->state.disk_error));
-	if (m->role != RAFT_VOTER || ms < SILENT_MS ||
-	    peerid_is_among(s->foreign, s->n_foreign, &m->peer))
+				  strerror(report->state.disk_error));
+	if (member->role != RAFT_VOTER || ms < SILENT_MS ||
+	    peerid_is_among(view->foreign, view->n_foreign, &member->peer))
 		return 0;
 	buf_printf(out, "voter %s unreachable for %lld s", id, (long long)ms / 1000);
-	return has_lost_quorum(s)
+	return has_lost_quorum(view)
 		   ? buf_str(out, "\n")
 		   : buf_printf(out,
 				"; if it is lost for good, rm peers/%s.json, or it keeps "
@@ -382,7 +392,7 @@ static int member_problem(const struct node_view *s, const struct member_view *m
 				id);
 }
 
-static int founding_problem(const struct raft_node *r, struct buf *out)
+static int founding_problem(const struct raft_node *node, struct buf *out)
 {
 	char word[PATH_MAX];
 
@@ -390,7 +400,7 @@ static int founding_problem(const struct raft_node *r, struct buf *out)
 	    out,
 	    "to start a new raft cluster with the pins that are here, if this peer has none to "
 	    "return to, run: touch %s\n",
-	    quote_shell(path_in(r->opt.config_folder, RAFT_NEW_CLUSTER).s, word, sizeof(word)));
+	    quote_shell(path_in(node->opt.config_folder, RAFT_NEW_CLUSTER).s, word, sizeof(word)));
 }
 
 static int foreign_peer_problem(const struct peerid *peer, struct buf *out)
@@ -403,21 +413,22 @@ static int foreign_peer_problem(const struct peerid *peer, struct buf *out)
 	    peerid_text(peer).s);
 }
 
-static int takeover_problem(const struct former_cluster *t, struct buf *out)
+static int takeover_problem(const struct former_cluster *takeover, struct buf *out)
 {
-	const struct founder_candidate *latest = founder_latest(&t->self, t->others, t->n);
+	const struct founder_candidate *latest =
+	    founder_latest(&takeover->self, takeover->others, takeover->n);
 	struct buf missing = BUF_INIT(0); /* members that have not reported their logs */
 	int status;
 
-	for (size_t i = 0; i < t->n; i++)
-		if (!t->others[i].known)
+	for (size_t i = 0; i < takeover->n; i++)
+		if (!takeover->others[i].known)
 			buf_printf(&missing, "%s%s", missing.len > 0 ? ", " : "",
-				   peerid_text(&t->others[i].peer).s);
-	if (t->error[0])
+				   peerid_text(&takeover->others[i].peer).s);
+	if (takeover->error[0])
 		status = buf_printf(out,
 				    "could not take over the pins of ipfs-cluster-service: %s; "
 				    "retrying\n",
-				    t->error);
+				    takeover->error);
 	else if (missing.len == 0)
 		status =
 		    buf_printf(out, "peer %s is taking over the pins of ipfs-cluster-service\n",
@@ -428,8 +439,8 @@ static int takeover_problem(const struct former_cluster *t, struct buf *out)
 				    "pinfs on %.*s, too; if it runs there, write the address to "
 				    "peers/add. ",
 				    (int)missing.len, (char *)missing.data);
-	if (status == 0 && !t->error[0] && missing.len > 0)
-		status = latest == &t->self
+	if (status == 0 && !takeover->error[0] && missing.len > 0)
+		status = latest == &takeover->self
 			     ? buf_printf(out,
 					  "If a peer is lost for good, start the cluster here: "
 					  "stop pinfs, run %s --export > ~/pins.json, start "
@@ -444,31 +455,31 @@ static int takeover_problem(const struct former_cluster *t, struct buf *out)
 	return status;
 }
 
-int node_status_problems(struct consensus *c, const struct peerid *away, size_t n_away,
+int node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
 			 struct buf *out)
 {
-	struct raft_node *r = raft_node_of(c);
-	const struct node_view *s = &r->view;
+	struct raft_node *node = raft_node_of(consensus);
+	const struct node_view *view = &node->view;
 	int status = 0;
 
-	pthread_mutex_lock(&r->lock);
-	if (s->former.waiting)
-		status = takeover_problem(&s->former, out);
-	if (s->can_found)
-		status = founding_problem(r, out);
-	if (s->phase == PHASE_MEMBER && has_lost_quorum(s))
+	pthread_mutex_lock(&node->lock);
+	if (view->former.waiting)
+		status = takeover_problem(&view->former, out);
+	if (view->can_found)
+		status = founding_problem(node, out);
+	if (view->phase == PHASE_MEMBER && has_lost_quorum(view))
 		status = buf_str(
 		    out,
 		    "most voters are unreachable; if they are lost for good, start a new cluster "
 		    "on the remaining peer with the highest applied_index in state/info.json: cp "
 		    "state/export ~/pins.json; rm -r state; cp ~/pins.json state/import. Then run "
 		    "rm -r state on each other peer before it joins\n");
-	for (size_t i = 0; status == 0 && s->phase == PHASE_MEMBER && i < s->n_foreign; i++)
-		status = foreign_peer_problem(&s->foreign[i], out);
-	for (size_t i = 0; status == 0 && s->phase == PHASE_MEMBER && i < s->n_members; i++)
-		if (!peerid_equal(&s->members[i].peer, &r->opt.self) &&
-		    !peerid_is_among(away, n_away, &s->members[i].peer))
-			status = member_problem(s, &s->members[i], out);
-	pthread_mutex_unlock(&r->lock);
+	for (size_t i = 0; status == 0 && view->phase == PHASE_MEMBER && i < view->n_foreign; i++)
+		status = foreign_peer_problem(&view->foreign[i], out);
+	for (size_t i = 0; status == 0 && view->phase == PHASE_MEMBER && i < view->n_members; i++)
+		if (!peerid_equal(&view->members[i].peer, &node->opt.self) &&
+		    !peerid_is_among(away, n_away, &view->members[i].peer))
+			status = member_problem(view, &view->members[i], out);
+	pthread_mutex_unlock(&node->lock);
 	return status;
 }

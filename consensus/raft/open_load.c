@@ -29,34 +29,35 @@ struct last_load {
 	struct entry_id id;
 };
 
-static void follow_load(void *arg, const void *p, size_t n)
+static void follow_load(void *arg, const void *entry, size_t n)
 {
-	struct last_load *l = arg;
-	struct entry_head h;
+	struct last_load *last = arg;
+	struct entry_head head;
 
-	if (entry_read_head(p, n, &h) < 0 ||
-	    (h.id.origin == l->id.origin && h.id.number <= l->id.number)) /* a second copy */
+	if (entry_read_head(entry, n, &head) < 0 ||
+	    (head.id.origin == last->id.origin &&
+	     head.id.number <= last->id.number)) /* a second copy */
 		return;
-	if (h.kind == ENTRY_PART && h.part == 0)
-		*l = (struct last_load){ h.load, h.id };
-	else if ((h.kind == ENTRY_COMMIT || h.kind == ENTRY_ABORT) && h.load == l->load)
-		*l = (struct last_load){ 0, h.id };
+	if (head.kind == ENTRY_PART && head.part == 0)
+		*last = (struct last_load){ head.load, head.id };
+	else if ((head.kind == ENTRY_COMMIT || head.kind == ENTRY_ABORT) && head.load == last->load)
+		*last = (struct last_load){ 0, head.id };
 }
 
 /* Its number, according to this peer's log. 0: none; UINT64_MAX: unknown, because the pinset of a
  * snapshot is not in the store yet. */
-static uint64_t open_load(const struct raft_node *r)
+static uint64_t open_load(const struct raft_node *node)
 {
 	struct last_load last = { 0 };
-	struct store_applied a;
+	struct store_applied applied;
 	int status;
 
-	if (store_applied_read(r->opt.store, &a) < 0)
+	if (store_applied_read(node->opt.store, &applied) < 0)
 		return UINT64_MAX;
-	last.load = a.load;
-	status = r->core ? core_read_log(r->core, a.index, follow_load, &last) : 0;
+	last.load = applied.load;
+	status = node->core ? core_read_log(node->core, applied.index, follow_load, &last) : 0;
 	/* the entries between the last change and the log may have concerned only the members */
-	return status < 0 || (status > 0 && !apply_is_idle(r->apply)) ? UINT64_MAX : last.load;
+	return status < 0 || (status > 0 && !apply_is_idle(node->apply)) ? UINT64_MAX : last.load;
 }
 
 static int explain_load(uint64_t load, struct err *e)
@@ -71,105 +72,108 @@ static int explain_load(uint64_t load, struct err *e)
 		       "ended; nothing was changed");
 }
 
-int load_is_open(const struct raft_node *r, struct err *e)
+int load_is_open(const struct raft_node *node, struct err *e)
 {
-	return explain_load(open_load(r), e);
+	return explain_load(open_load(node), e);
 }
 
-int load_forbids(const struct raft_node *r, const void *p, size_t n, struct err *e)
+int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e)
 {
 	struct entry_reader reader;
-	struct entry_head h;
+	struct entry_head head;
 	uint64_t load;
 
-	if (entry_read_head(p, n, &h) < 0)
+	if (entry_read_head(entry, n, &head) < 0)
 		return 0;
-	if (h.kind == ENTRY_CHANGES) /* without operations it only asks how far the log is */
-		return entry_read(p, n, &h, &reader, NULL) == 0 && reader.operations > 0
-			   ? load_is_open(r, e)
+	if (head.kind == ENTRY_CHANGES) /* without operations it only asks how far the log is */
+		return entry_read(entry, n, &head, &reader, NULL) == 0 && reader.operations > 0
+			   ? load_is_open(node, e)
 			   : 0;
-	if (h.kind != ENTRY_PART || h.part != 0)
+	if (head.kind != ENTRY_PART || head.part != 0)
 		return 0;
-	load = open_load(r);
-	return load == h.load ? 0 : explain_load(load, e);
+	load = open_load(node);
+	return load == head.load ? 0 : explain_load(load, e);
 }
 
 /* ---- abandoned loads ---- */
 
-static void on_abort_done(struct proposal *p, enum proposal_fate fate,
+static void on_abort_done(struct proposal *proposal, enum proposal_fate fate,
 			  const struct fsm_report *report)
 {
-	buf_deinit(&p->entry);
-	free(p);
+	buf_deinit(&proposal->entry);
+	free(proposal);
 }
 
-static void abort_load(struct raft_node *r, uint64_t load)
+static void abort_load(struct raft_node *node, uint64_t load)
 {
-	const struct entry_head h = { .kind = ENTRY_ABORT, .id = { r->peer.id, 0 }, .load = load };
-	struct proposal *p = calloc(1, sizeof(*p));
+	const struct entry_head head = { .kind = ENTRY_ABORT,
+					 .id = { node->peer.id, 0 },
+					 .load = load };
+	struct proposal *proposal = calloc(1, sizeof(*proposal));
 
-	if (!p)
+	if (!proposal)
 		return;
-	p->done = on_abort_done;
-	p->until_ms = clock_mono_ms() + ABORT_MS;
-	if (entry_begin(&p->entry, &h) == 0 && entry_end(&p->entry) == 0)
-		proposals_add(&r->proposals, p);
+	proposal->done = on_abort_done;
+	proposal->until_ms = clock_mono_ms() + ABORT_MS;
+	if (entry_begin(&proposal->entry, &head) == 0 && entry_end(&proposal->entry) == 0)
+		proposals_add(&node->proposals, proposal);
 	else
-		on_abort_done(p, PROPOSAL_DROPPED, NULL);
+		on_abort_done(proposal, PROPOSAL_DROPPED, NULL);
 }
 
 /* Reads the load that is open in the store, and which peer has opened it. */
-static int read_staged(const struct raft_node *r, struct store_applied *ret, uint64_t *ret_origin)
+static int read_staged(const struct raft_node *node, struct store_applied *ret,
+		       uint64_t *ret_origin)
 {
-	struct entry_head h = { 0 };
-	struct store_txn *t;
-	const void *p;
+	struct entry_head head = { 0 };
+	struct store_txn *txn;
+	const void *entry;
 	size_t n;
-	int status = store_read(r->opt.store, &t);
+	int status = store_read(node->opt.store, &txn);
 
 	if (status < 0)
 		return status;
-	status = store_applied_get(t, ret);
-	if (status == 0 && ret->load != 0 && staged_get(t, ret->load, 0, &p, &n) == 0)
-		entry_read_head(p, n, &h);
-	store_read_end(t);
-	*ret_origin = h.id.origin;
+	status = store_applied_get(txn, ret);
+	if (status == 0 && ret->load != 0 && staged_get(txn, ret->load, 0, &entry, &n) == 0)
+		entry_read_head(entry, n, &head);
+	store_read_end(txn);
+	*ret_origin = head.id.origin;
 	return status;
 }
 
-static bool is_abandoned(const struct raft_node *r, uint64_t origin, int64_t now)
+static bool is_abandoned(const struct raft_node *node, uint64_t origin, int64_t now)
 {
-	const struct staged_load *s = &r->staged;
-	int64_t heard_ms = s->since_ms;
+	const struct staged_load *staged = &node->staged;
+	int64_t heard_ms = staged->since_ms;
 
-	if (origin == r->peer.id)
-		return atomic_load(&r->replicating) != s->load;
-	for (size_t i = 0; i < r->peerset.n_reports; i++)
-		if (r->peerset.reports[i].state.id == origin &&
-		    r->peerset.reports[i].received_ms > heard_ms)
-			heard_ms = r->peerset.reports[i].received_ms;
-	return core_leads(r->core) &&
-	       (now - heard_ms >= SILENT_MS || now - s->since_ms >= ORPHAN_MS);
+	if (origin == node->peer.id)
+		return atomic_load(&node->replicating) != staged->load;
+	for (size_t i = 0; i < node->peerset.n_reports; i++)
+		if (node->peerset.reports[i].state.id == origin &&
+		    node->peerset.reports[i].received_ms > heard_ms)
+			heard_ms = node->peerset.reports[i].received_ms;
+	return core_leads(node->core) &&
+	       (now - heard_ms >= SILENT_MS || now - staged->since_ms >= ORPHAN_MS);
 }
 
-void load_abort_orphans(struct raft_node *r)
+void load_abort_orphans(struct raft_node *node)
 {
-	struct staged_load *s = &r->staged;
+	struct staged_load *staged = &node->staged;
 	int64_t now = clock_mono_ms();
-	struct store_applied a;
+	struct store_applied applied;
 	uint64_t origin;
 
-	if (now < s->look_ms || read_staged(r, &a, &origin) < 0)
+	if (now < staged->look_ms || read_staged(node, &applied, &origin) < 0)
 		return;
-	s->look_ms = now + ORPHAN_CHECK_MS;
-	if (a.load != s->load || a.parts != s->parts) {
-		s->load = a.load;
-		s->parts = a.parts;
-		s->since_ms = now;
+	staged->look_ms = now + ORPHAN_CHECK_MS;
+	if (applied.load != staged->load || applied.parts != staged->parts) {
+		staged->load = applied.load;
+		staged->parts = applied.parts;
+		staged->since_ms = now;
 	}
-	if (a.load == 0 || !is_abandoned(r, origin, now))
+	if (applied.load == 0 || !is_abandoned(node, origin, now))
 		return;
 	log_info("aborting an import that its peer did not complete");
-	s->look_ms = now + ABORT_MS;
-	abort_load(r, a.load);
+	staged->look_ms = now + ABORT_MS;
+	abort_load(node, applied.load);
 }

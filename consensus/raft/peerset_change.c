@@ -29,98 +29,101 @@ struct change {
 
 /* ---- answers ---- */
 
-void peerset_send_answer(struct raft_node *r, const struct peerid *asker, uint64_t request,
+void peerset_send_answer(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			 int status, const char *text)
 {
-	struct answer a = { .request = request, .status = status };
+	struct answer answer = { .request = request, .status = status };
 	size_t n = strnlen(text, ANSWER_TEXT_MAX);
 
-	if (peerid_equal(asker, &r->opt.self)) {
-		r->peerset.answered(r, request, status, text);
+	if (peerid_equal(asker, &node->opt.self)) {
+		node->peerset.answered(node, request, status, text);
 		return;
 	}
-	memcpy(a.text, text, n);
-	transport_send(r->transport, asker, FRAME_ANSWER, &a, offsetof(struct answer, text) + n,
-		       NULL, 0, NULL);
+	memcpy(answer.text, text, n);
+	transport_send(node->transport, asker, FRAME_ANSWER, &answer,
+		       offsetof(struct answer, text) + n, NULL, 0, NULL);
 }
 
-static void finish_change(struct raft_node *r, struct change *ch, int status, const char *text)
+static void finish_change(struct raft_node *node, struct change *change, int status,
+			  const char *text)
 {
-	list_del(&ch->item);
-	peerset_send_answer(r, &ch->asker, ch->request, status, text);
+	list_del(&change->item);
+	peerset_send_answer(node, &change->asker, change->request, status, text);
 	if (status == 0)
-		log_info("%s is %s", ch->address, ch->removal ? "removed" : "added");
-	free(ch);
+		log_info("%s is %s", change->address, change->removal ? "removed" : "added");
+	free(change);
 }
 
 /* ---- steps ---- */
 
-static void send_removed(struct raft_node *r, const struct peerid *peer, uint64_t id)
+static void send_removed(struct raft_node *node, const struct peerid *peer, uint64_t id)
 {
-	if (!peerid_equal(peer, &r->opt.self))
-		transport_send(r->transport, peer, FRAME_REMOVED, &id, sizeof(id), NULL, 0, NULL);
+	if (!peerid_equal(peer, &node->opt.self))
+		transport_send(node->transport, peer, FRAME_REMOVED, &id, sizeof(id), NULL, 0,
+			       NULL);
 }
 
-static bool is_sole_voter(const struct raft_node *r, const struct raft_server *s)
+static bool is_sole_voter(const struct raft_node *node, const struct raft_server *server)
 {
-	const struct raft_configuration *c = core_members(r->core);
+	const struct raft_configuration *configuration = core_members(node->core);
 
-	for (unsigned i = 0; i < c->n; i++)
-		if (c->servers[i].role == RAFT_VOTER && &c->servers[i] != s)
+	for (unsigned i = 0; i < configuration->n; i++)
+		if (configuration->servers[i].role == RAFT_VOTER &&
+		    &configuration->servers[i] != server)
 			return false;
 	return true;
 }
 
-static int take_step(struct raft_node *r, const struct change *ch, enum core_change what,
+static int take_step(struct raft_node *node, const struct change *change, enum core_change what,
 		     uint64_t id)
 {
-	int status = core_change(r->core, what, id, ch->address);
+	int status = core_change(node->core, what, id, change->address);
 
 	return status == -EBUSY || status == -EAGAIN ? 0 : status;
 }
 
-/* @s: the server that the configuration has for the peer; NULL: none. 1: the change is complete,
- * once the configuration is committed; 0: it is not; -errno: refused, as *why says. */
-static int advance_removal(struct raft_node *r, struct change *ch, const struct raft_server *s,
-			   const char **why)
+/* @server: the server that the configuration has for the peer; NULL: none. 1: the change is
+ * complete, once the configuration is committed; 0: it is not; -errno: refused, as *why says. */
+static int advance_removal(struct raft_node *node, struct change *change,
+			   const struct raft_server *server, const char **why)
 {
-	if (!s && ch->removed == 0) {
+	if (!server && change->removed == 0) {
 		*why = "the peer is not in the cluster";
 		return -ENOENT;
 	}
-	if (!s)
+	if (!server)
 		return 1;
-	if (is_sole_voter(r, s)) {
+	if (is_sole_voter(node, server)) {
 		*why = "the peer is the only voter; to remove its pins, use rm -r state";
 		return -EPERM;
 	}
-	ch->removed = s->id;
-	return take_step(r, ch, CORE_REMOVE, s->id);
+	change->removed = server->id;
+	return take_step(node, change, CORE_REMOVE, server->id);
 }
 
-static int advance_addition(struct raft_node *r, const struct change *ch,
-			    const struct raft_server *s, uint64_t last, const char **why)
+static int advance_addition(struct raft_node *node, const struct change *change,
+			    const struct raft_server *server, uint64_t last, const char **why)
 {
-	if (!s && core_members(r->core)->n >= CONSENSUS_PEERS_MAX) {
+	if (!server && core_members(node->core)->n >= CONSENSUS_PEERS_MAX) {
 		*why = "the cluster has the maximum of 64 peers";
 		return -ENOSPC; /* members refuse to read a larger configuration */
 	}
-	if (!s)
-		return take_step(r, ch, CORE_ADD, ch->id);
-	if (s->id != ch->id) /* the peer lost its data and has a new identity */
-		return take_step(r, ch, CORE_REMOVE, s->id);
-	if (s->role == RAFT_SPARE)
-		return take_step(r, ch, CORE_FOLLOW, s->id);
-	if (s->role == RAFT_VOTER)
+	if (!server)
+		return take_step(node, change, CORE_ADD, change->id);
+	if (server->id != change->id) /* the peer lost its data and has a new identity */
+		return take_step(node, change, CORE_REMOVE, server->id);
+	if (server->role == RAFT_SPARE)
+		return take_step(node, change, CORE_FOLLOW, server->id);
+	if (server->role == RAFT_VOTER)
 		return 1;
-	return last > core_match(r->core, s->id) + CAUGHT_UP_ENTRIES
+	return last > core_match(node->core, server->id) + CAUGHT_UP_ENTRIES
 		   ? 0
-		   : take_step(r, ch, CORE_PROMOTE, s->id);
+		   : take_step(node, change, CORE_PROMOTE, server->id);
 }
 
-static void advance_change(struct raft_node *r, struct change *ch)
+static void advance_change(struct raft_node *node, struct change *change)
 {
-	const struct raft_server *s = peerset_find_address(r, ch->address);
+	const struct raft_server *server = peerset_find_address(node, change->address);
 	const char *why = NULL;
 	struct core_state state;
 	int status;
@@ -128,154 +131,155 @@ static void advance_change(struct raft_node *r, struct change *ch)
 	/* A peer without a vote asks to join until it has one, also after its removal. Server IDs
 	 * are never used again. While a change is not committed, this is unknown, and no peer can
 	 * be added. */
-	if (!ch->removal && core_has_removed(r->core, ch->id)) {
-		send_removed(r, &ch->peer, ch->id);
-		finish_change(r, ch, -ECANCELED, "the peer was removed");
+	if (!change->removal && core_has_removed(node->core, change->id)) {
+		send_removed(node, &change->peer, change->id);
+		finish_change(node, change, -ECANCELED, "the peer was removed");
 		return;
 	}
-	core_state(r->core, &state);
-	status = ch->removal ? advance_removal(r, ch, s, &why)
-			     : advance_addition(r, ch, s, state.last, &why);
+	core_state(node->core, &state);
+	status = change->removal ? advance_removal(node, change, server, &why)
+				 : advance_addition(node, change, server, state.last, &why);
 	if (status < 0) {
-		finish_change(r, ch, status, why ? why : strerror(-status));
+		finish_change(node, change, status, why ? why : strerror(-status));
 	} else if (status == 1 && state.uncommitted == 0) {
-		if (ch->removal)
-			send_removed(r, &ch->peer, ch->removed);
-		finish_change(r, ch, 0, "");
-	} else if (clock_mono_ms() >= ch->until_ms) {
+		if (change->removal)
+			send_removed(node, &change->peer, change->removed);
+		finish_change(node, change, 0, "");
+	} else if (clock_mono_ms() >= change->until_ms) {
 		finish_change(
-		    r, ch, -ETIMEDOUT,
+		    node, change, -ETIMEDOUT,
 		    "timed out; the change may still be committed, check before retrying");
-	} else if (!core_is_changing(r->core)) { /* this one waits: others may proceed */
-		list_del(&ch->item);
-		list_add_tail(&r->peerset.changes, &ch->item);
+	} else if (!core_is_changing(node->core)) { /* this one waits: others may proceed */
+		list_del(&change->item);
+		list_add_tail(&node->peerset.changes, &change->item);
 	}
 }
 
-static void cancel_changes(struct raft_node *r)
+static void cancel_changes(struct raft_node *node)
 {
-	const char *leader = r->core ? core_leader(r->core) : NULL;
+	const char *leader = node->core ? core_leader(node->core) : NULL;
 
-	list_each_entry_safe (struct change, ch, &r->peerset.changes, item)
-		finish_change(r, ch, -EAGAIN, leader ? leader : "");
+	list_each_entry_safe (struct change, change, &node->peerset.changes, item)
+		finish_change(node, change, -EAGAIN, leader ? leader : "");
 }
 
-void peerset_change_update(struct raft_node *r)
+void peerset_change_update(struct raft_node *node)
 {
-	struct peerset *s = &r->peerset;
+	struct peerset *peerset = &node->peerset;
 
-	if (!r->core || !core_leads(r->core))
-		cancel_changes(r);
-	else if (!core_is_changing(r->core) && !list_empty(&s->changes))
-		advance_change(r, container_of(s->changes.next, struct change, item));
+	if (!node->core || !core_leads(node->core))
+		cancel_changes(node);
+	else if (!core_is_changing(node->core) && !list_empty(&peerset->changes))
+		advance_change(node, container_of(peerset->changes.next, struct change, item));
 }
 
-void peerset_cancel_requests(struct raft_node *r, const char *why)
+void peerset_cancel_requests(struct raft_node *node, const char *why)
 {
-	cancel_changes(r);
-	list_each_entry_safe (struct consensus_peer, p, &r->peerset.requests, item) {
-		list_del(&p->item);
-		p->done(p, err_set(&p->error, -EROFS, "%s", why));
+	cancel_changes(node);
+	list_each_entry_safe (struct consensus_peer, peer, &node->peerset.requests, item) {
+		list_del(&peer->item);
+		peer->done(peer, err_set(&peer->error, -EROFS, "%s", why));
 	}
 }
 
 /* ---- requests ---- */
 
-static struct change *find_change(struct raft_node *r, const struct peerid *peer, bool removal)
+static struct change *find_change(struct raft_node *node, const struct peerid *peer, bool removal)
 {
-	list_each_entry (struct change, ch, &r->peerset.changes, item)
-		if (ch->removal == removal && peerid_equal(&ch->peer, peer))
-			return ch;
+	list_each_entry (struct change, change, &node->peerset.changes, item)
+		if (change->removal == removal && peerid_equal(&change->peer, peer))
+			return change;
 	return NULL;
 }
 
-void peerset_request_change(struct raft_node *r, const struct peerid *asker, uint64_t request,
+void peerset_request_change(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id)
 {
-	const char *leader = r->core ? core_leader(r->core) : NULL;
-	struct change *ch;
+	const char *leader = node->core ? core_leader(node->core) : NULL;
+	struct change *change;
 
-	if (!r->core || !core_leads(r->core)) {
-		peerset_send_answer(r, asker, request, -EAGAIN, leader ? leader : "");
+	if (!node->core || !core_leads(node->core)) {
+		peerset_send_answer(node, asker, request, -EAGAIN, leader ? leader : "");
 		return;
 	}
-	if (!removal && find_change(r, peer, true)) {
-		peerset_send_answer(r, asker, request, -ECANCELED, "the peer is being removed");
+	if (!removal && find_change(node, peer, true)) {
+		peerset_send_answer(node, asker, request, -ECANCELED, "the peer is being removed");
 		return;
 	}
-	ch = removal ? find_change(r, peer, false) : NULL;
-	if (ch)
-		finish_change(r, ch, -ECANCELED, "the peer is being removed");
-	ch = find_change(r, peer, removal);
-	if (!ch) {
-		ch = calloc(1, sizeof(*ch));
-		if (!ch) {
-			peerset_send_answer(r, asker, request, -ENOMEM, "out of memory");
+	change = removal ? find_change(node, peer, false) : NULL;
+	if (change)
+		finish_change(node, change, -ECANCELED, "the peer is being removed");
+	change = find_change(node, peer, removal);
+	if (!change) {
+		change = calloc(1, sizeof(*change));
+		if (!change) {
+			peerset_send_answer(node, asker, request, -ENOMEM, "out of memory");
 			return;
 		}
-		list_add_tail(&r->peerset.changes, &ch->item);
+		list_add_tail(&node->peerset.changes, &change->item);
 	}
-	ch->removal = removal;
-	ch->peer = *peer;
-	peerid_format(peer, ch->address);
-	ch->id = id;
-	ch->asker = *asker;
-	ch->request = request;
-	ch->until_ms = clock_mono_ms() + CHANGE_MS;
+	change->removal = removal;
+	change->peer = *peer;
+	peerid_format(peer, change->address);
+	change->id = id;
+	change->asker = *asker;
+	change->request = request;
+	change->until_ms = clock_mono_ms() + CHANGE_MS;
 	if (!removal)
-		transport_send(r->transport, asker, FRAME_ACCEPTED, r->peer.cluster,
-			       sizeof(r->peer.cluster), NULL, 0, NULL);
-	raft_node_wake(r);
+		transport_send(node->transport, asker, FRAME_ACCEPTED, node->peer.cluster,
+			       sizeof(node->peer.cluster), NULL, 0, NULL);
+	raft_node_wake(node);
 }
 
 /* ---- peers that were removed while offline ---- */
 
 struct removal_check {
 	struct proposal proposal;
-	struct raft_node *r;
+	struct raft_node *node;
 	struct peerid peer;
 	uint64_t id;
 };
 
 /* An entry that was proposed after the check began has been applied, so this peer's configuration
  * is current, except for a change that is not committed. */
-static void on_membership_confirmed(struct proposal *p, enum proposal_fate fate,
+static void on_membership_confirmed(struct proposal *proposal, enum proposal_fate fate,
 				    const struct fsm_report *report)
 {
-	struct removal_check *d = container_of(p, struct removal_check, proposal);
-	struct raft_node *r = d->r;
+	struct removal_check *check = container_of(proposal, struct removal_check, proposal);
+	struct raft_node *node = check->node;
 	struct core_state state;
 
-	if (fate == PROPOSAL_APPLIED && r->core) {
-		core_state(r->core, &state);
-		if (state.uncommitted == 0 && !peerset_find(r, d->id) &&
-		    !find_change(r, &d->peer, false))
-			send_removed(r, &d->peer, d->id);
+	if (fate == PROPOSAL_APPLIED && node->core) {
+		core_state(node->core, &state);
+		if (state.uncommitted == 0 && !peerset_find(node, check->id) &&
+		    !find_change(node, &check->peer, false))
+			send_removed(node, &check->peer, check->id);
 	}
-	buf_deinit(&p->entry);
-	free(d);
+	buf_deinit(&proposal->entry);
+	free(check);
 }
 
 /* Any member checks this, since a peer that was offline knows only the members of that time. */
-void peerset_check_nonmember(struct raft_node *r, const struct peerid *from, uint64_t id)
+void peerset_check_nonmember(struct raft_node *node, const struct peerid *from, uint64_t id)
 {
-	const struct entry_head head = { .kind = ENTRY_CHANGES, .id = { r->peer.id, 0 } };
+	const struct entry_head head = { .kind = ENTRY_CHANGES, .id = { node->peer.id, 0 } };
 	int64_t now = clock_mono_ms();
 	struct peerid leader;
-	struct removal_check *d;
+	struct removal_check *check;
 
-	if (r->core_stopping || !peerset_find(r, r->peer.id) || !raft_node_leader(r, &leader) ||
-	    now < r->peerset.removal_check_ms)
+	if (node->core_stopping || !peerset_find(node, node->peer.id) ||
+	    !raft_node_leader(node, &leader) || now < node->peerset.removal_check_ms)
 		return;
-	r->peerset.removal_check_ms = now + REMOVAL_CHECK_MS;
-	d = calloc(1, sizeof(*d));
-	if (!d)
+	node->peerset.removal_check_ms = now + REMOVAL_CHECK_MS;
+	check = calloc(1, sizeof(*check));
+	if (!check)
 		return;
-	*d = (struct removal_check){ .r = r, .peer = *from, .id = id };
-	d->proposal.done = on_membership_confirmed;
-	d->proposal.until_ms = now + CONFIRM_MS;
-	if (entry_begin(&d->proposal.entry, &head) == 0 && entry_end(&d->proposal.entry) == 0)
-		proposals_add(&r->proposals, &d->proposal);
+	*check = (struct removal_check){ .node = node, .peer = *from, .id = id };
+	check->proposal.done = on_membership_confirmed;
+	check->proposal.until_ms = now + CONFIRM_MS;
+	if (entry_begin(&check->proposal.entry, &head) == 0 &&
+	    entry_end(&check->proposal.entry) == 0)
+		proposals_add(&node->proposals, &check->proposal);
 	else
-		on_membership_confirmed(&d->proposal, PROPOSAL_DROPPED, NULL);
+		on_membership_confirmed(&check->proposal, PROPOSAL_DROPPED, NULL);
 }

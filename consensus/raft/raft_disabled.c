@@ -23,12 +23,12 @@ int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, s
 /* Moving the data of a raft peer to a backup needs libraft: refuses to start instead. */
 int raft_node_archive(const struct raft_node_options *opt, struct err *e)
 {
-	struct store_applied a;
-	int status = store_applied_read(opt->store, &a);
+	struct store_applied applied;
+	int status = store_applied_read(opt->store, &applied);
 
 	if (status < 0)
 		return err_sys(e, status, "reading the state");
-	if (a.index == 0)
+	if (applied.index == 0)
 		return 0;
 	return err_set(e, -ENOTSUP,
 		       "the data folder has the pins of a raft peer, and this pinfs was built "
@@ -36,7 +36,7 @@ int raft_node_archive(const struct raft_node_options *opt, struct err *e)
 		       "moves them to a backup, or use another data folder");
 }
 
-int raft_node_attach(struct consensus *c, struct host *host, struct err *e)
+int raft_node_attach(struct consensus *consensus, struct host *host, struct err *e)
 {
 	return err_set(e, -ENOTSUP, "this pinfs was built without libraft");
 }

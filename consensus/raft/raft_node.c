@@ -33,14 +33,14 @@
 #define RESEND_ELECTIONS 3 /* election timeouts until a proposal is sent again */
 #define STOP_MS 2000       /* for pending proposals when the peer stops */
 
-static void raft_node_process(struct raft_node *r);
+static void raft_node_process(struct raft_node *node);
 
-static void on_wakeup(struct mbox_msg *m)
+static void on_wakeup(struct mbox_msg *msg)
 {
-	struct raft_node *r = container_of(m, struct raft_node, wakeup);
+	struct raft_node *node = container_of(msg, struct raft_node, wakeup);
 
-	r->woken = false;
-	raft_node_process(r);
+	node->woken = false;
+	raft_node_process(node);
 }
 
 /* ---- proposals ---- */
@@ -49,100 +49,101 @@ static void on_wakeup(struct mbox_msg *m)
 
 static int raft_node_propose(void *arg, const struct buf *entry, uint64_t number, int64_t sent_ms)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 	struct peerid leader;
 
-	if (!r->core || r->core_stopping)
+	if (!node->core || node->core_stopping)
 		return -EAGAIN;
-	if (load_forbids(r, entry->data, entry->len, NULL) < 0)
+	if (load_forbids(node, entry->data, entry->len, NULL) < 0)
 		return -EBUSY;
-	if (core_leads(r->core))
-		return core_apply(r->core, entry->data, entry->len, number) < 0 ? -EAGAIN : 1;
-	if (!raft_node_leader(r, &leader) || peerid_equal(&leader, &r->opt.self))
+	if (core_leads(node->core))
+		return core_apply(node->core, entry->data, entry->len, number) < 0 ? -EAGAIN : 1;
+	if (!raft_node_leader(node, &leader) || peerid_equal(&leader, &node->opt.self))
 		return -EAGAIN;
 	/* A second copy would delay libraft's own messages on a slow link. */
-	if (sent_ms > 0 && transport_has_backlog(r->transport, &leader, sent_ms))
+	if (sent_ms > 0 && transport_has_backlog(node->transport, &leader, sent_ms))
 		return -EAGAIN;
-	return transport_send(r->transport, &leader, FRAME_PROPOSE, entry->data, entry->len, NULL,
-			      0, NULL) < 0
+	return transport_send(node->transport, &leader, FRAME_PROPOSE, entry->data, entry->len,
+			      NULL, 0, NULL) < 0
 		   ? -EAGAIN
 		   : 0;
 }
 
 /* An entry that another peer proposes. If this peer is not the leader, or does not accept changes
  * now, the sender is told so and sends it again. */
-static int receive_proposal(struct raft_node *r, const struct peerid *from,
-			    const struct transport_hello *hello, const uint8_t *p, size_t n,
+static int receive_proposal(struct raft_node *node, const struct peerid *from,
+			    const struct transport_hello *hello, const uint8_t *body, size_t n,
 			    struct err *e)
 {
 	struct entry_reader reader;
 	struct entry_head head;
-	int status = entry_read(p, n, &head, &reader, e);
+	int status = entry_read(body, n, &head, &reader, e);
 
 	if (status < 0)
 		return status;
 	if (head.id.origin != hello->id)
 		return err_set(e, -EPERM, "the entry has another peer's ID");
-	if (peerset_is_member(r, from, hello) && load_forbids(r, p, n, NULL) == 0 &&
-	    core_apply(r->core, p, n, FOREIGN_PROPOSAL) == 0)
+	if (peerset_is_member(node, from, hello) && load_forbids(node, body, n, NULL) == 0 &&
+	    core_apply(node->core, body, n, FOREIGN_PROPOSAL) == 0)
 		return 0;
-	transport_send(r->transport, from, FRAME_LOST, &head.id.number, sizeof(head.id.number),
+	transport_send(node->transport, from, FRAME_LOST, &head.id.number, sizeof(head.id.number),
 		       NULL, 0, NULL);
 	return 0;
 }
 
 /* ---- processing ---- */
 
-static void close_components(struct raft_node *r);
+static void close_components(struct raft_node *node);
 
-static void update_operations(struct raft_node *r)
+static void update_operations(struct raft_node *node)
 {
-	struct operations *os = &r->operations;
+	struct operations *operations = &node->operations;
 	struct err e = { 0 };
-	int why = raft_node_blocked(r, &e);
+	int why = raft_node_blocked(node, &e);
 	int64_t now = clock_mono_ms();
-	bool final =
-	    r->stopping || r->phase != PHASE_MEMBER || store_lacks_space(why) || r->apply_error < 0;
+	bool final = node->stopping || node->phase != PHASE_MEMBER || store_lacks_space(why) ||
+		     node->apply_error < 0;
 
 	if (why == 0)
-		r->unblocked_ms = now;
-	final |= now - r->unblocked_ms >= os->wait_ms; /* others have waited in vain */
-	if (why == 0 && os->queue)
-		why = load_is_open(r, &e);
-	operations_update(os, why, e.msg, final);
+		node->unblocked_ms = now;
+	final |= now - node->unblocked_ms >= operations->wait_ms; /* others have waited in vain */
+	if (why == 0 && operations->queue)
+		why = load_is_open(node, &e);
+	operations_update(operations, why, e.msg, final);
 }
 
-static void raft_node_process(struct raft_node *r)
+static void raft_node_process(struct raft_node *node)
 {
-	if (r->closing) {
-		proposals_end(&r->proposals);
-		operations_update(&r->operations, -EROFS, "the peer is shutting down", true);
-		close_components(r);
+	if (node->closing) {
+		proposals_end(&node->proposals);
+		operations_update(&node->operations, -EROFS, "the peer is shutting down", true);
+		close_components(node);
 		return;
 	}
-	raft_node_restart_if_due(r);
-	bootstrap_import_retry(r);
-	if (r->core && !r->core_stopping) {
-		apply_allow_batching(r->apply, !core_leads(r->core) && r->proposals.n == 0 &&
-						   operations_idle(&r->operations));
-		core_pause_entries(r->core, apply_is_full(r->apply));
-		if (r->apply_error < 0) /* this member could not answer requests */
-			core_yield_leadership(r->core);
-		else if (core_leads(r->core))
-			core_maintain(r->core);
-		load_abort_orphans(r);
+	raft_node_restart_if_due(node);
+	bootstrap_import_retry(node);
+	if (node->core && !node->core_stopping) {
+		apply_allow_batching(node->apply, !core_leads(node->core) &&
+						      node->proposals.n == 0 &&
+						      operations_idle(&node->operations));
+		core_pause_entries(node->core, apply_is_full(node->apply));
+		if (node->apply_error < 0) /* this member could not answer requests */
+			core_yield_leadership(node->core);
+		else if (core_leads(node->core))
+			core_maintain(node->core);
+		load_abort_orphans(node);
 	}
-	availability_update(r);
-	proposals_update(&r->proposals); /* proposals time out even without libraft */
-	update_operations(r);
-	former_cluster_update(r);
-	peerset_update(r);
-	node_status_update(r);
+	availability_update(node);
+	proposals_update(&node->proposals); /* proposals time out even without libraft */
+	update_operations(node);
+	former_cluster_update(node);
+	peerset_update(node);
+	node_status_update(node);
 }
 
-static void on_tick(uv_timer_t *t)
+static void on_tick(uv_timer_t *timer)
 {
-	raft_node_process(container_of(t, struct raft_node, tick));
+	raft_node_process(container_of(timer, struct raft_node, tick));
 }
 
 /* ---- frames ---- */
@@ -150,14 +151,14 @@ static void on_tick(uv_timer_t *t)
 static bool on_accept(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		      struct err *e)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 	bool elsewhere = !transport_is_unaffiliated(hello) &&
-			 !folder_same_cluster(hello->cluster, r->peer.cluster);
-	bool ours = !elsewhere || folder_is_blank(&r->peer);
+			 !folder_same_cluster(hello->cluster, node->peer.cluster);
+	bool ours = !elsewhere || folder_is_blank(&node->peer);
 
-	peerset_note_peer(r, from, elsewhere);
+	peerset_note_peer(node, from, elsewhere);
 	if (!transport_is_unaffiliated(hello))
-		former_cluster_forget(r, from);
+		former_cluster_forget(node, from);
 	if (ours)
 		return true;
 	err_set(e, -EPERM, "the peer belongs to another raft cluster");
@@ -166,66 +167,69 @@ static bool on_accept(void *arg, const struct peerid *from, const struct transpo
 
 /* The sender may be the leader although this peer does not know it as a member yet. A sender that
  * was removed is told so. */
-static int receive_libraft(struct raft_node *r, const struct peerid *from,
-			   const struct transport_hello *hello, const uint8_t *p, size_t n,
+static int receive_libraft(struct raft_node *node, const struct peerid *from,
+			   const struct transport_hello *hello, const uint8_t *body, size_t n,
 			   void *data, size_t len, struct err *e)
 {
 	const struct raft_server *member;
 
-	peerset_ask_readmission(r, from);
-	if (!r->core || r->core_stopping || !folder_same_lineage(hello->cluster, r->peer.cluster)) {
+	peerset_ask_readmission(node, from);
+	if (!node->core || node->core_stopping ||
+	    !folder_same_lineage(hello->cluster, node->peer.cluster)) {
 		raft_free(data);
 		return 0;
 	}
-	member = peerset_find(r, hello->id);
+	member = peerset_find(node, hello->id);
 	if (member && strcmp(member->address, peerid_text(from).s) != 0) {
 		/* The sender has a copy of that member's folder, and must not vote in its place. */
 		raft_free(data);
 		return 0;
 	}
 	if (!member)
-		peerset_check_nonmember(r, from, hello->id);
-	return core_received(r->core, hello->id, peerid_text(from).s, p, n, data, len, e);
+		peerset_check_nonmember(node, from, hello->id);
+	return core_received(node->core, hello->id, peerid_text(from).s, body, n, data, len, e);
 }
 
 static int on_frame(void *arg, const struct peerid *from, const struct transport_hello *hello,
-		    uint8_t kind, const uint8_t *p, size_t n, void *data, size_t len, struct err *e)
+		    uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
+		    struct err *e)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 	uint64_t number;
 
-	if (!r->closing)
-		bootstrap_import_follow(r, from, hello->cluster);
+	if (!node->closing)
+		bootstrap_import_follow(node, from, hello->cluster);
 	/* The sender was offline while the members restarted from an import. If it is no member any
 	 * more, this hello is the only frame that it gets. */
-	if (!r->closing && kind == FRAME_STATE && folder_is_later(r->peer.cluster, hello->cluster))
-		peerset_send_hello(r, from);
-	if (kind == FRAME_LIBRAFT && !r->closing)
-		return receive_libraft(r, from, hello, p, n, data, len, e);
+	if (!node->closing && kind == FRAME_STATE &&
+	    folder_is_later(node->peer.cluster, hello->cluster))
+		peerset_send_hello(node, from);
+	if (kind == FRAME_LIBRAFT && !node->closing)
+		return receive_libraft(node, from, hello, body, n, data, len, e);
 	raft_free(data);
-	if (r->closing || !peerset_accepts_frame(r, from, hello, (enum frame)kind))
+	if (node->closing || !peerset_accepts_frame(node, from, hello, (enum frame)kind))
 		return 0;
 	switch (kind) {
 	case FRAME_PROPOSE:
-		return receive_proposal(r, from, hello, p, n, e);
+		return receive_proposal(node, from, hello, body, n, e);
 	case FRAME_LOST:
 		if (n != sizeof(number))
 			return 0;
-		memcpy(&number, p, n);
-		proposals_refused(&r->proposals, number); /* the next tick sends it again */
+		memcpy(&number, body, n);
+		proposals_refused(&node->proposals, number); /* the next tick sends it again */
 		return 0;
 	default:
-		peerset_handle_frame(r, from, hello, (enum frame)kind, p, n);
+		peerset_handle_frame(node, from, hello, (enum frame)kind, body, n);
 		return 0;
 	}
 }
 
 static void on_sent(void *arg, void *token, int status)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	if (r->core)
-		core_sent(r->core, token, status);
+	if (node->core)
+		core_sent(node->core, token, status);
 }
 
 static void on_connected(void *arg, const struct peerid *peer, bool up)
@@ -234,107 +238,109 @@ static void on_connected(void *arg, const struct peerid *peer, bool up)
 	peerset_set_connected(arg, peer, up);
 }
 
-int raft_node_attach(struct consensus *c, struct host *host, struct err *e)
+int raft_node_attach(struct consensus *consensus, struct host *host, struct err *e)
 {
-	struct raft_node *r = raft_node_of(c);
-	const struct transport_events ev = { on_accept, on_frame, on_sent, on_connected, r };
-	struct transport_hello hello = raft_node_hello(r);
-	int status = transport_new(r->opt.loop, host, &hello, &ev, &r->transport, e);
+	struct raft_node *node = raft_node_of(consensus);
+	const struct transport_events events = { on_accept, on_frame, on_sent, on_connected, node };
+	struct transport_hello hello = raft_node_hello(node);
+	int status = transport_new(node->opt.loop, host, &hello, &events, &node->transport, e);
 
 	/* A damaged log does not keep the peer from showing its state. */
-	if (status == 0 && r->phase == PHASE_MEMBER)
-		raft_node_restart_core(r);
-	node_status_update(r); /* the tree may be read before the first tick */
+	if (status == 0 && node->phase == PHASE_MEMBER)
+		raft_node_restart_core(node);
+	node_status_update(node); /* the tree may be read before the first tick */
 	return status;
 }
 
 /* ---- the interface ---- */
 
-static void raft_node_submit(struct consensus *c, struct consensus_op *op)
+static void raft_node_submit(struct consensus *consensus, struct consensus_op *op)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 
-	operations_add(&r->operations, op);
-	raft_node_wake(r);
+	operations_add(&node->operations, op);
+	raft_node_wake(node);
 }
 
-static void raft_node_run(struct consensus *c, struct store_batch *b)
+static void raft_node_run(struct consensus *consensus, struct store_batch *batch)
 {
-	worker_add(&raft_node_of(c)->worker, b);
+	worker_add(&raft_node_of(consensus)->worker, batch);
 }
 
 /* Entries in the log are applied by all members, so the only thing to resume is a bootstrap. */
-static void raft_node_resume(struct consensus *c)
+static void raft_node_resume(struct consensus *consensus)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 
-	r->resume_ms = clock_mono_ms();
-	raft_node_wake(r);
+	node->resume_ms = clock_mono_ms();
+	raft_node_wake(node);
 }
 
-static void raft_node_stopping(struct consensus *c)
+static void raft_node_stopping(struct consensus *consensus)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 
-	r->stopping = true;
-	proposals_limit_wait(&r->proposals, STOP_MS);
-	if (r->operations.wait_ms > STOP_MS) /* of the last ones, which are not proposed yet */
-		r->operations.wait_ms = STOP_MS;
-	peerset_cancel_requests(r, "the peer is shutting down");
-	raft_node_wake(r);
+	node->stopping = true;
+	proposals_limit_wait(&node->proposals, STOP_MS);
+	/* Shorten the timeout of the operations that are not proposed yet. */
+	if (node->operations.wait_ms > STOP_MS)
+		node->operations.wait_ms = STOP_MS;
+	peerset_cancel_requests(node, "the peer is shutting down");
+	raft_node_wake(node);
 }
 
 /* ---- closing: libraft, the network, the timers ---- */
 
-static void on_tick_closed(uv_handle_t *h)
+static void on_tick_closed(uv_handle_t *handle)
 {
-	struct raft_node *r = container_of((uv_timer_t *)h, struct raft_node, tick);
-	void (*closed)(void *) = r->closed;
-	void *arg = r->closed_arg;
+	struct raft_node *node = container_of((uv_timer_t *)handle, struct raft_node, tick);
+	void (*closed)(void *) = node->closed;
+	void *arg = node->closed_arg;
 
-	assert(!r->core && !r->apply && !r->transport && operations_idle(&r->operations));
-	pthread_mutex_destroy(&r->lock);
-	free(r);
+	assert(!node->core && !node->apply && !node->transport &&
+	       operations_idle(&node->operations));
+	pthread_mutex_destroy(&node->lock);
+	free(node);
 	closed(arg);
 }
 
 static void transport_closed(void *arg)
 {
-	struct raft_node *r = arg;
+	struct raft_node *node = arg;
 
-	r->transport = NULL;
-	mbox_drain(&r->mbox);
+	node->transport = NULL;
+	mbox_drain(&node->mbox);
 	/* libuv calls close callbacks in reverse order: the mailbox is closed when the timer's
 	 * callback runs. */
-	uv_close((uv_handle_t *)&r->tick, on_tick_closed);
-	mbox_close(&r->mbox);
+	uv_close((uv_handle_t *)&node->tick, on_tick_closed);
+	mbox_close(&node->mbox);
 }
 
-static void on_core_stopped(struct raft_node *r)
+static void on_core_stopped(struct raft_node *node)
 {
-	if (r->transport)
-		transport_close(r->transport, transport_closed, r);
+	if (node->transport)
+		transport_close(node->transport, transport_closed, node);
 	else
-		transport_closed(r);
+		transport_closed(node);
 }
 
-static void close_components(struct raft_node *r)
+static void close_components(struct raft_node *node)
 {
-	if (r->on_stopped == on_core_stopped || r->core_stopping ||
-	    !operations_idle(&r->operations) || !worker_idle(&r->worker))
+	if (node->on_stopped == on_core_stopped || node->core_stopping ||
+	    !operations_idle(&node->operations) || !worker_idle(&node->worker))
 		return;
-	raft_node_stop_core(r, on_core_stopped);
+	raft_node_stop_core(node, on_core_stopped);
 }
 
-static void raft_node_close(struct consensus *c, void (*closed)(void *arg), void *arg)
+static void raft_node_close(struct consensus *consensus, void (*closed)(void *arg), void *arg)
 {
-	struct raft_node *r = raft_node_of(c);
+	struct raft_node *node = raft_node_of(consensus);
 
-	raft_node_stopping(c);
-	r->closing = true;
-	r->closed = closed;
-	r->closed_arg = arg;
-	raft_node_wake(r);
+	raft_node_stopping(consensus);
+	node->closing = true;
+	node->closed = closed;
+	node->closed_arg = arg;
+	raft_node_wake(node);
 }
 
 static const struct consensus_ops ops = {
@@ -361,51 +367,52 @@ static int explain(void *arg, struct err *e)
 	return availability_explain(arg, e);
 }
 
-static int start_components(struct raft_node *r, struct err *e)
+static int start_components(struct raft_node *node, struct err *e)
 {
-	const struct raft_config *c = r->opt.config;
-	int status = mbox_init(&r->mbox, r->opt.loop);
+	const struct raft_config *config = node->opt.config;
+	int status = mbox_init(&node->mbox, node->opt.loop);
 
-	r->wakeup.fn = on_wakeup;
+	node->wakeup.fn = on_wakeup;
 	if (status < 0)
 		return err_sys(e, status, "starting raft");
-	worker_init(&r->worker, r->opt.loop);
-	proposals_init(&r->proposals, r->peer.id, RESEND_ELECTIONS * c->election_timeout_ms,
-		       raft_node_propose, r);
-	operations_init(&r->operations, r->opt.store, &r->proposals, c->wait_for_leader_timeout_ms);
-	r->operations.explain = explain;
-	r->operations.arg = r;
-	r->unblocked_ms = clock_mono_ms();
-	uv_timer_init(r->opt.loop, &r->tick);
-	uv_timer_start(&r->tick, on_tick, TICK_MS, TICK_MS);
+	worker_init(&node->worker, node->opt.loop);
+	proposals_init(&node->proposals, node->peer.id,
+		       RESEND_ELECTIONS * config->election_timeout_ms, raft_node_propose, node);
+	operations_init(&node->operations, node->opt.store, &node->proposals,
+			config->wait_for_leader_timeout_ms);
+	node->operations.explain = explain;
+	node->operations.arg = node;
+	node->unblocked_ms = clock_mono_ms();
+	uv_timer_init(node->opt.loop, &node->tick);
+	uv_timer_start(&node->tick, on_tick, TICK_MS, TICK_MS);
 	return 0;
 }
 
 int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, struct err *e)
 {
-	struct raft_node *r = calloc(1, sizeof(*r));
+	struct raft_node *node = calloc(1, sizeof(*node));
 	int status;
 
-	if (!r)
+	if (!node)
 		return err_sys(e, -ENOMEM, "starting raft");
-	r->base.ops = &ops;
-	r->opt = *opt;
-	peerid_format(&opt->self, r->address);
-	pthread_mutex_init(&r->lock, NULL);
-	peerset_init(&r->peerset);
-	r->load_bytes_max = DISK_SNAPSHOT_MAX / 2;
+	node->base.ops = &ops;
+	node->opt = *opt;
+	peerid_format(&opt->self, node->address);
+	pthread_mutex_init(&node->lock, NULL);
+	peerset_init(&node->peerset);
+	node->load_bytes_max = DISK_SNAPSHOT_MAX / 2;
 	heap_begin(store_folder(opt->store));
-	status = bootstrap_start(r, e);
+	status = bootstrap_start(node, e);
 	if (status == 0)
-		status = former_cluster_start(r, e);
+		status = former_cluster_start(node, e);
 	if (status == 0)
-		status = start_components(r, e);
+		status = start_components(node, e);
 	if (status < 0) {
-		pthread_mutex_destroy(&r->lock);
-		free(r);
+		pthread_mutex_destroy(&node->lock);
+		free(node);
 		return status;
 	}
-	node_status_update(r);
-	*ret = &r->base;
+	node_status_update(node);
+	*ret = &node->base;
 	return 0;
 }

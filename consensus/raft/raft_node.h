@@ -22,8 +22,8 @@ struct raft_former {
 	uint64_t term, index; /* Term and index of the last entry in this peer's former log. */
 	const struct peerid *members;
 	size_t n_members; /* Number of members, including this peer. */
-	/* Adds all pins of the former cluster to @b. It may block. Returns 0 or -errno. */
-	int (*fill)(void *arg, struct bulk *b, struct err *e);
+	/* Adds all pins of the former cluster to @bulk. It may block. Returns 0 or -errno. */
+	int (*fill)(void *arg, struct bulk *bulk, struct err *e);
 	void *arg;
 	const char *name; /* Names the store of ipfs-cluster-service in messages. */
 	/* Number of pins to which ipfs-cluster-service has probably given the expiry of another pin
@@ -82,4 +82,4 @@ int raft_node_start_over(const struct raft_node_options *opt, struct err *e);
 
 /* Connects the node to the network, and starts libraft if the peer has a cluster. Call it once,
  * before @host connects to any peer, and not in offline mode. Returns 0 or -errno. */
-int raft_node_attach(struct consensus *c, struct host *host, struct err *e);
+int raft_node_attach(struct consensus *consensus, struct host *host, struct err *e);

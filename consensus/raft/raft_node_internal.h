@@ -122,7 +122,7 @@ struct peerset {
 	struct list requests;
 	uint64_t last_request; /* The last number that was given to such a request. */
 	/* Receives the leader's answers to this peer's own requests. */
-	void (*answered)(struct raft_node *r, uint64_t request, int status, const char *text);
+	void (*answered)(struct raft_node *node, uint64_t request, int status, const char *text);
 
 	/* ---- joining a cluster ---- */
 	bool want_join; /* This peer is trying to join a cluster. */
@@ -155,8 +155,8 @@ struct peerset {
 	/* The current task of raft_node_run_task, such as writing peer.json or resetting the
 	 * peer. */
 	struct store_batch batch;
-	int (*task)(struct raft_node *r);
-	void (*task_done)(struct raft_node *r, int status);
+	int (*task)(struct raft_node *node);
+	void (*task_done)(struct raft_node *node, int status);
 	/* A task writes the identity @to_write to peer.json, provided that the stored identity is
 	 * still @expected. */
 	struct folder_peer expected, to_write;
@@ -164,7 +164,7 @@ struct peerset {
 	 * pins. */
 	bool only_if_empty;
 	/* The function that raft_node_run_stopped runs while libraft is stopped. */
-	int (*stopped_fn)(struct raft_node *r, void *none, struct err *e);
+	int (*stopped_fn)(struct raft_node *node, void *none, struct err *e);
 	const char *purpose; /* Describes @stopped_fn in the log message "could not ...". */
 	struct err error;    /* The error of the last call of @stopped_fn. */
 	int64_t reset_ms;    /* When to retry the failed reset of a removed peer. */
@@ -261,7 +261,7 @@ struct raft_node {
 	struct apply *apply; /* The queue of committed entries, or NULL while libraft is stopped. */
 	bool core_stopping;  /* raft_node_stop_core has not finished yet. */
 	/* The callback that runs when libraft has stopped. */
-	void (*on_stopped)(struct raft_node *r);
+	void (*on_stopped)(struct raft_node *node);
 	/* The worker thread's call that waits for libraft to stop, or NULL. */
 	struct loop_call *stop_call;
 	int64_t started_ms; /* When libraft last started. */
@@ -320,301 +320,303 @@ static inline struct raft_node *raft_node_of(struct consensus *base)
 
 /* Schedules raft_node_process, which reacts to all changes of the node's state. libraft's callbacks
  * use it to defer work, because they must not call libraft. */
-void raft_node_wake(struct raft_node *r);
+void raft_node_wake(struct raft_node *node);
 
 /* Runs @fn on the worker thread, and then passes its result to @done on the loop thread.
- * r->peerset.busy must be false. */
-void raft_node_run_task(struct raft_node *r, int (*fn)(struct raft_node *r),
-			void (*done)(struct raft_node *r, int status));
+ * node->peerset.busy must be false. */
+void raft_node_run_task(struct raft_node *node, int (*fn)(struct raft_node *node),
+			void (*done)(struct raft_node *node, int status));
 
 /* Stores the leader's peer ID in *ret. Returns false if no leader is known. */
-bool raft_node_leader(const struct raft_node *r, struct peerid *ret);
+bool raft_node_leader(const struct raft_node *node, struct peerid *ret);
 
 /* Returns this peer's hello: its server ID and the lineage of its cluster. */
-struct transport_hello raft_node_hello(const struct raft_node *r);
+struct transport_hello raft_node_hello(const struct raft_node *node);
 
 /* Sends this peer's new hello to the other peers after its identity has changed. */
-void raft_node_announce(struct raft_node *r);
+void raft_node_announce(struct raft_node *node);
 
-/* Writes @p to peer.json, and then to r->stored. Call it on the worker thread, or before the loop
- * runs. Returns 0 or -errno. */
-int node_identity_write(struct raft_node *r, const struct folder_peer *p, struct err *e);
+/* Writes @identity to peer.json, and then to node->stored. Call it on the worker thread, or before
+ * the loop runs. Returns 0 or -errno. */
+int node_identity_write(struct raft_node *node, const struct folder_peer *identity, struct err *e);
 
-/* Sets r->stored without writing peer.json. Call it on the worker thread, or before the loop
+/* Sets node->stored without writing peer.json. Call it on the worker thread, or before the loop
  * runs. */
-void node_identity_set(struct raft_node *r, const struct folder_peer *p);
+void node_identity_set(struct raft_node *node, const struct folder_peer *identity);
 
 /* Returns a copy of the stored identity. Any thread may call it. */
-struct folder_peer node_identity(struct raft_node *r);
+struct folder_peer node_identity(struct raft_node *node);
 
 /* Reads from the store how far the log was applied, and the number of pins. Any thread may call it.
  * Returns 0 or -errno. */
-int node_read_applied(const struct raft_node *r, struct store_applied *ret, uint64_t *ret_pins);
+int node_read_applied(const struct raft_node *node, struct store_applied *ret, uint64_t *ret_pins);
 
-/* Writes the applied state @a to the store, and waits for the commit. Call it on the worker thread,
- * or before the loop runs. Returns 0 or -errno. */
-int node_write_applied(struct raft_node *r, const struct store_applied *a);
+/* Writes the applied state @applied to the store, and waits for the commit. Call it on the worker
+ * thread, or before the loop runs. Returns 0 or -errno. */
+int node_write_applied(struct raft_node *node, const struct store_applied *applied);
 
 /* Returns whether the configuration selects this peer to bootstrap the cluster: it is online, has
  * no cluster to join or take over, and no peer in init_peerset has a lower ID. Any thread may call
  * it. */
-bool node_is_founder(const struct raft_node *r);
+bool node_is_founder(const struct raft_node *node);
 
 /* Returns whether node_is_founder is true and the user has permitted a bootstrap, with the file
  * RAFT_NEW_CLUSTER or -o fresh. The worker thread may call it too. */
-bool node_may_found(const struct raft_node *r);
+bool node_may_found(const struct raft_node *node);
 
 /* Returns whether @peer is a known member of this cluster, with the server ID and lineage that its
  * @hello states. */
-bool peerset_is_member(const struct raft_node *r, const struct peerid *peer,
+bool peerset_is_member(const struct raft_node *node, const struct peerid *peer,
 		       const struct transport_hello *hello);
 
 /* Returns the member with the server ID @id, or NULL if there is none or libraft is stopped. */
-const struct raft_server *peerset_find(const struct raft_node *r, uint64_t id);
+const struct raft_server *peerset_find(const struct raft_node *node, uint64_t id);
 
 /* Returns the member whose peer ID is the text @address, or NULL if there is none or libraft is
  * stopped. */
-const struct raft_server *peerset_find_address(const struct raft_node *r, const char *address);
+const struct raft_server *peerset_find_address(const struct raft_node *node, const char *address);
 
 /* Returns whether this peer may send its request to join to @peer. A peer without a cluster asks
  * only the peers that it was told to join, because others may belong to another cluster. */
-bool peerset_is_join_target(const struct raft_node *r, const struct peerid *peer);
+bool peerset_is_join_target(const struct raft_node *node, const struct peerid *peer);
 
 /* Returns whether this peer is joining through @peer and has no list of members yet. Until the list
  * arrives, the answers of such a peer are trusted. */
-bool peerset_is_contact(const struct raft_node *r, const struct peerid *peer);
+bool peerset_is_contact(const struct raft_node *node, const struct peerid *peer);
 
 /* ---- availability.c ---- */
 
 /* Returns 0 if changes can be proposed now, or -errno with the reason in @e, such as -EHOSTUNREACH
  * if there is no leader. */
-int raft_node_blocked(const struct raft_node *r, struct err *e);
+int raft_node_blocked(const struct raft_node *node, struct err *e);
 
 /* ---- node_core.c ---- */
 
-/* Opens the stored log as r->disk. Returns 0 or -errno. -EBADMSG means that the log is damaged or
- * has lost entries, so this peer must not vote. The caller closes r->disk even after an error. */
-int raft_node_open_log(struct raft_node *r, struct err *e);
+/* Opens the stored log as node->disk. Returns 0 or -errno. -EBADMSG means that the log is damaged
+ * or has lost entries, so this peer must not vote. The caller closes node->disk even after an
+ * error. */
+int raft_node_open_log(struct raft_node *node, struct err *e);
 
 /* Starts libraft, which must be stopped. A failed start is retried later, except that a damaged log
  * leads to PHASE_FAILED. */
-void raft_node_restart_core(struct raft_node *r);
+void raft_node_restart_core(struct raft_node *node);
 
 /* Stops libraft, closes the log, and then calls @down. Do not call it from libraft's callbacks. */
-void raft_node_stop_core(struct raft_node *r, void (*down)(struct raft_node *r));
+void raft_node_stop_core(struct raft_node *node, void (*down)(struct raft_node *node));
 
 /* Restarts a failed libraft once the retry delay has passed. Call it periodically. */
-void raft_node_restart_if_due(struct raft_node *r);
+void raft_node_restart_if_due(struct raft_node *node);
 
 /* Copies the state of libraft, which must be running, to *ret. The applied index is at least the
  * one that the store had at the start, because libraft does not know that index until it has a
  * quorum. */
-void raft_node_state(const struct raft_node *r, struct core_state *ret);
+void raft_node_state(const struct raft_node *node, struct core_state *ret);
 
 /* ---- peerset_change.c: membership changes on the leader ---- */
 
 /* Advances the first queued membership change by one step. If this peer is no longer the leader,
  * answers all queued changes with -EAGAIN. */
-void peerset_change_update(struct raft_node *r);
+void peerset_change_update(struct raft_node *node);
 
 /* Queues the removal of @peer, or its addition with the server ID @id. The result goes to the peer
  * @asker under the number @request. A peer that is not the leader answers -EAGAIN at once. */
-void peerset_request_change(struct raft_node *r, const struct peerid *asker, uint64_t request,
+void peerset_request_change(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id);
 
 /* Sends the result of a membership request (see struct answer) to @asker, which may be this
  * peer. */
-void peerset_send_answer(struct raft_node *r, const struct peerid *asker, uint64_t request,
+void peerset_send_answer(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			 int status, const char *text);
 
 /* Checks whether the unknown server @id, which behaves like a member, was removed, and if so sends
  * FRAME_REMOVED to @from. The check first commits an empty entry, to be sure that the list of
  * members is current. */
-void peerset_check_nonmember(struct raft_node *r, const struct peerid *from, uint64_t id);
+void peerset_check_nonmember(struct raft_node *node, const struct peerid *from, uint64_t id);
 
 /* Cancels the queued membership changes, and fails this peer's own requests with -EROFS and the
  * message @why. */
-void peerset_cancel_requests(struct raft_node *r, const char *why);
+void peerset_cancel_requests(struct raft_node *node, const char *why);
 
 /* ---- peerset.c: frames about membership ---- */
 
-/* Initialises the membership state @s, which must be zeroed. */
-void peerset_init(struct peerset *s);
+/* Initialises the membership state @peerset, which must be zeroed. */
+void peerset_init(struct peerset *peerset);
 
 /* Does all periodic work on membership: the leader's changes, this peer's requests, and the
  * exchange of statuses. */
-void peerset_update(struct raft_node *r);
+void peerset_update(struct raft_node *node);
 
 /* Returns whether @from is allowed to send a frame of this @kind. The rules are in "Raft between
  * peers" in docs/formats.md. */
-bool peerset_accepts_frame(const struct raft_node *r, const struct peerid *from,
+bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *from,
 			   const struct transport_hello *hello, enum frame kind);
 
 /* Passes a membership frame that peerset_accepts_frame has allowed to its handler. Malformed frames
  * are ignored. */
-void peerset_handle_frame(struct raft_node *r, const struct peerid *from,
-			  const struct transport_hello *hello, enum frame kind, const uint8_t *p,
+void peerset_handle_frame(struct raft_node *node, const struct peerid *from,
+			  const struct transport_hello *hello, enum frame kind, const uint8_t *body,
 			  size_t n);
 
 /* ---- peerset_join.c: this peer's own requests ---- */
 
-/* Implements consensus_ops.join: starts to join the cluster of p->peer. */
-void peerset_join(struct consensus *c, struct consensus_peer *p);
+/* Implements consensus_ops.join: starts to join the cluster of request->peer. */
+void peerset_join(struct consensus *consensus, struct consensus_peer *request);
 
-/* Implements consensus_ops.remove: asks the leader to remove the member p->peer. */
-void peerset_remove(struct consensus *c, struct consensus_peer *p);
+/* Implements consensus_ops.remove: asks the leader to remove the member request->peer. */
+void peerset_remove(struct consensus *consensus, struct consensus_peer *request);
 
 /* Makes this peer leave its cluster and join the peers of --bootstrap, if it is the only member,
  * has no pins, and has seen one of those peers in another cluster. */
-void peerset_migrate(struct raft_node *r);
+void peerset_migrate(struct raft_node *node);
 
 /* Makes this peer join @peer, which waits to take over the pins of their former cluster. Does
  * nothing if this peer has pins or other members of its own. */
-void peerset_yield(struct raft_node *r, const struct peerid *peer);
+void peerset_yield(struct raft_node *node, const struct peerid *peer);
 
 /* Sends, retries and times out this peer's membership requests, and detects when this peer has
  * become a voter or was removed. */
-void peerset_join_update(struct raft_node *r);
+void peerset_join_update(struct raft_node *node);
 
 /* Handles the answer to one of this peer's membership requests. The parameters are the fields of
  * struct answer. */
-void peerset_handle_answer(struct raft_node *r, uint64_t request, int status, const char *text);
+void peerset_handle_answer(struct raft_node *node, uint64_t request, int status, const char *text);
 
 /* Handles FRAME_ACCEPTED on a joining peer: stores the lineage @cluster in peer.json, and then
  * starts libraft. */
-void peerset_handle_accepted(struct raft_node *r, const uint8_t cluster[16]);
+void peerset_handle_accepted(struct raft_node *node, const uint8_t cluster[16]);
 
 /* Breaks the deadlock in which @peer and this peer have no cluster and ask to join each other: the
  * peer with the lower ID bootstraps one. Call it when @peer asks to join. */
-void peerset_resolve_mutual_join(struct raft_node *r, const struct peerid *peer);
+void peerset_resolve_mutual_join(struct raft_node *node, const struct peerid *peer);
 
 /* Starts to rejoin through @member if this peer has lost its cluster. Call it when a message of
  * libraft shows that @member still treats this peer as a member. */
-void peerset_ask_readmission(struct raft_node *r, const struct peerid *member);
+void peerset_ask_readmission(struct raft_node *node, const struct peerid *member);
 
 /* Resets this peer after its removal from the cluster, which moves its pins and its log to a
  * backup. */
-void peerset_handle_removal(struct raft_node *r);
+void peerset_handle_removal(struct raft_node *node);
 
 /* Records that @peer has connected (@up) or disconnected, and retries a pending request to join at
  * once. */
-void peerset_set_connected(struct raft_node *r, const struct peerid *peer, bool up);
+void peerset_set_connected(struct raft_node *node, const struct peerid *peer, bool up);
 
 /* ---- peerset_gossip.c: keeps members connected, and exchanges their statuses ---- */
 
 /* Updates the list of foreign peers after a hello from @peer. @elsewhere tells whether @peer
  * belongs to another cluster. */
-void peerset_note_peer(struct raft_node *r, const struct peerid *peer, bool elsewhere);
+void peerset_note_peer(struct raft_node *node, const struct peerid *peer, bool elsewhere);
 
 /* Returns the record of @peer if it has sent a hello of another cluster within FOREIGN_MS, and
  * otherwise NULL. */
-const struct foreign_peer *peerset_find_foreign(const struct raft_node *r,
+const struct foreign_peer *peerset_find_foreign(const struct raft_node *node,
 						const struct peerid *peer);
 
 /* Tells @peer this peer's identity. It sends an empty FRAME_STATE, which opens a stream if needed,
  * and each stream begins with the hello. */
-void peerset_send_hello(struct raft_node *r, const struct peerid *peer);
+void peerset_send_hello(struct raft_node *node, const struct peerid *peer);
 
 /* Sends this peer's status to the members, dials disconnected members, and answers the hellos of
  * other clusters, each when it is due. */
-void peerset_gossip_update(struct raft_node *r);
+void peerset_gossip_update(struct raft_node *node);
 
 /* Stores the status that the member @from has sent in a FRAME_STATE. */
-void peerset_handle_state(struct raft_node *r, const struct peerid *from, const uint8_t *p,
+void peerset_handle_state(struct raft_node *node, const struct peerid *from, const uint8_t *body,
 			  size_t n);
 
 /* ---- load.c ---- */
 
 /* Implements consensus_ops.load: creates a loader that collects the pins of an import. Any thread
  * may call it. Returns 0 or -errno. */
-int load_new(struct consensus *c, struct consensus_loader **ret);
+int load_new(struct consensus *consensus, struct consensus_loader **ret);
 
 /* Implements consensus_ops.apply_many: replicates a large batch of changes, on the worker thread.
  * Returns the result of replicate_load. */
-int load_many(struct consensus *c, const struct consensus_many *m, struct err *e);
+int load_many(struct consensus *consensus, const struct consensus_many *many, struct err *e);
 
 /* ---- open_load.c ---- */
 
 /* Checks this peer's log for an unfinished import or large batch. Returns 0 if there is none,
  * -EBUSY if there is one, or -EHOSTUNREACH if that is unknown because a snapshot is still being
  * loaded. */
-int load_is_open(const struct raft_node *r, struct err *e);
+int load_is_open(const struct raft_node *node, struct err *e);
 
-/* Checks whether the entry @p may be proposed now. During an import or large batch, no entry may
- * change other pins or begin another load. Returns 0 if the entry is allowed, and otherwise the
+/* Checks whether the entry @entry may be proposed now. During an import or large batch, no entry
+ * may change other pins or begin another load. Returns 0 if the entry is allowed, and otherwise the
  * error of load_is_open. */
-int load_forbids(const struct raft_node *r, const void *p, size_t n, struct err *e);
+int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e);
 
 /* Aborts an import or large batch that its proposer has abandoned. Call it periodically while
  * libraft runs. */
-void load_abort_orphans(struct raft_node *r);
+void load_abort_orphans(struct raft_node *node);
 
 /* ---- bootstrap.c: call these on the worker thread, or before the loop runs ---- */
 
 /* Bootstraps a cluster that has the pins in the store, and this peer as its only member. Returns 0
  * or -errno. */
-int bootstrap_cluster(struct raft_node *r, struct err *e);
+int bootstrap_cluster(struct raft_node *node, struct err *e);
 
 /* Begins a bootstrap: records a new lineage in peer.json and in *a. @members is an encoded list of
  * members, or NULL or empty for this peer alone. The caller then stores *a and any new pins in one
  * transaction, and calls bootstrap_finish. Returns 0 or -errno. */
-int bootstrap_prepare(struct raft_node *r, const struct buf *members, struct store_applied *a,
-		      struct err *e);
+int bootstrap_prepare(struct raft_node *node, const struct buf *members,
+		      struct store_applied *applied, struct err *e);
 
 /* Completes a bootstrap: replaces the raft log with a snapshot of the store, and records the new
  * cluster in peer.json. Returns 0 or -errno. */
-int bootstrap_finish(struct raft_node *r, struct err *e);
+int bootstrap_finish(struct raft_node *node, struct err *e);
 
 /* Completes an interrupted bootstrap if its pins have reached the store. Otherwise bootstraps again
  * if the peer is permitted to, or discards the attempt. Returns 0 or -errno. */
-int bootstrap_resume(struct raft_node *r, void *none, struct err *e);
+int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 
 /* Implements consensus_ops.clean (rm -r state) by resetting the peer. A sole member then bootstraps
  * an empty cluster, and any other peer has no cluster. Returns 0 or -errno. */
-int bootstrap_reset(struct consensus *c, struct err *e);
+int bootstrap_reset(struct consensus *consensus, struct err *e);
 
-/* Loads the peer's identity at the start, and sets r->phase. Also completes an interrupted
+/* Loads the peer's identity at the start, and sets node->phase. Also completes an interrupted
  * bootstrap or reset, and moves data without a matching identity to a backup. Returns 0 or
  * -errno. */
-int bootstrap_start(struct raft_node *r, struct err *e);
+int bootstrap_start(struct raft_node *node, struct err *e);
 
 /* ---- reset.c: by default, call these on the worker thread, or before the loop runs ---- */
 
 /* Stops libraft, calls @fn, and restarts libraft if the peer then has a cluster. Only the worker
  * thread may call it. Returns the result of @fn, or -EBUSY if libraft is already stopping. */
-int raft_node_with_core_stopped(struct raft_node *r,
-				int (*fn)(struct raft_node *r, void *arg, struct err *e), void *arg,
-				struct err *e);
+int raft_node_with_core_stopped(struct raft_node *node,
+				int (*fn)(struct raft_node *node, void *arg, struct err *e),
+				void *arg, struct err *e);
 
 /* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. A failure
- * is logged as "could not @purpose". Call it on the loop thread while r->peerset.busy is false. */
-void raft_node_run_stopped(struct raft_node *r,
-			   int (*fn)(struct raft_node *r, void *none, struct err *e),
-			   const char *purpose, void (*done)(struct raft_node *r, int status));
+ * is logged as "could not @purpose". Call it on the loop thread while node->peerset.busy is false.
+ */
+void raft_node_run_stopped(struct raft_node *node,
+			   int (*fn)(struct raft_node *node, void *none, struct err *e),
+			   const char *purpose, void (*done)(struct raft_node *node, int status));
 
 /* Dumps the pinset to the file @name in the raft folder, and replaces any file of that name.
  * Returns 0 or -errno. */
-int reset_write_dump(struct raft_node *r, const char *name, struct err *e);
+int reset_write_dump(struct raft_node *node, const char *name, struct err *e);
 
 /* Moves the log, the vote and the snapshot to a backup of the raft folder. Returns 0 or -errno. */
-int reset_archive_log(const struct raft_node *r, struct err *e);
+int reset_archive_log(const struct raft_node *node, struct err *e);
 
 /* Moves the pinset, the log and the identity to a backup, and gives the peer a new identity without
  * a cluster. @begins records that the peer must then bootstrap a new cluster. Returns 0 or
  * -errno. */
-int reset_archive(struct raft_node *r, bool begins, struct err *e);
+int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
 /* Dumps and empties the store if its pins do not belong to the cluster with the lineage @cluster.
  * Returns 0 or -errno. */
-int reset_foreign_pinset(struct raft_node *r, const uint8_t cluster[16], struct err *e);
+int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* Resets a peer that was removed from its cluster, without permission to bootstrap a new one.
  * libraft must be stopped. Returns 0 or -errno. */
-int reset_removed(struct raft_node *r, void *none, struct err *e);
+int reset_removed(struct raft_node *node, void *none, struct err *e);
 
 /* Resets a peer without pins so that it can join another cluster. libraft must be stopped. Returns
  * 0, -EEXIST without any change if the peer has pins, or another -errno. */
-int reset_if_empty(struct raft_node *r, void *none, struct err *e);
+int reset_if_empty(struct raft_node *node, void *none, struct err *e);
 
 /* Writes to @e that the peer already belongs to a cluster, and returns -EEXIST. Any thread may call
  * it. */
@@ -622,29 +624,29 @@ int reset_refuse_join(struct err *e);
 
 /* Prepares a peer without a cluster for joining @cluster: backs up and removes any old log, and any
  * pins of another cluster. Returns 0 or -errno. */
-int reset_for_join(struct raft_node *r, const uint8_t cluster[16], struct err *e);
+int reset_for_join(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* ---- node_status.c: any thread may call these, except node_status_update ---- */
 
-/* Copies the node's state to r->view, and reports changes of the leader and the members as
+/* Copies the node's state to node->view, and reports changes of the leader and the members as
  * events. */
-void node_status_update(struct raft_node *r);
+void node_status_update(struct raft_node *node);
 
 /* Returns 0 if changes could be proposed at the last node_status_update, or -errno with the reason
  * in @e. */
-int node_status_blocked(struct consensus *c, struct err *e);
+int node_status_blocked(struct consensus *consensus, struct err *e);
 
 /* Copies the peer IDs of at most @max members to @ret, and returns their number. */
-size_t node_status_members(struct consensus *c, struct peerid *ret, size_t max);
+size_t node_status_members(struct consensus *consensus, struct peerid *ret, size_t max);
 
 /* Adds the raft status of @peer to the JSON object @into. If @peer is NULL, adds the node's fields
  * of state/info.json. Returns 0 or -ENOMEM. */
-int node_status_describe(struct consensus *c, const struct peerid *peer, json_t *into);
+int node_status_describe(struct consensus *consensus, const struct peerid *peer, json_t *into);
 
 /* Returns whether this peer is a voter that has caught up with the leader since libraft started. */
-bool node_status_complete(struct consensus *c);
+bool node_status_complete(struct consensus *consensus);
 
 /* Appends raft's lines of health/problems to @out. Members in @away are expected to be down, and
  * are not reported. Returns 0 or -errno. */
-int node_status_problems(struct consensus *c, const struct peerid *away, size_t n_away,
+int node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
 			 struct buf *out);

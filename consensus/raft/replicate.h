@@ -32,4 +32,4 @@ struct replication {
 /* Replicates a load, and blocks until this peer has applied it. Returns 0 or -errno. After
  * -ETIMEDOUT, the load may still be committed. After -ECANCELED (aborted) or -EHOSTUNREACH (no
  * stable leader), nothing was changed. */
-int replicate_load(struct raft_node *r, const struct replication *how, struct err *e);
+int replicate_load(struct raft_node *node, const struct replication *how, struct err *e);

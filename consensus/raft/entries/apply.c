@@ -51,7 +51,7 @@ struct apply {
 	uint64_t queued, done; /* counts since the start */
 };
 
-static void apply_step(struct apply *a);
+static void apply_step(struct apply *apply);
 
 static void item_free(struct apply_item *t)
 {
@@ -63,313 +63,317 @@ static void item_free(struct apply_item *t)
 /* ---- writer's thread ---- */
 
 /* Records the end of the log, so that a start can detect a shorter one. */
-static int update_logged(struct store_txn *t, uint64_t index)
+static int update_logged(struct store_txn *txn, uint64_t index)
 {
-	struct store_applied x;
-	int r = store_applied_get(t, &x);
+	struct store_applied applied;
+	int r = store_applied_get(txn, &applied);
 
-	if (r < 0 || index <= x.logged)
+	if (r < 0 || index <= applied.logged)
 		return r;
-	x.logged = index;
-	return store_applied_set(t, &x);
+	applied.logged = index;
+	return store_applied_set(txn, &applied);
 }
 
-static int commit_group(struct store_txn *t, struct store_batch *b)
+static int commit_group(struct store_txn *txn, struct store_batch *batch)
 {
-	struct apply *a = container_of(b, struct apply, batch);
+	struct apply *apply = container_of(batch, struct apply, batch);
 	uint64_t logged = 0;
 	int r = 0;
 
-	for (struct apply_item *x = a->group; r == 0 && x; x = x->next) {
+	for (struct apply_item *item = apply->group; r == 0 && item; item = item->next) {
 		struct entry_head head;
-		bool own =
-		    entry_read_head(x->bytes, x->n, &head) == 0 && head.id.origin == a->events.self;
+		bool own = entry_read_head(item->bytes, item->n, &head) == 0 &&
+			   head.id.origin == apply->events.self;
 
-		fsm_report_clear(&x->report);
-		x->report = (struct fsm_report){ 0 };
-		pinset_record(t, own ? NULL : &x->report.record);
-		r = fsm_apply(t, x->index, x->term, x->bytes, x->n, &x->report);
-		logged = x->here ? x->index : logged;
+		fsm_report_clear(&item->report);
+		item->report = (struct fsm_report){ 0 };
+		pinset_record(txn, own ? NULL : &item->report.record);
+		r = fsm_apply(txn, item->index, item->term, item->bytes, item->n, &item->report);
+		logged = item->here ? item->index : logged;
 	}
-	return r == 0 ? update_logged(t, logged) : r;
+	return r == 0 ? update_logged(txn, logged) : r;
 }
 
-static int apply_job(struct store_txn *none, struct store_batch *b)
+static int apply_job(struct store_txn *none, struct store_batch *batch)
 {
-	struct apply *a = container_of(b, struct apply, batch);
-	struct apply_item *x = a->group;
+	struct apply *apply = container_of(batch, struct apply, batch);
+	struct apply_item *item = apply->group;
 
-	fsm_report_clear(&x->report);
-	x->report = (struct fsm_report){ 0 };
-	return fsm_run(a->store, x->index, x->term, x->bytes, x->n, &x->report, &a->error);
+	fsm_report_clear(&item->report);
+	item->report = (struct fsm_report){ 0 };
+	return fsm_run(apply->store, item->index, item->term, item->bytes, item->n, &item->report,
+		       &apply->error);
 }
 
-static int image_job(struct store_txn *none, struct store_batch *b)
+static int image_job(struct store_txn *none, struct store_batch *batch)
 {
-	struct apply *a = container_of(b, struct apply, batch);
-	struct apply_item *x = a->group;
+	struct apply *apply = container_of(batch, struct apply, batch);
+	struct apply_item *item = apply->group;
 	struct store_applied head, mine;
 	uint64_t pins;
 	int r;
 
-	if (x->n == 0) /* the data were not read, because the store has all entries */
+	if (item->n == 0) /* the data were not read, because the store has all entries */
 		return 0;
-	r = image_head(x->image, x->n, &head, &pins);
+	r = image_head(item->image, item->n, &head, &pins);
 	if (r < 0)
-		return err_set(&a->error, r, "the snapshot is damaged");
-	if (store_applied_read(a->store, &mine) == 0 &&
+		return err_set(&apply->error, r, "the snapshot is damaged");
+	if (store_applied_read(apply->store, &mine) == 0 &&
 	    memcmp(mine.lineage, head.lineage, sizeof(mine.lineage)) == 0 &&
 	    mine.index >= head.index)
 		return 0; /* the store has all entries of the snapshot already */
-	x->changed = true;
-	return image_load(a->store, x->image, x->n, &a->abort, &a->error);
+	item->changed = true;
+	return image_load(apply->store, item->image, item->n, &apply->abort, &apply->error);
 }
 
 /* ---- loop's thread ---- */
 
 static void on_timer(uv_timer_t *timer)
 {
-	struct apply *a = container_of(timer, struct apply, retry_timer);
+	struct apply *apply = container_of(timer, struct apply, retry_timer);
 
-	a->due = true;
-	apply_step(a);
+	apply->due = true;
+	apply_step(apply);
 }
 
 /* Keeps the group, and retries it after a delay. */
-static void retry_later(struct apply *a, int status)
+static void retry_later(struct apply *apply, int status)
 {
-	if (a->closed || status == -ECANCELED)
+	if (apply->closed || status == -ECANCELED)
 		return;
-	if (a->error.code == 0)
-		err_sys(&a->error, status, "applying committed entries");
-	if (!a->stuck)
-		log_err("%s", a->error.msg);
-	a->stuck = true;
-	a->events.stuck(a->events.arg, status, a->error.msg);
+	if (apply->error.code == 0)
+		err_sys(&apply->error, status, "applying committed entries");
+	if (!apply->stuck)
+		log_err("%s", apply->error.msg);
+	apply->stuck = true;
+	apply->events.stuck(apply->events.arg, status, apply->error.msg);
 	if (status != -EBADMSG)
-		uv_timer_start(&a->retry_timer, on_timer, RETRY_MS, 0);
+		uv_timer_start(&apply->retry_timer, on_timer, RETRY_MS, 0);
 }
 
-static void on_batch_done(struct store_batch *b, int status)
+static void on_batch_done(struct store_batch *batch, int status)
 {
-	struct apply *a = container_of(b, struct apply, batch);
-	struct apply_item *x, *next;
+	struct apply *apply = container_of(batch, struct apply, batch);
+	struct apply_item *item, *next;
 	uint64_t n = 0;
 
-	a->busy = false;
+	apply->busy = false;
 	if (status < 0) {
-		retry_later(a, status);
-		if (a->closed)
-			apply_step(a);
+		retry_later(apply, status);
+		if (apply->closed)
+			apply_step(apply);
 		return;
 	}
-	if (a->stuck && !a->closed)
-		a->events.stuck(a->events.arg, 0, "");
-	a->stuck = false;
-	x = a->group;
-	a->group = NULL;
-	for (; x; x = next, n++) {
-		next = x->next;
-		if (x->image) {
-			a->events.loaded(a->events.arg, x->changed);
+	if (apply->stuck && !apply->closed)
+		apply->events.stuck(apply->events.arg, 0, "");
+	apply->stuck = false;
+	item = apply->group;
+	apply->group = NULL;
+	for (; item; item = next, n++) {
+		next = item->next;
+		if (item->image) {
+			apply->events.loaded(apply->events.arg, item->changed);
 		} else {
-			a->bytes -= x->n;
-			a->events.applied(a->events.arg, x->index, &x->report);
+			apply->bytes -= item->n;
+			apply->events.applied(apply->events.arg, item->index, &item->report);
 		}
-		item_free(x);
+		item_free(item);
 	}
-	pthread_mutex_lock(&a->lock);
-	a->done += n;
-	pthread_cond_broadcast(&a->moved);
-	pthread_mutex_unlock(&a->lock);
-	apply_step(a);
+	pthread_mutex_lock(&apply->lock);
+	apply->done += n;
+	pthread_cond_broadcast(&apply->moved);
+	pthread_mutex_unlock(&apply->lock);
+	apply_step(apply);
 }
 
-static bool is_alone(const struct apply_item *x)
+static bool is_alone(const struct apply_item *item)
 {
-	return x->image || fsm_is_job(x->bytes, x->n);
+	return item->image || fsm_is_job(item->bytes, item->n);
 }
 
 /* A snapshot or commit of a load alone, or as many entries as fit into one transaction. */
-static void take_group(struct apply *a)
+static void take_group(struct apply *apply)
 {
-	struct apply_item *last = a->queue;
+	struct apply_item *last = apply->queue;
 	size_t bytes = last->n;
 
-	while (!is_alone(a->queue) && last->next && !is_alone(last->next) && bytes < GROUP_BYTES) {
+	while (!is_alone(apply->queue) && last->next && !is_alone(last->next) &&
+	       bytes < GROUP_BYTES) {
 		last = last->next;
 		bytes += last->n;
 	}
-	a->group = a->queue;
-	a->queue = last->next;
-	if (!a->queue) {
-		a->tail = &a->queue;
-		a->due = false;
+	apply->group = apply->queue;
+	apply->queue = last->next;
+	if (!apply->queue) {
+		apply->tail = &apply->queue;
+		apply->due = false;
 	}
 	last->next = NULL;
 }
 
-static void apply_submit(struct apply *a)
+static void apply_submit(struct apply *apply)
 {
-	bool alone = is_alone(a->group);
+	bool alone = is_alone(apply->group);
 
-	a->busy = true;
-	a->error = (struct err){ 0 };
-	a->batch = (struct store_batch){ .done = on_batch_done };
-	if (a->group->image)
-		a->batch.fn = image_job;
+	apply->busy = true;
+	apply->error = (struct err){ 0 };
+	apply->batch = (struct store_batch){ .done = on_batch_done };
+	if (apply->group->image)
+		apply->batch.fn = image_job;
 	else
-		a->batch.fn = alone ? apply_job : commit_group;
+		apply->batch.fn = alone ? apply_job : commit_group;
 	if (alone)
-		store_submit_job(a->store, &a->batch);
+		store_submit_job(apply->store, &apply->batch);
 	else
-		store_submit(a->store, &a->batch);
+		store_submit(apply->store, &apply->batch);
 }
 
-static void free_all(struct apply_item *x)
+static void free_all(struct apply_item *item)
 {
 	struct apply_item *next;
 
-	for (; x; x = next) {
-		next = x->next;
-		item_free(x);
+	for (; item; item = next) {
+		next = item->next;
+		item_free(item);
 	}
 }
 
-static void on_timer_closed(uv_handle_t *h)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	struct apply *a = container_of((uv_timer_t *)h, struct apply, retry_timer);
-	void (*closed)(void *) = a->closed;
-	void *arg = a->closed_arg;
+	struct apply *apply = container_of((uv_timer_t *)handle, struct apply, retry_timer);
+	void (*closed)(void *) = apply->closed;
+	void *arg = apply->closed_arg;
 
-	free_all(a->group);
-	free_all(a->queue);
-	pthread_cond_destroy(&a->moved);
-	pthread_mutex_destroy(&a->lock);
-	free(a);
+	free_all(apply->group);
+	free_all(apply->queue);
+	pthread_cond_destroy(&apply->moved);
+	pthread_mutex_destroy(&apply->lock);
+	free(apply);
 	closed(arg);
 }
 
-static void apply_step(struct apply *a)
+static void apply_step(struct apply *apply)
 {
-	if (a->busy)
+	if (apply->busy)
 		return;
-	if (a->closed) {
-		if (!uv_is_closing((uv_handle_t *)&a->retry_timer))
-			uv_close((uv_handle_t *)&a->retry_timer, on_timer_closed);
+	if (apply->closed) {
+		if (!uv_is_closing((uv_handle_t *)&apply->retry_timer))
+			uv_close((uv_handle_t *)&apply->retry_timer, on_timer_closed);
 		return;
 	}
-	if (a->stuck && uv_is_active((uv_handle_t *)&a->retry_timer))
+	if (apply->stuck && uv_is_active((uv_handle_t *)&apply->retry_timer))
 		return;
-	if (!a->group && a->queue) {
-		if (a->gather && !a->due && a->bytes < GROUP_BYTES && !is_alone(a->queue)) {
-			if (!uv_is_active((uv_handle_t *)&a->retry_timer))
-				uv_timer_start(&a->retry_timer, on_timer, BATCH_MS, 0);
+	if (!apply->group && apply->queue) {
+		if (apply->gather && !apply->due && apply->bytes < GROUP_BYTES &&
+		    !is_alone(apply->queue)) {
+			if (!uv_is_active((uv_handle_t *)&apply->retry_timer))
+				uv_timer_start(&apply->retry_timer, on_timer, BATCH_MS, 0);
 			return;
 		}
-		take_group(a);
+		take_group(apply);
 	}
-	if (a->group && a->error.code != -EBADMSG)
-		apply_submit(a);
+	if (apply->group && apply->error.code != -EBADMSG)
+		apply_submit(apply);
 }
 
-void apply_allow_batching(struct apply *a, bool may)
+void apply_allow_batching(struct apply *apply, bool may)
 {
-	a->gather = may;
-	apply_step(a);
+	apply->gather = may;
+	apply_step(apply);
 }
 
-static void apply_put(struct apply *a, struct apply_item *x)
+static void apply_put(struct apply *apply, struct apply_item *item)
 {
-	*a->tail = x;
-	a->tail = &x->next;
-	a->bytes += x->image ? 0 : x->n;
-	pthread_mutex_lock(&a->lock);
-	a->queued++;
-	pthread_mutex_unlock(&a->lock);
-	apply_step(a);
+	*apply->tail = item;
+	apply->tail = &item->next;
+	apply->bytes += item->image ? 0 : item->n;
+	pthread_mutex_lock(&apply->lock);
+	apply->queued++;
+	pthread_mutex_unlock(&apply->lock);
+	apply_step(apply);
 }
 
-int apply_entry(struct apply *a, uint64_t index, uint64_t term, bool here, const void *p, size_t n)
+int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
+		size_t n)
 {
-	struct apply_item *x = calloc(1, sizeof(*x) + n);
+	struct apply_item *item = calloc(1, sizeof(*item) + n);
 
-	if (!x)
+	if (!item)
 		return -ENOMEM;
-	x->index = index;
-	x->term = term;
-	x->here = here;
-	x->n = n;
-	memcpy(x->bytes, p, n);
-	apply_put(a, x);
+	item->index = index;
+	item->term = term;
+	item->here = here;
+	item->n = n;
+	memcpy(item->bytes, entry, n);
+	apply_put(apply, item);
 	return 0;
 }
 
-int apply_image(struct apply *a, void *data, size_t n)
+int apply_image(struct apply *apply, void *data, size_t n)
 {
-	struct apply_item *x = calloc(1, sizeof(*x));
+	struct apply_item *item = calloc(1, sizeof(*item));
 
-	if (!x)
+	if (!item)
 		return -ENOMEM;
-	x->image = data;
-	x->n = n;
-	apply_put(a, x);
+	item->image = data;
+	item->n = n;
+	apply_put(apply, item);
 	return 0;
 }
 
-bool apply_is_full(const struct apply *a)
+bool apply_is_full(const struct apply *apply)
 {
-	return a->stuck || a->bytes > QUEUE_BYTES;
+	return apply->stuck || apply->bytes > QUEUE_BYTES;
 }
 
-bool apply_is_idle(const struct apply *a)
+bool apply_is_idle(const struct apply *apply)
 {
-	return !a->queue && !a->group;
+	return !apply->queue && !apply->group;
 }
 
-int apply_wait(struct apply *a)
+int apply_wait(struct apply *apply)
 {
 	uint64_t until;
 	int r;
 
-	pthread_mutex_lock(&a->lock);
-	until = a->queued;
-	while (a->done < until && !atomic_load(&a->abort))
-		pthread_cond_wait(&a->moved, &a->lock);
-	r = a->done < until ? -ECANCELED : 0;
-	pthread_mutex_unlock(&a->lock);
+	pthread_mutex_lock(&apply->lock);
+	until = apply->queued;
+	while (apply->done < until && !atomic_load(&apply->abort))
+		pthread_cond_wait(&apply->moved, &apply->lock);
+	r = apply->done < until ? -ECANCELED : 0;
+	pthread_mutex_unlock(&apply->lock);
 	return r;
 }
 
-int apply_new(struct store *s, uv_loop_t *loop, const struct apply_events *events,
+int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *events,
 	      struct apply **ret)
 {
-	struct apply *a = calloc(1, sizeof(*a));
+	struct apply *apply = calloc(1, sizeof(*apply));
 
-	if (!a)
+	if (!apply)
 		return -ENOMEM;
-	a->store = s;
-	a->events = *events;
-	a->tail = &a->queue;
-	pthread_mutex_init(&a->lock, NULL);
-	pthread_cond_init(&a->moved, NULL);
-	uv_timer_init(loop, &a->retry_timer);
-	*ret = a;
+	apply->store = store;
+	apply->events = *events;
+	apply->tail = &apply->queue;
+	pthread_mutex_init(&apply->lock, NULL);
+	pthread_cond_init(&apply->moved, NULL);
+	uv_timer_init(loop, &apply->retry_timer);
+	*ret = apply;
 	return 0;
 }
 
-void apply_interrupt(struct apply *a)
+void apply_interrupt(struct apply *apply)
 {
-	pthread_mutex_lock(&a->lock);
-	atomic_store(&a->abort, true);
-	pthread_cond_broadcast(&a->moved);
-	pthread_mutex_unlock(&a->lock);
+	pthread_mutex_lock(&apply->lock);
+	atomic_store(&apply->abort, true);
+	pthread_cond_broadcast(&apply->moved);
+	pthread_mutex_unlock(&apply->lock);
 }
 
-void apply_close(struct apply *a, void (*closed)(void *arg), void *arg)
+void apply_close(struct apply *apply, void (*closed)(void *arg), void *arg)
 {
-	a->closed = closed;
-	a->closed_arg = arg;
-	apply_interrupt(a);
-	apply_step(a);
+	apply->closed = closed;
+	apply->closed_arg = arg;
+	apply_interrupt(apply);
+	apply_step(apply);
 }

@@ -15,8 +15,9 @@ struct apply;
 
 /* The callbacks of the apply queue. They run on the loop thread, in log order. */
 struct apply_events {
-	/* Reports that the entry at @index was applied. The report @r is valid during the call. */
-	void (*applied)(void *arg, uint64_t index, struct fsm_report *r);
+	/* Reports that the entry at @index was applied. The report @report is valid during the
+	 * call. */
+	void (*applied)(void *arg, uint64_t index, struct fsm_report *report);
 	/* Reports that a snapshot was loaded. @changed is false if the store already had all
 	 * entries of the snapshot. */
 	void (*loaded)(void *arg, bool changed);
@@ -31,36 +32,37 @@ struct apply_events {
 };
 
 /* Creates an empty queue, and copies @events. Returns 0 or -ENOMEM. */
-int apply_new(struct store *s, uv_loop_t *loop, const struct apply_events *events,
+int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *events,
 	      struct apply **ret);
 
-/* Queues a copy of the committed entry @p. @here tells whether this peer has already written the
- * entry to its own log. Returns 0 or -ENOMEM. */
-int apply_entry(struct apply *a, uint64_t index, uint64_t term, bool here, const void *p, size_t n);
+/* Queues a copy of the committed entry @entry. @here tells whether this peer has already written
+ * the entry to its own log. Returns 0 or -ENOMEM. */
+int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
+		size_t n);
 
 /* Queues the data of a snapshot (image.h), which replace the pinset unless the store already has
  * all entries of the snapshot. @data must come from raft_malloc. Returns 0 and takes ownership of
  * @data, or returns -ENOMEM. */
-int apply_image(struct apply *a, void *data, size_t n);
+int apply_image(struct apply *apply, void *data, size_t n);
 
 /* Sets whether entries may be delayed briefly (BATCH_MS) so that more of them share a transaction.
  * Allow this only while no local operation waits for an entry. */
-void apply_allow_batching(struct apply *a, bool may);
+void apply_allow_batching(struct apply *apply, bool may);
 
 /* Returns whether the caller should hold back further entries, because too many bytes are queued or
  * applying has failed. */
-bool apply_is_full(const struct apply *a);
+bool apply_is_full(const struct apply *apply);
 
 /* Returns whether nothing is queued or being applied. */
-bool apply_is_idle(const struct apply *a);
+bool apply_is_idle(const struct apply *apply);
 
 /* Blocks until everything that was queued so far is in the store. Neither the loop thread nor the
  * writer thread may call it. Returns 0, or -ECANCELED after apply_interrupt. */
-int apply_wait(struct apply *a);
+int apply_wait(struct apply *apply);
 
 /* Cancels all calls of apply_wait and the loading of a snapshot, in preparation for apply_close. */
-void apply_interrupt(struct apply *a);
+void apply_interrupt(struct apply *apply);
 
 /* Frees the queue asynchronously, and then calls @closed. No thread may still be in apply_wait.
  * Queued entries are dropped; the next start reads them from the log. */
-void apply_close(struct apply *a, void (*closed)(void *arg), void *arg);
+void apply_close(struct apply *apply, void (*closed)(void *arg), void *arg);

@@ -36,16 +36,16 @@ uint64_t entry_base(const uint8_t *value, size_t n)
 
 /* ---- writing ---- */
 
-int entry_begin(struct buf *out, const struct entry_head *h)
+int entry_begin(struct buf *out, const struct entry_head *head)
 {
-	struct entry_front f = { .kind = (uint8_t)h->kind,
-				 .flags = h->replace ? FLAG_REPLACE : 0,
-				 .origin = h->id.origin,
-				 .number = h->id.number,
-				 .load = h->load,
-				 .part = h->part };
+	struct entry_front front = { .kind = (uint8_t)head->kind,
+				     .flags = head->replace ? FLAG_REPLACE : 0,
+				     .origin = head->id.origin,
+				     .number = head->id.number,
+				     .load = head->load,
+				     .part = head->part };
 
-	return buf_append(out, &f, sizeof(f));
+	return buf_append(out, &front, sizeof(front));
 }
 
 int entry_add_operation(struct buf *out, uint32_t n_changes)
@@ -53,19 +53,19 @@ int entry_add_operation(struct buf *out, uint32_t n_changes)
 	return buf_append(out, &n_changes, sizeof(n_changes));
 }
 
-int entry_add_change(struct buf *out, const struct entry_change *ch)
+int entry_add_change(struct buf *out, const struct entry_change *change)
 {
-	struct change_front f = { .base = ch->base,
-				  .value_len = ch->unpin ? 0 : (uint32_t)ch->value_len,
-				  .cid_len = ch->cid.len,
-				  .flags = ch->unpin ? FLAG_UNPIN : 0 };
-	int r = buf_reserve(out, sizeof(f) + f.cid_len + f.value_len);
+	struct change_front front = { .base = change->base,
+				      .value_len = change->unpin ? 0 : (uint32_t)change->value_len,
+				      .cid_len = change->cid.len,
+				      .flags = change->unpin ? FLAG_UNPIN : 0 };
+	int r = buf_reserve(out, sizeof(front) + front.cid_len + front.value_len);
 
 	if (r < 0)
 		return r;
-	buf_append(out, &f, sizeof(f));
-	buf_append(out, ch->cid.bytes, f.cid_len);
-	return f.value_len > 0 ? buf_append(out, ch->value, f.value_len) : 0;
+	buf_append(out, &front, sizeof(front));
+	buf_append(out, change->cid.bytes, front.cid_len);
+	return front.value_len > 0 ? buf_append(out, change->value, front.value_len) : 0;
 }
 
 int entry_end(struct buf *out)
@@ -85,146 +85,149 @@ void entry_set_id(struct buf *entry, const struct entry_id *id)
 
 /* ---- reading ---- */
 
-/* Parses the change at the start of @r. */
-static int read_change(struct entry_reader *r, struct entry_change *ret)
+/* Parses the change at the start of @reader. */
+static int read_change(struct entry_reader *reader, struct entry_change *ret)
 {
-	struct change_front f;
+	struct change_front front;
 
-	if ((size_t)(r->end - r->p) < sizeof(f))
+	if ((size_t)(reader->end - reader->p) < sizeof(front))
 		return -EBADMSG;
-	memcpy(&f, r->p, sizeof(f));
-	r->p += sizeof(f);
-	if ((size_t)(r->end - r->p) < (size_t)f.cid_len + f.value_len || f.flags > FLAG_UNPIN ||
-	    f.zero != 0 || (f.flags & FLAG_UNPIN && f.value_len > 0))
+	memcpy(&front, reader->p, sizeof(front));
+	reader->p += sizeof(front);
+	if ((size_t)(reader->end - reader->p) < (size_t)front.cid_len + front.value_len ||
+	    front.flags > FLAG_UNPIN || front.zero != 0 ||
+	    (front.flags & FLAG_UNPIN && front.value_len > 0))
 		return -EBADMSG;
-	if (cid_from_bytes(r->p, f.cid_len, &ret->cid, NULL) < 0)
+	if (cid_from_bytes(reader->p, front.cid_len, &ret->cid, NULL) < 0)
 		return -EBADMSG;
-	ret->unpin = f.flags & FLAG_UNPIN;
-	ret->base = f.base;
-	ret->value = r->p + f.cid_len;
-	ret->value_len = f.value_len;
-	r->p += (size_t)f.cid_len + f.value_len;
+	ret->unpin = front.flags & FLAG_UNPIN;
+	ret->base = front.base;
+	ret->value = reader->p + front.cid_len;
+	ret->value_len = front.value_len;
+	reader->p += (size_t)front.cid_len + front.value_len;
 	return 0;
 }
 
 /* Checks all operations and counts them. */
 static int check_operations(const struct entry_reader *from, uint32_t *ret)
 {
-	struct entry_reader r = *from;
-	struct entry_change ch;
+	struct entry_reader reader = *from;
+	struct entry_change change;
 	uint32_t n = 0;
 
-	for (; r.p < r.end; n++) {
+	for (; reader.p < reader.end; n++) {
 		uint32_t changes;
 
-		if ((size_t)(r.end - r.p) < sizeof(changes))
+		if ((size_t)(reader.end - reader.p) < sizeof(changes))
 			return -EBADMSG;
-		memcpy(&changes, r.p, sizeof(changes));
-		r.p += sizeof(changes);
+		memcpy(&changes, reader.p, sizeof(changes));
+		reader.p += sizeof(changes);
 		for (; changes > 0; changes--)
-			if (read_change(&r, &ch) < 0)
+			if (read_change(&reader, &change) < 0)
 				return -EBADMSG;
 	}
 	*ret = n;
 	return 0;
 }
 
-static bool is_padding(const uint8_t *p, size_t n)
+static bool is_padding(const uint8_t *data, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (p[i] != 0)
+		if (data[i] != 0)
 			return false;
 	return n < ENTRY_ALIGN;
 }
 
-static int read_front(const uint8_t *p, size_t n, struct entry_front *f, struct err *e)
+static int read_front(const uint8_t *data, size_t n, struct entry_front *front, struct err *e)
 {
-	if (n < sizeof(*f) || n > ENTRY_BYTES_MAX || n % ENTRY_ALIGN != 0)
+	if (n < sizeof(*front) || n > ENTRY_BYTES_MAX || n % ENTRY_ALIGN != 0)
 		return err_set(e, -EBADMSG, "invalid entry length: %zu bytes", n);
-	memcpy(f, p, sizeof(*f));
-	if (f->kind < ENTRY_CHANGES || f->kind > ENTRY_ABORT)
-		return err_set(e, -EBADMSG, "unknown kind of entry: %u", f->kind);
-	if (f->bytes < sizeof(*f) || f->bytes > n || !is_padding(p + f->bytes, n - f->bytes) ||
-	    f->flags > (f->kind == ENTRY_COMMIT ? FLAG_REPLACE : 0) || f->zero || f->zero2)
+	memcpy(front, data, sizeof(*front));
+	if (front->kind < ENTRY_CHANGES || front->kind > ENTRY_ABORT)
+		return err_set(e, -EBADMSG, "unknown kind of entry: %u", front->kind);
+	if (front->bytes < sizeof(*front) || front->bytes > n ||
+	    !is_padding(data + front->bytes, n - front->bytes) ||
+	    front->flags > (front->kind == ENTRY_COMMIT ? FLAG_REPLACE : 0) || front->zero ||
+	    front->zero2)
 		return err_set(e, -EBADMSG, "entry with an invalid header");
 	return 0;
 }
 
 /* Whether the contents fit the kind. */
-static bool is_body_right(const struct entry_head *h, const struct entry_reader *r)
+static bool is_body_right(const struct entry_head *head, const struct entry_reader *reader)
 {
-	switch (h->kind) {
+	switch (head->kind) {
 	case ENTRY_CHANGES:
-		return h->load == 0 && h->part == 0;
+		return head->load == 0 && head->part == 0;
 	case ENTRY_PART:
-		return h->load != 0 && r->operations == 1;
+		return head->load != 0 && reader->operations == 1;
 	case ENTRY_COMMIT:
-		return h->load != 0 && r->operations == 0;
+		return head->load != 0 && reader->operations == 0;
 	case ENTRY_ABORT:
-		return h->load != 0 && h->part == 0 && r->operations == 0;
+		return head->load != 0 && head->part == 0 && reader->operations == 0;
 	}
 	return false;
 }
 
-static struct entry_head head_of(const struct entry_front *f)
+static struct entry_head head_of(const struct entry_front *front)
 {
-	return (struct entry_head){ .kind = (enum entry_kind)f->kind,
-				    .id = { f->origin, f->number },
-				    .load = f->load,
-				    .part = f->part,
-				    .replace = f->flags & FLAG_REPLACE };
+	return (struct entry_head){ .kind = (enum entry_kind)front->kind,
+				    .id = { front->origin, front->number },
+				    .load = front->load,
+				    .part = front->part,
+				    .replace = front->flags & FLAG_REPLACE };
 }
 
-int entry_read_head(const void *p, size_t n, struct entry_head *ret)
+int entry_read_head(const void *data, size_t n, struct entry_head *ret)
 {
-	struct entry_front f;
-	int r = read_front(p, n, &f, NULL);
+	struct entry_front front;
+	int r = read_front(data, n, &front, NULL);
 
 	if (r == 0)
-		*ret = head_of(&f);
+		*ret = head_of(&front);
 	return r;
 }
 
-int entry_read(const void *p, size_t n, struct entry_head *ret, struct entry_reader *ret_r,
+int entry_read(const void *data, size_t n, struct entry_head *ret, struct entry_reader *ret_reader,
 	       struct err *e)
 {
 	struct entry_reader reader;
-	struct entry_front f;
-	struct entry_head h;
-	int r = read_front(p, n, &f, e);
+	struct entry_front front;
+	struct entry_head head;
+	int r = read_front(data, n, &front, e);
 
 	if (r < 0)
 		return r;
-	h = head_of(&f);
-	reader = (struct entry_reader){ .p = (const uint8_t *)p + sizeof(f),
-					.end = (const uint8_t *)p + f.bytes };
-	if (check_operations(&reader, &reader.operations) < 0 || !is_body_right(&h, &reader))
+	head = head_of(&front);
+	reader = (struct entry_reader){ .p = (const uint8_t *)data + sizeof(front),
+					.end = (const uint8_t *)data + front.bytes };
+	if (check_operations(&reader, &reader.operations) < 0 || !is_body_right(&head, &reader))
 		return err_set(e, -EBADMSG, "entry with invalid changes");
-	*ret = h;
-	*ret_r = reader;
+	*ret = head;
+	*ret_reader = reader;
 	return 0;
 }
 
-int entry_next_operation(struct entry_reader *r, uint32_t *ret_changes)
+int entry_next_operation(struct entry_reader *reader, uint32_t *ret_changes)
 {
-	struct entry_change ch;
+	struct entry_change change;
 
-	while (r->changes > 0) /* the caller may have skipped changes of the last operation */
-		entry_next_change(r, &ch);
-	if (r->operations == 0)
+	while (reader->changes > 0) /* the caller may have skipped changes of the last operation */
+		entry_next_change(reader, &change);
+	if (reader->operations == 0)
 		return 0;
-	r->operations--;
-	memcpy(&r->changes, r->p, sizeof(r->changes));
-	r->p += sizeof(r->changes);
-	*ret_changes = r->changes;
+	reader->operations--;
+	memcpy(&reader->changes, reader->p, sizeof(reader->changes));
+	reader->p += sizeof(reader->changes);
+	*ret_changes = reader->changes;
 	return 1;
 }
 
-int entry_next_change(struct entry_reader *r, struct entry_change *ret)
+int entry_next_change(struct entry_reader *reader, struct entry_change *ret)
 {
-	if (r->changes == 0)
+	if (reader->changes == 0)
 		return 0;
-	r->changes--;
-	read_change(r, ret);
+	reader->changes--;
+	read_change(reader, ret);
 	return 1;
 }

@@ -78,14 +78,14 @@ uint64_t entry_base(const uint8_t *value, size_t n);
 
 /* ---- encoding. Functions with a result return 0 or -ENOMEM ---- */
 
-/* Starts an entry by writing the header @h to @out, which must be empty. */
-int entry_begin(struct buf *out, const struct entry_head *h);
+/* Starts an entry by writing the header @head to @out, which must be empty. */
+int entry_begin(struct buf *out, const struct entry_head *head);
 
 /* Starts an operation. The caller must then append exactly @n_changes changes. */
 int entry_add_operation(struct buf *out, uint32_t n_changes);
 
 /* Appends one change to the current operation. */
-int entry_add_change(struct buf *out, const struct entry_change *ch);
+int entry_add_change(struct buf *out, const struct entry_change *change);
 
 /* Completes the entry in @out: records its length and adds the padding. */
 int entry_end(struct buf *out);
@@ -102,17 +102,17 @@ struct entry_reader {
 	uint32_t changes;    /* Number of unread changes in the current operation. */
 };
 
-/* Validates the whole entry @p, decodes its header, and places the cursor *ret_r before its first
- * operation. Returns 0 or -EBADMSG. */
-int entry_read(const void *p, size_t n, struct entry_head *ret, struct entry_reader *ret_r,
+/* Validates the whole entry @data, decodes its header, and places the cursor *ret_reader before its
+ * first operation. Returns 0 or -EBADMSG. */
+int entry_read(const void *data, size_t n, struct entry_head *ret, struct entry_reader *ret_reader,
 	       struct err *e);
 
 /* Decodes the header of an entry without validating its operations. Returns 0 or -EBADMSG. */
-int entry_read_head(const void *p, size_t n, struct entry_head *ret);
+int entry_read_head(const void *data, size_t n, struct entry_head *ret);
 
 /* Advances to the next operation, and stores its number of changes in *ret_changes. An ENTRY_PART
  * has exactly one operation. Returns 1, or 0 at the end of the entry. */
-int entry_next_operation(struct entry_reader *r, uint32_t *ret_changes);
+int entry_next_operation(struct entry_reader *reader, uint32_t *ret_changes);
 
 /* Reads the next change of the current operation. Returns 1, or 0 at the end of the operation. */
-int entry_next_change(struct entry_reader *r, struct entry_change *ret);
+int entry_next_change(struct entry_reader *reader, struct entry_change *ret);

@@ -11,46 +11,46 @@
 #include "store/pinset.h"
 #include "util/array.h"
 
-void fsm_report_clear(struct fsm_report *r)
+void fsm_report_clear(struct fsm_report *report)
 {
-	free(r->outcomes);
-	free(r->changes);
-	buf_deinit(&r->record);
-	*r = (struct fsm_report){ 0 };
+	free(report->outcomes);
+	free(report->changes);
+	buf_deinit(&report->record);
+	*report = (struct fsm_report){ 0 };
 }
 
 /* ---- numbers ---- */
 
 /* False: a later entry of the same origin was applied before. */
-static bool take_number(struct store_applied *a, const struct entry_id *id)
+static bool take_number(struct store_applied *applied, const struct entry_id *id)
 {
 	uint32_t i = 0;
 
-	while (i < a->n_origins && a->origins[i].origin != id->origin)
+	while (i < applied->n_origins && applied->origins[i].origin != id->origin)
 		i++;
-	if (id->number <= (i < a->n_origins ? a->origins[i].number : 0))
+	if (id->number <= (i < applied->n_origins ? applied->origins[i].number : 0))
 		return false;
 	if (i == STORE_ORIGINS_MAX) /* the first one has been inactive for longest */
 		i = 0;
-	if (i < a->n_origins) {
-		a->n_origins--;
-		memmove(&a->origins[i], &a->origins[i + 1],
-			(a->n_origins - i) * sizeof(a->origins[0]));
+	if (i < applied->n_origins) {
+		applied->n_origins--;
+		memmove(&applied->origins[i], &applied->origins[i + 1],
+			(applied->n_origins - i) * sizeof(applied->origins[0]));
 	}
-	a->origins[a->n_origins++] = (struct store_origin){ id->origin, id->number };
+	applied->origins[applied->n_origins++] = (struct store_origin){ id->origin, id->number };
 	return true;
 }
 
-int fsm_admit(struct store_applied *a, const void *p, size_t n, struct entry_reader *ret_r,
-	      struct fsm_report *ret)
+int fsm_admit(struct store_applied *applied, const void *entry, size_t n,
+	      struct entry_reader *ret_reader, struct fsm_report *ret)
 {
-	ret->malformed = entry_read(p, n, &ret->head, ret_r, NULL) < 0;
+	ret->malformed = entry_read(entry, n, &ret->head, ret_reader, NULL) < 0;
 	if (ret->malformed)
 		return 0;
-	ret->overtaken = !take_number(a, &ret->head.id);
+	ret->overtaken = !take_number(applied, &ret->head.id);
 	if (ret->overtaken)
 		return 0;
-	ret->n_outcomes = ret->head.kind == ENTRY_CHANGES ? ret_r->operations : 1;
+	ret->n_outcomes = ret->head.kind == ENTRY_CHANGES ? ret_reader->operations : 1;
 	ret->outcomes = calloc(ret->n_outcomes + 1, sizeof(*ret->outcomes));
 	return ret->outcomes ? 1 : -ENOMEM;
 }
@@ -58,56 +58,57 @@ int fsm_admit(struct store_applied *a, const void *p, size_t n, struct entry_rea
 /* ---- operations ---- */
 
 /* entry_base of the pin's present value. */
-static int present_base(const struct store_txn *t, const struct cid *cid, uint64_t *ret)
+static int present_base(const struct store_txn *txn, const struct cid *cid, uint64_t *ret)
 {
 	struct pin_row row;
-	int r = pinset_find(t, cid, &row);
+	int r = pinset_find(txn, cid, &row);
 
 	*ret = r == 0 ? entry_base(row.value, row.value_len) : 0;
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Whether a pin has changed since the operation that @r is at was decided: 1, 0 or -errno. */
-static int is_stale(const struct store_txn *t, struct entry_reader r)
+/* Whether a pin has changed since the operation that @reader is at was decided: 1, 0 or -errno. */
+static int is_stale(const struct store_txn *txn, struct entry_reader reader)
 {
-	struct entry_change ch;
+	struct entry_change change;
 
-	while (entry_next_change(&r, &ch)) {
+	while (entry_next_change(&reader, &change)) {
 		uint64_t base;
-		int s = present_base(t, &ch.cid, &base);
+		int status = present_base(txn, &change.cid, &base);
 
-		if (s < 0 || base != ch.base)
-			return s < 0 ? s : 1;
+		if (status < 0 || base != change.base)
+			return status < 0 ? status : 1;
 	}
 	return 0;
 }
 
-int fsm_change(struct store_txn *t, const struct entry_change *ch, uint64_t index, uint8_t rank,
-	       uint64_t *ret_serial)
+int fsm_change(struct store_txn *txn, const struct entry_change *change, uint64_t index,
+	       uint8_t rank, uint64_t *ret_serial)
 {
-	struct sortkey sk;
+	struct sortkey sortkey;
 	struct key_row key;
 	int r;
 
-	sortkey_of_cid(ch->cid.bytes, ch->cid.len, &sk);
-	r = ch->unpin ? pinset_key(t, &sk, &key) : pinset_key_make(t, &sk, &key);
+	sortkey_of_cid(change->cid.bytes, change->cid.len, &sortkey);
+	r = change->unpin ? pinset_key(txn, &sortkey, &key) : pinset_key_make(txn, &sortkey, &key);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	*ret_serial = key.serial;
-	if (ch->unpin && key.serial == 0)
+	if (change->unpin && key.serial == 0)
 		return 0;
-	if (ch->unpin) {
-		r = pinset_unset(t, &sk, &key);
+	if (change->unpin) {
+		r = pinset_unset(txn, &sortkey, &key);
 		if (r == 0)
-			r = pinset_key_drop(t, &sk);
+			r = pinset_key_drop(txn, &sortkey);
 	} else {
-		r = pinset_set(t, &sk, &key, &ch->cid, ch->value, ch->value_len, index, 0, rank);
+		r = pinset_set(txn, &sortkey, &key, &change->cid, change->value, change->value_len,
+			       index, 0, rank);
 		*ret_serial = key.serial;
 	}
 	return r < 0 ? r : 1;
 }
 
-static int report_change(struct fsm_report *rep, const struct entry_change *ch, uint64_t serial,
+static int report_change(struct fsm_report *rep, const struct entry_change *change, uint64_t serial,
 			 uint32_t operation)
 {
 	struct fsm_change *out;
@@ -115,58 +116,58 @@ static int report_change(struct fsm_report *rep, const struct entry_change *ch, 
 	if (array_room(rep->changes, rep->n_changes) < 0)
 		return -ENOMEM;
 	out = &rep->changes[rep->n_changes++];
-	cid_copy(&out->cid, &ch->cid);
-	out->unpin = ch->unpin;
+	cid_copy(&out->cid, &change->cid);
+	out->unpin = change->unpin;
 	out->serial = serial;
 	out->operation = operation;
 	return 0;
 }
 
-static int apply_operation(struct store_txn *t, uint64_t index, struct entry_reader *r,
+static int apply_operation(struct store_txn *txn, uint64_t index, struct entry_reader *reader,
 			   uint32_t operation, struct fsm_report *ret)
 {
-	struct entry_change ch;
-	int s = is_stale(t, *r);
+	struct entry_change change;
+	int status = is_stale(txn, *reader);
 
-	ret->outcomes[operation] = s == 1 ? FSM_STALE : FSM_APPLIED;
-	while (s == 0 && entry_next_change(r, &ch)) {
+	ret->outcomes[operation] = status == 1 ? FSM_STALE : FSM_APPLIED;
+	while (status == 0 && entry_next_change(reader, &change)) {
 		uint64_t serial;
 
-		s = fsm_change(t, &ch, index, 0, &serial);
-		if (s == 1)
-			s = report_change(ret, &ch, serial, operation);
+		status = fsm_change(txn, &change, index, 0, &serial);
+		if (status == 1)
+			status = report_change(ret, &change, serial, operation);
 	}
-	return s < 0 ? s : 0;
+	return status < 0 ? status : 0;
 }
 
 /* ---- staging loads ---- */
 
-static int stage_part(struct store_txn *t, struct store_applied *a, const struct entry_head *h,
-		      const void *p, size_t n, uint8_t *outcome)
+static int stage_part(struct store_txn *txn, struct store_applied *applied,
+		      const struct entry_head *head, const void *entry, size_t n, uint8_t *outcome)
 {
 	int r;
 
-	if (h->part == 0) {
-		a->load = h->load;
-		a->parts = 0;
+	if (head->part == 0) {
+		applied->load = head->load;
+		applied->parts = 0;
 	}
-	if (h->load != a->load || h->part != a->parts) {
+	if (head->load != applied->load || head->part != applied->parts) {
 		*outcome = FSM_STALE;
 		return 0;
 	}
-	r = staged_put(t, h->load, h->part, p, n);
-	a->parts += r == 0;
+	r = staged_put(txn, head->load, head->part, entry, n);
+	applied->parts += r == 0;
 	return r;
 }
 
 /* ---- an entry ---- */
 
-static int fsm_apply_entry(struct store_txn *t, struct store_applied *a, uint64_t index,
-			   const void *p, size_t n, struct fsm_report *ret)
+static int fsm_apply_entry(struct store_txn *txn, struct store_applied *applied, uint64_t index,
+			   const void *entry, size_t n, struct fsm_report *ret)
 {
 	struct entry_reader reader;
 	uint32_t changes;
-	int r = fsm_admit(a, p, n, &reader, ret);
+	int r = fsm_admit(applied, entry, n, &reader, ret);
 
 	if (r <= 0)
 		return r;
@@ -174,13 +175,13 @@ static int fsm_apply_entry(struct store_txn *t, struct store_applied *a, uint64_
 	case ENTRY_CHANGES:
 		r = 0;
 		for (uint32_t i = 0; r == 0 && entry_next_operation(&reader, &changes); i++)
-			r = apply_operation(t, index, &reader, i, ret);
+			r = apply_operation(txn, index, &reader, i, ret);
 		return r;
 	case ENTRY_PART:
-		return stage_part(t, a, &ret->head, p, n, ret->outcomes);
+		return stage_part(txn, applied, &ret->head, entry, n, ret->outcomes);
 	case ENTRY_ABORT:
-		if (ret->head.load == a->load)
-			a->load = a->parts = 0;
+		if (ret->head.load == applied->load)
+			applied->load = applied->parts = 0;
 		else
 			ret->outcomes[0] = FSM_STALE;
 		return 0;
@@ -191,79 +192,79 @@ static int fsm_apply_entry(struct store_txn *t, struct store_applied *a, uint64_
 	return -EINVAL;
 }
 
-int fsm_apply(struct store_txn *t, uint64_t index, uint64_t term, const void *p, size_t n,
+int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *entry, size_t n,
 	      struct fsm_report *ret)
 {
-	struct store_applied a;
-	int r = store_applied_get(t, &a);
+	struct store_applied applied;
+	int r = store_applied_get(txn, &applied);
 
 	if (r < 0)
 		return r;
-	ret->revision_before = store_info(t)->revision;
-	ret->seen = index <= a.index;
+	ret->revision_before = store_info(txn)->revision;
+	ret->seen = index <= applied.index;
 	if (ret->seen)
 		return 0;
-	r = fsm_apply_entry(t, &a, index, p, n, ret);
+	r = fsm_apply_entry(txn, &applied, index, entry, n, ret);
 	if (r < 0)
 		return r;
-	a.index = index;
-	a.term = term;
-	return store_applied_set(t, &a);
+	applied.index = index;
+	applied.term = term;
+	return store_applied_set(txn, &applied);
 }
 
 /* ---- an operation that becomes an entry ---- */
 
-static void as_entry_change(const struct consensus_change *ch, struct entry_change *ret)
+static void as_entry_change(const struct consensus_change *change, struct entry_change *ret)
 {
-	ret->unpin = ch->unpin;
+	ret->unpin = change->unpin;
 	ret->base = 0;
-	cid_copy(&ret->cid, &ch->cid);
-	ret->value = ch->value.data;
-	ret->value_len = ch->value.len;
+	cid_copy(&ret->cid, &change->cid);
+	ret->value = change->value.data;
+	ret->value_len = change->value.len;
 }
 
 /* The hashes are those before the first change, because is_stale compares them before applying
  * any. */
-static int write_operation(struct store_txn *t, const struct consensus_op *op, struct buf *entry)
+static int write_operation(struct store_txn *txn, const struct consensus_op *op, struct buf *entry)
 {
 	int r = entry_add_operation(entry, (uint32_t)op->n_changes);
 
 	for (size_t i = 0; r == 0 && i < op->n_changes; i++) {
-		struct entry_change ch;
+		struct entry_change change;
 
-		as_entry_change(&op->changes[i], &ch);
-		r = present_base(t, &ch.cid, &ch.base);
+		as_entry_change(&op->changes[i], &change);
+		r = present_base(txn, &change.cid, &change.base);
 		if (r == 0)
-			r = entry_add_change(entry, &ch);
+			r = entry_add_change(entry, &change);
 	}
 	return r == 0 && entry->len > ENTRY_BYTES_MAX - ENTRY_ALIGN ? -EFBIG : r;
 }
 
-static int try_operation(struct store_txn *t, const struct consensus_op *op)
+static int try_operation(struct store_txn *txn, const struct consensus_op *op)
 {
 	int r = 0;
 
 	for (size_t i = 0; r >= 0 && i < op->n_changes; i++) {
-		struct entry_change ch;
+		struct entry_change change;
 		uint64_t serial;
 
-		as_entry_change(&op->changes[i], &ch);
-		r = fsm_change(t, &ch, 0, 0, &serial);
+		as_entry_change(&op->changes[i], &change);
+		r = fsm_change(txn, &change, 0, 0, &serial);
 	}
 	return r < 0 ? r : 0;
 }
 
-int fsm_dry_run(struct store_txn *t, struct consensus_op *op, struct buf *entry)
+int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry)
 {
 	size_t start = entry->len;
-	int r = op->decide(t, op);
+	int r = op->decide(txn, op);
 
 	op->status = r < 0 ? r : 0;
 	if (r <= 0 || op->n_changes == 0)
 		return 0;
-	r = write_operation(t, op, entry);
+	r = write_operation(txn, op, entry);
 	if (r == 0)
-		r = try_operation(t, op);
+		r = try_operation(txn, op);
 	if (r == 0)
 		return 1;
 	entry->len = start;

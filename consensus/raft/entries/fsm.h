@@ -57,25 +57,25 @@ struct fsm_report {
 };
 
 /* Frees the contents of the report and zeroes it. */
-void fsm_report_clear(struct fsm_report *r);
+void fsm_report_clear(struct fsm_report *report);
 
-/* Applies the entry @p, which has @index and @term in the log, within the transaction @t. Returns 0
- * or -errno. After an error, the caller must abort @t, and retry this entry before any later
- * one. */
-int fsm_apply(struct store_txn *t, uint64_t index, uint64_t term, const void *p, size_t n,
+/* Applies the entry @entry, which has @index and @term in the log, within the transaction @txn.
+ * Returns 0 or -errno. After an error, the caller must abort @txn, and retry this entry before any
+ * later one. */
+int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *entry, size_t n,
 	      struct fsm_report *ret);
 
 /* Returns whether the entry is an ENTRY_COMMIT, which needs fsm_run in place of fsm_apply. */
-bool fsm_is_job(const void *p, size_t n);
+bool fsm_is_job(const void *entry, size_t n);
 
 /* Applies an ENTRY_COMMIT in several transactions, of which the last one sets the applied index.
  * After a crash, call it again with the same @index. Returns 0 or -errno. */
-int fsm_run(struct store *s, uint64_t index, uint64_t term, const void *p, size_t n,
+int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entry, size_t n,
 	    struct fsm_report *ret, struct err *e);
 
 struct consensus_op;
 
-/* Calls op->decide and appends the resulting changes to @entry. Also applies them to @t, so that
- * the next operation sees them; the caller aborts @t afterwards. Returns 1 if changes were
+/* Calls op->decide and appends the resulting changes to @entry. Also applies them to @txn, so that
+ * the next operation sees them; the caller aborts @txn afterwards. Returns 1 if changes were
  * appended, 0 if there are none or @op was refused (see op->status), or -errno. */
-int fsm_dry_run(struct store_txn *t, struct consensus_op *op, struct buf *entry);
+int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry);

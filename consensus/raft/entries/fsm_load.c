@@ -7,12 +7,13 @@
 #include "store/pages.h"
 #include "store/pinset.h"
 
-bool fsm_is_job(const void *p, size_t n)
+bool fsm_is_job(const void *entry, size_t n)
 {
-	struct entry_reader r;
-	struct entry_head h;
+	struct entry_reader reader;
+	struct entry_head head;
 
-	return n > 0 && *(const uint8_t *)p == ENTRY_COMMIT && entry_read(p, n, &h, &r, NULL) == 0;
+	return n > 0 && *(const uint8_t *)entry == ENTRY_COMMIT &&
+	       entry_read(entry, n, &head, &reader, NULL) == 0;
 }
 
 /* ---- staged parts ---- */
@@ -24,33 +25,34 @@ struct staged_parts {
 	struct entry_reader reader;
 };
 
-static int next_part(struct staged_parts *w, const struct store_txn *t)
+static int next_part(struct staged_parts *parts, const struct store_txn *txn)
 {
-	struct entry_head h;
+	struct entry_head head;
 	uint32_t changes;
-	const void *p;
+	const void *entry;
 	size_t n;
-	int r = staged_get(t, w->load, w->next++, &p, &n);
+	int r = staged_get(txn, parts->load, parts->next++, &entry, &n);
 
-	buf_reset(&w->part);
+	buf_reset(&parts->part);
 	if (r == 0)
-		r = buf_append(&w->part, p, n);
+		r = buf_append(&parts->part, entry, n);
 	if (r == 0)
-		r = entry_read(w->part.data, w->part.len, &h, &w->reader, NULL);
+		r = entry_read(parts->part.data, parts->part.len, &head, &parts->reader, NULL);
 	if (r == 0)
-		entry_next_operation(&w->reader, &changes);
+		entry_next_operation(&parts->reader, &changes);
 	return r == -ENOENT ? -EBADMSG : r;
 }
 
 /* 1, or 0 at the end. *ret is valid until the next call. */
-static int next_change(struct staged_parts *w, const struct store_txn *t, struct entry_change *ret)
+static int next_change(struct staged_parts *parts, const struct store_txn *txn,
+		       struct entry_change *ret)
 {
 	int r = 0;
 
-	while (r == 0 && !entry_next_change(&w->reader, ret)) {
-		if (w->next == w->end)
+	while (r == 0 && !entry_next_change(&parts->reader, ret)) {
+		if (parts->next == parts->end)
 			return 0;
-		r = next_part(w, t);
+		r = next_part(parts, txn);
 	}
 	return r < 0 ? r : 1;
 }
@@ -65,105 +67,107 @@ struct job {
 	uint64_t index;
 };
 
-static int set_applied(struct store_txn *t, void *arg)
+static int set_applied(struct store_txn *txn, void *arg)
 {
-	return store_applied_set(t, arg);
+	return store_applied_set(txn, arg);
 }
 
-static int fsm_load_fill(struct job *j, struct bulk *b)
+static int fsm_load_fill(struct job *job, struct bulk *bulk)
 {
-	struct entry_change ch;
-	struct store_txn *t;
-	int r = store_read(j->store, &t);
+	struct entry_change change;
+	struct store_txn *txn;
+	int r = store_read(job->store, &txn);
 
 	if (r < 0)
 		return r;
-	while ((r = next_change(&j->parts, t, &ch)) == 1) {
-		r = ch.unpin ? 0 : bulk_add_value(b, &ch.cid, ch.value, ch.value_len, j->index);
+	while ((r = next_change(&job->parts, txn, &change)) == 1) {
+		r = change.unpin ? 0
+				 : bulk_add_value(bulk, &change.cid, change.value, change.value_len,
+						  job->index);
 		if (r < 0)
 			break;
 	}
-	store_read_end(t);
-	return r < 0 ? r : bulk_seal(b);
+	store_read_end(txn);
+	return r < 0 ? r : bulk_seal(bulk);
 }
 
-static int fsm_load_replace(struct job *j, struct err *e)
+static int fsm_load_replace(struct job *job, struct err *e)
 {
-	const struct bulk_check check = { .with = set_applied, .arg = &j->after };
+	const struct bulk_check check = { .with = set_applied, .arg = &job->after };
 	struct bulk_counts counts;
-	struct bulk *b;
-	int r = bulk_new(store_folder(j->store), &b);
+	struct bulk *bulk;
+	int r = bulk_new(store_folder(job->store), &bulk);
 
 	if (r == 0) {
-		r = fsm_load_fill(j, b);
+		r = fsm_load_fill(job, bulk);
 		if (r < 0)
-			bulk_free(b);
+			bulk_free(bulk);
 	}
 	if (r < 0)
 		return err_sys(e, r, "sorting the new pinset");
-	r = bulk_load(j->store, b, &check, &counts, e);
-	bulk_free(b);
+	r = bulk_load(job->store, bulk, &check, &counts, e);
+	bulk_free(bulk);
 	return r;
 }
 
 /* ---- changes ---- */
 
 /* Applies as many changes as fit into a transaction. 1: there may be more. */
-static int apply_batch(struct job *j, struct store_txn *t)
+static int apply_batch(struct job *job, struct store_txn *txn)
 {
 	struct page_budget pages;
-	struct entry_change ch;
+	struct entry_change change;
 	int r;
 
-	page_budget_begin(&pages, t);
+	page_budget_begin(&pages, txn);
 	while (pages.left > 0) {
 		uint64_t serial = pages.last;
 
-		r = next_change(&j->parts, t, &ch);
+		r = next_change(&job->parts, txn, &change);
 		if (r == 1)
-			r = fsm_change(t, &ch, j->index, 1, &serial);
+			r = fsm_change(txn, &change, job->index, 1, &serial);
 		else if (r == 0)
-			return store_applied_set(t, &j->after);
+			return store_applied_set(txn, &job->after);
 		if (r < 0)
 			return r;
-		j->before.done++;
-		page_budget_spend(&pages, t, serial, ch.value_len);
+		job->before.done++;
+		page_budget_spend(&pages, txn, serial, change.value_len);
 	}
-	r = store_applied_set(t, &j->before);
+	r = store_applied_set(txn, &job->before);
 	return r < 0 ? r : 1;
 }
 
 /* Skips the changes that were applied before a crash. */
-static int skip_done(struct job *j)
+static int skip_done(struct job *job)
 {
-	struct entry_change ch;
-	struct store_txn *t;
-	int r = store_read(j->store, &t);
+	struct entry_change change;
+	struct store_txn *txn;
+	int r = store_read(job->store, &txn);
 
 	if (r < 0)
 		return r;
 	r = 1;
-	for (uint64_t i = 0; r == 1 && i < j->before.done; i++)
-		r = next_change(&j->parts, t, &ch);
-	store_read_end(t);
+	for (uint64_t i = 0; r == 1 && i < job->before.done; i++)
+		r = next_change(&job->parts, txn, &change);
+	store_read_end(txn);
 	return r < 0 ? r : 0;
 }
 
-static int apply_in_batches(struct job *j, struct err *e)
+static int apply_in_batches(struct job *job, struct err *e)
 {
-	int r = skip_done(j), more = 1;
+	int r = skip_done(job), more = 1;
 
 	while (r == 0 && more) {
-		struct store_txn *t;
+		struct store_txn *txn;
 
-		r = store_write(j->store, &t);
+		r = store_write(job->store, &txn);
 		if (r < 0)
 			break;
-		names_later(t);
-		more = apply_batch(j, t);
-		r = store_write_end(t, more < 0 ? more : 0);
+		names_later(txn);
+		more = apply_batch(job, txn);
+		r = store_write_end(txn, more < 0 ? more : 0);
 	}
-	while (r == 0 && names_step(j->store))
+	while (r == 0 && names_step(job->store))
 		;
 	return r < 0 ? err_sys(e, r, "applying the changes") : 0;
 }
@@ -171,58 +175,58 @@ static int apply_in_batches(struct job *j, struct err *e)
 /* ---- the entry ---- */
 
 /* Advances the applied index only. */
-static int skip_entry(struct job *j, struct err *e)
+static int skip_entry(struct job *job, struct err *e)
 {
-	struct store_txn *t;
-	int r = store_write(j->store, &t);
+	struct store_txn *txn;
+	int r = store_write(job->store, &txn);
 
 	if (r == 0)
-		r = store_write_end(t, store_applied_set(t, &j->after));
+		r = store_write_end(txn, store_applied_set(txn, &job->after));
 	return r < 0 ? err_sys(e, r, "applying an entry") : 0;
 }
 
-static int fsm_load_run(struct job *j, const void *p, size_t n, struct fsm_report *ret,
+static int fsm_load_run(struct job *job, const void *entry, size_t n, struct fsm_report *ret,
 			struct err *e)
 {
-	const struct entry_head *h = &ret->head;
+	const struct entry_head *head = &ret->head;
 	struct entry_reader none;
-	int r = fsm_admit(&j->after, p, n, &none, ret);
+	int r = fsm_admit(&job->after, entry, n, &none, ret);
 
 	if (r < 0)
 		return err_sys(e, r, "applying an entry");
 	if (r == 0)
-		return skip_entry(j, e);
-	if (h->part != (h->load == j->before.load ? j->before.parts : 0)) {
+		return skip_entry(job, e);
+	if (head->part != (head->load == job->before.load ? job->before.parts : 0)) {
 		ret->outcomes[0] = FSM_STALE;
-		return skip_entry(j, e);
+		return skip_entry(job, e);
 	}
-	j->after.load = j->after.done = j->after.parts = 0;
-	j->parts = (struct staged_parts){ .load = h->load, .end = h->part };
-	r = h->replace ? fsm_load_replace(j, e) : apply_in_batches(j, e);
-	buf_deinit(&j->parts.part);
+	job->after.load = job->after.done = job->after.parts = 0;
+	job->parts = (struct staged_parts){ .load = head->load, .end = head->part };
+	r = head->replace ? fsm_load_replace(job, e) : apply_in_batches(job, e);
+	buf_deinit(&job->parts.part);
 	ret->unlisted = r == 0;
 	return r;
 }
 
-int fsm_run(struct store *s, uint64_t index, uint64_t term, const void *p, size_t n,
+int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entry, size_t n,
 	    struct fsm_report *ret, struct err *e)
 {
-	struct job j = { .store = s, .index = index };
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	struct job job = { .store = store, .index = index };
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	if (r == 0) {
-		ret->revision_before = store_info(t)->revision;
-		r = store_applied_get(t, &j.before);
-		store_read_end(t);
+		ret->revision_before = store_info(txn)->revision;
+		r = store_applied_get(txn, &job.before);
+		store_read_end(txn);
 	}
 	if (r < 0)
 		return err_sys(e, r, "reading the applied index");
-	ret->seen = index <= j.before.index;
+	ret->seen = index <= job.before.index;
 	if (ret->seen)
 		return 0;
-	j.after = j.before;
-	j.after.index = index;
-	j.after.term = term;
-	return fsm_load_run(&j, p, n, ret, e);
+	job.after = job.before;
+	job.after.index = index;
+	job.after.term = term;
+	return fsm_load_run(&job, entry, n, ret, e);
 }

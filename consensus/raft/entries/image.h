@@ -16,19 +16,20 @@
 #include "util/err.h"
 #include "util/spool.h"
 
-/* Appends an image of the store, as the transaction @t sees it, to @ret. The pins are in the order
- * of a dump, and a checksum is at the end. Returns 0, or -errno, in which case @ret may hold a
- * partial image. */
-int image_render(const struct store_txn *t, struct spool *ret);
+/* Appends an image of the store, as the transaction @txn sees it, to @ret. The pins are in the
+ * order of a dump, and a checksum is at the end. Returns 0, or -errno, in which case @ret may hold
+ * a partial image. */
+int image_render(const struct store_txn *txn, struct spool *ret);
 
 /* Reads the applied state and the number of pins from the header of an image. Returns 0 or
  * -EBADMSG. */
-int image_head(const void *p, size_t n, struct store_applied *ret, uint64_t *ret_pins);
+int image_head(const void *data, size_t n, struct store_applied *ret, uint64_t *ret_pins);
 
 /* Verifies the checksum and the structure of a whole image. Returns 0 or -EBADMSG. */
-int image_check(const void *p, size_t n, struct err *e);
+int image_check(const void *data, size_t n, struct err *e);
 
 /* Atomically replaces the pinset and the applied state with those of the image. Call it in a job of
  * the writer thread (store_submit_job). @abort may be NULL. Returns 0, -EBADMSG if the image is
  * damaged, -ECANCELED if *abort was set, or another -errno. */
-int image_load(struct store *s, const void *p, size_t n, const atomic_bool *abort, struct err *e);
+int image_load(struct store *store, const void *data, size_t n, const atomic_bool *abort,
+	       struct err *e);

@@ -5,25 +5,25 @@
 
 #define PART_BYTES (256u << 10)
 
-void load_spool_init(struct load_spool *s, const char *folder, uint64_t origin, uint64_t load)
+void load_spool_init(struct load_spool *spool, const char *folder, uint64_t origin, uint64_t load)
 {
-	*s = (struct load_spool){
+	*spool = (struct load_spool){
 		.entries.folder = folder, .origin = origin, .load = load, .parts = 1
 	};
 }
 
-void load_spool_reset(struct load_spool *s)
+void load_spool_reset(struct load_spool *spool)
 {
-	buf_reset(&s->part);
-	s->entries.len = 0;
-	s->n = 0;
-	s->parts = 1;
+	buf_reset(&spool->part);
+	spool->entries.len = 0;
+	spool->n = 0;
+	spool->parts = 1;
 }
 
-void load_spool_deinit(struct load_spool *s)
+void load_spool_deinit(struct load_spool *spool)
 {
-	spool_deinit(&s->entries);
-	buf_deinit(&s->part);
+	spool_deinit(&spool->entries);
+	buf_deinit(&spool->part);
 }
 
 /* Makes an entry of the changes collected so far. */
@@ -62,33 +62,33 @@ out_entry:
 	return r;
 }
 
-int load_spool_add(struct load_spool *s, const struct entry_change *ch)
+int load_spool_add(struct load_spool *spool, const struct entry_change *change)
 {
-	int r = entry_add_change(&s->part, ch);
+	int r = entry_add_change(&spool->part, change);
 
-	s->n++;
-	return r == 0 && s->part.len >= PART_BYTES ? load_spool_cut(s) : r;
+	spool->n++;
+	return r == 0 && spool->part.len >= PART_BYTES ? load_spool_cut(spool) : r;
 }
 
-int load_spool_seal(struct load_spool *s)
+int load_spool_seal(struct load_spool *spool)
 {
-	int r = s->n > 0 ? load_spool_cut(s) : 0;
+	int r = spool->n > 0 ? load_spool_cut(spool) : 0;
 
-	buf_deinit(&s->part);
+	buf_deinit(&spool->part);
 	return r;
 }
 
-int load_spool_next(const struct load_spool *s, uint64_t *offset, struct buf *ret)
+int load_spool_next(const struct load_spool *spool, uint64_t *offset, struct buf *ret)
 {
-	const uint8_t *p = s->entries.data + *offset;
+	const uint8_t *record = spool->entries.data + *offset;
 	uint32_t len;
 	int r;
 
-	if (*offset == s->entries.len)
+	if (*offset == spool->entries.len)
 		return -ENOENT;
-	memcpy(&len, p, sizeof(len));
+	memcpy(&len, record, sizeof(len));
 	buf_reset(ret);
-	r = buf_append(ret, p + sizeof(len), len);
+	r = buf_append(ret, record + sizeof(len), len);
 	if (r == 0)
 		*offset += sizeof(len) + len;
 	return r;

@@ -24,21 +24,21 @@ struct load_spool {
 
 /* Initialises an empty spool, whose temporary file will be in @folder. @origin is this peer's
  * server ID, and the ID @load must be unique among its loads. */
-void load_spool_init(struct load_spool *s, const char *folder, uint64_t origin, uint64_t load);
+void load_spool_init(struct load_spool *spool, const char *folder, uint64_t origin, uint64_t load);
 
 /* Frees the spool's memory and its temporary file. */
-void load_spool_deinit(struct load_spool *s);
+void load_spool_deinit(struct load_spool *spool);
 
 /* Appends a copy of one change. Returns 0 or -errno. */
-int load_spool_add(struct load_spool *s, const struct entry_change *ch);
+int load_spool_add(struct load_spool *spool, const struct entry_change *change);
 
 /* Turns the buffered changes into an entry, so that all changes can be read. The caller may add
  * more changes and seal the spool again. Returns 0 or -errno. */
-int load_spool_seal(struct load_spool *s);
+int load_spool_seal(struct load_spool *spool);
 
 /* Copies the entry at *offset into *ret, and advances the offset, which starts at 0. Returns 0,
  * -ENOENT after the last entry, or -ENOMEM. */
-int load_spool_next(const struct load_spool *s, uint64_t *offset, struct buf *ret);
+int load_spool_next(const struct load_spool *spool, uint64_t *offset, struct buf *ret);
 
 /* Discards all changes, also after load_spool_seal. */
-void load_spool_reset(struct load_spool *s);
+void load_spool_reset(struct load_spool *spool);

@@ -27,24 +27,24 @@ static bool has_changes(const struct consensus_op *op)
 /* ---- deciding operations: the writer's thread ---- */
 
 /* Decides the operations in a transaction that is aborted afterwards. */
-static int operations_decide(struct store_txn *t, struct store_batch *b)
+static int operations_decide(struct store_txn *txn, struct store_batch *batch)
 {
-	struct group *g = container_of(b, struct group, batch);
+	struct group *group = container_of(batch, struct group, batch);
 	const struct entry_head head = { .kind = ENTRY_CHANGES };
-	struct buf *entry = &g->proposal.entry;
+	struct buf *entry = &group->proposal.entry;
 	int r;
 
-	g->revision = store_info(t)->revision;
+	group->revision = store_info(txn)->revision;
 	r = entry_begin(entry, &head);
-	for (struct consensus_op *op = g->ops; r >= 0 && op; op = op->next) {
+	for (struct consensus_op *op = group->ops; r >= 0 && op; op = op->next) {
 		if (entry->len >= ENTRY_GROUP_BYTES) {
-			g->rest = op;
+			group->rest = op;
 			break;
 		}
 		op->error = (struct err){ 0 };
-		r = fsm_dry_run(t, op, entry);
-		if (r >= 0 && op->status == -EFBIG && op != g->ops) {
-			g->rest = op; /* the operation may fit into an entry of its own */
+		r = fsm_dry_run(txn, op, entry);
+		if (r >= 0 && op->status == -EFBIG && op != group->ops) {
+			group->rest = op; /* the operation may fit into an entry of its own */
 			break;
 		}
 	}
@@ -63,7 +63,7 @@ static void finish_op(struct consensus_op *op, int status, const char *why)
 }
 
 /* Puts operations back at the head of the queue. */
-static void operations_requeue(struct operations *os, struct consensus_op *ops)
+static void operations_requeue(struct operations *operations, struct consensus_op *ops)
 {
 	struct consensus_op *last = ops;
 
@@ -71,56 +71,58 @@ static void operations_requeue(struct operations *os, struct consensus_op *ops)
 		return;
 	while (last->next)
 		last = last->next;
-	last->next = os->queue;
-	if (!os->queue)
-		os->tail = &last->next;
-	os->queue = ops;
+	last->next = operations->queue;
+	if (!operations->queue)
+		operations->tail = &last->next;
+	operations->queue = ops;
 }
 
 /* Detaches the operations that did not fit. */
-static struct consensus_op *detach_rest(struct group *g)
+static struct consensus_op *detach_rest(struct group *group)
 {
-	struct consensus_op **at = &g->ops, *rest = g->rest;
+	struct consensus_op **at = &group->ops, *rest = group->rest;
 
 	while (*at != rest)
 		at = &(*at)->next;
 	*at = NULL;
-	g->rest = NULL;
+	group->rest = NULL;
 	return rest;
 }
 
-static void group_free(struct group *g)
+static void group_free(struct group *group)
 {
-	g->os->under_way--;
-	buf_deinit(&g->proposal.entry);
-	free(g);
+	group->os->under_way--;
+	buf_deinit(&group->proposal.entry);
+	free(group);
 }
 
-static void finish_group(struct group *g, int status, const char *why)
+static void finish_group(struct group *group, int status, const char *why)
 {
-	struct consensus_op *op = g->ops, *next;
+	struct consensus_op *op = group->ops, *next;
 
 	for (; op; op = next) {
 		next = op->next;
 		finish_op(op, status, why);
 	}
-	group_free(g);
+	group_free(group);
 }
 
 /* ---- after applying ---- */
 
-static void note_serials(struct consensus_op *op, uint32_t operation, const struct fsm_report *r)
+static void note_serials(struct consensus_op *op, uint32_t operation,
+			 const struct fsm_report *report)
 {
 	size_t i = 0;
 
-	for (uint32_t k = 0; k < r->n_changes && i < op->n_changes; k++) {
-		if (r->changes[k].operation != operation)
+	for (uint32_t j = 0; j < report->n_changes && i < op->n_changes; j++) {
+		if (report->changes[j].operation != operation)
 			continue;
-		while (i < op->n_changes && !cid_equal(&op->changes[i].cid, &r->changes[k].cid))
+		while (i < op->n_changes &&
+		       !cid_equal(&op->changes[i].cid, &report->changes[j].cid))
 			i++;
 		if (i == op->n_changes)
 			return;
-		op->changes[i].serial = r->changes[k].serial;
+		op->changes[i].serial = report->changes[j].serial;
 		op->changes[i].applied = true;
 	}
 }
@@ -133,21 +135,22 @@ static bool is_certain(const struct consensus_op *op, bool after)
 	return op->up_to_date && !after;
 }
 
-static void complete_group(struct group *g, const struct fsm_report *r)
+static void complete_group(struct group *group, const struct fsm_report *report)
 {
-	struct consensus_op *op = g->ops, *next, *again = NULL, **end = &again;
-	bool same = r->revision_before == g->revision; /* no other entry was applied in between */
+	struct consensus_op *op = group->ops, *next, *again = NULL, **end = &again;
+	/* Equal revisions mean that no other entry was applied in between. */
+	bool same = report->revision_before == group->revision;
 	uint32_t operation = 0;
 
 	for (; op; op = next) {
 		bool changes = has_changes(op);
-		bool ok = changes
-			      ? operation < r->n_outcomes && r->outcomes[operation] == FSM_APPLIED
-			      : same || is_certain(op, operation > 0);
+		bool ok = changes ? operation < report->n_outcomes &&
+					report->outcomes[operation] == FSM_APPLIED
+				  : same || is_certain(op, operation > 0);
 
 		next = op->next;
 		if (changes)
-			note_serials(op, operation++, r);
+			note_serials(op, operation++, report);
 		if (ok) {
 			finish_op(op, op->status, "refused");
 			continue;
@@ -157,47 +160,49 @@ static void complete_group(struct group *g, const struct fsm_report *r)
 		*end = op;
 		end = &op->next;
 	}
-	operations_requeue(g->os, again);
+	operations_requeue(group->os, again);
 }
 
 #define MAY_COME "the change may still be committed, check before retrying"
 
-static void finish_unknown(struct group *g)
+static void finish_unknown(struct group *group)
 {
-	const struct operations *os = g->os;
+	const struct operations *operations = group->os;
 	struct err why = { 0 };
 	char text[sizeof(why.msg) + sizeof(MAY_COME) + 2];
 
-	if (!os->explain || os->explain(os->arg, &why) == 0)
+	if (!operations->explain || operations->explain(operations->arg, &why) == 0)
 		err_set(&why, -ETIMEDOUT, "timed out waiting for a quorum");
 	snprintf(text, sizeof(text), "%s; " MAY_COME, why.msg);
-	finish_group(g, -ETIMEDOUT, text); /* any other error would mean that nothing was changed */
+	/* Any other error would mean that nothing was changed. */
+	finish_group(group, -ETIMEDOUT, text);
 }
 
-static void proposal_done(struct proposal *p, enum proposal_fate fate, const struct fsm_report *r)
+static void proposal_done(struct proposal *proposal, enum proposal_fate fate,
+			  const struct fsm_report *report)
 {
-	struct group *g = container_of(p, struct group, proposal);
+	struct group *group = container_of(proposal, struct group, proposal);
 
 	switch (fate) {
 	case PROPOSAL_APPLIED:
-		complete_group(g, r);
+		complete_group(group, report);
 		break;
 	case PROPOSAL_DROPPED:
-		operations_requeue(g->os, g->ops);
+		operations_requeue(group->os, group->ops);
 		break;
 	case PROPOSAL_UNKNOWN:
-		finish_unknown(g);
+		finish_unknown(group);
 		return;
 	}
-	group_free(g);
+	group_free(group);
 }
 
 /* ---- after deciding ---- */
 
 /* Completes operations whose result needs no entry. */
-static void finish_certain(struct group *g)
+static void finish_certain(struct group *group)
 {
-	struct consensus_op **at = &g->ops, *op;
+	struct consensus_op **at = &group->ops, *op;
 	bool after = false;
 
 	while ((op = *at)) {
@@ -211,93 +216,96 @@ static void finish_certain(struct group *g)
 	}
 }
 
-static void on_decided(struct store_batch *b, int status)
+static void on_decided(struct store_batch *batch, int status)
 {
-	struct group *g = container_of(b, struct group, batch);
-	struct operations *os = g->os;
+	struct group *group = container_of(batch, struct group, batch);
+	struct operations *operations = group->os;
 
-	os->deciding = NULL;
+	operations->deciding = NULL;
 	if (status != -ECANCELED) {
-		finish_group(g, status, strerror(-status));
+		finish_group(group, status, strerror(-status));
 		return;
 	}
-	if (g->rest)
-		operations_requeue(os, detach_rest(g));
-	finish_certain(g);
-	if (!g->ops) {
-		group_free(g);
+	if (group->rest)
+		operations_requeue(operations, detach_rest(group));
+	finish_certain(group);
+	if (!group->ops) {
+		group_free(group);
 		return;
 	}
-	g->proposal.until_ms = clock_mono_ms() + os->wait_ms;
-	proposals_add(os->proposals, &g->proposal);
+	group->proposal.until_ms = clock_mono_ms() + operations->wait_ms;
+	proposals_add(operations->proposals, &group->proposal);
 }
 
 /* ---- the queue ---- */
 
-static void take_group(struct operations *os)
+static void take_group(struct operations *operations)
 {
-	struct group *g = calloc(1, sizeof(*g));
+	struct group *group = calloc(1, sizeof(*group));
 	struct consensus_op **end;
 	unsigned n = 0;
 
-	if (!g)
+	if (!group)
 		return; /* the next call tries again */
-	g->os = os;
-	g->proposal.done = proposal_done;
-	g->ops = os->queue;
-	for (end = &g->ops; *end && n < GROUP_MAX; n++)
+	group->os = operations;
+	group->proposal.done = proposal_done;
+	group->ops = operations->queue;
+	for (end = &group->ops; *end && n < GROUP_MAX; n++)
 		end = &(*end)->next;
-	os->queue = *end;
-	if (!os->queue)
-		os->tail = &os->queue;
+	operations->queue = *end;
+	if (!operations->queue)
+		operations->tail = &operations->queue;
 	*end = NULL;
-	os->under_way++;
-	os->deciding = g;
-	g->batch = (struct store_batch){ .fn = operations_decide, .done = on_decided };
-	store_submit(os->store, &g->batch);
+	operations->under_way++;
+	operations->deciding = group;
+	group->batch = (struct store_batch){ .fn = operations_decide, .done = on_decided };
+	store_submit(operations->store, &group->batch);
 }
 
-static void fail_waiting(struct operations *os, int why, const char *reason, bool final)
+static void fail_waiting(struct operations *operations, int why, const char *reason, bool final)
 {
-	int64_t since = clock_mono_ms() - os->wait_ms;
+	int64_t since = clock_mono_ms() - operations->wait_ms;
 	struct consensus_op *op;
 
-	while ((op = os->queue) && (final || op->since_ms <= since)) {
-		os->queue = op->next;
-		if (!os->queue)
-			os->tail = &os->queue;
+	while ((op = operations->queue) && (final || op->since_ms <= since)) {
+		operations->queue = op->next;
+		if (!operations->queue)
+			operations->tail = &operations->queue;
 		op->error = (struct err){ 0 };
 		finish_op(op, why, reason);
 	}
 }
 
-void operations_init(struct operations *os, struct store *s, struct proposals *ps, int64_t wait_ms)
+void operations_init(struct operations *operations, struct store *store,
+		     struct proposals *proposals, int64_t wait_ms)
 {
-	*os = (struct operations){ .store = s, .proposals = ps, .wait_ms = wait_ms };
-	os->tail = &os->queue;
+	*operations =
+	    (struct operations){ .store = store, .proposals = proposals, .wait_ms = wait_ms };
+	operations->tail = &operations->queue;
 }
 
-void operations_add(struct operations *os, struct consensus_op *op)
+void operations_add(struct operations *operations, struct consensus_op *op)
 {
 	op->next = NULL;
 	op->status = 0;
 	op->up_to_date = false;
 	op->since_ms = clock_mono_ms();
-	*os->tail = op;
-	os->tail = &op->next;
+	*operations->tail = op;
+	operations->tail = &op->next;
 }
 
 /* One group at a time: operations that arrive meanwhile form the next group, and are decided on its
  * result. */
-void operations_update(struct operations *os, int why, const char *reason, bool final)
+void operations_update(struct operations *operations, int why, const char *reason, bool final)
 {
 	if (why < 0)
-		fail_waiting(os, why, reason, final);
-	else if (os->queue && os->under_way == 0 && proposals_have_room(os->proposals))
-		take_group(os);
+		fail_waiting(operations, why, reason, final);
+	else if (operations->queue && operations->under_way == 0 &&
+		 proposals_have_room(operations->proposals))
+		take_group(operations);
 }
 
-bool operations_idle(const struct operations *os)
+bool operations_idle(const struct operations *operations)
 {
-	return !os->queue && os->under_way == 0;
+	return !operations->queue && operations->under_way == 0;
 }

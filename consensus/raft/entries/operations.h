@@ -26,16 +26,17 @@ struct operations {
 	void *arg;
 };
 
-/* Initialises an empty queue that proposes its entries through @ps. */
-void operations_init(struct operations *os, struct store *s, struct proposals *ps, int64_t wait_ms);
+/* Initialises an empty queue that proposes its entries through @proposals. */
+void operations_init(struct operations *operations, struct store *store,
+		     struct proposals *proposals, int64_t wait_ms);
 
 /* Queues @op for a later operations_update. @op must stay valid until its done callback. */
-void operations_add(struct operations *os, struct consensus_op *op);
+void operations_add(struct operations *operations, struct consensus_op *op);
 
 /* Starts the next group of operations if @why is 0 and no group is in progress. A negative @why
  * means that nothing can be proposed: queued operations then fail with @why and the message @reason
  * after wait_ms, or at once if @final is true. */
-void operations_update(struct operations *os, int why, const char *reason, bool final);
+void operations_update(struct operations *operations, int why, const char *reason, bool final);
 
 /* Returns whether no operation is queued or in progress. */
-bool operations_idle(const struct operations *os);
+bool operations_idle(const struct operations *operations);

@@ -31,7 +31,8 @@ struct proposal {
 	int64_t until_ms; /* The deadline, as a value of clock_mono_ms. */
 	/* Receives the result once, never from within proposals_add. Use @report only with
 	 * PROPOSAL_APPLIED, and only during the call. */
-	void (*done)(struct proposal *p, enum proposal_fate fate, const struct fsm_report *report);
+	void (*done)(struct proposal *proposal, enum proposal_fate fate,
+		     const struct fsm_report *report);
 
 	/* The remaining fields are private to propose.c. */
 	struct list item;
@@ -65,44 +66,44 @@ struct proposals {
 };
 
 /* Initialises an empty set of proposals. The parameters set the fields of the same names. */
-void proposals_init(struct proposals *ps, uint64_t origin, int64_t again_ms,
+void proposals_init(struct proposals *proposals, uint64_t origin, int64_t again_ms,
 		    int (*send)(void *arg, const struct buf *entry, uint64_t number,
 				int64_t sent_ms),
 		    void *arg);
 
 /* Returns whether the pending proposals are below the limits on their number and size. */
-bool proposals_have_room(const struct proposals *ps);
+bool proposals_have_room(const struct proposals *proposals);
 
-/* Gives @p the next sequence number and tries to send it. @p must stay valid until its done
- * callback. */
-void proposals_add(struct proposals *ps, struct proposal *p);
+/* Gives @proposal the next sequence number and tries to send it. @proposal must stay valid until
+ * its done callback. */
+void proposals_add(struct proposals *proposals, struct proposal *proposal);
 
 /* Marks the proposal @number as lost, so that proposals_update sends it again. The number 0 marks
  * all proposals. */
-void proposals_lost(struct proposals *ps, uint64_t number);
+void proposals_lost(struct proposals *proposals, uint64_t number);
 
 /* Records that the leader has refused the proposal @number, so that proposals_update sends it
  * again. */
-void proposals_refused(struct proposals *ps, uint64_t number);
+void proposals_refused(struct proposals *proposals, uint64_t number);
 
 /* Completes the proposals that have timed out, and sends those that are due for a retry. Call it
  * periodically. */
-void proposals_update(struct proposals *ps);
+void proposals_update(struct proposals *proposals);
 
 /* Returns the age of the oldest pending proposal, or 0 if there is none. */
-int64_t proposals_waited_ms(const struct proposals *ps);
+int64_t proposals_waited_ms(const struct proposals *proposals);
 
 /* Shortens the deadlines of all pending proposals to at most @ms from now. */
-void proposals_limit_wait(struct proposals *ps, int64_t ms);
+void proposals_limit_wait(struct proposals *proposals, int64_t ms);
 
-/* Completes the proposal whose entry the report @r describes, and drops earlier proposals, which
- * can no longer be applied. Ignores the entries of other peers. */
-void proposals_applied(struct proposals *ps, const struct fsm_report *r);
+/* Completes the proposal whose entry the report @report describes, and drops earlier proposals,
+ * which can no longer be applied. Ignores the entries of other peers. */
+void proposals_applied(struct proposals *proposals, const struct fsm_report *report);
 
 /* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received
  * a snapshot in place of their entries. */
-void proposals_skipped(struct proposals *ps, uint64_t number);
+void proposals_skipped(struct proposals *proposals, uint64_t number);
 
 /* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have the entry, and otherwise with
  * PROPOSAL_DROPPED. */
-void proposals_end(struct proposals *ps);
+void proposals_end(struct proposals *proposals);

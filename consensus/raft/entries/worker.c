@@ -6,74 +6,74 @@
 
 static void run_task(uv_work_t *work)
 {
-	struct store_batch *b = container_of(work, struct worker, work)->running;
+	struct store_batch *batch = container_of(work, struct worker, work)->running;
 
-	b->status = b->fn(NULL, b);
+	batch->status = batch->fn(NULL, batch);
 }
 
-static void start_next(struct worker *w);
+static void start_next(struct worker *worker);
 
 static void on_ran(uv_work_t *work, int status)
 {
-	struct worker *w = container_of(work, struct worker, work);
-	struct store_batch *b = w->running;
+	struct worker *worker = container_of(work, struct worker, work);
+	struct store_batch *batch = worker->running;
 
-	w->running = NULL;
-	start_next(w);
-	b->done(b, b->status);
+	worker->running = NULL;
+	start_next(worker);
+	batch->done(batch, batch->status);
 }
 
-static void start_next(struct worker *w)
+static void start_next(struct worker *worker)
 {
-	if (w->running || !w->queue)
+	if (worker->running || !worker->queue)
 		return;
-	w->running = w->queue;
-	w->queue = w->queue->next;
-	if (!w->queue)
-		w->tail = &w->queue;
-	uv_queue_work(w->loop, &w->work, run_task, on_ran);
+	worker->running = worker->queue;
+	worker->queue = worker->queue->next;
+	if (!worker->queue)
+		worker->tail = &worker->queue;
+	uv_queue_work(worker->loop, &worker->work, run_task, on_ran);
 }
 
-void worker_init(struct worker *w, uv_loop_t *loop)
+void worker_init(struct worker *worker, uv_loop_t *loop)
 {
-	*w = (struct worker){ .loop = loop };
-	w->tail = &w->queue;
+	*worker = (struct worker){ .loop = loop };
+	worker->tail = &worker->queue;
 }
 
-void worker_add(struct worker *w, struct store_batch *b)
+void worker_add(struct worker *worker, struct store_batch *batch)
 {
-	b->next = NULL;
-	*w->tail = b;
-	w->tail = &b->next;
-	start_next(w);
+	batch->next = NULL;
+	*worker->tail = batch;
+	worker->tail = &batch->next;
+	start_next(worker);
 }
 
-bool worker_idle(const struct worker *w)
+bool worker_idle(const struct worker *worker)
 {
-	return !w->running;
+	return !worker->running;
 }
 
 /* ---- calls to the loop ---- */
 
-static void on_loop(struct mbox_msg *m)
+static void on_loop(struct mbox_msg *msg)
 {
-	struct loop_call *c = container_of(m, struct loop_call, msg);
+	struct loop_call *call = container_of(msg, struct loop_call, msg);
 
-	c->fn(c);
+	call->fn(call);
 }
 
-int loop_call(struct mbox *loop, struct loop_call *c)
+int loop_call(struct mbox *loop, struct loop_call *call)
 {
-	c->msg.fn = on_loop;
-	uv_sem_init(&c->ended, 0);
-	mbox_post(loop, &c->msg);
-	uv_sem_wait(&c->ended);
-	uv_sem_destroy(&c->ended);
-	return c->status;
+	call->msg.fn = on_loop;
+	uv_sem_init(&call->ended, 0);
+	mbox_post(loop, &call->msg);
+	uv_sem_wait(&call->ended);
+	uv_sem_destroy(&call->ended);
+	return call->status;
 }
 
-void loop_call_end(struct loop_call *c, int status)
+void loop_call_end(struct loop_call *call, int status)
 {
-	c->status = status;
-	uv_sem_post(&c->ended);
+	call->status = status;
+	uv_sem_post(&call->ended);
 }

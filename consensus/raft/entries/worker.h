@@ -19,20 +19,20 @@ struct worker {
 };
 
 /* Initialises a worker without tasks. It needs no cleanup. */
-void worker_init(struct worker *w, uv_loop_t *loop);
+void worker_init(struct worker *worker, uv_loop_t *loop);
 
-/* Queues the task @b. The worker thread calls b->fn(NULL, b), and then the loop thread passes the
- * result to b->done. */
-void worker_add(struct worker *w, struct store_batch *b);
+/* Queues the task @batch. The worker thread calls batch->fn(NULL, batch), and then the loop thread
+ * passes the result to batch->done. */
+void worker_add(struct worker *worker, struct store_batch *batch);
 
 /* Returns whether no task is queued or running. */
-bool worker_idle(const struct worker *w);
+bool worker_idle(const struct worker *worker);
 
 /* A blocking call from the worker thread to the loop thread. */
 struct loop_call {
 	struct mbox_msg msg;
 	/* Runs on the loop thread. It must cause a call of loop_call_end, at once or later. */
-	void (*fn)(struct loop_call *c);
+	void (*fn)(struct loop_call *call);
 	void *arg;
 	int status;       /* The result that was passed to loop_call_end. */
 	struct err error; /* The reason for a negative @status. */
@@ -41,9 +41,9 @@ struct loop_call {
 	uv_sem_t ended;
 };
 
-/* Posts c->fn to the mailbox @loop, and blocks until loop_call_end is called. Returns the status
+/* Posts call->fn to the mailbox @loop, and blocks until loop_call_end is called. Returns the status
  * that was passed to loop_call_end. */
-int loop_call(struct mbox *loop, struct loop_call *c);
+int loop_call(struct mbox *loop, struct loop_call *call);
 
 /* Makes the waiting loop_call return @status. Any thread may call it. */
-void loop_call_end(struct loop_call *c, int status);
+void loop_call_end(struct loop_call *call, int status);

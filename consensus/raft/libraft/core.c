@@ -80,71 +80,71 @@ static int core_errno(int code)
 	}
 }
 
-static void core_fail(struct core *g, const char *why)
+static void core_fail(struct core *core, const char *why)
 {
-	if (g->failed)
+	if (core->failed)
 		return;
-	g->failed = true;
-	g->opt.events.failed(g->opt.events.arg, why);
+	core->failed = true;
+	core->opt.events.failed(core->opt.events.arg, why);
 }
 
 /* ---- committed entries ---- */
 
-static bool is_snapshot_due(struct core *g)
+static bool is_snapshot_due(struct core *core)
 {
-	uint64_t worth = core_io_snapshot_bytes(g->io_impl) / IMAGE_TIMES;
+	uint64_t worth = core_io_snapshot_bytes(core->io_impl) / IMAGE_TIMES;
 
-	if (g->log_bytes >= LOG_BYTES)
+	if (core->log_bytes >= LOG_BYTES)
 		return true;
-	if (g->again > 0)
-		return g->io.time(&g->io) >= g->again;
-	if (libraft_snapshot_busy(&g->raft)) /* the next one depends on the size of this one */
+	if (core->again > 0)
+		return core->io.time(&core->io) >= core->again;
+	if (libraft_snapshot_busy(&core->raft)) /* the next one depends on the size of this one */
 		return false;
-	return g->log_count >= g->opt.config->snapshot_threshold &&
-	       g->log_bytes >= (worth < TRAILING_BYTES ? worth : TRAILING_BYTES);
+	return core->log_count >= core->opt.config->snapshot_threshold &&
+	       core->log_bytes >= (worth < TRAILING_BYTES ? worth : TRAILING_BYTES);
 }
 
 /* Makes libraft take a snapshot when it applies the next entry. It then keeps as many older
  * entries as fit into TRAILING_BYTES, judged by their mean size. */
-static void schedule_snapshot(struct core *g)
+static void schedule_snapshot(struct core *core)
 {
-	uint64_t trailing = TRAILING_BYTES / (g->log_bytes / g->log_count + 1);
+	uint64_t trailing = TRAILING_BYTES / (core->log_bytes / core->log_count + 1);
 
-	if (trailing > g->opt.config->trailing_logs)
-		trailing = g->opt.config->trailing_logs;
-	raft_set_snapshot_trailing(&g->raft,
+	if (trailing > core->opt.config->trailing_logs)
+		trailing = core->opt.config->trailing_logs;
+	raft_set_snapshot_trailing(&core->raft,
 				   trailing < TRAILING_MIN ? TRAILING_MIN : (unsigned)trailing);
-	raft_set_snapshot_threshold(&g->raft, 1);
-	g->due = true;
+	raft_set_snapshot_threshold(&core->raft, 1);
+	core->due = true;
 }
 
 static int fsm_committed(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
-	struct core *g = fsm->data;
-	uint64_t index =
-	    raft_last_applied(&g->raft) + 1; /* libraft increments it after this call */
+	struct core *core = fsm->data;
+	/* libraft increments last_applied after this call. */
+	uint64_t index = raft_last_applied(&core->raft) + 1;
 	int r;
 
 	*result = NULL;
-	if (g->failed) /* applying later entries would hide the one that was missed */
+	if (core->failed) /* applying later entries would hide the one that was missed */
 		return 0;
-	g->log_bytes += buf->len;
-	g->log_count++;
-	r = g->opt.events.committed(g->opt.events.arg, index,
-				    log_lookup_term(libraft_log(&g->raft), index),
-				    index <= g->raft.last_stored, buf->base, buf->len);
+	core->log_bytes += buf->len;
+	core->log_count++;
+	r = core->opt.events.committed(core->opt.events.arg, index,
+				       log_lookup_term(libraft_log(&core->raft), index),
+				       index <= core->raft.last_stored, buf->base, buf->len);
 	if (r < 0)
-		core_fail(
-		    g, "out of memory"); /* the entry is lost, and only a restart reads it again */
-	else if (r > 0 || is_snapshot_due(g))
-		schedule_snapshot(g); /* entries stay in memory until a snapshot is taken */
+		/* The entry is lost, and only a restart reads it again. */
+		core_fail(core, "out of memory");
+	else if (r > 0 || is_snapshot_due(core))
+		schedule_snapshot(core); /* entries stay in memory until a snapshot is taken */
 	return 0;
 }
 
 static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 {
-	struct core *g = fsm->data;
-	int r = g->opt.events.restored(g->opt.events.arg, buf->base, buf->len);
+	struct core *core = fsm->data;
+	int r = core->opt.events.restored(core->opt.events.arg, buf->base, buf->len);
 
 	return r < 0 ? RAFT_NOMEM : 0;
 }
@@ -152,30 +152,30 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 /* ---- snapshots ---- */
 
 /* libraft takes none by itself. */
-static void reset_threshold(struct core *g)
+static void reset_threshold(struct core *core)
 {
-	g->log_bytes = g->log_count = 0;
-	raft_set_snapshot_threshold(&g->raft, INT32_MAX);
+	core->log_bytes = core->log_count = 0;
+	raft_set_snapshot_threshold(&core->raft, INT32_MAX);
 }
 
-static void reset_trailing(struct core *g)
+static void reset_trailing(struct core *core)
 {
-	uint64_t n = g->opt.config->trailing_logs;
+	uint64_t n = core->opt.config->trailing_logs;
 
 	n = n < TRAILING_MIN ? TRAILING_MIN : n;
-	raft_set_snapshot_trailing(&g->raft, n > INT32_MAX ? INT32_MAX : (unsigned)n);
+	raft_set_snapshot_trailing(&core->raft, n > INT32_MAX ? INT32_MAX : (unsigned)n);
 }
 
 static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
 {
-	struct core *g = fsm->data;
+	struct core *core = fsm->data;
 
-	if (g->failed) /* an entry may have been missed */
+	if (core->failed) /* an entry may have been missed */
 		return RAFT_BUSY;
-	g->due = false;
-	g->again = 0;
-	g->image = raft_last_applied(&g->raft);
-	reset_threshold(g);
+	core->due = false;
+	core->again = 0;
+	core->image = raft_last_applied(&core->raft);
+	reset_threshold(core);
 	*bufs = NULL; /* rendered when the snapshot is written */
 	*n_bufs = 0;
 	return 0;
@@ -183,13 +183,13 @@ static int fsm_snapshot(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsign
 
 static int fsm_snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_bufs)
 {
-	struct core *g = fsm->data;
+	struct core *core = fsm->data;
 
 	/* After a failed snapshot, mostly on a full disk, libraft would retry at each entry. */
-	if (g->guard.snapshot_index < g->image && !g->due)
-		g->again = g->io.time(&g->io) + SNAPSHOT_RETRY_MS;
-	if (g->log_bytes < LOG_BYTES) /* otherwise the next snapshot is due already */
-		reset_trailing(g);
+	if (core->guard.snapshot_index < core->image && !core->due)
+		core->again = core->io.time(&core->io) + SNAPSHOT_RETRY_MS;
+	if (core->log_bytes < LOG_BYTES) /* otherwise the next snapshot is due already */
+		reset_trailing(core);
 	return 0;
 }
 
@@ -197,54 +197,56 @@ static int fsm_snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *bufs[
 
 static void on_io_failed(struct raft_io *io, int status, const char *what)
 {
-	struct core *g = container_of(io, struct core, io);
+	struct core *core = container_of(io, struct core, io);
 
 	log_err("%s: %s", what, strerror(-status));
-	core_fail(g,
+	core_fail(core,
 		  status == -ENOSPC || status == -EDQUOT ? "the disk is full" : "the disk failed");
 }
 
 static void guard_changed(void *arg)
 {
-	struct core *g = arg;
+	struct core *core = arg;
 
-	if (guard_failed(&g->guard))
-		core_fail(g, raft_state(&g->raft) == RAFT_UNAVAILABLE ? raft_errmsg(&g->raft)
-								      : "out of memory");
-	g->opt.events.changed(g->opt.events.arg);
+	if (guard_failed(&core->guard))
+		core_fail(core, raft_state(&core->raft) == RAFT_UNAVAILABLE
+				    ? raft_errmsg(&core->raft)
+				    : "out of memory");
+	core->opt.events.changed(core->opt.events.arg);
 }
 
-static void configure(struct core *g)
+static void configure(struct core *core)
 {
-	const struct raft_config *c = g->opt.config;
-	int64_t ms = c->election_timeout_ms > c->heartbeat_timeout_ms ? c->election_timeout_ms
-								      : c->heartbeat_timeout_ms;
+	const struct raft_config *config = core->opt.config;
+	int64_t ms = config->election_timeout_ms > config->heartbeat_timeout_ms
+			 ? config->election_timeout_ms
+			 : config->heartbeat_timeout_ms;
 
 	if (ms > INT32_MAX / 4)
 		ms = INT32_MAX / 4;
 	else if (ms < 2 * HEARTBEATS)
 		ms = 2 * HEARTBEATS;
-	raft_set_election_timeout(&g->raft, (unsigned)ms);
-	raft_set_heartbeat_timeout(&g->raft, (unsigned)ms / HEARTBEATS);
-	raft_set_install_snapshot_timeout(&g->raft, INSTALL_MS);
-	raft_set_max_catch_up_round_duration(&g->raft, CATCH_UP_MS);
-	raft_set_pre_vote(&g->raft, true);
-	reset_threshold(g);
-	reset_trailing(g);
+	raft_set_election_timeout(&core->raft, (unsigned)ms);
+	raft_set_heartbeat_timeout(&core->raft, (unsigned)ms / HEARTBEATS);
+	raft_set_install_snapshot_timeout(&core->raft, INSTALL_MS);
+	raft_set_max_catch_up_round_duration(&core->raft, CATCH_UP_MS);
+	raft_set_pre_vote(&core->raft, true);
+	reset_threshold(core);
+	reset_trailing(core);
 }
 
-static void core_free(struct raft *r)
+static void core_free(struct raft *raft)
 {
-	struct core *g = container_of(r, struct core, raft);
+	struct core *core = container_of(raft, struct core, raft);
 
-	guard_clear(&g->guard);
-	core_io_free(g->io_impl);
-	free(g);
+	guard_clear(&core->guard);
+	core_io_free(core->io_impl);
+	free(core);
 }
 
 int core_start(const struct core_options *opt, struct core **ret, struct err *e)
 {
-	struct core *g = calloc(1, sizeof(*g));
+	struct core *core = calloc(1, sizeof(*core));
 	const struct core_io_options io = { .loop = opt->loop,
 					    .disk = opt->disk,
 					    .applied = opt->applied,
@@ -254,71 +256,72 @@ int core_start(const struct core_options *opt, struct core **ret, struct err *e)
 					    .arg = opt->events.arg };
 	int r;
 
-	if (!g)
+	if (!core)
 		return err_sys(e, -ENOMEM, "starting raft");
-	g->opt = *opt;
-	g->fsm = (struct raft_fsm){ .version = 2,
-				    .data = g,
-				    .apply = fsm_committed,
-				    .snapshot = fsm_snapshot,
-				    .restore = fsm_restore,
-				    .snapshot_finalize = fsm_snapshot_finalize };
-	r = core_io_new(&io, &g->io, &g->io_impl);
+	core->opt = *opt;
+	core->fsm = (struct raft_fsm){ .version = 2,
+				       .data = core,
+				       .apply = fsm_committed,
+				       .snapshot = fsm_snapshot,
+				       .restore = fsm_restore,
+				       .snapshot_finalize = fsm_snapshot_finalize };
+	r = core_io_new(&io, &core->io, &core->io_impl);
 	if (r < 0) {
-		free(g);
+		free(core);
 		return err_sys(e, r, "starting raft");
 	}
-	guard_install(&g->guard, &g->raft, &g->io, guard_changed, g);
-	r = raft_init(&g->raft, &g->io, &g->fsm, opt->id, opt->address);
+	guard_install(&core->guard, &core->raft, &core->io, guard_changed, core);
+	r = raft_init(&core->raft, &core->io, &core->fsm, opt->id, opt->address);
 	if (r != 0) {
-		err_set(e, core_errno(r), "raft: %s", raft_errmsg(&g->raft));
-		guard_clear(&g->guard);
-		core_io_free(g->io_impl);
-		free(g);
+		err_set(e, core_errno(r), "raft: %s", raft_errmsg(&core->raft));
+		guard_clear(&core->guard);
+		core_io_free(core->io_impl);
+		free(core);
 		return core_errno(r);
 	}
-	configure(g);
-	r = raft_start(&g->raft);
+	configure(core);
+	r = raft_start(&core->raft);
 	if (r != 0) {
-		err_set(e, core_errno(r), "raft: %s: %s", raft_strerror(r), raft_errmsg(&g->raft));
-		guard_close(&g->guard, core_free);
+		err_set(e, core_errno(r), "raft: %s: %s", raft_strerror(r),
+			raft_errmsg(&core->raft));
+		guard_close(&core->guard, core_free);
 		return core_errno(r);
 	}
-	*ret = g;
+	*ret = core;
 	return 0;
 }
 
-static void core_on_closed(struct raft *r)
+static void core_on_closed(struct raft *raft)
 {
-	struct core *g = container_of(r, struct core, raft);
-	void (*closed)(void *) = g->closed;
-	void *arg = g->closed_arg;
+	struct core *core = container_of(raft, struct core, raft);
+	void (*closed)(void *) = core->closed;
+	void *arg = core->closed_arg;
 
-	core_free(r);
+	core_free(raft);
 	closed(arg);
 }
 
-void core_close(struct core *g, void (*closed)(void *arg), void *arg)
+void core_close(struct core *core, void (*closed)(void *arg), void *arg)
 {
-	g->failed = true; /* errors during closing are ignored */
-	g->closed = closed;
-	g->closed_arg = arg;
-	guard_close(&g->guard, core_on_closed);
+	core->failed = true; /* errors during closing are ignored */
+	core->closed = closed;
+	core->closed_arg = arg;
+	guard_close(&core->guard, core_on_closed);
 }
 
-void core_pause_entries(struct core *g, bool full)
+void core_pause_entries(struct core *core, bool full)
 {
-	guard_pause_entries(&g->guard, full);
+	guard_pause_entries(&core->guard, full);
 }
 
-void core_forbid_candidacy(struct core *g, bool waits)
+void core_forbid_candidacy(struct core *core, bool waits)
 {
-	guard_forbid_candidacy(&g->guard, waits);
+	guard_forbid_candidacy(&core->guard, waits);
 }
 
-void core_yield_leadership(struct core *g)
+void core_yield_leadership(struct core *core)
 {
-	guard_yield_leadership(&g->guard);
+	guard_yield_leadership(&core->guard);
 }
 
 static void on_barrier_done(struct raft_barrier *req, int status)
@@ -326,52 +329,53 @@ static void on_barrier_done(struct raft_barrier *req, int status)
 	container_of(req, struct core, nudge)->nudging = false;
 }
 
-void core_maintain(struct core *g)
+void core_maintain(struct core *core)
 {
-	const struct raft *r = &g->raft;
-	bool busy = libraft_snapshot_busy(r);
+	const struct raft *raft = &core->raft;
+	bool busy = libraft_snapshot_busy(raft);
 
 	/* libraft would read and send a snapshot again if the first copy is still on its way over a
 	 * slow link. */
-	for (unsigned i = 0; r->state == RAFT_LEADER && i < r->configuration.n; i++)
-		if (core_io_sends_snapshot(g->io_impl, r->configuration.servers[i].id))
-			libraft_sent_snapshot_at(&r->leader_state.progress[i]) = g->io.time(&g->io);
-	if (libraft_needs_snapshot(r) && !busy && !g->due && g->again == 0) {
-		raft_set_snapshot_threshold(&g->raft, 1);
-		g->due = true;
+	for (unsigned i = 0; raft->state == RAFT_LEADER && i < raft->configuration.n; i++)
+		if (core_io_sends_snapshot(core->io_impl, raft->configuration.servers[i].id))
+			libraft_sent_snapshot_at(&raft->leader_state.progress[i]) =
+			    core->io.time(&core->io);
+	if (libraft_needs_snapshot(raft) && !busy && !core->due && core->again == 0) {
+		raft_set_snapshot_threshold(&core->raft, 1);
+		core->due = true;
 	}
-	if (g->due && !g->nudging && !busy)
-		g->nudging = raft_barrier(&g->raft, &g->nudge, on_barrier_done) == 0;
+	if (core->due && !core->nudging && !busy)
+		core->nudging = raft_barrier(&core->raft, &core->nudge, on_barrier_done) == 0;
 }
 
 /* ---- messages ---- */
 
-int core_received(struct core *g, uint64_t from, const char *address, const void *p, size_t n,
+int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e)
 {
-	return core_io_received(g->io_impl, from, address, p, n, data, len, e);
+	return core_io_received(core->io_impl, from, address, body, n, data, len, e);
 }
 
-void core_sent(struct core *g, void *token, int status)
+void core_sent(struct core *core, void *token, int status)
 {
-	core_io_sent(g->io_impl, token, status);
+	core_io_sent(core->io_impl, token, status);
 }
 
 /* ---- entries ---- */
 
-bool core_leads(const struct core *g)
+bool core_leads(const struct core *core)
 {
-	return guard_accepts_entries(&g->guard);
+	return guard_accepts_entries(&core->guard);
 }
 
-const char *core_leader(const struct core *g)
+const char *core_leader(const struct core *core)
 {
 	const char *address = NULL;
 	raft_id id = 0;
 	union {
 		const struct raft *in;
 		struct raft *out;
-	} u = { &g->raft }; /* only reads */
+	} u = { &core->raft }; /* only reads */
 
 	raft_leader(u.out, &id, &address);
 	return id ? address : NULL;
@@ -385,49 +389,49 @@ struct applying {
 
 static void on_applied(struct raft_apply *req, int status, void *result)
 {
-	struct applying *a = container_of(req, struct applying, req);
-	const struct core_events *ev = &a->core->opt.events;
+	struct applying *applying = container_of(req, struct applying, req);
+	const struct core_events *ev = &applying->core->opt.events;
 
 	if (status != 0)
-		ev->lost(ev->arg, a->number);
-	free(a);
+		ev->lost(ev->arg, applying->number);
+	free(applying);
 }
 
-int core_apply(struct core *g, const void *p, size_t n, uint64_t number)
+int core_apply(struct core *core, const void *entry, size_t n, uint64_t number)
 {
-	struct applying *a = calloc(1, sizeof(*a));
+	struct applying *applying = calloc(1, sizeof(*applying));
 	struct raft_buffer buf = { .base = raft_malloc(n), .len = n };
-	int r = a && buf.base ? 0 : RAFT_NOMEM;
+	int r = applying && buf.base ? 0 : RAFT_NOMEM;
 
 	if (r == 0) {
-		memcpy(buf.base, p, n);
-		a->core = g;
-		a->number = number;
-		r = guard_accepts_entries(&g->guard)
-			? raft_apply(&g->raft, &a->req, &buf, 1, on_applied)
+		memcpy(buf.base, entry, n);
+		applying->core = core;
+		applying->number = number;
+		r = guard_accepts_entries(&core->guard)
+			? raft_apply(&core->raft, &applying->req, &buf, 1, on_applied)
 			: RAFT_NOTLEADER;
 	}
 	if (r != 0) {
 		raft_free(buf.base);
-		free(a);
+		free(applying);
 	}
 	return core_errno(r);
 }
 
-int core_read_log(struct core *g, uint64_t index, void (*fn)(void *arg, const void *p, size_t n),
-		  void *arg)
+int core_read_log(struct core *core, uint64_t index,
+		  void (*fn)(void *arg, const void *entry, size_t n), void *arg)
 {
-	const struct raft_log *l = libraft_log(&g->raft);
-	const struct raft_entry *e;
-	bool later = index < l->offset;
+	const struct raft_log *log = libraft_log(&core->raft);
+	const struct raft_entry *logged;
+	bool later = index < log->offset;
 
-	if (later && raft_last_applied(&g->raft) < l->offset)
+	if (later && raft_last_applied(&core->raft) < log->offset)
 		return -EAGAIN;
 	if (later)
-		index = l->offset;
-	while ((e = log_lookup_entry(l, ++index)))
-		if (e->type == RAFT_COMMAND)
-			fn(arg, e->buf.base, e->buf.len);
+		index = log->offset;
+	while ((logged = log_lookup_entry(log, ++index)))
+		if (logged->type == RAFT_COMMAND)
+			fn(arg, logged->buf.base, logged->buf.len);
 	return later;
 }
 
@@ -435,94 +439,95 @@ int core_read_log(struct core *g, uint64_t index, void (*fn)(void *arg, const vo
 
 static void on_change(struct raft_change *req, int status)
 {
-	struct core *g = container_of(req, struct core, change);
+	struct core *core = container_of(req, struct core, change);
 
-	g->changing = false;
-	if (status != 0 && !g->closed)
+	core->changing = false;
+	if (status != 0 && !core->closed)
 		log_warn("membership change failed: %s", strerror(-core_errno(status)));
-	g->opt.events.changed(g->opt.events.arg);
+	core->opt.events.changed(core->opt.events.arg);
 }
 
-static int begin_change(struct core *g, enum core_change what, uint64_t id, const char *address)
+static int begin_change(struct core *core, enum core_change what, uint64_t id, const char *address)
 {
 	switch (what) {
 	case CORE_ADD:
-		return raft_add(&g->raft, &g->change, id, address, on_change);
+		return raft_add(&core->raft, &core->change, id, address, on_change);
 	case CORE_FOLLOW:
-		return raft_assign(&g->raft, &g->change, id, RAFT_STANDBY, on_change);
+		return raft_assign(&core->raft, &core->change, id, RAFT_STANDBY, on_change);
 	case CORE_PROMOTE:
-		return raft_assign(&g->raft, &g->change, id, RAFT_VOTER, on_change);
+		return raft_assign(&core->raft, &core->change, id, RAFT_VOTER, on_change);
 	case CORE_REMOVE:
-		return raft_remove(&g->raft, &g->change, id, on_change);
+		return raft_remove(&core->raft, &core->change, id, on_change);
 	}
 	return RAFT_INVALID;
 }
 
-int core_change(struct core *g, enum core_change what, uint64_t id, const char *address)
+int core_change(struct core *core, enum core_change what, uint64_t id, const char *address)
 {
-	const struct raft_server *before = g->raft.configuration.servers;
+	const struct raft_server *before = core->raft.configuration.servers;
 	int r;
 
-	if (g->changing)
+	if (core->changing)
 		return -EBUSY;
-	if (!guard_accepts_entries(&g->guard))
+	if (!guard_accepts_entries(&core->guard))
 		return -EAGAIN;
-	if (what == CORE_REMOVE && id == g->raft.id) { /* another member has to remove this one */
-		guard_yield_leadership(&g->guard);
+	/* A leader cannot remove itself: another member has to lead. */
+	if (what == CORE_REMOVE && id == core->raft.id) {
+		guard_yield_leadership(&core->guard);
 		return -EAGAIN;
 	}
-	g->change = (struct raft_change){ .data = NULL };
-	r = begin_change(g, what, id, address);
-	g->changing = r == 0;
+	core->change = (struct raft_change){ .data = NULL };
+	r = begin_change(core, what, id, address);
+	core->changing = r == 0;
 	if (r == 0)
 		return 0;
-	libraft_forget(&g->raft, &g->change);
+	libraft_forget(&core->raft, &core->change);
 	/* without memory, the members or the log may differ from those on disk */
-	g->guard.failed |= r == RAFT_NOMEM;
+	core->guard.failed |= r == RAFT_NOMEM;
 	/* libraft may refer to the new members, which it has freed. Without members it does nothing
 	 * until it is restarted. */
-	if (g->raft.configuration.servers != before)
-		raft_configuration_init(&g->raft.configuration);
+	if (core->raft.configuration.servers != before)
+		raft_configuration_init(&core->raft.configuration);
 	return core_errno(r);
 }
 
-bool core_is_changing(const struct core *g)
+bool core_is_changing(const struct core *core)
 {
-	return g->changing;
+	return core->changing;
 }
 
-void core_state(const struct core *g, struct core_state *ret)
+void core_state(const struct core *core, struct core_state *ret)
 {
-	const struct raft *r = &g->raft;
+	const struct raft *raft = &core->raft;
 
-	*ret = (struct core_state){ .role = r->state,
-				    .term = r->current_term,
-				    .last = r->last_stored,
-				    .committed = r->commit_index,
-				    .applied = r->last_applied,
-				    .snapshot = libraft_log(r)->snapshot.last_index,
-				    .configuration = libraft_members_index(r),
-				    .uncommitted = r->configuration_uncommitted_index,
-				    .guard = g->guard.counts };
+	*ret = (struct core_state){ .role = raft->state,
+				    .term = raft->current_term,
+				    .last = raft->last_stored,
+				    .committed = raft->commit_index,
+				    .applied = raft->last_applied,
+				    .snapshot = libraft_log(raft)->snapshot.last_index,
+				    .configuration = libraft_members_index(raft),
+				    .uncommitted = raft->configuration_uncommitted_index,
+				    .guard = core->guard.counts };
 }
 
-const struct raft_configuration *core_members(const struct core *g)
+const struct raft_configuration *core_members(const struct core *core)
 {
-	return &g->raft.configuration;
+	return &core->raft.configuration;
 }
 
-bool core_has_removed(const struct core *g, uint64_t id)
+bool core_has_removed(const struct core *core, uint64_t id)
 {
-	const struct raft *r = &g->raft;
+	const struct raft *raft = &core->raft;
 
-	for (unsigned i = 0; i < r->configuration.n; i++)
-		if (r->configuration.servers[i].id == id)
+	for (unsigned i = 0; i < raft->configuration.n; i++)
+		if (raft->configuration.servers[i].id == id)
 			return false;
-	return r->configuration_uncommitted_index == 0 &&
-	       log_lookup_member(&g->guard.members, libraft_log(r), id);
+	return raft->configuration_uncommitted_index == 0 &&
+	       log_lookup_member(&core->guard.members, libraft_log(raft), id);
 }
 
-uint64_t core_match(const struct core *g, uint64_t id)
+uint64_t core_match(const struct core *core, uint64_t id)
 {
-	return guard_match(&g->guard, id);
+	return guard_match(&core->guard, id);
 }

@@ -24,10 +24,10 @@
 struct core;
 
 struct core_events {
-	/* Receives each committed entry once, in log order. @p is valid during the call. @here
+	/* Receives each committed entry once, in log order. @entry is valid during the call. @here
 	 * tells whether this peer has already written the entry to its own log. Returns 0, 1 to
 	 * request a snapshot because it would be smaller than the log, or -ENOMEM. */
-	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *p,
+	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			 size_t n);
 	/* Receives a snapshot that replaces all entries so far, at the start or because this peer
 	 * was too far behind. @n is 0 if core_options.applied shows that the data are not needed.
@@ -69,42 +69,43 @@ struct core_options {
  * if the stored data are damaged, or another -errno. */
 int core_start(const struct core_options *opt, struct core **ret, struct err *e);
 
-/* Stops libraft asynchronously, frees @g, and then calls @closed. */
-void core_close(struct core *g, void (*closed)(void *arg), void *arg);
+/* Stops libraft asynchronously, frees @core, and then calls @closed. */
+void core_close(struct core *core, void (*closed)(void *arg), void *arg);
 
 /* Sets backpressure: while @full is true, libraft accepts no new entries, neither as a follower nor
  * as the leader. Callbacks may call this function. */
-void core_pause_entries(struct core *g, bool full);
+void core_pause_entries(struct core *core, bool full);
 
 /* Starts an overdue snapshot, and extends the timeout of snapshots that are still being sent. Call
  * it periodically on the leader. */
-void core_maintain(struct core *g);
+void core_maintain(struct core *core);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
  * right after core_start, and false at any time. */
-void core_forbid_candidacy(struct core *g, bool waits);
+void core_forbid_candidacy(struct core *core, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. */
-void core_yield_leadership(struct core *g);
+void core_yield_leadership(struct core *core);
 
-/* Passes the encoded message @p from the server @from to libraft. Always takes ownership of @data,
- * the data of a snapshot or NULL. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM. */
-int core_received(struct core *g, uint64_t from, const char *address, const void *p, size_t n,
+/* Passes the encoded message @body from the server @from to libraft. Always takes ownership of
+ * @data, the data of a snapshot or NULL. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM.
+ */
+int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e);
 
 /* Tells libraft that the snapshot transfer with @token has ended. @status is 0 or -errno. */
-void core_sent(struct core *g, void *token, int status);
+void core_sent(struct core *core, void *token, int status);
 
 /* Returns whether this peer is the leader and accepts entries. */
-bool core_leads(const struct core *g);
+bool core_leads(const struct core *core);
 
 /* Returns the leader's peer ID as text, or NULL if no leader is known. The text is valid until the
  * loop's next iteration. */
-const char *core_leader(const struct core *g);
+const char *core_leader(const struct core *core);
 
-/* Appends a copy of the entry @p to the log and replicates it. If replication fails, the callback
- * `lost` gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
-int core_apply(struct core *g, const void *p, size_t n, uint64_t number);
+/* Appends a copy of the entry @entry to the log and replicates it. If replication fails, the
+ * callback `lost` gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
+int core_apply(struct core *core, const void *entry, size_t n, uint64_t number);
 
 /* The steps of a membership change. */
 enum core_change {
@@ -123,16 +124,16 @@ enum core_change {
  * -EEXIST if the server is already a member, or already has the role;
  * -ENOENT if the server is not a member.
  */
-int core_change(struct core *g, enum core_change what, uint64_t id, const char *address);
+int core_change(struct core *core, enum core_change what, uint64_t id, const char *address);
 
 /* Returns whether a membership change that core_change started is still in progress. */
-bool core_is_changing(const struct core *g);
+bool core_is_changing(const struct core *core);
 
 /* Calls @fn for each entry of pinfs after @index in the log, committed or not. Returns 0, or 1 if
  * some entries were left out because a snapshot has replaced them. Returns -EAGAIN without calling
  * @fn if that snapshot has not been restored yet. */
-int core_read_log(struct core *g, uint64_t index, void (*fn)(void *arg, const void *p, size_t n),
-		  void *arg);
+int core_read_log(struct core *core, uint64_t index,
+		  void (*fn)(void *arg, const void *entry, size_t n), void *arg);
 
 /* A copy of libraft's role and its positions in the log. */
 struct core_state {
@@ -147,16 +148,16 @@ struct core_state {
 };
 
 /* Copies libraft's current state to *ret. */
-void core_state(const struct core *g, struct core_state *ret);
+void core_state(const struct core *core, struct core_state *ret);
 
 /* Returns the latest list of members in the log, committed or not. It is valid until the loop's
  * next iteration. */
-const struct raft_configuration *core_members(const struct core *g);
+const struct raft_configuration *core_members(const struct core *core);
 
 /* Returns whether the log or the snapshot shows that the server @id was a member and has been
  * removed. Returns false while any membership change is uncommitted. */
-bool core_has_removed(const struct core *g, uint64_t id);
+bool core_has_removed(const struct core *core, uint64_t id);
 
 /* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
  * if this peer is not the leader. */
-uint64_t core_match(const struct core *g, uint64_t id);
+uint64_t core_match(const struct core *core, uint64_t id);

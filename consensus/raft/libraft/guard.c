@@ -23,93 +23,93 @@
 
 /* ---- libraft's state ---- */
 
-struct raft_server *guard_self(const struct raft *r)
+struct raft_server *guard_self(const struct raft *raft)
 {
-	for (unsigned i = 0; i < r->configuration.n; i++)
-		if (r->configuration.servers[i].id == r->id)
-			return &r->configuration.servers[i];
+	for (unsigned i = 0; i < raft->configuration.n; i++)
+		if (raft->configuration.servers[i].id == raft->id)
+			return &raft->configuration.servers[i];
 	return NULL;
 }
 
-unsigned guard_voters(const struct raft *r)
+unsigned guard_voters(const struct raft *raft)
 {
 	unsigned n = 0;
 
-	for (unsigned i = 0; i < r->configuration.n; i++)
-		n += r->configuration.servers[i].role == RAFT_VOTER;
+	for (unsigned i = 0; i < raft->configuration.n; i++)
+		n += raft->configuration.servers[i].role == RAFT_VOTER;
 	return n;
 }
 
-static bool guard_votes(const struct raft *r)
+static bool guard_votes(const struct raft *raft)
 {
-	const struct raft_server *self = guard_self(r);
+	const struct raft_server *self = guard_self(raft);
 
 	return self && self->role == RAFT_VOTER;
 }
 
-bool guard_is_sole_voter(const struct raft *r)
+bool guard_is_sole_voter(const struct raft *raft)
 {
-	return guard_votes(r) && guard_voters(r) == 1;
+	return guard_votes(raft) && guard_voters(raft) == 1;
 }
 
-bool guard_is_leader(const struct guard *g)
+bool guard_is_leader(const struct guard *guard)
 {
-	return !g->closed && g->raft->state == RAFT_LEADER;
+	return !guard->closed && guard->raft->state == RAFT_LEADER;
 }
 
 /* Entries are waiting to be written, and the disk has finished nothing for a long time. */
-static bool stalled(const struct guard *g)
+static bool stalled(const struct guard *guard)
 {
-	return g->appends > 0 && guard_now(g) - g->disk_progress >
-				     (raft_time)STALL_TIMEOUTS * g->raft->election_timeout;
+	return guard->appends > 0 && guard_now(guard) - guard->disk_progress >
+					 (raft_time)STALL_TIMEOUTS * guard->raft->election_timeout;
 }
 
-bool guard_accepts_entries(const struct guard *g)
+bool guard_accepts_entries(const struct guard *guard)
 {
-	const struct raft *r = g->raft;
+	const struct raft *raft = guard->raft;
 
-	return guard_is_leader(g) && g->led_term == r->current_term &&
-	       r->commit_index >= g->barrier.index && !g->failed && !g->yielding && !g->paused &&
-	       !stalled(g);
+	return guard_is_leader(guard) && guard->led_term == raft->current_term &&
+	       raft->commit_index >= guard->barrier.index && !guard->failed && !guard->yielding &&
+	       !guard->paused && !stalled(guard);
 }
 
-bool guard_failed(const struct guard *g)
+bool guard_failed(const struct guard *guard)
 {
-	return g->failed;
+	return guard->failed;
 }
 
 /* ---- terms ---- */
 
 /* libraft lets a sole voter lead in the stored term. This voter or another one may have led in
  * that term before, so two different entries could have the same index and term. */
-int guard_start_term_as_sole_voter(struct guard *g)
+int guard_start_term_as_sole_voter(struct guard *guard)
 {
-	struct raft *r = g->raft;
-	int rv;
+	struct raft *raft = guard->raft;
+	int r;
 
-	assert(guard_is_sole_voter(r));
-	rv = g->inner.set_term(r->io, r->current_term + 1);
-	if (rv != 0)
-		return rv;
-	r->current_term++;
-	r->voted_for = 0;
-	rv = g->inner.set_vote(r->io, r->id);
-	if (rv == 0)
-		r->voted_for = r->id;
-	return rv;
+	assert(guard_is_sole_voter(raft));
+	r = guard->inner.set_term(raft->io, raft->current_term + 1);
+	if (r != 0)
+		return r;
+	raft->current_term++;
+	raft->voted_for = 0;
+	r = guard->inner.set_vote(raft->io, raft->id);
+	if (r == 0)
+		raft->voted_for = raft->id;
+	return r;
 }
 
 /* Committing the first entry of a term commits those of earlier terms as well. libraft counts
  * its own copy only when it is written, so the barrier is never committed without it. */
-static void start_term(struct guard *g)
+static void start_term(struct guard *guard)
 {
-	struct raft *r = g->raft;
+	struct raft *raft = guard->raft;
 
-	assert(g->led_term <= r->current_term);
-	if (r->state == RAFT_LEADER && g->led_term != r->current_term &&
-	    raft_barrier(r, &g->barrier, NULL) == 0) {
-		g->led_term = r->current_term;
-		g->counts.terms_led++;
+	assert(guard->led_term <= raft->current_term);
+	if (raft->state == RAFT_LEADER && guard->led_term != raft->current_term &&
+	    raft_barrier(raft, &guard->barrier, NULL) == 0) {
+		guard->led_term = raft->current_term;
+		guard->counts.terms_led++;
 	}
 }
 
@@ -117,217 +117,217 @@ static void start_term(struct guard *g)
 
 /* Passes only the newer term to libraft, not the message: entries of this leader may still be in
  * writing. */
-static void force_step_down(struct guard *g, raft_term term)
+static void force_step_down(struct guard *guard, raft_term term)
 {
 	struct raft_message end = { .type = RAFT_IO_APPEND_ENTRIES_RESULT,
-				    .server_id = g->raft->id,
-				    .server_address = g->raft->address,
+				    .server_id = guard->raft->id,
+				    .server_address = guard->raft->address,
 				    .append_entries_result.term = term };
 
-	if (g->raft->state == RAFT_LEADER && term > g->raft->current_term)
-		g->recv(g->raft->io, &end);
+	if (guard->raft->state == RAFT_LEADER && term > guard->raft->current_term)
+		guard->recv(guard->raft->io, &end);
 }
 
-void guard_pause_entries(struct guard *g, bool full)
+void guard_pause_entries(struct guard *guard, bool full)
 {
-	g->paused = full; /* the next tick checks the queue */
+	guard->paused = full; /* the next tick checks the queue */
 }
 
-void guard_forbid_candidacy(struct guard *g, bool waits)
+void guard_forbid_candidacy(struct guard *guard, bool waits)
 {
-	g->no_candidacy = waits;
+	guard->no_candidacy = waits;
 }
 
-void guard_yield_leadership(struct guard *g)
+void guard_yield_leadership(struct guard *guard)
 {
-	g->yielding = true;
+	guard->yielding = true;
 }
 
-static void yield_if_possible(struct guard *g)
+static void yield_if_possible(struct guard *guard)
 {
-	struct raft *r = g->raft;
+	struct raft *raft = guard->raft;
 	bool caught_up = false; /* another voter has the whole log, so it can win an election */
 
-	if (r->state != RAFT_LEADER || guard_voters(r) == 1)
-		g->yielding =
+	if (raft->state != RAFT_LEADER || guard_voters(raft) == 1)
+		guard->yielding =
 		    false; /* another leader was elected meanwhile, or there is no other voter */
-	for (unsigned i = 0; g->yielding && i < r->configuration.n; i++)
-		caught_up |=
-		    r->configuration.servers[i].role == RAFT_VOTER &&
-		    r->configuration.servers[i].id != r->id &&
-		    r->leader_state.progress[i].match_index == log_lookup_last(libraft_log(r));
+	for (unsigned i = 0; guard->yielding && i < raft->configuration.n; i++)
+		caught_up |= raft->configuration.servers[i].role == RAFT_VOTER &&
+			     raft->configuration.servers[i].id != raft->id &&
+			     raft->leader_state.progress[i].match_index ==
+				 log_lookup_last(libraft_log(raft));
 	if (!caught_up)
 		return;
-	g->yielding = false;
-	force_step_down(g, r->current_term + 1);
-	r->follower_state.randomized_election_timeout = YIELD_TIMEOUTS * r->election_timeout;
+	guard->yielding = false;
+	force_step_down(guard, raft->current_term + 1);
+	raft->follower_state.randomized_election_timeout = YIELD_TIMEOUTS * raft->election_timeout;
 }
 
 /* Followers process one message at a time: libraft compares entries in memory, and must not
  * acknowledge what is not written. */
-static bool must_queue(const struct guard *g, const struct raft_message *m)
+static bool must_queue(const struct guard *guard, const struct raft_message *message)
 {
-	const struct raft *r = g->raft;
+	const struct raft *raft = guard->raft;
 
-	if (r->state == RAFT_LEADER || r->state == RAFT_UNAVAILABLE)
+	if (raft->state == RAFT_LEADER || raft->state == RAFT_UNAVAILABLE)
 		return false;
-	if (g->appends > 0 || g->installs > 0)
+	if (guard->appends > 0 || guard->installs > 0)
 		return true;
-	if (g->paused && m->type == RAFT_IO_APPEND_ENTRIES)
+	if (guard->paused && message->type == RAFT_IO_APPEND_ENTRIES)
 		return true;
 	/* libraft would ignore it while it takes a snapshot. */
-	return m->type == RAFT_IO_INSTALL_SNAPSHOT && libraft_snapshot_busy(r);
+	return message->type == RAFT_IO_INSTALL_SNAPSHOT && libraft_snapshot_busy(raft);
 }
 
 /* ---- processing ---- */
 
-static void guard_notify(struct guard *g)
+static void guard_notify(struct guard *guard)
 {
 	const char *address;
 	raft_id leader;
-	bool leads = guard_accepts_entries(g);
-	int state = g->failed ? RAFT_UNAVAILABLE : g->raft->state;
+	bool leads = guard_accepts_entries(guard);
+	int state = guard->failed ? RAFT_UNAVAILABLE : guard->raft->state;
 
-	raft_leader(g->raft, &leader, &address);
-	if (state == g->reported.state && leader == g->reported.leader &&
-	    leads == g->reported.leads)
+	raft_leader(guard->raft, &leader, &address);
+	if (state == guard->reported.state && leader == guard->reported.leader &&
+	    leads == guard->reported.leads)
 		return;
-	g->reported.state = state;
-	g->reported.leader = leader;
-	g->reported.leads = leads;
-	if (g->changed)
-		g->changed(g->arg);
+	guard->reported.state = state;
+	guard->reported.leader = leader;
+	guard->reported.leads = leads;
+	if (guard->changed)
+		guard->changed(guard->arg);
 }
 
-static struct queued_message *next_message(struct guard *g)
+static struct queued_message *next_message(struct guard *guard)
 {
-	list_each_entry (struct queued_message, x, &g->queue.messages, item) {
-		force_step_down(g, guard_leader_term(&x->message));
-		if (!must_queue(g, &x->message)) {
-			message_queue_take(&g->queue, x);
-			return x;
+	list_each_entry (struct queued_message, queued, &guard->queue.messages, item) {
+		force_step_down(guard, guard_leader_term(&queued->message));
+		if (!must_queue(guard, &queued->message)) {
+			message_queue_take(&guard->queue, queued);
+			return queued;
 		}
 	}
 	return NULL;
 }
 
-void guard_process(struct guard *g)
+void guard_process(struct guard *guard)
 {
-	struct queued_message *h;
+	struct queued_message *queued;
 
-	if (g->closed || g->processing || !g->recv)
+	if (guard->closed || guard->processing || !guard->recv)
 		return;
-	g->processing = true;
-	start_term(g);
-	while (!g->failed && (h = next_message(g))) {
-		guard_deliver(g, &h->message);
-		free(h);
-		start_term(g);
+	guard->processing = true;
+	start_term(guard);
+	while (!guard->failed && (queued = next_message(guard))) {
+		guard_deliver(guard, &queued->message);
+		free(queued);
+		start_term(guard);
 	}
-	if (g->raft->state == RAFT_UNAVAILABLE)
-		g->failed = true;
-	if (!g->failed)
-		yield_if_possible(g);
-	libraft_run_callbacks(g->raft);
-	g->processing = false;
-	guard_notify(g);
+	if (guard->raft->state == RAFT_UNAVAILABLE)
+		guard->failed = true;
+	if (!guard->failed)
+		yield_if_possible(guard);
+	libraft_run_callbacks(guard->raft);
+	guard->processing = false;
+	guard_notify(guard);
 }
 
-static void on_recv(struct raft_io *io, struct raft_message *m)
+static void on_recv(struct raft_io *io, struct raft_message *message)
 {
-	struct guard *g = guard_of(io);
+	struct guard *guard = guard_of(io);
 
-	if (g->failed || g->closed) {
-		message_clear(m);
+	if (guard->failed || guard->closed) {
+		message_clear(message);
 		return;
 	}
-	force_step_down(g, guard_leader_term(m));
-	if (must_queue(g, m)) {
-		guard_send_alive(g, m);
-		message_queue_add(&g->queue, m);
-		g->counts.queued++;
-		if (g->queue.n > g->counts.queued_max)
-			g->counts.queued_max = g->queue.n;
+	force_step_down(guard, guard_leader_term(message));
+	if (must_queue(guard, message)) {
+		guard_send_alive(guard, message);
+		message_queue_add(&guard->queue, message);
+		guard->counts.queued++;
+		if (guard->queue.n > guard->counts.queued_max)
+			guard->counts.queued_max = guard->queue.n;
 	} else {
-		guard_deliver(g, m);
+		guard_deliver(guard, message);
 	}
-	guard_process(g);
+	guard_process(guard);
 }
 
 /* Corrects libraft's state before it checks its timers. */
-static int before_tick(struct guard *g)
+static int before_tick(struct guard *guard)
 {
-	struct raft *r = g->raft;
+	struct raft *raft = guard->raft;
 
 	/* Followers and candidates have this timeout at the same address. */
-	if (r->state == RAFT_LEADER ||
-	    guard_now(g) - r->election_timer_start < r->follower_state.randomized_election_timeout)
+	if (raft->state == RAFT_LEADER || guard_now(guard) - raft->election_timer_start <
+					      raft->follower_state.randomized_election_timeout)
 		return 0;
-	if (r->state == RAFT_CANDIDATE) {
+	if (raft->state == RAFT_CANDIDATE) {
 		/* After a successful pre-vote libraft would raise the term with each further
 		 * attempt. */
-		r->candidate_state.in_pre_vote = r->pre_vote;
+		raft->candidate_state.in_pre_vote = raft->pre_vote;
 		return 0;
 	}
-	if (g->no_candidacy || !guard_votes(r)) {
+	if (guard->no_candidacy || !guard_votes(raft)) {
 		/* libraft would remember its last leader forever, and refuse its vote because of
 		 * it. */
-		r->follower_state.current_leader.id = 0;
-		r->election_timer_start = guard_now(g);
+		raft->follower_state.current_leader.id = 0;
+		raft->election_timer_start = guard_now(guard);
 		return 0;
 	}
-	if (guard_voters(r) > 1)
+	if (guard_voters(raft) > 1)
 		return 0;
-	r->follower_state.randomized_election_timeout = 0; /* immediately */
-	return guard_start_term_as_sole_voter(g);
+	raft->follower_state.randomized_election_timeout = 0; /* immediately */
+	return guard_start_term_as_sole_voter(guard);
 }
 
 static void on_tick(struct raft_io *io)
 {
-	struct guard *g = guard_of(io);
-	bool leads = g->raft->state == RAFT_LEADER;
+	struct guard *guard = guard_of(io);
+	bool leads = guard->raft->state == RAFT_LEADER;
 
-	if (g->closed)
+	if (guard->closed)
 		return;
-	if (g->failed) {
-		guard_notify(g); /* the failure may have occurred within a call of the owner */
+	if (guard->failed) {
+		guard_notify(guard); /* the failure may have occurred within a call of the owner */
 		return;
 	}
 	/* With a stalled disk, a member neither stands for election nor keeps others from being
 	 * elected. */
-	if (leads ? stalled(g) : g->appends > 0 || g->installs > 0 || g->paused)
-		g->counts.ticks_skipped++;
-	else if (before_tick(g) == 0)
-		libraft_tick(g);
-	guard_process(g);
+	if (leads ? stalled(guard) : guard->appends > 0 || guard->installs > 0 || guard->paused)
+		guard->counts.ticks_skipped++;
+	else if (before_tick(guard) == 0)
+		libraft_tick(guard);
+	guard_process(guard);
 }
 
 /* ---- setup and closing ---- */
 
 static int on_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv)
 {
-	struct guard *g = guard_of(io);
+	struct guard *guard = guard_of(io);
 
-	g->tick = tick;
-	g->recv = recv;
-	return g->inner.start(io, msecs, on_tick, on_recv);
+	guard->tick = tick;
+	guard->recv = recv;
+	return guard->inner.start(io, msecs, on_tick, on_recv);
 }
 
 static void on_close(struct raft_io *io, raft_io_close_cb cb)
 {
-	struct guard *g = guard_of(io);
+	struct guard *guard = guard_of(io);
 
-	g->closed = true;
-	guard_disk_close(g);
-	g->inner.close(io, cb);
+	guard->closed = true;
+	guard_disk_close(guard);
+	guard->inner.close(io, cb);
 }
 
-void guard_install(struct guard *g, struct raft *r, struct raft_io *io, void (*changed)(void *arg),
-		   void *arg)
+void guard_install(struct guard *guard, struct raft *raft, struct raft_io *io,
+		   void (*changed)(void *arg), void *arg)
 {
-	*g = (struct guard){ .raft = r, .inner = *io, .changed = changed, .arg = arg };
-	message_queue_init(&g->queue);
-	r->data = g;
+	*guard = (struct guard){ .raft = raft, .inner = *io, .changed = changed, .arg = arg };
+	message_queue_init(&guard->queue);
+	raft->data = guard;
 	io->start = on_start;
 	io->close = on_close;
 	io->send = guard_send;
@@ -335,15 +335,15 @@ void guard_install(struct guard *g, struct raft *r, struct raft_io *io, void (*c
 	libraft_install(io);
 }
 
-void guard_close(struct guard *g, raft_close_cb cb)
+void guard_close(struct guard *guard, raft_close_cb cb)
 {
-	g->closed = true; /* libraft may still be in the state of a leader, with its leader's
-			     data freed */
-	raft_close(g->raft, cb);
+	/* libraft may still be in the state of a leader, with its leader's data freed. */
+	guard->closed = true;
+	raft_close(guard->raft, cb);
 }
 
-void guard_clear(struct guard *g)
+void guard_clear(struct guard *guard)
 {
-	message_queue_clear(&g->queue);
-	snapshot_members_clear(&g->members);
+	message_queue_clear(&guard->queue);
+	snapshot_members_clear(&guard->members);
 }

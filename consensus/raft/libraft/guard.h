@@ -76,48 +76,48 @@ struct guard {
 };
 
 /*
- * Wraps the functions of @io, and stores @g in r->data. Call it after filling @io and before
+ * Wraps the functions of @io, and stores @guard in raft->data. Call it after filling @io and before
  * raft_start.
  *
  * The optional callback @changed reports that the role, the leader or guard_accepts_entries may
  * have changed, or that libraft has failed. It is never called from within libraft, and may call
  * any function of libraft except raft_close.
  */
-void guard_install(struct guard *g, struct raft *r, struct raft_io *io, void (*changed)(void *arg),
-		   void *arg);
+void guard_install(struct guard *guard, struct raft *raft, struct raft_io *io,
+		   void (*changed)(void *arg), void *arg);
 
 /* Closes libraft, and then calls @cb. Use it in place of raft_close. */
-void guard_close(struct guard *g, raft_close_cb cb);
+void guard_close(struct guard *guard, raft_close_cb cb);
 
 /* Frees the guard's buffers and delayed messages. Call it after libraft has closed. */
-void guard_clear(struct guard *g);
+void guard_clear(struct guard *guard);
 
 /* Delivers the delayed messages that libraft can handle now, and starts a new leader's term. The
  * guard calls it after every I/O event and tick. The owner may call it after raft_start, to avoid
  * waiting for the first tick. */
-void guard_process(struct guard *g);
+void guard_process(struct guard *guard);
 
 /* Returns whether this peer is the leader and may append entries. That requires that it has
  * committed an entry in its term, is neither paused nor stepping down, and has a working disk. */
-bool guard_accepts_entries(const struct guard *g);
+bool guard_accepts_entries(const struct guard *guard);
 
 /* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
  * if this peer is not the leader. */
-raft_index guard_match(const struct guard *g, raft_id id);
+raft_index guard_match(const struct guard *guard, raft_id id);
 
 /* Sets backpressure: while @full is true, entries from the leader are queued, and
  * guard_accepts_entries is false. libraft's callbacks may call this function. */
-void guard_pause_entries(struct guard *g, bool full);
+void guard_pause_entries(struct guard *guard, bool full);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
  * while the peer is a follower. */
-void guard_forbid_candidacy(struct guard *g, bool waits);
+void guard_forbid_candidacy(struct guard *guard, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. A leader that is to be
  * removed calls this, and then asks the next leader for the removal. If it removed itself, and no
  * other voter had that entry, no leader could be elected. */
-void guard_yield_leadership(struct guard *g);
+void guard_yield_leadership(struct guard *guard);
 
 /* Returns whether libraft or the disk has failed, so that the state in memory may differ from the
  * disk. libraft then gets no more messages or ticks, and the owner must start a new instance. */
-bool guard_failed(const struct guard *g);
+bool guard_failed(const struct guard *guard);

@@ -10,57 +10,57 @@
 /* Returns the guard that is installed on @io. */
 static inline struct guard *guard_of(const struct raft_io *io)
 {
-	const struct raft *r = io->data;
+	const struct raft *raft = io->data;
 
-	return r->data;
+	return raft->data;
 }
 
 /* Returns the time of the backend's clock in milliseconds. */
-static inline raft_time guard_now(const struct guard *g)
+static inline raft_time guard_now(const struct guard *guard)
 {
-	return g->inner.time(g->raft->io);
+	return guard->inner.time(guard->raft->io);
 }
 
 /* ---- guard.c: libraft's state ---- */
 
 /* Returns this server's item in the list of members, or NULL if it is not a member. */
-struct raft_server *guard_self(const struct raft *r);
+struct raft_server *guard_self(const struct raft *raft);
 
 /* Returns the number of voters among the members. */
-unsigned guard_voters(const struct raft *r);
+unsigned guard_voters(const struct raft *raft);
 
 /* Returns whether this server is the only voter. */
-bool guard_is_sole_voter(const struct raft *r);
+bool guard_is_sole_voter(const struct raft *raft);
 
 /* Returns whether this server is the leader and libraft is not closing. Only then is libraft's
  * leader_state valid. */
-bool guard_is_leader(const struct guard *g);
+bool guard_is_leader(const struct guard *guard);
 
 /* Increments the term and votes for this server, so that a sole voter never leads in a term that
  * was used before. Returns 0 or an error code of libraft. */
-int guard_start_term_as_sole_voter(struct guard *g);
+int guard_start_term_as_sole_voter(struct guard *guard);
 
 /* ---- guard_messages.c ---- */
 
 /* Returns the replication progress of the member @id, or NULL if there is no such member or this
  * server is not the leader. */
-struct raft_progress *guard_progress(const struct guard *g, raft_id id);
+struct raft_progress *guard_progress(const struct guard *guard, raft_id id);
 
 /* Returns the term of an AppendEntries or InstallSnapshot message, which only leaders send. Returns
  * 0 for other messages. */
-raft_term guard_leader_term(const struct raft_message *m);
+raft_term guard_leader_term(const struct raft_message *message);
 
 /* Applies the workarounds to a received message and passes it to libraft, which takes ownership of
  * its contents. The caller has checked that the message need not be delayed. */
-void guard_deliver(struct guard *g, struct raft_message *m);
+void guard_deliver(struct guard *guard, struct raft_message *message);
 
-/* Sends a keep-alive reply to the leader whose message @m is delayed, at most once per heartbeat
- * interval. The reply acknowledges no entries. */
-void guard_send_alive(struct guard *g, const struct raft_message *m);
+/* Sends a keep-alive reply to the leader whose message @message is delayed, at most once per
+ * heartbeat interval. The reply acknowledges no entries. */
+void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
 /* Sends the leader's commit index to the up-to-date members if it is greater than @before, so that
  * they need not wait for a heartbeat. */
-void guard_send_commit_index(struct guard *g, raft_index before);
+void guard_send_commit_index(struct guard *guard, raft_index before);
 
 /* Implements raft_io.send: corrects libraft's replies, and passes each message to the backend.
  * Returns 0 or an error code of libraft. */
@@ -74,4 +74,4 @@ void guard_disk_install(struct raft_io *io);
 
 /* Completes the appends that could not be started with RAFT_CANCELED. Call it when libraft
  * closes. */
-void guard_disk_close(struct guard *g);
+void guard_disk_close(struct guard *guard);

@@ -23,43 +23,43 @@ static struct {
 	char *folder;
 } heap = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
-static void free_large(struct large_block *b)
+static void free_large(struct large_block *block)
 {
-	spool_deinit(&b->bytes);
-	free(b);
+	spool_deinit(&block->bytes);
+	free(block);
 }
 
 static void *alloc_large(size_t n)
 {
-	struct large_block *b = calloc(1, sizeof(*b));
+	struct large_block *block = calloc(1, sizeof(*block));
 
-	if (!b)
+	if (!block)
 		return NULL;
-	b->bytes.folder = heap.folder;
-	if (spool_reserve(&b->bytes, n) < 0 || !b->bytes.in_file) {
-		free_large(b);
+	block->bytes.folder = heap.folder;
+	if (spool_reserve(&block->bytes, n) < 0 || !block->bytes.in_file) {
+		free_large(block);
 		return NULL;
 	}
-	spool_seal(&b->bytes); /* the log may have thousands of blocks */
-	b->bytes.len = n;
+	spool_seal(&block->bytes); /* the log may have thousands of blocks */
+	block->bytes.len = n;
 	pthread_mutex_lock(&heap.lock);
-	list_add(&heap.blocks, &b->item);
+	list_add(&heap.blocks, &block->item);
 	pthread_mutex_unlock(&heap.lock);
-	return b->bytes.data;
+	return block->bytes.data;
 }
 
-/* The block that begins at @p, or NULL if @p is from malloc. With @take, removes it from the
- * list. */
-static struct large_block *find_large(const void *p, bool take)
+/* The block that begins at @memory, or NULL if @memory is from malloc. With @take, removes it from
+ * the list. */
+static struct large_block *find_large(const void *memory, bool take)
 {
 	struct large_block *found = NULL;
 
-	if ((uintptr_t)p % PAGE_BYTES != 0)
+	if ((uintptr_t)memory % PAGE_BYTES != 0)
 		return NULL;
 	pthread_mutex_lock(&heap.lock);
-	list_each_entry (struct large_block, b, &heap.blocks, item)
-		if (b->bytes.data == p) {
-			found = b;
+	list_each_entry (struct large_block, block, &heap.blocks, item)
+		if (block->bytes.data == memory) {
+			found = block;
 			break;
 		}
 	if (found && take)
@@ -70,19 +70,19 @@ static struct large_block *find_large(const void *p, bool take)
 
 static void *heap_malloc(void *none, size_t n)
 {
-	void *p = n >= HEAP_LARGE ? alloc_large(n) : NULL;
+	void *memory = n >= HEAP_LARGE ? alloc_large(n) : NULL;
 
-	return p ? p : malloc(n);
+	return memory ? memory : malloc(n);
 }
 
-static void heap_free(void *none, void *p)
+static void heap_free(void *none, void *memory)
 {
-	struct large_block *b = p ? find_large(p, true) : NULL;
+	struct large_block *block = memory ? find_large(memory, true) : NULL;
 
-	if (b)
-		free_large(b);
+	if (block)
+		free_large(block);
 	else
-		free(p);
+		free(memory);
 }
 
 static void *heap_calloc(void *none, size_t count, size_t n)
@@ -90,19 +90,19 @@ static void *heap_calloc(void *none, size_t count, size_t n)
 	return calloc(count, n);
 }
 
-static void *heap_realloc(void *none, void *p, size_t n)
+static void *heap_realloc(void *none, void *memory, size_t n)
 {
-	const struct large_block *b = p ? find_large(p, false) : NULL;
+	const struct large_block *block = memory ? find_large(memory, false) : NULL;
 	size_t had;
 	void *copy;
 
-	if (!b && n < HEAP_LARGE)
-		return realloc(p, n);
-	had = b ? b->bytes.len : malloc_usable_size(p);
+	if (!block && n < HEAP_LARGE)
+		return realloc(memory, n);
+	had = block ? block->bytes.len : malloc_usable_size(memory);
 	copy = heap_malloc(NULL, n);
-	if (copy && p) {
-		memcpy(copy, p, had < n ? had : n);
-		heap_free(NULL, p);
+	if (copy && memory) {
+		memcpy(copy, memory, had < n ? had : n);
+		heap_free(NULL, memory);
 	}
 	return copy;
 }

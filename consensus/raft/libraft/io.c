@@ -33,115 +33,117 @@ int io_code(int r)
 	}
 }
 
-int io_refusal(const struct core_io *x)
+int io_refusal(const struct core_io *backend)
 {
-	if (x->closing)
+	if (backend->closing)
 		return RAFT_CANCELED;
-	return x->failed ? RAFT_IOERR : 0;
+	return backend->failed ? RAFT_IOERR : 0;
 }
 
 /* ---- closing ---- */
 
 static void on_handle_closed(uv_handle_t *handle)
 {
-	struct core_io *x = handle->data;
+	struct core_io *backend = handle->data;
 
-	if (--x->handles == 0)
-		x->on_close(x->io); /* may free @x */
+	if (--backend->handles == 0)
+		backend->on_close(backend->io); /* may free @backend */
 }
 
 /* Not from within a call of libraft. */
-static void close_when_idle(struct core_io *x)
+static void close_when_idle(struct core_io *backend)
 {
-	if (!x->closing || x->works > 0 || x->handles > 0)
+	if (!backend->closing || backend->works > 0 || backend->handles > 0)
 		return;
-	if (x->failed)
-		io_disk_cancel(x);
-	if (!list_empty(&x->jobs) || !list_empty(&x->messages) || !list_empty(&x->lent))
+	if (backend->failed)
+		io_disk_cancel(backend);
+	if (!list_empty(&backend->jobs) || !list_empty(&backend->messages) ||
+	    !list_empty(&backend->lent))
 		return;
-	io_loaded_clear(x, true);
-	x->handles = 2;
-	uv_close((uv_handle_t *)&x->tick, on_handle_closed);
-	uv_close((uv_handle_t *)&x->deferred, on_handle_closed);
+	io_loaded_clear(backend, true);
+	backend->handles = 2;
+	uv_close((uv_handle_t *)&backend->tick, on_handle_closed);
+	uv_close((uv_handle_t *)&backend->deferred, on_handle_closed);
 }
 
 static void on_deferred(uv_timer_t *timer)
 {
-	struct core_io *x = timer->data;
+	struct core_io *backend = timer->data;
 
-	io_send_pending(x);
-	close_when_idle(x);
+	io_send_pending(backend);
+	close_when_idle(backend);
 }
 
-void io_defer(struct core_io *x)
+void io_defer(struct core_io *backend)
 {
-	if (!uv_is_active((uv_handle_t *)&x->deferred) &&
-	    !uv_is_closing((uv_handle_t *)&x->deferred))
-		uv_timer_start(&x->deferred, on_deferred, 0, 0);
+	if (!uv_is_active((uv_handle_t *)&backend->deferred) &&
+	    !uv_is_closing((uv_handle_t *)&backend->deferred))
+		uv_timer_start(&backend->deferred, on_deferred, 0, 0);
 }
 
-void io_queue_work(struct core_io *x, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after)
+void io_queue_work(struct core_io *backend, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after)
 {
-	int r = uv_queue_work(x->opt.loop, work, fn, after);
+	int r = uv_queue_work(backend->opt.loop, work, fn, after);
 
 	assert(r == 0); /* fails only without a function */
-	x->works++;
+	backend->works++;
 }
 
-void io_work_done(struct core_io *x)
+void io_work_done(struct core_io *backend)
 {
-	x->works--;
-	close_when_idle(x);
+	backend->works--;
+	close_when_idle(backend);
 }
 
-void io_fail(struct core_io *x, int status, const char *what)
+void io_fail(struct core_io *backend, int status, const char *what)
 {
-	if (x->failed)
+	if (backend->failed)
 		return;
-	x->failed = status;
-	uv_timer_stop(&x->tick);
-	snprintf(x->io->errmsg, sizeof(x->io->errmsg), "%s: %s", what, strerror(-status));
-	io_defer(x);
-	x->opt.failed(x->io, status, what);
+	backend->failed = status;
+	uv_timer_stop(&backend->tick);
+	snprintf(backend->io->errmsg, sizeof(backend->io->errmsg), "%s: %s", what,
+		 strerror(-status));
+	io_defer(backend);
+	backend->opt.failed(backend->io, status, what);
 }
 
 static void begin_close(struct raft_io *io, raft_io_close_cb cb)
 {
-	struct core_io *x = io->impl;
+	struct core_io *backend = io->impl;
 
-	x->closing = true;
-	x->on_close = cb;
-	uv_timer_stop(&x->tick);
-	io_defer(x);
+	backend->closing = true;
+	backend->on_close = cb;
+	uv_timer_stop(&backend->tick);
+	io_defer(backend);
 }
 
 /* ---- time and random numbers ---- */
 
 static int init(struct raft_io *io, raft_id id, const char *address)
 {
-	struct core_io *x = io->impl;
+	struct core_io *backend = io->impl;
 
-	uv_timer_init(x->opt.loop, &x->tick);
-	uv_timer_init(x->opt.loop, &x->deferred);
-	x->tick.data = x->deferred.data = x;
+	uv_timer_init(backend->opt.loop, &backend->tick);
+	uv_timer_init(backend->opt.loop, &backend->deferred);
+	backend->tick.data = backend->deferred.data = backend;
 	return 0;
 }
 
 static void io_on_tick(uv_timer_t *timer)
 {
-	struct core_io *x = timer->data;
+	struct core_io *backend = timer->data;
 
-	x->on_tick(x->io);
+	backend->on_tick(backend->io);
 }
 
 static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv)
 {
-	struct core_io *x = io->impl;
+	struct core_io *backend = io->impl;
 
-	io_loaded_clear(x, false);
-	x->on_tick = tick;
-	x->on_recv = recv;
-	return uv_timer_start(&x->tick, io_on_tick, msecs, msecs) < 0 ? RAFT_INVALID : 0;
+	io_loaded_clear(backend, false);
+	backend->on_tick = tick;
+	backend->on_recv = recv;
+	return uv_timer_start(&backend->tick, io_on_tick, msecs, msecs) < 0 ? RAFT_INVALID : 0;
 }
 
 static raft_time io_time(struct raft_io *io)
@@ -152,53 +154,54 @@ static raft_time io_time(struct raft_io *io)
 /* In [@min, @max). */
 static int io_random(struct raft_io *io, int min, int max)
 {
-	uint32_t v;
+	uint32_t value;
 
-	if (uv_random(NULL, NULL, &v, sizeof(v), 0, NULL) < 0)
-		v = (uint32_t)uv_hrtime(); /* only spreads elections */
-	return max > min ? min + (int)(v % (uint32_t)(max - min)) : min;
+	if (uv_random(NULL, NULL, &value, sizeof(value), 0, NULL) < 0)
+		value = (uint32_t)uv_hrtime(); /* only spreads elections */
+	return max > min ? min + (int)(value % (uint32_t)(max - min)) : min;
 }
 
 /* ---- received messages ---- */
 
 /* Whether the message matches its sender and the data that came with it. */
-static bool io_fits(const struct raft_message *m, raft_id from, const void *data, size_t len)
+static bool io_fits(const struct raft_message *message, raft_id from, const void *data, size_t len)
 {
-	switch (m->type) {
+	switch (message->type) {
 	case RAFT_IO_REQUEST_VOTE:
-		return m->request_vote.candidate_id == from && !data;
+		return message->request_vote.candidate_id == from && !data;
 	case RAFT_IO_INSTALL_SNAPSHOT:
-		return m->install_snapshot.data.len == len && (data || len == 0);
+		return message->install_snapshot.data.len == len && (data || len == 0);
 	default:
 		return !data;
 	}
 }
 
-int core_io_received(struct core_io *x, raft_id from, const char *address, const uint8_t *p,
-		     size_t n, void *data, size_t len, struct err *e)
+int core_io_received(struct core_io *backend, raft_id from, const char *address,
+		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e)
 {
-	struct raft_message m;
+	struct raft_message message;
 	int r;
 
-	if (!x->on_recv || io_refusal(x)) {
+	if (!backend->on_recv || io_refusal(backend)) {
 		raft_free(data);
 		return 0;
 	}
-	r = message_decode(p, n, &m, e);
-	if (r == 0 && !io_fits(&m, from, data, len)) {
+	r = message_decode(body, n, &message, e);
+	if (r == 0 && !io_fits(&message, from, data, len)) {
 		r = err_set(e, -EBADMSG,
-			    "libraft message of type %u does not match its data or sender", m.type);
-		message_clear(&m);
+			    "libraft message of type %u does not match its data or sender",
+			    message.type);
+		message_clear(&message);
 	}
 	if (r < 0) {
 		raft_free(data);
 		return r;
 	}
-	if (m.type == RAFT_IO_INSTALL_SNAPSHOT)
-		m.install_snapshot.data.base = data;
-	m.server_id = from;
-	m.server_address = address;
-	x->on_recv(x->io, &m);
+	if (message.type == RAFT_IO_INSTALL_SNAPSHOT)
+		message.install_snapshot.data.base = data;
+	message.server_id = from;
+	message.server_address = address;
+	backend->on_recv(backend->io, &message);
 	return 0;
 }
 
@@ -206,17 +209,17 @@ int core_io_received(struct core_io *x, raft_id from, const char *address, const
 
 int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct core_io **ret)
 {
-	struct core_io *x = calloc(1, sizeof(*x));
+	struct core_io *backend = calloc(1, sizeof(*backend));
 
-	if (!x)
+	if (!backend)
 		return -ENOMEM;
-	x->opt = *opt;
-	x->io = io;
-	list_init(&x->jobs);
-	list_init(&x->messages);
-	list_init(&x->lent);
+	backend->opt = *opt;
+	backend->io = io;
+	list_init(&backend->jobs);
+	list_init(&backend->messages);
+	list_init(&backend->lent);
 	*io = (struct raft_io){ .version = 1,
-				.impl = x,
+				.impl = backend,
 				.init = init,
 				.close = begin_close,
 				.load = io_load,
@@ -231,19 +234,19 @@ int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct co
 				.time = io_time,
 				.random = io_random };
 	libraft_set_capacity(io);
-	*ret = x;
+	*ret = backend;
 	return 0;
 }
 
-void core_io_free(struct core_io *x)
+void core_io_free(struct core_io *backend)
 {
-	if (!x)
+	if (!backend)
 		return;
-	io_loaded_clear(x, true);
-	free(x);
+	io_loaded_clear(backend, true);
+	free(backend);
 }
 
-uint64_t core_io_snapshot_bytes(const struct core_io *x)
+uint64_t core_io_snapshot_bytes(const struct core_io *backend)
 {
-	return x->snapshot_bytes;
+	return backend->snapshot_bytes;
 }

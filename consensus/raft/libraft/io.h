@@ -41,21 +41,22 @@ struct core_io_options {
 int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct core_io **ret);
 
 /* Frees the backend, which may be NULL. Call it after raft_close has finished. */
-void core_io_free(struct core_io *x);
+void core_io_free(struct core_io *backend);
 
-/* Decodes the message @p from the server @from, and passes it to libraft. Always takes ownership of
+/* Decodes the message @body from the server @from, and passes it to libraft. Always takes ownership
+ * of
  * @data, which is NULL or the data of a snapshot from raft_malloc. Returns 0, -EBADMSG if the
  * message is invalid, or -ENOMEM. */
-int core_io_received(struct core_io *x, raft_id from, const char *address, const uint8_t *p,
-		     size_t n, void *data, size_t len, struct err *e);
+int core_io_received(struct core_io *backend, raft_id from, const char *address,
+		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e);
 
 /* Reports that the snapshot data that `send` got with @token are no longer used. A negative @status
  * means that they were not delivered. Do not call it from within `send` or another call of
  * libraft. */
-void core_io_sent(struct core_io *x, void *token, int status);
+void core_io_sent(struct core_io *backend, void *token, int status);
 
 /* Returns the size of the newest snapshot's data, or 0 if there is no snapshot. */
-uint64_t core_io_snapshot_bytes(const struct core_io *x);
+uint64_t core_io_snapshot_bytes(const struct core_io *backend);
 
 /* Returns whether a snapshot is being sent to the member @to. */
-bool core_io_sends_snapshot(const struct core_io *x, raft_id to);
+bool core_io_sends_snapshot(const struct core_io *backend, raft_id to);

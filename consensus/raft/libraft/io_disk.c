@@ -9,57 +9,57 @@
 
 static void disk_run(uv_work_t *work)
 {
-	struct core_io *x = container_of(work, struct core_io, disk_work);
-	struct job *j = x->running;
+	struct core_io *backend = container_of(work, struct core_io, disk_work);
+	struct job *job = backend->running;
 
-	j->status = j->run(x->opt.disk, j);
+	job->status = job->run(backend->opt.disk, job);
 }
 
 /* Starts the next job before reporting this one: requests that libraft makes in response are
  * batched. */
 static void disk_after(uv_work_t *work, int status)
 {
-	struct core_io *x = container_of(work, struct core_io, disk_work);
-	struct job *j = x->running;
+	struct core_io *backend = container_of(work, struct core_io, disk_work);
+	struct job *job = backend->running;
 
-	x->running = NULL;
-	if (j->status < 0) {
-		list_add(&x->jobs, &j->entry);
-		io_fail(x, j->status, j->what);
+	backend->running = NULL;
+	if (job->status < 0) {
+		list_add(&backend->jobs, &job->entry);
+		io_fail(backend, job->status, job->what);
 	} else {
-		io_disk_next(x);
-		j->done(x, j);
+		io_disk_next(backend);
+		job->done(backend, job);
 	}
-	io_work_done(x);
+	io_work_done(backend);
 }
 
-void io_disk_next(struct core_io *x)
+void io_disk_next(struct core_io *backend)
 {
-	struct job *j = container_of(x->jobs.next, struct job, entry);
+	struct job *job = container_of(backend->jobs.next, struct job, entry);
 
-	if (x->running || x->failed || list_empty(&x->jobs))
+	if (backend->running || backend->failed || list_empty(&backend->jobs))
 		return;
-	list_del(&j->entry);
-	x->running = j;
-	io_queue_work(x, &x->disk_work, disk_run, disk_after);
+	list_del(&job->entry);
+	backend->running = job;
+	io_queue_work(backend, &backend->disk_work, disk_run, disk_after);
 }
 
-void io_disk_add(struct core_io *x, struct job *j)
+void io_disk_add(struct core_io *backend, struct job *job)
 {
-	list_add_tail(&x->jobs, &j->entry);
-	io_disk_next(x);
+	list_add_tail(&backend->jobs, &job->entry);
+	io_disk_next(backend);
 }
 
 /* Newest first: libraft truncates its log for each failed append, and does so incorrectly if the
  * log is shorter already. */
-void io_disk_cancel(struct core_io *x)
+void io_disk_cancel(struct core_io *backend)
 {
-	while (!list_empty(&x->jobs)) {
-		struct job *j = container_of(x->jobs.prev, struct job, entry);
+	while (!list_empty(&backend->jobs)) {
+		struct job *job = container_of(backend->jobs.prev, struct job, entry);
 
-		list_del(&j->entry);
-		j->status = -ECANCELED;
-		j->done(x, j);
+		list_del(&job->entry);
+		job->status = -ECANCELED;
+		job->done(backend, job);
 	}
 }
 
@@ -70,34 +70,34 @@ struct vote_job {
 	uint64_t term, vote;
 };
 
-static int vote_run(struct disk *d, struct job *j)
+static int vote_run(struct disk *disk, struct job *job)
 {
-	struct vote_job *v = container_of(j, struct vote_job, job);
+	struct vote_job *vote = container_of(job, struct vote_job, job);
 
-	return disk_set_vote(d, v->term, v->vote);
+	return disk_set_vote(disk, vote->term, vote->vote);
 }
 
-static void vote_done(struct core_io *x, struct job *j)
+static void vote_done(struct core_io *backend, struct job *job)
 {
-	x->votes_done++;
-	io_defer(x); /* messages may wait for the vote */
-	free(container_of(j, struct vote_job, job));
+	backend->votes_done++;
+	io_defer(backend); /* messages may wait for the vote */
+	free(container_of(job, struct vote_job, job));
 }
 
-static int queue_vote(struct core_io *x, uint64_t term, uint64_t vote)
+static int queue_vote(struct core_io *backend, uint64_t term, uint64_t vote)
 {
-	struct vote_job *v;
+	struct vote_job *job;
 
-	if (io_refusal(x))
-		return io_refusal(x);
-	v = calloc(1, sizeof(*v));
-	if (!v)
+	if (io_refusal(backend))
+		return io_refusal(backend);
+	job = calloc(1, sizeof(*job));
+	if (!job)
 		return RAFT_NOMEM;
-	x->term = v->term = term;
-	v->vote = vote;
-	v->job = (struct job){ .what = "writing the vote", .run = vote_run, .done = vote_done };
-	x->votes++;
-	io_disk_add(x, &v->job);
+	backend->term = job->term = term;
+	job->vote = vote;
+	job->job = (struct job){ .what = "writing the vote", .run = vote_run, .done = vote_done };
+	backend->votes++;
+	io_disk_add(backend, &job->job);
 	return 0;
 }
 
@@ -108,9 +108,9 @@ int io_set_term(struct raft_io *io, raft_term term)
 
 int io_set_vote(struct raft_io *io, raft_id server)
 {
-	struct core_io *x = io->impl;
+	struct core_io *backend = io->impl;
 
-	return queue_vote(x, x->term, server);
+	return queue_vote(backend, backend->term, server);
 }
 
 /* ---- entries ---- */
@@ -126,48 +126,48 @@ struct append_job {
 	struct buf requests; /* struct request */
 };
 
-static int append_run(struct disk *d, struct job *j)
+static int append_run(struct disk *disk, struct job *job)
 {
-	struct append_job *a = container_of(j, struct append_job, job);
+	struct append_job *append = container_of(job, struct append_job, job);
 
-	return disk_append(d, (const void *)a->entries.data,
-			   a->entries.len / sizeof(struct disk_entry));
+	return disk_append(disk, (const void *)append->entries.data,
+			   append->entries.len / sizeof(struct disk_entry));
 }
 
-static void append_free(struct append_job *a)
+static void append_free(struct append_job *append)
 {
-	buf_deinit(&a->entries);
-	buf_deinit(&a->requests);
-	free(a);
+	buf_deinit(&append->entries);
+	buf_deinit(&append->requests);
+	free(append);
 }
 
-static void append_done(struct core_io *x, struct job *j)
+static void append_done(struct core_io *backend, struct job *job)
 {
-	struct append_job *a = container_of(j, struct append_job, job);
-	const struct request *v = (const void *)a->requests.data;
-	size_t n = a->requests.len / sizeof(*v);
+	struct append_job *append = container_of(job, struct append_job, job);
+	const struct request *v = (const void *)append->requests.data;
+	size_t n = append->requests.len / sizeof(*v);
 
 	for (size_t i = 0; i < n; i++) {
-		const struct request *r = &v[j->status < 0 ? n - 1 - i : i];
+		const struct request *r = &v[job->status < 0 ? n - 1 - i : i];
 
-		r->cb(r->req, io_code(j->status));
+		r->cb(r->req, io_code(job->status));
 	}
-	append_free(a);
+	append_free(append);
 }
 
-static int add_entries(struct append_job *a, const struct raft_entry *v, unsigned n,
+static int add_entries(struct append_job *append, const struct raft_entry *entries, unsigned n,
 		       const struct request *request)
 {
-	if (buf_reserve(&a->entries, n * sizeof(struct disk_entry)) < 0 ||
-	    buf_append(&a->requests, request, sizeof(*request)) < 0)
+	if (buf_reserve(&append->entries, n * sizeof(struct disk_entry)) < 0 ||
+	    buf_append(&append->requests, request, sizeof(*request)) < 0)
 		return RAFT_NOMEM;
 	for (unsigned i = 0; i < n; i++) {
-		const struct disk_entry entry = { .term = v[i].term,
-						  .type = (uint8_t)v[i].type,
-						  .data = v[i].buf.base,
-						  .len = v[i].buf.len };
+		const struct disk_entry entry = { .term = entries[i].term,
+						  .type = (uint8_t)entries[i].type,
+						  .data = entries[i].buf.base,
+						  .len = entries[i].buf.len };
 
-		buf_append(&a->entries, &entry, sizeof(entry)); /* reserved above */
+		buf_append(&append->entries, &entry, sizeof(entry)); /* reserved above */
 	}
 	return 0;
 }
@@ -176,27 +176,27 @@ int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_
 	      unsigned n, raft_io_append_cb cb)
 {
 	const struct request request = { .req = req, .cb = cb };
-	struct core_io *x = io->impl;
-	struct job *last = container_of(x->jobs.prev, struct job, entry);
-	struct append_job *a;
+	struct core_io *backend = io->impl;
+	struct job *last = container_of(backend->jobs.prev, struct job, entry);
+	struct append_job *append;
 	int r;
 
-	if (io_refusal(x))
-		return io_refusal(x);
-	if (!list_empty(&x->jobs) && last->run == append_run)
+	if (io_refusal(backend))
+		return io_refusal(backend);
+	if (!list_empty(&backend->jobs) && last->run == append_run)
 		return add_entries(container_of(last, struct append_job, job), entries, n,
 				   &request);
-	a = malloc(sizeof(*a));
-	if (!a)
+	append = malloc(sizeof(*append));
+	if (!append)
 		return RAFT_NOMEM;
-	*a = (struct append_job){
+	*append = (struct append_job){
 		.job = { .what = "writing the log", .run = append_run, .done = append_done }
 	};
-	r = add_entries(a, entries, n, &request);
+	r = add_entries(append, entries, n, &request);
 	if (r != 0)
-		append_free(a);
+		append_free(append);
 	else
-		io_disk_add(x, &a->job);
+		io_disk_add(backend, &append->job);
 	return r;
 }
 
@@ -205,30 +205,30 @@ struct truncate_job {
 	uint64_t index;
 };
 
-static int truncate_run(struct disk *d, struct job *j)
+static int truncate_run(struct disk *disk, struct job *job)
 {
-	return disk_truncate(d, container_of(j, struct truncate_job, job)->index);
+	return disk_truncate(disk, container_of(job, struct truncate_job, job)->index);
 }
 
-static void truncate_done(struct core_io *x, struct job *j)
+static void truncate_done(struct core_io *backend, struct job *job)
 {
-	free(container_of(j, struct truncate_job, job));
+	free(container_of(job, struct truncate_job, job));
 }
 
 int io_truncate(struct raft_io *io, raft_index index)
 {
-	struct core_io *x = io->impl;
-	struct truncate_job *t;
+	struct core_io *backend = io->impl;
+	struct truncate_job *truncation;
 
-	if (io_refusal(x))
-		return io_refusal(x);
-	t = malloc(sizeof(*t));
-	if (!t)
+	if (io_refusal(backend))
+		return io_refusal(backend);
+	truncation = malloc(sizeof(*truncation));
+	if (!truncation)
 		return RAFT_NOMEM;
-	*t = (struct truncate_job){
+	*truncation = (struct truncate_job){
 		.job = { .what = "truncating the log", .run = truncate_run, .done = truncate_done },
 		.index = index
 	};
-	io_disk_add(x, &t->job);
+	io_disk_add(backend, &truncation->job);
 	return 0;
 }

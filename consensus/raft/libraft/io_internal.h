@@ -23,10 +23,10 @@ struct job {
 	const char *what; /* Describes the job in error messages, such as "writing the log". */
 	int status;       /* The result of @run, or -ECANCELED if the job was cancelled. */
 	/* Does the work on a thread of the pool. Returns 0 or -errno. */
-	int (*run)(struct disk *d, struct job *j);
+	int (*run)(struct disk *disk, struct job *job);
 	/* Reports the result and frees the job, on the loop thread. After a failure, it is called
 	 * only when libraft closes. */
-	void (*done)(struct core_io *x, struct job *j);
+	void (*done)(struct core_io *backend, struct job *job);
 };
 
 struct core_io {
@@ -71,31 +71,31 @@ int io_code(int r);
 
 /* Returns 0 if the backend accepts new work, RAFT_CANCELED if it is closing, or RAFT_IOERR if the
  * disk has failed. */
-int io_refusal(const struct core_io *x);
+int io_refusal(const struct core_io *backend);
 
 /* Schedules io_send_pending, and the next step of closing, for the next iteration of the loop. */
-void io_defer(struct core_io *x);
+void io_defer(struct core_io *backend);
 
 /* Runs @fn on the thread pool and then @after on the loop, like uv_queue_work. Closing waits for
  * the work, so @after must end with io_work_done. */
-void io_queue_work(struct core_io *x, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after);
+void io_queue_work(struct core_io *backend, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after);
 
 /* Records that work from io_queue_work has ended, and continues a pending close. */
-void io_work_done(struct core_io *x);
+void io_work_done(struct core_io *backend);
 
 /* Records the first disk error, stops libraft's timer, and calls the owner's callback `failed`. */
-void io_fail(struct core_io *x, int status, const char *what);
+void io_fail(struct core_io *backend, int status, const char *what);
 
 /* ---- io_disk.c ---- */
 
-/* Queues the disk job @j, and starts it if the disk is idle. */
-void io_disk_add(struct core_io *x, struct job *j);
+/* Queues the disk job @job, and starts it if the disk is idle. */
+void io_disk_add(struct core_io *backend, struct job *job);
 
 /* Starts the first queued job, unless a job is running or the disk has failed. */
-void io_disk_next(struct core_io *x);
+void io_disk_next(struct core_io *backend);
 
 /* Completes all queued jobs with -ECANCELED. No job may be running. */
-void io_disk_cancel(struct core_io *x);
+void io_disk_cancel(struct core_io *backend);
 
 /* Implements raft_io.set_term: queues a write that sets the term and clears the vote. */
 int io_set_term(struct raft_io *io, raft_term term);
@@ -114,12 +114,12 @@ int io_truncate(struct raft_io *io, raft_index index);
 /* ---- io_send.c ---- */
 
 /* Implements raft_io.send: queues the message for io_send_pending. */
-int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
+int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
 	    raft_io_send_cb cb);
 
 /* Sends the queued messages in order. Stops at a message that must wait until an earlier write of
  * term or vote is durable. */
-void io_send_pending(struct core_io *x);
+void io_send_pending(struct core_io *backend);
 
 /* ---- io_snapshot.c ---- */
 
@@ -133,9 +133,10 @@ int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapsh
 int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 		    raft_io_snapshot_get_cb cb);
 
-/* Creates a struct raft_snapshot from the metadata @s and from @data. Always takes ownership of
+/* Creates a struct raft_snapshot from the metadata @stored and from @data. Always takes ownership
+ * of
  * @data, which must come from raft_malloc. Returns 0, -EBADMSG or -ENOMEM. */
-int io_snapshot_make(const struct disk_snapshot *s, void *data, struct raft_snapshot **ret);
+int io_snapshot_make(const struct disk_snapshot *stored, void *data, struct raft_snapshot **ret);
 
 /* ---- io_load.c ---- */
 
@@ -147,4 +148,4 @@ int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 
 /* Clears the list of the entries that io_load has read. If @all is true, also frees their data,
  * which is needed if libraft has not taken ownership. */
-void io_loaded_clear(struct core_io *x, bool all);
+void io_loaded_clear(struct core_io *backend, bool all);

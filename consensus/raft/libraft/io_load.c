@@ -13,86 +13,88 @@
  * not to batches: a shared batch would be freed twice if two members are sent different parts of it
  * while the log is truncated. But libraft does not free entries without a batch if it fails to
  * start, so their blocks are remembered until it has started. */
-void io_loaded_clear(struct core_io *x, bool all)
+void io_loaded_clear(struct core_io *backend, bool all)
 {
-	void **v = (void **)(void *)x->loaded.data;
+	void **v = (void **)(void *)backend->loaded.data;
 
-	for (size_t i = 0; all && i < x->loaded.len / sizeof(*v); i++)
+	for (size_t i = 0; all && i < backend->loaded.len / sizeof(*v); i++)
 		raft_free(v[i]);
-	buf_deinit(&x->loaded);
+	buf_deinit(&backend->loaded);
 }
 
 struct loading {
-	struct core_io *x;
-	struct raft_entry *v;
+	struct core_io *backend;
+	struct raft_entry *entries;
 	size_t n, max;
 };
 
 static int load_entry(void *arg, uint64_t index, const struct disk_entry *entry)
 {
-	struct loading *l = arg;
+	struct loading *loading = arg;
 	void *data;
 
-	if (l->n == l->max)
+	if (loading->n == loading->max)
 		return -EBADMSG;
 	data = raft_malloc(entry->len + 1); /* may be empty */
-	if (!data || buf_append(&l->x->loaded, &data, sizeof(data)) < 0) {
+	if (!data || buf_append(&loading->backend->loaded, &data, sizeof(data)) < 0) {
 		raft_free(data);
 		return -ENOMEM;
 	}
 	memcpy(data, entry->data, entry->len);
-	l->v[l->n++] = (struct raft_entry){ .term = entry->term,
-					    .type = entry->type,
-					    .buf = { .base = data, .len = entry->len } };
+	loading->entries[loading->n++] = (struct raft_entry){
+		.term = entry->term, .type = entry->type, .buf = { .base = data, .len = entry->len }
+	};
 	return 0;
 }
 
-static int load_entries(struct core_io *x, struct raft_entry **ret, size_t *ret_n, struct err *e)
+static int load_entries(struct core_io *backend, struct raft_entry **ret, size_t *ret_n,
+			struct err *e)
 {
-	struct disk *d = x->opt.disk;
-	struct loading l = { .x = x, .max = disk_last(d) + 1 - disk_first(d) };
+	struct disk *disk = backend->opt.disk;
+	struct loading loading = { .backend = backend,
+				   .max = disk_last(disk) + 1 - disk_first(disk) };
 	int r = 0;
 
-	if (l.max > 0) {
-		l.v = raft_calloc(l.max, sizeof(*l.v));
-		if (!l.v)
+	if (loading.max > 0) {
+		loading.entries = raft_calloc(loading.max, sizeof(*loading.entries));
+		if (!loading.entries)
 			return err_set(e, -ENOMEM, "out of memory while loading the log");
-		r = disk_each(d, load_entry, &l, e);
+		r = disk_each(disk, load_entry, &loading, e);
 	}
 	if (r < 0) {
-		raft_free(l.v);
-		io_loaded_clear(x, true);
+		raft_free(loading.entries);
+		io_loaded_clear(backend, true);
 		return r;
 	}
-	*ret = l.v;
-	*ret_n = l.n;
+	*ret = loading.entries;
+	*ret_n = loading.n;
 	return 0;
 }
 
 /* ---- the snapshot ---- */
 
-static int load_snapshot(struct core_io *x, struct raft_snapshot **ret, struct err *e)
+static int load_snapshot(struct core_io *backend, struct raft_snapshot **ret, struct err *e)
 {
-	const struct disk_snapshot *newest = disk_snapshot(x->opt.disk);
-	struct disk_snapshot *s = NULL, without_data;
+	const struct disk_snapshot *newest = disk_snapshot(backend->opt.disk);
+	struct disk_snapshot *stored = NULL, without_data;
 	void *data;
 	int r;
 
 	*ret = NULL;
 	if (!newest)
 		return 0;
-	x->snapshot_bytes = newest->len;
-	if (newest->index <= x->opt.applied) {
+	backend->snapshot_bytes = newest->len;
+	if (newest->index <= backend->opt.applied) {
 		without_data = *newest;
 		without_data.len = 0;
 		data = raft_malloc(1);
 		r = data ? io_snapshot_make(&without_data, data, ret) : -ENOMEM;
 	} else {
-		r = disk_snapshot_read(x->opt.disk, &s, &data, e);
+		r = disk_snapshot_read(backend->opt.disk, &stored, &data, e);
 		if (r < 0)
 			return r;
-		r = io_snapshot_make(s, data, ret);
-		free(s);
+		r = io_snapshot_make(stored, data, ret);
+		free(stored);
 	}
 	if (r == -ENOMEM)
 		return err_set(e, r, "out of memory while loading the snapshot");
@@ -104,14 +106,14 @@ static int load_snapshot(struct core_io *x, struct raft_snapshot **ret, struct e
 /* ---- load ---- */
 
 /* libraft relies on these conditions without checking them. */
-static int check(const struct disk *d, const struct raft_snapshot *s, const struct raft_entry *v,
-		 size_t n, struct err *e)
+static int check(const struct disk *disk, const struct raft_snapshot *snapshot,
+		 const struct raft_entry *entries, size_t n, struct err *e)
 {
-	uint64_t index = s ? s->index : 0;
+	uint64_t index = snapshot ? snapshot->index : 0;
 
-	if (disk_first(d) > index + 1 || disk_last(d) < index)
+	if (disk_first(disk) > index + 1 || disk_last(disk) < index)
 		return err_set(e, -EBADMSG, "entries between the snapshot and the log are missing");
-	if (!s && n > 0 && v[0].type != RAFT_CHANGE)
+	if (!snapshot && n > 0 && entries[0].type != RAFT_CHANGE)
 		return err_set(e, -EBADMSG, "the log does not begin with a configuration");
 	return 0;
 }
@@ -120,27 +122,27 @@ int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	    struct raft_snapshot **snapshot, raft_index *start_index, struct raft_entry *entries[],
 	    size_t *n_entries)
 {
-	struct core_io *x = io->impl;
-	const struct disk *d = x->opt.disk;
+	struct core_io *backend = io->impl;
+	const struct disk *disk = backend->opt.disk;
 	struct err e = { 0 };
 	int r;
 
-	io_loaded_clear(x, true);
-	r = load_snapshot(x, snapshot, &e);
+	io_loaded_clear(backend, true);
+	r = load_snapshot(backend, snapshot, &e);
 	if (r < 0)
 		goto out_error;
-	r = load_entries(x, entries, n_entries, &e);
+	r = load_entries(backend, entries, n_entries, &e);
 	if (r < 0)
 		goto out_free;
-	r = check(d, *snapshot, *entries, *n_entries, &e);
+	r = check(disk, *snapshot, *entries, *n_entries, &e);
 	if (r < 0) {
-		io_loaded_clear(x, true);
+		io_loaded_clear(backend, true);
 		raft_free(*entries);
 		goto out_free;
 	}
-	*term = x->term = disk_term(d);
-	*voted_for = disk_vote(d);
-	*start_index = disk_first(d);
+	*term = backend->term = disk_term(disk);
+	*voted_for = disk_vote(disk);
+	*start_index = disk_first(disk);
 	return 0;
 out_free:
 	if (*snapshot) {

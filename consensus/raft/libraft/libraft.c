@@ -17,40 +17,42 @@ void libraft_install(struct raft_io *io)
 {
 }
 
-void libraft_tick(struct guard *g)
+void libraft_tick(struct guard *guard)
 {
-	g->tick(g->raft->io);
+	guard->tick(guard->raft->io);
 }
 
-void libraft_receive_entries(struct guard *g, struct raft_message *m)
+void libraft_receive_entries(struct guard *guard, struct raft_message *message)
 {
-	g->recv(g->raft->io, m);
+	guard->recv(guard->raft->io, message);
 }
 
 /* The highest index that a majority has, including this result, and that may be committed. */
-static raft_index quorum_index(const struct raft *r, const struct raft_message *m)
+static raft_index quorum_index(const struct raft *raft, const struct raft_message *message)
 {
-	const struct raft_append_entries_result *a = &m->append_entries_result;
-	const struct raft_progress *p = r->leader_state.progress;
-	raft_index best = r->commit_index;
+	const struct raft_append_entries_result *result = &message->append_entries_result;
+	const struct raft_progress *progress = raft->leader_state.progress;
+	raft_index best = raft->commit_index;
 
-	for (unsigned i = 0; i < r->configuration.n; i++) {
-		raft_index index = r->configuration.servers[i].id == m->server_id && !a->rejected
-				       ? a->last_log_index
-				       : p[i].match_index;
+	for (unsigned i = 0; i < raft->configuration.n; i++) {
+		raft_index index =
+		    raft->configuration.servers[i].id == message->server_id && !result->rejected
+			? result->last_log_index
+			: progress[i].match_index;
 		unsigned n = 0;
 
-		if (index > r->last_stored)
-			index = r->last_stored;
-		for (unsigned j = 0; j < r->configuration.n; j++) {
-			const struct raft_server *s = &r->configuration.servers[j];
+		if (index > raft->last_stored)
+			index = raft->last_stored;
+		for (unsigned j = 0; j < raft->configuration.n; j++) {
+			const struct raft_server *server = &raft->configuration.servers[j];
 
-			n += s->role == RAFT_VOTER &&
-			     (p[j].match_index >= index || (s->id == m->server_id && !a->rejected &&
-							    a->last_log_index >= index));
+			n += server->role == RAFT_VOTER &&
+			     (progress[j].match_index >= index ||
+			      (server->id == message->server_id && !result->rejected &&
+			       result->last_log_index >= index));
 		}
-		if (n > guard_voters(r) / 2 && index > best &&
-		    log_lookup_term(libraft_log(r), index) == r->current_term)
+		if (n > guard_voters(raft) / 2 && index > best &&
+		    log_lookup_term(libraft_log(raft), index) == raft->current_term)
 			best = index;
 	}
 	return best;
@@ -59,91 +61,91 @@ static raft_index quorum_index(const struct raft *r, const struct raft_message *
 /* libraft commits its last stored entry if a majority has it, also if the entry is of an earlier
  * term: it would commit entries that it must not, and none under load. So last_stored is set to the
  * index that may be committed during the call. */
-void libraft_receive_result(struct guard *g, struct raft_message *m)
+void libraft_receive_result(struct guard *guard, struct raft_message *message)
 {
-	struct raft *r = g->raft;
-	raft_index stored = r->last_stored;
+	struct raft *raft = guard->raft;
+	raft_index stored = raft->last_stored;
 
-	if (r->state == RAFT_LEADER)
-		r->last_stored = quorum_index(r, m);
-	g->recv(r->io, m);
-	r->last_stored = stored;
+	if (raft->state == RAFT_LEADER)
+		raft->last_stored = quorum_index(raft, message);
+	guard->recv(raft->io, message);
+	raft->last_stored = stored;
 }
 
-int libraft_send(struct guard *g, struct raft_io_send *req, struct raft_message *m,
+int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb)
 {
-	return g->inner.send(g->raft->io, req, m, cb);
+	return guard->inner.send(guard->raft->io, req, message, cb);
 }
 
 #else
 
 /* ---- 0.22: messages to libraft ---- */
 
-static bool has_members(const struct raft_append_entries *a)
+static bool has_members(const struct raft_append_entries *append)
 {
-	for (unsigned i = 0; i < a->n_entries; i++)
-		if (a->entries[i].type == RAFT_CHANGE)
+	for (unsigned i = 0; i < append->n_entries; i++)
+		if (append->entries[i].type == RAFT_CHANGE)
 			return true;
 	return false;
 }
 
 /* libraft assumes that the first entry of a message is the one with the configuration. */
-static void correct_members_index(struct raft *r)
+static void correct_members_index(struct raft *raft)
 {
-	const struct raft_log *l = libraft_log(r);
-	const struct raft_entry *e;
-	raft_index index = log_lookup_last(l);
+	const struct raft_log *log = libraft_log(raft);
+	const struct raft_entry *entry;
+	raft_index index = log_lookup_last(log);
 
-	while ((e = log_lookup_entry(l, index)) && e->type != RAFT_CHANGE)
+	while ((entry = log_lookup_entry(log, index)) && entry->type != RAFT_CHANGE)
 		index--;
-	if (!e || r->configuration_uncommitted_index == 0)
+	if (!entry || raft->configuration_uncommitted_index == 0)
 		return;
-	r->configuration_uncommitted_index = index > r->last_applied ? index : 0;
-	if (index <= r->last_applied)
-		r->configuration_committed_index = index;
+	raft->configuration_uncommitted_index = index > raft->last_applied ? index : 0;
+	if (index <= raft->last_applied)
+		raft->configuration_committed_index = index;
 }
 
-void libraft_receive_entries(struct guard *g, struct raft_message *m)
+void libraft_receive_entries(struct guard *guard, struct raft_message *message)
 {
-	bool members = has_members(&m->append_entries);
+	bool members = has_members(&message->append_entries);
 
-	g->recv(g->raft->io, m);
-	if (members && !g->failed)
-		correct_members_index(g->raft);
+	guard->recv(guard->raft->io, message);
+	if (members && !guard->failed)
+		correct_members_index(guard->raft);
 }
 
-void libraft_receive_result(struct guard *g, struct raft_message *m)
+void libraft_receive_result(struct guard *guard, struct raft_message *message)
 {
-	g->recv(g->raft->io, m);
+	guard->recv(guard->raft->io, message);
 }
 
 /* ---- 0.22: ticks ---- */
 
 /* A leader restarts replication, including snapshots, to a member that was silent since the last
  * tick. Extends that to an election timeout. */
-void libraft_tick(struct guard *g)
+void libraft_tick(struct guard *guard)
 {
-	struct raft *r = g->raft;
-	raft_term term = r->current_term;
-	unsigned n = r->state == RAFT_LEADER ? r->configuration.n : 0;
+	struct raft *raft = guard->raft;
+	raft_term term = raft->current_term;
+	unsigned n = raft->state == RAFT_LEADER ? raft->configuration.n : 0;
 	raft_time heard[MESSAGE_SERVERS_MAX];
 
-	if (guard_now(g) - g->hears[1] >= r->election_timeout) {
-		g->hears[0] = g->hears[1];
-		g->hears[1] = guard_now(g);
+	if (guard_now(guard) - guard->hears[1] >= raft->election_timeout) {
+		guard->hears[0] = guard->hears[1];
+		guard->hears[1] = guard_now(guard);
 	}
 	for (unsigned i = 0; i < n && i < MESSAGE_SERVERS_MAX; i++) {
-		struct raft_progress *p = &r->leader_state.progress[i];
+		struct raft_progress *progress = &raft->leader_state.progress[i];
 
-		heard[i] = p->last_recv;
-		if (heard[i] != UINT64_MAX && heard[i] >= g->hears[0])
-			p->last_recv = guard_now(g);
+		heard[i] = progress->last_recv;
+		if (heard[i] != UINT64_MAX && heard[i] >= guard->hears[0])
+			progress->last_recv = guard_now(guard);
 	}
-	g->tick(r->io);
-	if (r->state == RAFT_LEADER && r->current_term == term)
+	guard->tick(raft->io);
+	if (raft->state == RAFT_LEADER && raft->current_term == term)
 		for (unsigned i = 0; i < n && i < MESSAGE_SERVERS_MAX; i++)
-			r->leader_state.progress[i].last_recv = heard[i];
+			raft->leader_state.progress[i].last_recv = heard[i];
 }
 
 /* ---- 0.22: messages from libraft ---- */
@@ -158,61 +160,65 @@ struct lent {
 
 /* libraft ignores that a snapshot was not sent. Makes its timeout expire, so that it is sent
  * again. */
-static void retry_snapshot_soon(const struct guard *g, raft_id to)
+static void retry_snapshot_soon(const struct guard *guard, raft_id to)
 {
-	struct raft_progress *p = guard_progress(g, to);
+	struct raft_progress *progress = guard_progress(guard, to);
 
-	if (p)
-		libraft_sent_snapshot_at(p) = guard_now(g) - g->raft->install_snapshot_timeout;
+	if (progress)
+		libraft_sent_snapshot_at(progress) =
+		    guard_now(guard) - guard->raft->install_snapshot_timeout;
 }
 
 static void on_snapshot_sent(struct raft_io_send *req, int status)
 {
-	struct lent *l = container_of(req, struct lent, req);
+	struct lent *lent = container_of(req, struct lent, req);
 
 	if (status != 0)
-		retry_snapshot_soon(l->guard, l->to);
-	l->cb(l->original, status);
-	free(l);
+		retry_snapshot_soon(lent->guard, lent->to);
+	lent->cb(lent->original, status);
+	free(lent);
 }
 
 /* The message has the member's address from when reading the snapshot began; it may have been freed
  * since. */
-static int send_snapshot(struct guard *g, struct raft_io_send *req, struct raft_message *m,
-			 raft_io_send_cb cb)
+static int send_snapshot(struct guard *guard, struct raft_io_send *req,
+			 struct raft_message *message, raft_io_send_cb cb)
 {
-	const struct raft_configuration *c = &g->raft->configuration;
-	struct lent *l;
+	const struct raft_configuration *configuration = &guard->raft->configuration;
+	struct lent *lent;
 	unsigned i = 0;
-	int rv;
+	int r;
 
-	while (i < c->n && c->servers[i].id != m->server_id)
+	while (i < configuration->n && configuration->servers[i].id != message->server_id)
 		i++;
-	if (i == c->n || m->install_snapshot.conf.n == 0) /* made by on_snapshot_read */
+	/* A snapshot without members is the placeholder from on_snapshot_read. */
+	if (i == configuration->n || message->install_snapshot.conf.n == 0)
 		return RAFT_CANCELED;
-	m->server_address = c->servers[i].address;
-	l = malloc(sizeof(*l));
-	if (!l)
+	message->server_address = configuration->servers[i].address;
+	lent = malloc(sizeof(*lent));
+	if (!lent)
 		return RAFT_NOMEM;
-	*l = (struct lent){ .guard = g, .to = m->server_id, .original = req, .cb = cb };
-	rv = g->inner.send(g->raft->io, &l->req, m, on_snapshot_sent);
-	if (rv != 0)
-		free(l);
-	return rv;
+	*lent =
+	    (struct lent){ .guard = guard, .to = message->server_id, .original = req, .cb = cb };
+	r = guard->inner.send(guard->raft->io, &lent->req, message, on_snapshot_sent);
+	if (r != 0)
+		free(lent);
+	return r;
 }
 
 /* After a refused message, libraft would skip the rest of its work. Reports the failure by the
  * callback instead. */
-int libraft_send(struct guard *g, struct raft_io_send *req, struct raft_message *m,
+int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb)
 {
-	int rv = m->type == RAFT_IO_INSTALL_SNAPSHOT ? send_snapshot(g, req, m, cb)
-						     : g->inner.send(g->raft->io, req, m, cb);
+	int r = message->type == RAFT_IO_INSTALL_SNAPSHOT
+		    ? send_snapshot(guard, req, message, cb)
+		    : guard->inner.send(guard->raft->io, req, message, cb);
 
-	if (rv != 0 && m->type == RAFT_IO_INSTALL_SNAPSHOT)
-		retry_snapshot_soon(g, m->server_id);
-	if (rv != 0)
-		cb(req, rv);
+	if (r != 0 && message->type == RAFT_IO_INSTALL_SNAPSHOT)
+		retry_snapshot_soon(guard, message->server_id);
+	if (r != 0)
+		cb(req, r);
 	return 0;
 }
 
@@ -230,36 +236,37 @@ struct get {
 static void on_snapshot_read(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot,
 			     int status)
 {
-	struct get *x = container_of(req, struct get, req);
+	struct get *get = container_of(req, struct get, req);
 
 	if (status == 0) {
-		raft_free(x->none->bufs);
-		raft_free(x->none);
+		raft_free(get->none->bufs);
+		raft_free(get->none);
 	}
-	x->cb(x->original, status == 0 ? snapshot : x->none, 0);
-	free(x);
+	get->cb(get->original, status == 0 ? snapshot : get->none, 0);
+	free(get);
 }
 
 static int on_get(struct raft_io *io, struct raft_io_snapshot_get *req, raft_io_snapshot_get_cb cb)
 {
-	struct guard *g = guard_of(io);
-	struct get *x = malloc(sizeof(*x));
-	int rv;
+	struct guard *guard = guard_of(io);
+	struct get *get = malloc(sizeof(*get));
+	int r;
 
-	if (!x)
+	if (!get)
 		return RAFT_NOMEM;
-	*x = (struct get){ .original = req, .cb = cb, .none = raft_calloc(1, sizeof(*x->none)) };
-	if (x->none)
-		x->none->bufs = raft_calloc(1, sizeof(*x->none->bufs));
-	if (!x->none || !x->none->bufs) {
-		raft_free(x->none);
-		free(x);
+	*get =
+	    (struct get){ .original = req, .cb = cb, .none = raft_calloc(1, sizeof(*get->none)) };
+	if (get->none)
+		get->none->bufs = raft_calloc(1, sizeof(*get->none->bufs));
+	if (!get->none || !get->none->bufs) {
+		raft_free(get->none);
+		free(get);
 		return RAFT_NOMEM;
 	}
-	x->none->n_bufs = 1;
-	rv = g->inner.snapshot_get(io, &x->req, on_snapshot_read);
-	if (rv != 0)
-		on_snapshot_read(&x->req, NULL, rv);
+	get->none->n_bufs = 1;
+	r = guard->inner.snapshot_get(io, &get->req, on_snapshot_read);
+	if (r != 0)
+		on_snapshot_read(&get->req, NULL, r);
 	return 0;
 }
 

@@ -18,55 +18,55 @@
 
 #define LIBRAFT_NEW 0 /* 0 with libraft 0.15, and 1 with 0.22. */
 
-/* Returns the index of the snapshot that is being sent to the member with the raft_progress @p, or
+/* Returns the index of the snapshot that is being sent to the member with @progress, or
  * 0. */
 
-#define libraft_sent_snapshot(p) ((p)->snapshot_index)
+#define libraft_sent_snapshot(progress) ((progress)->snapshot_index)
 
-/* Names the field of the raft_progress @p that holds the time when a snapshot was last sent. */
-#define libraft_sent_snapshot_at(p) ((p)->snapshot_last_send)
+/* Names the field of @progress that holds the time when a snapshot was last sent. */
+#define libraft_sent_snapshot_at(progress) ((progress)->snapshot_last_send)
 
 /* Returns libraft's in-memory log. */
-static inline const struct raft_log *libraft_log(const struct raft *r)
+static inline const struct raft_log *libraft_log(const struct raft *raft)
 {
-	return &r->log;
+	return &raft->log;
 }
 
 /* Returns whether a snapshot is being taken or installed. */
-static inline bool libraft_snapshot_busy(const struct raft *r)
+static inline bool libraft_snapshot_busy(const struct raft *raft)
 {
-	return r->snapshot.pending.term != 0 || r->snapshot.put.data;
+	return raft->snapshot.pending.term != 0 || raft->snapshot.put.data;
 }
 
 /* Returns whether the leader must take a new snapshot before it can replicate to new members. */
-static inline bool libraft_needs_snapshot(const struct raft *r)
+static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
 	return false;
 }
 
 /* Returns the log index of the last committed membership change. */
-static inline raft_index libraft_members_index(const struct raft *r)
+static inline raft_index libraft_members_index(const struct raft *raft)
 {
-	return r->configuration_index;
+	return raft->configuration_index;
 }
 
 /* Sets the log index of the last committed membership change. */
-static inline void libraft_set_members_index(struct raft *r, raft_index index)
+static inline void libraft_set_members_index(struct raft *raft, raft_index index)
 {
-	r->configuration_index = index;
+	raft->configuration_index = index;
 }
 
-/* Returns 1 if the result @v answers a pre-vote, 2 if it answers a real vote, and 0 if that is
+/* Returns 1 if the result @vote answers a pre-vote, 2 if it answers a real vote, and 0 if that is
  * unknown. */
-static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *v)
+static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *vote)
 {
-	return v->pre_vote;
+	return vote->pre_vote;
 }
 
-/* Marks @v as the answer to a pre-vote or a real vote. @kind is as in libraft_vote_kind. */
-static inline void libraft_set_vote_kind(struct raft_request_vote_result *v, unsigned kind)
+/* Marks @vote as the answer to a pre-vote or a real vote. @kind is as in libraft_vote_kind. */
+static inline void libraft_set_vote_kind(struct raft_request_vote_result *vote, unsigned kind)
 {
-	v->pre_vote = (raft_tribool)kind;
+	vote->pre_vote = (raft_tribool)kind;
 }
 
 /* Tells libraft that the disk has room for any entry. */
@@ -75,16 +75,16 @@ static inline void libraft_set_capacity(struct raft_io *io)
 }
 
 /* Runs the callbacks of completed requests. Do not call it from within libraft. */
-static inline void libraft_run_callbacks(struct raft *r)
+static inline void libraft_run_callbacks(struct raft *raft)
 {
 }
 
 /* Removes the references to @req that libraft keeps after a membership change has failed to
  * start. */
-static inline void libraft_forget(struct raft *r, const struct raft_change *req)
+static inline void libraft_forget(struct raft *raft, const struct raft_change *req)
 {
-	if (r->leader_state.change == req)
-		r->leader_state.change = NULL;
+	if (raft->leader_state.change == req)
+		raft->leader_state.change = NULL;
 }
 
 #else
@@ -130,57 +130,57 @@ struct raft_progress {
 	} snapshot;
 };
 
-#define libraft_sent_snapshot(p) ((p)->state == 2 ? (p)->snapshot.index : 0)
-#define libraft_sent_snapshot_at(p) ((p)->snapshot.last_send)
+#define libraft_sent_snapshot(progress) ((progress)->state == 2 ? (progress)->snapshot.index : 0)
+#define libraft_sent_snapshot_at(progress) ((progress)->snapshot.last_send)
 
-static inline const struct raft_log *libraft_log(const struct raft *r)
+static inline const struct raft_log *libraft_log(const struct raft *raft)
 {
-	return r->legacy.log;
+	return raft->legacy.log;
 }
 
-static inline void libraft_forget(struct raft *r, const struct raft_change *req)
+static inline void libraft_forget(struct raft *raft, const struct raft_change *req)
 {
 	void **next = req->queue[0], **previous = req->queue[1];
 
-	if (r->legacy.change == req)
-		r->legacy.change = NULL;
+	if (raft->legacy.change == req)
+		raft->legacy.change = NULL;
 	if (!next) /* The request is not in libraft's queue. */
 		return;
 	next[1] = previous;
 	previous[0] = next;
 }
 
-static inline bool libraft_snapshot_busy(const struct raft *r)
+static inline bool libraft_snapshot_busy(const struct raft *raft)
 {
-	return r->legacy.snapshot_taking || r->legacy.snapshot_install;
+	return raft->legacy.snapshot_taking || raft->legacy.snapshot_install;
 }
 
 /* Version 0.22 never sends a snapshot at index 1, because it assumes that the log still has the
  * first entry. */
-static inline bool libraft_needs_snapshot(const struct raft *r)
+static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
-	return r->state == RAFT_LEADER && libraft_log(r)->snapshot.last_index == 1;
+	return raft->state == RAFT_LEADER && libraft_log(raft)->snapshot.last_index == 1;
 }
 
-static inline raft_index libraft_members_index(const struct raft *r)
+static inline raft_index libraft_members_index(const struct raft *raft)
 {
-	return r->configuration_committed_index;
+	return raft->configuration_committed_index;
 }
 
-static inline void libraft_set_members_index(struct raft *r, raft_index index)
+static inline void libraft_set_members_index(struct raft *raft, raft_index index)
 {
-	r->configuration_committed_index = index;
+	raft->configuration_committed_index = index;
 }
 
-static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *v)
+static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *vote)
 {
-	return v->pre_vote ? 1 : 2;
+	return vote->pre_vote ? 1 : 2;
 }
 
-static inline void libraft_set_vote_kind(struct raft_request_vote_result *v, unsigned kind)
+static inline void libraft_set_vote_kind(struct raft_request_vote_result *vote, unsigned kind)
 {
-	v->version = kind ? 2 : 1;
-	v->pre_vote = kind == 1;
+	vote->version = kind ? 2 : 1;
+	vote->pre_vote = kind == 1;
 }
 
 static inline void libraft_set_capacity(struct raft_io *io)
@@ -190,26 +190,23 @@ static inline void libraft_set_capacity(struct raft_io *io)
 
 /* Version 0.22 runs the callbacks of completed requests only with its own I/O backend, so this
  * function drains their queue. */
-static inline void libraft_run_callbacks(struct raft *r)
+static inline void libraft_run_callbacks(struct raft *raft)
 {
-	void **head = r->legacy.requests;
+	void **head = raft->legacy.requests;
 
 	while (head[0] && head[0] != (void *)head) {
 		void **at = head[0];
-		struct raft_apply *a =
-		    (void *)((char *)at -
-			     offsetof(struct raft_apply,
-				      /* All request types begin with the same fields. */
-				      queue));
+		/* All request types begin with the same fields. */
+		struct raft_apply *req = (void *)((char *)at - offsetof(struct raft_apply, queue));
 
 		*(void **)at[1] = at[0]; /* Unlink the request from the doubly linked queue. */
 		((void **)at[0])[1] = at[1];
-		if (a->type == RAFT_COMMAND)
-			a->cb(a, a->status, a->result);
-		else if (a->type == RAFT_BARRIER)
-			((struct raft_barrier *)a)->cb((struct raft_barrier *)a, a->status);
-		else if (a->type == RAFT_CHANGE)
-			((struct raft_change *)a)->cb((struct raft_change *)a, a->status);
+		if (req->type == RAFT_COMMAND)
+			req->cb(req, req->status, req->result);
+		else if (req->type == RAFT_BARRIER)
+			((struct raft_barrier *)req)->cb((struct raft_barrier *)req, req->status);
+		else if (req->type == RAFT_CHANGE)
+			((struct raft_change *)req)->cb((struct raft_change *)req, req->status);
 	}
 }
 
@@ -225,17 +222,17 @@ void libraft_install(struct raft_io *io);
 
 /* Passes a timer tick to libraft. Keeps version 0.22 from restarting replication to a member that
  * was silent for less than an election timeout. */
-void libraft_tick(struct guard *g);
+void libraft_tick(struct guard *guard);
 
 /* Passes an AppendEntries message to libraft, and corrects the index that version 0.22 records for
  * a membership change. */
-void libraft_receive_entries(struct guard *g, struct raft_message *m);
+void libraft_receive_entries(struct guard *guard, struct raft_message *message);
 
 /* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing entries of earlier
  * terms by counting their copies. */
-void libraft_receive_result(struct guard *g, struct raft_message *m);
+void libraft_receive_result(struct guard *guard, struct raft_message *message);
 
 /* Passes an outgoing message to the backend. Returns 0 or an error code of libraft. With version
  * 0.22, errors go to @cb instead. */
-int libraft_send(struct guard *g, struct raft_io_send *req, struct raft_message *m,
+int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb);

@@ -2,72 +2,73 @@
 
 #include "consensus/raft/libraft/message.h"
 
-raft_index log_lookup_last(const struct raft_log *l)
+raft_index log_lookup_last(const struct raft_log *log)
 {
-	return l->offset +
-	       (l->front <= l->back ? l->back - l->front : l->size - l->front + l->back);
+	return log->offset + (log->front <= log->back ? log->back - log->front
+						      : log->size - log->front + log->back);
 }
 
-const struct raft_entry *log_lookup_entry(const struct raft_log *l, raft_index index)
+const struct raft_entry *log_lookup_entry(const struct raft_log *log, raft_index index)
 {
-	if (index <= l->offset || index > log_lookup_last(l))
+	if (index <= log->offset || index > log_lookup_last(log))
 		return NULL;
-	return &l->entries[(l->front + (size_t)(index - l->offset - 1)) % l->size];
+	return &log->entries[(log->front + (size_t)(index - log->offset - 1)) % log->size];
 }
 
-raft_term log_lookup_term(const struct raft_log *l, raft_index index)
+raft_term log_lookup_term(const struct raft_log *log, raft_index index)
 {
-	const struct raft_entry *e = log_lookup_entry(l, index);
+	const struct raft_entry *entry = log_lookup_entry(log, index);
 
-	if (index == l->snapshot.last_index)
-		return l->snapshot.last_term;
-	return e ? e->term : 0;
+	if (index == log->snapshot.last_index)
+		return log->snapshot.last_term;
+	return entry ? entry->term : 0;
 }
 
-int snapshot_members_set(struct snapshot_members *p, const struct raft_configuration *c,
-			 raft_index index)
+int snapshot_members_set(struct snapshot_members *members,
+			 const struct raft_configuration *configuration, raft_index index)
 {
-	p->encoded.len = 0;
-	p->index = index;
-	return message_put_configuration(c, &p->encoded);
+	members->encoded.len = 0;
+	members->index = index;
+	return message_put_configuration(configuration, &members->encoded);
 }
 
-void snapshot_members_clear(struct snapshot_members *p)
+void snapshot_members_clear(struct snapshot_members *members)
 {
-	buf_deinit(&p->encoded);
+	buf_deinit(&members->encoded);
 }
 
-int log_lookup_members(const struct snapshot_members *p, const struct raft_log *l, raft_index index,
-		       struct raft_configuration *ret, raft_index *ret_index)
+int log_lookup_members(const struct snapshot_members *members, const struct raft_log *log,
+		       raft_index index, struct raft_configuration *ret, raft_index *ret_index)
 {
-	const struct raft_entry *e;
+	const struct raft_entry *entry;
 
-	while ((e = log_lookup_entry(l, index)) && e->type != RAFT_CHANGE)
+	while ((entry = log_lookup_entry(log, index)) && entry->type != RAFT_CHANGE)
 		index--;
-	*ret_index = e ? index : p->index;
-	return e ? message_configuration(e->buf.base, e->buf.len, ret)
-		 : message_configuration(p->encoded.data, p->encoded.len, ret);
+	*ret_index = entry ? index : members->index;
+	return entry ? message_configuration(entry->buf.base, entry->buf.len, ret)
+		     : message_configuration(members->encoded.data, members->encoded.len, ret);
 }
 
 static bool has_server(const void *encoded, size_t n, raft_id id)
 {
-	struct raft_configuration c;
+	struct raft_configuration configuration;
 	bool found = false;
 
-	if (message_configuration(encoded, n, &c) < 0)
+	if (message_configuration(encoded, n, &configuration) < 0)
 		return false;
-	for (unsigned i = 0; i < c.n; i++)
-		found = found || c.servers[i].id == id;
-	raft_configuration_close(&c);
+	for (unsigned i = 0; i < configuration.n; i++)
+		found = found || configuration.servers[i].id == id;
+	raft_configuration_close(&configuration);
 	return found;
 }
 
-bool log_lookup_member(const struct snapshot_members *p, const struct raft_log *l, raft_id id)
+bool log_lookup_member(const struct snapshot_members *members, const struct raft_log *log,
+		       raft_id id)
 {
-	const struct raft_entry *e;
+	const struct raft_entry *entry;
 
-	for (raft_index i = l->offset + 1; (e = log_lookup_entry(l, i)); i++)
-		if (e->type == RAFT_CHANGE && has_server(e->buf.base, e->buf.len, id))
+	for (raft_index i = log->offset + 1; (entry = log_lookup_entry(log, i)); i++)
+		if (entry->type == RAFT_CHANGE && has_server(entry->buf.base, entry->buf.len, id))
 			return true;
-	return has_server(p->encoded.data, p->encoded.len, id);
+	return has_server(members->encoded.data, members->encoded.len, id);
 }

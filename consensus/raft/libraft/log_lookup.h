@@ -9,14 +9,14 @@
 
 /* Returns the index of the last log entry. For an empty log, that is the index before the next
  * entry. */
-raft_index log_lookup_last(const struct raft_log *l);
+raft_index log_lookup_last(const struct raft_log *log);
 
 /* Returns the entry at @index, or NULL if the log does not contain it. */
-const struct raft_entry *log_lookup_entry(const struct raft_log *l, raft_index index);
+const struct raft_entry *log_lookup_entry(const struct raft_log *log, raft_index index);
 
 /* Returns the term of the entry at @index, which may also be the last entry of the snapshot.
  * Returns 0 if the term is unknown. */
-raft_term log_lookup_term(const struct raft_log *l, raft_index index);
+raft_term log_lookup_term(const struct raft_log *log, raft_index index);
 
 /* The list of members that the last snapshot has. The struct is zeroed if there is no snapshot. */
 struct snapshot_members {
@@ -24,18 +24,20 @@ struct snapshot_members {
 	raft_index index; /* Index of the log entry that set this list of members. */
 };
 
-/* Stores a copy of the configuration @c and its log index in @p. Returns 0 or -ENOMEM. */
-int snapshot_members_set(struct snapshot_members *p, const struct raft_configuration *c,
-			 raft_index index);
+/* Stores a copy of the configuration @configuration and its log index in @members. Returns 0 or
+ * -ENOMEM. */
+int snapshot_members_set(struct snapshot_members *members,
+			 const struct raft_configuration *configuration, raft_index index);
 
-/* Frees the encoded configuration in @p. */
-void snapshot_members_clear(struct snapshot_members *p);
+/* Frees the encoded configuration in @members. */
+void snapshot_members_clear(struct snapshot_members *members);
 
 /* Finds the configuration that was in effect at @index, and the index of the entry that set it.
  * @index must not be before the last snapshot. The caller frees *ret with raft_configuration_close.
  * Returns 0, -ENOMEM or -EBADMSG. */
-int log_lookup_members(const struct snapshot_members *p, const struct raft_log *l, raft_index index,
-		       struct raft_configuration *ret, raft_index *ret_index);
+int log_lookup_members(const struct snapshot_members *members, const struct raft_log *log,
+		       raft_index index, struct raft_configuration *ret, raft_index *ret_index);
 
 /* Returns whether the server @id is in any configuration of the log or of the last snapshot. */
-bool log_lookup_member(const struct snapshot_members *p, const struct raft_log *l, raft_id id);
+bool log_lookup_member(const struct snapshot_members *members, const struct raft_log *log,
+		       raft_id id);

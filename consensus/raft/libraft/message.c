@@ -24,15 +24,15 @@ struct writer {
 	size_t n;
 };
 
-static void put(struct writer *w, uint64_t v, size_t width)
+static void put(struct writer *writer, uint64_t value, size_t width)
 {
 	for (size_t i = 0; i < width; i++)
-		w->bytes[w->n++] = (uint8_t)(v >> (8 * i));
+		writer->bytes[writer->n++] = (uint8_t)(value >> (8 * i));
 }
 
-static void put_u64(struct writer *w, uint64_t v)
+static void put_u64(struct writer *writer, uint64_t value)
 {
-	put(w, v, 8);
+	put(writer, value, 8);
 }
 
 struct reader {
@@ -41,52 +41,52 @@ struct reader {
 	bool bad; /* truncated, or a value is out of range */
 };
 
-static uint64_t get(struct reader *r, size_t width)
+static uint64_t get(struct reader *reader, size_t width)
 {
-	uint64_t v = 0;
+	uint64_t value = 0;
 
-	if (r->left < width) {
-		r->bad = true;
+	if (reader->left < width) {
+		reader->bad = true;
 		return 0;
 	}
 	for (size_t i = 0; i < width; i++)
-		v |= (uint64_t)r->p[i] << (8 * i);
-	r->p += width;
-	r->left -= width;
-	return v;
+		value |= (uint64_t)reader->p[i] << (8 * i);
+	reader->p += width;
+	reader->left -= width;
+	return value;
 }
 
-static uint64_t get_up_to(struct reader *r, size_t width, uint64_t max)
+static uint64_t get_up_to(struct reader *reader, size_t width, uint64_t max)
 {
-	uint64_t v = get(r, width);
+	uint64_t value = get(reader, width);
 
-	if (v > max)
-		r->bad = true;
-	return v;
+	if (value > max)
+		reader->bad = true;
+	return value;
 }
 
 /* ---- configurations ---- */
 
-int message_put_configuration(const struct raft_configuration *c, struct buf *out)
+int message_put_configuration(const struct raft_configuration *configuration, struct buf *out)
 {
 	static const uint8_t zero[CONFIGURATION_ALIGN];
-	struct writer w = { .n = 0 };
+	struct writer writer = { .n = 0 };
 	size_t start = out->len;
 	int r;
 
-	put(&w, CONFIGURATION_FORMAT, 1);
-	put_u64(&w, c->n);
-	r = buf_append(out, w.bytes, w.n);
-	for (unsigned i = 0; r == 0 && i < c->n; i++) {
-		const struct raft_server *s = &c->servers[i];
+	put(&writer, CONFIGURATION_FORMAT, 1);
+	put_u64(&writer, configuration->n);
+	r = buf_append(out, writer.bytes, writer.n);
+	for (unsigned i = 0; r == 0 && i < configuration->n; i++) {
+		const struct raft_server *server = &configuration->servers[i];
 
-		w.n = 0;
-		put_u64(&w, s->id);
-		r = buf_append(out, w.bytes, w.n);
+		writer.n = 0;
+		put_u64(&writer, server->id);
+		r = buf_append(out, writer.bytes, writer.n);
 		if (r == 0)
-			r = buf_append(out, s->address, strlen(s->address) + 1);
+			r = buf_append(out, server->address, strlen(server->address) + 1);
 		if (r == 0)
-			r = buf_byte(out, (uint8_t)s->role);
+			r = buf_byte(out, (uint8_t)server->role);
 	}
 	if (r == 0)
 		r = buf_append(out, zero, -(out->len - start) % CONFIGURATION_ALIGN);
@@ -95,157 +95,158 @@ int message_put_configuration(const struct raft_configuration *c, struct buf *ou
 	return r;
 }
 
-static int get_server(struct reader *r, struct raft_configuration *c)
+static int get_server(struct reader *reader, struct raft_configuration *configuration)
 {
-	uint64_t id = get(r, 8);
-	const char *address = (const char *)r->p;
-	size_t len = strnlen(address, r->left);
+	uint64_t id = get(reader, 8);
+	const char *address = (const char *)reader->p;
+	size_t len = strnlen(address, reader->left);
 	int role, error;
 
-	if (len == 0 || len > MESSAGE_ADDRESS_MAX || len >= r->left)
+	if (len == 0 || len > MESSAGE_ADDRESS_MAX || len >= reader->left)
 		return -EBADMSG;
-	r->p += len + 1;
-	r->left -= len + 1;
-	role = (int)get(r, 1);
-	if (r->bad || id == 0)
+	reader->p += len + 1;
+	reader->left -= len + 1;
+	role = (int)get(reader, 1);
+	if (reader->bad || id == 0)
 		return -EBADMSG;
-	error = raft_configuration_add(c, id, address, role);
+	error = raft_configuration_add(configuration, id, address, role);
 	if (error != 0)
 		return error == RAFT_NOMEM ? -ENOMEM : -EBADMSG;
 	return 0;
 }
 
-int message_configuration(const void *p, size_t n, struct raft_configuration *ret)
+int message_configuration(const void *data, size_t n, struct raft_configuration *ret)
 {
-	struct reader r = { .p = p, .left = n };
-	struct raft_configuration c;
+	struct reader reader = { .p = data, .left = n };
+	struct raft_configuration configuration;
 	uint64_t servers;
 	int error = 0;
 
-	if (n % CONFIGURATION_ALIGN != 0 || get(&r, 1) != CONFIGURATION_FORMAT)
+	if (n % CONFIGURATION_ALIGN != 0 || get(&reader, 1) != CONFIGURATION_FORMAT)
 		return -EBADMSG;
-	servers = get_up_to(&r, 8, MESSAGE_SERVERS_MAX);
-	if (r.bad || servers == 0)
+	servers = get_up_to(&reader, 8, MESSAGE_SERVERS_MAX);
+	if (reader.bad || servers == 0)
 		return -EBADMSG;
-	raft_configuration_init(&c);
+	raft_configuration_init(&configuration);
 	for (uint64_t i = 0; error == 0 && i < servers; i++)
-		error = get_server(&r, &c);
-	if (error == 0 && r.left >= CONFIGURATION_ALIGN)
+		error = get_server(&reader, &configuration);
+	if (error == 0 && reader.left >= CONFIGURATION_ALIGN)
 		error = -EBADMSG;
 	if (error < 0) {
-		raft_configuration_close(&c);
+		raft_configuration_close(&configuration);
 		return error;
 	}
-	*ret = c;
+	*ret = configuration;
 	return 0;
 }
 
 /* ---- AppendEntries ---- */
 
 /* How many entries fit into one message. */
-static unsigned entries_that_fit(const struct raft_append_entries *m)
+static unsigned entries_that_fit(const struct raft_append_entries *append)
 {
 	size_t bytes = 0;
 	unsigned n;
 
-	for (n = 0; n < m->n_entries && n < MESSAGE_ENTRIES_MAX; n++) {
-		bytes += ENTRY_HEAD_BYTES + m->entries[n].buf.len;
+	for (n = 0; n < append->n_entries && n < MESSAGE_ENTRIES_MAX; n++) {
+		bytes += ENTRY_HEAD_BYTES + append->entries[n].buf.len;
 		if (n > 0 && bytes > MESSAGE_ENTRIES_BYTES)
 			break;
 	}
 	return n;
 }
 
-static int put_entries(const struct raft_entry *v, unsigned n, struct buf *out)
+static int put_entries(const struct raft_entry *entries, unsigned n, struct buf *out)
 {
 	int r = 0;
 
 	for (unsigned i = 0; r == 0 && i < n; i++) {
-		struct writer w = { .n = 0 };
+		struct writer writer = { .n = 0 };
 
-		if (v[i].buf.len > DISK_ENTRY_MAX)
+		if (entries[i].buf.len > DISK_ENTRY_MAX)
 			return -E2BIG;
-		put_u64(&w, v[i].term);
-		put(&w, v[i].type, 1);
-		put(&w, v[i].buf.len, 4);
-		r = buf_append(out, w.bytes, w.n);
+		put_u64(&writer, entries[i].term);
+		put(&writer, entries[i].type, 1);
+		put(&writer, entries[i].buf.len, 4);
+		r = buf_append(out, writer.bytes, writer.n);
 	}
 	for (unsigned i = 0; r == 0 && i < n; i++)
-		r = buf_append(out, v[i].buf.base, v[i].buf.len);
+		r = buf_append(out, entries[i].buf.base, entries[i].buf.len);
 	return r;
 }
 
 /* libraft parses a configuration without checking its length, so it is checked here. */
-static int check_entry(const struct raft_entry *e)
+static int check_entry(const struct raft_entry *entry)
 {
-	struct raft_configuration c;
+	struct raft_configuration configuration;
 	int r;
 
-	if (e->type != RAFT_CHANGE)
+	if (entry->type != RAFT_CHANGE)
 		return 0;
-	r = message_configuration(e->buf.base, e->buf.len, &c);
+	r = message_configuration(entry->buf.base, entry->buf.len, &configuration);
 	if (r == 0)
-		raft_configuration_close(&c);
+		raft_configuration_close(&configuration);
 	return r;
 }
 
 /* Parses the terms, types and lengths; returns the sum of the lengths. */
-static size_t get_entry_heads(struct reader *r, struct raft_entry *v, unsigned n)
+static size_t get_entry_heads(struct reader *reader, struct raft_entry *entries, unsigned n)
 {
 	size_t bytes = 0;
 
 	for (unsigned i = 0; i < n; i++) {
-		v[i].term = get_up_to(r, 8, INDEX_MAX);
-		v[i].type = (unsigned short)get_up_to(r, 1, RAFT_CHANGE);
-		r->bad |= v[i].term == 0 || v[i].type < RAFT_COMMAND;
-		v[i].buf.len = get_up_to(r, 4, DISK_ENTRY_MAX);
-		bytes += v[i].buf.len;
+		entries[i].term = get_up_to(reader, 8, INDEX_MAX);
+		entries[i].type = (unsigned short)get_up_to(reader, 1, RAFT_CHANGE);
+		reader->bad |= entries[i].term == 0 || entries[i].type < RAFT_COMMAND;
+		entries[i].buf.len = get_up_to(reader, 4, DISK_ENTRY_MAX);
+		bytes += entries[i].buf.len;
 	}
 	return bytes;
 }
 
 /* Copies the data into one batch: libraft frees the batch of the first entry for all of them. */
-static int get_entry_data(struct reader *r, struct raft_entry *v, unsigned n)
+static int get_entry_data(struct reader *reader, struct raft_entry *entries, unsigned n)
 {
-	uint8_t *batch = raft_malloc(r->left + 1); /* all entries may be empty */
+	uint8_t *batch = raft_malloc(reader->left + 1); /* all entries may be empty */
 	int error = 0;
 
 	if (!batch)
 		return -ENOMEM;
-	memcpy(batch, r->p, r->left);
+	memcpy(batch, reader->p, reader->left);
 	for (unsigned i = 0; i < n; i++) {
-		v[i].batch = batch;
-		v[i].buf.base = i == 0 ? batch : (uint8_t *)v[i - 1].buf.base + v[i - 1].buf.len;
+		entries[i].batch = batch;
+		entries[i].buf.base =
+		    i == 0 ? batch : (uint8_t *)entries[i - 1].buf.base + entries[i - 1].buf.len;
 		if (error == 0)
-			error = check_entry(&v[i]);
+			error = check_entry(&entries[i]);
 	}
-	r->left = 0;
+	reader->left = 0;
 	if (error < 0)
 		raft_free(batch);
 	return error;
 }
 
-static int get_entries(struct reader *r, struct raft_append_entries *m)
+static int get_entries(struct reader *reader, struct raft_append_entries *append)
 {
-	unsigned n = (unsigned)get_up_to(r, 4, MESSAGE_ENTRIES_MAX);
-	struct raft_entry *v;
+	unsigned n = (unsigned)get_up_to(reader, 4, MESSAGE_ENTRIES_MAX);
+	struct raft_entry *entries;
 	int error = -EBADMSG;
 
-	if (r->bad || r->left / ENTRY_HEAD_BYTES < n)
+	if (reader->bad || reader->left / ENTRY_HEAD_BYTES < n)
 		return -EBADMSG;
 	if (n == 0)
 		return 0;
-	v = raft_calloc(n, sizeof(*v));
-	if (!v)
+	entries = raft_calloc(n, sizeof(*entries));
+	if (!entries)
 		return -ENOMEM;
-	if (get_entry_heads(r, v, n) == r->left && !r->bad)
-		error = get_entry_data(r, v, n);
+	if (get_entry_heads(reader, entries, n) == reader->left && !reader->bad)
+		error = get_entry_data(reader, entries, n);
 	if (error < 0) {
-		raft_free(v);
+		raft_free(entries);
 		return error;
 	}
-	m->entries = v;
-	m->n_entries = n;
+	append->entries = entries;
+	append->n_entries = n;
 	return 0;
 }
 
@@ -297,54 +298,57 @@ static bool is_known(unsigned type)
 	return type < ARRAY_LEN(messages) && messages[type][0].kind != NO_FIELD;
 }
 
-static void put_fields(struct writer *w, const struct raft_message *m)
+static void put_fields(struct writer *writer, const struct raft_message *message)
 {
-	for (const struct field *f = messages[m->type]; f->kind != NO_FIELD; f++) {
-		const void *v = (const char *)m + f->at;
+	for (const struct field *field = messages[message->type]; field->kind != NO_FIELD;
+	     field++) {
+		const void *value = (const char *)message + field->at;
 
-		if (f->kind == FLAG)
-			put(w, *(const bool *)v, 1);
+		if (field->kind == FLAG)
+			put(writer, *(const bool *)value, 1);
 		else
-			put_u64(w, *(const raft_index *)v);
+			put_u64(writer, *(const raft_index *)value);
 	}
 }
 
-static void get_fields(struct reader *r, struct raft_message *m)
+static void get_fields(struct reader *reader, struct raft_message *message)
 {
-	for (const struct field *f = messages[m->type]; f->kind != NO_FIELD; f++) {
-		void *v = (char *)m + f->at;
+	for (const struct field *field = messages[message->type]; field->kind != NO_FIELD;
+	     field++) {
+		void *value = (char *)message + field->at;
 
-		if (f->kind == FLAG)
-			*(bool *)v = get_up_to(r, 1, 1) == 1;
+		if (field->kind == FLAG)
+			*(bool *)value = get_up_to(reader, 1, 1) == 1;
 		else
-			*(raft_index *)v = get_up_to(r, 8, f->kind == ID ? UINT64_MAX : INDEX_MAX);
-		r->bad |= f->kind == POSITIVE && *(raft_index *)v == 0;
+			*(raft_index *)value =
+			    get_up_to(reader, 8, field->kind == ID ? UINT64_MAX : INDEX_MAX);
+		reader->bad |= field->kind == POSITIVE && *(raft_index *)value == 0;
 	}
 }
 
-int message_encode(const struct raft_message *m, struct buf *out, unsigned *ret_entries)
+int message_encode(const struct raft_message *message, struct buf *out, unsigned *ret_entries)
 {
-	struct writer w = { .n = 0 };
+	struct writer writer = { .n = 0 };
 	size_t start = out->len;
 	unsigned entries = 0;
 	int r;
 
-	if (!is_known(m->type))
+	if (!is_known(message->type))
 		return -EINVAL;
-	put(&w, FORMAT, 1);
-	put(&w, m->type, 1);
-	put_fields(&w, m);
-	if (m->type == RAFT_IO_APPEND_ENTRIES)
-		put(&w, entries = entries_that_fit(&m->append_entries), 4);
-	else if (m->type == RAFT_IO_REQUEST_VOTE_RESULT)
-		put(&w, libraft_vote_kind(&m->request_vote_result), 1);
-	else if (m->type == RAFT_IO_INSTALL_SNAPSHOT)
-		put_u64(&w, m->install_snapshot.data.len);
-	r = buf_append(out, w.bytes, w.n);
-	if (r == 0 && m->type == RAFT_IO_APPEND_ENTRIES)
-		r = put_entries(m->append_entries.entries, entries, out);
-	if (r == 0 && m->type == RAFT_IO_INSTALL_SNAPSHOT)
-		r = message_put_configuration(&m->install_snapshot.conf, out);
+	put(&writer, FORMAT, 1);
+	put(&writer, message->type, 1);
+	put_fields(&writer, message);
+	if (message->type == RAFT_IO_APPEND_ENTRIES)
+		put(&writer, entries = entries_that_fit(&message->append_entries), 4);
+	else if (message->type == RAFT_IO_REQUEST_VOTE_RESULT)
+		put(&writer, libraft_vote_kind(&message->request_vote_result), 1);
+	else if (message->type == RAFT_IO_INSTALL_SNAPSHOT)
+		put_u64(&writer, message->install_snapshot.data.len);
+	r = buf_append(out, writer.bytes, writer.n);
+	if (r == 0 && message->type == RAFT_IO_APPEND_ENTRIES)
+		r = put_entries(message->append_entries.entries, entries, out);
+	if (r == 0 && message->type == RAFT_IO_INSTALL_SNAPSHOT)
+		r = message_put_configuration(&message->install_snapshot.conf, out);
 	if (r == 0 && out->len - start > MESSAGE_BYTES_MAX)
 		r = -E2BIG;
 	if (r < 0) {
@@ -355,73 +359,74 @@ int message_encode(const struct raft_message *m, struct buf *out, unsigned *ret_
 	return 0;
 }
 
-void message_rest(struct raft_message *m, unsigned n)
+void message_rest(struct raft_message *message, unsigned n)
 {
-	struct raft_append_entries *a = &m->append_entries;
+	struct raft_append_entries *append = &message->append_entries;
 
 	if (n == 0)
 		return;
-	a->prev_log_index += n;
-	a->prev_log_term = a->entries[n - 1].term;
-	a->entries += n;
-	a->n_entries -= n;
+	append->prev_log_index += n;
+	append->prev_log_term = append->entries[n - 1].term;
+	append->entries += n;
+	append->n_entries -= n;
 }
 
-static int get_install_snapshot(struct reader *r, struct raft_install_snapshot *m)
+static int get_install_snapshot(struct reader *reader, struct raft_install_snapshot *install)
 {
 	int error;
 
-	m->data.len = get_up_to(r, 8, DISK_SNAPSHOT_MAX);
-	if (r->bad)
+	install->data.len = get_up_to(reader, 8, DISK_SNAPSHOT_MAX);
+	if (reader->bad)
 		return -EBADMSG;
-	error = message_configuration(r->p, r->left, &m->conf);
-	r->left = 0;
+	error = message_configuration(reader->p, reader->left, &install->conf);
+	reader->left = 0;
 	return error;
 }
 
-static int get_body(struct reader *r, struct raft_message *m)
+static int get_body(struct reader *reader, struct raft_message *message)
 {
-	if (!is_known(m->type))
+	if (!is_known(message->type))
 		return -EBADMSG;
-	get_fields(r, m);
-	if (m->type == RAFT_IO_APPEND_ENTRIES)
-		return get_entries(r, &m->append_entries);
-	if (m->type == RAFT_IO_INSTALL_SNAPSHOT)
-		return get_install_snapshot(r, &m->install_snapshot);
-	if (m->type == RAFT_IO_REQUEST_VOTE_RESULT)
-		libraft_set_vote_kind(&m->request_vote_result, (unsigned)get_up_to(r, 1, 2));
+	get_fields(reader, message);
+	if (message->type == RAFT_IO_APPEND_ENTRIES)
+		return get_entries(reader, &message->append_entries);
+	if (message->type == RAFT_IO_INSTALL_SNAPSHOT)
+		return get_install_snapshot(reader, &message->install_snapshot);
+	if (message->type == RAFT_IO_REQUEST_VOTE_RESULT)
+		libraft_set_vote_kind(&message->request_vote_result,
+				      (unsigned)get_up_to(reader, 1, 2));
 	return 0;
 }
 
-int message_decode(const uint8_t *p, size_t n, struct raft_message *ret, struct err *e)
+int message_decode(const uint8_t *data, size_t n, struct raft_message *ret, struct err *e)
 {
-	struct reader r = { .p = p, .left = n };
-	struct raft_message m = { .type = 0 };
+	struct reader reader = { .p = data, .left = n };
+	struct raft_message message = { .type = 0 };
 	int error;
 
-	if (n > MESSAGE_BYTES_MAX || get(&r, 1) != FORMAT)
+	if (n > MESSAGE_BYTES_MAX || get(&reader, 1) != FORMAT)
 		return err_set(e, -EBADMSG, "libraft message in an unknown format");
-	m.type = (unsigned short)get(&r, 1);
-	error = get_body(&r, &m);
-	if (error == 0 && (r.bad || r.left > 0)) {
-		message_clear(&m);
+	message.type = (unsigned short)get(&reader, 1);
+	error = get_body(&reader, &message);
+	if (error == 0 && (reader.bad || reader.left > 0)) {
+		message_clear(&message);
 		error = -EBADMSG;
 	}
 	if (error < 0)
-		return err_set(e, error, "libraft message of type %u: %s", m.type,
+		return err_set(e, error, "libraft message of type %u: %s", message.type,
 			       error == -ENOMEM ? "out of memory" : "damaged");
-	*ret = m;
+	*ret = message;
 	return 0;
 }
 
-void message_clear(struct raft_message *m)
+void message_clear(struct raft_message *message)
 {
-	if (m->type == RAFT_IO_APPEND_ENTRIES && m->append_entries.entries) {
-		raft_free(m->append_entries.entries[0].batch);
-		raft_free(m->append_entries.entries);
-	} else if (m->type == RAFT_IO_INSTALL_SNAPSHOT) {
-		raft_configuration_close(&m->install_snapshot.conf);
-		raft_free(m->install_snapshot.data.base);
+	if (message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.entries) {
+		raft_free(message->append_entries.entries[0].batch);
+		raft_free(message->append_entries.entries);
+	} else if (message->type == RAFT_IO_INSTALL_SNAPSHOT) {
+		raft_configuration_close(&message->install_snapshot.conf);
+		raft_free(message->install_snapshot.data.base);
 	}
-	m->type = 0;
+	message->type = 0;
 }

@@ -36,27 +36,27 @@
 #define MESSAGE_SERVERS_MAX 64  /* Maximum number of servers in a configuration. */
 #define MESSAGE_ADDRESS_MAX 128 /* Maximum length of a server's address in bytes. */
 
-/* Encodes @m and appends it to @out. If an AppendEntries is too large, only its first *ret_entries
- * entries are encoded, and the caller sends the others with the help of message_rest. The caller
- * also sends the data of an InstallSnapshot separately. Returns 0, -E2BIG, -ENOMEM, or -EINVAL for
- * an unknown type. */
-int message_encode(const struct raft_message *m, struct buf *out, unsigned *ret_entries);
+/* Encodes @message and appends it to @out. If an AppendEntries is too large, only its first
+ * *ret_entries entries are encoded, and the caller sends the others with the help of message_rest.
+ * The caller also sends the data of an InstallSnapshot separately. Returns 0, -E2BIG, -ENOMEM, or
+ * -EINVAL for an unknown type. */
+int message_encode(const struct raft_message *message, struct buf *out, unsigned *ret_entries);
 
 /* Removes the first @n entries of an AppendEntries, so that the rest can be sent. */
-void message_rest(struct raft_message *m, unsigned n);
+void message_rest(struct raft_message *message, unsigned n);
 
 /* Decodes a message into *ret, whose contents libraft or message_clear must free. The caller fills
  * in server_id and server_address. For an InstallSnapshot, data.len is the number of bytes that
  * follow the message, and data.base is NULL. Returns 0, -EBADMSG or -ENOMEM. */
-int message_decode(const uint8_t *p, size_t n, struct raft_message *ret, struct err *e);
+int message_decode(const uint8_t *data, size_t n, struct raft_message *ret, struct err *e);
 
 /* Frees the contents of a decoded message that was not passed to libraft. */
-void message_clear(struct raft_message *m);
+void message_clear(struct raft_message *message);
 
-/* Appends the list of members @c to @out, in the encoding that log entries and snapshots use.
- * Returns 0 or -ENOMEM. */
-int message_put_configuration(const struct raft_configuration *c, struct buf *out);
+/* Appends the list of members @configuration to @out, in the encoding that log entries and
+ * snapshots use. Returns 0 or -ENOMEM. */
+int message_put_configuration(const struct raft_configuration *configuration, struct buf *out);
 
 /* Decodes a list of members. The caller frees *ret with raft_configuration_close. Returns 0,
  * -EBADMSG or -ENOMEM. */
-int message_configuration(const void *p, size_t n, struct raft_configuration *ret);
+int message_configuration(const void *data, size_t n, struct raft_configuration *ret);

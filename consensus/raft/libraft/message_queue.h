@@ -29,14 +29,15 @@ struct message_queue {
 };
 
 /* Initialises an empty queue. */
-void message_queue_init(struct message_queue *h);
+void message_queue_init(struct message_queue *queue);
 
 /* Frees all queued messages. */
-void message_queue_clear(struct message_queue *h);
+void message_queue_clear(struct message_queue *queue);
 
-/* Appends @m, or drops it if the queue is full or memory is short. Always takes ownership of the
- * contents of @m, except for the sender's address, which is copied. */
-void message_queue_add(struct message_queue *h, struct raft_message *m);
+/* Appends @message, or drops it if the queue is full or memory is short. Always takes ownership of
+ * the contents of @message, except for the sender's address, which is copied. */
+void message_queue_add(struct message_queue *queue, struct raft_message *message);
 
-/* Removes @x from the queue. The caller becomes the owner of @x and of its message's contents. */
-void message_queue_take(struct message_queue *h, struct queued_message *x);
+/* Removes @queued from the queue. The caller becomes the owner of @queued and of its message's
+ * contents. */
+void message_queue_take(struct message_queue *queue, struct queued_message *queued);

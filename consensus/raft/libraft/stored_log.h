@@ -20,8 +20,8 @@ struct stored_log {
  * after which the caller must call stored_log_clear, or -errno. */
 int stored_log_read(const char *raft, struct stored_log *ret, struct err *e);
 
-/* Frees the list of members in @f. */
-void stored_log_clear(struct stored_log *f);
+/* Frees the list of members in @stored. */
+void stored_log_clear(struct stored_log *stored);
 
 /* Returns whether the server at @address is the only member. */
-bool stored_log_is_sole_member(const struct stored_log *f, const char *address);
+bool stored_log_is_sole_member(const struct stored_log *stored, const char *address);

@@ -7,47 +7,47 @@
 
 #define PART_KEEP (64u << 10) /* a reader's buffer above this size is freed after its frame */
 
-void frames_put_head(const struct frames_head *h, uint8_t out[FRAMES_HEAD])
+void frames_put_head(const struct frames_head *head, uint8_t out[FRAMES_HEAD])
 {
-	const uint32_t len = htole32(h->len);
-	const uint64_t data = htole64(h->data);
+	const uint32_t len = htole32(head->len);
+	const uint64_t data = htole64(head->data);
 
-	out[0] = h->kind;
+	out[0] = head->kind;
 	memcpy(out + 1, &len, sizeof(len));
 	memcpy(out + 5, &data, sizeof(data));
 }
 
-static struct frames_head get_head(const uint8_t *p)
+static struct frames_head get_head(const uint8_t *bytes)
 {
-	struct frames_head h = { .kind = p[0] };
+	struct frames_head head = { .kind = bytes[0] };
 
-	memcpy(&h.len, p + 1, sizeof(h.len));
-	memcpy(&h.data, p + 5, sizeof(h.data));
-	h.len = le32toh(h.len);
-	h.data = le64toh(h.data);
-	return h;
+	memcpy(&head.len, bytes + 1, sizeof(head.len));
+	memcpy(&head.data, bytes + 5, sizeof(head.data));
+	head.len = le32toh(head.len);
+	head.data = le64toh(head.data);
+	return head;
 }
 
-void frames_init(struct frames *f, uint32_t len_max, uint64_t data_max)
+void frames_init(struct frames *frames, uint32_t len_max, uint64_t data_max)
 {
-	*f = (struct frames){ .len_max = len_max, .data_max = data_max };
+	*frames = (struct frames){ .len_max = len_max, .data_max = data_max };
 }
 
-void frames_clear(struct frames *f)
+void frames_clear(struct frames *frames)
 {
-	buf_deinit(&f->part);
-	raft_free(f->data);
-	f->data = NULL;
-	f->data_len = f->data_cap = 0;
+	buf_deinit(&frames->part);
+	raft_free(frames->data);
+	frames->data = NULL;
+	frames->data_len = frames->data_cap = 0;
 }
 
-static int check_head(const struct frames *f, const struct frames_head *h, struct err *e)
+static int check_head(const struct frames *frames, const struct frames_head *head, struct err *e)
 {
-	if (h->len > f->len_max)
-		return err_set(e, -EFBIG, "frame too large: %u bytes", h->len);
-	if (h->data > f->data_max)
+	if (head->len > frames->len_max)
+		return err_set(e, -EFBIG, "frame too large: %u bytes", head->len);
+	if (head->data > frames->data_max)
 		return err_set(e, -EFBIG, "too much data after a frame: %llu bytes",
-			       (unsigned long long)h->data);
+			       (unsigned long long)head->data);
 	return 0;
 }
 
@@ -68,10 +68,10 @@ static void frames_skip(struct piece *in, size_t n)
 }
 
 /* Appends bytes of @in to the buffered frame, up to @want bytes in total. */
-static int fill_part(struct frames *f, struct piece *in, size_t want)
+static int fill_part(struct frames *frames, struct piece *in, size_t want)
 {
-	size_t n = min_size(want - f->part.len, in->n);
-	int r = buf_append(&f->part, in->p, n);
+	size_t n = min_size(want - frames->part.len, in->n);
+	int r = buf_append(&frames->part, in->p, n);
 
 	if (r == 0)
 		frames_skip(in, n);
@@ -79,86 +79,87 @@ static int fill_part(struct frames *f, struct piece *in, size_t want)
 }
 
 /* Doubles the buffer for data, up to the announced size. */
-static int grow_data(struct frames *f, uint64_t announced)
+static int grow_data(struct frames *frames, uint64_t announced)
 {
-	size_t cap = f->data_cap > 0 ? f->data_cap * 2 : FRAMES_DATA_FIRST;
-	uint8_t *p;
+	size_t cap = frames->data_cap > 0 ? frames->data_cap * 2 : FRAMES_DATA_FIRST;
+	uint8_t *body;
 
 	if (cap > announced)
 		cap = (size_t)announced;
-	p = raft_realloc(f->data, cap);
-	if (!p)
+	body = raft_realloc(frames->data, cap);
+	if (!body)
 		return -ENOMEM;
-	f->data = p;
-	f->data_cap = cap;
+	frames->data = body;
+	frames->data_cap = cap;
 	return 0;
 }
 
-static int fill_data(struct frames *f, struct piece *in, uint64_t announced)
+static int fill_data(struct frames *frames, struct piece *in, uint64_t announced)
 {
-	while (in->n > 0 && f->data_len < announced) {
+	while (in->n > 0 && frames->data_len < announced) {
 		size_t n;
 
-		if (f->data_len == f->data_cap && grow_data(f, announced) < 0)
+		if (frames->data_len == frames->data_cap && grow_data(frames, announced) < 0)
 			return -ENOMEM;
-		n = min_size(f->data_cap - f->data_len, in->n);
-		memcpy(f->data + f->data_len, in->p, n);
-		f->data_len += n;
+		n = min_size(frames->data_cap - frames->data_len, in->n);
+		memcpy(frames->data + frames->data_len, in->p, n);
+		frames->data_len += n;
 		frames_skip(in, n);
 	}
 	return 0;
 }
 
 /* Delivers the buffered frame, which is complete. */
-static int deliver(struct frames *f, const struct frames_head *h, frames_fn fn, void *arg,
+static int deliver(struct frames *frames, const struct frames_head *head, frames_fn fn, void *arg,
 		   struct err *e)
 {
-	void *data = f->data;
+	void *data = frames->data;
 	int r;
 
-	f->data = NULL;
-	f->data_len = f->data_cap = 0;
-	r = fn(arg, h, f->part.data + FRAMES_HEAD, data, e);
+	frames->data = NULL;
+	frames->data_len = frames->data_cap = 0;
+	r = fn(arg, head, frames->part.data + FRAMES_HEAD, data, e);
 	if (r < 0)
 		return r;
-	buf_reset(&f->part);
-	if (f->part.cap > PART_KEEP)
-		buf_deinit(&f->part);
+	buf_reset(&frames->part);
+	if (frames->part.cap > PART_KEEP)
+		buf_deinit(&frames->part);
 	return 0;
 }
 
 /* Reads up to the end of the frame or of @in. */
-static int read_frame(struct frames *f, struct piece *in, frames_fn fn, void *arg, struct err *e)
+static int read_frame(struct frames *frames, struct piece *in, frames_fn fn, void *arg,
+		      struct err *e)
 {
-	struct frames_head h;
+	struct frames_head head;
 	int r;
 
-	if (f->part.len < FRAMES_HEAD) {
-		r = fill_part(f, in, FRAMES_HEAD);
-		if (r < 0 || f->part.len < FRAMES_HEAD)
+	if (frames->part.len < FRAMES_HEAD) {
+		r = fill_part(frames, in, FRAMES_HEAD);
+		if (r < 0 || frames->part.len < FRAMES_HEAD)
 			return r;
-		h = get_head(f->part.data);
-		r = check_head(f, &h, e);
+		head = get_head(frames->part.data);
+		r = check_head(frames, &head, e);
 		if (r < 0)
 			return r;
 	}
-	h = get_head(f->part.data);
-	r = fill_part(f, in, FRAMES_HEAD + (size_t)h.len);
-	if (r < 0 || f->part.len < FRAMES_HEAD + (size_t)h.len)
+	head = get_head(frames->part.data);
+	r = fill_part(frames, in, FRAMES_HEAD + (size_t)head.len);
+	if (r < 0 || frames->part.len < FRAMES_HEAD + (size_t)head.len)
 		return r;
-	r = fill_data(f, in, h.data);
-	if (r < 0 || f->data_len < h.data)
+	r = fill_data(frames, in, head.data);
+	if (r < 0 || frames->data_len < head.data)
 		return r;
-	return deliver(f, &h, fn, arg, e);
+	return deliver(frames, &head, fn, arg, e);
 }
 
-int frames_feed(struct frames *f, const uint8_t *p, size_t n, frames_fn fn, void *arg,
+int frames_feed(struct frames *frames, const uint8_t *bytes, size_t n, frames_fn fn, void *arg,
 		struct err *e)
 {
-	struct piece in = { p, n };
+	struct piece in = { bytes, n };
 	int r = 0;
 
 	while (r == 0 && in.n > 0)
-		r = read_frame(f, &in, fn, arg, e);
+		r = read_frame(frames, &in, fn, arg, e);
 	return r == -ENOMEM ? err_sys(e, r, "receiving a frame") : r;
 }

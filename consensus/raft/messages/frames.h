@@ -26,10 +26,10 @@ struct frames_head {
 	uint64_t data; /* Length in bytes of the bulk data that follow the message. */
 };
 
-/* Receives a complete frame. The message @p is valid during the call. @data is the bulk data or
+/* Receives a complete frame. The message @body is valid during the call. @data is the bulk data or
  * NULL, and the callback must free it with raft_free. Returns 0, or -errno, after which the parser
  * may only be passed to frames_clear. */
-typedef int (*frames_fn)(void *arg, const struct frames_head *head, const uint8_t *p, void *data,
+typedef int (*frames_fn)(void *arg, const struct frames_head *head, const uint8_t *body, void *data,
 			 struct err *e);
 
 /* The frame parser of one stream. */
@@ -43,15 +43,15 @@ struct frames {
 };
 
 /* Initialises a parser with limits in bytes for the message and the bulk data of a frame. */
-void frames_init(struct frames *f, uint32_t len_max, uint64_t data_max);
+void frames_init(struct frames *frames, uint32_t len_max, uint64_t data_max);
 
 /* Frees the parser's buffers, including any incomplete frame. */
-void frames_clear(struct frames *f);
+void frames_clear(struct frames *frames);
 
 /* Parses the next @n bytes of the stream, and calls @fn for each complete frame. Returns 0, -EFBIG
  * if a length exceeds its limit, -ENOMEM, or the error of @fn. */
-int frames_feed(struct frames *f, const uint8_t *p, size_t n, frames_fn fn, void *arg,
+int frames_feed(struct frames *frames, const uint8_t *bytes, size_t n, frames_fn fn, void *arg,
 		struct err *e);
 
-/* Encodes the frame header @h into @out. */
-void frames_put_head(const struct frames_head *h, uint8_t out[FRAMES_HEAD]);
+/* Encodes the frame header @head into @out. */
+void frames_put_head(const struct frames_head *head, uint8_t out[FRAMES_HEAD]);

@@ -57,7 +57,7 @@ struct lane {
 /* A peer that speaks the protocol, or has a stream to us. */
 struct remote_peer {
 	struct list item;
-	struct transport *t;
+	struct transport *transport;
 	struct peerid id;
 	bool up;
 	struct lane lanes[LANES];
@@ -91,16 +91,16 @@ struct transport {
 	void *closed_arg;
 };
 
-static uint64_t now_ms(const struct transport *t)
+static uint64_t now_ms(const struct transport *transport)
 {
-	return uv_now(t->loop);
+	return uv_now(transport->loop);
 }
 
 static void on_later(uv_timer_t *timer);
 
-static void transport_wake(struct transport *t)
+static void transport_wake(struct transport *transport)
 {
-	uv_timer_start(&t->later, on_later, 0, 0);
+	uv_timer_start(&transport->later, on_later, 0, 0);
 }
 
 bool transport_is_unaffiliated(const struct transport_hello *hello)
@@ -112,38 +112,38 @@ bool transport_is_unaffiliated(const struct transport_hello *hello)
 
 /* ---- remotes ---- */
 
-static struct remote_peer *find(const struct transport *t, const struct peerid *id)
+static struct remote_peer *find(const struct transport *transport, const struct peerid *id)
 {
-	list_each_entry (struct remote_peer, r, &t->remotes, item)
-		if (peerid_equal(&r->id, id))
-			return r;
+	list_each_entry (struct remote_peer, remote, &transport->remotes, item)
+		if (peerid_equal(&remote->id, id))
+			return remote;
 	return NULL;
 }
 
-static struct remote_peer *find_or_add(struct transport *t, const struct peerid *id)
+static struct remote_peer *find_or_add(struct transport *transport, const struct peerid *id)
 {
-	struct remote_peer *r = find(t, id);
+	struct remote_peer *remote = find(transport, id);
 
-	if (r)
-		return r;
-	r = calloc(1, sizeof(*r));
-	if (!r)
+	if (remote)
+		return remote;
+	remote = calloc(1, sizeof(*remote));
+	if (!remote)
 		return NULL;
-	r->t = t;
-	r->id = *id;
-	list_init(&r->streams);
+	remote->transport = transport;
+	remote->id = *id;
+	list_init(&remote->streams);
 	for (enum lane_kind k = 0; k < LANES; k++) {
-		r->lanes[k].to = r;
-		r->lanes[k].kind = k;
+		remote->lanes[k].to = remote;
+		remote->lanes[k].kind = k;
 	}
-	list_add_tail(&t->remotes, &r->item);
-	return r;
+	list_add_tail(&transport->remotes, &remote->item);
+	return remote;
 }
 
-/* Whether this peer reads frames of @r. */
-static bool is_accepted(const struct remote_peer *r)
+/* Whether this peer reads frames of @remote. */
+static bool is_accepted(const struct remote_peer *remote)
 {
-	list_each_entry (struct inbound, in, &r->streams, item)
+	list_each_entry (struct inbound, in, &remote->streams, item)
 		if (in->accepted)
 			return true;
 	return false;
@@ -151,88 +151,89 @@ static bool is_accepted(const struct remote_peer *r)
 
 /* ---- outbound streams ---- */
 
-static void finish_transfer(struct lane *l, int status)
+static void finish_transfer(struct lane *lane, int status)
 {
-	struct transport *t = l->to->t;
+	struct transport *transport = lane->to->transport;
 
-	l->transfer->status = status;
-	list_add_tail(&t->done, &l->transfer->item);
-	l->transfer = NULL;
-	transport_wake(t);
+	lane->transfer->status = status;
+	list_add_tail(&transport->done, &lane->transfer->item);
+	lane->transfer = NULL;
+	transport_wake(transport);
 }
 
-static void lane_ended(struct lane *l, int why)
+static void lane_ended(struct lane *lane, int why)
 {
-	l->stream = NULL;
-	if (l->transfer)
-		finish_transfer(l, why);
-	transport_wake(l->to->t);
+	lane->stream = NULL;
+	if (lane->transfer)
+		finish_transfer(lane, why);
+	transport_wake(lane->to->transport);
 }
 
-static void lane_reset(struct lane *l, int why)
+static void lane_reset(struct lane *lane, int why)
 {
-	if (!l->stream)
+	if (!lane->stream)
 		return;
-	stream_reset(l->stream, YAMUX_RESET_NONE);
-	lane_ended(l, why);
+	stream_reset(lane->stream, YAMUX_RESET_NONE);
+	lane_ended(lane, why);
 }
 
-static int write_frame(struct lane *l, uint8_t kind, const void *p, size_t n, size_t data)
+static int write_frame(struct lane *lane, uint8_t kind, const void *body, size_t n, size_t data)
 {
-	const struct frames_head h = { .kind = kind, .len = (uint32_t)n, .data = data };
+	const struct frames_head header = { .kind = kind, .len = (uint32_t)n, .data = data };
 	struct buf frame = BUF_INIT(0);
 	uint8_t head[FRAMES_HEAD];
 	int r;
 
-	frames_put_head(&h, head);
+	frames_put_head(&header, head);
 	r = buf_append(&frame, head, sizeof(head));
 	if (r == 0)
-		r = buf_append(&frame, p, n);
-	if (stream_queued(l->stream) == 0)
-		l->busy_ms = clock_mono_ms();
+		r = buf_append(&frame, body, n);
+	if (stream_queued(lane->stream) == 0)
+		lane->busy_ms = clock_mono_ms();
 	if (r == 0)
-		r = stream_write(l->stream, frame.data, frame.len);
+		r = stream_write(lane->stream, frame.data, frame.len);
 	buf_deinit(&frame);
 	return r;
 }
 
 /* Writes as much data as the stream takes. */
-static void continue_transfer(struct lane *l)
+static void continue_transfer(struct lane *lane)
 {
-	struct transfer *x = l->transfer;
+	struct transfer *transfer = lane->transfer;
 	int r = 0;
 
-	while (r == 0 && x->sent < x->len) {
-		size_t left = x->len - x->sent, n = left < PIECE_BYTES ? left : PIECE_BYTES;
+	while (r == 0 && transfer->sent < transfer->len) {
+		size_t left = transfer->len - transfer->sent,
+		       n = left < PIECE_BYTES ? left : PIECE_BYTES;
 
-		r = stream_write(l->stream, x->data + x->sent, n);
-		x->sent += r == 0 ? n : 0;
+		r = stream_write(lane->stream, transfer->data + transfer->sent, n);
+		transfer->sent += r == 0 ? n : 0;
 	}
 	if (r == 0)
-		finish_transfer(l, 0);
+		finish_transfer(lane, 0);
 	else if (r != -EAGAIN)
-		lane_reset(l, r);
+		lane_reset(lane, r);
 }
 
-static void on_out_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_out_data(void *arg, struct stream *stream, const uint8_t *bytes, size_t n)
 {
 }
 
 /* A peer that closes a stream that it only reads will read no more. */
-static void on_out_eof(void *arg, struct stream *s)
+static void on_out_eof(void *arg, struct stream *stream)
 {
 	lane_reset(arg, -ECONNRESET);
 }
 
-static void on_out_drained(void *arg, struct stream *s)
+static void on_out_drained(void *arg, struct stream *stream)
 {
-	struct lane *l = arg;
+	struct lane *lane = arg;
 
-	if (l->transfer)
-		continue_transfer(l);
+	if (lane->transfer)
+		continue_transfer(lane);
 }
 
-static void on_out_ended(void *arg, struct stream *s, int why)
+static void on_out_ended(void *arg, struct stream *stream, int why)
 {
 	lane_ended(arg, why);
 }
@@ -241,92 +242,92 @@ static const struct stream_ops out_ops = {
 	.data = on_out_data, .eof = on_out_eof, .drained = on_out_drained, .ended = on_out_ended
 };
 
-static int write_hello(struct lane *l)
+static int write_hello(struct lane *lane)
 {
-	const struct transport_hello *h = &l->to->t->hello;
+	const struct transport_hello *h = &lane->to->transport->hello;
 	const uint64_t id = htole64(h->id);
-	uint8_t p[HELLO_BYTES] = { FORMAT, (uint8_t)l->kind };
+	uint8_t p[HELLO_BYTES] = { FORMAT, (uint8_t)lane->kind };
 
 	memcpy(p + 2, &id, sizeof(id));
 	memcpy(p + 10, h->cluster, sizeof(h->cluster));
-	return write_frame(l, TRANSPORT_KIND_HELLO, p, sizeof(p), 0);
+	return write_frame(lane, TRANSPORT_KIND_HELLO, p, sizeof(p), 0);
 }
 
-static int lane_open(struct lane *l)
+static int lane_open(struct lane *lane)
 {
-	struct transport *t = l->to->t;
+	struct transport *transport = lane->to->transport;
 	int r;
 
-	if (l->stream)
+	if (lane->stream)
 		return 0;
-	if (now_ms(t) < l->reopen_ms)
+	if (now_ms(transport) < lane->reopen_ms)
 		return -EAGAIN;
-	r = host_open(t->host, &l->to->id, protocol, 1, &out_ops, l, &l->stream);
+	r = host_open(transport->host, &lane->to->id, protocol, 1, &out_ops, lane, &lane->stream);
 	if (r < 0)
 		return r == -EMFILE ? -EAGAIN : r;
-	l->reopen_ms = now_ms(t) + REOPEN_MS;
-	r = write_hello(l);
+	lane->reopen_ms = now_ms(transport) + REOPEN_MS;
+	r = write_hello(lane);
 	if (r < 0)
-		lane_reset(l, r);
+		lane_reset(lane, r);
 	return r;
 }
 
 /* ---- sending ---- */
 
-int transport_send(struct transport *t, const struct peerid *to, uint8_t kind, const void *p,
-		   size_t n, const void *data, size_t len, void *token)
+int transport_send(struct transport *transport, const struct peerid *to, uint8_t kind,
+		   const void *body, size_t n, const void *data, size_t len, void *token)
 {
-	struct remote_peer *r = find(t, to);
-	struct transfer *x = NULL;
-	struct lane *l;
+	struct remote_peer *remote = find(transport, to);
+	struct transfer *transfer = NULL;
+	struct lane *lane;
 	int ret;
 
 	assert(kind != TRANSPORT_KIND_HELLO);
 	if (n > TRANSPORT_FRAME_MAX || (data && len > TRANSPORT_DATA_MAX))
 		return -EFBIG;
-	if (t->closing)
+	if (transport->closing)
 		return -ECANCELED;
-	if (!r || (!r->up && !is_accepted(r)))
+	if (!remote || (!remote->up && !is_accepted(remote)))
 		return -ENOTCONN;
-	l = &r->lanes[data ? LANE_DATA : LANE_FRAMES];
-	if (l->transfer)
+	lane = &remote->lanes[data ? LANE_DATA : LANE_FRAMES];
+	if (lane->transfer)
 		return -EAGAIN;
-	ret = lane_open(l);
+	ret = lane_open(lane);
 	if (ret == 0 && data) {
-		x = malloc(sizeof(*x));
-		ret = x ? 0 : -ENOMEM;
+		transfer = malloc(sizeof(*transfer));
+		ret = transfer ? 0 : -ENOMEM;
 	}
 	if (ret == 0)
-		ret = write_frame(l, kind, p, n, data ? len : 0);
+		ret = write_frame(lane, kind, body, n, data ? len : 0);
 	if (ret < 0 || !data) {
-		free(x);
+		free(transfer);
 		return ret;
 	}
-	*x = (struct transfer){ .data = data, .len = len, .token = token };
-	l->transfer = x;
-	continue_transfer(l);
+	*transfer = (struct transfer){ .data = data, .len = len, .token = token };
+	lane->transfer = transfer;
+	continue_transfer(lane);
 	return 0;
 }
 
-bool transport_has_backlog(const struct transport *t, const struct peerid *to, int64_t ms)
+bool transport_has_backlog(const struct transport *transport, const struct peerid *to, int64_t ms)
 {
-	const struct remote_peer *r = find(t, to);
-	const struct lane *l = r ? &r->lanes[LANE_FRAMES] : NULL;
+	const struct remote_peer *remote = find(transport, to);
+	const struct lane *lane = remote ? &remote->lanes[LANE_FRAMES] : NULL;
 
-	return l && l->stream && stream_queued(l->stream) > 0 && l->busy_ms <= ms;
+	return lane && lane->stream && stream_queued(lane->stream) > 0 && lane->busy_ms <= ms;
 }
 
 /* ---- inbound streams ---- */
 
 static void inbound_ended(struct inbound *in)
 {
-	struct transport *t = in->from->t;
+	struct transport *transport = in->from->transport;
 
 	in->stream = NULL;
 	in->accepted = false;
 	list_del(&in->item);
-	list_add_tail(&t->ended, &in->item);
-	transport_wake(t);
+	list_add_tail(&transport->ended, &in->item);
+	transport_wake(transport);
 }
 
 static void inbound_reset(struct inbound *in)
@@ -337,52 +338,52 @@ static void inbound_reset(struct inbound *in)
 
 static void reject(struct inbound *in, const struct err *why)
 {
-	struct transport *t = in->from->t;
+	struct transport *transport = in->from->transport;
 
-	if (rate_take(&t->lines, LINES_BURST, LINES_MS, now_ms(t)))
+	if (rate_take(&transport->lines, LINES_BURST, LINES_MS, now_ms(transport)))
 		log_warn("rejected message from %s: %s", peerid_text(&in->from->id).s, why->msg);
 	else
 		log_dbg("rejected message from %s: %s", peerid_text(&in->from->id).s, why->msg);
 	inbound_reset(in);
 }
 
-static int read_hello(const struct frames_head *head, const uint8_t *p, struct inbound *in,
+static int read_hello(const struct frames_head *head, const uint8_t *body, struct inbound *in,
 		      struct err *e)
 {
 	uint64_t id;
 
 	if (head->len != HELLO_BYTES || head->data > 0)
 		return err_set(e, -EPROTO, "invalid hello: %u bytes", head->len);
-	if (p[0] != FORMAT || p[1] >= LANES)
-		return err_set(e, -EPROTO, "invalid hello: format %u, kind %u", p[0], p[1]);
-	memcpy(&id, p + 2, sizeof(id));
+	if (body[0] != FORMAT || body[1] >= LANES)
+		return err_set(e, -EPROTO, "invalid hello: format %u, kind %u", body[0], body[1]);
+	memcpy(&id, body + 2, sizeof(id));
 	in->hello.id = le64toh(id);
-	in->kind = p[1];
-	memcpy(in->hello.cluster, p + 10, sizeof(in->hello.cluster));
+	in->kind = body[1];
+	memcpy(in->hello.cluster, body + 10, sizeof(in->hello.cluster));
 	return 0;
 }
 
-static void reset_streams(struct remote_peer *r)
+static void reset_streams(struct remote_peer *remote)
 {
-	while (!list_empty(&r->streams))
-		inbound_reset(container_of(r->streams.next, struct inbound, item));
+	while (!list_empty(&remote->streams))
+		inbound_reset(container_of(remote->streams.next, struct inbound, item));
 }
 
 /* Whether the frames of one more peer can be read. For a member, the streams of a peer that belongs
  * to no cluster are reset if necessary. */
-static bool has_room(struct transport *t, bool for_stranger)
+static bool has_room(struct transport *transport, bool for_stranger)
 {
 	struct remote_peer *evicted = NULL;
 	size_t n = 0;
 
-	list_each_entry (struct remote_peer, r, &t->remotes, item) {
-		bool accepted = is_accepted(r), stranger = accepted;
+	list_each_entry (struct remote_peer, remote, &transport->remotes, item) {
+		bool accepted = is_accepted(remote), stranger = accepted;
 
 		n += accepted;
-		list_each_entry (struct inbound, in, &r->streams, item)
+		list_each_entry (struct inbound, in, &remote->streams, item)
 			stranger &= transport_is_unaffiliated(&in->hello);
 		if (stranger && !evicted)
-			evicted = r;
+			evicted = remote;
 	}
 	if (n < TRANSPORT_PEERS_MAX)
 		return true;
@@ -392,21 +393,21 @@ static bool has_room(struct transport *t, bool for_stranger)
 	return true;
 }
 
-static int on_hello(struct inbound *in, const struct frames_head *head, const uint8_t *p,
+static int on_hello(struct inbound *in, const struct frames_head *head, const uint8_t *body,
 		    struct err *e)
 {
-	struct transport *t = in->from->t;
-	int r = read_hello(head, p, in, e);
+	struct transport *transport = in->from->transport;
+	int r = read_hello(head, body, in, e);
 	bool stranger;
 
 	if (r < 0)
 		return r;
 	stranger = transport_is_unaffiliated(&in->hello);
-	if (!t->ev.accept(t->ev.arg, &in->from->id, &in->hello, e))
+	if (!transport->ev.accept(transport->ev.arg, &in->from->id, &in->hello, e))
 		return -EPERM;
 	if (!in->stream)
 		return -ECANCELED;
-	if (!is_accepted(in->from) && !has_room(t, stranger))
+	if (!is_accepted(in->from) && !has_room(transport, stranger))
 		return err_set(e, -ENOSPC, "too many peers");
 	in->accepted = true;
 	in->frames.len_max = stranger ? TRANSPORT_UNAFFILIATED_MAX : TRANSPORT_FRAME_MAX;
@@ -419,68 +420,69 @@ static int on_hello(struct inbound *in, const struct frames_head *head, const ui
 }
 
 /* Checks accepted peers again: this peer may have joined a cluster that is not theirs. */
-static void recheck_streams(struct remote_peer *r)
+static void recheck_streams(struct remote_peer *remote)
 {
-	const struct transport *t = r->t;
+	const struct transport *transport = remote->transport;
 
-	list_each_entry_safe (struct inbound, in, &r->streams, item) {
+	list_each_entry_safe (struct inbound, in, &remote->streams, item) {
 		struct err e = { 0 };
 
-		if (in->accepted && !t->ev.accept(t->ev.arg, &r->id, &in->hello, &e))
+		if (in->accepted &&
+		    !transport->ev.accept(transport->ev.arg, &remote->id, &in->hello, &e))
 			reject(in, &e);
 	}
 }
 
-void transport_set_hello(struct transport *t, const struct transport_hello *hello)
+void transport_set_hello(struct transport *transport, const struct transport_hello *hello)
 {
-	t->hello = *hello;
-	list_each_entry (struct remote_peer, r, &t->remotes, item) {
+	transport->hello = *hello;
+	list_each_entry (struct remote_peer, remote, &transport->remotes, item) {
 		for (size_t k = 0; k < LANES; k++) {
-			struct lane *l = &r->lanes[k];
+			struct lane *lane = &remote->lanes[k];
 
-			if (l->stream && (l->transfer || write_hello(l) < 0))
-				lane_reset(l, -ECANCELED);
+			if (lane->stream && (lane->transfer || write_hello(lane) < 0))
+				lane_reset(lane, -ECANCELED);
 		}
-		recheck_streams(r);
+		recheck_streams(remote);
 	}
 }
 
-static int on_frame(void *arg, const struct frames_head *head, const uint8_t *p, void *data,
+static int on_frame(void *arg, const struct frames_head *head, const uint8_t *body, void *data,
 		    struct err *e)
 {
 	struct inbound *in = arg;
-	const struct transport *t = in->from->t;
+	const struct transport *transport = in->from->transport;
 	int r;
 
 	if (head->kind == TRANSPORT_KIND_HELLO) {
 		raft_free(data);
-		return on_hello(in, head, p, e);
+		return on_hello(in, head, body, e);
 	}
 	if (!in->accepted)
 		return err_set(e, -EPROTO, "the stream does not begin with a hello");
-	r = t->ev.frame(t->ev.arg, &in->from->id, &in->hello, head->kind, p, head->len, data,
-			data ? (size_t)head->data : 0, e);
+	r = transport->ev.frame(transport->ev.arg, &in->from->id, &in->hello, head->kind, body,
+				head->len, data, data ? (size_t)head->data : 0, e);
 	if (r < 0)
 		return r;
 	return in->stream ? 0 : -ECANCELED;
 }
 
-static void on_in_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_in_data(void *arg, struct stream *stream, const uint8_t *bytes, size_t n)
 {
 	struct inbound *in = arg;
 	struct err e = { 0 };
-	int r = frames_feed(&in->frames, p, n, on_frame, in, &e);
+	int r = frames_feed(&in->frames, bytes, n, on_frame, in, &e);
 
 	if (r < 0 && in->stream)
 		reject(in, &e);
 }
 
-static void on_in_eof(void *arg, struct stream *s)
+static void on_in_eof(void *arg, struct stream *stream)
 {
 	inbound_reset(arg);
 }
 
-static void on_in_ended(void *arg, struct stream *s, int why)
+static void on_in_ended(void *arg, struct stream *stream, int why)
 {
 	inbound_ended(arg);
 }
@@ -490,12 +492,12 @@ static const struct stream_ops in_ops = { .data = on_in_data,
 					  .ended = on_in_ended };
 
 /* At the limit, resets the peer's oldest stream, preferably one without a hello. */
-static void make_room(struct remote_peer *r)
+static void make_room(struct remote_peer *remote)
 {
 	struct inbound *oldest = NULL;
 	size_t n = 0;
 
-	list_each_entry (struct inbound, in, &r->streams, item) {
+	list_each_entry (struct inbound, in, &remote->streams, item) {
 		n++;
 		if (!oldest || (oldest->accepted && !in->accepted))
 			oldest = in;
@@ -504,51 +506,51 @@ static void make_room(struct remote_peer *r)
 		inbound_reset(oldest);
 }
 
-static void on_accepted(void *arg, struct stream *s)
+static void on_accepted(void *arg, struct stream *stream)
 {
-	struct transport *t = arg;
-	struct remote_peer *from = find_or_add(t, stream_peer(s));
+	struct transport *transport = arg;
+	struct remote_peer *from = find_or_add(transport, stream_peer(stream));
 	struct inbound *in = from ? calloc(1, sizeof(*in)) : NULL;
 
 	if (!in) {
-		stream_reset(s, YAMUX_RESET_LIMIT);
+		stream_reset(stream, YAMUX_RESET_LIMIT);
 		return;
 	}
 	make_room(from);
 	in->from = from;
-	in->stream = s;
+	in->stream = stream;
 	frames_init(&in->frames, HELLO_BYTES, 0);
 	list_add_tail(&from->streams, &in->item);
-	stream_own(s, &in_ops, in);
+	stream_own(stream, &in_ops, in);
 }
 
 /* ---- the host ---- */
 
-static void remote_reset(struct remote_peer *r, int why)
+static void remote_reset(struct remote_peer *remote, int why)
 {
 	for (size_t k = 0; k < LANES; k++)
-		lane_reset(&r->lanes[k], why);
+		lane_reset(&remote->lanes[k], why);
 }
 
-static void set_up(struct transport *t, const struct peerid *peer, bool up)
+static void set_up(struct transport *transport, const struct peerid *peer, bool up)
 {
-	struct remote_peer *r = up ? find_or_add(t, peer) : find(t, peer);
+	struct remote_peer *remote = up ? find_or_add(transport, peer) : find(transport, peer);
 
-	if (!r || r->up == up)
+	if (!remote || remote->up == up)
 		return;
-	r->up = up;
+	remote->up = up;
 	if (!up) {
-		remote_reset(r, -ENOTCONN);
-		transport_wake(t);
+		remote_reset(remote, -ENOTCONN);
+		transport_wake(transport);
 	}
-	t->ev.connected(t->ev.arg, &r->id, up);
+	transport->ev.connected(transport->ev.arg, &remote->id, up);
 }
 
 static void on_up(struct host_watch *w, const struct peerid *peer)
 {
-	struct transport *t = container_of(w, struct transport, watch);
+	struct transport *transport = container_of(w, struct transport, watch);
 
-	set_up(t, peer, host_speaks(t->host, peer, protocol[0]));
+	set_up(transport, peer, host_speaks(transport->host, peer, protocol[0]));
 }
 
 static void on_down(struct host_watch *w, const struct peerid *peer)
@@ -558,102 +560,103 @@ static void on_down(struct host_watch *w, const struct peerid *peer)
 
 /* ---- members ---- */
 
-bool transport_is_up(const struct transport *t, const struct peerid *peer)
+bool transport_is_up(const struct transport *transport, const struct peerid *peer)
 {
-	const struct remote_peer *r = find(t, peer);
+	const struct remote_peer *remote = find(transport, peer);
 
-	return r && r->up;
+	return remote && remote->up;
 }
 
-void transport_reset_peer(struct transport *t, const struct peerid *peer)
+void transport_reset_peer(struct transport *transport, const struct peerid *peer)
 {
-	struct remote_peer *r = find(t, peer);
+	struct remote_peer *remote = find(transport, peer);
 
-	if (!r)
+	if (!remote)
 		return;
-	remote_reset(r, -ECANCELED);
-	reset_streams(r);
+	remote_reset(remote, -ECANCELED);
+	reset_streams(remote);
 }
 
-void transport_keep(struct transport *t, const struct peerid *peer)
+void transport_keep(struct transport *transport, const struct peerid *peer)
 {
-	host_keep_mutual(t->host, peer);
+	host_keep_mutual(transport->host, peer);
 }
 
 /* ---- setup and closing ---- */
 
 static void on_later_closed(uv_handle_t *timer)
 {
-	struct transport *t = container_of(timer, struct transport, later);
-	void (*closed)(void *) = t->closed;
-	void *arg = t->closed_arg;
+	struct transport *transport = container_of(timer, struct transport, later);
+	void (*closed)(void *) = transport->closed;
+	void *arg = transport->closed_arg;
 
-	free(t);
+	free(transport);
 	closed(arg);
 }
 
 static void on_later(uv_timer_t *timer)
 {
-	struct transport *t = container_of(timer, struct transport, later);
+	struct transport *transport = container_of(timer, struct transport, later);
 
-	while (!list_empty(&t->done)) {
-		struct transfer *x = container_of(t->done.next, struct transfer, item);
+	while (!list_empty(&transport->done)) {
+		struct transfer *transfer =
+		    container_of(transport->done.next, struct transfer, item);
 
-		list_del(&x->item);
-		t->ev.sent(t->ev.arg, x->token, x->status);
-		free(x);
+		list_del(&transfer->item);
+		transport->ev.sent(transport->ev.arg, transfer->token, transfer->status);
+		free(transfer);
 	}
-	list_each_entry_safe (struct inbound, in, &t->ended, item) {
+	list_each_entry_safe (struct inbound, in, &transport->ended, item) {
 		list_del(&in->item);
 		frames_clear(&in->frames);
 		free(in);
 	}
-	list_each_entry_safe (struct remote_peer, r, &t->remotes, item) {
-		bool needed = r->up || !list_empty(&r->streams) || r->lanes[LANE_FRAMES].stream ||
-			      r->lanes[LANE_DATA].stream;
+	list_each_entry_safe (struct remote_peer, remote, &transport->remotes, item) {
+		bool needed = remote->up || !list_empty(&remote->streams) ||
+			      remote->lanes[LANE_FRAMES].stream || remote->lanes[LANE_DATA].stream;
 
-		if (!needed || t->closing) {
-			list_del(&r->item);
-			free(r);
+		if (!needed || transport->closing) {
+			list_del(&remote->item);
+			free(remote);
 		}
 	}
-	if (t->closing)
-		uv_close((uv_handle_t *)&t->later, on_later_closed);
+	if (transport->closing)
+		uv_close((uv_handle_t *)&transport->later, on_later_closed);
 }
 
 int transport_new(uv_loop_t *loop, struct host *host, const struct transport_hello *hello,
-		  const struct transport_events *ev, struct transport **ret, struct err *e)
+		  const struct transport_events *events, struct transport **ret, struct err *e)
 {
-	struct transport *t = calloc(1, sizeof(*t));
-	const struct stream_protocol p = { protocol[0], on_accepted, t };
-	int r = t ? host_serve(host, &p) : -ENOMEM;
+	struct transport *transport = calloc(1, sizeof(*transport));
+	const struct stream_protocol p = { protocol[0], on_accepted, transport };
+	int r = transport ? host_serve(host, &p) : -ENOMEM;
 
 	if (r < 0) {
-		free(t);
+		free(transport);
 		return err_sys(e, r, "starting raft's transport");
 	}
-	t->loop = loop;
-	t->host = host;
-	t->hello = *hello;
-	t->ev = *ev;
-	list_init(&t->remotes);
-	list_init(&t->ended);
-	list_init(&t->done);
-	uv_timer_init(t->loop, &t->later);
-	t->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
-	host_watch(t->host, &t->watch);
-	*ret = t;
+	transport->loop = loop;
+	transport->host = host;
+	transport->hello = *hello;
+	transport->ev = *events;
+	list_init(&transport->remotes);
+	list_init(&transport->ended);
+	list_init(&transport->done);
+	uv_timer_init(transport->loop, &transport->later);
+	transport->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
+	host_watch(transport->host, &transport->watch);
+	*ret = transport;
 	return 0;
 }
 
-void transport_close(struct transport *t, void (*closed)(void *arg), void *arg)
+void transport_close(struct transport *transport, void (*closed)(void *arg), void *arg)
 {
-	t->closing = true;
-	t->closed = closed;
-	t->closed_arg = arg;
-	host_unserve(t->host, protocol[0]);
-	host_unwatch(t->host, &t->watch);
-	list_each_entry (struct remote_peer, r, &t->remotes, item)
-		transport_reset_peer(t, &r->id);
-	transport_wake(t);
+	transport->closing = true;
+	transport->closed = closed;
+	transport->closed_arg = arg;
+	host_unserve(transport->host, protocol[0]);
+	host_unwatch(transport->host, &transport->watch);
+	list_each_entry (struct remote_peer, remote, &transport->remotes, item)
+		transport_reset_peer(transport, &remote->id);
+	transport_wake(transport);
 }

@@ -57,11 +57,11 @@ struct transport_events {
 	 * in @e at a limited rate. */
 	bool (*accept)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		       struct err *e);
-	/* Receives a frame. The message @p is valid during the call. @data is the bulk data or
+	/* Receives a frame. The message @body is valid during the call. @data is the bulk data or
 	 * NULL, and the callback must free it with raft_free. The callback may call any function
 	 * except transport_close. Returning -errno resets the stream, and logs the reason in @e. */
 	int (*frame)(void *arg, const struct peerid *from, const struct transport_hello *hello,
-		     uint8_t kind, const uint8_t *p, size_t n, void *data, size_t len,
+		     uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		     struct err *e);
 	/* Reports that the bulk data that were sent with @token can be freed. @status is 0 if all
 	 * bytes were written to the stream. It is never called from within a transport function. */
@@ -78,14 +78,14 @@ bool transport_is_unaffiliated(const struct transport_hello *hello);
 /* Creates a transport on @host that identifies this peer with @hello. Call it before the host
  * connects to any peer. Returns 0 or -errno. */
 int transport_new(uv_loop_t *loop, struct host *host, const struct transport_hello *hello,
-		  const struct transport_events *ev, struct transport **ret, struct err *e);
+		  const struct transport_events *events, struct transport **ret, struct err *e);
 
 /* Changes this peer's hello, and sends it on all open streams after the queued frames. Transfers of
  * bulk data are cancelled. */
-void transport_set_hello(struct transport *t, const struct transport_hello *hello);
+void transport_set_hello(struct transport *transport, const struct transport_hello *hello);
 
 /*
- * Queues a frame with a copy of the message @p. The optional bulk data @data are not copied: on
+ * Queues a frame with a copy of the message @body. The optional bulk data @data are not copied: on
  * success, they must stay valid until the callback `sent` reports @token. Returns 0, -ENOMEM, or:
  * -ENOTCONN if the peer is not connected;
  * -EAGAIN if the queue is full, other bulk data are being sent to the peer, or its stream was reset
@@ -93,22 +93,22 @@ void transport_set_hello(struct transport *t, const struct transport_hello *hell
  * -EFBIG if the frame exceeds the limits above or the queue of a stream;
  * -ECANCELED if the transport is closing.
  */
-int transport_send(struct transport *t, const struct peerid *to, uint8_t kind, const void *p,
-		   size_t n, const void *data, size_t len, void *token);
+int transport_send(struct transport *transport, const struct peerid *to, uint8_t kind,
+		   const void *body, size_t n, const void *data, size_t len, void *token);
 
 /* Returns whether a frame that was queued for @to at or before the time @ms (clock_mono_ms) may
  * still be unsent. Frames with bulk data do not count. */
-bool transport_has_backlog(const struct transport *t, const struct peerid *to, int64_t ms);
+bool transport_has_backlog(const struct transport *transport, const struct peerid *to, int64_t ms);
 
 /* Returns whether @peer is connected and supports TRANSPORT_PROTOCOL. */
-bool transport_is_up(const struct transport *t, const struct peerid *peer);
+bool transport_is_up(const struct transport *transport, const struct peerid *peer);
 
 /* Resets all streams to and from @peer, and drops the frames that are queued for it. */
-void transport_reset_peer(struct transport *t, const struct peerid *peer);
+void transport_reset_peer(struct transport *transport, const struct peerid *peer);
 
 /* Keeps @peer connected: while it is disconnected, the host dials it with growing delays. */
-void transport_keep(struct transport *t, const struct peerid *peer);
+void transport_keep(struct transport *transport, const struct peerid *peer);
 
 /* Cancels all transfers and reports them through `sent`, frees the transport, and then calls
  * @closed. Call it before the host is closed. */
-void transport_close(struct transport *t, void (*closed)(void *arg), void *arg);
+void transport_close(struct transport *transport, void (*closed)(void *arg), void *arg);

@@ -14,11 +14,11 @@
 
 /* ---- shared functions ---- */
 
-uint64_t disk_check(const void *p, size_t n)
+uint64_t disk_check(const void *data, size_t n)
 {
 	uint64_t h[2];
 
-	hash_blake2b(h, sizeof(h), p, n);
+	hash_blake2b(h, sizeof(h), data, n);
 	return h[0];
 }
 
@@ -36,68 +36,69 @@ struct path disk_path(const char *folder, const char *kind, uint64_t number)
 #define STATE_FILE "state"
 #define STATE_NEW "state.new"
 
-static uint64_t check_of(const struct disk_state *s)
+static uint64_t check_of(const struct disk_state *state)
 {
-	return disk_check(&s->term, sizeof(*s) - offsetof(struct disk_state, term));
+	return disk_check(&state->term, sizeof(*state) - offsetof(struct disk_state, term));
 }
 
 /* -ENOENT: there is no state file, and @e is not set. */
 static int state_load(const char *folder, struct disk_state *ret, struct err *e)
 {
 	const struct path path = path_in(folder, STATE_FILE);
-	struct buf b = BUF_INIT(0);
-	struct disk_state s;
+	struct buf content = BUF_INIT(0);
+	struct disk_state state;
 	int r;
 
 	if (access(path.s, F_OK) < 0 && errno == ENOENT)
 		return -ENOENT;
-	r = path_read(path.s, sizeof(s), &b, e);
-	if (r == -EFBIG || (r == 0 && b.len != sizeof(s)))
+	r = path_read(path.s, sizeof(state), &content, e);
+	if (r == -EFBIG || (r == 0 && content.len != sizeof(state)))
 		r = err_set(e, -EBADMSG, "%s is damaged: wrong length", path.s);
 	if (r == 0)
-		memcpy(&s, b.data, sizeof(s));
-	buf_deinit(&b);
+		memcpy(&state, content.data, sizeof(state));
+	buf_deinit(&content);
 	if (r < 0)
 		return r;
-	if (memcmp(s.magic, STATE_MAGIC, sizeof(s.magic)) != 0 || s.check != check_of(&s) ||
-	    s.first == 0 || s.from == 0 || s.from > s.to + 1)
+	if (memcmp(state.magic, STATE_MAGIC, sizeof(state.magic)) != 0 ||
+	    state.check != check_of(&state) || state.first == 0 || state.from == 0 ||
+	    state.from > state.to + 1)
 		return err_set(e, -EBADMSG, "%s is damaged", path.s);
-	*ret = s;
+	*ret = state;
 	return 0;
 }
 
-static int write_new(const char *path, const struct disk_state *s)
+static int write_new(const char *path, const struct disk_state *state)
 {
 	int fd = path_open_new(path, O_WRONLY, 0600), r;
 
 	if (fd < 0)
 		return fd;
-	r = path_write_all(fd, s, sizeof(*s));
+	r = path_write_all(fd, state, sizeof(*state));
 	if (r == 0 && fsync(fd) < 0)
 		r = -errno;
 	close(fd);
 	return r;
 }
 
-int state_save(struct disk *d, const struct disk_state *s)
+int state_save(struct disk *disk, const struct disk_state *state)
 {
-	const struct path new = path_in(d->folder, STATE_NEW);
-	struct disk_state now = *s;
+	const struct path new = path_in(disk->folder, STATE_NEW);
+	struct disk_state now = *state;
 	int r;
 
 	now.check = check_of(&now);
 	r = write_new(new.s, &now);
 	if (r < 0)
 		return r;
-	if (rename(new.s, path_in(d->folder, STATE_FILE).s) < 0)
+	if (rename(new.s, path_in(disk->folder, STATE_FILE).s) < 0)
 		return -errno;
 	/* After a crash from here on, either state may be on disk. */
-	r = path_fsync_dir(d->folder);
+	r = path_fsync_dir(disk->folder);
 	if (r < 0) {
-		d->broken = true;
+		disk->broken = true;
 		return r;
 	}
-	d->state = now;
+	disk->state = now;
 	return 0;
 }
 
@@ -116,24 +117,25 @@ static bool is_file(const char *name, const char *kind, uint64_t *ret)
 }
 
 /* Counts files that the state does not name; with @drop, deletes them. */
-static int count_leftovers(const struct disk *d, bool drop, struct err *e)
+static int count_leftovers(const struct disk *disk, bool drop, struct err *e)
 {
-	const struct disk_state *s = &d->state;
-	DIR *dir = opendir(d->folder);
-	struct dirent *f;
+	const struct disk_state *state = &disk->state;
+	DIR *dir = opendir(disk->folder);
+	struct dirent *entry;
 	uint64_t number;
 	int n = 0;
 
 	if (!dir)
-		return err_sys(e, -errno, "reading the folder %s", d->folder);
-	while ((f = readdir(dir))) {
-		if (is_file(f->d_name, DISK_LOG, &number)
-			? number >= s->from && number <= s->to
-			: !is_file(f->d_name, DISK_SNAPSHOT, &number) || number == s->snapshot)
+		return err_sys(e, -errno, "reading the folder %s", disk->folder);
+	while ((entry = readdir(dir))) {
+		if (is_file(entry->d_name, DISK_LOG, &number)
+			? number >= state->from && number <= state->to
+			: !is_file(entry->d_name, DISK_SNAPSHOT, &number) ||
+			      number == state->snapshot)
 			continue;
 		n++;
 		if (drop)
-			unlinkat(dirfd(dir), f->d_name, 0);
+			unlinkat(dirfd(dir), entry->d_name, 0);
 	}
 	closedir(dir);
 	return n;
@@ -141,38 +143,38 @@ static int count_leftovers(const struct disk *d, bool drop, struct err *e)
 
 /* ---- open and close ---- */
 
-static int create_state(struct disk *d, struct err *e)
+static int create_state(struct disk *disk, struct err *e)
 {
 	struct disk_state state = { .first = 1, .from = 1 };
 	int r;
 
 	memcpy(state.magic, STATE_MAGIC, sizeof(state.magic));
-	d->state = state;
-	r = count_leftovers(d, false, e);
+	disk->state = state;
+	r = count_leftovers(disk, false, e);
 	if (r > 0)
 		r = err_set(e, -EBADMSG, "%s has log files, but the file \"state\" is missing",
-			    d->folder);
+			    disk->folder);
 	if (r < 0)
 		return r;
-	r = path_fsync_parent(d->folder);
+	r = path_fsync_parent(disk->folder);
 	if (r == 0)
-		r = state_save(d, &state);
-	return r < 0 ? err_sys(e, r, "writing the file state in %s", d->folder) : 0;
+		r = state_save(disk, &state);
+	return r < 0 ? err_sys(e, r, "writing the file state in %s", disk->folder) : 0;
 }
 
 /* A killed process may have left data that were written but not synced; they are part of the log
  * from now on. */
-static int make_durable(struct disk *d, struct err *e)
+static int make_durable(struct disk *disk, struct err *e)
 {
 	int r = 0;
 
-	if (d->dirty)
-		r = log_truncate_tail(d);
-	else if (d->tail.fd >= 0 && fdatasync(d->tail.fd) < 0)
+	if (disk->dirty)
+		r = log_truncate_tail(disk);
+	else if (disk->tail.fd >= 0 && fdatasync(disk->tail.fd) < 0)
 		r = -errno;
 	if (r == 0)
-		r = path_fsync_dir(d->folder);
-	return r < 0 ? err_sys(e, r, "syncing the log in %s", d->folder) : 0;
+		r = path_fsync_dir(disk->folder);
+	return r < 0 ? err_sys(e, r, "syncing the log in %s", disk->folder) : 0;
 }
 
 static int load_disk(struct disk *disk, struct err *e)
@@ -204,57 +206,57 @@ static int load_disk(struct disk *disk, struct err *e)
 
 int disk_open(const char *folder, struct disk **ret, struct err *e)
 {
-	struct disk *d = calloc(1, sizeof(*d));
+	struct disk *disk = calloc(1, sizeof(*disk));
 	int r;
 
-	if (!d)
+	if (!disk)
 		return err_sys(e, -ENOMEM, "opening %s", folder);
-	pthread_mutex_init(&d->lock, NULL);
-	d->tail.fd = -1;
-	d->full = DISK_SEGMENT_BYTES;
-	d->sealed = true;
-	d->folder = strdup(folder);
-	r = d->folder ? load_disk(d, e) : err_sys(e, -ENOMEM, "opening %s", folder);
+	pthread_mutex_init(&disk->lock, NULL);
+	disk->tail.fd = -1;
+	disk->full = DISK_SEGMENT_BYTES;
+	disk->sealed = true;
+	disk->folder = strdup(folder);
+	r = disk->folder ? load_disk(disk, e) : err_sys(e, -ENOMEM, "opening %s", folder);
 	if (r < 0) {
-		d->broken = true; /* disk_close must not write */
-		disk_close(d);
+		disk->broken = true; /* disk_close must not write */
+		disk_close(disk);
 		return r;
 	}
-	*ret = d;
+	*ret = disk;
 	return 0;
 }
 
-void disk_close(struct disk *d)
+void disk_close(struct disk *disk)
 {
-	if (!d)
+	if (!disk)
 		return;
-	log_close(d);
-	free(d->snapshot);
-	free(d->written);
-	pthread_mutex_destroy(&d->lock);
-	free(d->folder);
-	free(d);
+	log_close(disk);
+	free(disk->snapshot);
+	free(disk->written);
+	pthread_mutex_destroy(&disk->lock);
+	free(disk->folder);
+	free(disk);
 }
 
 /* ---- term and vote ---- */
 
-uint64_t disk_term(const struct disk *d)
+uint64_t disk_term(const struct disk *disk)
 {
-	return d->state.term;
+	return disk->state.term;
 }
 
-uint64_t disk_vote(const struct disk *d)
+uint64_t disk_vote(const struct disk *disk)
 {
-	return d->state.vote;
+	return disk->state.vote;
 }
 
-int disk_set_vote(struct disk *d, uint64_t term, uint64_t vote)
+int disk_set_vote(struct disk *disk, uint64_t term, uint64_t vote)
 {
-	struct disk_state state = d->state;
+	struct disk_state state = disk->state;
 
-	if (d->broken)
+	if (disk->broken)
 		return -EIO;
 	state.term = term;
 	state.vote = vote;
-	return state_save(d, &state);
+	return state_save(disk, &state);
 }

@@ -48,41 +48,42 @@ struct disk_entry {
  */
 int disk_open(const char *folder, struct disk **ret, struct err *e);
 
-/* Closes the files and frees @d, which may be NULL. */
-void disk_close(struct disk *d);
+/* Closes the files and frees @disk, which may be NULL. */
+void disk_close(struct disk *disk);
 
 /* ---- term and vote ---- */
 
 /* Returns the current term, as stored by disk_set_vote. */
-uint64_t disk_term(const struct disk *d);
+uint64_t disk_term(const struct disk *disk);
 
 /* Returns the ID of the server that got this peer's vote in the current term, or 0 if the peer has
  * not voted. */
-uint64_t disk_vote(const struct disk *d);
+uint64_t disk_vote(const struct disk *disk);
 
 /* Stores the current term and the vote atomically. Returns 0 or -errno. */
-int disk_set_vote(struct disk *d, uint64_t term, uint64_t vote);
+int disk_set_vote(struct disk *disk, uint64_t term, uint64_t vote);
 
 /* ---- the log: entries disk_first to disk_last, without a gap ---- */
 
 /* Returns the index of the first entry in the log. It is 1 until a snapshot replaces entries. */
-uint64_t disk_first(const struct disk *d);
+uint64_t disk_first(const struct disk *disk);
 
 /* Returns the index of the last entry in the log, or disk_first - 1 if the log is empty. */
-uint64_t disk_last(const struct disk *d);
+uint64_t disk_last(const struct disk *disk);
 
 /* Calls @fn for each log entry in order. The entry is valid only during the call. Returns 0, or the
  * first error of reading or of @fn, which ends the iteration. */
-int disk_each(struct disk *d, int (*fn)(void *arg, uint64_t index, const struct disk_entry *entry),
-	      void *arg, struct err *e);
+int disk_each(struct disk *disk,
+	      int (*fn)(void *arg, uint64_t index, const struct disk_entry *entry), void *arg,
+	      struct err *e);
 
-/* Appends the @n entries in @v to the log with one sync. Returns 0, or -errno, in which case none
- * of the entries is in the log. */
-int disk_append(struct disk *d, const struct disk_entry *v, size_t n);
+/* Appends the @n entries in @entries to the log with one sync. Returns 0, or -errno, in which case
+ * none of the entries is in the log. */
+int disk_append(struct disk *disk, const struct disk_entry *entries, size_t n);
 
 /* Removes the entry at @index and all later entries. Returns 0, -EINVAL if the snapshot includes
  * that entry, or another -errno. */
-int disk_truncate(struct disk *d, uint64_t index);
+int disk_truncate(struct disk *disk, uint64_t index);
 
 /* ---- snapshots ---- */
 
@@ -99,19 +100,20 @@ struct disk_snapshot {
 
 /* Returns the metadata of the newest snapshot, or NULL if there is none. The result is valid until
  * the next disk_snapshot_adopt. */
-const struct disk_snapshot *disk_snapshot(const struct disk *d);
+const struct disk_snapshot *disk_snapshot(const struct disk *disk);
 
-/* Writes a snapshot file with the metadata @s. The snapshot takes effect only with
+/* Writes a snapshot file with the metadata @description. The snapshot takes effect only with
  * disk_snapshot_adopt. Only one snapshot may be written at a time. Returns 0 or -errno. */
-int disk_snapshot_write(struct disk *d, const struct disk_snapshot *s, const void *data, size_t len,
-			struct err *e);
+int disk_snapshot_write(struct disk *disk, const struct disk_snapshot *description,
+			const void *data, size_t len, struct err *e);
 
 /* Atomically makes the result of the last disk_snapshot_write the newest snapshot, and deletes the
  * previous one. The log keeps its entries from index @first on. If @first is 0, the log is emptied
  * and continues after the snapshot. Returns 0 or -errno. */
-int disk_snapshot_adopt(struct disk *d, uint64_t first);
+int disk_snapshot_adopt(struct disk *disk, uint64_t first);
 
 /* Reads the newest snapshot and verifies its checksums. The caller frees *ret with free, and
  * *ret_data with raft_free. Returns 0, -ENOENT if there is no snapshot, -EBADMSG if it is damaged,
  * or another -errno. */
-int disk_snapshot_read(struct disk *d, struct disk_snapshot **ret, void **ret_data, struct err *e);
+int disk_snapshot_read(struct disk *disk, struct disk_snapshot **ret, void **ret_data,
+		       struct err *e);

@@ -103,25 +103,26 @@ int segment_create(const char *folder, uint64_t number, uint64_t next, struct se
 int segment_open(const char *folder, uint64_t number, struct segment *ret, struct err *e);
 
 /* Closes the log file if it is open, and frees its read buffer. */
-void segment_close(struct segment *s);
+void segment_close(struct segment *segment);
 
 /* Reads the batch at offset @at, verifies each entry, and passes it to @fn, which may be NULL.
  * Returns 1 if the batch is complete, 0 if there is no complete batch, or the -errno of reading or
  * of @fn. */
-int segment_batch(struct segment *s, uint64_t at, struct batch_head *ret, segment_entry_fn *fn,
-		  void *arg);
+int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
+		  segment_entry_fn *fn, void *arg);
 
 /* Scans a log file from @at, the end of its last complete batch, to distinguish damage from an
  * interrupted write. Returns 1 if a later batch exists, which proves that the batch at @at was
  * synced and is damaged. Otherwise returns 0 or -errno. *ret_dirty tells whether any scanned byte
  * was not zero. */
-int segment_rest(struct segment *s, uint64_t at, bool *ret_dirty);
+int segment_rest(struct segment *segment, uint64_t at, bool *ret_dirty);
 
-/* Encodes the @n entries in @v as a batch for the file offset @at, and replaces the contents of
+/* Encodes the @n entries in @entries as a batch for the file offset @at, and replaces the contents
+ * of
  * @out with it. @first is the index of the first entry. Returns 0, -EFBIG if an entry is too large,
  * or -ENOMEM. */
-int segment_render(const struct segment *s, uint64_t at, uint64_t first, const struct disk_entry *v,
-		   size_t n, struct buf *out);
+int segment_render(const struct segment *segment, uint64_t at, uint64_t first,
+		   const struct disk_entry *entries, size_t n, struct buf *out);
 
 /* ---- the disk ---- */
 
@@ -167,8 +168,8 @@ struct disk {
 	uint64_t last_number;      /* The highest number given to a snapshot file. */
 };
 
-/* Returns the checksum of the @n bytes at @p. */
-uint64_t disk_check(const void *p, size_t n);
+/* Returns the checksum of the @n bytes at @data. */
+uint64_t disk_check(const void *data, size_t n);
 
 /* Returns the path of a log file or a snapshot file. @kind is DISK_LOG or DISK_SNAPSHOT. */
 struct path disk_path(const char *folder, const char *kind, uint64_t number);
@@ -180,29 +181,29 @@ static inline void disk_unlink(const char *folder, const char *kind, uint64_t nu
 	unlink(disk_path(folder, kind, number).s);
 }
 
-/* Replaces the file `state` and d->state with @s. Returns 0 or -errno. After an error, either the
- * old state is still valid or d->broken is set. */
-int state_save(struct disk *d, const struct disk_state *s);
+/* Replaces the file `state` and disk->state with @state. Returns 0 or -errno. After an error,
+ * either the old state is still valid or disk->broken is set. */
+int state_save(struct disk *disk, const struct disk_state *state);
 
-/* Reads and verifies the log files that d->state names, without changing them. Returns 0, -EBADMSG
- * if the log is damaged, or another -errno. */
-int log_load(struct disk *d, struct err *e);
+/* Reads and verifies the log files that disk->state names, without changing them. Returns 0,
+ * -EBADMSG if the log is damaged, or another -errno. */
+int log_load(struct disk *disk, struct err *e);
 
 /* Removes an incomplete write at the end of the log. Returns 0 or -errno. */
-int log_truncate_tail(struct disk *d);
+int log_truncate_tail(struct disk *disk);
 
 /* Closes the log. First appends an empty batch, which proves to the next start that all earlier
  * batches were synced. */
-void log_close(struct disk *d);
+void log_close(struct disk *disk);
 
-/* Drops the entries before d->state.first, after a snapshot has replaced them. Deletes the log
- * files with the numbers @from to d->state.from - 1. */
-void log_trim(struct disk *d, uint64_t from);
+/* Drops the entries before disk->state.first, after a snapshot has replaced them. Deletes the log
+ * files with the numbers @from to disk->state.from - 1. */
+void log_trim(struct disk *disk, uint64_t from);
 
 /* Returns the number of the first log file that has an entry with index @first or higher. If no
  * file has one, returns the number after the last file. */
-uint64_t log_first_segment(const struct disk *d, uint64_t first);
+uint64_t log_first_segment(const struct disk *disk, uint64_t first);
 
-/* Verifies the snapshot that d->state names, and sets d->snapshot. A damaged snapshot is ignored if
- * the log still has all entries. Returns 0 or -errno. */
-int snapshot_load(struct disk *d, struct err *e);
+/* Verifies the snapshot that disk->state names, and sets disk->snapshot. A damaged snapshot is
+ * ignored if the log still has all entries. Returns 0 or -errno. */
+int snapshot_load(struct disk *disk, struct err *e);

@@ -31,144 +31,146 @@
 /* ---- runs of entries ---- */
 
 /* Adds @n entries, of the batch at @at, to the end of the log, in memory of array_room. */
-static void runs_add_entries(struct disk *d, uint64_t segment, uint64_t at, uint64_t n)
+static void runs_add_entries(struct disk *disk, uint64_t segment, uint64_t at, uint64_t n)
 {
-	struct run *last = d->n_runs > 0 ? &d->runs[d->n_runs - 1] : NULL;
+	struct run *last = disk->n_runs > 0 ? &disk->runs[disk->n_runs - 1] : NULL;
 
-	assert(n > 0 && (!last || last->end == d->next));
+	assert(n > 0 && (!last || last->end == disk->next));
 	if (last && last->segment == segment && !last->cut) {
 		last->end += n;
 	} else {
-		d->runs[d->n_runs++] = (struct run){ segment, at, d->next, d->next + n, false };
+		disk->runs[disk->n_runs++] =
+		    (struct run){ segment, at, disk->next, disk->next + n, false };
 	}
-	d->next += n;
+	disk->next += n;
 }
 
-static void runs_cut(struct disk *d, uint64_t index)
+static void runs_cut(struct disk *disk, uint64_t index)
 {
 	struct run *last;
 
-	assert(index < d->next);
-	while (d->n_runs > 0 && d->runs[d->n_runs - 1].first >= index)
-		d->n_runs--;
-	d->next = index;
-	if (d->n_runs == 0)
+	assert(index < disk->next);
+	while (disk->n_runs > 0 && disk->runs[disk->n_runs - 1].first >= index)
+		disk->n_runs--;
+	disk->next = index;
+	if (disk->n_runs == 0)
 		return;
-	last = &d->runs[d->n_runs - 1];
+	last = &disk->runs[disk->n_runs - 1];
 	last->cut = true;
 	last->end = index;
 }
 
 /* ---- reading at the start ---- */
 
-static int damaged(const struct disk *d, uint64_t segment, uint64_t at, struct err *e)
+static int damaged(const struct disk *disk, uint64_t segment, uint64_t at, struct err *e)
 {
 	return err_set(e, -EBADMSG, "%s/" DISK_LOG "-%016" PRIx64 " is damaged at byte %" PRIu64,
-		       d->folder, segment, at);
+		       disk->folder, segment, at);
 }
 
-static int replay(struct disk *d, uint64_t segment, uint64_t at, const struct batch_head *b)
+static int replay(struct disk *disk, uint64_t segment, uint64_t at, const struct batch_head *batch)
 {
 	int r;
 
-	d->sealed = b->count == 0 && b->first == d->next;
-	if (b->count == 0 && b->first <= d->next) {
-		if (b->first < d->next)
-			runs_cut(d, b->first);
+	disk->sealed = batch->count == 0 && batch->first == disk->next;
+	if (batch->count == 0 && batch->first <= disk->next) {
+		if (batch->first < disk->next)
+			runs_cut(disk, batch->first);
 		return 0;
 	}
-	if (b->first != d->next || b->first + b->count < b->first)
+	if (batch->first != disk->next || batch->first + batch->count < batch->first)
 		return -EBADMSG;
-	r = array_room(d->runs, d->n_runs);
+	r = array_room(disk->runs, disk->n_runs);
 	if (r == 0)
-		runs_add_entries(d, segment, at, b->count);
+		runs_add_entries(disk, segment, at, batch->count);
 	return r;
 }
 
 /* Reads all batches of a file; *at is the position after the last one. */
-static int replay_all(struct disk *d, struct segment *s, uint64_t *at, struct err *e)
+static int replay_all(struct disk *disk, struct segment *segment, uint64_t *at, struct err *e)
 {
-	struct batch_head b;
+	struct batch_head batch;
 	int r;
 
-	while ((r = segment_batch(s, *at, &b, NULL, NULL)) == 1) {
-		r = replay(d, s->head.number, *at, &b);
+	while ((r = segment_batch(segment, *at, &batch, NULL, NULL)) == 1) {
+		r = replay(disk, segment->head.number, *at, &batch);
 		if (r == -EBADMSG)
-			return damaged(d, s->head.number, *at, e);
+			return damaged(disk, segment->head.number, *at, e);
 		if (r < 0)
 			break;
-		*at += sizeof(b) + b.bytes;
+		*at += sizeof(batch) + batch.bytes;
 	}
-	return r < 0 ? err_sys(e, r, "reading the log in %s", d->folder) : 0;
+	return r < 0 ? err_sys(e, r, "reading the log in %s", disk->folder) : 0;
 }
 
-static int load_segment(struct disk *d, uint64_t number, struct err *e)
+static int load_segment(struct disk *disk, uint64_t number, struct err *e)
 {
-	const bool last = number == d->state.to;
+	const bool last = number == disk->state.to;
 	uint64_t at = sizeof(struct segment_head);
-	struct segment s;
+	struct segment segment;
 	int r;
 
-	r = segment_open(d->folder, number, &s, e);
+	r = segment_open(disk->folder, number, &segment, e);
 	if (r < 0)
 		return r;
-	if (number == d->state.from)
-		d->next = s.head.next;
-	if (s.head.next != d->next)
+	if (number == disk->state.from)
+		disk->next = segment.head.next;
+	if (segment.head.next != disk->next)
 		r = err_set(e, -EBADMSG,
 			    "%s: entries %" PRIu64 " to %" PRIu64 " are missing before " DISK_LOG
 			    "-%016" PRIx64,
-			    d->folder, d->next, s.head.next - 1, number);
+			    disk->folder, disk->next, segment.head.next - 1, number);
 	if (r == 0)
-		r = replay_all(d, &s, &at, e);
+		r = replay_all(disk, &segment, &at, e);
 	if (r == 0) {
-		r = segment_rest(&s, at, &d->dirty);
+		r = segment_rest(&segment, at, &disk->dirty);
 		if (r < 0)
-			err_sys(e, r, "reading the log in %s", d->folder);
-		else if (r > 0 || (d->dirty && !last))
-			r = damaged(d, number, at, e);
+			err_sys(e, r, "reading the log in %s", disk->folder);
+		else if (r > 0 || (disk->dirty && !last))
+			r = damaged(disk, number, at, e);
 	}
 	if (r < 0 || !last) {
-		segment_close(&s);
+		segment_close(&segment);
 		return r;
 	}
-	buf_deinit(&s.window);
-	d->tail = s;
-	d->end = at;
+	buf_deinit(&segment.window);
+	disk->tail = segment;
+	disk->end = at;
 	return 0;
 }
 
-static void runs_forget(struct disk *d)
+static void runs_forget(struct disk *disk)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < d->n_runs; i++)
-		if (d->runs[i].end > d->state.first)
-			d->runs[n++] = d->runs[i];
-	d->n_runs = n;
+	for (size_t i = 0; i < disk->n_runs; i++)
+		if (disk->runs[i].end > disk->state.first)
+			disk->runs[n++] = disk->runs[i];
+	disk->n_runs = n;
 }
 
-int log_load(struct disk *d, struct err *e)
+int log_load(struct disk *disk, struct err *e)
 {
-	const uint64_t first = d->state.first;
-	const struct snapshot *s = d->snapshot;
+	const uint64_t first = disk->state.first;
+	const struct snapshot *snapshot = disk->snapshot;
 
-	d->next = first;
-	for (uint64_t i = d->state.from; i <= d->state.to; i++) {
-		int r = load_segment(d, i, e);
+	disk->next = first;
+	for (uint64_t i = disk->state.from; i <= disk->state.to; i++) {
+		int r = load_segment(disk, i, e);
 
 		if (r < 0)
 			return r;
 	}
-	runs_forget(d);
-	if (d->next < first || (d->next > first && (d->n_runs == 0 || d->runs[0].first > first)))
+	runs_forget(disk);
+	if (disk->next < first ||
+	    (disk->next > first && (disk->n_runs == 0 || disk->runs[0].first > first)))
 		return err_set(e, -EBADMSG, "%s: the log does not begin with entry %" PRIu64,
-			       d->folder, first);
-	if (s && s->s.index >= d->next)
+			       disk->folder, first);
+	if (snapshot && snapshot->s.index >= disk->next)
 		return err_set(e, -EBADMSG,
 			       "%s: the log ends with entry %" PRIu64
 			       ", before that of the snapshot, %" PRIu64,
-			       d->folder, d->next - 1, s->s.index);
+			       disk->folder, disk->next - 1, snapshot->s.index);
 	return 0;
 }
 
@@ -181,48 +183,49 @@ struct each {
 
 static int filter_entry(void *arg, uint64_t index, const struct disk_entry *entry)
 {
-	struct each *x = arg;
+	struct each *each = arg;
 
-	if (index >= x->first && index < x->end)
-		x->r = x->fn(x->arg, index, entry);
-	return x->r;
+	if (index >= each->first && index < each->end)
+		each->r = each->fn(each->arg, index, entry);
+	return each->r;
 }
 
-static int each_run(struct disk *d, const struct run *run, struct each *x, struct err *e)
+static int each_run(struct disk *disk, const struct run *run, struct each *each, struct err *e)
 {
 	uint64_t at = run->at, index = run->first;
-	struct segment s;
+	struct segment segment;
 	int r;
 
-	r = segment_open(d->folder, run->segment, &s, e);
+	r = segment_open(disk->folder, run->segment, &segment, e);
 	if (r < 0)
 		return r;
-	x->end = run->end;
+	each->end = run->end;
 	while (index < run->end) {
-		struct batch_head b;
+		struct batch_head batch;
 
-		r = segment_batch(&s, at, &b, filter_entry, x);
-		if (r < 0 && x->r >= 0)
-			err_sys(e, r, "reading the log in %s", d->folder);
-		else if (r == 0 || (r > 0 && b.first != index))
-			r = damaged(d, run->segment, at, e);
+		r = segment_batch(&segment, at, &batch, filter_entry, each);
+		if (r < 0 && each->r >= 0)
+			err_sys(e, r, "reading the log in %s", disk->folder);
+		else if (r == 0 || (r > 0 && batch.first != index))
+			r = damaged(disk, run->segment, at, e);
 		if (r < 0)
 			break;
-		at += sizeof(b) + b.bytes;
-		index += b.count;
+		at += sizeof(batch) + batch.bytes;
+		index += batch.count;
 	}
-	segment_close(&s);
+	segment_close(&segment);
 	return r < 0 ? r : 0;
 }
 
-int disk_each(struct disk *d, int (*fn)(void *arg, uint64_t index, const struct disk_entry *entry),
-	      void *arg, struct err *e)
+int disk_each(struct disk *disk,
+	      int (*fn)(void *arg, uint64_t index, const struct disk_entry *entry), void *arg,
+	      struct err *e)
 {
-	struct each x = { fn, arg, d->state.first, 0, 0 };
+	struct each each = { fn, arg, disk->state.first, 0, 0 };
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < d->n_runs; i++)
-		r = each_run(d, &d->runs[i], &x, e);
+	for (size_t i = 0; r == 0 && i < disk->n_runs; i++)
+		r = each_run(disk, &disk->runs[i], &each, e);
 	return r;
 }
 
@@ -230,16 +233,16 @@ int disk_each(struct disk *d, int (*fn)(void *arg, uint64_t index, const struct 
 
 static int write_at(int fd, const void *data, size_t len, uint64_t at)
 {
-	const char *p = data;
+	const char *cursor = data;
 
 	while (len > 0) {
-		ssize_t n = pwrite(fd, p, len, (off_t)at);
+		ssize_t n = pwrite(fd, cursor, len, (off_t)at);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
 			return -errno;
-		p += n;
+		cursor += n;
 		at += (uint64_t)n;
 		len -= (size_t)n;
 	}
@@ -247,7 +250,7 @@ static int write_at(int fd, const void *data, size_t len, uint64_t at)
 }
 
 /* On a full disk, the next batch tries again. */
-static void write_ahead(struct segment *s, uint64_t end)
+static void write_ahead(struct segment *segment, uint64_t end)
 {
 	static uint8_t zeroes[ZERO_BYTES];
 	struct iovec v[AHEAD_BYTES / ZERO_BYTES];
@@ -255,151 +258,151 @@ static void write_ahead(struct segment *s, uint64_t end)
 
 	for (size_t i = 0; i < AHEAD_BYTES / ZERO_BYTES; i++)
 		v[i] = (struct iovec){ zeroes, sizeof(zeroes) };
-	n = pwritev(s->fd, v, AHEAD_BYTES / ZERO_BYTES, (off_t)end);
-	s->size = end + (n > 0 ? (uint64_t)n : 0);
+	n = pwritev(segment->fd, v, AHEAD_BYTES / ZERO_BYTES, (off_t)end);
+	segment->size = end + (n > 0 ? (uint64_t)n : 0);
 }
 
-int log_truncate_tail(struct disk *d)
+int log_truncate_tail(struct disk *disk)
 {
-	if (ftruncate(d->tail.fd, (off_t)d->end) < 0 || fsync(d->tail.fd) < 0)
+	if (ftruncate(disk->tail.fd, (off_t)disk->end) < 0 || fsync(disk->tail.fd) < 0)
 		return -errno;
-	d->tail.size = d->end;
-	d->dirty = false;
+	disk->tail.size = disk->end;
+	disk->dirty = false;
 	return 0;
 }
 
-/* Writes and syncs the batch in d->out. */
-static int write_batch(struct disk *d)
+/* Writes and syncs the batch in disk->out. */
+static int write_batch(struct disk *disk)
 {
-	const uint64_t end = d->end + d->out.len;
+	const uint64_t end = disk->end + disk->out.len;
 	int r;
 
-	assert(d->tail.fd >= 0 && !d->broken);
-	r = write_at(d->tail.fd, d->out.data, d->out.len, d->end);
-	if (r == 0 && end > d->tail.size)
-		write_ahead(&d->tail, end);
-	if (r == 0 && fdatasync(d->tail.fd) < 0)
+	assert(disk->tail.fd >= 0 && !disk->broken);
+	r = write_at(disk->tail.fd, disk->out.data, disk->out.len, disk->end);
+	if (r == 0 && end > disk->tail.size)
+		write_ahead(&disk->tail, end);
+	if (r == 0 && fdatasync(disk->tail.fd) < 0)
 		r = -errno;
 	if (r == 0)
-		d->end = end;
-	else if (log_truncate_tail(d) < 0)
-		d->broken = true;
-	if (d->out.cap > KEEP_BYTES)
-		buf_deinit(&d->out);
+		disk->end = end;
+	else if (log_truncate_tail(disk) < 0)
+		disk->broken = true;
+	if (disk->out.cap > KEEP_BYTES)
+		buf_deinit(&disk->out);
 	return r;
 }
 
 /* Starts the next file. */
-static int start_segment(struct disk *d)
+static int start_segment(struct disk *disk)
 {
-	struct disk_state state = d->state;
-	struct segment s;
+	struct disk_state state = disk->state;
+	struct segment segment;
 	int r;
 
 	state.to++;
-	r = segment_create(d->folder, state.to, d->next, &s);
+	r = segment_create(disk->folder, state.to, disk->next, &segment);
 	if (r < 0)
 		return r;
-	r = state_save(d, &state);
+	r = state_save(disk, &state);
 	if (r < 0) {
-		segment_close(&s);
-		if (!d->broken)
-			disk_unlink(d->folder, DISK_LOG, state.to);
+		segment_close(&segment);
+		if (!disk->broken)
+			disk_unlink(disk->folder, DISK_LOG, state.to);
 		return r;
 	}
-	segment_close(&d->tail);
-	d->tail = s;
-	d->end = sizeof(s.head);
+	segment_close(&disk->tail);
+	disk->tail = segment;
+	disk->end = sizeof(segment.head);
 	return 0;
 }
 
-int disk_append(struct disk *d, const struct disk_entry *v, size_t n)
+int disk_append(struct disk *disk, const struct disk_entry *entries, size_t n)
 {
 	uint64_t at;
 	int r = 0;
 
-	if (d->broken)
+	if (disk->broken)
 		return -EIO;
 	if (n == 0)
 		return 0;
-	if (d->tail.fd < 0 || d->end > d->full)
-		r = start_segment(d);
+	if (disk->tail.fd < 0 || disk->end > disk->full)
+		r = start_segment(disk);
 	if (r == 0)
-		r = array_room(d->runs, d->n_runs);
+		r = array_room(disk->runs, disk->n_runs);
 	if (r == 0)
-		r = segment_render(&d->tail, d->end, d->next, v, n, &d->out);
-	at = d->end;
+		r = segment_render(&disk->tail, disk->end, disk->next, entries, n, &disk->out);
+	at = disk->end;
 	if (r == 0)
-		r = write_batch(d);
+		r = write_batch(disk);
 	if (r < 0)
 		return r;
-	runs_add_entries(d, d->tail.head.number, at, n);
-	d->sealed = false;
+	runs_add_entries(disk, disk->tail.head.number, at, n);
+	disk->sealed = false;
 	return 0;
 }
 
-static int write_truncation(struct disk *d, uint64_t index)
+static int write_truncation(struct disk *disk, uint64_t index)
 {
-	int r = segment_render(&d->tail, d->end, index, NULL, 0, &d->out);
+	int r = segment_render(&disk->tail, disk->end, index, NULL, 0, &disk->out);
 
-	return r < 0 ? r : write_batch(d);
+	return r < 0 ? r : write_batch(disk);
 }
 
-int disk_truncate(struct disk *d, uint64_t index)
+int disk_truncate(struct disk *disk, uint64_t index)
 {
 	int r;
 
-	if (d->broken)
+	if (disk->broken)
 		return -EIO;
-	if (index >= d->next)
+	if (index >= disk->next)
 		return 0;
-	if (index < d->state.first || (d->snapshot && index <= d->snapshot->s.index))
+	if (index < disk->state.first || (disk->snapshot && index <= disk->snapshot->s.index))
 		return -EINVAL; /* entries in a snapshot are committed */
-	r = write_truncation(d, index);
+	r = write_truncation(disk, index);
 	if (r == 0)
-		runs_cut(d, index);
+		runs_cut(disk, index);
 	return r;
 }
 
-uint64_t disk_first(const struct disk *d)
+uint64_t disk_first(const struct disk *disk)
 {
-	return d->state.first;
+	return disk->state.first;
 }
 
-uint64_t disk_last(const struct disk *d)
+uint64_t disk_last(const struct disk *disk)
 {
-	return d->next - 1;
+	return disk->next - 1;
 }
 
 /* ---- removing old entries ---- */
 
-uint64_t log_first_segment(const struct disk *d, uint64_t first)
+uint64_t log_first_segment(const struct disk *disk, uint64_t first)
 {
-	for (size_t i = 0; i < d->n_runs; i++)
-		if (d->runs[i].end > first)
-			return d->runs[i].segment;
-	return d->state.to + 1;
+	for (size_t i = 0; i < disk->n_runs; i++)
+		if (disk->runs[i].end > first)
+			return disk->runs[i].segment;
+	return disk->state.to + 1;
 }
 
-void log_trim(struct disk *d, uint64_t from)
+void log_trim(struct disk *disk, uint64_t from)
 {
-	runs_forget(d);
-	if (d->state.from > d->state.to) {
-		d->n_runs = 0;
-		d->next = d->state.first;
-		segment_close(&d->tail);
+	runs_forget(disk);
+	if (disk->state.from > disk->state.to) {
+		disk->n_runs = 0;
+		disk->next = disk->state.first;
+		segment_close(&disk->tail);
 	}
-	for (; from < d->state.from; from++)
-		disk_unlink(d->folder, DISK_LOG, from);
+	for (; from < disk->state.from; from++)
+		disk_unlink(disk->folder, DISK_LOG, from);
 }
 
 /* An empty batch proves that all batches before it were synced. If one of them is invalid later,
  * that is damage and not an incomplete write. */
-void log_close(struct disk *d)
+void log_close(struct disk *disk)
 {
-	if (d->tail.fd >= 0 && !d->sealed && !d->broken)
-		write_truncation(d, d->next);
-	segment_close(&d->tail);
-	buf_deinit(&d->out);
-	free(d->runs);
+	if (disk->tail.fd >= 0 && !disk->sealed && !disk->broken)
+		write_truncation(disk, disk->next);
+	segment_close(&disk->tail);
+	buf_deinit(&disk->out);
+	free(disk->runs);
 }

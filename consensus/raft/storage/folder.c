@@ -22,22 +22,23 @@
 
 /* ---- peer.json ---- */
 
-static void to_hex(const uint8_t v[16], char out[HEX16 + 1])
+static void to_hex(const uint8_t bytes[16], char out[HEX16 + 1])
 {
 	for (unsigned i = 0; i < 16; i++)
-		snprintf(out + 2 * i, 3, "%02x", v[i]);
+		snprintf(out + 2 * i, 3, "%02x", bytes[i]);
 }
 
-static int from_hex(const char *s, uint8_t ret[16])
+static int from_hex(const char *hex, uint8_t ret[16])
 {
 	for (unsigned i = 0; i < 16; i++) {
 		unsigned v;
 
-		if (strspn(s + 2 * i, "0123456789abcdef") < 2 || sscanf(s + 2 * i, "%2x", &v) != 1)
+		if (strspn(hex + 2 * i, "0123456789abcdef") < 2 ||
+		    sscanf(hex + 2 * i, "%2x", &v) != 1)
 			return -EBADMSG;
 		ret[i] = (uint8_t)v;
 	}
-	return s[HEX16] == '\0' ? 0 : -EBADMSG;
+	return hex[HEX16] == '\0' ? 0 : -EBADMSG;
 }
 
 static int decode(const struct buf *text, struct folder_peer *ret, struct err *e)
@@ -45,7 +46,7 @@ static int decode(const struct buf *text, struct folder_peer *ret, struct err *e
 	const char *id = NULL, *cluster = NULL, *founding = NULL;
 	json_error_t why;
 	json_t *j = json_loadb((const char *)text->data, text->len, JSON_REJECT_DUPLICATES, &why);
-	struct folder_peer p = { 0 };
+	struct folder_peer identity = { 0 };
 	int format = 0, voted = 0, begins = 0;
 	char *end = NULL;
 
@@ -55,16 +56,16 @@ static int decode(const struct buf *text, struct folder_peer *ret, struct err *e
 			"cluster", &cluster, "voted", &voted, "founding", &founding, "begins",
 			&begins) == 0 &&
 	    format == FORMAT)
-		p.id = strtoull(id, &end, 10);
-	if (p.id == 0 || *end != '\0' || from_hex(cluster, p.cluster) < 0 ||
-	    from_hex(founding, p.founding) < 0) {
+		identity.id = strtoull(id, &end, 10);
+	if (identity.id == 0 || *end != '\0' || from_hex(cluster, identity.cluster) < 0 ||
+	    from_hex(founding, identity.founding) < 0) {
 		json_decref(j);
 		return err_set(e, -EBADMSG, FOLDER_PEER " is damaged, or of a newer version");
 	}
 	json_decref(j);
-	p.voted = voted;
-	p.begins = begins;
-	*ret = p;
+	identity.voted = voted;
+	identity.begins = begins;
+	*ret = identity;
 	return 0;
 }
 
@@ -79,18 +80,19 @@ int folder_read(const char *folder, struct folder_peer *ret, struct err *e)
 	return r;
 }
 
-int folder_write(const char *folder, const struct folder_peer *p, struct err *e)
+int folder_write(const char *folder, const struct folder_peer *identity, struct err *e)
 {
 	char cluster[HEX16 + 1], founding[HEX16 + 1], text[256];
 	int r = path_mkdirs(folder, 0700, e);
 
-	to_hex(p->cluster, cluster);
-	to_hex(p->founding, founding);
+	to_hex(identity->cluster, cluster);
+	to_hex(identity->founding, founding);
 	snprintf(text, sizeof(text),
 		 "{\"format\": %d, \"id\": \"%llu\", \"cluster\": \"%s\", \"voted\": %s, "
 		 "\"founding\": \"%s\"%s}\n",
-		 FORMAT, (unsigned long long)p->id, cluster, p->voted ? "true" : "false", founding,
-		 p->begins ? ", \"begins\": true" : "");
+		 FORMAT, (unsigned long long)identity->id, cluster,
+		 identity->voted ? "true" : "false", founding,
+		 identity->begins ? ", \"begins\": true" : "");
 	return r < 0
 		   ? r
 		   : path_write_atomic(path_in(folder, FOLDER_PEER).s, text, strlen(text), 0600, e);
@@ -122,9 +124,9 @@ bool folder_is_none(const uint8_t lineage[16])
 	return memcmp(lineage, none, sizeof(none)) == 0;
 }
 
-bool folder_is_blank(const struct folder_peer *p)
+bool folder_is_blank(const struct folder_peer *identity)
 {
-	return folder_is_none(p->cluster);
+	return folder_is_none(identity->cluster);
 }
 
 bool folder_same_lineage(const uint8_t a[16], const uint8_t b[16])
@@ -152,12 +154,12 @@ bool folder_is_later(const uint8_t a[16], const uint8_t b[16])
 	       (int32_t)(folder_first_term(a) - folder_first_term(b)) > 0;
 }
 
-int folder_make_lineage(const uint8_t *of, uint64_t term, uint8_t ret[16])
+int folder_make_lineage(const uint8_t *previous, uint64_t term, uint8_t ret[16])
 {
 	uint32_t last = htobe32((uint32_t)term);
 
-	if (of)
-		memcpy(ret, of, CLUSTER_BYTES);
+	if (previous)
+		memcpy(ret, previous, CLUSTER_BYTES);
 	else if (getrandom(ret, CLUSTER_BYTES, 0) != CLUSTER_BYTES)
 		return -EIO;
 	memcpy(ret + CLUSTER_BYTES, &last, sizeof(last));
@@ -183,17 +185,18 @@ static bool path_exists(const char *path)
 
 int folder_read_archived(const char *folder, const uint8_t lineage[16], struct folder_peer *ret)
 {
-	struct folder_peer p;
+	struct folder_peer identity;
 
 	for (unsigned i = 0;; i++) {
 		const struct path old = old_name(folder, i);
 
 		if (!path_exists(old.s))
 			return -ENOENT;
-		if (folder_read(old.s, &p, NULL) == 0 && folder_same_lineage(p.cluster, lineage))
+		if (folder_read(old.s, &identity, NULL) == 0 &&
+		    folder_same_lineage(identity.cluster, lineage))
 			break;
 	}
-	*ret = p;
+	*ret = identity;
 	return 0;
 }
 
@@ -206,18 +209,18 @@ bool folder_has_archives(const char *folder)
 static int delete_folder(const char *path, unsigned depth)
 {
 	const struct dirent *ent;
-	DIR *d = opendir(path);
+	DIR *dir = opendir(path);
 	int r = 0;
 
-	if (!d)
+	if (!dir)
 		return errno == ENOTDIR && unlink(path) == 0 ? 0 : -errno;
-	while (r == 0 && (ent = path_next_entry(d))) {
+	while (r == 0 && (ent = path_next_entry(dir))) {
 		const struct path below = path_in(path, ent->d_name);
 
 		if (unlink(below.s) < 0)
 			r = depth > 0 ? delete_folder(below.s, depth - 1) : -errno;
 	}
-	closedir(d);
+	closedir(dir);
 	return r == 0 && rmdir(path) < 0 ? -errno : r;
 }
 

@@ -61,13 +61,13 @@ int folder_read(const char *folder, struct folder_peer *ret, struct err *e);
 
 /* Writes peer.json atomically and durably, and creates the folder if needed. Returns 0 or
  * -errno. */
-int folder_write(const char *folder, const struct folder_peer *p, struct err *e);
+int folder_write(const char *folder, const struct folder_peer *identity, struct err *e);
 
 /* Fills *ret with a new identity, which has a random server ID and no cluster. */
 void folder_peer_new(const struct peerid *self, struct folder_peer *ret);
 
-/* Returns whether the identity @p belongs to no cluster. */
-bool folder_is_blank(const struct folder_peer *p);
+/* Returns whether the identity @identity belongs to no cluster. */
+bool folder_is_blank(const struct folder_peer *identity);
 
 /* Returns whether @lineage is all zeroes, which means "no cluster". */
 bool folder_is_none(const uint8_t lineage[16]);
@@ -84,9 +84,9 @@ uint32_t folder_first_term(const uint8_t lineage[16]);
 /* Returns whether the lineages @a and @b belong to the same cluster, and @a started later. */
 bool folder_is_later(const uint8_t a[16], const uint8_t b[16]);
 
-/* Makes a lineage that starts in @term. It belongs to the same cluster as the lineage @of, or to a
- * new cluster if @of is NULL. Returns 0, or -EIO if no random numbers are available. */
-int folder_make_lineage(const uint8_t *of, uint64_t term, uint8_t ret[16]);
+/* Makes a lineage that starts in @term. It belongs to the same cluster as the lineage @previous, or
+ * to a new cluster if @previous is NULL. Returns 0, or -EIO if no random numbers are available. */
+int folder_make_lineage(const uint8_t *previous, uint64_t term, uint8_t ret[16]);
 
 /* Searches the backups of @folder for the newest identity with @lineage. Returns 0, or -ENOENT if
  * there is none. */
