@@ -23,7 +23,7 @@
 #include "util/log.h"
 
 #define CUT_AGAIN_MS 1000     /* delay of the next delta after a failure while batching is off */
-#define GROUP_CHANGES_MAX 256 /* of one transaction, to limit its dirty pages */
+#define GROUP_CHANGES_MAX 256 /* changes per transaction, to limit its dirty pages */
 /* Delay until an unfinished import is retried; doubled after each failure. */
 #define RESUME_MS 1000
 #define RESUME_MS_MAX 64000

@@ -71,8 +71,8 @@ static bool can_request(const struct dag *dag, size_t max)
 	       fs->held < DAG_HELD_MAX;
 }
 
-/* Requests a block, unless its bytes are in the store since before a crash. -EAGAIN: too many
- * requests. */
+/* Requests a block, unless its bytes were stored before a crash. Returns -EAGAIN if there are too
+ * many requests. */
 static int dag_request(struct dag *dag, const struct store_txn *txn, struct fetch *fetch)
 {
 	struct block_row row;
@@ -160,7 +160,7 @@ static int request_missing(struct dag *dag, const struct store_txn *txn)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Blocks that were not requested before have priority. */
+/* Requests failed blocks again. Blocks that were never requested have priority over them. */
 static int request_again(struct dag *dag, const struct store_txn *txn)
 {
 	struct fetch *fetch;
@@ -196,7 +196,7 @@ void dag_refill(struct dag *dag)
 
 /* ---- announcements ---- */
 
-/* True: the block was unknown before and is recorded now. */
+/* Records an announced block. Returns true if the block was unknown and has been recorded. */
 static bool add_announced(struct dag *dag, const struct store_txn *txn, const struct cid *cid,
 			  const struct peerid *author, const struct peerid *from)
 {
@@ -301,8 +301,8 @@ struct arrival {
 	const struct fetch *fetch;
 };
 
-/* Requests the blocks that a received one links to before it is merged, as far as the limits allow.
- * Merging finds the others. */
+/* Prefetches a block that a received block links to, if the limits allow it. Otherwise the link is
+ * found again during the merge. */
 static void add_link(void *arg, const struct cid *link)
 {
 	struct arrival *arrival = arg;
@@ -332,7 +332,7 @@ void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why)
 	fetch_enter(&dag->fetches, fetch, FETCH_BAD);
 }
 
-/* No peer can provide it now. */
+/* Handles a block that no peer can provide at the moment. */
 static void mark_unavailable(struct dag *dag, struct fetch *fetch)
 {
 	fetch->again = false;

@@ -11,7 +11,7 @@
 #define LOG_AREA "crdt"
 #include "util/log.h"
 
-#define BLOCKS_MAX 64 /* per transaction */
+#define BLOCKS_MAX 64 /* blocks per transaction */
 
 /* ---- the writer's thread ---- */
 
@@ -66,7 +66,7 @@ static void prepare(struct dag *dag, struct fetch *fetch, struct store_txn *txn,
 	uint64_t generation = store_info(txn)->generation;
 	bool flood = merge_entries(&fetch->merge) > DAG_FLOOD;
 
-	/* A cleanup or an import came in between: start from the beginning. */
+	/* A cleanup or an import has replaced the state, so the merge restarts. */
 	if (fetch->generation != generation)
 		fetch->merge.place = fetch->before = (struct merge_place){ 0 };
 	fetch->generation = generation;
@@ -184,7 +184,7 @@ static void report_changes(struct dag *dag)
 
 /* ---- the loop's thread: a batch ---- */
 
-/* The transaction was rolled back: restore what was before it. */
+/* Restores the in-memory state after the transaction was rolled back. */
 static void undo(struct dag *dag, int status)
 {
 	list_each_entry (struct fetch, fetch, &dag->fetches.of[FETCH_MERGING], item) {

@@ -33,8 +33,8 @@ struct loader {
 	pthread_mutex_t lock; /* guards the fields below, but not the bytes in packets */
 	pthread_cond_t changed;
 	struct buf packets[PACKETS];
-	unsigned filled,
-	    done; /* packets handed over so far; the caller fills packets[filled % PACKETS] */
+	/* Packets handed over so far. The caller fills packets[filled % PACKETS]. */
+	unsigned filled, done;
 	bool ending;
 	int error; /* result of the thread */
 };
@@ -300,7 +300,7 @@ struct chain {
 	void *arg;
 	struct cid head; /* CID of the last block */
 	uint64_t n_blocks;
-	struct delta_draft draft; /* of the next block */
+	struct delta_draft draft; /* the entries of the next block */
 	struct buf block;
 };
 

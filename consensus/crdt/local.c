@@ -82,7 +82,7 @@ static int add_entry(struct local_delta *local, const struct cid *cid, bool tomb
 	return r < 0 ? r : 0;
 }
 
-/* The highest block that has a living element of the key. */
+/* Finds the greatest height among the blocks that have a living element of the key. */
 static int living_height(const struct store_txn *txn, uint64_t kid, uint64_t *ret)
 {
 	uint64_t number = 0;
@@ -218,7 +218,7 @@ int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* The elements of the key in the blocks @seen that have no tombstone. */
+/* Collects the key's elements that are in the blocks @seen and have no tombstone. */
 static int living_of(struct local_delta *local, uint64_t kid, const struct buf *seen,
 		     struct living **list, size_t *n)
 {
@@ -240,8 +240,8 @@ static int living_of(struct local_delta *local, uint64_t kid, const struct buf *
 static int tombstone_put(struct local_delta *local, const struct cid *cid, uint64_t kid,
 			 const struct living *element)
 {
-	/* A pin that was changed thousands of times has more elements than one block can hold
-	 * tombstones. */
+	/* A pin that was changed thousands of times needs more tombstones than fit into one
+	 * block. */
 	int r = local_full(local) ? local_cut(local) : 0;
 
 	if (r == 0)
@@ -323,9 +323,9 @@ static int element_move(struct local_delta *local, const struct delta_entry *ent
 	return r < 0 ? r : elements_del(local->t, row.kid, local->number);
 }
 
-/* Another peer has created the identical block: the same change on the same heads. It already has a
- * number, because a block links to it or its elements are known, and its state is stored under that
- * number. So it is merged like a block of another peer. */
+/* Handles a block that another peer has also created, by making the same change on the same heads.
+ * The block already has a number, because another block links to it or its elements are known, and
+ * its state is stored under that number. So it is merged like a received block. */
 static int finish_known(struct local_delta *local, const struct delta *delta, const struct cid *cid,
 			const struct buf *block)
 {

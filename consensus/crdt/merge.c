@@ -129,8 +129,8 @@ static bool has_elements(const struct merge *merge)
 	       merge->place.at < merge->block.delta.n_elements;
 }
 
-/* @set is a heap: no merge has a lower next key than the one at (i - 1) / 2. Restores this below
- * @i. */
+/* Sifts the merge at @i down in @set, which is a binary min-heap ordered by each merge's next
+ * key. */
 static void sink(struct merge **set, size_t n, size_t i)
 {
 	for (;;) {

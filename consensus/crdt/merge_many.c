@@ -22,7 +22,7 @@ struct merge_many {
 	struct store *store;
 	struct merge *set[GROUP_BLOCKS_MAX];
 	size_t n, bytes;
-	struct store_txn *t; /* of @delta; NULL: none */
+	struct store_txn *t; /* the transaction of @delta, or NULL */
 	struct local_delta delta;
 	unsigned pins; /* in @delta */
 };

@@ -9,8 +9,8 @@
 #include "store/pinset.h"
 #include "types/hash.h"
 
-/* Precedes the CID and then the value, or for a removal the numbers of the blocks whose elements it
- * removes. */
+/* The header of a pending operation. The CID follows, and then the value. In place of a value, a
+ * removal has the numbers of the blocks whose elements it removes. */
 struct pending_head {
 	uint16_t cid_len;
 	uint8_t unpin;
@@ -36,8 +36,8 @@ static int record(struct store_txn *txn, const struct consensus_change *change,
 	return r;
 }
 
-/* Names the present elements, so that pins which other peers add before the delta is created are
- * retained. */
+/* Records a removal with the list of the key's current elements, so that pins which other peers add
+ * before the delta is created are retained. */
 static int record_removal(struct store_txn *txn, const struct consensus_change *change,
 			  uint64_t kid)
 {
@@ -97,7 +97,8 @@ static int by_cid(const void *a, const void *b)
 	return c ? c : by_seq(a, b);
 }
 
-/* @change's value holds what follows the CID, also for a removal. */
+/* Parses a pending operation. The value of @change holds the bytes after the CID, even for a
+ * removal. */
 static int pending_parse(const void *data, size_t n, struct pending_head *ret,
 			 struct consensus_change *change)
 {

@@ -70,8 +70,8 @@ static void observe(const struct set_observer *observer, bool put, const struct 
 		observer->del(observer->arg, cid, serial);
 }
 
-/* Whether the row can stay: it has this value and priority, or a pending value, whose delta will
- * have a higher priority than all others. */
+/* Returns whether the row needs no update. That is so if it has the value and priority of @best, or
+ * a pending value, whose delta will have a higher priority than all others. */
 static int row_stays(const struct store_txn *txn, uint64_t serial, const struct best *best)
 {
 	struct pin_row row;
@@ -179,7 +179,8 @@ int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 
 	sortkey_of_delta_key(group[0]->key, group[0]->key_len, &sortkey, &cid);
 	r = pinset_key(txn, &sortkey, &row);
-	is_new = r == -ENOENT; /* then the block has no elements of it either */
+	/* If the key is new, no elements of it are stored for this block either. */
+	is_new = r == -ENOENT;
 	if (is_new)
 		pinset_key_new(txn, &row);
 	else if (r == 0)
@@ -192,7 +193,7 @@ int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 		return r < 0 ? r : 0;
 	if (row.serial)
 		r = pinset_raw(txn, row.serial, &cur);
-	if (r < 0 || cur.flags & PIN_ROW_PENDING) /* as for row_stays */
+	if (r < 0 || cur.flags & PIN_ROW_PENDING) /* a pending value wins: see row_stays */
 		return r;
 	for (size_t i = 0; i < n; i++) {
 		if (priority < cur.priority)

@@ -10,11 +10,12 @@
 #define ROOM_BYTES (1u << 20)
 #define HEARD_MS 5000 /* members send their state every second */
 #define WAIT_MS 10000 /* delay until proposals fail because disks are full */
-/* A disk error counts for so long: after a failure, libraft may take a minute to restart. */
+/* How long a reported disk error stays valid. After a failure, libraft may take a minute to
+ * restart. */
 #define DISK_ERROR_MS 120000
 
-/* With so little free space an entry might be committed but not applied here, and its author would
- * not learn the result. */
+/* Returns whether free space is so low that an entry might be committed but not applied here. The
+ * entry's author would then not learn the result. */
 static bool is_disk_full(const struct raft_node *node)
 {
 	struct statvfs v;
@@ -38,7 +39,7 @@ uint8_t availability_disk_error(const struct raft_node *node)
 
 struct voters {
 	unsigned all, fit;
-	uint8_t disk_error; /* of the first voter that has one */
+	uint8_t disk_error; /* the first disk error found among the voters */
 	struct buf names;
 };
 
@@ -47,7 +48,7 @@ static void count_voter(const struct raft_node *node, const struct raft_server *
 {
 	bool self = server->id == node->peer.id;
 	uint8_t disk_error = self ? availability_disk_error(node) : 0;
-	int64_t ms = INT64_MAX; /* since its last report */
+	int64_t ms = INT64_MAX; /* time since the voter's last report */
 
 	for (size_t i = 0; !self && i < node->peerset.n_reports; i++) {
 		const struct peer_report *report = &node->peerset.reports[i];

@@ -106,7 +106,8 @@ static int write_members(struct raft_node *node, const struct buf *members, stru
 	return status;
 }
 
-/* The members that bootstrap_prepare wrote down, or this peer alone. */
+/* Reads the members that bootstrap_prepare recorded. Without such a record, this peer is the only
+ * member. */
 static int read_members(struct raft_node *node, struct buf *out, struct err *e)
 {
 	struct raft_buffer self = { 0 };
@@ -155,7 +156,7 @@ static int clear_log(struct raft_node *node, struct err *e)
 	return status;
 }
 
-/* The permission to start a cluster counts once. */
+/* Deletes the permission to start a cluster, which is valid only once. */
 static void end_permission(const struct raft_node *node)
 {
 	unlink(path_in(node->opt.config_folder, RAFT_NEW_CLUSTER).s);
@@ -213,8 +214,9 @@ static void start_replacement(struct raft_node *node)
 
 /* ---- resetting the peer ---- */
 
-/* Whether no other peer has the pins, or could accept this peer again. If the log lacks entries,
- * this is unknown, because these may have added members. */
+/* Returns whether this peer was the only member, so that no other peer has the pins or could
+ * readmit it. If the log lacks entries, the answer is unknown, because those entries may have added
+ * members. */
 static bool was_sole_member(const struct raft_node *node)
 {
 	struct store_applied applied;
@@ -270,8 +272,8 @@ bool raft_node_is_new(const char *folder)
 		!folder_is_none(identity.founding) && !folder_has_archives(folder));
 }
 
-/* The former cluster counts for a new peer, unless it is told to join peers that were not members.
- * Members find each other without being told. */
+/* Decides whether to take over the former cluster. Only a new peer does so, and not if it is told
+ * to join peers that were not members. Former members find each other without a join target. */
 static void choose_former(struct raft_node *node)
 {
 	const struct raft_former *former = node->opt.former;
@@ -285,12 +287,12 @@ static void choose_former(struct raft_node *node)
 		node->opt.n_join = 0;
 }
 
-/* The store has pins but the folder has no identity for them: the peer was in crdt mode, or a reset
+/* Archives stored pins for which the folder has no identity: the peer was in crdt mode, or a reset
  * was interrupted. */
 static int archive_store(struct raft_node *node, const struct store_applied *applied, struct err *e)
 {
 	bool of_raft = applied->index > 0;
-	/* Without an identity, it is a sole member: see has_lost_log. */
+	/* A raft peer that gets here without an identity was a sole member: see has_lost_log. */
 	bool begins =
 	    node->stored.begins || (of_raft && node->stored.id == 0) || node_may_found(node);
 	int status;
@@ -306,9 +308,10 @@ static int archive_store(struct raft_node *node, const struct store_applied *app
 	return status;
 }
 
-/* Whether a peer without an identity may belong to a cluster that others still have. With pins of a
- * raft cluster it does, except for a sole member whose reset was interrupted. Without any pins,
- * only the user can tell, unless it has been told what to join or to take over. */
+/* Returns whether a peer without an identity may belong to a cluster that still exists on other
+ * peers. A peer with pins of a raft cluster does, except for a sole member whose reset was
+ * interrupted. For a peer without pins only the user can tell, unless the peer has been told which
+ * cluster to join or to take over. */
 static bool has_lost_log(const struct raft_node *node, const struct store_applied *applied,
 			 uint64_t pins)
 {
@@ -370,8 +373,8 @@ static int forget_attempt(struct raft_node *node, const struct store_applied *ap
 		   : 0;
 }
 
-/* The peer may be a member without its log, which only the others can readmit. Changes nothing on
- * disk: the next start may find the log. */
+/* Makes the peer wait for readmission, because it may be a member that has lost its log. Changes
+ * nothing on disk, since the next start may find the log. */
 static void wait_for_readmission(struct raft_node *node)
 {
 	folder_peer_new(&node->opt.self, &node->stored);
@@ -386,15 +389,16 @@ static void wait_for_readmission(struct raft_node *node)
 static int start_new_peer(struct raft_node *node, struct err *e)
 {
 	folder_peer_new(&node->opt.self, &node->stored);
-	if (node->opt
-		.former) /* former_cluster.c; peer.json is written when the peer has a cluster */
+	/* During a takeover (former_cluster.c), peer.json is written only when the peer has
+	 * a cluster. */
+	if (node->opt.former)
 		return 0;
 	return node_may_found(node) ? bootstrap_cluster(node, e)
 				    : folder_write(node->opt.folder, &node->stored, e);
 }
 
-/* A log that cannot be used is a lost one: the members readmit this peer as another server, which
- * has voted for nothing. A copy of the folder of a running peer can have such a log, too. */
+/* Treats an unusable log as lost: the members readmit this peer as a new server, which has never
+ * voted. A copy of a running peer's folder can also have such a log. */
 static void drop_unusable_log(struct raft_node *node, const struct store_applied *applied,
 			      bool *is_new)
 {
@@ -419,7 +423,7 @@ static void drop_unusable_log(struct raft_node *node, const struct store_applied
 	*is_new = true;
 }
 
-/* @is_new: there is no identity. */
+/* Chooses how the peer starts. @is_new means that the folder has no identity. */
 static int start_peer(struct raft_node *node, const struct store_applied *applied, uint64_t pins,
 		      bool is_new, struct err *e)
 {
@@ -466,7 +470,8 @@ int bootstrap_start(struct raft_node *node, struct err *e)
 	if (status < 0)
 		return status;
 	node->opt.fresh = false;
-	if (node->resume_ms == 0 && !node->peerset.lost) /* else bootstrap_import_retry needs it */
+	/* Keep the permission while bootstrap_import_retry may need it. */
+	if (node->resume_ms == 0 && !node->peerset.lost)
 		end_permission(node);
 	node->peer = node->stored;
 	node->phase = folder_is_blank(&node->peer) ? PHASE_BLANK : PHASE_MEMBER;

@@ -18,8 +18,8 @@
 struct loader {
 	struct consensus_loader base;
 	struct raft_node *node;
-	struct bulk *bulk;       /* for comparing, and for bootstrap_import */
-	struct load_spool spool; /* for the log */
+	struct bulk *bulk;       /* the pins, for comparing and for bootstrap_import */
+	struct load_spool spool; /* the pins as log entries */
 	bool sealed;
 };
 
@@ -89,7 +89,8 @@ static int complete_loader(const struct loader *loader, struct consensus_load *l
 		return r;
 	if (!loader->sealed)
 		return err_set(e, -EINVAL, "the dump is not complete");
-	if (begins_cluster(loader->node)) /* from a snapshot, which is smaller than the spool */
+	/* A new cluster starts from a snapshot, which is smaller than the spool. */
+	if (begins_cluster(loader->node))
 		return check_size(&loader->spool, DISK_SNAPSHOT_MAX, e);
 	/* A merge replicates only the differences. */
 	return load->method == CONSENSUS_MERGE

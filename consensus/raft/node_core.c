@@ -102,8 +102,8 @@ static void on_apply_failed(void *arg, int status, const char *why)
 
 	node->apply_error = status;
 	snprintf(node->why, sizeof(node->why), "%s", why);
-	if (status <
-	    0) /* operations that wait for an entry to be applied here would time out anyway */
+	/* Operations that wait for an entry to be applied here would time out anyway. */
+	if (status < 0)
 		proposals_limit_wait(&node->proposals, 0);
 	raft_node_wake(node);
 }

@@ -1,5 +1,5 @@
-/* What the tree shows of the node: a copy of its state, updated on the loop by
- * node_status_update. */
+/* Keeps a copy of the node's state for the mount to show. node_status_update refreshes the copy on
+ * the loop thread. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -41,7 +41,8 @@ static const char *member_name(int role)
 	}
 }
 
-/* Called before the view changes, on the loop, which alone writes it. */
+/* Reports a change of leader. Call it before updating the view, on the loop thread, which is the
+ * view's only writer. */
 static void report_leader(const struct raft_node *node, const char *leader)
 {
 	struct core_state now = { 0 };
@@ -113,7 +114,7 @@ static void report_member_changes(const struct raft_node *node, const struct mem
 	}
 }
 
-/* The commit index in the leader's last state; 0: unknown. */
+/* Returns the commit index that the leader last reported, or 0 if it is unknown. */
 static uint64_t leader_commit_index(const struct raft_node *node)
 {
 	struct peerid leader;
@@ -145,7 +146,8 @@ static bool is_complete(const struct raft_node *node)
 	return there > 0 && core.applied >= there;
 }
 
-/* Not while a member could readmit this peer, or one that it is to join may still come. */
+/* Returns whether this peer can start a cluster. It cannot while a member could readmit it, or
+ * while its join target may still come online. */
 static bool can_found(const struct raft_node *node, const struct node_view *view)
 {
 	return node->phase == PHASE_BLANK && node_is_founder(node) && view->n_foreign == 0 &&
@@ -206,7 +208,7 @@ static json_t *json_number(uint64_t n)
 
 /* ---- one peer ---- */
 
-/* NULL: the peer has sent none for so long. */
+/* Returns the report of @peer, or NULL if none arrived in the last @ms. */
 static const struct peer_report *recent_report(const struct node_view *view,
 					       const struct peerid *peer, int64_t ms)
 {
@@ -343,7 +345,8 @@ int node_status_describe(struct consensus *consensus, const struct peerid *peer,
 
 /* ---- health/problems ---- */
 
-/* Counts from when the member got its role or libraft started, whichever was later. */
+/* Returns how long @member has been silent. Time before the member got its role, or before libraft
+ * started, does not count. */
 static int64_t silent_ms(const struct node_view *view, const struct member_view *member)
 {
 	const struct peer_report *report = recent_report(view, &member->peer, INT64_MAX);
@@ -354,7 +357,8 @@ static int64_t silent_ms(const struct node_view *view, const struct member_view 
 	return view->started_ms > 0 ? clock_mono_ms() - last : 0;
 }
 
-/* A lost voter still counts towards the quorum, and can be removed only while there is one. */
+/* Returns whether there is no leader and at least half of the voters are silent. A lost voter still
+ * counts towards the quorum, and removing it needs a quorum. */
 static bool has_lost_quorum(const struct node_view *view)
 {
 	unsigned voters = 0, silent = 0;

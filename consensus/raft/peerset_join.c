@@ -209,8 +209,8 @@ static void send_removal(struct raft_node *node, struct consensus_peer *request)
 
 	if (request->number == 0)
 		request->number = ++node->peerset.last_request;
-	request->again =
-	    request->again || request->sent_ms != 0; /* the answer may have been lost */
+	/* The answer to an earlier attempt may have been lost. */
+	request->again = request->again || request->sent_ms != 0;
 	if (core_leads(node->core)) {
 		request->sent_ms = clock_mono_ms();
 		peerset_request_change(node, &node->opt.self, request->number, true, &request->peer,

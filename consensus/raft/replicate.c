@@ -19,7 +19,7 @@ struct sending {
 	struct raft_node *node;
 	const struct replication *how;
 	bool decided;
-	uint64_t revision; /* of the pinset that the load was decided on */
+	uint64_t revision; /* the pinset revision that the load was decided on */
 	struct loop_call call;
 	struct buf *entry; /* to be proposed by @call; NULL: it only waits */
 	struct load_spool *spool;

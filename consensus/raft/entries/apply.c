@@ -14,7 +14,8 @@
 #define LOG_AREA "raft"
 #include "util/log.h"
 
-#define GROUP_BYTES (64u << 10) /* per transaction, which keeps the number of dirty pages small */
+/* Bytes of entries per transaction. The limit keeps the number of dirty pages small. */
+#define GROUP_BYTES (64u << 10)
 #define QUEUE_BYTES (32u << 20) /* above this, apply_is_full is true */
 #define RETRY_MS 5000           /* delay after a failure */
 #define BATCH_MS 30             /* followers learn of a commit with about this delay anyway */
@@ -35,10 +36,11 @@ struct apply {
 	struct store *store;
 	struct apply_events events;
 	uv_timer_t retry_timer; /* retries after a failure, or ends the time for batching */
-	bool gather, due;       /* batching is allowed; its time has ended */
+	/* @gather says that batching is allowed, and @due that the batching delay has expired. */
+	bool gather, due;
 	struct apply_item *queue, **tail;
 	struct apply_item *group; /* being applied */
-	size_t bytes;             /* of the entries in @queue and @group */
+	size_t bytes;             /* size of the entries in @queue and @group */
 	struct store_batch batch;
 	bool busy, stuck;
 	struct err error;
@@ -46,7 +48,7 @@ struct apply {
 	void *closed_arg;
 	atomic_bool abort;
 
-	pthread_mutex_t lock; /* guards the following */
+	pthread_mutex_t lock; /* protects the fields below */
 	pthread_cond_t moved;
 	uint64_t queued, done; /* counts since the start */
 };
@@ -62,7 +64,7 @@ static void item_free(struct apply_item *t)
 
 /* ---- writer's thread ---- */
 
-/* Records the end of the log, so that a start can detect a shorter one. */
+/* Records the last index of the log, so that the next start can detect a truncated log. */
 static int update_logged(struct store_txn *txn, uint64_t index)
 {
 	struct store_applied applied;
@@ -191,7 +193,8 @@ static bool is_alone(const struct apply_item *item)
 	return item->image || fsm_is_job(item->bytes, item->n);
 }
 
-/* A snapshot or commit of a load alone, or as many entries as fit into one transaction. */
+/* Takes the next group from the queue: one snapshot, one commit of a load, or as many entries as
+ * fit into one transaction. */
 static void take_group(struct apply *apply)
 {
 	struct apply_item *last = apply->queue;

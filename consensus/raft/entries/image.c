@@ -210,7 +210,7 @@ int image_head(const void *data, size_t n, struct store_applied *ret, uint64_t *
 	return read_front(data, n, ret, ret_pins, &reader);
 }
 
-/* *ret is the CID, followed by the value. */
+/* Reads the next record. *ret points to its CID, which is followed by the value. */
 static int next_record(struct reader *reader, struct record *record, const uint8_t **ret)
 {
 	size_t left = (size_t)(reader->end - reader->p), n;
@@ -343,8 +343,8 @@ static int stage_some(struct loading *loading, struct store_txn *txn, uint32_t *
 	return r;
 }
 
-/* Done before the pinset is replaced: until then the staged parts have no effect, and are cleaned
- * up if this fails. */
+/* Stages the parts before the pinset is replaced. They have no effect until then, and are cleaned
+ * up after a failure. */
 static int stage_parts(struct loading *loading)
 {
 	uint32_t part = 0;

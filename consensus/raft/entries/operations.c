@@ -16,7 +16,7 @@ struct group {
 	struct store_batch batch;
 	struct consensus_op *ops;
 	struct consensus_op *rest; /* the first operation that did not fit */
-	uint64_t revision;         /* of the state that the operations were decided on */
+	uint64_t revision;         /* the revision that the operations were decided on */
 };
 
 static bool has_changes(const struct consensus_op *op)

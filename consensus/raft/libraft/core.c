@@ -10,8 +10,8 @@
 #define LOG_AREA "raft"
 #include "util/log.h"
 
-#define HEARTBEATS 10     /* per election timeout */
-#define INSTALL_MS 120000 /* for a member to install a snapshot that was sent */
+#define HEARTBEATS 10     /* heartbeats per election timeout */
+#define INSTALL_MS 120000 /* time limit for a member to install a snapshot */
 #define CATCH_UP_MS 60000 /* time limit of a catch-up round before a promotion */
 /* A snapshot is due when the entries since the last one have this size, because libraft keeps them
  * all in memory. */
@@ -19,8 +19,8 @@
 /* Size of the entries that are kept after a snapshot, for members that are slightly behind. */
 #define TRAILING_BYTES (16u << 20)
 #define TRAILING_MIN 64
-/* A snapshot is at most so many times as large as the entries that it replaces, or these have
- * TRAILING_BYTES. */
+/* The maximum ratio of a snapshot's size to the size of the entries that it replaces. The limit
+ * does not apply once the entries reach TRAILING_BYTES. */
 #define IMAGE_TIMES 16
 #define SNAPSHOT_RETRY_MS 300000 /* delay after a failed snapshot */
 
@@ -35,7 +35,8 @@ struct core {
 	uint64_t log_bytes, log_count; /* entries since the last snapshot */
 	bool due;        /* a snapshot is due; libraft takes it when it applies the next entry */
 	raft_time again; /* when to retry a failed snapshot; 0: none has failed */
-	struct raft_barrier nudge; /* provides that entry if no other arrives */
+	/* A barrier entry that triggers a due snapshot if no other entry arrives. */
+	struct raft_barrier nudge;
 	bool nudging;
 	struct raft_change change; /* The membership change in progress, if @changing. */
 	bool changing;
@@ -98,7 +99,8 @@ static bool is_snapshot_due(struct core *core)
 		return true;
 	if (core->again > 0)
 		return core->io.time(&core->io) >= core->again;
-	if (libraft_snapshot_busy(&core->raft)) /* the next one depends on the size of this one */
+	/* When the next snapshot is due depends on the size of the one in progress. */
+	if (libraft_snapshot_busy(&core->raft))
 		return false;
 	return core->log_count >= core->opt.config->snapshot_threshold &&
 	       core->log_bytes >= (worth < TRAILING_BYTES ? worth : TRAILING_BYTES);
@@ -151,7 +153,7 @@ static int fsm_restore(struct raft_fsm *fsm, struct raft_buffer *buf)
 
 /* ---- snapshots ---- */
 
-/* libraft takes none by itself. */
+/* Resets the log counters, and keeps libraft from taking snapshots on its own. */
 static void reset_threshold(struct core *core)
 {
 	core->log_bytes = core->log_count = 0;
@@ -482,7 +484,7 @@ int core_change(struct core *core, enum core_change what, uint64_t id, const cha
 	if (r == 0)
 		return 0;
 	libraft_forget(&core->raft, &core->change);
-	/* without memory, the members or the log may differ from those on disk */
+	/* After a failed allocation, the members or the log may differ from those on disk. */
 	core->guard.failed |= r == RAFT_NOMEM;
 	/* libraft may refer to the new members, which it has freed. Without members it does nothing
 	 * until it is restarted. */

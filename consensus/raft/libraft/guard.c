@@ -149,8 +149,8 @@ static void yield_if_possible(struct guard *guard)
 	bool caught_up = false; /* another voter has the whole log, so it can win an election */
 
 	if (raft->state != RAFT_LEADER || guard_voters(raft) == 1)
-		guard->yielding =
-		    false; /* another leader was elected meanwhile, or there is no other voter */
+		/* Another leader was elected meanwhile, or there is no other voter. */
+		guard->yielding = false;
 	for (unsigned i = 0; guard->yielding && i < raft->configuration.n; i++)
 		caught_up |= raft->configuration.servers[i].role == RAFT_VOTER &&
 			     raft->configuration.servers[i].id != raft->id &&

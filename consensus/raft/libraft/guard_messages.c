@@ -43,7 +43,8 @@ static void skip_known_entries(const struct raft *raft, struct raft_append_entri
 	}
 }
 
-/* The first entry that conflicts with ours; libraft will truncate the log there. 0: none. */
+/* Returns the index of the first entry that conflicts with our log, or 0. libraft will truncate the
+ * log there. */
 static raft_index first_conflict(const struct raft *raft, const struct raft_append_entries *append)
 {
 	const struct raft_log *log = libraft_log(raft);
@@ -61,8 +62,8 @@ static raft_index first_conflict(const struct raft *raft, const struct raft_appe
 	return 0;
 }
 
-/* A committed entry conflicts with the leader's. libraft cannot continue, and might free the
- * message twice. */
+/* Returns whether a committed entry conflicts with the leader's log. libraft could not continue
+ * then, and might free the message twice. */
 static bool conflicts_with_committed(const struct raft *raft,
 				     const struct raft_append_entries *append, raft_index wrong)
 {
@@ -178,17 +179,17 @@ raft_index guard_match(const struct guard *guard, raft_id id)
 	return progress ? progress->match_index : 0;
 }
 
-/*
- * While a snapshot is being sent, the member rejects heartbeats, which refer to the end of the log.
- * If that is the snapshot's index, libraft takes the rejection for one of the snapshot, and
- * sends it again and again. Any other index is only a sign of life; a lost snapshot is sent again
- * after its timeout.
+/* Corrects a member's rejection of entries.
  *
- * Otherwise, the member may lack entries that it has acknowledged, because its disk was restored
- * from an older copy. libraft would ignore the rejection as outdated, and send these entries
- * only with the next one. It probes the member's log again instead, like that of a member it knows
- * nothing about. That does no harm if the rejection is in fact outdated.
- */
+ * While a snapshot is being sent, the member rejects heartbeats, which refer to the last index of
+ * the log. If that is the snapshot's index, libraft assumes that the snapshot was rejected, and
+ * resends it endlessly. With any other index, the rejection only shows that the member is alive. A
+ * lost snapshot is resent after its timeout.
+ *
+ * At other times, the member may lack entries that it has acknowledged, because its disk was
+ * restored from an older copy. libraft would ignore the rejection as outdated, and send the missing
+ * entries only with the next new entry. So libraft is made to probe the member's log, as for an
+ * unknown member. Probing is harmless if the rejection really is outdated. */
 static void correct_rejection(struct raft_progress *progress,
 			      struct raft_append_entries_result *result)
 {
@@ -198,7 +199,7 @@ static void correct_rejection(struct raft_progress *progress,
 		   result->last_log_index < progress->match_index) {
 		progress->match_index = 0;
 		progress->next_index = result->rejected + 1;
-		progress->state = 0; /* probe */
+		progress->state = 0; /* libraft's probe state */
 	}
 }
 

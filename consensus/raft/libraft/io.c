@@ -50,7 +50,8 @@ static void on_handle_closed(uv_handle_t *handle)
 		backend->on_close(backend->io); /* may free @backend */
 }
 
-/* Not from within a call of libraft. */
+/* Closes the handles once a closing backend has no work left. Do not call it from within
+ * libraft. */
 static void close_when_idle(struct core_io *backend)
 {
 	if (!backend->closing || backend->works > 0 || backend->handles > 0)
@@ -85,7 +86,7 @@ void io_queue_work(struct core_io *backend, uv_work_t *work, uv_work_cb fn, uv_a
 {
 	int r = uv_queue_work(backend->opt.loop, work, fn, after);
 
-	assert(r == 0); /* fails only without a function */
+	assert(r == 0); /* the call fails only if the callback is NULL */
 	backend->works++;
 }
 
@@ -151,13 +152,13 @@ static raft_time io_time(struct raft_io *io)
 	return (raft_time)clock_mono_ms();
 }
 
-/* In [@min, @max). */
+/* Returns a random number in [@min, @max). */
 static int io_random(struct raft_io *io, int min, int max)
 {
 	uint32_t value;
 
 	if (uv_random(NULL, NULL, &value, sizeof(value), 0, NULL) < 0)
-		value = (uint32_t)uv_hrtime(); /* only spreads elections */
+		value = (uint32_t)uv_hrtime(); /* good enough to stagger elections */
 	return max > min ? min + (int)(value % (uint32_t)(max - min)) : min;
 }
 

@@ -35,7 +35,7 @@ static int load_entry(void *arg, uint64_t index, const struct disk_entry *entry)
 
 	if (loading->n == loading->max)
 		return -EBADMSG;
-	data = raft_malloc(entry->len + 1); /* may be empty */
+	data = raft_malloc(entry->len + 1); /* the entry may be empty */
 	if (!data || buf_append(&loading->backend->loaded, &data, sizeof(data)) < 0) {
 		raft_free(data);
 		return -ENOMEM;

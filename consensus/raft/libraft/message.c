@@ -255,9 +255,9 @@ static int get_entries(struct reader *reader, struct raft_append_entries *append
 enum kind {
 	NO_FIELD,
 	ID,
-	INDEX,    /* or a term */
-	POSITIVE, /* the same, but not 0 */
-	FLAG,     /* one byte; the others have eight */
+	INDEX,    /* a log index or a term */
+	POSITIVE, /* an index or term that must not be 0 */
+	FLAG,     /* one byte; the other kinds have eight */
 };
 
 struct field {

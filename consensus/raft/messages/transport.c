@@ -20,11 +20,11 @@
 
 #define FORMAT 1
 #define HELLO_BYTES 26
-#define STREAMS_MAX 4  /* per peer: two in use, and two that replace them */
+#define STREAMS_MAX 4  /* streams per peer: two in use, and two that replace them */
 #define REOPEN_MS 100  /* minimum time between two attempts to open a stream */
 #define LINES_BURST 10 /* log lines about rejected streams */
 #define LINES_MS 60000
-#define PIECE_BYTES (64u << 10) /* of data per write */
+#define PIECE_BYTES (64u << 10) /* bytes of data per write */
 
 static const char *const protocol[] = { TRANSPORT_PROTOCOL };
 
@@ -35,7 +35,7 @@ enum lane_kind {
 	LANES
 };
 
-/* The data behind a frame. They are not copied, and are written piece by piece. */
+/* The data that follow a frame. They are not copied, and are written piece by piece. */
 struct transfer {
 	struct list item;
 	const uint8_t *data;
@@ -49,9 +49,9 @@ struct lane {
 	struct remote_peer *to;
 	enum lane_kind kind;
 	struct stream *stream;     /* NULL: closed */
-	struct transfer *transfer; /* in progress */
+	struct transfer *transfer; /* the transfer in progress, or NULL */
 	int64_t busy_ms;           /* since when the stream's queue has not been empty */
-	uint64_t reopen_ms;        /* earliest time to open it again */
+	uint64_t reopen_ms;        /* earliest time to reopen the stream */
 };
 
 /* A peer that speaks the protocol, or has a stream to us. */
@@ -64,7 +64,7 @@ struct remote_peer {
 	struct list streams; /* opened by the peer, oldest first */
 };
 
-/* A stream that a peer has opened; only read. */
+/* A stream that another peer has opened. This peer only reads from it. */
 struct inbound {
 	struct list item;
 	struct remote_peer *from;
@@ -219,7 +219,7 @@ static void on_out_data(void *arg, struct stream *stream, const uint8_t *bytes, 
 {
 }
 
-/* A peer that closes a stream that it only reads will read no more. */
+/* The remote peer only reads from this stream, so EOF means that it has stopped reading. */
 static void on_out_eof(void *arg, struct stream *stream)
 {
 	lane_reset(arg, -ECONNRESET);

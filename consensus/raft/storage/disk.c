@@ -41,7 +41,7 @@ static uint64_t check_of(const struct disk_state *state)
 	return disk_check(&state->term, sizeof(*state) - offsetof(struct disk_state, term));
 }
 
-/* -ENOENT: there is no state file, and @e is not set. */
+/* Reads the state file. Returns -ENOENT, without setting @e, if the file does not exist. */
 static int state_load(const char *folder, struct disk_state *ret, struct err *e)
 {
 	const struct path path = path_in(folder, STATE_FILE);

@@ -268,8 +268,8 @@ out_free:
 	return r;
 }
 
-/* Reads the data into @to. With @keep false, each piece overwrites the one before: for checking
- * only. */
+/* Reads the data into @to. If @keep is false, the data are only verified, and each piece overwrites
+ * the previous one. */
 static int read_data(int fd, const struct snapshot *snapshot, uint8_t *to, bool keep)
 {
 	uint64_t at = snapshot->at, check, i = 0;

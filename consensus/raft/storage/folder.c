@@ -18,7 +18,7 @@
 #define PEER_BYTES_MAX 4096
 #define FORMAT 1
 #define HEX16 32         /* hex digits of 16 bytes */
-#define CLUSTER_BYTES 12 /* of a lineage, which identify the cluster */
+#define CLUSTER_BYTES 12 /* the bytes of a lineage that identify the cluster */
 
 /* ---- peer.json ---- */
 
