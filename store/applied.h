@@ -38,29 +38,29 @@ struct store_applied {
 	} origins[STORE_ORIGINS_MAX];
 };
 
-/* Reads the position in the raft log as @t sees it. All fields are zero if no entry was applied.
+/* Reads the position in the raft log as @txn sees it. All fields are zero if no entry was applied.
  * Returns 0 or -errno. */
-int store_applied_get(const struct store_txn *t, struct store_applied *ret);
+int store_applied_get(const struct store_txn *txn, struct store_applied *ret);
 
 /* Reads the last committed position in the raft log, using a transaction of its own. Returns 0 or
  * -errno. */
-int store_applied_read(struct store *s, struct store_applied *ret);
+int store_applied_read(struct store *store, struct store_applied *ret);
 
-/* Stores the position @a in the write transaction @t. Returns 0 or -errno. */
-int store_applied_set(struct store_txn *t, const struct store_applied *a);
+/* Stores the position @applied in the write transaction @txn. Returns 0 or -errno. */
+int store_applied_set(struct store_txn *txn, const struct store_applied *applied);
 
-/* Stores the position @a in a fully synced transaction of its own. Use it for a change that the
- * raft log could not replay after a power cut. Call it from a job on the writer thread. Returns 0
- * or -errno. */
-int store_applied_write(struct store *s, const struct store_applied *a);
+/* Stores the position @applied in a fully synced transaction of its own. Use it for a change that
+ * the raft log could not replay after a power cut. Call it from a job on the writer thread. Returns
+ * 0 or -errno. */
+int store_applied_write(struct store *store, const struct store_applied *applied);
 
 /* ---- staged parts of a load ---- */
 
-/* Stages the @n bytes at @p as part number @part of the load @load. The store must have been opened
- * with log_in_front. Returns 0 or -errno. */
-int staged_put(struct store_txn *t, uint64_t load, uint32_t part, const void *p, size_t n);
+/* Stages the @n bytes at @data as part number @part of the load @load. The store must have been
+ * opened with log_in_front. Returns 0 or -errno. */
+int staged_put(struct store_txn *txn, uint64_t load, uint32_t part, const void *data, size_t n);
 
 /* Reads part number @part of the load @load. *ret is valid until the transaction ends. Returns 0,
  * or -ENOENT if that part is not staged. */
-int staged_get(const struct store_txn *t, uint64_t load, uint32_t part, const void **ret,
+int staged_get(const struct store_txn *txn, uint64_t load, uint32_t part, const void **ret,
 	       size_t *ret_len);

@@ -30,74 +30,75 @@ struct block_head {
 static const uint8_t sha256_multihash[2] = { MULTIHASH_SHA2_256, 32 };
 static const uint8_t dag_pb_cid[4] = { 1, CODEC_DAG_PB, MULTIHASH_SHA2_256, 32 };
 
-static void id_of_multihash(const uint8_t *mh, size_t n, struct block_id *ret)
+static void id_of_multihash(const uint8_t *multihash, size_t n, struct block_id *ret)
 {
-	if (n == 34 && memcmp(mh, sha256_multihash, 2) == 0) {
+	if (n == 34 && memcmp(multihash, sha256_multihash, 2) == 0) {
 		ret->bytes[0] = ID_SHA256;
-		memcpy(ret->bytes + 1, mh + 2, 32);
+		memcpy(ret->bytes + 1, multihash + 2, 32);
 		return;
 	}
 	ret->bytes[0] = ID_OTHER;
-	hash_blake2b(ret->bytes + 1, 32, mh, n);
+	hash_blake2b(ret->bytes + 1, 32, multihash, n);
 }
 
 void block_id_of_cid(const struct cid *block, struct block_id *ret)
 {
 	size_t n;
-	const uint8_t *mh = cid_multihash(block, &n);
+	const uint8_t *multihash = cid_multihash(block, &n);
 
-	id_of_multihash(mh, n, ret);
+	id_of_multihash(multihash, n, ret);
 }
 
 void block_id_of_text(const char *id, size_t n, struct block_id *ret)
 {
-	uint8_t mh[64];
-	int len = n > 1 && id[0] == '/' ? base32_decode(id + 1, n - 1, mh, sizeof(mh)) : -1;
+	uint8_t multihash[64];
+	int len =
+	    n > 1 && id[0] == '/' ? base32_decode(id + 1, n - 1, multihash, sizeof(multihash)) : -1;
 
 	if (len == 34)
-		id_of_multihash(mh, (size_t)len, ret);
-	else if (len == 36 && memcmp(mh, dag_pb_cid, 2) == 0) /* written before May 2020 */
-		id_of_multihash(mh + 2, 34, ret);
+		id_of_multihash(multihash, (size_t)len, ret);
+	else if (len == 36 && memcmp(multihash, dag_pb_cid, 2) == 0) /* written before May 2020 */
+		id_of_multihash(multihash + 2, 34, ret);
 	else
 		id_of_multihash((const uint8_t *)id, n, ret);
 }
 
 static int row_parse(uint64_t number, const MDB_val *val, struct block_row *ret)
 {
-	struct block_head h;
+	struct block_head head;
 
-	if (val->mv_size < sizeof(h))
+	if (val->mv_size < sizeof(head))
 		return -EBADMSG;
-	memcpy(&h, val->mv_data, sizeof(h));
+	memcpy(&head, val->mv_data, sizeof(head));
 	ret->number = number;
-	ret->height = h.height;
-	ret->stored = h.flags & BLOCK_STORED;
-	ret->data = (const uint8_t *)val->mv_data + sizeof(h);
-	ret->len = val->mv_size - sizeof(h);
+	ret->height = head.height;
+	ret->stored = head.flags & BLOCK_STORED;
+	ret->data = (const uint8_t *)val->mv_data + sizeof(head);
+	ret->len = val->mv_size - sizeof(head);
 	ret->cid.len = 0;
-	if (h.id[0] == ID_SHA256) {
+	if (head.id[0] == ID_SHA256) {
 		memcpy(ret->cid.bytes, dag_pb_cid, 4);
-		memcpy(ret->cid.bytes + 4, h.id + 1, 32);
+		memcpy(ret->cid.bytes + 4, head.id + 1, 32);
 		ret->cid.len = 36;
 	}
 	return 0;
 }
 
-static int wanted_get(const struct store_txn *t, uint64_t number, bool *ret_linked)
+static int wanted_get(const struct store_txn *txn, uint64_t number, bool *ret_linked)
 {
 	MDB_val val;
-	int r = table_get(t, TABLE_WANTED, val_u64(&number), &val);
+	int r = table_get(txn, TABLE_WANTED, val_u64(&number), &val);
 
 	if (r == 0)
 		*ret_linked = val.mv_size == 1 && *(const uint8_t *)val.mv_data == WANTED_LINKED;
 	return r;
 }
 
-int blocks_row(const struct store_txn *t, uint64_t number, struct block_row *ret)
+int blocks_row(const struct store_txn *txn, uint64_t number, struct block_row *ret)
 {
 	bool linked;
 	MDB_val val;
-	int r = table_get(t, TABLE_BLOCKS, val_u64(&number), &val);
+	int r = table_get(txn, TABLE_BLOCKS, val_u64(&number), &val);
 
 	if (r == 0)
 		r = row_parse(number, &val, ret);
@@ -106,110 +107,110 @@ int blocks_row(const struct store_txn *t, uint64_t number, struct block_row *ret
 	ret->merged = false;
 	if (!ret->stored)
 		return 0;
-	r = wanted_get(t, number, &linked);
+	r = wanted_get(txn, number, &linked);
 	ret->merged = r == -ENOENT;
 	return r == -ENOENT ? 0 : r;
 }
 
-static int find_number(const struct store_txn *t, const struct block_id *id, uint64_t *ret)
+static int find_number(const struct store_txn *txn, const struct block_id *id, uint64_t *ret)
 {
 	MDB_val val;
-	int r = table_get(t, TABLE_BLOCK_IDS, val_of(id->bytes, sizeof(id->bytes)), &val);
+	int r = table_get(txn, TABLE_BLOCK_IDS, val_of(id->bytes, sizeof(id->bytes)), &val);
 
 	if (r == 0)
 		*ret = get_u64(&val);
 	return r;
 }
 
-int blocks_find(const struct store_txn *t, const struct block_id *id, struct block_row *ret)
+int blocks_find(const struct store_txn *txn, const struct block_id *id, struct block_row *ret)
 {
 	uint64_t number;
-	int r = find_number(t, id, &number);
+	int r = find_number(txn, id, &number);
 
-	return r ? r : blocks_row(t, number, ret);
+	return r ? r : blocks_row(txn, number, ret);
 }
 
-int blocks_get(const struct store_txn *t, const struct cid *cid, struct block_row *ret)
+int blocks_get(const struct store_txn *txn, const struct cid *cid, struct block_row *ret)
 {
 	struct block_id id;
 	int r;
 
 	block_id_of_cid(cid, &id);
-	r = blocks_find(t, &id, ret);
+	r = blocks_find(txn, &id, ret);
 	return r == 0 && !ret->stored ? -ENOENT : r;
 }
 
-static int row_write(struct store_txn *t, uint64_t number, const struct block_head *h,
+static int row_write(struct store_txn *txn, uint64_t number, const struct block_head *head,
 		     const uint8_t *data, size_t len)
 {
-	MDB_val key = val_u64(&number), val = { sizeof(*h) + len, NULL };
-	int r = lmdb_errno(mdb_put(t->txn, t->gen->dbi[TABLE_BLOCKS], &key, &val, MDB_RESERVE));
+	MDB_val key = val_u64(&number), val = { sizeof(*head) + len, NULL };
+	int r = lmdb_errno(mdb_put(txn->txn, txn->gen->dbi[TABLE_BLOCKS], &key, &val, MDB_RESERVE));
 
 	if (r < 0)
 		return r;
-	memcpy(val.mv_data, h, sizeof(*h));
+	memcpy(val.mv_data, head, sizeof(*head));
 	if (len > 0)
-		memcpy((uint8_t *)val.mv_data + sizeof(*h), data, len);
+		memcpy((uint8_t *)val.mv_data + sizeof(*head), data, len);
 	return 0;
 }
 
-static int id_save(struct store_txn *t, const struct block_id *id, uint64_t number)
+static int id_save(struct store_txn *txn, const struct block_id *id, uint64_t number)
 {
-	return table_put(t, TABLE_BLOCK_IDS, val_of(id->bytes, sizeof(id->bytes)),
+	return table_put(txn, TABLE_BLOCK_IDS, val_of(id->bytes, sizeof(id->bytes)),
 			 val_u64(&number));
 }
 
-uint64_t blocks_reserve(struct store_txn *t)
+uint64_t blocks_reserve(struct store_txn *txn)
 {
-	return store_info_edit(t)->next_block++;
+	return store_info_edit(txn)->next_block++;
 }
 
-int blocks_number(struct store_txn *t, const struct block_id *id, uint64_t *ret)
+int blocks_number(struct store_txn *txn, const struct block_id *id, uint64_t *ret)
 {
-	struct block_head h = { 0 };
-	int r = find_number(t, id, ret);
+	struct block_head head = { 0 };
+	int r = find_number(txn, id, ret);
 
 	if (r != -ENOENT)
 		return r;
-	*ret = blocks_reserve(t);
-	r = id_save(t, id, *ret);
-	memcpy(h.id, id->bytes, sizeof(h.id));
-	return r < 0 ? r : row_write(t, *ret, &h, NULL, 0);
+	*ret = blocks_reserve(txn);
+	r = id_save(txn, id, *ret);
+	memcpy(head.id, id->bytes, sizeof(head.id));
+	return r < 0 ? r : row_write(txn, *ret, &head, NULL, 0);
 }
 
-int blocks_put(struct store_txn *t, const struct cid *cid, const uint8_t *data, size_t len,
+int blocks_put(struct store_txn *txn, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number)
 {
-	struct block_head h = { .height = height, .flags = BLOCK_STORED };
+	struct block_head head = { .height = height, .flags = BLOCK_STORED };
 	struct block_row old;
 	struct block_id id;
 	int r;
 
 	block_id_of_cid(cid, &id);
-	memcpy(h.id, id.bytes, sizeof(h.id));
-	r = blocks_number(t, &id, ret_number);
+	memcpy(head.id, id.bytes, sizeof(head.id));
+	r = blocks_number(txn, &id, ret_number);
 	if (r == 0)
-		r = blocks_row(t, *ret_number, &old);
-	return r < 0 || old.stored ? r : row_write(t, *ret_number, &h, data, len);
+		r = blocks_row(txn, *ret_number, &old);
+	return r < 0 || old.stored ? r : row_write(txn, *ret_number, &head, data, len);
 }
 
-int blocks_put_reserved(struct store_txn *t, uint64_t number, const struct cid *cid,
+int blocks_put_reserved(struct store_txn *txn, uint64_t number, const struct cid *cid,
 			const uint8_t *data, size_t len, uint64_t height)
 {
-	struct block_head h = { .height = height, .flags = BLOCK_STORED };
+	struct block_head head = { .height = height, .flags = BLOCK_STORED };
 	struct block_id id;
 	int r;
 
 	block_id_of_cid(cid, &id);
-	memcpy(h.id, id.bytes, sizeof(h.id));
-	r = id_save(t, &id, number);
-	return r < 0 ? r : row_write(t, number, &h, data, len);
+	memcpy(head.id, id.bytes, sizeof(head.id));
+	r = id_save(txn, &id, number);
+	return r < 0 ? r : row_write(txn, number, &head, data, len);
 }
 
-static int table_count(const struct store_txn *t, enum table tb, uint64_t *ret)
+static int table_count(const struct store_txn *txn, enum table table, uint64_t *ret)
 {
 	MDB_stat st;
-	int r = lmdb_errno(mdb_stat(t->txn, t->gen->dbi[tb], &st));
+	int r = lmdb_errno(mdb_stat(txn->txn, txn->gen->dbi[table], &st));
 
 	if (r == 0)
 		*ret = st.ms_entries;
@@ -218,148 +219,149 @@ static int table_count(const struct store_txn *t, enum table tb, uint64_t *ret)
 
 /* ---- heads ---- */
 
-int heads_next(const struct store_txn *t, uint64_t *after, uint64_t *ret_height)
+int heads_next(const struct store_txn *txn, uint64_t *after, uint64_t *ret_height)
 {
 	MDB_val val;
-	int r = table_after(t, t->gen->dbi[TABLE_HEADS], after, &val);
+	int r = table_after(txn, txn->gen->dbi[TABLE_HEADS], after, &val);
 
 	if (r == 0)
 		*ret_height = get_u64(&val);
 	return r;
 }
 
-int heads_put(struct store_txn *t, uint64_t number, uint64_t height)
+int heads_put(struct store_txn *txn, uint64_t number, uint64_t height)
 {
-	return table_put(t, TABLE_HEADS, val_u64(&number), val_u64(&height));
+	return table_put(txn, TABLE_HEADS, val_u64(&number), val_u64(&height));
 }
 
-int heads_del(struct store_txn *t, uint64_t number)
+int heads_del(struct store_txn *txn, uint64_t number)
 {
-	return table_del(t, TABLE_HEADS, val_u64(&number));
+	return table_del(txn, TABLE_HEADS, val_u64(&number));
 }
 
-int heads_count(const struct store_txn *t, uint64_t *ret)
+int heads_count(const struct store_txn *txn, uint64_t *ret)
 {
-	return table_count(t, TABLE_HEADS, ret);
+	return table_count(txn, TABLE_HEADS, ret);
 }
 
 /* ---- missing blocks ---- */
 
-int wanted_put(struct store_txn *t, uint64_t number, bool linked)
+int wanted_put(struct store_txn *txn, uint64_t number, bool linked)
 {
 	uint8_t why = linked ? WANTED_LINKED : WANTED_BEGUN;
 	bool before = false;
-	int r = wanted_get(t, number, &before);
+	int r = wanted_get(txn, number, &before);
 
 	if (r == 0 && (before || !linked))
 		return 0;
 	if (r < 0 && r != -ENOENT)
 		return r;
-	return table_put(t, TABLE_WANTED, val_u64(&number), val_of(&why, 1));
+	return table_put(txn, TABLE_WANTED, val_u64(&number), val_of(&why, 1));
 }
 
-int wanted_del(struct store_txn *t, uint64_t number)
+int wanted_del(struct store_txn *txn, uint64_t number)
 {
 	bool linked = false;
-	int r = wanted_get(t, number, &linked);
+	int r = wanted_get(txn, number, &linked);
 
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = table_del(t, TABLE_WANTED, val_u64(&number));
+	r = table_del(txn, TABLE_WANTED, val_u64(&number));
 	return r < 0 ? r : linked;
 }
 
-int wanted_count(const struct store_txn *t, uint64_t *ret)
+int wanted_count(const struct store_txn *txn, uint64_t *ret)
 {
-	return table_count(t, TABLE_WANTED, ret);
+	return table_count(txn, TABLE_WANTED, ret);
 }
 
-int wanted_next(const struct store_txn *t, uint64_t *after)
+int wanted_next(const struct store_txn *txn, uint64_t *after)
 {
 	MDB_val val;
 
-	return table_after(t, t->gen->dbi[TABLE_WANTED], after, &val);
+	return table_after(txn, txn->gen->dbi[TABLE_WANTED], after, &val);
 }
 
 /* ---- elements and tombstones ---- */
 
-static int element_put(struct store_txn *t, uint64_t kid, enum element_kind kind, uint64_t block)
+static int element_put(struct store_txn *txn, uint64_t kid, enum element_kind kind, uint64_t block)
 {
-	uint8_t k[ELEMENT_KEY];
+	uint8_t key_bytes[ELEMENT_KEY];
 	MDB_val none = val_of("", 0);
 
-	return table_append(t, TABLE_ELEMENTS, element_key(k, kid, kind, block), &none, 0);
+	return table_append(txn, TABLE_ELEMENTS, element_key(key_bytes, kid, kind, block), &none,
+			    0);
 }
 
-int elements_add(struct store_txn *t, uint64_t kid, uint64_t block)
+int elements_add(struct store_txn *txn, uint64_t kid, uint64_t block)
 {
-	return element_put(t, kid, ELEMENT_ADDED, block);
+	return element_put(txn, kid, ELEMENT_ADDED, block);
 }
 
-int elements_del(struct store_txn *t, uint64_t kid, uint64_t block)
+int elements_del(struct store_txn *txn, uint64_t kid, uint64_t block)
 {
-	uint8_t k[ELEMENT_KEY];
+	uint8_t key_bytes[ELEMENT_KEY];
 
-	return table_del(t, TABLE_ELEMENTS, element_key(k, kid, ELEMENT_ADDED, block));
+	return table_del(txn, TABLE_ELEMENTS, element_key(key_bytes, kid, ELEMENT_ADDED, block));
 }
 
-int tombstones_add(struct store_txn *t, uint64_t kid, uint64_t block)
+int tombstones_add(struct store_txn *txn, uint64_t kid, uint64_t block)
 {
-	return element_put(t, kid, ELEMENT_TOMBSTONE, block);
+	return element_put(txn, kid, ELEMENT_TOMBSTONE, block);
 }
 
-static int element_has(const struct store_txn *t, uint64_t kid, uint8_t kind, uint64_t block)
+static int element_has(const struct store_txn *txn, uint64_t kid, uint8_t kind, uint64_t block)
 {
-	uint8_t k[ELEMENT_KEY];
+	uint8_t key_bytes[ELEMENT_KEY];
 	MDB_val val;
 	int r;
 
-	r = table_get(t, TABLE_ELEMENTS, element_key(k, kid, kind, block), &val);
+	r = table_get(txn, TABLE_ELEMENTS, element_key(key_bytes, kid, kind, block), &val);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	return 1;
 }
 
-int elements_has(const struct store_txn *t, uint64_t kid, uint64_t block)
+int elements_has(const struct store_txn *txn, uint64_t kid, uint64_t block)
 {
-	return element_has(t, kid, ELEMENT_ADDED, block);
+	return element_has(txn, kid, ELEMENT_ADDED, block);
 }
 
-int tombstones_has(const struct store_txn *t, uint64_t kid, uint64_t block)
+int tombstones_has(const struct store_txn *txn, uint64_t kid, uint64_t block)
 {
-	return element_has(t, kid, ELEMENT_TOMBSTONE, block);
+	return element_has(txn, kid, ELEMENT_TOMBSTONE, block);
 }
 
-int elements_next(const struct store_txn *t, uint64_t kid, uint64_t *after)
+int elements_next(const struct store_txn *txn, uint64_t kid, uint64_t *after)
 {
-	uint8_t k[ELEMENT_KEY];
-	MDB_val key = element_key(k, kid, ELEMENT_ADDED, *after + 1), val;
-	int r = table_next(t, t->gen->dbi[TABLE_ELEMENTS], ELEMENT_KEY - 8, &key, &val);
+	uint8_t key_bytes[ELEMENT_KEY];
+	MDB_val key = element_key(key_bytes, kid, ELEMENT_ADDED, *after + 1), val;
+	int r = table_next(txn, txn->gen->dbi[TABLE_ELEMENTS], ELEMENT_KEY - 8, &key, &val);
 
 	if (r == 0)
 		*after = get_be64((const uint8_t *)key.mv_data + 9);
 	return r;
 }
 
-int living_next(const struct store_txn *t, uint64_t kid, uint64_t *after)
+int living_next(const struct store_txn *txn, uint64_t kid, uint64_t *after)
 {
 	int r;
 
 	do {
-		r = elements_next(t, kid, after);
+		r = elements_next(txn, kid, after);
 		if (r == 0)
-			r = tombstones_has(t, kid, *after);
+			r = tombstones_has(txn, kid, *after);
 	} while (r == 1);
 	return r;
 }
 
 /* ---- pending operations ---- */
 
-int pending_next(const struct store_txn *t, uint64_t after, uint64_t *ret_seq, const void **ret,
+int pending_next(const struct store_txn *txn, uint64_t after, uint64_t *ret_seq, const void **ret,
 		 size_t *ret_len)
 {
 	MDB_val val;
-	int r = table_after(t, t->gen->dbi[TABLE_PENDING], &after, &val);
+	int r = table_after(txn, txn->gen->dbi[TABLE_PENDING], &after, &val);
 
 	if (r < 0)
 		return r;
@@ -369,17 +371,17 @@ int pending_next(const struct store_txn *t, uint64_t after, uint64_t *ret_seq, c
 	return 0;
 }
 
-int pending_add(struct store_txn *t, const void *p, size_t n)
+int pending_add(struct store_txn *txn, const void *data, size_t n)
 {
-	struct store_info *info = store_info_edit(t);
+	struct store_info *info = store_info_edit(txn);
 	uint64_t seq = info->next_serial++;
 
 	info->pending++;
-	return table_put(t, TABLE_PENDING, val_u64(&seq), val_of(p, n));
+	return table_put(txn, TABLE_PENDING, val_u64(&seq), val_of(data, n));
 }
 
-int pending_clear(struct store_txn *t)
+int pending_clear(struct store_txn *txn)
 {
-	store_info_edit(t)->pending = 0;
-	return lmdb_errno(mdb_drop(t->txn, t->gen->dbi[TABLE_PENDING], 0));
+	store_info_edit(txn)->pending = 0;
+	return lmdb_errno(mdb_drop(txn->txn, txn->gen->dbi[TABLE_PENDING], 0));
 }

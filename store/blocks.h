@@ -50,94 +50,94 @@ void block_id_of_text(const char *id, size_t n, struct block_id *ret);
 
 /* Reads the block with the ID @id, even if its bytes have not arrived. Returns 0, or -ENOENT if the
  * ID is unknown. */
-int blocks_find(const struct store_txn *t, const struct block_id *id, struct block_row *ret);
+int blocks_find(const struct store_txn *txn, const struct block_id *id, struct block_row *ret);
 
 /* Reads the block with the number @number, even if its bytes have not arrived. Returns 0, or
  * -ENOENT if the number is unknown. */
-int blocks_row(const struct store_txn *t, uint64_t number, struct block_row *ret);
+int blocks_row(const struct store_txn *txn, uint64_t number, struct block_row *ret);
 
 /* Reads the block @cid, whether it is merged or not. Returns 0, or -ENOENT if its bytes are not
  * stored. */
-int blocks_get(const struct store_txn *t, const struct cid *cid, struct block_row *ret);
+int blocks_get(const struct store_txn *txn, const struct cid *cid, struct block_row *ret);
 
 /* Sets *ret to the number of the block @id, and assigns a number if the block has none. Returns 0
  * or -errno. */
-int blocks_number(struct store_txn *t, const struct block_id *id, uint64_t *ret);
+int blocks_number(struct store_txn *txn, const struct block_id *id, uint64_t *ret);
 
 /* Stores a block unless its bytes are stored already, and sets *ret_number to its number. The block
  * then counts as merged, unless it is in the wanted list. Returns 0 or -errno. */
-int blocks_put(struct store_txn *t, const struct cid *cid, const uint8_t *data, size_t len,
+int blocks_put(struct store_txn *txn, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number);
 
 /* Returns a new block number, for a block that this peer is still building and whose CID is
  * therefore unknown. */
-uint64_t blocks_reserve(struct store_txn *t);
+uint64_t blocks_reserve(struct store_txn *txn);
 
 /* Stores a block under a @number from blocks_reserve. Returns 0 or -errno. */
-int blocks_put_reserved(struct store_txn *t, uint64_t number, const struct cid *cid,
+int blocks_put_reserved(struct store_txn *txn, uint64_t number, const struct cid *cid,
 			const uint8_t *data, size_t len, uint64_t height);
 
 /* Advances *after to the next higher block number that is a head, and reads its height. Start with
  * 0. Returns 0, or -ENOENT after the last head. */
-int heads_next(const struct store_txn *t, uint64_t *after, uint64_t *ret_height);
+int heads_next(const struct store_txn *txn, uint64_t *after, uint64_t *ret_height);
 
 /* Adds the block @number to the heads. Returns 0 or -errno. */
-int heads_put(struct store_txn *t, uint64_t number, uint64_t height);
+int heads_put(struct store_txn *txn, uint64_t number, uint64_t height);
 
 /* Removes the block @number from the heads, if it is one. Returns 0 or -errno. */
-int heads_del(struct store_txn *t, uint64_t number);
+int heads_del(struct store_txn *txn, uint64_t number);
 
 /* Sets *ret to the number of heads. Returns 0 or -errno. */
-int heads_count(const struct store_txn *t, uint64_t *ret);
+int heads_count(const struct store_txn *txn, uint64_t *ret);
 
 /* Adds the block @number to the wanted list. @linked is true if a merged block links to it; a later
  * call does not clear that flag. Returns 0 or -errno. */
-int wanted_put(struct store_txn *t, uint64_t number, bool linked);
+int wanted_put(struct store_txn *txn, uint64_t number, bool linked);
 
 /* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if
  * none does or the block was not listed, or -errno. */
-int wanted_del(struct store_txn *t, uint64_t number);
+int wanted_del(struct store_txn *txn, uint64_t number);
 
 /* Advances *after to the next higher block number in the wanted list. Start with 0. Returns 0, or
  * -ENOENT at the end. */
-int wanted_next(const struct store_txn *t, uint64_t *after);
+int wanted_next(const struct store_txn *txn, uint64_t *after);
 
 /* Sets *ret to the number of blocks in the wanted list. Returns 0 or -errno. */
-int wanted_count(const struct store_txn *t, uint64_t *ret);
+int wanted_count(const struct store_txn *txn, uint64_t *ret);
 
 /* Records that the block number @block has an element for the key @kid. Returns 0 or -errno. */
-int elements_add(struct store_txn *t, uint64_t kid, uint64_t block);
+int elements_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Deletes the record of elements_add, if it exists, without adding a tombstone. Returns 0 or
  * -errno. */
-int elements_del(struct store_txn *t, uint64_t kid, uint64_t block);
+int elements_del(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Marks the element that @block has for the key @kid as removed. The element need not have arrived
  * yet. Returns 0 or -errno. */
-int tombstones_add(struct store_txn *t, uint64_t kid, uint64_t block);
+int tombstones_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Returns 1 if @block has an element for the key @kid, 0 if not, or -errno. */
-int elements_has(const struct store_txn *t, uint64_t kid, uint64_t block);
+int elements_has(const struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Returns 1 if there is a tombstone for the element of @block for the key @kid, 0 if not, or
  * -errno. */
-int tombstones_has(const struct store_txn *t, uint64_t kid, uint64_t block);
+int tombstones_has(const struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Advances *after to the number of the next block that has an element for the key @kid. Start with
  * 0. Returns 0, or -ENOENT at the end. */
-int elements_next(const struct store_txn *t, uint64_t kid, uint64_t *after);
+int elements_next(const struct store_txn *txn, uint64_t kid, uint64_t *after);
 
 /* Advances *after to the number of the next block that has an element without a tombstone for the
  * key @kid. Start with 0. Returns 0, or -ENOENT at the end. */
-int living_next(const struct store_txn *t, uint64_t kid, uint64_t *after);
+int living_next(const struct store_txn *txn, uint64_t kid, uint64_t *after);
 
 /* Reads the first pending operation whose sequence number is above @after. An operation is pending
  * while it waits to be written to a block (crdt.batching). Returns 0, or -ENOENT at the end. */
-int pending_next(const struct store_txn *t, uint64_t after, uint64_t *ret_seq, const void **ret,
+int pending_next(const struct store_txn *txn, uint64_t after, uint64_t *ret_seq, const void **ret,
 		 size_t *ret_len);
 
-/* Appends the encoded operation at @p to the pending operations. Returns 0 or -errno. */
-int pending_add(struct store_txn *t, const void *p, size_t n);
+/* Appends the encoded operation at @data to the pending operations. Returns 0 or -errno. */
+int pending_add(struct store_txn *txn, const void *data, size_t n);
 
 /* Deletes all pending operations. Returns 0 or -errno. */
-int pending_clear(struct store_txn *t);
+int pending_clear(struct store_txn *txn);

@@ -43,27 +43,27 @@ struct bulk_pin {
  * Returns 0 or -ENOMEM. */
 int bulk_new(const char *folder, struct bulk **ret);
 
-/* Frees @b and its temporary files. Accepts NULL. */
-void bulk_free(struct bulk *b);
+/* Frees @bulk and its temporary files. Accepts NULL. */
+void bulk_free(struct bulk *bulk);
 
 /* Adds a pin to the new pinset. If a CID is added several times, the last pin wins, but a CRDT
  * element is recorded for each block that contains the CID. Returns 0, or an error such as -ENOSPC
  * or -ENOMEM. */
-int bulk_add(struct bulk *b, const struct bulk_pin *p);
+int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
 /* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. Returns 0,
  * -EBADMSG if @value is not a valid pin, or an error of bulk_add. */
-int bulk_add_value(struct bulk *b, const struct cid *cid, const void *value, size_t len,
+int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 
 /* Adds the next CRDT block; the first one has the index 0. The last block becomes the head. Returns
  * 0 or -errno. */
-int bulk_add_block(struct bulk *b, const struct cid *cid, const void *data, size_t len,
+int bulk_add_block(struct bulk *bulk, const struct cid *cid, const void *data, size_t len,
 		   uint64_t height);
 
 /* Finishes sorting, which bulk_load and bulk_diff require. Call it again after adding more pins.
  * Returns 0 or -errno. */
-int bulk_seal(struct bulk *b);
+int bulk_seal(struct bulk *bulk);
 
 /* A summary of the differences between the new pinset and the current one. */
 struct bulk_counts {
@@ -77,21 +77,21 @@ struct bulk_counts {
 /* Callbacks and the cancellation flag of bulk_load. Each pointer may be NULL. */
 struct bulk_check {
 	/* Called before anything is written; a negative result cancels the load and is returned. */
-	int (*allow)(void *arg, const struct bulk_counts *c, struct err *e);
+	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
 	/* Makes further changes in the transaction that switches to the new pinset, so that both
-	 * are committed atomically. @t already shows the new pinset. Returns 0, or -errno to cancel
-	 * the load. */
-	int (*with)(struct store_txn *t, void *arg);
+	 * are committed atomically. @txn already shows the new pinset. Returns 0, or -errno to
+	 * cancel the load. */
+	int (*with)(struct store_txn *txn, void *arg);
 	void *arg;
 	/* When another thread sets this flag, the load ends with -ECANCELED as soon as possible. */
 	const atomic_bool *abort;
 };
 
-/* Atomically replaces the pinset, blocks and heads by those of the sealed @b. A pin keeps the
+/* Atomically replaces the pinset, blocks and heads by those of the sealed @bulk. A pin keeps the
  * status "pinned" if its type, depth, minimum replication and allocations are unchanged. Removed
  * CIDs are queued to be unpinned in Kubo. Call it from a job on the writer thread. Returns 0, or
  * -errno with the pinset unchanged. */
-int bulk_load(struct store *s, struct bulk *b, const struct bulk_check *check,
+int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
 /* A pin that differs between the current pinset and the new one. */
@@ -105,11 +105,11 @@ struct bulk_change {
 	size_t value_len;
 };
 
-/* Compares the sealed @b with a snapshot of the pinset, and counts the differences in *ret. Calls
- * @fn, unless it is NULL, for each difference in key order. Any thread that may block can call it.
- * Returns 0, -ECANCELED if *abort was set, the error of @fn, or another -errno. */
-int bulk_diff(struct store *s, struct bulk *b, const atomic_bool *abort,
-	      int (*fn)(void *arg, const struct bulk_change *ch), void *arg,
+/* Compares the sealed @bulk with a snapshot of the pinset, and counts the differences in *ret.
+ * Calls @fn, unless it is NULL, for each difference in key order. Any thread that may block can
+ * call it. Returns 0, -ECANCELED if *abort was set, the error of @fn, or another -errno. */
+int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
+	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret);
 
 /* The progress mark of an import that is applied in several transactions. While the mark is in the
@@ -121,10 +121,10 @@ struct bulk_mark {
 };
 
 /* Reads the progress mark. Returns 0, or -ENOENT if no import is unfinished. */
-int bulk_mark_get(const struct store_txn *t, struct bulk_mark *ret);
+int bulk_mark_get(const struct store_txn *txn, struct bulk_mark *ret);
 
 /* Stores the progress mark of an import. Returns 0 or -errno. */
-int bulk_mark_set(struct store_txn *t, const struct bulk_mark *m);
+int bulk_mark_set(struct store_txn *txn, const struct bulk_mark *mark);
 
 /* Deletes the progress mark of an import, if there is one. Returns 0 or -errno. */
-int bulk_mark_clear(struct store_txn *t);
+int bulk_mark_clear(struct store_txn *txn);

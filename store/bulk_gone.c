@@ -13,13 +13,13 @@
 #define SETTLE_AT_ONCE 4096
 
 /* Moves some of them. 1: there may be more. */
-static int settle_some(struct store_txn *t)
+static int settle_some(struct store_txn *txn)
 {
 	int64_t now = clock_now_ns();
 	MDB_cursor *cur;
 	MDB_val key, val;
 	unsigned n = 0;
-	int r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[TABLE_GONE], &cur));
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[TABLE_GONE], &cur));
 
 	if (r < 0)
 		return r;
@@ -29,7 +29,7 @@ static int settle_some(struct store_txn *t)
 		size_t len = val.mv_size < sizeof(cid) ? val.mv_size : sizeof(cid);
 
 		__builtin_memcpy(cid, val.mv_data, len); /* valid until the next change only */
-		r = unpin_add(t, cid, len, now);
+		r = unpin_add(txn, cid, len, now);
 		if (r == 0)
 			r = lmdb_errno(mdb_cursor_del(cur, 0));
 		if (r < 0)
@@ -42,30 +42,30 @@ static int settle_some(struct store_txn *t)
 	return n > 0;
 }
 
-static int settle_all(struct store *s)
+static int settle_all(struct store *store)
 {
 	int r;
 
 	do {
-		struct store_txn *t;
+		struct store_txn *txn;
 
-		r = store_write(s, &t);
+		r = store_write(store, &txn);
 		if (r < 0)
 			return r;
-		r = settle_some(t);
+		r = settle_some(txn);
 		if (r <= 0) {
-			store_abort(t);
+			store_abort(txn);
 			return r;
 		}
-		r = store_commit(t);
+		r = store_commit(txn);
 	} while (r == 0);
 	return r;
 }
 
-int bulk_settle(struct store *s)
+int bulk_settle(struct store *store)
 {
-	int r = settle_all(s);
+	int r = settle_all(store);
 
-	atomic_store(&s->unsettled, r < 0);
+	atomic_store(&store->unsettled, r < 0);
 	return r;
 }

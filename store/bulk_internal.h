@@ -48,8 +48,8 @@ struct bulk_view {
 	const char *folder;
 };
 
-/* Parses the pin at the byte @offset of b->records. */
-void bulk_view(const struct bulk *b, uint64_t offset, struct bulk_view *ret);
+/* Parses the pin at the byte @offset of bulk->records. */
+void bulk_view(const struct bulk *bulk, uint64_t offset, struct bulk_view *ret);
 
 /* What the new pinset and the current one contain for one key. */
 struct bulk_step {
@@ -67,12 +67,13 @@ struct bulk_step {
 	bool repeated; /* the key was added several times with differing values */
 };
 
-/* Calls @fn, in key order, for each key that is in @b or in the pinset of @t, and counts the
+/* Calls @fn, in key order, for each key that is in @bulk or in the pinset of @txn, and counts the
  * differences in *ret. During a call of @fn, *ret covers only the earlier keys. Returns 0,
  * -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of @fn, or another
  * -errno. */
-int bulk_walk(const struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
-	      int (*fn)(void *arg, const struct bulk_step *st), void *arg, struct bulk_counts *ret);
+int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
+	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
+	      struct bulk_counts *ret);
 
 /* The planned row of one pin of the new pinset. */
 struct bulk_row {
@@ -103,10 +104,10 @@ struct bulk_plan {
 	uint64_t by_status[STATUS_NR]; /* number of new rows with each status */
 };
 
-/* Fills the zeroed @p by comparing @b with the pinset of @t. Does not change the store. The caller
- * calls bulk_plan_clear even after a failure. Returns 0 or -errno, like bulk_walk. */
-int bulk_plan(struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
-	      struct bulk_plan *p);
+/* Fills the zeroed @plan by comparing @bulk with the pinset of @txn. Does not change the store. The
+ * caller calls bulk_plan_clear even after a failure. Returns 0 or -errno, like bulk_walk. */
+int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
+	      struct bulk_plan *plan);
 
 /* Frees the memory and the temporary files of a plan. */
-void bulk_plan_clear(struct bulk_plan *p);
+void bulk_plan_clear(struct bulk_plan *plan);

@@ -35,413 +35,419 @@ struct filler {
 
 /* ---- transactions ---- */
 
-static int fill_begin(struct filler *f)
+static int fill_begin(struct filler *filler)
 {
-	int r = store_write(f->store, &f->t);
+	int r = store_write(filler->store, &filler->t);
 
 	if (r == 0)
-		f->t->gen = f->gen;
-	f->dirty = 0;
+		filler->t->gen = filler->gen;
+	filler->dirty = 0;
 	return r;
 }
 
-static int fill_commit(struct filler *f)
+static int fill_commit(struct filler *filler)
 {
-	struct store_txn *t = f->t;
+	struct store_txn *txn = filler->t;
 
-	f->t = NULL;
-	memset(f->cursors, 0, sizeof(f->cursors)); /* the commit closes them */
-	return store_commit(t);
+	filler->t = NULL;
+	memset(filler->cursors, 0, sizeof(filler->cursors)); /* the commit closes them */
+	return store_commit(txn);
 }
 
-static int fill_cut(struct filler *f)
+static int fill_cut(struct filler *filler)
 {
 	int r;
 
-	if (f->dirty < STORE_TXN_BYTES)
+	if (filler->dirty < STORE_TXN_BYTES)
 		return 0;
-	if (f->check->abort && atomic_load(f->check->abort))
+	if (filler->check->abort && atomic_load(filler->check->abort))
 		return -ECANCELED;
-	r = fill_commit(f);
-	return r < 0 ? r : fill_begin(f);
+	r = fill_commit(filler);
+	return r < 0 ? r : fill_begin(filler);
 }
 
 /* Appends an entry to a table. */
-static int bulk_load_append(struct filler *f, enum table tb, MDB_val key, MDB_val *val,
+static int bulk_load_append(struct filler *filler, enum table table, MDB_val key, MDB_val *val,
 			    unsigned flags)
 {
 	int r = 0;
 
-	if (!f->cursors[tb])
-		r = lmdb_errno(mdb_cursor_open(f->t->txn, f->gen->dbi[tb], &f->cursors[tb]));
-	f->dirty += key.mv_size + val->mv_size + 16;
+	if (!filler->cursors[table])
+		r = lmdb_errno(mdb_cursor_open(filler->t->txn, filler->gen->dbi[table],
+					       &filler->cursors[table]));
+	filler->dirty += key.mv_size + val->mv_size + 16;
 	return r < 0 ? r
-		     : lmdb_errno(mdb_cursor_put(f->cursors[tb], &key, val, MDB_APPEND | flags));
+		     : lmdb_errno(
+			   mdb_cursor_put(filler->cursors[table], &key, val, MDB_APPEND | flags));
 }
 
-static int append_key(struct filler *f, enum table tb, const void *key, size_t n)
+static int append_key(struct filler *filler, enum table table, const void *key, size_t n)
 {
 	MDB_val val = val_of("", 0);
 
-	return bulk_load_append(f, tb, val_of(key, n), &val, 0);
+	return bulk_load_append(filler, table, val_of(key, n), &val, 0);
 }
 
-static int fill_open(struct filler *f)
+static int fill_open(struct filler *filler)
 {
-	int r = generation_create(f->store, &f->gen);
+	int r = generation_create(filler->store, &filler->gen);
 
 	if (r == 0)
-		r = fill_begin(f);
+		r = fill_begin(filler);
 	if (r == 0)
-		f->first_block = f->next_block = f->t->info.next_block;
+		filler->first_block = filler->next_block = filler->t->info.next_block;
 	return r;
 }
 
 /* ---- names ---- */
 
-static int name_end(struct filler *f, uint64_t number, uint64_t count, const struct sort_item *name)
+static int name_end(struct filler *filler, uint64_t number, uint64_t count,
+		    const struct sort_item *name)
 {
 	uint8_t out[sizeof(struct name_head) + NAME_FOLDER_MAX];
-	struct name_head h = { count };
+	struct name_head head = { count };
 	MDB_val val = val_u64(&number);
-	int r = bulk_load_append(f, TABLE_NAMES, val_of(name->key, name->len), &val, 0);
+	int r = bulk_load_append(filler, TABLE_NAMES, val_of(name->key, name->len), &val, 0);
 
-	memcpy(out, &h, sizeof(h));
-	memcpy(out + sizeof(h), name->key, name->len);
-	val = val_of(out, sizeof(h) + name->len);
-	return r < 0 ? r : bulk_load_append(f, TABLE_NAME_IDS, val_u64(&number), &val, 0);
+	memcpy(out, &head, sizeof(head));
+	memcpy(out + sizeof(head), name->key, name->len);
+	val = val_of(out, sizeof(head) + name->len);
+	return r < 0 ? r : bulk_load_append(filler, TABLE_NAME_IDS, val_u64(&number), &val, 0);
 }
 
 /* Numbers the names in their order, and records the number of each row's name. */
-static int fill_names(struct filler *f)
+static int fill_names(struct filler *filler)
 {
 	struct sort_item item, last = { 0 };
-	struct bulk_plan *p = f->plan;
-	uint8_t k[NAME_PIN_KEY];
-	struct sort_merge m;
+	struct bulk_plan *plan = filler->plan;
+	uint8_t key_bytes[NAME_PIN_KEY];
+	struct sort_merge merge;
 	uint64_t count = 0;
-	int r = sort_merge_open(&p->names, &m);
+	int r = sort_merge_open(&plan->names, &merge);
 
 	if (r < 0)
 		return r;
-	while (r == 0 && sort_merge_next(&m, &item) == 1) {
+	while (r == 0 && sort_merge_next(&merge, &item) == 1) {
 		if (count > 0 &&
 		    (item.len != last.len || memcmp(item.key, last.key, item.len) != 0)) {
-			r = name_end(f, f->next_number++, count, &last);
+			r = name_end(filler, filler->next_number++, count, &last);
 			count = 0;
 		}
 		last = item;
 		count++;
-		memcpy(p->name_of.data + 8 * (item.value - p->base), &f->next_number, 8);
-		name_pin_key(k, f->next_number, item.value);
+		memcpy(plan->name_of.data + 8 * (item.value - plan->base), &filler->next_number, 8);
+		name_pin_key(key_bytes, filler->next_number, item.value);
 		if (r == 0)
-			r = append_key(f, TABLE_NAME_PINS, k, sizeof(k));
+			r = append_key(filler, TABLE_NAME_PINS, key_bytes, sizeof(key_bytes));
 		if (r == 0)
-			r = fill_cut(f);
+			r = fill_cut(filler);
 	}
 	if (r == 0 && count > 0)
-		r = name_end(f, f->next_number++, count, &last);
-	sort_merge_close(&m);
+		r = name_end(filler, filler->next_number++, count, &last);
+	sort_merge_close(&merge);
 	return r;
 }
 
 /* ---- rows ---- */
 
-static int fill_pin(struct filler *f, uint64_t serial, const struct bulk_row *row,
-		    const struct bulk_view *v)
+static int fill_pin(struct filler *filler, uint64_t serial, const struct bulk_row *row,
+		    const struct bulk_view *view)
 {
-	size_t tail = v->rec.head.cid_len + (size_t)v->rec.value_len;
-	MDB_val val = { sizeof(v->rec.head) + tail, NULL };
-	struct pin_row_head h = v->rec.head;
-	uint8_t *p;
-	int r = bulk_load_append(f, TABLE_PINS, val_u64(&serial), &val, MDB_RESERVE);
+	size_t tail = view->rec.head.cid_len + (size_t)view->rec.value_len;
+	MDB_val val = { sizeof(view->rec.head) + tail, NULL };
+	struct pin_row_head head = view->rec.head;
+	uint8_t *data;
+	int r = bulk_load_append(filler, TABLE_PINS, val_u64(&serial), &val, MDB_RESERVE);
 
 	if (r < 0)
 		return r;
-	h.kid = serial;
-	h.flags = row->flags;
-	h.changed_s = row->changed_s;
-	memcpy(&h.name, f->plan->name_of.data + 8 * (serial - f->plan->base), 8);
-	p = val.mv_data;
-	memcpy(p, &h, sizeof(h));
-	memcpy(p + sizeof(h), v->cid, tail);
+	head.kid = serial;
+	head.flags = row->flags;
+	head.changed_s = row->changed_s;
+	memcpy(&head.name, filler->plan->name_of.data + 8 * (serial - filler->plan->base), 8);
+	data = val.mv_data;
+	memcpy(data, &head, sizeof(head));
+	memcpy(data + sizeof(head), view->cid, tail);
 	return 0;
 }
 
-static int fill_element(struct filler *f, uint64_t kid, uint64_t block)
+static int fill_element(struct filler *filler, uint64_t kid, uint64_t block)
 {
-	uint8_t k[ELEMENT_KEY];
+	uint8_t key_bytes[ELEMENT_KEY];
 
 	if (block == BULK_NO_BLOCK)
 		return 0;
-	element_key(k, kid, ELEMENT_ADDED, f->first_block + block);
-	return append_key(f, TABLE_ELEMENTS, k, sizeof(k));
+	element_key(key_bytes, kid, ELEMENT_ADDED, filler->first_block + block);
+	return append_key(filler, TABLE_ELEMENTS, key_bytes, sizeof(key_bytes));
 }
 
-static int fill_key(struct filler *f, uint64_t serial, const struct bulk_view *v)
+static int fill_key(struct filler *filler, uint64_t serial, const struct bulk_view *view)
 {
 	struct key_row row = { .kid = serial, .serial = serial };
 	MDB_val val = val_of(&row, sizeof(row));
 	struct sortkey key;
 
-	sortkey_of_cid(v->cid, v->rec.head.cid_len, &key);
-	return bulk_load_append(f, TABLE_KEYS, val_of(key.bytes, key.len), &val, 0);
+	sortkey_of_cid(view->cid, view->rec.head.cid_len, &key);
+	return bulk_load_append(filler, TABLE_KEYS, val_of(key.bytes, key.len), &val, 0);
 }
 
-static int fill_status(struct filler *f, uint64_t serial, const struct bulk_row *row)
+static int fill_status(struct filler *filler, uint64_t serial, const struct bulk_row *row)
 {
-	struct status_head h = {
+	struct status_head head = {
 		.since_ns = row->since_ns, .status = row->status, .rank = 1, .held = row->held
 	};
-	MDB_val val = val_of(&h, sizeof(h));
+	MDB_val val = val_of(&head, sizeof(head));
 
-	return bulk_load_append(f, TABLE_STATUS, val_u64(&serial), &val, 0);
+	return bulk_load_append(filler, TABLE_STATUS, val_u64(&serial), &val, 0);
 }
 
 /* @more: indexes of the blocks besides the record's own one, which is the last. */
-static int fill_row(struct filler *f, uint64_t serial, const struct bulk_row *row,
+static int fill_row(struct filler *filler, uint64_t serial, const struct bulk_row *row,
 		    const uint8_t *more)
 {
-	struct bulk_view v;
+	struct bulk_view view;
 	int r;
 
-	bulk_view(f->bulk, row->record, &v);
-	r = fill_key(f, serial, &v);
+	bulk_view(filler->bulk, row->record, &view);
+	r = fill_key(filler, serial, &view);
 	if (r == 0)
-		r = fill_pin(f, serial, row, &v);
+		r = fill_pin(filler, serial, row, &view);
 	for (uint32_t i = 0; r == 0 && i < row->more_blocks; i++) {
 		uint64_t block;
 
 		memcpy(&block, more + 8 * (size_t)i, 8);
-		r = fill_element(f, serial, block);
+		r = fill_element(filler, serial, block);
 	}
 	if (r == 0)
-		r = fill_element(f, serial, v.rec.block);
+		r = fill_element(filler, serial, view.rec.block);
 	if (r == 0)
-		r = fill_status(f, serial, row);
-	return r < 0 ? r : fill_cut(f);
+		r = fill_status(filler, serial, row);
+	return r < 0 ? r : fill_cut(filler);
 }
 
-static int fill_rows(struct filler *f)
+static int fill_rows(struct filler *filler)
 {
-	const uint8_t *p = f->plan->rows.data, *end = p + f->plan->rows.len;
-	uint64_t serial = f->plan->base;
+	const uint8_t *next = filler->plan->rows.data, *end = next + filler->plan->rows.len;
+	uint64_t serial = filler->plan->base;
 	int r = 0;
 
-	while (r == 0 && p < end) {
+	while (r == 0 && next < end) {
 		struct bulk_row row;
 
-		memcpy(&row, p, sizeof(row));
-		p += sizeof(row);
-		r = fill_row(f, serial++, &row, p);
-		p += 8 * (size_t)row.more_blocks;
+		memcpy(&row, next, sizeof(row));
+		next += sizeof(row);
+		r = fill_row(filler, serial++, &row, next);
+		next += 8 * (size_t)row.more_blocks;
 	}
 	return r;
 }
 
 /* Writes the index by status, with one pass over the rows per status. */
-static int fill_by_status(struct filler *f, enum status status)
+static int fill_by_status(struct filler *filler, enum status status)
 {
-	const uint8_t *p = f->plan->rows.data, *end = p + f->plan->rows.len;
-	uint64_t serial = f->plan->base;
-	uint8_t k[BY_STATUS_KEY];
+	const uint8_t *next = filler->plan->rows.data, *end = next + filler->plan->rows.len;
+	uint64_t serial = filler->plan->base;
+	uint8_t key_bytes[BY_STATUS_KEY];
 	int r = 0;
 
-	if (f->plan->by_status[status] == 0)
+	if (filler->plan->by_status[status] == 0)
 		return 0;
-	for (; r == 0 && p < end; serial++) {
+	for (; r == 0 && next < end; serial++) {
 		struct bulk_row row;
 
-		memcpy(&row, p, sizeof(row));
-		p += sizeof(row) + 8 * (size_t)row.more_blocks;
+		memcpy(&row, next, sizeof(row));
+		next += sizeof(row) + 8 * (size_t)row.more_blocks;
 		if (row.status != status)
 			continue;
-		by_status_key(k, status, 1, serial);
-		r = append_key(f, TABLE_BY_STATUS, k, sizeof(k));
+		by_status_key(key_bytes, status, 1, serial);
+		r = append_key(filler, TABLE_BY_STATUS, key_bytes, sizeof(key_bytes));
 		if (r == 0)
-			r = fill_cut(f);
+			r = fill_cut(filler);
 	}
 	return r;
 }
 
-static int fill_due(struct filler *f)
+static int fill_due(struct filler *filler)
 {
 	struct sort_item item;
-	struct sort_merge m;
-	int r = sort_merge_open(&f->plan->due, &m);
+	struct sort_merge merge;
+	int r = sort_merge_open(&filler->plan->due, &merge);
 
 	if (r < 0)
 		return r;
-	while (r == 0 && sort_merge_next(&m, &item) == 1) {
-		r = append_key(f, TABLE_DUE, item.key, item.len);
+	while (r == 0 && sort_merge_next(&merge, &item) == 1) {
+		r = append_key(filler, TABLE_DUE, item.key, item.len);
 		if (r == 0)
-			r = fill_cut(f);
+			r = fill_cut(filler);
 	}
-	sort_merge_close(&m);
+	sort_merge_close(&merge);
 	return r;
 }
 
-static int fill_gone(struct filler *f)
+static int fill_gone(struct filler *filler)
 {
-	const uint8_t *p = f->plan->gone.data, *end = p + f->plan->gone.len;
+	const uint8_t *next = filler->plan->gone.data, *end = next + filler->plan->gone.len;
 	int r = 0;
 
-	for (uint64_t n = 1; r == 0 && p < end; n++) {
+	for (uint64_t n = 1; r == 0 && next < end; n++) {
 		MDB_val val;
 		uint16_t len;
 
-		memcpy(&len, p, sizeof(len));
-		val = val_of(p + sizeof(len), len);
-		r = bulk_load_append(f, TABLE_GONE, val_u64(&n), &val, 0);
-		p += sizeof(len) + len;
+		memcpy(&len, next, sizeof(len));
+		val = val_of(next + sizeof(len), len);
+		r = bulk_load_append(filler, TABLE_GONE, val_u64(&n), &val, 0);
+		next += sizeof(len) + len;
 		if (r == 0)
-			r = fill_cut(f);
+			r = fill_cut(filler);
 	}
 	return r;
 }
 
-static int fill_blocks(struct filler *f)
+static int fill_blocks(struct filler *filler)
 {
-	const uint8_t *p = f->bulk->blocks.data, *end = p + f->bulk->blocks.len;
+	const uint8_t *next = filler->bulk->blocks.data, *end = next + filler->bulk->blocks.len;
 	uint64_t height = 0;
 	int r = 0;
 
-	while (r == 0 && p < end) {
-		struct bulk_block h;
+	while (r == 0 && next < end) {
+		struct bulk_block block;
 		struct cid cid;
 
-		memcpy(&h, p, sizeof(h));
-		p += sizeof(h);
-		r = cid_from_bytes(p, h.cid_len, &cid, NULL);
-		p += h.cid_len;
+		memcpy(&block, next, sizeof(block));
+		next += sizeof(block);
+		r = cid_from_bytes(next, block.cid_len, &cid, NULL);
+		next += block.cid_len;
 		if (r == 0)
-			r = blocks_put_reserved(f->t, f->next_block++, &cid, p, h.len, h.height);
-		p += h.len;
-		height = h.height;
-		f->dirty += h.len;
+			r = blocks_put_reserved(filler->t, filler->next_block++, &cid, next,
+						block.len, block.height);
+		next += block.len;
+		height = block.height;
+		filler->dirty += block.len;
 		if (r == 0)
-			r = fill_cut(f);
+			r = fill_cut(filler);
 	}
-	if (r == 0 && f->next_block > f->first_block)
-		r = heads_put(f->t, f->next_block - 1, height);
+	if (r == 0 && filler->next_block > filler->first_block)
+		r = heads_put(filler->t, filler->next_block - 1, height);
 	return r;
 }
 
-static int fill_all(struct filler *f)
+static int fill_all(struct filler *filler)
 {
-	int r = fill_names(f);
+	int r = fill_names(filler);
 
 	if (r == 0)
-		r = fill_rows(f);
+		r = fill_rows(filler);
 	for (unsigned i = 0; r == 0 && i < STATUS_NR; i++)
-		r = fill_by_status(f, (enum status)i);
+		r = fill_by_status(filler, (enum status)i);
 	if (r == 0)
-		r = fill_due(f);
+		r = fill_due(filler);
 	if (r == 0)
-		r = fill_gone(f);
-	return r < 0 ? r : fill_blocks(f);
+		r = fill_gone(filler);
+	return r < 0 ? r : fill_blocks(filler);
 }
 
 /* ---- the switch ---- */
 
-static int make_current(struct filler *f, struct bulk_counts *ret)
+static int make_current(struct filler *filler, struct bulk_counts *ret)
 {
-	struct bulk_plan *p = f->plan;
+	struct bulk_plan *plan = filler->plan;
 	struct generation *old;
 	struct store_info *info;
-	struct store_txn *t;
+	struct store_txn *txn;
 	int r;
 
-	if (f->check->abort && atomic_load(f->check->abort))
+	if (filler->check->abort && atomic_load(filler->check->abort))
 		return -ECANCELED;
-	r = store_write(f->store, &t);
+	r = store_write(filler->store, &txn);
 	if (r < 0)
 		return r;
-	old = t->gen;
-	assert(f->gen->number > old->number);
-	info = store_info_edit(t);
-	info->generation = f->gen->number;
-	info->pins = p->counts.pins;
-	info->export_bytes = p->export_bytes;
-	memcpy(info->by_status, p->by_status, sizeof(info->by_status));
-	info->next_serial = f->next_number;
-	info->next_block = f->next_block;
+	old = txn->gen;
+	assert(filler->gen->number > old->number);
+	info = store_info_edit(txn);
+	info->generation = filler->gen->number;
+	info->pins = plan->counts.pins;
+	info->export_bytes = plan->export_bytes;
+	memcpy(info->by_status, plan->by_status, sizeof(info->by_status));
+	info->next_serial = filler->next_number;
+	info->next_block = filler->next_block;
 	info->dirty = info->pending = info->names_after = 0;
-	store_touch(t);
-	p->counts.revision_after = info->revision;
-	r = bulk_mark_clear(t);
+	store_touch(txn);
+	plan->counts.revision_after = info->revision;
+	r = bulk_mark_clear(txn);
 	if (r == 0)
-		r = notes_put_kept(t, p->kept.data, p->kept.len);
-	t->gen = f->gen;
-	if (r == 0 && f->check->with)
-		r = f->check->with(t, f->check->arg);
+		r = notes_put_kept(txn, plan->kept.data, plan->kept.len);
+	txn->gen = filler->gen;
+	if (r == 0 && filler->check->with)
+		r = filler->check->with(txn, filler->check->arg);
 	if (r < 0) {
-		store_abort(t);
+		store_abort(txn);
 		return r;
 	}
-	r = store_commit(t);
+	r = store_commit(txn);
 	if (r < 0)
 		return r;
-	generation_retire(f->store, old);
-	*ret = p->counts;
+	generation_retire(filler->store, old);
+	*ret = plan->counts;
 	return 0;
 }
 
-static int fill_and_switch(struct filler *f, struct bulk_counts *ret)
+static int fill_and_switch(struct filler *filler, struct bulk_counts *ret)
 {
-	int r = fill_open(f);
+	int r = fill_open(filler);
 
 	if (r == 0)
-		r = fill_all(f);
+		r = fill_all(filler);
 	if (r == 0)
-		r = fill_commit(f);
-	if (f->t)
-		store_abort(f->t);
-	sync_at_once(f->store, true);
+		r = fill_commit(filler);
+	if (filler->t)
+		store_abort(filler->t);
+	sync_at_once(filler->store, true);
 	if (r == 0)
-		r = make_current(f, ret);
-	if (r < 0 && f->gen)
-		generation_retire(f->store, f->gen);
+		r = make_current(filler, ret);
+	if (r < 0 && filler->gen)
+		generation_retire(filler->store, filler->gen);
 	return r;
 }
 
-static int plan_and_check(struct filler *f, struct err *e)
+static int plan_and_check(struct filler *filler, struct err *e)
 {
-	struct store_txn *t;
-	int r = store_read(f->store, &t);
+	struct store_txn *txn;
+	int r = store_read(filler->store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "reading the pinset");
-	r = bulk_plan(f->bulk, t, f->check->abort, f->plan);
-	store_read_end(t);
+	r = bulk_plan(filler->bulk, txn, filler->check->abort, filler->plan);
+	store_read_end(txn);
 	if (r < 0)
 		return err_sys(e, r, "comparing the dump with the pinset");
-	f->next_number = f->plan->base + f->plan->counts.pins;
-	return f->check->allow ? f->check->allow(f->check->arg, &f->plan->counts, e) : 0;
+	filler->next_number = filler->plan->base + filler->plan->counts.pins;
+	return filler->check->allow
+		   ? filler->check->allow(filler->check->arg, &filler->plan->counts, e)
+		   : 0;
 }
 
-int bulk_load(struct store *s, struct bulk *b, const struct bulk_check *check,
+int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e)
 {
 	struct bulk_plan plan = { 0 };
-	struct filler f = { .store = s, .bulk = b, .plan = &plan, .check = check };
+	struct filler filler = { .store = store, .bulk = bulk, .plan = &plan, .check = check };
 	int r;
 
 	/* CIDs that an earlier import has yet to move to the list of unpins would be dropped with
 	 * their generation. */
-	r = bulk_settle(s);
+	r = bulk_settle(store);
 	if (r < 0)
 		return err_sys(e, r, "completing the previous import");
-	r = plan_and_check(&f, e);
+	r = plan_and_check(&filler, e);
 	if (r == 0) {
-		mdb_env_set_flags(s->env, MDB_NOMETASYNC, 1);
-		r = fill_and_switch(&f, ret);
-		sync_at_once(s, false);
+		mdb_env_set_flags(store->env, MDB_NOMETASYNC, 1);
+		r = fill_and_switch(&filler, ret);
+		sync_at_once(store, false);
 		if (r < 0)
 			err_sys(e, r, "writing the new pinset");
 	}
 	bulk_plan_clear(&plan);
-	if (r == 0 && bulk_settle(s) < 0)
+	if (r == 0 && bulk_settle(store) < 0)
 		log_warn("could not queue removed pins to be unpinned; retrying later");
 	return r;
 }

@@ -14,14 +14,15 @@ struct planner {
 };
 
 /* Whether Kubo's pin for the old value also serves the new one. */
-static int same_work(struct planner *pl, const struct bulk_step *st, const struct bulk_view *v)
+static int same_work(struct planner *planner, const struct bulk_step *step,
+		     const struct bulk_view *view)
 {
-	const struct pin *a = &pl->a, *b = &pl->b;
+	const struct pin *a = &planner->a, *b = &planner->b;
 
-	if (st->equal)
+	if (step->equal)
 		return 1;
-	if (pin_pb_decode(st->old.value, st->old.value_len, &pl->a, NULL) < 0 ||
-	    pin_pb_decode(v->value, v->rec.value_len, &pl->b, NULL) < 0)
+	if (pin_pb_decode(step->old.value, step->old.value_len, &planner->a, NULL) < 0 ||
+	    pin_pb_decode(view->value, view->rec.value_len, &planner->b, NULL) < 0)
 		return 0;
 	if (a->type != b->type || a->max_depth != b->max_depth ||
 	    a->replication_min != b->replication_min || a->n_allocations != b->n_allocations)
@@ -32,32 +33,32 @@ static int same_work(struct planner *pl, const struct bulk_step *st, const struc
 	return 1;
 }
 
-static int plan_gone(struct planner *pl, const struct bulk_step *st)
+static int plan_gone(struct planner *planner, const struct bulk_step *step)
 {
-	uint16_t len = (uint16_t)st->old.cid_len;
+	uint16_t len = (uint16_t)step->old.cid_len;
 	int r;
 
 	if (len == 0)
 		return 0;
-	r = spool_append(&pl->p->gone, &len, sizeof(len));
-	return r < 0 ? r : spool_append(&pl->p->gone, st->old.cid, len);
+	r = spool_append(&planner->p->gone, &len, sizeof(len));
+	return r < 0 ? r : spool_append(&planner->p->gone, step->old.cid, len);
 }
 
-static int plan_status(struct planner *pl, const struct bulk_step *st, const struct bulk_view *v,
-		       struct bulk_row *row)
+static int plan_status(struct planner *planner, const struct bulk_step *step,
+		       const struct bulk_view *view, struct bulk_row *row)
 {
 	struct status_row old;
 	int r;
 
 	row->status = STATUS_PIN_QUEUED;
-	row->since_ns = pl->now_ns;
-	if (!st->is_old)
+	row->since_ns = planner->now_ns;
+	if (!step->is_old)
 		return 0;
-	r = status_get(pl->p->t, st->old.serial, &old);
+	r = status_get(planner->p->t, step->old.serial, &old);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	row->held = old.held || old.status == STATUS_PINNED;
-	if (old.status != STATUS_PINNED || !same_work(pl, st, v))
+	if (old.status != STATUS_PINNED || !same_work(planner, step, view))
 		return 0;
 	row->status = STATUS_PINNED;
 	row->since_ns = old.since_ns;
@@ -100,10 +101,10 @@ static int plan_row(struct planner *planner, const struct bulk_step *step)
 	if (r < 0)
 		return r;
 	if (view.rec.head.expire_at != PIN_TIME_UNSET) {
-		uint8_t k[DUE_KEY];
+		uint8_t key_bytes[DUE_KEY];
 
-		due_key(k, DUE_EXPIRY, view.rec.head.expire_at, serial);
-		r = sorter_add(&plan->due, k, sizeof(k), serial);
+		due_key(key_bytes, DUE_EXPIRY, view.rec.head.expire_at, serial);
+		r = sorter_add(&plan->due, key_bytes, sizeof(key_bytes), serial);
 		if (r < 0)
 			return r;
 	}
@@ -112,55 +113,55 @@ static int plan_row(struct planner *planner, const struct bulk_step *step)
 	return 0;
 }
 
-static int plan_step(void *arg, const struct bulk_step *st)
+static int plan_step(void *arg, const struct bulk_step *step)
 {
-	struct planner *pl = arg;
+	struct planner *planner = arg;
 	struct buf note = BUF_INIT(0);
 	int r;
 
-	if (st->is_new)
-		return plan_row(pl, st);
-	r = st->is_old ? notes_keeps(pl->p->t, &st->old, &note) : 0;
+	if (step->is_new)
+		return plan_row(planner, step);
+	r = step->is_old ? notes_keeps(planner->p->t, &step->old, &note) : 0;
 	if (r == 1) {
-		r = spool_append(&pl->p->kept, note.data, note.len);
+		r = spool_append(&planner->p->kept, note.data, note.len);
 		buf_deinit(&note);
 		return r;
 	}
-	return r < 0 ? r : plan_gone(pl, st);
+	return r < 0 ? r : plan_gone(planner, step);
 }
 
-int bulk_plan(struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
-	      struct bulk_plan *p)
+int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
+	      struct bulk_plan *plan)
 {
-	struct planner pl = { .p = p, .now_ns = clock_now_ns() };
-	const char *folder = b->records.folder;
+	struct planner planner = { .p = plan, .now_ns = clock_now_ns() };
+	const char *folder = bulk->records.folder;
 	int r;
 
-	p->bulk = b;
-	p->t = t;
-	p->base = store_info(t)->next_serial;
-	pin_init(&pl.a);
-	pin_init(&pl.b);
-	p->rows.folder = p->gone.folder = p->kept.folder = p->name_of.folder = folder;
-	sorter_init(&p->names, folder, BULK_NAMES_BYTES);
-	sorter_init(&p->due, folder, BULK_DUE_BYTES);
-	r = bulk_walk(b, t, abort, plan_step, &pl, &p->counts);
-	pin_deinit(&pl.a);
-	pin_deinit(&pl.b);
-	p->t = NULL;
+	plan->bulk = bulk;
+	plan->t = txn;
+	plan->base = store_info(txn)->next_serial;
+	pin_init(&planner.a);
+	pin_init(&planner.b);
+	plan->rows.folder = plan->gone.folder = plan->kept.folder = plan->name_of.folder = folder;
+	sorter_init(&plan->names, folder, BULK_NAMES_BYTES);
+	sorter_init(&plan->due, folder, BULK_DUE_BYTES);
+	r = bulk_walk(bulk, txn, abort, plan_step, &planner, &plan->counts);
+	pin_deinit(&planner.a);
+	pin_deinit(&planner.b);
+	plan->t = NULL;
 	if (r == 0)
-		r = sorter_seal(&p->names);
+		r = sorter_seal(&plan->names);
 	if (r == 0)
-		r = sorter_seal(&p->due);
-	return r < 0 ? r : spool_reserve(&p->name_of, p->counts.pins * sizeof(uint64_t));
+		r = sorter_seal(&plan->due);
+	return r < 0 ? r : spool_reserve(&plan->name_of, plan->counts.pins * sizeof(uint64_t));
 }
 
-void bulk_plan_clear(struct bulk_plan *p)
+void bulk_plan_clear(struct bulk_plan *plan)
 {
-	spool_deinit(&p->rows);
-	spool_deinit(&p->gone);
-	spool_deinit(&p->kept);
-	spool_deinit(&p->name_of);
-	sorter_deinit(&p->names);
-	sorter_deinit(&p->due);
+	spool_deinit(&plan->rows);
+	spool_deinit(&plan->gone);
+	spool_deinit(&plan->kept);
+	spool_deinit(&plan->name_of);
+	sorter_deinit(&plan->names);
+	sorter_deinit(&plan->due);
 }

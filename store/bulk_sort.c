@@ -37,95 +37,95 @@ static uint64_t prefix_of(const uint8_t *key, size_t len)
 	return __builtin_bswap64(v);
 }
 
-void sorter_init(struct sorter *s, const char *folder, size_t limit)
+void sorter_init(struct sorter *sorter, const char *folder, size_t limit)
 {
-	*s = (struct sorter){ .file.folder = folder, .limit = limit };
+	*sorter = (struct sorter){ .file.folder = folder, .limit = limit };
 }
 
-void sorter_deinit(struct sorter *s)
+void sorter_deinit(struct sorter *sorter)
 {
-	buf_deinit(&s->entries);
-	buf_deinit(&s->keys);
-	free(s->runs);
-	spool_deinit(&s->file);
-	*s = (struct sorter){ 0 };
+	buf_deinit(&sorter->entries);
+	buf_deinit(&sorter->keys);
+	free(sorter->runs);
+	spool_deinit(&sorter->file);
+	*sorter = (struct sorter){ 0 };
 }
 
 static int by_key(const void *a, const void *b, void *keys)
 {
-	const struct sort_entry *x = a, *y = b;
+	const struct sort_entry *left = a, *right = b;
 	const uint8_t *base = keys;
 	int c;
 
-	if (x->prefix != y->prefix)
-		return x->prefix < y->prefix ? -1 : 1;
-	c = bytes_compare(base + x->at, x->len, base + y->at, y->len);
-	return c ? c : (x->value > y->value) - (x->value < y->value);
+	if (left->prefix != right->prefix)
+		return left->prefix < right->prefix ? -1 : 1;
+	c = bytes_compare(base + left->at, left->len, base + right->at, right->len);
+	return c ? c : (left->value > right->value) - (left->value < right->value);
 }
 
-static int write_run(struct sorter *s)
+static int write_run(struct sorter *sorter)
 {
-	struct sort_entry *entries = (struct sort_entry *)(void *)s->entries.data;
-	size_t n = s->entries.len / sizeof(*entries);
-	int r = array_room(s->runs, s->n_runs);
+	struct sort_entry *entries = (struct sort_entry *)(void *)sorter->entries.data;
+	size_t n = sorter->entries.len / sizeof(*entries);
+	int r = array_room(sorter->runs, sorter->n_runs);
 
 	if (r < 0)
 		return r;
-	qsort_r(entries, n, sizeof(*entries), by_key, s->keys.data);
+	qsort_r(entries, n, sizeof(*entries), by_key, sorter->keys.data);
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		const struct sort_entry *en = &entries[i];
-		struct sort_head h = { .value = en->value, .len = en->len };
+		const struct sort_entry *entry = &entries[i];
+		struct sort_head head = { .value = entry->value, .len = entry->len };
 
-		r = spool_append(&s->file, &h, sizeof(h));
+		r = spool_append(&sorter->file, &head, sizeof(head));
 		if (r == 0)
-			r = spool_append(&s->file, s->keys.data + en->at, en->len);
+			r = spool_append(&sorter->file, sorter->keys.data + entry->at, entry->len);
 	}
-	s->runs[s->n_runs++] = s->file.len;
-	buf_reset(&s->entries);
-	buf_reset(&s->keys);
+	sorter->runs[sorter->n_runs++] = sorter->file.len;
+	buf_reset(&sorter->entries);
+	buf_reset(&sorter->keys);
 	return r;
 }
 
-int sorter_add(struct sorter *s, const void *key, size_t len, uint64_t value)
+int sorter_add(struct sorter *sorter, const void *key, size_t len, uint64_t value)
 {
-	struct sort_entry en = { .prefix = prefix_of(key, len),
-				 .value = value,
-				 .at = (uint32_t)s->keys.len,
-				 .len = (uint32_t)len };
+	struct sort_entry entry = { .prefix = prefix_of(key, len),
+				    .value = value,
+				    .at = (uint32_t)sorter->keys.len,
+				    .len = (uint32_t)len };
 	int r = 0;
 
 	if (len > SORT_KEY_MAX)
 		return -EFBIG;
-	if (s->entries.len + sizeof(en) + s->keys.len + len > s->limit) {
-		r = write_run(s);
-		en.at = 0;
+	if (sorter->entries.len + sizeof(entry) + sorter->keys.len + len > sorter->limit) {
+		r = write_run(sorter);
+		entry.at = 0;
 	}
 	if (r == 0)
-		r = buf_append(&s->keys, key, len);
-	return r < 0 ? r : buf_append(&s->entries, &en, sizeof(en));
+		r = buf_append(&sorter->keys, key, len);
+	return r < 0 ? r : buf_append(&sorter->entries, &entry, sizeof(entry));
 }
 
-int sorter_seal(struct sorter *s)
+int sorter_seal(struct sorter *sorter)
 {
-	int r = s->entries.len ? write_run(s) : 0;
+	int r = sorter->entries.len ? write_run(sorter) : 0;
 
-	buf_deinit(&s->entries);
-	buf_deinit(&s->keys);
+	buf_deinit(&sorter->entries);
+	buf_deinit(&sorter->keys);
 	return r;
 }
 
-static bool cursor_load(struct sort_cursor *c)
+static bool cursor_load(struct sort_cursor *cursor)
 {
-	struct sort_head h;
+	struct sort_head head;
 
-	if (c->next == c->end)
+	if (cursor->next == cursor->end)
 		return false;
-	memcpy(&h, c->next, sizeof(h));
-	c->key = c->next + sizeof(h);
-	c->len = h.len;
-	c->value = h.value;
-	c->prefix = prefix_of(c->key, c->len);
-	c->next = c->key + c->len;
+	memcpy(&head, cursor->next, sizeof(head));
+	cursor->key = cursor->next + sizeof(head);
+	cursor->len = head.len;
+	cursor->value = head.value;
+	cursor->prefix = prefix_of(cursor->key, cursor->len);
+	cursor->next = cursor->key + cursor->len;
 	return true;
 }
 
@@ -139,60 +139,60 @@ static bool before(const struct sort_cursor *a, const struct sort_cursor *b)
 	return c ? c < 0 : a->value < b->value;
 }
 
-static void sift_down(struct sort_merge *m, size_t i)
+static void sift_down(struct sort_merge *merge, size_t i)
 {
-	struct sort_cursor c = m->heap[i];
+	struct sort_cursor cursor = merge->heap[i];
 
 	for (;;) {
 		size_t child = 2 * i + 1;
 
-		if (child + 1 < m->n && before(&m->heap[child + 1], &m->heap[child]))
+		if (child + 1 < merge->n && before(&merge->heap[child + 1], &merge->heap[child]))
 			child++;
-		if (child >= m->n || !before(&m->heap[child], &c))
+		if (child >= merge->n || !before(&merge->heap[child], &cursor))
 			break;
-		m->heap[i] = m->heap[child];
+		merge->heap[i] = merge->heap[child];
 		i = child;
 	}
-	m->heap[i] = c;
+	merge->heap[i] = cursor;
 }
 
-int sort_merge_open(const struct sorter *s, struct sort_merge *ret)
+int sort_merge_open(const struct sorter *sorter, struct sort_merge *ret)
 {
-	struct sort_cursor *heap = calloc(s->n_runs + 1, sizeof(*heap));
+	struct sort_cursor *heap = calloc(sorter->n_runs + 1, sizeof(*heap));
 	uint64_t from = 0;
 
 	if (!heap)
 		return -ENOMEM;
 	*ret = (struct sort_merge){ .heap = heap };
-	for (size_t i = 0; i < s->n_runs; from = s->runs[i++]) {
-		struct sort_cursor c = { .next = s->file.data + from,
-					 .end = s->file.data + s->runs[i] };
+	for (size_t i = 0; i < sorter->n_runs; from = sorter->runs[i++]) {
+		struct sort_cursor cursor = { .next = sorter->file.data + from,
+					      .end = sorter->file.data + sorter->runs[i] };
 
-		if (cursor_load(&c))
-			heap[ret->n++] = c;
+		if (cursor_load(&cursor))
+			heap[ret->n++] = cursor;
 	}
 	for (size_t i = ret->n / 2; i-- > 0;)
 		sift_down(ret, i);
 	return 0;
 }
 
-int sort_merge_next(struct sort_merge *m, struct sort_item *ret)
+int sort_merge_next(struct sort_merge *merge, struct sort_item *ret)
 {
-	struct sort_cursor *top = m->heap;
+	struct sort_cursor *top = merge->heap;
 
-	if (m->n == 0)
+	if (merge->n == 0)
 		return 0;
 	*ret = (struct sort_item){ .key = top->key, .len = top->len, .value = top->value };
 	if (!cursor_load(top))
-		*top = m->heap[--m->n];
-	if (m->n > 0)
-		sift_down(m, 0);
+		*top = merge->heap[--merge->n];
+	if (merge->n > 0)
+		sift_down(merge, 0);
 	return 1;
 }
 
-void sort_merge_close(struct sort_merge *m)
+void sort_merge_close(struct sort_merge *merge)
 {
-	free(m->heap);
-	m->heap = NULL;
-	m->n = 0;
+	free(merge->heap);
+	merge->heap = NULL;
+	merge->n = 0;
 }

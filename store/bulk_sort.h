@@ -33,17 +33,17 @@ struct sort_item {
 
 /* Initializes a sorter that collects up to @limit bytes in memory. Its temporary file is in
  * @folder; that string must outlive the sorter. */
-void sorter_init(struct sorter *s, const char *folder, size_t limit);
+void sorter_init(struct sorter *sorter, const char *folder, size_t limit);
 
 /* Frees the memory and the temporary file of a sorter. */
-void sorter_deinit(struct sorter *s);
+void sorter_deinit(struct sorter *sorter);
 
 /* Adds an entry with a copy of @key. Returns 0, -EFBIG if @len exceeds SORT_KEY_MAX, or another
  * -errno. */
-int sorter_add(struct sorter *s, const void *key, size_t len, uint64_t value);
+int sorter_add(struct sorter *sorter, const void *key, size_t len, uint64_t value);
 
 /* Writes the last run, so that sort_merge_open sees all entries. Returns 0 or -errno. */
-int sorter_seal(struct sorter *s);
+int sorter_seal(struct sorter *sorter);
 
 struct sort_cursor;
 
@@ -53,12 +53,12 @@ struct sort_merge {
 	size_t n;                 /* number of runs that have entries left */
 };
 
-/* Begins to iterate over the entries of the sealed sorter @s, ordered by key and then by value.
+/* Begins to iterate over the entries of the sealed @sorter, ordered by key and then by value.
  * Returns 0 or -ENOMEM. */
-int sort_merge_open(const struct sorter *s, struct sort_merge *ret);
+int sort_merge_open(const struct sorter *sorter, struct sort_merge *ret);
 
 /* Reads the next entry into *ret. Returns 1, or 0 after the last entry. */
-int sort_merge_next(struct sort_merge *m, struct sort_item *ret);
+int sort_merge_next(struct sort_merge *merge, struct sort_item *ret);
 
 /* Frees the memory of the iterator. The sorter is unchanged. */
-void sort_merge_close(struct sort_merge *m);
+void sort_merge_close(struct sort_merge *merge);

@@ -19,150 +19,152 @@ struct walk {
 	struct buf blocks; /* uint64_t, for the current key */
 };
 
-static void next_item(struct walk *w)
+static void next_item(struct walk *walk)
 {
-	w->has_item = sort_merge_next(&w->merge, &w->item) == 1;
+	walk->has_item = sort_merge_next(&walk->merge, &walk->item) == 1;
 }
 
 /* Moves to the next key of the present set that has a value. */
-static int next_old(struct walk *w, MDB_cursor_op op)
+static int next_old(struct walk *walk, MDB_cursor_op op)
 {
 	MDB_val val;
 	int r;
 
-	w->has_old = false;
+	walk->has_old = false;
 	do {
-		r = lmdb_errno(mdb_cursor_get(w->cursor, &w->old_key, &val, op));
+		r = lmdb_errno(mdb_cursor_get(walk->cursor, &walk->old_key, &val, op));
 		if (r < 0)
 			return r == -ENOENT ? 0 : r;
-		if (val.mv_size != sizeof(w->old_row))
+		if (val.mv_size != sizeof(walk->old_row))
 			return -EBADMSG;
-		memcpy(&w->old_row, val.mv_data, sizeof(w->old_row));
+		memcpy(&walk->old_row, val.mv_data, sizeof(walk->old_row));
 		op = MDB_NEXT;
-	} while (w->old_row.serial == 0);
-	w->has_old = true;
+	} while (walk->old_row.serial == 0);
+	walk->has_old = true;
 	return 0;
 }
 
-static int bulk_walk_compare(const struct walk *w)
+static int bulk_walk_compare(const struct walk *walk)
 {
-	if (!w->has_item || !w->has_old)
-		return w->has_item ? -1 : 1;
-	return bytes_compare(w->item.key, w->item.len, w->old_key.mv_data, w->old_key.mv_size);
+	if (!walk->has_item || !walk->has_old)
+		return walk->has_item ? -1 : 1;
+	return bytes_compare(walk->item.key, walk->item.len, walk->old_key.mv_data,
+			     walk->old_key.mv_size);
 }
 
-static int add_block(struct walk *w, struct bulk_step *st, uint64_t block)
+static int add_block(struct walk *walk, struct bulk_step *step, uint64_t block)
 {
 	/* The records of a key are in the order of the dump, so those of the same block are
 	 * adjacent. */
-	if (st->n_blocks > 0 && st->blocks[st->n_blocks - 1] == block)
+	if (step->n_blocks > 0 && step->blocks[step->n_blocks - 1] == block)
 		return 0;
-	if (buf_append(&w->blocks, &block, sizeof(block)) < 0)
+	if (buf_append(&walk->blocks, &block, sizeof(block)) < 0)
 		return -ENOMEM;
-	st->blocks = (const uint64_t *)(const void *)w->blocks.data;
-	st->n_blocks++;
+	step->blocks = (const uint64_t *)(const void *)walk->blocks.data;
+	step->n_blocks++;
 	return 0;
 }
 
-static bool same_value(const struct bulk *b, uint64_t record, uint64_t other)
+static bool same_value(const struct bulk *bulk, uint64_t record, uint64_t other)
 {
-	struct bulk_view v, w;
+	struct bulk_view view, other_view;
 
-	bulk_view(b, record, &v);
-	bulk_view(b, other, &w);
-	return v.rec.value_len == w.rec.value_len && memcmp(v.value, w.value, v.rec.value_len) == 0;
+	bulk_view(bulk, record, &view);
+	bulk_view(bulk, other, &other_view);
+	return view.rec.value_len == other_view.rec.value_len &&
+	       memcmp(view.value, other_view.value, view.rec.value_len) == 0;
 }
 
 /* Collects all pins of one key; the last one counts. */
-static int take_new(struct walk *w, struct bulk_step *st)
+static int take_new(struct walk *walk, struct bulk_step *step)
 {
-	struct sort_item first = w->item;
+	struct sort_item first = walk->item;
 	int r = 0;
 
-	st->is_new = true;
-	buf_reset(&w->blocks);
-	while (r == 0 && w->has_item && w->item.len == first.len &&
-	       memcmp(w->item.key, first.key, first.len) == 0) {
+	step->is_new = true;
+	buf_reset(&walk->blocks);
+	while (r == 0 && walk->has_item && walk->item.len == first.len &&
+	       memcmp(walk->item.key, first.key, first.len) == 0) {
 		struct bulk_record rec;
 
-		memcpy(&rec, w->bulk->records.data + w->item.value, sizeof(rec));
-		st->repeated |=
-		    w->item.value != first.value && !same_value(w->bulk, w->item.value, st->record);
-		st->record = w->item.value;
-		r = add_block(w, st, rec.block);
-		next_item(w);
+		memcpy(&rec, walk->bulk->records.data + walk->item.value, sizeof(rec));
+		step->repeated |= walk->item.value != first.value &&
+				  !same_value(walk->bulk, walk->item.value, step->record);
+		step->record = walk->item.value;
+		r = add_block(walk, step, rec.block);
+		next_item(walk);
 	}
 	return r;
 }
 
-static int take_old(struct walk *w, struct bulk_step *st)
+static int take_old(struct walk *walk, struct bulk_step *step)
 {
-	int r = pinset_raw(w->t, w->old_row.serial, &st->old);
+	int r = pinset_raw(walk->t, walk->old_row.serial, &step->old);
 
 	if (r < 0)
 		return r == -ENOENT ? -EBADMSG : r;
-	st->is_old = !(st->old.flags & PIN_ROW_UNREADABLE);
-	return next_old(w, MDB_NEXT);
+	step->is_old = !(step->old.flags & PIN_ROW_UNREADABLE);
+	return next_old(walk, MDB_NEXT);
 }
 
-static int bulk_walk_step(struct walk *w, struct bulk_step *st)
+static int bulk_walk_step(struct walk *walk, struct bulk_step *step)
 {
-	int c = bulk_walk_compare(w), r = 0;
+	int order = bulk_walk_compare(walk), r = 0;
 
-	*st = (struct bulk_step){ 0 };
-	if (c <= 0)
-		r = take_new(w, st);
-	if (r == 0 && c >= 0)
-		r = take_old(w, st);
-	if (r == 0 && st->is_new && st->is_old) {
-		struct bulk_view v;
+	*step = (struct bulk_step){ 0 };
+	if (order <= 0)
+		r = take_new(walk, step);
+	if (r == 0 && order >= 0)
+		r = take_old(walk, step);
+	if (r == 0 && step->is_new && step->is_old) {
+		struct bulk_view view;
 
-		bulk_view(w->bulk, st->record, &v);
-		st->equal = st->old.value_len == v.rec.value_len &&
-			    memcmp(st->old.value, v.value, v.rec.value_len) == 0;
+		bulk_view(walk->bulk, step->record, &view);
+		step->equal = step->old.value_len == view.rec.value_len &&
+			      memcmp(step->old.value, view.value, view.rec.value_len) == 0;
 	}
 	return r;
 }
 
-static void count_step(const struct bulk_step *st, struct bulk_counts *c)
+static void count_step(const struct bulk_step *step, struct bulk_counts *counts)
 {
-	c->pins += st->is_new;
-	c->added += st->is_new && !st->is_old;
-	c->changed += st->is_new && st->is_old && !st->equal;
-	c->removed += !st->is_new && st->is_old;
-	c->repeated += st->repeated;
+	counts->pins += step->is_new;
+	counts->added += step->is_new && !step->is_old;
+	counts->changed += step->is_new && step->is_old && !step->equal;
+	counts->removed += !step->is_new && step->is_old;
+	counts->repeated += step->repeated;
 }
 
 /* Returns 0 if the walk may continue. It must end when the disk is nearly full: other changes
  * continue during the walk, and cannot reuse the pages that its snapshot retains. */
-static int check_interruption(const struct store_txn *t, const atomic_bool *abort)
+static int check_interruption(const struct store_txn *txn, const atomic_bool *abort)
 {
 	if (abort && atomic_load(abort))
 		return -ECANCELED;
-	return store_need(t) == STORE_NEED_NOW ? -ENOSPC : 0;
+	return store_need(txn) == STORE_NEED_NOW ? -ENOSPC : 0;
 }
 
-int bulk_walk(const struct bulk *b, const struct store_txn *t, const atomic_bool *abort,
+int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
 	      struct bulk_counts *ret)
 {
-	struct walk walk = { .bulk = b, .t = t };
+	struct walk walk = { .bulk = bulk, .t = txn };
 	struct bulk_step step;
 	uint64_t n = 0;
-	int r = sort_merge_open(&b->keys, &walk.merge);
+	int r = sort_merge_open(&bulk->keys, &walk.merge);
 
-	*ret = (struct bulk_counts){ .pins_before = store_info(t)->pins,
-				     .revision_before = store_info(t)->revision };
+	*ret = (struct bulk_counts){ .pins_before = store_info(txn)->pins,
+				     .revision_before = store_info(txn)->revision };
 	if (r < 0)
 		return r;
-	r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[TABLE_KEYS], &walk.cursor));
+	r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[TABLE_KEYS], &walk.cursor));
 	if (r < 0)
 		goto out_merge;
 	r = next_old(&walk, MDB_FIRST);
 	next_item(&walk);
 	while (r == 0 && (walk.has_item || walk.has_old)) {
 		if (n++ % BULK_ABORT_EVERY == 0)
-			r = check_interruption(t, abort);
+			r = check_interruption(txn, abort);
 		if (r < 0)
 			break;
 		r = bulk_walk_step(&walk, &step);
@@ -182,42 +184,44 @@ out_merge:
 struct diff {
 	const struct bulk *bulk;
 	const struct store_txn *t;
-	int (*fn)(void *arg, const struct bulk_change *ch);
+	int (*fn)(void *arg, const struct bulk_change *change);
 	void *arg;
 };
 
-static int diff_step(void *arg, const struct bulk_step *st)
+static int diff_step(void *arg, const struct bulk_step *step)
 {
-	struct diff *d = arg;
-	struct bulk_change ch = { .t = d->t, .gone = !st->is_new, .is_new = !st->is_old };
-	struct bulk_view v;
+	struct diff *diff = arg;
+	struct bulk_change change = { .t = diff->t,
+				      .gone = !step->is_new,
+				      .is_new = !step->is_old };
+	struct bulk_view view;
 	int r;
 
-	if (!d->fn || st->equal || (!st->is_new && !st->is_old))
+	if (!diff->fn || step->equal || (!step->is_new && !step->is_old))
 		return 0;
-	if (ch.gone) {
-		r = cid_from_bytes(st->old.cid, st->old.cid_len, &ch.cid, NULL);
+	if (change.gone) {
+		r = cid_from_bytes(step->old.cid, step->old.cid_len, &change.cid, NULL);
 	} else {
-		bulk_view(d->bulk, st->record, &v);
-		r = cid_from_bytes(v.cid, v.rec.head.cid_len, &ch.cid, NULL);
-		ch.value = v.value;
-		ch.value_len = v.rec.value_len;
+		bulk_view(diff->bulk, step->record, &view);
+		r = cid_from_bytes(view.cid, view.rec.head.cid_len, &change.cid, NULL);
+		change.value = view.value;
+		change.value_len = view.rec.value_len;
 	}
-	return r < 0 ? r : d->fn(d->arg, &ch);
+	return r < 0 ? r : diff->fn(diff->arg, &change);
 }
 
-int bulk_diff(struct store *s, struct bulk *b, const atomic_bool *abort,
-	      int (*fn)(void *arg, const struct bulk_change *ch), void *arg,
+int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
+	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret)
 {
-	struct diff d = { .bulk = b, .fn = fn, .arg = arg };
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	struct diff diff = { .bulk = bulk, .fn = fn, .arg = arg };
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	if (r < 0)
 		return r;
-	d.t = t;
-	r = bulk_walk(b, t, abort, diff_step, &d, ret);
-	store_read_end(t);
+	diff.t = txn;
+	r = bulk_walk(bulk, txn, abort, diff_step, &diff, ret);
+	store_read_end(txn);
 	return r;
 }

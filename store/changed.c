@@ -14,96 +14,97 @@ struct changed_entry {
 	uint32_t before; /* size of the previous entry */
 };
 
-void changed_init(struct changed *c, const char *folder)
+void changed_init(struct changed *changed, const char *folder)
 {
-	pthread_mutex_init(&c->lock, NULL);
-	c->log.folder = folder;
+	pthread_mutex_init(&changed->lock, NULL);
+	changed->log.folder = folder;
 }
 
-void changed_deinit(struct changed *c)
+void changed_deinit(struct changed *changed)
 {
-	spool_deinit(&c->log);
-	pthread_mutex_destroy(&c->lock);
+	spool_deinit(&changed->log);
+	pthread_mutex_destroy(&changed->lock);
 }
 
-static size_t entry_at(const struct changed *c, size_t at, struct changed_entry *ret)
+static size_t entry_at(const struct changed *changed, size_t at, struct changed_entry *ret)
 {
-	memcpy(ret, c->log.data + at, sizeof(*ret));
+	memcpy(ret, changed->log.data + at, sizeof(*ret));
 	return sizeof(*ret) + ret->len;
 }
 
 /* Serials are given again after a transaction was rolled back. */
-static void drop_rolled_back(struct changed *c, uint64_t serial)
+static void drop_rolled_back(struct changed *changed, uint64_t serial)
 {
-	struct changed_entry en;
+	struct changed_entry entry;
 
-	while (c->log.len > 0) {
-		entry_at(c, c->last, &en);
-		if (en.serial < serial)
+	while (changed->log.len > 0) {
+		entry_at(changed, changed->last, &entry);
+		if (entry.serial < serial)
 			break;
-		c->log.len = c->last;
-		c->last -= en.before;
+		changed->log.len = changed->last;
+		changed->last -= entry.before;
 	}
 }
 
-static void forget_half(struct changed *c)
+static void forget_half(struct changed *changed)
 {
-	struct changed_entry en;
+	struct changed_entry entry;
 	size_t n = 0;
 
-	while (n < c->log.len / 2) {
-		n += entry_at(c, n, &en);
-		c->forgotten = en.serial;
+	while (n < changed->log.len / 2) {
+		n += entry_at(changed, n, &entry);
+		changed->forgotten = entry.serial;
 	}
-	c->log.len -= n;
-	c->last -= n;
-	memmove(c->log.data, c->log.data + n, c->log.len);
+	changed->log.len -= n;
+	changed->last -= n;
+	memmove(changed->log.data, changed->log.data + n, changed->log.len);
 }
 
-void changed_note(struct store_txn *t, const void *cid, size_t len)
+void changed_note(struct store_txn *txn, const void *cid, size_t len)
 {
-	struct changed *c = &t->store->changed;
-	struct changed_entry en = { .serial = store_info_edit(t)->next_serial++,
-				    .len = (uint32_t)len };
+	struct changed *changed = &txn->store->changed;
+	struct changed_entry entry = { .serial = store_info_edit(txn)->next_serial++,
+				       .len = (uint32_t)len };
 	size_t at;
 
-	pthread_mutex_lock(&c->lock);
-	drop_rolled_back(c, en.serial);
-	if (c->log.len > LOG_BYTES_MAX)
-		forget_half(c);
-	at = c->log.len;
-	en.before = at > 0 ? (uint32_t)(at - c->last) : 0;
-	if (spool_reserve(&c->log, sizeof(en) + len) == 0) {
-		spool_append(&c->log, &en, sizeof(en));
-		spool_append(&c->log, cid, len);
-		c->last = at;
+	pthread_mutex_lock(&changed->lock);
+	drop_rolled_back(changed, entry.serial);
+	if (changed->log.len > LOG_BYTES_MAX)
+		forget_half(changed);
+	at = changed->log.len;
+	entry.before = at > 0 ? (uint32_t)(at - changed->last) : 0;
+	if (spool_reserve(&changed->log, sizeof(entry) + len) == 0) {
+		spool_append(&changed->log, &entry, sizeof(entry));
+		spool_append(&changed->log, cid, len);
+		changed->last = at;
 	} else { /* the change itself must not fail */
-		c->log.len = 0;
-		c->forgotten = en.serial;
+		changed->log.len = 0;
+		changed->forgotten = entry.serial;
 	}
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&changed->lock);
 }
 
-int changed_each(const struct store_txn *t, uint64_t from,
+int changed_each(const struct store_txn *txn, uint64_t from,
 		 int (*fn)(void *arg, const struct cid *cid), void *arg)
 {
-	struct changed *c = &t->store->changed;
-	uint64_t end = store_info(t)->next_serial;
-	struct changed_entry en;
+	struct changed *changed = &txn->store->changed;
+	uint64_t end = store_info(txn)->next_serial;
+	struct changed_entry entry;
 	struct cid cid;
 	int r;
 
-	pthread_mutex_lock(&c->lock);
-	r = c->forgotten >= from ? -EOVERFLOW : 0;
-	for (size_t at = 0, n; r == 0 && at < c->log.len; at += n) {
-		n = entry_at(c, at, &en);
-		if (en.serial < from)
+	pthread_mutex_lock(&changed->lock);
+	r = changed->forgotten >= from ? -EOVERFLOW : 0;
+	for (size_t at = 0, n; r == 0 && at < changed->log.len; at += n) {
+		n = entry_at(changed, at, &entry);
+		if (entry.serial < from)
 			continue;
-		if (en.serial >= end)
+		if (entry.serial >= end)
 			break;
-		if (cid_from_bytes(c->log.data + at + sizeof(en), en.len, &cid, NULL) == 0)
+		if (cid_from_bytes(changed->log.data + at + sizeof(entry), entry.len, &cid, NULL) ==
+		    0)
 			r = fn(arg, &cid);
 	}
-	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_unlock(&changed->lock);
 	return r;
 }

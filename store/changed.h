@@ -24,19 +24,19 @@ struct changed {
 	uint64_t forgotten;   /* serial of the newest change that was dropped */
 };
 
-/* Initializes the zeroed log @c. Its temporary file is in @folder; that string must outlive the
- * log. */
-void changed_init(struct changed *c, const char *folder);
+/* Initializes the zeroed log @changed. Its temporary file is in @folder; that string must outlive
+ * the log. */
+void changed_init(struct changed *changed, const char *folder);
 
 /* Frees the memory and the temporary file of the log. */
-void changed_deinit(struct changed *c);
+void changed_deinit(struct changed *changed);
 
 /* Logs, under a new serial, that the existing pin with the binary CID @cid is changed or removed in
- * @t. If there is no space for the entry, the whole log is dropped. */
-void changed_note(struct store_txn *t, const void *cid, size_t len);
+ * @txn. If there is no space for the entry, the whole log is dropped. */
+void changed_note(struct store_txn *txn, const void *cid, size_t len);
 
-/* Calls @fn, oldest first, for each logged change that is visible in @t and has a serial of at
+/* Calls @fn, oldest first, for each logged change that is visible in @txn and has a serial of at
  * least @from. A CID can occur several times. @fn must not write to the store. Returns 0, the first
  * nonzero result of @fn, or -EOVERFLOW if the log does not reach back to @from. */
-int changed_each(const struct store_txn *t, uint64_t from,
+int changed_each(const struct store_txn *txn, uint64_t from,
 		 int (*fn)(void *arg, const struct cid *cid), void *arg);

@@ -43,17 +43,17 @@ out_abort:
 	return r;
 }
 
-int store_clean(struct store *s)
+int store_clean(struct store *store)
 {
 	struct generation *fresh;
-	int r = generation_create(s, &fresh);
+	int r = generation_create(store, &fresh);
 
 	if (r < 0)
 		return r;
-	sync_at_once(s, true);
-	r = make_current(s, fresh);
-	sync_at_once(s, false);
+	sync_at_once(store, true);
+	r = make_current(store, fresh);
+	sync_at_once(store, false);
 	if (r < 0)
-		generation_retire(s, fresh);
+		generation_retire(store, fresh);
 	return r;
 }

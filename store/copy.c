@@ -13,38 +13,38 @@
 
 /* Copies the store without its free pages if possible. A store of an earlier release can have pages
  * that are neither used nor free, which LMDB refuses to omit. */
-static int copy_pages(struct store *s, int to)
+static int copy_pages(struct store *store, int to)
 {
-	int r = lmdb_errno(mdb_env_copyfd2(s->env, to, MDB_CP_COMPACT));
+	int r = lmdb_errno(mdb_env_copyfd2(store->env, to, MDB_CP_COMPACT));
 
 	if (r != -EBADMSG)
 		return r;
 	return ftruncate(to, 0) < 0 || lseek(to, 0, SEEK_SET) < 0
 		   ? -errno
-		   : lmdb_errno(mdb_env_copyfd2(s->env, to, 0));
+		   : lmdb_errno(mdb_env_copyfd2(store->env, to, 0));
 }
 
 /* Publishes the file being written, so that store_stop_copy can interrupt the copy. */
-static void set_file(struct store *s, int fd)
+static void set_file(struct store *store, int fd)
 {
-	pthread_mutex_lock(&s->lock);
-	s->copy_fd = fd;
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&store->lock);
+	store->copy_fd = fd;
+	pthread_mutex_unlock(&store->lock);
 }
 
 /* Syncs each write, so that the syncs of changes meanwhile have little to wait for. */
-static int copy_file(struct store *s, const char *file)
+static int copy_file(struct store *store, const char *file)
 {
 	int fd = path_open_new(file, O_WRONLY | O_DSYNC, 0600), r;
 	struct store_info info;
 
 	if (fd < 0)
 		return fd;
-	set_file(s, fd);
-	r = atomic_load(&s->no_copies) ? -ECANCELED : store_info_read(s, &info);
+	set_file(store, fd);
+	r = atomic_load(&store->no_copies) ? -ECANCELED : store_info_read(store, &info);
 	if (r == 0)
-		r = copy_pages(s, fd);
-	set_file(s, -1);
+		r = copy_pages(store, fd);
+	set_file(store, -1);
 	if (r == 0)
 		path_set_mtime(fd, info.changed_ns); /* some file systems cannot */
 	if (r == 0 && fsync(fd) < 0)
@@ -53,11 +53,11 @@ static int copy_file(struct store *s, const char *file)
 	return r;
 }
 
-static int check_space(struct store *s, const char *folder)
+static int check_space(struct store *store, const char *folder)
 {
 	uint64_t left, size;
 	struct statvfs fs;
-	int r = store_space(s, &left, &size);
+	int r = store_space(store, &left, &size);
 
 	if (r == 0 && statvfs(folder, &fs) == 0 && fs.f_bavail * fs.f_frsize < 2 * size)
 		r = -ENOSPC;
@@ -65,37 +65,37 @@ static int check_space(struct store *s, const char *folder)
 }
 
 /* Whether an import or a large batch is being applied, and can be completed. */
-static bool is_changing(struct store *s)
+static bool is_changing(struct store *store)
 {
 	struct bulk_mark mark;
-	struct store_txn *t;
+	struct store_txn *txn;
 	bool marked;
 
-	if (s->read_only || store_read(s, &t) < 0)
+	if (store->read_only || store_read(store, &txn) < 0)
 		return false;
-	marked = bulk_mark_get(t, &mark) == 0;
-	store_read_end(t);
+	marked = bulk_mark_get(txn, &mark) == 0;
+	store_read_end(txn);
 	return marked;
 }
 
-int store_copy(struct store *s, const char *folder, struct err *e)
+int store_copy(struct store *store, const char *folder, struct err *e)
 {
 	const struct path new = path_in(folder, "new"), file = path_in(new.s, "data.mdb");
 	const struct store_options copy = { .folder = new.s,
-					    .map_size = s->map_size,
+					    .map_size = store->map_size,
 					    .max_readers = 1 };
-	int r = is_changing(s) ? -EINPROGRESS : path_mkdirs(new.s, 0700, e);
+	int r = is_changing(store) ? -EINPROGRESS : path_mkdirs(new.s, 0700, e);
 
 	if (r < 0)
 		goto out_remove;
-	r = check_space(s, new.s);
+	r = check_space(store, new.s);
 	if (r < 0)
 		goto out_remove;
-	r = copy_file(s, file.s);
+	r = copy_file(store, file.s);
 	if (r < 0)
 		goto out_remove;
-	r = store_verify_here(&copy, &s->no_copies);
-	if (r == -EINPROGRESS && s->read_only)
+	r = store_verify_here(&copy, &store->no_copies);
+	if (r == -EINPROGRESS && store->read_only)
 		r = 0;
 	if (r < 0)
 		goto out_remove;
@@ -108,10 +108,10 @@ int store_copy(struct store *s, const char *folder, struct err *e)
 out_remove:
 	unlink(file.s);
 	rmdir(new.s);
-	if (r < 0 && atomic_load(&s->no_copies))
+	if (r < 0 && atomic_load(&store->no_copies))
 		return err_set(e, -ECANCELED, "the copy of the store was cancelled");
 	if (r == -EBADMSG)
-		return store_explain(s, r, "copying", e);
+		return store_explain(store, r, "copying", e);
 	if (r == -EINPROGRESS)
 		return err_set(e, r,
 			       "%s/data.mdb stays as it is until an import or a large batch is "
@@ -121,15 +121,15 @@ out_remove:
 }
 
 /* LMDB ends a copy only when it cannot write. */
-void store_stop_copy(struct store *s)
+void store_stop_copy(struct store *store)
 {
 	int closed = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-	atomic_store(&s->no_copies, true);
-	pthread_mutex_lock(&s->lock);
-	if (closed >= 0 && s->copy_fd >= 0)
-		dup3(closed, s->copy_fd, O_CLOEXEC);
-	pthread_mutex_unlock(&s->lock);
+	atomic_store(&store->no_copies, true);
+	pthread_mutex_lock(&store->lock);
+	if (closed >= 0 && store->copy_fd >= 0)
+		dup3(closed, store->copy_fd, O_CLOEXEC);
+	pthread_mutex_unlock(&store->lock);
 	if (closed >= 0)
 		close(closed);
 }
@@ -150,7 +150,7 @@ static int put_aside(const char *folder)
 int store_replace(const struct store_options *opt, const char *from, struct err *e)
 {
 	struct store_options copy = *opt;
-	struct store *s;
+	struct store *store;
 	int r = put_aside(opt->folder);
 
 	if (r < 0)
@@ -159,10 +159,10 @@ int store_replace(const struct store_options *opt, const char *from, struct err 
 		return 0;
 	copy.folder = from;
 	copy.read_only = true;
-	r = store_open(&copy, NULL, &s, e);
+	r = store_open(&copy, NULL, &store, e);
 	if (r == 0) {
-		r = store_copy(s, opt->folder, e);
-		store_close(s);
+		r = store_copy(store, opt->folder, e);
+		store_close(store);
 	}
 	return r;
 }

@@ -13,10 +13,10 @@
  * mtime is the time of its last change of the pinset, or of a slightly earlier one. Returns 0,
  * -ENOSPC if the copy would use more than half of the free space, -EINPROGRESS if an import or a
  * large batch is being applied, or another -errno. */
-int store_copy(struct store *s, const char *folder, struct err *e);
+int store_copy(struct store *store, const char *folder, struct err *e);
 
 /* Makes a running store_copy, and every later one, fail with -ECANCELED. Any thread may call it. */
-void store_stop_copy(struct store *s);
+void store_stop_copy(struct store *store);
 
 /* Renames data.mdb in opt->folder to data.mdb.damaged, with a number appended if that name exists.
  * Unless @from is NULL, then copies @from/data.mdb into its place. The store must not be open.

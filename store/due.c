@@ -1,11 +1,11 @@
 /* Times at which a pin needs attention: it expires, or its next attempt is due. */
 #include "store/rows.h"
 
-int due_next(const struct store_txn *t, enum due_kind kind, int64_t *second, uint64_t *serial)
+int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial)
 {
-	uint8_t k[DUE_KEY];
-	MDB_val key = due_key(k, kind, *second, *serial + 1), val;
-	int r = table_next(t, t->gen->dbi[TABLE_DUE], 1, &key, &val);
+	uint8_t key_bytes[DUE_KEY];
+	MDB_val key = due_key(key_bytes, kind, *second, *serial + 1), val;
+	int r = table_next(txn, txn->gen->dbi[TABLE_DUE], 1, &key, &val);
 
 	if (r < 0)
 		return r;
@@ -14,16 +14,16 @@ int due_next(const struct store_txn *t, enum due_kind kind, int64_t *second, uin
 	return 0;
 }
 
-int due_put(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial)
+int due_put(struct store_txn *txn, enum due_kind kind, int64_t second, uint64_t serial)
 {
-	uint8_t k[DUE_KEY];
+	uint8_t key_bytes[DUE_KEY];
 
-	return table_put(t, TABLE_DUE, due_key(k, kind, second, serial), val_of("", 0));
+	return table_put(txn, TABLE_DUE, due_key(key_bytes, kind, second, serial), val_of("", 0));
 }
 
-int due_del(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial)
+int due_del(struct store_txn *txn, enum due_kind kind, int64_t second, uint64_t serial)
 {
-	uint8_t k[DUE_KEY];
+	uint8_t key_bytes[DUE_KEY];
 
-	return table_del(t, TABLE_DUE, due_key(k, kind, second, serial));
+	return table_del(txn, TABLE_DUE, due_key(key_bytes, kind, second, serial));
 }

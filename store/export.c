@@ -36,107 +36,107 @@ struct export
 	size_t n_marks;
 };
 
-int export_new(const struct store_txn *t, struct export **ret)
+int export_new(const struct store_txn *txn, struct export **ret)
 {
-	struct export *x = calloc(1, sizeof(*x));
+	struct export *export = calloc(1, sizeof(*export));
 
-	if (!x)
+	if (!export)
 		return -ENOMEM;
-	x->t = t;
-	pin_init(&x->pin);
-	*ret = x;
+	export->t = txn;
+	pin_init(&export->pin);
+	*ret = export;
 	return 0;
 }
 
-static void close_cursor(struct export *x)
+static void close_cursor(struct export *export)
 {
-	if (x->open)
-		pinset_iter_end(&x->iter);
-	x->open = false;
+	if (export->open)
+		pinset_iter_end(&export->iter);
+	export->open = false;
 }
 
-void export_free(struct export *x)
+void export_free(struct export *export)
 {
-	if (!x)
+	if (!export)
 		return;
-	close_cursor(x);
-	buf_deinit(&x->text);
-	pin_deinit(&x->pin);
-	free(x->marks);
-	free(x);
+	close_cursor(export);
+	buf_deinit(&export->text);
+	pin_deinit(&export->pin);
+	free(export->marks);
+	free(export);
 }
 
 /* Adds a checkpoint for the row, if the last one is far enough back. */
-static int store_export_mark(struct export *x, uint64_t serial)
+static int store_export_mark(struct export *export, uint64_t serial)
 {
-	uint64_t last = x->n_marks ? x->marks[x->n_marks - 1].offset : 0;
+	uint64_t last = export->n_marks ? export->marks[export->n_marks - 1].offset : 0;
 
-	if (x->next < last + CHECKPOINT_BYTES)
+	if (export->next < last + CHECKPOINT_BYTES)
 		return 0;
-	if (array_room(x->marks, x->n_marks) < 0)
+	if (array_room(export->marks, export->n_marks) < 0)
 		return -ENOMEM;
-	x->marks[x->n_marks++] = (struct checkpoint){ x->next, serial };
+	export->marks[export->n_marks++] = (struct checkpoint){ export->next, serial };
 	return 0;
 }
 
-/* Reads the next row; x->next is still the offset of its line. Returns 1, 0 at the end, or
+/* Reads the next row; export->next is still the offset of its line. Returns 1, 0 at the end, or
  * -errno. */
-static int next_row(struct export *x, struct pin_row *row)
+static int next_row(struct export *export, struct pin_row *row)
 {
-	int r = x->ended ? -ENOENT : pinset_next(&x->iter, row);
+	int r = export->ended ? -ENOENT : pinset_next(&export->iter, row);
 
 	if (r == -ENOENT)
-		x->ended = true;
+		export->ended = true;
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = store_export_mark(x, row->serial);
+	r = store_export_mark(export, row->serial);
 	return r < 0 ? r : 1;
 }
 
 /* Returns the last checkpoint at or before @offset, or the beginning. */
-static const struct checkpoint *nearest(const struct export *x, uint64_t offset)
+static const struct checkpoint *nearest(const struct export *export, uint64_t offset)
 {
 	static const struct checkpoint beginning;
-	size_t lo = 0, hi = x->n_marks;
+	size_t low = 0, high = export->n_marks;
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
+	while (low < high) {
+		size_t mid = low + (high - low) / 2;
 
-		if (x->marks[mid].offset <= offset)
-			lo = mid + 1;
+		if (export->marks[mid].offset <= offset)
+			low = mid + 1;
 		else
-			hi = mid;
+			high = mid;
 	}
-	return lo ? &x->marks[lo - 1] : &beginning;
+	return low ? &export->marks[low - 1] : &beginning;
 }
 
-static int open_cursor(struct export *x, const struct checkpoint *from)
+static int open_cursor(struct export *export, const struct checkpoint *from)
 {
 	struct sortkey key;
 	struct pin_row row;
 	int r = 0;
 
-	close_cursor(x);
+	close_cursor(export);
 	if (from->serial) {
-		r = pinset_row(x->t, from->serial, &row);
+		r = pinset_row(export->t, from->serial, &row);
 		if (r == 0)
 			sortkey_of_cid(row.cid, row.cid_len, &key);
 	}
 	if (r == 0)
-		r = pinset_iter_keys(x->t, from->serial ? &key : NULL, &x->iter);
+		r = pinset_iter_keys(export->t, from->serial ? &key : NULL, &export->iter);
 	if (r < 0)
 		return r;
-	x->open = true;
-	x->ended = false;
-	x->next = from->offset;
+	export->open = true;
+	export->ended = false;
+	export->next = from->offset;
 	return 0;
 }
 
 /* Appends the line of the decoded pin. -EFBIG: it does not fit. */
-static int store_export_put_line(struct export *x, struct buf *out)
+static int store_export_put_line(struct export *export, struct buf *out)
 {
 	size_t before = out->len;
-	int r = pin_json_line_with(&x->pin, &x->peers, out);
+	int r = pin_json_line_with(&export->pin, &export->peers, out);
 
 	if (r == 0)
 		r = buf_byte(out, '\n');
@@ -144,24 +144,24 @@ static int store_export_put_line(struct export *x, struct buf *out)
 		out->len = before;
 		return r;
 	}
-	x->next += out->len - before;
+	export->next += out->len - before;
 	return 0;
 }
 
 /* Renders as many whole lines as fit into @out, and the next line into the text buffer. */
-static int render_some(struct export *x, struct buf *out)
+static int render_some(struct export *export, struct buf *out)
 {
 	struct pin_row row;
 	int r;
 
-	buf_reset(&x->text);
-	while ((r = next_row(x, &row)) > 0) {
-		r = pinset_decode(&row, &x->pin, NULL);
+	buf_reset(&export->text);
+	while ((r = next_row(export, &row)) > 0) {
+		r = pinset_decode(&row, &export->pin, NULL);
 		if (r < 0)
 			return r;
-		r = store_export_put_line(x, out);
+		r = store_export_put_line(export, out);
 		if (r == -EFBIG)
-			return store_export_put_line(x, &x->text);
+			return store_export_put_line(export, &export->text);
 		if (r < 0)
 			return r;
 	}
@@ -169,65 +169,65 @@ static int render_some(struct export *x, struct buf *out)
 }
 
 /* Fills the text buffer with the line at @offset; it is empty at the end of the dump. */
-static int store_export_seek(struct export *x, uint64_t offset)
+static int store_export_seek(struct export *export, uint64_t offset)
 {
-	const struct checkpoint *from = nearest(x, offset);
+	const struct checkpoint *from = nearest(export, offset);
 	struct pin_row row;
 	int r;
 
-	buf_reset(&x->text);
-	if (!x->open || x->next > offset || from->offset > x->next) {
-		r = open_cursor(x, from);
+	buf_reset(&export->text);
+	if (!export->open || export->next > offset || from->offset > export->next) {
+		r = open_cursor(export, from);
 		if (r < 0)
 			return r;
 	}
 	for (;;) {
-		r = next_row(x, &row);
+		r = next_row(export, &row);
 		if (r <= 0)
 			return r;
-		if (x->next + row.line_len > offset)
+		if (export->next + row.line_len > offset)
 			break;
-		x->next += row.line_len;
+		export->next += row.line_len;
 	}
-	r = pinset_decode(&row, &x->pin, NULL);
-	return r < 0 ? r : store_export_put_line(x, &x->text);
+	r = pinset_decode(&row, &export->pin, NULL);
+	return r < 0 ? r : store_export_put_line(export, &export->text);
 }
 
 /* Copies what one step yields at @offset; returns 0 at the end. */
-static ssize_t read_some(struct export *x, uint64_t offset, uint8_t *out, size_t n)
+static ssize_t read_some(struct export *export, uint64_t offset, uint8_t *out, size_t n)
 {
 	struct buf lines = { .data = out, .cap = n, .max = n }; /* fixed size */
-	uint64_t first = x->next - x->text.len;
-	size_t skip, k;
+	uint64_t first = export->next - export->text.len;
+	size_t skip, part;
 	int r = 0;
 
-	if (!x->open || offset < first || offset > x->next)
-		r = store_export_seek(x, offset);
-	else if (offset == x->next)
-		r = render_some(x, &lines);
+	if (!export->open || offset < first || offset > export->next)
+		r = store_export_seek(export, offset);
+	else if (offset == export->next)
+		r = render_some(export, &lines);
 	if (r < 0) {
 		/* The cursor has passed the row that failed, so the next read must seek and fail
 		 * again. */
-		buf_reset(&x->text);
-		close_cursor(x);
+		buf_reset(&export->text);
+		close_cursor(export);
 	}
 	if (r < 0 || lines.len > 0)
 		return lines.len > 0 ? (ssize_t)lines.len : r;
-	first = x->next - x->text.len;
-	if (offset < first || offset >= x->next)
+	first = export->next - export->text.len;
+	if (offset < first || offset >= export->next)
 		return 0;
 	skip = (size_t)(offset - first);
-	k = x->text.len - skip < n ? x->text.len - skip : n;
-	memcpy(out, x->text.data + skip, k);
-	return (ssize_t)k;
+	part = export->text.len - skip < n ? export->text.len - skip : n;
+	memcpy(out, export->text.data + skip, part);
+	return (ssize_t)part;
 }
 
-ssize_t export_read(struct export *x, uint64_t offset, void *out, size_t n)
+ssize_t export_read(struct export *export, uint64_t offset, void *out, size_t n)
 {
 	size_t have = 0;
 
 	while (have < n) {
-		ssize_t k = read_some(x, offset + have, (uint8_t *)out + have, n - have);
+		ssize_t k = read_some(export, offset + have, (uint8_t *)out + have, n - have);
 
 		if (k < 0)
 			return have > 0 ? (ssize_t)have : k;
@@ -238,7 +238,7 @@ ssize_t export_read(struct export *x, uint64_t offset, void *out, size_t n)
 	return (ssize_t)have;
 }
 
-int export_write(const struct store_txn *t, int fd, const atomic_bool *abort)
+int export_write(const struct store_txn *txn, int fd, const atomic_bool *abort)
 {
-	return removed_write(&(const struct removed){ 0 }, t, fd, abort);
+	return removed_write(&(const struct removed){ 0 }, txn, fd, abort);
 }

@@ -16,17 +16,17 @@
 
 struct export;
 
-/* Creates a reader for the dump of @t, which must stay open until export_free. Returns 0 or
+/* Creates a reader for the dump of @txn, which must stay open until export_free. Returns 0 or
  * -ENOMEM. */
-int export_new(const struct store_txn *t, struct export **ret);
+int export_new(const struct store_txn *txn, struct export **ret);
 
 /* Frees the reader, but does not end its transaction. Accepts NULL. */
-void export_free(struct export *x);
+void export_free(struct export *export);
 
 /* Copies at most @n bytes of the dump, starting at @offset, to @out. Returns the number of bytes, 0
  * at the end of the dump, or -errno. */
-ssize_t export_read(struct export *x, uint64_t offset, void *out, size_t n);
+ssize_t export_read(struct export *export, uint64_t offset, void *out, size_t n);
 
-/* Writes the whole dump of @t to @fd, without syncing it. @abort may be NULL. Returns 0, -ECANCELED
- * if another thread has set *abort, or another -errno. */
-int export_write(const struct store_txn *t, int fd, const atomic_bool *abort);
+/* Writes the whole dump of @txn to @fd, without syncing it. @abort may be NULL. Returns 0,
+ * -ECANCELED if another thread has set *abort, or another -errno. */
+int export_write(const struct store_txn *txn, int fd, const atomic_bool *abort);

@@ -38,18 +38,18 @@ static void table_name(char *out, size_t cap, unsigned table, uint64_t number)
 	snprintf(out, cap, "%s.%llu", tables[table].name, (unsigned long long)number);
 }
 
-struct generation *generation_find(struct store *s, uint64_t number)
+struct generation *generation_find(struct store *store, uint64_t number)
 {
 	for (unsigned i = 0; i < STORE_GENERATIONS_MAX; i++)
-		if (s->gens[i].number == number)
-			return &s->gens[i];
+		if (store->gens[i].number == number)
+			return &store->gens[i];
 	return NULL;
 }
 
-int generation_open(struct store *s, MDB_txn *txn, uint64_t number, bool create,
+int generation_open(struct store *store, MDB_txn *txn, uint64_t number, bool create,
 		    struct generation **ret)
 {
-	struct generation g = { .number = number }, *slot;
+	struct generation gen = { .number = number }, *slot;
 
 	for (unsigned i = 0; i < TABLE_NR; i++) {
 		char name[48];
@@ -57,15 +57,15 @@ int generation_open(struct store *s, MDB_txn *txn, uint64_t number, bool create,
 
 		table_name(name, sizeof(name), i, number);
 		r = lmdb_errno(mdb_dbi_open(txn, name, tables[i].flags | (create ? MDB_CREATE : 0),
-					    &g.dbi[i]));
+					    &gen.dbi[i]));
 		if (r < 0)
 			return r;
 	}
-	pthread_mutex_lock(&s->lock);
-	slot = generation_find(s, 0);
+	pthread_mutex_lock(&store->lock);
+	slot = generation_find(store, 0);
 	if (slot)
-		*slot = g;
-	pthread_mutex_unlock(&s->lock);
+		*slot = gen;
+	pthread_mutex_unlock(&store->lock);
 	if (!slot)
 		return -EBUSY;
 	*ret = slot;
@@ -73,37 +73,37 @@ int generation_open(struct store *s, MDB_txn *txn, uint64_t number, bool create,
 }
 
 /* The size of its tables, which cannot be freed while a reader uses them. */
-static uint64_t generation_bytes(struct store *s, const struct generation *g)
+static uint64_t generation_bytes(struct store *store, const struct generation *gen)
 {
 	uint64_t bytes = 0;
 	MDB_txn *txn;
 	MDB_stat st;
 
-	if (mdb_txn_begin(s->env, NULL, MDB_RDONLY, &txn) != 0)
+	if (mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn) != 0)
 		return 0;
 	for (unsigned i = 0; i < TABLE_NR; i++)
-		if (mdb_stat(txn, g->dbi[i], &st) == 0)
+		if (mdb_stat(txn, gen->dbi[i], &st) == 0)
 			bytes += (st.ms_branch_pages + st.ms_leaf_pages + st.ms_overflow_pages) *
 				 st.ms_psize;
 	mdb_txn_abort(txn);
 	return bytes;
 }
 
-void generation_retire(struct store *s, struct generation *g)
+void generation_retire(struct store *store, struct generation *gen)
 {
-	uint64_t bytes = generation_bytes(s, g);
+	uint64_t bytes = generation_bytes(store, gen);
 
-	pthread_mutex_lock(&s->lock);
-	g->bytes = bytes;
-	g->retired = true;
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&store->lock);
+	gen->bytes = bytes;
+	gen->retired = true;
+	pthread_mutex_unlock(&store->lock);
 }
 
-void generation_forget(struct store *s, struct generation *g)
+void generation_forget(struct store *store, struct generation *gen)
 {
-	pthread_mutex_lock(&s->lock);
-	*g = (struct generation){ 0 };
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&store->lock);
+	*gen = (struct generation){ 0 };
+	pthread_mutex_unlock(&store->lock);
 }
 
 /* Deletes rows from the front of a table until @budget (bytes) is used up, and then the empty
@@ -131,11 +131,11 @@ static int table_shrink(MDB_txn *txn, MDB_dbi dbi, int64_t *budget)
 /* One step of dropping a generation, in its own transaction. 1: there is more to do. LMDB reuses
  * the pages that one transaction freed as a unit, and rewrites their list in each commit until all
  * are reused. Dropping whole tables at once would therefore slow down every later commit. */
-static int drop_step(struct store *s, uint64_t number)
+static int drop_step(struct store *store, uint64_t number)
 {
 	int64_t budget = DROP_STEP_BYTES;
 	MDB_txn *txn;
-	int r = lmdb_errno(mdb_txn_begin(s->env, NULL, 0, &txn)), more = 0;
+	int r = lmdb_errno(mdb_txn_begin(store->env, NULL, 0, &txn)), more = 0;
 
 	if (r < 0)
 		return r;
@@ -157,22 +157,22 @@ static int drop_step(struct store *s, uint64_t number)
 		mdb_txn_abort(txn);
 		return r;
 	}
-	r = txn_commit(s, txn);
+	r = txn_commit(store, txn);
 	return r < 0 ? r : more;
 }
 
-static struct generation *to_drop(struct store *s)
+static struct generation *to_drop(struct store *store)
 {
 	struct generation *found = NULL;
 
-	pthread_mutex_lock(&s->lock);
+	pthread_mutex_lock(&store->lock);
 	for (unsigned i = 0; !found && i < STORE_GENERATIONS_MAX; i++) {
-		struct generation *g = &s->gens[i];
+		struct generation *gen = &store->gens[i];
 
-		if (g->number != 0 && g->retired && g->readers == 0)
-			found = g;
+		if (gen->number != 0 && gen->retired && gen->readers == 0)
+			found = gen;
 	}
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_unlock(&store->lock);
 	return found;
 }
 
@@ -187,81 +187,81 @@ void sweep_note(int *last, const char *what, int status)
 	*last = status;
 }
 
-bool generation_sweep(struct store *s)
+bool generation_sweep(struct store *store)
 {
-	struct generation *g = to_drop(s);
-	int r = g ? drop_step(s, g->number) : 0;
+	struct generation *gen = to_drop(store);
+	int r = gen ? drop_step(store, gen->number) : 0;
 
-	sweep_note(&s->drop_status, "old tables", r);
+	sweep_note(&store->drop_status, "old tables", r);
 	if (r > 0)
 		return true;
-	if (r < 0 || !g)
+	if (r < 0 || !gen)
 		return false;
-	generation_forget(s, g);
-	return to_drop(s) != NULL;
+	generation_forget(store, gen);
+	return to_drop(store) != NULL;
 }
 
-static uint64_t next_number(struct store *s)
+static uint64_t next_number(struct store *store)
 {
 	uint64_t top = 0;
 
-	pthread_mutex_lock(&s->lock);
+	pthread_mutex_lock(&store->lock);
 	for (unsigned i = 0; i < STORE_GENERATIONS_MAX; i++)
-		if (s->gens[i].number > top)
-			top = s->gens[i].number;
-	pthread_mutex_unlock(&s->lock);
+		if (store->gens[i].number > top)
+			top = store->gens[i].number;
+	pthread_mutex_unlock(&store->lock);
 	return top + 1;
 }
 
 /* Drops old generations until there is room for a new one. */
-static void make_room(struct store *s)
+static void make_room(struct store *store)
 {
 	bool full;
 
 	do {
-		pthread_mutex_lock(&s->lock);
-		full = generation_find(s, 0) == NULL;
-		pthread_mutex_unlock(&s->lock);
-	} while (full && generation_sweep(s));
+		pthread_mutex_lock(&store->lock);
+		full = generation_find(store, 0) == NULL;
+		pthread_mutex_unlock(&store->lock);
+	} while (full && generation_sweep(store));
 }
 
 /* The tables get a transaction of their own: LMDB shows a commit to readers shortly before it
  * publishes the handles of the tables that the commit has created. */
-int generation_create(struct store *s, struct generation **ret)
+int generation_create(struct store *store, struct generation **ret)
 {
-	struct generation *g = NULL;
-	struct store_txn *t;
+	struct generation *gen = NULL;
+	struct store_txn *txn;
 	int r;
 
-	make_room(s);
-	r = store_write(s, &t);
+	make_room(store);
+	r = store_write(store, &txn);
 	if (r < 0)
 		return r;
-	r = generation_open(s, t->txn, next_number(s), true, &g);
+	r = generation_open(store, txn->txn, next_number(store), true, &gen);
 	/* The number may be that of an earlier load whose tables could not be dropped. */
 	for (unsigned i = 0; r == 0 && i < TABLE_NR; i++)
-		r = lmdb_errno(mdb_drop(t->txn, g->dbi[i], 0));
-	r = store_write_end(t, r);
+		r = lmdb_errno(mdb_drop(txn->txn, gen->dbi[i], 0));
+	r = store_write_end(txn, r);
 	if (r == 0)
-		*ret = g;
-	else if (g)
-		generation_forget(s, g);
+		*ret = gen;
+	else if (gen)
+		generation_forget(store, gen);
 	return r;
 }
 
-static void adopt(struct store *s, uint64_t number)
+static void adopt(struct store *store, uint64_t number)
 {
-	struct generation *g = generation_find(s, number);
+	struct generation *gen = generation_find(store, number);
 
-	if (!g)
-		g = generation_find(s, 0);
-	if (!g)
+	if (!gen)
+		gen = generation_find(store, 0);
+	if (!gen)
 		return;
-	g->number = number;
-	g->retired = true;
+	gen->number = number;
+	gen->retired = true;
 }
 
-int generation_adopt(struct store *s, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current)
+int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current)
 {
 	MDB_cursor *cur;
 	MDB_val key, val;
@@ -279,7 +279,7 @@ int generation_adopt(struct store *s, MDB_txn *txn, MDB_dbi main_dbi, uint64_t c
 		dot = strrchr(name, '.');
 		number = dot ? strtoull(dot + 1, NULL, 10) : current;
 		if (number != current && number != 0)
-			adopt(s, number);
+			adopt(store, number);
 		r = lmdb_errno(mdb_cursor_get(cur, &key, &val, MDB_NEXT));
 	}
 	mdb_cursor_close(cur);

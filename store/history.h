@@ -70,25 +70,26 @@ struct history {
 };
 
 /* Frees the entries and leaves an empty history. */
-void history_deinit(struct history *h);
+void history_deinit(struct history *history);
 
 /* Replaces the contents of *ret, which must be initialized, by the pins and kept versions of one
  * name. @folder is the name as name_folder encodes it. Returns 0, even if there are no versions, or
  * -errno. */
-int history_read(const struct store_txn *t, const char *folder, struct history *ret);
+int history_read(const struct store_txn *txn, const char *folder, struct history *ret);
 
 /* Encodes the pin name @name, of @n bytes, and calls history_read with it. Returns 0 or -errno. */
-int history_read_name(const struct store_txn *t, const char *name, size_t n, struct history *ret);
+int history_read_name(const struct store_txn *txn, const char *name, size_t n, struct history *ret);
 
 /* Appends an entry for @pin, whose status on this peer is @status. Ignores the internal pins of
  * sharded content. Returns 0 or -ENOMEM. */
-int history_add_pin(struct history *h, const struct pin *pin, const struct status_row *status);
+int history_add_pin(struct history *history, const struct pin *pin,
+		    const struct status_row *status);
 
 /* Appends a copy of @entry with the CID @cid. Returns 0 or -ENOMEM. */
-int history_add(struct history *h, const struct history_entry *entry, const struct cid *cid);
+int history_add(struct history *history, const struct history_entry *entry, const struct cid *cid);
 
-/* Copies the CID of @entry, which belongs to @h, to *ret. */
-void history_cid(const struct history *h, const struct history_entry *entry, struct cid *ret);
+/* Copies the CID of @entry, which belongs to @history, to *ret. */
+void history_cid(const struct history *history, const struct history_entry *entry, struct cid *ret);
 
 /* Returns whether the local Kubo has the content of @pin, judging by its @status. Only recursive
  * data pins count as copies. */
@@ -96,13 +97,13 @@ enum history_copy history_copy_of(const struct pin *pin, const struct status_row
 
 /* Returns the entry in HISTORY_PRESENT with the latest timestamp, or NULL if there is none. The
  * lowest CID wins a tie. Skips the entry @except, which may be NULL. */
-const struct history_entry *history_newest(const struct history *h,
+const struct history_entry *history_newest(const struct history *history,
 					   const struct history_entry *except);
 
 /* Returns the version to show while the present one cannot be fetched: the latest version that the
  * local Kubo has. Returns NULL if Kubo has the present version, or has no version since the name
  * was last removed. */
-const struct history_entry *history_fallback(const struct history *h);
+const struct history_entry *history_fallback(const struct history *history);
 
 /* What to do with a version that has left the pinset, but is still pinned in Kubo. */
 enum history_fate {
@@ -115,5 +116,5 @@ enum history_fate {
 	HISTORY_UNPIN,
 };
 
-/* Returns whether to keep or unpin @kept, an entry of @h in the state HISTORY_KEPT. */
-enum history_fate history_fate(const struct history *h, const struct history_entry *kept);
+/* Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. */
+enum history_fate history_fate(const struct history *history, const struct history_entry *kept);

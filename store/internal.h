@@ -162,13 +162,13 @@ struct store {
  * codes, to 0 or -errno. */
 int lmdb_errno(int code);
 
-/* Returns an MDB_val that points to the @n bytes at @p. */
-static inline MDB_val val_of(const void *p, size_t n)
+/* Returns an MDB_val that points to the @n bytes at @data. */
+static inline MDB_val val_of(const void *data, size_t n)
 {
 	union {
 		const void *in;
 		void *out;
-	} u = { p };
+	} u = { data };
 
 	return (MDB_val){ n, u.out };
 }
@@ -180,18 +180,18 @@ static inline MDB_val val_u64(const uint64_t *v)
 }
 
 /* Writes @v in big-endian order, so that composite keys sort in numeric order. */
-static inline void put_be64(uint8_t *p, uint64_t v)
+static inline void put_be64(uint8_t *data, uint64_t v)
 {
 	v = __builtin_bswap64(v);
-	__builtin_memcpy(p, &v, 8);
+	__builtin_memcpy(data, &v, 8);
 }
 
-/* Returns the big-endian integer at @p. */
-static inline uint64_t get_be64(const uint8_t *p)
+/* Returns the big-endian integer at @data. */
+static inline uint64_t get_be64(const uint8_t *data)
 {
 	uint64_t v;
 
-	__builtin_memcpy(&v, p, 8);
+	__builtin_memcpy(&v, data, 8);
 	return __builtin_bswap64(v);
 }
 
@@ -205,70 +205,72 @@ static inline uint64_t get_u64(const MDB_val *v)
 	return n;
 }
 
-/* Reads the value of @key in the table @tb. Returns 0, or -ENOENT if the key does not exist. */
-static inline int table_get(const struct store_txn *t, enum table tb, MDB_val key, MDB_val *ret)
+/* Reads the value of @key in @table. Returns 0, or -ENOENT if the key does not exist. */
+static inline int table_get(const struct store_txn *txn, enum table table, MDB_val key,
+			    MDB_val *ret)
 {
-	return lmdb_errno(mdb_get(t->txn, t->gen->dbi[tb], &key, ret));
+	return lmdb_errno(mdb_get(txn->txn, txn->gen->dbi[table], &key, ret));
 }
 
-/* Adds or replaces a row of the table @tb. Returns 0 or -errno. */
-static inline int table_put(struct store_txn *t, enum table tb, MDB_val key, MDB_val val)
+/* Adds or replaces a row of @table. Returns 0 or -errno. */
+static inline int table_put(struct store_txn *txn, enum table table, MDB_val key, MDB_val val)
 {
-	return lmdb_errno(mdb_put(t->txn, t->gen->dbi[tb], &key, &val, 0));
+	return lmdb_errno(mdb_put(txn->txn, txn->gen->dbi[table], &key, &val, 0));
 }
 
 /* Stores a row like table_put, but is faster if @key is greater than all keys of the table. @flags
  * are those of mdb_put: with MDB_RESERVE, *val is set to space that the caller fills. Returns 0 or
  * -errno. */
-int table_append(struct store_txn *t, enum table tb, MDB_val key, MDB_val *val, unsigned flags);
+int table_append(struct store_txn *txn, enum table table, MDB_val key, MDB_val *val,
+		 unsigned flags);
 
 /* Commits @txn on the writer thread, and ends it even on failure. Returns 0 or -errno. A short
  * write on a full disk, which LMDB reports as EIO, gives -ENOSPC. If the meta page could not be
  * written, the result is -EIO and the store becomes unusable (store_broken). */
-int txn_commit(struct store *s, MDB_txn *txn);
+int txn_commit(struct store *store, MDB_txn *txn);
 
 /* Deletes the row with @key, if it exists. Returns 0 or -errno. */
-int table_del(struct store_txn *t, enum table tb, MDB_val key);
+int table_del(struct store_txn *txn, enum table table, MDB_val key);
 
 /* Finds the first row whose key is at least *key and has the same first @prefix bytes. Sets *key
  * and *ret to the row's key and value. Returns 0, -ENOENT if there is no such row, or -EBADMSG if
  * the key found has another length than *key. */
-int table_next(const struct store_txn *t, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret);
+int table_next(const struct store_txn *txn, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret);
 
 /* Advances *number to the next higher key in a table with integer keys, and sets *ret to its value.
  * Returns 0, or -ENOENT at the end. */
-int table_after(const struct store_txn *t, MDB_dbi dbi, uint64_t *number, MDB_val *ret);
+int table_after(const struct store_txn *txn, MDB_dbi dbi, uint64_t *number, MDB_val *ret);
 
 /* Reads the entry @name of the table "meta". Returns 0, or -ENOENT if it does not exist. */
-int meta_get(const struct store_txn *t, const char *name, MDB_val *ret);
+int meta_get(const struct store_txn *txn, const char *name, MDB_val *ret);
 
-/* Sets the entry @name of the table "meta" to the @n bytes at @p. Returns 0 or -errno. */
-int meta_put(struct store_txn *t, const char *name, const void *p, size_t n);
+/* Sets the entry @name of the table "meta" to the @n bytes at @data. Returns 0 or -errno. */
+int meta_put(struct store_txn *txn, const char *name, const void *data, size_t n);
 
 /* Deletes the entry @name of the table "meta", if it exists. Returns 0 or -errno. */
-int meta_del(struct store_txn *t, const char *name);
+int meta_del(struct store_txn *txn, const char *name);
 
 /* ---- generations: generation.c ---- */
 
 /* Returns the generation with @number, or NULL if there is none. The number 0 finds an unused slot.
  * The caller holds store.lock, unless no other thread runs yet. */
-struct generation *generation_find(struct store *s, uint64_t number);
+struct generation *generation_find(struct store *store, uint64_t number);
 
 /* Opens the tables of the generation @number, and creates missing ones if @create is set. Returns
  * 0, -EBUSY if all slots of store.gens are in use, or another -errno. */
-int generation_open(struct store *s, MDB_txn *txn, uint64_t number, bool create,
+int generation_open(struct store *store, MDB_txn *txn, uint64_t number, bool create,
 		    struct generation **ret);
 
-/* Schedules the tables of @g to be dropped once they have no readers. If @g was current, the switch
- * to another generation must have been committed. */
-void generation_retire(struct store *s, struct generation *g);
+/* Schedules the tables of @gen to be dropped once they have no readers. If @gen was current, the
+ * switch to another generation must have been committed. */
+void generation_retire(struct store *store, struct generation *gen);
 
 /* Frees the slot of a generation whose tables were dropped or never committed. */
-void generation_forget(struct store *s, struct generation *g);
+void generation_forget(struct store *store, struct generation *gen);
 
 /* Deletes a limited amount of data from retired generations that have no readers. Runs on the
  * writer thread, outside a transaction. Returns true if there is more to delete. */
-bool generation_sweep(struct store *s);
+bool generation_sweep(struct store *store);
 
 /* Logs a warning that @what could not be dropped, if @status is an error that differs from the
  * previous result in *last. Updates *last. */
@@ -276,82 +278,82 @@ void sweep_note(int *last, const char *what, int status);
 
 /* Creates an empty generation with a higher number than all existing ones. Runs on the writer
  * thread, outside a transaction. Returns 0 or -errno. */
-int generation_create(struct store *s, struct generation **ret);
+int generation_create(struct store *store, struct generation **ret);
 
 /* Schedules all generations on disk except @current to be dropped. It is called at the start, to
  * remove tables that an unfinished import or a reader left behind. Generations that find no slot in
  * store.gens wait for the next start. Returns 0 or -errno. */
-int generation_adopt(struct store *s, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
+int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
 /* ---- the environment: map.c, env.c ---- */
 
-/* Checks the version of LMDB, and opens data.mdb as s->env. Returns 0 or -errno. */
-int env_open(struct store *s, const struct store_options *opt, struct err *e);
+/* Checks the version of LMDB, and opens data.mdb as store->env. Returns 0 or -errno. */
+int env_open(struct store *store, const struct store_options *opt, struct err *e);
 
 /* Sets @e to a message about the error @r of data.mdb, with advice if the file is damaged. @doing
  * names the failed action, such as "opening". Returns @r. */
-int store_explain(const struct store *s, int r, const char *doing, struct err *e);
+int store_explain(const struct store *store, int r, const char *doing, struct err *e);
 
-/* Reads the stored counters into t->info. Returns 0 or -errno. */
-int store_info_load(struct store_txn *t);
+/* Reads the stored counters into txn->info. Returns 0 or -errno. */
+int store_info_load(struct store_txn *txn);
 
 /* ---- commits and disk space: read.c, env.c, disk.c ---- */
 
 /* Updates the count of disk space that open snapshots retain. The writer thread calls it with the
  * result of every commit, and with -ENOSPC when it finds data.mdb full. */
-void reads_note_commit(struct store *s, int status);
+void reads_note_commit(struct store *store, int status);
 
 /* Measures the free disk space, and posts store_options.costly if the oldest snapshot retains too
  * much space. */
-void reads_check_cost(struct store *s);
+void reads_check_cost(struct store *store);
 
 /* Makes the following commits fully synced if @yes is true. Otherwise restores the default, which
  * store_options.log_in_front determines. Runs on the writer thread. */
-void sync_at_once(struct store *s, bool yes);
+void sync_at_once(struct store *store, bool yes);
 
 /* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of
  * store_writable. Runs on the writer thread. */
-void disk_try(struct store *s);
+void disk_try(struct store *store);
 
 /* Returns 0, or -EIO if another program has replaced, deleted or overwritten data.mdb. It is called
  * before each write transaction. */
-int disk_check_file(struct store *s);
+int disk_check_file(struct store *store);
 
 /* Records the result @r of a commit for store_writable. A failure makes the next disk check due at
  * once. */
-void disk_note_commit(struct store *s, int r);
+void disk_note_commit(struct store *store, int r);
 
 /* Returns the milliseconds until the next check by disk_try is due. */
-int64_t disk_wait(const struct store *s);
+int64_t disk_wait(const struct store *store);
 
 /* ---- the position in the raft log: applied.c ---- */
 
 /* Records that no entry of the raft log has been applied. Returns 0 or -errno. */
-int applied_clear(struct store_txn *t);
+int applied_clear(struct store_txn *txn);
 
 /* Deletes a limited number of staged parts of finished or abandoned raft loads (applied.h). Runs on
  * the writer thread, outside a transaction. Returns true if there may be more to delete. */
-bool staged_sweep(struct store *s);
+bool staged_sweep(struct store *store);
 
 /* ---- the writer thread: writer.c ---- */
 
 /* Starts the writer thread. Returns 0 or -errno. */
-int writer_start(struct store *s);
+int writer_start(struct store *store);
 
 /* Lets the writer thread finish the queued batches, and waits until it has ended. */
-void writer_stop(struct store *s);
+void writer_stop(struct store *store);
 
 /* ---- the unpin queue: unpins.c, bulk_gone.c ---- */
 
 /* Rebuilds the index of the unpin queue if it is missing or outdated. This also removes duplicate
  * CIDs, which older releases could create. A failure is only logged. Call it on the writer thread,
  * or before that thread starts. */
-void unpins_index(struct store *s);
+void unpins_index(struct store *store);
 
 /* Empties the unpin queue. Returns 0 or -errno. */
-int unpins_clear(struct store_txn *t);
+int unpins_clear(struct store_txn *txn);
 
 /* Moves the CIDs that an import removed from TABLE_GONE to the unpin queue. Runs on the writer
  * thread, outside a transaction. Returns 0 or -errno; a failure is retried after the next change,
  * import or start. */
-int bulk_settle(struct store *s);
+int bulk_settle(struct store *store);

@@ -22,10 +22,10 @@
 
 /* Allocates lock.mdb completely. LMDB writes to a mapping of it, and a write to a page without disk
  * space would raise SIGBUS. */
-static int reserve_lock(const struct store *s, unsigned readers, struct err *e)
+static int reserve_lock(const struct store *store, unsigned readers, struct err *e)
 {
 	off_t size = LOCK_HEAD_BYTES + (off_t)readers * LOCK_READER_BYTES;
-	const struct path path = path_in(s->folder, "lock.mdb");
+	const struct path path = path_in(store->folder, "lock.mdb");
 	int fd = path_open_own(path.s, O_RDWR | O_CREAT, 0600, e), r = 0;
 	struct stat st;
 
@@ -41,12 +41,12 @@ static int reserve_lock(const struct store *s, unsigned readers, struct err *e)
 
 static bool map_fits(size_t size)
 {
-	void *p = mmap(NULL, size + MAP_SPARE, PROT_NONE,
-		       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	void *data = mmap(NULL, size + MAP_SPARE, PROT_NONE,
+			  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
-	if (p == MAP_FAILED)
+	if (data == MAP_FAILED)
 		return false;
-	munmap(p, size + MAP_SPARE);
+	munmap(data, size + MAP_SPARE);
 	return true;
 }
 
@@ -90,33 +90,33 @@ static int check_version(struct err *e)
 	    text, MDB_VERSION_MAJOR, MDB_VERSION_MINOR, MDB_VERSION_MAJOR, MDB_VERSION_MINOR);
 }
 
-int store_explain(const struct store *s, int r, const char *doing, struct err *e)
+int store_explain(const struct store *store, int r, const char *doing, struct err *e)
 {
 	if (r == -EBADMSG)
 		return err_set(e, r,
 			       "%s/data.mdb is damaged, or not a file of LMDB: " STORE_DAMAGED_HELP,
-			       s->folder);
-	return err_sys(e, r, "%s %s/data.mdb", doing, s->folder);
+			       store->folder);
+	return err_sys(e, r, "%s %s/data.mdb", doing, store->folder);
 }
 
 /* LMDB has found a damaged page, and would end the process without a message for users. */
 static void on_damage(MDB_env *env, const char *why)
 {
-	const struct store *s = mdb_env_get_userctx(env);
+	const struct store *store = mdb_env_get_userctx(env);
 
-	log_err("%s/data.mdb is damaged: " STORE_DAMAGED_HELP " (%s)", s->folder, why);
+	log_err("%s/data.mdb is damaged: " STORE_DAMAGED_HELP " (%s)", store->folder, why);
 	_exit(STORE_EXIT_DAMAGED);
 }
 
-static int map_explain(const struct store *s, int code, struct err *e)
+static int map_explain(const struct store *store, int code, struct err *e)
 {
 	if (code == MDB_VERSION_MISMATCH)
 		return err_set(e, -ENOTSUP,
 			       "%s/data.mdb was written by an LMDB version other than %s: copy "
 			       "state/export with the program that wrote it, move the data folder "
 			       "away, start pinfs, and copy the dump to state/import",
-			       s->folder, mdb_version(NULL, NULL, NULL));
-	return store_explain(s, lmdb_errno(code), "opening", e);
+			       store->folder, mdb_version(NULL, NULL, NULL));
+	return store_explain(store, lmdb_errno(code), "opening", e);
 }
 
 /* Creates LMDB's environment with its limits. Returns 0, or an error code of LMDB. */
@@ -141,33 +141,33 @@ static int create_env(struct store *store, unsigned max_readers)
 	return mdb_env_set_maxreaders(store->env, max_readers);
 }
 
-int env_open(struct store *s, const struct store_options *opt, struct err *e)
+int env_open(struct store *store, const struct store_options *opt, struct err *e)
 {
-	unsigned flags = MDB_NOTLS | (s->read_only ? MDB_RDONLY | MDB_NOLOCK : 0);
+	unsigned flags = MDB_NOTLS | (store->read_only ? MDB_RDONLY | MDB_NOLOCK : 0);
 	int r = check_version(e), code, dead;
 	MDB_stat st;
 
 	if (r < 0)
 		return r;
 	/* data.mdb may be a symbolic link to another disk. */
-	r = s->read_only ? 0 : path_check_link(path_in(s->folder, "data.mdb").s, e);
-	if (r == 0 && !s->read_only)
-		r = reserve_lock(s, opt->max_readers, e);
+	r = store->read_only ? 0 : path_check_link(path_in(store->folder, "data.mdb").s, e);
+	if (r == 0 && !store->read_only)
+		r = reserve_lock(store, opt->max_readers, e);
 	if (r < 0)
 		return r;
-	s->map_size = map_size(opt->map_size);
-	code = create_env(s, opt->max_readers);
+	store->map_size = map_size(opt->map_size);
+	code = create_env(store, opt->max_readers);
 	if (code != 0)
-		return map_explain(s, code, e);
-	code = mdb_env_open(s->env, s->folder, flags, 0600);
+		return map_explain(store, code, e);
+	code = mdb_env_open(store->env, store->folder, flags, 0600);
 	if (code == 0)
-		code = mdb_env_stat(s->env, &st);
+		code = mdb_env_stat(store->env, &st);
 	if (code != 0)
-		return map_explain(s, code, e);
-	s->page_bytes = st.ms_psize;
-	if (s->read_only)
+		return map_explain(store, code, e);
+	store->page_bytes = st.ms_psize;
+	if (store->read_only)
 		return 0;
-	mdb_reader_check(s->env, &dead);
-	sync_at_once(s, false);
+	mdb_reader_check(store->env, &dead);
+	sync_at_once(store, false);
 	return 0;
 }

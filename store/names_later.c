@@ -18,183 +18,185 @@
 #define PAGES_BY_NUMBER 0.03
 #define PAGES_OF_OLD_NAME 2
 
-void names_later(struct store_txn *t)
+void names_later(struct store_txn *txn)
 {
-	t->names_later = true;
+	txn->names_later = true;
 }
 
-void names_postpone(struct store_txn *t, uint64_t serial)
+void names_postpone(struct store_txn *txn, uint64_t serial)
 {
-	struct store_info *info = store_info_edit(t);
+	struct store_info *info = store_info_edit(txn);
 
 	if (info->names_after == 0)
 		info->names_after = serial - 1;
 }
 
-void names_note(struct store *s, const struct store_info *info)
+void names_note(struct store *store, const struct store_info *info)
 {
-	if (atomic_exchange(&s->names_after, info->names_after) != info->names_after)
-		atomic_store(&s->names_since_ms, clock_mono_ms());
+	if (atomic_exchange(&store->names_after, info->names_after) != info->names_after)
+		atomic_store(&store->names_since_ms, clock_mono_ms());
 }
 
-bool names_are_due(const struct store *s)
+bool names_are_due(const struct store *store)
 {
 	int64_t now;
 
-	if (atomic_load(&s->names_after) == 0)
+	if (atomic_load(&store->names_after) == 0)
 		return false;
 	now = clock_mono_ms();
-	if (now < atomic_load(&s->names_retry_ms))
+	if (now < atomic_load(&store->names_retry_ms))
 		return false;
-	return s->names.left.heap || now - atomic_load(&s->names_since_ms) >= LATER_LONGEST_MS;
+	return store->names.left.heap ||
+	       now - atomic_load(&store->names_since_ms) >= LATER_LONGEST_MS;
 }
 
-int64_t names_wait(const struct store *s)
+int64_t names_wait(const struct store *store)
 {
 	int64_t retry;
 
-	if (atomic_load(&s->names_after) == 0)
+	if (atomic_load(&store->names_after) == 0)
 		return -1;
-	retry = atomic_load(&s->names_retry_ms) - clock_mono_ms();
+	retry = atomic_load(&store->names_retry_ms) - clock_mono_ms();
 	return retry > LATER_QUIET_MS ? retry : LATER_QUIET_MS;
 }
 
-void names_forget(struct later_names *l)
+void names_forget(struct later_names *later)
 {
-	sort_merge_close(&l->left);
-	sorter_deinit(&l->names);
-	*l = (struct later_names){ 0 };
+	sort_merge_close(&later->left);
+	sorter_deinit(&later->names);
+	*later = (struct later_names){ 0 };
 }
 
-static int take_name(struct later_names *l, const struct pin_row *row, struct pin *p)
+static int take_name(struct later_names *later, const struct pin_row *row, struct pin *pin)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	int r;
 
-	pin_reset(p);
-	r = pinset_decode(row, p, NULL);
+	pin_reset(pin);
+	r = pinset_decode(row, pin, NULL);
 	if (r < 0)
 		return r;
-	l->n++;
-	return sorter_add(&l->names, folder, name_folder(p->name.p, p->name.n, folder),
+	later->n++;
+	return sorter_add(&later->names, folder, name_folder(pin->name.p, pin->name.n, folder),
 			  row->serial);
 }
 
-static int take_rows(const struct store_txn *t, struct later_names *l)
+static int take_rows(const struct store_txn *txn, struct later_names *later)
 {
-	struct pinset_iter it;
+	struct pinset_iter iter;
 	struct pin_row row;
-	struct pin p;
-	int r = pinset_iter_serials(t, t->info.names_after, &it);
+	struct pin pin;
+	int r = pinset_iter_serials(txn, txn->info.names_after, &iter);
 
 	if (r < 0)
 		return r;
-	pin_init(&p);
-	while (r == 0 && l->n < LATER_NAMES_MAX) {
-		r = pinset_next(&it, &row);
+	pin_init(&pin);
+	while (r == 0 && later->n < LATER_NAMES_MAX) {
+		r = pinset_next(&iter, &row);
 		if (r == 0 && row.name == 0)
-			r = take_name(l, &row, &p);
+			r = take_name(later, &row, &pin);
 		if (r == 0)
-			l->last = row.serial;
+			later->last = row.serial;
 	}
-	pin_deinit(&p);
-	pinset_iter_end(&it);
-	l->ends = r == -ENOENT;
-	if (l->ends)
-		l->last = t->info.next_serial - 1;
-	return l->ends ? 0 : r;
+	pin_deinit(&pin);
+	pinset_iter_end(&iter);
+	later->ends = r == -ENOENT;
+	if (later->ends)
+		later->last = txn->info.next_serial - 1;
+	return later->ends ? 0 : r;
 }
 
-static int begin_round(const struct store_txn *t, struct later_names *l)
+static int begin_round(const struct store_txn *txn, struct later_names *later)
 {
 	int r;
 
-	names_forget(l);
-	l->generation = t->info.generation;
-	sorter_init(&l->names, t->store->folder, LATER_BYTES_MAX);
-	r = take_rows(t, l);
+	names_forget(later);
+	later->generation = txn->info.generation;
+	sorter_init(&later->names, txn->store->folder, LATER_BYTES_MAX);
+	r = take_rows(txn, later);
 	if (r == 0)
-		r = sorter_seal(&l->names);
-	return r < 0 ? r : sort_merge_open(&l->names, &l->left);
+		r = sorter_seal(&later->names);
+	return r < 0 ? r : sort_merge_open(&later->names, &later->left);
 }
 
 /* Indexes the name of one row, unless the row was deleted or its name has been indexed by another
  * change. Subtracts the dirtied pages from *left; a new name dirties @each. */
-static int index_name(struct store_txn *t, struct later_names *l, double each, double *left)
+static int index_name(struct store_txn *txn, struct later_names *later, double each, double *left)
 {
-	const struct sort_item before = l->before;
-	struct sort_item *x = &l->before;
+	const struct sort_item before = later->before;
+	struct sort_item *item = &later->before;
 	struct pin_row row;
 	uint64_t number;
 	int r;
 
-	sort_merge_next(&l->left, x);
-	r = pinset_row(t, x->value, &row);
+	sort_merge_next(&later->left, item);
+	r = pinset_row(txn, item->value, &row);
 
-	store_note_progress(t->store);
+	store_note_progress(txn->store);
 	*left -= PAGES_BY_NUMBER;
 	if (r < 0 || row.name != 0)
 		return r == -ENOENT ? 0 : r;
-	r = names_add_folder(t, (const char *)x->key, x->len, x->value, &number);
+	r = names_add_folder(txn, (const char *)item->key, item->len, item->value, &number);
 	if (r < 0)
 		return r;
-	if (!before.key || bytes_compare(x->key, x->len, before.key, before.len) != 0)
+	if (!before.key || bytes_compare(item->key, item->len, before.key, before.len) != 0)
 		*left -= r == 1 ? PAGES_OF_OLD_NAME : each;
 	return 0;
 }
 
 /* Estimates the dirtied pages per new name: in one round each page of the table is dirtied once, or
  * at most one per name. */
-static double pages_of_new_name(const struct store_txn *t, const struct later_names *l)
+static double pages_of_new_name(const struct store_txn *txn, const struct later_names *later)
 {
 	MDB_stat st;
 
-	if (mdb_stat(t->txn, t->gen->dbi[TABLE_NAMES], &st) != 0 || st.ms_leaf_pages >= l->n)
+	if (mdb_stat(txn->txn, txn->gen->dbi[TABLE_NAMES], &st) != 0 ||
+	    st.ms_leaf_pages >= later->n)
 		return 1;
-	return (double)st.ms_leaf_pages / (double)l->n;
+	return (double)st.ms_leaf_pages / (double)later->n;
 }
 
 /* Returns 1 when there is more to do. */
-static int names_later_step(struct store_txn *t, struct later_names *l)
+static int names_later_step(struct store_txn *txn, struct later_names *later)
 {
-	double left = (double)STORE_TXN_BYTES / (double)store_page_bytes(t), each;
-	bool begun = !l->left.heap || l->generation != t->info.generation;
+	double left = (double)STORE_TXN_BYTES / (double)store_page_bytes(txn), each;
+	bool begun = !later->left.heap || later->generation != txn->info.generation;
 	int r;
 
-	if (t->info.names_after == 0)
+	if (txn->info.names_after == 0)
 		return 0;
-	r = begun ? begin_round(t, l) : 0;
+	r = begun ? begin_round(txn, later) : 0;
 	if (r < 0)
 		return r;
-	each = pages_of_new_name(t, l);
-	while (r == 0 && l->left.n > 0 && left > 0)
-		r = index_name(t, l, each, &left);
-	if (r < 0 || l->left.n > 0)
+	each = pages_of_new_name(txn, later);
+	while (r == 0 && later->left.n > 0 && left > 0)
+		r = index_name(txn, later, each, &left);
+	if (r < 0 || later->left.n > 0)
 		return r < 0 ? r : 1;
 	/* Other rows may have been added between two steps. */
-	store_info_edit(t)->names_after = begun && l->ends ? 0 : l->last;
-	names_forget(l);
-	return t->info.names_after > 0;
+	store_info_edit(txn)->names_after = begun && later->ends ? 0 : later->last;
+	names_forget(later);
+	return txn->info.names_after > 0;
 }
 
-bool names_step(struct store *s)
+bool names_step(struct store *store)
 {
-	struct store_txn *t;
-	int r = store_write(s, &t), more = 0;
+	struct store_txn *txn;
+	int r = store_write(store, &txn), more = 0;
 
 	if (r == 0) {
-		more = names_later_step(t, &s->names);
-		r = store_write_end(t, more < 0 ? more : 0);
+		more = names_later_step(txn, &store->names);
+		r = store_write_end(txn, more < 0 ? more : 0);
 	}
 	if (r < 0) {
-		names_forget(&s->names);
-		if (atomic_exchange(&s->names_retry_ms, clock_mono_ms() + LATER_RETRY_MS) == 0)
+		names_forget(&store->names);
+		if (atomic_exchange(&store->names_retry_ms, clock_mono_ms() + LATER_RETRY_MS) == 0)
 			log_warn("could not add pin names to by-name/ (%s); retrying later",
 				 strerror(-r));
 		return false;
 	}
 	if (more == 0) /* returned, too, when a cleanup or an import came in between */
-		names_forget(&s->names);
-	atomic_store(&s->names_retry_ms, 0);
+		names_forget(&store->names);
+	atomic_store(&store->names_retry_ms, 0);
 	return more > 0;
 }

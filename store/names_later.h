@@ -45,23 +45,23 @@ struct later_names {
 };
 
 /* Records that the name of the new pin with @serial still has to be indexed. */
-void names_postpone(struct store_txn *t, uint64_t serial);
+void names_postpone(struct store_txn *txn, uint64_t serial);
 
 /* Updates the schedule of indexing from @info, the counters that were just committed. It is called
  * after each commit. */
-void names_note(struct store *s, const struct store_info *info);
+void names_note(struct store *store, const struct store_info *info);
 
 /* Returns true if even a busy writer should call names_step, because a round has begun or names
  * have waited for LATER_LONGEST_MS. */
-bool names_are_due(const struct store *s);
+bool names_are_due(const struct store *store);
 
 /* Returns the milliseconds that an idle writer should wait before it calls names_step, or -1 if all
  * names are indexed. */
-int64_t names_wait(const struct store *s);
+int64_t names_wait(const struct store *store);
 
 /* Indexes as many names as fit into one transaction, and commits it. Returns true if more names
  * wait, and false if none do or the transaction failed. */
-bool names_step(struct store *s);
+bool names_step(struct store *store);
 
 /* Ends the current round of indexing and frees its memory. */
-void names_forget(struct later_names *l);
+void names_forget(struct later_names *later);

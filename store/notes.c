@@ -29,9 +29,9 @@ struct note_head {
 
 _Static_assert(LINEAGE_BYTES_MAX <= UINT16_MAX, "the length of a lineage fits");
 
-static size_t value_len(const struct note_head *h)
+static size_t value_len(const struct note_head *head)
 {
-	return sizeof(*h) + h->folder_len + h->cid_len + h->lineage_len;
+	return sizeof(*head) + head->folder_len + head->cid_len + head->lineage_len;
 }
 
 /* Writes the start that the keys of all notes with this kind and name have. Returns its length. */
@@ -55,31 +55,31 @@ static MDB_val key_of(const struct note *note, uint8_t key[NOTE_KEY_BYTES])
 
 static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
 {
-	const uint8_t *p = val->mv_data;
-	struct note_head h;
+	const uint8_t *data = val->mv_data;
+	struct note_head head;
 
-	if (val->mv_size < sizeof(h))
+	if (val->mv_size < sizeof(head))
 		return -EBADMSG;
-	memcpy(&h, p, sizeof(h));
-	if (h.folder_len > NAME_FOLDER_MAX || val->mv_size != value_len(&h))
+	memcpy(&head, data, sizeof(head));
+	if (head.folder_len > NAME_FOLDER_MAX || val->mv_size != value_len(&head))
 		return -EBADMSG;
 	ret->kind = kind;
-	ret->stored = h.stored;
-	ret->verified = h.verified;
-	ret->removed = h.removed;
-	memcpy(ret->folder, p + sizeof(h), h.folder_len);
-	ret->folder[h.folder_len] = '\0';
-	return cid_from_bytes(p + sizeof(h) + h.folder_len, h.cid_len, &ret->cid, NULL);
+	ret->stored = head.stored;
+	ret->verified = head.verified;
+	ret->removed = head.removed;
+	memcpy(ret->folder, data + sizeof(head), head.folder_len);
+	ret->folder[head.folder_len] = '\0';
+	return cid_from_bytes(data + sizeof(head) + head.folder_len, head.cid_len, &ret->cid, NULL);
 }
 
-int notes_next(const struct store_txn *t, enum note_kind kind, const char *folder,
+int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret)
 {
 	uint8_t start[NOTE_KEY_BYTES], after[NOTE_KEY_BYTES + 1] = { 0 };
 	const size_t start_len = key_start(kind, folder, start);
 	MDB_val key = val_of(start, start_len), val;
 	MDB_cursor *cursor;
-	int r = lmdb_errno(mdb_cursor_open(t->txn, t->store->meta, &cursor));
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
 
 	if (r < 0)
 		return r;
@@ -97,120 +97,120 @@ int notes_next(const struct store_txn *t, enum note_kind kind, const char *folde
 	return parse(kind, &val, ret);
 }
 
-int notes_read_lineage(const struct store_txn *t, const char *folder, const struct cid *cid,
+int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret)
 {
 	struct note note = { .kind = NOTE_KEPT };
 	uint8_t bytes[NOTE_KEY_BYTES];
-	struct note_head h;
+	struct note_head head;
 	MDB_val key, val;
 	int r;
 
 	snprintf(note.folder, sizeof(note.folder), "%s", folder);
 	cid_copy(&note.cid, cid);
 	key = key_of(&note, bytes);
-	r = lmdb_errno(mdb_get(t->txn, t->store->meta, &key, &val));
+	r = lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, &val));
 	if (r == 0)
 		r = parse(NOTE_KEPT, &val, &note);
 	if (r < 0)
 		return r;
-	memcpy(&h, val.mv_data, sizeof(h));
-	if (h.lineage_len == 0)
+	memcpy(&head, val.mv_data, sizeof(head));
+	if (head.lineage_len == 0)
 		return -ENOENT;
-	return lineage_decode((const uint8_t *)val.mv_data + val.mv_size - h.lineage_len,
-			      h.lineage_len, ret);
+	return lineage_decode((const uint8_t *)val.mv_data + val.mv_size - head.lineage_len,
+			      head.lineage_len, ret);
 }
 
 /* Appends the value of a note. */
 static int format(const struct note *note, const struct buf *lineage, struct buf *out)
 {
-	const struct note_head h = { .stored = note->stored,
-				     .folder_len = (uint16_t)strlen(note->folder),
-				     .cid_len = note->cid.len,
-				     .verified = note->verified,
-				     .removed = note->removed,
-				     .lineage_len = (uint16_t)lineage->len };
-	const int r = buf_reserve(out, value_len(&h));
+	const struct note_head head = { .stored = note->stored,
+					.folder_len = (uint16_t)strlen(note->folder),
+					.cid_len = note->cid.len,
+					.verified = note->verified,
+					.removed = note->removed,
+					.lineage_len = (uint16_t)lineage->len };
+	const int r = buf_reserve(out, value_len(&head));
 
 	if (r < 0)
 		return r;
-	buf_append(out, &h, sizeof(h));
-	buf_append(out, note->folder, h.folder_len);
-	buf_append(out, note->cid.bytes, h.cid_len);
+	buf_append(out, &head, sizeof(head));
+	buf_append(out, note->folder, head.folder_len);
+	buf_append(out, note->cid.bytes, head.cid_len);
 	return buf_append(out, lineage->data, lineage->len);
 }
 
-static int put_value(struct store_txn *t, const struct note *note, MDB_val val)
+static int put_value(struct store_txn *txn, const struct note *note, MDB_val val)
 {
 	uint8_t bytes[NOTE_KEY_BYTES];
 	MDB_val key = key_of(note, bytes);
 
-	return lmdb_errno(mdb_put(t->txn, t->store->meta, &key, &val, 0));
+	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
 }
 
-int notes_put(struct store_txn *t, const struct note *note)
+int notes_put(struct store_txn *txn, const struct note *note)
 {
 	struct buf value = BUF_INIT(0);
 	int r = format(note, &(struct buf){ 0 }, &value);
 
 	if (r == 0)
-		r = put_value(t, note, val_of(value.data, value.len));
+		r = put_value(txn, note, val_of(value.data, value.len));
 	buf_deinit(&value);
 	return r;
 }
 
-int notes_put_kept(struct store_txn *t, const uint8_t *p, size_t n)
+int notes_put_kept(struct store_txn *txn, const uint8_t *data, size_t n)
 {
-	struct note_head h;
+	struct note_head head;
 	struct note note;
 	int r = 0;
 
-	for (size_t at = 0; r == 0 && at < n; at += value_len(&h)) {
+	for (size_t at = 0; r == 0 && at < n; at += value_len(&head)) {
 		MDB_val val;
 
-		memcpy(&h, p + at, sizeof(h));
-		val = val_of(p + at, value_len(&h));
+		memcpy(&head, data + at, sizeof(head));
+		val = val_of(data + at, value_len(&head));
 		r = parse(NOTE_KEPT, &val, &note);
 		if (r == 0)
-			r = put_value(t, &note, val);
+			r = put_value(txn, &note, val);
 	}
 	return r;
 }
 
-int notes_del(struct store_txn *t, const struct note *note)
+int notes_del(struct store_txn *txn, const struct note *note)
 {
 	uint8_t bytes[NOTE_KEY_BYTES];
 	MDB_val key = key_of(note, bytes);
 
-	return lmdb_errno(mdb_del(t->txn, t->store->meta, &key, NULL));
+	return lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
 }
 
-int notes_unpin(struct store_txn *t, const struct note *note, int64_t due_ns)
+int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
 {
-	int r = notes_del(t, note);
+	int r = notes_del(txn, note);
 
-	return r < 0 ? r : unpin_add(t, note->cid.bytes, note->cid.len, due_ns);
+	return r < 0 ? r : unpin_add(txn, note->cid.bytes, note->cid.len, due_ns);
 }
 
-int notes_release(struct store_txn *t, const struct cid *cid)
+int notes_release(struct store_txn *txn, const struct cid *cid)
 {
 	struct note_place place = { 0 };
 	struct note note;
 	int r;
 
-	while ((r = notes_next(t, NOTE_KEPT, NULL, &place, &note)) == 0)
+	while ((r = notes_next(txn, NOTE_KEPT, NULL, &place, &note)) == 0)
 		if (cid_equal(&note.cid, cid))
-			return notes_unpin(t, &note, UNPIN_RELEASED_NS);
+			return notes_unpin(txn, &note, UNPIN_RELEASED_NS);
 	return r;
 }
 
-static int format_kept(const struct pin *pin, const struct version_info *v, enum history_copy copy,
-		       struct buf *out)
+static int format_kept(const struct pin *pin, const struct version_info *version,
+		       enum history_copy copy, struct buf *out)
 {
 	struct note note = { .kind = NOTE_KEPT,
-			     .stored = v->stored,
+			     .stored = version->stored,
 			     .verified = copy == HISTORY_COMPLETE,
-			     .removed = v->end == VERSION_REMOVED };
+			     .removed = version->end == VERSION_REMOVED };
 	struct lineage lineage = { .n_seen = 0 };
 	struct buf encoded = BUF_INIT(0);
 	int r = lineage_read(pin, &lineage);
@@ -226,10 +226,10 @@ static int format_kept(const struct pin *pin, const struct version_info *v, enum
 	return r < 0 ? r : 1;
 }
 
-int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf *ret)
+int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret)
 {
 	enum history_copy copy;
-	struct version_info v;
+	struct version_info version;
 	struct status_row status;
 	struct pin pin;
 	int r;
@@ -237,21 +237,21 @@ int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf
 	if (row->flags & PIN_ROW_UNREADABLE || !version_info_may_be_in(row->value, row->value_len))
 		return 0;
 	pin_init(&pin);
-	r = status_get(t, row->serial, &status);
+	r = status_get(txn, row->serial, &status);
 	if (r == 0)
 		r = pinset_decode(row, &pin, NULL);
 	if (r == 0) {
-		version_info_read(&pin, &v);
+		version_info_read(&pin, &version);
 		copy = history_copy_of(&pin, &status);
 		if (pin.name.n > 0 && copy != HISTORY_NO_COPY &&
-		    (version_is_made(&v) || version_is_earlier(&v)))
-			r = format_kept(&pin, &v, copy, ret);
+		    (version_is_made(&version) || version_is_earlier(&version)))
+			r = format_kept(&pin, &version, copy, ret);
 	}
 	pin_deinit(&pin);
 	return r == -ENOENT ? 0 : r;
 }
 
-int notes_clear(struct store_txn *t)
+int notes_clear(struct store_txn *txn)
 {
 	struct note note;
 	int r = 0;
@@ -259,8 +259,8 @@ int notes_clear(struct store_txn *t)
 	for (enum note_kind kind = NOTE_KEPT; r == 0 && kind <= NOTE_UNSHARED; kind++) {
 		struct note_place place = { 0 };
 
-		while (r == 0 && (r = notes_next(t, kind, NULL, &place, &note)) == 0)
-			r = notes_del(t, &note);
+		while (r == 0 && (r = notes_next(txn, kind, NULL, &place, &note)) == 0)
+			r = notes_del(txn, &note);
 		r = r == -ENOENT ? 0 : r;
 	}
 	return r;

@@ -46,37 +46,37 @@ struct note_place {
 
 /* Reads the next note of @kind, and advances @place. Unless @folder is NULL, reads only notes with
  * that name. Notes with the same name are adjacent. Returns 0, or -ENOENT at the end. */
-int notes_next(const struct store_txn *t, enum note_kind kind, const char *folder,
+int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
 /* Reads the lineage (types/lineage.h) from the NOTE_KEPT of the version @cid with the name @folder.
  * A merge needs it for changes that are based on that version. Returns 0, or -ENOENT if there is no
  * such note or the version had no lineage. */
-int notes_read_lineage(const struct store_txn *t, const char *folder, const struct cid *cid,
+int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 
 /* Stores @note, replacing any note with the same kind, name and CID. Returns 0 or -errno. */
-int notes_put(struct store_txn *t, const struct note *note);
+int notes_put(struct store_txn *txn, const struct note *note);
 
 /* Deletes the note with the kind, name and CID of @note. Returns 0, or -ENOENT if there is none. */
-int notes_del(struct store_txn *t, const struct note *note);
+int notes_del(struct store_txn *txn, const struct note *note);
 
 /* Deletes @note, and queues its CID to be unpinned in Kubo at the Unix time @due_ns. Returns 0, or
  * -ENOENT if there is no such note. */
-int notes_unpin(struct store_txn *t, const struct note *note, int64_t due_ns);
+int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns);
 
 /* Deletes the NOTE_KEPT of @cid at a user's request, and queues the CID to be unpinned at once.
  * Returns 0, or -ENOENT if there is no such note. */
-int notes_release(struct store_txn *t, const struct cid *cid);
+int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
 /* Decides whether the pin @row stays pinned in Kubo when it leaves the pinset. If so, appends an
  * encoded NOTE_KEPT to @ret and returns 1. Otherwise returns 0 or -errno. */
-int notes_keeps(const struct store_txn *t, const struct pin_row *row, struct buf *ret);
+int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 
-/* Stores the encoded notes at @p, which are the output of notes_keeps. Returns 0 or -errno. */
-int notes_put_kept(struct store_txn *t, const uint8_t *p, size_t n);
+/* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */
+int notes_put_kept(struct store_txn *txn, const uint8_t *data, size_t n);
 
 /* Deletes all notes. Returns 0 or -errno. */
-int notes_clear(struct store_txn *t);
+int notes_clear(struct store_txn *txn);

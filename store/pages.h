@@ -13,7 +13,7 @@ struct store_txn;
 
 /* Returns the page size of data.mdb. A new file gets the page size of the machine: 4 KiB, or up to
  * 32 KiB on arm64. */
-size_t store_page_bytes(const struct store_txn *t);
+size_t store_page_bytes(const struct store_txn *txn);
 
 /* The pages that a transaction may still dirty while it changes pins in key order. */
 struct page_budget {
@@ -21,10 +21,10 @@ struct page_budget {
 	uint64_t last; /* serial of the row that was changed last */
 };
 
-/* Sets @b to the full budget of one transaction. */
-void page_budget_begin(struct page_budget *b, const struct store_txn *t);
+/* Sets @budget to the full budget of one transaction. */
+void page_budget_begin(struct page_budget *budget, const struct store_txn *txn);
 
-/* Subtracts from @b the estimated pages that writing a value of @bytes to the row @serial
+/* Subtracts from @budget the estimated pages that writing a value of @bytes to the row @serial
  * dirties. */
-void page_budget_spend(struct page_budget *b, const struct store_txn *t, uint64_t serial,
+void page_budget_spend(struct page_budget *budget, const struct store_txn *txn, uint64_t serial,
 		       size_t bytes);

@@ -31,7 +31,7 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
 	return value > max ? max : value;
 }
 
-static void row_set_changed(struct pin_row_head *h, int64_t ns, bool same_time)
+static void row_set_changed(struct pin_row_head *head, int64_t ns, bool same_time)
 {
 	int64_t seconds = ns / NS_PER_S;
 	/* Rounded up: a change must not seem older than a file that was written before it. */
@@ -39,33 +39,34 @@ static void row_set_changed(struct pin_row_head *h, int64_t ns, bool same_time)
 
 	seconds += part >> FRACTION_BITS;
 	part &= (1 << FRACTION_BITS) - 1;
-	h->changed_s = (uint32_t)clamp(seconds, 0, UINT32_MAX);
-	h->flags &= PIN_ROW_UNREADABLE | PIN_ROW_PENDING;
-	h->flags |= (uint16_t)(part << FLAG_BITS | (same_time ? PIN_ROW_SAME_TIME : 0));
+	head->changed_s = (uint32_t)clamp(seconds, 0, UINT32_MAX);
+	head->flags &= PIN_ROW_UNREADABLE | PIN_ROW_PENDING;
+	head->flags |= (uint16_t)(part << FLAG_BITS | (same_time ? PIN_ROW_SAME_TIME : 0));
 }
 
-void pin_row_date(struct pin_row_head *h, const struct pin_row *old, bool equal, int64_t now_ns)
+void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns)
 {
 	int64_t next_s = old ? old->modified_ns / NS_PER_S + 1 : 1,
 		next_ns = clock_ns_of(next_s, 0);
-	bool same_time = h->timestamp < next_s;
+	bool same_time = head->timestamp < next_s;
 
 	if (equal)
-		row_set_changed(h, old->changed_ns, old->flags & PIN_ROW_SAME_TIME);
+		row_set_changed(head, old->changed_ns, old->flags & PIN_ROW_SAME_TIME);
 	else if (same_time && now_ns < next_ns)
-		row_set_changed(h, next_ns, same_time);
+		row_set_changed(head, next_ns, same_time);
 	else
-		row_set_changed(h, now_ns, same_time);
+		row_set_changed(head, now_ns, same_time);
 }
 
-static void row_times(const struct pin_row_head *h, struct pin_row *ret)
+static void row_times(const struct pin_row_head *head, struct pin_row *ret)
 {
-	int64_t begin = clock_ns_of(h->timestamp, 0), end = clock_ns_of(h->timestamp, NS_PER_S - 1);
-	int64_t fraction = (h->flags >> FLAG_BITS) * NS_PER_S >> FRACTION_BITS;
-	int64_t changed = h->changed_s ? clock_ns_of(h->changed_s, fraction) : begin;
+	int64_t begin = clock_ns_of(head->timestamp, 0),
+		end = clock_ns_of(head->timestamp, NS_PER_S - 1);
+	int64_t fraction = (head->flags >> FLAG_BITS) * NS_PER_S >> FRACTION_BITS;
+	int64_t changed = head->changed_s ? clock_ns_of(head->changed_s, fraction) : begin;
 
 	ret->changed_ns = ret->modified_ns = changed;
-	if (!(h->flags & PIN_ROW_SAME_TIME))
+	if (!(head->flags & PIN_ROW_SAME_TIME))
 		ret->modified_ns = clamp(changed, begin, end);
 }
 
@@ -73,49 +74,49 @@ static void row_times(const struct pin_row_head *h, struct pin_row *ret)
 
 static int row_parse(uint64_t serial, const MDB_val *val, struct pin_row *ret)
 {
-	struct pin_row_head h;
-	const uint8_t *p = val->mv_data;
+	struct pin_row_head head;
+	const uint8_t *data = val->mv_data;
 
-	if (val->mv_size < sizeof(h))
+	if (val->mv_size < sizeof(head))
 		return -EBADMSG;
-	memcpy(&h, p, sizeof(h));
-	if (val->mv_size - sizeof(h) < h.cid_len)
+	memcpy(&head, data, sizeof(head));
+	if (val->mv_size - sizeof(head) < head.cid_len)
 		return -EBADMSG;
 	*ret = (struct pin_row){ .serial = serial,
-				 .kid = h.kid,
-				 .priority = h.priority,
-				 .timestamp = h.timestamp,
-				 .name = h.name,
-				 .document_len = h.document_len,
-				 .line_len = h.line_len,
-				 .flags = h.flags,
-				 .cid = p + sizeof(h),
-				 .cid_len = h.cid_len,
-				 .value = p + sizeof(h) + h.cid_len,
-				 .value_len = val->mv_size - sizeof(h) - h.cid_len };
-	row_times(&h, ret);
+				 .kid = head.kid,
+				 .priority = head.priority,
+				 .timestamp = head.timestamp,
+				 .name = head.name,
+				 .document_len = head.document_len,
+				 .line_len = head.line_len,
+				 .flags = head.flags,
+				 .cid = data + sizeof(head),
+				 .cid_len = head.cid_len,
+				 .value = data + sizeof(head) + head.cid_len,
+				 .value_len = val->mv_size - sizeof(head) - head.cid_len };
+	row_times(&head, ret);
 	return 0;
 }
 
-int pinset_raw(const struct store_txn *t, uint64_t serial, struct pin_row *ret)
+int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret)
 {
 	MDB_val val;
-	int r = table_get(t, TABLE_PINS, val_u64(&serial), &val);
+	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	return r < 0 ? r : row_parse(serial, &val, ret);
 }
 
-int pinset_row(const struct store_txn *t, uint64_t serial, struct pin_row *ret)
+int pinset_row(const struct store_txn *txn, uint64_t serial, struct pin_row *ret)
 {
-	int r = pinset_raw(t, serial, ret);
+	int r = pinset_raw(txn, serial, ret);
 
 	return r == 0 && (ret->flags & PIN_ROW_UNREADABLE) ? -ENOENT : r;
 }
 
-int pinset_key(const struct store_txn *t, const struct sortkey *key, struct key_row *ret)
+int pinset_key(const struct store_txn *txn, const struct sortkey *key, struct key_row *ret)
 {
 	MDB_val val;
-	int r = table_get(t, TABLE_KEYS, val_of(key->bytes, key->len), &val);
+	int r = table_get(txn, TABLE_KEYS, val_of(key->bytes, key->len), &val);
 
 	if (r < 0)
 		return r;
@@ -125,17 +126,17 @@ int pinset_key(const struct store_txn *t, const struct sortkey *key, struct key_
 	return 0;
 }
 
-int pinset_find(const struct store_txn *t, const struct cid *cid, struct pin_row *ret)
+int pinset_find(const struct store_txn *txn, const struct cid *cid, struct pin_row *ret)
 {
 	struct sortkey key;
-	struct key_row k;
+	struct key_row key_row;
 	int r;
 
 	sortkey_of_cid(cid->bytes, cid->len, &key);
-	r = pinset_key(t, &key, &k);
+	r = pinset_key(txn, &key, &key_row);
 	if (r < 0)
 		return r;
-	return k.serial ? pinset_row(t, k.serial, ret) : -ENOENT;
+	return key_row.serial ? pinset_row(txn, key_row.serial, ret) : -ENOENT;
 }
 
 int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e)
@@ -146,48 +147,49 @@ int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e)
 	return r < 0 ? r : cid_from_bytes(row->cid, row->cid_len, &ret->cid, e);
 }
 
-int pinset_read(const struct store_txn *t, const struct cid *cid, struct pin *ret, struct err *e)
+int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *ret, struct err *e)
 {
 	struct pin_row row;
-	int r = pinset_find(t, cid, &row);
+	int r = pinset_find(txn, cid, &row);
 
 	return r < 0 ? r : pinset_decode(&row, ret, e);
 }
 
 /* ---- iterating ---- */
 
-static int cursor_open(const struct store_txn *t, enum table tb, void **ret)
+static int cursor_open(const struct store_txn *txn, enum table table, void **ret)
 {
 	MDB_cursor *cur;
-	int r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[tb], &cur));
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[table], &cur));
 
 	if (r == 0)
 		*ret = cur;
 	return r;
 }
 
-int pinset_iter_serials(const struct store_txn *t, uint64_t after, struct pinset_iter *ret)
+int pinset_iter_serials(const struct store_txn *txn, uint64_t after, struct pinset_iter *ret)
 {
-	*ret = (struct pinset_iter){ .t = t, .after = after };
-	return cursor_open(t, TABLE_PINS, &ret->cursor);
+	*ret = (struct pinset_iter){ .t = txn, .after = after };
+	return cursor_open(txn, TABLE_PINS, &ret->cursor);
 }
 
-int pinset_iter_back(const struct store_txn *t, uint64_t before, struct pinset_iter *ret)
+int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset_iter *ret)
 {
-	*ret = (struct pinset_iter){ .t = t, .after = before, .back = true };
-	return cursor_open(t, TABLE_PINS, &ret->cursor);
+	*ret = (struct pinset_iter){ .t = txn, .after = before, .back = true };
+	return cursor_open(txn, TABLE_PINS, &ret->cursor);
 }
 
-int pinset_iter_keys(const struct store_txn *t, const struct sortkey *from, struct pinset_iter *ret)
+int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
+		     struct pinset_iter *ret)
 {
 	MDB_val key, val;
 	int r;
 
-	*ret = (struct pinset_iter){ .t = t, .by_key = true };
-	r = cursor_open(t, TABLE_KEYS, &ret->cursor);
+	*ret = (struct pinset_iter){ .t = txn, .by_key = true };
+	r = cursor_open(txn, TABLE_KEYS, &ret->cursor);
 	if (r < 0)
 		return r;
-	r = cursor_open(t, TABLE_PINS, &ret->rows);
+	r = cursor_open(txn, TABLE_PINS, &ret->rows);
 	if (r < 0) {
 		pinset_iter_end(ret);
 		return r;
@@ -205,124 +207,124 @@ int pinset_iter_keys(const struct store_txn *t, const struct sortkey *from, stru
 	return 0;
 }
 
-/* Moves the cursor one row back. The first call finds the row before it->after, or the last row if
- * it->after is 0. */
-static int step_back(struct pinset_iter *it, MDB_val *key, MDB_val *val)
+/* Moves the cursor one row back. The first call finds the row before iter->after, or the last row
+ * if iter->after is 0. */
+static int step_back(struct pinset_iter *iter, MDB_val *key, MDB_val *val)
 {
 	int r;
 
-	if (it->started)
-		return lmdb_errno(mdb_cursor_get(it->cursor, key, val, MDB_PREV));
-	if (it->after == 0)
-		return lmdb_errno(mdb_cursor_get(it->cursor, key, val, MDB_LAST));
-	*key = val_u64(&it->after);
-	r = lmdb_errno(mdb_cursor_get(it->cursor, key, val, MDB_SET_RANGE));
+	if (iter->started)
+		return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_PREV));
+	if (iter->after == 0)
+		return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_LAST));
+	*key = val_u64(&iter->after);
+	r = lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_SET_RANGE));
 	if (r < 0 && r != -ENOENT)
 		return r;
-	return lmdb_errno(mdb_cursor_get(it->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV));
+	return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV));
 }
 
-static int next_by_serial(struct pinset_iter *it, struct pin_row *ret)
+static int next_by_serial(struct pinset_iter *iter, struct pin_row *ret)
 {
-	uint64_t serial = it->after + 1;
+	uint64_t serial = iter->after + 1;
 	MDB_val key = val_u64(&serial), val;
 	int r;
 
 	do {
-		if (it->back)
-			r = step_back(it, &key, &val);
+		if (iter->back)
+			r = step_back(iter, &key, &val);
 		else
-			r = lmdb_errno(mdb_cursor_get(it->cursor, &key, &val,
-						      it->started ? MDB_NEXT : MDB_SET_RANGE));
+			r = lmdb_errno(mdb_cursor_get(iter->cursor, &key, &val,
+						      iter->started ? MDB_NEXT : MDB_SET_RANGE));
 		if (r < 0)
 			return r;
-		it->started = true;
-		it->after = get_u64(&key);
-		r = row_parse(it->after, &val, ret);
+		iter->started = true;
+		iter->after = get_u64(&key);
+		r = row_parse(iter->after, &val, ret);
 	} while (r == 0 && (ret->flags & PIN_ROW_UNREADABLE));
 	return r;
 }
 
 /* Reads the row of @serial. An import assigns serials in the order of the dump, so the row is often
  * the next one, which needs no search. */
-static int row_at(struct pinset_iter *it, uint64_t serial, struct pin_row *ret)
+static int row_at(struct pinset_iter *iter, uint64_t serial, struct pin_row *ret)
 {
 	MDB_val key, val;
 	int r = -ENOENT;
 
-	if (serial == it->row + 1)
-		r = lmdb_errno(mdb_cursor_get(it->rows, &key, &val, MDB_NEXT));
+	if (serial == iter->row + 1)
+		r = lmdb_errno(mdb_cursor_get(iter->rows, &key, &val, MDB_NEXT));
 	if (r < 0 || get_u64(&key) != serial) {
 		key = val_u64(&serial);
-		r = lmdb_errno(mdb_cursor_get(it->rows, &key, &val, MDB_SET));
+		r = lmdb_errno(mdb_cursor_get(iter->rows, &key, &val, MDB_SET));
 	}
 	if (r == 0)
 		r = row_parse(serial, &val, ret);
-	it->row = r == 0 ? serial : 0;
+	iter->row = r == 0 ? serial : 0;
 	return r == 0 && (ret->flags & PIN_ROW_UNREADABLE) ? -ENOENT : r;
 }
 
-static MDB_cursor_op next_key_op(struct pinset_iter *it)
+static MDB_cursor_op next_key_op(struct pinset_iter *iter)
 {
-	if (it->started)
+	if (iter->started)
 		return MDB_NEXT;
-	it->started = true;
-	return it->after == 1 ? MDB_GET_CURRENT : MDB_FIRST;
+	iter->started = true;
+	return iter->after == 1 ? MDB_GET_CURRENT : MDB_FIRST;
 }
 
-static int next_by_key(struct pinset_iter *it, struct pin_row *ret)
+static int next_by_key(struct pinset_iter *iter, struct pin_row *ret)
 {
-	struct key_row k;
+	struct key_row key_row;
 	MDB_val key, val;
 	int r;
 
-	if (!it->started && it->after == 2)
+	if (!iter->started && iter->after == 2)
 		return -ENOENT;
 	for (;;) {
-		r = lmdb_errno(mdb_cursor_get(it->cursor, &key, &val, next_key_op(it)));
+		r = lmdb_errno(mdb_cursor_get(iter->cursor, &key, &val, next_key_op(iter)));
 		if (r < 0)
 			return r;
-		if (val.mv_size != sizeof(k))
+		if (val.mv_size != sizeof(key_row))
 			return -EBADMSG;
-		memcpy(&k, val.mv_data, sizeof(k));
-		if (k.serial == 0)
+		memcpy(&key_row, val.mv_data, sizeof(key_row));
+		if (key_row.serial == 0)
 			continue;
-		r = row_at(it, k.serial, ret);
+		r = row_at(iter, key_row.serial, ret);
 		if (r != -ENOENT)
 			return r;
 	}
 }
 
-int pinset_next(struct pinset_iter *it, struct pin_row *ret)
+int pinset_next(struct pinset_iter *iter, struct pin_row *ret)
 {
-	return it->by_key ? next_by_key(it, ret) : next_by_serial(it, ret);
+	return iter->by_key ? next_by_key(iter, ret) : next_by_serial(iter, ret);
 }
 
-void pinset_iter_end(struct pinset_iter *it)
+void pinset_iter_end(struct pinset_iter *iter)
 {
-	mdb_cursor_close(it->cursor);
-	if (it->rows)
-		mdb_cursor_close(it->rows);
-	it->cursor = it->rows = NULL;
+	mdb_cursor_close(iter->cursor);
+	if (iter->rows)
+		mdb_cursor_close(iter->rows);
+	iter->cursor = iter->rows = NULL;
 }
 
-int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
+int pinset_turn(const struct store_txn *txn, bool back, uint64_t *at,
 		int (*each)(void *arg, const struct pin_row *row), void *arg)
 {
-	struct pinset_iter it;
+	struct pinset_iter iter;
 	struct pin_row row;
-	int r = back ? pinset_iter_back(t, *at, &it) : pinset_iter_serials(t, *at, &it);
+	int r = back ? pinset_iter_back(txn, *at, &iter) : pinset_iter_serials(txn, *at, &iter);
 
 	if (r < 0)
 		return r;
 	for (unsigned n = 0; r == 0 && n < PINSET_TURN_ROWS; n++) {
-		r = pinset_next(&it, &row);
+		r = pinset_next(&iter, &row);
 		if (r == 0) {
 			*at = row.serial;
 			r = each(arg, &row);
 		}
 	}
-	pinset_iter_end(&it);
+	pinset_iter_end(&iter);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	return 1;
@@ -330,33 +332,33 @@ int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
 
 /* ---- changing ---- */
 
-void pinset_key_new(struct store_txn *t, struct key_row *ret)
+void pinset_key_new(struct store_txn *txn, struct key_row *ret)
 {
-	*ret = (struct key_row){ .kid = store_info_edit(t)->next_serial++ };
+	*ret = (struct key_row){ .kid = store_info_edit(txn)->next_serial++ };
 }
 
-int pinset_key_save(struct store_txn *t, const struct sortkey *key, const struct key_row *row)
+int pinset_key_save(struct store_txn *txn, const struct sortkey *key, const struct key_row *row)
 {
-	return table_put(t, TABLE_KEYS, val_of(key->bytes, key->len), val_of(row, sizeof(*row)));
+	return table_put(txn, TABLE_KEYS, val_of(key->bytes, key->len), val_of(row, sizeof(*row)));
 }
 
-int pinset_key_drop(struct store_txn *t, const struct sortkey *key)
+int pinset_key_drop(struct store_txn *txn, const struct sortkey *key)
 {
-	return table_del(t, TABLE_KEYS, val_of(key->bytes, key->len));
+	return table_del(txn, TABLE_KEYS, val_of(key->bytes, key->len));
 }
 
-int pinset_key_make(struct store_txn *t, const struct sortkey *key, struct key_row *ret)
+int pinset_key_make(struct store_txn *txn, const struct sortkey *key, struct key_row *ret)
 {
-	int r = pinset_key(t, key, ret);
+	int r = pinset_key(txn, key, ret);
 
 	if (r != -ENOENT)
 		return r;
-	pinset_key_new(t, ret);
-	return pinset_key_save(t, key, ret);
+	pinset_key_new(txn, ret);
+	return pinset_key_save(txn, key, ret);
 }
 
 int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, struct pin *pin,
-		     struct pin_row_head *h)
+		     struct pin_row_head *head)
 {
 	struct buf text = BUF_INIT(TEXT_BYTES_MAX);
 	int r = cid_defined(cid) ? pin_pb_decode(value, len, pin, NULL) : -EBADMSG;
@@ -364,42 +366,42 @@ int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, st
 	if (r == -ENOMEM)
 		return r;
 	if (r < 0) {
-		h->flags |= PIN_ROW_UNREADABLE;
+		head->flags |= PIN_ROW_UNREADABLE;
 		return 0;
 	}
 	cid_copy(&pin->cid, cid);
 	r = pin_json_line(pin, &text);
-	h->line_len = (uint32_t)text.len + 1;
-	h->document_len = (uint32_t)pin_json_document_len(pin, text.len);
-	h->timestamp = pin->timestamp;
-	h->expire_at = pin->expire_at;
+	head->line_len = (uint32_t)text.len + 1;
+	head->document_len = (uint32_t)pin_json_document_len(pin, text.len);
+	head->timestamp = pin->timestamp;
+	head->expire_at = pin->expire_at;
 	buf_deinit(&text);
 	if (r == -ERANGE) { /* a dump cannot represent this time */
-		h->flags |= PIN_ROW_UNREADABLE;
+		head->flags |= PIN_ROW_UNREADABLE;
 		return 0;
 	}
 	return r;
 }
 
-static int row_write(struct store_txn *t, uint64_t serial, const struct pin_row_head *h,
+static int row_write(struct store_txn *txn, uint64_t serial, const struct pin_row_head *head,
 		     const struct cid *cid, const uint8_t *value, size_t len)
 {
-	MDB_val key = val_u64(&serial), val = { sizeof(*h) + h->cid_len + len, NULL };
-	uint8_t *p;
+	MDB_val key = val_u64(&serial), val = { sizeof(*head) + head->cid_len + len, NULL };
+	uint8_t *data;
 	/* The serial is usually new, so appending is fastest. */
-	int r = table_append(t, TABLE_PINS, key, &val, MDB_RESERVE);
+	int r = table_append(txn, TABLE_PINS, key, &val, MDB_RESERVE);
 
 	if (r < 0)
 		return r;
-	p = val.mv_data;
-	memcpy(p, h, sizeof(*h));
-	memcpy(p + sizeof(*h), cid->bytes, h->cid_len);
+	data = val.mv_data;
+	memcpy(data, head, sizeof(*head));
+	memcpy(data + sizeof(*head), cid->bytes, head->cid_len);
 	if (len > 0)
-		memcpy(p + sizeof(*h) + h->cid_len, value, len);
+		memcpy(data + sizeof(*head) + head->cid_len, value, len);
 	return 0;
 }
 
-int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret)
+int pinset_name_number(const struct store_txn *txn, const struct pin_row *row, uint64_t *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
 	struct pin pin;
@@ -411,80 +413,80 @@ int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uin
 	pin_init(&pin);
 	r = pinset_decode(row, &pin, NULL);
 	if (r == 0)
-		r = names_find(t, folder, name_folder(pin.name.p, pin.name.n, folder), ret);
+		r = names_find(txn, folder, name_folder(pin.name.p, pin.name.n, folder), ret);
 	pin_deinit(&pin);
 	return r;
 }
 
 /* Removes the row from the name index, in which it may not be listed yet. */
-static int row_unname(struct store_txn *t, const struct pin_row *row)
+static int row_unname(struct store_txn *txn, const struct pin_row *row)
 {
 	uint64_t number = 0, serial = row->serial;
-	int r = pinset_name_number(t, row, &number);
+	int r = pinset_name_number(txn, row, &number);
 
 	if (r == 0)
-		r = names_remove(t, number, serial);
+		r = names_remove(txn, number, serial);
 	return r == -ENOENT ? 0 : r;
 }
 
 /* Removes the row from indexes and counters; the row itself remains. */
-static int row_unindex(struct store_txn *t, uint64_t serial, struct pin_row *ret)
+static int row_unindex(struct store_txn *txn, uint64_t serial, struct pin_row *ret)
 {
-	struct store_info *info = store_info_edit(t);
-	struct pin_row_head h;
+	struct store_info *info = store_info_edit(txn);
+	struct pin_row_head head;
 	MDB_val val;
-	int r = table_get(t, TABLE_PINS, val_u64(&serial), &val);
+	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	if (r == 0)
 		r = row_parse(serial, &val, ret);
 	if (r < 0)
 		return r;
-	memcpy(&h, val.mv_data, sizeof(h));
-	if (h.flags & PIN_ROW_UNREADABLE)
+	memcpy(&head, val.mv_data, sizeof(head));
+	if (head.flags & PIN_ROW_UNREADABLE)
 		return 0;
 	info->pins--;
-	info->export_bytes -= h.line_len;
-	r = row_unname(t, ret);
-	if (r == 0 && h.expire_at != PIN_TIME_UNSET)
-		r = due_del(t, DUE_EXPIRY, h.expire_at, serial);
+	info->export_bytes -= head.line_len;
+	r = row_unname(txn, ret);
+	if (r == 0 && head.expire_at != PIN_TIME_UNSET)
+		r = due_del(txn, DUE_EXPIRY, head.expire_at, serial);
 	return r;
 }
 
-static int row_index(struct store_txn *t, uint64_t serial, bool is_new, const struct pin *pin,
-		     struct pin_row_head *h, uint8_t rank)
+static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const struct pin *pin,
+		     struct pin_row_head *head, uint8_t rank)
 {
-	struct store_info *info = store_info_edit(t);
+	struct store_info *info = store_info_edit(txn);
 	struct status_row status = { .status = STATUS_PIN_QUEUED,
 				     .rank = rank,
 				     .since_ns = clock_now_ns() };
 	struct status_row old;
-	int r = is_new ? 0 : status_get(t, serial, &old);
+	int r = is_new ? 0 : status_get(txn, serial, &old);
 
 	if (r < 0 && r != -ENOENT)
 		return r;
 	status.held = !is_new && r == 0 && (old.held || old.status == STATUS_PINNED);
 	r = 0;
-	if (is_new && t->names_later)
-		names_postpone(t, serial);
+	if (is_new && txn->names_later)
+		names_postpone(txn, serial);
 	else
-		r = names_add(t, pin->name.p, pin->name.n, serial, &h->name);
+		r = names_add(txn, pin->name.p, pin->name.n, serial, &head->name);
 	info->pins++;
-	info->export_bytes += h->line_len;
-	if (r == 0 && h->expire_at != PIN_TIME_UNSET)
-		r = due_put(t, DUE_EXPIRY, h->expire_at, serial);
-	return r < 0 ? r : status_put(t, serial, &status);
+	info->export_bytes += head->line_len;
+	if (r == 0 && head->expire_at != PIN_TIME_UNSET)
+		r = due_put(txn, DUE_EXPIRY, head->expire_at, serial);
+	return r < 0 ? r : status_put(txn, serial, &status);
 }
 
 /* Updates a row that has this value already and differs only in its position in the DAG. Returns 1
  * in this case. */
-static int same_value(struct store_txn *t, uint64_t serial, const struct cid *cid,
+static int same_value(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 		      const uint8_t *value, size_t len, uint64_t priority, uint32_t flags)
 {
-	struct pin_row_head h;
+	struct pin_row_head head;
 	struct pin_row row;
 	uint8_t *copy;
 	MDB_val val;
-	int r = table_get(t, TABLE_PINS, val_u64(&serial), &val);
+	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	if (r == 0)
 		r = row_parse(serial, &val, &row);
@@ -492,42 +494,42 @@ static int same_value(struct store_txn *t, uint64_t serial, const struct cid *ci
 		return r;
 	if (row.value_len != len || (len > 0 && memcmp(row.value, value, len) != 0))
 		return 0;
-	memcpy(&h, val.mv_data, sizeof(h));
-	h.priority = priority;
-	h.flags = (uint16_t)((h.flags & ~PIN_ROW_PENDING) | flags);
+	memcpy(&head, val.mv_data, sizeof(head));
+	head.priority = priority;
+	head.flags = (uint16_t)((head.flags & ~PIN_ROW_PENDING) | flags);
 	copy = malloc(len + 1); /* @value may point into the row that is rewritten */
 	if (!copy)
 		return -ENOMEM;
 	if (len > 0)
 		memcpy(copy, value, len);
-	r = row_write(t, serial, &h, cid, copy, len);
+	r = row_write(txn, serial, &head, cid, copy, len);
 	free(copy);
 	return r < 0 ? r : 1;
 }
 
-void pinset_record(struct store_txn *t, struct buf *record)
+void pinset_record(struct store_txn *txn, struct buf *record)
 {
-	t->record = record;
+	txn->record = record;
 	if (record)
 		record->max = RECORD_BYTES_MAX;
 }
 
 /* Logs a change for pinset_record. Call it before the old row changes. @serial is 0 for a new pin,
  * and @after is NULL for a removal. */
-static int note_change(struct store_txn *t, uint64_t serial, const struct pin *after)
+static int note_change(struct store_txn *txn, uint64_t serial, const struct pin *after)
 {
 	struct pin_row row;
 	struct pin before;
 	int r;
 
-	if (!t->record)
+	if (!txn->record)
 		return 0;
 	pin_init(&before);
-	r = serial ? pinset_row(t, serial, &row) : -ENOENT;
+	r = serial ? pinset_row(txn, serial, &row) : -ENOENT;
 	if (r == 0)
 		r = pinset_decode(&row, &before, NULL);
 	if (r == 0 || after)
-		r = pin_json_change(r == 0 ? &before : NULL, after, t->record);
+		r = pin_json_change(r == 0 ? &before : NULL, after, txn->record);
 	pin_deinit(&before);
 	return r == -ENOMEM ? r : 0;
 }
@@ -549,20 +551,20 @@ int pin_row_becomes_direct(const struct pin_row *old, const uint8_t *value, size
 }
 
 /* Queues the recursive pin to be unpinned in Kubo if the new value is a direct pin. */
-static int end_recursive(struct store_txn *t, uint64_t serial, const struct cid *cid,
+static int end_recursive(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			 const uint8_t *value, size_t len)
 {
 	struct pin_row row;
-	int r = pinset_row(t, serial, &row);
+	int r = pinset_row(txn, serial, &row);
 
 	if (r == 0)
 		r = pin_row_becomes_direct(&row, value, len);
 	if (r > 0)
-		r = unpin_add(t, cid->bytes, cid->len, clock_now_ns());
+		r = unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
 	return r == -ENOENT ? 0 : r;
 }
 
-int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *key_row,
+int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank)
 {
@@ -573,8 +575,8 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 	bool is_new = key_row->serial == 0;
 	struct pin_row old;
 	struct pin pin;
-	int r =
-	    key_row->serial ? same_value(t, key_row->serial, cid, value, len, priority, flags) : 0;
+	int r = key_row->serial ? same_value(txn, key_row->serial, cid, value, len, priority, flags)
+				: 0;
 
 	if (r != 0)
 		return r < 0 ? r : 0;
@@ -582,34 +584,34 @@ int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *k
 	r = pin_row_describe(cid, value, len, &pin, &head);
 	if (r < 0)
 		goto out_pin;
-	r = note_change(t, key_row->serial, head.flags & PIN_ROW_UNREADABLE ? NULL : &pin);
+	r = note_change(txn, key_row->serial, head.flags & PIN_ROW_UNREADABLE ? NULL : &pin);
 	if (r < 0)
 		goto out_pin;
 
 	if (is_new) {
-		key_row->serial = store_info_edit(t)->next_serial++;
-		r = pinset_key_save(t, key, key_row);
+		key_row->serial = store_info_edit(txn)->next_serial++;
+		r = pinset_key_save(txn, key, key_row);
 	} else {
-		r = end_recursive(t, key_row->serial, cid, value, len);
+		r = end_recursive(txn, key_row->serial, cid, value, len);
 		if (r < 0)
 			goto out_pin;
-		changed_note(t, cid->bytes, cid->len);
-		r = row_unindex(t, key_row->serial, &old);
+		changed_note(txn, cid->bytes, cid->len);
+		r = row_unindex(txn, key_row->serial, &old);
 	}
 	if (r < 0)
 		goto out_pin;
 
 	if (head.flags & PIN_ROW_UNREADABLE)
-		r = status_del(t, key_row->serial);
+		r = status_del(txn, key_row->serial);
 	else
-		r = row_index(t, key_row->serial, is_new, &pin, &head, rank);
+		r = row_index(txn, key_row->serial, is_new, &pin, &head, rank);
 	if (r < 0)
 		goto out_pin;
 	pin_row_date(&head, is_new ? NULL : &old, false, clock_now_ns());
-	r = row_write(t, key_row->serial, &head, cid, value, len);
+	r = row_write(txn, key_row->serial, &head, cid, value, len);
 	if (r < 0)
 		goto out_pin;
-	store_touch(t);
+	store_touch(txn);
 
 out_pin:
 	pin_deinit(&pin);
@@ -618,64 +620,64 @@ out_pin:
 
 /* Queues the CID of a row that is about to be deleted to be unpinned, unless it is a version that
  * Kubo keeps. */
-static int end_copy(struct store_txn *t, const struct pin_row *row)
+static int end_copy(struct store_txn *txn, const struct pin_row *row)
 {
 	uint8_t cid[CID_BYTES_MAX];
 	struct buf note = BUF_INIT(0);
-	int r = notes_keeps(t, row, &note);
+	int r = notes_keeps(txn, row, &note);
 
 	if (r < 0)
 		return r;
 	memcpy(cid, row->cid, row->cid_len); /* valid until the next change only */
-	changed_note(t, cid, row->cid_len);
+	changed_note(txn, cid, row->cid_len);
 	if (r == 1)
-		r = notes_put_kept(t, note.data, note.len);
+		r = notes_put_kept(txn, note.data, note.len);
 	else
-		r = unpin_add(t, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
+		r = unpin_add(txn, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
 	buf_deinit(&note);
 	return r;
 }
 
 /* Deletes a row with its index entries and its status, and decides what happens to Kubo's pin. */
-static int row_delete(struct store_txn *t, uint64_t serial)
+static int row_delete(struct store_txn *txn, uint64_t serial)
 {
 	struct pin_row row;
-	int r = note_change(t, serial, NULL);
+	int r = note_change(txn, serial, NULL);
 
 	if (r < 0)
 		return r;
-	r = pinset_raw(t, serial, &row);
+	r = pinset_raw(txn, serial, &row);
 	if (r < 0)
 		return r;
 	if (row.cid_len > CID_BYTES_MAX)
 		return -EBADMSG;
 	if (row.cid_len > 0) {
-		r = end_copy(t, &row);
+		r = end_copy(txn, &row);
 		if (r < 0)
 			return r;
 	}
-	r = row_unindex(t, serial, &row);
+	r = row_unindex(txn, serial, &row);
 	if (r < 0)
 		return r;
-	r = status_del(t, serial);
+	r = status_del(txn, serial);
 	if (r < 0)
 		return r;
-	return table_del(t, TABLE_PINS, val_u64(&serial));
+	return table_del(txn, TABLE_PINS, val_u64(&serial));
 }
 
-int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row)
+int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row)
 {
 	int r;
 
 	if (key_row->serial == 0)
 		return 0;
-	r = row_delete(t, key_row->serial);
+	r = row_delete(txn, key_row->serial);
 	key_row->serial = 0;
 	if (r < 0)
 		return r;
-	r = pinset_key_save(t, key, key_row);
+	r = pinset_key_save(txn, key, key_row);
 	if (r < 0)
 		return r;
-	store_touch(t);
+	store_touch(txn);
 	return 0;
 }

@@ -58,10 +58,10 @@ struct pin_row {
 
 /* Reads the row of @cid. Returns 0, or -ENOENT if the CID is not pinned or its row is
  * unreadable. */
-int pinset_find(const struct store_txn *t, const struct cid *cid, struct pin_row *ret);
+int pinset_find(const struct store_txn *txn, const struct cid *cid, struct pin_row *ret);
 
 /* Reads the row with @serial. Returns 0, or -ENOENT if the row does not exist or is unreadable. */
-int pinset_row(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
+int pinset_row(const struct store_txn *txn, uint64_t serial, struct pin_row *ret);
 
 /* Decodes @row into the initialized pin *ret, whose strings then point into the transaction's data.
  * Returns 0 or -errno. */
@@ -69,7 +69,7 @@ int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e);
 
 /* Finds the pin of @cid, and decodes it like pinset_decode. Returns 0, or -ENOENT if the CID is not
  * pinned. */
-int pinset_read(const struct store_txn *t, const struct cid *cid, struct pin *ret, struct err *e);
+int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *ret, struct err *e);
 
 /* Maximum number of rows that a listing reads in one transaction, which takes a few milliseconds. A
  * longer transaction would prevent the reuse of freed pages, and delay other clients of the
@@ -90,22 +90,22 @@ struct pinset_iter {
 
 /* Begins to iterate over the rows with a serial above @after, in ascending order. Returns 0 or
  * -errno. */
-int pinset_iter_serials(const struct store_txn *t, uint64_t after, struct pinset_iter *ret);
+int pinset_iter_serials(const struct store_txn *txn, uint64_t after, struct pinset_iter *ret);
 
 /* Begins to iterate over the rows with a serial below @before, in descending order. If @before is
  * 0, starts at the last row. Returns 0 or -errno. */
-int pinset_iter_back(const struct store_txn *t, uint64_t before, struct pinset_iter *ret);
+int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset_iter *ret);
 
 /* Begins to iterate over the rows in key order, starting at the key @from, or at the first key if
  * @from is NULL. Returns 0 or -errno. */
-int pinset_iter_keys(const struct store_txn *t, const struct sortkey *from,
+int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
 		     struct pinset_iter *ret);
 
 /* Reads the next row of an iteration. Returns 0, or -ENOENT at the end. */
-int pinset_next(struct pinset_iter *it, struct pin_row *ret);
+int pinset_next(struct pinset_iter *iter, struct pin_row *ret);
 
 /* Closes an iterator. Call it before its transaction ends. */
-void pinset_iter_end(struct pinset_iter *it);
+void pinset_iter_end(struct pinset_iter *iter);
 
 /*
  * Lists one page of the pinset: calls @each for up to PINSET_TURN_ROWS rows after the serial *at,
@@ -115,32 +115,32 @@ void pinset_iter_end(struct pinset_iter *it);
  * @each returns 0 to continue, 1 to end this page, -ENOENT to end the listing, or another -errno to
  * fail. pinset_turn returns 1 if more rows may follow, 0 at the end of the listing, or -errno.
  */
-int pinset_turn(const struct store_txn *t, bool back, uint64_t *at,
+int pinset_turn(const struct store_txn *txn, bool back, uint64_t *at,
 		int (*each)(void *arg, const struct pin_row *row), void *arg);
 
 /* ---- names ---- */
 
 /* Reads the first folder name whose name number is above @after. *ret is not terminated, and
  * *ret_count is the number of pins with that name. Returns 0, or -ENOENT at the end. */
-int names_next(const struct store_txn *t, uint64_t after, uint64_t *ret_number, const char **ret,
+int names_next(const struct store_txn *txn, uint64_t after, uint64_t *ret_number, const char **ret,
 	       size_t *ret_len, uint64_t *ret_count);
 
 /* Finds the name number of the folder name @folder, of @n bytes. Returns 0, or -ENOENT if the name
  * is not in the index. */
-int names_find(const struct store_txn *t, const char *folder, size_t n, uint64_t *ret_number);
+int names_find(const struct store_txn *txn, const char *folder, size_t n, uint64_t *ret_number);
 
 /* Finds the name number of @row. Use this function instead of pin_row.name, which stays 0 if the
  * name was indexed in the background. Returns 0, or -ENOENT if the name is not indexed yet. */
-int pinset_name_number(const struct store_txn *t, const struct pin_row *row, uint64_t *ret);
+int pinset_name_number(const struct store_txn *txn, const struct pin_row *row, uint64_t *ret);
 
 /* Reads the folder name with the name number @number. *ret is not terminated, and *ret_count is the
  * number of pins with that name. Returns 0, or -ENOENT if the number is unknown. */
-int names_get(const struct store_txn *t, uint64_t number, const char **ret, size_t *ret_len,
+int names_get(const struct store_txn *txn, uint64_t number, const char **ret, size_t *ret_len,
 	      uint64_t *ret_count);
 
 /* Finds the lowest serial above @after among the pins with the name number @number. Returns 0, or
  * -ENOENT if there is none. */
-int names_next_pin(const struct store_txn *t, uint64_t number, uint64_t after,
+int names_next_pin(const struct store_txn *txn, uint64_t number, uint64_t after,
 		   uint64_t *ret_serial);
 
 /* ---- due times ---- */
@@ -154,7 +154,7 @@ enum due_kind {
 /* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
  * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds are not scanned,
  * because they can pile up: a follower leaves expired pins to other peers. */
-int due_next(const struct store_txn *t, enum due_kind kind, int64_t *second, uint64_t *serial);
+int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
 
@@ -166,26 +166,26 @@ struct key_row {
 
 /* Reads the entry of @key; a read transaction is enough. Returns 0, or -ENOENT if the key is
  * unknown. */
-int pinset_key(const struct store_txn *t, const struct sortkey *key, struct key_row *ret);
+int pinset_key(const struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
 
 /* Reads the entry of @key, and creates one with a new key number if the key is unknown. Returns 0
  * or -errno. */
-int pinset_key_make(struct store_txn *t, const struct sortkey *key, struct key_row *ret);
+int pinset_key_make(struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
 
 /* Initializes *ret with a new key number. The entry is not stored until it is passed to
  * pinset_key_save or pinset_set. */
-void pinset_key_new(struct store_txn *t, struct key_row *ret);
+void pinset_key_new(struct store_txn *txn, struct key_row *ret);
 
 /* Stores @row as the entry of @key. Returns 0 or -errno. */
-int pinset_key_save(struct store_txn *t, const struct sortkey *key, const struct key_row *row);
+int pinset_key_save(struct store_txn *txn, const struct sortkey *key, const struct key_row *row);
 
 /* Deletes the key of an unpinned CID. No CRDT element may refer to its key number. Returns 0 or
  * -errno. */
-int pinset_key_drop(struct store_txn *t, const struct sortkey *key);
+int pinset_key_drop(struct store_txn *txn, const struct sortkey *key);
 
 /* Reads the row with @serial, even if it has the flag PIN_ROW_UNREADABLE. Returns 0, or -ENOENT if
  * the row does not exist. */
-int pinset_raw(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
+int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret);
 
 /*
  * Adds or replaces the pin of @key, and updates the indexes, the counters and @key_row. The pin
@@ -195,28 +195,28 @@ int pinset_raw(const struct store_txn *t, uint64_t serial, struct pin_row *ret);
  * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
  * is not a valid pin, the row is stored as unreadable.
  */
-int pinset_set(struct store_txn *t, const struct sortkey *key, struct key_row *key_row,
+int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank);
 
 /* Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Queues the CID to be
  * unpinned in Kubo, unless it is a version that must be kept (NOTE_KEPT in notes.h). Returns 0 or
  * -errno. */
-int pinset_unset(struct store_txn *t, const struct sortkey *key, struct key_row *key_row);
+int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 
-/* Leaves the names of the pins that @t adds from here on to background indexing (names_later.h).
+/* Leaves the names of the pins that @txn adds from here on to background indexing (names_later.h).
  * This speeds up transactions with many new pins, each of which would dirty another page of the
  * name index. */
-void names_later(struct store_txn *t);
+void names_later(struct store_txn *txn);
 
-/* Makes each later change of a pin in @t append a line to @record, in the format of
+/* Makes each later change of a pin in @txn append a line to @record, in the format of
  * pin_json_change. Lines that would take the buffer beyond 4 MiB are omitted. A NULL @record stops
  * the recording. */
-void pinset_record(struct store_txn *t, struct buf *record);
+void pinset_record(struct store_txn *txn, struct buf *record);
 
 /* Schedules an event of @kind for the pin @serial at the Unix time @second. Returns 0 or -errno. */
-int due_put(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial);
+int due_put(struct store_txn *txn, enum due_kind kind, int64_t second, uint64_t serial);
 
 /* Deletes the event that due_put scheduled with the same arguments, if it exists. Returns 0 or
  * -errno. */
-int due_del(struct store_txn *t, enum due_kind kind, int64_t second, uint64_t serial);
+int due_del(struct store_txn *txn, enum due_kind kind, int64_t second, uint64_t serial);

@@ -15,109 +15,110 @@
 #define URGENT_SHARE 2          /* above this fraction, the disk is considered nearly full */
 #define LOOK_BYTES (256u << 10) /* freed bytes between two checks of the disk space */
 
-int store_read(struct store *s, struct store_txn **ret)
+int store_read(struct store *store, struct store_txn **ret)
 {
-	struct store_txn *t = calloc(1, sizeof(*t));
+	struct store_txn *txn = calloc(1, sizeof(*txn));
 	int r;
 
-	if (!t)
+	if (!txn)
 		return -ENOMEM;
-	t->store = s;
+	txn->store = store;
 	/* One lock for beginning and counting: a generation is dropped under the same lock, when it
 	 * has no readers and, not being current, can get none. */
-	pthread_mutex_lock(&s->lock);
-	r = lmdb_errno(mdb_txn_begin(s->env, NULL, MDB_RDONLY, &t->txn));
+	pthread_mutex_lock(&store->lock);
+	r = lmdb_errno(mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->txn));
 	if (r < 0)
 		goto out_abort;
-	r = store_info_load(t);
+	r = store_info_load(txn);
 	if (r < 0)
 		goto out_abort;
-	t->gen = generation_find(s, t->info.generation);
-	if (!t->gen) {
+	txn->gen = generation_find(store, txn->info.generation);
+	if (!txn->gen) {
 		r = -EBADMSG;
 		goto out_abort;
 	}
-	t->gen->readers++;
-	t->freed_before = s->freed;
-	list_add_tail(&s->reading, &t->reading);
-	pthread_mutex_unlock(&s->lock);
-	*ret = t;
+	txn->gen->readers++;
+	txn->freed_before = store->freed;
+	list_add_tail(&store->reading, &txn->reading);
+	pthread_mutex_unlock(&store->lock);
+	*ret = txn;
 	return 0;
 
 out_abort:
-	pthread_mutex_unlock(&s->lock);
-	store_abort(t);
+	pthread_mutex_unlock(&store->lock);
+	store_abort(txn);
 	return r;
 }
 
-void store_read_end(struct store_txn *t)
+void store_read_end(struct store_txn *txn)
 {
-	struct store *s = t->store;
+	struct store *store = txn->store;
 
-	pthread_mutex_lock(&s->lock);
-	list_del(&t->reading);
-	assert(t->gen->readers > 0);
-	t->gen->readers--;
-	pthread_mutex_unlock(&s->lock);
-	store_abort(t);
+	pthread_mutex_lock(&store->lock);
+	list_del(&txn->reading);
+	assert(txn->gen->readers > 0);
+	txn->gen->readers--;
+	pthread_mutex_unlock(&store->lock);
+	store_abort(txn);
 }
 
-uint64_t store_commits_since(const struct store_txn *t)
+uint64_t store_commits_since(const struct store_txn *txn)
 {
 	MDB_envinfo info;
 
-	if (mdb_env_info(t->store->env, &info) != 0)
+	if (mdb_env_info(txn->store->env, &info) != 0)
 		return 0;
-	return info.me_last_txnid - mdb_txn_id(t->txn);
+	return info.me_last_txnid - mdb_txn_id(txn->txn);
 }
 
-const struct store_info *store_info(const struct store_txn *t)
+const struct store_info *store_info(const struct store_txn *txn)
 {
-	return &t->info;
+	return &txn->info;
 }
 
-int store_info_read(struct store *s, struct store_info *ret)
+int store_info_read(struct store *store, struct store_info *ret)
 {
-	struct store_txn *t;
-	int r = store_read(s, &t);
+	struct store_txn *txn;
+	int r = store_read(store, &txn);
 
 	*ret = (struct store_info){ 0 };
 	if (r < 0)
 		return r;
-	*ret = t->info;
-	store_read_end(t);
+	*ret = txn->info;
+	store_read_end(txn);
 	return 0;
 }
 
-static enum store_need need_of(const struct store_txn *t)
+static enum store_need need_of(const struct store_txn *txn)
 {
-	const struct store *s = t->store;
-	uint64_t cost = s->freed - t->freed_before + (t->gen->retired ? t->gen->bytes : 0);
-	uint64_t share = s->free_bytes / COST_SHARE;
+	const struct store *store = txn->store;
+	uint64_t cost =
+	    store->freed - txn->freed_before + (txn->gen->retired ? txn->gen->bytes : 0);
+	uint64_t share = store->free_bytes / COST_SHARE;
 
 	if (cost == 0)
 		return STORE_NEED_NONE;
-	if (s->full || cost > s->free_bytes / URGENT_SHARE)
+	if (store->full || cost > store->free_bytes / URGENT_SHARE)
 		return STORE_NEED_NOW;
 	return cost > (share < COST_MAX ? share : COST_MAX) ? STORE_NEED_SOON : STORE_NEED_NONE;
 }
 
-enum store_need store_need(const struct store_txn *t)
+enum store_need store_need(const struct store_txn *txn)
 {
-	struct store *s = t->store;
+	struct store *store = txn->store;
 	enum store_need need;
 
-	if (t->write)
+	if (txn->write)
 		return STORE_NEED_NONE;
-	pthread_mutex_lock(&s->lock);
-	need = need_of(t);
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&store->lock);
+	need = need_of(txn);
+	pthread_mutex_unlock(&store->lock);
 	return need;
 }
 
 /* Returns the size of the pages that the last commit freed. LMDB lists them in an internal table,
  * one row per commit, which only read transactions can access. */
-static uint64_t freed_last(struct store *s)
+static uint64_t freed_last(struct store *store)
 {
 	MDB_cursor *cur;
 	MDB_val key, val;
@@ -125,7 +126,7 @@ static uint64_t freed_last(struct store *s)
 	MDB_txn *txn;
 	size_t pages = 0, id = 0;
 
-	if (mdb_txn_begin(s->env, NULL, MDB_RDONLY, &txn) != 0)
+	if (mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn) != 0)
 		return 0;
 	if (mdb_cursor_open(txn, 0, &cur) == 0) {
 		if (mdb_cursor_get(cur, &key, &val, MDB_LAST) == 0 && key.mv_size == sizeof(id) &&
@@ -138,69 +139,70 @@ static uint64_t freed_last(struct store *s)
 	if (id != mdb_txn_id(txn))
 		pages = 0;
 	mdb_txn_abort(txn);
-	return mdb_env_stat(s->env, &st) == 0 ? (uint64_t)pages * st.ms_psize : 0;
+	return mdb_env_stat(store->env, &st) == 0 ? (uint64_t)pages * st.ms_psize : 0;
 }
 
 /* Measures the free disk space, which counts as unlimited if it cannot be determined. The caller
  * holds store.lock. */
-static void free_space(struct store *s)
+static void free_space(struct store *store)
 {
 	struct statvfs fs;
 
-	s->looked_at = s->freed;
-	s->free_bytes =
-	    statvfs(s->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+	store->looked_at = store->freed;
+	store->free_bytes =
+	    statvfs(store->folder, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }
 
-void reads_check_cost(struct store *s)
+void reads_check_cost(struct store *store)
 {
 	bool costly = false;
 
-	pthread_mutex_lock(&s->lock);
-	if (!list_empty(&s->reading)) {
-		free_space(s);
-		costly = need_of(container_of(s->reading.next, struct store_txn, reading)) !=
+	pthread_mutex_lock(&store->lock);
+	if (!list_empty(&store->reading)) {
+		free_space(store);
+		costly = need_of(container_of(store->reading.next, struct store_txn, reading)) !=
 			 STORE_NEED_NONE;
 	}
-	pthread_mutex_unlock(&s->lock);
-	if (costly && s->costly_msg && !atomic_exchange(&s->told_costly, true))
-		mbox_post(s->loop, s->costly_msg);
+	pthread_mutex_unlock(&store->lock);
+	if (costly && store->costly_msg && !atomic_exchange(&store->told_costly, true))
+		mbox_post(store->loop, store->costly_msg);
 }
 
-void reads_note_commit(struct store *s, int status)
+void reads_note_commit(struct store *store, int status)
 {
 	bool any, full = store_lacks_space(status), look;
 	uint64_t freed;
 
-	pthread_mutex_lock(&s->lock);
-	any = !list_empty(&s->reading);
-	s->full = full;
-	pthread_mutex_unlock(&s->lock);
+	pthread_mutex_lock(&store->lock);
+	any = !list_empty(&store->reading);
+	store->full = full;
+	pthread_mutex_unlock(&store->lock);
 	if (!any)
 		return;
-	freed = status == 0 ? freed_last(s) : 0;
-	pthread_mutex_lock(&s->lock);
-	s->freed += freed;
-	look = full || s->free_bytes == UINT64_MAX || s->freed - s->looked_at >= LOOK_BYTES;
-	pthread_mutex_unlock(&s->lock);
+	freed = status == 0 ? freed_last(store) : 0;
+	pthread_mutex_lock(&store->lock);
+	store->freed += freed;
+	look = full || store->free_bytes == UINT64_MAX ||
+	       store->freed - store->looked_at >= LOOK_BYTES;
+	pthread_mutex_unlock(&store->lock);
 	if (look)
-		reads_check_cost(s);
+		reads_check_cost(store);
 }
 
-void store_keeper_add(struct store *s, struct store_keeper *k)
+void store_keeper_add(struct store *store, struct store_keeper *keeper)
 {
-	list_add_tail(&s->keepers, &k->link);
+	list_add_tail(&store->keepers, &keeper->link);
 }
 
-void store_keeper_del(struct store_keeper *k)
+void store_keeper_del(struct store_keeper *keeper)
 {
-	if (k->link.next)
-		list_del(&k->link);
+	if (keeper->link.next)
+		list_del(&keeper->link);
 }
 
-void store_release_views(struct store *s)
+void store_release_views(struct store *store)
 {
-	atomic_store(&s->told_costly, false);
-	list_each_entry_safe (struct store_keeper, k, &s->keepers, link)
-		k->release(k);
+	atomic_store(&store->told_costly, false);
+	list_each_entry_safe (struct store_keeper, keeper, &store->keepers, link)
+		keeper->release(keeper);
 }

@@ -18,14 +18,14 @@ struct removed_pin {
 };
 
 /* The position of a key: the first entry that is not before it. */
-static size_t place_of(const struct removed *r, const struct sortkey *key, bool *ret_there)
+static size_t place_of(const struct removed *removed, const struct sortkey *key, bool *ret_there)
 {
 	size_t i = 0;
-	int c = 1;
+	int order = 1;
 
-	while (i < r->n && (c = sortkey_compare(&r->v[i].key, key)) < 0)
+	while (i < removed->n && (order = sortkey_compare(&removed->v[i].key, key)) < 0)
 		i++;
-	*ret_there = i < r->n && c == 0;
+	*ret_there = i < removed->n && order == 0;
 	return i;
 }
 
@@ -43,76 +43,78 @@ static int copy_row(const struct pin_row *row, struct removed_pin *ret)
 	return 0;
 }
 
-static void forget_row(struct removed *r, size_t i)
+static void forget_row(struct removed *removed, size_t i)
 {
-	r->bytes -= r->v[i].row.value_len;
-	free(r->v[i].data);
-	r->n--;
-	memmove(&r->v[i], &r->v[i + 1], (r->n - i) * sizeof(*r->v));
+	removed->bytes -= removed->v[i].row.value_len;
+	free(removed->v[i].data);
+	removed->n--;
+	memmove(&removed->v[i], &removed->v[i + 1], (removed->n - i) * sizeof(*removed->v));
 }
 
-int removed_add(struct removed *r, const struct store_txn *t, const struct cid *cid)
+int removed_add(struct removed *removed, const struct store_txn *txn, const struct cid *cid)
 {
-	struct removed_pin p;
+	struct removed_pin pin;
 	struct pin_row row;
 	size_t i, old;
 	bool there;
 
-	if (pinset_find(t, cid, &row) < 0)
+	if (pinset_find(txn, cid, &row) < 0)
 		return 1;
-	sortkey_of_cid(row.cid, row.cid_len, &p.key);
-	i = place_of(r, &p.key, &there);
-	old = there ? r->v[i].row.value_len : 0;
-	if (r->n - there == REMOVED_MAX || r->bytes - old + row.value_len > REMOVED_BYTES)
+	sortkey_of_cid(row.cid, row.cid_len, &pin.key);
+	i = place_of(removed, &pin.key, &there);
+	old = there ? removed->v[i].row.value_len : 0;
+	if (removed->n - there == REMOVED_MAX ||
+	    removed->bytes - old + row.value_len > REMOVED_BYTES)
 		return 0;
-	if (!r->v)
-		r->v = calloc(REMOVED_MAX, sizeof(*r->v));
-	if (!r->v || copy_row(&row, &p) < 0)
+	if (!removed->v)
+		removed->v = calloc(REMOVED_MAX, sizeof(*removed->v));
+	if (!removed->v || copy_row(&row, &pin) < 0)
 		return -ENOMEM;
 	if (there) /* pinned and removed again: its last value counts */
-		forget_row(r, i);
-	if (r->n == 0)
-		r->before = *store_info(t);
-	memmove(&r->v[i + 1], &r->v[i], (r->n - i) * sizeof(*r->v));
-	r->v[i] = p;
-	r->n++;
-	r->bytes += row.value_len;
+		forget_row(removed, i);
+	if (removed->n == 0)
+		removed->before = *store_info(txn);
+	memmove(&removed->v[i + 1], &removed->v[i], (removed->n - i) * sizeof(*removed->v));
+	removed->v[i] = pin;
+	removed->n++;
+	removed->bytes += row.value_len;
 	return 1;
 }
 
-void removed_clear(struct removed *r)
+void removed_clear(struct removed *removed)
 {
-	for (size_t i = 0; i < r->n; i++)
-		free(r->v[i].data);
-	free(r->v);
-	*r = (struct removed){ 0 };
+	for (size_t i = 0; i < removed->n; i++)
+		free(removed->v[i].data);
+	free(removed->v);
+	*removed = (struct removed){ 0 };
 }
 
-static bool is_gone(const struct removed_pin *p, const struct store_txn *t)
+static bool is_gone(const struct removed_pin *pin, const struct store_txn *txn)
 {
 	struct pin_row row;
 	struct cid cid;
 
-	return cid_from_bytes(p->row.cid, p->row.cid_len, &cid, NULL) == 0 &&
-	       pinset_find(t, &cid, &row) == -ENOENT;
+	return cid_from_bytes(pin->row.cid, pin->row.cid_len, &cid, NULL) == 0 &&
+	       pinset_find(txn, &cid, &row) == -ENOENT;
 }
 
-void removed_measure(const struct removed *r, const struct store_txn *t, struct removed_dump *ret)
+void removed_measure(const struct removed *removed, const struct store_txn *txn,
+		     struct removed_dump *ret)
 {
-	const struct store_info *info = store_info(t);
+	const struct store_info *info = store_info(txn);
 	uint64_t gone = 0;
 
 	*ret = (struct removed_dump){ info->export_bytes, info->pins, info->changed_ns };
-	for (size_t i = 0; i < r->n; i++) {
-		if (!is_gone(&r->v[i], t))
+	for (size_t i = 0; i < removed->n; i++) {
+		if (!is_gone(&removed->v[i], txn))
 			continue;
-		ret->bytes += r->v[i].row.line_len;
+		ret->bytes += removed->v[i].row.line_len;
 		gone++;
 	}
 	ret->pins += gone;
 	/* A removal increments the revision by one: there was no other change. */
-	if (r->n > 0 && info->revision - r->before.revision == gone)
-		ret->changed_ns = r->before.changed_ns;
+	if (removed->n > 0 && info->revision - removed->before.revision == gone)
+		ret->changed_ns = removed->before.changed_ns;
 }
 
 struct out {
@@ -123,88 +125,88 @@ struct out {
 	uint64_t size, begun;
 };
 
-static int removed_flush(struct out *o)
+static int removed_flush(struct out *out)
 {
-	int r = path_write_all(o->fd, o->text.data, o->text.len);
+	int r = path_write_all(out->fd, out->text.data, out->text.len);
 
-	o->size += o->text.len;
-	path_write_back(o->fd, o->size, &o->begun);
-	buf_reset(&o->text);
+	out->size += out->text.len;
+	path_write_back(out->fd, out->size, &out->begun);
+	buf_reset(&out->text);
 	return r;
 }
 
-static int removed_put(struct out *o, const struct pin_row *row)
+static int removed_put(struct out *out, const struct pin_row *row)
 {
-	int r = pinset_decode(row, &o->pin, NULL);
+	int r = pinset_decode(row, &out->pin, NULL);
 
 	if (r == 0)
-		r = pin_json_line_with(&o->pin, &o->peers, &o->text);
+		r = pin_json_line_with(&out->pin, &out->peers, &out->text);
 	if (r == 0)
-		r = buf_byte(&o->text, '\n');
-	return r == 0 && o->text.len >= PIECE_BYTES ? removed_flush(o) : r;
+		r = buf_byte(&out->text, '\n');
+	return r == 0 && out->text.len >= PIECE_BYTES ? removed_flush(out) : r;
 }
 
 /* Writes the removed pins that come before @row (NULL: all that are left). */
-static int put_before(const struct removed *r, const struct store_txn *t, const struct pin_row *row,
-		      size_t *next, struct out *o)
+static int put_before(const struct removed *removed, const struct store_txn *txn,
+		      const struct pin_row *row, size_t *next, struct out *out)
 {
 	struct sortkey key;
-	int c = -1, status = 0;
+	int order = -1, status = 0;
 
-	if (row && *next < r->n)
+	if (row && *next < removed->n)
 		sortkey_of_cid(row->cid, row->cid_len, &key);
-	while (status == 0 && *next < r->n) {
-		const struct removed_pin *p = &r->v[*next];
+	while (status == 0 && *next < removed->n) {
+		const struct removed_pin *pin = &removed->v[*next];
 
 		if (row)
-			c = sortkey_compare(&p->key, &key);
-		if (c > 0)
+			order = sortkey_compare(&pin->key, &key);
+		if (order > 0)
 			break;
-		if (c < 0 && is_gone(p, t))
-			status = removed_put(o, &p->row);
+		if (order < 0 && is_gone(pin, txn))
+			status = removed_put(out, &pin->row);
 		++*next;
 	}
 	return status;
 }
 
-static int put_all(const struct removed *r, const struct store_txn *t, struct out *o,
+static int put_all(const struct removed *removed, const struct store_txn *txn, struct out *out,
 		   const atomic_bool *abort)
 {
-	struct pinset_iter it;
+	struct pinset_iter iter;
 	struct pin_row row;
 	size_t next = 0;
-	int status = pinset_iter_keys(t, NULL, &it);
+	int status = pinset_iter_keys(txn, NULL, &iter);
 
 	if (status < 0)
 		return status;
-	while (status == 0 && (status = pinset_next(&it, &row)) == 0) {
-		status = put_before(r, t, &row, &next, o);
+	while (status == 0 && (status = pinset_next(&iter, &row)) == 0) {
+		status = put_before(removed, txn, &row, &next, out);
 		if (status == 0)
-			status = removed_put(o, &row);
-		if (status == 0 && o->text.len == 0 && store_need(t) == STORE_NEED_NOW)
+			status = removed_put(out, &row);
+		if (status == 0 && out->text.len == 0 && store_need(txn) == STORE_NEED_NOW)
 			status = -ENOSPC;
-		if (status == 0 && o->text.len == 0 && abort && atomic_load(abort))
+		if (status == 0 && out->text.len == 0 && abort && atomic_load(abort))
 			status = -ECANCELED;
 	}
-	pinset_iter_end(&it);
+	pinset_iter_end(&iter);
 	if (status == -ENOENT)
-		status = put_before(r, t, NULL, &next, o);
-	return status < 0 ? status : removed_flush(o);
+		status = put_before(removed, txn, NULL, &next, out);
+	return status < 0 ? status : removed_flush(out);
 }
 
-int removed_write(const struct removed *r, const struct store_txn *t, int fd,
+int removed_write(const struct removed *removed, const struct store_txn *txn, int fd,
 		  const atomic_bool *abort)
 {
-	struct out *o = calloc(1, sizeof(*o));
+	struct out *out = calloc(1, sizeof(*out));
 	int status;
 
-	if (!o)
+	if (!out)
 		return -ENOMEM;
-	o->fd = fd;
-	pin_init(&o->pin);
-	status = put_all(r, t, o, abort);
-	pin_deinit(&o->pin);
-	buf_deinit(&o->text);
-	free(o);
+	out->fd = fd;
+	pin_init(&out->pin);
+	status = put_all(removed, txn, out, abort);
+	pin_deinit(&out->pin);
+	buf_deinit(&out->text);
+	free(out);
 	return status;
 }

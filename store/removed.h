@@ -25,12 +25,12 @@ struct removed {
 	struct store_info before; /* the store's counters before the first removal */
 };
 
-/* Saves the pin that @cid has in @t. Returns 1 if the pin was saved or @cid is not pinned, 0 if the
- * set is full, or -ENOMEM. */
-int removed_add(struct removed *r, const struct store_txn *t, const struct cid *cid);
+/* Saves the pin that @cid has in @txn. Returns 1 if the pin was saved or @cid is not pinned, 0 if
+ * the set is full, or -ENOMEM. */
+int removed_add(struct removed *removed, const struct store_txn *txn, const struct cid *cid);
 
 /* Frees the saved pins and leaves an empty set. */
-void removed_clear(struct removed *r);
+void removed_clear(struct removed *removed);
 
 /* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
@@ -40,10 +40,13 @@ struct removed_dump {
 	int64_t changed_ns;
 };
 
-/* Computes the size and the time of the dump that removed_write would write for @r and @t. */
-void removed_measure(const struct removed *r, const struct store_txn *t, struct removed_dump *ret);
+/* Computes the size and the time of the dump that removed_write would write for @removed and
+ * @txn. */
+void removed_measure(const struct removed *removed, const struct store_txn *txn,
+		     struct removed_dump *ret);
 
-/* Writes a dump to @fd that contains the pinset of @t, and the saved pins that are missing from it.
- * @abort may be NULL. Returns 0, -ECANCELED if another thread has set *abort, or another -errno. */
-int removed_write(const struct removed *r, const struct store_txn *t, int fd,
+/* Writes a dump to @fd that contains the pinset of @txn, and the saved pins that are missing from
+ * it. @abort may be NULL. Returns 0, -ECANCELED if another thread has set *abort, or another
+ * -errno. */
+int removed_write(const struct removed *removed, const struct store_txn *txn, int fd,
 		  const atomic_bool *abort);

@@ -28,7 +28,7 @@ struct pin_row_head {
 };
 
 /*
- * Records in @h the time of a change, from which the mtime of the pin's file is derived. @old is
+ * Records in @head the time of a change, from which the mtime of the pin's file is derived. @old is
  * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged and keeps the
  * time of @old.
  *
@@ -37,15 +37,15 @@ struct pin_row_head {
  * that second. If that would not advance the mtime, the time of the change is used, but at least
  * the next second.
  */
-void pin_row_date(struct pin_row_head *h, const struct pin_row *old, bool equal, int64_t now_ns);
+void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 
 struct pin;
 
 /* Decodes @value into the initialized @pin, and sets the JSON lengths, the timestamp and the expiry
- * in @h. If @value is not a valid pin, sets PIN_ROW_UNREADABLE in @h, which is not an error.
+ * in @head. If @value is not a valid pin, sets PIN_ROW_UNREADABLE in @head, which is not an error.
  * Returns 0 or -errno. */
 int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, struct pin *pin,
-		     struct pin_row_head *h);
+		     struct pin_row_head *head);
 
 /* Returns 1 if @old is a recursive pin and its new @value is a direct pin, 0 if not, or -ENOMEM.
  * Kubo refuses the direct pin until the recursive one is removed. */
@@ -120,14 +120,15 @@ static inline MDB_val element_key(uint8_t out[ELEMENT_KEY], uint64_t kid, enum e
 
 /* Adds the pin @serial to the name index under the pin name @name, unless it is listed there. Sets
  * *ret_name to the name number, which is assigned if the name is new. Returns 0 or -errno. */
-int names_add(struct store_txn *t, const char *name, size_t n, uint64_t serial, uint64_t *ret_name);
+int names_add(struct store_txn *txn, const char *name, size_t n, uint64_t serial,
+	      uint64_t *ret_name);
 
 /* Adds a pin to the name index like names_add, but takes a name that name_folder has encoded.
  * Returns 1 if the name was in the index before, 0 if it is new, or -errno. */
-int names_add_folder(struct store_txn *t, const char *folder, size_t n, uint64_t serial,
+int names_add_folder(struct store_txn *txn, const char *folder, size_t n, uint64_t serial,
 		     uint64_t *ret_name);
 
 /* Removes the pin @serial from the index entry with the name number @name, and deletes the name
  * with its last pin. Returns 0 even if the pin was not listed, or -ENOENT if the name does not
  * exist. */
-int names_remove(struct store_txn *t, uint64_t name, uint64_t serial);
+int names_remove(struct store_txn *txn, uint64_t name, uint64_t serial);

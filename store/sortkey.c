@@ -10,38 +10,38 @@
 #define SORTKEY_PREFIX 368
 
 /* Five bytes hold eight groups of five bits; adds 6 to each group, modulo 32. */
-static uint64_t shift_groups(uint64_t v)
+static uint64_t shift_groups(uint64_t group)
 {
 	uint64_t out = 0;
 
 	for (int bit = 35; bit >= 0; bit -= 5)
-		out |= (((v >> bit) + 6) & 31) << bit;
+		out |= (((group >> bit) + 6) & 31) << bit;
 	return out;
 }
 
 /* Writes the shifted groups of @n bytes, up to SORTKEY_PLAIN_MAX; returns the full length. */
-static size_t sortkey_encode(const uint8_t *p, size_t n, uint8_t out[SORTKEY_PLAIN_MAX + 5])
+static size_t sortkey_encode(const uint8_t *data, size_t n, uint8_t out[SORTKEY_PLAIN_MAX + 5])
 {
 	static const uint8_t tail_bytes[5] = { 0, 2, 3, 4, 5 }, tail_groups[5] = { 0, 2, 4, 5, 7 };
-	size_t o = 0;
+	size_t written = 0;
 
-	for (; n > 0 && o <= SORTKEY_PLAIN_MAX; o += 5) {
-		size_t k = n < 5 ? n : 5;
-		uint64_t v = 0;
+	for (; n > 0 && written <= SORTKEY_PLAIN_MAX; written += 5) {
+		size_t group_len = n < 5 ? n : 5;
+		uint64_t group = 0;
 
 		for (size_t i = 0; i < 5; i++)
-			v = v << 8 | (i < k ? p[i] : 0);
-		v = shift_groups(v);
-		if (k < 5) /* padding groups that the text does not have */
-			v &= ~0ULL << (40 - 5 * tail_groups[k]);
+			group = group << 8 | (i < group_len ? data[i] : 0);
+		group = shift_groups(group);
+		if (group_len < 5) /* padding groups that the text does not have */
+			group &= ~0ULL << (40 - 5 * tail_groups[group_len]);
 		for (size_t i = 0; i < 5; i++)
-			out[o + i] = (uint8_t)(v >> (32 - 8 * i));
-		p += k;
-		n -= k;
-		if (k < 5)
-			return o + tail_bytes[k];
+			out[written + i] = (uint8_t)(group >> (32 - 8 * i));
+		data += group_len;
+		n -= group_len;
+		if (group_len < 5)
+			return written + tail_bytes[group_len];
 	}
-	return o;
+	return written;
 }
 
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret)

@@ -5,10 +5,10 @@
 
 #include "store/rows.h"
 
-static int head_get(const struct store_txn *t, uint64_t serial, struct status_head *ret,
+static int head_get(const struct store_txn *txn, uint64_t serial, struct status_head *ret,
 		    MDB_val *val)
 {
-	int r = table_get(t, TABLE_STATUS, val_u64(&serial), val);
+	int r = table_get(txn, TABLE_STATUS, val_u64(&serial), val);
 
 	if (r < 0)
 		return r;
@@ -18,31 +18,31 @@ static int head_get(const struct store_txn *t, uint64_t serial, struct status_he
 	return ret->status < STATUS_NR ? 0 : -EBADMSG;
 }
 
-int status_get(const struct store_txn *t, uint64_t serial, struct status_row *ret)
+int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *ret)
 {
-	struct status_head h;
+	struct status_head head;
 	MDB_val val;
-	int r = head_get(t, serial, &h, &val);
+	int r = head_get(txn, serial, &head, &val);
 
 	if (r < 0)
 		return r;
-	*ret = (struct status_row){ .status = (enum status)h.status,
-				    .rank = h.rank,
-				    .held = h.held,
-				    .passed_on = h.passed_on,
-				    .attempts = h.attempts,
-				    .since_ns = h.since_ns,
-				    .retry_s = h.retry_s,
-				    .error = (const char *)val.mv_data + sizeof(h),
-				    .error_len = val.mv_size - sizeof(h) };
+	*ret = (struct status_row){ .status = (enum status)head.status,
+				    .rank = head.rank,
+				    .held = head.held,
+				    .passed_on = head.passed_on,
+				    .attempts = head.attempts,
+				    .since_ns = head.since_ns,
+				    .retry_s = head.retry_s,
+				    .error = (const char *)val.mv_data + sizeof(head),
+				    .error_len = val.mv_size - sizeof(head) };
 	return 0;
 }
 
-int status_next(const struct store_txn *t, enum status status, struct status_place *place)
+int status_next(const struct store_txn *txn, enum status status, struct status_place *place)
 {
-	uint8_t k[BY_STATUS_KEY];
-	MDB_val key = by_status_key(k, status, place->rank, place->serial + 1), val;
-	int r = table_next(t, t->gen->dbi[TABLE_BY_STATUS], 1, &key, &val);
+	uint8_t key_bytes[BY_STATUS_KEY];
+	MDB_val key = by_status_key(key_bytes, status, place->rank, place->serial + 1), val;
+	int r = table_next(txn, txn->gen->dbi[TABLE_BY_STATUS], 1, &key, &val);
 
 	if (r < 0)
 		return r;
@@ -51,20 +51,20 @@ int status_next(const struct store_txn *t, enum status status, struct status_pla
 	return 0;
 }
 
-int status_before(const struct store_txn *t, enum status status, struct status_place *place)
+int status_before(const struct store_txn *txn, enum status status, struct status_place *place)
 {
-	uint8_t k[BY_STATUS_KEY];
-	const MDB_val from = by_status_key(k, status, place->rank, place->serial);
+	uint8_t key_bytes[BY_STATUS_KEY];
+	const MDB_val from = by_status_key(key_bytes, status, place->rank, place->serial);
 	MDB_val key = from, val;
 	MDB_cursor *cur;
-	int r = lmdb_errno(mdb_cursor_open(t->txn, t->gen->dbi[TABLE_BY_STATUS], &cur));
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[TABLE_BY_STATUS], &cur));
 
 	if (r < 0)
 		return r;
 	r = lmdb_errno(mdb_cursor_get(cur, &key, &val, MDB_SET_RANGE));
 	r = lmdb_errno(mdb_cursor_get(cur, &key, &val, r == -ENOENT ? MDB_LAST : MDB_PREV));
 	mdb_cursor_close(cur);
-	if (r == 0 && (key.mv_size != from.mv_size || memcmp(key.mv_data, k, 2) != 0))
+	if (r == 0 && (key.mv_size != from.mv_size || memcmp(key.mv_data, key_bytes, 2) != 0))
 		r = -ENOENT;
 	if (r == 0)
 		place->serial = get_be64((const uint8_t *)key.mv_data + 2);
@@ -72,57 +72,59 @@ int status_before(const struct store_txn *t, enum status status, struct status_p
 }
 
 /* Removes the index entries of the present status. */
-static int unindex(struct store_txn *t, uint64_t serial, bool *ret_passed_on)
+static int unindex(struct store_txn *txn, uint64_t serial, bool *ret_passed_on)
 {
-	uint8_t k[BY_STATUS_KEY];
-	struct status_head h;
+	uint8_t key_bytes[BY_STATUS_KEY];
+	struct status_head head;
 	MDB_val val;
-	int r = head_get(t, serial, &h, &val);
+	int r = head_get(txn, serial, &head, &val);
 
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = table_del(t, TABLE_BY_STATUS, by_status_key(k, (enum status)h.status, h.rank, serial));
-	if (r == 0 && h.retry_s)
-		r = due_del(t, DUE_RETRY, h.retry_s, serial);
-	store_info_edit(t)->by_status[h.status]--;
-	*ret_passed_on = h.passed_on;
+	r = table_del(txn, TABLE_BY_STATUS,
+		      by_status_key(key_bytes, (enum status)head.status, head.rank, serial));
+	if (r == 0 && head.retry_s)
+		r = due_del(txn, DUE_RETRY, head.retry_s, serial);
+	store_info_edit(txn)->by_status[head.status]--;
+	*ret_passed_on = head.passed_on;
 	return r;
 }
 
-int status_put(struct store_txn *t, uint64_t serial, const struct status_row *row)
+int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *row)
 {
 	size_t n = row->error_len < STATUS_ERROR_MAX ? row->error_len : STATUS_ERROR_MAX;
-	struct status_head h = { .since_ns = row->since_ns,
-				 .retry_s = row->retry_s,
-				 .attempts = row->attempts,
-				 .status = (uint8_t)row->status,
-				 .rank = row->rank,
-				 .held = row->held };
-	uint8_t bytes[sizeof(h) + STATUS_ERROR_MAX], k[BY_STATUS_KEY];
+	struct status_head head = { .since_ns = row->since_ns,
+				    .retry_s = row->retry_s,
+				    .attempts = row->attempts,
+				    .status = (uint8_t)row->status,
+				    .rank = row->rank,
+				    .held = row->held };
+	uint8_t bytes[sizeof(head) + STATUS_ERROR_MAX], key_bytes[BY_STATUS_KEY];
 	MDB_val val;
 	bool passed_on = false;
-	int r = unindex(t, serial, &passed_on);
+	int r = unindex(txn, serial, &passed_on);
 
-	h.passed_on = (passed_on || row->passed_on) && row->status != STATUS_PINNED;
-	memcpy(bytes, &h, sizeof(h));
+	head.passed_on = (passed_on || row->passed_on) && row->status != STATUS_PINNED;
+	memcpy(bytes, &head, sizeof(head));
 	if (n > 0)
-		memcpy(bytes + sizeof(h), row->error, n);
-	val = val_of(bytes, sizeof(h) + n);
+		memcpy(bytes + sizeof(head), row->error, n);
+	val = val_of(bytes, sizeof(head) + n);
 	if (r == 0) /* usually of a new pin, so appending is fastest */
-		r = table_append(t, TABLE_STATUS, val_u64(&serial), &val, 0);
+		r = table_append(txn, TABLE_STATUS, val_u64(&serial), &val, 0);
 	if (r == 0)
-		r = table_put(t, TABLE_BY_STATUS, by_status_key(k, row->status, row->rank, serial),
+		r = table_put(txn, TABLE_BY_STATUS,
+			      by_status_key(key_bytes, row->status, row->rank, serial),
 			      val_of("", 0));
 	if (r == 0 && row->retry_s)
-		r = due_put(t, DUE_RETRY, row->retry_s, serial);
-	store_info_edit(t)->by_status[row->status]++;
+		r = due_put(txn, DUE_RETRY, row->retry_s, serial);
+	store_info_edit(txn)->by_status[row->status]++;
 	return r;
 }
 
-int status_del(struct store_txn *t, uint64_t serial)
+int status_del(struct store_txn *txn, uint64_t serial)
 {
 	bool passed_on;
-	int r = unindex(t, serial, &passed_on);
+	int r = unindex(txn, serial, &passed_on);
 
-	return r < 0 ? r : table_del(t, TABLE_STATUS, val_u64(&serial));
+	return r < 0 ? r : table_del(txn, TABLE_STATUS, val_u64(&serial));
 }

@@ -48,22 +48,22 @@ struct status_place {
 };
 
 /* Reads the status of the pin @serial. Returns 0, or -ENOENT if the pin has none. */
-int status_get(const struct store_txn *t, uint64_t serial, struct status_row *ret);
+int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *ret);
 
 /* Advances @place to the next pin with @status. Returns 0, or -ENOENT at the end. */
-int status_next(const struct store_txn *t, enum status status, struct status_place *place);
+int status_next(const struct store_txn *txn, enum status status, struct status_place *place);
 
 /* Moves @place back to the previous pin with @status and the same rank. Returns 0, or -ENOENT if
  * there is none. */
-int status_before(const struct store_txn *t, enum status status, struct status_place *place);
+int status_before(const struct store_txn *txn, enum status status, struct status_place *place);
 
 /* Sets the status of the pin @serial, and updates the status index, the counters and the scheduled
  * retry. Returns 0 or -errno. */
-int status_put(struct store_txn *t, uint64_t serial, const struct status_row *row);
+int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *row);
 
 /* Deletes the status of the pin @serial and its scheduled retry, if they exist. Returns 0 or
  * -errno. */
-int status_del(struct store_txn *t, uint64_t serial);
+int status_del(struct store_txn *txn, uint64_t serial);
 
 /* Delay between the removal of a pin and its unpin in Kubo. If a program deletes the pin's file and
  * creates it again, no peer unpins the content in between. The delay is short because
@@ -91,23 +91,23 @@ struct unpin_row {
 
 /* Reads the first entry of the unpin queue with a sequence number above @after. Returns 0, or
  * -ENOENT at the end. */
-int unpin_next(const struct store_txn *t, uint64_t after, struct unpin_row *ret);
+int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *ret);
 
 /* Finds the entry of @cid in the unpin queue, even if the CID has been pinned again. If the queue
  * has no index, searches only its first 1024 entries. Returns 0, or -ENOENT if no entry is
  * found. */
-int unpin_find(const struct store_txn *t, const struct cid *cid, struct unpin_row *ret);
+int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret);
 
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it.
  * unpin_row.due_ns explains @due_ns. Returns 0 or -errno. */
-int unpin_add(struct store_txn *t, const uint8_t *cid, size_t n, int64_t due_ns);
+int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns);
 
 /* Overwrites the queue entry row->sequence with @row, which must have the same CID. Returns 0 or
  * -errno. */
-int unpin_put(struct store_txn *t, const struct unpin_row *row);
+int unpin_put(struct store_txn *txn, const struct unpin_row *row);
 
 /* Deletes the entry @sequence from the unpin queue, if it exists. Returns 0 or -errno. */
-int unpin_del(struct store_txn *t, uint64_t sequence);
+int unpin_del(struct store_txn *txn, uint64_t sequence);
 
 /* Sets *ret to the length of the unpin queue. Returns 0 or -errno. */
-int unpin_count(const struct store_txn *t, uint64_t *ret);
+int unpin_count(const struct store_txn *txn, uint64_t *ret);

@@ -107,36 +107,36 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 
 /* Runs the queued batches, stops the writer thread, and frees the store. All other transactions
  * must have ended. Accepts NULL. */
-void store_close(struct store *s);
+void store_close(struct store *store);
 
 /* Returns true if the last process that wrote to the store did not close it cleanly. */
-bool store_was_killed(const struct store *s);
+bool store_was_killed(const struct store *store);
 
 /* Returns NULL while the store is usable. After LMDB has failed to write its meta page, returns a
  * message for the user; all transactions then fail with -EIO. Opening the store again restores the
  * last durable state. Any thread may call it. */
-const char *store_broken(const struct store *s);
+const char *store_broken(const struct store *store);
 
 /* Returns 0 if the store accepts changes. Otherwise returns -EFBIG if data.mdb is full and has its
  * maximum size, or an error of the disk, such as -EROFS, -ENOSPC, -EDQUOT or -EIO. The result is
  * refreshed every few seconds, even without changes. Any thread may call it. */
-int store_writable(const struct store *s);
+int store_writable(const struct store *store);
 
 /* Returns the result of store_writable. If that is an error, sets @e to a message with the cause
  * and the remedy. */
-int store_explain_refusal(const struct store *s, struct err *e);
+int store_explain_refusal(const struct store *store, struct err *e);
 
 /* Returns true if another program has replaced, deleted or overwritten data.mdb. The pins can still
  * be read, but changes fail with -EIO, because they would be lost at the next start. */
-bool store_is_replaced(const struct store *s);
+bool store_is_replaced(const struct store *store);
 
 /* Returns the time (clock_mono_ms) of the last commit or call of store_note_progress, which tells a
  * slow writer from a stuck one. Any thread may call it. */
-int64_t store_progress_ms(const struct store *s);
+int64_t store_progress_ms(const struct store *store);
 
 /* Sets store_progress_ms to the current time. Long work calls it between commits, on any thread, to
  * show that it is not stuck. */
-void store_note_progress(struct store *s);
+void store_note_progress(struct store *store);
 
 /* Returns true if the error @status means that the disk, the quota or data.mdb is full. */
 static inline bool store_lacks_space(int status)
@@ -151,10 +151,10 @@ static inline bool store_lacks_space(int status)
  * While a snapshot exists, LMDB cannot reuse the pages that later commits free, so the file grows.
  * The caller must either end the transaction within milliseconds, or check store_need regularly.
  */
-int store_read(struct store *s, struct store_txn **ret);
+int store_read(struct store *store, struct store_txn **ret);
 
 /* Ends and frees a read transaction. Any thread may call it. */
-void store_read_end(struct store_txn *t);
+void store_read_end(struct store_txn *txn);
 
 /* How urgently a snapshot must end, so that the disk space which it retains can be reused. */
 enum store_need {
@@ -167,64 +167,64 @@ enum store_need {
 	STORE_NEED_NOW,
 };
 
-/* Returns how urgently the snapshot @t must end, by comparing the disk space that it retains with
+/* Returns how urgently the snapshot @txn must end, by comparing the disk space that it retains with
  * the free space. Any thread may call it. */
-enum store_need store_need(const struct store_txn *t);
+enum store_need store_need(const struct store_txn *txn);
 
 /* The registration of a module that holds long-lived snapshots. The module embeds this struct, and
  * uses it only on the loop thread. */
 struct store_keeper {
 	/* Called when some snapshot retains too much disk space. The callback must check each
 	 * snapshot of its module with store_need. */
-	void (*release)(struct store_keeper *k);
+	void (*release)(struct store_keeper *keeper);
 	struct list link; /* private to the store */
 };
 
-/* Registers @k, so that store_release_views calls its callback. */
-void store_keeper_add(struct store *s, struct store_keeper *k);
+/* Registers @keeper, so that store_release_views calls its callback. */
+void store_keeper_add(struct store *store, struct store_keeper *keeper);
 
-/* Unregisters @k. Does nothing if @k is zeroed and was never registered. */
-void store_keeper_del(struct store_keeper *k);
+/* Unregisters @keeper. Does nothing if @keeper is zeroed and was never registered. */
+void store_keeper_del(struct store_keeper *keeper);
 
 /* Calls the release callback of each registered store_keeper. Runs on the loop thread. */
-void store_release_views(struct store *s);
+void store_release_views(struct store *store);
 
-/* Returns the number of commits since the snapshot @t began. */
-uint64_t store_commits_since(const struct store_txn *t);
+/* Returns the number of commits since the snapshot @txn began. */
+uint64_t store_commits_since(const struct store_txn *txn);
 
-/* Returns the counters of the pinset as @t sees them. The pointer is valid until @t ends. */
-const struct store_info *store_info(const struct store_txn *t);
+/* Returns the counters of the pinset as @txn sees them. The pointer is valid until @txn ends. */
+const struct store_info *store_info(const struct store_txn *txn);
 
 /* Copies the counters of the last commit to *ret, using a transaction of its own. Returns 0, or
  * -errno with *ret zeroed. */
-int store_info_read(struct store *s, struct store_info *ret);
+int store_info_read(struct store *store, struct store_info *ret);
 
 /* Returns the path of the folder that contains data.mdb. The store owns the string. */
-const char *store_folder(const struct store *s);
+const char *store_folder(const struct store *store);
 #define STORE_ID_BYTES 16
 
 /* Reads the random ID of the store, which stays the same when its folder is moved. Returns 0, or
  * -ENOENT if the store has not yet been able to write an ID. */
-int store_id(struct store *s, uint8_t ret[STORE_ID_BYTES]);
+int store_id(struct store *store, uint8_t ret[STORE_ID_BYTES]);
 
 /* Reads the free bytes of the store's file system into *ret_free, and the bytes that data.mdb
  * occupies into *ret_used. Returns 0 or -errno. */
-int store_space(struct store *s, uint64_t *ret_free, uint64_t *ret_used);
+int store_space(struct store *store, uint64_t *ret_free, uint64_t *ret_used);
 
 /* Returns the maximum size of data.mdb in bytes. */
-uint64_t store_limit(const struct store *s);
+uint64_t store_limit(const struct store *store);
 
 /* A unit of work for the writer thread. Batches run in the order of submission, and several of them
  * share one transaction and one sync (group commit). When a batch fails, only its own changes are
  * rolled back. The caller embeds the struct, and keeps it valid until @done has run. */
 struct store_batch {
-	/* Makes the changes in @t, on the writer thread. Returns 0 or more to commit them, or
+	/* Makes the changes in @txn, on the writer thread. Returns 0 or more to commit them, or
 	 * -errno to roll them back. */
-	int (*fn)(struct store_txn *t, struct store_batch *b);
+	int (*fn)(struct store_txn *txn, struct store_batch *batch);
 	/* Reports the result on the loop thread. If the changes were committed, @status is the
 	 * result of @fn; otherwise it is -errno. Committed changes are durable, except as
 	 * store_options.log_in_front describes. */
-	void (*done)(struct store_batch *b, int status);
+	void (*done)(struct store_batch *batch, int status);
 
 	/* The remaining fields are private to the store. */
 	struct store_batch *next;
@@ -233,40 +233,40 @@ struct store_batch {
 	struct mbox_msg msg;
 };
 
-/* Queues the batch @b for the writer thread. Any thread may call it. */
-void store_submit(struct store *s, struct store_batch *b);
+/* Queues @batch for the writer thread. Any thread may call it. */
+void store_submit(struct store *store, struct store_batch *batch);
 
-/* Queues @b as a job, for work that needs several transactions: the writer thread calls b->fn with
- * a NULL transaction, and b->fn uses store_write. Any thread may call it. */
-void store_submit_job(struct store *s, struct store_batch *b);
+/* Queues @batch as a job, for work that needs several transactions: the writer thread calls
+ * batch->fn with a NULL transaction, and batch->fn uses store_write. Any thread may call it. */
+void store_submit_job(struct store *store, struct store_batch *batch);
 
 /* Runs @fn on the writer thread outside a transaction, waits for it, and returns its result. Must
  * not be called from the writer thread or from the running event loop. */
-int store_run(struct store *s, int (*fn)(void *arg), void *arg);
+int store_run(struct store *store, int (*fn)(void *arg), void *arg);
 
 /* Begins a write transaction. Only jobs on the writer thread, and tests, may call it. Returns 0,
  * -EROFS if the store is read-only, or another -errno. */
-int store_write(struct store *s, struct store_txn **ret);
+int store_write(struct store *store, struct store_txn **ret);
 
 /* Commits a write transaction, and frees it even on failure. Returns 0 or -errno. */
-int store_commit(struct store_txn *t);
+int store_commit(struct store_txn *txn);
 
 /* Rolls back and frees a write transaction. */
-void store_abort(struct store_txn *t);
+void store_abort(struct store_txn *txn);
 
-/* Commits @t if @r is 0, and returns the result of the commit. Otherwise aborts @t and returns
+/* Commits @txn if @r is 0, and returns the result of the commit. Otherwise aborts @txn and returns
  * @r. */
-int store_write_end(struct store_txn *t, int r);
+int store_write_end(struct store_txn *txn, int r);
 
-/* Returns the counters of the write transaction @t for modification; the commit stores them. Only
+/* Returns the counters of the write transaction @txn for modification; the commit stores them. Only
  * store/ and the merge code may change them. */
-struct store_info *store_info_edit(struct store_txn *t);
+struct store_info *store_info_edit(struct store_txn *txn);
 
 /* Records that the pinset has changed: increments store_info.revision and updates
  * store_info.changed_ns. */
-void store_touch(struct store_txn *t);
+void store_touch(struct store_txn *txn);
 
 /* Deletes the pinset, blocks, heads, statuses, notes and the unpin queue, by switching to empty
  * tables. The old tables are dropped after their last reader has ended. Call it from a job on the
  * writer thread. Returns 0 or -errno. */
-int store_clean(struct store *s);
+int store_clean(struct store *store);

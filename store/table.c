@@ -54,25 +54,25 @@ static bool is_unusable(MDB_env *env)
 	return code == MDB_PANIC;
 }
 
-static void break_store(struct store *s, int r)
+static void break_store(struct store *store, int r)
 {
 	snprintf(
-	    s->broken_why, sizeof(s->broken_why),
+	    store->broken_why, sizeof(store->broken_why),
 	    "%s/data.mdb could not be written (%s); all requests fail until pinfs is restarted. "
 	    "Check the disk, then start pinfs again; no acknowledged change was lost",
-	    s->folder, strerror(-r));
-	atomic_store(&s->broken, true);
-	log_err("%s", s->broken_why);
-	if (s->broken_msg)
-		mbox_post(s->loop, s->broken_msg);
+	    store->folder, strerror(-r));
+	atomic_store(&store->broken, true);
+	log_err("%s", store->broken_why);
+	if (store->broken_msg)
+		mbox_post(store->loop, store->broken_msg);
 }
 
-const char *store_broken(const struct store *s)
+const char *store_broken(const struct store *store)
 {
-	return atomic_load(&s->broken) ? s->broken_why : NULL;
+	return atomic_load(&store->broken) ? store->broken_why : NULL;
 }
 
-int txn_commit(struct store *s, MDB_txn *txn)
+int txn_commit(struct store *store, MDB_txn *txn)
 {
 	int r;
 
@@ -80,38 +80,38 @@ int txn_commit(struct store *s, MDB_txn *txn)
 	r = lmdb_errno(mdb_txn_commit(txn));
 	if (r == -EIO && errno == 0)
 		r = -ENOSPC;
-	reads_note_commit(s, r);
-	disk_note_commit(s, r);
+	reads_note_commit(store, r);
+	disk_note_commit(store, r);
 	if (r == 0)
-		store_note_progress(s);
-	if (r == 0 || !is_unusable(s->env))
+		store_note_progress(store);
+	if (r == 0 || !is_unusable(store->env))
 		return r;
-	break_store(s, r); /* logged once, because no transaction begins after it */
+	break_store(store, r); /* logged once, because no transaction begins after it */
 	return -EIO;
 }
 
-int table_append(struct store_txn *t, enum table tb, MDB_val key, MDB_val *val, unsigned flags)
+int table_append(struct store_txn *txn, enum table table, MDB_val key, MDB_val *val, unsigned flags)
 {
-	MDB_dbi dbi = t->gen->dbi[tb];
-	int code = mdb_put(t->txn, dbi, &key, val, flags | MDB_APPEND);
+	MDB_dbi dbi = txn->gen->dbi[table];
+	int code = mdb_put(txn->txn, dbi, &key, val, flags | MDB_APPEND);
 
 	if (code == MDB_KEYEXIST) /* the table has a greater key */
-		code = mdb_put(t->txn, dbi, &key, val, flags);
+		code = mdb_put(txn->txn, dbi, &key, val, flags);
 	return lmdb_errno(code);
 }
 
-int table_del(struct store_txn *t, enum table tb, MDB_val key)
+int table_del(struct store_txn *txn, enum table table, MDB_val key)
 {
-	int r = lmdb_errno(mdb_del(t->txn, t->gen->dbi[tb], &key, NULL));
+	int r = lmdb_errno(mdb_del(txn->txn, txn->gen->dbi[table], &key, NULL));
 
 	return r == -ENOENT ? 0 : r;
 }
 
-int table_next(const struct store_txn *t, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret)
+int table_next(const struct store_txn *txn, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret)
 {
 	const MDB_val from = *key;
 	MDB_cursor *cur;
-	int r = lmdb_errno(mdb_cursor_open(t->txn, dbi, &cur));
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, dbi, &cur));
 
 	if (r < 0)
 		return r;
@@ -124,35 +124,35 @@ int table_next(const struct store_txn *t, MDB_dbi dbi, size_t prefix, MDB_val *k
 	return memcmp(key->mv_data, from.mv_data, prefix) == 0 ? 0 : -ENOENT;
 }
 
-int table_after(const struct store_txn *t, MDB_dbi dbi, uint64_t *number, MDB_val *ret)
+int table_after(const struct store_txn *txn, MDB_dbi dbi, uint64_t *number, MDB_val *ret)
 {
 	uint64_t from = *number + 1;
 	MDB_val key = val_u64(&from);
-	int r = table_next(t, dbi, 0, &key, ret);
+	int r = table_next(txn, dbi, 0, &key, ret);
 
 	if (r == 0)
 		*number = get_u64(&key);
 	return r;
 }
 
-int meta_get(const struct store_txn *t, const char *name, MDB_val *ret)
+int meta_get(const struct store_txn *txn, const char *name, MDB_val *ret)
 {
 	MDB_val key = val_of(name, strlen(name));
 
-	return lmdb_errno(mdb_get(t->txn, t->store->meta, &key, ret));
+	return lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, ret));
 }
 
-int meta_put(struct store_txn *t, const char *name, const void *p, size_t n)
+int meta_put(struct store_txn *txn, const char *name, const void *data, size_t n)
 {
-	MDB_val key = val_of(name, strlen(name)), val = val_of(p, n);
+	MDB_val key = val_of(name, strlen(name)), val = val_of(data, n);
 
-	return lmdb_errno(mdb_put(t->txn, t->store->meta, &key, &val, 0));
+	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
 }
 
-int meta_del(struct store_txn *t, const char *name)
+int meta_del(struct store_txn *txn, const char *name)
 {
 	MDB_val key = val_of(name, strlen(name));
-	int r = lmdb_errno(mdb_del(t->txn, t->store->meta, &key, NULL));
+	int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
 
 	return r == -ENOENT ? 0 : r;
 }

@@ -52,43 +52,43 @@ static int verify_table(MDB_txn *txn, MDB_dbi dbi, const atomic_bool *end)
 	return r < 0 ? r : -EBADMSG;
 }
 
-static int verify_tables(const struct store_txn *t, const atomic_bool *end)
+static int verify_tables(const struct store_txn *txn, const atomic_bool *end)
 {
 	MDB_cursor *cur;
 	MDB_val key, val;
 	MDB_dbi all, dbi;
-	int r = verify_table(t->txn, 0, end); /* the free pages */
+	int r = verify_table(txn->txn, 0, end); /* the free pages */
 
 	if (r < 0)
 		return r;
-	r = lmdb_errno(mdb_dbi_open(t->txn, NULL, 0, &all));
+	r = lmdb_errno(mdb_dbi_open(txn->txn, NULL, 0, &all));
 	if (r < 0)
 		return r;
-	r = verify_table(t->txn, all, end);
+	r = verify_table(txn->txn, all, end);
 	if (r < 0)
 		return r;
-	r = lmdb_errno(mdb_cursor_open(t->txn, all, &cur));
+	r = lmdb_errno(mdb_cursor_open(txn->txn, all, &cur));
 	if (r < 0)
 		return r;
 	while (r == 0 && (r = lmdb_errno(mdb_cursor_get(cur, &key, &val, MDB_NEXT))) == 0) {
 		char name[64];
 
 		snprintf(name, sizeof(name), "%.*s", (int)key.mv_size, (const char *)key.mv_data);
-		r = lmdb_errno(mdb_dbi_open(t->txn, name, 0, &dbi));
+		r = lmdb_errno(mdb_dbi_open(txn->txn, name, 0, &dbi));
 		if (r == 0)
-			r = verify_table(t->txn, dbi, end);
+			r = verify_table(txn->txn, dbi, end);
 	}
 	mdb_cursor_close(cur);
 	return r == -ENOENT ? 0 : r;
 }
 
-static int verify_pins(const struct store_txn *t, const atomic_bool *end)
+static int verify_pins(const struct store_txn *txn, const atomic_bool *end)
 {
 	uint8_t *chunk = malloc(CHUNK_BYTES);
 	struct export *dump;
 	uint64_t length = 0;
 	ssize_t n = 0;
-	int r = chunk ? export_new(t, &dump) : -ENOMEM;
+	int r = chunk ? export_new(txn, &dump) : -ENOMEM;
 
 	if (r < 0)
 		goto out_chunk;
@@ -100,7 +100,7 @@ static int verify_pins(const struct store_txn *t, const atomic_bool *end)
 	}
 	if (n < 0)
 		r = (int)n;
-	else if (length != store_info(t)->export_bytes)
+	else if (length != store_info(txn)->export_bytes)
 		r = -EBADMSG;
 
 out_dump:
@@ -110,17 +110,17 @@ out_chunk:
 	return r;
 }
 
-static int verify_blocks(const struct store_txn *t, const atomic_bool *end)
+static int verify_blocks(const struct store_txn *txn, const atomic_bool *end)
 {
-	struct block_row b;
+	struct block_row block;
 	struct cid cid;
 	int r = hash_init();
 
-	for (uint64_t i = 1; r == 0 && i < store_info(t)->next_block; i++) {
-		r = blocks_row(t, i, &b);
-		if (r == 0 && b.stored && cid_defined(&b.cid)) {
-			cid_of_block(cid_codec(&b.cid), b.data, b.len, &cid);
-			r = cid_equal(&cid, &b.cid) ? 0 : -EBADMSG;
+	for (uint64_t i = 1; r == 0 && i < store_info(txn)->next_block; i++) {
+		r = blocks_row(txn, i, &block);
+		if (r == 0 && block.stored && cid_defined(&block.cid)) {
+			cid_of_block(cid_codec(&block.cid), block.data, block.len, &cid);
+			r = cid_equal(&cid, &block.cid) ? 0 : -EBADMSG;
 		}
 		r = r == -ENOENT || r == 0 ? check_end(end) : r;
 	}

@@ -23,86 +23,86 @@
 #define WRITER_GROUP_MAX 64 /* batches per transaction */
 #define SWEEP_MS 100        /* under load, between two steps of dropping old tables */
 
-int store_write(struct store *s, struct store_txn **ret)
+int store_write(struct store *store, struct store_txn **ret)
 {
-	struct store_txn *t;
+	struct store_txn *txn;
 	int r;
 
-	if (s->read_only)
+	if (store->read_only)
 		return -EROFS;
-	r = disk_check_file(s);
+	r = disk_check_file(store);
 	if (r < 0)
 		return r;
-	t = calloc(1, sizeof(*t));
-	if (!t)
+	txn = calloc(1, sizeof(*txn));
+	if (!txn)
 		return -ENOMEM;
-	t->store = s;
-	t->write = true;
-	r = lmdb_errno(mdb_txn_begin(s->env, NULL, 0, &t->txn));
+	txn->store = store;
+	txn->write = true;
+	r = lmdb_errno(mdb_txn_begin(store->env, NULL, 0, &txn->txn));
 	if (r < 0)
 		goto out_free;
-	r = store_info_load(t);
+	r = store_info_load(txn);
 	if (r < 0)
 		goto out_abort;
-	pthread_mutex_lock(&s->lock);
-	t->gen = generation_find(s, t->info.generation);
-	pthread_mutex_unlock(&s->lock);
-	r = t->gen ? 0 : -EBADMSG;
+	pthread_mutex_lock(&store->lock);
+	txn->gen = generation_find(store, txn->info.generation);
+	pthread_mutex_unlock(&store->lock);
+	r = txn->gen ? 0 : -EBADMSG;
 	/* So that no change becomes durable without the mark. */
-	if (r == 0 && !atomic_load(&s->marked))
-		r = meta_put(t, MARK_RUNNING, "\1", 1);
+	if (r == 0 && !atomic_load(&store->marked))
+		r = meta_put(txn, MARK_RUNNING, "\1", 1);
 	if (r < 0)
 		goto out_abort;
-	*ret = t;
+	*ret = txn;
 	return 0;
 
 out_abort:
-	mdb_txn_abort(t->txn);
+	mdb_txn_abort(txn->txn);
 out_free:
-	free(t);
+	free(txn);
 	return r;
 }
 
-int store_commit(struct store_txn *t)
+int store_commit(struct store_txn *txn)
 {
-	int r = t->info_dirty ? meta_put(t, "info", &t->info, sizeof(t->info)) : 0;
+	int r = txn->info_dirty ? meta_put(txn, "info", &txn->info, sizeof(txn->info)) : 0;
 
 	if (r < 0) {
-		store_abort(t);
+		store_abort(txn);
 		return r;
 	}
-	r = txn_commit(t->store, t->txn);
+	r = txn_commit(txn->store, txn->txn);
 	if (r == 0) {
-		atomic_store(&t->store->marked, true);
-		names_note(t->store, &t->info);
+		atomic_store(&txn->store->marked, true);
+		names_note(txn->store, &txn->info);
 	}
-	free(t);
+	free(txn);
 	return r;
 }
 
-void store_abort(struct store_txn *t)
+void store_abort(struct store_txn *txn)
 {
-	mdb_txn_abort(t->txn);
-	free(t);
+	mdb_txn_abort(txn->txn);
+	free(txn);
 }
 
-int store_write_end(struct store_txn *t, int r)
+int store_write_end(struct store_txn *txn, int r)
 {
 	if (r == 0)
-		return store_commit(t);
-	store_abort(t);
+		return store_commit(txn);
+	store_abort(txn);
 	return r;
 }
 
-struct store_info *store_info_edit(struct store_txn *t)
+struct store_info *store_info_edit(struct store_txn *txn)
 {
-	t->info_dirty = true;
-	return &t->info;
+	txn->info_dirty = true;
+	return &txn->info;
 }
 
-void store_touch(struct store_txn *t)
+void store_touch(struct store_txn *txn)
 {
-	struct store_info *info = store_info_edit(t);
+	struct store_info *info = store_info_edit(txn);
 	int64_t now = clock_now_ns(), ahead = info->changed_ns - now;
 
 	info->revision++;
@@ -112,119 +112,120 @@ void store_touch(struct store_txn *t)
 
 /* ---- the queue ---- */
 
-static void batch_report(struct mbox_msg *m)
+static void batch_report(struct mbox_msg *msg)
 {
-	struct store_batch *b = container_of(m, struct store_batch, msg);
+	struct store_batch *batch = container_of(msg, struct store_batch, msg);
 
-	b->done(b, b->status);
+	batch->done(batch, batch->status);
 }
 
-static void batch_end(struct store *s, struct store_batch *b, int status)
+static void batch_end(struct store *store, struct store_batch *batch, int status)
 {
-	b->status = status;
-	b->msg.fn = batch_report;
-	mbox_post(s->loop, &b->msg);
+	batch->status = status;
+	batch->msg.fn = batch_report;
+	mbox_post(store->loop, &batch->msg);
 }
 
-/* Runs one batch in a nested transaction of @t, so that a failure rolls back only this batch. */
-static int run_nested(struct store_txn *t, struct store_batch *b)
+/* Runs one batch in a nested transaction of @txn, so that a failure rolls back only this batch. */
+static int run_nested(struct store_txn *txn, struct store_batch *batch)
 {
-	struct store_txn child = *t;
-	int r = lmdb_errno(mdb_txn_begin(t->store->env, t->txn, 0, &child.txn)), c;
+	struct store_txn child = *txn;
+	int r = lmdb_errno(mdb_txn_begin(txn->store->env, txn->txn, 0, &child.txn)), commit_result;
 
 	if (r < 0)
 		return r;
-	r = b->fn(&child, b);
+	r = batch->fn(&child, batch);
 	if (r < 0) {
 		mdb_txn_abort(child.txn);
 		return r;
 	}
-	c = lmdb_errno(mdb_txn_commit(child.txn));
-	if (c < 0)
-		return c;
-	t->info = child.info;
-	t->info_dirty = child.info_dirty;
+	commit_result = lmdb_errno(mdb_txn_commit(child.txn));
+	if (commit_result < 0)
+		return commit_result;
+	txn->info = child.info;
+	txn->info_dirty = child.info_dirty;
 	return r;
 }
 
-static void end_all(struct store *s, struct store_batch *group, int failure)
+static void end_all(struct store *store, struct store_batch *group, int failure)
 {
 	struct store_batch *next;
 
 	for (; group; group = next) {
 		next = group->next;
-		batch_end(s, group, failure < 0 && group->status >= 0 ? failure : group->status);
+		batch_end(store, group,
+			  failure < 0 && group->status >= 0 ? failure : group->status);
 	}
 }
 
-static void run_group(struct store *s, struct store_batch *group)
+static void run_group(struct store *store, struct store_batch *group)
 {
 	bool alone = group->next == NULL, any = false, full = false;
-	struct store_txn *t;
-	int r = store_write(s, &t);
+	struct store_txn *txn;
+	int r = store_write(store, &txn);
 
 	if (r < 0) {
-		if (!store_broken(s) && r != -EROFS && !store_is_replaced(s))
+		if (!store_broken(store) && r != -EROFS && !store_is_replaced(store))
 			log_err("could not start a transaction: %s", strerror(-r));
-		for (struct store_batch *b = group; b; b = b->next)
-			b->status = r;
-		end_all(s, group, 0);
+		for (struct store_batch *batch = group; batch; batch = batch->next)
+			batch->status = r;
+		end_all(store, group, 0);
 		return;
 	}
-	for (struct store_batch *b = group; b; b = b->next) {
-		b->status = alone ? b->fn(t, b) : run_nested(t, b);
-		any |= b->status >= 0;
-		full |= store_lacks_space(b->status);
+	for (struct store_batch *batch = group; batch; batch = batch->next) {
+		batch->status = alone ? batch->fn(txn, batch) : run_nested(txn, batch);
+		any |= batch->status >= 0;
+		full |= store_lacks_space(batch->status);
 	}
 	if (any) {
-		r = store_commit(t);
-		if (r < 0 && !store_broken(s))
+		r = store_commit(txn);
+		if (r < 0 && !store_broken(store))
 			log_err("could not commit a transaction: %s", strerror(-r));
 	} else {
-		store_abort(t);
+		store_abort(txn);
 	}
 	if (full)
-		reads_check_cost(s);
-	end_all(s, group, r);
+		reads_check_cost(store);
+	end_all(store, group, r);
 }
 
 /* Takes either one job, or all batches before the next job. */
-static struct store_batch *queue_take(struct store *s)
+static struct store_batch *queue_take(struct store *store)
 {
-	struct store_batch *first = s->queue, *last = first;
+	struct store_batch *first = store->queue, *last = first;
 
 	for (unsigned n = 1; !first->job && last->next && !last->next->job && n < WRITER_GROUP_MAX;
 	     n++)
 		last = last->next;
-	s->queue = last->next;
-	if (!s->queue)
-		s->queue_tail = &s->queue;
+	store->queue = last->next;
+	if (!store->queue)
+		store->queue_tail = &store->queue;
 	last->next = NULL;
 	return first;
 }
 
 /* Background work for an idle writer. True: there is more to do. */
-static bool idle_work(struct store *s, bool quiet)
+static bool idle_work(struct store *store, bool quiet)
 {
-	if (store_broken(s) || s->read_only)
+	if (store_broken(store) || store->read_only)
 		return false;
-	if (s->unsettled)
-		bulk_settle(s);
-	if (generation_sweep(s) || staged_sweep(s))
+	if (store->unsettled)
+		bulk_settle(store);
+	if (generation_sweep(store) || staged_sweep(store))
 		return true;
-	disk_try(s); /* more important than the names */
-	return quiet && names_step(s);
+	disk_try(store); /* more important than the names */
+	return quiet && names_step(store);
 }
 
 /* Waits for work. True: there is background work. *ret_quiet: the writer has been idle long enough
  * to index the remaining names. */
-static bool wait_for_work(struct store *s, bool *ret_quiet)
+static bool wait_for_work(struct store *store, bool *ret_quiet)
 {
-	int64_t names = names_wait(s), ms = disk_wait(s);
+	int64_t names = names_wait(store), ms = disk_wait(store);
 	struct timespec until;
 
-	if (s->read_only || store_broken(s)) {
-		pthread_cond_wait(&s->queue_ready, &s->queue_lock);
+	if (store->read_only || store_broken(store)) {
+		pthread_cond_wait(&store->queue_ready, &store->queue_lock);
 		return false;
 	}
 	if (names >= 0 && names < ms)
@@ -232,79 +233,79 @@ static bool wait_for_work(struct store *s, bool *ret_quiet)
 	*ret_quiet = ms == names;
 	ms += clock_mono_ms();
 	until = (struct timespec){ .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * NS_PER_MS };
-	if (pthread_cond_timedwait(&s->queue_ready, &s->queue_lock, &until) == ETIMEDOUT)
+	if (pthread_cond_timedwait(&store->queue_ready, &store->queue_lock, &until) == ETIMEDOUT)
 		return true;
 	*ret_quiet = false;
 	return false;
 }
 
-static void writer_run(struct store *s, struct store_batch *group)
+static void writer_run(struct store *store, struct store_batch *group)
 {
 	if (!group->job)
-		run_group(s, group);
+		run_group(store, group);
 	else if (group->done)
-		batch_end(s, group, group->fn(NULL, group));
+		batch_end(store, group, group->fn(NULL, group));
 	else
 		group->fn(NULL, group); /* store_run's caller may free @group at once */
-	if (store_broken(s) || s->read_only)
+	if (store_broken(store) || store->read_only)
 		return;
-	if (names_are_due(s))
-		names_step(s);
+	if (names_are_due(store))
+		names_step(store);
 	/* Under constant load the writer is never idle, and old tables would stay. */
-	if (clock_mono_ms() - s->swept_ms > SWEEP_MS) {
-		if (!generation_sweep(s))
-			staged_sweep(s);
-		s->swept_ms = clock_mono_ms();
+	if (clock_mono_ms() - store->swept_ms > SWEEP_MS) {
+		if (!generation_sweep(store))
+			staged_sweep(store);
+		store->swept_ms = clock_mono_ms();
 	}
 }
 
 static void *writer_main(void *arg)
 {
-	struct store *s = arg;
+	struct store *store = arg;
 	bool tidying = true, quiet = false;
 
 	for (;;) {
 		struct store_batch *group = NULL;
 		bool stop;
 
-		pthread_mutex_lock(&s->queue_lock);
-		while (!s->queue && !s->stopping && !tidying)
-			tidying = wait_for_work(s, &quiet);
-		if (s->queue)
-			group = queue_take(s);
-		stop = !group && s->stopping;
-		pthread_mutex_unlock(&s->queue_lock);
+		pthread_mutex_lock(&store->queue_lock);
+		while (!store->queue && !store->stopping && !tidying)
+			tidying = wait_for_work(store, &quiet);
+		if (store->queue)
+			group = queue_take(store);
+		stop = !group && store->stopping;
+		pthread_mutex_unlock(&store->queue_lock);
 		if (stop)
 			return NULL;
 		if (!group) {
-			tidying = idle_work(s, quiet);
+			tidying = idle_work(store, quiet);
 			continue;
 		}
 		quiet = false;
-		writer_run(s, group);
+		writer_run(store, group);
 		tidying = true;
 	}
 }
 
-static void writer_submit(struct store *s, struct store_batch *b, bool job)
+static void writer_submit(struct store *store, struct store_batch *batch, bool job)
 {
-	b->next = NULL;
-	b->job = job;
-	pthread_mutex_lock(&s->queue_lock);
-	*s->queue_tail = b;
-	s->queue_tail = &b->next;
-	pthread_cond_signal(&s->queue_ready);
-	pthread_mutex_unlock(&s->queue_lock);
+	batch->next = NULL;
+	batch->job = job;
+	pthread_mutex_lock(&store->queue_lock);
+	*store->queue_tail = batch;
+	store->queue_tail = &batch->next;
+	pthread_cond_signal(&store->queue_ready);
+	pthread_mutex_unlock(&store->queue_lock);
 }
 
-void store_submit(struct store *s, struct store_batch *b)
+void store_submit(struct store *store, struct store_batch *batch)
 {
-	writer_submit(s, b, false);
+	writer_submit(store, batch, false);
 }
 
-void store_submit_job(struct store *s, struct store_batch *b)
+void store_submit_job(struct store *store, struct store_batch *batch)
 {
-	writer_submit(s, b, true);
+	writer_submit(store, batch, true);
 }
 
 /* ---- calls to the writer ---- */
@@ -317,21 +318,21 @@ struct writer_call {
 	int status;
 };
 
-static int run_call(struct store_txn *none, struct store_batch *b)
+static int run_call(struct store_txn *none, struct store_batch *batch)
 {
-	struct writer_call *w = container_of(b, struct writer_call, batch);
+	struct writer_call *w = container_of(batch, struct writer_call, batch);
 
 	w->status = w->fn(w->arg);
 	uv_sem_post(&w->ended);
 	return 0;
 }
 
-int store_run(struct store *s, int (*fn)(void *arg), void *arg)
+int store_run(struct store *store, int (*fn)(void *arg), void *arg)
 {
 	struct writer_call w = { .batch = { .fn = run_call }, .fn = fn, .arg = arg };
 
 	uv_sem_init(&w.ended, 0);
-	store_submit_job(s, &w.batch);
+	store_submit_job(store, &w.batch);
 	uv_sem_wait(&w.ended);
 	uv_sem_destroy(&w.ended);
 	return w.status;
@@ -339,22 +340,22 @@ int store_run(struct store *s, int (*fn)(void *arg), void *arg)
 
 /* ---- start and end ---- */
 
-int writer_start(struct store *s)
+int writer_start(struct store *store)
 {
-	int r = pthread_create(&s->thread, NULL, writer_main, s);
+	int r = pthread_create(&store->thread, NULL, writer_main, store);
 
 	if (r != 0)
 		return -r;
-	pthread_setname_np(s->thread, "writer");
-	s->started = true;
+	pthread_setname_np(store->thread, "writer");
+	store->started = true;
 	return 0;
 }
 
-void writer_stop(struct store *s)
+void writer_stop(struct store *store)
 {
-	pthread_mutex_lock(&s->queue_lock);
-	s->stopping = true;
-	pthread_cond_signal(&s->queue_ready);
-	pthread_mutex_unlock(&s->queue_lock);
-	pthread_join(s->thread, NULL);
+	pthread_mutex_lock(&store->queue_lock);
+	store->stopping = true;
+	pthread_cond_signal(&store->queue_ready);
+	pthread_mutex_unlock(&store->queue_lock);
+	pthread_join(store->thread, NULL);
 }

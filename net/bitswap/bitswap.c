@@ -7,68 +7,68 @@
 
 /* ---- peers ---- */
 
-static struct bpeer *bpeer_find(const struct bitswap *b, const struct peerid *id)
+static struct bpeer *bpeer_find(const struct bitswap *bitswap, const struct peerid *id)
 {
-	list_each_entry (struct bpeer, p, &b->peers, item)
-		if (peerid_equal(&p->id, id))
-			return p;
+	list_each_entry (struct bpeer, peer, &bitswap->peers, item)
+		if (peerid_equal(&peer->id, id))
+			return peer;
 	return NULL;
 }
 
-void bpeer_mark_pending(struct bitswap *b, struct bpeer *p)
+void bpeer_mark_pending(struct bitswap *bitswap, struct bpeer *peer)
 {
-	p->unsaid = true;
-	if (!p->blocked)
-		b->unsaid = true;
+	peer->unsaid = true;
+	if (!peer->blocked)
+		bitswap->unsaid = true;
 }
 
-static void bpeer_free(struct bitswap *b, struct bpeer *p)
+static void bpeer_free(struct bitswap *bitswap, struct bpeer *peer)
 {
-	ledger_clear(b, p);
-	buf_deinit(&p->cancels);
-	free(p);
+	ledger_clear(bitswap, peer);
+	buf_deinit(&peer->cancels);
+	free(peer);
 }
 
-int bitswap_peer_up(struct bitswap *b, const struct peerid *peer, uint64_t now_ms)
+int bitswap_peer_up(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms)
 {
-	struct bpeer *p;
+	struct bpeer *entry;
 
-	b->now_ms = now_ms;
-	if (bpeer_find(b, peer))
+	bitswap->now_ms = now_ms;
+	if (bpeer_find(bitswap, peer))
 		return 0;
-	if (b->n_peers == BITSWAP_PEERS_MAX)
+	if (bitswap->n_peers == BITSWAP_PEERS_MAX)
 		return -ENOSPC;
-	p = calloc(1, sizeof(*p));
-	if (!p)
+	entry = calloc(1, sizeof(*entry));
+	if (!entry)
 		return -ENOMEM;
-	p->id = *peer;
-	list_init(&p->due);
-	list_init(&p->waiting);
-	list_add_tail(&b->peers, &p->item);
-	b->n_peers++;
-	wants_peer_up(b, p);
+	entry->id = *peer;
+	list_init(&entry->due);
+	list_init(&entry->waiting);
+	list_add_tail(&bitswap->peers, &entry->item);
+	bitswap->n_peers++;
+	wants_peer_up(bitswap, entry);
 	return 0;
 }
 
-void bitswap_peer_down(struct bitswap *b, const struct peerid *peer, uint64_t now_ms)
+void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms)
 {
-	struct bpeer *p = bpeer_find(b, peer);
+	struct bpeer *entry = bpeer_find(bitswap, peer);
 
-	b->now_ms = now_ms;
-	if (!p)
+	bitswap->now_ms = now_ms;
+	if (!entry)
 		return;
-	list_del(&p->item);
-	b->n_peers--;
-	wants_peer_down(b, p);
-	bpeer_free(b, p);
+	list_del(&entry->item);
+	bitswap->n_peers--;
+	wants_peer_down(bitswap, entry);
+	bpeer_free(bitswap, entry);
 }
 
-void bitswap_progress(struct bitswap *b, const struct peerid *from, uint64_t now_ms)
+void bitswap_progress(struct bitswap *bitswap, const struct peerid *from, uint64_t now_ms)
 {
-	struct bpeer *p = bpeer_find(b, from);
+	struct bpeer *peer = bpeer_find(bitswap, from);
 
-	if (p)
-		p->moved_ms = now_ms;
+	if (peer)
+		peer->moved_ms = now_ms;
 }
 
 /* ---- sending ---- */
@@ -104,51 +104,51 @@ out:
 	return r;
 }
 
-static void bitswap_block(struct bitswap *b, struct bpeer *p)
+static void bitswap_block(struct bitswap *bitswap, struct bpeer *peer)
 {
-	p->blocked = true;
-	p->retry_ms = b->now_ms + BITSWAP_RETRY_MS;
-	bitswap_due(b, p->retry_ms);
+	peer->blocked = true;
+	peer->retry_ms = bitswap->now_ms + BITSWAP_RETRY_MS;
+	bitswap_due(bitswap, peer->retry_ms);
 }
 
-static void bitswap_flush(struct bitswap *b, struct bpeer *p)
+static void bitswap_flush(struct bitswap *bitswap, struct bpeer *peer)
 {
 	int r = 1;
 
 	while (r == 1)
-		r = send_message(b, p);
-	p->unsaid = r < 0;
-	p->blocked = false;
+		r = send_message(bitswap, peer);
+	peer->unsaid = r < 0;
+	peer->blocked = false;
 	if (r < 0)
-		bitswap_block(b, p);
+		bitswap_block(bitswap, peer);
 }
 
-static void flush_all(struct bitswap *b)
+static void flush_all(struct bitswap *bitswap)
 {
-	b->unsaid = false;
-	list_each_entry (struct bpeer, p, &b->peers, item)
-		if (p->unsaid && !p->blocked)
-			bitswap_flush(b, p);
+	bitswap->unsaid = false;
+	list_each_entry (struct bpeer, peer, &bitswap->peers, item)
+		if (peer->unsaid && !peer->blocked)
+			bitswap_flush(bitswap, peer);
 }
 
-void bitswap_writable(struct bitswap *b, const struct peerid *peer, uint64_t now_ms)
+void bitswap_writable(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms)
 {
-	struct bpeer *p = bpeer_find(b, peer);
+	struct bpeer *entry = bpeer_find(bitswap, peer);
 
-	b->now_ms = now_ms;
-	if (p)
-		bitswap_flush(b, p);
+	bitswap->now_ms = now_ms;
+	if (entry)
+		bitswap_flush(bitswap, entry);
 }
 
-void bitswap_lost(struct bitswap *b, const struct peerid *peer, uint64_t now_ms)
+void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms)
 {
-	struct bpeer *p = bpeer_find(b, peer);
+	struct bpeer *entry = bpeer_find(bitswap, peer);
 
-	b->now_ms = now_ms;
-	if (!p)
+	bitswap->now_ms = now_ms;
+	if (!entry)
 		return;
-	bitswap_block(b, p);
-	wants_peer_lost(b, p);
+	bitswap_block(bitswap, entry);
+	wants_peer_lost(bitswap, entry);
 }
 
 /* ---- receiving ---- */
@@ -169,26 +169,26 @@ static void on_full(void *arg)
 }
 
 /* Entries beyond the limit of a peer are ignored. */
-static void on_entry(void *arg, const struct bitswap_entry *en)
+static void on_entry(void *arg, const struct bitswap_entry *entry)
 {
 	struct incoming *in = arg;
 
-	if (in->p && (en->cancel || in->n_wants++ < BITSWAP_PEER_WANTS_MAX))
-		ledger_apply(in->b, in->p, en);
+	if (in->p && (entry->cancel || in->n_wants++ < BITSWAP_PEER_WANTS_MAX))
+		ledger_apply(in->b, in->p, entry);
 }
 
-static void on_block(void *arg, const struct cid *cid, const uint8_t *p, size_t n)
+static void on_block(void *arg, const struct cid *cid, const uint8_t *data, size_t n)
 {
 	struct incoming *in = arg;
-	struct bitswap *b = in->b;
+	struct bitswap *bitswap = in->b;
 
-	if (!in->p || !wants_block(b, in->p, cid)) {
-		b->counts.unwanted++;
+	if (!in->p || !wants_block(bitswap, in->p, cid)) {
+		bitswap->counts.unwanted++;
 		return;
 	}
-	b->counts.received++;
-	b->cfg.block(b->cfg.arg, cid, in->from, p, n);
-	in->p = bpeer_find(b, in->from);
+	bitswap->counts.received++;
+	bitswap->cfg.block(bitswap->cfg.arg, cid, in->from, data, n);
+	in->p = bpeer_find(bitswap, in->from);
 }
 
 static void on_presence(void *arg, const struct cid *cid, bool have)
@@ -199,94 +199,94 @@ static void on_presence(void *arg, const struct cid *cid, bool have)
 		wants_presence(in->b, in->p, cid, have);
 }
 
-int bitswap_feed(struct bitswap *b, const struct peerid *from, const uint8_t *message, size_t n,
-		 uint64_t now_ms, struct err *e)
+int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
+		 size_t n, uint64_t now_ms, struct err *e)
 {
-	struct incoming in = { .b = b, .from = from, .p = bpeer_find(b, from) };
-	const struct bitswap_visitor v = { .full = on_full,
-					   .entry = on_entry,
-					   .block = on_block,
-					   .presence = on_presence,
-					   .arg = &in };
+	struct incoming in = { .b = bitswap, .from = from, .p = bpeer_find(bitswap, from) };
+	const struct bitswap_visitor visitor = { .full = on_full,
+						 .entry = on_entry,
+						 .block = on_block,
+						 .presence = on_presence,
+						 .arg = &in };
 	int r;
 
-	b->now_ms = now_ms;
+	bitswap->now_ms = now_ms;
 	if (!in.p)
 		return 0;
 	in.p->moved_ms = now_ms;
-	r = bitswap_read(message, n, &v, e);
-	b->counts.malformed += r < 0;
-	flush_all(b);
+	r = bitswap_read(message, n, &visitor, e);
+	bitswap->counts.malformed += r < 0;
+	flush_all(bitswap);
 	return r;
 }
 
 /* ---- time ---- */
 
-void bitswap_due(struct bitswap *b, uint64_t ms)
+void bitswap_due(struct bitswap *bitswap, uint64_t ms)
 {
-	if (ms < b->due_ms)
-		b->due_ms = ms;
+	if (ms < bitswap->due_ms)
+		bitswap->due_ms = ms;
 }
 
-uint64_t bitswap_deadline(const struct bitswap *b)
+uint64_t bitswap_deadline(const struct bitswap *bitswap)
 {
-	return b->unsaid ? 0 : b->due_ms;
+	return bitswap->unsaid ? 0 : bitswap->due_ms;
 }
 
-void bitswap_tick(struct bitswap *b, uint64_t now_ms)
+void bitswap_tick(struct bitswap *bitswap, uint64_t now_ms)
 {
-	b->now_ms = now_ms;
-	if (b->due_ms <= now_ms) {
-		b->due_ms = UINT64_MAX;
-		wants_tick(b);
-		list_each_entry (struct bpeer, p, &b->peers, item) {
-			if (p->blocked && p->retry_ms <= now_ms)
-				p->blocked = false;
-			else if (p->blocked)
-				bitswap_due(b, p->retry_ms);
+	bitswap->now_ms = now_ms;
+	if (bitswap->due_ms <= now_ms) {
+		bitswap->due_ms = UINT64_MAX;
+		wants_tick(bitswap);
+		list_each_entry (struct bpeer, peer, &bitswap->peers, item) {
+			if (peer->blocked && peer->retry_ms <= now_ms)
+				peer->blocked = false;
+			else if (peer->blocked)
+				bitswap_due(bitswap, peer->retry_ms);
 		}
 	}
-	flush_all(b);
+	flush_all(bitswap);
 }
 
 /* ---- public functions ---- */
 
-void bitswap_have(struct bitswap *b, const struct cid *cid, uint64_t now_ms)
+void bitswap_have(struct bitswap *bitswap, const struct cid *cid, uint64_t now_ms)
 {
-	b->now_ms = now_ms;
-	ledger_have(b, cid);
+	bitswap->now_ms = now_ms;
+	ledger_have(bitswap, cid);
 }
 
-void bitswap_counts(const struct bitswap *b, struct bitswap_counts *ret)
+void bitswap_counts(const struct bitswap *bitswap, struct bitswap_counts *ret)
 {
-	*ret = b->counts;
+	*ret = bitswap->counts;
 }
 
 int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret)
 {
-	struct bitswap *b = calloc(1, sizeof(*b));
+	struct bitswap *bitswap = calloc(1, sizeof(*bitswap));
 
-	if (!b)
+	if (!bitswap)
 		return -ENOMEM;
-	b->cfg = *cfg;
-	b->due_ms = UINT64_MAX;
-	list_init(&b->peers);
-	list_init(&b->wants);
-	*ret = b;
+	bitswap->cfg = *cfg;
+	bitswap->due_ms = UINT64_MAX;
+	list_init(&bitswap->peers);
+	list_init(&bitswap->wants);
+	*ret = bitswap;
 	return 0;
 }
 
-void bitswap_free(struct bitswap *b)
+void bitswap_free(struct bitswap *bitswap)
 {
-	if (!b)
+	if (!bitswap)
 		return;
-	while (!list_empty(&b->peers)) {
-		struct bpeer *p = container_of(b->peers.next, struct bpeer, item);
+	while (!list_empty(&bitswap->peers)) {
+		struct bpeer *peer = container_of(bitswap->peers.next, struct bpeer, item);
 
-		list_del(&p->item);
-		bpeer_free(b, p);
+		list_del(&peer->item);
+		bpeer_free(bitswap, peer);
 	}
-	wants_free(b);
-	hash_table_deinit(&b->demands);
-	free(b);
+	wants_free(bitswap);
+	hash_table_deinit(&bitswap->demands);
+	free(bitswap);
 }

@@ -61,8 +61,8 @@ struct bitswap_config {
 	/* Receives a requested block, whose data was verified against @cid. The request has ended.
 	 * The callback may call any function of this header except bitswap_feed and
 	 * bitswap_free. */
-	void (*block)(void *arg, const struct cid *cid, const struct peerid *from, const uint8_t *p,
-		      size_t n);
+	void (*block)(void *arg, const struct cid *cid, const struct peerid *from,
+		      const uint8_t *data, size_t n);
 	/* Queues a message, which has no length prefix yet, for the peer @to. Returns false if that
 	 * is not possible; the message is then rebuilt and retried later. The callback must not
 	 * call functions of this header. */
@@ -83,51 +83,51 @@ struct bitswap_counts {
 /* Creates a bitswap instance with a copy of @cfg. Returns 0 or -ENOMEM. */
 int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret);
 
-/* Frees the instance without sending any message. @b may be NULL. */
-void bitswap_free(struct bitswap *b);
+/* Frees the instance without sending any message. @bitswap may be NULL. */
+void bitswap_free(struct bitswap *bitswap);
 
 /* Adds a connected peer that supports bitswap, and asks it for each wanted block that is not being
  * requested from another peer. Does nothing if the peer was already added. Returns 0, -ENOSPC if
  * there are too many peers, or -ENOMEM. */
-int bitswap_peer_up(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
+int bitswap_peer_up(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Removes a peer and its requests. Blocks that were expected from it are requested elsewhere. */
-void bitswap_peer_down(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
+void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Processes one message from a peer, and sends the answers. It ignores peers that bitswap_peer_up
  * has not added. Returns 0, or -EBADMSG if the message is malformed; it then has no effect, and the
  * caller should reset the stream. */
-int bitswap_feed(struct bitswap *b, const struct peerid *from, const uint8_t *message, size_t n,
-		 uint64_t now_ms, struct err *e);
+int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
+		 size_t n, uint64_t now_ms, struct err *e);
 
 /* Reports that part of a message has arrived from a peer, which extends the timeout of the requests
  * to that peer. */
-void bitswap_progress(struct bitswap *b, const struct peerid *from, uint64_t now_ms);
+void bitswap_progress(struct bitswap *bitswap, const struct peerid *from, uint64_t now_ms);
 
 /* Sends the pending messages for @peer. Call it when the peer's send queue has room again. */
-void bitswap_writable(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
+void bitswap_writable(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Reports that messages to @peer may have been lost. The full wantlist is sent to it again after
  * BITSWAP_RETRY_MS. */
-void bitswap_lost(struct bitswap *b, const struct peerid *peer, uint64_t now_ms);
+void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Requests a block until it arrives or bitswap_cancel is called. @hint is the peer to ask first, or
  * NULL. Does nothing if the block is already requested. Returns 0, -EAGAIN if BITSWAP_WANTS_MAX
  * requests are open, -EINVAL if the CID's hash is not sha2-256, or -ENOMEM. */
-int bitswap_want(struct bitswap *b, const struct cid *cid, const struct peerid *hint,
+int bitswap_want(struct bitswap *bitswap, const struct cid *cid, const struct peerid *hint,
 		 uint64_t now_ms);
 
 /* Cancels the request for a block, if there is one, also at the peers that were asked. */
-void bitswap_cancel(struct bitswap *b, const struct cid *cid);
+void bitswap_cancel(struct bitswap *bitswap, const struct cid *cid);
 
 /* Reports a newly stored local block, so that peers that wait for it get an answer. */
-void bitswap_have(struct bitswap *b, const struct cid *cid, uint64_t now_ms);
+void bitswap_have(struct bitswap *bitswap, const struct cid *cid, uint64_t now_ms);
 
 /* Returns the time in ms at which to call bitswap_tick. 0 means at once, and UINT64_MAX never. */
-uint64_t bitswap_deadline(const struct bitswap *b);
+uint64_t bitswap_deadline(const struct bitswap *bitswap);
 
 /* Handles expired timeouts, and sends the pending messages. */
-void bitswap_tick(struct bitswap *b, uint64_t now_ms);
+void bitswap_tick(struct bitswap *bitswap, uint64_t now_ms);
 
 /* Copies the current statistics to @ret. */
-void bitswap_counts(const struct bitswap *b, struct bitswap_counts *ret);
+void bitswap_counts(const struct bitswap *bitswap, struct bitswap_counts *ret);

@@ -72,58 +72,58 @@ struct bitswap {
 
 /* ---- bitswap.c ---- */
 
-/* Records that wants or answers are waiting to be sent to @p. */
-void bpeer_mark_pending(struct bitswap *b, struct bpeer *p);
+/* Records that wants or answers are waiting to be sent to @peer. */
+void bpeer_mark_pending(struct bitswap *bitswap, struct bpeer *peer);
 
 /* Makes bitswap_deadline return the time @ms or an earlier one. */
-void bitswap_due(struct bitswap *b, uint64_t ms);
+void bitswap_due(struct bitswap *bitswap, uint64_t ms);
 
 /* ---- bitswap_wants.c ---- */
 
 /* Frees all local wants without sending cancel messages. */
-void wants_free(struct bitswap *b);
+void wants_free(struct bitswap *bitswap);
 
-/* Includes the new peer @p in the search for the wanted blocks. */
-void wants_peer_up(struct bitswap *b, struct bpeer *p);
+/* Includes the new @peer in the search for the wanted blocks. */
+void wants_peer_up(struct bitswap *bitswap, struct bpeer *peer);
 
-/* Asks other peers for the blocks that were expected from @p. The caller must have removed @p from
- * b->peers. */
-void wants_peer_down(struct bitswap *b, struct bpeer *p);
+/* Asks other peers for the blocks that were expected from @peer. The caller must have removed @peer
+ * from bitswap->peers. */
+void wants_peer_down(struct bitswap *bitswap, struct bpeer *peer);
 
-/* Schedules sending the full wantlist to @p, because earlier messages may have been lost. */
-void wants_peer_lost(struct bitswap *b, struct bpeer *p);
+/* Schedules sending the full wantlist to @peer, because earlier messages may have been lost. */
+void wants_peer_lost(struct bitswap *bitswap, struct bpeer *peer);
 
-/* Ends the want for a block that @p has delivered. Returns false if the block was not wanted. */
-bool wants_block(struct bitswap *b, struct bpeer *p, const struct cid *cid);
+/* Ends the want for a block that @peer has delivered. Returns false if the block was not wanted. */
+bool wants_block(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid);
 
-/* Records a HAVE or DONT_HAVE answer from @p, and chooses the next peer to ask if necessary. */
-void wants_presence(struct bitswap *b, struct bpeer *p, const struct cid *cid, bool have);
+/* Records a HAVE or DONT_HAVE answer from @peer, and chooses the next peer to ask if necessary. */
+void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid, bool have);
 
 /* Asks the next peer, or restarts the search, for each want that has timed out. */
-void wants_tick(struct bitswap *b);
+void wants_tick(struct bitswap *bitswap);
 
-/* Appends the entries for the next message to @p to @wantlist. Call wants_sent after sending the
+/* Appends the entries for the next message to @peer to @wantlist. Call wants_sent after sending the
  * message. Returns 0 or -errno. */
-int wants_write(const struct bitswap *b, const struct bpeer *p, struct buf *wantlist);
+int wants_write(const struct bitswap *bitswap, const struct bpeer *peer, struct buf *wantlist);
 
-/* Records that the entries from wants_write were sent to @p. */
-void wants_sent(struct bitswap *b, struct bpeer *p);
+/* Records that the entries from wants_write were sent to @peer. */
+void wants_sent(struct bitswap *bitswap, struct bpeer *peer);
 
 /* ---- bitswap_ledger.c ---- */
 
-/* Adds, updates or cancels a block request of @p, as the received wantlist entry @en says. */
-void ledger_apply(struct bitswap *b, struct bpeer *p, const struct bitswap_entry *en);
+/* Adds, updates or cancels a block request of @peer, as the received wantlist @entry says. */
+void ledger_apply(struct bitswap *bitswap, struct bpeer *peer, const struct bitswap_entry *entry);
 
-/* Removes all block requests of the peer @p. */
-void ledger_clear(struct bitswap *b, struct bpeer *p);
+/* Removes all block requests of @peer. */
+void ledger_clear(struct bitswap *bitswap, struct bpeer *peer);
 
 /* Schedules an answer to each request that waits for the block @cid. */
-void ledger_have(struct bitswap *b, const struct cid *cid);
+void ledger_have(struct bitswap *bitswap, const struct cid *cid);
 
-/* Appends as many answers to the requests of @p as fit into @message. Call ledger_sent after
+/* Appends as many answers to the requests of @peer as fit into @message. Call ledger_sent after
  * sending the message. Returns 0 or -errno. */
-int ledger_write(struct bitswap *b, struct bpeer *p, struct buf *message);
+int ledger_write(struct bitswap *bitswap, struct bpeer *peer, struct buf *message);
 
 /* Removes the requests that ledger_write has answered. A request that was answered with DONT_HAVE
  * stays, and waits for the block. */
-void ledger_sent(struct bitswap *b, struct bpeer *p);
+void ledger_sent(struct bitswap *bitswap, struct bpeer *peer);

@@ -31,7 +31,7 @@ struct bitswap_entry {
 /* ---- writing ---- */
 
 /* Appends an encoded entry to @wantlist. Returns 0, or -errno if the buffer cannot grow. */
-int bitswap_put_entry(struct buf *wantlist, const struct bitswap_entry *en);
+int bitswap_put_entry(struct buf *wantlist, const struct bitswap_entry *entry);
 
 /* Begins a message with the entries in @wantlist, which may be empty. If @full is true, they
  * replace all entries that were sent before. Returns 0, or -errno if the buffer cannot grow. */
@@ -51,15 +51,17 @@ int bitswap_put_presence(struct buf *message, const struct cid *cid, bool have);
 struct bitswap_visitor {
 	/* Called before the entries of a wantlist that replaces the sender's previous wantlist. */
 	void (*full)(void *arg);
-	void (*entry)(void *arg, const struct bitswap_entry *en);
+	void (*entry)(void *arg, const struct bitswap_entry *parsed);
 	/* Receives a block, with the CID that was computed from its data. */
-	void (*block)(void *arg, const struct cid *cid, const uint8_t *p, size_t n);
+	void (*block)(void *arg, const struct cid *cid, const uint8_t *data, size_t n);
 	/* Receives a HAVE or DONT_HAVE answer. */
 	void (*presence)(void *arg, const struct cid *cid, bool have);
 	void *arg;
 };
 
-/* Parses a message, and passes its parts to @v. It skips CIDs longer than BITSWAP_CID_MAX, identity
- * CIDs, and blocks that are too large or have an unsupported hash. Returns 0, or -EBADMSG without
- * any callback if the message has invalid protobuf, a missing CID or an invalid CID prefix. */
-int bitswap_read(const uint8_t *p, size_t n, const struct bitswap_visitor *v, struct err *e);
+/* Parses a message, and passes its parts to @visitor. It skips CIDs longer than BITSWAP_CID_MAX,
+ * identity CIDs, and blocks that are too large or have an unsupported hash. Returns 0, or -EBADMSG
+ * without any callback if the message has invalid protobuf, a missing CID or an invalid CID
+ * prefix. */
+int bitswap_read(const uint8_t *data, size_t n, const struct bitswap_visitor *visitor,
+		 struct err *e);

@@ -17,132 +17,134 @@
 
 /* ---- wants ---- */
 
-static struct want *bitswap_wants_find(struct bitswap *b, const struct cid *cid)
+static struct want *bitswap_wants_find(struct bitswap *bitswap, const struct cid *cid)
 {
-	list_each_entry (struct want, w, &b->wants, item)
-		if (cid_equal(&w->cid, cid))
-			return w;
+	list_each_entry (struct want, want, &bitswap->wants, item)
+		if (cid_equal(&want->cid, cid))
+			return want;
 	return NULL;
 }
 
-static int bitswap_wants_make(struct bitswap *b, const struct cid *cid, struct want **ret)
+static int bitswap_wants_make(struct bitswap *bitswap, const struct cid *cid, struct want **ret)
 {
-	struct want *w = calloc(1, sizeof(*w));
+	struct want *want = calloc(1, sizeof(*want));
 
-	if (!w)
+	if (!want)
 		return -ENOMEM;
-	cid_copy(&w->cid, cid);
-	w->bit = ~b->bits & (b->bits + 1); /* the lowest that is free */
-	b->bits |= w->bit;
-	list_add_tail(&b->wants, &w->item);
-	b->n_wants++;
-	*ret = w;
+	cid_copy(&want->cid, cid);
+	want->bit = ~bitswap->bits & (bitswap->bits + 1); /* the lowest that is free */
+	bitswap->bits |= want->bit;
+	list_add_tail(&bitswap->wants, &want->item);
+	bitswap->n_wants++;
+	*ret = want;
 	return 0;
 }
 
 /* ---- choosing a peer ---- */
 
-static void queue_want(struct bitswap *b, struct bpeer *p, const struct want *w)
+static void queue_want(struct bitswap *bitswap, struct bpeer *peer, const struct want *want)
 {
-	p->owed |= w->bit;
-	bpeer_mark_pending(b, p);
+	peer->owed |= want->bit;
+	bpeer_mark_pending(bitswap, peer);
 }
 
-static void set_due(struct bitswap *b, struct want *w, uint64_t ms)
+static void set_due(struct bitswap *bitswap, struct want *want, uint64_t ms)
 {
-	w->due_ms = ms;
-	bitswap_due(b, ms);
+	want->due_ms = ms;
+	bitswap_due(bitswap, ms);
 }
 
 /* How likely a peer has the block; 0: no information. */
-static unsigned likelihood(const struct bitswap *b, const struct want *w, const struct bpeer *p)
+static unsigned likelihood(const struct bitswap *bitswap, const struct want *want,
+			   const struct bpeer *peer)
 {
-	if (peerid_equal(&p->id, &w->hint))
+	if (peerid_equal(&peer->id, &want->hint))
 		return 3;
-	if (p->has & w->bit)
+	if (peer->has & want->bit)
 		return 2;
-	return p == b->giver && !w->asked && !w->spread;
+	return peer == bitswap->giver && !want->asked && !want->spread;
 }
 
-static struct bpeer *bitswap_wants_choose(const struct bitswap *b, const struct want *w)
+static struct bpeer *bitswap_wants_choose(const struct bitswap *bitswap, const struct want *want)
 {
 	struct bpeer *best = NULL;
 	unsigned most = 0, untried = 0;
 
-	list_each_entry (struct bpeer, p, &b->peers, item) {
-		unsigned n = likelihood(b, w, p);
+	list_each_entry (struct bpeer, peer, &bitswap->peers, item) {
+		unsigned n = likelihood(bitswap, want, peer);
 
-		if (p->tried & w->bit)
+		if (peer->tried & want->bit)
 			continue;
 		untried++;
 		if (!best || n > most) {
-			best = p;
+			best = peer;
 			most = n;
 		}
 	}
 	/* If only one peer is left, ask for the block right away instead of whether it has it. */
-	return most > 0 || (untried == 1 && !w->spread) ? best : NULL;
+	return most > 0 || (untried == 1 && !want->spread) ? best : NULL;
 }
 
-static void bitswap_wants_ask(struct bitswap *b, struct want *w, struct bpeer *p)
+static void bitswap_wants_ask(struct bitswap *bitswap, struct want *want, struct bpeer *peer)
 {
-	w->asked = p;
-	w->asked_ms = b->now_ms;
-	p->tried |= w->bit;
-	queue_want(b, p, w);
-	set_due(b, w, b->now_ms + BITSWAP_ASK_MS);
+	want->asked = peer;
+	want->asked_ms = bitswap->now_ms;
+	peer->tried |= want->bit;
+	queue_want(bitswap, peer, want);
+	set_due(bitswap, want, bitswap->now_ms + BITSWAP_ASK_MS);
 }
 
 /* Asks the next peer; the one asked before no longer counts. */
-static void ask_next_peer(struct bitswap *b, struct want *w)
+static void ask_next_peer(struct bitswap *bitswap, struct want *want)
 {
-	struct bpeer *p = bitswap_wants_choose(b, w);
+	struct bpeer *peer = bitswap_wants_choose(bitswap, want);
 
-	w->asked = NULL;
-	if (p) {
-		bitswap_wants_ask(b, w, p);
+	want->asked = NULL;
+	if (peer) {
+		bitswap_wants_ask(bitswap, want, peer);
 		return;
 	}
-	if (!w->spread)
-		list_each_entry (struct bpeer, other, &b->peers, item) {
-			if (other->tried & w->bit)
+	if (!want->spread)
+		list_each_entry (struct bpeer, other, &bitswap->peers, item) {
+			if (other->tried & want->bit)
 				continue;
-			w->spread = true;
-			queue_want(b, other, w);
+			want->spread = true;
+			queue_want(bitswap, other, want);
 		}
-	set_due(b, w, b->now_ms + BITSWAP_AGAIN_MS);
+	set_due(bitswap, want, bitswap->now_ms + BITSWAP_AGAIN_MS);
 }
 
-static void start_new_round(struct bitswap *b, struct want *w)
+static void start_new_round(struct bitswap *bitswap, struct want *want)
 {
-	w->spread = false;
-	list_each_entry (struct bpeer, p, &b->peers, item) {
-		p->tried &= ~w->bit;
-		p->has &= ~w->bit;
+	want->spread = false;
+	list_each_entry (struct bpeer, peer, &bitswap->peers, item) {
+		peer->tried &= ~want->bit;
+		peer->has &= ~want->bit;
 	}
 }
 
 /* When to stop waiting for the peer that was asked: later while it sends bytes, but limited. */
-static uint64_t answer_deadline(const struct want *w)
+static uint64_t answer_deadline(const struct want *want)
 {
-	uint64_t last = w->asked->moved_ms > w->asked_ms ? w->asked->moved_ms : w->asked_ms;
-	uint64_t until = last + BITSWAP_ASK_MS, most = w->asked_ms + BITSWAP_ASK_MAX_MS;
+	uint64_t last =
+	    want->asked->moved_ms > want->asked_ms ? want->asked->moved_ms : want->asked_ms;
+	uint64_t until = last + BITSWAP_ASK_MS, most = want->asked_ms + BITSWAP_ASK_MAX_MS;
 
 	return until < most ? until : most;
 }
 
-void wants_tick(struct bitswap *b)
+void wants_tick(struct bitswap *bitswap)
 {
-	list_each_entry (struct want, w, &b->wants, item) {
-		if (w->asked)
-			w->due_ms = answer_deadline(w);
-		if (w->due_ms > b->now_ms) {
-			bitswap_due(b, w->due_ms);
+	list_each_entry (struct want, want, &bitswap->wants, item) {
+		if (want->asked)
+			want->due_ms = answer_deadline(want);
+		if (want->due_ms > bitswap->now_ms) {
+			bitswap_due(bitswap, want->due_ms);
 			continue;
 		}
-		if (!w->asked)
-			start_new_round(b, w);
-		ask_next_peer(b, w);
+		if (!want->asked)
+			start_new_round(bitswap, want);
+		ask_next_peer(bitswap, want);
 	}
 }
 
@@ -156,175 +158,175 @@ static bool is_ours(const struct cid *cid)
 	return n == 2 + BITSWAP_DIGEST && hash[0] == MULTIHASH_SHA2_256;
 }
 
-int bitswap_want(struct bitswap *b, const struct cid *cid, const struct peerid *hint,
+int bitswap_want(struct bitswap *bitswap, const struct cid *cid, const struct peerid *hint,
 		 uint64_t now_ms)
 {
-	struct want *w;
+	struct want *want;
 	int r;
 
-	b->now_ms = now_ms;
+	bitswap->now_ms = now_ms;
 	if (!is_ours(cid))
 		return -EINVAL;
-	if (bitswap_wants_find(b, cid))
+	if (bitswap_wants_find(bitswap, cid))
 		return 0;
-	if (b->n_wants == BITSWAP_WANTS_MAX)
+	if (bitswap->n_wants == BITSWAP_WANTS_MAX)
 		return -EAGAIN;
-	r = bitswap_wants_make(b, cid, &w);
+	r = bitswap_wants_make(bitswap, cid, &want);
 	if (r < 0)
 		return r;
 	if (hint)
-		w->hint = *hint;
-	w->priority = INT32_MAX - (int32_t)(b->counts.wanted++ % INT32_MAX);
-	ask_next_peer(b, w);
+		want->hint = *hint;
+	want->priority = INT32_MAX - (int32_t)(bitswap->counts.wanted++ % INT32_MAX);
+	ask_next_peer(bitswap, want);
 	return 0;
 }
 
 /* Queues a cancel. If there is no memory, the peer is sent the full wantlist instead. */
-static void queue_cancel(struct bitswap *b, struct bpeer *p, const struct cid *cid)
+static void queue_cancel(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid)
 {
-	struct bitswap_entry en = { .cancel = true };
+	struct bitswap_entry entry = { .cancel = true };
 
-	cid_copy(&en.cid, cid);
-	if (!p->stale && bitswap_put_entry(&p->cancels, &en) < 0) {
-		p->stale = true;
-		buf_deinit(&p->cancels);
+	cid_copy(&entry.cid, cid);
+	if (!peer->stale && bitswap_put_entry(&peer->cancels, &entry) < 0) {
+		peer->stale = true;
+		buf_deinit(&peer->cancels);
 	}
-	bpeer_mark_pending(b, p);
+	bpeer_mark_pending(bitswap, peer);
 }
 
 /* Removes the want. @from sent the block, and thereby knows that the want has ended. */
-static void remove_want(struct bitswap *b, struct want *w, const struct bpeer *from)
+static void remove_want(struct bitswap *bitswap, struct want *want, const struct bpeer *from)
 {
-	list_each_entry (struct bpeer, p, &b->peers, item) {
-		if (p != from && p->told & w->bit)
-			queue_cancel(b, p, &w->cid);
-		p->told &= ~w->bit;
-		p->owed &= ~w->bit;
-		p->tried &= ~w->bit;
-		p->has &= ~w->bit;
+	list_each_entry (struct bpeer, peer, &bitswap->peers, item) {
+		if (peer != from && peer->told & want->bit)
+			queue_cancel(bitswap, peer, &want->cid);
+		peer->told &= ~want->bit;
+		peer->owed &= ~want->bit;
+		peer->tried &= ~want->bit;
+		peer->has &= ~want->bit;
 	}
-	list_del(&w->item);
-	b->bits &= ~w->bit;
-	b->n_wants--;
-	free(w);
+	list_del(&want->item);
+	bitswap->bits &= ~want->bit;
+	bitswap->n_wants--;
+	free(want);
 }
 
-void bitswap_cancel(struct bitswap *b, const struct cid *cid)
+void bitswap_cancel(struct bitswap *bitswap, const struct cid *cid)
 {
-	struct want *w = bitswap_wants_find(b, cid);
+	struct want *want = bitswap_wants_find(bitswap, cid);
 
-	if (w)
-		remove_want(b, w, NULL);
+	if (want)
+		remove_want(bitswap, want, NULL);
 }
 
 /* ---- answers of peers ---- */
 
-bool wants_block(struct bitswap *b, struct bpeer *p, const struct cid *cid)
+bool wants_block(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid)
 {
-	struct want *w = bitswap_wants_find(b, cid);
+	struct want *want = bitswap_wants_find(bitswap, cid);
 
-	if (!w)
+	if (!want)
 		return false;
-	b->giver = p;
-	remove_want(b, w, p);
+	bitswap->giver = peer;
+	remove_want(bitswap, want, peer);
 	return true;
 }
 
-void wants_presence(struct bitswap *b, struct bpeer *p, const struct cid *cid, bool have)
+void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid, bool have)
 {
-	struct want *w = bitswap_wants_find(b, cid);
+	struct want *want = bitswap_wants_find(bitswap, cid);
 
-	if (!w || !(p->told & w->bit))
+	if (!want || !(peer->told & want->bit))
 		return;
 	if (have)
-		p->has |= w->bit;
+		peer->has |= want->bit;
 	else
-		p->has &= ~w->bit;
-	if (have ? !w->asked && !(p->tried & w->bit) : w->asked == p)
-		ask_next_peer(b, w);
+		peer->has &= ~want->bit;
+	if (have ? !want->asked && !(peer->tried & want->bit) : want->asked == peer)
+		ask_next_peer(bitswap, want);
 }
 
 /* ---- peers ---- */
 
-void wants_peer_up(struct bitswap *b, struct bpeer *p)
+void wants_peer_up(struct bitswap *bitswap, struct bpeer *peer)
 {
-	list_each_entry (struct want, w, &b->wants, item) {
-		if (!w->asked)
-			bitswap_wants_ask(b, w, p);
-		else if (w->spread)
-			queue_want(b, p, w);
+	list_each_entry (struct want, want, &bitswap->wants, item) {
+		if (!want->asked)
+			bitswap_wants_ask(bitswap, want, peer);
+		else if (want->spread)
+			queue_want(bitswap, peer, want);
 	}
 }
 
-void wants_peer_down(struct bitswap *b, struct bpeer *p)
+void wants_peer_down(struct bitswap *bitswap, struct bpeer *peer)
 {
-	if (b->giver == p)
-		b->giver = NULL;
-	list_each_entry (struct want, w, &b->wants, item)
-		if (w->asked == p)
-			ask_next_peer(b, w);
+	if (bitswap->giver == peer)
+		bitswap->giver = NULL;
+	list_each_entry (struct want, want, &bitswap->wants, item)
+		if (want->asked == peer)
+			ask_next_peer(bitswap, want);
 }
 
-void wants_peer_lost(struct bitswap *b, struct bpeer *p)
+void wants_peer_lost(struct bitswap *bitswap, struct bpeer *peer)
 {
-	if (p->told)
-		p->stale = true;
-	if (p->stale)
-		bpeer_mark_pending(b, p);
+	if (peer->told)
+		peer->stale = true;
+	if (peer->stale)
+		bpeer_mark_pending(bitswap, peer);
 }
 
 /* ---- writing wantlists ---- */
 
 /* The wants in the next wantlist. */
-static uint64_t next_wantlist(const struct bpeer *p)
+static uint64_t next_wantlist(const struct bpeer *peer)
 {
-	return p->stale ? p->owed | p->told : p->owed;
+	return peer->stale ? peer->owed | peer->told : peer->owed;
 }
 
-static int write_entry(const struct want *w, const struct bpeer *p, struct buf *wantlist)
+static int write_entry(const struct want *want, const struct bpeer *peer, struct buf *wantlist)
 {
-	struct bitswap_entry en = { .priority = w->priority,
-				    .want_have = w->asked != p,
-				    .send_dont_have = true };
+	struct bitswap_entry entry = { .priority = want->priority,
+				       .want_have = want->asked != peer,
+				       .send_dont_have = true };
 
-	cid_copy(&en.cid, &w->cid);
-	return bitswap_put_entry(wantlist, &en);
+	cid_copy(&entry.cid, &want->cid);
+	return bitswap_put_entry(wantlist, &entry);
 }
 
 /* Cancels are sent in a message of their own: if one message has a cancel and then a want of the
  * same CID, the reference takes both for cancels. */
-int wants_write(const struct bitswap *b, const struct bpeer *p, struct buf *wantlist)
+int wants_write(const struct bitswap *bitswap, const struct bpeer *peer, struct buf *wantlist)
 {
-	const uint64_t list = next_wantlist(p);
+	const uint64_t list = next_wantlist(peer);
 	int r = 0;
 
-	if (p->cancels.len > 0 && !p->stale)
-		return buf_append(wantlist, p->cancels.data, p->cancels.len);
-	list_each_entry (const struct want, w, &b->wants, item)
-		if (r == 0 && list & w->bit)
-			r = write_entry(w, p, wantlist);
+	if (peer->cancels.len > 0 && !peer->stale)
+		return buf_append(wantlist, peer->cancels.data, peer->cancels.len);
+	list_each_entry (const struct want, want, &bitswap->wants, item)
+		if (r == 0 && list & want->bit)
+			r = write_entry(want, peer, wantlist);
 	return r;
 }
 
-void wants_sent(struct bitswap *b, struct bpeer *p)
+void wants_sent(struct bitswap *bitswap, struct bpeer *peer)
 {
-	const uint64_t list = next_wantlist(p);
+	const uint64_t list = next_wantlist(peer);
 
-	if (p->cancels.len > 0 && !p->stale) {
-		buf_deinit(&p->cancels);
+	if (peer->cancels.len > 0 && !peer->stale) {
+		buf_deinit(&peer->cancels);
 		return;
 	}
-	list_each_entry (const struct want, w, &b->wants, item)
-		if (list & w->bit && w->asked != p)
-			p->tried &= ~w->bit; /* it was sent a want-have */
-	p->told |= p->owed;
-	p->owed = 0;
-	buf_deinit(&p->cancels);
-	p->stale = false;
+	list_each_entry (const struct want, want, &bitswap->wants, item)
+		if (list & want->bit && want->asked != peer)
+			peer->tried &= ~want->bit; /* it was sent a want-have */
+	peer->told |= peer->owed;
+	peer->owed = 0;
+	buf_deinit(&peer->cancels);
+	peer->stale = false;
 }
 
-void wants_free(struct bitswap *b)
+void wants_free(struct bitswap *bitswap)
 {
-	list_each_entry_safe (struct want, w, &b->wants, item)
-		free(w);
+	list_each_entry_safe (struct want, want, &bitswap->wants, item)
+		free(want);
 }

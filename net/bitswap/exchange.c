@@ -37,106 +37,106 @@ struct exchange {
 	void *closed_arg;
 };
 
-static uint64_t exchange_now_ms(const struct exchange *x)
+static uint64_t exchange_now_ms(const struct exchange *exchange)
 {
-	return uv_now(x->loop);
+	return uv_now(exchange->loop);
 }
 
 /* ---- peers ---- */
 
-static struct partner *exchange_find(struct exchange *x, const struct peerid *id)
+static struct partner *exchange_find(struct exchange *exchange, const struct peerid *id)
 {
-	list_each_entry (struct partner, p, &x->partners, item)
-		if (peerid_equal(&p->id, id))
-			return p;
+	list_each_entry (struct partner, partner, &exchange->partners, item)
+		if (peerid_equal(&partner->id, id))
+			return partner;
 	return NULL;
 }
 
-static struct partner *exchange_get(struct exchange *x, const struct peerid *id)
+static struct partner *exchange_get(struct exchange *exchange, const struct peerid *id)
 {
-	struct partner *p = exchange_find(x, id);
+	struct partner *partner = exchange_find(exchange, id);
 
-	if (p)
-		return p;
-	if (bitswap_peer_up(x->bitswap, id, exchange_now_ms(x)) < 0)
+	if (partner)
+		return partner;
+	if (bitswap_peer_up(exchange->bitswap, id, exchange_now_ms(exchange)) < 0)
 		return NULL;
-	p = calloc(1, sizeof(*p));
-	if (!p) {
-		bitswap_peer_down(x->bitswap, id, exchange_now_ms(x));
+	partner = calloc(1, sizeof(*partner));
+	if (!partner) {
+		bitswap_peer_down(exchange->bitswap, id, exchange_now_ms(exchange));
 		return NULL;
 	}
-	p->x = x;
-	p->id = *id;
-	list_add_tail(&x->partners, &p->item);
-	return p;
+	partner->x = exchange;
+	partner->id = *id;
+	list_add_tail(&exchange->partners, &partner->item);
+	return partner;
 }
 
-static void partner_free(struct partner *p)
+static void partner_free(struct partner *partner)
 {
-	if (p->out)
-		stream_reset(p->out, YAMUX_RESET_NONE);
-	list_del(&p->item);
-	free(p);
+	if (partner->out)
+		stream_reset(partner->out, YAMUX_RESET_NONE);
+	list_del(&partner->item);
+	free(partner);
 }
 
 /* Frees the peer if it no longer takes part. */
-static void free_if_unused(struct partner *p)
+static void free_if_unused(struct partner *partner)
 {
-	const struct peerid id = p->id;
-	struct exchange *x = p->x;
+	const struct peerid id = partner->id;
+	struct exchange *exchange = partner->x;
 
-	if (p->speaks || p->inbound > 0)
+	if (partner->speaks || partner->inbound > 0)
 		return;
-	partner_free(p);
-	bitswap_peer_down(x->bitswap, &id, exchange_now_ms(x));
+	partner_free(partner);
+	bitswap_peer_down(exchange->bitswap, &id, exchange_now_ms(exchange));
 }
 
 /* ---- timer ---- */
 
-static void on_timer(uv_timer_t *t);
+static void on_timer(uv_timer_t *timer);
 
 /* Sets the timer for the next deadline. To be called after everything that may have changed it. */
-static void exchange_schedule(struct exchange *x)
+static void exchange_schedule(struct exchange *exchange)
 {
-	uint64_t now = exchange_now_ms(x), next = bitswap_deadline(x->bitswap);
+	uint64_t now = exchange_now_ms(exchange), next = bitswap_deadline(exchange->bitswap);
 
 	if (next == UINT64_MAX)
-		uv_timer_stop(&x->timer);
+		uv_timer_stop(&exchange->timer);
 	else
-		uv_timer_start(&x->timer, on_timer, next > now ? next - now : 0, 0);
+		uv_timer_start(&exchange->timer, on_timer, next > now ? next - now : 0, 0);
 }
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(uv_timer_t *timer)
 {
-	struct exchange *x = container_of(t, struct exchange, timer);
+	struct exchange *exchange = container_of(timer, struct exchange, timer);
 
-	bitswap_tick(x->bitswap, exchange_now_ms(x));
-	exchange_schedule(x);
+	bitswap_tick(exchange->bitswap, exchange_now_ms(exchange));
+	exchange_schedule(exchange);
 }
 
 /* ---- outgoing streams ---- */
 
-static void on_out_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_out_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
 }
 
-static void on_out_drained(void *arg, struct stream *s)
+static void on_out_drained(void *arg, struct stream *stream)
 {
-	struct partner *p = arg;
+	struct partner *partner = arg;
 
-	bitswap_writable(p->x->bitswap, &p->id, exchange_now_ms(p->x));
-	exchange_schedule(p->x);
+	bitswap_writable(partner->x->bitswap, &partner->id, exchange_now_ms(partner->x));
+	exchange_schedule(partner->x);
 }
 
 /* Our wantlist is sent again, on a new stream. Answers are lost; peers that miss them ask again. */
-static void on_out_ended(void *arg, struct stream *s, int why)
+static void on_out_ended(void *arg, struct stream *stream, int why)
 {
-	struct partner *p = arg;
-	struct exchange *x = p->x;
+	struct partner *partner = arg;
+	struct exchange *exchange = partner->x;
 
-	p->out = NULL;
-	bitswap_lost(x->bitswap, &p->id, exchange_now_ms(x));
-	exchange_schedule(x);
+	partner->out = NULL;
+	bitswap_lost(exchange->bitswap, &partner->id, exchange_now_ms(exchange));
+	exchange_schedule(exchange);
 }
 
 static const struct stream_ops out_ops = { .data = on_out_data,
@@ -145,16 +145,17 @@ static const struct stream_ops out_ops = { .data = on_out_data,
 
 static bool on_send(void *arg, const struct peerid *to, const uint8_t *message, size_t n)
 {
-	struct exchange *x = arg;
-	struct partner *p = exchange_find(x, to);
+	struct exchange *exchange = arg;
+	struct partner *partner = exchange_find(exchange, to);
 	struct buf frame = BUF_INIT(0);
 	int r;
 
-	if (!p || (!p->out && host_open(x->host, to, protocol, 1, &out_ops, p, &p->out) < 0))
+	if (!partner || (!partner->out && host_open(exchange->host, to, protocol, 1, &out_ops,
+						    partner, &partner->out) < 0))
 		return false;
 	r = frame_write(message, n, &frame);
 	if (r == 0)
-		r = stream_write(p->out, frame.data, frame.len);
+		r = stream_write(partner->out, frame.data, frame.len);
 	buf_deinit(&frame);
 	return r == 0;
 }
@@ -164,159 +165,163 @@ static bool on_send(void *arg, const struct peerid *to, const uint8_t *message, 
 static int on_frame(void *arg, const struct peerid *from, const uint8_t *frame, size_t n,
 		    struct err *e)
 {
-	const struct exchange *x = arg;
+	const struct exchange *exchange = arg;
 
-	return bitswap_feed(x->bitswap, from, frame, n, exchange_now_ms(x), e);
+	return bitswap_feed(exchange->bitswap, from, frame, n, exchange_now_ms(exchange), e);
 }
 
 static void on_progress(void *arg, const struct peerid *from)
 {
-	struct exchange *x = arg;
+	struct exchange *exchange = arg;
 
-	bitswap_progress(x->bitswap, from, exchange_now_ms(x));
-	exchange_schedule(x);
+	bitswap_progress(exchange->bitswap, from, exchange_now_ms(exchange));
+	exchange_schedule(exchange);
 }
 
 static void on_in_ended(void *arg, const struct peerid *from, int r, const struct err *e)
 {
-	struct exchange *x = arg;
-	struct partner *p = exchange_find(x, from);
+	struct exchange *exchange = arg;
+	struct partner *partner = exchange_find(exchange, from);
 
 	if (r < 0)
 		log_dbg("%s; resetting the stream", e->msg);
-	p->inbound--;
-	if (x->closing)
+	partner->inbound--;
+	if (exchange->closing)
 		return;
-	free_if_unused(p);
-	exchange_schedule(x);
+	free_if_unused(partner);
+	exchange_schedule(exchange);
 }
 
-static void on_accepted(void *arg, struct stream *s)
+static void on_accepted(void *arg, struct stream *stream)
 {
-	struct exchange *x = arg;
-	struct partner *p = x->closing ? NULL : exchange_get(x, stream_peer(s));
+	struct exchange *exchange = arg;
+	struct partner *partner =
+	    exchange->closing ? NULL : exchange_get(exchange, stream_peer(stream));
 
-	if (!p) {
-		stream_reset(s, YAMUX_RESET_LIMIT);
+	if (!partner) {
+		stream_reset(stream, YAMUX_RESET_LIMIT);
 		return;
 	}
-	p->inbound += inbox_accept(&x->inbox, s);
-	free_if_unused(p);
-	exchange_schedule(x);
+	partner->inbound += inbox_accept(&exchange->inbox, stream);
+	free_if_unused(partner);
+	exchange_schedule(exchange);
 }
 
 /* ---- events of the host ---- */
 
-static void set_speaks(struct exchange *x, const struct peerid *peer, bool speaks)
+static void set_speaks(struct exchange *exchange, const struct peerid *peer, bool speaks)
 {
-	struct partner *p = speaks ? exchange_get(x, peer) : exchange_find(x, peer);
+	struct partner *partner =
+	    speaks ? exchange_get(exchange, peer) : exchange_find(exchange, peer);
 
-	if (p) {
-		p->speaks = speaks;
-		free_if_unused(p);
+	if (partner) {
+		partner->speaks = speaks;
+		free_if_unused(partner);
 	}
-	exchange_schedule(x);
+	exchange_schedule(exchange);
 }
 
-static void on_up(struct host_watch *w, const struct peerid *peer)
+static void on_up(struct host_watch *watch, const struct peerid *peer)
 {
-	struct exchange *x = container_of(w, struct exchange, watch);
+	struct exchange *exchange = container_of(watch, struct exchange, watch);
 
-	set_speaks(x, peer, host_speaks(x->host, peer, protocol[0]));
+	set_speaks(exchange, peer, host_speaks(exchange->host, peer, protocol[0]));
 }
 
-static void on_down(struct host_watch *w, const struct peerid *peer)
+static void on_down(struct host_watch *watch, const struct peerid *peer)
 {
-	set_speaks(container_of(w, struct exchange, watch), peer, false);
+	set_speaks(container_of(watch, struct exchange, watch), peer, false);
 }
 
 /* ---- public functions ---- */
 
-int exchange_want(struct exchange *x, const struct cid *cid, const struct peerid *hint)
+int exchange_want(struct exchange *exchange, const struct cid *cid, const struct peerid *hint)
 {
-	int r = bitswap_want(x->bitswap, cid, hint, exchange_now_ms(x));
+	int r = bitswap_want(exchange->bitswap, cid, hint, exchange_now_ms(exchange));
 
-	exchange_schedule(x);
+	exchange_schedule(exchange);
 	return r;
 }
 
-void exchange_cancel(struct exchange *x, const struct cid *cid)
+void exchange_cancel(struct exchange *exchange, const struct cid *cid)
 {
-	bitswap_cancel(x->bitswap, cid);
-	exchange_schedule(x);
+	bitswap_cancel(exchange->bitswap, cid);
+	exchange_schedule(exchange);
 }
 
-void exchange_have(struct exchange *x, const struct cid *cid)
+void exchange_have(struct exchange *exchange, const struct cid *cid)
 {
-	bitswap_have(x->bitswap, cid, exchange_now_ms(x));
-	exchange_schedule(x);
+	bitswap_have(exchange->bitswap, cid, exchange_now_ms(exchange));
+	exchange_schedule(exchange);
 }
 
-struct bitswap *exchange_bitswap(struct exchange *x)
+struct bitswap *exchange_bitswap(struct exchange *exchange)
 {
-	return x->bitswap;
+	return exchange->bitswap;
 }
 
 /* ---- life cycle ---- */
 
-int exchange_new(struct host *h, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
+int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
 		 struct exchange **ret, struct err *e)
 {
-	struct exchange *x = calloc(1, sizeof(*x));
-	const struct stream_protocol p = { .name = protocol[0], .accepted = on_accepted, .arg = x };
-	struct bitswap_config bc = *cfg;
+	struct exchange *exchange = calloc(1, sizeof(*exchange));
+	const struct stream_protocol handler = { .name = protocol[0],
+						 .accepted = on_accepted,
+						 .arg = exchange };
+	struct bitswap_config bitswap_cfg = *cfg;
 	int r;
 
-	if (!x)
+	if (!exchange)
 		return err_sys(e, -ENOMEM, "starting bitswap");
-	x->host = h;
-	x->loop = loop;
-	list_init(&x->partners);
-	x->inbox = (struct inbox){ .frame_max = BITSWAP_MESSAGE_MAX,
-				   .partial_max = EXCHANGE_PARTIAL_MAX,
-				   .frame = on_frame,
-				   .progress = on_progress,
-				   .ended = on_in_ended,
-				   .arg = x };
-	list_init(&x->inbox.streams);
-	bc.arg = arg;
-	bc.send = on_send;
-	bc.send_arg = x;
-	r = bitswap_new(&bc, &x->bitswap);
+	exchange->host = host;
+	exchange->loop = loop;
+	list_init(&exchange->partners);
+	exchange->inbox = (struct inbox){ .frame_max = BITSWAP_MESSAGE_MAX,
+					  .partial_max = EXCHANGE_PARTIAL_MAX,
+					  .frame = on_frame,
+					  .progress = on_progress,
+					  .ended = on_in_ended,
+					  .arg = exchange };
+	list_init(&exchange->inbox.streams);
+	bitswap_cfg.arg = arg;
+	bitswap_cfg.send = on_send;
+	bitswap_cfg.send_arg = exchange;
+	r = bitswap_new(&bitswap_cfg, &exchange->bitswap);
 	if (r == 0)
-		r = host_serve(h, &p);
+		r = host_serve(host, &handler);
 	if (r < 0) {
-		bitswap_free(x->bitswap);
-		free(x);
+		bitswap_free(exchange->bitswap);
+		free(exchange);
 		return err_sys(e, r, "starting bitswap");
 	}
-	uv_timer_init(loop, &x->timer);
-	x->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
-	host_watch(h, &x->watch);
-	*ret = x;
+	uv_timer_init(loop, &exchange->timer);
+	exchange->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
+	host_watch(host, &exchange->watch);
+	*ret = exchange;
 	return 0;
 }
 
-static void on_timer_closed(uv_handle_t *t)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	struct exchange *x = container_of(t, struct exchange, timer);
-	void (*closed)(void *) = x->closed;
-	void *arg = x->closed_arg;
+	struct exchange *exchange = container_of(handle, struct exchange, timer);
+	void (*closed)(void *) = exchange->closed;
+	void *arg = exchange->closed_arg;
 
-	free(x);
+	free(exchange);
 	closed(arg);
 }
 
-void exchange_close(struct exchange *x, void (*closed)(void *arg), void *arg)
+void exchange_close(struct exchange *exchange, void (*closed)(void *arg), void *arg)
 {
-	x->closing = true;
-	x->closed = closed;
-	x->closed_arg = arg;
-	host_unserve(x->host, protocol[0]);
-	host_unwatch(x->host, &x->watch);
-	inbox_reset(&x->inbox, NULL, YAMUX_RESET_SHUTDOWN);
-	list_each_entry_safe (struct partner, p, &x->partners, item)
-		partner_free(p);
-	bitswap_free(x->bitswap);
-	uv_close((uv_handle_t *)&x->timer, on_timer_closed);
+	exchange->closing = true;
+	exchange->closed = closed;
+	exchange->closed_arg = arg;
+	host_unserve(exchange->host, protocol[0]);
+	host_unwatch(exchange->host, &exchange->watch);
+	inbox_reset(&exchange->inbox, NULL, YAMUX_RESET_SHUTDOWN);
+	list_each_entry_safe (struct partner, partner, &exchange->partners, item)
+		partner_free(partner);
+	bitswap_free(exchange->bitswap);
+	uv_close((uv_handle_t *)&exchange->timer, on_timer_closed);
 }

@@ -20,25 +20,25 @@
 
 struct exchange;
 
-/* Creates an exchange and registers its protocol with @h, which must not have connections yet. It
- * uses only the callbacks `get` and `block` of @cfg; they receive @arg, and must not close the
+/* Creates an exchange and registers its protocol with @host, which must not have connections yet.
+ * It uses only the callbacks `get` and `block` of @cfg; they receive @arg, and must not close the
  * exchange. Returns 0 or -errno. */
-int exchange_new(struct host *h, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
+int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
 		 struct exchange **ret, struct err *e);
 
 /* Resets all streams of the exchange. The loop then frees it and calls @closed. Call it before
- * host_close, and do not use @x afterwards. */
-void exchange_close(struct exchange *x, void (*closed)(void *arg), void *arg);
+ * host_close, and do not use @exchange afterwards. */
+void exchange_close(struct exchange *exchange, void (*closed)(void *arg), void *arg);
 
 /* Requests a block, which the `block` callback receives. @hint is the peer to ask first, or NULL.
  * Returns 0 or an error of bitswap_want. */
-int exchange_want(struct exchange *x, const struct cid *cid, const struct peerid *hint);
+int exchange_want(struct exchange *exchange, const struct cid *cid, const struct peerid *hint);
 
 /* Cancels the request for a block, if there is one. */
-void exchange_cancel(struct exchange *x, const struct cid *cid);
+void exchange_cancel(struct exchange *exchange, const struct cid *cid);
 
 /* Reports a newly stored local block, so that peers that wait for it get an answer. */
-void exchange_have(struct exchange *x, const struct cid *cid);
+void exchange_have(struct exchange *exchange, const struct cid *cid);
 
 /* Returns the exchange's bitswap instance, for reading its statistics. */
-struct bitswap *exchange_bitswap(struct exchange *x);
+struct bitswap *exchange_bitswap(struct exchange *exchange);

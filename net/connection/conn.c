@@ -12,227 +12,228 @@
 
 /* ---- closing ---- */
 
-static void on_timer_closed(uv_handle_t *t)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	struct conn *c = t->data;
+	struct conn *conn = handle->data;
 
-	assert(list_empty(&c->streams));
-	layers_clear(c);
-	buf_deinit(&c->sending);
-	free(c);
+	assert(list_empty(&conn->streams));
+	layers_clear(conn);
+	buf_deinit(&conn->sending);
+	free(conn);
 }
 
-static void on_tcp_closed(uv_handle_t *t)
+static void on_tcp_closed(uv_handle_t *handle)
 {
-	struct conn *c = t->data;
+	struct conn *conn = handle->data;
 
-	if (!c->setup_failed)
-		c->ctx->closed(c->ctx->arg, c, &c->why);
-	uv_close((uv_handle_t *)&c->timer, on_timer_closed);
+	if (!conn->setup_failed)
+		conn->ctx->closed(conn->ctx->arg, conn, &conn->why);
+	uv_close((uv_handle_t *)&conn->timer, on_timer_closed);
 }
 
-void conn_close_handles(struct conn *c)
+void conn_close_handles(struct conn *conn)
 {
-	uv_timer_stop(&c->timer);
-	uv_close((uv_handle_t *)&c->tcp, on_tcp_closed);
+	uv_timer_stop(&conn->timer);
+	uv_close((uv_handle_t *)&conn->tcp, on_tcp_closed);
 }
 
-void conn_fail(struct conn *c, const struct err *why)
+void conn_fail(struct conn *conn, const struct err *why)
 {
-	if (c->phase == CONN_CLOSING)
+	if (conn->phase == CONN_CLOSING)
 		return;
-	c->phase = CONN_CLOSING;
-	c->why = *why;
-	streams_end(c, why->code == -ECANCELED ? -ECANCELED : -ECONNRESET);
-	conn_wake(c);
+	conn->phase = CONN_CLOSING;
+	conn->why = *why;
+	streams_end(conn, why->code == -ECANCELED ? -ECANCELED : -ECONNRESET);
+	conn_wake(conn);
 }
 
-void conn_close(struct conn *c)
+void conn_close(struct conn *conn)
 {
 	struct err why = { 0 };
 
-	if (c->phase == CONN_OPEN)
-		yamux_end(c->yamux, 0);
+	if (conn->phase == CONN_OPEN)
+		yamux_end(conn->yamux, 0);
 	err_set(&why, -ECANCELED, "closed by this peer");
-	conn_fail(c, &why);
+	conn_fail(conn, &why);
 }
 
 /* ---- creating ---- */
 
 static int conn_new(const struct conn_context *ctx, bool dialer, struct conn **ret, struct err *e)
 {
-	struct conn *c = calloc(1, sizeof(*c));
+	struct conn *conn = calloc(1, sizeof(*conn));
 	int r;
 
-	if (!c)
+	if (!conn)
 		return err_sys(e, -ENOMEM, "creating a connection");
-	r = uv_tcp_init(ctx->loop, &c->tcp);
+	r = uv_tcp_init(ctx->loop, &conn->tcp);
 	if (r < 0) {
-		free(c);
+		free(conn);
 		return err_sys(e, r, "creating a socket");
 	}
-	uv_timer_init(ctx->loop, &c->timer);
-	c->tcp.data = c->timer.data = c->connect.data = c->write.data = c;
-	c->ctx = ctx;
-	c->dialer = dialer;
-	list_init(&c->streams);
-	list_init(&c->relieved);
-	*ret = c;
+	uv_timer_init(ctx->loop, &conn->timer);
+	conn->tcp.data = conn->timer.data = conn->connect.data = conn->write.data = conn;
+	conn->ctx = ctx;
+	conn->dialer = dialer;
+	list_init(&conn->streams);
+	list_init(&conn->relieved);
+	*ret = conn;
 	return 0;
 }
 
 /* Setup failed: closes the handles without calling `closed`. */
-static void conn_abandon(struct conn *c)
+static void conn_abandon(struct conn *conn)
 {
-	c->setup_failed = true;
-	c->phase = CONN_CLOSING;
-	conn_close_handles(c);
+	conn->setup_failed = true;
+	conn->phase = CONN_CLOSING;
+	conn_close_handles(conn);
 }
 
 /* Starts the upgrade of a connected socket. */
-static int start_upgrade(struct conn *c, struct err *e)
+static int start_upgrade(struct conn *conn, struct err *e)
 {
-	int r = layers_start(c, e);
+	int r = layers_start(conn, e);
 
 	if (r < 0)
 		return r;
-	uv_tcp_nodelay(&c->tcp, 1);
-	uv_tcp_keepalive(&c->tcp, 1, KEEPALIVE_S);
-	r = conn_read(c);
+	uv_tcp_nodelay(&conn->tcp, 1);
+	uv_tcp_keepalive(&conn->tcp, 1, KEEPALIVE_S);
+	r = conn_read(conn);
 	return r < 0 ? err_sys(e, r, "starting to read from the socket") : 0;
 }
 
 static void on_connected(uv_connect_t *connect, int status)
 {
-	struct conn *c = connect->data;
+	struct conn *conn = connect->data;
 	struct err e = { 0 };
 
-	if (c->phase == CONN_CLOSING)
+	if (conn->phase == CONN_CLOSING)
 		return;
 	if (status < 0)
-		conn_lost(c, status);
-	else if (start_upgrade(c, &e) < 0)
-		conn_fail(c, &e);
-	conn_end_turn(c);
+		conn_lost(conn, status);
+	else if (start_upgrade(conn, &e) < 0)
+		conn_fail(conn, &e);
+	conn_end_turn(conn);
 }
 
-static size_t address_size(const struct sockaddr *a)
+static size_t address_size(const struct sockaddr *address)
 {
-	return a->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+	return address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+					      : sizeof(struct sockaddr_in);
 }
 
 int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 	      const struct peerid *expected, uint64_t timeout_ms, struct conn **ret, struct err *e)
 {
-	struct conn *c;
-	int r = conn_new(ctx, true, &c, e);
+	struct conn *conn;
+	int r = conn_new(ctx, true, &conn, e);
 
 	if (r < 0)
 		return r;
-	memcpy(&c->remote, to, address_size(to));
-	c->expected = *expected;
-	c->upgrade_deadline = uv_now(ctx->loop) + timeout_ms;
-	r = uv_tcp_connect(&c->connect, &c->tcp, to, on_connected);
+	memcpy(&conn->remote, to, address_size(to));
+	conn->expected = *expected;
+	conn->upgrade_deadline = uv_now(ctx->loop) + timeout_ms;
+	r = uv_tcp_connect(&conn->connect, &conn->tcp, to, on_connected);
 	if (r < 0) {
-		conn_abandon(c);
+		conn_abandon(conn);
 		return err_sys(e, r, "TCP connect");
 	}
-	conn_set_timer(c);
-	*ret = c;
+	conn_set_timer(conn);
+	*ret = conn;
 	return 0;
 }
 
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e)
 {
-	struct conn *c;
-	int r = conn_new(ctx, false, &c, e), len = sizeof(c->remote);
+	struct conn *conn;
+	int r = conn_new(ctx, false, &conn, e), len = sizeof(conn->remote);
 
 	if (r < 0)
 		return r;
-	c->upgrade_deadline = uv_now(ctx->loop) + CONN_UPGRADE_IN_MS;
-	r = uv_accept(listener, (uv_stream_t *)&c->tcp);
+	conn->upgrade_deadline = uv_now(ctx->loop) + CONN_UPGRADE_IN_MS;
+	r = uv_accept(listener, (uv_stream_t *)&conn->tcp);
 	if (r == 0)
-		r = uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&c->remote, &len);
-	len = sizeof(c->local);
+		r = uv_tcp_getpeername(&conn->tcp, (struct sockaddr *)&conn->remote, &len);
+	len = sizeof(conn->local);
 	if (r == 0)
-		r = uv_tcp_getsockname(&c->tcp, (struct sockaddr *)&c->local, &len);
-	r = r < 0 ? err_sys(e, r, "accepting a connection") : start_upgrade(c, e);
+		r = uv_tcp_getsockname(&conn->tcp, (struct sockaddr *)&conn->local, &len);
+	r = r < 0 ? err_sys(e, r, "accepting a connection") : start_upgrade(conn, e);
 	if (r < 0) {
-		conn_abandon(c);
+		conn_abandon(conn);
 		return r;
 	}
-	conn_wake(c);
-	*ret = c;
+	conn_wake(conn);
+	*ret = conn;
 	return 0;
 }
 
-void conn_check(struct conn *c)
+void conn_check(struct conn *conn)
 {
-	if (c->phase != CONN_OPEN)
+	if (conn->phase != CONN_OPEN)
 		return;
-	yamux_hurry(c->yamux);
-	conn_wake(c);
+	yamux_hurry(conn->yamux);
+	conn_wake(conn);
 }
 
 /* ---- properties ---- */
 
-void conn_set_arg(struct conn *c, void *arg)
+void conn_set_arg(struct conn *conn, void *arg)
 {
-	c->arg = arg;
+	conn->arg = arg;
 }
 
-void *conn_arg(const struct conn *c)
+void *conn_arg(const struct conn *conn)
 {
-	return c->arg;
+	return conn->arg;
 }
 
-bool conn_is_dialer(const struct conn *c)
+bool conn_is_dialer(const struct conn *conn)
 {
-	return c->dialer;
+	return conn->dialer;
 }
 
-bool conn_is_open(const struct conn *c)
+bool conn_is_open(const struct conn *conn)
 {
-	return c->phase == CONN_OPEN;
+	return conn->phase == CONN_OPEN;
 }
 
-const struct peerid *conn_peer(const struct conn *c)
+const struct peerid *conn_peer(const struct conn *conn)
 {
-	return c->yamux ? noise_peer(c->noise) : NULL;
+	return conn->yamux ? noise_peer(conn->noise) : NULL;
 }
 
-const struct sockaddr *conn_local(const struct conn *c)
+const struct sockaddr *conn_local(const struct conn *conn)
 {
-	return (const struct sockaddr *)&c->local;
+	return (const struct sockaddr *)&conn->local;
 }
 
-const struct sockaddr *conn_remote(const struct conn *c)
+const struct sockaddr *conn_remote(const struct conn *conn)
 {
-	return (const struct sockaddr *)&c->remote;
+	return (const struct sockaddr *)&conn->remote;
 }
 
-size_t conn_streams(const struct conn *c)
+size_t conn_streams(const struct conn *conn)
 {
-	return c->yamux ? yamux_streams(c->yamux) : 0;
+	return conn->yamux ? yamux_streams(conn->yamux) : 0;
 }
 
-uint64_t conn_opened_ms(const struct conn *c)
+uint64_t conn_opened_ms(const struct conn *conn)
 {
-	return c->opened_ms;
+	return conn->opened_ms;
 }
 
-uint64_t conn_bytes_in(const struct conn *c)
+uint64_t conn_bytes_in(const struct conn *conn)
 {
-	return c->bytes_in;
+	return conn->bytes_in;
 }
 
-uint64_t conn_bytes_out(const struct conn *c)
+uint64_t conn_bytes_out(const struct conn *conn)
 {
-	return c->bytes_out;
+	return conn->bytes_out;
 }
 
-uint64_t conn_rtt_ms(const struct conn *c)
+uint64_t conn_rtt_ms(const struct conn *conn)
 {
-	return c->yamux ? yamux_rtt_ms(c->yamux) : 0;
+	return conn->yamux ? yamux_rtt_ms(conn->yamux) : 0;
 }

@@ -43,10 +43,10 @@ struct conn_context {
 	const uint8_t *psk;
 	/* Called when the upgrade is complete. The remote peer's ID is then known, and streams can
 	 * be opened. */
-	void (*open)(void *arg, struct conn *c);
+	void (*open)(void *arg, struct conn *conn);
 	/* Called when the peer has opened a stream. The callback calls stream_accept to negotiate
 	 * the stream's protocol. */
-	void (*inbound)(void *arg, struct conn *c, struct stream *s);
+	void (*inbound)(void *arg, struct conn *conn, struct stream *stream);
 	/*
 	 * Called when the connection has ended, after the owners of its streams were notified.
 	 * conn_opened_ms returns 0 if the connection was never open. @why is never NULL, and its
@@ -58,7 +58,7 @@ struct conn_context {
 	 *   -ECANCELED   conn_close was called
 	 *   -ECONNRESET  the peer has closed the connection
 	 */
-	void (*closed)(void *arg, struct conn *c, const struct err *why);
+	void (*closed)(void *arg, struct conn *conn, const struct err *why);
 	void *arg;
 };
 
@@ -78,45 +78,45 @@ int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct co
 /* Closes the connection, and sends a yamux go-away frame if it was open. Its streams end with
  * -ECANCELED before this function returns, and their queued data is lost. The loop calls `closed`
  * later. Does nothing if the connection is already closing. */
-void conn_close(struct conn *c);
+void conn_close(struct conn *conn);
 
 /* Sends a keepalive ping on an open connection at once. The connection ends if the peer then stays
  * silent for 10 s. */
-void conn_check(struct conn *c);
+void conn_check(struct conn *conn);
 
 /* Stores a pointer of the caller in the connection. conn_arg can read it until the `closed`
  * callback returns. */
-void conn_set_arg(struct conn *c, void *arg);
+void conn_set_arg(struct conn *conn, void *arg);
 
 /* Returns the pointer that conn_set_arg has stored, or NULL. */
-void *conn_arg(const struct conn *c);
+void *conn_arg(const struct conn *conn);
 
 /* Returns true if the local peer has dialled the connection, and false if it has accepted it. */
-bool conn_is_dialer(const struct conn *c);
+bool conn_is_dialer(const struct conn *conn);
 
 /* Returns true if the upgrade is complete and the connection is not closing. */
-bool conn_is_open(const struct conn *c);
+bool conn_is_open(const struct conn *conn);
 
 /* Returns the authenticated ID of the remote peer, or NULL before the upgrade is complete. */
-const struct peerid *conn_peer(const struct conn *c);
+const struct peerid *conn_peer(const struct conn *conn);
 
 /* Returns the remote address of the socket. */
-const struct sockaddr *conn_remote(const struct conn *c);
+const struct sockaddr *conn_remote(const struct conn *conn);
 
 /* Returns the local address of the socket. It is only set for accepted connections. */
-const struct sockaddr *conn_local(const struct conn *c);
+const struct sockaddr *conn_local(const struct conn *conn);
 
 /* Returns the current number of streams, whichever side has opened them. */
-size_t conn_streams(const struct conn *c);
+size_t conn_streams(const struct conn *conn);
 
 /* Returns the loop's time (uv_now) at which the upgrade was completed, or 0 if it was not. */
-uint64_t conn_opened_ms(const struct conn *c);
+uint64_t conn_opened_ms(const struct conn *conn);
 
 /* Returns the total number of bytes read from the socket. */
-uint64_t conn_bytes_in(const struct conn *c);
+uint64_t conn_bytes_in(const struct conn *conn);
 
 /* Returns the total number of bytes written to the socket. */
-uint64_t conn_bytes_out(const struct conn *c);
+uint64_t conn_bytes_out(const struct conn *conn);
 
 /* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
-uint64_t conn_rtt_ms(const struct conn *c);
+uint64_t conn_rtt_ms(const struct conn *conn);

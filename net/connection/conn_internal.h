@@ -83,44 +83,44 @@ struct conn {
 
 /* Moves the connection to CONN_CLOSING, records @why, and notifies the owners of its streams. It
  * also serves for a regular close. Does nothing if the connection is already closing. */
-void conn_fail(struct conn *c, const struct err *why);
+void conn_fail(struct conn *conn, const struct err *why);
 
-/* Starts closing the socket and the timer. The loop then calls `closed` and frees @c. */
-void conn_close_handles(struct conn *c);
+/* Starts closing the socket and the timer. The loop then calls `closed` and frees @conn. */
+void conn_close_handles(struct conn *conn);
 
 /* ---- conn_turn.c ---- */
 
 /* Makes the connection's timer fire as soon as possible, so that conn_end_turn runs. */
-void conn_wake(struct conn *c);
+void conn_wake(struct conn *conn);
 
 /* Finishes the handling of a libuv callback: checks the deadlines, calls pending `drained`
  * callbacks, sends data and sets the timer. In CONN_CLOSING it closes the socket instead. */
-void conn_end_turn(struct conn *c);
+void conn_end_turn(struct conn *conn);
 
 /* Sets the timer to the earliest deadline of the connection and its streams. */
-void conn_set_timer(struct conn *c);
+void conn_set_timer(struct conn *conn);
 
 /* Ends the connection because its socket has reported the libuv error @r, which may be UV_EOF. */
-void conn_lost(struct conn *c, int r);
+void conn_lost(struct conn *conn, int r);
 
 /* Starts reading from the socket. Returns 0 or a libuv error. */
-int conn_read(struct conn *c);
+int conn_read(struct conn *conn);
 
 /* ---- conn_layers.c ---- */
 
 /* Starts the upgrade of a connected socket by queueing the first bytes. Returns 0 or -ENOMEM. */
-int layers_start(struct conn *c, struct err *e);
+int layers_start(struct conn *conn, struct err *e);
 
 /* Passes @n bytes from the socket through the protocol layers, overwriting them. Returns 0, or
  * -errno if the connection must be closed. */
-int layers_in(struct conn *c, uint8_t *p, size_t n, struct err *e);
+int layers_in(struct conn *conn, uint8_t *data, size_t n, struct err *e);
 
 /* Encrypts all data that is ready to be sent, and moves it to the empty buffer @out. Returns 0 or
  * -errno. */
-int layers_out(struct conn *c, struct buf *out, struct err *e);
+int layers_out(struct conn *conn, struct buf *out, struct err *e);
 
 /* Frees the state of all protocol layers, and wipes their keys. */
-void layers_clear(struct conn *c);
+void layers_clear(struct conn *conn);
 
 /* ---- stream.c ---- */
 
@@ -166,42 +166,42 @@ struct stream {
 	struct list loaded;
 };
 
-/* Fills @ret with the callbacks that pass yamux's events to the streams of @c. */
-void stream_events(struct conn *c, struct yamux_events *ret);
+/* Fills @ret with the callbacks that pass yamux's events to the streams of @conn. */
+void stream_events(struct conn *conn, struct yamux_events *ret);
 
 /* Returns the earliest deadline of the connection's streams, or UINT64_MAX if there is none. */
-uint64_t streams_deadline(const struct conn *c);
+uint64_t streams_deadline(const struct conn *conn);
 
 /* Resets the streams whose deadline has passed, and reports -ETIMEDOUT to their owners. */
-void streams_expire(struct conn *c, uint64_t now_ms);
+void streams_expire(struct conn *conn, uint64_t now_ms);
 
 /* Ends all streams of the connection, and reports the error @why to their owners. */
-void streams_end(struct conn *c, int why);
+void streams_end(struct conn *conn, int why);
 
-/* Keeps @s allocated until the matching stream_leave. Call it before a callback, which may end the
- * stream. */
-void stream_enter(struct stream *s);
+/* Keeps @stream allocated until the matching stream_leave. Call it before a callback, which may end
+ * the stream. */
+void stream_enter(struct stream *stream);
 
-/* Undoes stream_enter. Returns false if the stream has ended; @s may then have been freed. */
-bool stream_leave(struct stream *s);
+/* Undoes stream_enter. Returns false if the stream has ended; @stream may then have been freed. */
+bool stream_leave(struct stream *stream);
 
 /* Ends a stream without a callback, and frees it as soon as no stream_enter protects it. */
-void stream_drop(struct stream *s);
+void stream_drop(struct stream *stream);
 
 /* Sets the timeout for the stream's negotiation or progress. The owner's timeout is separate. */
-void stream_set_deadline(struct stream *s, uint64_t ms_from_now);
+void stream_set_deadline(struct stream *stream, uint64_t ms_from_now);
 
 /* Cancels the timeout that stream_set_deadline has set. */
-void stream_no_deadline(struct stream *s);
+void stream_no_deadline(struct stream *stream);
 
 /* Ends the stream: sends the peer a reset with @code, and reports the error @why to the owner. */
-void stream_fail(struct stream *s, uint32_t code, int why);
+void stream_fail(struct stream *stream, uint32_t code, int why);
 
 /* ---- stream_send.c ---- */
 
 /* Passes as much queued data to yamux as flow control allows. After stream_close, it frees the
  * stream once both directions are closed. */
-void stream_pump(struct stream *s);
+void stream_pump(struct stream *stream);
 
 /* Subtracts @n bytes from the total of all send queues, and schedules the `drained` callback of
  * blocked streams that have room again. */
@@ -209,22 +209,22 @@ void stream_count_dequeued(size_t n);
 
 /* Returns true if the stream only has a deadline because the send queues had reached their total
  * limit, and there is room again. */
-bool stream_deadline_is_obsolete(const struct stream *s);
+bool stream_deadline_is_obsolete(const struct stream *stream);
 
 /* Calls the pending `drained` callbacks of the connection's streams. */
-void streams_call_drained(struct conn *c);
+void streams_call_drained(struct conn *conn);
 
 /* ---- stream_dialogue.c ---- */
 
-/* Passes received bytes to the running protocol negotiation of @s, and returns how many it has
- * consumed. This can end the stream or call its owner, so protect @s with stream_enter. */
-size_t dialogue_feed(struct stream *s, const uint8_t *p, size_t n);
+/* Passes received bytes to the running protocol negotiation of @stream, and returns how many it has
+ * consumed. This can end the stream or call its owner, so protect @stream with stream_enter. */
+size_t dialogue_feed(struct stream *stream, const uint8_t *data, size_t n);
 
 /* Starts negotiating by proposing @protocols to the peer, in order. Returns 0 or -errno. */
-int dialogue_open(struct stream *s, const char *const *protocols, size_t n);
+int dialogue_open(struct stream *stream, const char *const *protocols, size_t n);
 
 /* Starts negotiating by waiting for the peer to propose one of @offers. Returns 0 or -ENOMEM. */
-int dialogue_accept(struct stream *s, const struct stream_protocol *offers, size_t n);
+int dialogue_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
 /* Frees the stream's negotiation state, if it has any. */
-void dialogue_free(struct stream *s);
+void dialogue_free(struct stream *stream);

@@ -26,9 +26,9 @@ static const char *const phases[] = {
 	[CONN_CLOSING] = "closing",
 };
 
-static uint64_t conn_turn_now_ms(const struct conn *c)
+static uint64_t conn_turn_now_ms(const struct conn *conn)
 {
-	return uv_now(c->ctx->loop);
+	return uv_now(conn->ctx->loop);
 }
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
@@ -36,7 +36,7 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-void conn_lost(struct conn *c, int r)
+void conn_lost(struct conn *conn, int r)
 {
 	struct err why = { 0 };
 
@@ -44,176 +44,176 @@ void conn_lost(struct conn *c, int r)
 		err_set(&why, -ECONNRESET, "the peer closed the connection");
 	else
 		err_sys(&why, r, "socket error");
-	if (c->phase != CONN_OPEN)
-		err_wrap(&why, why.code, "%s", phases[c->phase]);
-	conn_fail(c, &why);
+	if (conn->phase != CONN_OPEN)
+		err_wrap(&why, why.code, "%s", phases[conn->phase]);
+	conn_fail(conn, &why);
 }
 
-static void on_timer(uv_timer_t *t);
+static void on_timer(uv_timer_t *timer);
 
-void conn_wake(struct conn *c)
+void conn_wake(struct conn *conn)
 {
-	if (c->awake)
+	if (conn->awake)
 		return;
-	c->awake = true;
-	uv_timer_start(&c->timer, on_timer, 0, 0);
+	conn->awake = true;
+	uv_timer_start(&conn->timer, on_timer, 0, 0);
 }
 
-static void on_written(uv_write_t *w, int status);
+static void on_written(uv_write_t *request, int status);
 
-static void send_pending(struct conn *c)
+static void send_pending(struct conn *conn)
 {
 	struct err e = { 0 };
-	uv_buf_t b;
+	uv_buf_t buffer;
 	int r;
 
-	if (c->writing || c->phase == CONN_CONNECTING)
+	if (conn->writing || conn->phase == CONN_CONNECTING)
 		return;
-	assert(c->sending.len == 0);
-	if (layers_out(c, &c->sending, &e) < 0) {
-		conn_fail(c, &e);
+	assert(conn->sending.len == 0);
+	if (layers_out(conn, &conn->sending, &e) < 0) {
+		conn_fail(conn, &e);
 		return;
 	}
-	if (c->sending.len == 0 || c->phase == CONN_CLOSING)
+	if (conn->sending.len == 0 || conn->phase == CONN_CLOSING)
 		return;
-	b = uv_buf_init((char *)c->sending.data, (unsigned)c->sending.len);
-	r = uv_write(&c->write, (uv_stream_t *)&c->tcp, &b, 1, on_written);
+	buffer = uv_buf_init((char *)conn->sending.data, (unsigned)conn->sending.len);
+	r = uv_write(&conn->write, (uv_stream_t *)&conn->tcp, &buffer, 1, on_written);
 	if (r < 0) {
-		conn_lost(c, r);
+		conn_lost(conn, r);
 		return;
 	}
-	c->writing = true;
-	c->unsent = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
-	c->stalled_checks = 0;
-	c->check_ms = conn_turn_now_ms(c) + CONN_WRITE_STALL_MS / STALL_CHECKS;
+	conn->writing = true;
+	conn->unsent = uv_stream_get_write_queue_size((uv_stream_t *)&conn->tcp);
+	conn->stalled_checks = 0;
+	conn->check_ms = conn_turn_now_ms(conn) + CONN_WRITE_STALL_MS / STALL_CHECKS;
 }
 
 /* Counts checks, not the time between them: if the loop was blocked, that is not the peer's
  * fault. */
-static void check_stall(struct conn *c, uint64_t now, struct err *e)
+static void check_stall(struct conn *conn, uint64_t now, struct err *e)
 {
 	size_t unsent;
 
-	if (!c->writing || now < c->check_ms)
+	if (!conn->writing || now < conn->check_ms)
 		return;
-	unsent = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
-	c->stalled_checks = unsent < c->unsent || unsent == 0 ? 0 : c->stalled_checks + 1;
-	c->unsent = unsent;
-	c->check_ms = now + CONN_WRITE_STALL_MS / STALL_CHECKS;
-	if (c->stalled_checks == STALL_CHECKS)
+	unsent = uv_stream_get_write_queue_size((uv_stream_t *)&conn->tcp);
+	conn->stalled_checks = unsent < conn->unsent || unsent == 0 ? 0 : conn->stalled_checks + 1;
+	conn->unsent = unsent;
+	conn->check_ms = now + CONN_WRITE_STALL_MS / STALL_CHECKS;
+	if (conn->stalled_checks == STALL_CHECKS)
 		err_set(e, -ETIMEDOUT, "write stalled: the peer is not reading");
 }
 
 /* Handles all deadlines that have passed. */
-static void check_deadlines(struct conn *c)
+static void check_deadlines(struct conn *conn)
 {
-	uint64_t now = conn_turn_now_ms(c);
+	uint64_t now = conn_turn_now_ms(conn);
 	struct err e = { 0 };
 	int r;
 
-	if (c->phase < CONN_OPEN && now >= c->upgrade_deadline)
-		err_set(&e, -ETIMEDOUT, "%s timed out", phases[c->phase]);
-	check_stall(c, now, &e);
-	if (c->phase == CONN_OPEN && e.code == 0) {
-		streams_expire(c, now);
-		r = yamux_tick(c->yamux, now);
+	if (conn->phase < CONN_OPEN && now >= conn->upgrade_deadline)
+		err_set(&e, -ETIMEDOUT, "%s timed out", phases[conn->phase]);
+	check_stall(conn, now, &e);
+	if (conn->phase == CONN_OPEN && e.code == 0) {
+		streams_expire(conn, now);
+		r = yamux_tick(conn->yamux, now);
 		if (r < 0)
 			err_sys(&e, r, "yamux");
 	}
 	if (e.code < 0)
-		conn_fail(c, &e);
+		conn_fail(conn, &e);
 }
 
-void conn_set_timer(struct conn *c)
+void conn_set_timer(struct conn *conn)
 {
-	uint64_t now = conn_turn_now_ms(c), due = UINT64_MAX;
+	uint64_t now = conn_turn_now_ms(conn), due = UINT64_MAX;
 
-	if (c->phase < CONN_OPEN)
-		due = c->upgrade_deadline;
+	if (conn->phase < CONN_OPEN)
+		due = conn->upgrade_deadline;
 	else
-		due = min_u64(yamux_deadline(c->yamux), streams_deadline(c));
-	if (c->writing)
-		due = min_u64(due, c->check_ms);
-	if (c->awake)
+		due = min_u64(yamux_deadline(conn->yamux), streams_deadline(conn));
+	if (conn->writing)
+		due = min_u64(due, conn->check_ms);
+	if (conn->awake)
 		due = now;
-	uv_timer_start(&c->timer, on_timer, due > now ? due - now : 0, 0);
+	uv_timer_start(&conn->timer, on_timer, due > now ? due - now : 0, 0);
 }
 
 /* Sends the last frames of a closing connection, as far as the socket takes them at once. */
-static void send_last_frames(struct conn *c)
+static void send_last_frames(struct conn *conn)
 {
-	uv_buf_t b;
+	uv_buf_t buffer;
 
-	if (!c->yamux || c->writing || layers_out(c, &c->sending, NULL) < 0)
+	if (!conn->yamux || conn->writing || layers_out(conn, &conn->sending, NULL) < 0)
 		return;
-	b = uv_buf_init((char *)c->sending.data, (unsigned)c->sending.len);
-	if (b.len > 0)
-		uv_try_write((uv_stream_t *)&c->tcp, &b, 1);
+	buffer = uv_buf_init((char *)conn->sending.data, (unsigned)conn->sending.len);
+	if (buffer.len > 0)
+		uv_try_write((uv_stream_t *)&conn->tcp, &buffer, 1);
 }
 
-void conn_end_turn(struct conn *c)
+void conn_end_turn(struct conn *conn)
 {
-	c->awake = false;
-	check_deadlines(c);
-	streams_call_drained(c);
-	if (c->phase != CONN_CLOSING)
-		send_pending(c);
-	if (c->phase != CONN_CLOSING) {
-		conn_set_timer(c);
-	} else if (!uv_is_closing((uv_handle_t *)&c->tcp)) {
-		send_last_frames(c);
-		conn_close_handles(c);
+	conn->awake = false;
+	check_deadlines(conn);
+	streams_call_drained(conn);
+	if (conn->phase != CONN_CLOSING)
+		send_pending(conn);
+	if (conn->phase != CONN_CLOSING) {
+		conn_set_timer(conn);
+	} else if (!uv_is_closing((uv_handle_t *)&conn->tcp)) {
+		send_last_frames(conn);
+		conn_close_handles(conn);
 	}
 }
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(uv_timer_t *timer)
 {
-	conn_end_turn(t->data);
+	conn_end_turn(timer->data);
 }
 
-static void on_written(uv_write_t *w, int status)
+static void on_written(uv_write_t *request, int status)
 {
-	struct conn *c = w->data;
+	struct conn *conn = request->data;
 
-	c->writing = false;
-	c->bytes_out += c->sending.len;
-	buf_reset(&c->sending);
-	if (c->sending.cap > SEND_KEEP)
-		buf_deinit(&c->sending);
-	if (uv_is_closing((uv_handle_t *)&c->tcp))
+	conn->writing = false;
+	conn->bytes_out += conn->sending.len;
+	buf_reset(&conn->sending);
+	if (conn->sending.cap > SEND_KEEP)
+		buf_deinit(&conn->sending);
+	if (uv_is_closing((uv_handle_t *)&conn->tcp))
 		return;
 	if (status < 0)
-		conn_lost(c, status);
-	conn_end_turn(c);
+		conn_lost(conn, status);
+	conn_end_turn(conn);
 }
 
-static void on_alloc(uv_handle_t *t, size_t suggested, uv_buf_t *ret)
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
 {
 	ret->base = malloc(READ_MAX);
 	ret->len = ret->base ? READ_MAX : 0;
 }
 
-static void on_read(uv_stream_t *t, ssize_t n, const uv_buf_t *b)
+static void on_read(uv_stream_t *tcp, ssize_t n, const uv_buf_t *buffer)
 {
-	struct conn *c = t->data;
+	struct conn *conn = tcp->data;
 	struct err e = { 0 };
 
-	if (c->phase == CONN_CLOSING) {
-		free(b->base);
+	if (conn->phase == CONN_CLOSING) {
+		free(buffer->base);
 		return;
 	}
 	if (n < 0) {
-		conn_lost(c, (int)n);
+		conn_lost(conn, (int)n);
 	} else if (n > 0) {
-		c->bytes_in += (size_t)n;
-		if (layers_in(c, (uint8_t *)b->base, (size_t)n, &e) < 0)
-			conn_fail(c, &e);
+		conn->bytes_in += (size_t)n;
+		if (layers_in(conn, (uint8_t *)buffer->base, (size_t)n, &e) < 0)
+			conn_fail(conn, &e);
 	}
-	free(b->base);
-	conn_end_turn(c);
+	free(buffer->base);
+	conn_end_turn(conn);
 }
 
-int conn_read(struct conn *c)
+int conn_read(struct conn *conn)
 {
-	return uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
+	return uv_read_start((uv_stream_t *)&conn->tcp, on_alloc, on_read);
 }

@@ -17,26 +17,26 @@ struct fifo {
 };
 
 /* Copies @n bytes to the end of the FIFO. Returns 0 or -ENOMEM. */
-static inline int fifo_append(struct fifo *f, const void *p, size_t n)
+static inline int fifo_append(struct fifo *fifo, const void *data, size_t n)
 {
-	return buf_append(&f->in, p, n);
+	return buf_append(&fifo->in, data, n);
 }
 
 /* Returns the number of queued bytes. */
-static inline size_t fifo_len(const struct fifo *f)
+static inline size_t fifo_len(const struct fifo *fifo)
 {
-	return f->in.len - f->taken;
+	return fifo->in.len - fifo->taken;
 }
 
 /* Returns the address of the queued bytes, which is valid until the FIFO changes. The FIFO must not
  * be empty. */
-static inline const uint8_t *fifo_front(const struct fifo *f)
+static inline const uint8_t *fifo_front(const struct fifo *fifo)
 {
-	return f->in.data + f->taken;
+	return fifo->in.data + fifo->taken;
 }
 
 /* Removes the first @n bytes. @n must not exceed fifo_len. */
-void fifo_take(struct fifo *f, size_t n);
+void fifo_take(struct fifo *fifo, size_t n);
 
 /* Frees the buffer and leaves an empty FIFO. */
-void fifo_clear(struct fifo *f);
+void fifo_clear(struct fifo *fifo);

@@ -23,16 +23,16 @@ struct frame_reader {
 };
 
 /* Initialises a reader that accepts payloads of up to @max bytes. */
-void frame_reader_init(struct frame_reader *r, size_t max);
+void frame_reader_init(struct frame_reader *reader, size_t max);
 
 /* Discards an incomplete frame and frees its buffer. The reader can be used again. */
-void frame_reader_clear(struct frame_reader *r);
+void frame_reader_clear(struct frame_reader *reader);
 
 /* Consumes @n received bytes, and calls @fn with the payload of each complete frame. Returns 0, the
  * first negative result of @fn, -ENOMEM, -EFBIG if a payload is too large, or -EPROTO if a length
  * prefix has more than 4 bytes or is not minimal. Do not feed more bytes after an error. */
-int frame_feed(struct frame_reader *r, const uint8_t *p, size_t n,
+int frame_feed(struct frame_reader *reader, const uint8_t *data, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
 
-/* Appends a frame with the payload @p of @n bytes to @out. Returns 0, -EFBIG or -ENOMEM. */
-int frame_write(const void *p, size_t n, struct buf *out);
+/* Appends a frame with the payload @data of @n bytes to @out. Returns 0, -EFBIG or -ENOMEM. */
+int frame_write(const void *data, size_t n, struct buf *out);

@@ -18,7 +18,7 @@ struct inbox {
 	 * of the peer that uses the most memory. */
 	size_t partial_max;
 	/* Receives each complete frame. Returns 0, or -errno to have the stream reset. */
-	int (*frame)(void *arg, const struct peerid *from, const uint8_t *p, size_t n,
+	int (*frame)(void *arg, const struct peerid *from, const uint8_t *data, size_t n,
 		     struct err *e);
 	/* Called whenever data has arrived, even if it completes no frame. May be NULL. */
 	void (*progress)(void *arg, const struct peerid *from);
@@ -32,10 +32,10 @@ struct inbox {
 	size_t partial;      /* Private: the bytes allocated for incomplete frames. */
 };
 
-/* Takes ownership of @s; call it from the protocol's `accepted` callback. If memory is short, it
- * resets the stream and returns false. */
-bool inbox_accept(struct inbox *b, struct stream *s);
+/* Takes ownership of @stream; call it from the protocol's `accepted` callback. If memory is short,
+ * it resets the stream and returns false. */
+bool inbox_accept(struct inbox *inbox, struct stream *stream);
 
 /* Resets the streams of the peer @from, or all streams if @from is NULL. @code is a value of enum
  * yamux_reset. */
-void inbox_reset(struct inbox *b, const struct peerid *from, uint32_t code);
+void inbox_reset(struct inbox *inbox, const struct peerid *from, uint32_t code);

@@ -17,9 +17,9 @@ struct text {
 	size_t n;
 };
 
-static bool text_is(struct text t, const char *s)
+static bool text_is(struct text token, const char *s)
 {
-	return t.n == strlen(s) && memcmp(t.p, s, t.n) == 0;
+	return token.n == strlen(s) && memcmp(token.p, s, token.n) == 0;
 }
 
 int mss_token(const char *text, struct buf *out)
@@ -39,52 +39,52 @@ int mss_token(const char *text, struct buf *out)
 	return buf_byte(out, '\n');
 }
 
-static void mss_init(struct mss *m, bool opener, const char *const *protocols, size_t n)
+static void mss_init(struct mss *mss, bool opener, const char *const *protocols, size_t n)
 {
-	*m = (struct mss){ .opener = opener, .protocols = protocols, .n_protocols = n };
+	*mss = (struct mss){ .opener = opener, .protocols = protocols, .n_protocols = n };
 }
 
-int mss_init_opener(struct mss *m, const char *const *protocols, size_t n, struct buf *out)
+int mss_init_opener(struct mss *mss, const char *const *protocols, size_t n, struct buf *out)
 {
 	int r;
 
 	assert(n > 0 && n <= MSS_PROPOSALS_MAX);
-	mss_init(m, true, protocols, n);
+	mss_init(mss, true, protocols, n);
 	r = mss_token(HEADER, out);
 	return r < 0 ? r : mss_token(protocols[0], out);
 }
 
-int mss_init_acceptor(struct mss *m, const char *const *protocols, size_t n, struct buf *out)
+int mss_init_acceptor(struct mss *mss, const char *const *protocols, size_t n, struct buf *out)
 {
-	mss_init(m, false, protocols, n);
+	mss_init(mss, false, protocols, n);
 	return mss_token(HEADER, out);
 }
 
-static int handle_answer(struct mss *m, struct text t, struct buf *out, struct err *e)
+static int handle_answer(struct mss *mss, struct text token, struct buf *out, struct err *e)
 {
-	if (text_is(t, m->protocols[m->proposal])) {
-		m->agreed = m->protocols[m->proposal];
-		m->state = MSS_AGREED;
+	if (text_is(token, mss->protocols[mss->proposal])) {
+		mss->agreed = mss->protocols[mss->proposal];
+		mss->state = MSS_AGREED;
 		return 0;
 	}
-	if (!text_is(t, REFUSAL))
+	if (!text_is(token, REFUSAL))
 		return err_set(e, -EPROTO, "the peer accepted a protocol that was not proposed");
-	if (++m->proposal < m->n_protocols)
-		return mss_token(m->protocols[m->proposal], out);
-	m->state = MSS_REFUSED;
+	if (++mss->proposal < mss->n_protocols)
+		return mss_token(mss->protocols[mss->proposal], out);
+	mss->state = MSS_REFUSED;
 	return 0;
 }
 
-static int handle_proposal(struct mss *m, struct text t, struct buf *out, struct err *e)
+static int handle_proposal(struct mss *mss, struct text token, struct buf *out, struct err *e)
 {
-	if (m->proposal++ == MSS_PROPOSALS_MAX)
+	if (mss->proposal++ == MSS_PROPOSALS_MAX)
 		return err_set(e, -EPROTO, "the peer proposed more than %d protocols",
 			       MSS_PROPOSALS_MAX);
-	for (size_t i = 0; i < m->n_protocols; i++) {
-		if (text_is(t, m->protocols[i])) {
-			m->agreed = m->protocols[i];
-			m->state = MSS_AGREED;
-			return mss_token(m->agreed, out);
+	for (size_t i = 0; i < mss->n_protocols; i++) {
+		if (text_is(token, mss->protocols[i])) {
+			mss->agreed = mss->protocols[i];
+			mss->state = MSS_AGREED;
+			return mss_token(mss->agreed, out);
 		}
 	}
 	return mss_token(REFUSAL, out);
@@ -92,16 +92,17 @@ static int handle_proposal(struct mss *m, struct text t, struct buf *out, struct
 
 /* Sets *ret_length to the bytes of the length prefix and *ret to the size of the whole token; 0
  * while the prefix is incomplete. An invalid length is rejected at the first byte that shows it. */
-static int token_size(const struct mss *m, size_t *ret_length, size_t *ret)
+static int token_size(const struct mss *mss, size_t *ret_length, size_t *ret)
 {
 	uint64_t n = 0;
 	int r;
 
 	*ret_length = 0;
 	*ret = 0;
-	if (m->token_len == 0 || (m->token_len < LENGTH_MAX && m->token[0] & 0x80))
+	if (mss->token_len == 0 || (mss->token_len < LENGTH_MAX && mss->token[0] & 0x80))
 		return 0;
-	r = varint_get(m->token, m->token_len < LENGTH_MAX ? m->token_len : LENGTH_MAX, 1, &n);
+	r = varint_get(mss->token, mss->token_len < LENGTH_MAX ? mss->token_len : LENGTH_MAX, 1,
+		       &n);
 	if (r < 0 || n == 0 || n > MSS_TOKEN_MAX)
 		return -EPROTO;
 	*ret_length = (size_t)r;
@@ -111,43 +112,44 @@ static int token_size(const struct mss *m, size_t *ret_length, size_t *ret)
 
 /* A peer with another protocol or secret is recognised by its first wrong byte: the length that
  * this byte seems to announce may never arrive. */
-static bool can_be_header(const struct mss *m)
+static bool can_be_header(const struct mss *mss)
 {
-	return m->token_len < sizeof(HEADER_TOKEN) &&
-	       memcmp(m->token, HEADER_TOKEN, m->token_len) == 0;
+	return mss->token_len < sizeof(HEADER_TOKEN) &&
+	       memcmp(mss->token, HEADER_TOKEN, mss->token_len) == 0;
 }
 
-static int take_byte(struct mss *m, uint8_t c, struct buf *out, struct err *e)
+static int take_byte(struct mss *mss, uint8_t byte, struct buf *out, struct err *e)
 {
 	size_t length, size;
-	struct text t;
+	struct text token;
 
-	m->token[m->token_len++] = c;
-	if (!m->header_seen && !can_be_header(m))
+	mss->token[mss->token_len++] = byte;
+	if (!mss->header_seen && !can_be_header(mss))
 		return err_set(e, -EPROTO, "the peer does not speak multistream-select 1.0");
-	if (token_size(m, &length, &size) < 0)
+	if (token_size(mss, &length, &size) < 0)
 		return err_set(e, -EPROTO, "invalid token length");
-	if (!size || m->token_len < size)
+	if (!size || mss->token_len < size)
 		return 0;
-	if (c != '\n')
+	if (byte != '\n')
 		return err_set(e, -EPROTO, "token without a newline at its end");
-	m->token_len = 0;
-	if (!m->header_seen) {
-		m->header_seen = true;
+	mss->token_len = 0;
+	if (!mss->header_seen) {
+		mss->header_seen = true;
 		return 0;
 	}
-	t = (struct text){ (const char *)m->token + length, size - length - 1 };
-	return m->opener ? handle_answer(m, t, out, e) : handle_proposal(m, t, out, e);
+	token = (struct text){ (const char *)mss->token + length, size - length - 1 };
+	return mss->opener ? handle_answer(mss, token, out, e)
+			   : handle_proposal(mss, token, out, e);
 }
 
-int mss_feed(struct mss *m, const uint8_t *p, size_t n, size_t *ret_used, struct buf *out,
+int mss_feed(struct mss *mss, const uint8_t *data, size_t n, size_t *ret_used, struct buf *out,
 	     struct err *e)
 {
 	size_t used = 0;
 	int r = 0;
 
-	while (r == 0 && m->state == MSS_RUNNING && used < n)
-		r = take_byte(m, p[used++], out, e);
+	while (r == 0 && mss->state == MSS_RUNNING && used < n)
+		r = take_byte(mss, data[used++], out, e);
 	*ret_used = used;
 	return r;
 }

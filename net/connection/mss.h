@@ -48,16 +48,16 @@ struct mss {
 
 /* Starts a negotiation as the opener, and appends the header and the first proposal to @out.
  * @protocols must outlive the negotiation. Returns 0 or -errno. */
-int mss_init_opener(struct mss *m, const char *const *protocols, size_t n, struct buf *out);
+int mss_init_opener(struct mss *mss, const char *const *protocols, size_t n, struct buf *out);
 
 /* Starts a negotiation as the acceptor, and appends the header to @out. @protocols must outlive the
  * negotiation. Returns 0 or -errno. */
-int mss_init_acceptor(struct mss *m, const char *const *protocols, size_t n, struct buf *out);
+int mss_init_acceptor(struct mss *mss, const char *const *protocols, size_t n, struct buf *out);
 
 /* Processes received bytes, and appends the replies to @out. Sets *ret_used to the number of bytes
  * consumed; the rest belongs to the agreed protocol. Returns 0, -ENOMEM, or -EPROTO if the peer's
  * header or a token is invalid. After an error, close the connection or stream. */
-int mss_feed(struct mss *m, const uint8_t *p, size_t n, size_t *ret_used, struct buf *out,
+int mss_feed(struct mss *mss, const uint8_t *data, size_t n, size_t *ret_used, struct buf *out,
 	     struct err *e);
 
 /* Appends @text to @out with a length prefix and a newline. Returns 0, -EINVAL if the text is too

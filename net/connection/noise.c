@@ -20,13 +20,14 @@ struct noise {
 	struct fifo in; /* received messages with their length prefixes, the last one incomplete */
 };
 
-static size_t length_get(const uint8_t *p)
+static size_t length_get(const uint8_t *data)
 {
-	return (size_t)p[0] << 8 | p[1];
+	return (size_t)data[0] << 8 | data[1];
 }
 
 /* Appends the message written by @write, with its length prefix. */
-static int send_message(struct noise *n, int (*write)(struct noise_handshake *h, struct buf *out),
+static int send_message(struct noise *noise,
+			int (*write)(struct noise_handshake *handshake, struct buf *out),
 			struct buf *out)
 {
 	static const uint8_t unknown[LENGTH];
@@ -34,7 +35,7 @@ static int send_message(struct noise *n, int (*write)(struct noise_handshake *h,
 	int r = buf_append(out, unknown, sizeof(unknown));
 
 	if (r == 0)
-		r = write(&n->handshake, out);
+		r = write(&noise->handshake, out);
 	if (r < 0) {
 		out->len = at;
 		return r;
@@ -48,59 +49,60 @@ static int send_message(struct noise *n, int (*write)(struct noise_handshake *h,
 int noise_new(const struct identity *self, bool dialer, const struct peerid *expected,
 	      struct buf *out, struct noise **ret)
 {
-	struct noise *n = calloc(1, sizeof(*n));
+	struct noise *noise = calloc(1, sizeof(*noise));
 	int r = 0;
 
-	if (!n)
+	if (!noise)
 		return -ENOMEM;
-	n->secrets = sodium_malloc(sizeof(*n->secrets));
-	if (!n->secrets) {
+	noise->secrets = sodium_malloc(sizeof(*noise->secrets));
+	if (!noise->secrets) {
 		r = -ENOMEM;
 		goto out_free;
 	}
-	n->dialer = dialer;
-	n->state = NOISE_HANDSHAKE;
-	n->awaited = dialer ? 2 : 1;
+	noise->dialer = dialer;
+	noise->state = NOISE_HANDSHAKE;
+	noise->awaited = dialer ? 2 : 1;
 	if (expected)
-		n->expected = *expected;
-	noise_handshake_init(&n->handshake, self, n->secrets);
+		noise->expected = *expected;
+	noise_handshake_init(&noise->handshake, self, noise->secrets);
 	if (dialer)
-		r = send_message(n, noise_write_1, out);
+		r = send_message(noise, noise_write_1, out);
 	if (r < 0)
 		goto out_free;
-	*ret = n;
+	*ret = noise;
 	return 0;
 out_free:
-	noise_free(n);
+	noise_free(noise);
 	return r;
 }
 
-void noise_free(struct noise *n)
+void noise_free(struct noise *noise)
 {
-	if (!n)
+	if (!noise)
 		return;
-	sodium_free(n->secrets); /* wipes them */
-	fifo_clear(&n->in);
-	free(n);
+	sodium_free(noise->secrets); /* wipes them */
+	fifo_clear(&noise->in);
+	free(noise);
 }
 
-enum noise_state noise_state(const struct noise *n)
+enum noise_state noise_state(const struct noise *noise)
 {
-	return n->state;
+	return noise->state;
 }
 
-static int check_expected(const struct noise *n, struct err *e)
+static int check_expected(const struct noise *noise, struct err *e)
 {
-	if (n->expected.len == 0 || peerid_equal(&n->expected, &n->handshake.peer))
+	if (noise->expected.len == 0 || peerid_equal(&noise->expected, &noise->handshake.peer))
 		return 0;
-	return err_set(e, -EACCES, "expected peer %s, but found %s", peerid_text(&n->expected).s,
-		       peerid_text(&n->handshake.peer).s);
+	return err_set(e, -EACCES, "expected peer %s, but found %s",
+		       peerid_text(&noise->expected).s, peerid_text(&noise->handshake.peer).s);
 }
 
-static int noise_answer(struct noise *n, int (*write)(struct noise_handshake *h, struct buf *out),
+static int noise_answer(struct noise *noise,
+			int (*write)(struct noise_handshake *handshake, struct buf *out),
 			struct buf *out, struct err *e)
 {
-	int r = send_message(n, write, out);
+	int r = send_message(noise, write, out);
 
 	return r < 0 ? err_sys(e, r, "writing a handshake message") : 0;
 }
@@ -134,72 +136,72 @@ static int take_handshake(struct noise *noise, const uint8_t *message, size_t le
 	return 0;
 }
 
-static int take_message(struct noise *n, const uint8_t *p, size_t len, struct buf *out,
+static int take_message(struct noise *noise, const uint8_t *data, size_t len, struct buf *out,
 			struct buf *plain, struct err *e)
 {
 	int r;
 
-	if (n->state == NOISE_HANDSHAKE)
-		return take_handshake(n, p, len, out, e);
-	r = noise_cipher_open(&n->secrets->receive, NULL, 0, p, len, plain);
+	if (noise->state == NOISE_HANDSHAKE)
+		return take_handshake(noise, data, len, out, e);
+	r = noise_cipher_open(&noise->secrets->receive, NULL, 0, data, len, plain);
 	if (r == -EPROTO)
 		return err_set(e, r, "decryption failed");
 	return r < 0 ? err_sys(e, r, "decrypting a message of %zu bytes", len) : 0;
 }
 
 /* Checks the announced length of the next message. */
-static int check_length(const struct noise *n, size_t len, struct err *e)
+static int check_length(const struct noise *noise, size_t len, struct err *e)
 {
 	size_t min = NOISE_TAG, max = NOISE_MESSAGE_MAX;
 
-	if (n->state == NOISE_HANDSHAKE) {
-		if (n->awaited == 1)
+	if (noise->state == NOISE_HANDSHAKE) {
+		if (noise->awaited == 1)
 			min = max = NOISE_MESSAGE_1;
 		else
-			min = n->awaited == 2 ? NOISE_MESSAGE_2_MIN : NOISE_MESSAGE_3_MIN;
+			min = noise->awaited == 2 ? NOISE_MESSAGE_2_MIN : NOISE_MESSAGE_3_MIN;
 	}
 	if (len < min || len > max)
 		return err_set(e, -EPROTO, "invalid message length: %zu bytes", len);
 	return 0;
 }
 
-int noise_feed(struct noise *n, const uint8_t *p, size_t len, struct buf *out, struct buf *plain,
-	       struct err *e)
+int noise_feed(struct noise *noise, const uint8_t *data, size_t len, struct buf *out,
+	       struct buf *plain, struct err *e)
 {
 	size_t before = out->len;
 	int r;
 
-	if (n->state == NOISE_FAILED)
+	if (noise->state == NOISE_FAILED)
 		return err_set(e, -EPROTO, "the Noise channel has failed before");
-	r = fifo_append(&n->in, p, len);
+	r = fifo_append(&noise->in, data, len);
 	if (r < 0)
 		err_sys(e, r, "receiving %zu bytes", len);
-	while (r == 0 && fifo_len(&n->in) >= LENGTH) {
-		const uint8_t *message = fifo_front(&n->in);
+	while (r == 0 && fifo_len(&noise->in) >= LENGTH) {
+		const uint8_t *message = fifo_front(&noise->in);
 		size_t size = length_get(message);
 
-		r = check_length(n, size, e);
-		if (r < 0 || fifo_len(&n->in) - LENGTH < size)
+		r = check_length(noise, size, e);
+		if (r < 0 || fifo_len(&noise->in) - LENGTH < size)
 			break;
-		r = take_message(n, message + LENGTH, size, out, plain, e);
-		fifo_take(&n->in, LENGTH + size);
+		r = take_message(noise, message + LENGTH, size, out, plain, e);
+		fifo_take(&noise->in, LENGTH + size);
 	}
 	if (r == 0)
 		return 0;
-	n->state = NOISE_FAILED;
+	noise->state = NOISE_FAILED;
 	out->len = before;
-	sodium_free(n->secrets);
-	n->secrets = NULL;
+	sodium_free(noise->secrets);
+	noise->secrets = NULL;
 	return r;
 }
 
-int noise_seal(struct noise *n, const void *p, size_t len, struct buf *out)
+int noise_seal(struct noise *noise, const void *data, size_t len, struct buf *out)
 {
 	size_t messages = len / NOISE_PLAIN_MAX + 1;
-	const uint8_t *from = p;
+	const uint8_t *from = data;
 	int r;
 
-	if (n->state != NOISE_OPEN)
+	if (noise->state != NOISE_OPEN)
 		return -EPROTO;
 	/* All or nothing: a nonce used for a message that is never sent would break the channel. */
 	r = buf_reserve(out, len + messages * (LENGTH + NOISE_TAG));
@@ -209,14 +211,14 @@ int noise_seal(struct noise *n, const void *p, size_t len, struct buf *out)
 
 		r = buf_append(out, &length, sizeof(length));
 		if (r == 0)
-			r = noise_cipher_seal(&n->secrets->send, NULL, 0, from, part, out);
+			r = noise_cipher_seal(&noise->secrets->send, NULL, 0, from, part, out);
 		from += part;
 		len -= part;
 	}
 	return r;
 }
 
-const struct peerid *noise_peer(const struct noise *n)
+const struct peerid *noise_peer(const struct noise *noise)
 {
-	return &n->handshake.peer;
+	return &noise->handshake.peer;
 }

@@ -39,21 +39,21 @@ enum noise_state {
 int noise_new(const struct identity *self, bool dialer, const struct peerid *expected,
 	      struct buf *out, struct noise **ret);
 
-/* Wipes the keys and frees the channel. @n may be NULL. */
-void noise_free(struct noise *n);
+/* Wipes the keys and frees the channel. @noise may be NULL. */
+void noise_free(struct noise *noise);
 
 /* Returns whether the channel is in its handshake, is open, or has failed. */
-enum noise_state noise_state(const struct noise *n);
+enum noise_state noise_state(const struct noise *noise);
 
 /* Processes received bytes, in pieces of any size. Appends handshake replies to @out, and decrypted
  * data to @plain. Returns 0, -EPROTO for an invalid message, -EACCES if the peer does not have the
  * expected ID, or -ENOMEM. After an error, close the connection and send nothing more. */
-int noise_feed(struct noise *n, const uint8_t *p, size_t len, struct buf *out, struct buf *plain,
-	       struct err *e);
+int noise_feed(struct noise *noise, const uint8_t *data, size_t len, struct buf *out,
+	       struct buf *plain, struct err *e);
 
 /* Encrypts @len bytes into as many messages as needed, and appends them to @out. Returns 0, -EPROTO
  * if the channel is not open, or -errno if the buffer cannot grow. */
-int noise_seal(struct noise *n, const void *p, size_t len, struct buf *out);
+int noise_seal(struct noise *noise, const void *data, size_t len, struct buf *out);
 
 /* Returns the authenticated ID of the remote peer. The channel must be open. */
-const struct peerid *noise_peer(const struct noise *n);
+const struct peerid *noise_peer(const struct noise *noise);

@@ -41,30 +41,32 @@ struct noise_handshake {
 	struct peerid peer; /* The remote peer's ID, once its signature is verified. */
 };
 
-/* Starts a handshake with newly generated keys. @self and @secrets must outlive @h. */
-void noise_handshake_init(struct noise_handshake *h, const struct identity *self,
+/* Starts a handshake with newly generated keys. @self and @secrets must outlive @handshake. */
+void noise_handshake_init(struct noise_handshake *handshake, const struct identity *self,
 			  struct noise_secrets *secrets);
 
 /* Appends message 1, the dialer's ephemeral key, to @out. Returns 0 or -errno. */
-int noise_write_1(struct noise_handshake *h, struct buf *out);
+int noise_write_1(struct noise_handshake *handshake, struct buf *out);
 
 /* Appends message 2, the listener's keys and signed identity, to @out. Returns 0 or -errno. */
-int noise_write_2(struct noise_handshake *h, struct buf *out);
+int noise_write_2(struct noise_handshake *handshake, struct buf *out);
 
 /* Appends message 3, the dialer's static key and signed identity, to @out. Returns 0 or -errno. */
-int noise_write_3(struct noise_handshake *h, struct buf *out);
+int noise_write_3(struct noise_handshake *handshake, struct buf *out);
 
 /* Reads the dialer's ephemeral key from message 1. Returns 0, or -EPROTO if it is invalid. */
-int noise_read_1(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
+int noise_read_1(struct noise_handshake *handshake, const uint8_t *data, size_t n, struct err *e);
 
-/* Verifies message 2, and sets h->peer to the listener's ID. Returns 0, -EPROTO or -ENOMEM. */
-int noise_read_2(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
+/* Verifies message 2, and sets handshake->peer to the listener's ID. Returns 0, -EPROTO or
+ * -ENOMEM. */
+int noise_read_2(struct noise_handshake *handshake, const uint8_t *data, size_t n, struct err *e);
 
-/* Verifies message 3, and sets h->peer to the dialer's ID. Returns 0, -EPROTO or -ENOMEM. */
-int noise_read_3(struct noise_handshake *h, const uint8_t *p, size_t n, struct err *e);
+/* Verifies message 3, and sets handshake->peer to the dialer's ID. Returns 0, -EPROTO or
+ * -ENOMEM. */
+int noise_read_3(struct noise_handshake *handshake, const uint8_t *data, size_t n, struct err *e);
 
 /* Derives the keys for sending and receiving data, and wipes the secrets of the handshake. */
-void noise_handshake_finish(struct noise_handshake *h, bool dialer);
+void noise_handshake_finish(struct noise_handshake *handshake, bool dialer);
 
 /*
  * Verifies the decrypted payload of message 2 or 3, and stores the sender's ID in @ret_peer. The
@@ -74,5 +76,5 @@ void noise_handshake_finish(struct noise_handshake *h, bool dialer);
  *
  * Source: libp2p noise; vectors/noise.json.
  */
-int noise_payload_read(const uint8_t *p, size_t n, const uint8_t static_key[32],
+int noise_payload_read(const uint8_t *data, size_t n, const uint8_t static_key[32],
 		       struct peerid *ret_peer, struct err *e);

@@ -23,52 +23,53 @@ static void nonce_put(uint8_t out[NONCE], uint64_t counter)
 		out[4 + i] = (uint8_t)(counter >> 8 * i);
 }
 
-int noise_cipher_seal(struct noise_cipher *c, const uint8_t *ad, size_t ad_len, const uint8_t *p,
-		      size_t n, struct buf *out)
+int noise_cipher_seal(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
+		      const uint8_t *data, size_t n, struct buf *out)
 {
 	uint8_t nonce[NONCE];
 	int r;
 
-	if (c->counter == COUNTER_MAX)
+	if (cipher->counter == COUNTER_MAX)
 		return -EPROTO;
 	r = buf_reserve(out, n + NOISE_TAG);
 	if (r < 0)
 		return r;
-	nonce_put(nonce, c->counter++);
-	crypto_aead_chacha20poly1305_ietf_encrypt(out->data + out->len, NULL, p, n, ad, ad_len,
-						  NULL, nonce, c->key);
+	nonce_put(nonce, cipher->counter++);
+	crypto_aead_chacha20poly1305_ietf_encrypt(out->data + out->len, NULL, data, n, ad, ad_len,
+						  NULL, nonce, cipher->key);
 	out->len += n + NOISE_TAG;
 	return 0;
 }
 
-int noise_cipher_open(struct noise_cipher *c, const uint8_t *ad, size_t ad_len, const uint8_t *p,
-		      size_t n, struct buf *out)
+int noise_cipher_open(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
+		      const uint8_t *data, size_t n, struct buf *out)
 {
 	uint8_t nonce[NONCE];
 	int r;
 
-	if (n < NOISE_TAG || c->counter == COUNTER_MAX)
+	if (n < NOISE_TAG || cipher->counter == COUNTER_MAX)
 		return -EPROTO;
 	/* One more byte, so that the buffer is allocated for an empty plaintext too. */
 	r = buf_reserve(out, n - NOISE_TAG + 1);
 	if (r < 0)
 		return r;
-	nonce_put(nonce, c->counter);
-	if (crypto_aead_chacha20poly1305_ietf_decrypt(out->data + out->len, NULL, NULL, p, n, ad,
-						      ad_len, nonce, c->key) < 0)
+	nonce_put(nonce, cipher->counter);
+	if (crypto_aead_chacha20poly1305_ietf_decrypt(out->data + out->len, NULL, NULL, data, n, ad,
+						      ad_len, nonce, cipher->key) < 0)
 		return -EPROTO;
-	c->counter++;
+	cipher->counter++;
 	out->len += n - NOISE_TAG;
 	return 0;
 }
 
 /* HMAC of @n bytes, followed by the byte @last unless that is 0. */
-static void hmac(const uint8_t key[32], const uint8_t *p, size_t n, uint8_t last, uint8_t out[32])
+static void hmac(const uint8_t key[32], const uint8_t *data, size_t n, uint8_t last,
+		 uint8_t out[32])
 {
 	crypto_auth_hmacsha256_state state;
 
 	crypto_auth_hmacsha256_init(&state, key, 32);
-	crypto_auth_hmacsha256_update(&state, p, n);
+	crypto_auth_hmacsha256_update(&state, data, n);
 	if (last)
 		crypto_auth_hmacsha256_update(&state, &last, 1);
 	crypto_auth_hmacsha256_final(&state, out);
@@ -87,25 +88,25 @@ static void hkdf(const uint8_t ck[32], const uint8_t *input, size_t n, uint8_t f
 	sodium_memzero(temporary, sizeof(temporary));
 }
 
-void noise_symmetric_init(struct noise_symmetric *s)
+void noise_symmetric_init(struct noise_symmetric *state)
 {
-	memset(s, 0, sizeof(*s));
-	memcpy(s->h, protocol_name, sizeof(s->h));
-	memcpy(s->ck, protocol_name, sizeof(s->ck));
-	noise_mix_hash(s, NULL, 0); /* the empty prologue */
+	memset(state, 0, sizeof(*state));
+	memcpy(state->h, protocol_name, sizeof(state->h));
+	memcpy(state->ck, protocol_name, sizeof(state->ck));
+	noise_mix_hash(state, NULL, 0); /* the empty prologue */
 }
 
-void noise_mix_hash(struct noise_symmetric *s, const uint8_t *p, size_t n)
+void noise_mix_hash(struct noise_symmetric *state, const uint8_t *data, size_t n)
 {
-	crypto_hash_sha256_state state;
+	crypto_hash_sha256_state sha256;
 
-	crypto_hash_sha256_init(&state);
-	crypto_hash_sha256_update(&state, s->h, sizeof(s->h));
-	crypto_hash_sha256_update(&state, p, n);
-	crypto_hash_sha256_final(&state, s->h);
+	crypto_hash_sha256_init(&sha256);
+	crypto_hash_sha256_update(&sha256, state->h, sizeof(state->h));
+	crypto_hash_sha256_update(&sha256, data, n);
+	crypto_hash_sha256_final(&sha256, state->h);
 }
 
-int noise_mix_dh(struct noise_symmetric *s, const uint8_t secret[NOISE_KEY],
+int noise_mix_dh(struct noise_symmetric *state, const uint8_t secret[NOISE_KEY],
 		 const uint8_t public[NOISE_KEY])
 {
 	uint8_t shared[NOISE_KEY];
@@ -113,35 +114,37 @@ int noise_mix_dh(struct noise_symmetric *s, const uint8_t secret[NOISE_KEY],
 	/* Fails if the result is zero. */
 	if (crypto_scalarmult(shared, secret, public) < 0)
 		return -EPROTO;
-	hkdf(s->ck, shared, NOISE_KEY, s->ck, s->cipher.key);
-	s->cipher.counter = 0;
+	hkdf(state->ck, shared, NOISE_KEY, state->ck, state->cipher.key);
+	state->cipher.counter = 0;
 	sodium_memzero(shared, sizeof(shared));
 	return 0;
 }
 
-int noise_seal_and_hash(struct noise_symmetric *s, const uint8_t *p, size_t n, struct buf *out)
+int noise_seal_and_hash(struct noise_symmetric *state, const uint8_t *data, size_t n,
+			struct buf *out)
 {
 	size_t at = out->len;
-	int r = noise_cipher_seal(&s->cipher, s->h, sizeof(s->h), p, n, out);
+	int r = noise_cipher_seal(&state->cipher, state->h, sizeof(state->h), data, n, out);
 
 	if (r == 0)
-		noise_mix_hash(s, out->data + at, out->len - at);
+		noise_mix_hash(state, out->data + at, out->len - at);
 	return r;
 }
 
-int noise_open_and_hash(struct noise_symmetric *s, const uint8_t *p, size_t n, struct buf *out)
+int noise_open_and_hash(struct noise_symmetric *state, const uint8_t *data, size_t n,
+			struct buf *out)
 {
-	int r = noise_cipher_open(&s->cipher, s->h, sizeof(s->h), p, n, out);
+	int r = noise_cipher_open(&state->cipher, state->h, sizeof(state->h), data, n, out);
 
 	if (r == 0)
-		noise_mix_hash(s, p, n);
+		noise_mix_hash(state, data, n);
 	return r;
 }
 
-void noise_split(const struct noise_symmetric *s, struct noise_cipher *from_dialer,
+void noise_split(const struct noise_symmetric *state, struct noise_cipher *from_dialer,
 		 struct noise_cipher *from_listener)
 {
-	hkdf(s->ck, NULL, 0, from_dialer->key, from_listener->key);
+	hkdf(state->ck, NULL, 0, from_dialer->key, from_listener->key);
 	from_dialer->counter = 0;
 	from_listener->counter = 0;
 }

@@ -31,34 +31,36 @@ struct noise_symmetric {
 /* Encrypts @n bytes, and appends the ciphertext and its tag to @out. The tag also authenticates the
  * associated data @ad. Returns 0, -EPROTO if the nonces are used up, or -errno if the buffer cannot
  * grow. */
-int noise_cipher_seal(struct noise_cipher *c, const uint8_t *ad, size_t ad_len, const uint8_t *p,
-		      size_t n, struct buf *out);
+int noise_cipher_seal(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
+		      const uint8_t *data, size_t n, struct buf *out);
 
 /* Decrypts @n bytes, which end with the tag, and appends the plaintext to @out. @ad is the
  * associated data. Returns 0, -EPROTO if authentication fails, or -errno if the buffer cannot
  * grow. */
-int noise_cipher_open(struct noise_cipher *c, const uint8_t *ad, size_t ad_len, const uint8_t *p,
-		      size_t n, struct buf *out);
+int noise_cipher_open(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
+		      const uint8_t *data, size_t n, struct buf *out);
 
 /* Initialises the state for the protocol that libp2p uses, with an empty prologue. */
-void noise_symmetric_init(struct noise_symmetric *s);
+void noise_symmetric_init(struct noise_symmetric *state);
 
 /* Adds @n bytes to the handshake hash (MixHash in the specification). */
-void noise_mix_hash(struct noise_symmetric *s, const uint8_t *p, size_t n);
+void noise_mix_hash(struct noise_symmetric *state, const uint8_t *data, size_t n);
 
 /* Computes the Diffie-Hellman secret of the two keys, and derives a new cipher key from it
  * (MixKey). Returns 0, or -EPROTO if the secret is zero, which means that @public is invalid. */
-int noise_mix_dh(struct noise_symmetric *s, const uint8_t secret[NOISE_KEY],
+int noise_mix_dh(struct noise_symmetric *state, const uint8_t secret[NOISE_KEY],
 		 const uint8_t public[NOISE_KEY]);
 
 /* Encrypts @n bytes to @out, and adds the ciphertext to the handshake hash (EncryptAndHash).
  * noise_mix_dh must have run before. Returns 0 or an error of noise_cipher_seal. */
-int noise_seal_and_hash(struct noise_symmetric *s, const uint8_t *p, size_t n, struct buf *out);
+int noise_seal_and_hash(struct noise_symmetric *state, const uint8_t *data, size_t n,
+			struct buf *out);
 
 /* Decrypts @n bytes to @out, and adds the ciphertext to the handshake hash (DecryptAndHash).
  * noise_mix_dh must have run before. Returns 0 or an error of noise_cipher_open. */
-int noise_open_and_hash(struct noise_symmetric *s, const uint8_t *p, size_t n, struct buf *out);
+int noise_open_and_hash(struct noise_symmetric *state, const uint8_t *data, size_t n,
+			struct buf *out);
 
 /* Derives one cipher for each direction from the completed handshake (Split). */
-void noise_split(const struct noise_symmetric *s, struct noise_cipher *from_dialer,
+void noise_split(const struct noise_symmetric *state, struct noise_cipher *from_dialer,
 		 struct noise_cipher *from_listener);

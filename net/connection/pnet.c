@@ -10,61 +10,63 @@ _Static_assert(PNET_KEY == crypto_stream_xsalsa20_KEYBYTES, "length of an XSalsa
 
 /* Uses the rest of a keystream block that earlier bytes began. Returns the number of bytes
  * processed. */
-static size_t finish_block(const struct pnet_stream *s, const uint8_t *key, uint8_t *data, size_t n)
+static size_t finish_block(const struct pnet_stream *stream, const uint8_t *key, uint8_t *data,
+			   size_t n)
 {
 	uint8_t keystream[BLOCK] = { 0 };
-	size_t used = s->at % BLOCK;
+	size_t used = stream->at % BLOCK;
 
 	if (used == 0)
 		return 0;
 	if (n > BLOCK - used)
 		n = BLOCK - used;
-	crypto_stream_xsalsa20_xor_ic(keystream, keystream, BLOCK, s->nonce, s->at / BLOCK, key);
+	crypto_stream_xsalsa20_xor_ic(keystream, keystream, BLOCK, stream->nonce,
+				      stream->at / BLOCK, key);
 	for (size_t i = 0; i < n; i++)
 		data[i] ^= keystream[used + i];
 	sodium_memzero(keystream, sizeof(keystream));
 	return n;
 }
 
-static void pnet_apply(struct pnet_stream *s, const uint8_t *key, uint8_t *data, size_t n)
+static void pnet_apply(struct pnet_stream *stream, const uint8_t *key, uint8_t *data, size_t n)
 {
-	size_t done = finish_block(s, key, data, n);
+	size_t done = finish_block(stream, key, data, n);
 
-	s->at += done;
+	stream->at += done;
 	if (done == n)
 		return;
-	crypto_stream_xsalsa20_xor_ic(data + done, data + done, n - done, s->nonce, s->at / BLOCK,
-				      key);
-	s->at += n - done;
+	crypto_stream_xsalsa20_xor_ic(data + done, data + done, n - done, stream->nonce,
+				      stream->at / BLOCK, key);
+	stream->at += n - done;
 }
 
-void pnet_init(struct pnet *p, const uint8_t key[PNET_KEY])
+void pnet_init(struct pnet *pnet, const uint8_t key[PNET_KEY])
 {
-	*p = (struct pnet){ .key = key };
-	randombytes_buf(p->out.nonce, sizeof(p->out.nonce));
+	*pnet = (struct pnet){ .key = key };
+	randombytes_buf(pnet->out.nonce, sizeof(pnet->out.nonce));
 }
 
-void pnet_encrypt(struct pnet *p, uint8_t *data, size_t n)
+void pnet_encrypt(struct pnet *pnet, uint8_t *data, size_t n)
 {
-	pnet_apply(&p->out, p->key, data, n);
+	pnet_apply(&pnet->out, pnet->key, data, n);
 }
 
-size_t pnet_decrypt(struct pnet *p, uint8_t *data, size_t n)
+size_t pnet_decrypt(struct pnet *pnet, uint8_t *data, size_t n)
 {
-	size_t nonce = PNET_NONCE - p->in_nonce;
+	size_t nonce = PNET_NONCE - pnet->in_nonce;
 
 	if (nonce > n)
 		nonce = n;
 	if (nonce > 0) {
-		memcpy(p->in.nonce + p->in_nonce, data, nonce);
-		p->in_nonce += nonce;
+		memcpy(pnet->in.nonce + pnet->in_nonce, data, nonce);
+		pnet->in_nonce += nonce;
 	}
 	if (nonce < n)
-		pnet_apply(&p->in, p->key, data + nonce, n - nonce);
+		pnet_apply(&pnet->in, pnet->key, data + nonce, n - nonce);
 	return nonce;
 }
 
-void pnet_clear(struct pnet *p)
+void pnet_clear(struct pnet *pnet)
 {
-	sodium_memzero(p, sizeof(*p));
+	sodium_memzero(pnet, sizeof(*pnet));
 }

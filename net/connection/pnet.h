@@ -28,16 +28,16 @@ struct pnet {
 	size_t in_nonce; /* The number of bytes of the peer's nonce that have arrived. */
 };
 
-/* Initialises @p and generates p->out.nonce, which the caller must send unencrypted before any
- * other byte. */
-void pnet_init(struct pnet *p, const uint8_t key[PNET_KEY]);
+/* Initialises @pnet and generates pnet->out.nonce, which the caller must send unencrypted before
+ * any other byte. */
+void pnet_init(struct pnet *pnet, const uint8_t key[PNET_KEY]);
 
 /* Encrypts the next @n outgoing bytes in place. @n may have any value. */
-void pnet_encrypt(struct pnet *p, uint8_t *data, size_t n);
+void pnet_encrypt(struct pnet *pnet, uint8_t *data, size_t n);
 
 /* Decrypts the next @n received bytes in place. A connection begins with the peer's nonce, so the
  * function returns how many bytes at the start of @data were nonce; the rest is plaintext. */
-size_t pnet_decrypt(struct pnet *p, uint8_t *data, size_t n);
+size_t pnet_decrypt(struct pnet *pnet, uint8_t *data, size_t n);
 
-/* Wipes @p, but not the caller's key. */
-void pnet_clear(struct pnet *p);
+/* Wipes @pnet, but not the caller's key. */
+void pnet_clear(struct pnet *pnet);

@@ -9,300 +9,303 @@
 
 /* ---- life cycle ---- */
 
-static struct stream *stream_new(struct conn *c, struct yamux_stream *y)
+static struct stream *stream_new(struct conn *conn, struct yamux_stream *muxed)
 {
-	struct stream *s = calloc(1, sizeof(*s));
+	struct stream *stream = calloc(1, sizeof(*stream));
 
-	if (!s)
+	if (!stream)
 		return NULL;
-	s->conn = c;
-	s->y = y;
-	yamux_stream_set_arg(y, s);
-	list_add_tail(&c->streams, &s->all);
-	s->deadline = s->owner_deadline = UINT64_MAX;
-	list_init(&s->refused);
-	list_init(&s->loaded);
-	return s;
+	stream->conn = conn;
+	stream->y = muxed;
+	yamux_stream_set_arg(muxed, stream);
+	list_add_tail(&conn->streams, &stream->all);
+	stream->deadline = stream->owner_deadline = UINT64_MAX;
+	list_init(&stream->refused);
+	list_init(&stream->loaded);
+	return stream;
 }
 
 /* From now on no event arrives, and calls of the owner have no effect. */
-static void connection_stream_detach(struct stream *s)
+static void connection_stream_detach(struct stream *stream)
 {
-	yamux_stream_release(s->y);
-	s->y = NULL;
-	s->conn->n_opened -= s->opener;
-	list_del(&s->all);
-	list_del(&s->refused);
-	list_del(&s->loaded);
-	dialogue_free(s);
-	stream_count_dequeued(fifo_len(&s->queue));
-	fifo_clear(&s->tokens);
-	fifo_clear(&s->queue);
+	yamux_stream_release(stream->y);
+	stream->y = NULL;
+	stream->conn->n_opened -= stream->opener;
+	list_del(&stream->all);
+	list_del(&stream->refused);
+	list_del(&stream->loaded);
+	dialogue_free(stream);
+	stream_count_dequeued(fifo_len(&stream->queue));
+	fifo_clear(&stream->tokens);
+	fifo_clear(&stream->queue);
 }
 
-void stream_enter(struct stream *s)
+void stream_enter(struct stream *stream)
 {
-	s->busy++;
+	stream->busy++;
 }
 
-bool stream_leave(struct stream *s)
+bool stream_leave(struct stream *stream)
 {
-	bool alive = s->y != NULL;
+	bool alive = stream->y != NULL;
 
-	if (--s->busy == 0 && !alive)
-		free(s);
+	if (--stream->busy == 0 && !alive)
+		free(stream);
 	return alive;
 }
 
-void stream_drop(struct stream *s)
+void stream_drop(struct stream *stream)
 {
-	stream_enter(s);
-	connection_stream_detach(s);
-	stream_leave(s);
+	stream_enter(stream);
+	connection_stream_detach(stream);
+	stream_leave(stream);
 }
 
 /* The stream ended without its owner: notifies it. */
-static void end_and_notify(struct stream *s, int why)
+static void end_and_notify(struct stream *stream, int why)
 {
-	const struct stream_ops *ops = s->ops;
+	const struct stream_ops *ops = stream->ops;
 
-	stream_enter(s);
-	connection_stream_detach(s);
+	stream_enter(stream);
+	connection_stream_detach(stream);
 	if (ops)
-		ops->ended(s->arg, s, why);
-	stream_leave(s);
+		ops->ended(stream->arg, stream, why);
+	stream_leave(stream);
 }
 
-void stream_fail(struct stream *s, uint32_t code, int why)
+void stream_fail(struct stream *stream, uint32_t code, int why)
 {
-	yamux_reset(s->y, code);
-	end_and_notify(s, why);
+	yamux_reset(stream->y, code);
+	end_and_notify(stream, why);
 }
 
-void streams_end(struct conn *c, int why)
+void streams_end(struct conn *conn, int why)
 {
-	while (!list_empty(&c->streams))
-		end_and_notify(container_of(c->streams.next, struct stream, all), why);
+	while (!list_empty(&conn->streams))
+		end_and_notify(container_of(conn->streams.next, struct stream, all), why);
 }
 
 /* ---- deadlines ---- */
 
-void stream_set_deadline(struct stream *s, uint64_t ms_from_now)
+void stream_set_deadline(struct stream *stream, uint64_t ms_from_now)
 {
-	s->deadline = uv_now(s->conn->ctx->loop) + ms_from_now;
+	stream->deadline = uv_now(stream->conn->ctx->loop) + ms_from_now;
 }
 
-void stream_no_deadline(struct stream *s)
+void stream_no_deadline(struct stream *stream)
 {
-	s->deadline = UINT64_MAX;
+	stream->deadline = UINT64_MAX;
 }
 
-void stream_end_within(struct stream *s, uint64_t ms)
+void stream_end_within(struct stream *stream, uint64_t ms)
 {
-	s->owner_deadline = ms > 0 ? uv_now(s->conn->ctx->loop) + ms : UINT64_MAX;
-	conn_wake(s->conn);
+	stream->owner_deadline = ms > 0 ? uv_now(stream->conn->ctx->loop) + ms : UINT64_MAX;
+	conn_wake(stream->conn);
 }
 
-static uint64_t due_of(const struct stream *s)
+static uint64_t due_of(const struct stream *stream)
 {
-	return s->deadline < s->owner_deadline ? s->deadline : s->owner_deadline;
+	return stream->deadline < stream->owner_deadline ? stream->deadline
+							 : stream->owner_deadline;
 }
 
 /* The stream with the earliest deadline; NULL: no stream. */
-static struct stream *next_due(const struct conn *c)
+static struct stream *next_due(const struct conn *conn)
 {
 	struct stream *next = NULL;
 
-	list_each_entry (struct stream, s, &c->streams, all)
-		if (!next || due_of(s) < due_of(next))
-			next = s;
+	list_each_entry (struct stream, stream, &conn->streams, all)
+		if (!next || due_of(stream) < due_of(next))
+			next = stream;
 	return next;
 }
 
-uint64_t streams_deadline(const struct conn *c)
+uint64_t streams_deadline(const struct conn *conn)
 {
-	const struct stream *s = next_due(c);
+	const struct stream *stream = next_due(conn);
 
-	return s ? due_of(s) : UINT64_MAX;
+	return stream ? due_of(stream) : UINT64_MAX;
 }
 
-void streams_expire(struct conn *c, uint64_t now_ms)
+void streams_expire(struct conn *conn, uint64_t now_ms)
 {
-	struct stream *s;
+	struct stream *stream;
 
-	while ((s = next_due(c)) && due_of(s) <= now_ms) {
-		if (s->owner_deadline > now_ms && stream_deadline_is_obsolete(s))
-			stream_no_deadline(s);
+	while ((stream = next_due(conn)) && due_of(stream) <= now_ms) {
+		if (stream->owner_deadline > now_ms && stream_deadline_is_obsolete(stream))
+			stream_no_deadline(stream);
 		else
-			stream_fail(s, s->dialogue ? YAMUX_RESET_NEGOTIATION : YAMUX_RESET_NONE,
+			stream_fail(stream,
+				    stream->dialogue ? YAMUX_RESET_NEGOTIATION : YAMUX_RESET_NONE,
 				    -ETIMEDOUT);
 	}
 }
 
-void stream_close(struct stream *s)
+void stream_close(struct stream *stream)
 {
-	if (!s->y)
+	if (!stream->y)
 		return;
-	stream_unhold(s);
-	list_del(&s->refused);
-	s->ops = NULL;
-	s->owner_deadline = UINT64_MAX;
-	s->let_go = true;
-	s->shut = true;
-	conn_wake(s->conn);
-	stream_pump(s);
+	stream_unhold(stream);
+	list_del(&stream->refused);
+	stream->ops = NULL;
+	stream->owner_deadline = UINT64_MAX;
+	stream->let_go = true;
+	stream->shut = true;
+	conn_wake(stream->conn);
+	stream_pump(stream);
 }
 
-void stream_reset(struct stream *s, uint32_t code)
+void stream_reset(struct stream *stream, uint32_t code)
 {
-	if (!s->y)
+	if (!stream->y)
 		return;
-	conn_wake(s->conn);
-	yamux_reset(s->y, code);
-	stream_drop(s);
+	conn_wake(stream->conn);
+	yamux_reset(stream->y, code);
+	stream_drop(stream);
 }
 
 /* ---- receiving ---- */
 
-void stream_hold(struct stream *s)
+void stream_hold(struct stream *stream)
 {
-	s->held = true;
+	stream->held = true;
 }
 
-void stream_unhold(struct stream *s)
+void stream_unhold(struct stream *stream)
 {
-	if (!s->y || !s->held)
+	if (!stream->y || !stream->held)
 		return;
-	s->held = false;
-	yamux_consumed(s->y, s->n_held);
-	s->n_held = 0;
-	conn_wake(s->conn);
+	stream->held = false;
+	yamux_consumed(stream->y, stream->n_held);
+	stream->n_held = 0;
+	conn_wake(stream->conn);
 }
 
-static void on_opened(void *arg, struct yamux_stream *y)
+static void on_opened(void *arg, struct yamux_stream *muxed)
 {
-	struct conn *c = arg;
-	struct stream *s = stream_new(c, y);
+	struct conn *conn = arg;
+	struct stream *stream = stream_new(conn, muxed);
 
-	if (!s) {
-		yamux_reset(y, YAMUX_RESET_LIMIT);
-		yamux_stream_release(y);
+	if (!stream) {
+		yamux_reset(muxed, YAMUX_RESET_LIMIT);
+		yamux_stream_release(muxed);
 		return;
 	}
-	stream_enter(s);
-	c->ctx->inbound(c->ctx->arg, c, s);
-	if (s->y && !s->dialogue)
-		stream_reset(s, YAMUX_RESET_NEGOTIATION);
-	stream_leave(s);
+	stream_enter(stream);
+	conn->ctx->inbound(conn->ctx->arg, conn, stream);
+	if (stream->y && !stream->dialogue)
+		stream_reset(stream, YAMUX_RESET_NEGOTIATION);
+	stream_leave(stream);
 }
 
-static void connection_stream_on_data(void *arg, struct yamux_stream *y, const uint8_t *p, size_t n)
+static void connection_stream_on_data(void *arg, struct yamux_stream *muxed, const uint8_t *data,
+				      size_t n)
 {
-	struct stream *s = yamux_stream_arg(y);
+	struct stream *stream = yamux_stream_arg(muxed);
 	size_t used = 0;
 
-	traffic_count(s->protocol ? s->protocol : "", n, 0);
-	stream_enter(s);
-	if (s->dialogue)
-		used = dialogue_feed(s, p, n);
-	if (s->ops && s->y && used < n)
-		s->ops->data(s->arg, s, p + used, n - used);
-	if (s->held)
-		s->n_held += n;
-	else if (s->y)
-		yamux_consumed(s->y, n);
-	stream_leave(s);
+	traffic_count(stream->protocol ? stream->protocol : "", n, 0);
+	stream_enter(stream);
+	if (stream->dialogue)
+		used = dialogue_feed(stream, data, n);
+	if (stream->ops && stream->y && used < n)
+		stream->ops->data(stream->arg, stream, data + used, n - used);
+	if (stream->held)
+		stream->n_held += n;
+	else if (stream->y)
+		yamux_consumed(stream->y, n);
+	stream_leave(stream);
 }
 
-static void connection_stream_on_eof(void *arg, struct yamux_stream *y)
+static void connection_stream_on_eof(void *arg, struct yamux_stream *muxed)
 {
-	struct stream *s = yamux_stream_arg(y);
+	struct stream *stream = yamux_stream_arg(muxed);
 
-	s->got_eof = true;
-	if (s->dialogue) {
-		stream_fail(s, YAMUX_RESET_NEGOTIATION, -EPROTO);
+	stream->got_eof = true;
+	if (stream->dialogue) {
+		stream_fail(stream, YAMUX_RESET_NEGOTIATION, -EPROTO);
 		return;
 	}
-	stream_enter(s);
-	if (s->ops && s->ops->eof)
-		s->ops->eof(s->arg, s);
-	if (stream_leave(s))
-		stream_pump(s);
+	stream_enter(stream);
+	if (stream->ops && stream->ops->eof)
+		stream->ops->eof(stream->arg, stream);
+	if (stream_leave(stream))
+		stream_pump(stream);
 }
 
-static void on_reset(void *arg, struct yamux_stream *y, uint32_t code)
+static void on_reset(void *arg, struct yamux_stream *muxed, uint32_t code)
 {
-	end_and_notify(yamux_stream_arg(y), -ECONNRESET);
+	end_and_notify(yamux_stream_arg(muxed), -ECONNRESET);
 }
 
-static void connection_stream_on_writable(void *arg, struct yamux_stream *y)
+static void connection_stream_on_writable(void *arg, struct yamux_stream *muxed)
 {
-	stream_pump(yamux_stream_arg(y));
+	stream_pump(yamux_stream_arg(muxed));
 }
 
-void stream_events(struct conn *c, struct yamux_events *ret)
+void stream_events(struct conn *conn, struct yamux_events *ret)
 {
 	*ret = (struct yamux_events){
 		on_opened, connection_stream_on_data,     connection_stream_on_eof,
-		on_reset,  connection_stream_on_writable, c
+		on_reset,  connection_stream_on_writable, conn
 	};
 }
 
 /* ---- opening ---- */
 
-int stream_open(struct conn *c, const char *const *protocols, size_t n, bool lazy,
+int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool lazy,
 		const struct stream_ops *ops, void *arg, struct stream **ret)
 {
-	struct yamux_stream *y;
-	struct stream *s;
+	struct yamux_stream *muxed;
+	struct stream *stream;
 	int r;
 
-	if (c->phase != CONN_OPEN)
+	if (conn->phase != CONN_OPEN)
 		return -ENOTCONN;
-	if (c->n_opened == STREAM_OPENED_MAX)
+	if (conn->n_opened == STREAM_OPENED_MAX)
 		return -EMFILE;
-	r = yamux_open(c->yamux, &y);
+	r = yamux_open(conn->yamux, &muxed);
 	if (r < 0)
 		return r;
-	s = stream_new(c, y);
-	if (!s) {
-		yamux_stream_release(y);
+	stream = stream_new(conn, muxed);
+	if (!stream) {
+		yamux_stream_release(muxed);
 		return -ENOMEM;
 	}
-	s->opener = true;
-	c->n_opened++;
-	s->lazy = lazy;
-	s->ops = ops;
-	s->arg = arg;
-	conn_wake(c);
-	r = dialogue_open(s, protocols, n);
+	stream->opener = true;
+	conn->n_opened++;
+	stream->lazy = lazy;
+	stream->ops = ops;
+	stream->arg = arg;
+	conn_wake(conn);
+	r = dialogue_open(stream, protocols, n);
 	if (r < 0) {
-		stream_drop(s);
+		stream_drop(stream);
 		return r;
 	}
-	*ret = s;
+	*ret = stream;
 	return 0;
 }
 
-int stream_accept(struct stream *s, const struct stream_protocol *offers, size_t n)
+int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n)
 {
-	conn_wake(s->conn);
-	return dialogue_accept(s, offers, n);
+	conn_wake(stream->conn);
+	return dialogue_accept(stream, offers, n);
 }
 
-void stream_own(struct stream *s, const struct stream_ops *ops, void *arg)
+void stream_own(struct stream *stream, const struct stream_ops *ops, void *arg)
 {
-	assert(!s->ops);
-	s->ops = ops;
-	s->arg = arg;
+	assert(!stream->ops);
+	stream->ops = ops;
+	stream->arg = arg;
 }
 
-struct conn *stream_conn(const struct stream *s)
+struct conn *stream_conn(const struct stream *stream)
 {
-	return s->conn;
+	return stream->conn;
 }
 
-const struct peerid *stream_peer(const struct stream *s)
+const struct peerid *stream_peer(const struct stream *stream)
 {
-	return conn_peer(s->conn);
+	return conn_peer(stream->conn);
 }

@@ -41,25 +41,25 @@ struct stream;
 struct stream_ops {
 	/* Called when the peer has accepted @protocol, one of the protocols passed to stream_open.
 	 * May be NULL. */
-	void (*agreed)(void *arg, struct stream *s, const char *protocol);
-	/* Receives data from the peer, and may close or reset @s. When it returns, the bytes count
-	 * as consumed for flow control, unless stream_hold is in effect. */
-	void (*data)(void *arg, struct stream *s, const uint8_t *p, size_t n);
+	void (*agreed)(void *arg, struct stream *stream, const char *protocol);
+	/* Receives data from the peer, and may close or reset @stream. When it returns, the bytes
+	 * count as consumed for flow control, unless stream_hold is in effect. */
+	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
-	void (*eof)(void *arg, struct stream *s);
+	void (*eof)(void *arg, struct stream *stream);
 	/* Called after stream_write has returned -EAGAIN, when at least half of the send queue is
 	 * free again. It is never called from within stream_write. May be NULL. */
-	void (*drained)(void *arg, struct stream *s);
+	void (*drained)(void *arg, struct stream *stream);
 	/*
-	 * Called when the stream has ended, unless its owner has closed or reset it. @s is freed
-	 * afterwards. @why is -ENOMEM or one of these:
+	 * Called when the stream has ended, unless its owner has closed or reset it. @stream is
+	 * freed afterwards. @why is -ENOMEM or one of these:
 	 *   -ECONNRESET       the peer has reset the stream, or the connection has ended
 	 *   -EPROTONOSUPPORT  the peer supports none of the proposed protocols
 	 *   -EPROTO           the peer has violated multistream-select
 	 *   -ETIMEDOUT        STREAM_NEGOTIATE_MS, STREAM_STUCK_MS or stream_end_within expired
 	 *   -ECANCELED        conn_close was called
 	 */
-	void (*ended)(void *arg, struct stream *s, int why);
+	void (*ended)(void *arg, struct stream *stream, int why);
 };
 
 /* A protocol for which the local peer accepts streams, with its handler. */
@@ -67,7 +67,7 @@ struct stream_protocol {
 	const char *name; /* The protocol ID, for example "/ipfs/ping/1.0.0". */
 	/* Called when a peer has opened a stream for this protocol. The stream is reset unless the
 	 * callback takes it with stream_own. */
-	void (*accepted)(void *arg, struct stream *s);
+	void (*accepted)(void *arg, struct stream *stream);
 	void *arg;
 };
 
@@ -79,52 +79,53 @@ struct stream_protocol {
  * the stream ends with -EPROTONOSUPPORT if the peer rejects the first protocol. So set @lazy only
  * if the peer is known to support that protocol.
  *
- * Returns 0, -ENOTCONN if @c is not open, -EMFILE if it has too many streams, or -ENOMEM.
+ * Returns 0, -ENOTCONN if @conn is not open, -EMFILE if it has too many streams, or -ENOMEM.
  */
-int stream_open(struct conn *c, const char *const *protocols, size_t n, bool lazy,
+int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool lazy,
 		const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
  * must outlive the connection. Call it from the connection's `inbound` callback, or the stream is
  * reset. Returns 0 or -ENOMEM. */
-int stream_accept(struct stream *s, const struct stream_protocol *offers, size_t n);
+int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
-/* Takes ownership of @s and sets its callbacks. Call it from the protocol's `accepted` callback. */
-void stream_own(struct stream *s, const struct stream_ops *ops, void *arg);
+/* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`
+ * callback. */
+void stream_own(struct stream *stream, const struct stream_ops *ops, void *arg);
 
 /* Copies all @n bytes to the send queue, or none of them. Returns 0, -EAGAIN if the queue is full
  * (the `drained` callback follows), -EFBIG if @n exceeds STREAM_QUEUE_MAX, -EPIPE after
  * stream_shut, or -ENOMEM. */
-int stream_write(struct stream *s, const void *p, size_t n);
+int stream_write(struct stream *stream, const void *data, size_t n);
 
 /* Returns the number of bytes in the stream's send queue. */
-size_t stream_queued(const struct stream *s);
+size_t stream_queued(const struct stream *stream);
 
 /* Half-closes the stream: sends a FIN after the queued data. The stream still receives data. */
-void stream_shut(struct stream *s);
+void stream_shut(struct stream *stream);
 
 /* Closes the stream and ends the caller's ownership. Queued data is still sent, and received data
  * is dropped. The stream is reset if the peer takes longer than STREAM_LINGER_MS to accept more
  * data or to close its side. */
-void stream_close(struct stream *s);
+void stream_close(struct stream *stream);
 
 /* Aborts the stream at once and ends the caller's ownership. The peer receives @code, a value of
  * enum yamux_reset. */
-void stream_reset(struct stream *s, uint32_t code);
+void stream_reset(struct stream *stream, uint32_t code);
 
 /* Sets a timeout: @ms from now, the stream is reset and ends with -ETIMEDOUT. Each call replaces
  * the previous timeout, and 0 cancels it. */
-void stream_end_within(struct stream *s, uint64_t ms);
+void stream_end_within(struct stream *stream, uint64_t ms);
 
 /* Applies backpressure: until stream_unhold, the peer gets no new flow-control credit for received
  * data. If the `data` callback calls it, this includes the bytes of that callback. */
-void stream_hold(struct stream *s);
+void stream_hold(struct stream *stream);
 
 /* Ends the backpressure of stream_hold, so that the peer can continue to send. */
-void stream_unhold(struct stream *s);
+void stream_unhold(struct stream *stream);
 
 /* Returns the connection that carries the stream. */
-struct conn *stream_conn(const struct stream *s);
+struct conn *stream_conn(const struct stream *stream);
 
 /* Returns the ID of the remote peer. */
-const struct peerid *stream_peer(const struct stream *s);
+const struct peerid *stream_peer(const struct stream *stream);

@@ -29,25 +29,25 @@ static bool queues_are_full(void)
 }
 
 /* If a rejected write can be tried again, its owner is notified in the connection's next turn. */
-static void schedule_drained(struct stream *s)
+static void schedule_drained(struct stream *stream)
 {
-	if (fifo_len(&s->queue) > STREAM_QUEUE_MAX / 2 || queues_are_full())
+	if (fifo_len(&stream->queue) > STREAM_QUEUE_MAX / 2 || queues_are_full())
 		return;
-	list_del(&s->refused);
-	list_add_tail(&s->conn->relieved, &s->refused);
-	conn_wake(s->conn);
+	list_del(&stream->refused);
+	list_add_tail(&stream->conn->relieved, &stream->refused);
+	conn_wake(stream->conn);
 }
 
-void streams_call_drained(struct conn *c)
+void streams_call_drained(struct conn *conn)
 {
-	while (!list_empty(&c->relieved)) {
-		struct stream *s = container_of(c->relieved.next, struct stream, refused);
+	while (!list_empty(&conn->relieved)) {
+		struct stream *stream = container_of(conn->relieved.next, struct stream, refused);
 
-		list_del(&s->refused);
-		stream_enter(s);
-		if (s->ops && s->ops->drained)
-			s->ops->drained(s->arg, s);
-		stream_leave(s);
+		list_del(&stream->refused);
+		stream_enter(stream);
+		if (stream->ops && stream->ops->drained)
+			stream->ops->drained(stream->arg, stream);
+		stream_leave(stream);
 	}
 }
 
@@ -56,127 +56,128 @@ void stream_count_dequeued(size_t n)
 	queues.bytes -= n;
 	if (n == 0)
 		return;
-	list_each_entry_safe (struct stream, s, &queues.refused, refused)
-		schedule_drained(s);
+	list_each_entry_safe (struct stream, stream, &queues.refused, refused)
+		schedule_drained(stream);
 }
 
-/* Moves as much of @q to yamux as that takes; returns the number of bytes. */
-static size_t send_some(struct stream *s, struct fifo *q)
+/* Moves as much of @queue to yamux as that takes; returns the number of bytes. */
+static size_t send_some(struct stream *stream, struct fifo *queue)
 {
 	size_t took = 0;
 
-	if (fifo_len(q) > 0) {
-		took = yamux_write(s->y, fifo_front(q), fifo_len(q));
-		fifo_take(q, took);
+	if (fifo_len(queue) > 0) {
+		took = yamux_write(stream->y, fifo_front(queue), fifo_len(queue));
+		fifo_take(queue, took);
 	}
 	return took;
 }
 
 /* @n bytes of the queue were sent. */
-static void after_send(struct stream *s, size_t n)
+static void after_send(struct stream *stream, size_t n)
 {
-	bool small = fifo_len(&s->queue) <= STREAM_QUEUE_SMALL;
+	bool small = fifo_len(&stream->queue) <= STREAM_QUEUE_SMALL;
 
 	stream_count_dequeued(n);
 	if (small)
-		list_del(&s->loaded);
-	if (s->deadline == UINT64_MAX || s->dialogue || s->let_go)
+		list_del(&stream->loaded);
+	if (stream->deadline == UINT64_MAX || stream->dialogue || stream->let_go)
 		return;
 	if (small || !queues_are_full())
-		stream_no_deadline(s);
+		stream_no_deadline(stream);
 	else
-		stream_set_deadline(s, STREAM_STUCK_MS);
+		stream_set_deadline(stream, STREAM_STUCK_MS);
 }
 
-void stream_pump(struct stream *s)
+void stream_pump(struct stream *stream)
 {
-	size_t n = send_some(s, &s->tokens);
+	size_t n = send_some(stream, &stream->tokens);
 
 	if (n > 0)
 		traffic_count("", 0, n);
 	n = 0;
-	if (fifo_len(&s->tokens) == 0 && (!s->dialogue || s->lazy))
-		n = send_some(s, &s->queue);
-	s->spoke = s->spoke || n > 0;
-	if (n > 0 && s->protocol)
-		traffic_count(s->protocol, 0, n);
+	if (fifo_len(&stream->tokens) == 0 && (!stream->dialogue || stream->lazy))
+		n = send_some(stream, &stream->queue);
+	stream->spoke = stream->spoke || n > 0;
+	if (n > 0 && stream->protocol)
+		traffic_count(stream->protocol, 0, n);
 	if (n > 0)
-		after_send(s, n);
-	if (s->shut && !s->sent_fin && fifo_len(&s->tokens) + fifo_len(&s->queue) == 0 &&
-	    (!s->dialogue || s->lazy)) {
-		s->sent_fin = true;
-		yamux_shut(s->y);
+		after_send(stream, n);
+	if (stream->shut && !stream->sent_fin &&
+	    fifo_len(&stream->tokens) + fifo_len(&stream->queue) == 0 &&
+	    (!stream->dialogue || stream->lazy)) {
+		stream->sent_fin = true;
+		yamux_shut(stream->y);
 		n++;
 	}
-	if (!s->let_go || s->dialogue)
+	if (!stream->let_go || stream->dialogue)
 		return;
-	if (s->sent_fin && s->got_eof)
-		stream_drop(s);
-	else if (n > 0 || s->deadline == UINT64_MAX)
-		stream_set_deadline(s, STREAM_LINGER_MS);
+	if (stream->sent_fin && stream->got_eof)
+		stream_drop(stream);
+	else if (n > 0 || stream->deadline == UINT64_MAX)
+		stream_set_deadline(stream, STREAM_LINGER_MS);
 }
 
-bool stream_deadline_is_obsolete(const struct stream *s)
+bool stream_deadline_is_obsolete(const struct stream *stream)
 {
-	return !s->dialogue && !s->let_go && !queues_are_full();
+	return !stream->dialogue && !stream->let_go && !queues_are_full();
 }
 
 /* All queues together are full: streams with long queues get a deadline for making progress. */
 static void set_stuck_deadlines(void)
 {
-	list_each_entry (struct stream, s, &queues.loaded, loaded) {
-		if (s->deadline < UINT64_MAX)
+	list_each_entry (struct stream, stream, &queues.loaded, loaded) {
+		if (stream->deadline < UINT64_MAX)
 			continue;
-		stream_set_deadline(s, STREAM_STUCK_MS);
-		conn_wake(s->conn);
+		stream_set_deadline(stream, STREAM_STUCK_MS);
+		conn_wake(stream->conn);
 	}
 }
 
-static bool has_room(const struct stream *s, size_t n)
+static bool has_room(const struct stream *stream, size_t n)
 {
-	size_t len = fifo_len(&s->queue) + n, total = STREAM_QUEUE_TOTAL_MAX;
+	size_t len = fifo_len(&stream->queue) + n, total = STREAM_QUEUE_TOTAL_MAX;
 
 	if (len <= STREAM_QUEUE_SMALL)
 		total += STREAM_QUEUE_RESERVE;
 	return len <= STREAM_QUEUE_MAX && queues.bytes + n <= total;
 }
 
-int stream_write(struct stream *s, const void *p, size_t n)
+int stream_write(struct stream *stream, const void *data, size_t n)
 {
 	int r;
 
-	if (!s->y || s->shut)
+	if (!stream->y || stream->shut)
 		return -EPIPE;
 	if (n > STREAM_QUEUE_MAX)
 		return -EFBIG;
-	if (!has_room(s, n)) {
-		list_del(&s->refused);
-		list_add_tail(&queues.refused, &s->refused);
+	if (!has_room(stream, n)) {
+		list_del(&stream->refused);
+		list_add_tail(&queues.refused, &stream->refused);
 		if (queues.bytes + n > STREAM_QUEUE_TOTAL_MAX)
 			set_stuck_deadlines();
 		return -EAGAIN;
 	}
-	r = fifo_append(&s->queue, p, n);
+	r = fifo_append(&stream->queue, data, n);
 	if (r < 0)
 		return r;
 	queues.bytes += n;
-	if (fifo_len(&s->queue) > STREAM_QUEUE_SMALL && list_empty(&s->loaded))
-		list_add_tail(&queues.loaded, &s->loaded);
-	stream_pump(s);
-	conn_wake(s->conn);
+	if (fifo_len(&stream->queue) > STREAM_QUEUE_SMALL && list_empty(&stream->loaded))
+		list_add_tail(&queues.loaded, &stream->loaded);
+	stream_pump(stream);
+	conn_wake(stream->conn);
 	return 0;
 }
 
-size_t stream_queued(const struct stream *s)
+size_t stream_queued(const struct stream *stream)
 {
-	return fifo_len(&s->queue);
+	return fifo_len(&stream->queue);
 }
 
-void stream_shut(struct stream *s)
+void stream_shut(struct stream *stream)
 {
-	if (!s->y || s->shut)
+	if (!stream->y || stream->shut)
 		return;
-	s->shut = true;
-	stream_pump(s);
-	conn_wake(s->conn);
+	stream->shut = true;
+	stream_pump(stream);
+	conn_wake(stream->conn);
 }

@@ -23,17 +23,17 @@ static struct {
 
 static struct counter *traffic_find(const char *protocol, int64_t now_ms)
 {
-	struct counter *c;
+	struct counter *counter;
 
 	for (size_t i = 0; i < counters.n; i++)
 		if (strncmp(counters.v[i].shown.protocol, protocol, TRAFFIC_NAME_MAX - 1) == 0)
 			return &counters.v[i];
 	if (counters.n == TRAFFIC_PROTOCOLS_MAX)
 		return NULL;
-	c = &counters.v[counters.n++];
-	c->updated_ms = now_ms;
-	snprintf(c->shown.protocol, sizeof(c->shown.protocol), "%s", protocol);
-	return c;
+	counter = &counters.v[counters.n++];
+	counter->updated_ms = now_ms;
+	snprintf(counter->shown.protocol, sizeof(counter->shown.protocol), "%s", protocol);
+	return counter;
 }
 
 static double traffic_average(double before, uint64_t bytes, double seconds)
@@ -43,30 +43,32 @@ static double traffic_average(double before, uint64_t bytes, double seconds)
 	return before == 0 ? now : now + (before - now) * exp(-seconds);
 }
 
-static void traffic_update(struct counter *c, int64_t now_ms)
+static void traffic_update(struct counter *counter, int64_t now_ms)
 {
-	double seconds = (double)(now_ms - c->updated_ms) / 1000;
+	double seconds = (double)(now_ms - counter->updated_ms) / 1000;
 
-	if (now_ms - c->updated_ms < STEP_MS)
+	if (now_ms - counter->updated_ms < STEP_MS)
 		return;
-	c->shown.in_rate = traffic_average(c->shown.in_rate, c->shown.in - c->in, seconds);
-	c->shown.out_rate = traffic_average(c->shown.out_rate, c->shown.out - c->out, seconds);
-	c->in = c->shown.in;
-	c->out = c->shown.out;
-	c->updated_ms = now_ms;
+	counter->shown.in_rate =
+	    traffic_average(counter->shown.in_rate, counter->shown.in - counter->in, seconds);
+	counter->shown.out_rate =
+	    traffic_average(counter->shown.out_rate, counter->shown.out - counter->out, seconds);
+	counter->in = counter->shown.in;
+	counter->out = counter->shown.out;
+	counter->updated_ms = now_ms;
 }
 
 void traffic_count(const char *protocol, size_t in, size_t out)
 {
 	int64_t now_ms = clock_mono_ms();
-	struct counter *c;
+	struct counter *counter;
 
 	pthread_mutex_lock(&counters.lock);
-	c = traffic_find(protocol, now_ms);
-	if (c) {
-		traffic_update(c, now_ms);
-		c->shown.in += in;
-		c->shown.out += out;
+	counter = traffic_find(protocol, now_ms);
+	if (counter) {
+		traffic_update(counter, now_ms);
+		counter->shown.in += in;
+		counter->shown.out += out;
 	}
 	pthread_mutex_unlock(&counters.lock);
 }

@@ -21,13 +21,13 @@
 #define GO_AWAY_PROTOCOL 1
 #define OUT_KEEP (64u * 1024) /* larger buffers are freed when the queue is empty */
 
-void yamux_frame_put(const struct yamux_frame *f, uint8_t out[YAMUX_HEADER])
+void yamux_frame_put(const struct yamux_frame *frame, uint8_t out[YAMUX_HEADER])
 {
-	uint16_t flags = htobe16(f->flags);
-	uint32_t id = htobe32(f->id), length = htobe32(f->length);
+	uint16_t flags = htobe16(frame->flags);
+	uint32_t id = htobe32(frame->id), length = htobe32(frame->length);
 
-	out[0] = f->version;
-	out[1] = f->type;
+	out[0] = frame->version;
+	out[1] = frame->type;
 	memcpy(out + 2, &flags, 2);
 	memcpy(out + 4, &id, 4);
 	memcpy(out + 8, &length, 4);
@@ -45,336 +45,341 @@ void yamux_frame_get(const uint8_t in[YAMUX_HEADER], struct yamux_frame *ret)
 	ret->length = be32toh(ret->length);
 }
 
-int yamux_new(bool dialer, const struct yamux_events *ev, uint64_t now_ms, struct yamux **ret)
+int yamux_new(bool dialer, const struct yamux_events *events, uint64_t now_ms, struct yamux **ret)
 {
-	struct yamux *y = calloc(1, sizeof(*y));
+	struct yamux *yamux = calloc(1, sizeof(*yamux));
 
-	if (!y)
+	if (!yamux)
 		return -ENOMEM;
-	y->ev = *ev;
-	y->dialer = dialer;
-	y->next_id = dialer ? 1 : 2;
-	y->deadline = now_ms + YAMUX_KEEPALIVE_MS;
-	list_init(&y->streams);
-	list_init(&y->waiting);
-	buf_init(&y->urgent, (YAMUX_PINGS_MAX + 2) * YAMUX_HEADER);
-	buf_init(&y->out, YAMUX_QUEUE_MAX + YAMUX_CONTROL_MAX);
-	*ret = y;
+	yamux->ev = *events;
+	yamux->dialer = dialer;
+	yamux->next_id = dialer ? 1 : 2;
+	yamux->deadline = now_ms + YAMUX_KEEPALIVE_MS;
+	list_init(&yamux->streams);
+	list_init(&yamux->waiting);
+	buf_init(&yamux->urgent, (YAMUX_PINGS_MAX + 2) * YAMUX_HEADER);
+	buf_init(&yamux->out, YAMUX_QUEUE_MAX + YAMUX_CONTROL_MAX);
+	*ret = yamux;
 	return 0;
 }
 
-void yamux_free(struct yamux *y)
+void yamux_free(struct yamux *yamux)
 {
-	if (!y)
+	if (!yamux)
 		return;
-	list_each_entry_safe (struct yamux_stream, s, &y->streams, all)
-		free(s);
-	hash_table_deinit(&y->by_id);
-	buf_deinit(&y->urgent);
-	buf_deinit(&y->out);
-	free(y);
+	list_each_entry_safe (struct yamux_stream, stream, &yamux->streams, all)
+		free(stream);
+	hash_table_deinit(&yamux->by_id);
+	buf_deinit(&yamux->urgent);
+	buf_deinit(&yamux->out);
+	free(yamux);
 }
 
-int yamux_fail(struct yamux *y, int code, const char *why, uint32_t detail)
+int yamux_fail(struct yamux *yamux, int code, const char *why, uint32_t detail)
 {
-	if (y->failed)
-		return y->failed;
-	y->failed = code;
-	y->why = why;
-	y->detail = detail;
-	y->current = NULL;
+	if (yamux->failed)
+		return yamux->failed;
+	yamux->failed = code;
+	yamux->why = why;
+	yamux->detail = detail;
+	yamux->current = NULL;
 	return code;
 }
 
-static int queue_in(struct buf *b, enum yamux_type type, unsigned flags, uint32_t id,
+static int queue_in(struct buf *queue, enum yamux_type type, unsigned flags, uint32_t id,
 		    uint32_t length)
 {
-	struct yamux_frame f = { .type = (uint8_t)type, .flags = (uint16_t)flags, .id = id };
+	struct yamux_frame frame = { .type = (uint8_t)type, .flags = (uint16_t)flags, .id = id };
 	uint8_t head[YAMUX_HEADER];
 
-	f.length = length;
-	yamux_frame_put(&f, head);
-	return buf_append(b, head, YAMUX_HEADER);
+	frame.length = length;
+	yamux_frame_put(&frame, head);
+	return buf_append(queue, head, YAMUX_HEADER);
 }
 
-void yamux_queue(struct yamux *y, enum yamux_type type, unsigned flags, uint32_t id,
+void yamux_queue(struct yamux *yamux, enum yamux_type type, unsigned flags, uint32_t id,
 		 uint32_t length)
 {
 	int r;
 
-	if (y->failed)
+	if (yamux->failed)
 		return;
-	r = queue_in(&y->out, type, flags, id, length);
+	r = queue_in(&yamux->out, type, flags, id, length);
 	if (r == -EFBIG)
-		yamux_fail(y, -EPROTO, "the peer requests replies without reading them", 0);
+		yamux_fail(yamux, -EPROTO, "the peer requests replies without reading them", 0);
 	else if (r < 0)
-		yamux_fail(y, r, "out of memory for a frame", 0);
+		yamux_fail(yamux, r, "out of memory for a frame", 0);
 }
 
-size_t yamux_room(const struct yamux *y)
+size_t yamux_room(const struct yamux *yamux)
 {
-	size_t used = y->out.len + YAMUX_HEADER;
+	size_t used = yamux->out.len + YAMUX_HEADER;
 
 	return used < YAMUX_QUEUE_MAX ? YAMUX_QUEUE_MAX - used : 0;
 }
 
 /* Fails the session, and replaces all queued frames by a go-away frame. */
-static int protocol_violation(struct yamux *y, const char *why, uint32_t detail)
+static int protocol_violation(struct yamux *yamux, const char *why, uint32_t detail)
 {
-	if (y->failed)
-		return y->failed;
-	buf_reset(&y->urgent);
-	buf_reset(&y->out);
-	yamux_queue(y, YAMUX_GO_AWAY, 0, 0, GO_AWAY_PROTOCOL);
-	return yamux_fail(y, -EPROTO, why, detail);
+	if (yamux->failed)
+		return yamux->failed;
+	buf_reset(&yamux->urgent);
+	buf_reset(&yamux->out);
+	yamux_queue(yamux, YAMUX_GO_AWAY, 0, 0, GO_AWAY_PROTOCOL);
+	return yamux_fail(yamux, -EPROTO, why, detail);
 }
 
 /* Accepts a stream that the peer opens. Returns it, or NULL if it was rejected. */
-static struct yamux_stream *accept_stream(struct yamux *y, uint32_t id)
+static struct yamux_stream *accept_stream(struct yamux *yamux, uint32_t id)
 {
-	struct yamux_stream *s = NULL;
+	struct yamux_stream *stream = NULL;
 
-	if (y->n_inbound < YAMUX_INBOUND_MAX)
-		s = yamux_stream_new(y, id);
-	if (!s) {
-		yamux_queue(y, YAMUX_WINDOW_UPDATE, YAMUX_RST, id, YAMUX_RESET_LIMIT);
+	if (yamux->n_inbound < YAMUX_INBOUND_MAX)
+		stream = yamux_stream_new(yamux, id);
+	if (!stream) {
+		yamux_queue(yamux, YAMUX_WINDOW_UPDATE, YAMUX_RST, id, YAMUX_RESET_LIMIT);
 		return NULL;
 	}
-	yamux_queue(y, YAMUX_WINDOW_UPDATE, YAMUX_ACK, id, 0);
-	y->current = s;
-	y->ev.opened(y->ev.arg, s);
-	return y->current;
+	yamux_queue(yamux, YAMUX_WINDOW_UPDATE, YAMUX_ACK, id, 0);
+	yamux->current = stream;
+	yamux->ev.opened(yamux->ev.arg, stream);
+	return yamux->current;
 }
 
 /* Sets @current to the stream of the frame; NULL if it is unknown or was released by its owner. */
-static int find_stream(struct yamux *y, const struct yamux_frame *f)
+static int find_stream(struct yamux *yamux, const struct yamux_frame *frame)
 {
-	y->current = yamux_stream_find(y, f->id);
-	if (!(f->flags & YAMUX_SYN))
+	yamux->current = yamux_stream_find(yamux, frame->id);
+	if (!(frame->flags & YAMUX_SYN))
 		return 0;
-	if (f->id == 0 || (f->id % 2 == 1) == y->dialer)
+	if (frame->id == 0 || (frame->id % 2 == 1) == yamux->dialer)
 		return protocol_violation(
-		    y, "the peer opened a stream with an id reserved for this side", f->id);
-	if (y->current)
-		return protocol_violation(y, "the peer opened a stream whose id is in use", f->id);
-	y->current = accept_stream(y, f->id);
-	return y->failed;
+		    yamux, "the peer opened a stream with an id reserved for this side", frame->id);
+	if (yamux->current)
+		return protocol_violation(yamux, "the peer opened a stream whose id is in use",
+					  frame->id);
+	yamux->current = accept_stream(yamux, frame->id);
+	return yamux->failed;
 }
 
 /* FIN takes effect after the payload of its frame. */
-static void end_frame(struct yamux *y, bool fin)
+static void end_frame(struct yamux *yamux, bool fin)
 {
-	struct yamux_stream *s = y->current;
+	struct yamux_stream *stream = yamux->current;
 
-	y->current = NULL;
-	if (s && fin)
-		yamux_stream_got_fin(s);
+	yamux->current = NULL;
+	if (stream && fin)
+		yamux_stream_got_fin(stream);
 }
 
-static int handle_data(struct yamux *y, const struct yamux_frame *f)
+static int handle_data(struct yamux *yamux, const struct yamux_frame *frame)
 {
-	struct yamux_stream *s;
-	int r = find_stream(y, f);
+	struct yamux_stream *stream;
+	int r = find_stream(yamux, frame);
 
 	if (r < 0)
 		return r;
-	s = y->current;
-	y->payload_left = f->length;
-	y->payload_fin = f->flags & YAMUX_FIN;
-	if (!s)
+	stream = yamux->current;
+	yamux->payload_left = frame->length;
+	yamux->payload_fin = frame->flags & YAMUX_FIN;
+	if (!stream)
 		return 0;
-	if (f->length > s->recv_credit)
-		return protocol_violation(y, "the peer sent more data than it has credit for",
-					  f->length);
-	s->recv_credit -= f->length;
-	if (f->flags & YAMUX_RST)
-		yamux_stream_got_reset(s, YAMUX_RESET_NONE);
-	else if (f->length > 0 && s->got_fin)
-		yamux_stream_refuse(s, YAMUX_RESET_PROTOCOL);
-	else if (f->length > YAMUX_BUFFERED_MAX - y->buffered)
-		yamux_stream_refuse(s, YAMUX_RESET_LIMIT);
-	else if (f->length == 0)
-		end_frame(y, y->payload_fin);
-	return y->failed;
+	if (frame->length > stream->recv_credit)
+		return protocol_violation(yamux, "the peer sent more data than it has credit for",
+					  frame->length);
+	stream->recv_credit -= frame->length;
+	if (frame->flags & YAMUX_RST)
+		yamux_stream_got_reset(stream, YAMUX_RESET_NONE);
+	else if (frame->length > 0 && stream->got_fin)
+		yamux_stream_refuse(stream, YAMUX_RESET_PROTOCOL);
+	else if (frame->length > YAMUX_BUFFERED_MAX - yamux->buffered)
+		yamux_stream_refuse(stream, YAMUX_RESET_LIMIT);
+	else if (frame->length == 0)
+		end_frame(yamux, yamux->payload_fin);
+	return yamux->failed;
 }
 
-static void add_send_credit(struct yamux_stream *s, uint32_t n)
+static void add_send_credit(struct yamux_stream *stream, uint32_t n)
 {
-	struct yamux *y = s->y;
+	struct yamux *yamux = stream->y;
 
-	if (__builtin_add_overflow(s->send_credit, n, &s->send_credit)) {
-		yamux_stream_refuse(s, YAMUX_RESET_PROTOCOL);
-	} else if (n > 0 && s->short_credit && !s->sent_fin) {
-		s->short_credit = false;
-		y->ev.writable(y->ev.arg, s);
+	if (__builtin_add_overflow(stream->send_credit, n, &stream->send_credit)) {
+		yamux_stream_refuse(stream, YAMUX_RESET_PROTOCOL);
+	} else if (n > 0 && stream->short_credit && !stream->sent_fin) {
+		stream->short_credit = false;
+		yamux->ev.writable(yamux->ev.arg, stream);
 	}
 }
 
-static int handle_window_update(struct yamux *y, const struct yamux_frame *f)
+static int handle_window_update(struct yamux *yamux, const struct yamux_frame *frame)
 {
-	int r = find_stream(y, f);
+	int r = find_stream(yamux, frame);
 
-	if (r < 0 || !y->current)
+	if (r < 0 || !yamux->current)
 		return r;
-	if (f->flags & YAMUX_RST) {
-		yamux_stream_got_reset(y->current, f->length);
-		return y->failed;
+	if (frame->flags & YAMUX_RST) {
+		yamux_stream_got_reset(yamux->current, frame->length);
+		return yamux->failed;
 	}
-	add_send_credit(y->current, f->length);
-	end_frame(y, f->flags & YAMUX_FIN);
-	return y->failed;
+	add_send_credit(yamux->current, frame->length);
+	end_frame(yamux, frame->flags & YAMUX_FIN);
+	return yamux->failed;
 }
 
-static int handle_ping(struct yamux *y, const struct yamux_frame *f, uint64_t now_ms)
+static int handle_ping(struct yamux *yamux, const struct yamux_frame *frame, uint64_t now_ms)
 {
 	int r;
 
-	if (f->flags & YAMUX_SYN) {
-		if (y->pongs == YAMUX_PINGS_MAX)
+	if (frame->flags & YAMUX_SYN) {
+		if (yamux->pongs == YAMUX_PINGS_MAX)
 			return 0;
-		r = queue_in(&y->urgent, YAMUX_PING, YAMUX_ACK, 0, f->length);
+		r = queue_in(&yamux->urgent, YAMUX_PING, YAMUX_ACK, 0, frame->length);
 		if (r < 0)
-			return yamux_fail(y, r, "out of memory for a frame", 0);
-		y->pongs++;
-	} else if (f->flags & YAMUX_ACK && y->awaiting_pong && f->length == y->ping_value) {
-		y->awaiting_pong = false;
-		y->rtt = now_ms - y->pinged;
-		y->rtt = y->rtt > 0 ? y->rtt : 1; /* 0 means not measured */
-		y->deadline = now_ms + YAMUX_KEEPALIVE_MS;
+			return yamux_fail(yamux, r, "out of memory for a frame", 0);
+		yamux->pongs++;
+	} else if (frame->flags & YAMUX_ACK && yamux->awaiting_pong &&
+		   frame->length == yamux->ping_value) {
+		yamux->awaiting_pong = false;
+		yamux->rtt = now_ms - yamux->pinged;
+		yamux->rtt = yamux->rtt > 0 ? yamux->rtt : 1; /* 0 means not measured */
+		yamux->deadline = now_ms + YAMUX_KEEPALIVE_MS;
 	}
 	return 0;
 }
 
-static int handle_header(struct yamux *y, uint64_t now_ms)
+static int handle_header(struct yamux *yamux, uint64_t now_ms)
 {
-	struct yamux_frame f;
+	struct yamux_frame frame;
 
-	yamux_frame_get(y->head, &f);
-	y->n_head = 0;
-	if (f.version != 0)
-		return protocol_violation(y, "unknown protocol version", f.version);
-	switch (f.type) {
+	yamux_frame_get(yamux->head, &frame);
+	yamux->n_head = 0;
+	if (frame.version != 0)
+		return protocol_violation(yamux, "unknown protocol version", frame.version);
+	switch (frame.type) {
 	case YAMUX_DATA:
-		return handle_data(y, &f);
+		return handle_data(yamux, &frame);
 	case YAMUX_WINDOW_UPDATE:
-		return handle_window_update(y, &f);
+		return handle_window_update(yamux, &frame);
 	case YAMUX_PING:
-		return handle_ping(y, &f, now_ms);
+		return handle_ping(yamux, &frame, now_ms);
 	case YAMUX_GO_AWAY:
-		return yamux_fail(y, -ECONNRESET, "the peer ended the connection", f.length);
+		return yamux_fail(yamux, -ECONNRESET, "the peer ended the connection",
+				  frame.length);
 	default:
-		return protocol_violation(y, "unknown frame type", f.type);
+		return protocol_violation(yamux, "unknown frame type", frame.type);
 	}
 }
 
 /* Processes @n bytes of the current frame's payload. */
-static int handle_payload(struct yamux *y, const uint8_t *p, uint32_t n)
+static int handle_payload(struct yamux *yamux, const uint8_t *data, uint32_t n)
 {
-	struct yamux_stream *s = y->current;
+	struct yamux_stream *stream = yamux->current;
 
-	assert(n <= y->payload_left);
-	y->payload_left -= n;
-	if (s) {
-		s->unconsumed += n;
-		y->buffered += n;
-		y->ev.data(y->ev.arg, s, p, n);
+	assert(n <= yamux->payload_left);
+	yamux->payload_left -= n;
+	if (stream) {
+		stream->unconsumed += n;
+		yamux->buffered += n;
+		yamux->ev.data(yamux->ev.arg, stream, data, n);
 	}
-	if (y->payload_left == 0)
-		end_frame(y, y->payload_fin);
-	return y->failed;
+	if (yamux->payload_left == 0)
+		end_frame(yamux, yamux->payload_fin);
+	return yamux->failed;
 }
 
 /* Processes the next 1 to @n bytes. */
-static int process_piece(struct yamux *y, const uint8_t *p, size_t n, uint64_t now_ms, size_t *ret)
+static int process_piece(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms,
+			 size_t *ret)
 {
-	if (y->payload_left > 0) {
-		*ret = n < y->payload_left ? n : y->payload_left;
-		return handle_payload(y, p, (uint32_t)*ret);
+	if (yamux->payload_left > 0) {
+		*ret = n < yamux->payload_left ? n : yamux->payload_left;
+		return handle_payload(yamux, data, (uint32_t)*ret);
 	}
-	*ret = YAMUX_HEADER - y->n_head;
+	*ret = YAMUX_HEADER - yamux->n_head;
 	if (*ret > n)
 		*ret = n;
-	memcpy(y->head + y->n_head, p, *ret);
-	y->n_head += *ret;
-	return y->n_head == YAMUX_HEADER ? handle_header(y, now_ms) : 0;
+	memcpy(yamux->head + yamux->n_head, data, *ret);
+	yamux->n_head += *ret;
+	return yamux->n_head == YAMUX_HEADER ? handle_header(yamux, now_ms) : 0;
 }
 
-int yamux_feed(struct yamux *y, const uint8_t *p, size_t n, uint64_t now_ms, struct err *e)
+int yamux_feed(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms, struct err *e)
 {
-	int r = y->failed;
+	int r = yamux->failed;
 
-	if (n > 0 && y->awaiting_pong) /* the pong may be queued behind much data on a slow link */
-		y->deadline = now_ms + YAMUX_PONG_MS;
-	for (size_t used; n > 0 && r == 0; p += used, n -= used)
-		r = process_piece(y, p, n, now_ms, &used);
-	return r < 0 ? err_set(e, r, "yamux: %s (%#x)", y->why, y->detail) : 0;
+	/* The pong may be queued behind much data on a slow link. */
+	if (n > 0 && yamux->awaiting_pong)
+		yamux->deadline = now_ms + YAMUX_PONG_MS;
+	for (size_t used; n > 0 && r == 0; data += used, n -= used)
+		r = process_piece(yamux, data, n, now_ms, &used);
+	return r < 0 ? err_set(e, r, "yamux: %s (%#x)", yamux->why, yamux->detail) : 0;
 }
 
 /* Calls `writable` for streams that waited for room, in order of arrival. */
-static void notify_waiting(struct yamux *y)
+static void notify_waiting(struct yamux *yamux)
 {
-	while (!list_empty(&y->waiting) && yamux_room(y) > 0 && !y->failed) {
-		struct yamux_stream *s =
-		    container_of(y->waiting.next, struct yamux_stream, waiting);
+	while (!list_empty(&yamux->waiting) && yamux_room(yamux) > 0 && !yamux->failed) {
+		struct yamux_stream *stream =
+		    container_of(yamux->waiting.next, struct yamux_stream, waiting);
 
-		list_del(&s->waiting);
-		y->ev.writable(y->ev.arg, s);
+		list_del(&stream->waiting);
+		yamux->ev.writable(yamux->ev.arg, stream);
 	}
 }
 
-int yamux_drain(struct yamux *y, struct buf *out)
+int yamux_drain(struct yamux *yamux, struct buf *out)
 {
-	int r = buf_reserve(out, y->urgent.len + y->out.len);
+	int r = buf_reserve(out, yamux->urgent.len + yamux->out.len);
 
 	if (r < 0)
 		return r;
-	buf_append(out, y->urgent.data, y->urgent.len);
-	buf_append(out, y->out.data, y->out.len);
-	buf_reset(&y->urgent);
-	buf_reset(&y->out);
-	y->pongs = 0;
-	if (y->out.cap > OUT_KEEP)
-		buf_deinit(&y->out);
-	notify_waiting(y);
+	buf_append(out, yamux->urgent.data, yamux->urgent.len);
+	buf_append(out, yamux->out.data, yamux->out.len);
+	buf_reset(&yamux->urgent);
+	buf_reset(&yamux->out);
+	yamux->pongs = 0;
+	if (yamux->out.cap > OUT_KEEP)
+		buf_deinit(&yamux->out);
+	notify_waiting(yamux);
 	return 0;
 }
 
-uint64_t yamux_deadline(const struct yamux *y)
+uint64_t yamux_deadline(const struct yamux *yamux)
 {
-	return y->failed ? UINT64_MAX : y->deadline;
+	return yamux->failed ? UINT64_MAX : yamux->deadline;
 }
 
-int yamux_tick(struct yamux *y, uint64_t now_ms)
+int yamux_tick(struct yamux *yamux, uint64_t now_ms)
 {
 	int r;
 
-	if (y->failed || now_ms < y->deadline)
-		return y->failed;
-	if (y->awaiting_pong)
-		return yamux_fail(y, -ETIMEDOUT, "the peer did not answer a keepalive ping",
-				  y->ping_value);
-	r = queue_in(&y->urgent, YAMUX_PING, YAMUX_SYN, 0, ++y->ping_value);
+	if (yamux->failed || now_ms < yamux->deadline)
+		return yamux->failed;
+	if (yamux->awaiting_pong)
+		return yamux_fail(yamux, -ETIMEDOUT, "the peer did not answer a keepalive ping",
+				  yamux->ping_value);
+	r = queue_in(&yamux->urgent, YAMUX_PING, YAMUX_SYN, 0, ++yamux->ping_value);
 	if (r < 0)
-		return yamux_fail(y, r, "out of memory for a frame", 0);
-	y->awaiting_pong = true;
-	y->pinged = now_ms;
-	y->deadline = now_ms + YAMUX_PONG_MS;
+		return yamux_fail(yamux, r, "out of memory for a frame", 0);
+	yamux->awaiting_pong = true;
+	yamux->pinged = now_ms;
+	yamux->deadline = now_ms + YAMUX_PONG_MS;
 	return 0;
 }
 
-void yamux_hurry(struct yamux *y)
+void yamux_hurry(struct yamux *yamux)
 {
-	if (!y->awaiting_pong)
-		y->deadline = 0;
+	if (!yamux->awaiting_pong)
+		yamux->deadline = 0;
 }
 
-void yamux_end(struct yamux *y, uint32_t code)
+void yamux_end(struct yamux *yamux, uint32_t code)
 {
-	yamux_queue(y, YAMUX_GO_AWAY, 0, 0, code);
-	yamux_fail(y, -ECANCELED, "closed by this peer", code);
+	yamux_queue(yamux, YAMUX_GO_AWAY, 0, 0, code);
+	yamux_fail(yamux, -ECANCELED, "closed by this peer", code);
 }
 
-uint64_t yamux_rtt_ms(const struct yamux *y)
+uint64_t yamux_rtt_ms(const struct yamux *yamux)
 {
-	return y->rtt;
+	return yamux->rtt;
 }

@@ -56,78 +56,78 @@ struct yamux_stream;
 /* The callbacks of a session. They may open, write, close, reset and release streams. */
 struct yamux_events {
 	/* Called when the peer has opened a stream. */
-	void (*opened)(void *arg, struct yamux_stream *s);
+	void (*opened)(void *arg, struct yamux_stream *stream);
 	/* Receives data. The peer gets new credit for it only after yamux_consumed. */
-	void (*data)(void *arg, struct yamux_stream *s, const uint8_t *p, size_t n);
+	void (*data)(void *arg, struct yamux_stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending on the stream (FIN). */
-	void (*eof)(void *arg, struct yamux_stream *s);
+	void (*eof)(void *arg, struct yamux_stream *stream);
 	/* Called when the peer has reset the stream, or the session has reset it because the peer
 	 * violated the protocol or a limit. */
-	void (*reset)(void *arg, struct yamux_stream *s, uint32_t code);
+	void (*reset)(void *arg, struct yamux_stream *stream, uint32_t code);
 	/* Called after a short yamux_write, when the stream can accept data again. */
-	void (*writable)(void *arg, struct yamux_stream *s);
+	void (*writable)(void *arg, struct yamux_stream *stream);
 	void *arg;
 };
 
-/* Creates a session with a copy of @ev. @dialer is true on the side that has dialled the
+/* Creates a session with a copy of @events. @dialer is true on the side that has dialled the
  * connection. Returns 0 or -ENOMEM. */
-int yamux_new(bool dialer, const struct yamux_events *ev, uint64_t now_ms, struct yamux **ret);
+int yamux_new(bool dialer, const struct yamux_events *events, uint64_t now_ms, struct yamux **ret);
 
-/* Frees the session and all its streams, without callbacks. @y may be NULL. */
-void yamux_free(struct yamux *y);
+/* Frees the session and all its streams, without callbacks. @yamux may be NULL. */
+void yamux_free(struct yamux *yamux);
 
 /* Processes received bytes, and calls the callbacks. Returns 0, -EPROTO if the peer has violated
  * the protocol, -ECONNRESET if it has ended the session, or another -errno. After an error, send
  * the output of one more yamux_drain, which may be a go-away frame, and close the connection. */
-int yamux_feed(struct yamux *y, const uint8_t *p, size_t n, uint64_t now_ms, struct err *e);
+int yamux_feed(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms, struct err *e);
 
 /* Moves all queued frames to @out, pings first. It then calls `writable` for streams that waited
  * for room, which may queue more, so call it again after sending @out. Callbacks must not call it.
  * Returns 0, or -errno if the buffer cannot grow; nothing is moved then. */
-int yamux_drain(struct yamux *y, struct buf *out);
+int yamux_drain(struct yamux *yamux, struct buf *out);
 
 /* Returns the time in ms at which to call yamux_tick, or UINT64_MAX if the session has ended. */
-uint64_t yamux_deadline(const struct yamux *y);
+uint64_t yamux_deadline(const struct yamux *yamux);
 
 /* Queues a keepalive ping if one is due. Returns 0, -ETIMEDOUT if a ping is unanswered and the peer
  * has sent nothing for YAMUX_PONG_MS, or another error that has ended the session. */
-int yamux_tick(struct yamux *y, uint64_t now_ms);
+int yamux_tick(struct yamux *yamux, uint64_t now_ms);
 
 /* Makes the next yamux_tick send a keepalive ping, unless an earlier ping is still unanswered. */
-void yamux_hurry(struct yamux *y);
+void yamux_hurry(struct yamux *yamux);
 
 /* Ends the session. It queues a go-away frame with @code, after which nothing more is sent. */
-void yamux_end(struct yamux *y, uint32_t code);
+void yamux_end(struct yamux *yamux, uint32_t code);
 
 /* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
-uint64_t yamux_rtt_ms(const struct yamux *y);
+uint64_t yamux_rtt_ms(const struct yamux *yamux);
 
 /* Opens a stream. Returns 0, -EMFILE if the stream IDs are used up, -ENOMEM, or the error that has
  * ended the session. */
-int yamux_open(struct yamux *y, struct yamux_stream **ret);
+int yamux_open(struct yamux *yamux, struct yamux_stream **ret);
 
 /* Stores a pointer of the caller in the stream. */
-void yamux_stream_set_arg(struct yamux_stream *s, void *arg);
+void yamux_stream_set_arg(struct yamux_stream *stream, void *arg);
 
 /* Returns the pointer that yamux_stream_set_arg has stored, or NULL. */
-void *yamux_stream_arg(const struct yamux_stream *s);
+void *yamux_stream_arg(const struct yamux_stream *stream);
 
 /* Queues as many of the @n bytes as flow control and the send queue allow, and returns their
  * number, which may be 0. After a short write, the `writable` callback tells when to continue. */
-size_t yamux_write(struct yamux_stream *s, const void *p, size_t n);
+size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n);
 
 /* Reports that the caller has processed @n received bytes, so that the peer may send more. */
-void yamux_consumed(struct yamux_stream *s, size_t n);
+void yamux_consumed(struct yamux_stream *stream, size_t n);
 
 /* Half-closes the stream by queueing a FIN. The stream still receives data. */
-void yamux_shut(struct yamux_stream *s);
+void yamux_shut(struct yamux_stream *stream);
 
 /* Aborts the stream, and sends the peer @code (enum yamux_reset). The caller must still release the
  * stream. */
-void yamux_reset(struct yamux_stream *s, uint32_t code);
+void yamux_reset(struct yamux_stream *stream, uint32_t code);
 
 /* Frees the stream, and resets it first unless both directions are closed. No callback follows. */
-void yamux_stream_release(struct yamux_stream *s);
+void yamux_stream_release(struct yamux_stream *stream);
 
 /* Returns the number of streams that have not been released. */
-size_t yamux_streams(const struct yamux *y);
+size_t yamux_streams(const struct yamux *yamux);

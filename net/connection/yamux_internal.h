@@ -82,34 +82,34 @@ struct yamux_frame {
 };
 
 /* Encodes a frame header in network byte order. */
-void yamux_frame_put(const struct yamux_frame *f, uint8_t out[YAMUX_HEADER]);
+void yamux_frame_put(const struct yamux_frame *frame, uint8_t out[YAMUX_HEADER]);
 
 /* Decodes a frame header without validating it. */
 void yamux_frame_get(const uint8_t in[YAMUX_HEADER], struct yamux_frame *ret);
 
 /* Ends the session with the error @code, unless it has already ended. @why must be a static string.
  * Returns the session's first error. */
-int yamux_fail(struct yamux *y, int code, const char *why, uint32_t detail);
+int yamux_fail(struct yamux *yamux, int code, const char *why, uint32_t detail);
 
 /* Queues a frame without payload. If the queue is full or memory is short, the session fails. */
-void yamux_queue(struct yamux *y, enum yamux_type type, unsigned flags, uint32_t id,
+void yamux_queue(struct yamux *yamux, enum yamux_type type, unsigned flags, uint32_t id,
 		 uint32_t length);
 
 /* Returns how many bytes of payload still fit into the send queue. */
-size_t yamux_room(const struct yamux *y);
+size_t yamux_room(const struct yamux *yamux);
 
 /* Returns the stream with this ID, or NULL if it is unknown or has ended. */
-struct yamux_stream *yamux_stream_find(struct yamux *y, uint32_t id);
+struct yamux_stream *yamux_stream_find(struct yamux *yamux, uint32_t id);
 
 /* Adds a stream with this ID to the session. Returns it, or NULL if memory is short. */
-struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id);
+struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id);
 
 /* Handles a FIN from the peer by calling the `eof` callback. A repeated FIN is ignored. */
-void yamux_stream_got_fin(struct yamux_stream *s);
+void yamux_stream_got_fin(struct yamux_stream *stream);
 
 /* Handles an RST from the peer: ends the stream and calls the `reset` callback. */
-void yamux_stream_got_reset(struct yamux_stream *s, uint32_t code);
+void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code);
 
 /* Resets a stream on which the peer has violated the protocol or a limit, and calls the `reset`
  * callback. */
-void yamux_stream_refuse(struct yamux_stream *s, uint32_t code);
+void yamux_stream_refuse(struct yamux_stream *stream, uint32_t code);

@@ -9,30 +9,30 @@ static bool is_inbound(const struct yamux_stream *stream)
 	return (stream->id % 2 == 1) != stream->y->dialer;
 }
 
-struct yamux_stream *yamux_stream_find(struct yamux *y, uint32_t id)
+struct yamux_stream *yamux_stream_find(struct yamux *yamux, uint32_t id)
 {
-	hash_table_each_match (struct yamux_stream, stream, &y->by_id, id, by_id)
+	hash_table_each_match (struct yamux_stream, stream, &yamux->by_id, id, by_id)
 		if (stream->id == id)
 			return stream;
 	return NULL;
 }
 
-struct yamux_stream *yamux_stream_new(struct yamux *y, uint32_t id)
+struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id)
 {
 	struct yamux_stream *stream = calloc(1, sizeof(*stream));
 
 	if (!stream)
 		return NULL;
-	stream->y = y;
+	stream->y = yamux;
 	stream->id = id;
 	stream->send_credit = YAMUX_WINDOW;
 	stream->recv_credit = YAMUX_WINDOW;
 	list_init(&stream->waiting);
-	list_add_tail(&y->streams, &stream->all);
+	list_add_tail(&yamux->streams, &stream->all);
 	/* A peer can choose IDs that collide, but only YAMUX_INBOUND_MAX of them. */
-	hash_table_add(&y->by_id, &stream->by_id, id);
-	y->n_streams++;
-	y->n_inbound += is_inbound(stream);
+	hash_table_add(&yamux->by_id, &stream->by_id, id);
+	yamux->n_streams++;
+	yamux->n_inbound += is_inbound(stream);
 	return stream;
 }
 
@@ -53,22 +53,22 @@ static void drop_unconsumed(struct yamux_stream *stream)
 	stream->unconsumed = 0;
 }
 
-int yamux_open(struct yamux *y, struct yamux_stream **ret)
+int yamux_open(struct yamux *yamux, struct yamux_stream **ret)
 {
 	struct yamux_stream *stream;
 
-	if (y->failed)
-		return y->failed;
-	if (y->next_id == 0)
+	if (yamux->failed)
+		return yamux->failed;
+	if (yamux->next_id == 0)
 		return -EMFILE;
-	stream = yamux_stream_new(y, y->next_id);
+	stream = yamux_stream_new(yamux, yamux->next_id);
 	if (!stream)
 		return -ENOMEM;
-	y->next_id = y->next_id > UINT32_MAX - 2 ? 0 : y->next_id + 2;
-	yamux_queue(y, YAMUX_WINDOW_UPDATE, YAMUX_SYN, stream->id, 0);
-	if (y->failed) {
+	yamux->next_id = yamux->next_id > UINT32_MAX - 2 ? 0 : yamux->next_id + 2;
+	yamux_queue(yamux, YAMUX_WINDOW_UPDATE, YAMUX_SYN, stream->id, 0);
+	if (yamux->failed) {
 		yamux_stream_release(stream);
-		return y->failed;
+		return yamux->failed;
 	}
 	*ret = stream;
 	return 0;
@@ -89,43 +89,44 @@ static size_t min_size(size_t a, size_t b)
 	return a < b ? a : b;
 }
 
-/* Queues one data frame with as much of @p as credit and room allow; returns the bytes taken. */
-static size_t write_frame(struct yamux_stream *stream, const uint8_t *p, size_t n)
+/* Queues one data frame with as much of @data as credit and room allow; returns the bytes taken. */
+static size_t write_frame(struct yamux_stream *stream, const uint8_t *data, size_t n)
 {
-	struct yamux *y = stream->y;
-	struct yamux_frame f = { .type = YAMUX_DATA, .id = stream->id };
+	struct yamux *yamux = stream->y;
+	struct yamux_frame frame = { .type = YAMUX_DATA, .id = stream->id };
 	uint8_t head[YAMUX_HEADER];
 
-	n = min_size(min_size(n, stream->send_credit), min_size(yamux_room(y), YAMUX_FRAME_MAX));
+	n = min_size(min_size(n, stream->send_credit),
+		     min_size(yamux_room(yamux), YAMUX_FRAME_MAX));
 	if (n == 0)
 		return 0;
-	f.length = (uint32_t)n;
-	yamux_frame_put(&f, head);
-	if (buf_reserve(&y->out, YAMUX_HEADER + n) < 0) {
-		yamux_fail(y, -ENOMEM, "out of memory for data to send", f.length);
+	frame.length = (uint32_t)n;
+	yamux_frame_put(&frame, head);
+	if (buf_reserve(&yamux->out, YAMUX_HEADER + n) < 0) {
+		yamux_fail(yamux, -ENOMEM, "out of memory for data to send", frame.length);
 		return 0;
 	}
-	buf_append(&y->out, head, YAMUX_HEADER);
-	buf_append(&y->out, p, n);
-	stream->send_credit -= f.length;
+	buf_append(&yamux->out, head, YAMUX_HEADER);
+	buf_append(&yamux->out, data, n);
+	stream->send_credit -= frame.length;
 	return n;
 }
 
-size_t yamux_write(struct yamux_stream *stream, const void *p, size_t n)
+size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n)
 {
-	struct yamux *y = stream->y;
+	struct yamux *yamux = stream->y;
 	size_t done = 0, took = 1;
 
 	if (stream->gone || stream->sent_fin)
 		return 0;
-	while (done < n && took > 0 && !y->failed) {
-		took = write_frame(stream, (const uint8_t *)p + done, n - done);
+	while (done < n && took > 0 && !yamux->failed) {
+		took = write_frame(stream, (const uint8_t *)data + done, n - done);
 		done += took;
 	}
 	if (done < n && stream->send_credit == 0)
 		stream->short_credit = true;
 	else if (done < n && list_empty(&stream->waiting))
-		list_add_tail(&y->waiting, &stream->waiting);
+		list_add_tail(&yamux->waiting, &stream->waiting);
 	return done;
 }
 
@@ -176,30 +177,30 @@ void yamux_stream_release(struct yamux_stream *stream)
 	free(stream);
 }
 
-size_t yamux_streams(const struct yamux *y)
+size_t yamux_streams(const struct yamux *yamux)
 {
-	return y->n_streams;
+	return yamux->n_streams;
 }
 
 void yamux_stream_got_fin(struct yamux_stream *stream)
 {
-	struct yamux *y = stream->y;
+	struct yamux *yamux = stream->y;
 
 	if (stream->got_fin)
 		return;
 	stream->got_fin = true;
 	if (stream->sent_fin)
 		yamux_stream_forget(stream);
-	y->ev.eof(y->ev.arg, stream);
+	yamux->ev.eof(yamux->ev.arg, stream);
 }
 
 void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code)
 {
-	struct yamux *y = stream->y;
+	struct yamux *yamux = stream->y;
 
 	yamux_stream_forget(stream);
 	drop_unconsumed(stream);
-	y->ev.reset(y->ev.arg, stream, code);
+	yamux->ev.reset(yamux->ev.arg, stream, code);
 }
 
 void yamux_stream_refuse(struct yamux_stream *stream, uint32_t code)

@@ -51,92 +51,93 @@ struct mdns {
 	void *closed_arg;
 };
 
-static void mdns_schedule(struct mdns *m);
+static void mdns_schedule(struct mdns *mdns);
 
 /* ---- addresses ---- */
 
-static size_t ip_of(const struct sockaddr *a, uint8_t ret[16])
+static size_t ip_of(const struct sockaddr *address, uint8_t ret[16])
 {
-	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)(const void *)a;
-	const struct sockaddr_in *four = (const struct sockaddr_in *)(const void *)a;
+	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)(const void *)address;
+	const struct sockaddr_in *four = (const struct sockaddr_in *)(const void *)address;
 
 	memset(ret, 0, 16);
-	if (a->sa_family == AF_INET6)
+	if (address->sa_family == AF_INET6)
 		memcpy(ret, &six->sin6_addr, 16);
 	else
 		memcpy(ret, &four->sin_addr, 4);
-	return a->sa_family == AF_INET6 ? 16 : 4;
+	return address->sa_family == AF_INET6 ? 16 : 4;
 }
 
-static uint16_t port_of(const struct sockaddr *a)
+static uint16_t port_of(const struct sockaddr *address)
 {
-	return ntohs(a->sa_family == AF_INET6
-			 ? ((const struct sockaddr_in6 *)(const void *)a)->sin6_port
-			 : ((const struct sockaddr_in *)(const void *)a)->sin_port);
+	return ntohs(address->sa_family == AF_INET6
+			 ? ((const struct sockaddr_in6 *)(const void *)address)->sin6_port
+			 : ((const struct sockaddr_in *)(const void *)address)->sin_port);
 }
 
-static bool is_own(const struct mdns *m, const struct sockaddr *a)
+static bool is_own(const struct mdns *mdns, const struct sockaddr *address)
 {
 	uint8_t ip[16];
 
-	ip_of(a, ip);
-	for (size_t i = 0; i < m->n_own; i++)
-		if (m->own[i].family == a->sa_family && memcmp(m->own[i].ip, ip, 16) == 0)
+	ip_of(address, ip);
+	for (size_t i = 0; i < mdns->n_own; i++)
+		if (mdns->own[i].family == address->sa_family &&
+		    memcmp(mdns->own[i].ip, ip, 16) == 0)
 			return true;
 	return false;
 }
 
 /* ---- one socket ---- */
 
-static bool mdns_found(void *arg, const struct mdns_found *f)
+static bool mdns_found(void *arg, const struct mdns_found *found)
 {
-	const struct mdns *m = arg;
+	const struct mdns *mdns = arg;
 
-	return m->opt.found(m->opt.arg, f);
+	return mdns->opt.found(mdns->opt.arg, found);
 }
 
-static void on_alloc(uv_handle_t *h, size_t wanted, uv_buf_t *ret)
+static void on_alloc(uv_handle_t *handle, size_t wanted, uv_buf_t *ret)
 {
-	struct port *p = container_of((uv_udp_t *)h, struct port, udp);
+	struct port *port = container_of((uv_udp_t *)handle, struct port, udp);
 
-	*ret = uv_buf_init(p->m->in, sizeof(p->m->in));
+	*ret = uv_buf_init(port->m->in, sizeof(port->m->in));
 }
 
 /* Queries from other ports expect unicast responses, which we do not send. */
-static void on_packet(uv_udp_t *u, ssize_t n, const uv_buf_t *b, const struct sockaddr *from,
+static void on_packet(uv_udp_t *udp, ssize_t n, const uv_buf_t *buffer, const struct sockaddr *from,
 		      unsigned flags)
 {
-	struct port *p = container_of(u, struct port, udp);
-	struct mdns *m = p->m;
+	struct port *port = container_of(udp, struct port, udp);
+	struct mdns *mdns = port->m;
 	const struct mdns_listener to = {
-		.self = &m->self, .peers = &m->peers, .found = mdns_found, .arg = m
+		.self = &mdns->self, .peers = &mdns->peers, .found = mdns_found, .arg = mdns
 	};
 
 	if (n <= 0 || !from || flags & UV_UDP_PARTIAL || port_of(from) != MDNS_PORT)
 		return;
-	if (mdns_link_receive(&p->link, &to, (const uint8_t *)b->base, (size_t)n, is_own(m, from),
-			      uv_now(m->opt.loop)) == 0)
-		mdns_schedule(m);
+	if (mdns_link_receive(&port->link, &to, (const uint8_t *)buffer->base, (size_t)n,
+			      is_own(mdns, from), uv_now(mdns->opt.loop)) == 0)
+		mdns_schedule(mdns);
 }
 
 /* Errors are ignored: multicast is unreliable anyway. */
-static void send_on(struct port *p, const struct buf *message)
+static void send_on(struct port *port, const struct buf *message)
 {
-	uv_buf_t b = uv_buf_init((char *)message->data, (unsigned)message->len);
+	uv_buf_t buffer = uv_buf_init((char *)message->data, (unsigned)message->len);
 
 	if (message->len > 0)
-		uv_udp_try_send(&p->udp, &b, 1, (const struct sockaddr *)&p->group);
+		uv_udp_try_send(&port->udp, &buffer, 1, (const struct sockaddr *)&port->group);
 }
 
-static int set_option(uv_os_fd_t fd, int level, int name, const void *v, size_t n)
+static int set_option(uv_os_fd_t fd, int level, int name, const void *value, size_t n)
 {
-	return setsockopt(fd, level, name, v, (socklen_t)n) < 0 ? -errno : 0;
+	return setsockopt(fd, level, name, value, (socklen_t)n) < 0 ? -errno : 0;
 }
 
 /* Joins the multicast group, and restricts the socket to its interface, regardless of routes. */
 static int mdns_join(struct port *port)
 {
-	const int no = 0, index = (int)port->index;
+	const int off = 0, index = (int)port->index;
 	const struct ip_mreqn interface = { .imr_ifindex = index };
 	struct group_req group = { .gr_interface = port->index, .gr_group = port->group };
 	bool is_ipv6 = port->group.ss_family == AF_INET6;
@@ -147,9 +148,9 @@ static int mdns_join(struct port *port)
 	if (r < 0)
 		return r;
 	if (is_ipv6) /* since Linux 4.20, and optional: the socket is bound to the group */
-		set_option(fd, level, IPV6_MULTICAST_ALL, &no, sizeof(no));
+		set_option(fd, level, IPV6_MULTICAST_ALL, &off, sizeof(off));
 	else
-		r = set_option(fd, level, IP_MULTICAST_ALL, &no, sizeof(no));
+		r = set_option(fd, level, IP_MULTICAST_ALL, &off, sizeof(off));
 	if (r < 0)
 		return r;
 	r = set_option(fd, level, MCAST_JOIN_GROUP, &group, sizeof(group));
@@ -164,224 +165,224 @@ static int mdns_join(struct port *port)
 	return uv_udp_set_multicast_ttl(&port->udp, HOPS);
 }
 
-static int open_socket(struct port *p)
+static int open_socket(struct port *port)
 {
 	unsigned flags = UV_UDP_REUSEADDR;
 	int r;
 
-	if (p->group.ss_family == AF_INET6)
+	if (port->group.ss_family == AF_INET6)
 		flags |= UV_UDP_IPV6ONLY;
-	r = uv_udp_bind(&p->udp, (const struct sockaddr *)&p->group, flags);
+	r = uv_udp_bind(&port->udp, (const struct sockaddr *)&port->group, flags);
 	if (r == 0)
-		r = mdns_join(p);
-	return r == 0 ? uv_udp_recv_start(&p->udp, on_alloc, on_packet) : r;
+		r = mdns_join(port);
+	return r == 0 ? uv_udp_recv_start(&port->udp, on_alloc, on_packet) : r;
 }
 
-static void check_closed(struct mdns *m)
+static void check_closed(struct mdns *mdns)
 {
-	void (*closed)(void *) = m->closed;
-	void *arg = m->closed_arg;
+	void (*closed)(void *) = mdns->closed;
+	void *arg = mdns->closed_arg;
 
-	if (m->n_handles > 0)
+	if (mdns->n_handles > 0)
 		return;
-	mdns_self_deinit(&m->self);
-	free(m);
+	mdns_self_deinit(&mdns->self);
+	free(mdns);
 	closed(arg);
 }
 
-static void on_port_closed(uv_handle_t *h)
+static void on_port_closed(uv_handle_t *handle)
 {
-	struct port *p = container_of((uv_udp_t *)h, struct port, udp);
-	struct mdns *m = p->m;
+	struct port *port = container_of((uv_udp_t *)handle, struct port, udp);
+	struct mdns *mdns = port->m;
 
-	free(p);
-	m->n_handles--;
-	check_closed(m);
+	free(port);
+	mdns->n_handles--;
+	check_closed(mdns);
 }
 
-static void port_close(struct port *p)
+static void port_close(struct port *port)
 {
-	list_del(&p->item);
-	p->m->n_ports--;
-	uv_close((uv_handle_t *)&p->udp, on_port_closed);
+	list_del(&port->item);
+	port->m->n_ports--;
+	uv_close((uv_handle_t *)&port->udp, on_port_closed);
 }
 
-static void set_group(struct port *p, sa_family_t family)
+static void set_group(struct port *port, sa_family_t family)
 {
 	if (family == AF_INET6) {
-		struct sockaddr_in6 *six = (struct sockaddr_in6 *)&p->group;
+		struct sockaddr_in6 *six = (struct sockaddr_in6 *)&port->group;
 
 		uv_ip6_addr(MDNS_GROUP6, MDNS_PORT, six);
-		six->sin6_scope_id = p->index;
+		six->sin6_scope_id = port->index;
 	} else {
-		uv_ip4_addr(MDNS_GROUP4, MDNS_PORT, (struct sockaddr_in *)&p->group);
+		uv_ip4_addr(MDNS_GROUP4, MDNS_PORT, (struct sockaddr_in *)&port->group);
 	}
 }
 
-static int port_open(struct mdns *m, unsigned index, sa_family_t family)
+static int port_open(struct mdns *mdns, unsigned index, sa_family_t family)
 {
-	struct port *p = calloc(1, sizeof(*p));
+	struct port *port = calloc(1, sizeof(*port));
 	int r;
 
-	if (!p)
+	if (!port)
 		return -ENOMEM;
-	p->m = m;
-	p->index = index;
-	p->seen = true;
-	set_group(p, family);
-	r = uv_udp_init(m->opt.loop, &p->udp);
+	port->m = mdns;
+	port->index = index;
+	port->seen = true;
+	set_group(port, family);
+	r = uv_udp_init(mdns->opt.loop, &port->udp);
 	if (r < 0) {
-		free(p);
+		free(port);
 		return r;
 	}
-	list_add_tail(&m->ports, &p->item);
-	m->n_ports++;
-	m->n_handles++;
-	r = open_socket(p);
+	list_add_tail(&mdns->ports, &port->item);
+	mdns->n_ports++;
+	mdns->n_handles++;
+	r = open_socket(port);
 	if (r < 0)
-		port_close(p);
+		port_close(port);
 	else
-		mdns_link_init(&p->link, uv_now(m->opt.loop));
+		mdns_link_init(&port->link, uv_now(mdns->opt.loop));
 	return r;
 }
 
 /* ---- interfaces ---- */
 
-static struct port *port_find(const struct mdns *m, unsigned index, sa_family_t family)
+static struct port *port_find(const struct mdns *mdns, unsigned index, sa_family_t family)
 {
-	list_each_entry (struct port, p, &m->ports, item)
-		if (p->index == index && p->group.ss_family == family)
-			return p;
+	list_each_entry (struct port, port, &mdns->ports, item)
+		if (port->index == index && port->group.ss_family == family)
+			return port;
 	return NULL;
 }
 
 /* Records an address of an interface, and opens a socket if the interface is new. Returns false if
  * opening has failed. */
-static bool check_interface(struct mdns *m, const struct ifaddrs *face)
+static bool check_interface(struct mdns *mdns, const struct ifaddrs *face)
 {
 	const unsigned usable = IFF_UP | IFF_MULTICAST;
 	sa_family_t family = face->ifa_addr ? face->ifa_addr->sa_family : AF_UNSPEC;
 	unsigned index;
-	struct port *p;
+	struct port *port;
 	int r;
 
 	if (family != AF_INET && family != AF_INET6)
 		return true;
-	if (m->n_own < OWN_MAX) {
-		m->own[m->n_own].family = family;
-		ip_of(face->ifa_addr, m->own[m->n_own++].ip);
+	if (mdns->n_own < OWN_MAX) {
+		mdns->own[mdns->n_own].family = family;
+		ip_of(face->ifa_addr, mdns->own[mdns->n_own++].ip);
 	}
 	index = if_nametoindex(face->ifa_name);
 	if ((face->ifa_flags & usable) != usable || face->ifa_flags & IFF_LOOPBACK || index == 0)
 		return true;
-	p = port_find(m, index, family);
-	if (p) {
-		p->seen = true;
+	port = port_find(mdns, index, family);
+	if (port) {
+		port->seen = true;
 		return true;
 	}
-	if (m->n_ports == MDNS_LINKS_MAX)
+	if (mdns->n_ports == MDNS_LINKS_MAX)
 		return true;
-	r = port_open(m, index, family);
-	if (r < 0 && !m->refused)
+	r = port_open(mdns, index, family);
+	if (r < 0 && !mdns->refused)
 		log_warn("mDNS discovery is not available on %s (%s): %s", face->ifa_name,
 			 family == AF_INET6 ? "IPv6" : "IPv4", strerror(-r));
 	return r == 0;
 }
 
-static void check_interfaces(struct mdns *m)
+static void check_interfaces(struct mdns *mdns)
 {
 	struct ifaddrs *faces;
 	bool refused = false;
 
 	if (getifaddrs(&faces) < 0)
 		return;
-	list_each_entry (struct port, p, &m->ports, item)
-		p->seen = false;
-	m->n_own = 0;
-	for (const struct ifaddrs *f = faces; f; f = f->ifa_next)
-		refused |= !check_interface(m, f);
+	list_each_entry (struct port, port, &mdns->ports, item)
+		port->seen = false;
+	mdns->n_own = 0;
+	for (const struct ifaddrs *face = faces; face; face = face->ifa_next)
+		refused |= !check_interface(mdns, face);
 	freeifaddrs(faces);
-	m->refused = refused;
-	list_each_entry_safe (struct port, p, &m->ports, item)
-		if (!p->seen)
-			port_close(p);
+	mdns->refused = refused;
+	list_each_entry_safe (struct port, port, &mdns->ports, item)
+		if (!port->seen)
+			port_close(port);
 }
 
 /* Checks the interfaces, and whether our addresses have changed. */
-static void mdns_check(struct mdns *m, uint64_t now)
+static void mdns_check(struct mdns *mdns, uint64_t now)
 {
 	size_t n;
-	const struct multiaddr *v = host_addresses(m->opt.host, &n);
+	const struct multiaddr *addresses = host_addresses(mdns->opt.host, &n);
 
-	m->check_at = now + MDNS_CHECK_MS;
-	check_interfaces(m);
-	if (mdns_self_set(&m->self, v, n) == 1)
-		list_each_entry (struct port, p, &m->ports, item)
-			mdns_link_announce(&p->link, now);
+	mdns->check_at = now + MDNS_CHECK_MS;
+	check_interfaces(mdns);
+	if (mdns_self_set(&mdns->self, addresses, n) == 1)
+		list_each_entry (struct port, port, &mdns->ports, item)
+			mdns_link_announce(&port->link, now);
 }
 
 /* ---- timer ---- */
 
-static void on_timer(uv_timer_t *t)
+static void on_timer(uv_timer_t *timer)
 {
-	struct mdns *m = container_of(t, struct mdns, timer);
-	uint64_t now = uv_now(m->opt.loop);
+	struct mdns *mdns = container_of(timer, struct mdns, timer);
+	uint64_t now = uv_now(mdns->opt.loop);
 
-	if (now >= m->check_at)
-		mdns_check(m, now);
-	list_each_entry (struct port, p, &m->ports, item) {
-		if (mdns_link_query_due(&p->link, now))
-			send_on(p, &m->self.question);
-		if (mdns_link_response_due(&p->link, now))
-			send_on(p, &m->self.answer);
+	if (now >= mdns->check_at)
+		mdns_check(mdns, now);
+	list_each_entry (struct port, port, &mdns->ports, item) {
+		if (mdns_link_query_due(&port->link, now))
+			send_on(port, &mdns->self.question);
+		if (mdns_link_response_due(&port->link, now))
+			send_on(port, &mdns->self.answer);
 	}
-	mdns_schedule(m);
+	mdns_schedule(mdns);
 }
 
-static void mdns_schedule(struct mdns *m)
+static void mdns_schedule(struct mdns *mdns)
 {
-	uint64_t at = m->check_at, now = uv_now(m->opt.loop);
+	uint64_t at = mdns->check_at, now = uv_now(mdns->opt.loop);
 
-	list_each_entry (const struct port, p, &m->ports, item)
-		if (mdns_link_deadline(&p->link) < at)
-			at = mdns_link_deadline(&p->link);
-	uv_timer_start(&m->timer, on_timer, at > now ? at - now : 0, 0);
+	list_each_entry (const struct port, port, &mdns->ports, item)
+		if (mdns_link_deadline(&port->link) < at)
+			at = mdns_link_deadline(&port->link);
+	uv_timer_start(&mdns->timer, on_timer, at > now ? at - now : 0, 0);
 }
 
 /* ---- life cycle ---- */
 
 int mdns_new(const struct mdns_options *opt, struct mdns **ret, struct err *e)
 {
-	struct mdns *m = calloc(1, sizeof(*m));
-	int r = m ? mdns_self_init(&m->self, host_self(opt->host)) : -ENOMEM;
+	struct mdns *mdns = calloc(1, sizeof(*mdns));
+	int r = mdns ? mdns_self_init(&mdns->self, host_self(opt->host)) : -ENOMEM;
 
 	if (r < 0) {
-		free(m);
+		free(mdns);
 		return err_sys(e, r, "starting mDNS discovery");
 	}
-	m->opt = *opt;
-	list_init(&m->ports);
-	uv_timer_init(opt->loop, &m->timer);
-	m->n_handles = 1;
-	mdns_check(m, uv_now(opt->loop));
-	mdns_schedule(m);
-	*ret = m;
+	mdns->opt = *opt;
+	list_init(&mdns->ports);
+	uv_timer_init(opt->loop, &mdns->timer);
+	mdns->n_handles = 1;
+	mdns_check(mdns, uv_now(opt->loop));
+	mdns_schedule(mdns);
+	*ret = mdns;
 	return 0;
 }
 
-static void on_timer_closed(uv_handle_t *t)
+static void on_timer_closed(uv_handle_t *handle)
 {
-	struct mdns *m = container_of((uv_timer_t *)t, struct mdns, timer);
+	struct mdns *mdns = container_of((uv_timer_t *)handle, struct mdns, timer);
 
-	m->n_handles--;
-	check_closed(m);
+	mdns->n_handles--;
+	check_closed(mdns);
 }
 
-void mdns_close(struct mdns *m, void (*closed)(void *arg), void *arg)
+void mdns_close(struct mdns *mdns, void (*closed)(void *arg), void *arg)
 {
-	m->closed = closed;
-	m->closed_arg = arg;
-	list_each_entry_safe (struct port, p, &m->ports, item)
-		port_close(p);
-	uv_close((uv_handle_t *)&m->timer, on_timer_closed);
+	mdns->closed = closed;
+	mdns->closed_arg = arg;
+	list_each_entry_safe (struct port, port, &mdns->ports, item)
+		port_close(port);
+	uv_close((uv_handle_t *)&mdns->timer, on_timer_closed);
 }

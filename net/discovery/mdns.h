@@ -35,12 +35,12 @@ struct mdns_options {
 	/* Receives a discovered peer, and the same peer again at growing intervals. If it returns
 	 * false, it is called again with the peer's next announcement. It must not call
 	 * mdns_close. */
-	bool (*found)(void *arg, const struct mdns_found *f);
+	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;
 };
 
 /* Starts discovery with a copy of @opt. No callback runs during the call. Returns 0 or -ENOMEM. */
 int mdns_new(const struct mdns_options *opt, struct mdns **ret, struct err *e);
 
-/* Closes all sockets. The loop then frees @m and calls @closed. Call it only once. */
-void mdns_close(struct mdns *m, void (*closed)(void *arg), void *arg);
+/* Closes all sockets. The loop then frees @mdns and calls @closed. Call it only once. */
+void mdns_close(struct mdns *mdns, void (*closed)(void *arg), void *arg);

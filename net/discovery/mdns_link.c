@@ -25,51 +25,53 @@ static bool same(const struct buf *a, const struct buf *b)
 	return a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
 }
 
-int mdns_self_init(struct mdns_self *s, const struct peerid *id)
+int mdns_self_init(struct mdns_self *self, const struct peerid *id)
 {
-	*s = (struct mdns_self){
+	*self = (struct mdns_self){
 		.id = *id,
 		.question = BUF_INIT(MDNS_SENT_MAX),
 		.answer = BUF_INIT(MDNS_SENT_MAX),
 	};
-	draw_label(s->label);
-	return mdns_write_question(&s->question);
+	draw_label(self->label);
+	return mdns_write_question(&self->question);
 }
 
-void mdns_self_deinit(struct mdns_self *s)
+void mdns_self_deinit(struct mdns_self *self)
 {
-	buf_deinit(&s->question);
-	buf_deinit(&s->answer);
+	buf_deinit(&self->question);
+	buf_deinit(&self->answer);
 }
 
 /* Selects the addresses that are useful to others and appends our ID; returns their number. */
-static size_t mdns_link_choose(const struct mdns_self *s, const struct multiaddr *v, size_t n,
-			       struct multiaddr out[MDNS_ADDRESSES_MAX])
+static size_t mdns_link_choose(const struct mdns_self *self, const struct multiaddr *addresses,
+			       size_t n, struct multiaddr out[MDNS_ADDRESSES_MAX])
 {
 	size_t chosen = 0;
 
 	for (size_t i = 0; i < n && chosen < MDNS_ADDRESSES_MAX; i++) {
-		out[chosen] = v[i];
-		if (mdns_is_suitable(&v[i]) && multiaddr_add_peerid(&out[chosen], &s->id) == 0)
+		out[chosen] = addresses[i];
+		if (mdns_is_suitable(&addresses[i]) &&
+		    multiaddr_add_peerid(&out[chosen], &self->id) == 0)
 			chosen++;
 	}
 	return chosen;
 }
 
-int mdns_self_set(struct mdns_self *s, const struct multiaddr *v, size_t n)
+int mdns_self_set(struct mdns_self *self, const struct multiaddr *addresses, size_t n)
 {
 	struct multiaddr chosen[MDNS_ADDRESSES_MAX];
 	struct buf answer = BUF_INIT(MDNS_SENT_MAX);
-	int r = mdns_write_answer(s->label, chosen, mdns_link_choose(s, v, n, chosen), &answer);
+	int r = mdns_write_answer(self->label, chosen, mdns_link_choose(self, addresses, n, chosen),
+				  &answer);
 
 	if (r == 0)
 		buf_reset(&answer);
-	if (r < 0 || same(&answer, &s->answer)) {
+	if (r < 0 || same(&answer, &self->answer)) {
 		buf_deinit(&answer);
 		return r < 0 ? r : 0;
 	}
-	buf_deinit(&s->answer);
-	s->answer = answer;
+	buf_deinit(&self->answer);
+	self->answer = answer;
 	return 1;
 }
 
@@ -81,121 +83,122 @@ static uint64_t delay(void)
 	       randombytes_uniform(MDNS_DELAY_MOST_MS - MDNS_DELAY_LEAST_MS + 1);
 }
 
-void mdns_link_init(struct mdns_link *l, uint64_t now_ms)
+void mdns_link_init(struct mdns_link *link, uint64_t now_ms)
 {
-	*l = (struct mdns_link){
+	*link = (struct mdns_link){
 		.ask_at = now_ms + delay(),
 		.ask_wait = MDNS_ASK_FIRST_MS,
 		.answer_at = NEVER,
 	};
-	mdns_link_announce(l, now_ms);
+	mdns_link_announce(link, now_ms);
 }
 
-static void plan_answer(struct mdns_link *l, uint64_t now_ms)
+static void plan_answer(struct mdns_link *link, uint64_t now_ms)
 {
 	uint64_t at = now_ms + delay();
 
-	if (l->answered_at > 0 && at < l->answered_at + MDNS_ANSWER_MS)
-		at = l->answered_at + MDNS_ANSWER_MS;
-	if (at < l->answer_at)
-		l->answer_at = at;
+	if (link->answered_at > 0 && at < link->answered_at + MDNS_ANSWER_MS)
+		at = link->answered_at + MDNS_ANSWER_MS;
+	if (at < link->answer_at)
+		link->answer_at = at;
 }
 
-void mdns_link_announce(struct mdns_link *l, uint64_t now_ms)
+void mdns_link_announce(struct mdns_link *link, uint64_t now_ms)
 {
-	l->announcements = MDNS_ANNOUNCEMENTS;
-	plan_answer(l, now_ms);
+	link->announcements = MDNS_ANNOUNCEMENTS;
+	plan_answer(link, now_ms);
 }
 
-uint64_t mdns_link_deadline(const struct mdns_link *l)
+uint64_t mdns_link_deadline(const struct mdns_link *link)
 {
-	return l->ask_at < l->answer_at ? l->ask_at : l->answer_at;
+	return link->ask_at < link->answer_at ? link->ask_at : link->answer_at;
 }
 
-bool mdns_link_query_due(struct mdns_link *l, uint64_t now_ms)
+bool mdns_link_query_due(struct mdns_link *link, uint64_t now_ms)
 {
-	if (now_ms < l->ask_at)
+	if (now_ms < link->ask_at)
 		return false;
-	l->ask_at = now_ms + l->ask_wait;
-	if (l->ask_wait < MDNS_ASK_MOST_MS)
-		l->ask_wait += l->ask_wait / 2 + randombytes_uniform((uint32_t)l->ask_wait);
-	if (l->ask_wait > MDNS_ASK_MOST_MS)
-		l->ask_wait = MDNS_ASK_MOST_MS;
+	link->ask_at = now_ms + link->ask_wait;
+	if (link->ask_wait < MDNS_ASK_MOST_MS)
+		link->ask_wait +=
+		    link->ask_wait / 2 + randombytes_uniform((uint32_t)link->ask_wait);
+	if (link->ask_wait > MDNS_ASK_MOST_MS)
+		link->ask_wait = MDNS_ASK_MOST_MS;
 	return true;
 }
 
-bool mdns_link_response_due(struct mdns_link *l, uint64_t now_ms)
+bool mdns_link_response_due(struct mdns_link *link, uint64_t now_ms)
 {
-	if (now_ms < l->answer_at)
+	if (now_ms < link->answer_at)
 		return false;
-	l->answer_at = NEVER;
-	l->answered_at = now_ms;
-	if (l->announcements > 0 && --l->announcements > 0)
-		plan_answer(l, now_ms);
+	link->answer_at = NEVER;
+	link->answered_at = now_ms;
+	if (link->announcements > 0 && --link->announcements > 0)
+		plan_answer(link, now_ms);
 	return true;
 }
 
 /* ---- received messages ---- */
 
-static int mdns_link_check(struct mdns_reader r)
+static int mdns_link_check(struct mdns_reader reader)
 {
-	struct mdns_entry en;
+	struct mdns_entry entry;
 	int more;
 
 	do
-		more = mdns_next(&r, &en);
+		more = mdns_next(&reader, &entry);
 	while (more > 0);
 	return more;
 }
 
-static bool is_service_query(const struct mdns_entry *en)
+static bool is_service_query(const struct mdns_entry *entry)
 {
-	return en->part == MDNS_QUESTIONS && mdns_is_service(&en->name) &&
-	       (en->type == MDNS_PTR || en->type == MDNS_ANY);
+	return entry->part == MDNS_QUESTIONS && mdns_is_service(&entry->name) &&
+	       (entry->type == MDNS_PTR || entry->type == MDNS_ANY);
 }
 
-static bool is_instance_query(const struct mdns_self *self, const struct mdns_entry *en)
+static bool is_instance_query(const struct mdns_self *self, const struct mdns_entry *entry)
 {
-	return en->part == MDNS_QUESTIONS && mdns_is_instance_of(&en->name, self->label);
+	return entry->part == MDNS_QUESTIONS && mdns_is_instance_of(&entry->name, self->label);
 }
 
-static void handle_query(struct mdns_link *l, const struct mdns_self *self, struct mdns_reader r,
-			 uint64_t now_ms)
+static void handle_query(struct mdns_link *link, const struct mdns_self *self,
+			 struct mdns_reader reader, uint64_t now_ms)
 {
-	struct mdns_entry en;
+	struct mdns_entry entry;
 
-	while (mdns_next(&r, &en) > 0)
-		if (is_service_query(&en) || is_instance_query(self, &en))
-			plan_answer(l, now_ms);
+	while (mdns_next(&reader, &entry) > 0)
+		if (is_service_query(&entry) || is_instance_query(self, &entry))
+			plan_answer(link, now_ms);
 }
 
-static void handle_response(const struct mdns_listener *to, struct mdns_reader r, bool near,
+static void handle_response(const struct mdns_listener *to, struct mdns_reader reader, bool near,
 			    uint64_t now_ms)
 {
-	struct mdns_found f;
-	struct mdns_entry en;
+	struct mdns_found found;
+	struct mdns_entry entry;
 
-	while (mdns_next(&r, &en) > 0)
-		if (en.type == MDNS_TXT && en.part != MDNS_QUESTIONS && en.ttl > 0 &&
-		    mdns_is_instance(&en.name) && mdns_found_read(&en, near, &f) &&
-		    !peerid_equal(&f.peer, &to->self->id) &&
-		    mdns_peers_is_due(to->peers, &f.peer, now_ms) && to->found(to->arg, &f))
-			mdns_peers_reported(to->peers, &f.peer, now_ms);
+	while (mdns_next(&reader, &entry) > 0)
+		if (entry.type == MDNS_TXT && entry.part != MDNS_QUESTIONS && entry.ttl > 0 &&
+		    mdns_is_instance(&entry.name) && mdns_found_read(&entry, near, &found) &&
+		    !peerid_equal(&found.peer, &to->self->id) &&
+		    mdns_peers_is_due(to->peers, &found.peer, now_ms) && to->found(to->arg, &found))
+			mdns_peers_reported(to->peers, &found.peer, now_ms);
 }
 
-int mdns_link_receive(struct mdns_link *l, const struct mdns_listener *to, const uint8_t *p,
+int mdns_link_receive(struct mdns_link *link, const struct mdns_listener *to, const uint8_t *data,
 		      size_t n, bool near, uint64_t now_ms)
 {
-	struct mdns_reader r;
+	struct mdns_reader reader;
 
-	if (!rate_take(&l->heard, MDNS_HEARD_BURST, MDNS_HEARD_RATE_MS, now_ms))
+	if (!rate_take(&link->heard, MDNS_HEARD_BURST, MDNS_HEARD_RATE_MS, now_ms))
 		return -EBUSY;
-	if (mdns_read(p, n, &r) < 0 || mdns_link_check(r) < 0)
+	if (mdns_read(data, n, &reader) < 0 || mdns_link_check(reader) < 0)
 		return -EBADMSG;
-	if (r.response)
-		handle_response(to, r, near, now_ms);
+	if (reader.response)
+		handle_response(to, reader, near, now_ms);
 	else
-		handle_query(l, to->self, r, now_ms);
+		handle_query(link, to->self, reader, now_ms);
 	return 0;
 }
 
@@ -204,7 +207,7 @@ int mdns_link_receive(struct mdns_link *l, const struct mdns_listener *to, const
 #define LOCAL ".local"
 #define HOST_CAP 256
 
-bool mdns_is_suitable(const struct multiaddr *a)
+bool mdns_is_suitable(const struct multiaddr *address)
 {
 	const size_t local = strlen(LOCAL);
 	char host[HOST_CAP];
@@ -212,20 +215,20 @@ bool mdns_is_suitable(const struct multiaddr *a)
 	uint8_t ip[16];
 	size_t n;
 
-	if (!multiaddr_is_plain_tcp(a))
+	if (!multiaddr_is_plain_tcp(address))
 		return false;
-	if (multiaddr_ip(a, ip) > 0)
+	if (multiaddr_ip(address, ip) > 0)
 		return true;
-	if (multiaddr_tcp(a, host, sizeof(host), &port, NULL) < 0)
+	if (multiaddr_tcp(address, host, sizeof(host), &port, NULL) < 0)
 		return false;
 	n = strlen(host);
 	return n > local && strcasecmp(host + n - local, LOCAL) == 0;
 }
 
 /* Peers on the same network may have any kind of address but a loopback one. */
-static bool is_useful(const struct multiaddr *a, bool near)
+static bool is_useful(const struct multiaddr *address, bool near)
 {
-	enum reach r = reach_of(a);
+	enum reach r = reach_of(address);
 
 	return r != REACH_NOWHERE && (near || r != REACH_MACHINE);
 }
@@ -262,44 +265,44 @@ bool mdns_found_read(const struct mdns_entry *txt, bool near, struct mdns_found 
 }
 
 /* The peer's index, or one for a new peer; MDNS_PEERS_MAX: full. */
-static size_t mdns_found_place_of(const struct mdns_peers *p, const struct peerid *id,
+static size_t mdns_found_place_of(const struct mdns_peers *peers, const struct peerid *id,
 				  uint64_t now_ms)
 {
-	size_t at = p->n;
+	size_t at = peers->n;
 
-	for (size_t i = 0; i < p->n; i++) {
-		if (peerid_equal(&p->v[i].id, id))
+	for (size_t i = 0; i < peers->n; i++) {
+		if (peerid_equal(&peers->v[i].id, id))
 			return i;
-		if (now_ms - p->v[i].heard_at >= MDNS_FORGET_MS)
+		if (now_ms - peers->v[i].heard_at >= MDNS_FORGET_MS)
 			at = i;
 	}
 	return at;
 }
 
-bool mdns_peers_is_due(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms)
+bool mdns_peers_is_due(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms)
 {
-	size_t at = mdns_found_place_of(p, id, now_ms);
+	size_t at = mdns_found_place_of(peers, id, now_ms);
 
 	if (at == MDNS_PEERS_MAX)
 		return false;
-	if (at == p->n || !peerid_equal(&p->v[at].id, id)) {
-		p->n += at == p->n;
-		p->v[at].id = *id;
-		p->v[at].again_at = now_ms;
-		p->v[at].wait = MDNS_AGAIN_FIRST_MS;
+	if (at == peers->n || !peerid_equal(&peers->v[at].id, id)) {
+		peers->n += at == peers->n;
+		peers->v[at].id = *id;
+		peers->v[at].again_at = now_ms;
+		peers->v[at].wait = MDNS_AGAIN_FIRST_MS;
 	}
-	p->v[at].heard_at = now_ms;
-	return now_ms >= p->v[at].again_at;
+	peers->v[at].heard_at = now_ms;
+	return now_ms >= peers->v[at].again_at;
 }
 
-void mdns_peers_reported(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms)
+void mdns_peers_reported(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms)
 {
-	size_t at = mdns_found_place_of(p, id, now_ms);
+	size_t at = mdns_found_place_of(peers, id, now_ms);
 
-	if (at == p->n)
+	if (at == peers->n)
 		return;
-	p->v[at].again_at = now_ms + p->v[at].wait;
-	p->v[at].wait *= 2;
-	if (p->v[at].wait > MDNS_AGAIN_MOST_MS)
-		p->v[at].wait = MDNS_AGAIN_MOST_MS;
+	peers->v[at].again_at = now_ms + peers->v[at].wait;
+	peers->v[at].wait *= 2;
+	if (peers->v[at].wait > MDNS_AGAIN_MOST_MS)
+		peers->v[at].wait = MDNS_AGAIN_MOST_MS;
 }

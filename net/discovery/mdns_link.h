@@ -56,9 +56,9 @@ struct mdns_found {
 	size_t n;
 };
 
-/* Returns true if @a can be used with mDNS: it has an IP address or a name below .local, a TCP
- * port, and optionally a peer ID. */
-bool mdns_is_suitable(const struct multiaddr *a);
+/* Returns true if @address can be used with mDNS: it has an IP address or a name below .local, a
+ * TCP port, and optionally a peer ID. */
+bool mdns_is_suitable(const struct multiaddr *address);
 
 /* Reads the first peer in a TXT record, with its usable addresses, into @ret. @near means that this
  * machine has sent the record, so loopback addresses are usable. Returns false if there is no
@@ -78,10 +78,10 @@ struct mdns_peers {
 
 /* Records an announcement of the peer @id. Returns true if the peer should be reported, and keeps
  * doing so until mdns_peers_reported is called. */
-bool mdns_peers_is_due(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms);
+bool mdns_peers_is_due(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms);
 
 /* Records that the peer @id was reported, and starts the interval until its next report. */
-void mdns_peers_reported(struct mdns_peers *p, const struct peerid *id, uint64_t now_ms);
+void mdns_peers_reported(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms);
 
 /* The local peer's messages, which are the same on every link. */
 struct mdns_self {
@@ -93,14 +93,14 @@ struct mdns_self {
 
 /* Chooses a random instance name and encodes the query. sodium_init must have run. Returns 0, or
  * -ENOMEM, after which mdns_self_deinit is not needed. */
-int mdns_self_init(struct mdns_self *s, const struct peerid *id);
+int mdns_self_init(struct mdns_self *self, const struct peerid *id);
 
 /* Frees the encoded messages. */
-void mdns_self_deinit(struct mdns_self *s);
+void mdns_self_deinit(struct mdns_self *self);
 
-/* Rebuilds the response from the @n local addresses @v, which have no /p2p. Returns 1 if the
- * response has changed, 0 if it has not, or -ENOMEM, which keeps the old response. */
-int mdns_self_set(struct mdns_self *s, const struct multiaddr *v, size_t n);
+/* Rebuilds the response from the @n local @addresses, which have no /p2p. Returns 1 if the response
+ * has changed, 0 if it has not, or -ENOMEM, which keeps the old response. */
+int mdns_self_set(struct mdns_self *self, const struct multiaddr *addresses, size_t n);
 
 /* The schedule of queries and responses on one link. */
 struct mdns_link {
@@ -113,19 +113,19 @@ struct mdns_link {
 };
 
 /* Initialises a link, and schedules its first query and announcements. */
-void mdns_link_init(struct mdns_link *l, uint64_t now_ms);
+void mdns_link_init(struct mdns_link *link, uint64_t now_ms);
 
 /* Schedules unsolicited responses. Call it when the local addresses have changed. */
-void mdns_link_announce(struct mdns_link *l, uint64_t now_ms);
+void mdns_link_announce(struct mdns_link *link, uint64_t now_ms);
 
 /* Returns the time at which the next query or response is due. */
-uint64_t mdns_link_deadline(const struct mdns_link *l);
+uint64_t mdns_link_deadline(const struct mdns_link *link);
 
 /* Returns true if the caller must send the query now, and then schedules the next query. */
-bool mdns_link_query_due(struct mdns_link *l, uint64_t now_ms);
+bool mdns_link_query_due(struct mdns_link *link, uint64_t now_ms);
 
 /* Returns true if the caller must send the response now, and then counts it as sent. */
-bool mdns_link_response_due(struct mdns_link *l, uint64_t now_ms);
+bool mdns_link_response_due(struct mdns_link *link, uint64_t now_ms);
 
 /* The shared state and the callback that mdns_link_receive uses. */
 struct mdns_listener {
@@ -133,12 +133,12 @@ struct mdns_listener {
 	struct mdns_peers *peers;
 	/* Receives a discovered peer. If it returns false, it is called again with the peer's next
 	 * announcement. */
-	bool (*found)(void *arg, const struct mdns_found *f);
+	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;
 };
 
 /* Processes a message from the mDNS port: schedules the response to a query, or reports the peers
  * in a response. @near means that this machine has sent it. Returns 0, -EBADMSG if the message is
  * malformed, or -EBUSY if it was dropped by the rate limit. */
-int mdns_link_receive(struct mdns_link *l, const struct mdns_listener *to, const uint8_t *p,
+int mdns_link_receive(struct mdns_link *link, const struct mdns_listener *to, const uint8_t *data,
 		      size_t n, bool near, uint64_t now_ms);

@@ -19,40 +19,40 @@ static const uint8_t local[] = "\x05local";
 
 /* ---- reading ---- */
 
-static uint16_t get16(const uint8_t *p)
+static uint16_t get16(const uint8_t *data)
 {
-	return (uint16_t)(p[0] << 8 | p[1]);
+	return (uint16_t)(data[0] << 8 | data[1]);
 }
 
-int mdns_read(const uint8_t *p, size_t n, struct mdns_reader *ret)
+int mdns_read(const uint8_t *data, size_t n, struct mdns_reader *ret)
 {
 	unsigned entries = 0;
 
-	if (n < HEADER_BYTES || n > MDNS_MESSAGE_MAX || (get16(p + 2) & OPCODE_AND_RCODE) != 0)
+	if (n < HEADER_BYTES || n > MDNS_MESSAGE_MAX || (get16(data + 2) & OPCODE_AND_RCODE) != 0)
 		return -EBADMSG;
 	*ret = (struct mdns_reader){
-		.p = p, .n = n, .at = HEADER_BYTES, .response = (get16(p + 2) & RESPONSE) != 0
+		.p = data, .n = n, .at = HEADER_BYTES, .response = (get16(data + 2) & RESPONSE) != 0
 	};
 	for (unsigned i = 0; i < MDNS_PARTS; i++) {
-		ret->left[i] = get16(p + 4 + 2 * i);
+		ret->left[i] = get16(data + 4 + 2 * i);
 		entries += ret->left[i];
 	}
 	return entries <= MDNS_ENTRIES_MAX ? 0 : -EBADMSG;
 }
 
 /* Length bytes are smaller than letters, so lower-casing does not change them. */
-static int add_label(struct mdns_name *name, const uint8_t *p, size_t n)
+static int add_label(struct mdns_name *name, const uint8_t *data, size_t n)
 {
 	if (n > MDNS_NAME_MAX - 1u - name->len) /* leaves room for the final zero */
 		return -EBADMSG;
 	for (size_t i = 0; i < n; i++)
 		name->bytes[name->len++] =
-		    p[i] >= 'A' && p[i] <= 'Z' ? (uint8_t)(p[i] + 'a' - 'A') : p[i];
+		    data[i] >= 'A' && data[i] <= 'Z' ? (uint8_t)(data[i] + 'a' - 'A') : data[i];
 	return 0;
 }
 
 /* Parses the name at *@at and moves *@at to its end. */
-static int get_name(const struct mdns_reader *r, size_t *at, struct mdns_name *ret)
+static int get_name(const struct mdns_reader *reader, size_t *at, struct mdns_name *ret)
 {
 	unsigned jumps = 0;
 	size_t from = *at;
@@ -61,13 +61,13 @@ static int get_name(const struct mdns_reader *r, size_t *at, struct mdns_name *r
 	for (;;) {
 		uint8_t first;
 
-		if (from >= r->n)
+		if (from >= reader->n)
 			return -EBADMSG;
-		first = r->p[from];
+		first = reader->p[from];
 		if (first <= MDNS_LABEL_MAX) {
-			if (first >= r->n - from)
+			if (first >= reader->n - from)
 				return -EBADMSG;
-			if (first > 0 && add_label(ret, r->p + from, 1u + first) < 0)
+			if (first > 0 && add_label(ret, reader->p + from, 1u + first) < 0)
 				return -EBADMSG;
 			from += 1u + first;
 			if (first > 0)
@@ -77,49 +77,49 @@ static int get_name(const struct mdns_reader *r, size_t *at, struct mdns_name *r
 				*at = from;
 			return 0;
 		}
-		if ((first & POINTER) != POINTER || r->n - from < 2 || jumps == MDNS_JUMPS_MAX)
+		if ((first & POINTER) != POINTER || reader->n - from < 2 || jumps == MDNS_JUMPS_MAX)
 			return -EBADMSG;
 		if (jumps++ == 0)
 			*at = from + 2;
-		from = get16(r->p + from) & ~(POINTER << 8);
+		from = get16(reader->p + from) & ~(POINTER << 8);
 	}
 }
 
-static int get_entry(struct mdns_reader *r, enum mdns_part part, struct mdns_entry *ret,
+static int get_entry(struct mdns_reader *reader, enum mdns_part part, struct mdns_entry *ret,
 		     uint16_t *ret_class)
 {
 	size_t fixed = part == MDNS_QUESTIONS ? 4 : RECORD_BYTES;
-	const uint8_t *p;
+	const uint8_t *data;
 
-	if (get_name(r, &r->at, &ret->name) < 0 || r->n - r->at < fixed)
+	if (get_name(reader, &reader->at, &ret->name) < 0 || reader->n - reader->at < fixed)
 		return -EBADMSG;
-	p = r->p + r->at;
-	r->at += fixed;
+	data = reader->p + reader->at;
+	reader->at += fixed;
 	ret->part = part;
-	ret->type = get16(p);
-	*ret_class = get16(p + 2) & (uint16_t)~TOP_BIT;
+	ret->type = get16(data);
+	*ret_class = get16(data + 2) & (uint16_t)~TOP_BIT;
 	ret->ttl = 0;
 	ret->data = NULL;
 	ret->n = 0;
 	if (part == MDNS_QUESTIONS)
 		return 0;
-	ret->ttl = (uint32_t)get16(p + 4) << 16 | get16(p + 6);
-	ret->n = get16(p + 8);
-	ret->data = r->p + r->at;
-	if (ret->n > r->n - r->at)
+	ret->ttl = (uint32_t)get16(data + 4) << 16 | get16(data + 6);
+	ret->n = get16(data + 8);
+	ret->data = reader->p + reader->at;
+	if (ret->n > reader->n - reader->at)
 		return -EBADMSG;
-	r->at += ret->n;
+	reader->at += ret->n;
 	return 0;
 }
 
-int mdns_next(struct mdns_reader *r, struct mdns_entry *ret)
+int mdns_next(struct mdns_reader *reader, struct mdns_entry *ret)
 {
 	for (unsigned part = 0; part < MDNS_PARTS; part++) {
-		while (r->left[part] > 0) {
+		while (reader->left[part] > 0) {
 			uint16_t class;
 
-			r->left[part]--;
-			if (get_entry(r, part, ret, &class) < 0)
+			reader->left[part]--;
+			if (get_entry(reader, part, ret, &class) < 0)
 				return -EBADMSG;
 			if (class == IN || (class == MDNS_ANY && part == MDNS_QUESTIONS))
 				return 1;
@@ -128,12 +128,12 @@ int mdns_next(struct mdns_reader *r, struct mdns_entry *ret)
 	return 0;
 }
 
-bool mdns_text(const struct mdns_entry *en, size_t *at, const char **ret, size_t *ret_n)
+bool mdns_text(const struct mdns_entry *entry, size_t *at, const char **ret, size_t *ret_n)
 {
-	if (*at >= en->n || en->data[*at] > en->n - *at - 1)
+	if (*at >= entry->n || entry->data[*at] > entry->n - *at - 1)
 		return false;
-	*ret_n = en->data[*at];
-	*ret = (const char *)en->data + *at + 1;
+	*ret_n = entry->data[*at];
+	*ret = (const char *)entry->data + *at + 1;
 	*at += 1 + *ret_n;
 	return true;
 }
@@ -159,9 +159,9 @@ bool mdns_is_instance_of(const struct mdns_name *name, const char *label)
 
 /* ---- writing: MDNS_SENT_MAX has room for everything but the TXT strings ---- */
 
-static void mdns_message_put(struct buf *out, const void *p, size_t n)
+static void mdns_message_put(struct buf *out, const void *data, size_t n)
 {
-	int r = buf_append(out, p, n);
+	int r = buf_append(out, data, n);
 
 	assert(r == 0);
 }
@@ -261,16 +261,16 @@ static size_t put_srv(struct buf *out, size_t instance_at, const char *label)
 	return host_at;
 }
 
-/* Writes an address record for the first address of @n bytes in @v. Returns the number of
+/* Writes an address record for the first address of @n bytes in @addresses. Returns the number of
  * records. */
-static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr *v, size_t count,
-			 size_t n)
+static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr *addresses,
+			 size_t count, size_t n)
 {
 	size_t length_at;
 	uint8_t ip[16];
 
 	for (size_t i = 0; i < count; i++) {
-		if (multiaddr_ip(&v[i], ip) != n)
+		if (multiaddr_ip(&addresses[i], ip) != n)
 			continue;
 		put_pointer(out, host_at);
 		length_at = put_record(out, n == 4 ? MDNS_A : MDNS_AAAA, IN | TOP_BIT);
@@ -306,7 +306,8 @@ out:
 	return r;
 }
 
-int mdns_write_answer(const char *label, const struct multiaddr *v, size_t n, struct buf *out)
+int mdns_write_answer(const char *label, const struct multiaddr *addresses, size_t n,
+		      struct buf *out)
 {
 	size_t instance_at, host_at, length_at;
 	unsigned additional = 2;
@@ -319,12 +320,12 @@ int mdns_write_answer(const char *label, const struct multiaddr *v, size_t n, st
 	mdns_message_put(out, service, sizeof(service));
 	instance_at = put_ptr(out, label);
 	host_at = put_srv(out, instance_at, label);
-	additional += put_host(out, host_at, v, n, 4);
-	additional += put_host(out, host_at, v, n, 16);
+	additional += put_host(out, host_at, addresses, n, 4);
+	additional += put_host(out, host_at, addresses, n, 16);
 	put_pointer(out, instance_at);
 	length_at = put_record(out, MDNS_TXT, IN | TOP_BIT);
 	for (size_t i = 0; i < n; i++) {
-		int r = put_text(out, &v[i]);
+		int r = put_text(out, &addresses[i]);
 
 		if (r == -ENOMEM)
 			return r;

@@ -78,15 +78,15 @@ struct mdns_reader {
 
 /* Parses the header of a message, and prepares @ret for mdns_next. Returns 0, or -EBADMSG if the
  * message is too short, exceeds a limit, or has a nonzero opcode or response code. */
-int mdns_read(const uint8_t *p, size_t n, struct mdns_reader *ret);
+int mdns_read(const uint8_t *data, size_t n, struct mdns_reader *ret);
 
 /* Reads the next question or record of the DNS class IN into @ret. Returns 1, 0 at the end of the
  * message, or -EBADMSG if it is malformed. */
-int mdns_next(struct mdns_reader *r, struct mdns_entry *ret);
+int mdns_next(struct mdns_reader *reader, struct mdns_entry *ret);
 
 /* Finds the string at offset *at of a TXT record, and advances *at, which starts at 0. Returns
  * false at the end of the record, or if the rest is malformed. */
-bool mdns_text(const struct mdns_entry *en, size_t *at, const char **ret, size_t *ret_n);
+bool mdns_text(const struct mdns_entry *entry, size_t *at, const char **ret, size_t *ret_n);
 
 /* Returns true if @name is the name of the discovery service. */
 bool mdns_is_service(const struct mdns_name *name);
@@ -101,7 +101,8 @@ bool mdns_is_instance_of(const struct mdns_name *name, const char *label);
  * -ENOMEM. */
 int mdns_write_question(struct buf *out);
 
-/* Writes a response that announces as many of the @n addresses @v as fit. Each address must end in
+/* Writes a response that announces as many of the @n @addresses as fit. Each address must end in
  * /p2p. @label is the instance name: 1 to MDNS_LABEL_MAX lower-case letters and digits. @out must
  * be empty and allow MDNS_SENT_MAX bytes. Returns the number of addresses written, or -ENOMEM. */
-int mdns_write_answer(const char *label, const struct multiaddr *v, size_t n, struct buf *out);
+int mdns_write_answer(const char *label, const struct multiaddr *addresses, size_t n,
+		      struct buf *out);

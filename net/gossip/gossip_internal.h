@@ -85,42 +85,43 @@ struct gossip_turn {
 /* ---- gossip.c ---- */
 
 /* Returns the name of the topic with the index @topic. */
-struct gossip_bytes gossip_topic_name(const struct gossip *g, unsigned topic);
+struct gossip_bytes gossip_topic_name(const struct gossip *gossip, unsigned topic);
 
 /* Returns the index of the topic @name, or -1 if the local peer has not subscribed to it. */
-int gossip_topic_find(const struct gossip *g, struct gossip_bytes name);
+int gossip_topic_find(const struct gossip *gossip, struct gossip_bytes name);
 
-/* Queues @frame for @p. If the queue is full, it counts the frame as dropped and returns false. */
-bool gossip_send(struct gossip *g, const struct gossip_peer *p, const struct buf *frame);
+/* Queues @frame for @peer. If the queue is full, it counts the frame as dropped and returns
+ * false. */
+bool gossip_send(struct gossip *gossip, const struct gossip_peer *peer, const struct buf *frame);
 
 /* Appends to @out a message with the data that the topic's `greet` callback provides for @peer, if
  * any. Unchanged data reuses the previous message, so that peers recognise the duplicate by its
  * ID. */
-void gossip_greet(struct gossip *g, unsigned topic, const struct peerid *peer, uint64_t now_ms,
+void gossip_greet(struct gossip *gossip, unsigned topic, const struct peerid *peer, uint64_t now_ms,
 		  struct buf *out);
 
 /* ---- gossip_peer.c ---- */
 
 /* Returns the state of the peer @id, or NULL if the peer is unknown. */
-struct gossip_peer *gossip_peer_find(struct gossip *g, const struct peerid *id);
+struct gossip_peer *gossip_peer_find(struct gossip *gossip, const struct peerid *id);
 
 /* Returns the state of the peer @id, adding it if necessary, or NULL if all slots are in use. */
-struct gossip_peer *gossip_peer_get(struct gossip *g, const struct peerid *id);
+struct gossip_peer *gossip_peer_get(struct gossip *gossip, const struct peerid *id);
 
 /* Returns true while the backoff after a PRUNE forbids sending GRAFT for @topic to the peer. */
-bool gossip_peer_backs_off(const struct gossip_peer *p, unsigned topic, uint64_t now_ms);
+bool gossip_peer_backs_off(const struct gossip_peer *peer, unsigned topic, uint64_t now_ms);
 
-/* Records that @p has subscribed to @topic, or has unsubscribed. Unknown topics are ignored. */
-void gossip_peer_subscription(struct gossip *g, struct gossip_peer *p, struct gossip_bytes topic,
-			      bool subscribe);
+/* Records that @peer has subscribed to @topic, or has unsubscribed. Unknown topics are ignored. */
+void gossip_peer_subscription(struct gossip *gossip, struct gossip_peer *peer,
+			      struct gossip_bytes topic, bool subscribe);
 
-/* Sends @p the retained messages (gossip_latest.h) and the `greet` message of each topic to which
- * it has newly subscribed. */
-void gossip_peer_send_latest(struct gossip *g, struct gossip_peer *p, uint64_t now_ms);
+/* Sends @peer the retained messages (gossip_latest.h) and the `greet` message of each topic to
+ * which it has newly subscribed. */
+void gossip_peer_send_latest(struct gossip *gossip, struct gossip_peer *peer, uint64_t now_ms);
 
 /* Resets the peers' per-heartbeat counters, and frees the slots of disconnected peers whose backoff
  * has expired. */
-void gossip_peers_shift(struct gossip *g, uint64_t now_ms);
+void gossip_peers_shift(struct gossip *gossip, uint64_t now_ms);
 
 /* ---- gossip_control.c ---- */
 
@@ -149,17 +150,17 @@ void gossip_control_answer(struct gossip_turn *turn);
 /* ---- gossip_mesh.c ---- */
 
 /* Returns the number of peers in the mesh of @topic. */
-size_t gossip_mesh_size(const struct gossip *g, unsigned topic);
+size_t gossip_mesh_size(const struct gossip *gossip, unsigned topic);
 
-/* Adds @p to the mesh of each topic in the mask @topics that has too few peers, unless a backoff
+/* Adds @peer to the mesh of each topic in the mask @topics that has too few peers, unless a backoff
  * forbids it. Returns the mask of the topics for which the caller must send GRAFT. */
-uint32_t gossip_mesh_join(struct gossip *g, struct gossip_peer *p, uint32_t topics,
+uint32_t gossip_mesh_join(struct gossip *gossip, struct gossip_peer *peer, uint32_t topics,
 			  uint64_t now_ms);
 
-/* Removes @p from the mesh of @topic, and keeps it out at least until the time @until_ms. */
-void gossip_mesh_leave(struct gossip_peer *p, unsigned topic, uint64_t until_ms);
+/* Removes @peer from the mesh of @topic, and keeps it out at least until the time @until_ms. */
+void gossip_mesh_leave(struct gossip_peer *peer, unsigned topic, uint64_t until_ms);
 
-/* Adds GRAFT and PRUNE for the topic masks @graft and @prune to @c, and sends @c to the peer. If
- * sending fails, the peer is removed from the meshes of @graft again. */
-void gossip_mesh_send_control(struct gossip *g, struct gossip_peer *p, uint32_t graft,
-			      uint32_t prune, struct gossip_rpc_control *c);
+/* Adds GRAFT and PRUNE for the topic masks @graft and @prune to @control, and sends @control to the
+ * peer. If sending fails, the peer is removed from the meshes of @graft again. */
+void gossip_mesh_send_control(struct gossip *gossip, struct gossip_peer *peer, uint32_t graft,
+			      uint32_t prune, struct gossip_rpc_control *control);

@@ -29,73 +29,73 @@ struct latest {
 	uint8_t frame[];
 };
 
-static void gossip_latest_drop(struct gossip_latest *l, struct latest *m)
+static void gossip_latest_drop(struct gossip_latest *latest, struct latest *message)
 {
-	list_del(&m->item);
-	l->n--;
-	free(m);
+	list_del(&message->item);
+	latest->n--;
+	free(message);
 }
 
-void gossip_latest_init(struct gossip_latest *l)
+void gossip_latest_init(struct gossip_latest *latest)
 {
-	list_init(&l->all);
-	l->n = 0;
+	list_init(&latest->all);
+	latest->n = 0;
 }
 
-void gossip_latest_deinit(struct gossip_latest *l)
+void gossip_latest_deinit(struct gossip_latest *latest)
 {
-	while (!list_empty(&l->all))
-		gossip_latest_drop(l, container_of(l->all.next, struct latest, item));
+	while (!list_empty(&latest->all))
+		gossip_latest_drop(latest, container_of(latest->all.next, struct latest, item));
 }
 
-static struct latest *gossip_latest_find(const struct gossip_latest *l, unsigned topic,
+static struct latest *gossip_latest_find(const struct gossip_latest *latest, unsigned topic,
 					 const char *key)
 {
-	list_each_entry (struct latest, m, &l->all, item)
-		if (m->topic == topic && strcmp(m->key, key) == 0)
-			return m;
+	list_each_entry (struct latest, message, &latest->all, item)
+		if (message->topic == topic && strcmp(message->key, key) == 0)
+			return message;
 	return NULL;
 }
 
-void gossip_latest_put(struct gossip_latest *l, unsigned topic, const char *key, uint64_t until_ms,
-		       const struct buf *frame, bool reached)
+void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char *key,
+		       uint64_t until_ms, const struct buf *frame, bool reached)
 {
-	struct latest *m = gossip_latest_find(l, topic, key);
+	struct latest *message = gossip_latest_find(latest, topic, key);
 	size_t key_size = strlen(key) + 1;
 
-	if (m)
-		gossip_latest_drop(l, m);
-	else if (l->n == GOSSIP_LATEST_MAX)
-		gossip_latest_drop(l, container_of(l->all.next, struct latest, item));
-	m = malloc(sizeof(*m) + frame->len + key_size);
-	if (!m)
+	if (message)
+		gossip_latest_drop(latest, message);
+	else if (latest->n == GOSSIP_LATEST_MAX)
+		gossip_latest_drop(latest, container_of(latest->all.next, struct latest, item));
+	message = malloc(sizeof(*message) + frame->len + key_size);
+	if (!message)
 		return;
-	*m = (struct latest){
+	*message = (struct latest){
 		.topic = topic, .until_ms = until_ms, .reached = reached, .n = frame->len
 	};
-	m->key = (char *)m->frame + m->n;
-	memcpy(m->frame, frame->data, m->n);
-	memcpy(m->key, key, key_size);
-	list_add_tail(&l->all, &m->item);
-	l->n++;
+	message->key = (char *)message->frame + message->n;
+	memcpy(message->frame, frame->data, message->n);
+	memcpy(message->key, key, key_size);
+	list_add_tail(&latest->all, &message->item);
+	latest->n++;
 }
 
-int gossip_latest_get(struct gossip_latest *l, uint32_t topics, bool reached, uint64_t now_ms,
+int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out)
 {
 	int r = 0;
 
-	list_each_entry_safe (struct latest, m, &l->all, item) {
-		if (m->until_ms <= now_ms)
-			gossip_latest_drop(l, m);
-		else if (r == 0 && m->reached == reached && topics >> m->topic & 1)
-			r = buf_append(out, m->frame, m->n);
+	list_each_entry_safe (struct latest, message, &latest->all, item) {
+		if (message->until_ms <= now_ms)
+			gossip_latest_drop(latest, message);
+		else if (r == 0 && message->reached == reached && topics >> message->topic & 1)
+			r = buf_append(out, message->frame, message->n);
 	}
 	return r;
 }
 
-void gossip_latest_reached(struct gossip_latest *l, uint32_t topics)
+void gossip_latest_reached(struct gossip_latest *latest, uint32_t topics)
 {
-	list_each_entry (struct latest, m, &l->all, item)
-		m->reached = m->reached || topics >> m->topic & 1;
+	list_each_entry (struct latest, message, &latest->all, item)
+		message->reached = message->reached || topics >> message->topic & 1;
 }

@@ -22,22 +22,22 @@ struct gossip_latest {
 };
 
 /* Initialises an empty set of retained messages. */
-void gossip_latest_init(struct gossip_latest *l);
+void gossip_latest_init(struct gossip_latest *latest);
 
 /* Frees all retained messages. */
-void gossip_latest_deinit(struct gossip_latest *l);
+void gossip_latest_deinit(struct gossip_latest *latest);
 
 /* Retains a copy of @frame until the time @until_ms, replacing the message with the same topic and
  * key. @reached tells whether the message was already sent to any peer. Stores nothing if memory is
  * short. */
-void gossip_latest_put(struct gossip_latest *l, unsigned topic, const char *key, uint64_t until_ms,
-		       const struct buf *frame, bool reached);
+void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char *key,
+		       uint64_t until_ms, const struct buf *frame, bool reached);
 
 /* Appends unexpired messages of the topics in the mask @topics to @out. If @reached is true, it
  * selects the messages that were already sent to a peer, otherwise the unsent messages. Returns 0,
  * or -errno if the buffer cannot grow. */
-int gossip_latest_get(struct gossip_latest *l, uint32_t topics, bool reached, uint64_t now_ms,
+int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
 
 /* Marks all messages of the topics in the mask @topics as sent to a peer. */
-void gossip_latest_reached(struct gossip_latest *l, uint32_t topics);
+void gossip_latest_reached(struct gossip_latest *latest, uint32_t topics);

@@ -35,242 +35,246 @@ enum {
 	IWANT_ID = 1,
 };
 
-/* ---- reading: the functions call nothing if @ev is NULL ---- */
+/* ---- reading: the functions call nothing if @events is NULL ---- */
 
-static struct gossip_bytes bytes(const struct pb_field *f)
+static struct gossip_bytes bytes(const struct pb_field *field)
 {
-	return (struct gossip_bytes){ f->p, f->n };
+	return (struct gossip_bytes){ field->p, field->n };
 }
 
 static void visit_ids(const struct pb_field *part, struct gossip_bytes topic,
-		      const struct gossip_rpc_events *ev, void *arg)
+		      const struct gossip_rpc_events *events, void *arg)
 {
 	const unsigned number = part->number == CONTROL_IHAVE ? IHAVE_ID : IWANT_ID;
-	struct pb_reader r = pb_reader_of(part->p, part->n);
-	struct pb_field f;
+	struct pb_reader reader = pb_reader_of(part->p, part->n);
+	struct pb_field field;
 
-	while (pb_next(&r, &f) == 1) {
-		const struct gossip_id *id = (const struct gossip_id *)f.p;
+	while (pb_next(&reader, &field) == 1) {
+		const struct gossip_id *id = (const struct gossip_id *)field.p;
 
-		if (f.number != number || f.wire != PB_BYTES || f.n != GOSSIP_ID_BYTES)
+		if (field.number != number || field.wire != PB_BYTES || field.n != GOSSIP_ID_BYTES)
 			continue;
 		if (part->number == CONTROL_IHAVE)
-			ev->ihave(arg, topic, id);
+			events->ihave(arg, topic, id);
 		else
-			ev->iwant(arg, id);
+			events->iwant(arg, id);
 	}
 }
 
-static int read_control(const struct pb_field *control, const struct gossip_rpc_events *ev,
+static int read_control(const struct pb_field *control, const struct gossip_rpc_events *events,
 			void *arg)
 {
-	struct pb_reader r = pb_reader_of(control->p, control->n);
+	struct pb_reader reader = pb_reader_of(control->p, control->n);
 	struct pb_field part;
 	int more;
 
-	while ((more = pb_next(&r, &part)) == 1) {
-		struct pb_field f[PART_BACKOFF + 1] = { 0 };
+	while ((more = pb_next(&reader, &part)) == 1) {
+		struct pb_field field[PART_BACKOFF + 1] = { 0 };
 
 		if (part.wire != PB_BYTES || part.number > CONTROL_PRUNE)
 			continue;
-		if (pb_last(part.p, part.n, f, PART_BACKOFF + 1) < 0)
+		if (pb_last(part.p, part.n, field, PART_BACKOFF + 1) < 0)
 			return -EBADMSG;
-		if (!ev)
+		if (!events)
 			continue;
 		if (part.number == CONTROL_GRAFT)
-			ev->graft(arg, bytes(&f[PART_TOPIC]));
+			events->graft(arg, bytes(&field[PART_TOPIC]));
 		else if (part.number == CONTROL_PRUNE)
-			ev->prune(arg, bytes(&f[PART_TOPIC]), f[PART_BACKOFF].value);
+			events->prune(arg, bytes(&field[PART_TOPIC]), field[PART_BACKOFF].value);
 		else
-			visit_ids(&part, bytes(&f[PART_TOPIC]), ev, arg);
+			visit_ids(&part, bytes(&field[PART_TOPIC]), events, arg);
 	}
 	return more;
 }
 
-static int read_frame(const uint8_t *frame, size_t n, const struct gossip_rpc_events *ev, void *arg)
+static int read_frame(const uint8_t *frame, size_t n, const struct gossip_rpc_events *events,
+		      void *arg)
 {
-	struct pb_reader r = pb_reader_of(frame, n);
+	struct pb_reader reader = pb_reader_of(frame, n);
 	struct pb_field part;
 	int more;
 
-	while ((more = pb_next(&r, &part)) == 1) {
-		struct pb_field f[MESSAGE_KEY + 1] = { 0 };
+	while ((more = pb_next(&reader, &part)) == 1) {
+		struct pb_field field[MESSAGE_KEY + 1] = { 0 };
 
 		if (part.wire != PB_BYTES || part.number > RPC_CONTROL)
 			continue;
-		if ((part.number == RPC_CONTROL ? read_control(&part, ev, arg)
-						: pb_last(part.p, part.n, f, MESSAGE_KEY + 1)) < 0)
+		if ((part.number == RPC_CONTROL
+			 ? read_control(&part, events, arg)
+			 : pb_last(part.p, part.n, field, MESSAGE_KEY + 1)) < 0)
 			return -EBADMSG;
-		if (ev && part.number == RPC_SUBSCRIPTION)
-			ev->subscription(arg, bytes(&f[SUBSCRIPTION_TOPIC]),
-					 f[SUBSCRIPTION_SUBSCRIBE].value != 0);
-		if (ev && part.number == RPC_MESSAGE)
-			ev->message(arg, &(struct gossip_message){
-					     .from = bytes(&f[MESSAGE_FROM]),
-					     .data = bytes(&f[MESSAGE_DATA]),
-					     .seqno = bytes(&f[MESSAGE_SEQNO]),
-					     .topic = bytes(&f[MESSAGE_TOPIC]),
-					     .signature = bytes(&f[MESSAGE_SIGNATURE]),
-					     .key = bytes(&f[MESSAGE_KEY]) });
+		if (events && part.number == RPC_SUBSCRIPTION)
+			events->subscription(arg, bytes(&field[SUBSCRIPTION_TOPIC]),
+					     field[SUBSCRIPTION_SUBSCRIBE].value != 0);
+		if (events && part.number == RPC_MESSAGE)
+			events->message(arg, &(struct gossip_message){
+						 .from = bytes(&field[MESSAGE_FROM]),
+						 .data = bytes(&field[MESSAGE_DATA]),
+						 .seqno = bytes(&field[MESSAGE_SEQNO]),
+						 .topic = bytes(&field[MESSAGE_TOPIC]),
+						 .signature = bytes(&field[MESSAGE_SIGNATURE]),
+						 .key = bytes(&field[MESSAGE_KEY]) });
 	}
 	return more;
 }
 
-int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *ev, void *arg,
-		    struct err *e)
+int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *events,
+		    void *arg, struct err *e)
 {
 	if (n > GOSSIP_RPC_MAX)
 		return err_set(e, -EBADMSG, "gossip: frame of %zu bytes exceeds the limit", n);
 	if (read_frame(frame, n, NULL, NULL) < 0)
 		return err_set(e, -EBADMSG, "gossip: malformed frame");
-	return read_frame(frame, n, ev, arg);
+	return read_frame(frame, n, events, arg);
 }
 
 /* ---- writing ---- */
 
-static void put(struct pb_writer *w, unsigned field, struct gossip_bytes b)
+static void put(struct pb_writer *writer, unsigned field, struct gossip_bytes b)
 {
-	pb_put_bytes(w, field, b.p, b.n);
+	pb_put_bytes(writer, field, b.p, b.n);
 }
 
 int gossip_rpc_subscriptions(const struct gossip_bytes *topics, size_t n, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
 	for (size_t i = 0; i < n; i++) {
 		const size_t from = out->len;
 
-		pb_put_uint(&w, SUBSCRIPTION_SUBSCRIBE, 1);
-		put(&w, SUBSCRIPTION_TOPIC, topics[i]);
-		pb_embed(&w, RPC_SUBSCRIPTION, from);
+		pb_put_uint(&writer, SUBSCRIPTION_SUBSCRIBE, 1);
+		put(&writer, SUBSCRIPTION_TOPIC, topics[i]);
+		pb_embed(&writer, RPC_SUBSCRIPTION, from);
 	}
-	return pb_end(&w);
+	return pb_end(&writer);
 }
 
 /* All fields but the signature and the key. */
-static void put_text(struct pb_writer *w, const struct gossip_message *m)
+static void put_text(struct pb_writer *writer, const struct gossip_message *message)
 {
-	put(w, MESSAGE_FROM, m->from);
-	put(w, MESSAGE_DATA, m->data);
-	put(w, MESSAGE_SEQNO, m->seqno);
-	put(w, MESSAGE_TOPIC, m->topic);
+	put(writer, MESSAGE_FROM, message->from);
+	put(writer, MESSAGE_DATA, message->data);
+	put(writer, MESSAGE_SEQNO, message->seqno);
+	put(writer, MESSAGE_TOPIC, message->topic);
 }
 
-int gossip_rpc_message(const struct gossip_message *m, struct buf *out)
+int gossip_rpc_message(const struct gossip_message *message, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	put_text(&w, m);
-	put(&w, MESSAGE_SIGNATURE, m->signature);
-	put(&w, MESSAGE_KEY, m->key);
-	pb_embed(&w, RPC_MESSAGE, w.before);
-	return pb_end(&w);
+	put_text(&writer, message);
+	put(&writer, MESSAGE_SIGNATURE, message->signature);
+	put(&writer, MESSAGE_KEY, message->key);
+	pb_embed(&writer, RPC_MESSAGE, writer.before);
+	return pb_end(&writer);
 }
 
 /* Appends a part with @n ids. */
-static void put_ids(struct pb_writer *w, unsigned part, struct gossip_bytes topic,
+static void put_ids(struct pb_writer *writer, unsigned part, struct gossip_bytes topic,
 		    const struct gossip_id *ids, size_t n)
 {
-	const size_t from = w->out->len;
+	const size_t from = writer->out->len;
 
-	put(w, PART_TOPIC, topic);
+	put(writer, PART_TOPIC, topic);
 	for (size_t i = 0; i < n; i++)
-		pb_put_bytes(w, part == CONTROL_IHAVE ? IHAVE_ID : IWANT_ID, ids[i].bytes,
+		pb_put_bytes(writer, part == CONTROL_IHAVE ? IHAVE_ID : IWANT_ID, ids[i].bytes,
 			     sizeof(ids[i].bytes));
-	pb_embed(w, part, from);
+	pb_embed(writer, part, from);
 }
 
-int gossip_rpc_control(const struct gossip_rpc_control *c, struct buf *out)
+int gossip_rpc_control(const struct gossip_rpc_control *control, struct buf *out)
 {
 	const struct gossip_bytes no_topic = { 0 };
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	for (size_t i = 0; i < c->n_ihave; i++)
-		put_ids(&w, CONTROL_IHAVE, c->ihave[i].topic, c->ihave[i].ids, c->ihave[i].n);
-	if (c->n_iwant > 0)
-		put_ids(&w, CONTROL_IWANT, no_topic, c->iwant, c->n_iwant);
-	for (size_t i = 0; i < c->n_graft; i++)
-		put_ids(&w, CONTROL_GRAFT, c->graft[i], NULL, 0);
-	for (size_t i = 0; i < c->n_prune; i++) {
+	for (size_t i = 0; i < control->n_ihave; i++)
+		put_ids(&writer, CONTROL_IHAVE, control->ihave[i].topic, control->ihave[i].ids,
+			control->ihave[i].n);
+	if (control->n_iwant > 0)
+		put_ids(&writer, CONTROL_IWANT, no_topic, control->iwant, control->n_iwant);
+	for (size_t i = 0; i < control->n_graft; i++)
+		put_ids(&writer, CONTROL_GRAFT, control->graft[i], NULL, 0);
+	for (size_t i = 0; i < control->n_prune; i++) {
 		const size_t from = out->len;
 
-		put(&w, PART_TOPIC, c->prune[i]);
-		pb_put_uint(&w, PART_BACKOFF, c->backoff_s);
-		pb_embed(&w, CONTROL_PRUNE, from);
+		put(&writer, PART_TOPIC, control->prune[i]);
+		pb_put_uint(&writer, PART_BACKOFF, control->backoff_s);
+		pb_embed(&writer, CONTROL_PRUNE, from);
 	}
-	pb_embed(&w, RPC_CONTROL, w.before);
-	return pb_end(&w);
+	pb_embed(&writer, RPC_CONTROL, writer.before);
+	return pb_end(&writer);
 }
 
 /* ---- a message ---- */
 
 /* Appends what the author signs. */
-static int append_signed(const struct gossip_message *m, struct buf *out)
+static int append_signed(const struct gossip_message *message, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	w.error = buf_str(out, SIGN_PREFIX);
-	put_text(&w, m);
-	return pb_end(&w);
+	writer.error = buf_str(out, SIGN_PREFIX);
+	put_text(&writer, message);
+	return pb_end(&writer);
 }
 
-int gossip_message_author(const struct gossip_message *m, struct peerid *ret)
+int gossip_message_author(const struct gossip_message *message, struct peerid *ret)
 {
-	if (m->from.n < GOSSIP_FROM_MIN || m->seqno.n != GOSSIP_SEQNO_BYTES)
+	if (message->from.n < GOSSIP_FROM_MIN || message->seqno.n != GOSSIP_SEQNO_BYTES)
 		return -EBADMSG;
-	return peerid_from_bytes(m->from.p, m->from.n, ret, NULL);
+	return peerid_from_bytes(message->from.p, message->from.n, ret, NULL);
 }
 
-void gossip_message_id(const struct gossip_message *m, struct gossip_id *ret)
+void gossip_message_id(const struct gossip_message *message, struct gossip_id *ret)
 {
-	assert(m->from.n >= GOSSIP_FROM_MIN && m->seqno.n == GOSSIP_SEQNO_BYTES);
-	memcpy(ret->bytes, m->from.p, AUTHOR_IN_ID);
-	memcpy(ret->bytes + AUTHOR_IN_ID, m->seqno.p, GOSSIP_SEQNO_BYTES);
+	assert(message->from.n >= GOSSIP_FROM_MIN && message->seqno.n == GOSSIP_SEQNO_BYTES);
+	memcpy(ret->bytes, message->from.p, AUTHOR_IN_ID);
+	memcpy(ret->bytes + AUTHOR_IN_ID, message->seqno.p, GOSSIP_SEQNO_BYTES);
 }
 
 /* The public key contained in the author's ID. NULL if the message has a `key` that differs. */
-static const uint8_t *author_key(const struct gossip_message *m)
+static const uint8_t *author_key(const struct gossip_message *message)
 {
-	const uint8_t *key = m->from.p + m->from.n - KEY_LEN;
+	const uint8_t *key = message->from.p + message->from.n - KEY_LEN;
 	struct peerid id;
 
 	peerid_from_ed25519(key, &id);
-	if (m->from.n != id.len || memcmp(m->from.p, id.bytes, id.len) != 0)
+	if (message->from.n != id.len || memcmp(message->from.p, id.bytes, id.len) != 0)
 		return NULL;
-	if (m->key.p &&
-	    (m->key.n != id.len - HASH_LEN || memcmp(m->key.p, id.bytes + HASH_LEN, m->key.n) != 0))
+	if (message->key.p && (message->key.n != id.len - HASH_LEN ||
+			       memcmp(message->key.p, id.bytes + HASH_LEN, message->key.n) != 0))
 		return NULL;
 	return key;
 }
 
-int gossip_message_verify(const struct gossip_message *m)
+int gossip_message_verify(const struct gossip_message *message)
 {
 	struct buf text = BUF_INIT(0);
 	const uint8_t *key;
 	int r;
 
-	if (m->from.n < GOSSIP_FROM_MIN || m->signature.n != crypto_sign_BYTES)
+	if (message->from.n < GOSSIP_FROM_MIN || message->signature.n != crypto_sign_BYTES)
 		return -EBADMSG;
-	key = author_key(m);
+	key = author_key(message);
 	if (!key)
 		return -EBADMSG;
-	r = append_signed(m, &text);
-	if (r == 0 && crypto_sign_verify_detached(m->signature.p, text.data, text.len, key) < 0)
+	r = append_signed(message, &text);
+	if (r == 0 &&
+	    crypto_sign_verify_detached(message->signature.p, text.data, text.len, key) < 0)
 		r = -EBADMSG;
 	buf_deinit(&text);
 	return r;
 }
 
-int gossip_message_sign(struct gossip_message *m, const struct identity *self,
+int gossip_message_sign(struct gossip_message *message, const struct identity *self,
 			uint8_t signature[crypto_sign_BYTES])
 {
 	struct buf text = BUF_INIT(0);
-	int r = append_signed(m, &text);
+	int r = append_signed(message, &text);
 
 	if (r < 0)
 		return r;
 	crypto_sign_detached(signature, NULL, text.data, text.len, self->secret_key);
-	m->signature = (struct gossip_bytes){ signature, crypto_sign_BYTES };
+	message->signature = (struct gossip_bytes){ signature, crypto_sign_BYTES };
 	buf_deinit(&text);
 	return 0;
 }

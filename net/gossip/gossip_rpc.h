@@ -37,7 +37,7 @@ struct gossip_message {
  * call. Message IDs whose length is not GOSSIP_ID_BYTES are skipped. */
 struct gossip_rpc_events {
 	void (*subscription)(void *arg, struct gossip_bytes topic, bool subscribe);
-	void (*message)(void *arg, const struct gossip_message *m);
+	void (*message)(void *arg, const struct gossip_message *parsed);
 	void (*ihave)(void *arg, struct gossip_bytes topic, const struct gossip_id *id);
 	void (*iwant)(void *arg, const struct gossip_id *id);
 	void (*graft)(void *arg, struct gossip_bytes topic);
@@ -45,10 +45,10 @@ struct gossip_rpc_events {
 	void (*prune)(void *arg, struct gossip_bytes topic, uint64_t backoff_s);
 };
 
-/* Parses a frame, and passes its parts to @ev. Returns 0, or -EBADMSG without any callback if the
- * frame is malformed or too large. */
-int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *ev, void *arg,
-		    struct err *e);
+/* Parses a frame, and passes its parts to @events. Returns 0, or -EBADMSG without any callback if
+ * the frame is malformed or too large. */
+int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *events,
+		    void *arg, struct err *e);
 
 /* The functions that write a frame return 0, -ENOMEM, or -EFBIG if it exceeds the limit of @out.
  * After an error, @out is unchanged. Two concatenated frames form one valid frame. */
@@ -56,8 +56,8 @@ int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_even
 /* Appends a frame that subscribes to @n topics, at most GOSSIP_TOPICS_MAX. Returns 0 or -errno. */
 int gossip_rpc_subscriptions(const struct gossip_bytes *topics, size_t n, struct buf *out);
 
-/* Appends a frame that contains the message @m. Returns 0 or -errno. */
-int gossip_rpc_message(const struct gossip_message *m, struct buf *out);
+/* Appends a frame that contains @message. Returns 0 or -errno. */
+int gossip_rpc_message(const struct gossip_message *message, struct buf *out);
 
 /* The control messages for one outgoing frame. @graft and @prune hold names of topics. */
 struct gossip_rpc_control {
@@ -74,23 +74,24 @@ struct gossip_rpc_control {
 	size_t n_iwant;
 };
 
-/* Appends a frame that contains the control messages @c. Returns 0 or -errno. */
-int gossip_rpc_control(const struct gossip_rpc_control *c, struct buf *out);
+/* Appends a frame that contains the control messages @control. Returns 0 or -errno. */
+int gossip_rpc_control(const struct gossip_rpc_control *control, struct buf *out);
 
 /* ---- one message: its author, id and signature ---- */
 
 /* Parses the author's peer ID into @ret. Call it first for a received message. Returns 0, or
  * -EBADMSG if the author or the length of the sequence number is invalid. */
-int gossip_message_author(const struct gossip_message *m, struct peerid *ret);
+int gossip_message_author(const struct gossip_message *message, struct peerid *ret);
 
 /* Computes the message ID: the first 16 bytes of the author, then the sequence number. Both fields
  * must be valid, which gossip_message_author checks. */
-void gossip_message_id(const struct gossip_message *m, struct gossip_id *ret);
+void gossip_message_id(const struct gossip_message *message, struct gossip_id *ret);
 
 /* Verifies the author's signature. Returns 0, -EBADMSG if it is missing or invalid, or -ENOMEM. */
-int gossip_message_verify(const struct gossip_message *m);
+int gossip_message_verify(const struct gossip_message *message);
 
-/* Signs the fields from, data, seqno and topic of @m with the key of @self. m->signature then
- * points to the buffer @signature, which must outlive @m. Returns 0 or -ENOMEM. */
-int gossip_message_sign(struct gossip_message *m, const struct identity *self,
+/* Signs the fields from, data, seqno and topic of @message with the key of @self.
+ * message->signature then points to the buffer @signature, which must outlive @message. Returns 0
+ * or -ENOMEM. */
+int gossip_message_sign(struct gossip_message *message, const struct identity *self,
 			uint8_t signature[64]);

@@ -17,14 +17,14 @@ struct gossip_seen {
 	uint64_t since_ms; /* The time at which the set @newer was started. */
 };
 
-/* Initialises @s without any message IDs. */
-void gossip_seen_init(struct gossip_seen *s, uint64_t now_ms);
+/* Initialises @seen without any message IDs. */
+void gossip_seen_init(struct gossip_seen *seen, uint64_t now_ms);
 
 /* Frees both sets of message IDs. */
-void gossip_seen_deinit(struct gossip_seen *s);
+void gossip_seen_deinit(struct gossip_seen *seen);
 
 /* Returns true if @id was added and has not been evicted yet. */
-bool gossip_seen_has(const struct gossip_seen *s, const struct gossip_id *id);
+bool gossip_seen_has(const struct gossip_seen *seen, const struct gossip_id *id);
 
 /* Remembers @id. If memory is short, it evicts the older set of IDs to make room. */
-void gossip_seen_add(struct gossip_seen *s, const struct gossip_id *id, uint64_t now_ms);
+void gossip_seen_add(struct gossip_seen *seen, const struct gossip_id *id, uint64_t now_ms);

@@ -45,10 +45,10 @@ struct gossip_twins {
 };
 
 /* Records the sequence number of a message from @author. Its signature must have been verified. */
-void gossip_twins_note(struct gossip_twins *t, const struct peerid *author, uint64_t number,
+void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms);
 
 /* Copies to @ret at most @cap peer IDs that two processes have used within the last
  * GOSSIP_TWINS_MS. Returns their number. */
-size_t gossip_twins_get(const struct gossip_twins *t, uint64_t now_ms, struct peerid *ret,
+size_t gossip_twins_get(const struct gossip_twins *twins, uint64_t now_ms, struct peerid *ret,
 			size_t cap);

@@ -52,26 +52,26 @@ struct pubsub {
 
 /* ---- peers ---- */
 
-static struct peer *pubsub_find(struct pubsub *p, const struct peerid *id)
+static struct peer *pubsub_find(struct pubsub *pubsub, const struct peerid *id)
 {
-	list_each_entry (struct peer, peer, &p->peers, item)
+	list_each_entry (struct peer, peer, &pubsub->peers, item)
 		if (peerid_equal(&peer->id, id))
 			return peer;
 	return NULL;
 }
 
-static struct peer *pubsub_get(struct pubsub *p, const struct peerid *id)
+static struct peer *pubsub_get(struct pubsub *pubsub, const struct peerid *id)
 {
-	struct peer *peer = pubsub_find(p, id);
+	struct peer *peer = pubsub_find(pubsub, id);
 
 	if (peer)
 		return peer;
 	peer = calloc(1, sizeof(*peer));
 	if (!peer)
 		return NULL;
-	peer->p = p;
+	peer->p = pubsub;
 	peer->id = *id;
-	list_add_tail(&p->peers, &peer->item);
+	list_add_tail(&pubsub->peers, &peer->item);
 	return peer;
 }
 
@@ -89,14 +89,14 @@ static void free_if_unused(struct peer *peer)
 static void on_timer(uv_timer_t *timer);
 
 /* Sets the timer for the next deadline. */
-static void pubsub_schedule(struct pubsub *p)
+static void pubsub_schedule(struct pubsub *pubsub)
 {
-	uint64_t now = uv_now(p->loop), next = gossip_deadline(p->gossip);
+	uint64_t now = uv_now(pubsub->loop), next = gossip_deadline(pubsub->gossip);
 
-	list_each_entry (const struct peer, peer, &p->peers, item)
+	list_each_entry (const struct peer, peer, &pubsub->peers, item)
 		if (peer->retry_ms > 0 && peer->retry_ms < next)
 			next = peer->retry_ms;
-	uv_timer_start(&p->timer, on_timer, next > now ? next - now : 0, 0);
+	uv_timer_start(&pubsub->timer, on_timer, next > now ? next - now : 0, 0);
 }
 
 /* ---- outgoing streams ---- */
@@ -112,17 +112,17 @@ static void out_failed(struct peer *peer)
 }
 
 /* The peer must not send on our stream: received data is dropped. */
-static void on_out_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_out_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
 }
 
-static void on_out_eof(void *arg, struct stream *s)
+static void on_out_eof(void *arg, struct stream *stream)
 {
-	stream_reset(s, YAMUX_RESET_NONE);
+	stream_reset(stream, YAMUX_RESET_NONE);
 	out_failed(arg);
 }
 
-static void on_out_ended(void *arg, struct stream *s, int why)
+static void on_out_ended(void *arg, struct stream *stream, int why)
 {
 	struct peer *peer = arg;
 
@@ -138,76 +138,78 @@ static void open_stream(struct peer *peer)
 		.eof = on_out_eof,
 		.ended = on_out_ended,
 	};
-	struct pubsub *p = peer->p;
+	struct pubsub *pubsub = peer->p;
 
 	peer->retry_ms = 0;
-	if (!host_speaks(p->host, &peer->id, PUBSUB_PROTOCOL))
+	if (!host_speaks(pubsub->host, &peer->id, PUBSUB_PROTOCOL))
 		return;
-	if (host_open(p->host, &peer->id, protocol, 1, &ops, peer, &peer->out) < 0) {
+	if (host_open(pubsub->host, &peer->id, protocol, 1, &ops, peer, &peer->out) < 0) {
 		out_failed(peer);
 		return;
 	}
-	if (gossip_peer_up(p->gossip, &peer->id, conn_is_dialer(stream_conn(peer->out)),
-			   uv_now(p->loop)) < 0) {
+	if (gossip_peer_up(pubsub->gossip, &peer->id, conn_is_dialer(stream_conn(peer->out)),
+			   uv_now(pubsub->loop)) < 0) {
 		stream_reset(peer->out, YAMUX_RESET_LIMIT);
 		out_failed(peer);
 		return;
 	}
-	pubsub_schedule(p);
+	pubsub_schedule(pubsub);
 }
 
 static bool on_send(void *arg, const struct peerid *to, const uint8_t *frame, size_t n)
 {
-	struct pubsub *p = arg;
-	struct peer *peer = pubsub_find(p, to);
+	struct pubsub *pubsub = arg;
+	struct peer *peer = pubsub_find(pubsub, to);
 	size_t queued;
 
 	if (!peer || !peer->out)
 		return false;
-	buf_reset(&p->frame);
-	if (frame_write(frame, n, &p->frame) < 0)
+	buf_reset(&pubsub->frame);
+	if (frame_write(frame, n, &pubsub->frame) < 0)
 		return false;
 	queued = stream_queued(peer->out);
-	if (queued > 0 && queued + p->frame.len > PUBSUB_QUEUE_MAX)
+	if (queued > 0 && queued + pubsub->frame.len > PUBSUB_QUEUE_MAX)
 		return false;
-	return stream_write(peer->out, p->frame.data, p->frame.len) == 0;
+	return stream_write(peer->out, pubsub->frame.data, pubsub->frame.len) == 0;
 }
 
 /* ---- incoming streams ---- */
 
-static bool is_ignored(const struct pubsub *p, const struct peerid *id)
+static bool is_ignored(const struct pubsub *pubsub, const struct peerid *id)
 {
-	size_t n = p->n_strikes < STRIKES_KEPT ? p->n_strikes : STRIKES_KEPT;
-	uint64_t now = uv_now(p->loop);
+	size_t n = pubsub->n_strikes < STRIKES_KEPT ? pubsub->n_strikes : STRIKES_KEPT;
+	uint64_t now = uv_now(pubsub->loop);
 	unsigned strikes = 0;
 
 	for (size_t i = 0; i < n; i++)
-		strikes += now - p->strikes[i].at_ms < PUBSUB_STRIKES_MS &&
-			   peerid_equal(&p->strikes[i].id, id);
+		strikes += now - pubsub->strikes[i].at_ms < PUBSUB_STRIKES_MS &&
+			   peerid_equal(&pubsub->strikes[i].id, id);
 	return strikes >= PUBSUB_STRIKES_MAX;
 }
 
 static int on_frame(void *arg, const struct peerid *from, const uint8_t *frame, size_t n,
 		    struct err *e)
 {
-	struct pubsub *p = arg;
-	int r = gossip_feed(p->gossip, from, frame, n, uv_now(p->loop), e);
+	struct pubsub *pubsub = arg;
+	int r = gossip_feed(pubsub->gossip, from, frame, n, uv_now(pubsub->loop), e);
 
 	return r == -EBADMSG ? r : 0;
 }
 
 /* Counts malformed frames. */
-static void note_rejected(struct pubsub *p, const struct peerid *from, int r, const struct err *why)
+static void note_rejected(struct pubsub *pubsub, const struct peerid *from, int r,
+			  const struct err *why)
 {
 	char id[PEERID_TEXT_MAX];
 
 	peerid_format(from, id);
 	if (r != -ENOMEM)
-		p->strikes[p->n_strikes++ % STRIKES_KEPT] =
-		    (struct strike){ *from, uv_now(p->loop) };
-	if (!rate_take(&p->refusal_lines, REFUSAL_LINES, REFUSAL_LINE_MS, uv_now(p->loop)))
+		pubsub->strikes[pubsub->n_strikes++ % STRIKES_KEPT] =
+		    (struct strike){ *from, uv_now(pubsub->loop) };
+	if (!rate_take(&pubsub->refusal_lines, REFUSAL_LINES, REFUSAL_LINE_MS,
+		       uv_now(pubsub->loop)))
 		log_dbg("gossip from %s rejected: %s; resetting the stream", id, why->msg);
-	else if (is_ignored(p, from))
+	else if (is_ignored(pubsub, from))
 		log_warn(
 		    "gossip from %s rejected repeatedly: %s; ignoring the peer for some minutes",
 		    id, why->msg);
@@ -217,33 +219,33 @@ static void note_rejected(struct pubsub *p, const struct peerid *from, int r, co
 
 static void on_in_ended(void *arg, const struct peerid *from, int r, const struct err *e)
 {
-	struct pubsub *p = arg;
+	struct pubsub *pubsub = arg;
 
 	if (r < 0)
-		note_rejected(p, from, r, e);
-	gossip_peer_silent(p->gossip, from);
+		note_rejected(pubsub, from, r, e);
+	gossip_peer_silent(pubsub->gossip, from);
 }
 
 /* A new stream of a peer replaces the previous one. */
-static void on_accepted(void *arg, struct stream *s)
+static void on_accepted(void *arg, struct stream *stream)
 {
-	struct pubsub *p = arg;
+	struct pubsub *pubsub = arg;
 
-	if (is_ignored(p, stream_peer(s))) {
-		stream_reset(s, YAMUX_RESET_LIMIT);
+	if (is_ignored(pubsub, stream_peer(stream))) {
+		stream_reset(stream, YAMUX_RESET_LIMIT);
 		return;
 	}
-	inbox_reset(&p->inbox, stream_peer(s), YAMUX_RESET_NONE);
-	inbox_accept(&p->inbox, s);
+	inbox_reset(&pubsub->inbox, stream_peer(stream), YAMUX_RESET_NONE);
+	inbox_accept(&pubsub->inbox, stream);
 }
 
 /* ---- events of the host ---- */
 
 /* The peer is connected, or may support gossip now. */
-static void on_up(struct host_watch *w, const struct peerid *id)
+static void on_up(struct host_watch *watch, const struct peerid *id)
 {
-	struct pubsub *p = container_of(w, struct pubsub, watch);
-	struct peer *peer = pubsub_get(p, id);
+	struct pubsub *pubsub = container_of(watch, struct pubsub, watch);
+	struct peer *peer = pubsub_get(pubsub, id);
 
 	if (!peer)
 		return;
@@ -252,10 +254,10 @@ static void on_up(struct host_watch *w, const struct peerid *id)
 		open_stream(peer);
 }
 
-static void on_down(struct host_watch *w, const struct peerid *id)
+static void on_down(struct host_watch *watch, const struct peerid *id)
 {
-	struct pubsub *p = container_of(w, struct pubsub, watch);
-	struct peer *peer = pubsub_find(p, id);
+	struct pubsub *pubsub = container_of(watch, struct pubsub, watch);
+	struct peer *peer = pubsub_find(pubsub, id);
 
 	if (!peer)
 		return;
@@ -266,108 +268,108 @@ static void on_down(struct host_watch *w, const struct peerid *id)
 
 static void on_timer(uv_timer_t *timer)
 {
-	struct pubsub *p = timer->data;
-	uint64_t now = uv_now(p->loop);
+	struct pubsub *pubsub = timer->data;
+	uint64_t now = uv_now(pubsub->loop);
 
-	gossip_tick(p->gossip, now);
-	list_each_entry_safe (struct peer, peer, &p->peers, item)
+	gossip_tick(pubsub->gossip, now);
+	list_each_entry_safe (struct peer, peer, &pubsub->peers, item)
 		if (peer->retry_ms > 0 && peer->retry_ms <= now)
 			open_stream(peer);
-	pubsub_schedule(p);
+	pubsub_schedule(pubsub);
 }
 
 /* ---- public functions ---- */
 
-int pubsub_new(struct host *h, uv_loop_t *loop, const struct gossip_config *cfg,
+int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *cfg,
 	       struct pubsub **ret, struct err *e)
 {
-	struct pubsub *p = calloc(1, sizeof(*p));
-	const struct stream_protocol offer = { PUBSUB_PROTOCOL, on_accepted, p };
+	struct pubsub *pubsub = calloc(1, sizeof(*pubsub));
+	const struct stream_protocol offer = { PUBSUB_PROTOCOL, on_accepted, pubsub };
 	struct gossip_config ours = *cfg;
 	int r;
 
-	if (!p)
+	if (!pubsub)
 		return err_sys(e, -ENOMEM, "gossip");
-	p->host = h;
-	p->loop = loop;
-	buf_init(&p->frame, 0);
-	list_init(&p->peers);
-	p->inbox = (struct inbox){ .frame_max = GOSSIP_RPC_MAX,
-				   .partial_max = PUBSUB_PARTIAL_MAX,
-				   .frame = on_frame,
-				   .ended = on_in_ended,
-				   .arg = p };
-	list_init(&p->inbox.streams);
+	pubsub->host = host;
+	pubsub->loop = loop;
+	buf_init(&pubsub->frame, 0);
+	list_init(&pubsub->peers);
+	pubsub->inbox = (struct inbox){ .frame_max = GOSSIP_RPC_MAX,
+					.partial_max = PUBSUB_PARTIAL_MAX,
+					.frame = on_frame,
+					.ended = on_in_ended,
+					.arg = pubsub };
+	list_init(&pubsub->inbox.streams);
 	ours.send = on_send;
-	ours.arg = p;
-	r = gossip_new(&ours, uv_now(loop), &p->gossip);
+	ours.arg = pubsub;
+	r = gossip_new(&ours, uv_now(loop), &pubsub->gossip);
 	if (r == 0)
-		r = host_serve(h, &offer);
+		r = host_serve(host, &offer);
 	if (r < 0) {
-		gossip_free(p->gossip);
-		free(p);
+		gossip_free(pubsub->gossip);
+		free(pubsub);
 		return err_sys(e, r, "gossip");
 	}
-	uv_timer_init(loop, &p->timer);
-	p->timer.data = p;
-	p->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
-	host_watch(h, &p->watch);
-	pubsub_schedule(p);
-	*ret = p;
+	uv_timer_init(loop, &pubsub->timer);
+	pubsub->timer.data = pubsub;
+	pubsub->watch = (struct host_watch){ .up = on_up, .changed = on_up, .down = on_down };
+	host_watch(host, &pubsub->watch);
+	pubsub_schedule(pubsub);
+	*ret = pubsub;
 	return 0;
 }
 
 static void pubsub_on_closed(uv_handle_t *timer)
 {
-	struct pubsub *p = timer->data;
-	void (*closed)(void *arg) = p->closed;
-	void *arg = p->closed_arg;
+	struct pubsub *pubsub = timer->data;
+	void (*closed)(void *arg) = pubsub->closed;
+	void *arg = pubsub->closed_arg;
 
-	gossip_free(p->gossip);
-	buf_deinit(&p->frame);
-	free(p);
+	gossip_free(pubsub->gossip);
+	buf_deinit(&pubsub->frame);
+	free(pubsub);
 	if (closed)
 		closed(arg);
 }
 
-void pubsub_close(struct pubsub *p, void (*closed)(void *arg), void *arg)
+void pubsub_close(struct pubsub *pubsub, void (*closed)(void *arg), void *arg)
 {
-	p->closed = closed;
-	p->closed_arg = arg;
-	uv_close((uv_handle_t *)&p->timer, pubsub_on_closed);
+	pubsub->closed = closed;
+	pubsub->closed_arg = arg;
+	uv_close((uv_handle_t *)&pubsub->timer, pubsub_on_closed);
 }
 
-int pubsub_subscribe(struct pubsub *p, const struct gossip_topic *t)
+int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic)
 {
-	return gossip_subscribe(p->gossip, t);
+	return gossip_subscribe(pubsub->gossip, topic);
 }
 
-void pubsub_leave(struct pubsub *p, const char *topic)
+void pubsub_leave(struct pubsub *pubsub, const char *topic)
 {
-	gossip_leave(p->gossip, topic);
+	gossip_leave(pubsub->gossip, topic);
 }
 
-int pubsub_publish(struct pubsub *p, const char *topic, const void *data, size_t n,
+int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, size_t n,
 		   size_t *ret_reached)
 {
-	return gossip_publish(p->gossip, topic, data, n, uv_now(p->loop), ret_reached);
+	return gossip_publish(pubsub->gossip, topic, data, n, uv_now(pubsub->loop), ret_reached);
 }
 
-int pubsub_publish_latest(struct pubsub *p, const char *topic, const char *key, uint64_t valid_ms,
-			  const void *data, size_t n, size_t *ret_reached)
+int pubsub_publish_latest(struct pubsub *pubsub, const char *topic, const char *key,
+			  uint64_t valid_ms, const void *data, size_t n, size_t *ret_reached)
 {
-	uint64_t now = uv_now(p->loop);
+	uint64_t now = uv_now(pubsub->loop);
 
-	return gossip_publish_latest(p->gossip, topic, key, now + valid_ms, data, n, now,
+	return gossip_publish_latest(pubsub->gossip, topic, key, now + valid_ms, data, n, now,
 				     ret_reached);
 }
 
-size_t pubsub_cloned(const struct pubsub *p, struct peerid *ret, size_t cap)
+size_t pubsub_cloned(const struct pubsub *pubsub, struct peerid *ret, size_t cap)
 {
-	return gossip_cloned(p->gossip, uv_now(p->loop), ret, cap);
+	return gossip_cloned(pubsub->gossip, uv_now(pubsub->loop), ret, cap);
 }
 
-struct gossip *pubsub_gossip(struct pubsub *p)
+struct gossip *pubsub_gossip(struct pubsub *pubsub)
 {
-	return p->gossip;
+	return pubsub->gossip;
 }

@@ -31,36 +31,36 @@
 
 struct pubsub;
 
-/* Creates the object and registers its protocol with @h, which must not have connections yet.
- * cfg->send and cfg->arg are ignored. Returns 0 or -errno. After an error, close @h before the loop
- * runs. */
-int pubsub_new(struct host *h, uv_loop_t *loop, const struct gossip_config *cfg,
+/* Creates the object and registers its protocol with @host, which must not have connections yet.
+ * cfg->send and cfg->arg are ignored. Returns 0 or -errno. After an error, close @host before the
+ * loop runs. */
+int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *cfg,
 	       struct pubsub **ret, struct err *e);
 
-/* Lets the loop free @p and then call @closed. Call it only after host_close has completed, because
- * the host uses @p while it ends the streams. */
-void pubsub_close(struct pubsub *p, void (*closed)(void *arg), void *arg);
+/* Lets the loop free @pubsub and then call @closed. Call it only after host_close has completed,
+ * because the host uses @pubsub while it ends the streams. */
+void pubsub_close(struct pubsub *pubsub, void (*closed)(void *arg), void *arg);
 
 /* Subscribes to a topic, before the first peer connects. Returns 0 or an error of
  * gossip_subscribe. */
-int pubsub_subscribe(struct pubsub *p, const struct gossip_topic *t);
+int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
 
 /* Stops delivering and forwarding the messages of @topic at shutdown. Peers are not notified. */
-void pubsub_leave(struct pubsub *p, const char *topic);
+void pubsub_leave(struct pubsub *pubsub, const char *topic);
 
 /* Publishes a message on @topic. Unless @ret_reached is NULL, it gets the number of peers for which
  * the message was queued. Returns 0 or an error of gossip_publish. */
-int pubsub_publish(struct pubsub *p, const char *topic, const void *data, size_t n,
+int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, size_t n,
 		   size_t *ret_reached);
 
 /* Publishes a message like pubsub_publish, and retains it for peers that subscribe within
  * @valid_ms. It replaces the retained message with the same @key (see gossip_publish_latest). */
-int pubsub_publish_latest(struct pubsub *p, const char *topic, const char *key, uint64_t valid_ms,
-			  const void *data, size_t n, size_t *ret_reached);
+int pubsub_publish_latest(struct pubsub *pubsub, const char *topic, const char *key,
+			  uint64_t valid_ms, const void *data, size_t n, size_t *ret_reached);
 
 /* Copies to @ret at most @cap peer IDs that two processes are using at the same time. Returns their
  * number. */
-size_t pubsub_cloned(const struct pubsub *p, struct peerid *ret, size_t cap);
+size_t pubsub_cloned(const struct pubsub *pubsub, struct peerid *ret, size_t cap);
 
 /* Returns the gossip instance, for reading its statistics. */
-struct gossip *pubsub_gossip(struct pubsub *p);
+struct gossip *pubsub_gossip(struct pubsub *pubsub);

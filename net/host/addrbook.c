@@ -32,306 +32,310 @@ struct addrbook {
 
 int addrbook_new(struct addrbook **ret)
 {
-	struct addrbook *b = calloc(1, sizeof(*b));
+	struct addrbook *book = calloc(1, sizeof(*book));
 
-	if (!b)
+	if (!book)
 		return -ENOMEM;
-	list_init(&b->entries);
-	*ret = b;
+	list_init(&book->entries);
+	*ret = book;
 	return 0;
 }
 
-static void forget_address(struct entry *en, struct address *a)
+static void forget_address(struct entry *entry, struct address *address)
 {
-	list_del(&a->item);
-	free(a);
-	en->n--;
+	list_del(&address->item);
+	free(address);
+	entry->n--;
 }
 
-static void forget_entry(struct addrbook *b, struct entry *en)
+static void forget_entry(struct addrbook *book, struct entry *entry)
 {
-	while (!list_empty(&en->addresses))
-		forget_address(en, container_of(en->addresses.next, struct address, item));
-	list_del(&en->item);
-	free(en);
-	b->n--;
+	while (!list_empty(&entry->addresses))
+		forget_address(entry, container_of(entry->addresses.next, struct address, item));
+	list_del(&entry->item);
+	free(entry);
+	book->n--;
 }
 
-void addrbook_free(struct addrbook *b)
+void addrbook_free(struct addrbook *book)
 {
-	if (!b)
+	if (!book)
 		return;
-	while (!list_empty(&b->entries))
-		forget_entry(b, container_of(b->entries.next, struct entry, item));
-	free(b);
+	while (!list_empty(&book->entries))
+		forget_entry(book, container_of(book->entries.next, struct entry, item));
+	free(book);
 }
 
 /* ---- lookup ---- */
 
-static struct entry *addrbook_find(const struct addrbook *b, const struct peerid *peer)
+static struct entry *addrbook_find(const struct addrbook *book, const struct peerid *peer)
 {
-	list_each_entry (struct entry, en, &b->entries, item)
-		if (peerid_equal(&en->peer, peer))
-			return en;
+	list_each_entry (struct entry, entry, &book->entries, item)
+		if (peerid_equal(&entry->peer, peer))
+			return entry;
 	return NULL;
 }
 
-static struct address *find_address(const struct entry *en, const struct multiaddr *a)
+static struct address *find_address(const struct entry *entry, const struct multiaddr *address)
 {
-	list_each_entry (struct address, have, &en->addresses, item)
-		if (have->len == a->len && memcmp(have->bytes, a->bytes, a->len) == 0)
+	list_each_entry (struct address, have, &entry->addresses, item)
+		if (have->len == address->len &&
+		    memcmp(have->bytes, address->bytes, address->len) == 0)
 			return have;
 	return NULL;
 }
 
-static bool is_valid(const struct address *a, uint64_t now_ms)
+static bool is_valid(const struct address *address, uint64_t now_ms)
 {
-	return a->until > now_ms || a->announced_until > now_ms || a->discovered_until > now_ms;
+	return address->until > now_ms || address->announced_until > now_ms ||
+	       address->discovered_until > now_ms;
 }
 
 /* True if mDNS is the only source. */
-static bool is_discovered_only(const struct address *a)
+static bool is_discovered_only(const struct address *address)
 {
-	return a->until == 0 && a->announced_until == 0;
+	return address->until == 0 && address->announced_until == 0;
 }
 
-static void addrbook_expire(struct entry *en, uint64_t now_ms)
+static void addrbook_expire(struct entry *entry, uint64_t now_ms)
 {
-	if (en->kept)
+	if (entry->kept)
 		return;
-	list_each_entry_safe (struct address, a, &en->addresses, item)
-		if (!is_valid(a, now_ms))
-			forget_address(en, a);
+	list_each_entry_safe (struct address, address, &entry->addresses, item)
+		if (!is_valid(address, now_ms))
+			forget_address(entry, address);
 }
 
-static void expire_all(struct addrbook *b, uint64_t now_ms)
+static void expire_all(struct addrbook *book, uint64_t now_ms)
 {
-	list_each_entry_safe (struct entry, en, &b->entries, item) {
-		addrbook_expire(en, now_ms);
-		if (en->n == 0 && !en->kept)
-			forget_entry(b, en);
+	list_each_entry_safe (struct entry, entry, &book->entries, item) {
+		addrbook_expire(entry, now_ms);
+		if (entry->n == 0 && !entry->kept)
+			forget_entry(book, entry);
 	}
 }
 
 /* Copies the addresses that have expired, or those that have not. */
-static size_t addrbook_copy(const struct entry *en, bool believed, bool claims, uint64_t now_ms,
+static size_t addrbook_copy(const struct entry *entry, bool believed, bool claims, uint64_t now_ms,
 			    struct multiaddr *ret, size_t cap)
 {
 	size_t n = 0;
 
-	list_each_entry (const struct address, a, &en->addresses, item) {
-		if (is_valid(a, now_ms) != believed || n == cap ||
-		    (!claims && is_discovered_only(a)))
+	list_each_entry (const struct address, address, &entry->addresses, item) {
+		if (is_valid(address, now_ms) != believed || n == cap ||
+		    (!claims && is_discovered_only(address)))
 			continue;
-		ret[n].len = a->len;
-		memcpy(ret[n++].bytes, a->bytes, a->len);
+		ret[n].len = address->len;
+		memcpy(ret[n++].bytes, address->bytes, address->len);
 	}
 	return n;
 }
 
-static size_t copy_all(const struct entry *en, bool claims, uint64_t now_ms, struct multiaddr *ret,
-		       size_t cap)
+static size_t copy_all(const struct entry *entry, bool claims, uint64_t now_ms,
+		       struct multiaddr *ret, size_t cap)
 {
-	size_t n = addrbook_copy(en, true, claims, now_ms, ret, cap);
+	size_t n = addrbook_copy(entry, true, claims, now_ms, ret, cap);
 
-	return n + addrbook_copy(en, false, claims, now_ms, ret + n, cap - n);
+	return n + addrbook_copy(entry, false, claims, now_ms, ret + n, cap - n);
 }
 
-size_t addrbook_get(struct addrbook *b, const struct peerid *peer, uint64_t now_ms,
+size_t addrbook_get(struct addrbook *book, const struct peerid *peer, uint64_t now_ms,
 		    struct multiaddr *ret, size_t cap)
 {
-	struct entry *en = addrbook_find(b, peer);
+	struct entry *entry = addrbook_find(book, peer);
 
-	if (!en)
+	if (!entry)
 		return 0;
-	addrbook_expire(en, now_ms);
-	return copy_all(en, true, now_ms, ret, cap);
+	addrbook_expire(entry, now_ms);
+	return copy_all(entry, true, now_ms, ret, cap);
 }
 
-void addrbook_each(struct addrbook *b, uint64_t now_ms,
-		   bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
-			      size_t n),
+void addrbook_each(struct addrbook *book, uint64_t now_ms,
+		   bool (*fn)(void *arg, const struct peerid *peer,
+			      const struct multiaddr *addresses, size_t n),
 		   void *arg)
 {
-	struct multiaddr v[ADDRBOOK_PER_PEER_MAX];
+	struct multiaddr addresses[ADDRBOOK_PER_PEER_MAX];
 
-	expire_all(b, now_ms);
-	list_each_entry (const struct entry, en, &b->entries, item) {
-		size_t n = copy_all(en, false, now_ms, v, ADDRBOOK_PER_PEER_MAX);
+	expire_all(book, now_ms);
+	list_each_entry (const struct entry, entry, &book->entries, item) {
+		size_t n = copy_all(entry, false, now_ms, addresses, ADDRBOOK_PER_PEER_MAX);
 
-		if (n > 0 && !fn(arg, &en->peer, v, n))
+		if (n > 0 && !fn(arg, &entry->peer, addresses, n))
 			return;
 	}
 }
 
 /* ---- adding ---- */
 
-static bool is_reported_only(const struct entry *en, uint64_t now_ms)
+static bool is_reported_only(const struct entry *entry, uint64_t now_ms)
 {
-	list_each_entry (const struct address, a, &en->addresses, item)
-		if (a->until == FOREVER || a->announced_until > now_ms)
+	list_each_entry (const struct address, address, &entry->addresses, item)
+		if (address->until == FOREVER || address->announced_until > now_ms)
 			return false;
-	return !en->kept;
+	return !entry->kept;
 }
 
 /* Evicts the most recently added peer that is only known from others. */
-static void evict_reported(struct addrbook *b, uint64_t now_ms)
+static void evict_reported(struct addrbook *book, uint64_t now_ms)
 {
-	for (struct list *it = b->entries.prev; it != &b->entries; it = it->prev) {
-		struct entry *en = container_of(it, struct entry, item);
+	for (struct list *it = book->entries.prev; it != &book->entries; it = it->prev) {
+		struct entry *entry = container_of(it, struct entry, item);
 
-		if (is_reported_only(en, now_ms)) {
-			forget_entry(b, en);
+		if (is_reported_only(entry, now_ms)) {
+			forget_entry(book, entry);
 			return;
 		}
 	}
 }
 
-static int entry_make(struct addrbook *b, const struct peerid *peer, bool hearsay, uint64_t now_ms,
-		      struct entry **ret)
+static int entry_make(struct addrbook *book, const struct peerid *peer, bool hearsay,
+		      uint64_t now_ms, struct entry **ret)
 {
-	struct entry *en = addrbook_find(b, peer);
+	struct entry *entry = addrbook_find(book, peer);
 
-	*ret = en;
-	if (en)
+	*ret = entry;
+	if (entry)
 		return 0;
-	if (b->n == ADDRBOOK_PEERS_MAX)
-		expire_all(b, now_ms);
-	if (b->n == ADDRBOOK_PEERS_MAX && !hearsay)
-		evict_reported(b, now_ms);
-	if (b->n == ADDRBOOK_PEERS_MAX)
+	if (book->n == ADDRBOOK_PEERS_MAX)
+		expire_all(book, now_ms);
+	if (book->n == ADDRBOOK_PEERS_MAX && !hearsay)
+		evict_reported(book, now_ms);
+	if (book->n == ADDRBOOK_PEERS_MAX)
 		return -ENOSPC;
-	en = calloc(1, sizeof(*en));
-	if (!en)
+	entry = calloc(1, sizeof(*entry));
+	if (!entry)
 		return -ENOMEM;
-	en->peer = *peer;
-	list_init(&en->addresses);
-	list_add_tail(&b->entries, &en->item);
-	b->n++;
-	*ret = en;
+	entry->peer = *peer;
+	list_init(&entry->addresses);
+	list_add_tail(&book->entries, &entry->item);
+	book->n++;
+	*ret = entry;
 	return 0;
 }
 
 /* Removes the oldest address that has expired; for a new one from a better source than mDNS, also
  * one that is known from mDNS alone. */
-static void make_room(struct entry *en, enum addrbook_source source, uint64_t now_ms)
+static void make_room(struct entry *entry, enum addrbook_source source, uint64_t now_ms)
 {
-	list_each_entry_safe (struct address, a, &en->addresses, item) {
-		if (en->n == ADDRBOOK_PER_PEER_MAX &&
-		    (!is_valid(a, now_ms) ||
-		     (source != ADDRBOOK_DISCOVERED && is_discovered_only(a))))
-			forget_address(en, a);
+	list_each_entry_safe (struct address, address, &entry->addresses, item) {
+		if (entry->n == ADDRBOOK_PER_PEER_MAX &&
+		    (!is_valid(address, now_ms) ||
+		     (source != ADDRBOOK_DISCOVERED && is_discovered_only(address))))
+			forget_address(entry, address);
 	}
 }
 
-static int address_make(struct entry *en, const struct multiaddr *a, enum addrbook_source source,
-			uint64_t now_ms, struct address **ret)
+static int address_make(struct entry *entry, const struct multiaddr *address,
+			enum addrbook_source source, uint64_t now_ms, struct address **ret)
 {
-	struct address *new = find_address(en, a);
+	struct address *new = find_address(entry, address);
 
 	*ret = new;
 	if (new)
 		return 0;
-	make_room(en, source, now_ms);
-	if (en->n == ADDRBOOK_PER_PEER_MAX)
+	make_room(entry, source, now_ms);
+	if (entry->n == ADDRBOOK_PER_PEER_MAX)
 		return -ENOSPC;
-	new = calloc(1, sizeof(*new) + a->len);
+	new = calloc(1, sizeof(*new) + address->len);
 	if (!new)
 		return -ENOMEM;
-	new->len = a->len;
-	memcpy(new->bytes, a->bytes, a->len);
-	list_add_tail(&en->addresses, &new->item);
-	en->n++;
+	new->len = address->len;
+	memcpy(new->bytes, address->bytes, address->len);
+	list_add_tail(&entry->addresses, &new->item);
+	entry->n++;
 	*ret = new;
 	return 0;
 }
 
-static void extend_expiry(struct address *a, enum addrbook_source source, uint64_t now_ms)
+static void extend_expiry(struct address *address, enum addrbook_source source, uint64_t now_ms)
 {
 	switch (source) {
 	case ADDRBOOK_ANNOUNCED:
-		a->announced_until = FOREVER;
+		address->announced_until = FOREVER;
 		break;
 	case ADDRBOOK_DISCOVERED:
-		a->discovered_until = now_ms + ADDRBOOK_DISCOVERED_MS;
+		address->discovered_until = now_ms + ADDRBOOK_DISCOVERED_MS;
 		break;
 	case ADDRBOOK_REPORTED:
-		if (a->until < now_ms + ADDRBOOK_HOUR_MS)
-			a->until = now_ms + ADDRBOOK_HOUR_MS;
+		if (address->until < now_ms + ADDRBOOK_HOUR_MS)
+			address->until = now_ms + ADDRBOOK_HOUR_MS;
 		break;
 	case ADDRBOOK_CONFIGURED:
-		a->until = FOREVER;
+		address->until = FOREVER;
 		break;
 	}
 }
 
-/* @a without its trailing peer ID, which must be that of @peer. */
-static int plain_of(const struct multiaddr *a, const struct peerid *peer, struct multiaddr *ret)
+/* @address without its trailing peer ID, which must be that of @peer. */
+static int plain_of(const struct multiaddr *address, const struct peerid *peer,
+		    struct multiaddr *ret)
 {
 	struct peerid named;
 
-	*ret = *a;
+	*ret = *address;
 	multiaddr_cut_peerid(ret);
-	if (ret->len < a->len && (multiaddr_peerid(a, &named) < 0 || !peerid_equal(&named, peer)))
+	if (ret->len < address->len &&
+	    (multiaddr_peerid(address, &named) < 0 || !peerid_equal(&named, peer)))
 		return -EINVAL;
 	return ret->len > 0 ? 0 : -EINVAL;
 }
 
-bool addrbook_has(const struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
-		  uint64_t now_ms)
+bool addrbook_has(const struct addrbook *book, const struct peerid *peer,
+		  const struct multiaddr *address, uint64_t now_ms)
 {
-	const struct entry *en = addrbook_find(b, peer);
+	const struct entry *entry = addrbook_find(book, peer);
 	const struct address *known;
 	struct multiaddr plain;
 
-	if (!en || plain_of(a, peer, &plain) < 0)
+	if (!entry || plain_of(address, peer, &plain) < 0)
 		return false;
-	known = find_address(en, &plain);
+	known = find_address(entry, &plain);
 	return known && is_valid(known, now_ms);
 }
 
-int addrbook_add(struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
+int addrbook_add(struct addrbook *book, const struct peerid *peer, const struct multiaddr *address,
 		 enum addrbook_source source, uint64_t now_ms)
 {
 	struct multiaddr plain;
-	struct address *address;
-	struct entry *en;
-	int r = plain_of(a, peer, &plain);
+	struct address *known;
+	struct entry *entry;
+	int r = plain_of(address, peer, &plain);
 
 	if (r == 0)
-		r = entry_make(b, peer, source == ADDRBOOK_REPORTED, now_ms, &en);
+		r = entry_make(book, peer, source == ADDRBOOK_REPORTED, now_ms, &entry);
 	if (r < 0)
 		return r;
-	r = address_make(en, &plain, source, now_ms, &address);
+	r = address_make(entry, &plain, source, now_ms, &known);
 	if (r == 0)
-		extend_expiry(address, source, now_ms);
-	else if (en->n == 0 && !en->kept)
-		forget_entry(b, en);
+		extend_expiry(known, source, now_ms);
+	else if (entry->n == 0 && !entry->kept)
+		forget_entry(book, entry);
 	return r;
 }
 
-void addrbook_expire_announced(struct addrbook *b, const struct peerid *peer, uint64_t until)
+void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer, uint64_t until)
 {
-	struct entry *en = addrbook_find(b, peer);
+	struct entry *entry = addrbook_find(book, peer);
 
-	if (!en)
+	if (!entry)
 		return;
-	list_each_entry (struct address, a, &en->addresses, item)
-		if (a->announced_until > until)
-			a->announced_until = until;
+	list_each_entry (struct address, address, &entry->addresses, item)
+		if (address->announced_until > until)
+			address->announced_until = until;
 }
 
-void addrbook_disconnected(struct addrbook *b, const struct peerid *peer, uint64_t now_ms)
+void addrbook_disconnected(struct addrbook *book, const struct peerid *peer, uint64_t now_ms)
 {
-	addrbook_expire_announced(b, peer, now_ms + ADDRBOOK_AFTERWARDS_MS);
+	addrbook_expire_announced(book, peer, now_ms + ADDRBOOK_AFTERWARDS_MS);
 }
 
-int addrbook_keep(struct addrbook *b, const struct peerid *peer, bool kept, uint64_t now_ms)
+int addrbook_keep(struct addrbook *book, const struct peerid *peer, bool kept, uint64_t now_ms)
 {
-	struct entry *en = addrbook_find(b, peer);
-	int r = en || !kept ? 0 : entry_make(b, peer, false, now_ms, &en);
+	struct entry *entry = addrbook_find(book, peer);
+	int r = entry || !kept ? 0 : entry_make(book, peer, false, now_ms, &entry);
 
-	if (r == 0 && en)
-		en->kept = kept;
+	if (r == 0 && entry)
+		entry->kept = kept;
 	return r;
 }

@@ -41,39 +41,39 @@ struct addrbook;
 /* Creates an empty address book. Returns 0 or -ENOMEM. */
 int addrbook_new(struct addrbook **ret);
 
-/* Frees the book and its addresses. @b may be NULL. */
-void addrbook_free(struct addrbook *b);
+/* Frees the book and its addresses. @book may be NULL. */
+void addrbook_free(struct addrbook *book);
 
-/* Appends @a, without a trailing /p2p part, to the addresses of @peer. An address with several
- * sources gets the latest of their expiries. If the book is full and @source is not
+/* Appends @address, without a trailing /p2p part, to the addresses of @peer. An address with
+ * several sources gets the latest of their expiries. If the book is full and @source is not
  * ADDRBOOK_REPORTED, a peer that has only reported or discovered addresses is evicted. Returns 0,
- * -EINVAL if @a is empty or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
-int addrbook_add(struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
+ * -EINVAL if @address is empty or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
+int addrbook_add(struct addrbook *book, const struct peerid *peer, const struct multiaddr *address,
 		 enum addrbook_source source, uint64_t now_ms);
 
 /* Lets the addresses that @peer has announced so far expire at the time @until at the latest. Call
  * it before adding the addresses of a new announcement. */
-void addrbook_expire_announced(struct addrbook *b, const struct peerid *peer, uint64_t until);
+void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer, uint64_t until);
 
 /* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */
-void addrbook_disconnected(struct addrbook *b, const struct peerid *peer, uint64_t now_ms);
+void addrbook_disconnected(struct addrbook *book, const struct peerid *peer, uint64_t now_ms);
 
 /* Sets whether the book keeps the expired addresses of @peer. If @kept is true, they are only
  * removed to make room for new addresses. Returns 0, -ENOSPC or -ENOMEM. */
-int addrbook_keep(struct addrbook *b, const struct peerid *peer, bool kept, uint64_t now_ms);
+int addrbook_keep(struct addrbook *book, const struct peerid *peer, bool kept, uint64_t now_ms);
 
-/* Returns true if @a is a known address of @peer and has not expired. */
-bool addrbook_has(const struct addrbook *b, const struct peerid *peer, const struct multiaddr *a,
-		  uint64_t now_ms);
+/* Returns true if @address is a known address of @peer and has not expired. */
+bool addrbook_has(const struct addrbook *book, const struct peerid *peer,
+		  const struct multiaddr *address, uint64_t now_ms);
 
 /* Copies at most @cap addresses of @peer to @ret, unexpired ones first. Returns their number. */
-size_t addrbook_get(struct addrbook *b, const struct peerid *peer, uint64_t now_ms,
+size_t addrbook_get(struct addrbook *book, const struct peerid *peer, uint64_t now_ms,
 		    struct multiaddr *ret, size_t cap);
 
 /* Calls @fn with each peer and its addresses, until @fn returns false. Leaves out addresses whose
  * only source is ADDRBOOK_DISCOVERED, and peers without other addresses. @fn must not change the
  * book. */
-void addrbook_each(struct addrbook *b, uint64_t now_ms,
-		   bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
-			      size_t n),
+void addrbook_each(struct addrbook *book, uint64_t now_ms,
+		   bool (*fn)(void *arg, const struct peerid *peer,
+			      const struct multiaddr *addresses, size_t n),
 		   void *arg);

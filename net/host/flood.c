@@ -23,14 +23,15 @@ static void key_of_ip6(const struct in6_addr *ip, struct flood_key *ret)
 	}
 }
 
-void flood_key(const struct sockaddr *a, struct flood_key *ret)
+void flood_key(const struct sockaddr *address, struct flood_key *ret)
 {
 	*ret = (struct flood_key){ 0 };
-	if (a->sa_family == AF_INET6)
-		key_of_ip6(&((const struct sockaddr_in6 *)(const void *)a)->sin6_addr, ret);
+	if (address->sa_family == AF_INET6)
+		key_of_ip6(&((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, ret);
 	else
 		key_of_ip4(
-		    (const uint8_t *)&((const struct sockaddr_in *)(const void *)a)->sin_addr, ret);
+		    (const uint8_t *)&((const struct sockaddr_in *)(const void *)address)->sin_addr,
+		    ret);
 }
 
 bool flood_key_equal(const struct flood_key *a, const struct flood_key *b)
@@ -38,7 +39,7 @@ bool flood_key_equal(const struct flood_key *a, const struct flood_key *b)
 	return a->n == b->n && memcmp(a->ip, b->ip, a->n) == 0;
 }
 
-bool flood_admit(struct flood *f, const struct flood_key *key, size_t n, uint64_t now_ms)
+bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms)
 {
 	size_t i, oldest = 0;
 
@@ -46,20 +47,20 @@ bool flood_admit(struct flood *f, const struct flood_key *key, size_t n, uint64_
 		return true;
 	if (n >= FLOOD_AT_ONCE_MAX)
 		return false;
-	for (i = 0; i < FLOOD_KNOWN_MAX && !flood_key_equal(&f->known[i].key, key); i++)
-		if (f->known[i].rate.full_ms < f->known[oldest].rate.full_ms)
+	for (i = 0; i < FLOOD_KNOWN_MAX && !flood_key_equal(&flood->known[i].key, key); i++)
+		if (flood->known[i].rate.full_ms < flood->known[oldest].rate.full_ms)
 			oldest = i;
 	if (i == FLOOD_KNOWN_MAX) {
 		i = oldest;
-		f->known[i].key = *key;
-		f->known[i].rate = (struct rate){ 0 };
+		flood->known[i].key = *key;
+		flood->known[i].rate = (struct rate){ 0 };
 	}
-	return rate_take(&f->known[i].rate, FLOOD_BURST, FLOOD_RATE_MS, now_ms);
+	return rate_take(&flood->known[i].rate, FLOOD_BURST, FLOOD_RATE_MS, now_ms);
 }
 
-void flood_excuse(struct flood *f, const struct flood_key *key)
+void flood_excuse(struct flood *flood, const struct flood_key *key)
 {
 	for (size_t i = 0; key->n > 0 && i < FLOOD_KNOWN_MAX; i++)
-		if (flood_key_equal(&f->known[i].key, key))
-			rate_return(&f->known[i].rate, FLOOD_RATE_MS);
+		if (flood_key_equal(&flood->known[i].key, key))
+			rate_return(&flood->known[i].rate, FLOOD_RATE_MS);
 }

@@ -38,15 +38,15 @@ struct flood {
 	} known[FLOOD_KNOWN_MAX];
 };
 
-/* Computes the key under which connections from the remote address @a are counted. */
-void flood_key(const struct sockaddr *a, struct flood_key *ret);
+/* Computes the key under which connections from the remote @address are counted. */
+void flood_key(const struct sockaddr *address, struct flood_key *ret);
 
 /* Returns true if both keys stand for the same address or prefix. */
 bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
 
 /* Counts a new connection from the address @key, which already has @n connections. Returns false if
  * the connection exceeds a limit and must be rejected. */
-bool flood_admit(struct flood *f, const struct flood_key *key, size_t n, uint64_t now_ms);
+bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms);
 
 /* Undoes the effect of one successful flood_admit on the rate limit of the address @key. */
-void flood_excuse(struct flood *f, const struct flood_key *key);
+void flood_excuse(struct flood *flood, const struct flood_key *key);

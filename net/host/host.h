@@ -68,11 +68,11 @@ struct host_options {
  * which must stay valid until host_unwatch. The callbacks may call any function of this header. */
 struct host_watch {
 	/* Called when @peer has become connected and has reported its protocols. */
-	void (*up)(struct host_watch *w, const struct peerid *peer);
+	void (*up)(struct host_watch *watch, const struct peerid *peer);
 	/* Called when @peer has reported a different list of protocols. May be NULL. */
-	void (*changed)(struct host_watch *w, const struct peerid *peer);
+	void (*changed)(struct host_watch *watch, const struct peerid *peer);
 	/* Called when the last connection to a peer that was up has ended. */
-	void (*down)(struct host_watch *w, const struct peerid *peer);
+	void (*down)(struct host_watch *watch, const struct peerid *peer);
 	struct list item; /* Private: links the watch into the host's list. */
 };
 
@@ -84,47 +84,47 @@ int host_new(const struct host_options *opt, struct host **ret, struct err *e);
 
 /* Closes all connections and listeners, and notifies watches, owners of streams and callers of
  * host_connect. The loop then frees the host and calls @closed. Call it only once. */
-void host_close(struct host *h, void (*closed)(void *arg), void *arg);
+void host_close(struct host *host, void (*closed)(void *arg), void *arg);
 
 /* Registers the handler of a protocol, replacing any with the same name. Call it before the first
- * connection. @p is copied, but p->name and p->arg must outlive the host. Returns 0, or -ENOSPC if
- * there are too many protocols. */
-int host_serve(struct host *h, const struct stream_protocol *p);
+ * connection. @protocol is copied, but protocol->name and protocol->arg must outlive the host.
+ * Returns 0, or -ENOSPC if there are too many protocols. */
+int host_serve(struct host *host, const struct stream_protocol *protocol);
 
 /* Removes the handler of the protocol @name, so that its `arg` may be freed. New streams for the
  * protocol are reset. */
-void host_unserve(struct host *h, const char *name);
+void host_unserve(struct host *host, const char *name);
 
-/* Registers @w for future events. Peers that are already up are not reported. */
-void host_watch(struct host *h, struct host_watch *w);
+/* Registers @watch for future events. Peers that are already up are not reported. */
+void host_watch(struct host *host, struct host_watch *watch);
 
-/* Unregisters @w, which then gets no more callbacks. */
-void host_unwatch(struct host *h, struct host_watch *w);
+/* Unregisters @watch, which then gets no more callbacks. */
+void host_unwatch(struct host *host, struct host_watch *watch);
 
 /* Returns the ID of the local peer. */
-const struct peerid *host_self(const struct host *h);
+const struct peerid *host_self(const struct host *host);
 
 /* Returns the addresses that the host announces, without /p2p, and sets *ret_n to their number.
  * They are valid until the caller returns to the event loop. */
-const struct multiaddr *host_addresses(const struct host *h, size_t *ret_n);
+const struct multiaddr *host_addresses(const struct host *host, size_t *ret_n);
 
 /* ---- the address book ---- */
 
-/* Adds an address of @peer to the address book, even if it cannot be dialled. @a may end in /p2p.
- * Returns 0, -EINVAL if @a names another peer, -ENOSPC if a limit of the address book is reached,
- * or -ENOMEM. */
-int host_learn(struct host *h, const struct peerid *peer, const struct multiaddr *a,
+/* Adds an address of @peer to the address book, even if it cannot be dialled. @address may end in
+ * /p2p. Returns 0, -EINVAL if @address names another peer, -ENOSPC if a limit of the address book
+ * is reached, or -ENOMEM. */
+int host_learn(struct host *host, const struct peerid *peer, const struct multiaddr *address,
 	       enum addrbook_source source);
 
 /* Calls @fn with each peer of the address book and its addresses, until @fn returns false.
  * Unverified addresses (ADDRBOOK_DISCOVERED) are left out. @fn must not call the host. */
-void host_each_known(struct host *h,
-		     bool (*fn)(void *arg, const struct peerid *peer, const struct multiaddr *v,
-				size_t n),
+void host_each_known(struct host *host,
+		     bool (*fn)(void *arg, const struct peerid *peer,
+				const struct multiaddr *addresses, size_t n),
 		     void *arg);
 
 /* Copies at most @cap known addresses of @peer to @ret, and returns their number. */
-size_t host_addresses_of(struct host *h, const struct peerid *peer, struct multiaddr *ret,
+size_t host_addresses_of(struct host *host, const struct peerid *peer, struct multiaddr *ret,
 			 size_t cap);
 
 /* ---- connecting ---- */
@@ -143,60 +143,60 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
 /* Dials @peer at its known addresses, unless it is connected. Returns 0, and the loop later calls
  * @done once, unless it is NULL. Otherwise no callback follows, and the result is -EINVAL if @peer
  * is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
-int host_connect(struct host *h, const struct peerid *peer, host_connect_done done, void *arg);
+int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are exempt from the
  * high-water mark, and its addresses do not expire. At HOST_KEPT_MAX, the peer replaces the newest
  * kept peer that is not connected. */
-void host_keep(struct host *h, const struct peerid *peer);
+void host_keep(struct host *host, const struct peerid *peer);
 
 /* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
  * two connections, the peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is
  * already kept, its backoff is reset. */
-void host_keep_mutual(struct host *h, const struct peerid *peer);
+void host_keep_mutual(struct host *host, const struct peerid *peer);
 
 /* Returns true if a connection to @peer is open, even if identify is not complete. */
-bool host_is_connected(const struct host *h, const struct peerid *peer);
+bool host_is_connected(const struct host *host, const struct peerid *peer);
 
 /* Returns true if @peer is connected and has reported that it supports @protocol. */
-bool host_speaks(const struct host *h, const struct peerid *peer, const char *protocol);
+bool host_speaks(const struct host *host, const struct peerid *peer, const char *protocol);
 
 /* Calls @fn for each peer that is connected and identified, until @fn returns false. @fn must not
  * connect or disconnect peers. */
-void host_each(struct host *h, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
+void host_each(struct host *host, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
 
 /* Returns the agent version that @peer has sent, or "" if it is unknown. The text is untrusted, and
  * is valid until the caller returns to the event loop. */
-const char *host_agent(const struct host *h, const struct peerid *peer);
+const char *host_agent(const struct host *host, const struct peerid *peer);
 
 /* Copies the local peer's public IP address, as @peer has observed it, to @ret. Returns its length
  * in bytes, or 0 if it is unknown. */
-size_t host_seen_from(const struct host *h, const struct peerid *peer, uint8_t ret[16]);
+size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
 /* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not
  * connected. */
-bool host_remote_address(const struct host *h, const struct peerid *peer, struct multiaddr *ret);
+bool host_remote_address(const struct host *host, const struct peerid *peer, struct multiaddr *ret);
 
 /* Returns true if the host has ever accepted a peer's connection from a public IP address. */
-bool host_is_reached(const struct host *h);
+bool host_is_reached(const struct host *host);
 
 /* Returns true if @peer is connected, and the local peer has dialled that connection. */
-bool host_has_dialled(const struct host *h, const struct peerid *peer);
+bool host_has_dialled(const struct host *host, const struct peerid *peer);
 
 /* Returns true if @peer is connected and its IP address belongs to this machine. */
-bool host_is_here(const struct host *h, const struct peerid *peer);
+bool host_is_here(const struct host *host, const struct peerid *peer);
 
 /* Returns the number of bytes received on the current connections to @peer. */
-uint64_t host_bytes_from(const struct host *h, const struct peerid *peer);
+uint64_t host_bytes_from(const struct host *host, const struct peerid *peer);
 
 /* Returns the last measured round-trip time to @peer, or 0 if it is unknown. */
-uint64_t host_rtt_ms(const struct host *h, const struct peerid *peer);
+uint64_t host_rtt_ms(const struct host *host, const struct peerid *peer);
 
 /* Calls stream_open on a connection to @peer, which need not be identified yet. If the peer is
  * known to support the first protocol, data is sent without waiting for the negotiation. Returns 0,
  * -ENOTCONN if the peer is not connected, or another error of stream_open. */
-int host_open(struct host *h, const struct peerid *peer, const char *const *protocols, size_t n,
+int host_open(struct host *host, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Statistics on connections since the host was created, for health reports. */
@@ -210,4 +210,4 @@ struct host_counts {
 };
 
 /* Copies the current statistics to @ret. */
-void host_counts(const struct host *h, struct host_counts *ret);
+void host_counts(const struct host *host, struct host_counts *ret);

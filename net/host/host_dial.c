@@ -36,71 +36,71 @@ struct lookup {
 
 static void work(uv_work_t *w)
 {
-	struct lookup *lk = container_of(w, struct lookup, work);
+	struct lookup *lookup = container_of(w, struct lookup, work);
 
-	lk->r = targets_look_up(&lk->found, &lk->address, &lk->peer, &lk->why);
+	lookup->r = targets_look_up(&lookup->found, &lookup->address, &lookup->peer, &lookup->why);
 }
 
-static void start_queued(struct host *h);
+static void start_queued(struct host *host);
 
-static void after(uv_work_t *w, int status)
+static void after(uv_work_t *work, int status)
 {
-	struct lookup *lk = container_of(w, struct lookup, work);
-	struct host *h = lk->host;
+	struct lookup *lookup = container_of(work, struct lookup, work);
+	struct host *host = lookup->host;
 
 	if (status < 0)
-		lk->r = err_sys(&lk->why, status, "name lookup");
-	list_del(&lk->item);
-	h->n_lookups--;
-	start_queued(h);
-	dial_found(lk->dial, lk->r < 0 ? NULL : &lk->found, &lk->why);
-	free(lk);
+		lookup->r = err_sys(&lookup->why, status, "name lookup");
+	list_del(&lookup->item);
+	host->n_lookups--;
+	start_queued(host);
+	dial_found(lookup->dial, lookup->r < 0 ? NULL : &lookup->found, &lookup->why);
+	free(lookup);
 }
 
-static void start_queued(struct host *h)
+static void start_queued(struct host *host)
 {
-	list_each_entry (struct lookup, lk, &h->lookups, item) {
-		if (h->n_lookups == HOST_LOOKUPS_MAX)
+	list_each_entry (struct lookup, lookup, &host->lookups, item) {
+		if (host->n_lookups == HOST_LOOKUPS_MAX)
 			return;
-		if (lk->begun)
+		if (lookup->begun)
 			continue;
-		lk->begun = true;
-		h->n_lookups++;
-		uv_queue_work(h->opt.loop, &lk->work, work, after);
+		lookup->begun = true;
+		host->n_lookups++;
+		uv_queue_work(host->opt.loop, &lookup->work, work, after);
 	}
 }
 
-static int lookup_start(struct host *h, struct dial *d, const struct multiaddr *a,
+static int lookup_start(struct host *host, struct dial *dial, const struct multiaddr *address,
 			const struct peerid *peer)
 {
-	struct lookup *lk = calloc(1, sizeof(*lk));
+	struct lookup *lookup = calloc(1, sizeof(*lookup));
 
-	if (!lk)
+	if (!lookup)
 		return -ENOMEM;
-	lk->host = h;
-	lk->dial = d;
-	lk->address = *a;
-	lk->peer = *peer;
-	list_add_tail(&h->lookups, &lk->item);
-	start_queued(h);
+	lookup->host = host;
+	lookup->dial = dial;
+	lookup->address = *address;
+	lookup->peer = *peer;
+	list_add_tail(&host->lookups, &lookup->item);
+	start_queued(host);
 	return 0;
 }
 
-/* Cancels the lookups of @d; returns for how many of them dial_found will not be called. */
-static size_t lookup_drop(struct host *h, const struct dial *d)
+/* Cancels the lookups of @dial; returns for how many of them dial_found will not be called. */
+static size_t lookup_drop(struct host *host, const struct dial *dial)
 {
 	size_t n = 0;
 
-	list_each_entry_safe (struct lookup, lk, &h->lookups, item) {
-		if (lk->dial != d)
+	list_each_entry_safe (struct lookup, lookup, &host->lookups, item) {
+		if (lookup->dial != dial)
 			continue;
-		if (lk->begun) {
+		if (lookup->begun) {
 			/* `after` is still called, soon if the work had not started. */
-			uv_cancel((uv_req_t *)&lk->work);
+			uv_cancel((uv_req_t *)&lookup->work);
 			continue;
 		}
-		list_del(&lk->item);
-		free(lk);
+		list_del(&lookup->item);
+		free(lookup);
 		n++;
 	}
 	return n;
@@ -120,73 +120,73 @@ struct dial {
 
 /* ---- ending ---- */
 
-static void free_dial_if_done(struct dial *d)
+static void free_dial_if_done(struct dial *dial)
 {
-	struct host *h = d->host;
+	struct host *host = dial->host;
 
-	if (d->peer || d->n_links > 0 || d->n_lookups > 0)
+	if (dial->peer || dial->n_links > 0 || dial->n_lookups > 0)
 		return;
-	list_del(&d->item);
-	h->n_dials--;
-	free(d);
-	host_wake(h, host_now(h)); /* another dial may be queued */
-	host_check_closed(h);
+	list_del(&dial->item);
+	host->n_dials--;
+	free(dial);
+	host_wake(host, host_now(host)); /* another dial may be queued */
+	host_check_closed(host);
 }
 
 /* Detaches the dial from its peer. Connections and lookups in progress end by themselves. */
-static void detach_dial(struct dial *d)
+static void detach_dial(struct dial *dial)
 {
-	d->peer->dial = NULL;
-	d->peer = NULL;
-	d->n_lookups -= lookup_drop(d->host, d);
-	list_each_entry (struct link, l, &d->host->links, item)
-		if (l->dial == d && !l->peer)
-			conn_close(l->conn);
+	dial->peer->dial = NULL;
+	dial->peer = NULL;
+	dial->n_lookups -= lookup_drop(dial->host, dial);
+	list_each_entry (struct link, link, &dial->host->links, item)
+		if (link->dial == dial && !link->peer)
+			conn_close(link->conn);
 }
 
 /* No address is left to try. The peer may have connected to us meanwhile. */
-static void fail_dial(struct dial *d)
+static void fail_dial(struct dial *dial)
 {
-	struct host *h = d->host;
-	struct peer *p = d->peer;
+	struct host *host = dial->host;
+	struct peer *peer = dial->peer;
 
-	if (d->why.code == 0)
-		err_set(&d->why, -EHOSTUNREACH, "no known address of the peer can be dialled");
-	detach_dial(d);
-	if (peer_link(p))
-		peer_serve_waiters(h, p);
+	if (dial->why.code == 0)
+		err_set(&dial->why, -EHOSTUNREACH, "no known address of the peer can be dialled");
+	detach_dial(dial);
+	if (peer_link(peer))
+		peer_serve_waiters(host, peer);
 	else
-		peer_finish_waiters(h, p, d->why.code, &d->why);
-	peer_schedule_dial(h, p);
-	peer_free_if_unused(h, p);
-	free_dial_if_done(d);
+		peer_finish_waiters(host, peer, dial->why.code, &dial->why);
+	peer_schedule_dial(host, peer);
+	peer_free_if_unused(host, peer);
+	free_dial_if_done(dial);
 }
 
-void dial_cancel(struct dial *d, const char *why)
+void dial_cancel(struct dial *dial, const char *why)
 {
-	struct host *h = d->host;
-	struct peer *p = d->peer;
+	struct host *host = dial->host;
+	struct peer *peer = dial->peer;
 	struct err e = { 0 };
 
 	err_set(&e, -ECANCELED, "%s", why);
-	detach_dial(d);
-	peer_finish_waiters(h, p, e.code, &e);
-	free_dial_if_done(d);
+	detach_dial(dial);
+	peer_finish_waiters(host, peer, e.code, &e);
+	free_dial_if_done(dial);
 }
 
 /* ---- connecting ---- */
 
-static void format_sockaddr(const struct sockaddr *a, char out[64])
+static void format_sockaddr(const struct sockaddr *address, char out[64])
 {
 	char ip[INET6_ADDRSTRLEN] = "?";
 
-	if (a->sa_family == AF_INET6) {
-		const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)(const void *)a;
+	if (address->sa_family == AF_INET6) {
+		const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)(const void *)address;
 
 		uv_ip6_name(six, ip, sizeof(ip));
 		snprintf(out, 64, "[%s]:%u", ip, ntohs(six->sin6_port));
 	} else {
-		const struct sockaddr_in *four = (const struct sockaddr_in *)(const void *)a;
+		const struct sockaddr_in *four = (const struct sockaddr_in *)(const void *)address;
 
 		uv_ip4_name(four, ip, sizeof(ip));
 		snprintf(out, 64, "%s:%u", ip, ntohs(four->sin_port));
@@ -194,147 +194,149 @@ static void format_sockaddr(const struct sockaddr *a, char out[64])
 }
 
 /* Appends an error, as far as there is room. */
-static void add_error(struct dial *d, const char *what)
+static void add_error(struct dial *dial, const char *what)
 {
-	size_t n = strlen(d->why.msg);
+	size_t n = strlen(dial->why.msg);
 
-	d->why.code = -EHOSTUNREACH;
-	snprintf(d->why.msg + n, sizeof(d->why.msg) - n, "%s%s", n > 0 ? "; " : "", what);
+	dial->why.code = -EHOSTUNREACH;
+	snprintf(dial->why.msg + n, sizeof(dial->why.msg) - n, "%s%s", n > 0 ? "; " : "", what);
 }
 
-static void add_target_error(struct dial *d, const struct sockaddr *where, const struct err *why)
+static void add_target_error(struct dial *dial, const struct sockaddr *where, const struct err *why)
 {
 	struct err e = *why;
 	char text[64];
 
 	format_sockaddr(where, text);
 	err_wrap(&e, e.code, "%s", text);
-	add_error(d, e.msg);
+	add_error(dial, e.msg);
 }
 
-static void try_next(struct dial *d)
+static void try_next(struct dial *dial)
 {
-	struct host *h = d->host;
-	const struct sockaddr *to = (const struct sockaddr *)&d->targets.v[d->next++];
+	struct host *host = dial->host;
+	const struct sockaddr *to = (const struct sockaddr *)&dial->targets.v[dial->next++];
 	struct err e = { 0 };
-	struct conn *c;
-	struct link *l;
+	struct conn *conn;
+	struct link *link;
 
-	h->counts.dialled++;
-	d->next_at = host_now(h) + HOST_STAGGER_MS;
-	if (conn_dial(&h->ctx, to, &d->peer->id, h->opt.dial_timeout_ms, &c, &e) < 0) {
-		h->counts.dial_failures++;
-		add_target_error(d, to, &e);
+	host->counts.dialled++;
+	dial->next_at = host_now(host) + HOST_STAGGER_MS;
+	if (conn_dial(&host->ctx, to, &dial->peer->id, host->opt.dial_timeout_ms, &conn, &e) < 0) {
+		host->counts.dial_failures++;
+		add_target_error(dial, to, &e);
 		return;
 	}
-	h->n_conns++;
-	if (link_make(h, c, &l) < 0) {
-		conn_close(c);
+	host->n_conns++;
+	if (link_make(host, conn, &link) < 0) {
+		conn_close(conn);
 		return;
 	}
-	l->dial = d;
-	d->n_links++;
+	link->dial = dial;
+	dial->n_links++;
 }
 
 /* Tries the next address when it is due, or ends the dial. */
-static void host_dial_step(struct dial *d, uint64_t now)
+static void host_dial_step(struct dial *dial, uint64_t now)
 {
 	bool more;
 
-	if (!d->peer || d->waiting)
+	if (!dial->peer || dial->waiting)
 		return;
-	more = !peer_link(d->peer); /* the peer may have connected to us meanwhile */
-	while (more && d->next < d->targets.n && (d->n_links == 0 || now >= d->next_at))
-		try_next(d);
-	if (more && d->next < d->targets.n)
-		host_wake(d->host, d->next_at);
-	else if (d->n_links == 0 && !(more && d->n_lookups > 0))
-		fail_dial(d);
+	more = !peer_link(dial->peer); /* the peer may have connected to us meanwhile */
+	while (more && dial->next < dial->targets.n && (dial->n_links == 0 || now >= dial->next_at))
+		try_next(dial);
+	if (more && dial->next < dial->targets.n)
+		host_wake(dial->host, dial->next_at);
+	else if (dial->n_links == 0 && !(more && dial->n_lookups > 0))
+		fail_dial(dial);
 }
 
-void dial_lost(struct dial *d, const struct link *l, const struct err *why)
+void dial_lost(struct dial *dial, const struct link *link, const struct err *why)
 {
-	d->n_links--;
-	if (!d->peer) {
-		free_dial_if_done(d);
-		return;
-	}
-	add_target_error(d, conn_remote(l->conn), why);
-	host_dial_step(d, host_now(d->host));
-}
-
-void dial_won(struct dial *d)
-{
-	d->n_links--;
-	if (d->peer)
-		detach_dial(d);
-	free_dial_if_done(d);
-}
-
-void dial_found(struct dial *d, const struct targets *t, const struct err *why)
-{
-	d->n_lookups--;
-	if (!d->peer) {
-		free_dial_if_done(d);
+	dial->n_links--;
+	if (!dial->peer) {
+		free_dial_if_done(dial);
 		return;
 	}
-	for (size_t i = 0; t && i < t->n; i++)
-		targets_add(&d->targets, (const struct sockaddr *)&t->v[i]);
-	if (!t)
-		add_error(d, why->msg);
-	host_dial_step(d, host_now(d->host));
+	add_target_error(dial, conn_remote(link->conn), why);
+	host_dial_step(dial, host_now(dial->host));
+}
+
+void dial_won(struct dial *dial)
+{
+	dial->n_links--;
+	if (dial->peer)
+		detach_dial(dial);
+	free_dial_if_done(dial);
+}
+
+void dial_found(struct dial *dial, const struct targets *targets, const struct err *why)
+{
+	dial->n_lookups--;
+	if (!dial->peer) {
+		free_dial_if_done(dial);
+		return;
+	}
+	for (size_t i = 0; targets && i < targets->n; i++)
+		targets_add(&dial->targets, (const struct sockaddr *)&targets->v[i]);
+	if (!targets)
+		add_error(dial, why->msg);
+	host_dial_step(dial, host_now(dial->host));
 }
 
 /* ---- starting ---- */
 
 /* dial_tick continues. */
-static void host_dial_begin(struct dial *d)
+static void host_dial_begin(struct dial *dial)
 {
-	struct host *h = d->host;
-	struct multiaddr v[ADDRBOOK_PER_PEER_MAX];
-	size_t n = addrbook_get(h->book, &d->peer->id, host_now(h), v, ADDRBOOK_PER_PEER_MAX);
+	struct host *host = dial->host;
+	struct multiaddr addresses[ADDRBOOK_PER_PEER_MAX];
+	size_t n = addrbook_get(host->book, &dial->peer->id, host_now(host), addresses,
+				ADDRBOOK_PER_PEER_MAX);
 
-	d->waiting = false;
+	dial->waiting = false;
 	for (size_t i = 0; i < n; i++) {
-		if (targets_add_ip(&d->targets, &v[i]) == 0 || !targets_is_name(&v[i]))
+		if (targets_add_ip(&dial->targets, &addresses[i]) == 0 ||
+		    !targets_is_name(&addresses[i]))
 			continue;
-		if (lookup_start(h, d, &v[i], &d->peer->id) == 0)
-			d->n_lookups++;
+		if (lookup_start(host, dial, &addresses[i], &dial->peer->id) == 0)
+			dial->n_lookups++;
 		else
-			add_error(d, "out of memory for a name lookup");
+			add_error(dial, "out of memory for a name lookup");
 	}
-	host_wake(h, host_now(h));
+	host_wake(host, host_now(host));
 }
 
-void dial_start(struct host *h, struct peer *p)
+void dial_start(struct host *host, struct peer *peer)
 {
-	struct dial *d = calloc(1, sizeof(*d));
+	struct dial *dial = calloc(1, sizeof(*dial));
 	struct err why = { 0 };
 
-	if (!d) {
+	if (!dial) {
 		err_sys(&why, -ENOMEM, "dialling");
-		peer_finish_waiters(h, p, why.code, &why);
-		peer_schedule_dial(h, p);
+		peer_finish_waiters(host, peer, why.code, &why);
+		peer_schedule_dial(host, peer);
 		return;
 	}
-	d->host = h;
-	d->peer = p;
-	p->dial = d;
-	list_add_tail(&h->dials, &d->item);
-	d->waiting = h->n_dials++ >= HOST_DIALS_MAX;
-	if (!d->waiting)
-		host_dial_begin(d);
+	dial->host = host;
+	dial->peer = peer;
+	peer->dial = dial;
+	list_add_tail(&host->dials, &dial->item);
+	dial->waiting = host->n_dials++ >= HOST_DIALS_MAX;
+	if (!dial->waiting)
+		host_dial_begin(dial);
 }
 
-void dial_tick(struct host *h, uint64_t now)
+void dial_tick(struct host *host, uint64_t now)
 {
 	size_t at = 0;
 
-	list_each_entry_safe (struct dial, d, &h->dials, item) {
+	list_each_entry_safe (struct dial, dial, &host->dials, item) {
 		if (at++ == HOST_DIALS_MAX)
 			return;
-		if (d->waiting)
-			host_dial_begin(d);
-		host_dial_step(d, now);
+		if (dial->waiting)
+			host_dial_begin(dial);
+		host_dial_step(dial, now);
 	}
 }

@@ -33,24 +33,24 @@ struct query {
 
 /* ---- sending ---- */
 
-static size_t put_addresses(const struct host *h, const struct multiaddr *remote,
+static size_t put_addresses(const struct host *host, const struct multiaddr *remote,
 			    struct identify_bytes *out)
 {
 	bool far = reach_of(remote) != REACH_MACHINE;
 	size_t n = 0;
 
-	for (size_t i = 0; i < h->n_addresses; i++) {
-		const struct multiaddr *a = &h->addresses[i];
+	for (size_t i = 0; i < host->n_addresses; i++) {
+		const struct multiaddr *address = &host->addresses[i];
 
-		if (!far || reach_of(a) != REACH_MACHINE)
-			out[n++] = (struct identify_bytes){ a->bytes, a->len };
+		if (!far || reach_of(address) != REACH_MACHINE)
+			out[n++] = (struct identify_bytes){ address->bytes, address->len };
 	}
 	return n;
 }
 
 /* `observed` has the address of the remote socket and nothing else, since the peer may announce it
  * as its own. */
-static int host_write_identify(const struct host *h, const struct conn *c, struct buf *out)
+static int host_write_identify(const struct host *host, const struct conn *conn, struct buf *out)
 {
 	struct identify_bytes addrs[HOST_ANNOUNCED_MAX], protocols[HOST_PROTOCOLS_MAX];
 	struct identify id = { .addrs = addrs, .protocols = protocols };
@@ -59,14 +59,15 @@ static int host_write_identify(const struct host *h, const struct conn *c, struc
 	struct multiaddr observed;
 	int r;
 
-	memcpy(key + 4, h->opt.self->public_key, 32);
-	announce_address_of(conn_remote(c), &observed);
+	memcpy(key + 4, host->opt.self->public_key, 32);
+	announce_address_of(conn_remote(conn), &observed);
 	id.public_key = (struct identify_bytes){ key, sizeof(key) };
-	id.agent = (struct identify_bytes){ (const uint8_t *)h->opt.agent, strlen(h->opt.agent) };
+	id.agent =
+	    (struct identify_bytes){ (const uint8_t *)host->opt.agent, strlen(host->opt.agent) };
 	id.observed = (struct identify_bytes){ observed.bytes, observed.len };
-	id.n_addrs = put_addresses(h, &observed, addrs);
-	for (size_t i = 0; i < h->n_offers; i++) {
-		const char *name = h->offers[i].name;
+	id.n_addrs = put_addresses(host, &observed, addrs);
+	for (size_t i = 0; i < host->n_offers; i++) {
+		const char *name = host->offers[i].name;
 
 		protocols[id.n_protocols++] =
 		    (struct identify_bytes){ (const uint8_t *)name, strlen(name) };
@@ -78,102 +79,103 @@ static int host_write_identify(const struct host *h, const struct conn *c, struc
 }
 
 /* Sends our message and closes the stream. */
-static void send_ours(struct host *h, struct stream *s)
+static void send_ours(struct host *host, struct stream *stream)
 {
 	struct buf out = BUF_INIT(0);
-	int r = host_write_identify(h, stream_conn(s), &out);
+	int r = host_write_identify(host, stream_conn(stream), &out);
 
 	if (r == 0)
-		r = stream_write(s, out.data, out.len);
+		r = stream_write(stream, out.data, out.len);
 	buf_deinit(&out);
 	if (r < 0)
-		stream_reset(s, YAMUX_RESET_PROTOCOL);
+		stream_reset(stream, YAMUX_RESET_PROTOCOL);
 	else
-		stream_close(s);
+		stream_close(stream);
 }
 
-static void ignore_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void ignore_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
 }
 
-static void ignore_end(void *arg, struct stream *s, int why)
+static void ignore_end(void *arg, struct stream *stream, int why)
 {
 }
 
 static const struct stream_ops send_ops = { .data = ignore_data, .ended = ignore_end };
 
-static void on_request(void *arg, struct stream *s)
+static void on_request(void *arg, struct stream *stream)
 {
-	stream_own(s, &send_ops, NULL);
-	send_ours(arg, s);
+	stream_own(stream, &send_ops, NULL);
+	send_ours(arg, stream);
 }
 
-void identify_push_all(struct host *h)
+void identify_push_all(struct host *host)
 {
-	list_each_entry (struct peer, p, &h->peers, item) {
-		struct stream *s;
+	list_each_entry (struct peer, peer, &host->peers, item) {
+		struct stream *stream;
 
-		if (p->up && peer_speaks(p, IDENTIFY_PUSH_PROTOCOL) &&
-		    host_open(h, &p->id, push_protocol, 1, &send_ops, NULL, &s) == 0)
-			send_ours(h, s);
+		if (peer->up && peer_speaks(peer, IDENTIFY_PUSH_PROTOCOL) &&
+		    host_open(host, &peer->id, push_protocol, 1, &send_ops, NULL, &stream) == 0)
+			send_ours(host, stream);
 	}
 }
 
 /* ---- receiving ---- */
 
-static void query_free(struct query *q)
+static void query_free(struct query *query)
 {
-	q->link->peer->asks -= q->asked;
-	list_del(&q->item);
-	identify_reader_clear(&q->reader);
-	free(q);
+	query->link->peer->asks -= query->asked;
+	list_del(&query->item);
+	identify_reader_clear(&query->reader);
+	free(query);
 }
 
 /* The request failed. Unless another one is pending, callers of host_connect get the error, and
  * identify is sent again later. */
-static void retry_later(struct host *h, struct peer *p, const struct err *why)
+static void retry_later(struct host *host, struct peer *peer, const struct err *why)
 {
-	if (p->up || p->asks > 0 || !peer_link(p))
+	if (peer->up || peer->asks > 0 || !peer_link(peer))
 		return;
-	peer_finish_waiters(h, p, -EPROTO, why);
-	p->ask_at = host_now(h) + HOST_IDENTIFY_RETRY_MS;
-	host_wake(h, p->ask_at);
+	peer_finish_waiters(host, peer, -EPROTO, why);
+	peer->ask_at = host_now(host) + HOST_IDENTIFY_RETRY_MS;
+	host_wake(host, peer->ask_at);
 }
 
-static void query_fail(struct query *q, const struct err *why)
+static void query_fail(struct query *query, const struct err *why)
 {
-	struct host *h = q->link->host;
-	struct peer *p = q->link->peer;
-	bool asked = q->asked;
+	struct host *host = query->link->host;
+	struct peer *peer = query->link->peer;
+	bool asked = query->asked;
 
 	log_dbg("%s", why->msg);
-	query_free(q);
+	query_free(query);
 	if (asked)
-		retry_later(h, p, why);
+		retry_later(host, peer, why);
 }
 
-static void learn_addresses(struct host *h, const struct link *l, const struct identify *id)
+static void learn_addresses(struct host *host, const struct link *link, const struct identify *id)
 {
-	struct multiaddr remote, a;
+	struct multiaddr remote, address;
 
-	announce_address_of(conn_remote(l->conn), &remote);
-	addrbook_expire_announced(h->book, &l->peer->id, host_now(h));
+	announce_address_of(conn_remote(link->conn), &remote);
+	addrbook_expire_announced(host->book, &link->peer->id, host_now(host));
 	for (size_t i = 0; i < id->n_addrs; i++)
-		if (multiaddr_from_bytes(id->addrs[i].p, id->addrs[i].n, &a, NULL) == 0 &&
-		    reach_is_useful(&a, &remote))
-			addrbook_add(h->book, &l->peer->id, &a, ADDRBOOK_ANNOUNCED, host_now(h));
+		if (multiaddr_from_bytes(id->addrs[i].p, id->addrs[i].n, &address, NULL) == 0 &&
+		    reach_is_useful(&address, &remote))
+			addrbook_add(host->book, &link->peer->id, &address, ADDRBOOK_ANNOUNCED,
+				     host_now(host));
 }
 
 /* Our address as the peer sees it on a connection that we dialled; with NAT it differs from
  * ours. */
-static void take_observed(const struct link *l, const struct identify *id)
+static void take_observed(const struct link *link, const struct identify *id)
 {
-	struct multiaddr a;
+	struct multiaddr address;
 
-	if (conn_is_dialer(l->conn) &&
-	    multiaddr_from_bytes(id->observed.p, id->observed.n, &a, NULL) == 0 &&
-	    reach_of(&a) == REACH_WORLD)
-		l->peer->seen_len = multiaddr_ip(&a, l->peer->seen_ip);
+	if (conn_is_dialer(link->conn) &&
+	    multiaddr_from_bytes(id->observed.p, id->observed.n, &address, NULL) == 0 &&
+	    reach_of(&address) == REACH_WORLD)
+		link->peer->seen_len = multiaddr_ip(&address, link->peer->seen_ip);
 }
 
 /* Protocols beyond the size limit are left out. */
@@ -189,56 +191,56 @@ static void take_protocols(const struct identify *id, struct buf *out)
 	}
 }
 
-static void apply_identify(struct host *h, const struct link *l, const struct identify *id)
+static void apply_identify(struct host *host, const struct link *link, const struct identify *id)
 {
-	struct peer *p = l->peer;
+	struct peer *peer = link->peer;
 	struct buf now = BUF_INIT(HOST_SPOKEN_BYTES_MAX);
-	size_t n = id->agent.n < sizeof(p->agent) - 1 ? id->agent.n : sizeof(p->agent) - 1;
+	size_t n = id->agent.n < sizeof(peer->agent) - 1 ? id->agent.n : sizeof(peer->agent) - 1;
 	bool changed;
 
 	take_protocols(id, &now);
-	changed = now.len != p->protocols.len ||
-		  (now.len > 0 && memcmp(now.data, p->protocols.data, now.len) != 0);
-	buf_deinit(&p->protocols);
-	p->protocols = now;
+	changed = now.len != peer->protocols.len ||
+		  (now.len > 0 && memcmp(now.data, peer->protocols.data, now.len) != 0);
+	buf_deinit(&peer->protocols);
+	peer->protocols = now;
 	if (n > 0)
-		memcpy(p->agent, id->agent.p, n);
-	p->agent[n] = '\0';
-	take_observed(l, id);
-	learn_addresses(h, l, id);
-	peer_identified(h, p, changed);
+		memcpy(peer->agent, id->agent.p, n);
+	peer->agent[n] = '\0';
+	take_observed(link, id);
+	learn_addresses(host, link, id);
+	peer_identified(host, peer, changed);
 }
 
-static void query_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void query_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
-	struct query *q = arg;
+	struct query *query = arg;
 	struct err e = { 0 };
 
-	if (identify_feed(&q->reader, p, n, &e) == 0)
+	if (identify_feed(&query->reader, data, n, &e) == 0)
 		return;
-	stream_reset(s, YAMUX_RESET_PROTOCOL);
-	query_fail(q, &e);
+	stream_reset(stream, YAMUX_RESET_PROTOCOL);
+	query_fail(query, &e);
 }
 
-static void query_eof(void *arg, struct stream *s)
+static void query_eof(void *arg, struct stream *stream)
 {
-	struct query *q = arg;
-	struct link *l = q->link;
+	struct query *query = arg;
+	struct link *link = query->link;
 	struct identify id;
 	struct err e = { 0 };
-	int r = identify_finish(&q->reader, &id, &e);
+	int r = identify_finish(&query->reader, &id, &e);
 
-	stream_close(s);
+	stream_close(stream);
 	if (r < 0) {
-		query_fail(q, &e);
+		query_fail(query, &e);
 		return;
 	}
-	query_free(q);
-	apply_identify(l->host, l, &id);
+	query_free(query);
+	apply_identify(link->host, link, &id);
 	identify_clear(&id);
 }
 
-static void query_ended(void *arg, struct stream *s, int why)
+static void query_ended(void *arg, struct stream *stream, int why)
 {
 	struct err e = { 0 };
 
@@ -250,83 +252,84 @@ static const struct stream_ops query_ops = { .data = query_data,
 					     .eof = query_eof,
 					     .ended = query_ended };
 
-static struct query *query_new(struct link *l, bool asked)
+static struct query *query_new(struct link *link, bool asked)
 {
-	struct query *q = calloc(1, sizeof(*q));
+	struct query *query = calloc(1, sizeof(*query));
 
-	if (!q)
+	if (!query)
 		return NULL;
-	q->link = l;
-	q->asked = asked;
-	l->peer->asks += asked;
-	identify_reader_init(&q->reader);
-	list_add_tail(&l->host->queries, &q->item);
-	return q;
+	query->link = link;
+	query->asked = asked;
+	link->peer->asks += asked;
+	identify_reader_init(&query->reader);
+	list_add_tail(&link->host->queries, &query->item);
+	return query;
 }
 
-void identify_request(struct link *l)
+void identify_request(struct link *link)
 {
-	struct query *q = query_new(l, true);
+	struct query *query = query_new(link, true);
 	struct err e = { 0 };
 	int r = -ENOMEM;
 
-	if (q)
-		r = stream_open(l->conn, ask_protocol, 1, false, &query_ops, q, &q->stream);
+	if (query)
+		r = stream_open(link->conn, ask_protocol, 1, false, &query_ops, query,
+				&query->stream);
 	if (r == 0) {
-		stream_end_within(q->stream, IDENTIFY_TIMEOUT_MS);
+		stream_end_within(query->stream, IDENTIFY_TIMEOUT_MS);
 		return;
 	}
 	err_sys(&e, r, "identify");
-	if (q)
-		query_fail(q, &e);
+	if (query)
+		query_fail(query, &e);
 	else
-		retry_later(l->host, l->peer, &e);
+		retry_later(link->host, link->peer, &e);
 }
 
-static size_t count_pushes(const struct host *h, const struct peer *p)
+static size_t count_pushes(const struct host *host, const struct peer *peer)
 {
 	size_t n = 0;
 
-	list_each_entry (const struct query, q, &h->queries, item)
-		n += !q->asked && q->link->peer == p;
+	list_each_entry (const struct query, query, &host->queries, item)
+		n += !query->asked && query->link->peer == peer;
 	return n;
 }
 
-static void push_accepted(void *arg, struct stream *s)
+static void push_accepted(void *arg, struct stream *stream)
 {
-	struct link *l = conn_arg(stream_conn(s));
-	struct query *q = NULL;
+	struct link *link = conn_arg(stream_conn(stream));
+	struct query *query = NULL;
 
-	if (count_pushes(l->host, l->peer) < HOST_PUSHES_MAX)
-		q = query_new(l, false);
-	if (!q) {
-		stream_reset(s, YAMUX_RESET_LIMIT);
+	if (count_pushes(link->host, link->peer) < HOST_PUSHES_MAX)
+		query = query_new(link, false);
+	if (!query) {
+		stream_reset(stream, YAMUX_RESET_LIMIT);
 		return;
 	}
-	q->stream = s;
-	stream_own(s, &query_ops, q);
-	stream_end_within(s, IDENTIFY_TIMEOUT_MS);
+	query->stream = stream;
+	stream_own(stream, &query_ops, query);
+	stream_end_within(stream, IDENTIFY_TIMEOUT_MS);
 }
 
-void identify_tick(struct host *h, uint64_t now)
+void identify_tick(struct host *host, uint64_t now)
 {
-	list_each_entry (struct peer, p, &h->peers, item) {
-		struct link *l = peer_link(p);
+	list_each_entry (struct peer, peer, &host->peers, item) {
+		struct link *link = peer_link(peer);
 
-		if (!l || p->up || p->asks > 0)
+		if (!link || peer->up || peer->asks > 0)
 			continue;
-		if (now >= p->ask_at)
-			identify_request(l);
+		if (now >= peer->ask_at)
+			identify_request(link);
 		else
-			host_wake(h, p->ask_at);
+			host_wake(host, peer->ask_at);
 	}
 }
 
-int identify_serve(struct host *h)
+int identify_serve(struct host *host)
 {
-	const struct stream_protocol ask = { IDENTIFY_PROTOCOL, on_request, h };
-	const struct stream_protocol push = { IDENTIFY_PUSH_PROTOCOL, push_accepted, h };
-	int r = host_serve(h, &ask);
+	const struct stream_protocol ask = { IDENTIFY_PROTOCOL, on_request, host };
+	const struct stream_protocol push = { IDENTIFY_PUSH_PROTOCOL, push_accepted, host };
+	int r = host_serve(host, &ask);
 
-	return r < 0 ? r : host_serve(h, &push);
+	return r < 0 ? r : host_serve(host, &push);
 }

@@ -137,131 +137,131 @@ struct host {
 /* ---- host.c ---- */
 
 /* Returns the loop's current time in ms (uv_now). */
-uint64_t host_now(const struct host *h);
+uint64_t host_now(const struct host *host);
 
 /* Makes the host's timer fire no later than at the time @ms. */
-void host_wake(struct host *h, uint64_t ms);
+void host_wake(struct host *host, uint64_t ms);
 
 /* Lets the loop free the host if it is closing, and all its connections, listeners, dials and
  * callbacks have ended. */
-void host_check_closed(struct host *h);
+void host_check_closed(struct host *host);
 
 /* ---- host_peer.c ---- */
 
 /* Returns the peer with this ID, or NULL if the host has no record of it. */
-struct peer *peer_find(const struct host *h, const struct peerid *id);
+struct peer *peer_find(const struct host *host, const struct peerid *id);
 
 /* Finds or creates the record of the peer @id. Returns 0 or -ENOMEM. */
-int peer_make(struct host *h, const struct peerid *id, struct peer **ret);
+int peer_make(struct host *host, const struct peerid *id, struct peer **ret);
 
-/* Frees @p unless it has a connection, a dial or a pending host_connect call, or its `kept` or
+/* Frees @peer unless it has a connection, a dial or a pending host_connect call, or its `kept` or
  * `held` flag is set. */
-void peer_free_if_unused(struct host *h, struct peer *p);
+void peer_free_if_unused(struct host *host, struct peer *peer);
 
-/* Returns the peer's oldest open connection, or NULL if there is none or @p is NULL. */
-struct link *peer_link(const struct peer *p);
+/* Returns the peer's oldest open connection, or NULL if there is none or @peer is NULL. */
+struct link *peer_link(const struct peer *peer);
 
 /* Returns true if the peer's last identify message listed @protocol. */
-bool peer_speaks(const struct peer *p, const char *protocol);
+bool peer_speaks(const struct peer *peer, const char *protocol);
 
-/* Notifies the watches and completes pending host_connect calls after an identify message from @p.
- * @changed tells whether the peer's protocols differ from before. */
-void peer_identified(struct host *h, struct peer *p, bool changed);
+/* Notifies the watches and completes pending host_connect calls after an identify message from
+ * @peer. @changed tells whether the peer's protocols differ from before. */
+void peer_identified(struct host *host, struct peer *peer, bool changed);
 
-/* Handles the end of a connection to @p. If it was the last connection, it notifies the watches,
- * and may free @p. */
-void peer_lost(struct host *h, struct peer *p);
+/* Handles the end of a connection to @peer. If it was the last connection, it notifies the watches,
+ * and may free @peer. */
+void peer_lost(struct host *host, struct peer *peer);
 
-/* Schedules the next dial and doubles the backoff, if @p was passed to host_keep and is neither
+/* Schedules the next dial and doubles the backoff, if @peer was passed to host_keep and is neither
  * connected nor being dialled. */
-void peer_schedule_dial(struct host *h, struct peer *p);
+void peer_schedule_dial(struct host *host, struct peer *peer);
 
-/* Advances the pending host_connect calls for @p: dials the peer, sends an identify request, or
+/* Advances the pending host_connect calls for @peer: dials the peer, sends an identify request, or
  * completes the calls. */
-void peer_serve_waiters(struct host *h, struct peer *p);
+void peer_serve_waiters(struct host *host, struct peer *peer);
 
 /* Adds the callback of a host_connect call to the peer's waiters. Returns 0 or -ENOMEM. */
-int peer_wait(struct host *h, struct peer *p, host_connect_done done, void *arg);
+int peer_wait(struct host *host, struct peer *peer, host_connect_done done, void *arg);
 
-/* Completes all pending host_connect calls for @p with @status and @why, which may be NULL. The
+/* Completes all pending host_connect calls for @peer with @status and @why, which may be NULL. The
  * host's timer runs their callbacks later. */
-void peer_finish_waiters(struct host *h, struct peer *p, int status, const struct err *why);
+void peer_finish_waiters(struct host *host, struct peer *peer, int status, const struct err *why);
 
 /* Dials the disconnected peers of host_keep whose backoff has expired. */
-void peers_tick(struct host *h, uint64_t now);
+void peers_tick(struct host *host, uint64_t now);
 
 /* Calls the callbacks of the completed host_connect calls. */
-void waiters_run(struct host *h);
+void waiters_run(struct host *host);
 
 /* ---- host_link.c ---- */
 
 /* Initialises the host's list of connections and their shared conn_context. */
-void links_init(struct host *h);
+void links_init(struct host *host);
 
 /* Adds a connection that was just dialled or accepted to the host. Returns 0 or -ENOMEM. */
-int link_make(struct host *h, struct conn *c, struct link **ret);
+int link_make(struct host *host, struct conn *conn, struct link **ret);
 
 /* Closes the least used connections if there are more than the high-water mark. The owners of their
  * streams get callbacks during the call. */
-void links_trim(struct host *h);
+void links_trim(struct host *host);
 
 /* ---- host_dial.c ---- */
 
-/* Starts or queues a dial of @p. If memory is short, the peer's host_connect calls fail. */
-void dial_start(struct host *h, struct peer *p);
+/* Starts or queues a dial of @peer. If memory is short, the peer's host_connect calls fail. */
+void dial_start(struct host *host, struct peer *peer);
 
-/* Records that the connection attempt @l has failed. The dial continues with its other addresses,
- * or fails if none is left. */
-void dial_lost(struct dial *d, const struct link *l, const struct err *why);
+/* Records that the connection attempt @link has failed. The dial continues with its other
+ * addresses, or fails if none is left. */
+void dial_lost(struct dial *dial, const struct link *link, const struct err *why);
 
 /* Ends the dial because one of its connections has opened, and closes its other attempts. */
-void dial_won(struct dial *d);
+void dial_won(struct dial *dial);
 
 /* Aborts the dial. The peer's host_connect calls fail with -ECANCELED and the message @why. */
-void dial_cancel(struct dial *d, const char *why);
+void dial_cancel(struct dial *dial, const char *why);
 
-/* Continues the dial with the addresses @t from a DNS lookup. If the lookup has failed, @t is NULL
- * and @why has the reason. */
-void dial_found(struct dial *d, const struct targets *t, const struct err *why);
+/* Continues the dial with the addresses @targets from a DNS lookup. If the lookup has failed,
+ * @targets is NULL and @why has the reason. */
+void dial_found(struct dial *dial, const struct targets *targets, const struct err *why);
 
 /* Starts queued dials, and lets running dials try their next address when it is due. */
-void dial_tick(struct host *h, uint64_t now);
+void dial_tick(struct host *host, uint64_t now);
 
 /* ---- host_listen.c ---- */
 
 /* Listens on the configured addresses. Returns 0, or -errno if every attempt has failed. */
-int listen_start(struct host *h, struct err *e);
+int listen_start(struct host *host, struct err *e);
 
 /* Starts closing all listening sockets. */
-void listen_close(struct host *h);
+void listen_close(struct host *host);
 
 /* Retries accepting a connection on each listener where that has failed. */
-void listen_tick(struct host *h, uint64_t now);
+void listen_tick(struct host *host, uint64_t now);
 
 /* Converts an IPv4 or IPv6 socket address to a TCP multiaddr. */
-void announce_address_of(const struct sockaddr *a, struct multiaddr *ret);
+void announce_address_of(const struct sockaddr *address, struct multiaddr *ret);
 
 /* Recomputes the addresses that the host announces. Returns true if they have changed. */
-bool announce_update(struct host *h);
+bool announce_update(struct host *host);
 
 /* ---- host_identify.c ---- */
 
 /* Registers the handlers of identify and identify push. Returns 0 or -ENOSPC. */
-int identify_serve(struct host *h);
+int identify_serve(struct host *host);
 
-/* Sends an identify request on the open connection @l. */
-void identify_request(struct link *l);
+/* Sends an identify request on the open connection @link. */
+void identify_request(struct link *link);
 
 /* Sends the local addresses and protocols to all peers that support identify push. */
-void identify_push_all(struct host *h);
+void identify_push_all(struct host *host);
 
 /* Retries the failed identify requests whose delay has expired. */
-void identify_tick(struct host *h, uint64_t now);
+void identify_tick(struct host *host, uint64_t now);
 
 /* ---- host_ping.c ---- */
 
 /* Registers the handler of the ping protocol, which echoes all data. Returns 0 or -ENOSPC. */
-int ping_serve(struct host *h);
+int ping_serve(struct host *host);
 
 #define PING_PROTOCOL "/ipfs/ping/1.0.0"
 #define PING_BYTES 32       /* The size of one ping message. */

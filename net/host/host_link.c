@@ -8,185 +8,188 @@
 #define LOG_AREA "host"
 #include "util/log.h"
 
-int link_make(struct host *h, struct conn *c, struct link **ret)
+int link_make(struct host *host, struct conn *conn, struct link **ret)
 {
-	struct link *l = calloc(1, sizeof(*l));
+	struct link *link = calloc(1, sizeof(*link));
 
-	if (!l)
+	if (!link)
 		return -ENOMEM;
-	l->host = h;
-	l->conn = c;
-	list_init(&l->of_peer);
-	list_add_tail(&h->links, &l->item);
-	h->n_links++;
-	conn_set_arg(c, l);
-	*ret = l;
+	link->host = host;
+	link->conn = conn;
+	list_init(&link->of_peer);
+	list_add_tail(&host->links, &link->item);
+	host->n_links++;
+	conn_set_arg(conn, link);
+	*ret = link;
 	return 0;
 }
 
 /* ---- connection limits ---- */
 
-static bool may_trim(const struct host *h, const struct link *l)
+static bool may_trim(const struct host *host, const struct link *link)
 {
-	return l->peer && !l->peer->kept && conn_is_open(l->conn) &&
-	       host_now(h) - conn_opened_ms(l->conn) >= h->opt.grace_ms;
+	return link->peer && !link->peer->kept && conn_is_open(link->conn) &&
+	       host_now(host) - conn_opened_ms(link->conn) >= host->opt.grace_ms;
 }
 
-static size_t count_open(const struct host *h)
+static size_t count_open(const struct host *host)
 {
 	size_t n = 0;
 
-	list_each_entry (struct link, l, &h->links, item)
-		n += conn_is_open(l->conn);
+	list_each_entry (struct link, link, &host->links, item)
+		n += conn_is_open(link->conn);
 	return n;
 }
 
 /* The connection with the fewest streams. */
-static struct link *find_least_used(const struct host *h)
+static struct link *find_least_used(const struct host *host)
 {
 	struct link *least = NULL;
 
-	list_each_entry (struct link, l, &h->links, item)
-		if (may_trim(h, l) && (!least || conn_streams(l->conn) < conn_streams(least->conn)))
-			least = l;
+	list_each_entry (struct link, link, &host->links, item)
+		if (may_trim(host, link) &&
+		    (!least || conn_streams(link->conn) < conn_streams(least->conn)))
+			least = link;
 	return least;
 }
 
-void links_trim(struct host *h)
+void links_trim(struct host *host)
 {
 	struct link *least;
 
-	if (h->opt.high_water == 0 || h->n_links <= h->opt.high_water ||
-	    count_open(h) <= h->opt.high_water)
+	if (host->opt.high_water == 0 || host->n_links <= host->opt.high_water ||
+	    count_open(host) <= host->opt.high_water)
 		return;
-	while (count_open(h) > h->opt.low_water && (least = find_least_used(h)))
+	while (count_open(host) > host->opt.low_water && (least = find_least_used(host)))
 		conn_close(least->conn);
 }
 
 /* ---- events of connections ---- */
 
 /* Assigns the connection to its peer. -EACCES: rejected. */
-static int assign_peer(struct host *h, struct link *l)
+static int assign_peer(struct host *host, struct link *link)
 {
-	const struct peerid *id = conn_peer(l->conn);
-	struct peer *p;
+	const struct peerid *id = conn_peer(link->conn);
+	struct peer *peer;
 	int r;
 
-	if (h->closing || peerid_equal(id, &h->opt.self->id))
+	if (host->closing || peerid_equal(id, &host->opt.self->id))
 		return -EACCES;
-	r = peer_make(h, id, &p);
+	r = peer_make(host, id, &peer);
 	if (r < 0)
 		return r;
-	if (p->n_links == HOST_PER_PEER_MAX)
+	if (peer->n_links == HOST_PER_PEER_MAX)
 		return -EACCES;
 	/* The peer may have a new address, so that nothing ends the older connections. */
-	list_each_entry (const struct link, old, &p->links, of_peer)
+	list_each_entry (const struct link, old, &peer->links, of_peer)
 		conn_check(old->conn);
-	l->peer = p;
-	list_add_tail(&p->links, &l->of_peer);
-	p->n_links++;
+	link->peer = peer;
+	list_add_tail(&peer->links, &link->of_peer);
+	peer->n_links++;
 	return 0;
 }
 
-static void on_open(void *arg, struct conn *c)
+static void on_open(void *arg, struct conn *conn)
 {
-	struct host *h = arg;
-	struct link *l = conn_arg(c);
+	struct host *host = arg;
+	struct link *link = conn_arg(conn);
 	struct multiaddr remote;
-	int r = assign_peer(h, l);
+	int r = assign_peer(host, link);
 
-	if (!conn_is_dialer(c))
-		h->n_upgrading--;
+	if (!conn_is_dialer(conn))
+		host->n_upgrading--;
 	if (r < 0) {
-		h->counts.refused++;
-		conn_close(c);
+		host->counts.refused++;
+		conn_close(conn);
 		return;
 	}
-	if (l->peer->kept)
-		flood_excuse(&h->flood, &l->from);
-	announce_address_of(conn_remote(c), &remote);
-	h->reached = h->reached || (!conn_is_dialer(c) && reach_of(&remote) == REACH_WORLD);
-	if (l->dial)
-		dial_won(l->dial);
-	l->dial = NULL;
-	identify_request(l);
-	links_trim(h);
+	if (link->peer->kept)
+		flood_excuse(&host->flood, &link->from);
+	announce_address_of(conn_remote(conn), &remote);
+	host->reached =
+	    host->reached || (!conn_is_dialer(conn) && reach_of(&remote) == REACH_WORLD);
+	if (link->dial)
+		dial_won(link->dial);
+	link->dial = NULL;
+	identify_request(link);
+	links_trim(host);
 }
 
-static void count_failure(struct host *h, const struct conn *c, const struct err *why)
+static void count_failure(struct host *host, const struct conn *conn, const struct err *why)
 {
-	if (!conn_is_dialer(c))
-		h->n_upgrading--;
+	if (!conn_is_dialer(conn))
+		host->n_upgrading--;
 	else if (why->code != -ECANCELED)
-		h->counts.dial_failures++;
+		host->counts.dial_failures++;
 	if (why->code == -ENONET)
-		h->counts.bad_first_token++;
+		host->counts.bad_first_token++;
 	else if (why->code == -EPROTO || why->code == -EACCES)
-		h->counts.bad_handshake++;
+		host->counts.bad_handshake++;
 }
 
 /* Logged at debug level only: any stranger can cause it. */
-static void log_end(const struct conn *c, const struct err *why)
+static void log_end(const struct conn *conn, const struct err *why)
 {
 	struct buf remote = BUF_INIT(0);
-	struct multiaddr a;
+	struct multiaddr address;
 
 	if (!log_enabled(LOG_LEVEL_DEBUG))
 		return;
-	announce_address_of(conn_remote(c), &a);
-	if (multiaddr_format(&a, &remote) == 0 && buf_terminate(&remote) == 0)
+	announce_address_of(conn_remote(conn), &address);
+	if (multiaddr_format(&address, &remote) == 0 && buf_terminate(&remote) == 0)
 		log_dbg("connection with %s ended: %s", (const char *)remote.data, why->msg);
 	buf_deinit(&remote);
 }
 
-static void host_link_end(struct link *l, const struct err *why)
+static void host_link_end(struct link *link, const struct err *why)
 {
-	struct host *h = l->host;
-	struct peer *p = l->peer;
+	struct host *host = link->host;
+	struct peer *peer = link->peer;
 
-	log_end(l->conn, why);
-	if (conn_opened_ms(l->conn) == 0)
-		count_failure(h, l->conn, why);
-	if (l->dial)
-		dial_lost(l->dial, l, why);
-	list_del(&l->item);
-	list_del(&l->of_peer);
-	free(l);
-	h->n_links--;
-	if (!p)
+	log_end(link->conn, why);
+	if (conn_opened_ms(link->conn) == 0)
+		count_failure(host, link->conn, why);
+	if (link->dial)
+		dial_lost(link->dial, link, why);
+	list_del(&link->item);
+	list_del(&link->of_peer);
+	free(link);
+	host->n_links--;
+	if (!peer)
 		return;
-	p->n_links--;
-	peer_lost(h, p);
+	peer->n_links--;
+	peer_lost(host, peer);
 }
 
-static void host_link_on_closed(void *arg, struct conn *c, const struct err *why)
+static void host_link_on_closed(void *arg, struct conn *conn, const struct err *why)
 {
-	struct host *h = arg;
-	struct link *l = conn_arg(c);
+	struct host *host = arg;
+	struct link *link = conn_arg(conn);
 
-	h->counts.bytes_in += conn_bytes_in(c);
-	h->counts.bytes_out += conn_bytes_out(c);
-	h->n_conns--;
-	if (l)
-		host_link_end(l, why);
-	host_check_closed(h);
+	host->counts.bytes_in += conn_bytes_in(conn);
+	host->counts.bytes_out += conn_bytes_out(conn);
+	host->n_conns--;
+	if (link)
+		host_link_end(link, why);
+	host_check_closed(host);
 }
 
-static void on_inbound(void *arg, struct conn *c, struct stream *s)
+static void on_inbound(void *arg, struct conn *conn, struct stream *stream)
 {
-	struct host *h = arg;
+	struct host *host = arg;
 
-	stream_accept(s, h->offers, h->n_offers); /* a stream that is not accepted is reset */
+	/* A stream that is not accepted is reset. */
+	stream_accept(stream, host->offers, host->n_offers);
 }
 
-void links_init(struct host *h)
+void links_init(struct host *host)
 {
-	list_init(&h->links);
-	h->ctx = (struct conn_context){ .loop = h->opt.loop,
-					.self = h->opt.self,
-					.psk = h->opt.psk,
-					.open = on_open,
-					.inbound = on_inbound,
-					.closed = host_link_on_closed,
-					.arg = h };
+	list_init(&host->links);
+	host->ctx = (struct conn_context){ .loop = host->opt.loop,
+					   .self = host->opt.self,
+					   .psk = host->opt.psk,
+					   .open = on_open,
+					   .inbound = on_inbound,
+					   .closed = host_link_on_closed,
+					   .arg = host };
 }

@@ -28,57 +28,58 @@ struct waiter {
 
 /* ---- life cycle ---- */
 
-struct peer *peer_find(const struct host *h, const struct peerid *id)
+struct peer *peer_find(const struct host *host, const struct peerid *id)
 {
-	list_each_entry (struct peer, p, &h->peers, item)
-		if (peerid_equal(&p->id, id))
-			return p;
+	list_each_entry (struct peer, peer, &host->peers, item)
+		if (peerid_equal(&peer->id, id))
+			return peer;
 	return NULL;
 }
 
-int peer_make(struct host *h, const struct peerid *id, struct peer **ret)
+int peer_make(struct host *host, const struct peerid *id, struct peer **ret)
 {
-	struct peer *p = peer_find(h, id);
+	struct peer *peer = peer_find(host, id);
 
-	if (!p) {
-		p = calloc(1, sizeof(*p));
-		if (!p)
+	if (!peer) {
+		peer = calloc(1, sizeof(*peer));
+		if (!peer)
 			return -ENOMEM;
-		p->id = *id;
-		p->backoff = h->backoff_first_ms;
-		buf_init(&p->protocols, HOST_SPOKEN_BYTES_MAX);
-		list_init(&p->links);
-		list_init(&p->waiters);
-		list_add_tail(&h->peers, &p->item);
+		peer->id = *id;
+		peer->backoff = host->backoff_first_ms;
+		buf_init(&peer->protocols, HOST_SPOKEN_BYTES_MAX);
+		list_init(&peer->links);
+		list_init(&peer->waiters);
+		list_add_tail(&host->peers, &peer->item);
 	}
-	*ret = p;
+	*ret = peer;
 	return 0;
 }
 
-void peer_free_if_unused(struct host *h, struct peer *p)
+void peer_free_if_unused(struct host *host, struct peer *peer)
 {
-	if (p->n_links > 0 || p->kept || p->dial || p->held || !list_empty(&p->waiters))
+	if (peer->n_links > 0 || peer->kept || peer->dial || peer->held ||
+	    !list_empty(&peer->waiters))
 		return;
-	assert(list_empty(&p->links));
-	list_del(&p->item);
-	buf_deinit(&p->protocols);
-	free(p);
+	assert(list_empty(&peer->links));
+	list_del(&peer->item);
+	buf_deinit(&peer->protocols);
+	free(peer);
 }
 
-struct link *peer_link(const struct peer *p)
+struct link *peer_link(const struct peer *peer)
 {
-	if (!p)
+	if (!peer)
 		return NULL;
-	list_each_entry (struct link, l, &p->links, of_peer)
-		if (conn_is_open(l->conn))
-			return l;
+	list_each_entry (struct link, link, &peer->links, of_peer)
+		if (conn_is_open(link->conn))
+			return link;
 	return NULL;
 }
 
-bool peer_speaks(const struct peer *p, const char *protocol)
+bool peer_speaks(const struct peer *peer, const char *protocol)
 {
-	const char *name = (const char *)p->protocols.data;
-	size_t left = p->protocols.len;
+	const char *name = (const char *)peer->protocols.data;
+	size_t left = peer->protocols.len;
 
 	while (left > 0) {
 		size_t n = strlen(name) + 1;
@@ -100,144 +101,146 @@ enum event {
 };
 
 /* Never nested: events of peers come from turns of connections. */
-static void notify_watches(struct host *h, struct peer *p, enum event what)
+static void notify_watches(struct host *host, struct peer *peer, enum event what)
 {
-	assert(!p->held && h->next_watch == &h->watches);
-	p->held = true;
-	h->next_watch = h->watches.next;
-	while (h->next_watch != &h->watches) {
-		struct host_watch *w = container_of(h->next_watch, struct host_watch, item);
-		void (*const calls[])(struct host_watch *, const struct peerid *) = {
-			[PEER_UP] = w->up, [PEER_CHANGED] = w->changed, [PEER_DOWN] = w->down
-		};
+	assert(!peer->held && host->next_watch == &host->watches);
+	peer->held = true;
+	host->next_watch = host->watches.next;
+	while (host->next_watch != &host->watches) {
+		struct host_watch *watch = container_of(host->next_watch, struct host_watch, item);
+		void (*const calls[])(struct host_watch *,
+				      const struct peerid *) = { [PEER_UP] = watch->up,
+								 [PEER_CHANGED] = watch->changed,
+								 [PEER_DOWN] = watch->down };
 
-		h->next_watch = w->item.next;
+		host->next_watch = watch->item.next;
 		if (calls[what])
-			calls[what](w, &p->id);
+			calls[what](watch, &peer->id);
 	}
-	p->held = false;
+	peer->held = false;
 }
 
-void peer_identified(struct host *h, struct peer *p, bool changed)
+void peer_identified(struct host *host, struct peer *peer, bool changed)
 {
-	p->backoff = h->backoff_first_ms;
-	if (!p->up) {
-		p->up = true;
-		notify_watches(h, p, PEER_UP);
+	peer->backoff = host->backoff_first_ms;
+	if (!peer->up) {
+		peer->up = true;
+		notify_watches(host, peer, PEER_UP);
 	} else if (changed) {
-		notify_watches(h, p, PEER_CHANGED);
+		notify_watches(host, peer, PEER_CHANGED);
 	}
-	if (peer_link(p)) /* a watch may have disconnected it */
-		peer_finish_waiters(h, p, 0, NULL);
+	if (peer_link(peer)) /* a watch may have disconnected it */
+		peer_finish_waiters(host, peer, 0, NULL);
 }
 
-void peer_lost(struct host *h, struct peer *p)
+void peer_lost(struct host *host, struct peer *peer)
 {
 	struct err why = { 0 };
 
-	if (p->n_links > 0)
+	if (peer->n_links > 0)
 		return;
-	addrbook_disconnected(h->book, &p->id, host_now(h));
-	buf_deinit(&p->protocols);
-	p->agent[0] = '\0';
-	if (p->up) {
-		p->up = false;
-		notify_watches(h, p, PEER_DOWN);
+	addrbook_disconnected(host->book, &peer->id, host_now(host));
+	buf_deinit(&peer->protocols);
+	peer->agent[0] = '\0';
+	if (peer->up) {
+		peer->up = false;
+		notify_watches(host, peer, PEER_DOWN);
 	}
-	if (!p->dial) {
+	if (!peer->dial) {
 		err_set(&why, -ECONNRESET, "connection closed before the peer sent its identity");
-		peer_finish_waiters(h, p, why.code, &why);
+		peer_finish_waiters(host, peer, why.code, &why);
 	}
-	peer_schedule_dial(h, p);
-	peer_free_if_unused(h, p);
+	peer_schedule_dial(host, peer);
+	peer_free_if_unused(host, peer);
 }
 
 /* ---- kept peers ---- */
 
-void peer_schedule_dial(struct host *h, struct peer *p)
+void peer_schedule_dial(struct host *host, struct peer *peer)
 {
-	if (!p->kept || peer_link(p) || p->dial || h->closing)
+	if (!peer->kept || peer_link(peer) || peer->dial || host->closing)
 		return;
 	/* 75% to 125% of the delay, so that peers that failed together are not dialled together */
-	p->next_dial =
-	    host_now(h) + p->backoff * 3 / 4 + randombytes_uniform((uint32_t)(p->backoff / 2) + 1);
-	p->backoff = p->backoff * 2 < h->backoff_most_ms ? p->backoff * 2 : h->backoff_most_ms;
-	host_wake(h, p->next_dial);
+	peer->next_dial = host_now(host) + peer->backoff * 3 / 4 +
+			  randombytes_uniform((uint32_t)(peer->backoff / 2) + 1);
+	peer->backoff =
+	    peer->backoff * 2 < host->backoff_most_ms ? peer->backoff * 2 : host->backoff_most_ms;
+	host_wake(host, peer->next_dial);
 }
 
 /* True if there are as many connections as the limits allow: another one would only displace one in
  * use, here or at the remote peer. */
-static bool is_at_limit(const struct host *h)
+static bool is_at_limit(const struct host *host)
 {
 	size_t most = HOST_CONNECTIONS_MAX - HOST_UPGRADING_MAX;
 
-	if (h->opt.high_water > 0 && h->opt.high_water < most)
-		most = h->opt.high_water;
-	return h->n_links >= most;
+	if (host->opt.high_water > 0 && host->opt.high_water < most)
+		most = host->opt.high_water;
+	return host->n_links >= most;
 }
 
-void peers_tick(struct host *h, uint64_t now)
+void peers_tick(struct host *host, uint64_t now)
 {
-	list_each_entry (struct peer, p, &h->peers, item) {
-		if (!p->kept || p->dial || peer_link(p))
+	list_each_entry (struct peer, peer, &host->peers, item) {
+		if (!peer->kept || peer->dial || peer_link(peer))
 			continue;
-		if (p->next_dial <= now && is_at_limit(h))
-			p->next_dial = now + HOST_CHECK_MS;
-		if (p->next_dial <= now)
-			dial_start(h, p);
+		if (peer->next_dial <= now && is_at_limit(host))
+			peer->next_dial = now + HOST_CHECK_MS;
+		if (peer->next_dial <= now)
+			dial_start(host, peer);
 		else
-			host_wake(h, p->next_dial);
+			host_wake(host, peer->next_dial);
 	}
 }
 
 /* ---- callers of host_connect ---- */
 
-int peer_wait(struct host *h, struct peer *p, host_connect_done done, void *arg)
+int peer_wait(struct host *host, struct peer *peer, host_connect_done done, void *arg)
 {
-	struct waiter *w = calloc(1, sizeof(*w));
+	struct waiter *waiter = calloc(1, sizeof(*waiter));
 
-	if (!w)
+	if (!waiter)
 		return -ENOMEM;
-	w->peer = p->id;
-	w->done = done;
-	w->arg = arg;
-	list_add_tail(&p->waiters, &w->item);
+	waiter->peer = peer->id;
+	waiter->done = done;
+	waiter->arg = arg;
+	list_add_tail(&peer->waiters, &waiter->item);
 	return 0;
 }
 
-void peer_finish_waiters(struct host *h, struct peer *p, int status, const struct err *why)
+void peer_finish_waiters(struct host *host, struct peer *peer, int status, const struct err *why)
 {
-	while (!list_empty(&p->waiters)) {
-		struct waiter *w = container_of(p->waiters.next, struct waiter, item);
+	while (!list_empty(&peer->waiters)) {
+		struct waiter *waiter = container_of(peer->waiters.next, struct waiter, item);
 
-		w->status = status;
+		waiter->status = status;
 		if (why)
-			w->why = *why;
-		list_del(&w->item);
-		list_add_tail(&h->told, &w->item);
-		host_wake(h, host_now(h));
+			waiter->why = *why;
+		list_del(&waiter->item);
+		list_add_tail(&host->told, &waiter->item);
+		host_wake(host, host_now(host));
 	}
 }
 
-void peer_serve_waiters(struct host *h, struct peer *p)
+void peer_serve_waiters(struct host *host, struct peer *peer)
 {
-	struct link *l = peer_link(p);
+	struct link *link = peer_link(peer);
 
-	if (!l && !p->dial)
-		dial_start(h, p);
-	else if (l && p->up)
-		peer_finish_waiters(h, p, 0, NULL);
-	else if (l && p->asks == 0)
-		identify_request(l);
+	if (!link && !peer->dial)
+		dial_start(host, peer);
+	else if (link && peer->up)
+		peer_finish_waiters(host, peer, 0, NULL);
+	else if (link && peer->asks == 0)
+		identify_request(link);
 }
 
-void waiters_run(struct host *h)
+void waiters_run(struct host *host)
 {
-	while (!list_empty(&h->told)) {
-		struct waiter *w = container_of(h->told.next, struct waiter, item);
+	while (!list_empty(&host->told)) {
+		struct waiter *waiter = container_of(host->told.next, struct waiter, item);
 
-		list_del(&w->item);
-		w->done(w->arg, &w->peer, w->status, &w->why);
-		free(w);
+		list_del(&waiter->item);
+		waiter->done(waiter->arg, &waiter->peer, waiter->status, &waiter->why);
+		free(waiter);
 	}
 }

@@ -10,63 +10,63 @@ struct ping {
 	struct stream *stream;
 };
 
-static void ping_free(struct ping *p)
+static void ping_free(struct ping *ping)
 {
-	list_del(&p->item);
-	free(p);
+	list_del(&ping->item);
+	free(ping);
 }
 
-static void on_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
-	if (stream_write(s, p, n) == 0)
+	if (stream_write(stream, data, n) == 0)
 		return;
-	stream_reset(s, YAMUX_RESET_LIMIT);
+	stream_reset(stream, YAMUX_RESET_LIMIT);
 	ping_free(arg);
 }
 
-static void on_eof(void *arg, struct stream *s)
+static void on_eof(void *arg, struct stream *stream)
 {
-	stream_close(s);
+	stream_close(stream);
 	ping_free(arg);
 }
 
-static void on_ended(void *arg, struct stream *s, int why)
+static void on_ended(void *arg, struct stream *stream, int why)
 {
 	ping_free(arg);
 }
 
-static size_t count_of(const struct host *h, const struct peerid *peer)
+static size_t count_of(const struct host *host, const struct peerid *peer)
 {
 	size_t n = 0;
 
-	list_each_entry (struct ping, p, &h->pings, item)
-		n += peerid_equal(stream_peer(p->stream), peer);
+	list_each_entry (struct ping, ping, &host->pings, item)
+		n += peerid_equal(stream_peer(ping->stream), peer);
 	return n;
 }
 
-static void on_accepted(void *arg, struct stream *s)
+static void on_accepted(void *arg, struct stream *stream)
 {
 	static const struct stream_ops ops = {
 		.data = on_data,
 		.eof = on_eof,
 		.ended = on_ended,
 	};
-	struct host *h = arg;
-	struct ping *p = NULL;
+	struct host *host = arg;
+	struct ping *ping = NULL;
 
-	if (count_of(h, stream_peer(s)) < PING_ACCEPTED_MAX)
-		p = calloc(1, sizeof(*p));
-	if (!p) {
-		stream_reset(s, YAMUX_RESET_LIMIT);
+	if (count_of(host, stream_peer(stream)) < PING_ACCEPTED_MAX)
+		ping = calloc(1, sizeof(*ping));
+	if (!ping) {
+		stream_reset(stream, YAMUX_RESET_LIMIT);
 		return;
 	}
-	p->stream = s;
-	list_add_tail(&h->pings, &p->item);
-	stream_own(s, &ops, p);
-	stream_end_within(s, PING_TOTAL_MS);
+	ping->stream = stream;
+	list_add_tail(&host->pings, &ping->item);
+	stream_own(stream, &ops, ping);
+	stream_end_within(stream, PING_TOTAL_MS);
 }
 
-int ping_serve(struct host *h)
+int ping_serve(struct host *host)
 {
-	return host_serve(h, &(struct stream_protocol){ PING_PROTOCOL, on_accepted, h });
+	return host_serve(host, &(struct stream_protocol){ PING_PROTOCOL, on_accepted, host });
 }

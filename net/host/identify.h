@@ -68,15 +68,15 @@ struct identify_reader {
 };
 
 /* Prepares a reader for one message. */
-void identify_reader_init(struct identify_reader *r);
+void identify_reader_init(struct identify_reader *reader);
 
 /* Frees the reader's buffers. */
-void identify_reader_clear(struct identify_reader *r);
+void identify_reader_clear(struct identify_reader *reader);
 
 /* Consumes @n bytes from the stream. Returns 0, -EFBIG if a limit is exceeded, -EPROTO or -EBADMSG
  * for malformed data, or -ENOMEM. After an error, reset the stream. */
-int identify_feed(struct identify_reader *r, const uint8_t *p, size_t n, struct err *e);
+int identify_feed(struct identify_reader *reader, const uint8_t *data, size_t n, struct err *e);
 
 /* Decodes the message after the stream has ended. The caller frees @ret with identify_clear.
  * Returns 0, -EBADMSG if the message is missing or truncated, or -ENOMEM. */
-int identify_finish(struct identify_reader *r, struct identify *ret, struct err *e);
+int identify_finish(struct identify_reader *reader, struct identify *ret, struct err *e);

@@ -14,22 +14,22 @@
 #define BLOCK_END "# end of the addresses found by pinfs"
 
 /* Control characters in a name would end the line, or be lost when the file is read again. */
-static bool is_line(const char *s, size_t n)
+static bool is_line(const char *text, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if ((uint8_t)s[i] < 0x20 || s[i] == 0x7f)
+		if ((uint8_t)text[i] < 0x20 || text[i] == 0x7f)
 			return false;
-	return utf8_valid(s, n);
+	return utf8_valid(text, n);
 }
 
-static int line_parse(const char *s, size_t n, struct multiaddr *ret, struct err *e)
+static int line_parse(const char *text, size_t n, struct multiaddr *ret, struct err *e)
 {
 	struct peerid id;
 	int r;
 
-	if (!is_line(s, n))
+	if (!is_line(text, n))
 		return err_set(e, -EINVAL, "address contains a control character or invalid UTF-8");
-	r = multiaddr_parse(s, n, ret, e);
+	r = multiaddr_parse(text, n, ret, e);
 	if (r < 0)
 		return r;
 	if (multiaddr_peerid(ret, &id) < 0)
@@ -37,32 +37,32 @@ static int line_parse(const char *s, size_t n, struct multiaddr *ret, struct err
 	return 0;
 }
 
-static int entry_add(struct peerstore *p, const struct multiaddr *a)
+static int entry_add(struct peerstore *peerstore, const struct multiaddr *address)
 {
-	if (p->n >= PEERSTORE_ENTRIES_MAX)
+	if (peerstore->n >= PEERSTORE_ENTRIES_MAX)
 		return -EFBIG;
-	if (array_room(p->v, p->n) < 0)
+	if (array_room(peerstore->v, peerstore->n) < 0)
 		return -ENOMEM;
-	p->v[p->n++] = *a;
+	peerstore->v[peerstore->n++] = *address;
 	return 0;
 }
 
-static void trim(const char **s, size_t *n)
+static void trim(const char **cursor, size_t *n)
 {
-	while (*n > 0 && (**s == ' ' || **s == '\t'))
-		++*s, --*n;
-	while (*n > 0 && ((*s)[*n - 1] == ' ' || (*s)[*n - 1] == '\t'))
+	while (*n > 0 && (**cursor == ' ' || **cursor == '\t'))
+		++*cursor, --*n;
+	while (*n > 0 && ((*cursor)[*n - 1] == ' ' || (*cursor)[*n - 1] == '\t'))
 		--*n;
 }
 
 /* Parses the address of a line. Returns 0, -ENOENT for a comment, or -EINVAL if the line looks like
  * an address but is invalid. */
-static int line_read(const char *s, size_t n, struct multiaddr *ret, struct err *e)
+static int line_read(const char *text, size_t n, struct multiaddr *ret, struct err *e)
 {
-	trim(&s, &n);
-	if (n > 0 && *s == '/')
-		return line_parse(s, n, ret, e);
-	if (n > 0 && *s != '#' && memmem(s, n, "/p2p/", 5))
+	trim(&text, &n);
+	if (n > 0 && *text == '/')
+		return line_parse(text, n, ret, e);
+	if (n > 0 && *text != '#' && memmem(text, n, "/p2p/", 5))
 		return err_set(e, -EINVAL,
 			       "an address must begin with /, and have no quotes: write # in front "
 			       "of a comment");
@@ -97,16 +97,16 @@ static int peerstore_decode(const char *text, size_t len, struct buf *out, struc
 }
 
 /* Finds the next line, without its line ending. Returns false at the end of the text. */
-static bool next_line(const char **s, const char *end, const char **ret, size_t *ret_n)
+static bool next_line(const char **cursor, const char *end, const char **ret, size_t *ret_n)
 {
-	const char *nl;
+	const char *newline;
 
-	if (*s >= end)
+	if (*cursor >= end)
 		return false;
-	nl = memchr(*s, '\n', (size_t)(end - *s));
-	*ret = *s;
-	*ret_n = (size_t)((nl ? nl : end) - *s);
-	*s = nl ? nl + 1 : end;
+	newline = memchr(*cursor, '\n', (size_t)(end - *cursor));
+	*ret = *cursor;
+	*ret_n = (size_t)((newline ? newline : end) - *cursor);
+	*cursor = newline ? newline + 1 : end;
 	while (*ret_n > 0 && (*ret)[*ret_n - 1] == '\r')
 		--*ret_n;
 	return true;
@@ -115,19 +115,19 @@ static bool next_line(const char **s, const char *end, const char **ret, size_t 
 static int lines_parse(const struct buf *text, peerstore_bad bad, void *arg, struct peerstore *ret,
 		       size_t *ret_line)
 {
-	const char *s = (const char *)text->data, *end = s + text->len, *line;
+	const char *cursor = (const char *)text->data, *end = cursor + text->len, *line;
 	size_t n;
 	int r = 0;
 
-	while (r == 0 && next_line(&s, end, &line, &n)) {
+	while (r == 0 && next_line(&cursor, end, &line, &n)) {
 		struct err why = { 0 };
-		struct multiaddr a;
+		struct multiaddr address;
 
 		++*ret_line;
-		r = line_read(line, n, &a, &why);
+		r = line_read(line, n, &address, &why);
 		if (r == -EINVAL && bad)
 			bad(arg, *ret_line, &why);
-		r = r == 0 ? entry_add(ret, &a) : 0;
+		r = r == 0 ? entry_add(ret, &address) : 0;
 	}
 	return r;
 }
@@ -136,7 +136,7 @@ int peerstore_parse(const char *text, size_t len, peerstore_bad bad, void *arg,
 		    struct peerstore *ret, struct err *e)
 {
 	struct buf plain = BUF_INIT(0);
-	struct peerstore p = { 0 };
+	struct peerstore peerstore = { 0 };
 	size_t line = 0;
 	int r = peerstore_decode(text, len, &plain, e);
 
@@ -145,15 +145,15 @@ int peerstore_parse(const char *text, size_t len, peerstore_bad bad, void *arg,
 		return r;
 	}
 	if (plain.len > 0)
-		r = lines_parse(&plain, bad, arg, &p, &line);
+		r = lines_parse(&plain, bad, arg, &peerstore, &line);
 	buf_deinit(&plain);
 	if (r < 0) {
-		peerstore_clear(&p);
+		peerstore_clear(&peerstore);
 		return r == -EFBIG
 			   ? err_set(e, r, "file has more than %d addresses", PEERSTORE_ENTRIES_MAX)
 			   : err_sys(e, r, "line %zu", line);
 	}
-	*ret = p;
+	*ret = peerstore;
 	return 0;
 }
 
@@ -173,17 +173,17 @@ int peerstore_read(const char *path, peerstore_bad bad, void *arg, struct peerst
 	return r;
 }
 
-void peerstore_clear(struct peerstore *p)
+void peerstore_clear(struct peerstore *peerstore)
 {
-	free(p->v);
-	p->v = NULL;
-	p->n = 0;
+	free(peerstore->v);
+	peerstore->v = NULL;
+	peerstore->n = 0;
 }
 
-int peerstore_line(const struct multiaddr *a, struct buf *out)
+int peerstore_line(const struct multiaddr *address, struct buf *out)
 {
 	size_t start = out->len;
-	int r = multiaddr_format(a, out);
+	int r = multiaddr_format(address, out);
 
 	if (r == 0 && !is_line((const char *)out->data + start, out->len - start))
 		r = -EINVAL;
@@ -208,35 +208,36 @@ static bool is_text(const char *line, size_t n, const char *text)
 	return n == strlen(text) && memcmp(line, text, n) == 0;
 }
 
-static int keep_line(struct pieces *p, struct buf *out, const char *line, size_t n)
+static int keep_line(struct pieces *pieces, struct buf *out, const char *line, size_t n)
 {
-	struct multiaddr a;
+	struct multiaddr address;
 	int r = buf_append(out, line, n);
 
 	if (r == 0)
 		r = buf_byte(out, '\n');
-	if (r == 0 && line_read(line, n, &a, NULL) == 0)
-		r = entry_add(&p->theirs, &a);
+	if (r == 0 && line_read(line, n, &address, NULL) == 0)
+		r = entry_add(&pieces->theirs, &address);
 	return r;
 }
 
 /* Collects the users' lines before and after the block of pinfs. Lines inside the block that are
  * not addresses are moved after it. */
-static int peerstore_cut(const struct buf *text, struct pieces *p)
+static int peerstore_cut(const struct buf *text, struct pieces *pieces)
 {
-	const char *s = (const char *)text->data, *end = s + text->len, *line;
+	const char *cursor = (const char *)text->data, *end = cursor + text->len, *line;
 	bool in_block = false, was_block = false;
-	struct multiaddr a;
+	struct multiaddr address;
 	size_t n;
 	int r = 0;
 
-	while (r == 0 && next_line(&s, end, &line, &n)) {
+	while (r == 0 && next_line(&cursor, end, &line, &n)) {
 		if (is_text(line, n, BLOCK_BEGIN)) {
 			in_block = was_block = true;
 		} else if (in_block && is_text(line, n, BLOCK_END)) {
 			in_block = false;
-		} else if (!in_block || line_read(line, n, &a, NULL) < 0) {
-			r = keep_line(p, was_block ? &p->after : &p->before, line, n);
+		} else if (!in_block || line_read(line, n, &address, NULL) < 0) {
+			r = keep_line(pieces, was_block ? &pieces->after : &pieces->before, line,
+				      n);
 		}
 	}
 	return r;
@@ -252,19 +253,22 @@ static int peerstore_compare(const void *a, const void *b)
 }
 
 /* Appends the program's block with the addresses that no user's line has. */
-static int add_block(struct pieces *p, const struct multiaddr *v, size_t n, struct buf *out)
+static int add_block(struct pieces *pieces, const struct multiaddr *addresses, size_t n,
+		     struct buf *out)
 {
 	size_t start = out->len, first;
 	int r = buf_str(out, BLOCK_BEGIN "\n");
 
-	if (p->theirs.n > 1)
-		qsort(p->theirs.v, p->theirs.n, sizeof(*p->theirs.v), peerstore_compare);
+	if (pieces->theirs.n > 1)
+		qsort(pieces->theirs.v, pieces->theirs.n, sizeof(*pieces->theirs.v),
+		      peerstore_compare);
 	first = out->len;
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		if (p->theirs.n > 0 &&
-		    bsearch(&v[i], p->theirs.v, p->theirs.n, sizeof(*v), peerstore_compare))
+		if (pieces->theirs.n > 0 &&
+		    bsearch(&addresses[i], pieces->theirs.v, pieces->theirs.n, sizeof(*addresses),
+			    peerstore_compare))
 			continue;
-		r = peerstore_line(&v[i], out);
+		r = peerstore_line(&addresses[i], out);
 		if (r == -EINVAL)
 			r = 0;
 	}
@@ -275,7 +279,7 @@ static int add_block(struct pieces *p, const struct multiaddr *v, size_t n, stru
 	return r;
 }
 
-int peerstore_merge(const char *text, size_t len, const struct multiaddr *v, size_t n,
+int peerstore_merge(const char *text, size_t len, const struct multiaddr *addresses, size_t n,
 		    struct buf *out, struct err *e)
 {
 	struct pieces pieces = { .before = BUF_INIT(0), .after = BUF_INIT(0) };
@@ -297,7 +301,7 @@ int peerstore_merge(const char *text, size_t len, const struct multiaddr *v, siz
 	r = buf_append(out, pieces.before.data, pieces.before.len);
 	if (r < 0)
 		goto out;
-	r = add_block(&pieces, v, n, out);
+	r = add_block(&pieces, addresses, n, out);
 	if (r < 0)
 		goto out;
 	r = buf_append(out, pieces.after.data, pieces.after.len);
@@ -309,7 +313,7 @@ out:
 	return r;
 }
 
-int peerstore_write(const char *path, const struct multiaddr *v, size_t n, struct err *e)
+int peerstore_write(const char *path, const struct multiaddr *addresses, size_t n, struct err *e)
 {
 	struct buf old = BUF_INIT(2 * PEERSTORE_BYTES_MAX), new = BUF_INIT(2 * PEERSTORE_BYTES_MAX);
 	int r = path_read(path, PEERSTORE_BYTES_MAX, &old, e);
@@ -317,7 +321,8 @@ int peerstore_write(const char *path, const struct multiaddr *v, size_t n, struc
 	struct err why = { 0 };
 
 	if (r == 0 || missing) {
-		r = peerstore_merge(old.data ? (char *)old.data : "", old.len, v, n, &new, &why);
+		r = peerstore_merge(old.data ? (char *)old.data : "", old.len, addresses, n, &new,
+				    &why);
 		if (r < 0)
 			err_set(e, r, "cannot write %s: %s", path,
 				r == -EINVAL ? why.msg : strerror(-r));

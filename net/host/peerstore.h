@@ -44,18 +44,18 @@ int peerstore_parse(const char *text, size_t len, peerstore_bad bad, void *arg,
 		    struct peerstore *ret, struct err *e);
 
 /* Frees the addresses and leaves an empty list. */
-void peerstore_clear(struct peerstore *p);
+void peerstore_clear(struct peerstore *peerstore);
 
-/* Appends the address @a and a newline to @out. Returns 0, -EINVAL if the address contains a
- * control character or invalid UTF-8, or -errno if the buffer cannot grow. */
-int peerstore_line(const struct multiaddr *a, struct buf *out);
+/* Appends @address and a newline to @out. Returns 0, -EINVAL if the address contains a control
+ * character or invalid UTF-8, or -errno if the buffer cannot grow. */
+int peerstore_line(const struct multiaddr *address, struct buf *out);
 
 /* Appends to @out a copy of the file content @text, in which the block that pinfs maintains has the
- * @n addresses @v. It leaves out addresses that a user's line already has, or that peerstore_line
+ * @n @addresses. It leaves out addresses that a user's line already has, or that peerstore_line
  * rejects. Returns 0, -EINVAL if @text is binary data, or another -errno. */
-int peerstore_merge(const char *text, size_t len, const struct multiaddr *v, size_t n,
+int peerstore_merge(const char *text, size_t len, const struct multiaddr *addresses, size_t n,
 		    struct buf *out, struct err *e);
 
 /* Applies peerstore_merge to the file @path, and rewrites the file if its content changes. A
  * missing file is created with mode 0644. Returns 0 or -errno. */
-int peerstore_write(const char *path, const struct multiaddr *v, size_t n, struct err *e);
+int peerstore_write(const char *path, const struct multiaddr *addresses, size_t n, struct err *e);

@@ -18,37 +18,40 @@
 
 /* ---- IP addresses ---- */
 
-static size_t size_of(const struct sockaddr *a)
+static size_t size_of(const struct sockaddr *address)
 {
-	return a->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+	return address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+					      : sizeof(struct sockaddr_in);
 }
 
-void targets_add(struct targets *t, const struct sockaddr *a)
+void targets_add(struct targets *targets, const struct sockaddr *address)
 {
 	struct sockaddr_storage new = { 0 };
 
-	if (t->n == TARGETS_MAX || (a->sa_family != AF_INET && a->sa_family != AF_INET6))
+	if (targets->n == TARGETS_MAX ||
+	    (address->sa_family != AF_INET && address->sa_family != AF_INET6))
 		return;
-	memcpy(&new, a, size_of(a));
-	for (size_t i = 0; i < t->n; i++)
-		if (memcmp(&t->v[i], &new, sizeof(new)) == 0)
+	memcpy(&new, address, size_of(address));
+	for (size_t i = 0; i < targets->n; i++)
+		if (memcmp(&targets->v[i], &new, sizeof(new)) == 0)
 			return;
-	t->v[t->n++] = new;
+	targets->v[targets->n++] = new;
 }
 
-int targets_add_ip(struct targets *t, const struct multiaddr *a)
+int targets_add_ip(struct targets *targets, const struct multiaddr *address)
 {
 	char ip[NAME_MAX_BYTES];
 	struct sockaddr_in6 six;
 	struct sockaddr_in four;
 	uint16_t port;
 
-	if (!multiaddr_is_plain_tcp(a) || multiaddr_tcp(a, ip, sizeof(ip), &port, NULL) < 0)
+	if (!multiaddr_is_plain_tcp(address) ||
+	    multiaddr_tcp(address, ip, sizeof(ip), &port, NULL) < 0)
 		return -EINVAL;
 	if (uv_ip4_addr(ip, port, &four) == 0)
-		targets_add(t, (const struct sockaddr *)&four);
+		targets_add(targets, (const struct sockaddr *)&four);
 	else if (uv_ip6_addr(ip, port, &six) == 0)
-		targets_add(t, (const struct sockaddr *)&six);
+		targets_add(targets, (const struct sockaddr *)&six);
 	else
 		return -EINVAL;
 	return 0;
@@ -56,17 +59,17 @@ int targets_add_ip(struct targets *t, const struct multiaddr *a)
 
 /* ---- names ---- */
 
-bool targets_is_name(const struct multiaddr *a)
+bool targets_is_name(const struct multiaddr *address)
 {
 	char name[NAME_MAX_BYTES];
 
-	switch (multiaddr_first(a)) {
+	switch (multiaddr_first(address)) {
 	case MULTIADDR_DNS:
 	case MULTIADDR_DNS4:
 	case MULTIADDR_DNS6:
-		return multiaddr_is_plain_tcp(a);
+		return multiaddr_is_plain_tcp(address);
 	default:
-		return multiaddr_dnsaddr(a, name, sizeof(name)) == 0;
+		return multiaddr_dnsaddr(address, name, sizeof(name)) == 0;
 	}
 }
 
@@ -115,39 +118,40 @@ struct trail {
 	uint8_t answer[NS_MAXMSG];
 };
 
-static void trail_add(struct trail *tr, const struct multiaddr *a, unsigned depth)
+static void trail_add(struct trail *trail, const struct multiaddr *address, unsigned depth)
 {
-	if (tr->n == TARGETS_ADDRESSES_MAX)
+	if (trail->n == TARGETS_ADDRESSES_MAX)
 		return;
-	for (size_t i = 0; i < tr->n; i++)
-		if (multiaddr_equal(&tr->v[i].a, a))
+	for (size_t i = 0; i < trail->n; i++)
+		if (multiaddr_equal(&trail->v[i].a, address))
 			return;
-	tr->v[tr->n].a = *a;
-	tr->v[tr->n++].depth = depth;
+	trail->v[trail->n].a = *address;
+	trail->v[trail->n++].depth = depth;
 }
 
 /* Looks up the dnsaddr name at index @i of the trail, and appends the results to the trail. */
-static int look_up_dnsaddr(struct trail *tr, size_t i, const struct peerid *peer, struct err *e)
+static int look_up_dnsaddr(struct trail *trail, size_t i, const struct peerid *peer, struct err *e)
 {
 	char name[NAME_MAX_BYTES], full[NAME_MAX_BYTES + sizeof("_dnsaddr.")];
 	int n;
 
-	if (multiaddr_dnsaddr(&tr->v[i].a, name, sizeof(name)) < 0)
+	if (multiaddr_dnsaddr(&trail->v[i].a, name, sizeof(name)) < 0)
 		return -EINVAL;
-	if (tr->v[i].depth == TARGETS_DEPTH_MAX)
+	if (trail->v[i].depth == TARGETS_DEPTH_MAX)
 		return err_set(e, -ENOENT, "_dnsaddr.%s: too many nested dnsaddr records", name);
 	snprintf(full, sizeof(full), "_dnsaddr.%s", name);
 	/* Not res_nquery, which musl lacks. Thread-safe: the state is per thread (glibc), or there
 	 * is none (musl). */
-	n = res_query(full, ns_c_in, ns_t_txt, tr->answer, sizeof(tr->answer));
-	if (n > (int)sizeof(tr->answer))
-		n = sizeof(tr->answer);
+	n = res_query(full, ns_c_in, ns_t_txt, trail->answer, sizeof(trail->answer));
+	if (n > (int)sizeof(trail->answer))
+		n = sizeof(trail->answer);
 	if (n >= 0)
-		n = dnsaddr_read(tr->answer, (size_t)n, peer, tr->found, TARGETS_ADDRESSES_MAX);
+		n = dnsaddr_read(trail->answer, (size_t)n, peer, trail->found,
+				 TARGETS_ADDRESSES_MAX);
 	if (n <= 0)
 		return err_set(e, -ENOENT, "%s: no address of the peer found", full);
-	for (int k = 0; k < n; k++)
-		trail_add(tr, &tr->found[k], tr->v[i].depth + 1);
+	for (int j = 0; j < n; j++)
+		trail_add(trail, &trail->found[j], trail->v[i].depth + 1);
 	return 0;
 }
 
@@ -161,32 +165,32 @@ static void set_query_timeout(void)
 	_res.retry = QUERY_TRIES;
 }
 
-int targets_look_up(struct targets *t, const struct multiaddr *a, const struct peerid *peer,
-		    struct err *e)
+int targets_look_up(struct targets *targets, const struct multiaddr *address,
+		    const struct peerid *peer, struct err *e)
 {
-	struct trail *tr = calloc(1, sizeof(*tr));
-	size_t before = t->n;
+	struct trail *trail = calloc(1, sizeof(*trail));
+	size_t before = targets->n;
 	struct err why = { 0 };
 	unsigned queries = 0;
 
-	if (!tr)
+	if (!trail)
 		return err_sys(e, -ENOMEM, "name lookup");
 	set_query_timeout();
-	trail_add(tr, a, 0);
-	for (size_t i = 0; i < tr->n; i++) {
-		const struct multiaddr *next = &tr->v[i].a;
+	trail_add(trail, address, 0);
+	for (size_t i = 0; i < trail->n; i++) {
+		const struct multiaddr *next = &trail->v[i].a;
 
-		if (targets_add_ip(t, next) == 0 || !targets_is_name(next) ||
+		if (targets_add_ip(targets, next) == 0 || !targets_is_name(next) ||
 		    queries == TARGETS_QUERIES_MAX)
 			continue;
 		queries++;
 		if (multiaddr_first(next) == MULTIADDR_DNSADDR)
-			look_up_dnsaddr(tr, i, peer, &why);
+			look_up_dnsaddr(trail, i, peer, &why);
 		else
-			look_up_host(t, next, &why);
+			look_up_host(targets, next, &why);
 	}
-	free(tr);
-	if (t->n > before)
+	free(trail);
+	if (targets->n > before)
 		return 0;
 	return err_set(e, -ENOENT, "%s", why.code < 0 ? why.msg : "no address that can be dialled");
 }
@@ -197,19 +201,19 @@ int targets_look_up(struct targets *t, const struct multiaddr *a, const struct p
 
 /* Joins the strings of a TXT record. Returns the length, or 0 if the record is too long or
  * malformed. */
-static size_t dnsaddr_join(const uint8_t *p, size_t n, char text[DNSADDR_TEXT_MAX])
+static size_t dnsaddr_join(const uint8_t *data, size_t n, char text[DNSADDR_TEXT_MAX])
 {
 	size_t len = 0;
 
 	while (n > 0) {
-		size_t part = *p++;
+		size_t part = *data++;
 
 		n--;
 		if (part > n || part > DNSADDR_TEXT_MAX - len)
 			return 0;
-		memcpy(text + len, p, part);
+		memcpy(text + len, data, part);
 		len += part;
-		p += part;
+		data += part;
 		n -= part;
 	}
 	return len;

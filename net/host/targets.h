@@ -30,19 +30,19 @@ struct targets {
 };
 
 /* Adds an IPv4 or IPv6 socket address, unless the list already has it or is full. */
-void targets_add(struct targets *t, const struct sockaddr *a);
+void targets_add(struct targets *targets, const struct sockaddr *address);
 
 /* Adds a multiaddr that consists of an IP address, a TCP port and optionally a peer ID. Returns 0,
  * or -EINVAL for any other multiaddr. */
-int targets_add_ip(struct targets *t, const struct multiaddr *a);
+int targets_add_ip(struct targets *targets, const struct multiaddr *address);
 
-/* Returns true if @a contains a DNS name that targets_look_up can resolve. */
-bool targets_is_name(const struct multiaddr *a);
+/* Returns true if @address contains a DNS name that targets_look_up can resolve. */
+bool targets_is_name(const struct multiaddr *address);
 
-/* Resolves the DNS name in @a, an address of @peer, and adds the results to @t. It can block for
- * seconds. Returns 0, -ENOENT if no address was added, or -ENOMEM. */
-int targets_look_up(struct targets *t, const struct multiaddr *a, const struct peerid *peer,
-		    struct err *e);
+/* Resolves the DNS name in @address, an address of @peer, and adds the results to @targets. It can
+ * block for seconds. Returns 0, -ENOENT if no address was added, or -ENOMEM. */
+int targets_look_up(struct targets *targets, const struct multiaddr *address,
+		    const struct peerid *peer, struct err *e);
 
 /* A /dnsaddr/NAME address is resolved through the TXT records of _dnsaddr.NAME. Each record holds
  * "dnsaddr=" and a multiaddr. Source: multiformats/multiaddr, DNSADDR; RFC 1035 3.3.14. */

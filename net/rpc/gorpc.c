@@ -7,36 +7,36 @@
 
 const char *const gorpc_protocol[1] = { GORPC_PROTOCOL };
 
-int gorpc_new(struct host *h, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e)
+int gorpc_new(struct host *host, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e)
 {
-	struct gorpc *g = calloc(1, sizeof(*g));
-	const struct stream_protocol p = { gorpc_protocol[0], serve_accepted, g };
+	struct gorpc *gorpc = calloc(1, sizeof(*gorpc));
+	const struct stream_protocol protocol = { gorpc_protocol[0], serve_accepted, gorpc };
 	int r;
 
-	if (!g)
+	if (!gorpc)
 		return err_sys(e, -ENOMEM, "serving remote calls");
-	r = host_serve(h, &p);
+	r = host_serve(host, &protocol);
 	if (r < 0) {
-		free(g);
+		free(gorpc);
 		return err_sys(e, r, "serving remote calls");
 	}
-	g->host = h;
-	g->cfg = cfg;
-	list_init(&g->callers);
-	list_init(&g->requests);
-	*ret = g;
+	gorpc->host = host;
+	gorpc->cfg = cfg;
+	list_init(&gorpc->callers);
+	list_init(&gorpc->requests);
+	*ret = gorpc;
 	return 0;
 }
 
-void gorpc_close(struct gorpc *g)
+void gorpc_close(struct gorpc *gorpc)
 {
-	g->closing = true;
-	host_unserve(g->host, gorpc_protocol[0]);
-	serve_end_all(g);
-	requests_end_all(g);
+	gorpc->closing = true;
+	host_unserve(gorpc->host, gorpc_protocol[0]);
+	serve_end_all(gorpc);
+	requests_end_all(gorpc);
 }
 
-void gorpc_free(struct gorpc *g)
+void gorpc_free(struct gorpc *gorpc)
 {
-	free(g);
+	free(gorpc);
 }

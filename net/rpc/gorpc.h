@@ -63,12 +63,12 @@ struct gorpc_method {
 	/*
 	 * Receives an argument: one msgpack object, which is valid until the callback returns. A
 	 * unary method is called once. A streaming method is called for each argument, and finally
-	 * with @p set to NULL.
+	 * with @data set to NULL.
 	 *
 	 * The method answers at once or later with gorpc_reply, and ends each call exactly once
 	 * with gorpc_finish or gorpc_fail. It reports an undecodable argument as GORPC_SERVER.
 	 */
-	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *p, size_t n);
+	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 	/* Called if the call is aborted, as when the remote peer cancels it or disconnects. The
 	 * callback may only use gorpc_call_peer and gorpc_call_arg, and @call is freed afterwards.
 	 * It may be NULL if the method always ends its calls within `argument`. */
@@ -79,43 +79,43 @@ struct gorpc_method {
 struct gorpc_config {
 	const struct gorpc_method *methods;
 	size_t n_methods;
-	/* Returns true if @peer may call the method @m. */
-	bool (*allowed)(void *arg, const struct peerid *peer, const struct gorpc_method *m);
+	/* Returns true if @peer may call @method. */
+	bool (*allowed)(void *arg, const struct peerid *peer, const struct gorpc_method *method);
 	void *arg; /* The first argument of `allowed` and of the methods' callbacks. */
 };
 
 /* Returns the ID of the peer that has made the call. */
-const struct peerid *gorpc_call_peer(const struct gorpc_call *c);
+const struct peerid *gorpc_call_peer(const struct gorpc_call *call);
 
 /* Stores a pointer in the call, for the method's own use. */
-void gorpc_call_set_arg(struct gorpc_call *c, void *arg);
+void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 
 /* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
-void *gorpc_call_arg(const struct gorpc_call *c);
+void *gorpc_call_arg(const struct gorpc_call *call);
 
 /* Sends a result value, which must be one complete msgpack object. A unary method calls it only
  * once; if that fails, gorpc_finish resets the stream. Returns 0, or an error without sending
  * anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if the value and its
  * header exceed STREAM_QUEUE_MAX, or -ENOMEM. */
-int gorpc_reply(struct gorpc_call *c, const void *value, size_t n);
+int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
  * -EAGAIN. */
-void gorpc_on_writable(struct gorpc_call *c, void (*fn)(void *arg, struct gorpc_call *c));
+void gorpc_on_writable(struct gorpc_call *call, void (*fn)(void *arg, struct gorpc_call *call));
 
 /* Applies backpressure to a streaming call: neither its arguments nor their end are delivered until
  * gorpc_unhold. The `cancelled` callback is not delayed. */
-void gorpc_hold(struct gorpc_call *c);
+void gorpc_hold(struct gorpc_call *call);
 
 /* Resumes the delivery of arguments. Buffered arguments can be delivered before it returns. */
-void gorpc_unhold(struct gorpc_call *c);
+void gorpc_unhold(struct gorpc_call *call);
 
-/* Ends the call successfully, and frees @c. A unary method must have called gorpc_reply. */
-void gorpc_finish(struct gorpc_call *c);
+/* Ends the call successfully, and frees @call. A unary method must have called gorpc_reply. */
+void gorpc_finish(struct gorpc_call *call);
 
-/* Ends the call with an error, and frees @c. A unary method must not have called gorpc_reply. An
+/* Ends the call with an error, and frees @call. A unary method must not have called gorpc_reply. An
  * empty @text is sent as "unknown error", and a long text is truncated. */
-void gorpc_fail(struct gorpc_call *c, enum gorpc_error type, const char *text);
+void gorpc_fail(struct gorpc_call *call, enum gorpc_error type, const char *text);
 
 /* ---- calling ---- */
 
@@ -139,22 +139,22 @@ struct gorpc_handler {
 	/* Receives a result value: one msgpack object, which is valid until the callback returns. A
 	 * successful unary call has exactly one value, and no value follows an error. The callback
 	 * may call gorpc_cancel. */
-	void (*value)(void *arg, const uint8_t *p, size_t n);
+	void (*value)(void *arg, const uint8_t *data, size_t n);
 	/* Receives the outcome, as the last callback. The request must no longer be used. */
-	void (*done)(void *arg, const struct gorpc_result *r);
+	void (*done)(void *arg, const struct gorpc_result *result);
 	void *arg;
 };
 
-/* Creates the RPC endpoint and registers its protocol with @h, which must not have connections yet.
- * @cfg and all that it points to must outlive the endpoint. Returns 0 or -errno. */
-int gorpc_new(struct host *h, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e);
+/* Creates the RPC endpoint and registers its protocol with @host, which must not have connections
+ * yet. @cfg and all that it points to must outlive the endpoint. Returns 0 or -errno. */
+int gorpc_new(struct host *host, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e);
 
 /* Ends all calls before it returns, and refuses new calls. Incoming calls get `cancelled`, and
  * outgoing calls get `done` with -ECANCELED. Call it before host_close. */
-void gorpc_close(struct gorpc *g);
+void gorpc_close(struct gorpc *gorpc);
 
 /* Frees the endpoint. Call it after gorpc_close, in a later iteration of the event loop. */
-void gorpc_free(struct gorpc *g);
+void gorpc_free(struct gorpc *gorpc);
 
 /*
  * Calls a method of a connected peer. @argument is one msgpack object of @n bytes, and may be NULL
@@ -165,9 +165,10 @@ void gorpc_free(struct gorpc *g);
  * -ENOTCONN, -EFBIG if @n exceeds GORPC_VALUE_MAX, -EAGAIN if the send queue is full, -EMFILE if
  * there are too many streams, -ECANCELED after gorpc_close, or -ENOMEM.
  */
-int gorpc_call(struct gorpc *g, const struct peerid *peer, const char *service, const char *method,
-	       bool streaming, const void *argument, size_t n, uint64_t timeout_ms,
-	       const struct gorpc_handler *handler, struct gorpc_request **ret);
+int gorpc_call(struct gorpc *gorpc, const struct peerid *peer, const char *service,
+	       const char *method, bool streaming, const void *argument, size_t n,
+	       uint64_t timeout_ms, const struct gorpc_handler *handler,
+	       struct gorpc_request **ret);
 
-/* Aborts an outgoing call and frees @r, without calling `done`. */
-void gorpc_cancel(struct gorpc_request *r);
+/* Aborts an outgoing call and frees @request, without calling `done`. */
+void gorpc_cancel(struct gorpc_request *request);

@@ -10,71 +10,71 @@ _Static_assert(GORPC_DEPTH_MAX == MSGPACK_DEPTH_MAX, "the decoder must accept th
 
 /* ---- splitting into objects ---- */
 
-void gorpc_frames_init(struct gorpc_frames *f, bool of_caller)
+void gorpc_frames_init(struct gorpc_frames *frames, bool of_caller)
 {
-	*f = (struct gorpc_frames){ .of_caller = of_caller, .in = BUF_INIT(GORPC_BUFFER_MAX) };
+	*frames = (struct gorpc_frames){ .of_caller = of_caller, .in = BUF_INIT(GORPC_BUFFER_MAX) };
 }
 
-void gorpc_frames_clear(struct gorpc_frames *f)
+void gorpc_frames_clear(struct gorpc_frames *frames)
 {
-	buf_deinit(&f->in);
-	f->at = 0;
-	f->scan = (struct mp_scan){ 0 };
+	buf_deinit(&frames->in);
+	frames->at = 0;
+	frames->scan = (struct mp_scan){ 0 };
 }
 
 /* Removes processed bytes from the buffer. */
-static void drop_used(struct gorpc_frames *f)
+static void drop_used(struct gorpc_frames *frames)
 {
-	size_t left = f->in.len - f->at;
+	size_t left = frames->in.len - frames->at;
 
-	if (f->at == 0)
+	if (frames->at == 0)
 		return;
 	if (left > 0)
-		memmove(f->in.data, f->in.data + f->at, left);
-	else if (f->in.cap > BUFFER_KEPT)
-		buf_deinit(&f->in);
-	f->in.len = left;
-	f->at = 0;
+		memmove(frames->in.data, frames->in.data + frames->at, left);
+	else if (frames->in.cap > BUFFER_KEPT)
+		buf_deinit(&frames->in);
+	frames->in.len = left;
+	frames->at = 0;
 }
 
-int gorpc_frames_feed(struct gorpc_frames *f, const uint8_t *p, size_t n)
+int gorpc_frames_feed(struct gorpc_frames *frames, const uint8_t *data, size_t n)
 {
-	drop_used(f);
-	return buf_append(&f->in, p, n);
+	drop_used(frames);
+	return buf_append(&frames->in, data, n);
 }
 
-static enum gorpc_frame kind(const struct gorpc_frames *f)
+static enum gorpc_frame kind(const struct gorpc_frames *frames)
 {
-	if (f->of_caller)
-		return f->n == 0 ? GORPC_FRAME_ID : GORPC_FRAME_ARGUMENT;
-	return f->n % 2 == 0 ? GORPC_FRAME_HEADER : GORPC_FRAME_VALUE;
+	if (frames->of_caller)
+		return frames->n == 0 ? GORPC_FRAME_ID : GORPC_FRAME_ARGUMENT;
+	return frames->n % 2 == 0 ? GORPC_FRAME_HEADER : GORPC_FRAME_VALUE;
 }
 
-int gorpc_frames_next(struct gorpc_frames *f, enum gorpc_frame *ret_kind, const uint8_t **ret,
+int gorpc_frames_next(struct gorpc_frames *frames, enum gorpc_frame *ret_kind, const uint8_t **ret,
 		      size_t *ret_n)
 {
-	const enum gorpc_frame k = kind(f);
-	const bool small = k == GORPC_FRAME_ID || k == GORPC_FRAME_HEADER;
+	const enum gorpc_frame next_kind = kind(frames);
+	const bool small = next_kind == GORPC_FRAME_ID || next_kind == GORPC_FRAME_HEADER;
 	int r;
 
-	if (f->at == f->in.len)
+	if (frames->at == frames->in.len)
 		return 0;
-	r = mp_scan(&f->scan, f->in.data + f->at, f->in.len - f->at,
+	r = mp_scan(&frames->scan, frames->in.data + frames->at, frames->in.len - frames->at,
 		    small ? GORPC_HEADER_MAX : GORPC_VALUE_MAX);
 	if (r <= 0)
 		return r;
-	*ret_kind = k;
-	*ret = f->in.data + f->at;
-	*ret_n = f->scan.at;
-	f->at += f->scan.at;
-	f->n++;
-	f->scan = (struct mp_scan){ 0 };
+	*ret_kind = next_kind;
+	*ret = frames->in.data + frames->at;
+	*ret_n = frames->scan.at;
+	frames->at += frames->scan.at;
+	frames->n++;
+	frames->scan = (struct mp_scan){ 0 };
 	return 1;
 }
 
-size_t gorpc_frames_waiting(const struct gorpc_frames *f)
+size_t gorpc_frames_waiting(const struct gorpc_frames *frames)
 {
-	return f->in.len - f->at;
+	return frames->in.len - frames->at;
 }
 
 /* ---- ServiceID ---- */
@@ -100,9 +100,9 @@ int gorpc_id_write(const struct gorpc_id *id, struct buf *out)
 	return mp_write(&id_type, id, out);
 }
 
-int gorpc_id_read(const uint8_t *p, size_t n, struct gorpc_id *ret, struct err *e)
+int gorpc_id_read(const uint8_t *data, size_t n, struct gorpc_id *ret, struct err *e)
 {
-	return mp_read(&id_type, p, n, NULL, ret, e);
+	return mp_read(&id_type, data, n, NULL, ret, e);
 }
 
 /* ---- response header ---- */
@@ -133,10 +133,10 @@ int gorpc_header_write(const struct gorpc_id *id, enum gorpc_error type, const c
 	return mp_write(&response_type, &response, out);
 }
 
-int gorpc_header_read(const uint8_t *p, size_t n, struct gorpc_header *ret, struct err *e)
+int gorpc_header_read(const uint8_t *data, size_t n, struct gorpc_header *ret, struct err *e)
 {
 	struct response response;
-	int r = mp_read(&response_type, p, n, NULL, &response, e);
+	int r = mp_read(&response_type, data, n, NULL, &response, e);
 	const int64_t type = response.type;
 
 	if (r < 0)

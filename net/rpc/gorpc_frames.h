@@ -40,23 +40,24 @@ struct gorpc_frames {
 	struct mp_scan scan; /* The progress in finding the end of the current object. */
 };
 
-/* Initialises @f for the bytes of the client if @of_caller is true, otherwise of the server. */
-void gorpc_frames_init(struct gorpc_frames *f, bool of_caller);
+/* Initialises @frames for the bytes of the client if @of_caller is true, otherwise of the
+ * server. */
+void gorpc_frames_init(struct gorpc_frames *frames, bool of_caller);
 
 /* Discards the buffered bytes and frees the buffer. */
-void gorpc_frames_clear(struct gorpc_frames *f);
+void gorpc_frames_clear(struct gorpc_frames *frames);
 
 /* Buffers @n received bytes. Returns 0, -EFBIG above GORPC_BUFFER_MAX, or -ENOMEM. */
-int gorpc_frames_feed(struct gorpc_frames *f, const uint8_t *p, size_t n);
+int gorpc_frames_feed(struct gorpc_frames *frames, const uint8_t *data, size_t n);
 
 /* Takes the next complete object from the buffer. *ret is valid until the next gorpc_frames_feed or
  * gorpc_frames_clear. Returns 1, 0 if more bytes are needed, -EBADMSG for invalid msgpack, or
  * -EFBIG if the object is too large. */
-int gorpc_frames_next(struct gorpc_frames *f, enum gorpc_frame *ret_kind, const uint8_t **ret,
+int gorpc_frames_next(struct gorpc_frames *frames, enum gorpc_frame *ret_kind, const uint8_t **ret,
 		      size_t *ret_n);
 
 /* Returns the number of buffered bytes that gorpc_frames_next has not returned yet. */
-size_t gorpc_frames_waiting(const struct gorpc_frames *f);
+size_t gorpc_frames_waiting(const struct gorpc_frames *frames);
 
 /* A ServiceID: the first object of a call, which names the method. */
 struct gorpc_id {
@@ -68,7 +69,7 @@ int gorpc_id_write(const struct gorpc_id *id, struct buf *out);
 
 /* Decodes a ServiceID. Returns 0, or -EBADMSG if it is malformed, or a name is too long or contains
  * a zero byte. */
-int gorpc_id_read(const uint8_t *p, size_t n, struct gorpc_id *ret, struct err *e);
+int gorpc_id_read(const uint8_t *data, size_t n, struct gorpc_id *ret, struct err *e);
 
 /* A decoded response header. */
 struct gorpc_header {
@@ -85,4 +86,4 @@ int gorpc_header_write(const struct gorpc_id *id, enum gorpc_error type, const c
 		       struct buf *out);
 
 /* Decodes a response header. Returns 0, or -EBADMSG if it is malformed. */
-int gorpc_header_read(const uint8_t *p, size_t n, struct gorpc_header *ret, struct err *e);
+int gorpc_header_read(const uint8_t *data, size_t n, struct gorpc_header *ret, struct err *e);

@@ -20,10 +20,10 @@ struct gorpc {
 extern const char *const gorpc_protocol[1];
 
 /* Starts serving a call on a stream that a peer has opened. @arg is the struct gorpc. */
-void serve_accepted(void *arg, struct stream *s);
+void serve_accepted(void *arg, struct stream *stream);
 
 /* Cancels all incoming calls, and resets their streams. */
-void serve_end_all(struct gorpc *g);
+void serve_end_all(struct gorpc *gorpc);
 
 /* Ends all outgoing calls with -ECANCELED. */
-void requests_end_all(struct gorpc *g);
+void requests_end_all(struct gorpc *gorpc);

@@ -23,156 +23,159 @@ struct gorpc_request {
 
 /* ---- ending ---- */
 
-static void gorpc_request_enter(struct gorpc_request *r)
+static void gorpc_request_enter(struct gorpc_request *request)
 {
-	r->busy++;
+	request->busy++;
 }
 
-/* Not inlined: otherwise gcc assumes that each call frees @r, and warns about uses after it. */
-static __attribute__((noinline)) void gorpc_request_leave(struct gorpc_request *r)
+/* Not inlined: otherwise gcc assumes that each call frees @request, and warns about uses after
+ * it. */
+static __attribute__((noinline)) void gorpc_request_leave(struct gorpc_request *request)
 {
-	if (--r->busy > 0 || r->stream)
+	if (--request->busy > 0 || request->stream)
 		return;
-	gorpc_frames_clear(&r->frames);
-	free(r);
+	gorpc_frames_clear(&request->frames);
+	free(request);
 }
 
-static void gorpc_request_detach(struct gorpc_request *r)
+static void gorpc_request_detach(struct gorpc_request *request)
 {
-	r->stream = NULL;
-	list_del(&r->item);
+	request->stream = NULL;
+	list_del(&request->item);
 }
 
-static void gorpc_request_drop(struct gorpc_request *r)
+static void gorpc_request_drop(struct gorpc_request *request)
 {
-	gorpc_request_enter(r);
-	gorpc_request_detach(r);
-	gorpc_request_leave(r);
+	gorpc_request_enter(request);
+	gorpc_request_detach(request);
+	gorpc_request_leave(request);
 }
 
 /* Calls `done`. The stream must have been closed or reset before. */
-static void gorpc_request_finish(struct gorpc_request *r, int status, enum gorpc_error type,
+static void gorpc_request_finish(struct gorpc_request *request, int status, enum gorpc_error type,
 				 const char *text)
 {
 	const struct gorpc_result result = { status, type, text };
 
-	gorpc_request_enter(r);
-	gorpc_request_detach(r);
-	r->handler.done(r->handler.arg, &result);
-	gorpc_request_leave(r);
+	gorpc_request_enter(request);
+	gorpc_request_detach(request);
+	request->handler.done(request->handler.arg, &result);
+	gorpc_request_leave(request);
 }
 
-static void succeed(struct gorpc_request *r)
+static void succeed(struct gorpc_request *request)
 {
-	stream_close(r->stream);
-	gorpc_request_finish(r, 0, GORPC_METHOD, "");
+	stream_close(request->stream);
+	gorpc_request_finish(request, 0, GORPC_METHOD, "");
 }
 
-static void gorpc_request_fail(struct gorpc_request *r, int status, const char *text)
+static void gorpc_request_fail(struct gorpc_request *request, int status, const char *text)
 {
-	stream_reset(r->stream, YAMUX_RESET_NONE);
-	gorpc_request_finish(r, status, GORPC_METHOD, text);
+	stream_reset(request->stream, YAMUX_RESET_NONE);
+	gorpc_request_finish(request, status, GORPC_METHOD, text);
 }
 
 /* ---- receiving ---- */
 
-static void take_header(struct gorpc_request *r, const uint8_t *p, size_t n)
+static void take_header(struct gorpc_request *request, const uint8_t *data, size_t n)
 {
-	struct gorpc_header h;
+	struct gorpc_header header;
 	struct err e = { 0 };
 
-	if (gorpc_header_read(p, n, &h, &e) < 0) {
-		gorpc_request_fail(r, -EBADMSG, e.msg);
-	} else if (h.failed) {
+	if (gorpc_header_read(data, n, &header, &e) < 0) {
+		gorpc_request_fail(request, -EBADMSG, e.msg);
+	} else if (header.failed) {
 		/* The value after an error has no meaning. */
-		stream_reset(r->stream, YAMUX_RESET_NONE);
-		gorpc_request_finish(r, -EREMOTEIO, h.type, h.error);
+		stream_reset(request->stream, YAMUX_RESET_NONE);
+		gorpc_request_finish(request, -EREMOTEIO, header.type, header.error);
 	}
 }
 
-static void gorpc_request_process(struct gorpc_request *r)
+static void gorpc_request_process(struct gorpc_request *request)
 {
 	enum gorpc_frame kind;
-	const uint8_t *p;
+	const uint8_t *data;
 	size_t n;
 	int got = 1;
 
-	gorpc_request_enter(r);
-	while (r->stream && got > 0) {
-		got = gorpc_frames_next(&r->frames, &kind, &p, &n);
+	gorpc_request_enter(request);
+	while (request->stream && got > 0) {
+		got = gorpc_frames_next(&request->frames, &kind, &data, &n);
 		if (got > 0 && kind == GORPC_FRAME_HEADER) {
-			take_header(r, p, n);
+			take_header(request, data, n);
 		} else if (got > 0) {
-			r->handler.value(r->handler.arg, p, n);
-			if (r->stream && !r->streaming)
-				succeed(r);
+			request->handler.value(request->handler.arg, data, n);
+			if (request->stream && !request->streaming)
+				succeed(request);
 		}
 	}
-	if (r->stream && got < 0)
-		gorpc_request_fail(r, -EBADMSG,
+	if (request->stream && got < 0)
+		gorpc_request_fail(request, -EBADMSG,
 				   got == -EFBIG ? "response is too large"
 						 : "response is not valid msgpack");
-	gorpc_request_leave(r);
+	gorpc_request_leave(request);
 }
 
-static void on_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
-	struct gorpc_request *r = arg;
+	struct gorpc_request *request = arg;
 	int got;
 
-	if (r->may_not_idle)
-		stream_end_within(s, r->timeout_ms);
-	got = gorpc_frames_feed(&r->frames, p, n);
+	if (request->may_not_idle)
+		stream_end_within(stream, request->timeout_ms);
+	got = gorpc_frames_feed(&request->frames, data, n);
 	if (got == 0)
-		gorpc_request_process(r);
+		gorpc_request_process(request);
 	else if (got == -EFBIG)
-		gorpc_request_fail(r, -EBADMSG, "response is too large");
+		gorpc_request_fail(request, -EBADMSG, "response is too large");
 	else
-		gorpc_request_fail(r, got, "out of memory");
+		gorpc_request_fail(request, got, "out of memory");
 }
 
-static void on_agreed(void *arg, struct stream *s, const char *protocol)
+static void on_agreed(void *arg, struct stream *stream, const char *protocol)
 {
 	((struct gorpc_request *)arg)->agreed = true;
 }
 
 /* A stream that ends in order ends after a value. */
-static void on_eof(void *arg, struct stream *s)
+static void on_eof(void *arg, struct stream *stream)
 {
-	struct gorpc_request *r = arg;
+	struct gorpc_request *request = arg;
 
-	if (gorpc_frames_waiting(&r->frames) > 0 || r->frames.n % 2 != 0)
-		gorpc_request_fail(r, -EBADMSG, "response is truncated");
-	else if (!r->streaming)
-		gorpc_request_fail(r, -ECONNRESET, "the peer ended the call without a response");
+	if (gorpc_frames_waiting(&request->frames) > 0 || request->frames.n % 2 != 0)
+		gorpc_request_fail(request, -EBADMSG, "response is truncated");
+	else if (!request->streaming)
+		gorpc_request_fail(request, -ECONNRESET,
+				   "the peer ended the call without a response");
 	else
-		succeed(r);
+		succeed(request);
 }
 
-static void on_ended(void *arg, struct stream *s, int why)
+static void on_ended(void *arg, struct stream *stream, int why)
 {
-	struct gorpc_request *r = arg;
+	struct gorpc_request *request = arg;
 	char text[64] = "protocol negotiation with the peer timed out";
 
 	switch (why) {
 	case -EPROTONOSUPPORT:
-		gorpc_request_finish(r, why, GORPC_METHOD,
+		gorpc_request_finish(request, why, GORPC_METHOD,
 				     "the peer does not support the cluster's RPC protocol");
 		break;
 	case -EPROTO:
-		gorpc_request_finish(r, -EBADMSG, GORPC_METHOD, "protocol error of the peer");
+		gorpc_request_finish(request, -EBADMSG, GORPC_METHOD, "protocol error of the peer");
 		break;
 	case -ETIMEDOUT:
-		if (r->agreed || (r->timeout_ms > 0 && r->timeout_ms <= STREAM_NEGOTIATE_MS))
+		if (request->agreed ||
+		    (request->timeout_ms > 0 && request->timeout_ms <= STREAM_NEGOTIATE_MS))
 			snprintf(text, sizeof(text), "no response within %llu ms",
-				 (unsigned long long)r->timeout_ms);
-		gorpc_request_finish(r, why, GORPC_METHOD, text);
+				 (unsigned long long)request->timeout_ms);
+		gorpc_request_finish(request, why, GORPC_METHOD, text);
 		break;
 	case -ENOMEM:
-		gorpc_request_finish(r, why, GORPC_METHOD, "out of memory");
+		gorpc_request_finish(request, why, GORPC_METHOD, "out of memory");
 		break;
 	default:
-		gorpc_request_finish(r, -ECONNRESET, GORPC_METHOD,
+		gorpc_request_finish(request, -ECONNRESET, GORPC_METHOD,
 				     "the peer reset the call, or the connection was lost");
 	}
 }
@@ -183,25 +186,25 @@ static const struct stream_ops ops = {
 
 /* ---- starting ---- */
 
-static struct gorpc_request *request_new(struct gorpc *g, bool streaming, uint64_t timeout_ms,
+static struct gorpc_request *request_new(struct gorpc *gorpc, bool streaming, uint64_t timeout_ms,
 					 const struct gorpc_handler *handler)
 {
-	struct gorpc_request *r = calloc(1, sizeof(*r));
+	struct gorpc_request *request = calloc(1, sizeof(*request));
 
-	if (!r)
+	if (!request)
 		return NULL;
-	r->g = g;
-	r->streaming = streaming;
-	r->handler = *handler;
-	r->may_not_idle = streaming && timeout_ms == 0;
-	r->timeout_ms = r->may_not_idle ? GORPC_IDLE_MS : timeout_ms;
-	gorpc_frames_init(&r->frames, false);
-	list_init(&r->item);
-	return r;
+	request->g = gorpc;
+	request->streaming = streaming;
+	request->handler = *handler;
+	request->may_not_idle = streaming && timeout_ms == 0;
+	request->timeout_ms = request->may_not_idle ? GORPC_IDLE_MS : timeout_ms;
+	gorpc_frames_init(&request->frames, false);
+	list_init(&request->item);
+	return request;
 }
 
 /* Sends ServiceID and argument. */
-static int gorpc_request_send(struct gorpc_request *r, const struct gorpc_id *id,
+static int gorpc_request_send(struct gorpc_request *request, const struct gorpc_id *id,
 			      const void *argument, size_t n)
 {
 	struct buf out = BUF_INIT(0);
@@ -210,64 +213,64 @@ static int gorpc_request_send(struct gorpc_request *r, const struct gorpc_id *id
 	if (err == 0 && argument)
 		err = buf_append(&out, argument, n);
 	if (err == 0)
-		err = stream_write(r->stream, out.data, out.len);
-	if (err == 0 && r->streaming)
-		stream_shut(r->stream);
+		err = stream_write(request->stream, out.data, out.len);
+	if (err == 0 && request->streaming)
+		stream_shut(request->stream);
 	buf_deinit(&out);
 	return err;
 }
 
-int gorpc_call(struct gorpc *g, const struct peerid *peer, const char *service, const char *method,
-	       bool streaming, const void *argument, size_t n, uint64_t timeout_ms,
-	       const struct gorpc_handler *handler, struct gorpc_request **ret)
+int gorpc_call(struct gorpc *gorpc, const struct peerid *peer, const char *service,
+	       const char *method, bool streaming, const void *argument, size_t n,
+	       uint64_t timeout_ms, const struct gorpc_handler *handler, struct gorpc_request **ret)
 {
-	struct gorpc_request *r;
+	struct gorpc_request *request;
 	struct gorpc_id id;
 	int err;
 
 	assert(streaming || argument);
 	assert(strlen(service) <= GORPC_NAME_MAX && strlen(method) <= GORPC_NAME_MAX);
-	if (g->closing)
+	if (gorpc->closing)
 		return -ECANCELED;
 	if (n > GORPC_VALUE_MAX)
 		return -EFBIG;
 	snprintf(id.service, sizeof(id.service), "%s", service);
 	snprintf(id.method, sizeof(id.method), "%s", method);
-	r = request_new(g, streaming, timeout_ms, handler);
-	if (!r)
+	request = request_new(gorpc, streaming, timeout_ms, handler);
+	if (!request)
 		return -ENOMEM;
-	err = host_open(g->host, peer, gorpc_protocol, 1, &ops, r, &r->stream);
+	err = host_open(gorpc->host, peer, gorpc_protocol, 1, &ops, request, &request->stream);
 	if (err < 0) {
-		gorpc_request_drop(r);
+		gorpc_request_drop(request);
 		return err;
 	}
-	err = gorpc_request_send(r, &id, argument, n);
+	err = gorpc_request_send(request, &id, argument, n);
 	if (err < 0) {
-		stream_reset(r->stream, YAMUX_RESET_NONE);
-		gorpc_request_drop(r);
+		stream_reset(request->stream, YAMUX_RESET_NONE);
+		gorpc_request_drop(request);
 		return err;
 	}
-	stream_end_within(r->stream, r->timeout_ms);
-	list_add_tail(&g->requests, &r->item);
-	*ret = r;
+	stream_end_within(request->stream, request->timeout_ms);
+	list_add_tail(&gorpc->requests, &request->item);
+	*ret = request;
 	return 0;
 }
 
-void gorpc_cancel(struct gorpc_request *r)
+void gorpc_cancel(struct gorpc_request *request)
 {
-	stream_reset(r->stream, YAMUX_RESET_NONE);
-	gorpc_request_drop(r);
+	stream_reset(request->stream, YAMUX_RESET_NONE);
+	gorpc_request_drop(request);
 }
 
 /* ---- shutdown ---- */
 
-void requests_end_all(struct gorpc *g)
+void requests_end_all(struct gorpc *gorpc)
 {
-	while (!list_empty(&g->requests)) {
-		struct list *first = g->requests.next;
-		struct gorpc_request *r = container_of(first, struct gorpc_request, item);
+	while (!list_empty(&gorpc->requests)) {
+		struct list *first = gorpc->requests.next;
+		struct gorpc_request *request = container_of(first, struct gorpc_request, item);
 
-		stream_reset(r->stream, YAMUX_RESET_SHUTDOWN);
-		gorpc_request_finish(r, -ECANCELED, GORPC_METHOD, "shutting down");
+		stream_reset(request->stream, YAMUX_RESET_SHUTDOWN);
+		gorpc_request_finish(request, -ECANCELED, GORPC_METHOD, "shutting down");
 	}
 }

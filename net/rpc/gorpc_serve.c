@@ -47,82 +47,82 @@ struct gorpc_call {
 	bool failed;
 	unsigned busy; /* functions that are using the call: do not free it */
 	void *arg;     /* for the method's own use */
-	void (*writable)(void *arg, struct gorpc_call *c);
+	void (*writable)(void *arg, struct gorpc_call *call);
 };
 
 /* ---- callers ---- */
 
-static struct caller *caller_make(struct gorpc *g, const struct peerid *peer)
+static struct caller *caller_make(struct gorpc *gorpc, const struct peerid *peer)
 {
-	struct caller *k;
+	struct caller *caller;
 
-	list_each_entry (struct caller, known, &g->callers, item)
+	list_each_entry (struct caller, known, &gorpc->callers, item)
 		if (peerid_equal(&known->peer, peer))
 			return known;
-	k = calloc(1, sizeof(*k));
-	if (!k)
+	caller = calloc(1, sizeof(*caller));
+	if (!caller)
 		return NULL;
-	k->peer = *peer;
-	list_init(&k->calls);
-	list_add_tail(&g->callers, &k->item);
-	return k;
+	caller->peer = *peer;
+	list_init(&caller->calls);
+	list_add_tail(&gorpc->callers, &caller->item);
+	return caller;
 }
 
-static void caller_free_if_unused(struct caller *k)
+static void caller_free_if_unused(struct caller *caller)
 {
-	if (k->n_calls > 0)
+	if (caller->n_calls > 0)
 		return;
-	list_del(&k->item);
-	free(k);
+	list_del(&caller->item);
+	free(caller);
 }
 
 /* ---- ending a call ---- */
 
-static void gorpc_serve_leave(struct gorpc_call *c)
+static void gorpc_serve_leave(struct gorpc_call *call)
 {
-	if (--c->busy > 0 || c->stream)
+	if (--call->busy > 0 || call->stream)
 		return;
-	gorpc_frames_clear(&c->frames);
-	free(c);
+	gorpc_frames_clear(&call->frames);
+	free(call);
 }
 
 /* Removes an ended call from its caller; the stream must have been closed or reset before. */
-static void gorpc_serve_detach(struct gorpc_call *c)
+static void gorpc_serve_detach(struct gorpc_call *call)
 {
-	struct caller *k = c->caller;
+	struct caller *caller = call->caller;
 
-	c->busy++;
-	c->stream = NULL;
-	k->waiting -= c->waiting;
-	c->g->waiting -= c->waiting;
-	list_del(&c->item);
-	k->n_calls--;
-	caller_free_if_unused(k);
-	c->caller = NULL;
-	gorpc_serve_leave(c);
+	call->busy++;
+	call->stream = NULL;
+	caller->waiting -= call->waiting;
+	call->g->waiting -= call->waiting;
+	list_del(&call->item);
+	caller->n_calls--;
+	caller_free_if_unused(caller);
+	call->caller = NULL;
+	gorpc_serve_leave(call);
 }
 
 /* Ends the call and calls `cancelled` if the method has begun. */
-static void cancel(struct gorpc_call *c)
+static void cancel(struct gorpc_call *call)
 {
-	const struct gorpc_method *m = c->begun ? c->method : NULL;
+	const struct gorpc_method *method = call->begun ? call->method : NULL;
 
-	c->busy++;
-	gorpc_serve_detach(c);
-	if (m && m->cancelled)
-		m->cancelled(c->g->cfg->arg, c);
-	gorpc_serve_leave(c);
+	call->busy++;
+	gorpc_serve_detach(call);
+	if (method && method->cancelled)
+		method->cancelled(call->g->cfg->arg, call);
+	gorpc_serve_leave(call);
 }
 
 /* Resets the stream and cancels the call. */
-static void gorpc_serve_drop(struct gorpc_call *c, uint32_t code)
+static void gorpc_serve_drop(struct gorpc_call *call, uint32_t code)
 {
-	stream_reset(c->stream, code);
-	cancel(c);
+	stream_reset(call->stream, code);
+	cancel(call);
 }
 
 /* Sends a response with an error. */
-static int send_error(struct stream *s, const struct gorpc_id *id, enum gorpc_error type,
+static int send_error(struct stream *stream, const struct gorpc_id *id, enum gorpc_error type,
 		      const char *text)
 {
 	struct buf out = BUF_INIT(0);
@@ -131,24 +131,24 @@ static int send_error(struct stream *s, const struct gorpc_id *id, enum gorpc_er
 	if (r == 0)
 		r = buf_byte(&out, MSGPACK_NIL);
 	if (r == 0)
-		r = stream_write(s, out.data, out.len);
+		r = stream_write(stream, out.data, out.len);
 	buf_deinit(&out);
 	return r;
 }
 
-static void end_with_error(struct gorpc_call *c, enum gorpc_error type, const char *text)
+static void end_with_error(struct gorpc_call *call, enum gorpc_error type, const char *text)
 {
-	if (send_error(c->stream, &c->id, type, text) == 0)
-		stream_close(c->stream);
+	if (send_error(call->stream, &call->id, type, text) == 0)
+		stream_close(call->stream);
 	else
-		stream_reset(c->stream, YAMUX_RESET_LIMIT);
+		stream_reset(call->stream, YAMUX_RESET_LIMIT);
 }
 
 /* Ends the call with an error of this module, not of the method. */
-static void gorpc_serve_reject(struct gorpc_call *c, enum gorpc_error type, const char *text)
+static void gorpc_serve_reject(struct gorpc_call *call, enum gorpc_error type, const char *text)
 {
-	end_with_error(c, type, text);
-	cancel(c);
+	end_with_error(call, type, text);
+	cancel(call);
 }
 
 /* ---- selecting the method ---- */
@@ -165,172 +165,175 @@ static const struct gorpc_method *method_find(const struct gorpc_config *cfg,
 					      const struct gorpc_id *id)
 {
 	for (size_t i = 0; i < cfg->n_methods; i++) {
-		const struct gorpc_method *m = &cfg->methods[i];
+		const struct gorpc_method *method = &cfg->methods[i];
 
-		if (strcmp(m->service, id->service) == 0 && strcmp(m->name, id->method) == 0)
-			return m;
+		if (strcmp(method->service, id->service) == 0 &&
+		    strcmp(method->name, id->method) == 0)
+			return method;
 	}
 	return NULL;
 }
 
 /* The error texts are those of the reference. */
-static void gorpc_serve_choose(struct gorpc_call *c)
+static void gorpc_serve_choose(struct gorpc_call *call)
 {
-	const struct gorpc_config *cfg = c->g->cfg;
-	const struct gorpc_method *m = method_find(cfg, &c->id);
-	const struct gorpc_id *id = &c->id;
+	const struct gorpc_config *cfg = call->g->cfg;
+	const struct gorpc_method *method = method_find(cfg, &call->id);
+	const struct gorpc_id *id = &call->id;
 	char why[2 * GORPC_NAME_MAX + 64];
 
-	if (m && cfg->allowed(cfg->arg, &c->peer, m)) {
-		c->method = m;
-		if (m->streaming)
-			stream_end_within(c->stream, 0);
+	if (method && cfg->allowed(cfg->arg, &call->peer, method)) {
+		call->method = method;
+		if (method->streaming)
+			stream_end_within(call->stream, 0);
 		return;
 	}
-	if (m) {
+	if (method) {
 		snprintf(why, sizeof(why), "client does not have permissions to call %s.%s",
 			 id->service, id->method);
-		gorpc_serve_reject(c, GORPC_FORBIDDEN, why);
+		gorpc_serve_reject(call, GORPC_FORBIDDEN, why);
 		return;
 	}
 	if (has_service(cfg, id->service))
 		snprintf(why, sizeof(why), "rpc: can't find method %s", id->method);
 	else
 		snprintf(why, sizeof(why), "rpc: can't find service %s", id->service);
-	gorpc_serve_reject(c, GORPC_SERVER, why);
+	gorpc_serve_reject(call, GORPC_SERVER, why);
 }
 
 /* ---- receiving ---- */
 
-static void take_id(struct gorpc_call *c, const uint8_t *p, size_t n)
+static void take_id(struct gorpc_call *call, const uint8_t *data, size_t n)
 {
 	struct err e = { 0 };
 
-	if (gorpc_id_read(p, n, &c->id, &e) < 0) {
-		c->id = (struct gorpc_id){ 0 };
-		gorpc_serve_reject(c, GORPC_SERVER, e.msg);
+	if (gorpc_id_read(data, n, &call->id, &e) < 0) {
+		call->id = (struct gorpc_id){ 0 };
+		gorpc_serve_reject(call, GORPC_SERVER, e.msg);
 	} else {
-		gorpc_serve_choose(c);
+		gorpc_serve_choose(call);
 	}
 }
 
-/* @p: NULL after the last argument. */
-static void take_argument(struct gorpc_call *c, const uint8_t *p, size_t n)
+/* @data: NULL after the last argument. */
+static void take_argument(struct gorpc_call *call, const uint8_t *data, size_t n)
 {
-	c->begun = true;
-	c->complete = !c->method->streaming || !p;
-	stream_end_within(c->stream, 0);
-	c->method->argument(c->g->cfg->arg, c, p, n);
+	call->begun = true;
+	call->complete = !call->method->streaming || !data;
+	stream_end_within(call->stream, 0);
+	call->method->argument(call->g->cfg->arg, call, data, n);
 }
 
 /* The caller has closed its direction. A unary caller that does so before its answer has
  * cancelled. */
-static void take_eof(struct gorpc_call *c)
+static void take_eof(struct gorpc_call *call)
 {
-	if (!c->method || !c->method->streaming)
-		gorpc_serve_drop(c, YAMUX_RESET_NONE);
-	else if (gorpc_frames_waiting(&c->frames) > 0)
-		gorpc_serve_reject(c, GORPC_SERVER, "truncated argument");
-	else if (!c->complete)
-		take_argument(c, NULL, 0);
+	if (!call->method || !call->method->streaming)
+		gorpc_serve_drop(call, YAMUX_RESET_NONE);
+	else if (gorpc_frames_waiting(&call->frames) > 0)
+		gorpc_serve_reject(call, GORPC_SERVER, "truncated argument");
+	else if (!call->complete)
+		take_argument(call, NULL, 0);
 }
 
 /* Returns the largest call of the peer that has the most buffered data, or NULL. It skips busy
  * calls other than @mine. */
-static struct gorpc_call *find_largest_call(const struct gorpc *g, const struct gorpc_call *mine)
+static struct gorpc_call *find_largest_call(const struct gorpc *gorpc,
+					    const struct gorpc_call *mine)
 {
 	struct gorpc_call *call = NULL;
 	struct caller *most = NULL;
 
-	list_each_entry (struct caller, k, &g->callers, item)
-		if (!most || k->waiting > most->waiting)
-			most = k;
+	list_each_entry (struct caller, caller, &gorpc->callers, item)
+		if (!most || caller->waiting > most->waiting)
+			most = caller;
 	assert(most);
-	list_each_entry (struct gorpc_call, c, &most->calls, item)
-		if ((c->busy == 0 || c == mine) && (!call || c->waiting > call->waiting))
-			call = c;
+	list_each_entry (struct gorpc_call, candidate, &most->calls, item)
+		if ((candidate->busy == 0 || candidate == mine) &&
+		    (!call || candidate->waiting > call->waiting))
+			call = candidate;
 	return call;
 }
 
 /* Updates the counts of buffered data and enforces their limits. */
-static void update_buffered(struct gorpc_call *c)
+static void update_buffered(struct gorpc_call *call)
 {
-	struct gorpc *g = c->g;
-	struct caller *k = c->caller;
-	size_t waiting = gorpc_frames_waiting(&c->frames);
+	struct gorpc *gorpc = call->g;
+	struct caller *caller = call->caller;
+	size_t waiting = gorpc_frames_waiting(&call->frames);
 	struct gorpc_call *large;
 
-	k->waiting = k->waiting - c->waiting + waiting;
-	g->waiting = g->waiting - c->waiting + waiting;
-	c->waiting = waiting;
-	if (k->waiting > GORPC_CALLER_BYTES_MAX)
-		gorpc_serve_reject(c, GORPC_SERVER, "too much buffered data in your calls");
-	while (g->waiting > GORPC_BYTES_MAX && (large = find_largest_call(g, c)))
+	caller->waiting = caller->waiting - call->waiting + waiting;
+	gorpc->waiting = gorpc->waiting - call->waiting + waiting;
+	call->waiting = waiting;
+	if (caller->waiting > GORPC_CALLER_BYTES_MAX)
+		gorpc_serve_reject(call, GORPC_SERVER, "too much buffered data in your calls");
+	while (gorpc->waiting > GORPC_BYTES_MAX && (large = find_largest_call(gorpc, call)))
 		gorpc_serve_reject(large, GORPC_SERVER, "too much buffered data in all calls");
 }
 
-static void gorpc_serve_process(struct gorpc_call *c)
+static void gorpc_serve_process(struct gorpc_call *call)
 {
 	enum gorpc_frame kind;
-	const uint8_t *p;
+	const uint8_t *data;
 	size_t n;
 	int r = 1;
 
-	c->busy++;
-	while (r > 0 && c->stream && !c->held && !c->complete) {
-		r = gorpc_frames_next(&c->frames, &kind, &p, &n);
+	call->busy++;
+	while (r > 0 && call->stream && !call->held && !call->complete) {
+		r = gorpc_frames_next(&call->frames, &kind, &data, &n);
 		if (r > 0 && kind == GORPC_FRAME_ID)
-			take_id(c, p, n);
+			take_id(call, data, n);
 		else if (r > 0)
-			take_argument(c, p, n);
+			take_argument(call, data, n);
 	}
-	if (c->stream && r < 0)
-		gorpc_serve_reject(c, GORPC_SERVER,
+	if (call->stream && r < 0)
+		gorpc_serve_reject(call, GORPC_SERVER,
 				   r == -EFBIG ? "request is too large"
 					       : "request is not valid msgpack");
-	if (c->complete) /* not needed while the method works */
-		gorpc_frames_clear(&c->frames);
-	if (c->stream && c->eof && !c->held)
-		take_eof(c);
-	if (c->stream && !c->held) /* no complete argument is left in the buffer */
-		stream_unhold(c->stream);
-	if (c->stream)
-		update_buffered(c);
-	gorpc_serve_leave(c);
+	if (call->complete) /* not needed while the method works */
+		gorpc_frames_clear(&call->frames);
+	if (call->stream && call->eof && !call->held)
+		take_eof(call);
+	if (call->stream && !call->held) /* no complete argument is left in the buffer */
+		stream_unhold(call->stream);
+	if (call->stream)
+		update_buffered(call);
+	gorpc_serve_leave(call);
 }
 
-static void on_data(void *arg, struct stream *s, const uint8_t *p, size_t n)
+static void on_data(void *arg, struct stream *stream, const uint8_t *data, size_t n)
 {
-	struct gorpc_call *c = arg;
+	struct gorpc_call *call = arg;
 	int r;
 
-	if (c->complete) /* ignored */
+	if (call->complete) /* ignored */
 		return;
-	r = gorpc_frames_feed(&c->frames, p, n);
+	r = gorpc_frames_feed(&call->frames, data, n);
 	if (r < 0)
-		gorpc_serve_reject(c, GORPC_SERVER,
+		gorpc_serve_reject(call, GORPC_SERVER,
 				   r == -EFBIG ? "request is too large" : "out of memory");
 	else
-		gorpc_serve_process(c);
+		gorpc_serve_process(call);
 }
 
-static void on_eof(void *arg, struct stream *s)
+static void on_eof(void *arg, struct stream *stream)
 {
-	struct gorpc_call *c = arg;
+	struct gorpc_call *call = arg;
 
-	c->eof = true;
-	gorpc_serve_process(c);
+	call->eof = true;
+	gorpc_serve_process(call);
 }
 
-static void on_drained(void *arg, struct stream *s)
+static void on_drained(void *arg, struct stream *stream)
 {
-	struct gorpc_call *c = arg;
+	struct gorpc_call *call = arg;
 
-	if (c->writable)
-		c->writable(c->g->cfg->arg, c);
+	if (call->writable)
+		call->writable(call->g->cfg->arg, call);
 }
 
-static void on_ended(void *arg, struct stream *s, int why)
+static void on_ended(void *arg, struct stream *stream, int why)
 {
 	cancel(arg);
 }
@@ -341,135 +344,137 @@ static const struct stream_ops ops = {
 
 /* ---- accepting a call ---- */
 
-static struct gorpc_call *call_new(struct gorpc *g, struct caller *k, struct stream *s)
+static struct gorpc_call *call_new(struct gorpc *gorpc, struct caller *caller,
+				   struct stream *stream)
 {
-	struct gorpc_call *c = calloc(1, sizeof(*c));
+	struct gorpc_call *call = calloc(1, sizeof(*call));
 
-	if (!c)
+	if (!call)
 		return NULL;
-	c->g = g;
-	c->caller = k;
-	c->peer = k->peer;
-	c->stream = s;
-	stream_end_within(s, GORPC_ARGUMENT_MS);
-	gorpc_frames_init(&c->frames, true);
-	list_add_tail(&k->calls, &c->item);
-	k->n_calls++;
-	return c;
+	call->g = gorpc;
+	call->caller = caller;
+	call->peer = caller->peer;
+	call->stream = stream;
+	stream_end_within(stream, GORPC_ARGUMENT_MS);
+	gorpc_frames_init(&call->frames, true);
+	list_add_tail(&caller->calls, &call->item);
+	caller->n_calls++;
+	return call;
 }
 
-void serve_accepted(void *arg, struct stream *s)
+void serve_accepted(void *arg, struct stream *stream)
 {
 	static const struct gorpc_id nothing;
-	struct gorpc *g = arg;
-	struct caller *k = g->closing ? NULL : caller_make(g, stream_peer(s));
-	struct gorpc_call *c = NULL;
+	struct gorpc *gorpc = arg;
+	struct caller *caller = gorpc->closing ? NULL : caller_make(gorpc, stream_peer(stream));
+	struct gorpc_call *call = NULL;
 
-	if (k && k->n_calls == GORPC_CALLS_MAX) {
-		send_error(s, &nothing, GORPC_SERVER, "too many concurrent calls from your peer");
-		stream_close(s);
+	if (caller && caller->n_calls == GORPC_CALLS_MAX) {
+		send_error(stream, &nothing, GORPC_SERVER,
+			   "too many concurrent calls from your peer");
+		stream_close(stream);
 		return;
 	}
-	if (k)
-		c = call_new(g, k, s);
-	if (c) {
-		stream_own(s, &ops, c);
+	if (caller)
+		call = call_new(gorpc, caller, stream);
+	if (call) {
+		stream_own(stream, &ops, call);
 		return;
 	}
-	if (k)
-		caller_free_if_unused(k);
-	stream_reset(s, g->closing ? YAMUX_RESET_SHUTDOWN : YAMUX_RESET_LIMIT);
+	if (caller)
+		caller_free_if_unused(caller);
+	stream_reset(stream, gorpc->closing ? YAMUX_RESET_SHUTDOWN : YAMUX_RESET_LIMIT);
 }
 
 /* ---- functions for methods ---- */
 
-const struct peerid *gorpc_call_peer(const struct gorpc_call *c)
+const struct peerid *gorpc_call_peer(const struct gorpc_call *call)
 {
-	return &c->peer;
+	return &call->peer;
 }
 
-void gorpc_call_set_arg(struct gorpc_call *c, void *arg)
+void gorpc_call_set_arg(struct gorpc_call *call, void *arg)
 {
-	c->arg = arg;
+	call->arg = arg;
 }
 
-void *gorpc_call_arg(const struct gorpc_call *c)
+void *gorpc_call_arg(const struct gorpc_call *call)
 {
-	return c->arg;
+	return call->arg;
 }
 
-int gorpc_reply(struct gorpc_call *c, const void *value, size_t n)
+int gorpc_reply(struct gorpc_call *call, const void *value, size_t n)
 {
 	struct buf out = BUF_INIT(0);
 	int r;
 
-	assert(c->stream && c->begun);
-	assert(c->method->streaming || !c->replied);
-	r = gorpc_header_write(&c->id, GORPC_METHOD, NULL, &out);
+	assert(call->stream && call->begun);
+	assert(call->method->streaming || !call->replied);
+	r = gorpc_header_write(&call->id, GORPC_METHOD, NULL, &out);
 	if (r == 0)
 		r = buf_append(&out, value, n);
 	if (r == 0)
-		r = stream_write(c->stream, out.data, out.len);
+		r = stream_write(call->stream, out.data, out.len);
 	buf_deinit(&out);
-	c->replied = true;
-	c->failed = r < 0;
+	call->replied = true;
+	call->failed = r < 0;
 	return r;
 }
 
-void gorpc_on_writable(struct gorpc_call *c, void (*fn)(void *arg, struct gorpc_call *c))
+void gorpc_on_writable(struct gorpc_call *call, void (*fn)(void *arg, struct gorpc_call *call))
 {
-	c->writable = fn;
+	call->writable = fn;
 }
 
-void gorpc_hold(struct gorpc_call *c)
+void gorpc_hold(struct gorpc_call *call)
 {
-	assert(c->stream);
-	c->held = true;
-	stream_hold(c->stream);
+	assert(call->stream);
+	call->held = true;
+	stream_hold(call->stream);
 }
 
-void gorpc_unhold(struct gorpc_call *c)
+void gorpc_unhold(struct gorpc_call *call)
 {
-	assert(c->stream);
-	if (!c->held)
+	assert(call->stream);
+	if (!call->held)
 		return;
-	c->held = false;
-	if (c->busy == 0)
-		gorpc_serve_process(c);
+	call->held = false;
+	if (call->busy == 0)
+		gorpc_serve_process(call);
 }
 
-void gorpc_finish(struct gorpc_call *c)
+void gorpc_finish(struct gorpc_call *call)
 {
-	assert(c->stream && c->begun);
-	assert(c->method->streaming || c->replied);
-	if (!c->method->streaming && c->failed)
-		stream_reset(c->stream, YAMUX_RESET_LIMIT);
+	assert(call->stream && call->begun);
+	assert(call->method->streaming || call->replied);
+	if (!call->method->streaming && call->failed)
+		stream_reset(call->stream, YAMUX_RESET_LIMIT);
 	else
-		stream_close(c->stream);
-	gorpc_serve_detach(c);
+		stream_close(call->stream);
+	gorpc_serve_detach(call);
 }
 
-void gorpc_fail(struct gorpc_call *c, enum gorpc_error type, const char *text)
+void gorpc_fail(struct gorpc_call *call, enum gorpc_error type, const char *text)
 {
 	char cut[GORPC_ERROR_TEXT_MAX + 1];
 
-	assert(c->stream && c->begun);
-	assert(c->method->streaming || !c->replied);
+	assert(call->stream && call->begun);
+	assert(call->method->streaming || !call->replied);
 	if (*text == '\0')
 		text = "unknown error";
 	cut[utf8_clean(text, strlen(text), cut, GORPC_ERROR_TEXT_MAX)] = '\0';
-	end_with_error(c, type, cut);
-	gorpc_serve_detach(c);
+	end_with_error(call, type, cut);
+	gorpc_serve_detach(call);
 }
 
 /* ---- shutdown ---- */
 
-void serve_end_all(struct gorpc *g)
+void serve_end_all(struct gorpc *gorpc)
 {
-	while (!list_empty(&g->callers)) {
-		struct caller *k = container_of(g->callers.next, struct caller, item);
+	while (!list_empty(&gorpc->callers)) {
+		struct caller *caller = container_of(gorpc->callers.next, struct caller, item);
 
-		gorpc_serve_drop(container_of(k->calls.next, struct gorpc_call, item),
+		gorpc_serve_drop(container_of(caller->calls.next, struct gorpc_call, item),
 				 YAMUX_RESET_SHUTDOWN);
 	}
 }
