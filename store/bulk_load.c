@@ -28,7 +28,7 @@ struct filler {
 	const struct bulk_check *check;
 	struct generation *gen; /* the new generation */
 	struct store_txn *t;
-	MDB_cursor *cursors[TABLE_NR]; /* of the present transaction */
+	MDB_cursor *cursors[TABLE_NR]; /* cursors of the current transaction */
 	size_t dirty;                  /* bytes written in the present transaction, approximately */
 	uint64_t next_number, next_block, first_block;
 };

@@ -13,7 +13,7 @@ struct planner {
 	int64_t now_ns;
 };
 
-/* Whether Kubo's pin for the old value also serves the new one. */
+/* Returns 1 if Kubo's pin for the old value also satisfies the new value, otherwise 0. */
 static int same_work(struct planner *planner, const struct bulk_step *step,
 		     const struct bulk_view *view)
 {

@@ -1,4 +1,4 @@
-/* Walks through the new set and the present one together, key by key. */
+/* Iterates over the new pinset and the current pinset together, in key order. */
 #include <errno.h>
 #include <string.h>
 
@@ -13,10 +13,10 @@ struct walk {
 	struct sort_item item; /* next entry of the new set */
 	bool has_item;
 	MDB_cursor *cursor;
-	MDB_val old_key; /* next row of the present set */
+	MDB_val old_key; /* next row of the current pinset */
 	struct key_row old_row;
 	bool has_old;
-	struct buf blocks; /* uint64_t, for the current key */
+	struct buf blocks; /* block numbers (uint64_t) of the current key */
 };
 
 static void next_item(struct walk *walk)
@@ -24,7 +24,7 @@ static void next_item(struct walk *walk)
 	walk->has_item = sort_merge_next(&walk->merge, &walk->item) == 1;
 }
 
-/* Moves to the next key of the present set that has a value. */
+/* Moves to the next key of the current pinset that has a value. */
 static int next_old(struct walk *walk, MDB_cursor_op op)
 {
 	MDB_val val;
@@ -75,7 +75,7 @@ static bool same_value(const struct bulk *bulk, uint64_t record, uint64_t other)
 	       memcmp(view.value, other_view.value, view.rec.value_len) == 0;
 }
 
-/* Collects all pins of one key; the last one counts. */
+/* Consumes all new records with the same key. The last record provides the value. */
 static int take_new(struct walk *walk, struct bulk_step *step)
 {
 	struct sort_item first = walk->item;

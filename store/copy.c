@@ -32,7 +32,7 @@ static void set_file(struct store *store, int fd)
 	pthread_mutex_unlock(&store->lock);
 }
 
-/* Syncs each write, so that the syncs of changes meanwhile have little to wait for. */
+/* Writes the copy with O_DSYNC, so that concurrent commits do not wait for a large flush. */
 static int copy_file(struct store *store, const char *file)
 {
 	int fd = path_open_new(file, O_WRONLY | O_DSYNC, 0600), r;
@@ -46,7 +46,7 @@ static int copy_file(struct store *store, const char *file)
 		r = copy_pages(store, fd);
 	set_file(store, -1);
 	if (r == 0)
-		path_set_mtime(fd, info.changed_ns); /* some file systems cannot */
+		path_set_mtime(fd, info.changed_ns); /* not all file systems support this */
 	if (r == 0 && fsync(fd) < 0)
 		r = -errno;
 	close(fd);
@@ -64,7 +64,7 @@ static int check_space(struct store *store, const char *folder)
 	return r;
 }
 
-/* Whether an import or a large batch is being applied, and can be completed. */
+/* Returns true if the store is writable and has an unfinished import or large batch. */
 static bool is_changing(struct store *store)
 {
 	struct bulk_mark mark;
@@ -120,7 +120,8 @@ out_remove:
 	return r < 0 ? err_sys(e, r, "could not write %s/data.mdb", folder) : 0;
 }
 
-/* LMDB ends a copy only when it cannot write. */
+/* LMDB cannot cancel a copy, so this makes its writes fail by substituting a read-only
+ * descriptor. */
 void store_stop_copy(struct store *store)
 {
 	int closed = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -134,7 +135,7 @@ void store_stop_copy(struct store *store)
 		close(closed);
 }
 
-/* Renames the file, if it exists, to the first free name. */
+/* Renames data.mdb, if it exists, to the first unused name of the form data.mdb.damaged[.N]. */
 static int put_aside(const char *folder)
 {
 	const struct path data = path_in(folder, "data.mdb");

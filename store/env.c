@@ -78,7 +78,7 @@ static int open_staged(struct store *store, MDB_txn *txn)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* A read-only store creates and drops nothing. */
+/* Opens the tables and checks the schema. In a read-only store, no table is created or dropped. */
 static int open_tables(struct store *store, struct err *e)
 {
 	const bool write = !store->read_only;

@@ -15,7 +15,7 @@
 #include "types/pin_json.h"
 #include "util/array.h"
 
-#define CHECKPOINT_BYTES (1u << 20) /* of the dump between two checkpoints */
+#define CHECKPOINT_BYTES (1u << 20) /* dump bytes between two checkpoints */
 
 /* The serial of a row, and the offset of its line. */
 struct checkpoint {

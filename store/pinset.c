@@ -13,7 +13,8 @@
 #include "types/pin_pb.h"
 #include "util/clock.h"
 
-/* JSON size of the largest pin: an escaped byte takes six characters, a byte of an address more. */
+/* The limit for the JSON of one pin. An escaped byte takes six characters, and a byte of an address
+ * can take more. */
 #define TEXT_BYTES_MAX (16 * PIN_BYTES_MAX)
 #define RECORD_BYTES_MAX (4u << 20)
 
@@ -34,7 +35,7 @@ static int64_t clamp(int64_t value, int64_t min, int64_t max)
 static void row_set_changed(struct pin_row_head *head, int64_t ns, bool same_time)
 {
 	int64_t seconds = ns / NS_PER_S;
-	/* Rounded up: a change must not seem older than a file that was written before it. */
+	/* Round up, so that a change never seems older than a file written before it. */
 	int64_t part = ((ns % NS_PER_S << FRACTION_BITS) + NS_PER_S - 1) / NS_PER_S;
 
 	seconds += part >> FRACTION_BITS;
@@ -143,7 +144,7 @@ int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e)
 {
 	int r = pin_pb_decode(row->value, row->value_len, ret, e);
 
-	/* The key determines the CID, not the value. */
+	/* The CID of the row's key overrides the CID in the encoded value. */
 	return r < 0 ? r : cid_from_bytes(row->cid, row->cid_len, &ret->cid, e);
 }
 
@@ -477,8 +478,8 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 	return r < 0 ? r : status_put(txn, serial, &status);
 }
 
-/* Updates a row that has this value already and differs only in its position in the DAG. Returns 1
- * in this case. */
+/* If the row already has @value, updates only its priority and flags, and returns 1. Returns 0 if
+ * the value differs, or -errno. */
 static int same_value(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 		      const uint8_t *value, size_t len, uint64_t priority, uint32_t flags)
 {
@@ -618,8 +619,8 @@ out_pin:
 	return r;
 }
 
-/* Queues the CID of a row that is about to be deleted to be unpinned, unless it is a version that
- * Kubo keeps. */
+/* Queues an unpin for the CID of @row, unless it is a version that Kubo keeps. Call it before the
+ * row is deleted. */
 static int end_copy(struct store_txn *txn, const struct pin_row *row)
 {
 	uint8_t cid[CID_BYTES_MAX];
@@ -628,7 +629,7 @@ static int end_copy(struct store_txn *txn, const struct pin_row *row)
 
 	if (r < 0)
 		return r;
-	memcpy(cid, row->cid, row->cid_len); /* valid until the next change only */
+	memcpy(cid, row->cid, row->cid_len); /* the next write invalidates row->cid */
 	changed_note(txn, cid, row->cid_len);
 	if (r == 1)
 		r = notes_put_kept(txn, note.data, note.len);

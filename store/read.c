@@ -11,7 +11,7 @@
 #include "store/internal.h"
 
 #define COST_MAX (64ull << 20)  /* space that one snapshot may retain, on any disk */
-#define COST_SHARE 16           /* it may retain at most this fraction of the free space */
+#define COST_SHARE 16           /* a snapshot may retain 1/COST_SHARE of the free space */
 #define URGENT_SHARE 2          /* above this fraction, the disk is considered nearly full */
 #define LOOK_BYTES (256u << 10) /* freed bytes between two checks of the disk space */
 
@@ -23,8 +23,8 @@ int store_read(struct store *store, struct store_txn **ret)
 	if (!txn)
 		return -ENOMEM;
 	txn->store = store;
-	/* One lock for beginning and counting: a generation is dropped under the same lock, when it
-	 * has no readers and, not being current, can get none. */
+	/* Begin the transaction and count its reader atomically. The same lock is held to drop a
+	 * generation that is not current and has no readers. */
 	pthread_mutex_lock(&store->lock);
 	r = lmdb_errno(mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->txn));
 	if (r < 0)

@@ -107,7 +107,7 @@ static int row_del(struct store_txn *txn, uint64_t sequence)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Without the index, the first rows are searched. */
+/* Searches the first LOOKED_AT rows for @cid. This is the fallback if there is no index. */
 static int find_by_row(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret)
 {
 	ret->sequence = 0;

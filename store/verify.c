@@ -24,7 +24,7 @@ static int check_end(const atomic_bool *end)
 	return end && atomic_load_explicit(end, memory_order_relaxed) ? -ECANCELED : 0;
 }
 
-/* Checks the order and the number of the rows. Pages of different commits contradict each other. */
+/* Checks the order and the number of the rows, to detect a mix of pages from different commits. */
 static int verify_table(MDB_txn *txn, MDB_dbi dbi, const atomic_bool *end)
 {
 	MDB_val key, val, last;

@@ -168,7 +168,7 @@ static void on_full(void *arg)
 		ledger_clear(in->b, in->p);
 }
 
-/* Entries beyond the limit of a peer are ignored. */
+/* Applies a wantlist entry. Wants beyond BITSWAP_PEER_WANTS_MAX in one message are ignored. */
 static void on_entry(void *arg, const struct bitswap_entry *entry)
 {
 	struct incoming *in = arg;

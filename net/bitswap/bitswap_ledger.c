@@ -2,11 +2,11 @@
  * The wants of peers (demands).
  *
  * Normal path: a new demand is due; ledger_write answers as many as fit into a message, and
- * ledger_sent removes them once that is sent.
+ * ledger_sent removes them once the message is sent.
  * Failure cases:
- * - The block is not here: the demand waits, and becomes due when ledger_have announces the block.
+ * - The block is missing: the demand waits, and becomes due when ledger_have announces the block.
  * - The message could not be sent: the demands stay due, and the answers are looked up again.
- * - There are too many demands: one of the peer with the most is dropped.
+ * - There are too many demands: make_room evicts a demand of the peer that has the most.
  */
 #include <assert.h>
 #include <stdlib.h>

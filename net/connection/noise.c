@@ -80,7 +80,7 @@ void noise_free(struct noise *noise)
 {
 	if (!noise)
 		return;
-	sodium_free(noise->secrets); /* wipes them */
+	sodium_free(noise->secrets); /* also wipes the keys */
 	fifo_clear(&noise->in);
 	free(noise);
 }
@@ -203,7 +203,7 @@ int noise_seal(struct noise *noise, const void *data, size_t len, struct buf *ou
 
 	if (noise->state != NOISE_OPEN)
 		return -EPROTO;
-	/* All or nothing: a nonce used for a message that is never sent would break the channel. */
+	/* Reserve all space first: using a nonce for an unsent message would break the channel. */
 	r = buf_reserve(out, len + messages * (LENGTH + NOISE_TAG));
 	while (r == 0 && len > 0) {
 		size_t part = len < NOISE_PLAIN_MAX ? len : NOISE_PLAIN_MAX;

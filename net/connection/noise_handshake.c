@@ -187,7 +187,7 @@ static int open_part(struct noise_handshake *handshake, const uint8_t *data, siz
 	return r < 0 ? err_sys(e, r, "decrypting a handshake message") : 0;
 }
 
-/* Reads what write_identity writes. */
+/* Decrypts the peer's static key and payload, and verifies the peer's identity. */
 static int read_identity(struct noise_handshake *handshake, const uint8_t *data, size_t n,
 			 struct err *e)
 {

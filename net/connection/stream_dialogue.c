@@ -8,7 +8,7 @@
 struct dialogue {
 	struct mss mss;
 	const struct stream_protocol *offers; /* acceptor only */
-	const char *names[];                  /* of @offers */
+	const char *names[];                  /* the protocol names of @offers */
 };
 
 static int dialogue_new(struct stream *stream, size_t n_names, struct dialogue **ret)
@@ -22,7 +22,8 @@ static int dialogue_new(struct stream *stream, size_t n_names, struct dialogue *
 	return 0;
 }
 
-/* @out has the first tokens, if @r is 0. */
+/* Starts the negotiation by queuing the tokens in @out, unless @r is an error. Frees @out, and on
+ * failure also @dialogue. */
 static int stream_dialogue_begin(struct stream *stream, struct dialogue *dialogue, struct buf *out,
 				 int r)
 {

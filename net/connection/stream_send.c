@@ -60,7 +60,7 @@ void stream_count_dequeued(size_t n)
 		schedule_drained(stream);
 }
 
-/* Moves as much of @queue to yamux as that takes; returns the number of bytes. */
+/* Moves as many bytes from @queue to yamux as yamux accepts, and returns their number. */
 static size_t send_some(struct stream *stream, struct fifo *queue)
 {
 	size_t took = 0;

@@ -3,11 +3,14 @@
  *
  * Normal path: yamux_feed collects a header in `head`; the payload that follows belongs to
  * `current` and is passed on as it arrives. Frames to be sent are queued in `urgent` (pings) and
- * `out`, which yamux_drain empties. Failure cases:
- * - The peer violates the protocol: what is queued is replaced by a go-away (violation).
- * - The peer sends a go-away, does not answer a keepalive, or memory is out: yamux_fail.
+ * `out`, which yamux_drain empties.
+ *
+ * Failure cases:
+ * - The peer violates the protocol: a go-away replaces all queued frames (protocol_violation).
+ * - The peer sends a go-away, does not answer a keepalive, or an allocation fails: yamux_fail ends
+ *   the session.
  * - The peer exceeds a limit on one stream: only that stream is reset (yamux_stream_refuse).
- * After a failure `failed` is set, and no event function is called any more.
+ * After a failure `failed` is set, and no further callback is invoked.
  */
 #include "net/connection/yamux.h"
 
@@ -146,7 +149,8 @@ static struct yamux_stream *accept_stream(struct yamux *yamux, uint32_t id)
 	return yamux->current;
 }
 
-/* Sets @current to the stream of the frame; NULL if it is unknown or was released by its owner. */
+/* Sets yamux->current to the stream of @frame, or to NULL if the stream is unknown or its owner has
+ * released it. */
 static int find_stream(struct yamux *yamux, const struct yamux_frame *frame)
 {
 	yamux->current = yamux_stream_find(yamux, frame->id);
@@ -287,7 +291,7 @@ static int handle_payload(struct yamux *yamux, const uint8_t *data, uint32_t n)
 	return yamux->failed;
 }
 
-/* Processes the next 1 to @n bytes. */
+/* Processes up to @n bytes of one header or payload, and sets *ret to the number consumed. */
 static int process_piece(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms,
 			 size_t *ret)
 {

@@ -147,7 +147,7 @@ static int mdns_join(struct port *port)
 
 	if (r < 0)
 		return r;
-	if (is_ipv6) /* since Linux 4.20, and optional: the socket is bound to the group */
+	if (is_ipv6) /* needs Linux 4.20, but may fail: the socket is bound to the group */
 		set_option(fd, level, IPV6_MULTICAST_ALL, &off, sizeof(off));
 	else
 		r = set_option(fd, level, IP_MULTICAST_ALL, &off, sizeof(off));

@@ -219,8 +219,8 @@ static void end_record(struct buf *out, size_t length_at)
 	set16(out, length_at, out->len - length_at - 2);
 }
 
-/* Writes the PTR record from the service, whose name is the first one, to the instance; returns the
- * position of the instance's name. */
+/* Writes the PTR record that maps the service to the instance. The service name must directly
+ * follow the header. Returns the offset of the instance name. */
 static size_t put_ptr(struct buf *out, const char *label)
 {
 	size_t length_at = put_record(out, MDNS_PTR, IN), instance_at = out->len;
@@ -243,8 +243,8 @@ int mdns_write_question(struct buf *out)
 	return 0;
 }
 
-/* Writes the SRV record; returns the position of the host's name, which may not be compressed
- * there. */
+/* Writes the SRV record, in which DNS forbids compressing the host name. Returns the offset of the
+ * host name. */
 static size_t put_srv(struct buf *out, size_t instance_at, const char *label)
 {
 	static const uint8_t no_order[4] = { 0 }; /* priority and weight */
@@ -261,8 +261,8 @@ static size_t put_srv(struct buf *out, size_t instance_at, const char *label)
 	return host_at;
 }
 
-/* Writes an address record for the first address of @n bytes in @addresses. Returns the number of
- * records. */
+/* Writes an A or AAAA record for the first of @addresses whose IP address has @n bytes. Returns the
+ * number of records written, 0 or 1. */
 static unsigned put_host(struct buf *out, size_t host_at, const struct multiaddr *addresses,
 			 size_t count, size_t n)
 {

@@ -29,7 +29,7 @@ enum {
 	CONTROL_IWANT = 2,
 	CONTROL_GRAFT = 3,
 	CONTROL_PRUNE = 4,
-	PART_TOPIC = 1, /* of IHAVE, GRAFT and PRUNE */
+	PART_TOPIC = 1, /* the topic field of IHAVE, GRAFT and PRUNE */
 	PART_BACKOFF = 3,
 	IHAVE_ID = 2,
 	IWANT_ID = 1,

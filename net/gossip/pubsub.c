@@ -14,7 +14,7 @@
 #define LOG_AREA "pubsub"
 #include "util/log.h"
 
-#define STRIKES_KEPT 256 /* of all peers; the oldest are overwritten */
+#define STRIKES_KEPT 256 /* strikes kept for all peers together; the oldest are overwritten */
 #define REFUSAL_LINES 20 /* in a burst; then one per interval, the others at debug level */
 #define REFUSAL_LINE_MS 10000
 

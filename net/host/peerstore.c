@@ -196,8 +196,8 @@ int peerstore_line(const struct multiaddr *address, struct buf *out)
 
 /* ---- writing ---- */
 
-/* The file in parts: the users' lines before and after the program's block, and the addresses in
- * them. */
+/* The users' lines before and after the block that pinfs maintains, and the addresses in those
+ * lines. */
 struct pieces {
 	struct buf before, after;
 	struct peerstore theirs;
@@ -252,7 +252,7 @@ static int peerstore_compare(const void *a, const void *b)
 	return memcmp(x->bytes, y->bytes, x->len);
 }
 
-/* Appends the program's block with the addresses that no user's line has. */
+/* Appends the block that pinfs maintains, omitting addresses that a user's line already has. */
 static int add_block(struct pieces *pieces, const struct multiaddr *addresses, size_t n,
 		     struct buf *out)
 {

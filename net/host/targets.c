@@ -140,8 +140,8 @@ static int look_up_dnsaddr(struct trail *trail, size_t i, const struct peerid *p
 	if (trail->v[i].depth == TARGETS_DEPTH_MAX)
 		return err_set(e, -ENOENT, "_dnsaddr.%s: too many nested dnsaddr records", name);
 	snprintf(full, sizeof(full), "_dnsaddr.%s", name);
-	/* Not res_nquery, which musl lacks. Thread-safe: the state is per thread (glibc), or there
-	 * is none (musl). */
+	/* musl lacks res_nquery. res_query is thread-safe: glibc keeps its state per thread, and
+	 * musl keeps no state. */
 	n = res_query(full, ns_c_in, ns_t_txt, trail->answer, sizeof(trail->answer));
 	if (n > (int)sizeof(trail->answer))
 		n = sizeof(trail->answer);
@@ -155,8 +155,8 @@ static int look_up_dnsaddr(struct trail *trail, size_t i, const struct peerid *p
 	return 0;
 }
 
-/* Limits the time of a query in this thread, with glibc. musl ignores it: there a query takes up to
- * 5 s unless resolv.conf says otherwise. */
+/* Sets glibc's DNS timeout for this thread. musl ignores the setting, and waits up to 5 s unless
+ * resolv.conf says otherwise. */
 static void set_query_timeout(void)
 {
 	if (res_init() < 0)
