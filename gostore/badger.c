@@ -83,205 +83,207 @@ bool badger_is_store(const char *folder)
 	return is;
 }
 
-/* Opens the file @b->name. 1; or 0, to salvage, if it is unreadable. */
-static int open_file(struct badger *b, struct span *ret)
+/* Opens the file @badger->name. 1; or 0, to salvage, if it is unreadable. */
+static int open_file(struct badger *badger, struct span *ret)
 {
-	bool salvage = scan_salvages(b->scan);
-	int r = scan_open(b->scan, b->name, ret, salvage ? NULL : b->e);
+	bool salvage = scan_salvages(badger->scan);
+	int r = scan_open(badger->scan, badger->name, ret, salvage ? NULL : badger->e);
 
 	if (r == -ENOENT)
-		return badger_damaged(b, "the file is missing");
+		return badger_damaged(badger, "the file is missing");
 	if (r < 0 && r != -ENOMEM && salvage)
-		return badger_damaged(b, "the file cannot be read");
+		return badger_damaged(badger, "the file cannot be read");
 	return r < 0 ? r : 1;
 }
 
 /* ---- tables ---- */
 
-static int read_manifest(struct badger *b, struct badger_tables *ret)
+static int read_manifest(struct badger *badger, struct badger_tables *ret)
 {
 	struct span file = { 0 };
 	int r;
 
-	b->v1 = !path_has(scan_folder(b->scan), "KEYREGISTRY"); /* if the manifest does not say */
-	snprintf(b->name, sizeof(b->name), "MANIFEST");
-	r = open_file(b, &file);
+	/* This guess applies if the manifest does not give the version. */
+	badger->v1 = !path_has(scan_folder(badger->scan), "KEYREGISTRY");
+	snprintf(badger->name, sizeof(badger->name), "MANIFEST");
+	r = open_file(badger, &file);
 	if (r > 0)
-		r = badger_read_manifest(b, file, ret);
+		r = badger_read_manifest(badger, file, ret);
 	scan_close(&file);
 	return r;
 }
 
-static int read_table(struct badger *b, const struct badger_table *table)
+static int read_table(struct badger *badger, const struct badger_table *table)
 {
 	struct span file = { 0 };
 	int r;
 
-	print_name(b->name, &tables_kind, table->id);
-	r = open_file(b, &file);
-	if (r > 0 && b->v1)
-		r = badger_read_table1(b, file, table->has_sum ? table->sum : NULL);
+	print_name(badger->name, &tables_kind, table->id);
+	r = open_file(badger, &file);
+	if (r > 0 && badger->v1)
+		r = badger_read_table1(badger, file, table->has_sum ? table->sum : NULL);
 	else if (r > 0)
-		r = badger_read_table3(b, file);
+		r = badger_read_table3(badger, file);
 	scan_close(&file);
 	return r;
 }
 
 /* Tables that are not in the manifest. What they have is at worst out of date. */
-static int read_other_tables(struct badger *b, const struct badger_tables *known)
+static int read_other_tables(struct badger *badger, const struct badger_tables *known)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(b->scan), &tables_kind, &ids);
+	int r = list_files(scan_folder(badger->scan), &tables_kind, &ids);
 
 	for (size_t i = 0, k = 0; r == 0 && i < ids.n; i++) {
 		while (k < known->n && known->v[k].id < ids.v[i])
 			k++;
 		if (k == known->n || known->v[k].id != ids.v[i])
-			r = read_table(b, &(struct badger_table){ .id = ids.v[i] });
+			r = read_table(badger, &(struct badger_table){ .id = ids.v[i] });
 	}
 	free(ids.v);
 	return r;
 }
 
-static int read_tables(struct badger *b, const struct badger_tables *tables)
+static int read_tables(struct badger *badger, const struct badger_tables *tables)
 {
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < tables->n; i++)
-		r = read_table(b, &tables->v[i]);
-	if (r == 0 && (tables->unfinished || scan_salvages(b->scan)))
-		r = read_other_tables(b, tables);
+		r = read_table(badger, &tables->v[i]);
+	if (r == 0 && (tables->unfinished || scan_salvages(badger->scan)))
+		r = read_other_tables(badger, tables);
 	return r;
 }
 
 /* ---- logs ---- */
 
 /* Version 3: checks the head of a value log or log of changes. */
-static int check_head(struct badger *b, struct span file)
+static int check_head(struct badger *badger, struct span file)
 {
-	if (b->v1 || file.n == 0) /* just created */
+	if (badger->v1 || file.n == 0) /* just created */
 		return 0;
 	if (file.n < LOG_HEAD_V3)
-		return badger_damaged(b, "it has only %zu bytes", file.n);
-	return bytes_be64(file.p) ? badger_refuse(b, "encrypted stores are not supported") : 0;
+		return badger_damaged(badger, "it has only %zu bytes", file.n);
+	return bytes_be64(file.p) ? badger_refuse(badger, "encrypted stores are not supported") : 0;
 }
 
 /* Value logs remain open, because tables point to them. */
-static int open_value_logs(struct badger *b)
+static int open_value_logs(struct badger *badger)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(b->scan), &values_kind, &ids);
+	int r = list_files(scan_folder(badger->scan), &values_kind, &ids);
 
 	if (r == 0 && ids.n > 0) {
-		b->logs = calloc(ids.n, sizeof(*b->logs));
-		r = b->logs ? 0 : -ENOMEM;
+		badger->logs = calloc(ids.n, sizeof(*badger->logs));
+		r = badger->logs ? 0 : -ENOMEM;
 	}
 	for (size_t i = 0; r == 0 && i < ids.n; i++) {
-		struct badger_value_log *log = &b->logs[b->n_logs];
+		struct badger_value_log *log = &badger->logs[badger->n_logs];
 
 		log->id = ids.v[i];
-		print_name(b->name, &values_kind, log->id);
-		r = open_file(b, &log->file);
+		print_name(badger->name, &values_kind, log->id);
+		r = open_file(badger, &log->file);
 		if (r > 0) {
-			b->n_logs++;
-			r = check_head(b, log->file);
+			badger->n_logs++;
+			r = check_head(badger, log->file);
 		}
 	}
 	free(ids.v);
 	return r;
 }
 
-static void close_value_logs(struct badger *b)
+static void close_value_logs(struct badger *badger)
 {
-	for (size_t i = 0; i < b->n_logs; i++)
-		scan_close(&b->logs[i].file);
-	free(b->logs);
+	for (size_t i = 0; i < badger->n_logs; i++)
+		scan_close(&badger->logs[i].file);
+	free(badger->logs);
 }
 
-static int report_missing_log(struct badger *b, uint64_t id)
+static int report_missing_log(struct badger *badger, uint64_t id)
 {
-	print_name(b->name, &values_kind, id);
-	return badger_damaged(b, "the file is missing");
+	print_name(badger->name, &values_kind, id);
+	return badger_damaged(badger, "the file is missing");
 }
 
 /* Version 1: changes that are not in tables yet are in the value logs behind the head. */
-static int read_behind_head(struct badger *b)
+static int read_behind_head(struct badger *badger)
 {
-	uint64_t next = b->head.log, at = b->head.at;
+	uint64_t next = badger->head.log, at = badger->head.at;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < b->n_logs; i++) {
-		const struct badger_value_log *log = &b->logs[i];
+	for (size_t i = 0; r == 0 && i < badger->n_logs; i++) {
+		const struct badger_value_log *log = &badger->logs[i];
 
 		if (log->id < next)
 			continue;
 		if (log->id > next)
-			return report_missing_log(b, next);
-		print_name(b->name, &values_kind, log->id);
+			return report_missing_log(badger, next);
+		print_name(badger->name, &values_kind, log->id);
 		if (at > log->file.n)
-			return badger_damaged(b, "its end is missing");
-		r = badger_read_log(b, log->file, at, i + 1 == b->n_logs);
+			return badger_damaged(badger, "its end is missing");
+		r = badger_read_log(badger, log->file, at, i + 1 == badger->n_logs);
 		at = 0;
 		next++;
 	}
-	return r == 0 && next == b->head.log ? report_missing_log(b, next) : r;
+	return r == 0 && next == badger->head.log ? report_missing_log(badger, next) : r;
 }
 
 /* The offset from which on a value log has changes that are not in tables. */
-static size_t find_changes(const struct badger *b, const struct badger_value_log *log)
+static size_t find_changes(const struct badger *badger, const struct badger_value_log *log)
 {
-	if (b->v1 && log->id > b->head.log)
+	if (badger->v1 && log->id > badger->head.log)
 		return 0;
-	return b->v1 && log->id == b->head.log && b->head.at < log->file.n ? b->head.at
-									   : log->file.n;
+	return badger->v1 && log->id == badger->head.log && badger->head.at < log->file.n
+		   ? badger->head.at
+		   : log->file.n;
 }
 
 /* To salvage: every record may be the last copy of a value. If the tables are whole, values alone
  * count, so that removed pins do not come back. */
-static int salvage_value_logs(struct badger *b)
+static int salvage_value_logs(struct badger *badger)
 {
-	bool tables_damaged = b->damaged;
+	bool tables_damaged = badger->damaged;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < b->n_logs; i++) {
-		struct span file = b->logs[i].file, values = file;
-		size_t from = b->v1 ? 0 : LOG_HEAD_V3;
+	for (size_t i = 0; r == 0 && i < badger->n_logs; i++) {
+		struct span file = badger->logs[i].file, values = file;
+		size_t from = badger->v1 ? 0 : LOG_HEAD_V3;
 
-		print_name(b->name, &values_kind, b->logs[i].id);
-		values.n = tables_damaged ? 0 : find_changes(b, &b->logs[i]);
-		b->only_values = true;
-		r = badger_read_log(b, values, from, true);
-		b->only_values = false;
+		print_name(badger->name, &values_kind, badger->logs[i].id);
+		values.n = tables_damaged ? 0 : find_changes(badger, &badger->logs[i]);
+		badger->only_values = true;
+		r = badger_read_log(badger, values, from, true);
+		badger->only_values = false;
 		if (r == 0)
-			r = badger_read_log(b, file, values.n > from ? values.n : from, true);
+			r = badger_read_log(badger, file, values.n > from ? values.n : from, true);
 	}
 	return r;
 }
 
 /* Version 3: changes that are not in tables yet. */
-static int read_changes(struct badger *b)
+static int read_changes(struct badger *badger)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(b->scan), &changes_kind, &ids);
+	int r = list_files(scan_folder(badger->scan), &changes_kind, &ids);
 
 	for (size_t i = 0; r == 0 && i < ids.n; i++) {
 		struct span file = { 0 };
 
-		print_name(b->name, &changes_kind, ids.v[i]);
-		r = open_file(b, &file);
+		print_name(badger->name, &changes_kind, ids.v[i]);
+		r = open_file(badger, &file);
 		if (r > 0)
-			r = check_head(b, file);
+			r = check_head(badger, file);
 		if (r == 0)
-			r = badger_read_log(b, file, LOG_HEAD_V3, true);
+			r = badger_read_log(badger, file, LOG_HEAD_V3, true);
 		scan_close(&file);
 	}
 	free(ids.v);
 	return r;
 }
 
-int badger_read(struct scan *s, struct err *e)
+int badger_read(struct scan *scan, struct err *e)
 {
-	struct badger badger = { .scan = s, .e = e, .block.max = BADGER_BLOCK_MAX };
+	struct badger badger = { .scan = scan, .e = e, .block.max = BADGER_BLOCK_MAX };
 	struct badger_tables tables = { 0 };
 	int r = read_manifest(&badger, &tables);
 
@@ -298,7 +300,7 @@ int badger_read(struct scan *s, struct err *e)
 		if (r != 0)
 			goto out;
 	}
-	if (scan_salvages(s))
+	if (scan_salvages(scan))
 		r = salvage_value_logs(&badger);
 	else if (badger.v1)
 		r = read_behind_head(&badger);

@@ -68,14 +68,15 @@ struct badger_entry {
 };
 
 /* Reports an entry to the scan. If its value is a pointer, reads the value from the value log. */
-int badger_report(struct badger *b, const struct badger_entry *x);
+int badger_report(struct badger *badger, const struct badger_entry *entry);
 
 /* Reports damage in the file that is being read. Returns -EBADMSG, or 0 when salvaging. */
-int badger_damaged(struct badger *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+int badger_damaged(struct badger *badger, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* Reports an unsupported feature of the store, which @why describes. Returns -ENOTSUP, or 0 when
  * salvaging. */
-int badger_refuse(struct badger *b, const char *why);
+int badger_refuse(struct badger *badger, const char *why);
 
 /* A table that the manifest adds or removes. */
 struct badger_table {
@@ -93,20 +94,20 @@ struct badger_tables {
 	bool unfinished; /* The manifest ends in a partial record, so tables may be missing. */
 };
 
-/* Parses the manifest @file, sets @b->v1, and lists the tables that are in use. */
-int badger_read_manifest(struct badger *b, struct span file, struct badger_tables *ret);
+/* Parses the manifest @file, sets @badger->v1, and lists the tables that are in use. */
+int badger_read_manifest(struct badger *badger, struct span file, struct badger_tables *ret);
 
 /* Reports all entries of a table of version 1. @sum is the expected SHA-256 of @file, or NULL. */
-int badger_read_table1(struct badger *b, struct span file, const uint8_t *sum);
+int badger_read_table1(struct badger *badger, struct span file, const uint8_t *sum);
 
 /* Reports all entries of a table of version 3. */
-int badger_read_table3(struct badger *b, struct span file);
+int badger_read_table3(struct badger *badger, struct span file);
 
 /* Parses the record at the offset @at of a value log or *.mem file. Returns 1 with the entry and
  * the offset of its @end; 0 if the log ends there, possibly in a partial record; or -EBADMSG. */
-int badger_record(const struct badger *b, struct span file, size_t at, struct badger_entry *ret,
-		  size_t *end);
+int badger_record(const struct badger *badger, struct span file, size_t at,
+		  struct badger_entry *ret, size_t *end);
 
 /* Reports all entries of a log from the offset @at on. With @last, the log may end in an unfinished
  * change; otherwise that is damage. */
-int badger_read_log(struct badger *b, struct span file, size_t at, bool last);
+int badger_read_log(struct badger *badger, struct span file, size_t at, bool last);

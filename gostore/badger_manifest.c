@@ -19,43 +19,44 @@ enum field {
 	FIELD_SUM = 34,       /* version 1 */
 };
 
-static int add_table(struct badger_tables *t, const struct badger_table *table)
+static int add_table(struct badger_tables *tables, const struct badger_table *table)
 {
-	if (t->n == TABLES_MAX)
+	if (tables->n == TABLES_MAX)
 		return -EFBIG;
-	if (array_room(t->v, t->n) < 0)
+	if (array_room(tables->v, tables->n) < 0)
 		return -ENOMEM;
-	t->v[t->n] = *table;
-	t->v[t->n].order = (uint32_t)t->n;
-	t->n++;
+	tables->v[tables->n] = *table;
+	tables->v[tables->n].order = (uint32_t)tables->n;
+	tables->n++;
 	return 0;
 }
 
-static int read_change(struct badger *b, struct span change, struct badger_tables *t)
+static int read_change(struct badger *badger, struct span change, struct badger_tables *tables)
 {
 	struct badger_table table = { 0 };
-	struct cursor c = cursor_of(change);
+	struct cursor cursor = cursor_of(change);
 
-	while (c.p < c.end) {
-		uint64_t tag = cursor_varint(&c), v = 0;
-		struct span s = { 0 };
+	while (cursor.p < cursor.end) {
+		uint64_t tag = cursor_varint(&cursor), value = 0;
+		struct span bytes = { 0 };
 
 		if ((tag & 7) == 2)
-			s = cursor_string(&c);
+			bytes = cursor_string(&cursor);
 		else
-			v = cursor_varint(&c);
+			value = cursor_varint(&cursor);
 		if (tag == FIELD_TABLE)
-			table.id = v;
+			table.id = value;
 		else if (tag == FIELD_OPERATION)
-			table.removed = v == 1;
-		else if (tag == FIELD_KEY && v != 0)
-			return badger_refuse(b, "encrypted stores are not supported");
-		if (tag == FIELD_SUM && s.n == sizeof(table.sum)) {
-			memcpy(table.sum, s.p, s.n);
+			table.removed = value == 1;
+		else if (tag == FIELD_KEY && value != 0)
+			return badger_refuse(badger, "encrypted stores are not supported");
+		if (tag == FIELD_SUM && bytes.n == sizeof(table.sum)) {
+			memcpy(table.sum, bytes.p, bytes.n);
 			table.has_sum = true;
 		}
 	}
-	return c.bad ? badger_damaged(b, "a change is malformed") : add_table(t, &table);
+	return cursor.bad ? badger_damaged(badger, "a change is malformed")
+			  : add_table(tables, &table);
 }
 
 /* Whether the last record has not been completely written. Otherwise its length is damaged, and its
@@ -72,38 +73,39 @@ static bool is_unfinished(struct span rest, uint32_t sum)
 	return true;
 }
 
-static int read_record(struct badger *b, struct span record, uint32_t sum, struct badger_tables *t)
+static int read_record(struct badger *badger, struct span record, uint32_t sum,
+		       struct badger_tables *tables)
 {
-	struct cursor c = cursor_of(record);
+	struct cursor cursor = cursor_of(record);
 	int r = 0;
 
 	if (bytes_crc32c(0, record.p, record.n) != sum)
-		return badger_damaged(b, "a checksum is wrong");
-	while (r == 0 && c.p < c.end && cursor_varint(&c) == FIELD_CHANGE)
-		r = read_change(b, cursor_string(&c), t);
+		return badger_damaged(badger, "a checksum is wrong");
+	while (r == 0 && cursor.p < cursor.end && cursor_varint(&cursor) == FIELD_CHANGE)
+		r = read_change(badger, cursor_string(&cursor), tables);
 	return r;
 }
 
-static int read_records(struct badger *b, struct cursor c, struct badger_tables *t)
+static int read_records(struct badger *badger, struct cursor cursor, struct badger_tables *tables)
 {
 	int r = 0;
 
-	for (bool first = true; r == 0 && c.end - c.p >= RECORD_HEAD; first = false) {
-		struct span head = cursor_take(&c, RECORD_HEAD), record;
-		struct span rest = { c.p, (size_t)(c.end - c.p) };
+	for (bool first = true; r == 0 && cursor.end - cursor.p >= RECORD_HEAD; first = false) {
+		struct span head = cursor_take(&cursor, RECORD_HEAD), record;
+		struct span rest = { cursor.p, (size_t)(cursor.end - cursor.p) };
 		uint32_t sum = bytes_be32(head.p + 4);
 
-		record = cursor_take(&c, bytes_be32(head.p));
-		if (c.bad && is_unfinished(rest, sum)) {
-			t->unfinished = true;
+		record = cursor_take(&cursor, bytes_be32(head.p));
+		if (cursor.bad && is_unfinished(rest, sum)) {
+			tables->unfinished = true;
 			return 0;
 		}
-		if (c.bad || (record.n == 0 && !first))
-			r = badger_damaged(b, "a length is wrong");
+		if (cursor.bad || (record.n == 0 && !first))
+			r = badger_damaged(badger, "a length is wrong");
 		else
-			r = read_record(b, record, sum, t);
+			r = read_record(badger, record, sum, tables);
 	}
-	t->unfinished = c.p < c.end;
+	tables->unfinished = cursor.p < cursor.end;
 	return r;
 }
 
@@ -117,32 +119,33 @@ static int compare_tables(const void *a, const void *b)
 }
 
 /* The last change of each table counts. */
-static void keep_live(struct badger_tables *t)
+static void keep_live(struct badger_tables *tables)
 {
 	size_t n = 0;
 
-	if (t->n > 0)
-		qsort(t->v, t->n, sizeof(*t->v), compare_tables);
-	for (size_t i = 0; i < t->n; i++)
-		if (!t->v[i].removed && (i + 1 == t->n || t->v[i + 1].id != t->v[i].id))
-			t->v[n++] = t->v[i];
-	t->n = n;
+	if (tables->n > 0)
+		qsort(tables->v, tables->n, sizeof(*tables->v), compare_tables);
+	for (size_t i = 0; i < tables->n; i++)
+		if (!tables->v[i].removed &&
+		    (i + 1 == tables->n || tables->v[i + 1].id != tables->v[i].id))
+			tables->v[n++] = tables->v[i];
+	tables->n = n;
 }
 
-int badger_read_manifest(struct badger *b, struct span file, struct badger_tables *ret)
+int badger_read_manifest(struct badger *badger, struct span file, struct badger_tables *ret)
 {
-	struct cursor c = cursor_of(file);
-	struct span head = cursor_take(&c, HEAD);
+	struct cursor cursor = cursor_of(file);
+	struct span head = cursor_take(&cursor, HEAD);
 	uint32_t version;
 	int r;
 
-	if (c.bad || !bytes_begin_with(head, "Bdgr"))
-		return badger_damaged(b, "it does not begin with \"Bdgr\"");
+	if (cursor.bad || !bytes_begin_with(head, "Bdgr"))
+		return badger_damaged(badger, "it does not begin with \"Bdgr\"");
 	version = bytes_be32(head.p + 4);
 	if (version != VERSION_1 && version != VERSION_3)
-		return badger_refuse(b, "only stores of badger 1 and 3 are supported");
-	b->v1 = version == VERSION_1;
-	r = read_records(b, c, ret);
+		return badger_refuse(badger, "only stores of badger 1 and 3 are supported");
+	badger->v1 = version == VERSION_1;
+	r = read_records(badger, cursor, ret);
 	keep_live(ret);
 	return r;
 }

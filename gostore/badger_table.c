@@ -13,77 +13,78 @@
 #define MALFORMED 1
 
 /* @shared: of the first key in the block; @value: with the fields before it. */
-static int report(struct badger *b, struct span shared, struct span own, struct span value)
+static int report(struct badger *badger, struct span shared, struct span own, struct span value)
 {
-	struct badger_entry x = { 0 };
-	struct cursor c = cursor_of(value);
-	struct span meta = cursor_take(&c, 2);
+	struct badger_entry entry = { 0 };
+	struct cursor cursor = cursor_of(value);
+	struct span meta = cursor_take(&cursor, 2);
 	int r;
 
-	x.expiry = cursor_varint(&c);
-	if (c.bad)
+	entry.expiry = cursor_varint(&cursor);
+	if (cursor.bad)
 		return MALFORMED;
-	x.meta = meta.p[0];
-	x.value = (struct span){ c.p, (size_t)(c.end - c.p) };
-	buf_reset(&b->key);
-	r = buf_append(&b->key, shared.p, shared.n);
+	entry.meta = meta.p[0];
+	entry.value = (struct span){ cursor.p, (size_t)(cursor.end - cursor.p) };
+	buf_reset(&badger->key);
+	r = buf_append(&badger->key, shared.p, shared.n);
 	if (r == 0)
-		r = buf_append(&b->key, own.p, own.n);
+		r = buf_append(&badger->key, own.p, own.n);
 	if (r < 0)
 		return r;
-	x.key = (struct span){ b->key.data, b->key.len };
-	return badger_report(b, &x);
+	entry.key = (struct span){ badger->key.data, badger->key.len };
+	return badger_report(badger, &entry);
 }
 
-/* Removes from the end of @s an u32 length, and as many parts of @size bytes, which are returned.
- * False: too short. */
-static bool cut_list(struct span *s, size_t size, struct span *ret)
+/* Removes from the end of @bytes an u32 length, and as many parts of @size bytes, which are
+ * returned. False: too short. */
+static bool cut_list(struct span *bytes, size_t size, struct span *ret)
 {
 	uint32_t n;
 
-	if (s->n < 4)
+	if (bytes->n < 4)
 		return false;
-	n = bytes_be32(s->p + s->n - 4);
-	if (n > (s->n - 4) / size)
+	n = bytes_be32(bytes->p + bytes->n - 4);
+	if (n > (bytes->n - 4) / size)
 		return false;
-	s->n -= 4 + n * size;
-	*ret = (struct span){ s->p + s->n, n * size };
+	bytes->n -= 4 + n * size;
+	*ret = (struct span){ bytes->p + bytes->n, n * size };
 	return true;
 }
 
 /* ---- version 1 ---- */
 
 /* An empty key ends a block. */
-static int read_blocks1(struct badger *b, struct span blocks)
+static int read_blocks1(struct badger *badger, struct span blocks)
 {
-	struct cursor c = cursor_of(blocks);
+	struct cursor cursor = cursor_of(blocks);
 	struct span first = { 0 };
 	int r = 0;
 
-	while (r == 0 && c.p < c.end) {
-		struct span head = cursor_take(&c, ENTRY_V1), own, value;
+	while (r == 0 && cursor.p < cursor.end) {
+		struct span head = cursor_take(&cursor, ENTRY_V1), own, value;
 		size_t shared;
 
-		if (c.bad)
+		if (cursor.bad)
 			return MALFORMED;
 		shared = bytes_be16(head.p);
-		own = cursor_take(&c, bytes_be16(head.p + 2));
-		value = cursor_take(&c, bytes_be16(head.p + 4));
-		if (c.bad || shared > first.n)
+		own = cursor_take(&cursor, bytes_be16(head.p + 2));
+		value = cursor_take(&cursor, bytes_be16(head.p + 4));
+		if (cursor.bad || shared > first.n)
 			return MALFORMED;
 		if (first.n == 0)
 			first = own;
 		if (shared + own.n == 0)
 			first = (struct span){ 0 };
 		else
-			r = report(b, (struct span){ first.p, shared }, own, value);
+			r = report(badger, (struct span){ first.p, shared }, own, value);
 	}
 	return r;
 }
 
 /* Reads the blocks one by one, so that damage in one does not affect the next. @ends: their ends.
  */
-static int read_each_block1(struct badger *b, struct span blocks, struct span ends, bool *damaged)
+static int read_each_block1(struct badger *badger, struct span blocks, struct span ends,
+			    bool *damaged)
 {
 	size_t from = 0;
 	int r = 0;
@@ -92,17 +93,18 @@ static int read_each_block1(struct badger *b, struct span blocks, struct span en
 		size_t to = bytes_be32(ends.p + i);
 		bool fits = from <= to && to <= blocks.n;
 
-		r = fits ? read_blocks1(b, (struct span){ blocks.p + from, to - from }) : MALFORMED;
+		r = fits ? read_blocks1(badger, (struct span){ blocks.p + from, to - from })
+			 : MALFORMED;
 		if (r == MALFORMED) {
 			*damaged = true;
-			r = badger_damaged(b, "the block at offset %zu is malformed", from);
+			r = badger_damaged(badger, "the block at offset %zu is malformed", from);
 		}
 		from = fits ? to : from;
 	}
 	return r;
 }
 
-int badger_read_table1(struct badger *b, struct span file, const uint8_t *sum)
+int badger_read_table1(struct badger *badger, struct span file, const uint8_t *sum)
 {
 	uint8_t found[HASH_SHA256_BYTES];
 	struct span blocks = file, ends, filter;
@@ -110,18 +112,18 @@ int badger_read_table1(struct badger *b, struct span file, const uint8_t *sum)
 	int r;
 
 	if (!cut_list(&blocks, 1, &filter) || !cut_list(&blocks, 4, &ends)) {
-		r = badger_damaged(b, "the table has no index");
+		r = badger_damaged(badger, "the table has no index");
 		if (r == 0)
-			r = read_blocks1(b, file);
+			r = read_blocks1(badger, file);
 		return r == MALFORMED ? 0 : r;
 	}
-	r = read_each_block1(b, blocks, ends, &damaged);
+	r = read_each_block1(badger, blocks, ends, &damaged);
 	if (r < 0 || damaged || !sum)
 		return r;
 	hash_sha256(found, file.p, file.n);
 	if (memcmp(found, sum, sizeof(found)) == 0)
 		return 0;
-	return badger_damaged(b, "its checksum is not the one in MANIFEST");
+	return badger_damaged(badger, "its checksum is not the one in MANIFEST");
 }
 
 /* ---- version 3 ---- */
@@ -129,18 +131,18 @@ int badger_read_table1(struct badger *b, struct span file, const uint8_t *sum)
 /* @sum: a protobuf with the algorithm and the sum. */
 static bool is_sum_right(struct span data, struct span sum)
 {
-	struct cursor c = cursor_of(sum);
+	struct cursor cursor = cursor_of(sum);
 	uint64_t right = 0;
 
-	while (c.p < c.end) {
-		uint64_t tag = cursor_varint(&c), v = cursor_varint(&c);
+	while (cursor.p < cursor.end) {
+		uint64_t tag = cursor_varint(&cursor), value = cursor_varint(&cursor);
 
-		if (tag == 8 && v != 0)
+		if (tag == 8 && value != 0)
 			return false; /* not CRC-32C, and badger writes no other sums */
 		if (tag == 16)
-			right = v;
+			right = value;
 	}
-	return !c.bad && bytes_crc32c(0, data.p, data.n) == right;
+	return !cursor.bad && bytes_crc32c(0, data.p, data.n) == right;
 }
 
 /* Splits off the checksum behind a block. False: it is wrong. */
@@ -151,25 +153,25 @@ static bool check_block(struct span *block)
 	return cut_list(block, 1, &sum) && is_sum_right(*block, sum);
 }
 
-static int read_entry3(struct badger *b, struct span entry, struct span *first)
+static int read_entry3(struct badger *badger, struct span entry, struct span *first)
 {
-	struct cursor c = cursor_of(entry);
-	struct span head = cursor_take(&c, ENTRY_V3), own;
+	struct cursor cursor = cursor_of(entry);
+	struct span head = cursor_take(&cursor, ENTRY_V3), own;
 	size_t shared;
 
-	if (c.bad)
+	if (cursor.bad)
 		return MALFORMED;
 	shared = bytes_le16(head.p);
-	own = cursor_take(&c, bytes_le16(head.p + 2));
-	if (c.bad || shared > first->n)
+	own = cursor_take(&cursor, bytes_le16(head.p + 2));
+	if (cursor.bad || shared > first->n)
 		return MALFORMED;
 	if (first->n == 0)
 		*first = own;
-	return report(b, (struct span){ first->p, shared }, own,
-		      (struct span){ c.p, (size_t)(c.end - c.p) });
+	return report(badger, (struct span){ first->p, shared }, own,
+		      (struct span){ cursor.p, (size_t)(cursor.end - cursor.p) });
 }
 
-static int read_entries3(struct badger *b, struct span block)
+static int read_entries3(struct badger *badger, struct span block)
 {
 	struct span offsets, first = { 0 };
 	int r = 0;
@@ -183,29 +185,29 @@ static int read_entries3(struct badger *b, struct span block)
 			to = bytes_le32(offsets.p + i + 4);
 		if (from > to || to > block.n)
 			return MALFORMED;
-		r = read_entry3(b, (struct span){ block.p + from, to - from }, &first);
+		r = read_entry3(badger, (struct span){ block.p + from, to - from }, &first);
 	}
 	return r;
 }
 
 /* A block whose sum is wrong may be compressed: the sum is inside. */
-static int read_block3(struct badger *b, struct span block)
+static int read_block3(struct badger *badger, struct span block)
 {
 	struct span plain = block;
 	int r;
 
 	if (check_block(&plain))
-		return read_entries3(b, plain);
+		return read_entries3(badger, plain);
 	if (block.n >= 4 && bytes_le32(block.p) == ZSTD_MAGIC)
-		r = unpack_zstd(block, BADGER_BLOCK_MAX, &b->block);
+		r = unpack_zstd(block, BADGER_BLOCK_MAX, &badger->block);
 	else
-		r = unpack_snappy(block, &b->block);
+		r = unpack_snappy(block, &badger->block);
 	if (r == -ENOTSUP)
-		return badger_refuse(b, "reading it requires libzstd.so.1");
+		return badger_refuse(badger, "reading it requires libzstd.so.1");
 	if (r == -ENOMEM)
 		return r;
-	plain = (struct span){ b->block.data, b->block.len };
-	return r == 0 && check_block(&plain) ? read_entries3(b, plain) : MALFORMED;
+	plain = (struct span){ badger->block.data, badger->block.len };
+	return r == 0 && check_block(&plain) ? read_entries3(badger, plain) : MALFORMED;
 }
 
 /* The index is a table of FlatBuffers. Its numbers are offsets of 32 bits; 0: missing, or outside
@@ -260,7 +262,8 @@ static bool find_blocks(struct span file, struct span *ret_index, struct span *r
 	return true;
 }
 
-static int read_indexed(struct badger *b, struct span file, struct span index, struct span blocks)
+static int read_indexed(struct badger *badger, struct span file, struct span index,
+			struct span blocks)
 {
 	size_t next = 0; /* blocks follow each other: none is listed twice */
 	int r = 0;
@@ -271,33 +274,33 @@ static int read_indexed(struct badger *b, struct span file, struct span index, s
 
 		r = MALFORMED;
 		if (table && at >= next && at <= file.n && n <= file.n - at) {
-			r = read_block3(b, (struct span){ file.p + at, n });
+			r = read_block3(badger, (struct span){ file.p + at, n });
 			next = (size_t)at + n;
 		}
 		if (r == MALFORMED)
-			r = badger_damaged(b, "the block at offset %u is malformed", at);
+			r = badger_damaged(badger, "the block at offset %u is malformed", at);
 	}
 	return r;
 }
 
-/* Whether the checksum @crc of a block, and its length, are at the start of @s. Returns their
+/* Whether the checksum @crc of a block, and its length, are at the start of @bytes. Returns their
  * length, or 0. */
-static size_t match_sum(struct span s, uint32_t crc)
+static size_t match_sum(struct span bytes, uint32_t crc)
 {
-	struct cursor c = cursor_of(s);
+	struct cursor cursor = cursor_of(bytes);
 	size_t n;
 
-	if (s.n == 0 || s.p[0] != 16)
+	if (bytes.n == 0 || bytes.p[0] != 16)
 		return 0;
-	c.p++;
-	if (cursor_varint(&c) != crc || c.bad)
+	cursor.p++;
+	if (cursor_varint(&cursor) != crc || cursor.bad)
 		return 0;
-	n = (size_t)(c.p - s.p);
-	return s.n - n >= 4 && bytes_be32(c.p) == n ? n + 4 : 0;
+	n = (size_t)(cursor.p - bytes.p);
+	return bytes.n - n >= 4 && bytes_be32(cursor.p) == n ? n + 4 : 0;
 }
 
 /* To salvage a table without index: a block ends where its checksum follows. */
-static int read_unindexed(struct badger *b, struct span file)
+static int read_unindexed(struct badger *badger, struct span file)
 {
 	size_t from = 0, at = 0;
 	uint32_t crc = 0;
@@ -311,20 +314,20 @@ static int read_unindexed(struct badger *b, struct span file)
 			continue;
 		}
 		at += n;
-		r = read_block3(b, (struct span){ file.p + from, at - from });
+		r = read_block3(badger, (struct span){ file.p + from, at - from });
 		from = at;
 		crc = 0;
 	}
 	return r == MALFORMED ? 0 : r;
 }
 
-int badger_read_table3(struct badger *b, struct span file)
+int badger_read_table3(struct badger *badger, struct span file)
 {
 	struct span index, blocks;
 	int r;
 
 	if (find_blocks(file, &index, &blocks))
-		return read_indexed(b, file, index, blocks);
-	r = badger_damaged(b, "the index is malformed");
-	return r < 0 ? r : read_unindexed(b, file);
+		return read_indexed(badger, file, index, blocks);
+	r = badger_damaged(badger, "the index is malformed");
+	return r < 0 ? r : read_unindexed(badger, file);
 }

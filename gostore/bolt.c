@@ -49,7 +49,7 @@ struct element {
 	bool is_bucket;
 };
 
-typedef int (*element_fn)(void *arg, const struct element *x);
+typedef int (*element_fn)(void *arg, const struct element *element);
 
 /* ---- pages ---- */
 
@@ -65,31 +65,32 @@ static bool parse_page(struct span bytes, struct page *ret)
 	       ret->count <= (bytes.n - PAGE_HEAD) / ELEMENT;
 }
 
-static bool find_page(const struct bolt *b, uint64_t number, struct page *ret)
+static bool find_page(const struct bolt *bolt, uint64_t number, struct page *ret)
 {
-	uint64_t pages = b->file.n / b->page_size, more;
-	const uint8_t *p;
+	uint64_t pages = bolt->file.n / bolt->page_size, more;
+	const uint8_t *header;
 
 	if (number >= pages)
 		return false;
-	p = b->file.p + number * b->page_size;
-	more = bytes_le32(p + 12);
-	if (bytes_le64(p) != number || more >= pages - number)
+	header = bolt->file.p + number * bolt->page_size;
+	more = bytes_le32(header + 12);
+	if (bytes_le64(header) != number || more >= pages - number)
 		return false;
-	return parse_page((struct span){ p, (size_t)(more + 1) * b->page_size }, ret);
+	return parse_page((struct span){ header, (size_t)(more + 1) * bolt->page_size }, ret);
 }
 
 static bool parse_element(const struct page *page, unsigned i, struct element *ret)
 {
 	size_t at = PAGE_HEAD + (size_t)i * ELEMENT, left = page->bytes.n - at;
-	const uint8_t *p = page->bytes.p + at;
-	uint64_t key_at = bytes_le32(p + 4), key_n = bytes_le32(p + 8), n = bytes_le32(p + 12);
+	const uint8_t *header = page->bytes.p + at;
+	uint64_t key_at = bytes_le32(header + 4), key_n = bytes_le32(header + 8),
+		 n = bytes_le32(header + 12);
 
 	if (key_at + key_n + n > left)
 		return false;
-	*ret = (struct element){ { p + key_at, (size_t)key_n },
-				 { p + key_at + key_n, (size_t)n },
-				 bytes_le32(p) & ELEMENT_BUCKET };
+	*ret = (struct element){ { header + key_at, (size_t)key_n },
+				 { header + key_at + key_n, (size_t)n },
+				 bytes_le32(header) & ELEMENT_BUCKET };
 	return true;
 }
 
@@ -103,16 +104,16 @@ static uint64_t child_of(const struct page *branch, unsigned i)
 /* @damaged: what to return for an invalid element; 0: skips it. */
 static int report_leaf(const struct page *page, int damaged, element_fn fn, void *arg)
 {
-	struct element x;
+	struct element element;
 	int r = 0;
 
 	for (unsigned i = 0; r == 0 && i < page->count; i++)
-		r = parse_element(page, i, &x) ? fn(arg, &x) : damaged;
+		r = parse_element(page, i, &element) ? fn(arg, &element) : damaged;
 	return r;
 }
 
 /* Reports the elements of all leaves below @root, in order. */
-static int walk(struct bolt *b, struct page root, element_fn fn, void *arg)
+static int walk(struct bolt *bolt, struct page root, element_fn fn, void *arg)
 {
 	struct {
 		struct page page;
@@ -131,8 +132,8 @@ static int walk(struct bolt *b, struct page root, element_fn fn, void *arg)
 			depth--;
 			continue;
 		}
-		if (depth == DEPTH_MAX || b->pages_left-- == 0 ||
-		    !find_page(b, child_of(page, i), &path[depth].page))
+		if (depth == DEPTH_MAX || bolt->pages_left-- == 0 ||
+		    !find_page(bolt, child_of(page, i), &path[depth].page))
 			return -EBADMSG;
 		path[depth++].next = 0;
 	}
@@ -146,13 +147,13 @@ struct search {
 	struct span value; /* of the bucket, once found */
 };
 
-static int find_bucket(void *arg, const struct element *x)
+static int find_bucket(void *arg, const struct element *element)
 {
-	struct search *s = arg;
+	struct search *search = arg;
 
-	if (!x->is_bucket || !bytes_equal(x->key, s->name))
+	if (!element->is_bucket || !bytes_equal(element->key, search->name))
 		return 0;
-	s->value = x->value;
+	search->value = element->value;
 	return 1;
 }
 
@@ -164,54 +165,55 @@ static bool find_inner_page(struct span bucket, struct page *ret)
 	       ret->is_leaf;
 }
 
-static bool find_root(const struct bolt *b, struct span bucket, struct page *ret)
+static bool find_root(const struct bolt *bolt, struct span bucket, struct page *ret)
 {
 	return find_inner_page(bucket, ret) ||
-	       (bucket.n >= BUCKET_HEAD && find_page(b, bytes_le64(bucket.p), ret));
+	       (bucket.n >= BUCKET_HEAD && find_page(bolt, bytes_le64(bucket.p), ret));
 }
 
 /* ---- the file ---- */
 
-static uint64_t fnv1a(const uint8_t *p, size_t n)
+static uint64_t fnv1a(const uint8_t *data, size_t n)
 {
-	uint64_t h = 0xcbf29ce484222325;
+	uint64_t hash = 0xcbf29ce484222325;
 
 	while (n--)
-		h = (h ^ *p++) * 0x100000001b3;
-	return h;
+		hash = (hash ^ *data++) * 0x100000001b3;
+	return hash;
 }
 
-static bool is_meta(const uint8_t *p, size_t page_size)
+static bool is_meta(const uint8_t *meta, size_t page_size)
 {
-	return bytes_le32(p) == META_MAGIC && bytes_le32(p + 4) == META_VERSION &&
-	       bytes_le32(p + 8) == page_size && bytes_le64(p + META_SUM) == fnv1a(p, META_SUM);
+	return bytes_le32(meta) == META_MAGIC && bytes_le32(meta + 4) == META_VERSION &&
+	       bytes_le32(meta + 8) == page_size &&
+	       bytes_le64(meta + META_SUM) == fnv1a(meta, META_SUM);
 }
 
 /* The file has two meta pages. The intact page with the latest transaction counts. */
-static bool open_size(struct bolt *b, size_t page_size)
+static bool open_size(struct bolt *bolt, size_t page_size)
 {
 	uint64_t latest = 0;
 	bool found = false;
 
-	for (size_t i = 0; i < 2 && b->file.n >= (i + 1) * page_size; i++) {
-		const uint8_t *p = b->file.p + i * page_size + PAGE_HEAD;
+	for (size_t i = 0; i < 2 && bolt->file.n >= (i + 1) * page_size; i++) {
+		const uint8_t *meta = bolt->file.p + i * page_size + PAGE_HEAD;
 
-		if (!is_meta(p, page_size) || bytes_le64(p + META_TRANSACTION) < latest)
+		if (!is_meta(meta, page_size) || bytes_le64(meta + META_TRANSACTION) < latest)
 			continue;
-		latest = bytes_le64(p + META_TRANSACTION);
-		b->root = bytes_le64(p + META_ROOT);
-		b->page_size = page_size;
+		latest = bytes_le64(meta + META_TRANSACTION);
+		bolt->root = bytes_le64(meta + META_ROOT);
+		bolt->page_size = page_size;
 		found = true;
 	}
 	return found;
 }
 
 /* The size of a page is known only from the meta pages, of which the first can be damaged. */
-static bool open_file(struct bolt *b)
+static bool open_file(struct bolt *bolt)
 {
 	for (size_t size = PAGE_SIZE_MIN; size <= PAGE_SIZE_MAX; size *= 2)
-		if (open_size(b, size)) {
-			b->pages_left = b->file.n / size;
+		if (open_size(bolt, size)) {
+			bolt->pages_left = bolt->file.n / size;
 			return true;
 		}
 	return false;
@@ -222,28 +224,29 @@ struct receiver {
 	void *arg;
 };
 
-static int receive(void *arg, const struct element *x)
+static int receive(void *arg, const struct element *element)
 {
 	const struct receiver *to = arg;
 
-	return x->is_bucket ? 0 : to->fn(to->arg, x->key, x->value);
+	return element->is_bucket ? 0 : to->fn(to->arg, element->key, element->value);
 }
 
 int bolt_read(struct span file, const char *bucket, bolt_fn fn, void *arg, struct err *e)
 {
-	struct bolt b = { .file = file };
-	struct search s = { .name = bucket };
+	struct bolt bolt = { .file = file };
+	struct search search = { .name = bucket };
 	struct receiver to = { fn, arg };
 	struct page root;
 	int r;
 
-	if (!open_file(&b))
+	if (!open_file(&bolt))
 		return err_set(e, -EBADMSG, "it has no valid meta page");
-	if (!find_page(&b, b.root, &root))
+	if (!find_page(&bolt, bolt.root, &root))
 		return err_set(e, -EBADMSG, "its root page is invalid");
-	r = walk(&b, root, find_bucket, &s);
+	r = walk(&bolt, root, find_bucket, &search);
 	if (r == 1)
-		r = find_root(&b, s.value, &root) ? walk(&b, root, receive, &to) : -EBADMSG;
+		r = find_root(&bolt, search.value, &root) ? walk(&bolt, root, receive, &to)
+							  : -EBADMSG;
 	if (r == -EBADMSG && (!e || e->code == 0))
 		return err_set(e, r, "a page is invalid");
 	return r;
@@ -251,26 +254,26 @@ int bolt_read(struct span file, const char *bucket, bolt_fn fn, void *arg, struc
 
 /* ---- salvage ---- */
 
-static int receive_all(void *arg, const struct element *x)
+static int receive_all(void *arg, const struct element *element)
 {
 	struct page inner;
 
-	if (x->is_bucket && find_inner_page(x->value, &inner))
+	if (element->is_bucket && find_inner_page(element->value, &inner))
 		return report_leaf(&inner, 0, receive, arg);
-	return receive(arg, x);
+	return receive(arg, element);
 }
 
 int bolt_salvage(struct span file, bolt_fn fn, void *arg)
 {
 	struct receiver to = { fn, arg };
-	struct bolt b = { .file = file };
+	struct bolt bolt = { .file = file };
 	struct page page;
 	int r = 0;
 
-	if (!open_file(&b))
-		b.page_size = PAGE_SIZE_USUAL;
-	for (uint64_t i = 0; r == 0 && i < file.n / b.page_size; i++)
-		if (find_page(&b, i, &page) && page.is_leaf)
+	if (!open_file(&bolt))
+		bolt.page_size = PAGE_SIZE_USUAL;
+	for (uint64_t i = 0; r == 0 && i < file.n / bolt.page_size; i++)
+		if (find_page(&bolt, i, &page) && page.is_leaf)
 			r = report_leaf(&page, 0, receive_all, &to);
 	return r;
 }

@@ -39,14 +39,14 @@ static bool is_numbered(const char *name)
 enum gostore_kind gostore_kind(const char *folder)
 {
 	enum gostore_kind kind = GOSTORE_NONE;
-	struct dirent *f;
+	struct dirent *entry;
 	DIR *dir;
 
 	if (path_has(folder, "raft.db") || path_has(folder, "snapshots"))
 		return GOSTORE_RAFT;
 	dir = opendir(folder);
-	while (dir && kind == GOSTORE_NONE && (f = readdir(dir)))
-		if (is_numbered(f->d_name))
+	while (dir && kind == GOSTORE_NONE && (entry = readdir(dir)))
+		if (is_numbered(entry->d_name))
 			kind = GOSTORE_CRDT;
 	if (dir)
 		closedir(dir);
@@ -91,7 +91,7 @@ static int clean(const char *text, char ret[PREFIX_MAX])
 static int note_namespace(void *arg, struct span key)
 {
 	const uint8_t *end = memmem(key.p, key.n, PINS, strlen(PINS));
-	struct search *x = arg;
+	struct search *search = arg;
 	size_t n;
 
 	if (!end)
@@ -99,47 +99,47 @@ static int note_namespace(void *arg, struct span key)
 	n = end ? (size_t)(end - key.p) : PREFIX_MAX;
 	if (n >= PREFIX_MAX)
 		return 0;
-	x->has_usual = n == strlen(x->usual) && memcmp(key.p, x->usual, n) == 0;
-	if (x->has_usual)
+	search->has_usual = n == strlen(search->usual) && memcmp(key.p, search->usual, n) == 0;
+	if (search->has_usual)
 		return -ECANCELED;
-	if (!x->has_other) {
-		memcpy(x->other, key.p, n);
-		x->other[n] = '\0';
-		x->has_other = true;
+	if (!search->has_other) {
+		memcpy(search->other, key.p, n);
+		search->other[n] = '\0';
+		search->has_other = true;
 	}
-	x->has_more |= n != strlen(x->other) || memcmp(key.p, x->other, n) != 0;
+	search->has_more |= n != strlen(search->other) || memcmp(key.p, search->other, n) != 0;
 	return 0;
 }
 
 /* The configured namespace can be a default one, because service.json is lost. */
-static int find_namespace(const struct gostore *g, scan_reader read, char ret[PREFIX_MAX],
+static int find_namespace(const struct gostore *store, scan_reader read, char ret[PREFIX_MAX],
 			  struct err *e)
 {
-	struct search x = { 0 };
-	const struct scan_query q = { .folder = g->folder,
-				      .prefix = "",
-				      .suffix = "",
-				      .salvage = g->salvage,
-				      .key_fn = note_namespace,
-				      .arg = &x };
+	struct search search = { 0 };
+	const struct scan_query query = { .folder = store->folder,
+					  .prefix = "",
+					  .suffix = "",
+					  .salvage = store->salvage,
+					  .key_fn = note_namespace,
+					  .arg = &search };
 	struct err why = { 0 };
-	int r = clean(g->prefix, x.usual);
+	int r = clean(store->prefix, search.usual);
 
 	if (r < 0)
 		return err_set(e, r, "datastore_namespace is too long");
-	r = scan_once(&q, read, &why);
-	if (r < 0 && !x.has_usual)
+	r = scan_once(&query, read, &why);
+	if (r < 0 && !search.has_usual)
 		return err_set(e, r, "%s", why.msg);
-	if (!x.has_usual && x.has_more)
+	if (!search.has_usual && search.has_more)
 		return err_set(e, -EEXIST,
 			       "%s has no pins in the namespace \"%s\", but in several others, "
 			       "such as \"%.64s\": set consensus.crdt.datastore_namespace in "
 			       "service.json",
-			       g->folder, g->prefix, x.other);
-	if (!x.has_usual && x.has_other)
+			       store->folder, store->prefix, search.other);
+	if (!search.has_usual && search.has_other)
 		log_info("%s has no pins in the namespace \"%s\"; reading those in \"%s\"",
-			 g->folder, g->prefix, x.other);
-	strcpy(ret, !x.has_usual && x.has_other ? x.other : x.usual);
+			 store->folder, store->prefix, search.other);
+	strcpy(ret, !search.has_usual && search.has_other ? search.other : search.usual);
 	return 0;
 }
 
@@ -175,40 +175,41 @@ static int run(const struct gostore *store, const char *place, struct scan_query
 /* A key is "<prefix>/s/k/<CID>/v", with the CID in base32. */
 static int receive_pin(void *arg, struct span key, struct span value)
 {
-	const struct receiver *x = arg;
+	const struct receiver *receiver = arg;
 	uint8_t bytes[CID_BYTES_MAX];
 	struct cid cid;
-	int n =
-	    base32_decode((const char *)key.p + x->skip, key.n - x->skip - 2, bytes, sizeof(bytes));
+	int n = base32_decode((const char *)key.p + receiver->skip, key.n - receiver->skip - 2,
+			      bytes, sizeof(bytes));
 
 	if (n < 0 || cid_from_bytes(bytes, (size_t)n, &cid, NULL) < 0)
 		return 0; /* no pin */
-	return x->pin(x->arg, &cid, value.p, value.n);
+	return receiver->pin(receiver->arg, &cid, value.p, value.n);
 }
 
 static int receive_block(void *arg, struct span key, struct span value)
 {
-	const struct receiver *x = arg;
+	const struct receiver *receiver = arg;
 
-	return x->block(x->arg, value.p, value.n);
+	return receiver->block(receiver->arg, value.p, value.n);
 }
 
-int gostore_pins(const struct gostore *g, gostore_pin_fn fn, void *arg, struct gostore_found *ret,
-		 struct err *e)
+int gostore_pins(const struct gostore *store, gostore_pin_fn fn, void *arg,
+		 struct gostore_found *ret, struct err *e)
 {
-	struct receiver x = { .pin = fn, .arg = arg };
+	struct receiver receiver = { .pin = fn, .arg = arg };
 
-	return run(g, PINS, (struct scan_query){ .suffix = "/v", .fn = receive_pin, .arg = &x },
-		   ret, e);
+	return run(store, PINS,
+		   (struct scan_query){ .suffix = "/v", .fn = receive_pin, .arg = &receiver }, ret,
+		   e);
 }
 
-int gostore_blocks(const struct gostore *g, gostore_block_fn fn, void *arg,
+int gostore_blocks(const struct gostore *store, gostore_block_fn fn, void *arg,
 		   struct gostore_found *ret, struct err *e)
 {
-	struct receiver x = { .block = fn, .arg = arg };
+	struct receiver receiver = { .block = fn, .arg = arg };
 
-	return run(
-	    g, BLOCKS,
-	    (struct scan_query){ .suffix = "", .constant = true, .fn = receive_block, .arg = &x },
-	    ret, e);
+	return run(store, BLOCKS,
+		   (struct scan_query){
+		       .suffix = "", .constant = true, .fn = receive_block, .arg = &receiver },
+		   ret, e);
 }

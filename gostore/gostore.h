@@ -53,11 +53,11 @@ typedef int (*gostore_pin_fn)(void *arg, const struct cid *cid, const uint8_t *v
 typedef int (*gostore_block_fn)(void *arg, const uint8_t *block, size_t n);
 
 /* Calls @fn for every pin of the pinset, in no order. Returns 0 or -errno. */
-int gostore_pins(const struct gostore *g, gostore_pin_fn fn, void *arg, struct gostore_found *ret,
-		 struct err *e);
+int gostore_pins(const struct gostore *store, gostore_pin_fn fn, void *arg,
+		 struct gostore_found *ret, struct err *e);
 
 /* Calls @fn for every block of a crdt store, in no order. Returns 0 or -errno. */
-int gostore_blocks(const struct gostore *g, gostore_block_fn fn, void *arg,
+int gostore_blocks(const struct gostore *store, gostore_block_fn fn, void *arg,
 		   struct gostore_found *ret, struct err *e);
 
 #define GOSTORE_MEMBERS_MAX 64
@@ -75,4 +75,4 @@ struct gostore_raft {
 
 /* Fills @ret from a raft store. Reads the whole store, so that any damage is found. Returns 0 or
  * -errno. */
-int gostore_raft(const struct gostore *g, struct gostore_raft *ret, struct err *e);
+int gostore_raft(const struct gostore *store, struct gostore_raft *ret, struct err *e);

@@ -52,20 +52,20 @@ static const char *read_marker(const char *name, const char *kind, uint64_t *las
 	return end + 1;
 }
 
-static int add_file(struct folder *d, const char *name)
+static int add_file(struct folder *folder, const char *name)
 {
-	struct file f = { 0 };
+	struct file file = { 0 };
 	char *end;
 
-	f.number = strtoull(name, &end, 10);
-	f.is_log = strcmp(end, ".log") == 0;
-	if (end == name || strlen(name) >= sizeof(f.name) ||
-	    (!f.is_log && strcmp(end, ".sst") != 0 && strcmp(end, ".ldb") != 0))
+	file.number = strtoull(name, &end, 10);
+	file.is_log = strcmp(end, ".log") == 0;
+	if (end == name || strlen(name) >= sizeof(file.name) ||
+	    (!file.is_log && strcmp(end, ".sst") != 0 && strcmp(end, ".ldb") != 0))
 		return 0;
-	strcpy(f.name, name);
-	if (array_room(d->files, d->n) < 0)
+	strcpy(file.name, name);
+	if (array_room(folder->files, folder->n) < 0)
 		return -ENOMEM;
-	d->files[d->n++] = f;
+	folder->files[folder->n++] = file;
 	return 0;
 }
 
@@ -112,45 +112,46 @@ static int list_folder(const char *path, struct folder *ret, struct err *e)
 /* ---- which of them count ---- */
 
 /* Opens a file without which the store is damaged. */
-static int open_needed(struct scan *s, const char *name, struct span *ret, struct err *e)
+static int open_needed(struct scan *scan, const char *name, struct span *ret, struct err *e)
 {
-	int r = scan_open(s, name, ret, e);
+	int r = scan_open(scan, name, ret, e);
 
-	return r == -ENOENT ? err_set(e, -EBADMSG, "%s/%s is missing", scan_folder(s), name) : r;
+	return r == -ENOENT ? err_set(e, -EBADMSG, "%s/%s is missing", scan_folder(scan), name) : r;
 }
 
 /* Stores without markers have the name of the manifest and a newline in a file. */
-static int read_current(struct scan *s, struct folder *d, struct err *e)
+static int read_current(struct scan *scan, struct folder *folder, struct err *e)
 {
 	static const char start[] = "MANIFEST-";
-	struct span f;
+	struct span file;
 	size_t n = 0;
-	int r = open_needed(s, "CURRENT", &f, e);
+	int r = open_needed(scan, "CURRENT", &file, e);
 
 	if (r < 0)
 		return r;
-	if (bytes_begin_with(f, start))
-		for (n = strlen(start); n < f.n && f.p[n] >= '0' && f.p[n] <= '9';)
+	if (bytes_begin_with(file, start))
+		for (n = strlen(start); n < file.n && file.p[n] >= '0' && file.p[n] <= '9';)
 			n++;
-	if (n + 1 != f.n || f.p[n] != '\n' || f.n > sizeof(d->manifest))
-		r = scan_damaged(s, e, "CURRENT", "it does not name a manifest");
+	if (n + 1 != file.n || file.p[n] != '\n' || file.n > sizeof(folder->manifest))
+		r = scan_damaged(scan, e, "CURRENT", "it does not name a manifest");
 	else
-		memcpy(d->manifest, f.p, n);
-	scan_close(&f);
+		memcpy(folder->manifest, file.p, n);
+	scan_close(&file);
 	return r;
 }
 
-static int read_manifest(struct scan *s, struct folder *d, struct lsm_live *ret, struct err *e)
+static int read_manifest(struct scan *scan, struct folder *folder, struct lsm_live *ret,
+			 struct err *e)
 {
-	struct lsm_file f = { s, d->manifest, { 0 } };
-	int r = d->manifest[0] ? 0 : read_current(s, d, e);
+	struct lsm_file file = { scan, folder->manifest, { 0 } };
+	int r = folder->manifest[0] ? 0 : read_current(scan, folder, e);
 
 	if (r == 0)
-		r = open_needed(s, d->manifest, &f.bytes, e);
+		r = open_needed(scan, folder->manifest, &file.bytes, e);
 	if (r < 0)
 		return r;
-	r = lsm_manifest_read(&f, ret, e);
-	scan_close(&f.bytes);
+	r = lsm_manifest_read(&file, ret, e);
+	scan_close(&file.bytes);
 	return r;
 }
 
@@ -161,78 +162,80 @@ static int compare_numbers(const void *a, const void *b)
 	return (*x > *y) - (*x < *y);
 }
 
-static bool is_live(const struct lsm_live *l, const struct file *f)
+static bool is_live(const struct lsm_live *live, const struct file *file)
 {
-	if (f->is_log)
-		return f->number >= l->log || f->number == l->previous;
-	return l->n_tables > 0 &&
-	       bsearch(&f->number, l->tables, l->n_tables, sizeof(*l->tables), compare_numbers);
+	if (file->is_log)
+		return file->number >= live->log || file->number == live->previous;
+	return live->n_tables > 0 && bsearch(&file->number, live->tables, live->n_tables,
+					     sizeof(*live->tables), compare_numbers);
 }
 
-/* Removes the files from @d that do not count. -EBADMSG: one that does is missing. */
-static int keep_live(const struct scan *s, struct folder *d, const struct lsm_live *l,
+/* Removes the files from @folder that do not count. -EBADMSG: one that does is missing. */
+static int keep_live(const struct scan *scan, struct folder *folder, const struct lsm_live *live,
 		     struct err *e)
 {
 	size_t n = 0, tables = 0;
 	bool log = false;
 
-	for (size_t i = 0; i < d->n; i++) {
-		const struct file *f = &d->files[i];
+	for (size_t i = 0; i < folder->n; i++) {
+		const struct file *file = &folder->files[i];
 
-		if (!is_live(l, f))
+		if (!is_live(live, file))
 			continue;
-		if (!f->is_log && tables < l->n_tables && f->number == l->tables[tables])
+		if (!file->is_log && tables < live->n_tables &&
+		    file->number == live->tables[tables])
 			tables++;
-		log |= f->is_log;
-		d->files[n++] = *f;
+		log |= file->is_log;
+		folder->files[n++] = *file;
 	}
-	d->n = n;
-	if (tables < l->n_tables)
-		return err_set(e, -EBADMSG, "%s: table %06" PRIu64 " is missing", scan_folder(s),
-			       l->tables[tables]);
+	folder->n = n;
+	if (tables < live->n_tables)
+		return err_set(e, -EBADMSG, "%s: table %06" PRIu64 " is missing", scan_folder(scan),
+			       live->tables[tables]);
 	if (!log) /* even an unused store has one */
 		return err_set(e, -EBADMSG, "%s: log %06" PRIu64 " or later is missing",
-			       scan_folder(s), l->log);
+			       scan_folder(scan), live->log);
 	return 0;
 }
 
-static int choose_files(struct scan *s, struct folder *d, struct err *e)
+static int choose_files(struct scan *scan, struct folder *folder, struct err *e)
 {
 	struct lsm_live live = { 0 };
-	int r = read_manifest(s, d, &live, e);
+	int r = read_manifest(scan, folder, &live, e);
 
 	if (r == 0)
-		r = keep_live(s, d, &live, e);
-	d->version = live.version < VERSION_FIRST ? VERSION_FIRST : live.version + 1;
+		r = keep_live(scan, folder, &live, e);
+	folder->version = live.version < VERSION_FIRST ? VERSION_FIRST : live.version + 1;
 	free(live.tables);
 	return r;
 }
 
 /* ---- reading ---- */
 
-static int read_file(struct scan *s, struct folder *d, const struct file *file, struct err *e)
+static int read_file(struct scan *scan, struct folder *folder, const struct file *file,
+		     struct err *e)
 {
-	struct lsm_file f = { s, file->name, { 0 } };
-	int r = scan_open(s, file->name, &f.bytes, scan_salvages(s) ? NULL : e);
+	struct lsm_file opened = { scan, file->name, { 0 } };
+	int r = scan_open(scan, file->name, &opened.bytes, scan_salvages(scan) ? NULL : e);
 
-	if (r < 0 && scan_salvages(s) && r != -ENOMEM)
-		return scan_damaged(s, e, file->name, "%s", strerror(-r));
+	if (r < 0 && scan_salvages(scan) && r != -ENOMEM)
+		return scan_damaged(scan, e, file->name, "%s", strerror(-r));
 	if (r == 0)
-		r = file->is_log ? lsm_log_read(&f, file->number, &d->version, e)
-				 : table_read(&f, d->format, e);
-	scan_close(&f.bytes);
+		r = file->is_log ? lsm_log_read(&opened, file->number, &folder->version, e)
+				 : table_read(&opened, folder->format, e);
+	scan_close(&opened.bytes);
 	return r;
 }
 
-int lsm_read(struct scan *s, struct err *e)
+int lsm_read(struct scan *scan, struct err *e)
 {
-	struct folder d = { .version = LSM_ANY_VERSION };
-	int r = list_folder(scan_folder(s), &d, e);
+	struct folder folder = { .version = LSM_ANY_VERSION };
+	int r = list_folder(scan_folder(scan), &folder, e);
 
-	if (r == 0 && !scan_salvages(s))
-		r = choose_files(s, &d, e);
-	for (size_t i = 0; r == 0 && i < d.n; i++)
-		r = read_file(s, &d, &d.files[i], e);
-	free(d.files);
+	if (r == 0 && !scan_salvages(scan))
+		r = choose_files(scan, &folder, e);
+	for (size_t i = 0; r == 0 && i < folder.n; i++)
+		r = read_file(scan, &folder, &folder.files[i], e);
+	free(folder.files);
 	return r;
 }

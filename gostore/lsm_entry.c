@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-int lsm_unsupported(const struct lsm_file *f, struct err *e, const char *fmt, ...)
+int lsm_unsupported(const struct lsm_file *file, struct err *e, const char *fmt, ...)
 {
 	char what[128];
 	va_list ap;
@@ -12,21 +12,21 @@ int lsm_unsupported(const struct lsm_file *f, struct err *e, const char *fmt, ..
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	if (scan_salvages(f->s))
-		return scan_damaged(f->s, e, f->name, "%s is not supported", what);
-	return err_set(e, -ENOTSUP, "%s/%s has %s, which is not supported", scan_folder(f->s),
-		       f->name, what);
+	if (scan_salvages(file->s))
+		return scan_damaged(file->s, e, file->name, "%s is not supported", what);
+	return err_set(e, -ENOTSUP, "%s/%s has %s, which is not supported", scan_folder(file->s),
+		       file->name, what);
 }
 
-int lsm_report(const struct lsm_file *f, const struct lsm_entry *en, struct err *e)
+int lsm_report(const struct lsm_file *file, const struct lsm_entry *entry, struct err *e)
 {
 	unsigned flags;
 	int r;
 
-	switch (en->kind) {
+	switch (entry->kind) {
 	case LSM_SET:
 	case LSM_SET_WITH_DELETE:
-		flags = en->elsewhere ? SCAN_UNREADABLE : 0;
+		flags = entry->elsewhere ? SCAN_UNREADABLE : 0;
 		break;
 	case LSM_DELETE:
 	case LSM_SINGLE_DELETE:
@@ -34,10 +34,10 @@ int lsm_report(const struct lsm_file *f, const struct lsm_entry *en, struct err 
 		flags = SCAN_DELETED;
 		break;
 	default:
-		return lsm_unsupported(f, e, "an entry of kind %u", en->kind);
+		return lsm_unsupported(file, e, "an entry of kind %u", entry->kind);
 	}
-	r = scan_entry(f->s, en->key, en->version, flags);
+	r = scan_entry(file->s, entry->key, entry->version, flags);
 	if (r > 0)
-		r = scan_value(f->s, en->value);
+		r = scan_value(file->s, entry->value);
 	return r < 0 ? r : 0;
 }

@@ -35,11 +35,11 @@ struct lsm_entry {
 
 /* Reports an entry to the scan. Returns 0, or -errno: -ENOTSUP for a kind that ipfs-cluster-service
  * never writes. */
-int lsm_report(const struct lsm_file *f, const struct lsm_entry *en, struct err *e);
+int lsm_report(const struct lsm_file *file, const struct lsm_entry *entry, struct err *e);
 
 /* Reports that the file uses a feature that this reader lacks. Returns -ENOTSUP, or 0 after a
  * warning when salvaging. */
-int lsm_unsupported(const struct lsm_file *f, struct err *e, const char *fmt, ...)
+int lsm_unsupported(const struct lsm_file *file, struct err *e, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Returns @crc in the masked form in which leveldb and pebble store checksums. */
@@ -49,7 +49,7 @@ static inline uint32_t lsm_mask(uint32_t crc)
 }
 
 /* Returns the masked CRC-32C of @n bytes. */
-static inline uint32_t lsm_checksum(const uint8_t *p, size_t n)
+static inline uint32_t lsm_checksum(const uint8_t *data, size_t n)
 {
-	return lsm_mask(bytes_crc32c(0, p, n));
+	return lsm_mask(bytes_crc32c(0, data, n));
 }

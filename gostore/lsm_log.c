@@ -48,35 +48,36 @@ static size_t left_in_block(size_t at)
 
 static enum state read_chunk(struct span file, size_t at, uint32_t number, struct chunk *ret)
 {
-	const uint8_t *p = file.p + at;
+	const uint8_t *chunk = file.p + at;
 	size_t left = file.n - at, header, n;
 
 	if (left_in_block(at) < HEADER_MIN)
 		return CHUNK_ZERO;
 	if (left < HEADER_MIN)
 		return CHUNK_CUT;
-	header = header_size(p[6]);
-	n = bytes_le16(p + 4);
-	if (bytes_le32(p) == 0 && n == 0 && (p[6] == 0 || header > HEADER_MIN))
-		return p[6] == 0 ? CHUNK_ZERO : CHUNK_END;
+	header = header_size(chunk[6]);
+	n = bytes_le16(chunk + 4);
+	if (bytes_le32(chunk) == 0 && n == 0 && (chunk[6] == 0 || header > HEADER_MIN))
+		return chunk[6] == 0 ? CHUNK_ZERO : CHUNK_END;
 	if (header == 0 || header + n > left_in_block(at))
 		return CHUNK_BAD;
 	if (header + n > left) /* or only its length is wrong */
-		return lsm_checksum(p + 6, left - 6) == bytes_le32(p) ? CHUNK_BAD : CHUNK_CUT;
-	if (lsm_checksum(p + 6, header - 6 + n) != bytes_le32(p))
+		return lsm_checksum(chunk + 6, left - 6) == bytes_le32(chunk) ? CHUNK_BAD
+									      : CHUNK_CUT;
+	if (lsm_checksum(chunk + 6, header - 6 + n) != bytes_le32(chunk))
 		return CHUNK_BAD;
-	*ret = (struct chunk){ { p + header, n }, header + n, (p[6] - 1u) % 4 };
-	return header > HEADER_MIN && bytes_le32(p + 7) != number ? CHUNK_OLD : CHUNK_GOOD;
+	*ret = (struct chunk){ { chunk + header, n }, header + n, (chunk[6] - 1u) % 4 };
+	return header > HEADER_MIN && bytes_le32(chunk + 7) != number ? CHUNK_OLD : CHUNK_GOOD;
 }
 
 /* Finds the next chunk behind a place that is no chunk: anywhere in the same block, or at the start
  * of a later one. */
 static enum state find_chunk(struct span file, size_t *at, uint32_t number)
 {
-	struct chunk c;
+	struct chunk chunk;
 
 	for (size_t i = *at + 1; i < file.n; i += i / BLOCK == *at / BLOCK ? 1 : left_in_block(i)) {
-		enum state state = read_chunk(file, i, number, &c);
+		enum state state = read_chunk(file, i, number, &chunk);
 
 		if (state == CHUNK_GOOD || state == CHUNK_OLD) {
 			*at = i;
@@ -97,19 +98,19 @@ static bool only_zeros(struct span file, size_t at)
  * Something at @at is no chunk. Returns 1 if the log continues at the new @at after damage, and 0
  * if this is the end. Remains of an older log may follow a chunk that was written incompletely.
  */
-static int skip_gap(const struct lsm_file *f, size_t *at, uint32_t number, enum state state,
+static int skip_gap(const struct lsm_file *file, size_t *at, uint32_t number, enum state state,
 		    struct err *e)
 {
 	size_t from = *at;
-	enum state next = state == CHUNK_OLD ? CHUNK_OLD : find_chunk(f->bytes, at, number);
+	enum state next = state == CHUNK_OLD ? CHUNK_OLD : find_chunk(file->bytes, at, number);
 	int r;
 
 	/* A manifest has no unused space: zeros are what a power failure left. */
-	if (state == CHUNK_ZERO && (number == 0 || !only_zeros(f->bytes, from)))
+	if (state == CHUNK_ZERO && (number == 0 || !only_zeros(file->bytes, from)))
 		state = CHUNK_BAD;
 	if (next == CHUNK_OLD || (next == CHUNK_END && state != CHUNK_BAD))
 		return 0;
-	r = scan_damaged(f->s, e, f->name, "the log cannot be read at byte %zu", from);
+	r = scan_damaged(file->s, e, file->name, "the log cannot be read at byte %zu", from);
 	return r < 0 ? r : next == CHUNK_GOOD;
 }
 
@@ -122,55 +123,58 @@ struct records {
 	bool gap;         /* after damage, until a record begins */
 };
 
-static int add_chunk(struct records *l, const struct chunk *c, struct err *e)
+static int add_chunk(struct records *records, const struct chunk *chunk, struct err *e)
 {
-	bool begins = c->part == WHOLE || c->part == FIRST, skip = !begins && !l->inside;
+	bool begins = chunk->part == WHOLE || chunk->part == FIRST,
+	     skip = !begins && !records->inside;
 	int r = 0;
 
-	if (begins == l->inside && !l->gap)
-		r = scan_damaged(l->f->s, e, l->f->name, "a part of a record is missing");
-	l->gap = skip;
-	l->inside = false;
+	if (begins == records->inside && !records->gap)
+		r = scan_damaged(records->f->s, e, records->f->name,
+				 "a part of a record is missing");
+	records->gap = skip;
+	records->inside = false;
 	if (r < 0 || skip)
 		return r;
-	if (c->part == WHOLE)
-		return l->fn(l->arg, c->data, e);
+	if (chunk->part == WHOLE)
+		return records->fn(records->arg, chunk->data, e);
 	if (begins)
-		buf_reset(&l->parts);
-	r = buf_append(&l->parts, c->data.p, c->data.n);
-	l->inside = c->part != LAST;
-	if (r < 0 || l->inside)
+		buf_reset(&records->parts);
+	r = buf_append(&records->parts, chunk->data.p, chunk->data.n);
+	records->inside = chunk->part != LAST;
+	if (r < 0 || records->inside)
 		return r;
-	return l->fn(l->arg, (struct span){ l->parts.data, l->parts.len }, e);
+	return records->fn(records->arg, (struct span){ records->parts.data, records->parts.len },
+			   e);
 }
 
-int lsm_log_records(const struct lsm_file *f, uint64_t number, lsm_record_fn fn, void *arg,
+int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e)
 {
-	struct records l = { .f = f, .fn = fn, .arg = arg };
+	struct records records = { .f = file, .fn = fn, .arg = arg };
 	size_t at = 0;
 	int r = 0;
 
-	while (r == 0 && at < f->bytes.n) {
-		struct chunk c;
-		enum state state = read_chunk(f->bytes, at, (uint32_t)number, &c);
+	while (r == 0 && at < file->bytes.n) {
+		struct chunk chunk;
+		enum state state = read_chunk(file->bytes, at, (uint32_t)number, &chunk);
 
 		if (state == CHUNK_GOOD) {
-			r = add_chunk(&l, &c, e);
-			at += c.size;
+			r = add_chunk(&records, &chunk, e);
+			at += chunk.size;
 		} else if ((state == CHUNK_ZERO || state == CHUNK_END) &&
 			   left_in_block(at) < HEADER_MAX) {
 			at += left_in_block(at); /* too short for a chunk */
 		} else {
-			r = skip_gap(f, &at, (uint32_t)number, state, e);
+			r = skip_gap(file, &at, (uint32_t)number, state, e);
 			if (r <= 0)
 				break;
-			l.inside = false;
-			l.gap = true;
+			records.inside = false;
+			records.gap = true;
 			r = 0;
 		}
 	}
-	buf_deinit(&l.parts);
+	buf_deinit(&records.parts);
 	return r;
 }
 
@@ -181,42 +185,45 @@ struct changes {
 	uint64_t *first;
 };
 
-static int read_change(const struct lsm_file *f, struct cursor *c, struct lsm_entry *en,
+static int read_change(const struct lsm_file *file, struct cursor *cursor, struct lsm_entry *entry,
 		       struct err *e)
 {
 	int r;
 
-	en->kind = *c->p++;
-	en->key = cursor_string(c);
-	if (en->kind == LSM_COMMENT) /* has no version */
+	entry->kind = *cursor->p++;
+	entry->key = cursor_string(cursor);
+	if (entry->kind == LSM_COMMENT) /* has no version */
 		return 0;
-	en->value = (struct span){ 0 };
-	if (en->kind != LSM_DELETE && en->kind != LSM_SINGLE_DELETE)
-		en->value = cursor_string(c);
-	r = c->bad ? 0 : lsm_report(f, en, e);
-	en->version++;
+	entry->value = (struct span){ 0 };
+	if (entry->kind != LSM_DELETE && entry->kind != LSM_SINGLE_DELETE)
+		entry->value = cursor_string(cursor);
+	r = cursor->bad ? 0 : lsm_report(file, entry, e);
+	entry->version++;
 	return r;
 }
 
 static int read_batch(void *arg, struct span record, struct err *e)
 {
-	const struct changes *l = arg;
-	struct cursor c = cursor_of(record);
-	struct span header = cursor_take(&c, BATCH_HEADER);
-	struct lsm_entry en = { .version = c.bad ? 0 : bytes_le64(header.p) };
+	const struct changes *changes = arg;
+	struct cursor cursor = cursor_of(record);
+	struct span header = cursor_take(&cursor, BATCH_HEADER);
+	struct lsm_entry entry = { .version = cursor.bad ? 0 : bytes_le64(header.p) };
 	int r = 0;
 
-	if (en.version > *l->first)
-		r = scan_damaged(l->f->s, e, l->f->name, "changes before this log are missing");
-	*l->first = LSM_ANY_VERSION;
-	while (r == 0 && c.p < c.end)
-		r = read_change(l->f, &c, &en, e);
-	return r == 0 && c.bad ? scan_damaged(l->f->s, e, l->f->name, "a record is malformed") : r;
+	if (entry.version > *changes->first)
+		r = scan_damaged(changes->f->s, e, changes->f->name,
+				 "changes before this log are missing");
+	*changes->first = LSM_ANY_VERSION;
+	while (r == 0 && cursor.p < cursor.end)
+		r = read_change(changes->f, &cursor, &entry, e);
+	return r == 0 && cursor.bad
+		   ? scan_damaged(changes->f->s, e, changes->f->name, "a record is malformed")
+		   : r;
 }
 
-int lsm_log_read(const struct lsm_file *f, uint64_t number, uint64_t *first, struct err *e)
+int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e)
 {
-	struct changes l = { f, first };
+	struct changes changes = { file, first };
 
-	return lsm_log_records(f, number, read_batch, &l, e);
+	return lsm_log_records(file, number, read_batch, &changes, e);
 }

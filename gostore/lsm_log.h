@@ -12,7 +12,7 @@ typedef int (*lsm_record_fn)(void *arg, struct span record, struct err *e);
 /* Calls @fn for each record in order. An incomplete last record, as after a crash, is no error.
  * @number is the file number of the log, or 0 for a manifest: pebble recycles log files, and chunks
  * with another number are left over from an old log. Returns 0 or -errno. */
-int lsm_log_records(const struct lsm_file *f, uint64_t number, lsm_record_fn fn, void *arg,
+int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e);
 
 /* The value of *@first with which lsm_log_read does not check for missing changes. */
@@ -21,4 +21,4 @@ int lsm_log_records(const struct lsm_file *f, uint64_t number, lsm_record_fn fn,
 /* Reports all entries of a write-ahead log to the scan. *@first is the highest version that the
  * first change may have; a higher one means that changes are missing. After that check, *@first is
  * set to LSM_ANY_VERSION. Returns 0 or -errno. */
-int lsm_log_read(const struct lsm_file *f, uint64_t number, uint64_t *first, struct err *e);
+int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

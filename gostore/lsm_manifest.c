@@ -39,93 +39,97 @@ struct manifest {
 	bool used; /* it has a record */
 };
 
-static int add_step(struct manifest *m, uint64_t level, uint64_t file, bool added)
+static int add_step(struct manifest *manifest, uint64_t level, uint64_t file, bool added)
 {
-	if (array_room(m->steps, m->n) < 0)
+	if (array_room(manifest->steps, manifest->n) < 0)
 		return -ENOMEM;
-	m->steps[m->n] = (struct step){ file, level, m->n, added };
-	m->n++;
+	manifest->steps[manifest->n] = (struct step){ file, level, manifest->n, added };
+	manifest->n++;
 	return 0;
 }
 
 /* Only the number and the level of a table matter. What follows depends on the version. */
-static int read_table(struct manifest *m, struct cursor *c, uint64_t field, struct err *e)
+static int read_table(struct manifest *manifest, struct cursor *cursor, uint64_t field,
+		      struct err *e)
 {
-	uint64_t level = cursor_varint(c), file = cursor_varint(c), detail;
+	uint64_t level = cursor_varint(cursor), file = cursor_varint(cursor), detail;
 	struct span has_keys = { 0 };
 
 	if (field == FIELD_TABLE_3)
-		cursor_varint(c);
-	cursor_varint(c); /* size */
+		cursor_varint(cursor);
+	cursor_varint(cursor); /* size */
 	if (field == FIELD_TABLE_5)
-		has_keys = cursor_take(c, 1);
+		has_keys = cursor_take(cursor, 1);
 	if (has_keys.n > 0 && has_keys.p[0] & 1) {
-		cursor_string(c);
-		cursor_string(c);
+		cursor_string(cursor);
+		cursor_string(cursor);
 	}
-	cursor_string(c); /* first and last key */
-	cursor_string(c);
+	cursor_string(cursor); /* first and last key */
+	cursor_string(cursor);
 	if (field != FIELD_TABLE) {
-		cursor_varint(c); /* versions */
-		cursor_varint(c);
+		cursor_varint(cursor); /* versions */
+		cursor_varint(cursor);
 	}
-	while (field >= FIELD_TABLE_4 && !c->bad && (detail = cursor_varint(c)) != DETAILS_END) {
+	while (field >= FIELD_TABLE_4 && !cursor->bad &&
+	       (detail = cursor_varint(cursor)) != DETAILS_END) {
 		if (detail & DETAIL_NEEDED)
-			return lsm_unsupported(m->f, e, "a table with property %llu",
+			return lsm_unsupported(manifest->f, e, "a table with property %llu",
 					       (unsigned long long)detail);
-		cursor_string(c);
+		cursor_string(cursor);
 	}
-	return c->bad ? 0 : add_step(m, level, file, true);
+	return cursor->bad ? 0 : add_step(manifest, level, file, true);
 }
 
-static int read_field(struct manifest *m, struct cursor *c, struct err *e)
+static int read_field(struct manifest *manifest, struct cursor *cursor, struct err *e)
 {
-	uint64_t field = cursor_varint(c), level;
+	uint64_t field = cursor_varint(cursor), level;
 
 	switch (field) {
 	case FIELD_COMPARER:
-		cursor_string(c);
+		cursor_string(cursor);
 		return 0;
 	case FIELD_LOG:
-		m->live.log = cursor_varint(c);
+		manifest->live.log = cursor_varint(cursor);
 		return 0;
 	case FIELD_PREVIOUS_LOG:
-		m->live.previous = cursor_varint(c);
+		manifest->live.previous = cursor_varint(cursor);
 		return 0;
 	case FIELD_VERSION:
-		m->live.version = cursor_varint(c);
+		manifest->live.version = cursor_varint(cursor);
 		return 0;
 	case FIELD_NEXT_FILE:
-		cursor_varint(c);
+		cursor_varint(cursor);
 		return 0;
 	case FIELD_COMPACTED:
-		cursor_varint(c);
-		cursor_string(c);
+		cursor_varint(cursor);
+		cursor_string(cursor);
 		return 0;
 	case FIELD_TABLE_REMOVED:
-		level = cursor_varint(c);
-		return add_step(m, level, cursor_varint(c), false);
+		level = cursor_varint(cursor);
+		return add_step(manifest, level, cursor_varint(cursor), false);
 	case FIELD_TABLE:
 	case FIELD_TABLE_2:
 	case FIELD_TABLE_3:
 	case FIELD_TABLE_4:
 	case FIELD_TABLE_5:
-		return read_table(m, c, field, e);
+		return read_table(manifest, cursor, field, e);
 	default:
-		return lsm_unsupported(m->f, e, "field %llu", (unsigned long long)field);
+		return lsm_unsupported(manifest->f, e, "field %llu", (unsigned long long)field);
 	}
 }
 
 static int read_record(void *arg, struct span record, struct err *e)
 {
-	struct manifest *m = arg;
-	struct cursor c = cursor_of(record);
+	struct manifest *manifest = arg;
+	struct cursor cursor = cursor_of(record);
 	int r = 0;
 
-	m->used = true;
-	while (r == 0 && c.p < c.end)
-		r = read_field(m, &c, e);
-	return r == 0 && c.bad ? scan_damaged(m->f->s, e, m->f->name, "a record is malformed") : r;
+	manifest->used = true;
+	while (r == 0 && cursor.p < cursor.end)
+		r = read_field(manifest, &cursor, e);
+	return r == 0 && cursor.bad
+		   ? scan_damaged(manifest->f->s, e, manifest->f->name, "a record is malformed")
+		   : r;
 }
 
 /* By table and level, the last step first. */
@@ -141,36 +145,37 @@ static int compare_steps(const void *a, const void *b)
 }
 
 /* A table is live if its last step in one of the levels was to be added. */
-static int choose_tables(struct manifest *m)
+static int choose_tables(struct manifest *manifest)
 {
-	struct lsm_live *l = &m->live;
+	struct lsm_live *live = &manifest->live;
 
-	l->tables = calloc(m->n + 1, sizeof(*l->tables));
-	if (!l->tables)
+	live->tables = calloc(manifest->n + 1, sizeof(*live->tables));
+	if (!live->tables)
 		return -ENOMEM;
-	if (m->n > 0)
-		qsort(m->steps, m->n, sizeof(*m->steps), compare_steps);
-	for (size_t i = 0; i < m->n; i++) {
-		const struct step *s = &m->steps[i];
+	if (manifest->n > 0)
+		qsort(manifest->steps, manifest->n, sizeof(*manifest->steps), compare_steps);
+	for (size_t i = 0; i < manifest->n; i++) {
+		const struct step *s = &manifest->steps[i];
 		bool last = i == 0 || s[-1].file != s->file || s[-1].level != s->level;
 
-		if (last && s->added && (l->n_tables == 0 || l->tables[l->n_tables - 1] != s->file))
-			l->tables[l->n_tables++] = s->file;
+		if (last && s->added &&
+		    (live->n_tables == 0 || live->tables[live->n_tables - 1] != s->file))
+			live->tables[live->n_tables++] = s->file;
 	}
 	return 0;
 }
 
-int lsm_manifest_read(const struct lsm_file *f, struct lsm_live *ret, struct err *e)
+int lsm_manifest_read(const struct lsm_file *file, struct lsm_live *ret, struct err *e)
 {
-	struct manifest m = { .f = f };
-	int r = lsm_log_records(f, 0, read_record, &m, e);
+	struct manifest manifest = { .f = file };
+	int r = lsm_log_records(file, 0, read_record, &manifest, e);
 
-	if (r == 0 && !m.used)
-		r = scan_damaged(f->s, e, f->name, "it is empty");
+	if (r == 0 && !manifest.used)
+		r = scan_damaged(file->s, e, file->name, "it is empty");
 	if (r == 0)
-		r = choose_tables(&m);
-	free(m.steps);
+		r = choose_tables(&manifest);
+	free(manifest.steps);
 	if (r == 0)
-		*ret = m.live;
+		*ret = manifest.live;
 	return r;
 }

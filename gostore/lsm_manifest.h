@@ -16,5 +16,6 @@ struct lsm_live {
 	uint64_t version;  /* the newest sequence number when the manifest was written */
 };
 
-/* Parses the manifest @f. Returns 0 or -errno. After a success, the caller frees @ret->tables. */
-int lsm_manifest_read(const struct lsm_file *f, struct lsm_live *ret, struct err *e);
+/* Parses the manifest @file. Returns 0 or -errno. After a success, the caller frees
+ * @ret->tables. */
+int lsm_manifest_read(const struct lsm_file *file, struct lsm_live *ret, struct err *e);

@@ -10,21 +10,21 @@
 #define FIXSTR 0xa0
 #define FIXSTR_MAX 31
 
-struct span object_take(struct cursor *c)
+struct span object_take(struct cursor *cursor)
 {
-	struct mp_scan s = { 0 };
-	size_t n = (size_t)(c->end - c->p);
+	struct mp_scan scan = { 0 };
+	size_t n = (size_t)(cursor->end - cursor->p);
 
-	if (mp_scan(&s, c->p, n, n) == 1)
-		return cursor_take(c, s.at);
-	c->bad = true;
-	c->p = c->end;
-	return (struct span){ c->end, 0 };
+	if (mp_scan(&scan, cursor->p, n, n) == 1)
+		return cursor_take(cursor, scan.at);
+	cursor->bad = true;
+	cursor->p = cursor->end;
+	return (struct span){ cursor->end, 0 };
 }
 
-uint64_t object_count(struct cursor *c)
+uint64_t object_count(struct cursor *cursor)
 {
-	struct span head = cursor_take(c, 1), size;
+	struct span head = cursor_take(cursor, 1), size;
 	uint64_t n = 0;
 
 	if (head.n == 0)
@@ -33,7 +33,7 @@ uint64_t object_count(struct cursor *c)
 		return head.p[0] & 0x0f;
 	if (head.p[0] < ARRAY16 || head.p[0] > MAP32)
 		return 0;
-	size = cursor_take(c, head.p[0] % 2 == 0 ? 2 : 4);
+	size = cursor_take(cursor, head.p[0] % 2 == 0 ? 2 : 4);
 	for (size_t i = 0; i < size.n; i++)
 		n = n << 8 | size.p[i];
 	return n;
@@ -50,10 +50,10 @@ static bool is_name(struct span key, const char *name)
 
 struct span object_field(struct span map, const char *name)
 {
-	struct cursor c = cursor_of(map);
+	struct cursor cursor = cursor_of(map);
 
-	for (uint64_t n = object_count(&c); n > 0 && !c.bad; n--) {
-		struct span key = object_take(&c), value = object_take(&c);
+	for (uint64_t n = object_count(&cursor); n > 0 && !cursor.bad; n--) {
+		struct span key = object_take(&cursor), value = object_take(&cursor);
 
 		if (is_name(key, name))
 			return value;

@@ -23,50 +23,55 @@ struct reading {
 };
 
 /* Reports an entry for the pin whose CID is @cid in base32. */
-static int report(struct reading *x, const uint8_t *cid, size_t n, uint64_t version, unsigned flags)
+static int report(struct reading *reading, const uint8_t *cid, size_t n, uint64_t version,
+		  unsigned flags)
 {
 	int r;
 
-	buf_reset(&x->key);
-	r = buf_str(&x->key, "/s/k/");
-	r = r < 0 ? r : buf_append(&x->key, cid, n);
-	r = r < 0 ? r : buf_str(&x->key, "/v");
+	buf_reset(&reading->key);
+	r = buf_str(&reading->key, "/s/k/");
+	r = r < 0 ? r : buf_append(&reading->key, cid, n);
+	r = r < 0 ? r : buf_str(&reading->key, "/v");
 	return r < 0 ? r
-		     : scan_entry(x->s, (struct span){ x->key.data, x->key.len }, version, flags);
+		     : scan_entry(reading->s, (struct span){ reading->key.data, reading->key.len },
+				  version, flags);
 }
 
-static int report_snapshot(struct reading *x, const struct snapshot *from, struct err *e)
+static int report_snapshot(struct reading *reading, const struct snapshot *from, struct err *e)
 {
-	struct cursor c = cursor_of(from->state);
+	struct cursor cursor = cursor_of(from->state);
 	struct snapshot_pin pin;
 	int r;
 
-	while ((r = snapshot_next(&c, &pin)) == 1) {
-		r = report(x, pin.key.p, pin.key.n, 0, 0);
+	while ((r = snapshot_next(&cursor, &pin)) == 1) {
+		r = report(reading, pin.key.p, pin.key.n, 0, 0);
 		if (r == 1)
-			r = scan_value(x->s, pin.value);
+			r = scan_value(reading->s, pin.value);
 		if (r < 0)
 			return r;
 	}
-	return r < 0 ? scan_damaged(x->s, e, from->name, "state.bin has an invalid pin") : 0;
+	return r < 0 ? scan_damaged(reading->s, e, from->name, "state.bin has an invalid pin") : 0;
 }
 
-static int report_command(struct reading *x, uint64_t index, bool unpin)
+static int report_command(struct reading *reading, uint64_t index, bool unpin)
 {
 	int r;
 
-	buf_reset(&x->text);
-	buf_reset(&x->value);
-	r = base32_upper_encode(&x->text, x->pin.cid.bytes, x->pin.cid.len);
+	buf_reset(&reading->text);
+	buf_reset(&reading->value);
+	r = base32_upper_encode(&reading->text, reading->pin.cid.bytes, reading->pin.cid.len);
 	if (r == 0)
-		r = report(x, x->text.data, x->text.len, index, unpin ? SCAN_DELETED : 0);
+		r = report(reading, reading->text.data, reading->text.len, index,
+			   unpin ? SCAN_DELETED : 0);
 	if (r != 1)
 		return r;
-	r = pin_pb_encode(&x->pin, &x->value);
-	return r < 0 ? r : scan_value(x->s, (struct span){ x->value.data, x->value.len });
+	r = pin_pb_encode(&reading->pin, &reading->value);
+	return r < 0 ? r
+		     : scan_value(reading->s,
+				  (struct span){ reading->value.data, reading->value.len });
 }
 
-static int report_log(struct reading *x, const struct raft_store *from, struct err *e)
+static int report_log(struct reading *reading, const struct raft_store *from, struct err *e)
 {
 	int r = 0;
 
@@ -74,34 +79,34 @@ static int report_log(struct reading *x, const struct raft_store *from, struct e
 		struct err why = { 0 };
 		bool unpin;
 
-		r = raft_store_command(at, &x->pin, &unpin, &why);
+		r = raft_store_command(at, &reading->pin, &unpin, &why);
 		if (r == 1)
-			r = report_command(x, at->index, unpin);
+			r = report_command(reading, at->index, unpin);
 		else if (r < 0 && r != -ENOMEM)
-			r = scan_damaged(x->s, e, RAFT_LOG_FILE, "entry %llu: %s",
+			r = scan_damaged(reading->s, e, RAFT_LOG_FILE, "entry %llu: %s",
 					 (unsigned long long)at->index, why.msg);
 	}
 	return r < 0 ? r : 0;
 }
 
-int raft_read(struct scan *s, struct err *e)
+int raft_read(struct scan *scan, struct err *e)
 {
-	struct reading x = { .s = s };
+	struct reading reading = { .s = scan };
 	struct raft_store from;
-	int r = raft_store_open(s, &from, e);
+	int r = raft_store_open(scan, &from, e);
 
 	if (r < 0)
 		return r;
-	pin_init(&x.pin);
-	r = raft_store_rebase(s, &from, e);
+	pin_init(&reading.pin);
+	r = raft_store_rebase(scan, &from, e);
 	if (r == 0)
-		r = report_snapshot(&x, &from.snapshot, e);
+		r = report_snapshot(&reading, &from.snapshot, e);
 	if (r == 0)
-		r = report_log(&x, &from, e);
-	pin_deinit(&x.pin);
-	buf_deinit(&x.key);
-	buf_deinit(&x.text);
-	buf_deinit(&x.value);
+		r = report_log(&reading, &from, e);
+	pin_deinit(&reading.pin);
+	buf_deinit(&reading.key);
+	buf_deinit(&reading.text);
+	buf_deinit(&reading.value);
 	raft_store_close(&from);
 	return r;
 }
@@ -128,7 +133,7 @@ static int parse_members(struct span data, struct gostore_raft *ret)
 }
 
 /* The latest list counts. If the log has none, that of the snapshot is the latest. */
-static int find_members(struct scan *s, const struct raft_store *from, struct gostore_raft *ret,
+static int find_members(struct scan *scan, const struct raft_store *from, struct gostore_raft *ret,
 			struct err *e)
 {
 	const struct raft_log_entry *at = from->end;
@@ -140,7 +145,7 @@ static int find_members(struct scan *s, const struct raft_store *from, struct go
 
 		if (r != -EBADMSG)
 			return r;
-		r = scan_damaged(s, e, RAFT_LOG_FILE, "entry %llu has no valid list of peers",
+		r = scan_damaged(scan, e, RAFT_LOG_FILE, "entry %llu has no valid list of peers",
 				 (unsigned long long)at[-1].index);
 		if (r < 0)
 			return r;
@@ -150,17 +155,17 @@ static int find_members(struct scan *s, const struct raft_store *from, struct go
 	return 0;
 }
 
-static int read_facts(struct scan *s, struct err *e)
+static int read_facts(struct scan *scan, struct err *e)
 {
-	struct gostore_raft *ret = scan_arg(s);
+	struct gostore_raft *ret = scan_arg(scan);
 	struct raft_store from;
-	int r = raft_store_open(s, &from, e);
+	int r = raft_store_open(scan, &from, e);
 
 	if (r < 0)
 		return r;
 	ret->term = from.first < from.end ? from.end[-1].term : from.snapshot.term;
 	ret->index = from.first < from.end ? from.end[-1].index : from.snapshot.index;
-	r = find_members(s, &from, ret, e);
+	r = find_members(scan, &from, ret, e);
 	raft_store_close(&from);
 	return r;
 }
@@ -175,13 +180,14 @@ struct expiries {
 
 static int note_expiry(void *arg, const struct cid *cid, const uint8_t *value, size_t n)
 {
-	struct expiries *x = arg;
+	struct expiries *expiries = arg;
 
-	if (pin_pb_decode(value, n, &x->pin, NULL) < 0 || x->pin.expire_at == PIN_TIME_UNSET)
+	if (pin_pb_decode(value, n, &expiries->pin, NULL) < 0 ||
+	    expiries->pin.expire_at == PIN_TIME_UNSET)
 		return 0;
-	if (array_room(x->v, x->n) < 0)
+	if (array_room(expiries->v, expiries->n) < 0)
 		return -ENOMEM;
-	x->v[x->n++] = x->pin.expire_at;
+	expiries->v[expiries->n++] = expiries->pin.expire_at;
 	return 0;
 }
 
@@ -192,14 +198,14 @@ static int compare_times(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static uint64_t count_suspicious(const struct expiries *x)
+static uint64_t count_suspicious(const struct expiries *expiries)
 {
 	uint64_t found = 0;
 
-	if (x->n > 0)
-		qsort(x->v, x->n, sizeof(*x->v), compare_times);
-	for (size_t from = 0, to; from < x->n; from = to) {
-		for (to = from + 1; to < x->n && x->v[to] == x->v[from];)
+	if (expiries->n > 0)
+		qsort(expiries->v, expiries->n, sizeof(*expiries->v), compare_times);
+	for (size_t from = 0, to; from < expiries->n; from = to) {
+		for (to = from + 1; to < expiries->n && expiries->v[to] == expiries->v[from];)
 			to++;
 		if (to - from > SAME_EXPIRY_MAX)
 			found += to - from;
@@ -207,22 +213,24 @@ static uint64_t count_suspicious(const struct expiries *x)
 	return found;
 }
 
-int gostore_raft(const struct gostore *g, struct gostore_raft *ret, struct err *e)
+int gostore_raft(const struct gostore *store, struct gostore_raft *ret, struct err *e)
 {
 	struct gostore_raft found = { 0 };
-	struct scan_query q = { .folder = g->folder, .salvage = g->salvage, .arg = &found };
-	struct expiries x = { 0 };
+	struct scan_query query = { .folder = store->folder,
+				    .salvage = store->salvage,
+				    .arg = &found };
+	struct expiries expiries = { 0 };
 	struct gostore_found ignored;
-	int r = scan_once(&q, read_facts, e);
+	int r = scan_once(&query, read_facts, e);
 
-	pin_init(&x.pin);
+	pin_init(&expiries.pin);
 	if (r == 0)
-		r = gostore_pins(g, note_expiry, &x, &ignored, e);
+		r = gostore_pins(store, note_expiry, &expiries, &ignored, e);
 	if (r == 0) {
-		found.suspicious = count_suspicious(&x);
+		found.suspicious = count_suspicious(&expiries);
 		*ret = found;
 	}
-	pin_deinit(&x.pin);
-	free(x.v);
+	pin_deinit(&expiries.pin);
+	free(expiries.v);
 	return r;
 }

@@ -20,90 +20,91 @@ static bool parse(struct span key, struct span value, struct raft_log_entry *ret
 	       object_string(object_field(value, "Data"), &ret->data);
 }
 
-static int append(struct raft_log *l, const struct raft_log_entry *x)
+static int append(struct raft_log *log, const struct raft_log_entry *entry)
 {
-	if (array_room(l->entries, l->n) < 0)
+	if (array_room(log->entries, log->n) < 0)
 		return -ENOMEM;
-	l->entries[l->n++] = *x;
+	log->entries[log->n++] = *entry;
 	return 0;
 }
 
 static int take_entry(void *arg, struct span key, struct span value)
 {
-	struct raft_log *l = arg;
-	struct raft_log_entry x;
+	struct raft_log *log = arg;
+	struct raft_log_entry entry;
 
-	if (!parse(key, value, &x) || (l->n > 0 && x.index <= l->entries[l->n - 1].index))
+	if (!parse(key, value, &entry) ||
+	    (log->n > 0 && entry.index <= log->entries[log->n - 1].index))
 		return -EBADMSG;
-	return append(l, &x);
+	return append(log, &entry);
 }
 
-int raft_log_read(struct raft_log *l, struct err *e)
+int raft_log_read(struct raft_log *log, struct err *e)
 {
-	l->n = 0;
-	return bolt_read(l->file, "logs", take_entry, l, e);
+	log->n = 0;
+	return bolt_read(log->file, "logs", take_entry, log, e);
 }
 
 /* ---- salvage ---- */
 
 static int take_if_entry(void *arg, struct span key, struct span value)
 {
-	struct raft_log_entry x;
+	struct raft_log_entry entry;
 
-	return parse(key, value, &x) ? append(arg, &x) : 0;
+	return parse(key, value, &entry) ? append(arg, &entry) : 0;
 }
 
 /* By index, the highest term first. */
 static int compare(const void *a, const void *b)
 {
-	const struct raft_log_entry *x = a, *y = b;
-	int r = (x->index > y->index) - (x->index < y->index);
+	const struct raft_log_entry *entry = a, *y = b;
+	int r = (entry->index > y->index) - (entry->index < y->index);
 
-	return r ? r : (x->term < y->term) - (x->term > y->term);
+	return r ? r : (entry->term < y->term) - (entry->term > y->term);
 }
 
-int raft_log_salvage(struct raft_log *l)
+int raft_log_salvage(struct raft_log *log)
 {
 	size_t n = 0;
 	int r;
 
-	l->n = 0;
-	r = bolt_salvage(l->file, take_if_entry, l);
+	log->n = 0;
+	r = bolt_salvage(log->file, take_if_entry, log);
 
-	if (l->n > 0)
-		qsort(l->entries, l->n, sizeof(*l->entries), compare);
-	for (size_t i = 0; i < l->n; i++)
-		if (n == 0 || l->entries[i].index != l->entries[n - 1].index)
-			l->entries[n++] = l->entries[i];
-	l->n = n;
+	if (log->n > 0)
+		qsort(log->entries, log->n, sizeof(*log->entries), compare);
+	for (size_t i = 0; i < log->n; i++)
+		if (n == 0 || log->entries[i].index != log->entries[n - 1].index)
+			log->entries[n++] = log->entries[i];
+	log->n = n;
 	return r;
 }
 
 /* ---- the file ---- */
 
-int raft_log_open(struct scan *s, struct raft_log *ret, struct err *e)
+int raft_log_open(struct scan *scan, struct raft_log *ret, struct err *e)
 {
-	struct raft_log l = { 0 };
+	struct raft_log log = { 0 };
 	struct err why = { 0 };
-	int r = scan_open(s, RAFT_LOG_FILE, &l.file, e);
+	int r = scan_open(scan, RAFT_LOG_FILE, &log.file, e);
 
 	if (r < 0)
 		return r;
-	r = raft_log_read(&l, &why);
+	r = raft_log_read(&log, &why);
 	if (r == -EBADMSG)
-		r = scan_damaged(s, e, RAFT_LOG_FILE, "%s", why.msg);
-	if (r == 0 && scan_salvages(s))
-		r = raft_log_salvage(&l);
+		r = scan_damaged(scan, e, RAFT_LOG_FILE, "%s", why.msg);
+	if (r == 0 && scan_salvages(scan))
+		r = raft_log_salvage(&log);
 	if (r < 0)
-		raft_log_close(&l);
+		raft_log_close(&log);
 	else
-		*ret = l;
+		*ret = log;
 	return r;
 }
 
-void raft_log_close(struct raft_log *l)
+void raft_log_close(struct raft_log *log)
 {
-	free(l->entries);
-	scan_close(&l->file);
-	*l = (struct raft_log){ 0 };
+	free(log->entries);
+	scan_close(&log->file);
+	*log = (struct raft_log){ 0 };
 }

@@ -29,14 +29,14 @@ struct raft_log {
 
 /* Maps the log of the store and reads its entries. Returns 0, or -errno with nothing left to
  * close. */
-int raft_log_open(struct scan *s, struct raft_log *ret, struct err *e);
+int raft_log_open(struct scan *scan, struct raft_log *ret, struct err *e);
 
 /* Frees the entries and unmaps the file. */
-void raft_log_close(struct raft_log *l);
+void raft_log_close(struct raft_log *log);
 
-/* Replaces the entries with those in @l->file. Returns 0, -EBADMSG or -ENOMEM. */
-int raft_log_read(struct raft_log *l, struct err *e);
+/* Replaces the entries with those in @log->file. Returns 0, -EBADMSG or -ENOMEM. */
+int raft_log_read(struct raft_log *log, struct err *e);
 
-/* Replaces the entries with those that are still readable in a damaged @l->file. It may follow a
+/* Replaces the entries with those that are still readable in a damaged @log->file. It may follow a
  * failed raft_log_read. Returns 0 or -ENOMEM. */
-int raft_log_salvage(struct raft_log *l);
+int raft_log_salvage(struct raft_log *log);

@@ -15,121 +15,124 @@
 
 /* ---- which entries count ---- */
 
-static void choose_entries(struct raft_store *x)
+static void choose_entries(struct raft_store *store)
 {
-	const struct raft_log_entry *all = x->log.entries, *at = all;
+	const struct raft_log_entry *all = store->log.entries, *at = all;
 
-	if (x->log.n == 0)
+	if (store->log.n == 0)
 		return;
-	x->end = all + x->log.n;
-	while (at < x->end && at->index <= x->snapshot.index)
+	store->end = all + store->log.n;
+	while (at < store->end && at->index <= store->snapshot.index)
 		at++;
-	x->first = at;
+	store->first = at;
 	/* If the log has the last entry of the snapshot, with its term, then all entries before
 	 * that one are the same on all peers. */
-	if (at == all || at[-1].index != x->snapshot.index || at[-1].term != x->snapshot.term)
+	if (at == all || at[-1].index != store->snapshot.index ||
+	    at[-1].term != store->snapshot.term)
 		return;
-	for (x->first--; x->first > all && x->first[-1].index + 1 == x->first->index;)
-		x->first--;
+	for (store->first--;
+	     store->first > all && store->first[-1].index + 1 == store->first->index;)
+		store->first--;
 }
 
 /* The last index that can be reached from the snapshot without a gap. */
-static uint64_t last_complete(const struct raft_store *x)
+static uint64_t last_complete(const struct raft_store *store)
 {
-	uint64_t last = x->snapshot.index;
+	uint64_t last = store->snapshot.index;
 
-	for (const struct raft_log_entry *at = x->first; at < x->end && at->index <= last + 1; at++)
+	for (const struct raft_log_entry *at = store->first;
+	     at < store->end && at->index <= last + 1; at++)
 		if (at->index > last)
 			last = at->index;
 	return last;
 }
 
 /* Instead of a damaged snapshot, an older one and the log are enough. */
-static int check_complete(struct scan *s, const struct raft_store *x,
+static int check_complete(struct scan *scan, const struct raft_store *store,
 			  const struct snapshot_damage *damage, struct err *e)
 {
-	uint64_t last = last_complete(x);
+	uint64_t last = last_complete(store);
 	int r = 0;
 
 	if (damage->index > last)
-		r = scan_damaged(s, e, damage->name, "%s", damage->why.msg);
-	if (r == 0 && x->first < x->end && x->end[-1].index > last)
-		r = scan_damaged(s, e, RAFT_LOG_FILE, "entry %llu is missing",
+		r = scan_damaged(scan, e, damage->name, "%s", damage->why.msg);
+	if (r == 0 && store->first < store->end && store->end[-1].index > last)
+		r = scan_damaged(scan, e, RAFT_LOG_FILE, "entry %llu is missing",
 				 (unsigned long long)last + 1);
 	return r;
 }
 
 /* ---- opening ---- */
 
-static int open_log(struct scan *s, struct raft_store *x, struct err *e)
+static int open_log(struct scan *scan, struct raft_store *store, struct err *e)
 {
-	if (path_has(scan_folder(s), RAFT_LOG_FILE))
-		return raft_log_open(s, &x->log, e);
-	return x->snapshot.index == IMPORT_INDEX
+	if (path_has(scan_folder(scan), RAFT_LOG_FILE))
+		return raft_log_open(scan, &store->log, e);
+	return store->snapshot.index == IMPORT_INDEX
 		   ? 0
-		   : scan_damaged(s, e, RAFT_LOG_FILE, "it does not exist");
+		   : scan_damaged(scan, e, RAFT_LOG_FILE, "it does not exist");
 }
 
-int raft_store_open(struct scan *s, struct raft_store *ret, struct err *e)
+int raft_store_open(struct scan *scan, struct raft_store *ret, struct err *e)
 {
 	struct snapshot_damage damage;
 	int r;
 
 	*ret = (struct raft_store){ 0 };
-	r = snapshot_open(s, &ret->snapshot, &damage, e);
+	r = snapshot_open(scan, &ret->snapshot, &damage, e);
 	if (r < 0)
 		return r;
-	r = open_log(s, ret, e);
+	r = open_log(scan, ret, e);
 	if (r == 0) {
 		choose_entries(ret);
-		r = check_complete(s, ret, &damage, e);
+		r = check_complete(scan, ret, &damage, e);
 	}
 	if (r < 0)
 		raft_store_close(ret);
 	return r;
 }
 
-int raft_store_rebase(struct scan *s, struct raft_store *x, struct err *e)
+int raft_store_rebase(struct scan *scan, struct raft_store *store, struct err *e)
 {
-	uint64_t index = x->snapshot.index;
+	uint64_t index = store->snapshot.index;
 	struct snapshot_damage damage;
 	int r;
 
-	if (x->first < x->end && x->first->index <= index)
-		index = x->first->index - 1;
-	r = snapshot_open_oldest(s, index, &x->snapshot, &damage, e);
+	if (store->first < store->end && store->first->index <= index)
+		index = store->first->index - 1;
+	r = snapshot_open_oldest(scan, index, &store->snapshot, &damage, e);
 	/* Entries that begin just behind a snapshot show that the peer received it. */
-	if (r == 0 && damage.index > IMPORT_INDEX && x->first < x->end &&
-	    x->first->index == damage.index + 1)
-		r = scan_damaged(s, e, damage.name, "%s", damage.why.msg);
+	if (r == 0 && damage.index > IMPORT_INDEX && store->first < store->end &&
+	    store->first->index == damage.index + 1)
+		r = scan_damaged(scan, e, damage.name, "%s", damage.why.msg);
 	return r;
 }
 
-void raft_store_close(struct raft_store *x)
+void raft_store_close(struct raft_store *store)
 {
-	raft_log_close(&x->log);
-	snapshot_close(&x->snapshot);
+	raft_log_close(&store->log);
+	snapshot_close(&store->snapshot);
 }
 
 /* ---- commands ---- */
 
 /* 0: the entry has none, or one that the Go program ignores, too; -EBADMSG. */
-static int command_of(const struct raft_log_entry *x)
+static int command_of(const struct raft_log_entry *entry)
 {
 	uint64_t command;
 
-	if (x->type != RAFT_LOG_COMMAND)
+	if (entry->type != RAFT_LOG_COMMAND)
 		return 0;
-	if (!object_number(object_field(x->data, "p"), &command))
+	if (!object_number(object_field(entry->data, "p"), &command))
 		return -EBADMSG;
 	return command == COMMAND_PIN || command == COMMAND_UNPIN ? (int)command : 0;
 }
 
-int raft_store_command(const struct raft_log_entry *x, struct pin *ret, bool *ret_unpin,
+int raft_store_command(const struct raft_log_entry *entry, struct pin *ret, bool *ret_unpin,
 		       struct err *e)
 {
-	struct span pin = object_field(x->data, "c");
-	int r, command = command_of(x);
+	struct span pin = object_field(entry->data, "c");
+	int r, command = command_of(entry);
 
 	if (command == 0)
 		return 0;

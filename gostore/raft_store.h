@@ -25,17 +25,17 @@ struct raft_store {
 };
 
 /* Opens the snapshot and the log. Returns 0, or -errno with nothing left to close. */
-int raft_store_open(struct scan *s, struct raft_store *ret, struct err *e);
+int raft_store_open(struct scan *scan, struct raft_store *ret, struct err *e);
 
 /* Switches to the oldest snapshot from which the log can be replayed. This avoids a bug of
  * ipfs-cluster-service: it adds a snapshot from the leader to its own pins, so removed pins
  * reappear in all later snapshots. Returns 0 or -errno. */
-int raft_store_rebase(struct scan *s, struct raft_store *x, struct err *e);
+int raft_store_rebase(struct scan *scan, struct raft_store *store, struct err *e);
 
 /* Closes the snapshot and the log. */
-void raft_store_close(struct raft_store *x);
+void raft_store_close(struct raft_store *store);
 
 /* Decodes a log entry. Returns 1 for a pin or unpin, which *@ret_unpin tells apart; 0 for any other
  * entry; or -EBADMSG or -ENOMEM. */
-int raft_store_command(const struct raft_log_entry *x, struct pin *ret, bool *ret_unpin,
+int raft_store_command(const struct raft_log_entry *entry, struct pin *ret, bool *ret_unpin,
 		       struct err *e);

@@ -7,14 +7,14 @@
 #include "gostore/scan.h"
 
 /* Reads a store of pebble or leveldb. */
-int lsm_read(struct scan *s, struct err *e);
+int lsm_read(struct scan *scan, struct err *e);
 
 /* Reads a store of Badger, version 1 or 3. */
-int badger_read(struct scan *s, struct err *e);
+int badger_read(struct scan *scan, struct err *e);
 
 /* Returns whether @folder contains a Badger store. */
 bool badger_is_store(const char *folder);
 
 /* Reads a raft store: the pins of its snapshot and its log. They are reported like those of a crdt
  * store without a namespace: the key is "/s/k/<PIN>/v", and the value is protobuf. */
-int raft_read(struct scan *s, struct err *e);
+int raft_read(struct scan *scan, struct err *e);

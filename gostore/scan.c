@@ -43,35 +43,36 @@ struct scan {
 	uint64_t bytes, total; /* on disk, of the files read in this pass, and in each */
 };
 
-const char *scan_folder(const struct scan *s)
+const char *scan_folder(const struct scan *scan)
 {
-	return s->q->folder;
+	return scan->q->folder;
 }
 
-void *scan_arg(const struct scan *s)
+void *scan_arg(const struct scan *scan)
 {
-	return s->q->arg;
+	return scan->q->arg;
 }
 
-bool scan_salvages(const struct scan *s)
+bool scan_salvages(const struct scan *scan)
 {
-	return s->q->salvage;
+	return scan->q->salvage;
 }
 
 /* ---- files ---- */
 
-static void count_bytes(struct scan *s, uint64_t n)
+static void count_bytes(struct scan *scan, uint64_t n)
 {
-	s->bytes += n;
-	if (s->q->progress)
-		s->q->progress(s->q->progress_arg, s->second && s->total > 0
-						       ? (unsigned)(s->bytes * 100 / s->total)
-						       : 0);
+	scan->bytes += n;
+	if (scan->q->progress)
+		scan->q->progress(scan->q->progress_arg,
+				  scan->second && scan->total > 0
+				      ? (unsigned)(scan->bytes * 100 / scan->total)
+				      : 0);
 }
 
-int scan_open(struct scan *s, const char *name, struct span *ret, struct err *e)
+int scan_open(struct scan *scan, const char *name, struct span *ret, struct err *e)
 {
-	int fd = open(path_in(s->q->folder, name).s, O_RDONLY | O_CLOEXEC), r = 0;
+	int fd = open(path_in(scan->q->folder, name).s, O_RDONLY | O_CLOEXEC), r = 0;
 	struct stat st;
 	void *map = NULL;
 
@@ -90,19 +91,19 @@ int scan_open(struct scan *s, const char *name, struct span *ret, struct err *e)
 		goto out;
 	}
 	*ret = (struct span){ map, (size_t)st.st_size };
-	count_bytes(s, (uint64_t)st.st_blocks * 512);
+	count_bytes(scan, (uint64_t)st.st_blocks * 512);
 out:
 	if (fd >= 0)
 		close(fd);
 	if (r < 0)
-		err_sys(e, r, "%s/%s", s->q->folder, name);
+		err_sys(e, r, "%s/%s", scan->q->folder, name);
 	return r;
 }
 
 void scan_close(struct span *file)
 {
 	union {
-		const uint8_t *p;
+		const uint8_t *data;
 		void *map;
 	} u = { file->p };
 
@@ -111,7 +112,7 @@ void scan_close(struct span *file)
 	*file = (struct span){ 0 };
 }
 
-int scan_damaged(struct scan *s, struct err *e, const char *file, const char *fmt, ...)
+int scan_damaged(struct scan *scan, struct err *e, const char *file, const char *fmt, ...)
 {
 	char why[256];
 	va_list ap;
@@ -119,73 +120,73 @@ int scan_damaged(struct scan *s, struct err *e, const char *file, const char *fm
 	va_start(ap, fmt);
 	vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
-	if (!s->q->salvage)
-		return err_set(e, -EBADMSG, "%s/%s is damaged: %s", s->q->folder, file, why);
-	if (!s->second && ++s->damages <= WARNINGS_MAX)
-		log_warn("%s/%s is damaged: %s", s->q->folder, file, why);
+	if (!scan->q->salvage)
+		return err_set(e, -EBADMSG, "%s/%s is damaged: %s", scan->q->folder, file, why);
+	if (!scan->second && ++scan->damages <= WARNINGS_MAX)
+		log_warn("%s/%s is damaged: %s", scan->q->folder, file, why);
 	return 0;
 }
 
 /* ---- entries ---- */
 
-static int remember(struct scan *s, struct span key, uint64_t version, unsigned flags)
+static int remember(struct scan *scan, struct span key, uint64_t version, unsigned flags)
 {
-	struct mark *m;
+	struct mark *mark;
 	uint8_t hash[16];
 
-	if (array_room(s->marks, s->n_marks) < 0)
+	if (array_room(scan->marks, scan->n_marks) < 0)
 		return -ENOMEM;
-	m = &s->marks[s->n_marks++];
-	m->version = version;
-	m->place = s->entries << FLAG_BITS | flags;
+	mark = &scan->marks[scan->n_marks++];
+	mark->version = version;
+	mark->place = scan->entries << FLAG_BITS | flags;
 	hash_blake2b(hash, sizeof(hash), key.p, key.n);
-	memcpy(m->key, hash, sizeof(m->key));
+	memcpy(mark->key, hash, sizeof(mark->key));
 	return 0;
 }
 
-bool scan_wants(const struct scan *s, struct span key)
+bool scan_wants(const struct scan *scan, struct span key)
 {
-	size_t n = strlen(s->q->suffix);
+	size_t n = strlen(scan->q->suffix);
 
-	return bytes_begin_with(key, s->q->prefix) && key.n >= n &&
-	       memcmp(key.p + key.n - n, s->q->suffix, n) == 0;
+	return bytes_begin_with(key, scan->q->prefix) && key.n >= n &&
+	       memcmp(key.p + key.n - n, scan->q->suffix, n) == 0;
 }
 
-int scan_entry(struct scan *s, struct span key, uint64_t version, unsigned flags)
+int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags)
 {
-	uint32_t i = s->entries;
+	uint32_t i = scan->entries;
 	bool live;
 
-	s->is_lost = false;
-	if (!scan_wants(s, key))
+	scan->is_lost = false;
+	if (!scan_wants(scan, key))
 		return 0;
-	if (s->q->key_fn)
-		return s->q->key_fn(s->q->arg, key);
+	if (scan->q->key_fn)
+		return scan->q->key_fn(scan->q->arg, key);
 	if (i == ENTRIES_MAX)
 		return -EFBIG;
-	if (!s->second) {
-		int r = remember(s, key, version, flags);
+	if (!scan->second) {
+		int r = remember(scan, key, version, flags);
 
-		s->entries += r == 0;
+		scan->entries += r == 0;
 		return r;
 	}
-	s->entries++;
-	s->key = key;
-	live = s->live[i / 8] >> i % 8 & 1;
-	s->is_lost = live && flags & SCAN_UNREADABLE;
-	return live && !s->is_lost;
+	scan->entries++;
+	scan->key = key;
+	live = scan->live[i / 8] >> i % 8 & 1;
+	scan->is_lost = live && flags & SCAN_UNREADABLE;
+	return live && !scan->is_lost;
 }
 
-bool scan_is_lost(const struct scan *s)
+bool scan_is_lost(const struct scan *scan)
 {
-	return s->is_lost;
+	return scan->is_lost;
 }
 
-int scan_value(struct scan *s, struct span value)
+int scan_value(struct scan *scan, struct span value)
 {
-	if (s->lost > 0 && !s->q->salvage)
+	if (scan->lost > 0 && !scan->q->salvage)
 		return 0; /* this pass only finds the file to name in the error */
-	return s->q->fn(s->q->arg, s->key, value);
+	return scan->q->fn(scan->q->arg, scan->key, value);
 }
 
 /* ---- choosing the live entries ---- */
@@ -201,23 +202,23 @@ static int compare_marks(const void *a, const void *b)
 	return r ? r : (x->place < y->place) - (x->place > y->place);
 }
 
-static void set_live(struct scan *s, const struct mark *m)
+static void set_live(struct scan *scan, const struct mark *mark)
 {
-	uint32_t i = m->place >> FLAG_BITS;
+	uint32_t i = mark->place >> FLAG_BITS;
 
-	s->live[i / 8] |= (uint8_t)(1 << i % 8);
+	scan->live[i / 8] |= (uint8_t)(1 << i % 8);
 }
 
 /* To salvage: chooses the newest readable version, unless the key was removed later. */
-static bool choose_any(struct scan *s, const struct mark *m, const struct mark *end)
+static bool choose_any(struct scan *scan, const struct mark *mark, const struct mark *end)
 {
-	for (; m < end; m++) {
-		unsigned flags = m->place & (SCAN_DELETED | SCAN_COPY | SCAN_UNREADABLE);
+	for (; mark < end; mark++) {
+		unsigned flags = mark->place & (SCAN_DELETED | SCAN_COPY | SCAN_UNREADABLE);
 
-		if (flags == SCAN_DELETED && !s->q->constant)
+		if (flags == SCAN_DELETED && !scan->q->constant)
 			return false;
 		if (!(flags & (SCAN_DELETED | SCAN_UNREADABLE))) {
-			set_live(s, m);
+			set_live(scan, mark);
 			return true;
 		}
 	}
@@ -225,58 +226,59 @@ static bool choose_any(struct scan *s, const struct mark *m, const struct mark *
 }
 
 /* Chooses a readable place of the newest version. */
-static void choose(struct scan *s, const struct mark *m, const struct mark *end)
+static void choose(struct scan *scan, const struct mark *mark, const struct mark *end)
 {
-	const struct mark *newest = m, *lost = NULL;
+	const struct mark *newest = mark, *lost = NULL;
 
-	if (s->q->salvage && s->q->constant && choose_any(s, m, end))
+	if (scan->q->salvage && scan->q->constant && choose_any(scan, mark, end))
 		return;
 	while (newest < end && newest->place & SCAN_COPY)
 		newest++;
 	if (newest == end || newest->place & SCAN_DELETED)
 		return;
-	while (m->version != newest->version)
-		m++; /* to the first place, which may be a copy */
-	for (; m < end && m->version == newest->version; m++) {
-		if (!(m->place & (SCAN_UNREADABLE | SCAN_DELETED))) {
-			set_live(s, m);
+	while (mark->version != newest->version)
+		mark++; /* to the first place, which may be a copy */
+	for (; mark < end && mark->version == newest->version; mark++) {
+		if (!(mark->place & (SCAN_UNREADABLE | SCAN_DELETED))) {
+			set_live(scan, mark);
 			return;
 		}
-		if (!lost && m->place & SCAN_UNREADABLE)
-			lost = m;
+		if (!lost && mark->place & SCAN_UNREADABLE)
+			lost = mark;
 	}
-	set_live(s, lost ? lost : newest);
-	s->lost++;
-	if (s->q->salvage)
-		choose_any(s, m, end);
+	set_live(scan, lost ? lost : newest);
+	scan->lost++;
+	if (scan->q->salvage)
+		choose_any(scan, mark, end);
 }
 
-static int choose_live(struct scan *s)
+static int choose_live(struct scan *scan)
 {
-	s->live = calloc(1, s->entries / 8 + 1);
-	if (!s->live)
+	scan->live = calloc(1, scan->entries / 8 + 1);
+	if (!scan->live)
 		return -ENOMEM;
-	if (s->n_marks > 0)
-		qsort(s->marks, s->n_marks, sizeof(*s->marks), compare_marks);
-	for (size_t from = 0, to = 1; from < s->n_marks; from = to++) {
-		while (to < s->n_marks &&
-		       memcmp(s->marks[from].key, s->marks[to].key, sizeof(s->marks->key)) == 0)
+	if (scan->n_marks > 0)
+		qsort(scan->marks, scan->n_marks, sizeof(*scan->marks), compare_marks);
+	for (size_t from = 0, to = 1; from < scan->n_marks; from = to++) {
+		while (to < scan->n_marks && memcmp(scan->marks[from].key, scan->marks[to].key,
+						    sizeof(scan->marks->key)) == 0)
 			to++;
-		choose(s, s->marks + from, s->marks + to);
+		choose(scan, scan->marks + from, scan->marks + to);
 	}
-	free(s->marks);
-	s->marks = NULL;
+	free(scan->marks);
+	scan->marks = NULL;
 	return 0;
 }
 
-static int report_lost(struct scan *s, struct err *e)
+static int report_lost(struct scan *scan, struct err *e)
 {
-	if (!s->q->salvage)
+	if (!scan->q->salvage)
 		return err_set(e, -EBADMSG, "%s is damaged: number of missing values: %llu",
-			       s->q->folder, (unsigned long long)s->lost);
-	log_warn("%s: number of missing values: %llu", s->q->folder, (unsigned long long)s->lost);
-	if (s->damages == 0) /* otherwise a consequence of damage that has been reported */
-		s->damages = 1;
+			       scan->q->folder, (unsigned long long)scan->lost);
+	log_warn("%s: number of missing values: %llu", scan->q->folder,
+		 (unsigned long long)scan->lost);
+	if (scan->damages == 0) /* otherwise a consequence of damage that has been reported */
+		scan->damages = 1;
 	return 0;
 }
 
@@ -304,23 +306,23 @@ static int run_both_passes(struct scan *scan, scan_reader read, struct err *e)
 	return scan->lost > 0 ? report_lost(scan, e) : 0;
 }
 
-int scan_run(const struct scan_query *q, scan_reader read, uint64_t *ret_damages, struct err *e)
+int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_damages, struct err *e)
 {
-	struct scan s = { .q = q };
-	int r = run_both_passes(&s, read, e);
+	struct scan scan = { .q = query };
+	int r = run_both_passes(&scan, read, e);
 
-	free(s.marks);
-	free(s.live);
+	free(scan.marks);
+	free(scan.live);
 	if (r < 0 && (!e || e->code == 0))
-		return err_sys(e, r, "reading %s", q->folder);
-	*ret_damages += s.damages;
+		return err_sys(e, r, "reading %s", query->folder);
+	*ret_damages += scan.damages;
 	return r;
 }
 
-int scan_once(const struct scan_query *q, scan_reader read, struct err *e)
+int scan_once(const struct scan_query *query, scan_reader read, struct err *e)
 {
-	struct scan s = { .q = q, .second = true }; /* scan_run warns of damages */
-	int r = read(&s, e);
+	struct scan scan = { .q = query, .second = true }; /* scan_run warns of damages */
+	int r = read(&scan, e);
 
-	return r < 0 && (!e || e->code == 0) ? err_sys(e, r, "reading %s", q->folder) : r;
+	return r < 0 && (!e || e->code == 0) ? err_sys(e, r, "reading %s", query->folder) : r;
 }

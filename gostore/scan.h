@@ -37,30 +37,31 @@ struct scan_query {
 
 /* Reports all entries of the store with scan_entry, in the same order in each pass. Returns 0 or
  * -errno. */
-typedef int (*scan_reader)(struct scan *s, struct err *e);
+typedef int (*scan_reader)(struct scan *scan, struct err *e);
 
-/* Runs both passes with @read, and calls @q->fn for each live key. Adds the number of damaged
+/* Runs both passes with @read, and calls @query->fn for each live key. Adds the number of damaged
  * places to *@ret_damages. Returns 0, or -errno: -EBADMSG for damage, or -EBUSY if the store has
  * changed between the passes. */
-int scan_run(const struct scan_query *q, scan_reader read, uint64_t *ret_damages, struct err *e);
+int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_damages,
+	     struct err *e);
 
-/* Calls @read once, and @q->key_fn for every entry that it reports, also for old versions and
+/* Calls @read once, and @query->key_fn for every entry that it reports, also for old versions and
  * removed keys. A negative result ends the reading, and is returned. */
-int scan_once(const struct scan_query *q, scan_reader read, struct err *e);
+int scan_once(const struct scan_query *query, scan_reader read, struct err *e);
 
 /* ---- for readers ---- */
 
 /* Returns the folder of the store. */
-const char *scan_folder(const struct scan *s);
+const char *scan_folder(const struct scan *scan);
 
 /* Returns the field arg of the query. */
-void *scan_arg(const struct scan *s);
+void *scan_arg(const struct scan *scan);
 
 /* Returns whether damaged data is to be skipped. */
-bool scan_salvages(const struct scan *s);
+bool scan_salvages(const struct scan *scan);
 
 /* Maps the file @name of the store into memory. Returns 0, or -errno with a message. */
-int scan_open(struct scan *s, const char *name, struct span *ret, struct err *e);
+int scan_open(struct scan *scan, const char *name, struct span *ret, struct err *e);
 
 /* Unmaps a file of scan_open, and empties the span. Accepts an empty span. */
 void scan_close(struct span *file);
@@ -75,22 +76,22 @@ enum scan_flags {
 };
 
 /* Returns whether @key matches the query. Other keys need not be reported. */
-bool scan_wants(const struct scan *s, struct span key);
+bool scan_wants(const struct scan *scan, struct span key);
 
 /* Reports an entry; among equal versions, the later report wins. Returns 1 if the reader must call
  * scan_value next, until when @key must stay valid. Returns 0 if the value is not needed, or
  * -errno. */
-int scan_entry(struct scan *s, struct span key, uint64_t version, unsigned flags);
+int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags);
 
 /* Passes the value that scan_entry has asked for to the callback of the query, and returns its
  * result. */
-int scan_value(struct scan *s, struct span value);
+int scan_value(struct scan *scan, struct span value);
 
 /* Returns whether the entry just reported is live, but has no readable value anywhere. The reader
  * can then name the damaged file with scan_damaged. */
-bool scan_is_lost(const struct scan *s);
+bool scan_is_lost(const struct scan *scan);
 
 /* Reports damage in @file. Returns -EBADMSG with a message that names the file. When salvaging,
  * logs a warning and returns 0, and the reader continues after the damage. */
-int scan_damaged(struct scan *s, struct err *e, const char *file, const char *fmt, ...)
+int scan_damaged(struct scan *scan, struct err *e, const char *file, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));

@@ -25,10 +25,10 @@ struct name {
 	uint64_t term, index, ms;
 };
 
-static void format(const struct name *x, char out[SNAPSHOT_NAME_MAX])
+static void format(const struct name *name, char out[SNAPSHOT_NAME_MAX])
 {
-	snprintf(out, SNAPSHOT_NAME_MAX, FOLDER "/%" PRIu64 "-%" PRIu64 "-%" PRIu64, x->term,
-		 x->index, x->ms);
+	snprintf(out, SNAPSHOT_NAME_MAX, FOLDER "/%" PRIu64 "-%" PRIu64 "-%" PRIu64, name->term,
+		 name->index, name->ms);
 }
 
 /* false also for an unfinished snapshot, whose name ends with ".tmp". */
@@ -56,33 +56,33 @@ struct names {
 	size_t n;
 };
 
-static void insert(struct names *l, const struct name *x)
+static void insert(struct names *names, const struct name *name)
 {
 	size_t i = 0;
 
-	while (i < l->n && is_newer(&l->v[i], x))
+	while (i < names->n && is_newer(&names->v[i], name))
 		i++;
 	if (i == NAMES_MAX)
 		return;
-	l->n += l->n < NAMES_MAX;
-	memmove(&l->v[i + 1], &l->v[i], (l->n - i - 1) * sizeof(*l->v));
-	l->v[i] = *x;
+	names->n += names->n < NAMES_MAX;
+	memmove(&names->v[i + 1], &names->v[i], (names->n - i - 1) * sizeof(*names->v));
+	names->v[i] = *name;
 }
 
-static int list(struct scan *s, struct names *ret, struct err *e)
+static int list(struct scan *scan, struct names *ret, struct err *e)
 {
-	DIR *d = opendir(path_in(scan_folder(s), FOLDER).s);
-	int r = d || errno == ENOENT ? 0 : -errno;
+	DIR *dir = opendir(path_in(scan_folder(scan), FOLDER).s);
+	int r = dir || errno == ENOENT ? 0 : -errno;
 	const struct dirent *entry;
-	struct name x;
+	struct name name;
 
 	ret->n = 0;
-	while (d && (entry = readdir(d)))
-		if (parse(entry->d_name, &x))
-			insert(ret, &x);
-	if (d)
-		closedir(d);
-	return r < 0 ? err_sys(e, r, "%s/" FOLDER, scan_folder(s)) : 0;
+	while (dir && (entry = readdir(dir)))
+		if (parse(entry->d_name, &name))
+			insert(ret, &name);
+	if (dir)
+		closedir(dir);
+	return r < 0 ? err_sys(e, r, "%s/" FOLDER, scan_folder(scan)) : 0;
 }
 
 /* ---- the checksum, CRC-64 as in xz ---- */
@@ -93,11 +93,11 @@ static pthread_once_t crc_once = PTHREAD_ONCE_INIT;
 static void fill_table(void)
 {
 	for (uint64_t i = 0; i < 256; i++) {
-		uint64_t c = i;
+		uint64_t crc = i;
 
 		for (int k = 0; k < 8; k++)
-			c = c & 1 ? 0xc96c5795d7870f42 ^ c >> 1 : c >> 1;
-		crc_table[i] = c;
+			crc = crc & 1 ? 0xc96c5795d7870f42 ^ crc >> 1 : crc >> 1;
+		crc_table[i] = crc;
 	}
 }
 
@@ -121,7 +121,7 @@ static bool has_sum(struct span state, const char *base64)
 
 /* ---- one snapshot ---- */
 
-static int parse_members(const json_t *servers, struct snapshot *x, struct err *e)
+static int parse_members(const json_t *servers, struct snapshot *snapshot, struct err *e)
 {
 	const json_t *server;
 	size_t i;
@@ -132,51 +132,53 @@ static int parse_members(const json_t *servers, struct snapshot *x, struct err *
 	json_array_foreach (servers, i, server) {
 		const char *id = json_string_value(json_object_get(server, "ID"));
 
-		if (!id || peerid_parse(id, strlen(id), &x->members[i], NULL) < 0)
+		if (!id || peerid_parse(id, strlen(id), &snapshot->members[i], NULL) < 0)
 			return err_set(e, -EBADMSG, "meta.json has an invalid peer ID");
 	}
-	x->n_members = i;
+	snapshot->n_members = i;
 	return 0;
 }
 
-static int parse_meta(struct span meta, struct snapshot *x, struct err *e)
+static int parse_meta(struct span meta, struct snapshot *snapshot, struct err *e)
 {
-	json_t *o = meta.n > META_MAX ? NULL : json_loadb((const char *)meta.p, meta.n, 0, NULL);
-	const json_t *members = json_object_get(json_object_get(o, "Configuration"), "Servers");
+	json_t *object =
+	    meta.n > META_MAX ? NULL : json_loadb((const char *)meta.p, meta.n, 0, NULL);
+	const json_t *members =
+	    json_object_get(json_object_get(object, "Configuration"), "Servers");
 	int r;
 
-	if (!o)
+	if (!object)
 		r = err_set(e, -EBADMSG, "meta.json is malformed");
-	else if (!has_sum(x->state, json_string_value(json_object_get(o, "CRC"))))
+	else if (!has_sum(snapshot->state, json_string_value(json_object_get(object, "CRC"))))
 		r = err_set(e, -EBADMSG, "the checksum of state.bin is wrong");
 	else
-		r = parse_members(members, x, e);
-	json_decref(o);
+		r = parse_members(members, snapshot, e);
+	json_decref(object);
 	return r;
 }
 
-static int open_one(struct scan *s, const struct name *name, struct snapshot *ret, struct err *e)
+static int open_one(struct scan *scan, const struct name *name, struct snapshot *ret, struct err *e)
 {
-	struct snapshot x = { .term = name->term, .index = name->index };
+	struct snapshot snapshot = { .term = name->term, .index = name->index };
 	char path[SNAPSHOT_NAME_MAX + 16];
 	struct span meta;
 	int r;
 
-	format(name, x.name);
-	snprintf(path, sizeof(path), "%s/state.bin", x.name);
-	r = scan_open(s, path, &x.state, e);
+	format(name, snapshot.name);
+	snprintf(path, sizeof(path), "%s/state.bin", snapshot.name);
+	r = scan_open(scan, path, &snapshot.state, e);
 	if (r < 0)
 		return r;
-	snprintf(path, sizeof(path), "%s/meta.json", x.name);
-	r = scan_open(s, path, &meta, e);
+	snprintf(path, sizeof(path), "%s/meta.json", snapshot.name);
+	r = scan_open(scan, path, &meta, e);
 	if (r == 0) {
-		r = parse_meta(meta, &x, e);
+		r = parse_meta(meta, &snapshot, e);
 		scan_close(&meta);
 	}
 	if (r < 0)
-		scan_close(&x.state);
+		scan_close(&snapshot.state);
 	else
-		*ret = x;
+		*ret = snapshot;
 	return r;
 }
 
@@ -190,11 +192,11 @@ static void note_damage(struct snapshot_damage *d, const struct name *name, cons
 	d->why = *why;
 }
 
-int snapshot_open(struct scan *s, struct snapshot *ret, struct snapshot_damage *ret_damage,
+int snapshot_open(struct scan *scan, struct snapshot *ret, struct snapshot_damage *ret_damage,
 		  struct err *e)
 {
 	struct names names;
-	int r = list(s, &names, e);
+	int r = list(scan, &names, e);
 
 	if (r < 0)
 		return r;
@@ -203,20 +205,20 @@ int snapshot_open(struct scan *s, struct snapshot *ret, struct snapshot_damage *
 	for (size_t i = 0; i < names.n; i++) {
 		struct err why = { 0 };
 
-		if (open_one(s, &names.v[i], ret, &why) == 0)
+		if (open_one(scan, &names.v[i], ret, &why) == 0)
 			break;
 		note_damage(ret_damage, &names.v[i], &why);
 	}
 	return 0;
 }
 
-int snapshot_open_oldest(struct scan *s, uint64_t index, struct snapshot *x,
+int snapshot_open_oldest(struct scan *scan, uint64_t index, struct snapshot *snapshot,
 			 struct snapshot_damage *ret_damage, struct err *e)
 {
 	char name[SNAPSHOT_NAME_MAX];
 	struct snapshot older;
 	struct names names;
-	int r = list(s, &names, e);
+	int r = list(scan, &names, e);
 
 	if (r < 0)
 		return r;
@@ -225,13 +227,13 @@ int snapshot_open_oldest(struct scan *s, uint64_t index, struct snapshot *x,
 		struct err why = { 0 };
 
 		format(&names.v[i], name);
-		if (strcmp(name, x->name) == 0)
+		if (strcmp(name, snapshot->name) == 0)
 			break;
 		if (names.v[i].index < index)
 			continue;
-		if (open_one(s, &names.v[i], &older, &why) == 0) {
-			snapshot_close(x);
-			*x = older;
+		if (open_one(scan, &names.v[i], &older, &why) == 0) {
+			snapshot_close(snapshot);
+			*snapshot = older;
 			break;
 		}
 		note_damage(ret_damage, &names.v[i], &why);
@@ -239,19 +241,19 @@ int snapshot_open_oldest(struct scan *s, uint64_t index, struct snapshot *x,
 	return 0;
 }
 
-void snapshot_close(struct snapshot *x)
+void snapshot_close(struct snapshot *snapshot)
 {
-	scan_close(&x->state);
+	scan_close(&snapshot->state);
 }
 
-int snapshot_next(struct cursor *c, struct snapshot_pin *ret)
+int snapshot_next(struct cursor *cursor, struct snapshot_pin *ret)
 {
 	struct span pin;
 
-	if (c->p == c->end)
+	if (cursor->p == cursor->end)
 		return 0;
-	pin = object_take(c);
-	if (c->bad || !object_string(object_field(pin, "k"), &ret->key) ||
+	pin = object_take(cursor);
+	if (cursor->bad || !object_string(object_field(pin, "k"), &ret->key) ||
 	    !object_string(object_field(pin, "v"), &ret->value))
 		return -EBADMSG;
 	return ret->key.n > 0 && ret->value.n > 0 ? 1 : -EBADMSG;

@@ -28,17 +28,17 @@ struct snapshot_damage {
 
 /* Opens the newest intact snapshot, or zeroes @ret if there is none. If the newest snapshot is
  * damaged, @ret_damage describes it. Returns 0, or -errno if the snapshots cannot be listed. */
-int snapshot_open(struct scan *s, struct snapshot *ret, struct snapshot_damage *ret_damage,
+int snapshot_open(struct scan *scan, struct snapshot *ret, struct snapshot_damage *ret_damage,
 		  struct err *e);
 
-/* Replaces the open snapshot @x with the oldest intact one whose index is at least @index. Keeps @x
- * if no older one qualifies. @ret_damage describes a damaged snapshot that was skipped. Returns 0
- * or -errno. */
-int snapshot_open_oldest(struct scan *s, uint64_t index, struct snapshot *x,
+/* Replaces the open snapshot @snapshot with the oldest intact one whose index is at least @index.
+ * Keeps @snapshot if no older one qualifies. @ret_damage describes a damaged snapshot that was
+ * skipped. Returns 0 or -errno. */
+int snapshot_open_oldest(struct scan *scan, uint64_t index, struct snapshot *snapshot,
 			 struct snapshot_damage *ret_damage, struct err *e);
 
 /* Unmaps the state of the snapshot. */
-void snapshot_close(struct snapshot *x);
+void snapshot_close(struct snapshot *snapshot);
 
 /* One pin of a snapshot. The spans point into the mapped state. */
 struct snapshot_pin {
@@ -46,6 +46,6 @@ struct snapshot_pin {
 	struct span value; /* the pin as protobuf */
 };
 
-/* Reads the next pin at @c, which starts as cursor_of(snapshot->state). Returns 1, 0 at the end, or
- * -EBADMSG. */
-int snapshot_next(struct cursor *c, struct snapshot_pin *ret);
+/* Reads the next pin at @cursor, which starts as cursor_of(snapshot->state). Returns 1, 0 at the
+ * end, or -EBADMSG. */
+int snapshot_next(struct cursor *cursor, struct snapshot_pin *ret);

@@ -41,9 +41,9 @@ struct table {
 	uint64_t last[3];
 };
 
-/* Reports all entries of the table @f to its scan. @format is the version to assume when a table
+/* Reports all entries of the table @file to its scan. @format is the version to assume when a table
  * without a footer is salvaged. Returns 0 or -errno. */
-int table_read(const struct lsm_file *f, unsigned format, struct err *e);
+int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 
 /* ---- for the other files of table_* ---- */
 
@@ -52,16 +52,16 @@ bool table_has_block(struct span file, struct table_place at);
 
 /* Verifies the block at @at, and decompresses it into @unpacked if necessary. Returns 1 with its
  * content in @ret, 0 if a salvage skips it, or -errno. */
-int table_block(struct table *t, struct table_place at, struct buf *unpacked, struct span *ret,
+int table_block(struct table *table, struct table_place at, struct buf *unpacked, struct span *ret,
 		struct err *e);
 
 /* Reports that the block at @at is damaged; @why is a predicate such as "is malformed". Returns
  * -EBADMSG, or 0 when salvaging. */
-int table_damaged(const struct table *t, struct err *e, struct table_place at, const char *why);
+int table_damaged(const struct table *table, struct err *e, struct table_place at, const char *why);
 
 /* Reports the entries of the data block at @at to the scan. Returns 0 or -errno. */
-int table_data(struct table *t, struct table_place at, struct err *e);
+int table_data(struct table *table, struct table_place at, struct err *e);
 
 /* Salvages a table without using its index: searches the file for data blocks, and reports their
  * entries. Returns 0 or -errno. */
-int table_search(struct table *t, struct err *e);
+int table_search(struct table *table, struct err *e);

@@ -17,29 +17,31 @@ enum type {
 
 struct columns columns_open(struct span block, size_t header)
 {
-	struct columns c = { .block = block, .header = header, .bad = true };
-	const uint8_t *p;
+	struct columns columns = { .block = block, .header = header, .bad = true };
+	const uint8_t *data;
 
 	if (block.n < header + HEADER || block.p[header] != VERSION)
-		return c;
-	p = block.p + header;
-	c.n = bytes_le16(p + 1);
-	c.rows = bytes_le32(p + 3);
+		return columns;
+	data = block.p + header;
+	columns.n = bytes_le16(data + 1);
+	columns.rows = bytes_le32(data + 3);
 	/* Rows of a real table differ, so that each needs some bytes. */
-	c.bad = header + HEADER + c.n * DESCRIPTION > block.n || c.rows > block.n;
-	return c;
+	columns.bad = header + HEADER + columns.n * DESCRIPTION > block.n || columns.rows > block.n;
+	return columns;
 }
 
 /* Where a column starts. */
-static size_t start_of(struct columns *c, size_t column, enum type type)
+static size_t start_of(struct columns *columns, size_t column, enum type type)
 {
-	const uint8_t *p = c->block.p + c->header + HEADER + column * DESCRIPTION;
+	const uint8_t *description =
+	    columns->block.p + columns->header + HEADER + column * DESCRIPTION;
 
-	if (c->bad || column >= c->n || p[0] != type || bytes_le32(p + 1) >= c->block.n) {
-		c->bad = true;
+	if (columns->bad || column >= columns->n || description[0] != type ||
+	    bytes_le32(description + 1) >= columns->block.n) {
+		columns->bad = true;
 		return 0;
 	}
-	return bytes_le32(p + 1);
+	return bytes_le32(description + 1);
 }
 
 static size_t align(size_t at, size_t width)
@@ -48,9 +50,10 @@ static size_t align(size_t at, size_t width)
 }
 
 /* Reads the description of @n numbers at @at, and sets @at to their end. */
-static struct numbers read_numbers(struct columns *c, size_t *at, size_t n)
+static struct numbers read_numbers(struct columns *columns, size_t *at, size_t n)
 {
-	struct cursor cur = { c->block.p + *at, c->block.p + c->block.n, c->bad };
+	struct cursor cur = { columns->block.p + *at, columns->block.p + columns->block.n,
+			      columns->bad };
 	struct span code = cursor_take(&cur, 1), base = { 0 };
 	struct numbers ret = { 0 };
 
@@ -59,97 +62,99 @@ static struct numbers read_numbers(struct columns *c, size_t *at, size_t n)
 	if (base.n > 0)
 		ret.base = bytes_le64(base.p);
 	ret.width = code.n > 0 ? code.p[0] & ~WITH_BASE : 0;
-	*at = (size_t)(cur.p - c->block.p);
+	*at = (size_t)(cur.p - columns->block.p);
 	if (ret.width > 0)
 		*at = align(*at, ret.width);
-	c->bad = cur.bad || ret.width > 8 || (ret.width & (ret.width - 1)) || *at > c->block.n ||
-		 (ret.width > 0 && n > (c->block.n - *at) / ret.width);
-	if (c->bad)
+	columns->bad = cur.bad || ret.width > 8 || (ret.width & (ret.width - 1)) ||
+		       *at > columns->block.n ||
+		       (ret.width > 0 && n > (columns->block.n - *at) / ret.width);
+	if (columns->bad)
 		return (struct numbers){ 0 };
-	ret.p = c->block.p + *at;
+	ret.p = columns->block.p + *at;
 	*at += n * ret.width;
 	return ret;
 }
 
-struct numbers columns_numbers(struct columns *c, size_t column)
+struct numbers columns_numbers(struct columns *columns, size_t column)
 {
-	size_t at = start_of(c, column, TYPE_NUMBERS);
+	size_t at = start_of(columns, column, TYPE_NUMBERS);
 
-	return read_numbers(c, &at, c->rows);
+	return read_numbers(columns, &at, columns->rows);
 }
 
-uint64_t columns_number(const struct numbers *n, size_t row)
+uint64_t columns_number(const struct numbers *numbers, size_t row)
 {
-	switch (n->width) {
+	switch (numbers->width) {
 	case 0:
-		return n->base;
+		return numbers->base;
 	case 1:
-		return n->base + n->p[row];
+		return numbers->base + numbers->p[row];
 	case 2:
-		return n->base + bytes_le16(n->p + row * 2);
+		return numbers->base + bytes_le16(numbers->p + row * 2);
 	case 4:
-		return n->base + bytes_le32(n->p + row * 4);
+		return numbers->base + bytes_le32(numbers->p + row * 4);
 	default:
-		return n->base + bytes_le64(n->p + row * 8);
+		return numbers->base + bytes_le64(numbers->p + row * 8);
 	}
 }
 
-static struct strings read_strings(struct columns *c, size_t at, size_t n)
+static struct strings read_strings(struct columns *columns, size_t at, size_t n)
 {
-	struct strings s = { .ends = read_numbers(c, &at, n + 1) };
+	struct strings strings = { .ends = read_numbers(columns, &at, n + 1) };
 
-	if (!c->bad)
-		s.bytes = (struct span){ c->block.p + at, c->block.n - at };
-	return s;
+	if (!columns->bad)
+		strings.bytes = (struct span){ columns->block.p + at, columns->block.n - at };
+	return strings;
 }
 
-struct strings columns_strings(struct columns *c, size_t column)
+struct strings columns_strings(struct columns *columns, size_t column)
 {
-	return read_strings(c, start_of(c, column, TYPE_STRINGS), c->rows);
+	return read_strings(columns, start_of(columns, column, TYPE_STRINGS), columns->rows);
 }
 
-struct span columns_string(struct columns *c, const struct strings *s, size_t row)
+struct span columns_string(struct columns *columns, const struct strings *strings, size_t row)
 {
-	uint64_t from = columns_number(&s->ends, row), to = columns_number(&s->ends, row + 1);
+	uint64_t from = columns_number(&strings->ends, row),
+		 to = columns_number(&strings->ends, row + 1);
 
-	if (c->bad || from > to || to > s->bytes.n) {
-		c->bad = true;
-		return (struct span){ c->block.p, 0 };
+	if (columns->bad || from > to || to > strings->bytes.n) {
+		columns->bad = true;
+		return (struct span){ columns->block.p, 0 };
 	}
-	return (struct span){ s->bytes.p + from, to - from };
+	return (struct span){ strings->bytes.p + from, to - from };
 }
 
-struct keys columns_keys(struct columns *c, size_t column)
+struct keys columns_keys(struct columns *columns, size_t column)
 {
-	size_t at = start_of(c, column, TYPE_KEYS), bundles;
-	struct keys k = { 0 };
+	size_t at = start_of(columns, column, TYPE_KEYS), bundles;
+	struct keys keys = { 0 };
 	uint64_t n;
 
-	if (c->bad || c->block.p[at] > SHIFT_MAX) {
-		c->bad = true;
-		return k;
+	if (columns->bad || columns->block.p[at] > SHIFT_MAX) {
+		columns->bad = true;
+		return keys;
 	}
-	k.shift = c->block.p[at];
-	bundles = (c->rows + (1u << k.shift) - 1) >> k.shift;
-	k.parts = read_strings(c, at + 1, c->rows + bundles);
-	if (c->bad)
-		return k;
-	n = columns_number(&k.parts.ends, 0);
-	c->bad = n > k.parts.bytes.n;
-	k.common = (struct span){ k.parts.bytes.p, c->bad ? 0 : n };
-	return k;
+	keys.shift = columns->block.p[at];
+	bundles = (columns->rows + (1u << keys.shift) - 1) >> keys.shift;
+	keys.parts = read_strings(columns, at + 1, columns->rows + bundles);
+	if (columns->bad)
+		return keys;
+	n = columns_number(&keys.parts.ends, 0);
+	columns->bad = n > keys.parts.bytes.n;
+	keys.common = (struct span){ keys.parts.bytes.p, columns->bad ? 0 : n };
+	return keys;
 }
 
-bool columns_bit(struct columns *c, size_t column, size_t row)
+bool columns_bit(struct columns *columns, size_t column, size_t row)
 {
-	size_t at = start_of(c, column, TYPE_BITS);
+	size_t at = start_of(columns, column, TYPE_BITS);
 
-	if (c->bad || c->block.p[at] == ALL_ZERO)
+	if (columns->bad || columns->block.p[at] == ALL_ZERO)
 		return false;
 	at = align(at + 1, 8) + row / 64 * 8;
-	if (c->block.n < 8 || at > c->block.n - 8) {
-		c->bad = true;
+	if (columns->block.n < 8 || at > columns->block.n - 8) {
+		columns->bad = true;
 		return false;
 	}
-	return bytes_le64(c->block.p + at) >> row % 64 & 1;
+	return bytes_le64(columns->block.p + at) >> row % 64 & 1;
 }

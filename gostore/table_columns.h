@@ -50,19 +50,19 @@ struct keys {
 struct columns columns_open(struct span block, size_t header);
 
 /* Returns the column with the index @column, which must contain integers. */
-struct numbers columns_numbers(struct columns *c, size_t column);
+struct numbers columns_numbers(struct columns *columns, size_t column);
 
 /* Returns the column with the index @column, which must contain strings. */
-struct strings columns_strings(struct columns *c, size_t column);
+struct strings columns_strings(struct columns *columns, size_t column);
 
 /* Returns the column with the index @column, which must contain prefix-compressed keys. */
-struct keys columns_keys(struct columns *c, size_t column);
+struct keys columns_keys(struct columns *columns, size_t column);
 
 /* Returns the integer in @row, which must exist. */
-uint64_t columns_number(const struct numbers *n, size_t row);
+uint64_t columns_number(const struct numbers *numbers, size_t row);
 
 /* Returns the string in @row, which must exist. */
-struct span columns_string(struct columns *c, const struct strings *s, size_t row);
+struct span columns_string(struct columns *columns, const struct strings *strings, size_t row);
 
 /* Returns the value of a boolean column in @row, which must exist. */
-bool columns_bit(struct columns *c, size_t column, size_t row);
+bool columns_bit(struct columns *columns, size_t column, size_t row);

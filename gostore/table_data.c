@@ -17,37 +17,37 @@ enum column {
 	COLUMN_ELSEWHERE = 5,
 };
 
-static void set_trailer(struct lsm_entry *en, uint64_t trailer)
+static void set_trailer(struct lsm_entry *entry, uint64_t trailer)
 {
-	en->version = trailer >> 8;
-	en->kind = trailer & KIND_BITS;
+	entry->version = trailer >> 8;
+	entry->kind = trailer & KIND_BITS;
 }
 
 /* ---- rows ---- */
 
-static int report_row(struct table *t, struct span key, struct span value, struct err *e)
+static int report_row(struct table *table, struct span key, struct span value, struct err *e)
 {
-	struct lsm_entry en = { { key.p, key.n - TRAILER }, value, 0, 0, false };
+	struct lsm_entry entry = { { key.p, key.n - TRAILER }, value, 0, 0, false };
 
-	set_trailer(&en, bytes_le64(key.p + en.key.n));
-	if (t->format >= TABLE_VALUE_PREFIX && en.kind == LSM_SET && value.n > 0) {
-		en.elsewhere = value.p[0] & VALUE_ELSEWHERE;
-		en.value = (struct span){ value.p + 1, value.n - 1 };
+	set_trailer(&entry, bytes_le64(key.p + entry.key.n));
+	if (table->format >= TABLE_VALUE_PREFIX && entry.kind == LSM_SET && value.n > 0) {
+		entry.elsewhere = value.p[0] & VALUE_ELSEWHERE;
+		entry.value = (struct span){ value.p + 1, value.n - 1 };
 	}
-	return lsm_report(t->f, &en, e);
+	return lsm_report(table->f, &entry, e);
 }
 
 /* Returns 1, or 0 if the block is malformed. */
-static int report_rows(struct table *t, struct span block, struct err *e)
+static int report_rows(struct table *table, struct span block, struct err *e)
 {
-	struct rows rows = rows_open(block, &t->key);
+	struct rows rows = rows_open(block, &table->key);
 	struct span key, value;
 	int r;
 
 	while ((r = rows_next(&rows, &key, &value)) > 0) {
 		if (key.n < TRAILER)
 			return 0;
-		r = report_row(t, key, value, e);
+		r = report_row(table, key, value, e);
 		if (r < 0)
 			return r;
 	}
@@ -70,72 +70,73 @@ struct data {
 
 static struct data open_data(struct span block)
 {
-	struct data d = { .c = columns_open(block, COLUMNS_DATA) };
+	struct data data = { .c = columns_open(block, COLUMNS_DATA) };
 
-	if (d.c.bad || d.c.rows == 0)
-		return d;
-	d.keys = columns_keys(&d.c, COLUMN_KEY);
-	d.rests = columns_strings(&d.c, COLUMN_KEY_REST);
-	d.trailers = columns_numbers(&d.c, COLUMN_TRAILER);
-	d.values = columns_strings(&d.c, COLUMN_VALUE);
-	return d;
+	if (data.c.bad || data.c.rows == 0)
+		return data;
+	data.keys = columns_keys(&data.c, COLUMN_KEY);
+	data.rests = columns_strings(&data.c, COLUMN_KEY_REST);
+	data.trailers = columns_numbers(&data.c, COLUMN_TRAILER);
+	data.values = columns_strings(&data.c, COLUMN_VALUE);
+	return data;
 }
 
 /* Sets @key to the key of row @i. */
-static int next_key(struct data *d, size_t i, struct buf *key)
+static int next_key(struct data *data, size_t i, struct buf *key)
 {
 	struct span part;
 	int r = 0;
 
-	if ((i & ((1u << d->keys.shift) - 1)) == 0) { /* a new bundle */
-		part = columns_string(&d->c, &d->keys.parts, d->part++);
+	if ((i & ((1u << data->keys.shift) - 1)) == 0) { /* a new bundle */
+		part = columns_string(&data->c, &data->keys.parts, data->part++);
 		buf_reset(key);
-		r = buf_append(key, d->keys.common.p, d->keys.common.n);
+		r = buf_append(key, data->keys.common.p, data->keys.common.n);
 		if (r == 0)
 			r = buf_append(key, part.p, part.n);
-		d->in_common = key->len;
-		d->own.n = 0;
+		data->in_common = key->len;
+		data->own.n = 0;
 	}
-	part = columns_string(&d->c, &d->keys.parts, d->part++);
+	part = columns_string(&data->c, &data->keys.parts, data->part++);
 	if (part.n > 0) /* otherwise the key is the same as before */
-		d->own = part;
-	key->len = d->in_common;
+		data->own = part;
+	key->len = data->in_common;
 	if (r == 0)
-		r = buf_append(key, d->own.p, d->own.n);
-	part = columns_string(&d->c, &d->rests, i);
+		r = buf_append(key, data->own.p, data->own.n);
+	part = columns_string(&data->c, &data->rests, i);
 	return r < 0 ? r : buf_append(key, part.p, part.n);
 }
 
 /* Returns 1, or 0 if the block is malformed. */
-static int report_columns(struct table *t, struct span block, struct err *e)
+static int report_columns(struct table *table, struct span block, struct err *e)
 {
-	struct data d = open_data(block);
-	struct lsm_entry en;
+	struct data data = open_data(block);
+	struct lsm_entry entry;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && !d.c.bad && i < d.c.rows; i++) {
-		r = next_key(&d, i, &t->key);
+	for (size_t i = 0; r == 0 && !data.c.bad && i < data.c.rows; i++) {
+		r = next_key(&data, i, &table->key);
 		if (r < 0)
 			return r == -EFBIG ? 0 : r;
-		en.key = (struct span){ t->key.data, t->key.len };
-		en.value = columns_string(&d.c, &d.values, i);
-		en.elsewhere = columns_bit(&d.c, COLUMN_ELSEWHERE, i);
-		set_trailer(&en, columns_number(&d.trailers, i));
-		if (!d.c.bad)
-			r = lsm_report(t->f, &en, e);
+		entry.key = (struct span){ table->key.data, table->key.len };
+		entry.value = columns_string(&data.c, &data.values, i);
+		entry.elsewhere = columns_bit(&data.c, COLUMN_ELSEWHERE, i);
+		set_trailer(&entry, columns_number(&data.trailers, i));
+		if (!data.c.bad)
+			r = lsm_report(table->f, &entry, e);
 	}
-	return r < 0 ? r : !d.c.bad;
+	return r < 0 ? r : !data.c.bad;
 }
 
-int table_data(struct table *t, struct table_place at, struct err *e)
+int table_data(struct table *table, struct table_place at, struct err *e)
 {
 	struct span block;
-	int r = table_block(t, at, &t->unpacked[0], &block, e);
+	int r = table_block(table, at, &table->unpacked[0], &block, e);
 
 	if (r <= 0)
 		return r;
-	r = t->format >= TABLE_COLUMNS ? report_columns(t, block, e) : report_rows(t, block, e);
+	r = table->format >= TABLE_COLUMNS ? report_columns(table, block, e)
+					   : report_rows(table, block, e);
 	if (r == 0)
-		return table_damaged(t, e, at, "is malformed");
+		return table_damaged(table, e, at, "is malformed");
 	return r < 0 ? r : 0;
 }

@@ -20,4 +20,4 @@ struct rows rows_open(struct span block, struct buf *key);
 
 /* Reads the next row; @key is valid until the next call. Returns 1, 0 at the end, -ENOMEM, or
  * -EBADMSG if the row or the block is malformed. */
-int rows_next(struct rows *r, struct span *key, struct span *value);
+int rows_next(struct rows *rows, struct span *key, struct span *value);

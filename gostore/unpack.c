@@ -6,40 +6,40 @@
 
 #define RATIO_MAX 22 /* three bytes become at most 64 */
 
-static size_t take_number(struct cursor *c, size_t bytes)
+static size_t take_number(struct cursor *cursor, size_t bytes)
 {
-	struct span s = cursor_take(c, bytes);
+	struct span taken = cursor_take(cursor, bytes);
 	size_t n = 0;
 
-	for (size_t i = s.n; i-- > 0;)
-		n = n << 8 | s.p[i];
+	for (size_t i = taken.n; i-- > 0;)
+		n = n << 8 | taken.p[i];
 	return n;
 }
 
 /* A literal: its length is in the tag, or in up to four bytes behind it. */
-static int literal(struct cursor *c, uint8_t tag, size_t room, struct buf *out)
+static int literal(struct cursor *cursor, uint8_t tag, size_t room, struct buf *out)
 {
 	size_t n = tag >> 2;
-	struct span s;
+	struct span bytes;
 
 	if (n >= 60)
-		n = take_number(c, n - 59);
-	s = cursor_take(c, n + 1);
-	return c->bad || s.n > room ? -EBADMSG : buf_append(out, s.p, s.n);
+		n = take_number(cursor, n - 59);
+	bytes = cursor_take(cursor, n + 1);
+	return cursor->bad || bytes.n > room ? -EBADMSG : buf_append(out, bytes.p, bytes.n);
 }
 
 /* Repeats earlier output, which may overlap the new one. */
-static int copy(struct cursor *c, uint8_t tag, size_t room, struct buf *out)
+static int copy(struct cursor *cursor, uint8_t tag, size_t room, struct buf *out)
 {
 	bool near = (tag & 3) == 1;
 	size_t n = near ? (tag >> 2 & 7) + 4u : (tag >> 2) + 1u;
 	size_t far_bytes = (tag & 3) == 2 ? 2 : 4;
-	size_t back = take_number(c, near ? 1 : far_bytes);
+	size_t back = take_number(cursor, near ? 1 : far_bytes);
 	uint8_t *to = out->data + out->len;
 
 	if (near)
 		back |= (size_t)(tag >> 5) << 8;
-	if (c->bad || back == 0 || back > out->len || n > room)
+	if (cursor->bad || back == 0 || back > out->len || n > room)
 		return -EBADMSG;
 	out->len += n;
 	if (back >= n)
@@ -52,18 +52,18 @@ static int copy(struct cursor *c, uint8_t tag, size_t room, struct buf *out)
 
 int unpack_snappy(struct span in, struct buf *out)
 {
-	struct cursor c = cursor_of(in);
-	uint64_t size = cursor_varint(&c);
-	int r = c.bad || size > in.n * RATIO_MAX ? -EBADMSG : 0;
+	struct cursor cursor = cursor_of(in);
+	uint64_t size = cursor_varint(&cursor);
+	int r = cursor.bad || size > in.n * RATIO_MAX ? -EBADMSG : 0;
 
 	buf_reset(out);
 	if (r == 0)
 		r = buf_reserve(out, size + 1); /* not empty, so that there is memory */
-	while (r == 0 && c.p < c.end) {
-		uint8_t tag = *c.p++;
+	while (r == 0 && cursor.p < cursor.end) {
+		uint8_t tag = *cursor.p++;
 
-		r = tag & 3 ? copy(&c, tag, size - out->len, out)
-			    : literal(&c, tag, size - out->len, out);
+		r = tag & 3 ? copy(&cursor, tag, size - out->len, out)
+			    : literal(&cursor, tag, size - out->len, out);
 	}
 	if (r == 0 && out->len != size)
 		r = -EBADMSG;

@@ -63,7 +63,7 @@ int car_put_head(struct buf *out, const struct cid *root)
 	return buf_str(out, end);
 }
 
-int car_put_block(void *out, const struct cid *cid, const void *p, size_t n)
+int car_put_block(void *out, const struct cid *cid, const void *data, size_t n)
 {
 	uint8_t len[VARINT_MAX];
 	const size_t len_len = varint_put(len, cid->len + n);
@@ -73,5 +73,5 @@ int car_put_block(void *out, const struct cid *cid, const void *p, size_t n)
 		return r;
 	buf_append(out, len, len_len);
 	buf_append(out, cid->bytes, cid->len);
-	return buf_append(out, p, n);
+	return buf_append(out, data, n);
 }

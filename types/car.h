@@ -25,4 +25,4 @@ int car_put_head(struct buf *out, const struct cid *root);
 
 /* Appends a block and its CID to the struct buf at @out. @out is a void pointer so that this
  * function can be the callback of unixfs_write_folder. Returns 0, -ENOMEM or -EFBIG. */
-int car_put_block(void *out, const struct cid *cid, const void *p, size_t n);
+int car_put_block(void *out, const struct cid *cid, const void *data, size_t n);

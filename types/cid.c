@@ -34,9 +34,9 @@ int cid_compare(const void *a, const void *b)
 }
 
 /* Reads a varint at *@at and advances *@at. */
-static int next_varint(const uint8_t *p, size_t n, size_t *at, uint64_t *ret)
+static int next_varint(const uint8_t *data, size_t n, size_t *at, uint64_t *ret)
 {
-	int r = varint_get(p + *at, n - *at, 1, ret);
+	int r = varint_get(data + *at, n - *at, 1, ret);
 
 	if (r < 0)
 		return r;
@@ -44,22 +44,22 @@ static int next_varint(const uint8_t *p, size_t n, size_t *at, uint64_t *ret)
 	return 0;
 }
 
-int cid_prefix_len(const uint8_t *p, size_t n, struct err *e)
+int cid_prefix_len(const uint8_t *data, size_t n, struct err *e)
 {
 	uint64_t version, codec, hash, digest;
 	size_t at = 0;
 
-	if (n == 0) /* @p may be NULL */
+	if (n == 0) /* @data may be NULL */
 		return err_set(e, -EBADMSG, "empty CID");
-	if (n >= 2 && p[0] == MULTIHASH_SHA2_256 && p[1] == SHA2_256_LEN)
+	if (n >= 2 && data[0] == MULTIHASH_SHA2_256 && data[1] == SHA2_256_LEN)
 		return n >= V0_LEN ? V0_LEN : err_set(e, -EBADMSG, "truncated CID of version 0");
-	if (next_varint(p, n, &at, &version) < 0)
+	if (next_varint(data, n, &at, &version) < 0)
 		return err_set(e, -EBADMSG, "malformed CID version");
 	if (version != 1)
 		return err_set(e, -EBADMSG, "unknown CID version %llu",
 			       (unsigned long long)version);
-	if (next_varint(p, n, &at, &codec) < 0 || next_varint(p, n, &at, &hash) < 0 ||
-	    next_varint(p, n, &at, &digest) < 0)
+	if (next_varint(data, n, &at, &codec) < 0 || next_varint(data, n, &at, &hash) < 0 ||
+	    next_varint(data, n, &at, &digest) < 0)
 		return err_set(e, -EBADMSG, "malformed CID");
 	if (digest > n - at)
 		return err_set(e, -EBADMSG, "truncated digest in a CID");
@@ -68,98 +68,98 @@ int cid_prefix_len(const uint8_t *p, size_t n, struct err *e)
 	return (int)(at + (size_t)digest);
 }
 
-static int check_bytes(const uint8_t *p, size_t n, struct err *e)
+static int check_bytes(const uint8_t *data, size_t n, struct err *e)
 {
-	int r = cid_prefix_len(p, n, e);
+	int r = cid_prefix_len(data, n, e);
 
 	if (r >= 0 && (size_t)r != n)
 		return err_set(e, -EBADMSG, "%zu unexpected bytes after the CID", n - (size_t)r);
 	return r < 0 ? r : 0;
 }
 
-int cid_from_bytes(const uint8_t *p, size_t n, struct cid *ret, struct err *e)
+int cid_from_bytes(const uint8_t *data, size_t n, struct cid *ret, struct err *e)
 {
-	int r = check_bytes(p, n, e);
+	int r = check_bytes(data, n, e);
 
 	if (r < 0)
 		return r;
 	ret->len = (uint16_t)n;
-	memcpy(ret->bytes, p, n);
+	memcpy(ret->bytes, data, n);
 	return 0;
 }
 
-static int not_a_cid(struct err *e, const char *s, size_t n, const char *why)
+static int not_a_cid(struct err *e, const char *text, size_t n, const char *why)
 {
 	return err_set(e, -EINVAL, "\"%.*s\" is not a CID: %s",
-		       (int)(n < QUOTE_MAX ? n : QUOTE_MAX), s, why);
+		       (int)(n < QUOTE_MAX ? n : QUOTE_MAX), text, why);
 }
 
-int cid_parse(const char *s, size_t n, struct cid *ret, struct err *e)
+int cid_parse(const char *text, size_t n, struct cid *ret, struct err *e)
 {
 	struct err inner;
-	bool v0 = n == V0_TEXT_LEN && s[0] == 'Q' && s[1] == 'm';
+	bool is_v0 = n == V0_TEXT_LEN && text[0] == 'Q' && text[1] == 'm';
 	int r;
 
 	ret->len = 0;
 	if (n < 2)
-		return not_a_cid(e, s, n, "too short");
-	if (v0)
-		r = base58_decode(s, n, ret->bytes, sizeof(ret->bytes));
+		return not_a_cid(e, text, n, "too short");
+	if (is_v0)
+		r = base58_decode(text, n, ret->bytes, sizeof(ret->bytes));
 	else
-		r = multibase_decode(s, n, ret->bytes, sizeof(ret->bytes));
+		r = multibase_decode(text, n, ret->bytes, sizeof(ret->bytes));
 	if (r == -EFBIG)
-		return not_a_cid(e, s, n, "too long");
+		return not_a_cid(e, text, n, "too long");
 	if (r < 0)
-		return not_a_cid(e, s, n, "not a text form of a CID");
+		return not_a_cid(e, text, n, "not a text form of a CID");
 	if (check_bytes(ret->bytes, (size_t)r, e ? &inner : NULL) < 0)
-		return not_a_cid(e, s, n, e ? inner.msg : "");
-	if (v0 && r != V0_LEN)
-		return not_a_cid(e, s, n, "not a sha2-256 multihash");
+		return not_a_cid(e, text, n, e ? inner.msg : "");
+	if (is_v0 && r != V0_LEN)
+		return not_a_cid(e, text, n, "not a sha2-256 multihash");
 	ret->len = (uint16_t)r;
 	return 0;
 }
 
-size_t cid_format(const struct cid *c, char out[CID_TEXT_MAX + 1])
+size_t cid_format(const struct cid *cid, char out[CID_TEXT_MAX + 1])
 {
 	/* Every CID fits, so the buffer never reallocates the caller's storage. */
 	struct buf text = { .data = (uint8_t *)out, .cap = CID_TEXT_MAX, .max = CID_TEXT_MAX };
 
-	if (cid_defined(c) && cid_version(c) == 0)
-		base58_encode(&text, c->bytes, c->len);
-	else if (cid_defined(c) && buf_byte(&text, 'b') == 0)
-		base32_lower_encode(&text, c->bytes, c->len);
+	if (cid_defined(cid) && cid_version(cid) == 0)
+		base58_encode(&text, cid->bytes, cid->len);
+	else if (cid_defined(cid) && buf_byte(&text, 'b') == 0)
+		base32_lower_encode(&text, cid->bytes, cid->len);
 	out[text.len] = '\0';
 	return text.len;
 }
 
-struct cid_text cid_text(const struct cid *c)
+struct cid_text cid_text(const struct cid *cid)
 {
 	struct cid_text text;
 
-	cid_format(c, text.s);
+	cid_format(cid, text.s);
 	return text;
 }
 
-unsigned cid_version(const struct cid *c)
+unsigned cid_version(const struct cid *cid)
 {
-	return c->bytes[0] == MULTIHASH_SHA2_256 ? 0 : 1;
+	return cid->bytes[0] == MULTIHASH_SHA2_256 ? 0 : 1;
 }
 
-uint64_t cid_codec(const struct cid *c)
+uint64_t cid_codec(const struct cid *cid)
 {
 	uint64_t codec = CODEC_DAG_PB;
 
-	if (cid_version(c) == 1)
-		varint_get(c->bytes + 1, c->len - 1u, 1, &codec);
+	if (cid_version(cid) == 1)
+		varint_get(cid->bytes + 1, cid->len - 1u, 1, &codec);
 	return codec;
 }
 
-const uint8_t *cid_multihash(const struct cid *c, size_t *ret_len)
+const uint8_t *cid_multihash(const struct cid *cid, size_t *ret_len)
 {
-	size_t skip = cid_version(c) == 1 ? 1 + varint_len(cid_codec(c)) : 0;
+	size_t skip = cid_version(cid) == 1 ? 1 + varint_len(cid_codec(cid)) : 0;
 
-	*ret_len = c->len - skip;
-	return c->bytes + skip;
+	*ret_len = cid->len - skip;
+	return cid->bytes + skip;
 }
 
 void cid_of_block(uint64_t codec, const void *data, size_t n, struct cid *ret)

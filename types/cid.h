@@ -29,10 +29,10 @@ struct cid {
 	uint8_t bytes[CID_BYTES_MAX]; /* only the first @len bytes are initialised */
 };
 
-/* Returns whether @c holds a CID. */
-static inline bool cid_defined(const struct cid *c)
+/* Returns whether @cid holds a CID. */
+static inline bool cid_defined(const struct cid *cid)
 {
-	return c->len > 0;
+	return cid->len > 0;
 }
 
 /* Returns whether two CIDs have the same bytes. The v0 and v1 CIDs of one block are not equal. */
@@ -45,36 +45,36 @@ void cid_copy(struct cid *dst, const struct cid *src);
 int cid_compare(const void *a, const void *b);
 
 /* Parses a binary CID of exactly @n bytes. Returns 0 or -EBADMSG. */
-int cid_from_bytes(const uint8_t *p, size_t n, struct cid *ret, struct err *e);
+int cid_from_bytes(const uint8_t *data, size_t n, struct cid *ret, struct err *e);
 
-/* Returns the length of the binary CID at the start of @p, which other data may follow. Returns
- * -EBADMSG if @p does not begin with a valid CID. */
-int cid_prefix_len(const uint8_t *p, size_t n, struct err *e);
+/* Returns the length of the binary CID at the start of @data, which other data may follow. Returns
+ * -EBADMSG if @data does not begin with a valid CID. */
+int cid_prefix_len(const uint8_t *data, size_t n, struct err *e);
 
 /* Parses a CID in text form: base58 for v0, any multibase for v1. Does not accept an /ipfs/ prefix.
  * Returns 0 or -EINVAL. */
-int cid_parse(const char *s, size_t n, struct cid *ret, struct err *e);
+int cid_parse(const char *text, size_t n, struct cid *ret, struct err *e);
 
 /* Writes a CID as canonical, zero-terminated text: base58 for v0, lower-case base32 for v1, and ""
  * if it is undefined. Returns the length. */
-size_t cid_format(const struct cid *c, char out[CID_TEXT_MAX + 1]);
+size_t cid_format(const struct cid *cid, char out[CID_TEXT_MAX + 1]);
 
 /* The text of a CID, in a struct so that it can be returned by value. */
 struct cid_text {
 	char s[CID_TEXT_MAX + 1];
 };
 
-/* Returns the canonical text of a CID by value, as in log_info("CID %s", cid_text(c).s). */
-struct cid_text cid_text(const struct cid *c);
+/* Returns the canonical text of a CID by value, as in log_info("CID %s", cid_text(cid).s). */
+struct cid_text cid_text(const struct cid *cid);
 
 /* Returns the version of a CID, 0 or 1. The CID must be defined. */
-unsigned cid_version(const struct cid *c);
+unsigned cid_version(const struct cid *cid);
 
-/* Returns the format of the block that @c names, such as CODEC_RAW. The CID must be defined. */
-uint64_t cid_codec(const struct cid *c);
+/* Returns the format of the block that @cid names, such as CODEC_RAW. The CID must be defined. */
+uint64_t cid_codec(const struct cid *cid);
 
-/* Returns a pointer to the multihash within @c, and its length in *@ret_len. */
-const uint8_t *cid_multihash(const struct cid *c, size_t *ret_len);
+/* Returns a pointer to the multihash within @cid, and its length in *@ret_len. */
+const uint8_t *cid_multihash(const struct cid *cid, size_t *ret_len);
 
 /* Computes the CIDv1 of the block @data, with sha2-256 and @codec. Call hash_init first. */
 void cid_of_block(uint64_t codec, const void *data, size_t n, struct cid *ret);

@@ -7,17 +7,17 @@
 
 #define CAP_FIRST 64
 
-void cid_set_init(struct cid_set *s)
+void cid_set_init(struct cid_set *set)
 {
-	*s = (struct cid_set){ 0 };
+	*set = (struct cid_set){ 0 };
 }
 
-void cid_set_deinit(struct cid_set *s)
+void cid_set_deinit(struct cid_set *set)
 {
-	free(s->slots);
-	free(s->notes);
-	s->slots = s->notes = NULL;
-	s->n = s->cap = 0;
+	free(set->slots);
+	free(set->notes);
+	set->slots = set->notes = NULL;
+	set->n = set->cap = 0;
 }
 
 /* The slot with this hash, or the free one in which to store it. */
@@ -30,11 +30,11 @@ static size_t slot_of(const uint64_t *slots, size_t cap, uint64_t hash)
 	return i;
 }
 
-static int grow(struct cid_set *s, bool noted)
+static int grow(struct cid_set *set, bool noted)
 {
-	struct cid_set next = { .cap = s->cap ? 2 * s->cap : CAP_FIRST, .n = s->n };
+	struct cid_set next = { .cap = set->cap ? 2 * set->cap : CAP_FIRST, .n = set->n };
 
-	if (s->n < s->cap / 2)
+	if (set->n < set->cap / 2)
 		return 0;
 	next.slots = calloc(next.cap, sizeof(*next.slots));
 	next.notes = noted ? calloc(next.cap, sizeof(*next.notes)) : NULL;
@@ -42,16 +42,16 @@ static int grow(struct cid_set *s, bool noted)
 		cid_set_deinit(&next);
 		return -ENOMEM;
 	}
-	for (size_t i = 0; i < s->cap; i++) {
-		size_t to = s->slots[i] ? slot_of(next.slots, next.cap, s->slots[i]) : 0;
+	for (size_t i = 0; i < set->cap; i++) {
+		size_t to = set->slots[i] ? slot_of(next.slots, next.cap, set->slots[i]) : 0;
 
-		if (s->slots[i])
-			next.slots[to] = s->slots[i];
-		if (s->slots[i] && noted)
-			next.notes[to] = s->notes[i];
+		if (set->slots[i])
+			next.slots[to] = set->slots[i];
+		if (set->slots[i] && noted)
+			next.notes[to] = set->notes[i];
 	}
-	cid_set_deinit(s);
-	*s = next;
+	cid_set_deinit(set);
+	*set = next;
 	return 0;
 }
 
@@ -62,32 +62,32 @@ static uint64_t hash_of(const struct cid *cid)
 	return hash ? hash : 1;
 }
 
-bool cid_set_has(const struct cid_set *s, const struct cid *cid)
+bool cid_set_has(const struct cid_set *set, const struct cid *cid)
 {
-	return s->cap && s->slots[slot_of(s->slots, s->cap, hash_of(cid))];
+	return set->cap && set->slots[slot_of(set->slots, set->cap, hash_of(cid))];
 }
 
-int cid_set_note(struct cid_set *s, const struct cid *cid, uint64_t *note)
+int cid_set_note(struct cid_set *set, const struct cid *cid, uint64_t *note)
 {
 	uint64_t hash = hash_of(cid);
 	size_t at;
 
-	if (grow(s, note) < 0)
+	if (grow(set, note) < 0)
 		return -ENOMEM;
-	at = slot_of(s->slots, s->cap, hash);
-	if (s->slots[at]) {
+	at = slot_of(set->slots, set->cap, hash);
+	if (set->slots[at]) {
 		if (note)
-			*note = s->notes[at];
+			*note = set->notes[at];
 		return 1;
 	}
-	s->slots[at] = hash;
+	set->slots[at] = hash;
 	if (note)
-		s->notes[at] = *note;
-	s->n++;
+		set->notes[at] = *note;
+	set->n++;
 	return 0;
 }
 
-int cid_set_add(struct cid_set *s, const struct cid *cid)
+int cid_set_add(struct cid_set *set, const struct cid *cid)
 {
-	return cid_set_note(s, cid, NULL);
+	return cid_set_note(set, cid, NULL);
 }

@@ -22,18 +22,18 @@ struct cid_set {
 };
 
 /* Initialises an empty set. */
-void cid_set_init(struct cid_set *s);
+void cid_set_init(struct cid_set *set);
 
 /* Frees the memory of the set, and leaves it empty. */
-void cid_set_deinit(struct cid_set *s);
+void cid_set_deinit(struct cid_set *set);
 
 /* Adds a CID. Returns 0 if it is new, 1 if it was in the set already, or -ENOMEM. */
-int cid_set_add(struct cid_set *s, const struct cid *cid);
+int cid_set_add(struct cid_set *set, const struct cid *cid);
 
 /* Adds a CID with the value *@note, and returns 0. If the CID is in the set already, writes its
  * stored value to *@note and returns 1. Can fail with -ENOMEM. Do not mix this function with
  * cid_set_add on one set. */
-int cid_set_note(struct cid_set *s, const struct cid *cid, uint64_t *note);
+int cid_set_note(struct cid_set *set, const struct cid *cid, uint64_t *note);
 
 /* Returns whether @cid is in the set. */
-bool cid_set_has(const struct cid_set *s, const struct cid *cid);
+bool cid_set_has(const struct cid_set *set, const struct cid *cid);

@@ -11,12 +11,12 @@
 #include "util/err.h"
 
 /* Removes spaces, quotes and invisible characters from both ends. */
-void cid_text_trim(struct pin_text *t);
+void cid_text_trim(struct pin_text *text);
 
 /* Extracts the CID from pasted text, such as a gateway URL. Returns 0, or -EINVAL with the reason.
  * Also rejects IPNS names, and paths to files below a CID. */
-int cid_text_parse(const char *s, size_t n, struct cid *ret, struct err *e);
+int cid_text_parse(const char *text, size_t n, struct cid *ret, struct err *e);
 
-/* Decodes the parameter "filename" of the URL @s into @ret, which has room for @n bytes. Returns
+/* Decodes the parameter "filename" of the URL @text into @ret, which has room for @n bytes. Returns
  * the length of the name, or 0 if the parameter is missing or is not one line of UTF-8. */
-size_t cid_text_file_name(const char *s, size_t n, char *ret);
+size_t cid_text_file_name(const char *text, size_t n, char *ret);

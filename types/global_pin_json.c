@@ -35,14 +35,14 @@ static int write_ids(const struct peerid *ids, size_t n, struct peer_texts *text
 	return buf_byte(out, ']');
 }
 
-int global_pin_json_addresses(const struct multiaddr *v, size_t n, struct buf *out)
+int global_pin_json_addresses(const struct multiaddr *addresses, size_t n, struct buf *out)
 {
 	struct buf text = BUF_INIT(0);
 	int r = buf_byte(out, '[');
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		buf_reset(&text);
-		r = multiaddr_format(&v[i], &text);
+		r = multiaddr_format(&addresses[i], &text);
 		if (r == 0)
 			r = json_print(out, i ? ",%t" : "%t", text.data, text.len);
 	}
@@ -50,25 +50,25 @@ int global_pin_json_addresses(const struct multiaddr *v, size_t n, struct buf *o
 	return r < 0 ? r : buf_byte(out, ']');
 }
 
-static int write_time(const struct rpc_time *t, struct buf *out)
+static int write_time(const struct rpc_time *time, struct buf *out)
 {
 	int r;
 
-	if (!t->set)
+	if (!time->set)
 		return buf_str(out, "\"0001-01-01T00:00:00Z\"");
 	r = buf_byte(out, '"');
 	if (r == 0)
-		r = rfc3339_format_ns(out, clock_ns_of(t->s, t->ns));
+		r = rfc3339_format_ns(out, clock_ns_of(time->s, time->ns));
 	return r < 0 ? r : buf_byte(out, '"');
 }
 
-int global_pin_json_metadata(const struct pin_meta *v, size_t n, struct buf *out)
+int global_pin_json_metadata(const struct pin_meta *metadata, size_t n, struct buf *out)
 {
 	int r = buf_byte(out, '{');
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = json_print(out, i ? ",%t:%t" : "%t:%t", v[i].key.p, v[i].key.n, v[i].value.p,
-			       v[i].value.n);
+		r = json_print(out, i ? ",%t:%t" : "%t:%t", metadata[i].key.p, metadata[i].key.n,
+			       metadata[i].value.p, metadata[i].value.n);
 	return r < 0 ? r : buf_byte(out, '}');
 }
 

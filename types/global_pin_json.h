@@ -29,8 +29,8 @@ int global_pin_json_status(const struct rpc_pin_info *info, struct buf *out);
 /* Appends the braces that close "peer_map" and the status object, and a newline. */
 int global_pin_json_end(struct buf *out);
 
-/* Appends the @n addresses at @v as a JSON array of strings. */
-int global_pin_json_addresses(const struct multiaddr *v, size_t n, struct buf *out);
+/* Appends the @n addresses at @addresses as a JSON array of strings. */
+int global_pin_json_addresses(const struct multiaddr *addresses, size_t n, struct buf *out);
 
-/* Appends the @n metadata entries at @v as a JSON object. */
-int global_pin_json_metadata(const struct pin_meta *v, size_t n, struct buf *out);
+/* Appends the @n metadata entries at @metadata as a JSON object. */
+int global_pin_json_metadata(const struct pin_meta *metadata, size_t n, struct buf *out);

@@ -44,21 +44,21 @@ int identity_generate(struct identity *ret, struct err *e)
 }
 
 /* Finds the secret in the protobuf of a private key. */
-static int private_key_decode(const uint8_t *p, size_t n, const uint8_t **ret, struct err *e)
+static int private_key_decode(const uint8_t *bytes, size_t n, const uint8_t **ret, struct err *e)
 {
-	struct pb_field f[FIELD_DATA + 1] = { 0 };
-	const struct pb_field *data = &f[FIELD_DATA];
+	struct pb_field field[FIELD_DATA + 1] = { 0 };
+	const struct pb_field *data = &field[FIELD_DATA];
 
-	if (pb_last(p, n, f, FIELD_DATA + 1) < 0)
+	if (pb_last(bytes, n, field, FIELD_DATA + 1) < 0)
 		return err_set(e, -EINVAL, "private_key: malformed key");
 	if (!data->p)
 		return err_set(e, -EINVAL, "private_key: incomplete key");
-	if (f[FIELD_TYPE].value != KEY_TYPE_ED25519)
+	if (field[FIELD_TYPE].value != KEY_TYPE_ED25519)
 		return err_set(e, -EINVAL,
 			       "private_key: %s; only Ed25519 keys are supported: move "
 			       "identity.json away and create a new identity with %s --init",
-			       f[FIELD_TYPE].value == KEY_TYPE_RSA ? "an RSA key"
-								   : "not an Ed25519 key",
+			       field[FIELD_TYPE].value == KEY_TYPE_RSA ? "an RSA key"
+								       : "not an Ed25519 key",
 			       program_command());
 	if (data->n != SECRET_LEN && data->n != OLD_LEN)
 		return err_set(e, -EINVAL,

@@ -42,49 +42,49 @@ struct scan_token {
 	bool plain; /* true if the token has neither escapes nor invalid UTF-8 */
 };
 
-/* Sets @s->e to "line L, column C: " and the formatted text, for the byte at the offset @at.
+/* Sets @scan->e to "line L, column C: " and the formatted text, for the byte at the offset @at.
  * Returns @code. */
-int scan_fail(const struct scan *s, int code, size_t at, const char *fmt, ...)
+int scan_fail(const struct scan *scan, int code, size_t at, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* Skips white space and returns the kind of the next value. */
-enum scan_kind scan_peek(struct scan *s);
+enum scan_kind scan_peek(struct scan *scan);
 
 /* Skips white space and returns the offset of the next value, for use with scan_fail. */
-size_t scan_value_at(struct scan *s);
+size_t scan_value_at(struct scan *scan);
 
 /* Consumes the literal null. Returns 0, or -EINVAL if anything else follows. */
-int scan_null(struct scan *s);
+int scan_null(struct scan *scan);
 
 /* Consumes a number, and stores its text in @ret. Returns 0, or -EINVAL if no valid number
  * follows. */
-int scan_number(struct scan *s, struct scan_token *ret);
+int scan_number(struct scan *scan, struct scan_token *ret);
 
 /* Consumes a string, and stores its text in @ret. Returns 0, or -EINVAL if no valid string
  * follows. */
-int scan_string(struct scan *s, struct scan_token *ret);
+int scan_string(struct scan *scan, struct scan_token *ret);
 
 /* Skips one value of any kind, with all that it contains. Returns 0, or -EINVAL for invalid
  * syntax. */
-int scan_skip(struct scan *s);
+int scan_skip(struct scan *scan);
 
 /* Returns 0 if only white space is left in the text, and otherwise -EINVAL. */
-int scan_finish(struct scan *s);
+int scan_finish(struct scan *scan);
 
 /* Advances to the next member of an object. Make the first call at the opening brace, with *@first
  * true. Returns 1 with the key in @ret_key and the cursor at the value, which the caller must
  * consume. Returns 0 after the last member, or -EINVAL. */
-int scan_member(struct scan *s, bool *first, struct scan_token *ret_key);
+int scan_member(struct scan *scan, bool *first, struct scan_token *ret_key);
 
 /* Advances to the next element of an array. Make the first call at the opening bracket, with
  * *@first true. Returns 1 with the cursor at the element, which the caller must consume. Returns 0
  * after the last element, or -EINVAL. */
-int scan_element(struct scan *s, bool *first);
+int scan_element(struct scan *scan, bool *first);
 
 /* Returns whether a string contains half a surrogate pair, which shows that a program has truncated
  * it in UTF-16. */
-bool scan_is_cut(const struct scan_token *t);
+bool scan_is_cut(const struct scan_token *token);
 
-/* Unescapes a string token into @out, which needs room for up to 3 * @t->n bytes. Returns the
+/* Unescapes a string token into @out, which needs room for up to 3 * @token->n bytes. Returns the
  * length, and adds no terminating zero. */
-size_t scan_unquote(const struct scan_token *t, char *out);
+size_t scan_unquote(const struct scan_token *token, char *out);

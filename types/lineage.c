@@ -174,11 +174,11 @@ static void set_host(struct seen_writer *seen, const char *host)
 	const size_t n = utf8_cut(host, strlen(host), LINEAGE_HOST_MAX);
 
 	for (size_t i = 0; i < n; i++) {
-		const char c = host[i];
-		const bool stays = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
-				   (c >= 'A' && c <= 'Z') || c == '_' || (c & 0x80);
+		const char byte = host[i];
+		const bool stays = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
+				   (byte >= 'A' && byte <= 'Z') || byte == '_' || (byte & 0x80);
 
-		seen->host[i] = (char)(stays ? c : '-');
+		seen->host[i] = (char)(stays ? byte : '-');
 	}
 	seen->host[n] = '\0';
 }

@@ -149,7 +149,7 @@ int lineage_encode(const struct lineage *lineage, struct buf *out);
 
 /* Decodes the protobuf message of a lineage. Returns 0, -ENOMEM or -EBADMSG. On failure, @ret is
  * empty. */
-int lineage_decode(const uint8_t *p, size_t n, struct lineage *ret);
+int lineage_decode(const uint8_t *data, size_t n, struct lineage *ret);
 
 /* Reads the lineage from the metadata of @pin. Returns 1 if the pin has a valid lineage for its CID
  * and name, 0 with an empty @ret if it has none, or -ENOMEM. */

@@ -30,39 +30,40 @@ enum {
 
 /* ---- writing ---- */
 
-static void put_stamp(struct pb_writer *w, unsigned field, struct stamp stamp, const char *host)
+static void put_stamp(struct pb_writer *writer, unsigned field, struct stamp stamp,
+		      const char *host)
 {
-	const size_t from = w->out->len;
+	const size_t from = writer->out->len;
 
 	if (stamp.number == 0)
 		return;
-	pb_put_uint(w, STAMP_NUMBER, stamp.number);
-	pb_put_uint(w, STAMP_WRITER, stamp.writer);
+	pb_put_uint(writer, STAMP_NUMBER, stamp.number);
+	pb_put_uint(writer, STAMP_WRITER, stamp.writer);
 	if (*host)
-		pb_put_bytes(w, STAMP_HOST, host, strlen(host));
-	pb_embed(w, field, from);
+		pb_put_bytes(writer, STAMP_HOST, host, strlen(host));
+	pb_embed(writer, field, from);
 }
 
 int lineage_encode(const struct lineage *lineage, struct buf *out)
 {
 	const struct entry_stamps *root = &lineage->root;
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	pb_put_bytes(&w, FIELD_CID, lineage->cid.bytes, lineage->cid.len);
-	pb_put_bytes(&w, FIELD_NAME, lineage->name, strlen(lineage->name));
+	pb_put_bytes(&writer, FIELD_CID, lineage->cid.bytes, lineage->cid.len);
+	pb_put_bytes(&writer, FIELD_NAME, lineage->name, strlen(lineage->name));
 	for (size_t i = 0; i < lineage->n_seen; i++)
-		put_stamp(&w, FIELD_SEEN, lineage->seen[i].last, lineage->seen[i].host);
-	put_stamp(&w, FIELD_NAMED, lineage->named, "");
-	put_stamp(&w, FIELD_BORN, root->born, "");
-	put_stamp(&w, FIELD_CHANGED, root->changed, "");
-	put_stamp(&w, FIELD_TOUCHED, root->touched, "");
+		put_stamp(&writer, FIELD_SEEN, lineage->seen[i].last, lineage->seen[i].host);
+	put_stamp(&writer, FIELD_NAMED, lineage->named, "");
+	put_stamp(&writer, FIELD_BORN, root->born, "");
+	put_stamp(&writer, FIELD_CHANGED, root->changed, "");
+	put_stamp(&writer, FIELD_TOUCHED, root->touched, "");
 	if (root->edited)
-		pb_put_uint(&w, FIELD_EDITED, 1);
+		pb_put_uint(&writer, FIELD_EDITED, 1);
 	lineage_each_conflict (path, lineage)
-		pb_put_bytes(&w, FIELD_CONFLICT, path, strlen(path));
+		pb_put_bytes(&writer, FIELD_CONFLICT, path, strlen(path));
 	if (lineage->has_more_conflicts)
-		pb_put_uint(&w, FIELD_MORE_CONFLICTS, 1);
-	return pb_end(&w);
+		pb_put_uint(&writer, FIELD_MORE_CONFLICTS, 1);
+	return pb_end(&writer);
 }
 
 int lineage_write(struct pin *pin, const struct lineage *lineage)
@@ -101,14 +102,14 @@ static bool get_text(const struct pb_field *field, size_t max, char *ret)
 
 static bool get_writer(const struct pb_field *field, struct seen_writer *ret)
 {
-	struct pb_field f[STAMP_FIELDS] = { 0 };
+	struct pb_field fields[STAMP_FIELDS] = { 0 };
 
-	if (pb_last(field->p, field->n, f, STAMP_FIELDS) < 0)
+	if (pb_last(field->p, field->n, fields, STAMP_FIELDS) < 0)
 		return false;
-	ret->last = (struct stamp){ f[STAMP_NUMBER].value, f[STAMP_WRITER].value };
+	ret->last = (struct stamp){ fields[STAMP_NUMBER].value, fields[STAMP_WRITER].value };
 	return ret->last.number > 0 && ret->last.number <= STAMP_NUMBER_MAX &&
 	       writer_kind(ret->last.writer) <= WRITER_ORIGIN &&
-	       get_text(&f[STAMP_HOST], LINEAGE_HOST_MAX, ret->host);
+	       get_text(&fields[STAMP_HOST], LINEAGE_HOST_MAX, ret->host);
 }
 
 static bool get_stamp(const struct pb_field *field, struct stamp *ret)
@@ -136,22 +137,23 @@ static int get_repeated(const struct pb_field *field, struct lineage *ret)
 	return 0;
 }
 
-static int get_fields(const uint8_t *p, size_t n, struct lineage *ret)
+static int get_fields(const uint8_t *data, size_t n, struct lineage *ret)
 {
-	struct pb_reader reader = pb_reader_of(p, n);
-	struct pb_field f[FIELDS] = { 0 }, field;
+	struct pb_reader reader = pb_reader_of(data, n);
+	struct pb_field fields[FIELDS] = { 0 }, field;
 	int r = 0;
 
-	if (n > LINEAGE_BYTES_MAX || pb_last(p, n, f, FIELDS) < 0 || f[FIELD_CID].n == 0 ||
-	    cid_from_bytes(f[FIELD_CID].p, f[FIELD_CID].n, &ret->cid, NULL) < 0 ||
-	    !get_text(&f[FIELD_NAME], LINEAGE_NAME_MAX, ret->name) ||
-	    !get_stamp(&f[FIELD_NAMED], &ret->named) ||
-	    !get_stamp(&f[FIELD_BORN], &ret->root.born) ||
-	    !get_stamp(&f[FIELD_CHANGED], &ret->root.changed) ||
-	    (f[FIELD_TOUCHED].p && !get_stamp(&f[FIELD_TOUCHED], &ret->root.touched)))
+	if (n > LINEAGE_BYTES_MAX || pb_last(data, n, fields, FIELDS) < 0 ||
+	    fields[FIELD_CID].n == 0 ||
+	    cid_from_bytes(fields[FIELD_CID].p, fields[FIELD_CID].n, &ret->cid, NULL) < 0 ||
+	    !get_text(&fields[FIELD_NAME], LINEAGE_NAME_MAX, ret->name) ||
+	    !get_stamp(&fields[FIELD_NAMED], &ret->named) ||
+	    !get_stamp(&fields[FIELD_BORN], &ret->root.born) ||
+	    !get_stamp(&fields[FIELD_CHANGED], &ret->root.changed) ||
+	    (fields[FIELD_TOUCHED].p && !get_stamp(&fields[FIELD_TOUCHED], &ret->root.touched)))
 		return -EBADMSG;
-	ret->root.edited = f[FIELD_EDITED].value != 0;
-	ret->has_more_conflicts = f[FIELD_MORE_CONFLICTS].value != 0;
+	ret->root.edited = fields[FIELD_EDITED].value != 0;
+	ret->has_more_conflicts = fields[FIELD_MORE_CONFLICTS].value != 0;
 	while (r == 0 && pb_next(&reader, &field) == 1)
 		if (field.wire == PB_BYTES)
 			r = get_repeated(&field, ret);
@@ -160,12 +162,12 @@ static int get_fields(const uint8_t *p, size_t n, struct lineage *ret)
 	return r;
 }
 
-int lineage_decode(const uint8_t *p, size_t n, struct lineage *ret)
+int lineage_decode(const uint8_t *data, size_t n, struct lineage *ret)
 {
 	int r;
 
 	lineage_deinit(ret);
-	r = get_fields(p, n, ret);
+	r = get_fields(data, n, ret);
 	if (r < 0)
 		lineage_deinit(ret);
 	return r;

@@ -23,30 +23,30 @@ static const struct mp_field type = {
 	.name = "metric", .kind = MP_STRUCT, .fields = fields, .size = sizeof(struct metric)
 };
 
-int metric_encode(const struct metric *m, struct buf *out)
+int metric_encode(const struct metric *metric, struct buf *out)
 {
-	struct metric wire = *m;
+	struct metric wire = *metric;
 
 	/* The reference leaves out empty texts. */
-	if (m->name_len == 0)
+	if (metric->name_len == 0)
 		wire.name = NULL;
-	if (m->value_len == 0)
+	if (metric->value_len == 0)
 		wire.value = NULL;
 	return mp_write(&type, &wire, out);
 }
 
-int metric_decode(const uint8_t *p, size_t n, struct metric *ret, struct err *e)
+int metric_decode(const uint8_t *data, size_t n, struct metric *ret, struct err *e)
 {
 	const size_t prefix = sizeof(old_prefix) - 1;
 	int r;
 
 	if (n > METRIC_BYTES_MAX)
 		return err_set(e, -EFBIG, "metric of %zu bytes exceeds the limit", n);
-	if (n >= prefix && memcmp(p, old_prefix, prefix) == 0) {
-		p += prefix;
+	if (n >= prefix && memcmp(data, old_prefix, prefix) == 0) {
+		data += prefix;
 		n -= prefix;
 	}
-	r = mp_read(&type, p, n, NULL, ret, e);
+	r = mp_read(&type, data, n, NULL, ret, e);
 	if (r < 0)
 		return r;
 	if (ret->name_len > METRIC_NAME_MAX || ret->value_len > METRIC_VALUE_MAX)

@@ -40,8 +40,8 @@ struct metric {
 };
 
 /* Appends the metric as msgpack. Returns 0, -ENOMEM or -EFBIG. */
-int metric_encode(const struct metric *m, struct buf *out);
+int metric_encode(const struct metric *metric, struct buf *out);
 
 /* Decodes a metric, also with the codec prefix that ipfs-cluster wrote before 0.13.3. Returns 0,
  * -EBADMSG, or -EFBIG if the message, name or value is too long. */
-int metric_decode(const uint8_t *p, size_t n, struct metric *ret, struct err *e);
+int metric_decode(const uint8_t *data, size_t n, struct metric *ret, struct err *e);

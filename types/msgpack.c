@@ -61,39 +61,39 @@ static const struct {
 	{ TYPE_ARRAY, 2, 0 }, { TYPE_ARRAY, 4, 0 }, { TYPE_MAP, 2, 0 },   { TYPE_MAP, 4, 0 },
 };
 
-static uint64_t number(const uint8_t *p, size_t n)
+static uint64_t number(const uint8_t *data, size_t n)
 {
-	uint64_t v = 0;
+	uint64_t value = 0;
 
 	for (size_t i = 0; i < n; i++)
-		v = v << 8 | p[i];
-	return v;
+		value = value << 8 | data[i];
+	return value;
 }
 
 /* 1; 0: truncated, but @ret->len is set; -EBADMSG. */
-static int read_head(const uint8_t *p, size_t n, struct head *ret)
+static int read_head(const uint8_t *data, size_t n, struct head *ret)
 {
-	const uint8_t b = p[0];
+	const uint8_t first = data[0];
 	unsigned width;
 
-	if (b < FIXMAP || b >= 0xe0) {
-		*ret = (struct head){ TYPE_INT, 1, (uint64_t)(int8_t)b };
-	} else if (b < FIXARRAY) {
-		*ret = (struct head){ TYPE_MAP, 1, b - FIXMAP };
-	} else if (b < FIXRAW) {
-		*ret = (struct head){ TYPE_ARRAY, 1, b - FIXARRAY };
-	} else if (b < MSGPACK_NIL) {
-		*ret = (struct head){ TYPE_RAW, 1, b - FIXRAW };
+	if (first < FIXMAP || first >= 0xe0) {
+		*ret = (struct head){ TYPE_INT, 1, (uint64_t)(int8_t)first };
+	} else if (first < FIXARRAY) {
+		*ret = (struct head){ TYPE_MAP, 1, first - FIXMAP };
+	} else if (first < FIXRAW) {
+		*ret = (struct head){ TYPE_ARRAY, 1, first - FIXARRAY };
+	} else if (first < MSGPACK_NIL) {
+		*ret = (struct head){ TYPE_RAW, 1, first - FIXRAW };
 	} else {
-		width = formats[b - MSGPACK_NIL].width;
-		*ret = (struct head){ formats[b - MSGPACK_NIL].type, 1 + width,
-				      formats[b - MSGPACK_NIL].number };
+		width = formats[first - MSGPACK_NIL].width;
+		*ret = (struct head){ formats[first - MSGPACK_NIL].type, 1 + width,
+				      formats[first - MSGPACK_NIL].number };
 		if (ret->type == TYPE_NONE)
 			return -EBADMSG;
 		if (n < ret->len)
 			return 0;
 		if (width > 0)
-			ret->number = number(p + 1, width);
+			ret->number = number(data + 1, width);
 		if (ret->type == TYPE_INT) /* extends the sign */
 			ret->number = (uint64_t)((int64_t)(ret->number << (64 - 8 * width)) >>
 						 (64 - 8 * width));
@@ -101,40 +101,40 @@ static int read_head(const uint8_t *p, size_t n, struct head *ret)
 	return 1;
 }
 
-int mp_scan(struct mp_scan *s, const uint8_t *p, size_t n, size_t max)
+int mp_scan(struct mp_scan *scan, const uint8_t *data, size_t n, size_t max)
 {
-	while (!s->begun || s->depth > 0) {
+	while (!scan->begun || scan->depth > 0) {
 		uint64_t body = 0, items = 0;
-		struct head h;
+		struct head head;
 		int r;
 
-		if (s->at >= n)
-			return s->at < max ? 0 : -EFBIG;
-		r = read_head(p + s->at, n - s->at, &h);
+		if (scan->at >= n)
+			return scan->at < max ? 0 : -EFBIG;
+		r = read_head(data + scan->at, n - scan->at, &head);
 		if (r < 0)
 			return r;
-		if (h.type == TYPE_RAW || h.type == TYPE_EXT)
-			body = h.number + (h.type == TYPE_EXT);
-		if (h.type == TYPE_ARRAY || h.type == TYPE_MAP)
-			items = h.number << (h.type == TYPE_MAP);
+		if (head.type == TYPE_RAW || head.type == TYPE_EXT)
+			body = head.number + (head.type == TYPE_EXT);
+		if (head.type == TYPE_ARRAY || head.type == TYPE_MAP)
+			items = head.number << (head.type == TYPE_MAP);
 		/* Each contained object has at least one byte. */
-		if (h.len > max - s->at || body + items > max - s->at - h.len)
+		if (head.len > max - scan->at || body + items > max - scan->at - head.len)
 			return -EFBIG;
 		if (r == 0)
 			return 0;
-		s->at += h.len + (size_t)body;
-		s->begun = true;
+		scan->at += head.len + (size_t)body;
+		scan->begun = true;
 		if (items == 0) {
 			/* It is complete, and so are the containers of which it was the last. */
-			while (s->depth > 0 && --s->left[s->depth - 1] == 0)
-				s->depth--;
+			while (scan->depth > 0 && --scan->left[scan->depth - 1] == 0)
+				scan->depth--;
 		} else {
-			if (s->depth == MSGPACK_DEPTH_MAX)
+			if (scan->depth == MSGPACK_DEPTH_MAX)
 				return -EBADMSG;
-			s->left[s->depth++] = items;
+			scan->left[scan->depth++] = items;
 		}
 	}
-	return s->at <= n;
+	return scan->at <= n;
 }
 
 /* ---- lists ---- */
@@ -146,7 +146,7 @@ struct entry {
 	size_t size;
 };
 
-static struct entry entry_of(const struct mp_field *f)
+static struct entry entry_of(const struct mp_field *field)
 {
 	static const struct mp_field peer = { .kind = MP_PEER }, address = { .kind = MP_ADDRESS };
 	static const struct mp_field pair[] = {
@@ -154,29 +154,29 @@ static struct entry entry_of(const struct mp_field *f)
 		MP_LIST(NULL, struct pin_meta, value.p, value.n, MP_TEXT),
 	};
 
-	if (f->kind == MP_PEERS)
+	if (field->kind == MP_PEERS)
 		return (struct entry){ &peer, 1, sizeof(struct peerid) };
-	if (f->kind == MP_ADDRESSES)
+	if (field->kind == MP_ADDRESSES)
 		return (struct entry){ &address, 1, sizeof(struct multiaddr) };
-	if (f->kind == MP_PAIRS)
+	if (field->kind == MP_PAIRS)
 		return (struct entry){ pair, 2, sizeof(struct pin_meta) };
-	return (struct entry){ f->fields, 1, f->fields->size };
+	return (struct entry){ field->fields, 1, field->fields->size };
 }
 
 /* Copies the pointer, because the types of lists differ. */
-static const void *list_of(const struct mp_field *f, const void *from, size_t *ret_n)
+static const void *list_of(const struct mp_field *field, const void *from, size_t *ret_n)
 {
 	const void *list;
 
-	memcpy(&list, (const char *)from + f->at, sizeof(list));
-	memcpy(ret_n, (const char *)from + f->n, sizeof(*ret_n));
+	memcpy(&list, (const char *)from + field->at, sizeof(list));
+	memcpy(ret_n, (const char *)from + field->n, sizeof(*ret_n));
 	return list;
 }
 
-static int set_list(const struct mp_field *f, void *ret, const void *list, size_t n)
+static int set_list(const struct mp_field *field, void *ret, const void *list, size_t n)
 {
-	memcpy((char *)ret + f->at, &list, sizeof(list));
-	memcpy((char *)ret + f->n, &n, sizeof(n));
+	memcpy((char *)ret + field->at, &list, sizeof(list));
+	memcpy((char *)ret + field->n, &n, sizeof(n));
 	return 0;
 }
 
@@ -187,218 +187,222 @@ struct writer {
 	int error; /* the first one; then nothing more is written */
 };
 
-static void put(struct writer *w, const void *p, size_t n)
+static void put(struct writer *writer, const void *data, size_t n)
 {
-	if (w->error == 0)
-		w->error = buf_append(w->out, p, n);
+	if (writer->error == 0)
+		writer->error = buf_append(writer->out, data, n);
 }
 
 /* Big-endian. */
-static void store(uint8_t *p, size_t n, uint64_t v)
+static void store(uint8_t *data, size_t n, uint64_t value)
 {
-	for (; n > 0; n--, v >>= 8)
-		p[n - 1] = (uint8_t)v;
+	for (; n > 0; n--, value >>= 8)
+		data[n - 1] = (uint8_t)value;
 }
 
 /* The first byte of an object, and a number of @width bytes. */
-static void put_head(struct writer *w, int first, size_t width, uint64_t v)
+static void put_head(struct writer *writer, int first, size_t width, uint64_t value)
 {
-	uint8_t p[9] = { (uint8_t)first };
+	uint8_t bytes[9] = { (uint8_t)first };
 
-	store(p + 1, width, v);
-	put(w, p, 1 + width);
+	store(bytes + 1, width, value);
+	put(writer, bytes, 1 + width);
 }
 
 /* Signed numbers have formats of their own, even if they are positive. */
-static void put_number(struct writer *w, uint64_t v, bool is_signed)
+static void put_number(struct writer *writer, uint64_t value, bool is_signed)
 {
-	const bool negative = is_signed && v >> 63;
+	const bool negative = is_signed && value >> 63;
 	int first = is_signed ? INT_8 : UINT_8;
 	unsigned width = 1;
 
-	if (negative ? v >= (uint64_t)-32 : v <= INT8_MAX) {
-		put_head(w, (int)v, 0, 0);
+	if (negative ? value >= (uint64_t)-32 : value <= INT8_MAX) {
+		put_head(writer, (int)value, 0, 0);
 		return;
 	}
-	for (; width < 8 && (negative ? ~v : v) >> (8 * width - is_signed) != 0; width *= 2)
+	for (; width < 8 && (negative ? ~value : value) >> (8 * width - is_signed) != 0; width *= 2)
 		first++;
-	put_head(w, first, width, v);
+	put_head(writer, first, width, value);
 }
 
 /* The length of data, or the number of entries. */
-static void put_size(struct writer *w, int fix, size_t fix_max, int first16, size_t n)
+static void put_size(struct writer *writer, int fix, size_t fix_max, int first16, size_t n)
 {
 	if (n <= fix_max)
-		put_head(w, fix + (int)n, 0, 0);
+		put_head(writer, fix + (int)n, 0, 0);
 	else if (n <= UINT16_MAX)
-		put_head(w, first16, 2, n);
+		put_head(writer, first16, 2, n);
 	else if (n <= UINT32_MAX)
-		put_head(w, first16 + 1, 4, n);
+		put_head(writer, first16 + 1, 4, n);
 	else
-		w->error = w->error < 0 ? w->error : -EFBIG;
+		writer->error = writer->error < 0 ? writer->error : -EFBIG;
 }
 
-static void put_raw(struct writer *w, const void *p, size_t n)
+static void put_raw(struct writer *writer, const void *data, size_t n)
 {
-	put_size(w, FIXRAW, 31, RAW_16, n);
-	put(w, p, n);
+	put_size(writer, FIXRAW, 31, RAW_16, n);
+	put(writer, data, n);
 }
 
-static void put_identifier(struct writer *w, const void *p, size_t n)
+static void put_identifier(struct writer *writer, const void *data, size_t n)
 {
 	if (n > 0)
-		put_raw(w, p, n);
+		put_raw(writer, data, n);
 	else
-		put_head(w, MSGPACK_NIL, 0, 0);
+		put_head(writer, MSGPACK_NIL, 0, 0);
 }
 
 /* In the shortest of three forms. */
-static void put_time(struct writer *w, const struct rpc_time *t)
+static void put_time(struct writer *writer, const struct rpc_time *time)
 {
-	const uint64_t s = (uint64_t)t->s;
-	uint8_t p[12];
+	const uint64_t seconds = (uint64_t)time->s;
+	uint8_t bytes[12];
 	size_t n = 4;
 
-	if (s >> 34 != 0) {
+	if (seconds >> 34 != 0) {
 		n = 12;
-		store(p, 4, t->ns);
-		store(p + 4, 8, s);
-	} else if (t->ns > 0 || s >> 32 != 0) {
+		store(bytes, 4, time->ns);
+		store(bytes + 4, 8, seconds);
+	} else if (time->ns > 0 || seconds >> 32 != 0) {
 		n = 8;
-		store(p, 8, (uint64_t)t->ns << 34 | s);
+		store(bytes, 8, (uint64_t)time->ns << 34 | seconds);
 	} else {
-		store(p, 4, s);
+		store(bytes, 4, seconds);
 	}
-	put_identifier(w, p, t->set ? n : 0);
+	put_identifier(writer, bytes, time->set ? n : 0);
 }
 
-static void put_value(struct writer *w, const struct mp_field *f, const void *from);
+static void put_value(struct writer *writer, const struct mp_field *field, const void *from);
 
-static void put_entries(struct writer *w, const struct mp_field *f, const char *list, size_t n)
+static void put_entries(struct writer *writer, const struct mp_field *field, const char *list,
+			size_t n)
 {
-	const struct entry e = entry_of(f);
+	const struct entry entry = entry_of(field);
 
-	if (f->kind == MP_PAIRS)
-		put_size(w, FIXMAP, 15, MAP_16, n);
+	if (field->kind == MP_PAIRS)
+		put_size(writer, FIXMAP, 15, MAP_16, n);
 	else
-		put_size(w, FIXARRAY, 15, ARRAY_16, n);
+		put_size(writer, FIXARRAY, 15, ARRAY_16, n);
 	for (size_t i = 0; i < n; i++)
-		for (unsigned k = 0; k < e.n; k++)
-			put_value(w, &e.values[k], list + i * e.size);
+		for (unsigned k = 0; k < entry.n; k++)
+			put_value(writer, &entry.values[k], list + i * entry.size);
 }
 
-static void put_list(struct writer *w, const struct mp_field *f, const void *from)
+static void put_list(struct writer *writer, const struct mp_field *field, const void *from)
 {
 	size_t n;
-	const void *list = list_of(f, from, &n);
+	const void *list = list_of(field, from, &n);
 
 	if (!list) {
-		put_head(w, MSGPACK_NIL, 0, 0);
-	} else if (f->kind == MP_BYTES || f->kind == MP_TEXT) {
-		put_raw(w, list, n);
-	} else if (f->kind == MP_ENCODED) {
-		put_size(w, FIXARRAY, 15, ARRAY_16, n);
-		put(w, ((const struct buf *)list)->data, ((const struct buf *)list)->len);
+		put_head(writer, MSGPACK_NIL, 0, 0);
+	} else if (field->kind == MP_BYTES || field->kind == MP_TEXT) {
+		put_raw(writer, list, n);
+	} else if (field->kind == MP_ENCODED) {
+		put_size(writer, FIXARRAY, 15, ARRAY_16, n);
+		put(writer, ((const struct buf *)list)->data, ((const struct buf *)list)->len);
 	} else {
-		put_entries(w, f, list, n);
+		put_entries(writer, field, list, n);
 	}
 }
 
-/* Whether the @n bytes at @p are zero, false, nil, or a struct without fields. */
-static bool is_zero(const struct mp_field *f, const uint8_t *p, size_t n)
+/* Whether the @n bytes at @data are zero, false, nil, or a struct without fields. */
+static bool is_zero(const struct mp_field *field, const uint8_t *data, size_t n)
 {
-	return n == 1 && (p[0] == 0 || p[0] == MSGPACK_NIL || p[0] == FALSE ||
-			  (f->kind == MP_STRUCT && p[0] == FIXMAP));
+	return n == 1 && (data[0] == 0 || data[0] == MSGPACK_NIL || data[0] == FALSE ||
+			  (field->kind == MP_STRUCT && data[0] == FIXMAP));
 }
 
-static void put_fields(struct writer *w, const struct mp_field *f, const void *from)
+static void put_fields(struct writer *writer, const struct mp_field *field, const void *from)
 {
-	const size_t head = w->out->len;
+	const size_t head = writer->out->len;
 	uint8_t n = 0;
 
-	put_head(w, FIXMAP, 0, 0);
-	for (; f->name; f++) {
-		const size_t before = w->out->len, value = before + 1 + strlen(f->name);
+	put_head(writer, FIXMAP, 0, 0);
+	for (; field->name; field++) {
+		const size_t before = writer->out->len, value = before + 1 + strlen(field->name);
 
-		put_raw(w, f->name, strlen(f->name));
-		put_value(w, f, from);
-		if (w->error < 0)
+		put_raw(writer, field->name, strlen(field->name));
+		put_value(writer, field, from);
+		if (writer->error < 0)
 			return;
-		if (!f->always && is_zero(f, w->out->data + value, w->out->len - value))
-			w->out->len = before;
+		if (!field->always &&
+		    is_zero(field, writer->out->data + value, writer->out->len - value))
+			writer->out->len = before;
 		else
 			n++;
 	}
-	if (w->error == 0)
-		w->out->data[head] |= n;
+	if (writer->error == 0)
+		writer->out->data[head] |= n;
 }
 
-static void put_value(struct writer *w, const struct mp_field *f, const void *from)
+static void put_value(struct writer *writer, const struct mp_field *field, const void *from)
 {
-	const void *v = (const char *)from + f->at;
+	const void *value = (const char *)from + field->at;
 
-	switch (f->kind) {
+	switch (field->kind) {
 	case MP_IGNORED:
-		put_head(w, MSGPACK_NIL, 0, 0);
+		put_head(writer, MSGPACK_NIL, 0, 0);
 		break;
 	case MP_INT:
-		put_number(w, *(const int64_t *)v, true);
+		put_number(writer, *(const int64_t *)value, true);
 		break;
 	case MP_INT32:
-		put_number(w, *(const int32_t *)v, true);
+		put_number(writer, *(const int32_t *)value, true);
 		break;
 	case MP_UINT:
-		put_number(w, *(const uint64_t *)v, false);
+		put_number(writer, *(const uint64_t *)value, false);
 		break;
 	case MP_UINT32:
-		put_number(w, *(const uint32_t *)v, true);
+		put_number(writer, *(const uint32_t *)value, true);
 		break;
 	case MP_BOOL:
-		put_head(w, *(const bool *)v ? TRUE : FALSE, 0, 0);
+		put_head(writer, *(const bool *)value ? TRUE : FALSE, 0, 0);
 		break;
 	case MP_STATUS:
-		put_number(w, status_bit(*(const enum status *)v), true);
+		put_number(writer, status_bit(*(const enum status *)value), true);
 		break;
 	case MP_PIN_TYPE:
-		put_number(w, UINT64_C(1) << *(const enum pin_type *)v, false);
+		put_number(writer, UINT64_C(1) << *(const enum pin_type *)value, false);
 		break;
 	case MP_TIME:
-		put_time(w, v);
+		put_time(writer, value);
 		break;
 	case MP_SECONDS:
-		put_time(w, &(struct rpc_time){ *(const int64_t *)v != 0, *(const int64_t *)v, 0 });
+		put_time(writer, &(struct rpc_time){ *(const int64_t *)value != 0,
+						     *(const int64_t *)value, 0 });
 		break;
 	case MP_CID:
-		put_identifier(w, ((const struct cid *)v)->bytes, ((const struct cid *)v)->len);
+		put_identifier(writer, ((const struct cid *)value)->bytes,
+			       ((const struct cid *)value)->len);
 		break;
 	case MP_PEER:
-		put_identifier(w, ((const struct peerid *)v)->bytes,
-			       ((const struct peerid *)v)->len);
+		put_identifier(writer, ((const struct peerid *)value)->bytes,
+			       ((const struct peerid *)value)->len);
 		break;
 	case MP_ADDRESS:
-		put_identifier(w, ((const struct multiaddr *)v)->bytes,
-			       ((const struct multiaddr *)v)->len);
+		put_identifier(writer, ((const struct multiaddr *)value)->bytes,
+			       ((const struct multiaddr *)value)->len);
 		break;
 	case MP_STRING:
-		put_raw(w, v, strlen(v));
+		put_raw(writer, value, strlen(value));
 		break;
 	case MP_STRUCT:
-		put_fields(w, f->fields, v);
+		put_fields(writer, field->fields, value);
 		break;
 	default:
-		put_list(w, f, from);
+		put_list(writer, field, from);
 	}
 }
 
-int mp_write(const struct mp_field *f, const void *from, struct buf *out)
+int mp_write(const struct mp_field *field, const void *from, struct buf *out)
 {
 	const size_t before = out->len;
-	struct writer w = { .out = out };
+	struct writer writer = { .out = out };
 
-	put_value(&w, f, from);
-	if (w.error < 0)
+	put_value(&writer, field, from);
+	if (writer.error < 0)
 		out->len = before;
-	return w.error;
+	return writer.error;
 }
 
 /* ---- reading ---- */
@@ -420,266 +424,269 @@ struct object {
 /* Takes the object at the start of @rest, which contains complete objects only. */
 static struct object take(struct object *rest)
 {
-	struct mp_scan s = { 0 };
+	struct mp_scan scan = { 0 };
 	struct object ret;
 
-	mp_scan(&s, rest->p, rest->n, rest->n);
+	mp_scan(&scan, rest->p, rest->n, rest->n);
 	read_head(rest->p, rest->n, &ret.head);
 	ret.p = rest->p + ret.head.len;
-	ret.n = s.at - ret.head.len;
-	rest->p += s.at;
-	rest->n -= s.at;
+	ret.n = scan.at - ret.head.len;
+	rest->p += scan.at;
+	rest->n -= scan.at;
 	return ret;
 }
 
 /* Reads integers of any width, and floats without a fraction. A negative number is 2^64 less than
  * @ret. */
-static int get_number(const struct object *o, uint64_t *ret, bool *ret_negative)
+static int get_number(const struct object *object, uint64_t *ret, bool *ret_negative)
 {
-	uint32_t narrow = (uint32_t)o->head.number;
-	double d;
+	uint32_t narrow = (uint32_t)object->head.number;
+	double real;
 	float f;
 
-	*ret = o->head.number;
-	*ret_negative = o->head.type == TYPE_INT && (int64_t)*ret < 0;
-	if (o->head.type == TYPE_INT || o->head.type == TYPE_UINT)
+	*ret = object->head.number;
+	*ret_negative = object->head.type == TYPE_INT && (int64_t)*ret < 0;
+	if (object->head.type == TYPE_INT || object->head.type == TYPE_UINT)
 		return 0;
-	if (o->head.type != TYPE_FLOAT)
+	if (object->head.type != TYPE_FLOAT)
 		return -EBADMSG;
-	memcpy(&d, ret, sizeof(d));
+	memcpy(&real, ret, sizeof(real));
 	memcpy(&f, &narrow, sizeof(f));
-	if (o->head.len == 1 + sizeof(f))
-		d = f;
-	*ret_negative = d < 0;
-	if (d >= 0 && d < 0x1p64)
-		*ret = (uint64_t)d;
-	else if (d < 0 && d >= -0x1p63)
-		*ret = (uint64_t)(int64_t)d;
+	if (object->head.len == 1 + sizeof(f))
+		real = f;
+	*ret_negative = real < 0;
+	if (real >= 0 && real < 0x1p64)
+		*ret = (uint64_t)real;
+	else if (real < 0 && real >= -0x1p63)
+		*ret = (uint64_t)(int64_t)real;
 	else
 		return -EBADMSG;
-	return (*ret_negative ? (double)(int64_t)*ret : (double)*ret) == d ? 0 : -EBADMSG;
+	return (*ret_negative ? (double)(int64_t)*ret : (double)*ret) == real ? 0 : -EBADMSG;
 }
 
-static int get_int(const struct object *o, int64_t min, int64_t max, int64_t *ret)
+static int get_int(const struct object *object, int64_t min, int64_t max, int64_t *ret)
 {
 	bool negative;
-	uint64_t v;
+	uint64_t value;
 
-	if (get_number(o, &v, &negative) < 0 || negative != (v > INT64_MAX))
+	if (get_number(object, &value, &negative) < 0 || negative != (value > INT64_MAX))
 		return -EBADMSG;
-	*ret = (int64_t)v;
+	*ret = (int64_t)value;
 	return *ret >= min && *ret <= max ? 0 : -EBADMSG;
 }
 
-static int get_time(const struct object *o, struct rpc_time *ret)
+static int get_time(const struct object *object, struct rpc_time *ret)
 {
-	const bool ext = o->head.type == TYPE_EXT;
-	const uint8_t *p = o->p + ext;
-	const size_t n = o->n - ext;
+	const bool ext = object->head.type == TYPE_EXT;
+	const uint8_t *data = object->p + ext;
+	const size_t n = object->n - ext;
 	uint64_t ns = 0;
-	int64_t s;
+	int64_t seconds;
 
-	if (ext ? o->p[0] != TIME_EXT : o->head.type != TYPE_RAW)
+	if (ext ? object->p[0] != TIME_EXT : object->head.type != TYPE_RAW)
 		return -EBADMSG;
 	if (n == 4) {
-		s = (int64_t)number(p, 4);
+		seconds = (int64_t)number(data, 4);
 	} else if (n == 8) {
-		ns = number(p, 8) >> 34;
-		s = (int64_t)(number(p, 8) & ((UINT64_C(1) << 34) - 1));
+		ns = number(data, 8) >> 34;
+		seconds = (int64_t)(number(data, 8) & ((UINT64_C(1) << 34) - 1));
 	} else if (n == 12) {
-		ns = number(p, 4);
-		s = (int64_t)number(p + 4, 8);
+		ns = number(data, 4);
+		seconds = (int64_t)number(data + 4, 8);
 	} else {
 		return -EBADMSG;
 	}
-	if (s < TIME_FIRST || s > TIME_LAST)
+	if (seconds < TIME_FIRST || seconds > TIME_LAST)
 		return -EBADMSG;
-	s += (int64_t)(ns / NS_PER_S);
+	seconds += (int64_t)(ns / NS_PER_S);
 	ns %= NS_PER_S;
-	if (s != TIME_FIRST || ns != 0)
-		*ret = (struct rpc_time){ true, s, (uint32_t)ns };
+	if (seconds != TIME_FIRST || ns != 0)
+		*ret = (struct rpc_time){ true, seconds, (uint32_t)ns };
 	return 0;
 }
 
 /* Invalid bytes become U+FFFD, unless texts are checked. */
-static int get_text(const struct reader *r, const struct object *o, const struct mp_field *f,
-		    void *ret)
+static int get_text(const struct reader *reader, const struct object *object,
+		    const struct mp_field *field, void *ret)
 {
-	const size_t n = utf8_clean(o->p, o->n, NULL, SIZE_MAX);
+	const size_t n = utf8_clean(object->p, object->n, NULL, SIZE_MAX);
 	char *copy;
 
-	if (o->head.type != TYPE_RAW || (r->checked && !utf8_valid(o->p, o->n)))
+	if (object->head.type != TYPE_RAW || (reader->checked && !utf8_valid(object->p, object->n)))
 		return -EBADMSG;
-	copy = bump_alloc(r->memory, n);
+	copy = bump_alloc(reader->memory, n);
 	if (!copy)
-		return r->memory->err;
-	utf8_clean(o->p, o->n, copy, n);
-	return set_list(f, ret, copy, n);
+		return reader->memory->err;
+	utf8_clean(object->p, object->n, copy, n);
+	return set_list(field, ret, copy, n);
 }
 
-static int get_value(const struct reader *r, const struct object *o, const struct mp_field *f,
-		     void *ret);
+static int get_value(const struct reader *reader, const struct object *object,
+		     const struct mp_field *field, void *ret);
 
-static int get_list(const struct reader *r, const struct object *o, const struct mp_field *f,
-		    void *ret)
+static int get_list(const struct reader *reader, const struct object *object,
+		    const struct mp_field *field, void *ret)
 {
-	const struct entry e = entry_of(f);
-	struct object rest = *o;
-	uint64_t left = o->head.number;
+	const struct entry layout = entry_of(field);
+	struct object rest = *object;
+	uint64_t left = object->head.number;
 	size_t n = 0;
 	char *list;
 
-	if (o->head.type != (f->kind == MP_PAIRS ? TYPE_MAP : TYPE_ARRAY))
+	if (object->head.type != (field->kind == MP_PAIRS ? TYPE_MAP : TYPE_ARRAY))
 		return -EBADMSG;
 	if (left > RPC_LIST_MAX) {
-		if (f->kind != MP_STRUCTS)
+		if (field->kind != MP_STRUCTS)
 			return -EFBIG;
 		left = RPC_LIST_MAX;
 	}
-	list = bump_alloc(r->memory, left * e.size);
+	list = bump_alloc(reader->memory, left * layout.size);
 	if (!list)
-		return r->memory->err;
+		return reader->memory->err;
 	for (; left > 0; left--) {
 		int left_out = 0;
 
-		for (unsigned k = 0; k < e.n; k++) {
+		for (unsigned k = 0; k < layout.n; k++) {
 			const struct object entry = take(&rest);
 
-			left_out = get_value(r, &entry, &e.values[k], list + n * e.size);
+			left_out =
+			    get_value(reader, &entry, &layout.values[k], list + n * layout.size);
 			if (left_out < 0)
 				return left_out;
 		}
 		n += !left_out;
 	}
-	return set_list(f, ret, list, n);
+	return set_list(field, ret, list, n);
 }
 
 /* Reads a struct from a map or an array. If a key repeats, its last value wins. */
-static int get_fields(const struct reader *r, const struct object *o, const struct mp_field *f,
-		      void *ret)
+static int get_fields(const struct reader *reader, const struct object *object,
+		      const struct mp_field *field, void *ret)
 {
-	const bool map = o->head.type == TYPE_MAP;
-	struct object rest = *o;
+	const bool map = object->head.type == TYPE_MAP;
+	struct object rest = *object;
 	int error = 0;
 
-	if (!map && o->head.type != TYPE_ARRAY)
+	if (!map && object->head.type != TYPE_ARRAY)
 		return -EBADMSG;
-	for (uint64_t i = 0; error == 0 && i < o->head.number && (map || f->name); i++) {
-		const struct mp_field *to = f;
-		struct object v;
+	for (uint64_t i = 0; error == 0 && i < object->head.number && (map || field->name); i++) {
+		const struct mp_field *to = field;
+		struct object value;
 
 		if (map) {
-			v = take(&rest);
-			while (to->name && (v.head.type != TYPE_RAW || v.n != strlen(to->name) ||
-					    memcmp(v.p, to->name, v.n) != 0))
+			value = take(&rest);
+			while (to->name &&
+			       (value.head.type != TYPE_RAW || value.n != strlen(to->name) ||
+				memcmp(value.p, to->name, value.n) != 0))
 				to++;
 		} else {
-			f++; /* the next one in order */
+			field++; /* the next one in order */
 		}
-		v = take(&rest);
+		value = take(&rest);
 		if (to->name)
-			error = get_value(r, &v, to, ret);
+			error = get_value(reader, &value, to, ret);
 	}
 	return error;
 }
 
 /* Leaves the zero value for nil. Returns LEFT_OUT for an entry of a list that is to be skipped. */
-static int get_value(const struct reader *r, const struct object *o, const struct mp_field *f,
-		     void *base)
+static int get_value(const struct reader *reader, const struct object *object,
+		     const struct mp_field *field, void *base)
 {
-	const bool raw = o->head.type == TYPE_RAW;
-	void *ret = (char *)base + f->at;
-	struct rpc_time t = { 0 };
+	const bool raw = object->head.type == TYPE_RAW;
+	void *ret = (char *)base + field->at;
+	struct rpc_time time = { 0 };
 	bool negative;
 	int64_t i = 0;
-	uint64_t u;
+	uint64_t integer;
 	int error;
 
 	/* A pin with an entry without a value could not be read again from its protobuf. */
-	if (o->head.type == TYPE_NIL && f->kind != MP_ADDRESS)
-		return r->checked && f->kind == MP_PEER ? -EBADMSG : 0;
-	switch (f->kind) {
+	if (object->head.type == TYPE_NIL && field->kind != MP_ADDRESS)
+		return reader->checked && field->kind == MP_PEER ? -EBADMSG : 0;
+	switch (field->kind) {
 	case MP_IGNORED:
 	case MP_ENCODED:
 		return 0;
 	case MP_INT:
-		return get_int(o, INT64_MIN, INT64_MAX, ret);
+		return get_int(object, INT64_MIN, INT64_MAX, ret);
 	case MP_INT32:
 	case MP_UINT32:
-		error = f->kind == MP_INT32 ? get_int(o, INT32_MIN, INT32_MAX, &i)
-					    : get_int(o, 0, UINT32_MAX, &i);
+		error = field->kind == MP_INT32 ? get_int(object, INT32_MIN, INT32_MAX, &i)
+						: get_int(object, 0, UINT32_MAX, &i);
 		*(uint32_t *)ret = (uint32_t)i;
 		return error;
 	case MP_UINT:
-		return get_number(o, ret, &negative) < 0 || negative ? -EBADMSG : 0;
+		return get_number(object, ret, &negative) < 0 || negative ? -EBADMSG : 0;
 	case MP_BOOL:
-		error = o->head.type == TYPE_BOOL ? 0 : get_int(o, 0, 1, &i);
-		*(bool *)ret = o->head.type == TYPE_BOOL ? o->head.number == 1 : i == 1;
+		error = object->head.type == TYPE_BOOL ? 0 : get_int(object, 0, 1, &i);
+		*(bool *)ret = object->head.type == TYPE_BOOL ? object->head.number == 1 : i == 1;
 		return error;
 	case MP_STATUS:
-		error = get_int(o, INT64_MIN, INT64_MAX, &i);
-		for (enum status s = STATUS_UNDEFINED; s < STATUS_NR; s++)
-			if (i == status_bit(s))
-				*(enum status *)ret = s;
+		error = get_int(object, INT64_MIN, INT64_MAX, &i);
+		for (enum status status = STATUS_UNDEFINED; status < STATUS_NR; status++)
+			if (i == status_bit(status))
+				*(enum status *)ret = status;
 		return error;
 	case MP_PIN_TYPE: /* the highest bit, as in the reference's conversion to protobuf */
-		if (get_number(o, &u, &negative) < 0 || negative)
+		if (get_number(object, &integer, &negative) < 0 || negative)
 			return -EBADMSG;
-		*(enum pin_type *)ret = u ? 63 - __builtin_clzll(u) : 0;
+		*(enum pin_type *)ret = integer ? 63 - __builtin_clzll(integer) : 0;
 		return 0;
 	case MP_TIME:
-		return get_time(o, ret);
+		return get_time(object, ret);
 	case MP_SECONDS:
-		error = get_time(o, &t);
-		*(int64_t *)ret = t.s;
+		error = get_time(object, &time);
+		*(int64_t *)ret = time.s;
 		return error;
 	case MP_CID:
-		return raw && cid_from_bytes(o->p, o->n, ret, NULL) == 0 ? 0 : -EBADMSG;
+		return raw && cid_from_bytes(object->p, object->n, ret, NULL) == 0 ? 0 : -EBADMSG;
 	case MP_PEER:
-		return raw && peerid_from_bytes(o->p, o->n, ret, NULL) == 0 ? 0 : -EBADMSG;
+		return raw && peerid_from_bytes(object->p, object->n, ret, NULL) == 0 ? 0
+										      : -EBADMSG;
 	case MP_ADDRESS:
-		if (!raw && o->head.type != TYPE_NIL)
+		if (!raw && object->head.type != TYPE_NIL)
 			return -EBADMSG;
-		if (multiaddr_from_bytes(o->p, o->n, ret, NULL) == 0)
+		if (multiaddr_from_bytes(object->p, object->n, ret, NULL) == 0)
 			return 0;
-		return r->checked ? -EBADMSG : LEFT_OUT;
+		return reader->checked ? -EBADMSG : LEFT_OUT;
 	case MP_STRING:
-		if (!raw || o->n >= f->size || memchr(o->p, '\0', o->n))
+		if (!raw || object->n >= field->size || memchr(object->p, '\0', object->n))
 			return -EBADMSG;
-		memcpy(ret, o->p, o->n);
-		((char *)ret)[o->n] = '\0';
+		memcpy(ret, object->p, object->n);
+		((char *)ret)[object->n] = '\0';
 		return 0;
 	case MP_BYTES:
-		return raw ? set_list(f, base, o->p, o->n) : -EBADMSG;
+		return raw ? set_list(field, base, object->p, object->n) : -EBADMSG;
 	case MP_TEXT:
-		return get_text(r, o, f, base);
+		return get_text(reader, object, field, base);
 	case MP_PEERS:
 	case MP_ADDRESSES:
 	case MP_PAIRS:
 	case MP_STRUCTS:
-		return get_list(r, o, f, base);
+		return get_list(reader, object, field, base);
 	case MP_STRUCT:
-		return get_fields(r, o, f->fields, ret);
+		return get_fields(reader, object, field->fields, ret);
 	}
 	return 0;
 }
 
-int mp_read(const struct mp_field *f, const uint8_t *p, size_t n, struct bump *b, void *ret,
-	    struct err *e)
+int mp_read(const struct mp_field *field, const uint8_t *data, size_t n, struct bump *bump,
+	    void *ret, struct err *e)
 {
-	const struct reader reader = { b, f->checked };
-	struct object all = { .p = p, .n = n }, root;
-	struct mp_scan s = { 0 };
-	int r = mp_scan(&s, p, n, n);
+	const struct reader reader = { bump, field->checked };
+	struct object all = { .p = data, .n = n }, root;
+	struct mp_scan scan = { 0 };
+	int r = mp_scan(&scan, data, n, n);
 
-	if (r != 1 || s.at != n)
-		return err_set(e, -EBADMSG, "%s: not exactly one msgpack object", f->name);
-	memset(ret, 0, f->size);
+	if (r != 1 || scan.at != n)
+		return err_set(e, -EBADMSG, "%s: not exactly one msgpack object", field->name);
+	memset(ret, 0, field->size);
 	root = take(&all);
-	r = get_value(&reader, &root, f, ret);
+	r = get_value(&reader, &root, field, ret);
 	if (r == -EBADMSG)
-		return err_set(e, r, "%s: malformed field", f->name);
+		return err_set(e, r, "%s: malformed field", field->name);
 	if (r == -EFBIG)
-		return err_set(e, r, "%s: too large, or a list has too many entries", f->name);
-	return r < 0 ? err_set(e, r, "%s: out of memory", f->name) : 0;
+		return err_set(e, r, "%s: too large, or a list has too many entries", field->name);
+	return r < 0 ? err_set(e, r, "%s: out of memory", field->name) : 0;
 }

@@ -36,11 +36,11 @@ struct mp_scan {
 /*
  * Finds the end of a msgpack object that arrives in pieces. Each call passes all @n bytes received
  * so far, and the scan resumes where it stopped.
- * Returns 1 if the object is complete, with its length in @s->at, or 0 if more bytes are needed.
+ * Returns 1 if the object is complete, with its length in @scan->at, or 0 if more bytes are needed.
  * Returns -EBADMSG if it is invalid or nested deeper than MSGPACK_DEPTH_MAX, and -EFBIG if its
  * headers announce more than @max bytes.
  */
-int mp_scan(struct mp_scan *s, const uint8_t *p, size_t n, size_t max);
+int mp_scan(struct mp_scan *scan, const uint8_t *data, size_t n, size_t max);
 
 /* ---- reading and writing structs ---- */
 
@@ -111,15 +111,15 @@ struct mp_field {
 		.n = offsetof(type, count)                                                         \
 	}
 
-/* Encodes the value that @f describes within the struct @from, and appends it to @out. Returns 0,
- * or -ENOMEM or -EFBIG with @out unchanged. */
-int mp_write(const struct mp_field *f, const void *from, struct buf *out);
+/* Encodes the value that @field describes within the struct @from, and appends it to @out. Returns
+ * 0, or -ENOMEM or -EFBIG with @out unchanged. */
+int mp_write(const struct mp_field *field, const void *from, struct buf *out);
 
 /*
- * Decodes one object of exactly @n bytes into the value that @f describes within the struct @ret.
- * Texts and lists are allocated from the arena @b. Error messages begin with @f->name.
+ * Decodes one object of exactly @n bytes into the value that @field describes within the struct
+ * @ret. Texts and lists are allocated from the arena @bump. Error messages begin with @field->name.
  * Returns 0, -ENOMEM, -EBADMSG if the object is malformed or a value has the wrong type, or -EFBIG
  * if a list is too long or the arena is exhausted.
  */
-int mp_read(const struct mp_field *f, const uint8_t *p, size_t n, struct bump *b, void *ret,
-	    struct err *e);
+int mp_read(const struct mp_field *field, const uint8_t *data, size_t n, struct bump *bump,
+	    void *ret, struct err *e);

@@ -34,49 +34,52 @@ struct multiaddr {
 };
 
 /* Parses the text form of an address. Returns 0 or -EINVAL. */
-int multiaddr_parse(const char *s, size_t n, struct multiaddr *ret, struct err *e);
+int multiaddr_parse(const char *text, size_t n, struct multiaddr *ret, struct err *e);
 
 /* Validates and copies the binary form of an address. Returns 0 or -EBADMSG. */
-int multiaddr_from_bytes(const uint8_t *p, size_t n, struct multiaddr *ret, struct err *e);
+int multiaddr_from_bytes(const uint8_t *data, size_t n, struct multiaddr *ret, struct err *e);
 
 /* Returns whether two addresses have the same bytes. */
 bool multiaddr_equal(const struct multiaddr *a, const struct multiaddr *b);
 
-/* Returns the code of the first protocol in @a, such as MULTIADDR_IP4, or 0 if @a is empty. */
-uint32_t multiaddr_first(const struct multiaddr *a);
+/* Returns the code of the first protocol in @address, such as MULTIADDR_IP4, or 0 if @address is
+ * empty. */
+uint32_t multiaddr_first(const struct multiaddr *address);
 
 /* Appends the canonical text of the address. Returns 0, or -errno with @out unchanged. */
-int multiaddr_format(const struct multiaddr *a, struct buf *out);
+int multiaddr_format(const struct multiaddr *address, struct buf *out);
 
-/* Copies the IP address with which @a begins to @ret, and returns its length, 4 or 16. Returns 0 if
- * @a begins with another protocol. */
-size_t multiaddr_ip(const struct multiaddr *a, uint8_t ret[16]);
+/* Copies the IP address with which @address begins to @ret, and returns its length, 4 or 16.
+ * Returns 0 if @address begins with another protocol. */
+size_t multiaddr_ip(const struct multiaddr *address, uint8_t ret[16]);
 
 /* Extracts the peer ID of the last /p2p component. Returns 0, or -ENOENT if there is none. */
-int multiaddr_peerid(const struct multiaddr *a, struct peerid *ret);
+int multiaddr_peerid(const struct multiaddr *address, struct peerid *ret);
 
-/* Appends the component /p2p/@id to @a. Returns 0, or -EFBIG if the address would be too long. */
-int multiaddr_add_peerid(struct multiaddr *a, const struct peerid *id);
+/* Appends the component /p2p/@id to @address. Returns 0, or -EFBIG if the address would be too
+ * long. */
+int multiaddr_add_peerid(struct multiaddr *address, const struct peerid *id);
 
 /* Removes a trailing /p2p component, if any. */
-void multiaddr_cut_peerid(struct multiaddr *a);
+void multiaddr_cut_peerid(struct multiaddr *address);
 
 /* Builds a TCP address from an IP address of @n bytes (4 or 16) and a port in host byte order. */
 void multiaddr_from_tcp(const uint8_t *ip, size_t n, uint16_t port, struct multiaddr *ret);
 
 /* Extracts NAME from the address /dnsaddr/NAME, which a /p2p component may follow. Returns 0, or
- * -EINVAL if @a has another form or the name and its terminating zero exceed @cap bytes. */
-int multiaddr_dnsaddr(const struct multiaddr *a, char *ret_name, size_t cap);
+ * -EINVAL if @address has another form or the name and its terminating zero exceed @cap bytes. */
+int multiaddr_dnsaddr(const struct multiaddr *address, char *ret_name, size_t cap);
 
-/* Returns whether @a consists of a host, a TCP port, and optionally /p2p. pinfs can dial only such
- * addresses. */
-bool multiaddr_is_plain_tcp(const struct multiaddr *a);
+/* Returns whether @address consists of a host, a TCP port, and optionally /p2p. pinfs can dial only
+ * such addresses. */
+bool multiaddr_is_plain_tcp(const struct multiaddr *address);
 
-/* Returns whether the IP address of @a is in the subnet @filter, such as /ip4/10.0.0.0/ipcidr/8. */
-bool multiaddr_in_network(const struct multiaddr *a, const struct multiaddr *filter);
+/* Returns whether the IP address of @address is in the subnet @filter, such as
+ * /ip4/10.0.0.0/ipcidr/8. */
+bool multiaddr_in_network(const struct multiaddr *address, const struct multiaddr *filter);
 
 /* Extracts the host ("127.0.0.1", "::1" or a DNS name) and the port for a TCP client. Returns 0,
- * -ENOMEM, or -EINVAL if the host exceeds @cap bytes or @a does not begin with ip4, ip6, dns, dns4
- * or dns6 followed by tcp. */
-int multiaddr_tcp(const struct multiaddr *a, char *ret_host, size_t cap, uint16_t *ret_port,
+ * -ENOMEM, or -EINVAL if the host exceeds @cap bytes or @address does not begin with ip4, ip6, dns,
+ * dns4 or dns6 followed by tcp. */
+int multiaddr_tcp(const struct multiaddr *address, char *ret_host, size_t cap, uint16_t *ret_port,
 		  struct err *e);

@@ -16,136 +16,136 @@
 #define GARLIC32_MIN 35 /* for an address with an encrypted lease set */
 
 /* For values of which only the length is checked. */
-static bool any_value(const uint8_t *p, size_t n)
+static bool any_value(const uint8_t *data, size_t n)
 {
 	return true;
 }
 
-static int store(const void *p, size_t n, uint8_t *out, size_t cap)
+static int store(const void *data, size_t n, uint8_t *out, size_t cap)
 {
 	if (n > cap)
 		return -EFBIG;
-	memcpy(out, p, n);
+	memcpy(out, data, n);
 	return (int)n;
 }
 
-static int text_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int text_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return store(s, n, out, cap);
+	return store(text, n, out, cap);
 }
 
-static int text_format(const uint8_t *p, size_t n, struct buf *out)
+static int text_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	return buf_append(out, p, n);
+	return buf_append(out, data, n);
 }
 
-static bool name_valid(const uint8_t *p, size_t n)
+static bool name_valid(const uint8_t *data, size_t n)
 {
-	return n > 0 && !memchr(p, '/', n);
+	return n > 0 && !memchr(data, '/', n);
 }
 
-static bool path_valid(const uint8_t *p, size_t n)
+static bool path_valid(const uint8_t *data, size_t n)
 {
-	return n >= 2 && p[0] == '/' && p[n - 1] != '/';
+	return n >= 2 && data[0] == '/' && data[n - 1] != '/';
 }
 
 /* Parses decimal digits up to @max into @width big-endian bytes. */
-static int number_parse(const char *s, size_t n, uint64_t max, size_t width, uint8_t *out,
+static int number_parse(const char *text, size_t n, uint64_t max, size_t width, uint8_t *out,
 			size_t cap)
 {
-	uint64_t v = 0;
+	uint64_t value = 0;
 
 	if (n == 0 || width > cap)
 		return -EINVAL;
 	for (size_t i = 0; i < n; i++) {
-		unsigned d = (unsigned char)s[i] - (unsigned)'0';
+		unsigned d = (unsigned char)text[i] - (unsigned)'0';
 
-		if (d > 9 || v > (max - d) / 10)
+		if (d > 9 || value > (max - d) / 10)
 			return -EINVAL;
-		v = v * 10 + d;
+		value = value * 10 + d;
 	}
-	for (size_t i = width; i-- > 0; v >>= 8)
-		out[i] = (uint8_t)v;
+	for (size_t i = width; i-- > 0; value >>= 8)
+		out[i] = (uint8_t)value;
 	return (int)width;
 }
 
-static int number_format(const uint8_t *p, size_t n, struct buf *out)
+static int number_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	uint64_t v = 0;
+	uint64_t value = 0;
 
 	for (size_t i = 0; i < n; i++)
-		v = v << 8 | p[i];
-	return json_write_uint(out, v);
+		value = value << 8 | data[i];
+	return json_write_uint(out, value);
 }
 
-static int port_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int port_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return number_parse(s, n, UINT16_MAX, 2, out, cap);
+	return number_parse(text, n, UINT16_MAX, 2, out, cap);
 }
 
-static int cidr_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int cidr_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return number_parse(s, n, UINT8_MAX, 1, out, cap);
+	return number_parse(text, n, UINT8_MAX, 1, out, cap);
 }
 
-static int memory_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int memory_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return number_parse(s, n, UINT64_MAX, 8, out, cap);
+	return number_parse(text, n, UINT64_MAX, 8, out, cap);
 }
 
 /* Parses an IPv4 or IPv6 address into 16 bytes; an IPv4 address is mapped. */
-static int ip_parse(const char *s, size_t n, uint8_t ret[16])
+static int ip_parse(const char *text, size_t n, uint8_t ret[16])
 {
 	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	char text[INET6_ADDRSTRLEN];
+	char copy[INET6_ADDRSTRLEN];
 
-	if (n >= sizeof(text) || memchr(s, '\0', n))
+	if (n >= sizeof(copy) || memchr(text, '\0', n))
 		return -EINVAL;
-	memcpy(text, s, n);
-	text[n] = '\0';
+	memcpy(copy, text, n);
+	copy[n] = '\0';
 	memcpy(ret, mapped, sizeof(mapped));
-	if (inet_pton(AF_INET, text, ret + 12) == 1 || inet_pton(AF_INET6, text, ret) == 1)
+	if (inet_pton(AF_INET, copy, ret + 12) == 1 || inet_pton(AF_INET6, copy, ret) == 1)
 		return 0;
 	return -EINVAL;
 }
 
-static bool ip6_is_mapped(const uint8_t p[16])
+static bool ip6_is_mapped(const uint8_t ip[16])
 {
 	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
 
-	return memcmp(p, mapped, sizeof(mapped)) == 0;
+	return memcmp(ip, mapped, sizeof(mapped)) == 0;
 }
 
-static int ip4_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int ip4_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	uint8_t ip[16];
-	int r = ip_parse(s, n, ip);
+	int r = ip_parse(text, n, ip);
 
 	if (r < 0 || !ip6_is_mapped(ip))
 		return -EINVAL;
 	return store(ip + 12, 4, out, cap);
 }
 
-static int ip4_format(const uint8_t *p, size_t n, struct buf *out)
+static int ip4_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	return buf_printf(out, "%u.%u.%u.%u", p[0], p[1], p[2], p[3]);
+	return buf_printf(out, "%u.%u.%u.%u", data[0], data[1], data[2], data[3]);
 }
 
-static int ip6_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int ip6_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	uint8_t ip[16];
-	int r = ip_parse(s, n, ip);
+	int r = ip_parse(text, n, ip);
 
 	return r < 0 ? r : store(ip, sizeof(ip), out, cap);
 }
 
 /* The first of the longest runs of zero groups; a single group does not count (RFC 5952). */
-static size_t ip6_zeros(const uint8_t p[16], size_t *ret_len)
+static size_t ip6_zeros(const uint8_t ip[16], size_t *ret_len)
 {
 	size_t best = 8, best_len = 1, len = 0;
 
 	for (size_t i = 0; i < 8; i++) {
-		len = p[2 * i] == 0 && p[2 * i + 1] == 0 ? len + 1 : 0;
+		len = ip[2 * i] == 0 && ip[2 * i + 1] == 0 ? len + 1 : 0;
 		if (len > best_len) {
 			best = i + 1 - len;
 			best_len = len;
@@ -156,13 +156,14 @@ static size_t ip6_zeros(const uint8_t p[16], size_t *ret_len)
 }
 
 /* inet_ntop cannot be used: it writes addresses such as ::1:2 with a dotted quad. */
-static int ip6_format(const uint8_t *p, size_t n, struct buf *out)
+static int ip6_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	size_t zeros_len, zeros = ip6_zeros(p, &zeros_len);
+	size_t zeros_len, zeros = ip6_zeros(data, &zeros_len);
 	int r = 0;
 
-	if (ip6_is_mapped(p))
-		return buf_printf(out, "::ffff:%u.%u.%u.%u", p[12], p[13], p[14], p[15]);
+	if (ip6_is_mapped(data))
+		return buf_printf(out, "::ffff:%u.%u.%u.%u", data[12], data[13], data[14],
+				  data[15]);
 	for (size_t i = 0; i < 8 && r == 0;) {
 		bool colon = i > 0 && i != zeros + zeros_len;
 
@@ -171,132 +172,132 @@ static int ip6_format(const uint8_t *p, size_t n, struct buf *out)
 			i += zeros_len;
 			continue;
 		}
-		r = buf_printf(out, "%s%x", colon ? ":" : "", p[2 * i] << 8 | p[2 * i + 1]);
+		r = buf_printf(out, "%s%x", colon ? ":" : "", data[2 * i] << 8 | data[2 * i + 1]);
 		i++;
 	}
 	return r;
 }
 
-static int p2p_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int p2p_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	struct peerid id;
-	int r = peerid_parse(s, n, &id, NULL);
+	int r = peerid_parse(text, n, &id, NULL);
 
 	return r < 0 ? r : store(id.bytes, id.len, out, cap);
 }
 
-static bool p2p_valid(const uint8_t *p, size_t n)
+static bool p2p_valid(const uint8_t *data, size_t n)
 {
 	struct peerid id;
 
-	return peerid_from_bytes(p, n, &id, NULL) == 0;
+	return peerid_from_bytes(data, n, &id, NULL) == 0;
 }
 
-static int p2p_format(const uint8_t *p, size_t n, struct buf *out)
+static int p2p_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	return base58_encode(out, p, n);
+	return base58_encode(out, data, n);
 }
 
 /* "<base32>:<port>". */
-static int onion_parse_any(const char *s, size_t n, size_t host, uint8_t *out, size_t cap)
+static int onion_parse_any(const char *text, size_t n, size_t host, uint8_t *out, size_t cap)
 {
-	const char *colon = memchr(s, ':', n);
-	size_t text = colon ? (size_t)(colon - s) : n;
+	const char *colon = memchr(text, ':', n);
+	size_t copy = colon ? (size_t)(colon - text) : n;
 
-	if (!colon || cap < host + 2 || base32_decode(s, text, out, host) != (int)host ||
-	    port_parse(colon + 1, n - text - 1, out + host, 2) < 0)
+	if (!colon || cap < host + 2 || base32_decode(text, copy, out, host) != (int)host ||
+	    port_parse(colon + 1, n - copy - 1, out + host, 2) < 0)
 		return -EINVAL;
 	return (int)host + 2;
 }
 
-static int onion_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int onion_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return onion_parse_any(s, n, ONION_HOST, out, cap);
+	return onion_parse_any(text, n, ONION_HOST, out, cap);
 }
 
-static int onion3_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int onion3_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return onion_parse_any(s, n, ONION3_HOST, out, cap);
+	return onion_parse_any(text, n, ONION3_HOST, out, cap);
 }
 
-static bool onion_valid(const uint8_t *p, size_t n)
+static bool onion_valid(const uint8_t *data, size_t n)
 {
-	return p[n - 2] != 0 || p[n - 1] != 0;
+	return data[n - 2] != 0 || data[n - 1] != 0;
 }
 
-static int onion_format(const uint8_t *p, size_t n, struct buf *out)
+static int onion_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	int r = base32_lower_encode(out, p, n - 2);
+	int r = base32_lower_encode(out, data, n - 2);
 
 	if (r == 0)
 		r = buf_byte(out, ':');
-	return r < 0 ? r : number_format(p + n - 2, 2, out);
+	return r < 0 ? r : number_format(data + n - 2, 2, out);
 }
 
 /* Replaces the two letters @from by @to: variants of base64 differ in the last two of its letters.
  */
 static void translate(void *text, size_t n, const char *from, const char *to)
 {
-	for (char *p = text; p < (char *)text + n; p++) {
-		if (*p == from[0])
-			*p = to[0];
-		else if (*p == from[1])
-			*p = to[1];
+	for (char *cursor = text; cursor < (char *)text + n; cursor++) {
+		if (*cursor == from[0])
+			*cursor = to[0];
+		else if (*cursor == from[1])
+			*cursor = to[1];
 	}
 }
 
 /* I2P uses "-~" instead of "+/" in base64. */
-static int garlic64_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int garlic64_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	char text[1024];
+	char copy[1024];
 
-	if (n > sizeof(text))
+	if (n > sizeof(copy))
 		return -EFBIG;
-	if (memchr(s, '+', n) || memchr(s, '/', n))
+	if (memchr(text, '+', n) || memchr(text, '/', n))
 		return -EINVAL;
-	memcpy(text, s, n);
-	translate(text, n, "-~", "+/");
-	return base64_decode(text, n, out, cap);
+	memcpy(copy, text, n);
+	translate(copy, n, "-~", "+/");
+	return base64_decode(copy, n, out, cap);
 }
 
-static bool garlic64_valid(const uint8_t *p, size_t n)
+static bool garlic64_valid(const uint8_t *data, size_t n)
 {
 	return n >= GARLIC64_MIN;
 }
 
-static int garlic64_format(const uint8_t *p, size_t n, struct buf *out)
+static int garlic64_format(const uint8_t *data, size_t n, struct buf *out)
 {
 	size_t start = out->len;
-	int r = base64_encode(out, p, n);
+	int r = base64_encode(out, data, n);
 
 	if (r == 0)
 		translate(out->data + start, out->len - start, "+/", "-~");
 	return r;
 }
 
-static bool garlic32_valid(const uint8_t *p, size_t n)
+static bool garlic32_valid(const uint8_t *data, size_t n)
 {
 	return n == GARLIC32_LEN || n >= GARLIC32_MIN;
 }
 
-static int garlic32_format(const uint8_t *p, size_t n, struct buf *out)
+static int garlic32_format(const uint8_t *data, size_t n, struct buf *out)
 {
-	return base32_lower_encode(out, p, n);
+	return base32_lower_encode(out, data, n);
 }
 
-static bool multihash_valid(const uint8_t *p, size_t n)
+static bool multihash_valid(const uint8_t *data, size_t n)
 {
 	uint64_t code, digest;
-	int code_len = varint_get(p, n, 1, &code), digest_len;
+	int code_len = varint_get(data, n, 1, &code), digest_len;
 
 	if (code_len < 0)
 		return false;
-	digest_len = varint_get(p + code_len, n - (size_t)code_len, 1, &digest);
+	digest_len = varint_get(data + code_len, n - (size_t)code_len, 1, &digest);
 	return digest_len > 0 && digest == n - (size_t)code_len - (size_t)digest_len;
 }
 
 /* URL-safe base64 without padding. */
-static int certhash_format(const uint8_t *p, size_t n, struct buf *out)
+static int certhash_format(const uint8_t *data, size_t n, struct buf *out)
 {
 	size_t start;
 	int r = buf_byte(out, 'u');
@@ -304,7 +305,7 @@ static int certhash_format(const uint8_t *p, size_t n, struct buf *out)
 	if (r < 0)
 		return r;
 	start = out->len;
-	r = base64_encode(out, p, n);
+	r = base64_encode(out, data, n);
 	if (r == 0)
 		translate(out->data + start, out->len - start, "+/", "-_");
 	while (out->len > start && out->data[out->len - 1] == '=')
@@ -313,31 +314,31 @@ static int certhash_format(const uint8_t *p, size_t n, struct buf *out)
 }
 
 /* Query escaping: "+" for a blank, "%XX" for everything but letters, digits and "-_.~". */
-static int http_path_parse(const char *s, size_t n, uint8_t *out, size_t cap)
+static int http_path_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	size_t len = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		uint8_t c = (uint8_t)s[i];
+		uint8_t byte = (uint8_t)text[i];
 
-		if (c == '+')
-			c = ' ';
-		if (c == '%') {
-			if (n - i < 3 || base16_decode(s + i + 1, 2, &c, 1) != 1)
+		if (byte == '+')
+			byte = ' ';
+		if (byte == '%') {
+			if (n - i < 3 || base16_decode(text + i + 1, 2, &byte, 1) != 1)
 				return -EINVAL;
 			i += 2;
 		}
 		if (len == cap)
 			return -EFBIG;
-		out[len++] = c;
+		out[len++] = byte;
 	}
 	return (int)len;
 }
 
-static int http_path_format(const uint8_t *p, size_t n, struct buf *out)
+static int http_path_format(const uint8_t *data, size_t n, struct buf *out)
 {
 	size_t start = out->len;
-	int r = percent_encode(out, p, n, "~ ");
+	int r = percent_encode(out, data, n, "~ ");
 
 	for (size_t i = start; i < out->len; i++)
 		if (out->data[i] == ' ')
@@ -414,12 +415,12 @@ const struct multiaddr_proto *multiaddr_proto_by_code(uint64_t code)
 	return NULL;
 }
 
-const struct multiaddr_proto *multiaddr_proto_by_name(const char *s, size_t n)
+const struct multiaddr_proto *multiaddr_proto_by_name(const char *name, size_t n)
 {
-	if (n == 4 && memcmp(s, "ipfs", 4) == 0) /* old name of p2p */
+	if (n == 4 && memcmp(name, "ipfs", 4) == 0) /* old name of p2p */
 		return multiaddr_proto_by_code(MULTIADDR_P2P);
 	for (size_t i = 0; i < sizeof(protos) / sizeof(*protos); i++) {
-		if (strlen(protos[i].name) == n && memcmp(protos[i].name, s, n) == 0)
+		if (strlen(protos[i].name) == n && memcmp(protos[i].name, name, n) == 0)
 			return &protos[i];
 	}
 	return NULL;

@@ -22,15 +22,15 @@ struct multiaddr_proto {
 	const char *name;
 	/* Converts a value from text to binary. Returns the number of bytes, -EINVAL, or -EFBIG if
 	 * they exceed @cap. */
-	int (*parse)(const char *s, size_t n, uint8_t *out, size_t cap);
+	int (*parse)(const char *text, size_t n, uint8_t *out, size_t cap);
 	/* Returns whether a binary value is valid for this protocol. */
-	bool (*valid)(const uint8_t *p, size_t n);
+	bool (*valid)(const uint8_t *data, size_t n);
 	/* Appends a valid binary value as text. Returns 0 or -errno. */
-	int (*format)(const uint8_t *p, size_t n, struct buf *out);
+	int (*format)(const uint8_t *data, size_t n, struct buf *out);
 };
 
 /* Returns the protocol with this multicodec @code, or NULL if it is unknown. */
 const struct multiaddr_proto *multiaddr_proto_by_code(uint64_t code);
 
-/* Returns the protocol whose name is the @n bytes at @s, or NULL if it is unknown. */
-const struct multiaddr_proto *multiaddr_proto_by_name(const char *s, size_t n);
+/* Returns the protocol whose name is the @n bytes at @name, or NULL if it is unknown. */
+const struct multiaddr_proto *multiaddr_proto_by_name(const char *name, size_t n);

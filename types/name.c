@@ -38,16 +38,16 @@ size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 
 static bool must_encode(const char *name, size_t n, size_t i)
 {
-	unsigned char c = (unsigned char)name[i];
+	unsigned char byte = (unsigned char)name[i];
 
-	if (c == '/' || c == '%' || c < 0x20 || c == 0x7f || (c == '.' && i == 0))
+	if (byte == '/' || byte == '%' || byte < 0x20 || byte == 0x7f || (byte == '.' && i == 0))
 		return true;
 	return i == 0 && n == strlen(NAME_UNNAMED) && memcmp(name, NAME_UNNAMED, n) == 0;
 }
 
 size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 {
-	size_t o = 0, keep = 0;
+	size_t written = 0, keep = 0;
 
 	if (n == 0)
 		return name_cut(NAME_UNNAMED, strlen(NAME_UNNAMED), out);
@@ -55,56 +55,56 @@ size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1])
 		bool encode = must_encode(name, n, i);
 		size_t need = encode ? 3 : 1;
 
-		if (o + need > NAME_FOLDER_MAX) {
+		if (written + need > NAME_FOLDER_MAX) {
 			add_hash(name, n, out + keep);
 			return keep + HASH_TAIL;
 		}
 		if (encode)
-			snprintf(out + o, 4, "%%%02X", (unsigned char)name[i]);
+			snprintf(out + written, 4, "%%%02X", (unsigned char)name[i]);
 		else
-			out[o] = name[i];
-		o += need;
+			out[written] = name[i];
+		written += need;
 		/* The longest prefix that leaves room for the hash and ends between characters. */
-		if (o <= NAME_FOLDER_MAX - HASH_TAIL &&
+		if (written <= NAME_FOLDER_MAX - HASH_TAIL &&
 		    (i + 1 == n || ((unsigned char)name[i + 1] & 0xc0) != 0x80))
-			keep = o;
+			keep = written;
 	}
-	out[o] = '\0';
-	return o;
+	out[written] = '\0';
+	return written;
 }
 
-static int digit(char c)
+static int digit(char byte)
 {
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
+	if (byte >= '0' && byte <= '9')
+		return byte - '0';
+	if (byte >= 'A' && byte <= 'F')
+		return byte - 'A' + 10;
 	return -1;
 }
 
-/* The character that "%2F" stands for; -1: @s begins with something else. */
-static int decode(const char *s, size_t n)
+/* The character that "%2F" stands for; -1: @text begins with something else. */
+static int decode(const char *text, size_t n)
 {
-	return n >= 3 && s[0] == '%' && digit(s[1]) >= 0 && digit(s[2]) >= 0
-		   ? digit(s[1]) << 4 | digit(s[2])
+	return n >= 3 && text[0] == '%' && digit(text[1]) >= 0 && digit(text[2]) >= 0
+		   ? digit(text[1]) << 4 | digit(text[2])
 		   : -1;
 }
 
-/* Whether @s begins with "%2F", "%252F", "%25252F" and so on: what stands for a "/", or could be
+/* Whether @text begins with "%2F", "%252F", "%25252F" and so on: what stands for a "/", or could be
  * taken for it. */
-static bool is_encoded_slash(const char *s, size_t n)
+static bool is_encoded_slash(const char *text, size_t n)
 {
 	size_t i = 1;
 
-	while (i + 2 < n && memcmp(s + i, "25", 2) == 0)
+	while (i + 2 < n && memcmp(text + i, "25", 2) == 0)
 		i += 2;
-	return n > i + 1 && s[0] == '%' && memcmp(s + i, "2F", 2) == 0;
+	return n > i + 1 && text[0] == '%' && memcmp(text + i, "2F", 2) == 0;
 }
 
 void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1])
 {
 	char name[NAME_FOLDER_MAX];
-	size_t len = 0, o = 0;
+	size_t len = 0, written = 0;
 
 	for (size_t i = 0; i < n; len++) {
 		int c = decode(folder + i, n - i);
@@ -119,28 +119,28 @@ void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1])
 	}
 	for (size_t i = 0; i < len; i++) {
 		if (name[i] == '/' || is_encoded_slash(name + i, len - i)) {
-			memcpy(out + o, name[i] == '/' ? "%2F" : "%25", 3);
-			o += 3;
+			memcpy(out + written, name[i] == '/' ? "%2F" : "%25", 3);
+			written += 3;
 		} else {
-			out[o++] = name[i];
+			out[written++] = name[i];
 		}
 	}
-	out[o] = '\0';
+	out[written] = '\0';
 }
 
 size_t name_of_shown(const char *shown, char out[256])
 {
-	size_t n = strlen(shown), o = 0;
+	size_t n = strlen(shown), written = 0;
 	bool dots = strcmp(shown, "%2E") == 0 || strcmp(shown, "%2E.") == 0;
 
-	for (size_t i = 0; i < n && o < 255; o++) {
+	for (size_t i = 0; i < n && written < 255; written++) {
 		bool encoded = dots ? i == 0 : is_encoded_slash(shown + i, n - i);
 
-		out[o] = encoded ? (char)decode(shown + i, n - i) : shown[i];
+		out[written] = encoded ? (char)decode(shown + i, n - i) : shown[i];
 		i += encoded ? 3 : 1;
 	}
-	out[o] = '\0';
-	return o;
+	out[written] = '\0';
+	return written;
 }
 
 int name_check(const char *shown)

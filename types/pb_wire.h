@@ -34,19 +34,20 @@ struct pb_field {
 	size_t n;
 };
 
-/* Returns a reader for the @n bytes at @p. @p may be NULL if @n is 0, as for an absent field. */
-static inline struct pb_reader pb_reader_of(const uint8_t *p, size_t n)
+/* Returns a reader for the @n bytes at @data. @data may be NULL if @n is 0, as for an absent
+ * field. */
+static inline struct pb_reader pb_reader_of(const uint8_t *data, size_t n)
 {
-	return (struct pb_reader){ p, n > 0 ? p + n : p };
+	return (struct pb_reader){ data, n > 0 ? data + n : data };
 }
 
 /* Reads the next field. Returns 1 for a field, 0 at the end of the message, or -EBADMSG. */
-int pb_next(struct pb_reader *r, struct pb_field *ret);
+int pb_next(struct pb_reader *reader, struct pb_field *ret);
 
 /* Reads a whole message into the array @ret, indexed by field number. Stores only varint values and
  * bytes; if a field repeats, its last occurrence wins. Skips field numbers from @n_ret up, and
  * leaves the elements of absent fields unchanged. Returns 0 or -EBADMSG. */
-int pb_last(const uint8_t *p, size_t n, struct pb_field *ret, unsigned n_ret);
+int pb_last(const uint8_t *data, size_t n, struct pb_field *ret, unsigned n_ret);
 
 /* ---- writing ---- */
 
@@ -63,23 +64,23 @@ static inline struct pb_writer pb_writer_of(struct buf *out)
 	return (struct pb_writer){ out, out->len, 0 };
 }
 
-/* Appends a varint field with the number @field, even if @v is 0. */
-void pb_put_uint(struct pb_writer *w, unsigned field, uint64_t v);
+/* Appends a varint field with the number @field, even if @value is 0. */
+void pb_put_uint(struct pb_writer *writer, unsigned field, uint64_t value);
 
-/* Appends a length-delimited field with the @n bytes at @p. Appends nothing if @p is NULL. */
-void pb_put_bytes(struct pb_writer *w, unsigned field, const void *p, size_t n);
+/* Appends a length-delimited field with the @n bytes at @data. Appends nothing if @data is NULL. */
+void pb_put_bytes(struct pb_writer *writer, unsigned field, const void *data, size_t n);
 
 /* Wraps bytes as an embedded message like pb_embed, but adds @more to the encoded length. The
  * caller sends those @more bytes separately, after the buffer. */
-void pb_embed_more(struct pb_writer *w, unsigned field, size_t from, size_t more);
+void pb_embed_more(struct pb_writer *writer, unsigned field, size_t from, size_t more);
 
 /* Wraps the bytes from the offset @from to the end of the buffer as an embedded message, by
  * inserting the tag of @field and the length before them. */
-static inline void pb_embed(struct pb_writer *w, unsigned field, size_t from)
+static inline void pb_embed(struct pb_writer *writer, unsigned field, size_t from)
 {
-	pb_embed_more(w, field, from, 0);
+	pb_embed_more(writer, field, from, 0);
 }
 
 /* Finishes writing. Returns 0, or the first error (-ENOMEM or -EFBIG) after removing all that the
  * writer has appended. */
-int pb_end(struct pb_writer *w);
+int pb_end(struct pb_writer *writer);

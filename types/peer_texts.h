@@ -23,4 +23,4 @@ struct peer_texts {
 
 /* Returns @id in base58, and its length in *@ret_len. The text is valid until the next call; do not
  * rely on a terminating zero. */
-const char *peer_texts_get(struct peer_texts *t, const struct peerid *id, size_t *ret_len);
+const char *peer_texts_get(struct peer_texts *texts, const struct peerid *id, size_t *ret_len);

@@ -31,33 +31,33 @@ int peerid_compare(const struct peerid *a, const struct peerid *b)
 	return bytes_compare(a->bytes, a->len, b->bytes, b->len);
 }
 
-int peerid_from_bytes(const uint8_t *p, size_t n, struct peerid *ret, struct err *e)
+int peerid_from_bytes(const uint8_t *data, size_t n, struct peerid *ret, struct err *e)
 {
 	uint64_t code, digest;
 	int code_len, digest_len;
 
 	if (n > PEERID_BYTES_MAX)
 		return err_set(e, -EBADMSG, "peer ID of %zu bytes is too long", n);
-	code_len = varint_get(p, n, 1, &code);
+	code_len = varint_get(data, n, 1, &code);
 	if (code_len < 0)
 		return err_set(e, -EBADMSG, "malformed peer ID");
-	digest_len = varint_get(p + code_len, n - (size_t)code_len, 1, &digest);
+	digest_len = varint_get(data + code_len, n - (size_t)code_len, 1, &digest);
 	if (digest_len < 0 || digest != n - (size_t)code_len - (size_t)digest_len)
 		return err_set(e, -EBADMSG, "peer ID with a wrong length");
 	if (code != MULTIHASH_IDENTITY && (code != MULTIHASH_SHA2_256 || digest != SHA2_256_LEN))
 		return err_set(e, -EBADMSG, "peer ID with an unknown hash function");
 	ret->len = (uint8_t)n;
-	memcpy(ret->bytes, p, n);
+	memcpy(ret->bytes, data, n);
 	return 0;
 }
 
-static int not_a_peerid(struct err *e, const char *s, size_t n, const char *why)
+static int not_a_peerid(struct err *e, const char *text, size_t n, const char *why)
 {
 	return err_set(e, -EINVAL, "\"%.*s\" is not a peer ID: %s",
-		       (int)(n < QUOTE_MAX ? n : QUOTE_MAX), s, why);
+		       (int)(n < QUOTE_MAX ? n : QUOTE_MAX), text, why);
 }
 
-int peerid_parse(const char *s, size_t n, struct peerid *ret, struct err *e)
+int peerid_parse(const char *text, size_t n, struct peerid *ret, struct err *e)
 {
 	uint8_t raw[PEERID_BYTES_MAX];
 	const uint8_t *hash = raw;
@@ -66,29 +66,29 @@ int peerid_parse(const char *s, size_t n, struct peerid *ret, struct err *e)
 	size_t len;
 	int r;
 
-	if (n > 0 && (s[0] == '1' || (n > 1 && s[0] == 'Q' && s[1] == 'm'))) {
-		r = base58_decode(s, n, raw, sizeof(raw));
+	if (n > 0 && (text[0] == '1' || (n > 1 && text[0] == 'Q' && text[1] == 'm'))) {
+		r = base58_decode(text, n, raw, sizeof(raw));
 		if (r < 0)
-			return not_a_peerid(e, s, n, "not base58");
+			return not_a_peerid(e, text, n, "not base58");
 		len = (size_t)r;
 	} else {
-		if (cid_parse(s, n, &cid, NULL) < 0)
-			return not_a_peerid(e, s, n, "neither base58 nor a CID");
+		if (cid_parse(text, n, &cid, NULL) < 0)
+			return not_a_peerid(e, text, n, "neither base58 nor a CID");
 		if (cid_codec(&cid) != CODEC_LIBP2P_KEY)
-			return not_a_peerid(e, s, n, "a CID, but not of a public key");
+			return not_a_peerid(e, text, n, "a CID, but not of a public key");
 		hash = cid_multihash(&cid, &len);
 	}
 	if (peerid_from_bytes(hash, len, ret, &inner) < 0)
-		return not_a_peerid(e, s, n, inner.msg);
+		return not_a_peerid(e, text, n, inner.msg);
 	return 0;
 }
 
-int peerid_from_name(const char *s, size_t n, struct peerid *ret)
+int peerid_from_name(const char *name, size_t n, struct peerid *ret)
 {
 	if (n == 0 || n > PEERID_NAME_MAX)
 		return -EINVAL;
 	*ret = (struct peerid){ .len = (uint8_t)(n + 1), .bytes = { NAME } };
-	memcpy(ret->bytes + 1, s, n);
+	memcpy(ret->bytes + 1, name, n);
 	return 0;
 }
 

@@ -32,15 +32,15 @@ int peerid_compare(const struct peerid *a, const struct peerid *b);
 
 /* Parses a binary peer ID. Returns 0, or -EBADMSG unless the @n bytes are exactly one identity or
  * sha2-256 multihash. */
-int peerid_from_bytes(const uint8_t *p, size_t n, struct peerid *ret, struct err *e);
+int peerid_from_bytes(const uint8_t *data, size_t n, struct peerid *ret, struct err *e);
 
 /* Parses a peer ID in base58, or as a libp2p-key CID in any base. Returns 0 or -EINVAL. */
-int peerid_parse(const char *s, size_t n, struct peerid *ret, struct err *e);
+int peerid_parse(const char *text, size_t n, struct peerid *ret, struct err *e);
 
 /* Stores a peer's name in @ret as a placeholder for its ID. Users may write names, which
  * cluster/members/peer_names.h resolves later. Returns 0, or -EINVAL if the name is empty or longer
  * than PEERID_NAME_MAX. */
-int peerid_from_name(const char *s, size_t n, struct peerid *ret);
+int peerid_from_name(const char *name, size_t n, struct peerid *ret);
 
 /* Returns the name that peerid_from_name has stored in @id, and its length in *@ret_n. Returns NULL
  * if @id is a real peer ID. */

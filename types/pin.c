@@ -12,48 +12,48 @@
 #define MEMORY_MAX (SIZE_MAX / 2)
 
 /* Zeroes the first @n bytes, and the lengths of the CIDs, which are behind them. */
-static void clear(struct pin *p, size_t n)
+static void clear(struct pin *pin, size_t n)
 {
-	memset(p, 0, n);
+	memset(pin, 0, n);
 #pragma GCC unroll 32
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if (f->value.kind == MP_CID)
-			((struct cid *)pin_member(p, f->value.at))->len = 0;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (field->value.kind == MP_CID)
+			((struct cid *)pin_member(pin, field->value.at))->len = 0;
 }
 
-void pin_init(struct pin *p)
+void pin_init(struct pin *pin)
 {
-	clear(p, offsetof(struct pin, cid));
+	clear(pin, offsetof(struct pin, cid));
 }
 
-void pin_reset(struct pin *p)
+void pin_reset(struct pin *pin)
 {
-	clear(p, offsetof(struct pin, memory));
-	bump_reset(&p->memory);
-	p->memory.left = MEMORY_MAX;
+	clear(pin, offsetof(struct pin, memory));
+	bump_reset(&pin->memory);
+	pin->memory.left = MEMORY_MAX;
 }
 
-void pin_deinit(struct pin *p)
+void pin_deinit(struct pin *pin)
 {
-	bump_free_all(p->memory.chunks);
-	pin_init(p);
+	bump_free_all(pin->memory.chunks);
+	pin_init(pin);
 }
 
-void *pin_alloc(struct pin *p, size_t n)
+void *pin_alloc(struct pin *pin, size_t n)
 {
-	if (!p->memory.chunks)
-		p->memory.left = MEMORY_MAX;
-	return bump_alloc(&p->memory, n);
+	if (!pin->memory.chunks)
+		pin->memory.left = MEMORY_MAX;
+	return bump_alloc(&pin->memory, n);
 }
 
-void *pin_grow(struct pin *p, void *array, size_t n, size_t size)
+void *pin_grow(struct pin *pin, void *array, size_t n, size_t size)
 {
 	void *ret;
 
 	/* The array is reallocated at 8, 16, 32 and so on. */
 	if (n != 0 && (n < GROW_FIRST || (n & (n - 1)) != 0))
 		return array;
-	ret = pin_alloc(p, (n ? 2 * n : GROW_FIRST) * size);
+	ret = pin_alloc(pin, (n ? 2 * n : GROW_FIRST) * size);
 	if (ret && n)
 		memcpy(ret, array, n * size);
 	return ret;
@@ -82,11 +82,11 @@ static bool metadata_sorted(const struct pin_meta *all, size_t n)
 	return true;
 }
 
-int pin_set_metadata(struct pin *p, struct pin_meta *all, size_t n)
+int pin_set_metadata(struct pin *pin, struct pin_meta *all, size_t n)
 {
 	if (!metadata_sorted(all, n)) {
-		struct pin_meta **order = pin_alloc(p, n * sizeof(*order));
-		struct pin_meta *sorted = pin_alloc(p, n * sizeof(*sorted));
+		struct pin_meta **order = pin_alloc(pin, n * sizeof(*order));
+		struct pin_meta *sorted = pin_alloc(pin, n * sizeof(*sorted));
 		size_t kept = 0;
 
 		if (!order || !sorted)
@@ -100,32 +100,32 @@ int pin_set_metadata(struct pin *p, struct pin_meta *all, size_t n)
 		all = sorted;
 		n = kept;
 	}
-	p->metadata = n ? all : NULL;
-	p->n_metadata = n;
+	pin->metadata = n ? all : NULL;
+	pin->n_metadata = n;
 	return 0;
 }
 
-const struct pin_meta *pin_find_metadata(const struct pin *p, const char *key)
+const struct pin_meta *pin_find_metadata(const struct pin *pin, const char *key)
 {
 	const struct pin_text wanted = { key, strlen(key) };
 
-	for (size_t i = 0; i < p->n_metadata; i++)
-		if (pin_text_compare(&p->metadata[i].key, &wanted) == 0)
-			return &p->metadata[i];
+	for (size_t i = 0; i < pin->n_metadata; i++)
+		if (pin_text_compare(&pin->metadata[i].key, &wanted) == 0)
+			return &pin->metadata[i];
 	return NULL;
 }
 
-int pin_copy_text(struct pin *p, struct pin_text *to, const char *s, size_t n)
+int pin_copy_text(struct pin *pin, struct pin_text *to, const char *text, size_t n)
 {
 	char *copy;
 
 	*to = (struct pin_text){ 0 };
 	if (n == 0)
 		return 0;
-	copy = pin_alloc(p, n);
+	copy = pin_alloc(pin, n);
 	if (!copy)
 		return -ENOMEM;
-	memcpy(copy, s, n);
+	memcpy(copy, text, n);
 	*to = (struct pin_text){ copy, n };
 	return 0;
 }
@@ -135,39 +135,40 @@ int pin_copy(struct pin *dst, const struct pin *src)
 	int r = 0;
 
 	pin_reset(dst);
-	for (const struct pin_field *f = pin_fields; r == 0 && f < pin_fields_end; f++) {
-		pin_take(dst, src, f);
-		if (f->value.n) {
+	for (const struct pin_field *field = pin_fields; r == 0 && field < pin_fields_end;
+	     field++) {
+		pin_take(dst, src, field);
+		if (field->value.n) {
 			struct pin_text copy;
 
-			r = pin_copy_text(dst, &copy, pin_list(src, f),
-					  pin_number(src, f) * f->value.size);
-			memcpy(pin_member(dst, f->value.at), &copy.p, sizeof(copy.p));
+			r = pin_copy_text(dst, &copy, pin_list(src, field),
+					  pin_number(src, field) * field->value.size);
+			memcpy(pin_member(dst, field->value.at), &copy.p, sizeof(copy.p));
 		}
 	}
 	for (size_t i = 0; r == 0 && i < dst->n_metadata; i++) {
-		struct pin_meta *m = &dst->metadata[i];
+		struct pin_meta *entry = &dst->metadata[i];
 
-		r = pin_copy_text(dst, &m->key, m->key.p, m->key.n);
+		r = pin_copy_text(dst, &entry->key, entry->key.p, entry->key.n);
 		if (r == 0)
-			r = pin_copy_text(dst, &m->value, m->value.p, m->value.n);
+			r = pin_copy_text(dst, &entry->value, entry->value.p, entry->value.n);
 	}
 	if (r < 0)
 		pin_reset(dst);
 	return r;
 }
 
-enum pin_mode pin_mode(const struct pin *p)
+enum pin_mode pin_mode(const struct pin *pin)
 {
-	return p->max_depth == PIN_DEPTH_DIRECT ? PIN_MODE_DIRECT : PIN_MODE_RECURSIVE;
+	return pin->max_depth == PIN_DEPTH_DIRECT ? PIN_MODE_DIRECT : PIN_MODE_RECURSIVE;
 }
 
-const char *pin_mode_name(enum pin_mode m)
+const char *pin_mode_name(enum pin_mode mode)
 {
-	return m == PIN_MODE_DIRECT ? "direct" : "recursive";
+	return mode == PIN_MODE_DIRECT ? "direct" : "recursive";
 }
 
-const char *pin_type_name(enum pin_type t)
+const char *pin_type_name(enum pin_type type)
 {
 	static const char *const names[] = {
 		[PIN_TYPE_BAD] = "bad-type",    [PIN_TYPE_DATA] = "pin",
@@ -176,7 +177,7 @@ const char *pin_type_name(enum pin_type t)
 	};
 
 	/* Types that only newer peers know are kept as a number. */
-	return (unsigned)t < ARRAY_LEN(names) ? names[t] : names[PIN_TYPE_BAD];
+	return (unsigned)type < ARRAY_LEN(names) ? names[type] : names[PIN_TYPE_BAD];
 }
 
 bool pin_factors_agree(int32_t min, int32_t max)
@@ -184,14 +185,14 @@ bool pin_factors_agree(int32_t min, int32_t max)
 	return (min == -1 && max == -1) || (min >= 1 && min <= max);
 }
 
-bool pin_is_for_all(const struct pin *p)
+bool pin_is_for_all(const struct pin *pin)
 {
-	return p->replication_min == -1 && p->replication_max == -1;
+	return pin->replication_min == -1 && pin->replication_max == -1;
 }
 
-bool pin_is_for(const struct pin *p, const struct peerid *self)
+bool pin_is_for(const struct pin *pin, const struct peerid *self)
 {
-	if (pin_is_for_all(p))
+	if (pin_is_for_all(pin))
 		return true;
-	return peerid_is_among(p->allocations, p->n_allocations, self);
+	return peerid_is_among(pin->allocations, pin->n_allocations, self);
 }

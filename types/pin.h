@@ -86,33 +86,33 @@ struct pin {
 };
 
 /* Initialises a pin with all fields zero. Does not set defaults, such as a recursive max_depth. */
-void pin_init(struct pin *p);
+void pin_init(struct pin *pin);
 
 /* Zeroes all fields of an initialised pin, but keeps memory of its arena for reuse. */
-void pin_reset(struct pin *p);
+void pin_reset(struct pin *pin);
 
 /* Frees the pin's arena, and leaves the pin as pin_init does. */
-void pin_deinit(struct pin *p);
+void pin_deinit(struct pin *pin);
 
 /* Allocates @n zeroed bytes from the pin's arena, aligned for any type and valid until pin_reset.
  * Returns NULL if there is no memory. */
-void *pin_alloc(struct pin *p, size_t n);
+void *pin_alloc(struct pin *pin, size_t n);
 
 /* Makes room for one more entry in @array, which has @n entries of @size bytes. @array must be NULL
  * or an earlier result of this function. Returns the array, which may have moved, or NULL if there
  * is no memory. */
-void *pin_grow(struct pin *p, void *array, size_t n, size_t size);
+void *pin_grow(struct pin *pin, void *array, size_t n, size_t size);
 
-/* Copies the @n bytes at @s into the pin's arena, and points @to at the copy. Returns 0 or
+/* Copies the @n bytes at @text into the pin's arena, and points @to at the copy. Returns 0 or
  * -ENOMEM. */
-int pin_copy_text(struct pin *p, struct pin_text *to, const char *s, size_t n);
+int pin_copy_text(struct pin *pin, struct pin_text *to, const char *text, size_t n);
 
 /* Sets the pin's metadata to the @n entries at @all, sorted by key. If a key repeats, its last
  * entry wins. @all must live as long as the pin. Returns 0 or -ENOMEM. */
-int pin_set_metadata(struct pin *p, struct pin_meta *all, size_t n);
+int pin_set_metadata(struct pin *pin, struct pin_meta *all, size_t n);
 
 /* Returns the metadata entry with this @key, or NULL if there is none. */
-const struct pin_meta *pin_find_metadata(const struct pin *p, const char *key);
+const struct pin_meta *pin_find_metadata(const struct pin *pin, const char *key);
 
 /* Replaces the initialised pin @dst by a deep copy of @src. Returns 0 or -ENOMEM. */
 int pin_copy(struct pin *dst, const struct pin *src);
@@ -125,21 +125,21 @@ int pin_text_compare(const struct pin_text *a, const struct pin_text *b);
 bool pin_equal_but_time(const struct pin *a, const struct pin *b);
 
 /* Returns PIN_MODE_DIRECT if the pin's max_depth is 0, and otherwise PIN_MODE_RECURSIVE. */
-enum pin_mode pin_mode(const struct pin *p);
+enum pin_mode pin_mode(const struct pin *pin);
 
 /* Returns the name of a mode in JSON: "recursive" or "direct". */
-const char *pin_mode_name(enum pin_mode m);
+const char *pin_mode_name(enum pin_mode mode);
 
 /* Returns the name of a type in JSON: "pin", "meta-pin", "clusterdag-pin", "shard-pin", or
  * "bad-type" for any other value. */
-const char *pin_type_name(enum pin_type t);
+const char *pin_type_name(enum pin_type type);
 
 /* Returns whether two replication factors are a valid pair: both -1, or 1 <= @min <= @max. */
 bool pin_factors_agree(int32_t min, int32_t max);
 
 /* Returns whether all peers are to store the pin, that is, both replication factors are -1. */
-bool pin_is_for_all(const struct pin *p);
+bool pin_is_for_all(const struct pin *pin);
 
 /* Returns whether the peer @self is to store the pin: the pin is for all peers, or allocated to
  * it. */
-bool pin_is_for(const struct pin *p, const struct peerid *self);
+bool pin_is_for(const struct pin *pin, const struct peerid *self);

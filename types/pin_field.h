@@ -83,24 +83,24 @@ static const struct pin_field pin_fields[] = {
 
 /* Returns whether the field is an option that clients can set. That excludes the CID, and the
  * fields that the cluster decides (PIN_KEY_STATE). */
-static inline bool pin_field_is_option(const struct pin_field *f)
+static inline bool pin_field_is_option(const struct pin_field *field)
 {
-	return !(f->option.key & (PIN_KEY_CID | PIN_KEY_STATE));
+	return !(field->option.key & (PIN_KEY_CID | PIN_KEY_STATE));
 }
 
-/* Returns the address of the member of @p at the byte offset @at, as given in pin_fields. */
-static inline void *pin_member(struct pin *p, size_t at)
+/* Returns the address of the member of @pin at the byte offset @at, as given in pin_fields. */
+static inline void *pin_member(struct pin *pin, size_t at)
 {
-	return (char *)p + at;
+	return (char *)pin + at;
 }
 
 /* Returns the value of a numeric field, or the length of a text, list or CID. Returns 0 if the
  * field is not set. */
-static inline uint64_t pin_number(const struct pin *p, const struct pin_field *f)
+static inline uint64_t pin_number(const struct pin *pin, const struct pin_field *field)
 {
-	const void *at = (const char *)p + (f->value.n ? f->value.n : f->value.at);
+	const void *at = (const char *)pin + (field->value.n ? field->value.n : field->value.at);
 
-	switch (f->value.kind) {
+	switch (field->value.kind) {
 	case MP_IGNORED:
 		return 0;
 	case MP_INT32:
@@ -116,28 +116,30 @@ static inline uint64_t pin_number(const struct pin *p, const struct pin_field *f
 /* Returns whether the pin's JSON contains the field. The fields in PIN_KEY_ALL are always written,
  * as ipfs-cluster-service does. Any other field is written only if it is set, so that it does not
  * change the JSON of existing pins. */
-static inline bool pin_has_key(const struct pin *p, const struct pin_field *f)
+static inline bool pin_has_key(const struct pin *pin, const struct pin_field *field)
 {
-	return (f->option.key & PIN_KEY_ALL) || pin_number(p, f) != 0;
+	return (field->option.key & PIN_KEY_ALL) || pin_number(pin, field) != 0;
 }
 
-/* Returns a pointer to the entries of the list field @f, or to the bytes of the text field @f. */
-static inline void *pin_list(const struct pin *p, const struct pin_field *f)
+/* Returns a pointer to the entries of the list field @field, or to the bytes of the text field
+ * @field. */
+static inline void *pin_list(const struct pin *pin, const struct pin_field *field)
 {
 	void *list;
 
-	memcpy(&list, (const char *)p + f->value.at, sizeof(list));
+	memcpy(&list, (const char *)pin + field->value.at, sizeof(list));
 	return list;
 }
 
-/* Appends an entry to the list field @f, and stores its address in *@ret for the caller to fill.
- * Returns 0, -ENOMEM, or -EFBIG if the list already has PIN_LIST_MAX entries. */
-int pin_add(struct pin *p, const struct pin_field *f, void **ret, struct err *e);
+/* Appends an entry to the list field @field, and stores its address in *@ret for the caller to
+ * fill. Returns 0, -ENOMEM, or -EFBIG if the list already has PIN_LIST_MAX entries. */
+int pin_add(struct pin *pin, const struct pin_field *field, void **ret, struct err *e);
 
-/* Parses an address, a peer ID or a peer's name, and appends it to the list field @f. Returns 0,
- * -EINVAL if the text is invalid, or an error of pin_add. */
-int pin_add_text(struct pin *p, const struct pin_field *f, const char *s, size_t n, struct err *e);
+/* Parses an address, a peer ID or a peer's name, and appends it to the list field @field. Returns
+ * 0, -EINVAL if the text is invalid, or an error of pin_add. */
+int pin_add_text(struct pin *pin, const struct pin_field *field, const char *text, size_t n,
+		 struct err *e);
 
-/* Copies the field @f from the pin @from to @p. The copy is shallow: lists and texts still point
- * into the memory of @from. */
-void pin_take(struct pin *p, const struct pin *from, const struct pin_field *f);
+/* Copies the field @field from the pin @from to @pin. The copy is shallow: lists and texts still
+ * point into the memory of @from. */
+void pin_take(struct pin *pin, const struct pin *from, const struct pin_field *field);

@@ -12,11 +12,11 @@
 #define LETTERS_MAX 48 /* a longer heading means no option */
 
 /* Whether the text is one of the @words, which have "|" between them, in any letter case. */
-static bool is_one_of(struct pin_text t, const char *words)
+static bool is_one_of(struct pin_text text, const char *words)
 {
 	for (size_t n; *words; words += n + (words[n] == '|')) {
 		n = strcspn(words, "|");
-		if (n == t.n && strncasecmp(words, t.p, n) == 0)
+		if (n == text.n && strncasecmp(words, text.p, n) == 0)
 			return true;
 	}
 	return false;
@@ -24,37 +24,39 @@ static bool is_one_of(struct pin_text t, const char *words)
 
 /* ---- values ---- */
 
-static int set_as_written(struct pin_options *o, const char *option, struct pin_text value,
+static int set_as_written(struct pin_options *options, const char *option, struct pin_text value,
 			  struct err *e)
 {
-	return pin_option_set(o, pin_option_find(option, strlen(option)), value.p, value.n, e);
+	return pin_option_set(options, pin_option_find(option, strlen(option)), value.p, value.n,
+			      e);
 }
 
-static int set_word(struct pin_options *o, const char *option, const char *word, struct err *e)
+static int set_word(struct pin_options *options, const char *option, const char *word,
+		    struct err *e)
 {
-	return set_as_written(o, option, (struct pin_text){ word, strlen(word) }, e);
+	return set_as_written(options, option, (struct pin_text){ word, strlen(word) }, e);
 }
 
 /* The value is a time, a duration, or a word for no expiry. */
-static int set_expiry(struct pin_options *o, const char *option, struct pin_text value,
+static int set_expiry(struct pin_options *options, const char *option, struct pin_text value,
 		      struct err *e)
 {
 	int64_t ns;
 
 	if (is_one_of(value, "never|no|none|forever"))
-		return set_word(o, "expire_at", "0001-01-01T00:00:00Z", e);
+		return set_word(options, "expire_at", "0001-01-01T00:00:00Z", e);
 	return set_as_written(
-	    o, spelled_duration(value.p, value.n, &ns) == 0 ? "expire_in" : option, value, e);
+	    options, spelled_duration(value.p, value.n, &ns) == 0 ? "expire_in" : option, value, e);
 }
 
-static int set_copies(struct pin_options *o, const char *option, struct pin_text value,
+static int set_copies(struct pin_options *options, const char *option, struct pin_text value,
 		      struct err *e)
 {
-	return is_one_of(value, "all|everywhere") ? set_word(o, option, "-1", e)
-						  : set_as_written(o, option, value, e);
+	return is_one_of(value, "all|everywhere") ? set_word(options, option, "-1", e)
+						  : set_as_written(options, option, value, e);
 }
 
-static int set_recursive(struct pin_options *o, const char *option, struct pin_text value,
+static int set_recursive(struct pin_options *options, const char *option, struct pin_text value,
 			 struct err *e)
 {
 	char text[16];
@@ -63,28 +65,28 @@ static int set_recursive(struct pin_options *o, const char *option, struct pin_t
 	snprintf(text, sizeof(text), "%.*s", (int)value.n, value.p);
 	truth = spelled_bool(text);
 	if (truth < 0)
-		return set_as_written(o, option, value, e);
-	return set_word(o, option, truth ? "recursive" : "direct", e);
+		return set_as_written(options, option, value, e);
+	return set_word(options, option, truth ? "recursive" : "direct", e);
 }
 
-int pin_heading_set(struct pin_options *o, const struct pin_heading *h, const char *column,
-		    struct pin_text value, struct err *e)
+int pin_heading_set(struct pin_options *options, const struct pin_heading *heading,
+		    const char *column, struct pin_text value, struct err *e)
 {
 	struct err why = { 0 };
 
 	if (is_one_of(value, "-|NA|N/A|NaN|NaT|null")) /* how people and programs mark a gap */
 		return 0;
-	if (!h->set)
+	if (!heading->set)
 		return err_set(
 		    e, -EINVAL,
 		    "the column \"%s\" may mean \"%s\": call it so in the first line, or "
 		    "call it \"note\" to skip it",
-		    column, h->option);
-	if (h->set(o, h->option, value, &why) == 0)
+		    column, heading->option);
+	if (heading->set(options, heading->option, value, &why) == 0)
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the column \"%s\" means \"%s\": %s; to skip the column, call it \"note\"",
-		       column, h->option, why.msg);
+		       column, heading->option, why.msg);
 }
 
 /* ---- headings ---- */
@@ -126,27 +128,27 @@ static const struct meaning {
 	  { "expire_at", PIN_KEY_EXPIRE_AT, NULL } },
 };
 
-/* Returns the length of the longest of the @words with which @s begins, or 0. */
-static size_t longest_word(const char *s, const char *words)
+/* Returns the length of the longest of the @words with which @text begins, or 0. */
+static size_t longest_word(const char *text, const char *words)
 {
 	size_t longest = 0;
 
 	for (size_t n; words && *words; words += n + (words[n] == '|')) {
 		n = strcspn(words, "|");
-		if (n > longest && strncmp(s, words, n) == 0)
+		if (n > longest && strncmp(text, words, n) == 0)
 			longest = n;
 	}
 	return longest;
 }
 
-static bool matches(const char *letters, const struct meaning *m)
+static bool matches(const char *letters, const struct meaning *meaning)
 {
-	bool has_first = false, has_second = !m->needed[1];
+	bool has_first = false, has_second = !meaning->needed[1];
 
 	while (*letters) {
-		size_t first = longest_word(letters, m->needed[0]);
-		size_t second = longest_word(letters, m->needed[1]);
-		size_t n = longest_word(letters, m->optional);
+		size_t first = longest_word(letters, meaning->needed[0]);
+		size_t second = longest_word(letters, meaning->needed[1]);
+		size_t n = longest_word(letters, meaning->optional);
 
 		n = first > n ? first : n;
 		n = second > n ? second : n;
@@ -168,12 +170,12 @@ const struct pin_heading *pin_heading_find(struct pin_text heading)
 	size_t n = 0;
 
 	for (size_t i = 0; i < heading.n; i++) {
-		unsigned char c = (unsigned char)heading.p[i];
+		unsigned char byte = (unsigned char)heading.p[i];
 
 		if (n == LETTERS_MAX)
 			return NULL;
-		if (isalpha(c))
-			letters[n++] = (char)tolower(c);
+		if (isalpha(byte))
+			letters[n++] = (char)tolower(byte);
 	}
 	letters[n] = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(often_mistyped); i++)

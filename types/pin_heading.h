@@ -12,13 +12,14 @@ struct pin_heading {
 	unsigned key;       /* the PIN_KEY_* bits that the option sets */
 	/* Sets the option from the value of a cell. NULL if the heading is ambiguous, such as
 	 * "TTL"; values in that column are then refused. */
-	int (*set)(struct pin_options *o, const char *option, struct pin_text value, struct err *e);
+	int (*set)(struct pin_options *options, const char *option, struct pin_text value,
+		   struct err *e);
 };
 
 /* Returns the option that the column @heading stands for, or NULL if it stands for none. */
 const struct pin_heading *pin_heading_find(struct pin_text heading);
 
-/* Sets the option @h from the cell @value. Ignores placeholders such as "N/A". Returns 0, or
+/* Sets the option @heading from the cell @value. Ignores placeholders such as "N/A". Returns 0, or
  * -EINVAL with a message that names the option and the heading @column. */
-int pin_heading_set(struct pin_options *o, const struct pin_heading *h, const char *column,
-		    struct pin_text value, struct err *e);
+int pin_heading_set(struct pin_options *options, const struct pin_heading *heading,
+		    const char *column, struct pin_text value, struct err *e);

@@ -18,32 +18,33 @@ struct decoder {
 	struct err doubt;
 };
 
-static int read_member(struct decoder *d, const struct scan_token *key);
+static int read_member(struct decoder *decoder, const struct scan_token *key);
 
 /* Error: the value at @at is invalid. */
-static int fail_value(struct decoder *d, size_t at, const char *what)
+static int fail_value(struct decoder *decoder, size_t at, const char *what)
 {
-	return scan_fail(&d->s, -EINVAL, at, "%s: %s", d->key, what);
+	return scan_fail(&decoder->s, -EINVAL, at, "%s: %s", decoder->key, what);
 }
 
 /* Calls @read for each member of an object, positioned at its value. */
-static int read_object(struct decoder *d,
-		       int (*read)(struct decoder *d, const struct scan_token *key))
+static int read_object(struct decoder *decoder,
+		       int (*read)(struct decoder *decoder, const struct scan_token *key))
 {
 	struct scan_token key;
 	bool first = true;
 	int r;
 
-	while ((r = scan_member(&d->s, &first, &key)) > 0)
-		if ((r = read(d, &key)) < 0)
+	while ((r = scan_member(&decoder->s, &first, &key)) > 0)
+		if ((r = read(decoder, &key)) < 0)
 			return r;
 	return r;
 }
 
-static int skip_or_read(struct decoder *d,
-			int (*read)(struct decoder *d, const struct scan_token *key))
+static int skip_or_read(struct decoder *decoder,
+			int (*read)(struct decoder *decoder, const struct scan_token *key))
 {
-	return scan_peek(&d->s) == SCAN_OBJECT ? read_object(d, read) : scan_skip(&d->s);
+	return scan_peek(&decoder->s) == SCAN_OBJECT ? read_object(decoder, read)
+						     : scan_skip(&decoder->s);
 }
 
 static bool is_key(const struct scan_token *key, const char *name)
@@ -54,65 +55,67 @@ static bool is_key(const struct scan_token *key, const char *name)
 /* ---- texts ---- */
 
 /* Copies the value of a token into the pin's memory. */
-static int keep(struct decoder *d, const struct scan_token *t, struct pin_text *ret)
+static int keep(struct decoder *decoder, const struct scan_token *token, struct pin_text *ret)
 {
-	size_t at = (size_t)(t->p - d->s.text);
-	char *p;
+	size_t at = (size_t)(token->p - decoder->s.text);
+	char *copy;
 
-	if (!t->plain && utf8_span(t->p, t->n) < t->n)
-		return scan_fail(&d->s, -EINVAL, at + utf8_span(t->p, t->n), "invalid UTF-8");
-	if (scan_is_cut(t))
+	if (!token->plain && utf8_span(token->p, token->n) < token->n)
+		return scan_fail(&decoder->s, -EINVAL, at + utf8_span(token->p, token->n),
+				 "invalid UTF-8");
+	if (scan_is_cut(token))
 		return scan_fail(
-		    &d->s, -EINVAL, at,
+		    &decoder->s, -EINVAL, at,
 		    "half a surrogate pair (\\uD800 to \\uDFFF): the text was truncated");
-	p = pin_alloc(d->o.pin, t->n + 1); /* zeroed, so that it ends the text */
-	if (!p)
-		return err_set(d->s.e, -ENOMEM, "out of memory");
-	ret->p = p;
-	ret->n = t->n;
-	if (!t->plain)
-		ret->n = scan_unquote(t, p); /* an escape is never shorter than its value */
+	copy = pin_alloc(decoder->o.pin, token->n + 1); /* zeroed, so that it ends the text */
+	if (!copy)
+		return err_set(decoder->s.e, -ENOMEM, "out of memory");
+	ret->p = copy;
+	ret->n = token->n;
+	if (!token->plain)
+		ret->n = scan_unquote(token, copy); /* an escape is never shorter than its value */
 	else
-		memcpy(p, t->p, t->n);
+		memcpy(copy, token->p, token->n);
 	return 0;
 }
 
 /* Reads a text, also if it was written as a number or a truth value. */
-static int read_text(struct decoder *d, struct pin_text *ret)
+static int read_text(struct decoder *decoder, struct pin_text *ret)
 {
-	enum scan_kind kind = scan_peek(&d->s);
-	struct scan_token t = { .p = d->s.text + d->s.at };
+	enum scan_kind kind = scan_peek(&decoder->s);
+	struct scan_token token = { .p = decoder->s.text + decoder->s.at };
 	int r;
 
 	if (kind == SCAN_STRING) {
-		r = scan_string(&d->s, &t);
-		return r < 0 ? r : keep(d, &t, ret);
+		r = scan_string(&decoder->s, &token);
+		return r < 0 ? r : keep(decoder, &token, ret);
 	}
 	if (kind != SCAN_NUMBER && kind != SCAN_BOOL)
-		return fail_value(d, d->s.at, "neither a text nor a number");
-	r = scan_skip(&d->s);
-	if (r == 0 && pin_copy_text(d->o.pin, ret, t.p, (size_t)(d->s.text + d->s.at - t.p)) < 0)
-		r = err_set(d->s.e, -ENOMEM, "out of memory");
+		return fail_value(decoder, decoder->s.at, "neither a text nor a number");
+	r = scan_skip(&decoder->s);
+	if (r == 0 && pin_copy_text(decoder->o.pin, ret, token.p,
+				    (size_t)(decoder->s.text + decoder->s.at - token.p)) < 0)
+		r = err_set(decoder->s.e, -ENOMEM, "out of memory");
 	return r;
 }
 
 /* {"/":"..."}, the form of CIDs before version 1.0 of the reference. */
-static int read_link(struct decoder *d, struct pin_text *ret)
+static int read_link(struct decoder *decoder, struct pin_text *ret)
 {
 	bool first = true, found = false;
-	size_t at = d->s.at;
+	size_t at = decoder->s.at;
 	struct scan_token key;
 	int r;
 
-	while ((r = scan_member(&d->s, &first, &key)) > 0) {
+	while ((r = scan_member(&decoder->s, &first, &key)) > 0) {
 		if (key.n != 1 || key.p[0] != '/')
-			return fail_value(d, at, "not a CID");
-		r = read_text(d, ret);
+			return fail_value(decoder, at, "not a CID");
+		r = read_text(decoder, ret);
 		if (r < 0)
 			return r;
 		found = true;
 	}
-	return r == 0 && !found ? fail_value(d, at, "not a CID") : r;
+	return r == 0 && !found ? fail_value(decoder, at, "not a CID") : r;
 }
 
 /* ---- options ---- */
@@ -123,128 +126,132 @@ static int read_link(struct decoder *d, struct pin_text *ret)
 	 PIN_KEY_EXPIRE_AT)
 #define CIDS (PIN_KEY_CID | PIN_KEY_PIN_UPDATE | PIN_KEY_REFERENCE)
 
-static int read_one(struct decoder *d, const struct pin_option *option)
+static int read_one(struct decoder *decoder, const struct pin_option *option)
 {
 	struct pin_text text = { 0 };
 	struct err why = { 0 };
-	size_t at = scan_value_at(&d->s);
-	int r = (option->key & CIDS) && scan_peek(&d->s) == SCAN_OBJECT ? read_link(d, &text)
-									: read_text(d, &text);
+	size_t at = scan_value_at(&decoder->s);
+	int r = (option->key & CIDS) && scan_peek(&decoder->s) == SCAN_OBJECT
+		    ? read_link(decoder, &text)
+		    : read_text(decoder, &text);
 
 	/* An empty text is no value, as in a cell of a table. */
 	if (r < 0 || (text.n == 0 && !(option->key & (PIN_KEY_NAME | PIN_KEY_CID))))
 		return r;
-	r = pin_option_set(&d->o, option, text.p, text.n, &why);
+	r = pin_option_set(&decoder->o, option, text.p, text.n, &why);
 	if (r == -ENOMEM)
-		return err_set(d->s.e, r, "out of memory");
-	if (r == 0 || (d->doubt.code && (option->flags & PIN_OPTION_LOOSE)))
+		return err_set(decoder->s.e, r, "out of memory");
+	if (r == 0 || (decoder->doubt.code && (option->flags & PIN_OPTION_LOOSE)))
 		return 0;
-	r = scan_fail(&d->s, r, at, "%s: %s", d->key, why.msg);
+	r = scan_fail(&decoder->s, r, at, "%s: %s", decoder->key, why.msg);
 	if (!(option->flags & PIN_OPTION_LOOSE))
 		return r;
-	d->doubt = *d->s.e;
+	decoder->doubt = *decoder->s.e;
 	return 0;
 }
 
-static int read_list(struct decoder *d, const struct pin_option *option)
+static int read_list(struct decoder *decoder, const struct pin_option *option)
 {
 	bool first = true;
 	int r;
 
-	if (scan_peek(&d->s) != SCAN_ARRAY)
-		return fail_value(d, d->s.at, "not a list");
-	d->o.keys->given |= option->key;
-	while ((r = scan_element(&d->s, &first)) > 0)
-		if ((r = read_one(d, option)) < 0)
+	if (scan_peek(&decoder->s) != SCAN_ARRAY)
+		return fail_value(decoder, decoder->s.at, "not a list");
+	decoder->o.keys->given |= option->key;
+	while ((r = scan_element(&decoder->s, &first)) > 0)
+		if ((r = read_one(decoder, option)) < 0)
 			return r;
 	return r;
 }
 
-static int read_pair(struct decoder *d, const struct scan_token *token)
+static int read_pair(struct decoder *decoder, const struct scan_token *token)
 {
 	struct pin_text key = { 0 }, value = { 0 };
 	struct err why = { 0 };
-	int r = keep(d, token, &key);
+	int r = keep(decoder, token, &key);
 
 	if (r == 0)
-		r = scan_peek(&d->s) == SCAN_NULL ? scan_null(&d->s) : read_text(d, &value);
+		r = scan_peek(&decoder->s) == SCAN_NULL ? scan_null(&decoder->s)
+							: read_text(decoder, &value);
 	if (r < 0)
 		return r;
-	r = pin_option_add_metadata(&d->o, &key, &value, &why);
-	return r < 0 ? scan_fail(&d->s, r, d->s.at, "%s: %s", d->key, why.msg) : 0;
+	r = pin_option_add_metadata(&decoder->o, &key, &value, &why);
+	return r < 0 ? scan_fail(&decoder->s, r, decoder->s.at, "%s: %s", decoder->key, why.msg)
+		     : 0;
 }
 
 /* In lists of Pinata, the object has a name, and the metadata in "keyvalues". */
-static bool has_key_values(const struct decoder *d)
+static bool has_key_values(const struct decoder *decoder)
 {
-	struct scan s = d->s;
+	struct scan scan = decoder->s;
 	struct scan_token key;
 	bool first = true;
 
-	s.e = NULL;
-	while (scan_member(&s, &first, &key) > 0) {
+	scan.e = NULL;
+	while (scan_member(&scan, &first, &key) > 0) {
 		if (is_key(&key, "keyvalues") &&
-		    (scan_peek(&s) == SCAN_OBJECT || scan_peek(&s) == SCAN_NULL))
+		    (scan_peek(&scan) == SCAN_OBJECT || scan_peek(&scan) == SCAN_NULL))
 			return true;
-		if (scan_skip(&s) < 0)
+		if (scan_skip(&scan) < 0)
 			return false;
 	}
 	return false;
 }
 
-static int read_name_or_values(struct decoder *d, const struct scan_token *key)
+static int read_name_or_values(struct decoder *decoder, const struct scan_token *key)
 {
-	if (is_key(key, "name") && scan_peek(&d->s) == SCAN_STRING) {
-		d->o.keys->given |= PIN_KEY_NAME;
-		return read_text(d, &d->o.pin->name);
+	if (is_key(key, "name") && scan_peek(&decoder->s) == SCAN_STRING) {
+		decoder->o.keys->given |= PIN_KEY_NAME;
+		return read_text(decoder, &decoder->o.pin->name);
 	}
-	if (!is_key(key, "keyvalues") || scan_peek(&d->s) != SCAN_OBJECT)
-		return scan_skip(&d->s);
-	d->o.keys->given |= PIN_KEY_METADATA;
-	return read_object(d, read_pair);
+	if (!is_key(key, "keyvalues") || scan_peek(&decoder->s) != SCAN_OBJECT)
+		return scan_skip(&decoder->s);
+	decoder->o.keys->given |= PIN_KEY_METADATA;
+	return read_object(decoder, read_pair);
 }
 
-static int read_metadata(struct decoder *d)
+static int read_metadata(struct decoder *decoder)
 {
-	if (scan_peek(&d->s) != SCAN_OBJECT)
-		return fail_value(d, d->s.at, "not an object");
-	if (has_key_values(d))
-		return read_object(d, read_name_or_values);
-	d->o.keys->given |= PIN_KEY_METADATA;
-	return read_object(d, read_pair);
+	if (scan_peek(&decoder->s) != SCAN_OBJECT)
+		return fail_value(decoder, decoder->s.at, "not an object");
+	if (has_key_values(decoder))
+		return read_object(decoder, read_name_or_values);
+	decoder->o.keys->given |= PIN_KEY_METADATA;
+	return read_object(decoder, read_pair);
 }
 
 /* "meta-owner": "me". Lists of other programs have other things in such keys. */
-static int read_entry(struct decoder *d, const struct pin_text *key)
+static int read_entry(struct decoder *decoder, const struct pin_text *key)
 {
-	enum scan_kind kind = scan_peek(&d->s);
+	enum scan_kind kind = scan_peek(&decoder->s);
 	struct pin_text value = { 0 };
 	struct err why = { 0 };
 	int r;
 
 	if (kind == SCAN_NULL || kind == SCAN_OBJECT || kind == SCAN_ARRAY)
-		return scan_skip(&d->s);
-	r = read_text(d, &value);
+		return scan_skip(&decoder->s);
+	r = read_text(decoder, &value);
 	if (r == 0)
-		r = pin_option_set_text(&d->o, key->p, value.p, value.n, &why);
-	return r < 0 && why.code ? scan_fail(&d->s, r, d->s.at, "%s", why.msg) : r;
+		r = pin_option_set_text(&decoder->o, key->p, value.p, value.n, &why);
+	return r < 0 && why.code ? scan_fail(&decoder->s, r, decoder->s.at, "%s", why.msg) : r;
 }
 
-static int read_option(struct decoder *d, const struct pin_option *option,
+static int read_option(struct decoder *decoder, const struct pin_option *option,
 		       const struct pin_text *name)
 {
-	bool null = scan_peek(&d->s) == SCAN_NULL;
+	bool null = scan_peek(&decoder->s) == SCAN_NULL;
 
-	d->o.keys->present |= option->key;
+	decoder->o.keys->present |= option->key;
 	if (option->flags & PIN_OPTION_ENTRY)
-		return read_entry(d, name);
+		return read_entry(decoder, name);
 	if (null || (option->flags & PIN_OPTION_LIST))
-		pin_option_clear(&d->o, option);
+		pin_option_clear(&decoder->o, option);
 	if (null)
-		return scan_null(&d->s);
+		return scan_null(&decoder->s);
 	if (option->key == PIN_KEY_METADATA)
-		return read_metadata(d);
-	return option->flags & PIN_OPTION_LIST ? read_list(d, option) : read_one(d, option);
+		return read_metadata(decoder);
+	return option->flags & PIN_OPTION_LIST ? read_list(decoder, option)
+					       : read_one(decoder, option);
 }
 
 /* ---- keys of listings ---- */
@@ -257,16 +264,16 @@ static int read_option(struct decoder *d, const struct pin_option *option,
 	 1u << STATUS_UNPIN_ERROR)
 
 /* The status that one peer reports. */
-static int read_status(struct decoder *d)
+static int read_status(struct decoder *decoder)
 {
-	struct pin_json_keys *keys = d->o.keys;
+	struct pin_json_keys *keys = decoder->o.keys;
 	struct pin_text text = { 0 };
 	uint32_t set;
 	int r;
 
-	if (scan_peek(&d->s) != SCAN_STRING)
-		return scan_skip(&d->s);
-	r = read_text(d, &text);
+	if (scan_peek(&decoder->s) != SCAN_STRING)
+		return scan_skip(&decoder->s);
+	r = read_text(decoder, &text);
 	if (r < 0)
 		return r;
 	set = status_set(text.p, text.n) & ~SAYS_NOTHING;
@@ -276,145 +283,148 @@ static int read_status(struct decoder *d)
 	return 0;
 }
 
-static int read_of_peer(struct decoder *d, const struct scan_token *key)
+static int read_of_peer(struct decoder *decoder, const struct scan_token *key)
 {
-	return is_key(key, "status") ? read_status(d) : scan_skip(&d->s);
+	return is_key(key, "status") ? read_status(decoder) : scan_skip(&decoder->s);
 }
 
-static int read_peer(struct decoder *d, const struct scan_token *id)
+static int read_peer(struct decoder *decoder, const struct scan_token *id)
 {
-	return skip_or_read(d, read_of_peer);
+	return skip_or_read(decoder, read_of_peer);
 }
 
-static int read_peer_map(struct decoder *d)
+static int read_peer_map(struct decoder *decoder)
 {
-	d->o.keys->is_status = true;
-	return skip_or_read(d, read_peer);
+	decoder->o.keys->is_status = true;
+	return skip_or_read(decoder, read_peer);
 }
 
 /* Pinata lists what was unpinned, too. */
-static int read_date_unpinned(struct decoder *d)
+static int read_date_unpinned(struct decoder *decoder)
 {
-	d->o.keys->is_status = true;
-	d->o.keys->peers_gone += scan_peek(&d->s) == SCAN_STRING;
-	return scan_skip(&d->s);
+	decoder->o.keys->is_status = true;
+	decoder->o.keys->peers_gone += scan_peek(&decoder->s) == SCAN_STRING;
+	return scan_skip(&decoder->s);
 }
 
 /* Pinning services have the pin within the object of its status. */
-static int read_pin(struct decoder *d)
+static int read_pin(struct decoder *decoder)
 {
 	int r;
 
-	d->o.keys->is_status = true;
-	d->nested = true;
-	r = skip_or_read(d, read_member);
-	d->nested = false;
+	decoder->o.keys->is_status = true;
+	decoder->nested = true;
+	r = skip_or_read(decoder, read_member);
+	decoder->nested = false;
 	return r;
 }
 
-static int read_other(struct decoder *d, const struct pin_text *key)
+static int read_other(struct decoder *decoder, const struct pin_text *key)
 {
 	static const struct {
 		const char *name;
-		int (*read)(struct decoder *d);
+		int (*read)(struct decoder *decoder);
 	} keys[] = { { "peer_map", read_peer_map },
 		     { "status", read_status },
 		     { "date_unpinned", read_date_unpinned },
 		     { "pin", read_pin } };
 
-	for (size_t i = 0; i < ARRAY_LEN(keys) - d->nested; i++)
+	for (size_t i = 0; i < ARRAY_LEN(keys) - decoder->nested; i++)
 		if (key->n == strlen(keys[i].name) &&
 		    strncasecmp(key->p, keys[i].name, key->n) == 0) {
-			d->key = keys[i].name;
-			return keys[i].read(d);
+			decoder->key = keys[i].name;
+			return keys[i].read(decoder);
 		}
-	pin_option_note_unknown(d->o.keys, key->p, key->n);
-	return scan_skip(&d->s);
+	pin_option_note_unknown(decoder->o.keys, key->p, key->n);
+	return scan_skip(&decoder->s);
 }
 
 /* ---- the object ---- */
 
-static int read_member(struct decoder *d, const struct scan_token *token)
+static int read_member(struct decoder *decoder, const struct scan_token *token)
 {
 	const struct pin_option *option;
 	struct pin_text key = { 0 };
-	int r = keep(d, token, &key);
+	int r = keep(decoder, token, &key);
 
 	if (r < 0)
 		return r;
 	option = pin_option_find(key.p, key.n);
-	d->key = option ? option->name : "";
-	return option ? read_option(d, option, &key) : read_other(d, &key);
+	decoder->key = option ? option->name : "";
+	return option ? read_option(decoder, option, &key) : read_other(decoder, &key);
 }
 
 /* @loose: it is an entry of a list, perhaps of another program. */
-static int decode(struct decoder *d, bool loose)
+static int decode(struct decoder *decoder, bool loose)
 {
-	struct pin_json_keys *keys = d->o.keys;
+	struct pin_json_keys *keys = decoder->o.keys;
 	struct err why = { 0 };
 	bool is_pin;
 	int r;
 
 	*keys = (struct pin_json_keys){ 0 };
-	*d->o.mode = PIN_MODE_RECURSIVE;
-	pin_reset(d->o.pin);
-	if (d->s.n > PIN_BYTES_MAX)
-		return scan_fail(&d->s, -EFBIG, 0, "pin is larger than %u bytes", PIN_BYTES_MAX);
-	r = read_object(d, read_member);
+	*decoder->o.mode = PIN_MODE_RECURSIVE;
+	pin_reset(decoder->o.pin);
+	if (decoder->s.n > PIN_BYTES_MAX)
+		return scan_fail(&decoder->s, -EFBIG, 0, "pin is larger than %u bytes",
+				 PIN_BYTES_MAX);
+	r = read_object(decoder, read_member);
 	if (r == 0)
-		r = scan_finish(&d->s);
+		r = scan_finish(&decoder->s);
 	if (r < 0)
 		return r;
-	is_pin = (keys->present & OF_PINS) || (!d->doubt.code && keys->unknown == 0);
-	if (d->doubt.code && (!loose || is_pin)) {
-		*d->s.e = d->doubt;
-		return d->doubt.code;
+	is_pin = (keys->present & OF_PINS) || (!decoder->doubt.code && keys->unknown == 0);
+	if (decoder->doubt.code && (!loose || is_pin)) {
+		*decoder->s.e = decoder->doubt;
+		return decoder->doubt.code;
 	}
-	r = pin_options_finish(&d->o, &why);
+	r = pin_options_finish(&decoder->o, &why);
 	keys->is_listed |= keys->is_status || !is_pin;
 	if (r < 0)
-		return scan_fail(&d->s, r, 0, "%s", why.code ? why.msg : "out of memory");
+		return scan_fail(&decoder->s, r, 0, "%s", why.code ? why.msg : "out of memory");
 	return 0;
 }
 
 static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column, bool loose,
-		     struct pin *p, enum pin_mode *mode, struct pin_json_keys *keys, struct err *e)
+		     struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
+		     struct err *e)
 {
 	struct err why = { 0 };
-	struct decoder d = {
+	struct decoder decoder = {
 		.s = { .text = text, .n = n, .line = line, .column = column, .e = &why },
-		.o = { .pin = p, .mode = mode, .keys = keys },
+		.o = { .pin = pin, .mode = mode, .keys = keys },
 	};
-	int r = decode(&d, loose);
+	int r = decode(&decoder, loose);
 
 	return r < 0 ? err_set(e, r, "%s", why.msg) : 0;
 }
 
-int pin_json_decode(const char *text, size_t n, struct pin *p, enum pin_mode *mode,
+int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e)
 {
-	return decode_at(text, n, 1, 1, false, p, mode, keys, e);
+	return decode_at(text, n, 1, 1, false, pin, mode, keys, e);
 }
 
-int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column, struct pin *p,
-			  enum pin_mode *mode, struct pin_json_keys *keys, struct err *e)
+int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
+			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
+			  struct err *e)
 {
-	return decode_at(text, n, line, column, true, p, mode, keys, e);
+	return decode_at(text, n, line, column, true, pin, mode, keys, e);
 }
 
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
-			     const struct cid *cid, struct pin *p, enum pin_mode *mode,
+			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
 			     struct pin_json_keys *keys, struct err *e)
 {
-	int r = decode_at(text, n, line, column, false, p, mode, keys, e);
+	int r = decode_at(text, n, line, column, false, pin, mode, keys, e);
 
 	if (r == 0)
 		r = pin_option_check_request(keys, true, e);
 	if (r < 0)
 		return r;
-	if (cid_defined(&p->cid) && !cid_equal(&p->cid, cid))
+	if (cid_defined(&pin->cid) && !cid_equal(&pin->cid, cid))
 		return err_set(e, -EINVAL,
 			       "the document has another cid than its file name or line");
-	cid_copy(&p->cid, cid);
+	cid_copy(&pin->cid, cid);
 	return 0;
 }

@@ -18,11 +18,11 @@
 
 /* Appends the pin as one line of JSON, without a newline. Returns 0, -ENOMEM, -EFBIG, or -ERANGE
  * for a time outside the years 1 to 9999. */
-int pin_json_line(const struct pin *p, struct buf *out);
+int pin_json_line(const struct pin *pin, struct buf *out);
 
 /* Appends the pin like pin_json_line, but takes the text of peer IDs from the cache @texts, which
  * is faster for many pins. */
-int pin_json_line_with(const struct pin *p, struct peer_texts *texts, struct buf *out);
+int pin_json_line_with(const struct pin *pin, struct peer_texts *texts, struct buf *out);
 
 /* Appends a change for the audit log, as "cid":CID,"before":PIN,"after":PIN and a newline. @before
  * is NULL for a new pin, and @after for a removed one. Returns 0 or -errno. */
@@ -30,16 +30,16 @@ int pin_json_change(const struct pin *before, const struct pin *after, struct bu
 
 /* Appends the pin as the document that pins/ shows: JSON indented by 4 spaces, with a final
  * newline. Returns 0 or -errno. */
-int pin_json_document(const struct pin *p, struct buf *out);
+int pin_json_document(const struct pin *pin, struct buf *out);
 
 /* Checks that a pin can be stored, which requires that its JSON can be read back from pins/ or from
  * a dump. Returns 0, -EINVAL if a text is not UTF-8, -EFBIG if the document exceeds PIN_BYTES_MAX
  * or the metadata PIN_LIST_MAX, or an error of pin_json_line. */
-int pin_json_check(const struct pin *p, struct err *e);
+int pin_json_check(const struct pin *pin, struct err *e);
 
 /* Returns the length of the pin's indented document, without rendering it. @line is the length of
  * the output of pin_json_line for this pin. */
-size_t pin_json_document_len(const struct pin *p, size_t line);
+size_t pin_json_document_len(const struct pin *pin, size_t line);
 
 /*
  * Decodes one JSON object: a pin, or an entry of a listing from pinfs, ipfs-cluster-service, Kubo
@@ -47,29 +47,30 @@ size_t pin_json_document_len(const struct pin *p, size_t line);
  * wins, but metadata objects are merged. null keeps the default. The old form {"cid":{"/":...}} is
  * accepted. Does not recurse on the input.
  *
- * Resets @p first; its data is then in its arena or in @text. @mode receives the value of "mode"
+ * Resets @pin first; its data is then in its arena or in @text. @mode receives the value of "mode"
  * (recursive by default), and @keys which keys were found.
  *
  * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL: an invalid value is
  * never replaced. The message names the key, the line and the column.
  */
-int pin_json_decode(const char *text, size_t n, struct pin *p, enum pin_mode *mode,
+int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e);
 
 /* Decodes one entry of a list like pin_json_decode. @line and @column are its position in the file,
  * for messages. If the entry comes from another program, ignores invalid values of keys that may
  * mean something else there (PIN_OPTION_LOOSE). */
-int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column, struct pin *p,
-			  enum pin_mode *mode, struct pin_json_keys *keys, struct err *e);
+int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
+			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
+			  struct err *e);
 
 /* Decodes a document that a user wrote for the pin @cid, like pin_json_decode. The key "cid" may be
  * missing. Also returns -EINVAL for a different CID, and for what pin_option_check_request rejects,
  * such as unknown keys. */
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
-			     const struct cid *cid, struct pin *p, enum pin_mode *mode,
+			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
 			     struct pin_json_keys *keys, struct err *e);
 
 /* Decodes a line that is exactly as pin_json_line writes it, much faster than pin_json_decode.
  * Returns false for any other text; the caller then falls back to pin_json_decode. Strings without
  * escapes point into @text, and all other data is in the pin's arena. */
-bool pin_json_decode_canonical(const char *text, size_t n, struct pin *p);
+bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin);

@@ -20,268 +20,273 @@ struct cursor {
 	struct pin_text mode;
 };
 
-static inline bool pin_json_canonical_take(struct cursor *c, const char *s, size_t n)
+static inline bool pin_json_canonical_take(struct cursor *cursor, const char *text, size_t n)
 {
-	if ((size_t)(c->end - c->p) < n || memcmp(c->p, s, n) != 0)
+	if ((size_t)(cursor->end - cursor->p) < n || memcmp(cursor->p, text, n) != 0)
 		return false;
-	c->p += n;
+	cursor->p += n;
 	return true;
 }
 
 #define TAKE(c, literal) pin_json_canonical_take(c, literal, sizeof(literal) - 1)
 
 /* Digits without a leading zero. */
-static bool take_uint(struct cursor *c, uint64_t *ret)
+static bool take_uint(struct cursor *cursor, uint64_t *ret)
 {
-	const char *start = c->p;
-	uint64_t v = 0;
+	const char *start = cursor->p;
+	uint64_t value = 0;
 
-	for (; c->p < c->end && *c->p >= '0' && *c->p <= '9'; c->p++)
-		if (__builtin_mul_overflow(v, 10u, &v) ||
-		    __builtin_add_overflow(v, (unsigned)(*c->p - '0'), &v))
+	for (; cursor->p < cursor->end && *cursor->p >= '0' && *cursor->p <= '9'; cursor->p++)
+		if (__builtin_mul_overflow(value, 10u, &value) ||
+		    __builtin_add_overflow(value, (unsigned)(*cursor->p - '0'), &value))
 			return false;
-	*ret = v;
-	return c->p > start && (*start != '0' || c->p == start + 1);
+	*ret = value;
+	return cursor->p > start && (*start != '0' || cursor->p == start + 1);
 }
 
-static bool take_int32(struct cursor *c, int32_t *ret)
+static bool take_int32(struct cursor *cursor, int32_t *ret)
 {
-	bool negative = TAKE(c, "-");
-	uint64_t v;
+	bool negative = TAKE(cursor, "-");
+	uint64_t value;
 
-	if (!take_uint(c, &v) || v > (uint64_t)INT32_MAX + negative || (negative && v == 0))
+	if (!take_uint(cursor, &value) || value > (uint64_t)INT32_MAX + negative ||
+	    (negative && value == 0))
 		return false;
-	*ret = (int32_t)(negative ? -(int64_t)v : (int64_t)v);
+	*ret = (int32_t)(negative ? -(int64_t)value : (int64_t)value);
 	return true;
 }
 
 /* Length of the text at the cursor that the writer copies, without U+2028 and U+2029. */
-static size_t copied_len(const struct cursor *c)
+static size_t copied_len(const struct cursor *cursor)
 {
-	const uint8_t *p = (const uint8_t *)c->p, *end = (const uint8_t *)c->end;
+	const uint8_t *at = (const uint8_t *)cursor->p, *end = (const uint8_t *)cursor->end;
 	size_t len;
 
-	for (; p < end; p += len) {
-		if (json_plain[*p])
+	for (; at < end; at += len) {
+		if (json_plain[*at])
 			len = 1;
-		else if (*p >= 0x80)
-			len = utf8_len(p, (size_t)(end - p));
+		else if (*at >= 0x80)
+			len = utf8_len(at, (size_t)(end - at));
 		else
 			break;
-		if (len == 0 || (len == 3 && p[0] == 0xe2 && p[1] == 0x80 && (p[2] & 0xfe) == 0xa8))
+		if (len == 0 ||
+		    (len == 3 && at[0] == 0xe2 && at[1] == 0x80 && (at[2] & 0xfe) == 0xa8))
 			break;
 	}
-	return (size_t)(p - (const uint8_t *)c->p);
+	return (size_t)(at - (const uint8_t *)cursor->p);
 }
 
 /* A text with escapes, which is canonical if writing it gives the same bytes. */
-static bool take_escaped(struct cursor *c, struct pin_text *ret)
+static bool take_escaped(struct cursor *cursor, struct pin_text *ret)
 {
-	struct scan s = { .text = c->p, .n = (size_t)(c->end - c->p) };
+	struct scan scan = { .text = cursor->p, .n = (size_t)(cursor->end - cursor->p) };
 	struct buf again = BUF_INIT(0);
-	struct scan_token t;
+	struct scan_token token;
 	char *copy;
 	bool same;
 
-	if (scan_string(&s, &t) < 0 || !utf8_valid(t.p, t.n))
+	if (scan_string(&scan, &token) < 0 || !utf8_valid(token.p, token.n))
 		return false;
-	copy = pin_alloc(c->pin, t.n); /* no escape is shorter than its value */
+	copy = pin_alloc(cursor->pin, token.n); /* no escape is shorter than its value */
 	if (!copy)
 		return false;
-	*ret = (struct pin_text){ copy, scan_unquote(&t, copy) };
-	same = json_write_string(&again, ret->p, ret->n) == 0 && again.len == s.at &&
-	       memcmp(again.data, c->p, s.at) == 0;
+	*ret = (struct pin_text){ copy, scan_unquote(&token, copy) };
+	same = json_write_string(&again, ret->p, ret->n) == 0 && again.len == scan.at &&
+	       memcmp(again.data, cursor->p, scan.at) == 0;
 	buf_deinit(&again);
-	c->p += s.at;
+	cursor->p += scan.at;
 	return same;
 }
 
 /* A quoted string. Without escapes, the result points into the input. */
-static bool take_text(struct cursor *c, struct pin_text *ret)
+static bool take_text(struct cursor *cursor, struct pin_text *ret)
 {
-	const char *start = c->p;
+	const char *start = cursor->p;
 
-	if (!TAKE(c, "\""))
+	if (!TAKE(cursor, "\""))
 		return false;
-	*ret = (struct pin_text){ c->p, copied_len(c) };
-	c->p += ret->n;
-	if (TAKE(c, "\""))
+	*ret = (struct pin_text){ cursor->p, copied_len(cursor) };
+	cursor->p += ret->n;
+	if (TAKE(cursor, "\""))
 		return true;
-	c->p = start;
-	return take_escaped(c, ret);
+	cursor->p = start;
+	return take_escaped(cursor, ret);
 }
 
 /* Returns a quoted token of printable ASCII without its quotes. */
-static bool take_token(struct cursor *c, struct pin_text *ret)
+static bool take_token(struct cursor *cursor, struct pin_text *ret)
 {
 	const char *quote;
 
-	if (!TAKE(c, "\""))
+	if (!TAKE(cursor, "\""))
 		return false;
-	quote = memchr(c->p, '"', (size_t)(c->end - c->p));
+	quote = memchr(cursor->p, '"', (size_t)(cursor->end - cursor->p));
 	if (!quote)
 		return false;
-	*ret = (struct pin_text){ c->p, (size_t)(quote - c->p) };
-	c->p = quote + 1;
+	*ret = (struct pin_text){ cursor->p, (size_t)(quote - cursor->p) };
+	cursor->p = quote + 1;
 	return true;
 }
 
-static bool take_time(struct cursor *c, int64_t *ret)
+static bool take_time(struct cursor *cursor, int64_t *ret)
 {
-	const char *s;
+	const char *text;
 
-	if (TAKE(c, "\"" TIME_UNSET_TEXT "\"")) {
+	if (TAKE(cursor, "\"" TIME_UNSET_TEXT "\"")) {
 		*ret = PIN_TIME_UNSET;
 		return true;
 	}
-	if ((size_t)(c->end - c->p) < RFC3339_LEN + 2)
+	if ((size_t)(cursor->end - cursor->p) < RFC3339_LEN + 2)
 		return false;
-	s = c->p + 1;
-	if (s[-1] != '"' || s[RFC3339_LEN - 1] != 'Z' || s[RFC3339_LEN] != '"' ||
-	    rfc3339_parse(s, RFC3339_LEN, ret) < 0)
+	text = cursor->p + 1;
+	if (text[-1] != '"' || text[RFC3339_LEN - 1] != 'Z' || text[RFC3339_LEN] != '"' ||
+	    rfc3339_parse(text, RFC3339_LEN, ret) < 0)
 		return false;
-	c->p += RFC3339_LEN + 2;
+	cursor->p += RFC3339_LEN + 2;
 	/* The epoch means "not set", which the writer shows as the year 1. */
 	return *ret != PIN_TIME_UNSET;
 }
 
-static bool take_cid(struct cursor *c, struct cid *ret)
+static bool take_cid(struct cursor *cursor, struct cid *ret)
 {
-	struct pin_text t;
+	struct pin_text text;
 
-	if (TAKE(c, "null"))
+	if (TAKE(cursor, "null"))
 		return true;
-	if (!take_token(c, &t) || t.n < 2)
+	if (!take_token(cursor, &text) || text.n < 2)
 		return false;
-	if (t.p[0] == 'Q')
-		return cid_parse(t.p, t.n, ret, NULL) == 0 && cid_version(ret) == 0;
-	if (t.p[0] != 'b')
+	if (text.p[0] == 'Q')
+		return cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 0;
+	if (text.p[0] != 'b')
 		return false;
-	for (size_t i = 1; i < t.n; i++)
-		if (t.p[i] >= 'A' && t.p[i] <= 'Z')
+	for (size_t i = 1; i < text.n; i++)
+		if (text.p[i] >= 'A' && text.p[i] <= 'Z')
 			return false;
-	return cid_parse(t.p, t.n, ret, NULL) == 0 && cid_version(ret) == 1;
+	return cid_parse(text.p, text.n, ret, NULL) == 0 && cid_version(ret) == 1;
 }
 
-static bool is_name(const struct pin_text *t, const char *name)
+static bool is_name(const struct pin_text *text, const char *name)
 {
-	return t->n == strlen(name) && memcmp(t->p, name, t->n) == 0;
+	return text->n == strlen(name) && memcmp(text->p, name, text->n) == 0;
 }
 
-static bool take_type(struct cursor *c, enum pin_type *ret)
+static bool take_type(struct cursor *cursor, enum pin_type *ret)
 {
-	struct pin_text t;
+	struct pin_text text;
 
-	if (!take_token(c, &t))
+	if (!take_token(cursor, &text))
 		return false;
-	for (*ret = PIN_TYPE_BAD; *ret < PIN_TYPE_SHARD && !is_name(&t, pin_type_name(*ret));)
+	for (*ret = PIN_TYPE_BAD; *ret < PIN_TYPE_SHARD && !is_name(&text, pin_type_name(*ret));)
 		++*ret;
-	return is_name(&t, pin_type_name(*ret));
+	return is_name(&text, pin_type_name(*ret));
 }
 
 /* An address is canonical if formatting it gives the same text. */
-static bool canonical_address(const struct multiaddr *a, const struct pin_text *text)
+static bool canonical_address(const struct multiaddr *address, const struct pin_text *text)
 {
 	struct buf again = BUF_INIT(0);
-	bool ret = multiaddr_format(a, &again) == 0 && again.len == text->n &&
+	bool ret = multiaddr_format(address, &again) == 0 && again.len == text->n &&
 		   memcmp(again.data, text->p, text->n) == 0;
 
 	buf_deinit(&again);
 	return ret;
 }
 
-static bool take_list(struct cursor *c, const struct pin_field *f)
+static bool take_list(struct cursor *cursor, const struct pin_field *field)
 {
-	struct pin *p = c->pin;
-	struct pin_text t;
+	struct pin *pin = cursor->pin;
+	struct pin_text text;
 
-	if (f->number == 0)
-		return TAKE(c, "null");
-	if (!TAKE(c, "["))
+	if (field->number == 0)
+		return TAKE(cursor, "null");
+	if (!TAKE(cursor, "["))
 		return false;
-	for (uint64_t n = 0; !TAKE(c, "]"); n++) {
-		if (n > 0 && !TAKE(c, ","))
+	for (uint64_t n = 0; !TAKE(cursor, "]"); n++) {
+		if (n > 0 && !TAKE(cursor, ","))
 			return false;
 		/* Peer IDs in base58, the only canonical form. */
-		if (f->value.kind == MP_PEERS &&
-		    (!take_token(c, &t) || t.n < 2 || (t.p[0] != '1' && t.p[0] != 'Q')))
+		if (field->value.kind == MP_PEERS && (!take_token(cursor, &text) || text.n < 2 ||
+						      (text.p[0] != '1' && text.p[0] != 'Q')))
 			return false;
-		if (f->value.kind == MP_ADDRESSES && !take_text(c, &t))
+		if (field->value.kind == MP_ADDRESSES && !take_text(cursor, &text))
 			return false;
-		if (pin_add_text(p, f, t.p, t.n, NULL) < 0)
+		if (pin_add_text(pin, field, text.p, text.n, NULL) < 0)
 			return false;
-		if (f->value.kind == MP_PEERS &&
-		    peerid_name((const struct peerid *)pin_list(p, f) + n, &t.n))
+		if (field->value.kind == MP_PEERS &&
+		    peerid_name((const struct peerid *)pin_list(pin, field) + n, &text.n))
 			return false;
-		if (f->value.kind == MP_ADDRESSES &&
-		    !canonical_address((const struct multiaddr *)pin_list(p, f) + n, &t))
+		if (field->value.kind == MP_ADDRESSES &&
+		    !canonical_address((const struct multiaddr *)pin_list(pin, field) + n, &text))
 			return false;
 	}
 	return true;
 }
 
-static bool take_metadata(struct cursor *c, const struct pin_field *f)
+static bool take_metadata(struct cursor *cursor, const struct pin_field *field)
 {
-	struct pin *p = c->pin;
+	struct pin *pin = cursor->pin;
 
-	if (TAKE(c, "null"))
+	if (TAKE(cursor, "null"))
 		return true;
-	if (!TAKE(c, "{"))
+	if (!TAKE(cursor, "{"))
 		return false;
 	do {
 		void *entry;
-		struct pin_meta *m;
+		struct pin_meta *meta;
 
-		if (pin_add(p, f, &entry, NULL) < 0)
+		if (pin_add(pin, field, &entry, NULL) < 0)
 			return false;
-		m = entry;
-		if (!take_text(c, &m->key) || !TAKE(c, ":") || !take_text(c, &m->value) ||
-		    (p->n_metadata > 1 && pin_text_compare(&m[-1].key, &m->key) >= 0))
+		meta = entry;
+		if (!take_text(cursor, &meta->key) || !TAKE(cursor, ":") ||
+		    !take_text(cursor, &meta->value) ||
+		    (pin->n_metadata > 1 && pin_text_compare(&meta[-1].key, &meta->key) >= 0))
 			return false;
-	} while (TAKE(c, ","));
-	return TAKE(c, "}");
+	} while (TAKE(cursor, ","));
+	return TAKE(cursor, "}");
 }
 
-static PIN_INLINE bool take_value(struct cursor *c, const struct pin_field *f)
+static PIN_INLINE bool take_value(struct cursor *cursor, const struct pin_field *field)
 {
-	void *at = pin_member(c->pin, f->value.at);
+	void *at = pin_member(cursor->pin, field->value.at);
 
-	switch (f->value.kind) {
+	switch (field->value.kind) {
 	case MP_IGNORED:
-		return take_token(c, &c->mode);
+		return take_token(cursor, &cursor->mode);
 	case MP_INT32:
-		return take_int32(c, at);
+		return take_int32(cursor, at);
 	case MP_UINT:
-		return take_uint(c, at);
+		return take_uint(cursor, at);
 	case MP_SECONDS:
-		return take_time(c, at);
+		return take_time(cursor, at);
 	case MP_PIN_TYPE:
-		return take_type(c, at);
+		return take_type(cursor, at);
 	case MP_CID:
-		return take_cid(c, at);
+		return take_cid(cursor, at);
 	case MP_TEXT:
-		return take_text(c, at);
+		return take_text(cursor, at);
 	case MP_PAIRS:
-		return take_metadata(c, f);
+		return take_metadata(cursor, field);
 	default:
-		return take_list(c, f);
+		return take_list(cursor, field);
 	}
 }
 
-bool pin_json_decode_canonical(const char *text, size_t n, struct pin *p)
+bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin)
 {
-	struct cursor c = { text, text + n, p };
+	struct cursor cursor = { text, text + n, pin };
 
-	pin_reset(p);
-	if (n > PIN_BYTES_MAX || !TAKE(&c, "{"))
+	pin_reset(pin);
+	if (n > PIN_BYTES_MAX || !TAKE(&cursor, "{"))
 		return false;
 #pragma GCC unroll 32
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++) {
-		const size_t comma = f == pin_fields; /* the first key has none */
-		const bool has = pin_json_canonical_take(&c, f->key + comma, f->key_len - comma);
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
+		const size_t comma = field == pin_fields; /* the first key has none */
+		const bool has =
+		    pin_json_canonical_take(&cursor, field->key + comma, field->key_len - comma);
 
-		if ((has && !take_value(&c, f)) || has != pin_has_key(p, f))
+		if ((has && !take_value(&cursor, field)) || has != pin_has_key(pin, field))
 			return false;
 	}
-	return TAKE(&c, "}") && c.p == c.end && is_name(&c.mode, pin_mode_name(pin_mode(p)));
+	return TAKE(&cursor, "}") && cursor.p == cursor.end &&
+	       is_name(&cursor.mode, pin_mode_name(pin_mode(pin)));
 }

@@ -28,9 +28,9 @@ struct writer {
 	int error;
 };
 
-static char *pin_json_write_put(char *to, const char *s, size_t n)
+static char *pin_json_write_put(char *to, const char *text, size_t n)
 {
-	memcpy(to, s, n);
+	memcpy(to, text, n);
 	return to + n;
 }
 
@@ -43,132 +43,138 @@ static char *put_name(char *to, const char *name)
 }
 
 /* Makes room for @n bytes besides the fixed parts. NULL: failed. */
-static char *make_room(struct writer *w, char *to, size_t n)
+static char *make_room(struct writer *writer, char *to, size_t n)
 {
-	w->out->len = (size_t)(to - (char *)w->out->data);
-	if (w->out->cap - w->out->len >= FIXED_MAX + n)
+	writer->out->len = (size_t)(to - (char *)writer->out->data);
+	if (writer->out->cap - writer->out->len >= FIXED_MAX + n)
 		return to;
-	w->error = buf_reserve(w->out, FIXED_MAX + n);
-	return w->error < 0 ? NULL : (char *)w->out->data + w->out->len;
+	writer->error = buf_reserve(writer->out, FIXED_MAX + n);
+	return writer->error < 0 ? NULL : (char *)writer->out->data + writer->out->len;
 }
 
 /* After the buffer was written to. */
-static char *go_on(struct writer *w, int error)
+static char *go_on(struct writer *writer, int error)
 {
-	w->error = error;
-	return error < 0 ? NULL : make_room(w, (char *)w->out->data + w->out->len, 0);
+	writer->error = error;
+	return error < 0 ? NULL
+			 : make_room(writer, (char *)writer->out->data + writer->out->len, 0);
 }
 
-static char *put_time(struct writer *w, char *to, int64_t t)
+static char *put_time(struct writer *writer, char *to, int64_t seconds)
 {
-	if (t == PIN_TIME_UNSET)
+	if (seconds == PIN_TIME_UNSET)
 		return PUT(to, TIME_UNSET_TEXT);
 	*to++ = '"';
-	w->error = rfc3339_format(t, to);
-	return w->error < 0 ? NULL : PUT(to + RFC3339_LEN, "\"");
+	writer->error = rfc3339_format(seconds, to);
+	return writer->error < 0 ? NULL : PUT(to + RFC3339_LEN, "\"");
 }
 
-static char *put_cid(struct writer *w, char *to, const struct cid *c)
+static char *put_cid(struct writer *writer, char *to, const struct cid *cid)
 {
-	to = make_room(w, to, CID_TEXT_MAX);
+	to = make_room(writer, to, CID_TEXT_MAX);
 	if (!to)
 		return NULL;
 	*to++ = '"';
-	to += cid_format(c, to);
+	to += cid_format(cid, to);
 	return PUT(to, "\"");
 }
 
-static char *put_peers(struct writer *w, char *to, const struct peerid *v, size_t n)
+static char *put_peers(struct writer *writer, char *to, const struct peerid *peers, size_t n)
 {
-	to = n ? make_room(w, to, n * PEER_MAX) : PUT(to, "[");
+	to = n ? make_room(writer, to, n * PEER_MAX) : PUT(to, "[");
 	for (size_t i = 0; to && i < n; i++) {
 		*to++ = i ? ',' : '[';
 		*to++ = '"';
-		if (w->texts) {
+		if (writer->texts) {
 			size_t len;
-			const char *text = peer_texts_get(w->texts, &v[i], &len);
+			const char *text = peer_texts_get(writer->texts, &peers[i], &len);
 
 			to = pin_json_write_put(to, text, len);
 		} else {
-			to += peerid_format(&v[i], to);
+			to += peerid_format(&peers[i], to);
 		}
 		*to++ = '"';
 	}
 	return to ? PUT(to, "]") : NULL;
 }
 
-static char *put_metadata(struct writer *w, char *to, const struct pin_meta *v, size_t n)
+static char *put_metadata(struct writer *writer, char *to, const struct pin_meta *metadata,
+			  size_t n)
 {
 	for (size_t i = 0; to && i < n; i++) {
-		to = make_room(w, to, JSON_STRING_MAX(v[i].key.n) + JSON_STRING_MAX(v[i].value.n));
+		to = make_room(writer, to,
+			       JSON_STRING_MAX(metadata[i].key.n) +
+				   JSON_STRING_MAX(metadata[i].value.n));
 		if (!to)
 			return NULL;
 		*to++ = i ? ',' : '{';
-		to = json_put_string(to, v[i].key.p, v[i].key.n);
+		to = json_put_string(to, metadata[i].key.p, metadata[i].key.n);
 		*to++ = ':';
-		to = json_put_string(to, v[i].value.p, v[i].value.n);
+		to = json_put_string(to, metadata[i].value.p, metadata[i].value.n);
 	}
 	return to ? PUT(to, "}") : NULL;
 }
 
 /* Returns the end of the text; NULL: failed. */
-static PIN_INLINE char *put_value(struct writer *w, char *to, const struct pin *p,
-				  const struct pin_field *f)
+static PIN_INLINE char *put_value(struct writer *writer, char *to, const struct pin *pin,
+				  const struct pin_field *field)
 {
-	const void *at = (const char *)p + f->value.at;
-	const uint64_t n = pin_number(p, f);
+	const void *at = (const char *)pin + field->value.at;
+	const uint64_t n = pin_number(pin, field);
 
-	switch (f->value.kind) {
+	switch (field->value.kind) {
 	case MP_IGNORED:
-		return put_name(to, pin_mode_name(pin_mode(p)));
+		return put_name(to, pin_mode_name(pin_mode(pin)));
 	case MP_INT32:
 		return json_put_int(to, (int64_t)n);
 	case MP_UINT:
 		return json_put_uint(to, n);
 	case MP_SECONDS:
-		return put_time(w, to, (int64_t)n);
+		return put_time(writer, to, (int64_t)n);
 	case MP_PIN_TYPE:
-		return put_name(to, pin_type_name(p->type));
+		return put_name(to, pin_type_name(pin->type));
 	case MP_CID:
-		return n ? put_cid(w, to, at) : PUT(to, "null");
+		return n ? put_cid(writer, to, at) : PUT(to, "null");
 	case MP_TEXT:
-		to = make_room(w, to, JSON_STRING_MAX(n));
-		return to ? json_put_string(to, pin_list(p, f), n) : NULL;
+		to = make_room(writer, to, JSON_STRING_MAX(n));
+		return to ? json_put_string(to, pin_list(pin, field), n) : NULL;
 	case MP_PEERS:
-		return f->number ? put_peers(w, to, pin_list(p, f), n) : PUT(to, "null");
+		return field->number ? put_peers(writer, to, pin_list(pin, field), n)
+				     : PUT(to, "null");
 	case MP_ADDRESSES: /* appended to the buffer, because their texts can have any length */
 		if (n == 0)
 			return PUT(to, "[]");
-		w->out->len = (size_t)(to - (char *)w->out->data);
-		return go_on(w, global_pin_json_addresses(pin_list(p, f), n, w->out));
+		writer->out->len = (size_t)(to - (char *)writer->out->data);
+		return go_on(writer,
+			     global_pin_json_addresses(pin_list(pin, field), n, writer->out));
 	default:
-		return n ? put_metadata(w, to, pin_list(p, f), n) : PUT(to, "null");
+		return n ? put_metadata(writer, to, pin_list(pin, field), n) : PUT(to, "null");
 	}
 }
 
-int pin_json_line_with(const struct pin *p, struct peer_texts *texts, struct buf *out)
+int pin_json_line_with(const struct pin *pin, struct peer_texts *texts, struct buf *out)
 {
-	struct writer w = { .out = out, .texts = texts };
+	struct writer writer = { .out = out, .texts = texts };
 	const size_t start = out->len;
-	char *to = go_on(&w, 0);
+	char *to = go_on(&writer, 0);
 
 #pragma GCC unroll 32
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if (to && pin_has_key(p, f)) {
-			memcpy(to, f->key, f->key_len);
-			to = put_value(&w, to + f->key_len, p, f);
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (to && pin_has_key(pin, field)) {
+			memcpy(to, field->key, field->key_len);
+			to = put_value(&writer, to + field->key_len, pin, field);
 		}
 	if (to) {
 		*to++ = '}';
 		out->data[start] = '{'; /* in place of the comma */
 	}
 	out->len = to ? (size_t)(to - (char *)out->data) : start;
-	return w.error;
+	return writer.error;
 }
 
-int pin_json_line(const struct pin *p, struct buf *out)
+int pin_json_line(const struct pin *pin, struct buf *out)
 {
-	return pin_json_line_with(p, NULL, out);
+	return pin_json_line_with(pin, NULL, out);
 }
 
 int pin_json_change(const struct pin *before, const struct pin *after, struct buf *out)
@@ -192,16 +198,16 @@ int pin_json_change(const struct pin *before, const struct pin *after, struct bu
 	return r;
 }
 
-int pin_json_document(const struct pin *p, struct buf *out)
+int pin_json_document(const struct pin *pin, struct buf *out)
 {
 	struct buf line = BUF_INIT(0);
 	size_t start = out->len, len;
 	int r;
 
-	r = pin_json_line(p, &line);
+	r = pin_json_line(pin, &line);
 	if (r < 0)
 		goto out;
-	len = pin_json_document_len(p, line.len);
+	len = pin_json_document_len(pin, line.len);
 	r = buf_reserve(out, len);
 	if (r < 0)
 		goto out;
@@ -223,26 +229,26 @@ static size_t list_indent(size_t n, size_t per_entry)
 	return n ? n * one + 1 + JSON_INDENT_WIDTH : 0;
 }
 
-size_t pin_json_document_len(const struct pin *p, size_t line)
+size_t pin_json_document_len(const struct pin *pin, size_t line)
 {
 	size_t ret = line + 2;
 
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++) {
-		if (pin_has_key(p, f)) /* newline, indentation, blank after ":" */
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
+		if (pin_has_key(pin, field)) /* newline, indentation, blank after ":" */
 			ret += 1 + JSON_INDENT_WIDTH + 1;
-		if (f->value.n && f->value.kind != MP_TEXT && f->number)
-			ret += list_indent(pin_number(p, f), f->value.kind == MP_PAIRS);
+		if (field->value.n && field->value.kind != MP_TEXT && field->number)
+			ret += list_indent(pin_number(pin, field), field->value.kind == MP_PAIRS);
 	}
 	return ret;
 }
 
-static int check_text(const char *s, size_t n, struct err *e)
+static int check_text(const char *text, size_t n, struct err *e)
 {
-	if (utf8_valid(s, n))
+	if (utf8_valid(text, n))
 		return 0;
 	return err_set(e, -EINVAL,
 		       "the text \"%.*s\" is not UTF-8: convert it, for example by iconv",
-		       (int)(n < SHOWN_MAX ? n : SHOWN_MAX), s);
+		       (int)(n < SHOWN_MAX ? n : SHOWN_MAX), text);
 }
 
 static int check_all_texts(const struct pin *pin, struct err *e)
@@ -268,24 +274,24 @@ static int check_all_texts(const struct pin *pin, struct err *e)
 }
 
 /* Escapes can make the stored document longer than the written one. */
-int pin_json_check(const struct pin *p, struct err *e)
+int pin_json_check(const struct pin *pin, struct err *e)
 {
 	struct buf line = BUF_INIT(0);
 	size_t n;
 	int r;
 
-	if (p->n_metadata > PIN_LIST_MAX)
+	if (pin->n_metadata > PIN_LIST_MAX)
 		return err_set(e, -EFBIG, "the pin has more than %d entries of metadata",
 			       PIN_LIST_MAX);
-	r = check_all_texts(p, e);
+	r = check_all_texts(pin, e);
 	if (r < 0)
 		return r;
-	r = pin_json_line(p, &line);
+	r = pin_json_line(pin, &line);
 	n = line.len;
 	buf_deinit(&line);
 	if (r < 0)
 		return r;
-	if (pin_json_document_len(p, n) > PIN_BYTES_MAX)
+	if (pin_json_document_len(pin, n) > PIN_BYTES_MAX)
 		return err_set(e, -EFBIG,
 			       "the pin is too large: its JSON document would be over 1 MiB");
 	return 0;

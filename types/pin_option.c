@@ -19,43 +19,43 @@
 /* ---- values ---- */
 
 /* "VALUE reason". */
-static int refuse(const char *s, size_t n, const char *reason, struct err *e)
+static int refuse(const char *text, size_t n, const char *reason, struct err *e)
 {
 	return err_set(e, -EINVAL, "\"%.*s\" %s",
-		       (int)(n <= SHOWN_MAX ? n : utf8_span(s, SHOWN_MAX)), s, reason);
+		       (int)(n <= SHOWN_MAX ? n : utf8_span(text, SHOWN_MAX)), text, reason);
 }
 
-static int set_integer(int32_t *ret, const char *s, size_t n, struct err *e)
+static int set_integer(int32_t *ret, const char *text, size_t n, struct err *e)
 {
 	bool negative;
-	uint64_t v;
-	int r = spelled_integer(s, n, &negative, &v);
+	uint64_t value;
+	int r = spelled_integer(text, n, &negative, &value);
 
-	if (r == -ERANGE || (r == 0 && v > (uint64_t)INT32_MAX + negative))
-		return refuse(s, n, "is too large", e);
+	if (r == -ERANGE || (r == 0 && value > (uint64_t)INT32_MAX + negative))
+		return refuse(text, n, "is too large", e);
 	if (r < 0)
-		return refuse(s, n, "is not an integer: write it like 3 or -1", e);
-	*ret = (int32_t)(negative ? -(int64_t)v : (int64_t)v);
+		return refuse(text, n, "is not an integer: write it like 3 or -1", e);
+	*ret = (int32_t)(negative ? -(int64_t)value : (int64_t)value);
 	return 0;
 }
 
-static int set_time(int64_t *ret, const char *s, size_t n, struct err *e)
+static int set_time(int64_t *ret, const char *text, size_t n, struct err *e)
 {
 	char reason[SPELLED_FIX_MAX + 16], fix[SPELLED_FIX_MAX] = "";
-	int64_t t;
+	int64_t seconds;
 
-	if (spelled_time(s, n, &t, fix) < 0) {
+	if (spelled_time(text, n, &seconds, fix) < 0) {
 		snprintf(reason, sizeof(reason), "is unclear: %s", fix);
-		return refuse(s, n, reason, e);
+		return refuse(text, n, reason, e);
 	}
-	*ret = t == RFC3339_UNSET ? PIN_TIME_UNSET : t;
+	*ret = seconds == RFC3339_UNSET ? PIN_TIME_UNSET : seconds;
 	return 0;
 }
 
-static int set_cid(struct cid *ret, const char *s, size_t n, struct err *e)
+static int set_cid(struct cid *ret, const char *text, size_t n, struct err *e)
 {
 	struct cid cid;
-	int r = cid_text_parse(s, n, &cid, e);
+	int r = cid_text_parse(text, n, &cid, e);
 
 	if (r == 0)
 		cid_copy(ret, &cid);
@@ -70,18 +70,18 @@ static bool word_is(struct pin_text text, const char *word)
 }
 
 /* 1: the text is a mode, or "indirect", which is noted in the keys; 0: it is neither. */
-static int read_mode(struct pin_options *o, struct pin_text text, enum pin_mode *ret)
+static int read_mode(struct pin_options *options, struct pin_text text, enum pin_mode *ret)
 {
 	*ret = word_is(text, "direct") ? PIN_MODE_DIRECT : PIN_MODE_RECURSIVE;
 	if (*ret == PIN_MODE_DIRECT || word_is(text, "recursive"))
 		return 1;
 	text.n = text.n < strlen("indirect") ? 0 : strlen("indirect"); /* "indirect through CID" */
-	o->keys->indirect |= word_is(text, "indirect");
-	return o->keys->indirect;
+	options->keys->indirect |= word_is(text, "indirect");
+	return options->keys->indirect;
 }
 
 /* Before version 1.0 of the reference, a type was written as a bit. Kubo's type is the mode: 1. */
-static int set_type(struct pin_options *o, const struct pin_text text, struct err *e)
+static int set_type(struct pin_options *options, const struct pin_text text, struct err *e)
 {
 	for (unsigned t = PIN_TYPE_BAD; t <= PIN_TYPE_SHARD; t++) {
 		char bit[4];
@@ -89,69 +89,69 @@ static int set_type(struct pin_options *o, const struct pin_text text, struct er
 		snprintf(bit, sizeof(bit), "%u", 1u << t);
 		if (!word_is(text, pin_type_name(t)) && !word_is(text, bit))
 			continue;
-		o->pin->type = t;
+		options->pin->type = t;
 		return 0;
 	}
-	o->listed = read_mode(o, text, &o->listed_mode);
-	return o->listed ? 1 : refuse(text.p, text.n, "is not a type: write \"pin\"", e);
+	options->listed = read_mode(options, text, &options->listed_mode);
+	return options->listed ? 1 : refuse(text.p, text.n, "is not a type: write \"pin\"", e);
 }
 
 /* Sets a field by its type, or adds one entry to a list. */
-static int set_field(struct pin_options *o, const struct pin_field *f, const char *s, size_t n,
-		     struct err *e)
+static int set_field(struct pin_options *options, const struct pin_field *field, const char *text,
+		     size_t n, struct err *e)
 {
-	void *at = pin_member(o->pin, f->value.at);
+	void *at = pin_member(options->pin, field->value.at);
 
-	switch (f->value.kind) {
+	switch (field->value.kind) {
 	case MP_IGNORED:
-		if (read_mode(o, (struct pin_text){ s, n }, o->mode))
+		if (read_mode(options, (struct pin_text){ text, n }, options->mode))
 			return 0;
-		return refuse(s, n, "is not a mode: write \"recursive\" or \"direct\"", e);
+		return refuse(text, n, "is not a mode: write \"recursive\" or \"direct\"", e);
 	case MP_PIN_TYPE:
-		return set_type(o, (struct pin_text){ s, n }, e);
+		return set_type(options, (struct pin_text){ text, n }, e);
 	case MP_INT32:
-		return set_integer(at, s, n, e);
+		return set_integer(at, text, n, e);
 	case MP_UINT:
-		if (spelled_size(s, n, at) == 0)
+		if (spelled_size(text, n, at) == 0)
 			return 0;
-		return refuse(s, n, "is not a size: write it like 1000000 or 100MB", e);
+		return refuse(text, n, "is not a size: write it like 1000000 or 100MB", e);
 	case MP_SECONDS:
-		return set_time(at, s, n, e);
+		return set_time(at, text, n, e);
 	case MP_CID:
-		return set_cid(at, s, n, e);
+		return set_cid(at, text, n, e);
 	case MP_TEXT:
-		return pin_copy_text(o->pin, at, s, n);
+		return pin_copy_text(options->pin, at, text, n);
 	default:
-		return pin_add_text(o->pin, f, s, n, e);
+		return pin_add_text(options->pin, field, text, n, e);
 	}
 }
 
-static int set_both(struct pin_options *o, const char *s, size_t n, struct err *e)
+static int set_both(struct pin_options *options, const char *text, size_t n, struct err *e)
 {
-	int r = set_integer(&o->pin->replication_min, s, n, e);
+	int r = set_integer(&options->pin->replication_min, text, n, e);
 
-	o->pin->replication_max = o->pin->replication_min;
+	options->pin->replication_max = options->pin->replication_min;
 	return r;
 }
 
 /* ipfs-cluster 0.3.0 had it in place of the factors. */
-static int set_everywhere(struct pin_options *o, const char *s, size_t n, struct err *e)
+static int set_everywhere(struct pin_options *options, const char *text, size_t n, struct err *e)
 {
-	if (n == 4 && strncasecmp(s, "true", n) == 0)
-		o->pin->replication_min = o->pin->replication_max = -1;
+	if (n == 4 && strncasecmp(text, "true", n) == 0)
+		options->pin->replication_min = options->pin->replication_max = -1;
 	return 0;
 }
 
-static int set_expire_in(struct pin_options *o, const char *s, size_t n, struct err *e)
+static int set_expire_in(struct pin_options *options, const char *text, size_t n, struct err *e)
 {
 	int64_t ns;
 
-	if (spelled_duration(s, n, &ns) < 0)
-		return refuse(s, n, "is not a duration: write it like 90d or 12h", e);
+	if (spelled_duration(text, n, &ns) < 0)
+		return refuse(text, n, "is not a duration: write it like 90d or 12h", e);
 	if (ns < NS_PER_S)
-		return refuse(s, n, "is too short", e);
-	o->keys->expire_in_ns = ns;
-	o->pin->expire_at = (clock_now_ns() / 2 + ns / 2) / (NS_PER_S / 2);
+		return refuse(text, n, "is too short", e);
+	options->keys->expire_in_ns = ns;
+	options->pin->expire_at = (clock_now_ns() / 2 + ns / 2) / (NS_PER_S / 2);
 	return 0;
 }
 
@@ -191,23 +191,23 @@ static const struct pin_option meta_entry = { "meta-", PIN_KEY_METADATA, PIN_OPT
 
 /* Besides upper case, Go folds two characters onto ASCII letters: the long s and the Kelvin sign.
  * Returns the length of the character. */
-static size_t fold(const char *p, size_t n, char *ret)
+static size_t fold(const char *text, size_t n, char *ret)
 {
-	if (n >= 2 && memcmp(p, "\u017f", 2) == 0) {
+	if (n >= 2 && memcmp(text, "\u017f", 2) == 0) {
 		*ret = 's';
 		return 2;
 	}
-	if (n >= 3 && memcmp(p, "\u212a", 3) == 0) {
+	if (n >= 3 && memcmp(text, "\u212a", 3) == 0) {
 		*ret = 'k';
 		return 3;
 	}
-	*ret = *p >= 'A' && *p <= 'Z' ? (char)(*p | 0x20) : *p;
+	*ret = *text >= 'A' && *text <= 'Z' ? (char)(*text | 0x20) : *text;
 	return 1;
 }
 
-static bool separates(char c)
+static bool separates(char byte)
 {
-	return c == '_' || c == '-' || c == ' ';
+	return byte == '_' || byte == '-' || byte == ' ';
 }
 
 static bool equal_folded(const char *key, size_t n, const char *name)
@@ -215,7 +215,7 @@ static bool equal_folded(const char *key, size_t n, const char *name)
 	size_t i = 0;
 
 	for (;;) {
-		char c;
+		char byte;
 
 		while (i < n && separates(key[i]))
 			i++;
@@ -223,36 +223,36 @@ static bool equal_folded(const char *key, size_t n, const char *name)
 			name++;
 		if (i == n || !*name)
 			return i == n && !*name;
-		i += fold(key + i, n - i, &c);
-		if (c != *name++)
+		i += fold(key + i, n - i, &byte);
+		if (byte != *name++)
 			return false;
 	}
 }
 
-static bool is_entry(struct pin_text t)
+static bool is_entry(struct pin_text text)
 {
-	return t.n > META_LEN && equal_folded(t.p, META_LEN, "meta") &&
-	       separates(t.p[META_LEN - 1]);
+	return text.n > META_LEN && equal_folded(text.p, META_LEN, "meta") &&
+	       separates(text.p[META_LEN - 1]);
 }
 
 const struct pin_option *pin_option_find(const char *name, size_t n)
 {
-	struct pin_text t = { name, n };
+	struct pin_text text = { name, n };
 
 	/* Fast path: nearly every name is in its canonical form. */
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if (n == strlen(f->option.name) && memcmp(name, f->option.name, n) == 0)
-			return &f->option;
-	cid_text_trim(&t);
-	if (t.n == 0)
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (n == strlen(field->option.name) && memcmp(name, field->option.name, n) == 0)
+			return &field->option;
+	cid_text_trim(&text);
+	if (text.n == 0)
 		return NULL;
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if (equal_folded(t.p, t.n, f->option.name))
-			return &f->option;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (equal_folded(text.p, text.n, field->option.name))
+			return &field->option;
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
-		if (equal_folded(t.p, t.n, others[i].name))
+		if (equal_folded(text.p, text.n, others[i].name))
 			return &others[i];
-	return is_entry(t) ? &meta_entry : NULL;
+	return is_entry(text) ? &meta_entry : NULL;
 }
 
 void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_t n)
@@ -260,9 +260,9 @@ void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_
 	const struct pin_option *near = NULL;
 
 	keys->unknown++;
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end && !near; f++)
-		if (spelled_distance(name, n, f->option.name) < SIZE_MAX)
-			near = &f->option;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end && !near; field++)
+		if (spelled_distance(name, n, field->option.name) < SIZE_MAX)
+			near = &field->option;
 	if (keys->mistyped || (keys->unknown > 1 && !near))
 		return;
 	keys->mistyped = near && !(near->flags & PIN_OPTION_LOOSE);
@@ -298,73 +298,75 @@ int pin_option_check_request(const struct pin_json_keys *keys, bool strict, stru
 
 /* ---- options ---- */
 
-int pin_option_set(struct pin_options *o, const struct pin_option *option, const char *s, size_t n,
-		   struct err *e)
+int pin_option_set(struct pin_options *options, const struct pin_option *option, const char *text,
+		   size_t n, struct err *e)
 {
 	int r;
 
-	if ((option->flags & PIN_OPTION_OTHER) && (o->keys->given & option->key) == option->key)
+	if ((option->flags & PIN_OPTION_OTHER) &&
+	    (options->keys->given & option->key) == option->key)
 		return 0;
-	r = option->set ? option->set(o, s, n, e) : set_field(o, field_of(option), s, n, e);
+	r = option->set ? option->set(options, text, n, e)
+			: set_field(options, field_of(option), text, n, e);
 	if (r == 0)
-		o->keys->given |= option->key;
+		options->keys->given |= option->key;
 	return r < 0 ? r : 0;
 }
 
-void pin_option_clear(struct pin_options *o, const struct pin_option *option)
+void pin_option_clear(struct pin_options *options, const struct pin_option *option)
 {
-	const struct mp_field *v = &field_of(option)->value;
+	const struct mp_field *layout = &field_of(option)->value;
 
-	if (v->kind == MP_CID)
-		((struct cid *)pin_member(o->pin, v->at))->len = 0;
-	else if (v->n && v->kind != MP_TEXT)
-		*(size_t *)pin_member(o->pin, v->n) = 0;
+	if (layout->kind == MP_CID)
+		((struct cid *)pin_member(options->pin, layout->at))->len = 0;
+	else if (layout->n && layout->kind != MP_TEXT)
+		*(size_t *)pin_member(options->pin, layout->n) = 0;
 }
 
-int pin_option_add_metadata(struct pin_options *o, const struct pin_text *key,
+int pin_option_add_metadata(struct pin_options *options, const struct pin_text *key,
 			    const struct pin_text *value, struct err *e)
 {
 	void *entry;
-	int r = pin_add(o->pin, field_of(&meta_entry), &entry, e);
+	int r = pin_add(options->pin, field_of(&meta_entry), &entry, e);
 
 	if (r == 0)
 		*(struct pin_meta *)entry = (struct pin_meta){ *key, *value };
 	return r;
 }
 
-static int set_list(struct pin_options *o, const struct pin_option *option, const char *s, size_t n,
-		    struct err *e)
+static int set_list(struct pin_options *options, const struct pin_option *option, const char *text,
+		    size_t n, struct err *e)
 {
 	int r = 0;
 
-	pin_option_clear(o, option); /* what is given twice is set anew */
+	pin_option_clear(options, option); /* what is given twice is set anew */
 	while (r == 0 && n > 0) {
-		const char *comma = memchr(s, ',', n);
-		struct pin_text entry = { s, comma ? (size_t)(comma - s) : n };
+		const char *comma = memchr(text, ',', n);
+		struct pin_text entry = { text, comma ? (size_t)(comma - text) : n };
 
 		n -= entry.n + (comma != NULL);
-		s += entry.n + (comma != NULL);
+		text += entry.n + (comma != NULL);
 		cid_text_trim(&entry);
 		if (entry.n > 0)
-			r = pin_option_set(o, option, entry.p, entry.n, e);
+			r = pin_option_set(options, option, entry.p, entry.n, e);
 	}
 	return r;
 }
 
-static int set_entry(struct pin_options *o, struct pin_text key, const char *value, size_t n,
+static int set_entry(struct pin_options *options, struct pin_text key, const char *value, size_t n,
 		     struct err *e)
 {
 	struct pin_text text;
 	int r;
 
-	o->keys->given |= PIN_KEY_METADATA;
-	r = pin_copy_text(o->pin, &key, key.p + META_LEN, key.n - META_LEN);
+	options->keys->given |= PIN_KEY_METADATA;
+	r = pin_copy_text(options->pin, &key, key.p + META_LEN, key.n - META_LEN);
 	if (r == 0)
-		r = pin_copy_text(o->pin, &text, value, n);
-	return r < 0 ? r : pin_option_add_metadata(o, &key, &text, e);
+		r = pin_copy_text(options->pin, &text, value, n);
+	return r < 0 ? r : pin_option_add_metadata(options, &key, &text, e);
 }
 
-int pin_option_set_text(struct pin_options *o, const char *name, const char *value, size_t n,
+int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
 			struct err *e)
 {
 	const struct pin_option *option = pin_option_find(name, strlen(name));
@@ -374,38 +376,39 @@ int pin_option_set_text(struct pin_options *o, const char *name, const char *val
 
 	cid_text_trim(&key);
 	if (is_entry(key)) /* also "meta-data", which pin_option_find takes for "metadata" */
-		return set_entry(o, key, value, n, e);
+		return set_entry(options, key, value, n, e);
 	if (option && option->key == PIN_KEY_METADATA)
 		return err_set(e, -EINVAL, "%s: write each entry as meta-KEY", name);
 	if (!option)
-		pin_option_note_unknown(o->keys, name, strlen(name));
+		pin_option_note_unknown(options->keys, name, strlen(name));
 	if (!option || n == 0)
 		return 0;
-	r = option->flags & PIN_OPTION_LIST ? set_list(o, option, value, n, &why)
-					    : pin_option_set(o, option, value, n, &why);
+	r = option->flags & PIN_OPTION_LIST ? set_list(options, option, value, n, &why)
+					    : pin_option_set(options, option, value, n, &why);
 	if (r < 0)
 		return err_set(e, r, "%s: %s", name, why.code ? why.msg : "out of memory");
 	return 0;
 }
 
-int pin_options_finish(struct pin_options *o, struct err *e)
+int pin_options_finish(struct pin_options *options, struct err *e)
 {
-	struct pin_json_keys *keys = o->keys;
+	struct pin_json_keys *keys = options->keys;
 
-	keys->is_listed = o->listed;
-	if (o->listed && !keys->indirect) {
-		if ((keys->given & PIN_KEY_MODE) && *o->mode != o->listed_mode)
+	keys->is_listed = options->listed;
+	if (options->listed && !keys->indirect) {
+		if ((keys->given & PIN_KEY_MODE) && *options->mode != options->listed_mode)
 			return err_set(e, -EINVAL, "type is \"%s\" but mode is \"%s\"",
-				       pin_mode_name(o->listed_mode), pin_mode_name(*o->mode));
-		*o->mode = o->listed_mode;
+				       pin_mode_name(options->listed_mode),
+				       pin_mode_name(*options->mode));
+		*options->mode = options->listed_mode;
 		keys->given |= PIN_KEY_MODE;
 	}
-	return pin_set_metadata(o->pin, o->pin->metadata, o->pin->n_metadata);
+	return pin_set_metadata(options->pin, options->pin->metadata, options->pin->n_metadata);
 }
 
-void pin_options_take(struct pin *p, const struct pin *from, unsigned keys)
+void pin_options_take(struct pin *pin, const struct pin *from, unsigned keys)
 {
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if ((keys & f->option.key) && pin_field_is_option(f))
-			pin_take(p, from, f);
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if ((keys & field->option.key) && pin_field_is_option(field))
+			pin_take(pin, from, field);
 }

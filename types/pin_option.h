@@ -89,7 +89,7 @@ struct pin_option {
 	const char *name;
 	unsigned key, flags; /* the PIN_KEY_* bits that it sets, and PIN_OPTION_* bits */
 	/* Parses and sets the value. If NULL, the default parser for the field's type is used. */
-	int (*set)(struct pin_options *o, const char *s, size_t n, struct err *e);
+	int (*set)(struct pin_options *options, const char *text, size_t n, struct err *e);
 };
 
 /* Returns the option with this name or alias, or NULL if there is none. */
@@ -107,30 +107,30 @@ int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, stru
  * and entries of status listings. Returns 0 or -EINVAL. */
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Parses the @n bytes at @s and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,
+/* Parses the @n bytes at @text and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,
  * -EFBIG if the list is full, or -EINVAL with a message that names the value but not the option. */
-int pin_option_set(struct pin_options *o, const struct pin_option *option, const char *s, size_t n,
-		   struct err *e);
+int pin_option_set(struct pin_options *options, const struct pin_option *option, const char *text,
+		   size_t n, struct err *e);
 
 /* Sets the option called @name from @value. A list is comma-separated, and the name meta-KEY sets a
  * metadata entry. An empty value of any other option is ignored, and an unknown name is only
- * recorded in @o->keys. Returns the same codes as pin_option_set, but the message also names the
- * option. */
-int pin_option_set_text(struct pin_options *o, const char *name, const char *value, size_t n,
+ * recorded in @options->keys. Returns the same codes as pin_option_set, but the message also names
+ * the option. */
+int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
 			struct err *e);
 
 /* Empties @option in the pin if it is a list or a CID. Does nothing for other options. */
-void pin_option_clear(struct pin_options *o, const struct pin_option *option);
+void pin_option_clear(struct pin_options *options, const struct pin_option *option);
 
 /* Appends a metadata entry to the pin. Does not copy the texts, which must live as long as the pin.
  * Returns 0, -ENOMEM, or -EFBIG if there are too many entries. */
-int pin_option_add_metadata(struct pin_options *o, const struct pin_text *key,
+int pin_option_add_metadata(struct pin_options *options, const struct pin_text *key,
 			    const struct pin_text *value, struct err *e);
 
 /* Completes the pin after its last option: decides the mode, and sorts the metadata. Returns 0,
  * -ENOMEM, or -EINVAL if "type" and "mode" contradict each other. */
-int pin_options_finish(struct pin_options *o, struct err *e);
+int pin_options_finish(struct pin_options *options, struct err *e);
 
-/* Copies the options selected by @keys (PIN_KEY_* bits) from the pin @from to @p, except for the
+/* Copies the options selected by @keys (PIN_KEY_* bits) from the pin @from to @pin, except for the
  * mode. Lists and texts still point into the memory of @from. */
-void pin_options_take(struct pin *p, const struct pin *from, unsigned keys);
+void pin_options_take(struct pin *pin, const struct pin *from, unsigned keys);

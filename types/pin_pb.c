@@ -25,9 +25,9 @@ static PIN_INLINE const struct pin_field *find_field(bool in_options, unsigned n
 	const struct pin_field *ret = NULL;
 
 #pragma GCC unroll 32
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		if (f->number == number && pin_field_is_option(f) == in_options)
-			ret = f;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		if (field->number == number && pin_field_is_option(field) == in_options)
+			ret = field;
 	return ret;
 }
 
@@ -45,82 +45,85 @@ static int32_t unzigzag(uint64_t wide)
 	return (int32_t)(v >> 1 ^ -(v & 1));
 }
 
-static void put_metadata(struct pb_writer *w, unsigned number, const struct pin_meta *m)
+static void put_metadata(struct pb_writer *writer, unsigned number, const struct pin_meta *entry)
 {
-	const size_t from = w->out->len;
+	const size_t from = writer->out->len;
 
-	if (m->key.n > 0)
-		pb_put_bytes(w, 1, m->key.p, m->key.n);
-	if (m->value.n > 0)
-		pb_put_bytes(w, 2, m->value.p, m->value.n);
-	pb_embed(w, number, from);
+	if (entry->key.n > 0)
+		pb_put_bytes(writer, 1, entry->key.p, entry->key.n);
+	if (entry->value.n > 0)
+		pb_put_bytes(writer, 2, entry->value.p, entry->value.n);
+	pb_embed(writer, number, from);
 }
 
 /* Zero and empty values are left out. */
-static PIN_INLINE void put_field(struct pb_writer *w, const struct pin *p,
-				 const struct pin_field *f)
+static PIN_INLINE void put_field(struct pb_writer *writer, const struct pin *pin,
+				 const struct pin_field *field)
 {
-	const uint64_t n = pin_number(p, f);
-	const void *v = f->value.n ? pin_list(p, f) : (const char *)p + f->value.at;
+	const uint64_t n = pin_number(pin, field);
+	const void *value =
+	    field->value.n ? pin_list(pin, field) : (const char *)pin + field->value.at;
 
 	if (n == 0)
 		return;
-	switch (f->value.kind) {
+	switch (field->value.kind) {
 	case MP_INT32:
-		pb_put_uint(w, f->number, zigzag((int32_t)n));
+		pb_put_uint(writer, field->number, zigzag((int32_t)n));
 		break;
 	case MP_SECONDS:
 		if ((int64_t)n != RFC3339_UNSET)
-			pb_put_uint(w, f->number, n);
+			pb_put_uint(writer, field->number, n);
 		break;
 	case MP_CID:
-		pb_put_bytes(w, f->number, ((const struct cid *)v)->bytes, n);
+		pb_put_bytes(writer, field->number, ((const struct cid *)value)->bytes, n);
 		break;
 	case MP_TEXT:
-		pb_put_bytes(w, f->number, v, n);
+		pb_put_bytes(writer, field->number, value, n);
 		break;
 	case MP_PEERS:
-		for (const struct peerid *id = v; id < (const struct peerid *)v + n; id++)
-			pb_put_bytes(w, f->number, id->bytes, id->len);
+		for (const struct peerid *id = value; id < (const struct peerid *)value + n; id++)
+			pb_put_bytes(writer, field->number, id->bytes, id->len);
 		break;
 	case MP_ADDRESSES:
-		for (const struct multiaddr *a = v; a < (const struct multiaddr *)v + n; a++)
-			pb_put_bytes(w, f->number, a->bytes, a->len);
+		for (const struct multiaddr *address = value;
+		     address < (const struct multiaddr *)value + n; address++)
+			pb_put_bytes(writer, field->number, address->bytes, address->len);
 		break;
 	case MP_PAIRS:
-		for (const struct pin_meta *m = v; m < (const struct pin_meta *)v + n; m++)
-			put_metadata(w, f->number, m);
+		for (const struct pin_meta *entry = value;
+		     entry < (const struct pin_meta *)value + n; entry++)
+			put_metadata(writer, field->number, entry);
 		break;
 	default:
-		pb_put_uint(w, f->number, n);
+		pb_put_uint(writer, field->number, n);
 	}
 }
 
-static PIN_INLINE void put_fields(struct pb_writer *w, const struct pin *p, bool options,
+static PIN_INLINE void put_fields(struct pb_writer *writer, const struct pin *pin, bool options,
 				  unsigned first, unsigned last)
 {
 #pragma GCC unroll 16
 	for (unsigned i = first; i <= last; i++) {
-		const struct pin_field *f = find_field(options, i);
+		const struct pin_field *field = find_field(options, i);
 
-		if (f)
-			put_field(w, p, f);
+		if (field)
+			put_field(writer, pin, field);
 	}
 }
 
-int pin_pb_encode(const struct pin *p, struct buf *out)
+int pin_pb_encode(const struct pin *pin, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 	size_t from;
 
-	put_fields(&w, p, false, 1, OPTIONS_NUMBER - 1);
+	put_fields(&writer, pin, false, 1, OPTIONS_NUMBER - 1);
 	from = out->len;
-	put_fields(&w, p, true, 1, NUMBER_MAX);
-	pb_embed(&w, OPTIONS_NUMBER, from); /* even if it is empty */
-	put_fields(&w, p, false, OPTIONS_NUMBER + 1, NUMBER_MAX);
-	if (out->len - w.before > PIN_BYTES_MAX)
-		w.error = -EFBIG;
-	return pb_end(&w);
+	put_fields(&writer, pin, true, 1, NUMBER_MAX);
+	pb_embed(&writer, OPTIONS_NUMBER, from); /* even if it is empty */
+	put_fields(&writer, pin, false, OPTIONS_NUMBER + 1, NUMBER_MAX);
+	if (out->len - writer.before > PIN_BYTES_MAX)
+		writer.error = -EFBIG;
+	return pb_end(&writer);
 }
 
 bool pin_equal_but_time(const struct pin *a, const struct pin *b)
@@ -149,106 +152,108 @@ static int bad(struct err *e, const char *what)
 	return err_set(e, -EBADMSG, "pin protobuf: invalid %s", what);
 }
 
-static int decode_text(const struct pb_field *f, struct pin_text *ret)
+static int decode_text(const struct pb_field *field, struct pin_text *ret)
 {
-	*ret = (struct pin_text){ (const char *)f->p, f->n };
-	return utf8_valid(f->p, f->n) ? 0 : -EBADMSG;
+	*ret = (struct pin_text){ (const char *)field->p, field->n };
+	return utf8_valid(field->p, field->n) ? 0 : -EBADMSG;
 }
 
 static int decode_metadata(const struct pb_field *entry, struct pin_meta *ret)
 {
-	struct pb_reader r = { entry->p, entry->p + entry->n };
-	struct pb_field f;
+	struct pb_reader reader = { entry->p, entry->p + entry->n };
+	struct pb_field field;
 	int more;
 
 	*ret = (struct pin_meta){ 0 };
-	while ((more = pb_next(&r, &f)) > 0)
-		if (f.wire == PB_BYTES && (f.number == 1 || f.number == 2) &&
-		    decode_text(&f, f.number == 1 ? &ret->key : &ret->value) < 0)
+	while ((more = pb_next(&reader, &field)) > 0)
+		if (field.wire == PB_BYTES && (field.number == 1 || field.number == 2) &&
+		    decode_text(&field, field.number == 1 ? &ret->key : &ret->value) < 0)
 			return -EBADMSG;
 	return more;
 }
 
-static PIN_INLINE void decode_number(struct pin *p, const struct pin_field *f, uint64_t v)
+static PIN_INLINE void decode_number(struct pin *pin, const struct pin_field *field, uint64_t value)
 {
-	void *at = pin_member(p, f->value.at);
+	void *at = pin_member(pin, field->value.at);
 
-	if (f->value.kind == MP_INT32)
-		*(int32_t *)at = unzigzag(v);
-	else if (f->value.kind == MP_PIN_TYPE)
+	if (field->value.kind == MP_INT32)
+		*(int32_t *)at = unzigzag(value);
+	else if (field->value.kind == MP_PIN_TYPE)
 		/* Keeps types that only newer peers know, so that encoding gives the same bytes. */
-		*(enum pin_type *)at = (uint32_t)v <= TYPE_MAX ? (uint32_t)v : PIN_TYPE_BAD;
-	else if (f->value.kind == MP_SECONDS && (int64_t)v == RFC3339_UNSET)
+		*(enum pin_type *)at = (uint32_t)value <= TYPE_MAX ? (uint32_t)value : PIN_TYPE_BAD;
+	else if (field->value.kind == MP_SECONDS && (int64_t)value == RFC3339_UNSET)
 		*(int64_t *)at = PIN_TIME_UNSET;
 	else
-		*(uint64_t *)at = v;
+		*(uint64_t *)at = value;
 }
 
-static PIN_INLINE int decode_bytes(struct pin *p, const struct pin_field *f,
-				   const struct pb_field *v, struct err *e)
+static PIN_INLINE int decode_bytes(struct pin *pin, const struct pin_field *field,
+				   const struct pb_field *encoded, struct err *e)
 {
-	void *at = pin_member(p, f->value.at);
+	void *at = pin_member(pin, field->value.at);
 	int r = 0;
 
-	if (f->value.n && f->value.kind != MP_TEXT)
-		r = pin_add(p, f, &at, e);
+	if (field->value.n && field->value.kind != MP_TEXT)
+		r = pin_add(pin, field, &at, e);
 	if (r < 0)
 		return r;
-	if (f->value.kind == MP_TEXT)
-		r = decode_text(v, at);
-	else if (f->value.kind == MP_PEERS)
-		r = peerid_from_bytes(v->p, v->n, at, NULL);
-	else if (f->value.kind == MP_ADDRESSES)
-		r = multiaddr_from_bytes(v->p, v->n, at, NULL);
-	else if (f->value.kind == MP_PAIRS)
-		r = decode_metadata(v, at);
-	else if (cid_from_bytes(v->p, v->n, at, NULL) < 0)
+	if (field->value.kind == MP_TEXT)
+		r = decode_text(encoded, at);
+	else if (field->value.kind == MP_PEERS)
+		r = peerid_from_bytes(encoded->p, encoded->n, at, NULL);
+	else if (field->value.kind == MP_ADDRESSES)
+		r = multiaddr_from_bytes(encoded->p, encoded->n, at, NULL);
+	else if (field->value.kind == MP_PAIRS)
+		r = decode_metadata(encoded, at);
+	else if (cid_from_bytes(encoded->p, encoded->n, at, NULL) < 0)
 		/* Like the reference, keeps a pin whose CIDs are invalid, but without them. */
 		((struct cid *)at)->len = 0;
-	return r < 0 ? bad(e, f->option.name) : 0;
+	return r < 0 ? bad(e, field->option.name) : 0;
 }
 
 /* Ignores unknown fields, and known ones of another wire type. */
-static int decode_field(struct pin *p, bool in_options, const struct pb_field *v, struct err *e)
+static int decode_field(struct pin *pin, bool in_options, const struct pb_field *encoded,
+			struct err *e)
 {
 #pragma GCC unroll 32
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++) {
-		const bool has_bytes = f->value.n || f->value.kind == MP_CID;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
+		const bool has_bytes = field->value.n || field->value.kind == MP_CID;
 
-		if (v->number != f->number || pin_field_is_option(f) != in_options)
+		if (encoded->number != field->number || pin_field_is_option(field) != in_options)
 			continue;
-		if (v->wire == PB_VARINT && !has_bytes)
-			decode_number(p, f, v->value);
-		return v->wire == PB_BYTES && has_bytes ? decode_bytes(p, f, v, e) : 0;
+		if (encoded->wire == PB_VARINT && !has_bytes)
+			decode_number(pin, field, encoded->value);
+		return encoded->wire == PB_BYTES && has_bytes ? decode_bytes(pin, field, encoded, e)
+							      : 0;
 	}
 	return 0;
 }
 
-int pin_pb_decode(const uint8_t *data, size_t n, struct pin *p, struct err *e)
+int pin_pb_decode(const uint8_t *data, size_t n, struct pin *pin, struct err *e)
 {
 	struct pb_reader whole = pb_reader_of(data, n), options = { 0 };
-	struct pb_field f;
+	struct pb_field field;
 	int more, r = 0;
 
-	pin_reset(p);
+	pin_reset(pin);
 	if (n > PIN_BYTES_MAX)
 		return err_set(e, -EFBIG, "pin protobuf: larger than %u bytes", PIN_BYTES_MAX);
 	while (r == 0) {
 		const bool in_options = options.p < options.end;
 
-		more = pb_next(in_options ? &options : &whole, &f);
+		more = pb_next(in_options ? &options : &whole, &field);
 		if (more < 0)
 			return err_set(e, more, "pin protobuf: truncated or malformed");
 		if (more == 0)
 			break;
-		if (in_options && f.number == OLD_METADATA)
-			f.number = METADATA;
-		if (!in_options && f.number == OPTIONS_NUMBER && f.wire == PB_BYTES)
-			options = pb_reader_of(f.p, f.n);
+		if (in_options && field.number == OLD_METADATA)
+			field.number = METADATA;
+		if (!in_options && field.number == OPTIONS_NUMBER && field.wire == PB_BYTES)
+			options = pb_reader_of(field.p, field.n);
 		else
-			r = decode_field(p, in_options, &f, e);
+			r = decode_field(pin, in_options, &field, e);
 	}
-	if (r == 0 && pin_set_metadata(p, p->metadata, p->n_metadata) < 0)
+	if (r == 0 && pin_set_metadata(pin, pin->metadata, pin->n_metadata) < 0)
 		return err_set(e, -ENOMEM, "out of memory");
 	return r;
 }

@@ -15,13 +15,13 @@
 
 /* Appends the canonical protobuf of the pin. Returns 0, -ENOMEM, or -EFBIG if it exceeds
  * PIN_BYTES_MAX or the limit of @out. */
-int pin_pb_encode(const struct pin *p, struct buf *out);
+int pin_pb_encode(const struct pin *pin, struct buf *out);
 
 /*
- * Decodes the protobuf @data into @p, which is reset first. Texts point into @data, which must
- * outlive @p; all other data is in the pin's arena. Does not recurse. An invalid cid, reference or
- * pin_update is left undefined; callers know the CID from the key of the record.
- * Returns 0, -ENOMEM, -EFBIG if the pin is too large, or -EBADMSG for a truncated field or an
- * invalid peer ID, address or UTF-8 text.
+ * Decodes the protobuf @data into @pin, which is reset first. Texts point into @data, which must
+ * outlive @pin; all other data is in the pin's arena. Does not recurse. An invalid cid, reference
+ * or pin_update is left undefined; callers know the CID from the key of the record. Returns 0,
+ * -ENOMEM, -EFBIG if the pin is too large, or -EBADMSG for a truncated field or an invalid peer ID,
+ * address or UTF-8 text.
  */
-int pin_pb_decode(const uint8_t *data, size_t n, struct pin *p, struct err *e);
+int pin_pb_decode(const uint8_t *data, size_t n, struct pin *pin, struct err *e);

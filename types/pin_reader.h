@@ -115,9 +115,9 @@ struct pin_reader {
 };
 
 /* Returns the number of entries read so far, including those that were skipped or held back. */
-static inline uint64_t pin_reader_entries(const struct pin_reader *r)
+static inline uint64_t pin_reader_entries(const struct pin_reader *reader)
 {
-	return r->objects + r->indirect + r->unpinned + r->n_held;
+	return reader->objects + reader->indirect + reader->unpinned + reader->n_held;
 }
 
 /* Receives each entry. @pin and its texts are valid only during the call. Returns 0 to continue, or
@@ -126,25 +126,25 @@ typedef int (*pin_reader_fn)(void *arg, const struct pin *pin, struct err *e);
 
 /* Initialises a reader. @target names the file that the user writes to, such as "batch", for the
  * commands that error messages suggest. The string must outlive the reader. */
-void pin_reader_init(struct pin_reader *r, const char *target);
+void pin_reader_init(struct pin_reader *reader, const char *target);
 
 /* Frees the memory of a reader. */
-void pin_reader_deinit(struct pin_reader *r);
+void pin_reader_deinit(struct pin_reader *reader);
 
 /* Parses the next @n bytes of the file, and calls @fn for each complete entry. Returns 0, -EINVAL
  * with "line L, column C: reason", -EFBIG for a pin over PIN_BYTES_MAX, -ENOMEM, or the error of
  * @fn. After an error, all later calls return -EINVAL. */
-int pin_reader_feed(struct pin_reader *r, const void *data, size_t n, pin_reader_fn fn, void *arg,
-		    struct err *e);
+int pin_reader_feed(struct pin_reader *reader, const void *data, size_t n, pin_reader_fn fn,
+		    void *arg, struct err *e);
 
 /* Ends the file, and calls @fn for the remaining entries, such as a last line without a newline.
  * Returns 0, -EINVAL if the file is truncated, or another error of pin_reader_feed. */
-int pin_reader_finish(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
+int pin_reader_finish(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
 /* Returns whether the input so far ends in a non-JSON line that may be complete except for its
  * newline. */
-bool pin_reader_may_end(const struct pin_reader *r);
+bool pin_reader_may_end(const struct pin_reader *reader);
 
 /* Performs a dry run of pin_reader_finish: calls @fn, unless it is NULL, for the remaining entries,
  * and returns the same result. The reader can still be fed more input afterwards. */
-int pin_reader_peek(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
+int pin_reader_peek(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);

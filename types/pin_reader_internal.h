@@ -28,47 +28,47 @@ int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct
 
 /* ---- pin_reader_value.c ---- */
 
-/* Decodes a complete JSON value that begins at @r->start, either one pin or a list of pins or CIDs,
- * and calls @fn for each entry. Returns 0 or -errno. */
-int reader_take_value(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
-		      struct err *e);
+/* Decodes a complete JSON value that begins at @reader->start, either one pin or a list of pins or
+ * CIDs, and calls @fn for each entry. Returns 0 or -errno. */
+int reader_take_value(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
+		      void *arg, struct err *e);
 
-/* Calls @fn for the complete entries of the unfinished JSON list in @r->partial, and removes them
- * from that buffer to make room. Returns 0 or -errno. */
-int reader_take_arrived(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
+/* Calls @fn for the complete entries of the unfinished JSON list in @reader->partial, and removes
+ * them from that buffer to make room. Returns 0 or -errno. */
+int reader_take_arrived(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
-/* Calls @fn for the pin that pin_json_decode_canonical has decoded into @r->pin. @line_len includes
- * the newline. Returns 0 or the error of @fn. */
-int reader_take_canonical(struct pin_reader *r, size_t line_len, pin_reader_fn fn, void *arg,
+/* Calls @fn for the pin that pin_json_decode_canonical has decoded into @reader->pin. @line_len
+ * includes the newline. Returns 0 or the error of @fn. */
+int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
 
-/* Passes the held-back entries in @r->held to @fn as pins, because no entry for their folder has
- * followed. Empties the buffer without overwriting it, so that pin_reader_peek can restore it.
+/* Passes the held-back entries in @reader->held to @fn as pins, because no entry for their folder
+ * has followed. Empties the buffer without overwriting it, so that pin_reader_peek can restore it.
  * Returns 0 or -errno. */
-int reader_take_held(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e);
+int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
 /* Parses a line that is not JSON, given without its newline, and calls @fn if it has an entry.
  * Returns 0 or -errno. */
-int reader_take_line(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
-		     struct err *e);
+int reader_take_line(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
+		     void *arg, struct err *e);
 
 /* ---- pin_reader_line.c ---- */
 
 /* Parses a line into the reader's current entry. Leaves the CID undefined if the line has nothing
- * to pin, such as a comment. Returns 0 or -errno; on failure, @r->wrong may point to the invalid
- * part of the line. */
-int reader_line(struct pin_reader *r, const char *text, size_t n, struct err *e);
+ * to pin, such as a comment. Returns 0 or -errno; on failure, @reader->wrong may point to the
+ * invalid part of the line. */
+int reader_line(struct pin_reader *reader, const char *text, size_t n, struct err *e);
 
 /* Treats the current entry as output of `ipfs add`, whose name is a path: marks a file inside a
  * folder as indirect, so that only the folder is pinned. Returns 0, or -EINVAL if the entry of the
  * previous folder is missing. */
-int reader_note_added(struct pin_reader *r, struct err *e);
+int reader_note_added(struct pin_reader *reader, struct err *e);
 
 /* Treats the name of the current entry as a path, and copies its first component to @ret. Returns
  * whether the path has more components. */
-bool reader_top_folder(const struct pin_reader *r, char ret[PIN_FOLDER_BYTES]);
+bool reader_top_folder(const struct pin_reader *reader, char ret[PIN_FOLDER_BYTES]);
 
 /* Names the current entry after the parameter "filename" of the URL @link, unless the entry has a
  * name. The name does not count as given by the user, so an existing pin keeps its own. Returns 0
  * or -ENOMEM. */
-int reader_name_by_link(struct pin_reader *r, struct pin_text link);
+int reader_name_by_link(struct pin_reader *reader, struct pin_text link);

@@ -23,8 +23,8 @@
 static int take_word(json_t *from, const char *key, const char *const *words, size_t n,
 		     unsigned *ret, struct err *e)
 {
-	const json_t *v = json_object_get(from, key);
-	const char *text = v ? json_string_value(v) : "";
+	const json_t *value = json_object_get(from, key);
+	const char *text = value ? json_string_value(value) : "";
 	unsigned i = 0;
 
 	while (i < n && (!text || strcmp(text, words[i]) != 0))
@@ -103,56 +103,56 @@ out:
 
 /* Replaces values with which a pin would be useless by the defaults of the reference. Replication
  * factors are left to callers that know the configuration. */
-static bool fill_defaults(struct pin *p, unsigned given, enum pin_mode mode)
+static bool fill_defaults(struct pin *pin, unsigned given, enum pin_mode mode)
 {
-	bool filled = p->replication_min == 0 || p->replication_max == 0;
+	bool filled = pin->replication_min == 0 || pin->replication_max == 0;
 
 	if (!(given & PIN_KEY_TYPE)) {
-		p->type = PIN_TYPE_DATA;
+		pin->type = PIN_TYPE_DATA;
 		filled = true;
 	}
 	if (!(given & PIN_KEY_MAX_DEPTH)) {
-		p->max_depth = mode == PIN_MODE_DIRECT ? PIN_DEPTH_DIRECT : PIN_DEPTH_RECURSIVE;
+		pin->max_depth = mode == PIN_MODE_DIRECT ? PIN_DEPTH_DIRECT : PIN_DEPTH_RECURSIVE;
 		filled = true;
 	}
 	return filled;
 }
 
-static int hand_out(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+static int hand_out(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e)
 {
 	int ret;
 
-	r->objects++;
-	r->unknown_keys += r->keys.unknown;
-	r->listed += r->is_listed && r->entry != PIN_ENTRY_REMOVE;
-	r->defaulted +=
-	    r->entry != PIN_ENTRY_REMOVE && fill_defaults(&r->pin, r->keys.given, r->mode);
-	ret = fn ? fn(arg, &r->pin, e) : 0;
+	reader->objects++;
+	reader->unknown_keys += reader->keys.unknown;
+	reader->listed += reader->is_listed && reader->entry != PIN_ENTRY_REMOVE;
+	reader->defaulted += reader->entry != PIN_ENTRY_REMOVE &&
+			     fill_defaults(&reader->pin, reader->keys.given, reader->mode);
+	ret = fn ? fn(arg, &reader->pin, e) : 0;
 	return ret < 0 ? ret : 0;
 }
 
-int reader_take_canonical(struct pin_reader *r, size_t line_len, pin_reader_fn fn, void *arg,
+int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e)
 {
-	r->line_len = line_len;
-	r->entry = PIN_ENTRY_WHOLE;
-	r->is_listed = false;
-	r->keys = (struct pin_json_keys){ .given = PIN_KEY_ALL, .present = PIN_KEY_ALL };
-	r->mode = pin_mode(&r->pin);
-	return hand_out(r, fn, arg, e);
+	reader->line_len = line_len;
+	reader->entry = PIN_ENTRY_WHOLE;
+	reader->is_listed = false;
+	reader->keys = (struct pin_json_keys){ .given = PIN_KEY_ALL, .present = PIN_KEY_ALL };
+	reader->mode = pin_mode(&reader->pin);
+	return hand_out(reader, fn, arg, e);
 }
 
-static int hand_out_decoded(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+static int hand_out_decoded(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e)
 {
-	const struct pin_json_keys *keys = &r->keys;
+	const struct pin_json_keys *keys = &reader->keys;
 
-	r->is_listed = keys->is_listed;
-	r->entry = r->is_listed ? PIN_ENTRY_PART : PIN_ENTRY_WHOLE;
-	r->line_len = 0;
+	reader->is_listed = keys->is_listed;
+	reader->entry = reader->is_listed ? PIN_ENTRY_PART : PIN_ENTRY_WHOLE;
+	reader->line_len = 0;
 	if (!keys->indirect && (keys->peers_gone == 0 || keys->peers_pinned > 0))
-		return hand_out(r, fn, arg, e);
-	r->indirect += keys->indirect;
-	r->unpinned += !keys->indirect;
+		return hand_out(reader, fn, arg, e);
+	reader->indirect += keys->indirect;
+	reader->unpinned += !keys->indirect;
 	return 0;
 }
 
@@ -177,92 +177,94 @@ static bool may_be_added(const char *text, size_t n)
 					     "size", "allocations", "warning" };
 	/* The entry of an empty file in a raw block has no size. */
 	static const char empty[] = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
-	struct scan s = { .text = text, .n = n };
+	struct scan scan = { .text = text, .n = n };
 	struct scan_token key;
 	bool first = true, has_size = false;
 
-	for (size_t i = 0; scan_member(&s, &first, &key) > 0; i++) {
+	for (size_t i = 0; scan_member(&scan, &first, &key) > 0; i++) {
 		while (i < ARRAY_LEN(order) &&
 		       (key.n != strlen(order[i]) || memcmp(key.p, order[i], key.n) != 0))
 			if (i++ < 2) /* "name" and "cid" are never missing */
 				return false;
-		if (i == ARRAY_LEN(order) || scan_skip(&s) < 0)
+		if (i == ARRAY_LEN(order) || scan_skip(&scan) < 0)
 			return false;
 		has_size |= strcmp(order[i], "size") == 0;
 	}
 	return has_size || memmem(text, n, empty, strlen(empty));
 }
 
-/* In r->held, this precedes the text of each entry. */
+/* In reader->held, this precedes the text of each entry. */
 struct held_entry {
 	struct text_pos start;
 	size_t n;
 };
 
-int reader_take_held(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e)
 {
-	const struct text_pos start = r->start;
+	const struct text_pos start = reader->start;
 	struct held_entry head;
 	int ret = 0;
 
-	for (size_t at = 0; ret == 0 && at < r->held.len; at += sizeof(head) + head.n) {
-		const char *text = (const char *)r->held.data + at + sizeof(head);
+	for (size_t at = 0; ret == 0 && at < reader->held.len; at += sizeof(head) + head.n) {
+		const char *text = (const char *)reader->held.data + at + sizeof(head);
 
-		memcpy(&head, r->held.data + at, sizeof(head));
-		r->start = head.start;
+		memcpy(&head, reader->held.data + at, sizeof(head));
+		reader->start = head.start;
 		ret = pin_json_decode_entry(text, head.n, head.start.line, head.start.column,
-					    &r->pin, &r->mode, &r->keys, e);
+					    &reader->pin, &reader->mode, &reader->keys, e);
 		if (ret == 0)
-			ret = hand_out_decoded(r, fn, arg, e);
+			ret = hand_out_decoded(reader, fn, arg, e);
 	}
-	r->start = start;
-	r->held.len = r->n_held = 0;
+	reader->start = start;
+	reader->held.len = reader->n_held = 0;
 	return ret;
 }
 
 /* The held entries are files within a folder, which are not pinned by themselves. */
-static void skip_held(struct pin_reader *r)
+static void skip_held(struct pin_reader *reader)
 {
-	r->indirect += r->n_held;
-	r->held.len = r->n_held = 0;
+	reader->indirect += reader->n_held;
+	reader->held.len = reader->n_held = 0;
 }
 
 /* Keeps the entry of a file in the folder @top until the entry of that folder follows, or not. */
-static int hold(struct pin_reader *r, const char *top, const char *text, size_t n, pin_reader_fn fn,
-		void *arg, struct err *e)
+static int hold(struct pin_reader *reader, const char *top, const char *text, size_t n,
+		pin_reader_fn fn, void *arg, struct err *e)
 {
-	const struct held_entry head = { r->start, n };
-	int ret = strcmp(r->held_folder, top) == 0 ? 0 : reader_take_held(r, fn, arg, e);
+	const struct held_entry head = { reader->start, n };
+	int ret = strcmp(reader->held_folder, top) == 0 ? 0 : reader_take_held(reader, fn, arg, e);
 
 	if (ret < 0)
 		return ret;
-	if (buf_append(&r->held, &head, sizeof(head)) < 0 || buf_append(&r->held, text, n) < 0)
+	if (buf_append(&reader->held, &head, sizeof(head)) < 0 ||
+	    buf_append(&reader->held, text, n) < 0)
 		return err_set(e, -ENOMEM, "out of memory");
-	r->n_held++;
-	snprintf(r->held_folder, sizeof(r->held_folder), "%s", top);
-	if (r->held.len > PIN_HELD_BYTES) { /* from now on, the entry of the folder has to follow */
-		skip_held(r);
-		snprintf(r->folder, sizeof(r->folder), "%s", top);
+	reader->n_held++;
+	snprintf(reader->held_folder, sizeof(reader->held_folder), "%s", top);
+	/* Beyond this limit the held entries are skipped, so the folder's entry must follow. */
+	if (reader->held.len > PIN_HELD_BYTES) {
+		skip_held(reader);
+		snprintf(reader->folder, sizeof(reader->folder), "%s", top);
 	}
 	return 0;
 }
 
 /* Takes a decoded entry of "add". @is_certain: no list of pins has its keys. */
-static int take_added(struct pin_reader *r, const char *text, size_t n, bool is_certain,
+static int take_added(struct pin_reader *reader, const char *text, size_t n, bool is_certain,
 		      pin_reader_fn fn, void *arg, struct err *e)
 {
 	char top[PIN_FOLDER_BYTES];
-	bool is_within = reader_top_folder(r, top);
+	bool is_within = reader_top_folder(reader, top);
 	struct err why = { 0 };
 	int ret;
 
-	if (is_within && !is_certain && !r->folder[0])
-		return hold(r, top, text, n, fn, arg, e);
-	if (!is_within && strcmp(r->held_folder, top) == 0)
-		skip_held(r);
-	ret = reader_note_added(r, &why);
-	return ret < 0 ? reader_fail_at(&r->start, ret, why.msg, e)
-		       : hand_out_decoded(r, fn, arg, e);
+	if (is_within && !is_certain && !reader->folder[0])
+		return hold(reader, top, text, n, fn, arg, e);
+	if (!is_within && strcmp(reader->held_folder, top) == 0)
+		skip_held(reader);
+	ret = reader_note_added(reader, &why);
+	return ret < 0 ? reader_fail_at(&reader->start, ret, why.msg, e)
+		       : hand_out_decoded(reader, fn, arg, e);
 }
 
 /* ---- values ---- */
@@ -273,109 +275,113 @@ enum place {
 	IN_OBJECT, /* an entry of a list within an object */
 };
 
-/* Takes an entry. @of: its CID, if it is the value in a map of CIDs. Entries of listings that are
- * not pins of the cluster are skipped. */
-static int take_entry(struct pin_reader *r, const char *text, size_t n, const struct cid *of,
-		      enum place place, pin_reader_fn fn, void *arg, struct err *e)
+/* Takes an entry. @key_cid: its CID, if it is the value in a map of CIDs. Entries of listings that
+ * are not pins of the cluster are skipped. */
+static int take_entry(struct pin_reader *reader, const char *text, size_t n,
+		      const struct cid *key_cid, enum place place, pin_reader_fn fn, void *arg,
+		      struct err *e)
 {
-	struct pin_json_keys *keys = &r->keys;
+	struct pin_json_keys *keys = &reader->keys;
 	struct scan_token key;
 	struct err why = { 0 };
 	int ret;
 
-	if (pin_json_decode_canonical(text, n, &r->pin) && cid_defined(&r->pin.cid) && !of)
-		return reader_take_canonical(r, n + 1, fn, arg, e);
-	if (!r->options.given && pin_reader_entries(r) == 0 &&
+	if (pin_json_decode_canonical(text, n, &reader->pin) && cid_defined(&reader->pin.cid) &&
+	    !key_cid)
+		return reader_take_canonical(reader, n + 1, fn, arg, e);
+	if (!reader->options.given && pin_reader_entries(reader) == 0 &&
 	    scan_member(&(struct scan){ .text = text, .n = n }, &(bool){ true }, &key) > 0 &&
 	    key.n == strlen(KEY) && memcmp(key.p, KEY, key.n) == 0) {
-		ret = read_import_options(text, n, &r->options, &why);
+		ret = read_import_options(text, n, &reader->options, &why);
 		err_wrap(&why, ret, KEY);
-		return ret < 0 ? reader_fail_at(&r->start, ret, why.msg, e) : 0;
+		return ret < 0 ? reader_fail_at(&reader->start, ret, why.msg, e) : 0;
 	}
-	ret = pin_json_decode_entry(text, n, r->start.line, r->start.column, &r->pin, &r->mode,
-				    keys, e);
+	ret = pin_json_decode_entry(text, n, reader->start.line, reader->start.column, &reader->pin,
+				    &reader->mode, keys, e);
 	if (ret < 0)
 		return ret;
 	ret = pin_option_check_unknown(keys, false, &why);
-	if (ret == 0 && of && !cid_defined(&r->pin.cid))
-		cid_copy(&r->pin.cid, of);
-	if (ret == 0 && !cid_defined(&r->pin.cid))
+	if (ret == 0 && key_cid && !cid_defined(&reader->pin.cid))
+		cid_copy(&reader->pin.cid, key_cid);
+	if (ret == 0 && !cid_defined(&reader->pin.cid))
 		ret = err_set(&why, -EINVAL, "this object has no \"cid\". " PIN_WAY_OUT);
-	if (ret == 0 && of && !cid_equal(&r->pin.cid, of))
+	if (ret == 0 && key_cid && !cid_equal(&reader->pin.cid, key_cid))
 		ret = err_set(&why, -EINVAL, "entry with two CIDs");
 	if (ret < 0)
-		return reader_fail_at(&r->start, ret, why.msg, e);
+		return reader_fail_at(&reader->start, ret, why.msg, e);
 	if (place == ALONE && is_added(keys, text, n))
-		return take_added(r, text, n, true, fn, arg, e);
+		return take_added(reader, text, n, true, fn, arg, e);
 	if (place != IN_OBJECT && may_be_added(text, n))
-		return take_added(r, text, n, false, fn, arg, e);
-	return hand_out_decoded(r, fn, arg, e);
+		return take_added(reader, text, n, false, fn, arg, e);
+	return hand_out_decoded(reader, fn, arg, e);
 }
 
-static void begin_listed(struct pin_reader *r)
+static void begin_listed(struct pin_reader *reader)
 {
-	pin_reset(&r->pin);
-	r->keys = (struct pin_json_keys){ 0 };
-	r->mode = PIN_MODE_RECURSIVE;
-	r->entry = PIN_ENTRY_PART;
-	r->is_listed = true;
-	r->dashed = false;
-	r->line_len = 0;
-	r->wrong = NULL;
+	pin_reset(&reader->pin);
+	reader->keys = (struct pin_json_keys){ 0 };
+	reader->mode = PIN_MODE_RECURSIVE;
+	reader->entry = PIN_ENTRY_PART;
+	reader->is_listed = true;
+	reader->dashed = false;
+	reader->line_len = 0;
+	reader->wrong = NULL;
 }
 
-int reader_take_line(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
-		     struct err *e)
+int reader_take_line(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
+		     void *arg, struct err *e)
 {
-	struct text_pos at = r->start;
+	struct text_pos at = reader->start;
 	struct err why = { 0 };
 	int ret;
 
-	begin_listed(r);
-	ret = reader_line(r, text, n, &why);
+	begin_listed(reader);
+	ret = reader_line(reader, text, n, &why);
 	if (ret < 0 && strncmp(why.msg, "line ", 5) == 0) /* the error is in its options */
 		return err_set(e, ret, "%s", why.msg);
-	if (ret < 0 && r->wrong)
-		text_pos_advance(&at, text, (size_t)(r->wrong - text));
+	if (ret < 0 && reader->wrong)
+		text_pos_advance(&at, text, (size_t)(reader->wrong - text));
 	if (ret < 0)
 		return reader_fail_at(&at, ret, why.code ? why.msg : "out of memory", e);
-	r->indirect += r->keys.indirect;
-	return !cid_defined(&r->pin.cid) || r->keys.indirect ? 0 : hand_out(r, fn, arg, e);
+	reader->indirect += reader->keys.indirect;
+	return !cid_defined(&reader->pin.cid) || reader->keys.indirect
+		   ? 0
+		   : hand_out(reader, fn, arg, e);
 }
 
-static int take_string(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn,
+static int take_string(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
 		       void *arg, struct err *e)
 {
-	struct scan s = { .text = text, .n = n };
-	struct scan_token t;
+	struct scan scan = { .text = text, .n = n };
+	struct scan_token token;
 	char plain[3 * STRING_MAX];
 	struct err why = { 0 };
 
-	begin_listed(r);
-	if (n > STRING_MAX || scan_string(&s, &t) < 0)
-		return reader_fail_at(&r->start, -EINVAL, "expected a pin or a CID", e);
-	n = scan_unquote(&t, plain);
-	if (cid_text_parse(plain, n, &r->pin.cid, &why) < 0)
-		return reader_fail_at(&r->start, -EINVAL, why.msg, e);
-	if (reader_name_by_link(r, (struct pin_text){ plain, n }) < 0)
+	begin_listed(reader);
+	if (n > STRING_MAX || scan_string(&scan, &token) < 0)
+		return reader_fail_at(&reader->start, -EINVAL, "expected a pin or a CID", e);
+	n = scan_unquote(&token, plain);
+	if (cid_text_parse(plain, n, &reader->pin.cid, &why) < 0)
+		return reader_fail_at(&reader->start, -EINVAL, why.msg, e);
+	if (reader_name_by_link(reader, (struct pin_text){ plain, n }) < 0)
 		return err_set(e, -ENOMEM, "out of memory");
-	return hand_out(r, fn, arg, e);
+	return hand_out(reader, fn, arg, e);
 }
 
 /* ---- lists within an object ---- */
 
-static bool has_cid(struct scan s)
+static bool has_cid(struct scan scan)
 {
 	struct scan_token key;
 	bool first = true;
 
-	s.e = NULL;
-	while (scan_member(&s, &first, &key) > 0) {
+	scan.e = NULL;
+	while (scan_member(&scan, &first, &key) > 0) {
 		const struct pin_option *option = pin_option_find(key.p, key.n);
 
 		if (option && option->key == PIN_KEY_CID)
 			return true;
-		if (scan_skip(&s) < 0)
+		if (scan_skip(&scan) < 0)
 			return false;
 	}
 	return false;
@@ -401,11 +407,11 @@ static bool is_list(const struct scan_token *key, enum scan_kind kind)
 
 /* Notes that the list has further pages: a link, a token or a number of one, or a count of more
  * entries than are here. */
-static void note_page(struct pin_reader *r, const struct scan_token *key, struct scan *s)
+static void note_page(struct pin_reader *reader, const struct scan_token *key, struct scan *scan)
 {
 	static const char *const pages[] = { "next", "more", "cursor", "page", "offset" };
-	enum scan_kind kind = scan_peek(s);
-	const char *value = s->text + s->at + (kind == SCAN_STRING);
+	enum scan_kind kind = scan_peek(scan);
+	const char *value = scan->text + scan->at + (kind == SCAN_STRING);
 	uint64_t number = strtoull(value, NULL, 10);
 	char name[32];
 
@@ -414,10 +420,10 @@ static void note_page(struct pin_reader *r, const struct scan_token *key, struct
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(pages); i++)
 		if (strcasestr(name, pages[i]))
-			r->has_next |=
+			reader->has_next |=
 			    kind == SCAN_STRING ? *value != '"' : *value == 't' || number > 1;
-	if ((strcasestr(name, "count") || strcasestr(name, "total")) && number > r->announced)
-		r->announced = number;
+	if ((strcasestr(name, "count") || strcasestr(name, "total")) && number > reader->announced)
+		reader->announced = number;
 }
 
 /* Entries that were taken from an incomplete list, with the comma behind them. */
@@ -425,119 +431,121 @@ struct part {
 	size_t begin, end;
 };
 
-/* Takes the entries of the list at @s. @at: the index of r->start. @part: NULL if the list is
- * complete. */
-static int take_list(struct pin_reader *r, struct scan *s, size_t *at, struct part *part,
+/* Takes the entries of the list at @scan. @at: the index of reader->start. @part: NULL if the list
+ * is complete. */
+static int take_list(struct pin_reader *reader, struct scan *scan, size_t *at, struct part *part,
 		     pin_reader_fn fn, void *arg, struct err *e)
 {
-	bool is_map = scan_peek(s) == SCAN_OBJECT, first = true;
-	enum place place = *s->text == '[' ? IN_ARRAY : IN_OBJECT;
+	bool is_map = scan_peek(scan) == SCAN_OBJECT, first = true;
+	enum place place = *scan->text == '[' ? IN_ARRAY : IN_OBJECT;
 	struct scan_token key;
 	int ret;
 
 	if (part)
-		part->begin = part->end = s->at + 1;
-	while ((ret = is_map ? scan_member(s, &first, &key) : scan_element(s, &first)) > 0) {
-		size_t begin = scan_value_at(s), end;
-		const char *text = s->text + begin;
+		part->begin = part->end = scan->at + 1;
+	while ((ret = is_map ? scan_member(scan, &first, &key) : scan_element(scan, &first)) > 0) {
+		size_t begin = scan_value_at(scan), end;
+		const char *text = scan->text + begin;
 		struct err why = { 0 };
 		struct cid cid;
 
-		text_pos_advance(&r->start, s->text + *at, begin - *at);
+		text_pos_advance(&reader->start, scan->text + *at, begin - *at);
 		*at = begin;
 		if (is_map && cid_parse(key.p, key.n, &cid, &why) < 0)
-			return reader_fail_at(&r->start, -EINVAL, why.msg, e);
-		ret = scan_skip(s);
-		end = s->at;
-		if (part &&
-		    (ret < 0 || scan_peek(s) != SCAN_END || s->at == s->n || s->text[s->at] != ','))
+			return reader_fail_at(&reader->start, -EINVAL, why.msg, e);
+		ret = scan_skip(scan);
+		end = scan->at;
+		if (part && (ret < 0 || scan_peek(scan) != SCAN_END || scan->at == scan->n ||
+			     scan->text[scan->at] != ','))
 			return 0;
 		if (ret < 0)
 			return ret;
 		if (is_map)
-			ret = take_entry(r, text, end - begin, &cid, place, fn, arg, e);
+			ret = take_entry(reader, text, end - begin, &cid, place, fn, arg, e);
 		else if (*text == '"')
-			ret = take_string(r, text, end - begin, fn, arg, e);
+			ret = take_string(reader, text, end - begin, fn, arg, e);
 		else
-			ret = take_entry(r, text, end - begin, NULL, place, fn, arg, e);
+			ret = take_entry(reader, text, end - begin, NULL, place, fn, arg, e);
 		if (ret < 0)
 			return ret;
 		if (part)
-			part->end = s->at + 1;
+			part->end = scan->at + 1;
 	}
 	return part ? 0 : ret;
 }
 
 /* Takes the pins of a list, or of all lists in an object without a CID; of an incomplete one, @part
  * of the first list. Returns whether there is one. */
-static int take_lists(struct pin_reader *r, struct scan s, struct part *part, pin_reader_fn fn,
-		      void *arg, struct err *e)
+static int take_lists(struct pin_reader *reader, struct scan scan, struct part *part,
+		      pin_reader_fn fn, void *arg, struct err *e)
 {
 	int depth = 1, lists = 0, ret = 0;
 	struct scan_token key;
 	bool first = true;
 	size_t at = 0;
 
-	r->has_next = false;
-	if (scan_peek(&s) == SCAN_ARRAY) {
-		ret = take_list(r, &s, &at, part, fn, arg, e);
+	reader->has_next = false;
+	if (scan_peek(&scan) == SCAN_ARRAY) {
+		ret = take_list(reader, &scan, &at, part, fn, arg, e);
 		return ret < 0 ? ret : 1;
 	}
-	while (ret >= 0 && depth > 0 && (ret = scan_member(&s, &first, &key)) >= 0) {
-		enum scan_kind kind = scan_peek(&s);
+	while (ret >= 0 && depth > 0 && (ret = scan_member(&scan, &first, &key)) >= 0) {
+		enum scan_kind kind = scan_peek(&scan);
 
 		if (ret == 0) {
 			depth--;
 			first = false;
 		} else if (is_list(&key, kind)) {
 			lists = 1;
-			ret = take_list(r, &s, &at, part, fn, arg, e);
+			ret = take_list(reader, &scan, &at, part, fn, arg, e);
 			if (part)
 				return ret;
-		} else if (kind == SCAN_OBJECT && depth < ENVELOPE_DEPTH && !has_cid(s)) {
+		} else if (kind == SCAN_OBJECT && depth < ENVELOPE_DEPTH && !has_cid(scan)) {
 			depth++;
 			first = true;
 		} else {
-			note_page(r, &key, &s);
-			ret = scan_skip(&s);
+			note_page(reader, &key, &scan);
+			ret = scan_skip(&scan);
 		}
 	}
-	r->has_next &= lists != 0;
+	reader->has_next &= lists != 0;
 	return ret < 0 && !part ? ret : lists;
 }
 
-int reader_take_arrived(struct pin_reader *r, pin_reader_fn fn, void *arg, struct err *e)
+int reader_take_arrived(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e)
 {
-	char *text = (char *)r->partial.data;
-	struct scan s = { .text = text, .n = r->partial.len };
-	struct text_pos start = r->start;
+	char *text = (char *)reader->partial.data;
+	struct scan scan = { .text = text, .n = reader->partial.len };
+	struct text_pos start = reader->start;
 	struct part part = { 0 };
-	int ret = has_cid(s) ? 0 : take_lists(r, s, &part, fn, arg, e);
+	int ret = has_cid(scan) ? 0 : take_lists(reader, scan, &part, fn, arg, e);
 
 	if (ret < 0)
 		return ret;
 	text_pos_advance(&start, text + part.begin, part.end - part.begin);
-	r->start = start;
-	r->taken = true;
-	memmove(text + part.begin, text + part.end, s.n - part.end);
-	r->partial.len -= part.end - part.begin;
+	reader->start = start;
+	reader->taken = true;
+	memmove(text + part.begin, text + part.end, scan.n - part.end);
+	reader->partial.len -= part.end - part.begin;
 	return 0;
 }
 
-int reader_take_value(struct pin_reader *r, const char *text, size_t n, pin_reader_fn fn, void *arg,
-		      struct err *e)
+int reader_take_value(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
+		      void *arg, struct err *e)
 {
-	struct scan s = {
-		.text = text, .n = n, .line = r->start.line, .column = r->start.column, .e = e
-	};
+	struct scan scan = { .text = text,
+			     .n = n,
+			     .line = reader->start.line,
+			     .column = reader->start.column,
+			     .e = e };
 	int ret = 0;
 
-	if (!has_cid(s))
-		ret = take_lists(r, s, NULL, fn, arg, e);
-	else if (r->taken)
-		return reader_fail_at(&r->start, -EFBIG,
+	if (!has_cid(scan))
+		ret = take_lists(reader, scan, NULL, fn, arg, e);
+	else if (reader->taken)
+		return reader_fail_at(&reader->start, -EFBIG,
 				      "an object with a CID and a list is too long for a pin", e);
 	if (ret != 0)
 		return ret < 0 ? ret : 0;
-	return take_entry(r, text, n, NULL, ALONE, fn, arg, e);
+	return take_entry(reader, text, n, NULL, ALONE, fn, arg, e);
 }

@@ -31,10 +31,10 @@ static bool in_network(const uint8_t ip[16], const uint8_t prefix[2], unsigned b
 }
 
 /* Like multiaddr_ip, but an IPv4 address that is mapped to IPv6 has 4 bytes. */
-static size_t reach_ip(const struct multiaddr *a, uint8_t ip[16])
+static size_t reach_ip(const struct multiaddr *address, uint8_t ip[16])
 {
 	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	size_t n = multiaddr_ip(a, ip);
+	size_t n = multiaddr_ip(address, ip);
 
 	if (n < 16 || memcmp(ip, mapped, sizeof(mapped)) != 0)
 		return n;
@@ -42,11 +42,11 @@ static size_t reach_ip(const struct multiaddr *a, uint8_t ip[16])
 	return 4;
 }
 
-enum reach reach_of(const struct multiaddr *a)
+enum reach reach_of(const struct multiaddr *address)
 {
 	static const uint8_t unspecified[16] = { 0 }, loopback[16] = { [15] = 1 };
 	uint8_t ip[16];
-	size_t n = reach_ip(a, ip);
+	size_t n = reach_ip(address, ip);
 
 	if (n == 16 && memcmp(ip, unspecified, n) == 0)
 		return REACH_NOWHERE;
@@ -58,11 +58,11 @@ enum reach reach_of(const struct multiaddr *a)
 	return REACH_WORLD;
 }
 
-unsigned reach_closeness(const struct multiaddr *a, const struct multiaddr *from)
+unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr *from)
 {
 	uint8_t ip[16], from_ip[16];
-	size_t n = reach_ip(a, ip);
-	enum reach reach = reach_of(a);
+	size_t n = reach_ip(address, ip);
+	enum reach reach = reach_of(address);
 	unsigned bits = 0;
 
 	if (reach != reach_of(from))

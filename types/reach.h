@@ -17,13 +17,13 @@ enum reach {
 	REACH_WORLD,   /* public IP addresses, and DNS names */
 };
 
-/* Returns the scope from which the address @a can be reached. */
-enum reach reach_of(const struct multiaddr *a);
+/* Returns the scope from which the address @address can be reached. */
+enum reach reach_of(const struct multiaddr *address);
 
-/* Returns a score for how well a peer at @from can reach @a; higher is better. An address in the
- * same scope as @from scores highest, and among those the one with the longest common prefix (RFC
- * 6724, rules 2 and 9). */
-unsigned reach_closeness(const struct multiaddr *a, const struct multiaddr *from);
+/* Returns a score for how well a peer at @from can reach @address; higher is better. An address in
+ * the same scope as @from scores highest, and among those the one with the longest common prefix
+ * (RFC 6724, rules 2 and 9). */
+unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr *from);
 
 /* Returns whether the address @said, announced by a peer that connects from @remote, may be
  * reachable from here. That requires a scope at least as wide as that of @remote. */

@@ -143,16 +143,16 @@ struct peers {
 
 static const struct mp_field peers_type = MP_LIST("list of peer IDs", struct peers, v, n, MP_PEERS);
 
-int rpc_peerids_encode(const struct peerid *v, size_t n_ids, struct buf *out)
+int rpc_peerids_encode(const struct peerid *peers, size_t n_ids, struct buf *out)
 {
-	return mp_write(&peers_type, &(struct peers){ v, n_ids }, out);
+	return mp_write(&peers_type, &(struct peers){ peers, n_ids }, out);
 }
 
-int rpc_peerids_decode(const uint8_t *p, size_t n, struct bump *b, const struct peerid **ret,
+int rpc_peerids_decode(const uint8_t *data, size_t n, struct bump *bump, const struct peerid **ret,
 		       size_t *ret_n, struct err *e)
 {
 	struct peers peers = { 0 };
-	int r = mp_read(&peers_type, p, n, b, &peers, e);
+	int r = mp_read(&peers_type, data, n, bump, &peers, e);
 
 	*ret = peers.v;
 	*ret_n = peers.n;
@@ -161,7 +161,7 @@ int rpc_peerids_decode(const uint8_t *p, size_t n, struct bump *b, const struct 
 
 /* ---- pins as arguments ---- */
 
-int rpc_pin_decode(const uint8_t *p, size_t n, struct pin *ret, struct err *e)
+int rpc_pin_decode(const uint8_t *data, size_t n, struct pin *ret, struct err *e)
 {
 	struct mp_field fields[PIN_FIELDS_MAX + 1] = { { 0 } };
 	const struct mp_field type = {
@@ -169,12 +169,12 @@ int rpc_pin_decode(const uint8_t *p, size_t n, struct pin *ret, struct err *e)
 	};
 	int r;
 
-	for (const struct pin_field *f = pin_fields; f < pin_fields_end; f++)
-		fields[f - pin_fields] = f->value;
+	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
+		fields[field - pin_fields] = field->value;
 	pin_reset(ret);
 	if (n > PIN_BYTES_MAX)
 		return err_set(e, -EFBIG, "pin is larger than %u bytes", PIN_BYTES_MAX);
-	r = mp_read(&type, p, n, &ret->memory, ret, e);
+	r = mp_read(&type, data, n, &ret->memory, ret, e);
 	if (r == 0 && pin_set_metadata(ret, ret->metadata, ret->n_metadata) < 0)
 		return err_set(e, -ENOMEM, "out of memory");
 	return r;
@@ -182,9 +182,9 @@ int rpc_pin_decode(const uint8_t *p, size_t n, struct pin *ret, struct err *e)
 
 /* ---- times ---- */
 
-int64_t rpc_time_ns(const struct rpc_time *t)
+int64_t rpc_time_ns(const struct rpc_time *time)
 {
-	return t->set ? clock_ns_of(t->s, t->ns) : 0;
+	return time->set ? clock_ns_of(time->s, time->ns) : 0;
 }
 
 /* ---- the type ID as JSON. Source: type ID of ipfs-cluster 1.1.6 (api/types.go) ---- */
@@ -199,40 +199,40 @@ static json_t *rpc_json_peer(const struct peerid *id)
 }
 
 /* Texts of a decoded ID are valid UTF-8. */
-static json_t *string(const struct pin_text *t)
+static json_t *string(const struct pin_text *text)
 {
-	return json_stringn(t->n ? t->p : "", t->n);
+	return json_stringn(text->n ? text->p : "", text->n);
 }
 
-static json_t *address(const struct multiaddr *a)
+static json_t *address(const struct multiaddr *addr)
 {
 	struct buf text = BUF_INIT(0);
 	json_t *ret = NULL;
 
-	if (multiaddr_format(a, &text) == 0)
+	if (multiaddr_format(addr, &text) == 0)
 		ret = json_stringn((const char *)text.data, text.len);
 	buf_deinit(&text);
 	return ret;
 }
 
-static json_t *addresses(const struct multiaddr *v, size_t n)
+static json_t *addresses(const struct multiaddr *addrs, size_t n)
 {
 	json_t *list = json_array();
 
 	for (size_t i = 0; i < n; i++)
-		if (json_array_append_new(list, address(&v[i])) < 0) {
+		if (json_array_append_new(list, address(&addrs[i])) < 0) {
 			json_decref(list);
 			return NULL;
 		}
 	return list;
 }
 
-static json_t *peers(const struct peerid *v, size_t n)
+static json_t *peers(const struct peerid *ids, size_t n)
 {
 	json_t *list = json_array();
 
 	for (size_t i = 0; i < n; i++)
-		if (json_array_append_new(list, rpc_json_peer(&v[i])) < 0) {
+		if (json_array_append_new(list, rpc_json_peer(&ids[i])) < 0) {
 			json_decref(list);
 			return NULL;
 		}
@@ -253,13 +253,13 @@ json_t *rpc_id_json(const struct rpc_id *id)
 			 string(&id->ipfs.error), "peername", string(&id->peername));
 }
 
-json_t *rpc_id_json_of(const uint8_t *p, size_t n)
+json_t *rpc_id_json_of(const uint8_t *data, size_t n)
 {
 	struct bump bump = { .left = RPC_ID_MEMORY_MAX };
 	struct rpc_id id;
 	json_t *j = NULL;
 
-	if (n > 0 && rpc_id_decode(p, n, &bump, &id, NULL) == 0)
+	if (n > 0 && rpc_id_decode(data, n, &bump, &id, NULL) == 0)
 		j = rpc_id_json(&id);
 	bump_free_all(bump.chunks);
 	return j;

@@ -5,7 +5,7 @@
  * Encoders append to @out. They omit a list or text that is NULL, but write an empty one. They
  * return 0, or -ENOMEM or -EFBIG with @out unchanged.
  *
- * Decoders allocate strings and arrays from the arena @b, leave missing ones NULL, and replace
+ * Decoders allocate strings and arrays from the arena @bump, leave missing ones NULL, and replace
  * invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG for malformed input or a field of the
  * wrong type, or -EFBIG if a list exceeds RPC_LIST_MAX or the arena is exhausted.
  * Source: "RPC types" in docs/formats.md; vectors/cluster-rpc-streams.json.
@@ -31,15 +31,15 @@
 /* Arena size, in bytes, for decoding a struct rpc_id with a full list of addresses. */
 #define RPC_ID_MEMORY_MAX (4u << 20)
 
-/* Returns a struct pin_text that borrows the C string @s. */
-static inline struct pin_text rpc_text(const char *s)
+/* Returns a struct pin_text that borrows the C string @text. */
+static inline struct pin_text rpc_text(const char *text)
 {
-	return (struct pin_text){ s, strlen(s) };
+	return (struct pin_text){ text, strlen(text) };
 }
 
 /* Converts a time that a peer has reported to Unix nanoseconds, clamped to the range of int64_t.
  * Returns 0 if the time is unset. */
-int64_t rpc_time_ns(const struct rpc_time *t);
+int64_t rpc_time_ns(const struct rpc_time *time);
 
 /* The identity of a peer's Kubo node. */
 struct rpc_ipfs_id {
@@ -116,7 +116,7 @@ json_t *rpc_id_json(const struct rpc_id *id);
 
 /* Decodes a struct rpc_id from msgpack, and returns it as JSON like rpc_id_json. Returns NULL if
  * decoding fails or there is no memory. */
-json_t *rpc_id_json_of(const uint8_t *p, size_t n);
+json_t *rpc_id_json_of(const uint8_t *data, size_t n);
 
 /* Descriptions of the RPC types, to be passed to mp_read and mp_write. */
 extern const struct mp_field rpc_id_type, rpc_pin_info_type, rpc_pin_state_type, rpc_gc_key_type,
@@ -129,11 +129,11 @@ static inline int rpc_id_encode(const struct rpc_id *id, struct buf *out)
 	return mp_write(&rpc_id_type, id, out);
 }
 
-/* Decodes a peer's description of itself, with memory from the arena @b. Returns 0 or -errno. */
-static inline int rpc_id_decode(const uint8_t *p, size_t n, struct bump *b, struct rpc_id *ret,
-				struct err *e)
+/* Decodes a peer's description of itself, with memory from the arena @bump. Returns 0 or -errno. */
+static inline int rpc_id_decode(const uint8_t *data, size_t n, struct bump *bump,
+				struct rpc_id *ret, struct err *e)
 {
-	return mp_read(&rpc_id_type, p, n, b, ret, e);
+	return mp_read(&rpc_id_type, data, n, bump, ret, e);
 }
 
 /* Appends the status of a pin as msgpack. Returns 0 or -errno. */
@@ -142,19 +142,19 @@ static inline int rpc_pin_info_encode(const struct rpc_pin_info *i, struct buf *
 	return mp_write(&rpc_pin_info_type, i, out);
 }
 
-/* Decodes the status of a pin, with memory from the arena @b. Returns 0 or -errno. */
-static inline int rpc_pin_info_decode(const uint8_t *p, size_t n, struct bump *b,
+/* Decodes the status of a pin, with memory from the arena @bump. Returns 0 or -errno. */
+static inline int rpc_pin_info_decode(const uint8_t *data, size_t n, struct bump *bump,
 				      struct rpc_pin_info *ret, struct err *e)
 {
-	return mp_read(&rpc_pin_info_type, p, n, b, ret, e);
+	return mp_read(&rpc_pin_info_type, data, n, bump, ret, e);
 }
 
 /* Decodes only the fields cid, status, since, error, attempts and priority of a pin's status, and
  * leaves the others empty. Returns 0 or -errno. */
-static inline int rpc_pin_info_decode_state(const uint8_t *p, size_t n, struct bump *b,
+static inline int rpc_pin_info_decode_state(const uint8_t *data, size_t n, struct bump *bump,
 					    struct rpc_pin_info *ret, struct err *e)
 {
-	return mp_read(&rpc_pin_state_type, p, n, b, ret, e);
+	return mp_read(&rpc_pin_state_type, data, n, bump, ret, e);
 }
 
 /* Appends one entry of a garbage collection's result as msgpack. Returns 0 or -errno. */
@@ -169,12 +169,12 @@ static inline int rpc_repo_gc_encode(const struct rpc_repo_gc *g, struct buf *ou
 	return mp_write(&rpc_repo_gc_type, g, out);
 }
 
-/* Decodes the result of a garbage collection, with memory from the arena @b. Returns 0 or
+/* Decodes the result of a garbage collection, with memory from the arena @bump. Returns 0 or
  * -errno. */
-static inline int rpc_repo_gc_decode(const uint8_t *p, size_t n, struct bump *b,
+static inline int rpc_repo_gc_decode(const uint8_t *data, size_t n, struct bump *bump,
 				     struct rpc_repo_gc *ret, struct err *e)
 {
-	return mp_read(&rpc_repo_gc_type, p, n, b, ret, e);
+	return mp_read(&rpc_repo_gc_type, data, n, bump, ret, e);
 }
 
 /* Appends the size and the limit of Kubo's repository as msgpack. Returns 0 or -errno. */
@@ -184,10 +184,10 @@ static inline int rpc_repo_stat_encode(const struct rpc_repo_stat *s, struct buf
 }
 
 /* Decodes the size and the limit of Kubo's repository. Returns 0 or -EBADMSG. */
-static inline int rpc_repo_stat_decode(const uint8_t *p, size_t n, struct rpc_repo_stat *ret,
+static inline int rpc_repo_stat_decode(const uint8_t *data, size_t n, struct rpc_repo_stat *ret,
 				       struct err *e)
 {
-	return mp_read(&rpc_repo_stat_type, p, n, NULL, ret, e);
+	return mp_read(&rpc_repo_stat_type, data, n, NULL, ret, e);
 }
 
 /* Appends a block and its CID as msgpack. Returns 0 or -errno. */
@@ -196,28 +196,30 @@ static inline int rpc_node_encode(const struct rpc_node *node, struct buf *out)
 	return mp_write(&rpc_node_type, node, out);
 }
 
-/* Decodes a block without copying it: @ret->data points into @p. Returns 0 or -EBADMSG. */
-static inline int rpc_node_decode(const uint8_t *p, size_t n, struct rpc_node *ret, struct err *e)
+/* Decodes a block without copying it: @ret->data points into @data. Returns 0 or -EBADMSG. */
+static inline int rpc_node_decode(const uint8_t *data, size_t n, struct rpc_node *ret,
+				  struct err *e)
 {
-	return mp_read(&rpc_node_type, p, n, NULL, ret, e);
+	return mp_read(&rpc_node_type, data, n, NULL, ret, e);
 }
 
 /* Appends a CID as msgpack, or nil if it is undefined. Returns 0 or -errno. */
-static inline int rpc_cid_encode(const struct cid *c, struct buf *out)
+static inline int rpc_cid_encode(const struct cid *cid, struct buf *out)
 {
-	return mp_write(&rpc_cid_type, c, out);
+	return mp_write(&rpc_cid_type, cid, out);
 }
 
 /* Decodes a CID; nil gives an undefined CID. Returns 0 or -EBADMSG. */
-static inline int rpc_cid_decode(const uint8_t *p, size_t n, struct cid *ret, struct err *e)
+static inline int rpc_cid_decode(const uint8_t *data, size_t n, struct cid *ret, struct err *e)
 {
-	return mp_read(&rpc_cid_type, p, n, NULL, ret, e);
+	return mp_read(&rpc_cid_type, data, n, NULL, ret, e);
 }
 
 /* Decodes a peer ID; nil gives an ID of length 0. Returns 0 or -EBADMSG. */
-static inline int rpc_peerid_decode(const uint8_t *p, size_t n, struct peerid *ret, struct err *e)
+static inline int rpc_peerid_decode(const uint8_t *data, size_t n, struct peerid *ret,
+				    struct err *e)
 {
-	return mp_read(&rpc_peerid_type, p, n, NULL, ret, e);
+	return mp_read(&rpc_peerid_type, data, n, NULL, ret, e);
 }
 
 /* Appends a status filter, a mask of status_bit values, as msgpack. Returns 0 or -errno. */
@@ -227,9 +229,9 @@ static inline int rpc_filter_encode(uint32_t bits, struct buf *out)
 }
 
 /* Decodes a status filter, a mask of status_bit values. Returns 0 or -EBADMSG. */
-static inline int rpc_filter_decode(const uint8_t *p, size_t n, uint32_t *ret, struct err *e)
+static inline int rpc_filter_decode(const uint8_t *data, size_t n, uint32_t *ret, struct err *e)
 {
-	return mp_read(&rpc_filter_type, p, n, NULL, ret, e);
+	return mp_read(&rpc_filter_type, data, n, NULL, ret, e);
 }
 
 /* Appends an empty map, for a call without an argument or without a result. Returns 0 or -errno. */
@@ -241,14 +243,14 @@ static inline int rpc_empty_encode(struct buf *out)
 /* Appends the reply that tells a peer's @version, as msgpack. Returns 0 or -errno. */
 int rpc_version_encode(const char *version, struct buf *out);
 
-/* Appends the @n_ids peer IDs at @v as a msgpack array. Returns 0 or -errno. */
-int rpc_peerids_encode(const struct peerid *v, size_t n_ids, struct buf *out);
+/* Appends the @n_ids peer IDs at @peers as a msgpack array. Returns 0 or -errno. */
+int rpc_peerids_encode(const struct peerid *peers, size_t n_ids, struct buf *out);
 
-/* Decodes an array of peer IDs, with memory from the arena @b. Returns 0 or -errno. */
-int rpc_peerids_decode(const uint8_t *p, size_t n, struct bump *b, const struct peerid **ret,
+/* Decodes an array of peer IDs, with memory from the arena @bump. Returns 0 or -errno. */
+int rpc_peerids_decode(const uint8_t *data, size_t n, struct bump *bump, const struct peerid **ret,
 		       size_t *ret_n, struct err *e);
 
 /* Decodes a pin into the initialised @ret, which is reset first and holds all data in its own
  * arena. Returns 0 or -errno. Also returns -EBADMSG for a pin that could not be stored, such as one
  * with a name that is not UTF-8 or an invalid peer ID in a list. */
-int rpc_pin_decode(const uint8_t *p, size_t n, struct pin *ret, struct err *e);
+int rpc_pin_decode(const uint8_t *data, size_t n, struct pin *ret, struct err *e);

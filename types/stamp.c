@@ -155,7 +155,7 @@ static bool get_head(struct stamps_reader *reader)
 	       get_stamp(reader, false, &reader->block.rest) && get_skip(reader);
 }
 
-int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n)
+int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t n)
 {
 	struct stamps_reader trial;
 	struct entry_stamps entry;
@@ -163,7 +163,7 @@ int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n)
 	*reader = (struct stamps_reader){ .skip = UINT64_MAX };
 	if (n == 0)
 		return 0;
-	trial = (struct stamps_reader){ .p = p, .end = p + n };
+	trial = (struct stamps_reader){ .p = data, .end = data + n };
 	if (!get_head(&trial))
 		return -EBADMSG;
 	for (struct stamps_reader rest = trial; rest.skip != UINT64_MAX;)

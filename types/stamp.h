@@ -116,8 +116,8 @@ struct stamps_reader {
 };
 
 /* Initialises a reader for the @n bytes of a field UNIXFS_STAMPS, and validates all of them. For a
- * block without stamps, @n is 0 and @p may be NULL. Returns 0 or -EBADMSG. */
-int stamps_reader_init(struct stamps_reader *reader, const uint8_t *p, size_t n);
+ * block without stamps, @n is 0 and @data may be NULL. Returns 0 or -EBADMSG. */
+int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t n);
 
 /* Initialises a reader for the stamps in @block, which belongs to a folder with the creation stamp
  * @born. The reader yields no stamps if they are malformed or were written for another folder.

@@ -18,14 +18,14 @@ static const char *const status_names[STATUS_NR] = {
 	[STATUS_UNEXPECTEDLY_UNPINNED] = "unexpectedly_unpinned",
 };
 
-const char *status_name(enum status s)
+const char *status_name(enum status status)
 {
-	return status_names[s];
+	return status_names[status];
 }
 
-uint32_t status_bit(enum status s)
+uint32_t status_bit(enum status status)
 {
-	return s == STATUS_UNDEFINED ? 0 : 1u << s;
+	return status == STATUS_UNDEFINED ? 0 : 1u << status;
 }
 
 uint32_t status_set(const char *name, size_t n)

@@ -26,11 +26,11 @@ enum status {
 };
 
 /* Returns the name of a status as users see it, such as "pin_queued". */
-const char *status_name(enum status s);
+const char *status_name(enum status status);
 
-/* Returns the bit of a status in the filters of ipfs-cluster-service: 1 << @s, or 0 for
+/* Returns the bit of a status in the filters of ipfs-cluster-service: 1 << @status, or 0 for
  * STATUS_UNDEFINED. */
-uint32_t status_bit(enum status s);
+uint32_t status_bit(enum status status);
 
 /* Returns the statuses that @name stands for, as a mask of bits 1 << status, or 0 for an unknown
  * name. The names "error" and "queued" each stand for several statuses. */

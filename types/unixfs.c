@@ -15,16 +15,16 @@
 
 static void decode_time(const struct pb_field *message, struct unixfs *ret)
 {
-	struct pb_reader r = pb_reader_of(message->p, message->n);
+	struct pb_reader reader = pb_reader_of(message->p, message->n);
 	int64_t seconds = 0;
 	uint32_t ns = 0;
-	struct pb_field f;
+	struct pb_field field;
 
-	while (pb_next(&r, &f) == 1) {
-		if (f.number == TIME_SECONDS && f.wire == PB_VARINT)
-			seconds = (int64_t)f.value;
-		if (f.number == TIME_NANOSECONDS && f.wire == PB_FIXED32)
-			memcpy(&ns, r.p - sizeof(ns), sizeof(ns));
+	while (pb_next(&reader, &field) == 1) {
+		if (field.number == TIME_SECONDS && field.wire == PB_VARINT)
+			seconds = (int64_t)field.value;
+		if (field.number == TIME_NANOSECONDS && field.wire == PB_FIXED32)
+			memcpy(&ns, reader.p - sizeof(ns), sizeof(ns));
 	}
 	if (ns >= NS_PER_S)
 		return;
@@ -32,11 +32,11 @@ static void decode_time(const struct pb_field *message, struct unixfs *ret)
 	ret->mtime_ns = clock_ns_of(seconds, ns);
 }
 
-static const char *decode_shard(const struct pb_field *f, struct unixfs *ret)
+static const char *decode_shard(const struct pb_field *field, struct unixfs *ret)
 {
-	uint64_t fanout = f[DATA_FANOUT].value;
+	uint64_t fanout = field[DATA_FANOUT].value;
 
-	if (f[DATA_HASH].value != MURMUR3)
+	if (field[DATA_HASH].value != MURMUR3)
 		return "it is a sharded folder whose hash function is not murmur3-x64-64";
 	if (fanout < FANOUT_MIN || fanout > FANOUT_MAX || fanout & (fanout - 1))
 		return "it is a sharded folder whose fanout is no power of two from 8 to 1024";
@@ -49,20 +49,20 @@ static const char *decode_shard(const struct pb_field *f, struct unixfs *ret)
  * -EBADMSG. */
 static int next_size(struct unixfs *file, uint64_t *ret)
 {
-	struct pb_field f;
+	struct pb_field field;
 	int n;
 
 	while (file->packed.p == file->packed.end) {
-		const int r = pb_next(&file->sizes, &f);
+		const int r = pb_next(&file->sizes, &field);
 
 		if (r != 1)
 			return r;
-		if (f.number == DATA_PARTS && f.wire == PB_VARINT) {
-			*ret = f.value;
+		if (field.number == DATA_PARTS && field.wire == PB_VARINT) {
+			*ret = field.value;
 			return 1;
 		}
-		if (f.number == DATA_PARTS && f.wire == PB_BYTES)
-			file->packed = pb_reader_of(f.p, f.n);
+		if (field.number == DATA_PARTS && field.wire == PB_BYTES)
+			file->packed = pb_reader_of(field.p, field.n);
 	}
 	n = varint_get(file->packed.p, (size_t)(file->packed.end - file->packed.p), 0, ret);
 	if (n < 0)
@@ -99,26 +99,28 @@ static const char *decode_file(uint64_t stated, struct unixfs *ret)
 /* -EBADMSG: the block is not UnixFS, or it has a flaw. */
 static int decode_data(const struct pb_field *message, struct unixfs *ret)
 {
-	struct pb_field f[DATA_FIELDS] = { [DATA_TYPE].value = ABSENT, [DATA_SIZE].value = ABSENT };
+	struct pb_field field[DATA_FIELDS] = {
+		[DATA_TYPE].value = ABSENT, [DATA_SIZE].value = ABSENT
+	};
 
-	if (!message->p || pb_last(message->p, message->n, f, DATA_FIELDS) < 0)
+	if (!message->p || pb_last(message->p, message->n, field, DATA_FIELDS) < 0)
 		return -EBADMSG;
-	ret->data = f[DATA_BYTES].p;
-	ret->n = f[DATA_BYTES].n;
-	ret->mode = (uint32_t)f[DATA_MODE].value & 07777;
-	if (f[DATA_TIME].p)
-		decode_time(&f[DATA_TIME], ret);
-	switch (f[DATA_TYPE].value) {
+	ret->data = field[DATA_BYTES].p;
+	ret->n = field[DATA_BYTES].n;
+	ret->mode = (uint32_t)field[DATA_MODE].value & 07777;
+	if (field[DATA_TIME].p)
+		decode_time(&field[DATA_TIME], ret);
+	switch (field[DATA_TYPE].value) {
 	case TYPE_RAW:
 	case TYPE_FILE:
 		ret->sizes = pb_reader_of(message->p, message->n);
-		ret->flaw = decode_file(f[DATA_SIZE].value, ret);
+		ret->flaw = decode_file(field[DATA_SIZE].value, ret);
 		break;
 	case TYPE_FOLDER:
 		ret->type = UNIXFS_FOLDER;
 		break;
 	case TYPE_SHARD:
-		ret->flaw = decode_shard(f, ret);
+		ret->flaw = decode_shard(field, ret);
 		break;
 	case TYPE_LINK:
 		ret->type = UNIXFS_LINK;
@@ -134,11 +136,11 @@ static int decode_data(const struct pb_field *message, struct unixfs *ret)
 }
 
 /* A file with the bytes of the block. If @decoded has a flaw, its mode and its time still count. */
-static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs decoded,
+static int take_bytes(const struct cid *cid, const uint8_t *data, size_t n, struct unixfs decoded,
 		      struct unixfs *ret)
 {
 	*ret = (struct unixfs){
-		.type = UNIXFS_FILE, .flaw = decoded.flaw, .size = n, .data = p, .n = n
+		.type = UNIXFS_FILE, .flaw = decoded.flaw, .size = n, .data = data, .n = n
 	};
 	ret->opaque = cid_codec(cid) != CODEC_RAW;
 	if (decoded.flaw) {
@@ -149,14 +151,14 @@ static int take_bytes(const struct cid *cid, const uint8_t *p, size_t n, struct 
 	return 0;
 }
 
-int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret)
+int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct unixfs *ret)
 {
-	struct pb_reader node = pb_reader_of(p, n);
+	struct pb_reader node = pb_reader_of(bytes, n);
 	struct pb_field field, data = { 0 };
 	int r;
 
 	if (cid_codec(cid) != CODEC_DAG_PB)
-		return take_bytes(cid, p, n, (struct unixfs){ .flaw = NULL }, ret);
+		return take_bytes(cid, bytes, n, (struct unixfs){ .flaw = NULL }, ret);
 	*ret = (struct unixfs){ .entries = node };
 	while ((r = pb_next(&node, &field)) == 1) {
 		if (field.wire == PB_BYTES && field.number == NODE_DATA)
@@ -165,22 +167,22 @@ int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unix
 	}
 	if (r < 0)
 		return r;
-	return decode_data(&data, ret) < 0 ? take_bytes(cid, p, n, *ret, ret) : 0;
+	return decode_data(&data, ret) < 0 ? take_bytes(cid, bytes, n, *ret, ret) : 0;
 }
 
-const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n)
+const uint8_t *unixfs_extra(const uint8_t *bytes, size_t n, enum unixfs_extra field, size_t *ret_n)
 {
-	struct pb_field node[NODE_LINKS] = { 0 }, f;
+	struct pb_field node[NODE_LINKS] = { 0 }, current;
 	struct pb_reader data;
 
 	*ret_n = 0;
-	if (pb_last(p, n, node, NODE_LINKS) < 0)
+	if (pb_last(bytes, n, node, NODE_LINKS) < 0)
 		return NULL;
 	data = pb_reader_of(node[NODE_DATA].p, node[NODE_DATA].n);
-	while (pb_next(&data, &f) == 1) {
-		if (f.number == field && f.wire == PB_BYTES) {
-			*ret_n = f.n;
-			return f.p;
+	while (pb_next(&data, &current) == 1) {
+		if (current.number == field && current.wire == PB_BYTES) {
+			*ret_n = current.n;
+			return current.p;
 		}
 	}
 	return NULL;
@@ -188,15 +190,15 @@ const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field,
 
 int unixfs_next(struct pb_reader *entries, struct unixfs_entry *ret)
 {
-	struct pb_field f, fields[LINK_SIZE + 1] = { 0 };
+	struct pb_field field, fields[LINK_SIZE + 1] = { 0 };
 	int r;
 
 	do
-		r = pb_next(entries, &f);
-	while (r == 1 && (f.number != NODE_LINKS || f.wire != PB_BYTES));
+		r = pb_next(entries, &field);
+	while (r == 1 && (field.number != NODE_LINKS || field.wire != PB_BYTES));
 	if (r != 1)
 		return r;
-	if (pb_last(f.p, f.n, fields, LINK_SIZE + 1) < 0 || fields[LINK_HASH].n == 0)
+	if (pb_last(field.p, field.n, fields, LINK_SIZE + 1) < 0 || fields[LINK_HASH].n == 0)
 		return -EBADMSG;
 	*ret = (struct unixfs_entry){
 		.cid = fields[LINK_HASH].p,
@@ -234,14 +236,14 @@ static uint64_t mix(uint64_t x)
 }
 
 /* The algorithm is by Austin Appleby. */
-uint64_t unixfs_hash(const char *p, size_t n)
+uint64_t unixfs_hash(const char *name, size_t n)
 {
 	static const uint64_t c1 = 0x87c37b91114253d5, c2 = 0x4cf5ad432745937f;
 	uint64_t h1 = 0, h2 = 0, k[2];
 	size_t left = n;
 
-	for (; left >= sizeof(k); p += sizeof(k), left -= sizeof(k)) {
-		memcpy(k, p, sizeof(k));
+	for (; left >= sizeof(k); name += sizeof(k), left -= sizeof(k)) {
+		memcpy(k, name, sizeof(k));
 		h1 ^= rotate(k[0] * c1, 31) * c2;
 		h1 = (rotate(h1, 27) + h2) * 5 + 0x52dce729;
 		h2 ^= rotate(k[1] * c2, 33) * c1;
@@ -249,7 +251,7 @@ uint64_t unixfs_hash(const char *p, size_t n)
 	}
 	if (left > 0) {
 		k[0] = k[1] = 0;
-		memcpy(k, p, left);
+		memcpy(k, name, left);
 		h1 ^= rotate(k[0] * c1, 31) * c2;
 		h2 ^= rotate(k[1] * c2, 33) * c1;
 	}

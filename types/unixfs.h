@@ -45,10 +45,10 @@ struct unixfs {
 	const struct unixfs_index *index; /* the index of the links; NULL until unixfs_index_init */
 };
 
-/* Decodes the block @p, whose format @cid tells. A block of another format, or dag-pb without valid
- * UnixFS data, is decoded as a file that contains the block's bytes. Returns 0, or -EBADMSG if a
- * dag-pb block is not valid protobuf. */
-int unixfs_decode(const struct cid *cid, const uint8_t *p, size_t n, struct unixfs *ret);
+/* Decodes the block @bytes, whose format @cid tells. A block of another format, or dag-pb without
+ * valid UnixFS data, is decoded as a file that contains the block's bytes. Returns 0, or -EBADMSG
+ * if a dag-pb block is not valid protobuf. */
+int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct unixfs *ret);
 
 /* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
 enum unixfs_extra {
@@ -56,9 +56,9 @@ enum unixfs_extra {
 	UNIXFS_VERSION,         /* the stamp of a version, stored in its root block */
 };
 
-/* Finds a pinfs-specific @field in the dag-pb block @p. Returns its bytes, with their length in
+/* Finds a pinfs-specific @field in the dag-pb block @bytes. Returns its bytes, with their length in
  * *@ret_n. If the field is missing, returns NULL and the length 0. */
-const uint8_t *unixfs_extra(const uint8_t *p, size_t n, enum unixfs_extra field, size_t *ret_n);
+const uint8_t *unixfs_extra(const uint8_t *bytes, size_t n, enum unixfs_extra field, size_t *ret_n);
 
 struct entry_stamps;
 
@@ -84,7 +84,7 @@ int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *re
 
 /* Returns the hash that places a name in a sharded folder: the first 64 bits of murmur3-x64-128
  * with the seed 0. Each level of shards uses the next bits, from the highest down. */
-uint64_t unixfs_hash(const char *p, size_t n);
+uint64_t unixfs_hash(const char *name, size_t n);
 
 /* Maximum length of a shard prefix: the hexadecimal slot number with which each link name in a
  * shard begins. A link whose name is only the prefix leads to a child shard. */

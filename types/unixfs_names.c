@@ -23,9 +23,9 @@ static bool is_reserved(const char *name, size_t n)
 	return n == 0 || (n <= 2 && memcmp(name, "..", n) == 0);
 }
 
-static bool has_forbidden_byte(const char *p, size_t n)
+static bool has_forbidden_byte(const char *name, size_t n)
 {
-	return memchr(p, '/', n) || memchr(p, '\0', n);
+	return memchr(name, '/', n) || memchr(name, '\0', n);
 }
 
 bool unixfs_name_fits(const char *name, size_t n)

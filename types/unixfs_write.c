@@ -8,46 +8,46 @@
 #include "util/clock.h"
 #include "util/order.h"
 
-static void put_time(struct pb_writer *w, int64_t mtime_ns)
+static void put_time(struct pb_writer *writer, int64_t mtime_ns)
 {
-	const size_t from = w->out->len;
+	const size_t from = writer->out->len;
 	const struct timespec time = clock_timespec(mtime_ns);
 	uint32_t ns = (uint32_t)time.tv_nsec;
 
-	pb_put_uint(w, TIME_SECONDS, (uint64_t)time.tv_sec);
-	if (ns > 0 && w->error == 0)
-		w->error = buf_byte(w->out, TIME_NANOSECONDS << 3 | PB_FIXED32);
-	if (ns > 0 && w->error == 0)
-		w->error = buf_append(w->out, &ns, sizeof(ns));
-	pb_embed(w, DATA_TIME, from);
+	pb_put_uint(writer, TIME_SECONDS, (uint64_t)time.tv_sec);
+	if (ns > 0 && writer->error == 0)
+		writer->error = buf_byte(writer->out, TIME_NANOSECONDS << 3 | PB_FIXED32);
+	if (ns > 0 && writer->error == 0)
+		writer->error = buf_append(writer->out, &ns, sizeof(ns));
+	pb_embed(writer, DATA_TIME, from);
 }
 
-static void put_attr(struct pb_writer *w, unsigned type, const struct unixfs *attr)
+static void put_attr(struct pb_writer *writer, unsigned type, const struct unixfs *attr)
 {
 	if (attr->mode & 07777 && type != TYPE_LINK)
-		pb_put_uint(w, DATA_MODE, attr->mode & 07777);
+		pb_put_uint(writer, DATA_MODE, attr->mode & 07777);
 	if (attr->has_time)
-		put_time(w, attr->mtime_ns);
+		put_time(writer, attr->mtime_ns);
 }
 
 /* Ends a block that has its entries already. @attr has the mode and the time; NULL: none. */
 static int put_data(struct buf *out, unsigned type, const uint8_t *data, size_t n,
 		    const struct unixfs *attr)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	pb_put_uint(&w, DATA_TYPE, type);
-	pb_put_bytes(&w, DATA_BYTES, n > 0 ? data : NULL, n);
+	pb_put_uint(&writer, DATA_TYPE, type);
+	pb_put_bytes(&writer, DATA_BYTES, n > 0 ? data : NULL, n);
 	if (type == TYPE_FILE)
-		pb_put_uint(&w, DATA_SIZE, n);
+		pb_put_uint(&writer, DATA_SIZE, n);
 	if (type == TYPE_SHARD) {
-		pb_put_uint(&w, DATA_HASH, MURMUR3);
-		pb_put_uint(&w, DATA_FANOUT, UNIXFS_SHARD_WIDTH);
+		pb_put_uint(&writer, DATA_HASH, MURMUR3);
+		pb_put_uint(&writer, DATA_FANOUT, UNIXFS_SHARD_WIDTH);
 	}
 	if (attr)
-		put_attr(&w, type, attr);
-	pb_embed(&w, NODE_DATA, w.before);
-	return pb_end(&w);
+		put_attr(&writer, type, attr);
+	pb_embed(&writer, NODE_DATA, writer.before);
+	return pb_end(&writer);
 }
 
 /* ---- folders ---- */
@@ -81,21 +81,22 @@ unsigned unixfs_shard_index(uint64_t hash, unsigned level)
 }
 
 /* @index counts only in a shard. */
-static int put_entry(struct buf *out, bool in_shard, unsigned index, const struct unixfs_entry *e)
+static int put_entry(struct buf *out, bool in_shard, unsigned index,
+		     const struct unixfs_entry *entry)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 	size_t name;
 
-	pb_put_bytes(&w, LINK_HASH, e->cid, e->cid_len);
+	pb_put_bytes(&writer, LINK_HASH, entry->cid, entry->cid_len);
 	name = out->len;
-	if (in_shard && w.error == 0)
-		w.error = buf_printf(out, "%02X", index);
-	if (w.error == 0)
-		w.error = buf_append(out, e->name, e->name_len);
-	pb_embed(&w, LINK_NAME, name);
-	pb_put_uint(&w, LINK_SIZE, e->size);
-	pb_embed(&w, NODE_LINKS, w.before);
-	return pb_end(&w);
+	if (in_shard && writer.error == 0)
+		writer.error = buf_printf(out, "%02X", index);
+	if (writer.error == 0)
+		writer.error = buf_append(out, entry->name, entry->name_len);
+	pb_embed(&writer, LINK_NAME, name);
+	pb_put_uint(&writer, LINK_SIZE, entry->size);
+	pb_embed(&writer, NODE_LINKS, writer.before);
+	return pb_end(&writer);
 }
 
 /* The indexes that a shard uses, as a number in big-endian order. */
@@ -143,47 +144,49 @@ int unixfs_write_plain(const struct unixfs_entry *entries, size_t n, const struc
 }
 
 /* Writes a folder, or the shard for items that have the same indexes at all levels above. */
-static int put_node(struct folder *f, unsigned level, const struct item *items, size_t n,
+static int put_node(struct folder *folder, unsigned level, const struct item *items, size_t n,
 		    const struct unixfs *attr, struct cid *ret, uint64_t *ret_size)
 {
 	struct used used = { 0 };
-	const size_t from = f->out.len;
+	const size_t from = folder->out.len;
 	int r = level < UNIXFS_SHARD_LEVELS ? 0 : -EEXIST;
 	size_t end;
 	uint64_t below = 0;
 	struct cid cid = { .len = 0 };
 
 	for (size_t i = 0; r == 0 && i < n; i = end) {
-		struct unixfs_entry e = *items[i].entry;
+		struct unixfs_entry entry = *items[i].entry;
 		unsigned index = unixfs_shard_index(items[i].hash, level);
 
 		end = i + 1;
-		while (f->split && end < n && unixfs_shard_index(items[end].hash, level) == index)
+		while (folder->split && end < n &&
+		       unixfs_shard_index(items[end].hash, level) == index)
 			end++;
 		if (end > i + 1) {
-			r = put_node(f, level + 1, items + i, end - i, NULL, &cid, &e.size);
-			e.cid = cid.bytes;
-			e.cid_len = cid.len;
-			e.name_len = 0;
+			r = put_node(folder, level + 1, items + i, end - i, NULL, &cid,
+				     &entry.size);
+			entry.cid = cid.bytes;
+			entry.cid_len = cid.len;
+			entry.name_len = 0;
 		}
 		if (r == 0)
-			r = put_entry(&f->out, f->split, index, &e);
+			r = put_entry(&folder->out, folder->split, index, &entry);
 		use_index(&used, index);
-		below += e.size;
+		below += entry.size;
 	}
-	if (r == 0 && f->split)
-		r = end_shard(&f->out, &used, attr);
+	if (r == 0 && folder->split)
+		r = end_shard(&folder->out, &used, attr);
 	else if (r == 0)
-		r = put_data(&f->out, TYPE_FOLDER, NULL, 0, attr);
+		r = put_data(&folder->out, TYPE_FOLDER, NULL, 0, attr);
 	if (r < 0)
 		return r;
-	cid_of_block(CODEC_DAG_PB, f->out.data + from, f->out.len - from, &cid);
-	r = f->fn(f->arg, &cid, f->out.data + from, f->out.len - from);
+	cid_of_block(CODEC_DAG_PB, folder->out.data + from, folder->out.len - from, &cid);
+	r = folder->fn(folder->arg, &cid, folder->out.data + from, folder->out.len - from);
 	if (r == 0) {
 		cid_copy(ret, &cid);
-		*ret_size = below + f->out.len - from;
+		*ret_size = below + folder->out.len - from;
 	}
-	f->out.len = from;
+	folder->out.len = from;
 	return r;
 }
 
@@ -199,10 +202,10 @@ static int sort_items(const struct unixfs_entry *entries, size_t n, bool *ret_sp
 	}
 	*ret_split = bytes > UNIXFS_SPLIT_BYTES;
 	for (size_t i = 0; i < n; i++) {
-		const struct unixfs_entry *e = &entries[i];
+		const struct unixfs_entry *entry = &entries[i];
 
-		ret[i].hash = *ret_split ? unixfs_hash(e->name, e->name_len) : 0;
-		ret[i].entry = e;
+		ret[i].hash = *ret_split ? unixfs_hash(entry->name, entry->name_len) : 0;
+		ret[i].entry = entry;
 	}
 	qsort(ret, n, sizeof(*ret), compare_items);
 	for (size_t i = 1; i < n; i++)
@@ -215,49 +218,49 @@ int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const stru
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size)
 {
 	struct item *items = calloc(n + 1, sizeof(*items));
-	struct folder f = { .fn = fn, .arg = arg };
-	int r = items ? sort_items(entries, n, &f.split, items) : -ENOMEM;
+	struct folder folder = { .fn = fn, .arg = arg };
+	int r = items ? sort_items(entries, n, &folder.split, items) : -ENOMEM;
 
 	if (r == 0)
-		r = put_node(&f, 0, items, n, attr, ret, ret_size);
-	buf_deinit(&f.out);
+		r = put_node(&folder, 0, items, n, attr, ret, ret_size);
+	buf_deinit(&folder.out);
 	free(items);
 	return r;
 }
 
 /* ---- files ---- */
 
-int unixfs_write_leaf(const void *p, size_t n, const struct unixfs *attr, struct buf *out)
+int unixfs_write_leaf(const void *data, size_t n, const struct unixfs *attr, struct buf *out)
 {
-	return put_data(out, TYPE_FILE, p, n, attr);
+	return put_data(out, TYPE_FILE, data, n, attr);
 }
 
 int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 
-	pb_put_bytes(&w, LINK_HASH, cid->bytes, cid->len);
-	pb_put_bytes(&w, LINK_NAME, "", 0);
-	pb_put_uint(&w, LINK_SIZE, size);
-	pb_embed(&w, NODE_LINKS, w.before);
-	return pb_end(&w);
+	pb_put_bytes(&writer, LINK_HASH, cid->bytes, cid->len);
+	pb_put_bytes(&writer, LINK_NAME, "", 0);
+	pb_put_uint(&writer, LINK_SIZE, size);
+	pb_embed(&writer, NODE_LINKS, writer.before);
+	return pb_end(&writer);
 }
 
 int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr, struct buf *out)
 {
-	struct pb_writer w = pb_writer_of(out);
+	struct pb_writer writer = pb_writer_of(out);
 	uint64_t total = 0;
 
 	for (size_t i = 0; i < n; i++)
 		total += bytes[i];
-	pb_put_uint(&w, DATA_TYPE, TYPE_FILE);
-	pb_put_uint(&w, DATA_SIZE, total);
+	pb_put_uint(&writer, DATA_TYPE, TYPE_FILE);
+	pb_put_uint(&writer, DATA_SIZE, total);
 	for (size_t i = 0; i < n; i++)
-		pb_put_uint(&w, DATA_PARTS, bytes[i]);
+		pb_put_uint(&writer, DATA_PARTS, bytes[i]);
 	if (attr)
-		put_attr(&w, TYPE_FILE, attr);
-	pb_embed(&w, NODE_DATA, w.before);
-	return pb_end(&w);
+		put_attr(&writer, TYPE_FILE, attr);
+	pb_embed(&writer, NODE_DATA, writer.before);
+	return pb_end(&writer);
 }
 
 /* ---- other blocks ---- */
@@ -279,54 +282,54 @@ static bool is_attr(uint32_t field)
 }
 
 /* Appends the fields of a message, except for some. */
-static void copy_without(struct pb_writer *w, const struct pb_field *message,
+static void copy_without(struct pb_writer *writer, const struct pb_field *message,
 			 bool (*is_left_out)(uint32_t field))
 {
-	struct pb_reader r = pb_reader_of(message->p, message->n);
-	struct pb_field f;
+	struct pb_reader reader = pb_reader_of(message->p, message->n);
+	struct pb_field current;
 
-	for (const uint8_t *at = r.p; pb_next(&r, &f) == 1; at = r.p)
-		if (!is_left_out(f.number) && w->error == 0)
-			w->error = buf_append(w->out, at, (size_t)(r.p - at));
+	for (const uint8_t *at = reader.p; pb_next(&reader, &current) == 1; at = reader.p)
+		if (!is_left_out(current.number) && writer->error == 0)
+			writer->error = buf_append(writer->out, at, (size_t)(reader.p - at));
 }
 
-int unixfs_write_attr(const struct cid *cid, const uint8_t *p, size_t n, const struct unixfs *attr,
-		      struct buf *out)
+int unixfs_write_attr(const struct cid *cid, const uint8_t *bytes, size_t n,
+		      const struct unixfs *attr, struct buf *out)
 {
-	struct pb_field block = { .p = p, .n = n }, fields[NODE_LINKS] = { 0 };
-	struct pb_writer w = pb_writer_of(out);
-	struct unixfs u;
+	struct pb_field block = { .p = bytes, .n = n }, fields[NODE_LINKS] = { 0 };
+	struct pb_writer writer = pb_writer_of(out);
+	struct unixfs node;
 	size_t data;
-	int r = unixfs_decode(cid, p, n, &u);
+	int r = unixfs_decode(cid, bytes, n, &node);
 
 	if (r < 0)
 		return r;
-	if (u.type == UNIXFS_FILE && u.data == p)
-		return put_data(out, TYPE_FILE, p, n, attr);
-	pb_last(p, n, fields, NODE_LINKS);
-	copy_without(&w, &block, is_data);
+	if (node.type == UNIXFS_FILE && node.data == bytes)
+		return put_data(out, TYPE_FILE, bytes, n, attr);
+	pb_last(bytes, n, fields, NODE_LINKS);
+	copy_without(&writer, &block, is_data);
 	data = out->len;
-	copy_without(&w, &fields[NODE_DATA], is_attr);
-	put_attr(&w, u.type == UNIXFS_LINK ? TYPE_LINK : TYPE_FILE, attr);
-	pb_embed(&w, NODE_DATA, data);
-	return pb_end(&w);
+	copy_without(&writer, &fields[NODE_DATA], is_attr);
+	put_attr(&writer, node.type == UNIXFS_LINK ? TYPE_LINK : TYPE_FILE, attr);
+	pb_embed(&writer, NODE_DATA, data);
+	return pb_end(&writer);
 }
 
-int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *p, size_t n)
+int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *value, size_t n)
 {
 	struct pb_field whole = { .p = block->data, .n = block->len }, fields[NODE_LINKS] = { 0 };
 	struct buf new = BUF_INIT(0);
-	struct pb_writer w = pb_writer_of(&new);
+	struct pb_writer writer = pb_writer_of(&new);
 	size_t data;
 
 	pb_last(whole.p, whole.n, fields, NODE_LINKS);
-	copy_without(&w, &whole, is_data);
+	copy_without(&writer, &whole, is_data);
 	data = new.len;
-	if (w.error == 0)
-		w.error = buf_append(&new, fields[NODE_DATA].p, fields[NODE_DATA].n);
-	pb_put_bytes(&w, field, p, n);
-	pb_embed(&w, NODE_DATA, data);
+	if (writer.error == 0)
+		writer.error = buf_append(&new, fields[NODE_DATA].p, fields[NODE_DATA].n);
+	pb_put_bytes(&writer, field, value, n);
+	pb_embed(&writer, NODE_DATA, data);
 	buf_deinit(block);
 	*block = new;
-	return pb_end(&w);
+	return pb_end(&writer);
 }

@@ -14,9 +14,9 @@
 /* A folder is sharded if the names and binary CIDs of its entries together exceed this size. */
 #define UNIXFS_SPLIT_BYTES (256u << 10)
 
-/* Receives each encoded block. @cid and @p are valid only during the call. Returns 0 to continue,
- * or -errno to stop writing. */
-typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *p, size_t n);
+/* Receives each encoded block. @cid and @data are valid only during the call. Returns 0 to
+ * continue, or -errno to stop writing. */
+typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *data, size_t n);
 
 /*
  * Encodes a folder with the @n @entries, given in any order, and shards it if it is large. Calls
@@ -54,9 +54,9 @@ int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 #define UNIXFS_LEAF_BYTES ((size_t)256 << 10)
 #define UNIXFS_FILE_WIDTH 174 /* maximum number of children of an inner block of a file */
 
-/* Appends a leaf block with the @n content bytes at @p. Pass @attr only if the leaf is the whole
+/* Appends a leaf block with the @n content bytes at @data. Pass @attr only if the leaf is the whole
  * file, and otherwise NULL. Returns 0 or -errno. */
-int unixfs_write_leaf(const void *p, size_t n, const struct unixfs *attr, struct buf *out);
+int unixfs_write_leaf(const void *data, size_t n, const struct unixfs *attr, struct buf *out);
 
 /* Appends one child link to an inner block of a file. @size is the total size of the blocks in the
  * child's subtree. Call it for each child, then call unixfs_write_parent. Returns 0 or -errno. */
@@ -72,13 +72,13 @@ int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *at
  * mode, as Kubo does. Returns 0 or -errno. */
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);
 
-/* Appends a copy of the root block @p of a file, folder or symbolic link, with its mode and time
- * replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and has no fields
- * of enum unixfs_extra. A block of another format becomes a file with the same bytes. Returns 0,
- * -ENOMEM, -EFBIG, or -EBADMSG if @p is damaged. */
-int unixfs_write_attr(const struct cid *cid, const uint8_t *p, size_t n, const struct unixfs *attr,
-		      struct buf *out);
+/* Appends a copy of the root block @bytes of a file, folder or symbolic link, with its mode and
+ * time replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and has no
+ * fields of enum unixfs_extra. A block of another format becomes a file with the same bytes.
+ * Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged. */
+int unixfs_write_attr(const struct cid *cid, const uint8_t *bytes, size_t n,
+		      const struct unixfs *attr, struct buf *out);
 
-/* Adds a pinfs-specific @field with the @n bytes at @p to @block, which holds exactly one block
+/* Adds a pinfs-specific @field with the @n bytes at @value to @block, which holds exactly one block
  * from a unixfs_write function. Returns 0, or -ENOMEM with @block emptied. */
-int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *p, size_t n);
+int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *value, size_t n);

@@ -35,9 +35,10 @@ static const char *const end_names[] = {
 	[VERSION_DISPLACED] = "import",
 };
 
-static bool text_is(const struct pin_text *text, const char *s)
+static bool text_is(const struct pin_text *text, const char *expected)
 {
-	return text->n == strlen(s) && (text->n == 0 || memcmp(text->p, s, text->n) == 0);
+	return text->n == strlen(expected) &&
+	       (text->n == 0 || memcmp(text->p, expected, text->n) == 0);
 }
 
 static bool is_our_key(const struct pin_text *key)
@@ -161,103 +162,105 @@ struct editor {
 /* Begins with the present entries, and has room for @more. */
 static struct editor edit_begin(struct pin *pin, size_t more)
 {
-	struct editor ed = { .pin = pin, .n = pin->n_metadata };
+	struct editor editor = { .pin = pin, .n = pin->n_metadata };
 
-	ed.entries = pin_alloc(pin, (pin->n_metadata + more + 1) * sizeof(*ed.entries));
-	if (!ed.entries)
+	editor.entries = pin_alloc(pin, (pin->n_metadata + more + 1) * sizeof(*editor.entries));
+	if (!editor.entries)
 		return (struct editor){ .status = -ENOMEM };
-	if (ed.n > 0)
-		memcpy(ed.entries, pin->metadata, ed.n * sizeof(*ed.entries));
-	return ed;
+	if (editor.n > 0)
+		memcpy(editor.entries, pin->metadata, editor.n * sizeof(*editor.entries));
+	return editor;
 }
 
-static int edit_end(struct editor *ed)
+static int edit_end(struct editor *editor)
 {
-	return ed->status < 0 ? ed->status : pin_set_metadata(ed->pin, ed->entries, ed->n);
+	return editor->status < 0 ? editor->status
+				  : pin_set_metadata(editor->pin, editor->entries, editor->n);
 }
 
 /* @key NULL: all keys with the prefix. */
-static void drop(struct editor *ed, const char *key)
+static void drop(struct editor *editor, const char *key)
 {
 	size_t kept = 0;
 
-	for (size_t i = 0; i < ed->n; i++)
-		if (key ? !text_is(&ed->entries[i].key, key) : !is_our_key(&ed->entries[i].key))
-			ed->entries[kept++] = ed->entries[i];
-	ed->n = kept;
+	for (size_t i = 0; i < editor->n; i++)
+		if (key ? !text_is(&editor->entries[i].key, key)
+			: !is_our_key(&editor->entries[i].key))
+			editor->entries[kept++] = editor->entries[i];
+	editor->n = kept;
 }
 
 /* @value NULL: removes the key. */
-static void set_text(struct editor *ed, const char *key, const char *value)
+static void set_text(struct editor *editor, const char *key, const char *value)
 {
 	struct pin_meta entry = { .key = { key, strlen(key) } };
 
-	drop(ed, key);
-	if (!value || ed->status < 0)
+	drop(editor, key);
+	if (!value || editor->status < 0)
 		return;
-	ed->status = pin_copy_text(ed->pin, &entry.value, value, strlen(value));
-	if (ed->status == 0)
-		ed->entries[ed->n++] = entry;
+	editor->status = pin_copy_text(editor->pin, &entry.value, value, strlen(value));
+	if (editor->status == 0)
+		editor->entries[editor->n++] = entry;
 }
 
-static void set_flag(struct editor *ed, const char *key, bool value)
+static void set_flag(struct editor *editor, const char *key, bool value)
 {
-	set_text(ed, key, value ? "true" : NULL);
+	set_text(editor, key, value ? "true" : NULL);
 }
 
-static void set_time(struct editor *ed, const char *key, int64_t time)
+static void set_time(struct editor *editor, const char *key, int64_t time)
 {
 	char text[RFC3339_LEN + 1] = "";
 
-	set_text(ed, key, time > 0 && rfc3339_format(time, text) == 0 ? text : NULL);
+	set_text(editor, key, time > 0 && rfc3339_format(time, text) == 0 ? text : NULL);
 }
 
-static void set_number(struct editor *ed, const char *key, uint64_t number)
+static void set_number(struct editor *editor, const char *key, uint64_t number)
 {
 	char text[24];
 	int n = snprintf(text, sizeof(text), "%" PRIu64, number);
 
-	set_text(ed, key, number > 0 && n <= DIGITS_MAX ? text : NULL);
+	set_text(editor, key, number > 0 && n <= DIGITS_MAX ? text : NULL);
 }
 
-int version_info_write(struct pin *pin, const struct version_info *v)
+int version_info_write(struct pin *pin, const struct version_info *info)
 {
-	const bool made = version_is_made(v), earlier = version_is_earlier(v);
+	const bool made = version_is_made(info), earlier = version_is_earlier(info);
 	const bool has_stale_keys = !is_marked(pin);
-	struct editor ed = edit_begin(pin, KEYS_MAX);
+	struct editor editor = edit_begin(pin, KEYS_MAX);
 
 	if (has_stale_keys)
-		drop(&ed, NULL);
-	set_text(&ed, KEY_CID, cid_text(&pin->cid).s);
-	set_flag(&ed, KEY_SUFFIX, v->suffixed);
-	set_time(&ed, KEY_STORED, made || earlier ? v->stored : 0);
-	set_text(&ed, KEY_WRITER, made ? peerid_text(&v->writer).s : NULL);
+		drop(&editor, NULL);
+	set_text(&editor, KEY_CID, cid_text(&pin->cid).s);
+	set_flag(&editor, KEY_SUFFIX, info->suffixed);
+	set_time(&editor, KEY_STORED, made || earlier ? info->stored : 0);
+	set_text(&editor, KEY_WRITER, made ? peerid_text(&info->writer).s : NULL);
 	/* These decide for how long the version stays when it is replaced. */
-	set_time(&ed, KEY_SINCE, earlier ? 0 : v->since);
-	set_number(&ed, KEY_CLOCK, earlier ? 0 : v->clock);
-	set_flag(&ed, KEY_SHRUNK, !earlier && v->shrunk);
-	set_time(&ed, KEY_BORROWED, earlier ? 0 : v->borrowed);
-	set_number(&ed, KEY_SIZE, v->size);
-	set_time(&ed, KEY_UNTIMED, made ? v->untimed : 0);
-	set_text(&ed, KEY_END, end_names[v->end]);
-	set_number(&ed, KEY_PENDING, (uint64_t)v->pending_s);
-	set_time(&ed, KEY_DATED, v->dated);
+	set_time(&editor, KEY_SINCE, earlier ? 0 : info->since);
+	set_number(&editor, KEY_CLOCK, earlier ? 0 : info->clock);
+	set_flag(&editor, KEY_SHRUNK, !earlier && info->shrunk);
+	set_time(&editor, KEY_BORROWED, earlier ? 0 : info->borrowed);
+	set_number(&editor, KEY_SIZE, info->size);
+	set_time(&editor, KEY_UNTIMED, made ? info->untimed : 0);
+	set_text(&editor, KEY_END, end_names[info->end]);
+	set_number(&editor, KEY_PENDING, (uint64_t)info->pending_s);
+	set_time(&editor, KEY_DATED, info->dated);
 	if (earlier)
-		set_time(&ed, VERSION_REPLACED_KEY, v->replaced > 0 ? v->replaced : 1);
-	return edit_end(&ed);
+		set_time(&editor, VERSION_REPLACED_KEY, info->replaced > 0 ? info->replaced : 1);
+	return edit_end(&editor);
 }
 
 int version_info_set_lineage(struct pin *pin, const char *text)
 {
-	struct version_info v;
-	struct editor ed;
+	struct version_info info;
+	struct editor editor;
 
-	version_info_read(pin, &v);
-	if (!v.marked && version_info_write(pin, &v) < 0)
+	version_info_read(pin, &info);
+	if (!info.marked && version_info_write(pin, &info) < 0)
 		return -ENOMEM;
-	ed = edit_begin(pin, 1);
-	set_text(&ed, VERSION_LINEAGE_KEY, text);
-	return edit_end(&ed);
+	editor = edit_begin(pin, 1);
+	set_text(&editor, VERSION_LINEAGE_KEY, text);
+	return edit_end(&editor);
 }
 
 void version_info_host(const struct pin *pin, char *out, size_t cap)
@@ -269,10 +272,10 @@ void version_info_host(const struct pin *pin, char *out, size_t cap)
 
 int version_info_set_host(struct pin *pin, const char *host)
 {
-	struct editor ed = edit_begin(pin, 1);
+	struct editor editor = edit_begin(pin, 1);
 
-	set_text(&ed, KEY_HOST, host && *host && utf8_valid(host, strlen(host)) ? host : NULL);
-	return edit_end(&ed);
+	set_text(&editor, KEY_HOST, host && *host && utf8_valid(host, strlen(host)) ? host : NULL);
+	return edit_end(&editor);
 }
 
 int64_t version_info_copies_time(const struct pin *pin)
@@ -282,67 +285,67 @@ int64_t version_info_copies_time(const struct pin *pin)
 
 int version_info_set_copies_time(struct pin *pin, int64_t time)
 {
-	struct editor ed;
+	struct editor editor;
 
 	if (!pin_find_metadata(pin, KEY_CID))
 		return 0;
-	ed = edit_begin(pin, 1);
-	set_time(&ed, KEY_COPIES, time);
-	return edit_end(&ed);
+	editor = edit_begin(pin, 1);
+	set_time(&editor, KEY_COPIES, time);
+	return edit_end(&editor);
 }
 
 int version_info_clear(struct pin *pin)
 {
-	struct editor ed = edit_begin(pin, 0);
+	struct editor editor = edit_begin(pin, 0);
 
-	drop(&ed, NULL);
-	drop(&ed, VERSION_REPLACED_KEY);
-	return edit_end(&ed);
+	drop(&editor, NULL);
+	drop(&editor, VERSION_REPLACED_KEY);
+	return edit_end(&editor);
 }
 
 int version_info_keep(const struct pin *stored, struct pin *document)
 {
-	struct version_info v;
-	struct editor ed;
+	struct version_info info;
+	struct editor editor;
 	bool keeps_name, stays_earlier, stays_suffixed;
 
-	version_info_read(stored, &v);
-	if (!v.marked)
+	version_info_read(stored, &info);
+	if (!info.marked)
 		return 0;
-	keeps_name = document->name.n == 0 && (version_is_made(&v) || version_is_earlier(&v));
-	stays_earlier = version_is_earlier(&v) &&
+	keeps_name = document->name.n == 0 && (version_is_made(&info) || version_is_earlier(&info));
+	stays_earlier = version_is_earlier(&info) &&
 			(keeps_name || pin_find_metadata(document, VERSION_REPLACED_KEY));
-	stays_suffixed = v.suffixed && (keeps_name || pin_find_metadata(document, KEY_SUFFIX));
-	ed = edit_begin(document, stored->n_metadata + 1);
-	if (ed.status < 0)
-		return ed.status;
-	drop(&ed, NULL);
+	stays_suffixed = info.suffixed && (keeps_name || pin_find_metadata(document, KEY_SUFFIX));
+	editor = edit_begin(document, stored->n_metadata + 1);
+	if (editor.status < 0)
+		return editor.status;
+	drop(&editor, NULL);
 	/* A pin of another program loses the keys together with the reason for them. */
-	if (!version_is_made(&v) && !stays_earlier && !stays_suffixed &&
+	if (!version_is_made(&info) && !stays_earlier && !stays_suffixed &&
 	    !pin_find_metadata(stored, VERSION_LINEAGE_KEY))
-		return edit_end(&ed);
+		return edit_end(&editor);
 	for (size_t i = 0; i < stored->n_metadata; i++) {
 		const struct pin_meta *entry = &stored->metadata[i];
 
 		if (is_our_key(&entry->key) ||
 		    (keeps_name && stays_earlier && text_is(&entry->key, VERSION_REPLACED_KEY)))
-			ed.entries[ed.n++] = *entry;
+			editor.entries[editor.n++] = *entry;
 	}
 	if (keeps_name)
 		document->name = stored->name;
 	/* The first release does not write this key, without which the expiry must stay. */
 	if (stays_earlier && !pin_find_metadata(stored, KEY_END) &&
 	    document->expire_at == PIN_TIME_UNSET)
-		set_text(&ed, KEY_END, end_names[v.end]);
+		set_text(&editor, KEY_END, end_names[info.end]);
 	if (!stays_suffixed)
-		drop(&ed, KEY_SUFFIX);
+		drop(&editor, KEY_SUFFIX);
 	if (!stays_earlier) {
-		drop(&ed, KEY_END);
-		drop(&ed, KEY_DATED);
+		drop(&editor, KEY_END);
+		drop(&editor, KEY_DATED);
 	}
 	/* Unless the document repeats the pending expiry, its own one counts. */
 	if (!stays_earlier || !pin_find_metadata(document, KEY_PENDING) ||
 	    document->expire_at != stored->expire_at)
-		drop(&ed, KEY_PENDING);
-	return edit_end(&ed);
+		drop(&editor, KEY_PENDING);
+	return edit_end(&editor);
 }

@@ -72,29 +72,29 @@ struct version_info {
 };
 
 /* Returns whether the pin was made by writing to files/, and not by another program. */
-static inline bool version_is_made(const struct version_info *v)
+static inline bool version_is_made(const struct version_info *info)
 {
-	return v->writer.len > 0;
+	return info->writer.len > 0;
 }
 
 /* Returns whether the pin is an earlier version: one that was replaced, removed or moved. */
-static inline bool version_is_earlier(const struct version_info *v)
+static inline bool version_is_earlier(const struct version_info *info)
 {
-	return v->end != VERSION_PRESENT;
+	return info->end != VERSION_PRESENT;
 }
 
 /* Returns whether files/ has made or replaced the pin. A key "replaced" whose value is not a time
  * does not count, because it is a user's own metadata. */
-static inline bool version_is_of_files(const struct version_info *v)
+static inline bool version_is_of_files(const struct version_info *info)
 {
-	return version_is_made(v) || v->replaced > 0;
+	return version_is_made(info) || info->replaced > 0;
 }
 
-/* Returns since when the pin has been an earlier version: the later of @v->replaced and
- * @v->dated. */
-static inline int64_t version_earlier_since(const struct version_info *v)
+/* Returns since when the pin has been an earlier version: the later of @info->replaced and
+ * @info->dated. */
+static inline int64_t version_earlier_since(const struct version_info *info)
 {
-	return v->dated > v->replaced ? v->dated : v->replaced;
+	return info->dated > info->replaced ? info->dated : info->replaced;
 }
 
 /* Decodes the version metadata of @pin into @ret. Treats values that cannot be parsed as
@@ -108,10 +108,10 @@ bool version_pin_is_earlier(const struct pin *pin);
  * false, the pin has none, and the caller need not decode it. */
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
-/* Writes @v to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Keeps unknown keys that
- * later releases wrote for this CID. Sets "replaced" if @v is an earlier version, and otherwise
- * leaves that key alone. Returns 0 or -ENOMEM. */
-int version_info_write(struct pin *pin, const struct version_info *v);
+/* Writes @info to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Keeps unknown keys
+ * that later releases wrote for this CID. Sets "replaced" if @info is an earlier version, and
+ * otherwise leaves that key alone. Returns 0 or -ENOMEM. */
+int version_info_write(struct pin *pin, const struct version_info *info);
 
 /* Stores the encoded lineage @text under VERSION_LINEAGE_KEY, and first sets "pinfs.cid" if
  * necessary. Returns 0 or -ENOMEM. */

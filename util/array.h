@@ -17,14 +17,14 @@
  * element in bytes. */
 static inline int array_room_for(void *array, size_t n, size_t size)
 {
-	void *p;
+	void *grown;
 
 	if (n & (n - 1))
 		return 0;
-	memcpy(&p, array, sizeof(p)); /* memcpy, because the pointer can have any type */
-	p = reallocarray(p, n ? 2 * n : 1, size);
-	if (!p)
+	memcpy(&grown, array, sizeof(grown)); /* memcpy, because the pointer can have any type */
+	grown = reallocarray(grown, n ? 2 * n : 1, size);
+	if (!grown)
 		return -ENOMEM;
-	memcpy(array, &p, sizeof(p));
+	memcpy(array, &grown, sizeof(grown));
 	return 0;
 }

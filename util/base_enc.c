@@ -54,39 +54,40 @@ __attribute__((constructor)) static void fill_all(void)
  * Encodings with a whole number of bits per digit.
  */
 
-int base16_encode(struct buf *out, const uint8_t *p, size_t n)
+int base16_encode(struct buf *out, const uint8_t *data, size_t n)
 {
-	uint8_t *o;
+	uint8_t *to;
 	int r = n > SIZE_MAX / 2 ? -EFBIG : buf_reserve(out, 2 * n);
 
 	if (r < 0)
 		return r;
-	o = out->data + out->len;
+	to = out->data + out->len;
 	for (size_t i = 0; i < n; i++) {
-		*o++ = (uint8_t)digits_36[p[i] >> 4];
-		*o++ = (uint8_t)digits_36[p[i] & 15];
+		*to++ = (uint8_t)digits_36[data[i] >> 4];
+		*to++ = (uint8_t)digits_36[data[i] & 15];
 	}
 	out->len += 2 * n;
 	return 0;
 }
 
-static inline void base32_group(uint8_t o[8], uint64_t bits, const uint8_t pairs[PAIRS_32])
+static inline void base32_group(uint8_t to[8], uint64_t bits, const uint8_t pairs[PAIRS_32])
 {
-	memcpy(o, &pairs[bits >> 30 << 1], 2);
-	memcpy(o + 2, &pairs[(bits >> 20 & 1023) << 1], 2);
-	memcpy(o + 4, &pairs[(bits >> 10 & 1023) << 1], 2);
-	memcpy(o + 6, &pairs[(bits & 1023) << 1], 2);
+	memcpy(to, &pairs[bits >> 30 << 1], 2);
+	memcpy(to + 2, &pairs[(bits >> 20 & 1023) << 1], 2);
+	memcpy(to + 4, &pairs[(bits >> 10 & 1023) << 1], 2);
+	memcpy(to + 6, &pairs[(bits & 1023) << 1], 2);
 }
 
-static inline uint64_t load_40(const uint8_t *p)
+static inline uint64_t load_40(const uint8_t *data)
 {
-	return (uint64_t)p[0] << 32 | (uint64_t)p[1] << 24 | (uint64_t)p[2] << 16 |
-	       (uint64_t)p[3] << 8 | p[4];
+	return (uint64_t)data[0] << 32 | (uint64_t)data[1] << 24 | (uint64_t)data[2] << 16 |
+	       (uint64_t)data[3] << 8 | data[4];
 }
 
-static int base32_encode(struct buf *out, const uint8_t *p, size_t n, const uint8_t pairs[PAIRS_32])
+static int base32_encode(struct buf *out, const uint8_t *data, size_t n,
+			 const uint8_t pairs[PAIRS_32])
 {
-	uint8_t *o, rest[5] = { 0 }, text[8];
+	uint8_t *to, rest[5] = { 0 }, text[8];
 	size_t len, i;
 	int r;
 
@@ -96,32 +97,32 @@ static int base32_encode(struct buf *out, const uint8_t *p, size_t n, const uint
 	r = buf_reserve(out, len);
 	if (r < 0)
 		return r;
-	o = out->data + out->len;
-	for (i = 0; i + 5 <= n; i += 5, o += 8)
-		base32_group(o, load_40(p + i), pairs);
+	to = out->data + out->len;
+	for (i = 0; i + 5 <= n; i += 5, to += 8)
+		base32_group(to, load_40(data + i), pairs);
 	if (i < n) {
-		memcpy(rest, p + i, n - i);
+		memcpy(rest, data + i, n - i);
 		base32_group(text, load_40(rest), pairs);
-		memcpy(o, text, len % 8);
+		memcpy(to, text, len % 8);
 	}
 	out->len += len;
 	return 0;
 }
 
-int base32_lower_encode(struct buf *out, const uint8_t *p, size_t n)
+int base32_lower_encode(struct buf *out, const uint8_t *data, size_t n)
 {
-	return base32_encode(out, p, n, pairs_32_lower);
+	return base32_encode(out, data, n, pairs_32_lower);
 }
 
-int base32_upper_encode(struct buf *out, const uint8_t *p, size_t n)
+int base32_upper_encode(struct buf *out, const uint8_t *data, size_t n)
 {
-	return base32_encode(out, p, n, pairs_32_upper);
+	return base32_encode(out, data, n, pairs_32_upper);
 }
 
-int base64_encode(struct buf *out, const uint8_t *p, size_t n)
+int base64_encode(struct buf *out, const uint8_t *data, size_t n)
 {
 	size_t i, len;
-	uint8_t *o;
+	uint8_t *to;
 	int r;
 
 	if (n > SIZE_MAX / 2)
@@ -130,26 +131,26 @@ int base64_encode(struct buf *out, const uint8_t *p, size_t n)
 	r = buf_reserve(out, len);
 	if (r < 0)
 		return r;
-	o = out->data + out->len;
+	to = out->data + out->len;
 	for (i = 0; i < n; i += 3) {
 		size_t left = n - i;
-		uint32_t bits = (uint32_t)p[i] << 16;
+		uint32_t bits = (uint32_t)data[i] << 16;
 
 		if (left > 1)
-			bits |= (uint32_t)p[i + 1] << 8;
+			bits |= (uint32_t)data[i + 1] << 8;
 		if (left > 2)
-			bits |= p[i + 2];
-		*o++ = (uint8_t)digits_64[bits >> 18];
-		*o++ = (uint8_t)digits_64[bits >> 12 & 63];
-		*o++ = left > 1 ? (uint8_t)digits_64[bits >> 6 & 63] : '=';
-		*o++ = left > 2 ? (uint8_t)digits_64[bits & 63] : '=';
+			bits |= data[i + 2];
+		*to++ = (uint8_t)digits_64[bits >> 18];
+		*to++ = (uint8_t)digits_64[bits >> 12 & 63];
+		*to++ = left > 1 ? (uint8_t)digits_64[bits >> 6 & 63] : '=';
+		*to++ = left > 2 ? (uint8_t)digits_64[bits & 63] : '=';
 	}
 	out->len += len;
 	return 0;
 }
 
 /* @bits per digit. The bits left at the end must be zero, and fewer than a digit. */
-static int bits_decode(const uint8_t value[256], unsigned bits, const char *s, size_t n,
+static int bits_decode(const uint8_t value[256], unsigned bits, const char *text, size_t n,
 		       uint8_t *out, size_t cap)
 {
 	uint32_t acc = 0;
@@ -157,11 +158,11 @@ static int bits_decode(const uint8_t value[256], unsigned bits, const char *s, s
 	size_t len = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		uint8_t v = value[(uint8_t)s[i]];
+		uint8_t digit = value[(uint8_t)text[i]];
 
-		if (v == BAD)
+		if (digit == BAD)
 			return -EINVAL;
-		acc = acc << bits | v;
+		acc = acc << bits | digit;
 		have += bits;
 		if (have < 8)
 			continue;
@@ -175,26 +176,26 @@ static int bits_decode(const uint8_t value[256], unsigned bits, const char *s, s
 }
 
 /* Text padded with '=' to a multiple of @group digits; the padding is required. */
-static int padded_decode(const uint8_t value[256], unsigned bits, size_t group, const char *s,
+static int padded_decode(const uint8_t value[256], unsigned bits, size_t group, const char *text,
 			 size_t n, uint8_t *out, size_t cap)
 {
 	size_t pad = 0;
 
 	if (n % group)
 		return -EINVAL;
-	while (pad < n && pad < group && s[n - 1 - pad] == '=')
+	while (pad < n && pad < group && text[n - 1 - pad] == '=')
 		pad++;
-	return pad == group ? -EINVAL : bits_decode(value, bits, s, n - pad, out, cap);
+	return pad == group ? -EINVAL : bits_decode(value, bits, text, n - pad, out, cap);
 }
 
-int base16_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int base16_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return bits_decode(value_16, 4, s, n, out, cap);
+	return bits_decode(value_16, 4, text, n, out, cap);
 }
 
-int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int base32_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	const uint8_t *t = (const uint8_t *)s;
+	const uint8_t *chars = (const uint8_t *)text;
 	size_t len = 0, i = 0;
 	int r;
 
@@ -203,10 +204,10 @@ int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap)
 		uint8_t seen = 0;
 
 		for (size_t k = 0; k < 8; k++) {
-			uint8_t v = value_32[t[i + k]];
+			uint8_t digit = value_32[chars[i + k]];
 
-			seen |= v;
-			bits = bits << 5 | v;
+			seen |= digit;
+			bits = bits << 5 | digit;
 		}
 		if (seen & 0x80)
 			return -EINVAL;
@@ -216,13 +217,13 @@ int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap)
 		out[len + 3] = (uint8_t)(bits >> 8);
 		out[len + 4] = (uint8_t)bits;
 	}
-	r = bits_decode(value_32, 5, s + i, n - i, out + len, cap - len);
+	r = bits_decode(value_32, 5, text + i, n - i, out + len, cap - len);
 	return r < 0 ? r : (int)len + r;
 }
 
-int base64_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int base64_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return padded_decode(value_64, 6, 4, s, n, out, cap);
+	return padded_decode(value_64, 6, 4, text, n, out, cap);
 }
 
 /*
@@ -241,24 +242,24 @@ struct radix {
 static const struct radix radix_36 = { 36, 6, 2176782336u };
 static const struct radix radix_58 = { 58, 5, 656356768u };
 
-/* Divides by @d and returns the remainder. Inline, because a constant divisor makes it twice as
- * fast. */
+/* Divides by @divisor and returns the remainder. Inline, because a constant divisor makes it twice
+ * as fast. */
 static inline __attribute__((always_inline)) uint32_t limbs_div(uint32_t *limb, size_t *used,
-								uint32_t d)
+								uint32_t divisor)
 {
 	uint64_t rest = 0;
 
 	for (size_t i = *used; i-- > 0;) {
 		rest = rest << 32 | limb[i];
-		limb[i] = (uint32_t)(rest / d);
-		rest %= d;
+		limb[i] = (uint32_t)(rest / divisor);
+		rest %= divisor;
 	}
 	while (*used > 0 && limb[*used - 1] == 0)
 		--*used;
 	return (uint32_t)rest;
 }
 
-static inline __attribute__((always_inline)) int number_encode(struct buf *out, const uint8_t *p,
+static inline __attribute__((always_inline)) int number_encode(struct buf *out, const uint8_t *data,
 							       size_t n, const struct radix *radix,
 							       const char *digits)
 {
@@ -268,12 +269,12 @@ static inline __attribute__((always_inline)) int number_encode(struct buf *out, 
 
 	if (n > BASE_ENC_MAX)
 		return -EFBIG;
-	while (zeros < n && p[zeros] == 0)
+	while (zeros < n && data[zeros] == 0)
 		zeros++;
 	used = (n - zeros + 3) / 4;
 	memset(limb, 0, used * sizeof(*limb));
 	for (size_t i = 0; i < n - zeros; i++)
-		limb[i / 4] |= (uint32_t)p[n - 1 - i] << (8 * (i % 4));
+		limb[i / 4] |= (uint32_t)data[n - 1 - i] << (8 * (i % 4));
 	while (used > 0) {
 		uint32_t rest = limbs_div(limb, &used, radix->chunk_base);
 
@@ -288,14 +289,14 @@ static inline __attribute__((always_inline)) int number_encode(struct buf *out, 
 	return buf_append(out, text + at, sizeof(text) - at);
 }
 
-int base36_encode(struct buf *out, const uint8_t *p, size_t n)
+int base36_encode(struct buf *out, const uint8_t *data, size_t n)
 {
-	return number_encode(out, p, n, &radix_36, digits_36);
+	return number_encode(out, data, n, &radix_36, digits_36);
 }
 
-int base58_encode(struct buf *out, const uint8_t *p, size_t n)
+int base58_encode(struct buf *out, const uint8_t *data, size_t n)
 {
-	return number_encode(out, p, n, &radix_58, digits_58);
+	return number_encode(out, data, n, &radix_58, digits_58);
 }
 
 /* limb = limb * @mul + @add; -EFBIG: needs more than @max limbs. */
@@ -331,7 +332,7 @@ static int limbs_store(const uint32_t *limb, size_t used, size_t zeros, uint8_t 
 	return (int)(zeros + len);
 }
 
-static int number_decode(const char *s, size_t n, const struct radix *radix,
+static int number_decode(const char *text, size_t n, const struct radix *radix,
 			 const uint8_t value[256], uint8_t *out, size_t cap)
 {
 	uint32_t limb[LIMBS_MAX];
@@ -339,18 +340,18 @@ static int number_decode(const char *s, size_t n, const struct radix *radix,
 
 	if (max > LIMBS_MAX)
 		max = LIMBS_MAX;
-	while (zeros < n && value[(uint8_t)s[zeros]] == 0)
+	while (zeros < n && value[(uint8_t)text[zeros]] == 0)
 		zeros++;
 	for (i = zeros; i < n;) {
 		uint32_t mul = 1, add = 0;
 
 		for (unsigned k = 0; k < radix->chunk && i < n; k++, i++) {
-			uint8_t v = value[(uint8_t)s[i]];
+			uint8_t digit = value[(uint8_t)text[i]];
 
-			if (v == BAD)
+			if (digit == BAD)
 				return -EINVAL;
 			mul *= radix->base;
-			add = add * radix->base + v;
+			add = add * radix->base + digit;
 		}
 		if (limbs_mul_add(limb, &used, max, mul, add) < 0)
 			return -EFBIG;
@@ -358,75 +359,75 @@ static int number_decode(const char *s, size_t n, const struct radix *radix,
 	return limbs_store(limb, used, zeros, out, cap);
 }
 
-int base36_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int base36_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return number_decode(s, n, &radix_36, value_36, out, cap);
+	return number_decode(text, n, &radix_36, value_36, out, cap);
 }
 
-int base58_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int base58_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
-	return number_decode(s, n, &radix_58, value_58, out, cap);
+	return number_decode(text, n, &radix_58, value_58, out, cap);
 }
 
-int multibase_decode(const char *s, size_t n, uint8_t *out, size_t cap)
+int multibase_decode(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	if (n == 0)
 		return -EINVAL;
-	switch (*s++) {
+	switch (*text++) {
 	case '\0':
 		if (n - 1 > cap || n - 1 > BASE_ENC_MAX)
 			return -EFBIG;
-		memcpy(out, s, n - 1);
+		memcpy(out, text, n - 1);
 		return (int)n - 1;
 	case '0':
-		return bits_decode(value_2, 1, s, n - 1, out, cap);
+		return bits_decode(value_2, 1, text, n - 1, out, cap);
 	case 'f':
 	case 'F':
-		return base16_decode(s, n - 1, out, cap);
+		return base16_decode(text, n - 1, out, cap);
 	case 'b':
 	case 'B':
-		return base32_decode(s, n - 1, out, cap);
+		return base32_decode(text, n - 1, out, cap);
 	case 'c':
 	case 'C':
-		return padded_decode(value_32, 5, 8, s, n - 1, out, cap);
+		return padded_decode(value_32, 5, 8, text, n - 1, out, cap);
 	case 'v':
 	case 'V':
-		return bits_decode(value_32hex, 5, s, n - 1, out, cap);
+		return bits_decode(value_32hex, 5, text, n - 1, out, cap);
 	case 't':
 	case 'T':
-		return padded_decode(value_32hex, 5, 8, s, n - 1, out, cap);
+		return padded_decode(value_32hex, 5, 8, text, n - 1, out, cap);
 	case 'k':
 	case 'K':
-		return base36_decode(s, n - 1, out, cap);
+		return base36_decode(text, n - 1, out, cap);
 	case 'z':
-		return base58_decode(s, n - 1, out, cap);
+		return base58_decode(text, n - 1, out, cap);
 	case 'Z':
-		return number_decode(s, n - 1, &radix_58, value_58flickr, out, cap);
+		return number_decode(text, n - 1, &radix_58, value_58flickr, out, cap);
 	case 'm':
-		return bits_decode(value_64, 6, s, n - 1, out, cap);
+		return bits_decode(value_64, 6, text, n - 1, out, cap);
 	case 'M':
-		return base64_decode(s, n - 1, out, cap);
+		return base64_decode(text, n - 1, out, cap);
 	case 'u':
-		return bits_decode(value_64url, 6, s, n - 1, out, cap);
+		return bits_decode(value_64url, 6, text, n - 1, out, cap);
 	case 'U':
-		return padded_decode(value_64url, 6, 4, s, n - 1, out, cap);
+		return padded_decode(value_64url, 6, 4, text, n - 1, out, cap);
 	default:
 		return -EINVAL;
 	}
 }
 
-int percent_encode(struct buf *out, const void *p, size_t n, const char *keep)
+int percent_encode(struct buf *out, const void *data, size_t n, const char *keep)
 {
-	const uint8_t *at = p;
+	const uint8_t *at = data;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		uint8_t c = at[i];
+		uint8_t byte = at[i];
 
-		if (value_36[c] != BAD || (c && (strchr("-_.", c) || strchr(keep, c))))
-			r = buf_byte(out, c);
+		if (value_36[byte] != BAD || (byte && (strchr("-_.", byte) || strchr(keep, byte))))
+			r = buf_byte(out, byte);
 		else
-			r = buf_printf(out, "%%%02X", c);
+			r = buf_printf(out, "%%%02X", byte);
 	}
 	return r;
 }

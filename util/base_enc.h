@@ -4,7 +4,7 @@
  * Encoders append to @out, without a multibase prefix. They return 0, -ENOMEM, or -EFBIG if the
  * input is too long or @out reaches its size limit.
  *
- * Decoders read the @n characters at @s and write at most @cap bytes to @out. They return the
+ * Decoders read the @n characters at @text and write at most @cap bytes to @out. They return the
  * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character or a trailing bit that
  * the encoder would not have written. Only multibase_decode expects a prefix.
  * Source: multiformats/multibase, RFC 4648; vectors/cid.json.
@@ -20,44 +20,44 @@
  * time. */
 #define BASE_ENC_MAX 4096
 
-/* Appends the @n bytes at @p as lower-case hexadecimal digits. */
-int base16_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as lower-case hexadecimal digits. */
+int base16_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p as lower-case base32 (RFC 4648), without padding. */
-int base32_lower_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as lower-case base32 (RFC 4648), without padding. */
+int base32_lower_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p as upper-case base32 (RFC 4648), without padding. */
-int base32_upper_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as upper-case base32 (RFC 4648), without padding. */
+int base32_upper_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p as lower-case base36. */
-int base36_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as lower-case base36. */
+int base36_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p as base58 with the Bitcoin alphabet. */
-int base58_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as base58 with the Bitcoin alphabet. */
+int base58_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p as base64 with the standard alphabet and with padding. */
-int base64_encode(struct buf *out, const uint8_t *p, size_t n);
+/* Appends the @n bytes at @data as base64 with the standard alphabet and with padding. */
+int base64_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @p percent-encoded for a URL. Each byte becomes %XX, except for ASCII
+/* Appends the @n bytes at @data percent-encoded for a URL. Each byte becomes %XX, except for ASCII
  * letters, digits, "-", "_", "." and the characters in @keep. */
-int percent_encode(struct buf *out, const void *p, size_t n, const char *keep);
+int percent_encode(struct buf *out, const void *data, size_t n, const char *keep);
 
 /* Decodes hexadecimal digits in either letter case. Returns the number of bytes, or -errno. */
-int base16_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int base16_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
 /* Decodes unpadded base32 in either letter case. Returns the number of bytes, or -errno. */
-int base32_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int base32_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
 /* Decodes base36 in either letter case. Returns the number of bytes, or -errno. */
-int base36_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int base36_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
 /* Decodes base58 with the Bitcoin alphabet. Returns the number of bytes, or -errno. */
-int base58_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int base58_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
 /* Decodes standard base64, which must be padded. Returns the number of bytes, or -errno. */
-int base64_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int base64_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
 /* Decodes multibase text, such as a CID or peer ID, as go-multibase does: the first character (b,
  * z, k, f, m, u, v and others) selects the encoding. Returns the number of bytes, -EFBIG, or
  * -EINVAL for invalid text or an unknown prefix. */
-int multibase_decode(const char *s, size_t n, uint8_t *out, size_t cap);
+int multibase_decode(const char *text, size_t n, uint8_t *out, size_t cap);

@@ -5,76 +5,76 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-void buf_init(struct buf *b, size_t max)
+void buf_init(struct buf *buf, size_t max)
 {
-	*b = (struct buf)BUF_INIT(max);
+	*buf = (struct buf)BUF_INIT(max);
 }
 
-void buf_deinit(struct buf *b)
+void buf_deinit(struct buf *buf)
 {
-	free(b->data);
-	b->data = NULL;
-	b->len = 0;
-	b->cap = 0;
+	free(buf->data);
+	buf->data = NULL;
+	buf->len = 0;
+	buf->cap = 0;
 }
 
-void buf_wipe(struct buf *b)
+void buf_wipe(struct buf *buf)
 {
-	if (b->data)
-		explicit_bzero(b->data, b->cap);
-	buf_deinit(b);
+	if (buf->data)
+		explicit_bzero(buf->data, buf->cap);
+	buf_deinit(buf);
 }
 
-int buf_reserve(struct buf *b, size_t n)
+int buf_reserve(struct buf *buf, size_t n)
 {
-	size_t want, cap = b->cap ? b->cap : 64;
-	uint8_t *p;
+	size_t want, cap = buf->cap ? buf->cap : 64;
+	uint8_t *grown;
 
-	if (__builtin_add_overflow(b->len, n, &want))
+	if (__builtin_add_overflow(buf->len, n, &want))
 		return -EFBIG;
-	if (want <= b->cap)
+	if (want <= buf->cap)
 		return 0;
-	if (b->max && want > b->max)
+	if (buf->max && want > buf->max)
 		return -EFBIG;
 	while (cap < want && cap <= SIZE_MAX / 2)
 		cap *= 2;
 	if (cap < want)
 		return -EFBIG;
-	if (b->max && cap > b->max)
-		cap = b->max;
-	p = realloc(b->data, cap);
-	if (!p)
+	if (buf->max && cap > buf->max)
+		cap = buf->max;
+	grown = realloc(buf->data, cap);
+	if (!grown)
 		return -ENOMEM;
-	b->data = p;
-	b->cap = cap;
+	buf->data = grown;
+	buf->cap = cap;
 	return 0;
 }
 
-int buf_append(struct buf *b, const void *p, size_t n)
+int buf_append(struct buf *buf, const void *data, size_t n)
 {
 	int r;
 
 	if (n == 0)
 		return 0;
-	r = buf_reserve(b, n);
+	r = buf_reserve(buf, n);
 	if (r < 0)
 		return r;
-	memcpy(b->data + b->len, p, n);
-	b->len += n;
+	memcpy(buf->data + buf->len, data, n);
+	buf->len += n;
 	return 0;
 }
 
-int buf_byte(struct buf *b, uint8_t c)
+int buf_byte(struct buf *buf, uint8_t byte)
 {
-	return buf_append(b, &c, 1);
+	return buf_append(buf, &byte, 1);
 }
 
-int buf_str(struct buf *b, const char *s)
+int buf_str(struct buf *buf, const char *text)
 {
-	return buf_append(b, s, strlen(s));
+	return buf_append(buf, text, strlen(text));
 }
 
-int buf_printf(struct buf *b, const char *fmt, ...)
+int buf_printf(struct buf *buf, const char *fmt, ...)
 {
 	va_list ap;
 	int n, r;
@@ -84,22 +84,22 @@ int buf_printf(struct buf *b, const char *fmt, ...)
 	va_end(ap);
 	if (n < 0)
 		return -EINVAL;
-	r = buf_reserve(b, (size_t)n + 1);
+	r = buf_reserve(buf, (size_t)n + 1);
 	if (r < 0)
 		return r;
 	va_start(ap, fmt);
-	vsnprintf((char *)b->data + b->len, (size_t)n + 1, fmt, ap);
+	vsnprintf((char *)buf->data + buf->len, (size_t)n + 1, fmt, ap);
 	va_end(ap);
-	b->len += (size_t)n;
+	buf->len += (size_t)n;
 	return 0;
 }
 
-int buf_terminate(struct buf *b)
+int buf_terminate(struct buf *buf)
 {
-	int r = buf_reserve(b, 1);
+	int r = buf_reserve(buf, 1);
 
 	if (r < 0)
 		return r;
-	b->data[b->len] = 0;
+	buf->data[buf->len] = 0;
 	return 0;
 }

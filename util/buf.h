@@ -26,39 +26,39 @@ struct buf {
 	}
 
 /* Initialises an empty buffer that holds at most @max bytes; 0 means no limit. */
-void buf_init(struct buf *b, size_t max);
+void buf_init(struct buf *buf, size_t max);
 
 /* Frees the memory of the buffer. The buffer is then empty, and can be used again. */
-void buf_deinit(struct buf *b);
+void buf_deinit(struct buf *buf);
 
 /* Overwrites the memory of the buffer with zeros, then frees it. Use it for secrets. */
-void buf_wipe(struct buf *b);
+void buf_wipe(struct buf *buf);
 
 /* Empties the buffer, but keeps its memory for reuse. */
-static inline void buf_reset(struct buf *b)
+static inline void buf_reset(struct buf *buf)
 {
-	b->len = 0;
+	buf->len = 0;
 }
 
 /* Makes room for @n more bytes, without changing the length. Returns 0, -ENOMEM or -EFBIG. */
-int buf_reserve(struct buf *b, size_t n);
+int buf_reserve(struct buf *buf, size_t n);
 
-/* Appends the @n bytes at @p, which may be NULL if @n is 0. Returns 0, -ENOMEM or -EFBIG. */
-int buf_append(struct buf *b, const void *p, size_t n);
+/* Appends the @n bytes at @data, which may be NULL if @n is 0. Returns 0, -ENOMEM or -EFBIG. */
+int buf_append(struct buf *buf, const void *data, size_t n);
 
 /* Appends one byte. Returns 0, -ENOMEM or -EFBIG. */
-int buf_byte(struct buf *b, uint8_t c);
+int buf_byte(struct buf *buf, uint8_t byte);
 
-/* Appends the string @s without its terminating zero. Returns 0, -ENOMEM or -EFBIG. */
-int buf_str(struct buf *b, const char *s);
+/* Appends the string @text without its terminating zero. Returns 0, -ENOMEM or -EFBIG. */
+int buf_str(struct buf *buf, const char *text);
 
 /* Appends text formatted as by printf. Returns 0, -ENOMEM, -EFBIG, or -EINVAL if formatting
  * fails. */
-int buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+int buf_printf(struct buf *buf, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Writes a zero byte after the content, so that @b->data is a C string. The length does not change.
- * Returns 0, -ENOMEM or -EFBIG. */
-int buf_terminate(struct buf *b);
+/* Writes a zero byte after the content, so that @buf->data is a C string. The length does not
+ * change. Returns 0, -ENOMEM or -EFBIG. */
+int buf_terminate(struct buf *buf);
 
 /* Loops over the buffer @texts, which holds zero-terminated strings one after the other. Declares
  * @text, which points to the current string. */

@@ -13,41 +13,41 @@ struct bump_chunk {
 	_Alignas(max_align_t) unsigned char data[];
 };
 
-void *bump_alloc(struct bump *b, size_t n)
+void *bump_alloc(struct bump *bump, size_t n)
 {
-	struct bump_chunk *c = b->chunks;
+	struct bump_chunk *chunk = bump->chunks;
 	void *ret;
 
-	if (n > b->left || (n = (n + ALIGNMENT - 1) & ~(ALIGNMENT - 1)) > b->left) {
-		b->err = -EFBIG;
+	if (n > bump->left || (n = (n + ALIGNMENT - 1) & ~(ALIGNMENT - 1)) > bump->left) {
+		bump->err = -EFBIG;
 		return NULL;
 	}
-	if (!c || n > c->size - c->used) {
-		size_t size = c ? 2 * c->size : CHUNK_MIN;
+	if (!chunk || n > chunk->size - chunk->used) {
+		size_t size = chunk ? 2 * chunk->size : CHUNK_MIN;
 
-		if (size > b->left)
-			size = b->left;
+		if (size > bump->left)
+			size = bump->left;
 		if (size < n)
 			size = n;
-		c = malloc(sizeof(*c) + size);
-		if (!c) {
-			b->err = -ENOMEM;
+		chunk = malloc(sizeof(*chunk) + size);
+		if (!chunk) {
+			bump->err = -ENOMEM;
 			return NULL;
 		}
-		c->next = b->chunks;
-		c->size = size;
-		c->used = 0;
-		b->chunks = c;
+		chunk->next = bump->chunks;
+		chunk->size = size;
+		chunk->used = 0;
+		bump->chunks = chunk;
 	}
-	ret = c->data + c->used;
-	c->used += n;
-	b->left -= n;
+	ret = chunk->data + chunk->used;
+	chunk->used += n;
+	bump->left -= n;
 	return memset(ret, 0, n);
 }
 
-void bump_reset(struct bump *b)
+void bump_reset(struct bump *bump)
 {
-	struct bump_chunk *last = b->chunks;
+	struct bump_chunk *last = bump->chunks;
 
 	if (!last)
 		return;

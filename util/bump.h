@@ -15,12 +15,12 @@ struct bump {
 	int err; /* why the last failed allocation failed: -ENOMEM, or -EFBIG at the size limit */
 };
 
-/* Allocates @n zeroed bytes, aligned for any type. On failure, returns NULL and sets @b->err. */
-void *bump_alloc(struct bump *b, size_t n);
+/* Allocates @n zeroed bytes, aligned for any type. On failure, returns NULL and sets @bump->err. */
+void *bump_alloc(struct bump *bump, size_t n);
 
-/* Releases all allocations, but keeps the newest chunk for reuse. Does not restore @b->left, which
- * the caller must set again. */
-void bump_reset(struct bump *b);
+/* Releases all allocations, but keeps the newest chunk for reuse. Does not restore @bump->left,
+ * which the caller must set again. */
+void bump_reset(struct bump *bump);
 
 /* Frees all memory of an arena, given its field @chunks, which may be NULL. */
 void bump_free_all(struct bump_chunk *chunks);

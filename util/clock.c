@@ -35,12 +35,12 @@ void clock_fake(int64_t (*fn)(void))
 	clock_faked = fn;
 }
 
-int64_t clock_ns_of(int64_t s, int64_t ns)
+int64_t clock_ns_of(int64_t seconds, int64_t ns)
 {
 	int64_t r;
 
-	if (__builtin_mul_overflow(s, NS_PER_S, &r) || __builtin_add_overflow(r, ns, &r))
-		return s < 0 ? INT64_MIN : INT64_MAX;
+	if (__builtin_mul_overflow(seconds, NS_PER_S, &r) || __builtin_add_overflow(r, ns, &r))
+		return seconds < 0 ? INT64_MIN : INT64_MAX;
 	return r;
 }
 

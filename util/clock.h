@@ -22,9 +22,9 @@ int64_t clock_mono_ms(void);
 /* Returns a monotonic time in milliseconds that also advances while the machine is suspended. */
 int64_t clock_boot_ms(void);
 
-/* Converts a Unix time of @s seconds and @ns nanoseconds to nanoseconds. Clamps the result to the
- * range of int64_t, which covers the years 1677 to 2262. */
-int64_t clock_ns_of(int64_t s, int64_t ns);
+/* Converts a Unix time of @seconds seconds and @ns nanoseconds to nanoseconds. Clamps the result to
+ * the range of int64_t, which covers the years 1677 to 2262. */
+int64_t clock_ns_of(int64_t seconds, int64_t ns);
 
 /* Converts a Unix time in nanoseconds to a timespec, whose tv_nsec is never negative. */
 struct timespec clock_timespec(int64_t ns);

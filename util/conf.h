@@ -72,8 +72,8 @@ struct conf_range {
 struct conf_codec {
 	size_t size;      /* size of the C value in bytes */
 	const char *what; /* names the expected value in messages, such as "a multiaddress" */
-	/* Parses @s into the C value at @ret. Returns 0 or -errno. */
-	int (*parse)(const char *s, void *ret, struct err *e);
+	/* Parses @text into the C value at @ret. Returns 0 or -errno. */
+	int (*parse)(const char *text, void *ret, struct err *e);
 };
 
 /* Describes one key of a section. */
@@ -134,31 +134,31 @@ struct conf_source {
  * values. @in is borrowed; NULL or JSON null means that the section is missing. The caller owns
  * *@ret. @ret_env, unless NULL, receives whether an environment variable was used. Returns 0,
  * -ENOMEM, or -EINVAL for an invalid value. */
-int conf_normalize(const struct conf_section *s, json_t *in, const struct conf_source *src,
+int conf_normalize(const struct conf_section *section, json_t *in, const struct conf_source *src,
 		   json_t **ret, bool *ret_env, struct err *e);
 
-/* Fills the zeroed struct @conf from the normalized section @doc, and calls @s->check. Returns 0 or
- * -errno. The caller must call conf_clear even after a failure. */
-int conf_store(const struct conf_section *s, json_t *doc, const struct conf_source *src, void *conf,
-	       struct err *e);
+/* Fills the zeroed struct @conf from the normalized section @doc, and calls @section->check.
+ * Returns 0 or -errno. The caller must call conf_clear even after a failure. */
+int conf_store(const struct conf_section *section, json_t *doc, const struct conf_source *src,
+	       void *conf, struct err *e);
 
 /* Frees everything that conf_store allocated. */
-void conf_clear(const struct conf_section *s, void *conf);
+void conf_clear(const struct conf_section *section, void *conf);
 
 /* Calls @each with the path of each key in @doc that the user has set although it has no effect
  * (CONF_IDLE). Keys that are zero, empty or at their default are skipped. */
-void conf_each_idle(const struct conf_section *s, json_t *doc,
+void conf_each_idle(const struct conf_section *section, json_t *doc,
 		    void (*each)(void *arg, const char *path), void *arg);
 
 /* Returns a copy of the normalized section @doc with its secrets replaced by CONF_HIDDEN, or NULL
  * if there is no memory. The caller owns the copy. */
-json_t *conf_public(const struct conf_section *s, json_t *doc);
+json_t *conf_public(const struct conf_section *section, json_t *doc);
 
 #define CONF_HIDDEN "XXX_hidden_XXX"
 
 /* Calls @each with the name of each environment variable that the section reads. A name that ends
  * in "_" is a prefix, and stands for all variables that begin with it. */
-void conf_each_env(const struct conf_section *s, void (*each)(void *arg, const char *name),
+void conf_each_env(const struct conf_section *section, void (*each)(void *arg, const char *name),
 		   void *arg);
 
 /* Returns the member @name of the object @obj as a borrowed reference, ignoring letter case.

@@ -25,48 +25,48 @@ void conf_env_name(char out[CONF_NAME_MAX], const char *prefix, const char *key)
 static void each_env(const struct conf_key *keys, const char *prefix,
 		     void (*each)(void *arg, const char *name), void *arg)
 {
-	for (const struct conf_key *k = keys; k->name; k++) {
+	for (const struct conf_key *key = keys; key->name; key++) {
 		char name[CONF_NAME_MAX];
 
-		conf_env_name(name, prefix, k->name);
-		if (k->type == CONF_OBJECT)
-			each_env(k->sub, name, each, arg);
-		else if (!(k->flags & CONF_NO_ENV))
+		conf_env_name(name, prefix, key->name);
+		if (key->type == CONF_OBJECT)
+			each_env(key->sub, name, each, arg);
+		else if (!(key->flags & CONF_NO_ENV))
 			each(arg, name);
 	}
 }
 
-void conf_each_env(const struct conf_section *s, void (*each)(void *arg, const char *name),
+void conf_each_env(const struct conf_section *section, void (*each)(void *arg, const char *name),
 		   void *arg)
 {
 	char others[CONF_NAME_MAX];
 
-	each_env(s->keys, s->env, each, arg);
-	conf_env_name(others, s->env, "");
-	if (s->keeps_others)
+	each_env(section->keys, section->env, each, arg);
+	conf_env_name(others, section->env, "");
+	if (section->keeps_others)
 		each(arg, others);
 }
 
 /* Adds one of the comma-separated items to a list, or as key:value to an object. */
-static int piece_add(json_t *out, const char *s, size_t n)
+static int piece_add(json_t *out, const char *text, size_t n)
 {
 	const char *colon;
 	char *key;
 	int r;
 
-	while (n > 0 && isspace((unsigned char)*s))
-		s++, n--;
-	while (n > 0 && isspace((unsigned char)s[n - 1]))
+	while (n > 0 && isspace((unsigned char)*text))
+		text++, n--;
+	while (n > 0 && isspace((unsigned char)text[n - 1]))
 		n--;
 	if (json_is_array(out))
-		return json_array_append_new(out, json_stringn(s, n)) ? -ENOMEM : 0;
-	colon = memchr(s, ':', n);
-	if (!colon || memchr(colon + 1, ':', n - (size_t)(colon + 1 - s)))
+		return json_array_append_new(out, json_stringn(text, n)) ? -ENOMEM : 0;
+	colon = memchr(text, ':', n);
+	if (!colon || memchr(colon + 1, ':', n - (size_t)(colon + 1 - text)))
 		return -EINVAL;
-	key = strndup(s, (size_t)(colon - s));
+	key = strndup(text, (size_t)(colon - text));
 	if (!key)
 		return -ENOMEM;
-	r = json_object_set_new(out, key, json_stringn(colon + 1, n - (size_t)(colon + 1 - s)));
+	r = json_object_set_new(out, key, json_stringn(colon + 1, n - (size_t)(colon + 1 - text)));
 	free(key);
 	return r ? -ENOMEM : 0;
 }
@@ -74,7 +74,7 @@ static int piece_add(json_t *out, const char *s, size_t n)
 /* NULL: the text is not of this form. */
 static json_t *pieces_of(const char *text, json_t *out)
 {
-	const char *s = text, *comma;
+	const char *piece = text, *comma;
 	int r = out ? 0 : -ENOMEM;
 
 	if (text[strspn(text, " \t\r\n")] == '\0')
@@ -82,10 +82,10 @@ static json_t *pieces_of(const char *text, json_t *out)
 	do {
 		size_t n;
 
-		comma = strchr(s, ',');
-		n = comma ? (size_t)(comma - s) : strlen(s);
-		r = r == 0 ? piece_add(out, s, n) : r;
-		s += n + 1;
+		comma = strchr(piece, ',');
+		n = comma ? (size_t)(comma - piece) : strlen(piece);
+		r = r == 0 ? piece_add(out, piece, n) : r;
+		piece += n + 1;
 	} while (r == 0 && comma);
 	if (r == 0)
 		return out;
@@ -94,18 +94,19 @@ static json_t *pieces_of(const char *text, json_t *out)
 }
 
 /* An integer that is written as 3.0 or "3". NULL: it is none. */
-static json_t *integer_of(const json_t *v)
+static json_t *integer_of(const json_t *value)
 {
-	double d = json_real_value(v);
+	double real = json_real_value(value);
 	bool negative;
 	uint64_t n;
 
-	if (json_is_real(v))
-		return fabs(d) < INTEGER_REAL_MAX &&
-			       fpclassify(d - (double)(json_int_t)d) == FP_ZERO
-			   ? json_integer((json_int_t)d)
+	if (json_is_real(value))
+		return fabs(real) < INTEGER_REAL_MAX &&
+			       fpclassify(real - (double)(json_int_t)real) == FP_ZERO
+			   ? json_integer((json_int_t)real)
 			   : NULL;
-	if (spelled_integer(json_string_value(v), json_string_length(v), &negative, &n) < 0 ||
+	if (spelled_integer(json_string_value(value), json_string_length(value), &negative, &n) <
+		0 ||
 	    n > INT64_MAX)
 		return NULL;
 	return json_integer(negative ? -(json_int_t)n : (json_int_t)n);
@@ -114,20 +115,21 @@ static json_t *integer_of(const json_t *v)
 static json_t *real_of(const char *text)
 {
 	char *end;
-	double d;
+	double real;
 
 	errno = 0;
-	d = strtod(text, &end);
-	return end == text || isspace((unsigned char)*text) || *end || errno ? NULL : json_real(d);
+	real = strtod(text, &end);
+	return end == text || isspace((unsigned char)*text) || *end || errno ? NULL
+									     : json_real(real);
 }
 
 /* The value of a text for this row. NULL: it is none, or the row takes the text itself. */
-static json_t *value_of(const struct conf_key *k, const char *text)
+static json_t *value_of(const struct conf_key *key, const char *text)
 {
 	bool json = *text == '[' || *text == '{';
 	int yes;
 
-	switch (k->type) {
+	switch (key->type) {
 	case CONF_BOOL:
 		yes = spelled_bool(text);
 		return yes < 0 ? NULL : json_boolean(yes);
@@ -153,33 +155,33 @@ static json_t *value_of(const struct conf_key *k, const char *text)
 	return NULL;
 }
 
-static bool is_integer(const struct conf_key *k)
+static bool is_integer(const struct conf_key *key)
 {
-	return k->type == CONF_INT32 || k->type == CONF_INT64 || k->type == CONF_UINT64;
+	return key->type == CONF_INT32 || key->type == CONF_INT64 || key->type == CONF_UINT64;
 }
 
-json_t *conf_unquote(const struct conf_key *k, json_t *v)
+json_t *conf_unquote(const struct conf_key *key, json_t *value)
 {
 	json_t *plain = NULL;
 
-	if (is_integer(k) && (json_is_string(v) || json_is_real(v)))
-		plain = integer_of(v);
-	else if (json_is_string(v))
-		plain = value_of(k, json_string_value(v));
+	if (is_integer(key) && (json_is_string(value) || json_is_real(value)))
+		plain = integer_of(value);
+	else if (json_is_string(value))
+		plain = value_of(key, json_string_value(value));
 	if (!plain)
-		return v;
-	json_decref(v);
+		return value;
+	json_decref(value);
 	return plain;
 }
 
-json_t *conf_env_value(const struct conf_key *k, const char *text)
+json_t *conf_env_value(const struct conf_key *key, const char *text)
 {
 	char *end;
-	long long v;
+	long long number;
 
 	errno = 0;
-	v = is_integer(k) ? strtoll(text, &end, 0) : 0;
-	if (!is_integer(k) || *end || errno || end == text)
+	number = is_integer(key) ? strtoll(text, &end, 0) : 0;
+	if (!is_integer(key) || *end || errno || end == text)
 		return json_string(text);
-	return json_integer(v);
+	return json_integer(number);
 }

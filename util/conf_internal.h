@@ -13,39 +13,40 @@ struct conf_place {
 	bool from_env;    /* true if @name is an environment variable */
 };
 
-/* Checks the value @in of the key @k, and stores its canonical form in *@ret as a new reference.
+/* Checks the value @in of the key @key, and stores its canonical form in *@ret as a new reference.
  * *@ret is NULL if the default is to be used instead (CONF_LENIENT, CONF_ZERO_DEFAULT). Returns 0,
  * -ENOMEM, or -EINVAL with a message. */
-int conf_check(const struct conf_key *k, json_t *in, const struct conf_place *at, json_t **ret,
+int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
 
-/* Returns whether @v is the zero value for the type of the key @k: false, 0, "", [] or null. */
-bool conf_is_zero(const struct conf_key *k, const json_t *v);
+/* Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or
+ * null. */
+bool conf_is_zero(const struct conf_key *key, const json_t *value);
 
-/* Returns a new reference to the default of the key @k, or to its zero value if it has no default.
- * Returns NULL if there is no memory. */
-json_t *conf_default(const struct conf_key *k);
+/* Returns a new reference to the default of the key @key, or to its zero value if it has no
+ * default. Returns NULL if there is no memory. */
+json_t *conf_default(const struct conf_key *key);
 
-/* Returns a new reference to the zero value for the type of the key @k, or NULL if there is no
+/* Returns a new reference to the zero value for the type of the key @key, or NULL if there is no
  * memory. */
-json_t *conf_zero(const struct conf_key *k);
+json_t *conf_zero(const struct conf_key *key);
 
-/* Sets @e to "NAME: must be ...", with the values that the key @k allows. Returns -EINVAL. */
-int conf_wrong(const struct conf_key *k, const struct conf_place *at, struct err *e);
+/* Sets @e to "NAME: must be ...", with the values that the key @key allows. Returns -EINVAL. */
+int conf_wrong(const struct conf_key *key, const struct conf_place *at, struct err *e);
 
 /* Formats a warning and passes it to the callback @src->warn, if there is one. */
 void conf_warn(const struct conf_source *src, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Converts the @text of an environment variable to a new JSON value: an integer if the key @k takes
- * one and @text has one of Go's forms, such as 0x10; otherwise a string. Returns NULL if there is
- * no memory. */
-json_t *conf_env_value(const struct conf_key *k, const char *text);
+/* Converts the @text of an environment variable to a new JSON value: an integer if the key @key
+ * takes one and @text has one of Go's forms, such as 0x10; otherwise a string. Returns NULL if
+ * there is no memory. */
+json_t *conf_env_value(const struct conf_key *key, const char *text);
 
 /* Converts a value that was written as a string ("3", "true", "a,b", "key:value", or JSON text), or
- * an integer that was written as 3.0, to the type of the key @k. Takes over the reference to @v.
- * Returns the converted value, or @v itself if no conversion applies. */
-json_t *conf_unquote(const struct conf_key *k, json_t *v);
+ * an integer that was written as 3.0, to the type of the key @key. Takes over the reference to
+ * @value. Returns the converted value, or @value itself if no conversion applies. */
+json_t *conf_unquote(const struct conf_key *key, json_t *value);
 
 /* Writes the name of the environment variable for @key: @prefix, "_", and @key in upper case
  * without its underscores. */

@@ -8,41 +8,41 @@
 #include "util/duration.h"
 #include "util/spelling.h"
 
-static size_t element_size(const struct conf_key *k)
+static size_t element_size(const struct conf_key *key)
 {
-	return k->type == CONF_VALUES ? k->codec->size : sizeof(char *);
+	return key->type == CONF_VALUES ? key->codec->size : sizeof(char *);
 }
 
 static int store_string(const char *text, void *at)
 {
-	char *s = strdup(text);
+	char *copy = strdup(text);
 
-	if (!s)
+	if (!copy)
 		return -ENOMEM;
-	memcpy(at, &s, sizeof(s));
+	memcpy(at, &copy, sizeof(copy));
 	return 0;
 }
 
-static int store_entry(const struct conf_key *k, json_t *v, void *at, struct err *e)
+static int store_entry(const struct conf_key *key, json_t *value, void *at, struct err *e)
 {
-	return k->type == CONF_VALUES ? k->codec->parse(json_string_value(v), at, e)
-				      : store_string(json_string_value(v), at);
+	return key->type == CONF_VALUES ? key->codec->parse(json_string_value(value), at, e)
+					: store_string(json_string_value(value), at);
 }
 
-static int store_list(const struct conf_key *k, json_t *v, void *at, struct err *e)
+static int store_list(const struct conf_key *key, json_t *value, void *at, struct err *e)
 {
-	size_t i, n = json_is_string(v) ? 1 : json_array_size(v);
+	size_t i, n = json_is_string(value) ? 1 : json_array_size(value);
 	struct conf_list list = { 0 };
 	int r = 0;
 
 	if (n > 0) {
-		list.v = calloc(n, element_size(k));
+		list.v = calloc(n, element_size(key));
 		if (!list.v)
 			return -ENOMEM;
 	}
 	for (i = 0; i < n && r >= 0; i++) {
-		r = store_entry(k, json_is_string(v) ? v : json_array_get(v, i),
-				(char *)list.v + i * element_size(k), e);
+		r = store_entry(key, json_is_string(value) ? value : json_array_get(value, i),
+				(char *)list.v + i * element_size(key), e);
 		list.n = i + (r >= 0);
 	}
 	memcpy(at, &list, sizeof(list));
@@ -50,7 +50,7 @@ static int store_list(const struct conf_key *k, json_t *v, void *at, struct err 
 }
 
 /* A pair for each member, or for each text of a member that is a list. */
-static int store_map(json_t *v, void *at)
+static int store_map(json_t *value, void *at)
 {
 	struct conf_map map = { 0 };
 	const char *key;
@@ -58,14 +58,14 @@ static int store_map(json_t *v, void *at)
 	size_t n = 0;
 	int r = 0;
 
-	json_object_foreach (v, key, member)
+	json_object_foreach (value, key, member)
 		n += json_is_array(member) ? json_array_size(member) : 1;
 	if (n > 0) {
 		map.v = calloc(n, sizeof(*map.v));
 		if (!map.v)
 			return -ENOMEM;
 	}
-	json_object_foreach (v, key, member) {
+	json_object_foreach (value, key, member) {
 		n = json_is_array(member) ? json_array_size(member) : 1;
 		for (size_t i = 0; i < n; i++) {
 			json_t *text = json_is_array(member) ? json_array_get(member, i) : member;
@@ -93,26 +93,26 @@ static int store_duration(const char *text, void *at)
 	return 0;
 }
 
-static void store_number(const struct conf_key *k, json_t *v, void *at)
+static void store_number(const struct conf_key *key, json_t *value, void *at)
 {
-	int64_t n = json_integer_value(v);
+	int64_t n = json_integer_value(value);
 	int32_t small = (int32_t)n;
-	double d = json_number_value(v);
+	double real = json_number_value(value);
 
-	if (k->type == CONF_INT32)
+	if (key->type == CONF_INT32)
 		memcpy(at, &small, sizeof(small));
-	else if (k->type == CONF_DOUBLE)
-		memcpy(at, &d, sizeof(d));
+	else if (key->type == CONF_DOUBLE)
+		memcpy(at, &real, sizeof(real));
 	else
 		memcpy(at, &n, sizeof(n));
 }
 
-static int store_value(const struct conf_key *k, json_t *v, void *at, struct err *e)
+static int store_value(const struct conf_key *key, json_t *value, void *at, struct err *e)
 {
-	bool b = json_is_true(v);
+	bool b = json_is_true(value);
 	int r;
 
-	switch (k->type) {
+	switch (key->type) {
 	case CONF_BOOL:
 		memcpy(at, &b, sizeof(b));
 		return 0;
@@ -120,25 +120,26 @@ static int store_value(const struct conf_key *k, json_t *v, void *at, struct err
 	case CONF_INT64:
 	case CONF_UINT64:
 	case CONF_DOUBLE:
-		store_number(k, v, at);
+		store_number(key, value, at);
 		return 0;
 	case CONF_DURATION:
-		return store_duration(json_string_value(v), at);
+		return store_duration(json_string_value(value), at);
 	case CONF_STRING:
-		return store_string(json_string_value(v), at);
+		return store_string(json_string_value(value), at);
 	case CONF_STRINGS:
 	case CONF_VALUES:
-		return store_list(k, v, at, e);
+		return store_list(key, value, at, e);
 	case CONF_VALUE:
-		if (json_string_length(v) == 0)
+		if (json_string_length(value) == 0)
 			return 0;
-		return k->codec->parse(json_string_value(v), at, e);
+		return key->codec->parse(json_string_value(value), at, e);
 	case CONF_HEX:
-		r = base16_decode(json_string_value(v), json_string_length(v), at, k->size);
+		r = base16_decode(json_string_value(value), json_string_length(value), at,
+				  key->size);
 		return r < 0 ? r : 0;
 	case CONF_MAP:
 	case CONF_LISTS:
-		return store_map(v, at);
+		return store_map(value, at);
 	case CONF_OBJECT:
 		return 0;
 	}
@@ -165,25 +166,27 @@ static int store_rows(const struct conf_key *keys, json_t *doc, char *conf, stru
 	return r;
 }
 
-int conf_store(const struct conf_section *s, json_t *doc, const struct conf_source *src, void *conf,
-	       struct err *e)
+int conf_store(const struct conf_section *section, json_t *doc, const struct conf_source *src,
+	       void *conf, struct err *e)
 {
 	struct err why = { 0 };
-	int r = store_rows(s->keys, doc, conf, e);
+	int r = store_rows(section->keys, doc, conf, e);
 
 	if (r < 0)
-		return err_sys(e, r, "%s: %s", src->file, s->path);
-	r = s->check ? s->check(conf, &why) : 0;
-	return r < 0 && !src->lenient ? err_set(e, r, "%s: %s.%s", src->file, s->path, why.msg) : 0;
+		return err_sys(e, r, "%s: %s", src->file, section->path);
+	r = section->check ? section->check(conf, &why) : 0;
+	return r < 0 && !src->lenient
+		   ? err_set(e, r, "%s: %s.%s", src->file, section->path, why.msg)
+		   : 0;
 }
 
-static void clear_list(const struct conf_key *k, void *at)
+static void clear_list(const struct conf_key *key, void *at)
 {
 	struct conf_list list;
 	size_t i;
 
 	memcpy(&list, at, sizeof(list));
-	for (i = 0; k->type == CONF_STRINGS && i < list.n; i++)
+	for (i = 0; key->type == CONF_STRINGS && i < list.n; i++)
 		free(((char **)list.v)[i]);
 	free(list.v);
 	memset(at, 0, sizeof(list));
@@ -205,32 +208,32 @@ static void clear_map(void *at)
 
 static void clear_rows(const struct conf_key *keys, char *conf)
 {
-	const struct conf_key *k;
-	char *s;
+	const struct conf_key *key;
+	char *text;
 
-	for (k = keys; k->name; k++) {
-		char *at = conf + k->offset;
+	for (key = keys; key->name; key++) {
+		char *at = conf + key->offset;
 
-		if (k->type == CONF_OBJECT)
-			clear_rows(k->sub, conf);
-		if (!(k->flags & CONF_STORED))
+		if (key->type == CONF_OBJECT)
+			clear_rows(key->sub, conf);
+		if (!(key->flags & CONF_STORED))
 			continue;
-		if (k->type == CONF_STRINGS || k->type == CONF_VALUES) {
-			clear_list(k, at);
-		} else if (k->type == CONF_MAP || k->type == CONF_LISTS) {
+		if (key->type == CONF_STRINGS || key->type == CONF_VALUES) {
+			clear_list(key, at);
+		} else if (key->type == CONF_MAP || key->type == CONF_LISTS) {
 			clear_map(at);
-		} else if (k->type == CONF_HEX) {
-			explicit_bzero(at, k->size);
-		} else if (k->type == CONF_STRING) {
-			memcpy(&s, at, sizeof(s));
-			free(s);
-			s = NULL;
-			memcpy(at, &s, sizeof(s));
+		} else if (key->type == CONF_HEX) {
+			explicit_bzero(at, key->size);
+		} else if (key->type == CONF_STRING) {
+			memcpy(&text, at, sizeof(text));
+			free(text);
+			text = NULL;
+			memcpy(at, &text, sizeof(text));
 		}
 	}
 }
 
-void conf_clear(const struct conf_section *s, void *conf)
+void conf_clear(const struct conf_section *section, void *conf)
 {
-	clear_rows(s->keys, conf);
+	clear_rows(section->keys, conf);
 }

@@ -26,47 +26,48 @@ static const struct unit units[] = {
 	{ "h", UINT64_C(3600000000000) },
 };
 
-static const struct unit *unit_find(const char *s, size_t n)
+static const struct unit *unit_find(const char *text, size_t n)
 {
 	for (size_t i = 0; i < ARRAY_LEN(units); i++)
-		if (strlen(units[i].name) == n && memcmp(units[i].name, s, n) == 0)
+		if (strlen(units[i].name) == n && memcmp(units[i].name, text, n) == 0)
 			return &units[i];
 	return NULL;
 }
 
 /* Adds one number with its unit to *sum. */
-static int term_parse(const char **s, uint64_t *sum)
+static int term_parse(const char **cursor, uint64_t *sum)
 {
 	static const char digits[] = "0123456789.";
-	const char *name = *s + strspn(*s, digits);
+	const char *name = *cursor + strspn(*cursor, digits);
 	const size_t n = strcspn(name, digits);
 	const struct unit *u = unit_find(name, n);
 	char *end;
 	/* Has at least 64 bits of precision, and can be slightly too small. */
-	long double v = strtold(*s, &end) * (u ? u->ns : 0) + 1e-4L;
+	long double value = strtold(*cursor, &end) * (u ? u->ns : 0) + 1e-4L;
 
-	if (!u || end == *s || end != name || v >= 0x1p63L + 1 || (uint64_t)v > NS_LIMIT - *sum)
+	if (!u || end == *cursor || end != name || value >= 0x1p63L + 1 ||
+	    (uint64_t)value > NS_LIMIT - *sum)
 		return -EINVAL;
-	*sum += (uint64_t)v;
-	*s = name + n;
+	*sum += (uint64_t)value;
+	*cursor = name + n;
 	return 0;
 }
 
-int duration_parse(const char *s, int64_t *ret_ns)
+int duration_parse(const char *text, int64_t *ret_ns)
 {
-	bool negative = *s == '-';
+	bool negative = *text == '-';
 	uint64_t sum = 0;
 
-	if (*s == '-' || *s == '+')
-		s++;
-	if (strcmp(s, "0") == 0) {
+	if (*text == '-' || *text == '+')
+		text++;
+	if (strcmp(text, "0") == 0) {
 		*ret_ns = 0;
 		return 0;
 	}
-	if (*s == '\0')
+	if (*text == '\0')
 		return -EINVAL;
-	while (*s) {
-		if (term_parse(&s, &sum) < 0)
+	while (*text) {
+		if (term_parse(&text, &sum) < 0)
 			return -EINVAL;
 	}
 	if (!negative && sum > NS_LIMIT - 1)
@@ -75,10 +76,10 @@ int duration_parse(const char *s, int64_t *ret_ns)
 	return 0;
 }
 
-/* Writes @v ns in units of @unit ns, with a decimal fraction without trailing zeros. */
-static void fraction_format(uint64_t v, uint64_t unit, const char *name, char *out, size_t cap)
+/* Writes @value ns in units of @unit ns, with a decimal fraction without trailing zeros. */
+static void fraction_format(uint64_t value, uint64_t unit, const char *name, char *out, size_t cap)
 {
-	size_t n = (size_t)snprintf(out, cap, "%.9Lf", (long double)v / unit);
+	size_t n = (size_t)snprintf(out, cap, "%.9Lf", (long double)value / unit);
 
 	while (out[n - 1] == '0')
 		n--;
@@ -88,24 +89,25 @@ static void fraction_format(uint64_t v, uint64_t unit, const char *name, char *o
 
 void duration_format(int64_t ns, char out[DURATION_TEXT_MAX])
 {
-	uint64_t v = ns < 0 ? -(uint64_t)ns : (uint64_t)ns, minutes;
+	uint64_t magnitude = ns < 0 ? -(uint64_t)ns : (uint64_t)ns, minutes;
 	char seconds[DURATION_TEXT_MAX];
 	const char *sign = ns < 0 ? "-" : "";
 
-	if (v < (uint64_t)DURATION_S) {
-		if (v == 0)
+	if (magnitude < (uint64_t)DURATION_S) {
+		if (magnitude == 0)
 			snprintf(seconds, sizeof(seconds), "0s");
-		else if (v < 1000)
-			fraction_format(v, 1, "ns", seconds, sizeof(seconds));
-		else if (v < (uint64_t)DURATION_MS)
-			fraction_format(v, 1000, "\xc2\xb5s", seconds, sizeof(seconds));
+		else if (magnitude < 1000)
+			fraction_format(magnitude, 1, "ns", seconds, sizeof(seconds));
+		else if (magnitude < (uint64_t)DURATION_MS)
+			fraction_format(magnitude, 1000, "\xc2\xb5s", seconds, sizeof(seconds));
 		else
-			fraction_format(v, (uint64_t)DURATION_MS, "ms", seconds, sizeof(seconds));
+			fraction_format(magnitude, (uint64_t)DURATION_MS, "ms", seconds,
+					sizeof(seconds));
 		snprintf(out, DURATION_TEXT_MAX, "%s%.24s", sign, seconds);
 		return;
 	}
-	minutes = v / (60 * (uint64_t)DURATION_S);
-	fraction_format(v % (60 * (uint64_t)DURATION_S), (uint64_t)DURATION_S, "s", seconds,
+	minutes = magnitude / (60 * (uint64_t)DURATION_S);
+	fraction_format(magnitude % (60 * (uint64_t)DURATION_S), (uint64_t)DURATION_S, "s", seconds,
 			sizeof(seconds));
 	if (minutes >= 60)
 		snprintf(out, DURATION_TEXT_MAX, "%s%lluh%um%.14s", sign,

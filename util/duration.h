@@ -13,7 +13,7 @@
 
 /* Parses a duration such as "1h30m" into nanoseconds. Returns 0, or -EINVAL if the text is not in
  * Go's format or the result does not fit into int64_t. */
-int duration_parse(const char *s, int64_t *ret_ns);
+int duration_parse(const char *text, int64_t *ret_ns);
 
 /* Writes a duration of @ns nanoseconds as Go does, such as "1h30m0s", with a terminating zero. */
 void duration_format(int64_t ns, char out[DURATION_TEXT_MAX]);

@@ -10,7 +10,7 @@
 
 /* Appends the text case-folded and without accents, so that "Österreich" becomes "osterreich".
  * Returns 0 or -errno. */
-int fold_text(struct buf *out, const char *p, size_t n);
+int fold_text(struct buf *out, const char *text, size_t n);
 
 /* Appends the text case-folded, and keeps its accents. Returns 0 or -errno. */
-int fold_case(struct buf *out, const char *p, size_t n);
+int fold_case(struct buf *out, const char *text, size_t n);

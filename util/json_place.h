@@ -14,19 +14,19 @@ struct json_place {
 	bool in_string, escaped;
 };
 
-/* Advances the scan by the character @c. At depth 0, @c must be "{" or "[". Returns true if @c
- * closes the outermost object or array. */
-static inline bool json_place_step(struct json_place *at, char c)
+/* Advances the scan by the character @byte. At depth 0, @byte must be "{" or "[". Returns true if
+ * @byte closes the outermost object or array. */
+static inline bool json_place_step(struct json_place *at, char byte)
 {
-	bool closes = !at->in_string && (c == '}' || c == ']');
+	bool closes = !at->in_string && (byte == '}' || byte == ']');
 
 	if (at->in_string) {
-		at->in_string = at->escaped || c != '"';
-		at->escaped = !at->escaped && c == '\\';
+		at->in_string = at->escaped || byte != '"';
+		at->escaped = !at->escaped && byte == '\\';
 		return false;
 	}
-	at->in_string = c == '"';
-	at->depth += c == '{' || c == '[';
+	at->in_string = byte == '"';
+	at->depth += byte == '{' || byte == '[';
 	at->depth -= closes;
 	return closes && at->depth == 0;
 }

@@ -11,14 +11,14 @@ const bool json_plain[256] = {
 	['='] = true, ['?' ... '['] = true, [']' ... 0x7f] = true,
 };
 
-static bool is_line_separator(const uint8_t *s) /* of three valid bytes: U+2028 or U+2029 */
+static bool is_line_separator(const uint8_t *bytes) /* of three valid bytes: U+2028 or U+2029 */
 {
-	return s[0] == 0xe2 && s[1] == 0x80 && (s[2] == 0xa8 || s[2] == 0xa9);
+	return bytes[0] == 0xe2 && bytes[1] == 0x80 && (bytes[2] == 0xa8 || bytes[2] == 0xa9);
 }
 
-static char short_escape(uint8_t c)
+static char short_escape(uint8_t byte)
 {
-	switch (c) {
+	switch (byte) {
 	case '\b':
 		return 'b';
 	case '\f':
@@ -31,81 +31,81 @@ static char short_escape(uint8_t c)
 		return 't';
 	case '"':
 	case '\\':
-		return (char)c;
+		return (char)byte;
 	default:
 		return 0;
 	}
 }
 
-static char *json_write_put(char *to, const void *p, size_t n)
+static char *json_write_put(char *to, const void *data, size_t n)
 {
-	memcpy(to, p, n);
+	memcpy(to, data, n);
 	return to + n;
 }
 
 #define SPECIAL_MAX 6
 
-/* Writes the encoding of the character at @s, which is not plain ASCII; *ret_len is its length in
- * @s. */
-static char *put_special(char *to, const uint8_t *s, size_t n, size_t *ret_len)
+/* Writes the JSON form of the character at @bytes, which is not plain ASCII. Sets *ret_len to the
+ * number of input bytes that it takes. */
+static char *put_special(char *to, const uint8_t *bytes, size_t n, size_t *ret_len)
 {
-	char unicode[SPECIAL_MAX] = { '\\', 'u', '0', '0', hex[s[0] >> 4], hex[s[0] & 15] };
-	char brief[2] = { '\\', short_escape(s[0]) };
-	size_t len = utf8_len(s, n);
+	char unicode[SPECIAL_MAX] = { '\\', 'u', '0', '0', hex[bytes[0] >> 4], hex[bytes[0] & 15] };
+	char brief[2] = { '\\', short_escape(bytes[0]) };
+	size_t len = utf8_len(bytes, n);
 
 	*ret_len = len ? len : 1;
 	if (brief[1])
 		return json_write_put(to, brief, sizeof(brief));
-	if (s[0] < 0x80)
+	if (bytes[0] < 0x80)
 		return json_write_put(to, unicode, sizeof(unicode));
 	if (len == 0)
 		return json_write_put(to, "\\ufffd", 6);
-	if (len == 3 && is_line_separator(s))
-		return json_write_put(to, s[2] == 0xa8 ? "\\u2028" : "\\u2029", 6);
-	return json_write_put(to, s, len);
+	if (len == 3 && is_line_separator(bytes))
+		return json_write_put(to, bytes[2] == 0xa8 ? "\\u2028" : "\\u2029", 6);
+	return json_write_put(to, bytes, len);
 }
 
-char *json_put_string(char *to, const char *s, size_t n)
+char *json_put_string(char *to, const char *text, size_t n)
 {
-	const uint8_t *p = (const uint8_t *)s;
+	const uint8_t *bytes = (const uint8_t *)text;
 
 	*to++ = '"';
 	for (size_t i = 0, len; i < n; i += len) {
 		len = 1;
-		if (json_plain[p[i]])
-			*to++ = (char)p[i];
+		if (json_plain[bytes[i]])
+			*to++ = (char)bytes[i];
 		else
-			to = put_special(to, p + i, n - i, &len);
+			to = put_special(to, bytes + i, n - i, &len);
 	}
 	*to++ = '"';
 	return to;
 }
 
-static size_t string_len(const char *s, size_t n)
+static size_t string_len(const char *text, size_t n)
 {
-	const uint8_t *p = (const uint8_t *)s;
+	const uint8_t *bytes = (const uint8_t *)text;
 	size_t total = 2;
 
 	for (size_t i = 0, len; i < n; i += len) {
 		char special[SPECIAL_MAX];
 
 		len = 1;
-		if (json_plain[p[i]])
+		if (json_plain[bytes[i]])
 			total++;
 		else
-			total += (size_t)(put_special(special, p + i, n - i, &len) - special);
+			total += (size_t)(put_special(special, bytes + i, n - i, &len) - special);
 	}
 	return total;
 }
 
-int json_write_string(struct buf *out, const char *s, size_t n)
+int json_write_string(struct buf *out, const char *text, size_t n)
 {
-	size_t len = string_len(s, n);
+	size_t len = string_len(text, n);
 	int r = buf_reserve(out, len);
 
 	if (r < 0)
 		return r;
-	json_put_string((char *)out->data + out->len, s, n);
+	json_put_string((char *)out->data + out->len, text, n);
 	out->len += len;
 	return 0;
 }
@@ -122,36 +122,36 @@ int json_write_member(struct buf *out, const char *key, const char *value, size_
 	return r;
 }
 
-char *json_put_uint(char *to, uint64_t v)
+char *json_put_uint(char *to, uint64_t value)
 {
 	size_t n = 1;
 
-	for (uint64_t rest = v; rest >= 10; rest /= 10)
+	for (uint64_t rest = value; rest >= 10; rest /= 10)
 		n++;
-	for (size_t i = n; i-- > 0; v /= 10)
-		to[i] = (char)('0' + v % 10);
+	for (size_t i = n; i-- > 0; value /= 10)
+		to[i] = (char)('0' + value % 10);
 	return to + n;
 }
 
-char *json_put_int(char *to, int64_t v)
+char *json_put_int(char *to, int64_t value)
 {
-	if (v >= 0)
-		return json_put_uint(to, (uint64_t)v);
+	if (value >= 0)
+		return json_put_uint(to, (uint64_t)value);
 	*to++ = '-';
-	return json_put_uint(to, -(uint64_t)v);
+	return json_put_uint(to, -(uint64_t)value);
 }
 
-int json_write_uint(struct buf *out, uint64_t v)
+int json_write_uint(struct buf *out, uint64_t value)
 {
 	char text[JSON_NUMBER_MAX];
 
-	return buf_append(out, text, (size_t)(json_put_uint(text, v) - text));
+	return buf_append(out, text, (size_t)(json_put_uint(text, value) - text));
 }
 
 int json_vprint(struct buf *out, const char *fmt, va_list ap)
 {
 	size_t start = out->len, n;
-	const char *s;
+	const char *text;
 	int r = 0;
 
 	for (; r == 0 && *fmt; fmt += 2) {
@@ -164,9 +164,9 @@ int json_vprint(struct buf *out, const char *fmt, va_list ap)
 			r = json_write_uint(out, va_arg(ap, unsigned));
 			continue;
 		}
-		s = va_arg(ap, const char *);
-		n = fmt[1] == 't' ? va_arg(ap, size_t) : strlen(s);
-		r = fmt[1] == 'r' ? buf_append(out, s, n) : json_write_string(out, s, n);
+		text = va_arg(ap, const char *);
+		n = fmt[1] == 't' ? va_arg(ap, size_t) : strlen(text);
+		r = fmt[1] == 'r' ? buf_append(out, text, n) : json_write_string(out, text, n);
 	}
 	if (r < 0)
 		out->len = start;
@@ -193,13 +193,13 @@ static int write_line_break(struct buf *out, size_t depth)
 	return r;
 }
 
-/* Length of the valid JSON string at @s with its quotes. */
-static size_t quoted_len(const char *s)
+/* Length of the valid JSON string at @text with its quotes. */
+static size_t quoted_len(const char *text)
 {
 	size_t n = 1;
 
-	while (s[n] != '"')
-		n += s[n] == '\\' ? 2 : 1;
+	while (text[n] != '"')
+		n += text[n] == '\\' ? 2 : 1;
 	return n + 1;
 }
 

@@ -14,16 +14,16 @@
 
 #include "util/buf.h"
 
-/* Appends the @n bytes at @s as a quoted JSON string. Uses the escapes \" \\ \n \r \t \b \f, and
+/* Appends the @n bytes at @text as a quoted JSON string. Uses the escapes \" \\ \n \r \t \b \f, and
  * \uXXXX for other control characters, <, >, &, U+2028 and U+2029. Each byte that is invalid UTF-8
  * becomes U+FFFD. */
-int json_write_string(struct buf *out, const char *s, size_t n);
+int json_write_string(struct buf *out, const char *text, size_t n);
 
 /* Appends "key":"value". The @n bytes of @value are escaped, but @key is not. */
 int json_write_member(struct buf *out, const char *key, const char *value, size_t n);
 
-/* Appends @v as a decimal number. */
-int json_write_uint(struct buf *out, uint64_t v);
+/* Appends @value as a decimal number. */
+int json_write_uint(struct buf *out, uint64_t value);
 
 /*
  * Appends the template @fmt, and replaces these placeholders by the arguments:
@@ -52,12 +52,12 @@ extern const bool json_plain[256];
 
 /* Writes a quoted and escaped string to @to, which has room for JSON_STRING_MAX(@n) bytes. Returns
  * the end of the output. */
-char *json_put_string(char *to, const char *s, size_t n);
+char *json_put_string(char *to, const char *text, size_t n);
 
-/* Writes @v in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
+/* Writes @value in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
  * output. */
-char *json_put_int(char *to, int64_t v);
+char *json_put_int(char *to, int64_t value);
 
-/* Writes @v in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
+/* Writes @value in decimal to @to, which has room for JSON_NUMBER_MAX bytes. Returns the end of the
  * output. */
-char *json_put_uint(char *to, uint64_t v);
+char *json_put_uint(char *to, uint64_t value);

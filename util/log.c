@@ -33,9 +33,9 @@ bool log_enabled(enum log_level level)
 	return level <= log_max;
 }
 
-const char *log_quote(const char *s, size_t len, char *out, size_t cap)
+const char *log_quote(const char *text, size_t len, char *out, size_t cap)
 {
-	quote_line(s, len, out, cap);
+	quote_line(text, len, out, cap);
 	return out;
 }
 

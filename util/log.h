@@ -31,7 +31,7 @@ bool log_enabled(enum log_level level);
 
 /* Escapes untrusted text for use in a message, and truncates it to fit the @cap bytes of @out.
  * Returns @out. */
-const char *log_quote(const char *s, size_t len, char *out, size_t cap);
+const char *log_quote(const char *text, size_t len, char *out, size_t cap);
 
 /* Logs one line if @level is enabled. @area names the part of the program that logs. */
 void log_write(enum log_level level, const char *area, const char *fmt, ...)

@@ -12,7 +12,7 @@
 /* A message, which the sender embeds in an object of its own. */
 struct mbox_msg {
 	struct mbox_msg *next;
-	void (*fn)(struct mbox_msg *m); /* the callback, which takes ownership of the message */
+	void (*fn)(struct mbox_msg *msg); /* the callback, which takes ownership of the message */
 };
 
 struct mbox {
@@ -23,15 +23,15 @@ struct mbox {
 };
 
 /* Initialises a mailbox whose callbacks run on @loop. Returns 0 or -errno. */
-int mbox_init(struct mbox *m, uv_loop_t *loop);
+int mbox_init(struct mbox *mbox, uv_loop_t *loop);
 
 /* Queues @msg and wakes the loop. The caller sets @msg->fn first, and keeps the message valid until
  * that callback runs. */
-void mbox_post(struct mbox *m, struct mbox_msg *msg);
+void mbox_post(struct mbox *mbox, struct mbox_msg *msg);
 
 /* Runs the callbacks of all queued messages on the calling thread. Shutdown uses it. */
-void mbox_drain(struct mbox *m);
+void mbox_drain(struct mbox *mbox);
 
 /* Closes the libuv handle of the mailbox; call it on the loop's thread. Messages can still be
  * posted afterwards, but only mbox_drain runs them. */
-void mbox_close(struct mbox *m);
+void mbox_close(struct mbox *mbox);

@@ -11,9 +11,9 @@
 
 char *path_join(const char *dir, const char *name)
 {
-	char *p;
+	char *path;
 
-	return asprintf(&p, "%s/%s", dir, name) < 0 ? NULL : p;
+	return asprintf(&path, "%s/%s", dir, name) < 0 ? NULL : path;
 }
 
 struct path path_in(const char *dir, const char *name)
@@ -41,31 +41,31 @@ const struct dirent *path_next_entry(DIR *dir)
 
 bool path_is_empty(const char *dir)
 {
-	DIR *d = opendir(dir);
-	bool empty = d ? !path_next_entry(d) : errno == ENOENT;
+	DIR *listing = opendir(dir);
+	bool empty = listing ? !path_next_entry(listing) : errno == ENOENT;
 
-	if (d)
-		closedir(d);
+	if (listing)
+		closedir(listing);
 	return empty;
 }
 
 int path_mkdirs(const char *path, mode_t mode, struct err *e)
 {
-	char *copy = strdup(path), *p;
+	char *copy = strdup(path), *cursor;
 	int r = 0;
 
 	if (!copy)
 		return err_sys(e, -ENOMEM, "%s", path);
-	for (p = copy + 1; r == 0; p++) {
-		char c = *p;
+	for (cursor = copy + 1; r == 0; cursor++) {
+		char saved = *cursor;
 
-		if (c != '/' && c != '\0')
+		if (saved != '/' && saved != '\0')
 			continue;
-		*p = '\0';
+		*cursor = '\0';
 		if (mkdir(copy, mode) < 0 && errno != EEXIST)
 			r = err_sys(e, -errno, "cannot create folder %s", copy);
-		*p = c;
-		if (c == '\0')
+		*cursor = saved;
+		if (saved == '\0')
 			break;
 	}
 	free(copy);
@@ -104,36 +104,36 @@ int path_set_mtime(int fd, int64_t ns)
 	return futimens(fd, times) < 0 ? -errno : 0;
 }
 
-int path_read_at(int fd, void *p, size_t n, uint64_t at)
+int path_read_at(int fd, void *data, size_t n, uint64_t at)
 {
-	char *to = p;
+	char *to = data;
 
 	while (n > 0) {
-		ssize_t k = pread(fd, to, n, (off_t)at);
+		ssize_t got = pread(fd, to, n, (off_t)at);
 
-		if (k < 0 && errno == EINTR)
+		if (got < 0 && errno == EINTR)
 			continue;
-		if (k <= 0)
-			return k < 0 ? -errno : -EBADMSG;
-		to += k;
-		at += (uint64_t)k;
-		n -= (size_t)k;
+		if (got <= 0)
+			return got < 0 ? -errno : -EBADMSG;
+		to += got;
+		at += (uint64_t)got;
+		n -= (size_t)got;
 	}
 	return 0;
 }
 
 int path_write_all(int fd, const void *data, size_t len)
 {
-	const char *p = data;
+	const char *cursor = data;
 
 	while (len > 0) {
-		ssize_t n = write(fd, p, len);
+		ssize_t n = write(fd, cursor, len);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
 			return -errno;
-		p += n;
+		cursor += n;
 		len -= (size_t)n;
 	}
 	return 0;

@@ -93,7 +93,7 @@ int path_set_mtime(int fd, int64_t ns);
 
 /* Reads exactly @n bytes at the offset @at. Returns 0, -EBADMSG if the file is too short, or
  * another -errno. */
-int path_read_at(int fd, void *p, size_t n, uint64_t at);
+int path_read_at(int fd, void *data, size_t n, uint64_t at);
 
 /* Writes all @len bytes, and continues after short writes and EINTR. Returns 0 or -errno. */
 int path_write_all(int fd, const void *data, size_t len);

@@ -42,90 +42,90 @@ static const struct signature signatures[] = {
 
 /* Detects the encoding by the first bytes; returns the length of a byte-order mark. Leaves it
  * undecided if more bytes are needed (not with @last), or if the file is rejected. */
-static size_t detect_encoding(struct plain_text *t, const uint8_t *p, size_t n, bool last)
+static size_t detect_encoding(struct plain_text *decoder, const uint8_t *data, size_t n, bool last)
 {
 	for (size_t i = 0; i < ARRAY_LEN(signatures); i++) {
 		const struct signature *signature = &signatures[i];
 
-		if (memcmp(p, signature->bytes, n < signature->n ? n : signature->n) != 0 ||
+		if (memcmp(data, signature->bytes, n < signature->n ? n : signature->n) != 0 ||
 		    (n < signature->n && last))
 			continue;
 		if (n >= signature->n && signature->reason)
-			err_set(&t->failed, -EINVAL, "%s", signature->reason);
+			err_set(&decoder->failed, -EINVAL, "%s", signature->reason);
 		else if (n >= signature->n)
-			t->encoding = signature->encoding;
-		return t->encoding == PLAIN_UNDECIDED ? 0 : signature->n;
+			decoder->encoding = signature->encoding;
+		return decoder->encoding == PLAIN_UNDECIDED ? 0 : signature->n;
 	}
 	if (n < 2 && !last)
 		return 0;
 	/* Every format we read begins with an ASCII character, which UTF-16 writes with a zero
 	 * byte. Text in UTF-8 contains none. */
-	if (n < 2 || (p[0] == 0) == (p[1] == 0))
-		t->encoding = PLAIN_UTF8;
+	if (n < 2 || (data[0] == 0) == (data[1] == 0))
+		decoder->encoding = PLAIN_UTF8;
 	else
-		t->encoding = p[0] ? PLAIN_UTF16_LE : PLAIN_UTF16_BE;
+		decoder->encoding = data[0] ? PLAIN_UTF16_LE : PLAIN_UTF16_BE;
 	return 0;
 }
 
 /* ---- decoding ---- */
 
-static void append(struct plain_text *t, struct buf *to, const void *p, size_t n)
+static void append(struct plain_text *decoder, struct buf *to, const void *data, size_t n)
 {
-	int r = buf_append(to, p, n);
+	int r = buf_append(to, data, n);
 
 	if (r < 0)
-		err_sys(&t->failed, r, "decoding text");
+		err_sys(&decoder->failed, r, "decoding text");
 }
 
 /* Appends valid UTF-8, with all line ends converted to LF. */
-static void put_text(struct plain_text *t, const char *p, size_t n)
+static void put_text(struct plain_text *decoder, const char *text, size_t n)
 {
-	int r = buf_reserve(&t->out, n);
-	char last = t->after_cr ? '\r' : '\0';
-	uint8_t *out = t->out.data;
-	size_t len = t->out.len;
+	int r = buf_reserve(&decoder->out, n);
+	char last = decoder->after_cr ? '\r' : '\0';
+	uint8_t *out = decoder->out.data;
+	size_t len = decoder->out.len;
 
 	if (r < 0)
-		err_sys(&t->failed, r, "decoding text");
-	for (size_t i = 0; r == 0 && i < n; last = p[i++])
-		if (p[i] != '\n' || last != '\r')
-			out[len++] = (uint8_t)(p[i] == '\r' ? '\n' : p[i]);
-	t->after_cr = last == '\r';
-	t->out.len = len;
+		err_sys(&decoder->failed, r, "decoding text");
+	for (size_t i = 0; r == 0 && i < n; last = text[i++])
+		if (text[i] != '\n' || last != '\r')
+			out[len++] = (uint8_t)(text[i] == '\r' ? '\n' : text[i]);
+	decoder->after_cr = last == '\r';
+	decoder->out.len = len;
 }
 
-static void reject_byte(struct plain_text *t, uint8_t c)
+static void reject_byte(struct plain_text *decoder, uint8_t byte)
 {
-	err_set(&t->failed, -EINVAL,
-		"byte 0x%02x is not UTF-8: save the file as UTF-8, or convert it with iconv", c);
+	err_set(&decoder->failed, -EINVAL,
+		"byte 0x%02x is not UTF-8: save the file as UTF-8, or convert it with iconv", byte);
 }
 
 /* No text has a zero byte. */
-static void reject_binary(struct plain_text *t)
+static void reject_binary(struct plain_text *decoder)
 {
-	err_set(&t->failed, -EINVAL,
+	err_set(&decoder->failed, -EINVAL,
 		"binary data, or UTF-16 after UTF-8 (>> of PowerShell). For the folder of a "
 		"stopped peer, or its unpacked archive: %s --export FOLDER",
 		program_command());
 }
 
-/* Returns the length of the complete characters at @p. */
-static size_t span_utf8(struct plain_text *t, const uint8_t *p, size_t n)
+/* Returns the length of the complete characters at @data. */
+static size_t span_utf8(struct plain_text *decoder, const uint8_t *data, size_t n)
 {
-	const uint8_t *zero = memchr(p, 0, n);
-	size_t len = utf8_span(p, zero ? (size_t)(zero - p) : n);
+	const uint8_t *zero = memchr(data, 0, n);
+	size_t len = utf8_span(data, zero ? (size_t)(zero - data) : n);
 
-	if (len < n && p + len == zero)
-		reject_binary(t);
-	else if (len < n && !utf8_is_start(p + len, n - len))
-		reject_byte(t, p[len]);
+	if (len < n && data + len == zero)
+		reject_binary(decoder);
+	else if (len < n && !utf8_is_start(data + len, n - len))
+		reject_byte(decoder, data[len]);
 	return len;
 }
 
-/* Decodes the complete characters at @p, and returns their length. */
-static size_t decode_utf16(struct plain_text *t, const uint8_t *p, size_t n)
+/* Decodes the complete characters at @data, and returns their length. */
+static size_t decode_utf16(struct plain_text *decoder, const uint8_t *data, size_t n)
 {
-	bool little = t->encoding == PLAIN_UTF16_LE;
+	bool little = decoder->encoding == PLAIN_UTF16_LE;
 	size_t at = 0;
 
 	while (n - at >= 2) {
@@ -137,135 +137,139 @@ static size_t decode_utf16(struct plain_text *t, const uint8_t *p, size_t n)
 
 		for (size_t i = 0; i < count; i++)
 			units[i] =
-			    (uint16_t)(p[at + 2 * i + little] << 8 | p[at + 2 * i + !little]);
+			    (uint16_t)(data[at + 2 * i + little] << 8 | data[at + 2 * i + !little]);
 		len = u16_mbtoucr(&rune, units, count);
 		if (len == -1)
-			err_set(&t->failed, -EINVAL,
+			err_set(&decoder->failed, -EINVAL,
 				"invalid UTF-16 (half a surrogate pair): the file is damaged");
 		else if (len > 0 && rune == 0)
-			reject_binary(t);
-		if (len < 0 || t->failed.code < 0) /* or the pair is incomplete */
+			reject_binary(decoder);
+		if (len < 0 || decoder->failed.code < 0) /* or the pair is incomplete */
 			break;
-		put_text(t, text, utf8_put(text, rune));
+		put_text(decoder, text, utf8_put(text, rune));
 		at += 2 * (size_t)len;
 	}
 	return at;
 }
 
-void text_pos_advance(struct text_pos *pos, const char *p, size_t n)
+void text_pos_advance(struct text_pos *pos, const char *text, size_t n)
 {
 	const char *newline;
 
-	while (n > 0 && (newline = memchr(p, '\n', n))) {
+	while (n > 0 && (newline = memchr(text, '\n', n))) {
 		pos->line++;
 		pos->column = 1;
-		n -= (size_t)(newline + 1 - p);
-		p = newline + 1;
+		n -= (size_t)(newline + 1 - text);
+		text = newline + 1;
 	}
 	for (size_t i = 0; i < n; i++)
-		pos->column += ((uint8_t)p[i] & 0xc0) != 0x80;
+		pos->column += ((uint8_t)text[i] & 0xc0) != 0x80;
 }
 
 /* ---- text in pieces ---- */
 
 /* Checks for an incomplete character at the end of the file. */
-static void check_end(struct plain_text *t)
+static void check_end(struct plain_text *decoder)
 {
 	/* A tool without UTF-16 support has appended a single-byte newline. */
-	if (t->encoding != PLAIN_UTF8 && t->rest.len == 1 && *t->rest.data == '\n')
-		put_text(t, "\n", 1);
-	else if (t->encoding == PLAIN_UTF8 && t->rest.len > 0)
-		reject_byte(t, *t->rest.data);
-	else if (t->rest.len > 0)
+	if (decoder->encoding != PLAIN_UTF8 && decoder->rest.len == 1 &&
+	    *decoder->rest.data == '\n')
+		put_text(decoder, "\n", 1);
+	else if (decoder->encoding == PLAIN_UTF8 && decoder->rest.len > 0)
+		reject_byte(decoder, *decoder->rest.data);
+	else if (decoder->rest.len > 0)
 		err_set(
-		    &t->failed, -EINVAL,
+		    &decoder->failed, -EINVAL,
 		    "incomplete character at the end of the UTF-16 text: the file is truncated");
 }
 
-/* Decodes the rest of the previous pieces and @n bytes at @p. What is incomplete is the new rest:
- * a character, or the start of a file whose encoding is still unknown. */
-static int decode(struct plain_text *t, const uint8_t *p, size_t n, bool last, const char **ret,
-		  size_t *ret_n, struct err *e)
+/* Decodes the rest of the previous pieces and @n bytes at @data. What is incomplete is the new
+ * rest: a character, or the start of a file whose encoding is still unknown. */
+static int decode(struct plain_text *decoder, const uint8_t *data, size_t n, bool last,
+		  const char **ret, size_t *ret_n, struct err *e)
 {
-	struct buf joined = t->rest;
+	struct buf joined = decoder->rest;
 	size_t len = 0;
 
 	*ret = "";
 	*ret_n = 0;
-	if (t->failed.code < 0)
-		return err_set(e, t->failed.code, "%s", t->failed.msg);
-	buf_reset(&t->out);
-	buf_reset(&t->joined);
+	if (decoder->failed.code < 0)
+		return err_set(e, decoder->failed.code, "%s", decoder->failed.msg);
+	buf_reset(&decoder->out);
+	buf_reset(&decoder->joined);
 	if (joined.len > 0) {
-		t->rest = t->joined;
-		t->joined = joined;
-		append(t, &t->joined, p, n);
-		p = t->joined.data;
-		n = t->joined.len;
+		decoder->rest = decoder->joined;
+		decoder->joined = joined;
+		append(decoder, &decoder->joined, data, n);
+		data = decoder->joined.data;
+		n = decoder->joined.len;
 	}
-	p = n > 0 ? p : (const uint8_t *)"";
-	if (t->encoding == PLAIN_UNDECIDED)
-		len = detect_encoding(t, p, n, last);
-	p += len;
+	data = n > 0 ? data : (const uint8_t *)"";
+	if (decoder->encoding == PLAIN_UNDECIDED)
+		len = detect_encoding(decoder, data, n, last);
+	data += len;
 	n -= len;
-	if (t->encoding == PLAIN_UNDECIDED)
+	if (decoder->encoding == PLAIN_UNDECIDED)
 		len = 0;
-	else if (t->encoding == PLAIN_UTF8)
-		len = span_utf8(t, p, n);
+	else if (decoder->encoding == PLAIN_UTF8)
+		len = span_utf8(decoder, data, n);
 	else
-		len = decode_utf16(t, p, n);
-	append(t, &t->rest, p + len, n - len);
-	if (t->encoding == PLAIN_UTF8 && (t->after_cr || memchr(p, '\r', len)))
-		put_text(t, (const char *)p, len);
-	else if (t->encoding == PLAIN_UTF8) /* without a copy */
-		*ret = (const char *)p, *ret_n = len;
-	if (last && t->failed.code == 0)
-		check_end(t);
-	if (t->out.len > 0)
-		*ret = (const char *)t->out.data, *ret_n = t->out.len;
-	text_pos_advance(&t->pos, *ret, *ret_n);
-	if (t->failed.code < 0 && t->encoding != PLAIN_UNDECIDED)
-		err_wrap(&t->failed, 0, "line %llu, column %llu", (unsigned long long)t->pos.line,
-			 (unsigned long long)t->pos.column);
-	return t->failed.code < 0 ? err_set(e, t->failed.code, "%s", t->failed.msg) : 0;
+		len = decode_utf16(decoder, data, n);
+	append(decoder, &decoder->rest, data + len, n - len);
+	if (decoder->encoding == PLAIN_UTF8 && (decoder->after_cr || memchr(data, '\r', len)))
+		put_text(decoder, (const char *)data, len);
+	else if (decoder->encoding == PLAIN_UTF8) /* without a copy */
+		*ret = (const char *)data, *ret_n = len;
+	if (last && decoder->failed.code == 0)
+		check_end(decoder);
+	if (decoder->out.len > 0)
+		*ret = (const char *)decoder->out.data, *ret_n = decoder->out.len;
+	text_pos_advance(&decoder->pos, *ret, *ret_n);
+	if (decoder->failed.code < 0 && decoder->encoding != PLAIN_UNDECIDED)
+		err_wrap(&decoder->failed, 0, "line %llu, column %llu",
+			 (unsigned long long)decoder->pos.line,
+			 (unsigned long long)decoder->pos.column);
+	return decoder->failed.code < 0
+		   ? err_set(e, decoder->failed.code, "%s", decoder->failed.msg)
+		   : 0;
 }
 
-void plain_text_init(struct plain_text *t)
+void plain_text_init(struct plain_text *decoder)
 {
-	*t = (struct plain_text){ .pos = { 1, 1 } };
+	*decoder = (struct plain_text){ .pos = { 1, 1 } };
 }
 
-void plain_text_deinit(struct plain_text *t)
+void plain_text_deinit(struct plain_text *decoder)
 {
-	buf_deinit(&t->out);
-	buf_deinit(&t->joined);
-	buf_deinit(&t->rest);
+	buf_deinit(&decoder->out);
+	buf_deinit(&decoder->joined);
+	buf_deinit(&decoder->rest);
 }
 
-int plain_text_feed(struct plain_text *t, const void *p, size_t n, const char **ret, size_t *ret_n,
-		    struct err *e)
+int plain_text_feed(struct plain_text *decoder, const void *data, size_t n, const char **ret,
+		    size_t *ret_n, struct err *e)
 {
-	return decode(t, p, n, false, ret, ret_n, e);
+	return decode(decoder, data, n, false, ret, ret_n, e);
 }
 
-int plain_text_finish(struct plain_text *t, const char **ret, size_t *ret_n, struct err *e)
+int plain_text_finish(struct plain_text *decoder, const char **ret, size_t *ret_n, struct err *e)
 {
-	return decode(t, NULL, 0, true, ret, ret_n, e);
+	return decode(decoder, NULL, 0, true, ret, ret_n, e);
 }
 
 /* ---- whole files ---- */
 
-int plain_text_decode(const void *p, size_t n, struct buf *out, struct err *e)
+int plain_text_decode(const void *data, size_t n, struct buf *out, struct err *e)
 {
-	struct plain_text t;
+	struct plain_text decoder;
 	const char *text;
 	size_t len;
 	int r, append = 0;
 
-	plain_text_init(&t);
-	r = decode(&t, p, n, true, &text, &len, e);
+	plain_text_init(&decoder);
+	r = decode(&decoder, data, n, true, &text, &len, e);
 	if (r == 0)
 		append = buf_append(out, text, len);
-	plain_text_deinit(&t);
+	plain_text_deinit(&decoder);
 	return append < 0 ? err_sys(e, append, "decoding text") : r;
 }

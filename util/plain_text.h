@@ -19,7 +19,7 @@
 
 /* Decodes the @n bytes of a whole file, and appends the text to @out. Returns 0, -EINVAL for
  * invalid text, -ENOMEM, or -EFBIG at the size limit of @out. Appends nothing on failure. */
-int plain_text_decode(const void *p, size_t n, struct buf *out, struct err *e);
+int plain_text_decode(const void *data, size_t n, struct buf *out, struct err *e);
 
 /* ---- decoding a file that arrives in pieces ---- */
 
@@ -37,8 +37,8 @@ struct text_pos {
 	uint64_t line, column;
 };
 
-/* Advances @pos over the @n bytes of UTF-8 text at @p. */
-void text_pos_advance(struct text_pos *pos, const char *p, size_t n);
+/* Advances @pos over the @n bytes of UTF-8 text at @text. */
+void text_pos_advance(struct text_pos *pos, const char *text, size_t n);
 
 /* A streaming decoder for one text file. */
 struct plain_text {
@@ -58,20 +58,20 @@ struct plain_text {
 };
 
 /* Initialises a decoder for the start of a file. */
-void plain_text_init(struct plain_text *t);
+void plain_text_init(struct plain_text *decoder);
 
 /* Frees the buffers of a decoder. */
-void plain_text_deinit(struct plain_text *t);
+void plain_text_deinit(struct plain_text *decoder);
 
 /*
  * Decodes the next @n bytes of the file. Sets *@ret and *@ret_n to the decoded text, which is valid
- * until the next call, and points into @p if no conversion was needed.
+ * until the next call, and points into @data if no conversion was needed.
  * Returns 0, -EINVAL or -ENOMEM. On failure, *@ret is the text before the error, so that results do
  * not depend on how the file is split. All later calls return the same error.
  */
-int plain_text_feed(struct plain_text *t, const void *p, size_t n, const char **ret, size_t *ret_n,
-		    struct err *e);
+int plain_text_feed(struct plain_text *decoder, const void *data, size_t n, const char **ret,
+		    size_t *ret_n, struct err *e);
 
 /* Ends the file, and sets *@ret and *@ret_n to the remaining text. Returns 0, -EINVAL if the last
  * character is incomplete, or another error of plain_text_feed. */
-int plain_text_finish(struct plain_text *t, const char **ret, size_t *ret_n, struct err *e);
+int plain_text_finish(struct plain_text *decoder, const char **ret, size_t *ret_n, struct err *e);

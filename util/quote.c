@@ -44,21 +44,21 @@ static size_t escape(uint32_t rune, bool is_rune, char out[QUOTE_MAX + 1])
 }
 
 /* The next character in quoted form; @taken: its length in the text. */
-static size_t quote_next(const uint8_t *p, size_t n, size_t *taken, char out[QUOTE_MAX + 1])
+static size_t quote_next(const uint8_t *data, size_t n, size_t *taken, char out[QUOTE_MAX + 1])
 {
 	ucs4_t rune;
-	int len = u8_mbtoucr(&rune, p, n);
+	int len = u8_mbtoucr(&rune, data, n);
 
 	*taken = len > 0 ? (size_t)len : 1;
 	if (len < 0 || is_hidden(rune))
-		return escape(len < 0 ? p[0] : rune, len > 0, out);
-	memcpy(out, p, *taken);
+		return escape(len < 0 ? data[0] : rune, len > 0, out);
+	memcpy(out, data, *taken);
 	return *taken;
 }
 
-size_t quote_line(const void *p, size_t n, char *out, size_t cap)
+size_t quote_line(const void *data, size_t n, char *out, size_t cap)
 {
-	const uint8_t *at = p;
+	const uint8_t *at = data;
 	char shown[QUOTE_MAX + 1];
 	size_t have = 0, taken;
 
@@ -74,14 +74,14 @@ size_t quote_line(const void *p, size_t n, char *out, size_t cap)
 	return have;
 }
 
-int quote_append(struct buf *out, const char *s)
+int quote_append(struct buf *out, const char *text)
 {
 	char shown[QUOTE_MAX + 1];
-	size_t n = strlen(s), taken;
+	size_t n = strlen(text), taken;
 	int r = 0;
 
-	for (; r == 0 && n > 0; s += taken, n -= taken) {
-		size_t len = quote_next((const uint8_t *)s, n, &taken, shown);
+	for (; r == 0 && n > 0; text += taken, n -= taken) {
+		size_t len = quote_next((const uint8_t *)text, n, &taken, shown);
 
 		r = buf_append(out, shown, len);
 	}
@@ -89,13 +89,13 @@ int quote_append(struct buf *out, const char *s)
 }
 
 /* Length of the text without an incomplete character at its end. */
-static size_t whole_len(const char *s, size_t n)
+static size_t whole_len(const char *text, size_t n)
 {
-	const uint8_t *p = (const uint8_t *)s;
+	const uint8_t *bytes = (const uint8_t *)text;
 
 	for (size_t i = n; i > 0 && n - i < UTF8_MAX; i--)
-		if (p[i - 1] >= 0xc0)
-			return utf8_len(p + i - 1, n - i + 1) ? n : i - 1;
+		if (bytes[i - 1] >= 0xc0)
+			return utf8_len(bytes + i - 1, n - i + 1) ? n : i - 1;
 	return n;
 }
 
@@ -110,7 +110,7 @@ size_t quote_format(char *out, size_t cap, const char *fmt, va_list ap)
 	    raw, (size_t)n < sizeof(raw) ? (size_t)n : whole_len(raw, sizeof(raw) - 1), out, cap);
 }
 
-void quote_print(FILE *f, const char *fmt, ...)
+void quote_print(FILE *file, const char *fmt, ...)
 {
 	char line[2 * PRINT_MAX];
 	va_list ap;
@@ -118,67 +118,67 @@ void quote_print(FILE *f, const char *fmt, ...)
 	va_start(ap, fmt);
 	quote_format(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	fprintf(f, "%s\n", line);
+	fprintf(file, "%s\n", line);
 }
 
-static bool is_plain(const char *s)
+static bool is_plain(const char *text)
 {
 	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 				    "_-./:@%+,=";
 
-	return *s && s[strspn(s, plain)] == '\0';
+	return *text && text[strspn(text, plain)] == '\0';
 }
 
-static bool is_shown_as_it_is(const char *s)
+static bool is_shown_as_it_is(const char *text)
 {
 	char shown[QUOTE_MAX + 1];
-	size_t n = strlen(s), taken;
+	size_t n = strlen(text), taken;
 
-	for (; n > 0; s += taken, n -= taken) {
-		size_t len = quote_next((const uint8_t *)s, n, &taken, shown);
+	for (; n > 0; text += taken, n -= taken) {
+		size_t len = quote_next((const uint8_t *)text, n, &taken, shown);
 
-		if (len != taken || memcmp(shown, s, len) != 0)
+		if (len != taken || memcmp(shown, text, len) != 0)
 			return false;
 	}
 	return true;
 }
 
 /* 'it'\''s' */
-static int quote_simple(struct buf *b, const char *s)
+static int quote_simple(struct buf *buf, const char *text)
 {
-	int r = buf_byte(b, '\'');
+	int r = buf_byte(buf, '\'');
 
-	for (; r == 0 && *s; s++)
-		r = *s == '\'' ? buf_str(b, "'\\''") : buf_byte(b, (uint8_t)*s);
-	return r < 0 ? r : buf_byte(b, '\'');
+	for (; r == 0 && *text; text++)
+		r = *text == '\'' ? buf_str(buf, "'\\''") : buf_byte(buf, (uint8_t)*text);
+	return r < 0 ? r : buf_byte(buf, '\'');
 }
 
 /* $'...': everything but printable ASCII becomes an octal escape. */
-static int with_escapes(struct buf *b, const char *s)
+static int with_escapes(struct buf *buf, const char *text)
 {
-	int r = buf_str(b, "$'");
+	int r = buf_str(buf, "$'");
 
-	for (; r == 0 && *s; s++)
-		r = *s > ' ' && *s < 0x7f && *s != '\'' && *s != '\\'
-			? buf_byte(b, (uint8_t)*s)
-			: buf_printf(b, "\\%03o", (unsigned char)*s);
-	return r < 0 ? r : buf_byte(b, '\'');
+	for (; r == 0 && *text; text++)
+		r = *text > ' ' && *text < 0x7f && *text != '\'' && *text != '\\'
+			? buf_byte(buf, (uint8_t)*text)
+			: buf_printf(buf, "\\%03o", (unsigned char)*text);
+	return r < 0 ? r : buf_byte(buf, '\'');
 }
 
-const char *quote_shell(const char *s, char *out, size_t cap)
+const char *quote_shell(const char *text, char *out, size_t cap)
 {
-	struct buf b = BUF_INIT(cap - 1);
+	struct buf buf = BUF_INIT(cap - 1);
 	int r;
 
-	if (is_plain(s))
-		r = buf_str(&b, s);
+	if (is_plain(text))
+		r = buf_str(&buf, text);
 	else
-		r = is_shown_as_it_is(s) ? quote_simple(&b, s) : with_escapes(&b, s);
+		r = is_shown_as_it_is(text) ? quote_simple(&buf, text) : with_escapes(&buf, text);
 	if (r == 0)
-		memcpy(out, b.data, b.len);
-	out[r == 0 ? b.len : 0] = '\0';
+		memcpy(out, buf.data, buf.len);
+	out[r == 0 ? buf.len : 0] = '\0';
 	if (r < 0)
 		snprintf(out, cap, "...");
-	buf_deinit(&b);
+	buf_deinit(&buf);
 	return out;
 }

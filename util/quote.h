@@ -14,15 +14,15 @@
 
 #define QUOTE_MAX 10 /* length of the longest escape sequence, such as \U0010ffff */
 
-/* Escapes the @n bytes at @p into one zero-terminated line in @out, and returns its length. Control
- * characters (C0 and C1), line separators, characters that change the text direction, and invalid
- * UTF-8 become \n, \t, \r, \xNN or \uNNNN. Printable UTF-8 and backslashes are unchanged, so
- * escaping twice has no effect. Text that does not fit into @cap bytes is truncated between
+/* Escapes the @n bytes at @data into one zero-terminated line in @out, and returns its length.
+ * Control characters (C0 and C1), line separators, characters that change the text direction, and
+ * invalid UTF-8 become \n, \t, \r, \xNN or \uNNNN. Printable UTF-8 and backslashes are unchanged,
+ * so escaping twice has no effect. Text that does not fit into @cap bytes is truncated between
  * characters. */
-size_t quote_line(const void *p, size_t n, char *out, size_t cap);
+size_t quote_line(const void *data, size_t n, char *out, size_t cap);
 
-/* Appends @s to @out, escaped as by quote_line. Returns 0, -ENOMEM or -EFBIG. */
-int quote_append(struct buf *out, const char *s);
+/* Appends @text to @out, escaped as by quote_line. Returns 0, -ENOMEM or -EFBIG. */
+int quote_append(struct buf *out, const char *text);
 
 /* Formats a text like vsnprintf, and escapes it into @out like quote_line. Returns its length. */
 size_t quote_format(char *out, size_t cap, const char *fmt, va_list ap)
@@ -30,13 +30,13 @@ size_t quote_format(char *out, size_t cap, const char *fmt, va_list ap)
 
 /* Prints one formatted and escaped line, with a newline. The pinfs commands print all their output
  * with it. */
-void quote_print(FILE *f, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void quote_print(FILE *file, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* Buffer size for quote_shell, chosen so that the result fits into the message of a struct err. */
 #define QUOTE_WORD_MAX 384
 
-/* Quotes @s as one shell word that users can paste from a message, and returns @out. A word without
- * special characters is unchanged; one with control characters uses the $'...' form of bash, zsh
- * and POSIX 2024. A word that does not fit into @cap bytes becomes "...", because a truncated path
- * would name another file. */
-const char *quote_shell(const char *s, char *out, size_t cap);
+/* Quotes @text as one shell word that users can paste from a message, and returns @out. A word
+ * without special characters is unchanged; one with control characters uses the $'...' form of
+ * bash, zsh and POSIX 2024. A word that does not fit into @cap bytes becomes "...", because a
+ * truncated path would name another file. */
+const char *quote_shell(const char *text, char *out, size_t cap);

@@ -14,7 +14,7 @@ struct rate {
 
 /* Takes one token, and returns true if the action is allowed. The limiter allows @burst actions at
  * once, then one per @every_ms. @now_ms may come from any monotonic clock. */
-bool rate_take(struct rate *r, unsigned burst, uint64_t every_ms, uint64_t now_ms);
+bool rate_take(struct rate *rate, unsigned burst, uint64_t every_ms, uint64_t now_ms);
 
 /* Gives back the token of the last successful rate_take. @every_ms must be the same as there. */
-void rate_return(struct rate *r, uint64_t every_ms);
+void rate_return(struct rate *rate, uint64_t every_ms);

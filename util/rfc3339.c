@@ -7,10 +7,10 @@
 #define NS_PER_S 1000000000
 #define FRACTION_MAX 64 /* bytes; far more digits than any program writes */
 
-static void put_2(char *out, int v)
+static void put_2(char *out, int value)
 {
-	out[0] = (char)('0' + v / 10);
-	out[1] = (char)('0' + v % 10);
+	out[0] = (char)('0' + value / 10);
+	out[1] = (char)('0' + value % 10);
 }
 
 int rfc3339_format(int64_t unix_s, char out[RFC3339_LEN])
@@ -39,16 +39,16 @@ int rfc3339_format(int64_t unix_s, char out[RFC3339_LEN])
 
 int rfc3339_format_ns(struct buf *out, int64_t unix_ns)
 {
-	int64_t s = unix_ns / NS_PER_S, ns = unix_ns % NS_PER_S;
+	int64_t seconds = unix_ns / NS_PER_S, ns = unix_ns % NS_PER_S;
 	char text[RFC3339_LEN + 10];
 	size_t len = RFC3339_LEN;
 	int r;
 
 	if (ns < 0) {
 		ns += NS_PER_S;
-		s--;
+		seconds--;
 	}
-	r = rfc3339_format(s, text);
+	r = rfc3339_format(seconds, text);
 	if (r < 0)
 		return r;
 	if (ns > 0) {
@@ -63,11 +63,11 @@ int rfc3339_format_ns(struct buf *out, int64_t unix_ns)
 }
 
 /* Reads @n digits into *ret; false: another character. */
-static bool rfc3339_digits(const char *s, size_t n, int *ret)
+static bool rfc3339_digits(const char *text, size_t n, int *ret)
 {
 	*ret = 0;
 	for (size_t i = 0; i < n; i++) {
-		int d = s[i] - '0';
+		int d = text[i] - '0';
 
 		if (d < 0 || d > 9)
 			return false;
@@ -77,64 +77,67 @@ static bool rfc3339_digits(const char *s, size_t n, int *ret)
 }
 
 /* Parses all @n bytes as "Z", "+hh:mm" or "-hh:mm". */
-static bool parse_offset(const char *s, size_t n, int64_t *ret_s)
+static bool parse_offset(const char *text, size_t n, int64_t *ret_s)
 {
 	int hour, minute;
 
 	*ret_s = 0;
-	if (n == 1 && s[0] == 'Z')
+	if (n == 1 && text[0] == 'Z')
 		return true;
-	if (n != 6 || (s[0] != '+' && s[0] != '-') || s[3] != ':')
+	if (n != 6 || (text[0] != '+' && text[0] != '-') || text[3] != ':')
 		return false;
-	if (!rfc3339_digits(s + 1, 2, &hour) || !rfc3339_digits(s + 4, 2, &minute) || hour > 23 ||
-	    minute > 59)
+	if (!rfc3339_digits(text + 1, 2, &hour) || !rfc3339_digits(text + 4, 2, &minute) ||
+	    hour > 23 || minute > 59)
 		return false;
 	*ret_s = (int64_t)hour * 3600 + minute * 60;
-	if (s[0] == '-')
+	if (text[0] == '-')
 		*ret_s = -*ret_s;
 	return true;
 }
 
 /* Length of a fraction with its separator; 0: none; -EINVAL: no digits, or too many. */
-static int fraction_len(const char *s, size_t n)
+static int fraction_len(const char *text, size_t n)
 {
 	size_t len = 1;
 
-	if (n == 0 || (s[0] != '.' && s[0] != ','))
+	if (n == 0 || (text[0] != '.' && text[0] != ','))
 		return 0;
-	while (len < n && s[len] >= '0' && s[len] <= '9')
+	while (len < n && text[len] >= '0' && text[len] <= '9')
 		len++;
 	return len > 1 && len < FRACTION_MAX ? (int)len : -EINVAL;
 }
 
-int rfc3339_parse(const char *s, size_t n, int64_t *ret_unix_s)
+int rfc3339_parse(const char *text, size_t n, int64_t *ret_unix_s)
 {
 	struct tm given = { 0 }, tm;
-	int64_t offset, t;
+	int64_t offset, seconds;
 	int fraction;
 
 	if (n < RFC3339_LEN)
 		return -EINVAL;
-	if (s[4] != '-' || s[7] != '-' || s[10] != 'T' || s[13] != ':' || s[16] != ':')
+	if (text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' ||
+	    text[16] != ':')
 		return -EINVAL;
-	if (!rfc3339_digits(s, 4, &given.tm_year) || !rfc3339_digits(s + 5, 2, &given.tm_mon) ||
-	    !rfc3339_digits(s + 8, 2, &given.tm_mday) ||
-	    !rfc3339_digits(s + 11, 2, &given.tm_hour) ||
-	    !rfc3339_digits(s + 14, 2, &given.tm_min) || !rfc3339_digits(s + 17, 2, &given.tm_sec))
+	if (!rfc3339_digits(text, 4, &given.tm_year) ||
+	    !rfc3339_digits(text + 5, 2, &given.tm_mon) ||
+	    !rfc3339_digits(text + 8, 2, &given.tm_mday) ||
+	    !rfc3339_digits(text + 11, 2, &given.tm_hour) ||
+	    !rfc3339_digits(text + 14, 2, &given.tm_min) ||
+	    !rfc3339_digits(text + 17, 2, &given.tm_sec))
 		return -EINVAL;
 	given.tm_year -= 1900;
 	given.tm_mon--;
 	tm = given;
-	t = timegm(&tm); /* converts a 30th of February to a day that exists */
+	seconds = timegm(&tm); /* converts a 30th of February to a day that exists */
 	if (tm.tm_mon != given.tm_mon || tm.tm_mday != given.tm_mday ||
 	    tm.tm_hour != given.tm_hour || tm.tm_min != given.tm_min || tm.tm_sec != given.tm_sec)
 		return -EINVAL;
-	fraction = fraction_len(s + 19, n - 19);
-	if (fraction < 0 || !parse_offset(s + 19 + fraction, n - 19 - (size_t)fraction, &offset))
+	fraction = fraction_len(text + 19, n - 19);
+	if (fraction < 0 || !parse_offset(text + 19 + fraction, n - 19 - (size_t)fraction, &offset))
 		return -EINVAL;
-	t -= offset;
-	if (t < RFC3339_UNSET || t > RFC3339_MAX)
+	seconds -= offset;
+	if (seconds < RFC3339_UNSET || seconds > RFC3339_MAX)
 		return -EINVAL;
-	*ret_unix_s = t;
+	*ret_unix_s = seconds;
 	return 0;
 }

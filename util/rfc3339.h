@@ -24,4 +24,4 @@ int rfc3339_format_ns(struct buf *out, int64_t unix_ns);
 
 /* Parses a time into Unix seconds. The syntax is strict: a capital T, and a capital Z or an offset
  * such as +01:00. Fractional seconds after "." or "," are dropped. Returns 0 or -EINVAL. */
-int rfc3339_parse(const char *s, size_t n, int64_t *ret_unix_s);
+int rfc3339_parse(const char *text, size_t n, int64_t *ret_unix_s);

@@ -15,70 +15,72 @@
 #define TEXT_MAX 100 /* bytes of a value */
 
 /* Copies the value without the blanks around it. "" if it is too long. */
-static void copy(const char *s, size_t n, char ret[TEXT_MAX])
+static void copy(const char *text, size_t n, char ret[TEXT_MAX])
 {
-	while (n > 0 && isspace((unsigned char)*s))
-		s++, n--;
-	while (n > 0 && isspace((unsigned char)s[n - 1]))
+	while (n > 0 && isspace((unsigned char)*text))
+		text++, n--;
+	while (n > 0 && isspace((unsigned char)text[n - 1]))
 		n--;
-	snprintf(ret, TEXT_MAX, "%.*s", n < TEXT_MAX && !memchr(s, 0, n) ? (int)n : 0, s);
+	snprintf(ret, TEXT_MAX, "%.*s", n < TEXT_MAX && !memchr(text, 0, n) ? (int)n : 0, text);
 }
 
 /* ---- numbers ---- */
 
-int spelled_integer(const char *s, size_t n, bool *ret_negative, uint64_t *ret)
+int spelled_integer(const char *text, size_t n, bool *ret_negative, uint64_t *ret)
 {
 	static const char minus[] = "\u2212", digits[] = "0123456789";
-	char text[TEXT_MAX], *p = text, *end;
+	char terminated[TEXT_MAX], *cursor = terminated, *end;
 	const char *point;
-	long double v;
+	long double value;
 
-	copy(s, n, text);
-	*ret_negative = *p == '-' || strncmp(p, minus, strlen(minus)) == 0;
-	p += *ret_negative && *p != '-' ? strlen(minus) : *p == '-' || *p == '+';
-	v = strtold(p, &end);
-	if (!isdigit((unsigned char)*p) || *end || !isdigit((unsigned char)end[-1]) ||
-	    strspn(p, "0123456789.eE+-") < strlen(p))
+	copy(text, n, terminated);
+	*ret_negative = *cursor == '-' || strncmp(cursor, minus, strlen(minus)) == 0;
+	cursor +=
+	    *ret_negative && *cursor != '-' ? strlen(minus) : *cursor == '-' || *cursor == '+';
+	value = strtold(cursor, &end);
+	if (!isdigit((unsigned char)*cursor) || *end || !isdigit((unsigned char)end[-1]) ||
+	    strspn(cursor, "0123456789.eE+-") < strlen(cursor))
 		return -EINVAL;
-	point = strchr(p, '.');
-	if (point && v >= 1 && strspn(point + 1, digits) == 3)
+	point = strchr(cursor, '.');
+	if (point && value >= 1 && strspn(point + 1, digits) == 3)
 		return -EINVAL; /* "1.000" is a thousand in many countries */
-	if (v >= 0x1p64L)
+	if (value >= 0x1p64L)
 		return -ERANGE;
-	*ret = (uint64_t)v;
-	return (long double)*ret == v ? 0 : -EINVAL;
+	*ret = (uint64_t)value;
+	return (long double)*ret == value ? 0 : -EINVAL;
 }
 
-int spelled_bool(const char *s)
+int spelled_bool(const char *text)
 {
 	static const char *const words[] = { "0", "f", "false", "no",  "off",
 					     "1", "t", "true",  "yes", "on" };
 
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
-		if (strcasecmp(s, words[i]) == 0)
+		if (strcasecmp(text, words[i]) == 0)
 			return i >= ARRAY_LEN(words) / 2;
 	return -EINVAL;
 }
 
-static char letter(char c)
+static char letter(char byte)
 {
-	return strchr("_- ", c) ? '_' : (char)(c | 0x20);
+	return strchr("_- ", byte) ? '_' : (char)(byte | 0x20);
 }
 
 size_t spelled_distance(const char *name, size_t n, const char *known)
 {
-	size_t start = 0, end = 0, m = strlen(known), most = m / 4;
+	size_t start = 0, end = 0, known_len = strlen(known), most = known_len / 4;
 
-	while (start < n && start < m && letter(name[start]) == letter(known[start]))
+	while (start < n && start < known_len && letter(name[start]) == letter(known[start]))
 		start++;
-	while (end < n - start && end < m - start &&
-	       letter(name[n - 1 - end]) == letter(known[m - 1 - end]))
+	while (end < n - start && end < known_len - start &&
+	       letter(name[n - 1 - end]) == letter(known[known_len - 1 - end]))
 		end++;
 	name += start, known += start;
-	n -= start + end, m -= start + end;
-	return n + m <= most || (n == 2 && m == 2 && letter(name[0]) == letter(known[1]) &&
-				 letter(name[1]) == letter(known[0]))
-		   ? n + m
+	n -= start + end, known_len -= start + end;
+	return n + known_len <= most ||
+		       (n == 2 && known_len == 2 && letter(name[0]) == letter(known[1]) &&
+			letter(name[1]) == letter(known[0]))
+		   ? n + known_len
 		   : SIZE_MAX;
 }
 
@@ -91,7 +93,7 @@ struct unit {
 static int with_unit(const char *text, const struct unit *units, uint64_t *ret)
 {
 	char *end;
-	double v = strtod(text, &end);
+	double value = strtod(text, &end);
 
 	if (!isdigit((unsigned char)*text))
 		return -EINVAL;
@@ -101,61 +103,62 @@ static int with_unit(const char *text, const struct unit *units, uint64_t *ret)
 		units++;
 	if (!units->name)
 		return -EINVAL;
-	v *= units->size;
-	if (v >= (double)INT64_MAX)
+	value *= units->size;
+	if (value >= (double)INT64_MAX)
 		return -ERANGE;
-	*ret = (uint64_t)v;
+	*ret = (uint64_t)value;
 	return 0;
 }
 
-int spelled_size(const char *s, size_t n, uint64_t *ret)
+int spelled_size(const char *text, size_t n, uint64_t *ret)
 {
 	static const struct unit units[] = { { "B", 1 },        { "kB", 1e3 },
 					     { "MB", 1e6 },     { "GB", 1e9 },
 					     { "TB", 1e12 },    { "KiB", 0x1p10 },
 					     { "MiB", 0x1p20 }, { "GiB", 0x1p30 },
 					     { "TiB", 0x1p40 }, { NULL, 0 } };
-	char text[TEXT_MAX];
+	char terminated[TEXT_MAX];
 	bool negative;
-	int r = spelled_integer(s, n, &negative, ret);
+	int r = spelled_integer(text, n, &negative, ret);
 
 	if (r == 0 && negative && *ret > 0)
 		return -EINVAL;
-	copy(s, n, text);
-	return r == -EINVAL ? with_unit(text, units, ret) : r;
+	copy(text, n, terminated);
+	return r == -EINVAL ? with_unit(terminated, units, ret) : r;
 }
 
-int spelled_duration(const char *s, size_t n, int64_t *ret_ns)
+int spelled_duration(const char *text, size_t n, int64_t *ret_ns)
 {
 	static const double day = 24 * 3600e9;
 	const struct unit units[] = { { "d", day },     { "day", day },      { "days", day },
 				      { "w", 7 * day }, { "week", 7 * day }, { "weeks", 7 * day },
 				      { NULL, 0 } };
-	char text[TEXT_MAX];
-	uint64_t v;
+	char terminated[TEXT_MAX];
+	uint64_t value;
 	int r;
 
-	copy(s, n, text);
-	if (duration_parse(text, ret_ns) == 0)
+	copy(text, n, terminated);
+	if (duration_parse(terminated, ret_ns) == 0)
 		return 0;
-	r = with_unit(text, units, &v);
-	*ret_ns = r == 0 ? (int64_t)v : 0;
+	r = with_unit(terminated, units, &value);
+	*ret_ns = r == 0 ? (int64_t)value : 0;
 	return r;
 }
 
 /* ---- times ---- */
 
 /* Unix time with 10 digits (2001 to 2286), or with 13 in milliseconds. */
-static bool read_unix(const char *s, int64_t *ret)
+static bool read_unix(const char *text, int64_t *ret)
 {
-	bool wrapped = strncmp(s, "/Date(", 6) == 0;
-	const char *digits = wrapped ? s + 6 : s;
+	bool wrapped = strncmp(text, "/Date(", 6) == 0;
+	const char *digits = wrapped ? text + 6 : text;
 	size_t n = strspn(digits, "0123456789");
 	const char *end = digits + n;
 
 	if (wrapped && (*end == '+' || *end == '-') && strlen(end) == 7)
 		end += 5; /* the zone in which the time was displayed */
-	if (wrapped ? n == 0 || strcmp(end, ")/") != 0 : *end || *s == '0' || (n != 10 && n != 13))
+	if (wrapped ? n == 0 || strcmp(end, ")/") != 0
+		    : *end || *text == '0' || (n != 10 && n != 13))
 		return false;
 	*ret = strtoll(digits, NULL, 10) / (n == 10 && !wrapped ? 1 : 1000);
 	return *ret <= RFC3339_MAX;
@@ -200,70 +203,70 @@ static bool has_whole_year(const char *from, const char *end, const struct tm *t
 	return memmem(from, (size_t)(end - from), year, (size_t)n);
 }
 
-/* Moves @p behind the longest text there that is in one of the formats. */
-static bool take(const char **p, const struct part *part, struct moment *m)
+/* Moves @cursor behind the longest text there that is in one of the formats. */
+static bool take(const char **cursor, const struct part *part, struct moment *moment)
 {
-	const struct tm before = m->tm;
-	const char *longest = *p;
+	const struct tm before = moment->tm;
+	const char *longest = *cursor;
 	unsigned again;
 
 	for (const char *const *format = part->formats; *format; format++) {
 		struct tm tm = before;
-		const char *end = strptime(*p, *format, &tm);
+		const char *end = strptime(*cursor, *format, &tm);
 
 		if (!end || end < longest || isdigit((unsigned char)*end) ||
 		    labs(tm.tm_gmtoff) >= 24L * 3600 ||
-		    ((part->gives & YEAR) && !has_whole_year(*p, end, &tm)))
+		    ((part->gives & YEAR) && !has_whole_year(*cursor, end, &tm)))
 			continue;
-		m->ambiguous |= end == longest && tm.tm_mday != m->tm.tm_mday;
-		m->tm = tm;
+		moment->ambiguous |= end == longest && tm.tm_mday != moment->tm.tm_mday;
+		moment->tm = tm;
 		longest = end;
 	}
-	if (longest == *p)
+	if (longest == *cursor)
 		return false;
-	again = m->has & part->gives;
-	m->contradicts |= again && (again != ZONE || m->tm.tm_gmtoff != m->offset);
+	again = moment->has & part->gives;
+	moment->contradicts |= again && (again != ZONE || moment->tm.tm_gmtoff != moment->offset);
 	if (part->gives == ZONE)
-		m->offset = m->tm.tm_gmtoff;
-	m->tm.tm_gmtoff = 0;
-	m->has |= part->gives;
+		moment->offset = moment->tm.tm_gmtoff;
+	moment->tm.tm_gmtoff = 0;
+	moment->has |= part->gives;
 	if (part->gives == CLOCK && (*longest == '.' || *longest == ','))
 		longest += 1 + strspn(longest + 1, "0123456789");
 	longest += strspn(longest, " ,");
-	*p = longest + (*longest == 'T' && isdigit((unsigned char)longest[1]));
+	*cursor = longest + (*longest == 'T' && isdigit((unsigned char)longest[1]));
 	return true;
 }
 
-int spelled_time(const char *s, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX])
+int spelled_time(const char *text, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX])
 {
 	/* Behind it, browsers and mail programs name the zone, and programs in Go add a clock. */
 	static const char *const remarks[] = { " (", " M=" };
-	char text[TEXT_MAX], utc[RFC3339_LEN + 1], *remark;
-	struct moment m = { 0 };
-	const char *p = text;
+	char terminated[TEXT_MAX], utc[RFC3339_LEN + 1], *remark;
+	struct moment moment = { 0 };
+	const char *cursor = terminated;
 
-	copy(s, n, text);
-	if (rfc3339_parse(text, strlen(text), ret) == 0 || read_unix(text, ret))
+	copy(text, n, terminated);
+	if (rfc3339_parse(terminated, strlen(terminated), ret) == 0 || read_unix(terminated, ret))
 		return 0;
-	for (char *c = text; *c; c++)
+	for (char *c = terminated; *c; c++)
 		*c = (char)toupper((unsigned char)*c);
 	for (size_t i = 0; i < ARRAY_LEN(remarks); i++)
-		if ((remark = strstr(text, remarks[i])))
+		if ((remark = strstr(terminated, remarks[i])))
 			*remark = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(parts);)
-		i = take(&p, &parts[i], &m) ? 0 : i + 1;
-	if (m.has & ZONE)
-		p += strspn(p, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"); /* "+0100 CET" */
-	if (*p || m.contradicts || !(m.has & DAY) || !(m.has & YEAR) ||
-	    strftime(utc, sizeof(utc), "%04Y-%m-%dT%TZ", &m.tm) != RFC3339_LEN ||
+		i = take(&cursor, &parts[i], &moment) ? 0 : i + 1;
+	if (moment.has & ZONE)
+		cursor += strspn(cursor, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"); /* "+0100 CET" */
+	if (*cursor || moment.contradicts || !(moment.has & DAY) || !(moment.has & YEAR) ||
+	    strftime(utc, sizeof(utc), "%04Y-%m-%dT%TZ", &moment.tm) != RFC3339_LEN ||
 	    rfc3339_parse(utc, RFC3339_LEN, ret) < 0)
 		snprintf(fix, SPELLED_FIX_MAX, "write a time like 2006-01-02T15:04:05Z");
-	else if (m.ambiguous)
+	else if (moment.ambiguous)
 		snprintf(fix, SPELLED_FIX_MAX,
 			 "it may have the day or the month first: write the year first: %s", utc);
-	else if (!(m.has & CLOCK) || !(m.has & ZONE))
+	else if (!(moment.has & CLOCK) || !(moment.has & ZONE))
 		snprintf(fix, SPELLED_FIX_MAX, "its time zone is missing: write %s for UTC", utc);
-	else if ((*ret -= m.offset) >= RFC3339_UNSET && *ret <= RFC3339_MAX)
+	else if ((*ret -= moment.offset) >= RFC3339_UNSET && *ret <= RFC3339_MAX)
 		return 0;
 	else
 		snprintf(fix, SPELLED_FIX_MAX, "write a time in the years from 1 to 9999");

@@ -11,19 +11,19 @@
 /* Parses an integer into its sign and its absolute value. Accepts forms such as "3", " -1 ", "3.0",
  * "1e3", and the typographic minus U+2212. Returns 0, -ERANGE if the value exceeds 64 bits, or
  * -EINVAL for other text, including "1.5", "1,000" and "1.000". */
-int spelled_integer(const char *s, size_t n, bool *ret_negative, uint64_t *ret);
+int spelled_integer(const char *text, size_t n, bool *ret_negative, uint64_t *ret);
 
 /* Parses a boolean in any letter case. Returns 1 for true, t, yes, on and 1; returns 0 for false,
  * f, no, off and 0; otherwise returns -EINVAL. */
-int spelled_bool(const char *s);
+int spelled_bool(const char *text);
 
 /* Parses a size into bytes: an integer, or a number with a unit, such as "100MB" or "1.5 GiB".
  * Returns 0, -EINVAL, or -ERANGE if the size is too large. */
-int spelled_size(const char *s, size_t n, uint64_t *ret);
+int spelled_size(const char *text, size_t n, uint64_t *ret);
 
 /* Parses a duration into nanoseconds: Go's format ("1h30m"), or days or weeks ("90d", "2w").
  * Returns 0, -EINVAL, or -ERANGE for too many days or weeks. */
-int spelled_duration(const char *s, size_t n, int64_t *ret_ns);
+int spelled_duration(const char *text, size_t n, int64_t *ret_ns);
 
 /* Tests whether @name (@n bytes) is probably a typo of @known. Returns their distance, or SIZE_MAX
  * if it is no typo. The distance is the number of letters left in both words after removing their
@@ -40,4 +40,4 @@ size_t spelled_distance(const char *name, size_t n, const char *known);
  * Returns 0, or -EINVAL for other text, including a time without a time zone. On failure, @fix
  * receives advice that tells the user what to write.
  */
-int spelled_time(const char *s, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX]);
+int spelled_time(const char *text, size_t n, int64_t *ret, char fix[SPELLED_FIX_MAX]);

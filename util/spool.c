@@ -12,90 +12,90 @@
 #define CAP_MIN 4096u
 #define STEP_MAX (8u << 20) /* doubling a large file would need twice the disk space */
 
-void spool_seal(struct spool *s)
+void spool_seal(struct spool *spool)
 {
-	if (s->in_file && s->fd >= 0)
-		close(s->fd);
-	s->fd = -1;
+	if (spool->in_file && spool->fd >= 0)
+		close(spool->fd);
+	spool->fd = -1;
 }
 
-void spool_deinit(struct spool *s)
+void spool_deinit(struct spool *spool)
 {
-	if (s->in_file) {
-		munmap(s->data, s->cap);
-		spool_seal(s);
+	if (spool->in_file) {
+		munmap(spool->data, spool->cap);
+		spool_seal(spool);
 	} else {
-		free(s->data);
+		free(spool->data);
 	}
-	*s = (struct spool){ .folder = s->folder };
+	*spool = (struct spool){ .folder = spool->folder };
 }
 
 /* Maps the file, or more of it. A page without disk space would end the process with SIGBUS. */
-static int spool_map(struct spool *s, int fd, size_t cap)
+static int spool_map(struct spool *spool, int fd, size_t cap)
 {
-	size_t from = s->in_file ? s->cap : 0;
+	size_t from = spool->in_file ? spool->cap : 0;
 	int r = -posix_fallocate(fd, (off_t)from, (off_t)(cap - from));
-	void *p;
+	void *mapping;
 
 	if (r < 0)
 		return r;
-	p = s->in_file ? mremap(s->data, s->cap, cap, MREMAP_MAYMOVE)
-		       : mmap(NULL, cap, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (p == MAP_FAILED)
+	mapping = spool->in_file ? mremap(spool->data, spool->cap, cap, MREMAP_MAYMOVE)
+				 : mmap(NULL, cap, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (mapping == MAP_FAILED)
 		return -errno;
-	s->data = p;
-	s->cap = cap;
+	spool->data = mapping;
+	spool->cap = cap;
 	return 0;
 }
 
 /* Moves the array from the heap into a new file. */
-static int spool_move(struct spool *s, size_t cap)
+static int spool_move(struct spool *spool, size_t cap)
 {
-	uint8_t *old = s->data;
-	int fd = path_unnamed(s->folder), r;
+	uint8_t *old = spool->data;
+	int fd = path_unnamed(spool->folder), r;
 
 	if (fd < 0)
 		return fd;
-	r = spool_map(s, fd, cap);
+	r = spool_map(spool, fd, cap);
 	if (r < 0) {
 		close(fd);
 		return r;
 	}
-	if (s->len > 0)
-		memcpy(s->data, old, s->len);
+	if (spool->len > 0)
+		memcpy(spool->data, old, spool->len);
 	free(old);
-	s->in_file = true;
-	s->fd = fd;
+	spool->in_file = true;
+	spool->fd = fd;
 	return 0;
 }
 
-static int spool_grow(struct spool *s, size_t cap)
+static int spool_grow(struct spool *spool, size_t cap)
 {
-	uint8_t *p;
+	uint8_t *grown;
 	int r;
 
-	if (s->in_file)
-		return spool_map(s, s->fd, cap);
+	if (spool->in_file)
+		return spool_map(spool, spool->fd, cap);
 	if (cap > SPOOL_HEAP) {
-		r = spool_move(s, cap);
+		r = spool_move(spool, cap);
 		if (r == 0 || cap > SPOOL_HEAP_MAX)
 			return r;
 	}
-	p = realloc(s->data, cap);
-	if (!p)
+	grown = realloc(spool->data, cap);
+	if (!grown)
 		return -ENOMEM;
-	s->data = p;
-	s->cap = cap;
+	spool->data = grown;
+	spool->cap = cap;
 	return 0;
 }
 
-int spool_reserve(struct spool *s, size_t n)
+int spool_reserve(struct spool *spool, size_t n)
 {
-	size_t cap = s->cap;
+	size_t cap = spool->cap;
 
-	if (n > SIZE_MAX / 4 - s->len)
+	if (n > SIZE_MAX / 4 - spool->len)
 		return -ENOMEM;
-	if (s->len + n <= cap)
+	if (spool->len + n <= cap)
 		return 0;
 	if (cap < CAP_MIN)
 		cap += CAP_MIN;
@@ -103,16 +103,16 @@ int spool_reserve(struct spool *s, size_t n)
 		cap *= 2;
 	else
 		cap += STEP_MAX;
-	return spool_grow(s, cap > s->len + n ? cap : s->len + n);
+	return spool_grow(spool, cap > spool->len + n ? cap : spool->len + n);
 }
 
-int spool_append(struct spool *s, const void *p, size_t n)
+int spool_append(struct spool *spool, const void *data, size_t n)
 {
-	int r = spool_reserve(s, n);
+	int r = spool_reserve(spool, n);
 
 	if (r < 0 || n == 0)
 		return r;
-	memcpy(s->data + s->len, p, n);
-	s->len += n;
+	memcpy(spool->data + spool->len, data, n);
+	spool->len += n;
 	return 0;
 }

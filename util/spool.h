@@ -27,15 +27,15 @@ struct spool {
 };
 
 /* Frees the memory and the file. The spool is then empty, and can be used again. */
-void spool_deinit(struct spool *s);
+void spool_deinit(struct spool *spool);
 
 /* Makes room for @n more bytes. Also allocates their disk space, so that a full disk is an error
  * here instead of a SIGBUS later. Returns 0, or an error such as -ENOMEM or -ENOSPC with the spool
  * unchanged. */
-int spool_reserve(struct spool *s, size_t n);
+int spool_reserve(struct spool *spool, size_t n);
 
-/* Appends the @n bytes at @p. Returns 0, or an error of spool_reserve. */
-int spool_append(struct spool *s, const void *p, size_t n);
+/* Appends the @n bytes at @data. Returns 0, or an error of spool_reserve. */
+int spool_append(struct spool *spool, const void *data, size_t n);
 
 /* Closes the file descriptor of a spool that will not grow any more. The content stays mapped. */
-void spool_seal(struct spool *s);
+void spool_seal(struct spool *spool);

@@ -3,36 +3,36 @@
 #include <string.h>
 #include <unistr.h>
 
-size_t utf8_len(const uint8_t *p, size_t n)
+size_t utf8_len(const uint8_t *data, size_t n)
 {
 	ucs4_t rune;
-	int len = u8_mbtoucr(&rune, p, n);
+	int len = u8_mbtoucr(&rune, data, n);
 
 	return len > 0 ? (size_t)len : 0;
 }
 
 /* Nearly all text is ASCII, and dumps have gigabytes of it. */
-static size_t skip_ascii(const uint8_t *p, size_t n)
+static size_t skip_ascii(const uint8_t *data, size_t n)
 {
 	size_t i = 0;
 
 	for (uint64_t w[4]; n - i >= sizeof(w); i += sizeof(w)) {
-		memcpy(w, p + i, sizeof(w));
+		memcpy(w, data + i, sizeof(w));
 		if ((w[0] | w[1] | w[2] | w[3]) & 0x8080808080808080u)
 			break;
 	}
-	while (i < n && p[i] < 0x80)
+	while (i < n && data[i] < 0x80)
 		i++;
 	return i;
 }
 
 size_t utf8_span(const void *data, size_t n)
 {
-	const uint8_t *p = data;
+	const uint8_t *bytes = data;
 	size_t i = 0, len = 1;
 
-	while (len > 0 && (i += skip_ascii(p + i, n - i)) < n)
-		i += len = utf8_len(p + i, n - i);
+	while (len > 0 && (i += skip_ascii(bytes + i, n - i)) < n)
+		i += len = utf8_len(bytes + i, n - i);
 	return i;
 }
 
@@ -41,22 +41,22 @@ bool utf8_valid(const void *data, size_t n)
 	return utf8_span(data, n) == n;
 }
 
-bool utf8_is_start(const uint8_t *p, size_t n)
+bool utf8_is_start(const uint8_t *data, size_t n)
 {
 	ucs4_t rune;
 
-	return u8_mbtoucr(&rune, p, n) == -2;
+	return u8_mbtoucr(&rune, data, n) == -2;
 }
 
 size_t utf8_clean(const void *data, size_t n, char *out, size_t cap)
 {
 	static const char replacement[] = "\xef\xbf\xbd"; /* U+FFFD */
-	const uint8_t *p = data;
+	const uint8_t *bytes = data;
 	size_t len = 0;
 
 	for (size_t i = 0, step; i < n; i += step ? step : 1) {
-		const void *piece = p + i;
-		size_t take = step = utf8_len(p + i, n - i);
+		const void *piece = bytes + i;
+		size_t take = step = utf8_len(bytes + i, n - i);
 
 		if (step == 0) {
 			piece = replacement;
@@ -71,9 +71,9 @@ size_t utf8_clean(const void *data, size_t n, char *out, size_t cap)
 	return len;
 }
 
-size_t utf8_cut(const void *p, size_t n, size_t max)
+size_t utf8_cut(const void *data, size_t n, size_t max)
 {
-	const uint8_t *text = p;
+	const uint8_t *text = data;
 
 	if (n <= max)
 		return n;
