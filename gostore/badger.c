@@ -83,7 +83,8 @@ bool badger_is_store(const char *folder)
 	return is;
 }
 
-/* Opens the file @badger->name. 1; or 0, to salvage, if it is unreadable. */
+/* Opens the file @badger->name. Returns 1 or a negative errno; in salvage mode, returns 0 if the
+ * file is unreadable. */
 static int open_file(struct badger *badger, struct span *ret)
 {
 	bool salvage = scan_salvages(badger->scan);
@@ -128,7 +129,7 @@ static int read_table(struct badger *badger, const struct badger_table *table)
 	return r;
 }
 
-/* Tables that are not in the manifest. What they have is at worst out of date. */
+/* Reads the tables that the manifest does not list. Their entries are at worst out of date. */
 static int read_other_tables(struct badger *badger, const struct badger_tables *known)
 {
 	struct ids ids = { 0 };
@@ -157,7 +158,7 @@ static int read_tables(struct badger *badger, const struct badger_tables *tables
 
 /* ---- logs ---- */
 
-/* Version 3: checks the head of a value log or log of changes. */
+/* Checks the header of a value log or write-ahead log. Only version 3 has such a header. */
 static int check_head(struct badger *badger, struct span file)
 {
 	if (badger->v1 || file.n == 0) /* just created */
@@ -205,7 +206,8 @@ static int report_missing_log(struct badger *badger, uint64_t id)
 	return badger_damaged(badger, "the file is missing");
 }
 
-/* Version 1: changes that are not in tables yet are in the value logs behind the head. */
+/* Reads the changes of a version 1 store that are not in tables yet. They follow the head pointer
+ * in the value logs. */
 static int read_behind_head(struct badger *badger)
 {
 	uint64_t next = badger->head.log, at = badger->head.at;
@@ -228,7 +230,7 @@ static int read_behind_head(struct badger *badger)
 	return r == 0 && next == badger->head.log ? report_missing_log(badger, next) : r;
 }
 
-/* The offset from which on a value log has changes that are not in tables. */
+/* Returns the offset in @log at which the changes begin that are not in tables. */
 static size_t find_changes(const struct badger *badger, const struct badger_value_log *log)
 {
 	if (badger->v1 && log->id > badger->head.log)
@@ -238,8 +240,9 @@ static size_t find_changes(const struct badger *badger, const struct badger_valu
 		   : log->file.n;
 }
 
-/* To salvage: every record may be the last copy of a value. If the tables are whole, values alone
- * count, so that removed pins do not come back. */
+/* Reads all records of the value logs, because each may be the last copy of a value. If the tables
+ * are intact, the records that they cover only supply values, so that removed pins do not come
+ * back. */
 static int salvage_value_logs(struct badger *badger)
 {
 	bool tables_damaged = badger->damaged;
@@ -260,7 +263,7 @@ static int salvage_value_logs(struct badger *badger)
 	return r;
 }
 
-/* Version 3: changes that are not in tables yet. */
+/* Reads the changes of a version 3 store that are not in tables yet. */
 static int read_changes(struct badger *badger)
 {
 	struct ids ids = { 0 };

@@ -13,7 +13,7 @@
 #include "util/log.h"
 
 #define PREFIX_MAX 4096
-/* Where a namespace has them; an entry for a pin ends in "/v". */
+/* Key prefixes within a namespace. The key of a pin ends in "/v". */
 #define PINS "/s/k/"
 #define BLOCKS "/b/blocks/"
 
@@ -24,7 +24,8 @@ struct receiver {
 	size_t skip; /* length of the prefix */
 };
 
-/* Names of tables and logs are numbers: others can be logs of any program. */
+/* Returns whether @name is numbered, as tables and logs are. A file with another name could be the
+ * log of any program. */
 static bool is_numbered(const char *name)
 {
 	static const char *const endings[] = { ".sst", ".ldb", ".log", ".vlog" };
@@ -56,8 +57,8 @@ enum gostore_kind gostore_kind(const char *folder)
 /* ---- namespaces ---- */
 
 struct search {
-	char usual[PREFIX_MAX]; /* as configured */
-	char other[PREFIX_MAX]; /* the first other one with entries */
+	char usual[PREFIX_MAX]; /* the configured namespace */
+	char other[PREFIX_MAX]; /* the first other namespace that has entries */
 	bool has_usual, has_other, has_more;
 };
 
@@ -87,7 +88,8 @@ static int clean(const char *text, char ret[PREFIX_MAX])
 	return 0;
 }
 
-/* Notes the namespace of a pin or block, and ends the search at the first in the usual one. */
+/* Records the namespace of a pin or block. Ends the search at the first key in the configured
+ * namespace. */
 static int note_namespace(void *arg, struct span key)
 {
 	const uint8_t *end = memmem(key.p, key.n, PINS, strlen(PINS));
@@ -111,7 +113,8 @@ static int note_namespace(void *arg, struct span key)
 	return 0;
 }
 
-/* The configured namespace can be a default one, because service.json is lost. */
+/* Finds the namespace that holds the data. The configured one may be just the default, if
+ * service.json was lost. */
 static int find_namespace(const struct gostore *store, scan_reader read, char ret[PREFIX_MAX],
 			  struct err *e)
 {
@@ -182,7 +185,7 @@ static int receive_pin(void *arg, struct span key, struct span value)
 			      bytes, sizeof(bytes));
 
 	if (n < 0 || cid_from_bytes(bytes, (size_t)n, &cid, NULL) < 0)
-		return 0; /* no pin */
+		return 0; /* the key is not a pin's */
 	return receiver->pin(receiver->arg, &cid, value.p, value.n);
 }
 

@@ -1,4 +1,4 @@
-/* The folder of a pebble or leveldb store: which files count, and in which order they are read. */
+/* Reads the folder of a pebble or leveldb store: selects the live files and their order. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -14,11 +14,11 @@
 
 #define MARKER_MANIFEST "marker.manifest."
 #define MARKER_FORMAT "marker.format-version."
-/* Versions of pebble stores from which on new tables have the format. */
+/* The first format versions of a pebble store in which new tables have these layouts. */
 #define STORE_VALUE_PREFIX 15
 #define STORE_COLUMNS 19
 
-#define VERSION_FIRST 10 /* of pebble; leveldb has 1 */
+#define VERSION_FIRST 10 /* the version of pebble's first entry; leveldb starts at 1 */
 
 struct file {
 	uint64_t number;
@@ -29,9 +29,9 @@ struct file {
 struct folder {
 	struct file *files; /* tables and logs, by number */
 	size_t n;
-	char manifest[256]; /* its name */
-	unsigned format;    /* of tables that do not say it */
-	uint64_t version;   /* with which the logs begin at the latest */
+	char manifest[256]; /* the manifest's file name */
+	unsigned format;    /* assumed for tables that do not state their format */
+	uint64_t version;   /* the logs must begin at or before this version */
 };
 
 /* ---- the list of files ---- */
@@ -109,7 +109,7 @@ static int list_folder(const char *path, struct folder *ret, struct err *e)
 	return r;
 }
 
-/* ---- which of them count ---- */
+/* ---- selecting the live files ---- */
 
 /* Opens a file without which the store is damaged. */
 static int open_needed(struct scan *scan, const char *name, struct span *ret, struct err *e)
@@ -119,7 +119,8 @@ static int open_needed(struct scan *scan, const char *name, struct span *ret, st
 	return r == -ENOENT ? err_set(e, -EBADMSG, "%s/%s is missing", scan_folder(scan), name) : r;
 }
 
-/* Stores without markers have the name of the manifest and a newline in a file. */
+/* Reads the file CURRENT, in which a store without markers keeps the manifest's name and a
+ * newline. */
 static int read_current(struct scan *scan, struct folder *folder, struct err *e)
 {
 	static const char start[] = "MANIFEST-";
@@ -170,7 +171,8 @@ static bool is_live(const struct lsm_live *live, const struct file *file)
 					     sizeof(*live->tables), compare_numbers);
 }
 
-/* Removes the files from @folder that do not count. -EBADMSG: one that does is missing. */
+/* Removes the files that are not live from the list in @folder. Returns -EBADMSG if a live file is
+ * missing. */
 static int keep_live(const struct scan *scan, struct folder *folder, const struct lsm_live *live,
 		     struct err *e)
 {
@@ -192,7 +194,7 @@ static int keep_live(const struct scan *scan, struct folder *folder, const struc
 	if (tables < live->n_tables)
 		return err_set(e, -EBADMSG, "%s: table %06" PRIu64 " is missing", scan_folder(scan),
 			       live->tables[tables]);
-	if (!log) /* even an unused store has one */
+	if (!log) /* even an unused store has a log */
 		return err_set(e, -EBADMSG, "%s: log %06" PRIu64 " or later is missing",
 			       scan_folder(scan), live->log);
 	return 0;

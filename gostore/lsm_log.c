@@ -4,9 +4,9 @@
 
 #include "util/buf.h"
 
-#define BLOCK 32768u     /* chunks do not cross its end */
+#define BLOCK 32768u     /* no chunk crosses a block boundary */
 #define HEADER_MIN 7u    /* checksum, length of the data, type */
-#define HEADER_MAX 19u   /* + number of the log, and an offset */
+#define HEADER_MAX 19u   /* also has the log's number and an offset */
 #define BATCH_HEADER 12u /* version of the first entry, number of entries */
 
 enum part {
@@ -18,16 +18,16 @@ enum part {
 
 struct chunk {
 	struct span data;
-	size_t size; /* with header */
+	size_t size; /* in bytes, including the header */
 	enum part part;
 };
 
 enum state {
 	CHUNK_GOOD,
-	CHUNK_OLD,  /* of the log that the file had before */
-	CHUNK_END,  /* a mark behind the last chunk */
+	CHUNK_OLD,  /* left over from an earlier log in a recycled file */
+	CHUNK_END,  /* the marker after the last chunk */
 	CHUNK_ZERO, /* unused space */
-	CHUNK_CUT,  /* by the end of the file */
+	CHUNK_CUT,  /* truncated by the end of the file */
 	CHUNK_BAD,
 };
 
@@ -40,7 +40,7 @@ static size_t header_size(uint8_t type)
 	return type <= 8 ? 11 : HEADER_MAX;
 }
 
-/* Bytes from @at to the end of the block. */
+/* Returns the number of bytes from @at to the end of the block. */
 static size_t left_in_block(size_t at)
 {
 	return BLOCK - at % BLOCK;
@@ -61,7 +61,8 @@ static enum state read_chunk(struct span file, size_t at, uint32_t number, struc
 		return chunk[6] == 0 ? CHUNK_ZERO : CHUNK_END;
 	if (header == 0 || header + n > left_in_block(at))
 		return CHUNK_BAD;
-	if (header + n > left) /* or only its length is wrong */
+	/* The chunk is truncated, unless the checksum shows that only its length is wrong. */
+	if (header + n > left)
 		return lsm_checksum(chunk + 6, left - 6) == bytes_le32(chunk) ? CHUNK_BAD
 									      : CHUNK_CUT;
 	if (lsm_checksum(chunk + 6, header - 6 + n) != bytes_le32(chunk))
@@ -70,8 +71,8 @@ static enum state read_chunk(struct span file, size_t at, uint32_t number, struc
 	return header > HEADER_MIN && bytes_le32(chunk + 7) != number ? CHUNK_OLD : CHUNK_GOOD;
 }
 
-/* Finds the next chunk behind a place that is no chunk: anywhere in the same block, or at the start
- * of a later one. */
+/* Finds the next chunk after invalid data: anywhere in the same block, or at the start of a later
+ * block. */
 static enum state find_chunk(struct span file, size_t *at, uint32_t number)
 {
 	struct chunk chunk;
@@ -94,10 +95,9 @@ static bool only_zeros(struct span file, size_t at)
 	return at == file.n;
 }
 
-/*
- * Something at @at is no chunk. Returns 1 if the log continues at the new @at after damage, and 0
- * if this is the end. Remains of an older log may follow a chunk that was written incompletely.
- */
+/* Skips the invalid data at *@at. Returns 1 if the log is damaged and continues at the new *@at, or
+ * 0 if the log ends here. Remains of an older log may follow a chunk that was written
+ * incompletely. */
 static int skip_gap(const struct lsm_file *file, size_t *at, uint32_t number, enum state state,
 		    struct err *e)
 {
@@ -118,9 +118,9 @@ struct records {
 	const struct lsm_file *f;
 	lsm_record_fn fn;
 	void *arg;
-	struct buf parts; /* of an incomplete record */
-	bool inside;      /* one */
-	bool gap;         /* after damage, until a record begins */
+	struct buf parts; /* the data of the incomplete record so far */
+	bool inside;      /* a record has begun and is incomplete */
+	bool gap;         /* set from damage until the next record begins */
 };
 
 static int add_chunk(struct records *records, const struct chunk *chunk, struct err *e)
@@ -192,7 +192,7 @@ static int read_change(const struct lsm_file *file, struct cursor *cursor, struc
 
 	entry->kind = *cursor->p++;
 	entry->key = cursor_string(cursor);
-	if (entry->kind == LSM_COMMENT) /* has no version */
+	if (entry->kind == LSM_COMMENT) /* a comment has no version */
 		return 0;
 	entry->value = (struct span){ 0 };
 	if (entry->kind != LSM_DELETE && entry->kind != LSM_SINGLE_DELETE)

@@ -19,28 +19,30 @@
 #include "util/log.h"
 
 #define FLAG_BITS 3
-#define ENTRIES_MAX (1u << (32 - FLAG_BITS)) /* below the prefix, of all versions */
+/* The most entries with the query's prefix, counting all versions of each key. */
+#define ENTRIES_MAX (1u << (32 - FLAG_BITS))
 #define WARNINGS_MAX 20
 
 /* An entry of the first pass. */
 struct mark {
-	uint32_t key[3]; /* hash */
+	uint32_t key[3]; /* the hash of the key */
 	uint32_t place;  /* number of the entry, then its flags */
 	uint64_t version;
 };
 
 struct scan {
 	const struct scan_query *q;
-	bool second; /* pass */
+	bool second; /* this is the second pass */
 	struct mark *marks;
 	size_t n_marks;
 	uint8_t *live;    /* a bit for each entry */
-	uint32_t entries; /* so far, in this pass */
-	struct span key;  /* of the entry whose value is expected */
+	uint32_t entries; /* the number of entries so far in this pass */
+	struct span key;  /* the key of the entry whose value is expected */
 	uint64_t lost;    /* live keys without a readable value */
-	bool is_lost;     /* the last entry was one of them */
+	bool is_lost;     /* the last entry was counted in @lost */
 	uint64_t damages;
-	uint64_t bytes, total; /* on disk, of the files read in this pass, and in each */
+	/* The size on disk of the files read so far in this pass, and in a whole pass. */
+	uint64_t bytes, total;
 };
 
 const char *scan_folder(const struct scan *scan)
@@ -191,7 +193,7 @@ int scan_value(struct scan *scan, struct span value)
 
 /* ---- choosing the live entries ---- */
 
-/* By key, the newest version first. */
+/* Orders marks by key, with the newest version first. */
 static int compare_marks(const void *a, const void *b)
 {
 	const struct mark *x = a, *y = b;
@@ -209,7 +211,7 @@ static void set_live(struct scan *scan, const struct mark *mark)
 	scan->live[i / 8] |= (uint8_t)(1 << i % 8);
 }
 
-/* To salvage: chooses the newest readable version, unless the key was removed later. */
+/* Chooses the newest readable version in salvage mode, unless the key was removed later. */
 static bool choose_any(struct scan *scan, const struct mark *mark, const struct mark *end)
 {
 	for (; mark < end; mark++) {
@@ -225,7 +227,7 @@ static bool choose_any(struct scan *scan, const struct mark *mark, const struct 
 	return false;
 }
 
-/* Chooses a readable place of the newest version. */
+/* Chooses a readable occurrence of the key's newest version. */
 static void choose(struct scan *scan, const struct mark *mark, const struct mark *end)
 {
 	const struct mark *newest = mark, *lost = NULL;
@@ -237,7 +239,7 @@ static void choose(struct scan *scan, const struct mark *mark, const struct mark
 	if (newest == end || newest->place & SCAN_DELETED)
 		return;
 	while (mark->version != newest->version)
-		mark++; /* to the first place, which may be a copy */
+		mark++; /* advances to the first occurrence, which may be a copy */
 	for (; mark < end && mark->version == newest->version; mark++) {
 		if (!(mark->place & (SCAN_UNREADABLE | SCAN_DELETED))) {
 			set_live(scan, mark);
@@ -277,7 +279,8 @@ static int report_lost(struct scan *scan, struct err *e)
 			       scan->q->folder, (unsigned long long)scan->lost);
 	log_warn("%s: number of missing values: %llu", scan->q->folder,
 		 (unsigned long long)scan->lost);
-	if (scan->damages == 0) /* otherwise a consequence of damage that has been reported */
+	/* If damage has been reported, this loss is its consequence and is not counted. */
+	if (scan->damages == 0)
 		scan->damages = 1;
 	return 0;
 }
@@ -321,7 +324,7 @@ int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_dam
 
 int scan_once(const struct scan_query *query, scan_reader read, struct err *e)
 {
-	struct scan scan = { .q = query, .second = true }; /* scan_run warns of damages */
+	struct scan scan = { .q = query, .second = true }; /* scan_run reports damage */
 	int r = read(&scan, e);
 
 	return r < 0 && (!e || e->code == 0) ? err_sys(e, r, "reading %s", query->folder) : r;

@@ -7,7 +7,7 @@
 #include "gostore/table_rows.h"
 #include "gostore/unpack.h"
 
-#define BLOCK_MAX (64u << 20) /* after unpacking */
+#define BLOCK_MAX (64u << 20) /* bytes after decompression */
 #define KEY_MAX (64u << 10)
 #define MAGIC 8u
 #define ROCKSDB_LAST 2
@@ -29,7 +29,7 @@ int table_damaged(const struct table *table, struct err *e, struct table_place a
 
 /* ---- blocks ---- */
 
-/* The size is in front of the data. */
+/* Decompresses a block that begins with its uncompressed size. */
 static int unpack_sized(const struct table *table, struct span block, struct buf *out,
 			struct err *e)
 {
@@ -116,7 +116,8 @@ static int read_pairs_in_columns(struct table *table, struct span block, pair_fn
 	return columns.bad ? -EBADMSG : r;
 }
 
-/* Returns 1, or 0 after a warning if the block is damaged and this is a salvage. */
+/* Calls @fn for each key and value of a block. Returns 1; in salvage mode, warns and returns 0 if
+ * the block is damaged. */
 static int read_pairs(struct table *table, struct table_place at, bool in_columns, pair_fn fn,
 		      struct err *e)
 {
@@ -155,7 +156,7 @@ static int take_property(struct table *table, struct span name, struct span valu
 
 /* ---- the index ---- */
 
-/* The places in an index block. */
+/* An iterator over the block locations that an index block lists. */
 struct places {
 	bool in_columns;
 	struct rows rows;
@@ -180,7 +181,7 @@ static struct places places_open(const struct table *table, struct span block)
 	return places;
 }
 
-/* 1; 0: no more; -EBADMSG. */
+/* Reads the next block location. Returns 1, 0 at the end, or -EBADMSG. */
 static int places_next(struct places *places, struct table_place *ret)
 {
 	struct span key, value;
@@ -203,8 +204,9 @@ static int places_next(struct places *places, struct table_place *ret)
 	return cursor.bad ? -EBADMSG : 1;
 }
 
-/* @levels: of index blocks from here on; 0: a data block. Returns 1, or 0 after a warning if an
- * index block is damaged and this is a salvage. */
+/* Reads the block at @at and the blocks that it lists. @levels is the number of index levels left,
+ * or 0 for a data block. Returns 1; in salvage mode, warns and returns 0 if an index block is
+ * damaged. */
 static int read_place(struct table *table, struct table_place at, unsigned levels, struct err *e)
 {
 	struct table_place next;
@@ -212,7 +214,7 @@ static int read_place(struct table *table, struct table_place at, unsigned level
 	struct span block;
 	int r, complete = 1;
 
-	/* Blocks follow each other. If an index could list one many times, a table of a few
+	/* Offsets must increase. If an index could list a block many times, a table of a few
 	 * kilobytes would take all memory. */
 	if (at.at + 1 <= table->last[levels])
 		return table_damaged(table, e, at, "is listed in the wrong order");
@@ -236,7 +238,7 @@ static int read_place(struct table *table, struct table_place at, unsigned level
 
 /* ---- the footer ---- */
 
-/* Sets the format, and returns the position of the footer; 0: none. */
+/* Sets the table's format. Returns the offset of the footer, or 0 if there is none. */
 static size_t find_footer(struct table *table)
 {
 	struct span file = table->f->bytes;
@@ -257,7 +259,7 @@ static size_t find_footer(struct table *table)
 	table->format = bytes_le32(magic - 4);
 	if (rocksdb)
 		table->format = table->format <= ROCKSDB_LAST ? TABLE_PEBBLE_1 : TABLE_LAST + 1;
-	/* From 6 on, the footer has a checksum, and from 7 on, a list of features. */
+	/* The footer has a checksum since format 6, and a list of features since format 7. */
 	if (table->format >= 7)
 		footer_len = 61;
 	else if (table->format == 6)
@@ -287,7 +289,8 @@ static int read_footer(struct table *table, struct table_place *special, struct 
 			  : 1;
 }
 
-/* Returns 1, or 0 after a warning if blocks were not found and this is a salvage. */
+/* Reads the table through its index. Returns 1; in salvage mode, warns and returns 0 if some blocks
+ * were not found. */
 static int read_table(struct table *table, struct err *e)
 {
 	struct table_place special;

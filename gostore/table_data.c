@@ -1,13 +1,13 @@
-/* Data blocks: the entries, in rows or in columns. */
+/* Reads the entries of a table's data blocks, which are laid out in rows or in columns. */
 #include <errno.h>
 
 #include "gostore/table.h"
 #include "gostore/table_columns.h"
 #include "gostore/table_rows.h"
 
-#define TRAILER 8u           /* behind a key: version and kind */
-#define KIND_BITS 0xbf       /* bit 6: a newer version exists */
-#define VALUE_ELSEWHERE 0xc0 /* in the extra byte of a value */
+#define TRAILER 8u           /* bytes after a key, which hold its version and kind */
+#define KIND_BITS 0xbf       /* omits bit 6, which says that a newer version exists */
+#define VALUE_ELSEWHERE 0xc0 /* flag bits in the prefix byte of a value */
 
 enum column {
 	COLUMN_KEY,
@@ -63,9 +63,9 @@ struct data {
 	struct keys keys;
 	struct strings rests, values;
 	struct numbers trailers;
-	size_t part;      /* of the keys, the next one */
-	size_t in_common; /* length of what the keys of this bundle have in common */
-	struct span own;  /* part of the present key */
+	size_t part;      /* the index of the next string in @keys.parts */
+	size_t in_common; /* the length of the prefix that this bundle's keys share */
+	struct span own;  /* the part of the current key after that prefix */
 };
 
 static struct data open_data(struct span block)

@@ -5,7 +5,7 @@
 struct rows rows_open(struct span block, struct buf *key)
 {
 	struct rows rows = { .c.bad = true, .key = key };
-	uint64_t tail; /* positions of some complete keys, and their number */
+	uint64_t tail; /* the size of the restart offsets and their count */
 
 	if (block.n < 4)
 		return rows;

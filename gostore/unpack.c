@@ -16,7 +16,7 @@ static size_t take_number(struct cursor *cursor, size_t bytes)
 	return n;
 }
 
-/* A literal: its length is in the tag, or in up to four bytes behind it. */
+/* Appends a Snappy literal. Its length is in @tag, or in up to four bytes after the tag. */
 static int literal(struct cursor *cursor, uint8_t tag, size_t room, struct buf *out)
 {
 	size_t n = tag >> 2;
@@ -28,7 +28,7 @@ static int literal(struct cursor *cursor, uint8_t tag, size_t room, struct buf *
 	return cursor->bad || bytes.n > room ? -EBADMSG : buf_append(out, bytes.p, bytes.n);
 }
 
-/* Repeats earlier output, which may overlap the new one. */
+/* Appends a copy of earlier output. The source may overlap the bytes being appended. */
 static int copy(struct cursor *cursor, uint8_t tag, size_t room, struct buf *out)
 {
 	bool near = (tag & 3) == 1;
@@ -58,7 +58,7 @@ int unpack_snappy(struct span in, struct buf *out)
 
 	buf_reset(out);
 	if (r == 0)
-		r = buf_reserve(out, size + 1); /* not empty, so that there is memory */
+		r = buf_reserve(out, size + 1); /* allocates even if the size is 0 */
 	while (r == 0 && cursor.p < cursor.end) {
 		uint8_t tag = *cursor.p++;
 

@@ -4,7 +4,7 @@
 
 #include "util/varint.h"
 
-/* A section is its length and that number of bytes. */
+/* Reads a section, which is a varint length followed by that many bytes. */
 static int next_section(struct pb_reader *car, const uint8_t **ret, size_t *ret_n)
 {
 	uint64_t n;
@@ -27,7 +27,7 @@ int car_next(struct pb_reader *car, struct car_block *ret)
 		if (r <= 0)
 			return r;
 		len = cid_prefix_len(ret->p, ret->n, NULL);
-	} while (len <= 0); /* as in the head */
+	} while (len <= 0); /* skips sections without a CID, such as the header */
 	ret->p += len;
 	ret->n -= (size_t)len;
 	r = cid_from_bytes(ret->p - len, (size_t)len, &ret->cid, NULL);
@@ -36,7 +36,7 @@ int car_next(struct pb_reader *car, struct car_block *ret)
 
 /* ---- writing ---- */
 
-/* {"roots": [@root], "version": 1} as dag-cbor. Tag 42 and a zero byte mark a CID. */
+/* The header is {"roots": [@root], "version": 1} in dag-cbor. Tag 42 and a zero byte mark a CID. */
 int car_put_head(struct buf *out, const struct cid *root)
 {
 	const uint8_t some[] = { 0x81, 0xd8, 42, 0x58, (uint8_t)(root->len + 1), 0 }, none = 0x80;
@@ -45,7 +45,7 @@ int car_put_head(struct buf *out, const struct cid *root)
 	const size_t n = strlen(begin) + mark + root->len + strlen(end);
 	int r;
 
-	/* Both lengths have one byte, neither less nor more. */
+	/* The lengths of the header and of the CID must each take exactly one byte. */
 	if (n > 127 || (cid_defined(root) && root->len + 1 < 24))
 		return -EINVAL;
 	r = buf_byte(out, (uint8_t)n);

@@ -12,7 +12,7 @@
 
 #define PREFIX "pinfs"
 #define VERSION '1'
-#define HEAD_CHARS (sizeof(PREFIX)) /* The prefix and the version take this many. */
+#define HEAD_CHARS (sizeof(PREFIX)) /* the length of the prefix and the version */
 
 #define LENGTH_BYTES 2
 #define CHECKSUM_BYTES 4
@@ -40,7 +40,7 @@ enum flag {
 	FLAG_TRUSTS_ALL = 1 << 3,
 };
 
-/* The number of bytes of an invitation whose fields have @fields_len, with the padding. */
+/* Returns the padded size in bytes of an invitation whose fields take @fields_len bytes. */
 static size_t bytes_for(size_t fields_len)
 {
 	return (LENGTH_BYTES + fields_len + CHECKSUM_BYTES + GROUP_BYTES - 1) / GROUP_BYTES *
@@ -78,7 +78,7 @@ static int write_fields(const struct invitation *invitation, struct buf *out)
 	return pb_end(&writer);
 }
 
-/* Completes @bytes, which has room for the length, and then the fields. */
+/* Fills in the length at the start of @bytes, and appends padding and checksum after the fields. */
 static int seal(struct buf *bytes)
 {
 	const size_t fields_len = bytes->len - LENGTH_BYTES;
@@ -200,7 +200,7 @@ static bool read_bytes(const uint8_t *bytes, size_t n, struct invitation *ret)
 	return r == 0 && ret->peer.len > 0 && ret->n_addresses > 0;
 }
 
-/* ---- finding it in a text ---- */
+/* ---- finding an invitation in a text ---- */
 
 static bool is_digit(int c)
 {
@@ -229,8 +229,9 @@ static const char *find_head(const char *chars)
 	return chars;
 }
 
-/* Finds out how many characters the invitation at @head has. -ENODATA: @head has fewer; *ret is 0
- * if even its length is missing. -ENOTSUP, -EBADMSG. */
+/* Sets *ret to the number of characters of the invitation at @head. Returns -ENODATA if the text is
+ * shorter; *ret is then 0 if even the length is missing. Returns -ENOTSUP for an unknown version,
+ * or -EBADMSG for damage. */
 static int measure(const char *head, size_t *ret)
 {
 	const size_t present = strlen(head);
@@ -310,7 +311,8 @@ int invitation_parse(const char *text, size_t n, struct invitation *ret, struct 
 	}
 	for (unsigned i = 0; head && r < 0 && i < PLACES_MAX; i++, head = find_head(head + 1)) {
 		r = parse_at(head, ret, &attempt);
-		/* A word with another digit is less likely to be meant than one with ours. */
+		/* Prefer the error of a candidate with our version: it is more likely to be the
+		 * invitation. */
 		if (r < 0 && (r != -ENOTSUP || reason.code == -ENOENT))
 			reason = attempt;
 	}

@@ -1,4 +1,4 @@
-/* A lineage as a protobuf message, and as the metadata of a pin. */
+/* Encodes and decodes a lineage as a protobuf message, and as the metadata of a pin. */
 #include <errno.h>
 #include <stdlib.h>
 

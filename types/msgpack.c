@@ -43,11 +43,12 @@ enum type {
 struct head {
 	enum type type;
 	size_t len;
-	uint64_t
-	    number; /* the value (of a float: its bits), the length of the data, or the count */
+	/* The value (for a float, its bits), the length of the data, or the number of entries. */
+	uint64_t number;
 };
 
-/* The first bytes c0 to df: the width of the number that follows, or the number. */
+/* The formats with a first byte from 0xc0 to 0xdf. Each has either the width of the number that
+ * follows, or a fixed number. */
 static const struct {
 	uint8_t type, width, number;
 } formats[32] = {
@@ -70,7 +71,8 @@ static uint64_t number(const uint8_t *data, size_t n)
 	return value;
 }
 
-/* 1; 0: truncated, but @ret->len is set; -EBADMSG. */
+/* Parses the header of an object. Returns 1, -EBADMSG, or 0 if the header is truncated, in which
+ * case @ret->len is still set. */
 static int read_head(const uint8_t *data, size_t n, struct head *ret)
 {
 	const uint8_t first = data[0];
@@ -125,7 +127,7 @@ int mp_scan(struct mp_scan *scan, const uint8_t *data, size_t n, size_t max)
 		scan->at += head.len + (size_t)body;
 		scan->begun = true;
 		if (items == 0) {
-			/* It is complete, and so are the containers of which it was the last. */
+			/* The object is complete, and so is each container that ends with it. */
 			while (scan->depth > 0 && --scan->left[scan->depth - 1] == 0)
 				scan->depth--;
 		} else {
@@ -139,7 +141,7 @@ int mp_scan(struct mp_scan *scan, const uint8_t *data, size_t n, size_t max)
 
 /* ---- lists ---- */
 
-/* The values of an entry, and its size in C. */
+/* The layout of a list entry: its fields, and the size of its C type. */
 struct entry {
 	const struct mp_field *values;
 	unsigned n;
@@ -163,7 +165,7 @@ static struct entry entry_of(const struct mp_field *field)
 	return (struct entry){ field->fields, 1, field->fields->size };
 }
 
-/* Copies the pointer, because the types of lists differ. */
+/* Returns the entries of a list. The pointer is copied bytewise, because lists differ in type. */
 static const void *list_of(const struct mp_field *field, const void *from, size_t *ret_n)
 {
 	const void *list;
@@ -184,7 +186,7 @@ static int set_list(const struct mp_field *field, void *ret, const void *list, s
 
 struct writer {
 	struct buf *out;
-	int error; /* the first one; then nothing more is written */
+	int error; /* the first error, after which nothing is written */
 };
 
 static void put(struct writer *writer, const void *data, size_t n)
@@ -193,14 +195,14 @@ static void put(struct writer *writer, const void *data, size_t n)
 		writer->error = buf_append(writer->out, data, n);
 }
 
-/* Big-endian. */
+/* Stores @value in @n big-endian bytes. */
 static void store(uint8_t *data, size_t n, uint64_t value)
 {
 	for (; n > 0; n--, value >>= 8)
 		data[n - 1] = (uint8_t)value;
 }
 
-/* The first byte of an object, and a number of @width bytes. */
+/* Writes the first byte of an object, followed by @value in @width bytes. */
 static void put_head(struct writer *writer, int first, size_t width, uint64_t value)
 {
 	uint8_t bytes[9] = { (uint8_t)first };
@@ -225,7 +227,7 @@ static void put_number(struct writer *writer, uint64_t value, bool is_signed)
 	put_head(writer, first, width, value);
 }
 
-/* The length of data, or the number of entries. */
+/* Writes a header with the length of data or the number of entries. */
 static void put_size(struct writer *writer, int fix, size_t fix_max, int first16, size_t n)
 {
 	if (n <= fix_max)
@@ -252,7 +254,7 @@ static void put_identifier(struct writer *writer, const void *data, size_t n)
 		put_head(writer, MSGPACK_NIL, 0, 0);
 }
 
-/* In the shortest of three forms. */
+/* Writes @time in the shortest of the three timestamp formats. */
 static void put_time(struct writer *writer, const struct rpc_time *time)
 {
 	const uint64_t seconds = (uint64_t)time->s;
@@ -407,14 +409,14 @@ int mp_write(const struct mp_field *field, const void *from, struct buf *out)
 
 /* ---- reading ---- */
 
-#define LEFT_OUT 1 /* an address of an unknown kind */
+#define LEFT_OUT 1 /* the result for an address of an unknown kind */
 
 struct reader {
 	struct bump *memory;
 	bool checked;
 };
 
-/* A complete object; zero-initialised: nil. */
+/* A complete object. A zeroed struct stands for nil. */
 struct object {
 	struct head head;
 	const uint8_t *p; /* the data, or the contained objects */
@@ -436,8 +438,8 @@ static struct object take(struct object *rest)
 	return ret;
 }
 
-/* Reads integers of any width, and floats without a fraction. A negative number is 2^64 less than
- * @ret. */
+/* Reads an integer of any width, or a float without a fraction. A negative number is stored in
+ * two's complement. */
 static int get_number(const struct object *object, uint64_t *ret, bool *ret_negative)
 {
 	uint32_t narrow = (uint32_t)object->head.number;
@@ -580,7 +582,7 @@ static int get_fields(const struct reader *reader, const struct object *object,
 				memcmp(value.p, to->name, value.n) != 0))
 				to++;
 		} else {
-			field++; /* the next one in order */
+			field++; /* expects the next field in order */
 		}
 		value = take(&rest);
 		if (to->name)
@@ -601,7 +603,7 @@ static int get_value(const struct reader *reader, const struct object *object,
 	uint64_t integer;
 	int error;
 
-	/* A pin with an entry without a value could not be read again from its protobuf. */
+	/* A pin with a nil address could not be decoded again from its protobuf form. */
 	if (object->head.type == TYPE_NIL && field->kind != MP_ADDRESS)
 		return reader->checked && field->kind == MP_PEER ? -EBADMSG : 0;
 	switch (field->kind) {

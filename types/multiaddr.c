@@ -9,7 +9,7 @@
 #define COMPONENTS_MAX 32
 #define QUOTE_MAX 120 /* length to which invalid text is cut in error messages */
 
-/* A component of a binary address; @p is not copied. */
+/* A component of a binary address. @p points into that address. */
 struct component {
 	const struct multiaddr_proto *proto;
 	const uint8_t *value;
@@ -330,7 +330,7 @@ static bool is_host(const struct multiaddr_proto *proto)
 	}
 }
 
-/* True at the end of the address, or before a trailing peer ID. */
+/* Returns whether @at is the end of the address, or only a peer ID follows. */
 static bool ends_at(const struct multiaddr *address, size_t at)
 {
 	struct component peer = { 0 };

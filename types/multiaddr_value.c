@@ -15,7 +15,7 @@
 #define GARLIC32_LEN 32
 #define GARLIC32_MIN 35 /* for an address with an encrypted lease set */
 
-/* For values of which only the length is checked. */
+/* Accepts any value. Protocols use this if only the length needs a check. */
 static bool any_value(const uint8_t *data, size_t n)
 {
 	return true;
@@ -139,7 +139,7 @@ static int ip6_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 	return r < 0 ? r : store(ip, sizeof(ip), out, cap);
 }
 
-/* The first of the longest runs of zero groups; a single group does not count (RFC 5952). */
+/* Finds the first longest run of zero groups. A single group does not count (RFC 5952). */
 static size_t ip6_zeros(const uint8_t ip[16], size_t *ret_len)
 {
 	size_t best = 8, best_len = 1, len = 0;
@@ -198,7 +198,7 @@ static int p2p_format(const uint8_t *data, size_t n, struct buf *out)
 	return base58_encode(out, data, n);
 }
 
-/* "<base32>:<port>". */
+/* Parses "<base32>:<port>", whose host has @host bytes. */
 static int onion_parse_any(const char *text, size_t n, size_t host, uint8_t *out, size_t cap)
 {
 	const char *colon = memchr(text, ':', n);
@@ -234,8 +234,8 @@ static int onion_format(const uint8_t *data, size_t n, struct buf *out)
 	return r < 0 ? r : number_format(data + n - 2, 2, out);
 }
 
-/* Replaces the two letters @from by @to: variants of base64 differ in the last two of its letters.
- */
+/* Replaces the two characters @from by @to. The base64 alphabets differ in their last two
+ * characters. */
 static void translate(void *text, size_t n, const char *from, const char *to)
 {
 	for (char *cursor = text; cursor < (char *)text + n; cursor++) {
@@ -296,7 +296,7 @@ static bool multihash_valid(const uint8_t *data, size_t n)
 	return digest_len > 0 && digest == n - (size_t)code_len - (size_t)digest_len;
 }
 
-/* URL-safe base64 without padding. */
+/* Appends the hash in URL-safe base64 without padding. */
 static int certhash_format(const uint8_t *data, size_t n, struct buf *out)
 {
 	size_t start;
@@ -313,7 +313,8 @@ static int certhash_format(const uint8_t *data, size_t n, struct buf *out)
 	return r;
 }
 
-/* Query escaping: "+" for a blank, "%XX" for everything but letters, digits and "-_.~". */
+/* Decodes URL query escaping, which has "+" for a space and "%XX" for everything but letters,
+ * digits and "-_.~". */
 static int http_path_parse(const char *text, size_t n, uint8_t *out, size_t cap)
 {
 	size_t len = 0;

@@ -82,7 +82,7 @@ static int digit(char byte)
 	return -1;
 }
 
-/* The character that "%2F" stands for; -1: @text begins with something else. */
+/* Returns the byte that an escape such as "%2F" at @text stands for, or -1 if there is none. */
 static int decode(const char *text, size_t n)
 {
 	return n >= 3 && text[0] == '%' && digit(text[1]) >= 0 && digit(text[2]) >= 0
@@ -90,8 +90,8 @@ static int decode(const char *text, size_t n)
 		   : -1;
 }
 
-/* Whether @text begins with "%2F", "%252F", "%25252F" and so on: what stands for a "/", or could be
- * taken for it. */
+/* Returns whether @text begins with an escaped "/" at any depth of escaping: "%2F", "%252F",
+ * "%25252F" and so on. */
 static bool is_encoded_slash(const char *text, size_t n)
 {
 	size_t i = 1;

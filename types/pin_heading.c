@@ -9,9 +9,9 @@
 #include "util/container.h"
 #include "util/spelling.h"
 
-#define LETTERS_MAX 48 /* a longer heading means no option */
+#define LETTERS_MAX 48 /* a longer heading matches no option */
 
-/* Whether the text is one of the @words, which have "|" between them, in any letter case. */
+/* Returns whether @text is one of the "|"-separated @words, ignoring case. */
 static bool is_one_of(struct pin_text text, const char *words)
 {
 	for (size_t n; *words; words += n + (words[n] == '|')) {
@@ -74,7 +74,7 @@ int pin_heading_set(struct pin_options *options, const struct pin_heading *headi
 {
 	struct err why = { 0 };
 
-	if (is_one_of(value, "-|NA|N/A|NaN|NaT|null")) /* how people and programs mark a gap */
+	if (is_one_of(value, "-|NA|N/A|NaN|NaT|null")) /* usual marks for a missing value */
 		return 0;
 	if (!heading->set)
 		return err_set(
@@ -98,7 +98,8 @@ int pin_heading_set(struct pin_options *options, const struct pin_heading *headi
 #define MIN "min|minimum"
 #define MAX "max|maximum"
 
-/* The first row that matches decides. A heading matches if it consists of these words alone. */
+/* Maps headings to options. A heading matches a row if it consists only of the row's words. The
+ * first match wins. */
 static const struct meaning {
 	const char *needed[2]; /* the heading has a word of each list */
 	const char *optional;
@@ -119,7 +120,8 @@ static const struct meaning {
 	  { "replication_factor_max", PIN_KEY_REPLICATION_MAX, set_copies } },
 	{ { "pin|pinning", "mode" }, "", { "mode", PIN_KEY_MODE, set_as_written } },
 	{ { "recursive" }, "is|pin", { "mode", PIN_KEY_MODE, set_recursive } },
-	/* These can also describe a DNS record or a licence, and a wrong expiry loses content. */
+	/* These words can also describe a DNS record or a licence, and a wrong expiry loses
+	 * content. */
 	{ { "ttl|timetolive|lifetime|retention" },
 	  TIME "|period|seconds",
 	  { "expire_in", PIN_KEY_EXPIRE_AT, NULL } },

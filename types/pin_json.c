@@ -14,13 +14,14 @@ struct decoder {
 	struct pin_options o;
 	const char *key; /* the current key, for messages */
 	bool nested;     /* in the object "pin" of an entry */
-	/* The first value that is invalid here, but may be right in a list of another program. */
+	/* The error for the first value that is invalid in a pin, but may be valid in another
+	 * program's list. */
 	struct err doubt;
 };
 
 static int read_member(struct decoder *decoder, const struct scan_token *key);
 
-/* Error: the value at @at is invalid. */
+/* Reports that the value at the offset @at is invalid. */
 static int fail_value(struct decoder *decoder, size_t at, const char *what)
 {
 	return scan_fail(&decoder->s, -EINVAL, at, "%s: %s", decoder->key, what);
@@ -67,7 +68,8 @@ static int keep(struct decoder *decoder, const struct scan_token *token, struct 
 		return scan_fail(
 		    &decoder->s, -EINVAL, at,
 		    "half a surrogate pair (\\uD800 to \\uDFFF): the text was truncated");
-	copy = pin_alloc(decoder->o.pin, token->n + 1); /* zeroed, so that it ends the text */
+	/* The memory is zeroed, which terminates the text. */
+	copy = pin_alloc(decoder->o.pin, token->n + 1);
 	if (!copy)
 		return err_set(decoder->s.e, -ENOMEM, "out of memory");
 	ret->p = copy;
@@ -79,7 +81,7 @@ static int keep(struct decoder *decoder, const struct scan_token *token, struct 
 	return 0;
 }
 
-/* Reads a text, also if it was written as a number or a truth value. */
+/* Reads a string, number or boolean as text. */
 static int read_text(struct decoder *decoder, struct pin_text *ret)
 {
 	enum scan_kind kind = scan_peek(&decoder->s);
@@ -99,7 +101,7 @@ static int read_text(struct decoder *decoder, struct pin_text *ret)
 	return r;
 }
 
-/* {"/":"..."}, the form of CIDs before version 1.0 of the reference. */
+/* Reads {"/":"..."}, the form of a CID before IPFS Cluster 1.0. */
 static int read_link(struct decoder *decoder, struct pin_text *ret)
 {
 	bool first = true, found = false;
@@ -135,7 +137,7 @@ static int read_one(struct decoder *decoder, const struct pin_option *option)
 		    ? read_link(decoder, &text)
 		    : read_text(decoder, &text);
 
-	/* An empty text is no value, as in a cell of a table. */
+	/* An empty text leaves the option unset, like an empty cell of a table. */
 	if (r < 0 || (text.n == 0 && !(option->key & (PIN_KEY_NAME | PIN_KEY_CID))))
 		return r;
 	r = pin_option_set(&decoder->o, option, text.p, text.n, &why);
@@ -180,7 +182,7 @@ static int read_pair(struct decoder *decoder, const struct scan_token *token)
 		     : 0;
 }
 
-/* In lists of Pinata, the object has a name, and the metadata in "keyvalues". */
+/* Detects Pinata's metadata object, which has a name, and the actual metadata in "keyvalues". */
 static bool has_key_values(const struct decoder *decoder)
 {
 	struct scan scan = decoder->s;
@@ -220,7 +222,8 @@ static int read_metadata(struct decoder *decoder)
 	return read_object(decoder, read_pair);
 }
 
-/* "meta-owner": "me". Lists of other programs have other things in such keys. */
+/* Reads a metadata entry such as "meta-owner": "me". Skips null, objects and arrays, which other
+ * programs put under such keys. */
 static int read_entry(struct decoder *decoder, const struct pin_text *key)
 {
 	enum scan_kind kind = scan_peek(&decoder->s);
@@ -256,14 +259,14 @@ static int read_option(struct decoder *decoder, const struct pin_option *option,
 
 /* ---- keys of listings ---- */
 
-/* With these statuses the CID is not in the pinset: the peer is removing it, or does not have
- * it. */
+/* The statuses in SAYS_NOTHING are ignored. Those in GONE mean that the CID is not in the pinset:
+ * the peer is removing it, or does not have it. */
 #define SAYS_NOTHING (1u << STATUS_UNDEFINED | 1u << STATUS_CLUSTER_ERROR)
 #define GONE                                                                                       \
 	(1u << STATUS_UNPINNED | 1u << STATUS_UNPINNING | 1u << STATUS_UNPIN_QUEUED |              \
 	 1u << STATUS_UNPIN_ERROR)
 
-/* The status that one peer reports. */
+/* Reads the status that one peer reports. */
 static int read_status(struct decoder *decoder)
 {
 	struct pin_json_keys *keys = decoder->o.keys;
@@ -307,7 +310,7 @@ static int read_date_unpinned(struct decoder *decoder)
 	return scan_skip(&decoder->s);
 }
 
-/* Pinning services have the pin within the object of its status. */
+/* Reads the object "pin", which pinning services nest in a status object. */
 static int read_pin(struct decoder *decoder)
 {
 	int r;
@@ -354,7 +357,8 @@ static int read_member(struct decoder *decoder, const struct scan_token *token)
 	return option ? read_option(decoder, option, &key) : read_other(decoder, &key);
 }
 
-/* @loose: it is an entry of a list, perhaps of another program. */
+/* Decodes a pin object. @loose is set for an entry of a list, which may come from another
+ * program. */
 static int decode(struct decoder *decoder, bool loose)
 {
 	struct pin_json_keys *keys = decoder->o.keys;

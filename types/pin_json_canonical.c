@@ -30,7 +30,7 @@ static inline bool pin_json_canonical_take(struct cursor *cursor, const char *te
 
 #define TAKE(c, literal) pin_json_canonical_take(c, literal, sizeof(literal) - 1)
 
-/* Digits without a leading zero. */
+/* Parses a decimal number without a leading zero. */
 static bool take_uint(struct cursor *cursor, uint64_t *ret)
 {
 	const char *start = cursor->p;
@@ -56,7 +56,8 @@ static bool take_int32(struct cursor *cursor, int32_t *ret)
 	return true;
 }
 
-/* Length of the text at the cursor that the writer copies, without U+2028 and U+2029. */
+/* Returns the length of the text at the cursor that the writer would copy without escapes. The
+ * writer escapes U+2028 and U+2029. */
 static size_t copied_len(const struct cursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *)cursor->p, *end = (const uint8_t *)cursor->end;
@@ -76,7 +77,7 @@ static size_t copied_len(const struct cursor *cursor)
 	return (size_t)(at - (const uint8_t *)cursor->p);
 }
 
-/* A text with escapes, which is canonical if writing it gives the same bytes. */
+/* Parses a string with escapes. It is canonical if encoding its value gives the same bytes. */
 static bool take_escaped(struct cursor *cursor, struct pin_text *ret)
 {
 	struct scan scan = { .text = cursor->p, .n = (size_t)(cursor->end - cursor->p) };
@@ -98,7 +99,7 @@ static bool take_escaped(struct cursor *cursor, struct pin_text *ret)
 	return same;
 }
 
-/* A quoted string. Without escapes, the result points into the input. */
+/* Parses a quoted string. If it has no escapes, the result points into the input. */
 static bool take_text(struct cursor *cursor, struct pin_text *ret)
 {
 	const char *start = cursor->p;
@@ -204,7 +205,7 @@ static bool take_list(struct cursor *cursor, const struct pin_field *field)
 	for (uint64_t n = 0; !TAKE(cursor, "]"); n++) {
 		if (n > 0 && !TAKE(cursor, ","))
 			return false;
-		/* Peer IDs in base58, the only canonical form. */
+		/* Peer IDs are canonical only in base58. */
 		if (field->value.kind == MP_PEERS && (!take_token(cursor, &text) || text.n < 2 ||
 						      (text.p[0] != '1' && text.p[0] != 'Q')))
 			return false;
@@ -280,7 +281,7 @@ bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin)
 		return false;
 #pragma GCC unroll 32
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++) {
-		const size_t comma = field == pin_fields; /* the first key has none */
+		const size_t comma = field == pin_fields; /* the first key has no comma */
 		const bool has =
 		    pin_json_canonical_take(&cursor, field->key + comma, field->key_len - comma);
 

@@ -1,7 +1,5 @@
-/*
- * Writes into memory known to be large enough: before a value of any length, room for it and for
- * all fixed parts is made.
- */
+/* Encodes pins as JSON. Single writes need no bounds check: before each value of variable length,
+ * the writer reserves room for that value and for all fixed parts. */
 #include "types/pin_json.h"
 
 #include <assert.h>
@@ -16,9 +14,9 @@
 #include "util/utf8.h"
 
 #define TIME_UNSET_TEXT "\"0001-01-01T00:00:00Z\""
-#define SHOWN_MAX 100 /* bytes of a wrong text that a message repeats */
+#define SHOWN_MAX 100 /* the most bytes of an invalid text that a message quotes */
 
-/* All keys, numbers, times, brackets and quotes of a line. */
+/* The most bytes that the keys, numbers, times, brackets and quotes of a line take. */
 #define FIXED_MAX (PIN_FIELDS_MAX * (PIN_FIELD_KEY_MAX + RFC3339_LEN + 4))
 #define PEER_MAX (PEERID_TEXT_MAX + 3) /* text, quotes and comma */
 
@@ -42,7 +40,7 @@ static char *put_name(char *to, const char *name)
 	return PUT(stpcpy(to, name), "\"");
 }
 
-/* Makes room for @n bytes besides the fixed parts. NULL: failed. */
+/* Reserves @n bytes besides the fixed parts. Returns the write position, or NULL on failure. */
 static char *make_room(struct writer *writer, char *to, size_t n)
 {
 	writer->out->len = (size_t)(to - (char *)writer->out->data);
@@ -52,7 +50,8 @@ static char *make_room(struct writer *writer, char *to, size_t n)
 	return writer->error < 0 ? NULL : (char *)writer->out->data + writer->out->len;
 }
 
-/* After the buffer was written to. */
+/* Resumes writing after an append to the buffer, whose result was @error. Returns the write
+ * position, or NULL on failure. */
 static char *go_on(struct writer *writer, int error)
 {
 	writer->error = error;
@@ -115,7 +114,7 @@ static char *put_metadata(struct writer *writer, char *to, const struct pin_meta
 	return to ? PUT(to, "}") : NULL;
 }
 
-/* Returns the end of the text; NULL: failed. */
+/* Writes the value of @field. Returns the end of the text, or NULL on failure. */
 static PIN_INLINE char *put_value(struct writer *writer, char *to, const struct pin *pin,
 				  const struct pin_field *field)
 {
@@ -221,7 +220,7 @@ out:
 	return r;
 }
 
-/* Bytes that the indentation adds to a list of @n entries. */
+/* Returns the number of bytes that indentation adds to a list of @n entries. */
 static size_t list_indent(size_t n, size_t per_entry)
 {
 	size_t one = 1 + 2 * JSON_INDENT_WIDTH + per_entry;

@@ -18,7 +18,7 @@
 
 /* ---- values ---- */
 
-/* "VALUE reason". */
+/* Reports an invalid value with the message "VALUE reason". */
 static int refuse(const char *text, size_t n, const char *reason, struct err *e)
 {
 	return err_set(e, -EINVAL, "\"%.*s\" %s",
@@ -62,14 +62,15 @@ static int set_cid(struct cid *ret, const char *text, size_t n, struct err *e)
 	return r;
 }
 
-/* Compares without letter case and surrounding blanks. */
+/* Compares @text with @word, ignoring case and surrounding blanks. */
 static bool word_is(struct pin_text text, const char *word)
 {
 	cid_text_trim(&text);
 	return text.n == strlen(word) && strncasecmp(text.p, word, text.n) == 0;
 }
 
-/* 1: the text is a mode, or "indirect", which is noted in the keys; 0: it is neither. */
+/* Parses a pin mode. Returns 1 for a mode or for "indirect", which is recorded in @options->keys,
+ * and 0 for any other text. */
 static int read_mode(struct pin_options *options, struct pin_text text, enum pin_mode *ret)
 {
 	*ret = word_is(text, "direct") ? PIN_MODE_DIRECT : PIN_MODE_RECURSIVE;
@@ -80,7 +81,8 @@ static int read_mode(struct pin_options *options, struct pin_text text, enum pin
 	return options->keys->indirect;
 }
 
-/* Before version 1.0 of the reference, a type was written as a bit. Kubo's type is the mode: 1. */
+/* Sets the pin type from its name, or from the bit value that IPFS Cluster wrote before 1.0.
+ * Returns 1 if @text is a mode, which Kubo calls the type. */
 static int set_type(struct pin_options *options, const struct pin_text text, struct err *e)
 {
 	for (unsigned t = PIN_TYPE_BAD; t <= PIN_TYPE_SHARD; t++) {
@@ -134,7 +136,7 @@ static int set_both(struct pin_options *options, const char *text, size_t n, str
 	return r;
 }
 
-/* ipfs-cluster 0.3.0 had it in place of the factors. */
+/* Sets "everywhere", which ipfs-cluster 0.3.0 had in place of the replication factors. */
 static int set_everywhere(struct pin_options *options, const char *text, size_t n, struct err *e)
 {
 	if (n == 4 && strncasecmp(text, "true", n) == 0)
@@ -159,7 +161,8 @@ static int set_expire_in(struct pin_options *options, const char *text, size_t n
 
 #define FACTORS (PIN_KEY_REPLICATION_MIN | PIN_KEY_REPLICATION_MAX)
 
-/* Other names than those of the fields: of queries, of older releases, and of other programs. */
+/* Option names besides the field names. They come from URL queries, older releases and other
+ * programs. */
 static const struct pin_option others[] = {
 	{ "replication_min", PIN_KEY_REPLICATION_MIN, PIN_OPTION_OTHER },
 	{ "replication_max", PIN_KEY_REPLICATION_MAX, PIN_OPTION_OTHER },
@@ -179,13 +182,13 @@ static const struct pin_option others[] = {
 	{ "label", PIN_KEY_NAME, PIN_OPTION_OTHER },
 };
 
-/* The field that an option sets; of two, the first. */
+/* Returns the field that @option sets, or the first one if it sets two. */
 static const struct pin_field *field_of(const struct pin_option *option)
 {
 	return &pin_fields[option->key ? __builtin_ctz(option->key) : 0];
 }
 
-/* "meta-owner", "Meta Owner": an entry of the metadata. */
+/* The option for one metadata entry, such as "meta-owner" or "Meta Owner". */
 static const struct pin_option meta_entry = { "meta-", PIN_KEY_METADATA, PIN_OPTION_ENTRY };
 #define META_LEN strlen("meta-")
 
@@ -339,7 +342,7 @@ static int set_list(struct pin_options *options, const struct pin_option *option
 {
 	int r = 0;
 
-	pin_option_clear(options, option); /* what is given twice is set anew */
+	pin_option_clear(options, option); /* a repeated option replaces the earlier list */
 	while (r == 0 && n > 0) {
 		const char *comma = memchr(text, ',', n);
 		struct pin_text entry = { text, comma ? (size_t)(comma - text) : n };
@@ -375,7 +378,8 @@ int pin_option_set_text(struct pin_options *options, const char *name, const cha
 	int r;
 
 	cid_text_trim(&key);
-	if (is_entry(key)) /* also "meta-data", which pin_option_find takes for "metadata" */
+	/* This includes "meta-data", which pin_option_find would match as "metadata". */
+	if (is_entry(key))
 		return set_entry(options, key, value, n, e);
 	if (option && option->key == PIN_KEY_METADATA)
 		return err_set(e, -EINVAL, "%s: write each entry as meta-KEY", name);

@@ -1,4 +1,4 @@
-/* Turns the values of a file into entries. */
+/* Converts the JSON values of a file into the entries of a pin list. */
 #include <errno.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -11,14 +11,14 @@
 #include "types/pin_reader_internal.h"
 #include "util/container.h"
 
-#define STRING_MAX 1024  /* bytes of a text in a list of texts */
-#define ENVELOPE_DEPTH 4 /* objects around a list */
+#define STRING_MAX 1024  /* the most bytes of a string in a list of strings */
+#define ENVELOPE_DEPTH 4 /* the most objects that may be nested around a list */
 
 /* ---- options of an import ---- */
 
 #define KEY "import"
 
-/* Takes @key out of the object; its value must be one of the @n words, of which the first is the
+/* Removes @key from the object @from. Its value must be one of the @n @words; the first word is the
  * default. */
 static int take_word(json_t *from, const char *key, const char *const *words, size_t n,
 		     unsigned *ret, struct err *e)
@@ -38,7 +38,7 @@ static int take_word(json_t *from, const char *key, const char *const *words, si
 	return 0;
 }
 
-/* The other options are those of a pin. */
+/* Reads the remaining keys of @from as pin options. */
 static int read_pin_options(const json_t *from, struct import_options *options, struct err *e)
 {
 	char *text = json_dumps(from, JSON_COMPACT);
@@ -101,7 +101,7 @@ out:
 
 /* ---- entries ---- */
 
-/* Replaces values with which a pin would be useless by the defaults of the reference. Replication
+/* Replaces values that would make a pin useless with the defaults of IPFS Cluster. Replication
  * factors are left to callers that know the configuration. */
 static bool fill_defaults(struct pin *pin, unsigned given, enum pin_mode mode)
 {
@@ -158,8 +158,9 @@ static int hand_out_decoded(struct pin_reader *reader, pin_reader_fn fn, void *a
 
 /* ---- output of "add" ---- */
 
-/* An entry of `ipfs add`, {"Name":"site/a.txt","Hash":CID,"Size":"3"}, or `ipfs-cluster-ctl add`,
- * which has allocations. */
+/* Returns whether the entry is output of `ipfs add`, such as
+ * {"Name":"site/a.txt","Hash":CID,"Size":"3"}, or of `ipfs-cluster-ctl add`, which has
+ * allocations. */
 static bool is_added(const struct pin_json_keys *keys, const char *text, size_t n)
 {
 	const unsigned known = PIN_KEY_NAME | PIN_KEY_CID | PIN_KEY_ALLOCATIONS;
@@ -169,8 +170,9 @@ static bool is_added(const struct pin_json_keys *keys, const char *text, size_t 
 	       ((keys->present & PIN_KEY_ALLOCATIONS) || memmem(text, n, "\"Hash\"", 6));
 }
 
-/* Whether the entry has the keys that `ipfs-cluster-ctl add` and POST /add write, in their order. A
- * list of pins can have the same ones, so only the entry of a folder proves what it is. */
+/* Returns whether the entry has the keys that `ipfs-cluster-ctl add` and POST /add write, in the
+ * same order. A pin list can have these keys too, so only a folder's entry proves that the input is
+ * output of "add". */
 static bool may_be_added(const char *text, size_t n)
 {
 	static const char *const order[] = { "name", "cid",         "bytes",
@@ -193,7 +195,7 @@ static bool may_be_added(const char *text, size_t n)
 	return has_size || memmem(text, n, empty, strlen(empty));
 }
 
-/* In reader->held, this precedes the text of each entry. */
+/* The header that precedes the text of each entry in reader->held. */
 struct held_entry {
 	struct text_pos start;
 	size_t n;
@@ -220,14 +222,15 @@ int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, str
 	return ret;
 }
 
-/* The held entries are files within a folder, which are not pinned by themselves. */
+/* Skips the held entries: they are files within a folder, which get no pins of their own. */
 static void skip_held(struct pin_reader *reader)
 {
 	reader->indirect += reader->n_held;
 	reader->held.len = reader->n_held = 0;
 }
 
-/* Keeps the entry of a file in the folder @top until the entry of that folder follows, or not. */
+/* Buffers the entry of a file in the folder @top until it is known whether the folder's own entry
+ * follows. */
 static int hold(struct pin_reader *reader, const char *top, const char *text, size_t n,
 		pin_reader_fn fn, void *arg, struct err *e)
 {
@@ -249,7 +252,7 @@ static int hold(struct pin_reader *reader, const char *top, const char *text, si
 	return 0;
 }
 
-/* Takes a decoded entry of "add". @is_certain: no list of pins has its keys. */
+/* Processes a decoded entry of "add". @is_certain is set if no pin list could have its keys. */
 static int take_added(struct pin_reader *reader, const char *text, size_t n, bool is_certain,
 		      pin_reader_fn fn, void *arg, struct err *e)
 {
@@ -271,12 +274,12 @@ static int take_added(struct pin_reader *reader, const char *text, size_t n, boo
 
 enum place {
 	ALONE,
-	IN_ARRAY,  /* an element of an array that is within no other value */
+	IN_ARRAY,  /* an element of a top-level array */
 	IN_OBJECT, /* an entry of a list within an object */
 };
 
-/* Takes an entry. @key_cid: its CID, if it is the value in a map of CIDs. Entries of listings that
- * are not pins of the cluster are skipped. */
+/* Processes one entry. @key_cid is its CID if the entry is a value in a map keyed by CID. Entries
+ * of listings that are not pins of the cluster are skipped. */
 static int take_entry(struct pin_reader *reader, const char *text, size_t n,
 		      const struct cid *key_cid, enum place place, pin_reader_fn fn, void *arg,
 		      struct err *e)
@@ -387,8 +390,8 @@ static bool has_cid(struct scan scan)
 	return false;
 }
 
-/* Whether the value has pins: in listings of Kubo, ipfs-cluster-service 0.3 and pinning services.
- */
+/* Returns whether the value of @key is a list of pins, as in the listings of Kubo,
+ * ipfs-cluster-service 0.3 and pinning services. */
 static bool is_list(const struct scan_token *key, enum scan_kind kind)
 {
 	static const struct {
@@ -405,8 +408,8 @@ static bool is_list(const struct scan_token *key, enum scan_kind kind)
 	return false;
 }
 
-/* Notes that the list has further pages: a link, a token or a number of one, or a count of more
- * entries than are here. */
+/* Records whether the list has further pages. The signs are a link, token or number for the next
+ * page, or a count that exceeds the entries present. */
 static void note_page(struct pin_reader *reader, const struct scan_token *key, struct scan *scan)
 {
 	static const char *const pages[] = { "next", "more", "cursor", "page", "offset" };
@@ -416,7 +419,7 @@ static void note_page(struct pin_reader *reader, const struct scan_token *key, s
 	char name[32];
 
 	snprintf(name, sizeof(name), "%.*s", (int)key->n, key->p);
-	if (strcasestr(name, "size") || strcasestr(name, "per")) /* of a page */
+	if (strcasestr(name, "size") || strcasestr(name, "per")) /* the key gives the page size */
 		return;
 	for (size_t i = 0; i < ARRAY_LEN(pages); i++)
 		if (strcasestr(name, pages[i]))
@@ -426,13 +429,13 @@ static void note_page(struct pin_reader *reader, const struct scan_token *key, s
 		reader->announced = number;
 }
 
-/* Entries that were taken from an incomplete list, with the comma behind them. */
+/* The byte range of the processed entries of an incomplete list, including the trailing comma. */
 struct part {
 	size_t begin, end;
 };
 
-/* Takes the entries of the list at @scan. @at: the index of reader->start. @part: NULL if the list
- * is complete. */
+/* Processes the entries of the list at @scan. *@at is the offset in the text that corresponds to
+ * reader->start. @part is NULL if the list is complete. */
 static int take_list(struct pin_reader *reader, struct scan *scan, size_t *at, struct part *part,
 		     pin_reader_fn fn, void *arg, struct err *e)
 {
@@ -474,8 +477,9 @@ static int take_list(struct pin_reader *reader, struct scan *scan, size_t *at, s
 	return part ? 0 : ret;
 }
 
-/* Takes the pins of a list, or of all lists in an object without a CID; of an incomplete one, @part
- * of the first list. Returns whether there is one. */
+/* Processes the pins of a list, or of all lists in an object without a CID. Returns whether a list
+ * was found, or a negative errno. If the value is incomplete, only its first list is read, and
+ * @part receives the processed range. */
 static int take_lists(struct pin_reader *reader, struct scan scan, struct part *part,
 		      pin_reader_fn fn, void *arg, struct err *e)
 {

@@ -49,7 +49,7 @@ static int store_list(const struct conf_key *key, json_t *value, void *at, struc
 	return r < 0 ? r : 0;
 }
 
-/* A pair for each member, or for each text of a member that is a list. */
+/* Stores a key-value pair for each member of @value, or for each string if the member is a list. */
 static int store_map(json_t *value, void *at)
 {
 	struct conf_map map = { 0 };

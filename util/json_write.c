@@ -11,7 +11,8 @@ const bool json_plain[256] = {
 	['='] = true, ['?' ... '['] = true, [']' ... 0x7f] = true,
 };
 
-static bool is_line_separator(const uint8_t *bytes) /* of three valid bytes: U+2028 or U+2029 */
+/* Returns whether the valid three-byte character at @bytes is U+2028 or U+2029. */
+static bool is_line_separator(const uint8_t *bytes)
 {
 	return bytes[0] == 0xe2 && bytes[1] == 0x80 && (bytes[2] == 0xa8 || bytes[2] == 0xa9);
 }
@@ -193,7 +194,7 @@ static int write_line_break(struct buf *out, size_t depth)
 	return r;
 }
 
-/* Length of the valid JSON string at @text with its quotes. */
+/* Returns the length of the valid JSON string at @text, including its quotes. */
 static size_t quoted_len(const char *text)
 {
 	size_t n = 1;

@@ -91,7 +91,7 @@ int path_read(const char *path, size_t max, struct buf *out, struct err *e)
 		r = err_set(e, -EFBIG, "%s is larger than %zu bytes", path, max);
 	else if (r < 0)
 		err_sys(e, r, "cannot read %s", path);
-	explicit_bzero(page, sizeof(page)); /* it may have been a key */
+	explicit_bzero(page, sizeof(page)); /* the file may hold a secret key */
 	close(fd);
 	return r;
 }
@@ -315,7 +315,8 @@ out:
 	return r;
 }
 
-/* The file is a mount point, its folder is not writable, or its owner cannot be kept. */
+/* Returns whether the error @r rules out replacing the file by a rename: the file is a mount point,
+ * its folder is not writable, or its owner cannot be kept. */
 static bool cannot_rename(int r)
 {
 	return r == -EBUSY || r == -EROFS || r == -EACCES || r == -EPERM || r == -EXDEV;
@@ -353,7 +354,7 @@ int path_rewrite(const char *path, const void *data, size_t len, mode_t mode, st
 	return r;
 }
 
-/* For file systems without O_TMPFILE. */
+/* Creates and unlinks a temporary file, for file systems without O_TMPFILE. */
 static int open_unlinked(const char *dir)
 {
 	struct path path = path_in(dir, "spool.XXXXXX");

@@ -13,13 +13,13 @@
 struct signature {
 	const char *bytes;
 	uint8_t n;
-	enum plain_encoding encoding; /* PLAIN_UNDECIDED: rejected with @reason */
+	enum plain_encoding encoding; /* PLAIN_UNDECIDED rejects the file with @reason */
 	const char *reason;
 };
 
 #define WEB_PAGE "a web page: save the table in it as CSV"
 
-/* If one is the start of another, the longer one comes first. */
+/* If one signature is a prefix of another, the longer one comes first. */
 static const struct signature signatures[] = {
 	{ "\xef\xbb\xbf", 3, PLAIN_UTF8, NULL },
 	{ "\xff\xfe\0\0", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it: iconv -t UTF-8 FILE" },
@@ -40,8 +40,9 @@ static const struct signature signatures[] = {
 	{ "<html", 5, PLAIN_UNDECIDED, WEB_PAGE },
 };
 
-/* Detects the encoding by the first bytes; returns the length of a byte-order mark. Leaves it
- * undecided if more bytes are needed (not with @last), or if the file is rejected. */
+/* Detects the encoding from the first bytes, and returns the length of the byte-order mark. The
+ * encoding stays undecided if the file is rejected, or if more bytes are needed and @last is
+ * false. */
 static size_t detect_encoding(struct plain_text *decoder, const uint8_t *data, size_t n, bool last)
 {
 	for (size_t i = 0; i < ARRAY_LEN(signatures); i++) {
@@ -100,7 +101,7 @@ static void reject_byte(struct plain_text *decoder, uint8_t byte)
 		"byte 0x%02x is not UTF-8: save the file as UTF-8, or convert it with iconv", byte);
 }
 
-/* No text has a zero byte. */
+/* Rejects the file as binary, because text never contains a zero byte. */
 static void reject_binary(struct plain_text *decoder)
 {
 	err_set(&decoder->failed, -EINVAL,
@@ -144,7 +145,8 @@ static size_t decode_utf16(struct plain_text *decoder, const uint8_t *data, size
 				"invalid UTF-16 (half a surrogate pair): the file is damaged");
 		else if (len > 0 && rune == 0)
 			reject_binary(decoder);
-		if (len < 0 || decoder->failed.code < 0) /* or the pair is incomplete */
+		/* Stop at an error, or at an incomplete surrogate pair. */
+		if (len < 0 || decoder->failed.code < 0)
 			break;
 		put_text(decoder, text, utf8_put(text, rune));
 		at += 2 * (size_t)len;
@@ -183,8 +185,8 @@ static void check_end(struct plain_text *decoder)
 		    "incomplete character at the end of the UTF-16 text: the file is truncated");
 }
 
-/* Decodes the rest of the previous pieces and @n bytes at @data. What is incomplete is the new
- * rest: a character, or the start of a file whose encoding is still unknown. */
+/* Decodes the bytes left over from earlier pieces, followed by the @n bytes at @data. Keeps for the
+ * next call an incomplete character, or the start of a file whose encoding is still unknown. */
 static int decode(struct plain_text *decoder, const uint8_t *data, size_t n, bool last,
 		  const char **ret, size_t *ret_n, struct err *e)
 {
@@ -218,7 +220,7 @@ static int decode(struct plain_text *decoder, const uint8_t *data, size_t n, boo
 	append(decoder, &decoder->rest, data + len, n - len);
 	if (decoder->encoding == PLAIN_UTF8 && (decoder->after_cr || memchr(data, '\r', len)))
 		put_text(decoder, (const char *)data, len);
-	else if (decoder->encoding == PLAIN_UTF8) /* without a copy */
+	else if (decoder->encoding == PLAIN_UTF8) /* UTF-8 needs no copy */
 		*ret = (const char *)data, *ret_n = len;
 	if (last && decoder->failed.code == 0)
 		check_end(decoder);

@@ -30,7 +30,8 @@ void spool_deinit(struct spool *spool)
 	*spool = (struct spool){ .folder = spool->folder };
 }
 
-/* Maps the file, or more of it. A page without disk space would end the process with SIGBUS. */
+/* Maps the file, or extends its mapping. Allocates the disk space first, because writing to a page
+ * without it would raise SIGBUS. */
 static int spool_map(struct spool *spool, int fd, size_t cap)
 {
 	size_t from = spool->in_file ? spool->cap : 0;

@@ -29,7 +29,8 @@ int tar_write_end(struct buf *out)
 	return r < 0 ? r : buf_append(out, zeros, sizeof(zeros));
 }
 
-/* A text that is too long is cut, and a number that is too large is 0. */
+/* Appends a header block. Truncates a text that is too long, and writes 0 for a number that is too
+ * large. */
 static int write_block(struct buf *out, const struct tar_entry *entry, char type)
 {
 	struct header header = { .uid = "0000000",
